@@ -18,6 +18,7 @@
 #include "lib/api/profile.h"
 #include "lib/fastpath/lane.h"
 #include "lib/gossip/items/items_state.h"
+#include "lib/gossip/log/replica.h"
 #include "ports/os/clocks.h"
 #include "ports/os/key_file.h"
 
@@ -83,15 +84,21 @@ static struct sl_tag_info add_tag(struct emulator *emu, uint32_t member)
     struct sl_items *soft = sl_items_get_store(emu->engine, SL_STORE_KV);
     char text[sizeof(TAG_KEY) + SL_TAGS_BYTES_MAX];
     snprintf(text, sizeof(text), TAG_KEY "%0*u", (uint8_t)tag_bytes, member % 10);
-    const struct sl_state_record tag = {
+    struct sl_state_record tag = {
         .id = sl_item_id(&emu->members.cluster, emu->members.ids[member], TAG_KEY, strlen(TAG_KEY)),
         .word = sl_engine_wall_us(emu->engine) << SL_ITEM_STATUS_BITS,
         .originator_id = emu->members.ids[member],
         .key_bytes = strlen(TAG_KEY),
         .value_bytes = (uint16_t)tag_bytes,
-        .text = text};
+        .text = text,
+        .run = 1};
+    tag.digest = (uint32_t)sl_log_entry_hash(&emu->members.cluster, &tag);
     struct sl_item_ref position = {member, SL_SLOT_NONE, 0};
-    sl_items_put_within_quota(emu->engine, soft, &position, &tag);
+    struct sl_log *log = sl_log_open(emu->engine, member);
+    log->head.run = tag.run;
+    tag.hash = sl_log_entry_hash(&emu->members.cluster, &tag);
+    sl_entry_put(emu->engine, log, &position, &tag);
+    sl_replica_settle(emu->engine, log);
     return (struct sl_tag_info){sl_items_coarse_timestamp(tag.word),
                                 soft->originators[member].digest,
                                 1,

@@ -7,6 +7,7 @@
 
 #include "lib/api/limits.h"
 #include "lib/gossip/items/merge.h"
+#include "lib/wire/log_record.h"
 #include "lib/wire/record.h"
 #include "lib/wire/state_record.h"
 
@@ -119,14 +120,16 @@ uint32_t bench_item_write_stale_record(const struct bench_members *members, uint
     char text[KEY_BYTES + VALUE_BYTES];
     memcpy(text, BENCH_ITEM_KEY, KEY_BYTES);
     memset(text + KEY_BYTES, 'a' + (int)(members->versions[number] % 26), VALUE_BYTES);
-    const struct sl_state_record record = {
+    struct sl_state_record record = {
         .id = sl_item_id(&members->cluster, members->ids[number], BENCH_ITEM_KEY, KEY_BYTES),
         .word = members->versions[number] << SL_ITEM_STATUS_BITS,
         .originator_id = members->ids[number],
         .key_bytes = KEY_BYTES,
         .value_bytes = VALUE_BYTES,
         .text = text,
+        .run = 1,
     };
+    record.digest = (uint32_t)sl_log_entry_hash(&members->cluster, &record);
     return sl_state_record_write(at, capacity_bytes, SL_RECORD_STATE, &record);
 }
 

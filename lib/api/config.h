@@ -159,6 +159,11 @@ struct sl_config {
     uint32_t seed_bandwidth_limit; /* applies to seeds, which must serve joining nodes */
     /* Limit on the direct messages that this node sends, in bytes/s, or SL_BANDWIDTH_UNLIMITED. */
     uint32_t message_bandwidth_limit;
+    /*
+     * Limit on the LOG frames that this node sends, in bytes/s, or SL_BANDWIDTH_UNLIMITED. If it is
+     * 0, they count toward bandwidth_limit instead.
+     */
+    uint32_t state_bandwidth_limit;
 
     /* Joining, retention, repair. */
     uint64_t join_retry_min_ns; /* initial retry interval; doubles up to the maximum */

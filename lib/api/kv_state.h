@@ -52,6 +52,16 @@ struct sl_kv_write {
  */
 int sl_kv_set(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
 int sl_kv_delete(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
+/*
+ * Engine command: copy the keys of a member that is dead or has left, and those of any member's
+ * previous run, into this node's log. Tags, and keys that this node has, are skipped. The argument
+ * is the member's uint64_t ID, which may be this node's. Return 0, an error of sl_kv_set(), or:
+ * - -EINPROGRESS: Some keys were copied. Repeat the command within a second to continue.
+ * - -EAGAIN: The keys are still arriving, or another adoption is running.
+ * - -ENOENT: This node has no keys of an ended run of the member.
+ */
+int sl_kv_adopt(struct sl_engine *engine, uint64_t now_ns, const void *member_id, uint32_t bytes);
+
 /* Validate a write without an engine. Return 0, -EINVAL, or -EPERM. */
 int sl_kv_validate_write(const struct sl_kv_write *write, uint32_t bytes);
 

@@ -87,6 +87,9 @@
 #define SL_AGGREGATE_REQUEST_TTL_NS (60ull * SL_SECOND_NS)
 #define SL_SAMPLES_MAX              768 /* sampled members per key */
 
+/* Longest time for which a leaving node delivers its remaining keys and events. */
+#define SL_LEAVE_NS_MAX (4 * SL_SECOND_NS)
+
 #define SL_MAINTENANCE_NS_MAX (86400ull * SL_SECOND_NS)      /* longest maintenance (service.h) */
 #define SL_WATCHES_MAX        16                             /* key-value subscribers */
 #define SL_KV_TTL_NS_MAX      (24ull * 86400 * SL_SECOND_NS) /* 24 days */

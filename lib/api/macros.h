@@ -6,6 +6,10 @@
 
 #define SL_SECOND_NS UINT64_C(1000000000)
 
+/* Both macros evaluate an argument twice. */
+#define SL_MIN(a, b) ((a) < (b) ? (a) : (b))
+#define SL_MAX(a, b) ((a) > (b) ? (a) : (b))
+
 #define SL_COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 
 /* Iterate over the modules in a NULL-terminated array that implement the hook `member`. */

@@ -73,6 +73,14 @@
     X(state_bytes, "state.bytes", GAUGE, "bytes", "total size of the stored keys and values")      \
     X(state_updates_received, "state.updates_received", COUNTER, "",                               \
       "key-value updates received through gossip")                                                 \
+    X(state_synchronized, "state.synchronized", GAUGE, "",                                         \
+      "1 once this node has fetched the keys that existed when it joined")                         \
+    X(state_retransmissions, "state.retransmissions", COUNTER, "",                                 \
+      "times that this node resent part of its change log to a peer")                              \
+    X(state_rescans, "state.rescans", COUNTER, "",                                                 \
+      "times that this node reread a member's change log to correct its copy")                     \
+    X(state_keys_adopted, "state.keys_adopted", COUNTER, "",                                       \
+      "keys copied from departed members and previous runs")                                       \
     X(state_hops, "state.hops", COUNTER, "",                                                       \
       "sum of the hop counts of key-value updates received through gossip")                        \
     X(state_future_timestamps, "state.future_timestamps", COUNTER, "",                             \
@@ -114,6 +122,8 @@
     X(vip_tx_bytes, "vip.tx_bytes", COUNTER, "bytes", "lease protocol bytes sent")                 \
     X(leave_incomplete, "leave_incomplete", GAUGE, "",                                             \
       "1 if this node left the cluster before all user events were sent")                          \
+    X(leave_unconfirmed_changes, "leave_unconfirmed_changes", GAUGE, "",                           \
+      "key-value changes that no peer had acknowledged when this node left")                       \
     X(leave_notified_members, "leave_notified_members", GAUGE, "",                                 \
       "members notified that this node is leaving")
 

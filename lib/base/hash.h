@@ -26,7 +26,7 @@ enum sl_hash_domain {
     SL_HASH_ZONE_ID = 1,
     SL_HASH_AUTHORITY_ID = 2,
     SL_HASH_ITEM_ID = 3,
-    SL_HASH_MANIFEST_ID = 4,
+    SL_HASH_LOG_ENTRY = 4,
     SL_HASH_VERSION = 5,
     SL_HASH_CLAIM_CONTENT = 6,
     SL_HASH_ITEM_CONTENT = 7,

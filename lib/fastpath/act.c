@@ -137,6 +137,19 @@ static enum sl_verdict on_name_conflict(struct sl_frame_ctx *ctx)
     return SL_VERDICT_DONE;
 }
 
+/* The engine needs all records of a LOG frame, because a range also implies deletions. */
+static enum sl_verdict on_log_frame(struct sl_frame_ctx *ctx)
+{
+    if (ctx->fast->stores[SL_STORE_KV] == NULL)
+        return SL_VERDICT_DONE;
+    if (sl_frame_ctx_sender(ctx)->trust < SL_SENDER_KNOWN)
+        return sl_frame_ctx_drop(ctx, SL_DROP_TRANSITIVE_REJECTED);
+    if (!sl_frame_ctx_copy_record(ctx, ctx->io->bytes + SL_HEADER_BYTES,
+                                  ctx->received_bytes - SL_HEADER_BYTES))
+        return sl_frame_ctx_drop(ctx, SL_DROP_TOO_MANY_RECORDS);
+    return mark_for_engine(ctx, false);
+}
+
 static enum sl_verdict dispatch_frame(struct sl_frame_ctx *ctx)
 {
     const uint8_t type = ctx->frame->header.type;
@@ -154,7 +167,7 @@ static enum sl_verdict dispatch_frame(struct sl_frame_ctx *ctx)
         ctx->digest_bytes = (uint16_t)sl_frame_ctx_copy_digests(ctx);
         return mark_for_engine(ctx, false);
     }
-    return sl_frame_ctx_reply_pull(ctx);
+    return type == SL_FRAME_LOG ? on_log_frame(ctx) : sl_frame_ctx_reply_pull(ctx);
 }
 
 /*
@@ -222,7 +235,7 @@ static inline bool read_body(struct sl_frame_ctx *ctx, uint8_t type)
         return sl_probe_body_is_valid(&ctx->body.probe, type);
     }
     memset(&ctx->body, 0, sizeof(ctx->body));
-    if (sl_frame_is_gossip(type))
+    if (!sl_frame_has_body(type))
         return true;
     /*
      * Reject OLD_COUNTER frames. They must be encrypted, and the decryption stage has already
@@ -280,7 +293,7 @@ static inline enum sl_drop validate_frame(struct sl_frame_ctx *ctx)
         if (is_own_address(ctx->fast, &ctx->io->from) && !is_name_conflict_probe(ctx, type))
             return SL_DROP_DUPLICATE_NODE;
     }
-    return ctx->received_bytes == ctx->records_at || is_lease_frame(ctx) ||
+    return ctx->received_bytes == ctx->records_at || type == SL_FRAME_LOG || is_lease_frame(ctx) ||
                    sl_frame_ctx_filter_records(ctx)
                ? SL_DROP_COUNT
                : SL_DROP_RECORD_MALFORMED;
@@ -293,7 +306,7 @@ static inline enum sl_drop validate_frame(struct sl_frame_ctx *ctx)
  */
 static inline bool is_member_gossip(struct sl_frame_ctx *ctx)
 {
-    return sl_frame_is_gossip(ctx->frame->header.type) &&
+    return !sl_frame_has_body(ctx->frame->header.type) &&
            sl_frame_ctx_sender(ctx)->trust == SL_SENDER_KNOWN;
 }
 
@@ -381,6 +394,26 @@ static __attribute__((noinline)) enum sl_verdict handle_message(struct sl_frame_
     return SL_VERDICT_DONE;
 }
 
+/* Like handle_message(), for a LOG frame if state has its own bandwidth limit. */
+static __attribute__((noinline)) enum sl_verdict
+handle_unmetered_log_frame(struct sl_frame_ctx *ctx)
+{
+    const struct sl_cpu_account account = {&ctx->lane->log_frames,
+                                           MESSAGE_SENDER_PERCENT * SL_CPU_SENDER_PARTS,
+                                           sl_sender_quota_key(&ctx->frame->header)};
+    if (!sl_cpu_has_credit(account, ctx->now_ns)) {
+        sl_frame_drop(ctx->lane, ctx->frame, SL_DROP_BANDWIDTH_LIMIT);
+        return SL_VERDICT_DROP;
+    }
+    const enum sl_verdict verdict = on_log_frame(ctx);
+    if (verdict == SL_VERDICT_DROP || !ctx->to_engine)
+        return verdict;
+    sl_cpu_charge(account, ctx->now_ns, sl_state_cost_ns(ctx->fast, ctx->received_bytes));
+    ctx->is_load_low = true;
+    fill_engine_input(ctx);
+    return SL_VERDICT_DONE;
+}
+
 static inline enum sl_verdict process_frame(struct sl_frame_ctx *ctx)
 {
     enum sl_drop refused = validate_frame(ctx);
@@ -390,6 +423,9 @@ static inline enum sl_verdict process_frame(struct sl_frame_ctx *ctx)
         return handle_lease_frame(ctx);
     if (__builtin_expect(is_message(ctx), 0))
         return handle_message(ctx);
+    if (__builtin_expect(ctx->frame->header.type == SL_FRAME_LOG, 0) &&
+        ctx->fast->state_bandwidth_limit != 0)
+        return handle_unmetered_log_frame(ctx);
     sl_backlog_detect(ctx->lane, ctx->now_ns);
     ctx->is_load_low = sl_frame_ctx_has_bandwidth(ctx, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES,
                                                   SL_LOW_LOAD_SIXTEENTHS);

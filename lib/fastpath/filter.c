@@ -104,16 +104,21 @@ static bool is_anti_entropy(const struct sl_frame_ctx *ctx)
     return type >= SL_FRAME_SYNC_REQUEST && type != SL_FRAME_PULL;
 }
 
-/* Return true if a live item has the same version as the stored item but different contents. */
+/*
+ * Return true if a live item has the same version as the stored item but different contents. A
+ * key-value record describes a whole log, so that decision is left to the engine.
+ */
 static __attribute__((noinline)) bool is_conflicting_item(const struct sl_store *store,
                                                           const uint8_t *at, uint32_t length)
 {
     struct sl_state_record record;
+    if (*at == SL_RECORD_STATE)
+        return true;
     if (!sl_state_record_read(at, length, &record) || record.word & SL_ITEM_DELETED)
         return false;
     uint64_t stored;
     const uint32_t slot = sl_store_find(store, record.id, &stored);
-    return record.word == (stored & ~(uint64_t)SL_ITEM_HIDDEN) &&
+    return record.word == stored &&
            sl_store_compare_content(store, slot,
                                     sl_state_content_hash(&store->config.cluster, &record)) != 0;
 }
@@ -133,13 +138,8 @@ static const uint8_t *filter_item_run(struct sl_frame_ctx *ctx, const uint8_t *a
         uint64_t id = sl_be64_load(at + SL_RECORD_AT_ID);
         uint64_t word = sl_be64_load(at + SL_RECORD_AT_WORD);
         const uint64_t stored = store != NULL ? sl_table_word(&store->table, id) : 0;
-        /*
-         * The items of a member that is now dead (SL_ITEM_HIDDEN) are repaired with gossip frames,
-         * so check them for conflicting contents in those frames too.
-         */
-        const bool may_conflict = checks_content || (stored & SL_ITEM_HIDDEN) != 0;
         if (store == NULL ||
-            (word <= stored && !(may_conflict && is_conflicting_item(store, at, length))))
+            (word <= stored && !(checks_content && is_conflicting_item(store, at, length))))
             stale_count++;
         else
             copy_new_item(ctx, at, length);

@@ -74,6 +74,8 @@ struct sl_lane {
     /* One sampled source per drop reason. Only sl_frame_drop() records samples. */
     struct sl_drop_sample refused[SL_DROP_COUNT];
     struct sl_cpu_budget comparisons, unvalidated_comparisons;
+    /* Rate limiter for received LOG frames, each of which costs sl_state_cost_ns(). */
+    struct sl_cpu_budget log_frames;
     /* Rate limiter for received direct messages, each of which costs sl_message_cost_ns(). */
     struct sl_cpu_budget messages;
 };

@@ -40,8 +40,8 @@ static inline uint32_t sl_sender_quota_window(uint64_t now_ns)
  */
 static inline uint64_t sl_sender_quota_key(const struct sl_header *header)
 {
-    return header->sender_id +
-           (header->type == SL_FRAME_GOSSIP && (header->lane & SL_LANE_PAIR) != 0);
+    return header->sender_id + ((header->type == SL_FRAME_GOSSIP || header->type == SL_FRAME_LOG) &&
+                                (header->lane & SL_LANE_PAIR) != 0);
 }
 
 /* Return the sender's bucket. Member IDs are already hashes, so they need no mixing. */

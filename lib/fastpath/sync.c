@@ -234,5 +234,6 @@ enum sl_verdict sl_frame_ctx_reply_state(struct sl_frame_ctx *ctx)
     uint32_t sixteenths = kind == SL_STORE_POLICIES ? SL_POLICIES_SIXTEENTHS : SL_STATE_SIXTEENTHS;
     if (!sl_frame_ctx_has_bandwidth(ctx, limit + unvalidated_load_bytes(ctx), sixteenths))
         return sl_frame_ctx_drop(ctx, SL_DROP_STATE_REQUEST_REJECTED);
-    return build_sync_reply(ctx, store, limit - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES, true);
+    return build_sync_reply(ctx, sl_store_compared(store),
+                            limit - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES, true);
 }

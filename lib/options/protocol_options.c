@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "lib/api/macros.h"
 #include "lib/api/profile.h"
 #include "lib/base/errorf.h"
 
@@ -34,6 +35,9 @@ int sl_protocol_options_apply(struct sl_config *config,
             sl_config_scale(config);
         if (i == SL_PROTOCOL_max_pause)
             sl_config_derive(config);
+        if (i == SL_PROTOCOL_bandwidth_limit && config->state_bandwidth_limit != 0)
+            config->state_bandwidth_limit =
+                SL_MAX(config->state_bandwidth_limit, config->bandwidth_limit);
     }
     /*
      * Check only an explicit kv_max_member_keys. Its default may exceed kv_max_keys, in which case

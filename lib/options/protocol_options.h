@@ -59,6 +59,11 @@ __BEGIN_DECLS
     X(RATE, join_bandwidth_limit, join_bandwidth_limit, NULL,                                      \
       "Bandwidth limit that applies instead of bandwidth_limit until the node has joined, and "    \
       "during the node's first minute.")                                                           \
+    X(RATE_LIMIT, state_bandwidth_limit, state_bandwidth_limit, NULL,                              \
+      "Maximum rate at which this node sends key-value changes to its peers, in addition to "      \
+      "bandwidth_limit. With 0, they count toward bandwidth_limit instead. A nonzero default is "  \
+      "raised to at least bandwidth_limit. Each worker accepts 1.25 times this rate from one "     \
+      "sender, and 5 times this rate in total. Use the same value on all nodes.")                  \
     X(RATE_LIMIT, message_bandwidth_limit, message_bandwidth_limit, NULL,                          \
       "Maximum rate at which this node sends direct messages, which do not count toward "          \
       "bandwidth_limit. Each worker accepts 1.25 times this rate from one sender, and 5 times "    \

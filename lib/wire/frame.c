@@ -12,7 +12,7 @@ static bool is_body_valid(const uint8_t *frame, uint8_t type)
 {
     struct sl_probe_body probe;
     struct sl_sync_body sync;
-    if (sl_frame_is_gossip(type))
+    if (!sl_frame_has_body(type))
         return true;
     if (type == SL_FRAME_OLD_COUNTER) /* OLD_COUNTER is never valid unencrypted */
         return false;

@@ -46,7 +46,8 @@ __BEGIN_DECLS
     X(8, PULL, NONE, MEMBERSHIP, NULL)          /* records, and a request for updates */           \
     X(9, STATE_REQUEST, SYNC, BULK, sl_sync_handle_state_request) /* compare a non-member store */ \
     X(10, STATE, SYNC, BULK, sl_sync_handle_reply)                /* reply to a STATE_REQUEST */   \
-    X(11, OLD_COUNTER, OLD_COUNTER, PROBE, NULL)                  /* reports a stale TX counter */
+    X(11, OLD_COUNTER, OLD_COUNTER, PROBE, NULL)                  /* reports a stale TX counter */ \
+    X(12, LOG, NONE, BULK, NULL)                                  /* change logs: log_record.h */
 
 enum sl_frame_type {
 #define SL_FRAME_ENUM(number, name, ...) SL_FRAME_##name = number,
@@ -220,12 +221,17 @@ static inline bool sl_frame_is_gossip(uint8_t type)
     return type == SL_FRAME_GOSSIP || type == SL_FRAME_PULL;
 }
 
+static inline bool sl_frame_has_body(uint8_t type)
+{
+    return !sl_frame_is_gossip(type) && type != SL_FRAME_LOG;
+}
+
 /* Return the offset of the first record in a frame of this type. */
 static inline uint32_t sl_frame_records_offset(uint8_t type)
 {
     if (type <= SL_FRAME_PING_REQ)
         return SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
-    if (sl_frame_is_gossip(type))
+    if (!sl_frame_has_body(type))
         return SL_HEADER_BYTES;
     return SL_HEADER_BYTES +
            (type == SL_FRAME_OLD_COUNTER ? SL_OLD_COUNTER_BODY_BYTES : SL_SYNC_BODY_BYTES);

@@ -27,22 +27,27 @@
  * skipped. Columns: number, name.
  */
 #define SL_RECORD_SKIPPABLE 128
-#define SL_FRAME_RECORDS(X)                                               \
-    X(128, PAD)         /* padding */                                     \
-    X(129, ZONE_REPORT) /* the sender cannot reach a zone */              \
-    X(130, DIGESTS)     /* anti-entropy (digest.h): sub-bucket digests */ \
-    X(131, ITEMS)       /* digests of all members in a bucket */          \
-    X(132, WANT)        /* requests members by digest */                  \
-    X(133, DIFFERS)     /* bitmap of differing sub-buckets */             \
-    X(134, SUMMARY)     /* hash of one store: state_record.h */           \
-    X(135, HAVE)        /* advertises items: have_record.h */             \
-    X(136, WANT_ITEMS)  /* requests advertised items */                   \
-    X(137, SAMPLES)     /* sampled values of one key: sample_record.h */  \
-    X(138, BUCKETS)     /* anti-entropy for items: buckets.h */           \
-    X(139, ASK)         /* lease request: lease_record.h */               \
-    X(140, GRANT)       /* a voter's reply to an ASK */                   \
-    X(141, HANDOVER)    /* planned transfer of a lease */                 \
-    X(142, MESSAGE)     /* unicast application data: lib/api/message.h */
+#define SL_FRAME_RECORDS(X)                                                 \
+    X(128, PAD)           /* padding */                                     \
+    X(129, ZONE_REPORT)   /* the sender cannot reach a zone */              \
+    X(130, DIGESTS)       /* anti-entropy (digest.h): sub-bucket digests */ \
+    X(131, ITEMS)         /* digests of all members in a bucket */          \
+    X(132, WANT)          /* requests members by digest */                  \
+    X(133, DIFFERS)       /* bitmap of differing sub-buckets */             \
+    X(134, SUMMARY)       /* hash of one store: state_record.h */           \
+    X(135, HAVE)          /* advertises items: have_record.h */             \
+    X(136, WANT_ITEMS)    /* requests advertised items */                   \
+    X(137, SAMPLES)       /* sampled values of one key: sample_record.h */  \
+    X(138, BUCKETS)       /* anti-entropy for items: buckets.h */           \
+    X(139, ASK)           /* lease request: lease_record.h */               \
+    X(140, GRANT)         /* a voter's reply to an ASK */                   \
+    X(141, HANDOVER)      /* planned transfer of a lease */                 \
+    X(142, MESSAGE)       /* unicast application data: lib/api/message.h */ \
+    X(143, RANGE)         /* entries of a change log: log_record.h */       \
+    X(144, RANGE_REQUEST) /* requests the entries after a position */       \
+    X(145, RANGE_ACK)     /* acknowledges a RANGE that its writer pushed */ \
+    X(146, AUDIT)         /* salted hash of part of a change log */         \
+    X(147, DEPARTED)      /* lists the logs of members that have stopped */
 
 /*
  * Transitive records (lib/gossip/rumor/transitives.h), which are forwarded even if their type is

@@ -22,69 +22,37 @@ uint64_t sl_item_id(const struct sl_cluster *cluster, uint64_t originator_id, co
     return sl_derive_id(cluster, SL_HASH_ITEM_ID, bytes, 8 + key_bytes);
 }
 
-/* ---- manifests ---- */
-
-uint64_t sl_manifest_part_id(const struct sl_cluster *cluster, uint64_t originator_id,
-                             uint32_t index)
-{
-    uint8_t bytes[8 + 2];
-    sl_be64_store(bytes, originator_id);
-    sl_be16_store(bytes + 8, (uint16_t)index);
-    return index == 0 ? originator_id
-                      : sl_derive_id(cluster, SL_HASH_MANIFEST_ID, bytes, sizeof(bytes));
-}
-
-uint16_t sl_manifest_write_header(uint8_t *value, uint32_t bits, uint32_t index)
-{
-    value[0] = (uint8_t)bits;
-    sl_be16_store(value + 1, (uint16_t)index);
-    return SL_MANIFEST_HEAD_BYTES;
-}
-
-uint16_t sl_manifest_write_entry(uint8_t *out, uint64_t id)
-{
-    sl_be32_store(out, (uint32_t)id);
-    return SL_MANIFEST_MARK_BYTES;
-}
-
-bool sl_manifest_part_omits_item(const struct sl_state_record *part, uint64_t id)
-{
-    for (uint32_t at = SL_MANIFEST_HEAD_BYTES; at < part->value_bytes;
-         at += SL_MANIFEST_MARK_BYTES) {
-        if (sl_be32_load((const uint8_t *)part->text + at) == (uint32_t)id)
-            return false;
-    }
-    return sl_manifest_index_for_id(id, sl_manifest_part_bits(part)) ==
-           sl_manifest_part_index(part);
-}
-
-static bool is_manifest_part(const struct sl_state_record *record)
-{
-    return record->value_bytes % SL_MANIFEST_MARK_BYTES == SL_MANIFEST_HEAD_BYTES &&
-           record->value_bytes / SL_MANIFEST_MARK_BYTES <= SL_MANIFEST_MARKS_MAX &&
-           !record->has_ttl && !record->is_number &&
-           sl_manifest_part_bits(record) <= SL_MANIFEST_BITS_MAX &&
-           sl_manifest_part_index(record) >> sl_manifest_part_bits(record) == 0;
-}
-
 /* ---- records ---- */
 
-/*
- * Validate a parsed item. A tombstone must have no value or TTL, and may lack its key. Only a
- * manifest may have an item ID equal to its originator's ID.
- */
-static bool is_valid_record(const struct sl_state_record *record)
+bool sl_state_record_is_valid(const struct sl_state_record *record)
 {
     const uint32_t status = record->word & SL_ITEM_STATUS;
-    const bool is_empty = record->value_bytes == 0 && !record->has_ttl;
-    const bool has_valid_content =
-        sl_state_record_is_manifest(record)
-            ? is_manifest_part(record)
-            : record->id != record->originator_id && (status == 0 || is_empty);
-    return record->id != 0 && record->originator_id != 0 &&
-           (status == 0 || status == SL_ITEM_DELETED) && sl_item_version(record->word) != 0 &&
-           sl_item_version(record->word) <= SL_ITEM_VERSION_MAX && has_valid_content &&
-           (!record->is_number || record->value_bytes <= 8);
+    const uint64_t version = sl_item_version(record->word);
+    if (record->originator_id == 0 || version == 0 || version > SL_ITEM_VERSION_MAX)
+        return false;
+    if (status == SL_ITEM_DELETED)
+        return record->value_bytes == 0 && record->left_ms == 0;
+    const uint32_t max_value_bytes = record->is_number ? sizeof(int64_t) : SL_VALUE_BYTES_MAX;
+    return status == 0 && record->key_bytes != 0 && record->value_bytes <= max_value_bytes;
+}
+
+uint8_t sl_state_record_pack_flags(const struct sl_state_record *record)
+{
+    return (uint8_t)(record->key_bytes | (record->has_ttl ? HAS_TTL : 0) |
+                     (record->is_number ? IS_NUMBER : 0));
+}
+
+void sl_state_record_unpack_flags(struct sl_state_record *record, uint8_t flags)
+{
+    record->key_bytes = flags & KEY_BYTES;
+    record->has_ttl = (flags & HAS_TTL) != 0;
+    record->is_number = (flags & IS_NUMBER) != 0;
+}
+
+/* Return the offset of the key. In a key-value record, the stamp directly precedes it. */
+static uint32_t text_offset(uint8_t type, bool has_ttl)
+{
+    return AT_TTL + (has_ttl ? 4u : 0) + (type == SL_RECORD_STATE ? SL_STATE_STAMP_BYTES : 0u);
 }
 
 bool sl_state_record_read(const uint8_t *record, uint32_t length, struct sl_state_record *out)
@@ -95,7 +63,7 @@ bool sl_state_record_read(const uint8_t *record, uint32_t length, struct sl_stat
         return false;
     length -= tail_bytes;
     uint8_t head = record[AT_HEAD];
-    uint32_t text_at = head & HAS_TTL ? AT_TTL + 4 : AT_TTL;
+    uint32_t text_at = text_offset(*record, (head & HAS_TTL) != 0);
     uint32_t key_bytes = head & KEY_BYTES;
     if (length < text_at + key_bytes || length - text_at - key_bytes > SL_VALUE_BYTES_MAX)
         return false;
@@ -105,20 +73,18 @@ bool sl_state_record_read(const uint8_t *record, uint32_t length, struct sl_stat
         .originator_id = sl_be64_load(record + AT_ORIGINATOR),
         .left_ms = head & HAS_TTL ? sl_be32_load(record + AT_TTL) : 0,
         .hops = record[SL_STATE_AT_HOPS],
-        .key_bytes = (uint8_t)key_bytes,
         .value_bytes = (uint16_t)(length - text_at - key_bytes),
-        .has_ttl = (head & HAS_TTL) != 0,
-        .is_number = (head & IS_NUMBER) != 0,
         .text = (const char *)record + text_at,
         .tail = is_signed ? record + length : NULL,
     };
-    return is_valid_record(out);
-}
-
-static uint8_t encode_key_len_and_flags(const struct sl_state_record *record)
-{
-    return (uint8_t)(record->key_bytes | (record->has_ttl ? HAS_TTL : 0) |
-                     (record->is_number ? IS_NUMBER : 0));
+    sl_state_record_unpack_flags(out, head);
+    if (*record == SL_RECORD_STATE) {
+        out->run = sl_be32_load(record + text_at - SL_STATE_STAMP_BYTES);
+        out->digest = sl_be32_load(record + text_at - sizeof(out->digest));
+        if (out->run == 0)
+            return false;
+    }
+    return out->id != 0 && sl_state_record_is_valid(out);
 }
 
 uint64_t sl_state_content_hash(const struct sl_cluster *cluster,
@@ -127,7 +93,7 @@ uint64_t sl_state_content_hash(const struct sl_cluster *cluster,
     uint8_t bytes[8 + 1 + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
     const size_t text_bytes = (size_t)record->key_bytes + record->value_bytes;
     sl_be64_store(bytes, record->originator_id);
-    bytes[8] = encode_key_len_and_flags(record);
+    bytes[8] = sl_state_record_pack_flags(record);
     sl_copy_short(bytes + 9, record->text, text_bytes);
     return sl_cluster_hash(cluster, SL_HASH_ITEM_CONTENT, bytes, 9 + text_bytes);
 }
@@ -135,7 +101,7 @@ uint64_t sl_state_content_hash(const struct sl_cluster *cluster,
 uint32_t sl_state_record_write(uint8_t *out, uint32_t capacity, uint8_t type,
                                const struct sl_state_record *record)
 {
-    uint32_t text_at = record->has_ttl ? AT_TTL + 4 : AT_TTL;
+    uint32_t text_at = text_offset(type, record->has_ttl);
     uint32_t length = text_at + record->key_bytes + record->value_bytes;
     uint32_t tail_bytes = record->tail != NULL ? SL_STATE_TAIL_BYTES : 0;
     if (length + tail_bytes > capacity)
@@ -145,9 +111,12 @@ uint32_t sl_state_record_write(uint8_t *out, uint32_t capacity, uint8_t type,
     sl_be64_store(out + SL_RECORD_AT_WORD, record->word);
     sl_be64_store(out + AT_ORIGINATOR, record->originator_id);
     out[SL_STATE_AT_HOPS] = record->hops;
-    out[AT_HEAD] = encode_key_len_and_flags(record);
+    out[AT_HEAD] = sl_state_record_pack_flags(record);
     if (record->has_ttl)
         sl_be32_store(out + AT_TTL, record->left_ms);
+    if (type == SL_RECORD_STATE)
+        sl_be64_store(out + text_at - SL_STATE_STAMP_BYTES,
+                      (uint64_t)record->run << 32 | record->digest);
     sl_copy_short(out + text_at, record->text, length - text_at);
     if (record->tail == NULL)
         return length;
@@ -176,6 +145,9 @@ bool sl_state_record_clamp_ttl(uint8_t *record, const struct sl_state_record *pa
     uint64_t min_ms = ttl_ms > age_ms ? (ttl_ms - age_ms) / 2 : 0;
     uint64_t left_ms = parsed->left_ms < ttl_ms ? parsed->left_ms : ttl_ms;
     sl_be32_store(record + AT_TTL, (uint32_t)(left_ms > min_ms ? left_ms : min_ms));
+    /* A log keeps an expired entry until its writer deletes it, which a dead writer never does. */
+    if (parsed->run != 0 && parsed->left_ms == 0)
+        return true;
     return age_ms <= ttl_ms + (ttl_ms > CLOCK_SKEW_MIN_MS ? ttl_ms : CLOCK_SKEW_MIN_MS);
 }
 

@@ -15,7 +15,7 @@ __BEGIN_DECLS
 
 /* Status bits of an item's state word. An item with either bit set is not live. */
 #define SL_ITEM_STATUS_BITS 2
-#define SL_ITEM_HIDDEN      1u /* the originator is dead or has left; never transmitted */
+#define SL_ITEM_HIDDEN      1u /* the run that wrote the item has ended; never transmitted */
 #define SL_ITEM_DELETED     2u /* deleted by the originator, or expired */
 #define SL_ITEM_STATUS      3u
 
@@ -27,12 +27,15 @@ __BEGIN_DECLS
  */
 #define SL_ITEM_AHEAD_US (1000000ull << 30)
 
-#define SL_STATE_HEAD_BYTES 30
-#define SL_STATE_AT_HOPS    28
+#define SL_STATE_HEAD_BYTES  30
+#define SL_STATE_AT_HOPS     28
+/* The stamp of a key-value record: its run and its digest. */
+#define SL_STATE_STAMP_BYTES 8
 /* The tail of a signed record: the original TTL in milliseconds, and the signature. */
-#define SL_STATE_TAIL_BYTES (4 + SL_SIGNATURE_BYTES)
-#define SL_STATE_BYTES_MAX \
-    (SL_STATE_HEAD_BYTES + 4 + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX + SL_STATE_TAIL_BYTES)
+#define SL_STATE_TAIL_BYTES  (4 + SL_SIGNATURE_BYTES)
+#define SL_STATE_BYTES_MAX                                                                    \
+    (SL_STATE_HEAD_BYTES + 4 + SL_STATE_STAMP_BYTES + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX + \
+     SL_STATE_TAIL_BYTES)
 #define SL_SUMMARY_BYTES 16
 
 struct sl_state_record {
@@ -40,11 +43,18 @@ struct sl_state_record {
     uint64_t originator_id;
     uint32_t left_ms;  /* remaining TTL; valid only if has_ttl */
     uint8_t hops;      /* number of times the record has been forwarded */
-    uint8_t key_bytes; /* 0 in a manifest (list of live keys); may be 0 in a tombstone */
+    uint8_t key_bytes; /* 0 in an expired event */
     uint16_t value_bytes;
-    bool has_ttl, is_number;
+    bool has_ttl; /* in a tombstone: the key was deleted because it expired */
+    bool is_number;
     const char *text;    /* the key, followed directly by the value */
     const uint8_t *tail; /* SL_STATE_TAIL_BYTES, or NULL if unsigned */
+
+    /* Key-value records only, which are the entries of a change log. Otherwise all are 0. */
+    uint32_t run;         /* identifies the run of the originator; never 0 */
+    uint32_t digest;      /* sum of the hashes of the originator's entries after this change */
+    uint64_t hash;        /* sl_log_entry_hash(); not transmitted */
+    uint8_t local_status; /* status bits that apply only on this node; not transmitted */
 };
 
 /* Return whether the type is one of SL_STATE_RECORDS. */
@@ -60,7 +70,7 @@ static inline uint64_t sl_item_version(uint64_t word)
     return word >> SL_ITEM_STATUS_BITS;
 }
 
-/* Return the length of a record without a TTL. */
+/* Return the length of a record without a TTL or a stamp. */
 static inline uint32_t sl_state_record_bytes(uint32_t key_bytes, uint32_t value_bytes,
                                              bool is_signed)
 {
@@ -77,6 +87,13 @@ uint64_t sl_item_id(const struct sl_cluster *cluster, uint64_t originator_id, co
  */
 bool sl_state_record_read(const uint8_t *record, uint32_t length_bytes,
                           struct sl_state_record *out);
+/* Return true if the fields of a parsed record are within their limits and consistent. */
+bool sl_state_record_is_valid(const struct sl_state_record *record);
+
+/* Convert between a record and the byte that holds its key length, has_ttl, and is_number. */
+uint8_t sl_state_record_pack_flags(const struct sl_state_record *record);
+void sl_state_record_unpack_flags(struct sl_state_record *record, uint8_t flags);
+
 /* Encode a record. Returns its length, or 0 if it does not fit. */
 uint32_t sl_state_record_write(uint8_t *out, uint32_t capacity, uint8_t type,
                                const struct sl_state_record *record);
@@ -98,43 +115,6 @@ void sl_state_record_clear_mutable(uint8_t *record);
  */
 bool sl_state_record_clamp_ttl(uint8_t *record, const struct sl_state_record *parsed,
                                uint64_t wall_us);
-
-/*
- * A manifest lists an originator's live items, in one or more parts (lib/gossip/items/manifest.h).
- * A part's value has log2 of the part count (1 byte), its index (2), and the low 32 bits of each
- * listed ID. A signed part fits in the smallest frame.
- */
-#define SL_MANIFEST_HEAD_BYTES 3
-#define SL_MANIFEST_MARK_BYTES 4
-#define SL_MANIFEST_MARKS_MAX  88
-#define SL_MANIFEST_BITS_MAX   16
-
-static inline bool sl_state_record_is_manifest(const struct sl_state_record *record)
-{
-    return record->key_bytes == 0 && !(record->word & SL_ITEM_DELETED);
-}
-static inline uint32_t sl_manifest_part_bits(const struct sl_state_record *part)
-{
-    return (uint8_t)part->text[0];
-}
-static inline uint32_t sl_manifest_part_index(const struct sl_state_record *part)
-{
-    return sl_be16_load((const uint8_t *)part->text + 1);
-}
-/* Return the index of the part that covers an item, in a manifest of 2^bits parts. */
-static inline uint32_t sl_manifest_index_for_id(uint64_t id, uint32_t bits)
-{
-    return (uint32_t)(id >> 32) & ((1u << bits) - 1);
-}
-uint64_t sl_manifest_part_id(const struct sl_cluster *cluster, uint64_t originator_id,
-                             uint32_t index);
-/*
- * Return whether the item's ID maps to this manifest part, but the part does not list it as live.
- */
-bool sl_manifest_part_omits_item(const struct sl_state_record *part, uint64_t id);
-/* Encode a manifest part's header or one entry. Both return the number of bytes written. */
-uint16_t sl_manifest_write_header(uint8_t *value, uint32_t bits, uint32_t index);
-uint16_t sl_manifest_write_entry(uint8_t *out, uint64_t id);
 
 /* Numeric values are minimal-length, big-endian two's complement. Zero is encoded as no bytes. */
 uint32_t sl_number_write(uint8_t out[8], int64_t number);

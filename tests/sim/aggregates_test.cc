@@ -36,7 +36,7 @@ TEST(SimAggregates, OverwritingKeysNeedsNoExtraCapacity)
                         "at 2s set 20% load to skewed 1000\nat 3s request_aggregate n1 load\n",
                     1);
     EXPECT_EQ(run.scenario->options.config.kv_max_keys, 9u + 1 + 9)
-        << "one aggregate request, and the manifests";
+        << "one aggregate request, and the run markers";
 }
 
 TEST(SimAggregates, AggregateIsExactInSmallCluster)

@@ -45,7 +45,8 @@ TEST_F(ScenarioKvSyntax, AllocatesStateOnlyWhenUsed)
     EXPECT_EQ(s->options.config.kv_max_keys, 0u);
     EXPECT_EQ(s->options.config.max_events, 0u);
     ASSERT_EQ(parse("at 1s set n1 load*100\nat 1s set 2 nodes record"), 0) << errbuf;
-    EXPECT_EQ(s->options.config.kv_max_keys, 100u + 5 + 5) << "and a manifest for each originator";
+    EXPECT_EQ(s->options.config.kv_max_keys, 100u + 5 + 5)
+        << "and a run marker for each originator";
     EXPECT_EQ(s->options.config.max_events, 0u);
     ASSERT_EQ(parse("at 1s event n1 deploy"), 0) << errbuf;
     EXPECT_GT(s->options.config.max_events, 0u);
@@ -97,7 +98,7 @@ TEST(State, ReceivingLaterVersionMarksEarlierOnesAsDelivered)
     EXPECT_LT(run.metric(SIM_METRIC_state_age_max), 2000000000u);
 }
 
-TEST(State, DeletedKeysStayDeletedAfterNewManifest)
+TEST(State, DeletedKeysStayDeleted)
 {
     ScenarioRun run(std::string(kQuiet) + "at 1s set n1 load*40 40 times\n"
                                           "at 3s delete n1 load*40 30 times\n"
@@ -107,7 +108,7 @@ TEST(State, DeletedKeysStayDeletedAfterNewManifest)
     EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u);
     const sl_store *store =
         sl_engine_fast_path_state(run.world.nodes[4].engine)->stores[SL_STORE_KV];
-    EXPECT_EQ(store->totals.live_count, 11u) << "ten keys and the manifest";
+    EXPECT_EQ(store->totals.live_count, 10u);
 }
 
 // Until the gossip backlog has drained, a joining node may still receive a key that was deleted.

@@ -91,6 +91,11 @@ void Cluster::send(const sl_endpoint &from, const sl_endpoint &to, const uint8_t
         !plane_reachable(number_at(from), number_at(to), to.plane))
         return;
     uint64_t at = now_ns_ + delay_ns / 2 + sl_prng_below(&prng_, (uint32_t)delay_ns + 1);
+    if (uplink_bytes_per_s != 0) {
+        uint64_t &free_ns = uplink_free_ns_[number_at(from)];
+        free_ns = std::max(free_ns, now_ns_) + length * kS / uplink_bytes_per_s;
+        at += free_ns - now_ns_;
+    }
     wire_.emplace(at, std::move(packet));
 }
 

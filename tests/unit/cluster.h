@@ -73,6 +73,8 @@ class Cluster
     uint64_t grace_ns = 5 * kMs; // RCU grace period
     uint64_t delay_ns = kMs / 2;
     uint32_t loss_percent = 0;
+    // If this is not 0, each node sends through an unbounded queue that drains at this rate.
+    uint64_t uplink_bytes_per_s = 0;
     // Path MTU in bytes. Longer frames are dropped.
     std::function<uint32_t(int from, int to)> mtu = [](int, int) { return UINT32_MAX; };
     uint64_t wall_s = 500; // wall clock for new nodes; below the puppets' default generation
@@ -103,6 +105,7 @@ class Cluster
     void deliver(const ClusterPacket &packet);
 
     std::string profile_;
+    std::map<int, uint64_t> uplink_free_ns_;
     sl_prng prng_;
     uint64_t now_ns_ = 1000 * kS;
     std::multimap<uint64_t, ClusterPacket> wire_;

@@ -60,7 +60,6 @@ unit_sources = files(
   'base/histogram_test.cc',
   'gossip/sync/content_conflict_test.cc',
   'gossip/sync/join_test.cc',
-  'gossip/sync/orphans_test.cc',
   'gossip/sync/hostile_peer_test.cc',
   'crypto/key_info_test.cc',
   'gossip/detect/future_word_test.cc',
@@ -102,7 +101,12 @@ unit_sources = files(
   'gossip/member/remove_test.cc',
   'modules/aggregate/samples_test.cc',
   'gossip/node/addr_limiter_test.cc',
-  'gossip/kv/kv_manifest_test.cc',
+  'gossip/log/departed_test.cc',
+  'gossip/log/forged_log_test.cc',
+  'gossip/log/order_test.cc',
+  'gossip/log/random_history_test.cc',
+  'gossip/log/repair_test.cc',
+  'gossip/log/stream_test.cc',
     'gossip/kv/kv_pending_test.cc',
     'gossip/kv/kv_wants_test.cc',
   'gossip/kv/kv_rate_test.cc',
@@ -149,7 +153,7 @@ configure_file(output: 'test_paths.h', configuration: configuration_data({
     'SL_WEB_PROGRAM': '"@0@"'.format(starling_web.full_path())}))
 unit_units = custom_target(input: unit_sources, kwargs: unity, output: ['unit.cc', 'unit.fastpath.cc', 'unit.gossip.cc',
   'unit.gossip.detect.cc', 'unit.gossip.engine.cc', 'unit.gossip.kv.cc', 'unit.gossip.sync.cc', 'unit.modules.cc',
-  'unit.store.cc', 'unit.wire.cc'])
+  'unit.gossip.log.cc', 'unit.store.cc', 'unit.wire.cc'])
 unit_tests = executable('unit-tests', unit_units, 'cluster.cc', 'puppet.cc',
   dependencies: [dep_starling, dep_ports_plain, gtest], kwargs: test_program)
 test('unit', unit_tests, protocol: 'gtest', suite: 'unit', timeout: 300)

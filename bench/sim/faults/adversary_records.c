@@ -5,6 +5,7 @@
 #include "bench/sim/faults/adversary_frame.h"
 #include "bench/sim/network/node_host.h"
 #include "lib/api/macros.h"
+#include "lib/gossip/log/log.h"
 #include "lib/gossip/member/signing.h"
 #include "lib/modules/aggregate/sample_record.h"
 #include "lib/modules/authority/policy.h"
@@ -465,6 +466,16 @@ static uint8_t random_kv_key(struct sim_forgery *forgery, char *key)
                              sim_forgery_rand_below(forgery, variants));
 }
 
+static struct sl_log_head sim_forgery_log_head(const struct sim_forgery *forgery, uint32_t writer)
+{
+    const struct sim_node *node = &forgery->world->nodes[writer];
+    if (node->state != SIM_NODE_DOWN && node->engine->logs != NULL)
+        return node->engine->logs->own->head;
+    return (struct sl_log_head){.writer_id = forgery->world->directory.entries[writer].id,
+                                .run = SL_MAX(node->highest_run, 1u),
+                                .newest = sl_item_version(node->highest_word)};
+}
+
 static void init_item(struct sim_forgery *forgery, struct item *item)
 {
     const uint64_t now_us = SIM_WALL_S * 1000000 + sim_world_elapsed_ns(forgery->world) / 1000;
@@ -480,12 +491,14 @@ static void init_item(struct sim_forgery *forgery, struct item *item)
                                                     UINT32_MAX),
         .hops = (uint8_t)sim_forgery_fuzz_value(forgery, 0, UINT8_MAX),
         .text = item->text,
+        .run = sim_forgery_log_head(forgery, item->originator).run,
+        .digest = sim_forgery_rand_below(forgery, UINT32_MAX),
     };
 }
 
 /*
  * Derive the forged item's ID. Fuzzing may substitute the ID of another member's key, or of a
- * member's manifest (its list of live keys).
+ * member.
  */
 static void set_item_id(struct sim_forgery *forgery, struct item *item)
 {
@@ -559,19 +572,18 @@ static uint32_t write_deletion(struct sim_forgery *forgery)
     return write_item(forgery, &item, random_item_record_type(forgery));
 }
 
-static uint32_t write_manifest(struct sim_forgery *forgery)
+/* Write a tombstone that claims to be the only entry of a new run, which would void all keys. */
+static uint32_t write_new_run(struct sim_forgery *forgery)
 {
     struct item item;
     init_item(forgery, &item);
     struct sl_state_record *record = &item.record;
-    const uint32_t bits = sim_forgery_rand_below(forgery, 3),
-                   index = sim_forgery_rand_below(forgery, 1u << bits);
-    record->id =
-        sl_manifest_part_id(&forgery->world->directory.cluster, record->originator_id, index);
-    record->value_bytes = sl_manifest_write_header((uint8_t *)item.text, bits, index);
-    if (sim_forgery_should_fuzz(forgery))
-        fill_fuzz_bytes(forgery, (uint8_t *)item.text, record->value_bytes);
-    return write_item(forgery, &item, random_item_record_type(forgery));
+    record->word |= SL_ITEM_DELETED;
+    record->key_bytes = random_kv_key(forgery, item.text);
+    record->run = sim_forgery_rand_below(forgery, UINT32_MAX);
+    record->digest = record->left_ms = 0;
+    set_item_id(forgery, &item);
+    return write_item(forgery, &item, SL_RECORD_STATE);
 }
 
 static uint32_t write_event(struct sim_forgery *forgery)
@@ -638,7 +650,7 @@ static uint32_t write_transitive_record(struct sim_forgery *forgery)
 void sim_forgery_add_state_record(struct sim_forgery *forgery)
 {
     static uint32_t (*const kinds[])(struct sim_forgery * forgery) = {
-        write_value, write_deletion, write_manifest,
+        write_value, write_deletion, write_new_run,
         write_event, write_policy,   write_transitive_record,
     };
     const uint32_t i =

@@ -340,8 +340,7 @@ static bool rewrites_same_keys(const struct sim_scenario *scenario, uint32_t act
 
 /*
  * In addition to tags and written keys, count one key for each aggregate request and each drain,
- * maintenance or failed health check. If there are any keys, add one per node for its manifest (the
- * list of its live keys).
+ * maintenance or failed health check. If there are any keys, add one per node as a margin.
  */
 uint32_t sim_scenario_count_keys(const struct sim_scenario *scenario)
 {

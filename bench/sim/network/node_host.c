@@ -160,6 +160,20 @@ void sim_node_count_bytes(struct sim_node *node, uint32_t bytes, bool is_exempt)
         check_mean_bandwidth(node, bytes);
 }
 
+bool sim_has_state_limit(const struct sim_world *world, const uint8_t *frame)
+{
+    return frame[SL_HEADER_TYPE_AT] == SL_FRAME_LOG &&
+           world->scenario->options.config.state_bandwidth_limit != 0;
+}
+
+void sim_node_count_log_bytes(struct sim_node *node, uint32_t bytes)
+{
+    struct sim_world *world = node->world;
+    sim_check_peak_bandwidth(&world->invariants, sim_world_elapsed_ns(world), node->number,
+                             sim_byte_window_add(&node->log_meter, world->now_ns, bytes),
+                             world->scenario->options.config.state_bandwidth_limit);
+}
+
 void sim_node_count_bytes_while_down(struct sim_node *node, uint32_t bytes)
 {
     struct sim_world *world = node->world;

@@ -14,7 +14,7 @@ static bool is_measured_frame(const struct sim_world *world, const uint8_t *fram
     if (type == SL_FRAME_GOSSIP)
         return first == SL_RECORD_SUMMARY || first == SL_RECORD_WANT_ITEMS ||
                sl_record_is_state(first);
-    return type == SL_FRAME_STATE_REQUEST || type == SL_FRAME_STATE;
+    return type == SL_FRAME_STATE_REQUEST || type == SL_FRAME_STATE || type == SL_FRAME_LOG;
 }
 
 void sim_overhead_start_window(struct sim_world *world)

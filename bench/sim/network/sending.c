@@ -80,7 +80,10 @@ static struct sim_delivery plan_delivery(struct sim_world *world, uint32_t from,
 void sim_world_send(struct sim_world *world, uint32_t from, const struct sl_endpoint *endpoint,
                     const uint8_t *bytes, uint32_t length_bytes)
 {
-    sim_node_count_bytes(&world->nodes[from], length_bytes, false);
+    const bool has_state_limit = sim_has_state_limit(world, bytes);
+    sim_node_count_bytes(&world->nodes[from], length_bytes, has_state_limit);
+    if (has_state_limit)
+        sim_node_count_log_bytes(&world->nodes[from], length_bytes);
     sim_overhead_count_tx(&world->nodes[from], bytes, length_bytes);
     sim_tap_capture_frame(&world->adversaries.tap, from, sim_find_node_by_address(world, endpoint),
                           bytes, length_bytes);

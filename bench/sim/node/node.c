@@ -542,6 +542,11 @@ static bool accept_packet(struct sim_node *node, struct sim_packet *packet)
     return verdict != SL_VERDICT_DROP;
 }
 
+static bool is_exempt_from_limit(const struct sim_world *world, const struct sim_packet *packet)
+{
+    return world->scenario->has_adversary || sim_has_state_limit(world, packet->bytes);
+}
+
 /* Pass a received packet to BFD or the fast path, and free it. */
 static void process_packet(struct sim_node *node, struct sim_packet *packet)
 {
@@ -554,7 +559,8 @@ static void process_packet(struct sim_node *node, struct sim_packet *packet)
             is_accepted && sim_leases_count_frame(node, packet->bytes, length_bytes, true);
         if (!packet->is_metered)
             sim_node_count_bytes(node, length_bytes,
-                                 !is_accepted || is_lease || node->world->scenario->has_adversary);
+                                 !is_accepted || is_lease ||
+                                     is_exempt_from_limit(node->world, packet));
     }
     sim_packet_free(&node->world->pool, packet);
 }
@@ -626,7 +632,7 @@ void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
         packet->is_metered = node->state == SIM_NODE_PAUSED;
         if (packet->is_metered && packet->side == SIM_SIDE_NONE)
             sim_node_count_bytes(node, packet->length_bytes,
-                                 world->scenario->has_adversary || is_lease);
+                                 is_lease || is_exempt_from_limit(world, packet));
         if (node->backlog.count == 0)
             skip_idle_polls(node);
         enqueue_rx(node, packet);

@@ -108,8 +108,12 @@ struct sim_node {
     int32_t drift_ppm;                   /* how much faster its clock runs */
     struct sl_items_shared items;        /* callbacks for shared kv records */
     uint64_t drift_from_ns, drift_at_ns; /* simulator and local time when the drift began */
-    uint64_t state_sent_bytes;           /* kv bytes sent, for the overhead metrics */
-    uint64_t frozen_at_ns;               /* local time at which its clock froze, or 0 */
+    /* The highest kv version word that the node has written, and the highest before that run. */
+    uint64_t highest_word, earlier_runs_word;
+    uint32_t highest_run;
+    struct sim_byte_window log_meter; /* LOG frames sent under state_bandwidth_limit */
+    uint64_t state_sent_bytes;        /* kv bytes sent, for the overhead metrics */
+    uint64_t frozen_at_ns;            /* local time at which its clock froze, or 0 */
     struct sim_out_of_service away;
     uint64_t maintained_ns; /* end of its last maintenance period */
     uint64_t up_sum;        /* sum of the IDs of the members that it has reported up */

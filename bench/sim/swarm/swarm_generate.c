@@ -556,7 +556,7 @@ static void gen_expiring_keys(struct generator *gen)
     repeat_last_action(gen, random_between(gen, 500, 5000), 0);
 }
 
-/* Delete up to 40 keys, enough to make the node publish a manifest (a list of its live keys). */
+/* Delete up to 40 keys. */
 static void gen_deletions(struct generator *gen)
 {
     uint64_t at_ms = random_fault_time(gen, 2000);
@@ -566,7 +566,7 @@ static void gen_deletions(struct generator *gen)
                selector, random_between(gen, 1, 40));
 }
 
-/* Mix stable keys with short-lived ones, whose expiry triggers repeated manifests. */
+/* Mix stable keys with short-lived ones, which leave tombstones when they expire. */
 static void gen_short_lived_keys(struct generator *gen)
 {
     const uint64_t at_ms = random_fault_time(gen, 2000);

@@ -35,7 +35,7 @@ uint64_t *sim_state_latencies(const struct sim_world *world, const struct sim_se
         const struct sim_item *item = &items->all[ver->item];
         uint64_t took_ns = items->reached_ns[(size_t)i * items->share_count + share];
         bool is_refused = ver->held == 0 && ver->reached == 0 && took_ns == SIM_NEVER;
-        if (item->is_event || sim_item_is_manifest(world, item) || is_refused ||
+        if (item->is_event || sim_item_is_run_marker(world, item) || is_refused ||
             !sim_selector_matches(world, selector, item->originator) ||
             (took_ns == SIM_NEVER && is_expiring_or_deleted(world, ver)))
             continue;

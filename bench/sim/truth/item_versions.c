@@ -9,6 +9,7 @@
 #include "bench/sim/world/world.h"
 #include "lib/api/macros.h"
 #include "lib/gossip/items/item.h"
+#include "lib/gossip/log/writer.h"
 
 #define INDEX_CELLS_MIN 64u
 
@@ -104,9 +105,11 @@ static const struct sim_version *version_find(const struct sim_items *items,
     return NULL;
 }
 
-bool sim_item_is_manifest(const struct sim_world *world, const struct sim_item *item)
+bool sim_item_is_run_marker(const struct sim_world *world, const struct sim_item *item)
 {
-    return world->items.versions[item->latest].cold->key_bytes == 0;
+    const struct sl_items_cold *cold = world->items.versions[item->latest].cold;
+    return cold->key_bytes == strlen(SL_RUN_KEY) &&
+           memcmp(cold->text, SL_RUN_KEY, cold->key_bytes) == 0;
 }
 
 const struct sim_version *sim_item_find_invalidation(const struct sim_world *world,
@@ -187,22 +190,28 @@ static void update_tx_backlog(struct sim_world *world, struct sim_version *ver)
     ver->prior_tx_ns = items->total_tx_ns - (items->backlog_end_ns - ver->at_ns);
 }
 
-/*
- * Mark the items that a new manifest (list of live keys) invalidates: the older ones that the
- * originator no longer has. Read the originator's store instead of the manifest, so that an
- * incorrect manifest is detected.
- */
-static void invalidate_older_items(struct sim_items *items, const struct sim_node *originator,
-                                   uint32_t manifest)
+/* The first write of a run that is newer than all earlier writes invalidates the earlier runs. */
+static void invalidate_earlier_runs(struct sim_items *items, struct sim_node *originator,
+                                    uint32_t write)
 {
-    const struct sl_store *store =
-        sl_engine_fast_path_state(originator->engine)->stores[SL_STORE_KV];
-    for (struct sim_item *item = items->all; item < items->all + items->count; item++) {
+    const struct sim_version *first = &items->versions[write];
+    if (first->word < originator->highest_word)
+        return;
+    const bool is_new_run =
+        originator->highest_word != 0 && originator->highest_run != first->cold->run;
+    if (is_new_run)
+        originator->earlier_runs_word = originator->highest_word;
+    originator->highest_word = first->word;
+    originator->highest_run = first->cold->run;
+    for (struct sim_item *item = items->all; is_new_run && item < items->all + items->count;
+         item++) {
         if (item->originator == originator->number && !item->is_event &&
             item->voided_by == SIM_VERSION_NONE &&
-            items->versions[item->latest].word < items->versions[manifest].word &&
-            !sl_items_is_present(sl_table_word(&store->table, item->id)))
-            item->voided_by = manifest;
+            !sl_items_is_present(sl_table_word(
+                &sl_engine_fast_path_state(originator->engine)->stores[SL_STORE_KV]->table,
+                item->id)) &&
+            item->latest != write)
+            item->voided_by = write;
     }
 }
 
@@ -234,8 +243,8 @@ static void on_item_written(void *host, enum sl_store_kind kind, uint64_t word,
     items->version_count++;
     link_version(items, item, number);
     item->voided_by = SIM_VERSION_NONE;
-    if (cold->id == cold->originator_id)
-        invalidate_older_items(items, host, number);
+    if (kind == SL_STORE_KV)
+        invalidate_earlier_runs(items, host, number);
 }
 
 /* ---- coverage: the share of running nodes that have each version ---- */
@@ -357,22 +366,13 @@ static void check_item_change(const struct sim_node *node, const struct sim_item
 }
 
 /*
- * Return true if an earlier run of the originator published a manifest with a higher version, which
- * happens only if its clock was set back. Peers cannot tell that such a manifest is obsolete.
+ * Return true if an earlier run of the originator wrote a higher version, which happens only if its
+ * clock was set back. Peers then take that run for the newer one.
  */
-static bool is_below_obsolete_manifest(const struct sim_world *world,
-                                       const struct sim_node *originator, uint64_t word)
+static bool is_below_earlier_run(const struct sim_node *originator, uint64_t word)
 {
-    const struct sim_items *items = &world->items;
-    const struct sim_item *manifest =
-        item_find(items, world->directory.entries[originator->number].id);
-    if (manifest == NULL)
-        return false;
-    for (uint32_t i = manifest->latest; i != SIM_VERSION_NONE; i = items->versions[i].earlier) {
-        if (world->start_ns + items->versions[i].at_ns < originator->started_ns)
-            return items->versions[i].word > word;
-    }
-    return false;
+    const bool has_caught_up = originator->highest_run == originator->engine->logs->own->head.run;
+    return word < (has_caught_up ? originator->earlier_runs_word : originator->highest_word);
 }
 
 /* Return true if the running originator wrote this version and the key has stayed live since. */
@@ -381,7 +381,7 @@ static bool is_version_still_valid(const struct sim_world *world, const struct s
 {
     const struct sim_node *originator = &world->nodes[item->originator];
     if (originator->state == SIM_NODE_DOWN || sim_node_with_same_name(originator) != NULL ||
-        is_below_obsolete_manifest(world, originator, word))
+        is_below_earlier_run(originator, word))
         return false;
     for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = world->items.versions[i].earlier) {
         const struct sim_version *ver = &world->items.versions[i];
@@ -402,8 +402,8 @@ static void check_dropped_item(const struct sim_node *node, const struct sim_ite
 {
     struct sim_world *world = node->world;
     const uint64_t originator_id = world->directory.entries[item->originator].id;
-    if (is_item_live(before) && !(before & SL_ITEM_HIDDEN) && !item->is_event &&
-        !sim_item_is_manifest(world, item) &&
+    if (is_item_live(before) && !item->is_event &&
+
         sl_word_is_live(sl_view_word(sl_engine_view(node->engine), originator_id)) &&
         !sim_member_can_be_impersonated(world, item->originator) &&
         is_version_still_valid(world, item, before))
@@ -445,6 +445,9 @@ static void on_item_change(void *host, uint64_t id, uint64_t before, uint64_t wo
         sim_policy_on_change(node, id, before, word);
         return;
     }
+    /* The entries of a previous run count as erased. */
+    before = before & SL_ITEM_HIDDEN ? 0 : before;
+    word = word & SL_ITEM_HIDDEN ? 0 : word;
     item->live += is_item_live(word);
     item->live -= is_item_live(before);
     if (word == 0) {
@@ -489,7 +492,7 @@ static void release_items(struct sim_node *node, const struct sl_store *store)
 {
     for (uint32_t slot = 0; store != NULL && slot < store->used_slots; slot++) {
         uint64_t word = sl_store_slot_word(store, slot);
-        if (word == 0)
+        if (word == 0 || word & SL_ITEM_HIDDEN)
             continue;
         struct sim_item *item = item_find(&node->world->items, sl_store_slot_id(store, slot));
         if (item == NULL) /* skip items that the adversary forged */
@@ -547,9 +550,8 @@ uint32_t sim_count_kv_converged(const struct sim_world *world, uint32_t *total)
         for (uint32_t i = 0; i < world->scenario->node_count; i++) {
             if (world->nodes[i].state == SIM_NODE_DOWN || sim_is_revoked(world, i))
                 continue;
-            const struct sl_store *store = node_store(&world->nodes[i], SL_STORE_KV);
             *total += pass;
-            uint64_t own = store == NULL ? 0 : store->totals.hash;
+            uint64_t own = sl_logs_state_hash(world->nodes[i].engine);
             if (pass == 1) {
                 equal += own == hash;
             } else if (lead == 0) {

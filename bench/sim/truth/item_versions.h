@@ -44,7 +44,7 @@ struct sim_item {
     uint32_t latest;     /* index of the highest version */
     uint32_t originator; /* node that writes the item */
     uint32_t live;       /* running nodes that have an undeleted version of the item */
-    uint32_t voided_by;  /* manifest version that invalidated it, or SIM_VERSION_NONE */
+    uint32_t voided_by;  /* first write of a later run, or SIM_VERSION_NONE */
     bool is_event;
     uint64_t *reported; /* bitmap of nodes that reported this event since they started */
 };
@@ -77,9 +77,9 @@ void sim_items_on_node_stop(struct sim_node *node);
 void sim_items_update_coverage(struct sim_world *world);
 /* Record that node `viewer` reported a user event, and check for duplicates. */
 void sim_items_on_user_event(struct sim_node *viewer, const struct sl_event *event);
-/* Return true if the item is part of a manifest, which is a member's list of its live keys. */
-bool sim_item_is_manifest(const struct sim_world *world, const struct sim_item *item);
-/* Return the deletion or manifest that invalidated the item, or NULL. */
+/* Return true for the tombstone with which a restarted member that has no keys starts its log. */
+bool sim_item_is_run_marker(const struct sim_world *world, const struct sim_item *item);
+/* Return the deletion or restart that invalidated the item, or NULL. */
 const struct sim_version *sim_item_find_invalidation(const struct sim_world *world,
                                                      const struct sim_item *item);
 /*

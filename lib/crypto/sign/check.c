@@ -6,12 +6,14 @@
 #include "lib/store/view/view.h"
 #include "lib/wire/heartbeat_key.h"
 #include "lib/wire/input.h"
+#include "lib/wire/log_record.h"
 #include "lib/wire/record_prefix.h"
 #include "lib/wire/state_record.h"
 
 bool sl_sign_must_defer_frame(uint8_t frame_type)
 {
-    return frame_type == SL_FRAME_SYNC || frame_type == SL_FRAME_STATE;
+    return frame_type == SL_FRAME_SYNC || frame_type == SL_FRAME_STATE ||
+           frame_type == SL_FRAME_LOG;
 }
 
 bool sl_sign_must_verify_record(const uint8_t *record, bool members_sign)
@@ -33,6 +35,13 @@ static uint32_t next_record(struct sl_record_cursor *cursor)
     return length;
 }
 
+/* Parse the record if it is a range of a change log whose entries must be verified. */
+static bool read_signed_range(const struct sl_credentials *credentials, const uint8_t *record,
+                              uint32_t length, struct sl_range *out)
+{
+    return credentials != NULL && *record == SL_RECORD_RANGE && sl_range_read(record, length, out);
+}
+
 uint32_t sl_sign_count_signatures(const struct sl_input *input,
                                   const struct sl_credentials *credentials)
 {
@@ -41,7 +50,10 @@ uint32_t sl_sign_count_signatures(const struct sl_input *input,
     uint32_t length, count = 0;
     while ((length = next_record(&cursor)) != 0) {
         const uint8_t *record = cursor.at - length;
-        if (sl_sign_must_verify_record(record, credentials != NULL))
+        struct sl_range range;
+        if (read_signed_range(credentials, record, length, &range))
+            count += range.entry_count;
+        else if (sl_sign_must_verify_record(record, credentials != NULL))
             count += has_certificates && *record == SL_RECORD_ALIVE ? 2 : 1;
     }
     return count;
@@ -165,7 +177,30 @@ static bool verify_item(struct sl_sign_check *verifier, uint64_t wall_us, uint8_
 }
 
 /*
- * Verify a policy record with the authority's key. Reject deletions, TTLs, and manifests, because
+ * Verify each entry of a range as the record that its writer signed. An entry that fails is left in
+ * place as unsigned, so that the engine rejects it without losing the others.
+ */
+static void verify_range(struct sl_sign_check *verifier, uint64_t wall_us, uint8_t *entries,
+                         struct sl_range *range)
+{
+    const uint8_t *first = range->entries.at;
+    struct sl_state_record entry;
+    for (uint8_t *at = entries; sl_range_next_entry(range, &entry);
+         at = entries + (range->entries.at - first)) {
+        uint8_t record[SL_STATE_BYTES_MAX];
+        entry.id = sl_item_id(&verifier->cluster, entry.originator_id, entry.text, entry.key_bytes);
+        const uint32_t length =
+            sl_state_record_write(record, sizeof(record), SL_RECORD_STATE, &entry);
+        if (verify_item(verifier, wall_us, record, length) &&
+            sl_state_record_read(record, length, &entry))
+            sl_log_entry_write(at, &entry); /* with the clamped TTL */
+        else
+            sl_log_entry_ignore_signature(at);
+    }
+}
+
+/*
+ * Verify a policy record with the authority's key. Reject deletions and TTLs, because
  * each of them could undo a revocation.
  */
 static bool verify_policy_record(struct sl_sign_check *verifier, const uint8_t *record,
@@ -233,6 +268,9 @@ void sl_sign_check_input(struct sl_sign_check *verifier, uint64_t wall_us, struc
         uint8_t *record = input->records + (cursor.at - length - input->records);
         bool is_checked = sl_sign_must_verify_record(record, verifier->credentials != NULL);
         uint32_t kept = keep_unsigned ? length : 0;
+        struct sl_range range;
+        if (read_signed_range(verifier->credentials, record, length, &range))
+            verify_range(verifier, wall_us, record + SL_RANGE_HEAD_BYTES, &range);
         if (is_checked)
             kept = filter_record(verifier, wall_us, record, length);
         input->refused_count = (uint16_t)(input->refused_count + (is_checked && kept == 0));

@@ -34,13 +34,17 @@ static void compare_store_summary(struct sl_engine *e, const struct sl_input *in
 {
     struct sl_summary summary;
     struct sl_items *items;
-    sl_orphans_handle_summary(e, input);
     if (sl_summary_read(input->records, input->records + input->records_bytes, &summary) &&
         summary.kind > SL_STORE_MEMBERS && summary.kind < SL_STORE_KINDS &&
         (items = sl_items_get_store(e, (enum sl_store_kind)summary.kind)) != NULL)
         sl_sync_check_store_hash(
             e, (enum sl_store_kind)summary.kind, input->header.sender_id, &input->from,
             summary.hash, summary.unsettled + (uint32_t)sl_meter_sum(&items->changes, e->now_ns));
+}
+
+static bool is_solicited(const struct sl_engine *e, const struct sl_input *input)
+{
+    return sl_sync_is_reply(e, input) || sl_log_is_reply(e, input);
 }
 
 static bool has_signed_records(const struct sl_engine *e)
@@ -60,6 +64,8 @@ static bool has_signed_records(const struct sl_engine *e)
 
 static bool is_state_gossip(const struct sl_input *input)
 {
+    if (input->header.type == SL_FRAME_LOG)
+        return true;
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     const uint32_t length = sl_record_next_transitive(&cursor);
     const uint8_t *record = cursor.at - length;
@@ -75,7 +81,7 @@ static bool is_state_gossip(const struct sl_input *input)
 static void submit_verification(struct sl_engine *e, const struct sl_input *input,
                                 uint32_t signatures)
 {
-    const bool is_reply = sl_sync_is_reply(e, input);
+    const bool is_reply = is_solicited(e, input);
     const struct sl_cpu_account account = sl_work_select_cpu_account(e, input, is_reply);
     if (is_state_gossip(input) && !sl_cpu_has_reserve(account, e->now_ns, RESERVED_BURST_NS))
         sl_engine_count_drop(e, SL_DROP_CPU_BUDGET);
@@ -98,7 +104,7 @@ static bool handle_signed_input(struct sl_engine *e, const struct sl_input *inpu
             submit_verification(e, input, signatures);
         return signatures > 0 && is_held;
     }
-    sl_cpu_refund(sl_work_select_cpu_account(e, input, sl_sync_is_reply(e, input)),
+    sl_cpu_refund(sl_work_select_cpu_account(e, input, is_solicited(e, input)),
                   input->skipped_count * (SL_COST_VERIFY_NS - COST_SKIPPED_NS));
     sl_counter_add(&e->counters.drops[SL_DROP_CLAIM_UNSIGNED], input->refused_count);
     if (is_held)
@@ -132,13 +138,18 @@ static void handle_input(struct sl_engine *e, const struct sl_input *input)
     e->replied_bytes = 0;
     sl_clock_skew_observe(e, input, sl_engine_max_queue_delay_ns(e));
     SL_MODULES_WITH (sl_modules, consume_frame, m) {
-        if (m->consume_frame(e, input))
+        if (input->header.type != SL_FRAME_LOG && m->consume_frame(e, input))
             return;
     }
     if (input->has_transitives && !input->is_checked)
         sl_events_request_unknown_originator(e, input);
     if (has_signed_records(e) && handle_signed_input(e, input))
         return;
+    /* Workers do not filter the records of a LOG frame, so nothing else may read them. */
+    if (input->header.type == SL_FRAME_LOG) {
+        sl_replication_handle_frame(e, input);
+        return;
+    }
     sl_records_merge(e, input);
     if (input->has_transitives)
         sl_records_merge_items(e, input);
@@ -188,6 +199,8 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
     for (int kind = SL_STORE_KV; kind < SL_STORE_KINDS; kind++)
         more |= sl_items_needs_reclaim(e->stores[kind]) &&
                 sl_items_reclaim(e, (enum sl_store_kind)kind);
+    if (e->logs != NULL && sl_items_needs_reclaim(&e->logs->heads))
+        more |= sl_store_reclaim(&e->logs->heads, SL_STEP_RECLAIM_MAX);
     more |= e->is_expired != NULL && sl_cert_expiry_poll(e);
     more |= sl_up_events_report(e);
     if (e->has_changed) {

@@ -193,6 +193,7 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
     sl_engine_set_phase(e, SL_PHASE_STANDALONE);
     e->gossip->own_item = sl_item(SL_ITEM_MEMBER, e->self_slot);
     sl_pmtu_create(e);
+    sl_replication_start(e);
     start_timers(e);
     sl_signing_change_start(e);
     return e;

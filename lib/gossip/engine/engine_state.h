@@ -14,6 +14,7 @@
 #include "lib/gossip/kv/kv.h"
 #include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/services.h"
+#include "lib/gossip/log/replication.h"
 #include "lib/gossip/sync/sync_state.h"
 
 /* One allocation that holds the engine and the component states that it points to. */

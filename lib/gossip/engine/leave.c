@@ -8,8 +8,8 @@
 
 #include "lib/api/macros.h"
 
-/* Maximum time spent gossiping LEFT before the node stops anyway. */
-#define LEAVE_NS_MAX SL_SECOND_NS
+/* Time without progress after which a leaving node stops anyway. */
+#define LEAVE_IDLE_NS SL_SECOND_NS
 
 /*
  * LEFT is not acknowledged, so its delivery is inferred from incoming traffic. The record is
@@ -49,6 +49,9 @@ static void finish_leaving(struct sl_engine *e)
                      __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.leave_incomplete, e->peers.count > 0 && has_unsent_events(e),
                      __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.leave_unconfirmed_changes,
+                     e->peers.count > 0 ? sl_replication_count_unconfirmed(e) : 0,
+                     __ATOMIC_RELAXED);
     sl_engine_set_phase(e, SL_PHASE_LEFT);
     sl_member_emit_event(e, SL_EVENT_SELF_LEFT, SL_SLOT_NONE, e->self_word, 0, 0);
 }
@@ -72,6 +75,8 @@ int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
     if (sl_word_is_acceptable(e->self_word))
         sl_gossip_disseminate(e, e->self_slot, SL_RECORD_LEFT, SL_CLASS_REFUTATION, 0);
     ping_random_peer(e);
+    if (e->logs != NULL)
+        sl_logs_schedule(e, SL_LOG_TIMER_STREAMS, 0);
     sl_timer_set(&e->timers, &e->leave->timer, now_ns);
     return 0;
 }
@@ -83,14 +88,31 @@ int sl_command_leave(struct sl_engine *e, uint64_t now_ns, const void *none, uin
     return sl_engine_leave(e, now_ns);
 }
 
+static bool is_flushed(const struct sl_engine *e)
+{
+    return !has_unsent_events(e) && (e->logs == NULL || sl_streams_are_flushed(e));
+}
+
+/* A leave goes on for longer only while it delivers keys or events. */
+static bool has_timed_out(const struct sl_engine *e)
+{
+    uint64_t progress_ns = e->leave->started_ns;
+    if (has_unsent_events(e))
+        progress_ns = e->now_ns;
+    else if (!is_flushed(e))
+        progress_ns = SL_MAX(progress_ns, e->logs->streams.confirmed_ns);
+    return e->now_ns - progress_ns >= LEAVE_IDLE_NS ||
+           e->now_ns - e->leave->started_ns >= SL_LEAVE_NS_MAX;
+}
+
 void sl_leave_handle_timer(struct sl_engine *e)
 {
     bool is_disseminated =
         sl_rumors_item_traffic_class(&e->gossip->rumors, e->self_slot) == SL_CLASS_COUNT;
-    bool is_done = (is_disseminated && !has_unsent_events(e)) || e->peers.count == 0;
+    bool is_done = (is_disseminated && is_flushed(e)) || e->peers.count == 0;
     SL_MODULES_WITH (sl_modules, delays_leave, m)
         is_done &= !m->delays_leave(e);
-    if (is_done || e->now_ns - e->leave->started_ns >= LEAVE_NS_MAX) {
+    if (is_done || has_timed_out(e)) {
         finish_leaving(e);
         return;
     }

@@ -9,6 +9,9 @@ static void enter_member_phase(struct sl_engine *e)
     e->validated_ns = 0;
     sl_engine_set_phase(e, SL_PHASE_MEMBER);
     e->up.slots_left = 0; /* emit no initial `up` events */
+    sl_catchup_handle_bootstrap(e);
+    if (e->logs != NULL)
+        e->logs->catchup.state = SL_CATCHUP_DONE;
 }
 
 int sl_engine_preload(struct sl_engine *e, const struct sl_preload_member *members, uint32_t count)
@@ -54,6 +57,11 @@ void sl_engine_preload_clone(struct sl_engine *e, const struct sl_engine *other)
     e->self_slot = sl_view_find(e->view, e->self_id, &word);
     SL_ASSERT(e->self_slot != SL_SLOT_NONE && word == e->self_word);
     e->gossip->own_item = sl_item(SL_ITEM_MEMBER, e->self_slot);
+    if (e->logs != NULL) { /* this node's log is the first, and is still empty */
+        e->logs->writers[e->logs->own->writer_slot].open_index = 0;
+        e->logs->writers[e->self_slot].open_index = 1;
+        e->logs->own->writer_slot = e->self_slot;
+    }
     sl_peers_remove(&e->peers, e->self_slot);
     sl_peers_add(&e->peers, other->self_slot, &e->random);
     sl_view_mark_validated(e->view, other->self_slot);

@@ -252,7 +252,8 @@ void sl_records_merge_items(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     uint32_t length;
-    const struct sl_merge_source source = {input->is_checked, is_sync_frame(input)};
+    const struct sl_merge_source source = {input->is_checked, is_sync_frame(input),
+                                           input->header.sender_id, sl_replica_merge_entry};
     if (confirm_events(e, input))
         sl_items_merge(e, input->records, input->records_bytes, source);
     while ((length = sl_record_next_transitive(&cursor)) != 0) {

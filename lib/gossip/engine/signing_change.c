@@ -48,13 +48,12 @@ static bool request_next_unsigned_claim(struct sl_engine *e, struct sl_signing_c
 
 static void finish_scan(struct sl_engine *e, struct sl_signing_change *migration)
 {
-    struct sl_items *state = sl_items_get_store(e, SL_STORE_KV);
     if (migration->has_found) {
         migration->has_written_state = false;
     } else if (!migration->has_written_state) {
         migration->has_written_state = true;
-        if (state != NULL)
-            sl_manifest_republish_local_items(e, state);
+        if (e->logs != NULL)
+            sl_writer_republish(e);
     }
     migration->has_found = false;
     migration->next_slot = 0;

@@ -43,7 +43,7 @@ static const struct {
 };
 
 /* Timer kinds with several instances. They are numbered after the single timers. */
-enum { PROBE, SESSION, PULL, SUSPICION, ROUND, SWEEP, EXTRA_ROUND };
+enum { PROBE, SESSION, PULL, SUSPICION, ROUND, SWEEP, EXTRA_ROUND, LOG };
 
 static void run_item_round(struct sl_engine *e, uint32_t kind)
 {
@@ -68,13 +68,14 @@ static void (*const indexed[])(struct sl_engine *e, uint32_t index) = {
     [ROUND] = run_item_round, /* the index of item timers is an enum sl_store_kind */
     [SWEEP] = run_item_sweep,
     [EXTRA_ROUND] = run_extra_item_round,
+    [LOG] = sl_replication_handle_timer,
 };
 
 uint32_t sl_engine_timer_count(const struct sl_engine *e)
 {
     uint32_t count = (uint32_t)SL_COUNT_OF(single) + SL_PROBES_MAX +
                      SL_STORE_KINDS * (4 + sl_sync_max_exchanges(e->config.max_members)) +
-                     e->config.max_suspicions;
+                     e->config.max_suspicions + sl_replication_timer_count(&e->config);
     SL_MODULES_WITH (sl_modules, count_timers, m)
         count += m->count_timers(&e->config);
     return count;
@@ -100,6 +101,8 @@ void sl_engine_init_timers(struct sl_engine *e)
     }
     for (uint32_t i = 0; i < e->config.max_suspicions; i++)
         init_timer(&e->detect->suspicions[i].timer, SUSPICION, i);
+    for (uint32_t i = 0; e->logs != NULL && i < SL_LOG_TIMERS; i++)
+        init_timer(&e->logs->timers[i], LOG, i);
     for (uint32_t kind = SL_STORE_KV; kind < SL_STORE_KINDS; kind++) {
         struct sl_items *items = sl_items_get_store(e, (enum sl_store_kind)kind);
         if (items == NULL)

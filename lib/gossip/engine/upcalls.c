@@ -19,6 +19,15 @@ const struct sl_module *const sl_modules[] = {SL_MODULES(MODULE) NULL};
 void (*const sl_items_validate_peer)(struct sl_engine *e,
                                      uint32_t slot) = sl_probe_validate_address;
 
+static uint64_t pair_key_id(const struct sl_engine *e, uint32_t slot)
+{
+    return e->evidence.is_signed && !sl_reply_auth_needs_pairing(e, slot)
+               ? sl_view_slot_id(e->view, slot)
+               : 0;
+}
+
+uint64_t (*const sl_log_pair_key_id)(const struct sl_engine *e, uint32_t slot) = pair_key_id;
+
 static void notify_modules(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     SL_MODULES_WITH (sl_modules, member_changed, m)
@@ -30,4 +39,5 @@ const sl_member_observer_fn sl_member_observers[] = {sl_cert_expiry_observe,  sl
                                                      sl_join_observe,         notify_modules,
                                                      sl_service_observe,      sl_pending_observe,
                                                      sl_reachability_observe, NULL};
-const sl_member_observer_fn sl_member_liveness_observers[] = {sl_originators_observe, NULL};
+const sl_member_observer_fn sl_member_liveness_observers[] = {sl_replication_observe,
+                                                              sl_originators_observe, NULL};

@@ -25,15 +25,21 @@ struct sl_items_cold {
      */
     uint32_t version_low;
     uint64_t originator_id;
-    uint32_t expires_ms; /* engine time modulo 2^32; valid only if has_ttl */
+    uint64_t hash; /* these three are 0 unless the item is a log entry (struct sl_state_record) */
+    uint32_t run, digest;
+    uint32_t expires_ms; /* engine time modulo 2^32; without a TTL, the time of arrival */
     uint8_t hops;
     uint8_t key_bytes : 6;
     uint8_t has_ttl : 1;
     uint8_t is_number : 1;
-    uint16_t value_bytes : 15;
+    uint16_t value_bytes : 14;
+    uint16_t is_tombstone : 1; /* the originator deleted the item */
     uint16_t is_signed : 1;
     char text[]; /* key, value; then SL_STATE_TAIL_BYTES if it is signed */
 };
+
+/* Bytes that each item counts toward the limit of its store, in addition to its key and value. */
+#define SL_ITEM_OVERHEAD_BYTES 32
 
 #define SL_ITEMS_COLD_BYTES_MAX \
     (sizeof(struct sl_items_cold) + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX)

@@ -58,45 +58,29 @@ void sl_expiry_remove(struct sl_items *items, uint32_t slot)
     items->expiring_count--;
 }
 
-bool sl_expiry_confirm(struct sl_engine *e, struct sl_items *items,
-                       const struct sl_state_record *record)
+/* Return the work done, relative to sweeping one item. */
+static uint32_t check_item_expiry(struct sl_engine *e, struct sl_items *items, uint32_t slot)
 {
-    uint64_t word;
-    const uint32_t slot = sl_store_find(&items->store, record->id, &word);
-    if (items->config.kept_ms != 0 || slot == SL_SLOT_NONE || word & SL_ITEM_DELETED)
-        return false;
-    const struct sl_state_record stored =
-        sl_items_to_record(sl_items_cold(items, slot, record->id, word), word, e->now_ns);
-    if (record->word != (stored.word | SL_ITEM_DELETED) || !stored.has_ttl || stored.tail == NULL ||
-        stored.originator_id == e->self_id)
-        return false;
-    const uint64_t signed_end_us = sl_item_version(word) + sl_be32_load(stored.tail) * 1000ull;
-    if (sl_engine_wall_us(e) < signed_end_us)
-        return false;
-    sl_items_expire(e, items, slot);
-    return true;
-}
-
-static void check_item_expiry(struct sl_engine *e, struct sl_items *items, uint32_t slot)
-{
-    uint64_t id = sl_store_slot_id(&items->store, slot),
-             word = sl_store_slot_word(&items->store, slot);
-    const struct sl_items_cold *cold = word == 0 ? NULL : sl_items_cold(items, slot, id, word);
-    if (cold == NULL || !cold->has_ttl)
-        return;
-    uint32_t left_ms = sl_items_ttl_left_ms(cold, e->now_ns);
+    const uint64_t word = sl_store_slot_word(&items->store, slot);
+    const struct sl_items_cold *cold = sl_items_slot_cold(items, slot);
+    const uint32_t left_ms = sl_items_ttl_left_ms(cold, e->now_ns);
+    if (word & SL_ITEM_HIDDEN)
+        return 1;
     if (left_ms > 0) {
         sl_expiry_add(e, items, slot, left_ms);
-    } else if (!(word & SL_ITEM_DELETED)) {
-        sl_items_expire(e, items, slot);
+    } else if (items->config.delete_expired != NULL && cold->originator_id == e->self_id) {
+        if (!items->config.delete_expired(e, slot))
+            sl_expiry_add(e, items, slot, 0);
+        return sl_items_publish_cost(e);
+    } else if (sl_items_is_past_retention(items, cold, word, e->now_ns)) {
+        sl_items_erase(e, items, slot);
+    } else {
+        if (sl_items_is_present(word))
+            sl_items_expire(e, items, slot);
         if (items->config.kept_ms != 0)
             sl_expiry_add(e, items, slot, items->config.kept_ms);
-    } else if (sl_items_is_past_retention(items, cold, word, e->now_ns)) {
-        sl_originators_schedule_sweep(e, items,
-                                      sl_items_find_originator(items, cold->originator_id));
-    } else if (items->config.kept_ms != 0) {
-        sl_expiry_add(e, items, slot, items->config.kept_ms);
     }
+    return 1;
 }
 
 /* Process due items, decrementing the work budget *work_left. Return true if more are due. */
@@ -105,10 +89,11 @@ static bool sweep_expired_items(struct sl_engine *e, struct sl_items *items, uin
     uint64_t now_s = e->now_ns / SL_SECOND_NS;
     while (items->expiring_count > 0 && items->expired_s <= now_s) {
         uint32_t *first = &items->expiring[items->expired_s % SL_EXPIRY_BUCKETS];
-        for (; *first != 0 && *work_left > 0; --*work_left) {
+        while (*first != 0 && *work_left > 0) {
             const uint32_t slot = *first - 1;
             sl_expiry_remove(items, slot);
-            check_item_expiry(e, items, slot);
+            const uint32_t work = check_item_expiry(e, items, slot);
+            *work_left -= SL_MIN(work, *work_left);
         }
         if (*first != 0)
             return true;
@@ -125,11 +110,8 @@ static bool sweep_expired_items(struct sl_engine *e, struct sl_items *items, uin
 void sl_items_sweep(struct sl_engine *e, struct sl_items *items)
 {
     uint32_t work_left = ITEMS_PER_STEP;
-    bool more = sl_eviction_sweep(e, items, &work_left);
-    more |= sl_originators_sweep(e, items, &work_left);
+    bool more = sl_originators_sweep(e, items, &work_left);
     more |= sweep_expired_items(e, items, &work_left);
-    sl_manifest_start_if_needed(e, items);
-    more |= sl_manifest_sweep(e, items, &work_left);
     if (more)
         sl_items_schedule_sweep(e, items);
     else

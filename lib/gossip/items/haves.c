@@ -25,16 +25,6 @@ static void send_wanted_items(struct sl_engine *e, struct sl_items *items,
     sl_engine_send_reply(e, input, &buffer, length, sl_items_traffic_class(items), 0);
 }
 
-/*
- * After a stall, the RX queue holds old item requests (WANTs) and their retries. Serving them all
- * would exceed the requesters' bandwidth limits, so ignore them and wait for fresh retries.
- */
-static bool is_draining_backlog(const struct sl_engine *e)
-{
-    const uint64_t round_ns = e->config.gossip_interval_ns;
-    return e->stall_duration_ns > round_ns && e->now_ns - e->resumed_ns < round_ns / 2;
-}
-
 void sl_haves_handle_frame(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
@@ -54,7 +44,7 @@ void sl_haves_handle_frame(struct sl_engine *e, const struct sl_input *input)
             sl_wants_request_missing(e, items, slot, input, &haves);
         else if (!sl_engine_is_source_validated(e, input))
             sl_items_validate_peer(e, slot); /* validate the sender so that its retry is served */
-        else if (!is_draining_backlog(e))
+        else if (!sl_engine_is_draining_backlog(e))
             send_wanted_items(e, items, input, &haves);
     }
 }

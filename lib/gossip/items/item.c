@@ -14,11 +14,15 @@ void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record
     cold->version_low = (uint32_t)sl_item_version(record->word);
     cold->originator_id = record->originator_id;
     cold->expires_ms = sl_items_time_ms(now_ns) + record->left_ms;
+    cold->hash = record->hash;
+    cold->run = record->run;
+    cold->digest = record->digest;
     cold->hops = record->hops;
     cold->key_bytes = (unsigned)record->key_bytes & SL_KEY_BYTES_MAX;
     cold->has_ttl = record->has_ttl;
     cold->is_number = record->is_number;
-    cold->value_bytes = (unsigned)record->value_bytes & 0x7fffu;
+    cold->value_bytes = (unsigned)record->value_bytes & 0x3fffu;
+    cold->is_tombstone = (record->word & SL_ITEM_DELETED) != 0;
     cold->is_signed = record->tail != NULL;
     size_t text_bytes = (size_t)record->key_bytes + record->value_bytes;
     sl_copy_short(cold->text, record->text, text_bytes);
@@ -26,17 +30,16 @@ void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record
         memcpy(cold->text + text_bytes, record->tail, SL_STATE_TAIL_BYTES);
 }
 
-static uint64_t local_word(const struct sl_items *items, uint32_t originator_slot, uint64_t word)
+static uint64_t local_word(const struct sl_state_record *record)
 {
-    return sl_items_apply_hidden_flag(items, word,
-                                      sl_items_is_originator_live(items, originator_slot));
+    return record->word | record->local_status;
 }
 
 static void notify_change(struct sl_engine *e, struct sl_items *items,
                           struct sl_items_change change)
 {
-    if (change.cold->key_bytes > 0)
-        items->config.changed(e, items, &change);
+
+    items->config.changed(e, items, &change);
 }
 
 static void notify_simulator(const struct sl_items *items, uint64_t id, uint64_t before,
@@ -48,16 +51,30 @@ static void notify_simulator(const struct sl_items *items, uint64_t id, uint64_t
 }
 
 /*
- * Update the count of this node's tombstones, which determines when they are garbage-collected
- * (manifest.h). `before` and `after` are the item's state words, or 0 if it does not exist.
+ * Add an item to the usage counters if `sign` is 1, or subtract it if `sign` is -1. `originator` is
+ * NULL if it has been reaped.
  */
-static void count_local_tombstones(const struct sl_engine *e, struct sl_items *items,
-                                   uint64_t originator_id, uint64_t before, uint64_t after)
+static void count_usage(const struct sl_engine *e, struct sl_items *items,
+                        struct sl_originator *originator, const struct sl_items_cold *cold,
+                        uint64_t word, int sign)
 {
-    if (originator_id != e->self_id)
+    const int64_t bytes = sign * (int64_t)sl_items_text_bytes(cold, word);
+    items->text_bytes += (uint64_t)bytes;
+    if (originator == NULL || !sl_items_uses_quota(cold, word))
         return;
-    items->local_tombstones += (uint32_t)((after & SL_ITEM_DELETED) != 0);
-    items->local_tombstones -= (uint32_t)((before & SL_ITEM_DELETED) != 0);
+    originator->bytes += (uint32_t)bytes;
+    originator->live_count += (uint32_t)sign;
+    if (items->config.compute_digest != NULL && sl_items_is_present(word))
+        originator->digest += (uint32_t)sign * items->config.compute_digest(e, cold);
+}
+
+/* Return NULL if the item is on the list of reaped members' items (originators.h). */
+static struct sl_originator *find_originator(const struct sl_items *items,
+                                             const struct sl_items_cold *cold)
+{
+    const uint32_t slot = sl_items_find_originator(items, cold->originator_id);
+    return slot != SL_SLOT_NONE && items->originators[slot].first != 0 ? &items->originators[slot]
+                                                                       : NULL;
 }
 
 static void link_to_originator(struct sl_items *items, struct sl_originator *originator,
@@ -66,8 +83,30 @@ static void link_to_originator(struct sl_items *items, struct sl_originator *ori
     __atomic_store_n(&items->next_by_originator[slot], originator->first, __ATOMIC_RELAXED);
     if (originator->first == 0)
         originator->last = slot + 1;
+    else
+        items->previous_by_originator[originator->first - 1] = slot + 1;
     __atomic_store_n(&originator->first, slot + 1, __ATOMIC_RELEASE);
     originator->item_count++;
+}
+
+/* The item keeps its forward link, which a reader may be about to follow. */
+static void unlink_item(struct sl_items *items, struct sl_originator *originator, uint32_t slot)
+{
+    const uint32_t previous = items->previous_by_originator[slot];
+    const uint32_t next = items->next_by_originator[slot];
+    uint32_t *first = originator != NULL ? &originator->first : &items->detached_head;
+    __atomic_store_n(previous != 0 ? &items->next_by_originator[previous - 1] : first, next,
+                     __ATOMIC_RELEASE);
+    items->previous_by_originator[slot] = 0;
+    if (next != 0)
+        items->previous_by_originator[next - 1] = previous;
+    if (originator == NULL)
+        return;
+    if (originator->tags_from == slot + 1)
+        __atomic_store_n(&originator->tags_from, next, __ATOMIC_RELEASE);
+    if (next == 0)
+        originator->last = previous;
+    originator->item_count--;
 }
 
 static enum sl_items_result errno_to_result(int error)
@@ -87,8 +126,7 @@ static enum sl_items_result insert_item(struct sl_engine *e, struct sl_items *it
     if (reservation.cold != 0)
         sl_items_init_cold(sl_cold_pool_ptr(&items->store.pool, reservation.cold), record,
                            e->now_ns);
-    sl_store_add(&items->store, &reservation, record->id,
-                 local_word(items, ref->originator_slot, record->word));
+    sl_store_add(&items->store, &reservation, record->id, local_word(record));
     link_to_originator(items, &items->originators[ref->originator_slot], reservation.slot);
     if (items->config.is_tag != NULL && items->config.is_tag(record->text, record->key_bytes))
         __atomic_store_n(&items->originators[ref->originator_slot].tags_from, reservation.slot + 1,
@@ -110,8 +148,7 @@ static enum sl_items_result replace_item(struct sl_engine *e, struct sl_items *i
     }
     /* The state word stays the same if the record won a tie-break between equal versions. */
     if (record->word > ref->stored_word)
-        sl_store_advance_word(&items->store, ref->slot,
-                              local_word(items, ref->originator_slot, record->word));
+        sl_store_advance_word(&items->store, ref->slot, local_word(record));
     return SL_ITEMS_STORED;
 }
 
@@ -141,7 +178,10 @@ static void notify_write(struct sl_engine *e, struct sl_items *items, const stru
                                      .is_new = before == NULL,
                                      .is_same = was_live && has_same_value(before, after)});
     else if (was_live)
-        notify_change(e, items, (struct sl_items_change){.type = SL_ITEMS_DELETE, before, word});
+        notify_change(
+            e, items,
+            (struct sl_items_change){
+                .type = after->has_ttl ? SL_ITEMS_EXPIRE : SL_ITEMS_DELETE, before, word});
 }
 
 enum sl_items_result sl_items_insert_or_replace(struct sl_engine *e, struct sl_items *items,
@@ -154,22 +194,13 @@ enum sl_items_result sl_items_insert_or_replace(struct sl_engine *e, struct sl_i
     if (result != SL_ITEMS_STORED)
         return result;
     struct sl_originator *originator = &items->originators[ref->originator_slot];
-    uint32_t before_bytes = sl_items_text_bytes(before, ref->stored_word);
     const struct sl_items_cold *after = sl_items_cold(items, ref->slot, record->id, record->word);
-    uint32_t after_bytes = sl_items_text_bytes(after, record->word);
-    if (originator->item_count == 1 || sl_items_coarse_timestamp(record->word) > originator->latest)
-        originator->latest = sl_items_coarse_timestamp(record->word);
-    originator->digest += sl_items_item_digest(e, items, after, record->word) -
-                          sl_items_item_digest(e, items, before, ref->stored_word);
-    originator->bytes += after_bytes - before_bytes;
-    originator->live_count +=
-        sl_items_is_live_key(after, record->word) - sl_items_is_live_key(before, ref->stored_word);
-    items->text_bytes += (uint64_t)after_bytes - before_bytes;
-    count_local_tombstones(e, items, record->originator_id, ref->stored_word, record->word);
+    count_usage(e, items, originator, before, ref->stored_word, -1);
+    count_usage(e, items, originator, after, local_word(record), 1);
     sl_meter_add(&items->changes, e->now_ns, 1);
     __atomic_store_n(&items->clock_ns, e->now_ns, __ATOMIC_RELAXED);
-    notify_simulator(items, record->id, ref->stored_word, record->word);
-    notify_write(e, items, ref, record->word, before, after);
+    notify_simulator(items, record->id, ref->stored_word, local_word(record));
+    notify_write(e, items, ref, local_word(record), before, after);
     return SL_ITEMS_STORED;
 }
 
@@ -195,27 +226,32 @@ static void shrink_tombstone(struct sl_engine *e, struct sl_items *items, uint32
     sl_store_cold_replace(&items->store, slot, reference);
 }
 
+static void add_local_status(struct sl_engine *e, struct sl_items *items, uint32_t slot,
+                             uint32_t status, enum sl_items_change_type change)
+{
+    const uint64_t word = sl_store_slot_word(&items->store, slot);
+    const struct sl_items_cold *cold = sl_items_slot_cold(items, slot);
+    struct sl_originator *originator = find_originator(items, cold);
+    count_usage(e, items, originator, cold, word, -1);
+    count_usage(e, items, originator, cold, word | status, 1);
+    sl_rumors_remove(&items->rumors, slot);
+    sl_store_set_local_status(&items->store, slot, word | status);
+    notify_simulator(items, cold->id, word, word | status);
+    if (sl_items_is_present(word))
+        notify_change(e, items, (struct sl_items_change){.type = change, cold, word});
+}
+
+void sl_items_hide(struct sl_engine *e, struct sl_items *items, uint32_t slot)
+{
+    add_local_status(e, items, slot, SL_ITEM_DELETED | SL_ITEM_HIDDEN, SL_ITEMS_ERASE);
+}
+
+/* Mark the item first, so that no reader mistakes the shrunken record for a live item. */
 void sl_items_expire(struct sl_engine *e, struct sl_items *items, uint32_t slot)
 {
-    uint64_t id = sl_store_slot_id(&items->store, slot),
-             word = sl_store_slot_word(&items->store, slot);
-    const struct sl_items_cold *cold = sl_items_cold(items, slot, id, word);
-    uint32_t originator_slot = sl_items_find_originator(items, cold->originator_id);
-    if (originator_slot != SL_SLOT_NONE) {
-        items->originators[originator_slot].bytes -= sl_items_text_bytes(cold, word);
-        items->originators[originator_slot].live_count -= sl_items_is_live_key(cold, word);
-    }
-    items->text_bytes -= sl_items_text_bytes(cold, word);
-    count_local_tombstones(e, items, cold->originator_id, word, word | SL_ITEM_DELETED);
-    sl_rumors_remove(&items->rumors, slot);
-    notify_change(e, items, (struct sl_items_change){.type = SL_ITEMS_EXPIRE, cold, word});
-    /*
-     * Mark the item deleted before shrinking it, so that no reader mistakes the empty record for a
-     * live item.
-     */
-    sl_store_set_local_status(&items->store, slot, word | SL_ITEM_DELETED);
-    notify_simulator(items, id, word, word | SL_ITEM_DELETED);
-    shrink_tombstone(e, items, slot, word);
+    add_local_status(e, items, slot, SL_ITEM_DELETED, SL_ITEMS_EXPIRE);
+    if (items->config.kept_ms != 0)
+        shrink_tombstone(e, items, slot, sl_store_slot_word(&items->store, slot));
 }
 
 void sl_items_erase(struct sl_engine *e, struct sl_items *items, uint32_t slot)
@@ -223,8 +259,10 @@ void sl_items_erase(struct sl_engine *e, struct sl_items *items, uint32_t slot)
     uint64_t id = sl_store_slot_id(&items->store, slot),
              word = sl_store_slot_word(&items->store, slot);
     const struct sl_items_cold *cold = sl_items_cold(items, slot, id, word);
-    count_local_tombstones(e, items, cold->originator_id, word, 0);
-    items->text_bytes -= sl_items_text_bytes(cold, word);
+    struct sl_originator *originator = find_originator(items, cold);
+    count_usage(e, items, originator, cold, word, -1);
+    unlink_item(items, originator, slot);
+    sl_expiry_remove(items, slot);
     if (!(word & SL_ITEM_DELETED))
         notify_change(e, items, (struct sl_items_change){.type = SL_ITEMS_ERASE, cold, word});
     sl_rumors_remove(&items->rumors, slot);
@@ -237,27 +275,36 @@ void sl_items_erase(struct sl_engine *e, struct sl_items *items, uint32_t slot)
 struct sl_state_record sl_items_to_record(const struct sl_items_cold *cold, uint64_t word,
                                           uint64_t now_ns)
 {
-    bool is_deleted = (word & SL_ITEM_DELETED) != 0;
-    /*
-     * An expired item is sent without its signature, because the originator did not sign the
-     * expiry.
-     */
-    bool is_expired = is_deleted && cold->has_ttl;
-    return (struct sl_state_record){
+    struct sl_state_record record = {
         .id = cold->id,
-        .word = word & ~(uint64_t)SL_ITEM_HIDDEN,
+        .word = word,
         .originator_id = cold->originator_id,
-        .left_ms = cold->has_ttl ? sl_items_ttl_left_ms(cold, now_ns) : 0,
         .hops = cold->hops,
-        .key_bytes = is_expired ? 0 : cold->key_bytes,
-        .value_bytes = is_deleted ? 0 : cold->value_bytes,
-        .has_ttl = cold->has_ttl && !is_deleted,
-        .is_number = cold->is_number && !is_deleted,
         .text = cold->text,
-        .tail = cold->is_signed && !is_expired
-                    ? (const uint8_t *)cold->text + cold->key_bytes + cold->value_bytes
-                    : NULL,
     };
+    const bool has_ended = (word & SL_ITEM_STATUS) == SL_ITEM_DELETED || cold->is_tombstone;
+    if (has_ended && cold->has_ttl && cold->run == 0) /* an expired event has no contents */
+        return record;
+
+    record.word = (word & ~(uint64_t)SL_ITEM_STATUS) | (cold->is_tombstone ? SL_ITEM_DELETED : 0);
+    record.key_bytes = cold->key_bytes;
+    record.value_bytes = cold->value_bytes;
+    record.has_ttl = cold->has_ttl;
+    record.is_number = cold->is_number;
+    record.run = cold->run;
+    record.digest = cold->digest;
+    if (cold->has_ttl && !has_ended)
+        record.left_ms = sl_items_ttl_left_ms(cold, now_ns);
+    if (cold->is_signed)
+        record.tail = (const uint8_t *)cold->text + cold->key_bytes + cold->value_bytes;
+    return record;
+}
+
+struct sl_state_record sl_items_slot_record(const struct sl_engine *e, const struct sl_items *items,
+                                            uint32_t slot)
+{
+    return sl_items_to_record(sl_items_slot_cold(items, slot),
+                              sl_store_slot_word(&items->store, slot), e->now_ns);
 }
 
 /* Check against the overhead of a sync reply, which is the largest of any frame type. */
@@ -265,7 +312,8 @@ bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record
                          bool is_signed)
 {
     const size_t bytes = sl_state_record_bytes(record->key_bytes, record->value_bytes, is_signed) +
-                         (record->has_ttl ? sizeof(record->left_ms) : 0);
+                         (record->has_ttl ? sizeof(record->left_ms) : 0) +
+                         (record->run != 0 ? SL_STATE_STAMP_BYTES : 0);
     return SL_FRAME_OVERHEAD_BYTES + bytes <= e->config.frame_bytes;
 }
 
@@ -291,10 +339,7 @@ const struct sl_items_cold *sl_items_find_cold_record(const struct sl_items *ite
 uint32_t sl_items_encode_slot(const struct sl_engine *e, const struct sl_items *items,
                               uint32_t slot, uint8_t *out, uint32_t capacity)
 {
-    uint64_t id = sl_store_slot_id(&items->store, slot),
-             word = sl_store_slot_word(&items->store, slot);
-    const struct sl_items_cold *cold = sl_items_cold(items, slot, id, word);
-    struct sl_state_record record = sl_items_to_record(cold, word, e->now_ns);
+    const struct sl_state_record record = sl_items_slot_record(e, items, slot);
     return sl_state_record_write(out, capacity, items->config.record_type, &record);
 }
 
@@ -311,7 +356,7 @@ uint32_t sl_items_encode(const struct sl_store *store, const struct sl_item *ite
     const uint64_t written_ns = __atomic_load_n(&items->clock_ns, __ATOMIC_RELAXED);
     if (now_ns < written_ns)
         now_ns = written_ns;
-    if (cold == NULL)
+    if (cold == NULL || cold->version_low != (uint32_t)sl_item_version(item->word))
         return 0;
     struct sl_state_record record = sl_items_to_record(cold, item->word, now_ns);
     return sl_state_record_write(out, capacity, items->config.record_type, &record);

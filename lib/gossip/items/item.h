@@ -23,30 +23,21 @@ static inline uint32_t sl_items_is_present(uint64_t word)
     return word != 0 && !(word & SL_ITEM_DELETED);
 }
 
-/* Like sl_items_is_present(), but return 0 for internal items without a key (manifest.h). */
-static inline uint32_t sl_items_is_live_key(const struct sl_items_cold *cold, uint64_t word)
+/*
+ * Return true if the item counts toward its originator's quotas. A log entry keeps its value when
+ * it expires, so it counts until a tombstone replaces it.
+ */
+static inline bool sl_items_uses_quota(const struct sl_items_cold *cold, uint64_t word)
 {
-    return sl_items_is_present(word) && cold->key_bytes != 0;
+    return sl_items_is_present(word) || (word != 0 && cold->run != 0 && !cold->is_tombstone);
 }
 
-/*
- * Return the key and value bytes that count toward quotas. A deleted item still has its key;
- * expired items and manifest parts count as 0.
- */
+/* Return the key and value bytes that count toward the store's limit. An expired event has none. */
 static inline uint32_t sl_items_text_bytes(const struct sl_items_cold *cold, uint64_t word)
 {
-    if (word == 0 || cold->key_bytes == 0 || (word & SL_ITEM_DELETED && cold->has_ttl))
+    if (word == 0 || (word & SL_ITEM_DELETED && cold->run == 0))
         return 0;
     return (uint32_t)cold->key_bytes + cold->value_bytes;
-}
-
-/* Return the item's contribution to its originator's `digest`. */
-static inline uint32_t sl_items_item_digest(const struct sl_engine *e, const struct sl_items *items,
-                                            const struct sl_items_cold *cold, uint64_t word)
-{
-    return items->config.compute_digest != NULL && sl_items_is_present(word)
-               ? items->config.compute_digest(e, cold)
-               : 0;
 }
 
 void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record *record,
@@ -60,9 +51,12 @@ enum sl_items_result sl_items_insert_or_replace(struct sl_engine *e, struct sl_i
                                                 struct sl_item_ref *ref,
                                                 const struct sl_state_record *record,
                                                 const struct sl_items_cold *before);
-/* Turn an expired item into a tombstone. */
+/* Report an item as erased and hide it from readers, but keep its record. */
+void sl_items_hide(struct sl_engine *e, struct sl_items *items, uint32_t slot);
+
+/* Report an item as expired, and hide it from readers. */
 void sl_items_expire(struct sl_engine *e, struct sl_items *items, uint32_t slot);
-/* Remove an item from the store. It must already be unlinked from its originator's list. */
+/* Remove an item from the store. */
 void sl_items_erase(struct sl_engine *e, struct sl_items *items, uint32_t slot);
 
 /* ---- Reading and encoding ---- */
@@ -70,6 +64,10 @@ void sl_items_erase(struct sl_engine *e, struct sl_items *items, uint32_t slot);
 /* Convert a stored item to a wire record, whose text points into the cold record. */
 struct sl_state_record sl_items_to_record(const struct sl_items_cold *cold, uint64_t word,
                                           uint64_t now_ns);
+
+/* Like sl_items_to_record(), for the item in a slot. */
+struct sl_state_record sl_items_slot_record(const struct sl_engine *e, const struct sl_items *items,
+                                            uint32_t slot);
 
 /* Return true if the record fits in every type of frame that may have to carry it. */
 bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record *record,

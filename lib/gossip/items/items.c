@@ -29,17 +29,11 @@ static const struct sl_kind item_kind = {
 
 /* ---- set-up ---- */
 
-/* Return the item capacity, including the reserves for urgent items and members with few keys. */
-static uint32_t total_capacity(const struct sl_items_config *config)
+uint32_t sl_items_capacity(const struct sl_items_config *config)
 {
     const uint32_t more =
         config->sole_originator_id == 0 ? config->max_items / SL_LIGHT_USER_SHARE : 0;
     return config->max_items + config->urgent_items + more;
-}
-
-static bool is_shared(const struct sl_items_config *config)
-{
-    return config->shared != NULL && config->shared->find != NULL;
 }
 
 /* A simulator may choose a denser table, to save memory. */
@@ -57,16 +51,22 @@ bool sl_items_create(struct sl_engine *e, struct sl_arena *arena,
     bool keeps_signatures = config->sole_originator_id != 0 || e->evidence.keeps_signatures;
     uint32_t originator_count = config->sole_originator_id != 0 ? 1 : e->config.max_members;
     uint32_t tail_bytes = keeps_signatures ? SL_STATE_TAIL_BYTES : 0;
+    /* The limit counts neither all of a record's header nor its padding. */
+    const uint32_t uncounted_bytes =
+        sizeof(struct sl_items_cold) - SL_ITEM_OVERHEAD_BYTES + SL_COLD_UNIT_BYTES / 2;
     if (config->max_items == 0)
         return true;
     const struct sl_store_config store_config = {
         .kind = &item_kind,
         .cluster = e->cluster,
-        .max_items = total_capacity(config),
+        .max_items = sl_items_capacity(config),
         .load_percent = load_percent(&e->config, config),
-        .cold_bytes_mean = is_shared(config) ? 0 : config->bytes / config->max_items + tail_bytes,
+        .cold_bytes_mean = sl_items_is_shared(config)
+                               ? 0
+                               : config->bytes / config->max_items + uncounted_bytes + tail_bytes,
         .cold_bytes_max = SL_ITEMS_COLD_BYTES_MAX + tail_bytes,
-        .hash_content = hash_item,
+        .hash_content = config->index == NULL ? hash_item : NULL,
+        .index = config->index,
         .cold_bytes_spare = config->spare_bytes,
         .retire = e->host.retire,
         .retire_host = e->host.context,
@@ -78,7 +78,6 @@ bool sl_items_create(struct sl_engine *e, struct sl_arena *arena,
     items->members = e->view != NULL ? sl_view_get_store(e->view) : NULL;
     items->keeps_signatures = keeps_signatures;
     items->originator_count = originator_count;
-    items->walk.originator_slot = SL_SLOT_NONE;
     sl_wants_create(&items->wants);
     items->next_by_originator =
         sl_arena_alloc(arena, store_config.max_items, sizeof(*items->next_by_originator));
@@ -86,20 +85,9 @@ bool sl_items_create(struct sl_engine *e, struct sl_arena *arena,
         sl_arena_alloc(arena, store_config.max_items, sizeof(*items->next_to_expire));
     items->previous_to_expire = sl_arena_alloc(arena, store_config.max_items, sizeof(uint32_t));
     items->originators = sl_arena_alloc(arena, originator_count, sizeof(*items->originators));
-    items->due_originators =
-        sl_arena_alloc(arena, (originator_count + 63) / 64, sizeof(*items->due_originators));
-    items->gone.bits =
-        sl_arena_alloc(arena, (originator_count + 63) / 64, sizeof(*items->gone.bits));
-    if (config->kept_ms == 0 && config->sole_originator_id == 0) {
-        const uint32_t each = config->max_items_per_originator + config->urgent_items;
-        items->manifest.parts_max =
-            1u << sl_manifest_part_bits_for_count(
-                each < store_config.max_items ? each : store_config.max_items);
-        items->manifest.parts =
-            sl_arena_alloc(arena, items->manifest.parts_max, sizeof(*items->manifest.parts));
-    }
+    items->previous_by_originator = sl_arena_alloc(arena, store_config.max_items, sizeof(uint32_t));
     sl_rumors_create(&items->rumors, arena, config->max_rumors);
-    ok &= items->due_originators != NULL && items->rumors.all != NULL;
+    ok &= items->rumors.all != NULL;
     e->stores[config->kind] = ok && allocated != NULL ? &items->store : NULL;
     return e->stores[config->kind] != NULL;
 }
@@ -120,8 +108,16 @@ const struct sl_items_cold *sl_items_cold(const struct sl_items *items, uint32_t
                                           uint64_t word)
 {
     const struct sl_items_shared *shared = items->config.shared;
-    return is_shared(&items->config) ? shared->find(shared->host, id, word)
-                                     : sl_store_cold_record(&items->store, slot);
+    return sl_items_is_shared(&items->config) ? shared->find(shared->host, id, word)
+                                              : sl_store_cold_record(&items->store, slot);
+}
+
+const struct sl_items_cold *sl_items_slot_cold(const struct sl_items *items, uint32_t slot)
+{
+    if (!sl_items_is_shared(&items->config))
+        return sl_store_cold_record(&items->store, slot);
+    return sl_items_cold(items, slot, sl_store_slot_id(&items->store, slot),
+                         sl_store_slot_word(&items->store, slot));
 }
 
 void sl_items_schedule_sweep(struct sl_engine *e, struct sl_items *items)

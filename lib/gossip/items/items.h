@@ -5,8 +5,8 @@
  *
  * Each item has a single writer, its originator: a member or, for policy records, the authority. An
  * item's ID is the hash of its originator and key, so each originator's items are also kept in a
- * linked list. Items are removed by a manifest (manifest.h), after a retention time, or when their
- * originator is reaped or evicted.
+ * linked list. Items are removed after a retention time, or when their originator is reaped. The
+ * change logs (lib/gossip/log/) decide which key-value items are stored and gossiped.
  *
  * The engine thread writes. Any thread may read with sl_items_find_cold_record() (item.h).
  */
@@ -18,8 +18,6 @@
 #include "lib/base/timers.h"
 #include "lib/gossip/items/cold.h"
 #include "lib/gossip/items/delays.h"
-#include "lib/gossip/items/manifest.h"
-#include "lib/gossip/items/orphans.h"
 #include "lib/gossip/items/pace.h"
 #include "lib/gossip/items/ring.h"
 #include "lib/gossip/items/wants.h"
@@ -54,7 +52,7 @@ enum sl_items_change_type {
     SL_ITEMS_SET,
     SL_ITEMS_DELETE,
     SL_ITEMS_EXPIRE,
-    SL_ITEMS_ERASE, /* removed with its originator or by a manifest */
+    SL_ITEMS_ERASE, /* removed without a tombstone, as when its originator restarts */
 };
 
 struct sl_items_change {
@@ -65,7 +63,7 @@ struct sl_items_change {
     bool is_same; /* for SL_ITEMS_SET: only the version has changed */
 };
 
-/* Called after any local or remote item has changed, except for manifest parts. */
+/* Called after any local or remote item has changed. */
 typedef void (*sl_items_changed_fn)(struct sl_engine *e, struct sl_items *items,
                                     const struct sl_items_change *change);
 
@@ -89,11 +87,13 @@ struct sl_items_config {
     uint32_t bytes_per_originator; /* limit of one originator's keys and values */
     uint32_t spare_bytes; /* extra space for replaced records that await an RCU grace period */
     uint32_t max_rumors;
-    /*
-     * How long an expired item's tombstone is kept. If this is 0, tombstones are kept until a
-     * manifest removes them (manifest.h).
-     */
+    /* How long an expired item is kept. If this is 0, it is kept until it is replaced. */
     uint32_t kept_ms;
+    const struct sl_store *index; /* see struct sl_store_config */
+    /* Delete an expired item of this node. Return false to be called again later. May be NULL. */
+    bool (*delete_expired)(struct sl_engine *e, uint32_t slot);
+    /* Called before an item of a reaped member is erased. May be NULL. */
+    void (*forget)(struct sl_engine *e, uint32_t slot);
     sl_items_changed_fn changed;
     /* Return true if a received record meets the same limits as local writes. May be NULL. */
     bool (*is_within_limits)(const struct sl_state_record *record);
@@ -106,6 +106,8 @@ struct sl_items_config {
     bool (*is_urgent)(const char *key, uint32_t key_bytes);
     /* Return whether the key is a tag; see sl_originator.tags_from. May be NULL. */
     bool (*is_tag)(const char *key, uint32_t key_bytes);
+    /* Return whether the key is a tag or an internal key, which no other member can adopt. */
+    bool (*describes_member)(const char *key, uint32_t key_bytes);
     /* Return whether the key is accepted from a member with an expired certificate. May be NULL. */
     bool (*ignores_cert_expiry)(const char *key, uint32_t key_bytes);
     const struct sl_items_shared *shared; /* NULL outside the simulator */
@@ -119,50 +121,18 @@ struct sl_originator {
      */
     uint32_t first, last;
     uint32_t item_count; /* includes tombstones */
-    uint32_t live_count; /* live keys; this and `bytes` exclude manifest parts */
-    uint32_t bytes;      /* bytes of keys and values */
+    uint32_t live_count; /* items for which sl_items_uses_quota() is true */
+    uint32_t bytes;      /* bytes of their keys and values */
     uint32_t digest;     /* sum of config.compute_digest() over the live items */
     uint32_t refused;    /* rejected records; any thread may read this */
-    bool is_evicted;     /* the items are removed and ignored until the originator is live again */
-    bool needs_regossip; /* the originator has departed, and its items await a final gossip */
-    bool was_quiet;      /* the originator had no recent updates when it died or left */
     /*
      * `second` is the engine time, in seconds, at which one of this originator's items was last
      * queued for gossip. `changes` counts the items queued in that second.
      */
     uint16_t second, changes;
-    uint32_t latest; /* sl_items_coarse_timestamp() of the newest item */
     /* Slot + 1 of the item at which a search for tags starts, or 0. The list is ordered newest
      * first, so this skips all keys that were added after the last tag. Any thread reads it. */
     uint32_t tags_from;
-};
-
-/* Progress of the scan for departed originators whose items can be evicted. */
-struct sl_eviction {
-    uint32_t next_slot;
-    uint32_t left;  /* originators left to scan, or 0 when idle */
-    uint32_t freed; /* items marked for eviction so far */
-    uint64_t started_ns;
-};
-
-/* Progress of the sweep over originators' item lists. */
-struct sl_originators_walk {
-    uint32_t next_word;       /* scan position in due_originators */
-    uint32_t originator_slot; /* current originator, or SL_SLOT_NONE */
-    uint32_t previous;        /* slot + 1 of the last retained item, or 0 at the start */
-    bool should_regossip;     /* gossip this originator's items again */
-};
-
-/*
- * A departed member's items are gossiped once more. If the rumor queue is busy, only items written
- * within this many seconds of its last write are announced.
- */
-#define SL_LAST_CHANGES_S 120
-
-/* Originators that died or left recently and whose items have not been gossiped again yet. */
-struct sl_gone_originators {
-    uint64_t *bits;             /* bitmap, indexed by slot */
-    uint64_t first_ns, last_ns; /* first and last departure; first_ns is 0 if there are none */
 };
 
 #define SL_EXPIRY_BUCKETS 64 /* one-second buckets in the timer wheel */
@@ -175,15 +145,10 @@ struct sl_items {
 
     /* Links of the originators' lists: slot + 1, or 0 at the end. Any thread may read them. */
     uint32_t *next_by_originator;
+    uint32_t *previous_by_originator; /* engine thread only */
     struct sl_originator *originators;
     uint32_t originator_count; /* size of `originators` */
-    uint64_t *due_originators; /* bitmap of originators whose items need a sweep */
-    uint32_t due_count;
-    struct sl_originators_walk walk;
-    struct sl_gone_originators gone;
-    struct sl_orphans orphans;
-    struct sl_eviction eviction;
-    uint32_t detached_head; /* reaped members' items to erase: slot + 1, or 0 */
+    uint32_t detached_head;    /* reaped members' items to erase: slot + 1, or 0 */
 
     /* Timer wheel for TTL expiry. */
     uint32_t *next_to_expire;     /* slot + 1, UINT32_MAX at the end, or 0 if not scheduled */
@@ -194,8 +159,6 @@ struct sl_items {
 
     /* This node's own items. */
     uint64_t version; /* the latest version of this node's items that it wrote or received */
-    uint32_t local_tombstones; /* number of this node's deleted or expired items */
-    struct sl_manifest manifest;
 
     uint64_t lamport_time; /* Lamport clock of the user event store */
 
@@ -229,6 +192,15 @@ struct sl_items {
  */
 bool sl_items_create(struct sl_engine *e, struct sl_arena *arena,
                      const struct sl_items_config *config);
+
+/* Return the item capacity, including the reserves for urgent items and members with few keys. */
+uint32_t sl_items_capacity(const struct sl_items_config *config);
+
+/* Return true if the simulator keeps the cold records. */
+static inline bool sl_items_is_shared(const struct sl_items_config *config)
+{
+    return config->shared != NULL && config->shared->find != NULL;
+}
 
 /* Return true for the store of policy records, which has its own traffic class and budget. */
 static inline bool sl_items_is_policy(const struct sl_items *items)
@@ -320,23 +292,14 @@ static inline bool sl_items_is_originator_live(const struct sl_items *items,
 
 /* ---- items ---- */
 
-/*
- * Return the item's state word as it is stored locally. Items of departed originators get
- * SL_ITEM_HIDDEN, which excludes them from the store's hash, because nodes reap them at different
- * times (see orphans.h). Stores whose items all expire do not use the flag.
- */
-static inline uint64_t sl_items_apply_hidden_flag(const struct sl_items *items, uint64_t word,
-                                                  bool is_originator_live)
-{
-    return is_originator_live || items->config.kept_ms != 0 ? word & ~(uint64_t)SL_ITEM_HIDDEN
-                                                            : word | SL_ITEM_HIDDEN;
-}
-
 /* Return an item's write time on its originator's clock, in units of 2^20 us. */
 static inline uint32_t sl_items_coarse_timestamp(uint64_t word)
 {
     return (uint32_t)(sl_item_version(word) >> 20);
 }
+
+/* Like sl_items_cold(), for an occupied slot. Engine thread only. */
+const struct sl_items_cold *sl_items_slot_cold(const struct sl_items *items, uint32_t slot);
 
 /* Result of an item lookup. */
 struct sl_item_ref {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Merges received items, and enforces per-originator and store quotas. Engine thread only. */
+/* Validates, merges, and forwards received items. Engine thread only. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -10,11 +10,18 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
+/* How a record came to this node. */
+enum sl_via { SL_VIA_GOSSIP, SL_VIA_WANT, SL_VIA_SYNC };
+
 /* Where records come from. */
 struct sl_merge_source {
     /* signatures are verified; if false, records that need verification are skipped */
     bool is_checked;
     bool is_repair; /* received through anti-entropy */
+    uint64_t sender_id;
+    /* Merges a validated key-value record into its change log. */
+    void (*merge_entry)(struct sl_engine *e, struct sl_item_ref *ref, struct sl_state_record *entry,
+                        enum sl_via via, uint64_t sender_id);
 };
 
 /* Merge the records whose types are in SL_STATE_RECORDS, and skip all others. */
@@ -22,31 +29,19 @@ void sl_items_merge(struct sl_engine *e, const uint8_t *records, uint32_t bytes,
                     struct sl_merge_source source);
 
 /*
- * Check the quotas and store an item without gossiping it. Its state word must not be lower than
- * the stored one. If the store is full, this fails and calls sl_eviction_start().
+ * Apply the checks that do not depend on the stored items to a parsed record, whose signature must
+ * already be verified. Return false if it is rejected.
  */
-enum sl_items_result sl_items_put_within_quota(struct sl_engine *e, struct sl_items *items,
-                                               struct sl_item_ref *ref,
-                                               const struct sl_state_record *record);
+bool sl_items_admit(struct sl_engine *e, const struct sl_items *items,
+                    struct sl_state_record *record);
 
-/* What a series of local writes to distinct keys would use, so that all or none can be made. */
-struct sl_items_plan {
-    struct sl_originator self;       /* this node's usage after the writes */
-    uint64_t item_count, text_bytes; /* the store's usage after the writes */
-    uint32_t record_count;
-    size_t max_cold_bytes;
-};
+/* Update the statistics after an attempt to store a received record. */
+void sl_items_count_result(struct sl_engine *e, struct sl_items *items, uint32_t originator_slot,
+                           const struct sl_state_record *record, enum sl_via via,
+                           enum sl_items_result result);
 
-struct sl_items_plan sl_items_plan_start(const struct sl_engine *e, const struct sl_items *items);
-/*
- * Add a write or deletion of a key that is not urgent, and check the quotas like
- * sl_items_put_within_quota(). The record's version may be any but 0.
- */
-enum sl_items_result sl_items_plan_add(struct sl_engine *e, struct sl_items *items,
-                                       struct sl_items_plan *plan,
-                                       const struct sl_state_record *record);
-/* Return SL_ITEMS_STORED if there is memory to make the planned writes now. */
-enum sl_items_result sl_items_plan_check_memory(struct sl_engine *e, struct sl_items *items,
-                                                const struct sl_items_plan *plan);
+/* Queue a received item for gossip. ref->stored_word is what peers probably have. */
+void sl_items_forward(struct sl_engine *e, struct sl_items *items, const struct sl_item_ref *ref,
+                      const struct sl_state_record *record, enum sl_via via);
 
 __END_DECLS

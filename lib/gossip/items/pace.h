@@ -27,7 +27,6 @@ struct sl_pace {
     uint64_t gap_ns;        /* mean time between batches, or 0 if pacing is inactive */
     uint64_t batch_ns;      /* start of this node's last batch */
     uint32_t batch_bytes;   /* cost of the updates in the last batch */
-    bool is_batch_open;     /* the batch stopped at BATCH_ITEMS and may continue */
     uint32_t gap_percent;   /* random scale factor for the wait until the next batch */
 };
 

@@ -117,8 +117,7 @@ static void collect_have_entries(const struct sl_rumors *rumors, struct sl_packe
 {
     for (enum sl_class traffic = SL_CLASS_POLICY; traffic <= SL_CLASS_BULK; traffic++) {
         uint32_t entry = sl_rumors_first_with_min_sends(rumors, traffic, SL_SENDS_EAGER);
-        while (entry != SL_ENTRY_NONE && rumors->all[entry].sends < SL_SENDS_DELAYED &&
-               packer->announced_count < max) {
+        while (entry != SL_ENTRY_NONE && packer->announced_count < max) {
             packer->announced[packer->announced_count++] = entry;
             entry = sl_rumors_next_in_class(rumors, traffic, entry);
         }
@@ -192,9 +191,10 @@ bool sl_packer_is_full(const struct sl_items *items, const struct sl_packer *pac
 static uint32_t retransmit_limit(const struct sl_engine *e, const struct sl_items *items,
                                  uint32_t entry)
 {
-    const uint64_t word = sl_store_slot_word(&items->store, sl_rumor_item(&items->rumors, entry));
+
     uint32_t rounds = 1 + items->wants.loss_rate * LOSS_PER_HAVE_ROUND / SL_WANTS_Q16_ONE;
-    if (rounds > HAVE_ROUNDS_MAX || word & SL_ITEM_HIDDEN || sl_health_is_mass_failure(&e->health))
+    if (rounds > HAVE_ROUNDS_MAX || items->rumors.all[entry].is_orphan ||
+        sl_health_is_mass_failure(&e->health))
         rounds = HAVE_ROUNDS_MAX;
     return SL_SENDS_EAGER + rounds * SENDS_PER_HAVE_ROUND;
 }

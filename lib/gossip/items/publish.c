@@ -19,6 +19,7 @@ static void sign_item(const struct sl_engine *e, const struct sl_items *items,
 {
     uint8_t record[SL_STATE_BYTES_MAX];
     struct sl_message message;
+    memset(tail, 0, SL_STATE_TAIL_BYTES);
     sl_be32_store(tail, item->has_ttl ? item->left_ms : 0);
     item->tail = tail;
     uint32_t length =
@@ -35,7 +36,9 @@ static void share_with_simulator(const struct sl_engine *e, const struct sl_item
                                  const struct sl_state_record *record)
 {
     const struct sl_items_shared *shared = items->config.shared;
-    uint64_t storage[SL_ITEMS_COLD_BYTES_MAX / 8 + 1];
+    if (shared == NULL)
+        return;
+    uint64_t storage[(SL_ITEMS_COLD_BYTES_MAX + SL_STATE_TAIL_BYTES) / 8 + 1];
     struct sl_items_cold *cold = (struct sl_items_cold *)(void *)storage;
     sl_items_init_cold(cold, record, e->now_ns);
     shared->keep(shared->host, items->config.kind, record->word, cold);
@@ -53,23 +56,19 @@ static enum sl_items_result store_and_gossip(struct sl_engine *e, struct sl_item
     /* Only a forged item can already have this ID with an equal or greater version. */
     if (record->word <= ref->stored_word)
         return SL_ITEMS_ID_CONFLICT;
-    if (items->config.shared != NULL)
-        share_with_simulator(e, items, record);
+
     enum sl_items_result result = sl_items_put_within_quota(e, items, ref, record);
     if (result == SL_ITEMS_STORED)
         sl_updates_queue_local(e, items, ref);
     return result;
 }
 
-enum sl_items_result sl_items_publish(struct sl_engine *e, struct sl_items *items,
-                                      const struct sl_state_record *unsigned_record)
+void sl_items_finalize(const struct sl_engine *e, const struct sl_items *items,
+                       struct sl_state_record *record, uint8_t tail[SL_STATE_TAIL_BYTES])
 {
-    struct sl_state_record record = *unsigned_record;
-    uint8_t tail[SL_STATE_TAIL_BYTES] = {0};
     if (e->evidence.keeps_signatures)
-        sign_item(e, items, &record, tail);
-    struct sl_item_ref ref = sl_items_find(items, record.id, e->self_slot, SL_SLOT_NONE);
-    return store_and_gossip(e, items, &ref, &record);
+        sign_item(e, items, record, tail);
+    share_with_simulator(e, items, record);
 }
 
 int sl_items_result_to_errno(enum sl_items_result result)
@@ -87,7 +86,11 @@ int sl_items_set_local(struct sl_engine *e, struct sl_items *items,
 {
     if (!sl_items_fits_frame(e, record, items->keeps_signatures))
         return -EMSGSIZE;
-    return sl_items_result_to_errno(sl_items_publish(e, items, record));
+    struct sl_state_record item = *record;
+    uint8_t tail[SL_STATE_TAIL_BYTES];
+    sl_items_finalize(e, items, &item, tail);
+    struct sl_item_ref ref = sl_items_find(items, item.id, e->self_slot, SL_SLOT_NONE);
+    return sl_items_result_to_errno(store_and_gossip(e, items, &ref, &item));
 }
 
 int sl_items_inject(struct sl_engine *e, struct sl_items *items,

@@ -11,12 +11,15 @@ __BEGIN_DECLS
 uint64_t sl_items_next_version(const struct sl_engine *e, struct sl_items *items);
 /* Return the cost of one write relative to sweeping one item. Signing makes it higher. */
 uint32_t sl_items_publish_cost(const struct sl_engine *e);
-/* Store and gossip a local item, signing it if signing is enabled. */
-enum sl_items_result sl_items_publish(struct sl_engine *e, struct sl_items *items,
-                                      const struct sl_state_record *record);
+/*
+ * Prepare a local item for storing, which signs it if signing is enabled. `tail` must outlive the
+ * record, which may then point to it.
+ */
+void sl_items_finalize(const struct sl_engine *e, const struct sl_items *items,
+                       struct sl_state_record *record, uint8_t tail[SL_STATE_TAIL_BYTES]);
 
 /*
- * Like sl_items_publish(), but return 0 or a negative errno value: -EMSGSIZE if the record is too
+ * Store and gossip a local item. Return 0 or a negative errno value: -EMSGSIZE if the record is too
  * large for a frame, -EDQUOT if this node's quota is used up, -ENOSPC if the store is full, -EAGAIN
  * if space is being freed, or -EINVAL for an ID conflict.
  */

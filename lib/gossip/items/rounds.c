@@ -84,26 +84,13 @@ static void postpone_next_extra_round(struct sl_engine *e, struct sl_items *item
 /* An originator's updates beyond this many per second get bulk priority. */
 #define BUSY_CHANGES 32
 
-/*
- * A batch of local updates may cost up to 1/BATCH_SHARE of the per-second bandwidth limit. This
- * caps the share of an originator with many keys.
- */
-#define BATCH_SHARE 3
-#define BATCH_ITEMS 256 /* maximum updates released per call, to bound latency */
-
 /* A new local update is first sent to at most 1/INITIAL_FANOUT_DIVISOR of the members at once. */
 #define INITIAL_FANOUT_DIVISOR 16
-
-static const struct sl_items_cold *get_cold_record(const struct sl_items *items, uint32_t slot)
-{
-    return sl_items_cold(items, slot, sl_store_slot_id(&items->store, slot),
-                         sl_store_slot_word(&items->store, slot));
-}
 
 /* Policy records and urgent keys are sent first and are never paced. */
 static bool is_urgent(const struct sl_items *items, uint32_t slot)
 {
-    const struct sl_items_cold *cold = get_cold_record(items, slot);
+    const struct sl_items_cold *cold = sl_items_slot_cold(items, slot);
     return sl_items_is_policy(items) || (items->config.is_urgent != NULL &&
                                          items->config.is_urgent(cold->text, cold->key_bytes));
 }
@@ -127,6 +114,12 @@ static enum sl_class classify_update(const struct sl_engine *e, const struct sl_
     return originator->changes > BUSY_CHANGES ? SL_CLASS_BULK : SL_CLASS_STATE;
 }
 
+void sl_rounds_resume(struct sl_engine *e, struct sl_items *items)
+{
+    if (!sl_timer_is_set(&items->round_timer))
+        sl_timer_set(&e->timers, &items->round_timer, e->now_ns + e->config.gossip_interval_ns);
+}
+
 void sl_rounds_expedite(struct sl_engine *e, struct sl_items *items)
 {
     uint64_t next_ns = items->last_round_ns + e->config.gossip_interval_ns;
@@ -138,7 +131,7 @@ void sl_rounds_expedite(struct sl_engine *e, struct sl_items *items)
 
 static uint32_t record_bytes(const struct sl_items *items, uint32_t slot)
 {
-    const struct sl_items_cold *cold = get_cold_record(items, slot);
+    const struct sl_items_cold *cold = sl_items_slot_cold(items, slot);
     return sl_state_record_bytes(cold->key_bytes, cold->value_bytes, cold->is_signed);
 }
 
@@ -156,9 +149,11 @@ static void count_queued_bytes(struct sl_engine *e, struct sl_items *items, uint
 }
 
 /* Queue a rumor with a hop count of 0. Return NULL if the queue is full. */
-static struct sl_rumor *queue_rumor(struct sl_engine *e, struct sl_items *items, uint32_t slot,
-                                    enum sl_class traffic, uint32_t sends)
+static struct sl_rumor *queue_rumor(struct sl_engine *e, struct sl_items *items,
+                                    const struct sl_item_ref *ref, enum sl_class traffic,
+                                    uint32_t sends)
 {
+    const uint32_t slot = ref->slot;
     sl_rounds_expedite(e, items);
     count_queued_bytes(e, items, slot);
     if (!sl_rumors_add(&items->rumors, slot, items->config.record_type, traffic, 0, sends)) {
@@ -168,6 +163,8 @@ static struct sl_rumor *queue_rumor(struct sl_engine *e, struct sl_items *items,
     struct sl_rumor *rumor = &items->rumors.all[items->rumors.lists[traffic][sends].head];
     rumor->hops = 0;
     rumor->allows_have = false;
+    rumor->is_orphan = items->config.kind == SL_STORE_KV &&
+                       !sl_items_is_originator_live(items, ref->originator_slot);
     return rumor;
 }
 
@@ -199,8 +196,7 @@ void sl_updates_forward(struct sl_engine *e, struct sl_items *items, const struc
     const enum sl_class traffic = classify_update(e, items, ref);
     const bool is_lazy = allows_have && traffic != SL_CLASS_POLICY &&
                          is_probably_disseminated(e, items, hops) && sl_items_is_busy(e, items);
-    struct sl_rumor *rumor =
-        queue_rumor(e, items, ref->slot, traffic, is_lazy ? SL_SENDS_EAGER : 0);
+    struct sl_rumor *rumor = queue_rumor(e, items, ref, traffic, is_lazy ? SL_SENDS_EAGER : 0);
     if (rumor != NULL) {
         rumor->hops = hops;
         rumor->allows_have = allows_have;
@@ -210,7 +206,7 @@ void sl_updates_forward(struct sl_engine *e, struct sl_items *items, const struc
 void sl_updates_queue_have(struct sl_engine *e, struct sl_items *items,
                            const struct sl_item_ref *ref)
 {
-    (void)queue_rumor(e, items, ref->slot, classify_update(e, items, ref), SL_SENDS_EAGER);
+    (void)queue_rumor(e, items, ref, classify_update(e, items, ref), SL_SENDS_EAGER);
 }
 
 void sl_updates_downgrade_to_haves(struct sl_items *items)
@@ -229,51 +225,12 @@ void sl_updates_downgrade_to_haves(struct sl_items *items)
 
 /* ---- own items ---- */
 
-/* Make a local update ready to send, and return the estimated bytes to forward it (pace.h). */
-static uint32_t release_update(struct sl_engine *e, struct sl_items *items,
-                               const struct sl_item_ref *ref)
-{
-    (void)queue_rumor(e, items, ref->slot, classify_update(e, items, ref), 0);
-    items->has_local_updates = true;
-    return sl_pace_add_update(e, &items->pace, record_bytes(items, ref->slot));
-}
-
-static bool is_update_delayed(const struct sl_items *items, uint32_t slot)
-{
-    const uint32_t entry = sl_slot_map_find(&items->rumors.map, slot);
-    return entry != SL_ENTRY_NONE && items->rumors.all[entry].sends == SL_SENDS_DELAYED;
-}
-
-/*
- * A rewritten key keeps its queue position, or a hot key would starve. User events are not delayed,
- * because they cannot be coalesced.
- */
 void sl_updates_queue_local(struct sl_engine *e, struct sl_items *items,
                             const struct sl_item_ref *ref)
 {
-    if (items->config.kind != SL_STORE_KV || is_urgent(items, ref->slot))
-        (void)release_update(e, items, ref);
-    else if (!is_update_delayed(items, ref->slot))
-        (void)queue_rumor(e, items, ref->slot, SL_CLASS_BULK, SL_SENDS_DELAYED);
-}
-
-void sl_updates_release_batch(struct sl_engine *e, struct sl_items *items)
-{
-    const struct sl_rumor_list *delayed = &items->rumors.lists[SL_CLASS_BULK][SL_SENDS_DELAYED];
-    const bool was_open = items->pace.is_batch_open;
-    items->pace.is_batch_open = false;
-    if (delayed->tail == SL_ENTRY_NONE)
-        return;
-    if (e->phase < SL_PHASE_LEAVING && !was_open && !sl_pace_start_batch(e, &items->pace))
-        return;
-    for (uint32_t i = 0; i < BATCH_ITEMS && delayed->tail != SL_ENTRY_NONE; i++) {
-        const struct sl_item_ref ref = {.originator_slot = e->self_slot,
-                                        .slot = sl_rumor_item(&items->rumors, delayed->tail)};
-        items->pace.batch_bytes += release_update(e, items, &ref);
-        if (items->pace.batch_bytes >= e->config.bandwidth_limit / BATCH_SHARE)
-            return;
-    }
-    items->pace.is_batch_open = delayed->tail != SL_ENTRY_NONE && sl_rounds_may_run_extra(e, items);
+    (void)queue_rumor(e, items, ref, classify_update(e, items, ref), 0);
+    items->has_local_updates = true;
+    items->pace.batch_bytes += sl_pace_add_update(e, &items->pace, record_bytes(items, ref->slot));
 }
 
 /* ---- sending a round ---- */
@@ -295,7 +252,7 @@ static uint32_t write_summary(struct sl_engine *e, struct sl_items *items, uint8
     const struct sl_summary summary = {
         .kind = (uint8_t)items->config.kind,
         .unsettled = (uint32_t)sl_meter_sum(&items->changes, e->now_ns),
-        .hash = items->store.totals.hash,
+        .hash = sl_store_compared(&items->store)->totals.hash,
     };
     return sl_summary_write(out, &summary);
 }
@@ -373,7 +330,6 @@ static bool send_frame(struct sl_engine *e, struct sl_items *items,
     struct sl_packer packer;
     if (!alloc_frame(e, items, &buffer, &packer))
         return false;
-    sl_orphans_replace_summary(e, items, buffer.bytes + packer.length_bytes - SL_SUMMARY_BYTES);
     uint32_t piggyback_bytes =
         with_piggyback ? write_piggyback(e, items, buffer.bytes, packer.length_bytes, peers) : 0;
     packer.length_bytes += piggyback_bytes;
@@ -428,24 +384,16 @@ static bool send_round(struct sl_engine *e, struct sl_items *items, bool has_upd
     if (is_busy)
         sl_updates_downgrade_to_haves(items);
     postpone_next_extra_round(e, items);
-    return is_full || items->pace.is_batch_open;
-}
-
-static bool has_released_rumors(const struct sl_items *items)
-{
-    const uint64_t *lists = items->rumors.used_lists;
-    return (lists[SL_CLASS_POLICY] | lists[SL_CLASS_STATE] |
-            (lists[SL_CLASS_BULK] & ~(1ull << SL_SENDS_DELAYED))) != 0;
+    return is_full;
 }
 
 void sl_rounds_run_extra(struct sl_engine *e, struct sl_items *items)
 {
     if (e->phase >= SL_PHASE_LEFT)
         return;
-    sl_updates_release_batch(e, items);
     (void)sl_wants_retry(e, items);
     for (uint32_t i = 0; i < STEP_ROUNDS_MAX && items->next_extra_ns <= e->now_ns; i++) {
-        if (!has_released_rumors(items)) {
+        if (sl_rumors_count(&items->rumors) == 0) {
             postpone_next_extra_round(e, items);
             return;
         }
@@ -488,9 +436,6 @@ void sl_rounds_run(struct sl_engine *e, struct sl_items *items)
     }
     if (e->phase >= SL_PHASE_LEFT)
         return;
-    sl_originators_regossip_departed(e, items);
-    sl_orphans_run_round(e, items);
-    sl_updates_release_batch(e, items);
     if (items->has_local_updates)
         send_initial_burst(e, items);
     items->has_local_updates = false;

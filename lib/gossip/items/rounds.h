@@ -10,7 +10,6 @@
  * evenly paced, so a high limit causes neither long engine steps nor bursts that displace probes.
  *
  * A rumor's send count determines its stage:
- * - SL_SENDS_DELAYED: a local update that is waiting for the next batch (pace.h).
  * - Below SL_SENDS_EAGER: the full record is pushed.
  * - Otherwise: the item is only announced with a HAVE (haves.h).
  */
@@ -58,8 +57,6 @@ void sl_updates_forward(struct sl_engine *e, struct sl_items *items, const struc
 void sl_updates_queue_have(struct sl_engine *e, struct sl_items *items,
                            const struct sl_item_ref *ref);
 
-/* Release a batch of delayed local updates, if pacing allows it. */
-void sl_updates_release_batch(struct sl_engine *e, struct sl_items *items);
 /*
  * For forwarded items that did not fit in this round, queue a short announcement (HAVE) instead of
  * the full record.
@@ -71,6 +68,9 @@ void sl_updates_downgrade_to_haves(struct sl_items *items);
  * gossip round is enough.
  */
 uint32_t sl_updates_initial_fanout(const struct sl_engine *e, const struct sl_items *items);
+/* Make sure that rounds are running, so that peers see a summary of the store. */
+void sl_rounds_resume(struct sl_engine *e, struct sl_items *items);
+
 /* Schedule the next round as early as gossip_interval allows. */
 void sl_rounds_expedite(struct sl_engine *e, struct sl_items *items);
 

@@ -11,19 +11,20 @@
 #include "lib/gossip/items/items_state.h"
 #include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/services.h"
+#include "lib/gossip/log/writer.h"
 
 /* ---- reporting changes ---- */
 
 /* Fill in everything except the value bytes. Safe on any thread. */
-static void copy_metadata(const struct sl_items_cold *cold, uint64_t word, uint64_t now_ns,
-                          struct sl_kv_item *out)
+static void copy_metadata(const struct sl_items *items, const struct sl_items_cold *cold,
+                          uint64_t word, uint64_t now_ns, struct sl_kv_item *out)
 {
     out->id = cold->id;
     out->originator_id = cold->originator_id;
     out->version = sl_item_version(word);
     out->left_ns = cold->has_ttl ? sl_items_ttl_left_ms(cold, now_ns) * 1000000ull : 0;
     out->type = cold->is_number ? SL_VALUE_NUMBER : SL_VALUE_BYTES;
-    out->is_orphan = (word & SL_ITEM_HIDDEN) != 0;
+    out->is_orphan = !sl_word_is_live(sl_table_word(&items->members->table, cold->originator_id));
     out->key_bytes = cold->key_bytes;
     sl_copy_short(out->key, cold->text, cold->key_bytes);
     out->key[cold->key_bytes] = '\0';
@@ -41,7 +42,7 @@ static void notify_watches(const struct sl_engine *e, const struct sl_items_chan
         [SL_ITEMS_ERASE] = SL_NODE_CHANGE_REAPED,
     };
     struct sl_kv_item item;
-    copy_metadata(change->cold, change->word, e->now_ns, &item);
+    copy_metadata(e->logs->items, change->cold, change->word, e->now_ns, &item);
     if (change->type != SL_ITEMS_SET)
         item.value_bytes = 0;
     sl_watches_publish_change(&e->watches, types[change->type], sl_engine_wall_us(e) * 1000, &item,
@@ -124,7 +125,9 @@ static bool is_heartbeat_key(const char *key, uint32_t key_bytes)
  */
 static bool is_urgent(const char *key, uint32_t key_bytes)
 {
-    return sl_service_is_key(key, key_bytes) ||
+    const bool is_run_key =
+        key_bytes == strlen(SL_RUN_KEY) && memcmp(key, SL_RUN_KEY, key_bytes) == 0;
+    return is_run_key || sl_service_is_key(key, key_bytes) ||
            sl_key_has_prefix(key, key_bytes, SL_RESERVED_PREFIX "want/") ||
            is_heartbeat_key(key, key_bytes);
 }
@@ -132,6 +135,11 @@ static bool is_urgent(const char *key, uint32_t key_bytes)
 static bool is_reserved_key(const char *key, uint32_t key_bytes)
 {
     return sl_key_has_prefix(key, key_bytes, SL_RESERVED_PREFIX);
+}
+
+static bool describes_member(const char *key, uint32_t key_bytes)
+{
+    return is_tag_key(key, key_bytes) || is_reserved_key(key, key_bytes);
 }
 
 static bool is_valid_key(const char *key, uint32_t key_bytes, uint64_t ttl_ns)
@@ -159,6 +167,9 @@ bool sl_kv_create(struct sl_engine *e, struct sl_arena *arena, const struct sl_i
         .spare_bytes = SPARE_BYTES,
         .max_rumors = node_config->max_rumors,
         .changed = handle_item_change,
+        .delete_expired = sl_writer_delete_expired,
+        .forget = sl_entry_forget,
+        .describes_member = describes_member,
         .compute_digest = sl_pending_tag_digest,
         .is_within_limits = is_within_limits,
         .is_tag = is_tag_key,
@@ -176,7 +187,7 @@ bool sl_kv_create(struct sl_engine *e, struct sl_arena *arena, const struct sl_i
     if (node_config->kv_max_keys != 0)
         e->pending.states =
             sl_arena_alloc(arena, node_config->max_members, sizeof(*e->pending.states));
-    bool ok = sl_items_create(e, arena, &config);
+    bool ok = config.max_items == 0 || sl_logs_create(e, arena, config);
     if (config.max_items != 0 && shared == NULL) {
         struct sl_histogram *ages = sl_histogram_create(arena, &age_histogram);
         if (ok)
@@ -219,7 +230,6 @@ int sl_kv_set(struct sl_engine *e, uint64_t now_ns, const void *write, uint32_t 
 
 int sl_kv_write(struct sl_engine *e, uint64_t now_ns, const struct sl_kv_write *write)
 {
-    struct sl_items *items = sl_items_get_store(e, SL_STORE_KV);
     char text[SL_KEY_BYTES_MAX + 8];
     int error = check_phase(e);
     if (error)
@@ -227,8 +237,6 @@ int sl_kv_write(struct sl_engine *e, uint64_t now_ns, const struct sl_kv_write *
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
     struct sl_state_record record = {
-        .id = sl_item_id(&e->cluster, e->self_id, write->bytes, write->key_bytes),
-        .originator_id = e->self_id,
         .left_ms = (uint32_t)((write->ttl_ns + 999999) / 1000000),
         .key_bytes = write->key_bytes,
         .value_bytes = write->value_bytes,
@@ -242,8 +250,7 @@ int sl_kv_write(struct sl_engine *e, uint64_t now_ns, const struct sl_kv_write *
             (uint16_t)sl_number_write((uint8_t *)text + write->key_bytes, write->number);
         record.text = text;
     }
-    record.word = sl_items_next_version(e, items) << SL_ITEM_STATUS_BITS;
-    return sl_items_set_local(e, items, &record);
+    return sl_writer_append(e, &record);
 }
 
 int sl_kv_delete(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
@@ -259,15 +266,9 @@ int sl_kv_delete(struct sl_engine *e, uint64_t now_ns, const void *arguments, ui
     uint64_t word = sl_table_word(&items->store.table, id);
     if (word == 0 || word & SL_ITEM_DELETED)
         return -ENOENT;
-    const struct sl_state_record record = {
-        .id = id,
-        .word = sl_items_next_version(e, items) << SL_ITEM_STATUS_BITS | SL_ITEM_DELETED,
-        .originator_id = e->self_id,
-        .key_bytes = write->key_bytes,
-        .text = write->bytes,
-    };
-    sl_items_schedule_sweep(e, items); /* the sweep checks whether to collect tombstones */
-    return sl_items_set_local(e, items, &record);
+    struct sl_state_record record = {
+        .word = SL_ITEM_DELETED, .key_bytes = write->key_bytes, .text = write->bytes};
+    return sl_writer_append(e, &record);
 }
 
 /* ---- Lock-free reads, safe on any thread ---- */
@@ -293,12 +294,12 @@ static bool is_expired(const struct sl_items_cold *cold, uint64_t now_ns)
 }
 
 /* Return false if the item has expired. */
-static bool copy_item(const struct sl_items_cold *cold, uint64_t word, uint64_t now_ns,
-                      struct sl_kv_item *out)
+static bool copy_item(const struct sl_items *items, const struct sl_items_cold *cold, uint64_t word,
+                      uint64_t now_ns, struct sl_kv_item *out)
 {
     if (is_expired(cold, now_ns))
         return false;
-    copy_metadata(cold, word, now_ns, out);
+    copy_metadata(items, cold, word, now_ns, out);
     sl_copy_short(out->value, cold->text + cold->key_bytes, out->value_bytes);
     return true;
 }
@@ -313,7 +314,7 @@ bool sl_kv_get_by_id(const struct sl_kv *kv, uint64_t id, uint64_t now_ns, struc
 {
     uint64_t word;
     const struct sl_items_cold *cold = sl_items_find_cold_record(get_item_store(kv), id, &word);
-    return cold != NULL && cold->key_bytes > 0 && copy_item(cold, word, now_ns, out);
+    return cold != NULL && copy_item(get_item_store(kv), cold, word, now_ns, out);
 }
 
 bool sl_kv_get(const struct sl_kv *kv, uint64_t originator_id, const char *key, size_t key_bytes,
@@ -417,7 +418,7 @@ uint32_t sl_kv_list(const struct sl_kv *kv, const struct sl_kv_query *query, uin
         const struct sl_items_cold *cold = sl_items_find_cold_record(items, item.id, &word);
         if (cold != NULL &&
             sl_kv_query_matches(query, cold->originator_id, cold->text, cold->key_bytes))
-            found += copy_item(cold, word, now_ns, &out[found]);
+            found += copy_item(items, cold, word, now_ns, &out[found]);
     }
     return found;
 }

@@ -46,7 +46,7 @@ static struct sl_tag_info build_tag_info(const struct sl_engine *e, uint32_t slo
     const struct sl_items *items = sl_items_get_store(e, SL_STORE_KV);
     struct sl_tag_info info = {.since = UINT32_MAX, .digest = items->originators[slot].digest};
     uint32_t found = 0;
-    for (uint32_t next = items->originators[slot].first; next != 0;
+    for (uint32_t next = items->originators[slot].tags_from; next != 0;
          next = items->next_by_originator[next - 1]) {
         const uint64_t id = sl_store_slot_id(&items->store, next - 1);
         const uint64_t word = sl_store_slot_word(&items->store, next - 1);
@@ -97,7 +97,7 @@ static void add_item_if_missing(const struct sl_items *items, uint32_t id_high, 
 {
     const struct sl_have have = {.id_high = id_high};
     struct sl_table_item stored;
-    if (!sl_have_find_item(&items->store, have, &stored) ||
+    if (!sl_have_find_item(&items->store, have, &stored) || stored.word & SL_ITEM_HIDDEN ||
         sl_items_coarse_timestamp(stored.word) < since)
         missing->all[missing->count++] = have;
 }

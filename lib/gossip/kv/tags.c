@@ -9,6 +9,7 @@
 #include "lib/api/tags.h"
 #include "lib/gossip/items/items_state.h"
 #include "lib/gossip/kv/kv.h"
+#include "lib/gossip/log/entries.h"
 
 struct lines {
     const char *at, *end;
@@ -96,7 +97,8 @@ static int change_tag(struct sl_engine *e, struct sl_items *items, const struct 
         .value_bytes = tag->value_bytes,
         .text = tag->bytes,
     };
-    return sl_items_result_to_errno(sl_items_plan_add(e, items, plan, &record));
+    plan->result = sl_items_plan_add(items, plan, &record);
+    return sl_items_result_to_errno(plan->result);
 }
 
 /* Write the tags that have changed. If a key is repeated, only its last line counts. */
@@ -118,7 +120,7 @@ static int delete_obsolete_tags(struct sl_engine *e, struct sl_items *items, str
                                 const struct lines *before, struct sl_items_plan *plan)
 {
     int error = 0;
-    uint32_t next = items->originators[e->self_slot].first; /* slot + 1 */
+    uint32_t next = items->originators[e->self_slot].tags_from; /* slot + 1 */
     for (; next != 0 && error == 0; next = items->next_by_originator[next - 1]) {
         uint64_t id = sl_store_slot_id(&items->store, next - 1);
         uint64_t word = sl_store_slot_word(&items->store, next - 1);
@@ -142,6 +144,20 @@ static int change_tags(struct sl_engine *e, struct sl_items *items, struct lines
     return error != 0 ? error : delete_obsolete_tags(e, items, text, before, plan);
 }
 
+/* Return 0 if all changes fit, after removing expendable entries as needed. */
+static int plan_tags(struct sl_engine *e, struct sl_items *items, struct lines lines,
+                     const struct lines *before)
+{
+    for (uint32_t i = 0; i < SL_LOG_STEP_ENTRIES; i++) {
+        struct sl_items_plan plan = sl_items_plan_start(e, items);
+        if (change_tags(e, items, lines, before, &plan) == 0)
+            plan.result = sl_items_plan_check_memory(items, &plan);
+        if (!sl_entries_make_space(e, e->logs->own, &plan.result))
+            return sl_items_result_to_errno(plan.result);
+    }
+    return -EAGAIN;
+}
+
 /* Apply the difference from `before` to `lines`, or replace all tags if `before` is NULL. */
 static int apply_tags(struct sl_engine *e, uint64_t now_ns, struct lines lines,
                       const struct lines *before)
@@ -154,12 +170,9 @@ static int apply_tags(struct sl_engine *e, uint64_t now_ns, struct lines lines,
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
     /* Readers see each write at once, so it cannot be undone. Do a dry run first. */
-    struct sl_items_plan plan = sl_items_plan_start(e, items);
     int error = check_syntax(lines);
     if (error == 0)
-        error = change_tags(e, items, lines, before, &plan);
-    if (error == 0)
-        error = sl_items_result_to_errno(sl_items_plan_check_memory(e, items, &plan));
+        error = plan_tags(e, items, lines, before);
     return error != 0 ? error : change_tags(e, items, lines, before, NULL);
 }
 

@@ -142,6 +142,7 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s)
         .bandwidth_limit = sl_budget_current_limit(e),
         .word_max = sl_self_max_word(e),
         .piggyback_bytes_per_second = e->config.bandwidth_limit / 16,
+        .state_bandwidth_limit = e->config.state_bandwidth_limit,
         .message_bandwidth_limit = e->config.message_bandwidth_limit != SL_BANDWIDTH_UNLIMITED
                                        ? e->config.message_bandwidth_limit
                                        : 0,

@@ -58,6 +58,7 @@ struct sl_engine {
     struct sl_member_state *member;
     struct sl_detect_state *detect;
     struct sl_sync_state *sync;
+    struct sl_logs *logs; /* NULL if key-value state is disabled */
     struct sl_leave *leave;
     struct sl_signing_change *signing_change;
     enum sl_phase phase;
@@ -244,6 +245,16 @@ static inline uint64_t sl_engine_max_queue_delay_ns(const struct sl_engine *e)
 {
     return e->now_ns < e->backlog_until_ns ? e->backlog_age_ns : 0;
 }
+/*
+ * Return true just after a stall, when the RX queue holds old requests for items and their retries.
+ * Serving them all would exceed the requesters' bandwidth limits, so wait for fresh retries.
+ */
+static inline bool sl_engine_is_draining_backlog(const struct sl_engine *e)
+{
+    const uint64_t round_ns = e->config.gossip_interval_ns;
+    return e->stall_duration_ns > round_ns && e->now_ns - e->resumed_ns < round_ns / 2;
+}
+
 /*
  * Return true if revocation restricts this node to fetching policy records. A joining node is not
  * restricted: it may have been reinstated, and needs peers to find out.

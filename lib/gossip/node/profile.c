@@ -69,6 +69,7 @@ static void load_lan_profile(struct sl_config *config)
     config->gossip_interval_ns = 100 * MS;
     config->bandwidth_limit = 100000;
     config->message_bandwidth_limit = 200000;
+    config->state_bandwidth_limit = 10000000;
     config->join_bandwidth_limit = 250000;
     config->reconnect_interval_ns = 5 * S;
     config->repair_delay_ns = 1 * S;
@@ -101,6 +102,7 @@ static void load_fast_profile(struct sl_config *config)
     config->gossip_interval_ns = 10 * MS;
     config->bandwidth_limit = 1000000;
     config->message_bandwidth_limit = 1000000;
+    config->state_bandwidth_limit = 10000000;
     config->join_bandwidth_limit = 1000000;
     config->reconnect_interval_ns = 1 * S;
     config->repair_delay_ns = 500 * MS;
@@ -239,6 +241,9 @@ static int check_sizes(const struct sl_config *config, char *errbuf, size_t errb
          COUNT, NULL},
         {"message_bandwidth_limit", config->message_bandwidth_limit, SL_FRAME_BYTES_MIN,
          SL_BANDWIDTH_UNLIMITED, COUNT, NULL},
+        {"state_bandwidth_limit", config->state_bandwidth_limit,
+         config->state_bandwidth_limit != 0 ? 16 * SL_FRAME_BYTES : 0, SL_BANDWIDTH_UNLIMITED,
+         COUNT, "or 0, to share bandwidth_limit"},
         {"seed_bandwidth_limit", config->seed_bandwidth_limit, 4 * SL_FRAME_BYTES_MIN, 1u << 31,
          COUNT, NULL},
     };

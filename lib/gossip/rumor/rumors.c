@@ -58,17 +58,6 @@ static void remove_entry(struct sl_rumors *rumors, uint32_t entry)
 }
 
 /*
- * Return the send count of the list to evict from. In the bulk class, evict rumors that were
- * already sent before delayed local updates, which no other member has yet.
- */
-static uint32_t victim_send_count(const struct sl_rumors *rumors, int traffic)
-{
-    const uint64_t used = rumors->used_lists[traffic],
-                   sent = used & ~(1ull << SL_SENDS_DELAYED | 1);
-    return 63 - (uint32_t)__builtin_clzll(traffic == SL_CLASS_BULK && sent != 0 ? sent : used);
-}
-
-/*
  * Find the most-sent rumor of the lowest-priority class. A membership rumor never evicts one of its
  * own class. Other classes do, or a single member could monopolize the table.
  */
@@ -78,9 +67,8 @@ static uint32_t find_pushed_victim(const struct sl_rumors *rumors, enum sl_class
     for (int c = SL_CLASS_COUNT - 1; c >= (int)traffic; c--) {
         if (rumors->used_lists[c] == 0)
             continue;
-        const uint32_t max = victim_send_count(rumors, c);
-        const uint32_t own = sends == SL_SENDS_DELAYED && max != SL_SENDS_DELAYED ? 0 : sends;
-        if (c > (int)traffic || (c > SL_CLASS_MEMBERSHIP && max > own))
+        const uint32_t max = 63 - (uint32_t)__builtin_clzll(rumors->used_lists[c]);
+        if (c > (int)traffic || (c > SL_CLASS_MEMBERSHIP && max > sends))
             return rumors->lists[c][max].tail;
     }
     return SL_ENTRY_NONE;

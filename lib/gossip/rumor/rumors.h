@@ -21,12 +21,6 @@ __BEGIN_DECLS
 
 #define SL_SENDS_MAX 64 /* upper bound on the retransmit limit */
 
-/*
- * In SL_CLASS_BULK, this send count marks a rumor whose first transmission is being delayed
- * (gossip/items/rounds.h).
- */
-#define SL_SENDS_DELAYED (SL_SENDS_MAX - 1)
-
 struct sl_rumor {
     uint64_t accuser_id;         /* for SUSPECT, DEAD, and REMOVED records; otherwise 0 */
     uint64_t pull_only_until_ns; /* when replies stop carrying a rumor that is no longer pushed */
@@ -37,6 +31,7 @@ struct sl_rumor {
     bool pushed;
     uint8_t hops;     /* item stores only: hops from the originator, or 0 if local */
     bool allows_have; /* item stores only: may be announced by a HAVE instead of sent in full */
+    bool is_orphan;   /* item stores only: a key whose writer is dead or has left */
 };
 
 struct sl_rumor_list {

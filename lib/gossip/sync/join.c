@@ -8,6 +8,7 @@
 #include <errno.h>
 
 #include "lib/base/common_bits.h"
+#include "lib/gossip/log/catchup.h"
 #include "lib/gossip/node/core.h"
 #include "lib/gossip/sync/sync_state.h"
 
@@ -148,6 +149,10 @@ static void complete_join(struct sl_engine *e)
     if (e->phase >= SL_PHASE_MEMBER)
         return;
     sl_engine_set_phase(e, SL_PHASE_MEMBER);
+    if (is_bootstrap || e->logs == NULL)
+        sl_catchup_handle_bootstrap(e);
+    else if (!sl_sync_get_run(e, SL_STORE_KV)->active)
+        sl_catchup_start(e);
     sl_name_conflict_start_checks(e);
     sl_budget_publish(e);
     sl_self_disseminate(e);
@@ -162,7 +167,7 @@ static void complete_join(struct sl_engine *e)
 
 static bool is_awaiting_initial_state(struct sl_engine *e)
 {
-    bool is_active = false;
+    bool is_active = sl_catchup_is_fetching(e);
     for (int kind = SL_STORE_KV; kind < SL_STORE_KINDS; kind++)
         is_active |= sl_sync_get_run(e, (enum sl_store_kind)kind)->active;
     return is_active && e->now_ns < e->sync->join.state_until_ns;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A sync run starts once hashes have differed for longer than gossip needs to converge. */
+#include "lib/gossip/log/catchup.h"
 #include "lib/gossip/sync/sync_private.h"
 
 /* Maximum backoff exponent after sync runs that made no progress. */
@@ -13,7 +14,8 @@ static void handle_state_sync_end(struct sl_engine *e, struct sl_sync *sync, boo
 {
     struct sl_mismatch *mismatch = &sync->mismatch;
     enum sl_store_kind kind = sync->subject->kind;
-    (void)is_done;
+    if (kind == SL_STORE_KV && is_done)
+        sl_catchup_start(e);
     mismatch->seen_ns = e->now_ns;
     const uint64_t hash = sl_sync_totals(e, sync)->hash;
     const bool is_stuck =
@@ -122,9 +124,13 @@ void sl_sync_check_store_hash(struct sl_engine *e, enum sl_store_kind kind, uint
                               uint32_t unsettled)
 {
     struct sl_sync *sync = sl_sync_get_run(e, kind);
-    const struct sl_store *store = e->stores[kind];
-    if (e->phase != SL_PHASE_MEMBER || store == NULL || their_hash == store->totals.hash)
+    if (e->phase != SL_PHASE_MEMBER || e->stores[kind] == NULL)
         return;
+    if (their_hash == sl_sync_totals(e, sync)->hash) {
+        if (kind == SL_STORE_KV)
+            sl_catchup_start(e);
+        return;
+    }
     uint32_t slot = sl_view_find(e->view, sender_id, NULL);
     if (slot == SL_SLOT_NONE ||
         (!sync->active && !is_state_sync_due(e, sync, sender_id, unsettled == 0)))

@@ -49,7 +49,7 @@ static inline bool sl_sync_is_membership(const struct sl_sync *sync)
 static inline const struct sl_store_totals *sl_sync_totals(const struct sl_engine *e,
                                                            const struct sl_sync *sync)
 {
-    return &e->stores[sync->subject->kind]->totals;
+    return &sl_store_compared(e->stores[sync->subject->kind])->totals;
 }
 
 /*

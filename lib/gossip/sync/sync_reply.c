@@ -119,7 +119,7 @@ static void update_pmtu(struct sl_engine *e, const struct sl_exchange *exchange,
  */
 static void update_peer_count(struct sl_engine *e, struct sl_sync *sync, uint32_t live_count)
 {
-    const uint32_t max = e->stores[sync->subject->kind]->config.max_items;
+    const uint32_t max = sl_store_compared(e->stores[sync->subject->kind])->config.max_items;
     if (live_count > sync->their_count)
         sl_sync_set_peer_count(e, sync, live_count < max ? live_count : max);
 }

@@ -31,7 +31,7 @@ struct sl_compare sl_sync_init_compare(const struct sl_engine *e, const struct s
 {
     uint32_t live = sl_sync_totals(e, sync)->live_count;
     return (struct sl_compare){
-        .store = e->stores[sync->subject->kind],
+        .store = sl_store_compared(e->stores[sync->subject->kind]),
         .self_id = e->self_id,
         .now_ns = e->now_ns,
         .salt = sync->salt,

@@ -26,12 +26,7 @@ static bool create_cold_storage(struct sl_store *store, struct sl_arena *arena)
     spare = spare != 0 ? spare : SL_STEP_RECORDS_MAX * max_bytes;
     uint64_t bytes = (uint64_t)config->max_items * config->cold_bytes_mean + spare;
     store->cold = sl_arena_alloc(arena, config->max_items, sizeof(*store->cold));
-    bool ok = store->cold != NULL;
-    if (config->hash_content != NULL) {
-        store->content_hashes = sl_arena_alloc(arena, config->max_items, sizeof(uint64_t));
-        ok &= store->content_hashes != NULL;
-    }
-    return sl_cold_pool_create(&store->pool, arena, bytes, max_bytes) && ok;
+    return sl_cold_pool_create(&store->pool, arena, bytes, max_bytes) && store->cold != NULL;
 }
 
 bool sl_store_create(struct sl_store *store, struct sl_arena *arena,
@@ -41,7 +36,13 @@ bool sl_store_create(struct sl_store *store, struct sl_arena *arena,
     memset(store, 0, sizeof(*store));
     store->config = *config;
     bool ok = sl_table_create(&store->table, arena, config->max_items, config->load_percent);
-    ok &= sl_hash_tree_create(&store->tree, arena, config->max_items);
+    if (config->index == NULL)
+        ok &= sl_hash_tree_create(&store->tree, arena, config->max_items);
+    if (config->has_external_content ||
+        (config->hash_content != NULL && config->cold_bytes_mean != 0)) {
+        store->content_hashes = sl_arena_alloc(arena, config->max_items, sizeof(uint64_t));
+        ok &= store->content_hashes != NULL;
+    }
     if (config->cold_bytes_mean != 0)
         ok &= create_cold_storage(store, arena);
     store->retired.table = &store->table;
@@ -90,7 +91,10 @@ static void account_word_change(struct sl_store *store, uint32_t slot, uint64_t 
     const struct sl_kind *kind = store->config.kind;
     bool was_live = sl_kind_is_live(kind, before), is_live = sl_kind_is_live(kind, after);
     const uint64_t content = sl_store_content_hash(store, slot);
-    if (was_live && is_live) {
+    if (store->config.index != NULL) {
+        __atomic_store_n(&store->totals.live_count, store->totals.live_count + is_live - was_live,
+                         __ATOMIC_RELAXED);
+    } else if (was_live && is_live) {
         uint64_t from = sl_kind_version(kind, before), to = sl_kind_version(kind, after);
         if (from != to)
             update_totals(store, id, sl_item_hash_delta(&store->config.cluster, id, from, to), 0);
@@ -210,6 +214,17 @@ void sl_store_set_local_status(struct sl_store *store, uint32_t slot, uint64_t w
     SL_ASSERT(cell != NULL && word != 0);
     SL_ASSERT(sl_kind_version(kind, word) == sl_kind_version(kind, cell->word));
     set_word(store, slot, cell, word);
+}
+
+void sl_store_overwrite(struct sl_store *store, uint32_t slot, uint64_t word, uint64_t content_hash)
+{
+    const struct sl_cell *cell = sl_table_cell(&store->table, slot);
+    SL_ASSERT(cell != NULL && word != 0);
+    account_word_change(store, slot, cell->id, cell->word, 0);
+    if (store->config.has_external_content)
+        __atomic_store_n(&store->content_hashes[slot], content_hash, __ATOMIC_RELAXED);
+    sl_table_set_word(&store->table, slot, word);
+    account_word_change(store, slot, cell->id, 0, word);
 }
 
 void sl_store_erase(struct sl_store *store, uint32_t slot)

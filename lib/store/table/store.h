@@ -49,6 +49,13 @@ struct sl_store_config {
     void *retire_host;
     /** Hash the fields of a cold record that are the same on every node. May be NULL. */
     uint64_t (*hash_content)(const struct sl_cluster *cluster, const void *cold);
+    /* The caller supplies content hashes with sl_store_overwrite(). */
+    bool has_external_content;
+    /*
+     * A smaller store that anti-entropy compares in place of this one, or NULL. If it is set, this
+     * store keeps no hash sums.
+     */
+    const struct sl_store *index;
 };
 
 /* Written by the store's writer; other threads may load live_count, relaxed. */
@@ -93,6 +100,12 @@ bool sl_store_create(struct sl_store *store, struct sl_arena *arena,
 void sl_store_finish_clone(struct sl_store *store, const struct sl_store *from);
 
 /* ---- readers: any thread inside a read-side critical section ---- */
+
+/* Return the store whose hash sums describe this one. */
+static inline const struct sl_store *sl_store_compared(const struct sl_store *store)
+{
+    return store->config.index != NULL ? store->config.index : store;
+}
 
 /*
  * Prefetch the hash table entry for an ID. In a pipelined lookup, follow this with
@@ -253,6 +266,10 @@ void sl_store_advance_word(struct sl_store *store, uint32_t slot, uint64_t word)
  * Change an item's status on this node only. The status may decrease; the version must not change.
  */
 void sl_store_set_local_status(struct sl_store *store, uint32_t slot, uint64_t word);
+
+/* Give an item any nonzero state word and, with has_external_content, a content hash. */
+void sl_store_overwrite(struct sl_store *store, uint32_t slot, uint64_t word,
+                        uint64_t content_hash);
 
 /*
  * Allocate a cold record, or return 0 if there is no space. The caller fills it in and publishes it

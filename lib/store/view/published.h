@@ -57,6 +57,7 @@ struct sl_fast {
     uint64_t word_max;                   /* highest state word currently accepted; load relaxed */
     uint32_t piggyback_bytes_per_second; /* piggyback budget shared by all lanes */
     uint32_t message_bandwidth_limit;    /* bytes per second, or 0 if there is no limit */
+    uint32_t state_bandwidth_limit;      /* as in struct sl_config */
     /*
      * Key-value traffic, in sixteenths of the bandwidth limit, that workers disregard when they
      * decide whether there is bandwidth to serve a sync request. Load relaxed.
@@ -95,6 +96,12 @@ static inline uint64_t sl_message_cost_ns(const struct sl_fast *fast, uint32_t b
 {
     const uint32_t limit = fast->message_bandwidth_limit;
     return limit != 0 ? bytes * SL_SECOND_NS / limit : 0;
+}
+
+/** Like sl_message_cost_ns(), for LOG frames that have their own bandwidth limit. */
+static inline uint64_t sl_state_cost_ns(const struct sl_fast *fast, uint32_t bytes)
+{
+    return bytes * SL_SECOND_NS / fast->state_bandwidth_limit;
 }
 
 /* Hash the IP address only, because a node sends from several UDP ports. */

@@ -186,10 +186,11 @@ TEST_F(SignedClaims, OnlyOriginatorCanWriteOrDelete)
     for (uint64_t status : {0u, SL_ITEM_DELETED}) {
         bool is_live = status == 0;
         sl_state_record r = {};
+        r.run = 1;
         r.originator_id = id_of("n2");
         r.id = sl_item_id(&hash_, r.originator_id, "load", 4);
         r.word = (cluster.wall_s + 100) * 1000000 << SL_ITEM_STATUS_BITS | status;
-        r.key_bytes = is_live ? 4 : 0;
+        r.key_bytes = 4;
         r.value_bytes = is_live ? 2 : 0;
         r.text = "load66";
         for (const uint8_t *with : {(const uint8_t *)nullptr, tail}) {
@@ -210,6 +211,7 @@ TEST(StateRecordBound, ClampsForgedRemainingTtl)
     uint8_t tail[SL_STATE_TAIL_BYTES] = {}, record[SL_STATE_BYTES_MAX];
     sl_be32_store(tail, 10000);
     sl_state_record r = {};
+    r.run = 1;
     r.id = 5;
     r.originator_id = 6;
     r.word = written_us << SL_ITEM_STATUS_BITS;
@@ -238,20 +240,22 @@ TEST(StateRecord, SignedRecordRequiresCompleteSignature)
 {
     uint8_t tail[SL_STATE_TAIL_BYTES] = {}, record[SL_STATE_BYTES_MAX];
     sl_state_record r = {};
+    r.run = 1;
     r.id = 5;
     r.originator_id = 6;
     r.word = 7 << SL_ITEM_STATUS_BITS | SL_ITEM_DELETED;
     r.tail = tail;
     uint32_t length = sl_state_record_write(record, sizeof(record), SL_RECORD_STATE, &r);
-    ASSERT_EQ(length, SL_STATE_HEAD_BYTES + SL_STATE_TAIL_BYTES);
+    ASSERT_EQ(length, SL_STATE_HEAD_BYTES + SL_STATE_STAMP_BYTES + SL_STATE_TAIL_BYTES);
     sl_state_record read;
     EXPECT_TRUE(sl_state_record_read(record, length, &read));
     while (length-- > 0)
         EXPECT_FALSE(sl_state_record_read(record, length, &read)) << length;
     record[1] = 0;
-    EXPECT_TRUE(sl_state_record_read(record, SL_STATE_HEAD_BYTES, &read));
+    EXPECT_TRUE(sl_state_record_read(record, SL_STATE_HEAD_BYTES + SL_STATE_STAMP_BYTES, &read));
     record[1] = SL_RECORD_SIGNED + 1;
-    EXPECT_FALSE(sl_state_record_read(record, SL_STATE_HEAD_BYTES, &read)) << "no such algorithm";
+    EXPECT_FALSE(sl_state_record_read(record, SL_STATE_HEAD_BYTES + SL_STATE_STAMP_BYTES, &read))
+        << "no such algorithm";
 }
 
 TEST_F(SignedClaims, AddressChangeNeverPublishesUnsignedClaim)

@@ -154,6 +154,7 @@ TEST_F(SigningRules, PermissiveModeAcceptsKvRecordSignedWithUnknownKey)
     other.gossip(cluster.node(1), {other.alive("n9", other.word, 9)});
     const uint8_t tail[SL_STATE_TAIL_BYTES] = {};
     sl_state_record r = {};
+    r.run = 1;
     r.originator_id = id_of("n9");
     r.id = sl_item_id(&hash_, r.originator_id, "k", 1);
     r.word = cluster.wall_s * 1000000 << SL_ITEM_STATUS_BITS;

@@ -27,6 +27,7 @@ class Forgeries : public SignedCluster
     sl_state_record item(uint64_t id, uint64_t status, const char *key = "")
     {
         sl_state_record r = {};
+        r.run = 1;
         r.id = id;
         r.word = (SL_GENERATION_EPOCH_S * 1000000) << SL_ITEM_STATUS_BITS | status;
         r.originator_id = id_of("n3");
@@ -48,7 +49,8 @@ class Forgeries : public SignedCluster
         r.tail = tail;
         record.resize(sl_state_record_write(record.data(), 200, type, &r));
         record = sign(record, 3);
-        sl_items_merge(engine(to), record.data(), (uint32_t)record.size(), {true, false});
+        sl_items_merge(engine(to), record.data(), (uint32_t)record.size(),
+                       {true, false, 0, sl_replica_merge_entry});
     }
 
     void deliver(const sl_state_record &r, uint8_t type = SL_RECORD_STATE)
@@ -77,26 +79,16 @@ TEST_F(Forgeries, DeletionCannotHijackAnotherMembersKeyId)
     EXPECT_TRUE(cluster.run_until([&] { return get(2, 1, "load") == "7"; }, 5 * kS));
 }
 
-TEST_F(Forgeries, DeletionCannotHijackAnotherMembersManifestId)
+// This also happens with honest members if a packet is delayed.
+TEST_F(Forgeries, ValueOlderThanCompleteLogIsIgnored)
 {
-    deliver(item(id_of("n1"), SL_ITEM_DELETED));
-    ASSERT_EQ(set(1, "load", "7"), 0);
-    EXPECT_TRUE(cluster.run_until([&] { return get(2, 1, "load") == "7"; }, 5 * kS));
-}
-
-// This also happens with honest members if a manifest overtakes a value.
-TEST_F(Forgeries, DeletedKeyStaysDeletedIfManifestOvertakesOlderValue)
-{
-    const sl_state_record deletion = item(item_id("n3", "load"), SL_ITEM_DELETED, "load");
-    sl_state_record value = item(deletion.id, 0, "load"), manifest = item(id_of("n3"), 0);
-    value.word += 1ull << SL_ITEM_STATUS_BITS;
-    manifest.text = "\0\0\0";
-    manifest.value_bytes = SL_MANIFEST_HEAD_BYTES;
-    manifest.word += 2ull << SL_ITEM_STATUS_BITS;
-    deliver(deletion);
-    merge(1, manifest);
+    sl_state_record newest = item(item_id("n3", "other"), SL_ITEM_DELETED, "other");
+    const sl_state_record value = item(item_id("n3", "load"), 0, "load");
+    newest.word += 1ull << SL_ITEM_STATUS_BITS;
+    merge(1, newest);
     merge(1, value);
-    EXPECT_EQ(sl_table_word(&kv_items(1)->store.table, deletion.id), deletion.word);
+    EXPECT_EQ(sl_table_word(&kv_items(1)->store.table, newest.id), newest.word);
+    EXPECT_EQ(sl_table_word(&kv_items(1)->store.table, value.id), 0u);
 }
 
 TEST_F(Forgeries, DeletionThatNamesUnknownKeyIsStoredAsTombstone)

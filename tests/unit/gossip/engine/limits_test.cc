@@ -411,6 +411,7 @@ const std::set<std::string> elsewhere = {
     "SL_AGGREGATES_MAX",           // Aggregate.NumberOfKeysIsBounded
     "SL_AGGREGATE_KEY_BYTES_MAX",  // Aggregate.NumberOfKeysIsBounded
     "SL_AGGREGATE_REQUEST_TTL_NS", // Aggregate.SamplesAreSentOnlyWhileRequested
+    "SL_LEAVE_NS_MAX",             // LogStream.LeaveReportsChangesThatNoPeerAcknowledged
     "SL_SAMPLES_MAX",              // AggregateSamples.FullSetEvictsOldest
 };
 

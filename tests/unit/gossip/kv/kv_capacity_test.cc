@@ -78,7 +78,7 @@ TEST_F(KvCapacity, QuotaCountersStayValidIfKeysArriveDuringEviction)
             sl_items_encode_slot(originator, kv_items(3), slot, record, sizeof(record));
         if (i == 0)
             fill(1, 20); // triggers eviction
-        sl_items_merge(reader, record, bytes, {false, true});
+        sl_items_merge(reader, record, bytes, {false, true, 0, sl_replica_merge_entry});
     }
     const sl_originator &counted =
         kv_items(1)->originators[sl_view_find(reader->view, id_of(3), nullptr)];
@@ -150,37 +150,6 @@ TEST_F(KvCapacity, FullStoreDoesNotBlockDrainOrMaintenance)
         return true;
     };
     EXPECT_TRUE(cluster.run_until(all_know, 20 * kS));
-}
-
-TEST_F(KvCapacity, TombstonesArePurgedWhenTheyOutnumberLiveKeys)
-{
-    start(2, 1000, 100);
-    fill(1, 90);
-    ASSERT_TRUE(cluster.run_until([&] { return has(2, 1, 90); }, 20 * kS));
-    for (int i = 0; i < 50; i++)
-        del(1, "key" + std::to_string(i));
-    auto holds_few = [&] {
-        return kv_items(1)->store.totals.item_count < 60 &&
-               kv_items(2)->store.totals.item_count < 60;
-    };
-    EXPECT_TRUE(cluster.run_until(holds_few, 20 * kS));
-    EXPECT_EQ(get(2, 1, "key50"), "x");
-}
-
-TEST_F(KvCapacity, ManifestCanBeRepublishedWhileTombstonesAreBeingPurged)
-{
-    start(2, 1000, 100);
-    sl_engine *engine = cluster.node(1).engine;
-    for (const char *key : {"first", "second"}) {
-        set(1, key, "x");
-        del(1, key);
-        uint32_t items = 100;
-        sl_manifest_republish_local_items(engine, kv_items(1));
-        ASSERT_FALSE(sl_manifest_sweep(engine, kv_items(1), &items));
-        sl_manifest_republish_local_items(engine, kv_items(1));
-        cluster.run(5 * kS);
-        EXPECT_EQ(kv_items(1)->store.totals.item_count, 1u) << "only the manifest remains";
-    }
 }
 
 TEST_F(KvCapacity, KeysOfEarlierGenerationsDoNotConsumeQuota)

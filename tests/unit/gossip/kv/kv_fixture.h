@@ -3,6 +3,7 @@
 // A small cluster with helpers to write and read key-value state.
 #include "lib/api/kv_state.h"
 #include "lib/gossip/items/items_state.h"
+#include "lib/gossip/log/replication.h"
 #include "tests/unit/cluster.h"
 
 class KvCluster : public ::testing::Test
@@ -65,14 +66,43 @@ class KvCluster : public ::testing::Test
     {
         return sl_items_get_store(cluster.node(number).engine, SL_STORE_KV);
     }
+    // Returns the versions and values that a node has of live members' keys, by item ID.
+    std::map<uint64_t, std::string> contents(int number)
+    {
+        std::map<uint64_t, std::string> all;
+        sl_kv_query query = {};
+        sl_kv_item page[64];
+        while (uint32_t count = sl_kv_list(sl_engine_kv_store(cluster.node(number).engine), &query,
+                                           cluster.now(), page, 64)) {
+            for (const sl_kv_item *item = page; item < page + count; item++) {
+                if (!item->is_orphan)
+                    all[item->id] = std::to_string(item->version) +
+                                    std::string((const char *)item->value, item->value_bytes);
+                query.after_id = item->id;
+            }
+        }
+        return all;
+    }
     bool stores_are_equal()
     {
-        uint64_t hash = kv_items(1)->store.totals.hash;
+        const auto &[first, reference] = *cluster.nodes.begin();
         for (auto &[number, node] : cluster.nodes) {
-            if (kv_items(number)->store.totals.hash != hash)
+            if (sl_logs_state_hash(node->engine) != sl_logs_state_hash(reference->engine))
+                return false;
+        }
+        const auto expected = contents(first);
+        for (auto &[number, node] : cluster.nodes) {
+            if (number != first && contents(number) != expected)
                 return false;
         }
         return true;
+    }
+    // Collects a node's tombstones, as a shortage of space would.
+    void collect_tombstones(int number)
+    {
+        sl_engine *e = cluster.node(number).engine;
+        for (sl_items_result result = SL_ITEMS_FULL; e->logs->tombstones[0].newer != 0;)
+            sl_entries_make_space(e, e->logs->own, &result);
     }
     void partition(int first, int last)
     {

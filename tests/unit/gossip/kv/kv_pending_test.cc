@@ -108,6 +108,7 @@ TEST_F(PendingTags, JoinerFetchesTagsBeforeOtherKeys)
     for (int i = 4; i <= 8; i++)
         start(i, "role=web");
     fill_with_keys(1, 3000);
+    cluster.configure = [](sl_config &c) { c.state_bandwidth_limit = 0; };
     start(9, "");
     ASSERT_TRUE(cluster.run_until([&] { return is_ready(9); }, 3 * kS));
     for (int i = 4; i <= 8; i++)
@@ -177,12 +178,11 @@ TEST_F(PendingTags, JoinerDoesNotWaitForTagWhoseTombstoneWasPurged)
     start(4, "role=web\nrack=7");
     cluster.run(2 * kS);
     ASSERT_EQ(del(4, "tag/role"), 0);
-    for (int i = 0; i < SL_MANIFEST_TOMBSTONES_MIN; i++) {
-        ASSERT_EQ(set(4, "key" + std::to_string(i), "v"), 0);
-        ASSERT_EQ(del(4, "key" + std::to_string(i)), 0);
-    }
+    ASSERT_EQ(set(4, "key", "v"), 0);
     cluster.run(5 * kS);
-    ASSERT_EQ(kv_items(1)->store.totals.item_count, 2u) << "one tag and the manifest";
+    for (int number = 1; number <= 4; number++)
+        collect_tombstones(number);
+    ASSERT_EQ(kv_items(1)->store.totals.item_count, 2u) << "one tag and the key";
     start(5, "");
     EXPECT_TRUE(cluster.run_until([&] { return is_up(5, 4); }, 2 * kS));
 }

@@ -12,6 +12,12 @@
 class KvRate : public KvCluster
 {
   protected:
+    // With a shared limit, updates are gossiped in all but the smallest clusters.
+    KvRate()
+    {
+        cluster.configure = [](sl_config &c) { c.state_bandwidth_limit = 0; };
+    }
+
     // Returns the node's successor in member ID order. All members must be alive.
     int successor(int number)
     {
@@ -52,7 +58,13 @@ class KvRate : public KvCluster
     {
         const struct sl_kv_write w = write(key, value);
         ASSERT_EQ(sl_kv_set(cluster.node(originator).engine, cluster.now(), &w, sizeof(w)), 0);
-        sl_rumors_remove_class(&kv_items(originator)->rumors, SL_CLASS_BULK);
+        sl_engine *e = cluster.node(originator).engine;
+        sl_streams &streams = e->logs->streams;
+        sl_timer_cancel(&e->timers, &e->logs->timers[SL_LOG_TIMER_STREAMS]);
+        streams.start = e->logs->own->announced = e->logs->own->head.newest;
+        for (uint32_t i = 0; i < streams.count; i++)
+            streams.all[i].sent = streams.all[i].acked = streams.start;
+        sl_log_publish_head(e, e->logs->own);
     }
     // Sends node `to` a HAVE from node `from` that lists nonexistent items.
     void advertise_fake_items(int from, int to, uint32_t first)

@@ -36,7 +36,7 @@ TEST_F(KvRate, SmallClusterGossipsUpdateAtOnceAndChargesKvBudget)
 }
 
 // A member that has the previous version might not detect the change from a HAVE.
-TEST_F(KvRate, DelayedLocalUpdateIsStillGossipedWithItsValue)
+TEST_F(KvRate, LocalUpdateIsAlwaysGossipedWithItsValue)
 {
     form_validated(2);
     set_silently(1, "load", "17");
@@ -45,7 +45,6 @@ TEST_F(KvRate, DelayedLocalUpdateIsStillGossipedWithItsValue)
     const sl_item_ref position = {e->self_slot, o->originators[e->self_slot].first - 1, 0};
     sl_updates_forward(e, o, &position, 1, true);
     sl_updates_queue_local(e, o, &position);
-    sl_updates_release_batch(e, o);
     sl_updates_downgrade_to_haves(o);
     EXPECT_EQ(o->rumors.all[sl_slot_map_find(&o->rumors.map, position.slot)].sends, 0);
 }
@@ -84,7 +83,8 @@ TEST_F(KvRate, LastUpdateOfCrashedMemberReachesAllSurvivors)
     cluster.kill(1);
     ASSERT_TRUE(
         cluster.run_until([&] { return all_peers_see(cluster, "n1", SL_SUSPECT); }, 10 * kS));
-    sl_items_merge(cluster.node(2).engine, record, bytes, {false, false});
+    sl_items_merge(cluster.node(2).engine, record, bytes,
+                   {false, false, 0, sl_replica_merge_entry});
     sl_rumors_remove_class(&kv_items(2)->rumors, SL_CLASS_STATE);
     sl_timer_set(&cluster.node(2).engine->timers, &kv_items(2)->round_timer,
                  cluster.now() + 5 * kS);
@@ -99,16 +99,17 @@ TEST_F(KvRate, LastUpdateOfCrashedMemberReachesAllSurvivors)
 
 TEST_F(KvRate, LeavingMemberFlushesThrottledUpdates)
 {
-    form_validated(3);
+    form_validated(6);
     fill(2);
     set(1, "load", "1");
     cluster.run(kS);
     kv_items(1)->pace.backlog_bytes = 10 * cluster.node(1).config.bandwidth_limit;
     kv_items(1)->pace.batch_bytes = cluster.node(1).config.bandwidth_limit;
+    sl_rounds_run(cluster.node(1).engine, kv_items(1));
     set(1, "load", "2");
     cluster.run(200 * kMs);
-    sl_rumors *rumors = &kv_items(1)->rumors;
-    ASSERT_NE(rumors->lists[SL_CLASS_BULK][SL_SENDS_DELAYED].head, SL_ENTRY_NONE);
+    const sl_log *log = cluster.node(1).engine->logs->own;
+    ASSERT_LT(log->announced, log->head.newest);
     bool is_sent = false;
     cluster.tap = [&](const ClusterPacket &p) {
         is_sent |= begins_with(p, SL_RECORD_SUMMARY) && has_text(p, "load2");
@@ -121,7 +122,7 @@ TEST_F(KvRate, LeavingMemberFlushesThrottledUpdates)
 
 TEST_F(KvRate, InfrequentWriterIsNotThrottledByClusterBacklog)
 {
-    form_validated(3);
+    form_validated(6);
     fill(2);
     for (const char *value : {"1", "2", "3"}) {
         kv_items(1)->pace.backlog_bytes = 10 * cluster.node(1).config.bandwidth_limit;
@@ -134,7 +135,7 @@ TEST_F(KvRate, InfrequentWriterIsNotThrottledByClusterBacklog)
 
 TEST_F(KvRate, WriteDelayIsBoundedByTimeToTransferWholeStore)
 {
-    form_validated(3);
+    form_validated(6);
     fill(2);
     sl_engine *e = cluster.node(1).engine;
     kv_items(1)->pace.backlog_bytes = 100 * e->config.bandwidth_limit;
@@ -149,7 +150,7 @@ TEST_F(KvRate, WriteDelayIsBoundedByTimeToTransferWholeStore)
 
 TEST_F(KvRate, PropagationEstimateIncludesHalfOfThrottleDelay)
 {
-    form_validated(3);
+    form_validated(6);
     fill(2);
     auto estimate_beside = [&](uint64_t delay_us) {
         kv_items(1)->delays = {};
@@ -189,37 +190,6 @@ TEST_F(KvRate, HigherBandwidthLimitDuringJoinDoesNotInflateSustainableRate)
     const double while_young = sl_budget_kv_sustainable_rate(e);
     cluster.run(e->config.join_grace_ns);
     EXPECT_NEAR(sl_budget_kv_sustainable_rate(e), while_young, while_young / 20);
-}
-
-TEST_F(KvRate, RemoteUpdatesDoNotEvictThrottledLocalUpdate)
-{
-    form_validated(2);
-    sl_rumors *rumors = &kv_items(1)->rumors;
-    const uint32_t capacity = rumors->map.capacity, own = 3 * capacity;
-    auto add = [&](uint32_t item, sl_class traffic, uint32_t sends) {
-        return sl_rumors_add(rumors, item, SL_RECORD_STATE, traffic, 0, sends);
-    };
-    for (uint32_t item = 0; item < capacity; item++)
-        ASSERT_TRUE(add(item, SL_CLASS_BULK, SL_SENDS_EAGER));
-    EXPECT_TRUE(add(own, SL_CLASS_BULK, SL_SENDS_DELAYED));
-    EXPECT_TRUE(add(capacity, SL_CLASS_BULK, 0));
-    EXPECT_TRUE(add(capacity + 1, SL_CLASS_STATE, 0));
-    EXPECT_NE(sl_slot_map_find(&rumors->map, own), SL_ENTRY_NONE);
-}
-
-TEST_F(KvRate, ThrottledLocalUpdatesDoNotBlockForwarding)
-{
-    form_validated(2);
-    sl_rumors *rumors = &kv_items(1)->rumors;
-    const uint32_t capacity = rumors->map.capacity;
-    auto add = [&](uint32_t item, sl_class traffic, uint32_t sends) {
-        return sl_rumors_add(rumors, item, SL_RECORD_STATE, traffic, 0, sends);
-    };
-    for (uint32_t item = 0; item < capacity; item++)
-        ASSERT_TRUE(add(item, SL_CLASS_BULK, SL_SENDS_DELAYED));
-    EXPECT_TRUE(add(capacity, SL_CLASS_BULK, 0));
-    EXPECT_TRUE(add(capacity + 1, SL_CLASS_BULK, 0));
-    EXPECT_FALSE(add(capacity + 2, SL_CLASS_BULK, SL_SENDS_DELAYED));
 }
 
 TEST(PropagationDelays, EstimatesP99OfRecentSamples)

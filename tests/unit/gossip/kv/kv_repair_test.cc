@@ -75,13 +75,15 @@ TEST_F(KvRepair, KeyDeletedDuringPartitionStaysDeleted)
     partition(7, 8);
     cluster.run(5 * kS);
     del(3, "gone");
-    /* Churn enough keys that the originator purges its tombstones. */
+
     for (int i = 0; i < 200; i++) {
         set(3, "session" + std::to_string(i), "x");
         cluster.run(10 * kMs);
         del(3, "session" + std::to_string(i));
     }
     cluster.run(20 * kS);
+    for (int n = 1; n <= 6; n++)
+        collect_tombstones(n);
     EXPECT_LT(kv_items(3)->store.totals.item_count, 100u) << "tombstones were not purged";
     EXPECT_EQ(get(7, 3, "gone"), "1 (orphan)");
     heal();

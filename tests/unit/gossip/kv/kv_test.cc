@@ -109,7 +109,10 @@ TEST_F(Kv, ReplicatesWithMemberWhoseClockIsIn1970)
 
 TEST_F(Kv, FloodingMemberDoesNotDelayOthers)
 {
-    cluster.configure = [](sl_config &c) { c.max_rumors = 4096; };
+    cluster.configure = [](sl_config &c) {
+        c.state_bandwidth_limit = 0;
+        c.max_rumors = 4096;
+    };
     form(cluster, 10);
     for (int i = 0; i < 400; i++) { /* far above the bandwidth limit */
         for (int k = 0; k < 10; k++)
@@ -119,7 +122,7 @@ TEST_F(Kv, FloodingMemberDoesNotDelayOthers)
             set(4, "load", "17");
     }
     EXPECT_TRUE(all_read(4, "load", "17"));
-    EXPECT_FALSE(all_read(3, "flood3999", std::string(100, 'x')));
+    EXPECT_FALSE(all_read(3, "flood3990", std::string(100, 'x')));
 }
 
 TEST_F(Kv, VersionsFollowHostWallClock)
@@ -167,7 +170,8 @@ TEST_F(Kv, ValueLearnedBySyncIsGossipedOnlyIfRecentlyWritten)
         uint32_t slot = sl_store_find(&held->store, id, nullptr);
         uint32_t bytes = sl_items_encode_slot(from, held, slot, record, sizeof(record));
         EXPECT_GT(bytes, 0u);
-        sl_items_merge(to, record, bytes, {false, true});
+        sl_rumors_remove_class(&lacks->rumors, SL_CLASS_STATE);
+        sl_items_merge(to, record, bytes, {false, true, 0, sl_replica_merge_entry});
         uint32_t entry = sl_rumors_next_in_class(&lacks->rumors, SL_CLASS_STATE, SL_ENTRY_NONE);
         EXPECT_NE(entry, SL_ENTRY_NONE);
         uint32_t sends = lacks->rumors.all[entry].sends;

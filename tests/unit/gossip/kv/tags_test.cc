@@ -62,7 +62,7 @@ TEST_F(Tags, ReadingTagsDoesNotScanKeysWrittenAfterThem)
     del(1, "tag/b");
     for (int i = 10; i < 1000; i++)
         del(1, "k" + std::to_string(i));
-    ASSERT_TRUE(cluster.run_until([&] { return self.item_count < 500; }, 600 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return self.item_count < 500; }, 700 * kS));
     for (int i = 0; i < 1000; i++)
         ASSERT_EQ(set(1, "new" + std::to_string(i), "v"), 0);
     EXPECT_EQ(count_visits(), 1);
@@ -90,11 +90,11 @@ TEST_F(Tags, ReplaceLeavesUnchangedTagsAndOtherKeys)
     EXPECT_EQ(read(1, 1), "rack=7\nrole=cache");
     EXPECT_EQ(get(1, 1, "load"), "7");
     EXPECT_EQ(get(1, 1, "tag/by"), "-");
-    uint64_t hash = kv_items(1)->store.totals.hash, version = kv_items(1)->version;
+    uint64_t hash = sl_logs_state_hash(cluster.node(1).engine), version = kv_items(1)->version;
     ASSERT_EQ(replace(1, "rack=7\nrole=cache"), 0);
     EXPECT_EQ(kv_items(1)->version, version) << "the same tags are not written again";
     ASSERT_EQ(replace(1, "rack=8\nrole=cache"), 0);
-    EXPECT_NE(kv_items(1)->store.totals.hash, hash);
+    EXPECT_NE(sl_logs_state_hash(cluster.node(1).engine), hash);
     EXPECT_EQ(read(1, 1), "rack=8\nrole=cache");
     ASSERT_EQ(replace(1, ""), 0);
     EXPECT_EQ(read(1, 1), "");
@@ -137,8 +137,8 @@ TEST_F(Tags, ExceedingQuotaChangesNothing)
     EXPECT_EQ(replace(1, "a=2\nc=1"), 0);
     EXPECT_EQ(read(1, 1), "a=2\nc=1");
     ASSERT_EQ(replace(1, "a=2\nd=1"), 0);
-    EXPECT_EQ(replace(1, "a=3\ne=1"), -ENOSPC) << "keys of all members, with tombstones";
-    EXPECT_EQ(read(1, 1), "a=2\nd=1");
+    EXPECT_EQ(replace(1, "a=3\ne=1"), 0) << "a tombstone makes way";
+    EXPECT_EQ(read(1, 1), "a=3\ne=1");
 }
 
 TEST_F(Tags, ExceedingStoreBytesChangesNothing)

@@ -76,8 +76,8 @@ TEST_F(UserEvents, LeaveReportsIncompleteFlush)
         i++;
     ASSERT_EQ(sl_engine_leave(cluster.node(4).engine, cluster.now()), 0);
     cluster.node(4).step(nullptr);
-    ASSERT_TRUE(
-        cluster.run_until([&] { return cluster.node(4).stats().phase == SL_PHASE_LEFT; }, 2 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return cluster.node(4).stats().phase == SL_PHASE_LEFT; },
+                                  SL_LEAVE_NS_MAX + kS));
     EXPECT_EQ(cluster.node(4).stats().leave_incomplete, 1u);
 }
 

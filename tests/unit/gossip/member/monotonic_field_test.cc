@@ -28,6 +28,7 @@ struct Receiver {
     {
         const std::string text = key + value;
         sl_state_record r = {};
+        r.run = 1;
         r.originator_id = adversary.id_of("liar");
         r.id = sl_item_id(&hash, r.originator_id, key.data(), key.size());
         r.word = version << SL_ITEM_STATUS_BITS;

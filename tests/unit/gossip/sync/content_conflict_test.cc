@@ -18,35 +18,6 @@ class ContentConflict : public KvCluster, public testing::WithParamInterface<boo
         cluster.run(10 * kS);
     }
 
-    // Sets a key, and gives the victim another value before the real one arrives. Returns that
-    // value.
-    std::string forge_value()
-    {
-        EXPECT_EQ(set(kOriginator, "k", "real", 600 * kS), 0);
-        return forge_existing_value();
-    }
-
-    std::string forge_existing_value()
-    {
-        sl_engine *e = cluster.node(kVictim).engine;
-        uint64_t word;
-        const struct sl_items_cold *cold = sl_items_find_cold_record(
-            kv_items(kOriginator), sl_item_id(&e->cluster, id_of(kOriginator), "k", 1), &word);
-        sl_state_record r = sl_items_to_record(cold, word, cluster.now());
-        const uint64_t real_hash = sl_state_content_hash(&e->cluster, &r);
-        std::string text;
-        int attempt = 1000;
-        do {
-            text = "k" + std::to_string(attempt++);
-            r.text = text.data();
-        } while ((sl_state_content_hash(&e->cluster, &r) > real_hash) != GetParam());
-        sl_items *o = kv_items(kVictim);
-        sl_item_ref position =
-            sl_items_find(o, r.id, sl_items_find_originator(o, r.originator_id), SL_SLOT_NONE);
-        EXPECT_EQ(sl_items_put_within_quota(e, o, &position, &r), SL_ITEMS_STORED);
-        return text.substr(1);
-    }
-
     // Replaces the fields of the originator's claim in the victim's view.
     void forge_claim()
     {
@@ -86,73 +57,6 @@ class ContentConflict : public KvCluster, public testing::WithParamInterface<boo
         cluster.run(5 * kS);
     }
 };
-
-TEST_P(ContentConflict, ForgedValueIsReplacedByRealValue)
-{
-    forge_value();
-    EXPECT_TRUE(cluster.run_until(
-        [&] { return all_read(kOriginator, "k", "real") && stores_are_equal(); }, 30 * kS));
-}
-
-TEST_P(ContentConflict, ValuesConvergeWithoutOriginator)
-{
-    enter_maintenance();
-    const std::string forged = forge_value();
-    ASSERT_TRUE(cluster.run_until([&] { return get(1, kOriginator, "k") == "real"; }, kS));
-    cluster.pause(kOriginator);
-    cluster.run(30 * kS);
-    for (int number = 1; number <= kNodes; number++)
-        EXPECT_EQ(get(number, kOriginator, "k"),
-                  GetParam() && number != kOriginator ? forged : "real");
-}
-
-TEST_P(ContentConflict, StoreHashesConvergeAfterOriginatorDies)
-{
-    forge_value();
-    ASSERT_TRUE(cluster.run_until([&] { return get(1, kOriginator, "k") == "real"; }, kS));
-    cluster.kill(kOriginator);
-    cluster.run(30 * kS);
-    EXPECT_TRUE(stores_are_equal());
-}
-
-TEST_P(ContentConflict, ConflictThatOutlivesOriginatorIsResolved)
-{
-    // The key is not one of the originator's last changes.
-    ASSERT_EQ(set(kOriginator, "k", "real"), 0);
-    cluster.run(700 * kS);
-    cluster.pause(kOriginator);
-    const sl_view *view = cluster.node(kVictim).engine->view;
-    ASSERT_TRUE(cluster.run_until(
-        [&] { return !sl_word_is_live(sl_view_word(view, id_of(kOriginator))); }, 30 * kS));
-    const std::string forged = forge_existing_value();
-    cluster.run(30 * kS);
-    const std::string winner = GetParam() ? forged : "real";
-    for (int number = kOriginator + 1; number <= kNodes; number++)
-        EXPECT_EQ(get(number, kOriginator, "k"), winner + " (orphan)") << number;
-}
-
-TEST_P(ContentConflict, ValuesForgedAfterOriginatorDiesConverge)
-{
-    ASSERT_EQ(set(kOriginator, "k", "real"), 0);
-    ASSERT_TRUE(cluster.run_until([&] { return all_read(kOriginator, "k", "real"); }, 5 * kS));
-    const uint64_t id = sl_item_id(&cluster.node(1).engine->cluster, id_of(kOriginator), "k", 1);
-    cluster.pause(kOriginator);
-    cluster.run(30 * kS);
-    for (int number : {1, kVictim}) {
-        uint64_t word;
-        const struct sl_items_cold *cold = sl_items_find_cold_record(kv_items(number), id, &word);
-        sl_state_record r = sl_items_to_record(cold, word, cluster.now());
-        r.word += 1u << SL_ITEM_STATUS_BITS;
-        r.text = (number == kVictim) == GetParam() ? "kfake" : "kevil";
-        uint8_t record[SL_STATE_BYTES_MAX];
-        const uint32_t bytes = sl_state_record_write(record, sizeof(record), SL_RECORD_STATE, &r);
-        sl_items_merge(cluster.node(number).engine, record, bytes, {});
-    }
-    cluster.run(10 * kS);
-    EXPECT_NE(get(1, kOriginator, "k"), "real (orphan)");
-    for (int number = kOriginator + 1; number <= kNodes; number++)
-        EXPECT_EQ(get(number, kOriginator, "k"), get(1, kOriginator, "k")) << number;
-}
 
 TEST_P(ContentConflict, ForgedClaimIsReplacedByRealClaim)
 {

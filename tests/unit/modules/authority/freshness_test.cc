@@ -252,6 +252,7 @@ TEST_F(PolicyFreshness, HeartbeatOfRevokedMemberIsIgnored)
     sl_cluster c = sl_cluster_from_name("test");
     const char key[] = "starling/heartbeat";
     sl_state_record r = {};
+    r.run = 1;
     r.id = sl_item_id(&c, id_of(3), key, sizeof(key) - 1);
     r.word = sl_engine_wall_us(cluster.node(1).engine) << SL_ITEM_STATUS_BITS;
     r.originator_id = id_of(3);
@@ -264,7 +265,8 @@ TEST_F(PolicyFreshness, HeartbeatOfRevokedMemberIsIgnored)
     Bytes record(SL_STATE_BYTES_MAX);
     record.resize(
         sl_state_record_write(record.data(), (uint32_t)record.size(), SL_RECORD_STATE, &r));
-    sl_items_merge(cluster.node(1).engine, record.data(), (uint32_t)record.size(), {false, false});
+    sl_items_merge(cluster.node(1).engine, record.data(), (uint32_t)record.size(),
+                   {false, false, 0, sl_replica_merge_entry});
     EXPECT_NE(get(1, 3, key), "-"); // peers still forward it
     EXPECT_EQ(status(1).freshness, SL_DEGRADED);
 }

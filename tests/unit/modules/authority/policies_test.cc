@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Policy records reach all members by gossip and anti-entropy, but only if the authority signed
 // them.
+#include "lib/gossip/log/replication.h"
 #include "lib/store/diff/have_filter.h"
 #include "tests/unit/modules/authority/policies_fixture.h"
 
@@ -165,7 +166,8 @@ TEST_F(Policies, RecordLearnedBySyncIsGossipedInFull)
     const Bytes record = record_of(policy(SL_POLICY_REVOKE, "member/n2", 7), authority);
     sl_engine *e = cluster.node(1).engine;
     cluster.run(e->config.join_grace_ns + kS);
-    sl_items_merge(e, record.data(), (uint32_t)record.size(), {true, true});
+    sl_items_merge(e, record.data(), (uint32_t)record.size(),
+                   {true, true, 0, sl_replica_merge_entry});
     const sl_rumors *rumors = &sl_items_get_store(e, SL_STORE_POLICIES)->rumors;
     uint32_t entry = sl_rumors_next_in_class(rumors, SL_CLASS_POLICY, SL_ENTRY_NONE);
     ASSERT_NE(entry, SL_ENTRY_NONE);
@@ -183,21 +185,21 @@ TEST_F(Policies, RevisionFromUnknownSenderIsIgnored)
 }
 
 // Each of these would undo a revocation.
-TEST_F(Policies, TombstonesManifestsAndRecordsWithTtlAreRejected)
+TEST_F(Policies, TombstonesAndRecordsWithTtlOrWithoutKeyAreRejected)
 {
     form(cluster, 2);
     sl_cluster c = sl_cluster_from_name("test");
     uint64_t originator = sl_authority_id(&c);
     const uint8_t tail[SL_STATE_TAIL_BYTES] = {};
-    sl_state_record deleted = {}, manifest = {}, expiring = {};
+    sl_state_record deleted = {}, keyless = {}, expiring = {};
     deleted.id = sl_item_id(&c, originator, "member/n1", 9);
     deleted.word = sl_policy_word(9) | SL_ITEM_DELETED;
     deleted.originator_id = originator;
     deleted.text = "";
     deleted.tail = tail;
-    manifest = expiring = deleted;
-    manifest.id = originator;
-    manifest.word = expiring.word = sl_policy_word(9);
+    keyless = expiring = deleted;
+    keyless.id = originator;
+    keyless.word = expiring.word = sl_policy_word(9);
     char text[] = "member/n1??";
     sl_be16_store((uint8_t *)text + 9, sl_signer_id(public_keys.first));
     expiring.text = text;
@@ -206,7 +208,7 @@ TEST_F(Policies, TombstonesManifestsAndRecordsWithTtlAreRejected)
     expiring.has_ttl = true;
     expiring.left_ms = 1000;
     EXPECT_EQ(put(2, policy(SL_POLICY_REVOKE, "member/n1", 7)), 0);
-    for (const sl_state_record &r : {deleted, manifest, expiring}) {
+    for (const sl_state_record &r : {deleted, keyless, expiring}) {
         Bytes bytes(SL_STATE_BYTES_MAX);
         sl_message message;
         bytes.resize(

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "lib/gossip/log/replication.h"
 #include "tests/unit/modules/authority/policies_fixture.h"
 
 namespace
@@ -240,7 +241,8 @@ TEST_F(Revocations, UnreadableNewerRecordDoesNotLiftRevocation)
     sl_state_record r;
     ASSERT_TRUE(sl_state_record_read(later.data(), (uint32_t)later.size(), &r));
     sl_engine *e = cluster.node(1).engine;
-    sl_items_merge(e, later.data(), (uint32_t)later.size(), {true, false});
+    sl_items_merge(e, later.data(), (uint32_t)later.size(),
+                   {true, false, 0, sl_replica_merge_entry});
     EXPECT_EQ(status(1).revision, 8u);
     EXPECT_TRUE(denies(1, "n2"));
 }

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Enforces the quotas of each originator and of the store. Engine thread only. */
+#include "lib/gossip/items/item.h"
+
+__BEGIN_DECLS
+
+/*
+ * Check the quotas and store an item without gossiping it. Its state word must not be lower than
+ * the stored one.
+ */
+enum sl_items_result sl_items_put_within_quota(struct sl_engine *e, struct sl_items *items,
+                                               struct sl_item_ref *ref,
+                                               const struct sl_state_record *record);
+
+/* What a series of local writes to distinct keys would use, so that all or none can be made. */
+struct sl_items_plan {
+    struct sl_originator self;       /* this node's usage after the writes */
+    uint64_t item_count, text_bytes; /* the store's usage after the writes */
+    uint32_t record_count;
+    size_t max_cold_bytes;
+    enum sl_items_result result; /* for the caller: why the plan failed */
+};
+
+struct sl_items_plan sl_items_plan_start(const struct sl_engine *e, const struct sl_items *items);
+/*
+ * Add a write or deletion of a key that is not urgent, and check the quotas like
+ * sl_items_put_within_quota(). The record's version may be any but 0.
+ */
+enum sl_items_result sl_items_plan_add(const struct sl_items *items, struct sl_items_plan *plan,
+                                       const struct sl_state_record *record);
+/* Return SL_ITEMS_STORED if there is memory to make the planned writes now. */
+enum sl_items_result sl_items_plan_check_memory(struct sl_items *items,
+                                                const struct sl_items_plan *plan);
+
+__END_DECLS

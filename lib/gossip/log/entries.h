@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * Stores and removes log entries, keeping each log's order and digest up to date, and frees space
+ * when the store is full. Engine thread only.
+ */
+#include "lib/gossip/log/log.h"
+
+__BEGIN_DECLS
+
+/* How long the keys of a member's previous run can be adopted, unless their space is needed. */
+#define SL_PREVIOUS_RUN_NS (60 * SL_SECOND_NS)
+
+static inline enum sl_entry_place sl_entry_place(const struct sl_logs *logs, uint32_t slot)
+{
+    return (enum sl_entry_place)logs->order.nodes[slot].label;
+}
+
+/*
+ * Store an entry, whose `hash` must be set, in place of any other version of its key. It belongs to
+ * a previous run if its local status includes SL_ITEM_HIDDEN.
+ */
+enum sl_items_result sl_entry_put(struct sl_engine *e, struct sl_log *log, struct sl_item_ref *ref,
+                                  const struct sl_state_record *entry);
+
+/* Take a current entry out of the log, because a peer's complete copy does not have it. */
+void sl_entry_mark_absent(struct sl_engine *e, struct sl_log *log, uint32_t slot);
+
+/* Put an absent entry back. */
+void sl_entry_restore(struct sl_engine *e, struct sl_log *log, uint32_t slot);
+
+/* The `forget` callback of struct sl_items_config. */
+void sl_entry_forget(struct sl_engine *e, uint32_t slot);
+
+/*
+ * Remove one expendable entry after a write to `log` failed with *result, and return true. If there
+ * is none, start an eviction, and change *result to SL_ITEMS_TRY_AGAIN if that frees space.
+ */
+bool sl_entries_make_space(struct sl_engine *e, struct sl_log *log, enum sl_items_result *result);
+
+/* Do a bounded part of the log's cleanup, and arm its timer if work remains. */
+void sl_entries_clean_up(struct sl_engine *e, struct sl_log *log);
+
+/* Collect old tombstones, and continue the eviction scan. Handles SL_LOG_TIMER_COLLECT. */
+void sl_entries_collect(struct sl_engine *e);
+
+__END_DECLS

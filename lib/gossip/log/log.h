@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * State of the change logs; README.md explains the design. Engine thread only.
+ *
+ * Everything about a complete, idle log follows from its newest entry. A struct sl_log therefore
+ * exists only while a log is *open*, which keeps the cost per member low in large clusters.
+ */
+#include "lib/api/macros.h"
+#include "lib/gossip/items/items_state.h"
+#include "lib/gossip/log/order.h"
+#include "lib/gossip/log/window.h"
+#include "lib/wire/log_record.h"
+
+__BEGIN_DECLS
+
+/* Which of its writer's trees has an entry. */
+enum sl_entry_place {
+    SL_ENTRY_CURRENT,  /* part of the log and its digest */
+    SL_ENTRY_ABSENT,   /* missing from a peer's log, but readable until that is confirmed */
+    SL_ENTRY_PREVIOUS, /* from an earlier run; hidden, and kept for adoption */
+};
+
+/* Incremental work on a log's entries. */
+enum sl_log_cleanup {
+    SL_CLEANUP_NONE,
+    SL_CLEANUP_DROP_ABSENT,
+    SL_CLEANUP_END_RUN, /* all entries become SL_ENTRY_PREVIOUS */
+    SL_CLEANUP_EVICT,
+};
+
+enum sl_pull_state {
+    SL_PULL_IDLE,
+    SL_PULL_WAITING,   /* the timer ends a delay */
+    SL_PULL_READY,     /* the timer is in sl_logs.ready_pulls */
+    SL_PULL_IN_FLIGHT, /* the timer ends the wait for the reply */
+};
+
+/* The transfer of one log from a peer, at this node's request (pull.h). */
+struct sl_pull {
+    struct sl_timer timer;
+    enum sl_pull_state state;
+    uint32_t source_slot;  /* SL_SLOT_NONE to choose one for the next request */
+    bool is_source_chosen; /* this node chose the source, which did not offer itself */
+    uint32_t failures;     /* consecutive requests without progress */
+    uint8_t strikes;       /* consecutive incomplete replies from this source */
+    uint8_t frames, received_frames;
+    uint8_t requests; /* sent to this source */
+    bool uses_small_frames;
+    struct sl_window window;
+    uint64_t sent_ns;
+    uint64_t requested_after;
+    uint64_t reply_end; /* where the reply ends, or UINT64_MAX until its last frame arrives */
+};
+
+struct sl_log {
+    uint32_t writer_slot; /* while the struct is free: index + 1 of the next free one, or 0 */
+    struct sl_log_head head;
+    uint32_t expected_digest; /* the digest in the newest entry */
+
+    /* Versions. */
+    uint64_t highest;   /* the highest ever seen, which a new run must exceed */
+    uint64_t verified;  /* the last at which the digests matched */
+    uint64_t floor;     /* an unknown key up to here may be one whose tombstone is gone */
+    uint64_t position;  /* how far the current pass has read without a gap */
+    uint64_t target;    /* what peers claim to have, or SL_LOG_TARGET_UNKNOWN */
+    uint64_t announced; /* entries up to here need no more gossip */
+
+    /* Passes over the log (replica.c). */
+    bool is_pass_unreliable; /* a source with an incomplete copy has advanced `position` */
+    bool is_rescanning;      /* the pass started at version 0, to find absent entries */
+    bool is_disputed;        /* a peer's copy differs, so matching digests prove nothing */
+    bool lacks_space;        /* this pass had to reject an entry */
+    uint32_t disputer_slot;  /* the peer that caused is_disputed */
+    uint8_t rewinds;         /* passes since the log was last complete */
+    uint64_t rewind_ns;      /* earliest start of the next pass */
+
+    uint64_t streamed_until_ns; /* until then, the writer's stream makes a pull unnecessary */
+    bool is_awaited; /* counted in sl_catchup.awaited_count */
+    bool must_relay; /* announce the log when `timer` expires */
+    uint8_t hops;    /* these two describe the record that revealed the latest changes */
+    enum sl_via via;
+
+    struct sl_order_tree absent, previous;
+    uint64_t previous_until_ns;
+    enum sl_log_cleanup cleanup;
+    struct sl_timer timer;
+    struct sl_pull pull;
+};
+
+#define SL_LOG_TARGET_UNKNOWN UINT64_MAX
+
+/* Permanent state of a log, indexed by member slot. */
+struct sl_log_writer {
+    struct sl_order_tree entries;
+    uint32_t open_index : 30; /* index + 1 in sl_logs.open, or 0 if the log is closed */
+    uint32_t is_evicted : 1;  /* ignore the log until its writer is live again */
+    uint32_t is_offered : 1;  /* this node saw the writer depart, and offers its log to joiners */
+};
+
+/* A writer pushes its log to up to this many peers. Its bandwidth is divided among them. */
+#define SL_STREAMS_MAX 31
+
+/* The transfer of this node's log to one peer (stream.h). Frame numbers wrap around. */
+struct sl_stream {
+    uint64_t peer_id;
+    uint32_t peer_slot;
+    uint16_t nonce; /* an acknowledgment must echo it */
+    uint16_t sent_number, acked_number;
+    uint16_t flagged_number; /* the last frame that asked for an acknowledgment */
+    uint16_t rewound_number; /* the last frame before the latest retransmission */
+    uint16_t timed_number;   /* the frame that measures the RTT, if timed_ns is not 0 */
+    uint8_t timeouts;        /* since the last acknowledgment without a gap */
+    uint8_t losses;          /* retransmissions from the same position */
+    bool was_full;           /* the window was full during this round trip */
+    uint64_t sent, acked;    /* versions */
+    uint64_t sent_bytes;     /* the part of sl_logs.written_bytes that is no longer pending */
+    struct sl_window window;
+    uint64_t timed_ns;
+    uint64_t timeout_ns;      /* when the frames in flight count as lost */
+    uint64_t gap_ns;          /* when the gap after `acked` counts as a loss, or 0 */
+    uint64_t partial_paid_ns; /* rate limiter for frames that are not full */
+    uint64_t verify_paid_ns;  /* rate limiter for signatures */
+    uint64_t small_until_ns;  /* use the minimum frame size until then */
+};
+
+struct sl_streams {
+    uint32_t count;
+    uint32_t next;            /* round-robin position */
+    uint64_t view_generation; /* sl_engine.generation when the peers were selected */
+    uint64_t start;           /* the version after which a new stream begins */
+    uint64_t confirmed;       /* the highest version that any peer has acknowledged */
+    uint64_t confirmed_ns;
+    uint64_t wake_bytes; /* the value of sl_logs.written_bytes at which to send */
+    struct sl_stream *all;
+};
+
+enum sl_catchup_state {
+    SL_CATCHUP_NOT_STARTED, /* no anti-entropy run has ended yet */
+    SL_CATCHUP_LISTING,     /* asking peers for the logs of departed writers */
+    SL_CATCHUP_FETCHING,
+    SL_CATCHUP_DONE,
+};
+
+/* Peers to ask, since one may have started too recently to know all departed writers. */
+#define SL_CATCHUP_PEERS 3
+
+struct sl_catchup {
+    enum sl_catchup_state state;
+    uint32_t awaited_count;
+    uint32_t peer_slots[SL_CATCHUP_PEERS];
+    uint32_t peer_slot, cursor; /* the page that is being requested */
+    uint8_t peers_left, tries;
+    uint64_t peer_until_ns;
+};
+
+/* A range that arrived before its predecessor. */
+struct sl_early_range {
+    uint32_t writer_slot;
+    uint64_t after, through;
+};
+
+/* The next part of a log to audit. */
+struct sl_audit_cursor {
+    uint32_t writer_slot;
+    uint64_t after, end;
+};
+
+enum sl_log_timer {
+    SL_LOG_TIMER_STREAMS,
+    SL_LOG_TIMER_ANNOUNCE,
+    SL_LOG_TIMER_PULLS,
+    SL_LOG_TIMER_REPUBLISH,
+    SL_LOG_TIMER_COLLECT,
+    SL_LOG_TIMER_AUDIT,
+    SL_LOG_TIMER_CATCHUP,
+    SL_LOG_TIMERS, /* higher indexes: `timer` and `pull.timer` of each open log, in turn */
+};
+
+/* A node of the circular list of collectible tombstones. Links are slot + 1; 0 is the list head. */
+struct sl_tombstone_link {
+    uint32_t older, newer;
+};
+
+struct sl_logs {
+    /* One item per writer, with its newest version, for anti-entropy. Must be first. */
+    struct sl_store heads;
+    struct sl_items *items;
+    struct sl_order order;
+    struct sl_log_writer *writers;
+    struct sl_tombstone_link *tombstones;
+    struct sl_log *open;
+    uint32_t open_end, first_free; /* high-water mark of `open`; index + 1 of a free one, or 0 */
+    struct sl_timer timers[SL_LOG_TIMERS];
+
+    /* This node's log, which is always open. */
+    struct sl_log *own;
+    uint64_t written_bytes;               /* total size of all entries ever appended */
+    uint64_t republish_below;             /* keys with lower versions must be written again */
+    uint64_t adopted_id, adopted_version; /* progress of an adoption */
+    uint64_t adopting_until_ns;           /* when it counts as abandoned by its caller */
+    struct sl_streams streams;
+
+    struct sl_timers ready_pulls; /* pulls that wait for bandwidth, oldest first */
+    uint32_t pulled_frames;       /* frames that pulls have in flight */
+    uint32_t good_source_slot;    /* the last peer that served a pull, or SL_SLOT_NONE */
+    struct sl_hash_key cookie_key;
+    struct sl_early_range *early; /* SL_WINDOW_FRAMES_MAX elements */
+    uint32_t early_count;
+
+    uint64_t paid_ns;            /* rate limiter for state_bandwidth_limit */
+    struct sl_cpu_budget served; /* the part of that limit that each peer may request */
+    uint64_t disputes_paid_ns;   /* rate limiter for rescans that a peer's report causes */
+
+    uint32_t eviction_slot, eviction_left, evicted_count; /* progress of the eviction scan */
+    uint64_t eviction_ns;                                 /* earliest start of the next one */
+    struct sl_audit_cursor live_audit, departed_audit;
+    struct sl_catchup catchup;
+};
+
+/* Pause between two parts of a long task, which lets other work run. */
+#define SL_LOG_PAUSE_NS     50000ull
+/* Entries per part of such a task. Each takes up to 0.8 us. */
+#define SL_LOG_STEP_ENTRIES 64u
+
+/*
+ * Allocate the logs and their item store, and set e->logs. Return false if the arena is too small
+ * or is only being sized.
+ */
+bool sl_logs_create(struct sl_engine *e, struct sl_arena *arena, struct sl_items_config config);
+
+/* Arm a timer, unless it will expire earlier. */
+void sl_logs_expedite(struct sl_engine *e, struct sl_timer *timer, uint64_t deadline_ns);
+
+static inline void sl_logs_schedule(struct sl_engine *e, enum sl_log_timer timer, uint64_t delay_ns)
+{
+    sl_logs_expedite(e, &e->logs->timers[timer], e->now_ns + delay_ns);
+}
+
+/* Return a hash that is equal on nodes that have the same keys of the same live members. */
+uint64_t sl_logs_state_hash(const struct sl_engine *e);
+
+/* Return the member's log if it is open, or else NULL. */
+static inline struct sl_log *sl_log_find(const struct sl_logs *logs, uint32_t writer_slot)
+{
+    const uint32_t index = logs->writers[writer_slot].open_index;
+    return index != 0 ? &logs->open[index - 1] : NULL;
+}
+
+/* Return the member's log. Call sl_log_close_if_idle() before the engine step ends. */
+struct sl_log *sl_log_open(struct sl_engine *e, uint32_t writer_slot);
+void sl_log_close_if_idle(struct sl_engine *e, struct sl_log *log);
+
+/* Close the log of a member that is being reaped, and abandon its trees. Its pull must be idle. */
+void sl_log_destroy(struct sl_engine *e, struct sl_log *log);
+
+static inline struct sl_order_tree *sl_log_entries(const struct sl_logs *logs,
+                                                   const struct sl_log *log)
+{
+    return &logs->writers[log->writer_slot].entries;
+}
+
+/* Return true if this node has exactly what the writer had when it wrote the newest entry. */
+static inline bool sl_log_is_complete(const struct sl_log *log)
+{
+    return log->head.newest != 0 && log->verified == log->head.newest;
+}
+
+static inline bool sl_log_is_writer_live(const struct sl_engine *e, const struct sl_log *log)
+{
+    return sl_items_is_originator_live(e->logs->items, log->writer_slot);
+}
+
+/* Make the log's newest version visible to anti-entropy. */
+void sl_log_publish_head(struct sl_engine *e, const struct sl_log *log);
+
+/* Set whether the log must arrive before this node's replica counts as synchronized. */
+void sl_log_set_awaited(struct sl_engine *e, struct sl_log *log, bool is_awaited);
+
+__END_DECLS

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * Merges received entries and ranges into this node's copies of other members' logs, and decides
+ * when a copy is complete or must be read again. Engine thread only.
+ */
+#include "lib/gossip/log/entries.h"
+#include "lib/gossip/log/pull.h"
+
+__BEGIN_DECLS
+
+/* Return the log, or NULL if the writer is unknown or its entries cannot be stored. */
+struct sl_log *sl_replica_open(struct sl_engine *e, uint64_t writer_id);
+
+/*
+ * Check whether the log is complete, and start or stop its pull accordingly. Call this after every
+ * change to a log. It may close the log.
+ */
+void sl_replica_settle(struct sl_engine *e, struct sl_log *log);
+
+/* Merge a single entry. This is the `merge_entry` callback of struct sl_merge_source. */
+void sl_replica_merge_entry(struct sl_engine *e, struct sl_item_ref *ref,
+                            struct sl_state_record *entry, enum sl_via via, uint64_t sender_id);
+
+/* Merge a range that its writer pushed or that this node requested. */
+void sl_replica_merge_range(struct sl_engine *e, const struct sl_input *input, uint32_t peer_slot,
+                            const struct sl_range *range);
+
+/* Read a complete log again, because a peer has other entries, with this digest, at its version. */
+void sl_replica_dispute(struct sl_engine *e, struct sl_log *log, uint32_t peer_slot,
+                        uint32_t digest);
+
+/* Forget the ranges of this log that arrived out of order. */
+void sl_replica_drop_early_ranges(struct sl_logs *logs, const struct sl_log *log);
+
+__END_DECLS

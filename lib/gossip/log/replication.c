@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/log/replication.h"
+
+#include "lib/gossip/log/announce.h"
+#include "lib/gossip/log/audit.h"
+#include "lib/gossip/member/merge.h"
+#include "lib/wire/input.h"
+#include "lib/wire/record_prefix.h"
+
+/* Frames in reply to a request without a pair key, which limits amplification. */
+#define SPOOFABLE_FRAMES_MAX 4
+
+uint32_t sl_replication_timer_count(const struct sl_config *config)
+{
+    return config->kv_max_keys != 0 ? SL_LOG_TIMERS + 2 * config->max_members : 0;
+}
+
+void sl_replication_start(struct sl_engine *e)
+{
+    struct sl_logs *logs = e->logs;
+    if (logs == NULL)
+        return;
+    /* Derive the secrets, so that enabling the store leaves the engine's random sequence alone. */
+    struct sl_random random = {
+        .key = {e->random.key.k1, sl_hash(&e->random.key, "log", 3) + sl_engine_wall_us(e)}};
+    logs->cookie_key = sl_random_key(&random);
+    logs->order.secret = sl_random_next(&random);
+    logs->live_audit.writer_slot = logs->departed_audit.writer_slot =
+        (uint32_t)sl_random_next(&random);
+    logs->streams.view_generation = UINT64_MAX;
+    logs->own = sl_log_open(e, e->self_slot);
+    logs->own->head.run = 1 + sl_random_below(&random, UINT32_MAX);
+    logs->own->via = SL_VIA_GOSSIP;
+}
+
+/* ---- Frames ---- */
+
+/* A received frame, and the reply to its requests. */
+struct frame {
+    const struct sl_input *input;
+    uint32_t peer_slot;
+    struct sl_log_tx reply;
+    uint32_t frames_left; /* frames that the reply may still have */
+};
+
+static bool accept_reply(struct sl_engine *e, const struct sl_input *input)
+{
+    if (!sl_log_is_reply(e, input)) {
+        sl_engine_count_drop(e, SL_DROP_UNSOLICITED);
+        return false;
+    }
+    if (!sl_engine_is_source_validated(e, input)) {
+        sl_budget_charge_reply(e, input);
+        sl_member_validate_address(e, input->header.sender_id, &input->from);
+    }
+    return true;
+}
+
+/* Replies are larger than requests, so they go only to the validated address of a live member. */
+static bool accept_request(struct sl_engine *e, const struct frame *frame)
+{
+    if (!sl_log_is_peer(e, frame->peer_slot) || sl_engine_is_draining_backlog(e))
+        return false;
+    if (sl_engine_is_source_validated(e, frame->input))
+        return sl_work_try_charge_cpu(e, sl_work_select_cpu_account(e, frame->input, false),
+                                      SL_COST_REPLY_NS);
+    sl_items_validate_peer(e, frame->peer_slot); /* so that its retry is served */
+    return false;
+}
+
+static bool handle_range(struct sl_engine *e, struct frame *frame, const uint8_t *record,
+                         uint32_t length)
+{
+    const struct sl_input *input = frame->input;
+    struct sl_range range;
+    if (!sl_range_read(record, length, &range))
+        return false;
+    const bool is_pushed = (range.flags & SL_RANGE_PUSHED) != 0;
+    /* A pushed range fills its frame, so that one frame draws at most one acknowledgment. */
+    if (is_pushed &&
+        (range.head.writer_id != input->header.sender_id || length != input->records_bytes))
+        return false;
+    if (is_pushed || accept_reply(e, input))
+        sl_replica_merge_range(e, input, frame->peer_slot, &range);
+    return true;
+}
+
+static bool handle_position(struct sl_engine *e, struct frame *frame, const uint8_t *record,
+                            uint32_t length)
+{
+    struct sl_position position;
+    if (!sl_position_read(record, length, &position))
+        return false;
+    if (*record == SL_RECORD_RANGE_ACK)
+        sl_streams_handle_ack(e, frame->peer_slot, frame->input->header.probe, &position);
+    else if (accept_request(e, frame))
+        sl_pull_serve(e, &frame->reply, &position, &frame->frames_left);
+    return true;
+}
+
+static bool handle_audit(struct sl_engine *e, struct frame *frame, const uint8_t *record,
+                         uint32_t length)
+{
+    struct sl_audit audit;
+    if (!sl_audit_read(record, length, &audit))
+        return false;
+    sl_audit_handle(e, frame->input, frame->peer_slot, &audit);
+    return true;
+}
+
+static bool handle_departed(struct sl_engine *e, struct frame *frame, const uint8_t *record,
+                            uint32_t length)
+{
+    struct sl_departed departed;
+    if (length != frame->input->records_bytes || !sl_departed_read(record, length, &departed))
+        return false;
+    if (departed.is_reply && accept_reply(e, frame->input))
+        sl_catchup_handle_reply(e, frame->input, frame->peer_slot, &departed);
+    if (!departed.is_reply && accept_request(e, frame) &&
+        (sl_log_has_own_limit(e) || sl_budget_allows_kv_reply(e)))
+        sl_catchup_serve(e, &frame->reply, &departed);
+    return true;
+}
+
+/* Return false if the record is malformed. Unknown types are skipped. */
+static bool handle_record(struct sl_engine *e, struct frame *frame, const uint8_t *record,
+                          uint32_t length)
+{
+    if (*record != SL_RECORD_RANGE_REQUEST)
+        sl_log_tx_flush(e, &frame->reply); /* other records may need the buffer */
+    switch (*record) {
+    case SL_RECORD_RANGE:
+        return handle_range(e, frame, record, length);
+    case SL_RECORD_RANGE_REQUEST:
+    case SL_RECORD_RANGE_ACK:
+        return handle_position(e, frame, record, length);
+    case SL_RECORD_AUDIT:
+        return handle_audit(e, frame, record, length);
+    case SL_RECORD_DEPARTED:
+        return handle_departed(e, frame, record, length);
+    default:
+        return true;
+    }
+}
+
+void sl_replication_handle_frame(struct sl_engine *e, const struct sl_input *input)
+{
+    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    if (e->logs == NULL || slot == SL_SLOT_NONE || slot == e->self_slot)
+        return;
+    struct frame frame = {input, slot, sl_log_tx_reply(e, slot, input), SL_WINDOW_FRAMES_MAX};
+    if (sl_log_may_be_spoofed(e, input))
+        frame.frames_left = SPOOFABLE_FRAMES_MAX;
+    const uint8_t *end = input->records + input->records_bytes;
+    for (const uint8_t *at = input->records; at < end;) {
+        const uint32_t length = sl_record_skippable_bytes(at, (size_t)(end - at));
+        if (length == 0 || !handle_record(e, &frame, at, length)) {
+            sl_engine_count_drop(e, SL_DROP_RECORD_MALFORMED);
+            break;
+        }
+        at += length;
+    }
+    sl_log_tx_flush(e, &frame.reply);
+}
+
+/* ---- Timers ---- */
+
+static void handle_log_timer(struct sl_engine *e, struct sl_log *log)
+{
+    if (log->must_relay && log->cleanup == SL_CLEANUP_NONE)
+        sl_announce_log(e, log);
+    log->must_relay = false;
+    sl_entries_clean_up(e, log);
+}
+
+void sl_replication_handle_timer(struct sl_engine *e, uint32_t index)
+{
+    static void (*const handlers[SL_LOG_TIMERS])(struct sl_engine *) = {
+        [SL_LOG_TIMER_STREAMS] = sl_streams_run,
+        [SL_LOG_TIMER_ANNOUNCE] = sl_announce_own_log,
+        [SL_LOG_TIMER_PULLS] = sl_pull_send_requests,
+        [SL_LOG_TIMER_REPUBLISH] = sl_writer_continue_republishing,
+        [SL_LOG_TIMER_COLLECT] = sl_entries_collect,
+        [SL_LOG_TIMER_AUDIT] = sl_audit_send,
+        [SL_LOG_TIMER_CATCHUP] = sl_catchup_handle_timer,
+    };
+    if (index < SL_LOG_TIMERS) {
+        handlers[index](e);
+        return;
+    }
+    struct sl_log *log = &e->logs->open[(index - SL_LOG_TIMERS) / 2];
+    if (index == log->timer.index)
+        handle_log_timer(e, log);
+    else
+        sl_pull_handle_timer(e, log);
+    sl_replica_settle(e, log);
+}
+
+/* ---- Members ---- */
+
+void sl_replication_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+{
+    if (e->logs == NULL || previous == 0 || slot == e->self_slot)
+        return;
+    struct sl_log_writer *writer = &e->logs->writers[slot];
+    if (sl_order_is_empty(&writer->entries) && writer->open_index == 0 && !writer->is_evicted &&
+        word != 0)
+        return;
+    struct sl_log *log = sl_log_open(e, slot);
+    sl_pull_stop(e, log); /* a new pull starts without backoff */
+    if (word == 0) {
+        sl_replica_drop_early_ranges(e->logs, log);
+        sl_log_destroy(e, log);
+        return;
+    }
+    const bool is_live = sl_word_is_live(word);
+    writer->is_offered = !is_live && sl_catchup_should_offer(e, log);
+    if (is_live && writer->is_evicted) {
+        writer->is_evicted = false;
+        log->highest = log->head.newest;
+        if (log->cleanup == SL_CLEANUP_EVICT)
+            log->cleanup = SL_CLEANUP_NONE;
+    } else if (!is_live) {
+        sl_announce_departure(e, log);
+    }
+    sl_replica_settle(e, log);
+}
+
+uint32_t sl_replication_count_unconfirmed(const struct sl_engine *e)
+{
+    const struct sl_logs *logs = e->logs;
+    uint32_t count = 0;
+    if (logs == NULL)
+        return 0;
+    uint32_t slot =
+        sl_order_seek(&logs->order, sl_log_entries(logs, logs->own), logs->streams.confirmed);
+    for (; slot != SL_SLOT_NONE; slot = sl_order_next(&logs->order, slot)) {
+        const struct sl_items_cold *cold = sl_items_slot_cold(logs->items, slot);
+        count += !logs->items->config.describes_member(cold->text, cold->key_bytes);
+    }
+    return count;
+}

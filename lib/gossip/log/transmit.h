@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Builds LOG frames, and sends them within the bandwidth limits. Engine thread only. */
+#include "lib/gossip/log/log.h"
+
+__BEGIN_DECLS
+
+/* Return the member's ID if frames to it can use a pair key, or else 0. Defined in upcalls.c. */
+extern uint64_t (*const sl_log_pair_key_id)(const struct sl_engine *e, uint32_t slot);
+
+/* A series of frames to one member. The host lends one buffer at a time, so never nest two. */
+struct sl_log_tx {
+    uint32_t peer_slot;
+    struct sl_endpoint to;
+    uint64_t to_id;        /* see struct sl_host */
+    uint32_t number;       /* the probe number of the frames */
+    uint32_t frame_bytes;  /* maximum size of a frame */
+    uint32_t length_bytes; /* length of the frame in `buffer`, or 0 if there is none */
+    struct sl_buffer buffer;
+};
+
+static inline bool sl_log_has_own_limit(const struct sl_engine *e)
+{
+    return e->config.state_bandwidth_limit != 0;
+}
+
+/* Return true if signing is enforced, but any holder of the cluster key could be the sender. */
+bool sl_log_may_be_spoofed(const struct sl_engine *e, const struct sl_input *input);
+
+/* Return true if the slot has another member that is live and may be contacted. */
+bool sl_log_is_peer(const struct sl_engine *e, uint32_t slot);
+
+/* Return a random validated peer other than `except`, or SL_SLOT_NONE if none was found. */
+uint32_t sl_log_pick_peer(struct sl_engine *e, uint32_t except);
+
+/* Start a series with a number that sl_log_is_reply() recognizes. */
+struct sl_log_tx sl_log_tx_request(const struct sl_engine *e, uint32_t peer_slot);
+struct sl_log_tx sl_log_tx_reply(const struct sl_engine *e, uint32_t peer_slot,
+                                 const struct sl_input *input);
+struct sl_log_tx sl_log_tx_push(const struct sl_engine *e, uint32_t peer_slot, uint32_t number);
+
+/* Return true for a LOG frame whose sender has recently received a request from this node. */
+bool sl_log_is_reply(const struct sl_engine *e, const struct sl_input *input);
+
+/*
+ * Return where to write a record of up to `bytes`, starting a new frame if necessary. The caller
+ * then adds the record to tx->length_bytes. Return NULL if there is no buffer, or if the limit for
+ * unvalidated addresses is reached.
+ */
+uint8_t *sl_log_tx_reserve(struct sl_engine *e, struct sl_log_tx *tx, uint32_t bytes);
+
+/* Send the current frame, if there is one. */
+void sl_log_tx_flush(struct sl_engine *e, struct sl_log_tx *tx);
+
+/*
+ * Append the entries of `tree` after range->after that fit in one frame, up to version `end`, and
+ * set range->through and range->entry_count. Return NULL like sl_log_tx_reserve(), or else the
+ * record, which the caller completes with sl_log_tx_end_range().
+ */
+uint8_t *sl_log_tx_begin_range(struct sl_engine *e, struct sl_log_tx *tx,
+                               const struct sl_order_tree *tree, struct sl_range *range,
+                               uint64_t end);
+
+/* Return the length of the record. */
+uint32_t sl_log_tx_end_range(const struct sl_log_tx *tx, uint8_t *record,
+                             const struct sl_range *range);
+
+__END_DECLS

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * Congestion window for log transfers: slow start and AIMD (RFC 5681). It also shrinks when the
+ * round-trip time rises, as in LEDBAT (RFC 6817), because probes and leases share the queue at a
+ * bottleneck. Not thread-safe.
+ */
+#include <stdint.h>
+
+#include "lib/api/config.h"
+
+__BEGIN_DECLS
+
+/*
+ * Frames in flight per stream, and for all pulls together. That sustains 70 MB/s at an RTT of 1 ms,
+ * and is a small part of the receiver's queues.
+ */
+#define SL_WINDOW_FRAMES_MAX 64
+
+struct sl_window {
+    uint16_t frames;
+    uint16_t threshold;          /* slow start ends at this size */
+    uint64_t rtt_ns, min_rtt_ns; /* smoothed and lowest; 0 before the first sample */
+};
+
+static inline struct sl_window sl_window_initial(uint16_t frames)
+{
+    return (struct sl_window){frames, SL_WINDOW_FRAMES_MAX, 0, 0};
+}
+
+/* Adapt the window to one round trip. It grows only if it was full. */
+void sl_window_record_round_trip(struct sl_window *window, const struct sl_config *config,
+                                 uint64_t rtt_ns, bool was_full);
+
+void sl_window_record_loss(struct sl_window *window);
+
+/* Return how long to wait for a reply after this many consecutive timeouts. */
+uint64_t sl_window_timeout_ns(const struct sl_window *window, const struct sl_config *config,
+                              uint32_t timeouts);
+
+__END_DECLS

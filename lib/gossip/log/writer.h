@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Appends to this node's log, and defends it against entries that this run did not write. */
+#include "lib/gossip/log/entries.h"
+
+__BEGIN_DECLS
+
+/* The key of the tombstone with which a node that has no keys starts its run. */
+#define SL_RUN_KEY "starling/run"
+
+/*
+ * Append a change, and fill in its version and stamp. On entry, change->word is 0 or
+ * SL_ITEM_DELETED. Returns the same as sl_items_set_local(). Engine thread only, like the rest.
+ */
+int sl_writer_append(struct sl_engine *e, struct sl_state_record *change);
+
+/* Append a copy of a stored entry of any member, with its remaining TTL. */
+int sl_writer_append_copy(struct sl_engine *e, uint32_t slot);
+
+/* The `delete_expired` callback of struct sl_items_config. */
+bool sl_writer_delete_expired(struct sl_engine *e, uint32_t slot);
+
+/* Write all keys again with new versions, in the background. */
+void sl_writer_republish(struct sl_engine *e);
+
+/* Handle SL_LOG_TIMER_REPUBLISH. */
+void sl_writer_continue_republishing(struct sl_engine *e);
+
+/*
+ * Handle a received entry that names this node as its writer. If peers would take it for the end of
+ * this node's log, as after a restart or a forgery, extend the log beyond it.
+ */
+void sl_writer_supersede(struct sl_engine *e, const struct sl_state_record *entry);
+
+/* Keep an entry of this node's previous run for adoption, unless this run has written its key. */
+void sl_writer_keep_previous(struct sl_engine *e, struct sl_state_record *entry);
+
+__END_DECLS

@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/wire/log_record.h"
+
+#include <string.h>
+
+#include "lib/base/bytes.h"
+
+/* Layout of RANGE and AUDIT. RANGE_REQUEST and RANGE_ACK share the fields before AT_DIGEST. */
+enum {
+    AT_FLAGS = 1,
+    AT_WRITER = 4,
+    AT_RUN = 12,
+    AT_DIGEST = 16,
+    AT_NEWEST = 20,
+    AT_VERIFIED = 28,
+    AT_SALT = 28,
+    AT_HASH = 32,
+    AT_AFTER = 36,
+    AT_THROUGH = 44,
+};
+enum { AT_POSITION = 16, AT_GAP = 24, AT_FRAMES = 25, AT_FRAME_BYTES = 26 };
+enum { AT_CURSOR = 4, AT_IDS = 8 };
+enum { ENTRY_AT_DIGEST = 8, ENTRY_AT_FLAGS = 12, ENTRY_AT_VALUE_BYTES = 13 };
+
+/* Flags in the two bits that precede an entry's state word. */
+#define ENTRY_HAS_TAIL     (1ull << 63)
+#define ENTRY_IGNORES_TAIL (1ull << 62)
+
+#define DEPARTED_REPLY 0x02
+
+_Static_assert(SL_RANGE_HEAD_BYTES + SL_ENTRY_HEAD_BYTES <=
+                   SL_SYNC_BODY_BYTES + SL_STATE_HEAD_BYTES + SL_STATE_STAMP_BYTES,
+               "an entry that fits in a STATE frame also fits in a LOG frame");
+
+static uint32_t write_record_header(uint8_t *out, uint8_t type, uint8_t flags, uint32_t length)
+{
+    sl_be32_store(out, (uint32_t)type << 24 | (uint32_t)flags << 16 | length);
+    return length;
+}
+
+static struct sl_log_head read_log_head(const uint8_t *record)
+{
+    return (struct sl_log_head){
+        .writer_id = sl_be64_load(record + AT_WRITER),
+        .run = sl_be32_load(record + AT_RUN),
+        .digest = sl_be32_load(record + AT_DIGEST),
+        .newest = sl_be64_load(record + AT_NEWEST),
+    };
+}
+
+static void write_log_head(uint8_t *out, const struct sl_log_head *head)
+{
+    sl_be64_store(out + AT_WRITER, head->writer_id);
+    sl_be32_store(out + AT_RUN, head->run);
+    sl_be32_store(out + AT_DIGEST, head->digest);
+    sl_be64_store(out + AT_NEWEST, head->newest);
+}
+
+/* ---- Entries ---- */
+
+bool sl_range_next_entry(struct sl_range *range, struct sl_state_record *out)
+{
+    const uint8_t *at = range->entries.at;
+    const size_t left = (size_t)(range->entries.end - at);
+    if (left < SL_ENTRY_HEAD_BYTES)
+        return false;
+    const uint64_t first = sl_be64_load(at);
+    *out = (struct sl_state_record){
+        .word = first & ~(ENTRY_HAS_TAIL | ENTRY_IGNORES_TAIL),
+        .originator_id = range->head.writer_id,
+        .value_bytes = sl_be16_load(at + ENTRY_AT_VALUE_BYTES),
+        .run = range->head.run,
+        .digest = sl_be32_load(at + ENTRY_AT_DIGEST),
+    };
+    sl_state_record_unpack_flags(out, at[ENTRY_AT_FLAGS]);
+    const uint32_t tail_at = sl_log_entry_bytes(out);
+    const uint32_t length = tail_at + (first & ENTRY_HAS_TAIL ? SL_STATE_TAIL_BYTES : 0);
+    if (length > left)
+        return false;
+
+    out->text = (const char *)at + tail_at - out->key_bytes - out->value_bytes;
+    if (out->has_ttl)
+        out->left_ms = sl_be32_load(at + SL_ENTRY_HEAD_BYTES);
+    if (first & ENTRY_HAS_TAIL && !(first & ENTRY_IGNORES_TAIL))
+        out->tail = at + tail_at;
+    range->entries.at += length;
+    return true;
+}
+
+uint32_t sl_log_entry_write(uint8_t *out, const struct sl_state_record *entry)
+{
+    const size_t text_bytes = (size_t)entry->key_bytes + entry->value_bytes;
+    uint8_t *text = out + SL_ENTRY_HEAD_BYTES;
+    sl_be64_store(out, entry->word | (entry->tail != NULL ? ENTRY_HAS_TAIL : 0));
+    sl_be32_store(out + ENTRY_AT_DIGEST, entry->digest);
+    out[ENTRY_AT_FLAGS] = sl_state_record_pack_flags(entry);
+    sl_be16_store(out + ENTRY_AT_VALUE_BYTES, entry->value_bytes);
+    if (entry->has_ttl) {
+        sl_be32_store(text, entry->left_ms);
+        text += sizeof(entry->left_ms);
+    }
+    sl_copy_short(text, entry->text, text_bytes);
+    if (entry->tail != NULL)
+        memcpy(text + text_bytes, entry->tail, SL_STATE_TAIL_BYTES);
+    return sl_log_entry_bytes(entry);
+}
+
+void sl_log_entry_ignore_signature(uint8_t *entry)
+{
+    sl_be64_store(entry, sl_be64_load(entry) | ENTRY_IGNORES_TAIL);
+}
+
+uint64_t sl_log_entry_hash(const struct sl_cluster *cluster, const struct sl_state_record *entry)
+{
+    enum { AT_WORD = 8, AT_KEY_FLAGS = 16, AT_VALUE = 17 };
+    uint8_t bytes[AT_VALUE + SL_VALUE_BYTES_MAX];
+    if (entry->word & SL_ITEM_DELETED)
+        return 0;
+    sl_be64_store(bytes, entry->id);
+    sl_be64_store(bytes + AT_WORD, entry->word);
+    bytes[AT_KEY_FLAGS] = sl_state_record_pack_flags(entry);
+    sl_copy_short(bytes + AT_VALUE, entry->text + entry->key_bytes, entry->value_bytes);
+    return sl_cluster_hash(cluster, SL_HASH_LOG_ENTRY, bytes,
+                           (size_t)AT_VALUE + entry->value_bytes);
+}
+
+/* ---- RANGE ---- */
+
+bool sl_range_read(const uint8_t *record, uint32_t length_bytes, struct sl_range *out)
+{
+    if (length_bytes < SL_RANGE_HEAD_BYTES)
+        return false;
+    *out = (struct sl_range){
+        .head = read_log_head(record),
+        .verified = sl_be64_load(record + AT_VERIFIED),
+        .after = sl_be64_load(record + AT_AFTER),
+        .through = sl_be64_load(record + AT_THROUGH),
+        .flags = record[AT_FLAGS],
+        .entries = {record + SL_RANGE_HEAD_BYTES, record + length_bytes},
+    };
+    struct sl_range rest = *out;
+    struct sl_state_record entry;
+    uint64_t version = out->after;
+    for (; sl_range_next_entry(&rest, &entry); out->entry_count++) {
+        if (!sl_state_record_is_valid(&entry) || entry.run == 0 ||
+            sl_item_version(entry.word) <= version)
+            return false;
+        version = sl_item_version(entry.word);
+    }
+    return rest.entries.at == rest.entries.end && version <= out->through &&
+           out->verified <= out->head.newest;
+}
+
+void sl_range_write_head(uint8_t *out, uint32_t length_bytes, const struct sl_range *range)
+{
+    write_record_header(out, SL_RECORD_RANGE, range->flags, length_bytes);
+    write_log_head(out, &range->head);
+    sl_be64_store(out + AT_VERIFIED, range->verified);
+    sl_be64_store(out + AT_AFTER, range->after);
+    sl_be64_store(out + AT_THROUGH, range->through);
+}
+
+/* ---- RANGE_REQUEST and RANGE_ACK ---- */
+
+bool sl_position_read(const uint8_t *record, uint32_t length_bytes, struct sl_position *out)
+{
+    if (length_bytes < SL_POSITION_BYTES)
+        return false;
+    *out = (struct sl_position){
+        .writer_id = sl_be64_load(record + AT_WRITER),
+        .run = sl_be32_load(record + AT_RUN),
+        .version = sl_be64_load(record + AT_POSITION),
+        .has_gap = record[AT_GAP] != 0,
+        .frames = record[AT_FRAMES],
+        .frame_bytes = sl_be16_load(record + AT_FRAME_BYTES),
+    };
+    return true;
+}
+
+uint32_t sl_position_write(uint8_t *out, uint8_t type, const struct sl_position *position)
+{
+    sl_be64_store(out + AT_WRITER, position->writer_id);
+    sl_be32_store(out + AT_RUN, position->run);
+    sl_be64_store(out + AT_POSITION, position->version);
+    out[AT_GAP] = position->has_gap;
+    out[AT_FRAMES] = position->frames;
+    sl_be16_store(out + AT_FRAME_BYTES, position->frame_bytes);
+    return write_record_header(out, type, 0, SL_POSITION_BYTES);
+}
+
+/* ---- AUDIT ---- */
+
+bool sl_audit_read(const uint8_t *record, uint32_t length_bytes, struct sl_audit *out)
+{
+    if (length_bytes < SL_AUDIT_BYTES)
+        return false;
+    *out = (struct sl_audit){
+        .head = read_log_head(record),
+        .salt = sl_be32_load(record + AT_SALT),
+        .hash = sl_be32_load(record + AT_HASH),
+        .after = sl_be64_load(record + AT_AFTER),
+        .through = sl_be64_load(record + AT_THROUGH),
+    };
+    return out->after <= out->through;
+}
+
+uint32_t sl_audit_write(uint8_t *out, const struct sl_audit *audit)
+{
+    write_log_head(out, &audit->head);
+    sl_be32_store(out + AT_SALT, audit->salt);
+    sl_be32_store(out + AT_HASH, audit->hash);
+    sl_be64_store(out + AT_AFTER, audit->after);
+    sl_be64_store(out + AT_THROUGH, audit->through);
+    return write_record_header(out, SL_RECORD_AUDIT, 0, SL_AUDIT_BYTES);
+}
+
+/* ---- DEPARTED ---- */
+
+bool sl_departed_read(const uint8_t *record, uint32_t length_bytes, struct sl_departed *out)
+{
+    if (length_bytes < AT_IDS || length_bytes > SL_DEPARTED_BYTES || length_bytes % 8 != 0)
+        return false;
+    out->is_reply = (record[AT_FLAGS] & DEPARTED_REPLY) != 0;
+    out->cursor = sl_be32_load(record + AT_CURSOR);
+    out->count = (length_bytes - AT_IDS) / 8;
+    for (size_t i = 0; i < out->count; i++)
+        out->ids[i] = sl_be64_load(record + AT_IDS + 8 * i);
+    return true;
+}
+
+uint32_t sl_departed_write(uint8_t *out, const struct sl_departed *departed)
+{
+    sl_be32_store(out + AT_CURSOR, departed->cursor);
+    for (size_t i = 0; i < departed->count; i++)
+        sl_be64_store(out + AT_IDS + 8 * i, departed->ids[i]);
+    return write_record_header(out, SL_RECORD_DEPARTED, departed->is_reply ? DEPARTED_REPLY : 0,
+                               AT_IDS + 8 * departed->count);
+}

@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Lies about node 1's log, told to node 2.
+#include <unordered_map>
+
+#include "lib/store/view/view.h"
+#include "tests/unit/gossip/log/log_fixture.h"
+
+class ForgedLog : public LogCluster
+{
+  protected:
+    // Returns node 1's entry with another value. `text` is a one-letter key and that value.
+    sl_state_record forge(const std::string &text)
+    {
+        sl_state_record entry = entry_of(1, text.substr(0, 1));
+        entry.text = text.data();
+        entry.value_bytes = (uint16_t)(text.size() - 1);
+        return entry;
+    }
+    uint32_t hash(const sl_state_record &entry)
+    {
+        return (uint32_t)sl_log_entry_hash(&hash_, &entry);
+    }
+    // Gives node `to` a consistent log of a single entry.
+    void replace_log(int to, sl_state_record entry)
+    {
+        sl_range range = whole_log(1, SL_RANGE_PUSHED);
+        range.head.newest = range.verified = range.through = sl_item_version(entry.word);
+        range.head.digest = entry.digest = hash(entry);
+        inject(1, to, encode(range, {entry}));
+    }
+    // Node 3 gets node 2 to pull from it by claiming to be ahead, and replies with the range.
+    void relay(const Bytes &range)
+    {
+        sl_audit audit = {};
+        audit.head = engine(1)->logs->own->head;
+        audit.head.newest++;
+        Bytes record(SL_AUDIT_BYTES);
+        sl_audit_write(record.data(), &audit);
+        inject(3, 2, record);
+        inject(3, 2, range);
+    }
+    void write(const std::string &keys)
+    {
+        for (char name : keys)
+            ASSERT_EQ(set(1, {name}, "real"), 0);
+        cluster.run(100 * kMs);
+    }
+};
+
+TEST_F(ForgedLog, ForgedValueIsReplacedByRealValue)
+{
+    start(8);
+    write("a");
+    const std::string text = "afake";
+    for (uint64_t ahead_us : {0ull, 1ull, 1000000000000ull}) {
+        sl_state_record entry = forge(text);
+        entry.word += ahead_us << SL_ITEM_STATUS_BITS;
+        replace_log(2, entry);
+        ASSERT_EQ(get(2, 1, "a"), "fake");
+        EXPECT_TRUE(converges(10 * kS)) << ahead_us;
+        EXPECT_TRUE(all_read(1, "a", "real"));
+        cluster.run(5 * kS);
+    }
+}
+
+TEST_F(ForgedLog, ForgeriesThatCancelInDigestAreFoundByAudit)
+{
+    start(3);
+    write("abc");
+    const uint32_t sum = hash(entry_of(1, "a")) + hash(entry_of(1, "b"));
+    std::unordered_map<uint32_t, int> wanted;
+    for (int i = 0; i < 1 << 16; i++)
+        wanted[sum - hash(forge(key("a", i)))] = i;
+    std::string b = "b";
+    for (int i = 0; wanted.count(hash(forge(b))) == 0; i++)
+        b = key("b", i);
+    const std::string a = key("a", wanted[hash(forge(b))]);
+
+    inject(1, 2, encode(whole_log(1, SL_RANGE_PUSHED), {forge(a), forge(b), entry_of(1, "c")}));
+    ASSERT_NE(get(2, 1, "a"), "real");
+    ASSERT_EQ(sl_logs_state_hash(engine(2)), sl_logs_state_hash(engine(1)));
+    EXPECT_TRUE(converges(30 * kS));
+}
+
+TEST_F(ForgedLog, ForgedPositionDoesNotBlockRealChanges)
+{
+    start(3);
+    write("a");
+    sl_range range = whole_log(1, SL_RANGE_PUSHED);
+    range.head.newest = range.verified = range.through = SL_ITEM_VERSION_MAX;
+    for (int i = 0; i < 5; i++)
+        inject(1, 2, encode(range, {}));
+    EXPECT_EQ(get(2, 1, "a"), "real");
+    partition(2, 2);
+    write("b");
+    heal();
+    write("c");
+    EXPECT_TRUE(converges(3 * kS));
+}
+
+TEST_F(ForgedLog, ForgedRunIsSuperseded)
+{
+    start(4);
+    write("abc");
+    sl_state_record entry = entry_of(1, "c");
+    entry.run++;
+    entry.word += 1000000ull << SL_ITEM_STATUS_BITS;
+    entry.digest = hash(entry);
+    inject(3, 2, encode(entry), SL_FRAME_GOSSIP);
+    ASSERT_EQ(get(2, 1, "a"), "-");
+    EXPECT_TRUE(converges(5 * kS));
+    EXPECT_TRUE(all_read(1, "a", "real"));
+}
+
+// A long log takes several steps to clear, so the forged entry is never stored or passed on.
+TEST_F(ForgedLog, ForgedRunThatWriterNeverSeesIsForgotten)
+{
+    start(4);
+    set_many(1, "key", 500);
+    write("c");
+    sl_state_record entry = entry_of(1, "c");
+    entry.run++;
+    entry.word += 1000000000000ull << SL_ITEM_STATUS_BITS;
+    inject(3, 2, encode(entry), SL_FRAME_GOSSIP);
+    ASSERT_EQ(get(2, 1, "key0"), "-");
+    EXPECT_TRUE(converges(10 * kS));
+}
+
+TEST_F(ForgedLog, WithdrawnFutureVersionDoesNotBlockRepair)
+{
+    start(3);
+    write("a");
+    sl_state_record entry = entry_of(1, "a");
+    entry.word += 1000000000000ull << SL_ITEM_STATUS_BITS;
+    replace_log(2, entry);
+    sl_range range = whole_log(1, SL_RANGE_PUSHED);
+    range.head.newest = range.verified = sl_item_version(entry.word);
+    inject(1, 2, encode(range, {entry_of(1, "a")}));
+    partition(2, 2);
+    write("b");
+    heal();
+    EXPECT_TRUE(converges(10 * kS));
+}
+
+TEST_F(ForgedLog, ConflictThatOutlivesWriterIsResolved)
+{
+    start(8);
+    write("a");
+    cluster.pause(1);
+    cluster.run(30 * kS);
+    replace_log(2, forge("afake"));
+    replace_log(3, forge("aevil"));
+    ASSERT_NE(get(2, 1, "a"), get(3, 1, "a"));
+    cluster.run(60 * kS);
+    for (int number = 3; number <= 8; number++)
+        EXPECT_EQ(get(number, 1, "a"), get(2, 1, "a")) << number;
+}
+
+TEST_F(ForgedLog, InconsistentValuesForgedAfterWriterDiesConverge)
+{
+    start(8);
+    write("a");
+    cluster.pause(1);
+    cluster.run(30 * kS);
+    for (int number : {2, 3}) {
+        const std::string text = key("a", number);
+        sl_state_record entry = forge(text);
+        entry.word += 1u << SL_ITEM_STATUS_BITS;
+        inject(4, number, encode(entry), SL_FRAME_GOSSIP);
+    }
+    ASSERT_NE(get(2, 1, "a"), get(3, 1, "a"));
+    cluster.run(60 * kS);
+    for (int number = 3; number <= 8; number++)
+        EXPECT_EQ(get(number, 1, "a"), get(2, 1, "a")) << number;
+}
+
+TEST_F(ForgedLog, SignedRelayCannotAlterRollBackOrResurrectKeys)
+{
+    start(3, true);
+    write("ab");
+    Bytes replay = encode(whole_log(1, 0), {entry_of(1, "a"), entry_of(1, "b")});
+    ASSERT_EQ(del(1, "a"), 0);
+    ASSERT_EQ(set(1, "b", "new"), 0);
+    ASSERT_TRUE(converges(kS));
+    collect_tombstones(2);
+    const sl_range range = whole_log(1, 0);
+    sl_range_write_head(replay.data(), (uint32_t)replay.size(), &range);
+
+    relay(replay);
+    relay(encode(range, {forge("bfake")}));
+    EXPECT_EQ(drops(2, SL_DROP_CLAIM_UNSIGNED), 1u);
+    EXPECT_TRUE(stores_are_equal());
+}
+
+TEST_F(ForgedLog, SignedRelayCannotDeleteKeyOrHideChangeForGood)
+{
+    start(4, true);
+    write("a");
+    cluster.reachable = [](int a, int b) { return a != 2 && b != 2; };
+    write("bc");
+    for (int i = 0; i < 3; i++)
+        relay(encode(whole_log(1, SL_RANGE_LAST), {entry_of(1, "c")}));
+    ASSERT_EQ(get(2, 1, "c"), "real");
+    EXPECT_EQ(get(2, 1, "a"), "real");
+    cluster.pause(1);
+    heal();
+    EXPECT_TRUE(reads_within(10 * kS, 2, 1, "b", "real (orphan)"));
+}
+
+TEST_F(ForgedLog, RequestFromUnvalidatedAddressIsNotServed)
+{
+    start(2);
+    write("a");
+    int replies = 0;
+    cluster.tap = [&](const ClusterPacket &p) { replies += is_log_frame(p); };
+    const sl_position request = {engine(1)->self_id, 0, 0, false, 8, SL_FRAME_BYTES};
+    Bytes record(SL_POSITION_BYTES);
+    sl_position_write(record.data(), SL_RECORD_RANGE_REQUEST, &request);
+    inject(2, 1, record);
+    ASSERT_EQ(replies, 1);
+    const uint32_t slot = sl_view_find(engine(1)->view, engine(2)->self_id, nullptr);
+    engine(1)->view->validated[slot / 64] &= ~(1ull << slot % 64);
+    inject(2, 1, record);
+    EXPECT_EQ(replies, 1);
+}
