@@ -20,6 +20,7 @@ local FRAMES = {
     [9] = "STATE_REQUEST",
     [10] = "STATE",
     [11] = "OLD_COUNTER",
+    [12] = "LOG",
 }
 local SUITES = {
     [1] = "AES-128-GCM",
@@ -114,6 +115,25 @@ field("item.key", "string", "Key")
 field("item.value", "bytes", "Value")
 field("item.text", "string", "Value as text")
 field("item.number", "int64", "Value")
+field("item.digest", "uint32", "Digest after this change", base.HEX)
+field("item.value_bytes", "uint16", "Value length")
+field("log.writer", "uint64", "Writer", base.HEX)
+field("log.run", "uint32", "Run", base.HEX)
+field("log.sum", "uint32", "Sum of entry hashes", base.HEX)
+field("log.newest", "uint64", "Newest version")
+field("log.verified", "uint64", "Verified version")
+field("log.after", "uint64", "After version")
+field("log.through", "uint64", "Through version")
+field("log.pushed", "bool", "Pushed", 8, nil, 0x02)
+field("log.last", "bool", "Last", 8, nil, 0x04)
+field("log.relay", "bool", "Relay", 8, nil, 0x08)
+field("log.position", "uint64", "Position")
+field("log.gap", "bool", "Gap")
+field("log.ranges_max", "uint8", "Maximum ranges")
+field("log.salt", "uint32", "Salt", base.HEX)
+field("log.hash", "uint32", "Hash", base.HEX)
+field("log.reply", "bool", "Reply", 8, nil, 0x02)
+field("log.cursor", "uint32", "Cursor")
 field("event.time", "uint64", "Lamport time")
 field("event.version", "bytes", "Version suffix")
 field("event.name_bytes", "uint8", "Name length")
@@ -133,9 +153,6 @@ field("policy.until", "uint32", "Valid until (s)")
 field("transitive", "uint64", "Transitive record", base.HEX)
 field("transitive.word", "uint64", "Word", base.HEX)
 field("summary.changes", "uint24", "Changes in the last second")
-field("summary.salt", "uint8", "Salt")
-field("summary.fingerprint", "uint16", "Fingerprint of the keys", base.HEX)
-field("summary.originator", "uint64", "Departed member", base.HEX)
 field("summary.hash", "uint64", "Sum of hashes", base.HEX)
 field("have", "uint32", "Item (upper half)", base.HEX)
 field("have.time", "uint16", "Version timestamp (65 ms units)")
@@ -353,12 +370,6 @@ end
 
 local function dissect_summary(r)
     local store = r:add_uint("store", 1)
-    if store == 0 then
-        r:add("summary.salt", 1)
-        r:add("summary.fingerprint", 2)
-        r:add("summary.originator", 8)
-        return "keys of a departed member"
-    end
     r:add("summary.changes", 3)
     r:add("summary.hash", 8)
     return STORES[store]
@@ -480,7 +491,7 @@ local function dissect_item_trailer(r)
 end
 
 local function dissect_version_time(r, word)
-    local million, version = UInt64(1000000), word:uint64():rshift(2)
+    local million, version = UInt64(1000000), word:uint64():lshift(2):rshift(4) -- a RANGE has flags in the top bits
     local time = NSTime((version / million):tonumber(), (version % million):tonumber() * 1000)
     r.tree:add(f["item.version"], word, time)
 end
@@ -489,8 +500,8 @@ local function dissect_revision(r, word)
     r.tree:add(f["policy.revision"], word(0, 6), word:uint64():rshift(18))
 end
 
-local function dissect_state(r)
-    local member, key_bytes, value_bytes, is_number = dissect_item_header(r, dissect_version_time)
+-- Dissects the rest of a key-value item, and returns its key.
+local function dissect_key_and_value(r, key_bytes, value_bytes, is_number)
     local _, key = r:add("item.key", key_bytes)
     if is_number then
         r:add_integer("item.number", value_bytes)
@@ -501,7 +512,75 @@ local function dissect_state(r)
         end
     end
     dissect_item_trailer(r)
+    return key
+end
+
+local function dissect_state(r)
+    local member, key_bytes, value_bytes, is_number = dissect_item_header(r, dissect_version_time)
+    r:add("log.run", 4)
+    r:add("item.digest", 4)
+    local key = dissect_key_and_value(r, key_bytes, value_bytes - 8, is_number)
     return member .. (key and "/" .. key:string(ENC_UTF_8) or "")
+end
+
+local function dissect_log_head(r)
+    local writer = r:add_member_id("log.writer")
+    r:add("log.run", 4)
+    r:add("log.sum", 4)
+    r:add("log.newest", 8)
+    return writer
+end
+
+local function dissect_entry(r)
+    local word = r:consume(8)
+    dissect_version_time(r, word)
+    r.tree:add(f["item.deleted"], word(7, 1), word(7, 1):uint() % 4 ~= 0)
+    r.is_signed = word(0, 1):uint() >= 128
+    r:add("item.digest", 4)
+    local form, value_bytes = r:add_uint("item.form", 1), r:add_uint("item.value_bytes", 2)
+    r:add("item.remaining_ttl", form % 128 >= 64 and 4 or 0)
+    dissect_key_and_value(r, form % 64, value_bytes, form >= 128)
+end
+
+local function dissect_range(r)
+    for _, flag in ipairs({ "log.pushed", "log.last", "log.relay" }) do
+        r.tree:add(f[flag], r.range(1, 1))
+    end
+    local writer = dissect_log_head(r)
+    r:add("log.verified", 8)
+    r:add("log.after", 8)
+    r:add("log.through", 8)
+    while r:remaining_bytes() > 0 do
+        dissect_entry(r)
+    end
+    return writer
+end
+
+local function dissect_position(r)
+    local writer = r:add_member_id("log.writer")
+    r:add("log.run", 4)
+    r:add("log.position", 8)
+    r:add("log.gap", 1)
+    r:add("log.ranges_max", 1)
+    r:add("response_max", 2)
+    return writer
+end
+
+local function dissect_audit(r)
+    local writer = dissect_log_head(r)
+    r:add("log.salt", 4)
+    r:add("log.hash", 4)
+    r:add("log.after", 8)
+    r:add("log.through", 8)
+    return writer
+end
+
+local function dissect_departed(r)
+    r.tree:add(f["log.reply"], r.range(1, 1))
+    r:add("log.cursor", 4)
+    while r:remaining_bytes() > 0 do
+        r:add_member_id("log.writer")
+    end
 end
 
 local function dissect_event(r)
@@ -558,6 +637,11 @@ local RECORDS = {
     [140] = { "GRANT", dissect_grant },
     [141] = { "HANDOVER", dissect_handover },
     [142] = { "MESSAGE", dissect_message },
+    [143] = { "RANGE", dissect_range },
+    [144] = { "RANGE_REQUEST", dissect_position },
+    [145] = { "RANGE_ACK", dissect_position },
+    [146] = { "AUDIT", dissect_audit },
+    [147] = { "DEPARTED", dissect_departed },
     [192] = { "POLICY", dissect_policy },
     [224] = { "STATE", dissect_state },
     [225] = { "EVENT", dissect_event },
@@ -677,7 +761,7 @@ local function dissect_body(r, type)
         r:add("old.lane", 1)
         r:add("old.counter", 7)
         return target
-    elseif type ~= 5 and type ~= 8 then
+    elseif type ~= 5 and type ~= 8 and type ~= 12 then
         r:add("first", 8)
         r:add("last", 8)
         r:add("sync_salt", 8)

@@ -10,6 +10,7 @@ import sys
 import time
 import unittest
 
+import change_log
 import wire
 from peer import Peer
 from wire import Record, Type
@@ -114,10 +115,34 @@ class Member(unittest.TestCase):
         nodes, peer = self.join("AES-128-GCM", signs=True)
         self.expect_to_stay(nodes, peer)
         now_us = time.time_ns() // 1000
-        peer.broadcast(peer.signed(wire.item(peer.cluster, Record.STATE, peer.id, b"load", now_us, -300, 600000)))
+        peer.broadcast(peer.write(b"load", -300, 600000))
         wait_for("n2 reads the peer's state", lambda: "-300" in json.dumps(nodes.query(2, "kv", "get", "python", "load")))
         peer.broadcast(wire.policy(peer.cluster, nodes.authority(), b"member/python", now_us // 10**6, 1))
         wait_for("the peer is revoked", lambda: nodes.statuses("python") == ["revoked", "revoked"])
+
+    def test_nodes_pull_acknowledge_relay_and_audit_the_log_of_the_peer(self):
+        nodes, peer = self.join("AES-128-GCM", signs=True)
+        self.expect_to_stay(nodes, peer)
+        n1, n2 = map(peer.cluster.id_of, ("n1", "n2"))
+        for number in range(30):
+            peer.write(b"key%d" % number, number)
+        newest = peer.write(b"key0", None)
+        wait_for("n2 pulls the log", lambda: peer.broadcast(newest) or peer.read_log(n2, peer.id).is_complete())
+        wait_for("n1 pulls the log", lambda: peer.read_log(n1, peer.id).head() == peer.log.head())
+
+        position = peer.log.newest()
+        peer.write(b"pushed", b"value", 600000)
+        ack = peer.request_log(n1, peer.log.range(position, change_log.PUSHED | change_log.LAST))
+        self.assertEqual(ack, peer.log.ack(peer.log.newest()))
+        wait_for("n2 gets the change from n1", lambda: peer.read_log(n2, peer.id).head() == peer.log.head())
+        for entry in peer.read_log(n2, peer.id).after(0):
+            wire.verify_record(peer.cluster, peer.node_key.public, entry.record)
+        self.assertEqual(peer.request_log(n1, change_log.departed(0)), change_log.departed(0, [peer.id], change_log.REPLY))
+
+        seen = []
+        peer.watch = lambda frame, _: seen.extend(frame.records())
+        wait_for("an audit has the expected hash", lambda: any(
+            one == peer.log.audit(int.from_bytes(one[28:32], "big")) for one in seen if one[0] == Record.AUDIT))
 
     def test_old_counter_gets_reply_with_highest_accepted_counter(self):
         _, peer = self.join("AES-256-GCM", signs=False)
@@ -139,10 +164,10 @@ class Member(unittest.TestCase):
             before = nodes.dropped(reason)
             peer.send(address(1), peer.frame(Type.PING, body, **header))
             wait_for(f"n1 counts {header}", lambda reason=reason, before=before: nodes.dropped(reason) == before + 1)
-        peer.send(address(1), peer.frame(12, os.urandom(64)), n1)
+        peer.send(address(1), peer.frame(13, os.urandom(64)), n1)
         wait_for("n1 counts the frame of a key exchange", lambda: nodes.dropped("WIRE_TYPE") == 1)
         notice = struct.pack(">QQ", peer.id, peer.word)
-        peer.request(address(1), Type.PING, body + wire.record(143, notice) + wire.record(193, notice), n1)
+        peer.request(address(1), Type.PING, body + wire.record(148, notice) + wire.record(193, notice), n1)
         self.expect_to_stay(nodes, peer)
 
 

@@ -9,6 +9,7 @@ import sys
 import time
 import unittest
 
+import change_log
 import join_test
 import wire
 from join_test import Nodes, address, wait_for
@@ -38,7 +39,7 @@ class Limits(unittest.TestCase):
 
     def tearDown(self):
         """Checks that both nodes and their clients still work."""
-        self.assert_forwarded(self.item(self.id().encode()[-63:], b""), "watch", self.id()[-63:])
+        self.assert_forwarded(self.peer.write(self.id().encode()[-63:], b""), "watch", self.id()[-63:])
         for words in ("members", "--tags"), ("kv", "list", "--all"), ("info",):
             self.assertIsNotNone(self.nodes.query(1, *words), words)
         self.assertEqual([name for name, process in self.nodes.processes.items() if process.poll() is not None], [])
@@ -55,17 +56,17 @@ class Limits(unittest.TestCase):
         """Checks that n1 forwards the record, so that a client of n2 sees it."""
         wait_for(f"{reader} shows {shown}", lambda: self.send(text) or shown in self.output(reader))
 
-    def assert_rejected(self, text):
+    def assert_rejected(self, text, kind=Type.GOSSIP, to=None):
         def refused():
             """Signature verification parses items first, so it may be what counts a malformed one."""
             return self.nodes.dropped("RECORD_MALFORMED", "CLAIM_UNSIGNED")
         before = refused()
-        self.send(text)
+        self.send(text, kind, to)
         wait_for(f"n1 counts the refusal of {text[:60]}", lambda: refused() > before)
 
     def item(self, key, value, ttl_ms=0):
-        peer = self.peer
-        return peer.signed(wire.item(peer.cluster, Record.STATE, peer.id, key, time.time_ns() // 1000, value, ttl_ms))
+        """Returns a STATE record that does not become part of the peer's log."""
+        return self.peer.signed(self.peer.log.change(key, time.time_ns() // 1000, value, ttl_ms))
 
     def event(self, name, payload=b"", ttl_ms=300000):
         return self.peer.signed(wire.event(self.peer.cluster, self.peer.id, 1, time.time_ns() // 1000, name, payload, ttl_ms))
@@ -82,17 +83,17 @@ class Limits(unittest.TestCase):
 
     def test_kv_items_beyond_limits_are_rejected(self):
         longest = wire.FRAME_BYTES - 120 - len(self.item(b"refused", b""))
-        for key, length in (b"refused", longest + 1), (b"r", 1025), (b"r", 1061), (b"refused\xff", 0), (b"refused\n", 0):
+        for key, length in (b"refused", longest + 1), (b"r", 1025), (b"r", 1061), (b"tag/refused\xff", 0), (b"tag/refused\n", 0):
             self.assert_rejected(self.item(key, b"v" * length))
         for ttl_ms in 24 * DAY_MS + 1, 2**32 - 1:
             self.assert_rejected(self.item(b"refused", b"", ttl_ms))
         for length in 9, 1000:
-            number = bytearray(wire.item(self.peer.cluster, Record.STATE, self.peer.id, b"refused", 1, b"\x80" * length))
+            number = bytearray(self.peer.log.change(b"refused", 1, b"\x80" * length))
             number[29] |= 0x80
             self.assert_rejected(self.peer.signed(bytes(number)))
-        self.assert_forwarded(self.item(b"longest", b"l" * longest), "watch", "l" * longest)
-        self.assert_forwarded(self.item(b"tag/v", b"v" * longest), "watch", "v" * longest)
-        self.assert_forwarded(self.item(b"k" * 63, -2**63, 24 * DAY_MS), "watch", "k" * 63)
+        self.assert_forwarded(self.peer.write(b"longest", b"l" * longest), "watch", "l" * longest)
+        self.assert_forwarded(self.peer.write(b"tag/v", b"v" * longest), "watch", "v" * longest)
+        self.assert_forwarded(self.peer.write(b"k" * 63, -2**63, 24 * DAY_MS), "watch", "k" * 63)
         self.assertNotIn('"refused', self.output("watch"))
 
     def test_messages_beyond_limits_are_rejected(self):
@@ -102,25 +103,27 @@ class Limits(unittest.TestCase):
         self.assert_rejected(message(b"", b"t" * 64))
 
     def test_an_item_id_cannot_be_reused_for_another_key(self):
-        first = self.item(b"first", b"")
+        first = self.peer.write(b"first", b"")
         self.assert_forwarded(first, "watch", "first")
-        other = wire.item(self.peer.cluster, Record.STATE, self.peer.id, b"other", time.time_ns() // 1000, b"")
+        other = self.peer.log.change(b"other", time.time_ns() // 1000, b"")
         self.assert_rejected(self.peer.signed(other[:4] + first[4:12] + other[12:]))
 
     def test_maintenance_with_invalid_ttl_is_rejected(self):
         for ttl_ms in 0, DAY_MS + 1, 23 * DAY_MS:
             self.assert_rejected(self.item(b"starling/service", b"maintenance", ttl_ms))
-        self.assert_forwarded(self.item(b"starling/service", b"maintenance", DAY_MS), "events", "maintenance")
-        self.assert_forwarded(self.item(b"starling/service", b"serving"), "events", "serving")
+        self.assert_forwarded(self.peer.write(b"starling/service", b"maintenance", DAY_MS), "events", "maintenance")
+        self.assert_forwarded(self.peer.write(b"starling/service", b"serving"), "events", "serving")
 
-    def test_manifests_beyond_limits_are_rejected(self):
-        def part(bits, index, marks):
-            part_id = self.peer.cluster.manifest_id(self.peer.id, index)
-            head = struct.pack(">QQQBBBH", part_id, 4, self.peer.id, 0, 0, bits, index)
-            return self.peer.signed(record(Record.STATE, head + b"\xff" * 4 * marks))
-        for fields in (16, 1, 89), (16, 1, 255), (17, 1, 0), (255, 1, 0), (1, 2, 1):
-            self.assert_rejected(part(*fields))
-        self.send(part(16, 1, 88))
+    def test_log_records_beyond_limits_are_rejected(self):
+        def pushed(key, value, ttl_ms=0):
+            log = change_log.Log(self.peer.cluster, self.peer.id, self.peer.log.run)
+            log.store(self.item(key, value, ttl_ms))
+            return log.range(log.newest() - 1, change_log.PUSHED)
+        short_records = (record(kind, bytes(23)) for kind in range(Record.RANGE, Record.DEPARTED + 1))
+        for text in (pushed(b"", b"v"), pushed(b"", None), pushed(b"refused", b"", 24 * DAY_MS + 1),
+                     pushed(b"refused", b"") + wire.pad(4), change_log.departed(0, range(9)), *short_records):
+            self.assert_rejected(text, Type.LOG, self.n1)
+        self.assertNotIn('"refused', self.output("watch"))
 
     def test_claims_with_invalid_name_or_zone_length_are_rejected(self):
         def claim(name, zone, fields):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A member that implements the "Node behavior" section of lib/wire/WIRE.md, and little more: it joins, keeps a view, answers
-and refutes. It neither probes nor gossips, and it accepts each accusation that it can verify.
+and refutes, and serves its own keys. It neither probes nor gossips, and it accepts each accusation that it can verify.
 
 Tests may also attack with it: `frame()` makes any frame, `send()` seals it, and `watch` sees all that opens.
 
@@ -15,6 +15,7 @@ import struct
 import threading
 import time
 
+import change_log
 import wire
 from wire import Record, Status, Type
 
@@ -32,6 +33,7 @@ class Peer:
         self.id = self.cluster.id_of(name)
         started_s = int(time.time())
         self.word, self.counter, self.salt = wire.word(started_s), started_s << 24, secrets.randbits(64)
+        self.log = change_log.Log(self.cluster, self.id, secrets.randbits(32) or 1)
         self.has_joined = False
         self.claims, self.words = {}, {}  # of the other members, by id
         self.newest = {}  # the greatest counter accepted, by sender and lane
@@ -192,6 +194,26 @@ class Peer:
             self.word |= Status.LEFT
             self.broadcast(self.signed(wire.left(self.id, self.word)))
 
+    # ---- key-value state ----
+
+    def write(self, key, value, ttl_ms=0):
+        """Appends a change to this member's log, and returns its STATE record without sending it."""
+        with self.changed:
+            version = max(time.time_ns() // 1000, self.log.newest() + 1)
+            return self.log.store(self.signed(self.log.change(key, version, value, ttl_ms)))
+
+    def request_log(self, member, record):
+        """Sends a record in a LOG frame, and returns the first record of the reply."""
+        return self.request(self.claims[member].address, Type.LOG, record, member).records()[0]
+
+    def read_log(self, member, writer):
+        """Fetches a member's copy of a writer's log."""
+        log = change_log.Log(self.cluster, writer)
+        while not log.store_range(self.request_log(member, log.request(log.newest()))):
+            if writer == self.id:
+                log.run = 0  # naming the current run would select the earlier ones
+        return log
+
     # ---- receiving ----
 
     def serve(self):
@@ -225,8 +247,10 @@ class Peer:
             self.handle_ping(frame, source)
         elif frame.type == Type.SYNC_REQUEST:
             self.handle_sync(frame, length, source)
-        elif frame.type in (Type.ACK, Type.SYNC) and frame.probe in self.replies:
+        elif frame.type in (Type.ACK, Type.SYNC, Type.LOG) and frame.probe in self.replies:
             self.replies[frame.probe] = frame
+        elif frame.type == Type.LOG:
+            self.handle_log(frame, source)
         self.watch(frame, source)
 
     def handle_ping(self, frame, source):
@@ -238,6 +262,16 @@ class Peer:
         ack = self.frame(Type.ACK, wire.PROBE_BODY.pack(target, prober, self.word), probe=frame.probe)
         self.send(source, ack, frame.sender if by_pair else None)
         self.pings[frame.sender, frame.is_of_pair] += 1
+
+    def handle_log(self, frame, source):
+        """Serves this member's log. A real node would first validate the address, because the reply is larger."""
+        for record in frame.records():
+            if record[0] != Record.RANGE_REQUEST:
+                continue
+            writer, run, position, _, _, frame_bytes = change_log.POSITION.unpack_from(record, 4)
+            if writer == self.id:
+                reply = self.log.range(position if run == self.log.run else 0, change_log.LAST, frame_bytes)
+                self.send(source, self.frame(Type.LOG, reply, probe=frame.probe), frame.sender if frame.is_of_pair else None)
 
     def handle_sync(self, frame, length, source):
         """Replies without comparing digests. This peer validates no addresses, so the reply is no larger than the

@@ -10,6 +10,7 @@ import sys
 import unittest
 
 try:
+    import change_log
     import wire
 except ModuleNotFoundError as error:
     print(f"{error}; install python3-cryptography")
@@ -37,6 +38,7 @@ SOUTH = CLUSTER.id_of("south", Domain.ZONE_ID)
 START_S = 1735689600
 VERSION = START_S * 10**6
 SALT = 0x1122334455667788
+RUN = 0xa1b2c3d4
 KESTREL_WORD, MERLIN_SUSPECT, MERLIN_ALIVE = wire.word(START_S), wire.word(START_S + 60, 1, Status.SUSPECT), wire.word(START_S + 60, 2)
 HASHES = [CLUSTER.item_hash(dual_stack_claim(name, word), word)
           for name, word in (("kestrel", KESTREL_WORD), ("merlin", MERLIN_ALIVE))]
@@ -84,11 +86,25 @@ def signed_records():
         "signed-alive": wire.alive(CLUSTER, "kestrel", KESTREL_WORD, ("192.0.2.1", 7947), fields=fields),
         "signed-left": wire.left(KESTREL, KESTREL_WORD | Status.LEFT),
         "signed-dead": wire.accusation(Record.DEAD, MERLIN, wire.word(START_S + 60, 1, Status.DEAD), KESTREL),
-        "signed-state": wire.item(CLUSTER, Record.STATE, KESTREL, b"load", VERSION, -300, 60000),
+        "signed-state": change_log.Log(CLUSTER, KESTREL, RUN).change(b"load", VERSION, -300, 60000),
         "signed-event": wire.event(CLUSTER, KESTREL, 5, VERSION, b"deploy", b"v2", 60000),
     }
     return {name: wire.sign(CLUSTER, KESTREL_KEY, record, certificate) for name, record in unsigned.items()} | {
         "fact": wire.policy(CLUSTER, AUTHORITY, b"member/hobby", START_S, 1, b"stolen")}
+
+
+def log_with_load():
+    log = change_log.Log(CLUSTER, KESTREL, RUN)
+    log.store(signed_records()["signed-state"])
+    return log
+
+
+def log_records():
+    log = log_with_load()
+    log.store(log.change(b"old", VERSION + 1, None))
+    return {"range": log.range(0, change_log.PUSHED | change_log.LAST), "range-request": log.request(VERSION, 4),
+            "range-ack": log.ack(VERSION, has_gap=True), "audit": log.audit(SALT & 0xffffffff),
+            "departed": change_log.departed(9, (HOBBY, MERLIN), change_log.REPLY)}
 
 
 def lease_records():
@@ -98,7 +114,7 @@ def lease_records():
 
 
 def blocks():
-    return plain_frames() | sealed_frames() | signed_records() | lease_records()
+    return plain_frames() | sealed_frames() | signed_records() | log_records() | lease_records()
 
 
 def rows():
@@ -108,7 +124,9 @@ def rows():
         "item hash of kestrel at incarnation 0019dd2160000000": HASHES[0],
         "item hash of merlin at incarnation 0019dd216f000002": HASHES[1],
         "view hash of the two": VIEW_HASH, "id of the authority": CLUSTER.authority_id,
-        "id of the item": load, "item hash of the item": CLUSTER.item_hash(signed_records()["signed-state"], VERSION << 2),
+        "id of the item": load, "entry hash of the item": log_with_load().entries[b"load"].hash,
+        "item hash of the head of its log": log_with_load().head_hash(),
+        'item hash of the event "deploy"': CLUSTER.item_hash(signed_records()["signed-event"], VERSION << 2),
     }
     values = {
         "public key of kestrel": KESTREL_KEY.public, "public key of merlin": MERLIN_KEY.public,

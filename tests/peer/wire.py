@@ -24,18 +24,19 @@ ED25519 = 1
 
 class Type:
     """Types of frames."""
-    PING, ACK, NACK, PING_REQ, GOSSIP, SYNC_REQUEST, SYNC, PULL, STATE_REQUEST, STATE, OLD_COUNTER = range(1, 12)
+    PING, ACK, NACK, PING_REQ, GOSSIP, SYNC_REQUEST, SYNC, PULL, STATE_REQUEST, STATE, OLD_COUNTER, LOG = range(1, 13)
 
 
 class Record:
     """Types of records."""
     ALIVE, LEFT, SUSPECT, DEAD, REMOVED = range(1, 6)
     PAD, SUMMARY, ASK, GRANT, HANDOVER, MESSAGE, POLICY, STATE, EVENT = 128, 134, 139, 140, 141, 142, 192, 224, 225
+    RANGE, RANGE_REQUEST, RANGE_ACK, AUDIT, DEPARTED = range(143, 148)
 
 
 class Domain:
     """Hash domains."""
-    MEMBER_ID, ZONE_ID, AUTHORITY_ID, ITEM_ID, MANIFEST_ID, VERSION = range(6)
+    MEMBER_ID, ZONE_ID, AUTHORITY_ID, ITEM_ID, LOG_ENTRY, VERSION = range(6)
     CLAIM_CONTENT, ITEM_CONTENT, TAG, SAMPLE_KEY, GROUP_NAME, GROUP_PREFIX = range(6, 12)
 
 
@@ -43,7 +44,7 @@ class Status:
     ALIVE, SUSPECT, DEAD, LEFT = range(4)
 
 
-BODY_BYTES = {1: 24, 2: 24, 3: 24, 4: 24, 5: 0, 6: 32, 7: 32, 8: 0, 9: 32, 10: 32, 11: 16}
+BODY_BYTES = {1: 24, 2: 24, 3: 24, 4: 24, 5: 0, 6: 32, 7: 32, 8: 0, 9: 32, 10: 32, 11: 16, 12: 0}
 PROBE_BODY = struct.Struct(">QQQ")  # target, prober, target's word
 SYNC_BODY = struct.Struct(">QQQII")  # first ID, last ID, salt, live count, maximum reply size
 
@@ -94,11 +95,8 @@ class Cluster:
     def item_id(self, originator, key):
         return self.hash(Domain.ITEM_ID, struct.pack(">Q", originator) + key) or 1
 
-    def manifest_id(self, originator, index):
-        return (self.hash(Domain.MANIFEST_ID, struct.pack(">QH", originator, index)) or 1) if index else originator
-
     def content_hash(self, data):
-        """Hashes an ALIVE, STATE, EVENT, or POLICY record, signed or not."""
+        """Hashes an ALIVE, EVENT, or POLICY record, signed or not."""
         if data[0] == Record.ALIVE:
             v4_port, v6_port, *lengths = struct.unpack_from(">HHBBB", data, 20)
             end = 28 + (4 if v4_port else 0) + (16 if v6_port else 0) + sum(lengths)
@@ -305,12 +303,14 @@ def number(value):
     return value.to_bytes((max(value, ~value).bit_length() + 8) // 8 if value else 0, "big", signed=True)
 
 
-def item(cluster, kind, originator, key, version, value, ttl_ms=0):
-    """Encodes a key-value, event, or policy record as its originator does. `value` is bytes or an integer."""
+def item(cluster, kind, originator, key, version, value, ttl_ms=0, stamp=b""):
+    """Encodes an item as its originator does. `value` is bytes, an integer, or None for a tombstone. Only a STATE record
+    has a stamp, which change_log.py computes."""
     is_number = isinstance(value, int)
-    head = struct.pack(">QQQBB", cluster.item_id(originator, key), version << 2, originator, 0,
+    head = struct.pack(">QQQBB", cluster.item_id(originator, key), version << 2 | (2 if value is None else 0), originator, 0,
                        len(key) | (0x40 if ttl_ms else 0) | (0x80 if is_number else 0))
-    return record(kind, head + (struct.pack(">I", ttl_ms) if ttl_ms else b"") + key + (number(value) if is_number else value))
+    ttl = struct.pack(">I", ttl_ms) if ttl_ms else b""
+    return record(kind, head + ttl + stamp + key + (number(value) if is_number else value or b""))
 
 
 def event(cluster, originator, lamport_time, version, name, payload, ttl_ms):

@@ -5,12 +5,14 @@
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
 
+#include "lib/base/mix.h"
 #include "lib/crypto/sign/credential.h"
 #include "lib/crypto/sign/pairing.h"
 #include "lib/modules/authority/policy.h"
 #include "lib/modules/lease/lease_record.h"
 #include "lib/store/view/view.h"
 #include "lib/wire/buckets.h"
+#include "lib/wire/log_record.h"
 #include "tests/unit/crypto/seal_fixture.h"
 #include "tests/unit/wire/wire_spec.h"
 #include "tests/unit/wire/wire_vectors.h"
@@ -20,6 +22,7 @@ namespace
 
 constexpr uint32_t START_S = 1735689600;
 constexpr uint64_t VERSION = START_S * 1000000ull;
+constexpr uint32_t KESTREL_RUN = 0xa1b2c3d4;
 
 Bytes counting(uint8_t first)
 {
@@ -80,6 +83,11 @@ struct WireSpec : ::testing::Test, Vectors {
         return frame;
     }
 
+    Bytes written(uint32_t length) const
+    {
+        return Bytes(out.begin(), out.begin() + length);
+    }
+
     /* The first `length` bytes of `out`, signed by kestrel. */
     Bytes signed_record(uint32_t length)
     {
@@ -87,7 +95,7 @@ struct WireSpec : ::testing::Test, Vectors {
         sl_signing_input_from_record(&message, &cluster, out.data(), length);
         sl_ed25519_sign(&kestrel_key, message.text, message.bytes,
                         &out[length - SL_SIGNATURE_BYTES]);
-        return Bytes(out.begin(), out.begin() + length);
+        return written(length);
     }
 
     Bytes signed_item(uint8_t type, const Bytes &key, const Bytes &value, bool is_number)
@@ -106,6 +114,8 @@ struct WireSpec : ::testing::Test, Vectors {
         r.left_ms = 60000;
         r.is_number = is_number;
         r.tail = tail;
+        r.run = KESTREL_RUN;
+        r.digest = (uint32_t)sl_log_entry_hash(&cluster, &r);
         sl_be32_store(tail, r.left_ms);
         return signed_record(sl_state_record_write(out.data(), (uint32_t)out.size(), type, &r));
     }
@@ -235,9 +245,16 @@ TEST_F(WireSpec, SignedStateMatchesVectors)
     const Bytes shown = read_spec_vector("signed-state");
     sl_state_record item;
     ASSERT_TRUE(sl_state_record_read(shown.data(), (uint32_t)shown.size(), &item));
-    EXPECT_EQ(
-        to_be_bytes(sl_item_hash(&cluster, id, VERSION) + sl_state_content_hash(&cluster, &item)),
-        read_table_row("item hash of the item"));
+    EXPECT_EQ(to_be_bytes(sl_log_entry_hash(&cluster, &item)),
+              read_table_row("entry hash of the item"));
+    EXPECT_EQ(to_be_bytes(sl_item_hash(&cluster, kestrel, VERSION) +
+                          ((uint64_t)item.run << 32 | item.digest)),
+              read_table_row("item hash of the head of its log"));
+    const Bytes event = read_spec_vector("signed-event");
+    ASSERT_TRUE(sl_state_record_read(event.data(), (uint32_t)event.size(), &item));
+    EXPECT_EQ(to_be_bytes(sl_item_hash(&cluster, item.id, VERSION) +
+                          sl_state_content_hash(&cluster, &item)),
+              read_table_row("item hash of the event \"deploy\""));
     EXPECT_EQ(to_be_bytes(sl_bucket_fingerprint(id, 0x1122334455667788), 2),
               read_table_row("mark of the item"));
     EXPECT_EQ(to_be_bytes(sl_cluster_hash(&cluster, SL_HASH_SAMPLE_KEY, "load", 4) >> 32, 4),
@@ -252,6 +269,37 @@ TEST_F(WireSpec, SignedStateMatchesVectors)
     const std::string value = "\6deployv2";
     EXPECT_EQ(signed_item(SL_RECORD_EVENT, key, Bytes(value.begin(), value.end()), false),
               read_spec_vector("signed-event"));
+}
+
+TEST_F(WireSpec, ChangeLogRecordsMatchVectors)
+{
+    const Bytes shown = read_spec_vector("signed-state");
+    sl_state_record load, old = {};
+    ASSERT_TRUE(sl_state_record_read(shown.data(), (uint32_t)shown.size(), &load));
+    old.word = (VERSION + 1) << SL_ITEM_STATUS_BITS | SL_ITEM_DELETED;
+    old.text = "old";
+    old.key_bytes = 3;
+    old.digest = load.digest;
+    const sl_log_head head = {kestrel, KESTREL_RUN, load.digest, VERSION + 1};
+    const sl_range range = {head, head.newest, 0, head.newest, SL_RANGE_PUSHED | SL_RANGE_LAST,
+                            0,    {}};
+    uint32_t length = SL_RANGE_HEAD_BYTES;
+    for (const sl_state_record &entry : {load, old})
+        length += sl_log_entry_write(&out[length], &entry);
+    sl_range_write_head(out.data(), length, &range);
+    EXPECT_EQ(written(length), read_spec_vector("range"));
+
+    const sl_position request = {kestrel, KESTREL_RUN, VERSION, false, 4, 1232};
+    EXPECT_EQ(written(sl_position_write(out.data(), SL_RECORD_RANGE_REQUEST, &request)),
+              read_spec_vector("range-request"));
+    const sl_position ack = {kestrel, KESTREL_RUN, VERSION, true, 0, 0};
+    EXPECT_EQ(written(sl_position_write(out.data(), SL_RECORD_RANGE_ACK, &ack)),
+              read_spec_vector("range-ack"));
+    sl_audit audit = {head, 0x55667788, 0, 0, head.newest};
+    audit.hash = (uint32_t)sl_hash_mix(audit.salt, sl_log_entry_hash(&cluster, &load));
+    EXPECT_EQ(written(sl_audit_write(out.data(), &audit)), read_spec_vector("audit"));
+    const sl_departed departed = {true, 9, 2, {hobby, merlin}};
+    EXPECT_EQ(written(sl_departed_write(out.data(), &departed)), read_spec_vector("departed"));
 }
 
 TEST_F(WireSpec, PolicyRecordMatchesVector)
@@ -271,7 +319,6 @@ TEST_F(WireSpec, PolicyRecordMatchesVector)
 
 TEST_F(WireSpec, LeaseRecordsMatchVectors)
 {
-    const auto written = [&](uint32_t length) { return Bytes(out.begin(), out.begin() + length); };
     sl_owner_group vip = {};
     strcpy(vip.name, "vip");
     inet_pton(AF_INET, "192.0.2.100", vip.address4);
