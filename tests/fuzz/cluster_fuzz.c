@@ -22,7 +22,7 @@
 #include "lib/crypto/sign/credential.h"
 #include "lib/embed/embedded.h"
 #include "lib/gossip/feed/watch.h"
-#include "lib/gossip/items/items_state.h"
+#include "lib/gossip/log/writer.h"
 #include "lib/modules/aggregate/aggregate.h"
 #include "lib/modules/authority/policy.h"
 #include "lib/starling/members.h"
@@ -30,6 +30,7 @@
 #include "lib/starling/pool.h"
 #include "lib/starling/state.h"
 #include "tests/fuzz/fuzz.h"
+#include "tests/fuzz/log_invariants.h"
 
 #define NODES        4
 #define MEMBERS_MAX  64
@@ -348,6 +349,8 @@ static struct sl_node_options make_options(struct host *h)
 
 static void stop(struct host *h)
 {
+    if (h->node != NULL)
+        check_logs(h->node->engine);
     SL_ASSERT(sl_pool_destroy(h->pool) == 0 && sl_node_destroy(h->node) == 0);
     free(h->watch.ring);
     h->pool = NULL;
@@ -528,13 +531,14 @@ static int write_unchecked(struct sl_engine *e, uint64_t now_ns, const void *key
     if (o == NULL)
         return 0;
     e->now_ns = now_ns;
-    struct sl_state_record r = {.word = sl_items_next_version(e, o) << SL_ITEM_STATUS_BITS,
-                                .originator_id = e->self_id,
-                                .left_ms = choice % 5 == 4 ? (uint32_t)consume(4) : 300000,
-                                .key_bytes = key == NULL ? 12 : (uint8_t)strlen(key),
-                                .value_bytes = (uint16_t)(choice % 3 == 2 ? 11 : choice * 4),
-                                .has_ttl = choice % 7 != 6,
-                                .text = text};
+    struct sl_state_record r = {
+        .word = key == NULL ? sl_items_next_version(e, o) << SL_ITEM_STATUS_BITS : 0,
+        .originator_id = e->self_id,
+        .left_ms = choice % 5 == 4 ? (uint32_t)consume(4) : 300000,
+        .key_bytes = key == NULL ? 12 : (uint8_t)strlen(key),
+        .value_bytes = (uint16_t)(choice % 3 == 2 ? 11 : choice * 4),
+        .has_ttl = choice % 7 != 6,
+        .text = text};
     if (key == NULL)
         sl_be32_store((uint8_t *)text + 8, (uint32_t)sl_item_version(r.word));
     else
@@ -542,7 +546,7 @@ static int write_unchecked(struct sl_engine *e, uint64_t now_ns, const void *key
     r.id = sl_item_id(&e->cluster, e->self_id, text, r.key_bytes);
     const sl_items_changed_fn changed = o->config.changed;
     o->config.changed = ignore_change;
-    (void)sl_items_publish(e, o, &r);
+    (void)(key == NULL ? sl_items_set_local(e, o, &r) : sl_writer_append(e, &r));
     o->config.changed = changed;
     return 0;
 }

@@ -38,11 +38,12 @@ static void check_handed_over(const struct sl_input *input)
     uint64_t zone_id;
     while (sl_record_next_zone_report(&cursor, &zone_id))
         zone_reports++;
-    SL_ASSERT(zone_reports <= SL_ZONE_REPORTS_MAX);
     while (sl_record_next(&cursor, &record, &error))
         count++;
     /* sl_record_next() skips state records, so the count may be lower. */
-    SL_ASSERT(error == SL_WIRE_OK && count <= input->record_count);
+    if (input->header.type != SL_FRAME_LOG) /* only the engine parses those */
+        SL_ASSERT(error == SL_WIRE_OK && count <= input->record_count &&
+                  zone_reports <= SL_ZONE_REPORTS_MAX);
     SL_ASSERT(input->record_count <= SL_STEP_RECORDS_MAX &&
               input->records_bytes <= SL_MERLIN_FRAME_BYTES);
 }

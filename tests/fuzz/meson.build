@@ -11,6 +11,7 @@ fuzz_targets = [
   ['cluster', 'cluster', [dep_embed]],
   ['lease', 'lease', [dep_starling]],
   ['state', 'state', [dep_starling]],
+  ['log', 'log', [dep_starling]],
   ['policy', 'policy', [dep_starling]],
   ['policy-json', 'policy-json', [dep_authority]],
   ['sign', 'sign', [dep_starling]],

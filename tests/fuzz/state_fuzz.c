@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Fuzzes the state record decoders, and checks that accepted input round-trips. */
+/* Fuzzes the state and change log decoders, and checks that accepted input round-trips. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/base/assert.h"
 #include "lib/modules/aggregate/sample_record.h"
 #include "lib/wire/have_record.h"
+#include "lib/wire/log_record.h"
 #include "lib/wire/record.h"
 #include "lib/wire/state_record.h"
 #include "tests/fuzz/fuzz.h"
@@ -40,6 +41,44 @@ static void check_state(const uint8_t *bytes, uint32_t length_bytes)
     SL_ASSERT(sl_state_record_write(buffer, length_bytes, bytes[0], &record) == length_bytes);
     SL_ASSERT(memcmp(buffer + 4, bytes + 4, length_bytes - 4) == 0);
     free(buffer);
+}
+
+static void check_range(const uint8_t *bytes, uint32_t length_bytes)
+{
+    struct sl_range range;
+    struct sl_state_record entry;
+    uint8_t again[SL_STATE_BYTES_MAX];
+    if (!sl_range_read(bytes, length_bytes, &range))
+        return;
+    sl_range_write_head(again, length_bytes, &range);
+    SL_ASSERT(memcmp(again + 4, bytes + 4, SL_RANGE_HEAD_BYTES - 4) == 0);
+    for (const uint8_t *at = range.entries.at; sl_range_next_entry(&range, &entry);
+         at = range.entries.at) {
+        /* The first byte differs if the signature is marked as ignored. */
+        SL_ASSERT(memcmp(again + 1, at + 1, sl_log_entry_write(again, &entry) - 1) == 0);
+        entry.id = 1;
+        const uint32_t length =
+            sl_state_record_write(again, sizeof(again), SL_RECORD_STATE, &entry);
+        SL_ASSERT(sl_state_record_read(again, length, &entry));
+        range.entry_count--;
+    }
+    SL_ASSERT(range.entry_count == 0 && range.entries.at == bytes + length_bytes);
+}
+
+static void check_other_log_records(const uint8_t *bytes, uint32_t length_bytes)
+{
+    struct sl_position position, same;
+    struct sl_audit audit;
+    struct sl_departed departed;
+    uint8_t again[SL_DEPARTED_BYTES];
+    if (sl_audit_read(bytes, length_bytes, &audit))
+        SL_ASSERT(memcmp(again + 4, bytes + 4, sl_audit_write(again, &audit) - 4) == 0);
+    if (sl_departed_read(bytes, length_bytes, &departed))
+        SL_ASSERT(memcmp(again + 4, bytes + 4, sl_departed_write(again, &departed) - 4) == 0);
+    if (!sl_position_read(bytes, length_bytes, &position))
+        return;
+    SL_ASSERT(sl_position_read(again, sl_position_write(again, *bytes, &position), &same));
+    SL_ASSERT(same.version == position.version && same.has_gap == position.has_gap);
 }
 
 static void check_samples(const uint8_t *bytes, uint32_t length_bytes)
@@ -79,6 +118,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_haves(data, data + size);
     check_summary(data, data + size);
     check_state(data, (uint32_t)size);
+    check_range(data, (uint32_t)size);
+    check_other_log_records(data, (uint32_t)size);
     check_samples(data, (uint32_t)size);
     return 0;
 }
