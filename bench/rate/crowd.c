@@ -92,11 +92,11 @@ static struct sl_tag_info add_tag(struct emulator *emu, uint32_t member)
         .value_bytes = (uint16_t)tag_bytes,
         .text = text,
         .run = 1};
-    tag.digest = (uint32_t)sl_log_entry_hash(&emu->members.cluster, &tag);
+    tag.hash = sl_log_entry_hash(&emu->members.cluster, &tag);
+    tag.digest = (uint32_t)tag.hash;
     struct sl_item_ref position = {member, SL_SLOT_NONE, 0};
     struct sl_log *log = sl_log_open(emu->engine, member);
     log->head.run = tag.run;
-    tag.hash = sl_log_entry_hash(&emu->members.cluster, &tag);
     sl_entry_put(emu->engine, log, &position, &tag);
     sl_replica_settle(emu->engine, log);
     return (struct sl_tag_info){sl_items_coarse_timestamp(tag.word),
@@ -287,6 +287,16 @@ static void run_fast_path(struct emulator *emu, uint32_t member, uint8_t *frame,
         merge_alive_records(emu, (void *)input);
 }
 
+/* Each log has one entry, which anti-entropy delivers, so the node asks only for departed writers.
+ */
+static void list_no_departed_writers(struct emulator *emu, uint32_t member, uint32_t probe)
+{
+    _Alignas(8) uint8_t frame[SL_HEADER_BYTES + SL_DEPARTED_BYTES];
+    uint32_t bytes = write_header(emu, frame, member, SL_FRAME_LOG, probe);
+    bytes += sl_departed_write(frame + bytes, &(struct sl_departed){.is_reply = true});
+    send_from_member(emu, member, frame, bytes);
+}
+
 /*
  * Emulate the member's engine. Reply to a PING_REQ with only a NACK: there is no loss, so the
  * target of an indirect probe must have crashed.
@@ -302,6 +312,8 @@ static void handle_frame(struct emulator *emu, uint32_t member, uint8_t *frame, 
         emu->member_state[member].has_validated = true;
     else if (header.type == SL_FRAME_PING_REQ)
         send_probe(emu, member, SL_FRAME_NACK, header.probe, &body);
+    else if (header.type == SL_FRAME_LOG && frame[SL_HEADER_BYTES] == SL_RECORD_DEPARTED)
+        list_no_departed_writers(emu, member, header.probe);
     else if (header.type == SL_FRAME_STATE_REQUEST && !emu->member_state[member].has_validated &&
              emu->node_slot != SL_SLOT_NONE)
         ping_node(emu, member);
