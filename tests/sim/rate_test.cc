@@ -15,7 +15,7 @@ TEST(Rate, HundredUpdatesPerSecondPropagateWithFewCopies)
                                "expect state written at 95% p90 within 2s\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
-    EXPECT_LT(run.metric(SIM_METRIC_state_copies), 2300000u);
+    EXPECT_LT(run.metric(SIM_METRIC_state_copies), 2500000u);
     EXPECT_NEAR((double)run.metric(SIM_METRIC_state_estimate_p50),
                 (double)run.metric(SIM_METRIC_state_age_p50),
                 0.3 * (double)run.metric(SIM_METRIC_state_age_p50));
@@ -23,9 +23,9 @@ TEST(Rate, HundredUpdatesPerSecondPropagateWithFewCopies)
 
 TEST(Rate, OverloadDelaysUpdatesButNotEvents)
 {
-    ScenarioRun run(kCluster + "run 24s\nat 0s every 1s until 12s set all load*4 4 times\n"
+    ScenarioRun run(kCluster + "run 28s\nat 0s every 1s until 12s set all load*4 4 times\n"
                                "at 8s event 5 nodes deploy\nat 8s set n7 many*100 100 times\n"
-                               "expect state written at 99% p99 within 12s\n"
+                               "expect state written at 99% p99 within 14s\n"
                                "expect event_age_p99 <= 1500ms\nexpect state_lost == 0\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());

@@ -4,9 +4,9 @@
 #include "lib/gossip/log/transmit.h"
 
 /* More new entries than this cost less to pull once than to gossip several times. */
-#define RUMORS_MAX  4
-/* Entries examined to estimate the cost of an announcement. Their cost alone triggers pacing. */
-#define SCANNED_MAX 256
+#define RUMORS_MAX 4
+/* Under a shared limit, a writer gossips all entries of a batch that is smaller than this. */
+#define BATCH_MAX  256
 
 bool sl_announce_is_control_entry(const struct sl_items *items, const struct sl_state_record *entry)
 {
@@ -47,14 +47,15 @@ void sl_announce_log(struct sl_engine *e, struct sl_log *log)
 {
     const struct sl_order *order = &e->logs->order;
     const bool is_paced = !sl_log_has_own_limit(e) && log->via != SL_VIA_SYNC;
-    const uint32_t max = is_paced ? SCANNED_MAX : RUMORS_MAX + 1;
-    uint32_t slots[SCANNED_MAX], count = 0;
+    const uint32_t max = is_paced ? BATCH_MAX : RUMORS_MAX + 1;
+    uint32_t slots[BATCH_MAX], count = 0;
     uint32_t slot = sl_order_last(sl_log_entries(e->logs, log));
     while (count < max && slot != SL_SLOT_NONE && sl_order_version(order, slot) > log->announced) {
         slots[count++] = slot;
         slot = sl_order_previous(order, slot);
     }
-    if (count > RUMORS_MAX) {
+    const bool is_whole_batch = is_paced && log == e->logs->own && count < BATCH_MAX;
+    if (count > RUMORS_MAX && !is_whole_batch) {
         if (is_paced)
             charge_pulled_entries(e, log, slots, count);
         count = 1;

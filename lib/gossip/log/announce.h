@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Gossips the end of a log as rumors (lib/gossip/items/rounds.h). A few new entries travel as they
- * are. Of a longer series, only the newest does, and a node that receives it pulls the others from
+ * Gossips the end of a log as rumors (lib/gossip/items/rounds.h). A short series of entries travels
+ * whole. Of a longer one, only the newest does, and a node that receives it pulls the others from
  * the sender. Engine thread only.
  */
 #include "lib/gossip/log/log.h"

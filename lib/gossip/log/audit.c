@@ -123,7 +123,8 @@ void sl_audit_handle(struct sl_engine *e, const struct sl_input *input, uint32_t
     } else if (is_level && !sl_log_is_complete(log) && audit->head.digest != log->head.digest) {
         sl_pull_start(e, log, peer_slot, 0);
     } else if (is_level && audit->through != 0 && has_conflict(e, input, log, audit)) {
-        sl_replica_dispute(e, log, peer_slot, audit->head.digest);
+        sl_replica_dispute(e, log, sl_log_may_be_spoofed(e, input) ? SL_SLOT_NONE : peer_slot,
+                           audit->head.digest);
     }
     sl_replica_settle(e, log);
 }

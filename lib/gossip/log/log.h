@@ -71,14 +71,14 @@ struct sl_log {
     bool is_rescanning;      /* the pass started at version 0, to find absent entries */
     bool is_disputed;        /* a peer's copy differs, so matching digests prove nothing */
     bool lacks_space;        /* this pass had to reject an entry */
-    uint32_t disputer_slot;  /* the peer that caused is_disputed */
+    uint32_t disputer_slot;  /* the peer that caused is_disputed, or SL_SLOT_NONE if unproven */
     uint8_t rewinds;         /* passes since the log was last complete */
     uint64_t rewind_ns;      /* earliest start of the next pass */
 
     uint64_t streamed_until_ns; /* until then, the writer's stream makes a pull unnecessary */
-    bool is_awaited; /* counted in sl_catchup.awaited_count */
-    bool must_relay; /* announce the log when `timer` expires */
-    uint8_t hops;    /* these two describe the record that revealed the latest changes */
+    bool is_awaited;            /* counted in sl_catchup.awaited_count */
+    bool must_relay;            /* announce the log when `timer` expires */
+    uint8_t hops;               /* these two describe the record that revealed the latest changes */
     enum sl_via via;
 
     struct sl_order_tree absent, previous;
@@ -208,9 +208,10 @@ struct sl_logs {
     struct sl_early_range *early; /* SL_WINDOW_FRAMES_MAX elements */
     uint32_t early_count;
 
-    uint64_t paid_ns;            /* rate limiter for state_bandwidth_limit */
-    struct sl_cpu_budget served; /* the part of that limit that each peer may request */
-    uint64_t disputes_paid_ns;   /* rate limiter for rescans that a peer's report causes */
+    uint64_t paid_ns;              /* rate limiter for state_bandwidth_limit */
+    struct sl_cpu_budget served;   /* the part of that limit that each peer may request */
+    uint64_t gap_requests_paid_ns; /* see take_turn() in pull.c */
+    uint64_t disputes_paid_ns;     /* rate limiter for rescans that a peer's report causes */
 
     uint32_t eviction_slot, eviction_left, evicted_count; /* progress of the eviction scan */
     uint64_t eviction_ns;                                 /* earliest start of the next one */

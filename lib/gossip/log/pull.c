@@ -17,6 +17,9 @@
 #define SIGNED_RESERVE_NS          150000000ull
 /* Time per member over which requests to the writer itself are spread, so as not to flood it. */
 #define WRITER_SPACING_NS          10000000ull
+/* Mean time between rationed requests, and the number that may be early. */
+#define GAP_SPACING_DISSEMINATIONS 2
+#define GAP_BURST                  2
 /*
  * Replies may use this percentage of state_bandwidth_limit, and one peer a quarter of that. The
  * rest is reserved for this node's own changes.
@@ -76,8 +79,9 @@ static bool is_writer_available(const struct sl_engine *e, const struct sl_log *
 
 bool sl_pull_has_substitute(const struct sl_engine *e, const struct sl_log *log)
 {
-    const bool is_own_witness = log->is_disputed && log->disputer_slot == log->pull.source_slot;
-    return log->pull.is_source_chosen && needs_writer(e, log) && !is_own_witness;
+    const bool may_be_disputer = log->is_disputed && (log->disputer_slot == log->pull.source_slot ||
+                                                      log->disputer_slot == SL_SLOT_NONE);
+    return log->pull.is_source_chosen && needs_writer(e, log) && !may_be_disputer;
 }
 
 void sl_pull_start(struct sl_engine *e, struct sl_log *log, uint32_t source_slot, uint64_t delay_ns)
@@ -243,6 +247,24 @@ static bool can_verify_reply(struct sl_engine *e, uint32_t source_slot)
            sl_cpu_has_reserve(account, e->now_ns, SIGNED_RESERVE_NS);
 }
 
+/*
+ * While rumors compete for a shared limit, they leave many gaps, which peers have too and later
+ * rumors fill. Ration the requests for those, but not the ones of a transfer in progress.
+ */
+static bool take_turn(struct sl_engine *e, const struct sl_log *log)
+{
+    const bool is_congested = !sl_log_has_own_limit(e) && sl_items_is_busy(e, e->logs->items);
+    const bool is_progressing = log->pull.requests > 0 && log->pull.strikes == 0;
+    if (!is_congested || is_progressing || log->via == SL_VIA_SYNC || log->is_awaited)
+        return true;
+    const uint64_t spacing_ns = GAP_SPACING_DISSEMINATIONS * e->config.dissemination_ns;
+    uint64_t *paid_ns = &e->logs->gap_requests_paid_ns;
+    if (*paid_ns > e->now_ns + GAP_BURST * spacing_ns)
+        return false;
+    *paid_ns = SL_MAX(*paid_ns, e->now_ns) + spacing_ns;
+    return true;
+}
+
 static void send_request(struct sl_engine *e, struct sl_log_tx *tx, struct sl_log *log,
                          uint32_t max_frames)
 {
@@ -290,6 +312,8 @@ void sl_pull_send_requests(struct sl_engine *e)
             record_failure(e, log);
         else if (log->cleanup != SL_CLEANUP_NONE || !can_verify_reply(e, log->pull.source_slot))
             schedule_request(e, &log->pull, retry_ns);
+        else if (!take_turn(e, log))
+            schedule_request(e, &log->pull, sl_engine_jitter(e, e->config.dissemination_ns));
         else /* leave half of the frames to other logs, in case this source stalls */
             send_request(e, &tx, log, (frames + 1) / 2);
     }

@@ -25,7 +25,8 @@ struct source {
     enum sl_via via;
     /* The source has exactly the current entries up to this version, or 0 if it is not trusted. */
     uint64_t exact_through;
-    bool may_add; /* it may add entries that this node would take for deleted or overwritten */
+    bool is_forwarded; /* gossip the entry even if the log is incomplete */
+    bool may_add;      /* it may add entries that this node would take for deleted or overwritten */
     bool may_roll_back; /* it may also replace an entry up to that version with an older one */
 };
 
@@ -82,10 +83,14 @@ static void rewind_log(struct sl_engine *e, struct sl_log *log, uint32_t peer_sl
 {
     if (e->now_ns < log->rewind_ns)
         return;
+    /* Differing from an incomplete copy is normal while the writer's changes are on their way. */
+    const bool is_transient =
+        range->verified < range->head.newest && !log->lacks_space && sl_log_is_writer_live(e, log);
     const bool may_have_skipped = log->is_pass_unreliable && log->rewinds == 0;
     start_pass(e, log,
                !may_have_skipped && !sl_log_is_complete(log) && range->verified > log->verified);
-    log->rewinds = (uint8_t)SL_MIN(log->rewinds + 1, REWIND_SHIFT_MAX);
+    if (log->rewinds < (is_transient ? IMMEDIATE_REWINDS : REWIND_SHIFT_MAX))
+        log->rewinds++;
     if (log->rewinds >= IMMEDIATE_REWINDS)
         log->rewind_ns = e->now_ns + (e->config.gossip_interval_ns << log->rewinds);
     sl_pull_rewind(e, log, log->rewinds == 1 ? peer_slot : SL_SLOT_NONE);
@@ -95,7 +100,7 @@ void sl_replica_dispute(struct sl_engine *e, struct sl_log *log, uint32_t peer_s
                         uint32_t digest)
 {
     /* Without the writer, nobody knows which copy is right, so the greater digest wins. */
-    if (!sl_log_is_writer_live(e, log) && digest < log->head.digest)
+    if (!sl_log_is_writer_live(e, log) && (digest < log->head.digest || peer_slot == SL_SLOT_NONE))
         return;
     uint64_t *paid_ns = &e->logs->disputes_paid_ns;
     if (!sl_log_is_complete(log) || *paid_ns > e->now_ns + DISPUTE_BURST_NS)
@@ -146,6 +151,20 @@ static void check_digest(struct sl_engine *e, struct sl_log *log)
     mark_verified(e, log, newest);
 }
 
+/*
+ * If the writer died with unsent entries, no copy is complete. An equal copy then settles the part
+ * that it has verified. It says nothing about absent entries beyond that, which it may just lack.
+ */
+static bool is_final_copy(const struct sl_engine *e, const struct sl_log *log,
+                          const struct source *source)
+{
+    const uint32_t slot = sl_order_last(&log->absent);
+    if (sl_log_is_writer_live(e, log) || !source->may_roll_back || source->exact_through == 0 ||
+        source->exact_through >= log->head.newest)
+        return false;
+    return slot == SL_SLOT_NONE || sl_order_version(&e->logs->order, slot) <= source->exact_through;
+}
+
 /* Compare the log with a peer's copy, all of which this pass has read. */
 static void finish_pass(struct sl_engine *e, struct sl_log *log, uint32_t peer_slot,
                         const struct sl_range *range, const struct source *source)
@@ -158,9 +177,7 @@ static void finish_pass(struct sl_engine *e, struct sl_log *log, uint32_t peer_s
         rewind_log(e, log, peer_slot, range);
         return;
     }
-    /* If the writer died with unsent entries, no copy is complete, but this one is as good. */
-    if (source->may_roll_back && source->exact_through != 0 &&
-        source->exact_through < log->head.newest)
+    if (is_final_copy(e, log, source))
         mark_verified(e, log, source->exact_through);
     sl_log_set_awaited(e, log, false);
 }
@@ -286,7 +303,8 @@ static enum sl_items_result merge_entry(struct sl_engine *e, struct sl_log *log,
     const enum sl_items_result result = sl_entry_put(e, log, &ref, entry);
     sl_items_count_result(e, items, log->writer_slot, entry, source->via, result);
     log->lacks_space |= result != SL_ITEMS_STORED;
-    if (result == SL_ITEMS_STORED && sl_announce_is_control_entry(items, entry))
+    if (result == SL_ITEMS_STORED &&
+        (source->is_forwarded || sl_announce_is_control_entry(items, entry)))
         sl_items_forward(e, items, &ref, entry, source->via);
     return result;
 }
@@ -299,6 +317,15 @@ struct sl_log *sl_replica_open(struct sl_engine *e, uint64_t writer_id)
         sl_originators_may_have_detached_items(logs->items, slot))
         return NULL;
     return sl_log_open(e, slot);
+}
+
+/*
+ * Under a shared limit, rumors wait in queues and overtake each other. A gap in a log is then no
+ * reason to hold a rumor back, or to pull at once.
+ */
+static bool is_paced_rumor(const struct sl_engine *e, enum sl_via via)
+{
+    return via != SL_VIA_SYNC && !sl_log_has_own_limit(e);
 }
 
 /* Handle an entry that has advanced the log, or that could not be stored although it would have. */
@@ -314,8 +341,10 @@ static void handle_new_entry(struct sl_engine *e, struct sl_log *log,
         return;
     /* A control entry overtakes the others, so its sender may not have them yet. */
     const bool is_early = via != SL_VIA_SYNC && sl_announce_is_control_entry(e->logs->items, entry);
-    sl_pull_start(e, log, sl_view_find(e->view, sender_id, NULL),
-                  is_early ? e->config.gossip_interval_ns : 0);
+    uint64_t delay_ns = is_early ? e->config.gossip_interval_ns : 0;
+    if (is_paced_rumor(e, via))
+        delay_ns = e->config.dissemination_ns;
+    sl_pull_start(e, log, sl_view_find(e->view, sender_id, NULL), delay_ns);
 }
 
 void sl_replica_merge_entry(struct sl_engine *e, struct sl_item_ref *ref,
@@ -329,18 +358,24 @@ void sl_replica_merge_entry(struct sl_engine *e, struct sl_item_ref *ref,
     if (log == NULL)
         return;
     const uint64_t version = sl_item_version(entry->word), highest = log->highest;
+    const struct source source = {.via = via, .is_forwarded = is_paced_rumor(e, via)};
     if (enter_run(e, log, entry)) {
         if (version == log->head.newest && entry->digest != log->expected_digest)
-            sl_replica_dispute(e, log, sl_view_find(e->view, sender_id, NULL), entry->digest);
+            sl_replica_dispute(e, log,
+                               e->evidence.is_signed ? SL_SLOT_NONE
+                                                     : sl_view_find(e->view, sender_id, NULL),
+                               entry->digest);
         entry->hash = sl_log_entry_hash(&e->cluster, entry);
         /* Earlier entries may free the space that this one needs. */
-        if (merge_entry(e, log, entry, ref->slot, &(struct source){.via = via}) != SL_ITEMS_STORED)
+        if (merge_entry(e, log, entry, ref->slot, &source) != SL_ITEMS_STORED)
             raise_target(log, version);
     }
     if (log->highest > highest)
         handle_new_entry(e, log, entry, via, sender_id);
     check_digest(e, log);
-    if (sl_log_is_complete(log))
+    if (source.is_forwarded)
+        log->announced = log->head.newest;
+    else if (sl_log_is_complete(log))
         sl_announce_log(e, log);
     sl_replica_settle(e, log);
 }

@@ -85,15 +85,21 @@ static bool handle_range(struct sl_engine *e, struct frame *frame, const uint8_t
     return true;
 }
 
+/* A genuine reply uses the pair key if the frame that it answers did. */
+static bool avoids_pair_key(const struct sl_engine *e, const struct frame *frame)
+{
+    return sl_log_may_be_spoofed(e, frame->input) && sl_log_pair_key_id(e, frame->peer_slot) != 0;
+}
+
 static bool handle_position(struct sl_engine *e, struct frame *frame, const uint8_t *record,
                             uint32_t length)
 {
     struct sl_position position;
     if (!sl_position_read(record, length, &position))
         return false;
-    if (*record == SL_RECORD_RANGE_ACK)
+    if (*record == SL_RECORD_RANGE_ACK && !avoids_pair_key(e, frame))
         sl_streams_handle_ack(e, frame->peer_slot, frame->input->header.probe, &position);
-    else if (accept_request(e, frame))
+    else if (*record == SL_RECORD_RANGE_REQUEST && accept_request(e, frame))
         sl_pull_serve(e, &frame->reply, &position, &frame->frames_left);
     return true;
 }
