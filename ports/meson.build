@@ -3,6 +3,7 @@ ports_plain_sources = files(
   'control/call.c',
   'control/client.c',
   'control/json.c',
+  'control/key_text.c',
   'control/listen.c',
   'control/node_requests.c',
   'control/problems.c',

@@ -22,7 +22,7 @@ static void fill_originator_name(const struct sl_inspection *inspection, struct 
     }
 }
 
-static int get_kv_item(void *context, uint64_t originator_id, const char *key,
+static int get_kv_item(void *context, uint64_t originator_id, const char *key, size_t key_bytes,
                        struct sl_kv_item *out)
 {
     struct sl_inspection *inspection = context;
@@ -33,7 +33,7 @@ static int get_kv_item(void *context, uint64_t originator_id, const char *key,
     if (originator_id == 0)
         originator_id = sl_engine_self_id(engine);
     urcu_qsbr_thread_online();
-    bool is_found = sl_kv_get(kv_store, originator_id, key, strlen(key),
+    bool is_found = sl_kv_get(kv_store, originator_id, key, key_bytes,
                               sl_clock_now(&inspection->runtime->clock), out);
     if (is_found)
         fill_originator_name(inspection, out);

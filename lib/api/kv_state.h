@@ -32,7 +32,7 @@ struct sl_kv_write {
     uint64_t ttl_ns;      /* rounded up to ms, at most SL_KV_TTL_NS_MAX; 0 never expires */
     int64_t number;       /* the value, if `type` is SL_VALUE_NUMBER */
     uint8_t type;         /* enum sl_value_type */
-    uint8_t key_bytes;    /* 1..SL_KEY_BYTES_MAX; UTF-8 without control characters */
+    uint8_t key_bytes;    /* 1..SL_KEY_BYTES_MAX; any bytes, except that tags are text */
     uint16_t value_bytes; /* at most SL_VALUE_BYTES_MAX; 0 for SL_VALUE_NUMBER */
     char bytes[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
 };
@@ -79,7 +79,7 @@ struct sl_kv_item {
     uint8_t is_orphan; /* the member that wrote the value is dead or has left */
     uint8_t key_bytes;
     uint8_t reserved[2];
-    char key[SL_KEY_BYTES_MAX + 1]; /* NUL-terminated */
+    char key[SL_KEY_BYTES_MAX + 1]; /* NUL-terminated, but may also contain NULs */
     /* Name of the member that wrote the value, if known. Only the control socket fills it in. */
     char originator_name[SL_NAME_BYTES_MAX + 1];
     uint8_t value[SL_VALUE_BYTES_MAX + 1]; /* includes space for a terminator */

@@ -333,7 +333,8 @@ struct sl_node_access {
      * Like sl_kv_get() and sl_kv_list(). In `get`, an originator_id of 0 selects this node.
      * Return -ENOENT if there is no value, or -EOPNOTSUPP if key-value state is disabled.
      */
-    int (*get)(void *context, uint64_t originator_id, const char *key, struct sl_kv_item *out);
+    int (*get)(void *context, uint64_t originator_id, const char *key, size_t key_bytes,
+               struct sl_kv_item *out);
     int (*state)(void *context, const struct sl_kv_query *query, struct sl_kv_item *out,
                  uint32_t count);
     /*

@@ -18,10 +18,15 @@ static void copy_bytes(void *to, const void *from, size_t bytes)
         memcpy(to, from, bytes);
 }
 
-static int set_key(struct sl_kv_write *write, const char *key)
+/* Return 0 for NULL, which the functions that take a length then reject. */
+static size_t key_length(const char *key)
 {
-    const size_t key_bytes = key != NULL ? strnlen(key, SL_KEY_BYTES_MAX + 1) : 0;
-    if (key_bytes == 0 || key_bytes > SL_KEY_BYTES_MAX)
+    return key != NULL ? strnlen(key, SL_KEY_BYTES_MAX + 1) : 0;
+}
+
+static int set_key(struct sl_kv_write *write, const void *key, size_t key_bytes)
+{
+    if (key == NULL || key_bytes == 0 || key_bytes > SL_KEY_BYTES_MAX)
         return -EINVAL;
     write->key_bytes = (uint8_t)key_bytes;
     memcpy(write->bytes, key, key_bytes);
@@ -36,11 +41,11 @@ static int submit_write(struct sl_node *node, uint64_t now_ns, sl_command_run_fn
     return rc != 0 ? rc : sl_node_run_command(node, now_ns, command, write, sizeof(*write));
 }
 
-int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const void *value,
-                size_t value_bytes, uint64_t ttl_ns)
+int sl_node_setn(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
+                 const void *value, size_t value_bytes, uint64_t ttl_ns)
 {
     struct sl_kv_write write = {.ttl_ns = ttl_ns, .type = SL_VALUE_BYTES};
-    int rc = set_key(&write, key);
+    int rc = set_key(&write, key, key_bytes);
     if (rc != 0 || value_bytes > SL_VALUE_BYTES_MAX || (value == NULL && value_bytes > 0))
         return -EINVAL;
     write.value_bytes = (uint16_t)value_bytes;
@@ -48,23 +53,40 @@ int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const vo
     return submit_write(node, now_ns, sl_kv_set, &write);
 }
 
+int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const void *value,
+                size_t value_bytes, uint64_t ttl_ns)
+{
+    return sl_node_setn(node, now_ns, key, key_length(key), value, value_bytes, ttl_ns);
+}
+
+int sl_node_setn_number(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
+                        int64_t value, uint64_t ttl_ns)
+{
+    struct sl_kv_write write = {.ttl_ns = ttl_ns, .number = value, .type = SL_VALUE_NUMBER};
+    int rc = set_key(&write, key, key_bytes);
+    return rc != 0 ? rc : submit_write(node, now_ns, sl_kv_set, &write);
+}
+
 int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *key, int64_t value,
                        uint64_t ttl_ns)
 {
-    struct sl_kv_write write = {.ttl_ns = ttl_ns, .number = value, .type = SL_VALUE_NUMBER};
-    int rc = set_key(&write, key);
-    return rc != 0 ? rc : submit_write(node, now_ns, sl_kv_set, &write);
+    return sl_node_setn_number(node, now_ns, key, key_length(key), value, ttl_ns);
+}
+
+int sl_node_unsetn(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes)
+{
+    struct sl_kv_write write = {.type = SL_VALUE_BYTES};
+    int rc = set_key(&write, key, key_bytes);
+    return rc != 0 ? rc : submit_write(node, now_ns, sl_kv_delete, &write);
 }
 
 int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key)
 {
-    struct sl_kv_write write = {.type = SL_VALUE_BYTES};
-    int rc = set_key(&write, key);
-    return rc != 0 ? rc : submit_write(node, now_ns, sl_kv_delete, &write);
+    return sl_node_unsetn(node, now_ns, key, key_length(key));
 }
 
-static int read_item(const struct sl_node *node, uint64_t member_id, const char *key, uint8_t type,
-                     struct sl_kv_item *item)
+static int read_item(const struct sl_node *node, uint64_t member_id, const void *key,
+                     size_t key_bytes, uint8_t type, struct sl_kv_item *item)
 {
     SL_NODE_LOCK(node);
     const struct sl_engine *engine = sl_node_engine(node);
@@ -72,17 +94,17 @@ static int read_item(const struct sl_node *node, uint64_t member_id, const char 
         return engine == NULL ? -EBADF : -EINVAL;
     const struct sl_kv *kv = sl_engine_kv_store(engine);
     const bool is_found =
-        kv != NULL && sl_kv_get(kv, member_id, key, strlen(key), sl_node_now_ns(node), item);
+        kv != NULL && sl_kv_get(kv, member_id, key, key_bytes, sl_node_now_ns(node), item);
     return is_found && item->type == type ? 0 : -ENOENT;
 }
 
-int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key, void *value,
-                size_t capacity_bytes)
+int sl_node_getn(const struct sl_node *node, uint64_t member_id, const void *key, size_t key_bytes,
+                 void *value, size_t capacity_bytes)
 {
     struct sl_kv_item item;
     if (value == NULL && capacity_bytes > 0)
         return -EINVAL;
-    const int rc = read_item(node, member_id, key, SL_VALUE_BYTES, &item);
+    const int rc = read_item(node, member_id, key, key_bytes, SL_VALUE_BYTES, &item);
     if (rc != 0)
         return rc;
     copy_bytes(value, item.value,
@@ -90,20 +112,32 @@ int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key,
     return item.value_bytes;
 }
 
-int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const char *key,
-                       int64_t *value)
+int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key, void *value,
+                size_t capacity_bytes)
+{
+    return sl_node_getn(node, member_id, key, key_length(key), value, capacity_bytes);
+}
+
+int sl_node_getn_number(const struct sl_node *node, uint64_t member_id, const void *key,
+                        size_t key_bytes, int64_t *value)
 {
     struct sl_kv_item item;
     if (value == NULL)
         return -EINVAL;
-    const int rc = read_item(node, member_id, key, SL_VALUE_NUMBER, &item);
+    const int rc = read_item(node, member_id, key, key_bytes, SL_VALUE_NUMBER, &item);
     if (rc == 0)
         *value = item.number;
     return rc;
 }
 
+int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const char *key,
+                       int64_t *value)
+{
+    return sl_node_getn_number(node, member_id, key, key_length(key), value);
+}
+
 struct name_list {
-    char (*names)[SL_KEY_BYTES_MAX + 1];
+    struct sl_value_name *names;
     unsigned capacity, total;
 };
 
@@ -112,13 +146,15 @@ static void add_name(void *context, const struct sl_kv_item *item)
     struct name_list *list = context;
     if (sl_key_has_prefix(item->key, item->key_bytes, SL_RESERVED_PREFIX))
         return;
-    if (list->total < list->capacity)
-        strcpy(list->names[list->total], item->key);
+    if (list->total < list->capacity) {
+        list->names[list->total].length_bytes = item->key_bytes;
+        memcpy(list->names[list->total].bytes, item->key, item->key_bytes + 1u);
+    }
     list->total++;
 }
 
 unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
-                             char keys[][SL_KEY_BYTES_MAX + 1], unsigned count)
+                             struct sl_value_name *keys, unsigned count)
 {
     SL_NODE_LOCK(node);
     const struct sl_engine *engine = sl_node_engine(node);

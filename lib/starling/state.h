@@ -9,6 +9,10 @@
  * named `tag/NAME` is a tag. The `starling` command calls a value's name its key; in this API, a
  * key is always cryptographic.
  *
+ * A name can contain any bytes, such as a 5-tuple, except that a tag's name must be UTF-8 without
+ * control characters. sl_node_setn() and the other functions with an `n` take the name's length.
+ * Start binary names with a fixed byte, so that they never begin with `tag/` or `starling/`.
+ *
  * @par Thread safety
  * Any reader thread can call the functions that take a const node. The others must be called from
  * the node's thread. See node.h, which also lists the errors that all functions can return.
@@ -27,7 +31,7 @@ extern "C" {
  * @param now_ns
  *   Current time on the node's clock, in nanoseconds.
  * @param name
- *   Name of the value: 1 to #SL_VALUE_NAME_BYTES_MAX bytes of UTF-8.
+ *   Name of the value: a string of 1 to #SL_VALUE_NAME_BYTES_MAX bytes.
  * @param value
  *   Contents, which are copied. May be NULL if the length is 0.
  * @param value_bytes
@@ -119,6 +123,114 @@ int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const cha
                        int64_t *value);
 
 /**
+ * Publish a value under a binary name.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param name
+ *   Name of the value, which can contain any bytes.
+ * @param name_bytes
+ *   Length of the name: 1 to #SL_VALUE_NAME_BYTES_MAX bytes.
+ * @param value
+ *   Contents, which are copied. May be NULL if the length is 0.
+ * @param value_bytes
+ *   Length of the contents, up to #SL_VALUE_BYTES_MAX bytes.
+ * @param ttl_ns
+ *   Time until the value expires, as for sl_node_set().
+ * @return
+ *   The same as sl_node_set().
+ */
+int sl_node_setn(struct sl_node *node, uint64_t now_ns, const void *name, size_t name_bytes,
+                 const void *value, size_t value_bytes, uint64_t ttl_ns);
+
+/**
+ * Publish a numeric value under a binary name.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param name
+ *   Name of the value, which can contain any bytes.
+ * @param name_bytes
+ *   Length of the name: 1 to #SL_VALUE_NAME_BYTES_MAX bytes.
+ * @param value
+ *   Number to publish.
+ * @param ttl_ns
+ *   Time until the value expires, as for sl_node_set().
+ * @return
+ *   The same as sl_node_set_number().
+ */
+int sl_node_setn_number(struct sl_node *node, uint64_t now_ns, const void *name, size_t name_bytes,
+                        int64_t value, uint64_t ttl_ns);
+
+/**
+ * Delete one of this node's values by its binary name.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param name
+ *   Name of the value, which can contain any bytes.
+ * @param name_bytes
+ *   Length of the name: 1 to #SL_VALUE_NAME_BYTES_MAX bytes.
+ * @return
+ *   The same as sl_node_unset().
+ */
+int sl_node_unsetn(struct sl_node *node, uint64_t now_ns, const void *name, size_t name_bytes);
+
+/**
+ * Read a member's value by its binary name.
+ *
+ * @param node
+ *   Node handle.
+ * @param member_id
+ *   Member ID.
+ * @param name
+ *   Name of the value, which can contain any bytes.
+ * @param name_bytes
+ *   Length of the name: 1 to #SL_VALUE_NAME_BYTES_MAX bytes.
+ * @param[out] value
+ *   Receives the contents, as for sl_node_get().
+ * @param capacity_bytes
+ *   Size of the buffer, in bytes.
+ * @return
+ *   The same as sl_node_get().
+ */
+int sl_node_getn(const struct sl_node *node, uint64_t member_id, const void *name,
+                 size_t name_bytes, void *value, size_t capacity_bytes);
+
+/**
+ * Read a member's numeric value by its binary name.
+ *
+ * @param node
+ *   Node handle.
+ * @param member_id
+ *   Member ID.
+ * @param name
+ *   Name of the value, which can contain any bytes.
+ * @param name_bytes
+ *   Length of the name: 1 to #SL_VALUE_NAME_BYTES_MAX bytes.
+ * @param[out] value
+ *   Receives the number.
+ * @return
+ *   The same as sl_node_get_number().
+ */
+int sl_node_getn_number(const struct sl_node *node, uint64_t member_id, const void *name,
+                        size_t name_bytes, int64_t *value);
+
+/** The name of a value. */
+struct sl_value_name {
+    /** Length of the name, in bytes. */
+    uint8_t length_bytes;
+    /** The name, followed by a NUL so that text can be used as a string. */
+    char bytes[SL_VALUE_NAME_BYTES_MAX + 1];
+};
+
+/**
  * List the names of a member's values, in no particular order. Reserved names are omitted.
  *
  * @param node
@@ -133,7 +245,7 @@ int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const cha
  *   The number of values, which can exceed @p capacity.
  */
 unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
-                             char names[][SL_VALUE_NAME_BYTES_MAX + 1], unsigned capacity);
+                             struct sl_value_name *names, unsigned capacity);
 
 /**
  * Start or stop draining. A draining node stays a member, but is not up and is in no pool.

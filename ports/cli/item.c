@@ -11,13 +11,36 @@
 #include "lib/api/kv_state.h"
 #include "lib/wire/identity.h"
 #include "ports/cli/fail.h"
+#include "ports/control/key_text.h"
 #include "ports/os/plain_text.h"
 
-void sl_item_check_key(const struct sl_cli *cli, const char *key)
+_Static_assert(SL_TEXT_CLEAN_BYTES >= SL_KEY_TEXT_BYTES_MAX + 4, "keys are shown in full");
+
+size_t sl_item_check_key(const struct sl_cli *cli, const char *text)
 {
-    if (!sl_name_is_valid(key, strlen(key)))
-        sl_cli_usage(cli, "invalid key '%.80s': expected 1 to %d bytes without control characters",
-                     key, SL_KEY_BYTES_MAX);
+    char key[SL_KEY_BYTES_MAX];
+    const int bytes = sl_key_from_text(text, key);
+    if (bytes < 0)
+        sl_cli_usage(cli, "invalid key '%.80s': expected " SL_KEY_TEXT_SYNTAX, text);
+    return (size_t)bytes;
+}
+
+struct sl_text sl_item_sanitize_key(const char *text)
+{
+    struct sl_text out = {""};
+    size_t used = 0;
+    while (*text != '\0' && used + 4 < sizeof(out.text)) {
+        uint32_t code;
+        const size_t bytes = sl_utf8_decode(text, &code);
+        if (bytes == 0 || sl_character_is_unsafe(code)) {
+            used += (size_t)sprintf(out.text + used, "\\x%02x", (unsigned char)*text++);
+            continue;
+        }
+        memcpy(out.text + used, text, bytes);
+        used += bytes;
+        text += bytes;
+    }
+    return out;
 }
 
 json_t *sl_item_build_filter(const struct sl_cli *cli, const char *member, const char *prefix)

@@ -6,6 +6,7 @@
 #include <stddef.h>
 
 #include "ports/cli/cli.h"
+#include "ports/cli/text.h"
 
 #define SL_ITEM_TIME_BYTES   24
 #define SL_ITEM_MEMBER_BYTES 80
@@ -14,10 +15,13 @@
 /*
  * Both functions exit with a usage error if a key, prefix, or member name is invalid.
  * sl_item_build_filter() returns the request arguments that select matching items; `member` may be
- * NULL.
+ * NULL. sl_item_check_key() returns the key's decoded length.
  */
-void sl_item_check_key(const struct sl_cli *cli, const char *key);
+size_t sl_item_check_key(const struct sl_cli *cli, const char *text);
 json_t *sl_item_build_filter(const struct sl_cli *cli, const char *member, const char *prefix);
+
+/* Make a key's text form safe for a terminal. The result still stands for the same key. */
+struct sl_text sl_item_sanitize_key(const char *text);
 
 /* Return true if the key or prefix is in the reserved "starling/" namespace. */
 bool sl_item_is_internal(const char *key);

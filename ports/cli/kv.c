@@ -11,13 +11,13 @@
 #include <unistd.h>
 
 #include "lib/api/kv_state.h"
-#include "lib/wire/identity.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/item.h"
 #include "ports/cli/payload.h"
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"
+#include "ports/control/key_text.h"
 #include "ports/os/plain_text.h"
 
 /* ---- get ---- */
@@ -218,7 +218,7 @@ static json_t *build_set_request(const struct set_args *set_args, const char *ke
 #define WRITE_WINDOW 128
 
 /* Longest valid input line: a key, a separator, a value, and a newline. */
-#define LINE_BYTES_MAX (SL_KEY_BYTES_MAX + 1 + SL_VALUE_BYTES_MAX + 1)
+#define LINE_BYTES_MAX (SL_KEY_TEXT_BYTES_MAX + 1 + SL_VALUE_BYTES_MAX + 1)
 
 /*
  * Read a line, which may contain NUL bytes, and return its length. An overlong line is cut off one
@@ -240,10 +240,12 @@ static json_t *parse_line(const struct set_args *set_args, char *line, size_t by
     if (line[bytes - 1] == '\n')
         line[--bytes] = '\0';
     const size_t key_bytes = strcspn(line, " \t");
-    if (line[key_bytes] == '\0' || !sl_name_is_valid(line, key_bytes) ||
-        bytes - key_bytes - 1 > SL_VALUE_BYTES_MAX)
+    if (line[key_bytes] == '\0' || bytes - key_bytes - 1 > SL_VALUE_BYTES_MAX)
         return NULL;
     line[key_bytes] = '\0';
+    char key[SL_KEY_BYTES_MAX];
+    if (sl_key_from_text(line, key) < 0)
+        return NULL;
     return build_set_request(set_args, line, line + key_bytes + 1, bytes - key_bytes - 1);
 }
 
@@ -326,7 +328,7 @@ static int run_set(struct sl_cli *cli, int argc, char **argv)
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:s}", "set", set_args.key), 0);
     const bool needs_warning = may_be_number && !is_integer && resembles_number(value);
-    printf("Set '%s'%s.\n", sl_text_sanitized(set_args.key).text,
+    printf("Set '%s'%s.\n", sl_item_sanitize_key(set_args.key).text,
            needs_warning ? " as text, because only integers such as 75 are stored as numbers" : "");
     return SL_CLI_OK;
 }
@@ -338,6 +340,8 @@ const struct sl_cli_command sl_cli_kv_set = {
     .summary = "Set a key on this node and publish it to all members",
     .help = "Keys are limited to 63 bytes and values to 1,024 bytes. Setting a key replaces its\n"
             "value and TTL. Keys do not survive a restart.\n"
+            "\n"
+            "In a key, \\xHH stands for any byte, and \\\\ for a backslash.\n"
             "\n"
             "An integer such as 42 or -7 is stored as a number and can be aggregated.\n"
             "Everything else is stored as text, including 0.75, +1, 007, and values read from a\n"
@@ -372,7 +376,7 @@ static int run_del(struct sl_cli *cli, int argc, char **argv)
         return code;
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:o}", "deleted", sl_json_from_text(key)), 0);
-    printf("Deleted '%s'.\n", sl_text_sanitized(key).text);
+    printf("Deleted '%s'.\n", sl_item_sanitize_key(key).text);
     return SL_CLI_OK;
 }
 
@@ -410,7 +414,8 @@ static void add_row(struct sl_cli_table *table, const json_t *item, bool show_tt
     sl_item_format_member(member, item);
     sl_item_format_value(value, item);
     sl_cli_table_add(table, NULL, "%s", member);
-    sl_cli_table_add_field(table, item, "key");
+    sl_cli_table_add_sanitized(table, NULL,
+                               sl_item_sanitize_key(sl_json_get_text(item, "key")).text);
     sl_item_format_duration(time, sl_json_get_u64(item, "age_ns"));
     sl_cli_table_add(table, NULL, "%s", time);
     sl_item_format_duration(time, sl_json_get_u64(item, "ttl_ns"));
@@ -508,7 +513,8 @@ static int print_change_text(const struct sl_cli *cli, const json_t *change)
     sl_item_format_value(value, change);
     sl_text_sanitize(clean, sizeof(clean), value);
     printf("%s  %-9s  %s  %s", when, sl_text_sanitized_json_field(change, "change").text,
-           sl_text_sanitized(member).text, sl_text_sanitized_json_field(change, "key").text);
+           sl_text_sanitized(member).text,
+           sl_item_sanitize_key(sl_json_get_text(change, "key")).text);
     if (has_value)
         printf("  %s", clean);
     sl_item_format_duration(left, sl_json_get_u64(change, "ttl_ns"));

@@ -57,7 +57,11 @@ void sl_cli_table_add(struct sl_cli_table *table, const char *color, const char 
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     sl_text_sanitize(clean, sizeof(clean), text);
+    sl_cli_table_add_sanitized(table, color, clean);
+}
 
+void sl_cli_table_add_sanitized(struct sl_cli_table *table, const char *color, const char *clean)
+{
     const uint32_t column = table->next_column, width = sl_text_width(clean);
     table->next_column = (column + 1) % table->columns;
     if (width > table->width[column])

@@ -17,6 +17,9 @@ struct sl_cli_table *sl_cli_table_create(const char *const *headings, uint32_t r
 void sl_cli_table_add(struct sl_cli_table *table, const char *color, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* Append a cell whose text is already safe for a terminal. */
+void sl_cli_table_add_sanitized(struct sl_cli_table *table, const char *color, const char *clean);
+
 /* Append a string or integer field of a JSON object as the next cell. */
 void sl_cli_table_add_field(struct sl_cli_table *table, const json_t *object, const char *name);
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/wire/placeholder.h"
+#include "ports/control/key_text.h"
 #include "ports/os/clocks.h"
 
 /* ---- Member ---- */
@@ -371,6 +372,10 @@ static void add_event_details(json_t *line, const struct sl_feed_event *e)
     const char *name = event_detail_field_name(e->type);
     if (name != NULL || e->detail[0] != '\0')
         json_object_set_new(line, name != NULL ? name : "detail", sl_json_from_text(e->detail));
+    if (e->type == SL_EVENT_VALUE)
+        json_object_set_new(
+            line, "detail",
+            json_string(sl_key_to_text((const char *)e->payload, e->payload_bytes).text));
     if (e->type == SL_EVENT_USER)
         json_object_set_new(line, "lamport_time", json_integer((json_int_t)e->lamport_time));
     if (e->type == SL_EVENT_USER || e->type == SL_EVENT_MESSAGE)
@@ -423,7 +428,8 @@ json_t *sl_item_to_json(const struct sl_kv_item *item)
     json_t *json =
         json_pack("{s:o, s:o, s:o, s:s, s:n, s:n, s:I, s:I, s:o, s:b}", "member",
                   sl_json_from_text_or_null(item->originator_name), "member_id",
-                  sl_json_from_id(item->originator_id), "key", sl_json_from_text(item->key), "type",
+                  sl_json_from_id(item->originator_id), "key",
+                  json_string(sl_key_to_text(item->key, item->key_bytes).text), "type",
                   is_number ? "number" : type, "value", "base64", "version",
                   (json_int_t)item->version, "age_ns", (json_int_t)age_ns, "ttl_ns",
                   item->left_ns != 0 ? json_integer((json_int_t)item->left_ns) : json_null(),

@@ -10,12 +10,20 @@
 #include "lib/base/hash.h"
 #include "lib/wire/identity.h"
 #include "ports/control/call.h"
+#include "ports/control/key_text.h"
 #include "ports/control/reports.h"
 
-_Static_assert(SL_KEY_BYTES_MAX == SL_NAME_BYTES_MAX, "sl_name_is_valid() checks keys too");
+/* Decode a key or prefix argument, without a NUL. Return its length or -EILSEQ. */
+static int parse_key(struct sl_call *call, const char *field, char out[SL_KEY_BYTES_MAX])
+{
+    const int bytes = sl_key_from_text(sl_json_get_text(call->arguments, field), out);
+    if (bytes < 0)
+        return sl_call_fail(call, EILSEQ, "invalid %s: expected " SL_KEY_TEXT_SYNTAX, field);
+    return bytes;
+}
 
-/* Validate and copy a key or name argument, without a NUL. Return its length or -EILSEQ. */
-static int parse_name(const struct sl_call *call, const char *field, char out[SL_KEY_BYTES_MAX])
+/* Validate and copy a name argument, without a NUL. Return its length or -EILSEQ. */
+static int parse_name(const struct sl_call *call, const char *field, char out[SL_NAME_BYTES_MAX])
 {
     const char *name = sl_json_get_text(call->arguments, field);
     const size_t bytes = strlen(name);
@@ -41,7 +49,7 @@ static int parse_query(struct sl_call *call)
     struct sl_member_info member;
     if (sl_call_unpack_arguments(call, "{s?s, s?s}", "member", &name, "prefix", &prefix) != 0)
         return -EBADMSG;
-    const int bytes = prefix[0] != '\0' ? parse_name(call, "prefix", call->query.prefix) : 0;
+    const int bytes = prefix[0] != '\0' ? parse_key(call, "prefix", call->query.prefix) : 0;
     if (bytes < 0)
         return bytes;
     call->query.prefix_bytes = (uint8_t)bytes;
@@ -73,11 +81,13 @@ static void send_change(struct sl_call *call, const char *type, uint64_t time_ns
 
 static int handle_get(struct sl_call *call)
 {
-    char key[SL_KEY_BYTES_MAX + 1] = "";
+    char key[SL_KEY_BYTES_MAX];
     struct sl_kv_item item = {0};
-    int error = parse_name(call, "key", key) < 0 ? -EILSEQ : parse_query(call);
+    const int key_bytes = parse_key(call, "key", key);
+    int error = key_bytes < 0 ? key_bytes : parse_query(call);
     if (error == 0)
-        error = call->node->get(call->node->context, call->query.originator_id, key, &item);
+        error = call->node->get(call->node->context, call->query.originator_id, key,
+                                (size_t)key_bytes, &item);
     return error != 0 ? error : sl_call_set_result(call, item_json(&item));
 }
 
@@ -213,6 +223,19 @@ static int handle_watch(struct sl_call *call)
 
 /* ---- Writing ---- */
 
+/* Set the key of `write`. Return its length or -EILSEQ. */
+static int parse_written_key(struct sl_call *call, struct sl_kv_write *write)
+{
+    const int bytes = parse_key(call, "key", write->bytes);
+    if (bytes < 0)
+        return bytes;
+    write->key_bytes = (uint8_t)bytes;
+    if (sl_kv_validate_write(write, sizeof(*write)) == -EINVAL)
+        return sl_call_fail(call, EILSEQ,
+                            "invalid key: a binary key must not start with tag/ or starling/");
+    return bytes;
+}
+
 static int handle_set(struct sl_call *call)
 {
     const json_t *value = json_object_get(call->arguments, "value");
@@ -221,7 +244,7 @@ static int handle_set(struct sl_call *call)
     json_int_t ttl_ns = 0;
     if (sl_call_unpack_arguments(call, "{s?I}", "ttl_ns", &ttl_ns) != 0)
         return -EBADMSG;
-    const int key_bytes = parse_name(call, "key", write.bytes);
+    const int key_bytes = parse_written_key(call, &write);
     if (key_bytes < 0)
         return key_bytes;
     const ssize_t bytes = json_is_integer(value)
@@ -234,7 +257,6 @@ static int handle_set(struct sl_call *call)
             "the value must be an integer or up to %d bytes, and ttl_ns must be 0 to %llu",
             SL_VALUE_BYTES_MAX, SL_KV_TTL_NS_MAX);
     write.ttl_ns = (uint64_t)ttl_ns;
-    write.key_bytes = (uint8_t)key_bytes;
     write.value_bytes = (uint16_t)bytes;
     return sl_call_submit(call, sl_kv_set, &write,
                           offsetof(struct sl_kv_write, bytes) + (size_t)(key_bytes + bytes));
@@ -243,10 +265,9 @@ static int handle_set(struct sl_call *call)
 static int handle_del(struct sl_call *call)
 {
     struct sl_kv_write write = {0};
-    const int key_bytes = parse_name(call, "key", write.bytes);
+    const int key_bytes = parse_written_key(call, &write);
     if (key_bytes < 0)
         return key_bytes;
-    write.key_bytes = (uint8_t)key_bytes;
     return sl_call_submit(call, sl_kv_delete, &write,
                           offsetof(struct sl_kv_write, bytes) + write.key_bytes);
 }

@@ -59,7 +59,7 @@ type Config struct {
 	// "on_stale", "degraded_after", "stale_after", and "grace_period".
 	Settings map[string]string
 
-	// Watch limits EventValue to values whose names have this prefix.
+	// Watch limits EventValue to values whose names have this prefix, which cannot contain a NUL.
 	Watch string
 	// Log receives log messages, including alarms, with the level "error", "warning", or "notice".
 	// It delays events and closing while it runs, and must not call Node.Close or Node.Leave. If it
@@ -91,6 +91,9 @@ const tagSeparators = ", \t"
 func (c *Config) validate() error {
 	if c.MaxPause < 0 {
 		return newError("start", ErrInvalid, "Config.MaxPause is %v; it must not be negative", c.MaxPause)
+	}
+	if strings.Contains(c.Watch, "\x00") {
+		return newError("start", ErrInvalid, "Config.Watch contains a NUL; use a shorter prefix than %q", c.Watch)
 	}
 	for name, value := range c.Tags {
 		if name == "" || strings.Contains(name, "=") || strings.ContainsAny(name+value, tagSeparators) {

@@ -39,7 +39,7 @@ var causes = map[syscall.Errno]struct {
 	kind    error
 	message string
 }{
-	syscall.EINVAL:          {ErrInvalid, "the name must be 1 to 63 bytes of UTF-8 without control characters"},
+	syscall.EINVAL:          {ErrInvalid, "the name must be 1 to 63 bytes, and for a tag or event, UTF-8 without control characters"},
 	syscall.EPERM:           {ErrInvalid, `names that start with "starling/" are reserved`},
 	syscall.ENOTSUP:         {ErrInvalid, "kv_max_keys or max_events is 0 in Config.Settings, which disables this call"},
 	syscall.EBADF:           {kind: ErrClosed},

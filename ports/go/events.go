@@ -131,6 +131,9 @@ func goEvent(e *C.struct_sl_node_event) Event {
 	if e.payload_bytes > 0 {
 		event.Payload = C.GoBytes(unsafe.Pointer(&e.payload), C.int(e.payload_bytes))
 	}
+	if event.Type == EventValue { // only the payload can hold a binary name
+		event.Detail, event.Payload = string(event.Payload), nil
+	}
 	return event
 }
 

@@ -25,6 +25,8 @@ const (
 
 // Set publishes a value of this node, which all members can eventually read. The value is lost when
 // this node restarts. Errors include [ErrTooLarge], [ErrQuota], and [ErrBusy].
+//
+// The name has 1 to 63 bytes, which need not be text unless it starts with [TagPrefix].
 func (n *Node) Set(name string, value []byte) error { return n.set(name, value, 0) }
 
 // SetWithTTL is like [Node.Set], but the value expires after ttl unless you set it again.
@@ -41,14 +43,15 @@ func (n *Node) set(name string, value []byte, ttl time.Duration) error {
 		return err
 	}
 	return n.call(op, func(*C.char) C.int {
-		return C.sl_node_set(n.node, 0, cString(name), cBytes(value), C.size_t(len(value)), C.uint64_t(ttl))
+		return C.sl_node_setn(n.node, 0, cBytes([]byte(name)), C.size_t(len(name)),
+			cBytes(value), C.size_t(len(value)), C.uint64_t(ttl))
 	})
 }
 
 // Delete deletes a value of this node, or returns [ErrNoValue].
 func (n *Node) Delete(name string) error {
 	return n.call("delete "+strconv.Quote(name), func(*C.char) C.int {
-		return C.sl_node_unset(n.node, 0, cString(name))
+		return C.sl_node_unsetn(n.node, 0, cBytes([]byte(name)), C.size_t(len(name)))
 	})
 }
 
@@ -57,13 +60,13 @@ func (n *Node) Delete(name string) error {
 func (n *Node) Get(member, name string) ([]byte, bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	id, cName := n.memberID(member), cString(name)
+	id, cName, nameSize := n.memberID(member), cBytes([]byte(name)), C.size_t(len(name))
 	buffer := unsafe.Pointer(new([MaxValueSize]byte))
-	if size := C.sl_node_get(n.node, id, cName, buffer, MaxValueSize); size >= 0 {
+	if size := C.sl_node_getn(n.node, id, cName, nameSize, buffer, MaxValueSize); size >= 0 {
 		return C.GoBytes(buffer, size), true
 	}
 	var number C.int64_t
-	if C.sl_node_get_number(n.node, id, cName, &number) == 0 {
+	if C.sl_node_getn_number(n.node, id, cName, nameSize, &number) == 0 {
 		return strconv.AppendInt(nil, int64(number), 10), true
 	}
 	return nil, false
@@ -71,7 +74,7 @@ func (n *Node) Get(member, name string) ([]byte, bool) {
 
 // ValueNames returns the sorted names of a member's values, including its tags.
 func (n *Node) ValueNames(member string) []string {
-	type cName = [C.SL_VALUE_NAME_BYTES_MAX + 1]C.char
+	type cName = C.struct_sl_value_name
 	n.mu.Lock()
 	list := readAll(cName{}, 16, func(array *cName, capacity C.uint) int {
 		return int(C.sl_node_list_values(n.node, n.memberID(member), array, capacity))
@@ -79,7 +82,7 @@ func (n *Node) ValueNames(member string) []string {
 	n.mu.Unlock()
 	var names []string
 	for i := range list {
-		names = append(names, C.GoString(&list[i][0]))
+		names = append(names, C.GoStringN(&list[i].bytes[0], C.int(list[i].length_bytes)))
 	}
 	sort.Strings(names)
 	return names

@@ -54,12 +54,13 @@ static void handle_event(void *context, const struct sl_node_event *event)
 
 static void write_keys(const struct sl_node *node, const struct sl_member *member)
 {
-    char keys[MAX_KEYS][SL_VALUE_NAME_BYTES_MAX + 1], value[MAX_VALUE_BYTES];
+    struct sl_value_name keys[MAX_KEYS];
+    char value[MAX_VALUE_BYTES];
     const unsigned count = sl_node_list_values(node, member->id, keys, MAX_KEYS);
     for (unsigned i = 0; i < count && i < MAX_KEYS; i++) {
-        const int length = sl_node_get(node, member->id, keys[i], value, sizeof(value));
+        const int length = sl_node_get(node, member->id, keys[i].bytes, value, sizeof(value));
         if (length >= 0)
-            write_object(json_pack("{s:s, s:s, s:o?}", "member", member->name, "key", keys[i],
+            write_object(json_pack("{s:s, s:s, s:o?}", "member", member->name, "key", keys[i].bytes,
                                    "value", json_stringn(value, (size_t)length)));
     }
 }

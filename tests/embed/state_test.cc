@@ -135,7 +135,7 @@ TEST(EmbeddedState, WatchReportsSetAndExpiry)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
-    char keys[1][SL_VALUE_NAME_BYTES_MAX + 1];
+    sl_value_name keys[1];
     a.options.watch = "tag/";
     a.Start();
     b.Start({&a});
@@ -150,5 +150,37 @@ TEST(EmbeddedState, WatchReportsSetAndExpiry)
     EXPECT_EQ(2u, a.Count(SL_EVENT_VALUE, "b"));
     EXPECT_EQ(0u, b.Count(SL_EVENT_VALUE, "b"));
     ASSERT_EQ(1u, sl_node_list_values(a.node, id, keys, 1));
-    EXPECT_STREQ("load", keys[0]);
+    EXPECT_STREQ("load", keys[0].bytes);
+}
+
+TEST(EmbeddedState, BinaryNameIsReplicatedListedWatchedAndDeleted)
+{
+    Network network;
+    Host a(network, "a", 1), b(network, "b", 2);
+    a.options.watch = "";
+    a.Start();
+    b.Start({&a});
+    network.Run(1000);
+    const uint64_t id = sl_node_member_id(a.node, "b");
+    const std::string name("k\0\xff\n", 4);
+    const auto get = [&] { return sl_node_getn(a.node, id, name.data(), name.size(), nullptr, 0); };
+    ASSERT_EQ(0, sl_node_setn(b.node, network.now_ns, name.data(), name.size(), "abc", 3, 0));
+    ASSERT_TRUE(network.Until([&] { return a.Count(SL_EVENT_VALUE, "b") == 1; }));
+    EXPECT_EQ(name, a.events.back().payload);
+    EXPECT_EQ("", a.events.back().detail);
+    EXPECT_EQ(3, get());
+    EXPECT_EQ("none", Get(a, b, "k"));
+    sl_value_name listed;
+    ASSERT_EQ(1u, sl_node_list_values(a.node, id, &listed, 1));
+    EXPECT_EQ(name, std::string(listed.bytes, listed.length_bytes));
+    ASSERT_EQ(0, sl_node_unsetn(b.node, network.now_ns, name.data(), name.size()));
+    EXPECT_TRUE(network.Until([&] { return get() == -ENOENT; }));
+}
+
+TEST(EmbeddedState, TagNameMustBeText)
+{
+    Network network;
+    auto hosts = Cluster(network, 1);
+    EXPECT_EQ(-EINVAL, sl_node_setn(hosts[0]->node, network.now_ns, "tag/a\0b", 7, "", 0, 0));
+    EXPECT_EQ(-EINVAL, sl_node_set(hosts[0]->node, network.now_ns, "tag/\xff", "", 0, 0));
 }

@@ -107,13 +107,14 @@ static int seeds(void *context, struct sl_node_seed *out)
     return 1;
 }
 
-static int get(void *context, uint64_t owner_id, const char *key, struct sl_kv_item *out)
+static int get(void *context, uint64_t owner_id, const char *key, size_t key_bytes,
+               struct sl_kv_item *out)
 {
     (void)context;
     memset(out, 0, sizeof(*out));
     out->originator_id = owner_id != 0 ? owner_id : 1;
-    out->key_bytes = (uint8_t)strlen(key);
-    strcpy(out->key, key);
+    out->key_bytes = (uint8_t)key_bytes;
+    memcpy(out->key, key, key_bytes);
     return 0;
 }
 

@@ -7,6 +7,7 @@ import { cellAt, cornerOf, layOut } from "../../ports/web/page/layout.js";
 import { Members } from "../../ports/web/page/members.js";
 import { List } from "../../ports/web/page/source.js";
 import { Suspicions } from "../../ports/web/page/suspicions.js";
+import { visibleKey } from "../../ports/web/page/text.js";
 
 const member = (id, more) => ({
   ...{ id, name: id, zone: "east", status: "alive", service: "serving", generation: 10, refutations: 0, address: null },
@@ -206,4 +207,8 @@ test("every cell is within bounds and found by hit testing", () => {
       assert.ok(x >= 0 && x + layout.cell.width <= 1400 && y + layout.cell.height <= layout.height);
     }
   }
+});
+
+test("invisible characters in a key are shown as bytes", () => {
+  assert.equal(visibleKey("é\\x00\u{e000}"), "é\\x00\\xee\\x80\\x80");
 });

@@ -68,11 +68,11 @@ class FakeKv
         sl_wake_signal(wake);
     }
 
-    int get(uint64_t originator, const char *key, struct sl_kv_item *out)
+    int get(uint64_t originator, const std::string &key, struct sl_kv_item *out)
     {
         std::lock_guard<std::mutex> lock(mutex_);
         for (const auto &[id, item] : items_) {
-            if (item.originator_id == originator && strcmp(item.key, key) == 0) {
+            if (item.originator_id == originator && std::string(item.key, item.key_bytes) == key) {
                 *out = item;
                 return status;
             }
@@ -141,7 +141,8 @@ class FakeKv
     static bool matches(const struct sl_kv_query &query, const struct sl_kv_item &item)
     {
         return (query.originator_id == 0 || query.originator_id == item.originator_id) &&
-               strncmp(item.key, query.prefix, query.prefix_bytes) == 0;
+               item.key_bytes >= query.prefix_bytes &&
+               memcmp(item.key, query.prefix, query.prefix_bytes) == 0;
     }
 
     std::mutex mutex_;

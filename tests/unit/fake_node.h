@@ -79,10 +79,11 @@ class FakeNode
                                                .token = 0};
             return self(c)->submit(command);
         };
-        node_.get = [](void *c, uint64_t originator, const char *key, struct sl_kv_item *out) {
+        node_.get = [](void *c, uint64_t originator, const char *key, size_t key_bytes,
+                       struct sl_kv_item *out) {
             FakeNode *node = self(c);
-            const int error =
-                node->kv.get(originator != 0 ? originator : node->members[0].id, key, out);
+            const int error = node->kv.get(originator != 0 ? originator : node->members[0].id,
+                                           {key, key_bytes}, out);
             node->fill_originator_names(out, error == 0);
             return error;
         };

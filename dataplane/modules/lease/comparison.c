@@ -87,7 +87,7 @@ static bool fetch_settings(const struct comparison *c, uint64_t id, struct setti
         struct sl_kv_item item;
         char key[SL_KEY_BYTES_MAX];
         snprintf(key, sizeof(key), KEY, page);
-        if (c->node->get(c->node->context, id, key, &item) != 0 || item.is_orphan ||
+        if (c->node->get(c->node->context, id, key, strlen(key), &item) != 0 || item.is_orphan ||
             item.value_bytes > PAGE_ROWS * sizeof(out->rows[0]))
             return false;
         memcpy(out->rows + out->count, item.value, item.value_bytes);
@@ -116,7 +116,7 @@ static void publish_settings(const struct comparison *c)
             .run = write_settings_page, .arguments = &write, .bytes = sizeof(write)};
         struct sl_kv_item old;
         write.key_bytes = (uint8_t)sprintf(write.bytes, KEY, first / PAGE_ROWS);
-        if (c->node->get(c->node->context, 0, write.bytes, &old) == 0 &&
+        if (c->node->get(c->node->context, 0, write.bytes, write.key_bytes, &old) == 0 &&
             old.value_bytes == write.value_bytes &&
             memcmp(old.value, c->own.rows + first, old.value_bytes) == 0)
             continue;

@@ -52,13 +52,20 @@ static void notify_watches(const struct sl_engine *e, const struct sl_items_chan
 static void emit_value_event(struct sl_engine *e, const struct sl_items_cold *cold)
 {
     const size_t prefix_bytes = strlen(e->config.watch);
-    struct sl_event event = {.type = SL_EVENT_VALUE,
-                             .id = cold->originator_id,
-                             .user = {.name = cold->text, .name_bytes = cold->key_bytes}};
+    struct sl_event event = {
+        .type = SL_EVENT_VALUE,
+        .id = cold->originator_id,
+        .user = {.name = cold->text,
+                 .payload = (const uint8_t *)cold->text,
+                 .payload_bytes = cold->key_bytes},
+    };
     const uint32_t slot = sl_view_find(e->view, cold->originator_id, &event.word);
     if (slot == SL_SLOT_NONE || cold->key_bytes == 0 || cold->key_bytes < prefix_bytes ||
         memcmp(cold->text, e->config.watch, prefix_bytes) != 0)
         return;
+    /* The name becomes a C string, in which a binary key could be mistaken for a shorter one. */
+    if (sl_name_is_valid(cold->text, cold->key_bytes))
+        event.user.name_bytes = cold->key_bytes;
     event.cold = sl_view_cold_record(e->view, slot);
     e->host.event(e->host.context, &event);
 }
@@ -142,9 +149,12 @@ static bool describes_member(const char *key, uint32_t key_bytes)
     return is_tag_key(key, key_bytes) || is_reserved_key(key, key_bytes);
 }
 
+/* A key can have any bytes, but tags and reserved keys must be text. */
 static bool is_valid_key(const char *key, uint32_t key_bytes, uint64_t ttl_ns)
 {
-    return ttl_ns <= SL_KV_TTL_NS_MAX && sl_name_is_valid(key, key_bytes);
+    if (ttl_ns > SL_KV_TTL_NS_MAX || key_bytes == 0 || key_bytes > SL_KEY_BYTES_MAX)
+        return false;
+    return !describes_member(key, key_bytes) || sl_name_is_valid(key, key_bytes);
 }
 
 static bool is_within_limits(const struct sl_state_record *record)

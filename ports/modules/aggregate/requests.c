@@ -7,17 +7,23 @@
 #include "lib/modules/aggregate/aggregate.h"
 #include "lib/wire/identity.h"
 #include "ports/control/call.h"
+#include "ports/control/key_text.h"
 
-static bool is_valid_key(const char *key)
+/* Decode the key into a string. Return false unless it is text and short enough to aggregate. */
+static bool parse_key(const struct sl_call *call, char key[SL_KEY_BYTES_MAX])
 {
-    return strlen(key) <= SL_AGGREGATE_KEY_BYTES_MAX && sl_name_is_valid(key, strlen(key));
+    const int bytes = sl_key_from_text(sl_json_get_text(call->arguments, "key"), key);
+    if (bytes < 0 || bytes > SL_AGGREGATE_KEY_BYTES_MAX)
+        return false;
+    key[bytes] = '\0';
+    return sl_name_is_valid(key, (size_t)bytes);
 }
 
 /* Makes the members exchange samples of a key for a minute. */
 static int handle_sample(struct sl_call *call)
 {
-    const char *key = sl_json_get_text(call->arguments, "key");
-    if (!is_valid_key(key))
+    char key[SL_KEY_BYTES_MAX];
+    if (!parse_key(call, key))
         return -EILSEQ;
     return sl_call_submit(call,
                           call->is_admin ? sl_aggregate_request : sl_aggregate_request_unprivileged,
@@ -38,10 +44,10 @@ static json_t *aggregate_to_json(const struct sl_aggregate *a)
 
 static int handle_aggregate(struct sl_call *call)
 {
-    const char *key = sl_json_get_text(call->arguments, "key");
+    char key[SL_KEY_BYTES_MAX];
     const char *zone = sl_json_get_text(call->arguments, "zone");
     struct sl_aggregate found = {0};
-    if (!is_valid_key(key) || strlen(zone) > SL_ZONE_BYTES_MAX)
+    if (!parse_key(call, key) || strlen(zone) > SL_ZONE_BYTES_MAX)
         return -EILSEQ;
     const int error =
         SL_NODE_MODULE(call->node, aggregate)->read(call->node->context, key, zone, &found);

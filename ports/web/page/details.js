@@ -4,7 +4,7 @@
 import { tagsOf } from "./filters.js";
 import { read } from "./source.js";
 import { drawnStatus, mark } from "./status.js";
-import { element, name, time, visible } from "./text.js";
+import { element, name, time, visible, visibleKey } from "./text.js";
 
 const EVENTS_MAX = 20;
 
@@ -45,7 +45,8 @@ const valueOf = (item) => (item.value === null ? `${item.base64} (base64)` : vis
 /** Renders the member's key-value state. The result is empty if the request fails. */
 async function renderState(member) {
   const { items } = await read("kv").catch(() => ({ items: [] }));
-  const rows = items.filter((item) => item.member_id === member.id).map((item) => [visible(item.key), valueOf(item)]);
+  const own = items.filter((item) => item.member_id === member.id);
+  const rows = own.map((item) => [visibleKey(item.key), valueOf(item)]);
   return rows.length > 0 ? [element("h3", {}, "State"), definitionList(rows)] : [];
 }
 

@@ -38,6 +38,11 @@ export function visible(text) {
   return String(text ?? "").replace(INVISIBLE, "\u{fffd}");
 }
 
+/** Like visible(), but for a key, whose escape sequences can stand for any character. */
+export function visibleKey(key) {
+  return key.replace(INVISIBLE, (character) => encodeURIComponent(character).toLowerCase().replaceAll("%", "\\x"));
+}
+
 /** Renders an untrusted name in its own style, so that it cannot be mistaken for the page's text. */
 export function name(text) {
   return element("bdi", { class: "name" }, visible(text));

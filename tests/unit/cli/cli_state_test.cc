@@ -442,4 +442,25 @@ TEST_F(CliKv, WatchPrintsJsonLines)
     EXPECT_EQ(finish(), 3);
 }
 
+TEST_F(CliKv, BinaryKeyIsShownAsItIsEntered)
+{
+    const std::string key("f\0\xff\\", 4);
+    const char *text = R"(f\x00\xff\\)";
+    fake_.kv.change(FakeKv::item("me", key, 1));
+    fake_.kv.change(FakeKv::item("me", "f", "unrelated"));
+    serve();
+    ASSERT_EQ(run({"kv", "list", R"(f\x00)"}), 0) << err_;
+    EXPECT_NE(out_.find(std::string(" ") + text + " "), std::string::npos) << out_;
+    EXPECT_EQ(out_.find("unrelated"), std::string::npos) << out_;
+    ASSERT_EQ(run({"kv", "get", text, "--json"}), 0) << err_;
+    EXPECT_NE(out_.find(R"("f\\x00\\xff\\\\")"), std::string::npos) << out_;
+    ASSERT_EQ(run({"kv", "set", text, "v"}), 0) << err_;
+    EXPECT_EQ(out_, std::string("Set '") + text + "'.\n");
+    EXPECT_EQ(std::string(fake_.kv.writes.at(0).bytes, fake_.kv.writes.at(0).key_bytes), key);
+    ASSERT_EQ(run({"kv", "del", text}), 0) << err_;
+    EXPECT_EQ(fake_.kv.deleted.at(0), key);
+    EXPECT_NE(run({"kv", "set", R"(tag/\x00)", "v"}), 0);
+    EXPECT_NE(err_.find("must not start with tag/"), std::string::npos) << err_;
+}
+
 } // namespace

@@ -2,6 +2,7 @@
 // Reading, writing, and watching key-value state through the control socket.
 #include <cstddef>
 
+#include "ports/control/key_text.h"
 #include "tests/unit/control/control_fixture.h"
 
 namespace
@@ -274,6 +275,38 @@ TEST_F(Control, KeyListingDoesNotReadMemberRecords)
     fake_.kv.change(FakeKv::item("n2", "load", 1));
     send_request(connect_with_hello(), "list");
     EXPECT_EQ(read_reply(fds_.back()).text("key"), "load");
+}
+
+TEST(KeyText, EveryTwoByteKeyRoundTrips)
+{
+    for (unsigned i = 0; i < 0x10000; i++) {
+        const std::string key = {(char)(i >> 8), (char)i};
+        char parsed[SL_KEY_BYTES_MAX];
+        ASSERT_EQ(sl_key_from_text(sl_key_to_text(key.data(), 2).text, parsed), 2) << i;
+        ASSERT_EQ(std::string(parsed, 2), key);
+    }
+}
+
+TEST(KeyText, OnlyVisibleTextStaysUnescaped)
+{
+    const auto format = [](const std::string &key) -> std::string {
+        return sl_key_to_text(key.data(), key.size()).text;
+    };
+    EXPECT_EQ(format("\u00e9 b"), "\u00e9 b");
+    EXPECT_EQ(format("a "), R"(a\x20)");
+    EXPECT_EQ(format("a\u200b"), R"(a\xe2\x80\x8b)");
+    EXPECT_EQ(format(R"(\x00)"), R"(\\x00)");
+}
+
+TEST(KeyText, MalformedOrOverlongTextIsRejected)
+{
+    char key[SL_KEY_BYTES_MAX] = {};
+    for (const char *text : {"", "\\", "\\x", "\\x0", "\\xg0", "\\n", "\n", "\xff"})
+        EXPECT_EQ(sl_key_from_text(text, key), -EILSEQ) << text;
+    const std::string longest = sl_key_to_text(key, sizeof(key)).text;
+    EXPECT_EQ(sl_key_from_text(longest.c_str(), key), SL_KEY_BYTES_MAX);
+    EXPECT_EQ(sl_key_from_text((longest + "a").c_str(), key), -EILSEQ);
+    EXPECT_EQ(sl_key_from_text((longest.substr(4) + "ab").c_str(), key), -EILSEQ);
 }
 
 } // namespace

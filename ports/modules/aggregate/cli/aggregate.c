@@ -50,8 +50,7 @@ static struct query parse_arguments(struct sl_cli *cli, int argc, char **argv)
         sl_cli_usage(cli, "missing key");
     if (argc - optind > 1)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
-    sl_item_check_key(cli, argv[optind]);
-    if (strlen(argv[optind]) > SL_AGGREGATE_KEY_BYTES_MAX)
+    if (sl_item_check_key(cli, argv[optind]) > SL_AGGREGATE_KEY_BYTES_MAX)
         sl_cli_usage(cli, "key '%s' is too long to aggregate: the limit is %d bytes", argv[optind],
                      SL_AGGREGATE_KEY_BYTES_MAX);
     query.key = argv[optind];
