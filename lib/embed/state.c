@@ -10,6 +10,7 @@
 #include "lib/api/user_event.h"
 #include "lib/embed/embedded.h"
 #include "lib/gossip/kv/kv.h"
+#include "lib/gossip/node/core.h"
 
 /* Like memcpy(), but allows NULL with a length of 0, which applications may pass. */
 static void copy_bytes(void *to, const void *from, size_t bytes)
@@ -163,6 +164,18 @@ unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
         sl_kv_for_each(sl_engine_kv_store(engine), member_id, SL_KV_ALL_KEYS, sl_node_now_ns(node),
                        add_name, &list);
     return list.total;
+}
+
+bool sl_node_is_synchronized(const struct sl_node *node)
+{
+    SL_NODE_LOCK(node);
+    const struct sl_engine *engine = sl_node_engine(node);
+    return engine != NULL && __atomic_load_n(&engine->stats.state_synchronized, __ATOMIC_ACQUIRE);
+}
+
+int sl_node_adopt(struct sl_node *node, uint64_t now_ns, uint64_t member_id)
+{
+    return sl_node_run_command(node, now_ns, sl_kv_adopt, &member_id, sizeof(member_id));
 }
 
 int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains)

@@ -411,6 +411,9 @@ int sl_node_set_certificate(struct sl_node *node, const char *certificate,
 /**
  * Start leaving the cluster. Keep the node running until it reports #SL_EVENT_SELF_LEFT.
  *
+ * The node spends up to 4 seconds delivering its latest values and user events. If that fails, it
+ * logs a warning, and sl_node_counters() reports `leave_unconfirmed_changes` or `leave_incomplete`.
+ *
  * @param node
  *   Node handle.
  * @param now_ns

@@ -339,7 +339,7 @@ const struct sl_cli_command sl_cli_kv_set = {
     .arguments = "KEY VALUE",
     .summary = "Set a key on this node and publish it to all members",
     .help = "Keys are limited to 63 bytes and values to 1,024 bytes. Setting a key replaces its\n"
-            "value and TTL. Keys do not survive a restart.\n"
+            "value and TTL. A restart discards all keys; see `starling kv adopt`.\n"
             "\n"
             "In a key, \\xHH stands for any byte, and \\\\ for a backslash.\n"
             "\n"
@@ -389,6 +389,52 @@ const struct sl_cli_command sl_cli_kv_del = {
     .examples = "  starling kv del load\n",
     .refusal = sl_item_explain_refusal,
     .run = run_del,
+};
+
+/* ---- adopt ---- */
+
+static int run_adopt(struct sl_cli *cli, int argc, char **argv)
+{
+    while (sl_cli_next_option(cli, argc, argv) != -1)
+        continue;
+    if (optind == argc)
+        sl_cli_usage(cli, "missing member name");
+    if (argc - optind > 1)
+        sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
+    const char *member = argv[optind];
+    const int code = sl_cli_request(cli, "adopt", sl_item_build_filter(cli, member, ""), NULL);
+    if (code != SL_CLI_OK)
+        return code;
+    if (cli->json)
+        return sl_cli_print_json(cli, json_pack("{s:s}", "adopted", member), 0);
+    printf("Adopted the keys of '%s'.\n", sl_text_sanitized(member).text);
+    return SL_CLI_OK;
+}
+
+static const char *explain_adopt_refusal(int error)
+{
+    if (error == ENOENT)
+        return "no keys to adopt: the member must be dead, have left, or have restarted within the "
+               "last minute";
+    if (error == EAGAIN)
+        return "the node is still joining, fetching keys, or adopting other keys; try again";
+    return NULL;
+}
+
+const struct sl_cli_command sl_cli_kv_adopt = {
+    .name = "kv adopt",
+    .group = SL_CLI_GROUP_DATA,
+    .arguments = "MEMBER",
+    .summary = "Copy the keys of a departed or restarted member to this node",
+    .help = "MEMBER must be dead, have left, or have restarted within the last minute. Name\n"
+            "this node to recover its own keys after a restart.\n"
+            "\n"
+            "Tags, and keys that this node already has, are skipped. If the command fails or\n"
+            "times out, run it again to copy the remaining keys.\n",
+    .examples = "  starling kv adopt node2\n",
+    .refusal = explain_adopt_refusal,
+    .members = "any",
+    .run = run_adopt,
 };
 
 /* ---- list ---- */

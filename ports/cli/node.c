@@ -69,6 +69,8 @@ static void print_kv_stats(const struct sl_stats_snapshot *stats)
     char text[SL_STATS_LINE_BYTES];
     sl_stats_format_kv_size(text, stats);
     print_line("kv", text);
+    if (sl_stats_get_value(stats, "state.synchronized", "") == 0)
+        print_line("kv sync", "incomplete: keys of other members may still be missing");
     if (sl_stats_format_kv_ages(text, stats))
         print_line("age", text);
     if (sl_stats_format_propagation(text, stats))

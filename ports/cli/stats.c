@@ -246,7 +246,7 @@ static uint64_t rejected_value_count(const struct sl_stats_snapshot *snapshot)
 json_t *sl_stats_kv_json(const struct sl_stats_snapshot *snapshot)
 {
     return json_pack(
-        "{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "keys",
+        "{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b}", "keys",
         (json_int_t)sl_stats_get_value(snapshot, "state.keys", ""), "bytes",
         (json_int_t)sl_stats_get_value(snapshot, "state.bytes", ""), "refused",
         (json_int_t)rejected_value_count(snapshot), "age_samples",
@@ -255,7 +255,8 @@ json_t *sl_stats_kv_json(const struct sl_stats_snapshot *snapshot)
         (json_int_t)sl_stats_get_value(snapshot, "state_age_ns.p99", ""), "future_timestamps",
         (json_int_t)sl_stats_get_value(snapshot, "state.future_timestamps", ""), "propagation_ns",
         (json_int_t)sl_stats_get_value(snapshot, "state.propagation_ns", ""), "throttle_delay_ns",
-        (json_int_t)sl_stats_get_value(snapshot, "state.throttle_delay_ns", ""));
+        (json_int_t)sl_stats_get_value(snapshot, "state.throttle_delay_ns", ""), "synchronized",
+        sl_stats_get_value(snapshot, "state.synchronized", "") != 0);
 }
 
 void sl_stats_format_kv_size(char out[SL_STATS_LINE_BYTES],

@@ -272,6 +272,40 @@ static int handle_del(struct sl_call *call)
                           offsetof(struct sl_kv_write, bytes) + write.key_bytes);
 }
 
+/* How often and how long an adoption waits for keys. The total is below the CLI's timeout. */
+#define ADOPT_POLL_NS   (SL_SECOND_NS / 100)
+#define ADOPT_POLLS_MAX 300
+
+/* Run the next batch, or end the call. call->after counts the polls since the last progress. */
+static void continue_adoption(void *context, uint64_t token, int status)
+{
+    struct sl_call *call = context;
+    call->after = status == -EAGAIN ? call->after + 1 : 0;
+    if (status == -EINPROGRESS || (status == -EAGAIN && call->after < ADOPT_POLLS_MAX)) {
+        sl_call_schedule_retry(call, status == -EAGAIN ? ADOPT_POLL_NS : 0);
+        return;
+    }
+    sl_call_complete(call, token, status);
+}
+
+static int handle_adopt(struct sl_call *call)
+{
+    int error = call->is_first ? parse_query(call) : 0;
+    if (error != 0)
+        return error;
+    if (call->query.originator_id == 0)
+        return -ENXIO;
+    snprintf(call->text, sizeof(call->text), "adopt %s",
+             sl_json_get_text(call->arguments, "member"));
+    const struct sl_command command = {.run = sl_kv_adopt,
+                                       .arguments = &call->query.originator_id,
+                                       .bytes = sizeof(call->query.originator_id),
+                                       .done = continue_adoption,
+                                       .context = call};
+    error = call->node->submit(call->node->context, &command);
+    return error != 0 ? error : SL_CALL_PENDING;
+}
+
 static int handle_replace_tags(struct sl_call *call)
 {
     const char *text;
@@ -347,6 +381,7 @@ const struct sl_request sl_state_requests[] = {
     {"replace-tags", .needs_admin = true, .run = handle_replace_tags},
     {"set", .needs_admin = true, .run = handle_set, .can_pipeline = true},
     {"del", .needs_admin = true, .run = handle_del, .can_pipeline = true},
+    {"adopt", .needs_admin = true, .run = handle_adopt},
     {"send-event", .needs_admin = true, .run = handle_send_event, .can_pipeline = true},
     {"send", .needs_admin = true, .run = send_message, .can_pipeline = true},
     {.name = NULL},

@@ -31,6 +31,9 @@ var (
 	ErrNoValue  = errors.New("no such value")
 	ErrTooLarge = errors.New("payload is too large")
 	ErrQuota    = errors.New("quota exceeded")
+
+	// ErrUndelivered means that the node has left, but its latest values or events may be lost.
+	ErrUndelivered = errors.New("changes were not delivered")
 )
 
 // causes maps the library's error codes to Go errors. An entry's message is used if the library

@@ -41,6 +41,7 @@ type Node struct {
 	leaveOnce  sync.Once
 	eventsDone chan struct{} // closed after the last event
 	closed     chan struct{} // closed after the agent is destroyed
+	leaveErr   error         // valid once closed is closed
 
 	mu       sync.Mutex         // guards the fields below
 	agent    *C.struct_sl_agent // nil once closed; the library rejects nil handles
@@ -174,20 +175,21 @@ func (n *Node) Resume() error {
 	return n.call("resume", func(*C.char) C.int { return C.sl_node_drain(n.node, 0, false) })
 }
 
-// Leave announces that the node is leaving, which typically takes a few hundred milliseconds, and
-// then closes the node and its pools. It is safe to call more than once.
+// Leave announces that the node is leaving and delivers its latest values and events, which typically
+// takes a few hundred milliseconds, and at most about 4 seconds. It then closes the node and its
+// pools. It is safe to call more than once.
 //
 // If ctx is done first, Leave closes the node immediately and returns an error that wraps ctx.Err().
-// The other members may then declare the node dead. Otherwise, Leave returns nil, even if the node
-// was already closed. On a closed node, lookups find nothing, and methods that return an error,
-// except Leave and Close, return [ErrClosed].
+// The other members may then declare the node dead. Otherwise, Leave returns nil or [ErrUndelivered],
+// even if the node was already closed. On a closed node, lookups find nothing, and methods that return
+// an error, except Leave and Close, return [ErrClosed].
 func (n *Node) Leave(ctx context.Context) error {
 	shutDown := func() { go n.shutDown() }
 	if ctx.Err() == nil {
 		n.leaveOnce.Do(shutDown)
 		select {
 		case <-n.closed:
-			return nil
+			return n.leaveErr
 		case <-ctx.Done():
 		}
 	}
@@ -206,12 +208,23 @@ func (n *Node) Close() error {
 	return n.Leave(ctx)
 }
 
+func deliveryError(counters map[string]uint64) error {
+	if count := counters["leave_unconfirmed_changes"]; count > 0 {
+		return newError("leave", ErrUndelivered, "no member acknowledged the latest changes (%d)", count)
+	}
+	if counters["leave_incomplete"] != 0 {
+		return newError("leave", ErrUndelivered, "some events were not sent")
+	}
+	return nil
+}
+
 // shutDown leaves the cluster and destroys the agent. It can read n.agent without the mutex, because
 // nothing else changes that field after Start.
 func (n *Node) shutDown() {
 	defer close(n.closed)
 	C.sl_agent_stop(n.agent, -1)
 	<-n.eventsDone
+	n.leaveErr = deliveryError(n.Counters())
 	self := n.LocalMember()
 	self.Status, self.Up = StatusLeft, false
 

@@ -161,6 +161,12 @@ static void log_cluster_left(struct sl_reporter *reporter, const struct sl_feed_
             SL_LOG_WARNING, &fields,
             "left the cluster before all user events were sent, so the unsent events are lost; "
             "after a burst of events, wait a few seconds before stopping the node");
+    if (stats.engine.leave_unconfirmed_changes != 0)
+        sl_log_event_line(SL_LOG_WARNING, &fields,
+                          "left the cluster with unacknowledged key-value changes (%" PRIu64
+                          "), which may be lost; stop writing a few seconds before you stop the "
+                          "node, and check that it reaches other members",
+                          stats.engine.leave_unconfirmed_changes);
     if (informed > 0)
         sl_log_event_line(SL_LOG_NOTICE, &fields,
                           "left the cluster: %" PRIu64 " of %u other members were informed",

@@ -15,7 +15,7 @@
 #define MAX_MEMBERS      16
 #define MAX_KEYS         64
 #define MAX_VALUE_BYTES  1024
-#define LEAVE_TIMEOUT_MS 3000
+#define LEAVE_TIMEOUT_MS 5000
 
 static json_t *read_object(void)
 {

@@ -66,6 +66,7 @@ class FakeNode
             std::copy(states.begin(), states.end(), out);
             return (int)states.size();
         };
+        next_stats.engine.state_synchronized = 1;
         node_.submit = [](void *c, const struct sl_command *command) {
             return self(c)->submit(*command);
         };
@@ -279,6 +280,8 @@ class FakeNode
     std::vector<std::string> requested, read;
     bool requested_as_reader = false;
     std::atomic<int> submit_status{0}; // if nonzero, every command fails with this error
+    std::vector<int> adopt_results;    // indexed by `submitted`
+    uint64_t adopted_id = 0;
     std::atomic<bool> holds_results{false};
     std::atomic<uint32_t> submitted{0};
     // member page requests: maximum size and count
@@ -337,6 +340,9 @@ class FakeNode
             else
                 kv.deleted.emplace_back(write.bytes, write.key_bytes);
             result = kv.write_status;
+        } else if (command.run == sl_kv_adopt) {
+            memcpy(&adopted_id, arguments, sizeof(adopted_id));
+            result = adopt_results.at(submitted);
         } else if (command.run == sl_user_event_send) {
             struct sl_user_event event = {};
             memcpy(&event, arguments, command.bytes);

@@ -495,6 +495,16 @@ TEST_F(Reporter, LeaveLogsNumberOfInformedMembers)
         << output[0];
 }
 
+TEST_F(Reporter, LeaveWarnsOfUnconfirmedChanges)
+{
+    fake_.add_member("me", SL_LEFT);
+    fake_.next_stats.engine.leave_unconfirmed_changes = 7;
+    event(SL_EVENT_SELF_LEFT, "me");
+    const std::string line = poll_at(11 * S).at(0);
+    EXPECT_EQ(line.find("warning"), 0u) << line;
+    EXPECT_NE(line.find("unacknowledged key-value changes (7)"), std::string::npos) << line;
+}
+
 TEST_F(Reporter, ShutdownFlushesRateLimitedLines)
 {
     event(SL_EVENT_MEMBER_LEFT, "a");

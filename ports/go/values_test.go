@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: BSD-3-Clause
+
+package starling
+
+import (
+	"strconv"
+	"testing"
+)
+
+func TestBinaryNameIsPreserved(t *testing.T) {
+	t.Parallel()
+	const name = "f\x00\xff"
+	a := start(t, Config{Name: "a"})
+	b := start(t, Config{Name: "b"}, a)
+	wantErr(t, b.Set(name, []byte("v")), nil)
+	wantEqual(t, await(a, EventValue, "b").Detail, name)
+	wantEqual(t, a.ValueNames("b"), []string{name})
+	value, _ := a.Get("b", name)
+	wantEqual(t, string(value), "v")
+	wantErr(t, b.Delete("f"), ErrNoValue)
+	wantErr(t, b.Delete(name), nil)
+}
+
+func TestSurvivorAdoptsAllValuesOfLeftMember(t *testing.T) {
+	t.Parallel()
+	const count = 1000
+	a := start(t, Config{Name: "a"})
+	for i := 0; i < count; i++ {
+		wantErr(t, a.Set(strconv.Itoa(i), nil), nil)
+	}
+	b := start(t, Config{Name: "b"}, a)
+	wantErr(t, b.WaitSynchronized(ctx), nil)
+	wantEqual(t, len(b.ValueNames("a")), count)
+	wantErr(t, b.Adopt(ctx, "unknown"), ErrNoValue)
+	wantErr(t, a.Leave(ctx), nil)
+	wantErr(t, a.WaitSynchronized(ctx), ErrClosed)
+	await(b, EventLeft, "a")
+	wantErr(t, b.Adopt(ctx, "a"), nil)
+	wantEqual(t, len(b.ValueNames("b")), count)
+}
+
+func TestLeaveReportsUndeliveredValues(t *testing.T) {
+	t.Parallel()
+	patient := map[string]string{"max_pause": "30s"}
+	a := start(t, Config{Name: "a", Settings: patient})
+	b := start(t, Config{Name: "b", Settings: patient}, a)
+	await(b, EventJoined, "b")
+	a.Leave(canceled())
+	wantErr(t, b.Set("k", nil), nil)
+	wantErr(t, b.Leave(ctx), ErrUndelivered)
+}
