@@ -444,7 +444,7 @@ static int apply_protocol_options(struct loader *loader)
 }
 
 /* Number of members, with signing enabled, whose tables and state fit in 1 MiB. */
-#define MEMBERS_PER_MB 700
+#define MEMBERS_PER_MB 500
 
 static int parse_all_options(struct loader *loader)
 {

@@ -622,7 +622,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
     if (rc != 0)
         return set_error(rc, errbuf,
                          "cannot allocate memory for the node: increase the EAL memory (-m), or "
-                         "lower options.node->max_members");
+                         "lower options.node->max_members or the setting kv_max_keys");
     attach_ports(d, planes);
     return 0;
 }

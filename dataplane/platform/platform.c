@@ -144,6 +144,12 @@ static unsigned packets_per_queue(const struct sl_options *o)
     return rte_align32pow2(o->rx_descriptors) + rte_align32pow2(o->tx_descriptors) + 2047;
 }
 
+/* Size of the engine's tables, which are in DPDK memory only if the node uses hugepages. */
+static uint32_t engine_mb(const struct sl_options *o)
+{
+    return (uint32_t)(sl_engine_arena_bytes(&o->config, NULL) >> 20);
+}
+
 static int platform_check_memory(struct sl_platform *platforms, uint32_t count)
 {
     const struct sl_options *o = platforms->options;
@@ -154,15 +160,16 @@ static int platform_check_memory(struct sl_platform *platforms, uint32_t count)
     }
     platforms->needed_mb =
         sl_runtime_memory_mb(&o->config, platforms->workers, packets, buffer_bytes);
-    if (platforms->needed_mb <= o->memory_mb)
+    const uint32_t needed_mb = platforms->needed_mb - (o->huge == SL_HUGE_NO ? engine_mb(o) : 0);
+    if (needed_mb <= o->memory_mb)
         return 0;
     char where[SL_OPTIONS_ERRBUF_SIZE];
     sl_options_format_source(o, "eal", "memory", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR,
-           "%s: %u MB is not enough for %u members and %u queues with %u-byte packets; set memory "
-           "= %uMiB or more",
-           where, o->memory_mb, o->config.max_members, count * platforms->workers,
-           o->port.packet_bytes, platforms->needed_mb);
+           "%s: %u MB is not enough for %u members, %u keys, and %u queues with %u-byte packets; "
+           "set memory = %uMiB or more",
+           where, o->memory_mb, o->config.max_members, o->config.kv_max_keys,
+           count * platforms->workers, o->port.packet_bytes, needed_mb);
     return -ENOMEM;
 }
 
@@ -186,8 +193,7 @@ static int start_eal(struct sl_platform *platforms, uint32_t count)
      * estimate is accurate enough only with sl_packet_pool_create_dense().
      */
     if (is_single_udp_worker(platforms))
-        eal.unused_mb = o->memory_mb - platforms->needed_mb +
-                        (uint32_t)(sl_engine_arena_bytes(&o->config, NULL) >> 20);
+        eal.unused_mb = o->memory_mb - (platforms->needed_mb - engine_mb(o));
     for (uint32_t i = 0; i < count; i++) {
         const int rc = check_and_prepare_port(platforms[i].options);
         if (rc != 0 && rc != -EAGAIN)

@@ -19,6 +19,9 @@ int sl_profile_load(struct sl_config *config, const char *profile);
  */
 void sl_config_scale(struct sl_config *config);
 
+/* Recompute the other key-value quotas after changing kv_max_keys. A member gets half of each. */
+void sl_config_derive_kv_quotas(struct sl_config *config);
+
 /* Recompute the suspicion and zone timeouts after changing max_pause_ns or dissemination_ns. */
 void sl_config_derive(struct sl_config *config);
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 #include "lib/api/fast.h"
 #include "lib/api/macros.h"
@@ -252,6 +253,16 @@ static int start_engine(struct sl_node *node, struct sl_arena *arena,
     return sl_engine_set_wall_clock(node->engine, now_ns, &zero_us, sizeof(zero_us));
 }
 
+/* The tables are mostly empty, and a transparent hugepage would make 2 MB of each resident. */
+static void disable_hugepages(void *memory, size_t bytes)
+{
+    const size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
+    const size_t skipped = -(uintptr_t)memory % page_bytes;
+    if (bytes > skipped)
+        madvise((char *)memory + skipped, (bytes - skipped) / page_bytes * page_bytes,
+                MADV_NOHUGEPAGE);
+}
+
 /* Allocate the arena and the node's buffers. Return 0 or -ENOMEM. */
 static int alloc_arena(struct sl_node *node, const struct sl_config *config, struct sl_arena *arena)
 {
@@ -261,6 +272,8 @@ static int alloc_arena(struct sl_node *node, const struct sl_config *config, str
     void *memory = sl_node_alloc_memory(&node->options, bytes + SL_CACHE_LINE);
     if (memory == NULL)
         return -ENOMEM;
+    if (node->options.allocate == NULL)
+        disable_hugepages(memory, bytes);
     uintptr_t at = ((uintptr_t)memory + SL_CACHE_LINE - 1) & ~(uintptr_t)(SL_CACHE_LINE - 1);
     *arena = (struct sl_arena){(uint8_t *)at, bytes, 0};
     alloc_buffers(node, arena, config);

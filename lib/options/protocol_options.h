@@ -12,28 +12,32 @@ __BEGIN_DECLS
 
 /*
  * X(type, name, field of struct sl_config, choices, help). Defaults come from the profile, and
- * bounds from sl_config_check(). Options are applied in this order, so max_members and max_pause
- * must precede those whose defaults are derived from them.
+ * bounds from sl_config_check(). Options are applied in this order, so each one
+ * must precede those whose defaults are derived from it.
  */
 #define SL_PROTOCOL_OPTIONS(X)                                                                     \
     X(NUMBER, max_members, max_members, NULL,                                                      \
       "Capacity of the member table, including dead members. The table is allocated at startup. "  \
-      "Use the same value on all nodes. The defaults of kv_max_keys, kv_max_bytes, the bandwidth " \
-      "limits, and eal.memory scale with it.")                                                     \
+      "Use the same value on all nodes. The defaults of the bandwidth limits and eal.memory "      \
+      "scale with it, and that of kv_max_keys is at least two keys per member.")                   \
     X(SIZE, max_udp_payload, frame_bytes, NULL,                                                    \
       "Largest UDP payload that this node sends. Use the same value on all nodes, because a "      \
       "node with a lower limit cannot forward the largest values.")                                \
     X(NUMBER, kv_max_keys, kv_max_keys, NULL,                                                      \
       "Maximum number of keys in the key-value store, across all members. Use 0 to disable the "   \
-      "store on this node. All nodes should have the same limits.")                                \
+      "store on this node. All nodes should have the same limits. The defaults of the other "      \
+      "three kv options follow from this one.")                                                    \
     X(NUMBER, kv_max_member_keys, kv_max_member_keys, NULL,                                        \
-      "Maximum number of keys per member. Must not exceed kv_max_keys.")                           \
+      "Maximum number of keys per member. Defaults to half of kv_max_keys. If a single member "    \
+      "writes most keys, raise it up to kv_max_keys.")                                             \
     X(SIZE, kv_max_bytes, kv_max_bytes, NULL,                                                      \
       "Capacity of the key-value store, across all members. Each key has 32 bytes of overhead. "   \
-      "Must be at least 64 times kv_max_keys.")                                                    \
+      "Defaults to 128 times kv_max_keys, and must be at least 64 times. Raise it for large "      \
+      "values.")                                                                                   \
     X(SIZE, kv_max_member_bytes, kv_max_member_bytes, NULL,                                        \
       "Maximum total size of one member's keys and values. Must be at least 64 times "             \
-      "kv_max_member_keys.")                                                                       \
+      "kv_max_member_keys. Defaults to half of kv_max_bytes, or to a member's share of the keys "  \
+      "if that is larger.")                                                                        \
     X(NUMBER, max_events, max_events, NULL,                                                        \
       "Maximum number of user events stored, across all members, with 128 bytes reserved for "     \
       "each. An event is delivered for up to 5 minutes and occupies the store for 10 minutes. "    \

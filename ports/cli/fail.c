@@ -169,11 +169,12 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
         break;
     case EDQUOT:
         reason = "this node has reached its key-value quota; delete keys with `starling kv del`, "
-                 "use shorter values, or raise protocol.kv_max_member_keys and kv_max_member_bytes "
+                 "use shorter values, or raise protocol.kv_max_keys (or kv_max_member_keys and "
+                 "kv_max_member_bytes, if set) "
                  "on every node";
         break;
     case ENOSPC:
-        reason = "the key-value store is full; raise protocol.kv_max_keys and kv_max_bytes on "
+        reason = "the key-value store is full; raise protocol.kv_max_keys on "
                  "every node, or delete keys (see `starling kv list`)";
         break;
     case EMSGSIZE:

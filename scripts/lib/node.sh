@@ -5,10 +5,10 @@
 # Set STARLING_BUILD to use the programs in an existing build directory.
 STARLINGD=${STARLING_BUILD:-$ROOT/build}/starlingd
 STARLING=${STARLING_BUILD:-$ROOT/build}/starling
-NODE_MEMORY_MB=72
+NODE_MEMORY_MB=112
 NODE_PROFILE=fast
 NODE_MAX_PAUSE=200ms
-NODE_STOP_SECONDS=5     # how long a node may take to end after SIGTERM
+NODE_STOP_SECONDS=8     # how long a node may take to end after SIGTERM
 NODE_START_SECONDS=15   # how long a node may take to open its control socket
 
 RUN=            # directory for configurations, sockets, logs, and events; managed by the caller

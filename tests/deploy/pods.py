@@ -57,7 +57,7 @@ with tempfile.TemporaryDirectory() as temporary:
     directory = pathlib.Path(temporary)
     make_volumes()
     subprocess.run(in_pod("starling-kube", "--version"), check=True)
-    with subprocess.Popen(in_pod("starlingd", "--node.name=n1", "--cluster.name=pods", "--eal.memory=64MiB", f"--config={directory}/node.conf",
+    with subprocess.Popen(in_pod("starlingd", "--node.name=n1", "--cluster.name=pods", "--eal.memory=112MiB", f"--config={directory}/node.conf",
                                  f"--control.socket={directory}/run/sock"), stdin=subprocess.DEVNULL) as node:
         try:
             end = time.monotonic() + 120

@@ -209,6 +209,8 @@ static void configure(struct run *r)
     r->config.v4 = address_of(1);
     r->config.max_members = MEMBERS_MAX;
     r->config.max_rumors = r->config.max_suspicions = 16;
+    r->config.kv_max_keys = 1024;
+    sl_config_derive_kv_quotas(&r->config);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

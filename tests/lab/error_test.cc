@@ -148,7 +148,7 @@ TEST_F(StartupError, MissingSocketDirectoryPreventsStartup)
 TEST_F(StartupError, TooFewHugePagesPreventStartup)
 {
     edit("hugepages = no", "hugepages = yes");
-    edit("memory = 72MiB", "memory = 1000000MiB");
+    edit("memory = 112MiB", "memory = 1000000MiB");
     started = true;
     node->start();
     expect_refusal(1, {"huge", "memory"});

@@ -29,10 +29,8 @@ static void load_common_defaults(struct sl_config *config)
     config->stale_ns = 60 * S;
     config->on_stale = SL_STALE_SERVE;
     config->grace_ns = 300 * S;
-    config->kv_max_keys = 32768; /* two per member, or many for a few busy members */
-    config->kv_max_member_keys = 16384;
-    config->kv_max_bytes = 4 << 20;
-    config->kv_max_member_bytes = 2 << 20;
+    config->kv_max_keys = 131072;
+    sl_config_derive_kv_quotas(config);
     config->probe_tries = 3;
     config->probe_helpers = 3;
     config->probe_helper_rounds = 1;
@@ -135,13 +133,31 @@ static void scale_to_cluster_size(const struct sl_config *config, uint32_t *valu
         *value = scaled < max ? (uint32_t)scaled : max;
 }
 
+/* In the largest clusters, the store grows so that every member can still have a few tags. */
+#define KEYS_PER_MEMBER 2
+/* Default capacity per key: 32 bytes of overhead, and 96 for the key and its value. */
+#define BYTES_PER_KEY   128
+/* Even a store for few keys accepts the largest values. */
+#define KV_BYTES_MIN    (64u << 10)
+
+void sl_config_derive_kv_quotas(struct sl_config *config)
+{
+    const uint32_t keys = SL_MIN(config->kv_max_keys, SL_KEYS_MAX);
+    config->kv_max_member_keys = (keys + 1) / 2;
+    config->kv_max_bytes = SL_MAX(keys * BYTES_PER_KEY, KV_BYTES_MIN);
+    config->kv_max_member_bytes = config->kv_max_bytes / 2;
+}
+
 /* Idle traffic is independent of cluster size, but joins and mass failures grow linearly. */
 void sl_config_scale(struct sl_config *config)
 {
     scale_to_cluster_size(config, &config->max_rumors, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
     scale_to_cluster_size(config, &config->max_suspicions, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
-    scale_to_cluster_size(config, &config->kv_max_keys, SL_MEMBERS_DEFAULT, SL_KEYS_MAX);
-    scale_to_cluster_size(config, &config->kv_max_bytes, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
+    const uint64_t keys = SL_MIN((uint64_t)KEYS_PER_MEMBER * config->max_members, SL_KEYS_MAX);
+    if (keys > config->kv_max_keys) {
+        config->kv_max_keys = (uint32_t)keys;
+        sl_config_derive_kv_quotas(config);
+    }
     scale_to_cluster_size(config, &config->bandwidth_limit, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
     scale_to_cluster_size(config, &config->seed_bandwidth_limit, SL_MEMBERS_DEFAULT,
                           SCALED_BYTES_MAX);

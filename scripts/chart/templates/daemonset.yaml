@@ -49,7 +49,7 @@ spec:
             admin_group = 65532
             {{- if not (regexMatch `(?m)^\s*memory\b` .Values.config) }}
             [eal]
-            memory = 64MiB
+            memory = 112MiB
             {{- end }}
             {{- .Values.config | nindent 12 }}
         resources: {{ toJson .Values.webResources }}

@@ -422,4 +422,20 @@ TEST_F(Options, DefaultLimitsScaleWithMaxMembers)
     EXPECT_GT(o_->memory_mb, 256u);
 }
 
+TEST_F(Options, KvQuotasFollowKvMaxKeys)
+{
+    using Quotas = std::vector<uint32_t>;
+    const auto quotas = [&](const std::string &lines) {
+        EXPECT_EQ(load("[cluster]\nname = a\n[protocol]\n" + lines + "\n"), 0) << last_error();
+        const sl_config &c = o_->config;
+        return Quotas{c.kv_max_keys, c.kv_max_member_keys, c.kv_max_bytes, c.kv_max_member_bytes};
+    };
+    EXPECT_EQ(quotas(""), (Quotas{131072, 65536, 16 << 20, 8 << 20}));
+    EXPECT_EQ(quotas("max_members = 65536"), quotas(""));
+    EXPECT_EQ(quotas("kv_max_keys = 1048576"), (Quotas{1 << 20, 1 << 19, 128 << 20, 64 << 20}));
+    EXPECT_EQ(quotas("kv_max_keys = 2"), (Quotas{2, 1, 64 << 10, 32 << 10}));
+    EXPECT_EQ(quotas("kv_max_bytes = 64MiB"), (Quotas{131072, 65536, 64 << 20, 32 << 20}));
+    EXPECT_EQ(quotas("kv_max_member_keys = 131072"), (Quotas{131072, 131072, 16 << 20, 16 << 20}));
+}
+
 } // namespace

@@ -58,6 +58,8 @@ INSTANTIATE_TEST_SUITE_P(
 TEST(ConfigState, ByteLimitsMustCoverKeyLimits)
 {
     sl_config c = valid_config("lan");
+    c.kv_max_keys = 32768;
+    sl_config_derive_kv_quotas(&c);
     c.kv_max_keys = 65537;
     EXPECT_EQ(validation_error(c),
               "kv_max_bytes is 4194304, must be between 4194368 and 4294967295: at least 64 bytes "
