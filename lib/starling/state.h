@@ -345,7 +345,7 @@ int sl_node_send(struct sl_node *node, uint64_t now_ns, uint64_t member_id, cons
                  size_t payload_bytes, uint32_t flags);
 
 /**
- * Broadcast a user event, which every member receives once as #SL_EVENT_USER.
+ * Broadcast a user event, which every running member receives once as #SL_EVENT_USER.
  *
  * @param node
  *   Node handle.

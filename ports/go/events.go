@@ -87,7 +87,7 @@ func (n *Node) Send(ctx context.Context, member string, payload []byte) error {
 
 // SendEvent broadcasts an event, which every member, including this node, receives once as
 // [EventUser]. By default, it returns [ErrQuota] after 1,024 events in ten minutes or 128 KiB in five.
-// A member that is disconnected for five minutes can miss the event.
+// A member that is restarting, or is disconnected for five minutes, can miss the event.
 func (n *Node) SendEvent(name string, payload []byte) error {
 	op := "send event " + strconv.Quote(name)
 	if err := checkSize(op, payload, MaxEventSize); err != nil {
