@@ -110,7 +110,11 @@ class CpuBudget : public VipLease
                              is_event,
                              false,
                              (const char *)text,
-                             tail};
+                             tail,
+                             type == SL_RECORD_STATE,
+                             0,
+                             0,
+                             0};
         r.id = sl_item_id(&engine->cluster, originator_id, r.text, r.key_bytes);
         Bytes record(200);
         record.resize(sl_state_record_write(record.data(), 200, type, &r));

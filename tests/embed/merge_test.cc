@@ -218,9 +218,11 @@ TEST_P(ClusterMerge, NodeWithDeadSeedsJoinsThroughTheOnlySurvivor)
                        At(12).node->engine->sync->join.query_number;
         };
         Start(12, {1});
-        for (int number = 2; number <= 11; number++)
-            ASSERT_EQ(0, sl_engine_announce(At(number).node->engine, network.now_ns));
-        network.Run(2000);
+        for (int round = 0; round < 4; round++) { /* a single rumor can miss a node */
+            for (int number = 2; number <= 11; number++)
+                ASSERT_EQ(0, sl_engine_announce(At(number).node->engine, network.now_ns));
+            network.Run(500);
+        }
         ASSERT_GT(At(12).Count(SL_EVENT_MEMBER_ALIVE, At(survivor).name), 0u);
         for (int number = 1; number <= 11; number++) {
             if (number != survivor)

@@ -65,8 +65,8 @@ TEST(EmbeddedState, AcceptsMaximumAndEmptyValues)
     Network network;
     auto hosts = Cluster(network, 2);
     struct sl_node *node = hosts[0]->node;
-    /* The default frame size leaves 1,082 bytes for the key and the value. */
-    const std::string key(SL_VALUE_NAME_BYTES_MAX, 'k'), value(1082 - SL_VALUE_NAME_BYTES_MAX, 'v');
+    /* The default frame size leaves 1,074 bytes for the key and the value. */
+    const std::string key(SL_VALUE_NAME_BYTES_MAX, 'k'), value(1074 - SL_VALUE_NAME_BYTES_MAX, 'v');
     EXPECT_EQ(-EMSGSIZE,
               sl_node_set(node, network.now_ns, key.c_str(), value.c_str(), value.size() + 1, 0));
     EXPECT_EQ(0, sl_node_set(node, network.now_ns, key.c_str(), value.data(), value.size(), 0));
