@@ -6,6 +6,7 @@ sim_sources = files(
   'base/measurements.c',
   'base/wheel.c',
   'faults/adversary.c',
+  'faults/adversary_log.c',
   'faults/adversary_records.c',
   'faults/forgeries.c',
   'faults/timeline.c',

@@ -4,6 +4,8 @@
 #include "lib/wire/record_prefix.h"
 
 #define RECORDS_MAX 8
+/* Percentage of LOG frames in an attack on state, and of captured ones that get a forged reply. */
+#define LOG_PERCENT 40
 
 /* ---- records ---- */
 
@@ -232,6 +234,19 @@ static bool is_valid_target(const struct sim_world *world, const struct sim_atta
            world->nodes[node].state != SIM_NODE_DOWN;
 }
 
+static void send_unsolicited_log_frame(struct sim_forgery *forgery)
+{
+    static const uint8_t types[] = {SL_RECORD_RANGE, SL_RECORD_RANGE_REQUEST, SL_RECORD_AUDIT,
+                                    SL_RECORD_DEPARTED};
+    const uint8_t type = types[sim_forgery_pick_bit(forgery, forgery->attack->frame_types >> 16,
+                                                    SL_COUNT_OF(types))];
+    write_header(forgery, SL_FRAME_LOG, sim_forgery_rand_below(forgery, UINT32_MAX));
+    sim_forgery_add_log_record(
+        forgery, type == SL_RECORD_RANGE ? forgery->sender : sim_forgery_pick_member(forgery),
+        type);
+    send_forgery(forgery);
+}
+
 static void send_unsolicited_forgery(struct sim_world *world, const struct sim_attack *attack)
 {
     struct sim_forgery forgery = {.world = world, .attack = attack};
@@ -243,6 +258,10 @@ static void send_unsolicited_forgery(struct sim_world *world, const struct sim_a
     forgery.sender = sim_forgery_chance(&forgery, attack->spoof_percent)
                          ? sim_forgery_pick_member(&forgery)
                          : attack->node;
+    if (attack->topic == SIM_ABOUT_STATE && sim_forgery_chance(&forgery, LOG_PERCENT)) {
+        send_unsolicited_log_frame(&forgery);
+        return;
+    }
     const uint32_t type = 1 + sim_forgery_pick_bit(&forgery, attack->frame_types, SL_FRAME_STATE);
     const uint32_t probe = (uint32_t)sim_forgery_fuzz_value(
         &forgery, sim_forgery_rand_below(&forgery, 1u << 30), UINT32_MAX);
@@ -254,6 +273,29 @@ static void send_unsolicited_forgery(struct sim_world *world, const struct sim_a
     if (attack->topic != SIM_ABOUT_COUNTERS)
         add_records(&forgery);
     send_forgery(&forgery);
+}
+
+/* Reply to the first record of a LOG frame, or guess what it was if it could not be decrypted. */
+static void add_log_reply(struct sim_forgery *forgery, const struct sim_tapped *captured,
+                          bool is_decrypted)
+{
+    const uint8_t *record = captured->bytes + SL_HEADER_BYTES;
+    const uint32_t type =
+        is_decrypted ? *record : SL_RECORD_RANGE + sim_forgery_rand_below(forgery, 2);
+    struct sl_position request = {.writer_id = 0};
+    if (is_decrypted && type == SL_RECORD_RANGE_REQUEST)
+        (void)sl_position_read(record, captured->length_bytes - SL_HEADER_BYTES, &request);
+    uint32_t writer = sim_directory_find(&forgery->world->directory, request.writer_id);
+    if (writer == SIM_NODE_NONE || sim_forgery_should_fuzz(forgery))
+        writer = sim_forgery_pick_member(forgery);
+    if (type == SL_RECORD_RANGE)
+        sim_forgery_add_log_record(forgery, forgery->to, SL_RECORD_RANGE_ACK);
+    else if (type == SL_RECORD_RANGE_REQUEST)
+        sim_forgery_add_range(forgery, writer, request.version,
+                              sim_forgery_chance(forgery, 70) ? SL_RANGE_LAST : 0);
+    else /* a false audit provokes further requests */
+        sim_forgery_add_log_record(
+            forgery, writer, type == SL_RECORD_DEPARTED ? SL_RECORD_DEPARTED : SL_RECORD_AUDIT);
 }
 
 /*
@@ -276,6 +318,9 @@ static void send_forged_reply(struct sim_world *world, const struct sim_attack *
                      probe);
         write_probe_body(&forgery, target != SIM_NODE_NONE ? target : captured->to,
                          prober != SIM_NODE_NONE ? prober : captured->from);
+    } else if (request_type == SL_FRAME_LOG) {
+        write_header(&forgery, SL_FRAME_LOG, probe);
+        add_log_reply(&forgery, captured, is_decrypted);
     } else {
         struct sl_sync_body body = {.last_id = UINT64_MAX, .salt = 1, .kind = SL_STORE_KV};
         if (is_decrypted)
@@ -283,26 +328,29 @@ static void send_forged_reply(struct sim_world *world, const struct sim_attack *
         write_header(&forgery, (uint8_t)(request_type + 1), probe);
         write_sync_body(&forgery, body);
     }
-    if (sim_forgery_chance(&forgery, 50))
+    if (sim_forgery_chance(&forgery, request_type == SL_FRAME_LOG ? 10 : 50))
         add_records(&forgery);
     send_forgery(&forgery);
 }
 
 /*
  * Decide whether to forge a reply to a captured request. Replies are rate-limited, except those to
- * a PING_REQ or to a request for a stopped node or for the adversary itself.
+ * a LOG frame, a PING_REQ, or a request for a stopped node or for the adversary itself.
  */
-static bool should_forge_reply(const struct sim_world *world, struct sim_attack *attack,
+static bool should_forge_reply(struct sim_world *world, struct sim_attack *attack,
                                const struct sim_tapped *captured)
 {
     const uint8_t type = captured->bytes[SL_HEADER_TYPE_AT];
     const bool is_request = type == SL_FRAME_PING || type == SL_FRAME_PING_REQ ||
-                            type == SL_FRAME_SYNC_REQUEST || type == SL_FRAME_STATE_REQUEST;
+                            type == SL_FRAME_SYNC_REQUEST || type == SL_FRAME_STATE_REQUEST ||
+                            type == SL_FRAME_LOG;
     if (attack->topic != SIM_ABOUT_REPLIES || !is_request ||
         captured->to >= world->scenario->node_count ||
         !is_valid_target(world, attack, captured->from) ||
         (attack->spoof_percent == 0 && captured->to != attack->node))
         return false;
+    if (type == SL_FRAME_LOG) /* the far more frequent PINGs would use up the rate limit */
+        return sl_prng_below(&world->forgeries.prng, 100) < LOG_PERCENT;
     if (type == SL_FRAME_PING_REQ || !is_valid_target(world, attack, captured->to))
         return true;
     if (world->now_ns < attack->next_ns)

@@ -2,6 +2,7 @@
 #pragma once
 /* A forged frame under construction, and helpers that generate its fields. */
 #include "bench/sim/world/world.h"
+#include "lib/wire/log_record.h"
 
 struct sim_forgery {
     struct sim_world *world;
@@ -61,3 +62,14 @@ void sim_forgery_add_member_record(struct sim_forgery *forgery);
 void sim_forgery_add_skippable_record(struct sim_forgery *forgery);
 /* Append a kv, event, policy or unknown transitive record. */
 void sim_forgery_add_state_record(struct sim_forgery *forgery);
+/*
+ * Append a RANGE of the writer's log that starts after version `after`. It has forged entries, and
+ * real ones that the adversary stores or has captured.
+ */
+void sim_forgery_add_range(struct sim_forgery *forgery, uint32_t writer, uint64_t after,
+                           uint8_t flags);
+/* Append a RANGE_REQUEST, RANGE_ACK, AUDIT or DEPARTED about the writer's log, or a RANGE that it
+ * seems to push. */
+void sim_forgery_add_log_record(struct sim_forgery *forgery, uint32_t writer, uint8_t type);
+/* Return the head of the writer's own log, as far as it is known if the writer is down. */
+struct sl_log_head sim_forgery_log_head(const struct sim_forgery *forgery, uint32_t writer);

@@ -466,7 +466,7 @@ static uint8_t random_kv_key(struct sim_forgery *forgery, char *key)
                              sim_forgery_rand_below(forgery, variants));
 }
 
-static struct sl_log_head sim_forgery_log_head(const struct sim_forgery *forgery, uint32_t writer)
+struct sl_log_head sim_forgery_log_head(const struct sim_forgery *forgery, uint32_t writer)
 {
     const struct sim_node *node = &forgery->world->nodes[writer];
     if (node->state != SIM_NODE_DOWN && node->engine->logs != NULL)
