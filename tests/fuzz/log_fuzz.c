@@ -24,6 +24,7 @@
 #define NODES        3
 #define KEYS         (SL_LOG_STEP_ENTRIES + 16) /* so that a cleanup can take several steps */
 #define QUEUE_FRAMES 256
+#define ARENA_BYTES  (4u << 20)
 #define STEPS_MAX    1000 /* consecutive steps that report more work */
 #define MS           1000000ull
 #define UNIX_S       1800000000u
@@ -44,7 +45,6 @@ struct frame {
 
 struct node {
     struct sl_engine *engine;
-    struct sl_arena arena;
     struct sl_lane lane;
     struct sl_counters counters;
     uint64_t deadline_ns;
@@ -62,6 +62,8 @@ static struct {
     uint32_t queued;
 } run;
 static struct frame queue[QUEUE_FRAMES];
+/* Reused between runs, because page faults would take most of the time. */
+static _Alignas(SL_CACHE_LINE) uint8_t arenas[NODES][ARENA_BYTES];
 
 static uint64_t consume(size_t bytes)
 {
@@ -220,12 +222,11 @@ static void start(uint32_t number, uint64_t clock_lag_s)
     const struct sl_endpoint seeds[NODES] = {address_of(0), address_of(1), address_of(2)};
     struct sl_config config;
     configure(&config, number);
-    free(node->arena.base);
-    *node = (struct node){.arena.size_bytes = sl_engine_arena_bytes(&config, NULL)};
-    node->arena.base = aligned_alloc(SL_CACHE_LINE, node->arena.size_bytes);
-    SL_ASSERT(node->arena.base != NULL);
-    memset(node->arena.base, 0, node->arena.size_bytes);
-    node->engine = sl_engine_create(&node->arena, &config, NULL, &host,
+    struct sl_arena arena = {arenas[number], sl_engine_arena_bytes(&config, NULL), 0};
+    SL_ASSERT(arena.size_bytes <= ARENA_BYTES);
+    memset(arena.base, 0, arena.size_bytes);
+    memset(node, 0, sizeof(*node));
+    node->engine = sl_engine_create(&arena, &config, NULL, &host,
                                     (struct sl_hash_key){sl_prng_next(&run.prng), number},
                                     UNIX_S + run.now_ns / SL_SECOND_NS - clock_lag_s, run.now_ns);
     SL_ASSERT(node->engine != NULL);
@@ -295,6 +296,8 @@ static uint32_t forge_range(const struct sl_engine *e, const struct sl_log *log,
         .head = log->head, .flags = choice % 16, .after = consume_version(e, log)};
     uint32_t length = SL_RANGE_HEAD_BYTES;
     char text[64] = "";
+    if (log->pull.state == SL_PULL_IDLE) /* a reply would be ignored */
+        range.flags |= SL_RANGE_PUSHED;
     range.through = range.after;
     for (uint64_t count = choice / 16 % 8; count > 0; count--) {
         const uint64_t version = consume_version(e, log);
@@ -459,9 +462,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (int i = 0; i < ACTIONS_MAX && run.at < run.end && run.now_ns < FAULTS_NS; i++)
         run_action();
     heal();
-    for (struct node *node = run.nodes; node < run.nodes + NODES; node++) {
+    for (struct node *node = run.nodes; node < run.nodes + NODES; node++)
         check_logs(node->engine);
-        free(node->arena.base);
-    }
     return 0;
 }

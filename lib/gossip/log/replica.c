@@ -560,15 +560,15 @@ static void merge_previous_run(struct sl_engine *e, struct sl_log *log, struct s
 }
 
 /*
- * If the highest version seen is not stored and the writer has not reached it, it was forged. A
- * pushed range of another run proves nothing, because it may be a replay.
+ * If the highest version seen is not stored and the writer has not reached it in that run, it was
+ * forged. A pushed range of another run proves nothing, because it may be a replay.
  */
 static void forget_forged_version(struct sl_log *log, const struct sl_range *from_writer)
 {
-    const bool is_fresh =
-        !(from_writer->flags & SL_RANGE_PUSHED) || from_writer->head.run == log->head.run;
-    if (!is_fresh || SL_MAX(log->head.newest, from_writer->head.newest) >= log->highest ||
-        is_being_emptied(log))
+    const bool is_same_run = from_writer->head.run == log->head.run;
+    const bool is_fresh = !(from_writer->flags & SL_RANGE_PUSHED) || is_same_run;
+    const bool is_reached = is_same_run && from_writer->head.newest >= log->highest;
+    if (!is_fresh || is_reached || log->head.newest >= log->highest || is_being_emptied(log))
         return;
     log->highest = log->head.newest;
     log->floor = SL_MIN(log->floor, log->highest);
