@@ -6,8 +6,7 @@
 #include <string.h>
 
 #include "lib/api/limits.h"
-#include "lib/gossip/items/merge.h"
-#include "lib/wire/log_record.h"
+#include "lib/gossip/log/replica.h"
 #include "lib/wire/record.h"
 #include "lib/wire/state_record.h"
 
@@ -146,7 +145,7 @@ void bench_items_preload(const struct bench_members *members, struct sl_engine *
 {
     uint8_t record[SL_FRAME_BYTES];
     for (uint32_t i = 1; i < members->count; i++)
-        sl_items_merge(engine, record,
-                       bench_item_write_stale_record(members, i, record, sizeof(record)),
-                       (struct sl_merge_source){.is_repair = false});
+        sl_items_merge(
+            engine, record, bench_item_write_stale_record(members, i, record, sizeof(record)),
+            (struct sl_merge_source){.is_repair = false, .merge_entry = sl_replica_merge_entry});
 }
