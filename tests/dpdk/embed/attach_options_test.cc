@@ -120,14 +120,17 @@ TEST_F(DpdkAttachPort, AcceptsLargestPayloadForMtu)
 TEST_F(DpdkAttachPort, OutOfMemoryIsReportedOnlyInErrbuf)
 {
     char errbuf[SL_ERRBUF_SIZE] = "";
-    void *reserved = rte_malloc(nullptr, 160 << 20, 0); /* of EAL's 256 MB */
-    ASSERT_NE(reserved, nullptr);
+    /* Reserve 160 of EAL's 256 MB, in pieces because earlier tests have fragmented the heap. */
+    void *reserved[160];
+    for (void *&piece : reserved)
+        ASSERT_NE(piece = rte_malloc(nullptr, 1 << 20, 0), nullptr);
     node[0].max_members = 1000000;
     testing::internal::CaptureStderr();
     EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], errbuf), -ENOMEM);
     EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
     EXPECT_NE(std::string(errbuf).find("max_members"), std::string::npos) << errbuf;
-    rte_free(reserved);
+    for (void *piece : reserved)
+        rte_free(piece);
 }
 
 TEST_F(DpdkAttachPort, ErrorNamesInvalidOption)
