@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <ctime>
 
+#include "lib/gossip/log/log.h"
 #include "lib/wire/digest.h"
 #include "lib/wire/have_record.h"
 #include "lib/wire/record_prefix.h"
@@ -281,6 +282,7 @@ class RecordCost : public CpuBudget
     {
         std::fill_n(engine->work, SL_WORK_CLASSES, sl_cpu_budget{});
         engine->lease->peer_budget = engine->lease->bystander_budget = {};
+        engine->logs->served = a.node->own->lane.log_frames = {};
         a.node->own->lane.comparisons = {};
         a.node->own->lane.samples_reported_ns = 0;
         if (a.node->own->trust != nullptr)
@@ -325,6 +327,32 @@ class RecordCost : public CpuBudget
         return record;
     }
 
+    /* A full frame of new keys that node e pushes. */
+    Bytes PushedRange(const uint8_t *tail = nullptr)
+    {
+        Bytes record(SL_FRAME_BYTES - SL_HEADER_BYTES);
+        sl_range range = {{}, 0, head.newest, 0, SL_RANGE_PUSHED | SL_RANGE_LAST, 0, {}};
+        sl_state_record entry = {};
+        uint8_t key[2];
+        entry.text = (const char *)key;
+        entry.key_bytes = sizeof(key);
+        entry.tail = tail;
+        head.writer_id = IdOf("e");
+        uint32_t length = SL_RANGE_HEAD_BYTES;
+        while (length + sl_log_entry_bytes(&entry) <= record.size()) {
+            sl_be16_store(key, (uint16_t)++head.newest);
+            entry.id = sl_item_id(&engine->cluster, head.writer_id, entry.text, entry.key_bytes);
+            entry.word = head.newest << SL_ITEM_STATUS_BITS;
+            entry.digest = head.digest += (uint32_t)sl_log_entry_hash(&engine->cluster, &entry);
+            length += sl_log_entry_write(&record[length], &entry);
+        }
+        range.head = head;
+        range.verified = range.through = head.newest;
+        sl_range_write_head(record.data(), length, &range);
+        record.resize(length);
+        return record;
+    }
+
     uint64_t MemberId(uint32_t n) const
     {
         return IdOf(std::to_string(1 + n % MEMBERS));
@@ -345,6 +373,7 @@ class RecordCost : public CpuBudget
 
     static constexpr uint32_t MEMBERS = 10000;
     uint32_t serial = 0;
+    sl_log_head head = {0, 1, 0, LATER_S * 1000000};
 };
 
 TEST_F(RecordCost, PrintsCpuTimePerFrameOfSignedRecords)
@@ -367,6 +396,8 @@ TEST_F(RecordCost, PrintsCpuTimePerFrameOfSignedRecords)
     });
     Measure("STATE", [&](uint32_t n) { return Item(SL_RECORD_STATE, IdOf("b"), n, tail.data()); });
     Measure("EVENT", [&](uint32_t n) { return Item(SL_RECORD_EVENT, IdOf("b"), n, tail.data()); });
+    Measure(
+        "RANGE", [&](uint32_t) { return PushedRange(tail.data()); }, SL_FRAME_LOG);
     Measure("POLICY", [&](uint32_t n) {
         return Item(SL_RECORD_POLICY, sl_authority_id(&engine->cluster), n, tail.data());
     });
@@ -453,6 +484,26 @@ TEST_F(RecordCost, PrintsCpuTimePerFrameOfAntiEntropyRecords)
                 SL_FRAME_STATE_REQUEST);
         }
     }
+}
+
+TEST_F(RecordCost, PrintsCpuTimePerFrameOfChangeLogRecords)
+{
+    Populate();
+    for (int i = 0; i < SL_WINDOW_FRAMES_MAX; i++)
+        Inject(IdOf("e"), e.endpoint, PushedRange(), SL_FRAME_LOG);
+    const auto measure = [&](const char *name, const Bytes &record) {
+        Measure(
+            name, [&](uint32_t) { return record; }, SL_FRAME_LOG);
+    };
+    Bytes record(SL_AUDIT_BYTES);
+    const sl_audit audit = {head, 0, 0, 0, head.newest};
+    sl_audit_write(record.data(), &audit);
+    measure("AUDIT", record);
+    const sl_position start = {head.writer_id, 0, 0, false, UINT8_MAX, SL_FRAME_BYTES};
+    record.resize(sl_position_write(record.data(), SL_RECORD_RANGE_REQUEST, &start));
+    measure("RANGE_REQUEST", record);
+    Measure(
+        "RANGE", [&](uint32_t) { return PushedRange(); }, SL_FRAME_LOG);
 }
 
 TEST_F(RecordCost, PrintsCpuTimePerFrameOfLeaseRecords)
