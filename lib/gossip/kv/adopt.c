@@ -49,7 +49,7 @@ static uint32_t find_next_entry(const struct sl_engine *e, const struct sl_log *
     return next;
 }
 
-static int adopt_entries(struct sl_engine *e, const struct sl_log *log)
+static int adopt_entries(struct sl_engine *e, struct sl_log *log)
 {
     struct sl_logs *logs = e->logs;
     if (is_arriving(e, log))
@@ -60,7 +60,12 @@ static int adopt_entries(struct sl_engine *e, const struct sl_log *log)
             return logs->adopted_version != 0 ? 0 : -ENOENT;
         const uint64_t version = sl_order_version(&logs->order, slot);
         if (should_adopt(e, slot)) {
-            const int error = sl_writer_append_copy(e, slot);
+            int error = sl_writer_append_copy(e, slot);
+            if (error == -ENOSPC && logs->adopted_version != 0) {
+                error = sl_entries_free_adopted(e, log);
+                if (error == 0)
+                    continue;
+            }
             if (error != 0)
                 return error;
             SL_STAT(e, state_keys_adopted);

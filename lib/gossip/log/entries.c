@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/log/entries.h"
 
+#include <errno.h>
+
 /*
  * How long a tombstone is kept if its space is not needed. A replica that misses it must read the
  * whole log again, so this outlasts the partitions that zone_timeout tolerates.
@@ -203,6 +205,30 @@ static bool collect_tombstone(struct sl_engine *e, int32_t min_age_ms)
     return true;
 }
 
+/* Stop replicating the log of a departed writer. */
+static void abandon_log(struct sl_logs *logs, struct sl_log *log, enum sl_log_cleanup cleanup)
+{
+    logs->writers[log->writer_slot].is_evicted = true;
+    log->verified = log->floor = log->position = 0;
+    log->cleanup = cleanup;
+}
+
+int sl_entries_free_adopted(struct sl_engine *e, struct sl_log *log)
+{
+    struct sl_logs *logs = e->logs;
+    /* Only hidden entries can go one at a time, because no digest covers them. */
+    if (!sl_log_is_writer_live(e, log) && !logs->writers[log->writer_slot].is_evicted) {
+        abandon_log(logs, log, SL_CLEANUP_END_RUN);
+        sl_logs_expedite(e, &log->timer, e->now_ns);
+        return -EAGAIN;
+    }
+    const uint32_t slot = sl_order_seek(&logs->order, &log->previous, 0);
+    if (slot == SL_SLOT_NONE || sl_order_version(&logs->order, slot) > logs->adopted_version)
+        return -ENOSPC;
+    erase_entry(e, log, slot);
+    return 0;
+}
+
 /* Schedule the removal of the entries that a member's ended runs have left behind. */
 static void evict_ended_runs(struct sl_engine *e, uint32_t writer_slot)
 {
@@ -217,9 +243,7 @@ static void evict_ended_runs(struct sl_engine *e, uint32_t writer_slot)
         return;
     if (writer_slot != e->self_slot && !sl_items_is_originator_live(logs->items, writer_slot)) {
         log = sl_log_open(e, writer_slot);
-        logs->writers[writer_slot].is_evicted = true;
-        log->verified = log->floor = log->position = 0;
-        log->cleanup = SL_CLEANUP_EVICT;
+        abandon_log(logs, log, SL_CLEANUP_EVICT);
     } else if (log == NULL || sl_order_is_empty(&log->previous)) {
         return;
     }

@@ -44,4 +44,10 @@ void sl_entries_clean_up(struct sl_engine *e, struct sl_log *log);
 /* Collect old tombstones, and continue the eviction scan. Handles SL_LOG_TIMER_COLLECT. */
 void sl_entries_collect(struct sl_engine *e);
 
+/*
+ * Erase one entry that the adoption of this log has already copied. Return 0, -EAGAIN while the
+ * log's entries are being hidden, or -ENOSPC if there is none.
+ */
+int sl_entries_free_adopted(struct sl_engine *e, struct sl_log *log);
+
 __END_DECLS

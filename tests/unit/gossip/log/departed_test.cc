@@ -154,6 +154,18 @@ TEST_F(DepartedWriter, AdoptionCopiesLiveKeysWithTheirTtlButNoTags)
     EXPECT_TRUE(reads_within(14 * kS, 3, 2, "brief", "-"));
 }
 
+TEST_F(DepartedWriter, AdoptionNeedsNoSpaceForSecondCopy)
+{
+    cluster.configure = [](sl_config &c) { c.kv_max_keys = c.kv_max_member_keys = 1000; };
+    start(3);
+    die_with_keys(900);
+    ASSERT_EQ(adopt(2, 1), 0);
+    EXPECT_EQ(cluster.node(2).stats().state_keys_adopted, 900u);
+    cluster.run(5 * kS);
+    for (int i = 0; i < 900; i++)
+        ASSERT_EQ(get(3, 2, key("key", i)), "v") << i;
+}
+
 TEST_F(DepartedWriter, KeysOfPreviousRunAreHiddenButAdoptableByWriterAndPeers)
 {
     start(3);
