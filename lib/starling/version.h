@@ -21,7 +21,7 @@
  * `reserved` must be zero.
  *
  * The value types that other structures embed have no size field and will never change:
- * sl_endpoint, sl_dpdk_route, sl_owner_candidate, and sl_owner_voters.
+ * sl_endpoint, sl_dpdk_route, sl_owner_candidate, sl_owner_voters, and sl_value_name.
  */
 #include <stdint.h>
 
