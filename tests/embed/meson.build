@@ -10,7 +10,9 @@ embed_sources = files('calls_test.cc', 'clock_test.cc', 'counters_test.cc', 'dra
     'cert_expiry_test.cc', 'claim_replay_test.cc', 'cpu_budget_test.cc', 'merge_test.cc', 'node_alarms_test.cc', 'settings_test.cc', 'unreachable_test.cc', 'voter_test.cc')
 embed_tests = executable('embed-tests', custom_target(output: 'embed.cc', kwargs: unity, input: embed_sources), 'network.cc',
   include_directories: root_inc, dependencies: [dep_libstarling, dep_starling, gtest], kwargs: test_program)
-test('embed', embed_tests, protocol: 'gtest', suite: 'unit', timeout: 300)
+# Meson's default MALLOC_PERTURB_ makes calloc() write every node's whole arena, which takes most of the time.
+lazy_arenas = {'MALLOC_PERTURB_': '0'}
+test('embed', embed_tests, env: lazy_arenas, protocol: 'gtest', suite: 'unit', timeout: 300)
 test('embed-race', executable('embed-race', files('network.cc', 'race_test.cc'), include_directories: root_inc,
     dependencies: [dep_libstarling, dep_threads, gtest], kwargs: test_program),
   protocol: 'gtest', suite: ['race', 'slow'])
@@ -19,4 +21,4 @@ test('agent', executable('agent-tests', 'agent_test.cc', include_directories: ro
   protocol: 'gtest', suite: 'race', timeout: 120)
 test('embed-endurance', executable('embed-endurance', files('network.cc', 'endurance_test.cc'), include_directories: root_inc,
     dependencies: [dep_libstarling, dep_starling, gtest], kwargs: test_program),
-  protocol: 'gtest', suite: 'sim', timeout: 1200)
+  env: lazy_arenas, protocol: 'gtest', suite: 'sim', timeout: 1200)

@@ -323,6 +323,7 @@ static struct sl_node_options make_options(struct host *h)
     const uint32_t number = host_index(h);
     const struct sl_endpoint none = {.port = 0};
     const bool is_mixed = (run.mode & IPV6) != 0;
+    static const char *const small_store[] = {"kv_max_keys=16384", NULL};
     return (struct sl_node_options){
         .size_bytes = sizeof(struct sl_node_options),
         .cluster = "fuzz",
@@ -335,6 +336,7 @@ static struct sl_node_options make_options(struct host *h)
         .keys = run.mode & SEALED ? key_files[0] : NULL,
         .is_insecure = 1,
         .max_members = MEMBERS_MAX,
+        .settings = small_store,
         .unix_time_ns = UNIX_S * 1000ull * MS + run.now_ns,
         .random = draw_bytes,
         .context = h,
