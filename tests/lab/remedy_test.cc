@@ -36,12 +36,12 @@ class Remedy : public LabTest
     }
 
     /* Sets `count` keys. Each 900-byte value needs a frame of its own. */
-    void set_values(const Node &originator, int count)
+    void set_values(const Node &originator, int count, const std::string &prefix = "k")
     {
         const std::string file = run_dir() + "/value";
         std::ofstream(file) << std::string(900, 'v');
         for (int i = 0; i < count; i++)
-            EXPECT_EQ(originator.run_cli({"kv", "set", "k" + std::to_string(i), "--file", file})
+            EXPECT_EQ(originator.run_cli({"kv", "set", prefix + std::to_string(i), "--file", file})
                           ->wait_exit(),
                       0);
         std::filesystem::remove(file);
@@ -270,8 +270,9 @@ TEST_F(Remedy, RaisingBandwidthLimitStopsThrottling)
         set_values(*node, 10);
         return node->alarm("bandwidth-limited") != "";
     }));
+    // Only gossip is paced, and in a small cluster only tags are gossiped.
     EXPECT_TRUE(await("changes wait", [&] {
-        set_values(*node, 10);
+        set_values(*node, 10, "tag/t");
         return node->alarm("state-throttled") != "";
     }));
     restart({first.get(), node.get()}, capped("1MB"));
