@@ -140,6 +140,7 @@ other_sources = files(
   'gossip/log/log.c',
   'gossip/log/order.c',
   'gossip/log/pull.c',
+  'gossip/log/recovery.c',
   'gossip/log/replica.c',
   'gossip/log/replication.c',
   'gossip/log/stream.c',

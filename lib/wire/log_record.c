@@ -173,6 +173,7 @@ bool sl_position_read(const uint8_t *record, uint32_t length_bytes, struct sl_po
         .has_gap = record[AT_GAP] != 0,
         .frames = record[AT_FRAMES],
         .frame_bytes = sl_be16_load(record + AT_FRAME_BYTES),
+        .wants_previous = (record[AT_FLAGS] & SL_RANGE_PREVIOUS) != 0,
     };
     return true;
 }
@@ -185,7 +186,8 @@ uint32_t sl_position_write(uint8_t *out, uint8_t type, const struct sl_position 
     out[AT_GAP] = position->has_gap;
     out[AT_FRAMES] = position->frames;
     sl_be16_store(out + AT_FRAME_BYTES, position->frame_bytes);
-    return write_record_header(out, type, 0, SL_POSITION_BYTES);
+    return write_record_header(out, type, position->wants_previous ? SL_RANGE_PREVIOUS : 0,
+                               SL_POSITION_BYTES);
 }
 
 /* ---- AUDIT ---- */

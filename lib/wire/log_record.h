@@ -25,9 +25,10 @@ struct sl_log_head {
 };
 
 enum sl_range_flag {
-    SL_RANGE_PUSHED = 0x02, /* sent by the writer without a request */
-    SL_RANGE_LAST = 0x04,   /* ends a reply or, if pushed, asks for an acknowledgment */
-    SL_RANGE_RELAY = 0x08,  /* the writer does not reach every member, so gossip the entries */
+    SL_RANGE_PUSHED = 0x02,   /* sent by the writer without a request */
+    SL_RANGE_LAST = 0x04,     /* ends a reply or, if pushed, asks for an acknowledgment */
+    SL_RANGE_RELAY = 0x08,    /* the writer does not reach every member, so gossip the entries */
+    SL_RANGE_PREVIOUS = 0x10, /* answers a request for the entries of previous runs */
 };
 
 /* The sender's entries with versions in (after, through]. */
@@ -72,6 +73,7 @@ struct sl_position {
     bool has_gap;         /* RANGE_ACK: the acknowledged range ends beyond `version` */
     uint8_t frames;       /* RANGE_REQUEST: maximum number of frames in the reply */
     uint16_t frame_bytes; /* RANGE_REQUEST: maximum size of each frame */
+    bool wants_previous;  /* RANGE_REQUEST: send the entries of runs other than `run` */
 };
 
 bool sl_position_read(const uint8_t *record, uint32_t length_bytes, struct sl_position *out);

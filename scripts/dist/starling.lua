@@ -127,6 +127,7 @@ field("log.through", "uint64", "Through version")
 field("log.pushed", "bool", "Pushed", 8, nil, 0x02)
 field("log.last", "bool", "Last", 8, nil, 0x04)
 field("log.relay", "bool", "Relay", 8, nil, 0x08)
+field("log.previous", "bool", "Previous runs", 8, nil, 0x10)
 field("log.position", "uint64", "Position")
 field("log.gap", "bool", "Gap")
 field("log.ranges_max", "uint8", "Maximum ranges")
@@ -543,7 +544,7 @@ local function dissect_entry(r)
 end
 
 local function dissect_range(r)
-    for _, flag in ipairs({ "log.pushed", "log.last", "log.relay" }) do
+    for _, flag in ipairs({ "log.pushed", "log.last", "log.relay", "log.previous" }) do
         r.tree:add(f[flag], r.range(1, 1))
     end
     local writer = dissect_log_head(r)

@@ -499,7 +499,7 @@ TEST_F(RecordCost, PrintsCpuTimePerFrameOfChangeLogRecords)
     const sl_audit audit = {head, 0, 0, 0, head.newest};
     sl_audit_write(record.data(), &audit);
     measure("AUDIT", record);
-    const sl_position start = {head.writer_id, 0, 0, false, UINT8_MAX, SL_FRAME_BYTES};
+    const sl_position start = {head.writer_id, 0, 0, false, UINT8_MAX, SL_FRAME_BYTES, false};
     record.resize(sl_position_write(record.data(), SL_RECORD_RANGE_REQUEST, &start));
     measure("RANGE_REQUEST", record);
     Measure(

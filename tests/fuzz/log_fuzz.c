@@ -296,7 +296,9 @@ static uint32_t forge_range(const struct sl_engine *e, const struct sl_log *log,
         .head = log->head, .flags = choice % 16, .after = consume_version(e, log)};
     uint32_t length = SL_RANGE_HEAD_BYTES;
     char text[64] = "";
-    if (log->pull.state == SL_PULL_IDLE) /* a reply would be ignored */
+    if (e->logs->recovery.peers_left > 0)
+        range.flags |= SL_RANGE_PREVIOUS;
+    else if (log->pull.state == SL_PULL_IDLE) /* a reply would be ignored */
         range.flags |= SL_RANGE_PUSHED;
     range.through = range.after;
     for (uint64_t count = choice / 16 % 8; count > 0; count--) {
@@ -339,8 +341,8 @@ static uint32_t forge_record(const struct sl_engine *e, struct sl_log log, uint8
                                        choice / 2 % 4,
                                        {log.head.writer_id, id_of(choice), version}});
     const struct sl_position position = {
-        log.head.writer_id, log.head.run,    version,
-        choice & 1,         (uint8_t)choice, (uint16_t)(choice * 8)};
+        log.head.writer_id, log.head.run,           version,        choice & 1,
+        (uint8_t)choice,    (uint16_t)(choice * 8), choice % 4 == 3};
     return sl_position_write(out, type, &position);
 }
 

@@ -118,8 +118,8 @@ void sim_forgery_add_log_record(struct sim_forgery *forgery, uint32_t writer, ui
         forgery->length_bytes += sl_departed_write(out, &departed);
     } else {
         const struct sl_position position = {
-            head.writer_id,          head.run, version, random & 1, (uint8_t)(random >> 8),
-            (uint16_t)(random >> 16)};
+            head.writer_id,           head.run,       version, random & 1, (uint8_t)(random >> 8),
+            (uint16_t)(random >> 16), random % 8 == 7};
         forgery->length_bytes += sl_position_write(out, type, &position);
     }
 }

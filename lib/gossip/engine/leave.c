@@ -45,13 +45,14 @@ static bool has_unsent_events(const struct sl_engine *e)
 
 static void finish_leaving(struct sl_engine *e)
 {
+    /* A node that is still joining may not know its readers yet. */
+    const bool has_readers = e->peers.count > 0 || e->leave->was_joining;
     __atomic_store_n(&e->stats.leave_notified_members, estimate_notified_members(e),
                      __ATOMIC_RELAXED);
-    __atomic_store_n(&e->stats.leave_incomplete, e->peers.count > 0 && has_unsent_events(e),
+    __atomic_store_n(&e->stats.leave_incomplete, has_readers && has_unsent_events(e),
                      __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.leave_unconfirmed_changes,
-                     e->peers.count > 0 ? sl_replication_count_unconfirmed(e) : 0,
-                     __ATOMIC_RELAXED);
+                     has_readers ? sl_replication_count_unconfirmed(e) : 0, __ATOMIC_RELAXED);
     sl_engine_set_phase(e, SL_PHASE_LEFT);
     sl_member_emit_event(e, SL_EVENT_SELF_LEFT, SL_SLOT_NONE, e->self_word, 0, 0);
 }
@@ -63,6 +64,7 @@ int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
     e->leave->started_ns = now_ns;
+    e->leave->was_joining = e->phase == SL_PHASE_JOINING;
     sl_engine_set_phase(e, SL_PHASE_LEAVING);
     /* Notify the modules before announcing LEFT, so that failover handovers start first. */
     SL_MODULES_WITH (sl_modules, traffic_changed, m)

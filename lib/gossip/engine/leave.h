@@ -13,6 +13,7 @@ struct sl_engine;
 struct sl_leave {
     struct sl_timer timer;
     uint64_t started_ns;
+    bool was_joining;
 };
 
 void sl_leave_handle_timer(struct sl_engine *e);

@@ -95,12 +95,16 @@ int sl_kv_adopt(struct sl_engine *e, uint64_t now_ns, const void *member_id, uin
     if (slot == SL_SLOT_NONE)
         return -ENOENT;
 
-    if (now_ns >= logs->adopting_until_ns)
+    struct sl_log *log = sl_log_open(e, slot);
+    if (now_ns >= logs->adopting_until_ns) {
         logs->adopted_version = 0;
+        sl_recovery_start(e, log);
+    }
     logs->adopted_id = id;
     logs->adopting_until_ns = now_ns + SL_SECOND_NS;
-    struct sl_log *log = sl_log_open(e, slot);
-    const int result = log == logs->own && log->is_awaited ? -EAGAIN : adopt_entries(e, log);
+    int result = sl_recovery_poll(e, log);
+    if (result == 0)
+        result = adopt_entries(e, log);
     sl_log_close_if_idle(e, log);
     if (result != -EINPROGRESS && result != -EAGAIN)
         logs->adopting_until_ns = 0;

@@ -80,7 +80,7 @@ void sl_catchup_handle_timer(struct sl_engine *e)
 static void fetch_log(struct sl_engine *e, uint64_t writer_id, uint32_t peer_slot)
 {
     struct sl_log *log = sl_replica_open(e, writer_id);
-    if (log == NULL)
+    if (log == NULL || log == e->logs->own)
         return;
     if (log->pull.state == SL_PULL_IDLE)
         log->target = SL_LOG_TARGET_UNKNOWN;
@@ -137,12 +137,6 @@ void sl_catchup_serve(struct sl_engine *e, struct sl_log_tx *tx, const struct sl
 {
     const struct sl_logs *logs = e->logs;
     struct sl_departed reply = {.is_reply = true, .cursor = request->cursor};
-    struct sl_log *log = sl_log_open(e, tx->peer_slot);
-    if (request->cursor == 0 && (has_application_keys(e, &log->previous) ||
-                                 has_application_keys(e, sl_log_entries(logs, log))))
-        reply.ids[reply.count++] = log->head.writer_id;
-    sl_log_close_if_idle(e, log);
-
     const uint32_t slots = logs->items->members->used_slots;
     const uint32_t end = SL_MIN(slots, request->cursor + SEARCHED_MAX);
     for (; reply.cursor < end && reply.count < SL_DEPARTED_IDS_MAX; reply.cursor++) {

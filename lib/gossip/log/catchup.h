@@ -2,7 +2,7 @@
 #pragma once
 /*
  * Completes a new node's replica. Anti-entropy tells it about the logs of live members. It then
- * asks a few peers for those of departed members and of its own previous run, and reports that it
+ * asks a few peers for those of departed members, and reports that it
  * is synchronized once all have arrived. Engine thread only.
  */
 #include "lib/gossip/log/replica.h"

@@ -82,6 +82,7 @@ struct sl_log {
     enum sl_via via;
 
     struct sl_order_tree absent, previous;
+    uint64_t previous_verified; /* `previous` lacks nothing up to this version */
     uint64_t previous_until_ns;
     enum sl_log_cleanup cleanup;
     struct sl_timer timer;
@@ -154,6 +155,16 @@ struct sl_catchup {
     uint64_t peer_until_ns;
 };
 
+/* The fetching of a previous run for an adoption (recovery.h). */
+struct sl_recovery {
+    uint32_t peer_slots[SL_CATCHUP_PEERS];
+    uint8_t peers_left, tries;
+    bool has_progressed; /* since the last poll */
+    uint64_t verified;   /* no peer needs to be asked for entries up to this version */
+    uint64_t position;   /* how far the current peer's copy has been read */
+    uint64_t retry_ns;
+};
+
 /* A range that arrived before its predecessor. */
 struct sl_early_range {
     uint32_t writer_slot;
@@ -199,6 +210,7 @@ struct sl_logs {
     uint64_t republish_below;             /* keys with lower versions must be written again */
     uint64_t adopted_id, adopted_version; /* progress of an adoption */
     uint64_t adopting_until_ns;           /* when it counts as abandoned by its caller */
+    struct sl_recovery recovery;
     struct sl_streams streams;
 
     struct sl_timers ready_pulls; /* pulls that wait for bandwidth, oldest first */

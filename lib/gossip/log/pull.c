@@ -220,8 +220,7 @@ static bool update_source(struct sl_engine *e, struct sl_log *log)
         set_source(e, pull, choose_source(e, log));
         pull->is_source_chosen = true;
         /* Do not carry over a position that only the last source has claimed. */
-        if (log != e->logs->own)
-            log->position = SL_MIN(log->position, log->highest);
+        log->position = SL_MIN(log->position, log->highest);
     }
     return pull->source_slot != SL_SLOT_NONE;
 }
@@ -342,22 +341,22 @@ static bool may_serve(struct sl_engine *e, const struct sl_log_tx *tx)
 /* Describe the part of the log that a request asks for, and return its tree. */
 static const struct sl_order_tree *find_requested_range(const struct sl_logs *logs,
                                                         const struct sl_log *log,
-                                                        const struct sl_log_tx *tx,
                                                         const struct sl_position *request,
                                                         struct sl_range *out)
 {
     const bool is_same_run = request->run == log->head.run;
     *out =
         (struct sl_range){.head = log->head, .verified = log->verified, .after = request->version};
-    if (log->writer_slot != tx->peer_slot) {
+    if (!request->wants_previous) {
         out->after = is_same_run ? request->version : 0;
         return sl_log_entries(logs, log);
     }
-    /* A writer requests its own log to get the keys of its previous run. */
+    /* This node may not have seen the requester's run begin. */
     const struct sl_order_tree *tree = is_same_run ? &log->previous : sl_log_entries(logs, log);
     out->head.newest =
         sl_order_is_empty(tree) ? 0 : sl_order_version(&logs->order, sl_order_last(tree));
-    out->verified = 0;
+    out->verified = SL_MIN(is_same_run ? log->previous_verified : log->verified, out->head.newest);
+    out->flags = SL_RANGE_PREVIOUS;
     return tree;
 }
 
@@ -366,7 +365,7 @@ static uint32_t send_ranges(struct sl_engine *e, struct sl_log_tx *tx, const str
                             const struct sl_position *request, uint32_t max_frames)
 {
     struct sl_range rest;
-    const struct sl_order_tree *tree = find_requested_range(e->logs, log, tx, request, &rest);
+    const struct sl_order_tree *tree = find_requested_range(e->logs, log, request, &rest);
     for (uint32_t count = 1;; count++) {
         struct sl_range range = rest;
         uint8_t *record = sl_log_tx_begin_range(e, tx, tree, &range, range.head.newest);
@@ -374,7 +373,7 @@ static uint32_t send_ranges(struct sl_engine *e, struct sl_log_tx *tx, const str
             return count;
         const bool is_last =
             count >= max_frames || range.through >= range.head.newest || !may_serve(e, tx);
-        range.flags = is_last ? SL_RANGE_LAST : 0;
+        range.flags |= is_last ? SL_RANGE_LAST : 0;
         const uint32_t bytes = SL_HEADER_BYTES + sl_log_tx_end_range(tx, record, &range);
         /* Charge at least the CPU time, which is the only limit if the bandwidth is unlimited. */
         if (sl_log_has_own_limit(e))

@@ -184,9 +184,7 @@ static void finish_pass(struct sl_engine *e, struct sl_log *log, uint32_t peer_s
 
 static bool needs_pull(const struct sl_engine *e, const struct sl_log *log)
 {
-    if (log == e->logs->own)
-        return log->position < log->target;
-    if (e->logs->writers[log->writer_slot].is_evicted)
+    if (log == e->logs->own || e->logs->writers[log->writer_slot].is_evicted)
         return false;
     const bool is_empty = log->head.newest == 0 && sl_order_is_empty(&log->absent);
     return log->head.newest < SL_MAX(log->target, log->highest) ||
@@ -234,6 +232,8 @@ static bool enter_run(struct sl_engine *e, struct sl_log *log, const struct sl_s
     const bool is_newer =
         version > log->highest || (version == log->highest && entry->run > log->head.run);
     if (entry->run != log->head.run && is_newer && !is_being_emptied(log)) {
+        if (sl_order_is_empty(&log->previous))
+            log->previous_verified = log->verified;
         log->head.run = entry->run;
         log->highest = log->target = version;
         log->verified = log->floor = log->rewind_ns = log->rewinds = 0;
@@ -513,8 +513,10 @@ static bool apply_range(struct sl_engine *e, struct sl_log *log, uint32_t peer_s
 static void send_ack(struct sl_engine *e, const struct sl_log *log, const struct sl_input *input,
                      bool has_gap)
 {
-    const struct sl_position ack = {
-        log->head.writer_id, log->head.run, log->position, has_gap, 0, 0};
+    const struct sl_position ack = {.writer_id = log->head.writer_id,
+                                    .run = log->head.run,
+                                    .version = log->position,
+                                    .has_gap = has_gap};
     struct sl_log_tx tx = sl_log_tx_reply(e, log->writer_slot, input);
     if (!sl_log_has_own_limit(e) && !sl_budget_allows_reply(e, SL_CLASS_BULK))
         return;
@@ -543,20 +545,6 @@ static void follow_stream(struct sl_engine *e, struct sl_log *log, const struct 
     } else if (!log->must_relay) {
         log->announced = log->head.newest;
     }
-}
-
-static void merge_previous_run(struct sl_engine *e, struct sl_log *log, struct sl_range range)
-{
-    struct sl_state_record entry;
-    while (sl_range_next_entry(&range, &entry)) {
-        entry.id = sl_item_id(&e->cluster, e->self_id, entry.text, entry.key_bytes);
-        if (!sl_items_admit(e, e->logs->items, &entry))
-            continue;
-        sl_writer_supersede(e, &entry);
-        sl_writer_keep_previous(e, &entry);
-    }
-    (void)advance_position(e, log, &range);
-    raise_target(log, range.head.newest);
 }
 
 /*
@@ -589,10 +577,8 @@ void sl_replica_merge_range(struct sl_engine *e, const struct sl_input *input, u
 
     const uint64_t position = log->position;
     bool closes_gap = false;
-    if (log == e->logs->own) {
-        merge_previous_run(e, log, *range);
-    } else if (range->head.run != 0 && enter_range_run(e, log, *range) &&
-               log->cleanup == SL_CLEANUP_NONE) {
+    if (range->head.run != 0 && enter_range_run(e, log, *range) &&
+        log->cleanup == SL_CLEANUP_NONE) {
         const struct source source = evaluate_source(e, log, input, peer_slot, range);
         closes_gap = apply_range(e, log, peer_slot, *range, &source);
     }
@@ -604,7 +590,7 @@ void sl_replica_merge_range(struct sl_engine *e, const struct sl_input *input, u
         if (range->flags & SL_RANGE_LAST || closes_gap || log->position < position)
             send_ack(e, log, input, has_gap);
     } else {
-        if (log != e->logs->own && log->position >= range->head.newest && !is_being_emptied(log))
+        if (log->position >= range->head.newest && !is_being_emptied(log))
             sl_announce_log(e, log);
         sl_pull_handle_range(e, log, peer_slot, range);
     }

@@ -80,7 +80,11 @@ static bool handle_range(struct sl_engine *e, struct frame *frame, const uint8_t
     if (is_pushed &&
         (range.head.writer_id != input->header.sender_id || length != input->records_bytes))
         return false;
-    if (is_pushed || accept_reply(e, input))
+    if (!is_pushed && !accept_reply(e, input))
+        return true;
+    if (!is_pushed && range.flags & SL_RANGE_PREVIOUS)
+        sl_recovery_handle_range(e, frame->peer_slot, range);
+    else
         sl_replica_merge_range(e, input, frame->peer_slot, &range);
     return true;
 }

@@ -2,6 +2,7 @@
 #pragma once
 /* The engine's entry points to the change logs: frames, timers, and member changes. */
 #include "lib/gossip/log/catchup.h"
+#include "lib/gossip/log/recovery.h"
 #include "lib/gossip/log/stream.h"
 #include "lib/gossip/log/writer.h"
 

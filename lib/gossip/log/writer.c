@@ -105,16 +105,3 @@ void sl_writer_supersede(struct sl_engine *e, const struct sl_state_record *entr
     if (head->newest == 0)
         (void)sl_writer_append(e, &marker);
 }
-
-void sl_writer_keep_previous(struct sl_engine *e, struct sl_state_record *entry)
-{
-    struct sl_logs *logs = e->logs;
-    struct sl_item_ref ref = sl_items_find(logs->items, entry->id, e->self_slot, SL_SLOT_NONE);
-    const bool is_rewritten = ref.slot != SL_SLOT_NONE && !(ref.stored_word & SL_ITEM_HIDDEN);
-    if (entry->run == logs->own->head.run || is_rewritten ||
-        sl_item_version(entry->word) <= sl_item_version(ref.stored_word))
-        return;
-    entry->hash = sl_log_entry_hash(&e->cluster, entry);
-    entry->local_status = SL_ITEM_DELETED | SL_ITEM_HIDDEN;
-    (void)sl_entry_put(e, logs->own, &ref, entry);
-}

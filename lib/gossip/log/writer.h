@@ -32,7 +32,4 @@ void sl_writer_continue_republishing(struct sl_engine *e);
  */
 void sl_writer_supersede(struct sl_engine *e, const struct sl_state_record *entry);
 
-/* Keep an entry of this node's previous run for adoption, unless this run has written its key. */
-void sl_writer_keep_previous(struct sl_engine *e, struct sl_state_record *entry);
-
 __END_DECLS

@@ -289,10 +289,10 @@ TEST_F(WireSpec, ChangeLogRecordsMatchVectors)
     sl_range_write_head(out.data(), length, &range);
     EXPECT_EQ(written(length), read_spec_vector("range"));
 
-    const sl_position request = {kestrel, KESTREL_RUN, VERSION, false, 4, 1232};
+    const sl_position request = {kestrel, KESTREL_RUN, VERSION, false, 4, 1232, false};
     EXPECT_EQ(written(sl_position_write(out.data(), SL_RECORD_RANGE_REQUEST, &request)),
               read_spec_vector("range-request"));
-    const sl_position ack = {kestrel, KESTREL_RUN, VERSION, true, 0, 0};
+    const sl_position ack = {kestrel, KESTREL_RUN, VERSION, true, 0, 0, false};
     EXPECT_EQ(written(sl_position_write(out.data(), SL_RECORD_RANGE_ACK, &ack)),
               read_spec_vector("range-ack"));
     sl_audit audit = {head, 0x55667788, 0, 0, head.newest};

@@ -184,6 +184,29 @@ TEST_F(DepartedWriter, KeysOfPreviousRunAreHiddenButAdoptableByWriterAndPeers)
     EXPECT_EQ(key_count(3), 1u + 2 * 3000);
 }
 
+TEST_F(DepartedWriter, AdoptionAfterQuickRestartIncludesChangesThatOnlyOnePeerReceived)
+{
+    for (int adopter : {3, 1}) {
+        cluster.nodes.clear();
+        start(4, adopter == 1);
+        set_many(1, "key", 100, 1);
+        ASSERT_TRUE(converges(2 * kS));
+        partition(3, 4);
+        set_many(1, "key", 100, 2);
+        delete_many(1, "key", 50);
+        ASSERT_TRUE(cluster.run_until([&] { return key_count(2) == 50; }, kS));
+        cluster.kill(1);
+        join(1, 2);
+        ASSERT_TRUE(cluster.run_until([&] { return key_count(2) == 0; }, kS));
+        heal();
+        cluster.run(5 * kS);
+
+        ASSERT_EQ(adopt(adopter, 1), 0);
+        EXPECT_EQ(key_count(adopter), 50u);
+        EXPECT_EQ(get(adopter, adopter, "key99"), "vv");
+    }
+}
+
 TEST_F(DepartedWriter, KeysOfPreviousRunAreFreedAfterBoundedTime)
 {
     start(2);

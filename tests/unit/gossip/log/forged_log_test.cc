@@ -213,7 +213,7 @@ TEST_F(ForgedLog, RequestFromUnvalidatedAddressIsNotServed)
     write("a");
     int replies = 0;
     cluster.tap = [&](const ClusterPacket &p) { replies += is_log_frame(p); };
-    const sl_position request = {engine(1)->self_id, 0, 0, false, 8, SL_FRAME_BYTES};
+    const sl_position request = {engine(1)->self_id, 0, 0, false, 8, SL_FRAME_BYTES, false};
     Bytes record(SL_POSITION_BYTES);
     sl_position_write(record.data(), SL_RECORD_RANGE_REQUEST, &request);
     inject(2, 1, record);

@@ -91,7 +91,8 @@ TEST_F(LogStream, PeerThatAcknowledgesFalselyAffectsNoOtherPeer)
                                      i % 2 == 0 ? UINT64_MAX : 0,
                                      true,
                                      0,
-                                     0};
+                                     0,
+                                     false};
             sl_streams_handle_ack(engine(1), slot, sl_be32_load(&packet.bytes[SL_HEADER_PROBE_AT]),
                                   &ack);
         }
@@ -196,6 +197,16 @@ TEST_F(LogStream, LeaveHandsBacklogToRelaysIfPeersAreNotStreamedTo)
     for (int reader = 2; reader <= 10; reader++)
         EXPECT_EQ(key_count(reader), 300u) << reader;
     EXPECT_EQ(cluster.node(1).stats().leave_unconfirmed_changes, 0u);
+}
+
+TEST_F(LogStream, LeaveBeforeJoinReportsItsChanges)
+{
+    start(1);
+    cluster.pause(1);
+    join(2, 1);
+    set_many(2, "key", 3);
+    leave(2);
+    EXPECT_EQ(cluster.node(2).stats().leave_unconfirmed_changes, 3u);
 }
 
 TEST_F(LogStream, LeaveReportsChangesThatNoPeerAcknowledged)
