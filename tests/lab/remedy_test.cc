@@ -267,10 +267,9 @@ TEST_F(Remedy, RaisingBandwidthLimitStopsThrottling)
     node->start(capped("20000"));
     ASSERT_TRUE(joins());
     EXPECT_TRUE(await("the cap is reached", [&] {
-        set_values(*node, 10);
+        set_values(*node, 10, "tag/t"); // in a small cluster, only tags count toward this limit
         return node->alarm("bandwidth-limited") != "";
     }));
-    // Only gossip is paced, and in a small cluster only tags are gossiped.
     EXPECT_TRUE(await("changes wait", [&] {
         set_values(*node, 10, "tag/t");
         return node->alarm("state-throttled") != "";

@@ -45,8 +45,9 @@ static bool has_unsent_events(const struct sl_engine *e)
 
 static void finish_leaving(struct sl_engine *e)
 {
-    /* A node that is still joining may not know its readers yet. */
-    const bool has_readers = e->peers.count > 0 || e->leave->was_joining;
+    /* A joining node may not know its readers yet, and an isolated one takes them for dead. */
+    const bool has_readers = e->peers.count > 0 || e->leave->was_joining ||
+                             sl_view_summary(e->view)->count_by_status[SL_DEAD] > 0;
     __atomic_store_n(&e->stats.leave_notified_members, estimate_notified_members(e),
                      __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.leave_incomplete, has_readers && has_unsent_events(e),

@@ -126,7 +126,9 @@ void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace, uint32_t item_coun
     const uint64_t drain_ns =
         pace->backlog_bytes * SECOND_US / (e->config.bandwidth_limit / NOMINAL_RATE_DIVISOR) * 1000;
     pace->gap_ns = GAIN * saturating_sub(drain_ns, SLACK_ROUNDS * e->config.gossip_interval_ns);
-    __atomic_store_n(&e->stats.state_throttle_delay_ns, pace->gap_ns, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.state_throttle_delay_ns, SL_MAX(pace->gap_ns, pace->stream_delay_ns),
+                     __ATOMIC_RELAXED);
+    pace->stream_delay_ns = 0;
 }
 
 /*

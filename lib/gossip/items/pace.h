@@ -19,15 +19,16 @@ __BEGIN_DECLS
 struct sl_engine;
 
 struct sl_pace {
-    struct sl_meter cost;   /* estimated bytes to forward the last second's updates */
-    uint64_t backlog_bytes; /* length of the virtual queue */
-    uint64_t drained_ns;    /* when the backlog was last updated */
-    bool was_throttled;     /* the byte budget has delayed a frame since drained_ns */
-    uint32_t throttle_rate; /* fraction of recent rounds that were throttled, in Q16 */
-    uint64_t gap_ns;        /* mean time between batches, or 0 if pacing is inactive */
-    uint64_t batch_ns;      /* start of this node's last batch */
-    uint32_t batch_bytes;   /* cost of the updates in the last batch */
-    uint32_t gap_percent;   /* random scale factor for the wait until the next batch */
+    struct sl_meter cost;     /* estimated bytes to forward the last second's updates */
+    uint64_t backlog_bytes;   /* length of the virtual queue */
+    uint64_t drained_ns;      /* when the backlog was last updated */
+    bool was_throttled;       /* the byte budget has delayed a frame since drained_ns */
+    uint32_t throttle_rate;   /* fraction of recent rounds that were throttled, in Q16 */
+    uint64_t gap_ns;          /* mean time between batches, or 0 if pacing is inactive */
+    uint64_t batch_ns;        /* start of this node's last batch */
+    uint32_t batch_bytes;     /* cost of the updates in the last batch */
+    uint32_t gap_percent;     /* random scale factor for the wait until the next batch */
+    uint64_t stream_delay_ns; /* how long a limit has held streams back; reported with gap_ns */
 };
 
 /* Add an update with a record of this size to the virtual queue, and return its cost. */

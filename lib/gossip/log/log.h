@@ -132,7 +132,8 @@ struct sl_streams {
     uint64_t start;           /* the version after which a new stream begins */
     uint64_t confirmed;       /* the highest version that any peer has acknowledged */
     uint64_t confirmed_ns;
-    uint64_t wake_bytes; /* the value of sl_logs.written_bytes at which to send */
+    uint64_t throttled_ns; /* since when the limit has kept every stream behind, or 0 */
+    uint64_t wake_bytes;   /* the value of sl_logs.written_bytes at which to send */
     struct sl_stream *all;
 };
 

@@ -26,6 +26,7 @@ struct source {
     /* The source has exactly the current entries up to this version, or 0 if it is not trusted. */
     uint64_t exact_through;
     bool is_forwarded; /* gossip the entry even if the log is incomplete */
+    bool is_unproven;  /* only its signed entries count, and not the position that it claims */
     bool may_add;      /* it may add entries that this node would take for deleted or overwritten */
     bool may_roll_back; /* it may also replace an entry up to that version with an older one */
 };
@@ -485,6 +486,7 @@ static struct source evaluate_source(const struct sl_engine *e, const struct sl_
     struct source source = {.via = is_pushed ? SL_VIA_GOSSIP : log->via,
                             .may_roll_back = !e->evidence.is_signed ||
                                              (is_authentic && peer_slot == log->writer_slot)};
+    source.is_unproven = is_pushed && sl_log_avoids_pair_key(e, input, peer_slot);
     source.may_add = source.may_roll_back || log->is_disputed;
     const bool is_trusted = source.may_roll_back || is_substitute;
     if (is_trusted && range->verified >= log->floor)
@@ -501,6 +503,8 @@ static bool apply_range(struct sl_engine *e, struct sl_log *log, uint32_t peer_s
         return false;
     log->is_pass_unreliable |= range.through > log->position && range.verified < range.through;
     check_digest(e, log);
+    if (source->is_unproven)
+        return false;
     const bool closes_gap = advance_position(e, log, &range);
     raise_target(log, range.head.newest);
     if (log->position >= range.head.newest)

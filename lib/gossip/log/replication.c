@@ -9,6 +9,8 @@
 
 /* Frames in reply to a request without a pair key, which limits amplification. */
 #define SPOOFABLE_FRAMES_MAX 4
+/* Audits per frame, which bounds its latency: one of a live and one of a departed writer. */
+#define AUDITS_MAX           2
 
 uint32_t sl_replication_timer_count(const struct sl_config *config)
 {
@@ -41,6 +43,7 @@ struct frame {
     uint32_t peer_slot;
     struct sl_log_tx reply;
     uint32_t frames_left; /* frames that the reply may still have */
+    uint32_t audit_count;
 };
 
 static bool accept_reply(struct sl_engine *e, const struct sl_input *input)
@@ -89,19 +92,14 @@ static bool handle_range(struct sl_engine *e, struct frame *frame, const uint8_t
     return true;
 }
 
-/* A genuine reply uses the pair key if the frame that it answers did. */
-static bool avoids_pair_key(const struct sl_engine *e, const struct frame *frame)
-{
-    return sl_log_may_be_spoofed(e, frame->input) && sl_log_pair_key_id(e, frame->peer_slot) != 0;
-}
-
 static bool handle_position(struct sl_engine *e, struct frame *frame, const uint8_t *record,
                             uint32_t length)
 {
     struct sl_position position;
     if (!sl_position_read(record, length, &position))
         return false;
-    if (*record == SL_RECORD_RANGE_ACK && !avoids_pair_key(e, frame))
+    if (*record == SL_RECORD_RANGE_ACK &&
+        !sl_log_avoids_pair_key(e, frame->input, frame->peer_slot))
         sl_streams_handle_ack(e, frame->peer_slot, frame->input->header.probe, &position);
     else if (*record == SL_RECORD_RANGE_REQUEST && accept_request(e, frame))
         sl_pull_serve(e, &frame->reply, &position, &frame->frames_left);
@@ -114,7 +112,8 @@ static bool handle_audit(struct sl_engine *e, struct frame *frame, const uint8_t
     struct sl_audit audit;
     if (!sl_audit_read(record, length, &audit))
         return false;
-    sl_audit_handle(e, frame->input, frame->peer_slot, &audit);
+    if (++frame->audit_count <= AUDITS_MAX)
+        sl_audit_handle(e, frame->input, frame->peer_slot, &audit);
     return true;
 }
 
@@ -158,7 +157,7 @@ void sl_replication_handle_frame(struct sl_engine *e, const struct sl_input *inp
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     if (e->logs == NULL || slot == SL_SLOT_NONE || slot == e->self_slot)
         return;
-    struct frame frame = {input, slot, sl_log_tx_reply(e, slot, input), SL_WINDOW_FRAMES_MAX};
+    struct frame frame = {input, slot, sl_log_tx_reply(e, slot, input), SL_WINDOW_FRAMES_MAX, 0};
     if (sl_log_may_be_spoofed(e, input))
         frame.frames_left = SPOOFABLE_FRAMES_MAX;
     const uint8_t *end = input->records + input->records_bytes;

@@ -140,7 +140,8 @@ static void schedule_retransmission(const struct sl_engine *e, struct sl_stream 
         return;
     uint64_t delay_ns = stream->window.rtt_ns / 2;
     if (stream->losses > BLACK_HOLE_LOSSES)
-        delay_ns = sl_window_timeout_ns(&stream->window, &e->config, stream->losses - BLACK_HOLE_LOSSES);
+        delay_ns =
+            sl_window_timeout_ns(&stream->window, &e->config, stream->losses - BLACK_HOLE_LOSSES);
     stream->gap_ns = e->now_ns + delay_ns;
 }
 
@@ -261,6 +262,7 @@ static void send_frame(struct sl_engine *e, struct sl_stream *stream, uint64_t e
     stream->sent = range.through;
     stream->sent_bytes += SL_MIN(bytes, logs->written_bytes - stream->sent_bytes);
     if (stream->sent == range.head.newest) {
+        logs->streams.throttled_ns = 0;
         stream->sent_bytes = logs->written_bytes;
         add_debt(e, &stream->partial_paid_ns, partial_interval_ns(e));
         stream->partial_paid_ns = SL_MIN(stream->partial_paid_ns,
@@ -320,6 +322,14 @@ static uint64_t next_budget_ns(struct sl_engine *e)
                : e->now_ns + e->config.gossip_interval_ns / 4;
 }
 
+static void report_throttling(struct sl_engine *e)
+{
+    struct sl_streams *streams = &e->logs->streams;
+    if (streams->throttled_ns == 0)
+        streams->throttled_ns = e->now_ns;
+    e->logs->items->pace.stream_delay_ns = e->now_ns - streams->throttled_ns;
+}
+
 /* Give the streams one frame each in turn, so that they share the bandwidth equally. */
 static void send_frames(struct sl_engine *e, uint8_t flags)
 {
@@ -332,8 +342,10 @@ static void send_frames(struct sl_engine *e, uint8_t flags)
             skipped++;
             continue;
         }
-        if (next_budget_ns(e) > e->now_ns)
+        if (next_budget_ns(e) > e->now_ns) {
+            report_throttling(e);
             return;
+        }
         send_frame(e, stream, e->logs->own->head.newest, flags);
         frames++;
         skipped = 0;

@@ -27,6 +27,13 @@ static inline bool sl_log_has_own_limit(const struct sl_engine *e)
 /* Return true if signing is enforced, but any holder of the cluster key could be the sender. */
 bool sl_log_may_be_spoofed(const struct sl_engine *e, const struct sl_input *input);
 
+/* Return true if the frame may be spoofed, although this node has a pair key with its sender. */
+static inline bool sl_log_avoids_pair_key(const struct sl_engine *e, const struct sl_input *input,
+                                          uint32_t peer_slot)
+{
+    return sl_log_may_be_spoofed(e, input) && sl_log_pair_key_id(e, peer_slot) != 0;
+}
+
 /* Return true if the slot has another member that is live and may be contacted. */
 bool sl_log_is_peer(const struct sl_engine *e, uint32_t slot);
 

@@ -62,6 +62,16 @@ TEST_F(LogStream, WriterStaysWithinStateBandwidthLimit)
     EXPECT_TRUE(converges(5 * kS));
 }
 
+TEST_F(LogStream, BacklogAtLimitIsReportedAsThrottling)
+{
+    cluster.configure = [](sl_config &c) { c.state_bandwidth_limit = 30000; };
+    start(2);
+    write_for(3000, 1);
+    EXPECT_GE(cluster.node(1).stats().state_throttle_delay_ns, kS);
+    cluster.run(10 * kS);
+    EXPECT_EQ(cluster.node(1).stats().state_throttle_delay_ns, 0u);
+}
+
 TEST_F(LogStream, StalledPeerDelaysNobodyAndGetsLittleTraffic)
 {
     start(3);
@@ -197,6 +207,16 @@ TEST_F(LogStream, LeaveHandsBacklogToRelaysIfPeersAreNotStreamedTo)
     for (int reader = 2; reader <= 10; reader++)
         EXPECT_EQ(key_count(reader), 300u) << reader;
     EXPECT_EQ(cluster.node(1).stats().leave_unconfirmed_changes, 0u);
+}
+
+TEST_F(LogStream, LeaveAfterAllPeersDiedReportsItsChanges)
+{
+    start(2);
+    cluster.pause(2);
+    ASSERT_TRUE(sees_death(1, 2));
+    set_many(1, "key", 3);
+    leave(1);
+    EXPECT_EQ(cluster.node(1).stats().leave_unconfirmed_changes, 3u);
 }
 
 TEST_F(LogStream, LeaveBeforeJoinReportsItsChanges)
