@@ -76,6 +76,8 @@ TEST_F(Top, ShowsCrashAndRecovery)
     cluster[2]->crash();
     ASSERT_TRUE(shows("n3 is dead, in zone"));
     EXPECT_TRUE(shows("\ndead        n3 "));
+    /* On a busy host, suspicions can push the event off a small screen. */
+    run(tmux({"resize-window", "-y", "200"}));
     EXPECT_TRUE(shows("  dead              n3  ")) << "the event";
     cluster[2]->start();
     EXPECT_TRUE(shows("No problems detected."));
