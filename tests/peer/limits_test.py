@@ -99,8 +99,8 @@ class Limits(unittest.TestCase):
     def test_messages_beyond_limits_are_rejected(self):
         def message(payload, topic=b""):
             return wire.user_message(self.n1, self.peer.words[self.n1] >> 24, payload, topic)
-        self.assert_rejected(message(b"m" * 513))
-        self.assert_rejected(message(b"", b"t" * 64))
+        self.assert_rejected(message(b"m" * 513), to=self.n1)
+        self.assert_rejected(message(b"", b"t" * 64), to=self.n1)
 
     def test_an_item_id_cannot_be_reused_for_another_key(self):
         first = self.peer.write(b"first", b"")
