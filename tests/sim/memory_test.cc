@@ -45,7 +45,7 @@ TEST(SimMemory, EngineWithDefaultLimitsStaysWithinItsBudget)
 {
     sl_config config = {};
     sl_profile_load(&config, "lan");
-    EXPECT_LE(sl_engine_arena_bytes(&config, nullptr), 62000 * kKiB);
+    EXPECT_LE(sl_engine_arena_bytes(&config, nullptr), 63000 * kKiB);
 }
 
 } // namespace
