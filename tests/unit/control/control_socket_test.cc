@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <thread>
 #include <utility>
 
 #include "ports/control/client.h"
@@ -227,24 +228,25 @@ TEST(ControlSocket, CreatedDirectoryIsKeptOnClose)
 
 constexpr gid_t ADMINS = 54321, OTHERS = 12345;
 
-// Sends a leave request as the given user and groups, and returns the reply status.
+// Sends a leave request as the given user and groups, and returns the reply status. Raw system
+// calls change only one thread's credentials. A forked child could inherit a lock of ASan's
+// allocator from the server's thread, and hang.
 int status_of_leave(const std::string &path, uid_t user, gid_t group,
                     const std::vector<gid_t> &more)
 {
-    pid_t child = fork();
-    if (child == 0) {
+    int status = 99;
+    std::thread([&] {
         struct sl_control_client client;
-        int status = 99;
-        if (setgroups(more.size(), more.data()) == 0 && setresgid(group, group, group) == 0 &&
-            setresuid(user, user, user) == 0 &&
-            sl_control_client_open(&client, path.c_str(), 60000) == 0 &&
-            sl_control_transact(&client, "leave", nullptr, nullptr, nullptr) == 0)
+        if (syscall(SYS_setgroups, more.size(), more.data()) != 0 ||
+            syscall(SYS_setresgid, group, group, group) != 0 ||
+            syscall(SYS_setresuid, user, user, user) != 0 ||
+            sl_control_client_open(&client, path.c_str(), 60000) != 0)
+            return;
+        if (sl_control_transact(&client, "leave", nullptr, nullptr, nullptr) == 0)
             status = client.refusal;
-        _exit(status);
-    }
-    int status = -1;
-    waitpid(child, &status, 0);
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+        sl_control_client_close(&client);
+    }).join();
+    return status;
 }
 
 TEST(ControlSocket, OnlyRootDaemonUserAndAdminGroupMayChangeState)
