@@ -210,8 +210,7 @@ class Peer:
         """Fetches a member's copy of a writer's log."""
         log = change_log.Log(self.cluster, writer)
         while not log.store_range(self.request_log(member, log.request(log.newest()))):
-            if writer == self.id:
-                log.run = 0  # naming the current run would select the earlier ones
+            pass
         return log
 
     # ---- receiving ----
