@@ -223,7 +223,7 @@ struct sl_logs {
 
     uint64_t paid_ns;              /* rate limiter for state_bandwidth_limit */
     struct sl_cpu_budget served;   /* the part of that limit that each peer may request */
-    uint64_t gap_requests_paid_ns; /* see take_turn() in pull.c */
+    uint64_t gap_requests_paid_ns; /* see admit_request() in pull.c */
     uint64_t disputes_paid_ns;     /* rate limiter for rescans that a peer's report causes */
 
     uint32_t eviction_slot, eviction_left, evicted_count; /* progress of the eviction scan */

@@ -250,7 +250,7 @@ static bool can_verify_reply(struct sl_engine *e, uint32_t source_slot)
  * While rumors compete for a shared limit, they leave many gaps, which peers have too and later
  * rumors fill. Ration the requests for those, but not the ones of a transfer in progress.
  */
-static bool take_turn(struct sl_engine *e, const struct sl_log *log)
+static bool admit_request(struct sl_engine *e, const struct sl_log *log)
 {
     const bool is_congested = !sl_log_has_own_limit(e) && sl_items_is_busy(e, e->logs->items);
     const bool is_progressing = log->pull.requests > 0 && log->pull.strikes == 0;
@@ -311,7 +311,7 @@ void sl_pull_send_requests(struct sl_engine *e)
             record_failure(e, log);
         else if (log->cleanup != SL_CLEANUP_NONE || !can_verify_reply(e, log->pull.source_slot))
             schedule_request(e, &log->pull, retry_ns);
-        else if (!take_turn(e, log))
+        else if (!admit_request(e, log))
             schedule_request(e, &log->pull, sl_engine_jitter(e, e->config.dissemination_ns));
         else /* leave half of the frames to other logs, in case this source stalls */
             send_request(e, &tx, log, (frames + 1) / 2);
