@@ -205,11 +205,10 @@ static void exclude_vips(const struct sl_options *o, bool is_v6, struct sl_own_a
 static struct sl_prefix find_subnet(bool is_v6, const uint8_t *ip)
 {
     struct sl_address_list list = sl_own_address_list(is_v6);
-    struct sl_prefix network = {.bits = 128};
-    memcpy(network.ip, sl_options_make_endpoint(ip, is_v6).ip, sizeof(network.ip));
+    struct sl_prefix network = sl_prefix_make(ip, is_v6 ? 128 : 32, is_v6);
     for (uint32_t i = 0; i < list.count; i++) {
         if (memcmp(list.all[i].address.ip, ip, is_v6 ? 16 : 4) == 0)
-            network.bits = (uint8_t)(list.all[i].about.ifa_prefixlen + (is_v6 ? 0 : 96));
+            network = sl_prefix_make(ip, list.all[i].about.ifa_prefixlen, is_v6);
     }
     free(list.all);
     return network;

@@ -61,6 +61,7 @@ static int parse_prefix(int family, const char *text, struct sl_options_family *
 
     if (*text == '\0') {
         field->set = false;
+        field->prefix_bits = 0; /* an automatic address must not inherit an overridden prefix */
         return 0;
     }
     if (slash == NULL || (size_t)(slash - text) >= sizeof(address))

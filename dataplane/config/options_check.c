@@ -54,20 +54,14 @@ int sl_option_report_invalid(const struct sl_option_check *c, const char *sectio
 
 /* ---- ports ---- */
 
-static bool is_gateway_on_link(const struct sl_options_family *family)
-{
-    uint32_t bytes = family->prefix_bits / 8u, bits = family->prefix_bits % 8u;
-    if (memcmp(family->address, family->gateway, bytes) != 0)
-        return false;
-    return bits == 0 || ((family->address[bytes] ^ family->gateway[bytes]) >> (8 - bits)) == 0;
-}
-
 static int check_address_and_gateway(const struct sl_option_check *c,
                                      const struct sl_options_family *family, const char *address,
                                      const char *gateway)
 {
-    bool is_host_prefix = family->prefix_bits == (family == &c->options->v4 ? 32 : 128);
-    if (family == &c->options->v4 && family->set && family->address[0] == IN_LOOPBACKNET)
+    const bool is_v6 = family == &c->options->v6;
+    const struct sl_prefix subnet = sl_prefix_make(family->address, family->prefix_bits, is_v6);
+    const bool is_host_prefix = subnet.bits == 128;
+    if (!is_v6 && family->set && family->address[0] == IN_LOOPBACKNET)
         return sl_option_report_invalid(c, "port", address,
                                         "a loopback address requires device = udp");
     if (family->set && is_host_prefix && !family->has_gateway)
@@ -83,7 +77,8 @@ static int check_address_and_gateway(const struct sl_option_check *c,
     if (memcmp(family->address, family->gateway, sizeof(family->address)) == 0)
         return sl_option_report_invalid(
             c, "port", gateway, "this is the node's own %s; use the router's address", address);
-    if (!is_host_prefix && !is_gateway_on_link(family))
+    if (!is_host_prefix &&
+        !sl_prefix_contains(&subnet, sl_options_make_endpoint(family->gateway, is_v6).ip))
         return sl_option_report_invalid(
             c, "port", gateway, "not in the same subnet as '%s'; correct one of them", address);
     return 0;
@@ -297,63 +292,24 @@ static int check_all_planes(const struct sl_option_check *c)
     return error == 0 && sl_options_has_plane_b(o) ? check_plane_b(c) : error;
 }
 
-/* ---- hosts on a link ---- */
-
-/*
- * Return true if `ip` is another host in the port's subnet. Link-local addresses are on every link.
- */
-static bool is_on_link(const struct sl_options_family *v4, const struct sl_options_family *v6,
-                       const uint8_t ip[16])
+struct sl_plane_table sl_options_plane_table(const struct sl_options *o)
 {
-    const struct sl_endpoint at = sl_endpoint_v6(ip, 0);
-    bool is_v4 = sl_endpoint_is_v4(&at);
-    struct sl_options_family family = is_v4 ? *v4 : *v6;
-    memcpy(family.gateway, is_v4 ? at.ip + sizeof(SL_V4_PREFIX) : at.ip, is_v4 ? 4 : 16);
-    return family.set && (sl_ip_is_link_local(at.ip) || is_gateway_on_link(&family)) &&
-           memcmp(family.address, family.gateway, sizeof(family.address)) != 0;
-}
-
-static bool is_on_plane_a(const struct sl_options *o, const uint8_t ip[16])
-{
-    return o->port.kind != SL_PORT_UDP && is_on_link(&o->v4, &o->v6, ip);
-}
-
-static bool is_on_link_of_plane_b(const struct sl_options *o, const uint8_t ip[16])
-{
-    return sl_options_has_plane_b(o) && o->second.port.kind != SL_PORT_UDP &&
-           is_on_link(&o->second.v4, &o->second.v6, ip);
-}
-
-bool sl_options_is_on_plane_b(const struct sl_options *o, const uint8_t ip[16])
-{
-    return !is_on_plane_a(o, ip) && is_on_link_of_plane_b(o, ip);
-}
-
-uint32_t sl_options_neighbor_planes(const struct sl_options *o, const uint8_t ip[16])
-{
-    return (uint32_t)is_on_plane_a(o, ip) | (uint32_t)is_on_link_of_plane_b(o, ip) << 1;
-}
-
-bool sl_options_is_neighbor_ambiguous(const struct sl_options *o, const uint8_t ip[16])
-{
-    if (!sl_options_has_plane_b(o))
-        return false;
-    const bool is_other_a = sl_options_is_on_plane_b(o, ip);
-    const struct sl_options_family *v4 = is_other_a ? &o->v4 : &o->second.v4;
-    const struct sl_options_family *v6 = is_other_a ? &o->v6 : &o->second.v6;
-    if (sl_ip_is_link_local(ip) || is_on_link(v4, v6, ip))
-        return true;
-    if ((is_other_a ? o->port.kind : o->second.port.kind) != SL_PORT_UDP)
-        return false;
-
-    /* Unless its address is configured, a udp port can move to any subnet at runtime. */
-    const struct sl_endpoint peer = sl_endpoint_v6(ip, 0);
-    const struct sl_options_family *other = sl_endpoint_is_v4(&peer) ? v4 : v6;
-    if (!other->set || (is_other_a && o->auto_address))
-        return true;
-    /* Its prefix length may be narrower than the kernel's, so also check the address itself. */
-    const struct sl_endpoint address = sl_options_make_endpoint(other->address, other == v6);
-    return sl_options_neighbor_planes(o, address.ip) != 0;
+    const struct sl_options_plane_b a = {.port = o->port, .v4 = o->v4, .v6 = o->v6};
+    /* A port that adds a VLAN tag is not on the link of its interface. */
+    struct sl_plane_table table = {
+        .count = sl_options_has_plane_b(o) ? 2 : 1,
+        .interfaces = {o->vlan ? "" : o->port.device, o->second.vlan ? "" : o->second.port.device}};
+    for (uint32_t i = 0; i < table.count; i++) {
+        const struct sl_options_plane_b *plane = i == 0 ? &a : &o->second;
+        table.poll_mode |= (uint32_t)(plane->port.kind != SL_PORT_UDP) << i;
+        for (int is_v6 = 0; is_v6 < 2; is_v6++) {
+            const struct sl_options_family *f = is_v6 ? &plane->v6 : &plane->v4;
+            table.gateways[is_v6] |= (uint32_t)f->has_gateway << i;
+            if (f->set)
+                table.subnets[i][is_v6] = sl_prefix_make(f->address, f->prefix_bits, is_v6);
+        }
+    }
+    return table;
 }
 
 /* ---- other sections ---- */

@@ -15,8 +15,8 @@ void sl_options_for_plane_b(const struct sl_options *options, struct sl_options 
 /* If `port` describes plane b, copy its advertised and bound endpoints to `config`. */
 void sl_options_copy_plane_b_endpoints(const struct sl_options *port, struct sl_config *config);
 
-/* Return true if `ip` is on-link for a poll-mode [port.b] but not for [port]. */
-bool sl_options_is_on_plane_b(const struct sl_options *options, const uint8_t ip[16]);
+/* Describe the configured planes. The result points to `options`. */
+struct sl_plane_table sl_options_plane_table(const struct sl_options *options);
 
 /*
  * Fill in derived settings (node name, endpoints) and cross-check all options. This is the last
@@ -47,14 +47,5 @@ struct sl_option_check {
 int sl_option_report_invalid(const struct sl_option_check *check, const char *section,
                              const char *key, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-
-/* Return a bitmask of the planes whose poll-mode port has `ip` on-link. */
-uint32_t sl_options_neighbor_planes(const struct sl_options *options, const uint8_t ip[16]);
-
-/*
- * Return true if `ip`, a neighbor of one poll-mode port, could also be on the other plane. The
- * result depends only on the configuration, not on the host's current addresses.
- */
-bool sl_options_is_neighbor_ambiguous(const struct sl_options *options, const uint8_t ip[16]);
 
 __END_DECLS

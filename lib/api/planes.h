@@ -45,8 +45,14 @@ bool sl_engine_has_usable_path(const struct sl_engine *engine, uint64_t id, uint
  * or returned. Callable as above.
  */
 bool sl_engine_is_path_untested(const struct sl_engine *engine, uint64_t id, uint32_t plane);
-/* Return true if any member has ever replied on this plane. Requires two planes. Any thread. */
-bool sl_engine_has_plane_replied(const struct sl_engine *engine, uint32_t plane);
+/* Return true once this node has joined. Callable from any thread. */
+bool sl_engine_has_joined(const struct sl_engine *engine);
+/*
+ * Return true if a gossip-backed BFD session with a member is up. The session depends on the path
+ * in each of `planes`, a set of planes (plane_table.h). Callable as above.
+ */
+bool sl_engine_is_peer_reachable(const struct sl_engine *engine, uint64_t id, uint32_t planes,
+                                 bool was_up);
 /*
  * Command (command.h) that probes members with untested paths ahead of their turn. Its argument is
  * an array of member IDs. Members are skipped while probes or bandwidth are short, so repeat the

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "lib/api/macros.h"
+#include "lib/base/plane_table.h"
 
 /* ---- Sockets ---- */
 
@@ -247,20 +248,15 @@ uint32_t sl_ping_find_gateways(struct sl_ping *ping, uint32_t link,
     return count + find_default_gateway("/proc/net/ipv6_route", link, read_v6_route, &out[count]);
 }
 
-static bool is_in_subnet(const uint8_t *ip, const struct sl_listed_address *local)
-{
-    const unsigned bytes = local->about.ifa_prefixlen / 8u, bits = local->about.ifa_prefixlen % 8u;
-    return memcmp(ip, local->address.ip, bytes) == 0 &&
-           (bits == 0 || (ip[bytes] ^ local->address.ip[bytes]) >> (8 - bits) == 0);
-}
-
 uint32_t sl_ping_find_ifindex(const struct sl_endpoint *at)
 {
     const bool is_v6 = !sl_endpoint_is_v4(at);
     struct sl_address_list list = sl_own_address_list(is_v6);
     uint32_t link = 0;
     for (uint32_t i = 0; i < list.count && link == 0; i++) {
-        if (is_in_subnet(at->ip + (is_v6 ? 0 : sizeof(SL_V4_PREFIX)), &list.all[i]))
+        const struct sl_prefix subnet =
+            sl_prefix_make(list.all[i].address.ip, list.all[i].about.ifa_prefixlen, is_v6);
+        if (sl_prefix_contains(&subnet, at->ip))
             link = list.all[i].about.ifa_index;
     }
     free(list.all);

@@ -1,20 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "ports/monitor/plane_watch.h"
 
-#include "lib/base/common_bits.h"
+#include "lib/base/plane_table.h"
 #include "lib/wire/placeholder.h"
 #include "ports/os/plain_text.h"
 
 #define SAMPLE_SIZE 8  /* number of members whose addresses are compared with this node's */
 #define PAGES_MAX   16 /* bounds the search for live members in a table full of departed ones */
-
-/* Leading bits that two addresses have in common; 0 if they are of different families. */
-static uint32_t common_prefix_bits(const struct sl_endpoint *a, const struct sl_endpoint *b)
-{
-    if (!sl_endpoint_is_set(a) || sl_endpoint_is_v4(a) != sl_endpoint_is_v4(b))
-        return 0;
-    return sl_common_prefix_len(a->ip, b->ip);
-}
 
 /*
  * Return true if the address of `m` in network plane b looks like a plane a address: it shares a
@@ -24,7 +16,7 @@ static bool plane_b_matches_plane_a(const struct sl_member_info *m,
                                     const struct sl_member_info *other)
 {
     const struct sl_endpoint *first = sl_endpoint_is_v4(&m->second) ? &other->v4 : &other->v6;
-    return common_prefix_bits(first, &m->second) > common_prefix_bits(&other->second, &m->second);
+    return sl_plane_lookup_between(first, &other->second, m->second.ip) == SL_PLANE_SET_A;
 }
 
 /*

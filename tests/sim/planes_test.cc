@@ -87,6 +87,35 @@ TEST(SimPlanes, OwnerKeepsLeaseWhenEitherPlaneFails)
     EXPECT_EQ(run.metric(SIM_METRIC_groups_at_best), 1u);
 }
 
+TEST(SimPlanes, VipMovesOnlyIfOwnerAloneLosesItsPlane)
+{
+    const std::pair<std::string, uint64_t> cases[] = {{"block b n4", 1},
+                                                      {"unplug b n4", 1},
+                                                      {"block a n4", 0},
+                                                      {"block b n5", 0},
+                                                      {"block b", 0}};
+    for (const auto &[fault, failovers] : cases) {
+        ScenarioRun run("nodes 6\nplanes all\nstart formed\nvoters n1-n3\ngroup vip n4,n5 plane_b\n"
+                        "run 25s\nat 8s " +
+                            fault + "\nat 15s unblock b\n",
+                        1);
+        EXPECT_EQ(run.metric(SIM_METRIC_failovers), failovers) << fault;
+        EXPECT_EQ(run.metric(SIM_METRIC_groups_unserved), 0u) << fault;
+    }
+}
+
+TEST(SimPlanes, GossipBackedSessionFollowsOnlyItsPlane)
+{
+    const std::pair<std::string, uint64_t> cases[] = {
+        {"block a n2", 0}, {"block b n2", 2}, {"block a n2\nat 12s unblock a", 2}};
+    for (const auto &[fault, sessions] : cases) {
+        ScenarioRun run("nodes 6\nplanes all\nstart formed\nbfd n1 n2 by gossip\nrun 20s\nat 5s " +
+                            fault + "\n",
+                        1);
+        EXPECT_EQ(run.metric(SIM_METRIC_sessions_up), sessions) << fault;
+    }
+}
+
 // If all retries used the same source port, 1/8 of the probes would need an indirect probe, instead
 // of 1/64.
 TEST(SimPlanes, RetriesAvoidBrokenEcmpLink)

@@ -230,6 +230,7 @@ struct sim_owners {
     struct sl_owner_group groups[SL_OWNER_GROUPS_MAX];
     uint32_t candidates[SL_OWNER_GROUPS_MAX][SL_OWNER_CANDIDATES_MAX];
     bool is_changing[SL_OWNER_GROUPS_MAX]; /* the group's name and VIPs vary between nodes */
+    uint32_t planes[SL_OWNER_GROUPS_MAX];  /* the set of planes on which the group depends */
 };
 
 /* The name that a `pick NAME WHO` action gives to a set of nodes. */

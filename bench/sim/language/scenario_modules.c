@@ -201,8 +201,12 @@ bool sim_parse_group(struct sim_parser *parser, struct sim_scenario *scenario)
     if (sim_accept_keyword(parser, "any"))
         group.quorum = SL_QUORUM_OPTIONAL;
     const bool is_changing = sim_accept_keyword(parser, "changing");
-    for (uint32_t i = scenario->owners.group_count; i < SL_OWNER_GROUPS_MAX; i++)
+    uint32_t planes = sim_accept_keyword(parser, "plane_a") ? SL_PLANE_SET_A : 0;
+    planes |= sim_accept_keyword(parser, "plane_b") ? SL_PLANE_SET_B : 0;
+    for (uint32_t i = scenario->owners.group_count; i < SL_OWNER_GROUPS_MAX; i++) {
         scenario->owners.is_changing[i] = is_changing;
+        scenario->owners.planes[i] = planes;
+    }
     return group.candidate_count > 0 &&
            (!sim_accept_keyword(parser, "preempt_delay") ||
             sim_parse_duration(parser, &group.preempt_delay_ns)) &&

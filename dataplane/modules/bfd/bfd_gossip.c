@@ -269,15 +269,6 @@ static bool is_peer_admin_down(const struct sl_engine *engine, uint64_t member_i
              service != SL_SERVICE_UNHEALTHY));
 }
 
-/*
- * Return true once this node has joined. Sessions stay down until then, even though a restarted
- * node may already know the members that contacted it first.
- */
-static bool has_joined(const struct sl_engine *engine)
-{
-    return __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED) >= SL_PHASE_MEMBER;
-}
-
 static bool has_untested_path(const struct sl_engine *engine,
                               const struct sl_bfd_gossip_session *session)
 {
@@ -305,30 +296,18 @@ static void request_path_tests(struct sl_bfd_gossip *gossip, uint64_t now_ns)
         (void)sl_command_submit(&gossip->runtime->commands, &command);
 }
 
-/*
- * An untested path keeps a session down, but does not take it down. A change of the member's gossip
- * address also makes a path untested, and must not withdraw routes.
- */
-static bool is_peer_reachable(const struct sl_engine *engine,
-                              const struct sl_bfd_gossip_session *session)
-{
-    const uint64_t id = session->member_id;
-    return sl_engine_member_is_up(engine, id) &&
-           (session->was_up || !has_untested_path(engine, session)) &&
-           sl_engine_has_usable_path(engine, id, session->plane) &&
-           sl_engine_has_usable_path(engine, id, session->remote_plane);
-}
-
 static void evaluate_session(struct sl_bfd_gossip *gossip, uint32_t slot, bool has_link,
                              uint64_t now_ns)
 {
     struct sl_bfd_gossip_session *session = &gossip->all[slot];
     struct sl_bfd_status status = {.discriminator = session->discriminator, .slot = slot};
+    const uint32_t planes = 1u << session->plane | 1u << session->remote_plane;
     if (session->is_admin_down) {
         status.state = SL_BFD_ADMIN_DOWN;
         status.diagnostic = SL_BFD_DIAGNOSTIC_ADMIN_DOWN;
-    } else if (has_link && has_joined(gossip->runtime->loop.engine) &&
-               is_peer_reachable(gossip->runtime->loop.engine, session)) {
+    } else if (has_link &&
+               sl_engine_is_peer_reachable(gossip->runtime->loop.engine, session->member_id, planes,
+                                           session->was_up)) {
         status.state = SL_BFD_UP;
     } else {
         status.state = SL_BFD_DOWN;
@@ -358,7 +337,7 @@ void sl_bfd_gossip_poll(struct sl_bfd_gossip *gossip)
     refresh_bindings(gossip, now_ns);
     for (uint32_t i = 0; i < gossip->count; i++)
         evaluate_session(gossip, gossip->order[i], has_link, now_ns);
-    if (has_joined(gossip->runtime->loop.engine))
+    if (sl_engine_has_joined(gossip->runtime->loop.engine))
         request_path_tests(gossip, now_ns);
     urcu_qsbr_thread_offline();
     sl_bfd_notices_send(&gossip->notices, &gossip->runtime->commands);

@@ -18,7 +18,7 @@ struct sl_bfd_interfaces {
 
 /*
  * Return the plane that serves `path`, or one of:
- *   -ENOTUNIQ      several interfaces match
+ *   -ENOTUNIQ      several interfaces or planes match
  *   -ENODEV        no poll-mode port is on the interface
  *   -EAFNOSUPPORT  the port has no address in the peer's family
  *
@@ -27,8 +27,5 @@ struct sl_bfd_interfaces {
  */
 int sl_bfd_select_plane(struct sl_bfd_interfaces *cache, const struct sl_options *options,
                         struct sl_bfd_path *path);
-
-/* Return false for a multihop path, unless the configured subnets place it on exactly one plane. */
-bool sl_bfd_is_plane_known(const struct sl_options *options, const struct sl_bfd_path *path);
 
 __END_DECLS

@@ -10,7 +10,6 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "dataplane/config/options_check.h"
 #include "dataplane/config/options_load.h"
 #include "dataplane/modules/bfd/inspection_bfd.h"
 #include "dataplane/monitor/inspection.h"
@@ -119,7 +118,11 @@ void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *refusals,
     int used = snprintf(peer, sizeof(peer), "%s", sl_endpoint_text(&remote).text);
     if (refusals->count > 1)
         snprintf(peer + used, sizeof(peer) - (size_t)used, " (and %u more)", refusals->count - 1);
-    if (first->error == -ENOTUNIQ)
+    if (first->error == -ENOTUNIQ && first->path.is_multihop)
+        sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
+                        "set bfd.plane, and restart starlingd",
+                        "bfdd peer %s has no BFD session because it matches both planes", peer);
+    else if (first->error == -ENOTUNIQ)
         sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
                         "disable and re-enable BFD for this peer in FRR; to prevent this, give "
                         "the session a local address that only one interface has",
@@ -318,7 +321,7 @@ static struct sl_bfd_config peer_config(const struct sl_bfd_mgr *mgr, uint32_t i
     struct sl_bfd_config config = static_session_config(bfd, bfd->peers.all[i].ip);
     config.discriminator = mgr->discriminators[i];
     config.auth = mgr->auth;
-    const uint32_t plane = sl_options_is_on_plane_b(mgr->options, config.path.remote);
+    const uint32_t plane = sl_bfd_static_peer_plane(mgr->options, config.path.remote, false) == 1;
     config.path.interface = plane_interface_id(mgr, plane);
     set_local_address(plane == 0 ? &mgr->runtime->net : mgr->runtime->host.ports[plane].net,
                       &config.path);

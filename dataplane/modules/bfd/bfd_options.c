@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The [bfd] section of the configuration. */
+#include <errno.h>
 #include <string.h>
 
 #include "dataplane/config/config_module.h"
 #include "dataplane/config/options_check.h"
 #include "lib/api/macros.h"
+#include "lib/modules/bfd/planes.h"
 
 static int parse_prefixes(const char *text, void *field, char *errbuf, size_t errbuf_size)
 {
@@ -46,6 +48,8 @@ static const struct sl_option options[] = {
                       "Addresses or prefixes of peers whose session state comes from gossip "
                       "instead of BFD packets. Each of these sessions stays up as long as the peer "
                       "is a cluster member in the `up` state; see starlingd(8)."),
+    SL_OPTION("bfd", "plane", CHOICE, bfd.plane, 0, 0, "auto|a|b", "auto", NULL,
+              "Plane of the static and multihop sessions whose addresses match both planes."),
 };
 
 #define BFD_INTERVAL_MIN_NS 1000000ull
@@ -56,26 +60,36 @@ static bool is_bfd_interval(uint64_t ns)
     return ns >= BFD_INTERVAL_MIN_NS && ns <= BFD_INTERVAL_MAX_NS;
 }
 
+int sl_bfd_static_peer_plane(const struct sl_options *o, const uint8_t ip[16], bool by_gossip)
+{
+    const struct sl_plane_table table = sl_options_plane_table(o);
+    struct sl_bfd_path path = {0};
+    memcpy(path.remote, ip, sizeof(path.remote));
+    for (uint32_t i = 0; i < table.count; i++) {
+        if (memcmp(table.subnets[i][0].ip, ip, 16) == 0 ||
+            memcmp(table.subnets[i][1].ip, ip, 16) == 0)
+            return -ENODEV; /* this node's own address */
+    }
+    return sl_bfd_find_plane(&table, &path, o->bfd.plane, by_gossip);
+}
+
 static int check_peers(const struct sl_option_check *c)
 {
     const struct sl_options_bfd *bfd = &c->options->bfd;
     for (uint32_t i = 0; i < bfd->peers.count; i++) {
         const struct sl_prefix *peer = &bfd->peers.all[i];
-        if (peer->bits != 128 || sl_options_neighbor_planes(c->options, peer->ip) == 0)
+        const bool by_gossip = sl_prefixes_contain(&bfd->by_gossip, peer->ip);
+        const int plane = sl_bfd_static_peer_plane(c->options, peer->ip, by_gossip);
+        if (peer->bits != 128 || plane == -ENODEV)
             return sl_option_report_invalid(
                 c, "bfd", "peers",
                 "entry %u is not the address of a directly connected peer on a poll-mode port; use "
                 "FRR's bfdd for multihop sessions",
                 i + 1);
-        /* On the wrong plane, BFD packets get no reply, but gossip would report the session up. */
-        if (sl_prefixes_contain(&bfd->by_gossip, peer->ip) &&
-            sl_options_is_neighbor_ambiguous(c->options, peer->ip))
+        if (plane < 0)
             return sl_option_report_invalid(
                 c, "bfd", "peers",
-                "entry %u matches both planes, so gossip cannot tell which link to monitor; "
-                "exclude it from gossip_peers, or use an address in a subnet of only one plane "
-                "(a udp port must configure an address in each family that gossip or the peer "
-                "uses)",
+                "entry %u matches both planes; set plane in [bfd] to the peer's poll-mode plane",
                 i + 1);
     }
     return 0;
@@ -85,9 +99,7 @@ static int check_options(const struct sl_option_check *c)
 {
     const struct sl_options *o = c->options;
     const struct sl_options_bfd *bfd = &o->bfd;
-    const struct sl_port_spec *port =
-        sl_options_has_plane_b(o) && o->port.kind == SL_PORT_UDP ? &o->second.port : &o->port;
-    if (port->kind == SL_PORT_UDP && (bfd->peers.count > 0 || bfd->bfdd[0] != '\0'))
+    if (sl_options_plane_table(o).poll_mode == 0 && (bfd->peers.count > 0 || bfd->bfdd[0] != '\0'))
         return sl_option_report_invalid(
             c, "bfd", bfd->peers.count > 0 ? "peers" : "frr_socket",
             "BFD requires a poll-mode device with a dedicated address, such as "

@@ -5,7 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dataplane/modules/bfd/bfd_interfaces.h"
+#include "dataplane/config/options_check.h"
+#include "lib/modules/bfd/planes.h"
 #include "ports/os/allocate.h"
 #include "ports/os/log.h"
 
@@ -54,8 +55,9 @@ void sl_bfd_providers_close(struct sl_bfd_providers *providers)
 bool sl_bfd_providers_uses_gossip(const struct sl_bfd_providers *providers,
                                   const struct sl_bfd_path *path)
 {
+    const struct sl_plane_table table = sl_options_plane_table(providers->options);
     return sl_prefixes_contain(&providers->options->bfd.by_gossip, path->remote) &&
-           sl_bfd_is_plane_known(providers->options, path);
+           (!path->is_multihop || sl_bfd_find_plane(&table, path, 0, true) >= 0);
 }
 
 /*

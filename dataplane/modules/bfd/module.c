@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "dataplane/config/option_value.h"
-#include "dataplane/config/options_check.h"
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/bfd/bfd_mgr.h"
 #include "dataplane/modules/bfd/bfd_restart.h"
@@ -149,11 +148,9 @@ static bool can_reload_peers(const struct sl_reload *reload)
     const struct sl_prefixes *peers = &reload->fresh->bfd.peers;
     for (uint32_t i = 0; i < peers->count; i++) {
         const uint8_t *ip = peers->all[i].ip;
-        if (sl_options_neighbor_planes(reload->options, ip) !=
-            sl_options_neighbor_planes(reload->fresh, ip))
-            return false;
-        if (sl_prefixes_contain(&reload->fresh->bfd.by_gossip, ip) &&
-            sl_options_is_neighbor_ambiguous(reload->options, ip))
+        const bool by_gossip = sl_prefixes_contain(&reload->fresh->bfd.by_gossip, ip);
+        if (sl_bfd_static_peer_plane(reload->options, ip, by_gossip) !=
+            sl_bfd_static_peer_plane(reload->fresh, ip, by_gossip))
             return false;
     }
     return true;
@@ -165,7 +162,7 @@ static bool can_reload(const struct sl_reload *reload, const struct sl_option *o
         return false;
     if (strcmp(option->key, "peers") == 0 || strcmp(option->key, "gossip_peers") == 0)
         return can_reload_peers(reload);
-    return strcmp(option->key, "frr_socket") != 0;
+    return strcmp(option->key, "frr_socket") != 0 && strcmp(option->key, "plane") != 0;
 }
 
 /*

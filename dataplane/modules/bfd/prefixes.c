@@ -10,23 +10,6 @@
 
 #define V4_BITS 32
 
-/* Returns the mask for byte `at` of a prefix that is `bits` bits long. */
-static uint8_t prefix_byte_mask(uint32_t bits, uint32_t at)
-{
-    if (bits >= 8 * at + 8)
-        return 0xff;
-    return bits <= 8 * at ? 0 : (uint8_t)(0xff00 >> (bits - 8 * at));
-}
-
-bool sl_prefix_contains(const struct sl_prefix *prefix, const uint8_t ip[16])
-{
-    uint8_t differs = 0;
-    for (uint32_t i = 0; i < 16; i++)
-        differs =
-            (uint8_t)(differs | ((prefix->ip[i] ^ ip[i]) & prefix_byte_mask(prefix->bits, i)));
-    return differs == 0;
-}
-
 bool sl_prefixes_contain(const struct sl_prefixes *prefixes, const uint8_t ip[16])
 {
     for (uint32_t i = 0; i < prefixes->count; i++) {
@@ -63,8 +46,6 @@ static bool parse_prefix(const char *word, size_t length, struct sl_prefix *out)
     if (max_bits == 0 || bits > max_bits)
         return false;
     out->bits = (uint8_t)(128 - max_bits + bits);
-    for (uint32_t i = 0; i < 16; i++)
-        out->ip[i] &= prefix_byte_mask(out->bits, i);
     return true;
 }
 

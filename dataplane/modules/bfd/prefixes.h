@@ -1,18 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* IP prefix lists, and the options of the [bfd] section. */
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "lib/base/plane_table.h"
 
 __BEGIN_DECLS
 
 #define SL_PREFIXES_MAX 256 /* maximum entries per list */
-
-struct sl_prefix {
-    uint8_t ip[16]; /* as in struct sl_endpoint, with the host bits cleared */
-    uint8_t bits;   /* prefix length, plus 96 for IPv4 */
-};
 
 struct sl_prefixes {
     uint32_t count;
@@ -25,7 +18,6 @@ struct sl_prefixes {
  */
 int sl_prefixes_parse(const char *text, struct sl_prefixes *out, char *errbuf, size_t errbuf_size);
 
-bool sl_prefix_contains(const struct sl_prefix *prefix, const uint8_t ip[16]);
 bool sl_prefixes_contain(const struct sl_prefixes *prefixes, const uint8_t ip[16]);
 
 /* Options of the [bfd] section. */
@@ -39,6 +31,13 @@ struct sl_options_bfd {
     uint32_t key_id;
     char password_file[256];
     struct sl_prefixes by_gossip; /* peers whose session state comes from gossip */
+    uint32_t plane; /* plane of ambiguous peers, as a set of planes, or 0 to reject them */
 };
+
+struct sl_options;
+
+/* Return the plane of an entry of bfd.peers, or an error of sl_bfd_find_plane(). */
+int sl_bfd_static_peer_plane(const struct sl_options *options, const uint8_t ip[16],
+                             bool by_gossip);
 
 __END_DECLS

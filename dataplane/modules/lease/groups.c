@@ -148,6 +148,9 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
         "Other interfaces that receive traffic for the addresses, for example when the addresses "
         "are on lo and advertised with BGP. The fence (the tc filter that blocks the addresses on "
         "non-owners) also covers these interfaces, and at least one of them must have carrier."),
+    SL_OPTION("vip", "plane", CHOICE, groups[0].plane, 0, 0, "auto|a|b|both|none", "auto", NULL,
+              "Plane that carries the group's traffic on a dual-plane node. The group leaves an "
+              "owner on which it is down. `auto` matches the interface, or else the subnet."),
     SL_OPTION("vip", "manage_address", CHOICE, groups[0].assign, 0, 0, "no|yes", "yes", NULL,
               "Add and remove the addresses on the interface. Disable this if another program, "
               "such as keepalived, manages them. The fence (a tc filter) still blocks the "
@@ -270,6 +273,15 @@ bool sl_groups_are_equal(const struct sl_options *a, const struct sl_options *b)
     return are_equal;
 }
 
+bool sl_vip_group_has_candidate(const struct sl_owner_group *g, const char *name)
+{
+    for (uint32_t i = 0; i < g->candidate_count; i++) {
+        if (strcmp(g->candidates[i].name, name) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* ---- Validation ---- */
 
 #define TRACK_INTERVAL_NS_MIN 50000000ull
@@ -361,6 +373,39 @@ static int check_interfaces(const struct check *c)
     return 0;
 }
 
+/* Return the plane of one of the group's interfaces as a set, or 0, or SL_PLANE_SET_UNSURE. */
+static uint32_t find_link_plane(const struct sl_plane_table *table,
+                                const struct sl_options_group *g, const char *link)
+{
+    if (link[0] == '\0')
+        return sl_group_has_address(g) ? SL_PLANE_SET_A : 0;
+    uint32_t planes =
+        sl_plane_lookup(table, link, g->v4.set ? sl_endpoint_v4(g->v4.address, 0).ip : NULL);
+    planes |= sl_plane_lookup(table, link, g->v6.set ? g->v6.address : NULL);
+    const uint32_t matched = planes & SL_PLANE_SET_BOTH;
+    return planes == 0 || __builtin_popcount(matched) == 1 ? matched : SL_PLANE_SET_UNSURE;
+}
+
+/* A group with track_ip ignores the planes, because two live members see the same plane state. */
+static int select_planes(const struct check *c, struct sl_options_group *g)
+{
+    const struct sl_plane_table table = sl_options_plane_table(c->options);
+    if (table.count == 1 || g->v4.has_gateway || g->v6.has_gateway ||
+        !sl_vip_group_has_candidate(&c->options->leases[c->group], c->options->config.name))
+        return 0;
+    /* Uplinks are redundant, so the group depends only on a plane that all of them are on. */
+    uint32_t shared = g->uplinks.count > 0 ? UINT32_MAX : 0;
+    for (uint32_t i = 0; i < g->uplinks.count; i++)
+        shared &= find_link_plane(&table, g, g->uplinks.names[i]);
+    g->planes = g->plane != 0 ? g->plane & SL_PLANE_SET_BOTH
+                              : shared | find_link_plane(&table, g, g->interface);
+    if ((g->planes & SL_PLANE_SET_UNSURE) == 0)
+        return 0;
+    return report_group_error(c, "plane",
+                              "the group's interfaces and addresses do not identify one plane; set "
+                              "plane to a, b, both, or none");
+}
+
 static int check_group(const struct check *c)
 {
     const struct sl_options *o = c->options;
@@ -415,6 +460,8 @@ static int check_options(const struct sl_option_check *all)
     for (; c.group < o->ownership.group_count && error == 0; c.group++) {
         copy_addresses(&o->leases[c.group], &o->groups[c.group]);
         error = check_group(&c);
+        if (error == 0)
+            error = select_planes(&c, &o->groups[c.group]);
     }
     if (error != 0 || o->ownership.voters.count == 0)
         return error;

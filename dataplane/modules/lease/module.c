@@ -57,7 +57,6 @@ static void register_accessors(struct sl_node_access *access)
 
 static int start_owner_mgr(struct sl_daemon *d)
 {
-    mgr.planes = d->plane_count > 1 ? d->planes : NULL;
     d->monitor.lease.voters = &mgr.voters;
     return sl_owner_mgr_start(&mgr, &d->runtime, &d->loop, &d->reporter.alarms);
 }

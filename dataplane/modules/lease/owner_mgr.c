@@ -5,38 +5,25 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 #include <unistd.h>
 
 #include "dataplane/modules/checks/results.h"
 #include "dataplane/modules/lease/vip_proc/spawn.h"
 #include "dataplane/platform/host_info.h"
 #include "lib/api/macros.h"
-#include "lib/api/planes.h"
-#include "lib/base/common_bits.h"
 #include "ports/modules/lease/fence/fence.h"
 #include "ports/net/mld.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
-#include "ports/os/own_address.h"
 
-#define TICK_NS               200000000ull
-#define VIP_PROC_TIMEOUT_NS   (3 * SL_VIP_PROC_TICK_NS)
+#define TICK_NS             200000000ull
+#define VIP_PROC_TIMEOUT_NS (3 * SL_VIP_PROC_TICK_NS)
 /* Number of gratuitous ARP or ND packets in the initial burst for a VIP on the node's own port. */
-#define ANNOUNCEMENTS         4
-#define ANNOUNCE_NS           20000000ull
-#define REANNOUNCE_NS         4000000000ull /* steady-state interval between VIP announcements */
-/* Time allowed for all nodes to detect that a plane has recovered. */
-#define PLANE_RECOVERY_NS     3000000000ull
-/* Maximum skew between nodes in detecting a plane failure. */
-#define PLANE_FAILURE_SKEW_NS 900000000ull
-/*
- * Time after startup within which a plane either gets a reply or is found to be down. If neither
- * happens, no other member is on that plane.
- */
-#define PLANE_TEST_NS         15000000000ull
+#define ANNOUNCEMENTS       4
+#define ANNOUNCE_NS         20000000ull
+#define REANNOUNCE_NS       4000000000ull /* steady-state interval between VIP announcements */
 /* Maximum commands in flight, which leaves space in the ring for others, such as a leave. */
-#define COMMANDS_MAX          16
+#define COMMANDS_MAX        16
 
 /* ---- the engine's thread ---- */
 
@@ -104,8 +91,8 @@ static bool is_vip_proc_down(const struct sl_owner_mgr *mgr)
 static bool is_vip_port_down(const struct sl_owner_mgr *mgr, uint32_t group)
 {
     const struct sl_options_group *g = &mgr->options->groups[group];
-    if (mgr->planes == NULL || !sl_group_has_address(g) || sl_group_is_fenced(g) ||
-        !sl_vip_proc_is_candidate(mgr->options, group))
+    if (!sl_options_has_plane_b(mgr->options) || !sl_group_has_address(g) ||
+        sl_group_is_fenced(g) || !sl_vip_proc_is_candidate(mgr->options, group))
         return false;
     const struct sl_engine_port *p = &mgr->runtime->host.ports[0];
     return __atomic_load_n(&p->is_down, __ATOMIC_RELAXED) && sl_port_carrier(p->port) != SL_LINK_UP;
@@ -123,99 +110,6 @@ static uint32_t collect_blockers(const struct sl_owner_mgr *mgr, uint32_t group,
     return state.blockers | (is_unhealthy ? 1u << SL_OWNER_CHECK_FAILED : 0) |
            (needs_missing_vip_proc ? 1u << SL_OWNER_NO_FENCE : 0) |
            (is_vip_port_down(mgr, group) ? 1u << SL_OWNER_NO_CARRIER : 0);
-}
-
-/* Return the subnet's prefix length if it contains `a`, or else 0. Automatic addresses have none.
- */
-static uint32_t matching_bits(const struct sl_options_family *a,
-                              const struct sl_options_family *subnet)
-{
-    const bool is_inside = a->set && subnet->set &&
-                           sl_common_prefix_len(a->address, subnet->address) >= subnet->prefix_bits;
-    return is_inside ? subnet->prefix_bits : 0;
-}
-
-static bool link_has_plane_address(const char *link, const struct sl_options *plane)
-{
-    char name[IFNAMSIZ];
-    return (plane->v4.set && sl_own_address_find_interface(link, false, plane->v4.address, name)) ||
-           (plane->v6.set && sl_own_address_find_interface(link, true, plane->v6.address, name));
-}
-
-/*
- * Return true if interface `link` is on a plane that is down. Match the plane by interface name,
- * else by the longest prefix that contains the VIP, and else by the addresses of the interface.
- */
-static bool is_link_on_failed_plane(const struct sl_owner_mgr *mgr,
-                                    const struct sl_options_group *g, const char *link,
-                                    const bool is_down[SL_PLANES])
-{
-    if (link[0] == '\0')
-        return sl_group_has_address(g) && is_down[0];
-    for (uint32_t i = 0; i < SL_PLANES; i++) {
-        if (strcmp(link, mgr->planes[i]->port.device) == 0)
-            return is_down[i];
-    }
-    uint32_t bits[SL_PLANES];
-    for (uint32_t i = 0; i < SL_PLANES; i++)
-        bits[i] = MAX(matching_bits(&g->v4, &mgr->planes[i]->v4),
-                      matching_bits(&g->v6, &mgr->planes[i]->v6));
-    if (bits[0] != bits[1])
-        return is_down[bits[1] > bits[0]];
-    for (uint32_t i = 0; i < SL_PLANES; i++) {
-        if (is_down[i] && link_has_plane_address(link, mgr->planes[i]))
-            return true;
-    }
-    return false;
-}
-
-/*
- * Return true if the group's interface, or each of its uplinks, is on a plane that is down. With
- * `needs_reply`, a plane on which no member has replied yet also counts as down.
- */
-static bool lacks_plane(const struct sl_owner_mgr *mgr, const struct sl_options_group *g,
-                        bool needs_reply)
-{
-    const struct sl_engine *engine = mgr->runtime->loop.engine;
-    const struct sl_engine_stats *stats = sl_engine_stats(engine);
-    bool is_down[SL_PLANES] = {__atomic_load_n(&stats->plane_a_down, __ATOMIC_RELAXED),
-                               __atomic_load_n(&stats->plane_b_down, __ATOMIC_RELAXED)};
-    for (uint32_t i = 0; needs_reply && i < SL_PLANES; i++)
-        is_down[i] |= !sl_engine_has_plane_replied(engine, i);
-    bool lacks_uplink = g->uplinks.count > 0;
-    for (uint32_t i = 0; i < g->uplinks.count; i++)
-        lacks_uplink &= is_link_on_failed_plane(mgr, g, g->uplinks.names[i], is_down);
-    return lacks_uplink || is_link_on_failed_plane(mgr, g, g->interface, is_down);
-}
-
-/*
- * Return the SL_OWNER_NO_PLANE bit if the group's plane is down, or else 0. A standby sets the bit
- * earlier and clears it later than the owner, so that an outage that affects both does not cause a
- * failover. After startup, a standby also sets the bit until a reply shows that the plane works.
- */
-static uint32_t plane_down_blocker_bit(struct sl_owner_mgr *mgr, uint32_t group)
-{
-    const struct sl_options_group *g = &mgr->options->groups[group];
-    /*
-     * Ignore the plane's state if the group has track_ip, which is the better signal: in a two-node
-     * cluster, both nodes see the plane as down.
-     */
-    if (mgr->planes == NULL || g->v4.has_gateway || g->v6.has_gateway ||
-        !sl_vip_proc_is_candidate(mgr->options, group))
-        return 0;
-    const uint64_t now_ns = read_clock(mgr);
-    const bool serves = __atomic_load_n(&mgr->vip_proc.until_ns[group], __ATOMIC_ACQUIRE) > now_ns;
-    const bool plane_failed = lacks_plane(mgr, g, false);
-    mgr->is_plane_untested[group] = !serves && !plane_failed &&
-                                    now_ns < mgr->started_ns + PLANE_TEST_NS &&
-                                    lacks_plane(mgr, g, true);
-    if (plane_failed)
-        mgr->plane_down_until_ns[group] = now_ns + PLANE_RECOVERY_NS;
-    else
-        mgr->plane_up_until_ns[group] = now_ns + PLANE_FAILURE_SKEW_NS;
-    const bool is_down =
-        serves ? now_ns >= mgr->plane_up_until_ns[group] : now_ns < mgr->plane_down_until_ns[group];
-    return is_down || mgr->is_plane_untested[group] ? 1u << SL_OWNER_NO_PLANE : 0;
 }
 
 static void finish_command(void *context, uint64_t token, int result)
@@ -297,8 +191,7 @@ static void poll_groups(struct sl_source *source, short ready)
     }
     const bool lacks_vip_proc = is_vip_proc_down(mgr);
     for (uint32_t i = 0; i < mgr->options->ownership.group_count && is_sent; i++)
-        is_sent = submit_blockers(
-            mgr, i, collect_blockers(mgr, i, lacks_vip_proc) | plane_down_blocker_bit(mgr, i));
+        is_sent = submit_blockers(mgr, i, collect_blockers(mgr, i, lacks_vip_proc));
     source->due_ns = sl_loop_now_ns() + (is_sent ? TICK_NS : SL_LOOP_COALESCE_NS);
     check_vm_restore(mgr);
     report_restored_vips(mgr);
@@ -379,6 +272,8 @@ int sl_owner_mgr_start(struct sl_owner_mgr *mgr, struct sl_runtime *runtime, str
     mgr->vm_clock = sl_vm_clock_open(SL_VM_CLOCK_PATH);
     mgr->vm_generation = sl_vm_clock_generation(mgr->vm_clock);
     sl_ownership_require_confirmation(runtime->loop.engine, is_lease_applied);
+    for (uint32_t i = 0; i < mgr->options->ownership.group_count; i++)
+        sl_ownership_set_planes(runtime->loop.engine, i, mgr->options->groups[i].planes);
     runtime->net.served = mgr->served.count > 0 ? &mgr->served : NULL;
     mgr->source = (struct sl_source){
         .fd = mgr->vip_proc.socket, .events = POLLIN, .run = poll_groups, .context = mgr};
@@ -462,11 +357,8 @@ void sl_owner_mgr_fill_info(const struct sl_owner_mgr *mgr, struct sl_node_info 
     /* Do not overwrite info->waits_for while it describes the progress of the join. */
     if (info->phase == SL_PHASE_JOINING)
         return;
-    /* Without any reply, this is the first node, and there is no member to test the plane with. */
     for (uint32_t i = 0; i < count; i++) {
-        const struct sl_engine *engine = mgr->runtime->loop.engine;
-        if (mgr->is_plane_untested[i] &&
-            (sl_engine_has_plane_replied(engine, 0) || sl_engine_has_plane_replied(engine, 1)))
+        if (sl_ownership_awaits_plane(mgr->runtime->loop.engine, i))
             strcpy(info->waits_for, "no member has replied on the plane of a VIP yet");
     }
     if (is_voter(mgr) && sl_time_ns(CLOCK_BOOTTIME) < mgr->started_ns + SL_OWNER_LEASE_NS_MAX)

@@ -30,13 +30,6 @@ struct sl_owner_mgr {
     uint64_t started_ns; /* the manager's start time, by CLOCK_BOOTTIME */
     int vm_clock;        /* descriptor from sl_vm_clock_open(), or -errno */
     uint64_t vm_generation;
-    struct sl_options *const *planes; /* each plane's options, or NULL with a single plane */
-    /* Per group, the time until which a standby node still treats a recovered plane as down. */
-    uint64_t plane_down_until_ns[SL_OWNER_GROUPS_MAX];
-    /* Per group, the time until which the VIP's owner still treats a failed plane as up. */
-    uint64_t plane_up_until_ns[SL_OWNER_GROUPS_MAX];
-    /* Per group, whether this standby still waits for the first reply on the VIP's plane. */
-    bool is_plane_untested[SL_OWNER_GROUPS_MAX];
     uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* VIP restorations already reported */
     struct sl_vip_responder served;
     struct { /* gratuitous ARP and ND schedule; private to the engine core */

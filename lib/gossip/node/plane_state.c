@@ -160,7 +160,7 @@ void sl_planes_record_reply(struct sl_engine *e, uint32_t slot, uint32_t plane)
     struct sl_paths *paths = &e->planes->paths;
     struct sl_plane *plane_info = &e->planes->all[plane];
     __atomic_store_n(&paths->last, (uint8_t)plane, __ATOMIC_RELAXED);
-    __atomic_store_n(&plane_info->last_reply_ns, e->now_ns, __ATOMIC_RELAXED);
+    plane_info->last_reply_ns = e->now_ns;
     plane_info->is_failure_suspected = false;
     plane_info->recent <<= 1;
     if (slot != SL_SLOT_NONE) {
@@ -311,9 +311,26 @@ bool sl_engine_is_path_untested(const struct sl_engine *e, uint64_t id, uint32_t
            !sl_paths_is_down(&e->planes->paths, slot, plane);
 }
 
-bool sl_engine_has_plane_replied(const struct sl_engine *e, uint32_t plane)
+bool sl_engine_has_joined(const struct sl_engine *e)
 {
-    return __atomic_load_n(&e->planes->all[plane].last_reply_ns, __ATOMIC_RELAXED) != 0;
+    return __atomic_load_n(&e->stats.phase, __ATOMIC_RELAXED) >= SL_PHASE_MEMBER;
+}
+
+/*
+ * An untested path keeps a session down, but does not take it down. A change of the member's gossip
+ * address also makes a path untested, and must not withdraw routes. Sessions stay down until the
+ * node has joined, even though it may already know the members that contacted it first.
+ */
+bool sl_engine_is_peer_reachable(const struct sl_engine *e, uint64_t id, uint32_t planes,
+                                 bool was_up)
+{
+    bool is_up = sl_engine_has_joined(e) && sl_engine_member_is_up(e, id);
+    for (uint32_t plane = 0; plane < SL_PLANES && is_up; plane++) {
+        if (planes >> plane & 1)
+            is_up = sl_engine_has_usable_path(e, id, plane) &&
+                    (was_up || !sl_engine_is_path_untested(e, id, plane));
+    }
+    return is_up;
 }
 
 struct sl_endpoint sl_engine_member_endpoint_by_id(const struct sl_engine *e, uint64_t id)

@@ -7,35 +7,30 @@
 
 #include <errno.h>
 
-#include "lib/base/common_bits.h"
+#include "lib/base/plane_table.h"
 #include "lib/gossip/log/catchup.h"
 #include "lib/gossip/node/core.h"
 #include "lib/gossip/sync/sync_state.h"
 
 /* ---- seeds in two planes ---- */
 
-/*
- * Return the common prefix length plus 1, or 0 if there is no local address of the seed's family.
- */
-static uint32_t prefix_match_score(const struct sl_endpoint *own, const struct sl_endpoint *bound,
-                                   const struct sl_endpoint *seed)
+static const struct sl_endpoint *local_endpoint(const struct sl_endpoint *advertised,
+                                                const struct sl_endpoint *bound)
 {
-    const uint8_t *ip = sl_endpoint_is_set(bound) ? bound->ip : own->ip;
-    if (!sl_endpoint_is_set(own) || sl_endpoint_is_v4(own) != sl_endpoint_is_v4(seed))
-        return 0;
-    return sl_common_prefix_len(ip, seed->ip) + 1;
+    return sl_endpoint_is_set(bound) ? bound : advertised;
 }
 
 struct sl_endpoint sl_seed_assign_plane(const struct sl_engine *e, const struct sl_endpoint *seed)
 {
-    const struct sl_config *config = &e->config;
-    const uint32_t first = sl_endpoint_is_v4(seed)
-                               ? prefix_match_score(&config->v4, &config->bound_v4, seed)
-                               : prefix_match_score(&config->v6, &config->bound_v6, seed);
+    const struct sl_config *c = &e->config;
+    const struct sl_endpoint *a = sl_endpoint_is_v4(seed) ? local_endpoint(&c->v4, &c->bound_v4)
+                                                          : local_endpoint(&c->v6, &c->bound_v6);
+    const struct sl_endpoint *b = local_endpoint(&c->second, &c->bound_second);
+    const bool is_on_b = sl_endpoint_is_set(a)
+                             ? sl_plane_lookup_between(a, b, seed->ip) == SL_PLANE_SET_B
+                             : sl_endpoint_is_v4(b) == sl_endpoint_is_v4(seed);
     struct sl_endpoint result = *seed;
-    result.plane = e->planes != NULL &&
-                   (seed->plane != 0 ||
-                    prefix_match_score(&config->second, &config->bound_second, seed) > first);
+    result.plane = e->planes != NULL && (seed->plane != 0 || is_on_b);
     return result;
 }
 

@@ -324,6 +324,7 @@ static struct sl_lease_due update_groups(struct sl_engine *e)
     sl_drain_advance(e, &due);
     for (struct sl_group *group = lease->groups; group < lease->groups + lease->config->group_count;
          group++) {
+        sl_group_track_planes(e, group, &due);
         if (group->self == SL_LEASE_NO_CANDIDATE)
             observe_group(e, group, &due);
         else

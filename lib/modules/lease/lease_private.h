@@ -110,6 +110,14 @@ struct sl_voter {
     uint64_t valid_ns[SL_OWNER_GROUPS_MAX];
 };
 
+/* The planes on which a group depends (planes.c). */
+struct sl_group_planes {
+    uint32_t set;
+    bool awaits_reply;      /* written by the engine and read by any thread */
+    uint64_t down_until_ns; /* a standby treats a recovered plane as down until then */
+    uint64_t up_until_ns;   /* the owner treats a failed plane as up until then */
+};
+
 struct sl_group {
     const struct sl_owner_group *config;
     struct sl_group_id id;
@@ -146,6 +154,7 @@ struct sl_group {
     uint8_t handover_step, handover_sends;
     uint8_t handover_to; /* recipients, as a bitmask of candidate indexes */
 
+    struct sl_group_planes planes;
     struct sl_owner_report report;
 };
 
@@ -429,6 +438,10 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
 
 void sl_handover_send(struct sl_engine *e);
 void sl_lease_handle_handover(struct sl_engine *e, uint64_t id, const struct sl_handover *handover);
+
+/* planes.c */
+/* Update the group's SL_OWNER_NO_PLANE blocker. Call it before updating the group. */
+void sl_group_track_planes(struct sl_engine *e, struct sl_group *group, struct sl_lease_due *due);
 
 /* drain.c */
 /*

@@ -37,6 +37,12 @@ typedef bool (*sl_owner_confirm_fn)(void *context, uint32_t group);
  */
 void sl_ownership_require_confirmation(struct sl_engine *engine, sl_owner_confirm_fn is_confirmed);
 
+/*
+ * Make the engine set a group's SL_OWNER_NO_PLANE blocker while any of `planes`, a set of planes
+ * (plane_table.h), is down. Call it before the first step. A single-plane node ignores it.
+ */
+void sl_ownership_set_planes(struct sl_engine *engine, uint32_t group, uint32_t planes);
+
 /* ---- commands (command.h); each returns -ENOTSUP if the node has no `ownership` ---- */
 
 struct sl_owner_blocker {
@@ -109,6 +115,9 @@ uint32_t sl_ownership_voters(const struct sl_engine *engine,
 
 /** Return the group that most recently delayed a drain for lack of a successor, or NULL. */
 const struct sl_owner_group *sl_ownership_drain_blocker(const struct sl_engine *engine);
+
+/* Return true if this node has just started, and a plane of the group is still being tested. */
+bool sl_ownership_awaits_plane(const struct sl_engine *engine, uint32_t group);
 
 /* Return a pointer to the time until which this node may serve the group. Use an acquire load. */
 const uint64_t *sl_ownership_deadline(const struct sl_engine *engine, uint32_t group);

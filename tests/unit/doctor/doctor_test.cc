@@ -18,14 +18,16 @@ constexpr const char *kMemory = "MemAvailable:    4096000 kB\nHugePages_Total:  
                                 "HugePages_Free:       12\nHugePages_Rsvd:        2\n"
                                 "Hugepagesize:       2048 kB\n";
 
-TEST_F(Doctor, SuggestsTrackIpForVipInTwoNodeDualPlaneCluster)
+TEST_F(Doctor, SuggestsTrackIpForVipInSmallDualPlaneCluster)
 {
     const std::string plane = "[port.b]\ndevice = udp\naddress = 10.1.0.2/24\n";
     const std::string group = "[failover]\nvoters = n, m, w\n[vip vip]\ncandidates = n, m\n"
                               "address = 10.0.0.100/24\ninterface = eth0\n";
     configure("udp", plane + group, SL_HAS_NODE);
-    d_->sample_count = 2;
+    d_->sample_count = 3;
     EXPECT_EQ(findings("vip-gateway"), "");
+    d_->sample_count = 2;
+    expect("vip-gateway", "set track_ip in [vip vip]");
     d_->sample_count = 1;
     expect("vip-gateway", "set track_ip in [vip vip]");
     configure("udp", plane + group + "track_ip = 10.0.0.1\n", SL_HAS_NODE);

@@ -9,6 +9,7 @@
 #include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
 #include "lib/api/macros.h"
+#include "lib/api/planes.h"
 #include "lib/base/assert.h"
 #include "ports/os/allocate.h"
 
@@ -119,6 +120,15 @@ static uint64_t fault_since_ns(const struct sim_world *world, const struct sim_b
                    unreachable_since_ns(world, peer_endpoint(world, side)));
 }
 
+/* Return true if a fault may affect plane a, on which the sessions that follow gossip depend. */
+static bool may_lack_plane(const struct sim_world *world, const struct sim_bfd_side *side)
+{
+    const uint32_t unplugged =
+        world->nodes[side->node].unplugged | world->nodes[side->other].unplugged;
+    return world->scenario->planes.count > 0 &&
+           (unplugged != 0 || !sim_network_is_healthy(&world->network));
+}
+
 /* ---- session state changes ---- */
 
 static struct sim_timed_condition make_timed_condition(const struct sim_world *world,
@@ -156,7 +166,8 @@ static void check_false_timeout(struct sim_world *world, const struct sim_bfd_si
     if (world->now_ns < fault_free_since_ns(world, side) + aftermath_ns ||
         (!by_gossip && !peer_endpoint(world, side)->is_up))
         return;
-    if (world->nodes[side->other].has_left || sim_is_revoked(world, side->other))
+    if (world->nodes[side->other].has_left || sim_is_revoked(world, side->other) ||
+        (by_gossip && may_lack_plane(world, side)))
         return;
     sim_metric_add(world, SIM_METRIC_sessions_false_down, 1);
     uint64_t fault_free_ns = world->now_ns - max_u64(side->lost_ns, side->late_ns);
@@ -259,7 +270,8 @@ static void check_gossip_recovery(struct sim_world *world, const struct sim_bfd_
         make_timed_condition(world, side, fault_free_ns,
                              sim_convergence_deadline_ns(world->scenario) + SIM_HOLD_DOWN_NS_MAX);
     if (sim_path_is_healthy(&world->network, side->node, side->other) &&
-        !sim_is_revoked(world, side->node) && !sim_is_revoked(world, side->other))
+        !may_lack_plane(world, side) && !sim_is_revoked(world, side->node) &&
+        !sim_is_revoked(world, side->other))
         sim_check_bfd_recovery(&world->invariants, &wait);
 }
 
@@ -614,12 +626,21 @@ void sim_bfd_refresh_from_gossip(struct sim_node *node)
         struct sim_bfd_side *side = &world->sessions.sides[at];
         uint64_t id = world->directory.entries[side->other].id;
         if (sim_bfd_follows_gossip(side))
-            record_state_change(world, side, sl_engine_member_is_up(node->engine, id), true);
+            record_state_change(
+                world, side,
+                sl_engine_is_peer_reachable(node->engine, id, SL_PLANE_SET_A, side->is_up), true);
     }
 }
 
-void sim_bfd_refresh_all(struct sim_world *world)
+bool sim_bfd_test_paths(struct sim_node *node)
 {
-    for (uint32_t i = 0; world->sessions.speakers != NULL && i < world->scenario->node_count; i++)
-        sim_bfd_refresh_from_gossip(&world->nodes[i]);
+    const struct sim_bfd_side *sides = node->world->sessions.sides;
+    bool is_testing = false;
+    for (uint32_t at = node_bfd_speaker(node)->first; at != SIM_SIDE_NONE; at = sides[at].next) {
+        const uint64_t id = node->world->directory.entries[sides[at].other].id;
+        if (sim_bfd_follows_gossip(&sides[at]) && sl_engine_is_path_untested(node->engine, id, 0))
+            is_testing =
+                sl_command_test_paths(node->engine, sim_node_now_ns(node), &id, sizeof(id)) == 0;
+    }
+    return is_testing;
 }

@@ -74,7 +74,8 @@ void sim_bfd_record_drop(struct sim_world *world, const struct sim_packet *packe
  * event and once per second.
  */
 void sim_bfd_refresh_from_gossip(struct sim_node *node);
-void sim_bfd_refresh_all(struct sim_world *world);
+/* Probe the untested paths of those sessions. Return true if the engine must then run. */
+bool sim_bfd_test_paths(struct sim_node *node);
 
 /* Check the BFD invariants for all sessions. */
 void sim_bfd_check_invariants(struct sim_world *world);

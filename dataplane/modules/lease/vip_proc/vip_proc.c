@@ -23,15 +23,6 @@ bool sl_vip_proc_is_candidate(const struct sl_options *o, uint32_t group)
     return sl_vip_group_has_candidate(&o->leases[group], o->config.name);
 }
 
-bool sl_vip_group_has_candidate(const struct sl_owner_group *g, const char *name)
-{
-    for (uint32_t i = 0; i < g->candidate_count; i++) {
-        if (strcmp(g->candidates[i].name, name) == 0)
-            return true;
-    }
-    return false;
-}
-
 bool sl_vip_proc_manages_group(const struct sl_options *o, uint32_t group)
 {
     const struct sl_options_group *g = &o->groups[group];

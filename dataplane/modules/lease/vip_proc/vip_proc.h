@@ -10,7 +10,7 @@
  * it exits. The process never parses gossip packets. If the daemon hangs or is killed, it removes
  * each VIP at its deadline.
  */
-#include "dataplane/config/options.h"
+#include "dataplane/modules/lease/groups.h"
 #include "lib/api/macros.h"
 
 __BEGIN_DECLS
@@ -73,8 +73,6 @@ struct sl_vip_proc {
     uint64_t *until_ns;
     struct sl_vip_proc_mailbox *mailbox;
 };
-
-bool sl_vip_group_has_candidate(const struct sl_owner_group *group, const char *name);
 
 /* Return true if this node is a candidate for the group. */
 bool sl_vip_proc_is_candidate(const struct sl_options *options, uint32_t group);

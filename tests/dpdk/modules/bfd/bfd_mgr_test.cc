@@ -36,6 +36,7 @@ class BfdMgr : public testing::Test
         snprintf(options.port.device, sizeof(options.port.device), "lo");
         options.port.kind = SL_PORT_AF_PACKET;
         options.v4.set = true;
+        options.v4.prefix_bits = 24;
         options.bfd.interval_ns = 50000000;
         options.bfd.multiplier = 3;
         add(options.bfd.peers, "10.0.0.2 10.0.0.9");
@@ -515,6 +516,8 @@ TEST_F(BfdWithoutIfindex, MultihopSessionUsesPlaneWithGateway)
     options.second.v4.has_gateway = true;
     EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "b");
     options.v4.has_gateway = true;
+    EXPECT_TRUE(is_rejected("10.8.0.9 10.7.0.1", "matches both planes"));
+    options.bfd.plane = SL_PLANE_SET_A;
     EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "a");
 }
 
@@ -555,6 +558,7 @@ TEST_F(BfdMultihop, LongestPrefixSelectsPlane)
 
 TEST_F(BfdMultihop, GossipPeerUsesPacketsUnlessSubnetIdentifiesPlane)
 {
+    options.bfd.plane = SL_PLANE_SET_A;
     const auto uses_gossip = [&](const char *addresses) {
         EXPECT_EQ(request(addresses), "a");
         return session(10).by_gossip;
@@ -617,6 +621,7 @@ TEST_F(BfdWithoutIfindex, AddressOnOtherInterfaceDoesNotRejectReachablePeer)
     EXPECT_EQ(request("10.1.0.9 10.3.0.1"), "a") << "borrowed local address";
     EXPECT_EQ(request("11.0.0.9"), "a") << "in the port's subnet";
     config.path.is_multihop = true;
+    options.v4.has_gateway = true;
     EXPECT_EQ(request("10.8.0.9 10.3.0.1"), "a");
 }
 

@@ -462,9 +462,10 @@ TEST_F(VipFailover, OwnerHandsOverIfFailedPlaneIsConfiguredByAddress)
 {
     net().bash("lab_second_plane");
     second_port = "udp";
-    /* The VIPs are on plane b, which n1 matches by its subnet and n2 by its host address. */
+    /* The VIPs are on plane b, which n1 matches by its subnet and n2 must be told. */
     for (const std::string address : {"10.77.0.1/24", "10.77.0.2/32", "10.77.0.3/24"})
-        add_node("udp", "interface = eth0\n",
+        add_node("udp",
+                 cluster.size() == 1 ? "interface = eth0\nplane = b\n" : "interface = eth0\n",
                  {"--port.device=udp:eth1", "--port.address=", "--port.b.device=udp",
                   "--port.b.address=" + address});
     for (int owner : {1, 2}) {
