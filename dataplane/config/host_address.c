@@ -195,7 +195,7 @@ static void exclude_vips(const struct sl_options *o, bool is_v6, struct sl_own_a
 {
     const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
     for (uint32_t i = 0; i < o->ownership.group_count && found->set; i++) {
-        if (!is_same_address(is_v6 ? &o->groups[i].v6 : &o->groups[i].v4, found))
+        if (sl_group_find_vip(&o->groups[i], is_v6, found->ip) == NULL)
             continue;
         found->set = current->set && get_address_state(o, is_v6) != SL_OWN_MISSING;
         memcpy(found->ip, current->address, sizeof(found->ip));

@@ -51,8 +51,8 @@ static const char *invalid_v4_reason(const uint8_t *address, uint64_t bits)
     return NULL;
 }
 
-static int parse_prefix(int family, const char *text, struct sl_options_family *field, char *errbuf,
-                        size_t errbuf_size)
+int sl_option_parse_prefix(int family, const char *text, struct sl_options_family *field,
+                           char *errbuf, size_t errbuf_size)
 {
     const char *example = family == AF_INET ? "192.0.2.1/24" : "2001:db8::1/64";
     uint64_t max = family == AF_INET ? 32 : 128, bits;
@@ -311,9 +311,9 @@ int sl_option_parse(const struct sl_option *option, const char *text, struct sl_
                    ? 0
                    : sl_port_spec_parse(text, field, errbuf, errbuf_size);
     case SL_OPTION_PREFIX4:
-        return parse_prefix(AF_INET, text, field, errbuf, errbuf_size);
+        return sl_option_parse_prefix(AF_INET, text, field, errbuf, errbuf_size);
     case SL_OPTION_PREFIX6:
-        return parse_prefix(AF_INET6, text, field, errbuf, errbuf_size);
+        return sl_option_parse_prefix(AF_INET6, text, field, errbuf, errbuf_size);
     case SL_OPTION_GATEWAY4:
         return parse_gateway(AF_INET, text, field, errbuf, errbuf_size);
     case SL_OPTION_GATEWAY6:

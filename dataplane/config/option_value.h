@@ -18,6 +18,10 @@ int sl_option_parse(const struct sl_option *option, const char *text, struct sl_
 int sl_option_format_error(char *errbuf, size_t errbuf_size, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* Parse ADDRESS/BITS of the family AF_INET or AF_INET6. Return like sl_option_parse(). */
+int sl_option_parse_prefix(int family, const char *text, struct sl_options_family *field,
+                           char *errbuf, size_t errbuf_size);
+
 /* Return the next word of a comma- or space-separated list, or NULL at the end. */
 const char *sl_option_next_word(const char **text, size_t *length);
 /* Parse one member name, or a list of them, into zeroed buffers. Return like sl_option_parse(). */

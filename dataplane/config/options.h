@@ -89,10 +89,26 @@ struct sl_options_uplinks {
     char names[SL_GROUP_UPLINKS][16];
 };
 
+#define SL_GROUP_VIPS  16                  /* maximum addresses per group */
+#define SL_FAMILY_VIPS SL_OWNER_GROUPS_MAX /* maximum VIPs of one address family in all groups */
+
+struct sl_options_vip {
+    uint8_t address[16]; /* IPv4 uses the first 4 bytes */
+    uint8_t prefix_bits;
+    bool is_v6;
+    char interface[16]; /* from `dev`; validation fills in the group's interface otherwise */
+};
+
+struct sl_options_vips {
+    uint32_t count;
+    struct sl_options_vip all[SL_GROUP_VIPS];
+};
+
 /* Host-side options of a [vip NAME] section. The lease options are in struct sl_owner_group. */
 struct sl_options_group {
-    struct sl_options_family v4, v6; /* the VIPs; both are optional */
-    char interface[16];              /* empty if the VIPs are served on the node's own port */
+    struct sl_options_vips vips;
+    struct sl_options_family track_v4, track_v6; /* only the gateways are used */
+    char interface[16]; /* empty if the VIPs are served on the node's own port */
     struct sl_options_uplinks uplinks;
     uint32_t assign; /* 0 if another program adds the VIPs to the interface */
     char file[108];  /* optional state file */
@@ -106,7 +122,37 @@ struct sl_options_group {
 
 static inline bool sl_group_has_address(const struct sl_options_group *g)
 {
-    return g->v4.set || g->v6.set;
+    return g->vips.count > 0;
+}
+
+/* Return the group's VIP with this address, or its first of the family if `address` is NULL. */
+static inline const struct sl_options_vip *sl_group_find_vip(const struct sl_options_group *g,
+                                                             bool is_v6, const uint8_t *address)
+{
+    for (const struct sl_options_vip *vip = g->vips.all; vip < g->vips.all + g->vips.count; vip++) {
+        if (vip->is_v6 == is_v6 &&
+            (address == NULL || memcmp(vip->address, address, is_v6 ? 16 : 4) == 0))
+            return vip;
+    }
+    return NULL;
+}
+
+static inline bool sl_group_has_tracked_ip(const struct sl_options_group *g)
+{
+    return g->track_v4.has_gateway || g->track_v6.has_gateway;
+}
+
+/* A group's links are its interface, its uplinks, and then the interface of each VIP. */
+static inline uint32_t sl_group_link_count(const struct sl_options_group *g)
+{
+    return g->interface[0] != '\0' ? 1 + g->uplinks.count + g->vips.count : 0;
+}
+
+static inline const char *sl_group_link_name(const struct sl_options_group *g, uint32_t link)
+{
+    if (link > g->uplinks.count)
+        return g->vips.all[link - 1 - g->uplinks.count].interface;
+    return link == 0 ? g->interface : g->uplinks.names[link - 1];
 }
 
 /*

@@ -277,10 +277,13 @@ static struct sl_port_config make_port_config(const struct sl_platform *platform
     config.v4.set = o->v4.set;
     config.v6.set = o->v6.set;
     config.dscp = (uint8_t)o->dscp;
-    _Static_assert(SL_PORT_VIPS_MAX >= SL_OWNER_GROUPS_MAX, "each group may have an IPv6 VIP");
+    _Static_assert(SL_PORT_VIPS_MAX >= SL_FAMILY_VIPS, "the port must hold all IPv6 VIPs");
     for (uint32_t i = 0; i < o->ownership.group_count && o->plane == 0; i++) {
-        if (o->groups[i].v6.set && !sl_group_is_fenced(&o->groups[i]))
-            config.vips6[config.vip6_count++] = o->groups[i].v6.address;
+        const struct sl_options_group *g = &o->groups[i];
+        for (uint32_t n = 0; n < g->vips.count && !sl_group_is_fenced(g); n++) {
+            if (g->vips.all[n].is_v6)
+                config.vips6[config.vip6_count++] = g->vips.all[n].address;
+        }
     }
     return config;
 }

@@ -17,9 +17,8 @@ static bool needs_fence(const struct sl_options *o, const char *link)
         const struct sl_options_group *g = &o->groups[i];
         if (!sl_group_is_fenced(g) || !sl_vip_proc_is_candidate(o, i))
             continue;
-        needs |= strcmp(g->interface, link) == 0;
-        for (uint32_t n = 0; n < g->uplinks.count; n++)
-            needs |= strcmp(g->uplinks.names[n], link) == 0;
+        for (uint32_t n = 0; n < sl_group_link_count(g); n++)
+            needs |= strcmp(sl_group_link_name(g, n), link) == 0;
     }
     return needs;
 }

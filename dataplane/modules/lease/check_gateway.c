@@ -19,6 +19,8 @@ void sl_check_vip_gateway(const struct sl_doctor *d, struct sl_findings *finding
                        "group '%s' will not fail over if its plane goes down while only two "
                        "members are alive; set %s in [vip %s] to a router in that plane, and "
                        "restart the candidates one at a time",
-                       o->leases[i].name, g->v4.set ? "track_ip" : "track_ip6", o->leases[i].name);
+                       o->leases[i].name,
+                       sl_group_find_vip(g, false, NULL) ? "track_ip" : "track_ip6",
+                       o->leases[i].name);
     }
 }

@@ -71,8 +71,11 @@ static void hash_local_settings(struct comparison *c)
             row[1] ^= hash_setting(c, one->name, strlen(one->name), one->priority);
         row[2] = htobe32(g->quorum);
         row[3] = htobe32((uint32_t)(g->preempt_delay_ns / 1000000));
-        row[4] = hash_setting(c, g->address4, sizeof(g->address4), o->groups[i].v4.prefix_bits);
-        row[5] = hash_setting(c, g->address6, sizeof(g->address6), o->groups[i].v6.prefix_bits);
+        for (uint32_t n = 0; n < o->groups[i].vips.count; n++) {
+            const struct sl_options_vip *vip = &o->groups[i].vips.all[n];
+            row[4 + vip->is_v6] ^=
+                hash_setting(c, vip->address, sizeof(vip->address), vip->prefix_bits);
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 /* Parsing and validation of the [failover] and [vip NAME] sections. */
 #include "dataplane/modules/lease/groups.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <string.h>
@@ -62,6 +63,54 @@ static int parse_uplinks(const char *text, void *field, char *errbuf, size_t err
     return 0;
 }
 
+/* Append the entries of a list of "ADDRESS/BITS [dev INTERFACE]". */
+static int parse_vips(int family, const char *text, struct sl_options_vips *vips, char *errbuf,
+                      size_t errbuf_size)
+{
+    struct sl_options_vip *last = NULL;
+    const char *word;
+    size_t length;
+    while ((word = sl_option_next_word(&text, &length)) != NULL) {
+        struct sl_options_family parsed = {.set = false};
+        char copy[2 * INET6_ADDRSTRLEN];
+        snprintf(copy, sizeof(copy), "%.*s", (int)length, word);
+        if (last != NULL && strcmp(copy, "dev") == 0) {
+            word = sl_option_next_word(&text, &length);
+            if (word == NULL || length >= sizeof(last->interface) || memchr(word, '/', length))
+                return sl_option_format_error(errbuf, errbuf_size,
+                                              "expected an interface after 'dev', such as eth1");
+            memcpy(last->interface, word, length);
+            last = NULL;
+            continue;
+        }
+        if (vips->count == SL_GROUP_VIPS)
+            return sl_option_format_error(errbuf, errbuf_size,
+                                          "a group can have at most %d addresses", SL_GROUP_VIPS);
+        if (sl_option_parse_prefix(family, copy, &parsed, errbuf, errbuf_size) != 0)
+            return -EINVAL;
+        last = &vips->all[vips->count++];
+        *last =
+            (struct sl_options_vip){.prefix_bits = parsed.prefix_bits, .is_v6 = family == AF_INET6};
+        memcpy(last->address, parsed.address, sizeof(last->address));
+    }
+    return 0;
+}
+
+static int parse_vips4(const char *text, void *field, char *errbuf, size_t errbuf_size)
+{
+    return parse_vips(AF_INET, text, field, errbuf, errbuf_size);
+}
+
+static int parse_vips6(const char *text, void *field, char *errbuf, size_t errbuf_size)
+{
+    return parse_vips(AF_INET6, text, field, errbuf, errbuf_size);
+}
+
+static bool are_vips_equal(const void *one, const void *other)
+{
+    return memcmp(one, other, sizeof(struct sl_options_vips)) == 0;
+}
+
 static int parse_voters(const char *text, void *field, char *errbuf, size_t errbuf_size)
 {
     struct sl_owner_voters *list = field;
@@ -101,6 +150,8 @@ static bool are_checks_equal(const void *one, const void *other)
 static const struct sl_option_list checks = {parse_checks, are_checks_equal};
 static const struct sl_option_list candidates = {parse_candidates, are_candidates_equal};
 static const struct sl_option_list uplinks = {parse_uplinks, are_uplinks_equal};
+static const struct sl_option_list vips4 = {parse_vips4, are_vips_equal};
+static const struct sl_option_list vips6 = {parse_vips6, are_vips_equal};
 static const struct sl_option_list voters = {parse_voters, are_voters_equal};
 
 /* ---- Option tables ---- */
@@ -134,11 +185,12 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
               "0", NULL,
               "Time that a recovered higher-priority candidate waits before taking the group from "
               "the current owner. Use 0 to disable preemption."),
-    SL_OPTION("vip", "address", PREFIX4, groups[0].v4, 0, 0, NULL, "", NULL,
-              "Virtual IPv4 address. A group without an address only elects an owner, and other "
-              "programs can act on the result."),
-    SL_OPTION("vip", "address6", PREFIX6, groups[0].v6, 0, 0, NULL, "", NULL,
-              "Virtual IPv6 address."),
+    SL_OPTION_OF_LIST("vip", "address", vips4, groups[0].vips, "", NULL,
+                      "Virtual IPv4 addresses, which move together. Write each as ADDRESS/BITS, "
+                      "followed by `dev NAME` if it is not on `interface`. A group without an "
+                      "address only elects an owner, and other programs can act on the result."),
+    SL_OPTION_OF_LIST("vip", "address6", vips6, groups[0].vips, "", NULL,
+                      "Virtual IPv6 addresses; see address."),
     SL_OPTION("vip", "interface", STRING, groups[0].interface, 0, 15, NULL, "", NULL,
               "Kernel interface to add the addresses to. The node releases the group if this "
               "interface loses carrier. If empty, the node's poll-mode port answers ARP, neighbor "
@@ -158,10 +210,10 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
     SL_OPTION("vip", "state_file", STRING, groups[0].file, 0, 107, NULL, "", NULL,
               "File to write the ownership state to: 1 while this node is the owner, and 0 "
               "otherwise. Suitable for keepalived's track_file."),
-    SL_OPTION("vip", "track_ip", GATEWAY4, groups[0].v4, 0, 0, NULL, "", NULL,
+    SL_OPTION("vip", "track_ip", GATEWAY4, groups[0].track_v4, 0, 0, NULL, "", NULL,
               "IPv4 address to ping, typically a gateway. If the owner stops receiving replies, "
               "the group moves to a candidate whose pings still succeed."),
-    SL_OPTION("vip", "track_ip6", GATEWAY6, groups[0].v6, 0, 0, NULL, "", NULL,
+    SL_OPTION("vip", "track_ip6", GATEWAY6, groups[0].track_v6, 0, 0, NULL, "", NULL,
               "IPv6 address to ping; see track_ip."),
     SL_OPTION("vip", "track_interval", DURATION, groups[0].track_interval_ns, 0, UINT64_MAX, NULL,
               "1s", NULL, "Interval between pings to a tracked address, from 50ms to 1h."),
@@ -290,6 +342,7 @@ bool sl_vip_group_has_candidate(const struct sl_owner_group *g, const char *name
 struct check {
     const struct sl_options *options;
     uint32_t group;
+    uint32_t vip_counts[2]; /* IPv4 and IPv6 VIPs checked so far */
     char *errbuf;
     size_t errbuf_size;
 };
@@ -321,55 +374,71 @@ report_group_error(const struct check *c, const char *key, const char *format, .
                                   key, message);
 }
 
-static bool is_same_address(const struct sl_options_family *a, const struct sl_options_family *b)
+static bool is_port_address(const struct sl_options_vip *vip, const struct sl_options_family *v4,
+                            const struct sl_options_family *v6)
 {
-    return a->set && b->set && memcmp(a->address, b->address, sizeof(a->address)) == 0;
+    const struct sl_options_family *own = vip->is_v6 ? v6 : v4;
+    return own->set && memcmp(own->address, vip->address, sizeof(vip->address)) == 0;
 }
 
-static int check_address(const struct check *c, bool is_v6)
+static int check_address(struct check *c, const struct sl_options_vip *vip)
 {
     const struct sl_options *o = c->options;
-    const struct sl_options_group *g = &o->groups[c->group];
-    const struct sl_options_family *family = is_v6 ? &g->v6 : &g->v4;
-    const char *key = is_v6 ? "address6" : "address";
-    if (is_same_address(family, is_v6 ? &o->v6 : &o->v4))
+    const char *key = vip->is_v6 ? "address6" : "address";
+    char text[INET6_ADDRSTRLEN];
+    inet_ntop(vip->is_v6 ? AF_INET6 : AF_INET, vip->address, text, sizeof(text));
+    if (is_port_address(vip, &o->v4, &o->v6) || is_port_address(vip, &o->second.v4, &o->second.v6))
         return report_group_error(
-            c, key, "this is the node's own address; use a separate address for the VIP");
-    for (uint32_t i = 0; i < c->group; i++) {
-        if (is_same_address(family, is_v6 ? &o->groups[i].v6 : &o->groups[i].v4))
-            return report_group_error(c, key, "group '%s' already uses this address",
-                                      o->leases[i].name);
+            c, key, "%s is the node's own address; use a separate address for the VIP", text);
+    for (uint32_t i = 0; i <= c->group; i++) {
+        const struct sl_options_vip *first =
+            sl_group_find_vip(&o->groups[i], vip->is_v6, vip->address);
+        if (first != NULL && first != vip)
+            return report_group_error(c, key, "group '%s' already uses %s", o->leases[i].name,
+                                      text);
     }
+    if (++c->vip_counts[vip->is_v6] > SL_FAMILY_VIPS)
+        return report_group_error(c, key, "a node can have at most %d VIPs of each address family",
+                                  SL_FAMILY_VIPS);
     /* Require /32 on lo, where the kernel would treat every address in the IPv4 subnet as local. */
-    if (family->set && !is_v6 && family->prefix_bits != 32 && strcmp(g->interface, "lo") == 0)
+    if (!vip->is_v6 && vip->prefix_bits != 32 && strcmp(vip->interface, "lo") == 0)
         return report_group_error(c, key, "an address on lo must have a /32 prefix");
     return 0;
 }
 
-static int check_interfaces(const struct check *c)
+static int check_vip_interface(const struct check *c, const char *interface)
 {
     const struct sl_port_spec *port = &c->options->port;
     const struct sl_options_group *g = &c->options->groups[c->group];
-    const bool has_interface = g->interface[0] != '\0';
-    if (!has_interface && g->uplinks.count > 0)
+    const bool needs_kernel = interface[0] != '\0' || port->kind == SL_PORT_UDP || port->is_shared;
+    if (g->interface[0] == '\0' && needs_kernel)
+        return report_group_error(c, "interface",
+                                  "specify the kernel interface for the VIP, such as eth0");
+    if (strcmp(interface, "lo") == 0 && g->uplinks.count == 0)
+        return report_group_error(
+            c, "uplinks",
+            "list the interfaces that receive traffic for the address on lo, such as eth0, eth1");
+    if (port->kind == SL_PORT_AF_XDP && !port->is_shared && strcmp(interface, port->device) == 0)
+        return report_group_error(
+            c, "interface",
+            "AF_XDP diverts all traffic on this interface away from the kernel; "
+            "remove this option or add ',shared' to port.device");
+    return 0;
+}
+
+static int check_addresses(struct check *c)
+{
+    const struct sl_options_group *g = &c->options->groups[c->group];
+    if (g->interface[0] == '\0' && g->uplinks.count > 0)
         return report_group_error(
             c, "uplinks", "this option requires 'interface' to be set, for example to 'lo'");
     if (!g->assign && !sl_group_is_fenced(g))
         return report_group_error(c, "manage_address",
                                   "fencing requires an address and an interface; set both");
-    if (!has_interface && sl_group_has_address(g) && (port->kind == SL_PORT_UDP || port->is_shared))
-        return report_group_error(c, "interface",
-                                  "specify the kernel interface for the VIP, such as eth0");
-    if (sl_group_is_fenced(g) && strcmp(g->interface, "lo") == 0 && g->uplinks.count == 0)
-        return report_group_error(
-            c, "uplinks",
-            "list the interfaces that receive traffic for the address on lo, such as eth0, eth1");
-    if (sl_group_is_fenced(g) && port->kind == SL_PORT_AF_XDP && !port->is_shared &&
-        strcmp(g->interface, port->device) == 0)
-        return report_group_error(
-            c, "interface",
-            "AF_XDP diverts all traffic on this interface away from the kernel; "
-            "remove this option or add ',shared' to port.device");
+    for (const struct sl_options_vip *vip = g->vips.all; vip < g->vips.all + g->vips.count; vip++) {
+        if (check_address(c, vip) != 0 || check_vip_interface(c, vip->interface) != 0)
+            return -EINVAL;
+    }
     return 0;
 }
 
@@ -379,9 +448,14 @@ static uint32_t find_link_plane(const struct sl_plane_table *table,
 {
     if (link[0] == '\0')
         return sl_group_has_address(g) ? SL_PLANE_SET_A : 0;
-    uint32_t planes =
-        sl_plane_lookup(table, link, g->v4.set ? sl_endpoint_v4(g->v4.address, 0).ip : NULL);
-    planes |= sl_plane_lookup(table, link, g->v6.set ? g->v6.address : NULL);
+    uint32_t planes = 0;
+    for (const struct sl_options_vip *vip = g->vips.all; vip < g->vips.all + g->vips.count; vip++) {
+        if (strcmp(vip->interface, link) == 0)
+            planes |=
+                sl_plane_lookup(table, link, sl_options_make_endpoint(vip->address, vip->is_v6).ip);
+    }
+    if (planes == 0)
+        planes = sl_plane_lookup(table, link, NULL);
     const uint32_t matched = planes & SL_PLANE_SET_BOTH;
     return planes == 0 || __builtin_popcount(matched) == 1 ? matched : SL_PLANE_SET_UNSURE;
 }
@@ -390,15 +464,17 @@ static uint32_t find_link_plane(const struct sl_plane_table *table,
 static int select_planes(const struct check *c, struct sl_options_group *g)
 {
     const struct sl_plane_table table = sl_options_plane_table(c->options);
-    if (table.count == 1 || g->v4.has_gateway || g->v6.has_gateway ||
+    if (table.count == 1 || sl_group_has_tracked_ip(g) ||
         !sl_vip_group_has_candidate(&c->options->leases[c->group], c->options->config.name))
         return 0;
     /* Uplinks are redundant, so the group depends only on a plane that all of them are on. */
-    uint32_t shared = g->uplinks.count > 0 ? UINT32_MAX : 0;
+    uint32_t found = g->uplinks.count > 0 ? UINT32_MAX : 0;
     for (uint32_t i = 0; i < g->uplinks.count; i++)
-        shared &= find_link_plane(&table, g, g->uplinks.names[i]);
-    g->planes = g->plane != 0 ? g->plane & SL_PLANE_SET_BOTH
-                              : shared | find_link_plane(&table, g, g->interface);
+        found &= find_link_plane(&table, g, g->uplinks.names[i]);
+    found |= find_link_plane(&table, g, g->interface);
+    for (uint32_t i = 0; i < g->vips.count; i++)
+        found |= find_link_plane(&table, g, g->vips.all[i].interface);
+    g->planes = g->plane != 0 ? g->plane & SL_PLANE_SET_BOTH : found;
     if ((g->planes & SL_PLANE_SET_UNSURE) == 0)
         return 0;
     return report_group_error(c, "plane",
@@ -406,7 +482,7 @@ static int select_planes(const struct check *c, struct sl_options_group *g)
                               "plane to a, b, both, or none");
 }
 
-static int check_group(const struct check *c)
+static int check_group(struct check *c)
 {
     const struct sl_options *o = c->options;
     const struct sl_options_group *g = &o->groups[c->group];
@@ -432,22 +508,25 @@ static int check_group(const struct check *c)
             return report_group_error(c, "state_file", "group '%s' already uses this file",
                                       o->leases[i].name);
     }
-    int error = check_address(c, false);
-    if (error == 0)
-        error = check_address(c, true);
-    return error != 0 ? error : check_interfaces(c);
+    return check_addresses(c);
 }
 
 /*
- * Copy the VIPs into the lease configuration. Voters need them, because two nodes might configure
- * one VIP under different group names.
+ * Give each VIP its interface, and copy the first of each family into the lease configuration.
+ * Voters need those, because two nodes might configure one VIP under different group names.
  */
-static void copy_addresses(struct sl_owner_group *lease, const struct sl_options_group *g)
+static void complete_addresses(struct sl_owner_group *lease, struct sl_options_group *g)
 {
-    if (g->v4.set)
-        memcpy(lease->address4, g->v4.address, sizeof(lease->address4));
-    if (g->v6.set)
-        memcpy(lease->address6, g->v6.address, sizeof(lease->address6));
+    const struct sl_options_vip *v4 = sl_group_find_vip(g, false, NULL);
+    const struct sl_options_vip *v6 = sl_group_find_vip(g, true, NULL);
+    if (v4 != NULL)
+        memcpy(lease->address4, v4->address, sizeof(lease->address4));
+    if (v6 != NULL)
+        memcpy(lease->address6, v6->address, sizeof(lease->address6));
+    for (struct sl_options_vip *vip = g->vips.all; vip < g->vips.all + g->vips.count; vip++) {
+        if (vip->interface[0] == '\0')
+            memcpy(vip->interface, g->interface, sizeof(vip->interface));
+    }
 }
 
 /* Validate the groups against [failover], and link them into options->config. */
@@ -458,7 +537,7 @@ static int check_options(const struct sl_option_check *all)
     char message[256], where[PATH_MAX + 16];
     int error = 0;
     for (; c.group < o->ownership.group_count && error == 0; c.group++) {
-        copy_addresses(&o->leases[c.group], &o->groups[c.group]);
+        complete_addresses(&o->leases[c.group], &o->groups[c.group]);
         error = check_group(&c);
         if (error == 0)
             error = select_planes(&c, &o->groups[c.group]);

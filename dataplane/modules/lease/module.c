@@ -23,11 +23,14 @@ static int check_interfaces(struct sl_daemon *d)
         const struct sl_options_group *g = &o->groups[i];
         if (!sl_vip_proc_is_candidate(o, i))
             continue;
-        if (g->interface[0] != '\0' && if_nametoindex(g->interface) == 0)
+        const char *link = g->interface;
+        for (uint32_t n = 0; n < g->vips.count && if_nametoindex(link) != 0; n++)
+            link = g->vips.all[n].interface;
+        if (link[0] != '\0' && if_nametoindex(link) == 0)
             SL_LOG(SL_LOG_WARNING,
                    "[vip %s]: this node cannot own the group until the host has an interface '%s'; "
                    "see `ip link`",
-                   o->leases[i].name, g->interface);
+                   o->leases[i].name, link);
     }
     return 0;
 }

@@ -173,9 +173,9 @@ static void report_restored_vips(struct sl_owner_mgr *mgr)
         mgr->commands++;
         mgr->restorations[i] = count;
         SL_LOG(SL_LOG_WARNING,
-               "group '%s': its address was removed from %s and has been restored; if this "
+               "group '%s': its address was removed and has been restored; if this "
                "repeats, find the program that removes it",
-               mgr->options->leases[i].name, mgr->options->groups[i].interface);
+               mgr->options->leases[i].name);
     }
 }
 
@@ -233,12 +233,11 @@ static int lock_fence_or_state_file(struct sl_owner_mgr *mgr)
 static void add_port_vips(struct sl_owner_mgr *mgr, uint32_t group)
 {
     const struct sl_options_group *g = &mgr->options->groups[group];
-    for (int is_v6 = 0; is_v6 < 2 && g->interface[0] == '\0'; is_v6++) {
-        const struct sl_options_family *family = is_v6 ? &g->v6 : &g->v4;
-        if (family->set && sl_vip_proc_is_candidate(mgr->options, group))
-            mgr->served.all[mgr->served.count++] = (struct sl_served_address){
-                sl_options_make_endpoint(family->address, is_v6), &mgr->vip_proc.until_ns[group]};
-    }
+    if (sl_group_is_fenced(g) || !sl_vip_proc_is_candidate(mgr->options, group))
+        return;
+    for (const struct sl_options_vip *vip = g->vips.all; vip < g->vips.all + g->vips.count; vip++)
+        mgr->served.all[mgr->served.count++] = (struct sl_served_address){
+            sl_options_make_endpoint(vip->address, vip->is_v6), &mgr->vip_proc.until_ns[group]};
 }
 
 int sl_owner_mgr_open(struct sl_owner_mgr *mgr, struct sl_options *o)
@@ -302,11 +301,15 @@ static bool is_voter(const struct sl_owner_mgr *mgr)
     return found;
 }
 
-static void format_address_with_prefix(char *out, size_t bytes, int family,
-                                       const struct sl_options_family *f)
+static void describe_addresses(const struct sl_options_vips *vips, struct sl_node_owner *out)
 {
-    if (f->set && inet_ntop(family, f->address, out, (socklen_t)bytes) != NULL)
-        snprintf(out + strlen(out), bytes - strlen(out), "/%u", f->prefix_bits);
+    _Static_assert(SL_NODE_ADDRESSES_BYTES >= SL_GROUP_VIPS * (INET6_ADDRSTRLEN + 4),
+                   "the buffer must hold all addresses");
+    char text[INET6_ADDRSTRLEN], *end = out->addresses;
+    for (const struct sl_options_vip *vip = vips->all; vip < vips->all + vips->count; vip++) {
+        inet_ntop(vip->is_v6 ? AF_INET6 : AF_INET, vip->address, text, sizeof(text));
+        end += sprintf(end, "%s%s/%u", vip == vips->all ? "" : " ", text, vip->prefix_bits);
+    }
 }
 
 static void describe_group(const struct sl_owner_mgr *mgr, uint32_t group,
@@ -327,10 +330,7 @@ static void describe_group(const struct sl_owner_mgr *mgr, uint32_t group,
     strcpy(out->name, lease->name);
     if (r->owner < lease->candidate_count)
         strcpy(out->owner, lease->candidates[r->owner].name);
-    format_address_with_prefix(out->address4, sizeof(out->address4), AF_INET,
-                               &mgr->options->groups[group].v4);
-    format_address_with_prefix(out->address6, sizeof(out->address6), AF_INET6,
-                               &mgr->options->groups[group].v6);
+    describe_addresses(&mgr->options->groups[group].vips, out);
     for (uint32_t i = 0; i < lease->candidate_count; i++)
         strcat(strcat(out->candidates, i > 0 ? " " : ""), lease->candidates[i].name);
 }
@@ -418,7 +418,7 @@ static void update_fence_alarm(const struct sl_owner_mgr *mgr)
         }
     }
     const struct sl_options_group *g = &mgr->options->groups[group];
-    const char *link = worst.link == 0 ? g->interface : g->uplinks.names[worst.link - 1];
+    const char *link = sl_group_link_name(g, worst.link);
     if (is_vip_proc_down(mgr))
         sl_alarms_raise(mgr->alarms, SL_ALARM_FENCE_FAILED, "", 0, "restart the node",
                         "the starling-vip process is not running, so this node cannot own groups "
@@ -492,17 +492,17 @@ static void update_eligibility_alarms(const struct sl_owner_mgr *mgr, uint64_t n
 static void report_duplicate_vip(const struct sl_owner_mgr *mgr)
 {
     for (uint32_t i = 0; i < mgr->options->ownership.group_count; i++) {
-        const uint64_t word =
-            __atomic_load_n(&mgr->vip_proc.mailbox->conflicts[i], __ATOMIC_RELAXED);
-        const uint8_t *mac = (const uint8_t *)&word;
-        if (word == 0)
+        const union sl_vip_conflict conflict = {
+            .word = __atomic_load_n(&mgr->vip_proc.mailbox->conflicts[i], __ATOMIC_RELAXED)};
+        const uint8_t *mac = conflict.mac;
+        if (conflict.word == 0)
             continue;
         sl_alarms_raise(
             mgr->alarms, SL_ALARM_DUPLICATE_VIP, "", SL_VIP_PROC_PROBE_NS + SL_VIP_PROC_TICK_NS,
             "locate the other host by its MAC address and remove the VIP from it",
             "another host on %s, %02x:%02x:%02x:%02x:%02x:%02x, responds for the VIP of group '%s'",
-            mgr->options->groups[i].interface, mac[0], mac[1], mac[2], mac[3], mac[4], mac[5],
-            mgr->options->leases[i].name);
+            mgr->options->groups[i].vips.all[conflict.vip].interface, mac[0], mac[1], mac[2],
+            mac[3], mac[4], mac[5], mgr->options->leases[i].name);
         return;
     }
 }

@@ -10,6 +10,7 @@
 #include "lib/modules/lease/ownership.h"
 
 #define SL_NODE_CANDIDATES_BYTES 512 /* SL_OWNER_CANDIDATES_MAX names */
+#define SL_NODE_ADDRESSES_BYTES  800 /* 16 IPv6 addresses with prefix lengths */
 
 /* A group, and its owner as far as this node knows. */
 struct sl_node_owner {
@@ -23,7 +24,7 @@ struct sl_node_owner {
     uint32_t serves;  /* nonzero if this node may serve the group now */
     char name[SL_NAME_BYTES_MAX + 1];
     char owner[SL_NAME_BYTES_MAX + 1];         /* empty if unknown */
-    char address4[24], address6[56];           /* CIDR notation, or empty */
+    char addresses[SL_NODE_ADDRESSES_BYTES];   /* space-separated, in CIDR notation */
     char candidates[SL_NODE_CANDIDATES_BYTES]; /* space-separated names */
 };
 

@@ -7,24 +7,27 @@
 #include "lib/wire/identity.h"
 #include "ports/control/call.h"
 
-static json_t *group_to_json(const struct sl_node_owner *group)
+static json_t *words_to_json(const char *text)
 {
-    json_t *candidates = json_array();
-    for (const char *at = group->candidates; *at != '\0'; at += strspn(at, " ")) {
+    json_t *words = json_array();
+    for (const char *at = text; *at != '\0'; at += strspn(at, " ")) {
         const size_t bytes = strcspn(at, " ");
-        json_array_append_new(candidates, sl_json_from_text_bytes(at, bytes));
+        json_array_append_new(words, sl_json_from_text_bytes(at, bytes));
         at += bytes;
     }
-    return json_pack("{s:o, s:o, s:b, s:s, s:o, s:o, s:b, s:o, s:I, s:I, s:I, s:I, s:I}", "group",
-                     sl_json_from_text(group->name), "owner",
-                     sl_json_from_text_or_null(group->owner), "active", group->serves != 0,
-                     "reason", sl_owner_reason_name(group->reason), "address4",
-                     sl_json_from_text_or_null(group->address4), "address6",
-                     sl_json_from_text_or_null(group->address6), "require_quorum",
-                     group->prefer == SL_QUORUM_REQUIRED, "candidates", candidates, "votes",
-                     (json_int_t)group->votes, "voters", (json_int_t)group->voters, "uptime_ns",
-                     (json_int_t)group->for_ns, "lease_remaining_ns", (json_int_t)group->left_ns,
-                     "changes", (json_int_t)group->changes);
+    return words;
+}
+
+static json_t *group_to_json(const struct sl_node_owner *group)
+{
+    return json_pack(
+        "{s:o, s:o, s:b, s:s, s:o, s:b, s:o, s:I, s:I, s:I, s:I, s:I}", "group",
+        sl_json_from_text(group->name), "owner", sl_json_from_text_or_null(group->owner), "active",
+        group->serves != 0, "reason", sl_owner_reason_name(group->reason), "addresses",
+        words_to_json(group->addresses), "require_quorum", group->prefer == SL_QUORUM_REQUIRED,
+        "candidates", words_to_json(group->candidates), "votes", (json_int_t)group->votes, "voters",
+        (json_int_t)group->voters, "uptime_ns", (json_int_t)group->for_ns, "lease_remaining_ns",
+        (json_int_t)group->left_ns, "changes", (json_int_t)group->changes);
 }
 
 static int handle_vip(struct sl_call *call)

@@ -16,7 +16,7 @@ function row([group, owner, ...cells]) {
 }
 
 function formatCells(entry) {
-  const addresses = [entry.address4, entry.address6].filter(Boolean).join(", ") || "–";
+  const addresses = entry.addresses.join(", ") || "–";
   const localState = entry.active ? `active: ${entry.reason}` : entry.reason;
   return [entry.group, entry.owner, addresses, `${entry.votes} of ${entry.voters}`, localState, String(entry.changes)];
 }

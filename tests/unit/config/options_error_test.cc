@@ -80,8 +80,8 @@ TEST_F(Options, EachVipGroupHasOwnOptionsAndDefaults)
     EXPECT_EQ(c->groups[1].candidates[0].priority, 7u);
     EXPECT_EQ(c->groups[0].quorum, SL_QUORUM_REQUIRED);
     EXPECT_EQ(c->groups[1].quorum, SL_QUORUM_OPTIONAL);
-    EXPECT_FALSE(o_->groups[0].v6.set);
-    EXPECT_TRUE(o_->groups[1].v6.set);
+    EXPECT_EQ(o_->groups[0].vips.count, 0u);
+    EXPECT_TRUE(o_->groups[1].vips.all[0].is_v6);
     EXPECT_EQ(o_->groups[1].track_fall, 3u);
     auto before = std::make_unique<sl_options>(*o_);
     EXPECT_TRUE(sl_groups_are_equal(before.get(), o_.get()));
@@ -113,7 +113,10 @@ TEST_F(Options, VipGroupErrorGivesNameAndLine)
         {"[vip y]\ncandidates = a, a", "FILE:13: [vip y] candidates: group 'y' lists"},
         {"[vip]\ncandidates = a", "FILE:12: [vip] a group needs a name"},
         {"address = 10.0.0.9/24\n[vip y]\ncandidates = a\naddress = 10.0.0.9/8",
-         "FILE:15: [vip y] address: group 'x' already uses this address"},
+         "FILE:15: [vip y] address: group 'x' already uses 10.0.0.9"},
+        {"address = 10.0.0.9/24, 10.0.0.9/8", "FILE:12: [vip x] address: group 'x' already uses"},
+        {"address = 10.0.0.9/24 dev", "FILE:12: [vip x] address = 10.0.0.9/24 dev: expected an in"},
+        {"address = 10.0.0.9/24 dev eth1", "FILE:11: [vip x] interface: specify the kernel"},
     };
     for (const auto &[keys, sentence] : cases)
         EXPECT_EQ(complaint(group + keys + "\n").substr(0, sentence.size()), sentence);
@@ -128,6 +131,20 @@ TEST_F(Options, MoreThanNinetyGroupsAreRefused)
     EXPECT_EQ(load(kMinimalConfig + groups), 0) << last_error();
     EXPECT_EQ(complaint(groups + "[vip more]\ncandidates = a\n"),
               "FILE:190: [vip more] a node can have at most 90 groups");
+}
+
+TEST_F(Options, TooManyVipsInGroupOrNodeAreRefused)
+{
+    std::string groups = kVoters;
+    for (int i = 0; i < 91; i++) {
+        if (i % 16 == 0)
+            groups += "\n[vip g" + std::to_string(i) + "]\ncandidates = a\naddress =";
+        groups += " 10.9.0." + std::to_string(i + 1) + "/24";
+        if (i == 15) {
+            EXPECT_NE(complaint(groups + " 10.8.0.1/24\n").find("at most 16"), std::string::npos);
+        }
+        EXPECT_EQ(load(kMinimalConfig + groups + "\n"), i < 90 ? 0 : -EINVAL) << last_error();
+    }
 }
 
 TEST_F(Options, MissingOptionErrorSuggestsFix)

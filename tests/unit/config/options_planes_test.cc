@@ -63,6 +63,7 @@ TEST_F(SecondPort, VipMatchesPlaneByInterfaceOrSubnetOrRequiresOption)
     const std::string inside = "\naddress = 10.1.0.100/24", outside = "\naddress = 10.9.0.100/32";
     const std::tuple<std::string, std::string, uint32_t> cases[] = {
         {by_name, "eth1" + outside, SL_PLANE_SET_B},
+        {by_name, "eth0" + outside + ", 10.8.0.1/24 dev eth1", SL_PLANE_SET_BOTH},
         {by_name, "eth2" + outside, 0},
         {by_name, "lo\nuplinks = eth1" + outside, SL_PLANE_SET_B},
         {by_name, "lo\nuplinks = eth0, eth1" + outside, 0},

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Duplicate VIP detection. Probes one group at a time with ARP and ND. A socket filter selects the
+ * Duplicate VIP detection. Probes one VIP at a time with ARP or ND. A socket filter selects the
  * replies, and this privileged process reads only the sender's MAC address, never packet data.
  */
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
@@ -45,13 +45,13 @@ int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *proc)
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
         for (uint32_t i = 0; i < proc->options->ownership.group_count; i++) {
             const struct sl_options_group *o = &proc->options->groups[i];
-            const struct sl_options_family *family = is_v6 ? &o->v6 : &o->v4;
-            if (!family->set || !sl_group_is_fenced(o) ||
+            const struct sl_options_vip *vip = sl_group_find_vip(o, is_v6, NULL);
+            if (vip == NULL || !sl_group_is_fenced(o) ||
                 !sl_vip_proc_is_candidate(proc->options, i))
                 continue;
             const int fd =
                 socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, htons(is_v6 ? ETH_P_IPV6 : ETH_P_ARP));
-            if (fd < 0 || !attach_reply_filter(fd, is_v6, family->address))
+            if (fd < 0 || !attach_reply_filter(fd, is_v6, vip->address))
                 return -errno;
             setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &min_bytes, sizeof(min_bytes));
             proc->search.listeners[is_v6] = fd;
@@ -93,42 +93,53 @@ static uint64_t drain_replies(const struct sl_vip_proc_child *proc, bool is_v6, 
     return mac;
 }
 
-static void send_duplicate_vip_probes(struct sl_vip_proc_child *proc,
-                                      const struct sl_vip_proc_group *g)
+static void probe_next_vip(struct sl_vip_proc_child *proc)
 {
-    const bool can_probe = g->serves && g->link_count > 0 && g->links[0]->info.is_ethernet;
-    proc->search.acquisition = can_probe ? g->acquisitions : 0;
-    for (int is_v6 = 0; is_v6 < 2 && can_probe; is_v6++) {
-        const struct sl_options_family *family = is_v6 ? &g->options->v6 : &g->options->v4;
-        if (!family->set)
-            continue;
-        if (!attach_reply_filter(proc->search.listeners[is_v6], is_v6, family->address))
-            proc->search.acquisition = 0;
-        drain_replies(proc, is_v6, 0);
-        sl_vip_link_probe_duplicate(&g->links[0]->info, proc->announcer, is_v6, family->address);
+    proc->search.vip++;
+    while (proc->search.vip >= sl_vip_proc_vip_count(&proc->groups[proc->search.group])) {
+        proc->search.group = (proc->search.group + 1) % SL_OWNER_GROUPS_MAX;
+        proc->search.vip = 0;
     }
+    const struct sl_vip_proc_group *g = &proc->groups[proc->search.group];
+    const struct sl_options_vip *vip = &g->options->vips.all[proc->search.vip];
+    const struct sl_vip_link *link = sl_vip_proc_vip_link(g, proc->search.vip);
+    proc->search.acquisition = 0;
+    if (!g->serves || !link->is_ethernet ||
+        !attach_reply_filter(proc->search.listeners[vip->is_v6], vip->is_v6, vip->address))
+        return;
+    proc->search.acquisition = g->acquisitions;
+    drain_replies(proc, vip->is_v6, 0);
+    sl_vip_link_probe_duplicate(link, proc->announcer, vip->is_v6, vip->address);
+}
+
+/*
+ * Count replies as conflicts only if this node has held the lease since it sent the probe.
+ * Otherwise, they may come from a legitimate owner.
+ */
+static void publish_probe_result(const struct sl_vip_proc_child *proc)
+{
+    const struct sl_vip_proc_group *g = &proc->groups[proc->search.group];
+    const uint32_t vip = proc->search.vip;
+    uint64_t *shared = &proc->node.mailbox->conflicts[proc->search.group];
+    const union sl_vip_conflict previous = {.word = __atomic_load_n(shared, __ATOMIC_RELAXED)};
+    union sl_vip_conflict found = {.word = 0};
+    if (g->serves && proc->search.acquisition != 0 && proc->search.acquisition == g->acquisitions)
+        found.word = drain_replies(proc, g->options->vips.all[vip].is_v6,
+                                   sl_vip_proc_vip_link(g, vip)->index);
+    if (found.word != 0)
+        found.vip = (uint8_t)vip;
+    if (found.word != 0 || previous.vip == vip)
+        __atomic_store_n(shared, found.word, __ATOMIC_RELAXED);
 }
 
 void sl_vip_proc_conflicts_poll(struct sl_vip_proc_child *proc)
 {
-    const uint32_t count = proc->options->ownership.group_count;
-    const struct sl_vip_proc_group *g = &proc->groups[proc->search.group];
+    if (proc->search.vip_count == 0)
+        return;
     if (proc->now_ns >= proc->search.due_ns) {
-        /*
-         * Count replies as conflicts only if this node has held the lease since it sent the probe.
-         * Otherwise they may come from a legitimate owner.
-         */
-        const bool same_lease = g->serves && proc->search.acquisition != 0 &&
-                                proc->search.acquisition == g->acquisitions;
-        uint64_t mac = 0;
-        if (same_lease && g->options->v4.set)
-            mac = drain_replies(proc, false, g->links[0]->info.index);
-        if (same_lease && g->options->v6.set && mac == 0)
-            mac = drain_replies(proc, true, g->links[0]->info.index);
-        __atomic_store_n(&proc->node.mailbox->conflicts[proc->search.group], mac, __ATOMIC_RELAXED);
-        proc->search.group = (proc->search.group + 1) % count;
-        proc->search.due_ns = proc->now_ns + SL_VIP_PROC_PROBE_NS / count;
-        send_duplicate_vip_probes(proc, &proc->groups[proc->search.group]);
+        publish_probe_result(proc);
+        probe_next_vip(proc);
+        proc->search.due_ns = proc->now_ns + SL_VIP_PROC_PROBE_NS / proc->search.vip_count;
     }
     sl_vip_proc_schedule_wakeup(proc, proc->search.due_ns);
 }

@@ -65,7 +65,7 @@ static int reject_existing_address(const struct sl_vip_proc_child *proc, uint32_
 static int add_vips_to_fence(const struct sl_vip_proc_child *proc, uint32_t group)
 {
     const struct sl_vip_proc_group *g = &proc->groups[group];
-    struct sl_link_address addresses[2];
+    struct sl_link_address addresses[SL_GROUP_VIPS];
     const uint32_t count = sl_vip_proc_group_addresses(g, addresses);
     for (uint32_t i = 0; i < count; i++) {
         int error = g->options->assign ? reject_existing_address(proc, group, addresses[i].ip) : 0;
@@ -81,11 +81,11 @@ static int add_vips_to_fence(const struct sl_vip_proc_child *proc, uint32_t grou
 static void init_group(struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g)
 {
     const struct sl_options_group *o = g->options;
-    for (uint32_t i = 0; o->interface[0] != '\0' && i <= o->uplinks.count; i++)
-        g->links[g->link_count++] = sl_vip_proc_links_add(
-            proc, i == 0 ? o->interface : o->uplinks.names[i - 1], sl_group_is_fenced(o));
+    for (uint32_t i = 0; i < sl_group_link_count(o); i++)
+        g->links[g->link_count++] =
+            sl_vip_proc_links_add(proc, sl_group_link_name(o, i), sl_group_is_fenced(o));
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
-        const struct sl_options_family *family = is_v6 ? &o->v6 : &o->v4;
+        const struct sl_options_family *family = is_v6 ? &o->track_v6 : &o->track_v4;
         const struct sl_endpoint gateway = sl_options_make_endpoint(family->gateway, is_v6);
         if (family->has_gateway)
             g->checks[g->check_count++] = sl_vip_proc_add_tracked_ip(proc, g, &gateway);
@@ -100,6 +100,7 @@ int sl_vip_proc_groups_open(struct sl_vip_proc_child *proc)
             continue;
         proc->groups[i].options = &proc->options->groups[i];
         init_group(proc, &proc->groups[i]);
+        proc->search.vip_count += sl_vip_proc_vip_count(&proc->groups[i]);
         error = add_vips_to_fence(proc, i);
     }
     return error;
@@ -164,13 +165,17 @@ static void record_error(const struct sl_vip_proc_child *proc, struct sl_vip_pro
  */
 static bool add_or_remove_vips(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g)
 {
-    struct sl_link_address addresses[2];
+    struct sl_link_address addresses[SL_GROUP_VIPS];
     const uint32_t count = g->options->assign ? sl_vip_proc_group_addresses(g, addresses) : 0;
     bool is_added = false;
-    for (uint32_t i = 0; i < count && addresses[i].link != 0; i++) {
+    for (uint32_t i = 0; i < count; i++) {
+        if (addresses[i].link == 0)
+            continue;
         const int result =
             (g->serves ? sl_address_add : sl_address_remove)(proc->netlink, &addresses[i]);
         record_error(proc, g, SL_VIP_PROC_ADDRESS_REFUSED, result);
+        if (result < 0)
+            g->failed_link = (uint8_t)(1 + g->options->uplinks.count + i);
         is_added |= result > 0;
     }
     g->renew_ns = proc->now_ns + (g->options->assign ? RENEW_NS : ASSIGN_POLL_NS);
@@ -184,7 +189,7 @@ static bool add_or_remove_vips(const struct sl_vip_proc_child *proc, struct sl_v
 static void check_external_addresses(const struct sl_vip_proc_child *proc,
                                      struct sl_vip_proc_group *g)
 {
-    struct sl_link_address addresses[2];
+    struct sl_link_address addresses[SL_GROUP_VIPS];
     const uint32_t count = sl_vip_proc_group_addresses(g, addresses);
     bool is_missing = false;
     for (uint32_t i = 0; i < count; i++)
@@ -203,33 +208,34 @@ static void check_external_addresses(const struct sl_vip_proc_child *proc,
 
 static void announce_vips(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g)
 {
-    struct sl_link_address addresses[2];
+    struct sl_link_address addresses[SL_GROUP_VIPS];
     const uint32_t count = g->options->assign ? sl_vip_proc_group_addresses(g, addresses) : 0;
     for (uint32_t i = 0; i < count; i++)
-        sl_vip_link_announce(&g->links[0]->info, proc->announcer, addresses[i].ip);
+        sl_vip_link_announce(sl_vip_proc_vip_link(g, i), proc->announcer, addresses[i].ip);
     g->announce_ns = proc->now_ns + ANNOUNCE_MS[g->announcements] * 1000000ull;
     g->announcements += g->announcements + 1 < ANNOUNCE_PAUSES;
 }
 
 /*
- * Remove any existing copy of the IPv6 VIP. One added manually while another node owned it has
+ * Remove any existing copy of an IPv6 VIP. One added manually while another node owned it has
  * failed DAD, and stays unusable even if it is replaced.
  */
-static void remove_existing_ipv6_vip(const struct sl_vip_proc_child *proc,
-                                     const struct sl_vip_proc_group *g)
+static void remove_existing_ipv6_vips(const struct sl_vip_proc_child *proc,
+                                      const struct sl_vip_proc_group *g)
 {
-    struct sl_link_address addresses[2];
-    const uint32_t count =
-        g->options->assign && g->options->v6.set ? sl_vip_proc_group_addresses(g, addresses) : 0;
-    if (count > 0)
-        (void)sl_address_remove(proc->netlink, &addresses[count - 1]);
+    struct sl_link_address addresses[SL_GROUP_VIPS];
+    const uint32_t count = g->options->assign ? sl_vip_proc_group_addresses(g, addresses) : 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (g->options->vips.all[i].is_v6)
+            (void)sl_address_remove(proc->netlink, &addresses[i]);
+    }
 }
 
 static void set_group_serving(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g,
                               bool serves)
 {
     if (serves && !g->serves)
-        remove_existing_ipv6_vip(proc, g);
+        remove_existing_ipv6_vips(proc, g);
     g->serves = serves;
     g->missed_ns = proc->now_ns + (ASSIGN_NS << g->doublings);
     g->announcements = 0;
@@ -315,12 +321,18 @@ uint32_t sl_vip_proc_groups_poll(struct sl_vip_proc_child *proc, bool may_add)
 
 /* ---- Conditions that prevent this node from owning a group ---- */
 
+/* One uplink is enough, but all other links must have carrier. */
 static bool has_carrier(const struct sl_vip_proc_group *g)
 {
-    bool has_uplink = g->link_count <= 1;
-    for (uint32_t i = 1; i < g->link_count; i++)
-        has_uplink |= g->links[i]->info.has_carrier;
-    return has_uplink && (g->link_count == 0 || g->links[0]->info.has_carrier);
+    const uint32_t uplinks = g->options->uplinks.count;
+    bool has_uplink = uplinks == 0;
+    for (uint32_t i = 0; i < g->link_count; i++) {
+        if (i >= 1 && i <= uplinks)
+            has_uplink |= g->links[i]->info.has_carrier;
+        else if (!g->links[i]->info.has_carrier)
+            return false;
+    }
+    return has_uplink;
 }
 
 union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *proc,
@@ -330,6 +342,7 @@ union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *
     if (proc->now_ns < g->held_ns) {
         state.problem = (uint8_t)g->problem;
         state.error = (uint16_t)g->error;
+        state.link = g->failed_link;
     }
     for (uint32_t i = 0; i < g->link_count && sl_group_is_fenced(g->options); i++) {
         if (g->links[i]->problem <= state.problem)

@@ -70,11 +70,13 @@ static void handle_link_change(struct sl_vip_proc_child *proc, struct sl_vip_pro
 {
     bool gets_v4 = false;
     for (struct sl_vip_proc_group *g = proc->groups; g < proc->groups + SL_OWNER_GROUPS_MAX; g++) {
-        if (g->links[0] != link)
-            continue;
-        gets_v4 |= g->options->assign && g->options->v4.set;
-        g->renew_ns = g->announce_ns = 0;
-        g->announcements = 0;
+        for (uint32_t i = 0; i < sl_vip_proc_vip_count(g); i++) {
+            if (sl_vip_proc_vip_link(g, i) != &link->info)
+                continue;
+            gets_v4 |= g->options->assign && !g->options->vips.all[i].is_v6;
+            g->renew_ns = g->announce_ns = 0;
+            g->announcements = 0;
+        }
     }
     if (!gets_v4 || !link->info.is_ethernet)
         return;
@@ -173,18 +175,24 @@ struct event_batch {
      * IPv4 VIPs in whose subnet the host has just gained a secondary address, which should become
      * the primary address instead. Unused entries have link 0.
      */
-    struct sl_link_address vips_to_demote[SL_OWNER_GROUPS_MAX];
+    struct sl_link_address vips_to_demote[SL_FAMILY_VIPS];
 };
 
 static void handle_new_address(struct event_batch *event_batch, const struct nlmsghdr *message)
 {
+    struct sl_link_address *entry = event_batch->vips_to_demote; /* one for each IPv4 VIP */
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
         const struct sl_vip_proc_group *g = &event_batch->process->groups[i];
-        struct sl_link_address vips[2];
-        if (sl_vip_proc_group_addresses(g, vips) > 0 && g->options->v4.set &&
-            sl_address_is_foreign_secondary(message, &vips[0])) {
-            event_batch->vips_to_demote[i] = vips[0];
-            return; /* one group per subnet is enough */
+        struct sl_link_address vips[SL_GROUP_VIPS];
+        const uint32_t count = sl_vip_proc_group_addresses(g, vips);
+        for (uint32_t n = 0; n < count; n++) {
+            if (g->options->vips.all[n].is_v6)
+                continue;
+            if (sl_address_is_foreign_secondary(message, &vips[n])) {
+                *entry = vips[n];
+                return; /* one VIP per subnet is enough */
+            }
+            entry++;
         }
     }
 }
@@ -212,7 +220,7 @@ void sl_vip_proc_links_read_events(struct sl_vip_proc_child *proc)
     struct event_batch event_batch = {.process = proc};
     const int error =
         sl_netlink_read_notifications(proc->events, handle_netlink_event, &event_batch);
-    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
+    for (uint32_t i = 0; i < SL_FAMILY_VIPS; i++) {
         if (event_batch.vips_to_demote[i].link != 0 &&
             sl_address_remove_primary_vips(proc->netlink, &event_batch.vips_to_demote[i]))
             schedule_vip_renewal(proc, 0);

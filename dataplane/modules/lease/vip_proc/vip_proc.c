@@ -26,8 +26,8 @@ bool sl_vip_proc_is_candidate(const struct sl_options *o, uint32_t group)
 bool sl_vip_proc_manages_group(const struct sl_options *o, uint32_t group)
 {
     const struct sl_options_group *g = &o->groups[group];
-    return sl_vip_proc_is_candidate(o, group) && (g->interface[0] != '\0' || g->file[0] != '\0' ||
-                                                  g->v4.has_gateway || g->v6.has_gateway);
+    return sl_vip_proc_is_candidate(o, group) &&
+           (g->interface[0] != '\0' || g->file[0] != '\0' || sl_group_has_tracked_ip(g));
 }
 
 bool sl_vip_proc_needs_fence(const struct sl_options *o)
@@ -46,16 +46,15 @@ uint32_t sl_vip_proc_fence_mark(const struct sl_options *o)
 }
 
 uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g,
-                                     struct sl_link_address out[2])
+                                     struct sl_link_address out[SL_GROUP_VIPS])
 {
-    uint32_t count = 0;
-    for (int is_v6 = 0; is_v6 < 2 && g->link_count > 0; is_v6++) {
-        const struct sl_options_family *family = is_v6 ? &g->options->v6 : &g->options->v4;
-        const struct sl_endpoint at = sl_options_make_endpoint(family->address, is_v6);
-        out[count] = (struct sl_link_address){.prefix_bits = family->prefix_bits,
-                                              .link = g->links[0]->info.index};
-        memcpy(out[count].ip, at.ip, sizeof(at.ip));
-        count += family->set;
+    const uint32_t count = sl_vip_proc_vip_count(g);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sl_options_vip *vip = &g->options->vips.all[i];
+        const struct sl_endpoint at = sl_options_make_endpoint(vip->address, vip->is_v6);
+        out[i] = (struct sl_link_address){.prefix_bits = vip->prefix_bits,
+                                          .link = sl_vip_proc_vip_link(g, i)->index};
+        memcpy(out[i].ip, at.ip, sizeof(at.ip));
     }
     return count;
 }

@@ -38,7 +38,16 @@ union sl_vip_proc_state {
         uint32_t blockers; /* bitmask of reasons why this node should not own the group */
         uint16_t error;    /* the problem's errno, or 0 */
         uint8_t problem;   /* enum sl_vip_proc_problem */
-        uint8_t link;      /* affected link: 0 for `interface`, or 1 and up for the uplinks */
+        uint8_t link;      /* affected link, as in sl_group_link_name() */
+    };
+};
+
+/* Another host that responds for a VIP. */
+union sl_vip_conflict {
+    uint64_t word; /* all fields as one value, for atomic access */
+    struct {
+        uint8_t mac[6];
+        uint8_t vip; /* index in the group's VIPs */
     };
 };
 
@@ -51,7 +60,7 @@ struct sl_vip_proc_mailbox {
      * Per group, the value of `acquisitions` for which the VIPs and state file are in place, or 0.
      */
     uint64_t confirmed[SL_OWNER_GROUPS_MAX];
-    uint64_t conflicts[SL_OWNER_GROUPS_MAX];    /* MAC address of a conflicting host, or 0 */
+    uint64_t conflicts[SL_OWNER_GROUPS_MAX];    /* a union sl_vip_conflict, or 0 */
     uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* times that a removed VIP was restored */
     /*
      * Per group, true if a track_ip address has missed enough pings for an owner to give up the

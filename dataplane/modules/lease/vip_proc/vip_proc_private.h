@@ -15,9 +15,9 @@
 #include "ports/modules/lease/fence/fence.h"
 #include "ports/os/process.h"
 
-#define SL_VIP_PROC_GROUP_LINKS  (1 + SL_GROUP_UPLINKS)
+#define SL_VIP_PROC_GROUP_LINKS  (1 + SL_GROUP_UPLINKS + SL_GROUP_VIPS)
 #define SL_VIP_PROC_GROUP_CHECKS 2 /* one tracked address per family */
-#define SL_VIP_PROC_LINKS_MAX    (SL_OWNER_GROUPS_MAX * SL_VIP_PROC_GROUP_LINKS)
+#define SL_VIP_PROC_LINKS_MAX    (SL_OWNER_GROUPS_MAX * (1 + SL_GROUP_UPLINKS) + 2 * SL_FAMILY_VIPS)
 #define SL_VIP_PROC_CHECKS_MAX   (SL_OWNER_GROUPS_MAX * SL_VIP_PROC_GROUP_CHECKS)
 
 struct sl_vip_proc_link {
@@ -48,7 +48,7 @@ struct sl_vip_proc_check {
 struct sl_vip_proc_group {
     const struct sl_options_group *options; /* NULL if the group does not use this process */
     uint32_t link_count, check_count;
-    /* The interface that carries the VIPs, followed by the group's uplinks. */
+    /* In the order of sl_group_link_name(). A link can appear several times. */
     struct sl_vip_proc_link *links[SL_VIP_PROC_GROUP_LINKS];
     struct sl_vip_proc_check *checks[SL_VIP_PROC_GROUP_CHECKS];
     bool serves;
@@ -60,6 +60,7 @@ struct sl_vip_proc_group {
     uint64_t unassigned_ns; /* ownership is blocked until then, because the VIPs did not appear */
     uint32_t doublings;     /* backoff exponent for ASSIGN_NS */
     enum sl_vip_proc_problem problem; /* last address or state file error */
+    uint8_t failed_link;              /* link of the last address error */
     int error;
     uint64_t held_ns; /* the problem is reported until this time */
 };
@@ -72,8 +73,9 @@ struct sl_vip_proc_child {
     uint64_t now_ns;
     uint64_t next_ns; /* earliest wakeup requested during this iteration */
     struct {
-        int listeners[2]; /* sockets for ARP and ND replies to duplicate VIP probes */
-        uint32_t group;
+        int listeners[2];    /* sockets for ARP and ND replies to duplicate VIP probes */
+        uint32_t group, vip; /* the VIP that was probed last */
+        uint32_t vip_count;  /* number of VIPs to probe in all groups */
         /* The group's lease acquisition count at the last probe, or 0 if no probe was sent. */
         uint64_t acquisition;
         uint64_t due_ns;
@@ -90,12 +92,24 @@ static inline void sl_vip_proc_schedule_wakeup(struct sl_vip_proc_child *proc, u
         proc->next_ns = at_ns;
 }
 
+/* Return the number of VIPs that the group has on kernel interfaces of this node. */
+static inline uint32_t sl_vip_proc_vip_count(const struct sl_vip_proc_group *g)
+{
+    return g->link_count > 0 ? g->options->vips.count : 0;
+}
+
+static inline const struct sl_vip_link *sl_vip_proc_vip_link(const struct sl_vip_proc_group *g,
+                                                             uint32_t vip)
+{
+    return &g->links[1 + g->options->uplinks.count + vip]->info;
+}
+
 /* vip_proc.c */
 void sl_vip_proc_wake_peer(const struct sl_vip_proc *vip_proc);
 int sl_vip_proc_log_fence_error(int error); /* logs and returns `error` */
-/* Store the group's kernel VIPs in `out`, IPv4 first, and return their number. */
+/* Store the group's kernel VIPs in `out`, and return their number. */
 uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g,
-                                     struct sl_link_address out[2]);
+                                     struct sl_link_address out[SL_GROUP_VIPS]);
 
 /* Entry point of the process. `deadlines` is the fence's BPF map, or -1 if there is no fence. */
 void sl_vip_proc_run(const struct sl_vip_proc *node, const struct sl_options *options,

@@ -36,9 +36,9 @@ static const char *describe_error(int error)
 
 /* ---- Listing groups ---- */
 
-static void add_candidates(struct sl_cli_table *table, const json_t *names)
+static void add_list(struct sl_cli_table *table, const json_t *names)
 {
-    char text[SL_NODE_CANDIDATES_BYTES] = "";
+    char text[SL_NODE_ADDRESSES_BYTES] = "-";
     for (size_t i = 0, at = 0; at < sizeof(text) && json_is_string(json_array_get(names, i)); i++)
         at += (size_t)snprintf(text + at, sizeof(text) - at, "%s%s", i > 0 ? " " : "",
                                json_string_value(json_array_get(names, i)));
@@ -47,15 +47,13 @@ static void add_candidates(struct sl_cli_table *table, const json_t *names)
 
 static void add_row(struct sl_cli_table *table, const json_t *group)
 {
-    const char *v4 = sl_json_get_text(group, "address4"), *v6 = sl_json_get_text(group, "address6");
     const bool has_owner = sl_json_has_field(group, "owner");
     char age[32], left[32] = "-";
     sl_text_format_duration(age, sizeof(age), sl_json_get_u64(group, "uptime_ns"));
     if (sl_json_get_u64(group, "lease_remaining_ns") != 0)
         sl_text_format_duration(left, sizeof(left), sl_json_get_u64(group, "lease_remaining_ns"));
     sl_cli_table_add_field(table, group, "group");
-    sl_cli_table_add(table, NULL, "%s%s%s", v4, v4[0] && v6[0] ? " " : "",
-                     v4[0] || v6[0] ? v6 : "-");
+    add_list(table, json_object_get(group, "addresses"));
     sl_cli_table_add(table, sl_text_ansi_color(has_owner ? SL_TEXT_GREEN : SL_TEXT_RED), "%s",
                      has_owner ? sl_json_get_text(group, "owner") : "-");
     sl_cli_table_add(table, NULL, "%s", age);
@@ -64,7 +62,7 @@ static void add_row(struct sl_cli_table *table, const json_t *group)
                      sl_json_get_u64(group, "voters"));
     sl_cli_table_add(table, NULL, "%s%s", sl_json_get_bool(group, "active") ? "active: " : "",
                      sl_json_get_text(group, "reason"));
-    add_candidates(table, json_object_get(group, "candidates"));
+    add_list(table, json_object_get(group, "candidates"));
 }
 
 static int show_groups(struct sl_cli *cli)

@@ -222,7 +222,7 @@ TEST_F(VipFailover, OwnerRestoresVipAfterInterfaceChanges)
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
 
     EXPECT_EQ(on(1, "sh -c 'ip -6 address flush dev eth0 scope global 2>&1; :'"), "");
-    EXPECT_TRUE(cluster[0]->logs("its address was removed from eth0 and has been restored"));
+    EXPECT_TRUE(cluster[0]->logs("its address was removed and has been restored"));
     EXPECT_TRUE(await("the event vip-acquired comes again", [&] {
         return std::regex_search(cluster[0]->run_cli({"events"})->out(),
                                  std::regex("vip-acquired((?!vip-released)[^])*vip-acquired"));
@@ -446,6 +446,33 @@ TEST_F(VipFailover, OwnerHandsOverIfUnmanagedVipIsRemoved)
     EXPECT_TRUE(cluster[0]->await_output({"events"}, "vip  not-assigned"));
     EXPECT_TRUE(serves(2));
     EXPECT_TRUE(cluster[0]->await_output({"vip"}, "standby"));
+}
+
+TEST_F(VipFailover, AddressesOnSeveralInterfacesMoveAndAreFencedTogether)
+{
+    net().bash("lab_second_plane");
+    on(CLIENT, "ip address add 10.79.0.4/24 dev eth1");
+    group.insert(group.find("\naddress6"), ", 10.77.0.99/24, 10.79.0.100/24 dev eth1");
+    const auto serves_all = [&](int host) {
+        return serves(host) && await("the other addresses follow", [&] {
+                   const std::string entry =
+                       on(CLIENT,
+                          "sh -c 'ping -c 1 -W 0.2 10.79.0.100 && ip neigh show 10.79.0.100; :'");
+                   return responding_host("10.77.0.99") == host &&
+                          entry.find(":0" + std::to_string(host) + " ") != std::string::npos;
+               });
+    };
+    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
+    EXPECT_TRUE(serves_all(1));
+    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "10.77.0.99/24 10.79.0.100/24 fd77::100/64"));
+    net().bash("ip -n ${LAB}sw link set q1 down");
+    EXPECT_TRUE(serves_all(2));
+    EXPECT_TRUE(await("n1 removes the addresses", [&] { return !has_address(1); }));
+    net().bash("ip -n ${LAB}sw link set q1 up");
+    on(1, "ip address add 10.79.0.100/24 dev eth1");
+    EXPECT_EQ(on(1, "sh -c 'ping -c 1 -W 0.2 10.79.0.4 >/dev/null || echo fenced'"), "fenced\n");
+    on(3, "ip address add 10.79.0.100/24 dev eth1");
+    EXPECT_TRUE(cluster[1]->await_output({"--json", "info"}, "another host on eth1"));
 }
 
 TEST_F(VipFailover, OwnerHandsOverIfPlaneOfVipFails)
