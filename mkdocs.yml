@@ -50,6 +50,7 @@ nav:
           - Migrate from keepalived: from-keepalived.md
           - BFD and fast probes: bfd.md
           - Dual-plane networks: dual-plane.md
+          - DPDK tutorial: dpdk.md
           - Dedicated NICs: nics.md
       - Integrate:
           - State and events: state-and-events.md

@@ -58,6 +58,7 @@ ports_sources = files(
   'device/port_read.c',
   'device/port_ring.c',
   'device/port_sampler.c',
+  'device/xstats.c',
   'device/port_udp.c',
   'device/rx_filter.c',
   'device/share.c',

@@ -40,8 +40,8 @@ static const struct sl_option core_options[] = {
     SL_OPTION("port", "device", PORT, port, 0, 0, NULL, "udp", NULL,
               "Packet I/O backend and device. `udp` uses unprivileged kernel sockets on the host's "
               "address, and `udp:IF` uses the address of interface IF. The poll-mode devices are "
-              "pci:0000:3b:00.0, af_packet:IF, af_xdp:IF[,shared], memif:SOCKET[,role=server], and "
-              "ring."),
+              "pci:0000:3b:00.0, af_packet:IF, af_xdp:IF[,shared], memif:SOCKET[,role=server], "
+              "ring, and vdev:NAME[,DEVARGS] for any other DPDK virtual device."),
     SL_OPTION(
         "port", "address", PREFIX4, v4, 0, 0, NULL, "", NULL,
         "IPv4 address and prefix length. With the `udp` device, the address must be one of the "
@@ -178,15 +178,18 @@ static const struct sl_option core_options[] = {
               "are free."),
     SL_OPTION("eal", "memory", MEMORY, memory_mb, 64, 1u << 20, NULL, "256MiB", NULL,
               "Amount of packet memory, rounded down to a whole MiB."),
+    SL_OPTION("eal", "args", STRING, eal_args, 0, 511, NULL, "", NULL,
+              "Additional EAL arguments, separated by spaces, such as --iova-mode=va. Select CPUs "
+              "with workers.cpus instead."),
     SL_OPTION("eal", "telemetry", CHOICE, telemetry, 0, 0, "no|yes", "no", NULL,
               "Expose information about the node, its port, and the cluster's members to "
               "dpdk-telemetry.py, under /starling/."),
-    SL_OPTION("workers", "count", NUMBER, workers, 0, SL_WORKERS_MAX - 1, NULL, "0", NULL,
-              "Number of cores dedicated to packet processing. With 0, a single core processes "
-              "packets and runs the protocol engine."),
+    SL_OPTION("workers", "count", NUMBER, workers, 1, SL_WORKERS_MAX, NULL, "1", NULL,
+              "Number of packet-processing threads. Each has its own RX queue, TX queue, and UDP "
+              "port. Worker 0 also runs the protocol engine."),
     SL_OPTION("workers", "cpus", CPUS, cpus, 0, 0, NULL, "", NULL,
-              "CPUs to pin threads to, such as 2,4-7. List the engine's CPU first, then one per "
-              "worker. By default, any CPU can be used."),
+              "CPUs to pin the workers to, such as 2,4-7: one per worker, starting with worker 0. "
+              "By default, any CPU can be used."),
     SL_OPTION("workers", "idle", CHOICE, idle, 0, 0, "adaptive|busy", "adaptive", NULL,
               "Whether an idle core sleeps briefly (adaptive) or keeps polling (busy)."),
     SL_OPTION("log", "level", CHOICE, log_level, 0, 0, "error|warning|notice|info|debug", "notice",

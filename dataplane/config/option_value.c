@@ -193,7 +193,7 @@ static int add_cpus(struct sl_options *options, uint64_t first, uint64_t last)
             if (options->cpus[i] == cpu)
                 return -EINVAL;
         }
-        if (options->cpu_count == SL_WORKERS_MAX + 1)
+        if (options->cpu_count == SL_WORKERS_MAX)
             return -EINVAL;
         options->cpus[options->cpu_count++] = (uint16_t)cpu;
     }
@@ -218,8 +218,7 @@ static int parse_cpus(const char *text, struct sl_options *options, char *errbuf
             add_cpus(options, first, last) != 0)
             return sl_option_format_error(
                 errbuf, errbuf_size,
-                "expected up to %d distinct CPU numbers below 1024, such as 2,4-7",
-                SL_WORKERS_MAX + 1);
+                "expected up to %d distinct CPU numbers below 1024, such as 2,4-7", SL_WORKERS_MAX);
     }
     return 0;
 }

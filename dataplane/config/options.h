@@ -23,7 +23,7 @@
 __BEGIN_DECLS
 
 #define SL_OPTIONS_FILE        "/etc/starling/starlingd.conf" /* read if --config is not given */
-#define SL_OPTIONS_KEYS        104                            /* upper bound on sl_option_count() */
+#define SL_OPTIONS_KEYS        112                            /* upper bound on sl_option_count() */
 #define SL_OPTIONS_ERRBUF_SIZE 512 /* size of an error message buffer, in bytes */
 
 enum sl_huge {
@@ -203,9 +203,10 @@ struct sl_options {
     uint32_t hook_events;         /* enum sl_hook_events */
     uint32_t huge;                /* enum sl_huge */
     uint32_t memory_mb;
-    uint32_t workers;   /* packet cores in addition to the engine core; may be 0 */
-    uint32_t cpu_count; /* entries in `cpus`: workers + 1, or 0 if threads are not pinned */
-    uint16_t cpus[SL_WORKERS_MAX + 1];
+    char eal_args[512]; /* see eal_args.h */
+    uint32_t workers;   /* packet cores, including worker 0, which runs the engine */
+    uint32_t cpu_count; /* entries in `cpus`: one per worker, or 0 if threads are not pinned */
+    uint16_t cpus[SL_WORKERS_MAX];
     uint32_t idle;                        /* enum sl_idle */
     struct sl_fastprobe_config fastprobe; /* used by `config` if fast probing is enabled */
     uint32_t log_level;                   /* enum sl_log_level */

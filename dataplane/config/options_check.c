@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "dataplane/config/config_module.h"
+#include "dataplane/config/eal_args.h"
 #include "dataplane/config/host_address.h"
 #include "dataplane/config/option_table.h"
 #include "lib/api/macros.h"
@@ -168,16 +169,20 @@ static int check_port(const struct sl_option_check *c)
             "a shared device does not support VLAN tags; specify the VLAN "
             "interface, such as %s.%u, in port.device",
             o->port.device, o->vlan);
-    if (o->udp_port + o->workers + o->ecmp_ports > UINT16_MAX)
+    const uint32_t udp_port_max = UINT16_MAX + 1 - o->workers - o->ecmp_ports;
+    if (o->udp_port > udp_port_max)
+        return sl_option_report_invalid(c, "port", "udp_port",
+                                        "the UDP port range for workers.count = %u and ecmp_ports "
+                                        "exceeds 65535; use at most %u",
+                                        o->workers, udp_port_max);
+    if (o->cpu_count != 0 && o->cpu_count != o->workers)
         return sl_option_report_invalid(
-            c, "port", "udp_port",
-            "the UDP port range for the engine, %u workers, and ecmp_ports "
-            "exceeds 65535; use at most %u",
-            o->workers, UINT16_MAX - o->workers - o->ecmp_ports);
-    if (o->cpu_count != 0 && o->cpu_count != o->workers + 1)
-        return sl_option_report_invalid(c, "workers", "cpus",
-                                        "%u CPUs are listed, but the engine and %u workers need %u",
-                                        o->cpu_count, o->workers, o->workers + 1);
+            c, "workers", "cpus",
+            "the list has length %u, but workers.count is %u; list one CPU per worker",
+            o->cpu_count, o->workers);
+    char reason[SL_OPTIONS_ERRBUF_SIZE];
+    if (sl_eal_args_check(o->eal_args, reason, sizeof(reason)) != 0)
+        return sl_option_report_invalid(c, "eal", "args", "%s", reason);
     return 0;
 }
 

@@ -237,11 +237,18 @@ static int store_value(struct loader *loader, int row, const char *value, uint32
     return 0;
 }
 
-/* Return true if the entry names a program that runs outside the sandbox. */
+/*
+ * Return true if the entry can run code outside the sandbox. EAL arguments can load a library, and
+ * the devargs of some vdevs run a command.
+ */
 static bool runs_program(const struct sl_config_entry *entry)
 {
-    return entry->key != NULL && entry->value[0] != '\0' &&
-           (strcmp(entry->key, "command") == 0 || strcmp(entry->key, "program") == 0);
+    if (entry->key == NULL || entry->value[0] == '\0')
+        return false;
+    if (strcmp(entry->key, "device") == 0)
+        return strncmp(entry->value, "vdev:", strlen("vdev:")) == 0;
+    return strcmp(entry->key, "command") == 0 || strcmp(entry->key, "program") == 0 ||
+           strcmp(entry->key, "args") == 0;
 }
 
 static int handle_entry(void *argument, const struct sl_config_entry *entry, char *errbuf,

@@ -200,6 +200,7 @@ static void process_burst_during_address_conflict(struct sl_receiver *r, struct 
 void sl_receiver_process(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
                          uint64_t now_ns)
 {
+    sl_counter_add(&r->received_packets, n);
     if (unlikely(sl_neighbors_address_state(r->neighbors) == SL_ADDRESS_DUPLICATE)) {
         process_burst_during_address_conflict(r, packets, n);
     } else if (n > 0) {

@@ -30,7 +30,8 @@ struct sl_receiver {
     struct sl_transmitter *transmitter;
     struct sl_lane *lane;
     struct sl_counters *counters;
-    struct sl_input *spare; /* next input buffer to fill; never NULL while running */
+    struct sl_input *spare;    /* next input buffer to fill; never NULL while running */
+    uint64_t received_packets; /* any thread may read it, with relaxed atomics */
     uint16_t ethdev_id;
     uint16_t queue;
     struct sl_predicted predicted;

@@ -51,6 +51,7 @@ void sl_transmitter_flush(struct sl_transmitter *t)
             rte_pause();
         sent = (uint16_t)(sent + transmit_burst(t, t->packets + sent, (uint16_t)(t->count - sent)));
     }
+    sl_counter_add(&t->sent_packets, sent);
     t->count = (uint16_t)(t->count - sent);
     t->backed_up = t->count > 0;
     if (t->backed_up)

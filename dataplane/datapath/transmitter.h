@@ -20,6 +20,8 @@ struct sl_transmitter {
     /* Replaces rte_eth_tx_burst(); may be NULL. */
     uint16_t (*transmit)(void *context, uint16_t queue, struct rte_mbuf **packets, uint16_t count);
     void *context;
+    /* Packets that the queue accepted. Kept when the port is reopened; any thread may read it. */
+    uint64_t sent_packets;
     uint16_t ethdev_id;
     uint16_t queue;
     bool prepare;   /* checksum offload requires rte_eth_tx_prepare() */

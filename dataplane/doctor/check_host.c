@@ -356,7 +356,7 @@ void sl_check_governor(const struct sl_doctor *d, struct sl_findings *findings)
 
 void sl_check_cipher(const struct sl_doctor *d, struct sl_findings *findings)
 {
-    if (d->options.workers > 0 && d->options.security != SL_SECURITY_OFF &&
+    if (d->options.workers > 1 && d->options.security != SL_SECURITY_OFF &&
         sl_aead_has_thread_contention())
         sl_finding_add(findings, SL_LOG_NOTICE,
                        "intel-ipsec-mb is older than 1.4, so AES-GCM encryption takes about twice "

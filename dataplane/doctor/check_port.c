@@ -27,10 +27,10 @@ void sl_check_port(const struct sl_doctor *d, struct sl_findings *findings)
     if (sl_port_spec_check(&d->options.port, errbuf, sizeof(errbuf)) != 0)
         sl_finding_add(findings, SL_LOG_ERROR, "%s", errbuf);
     if (d->options.port.kind == SL_PORT_AF_XDP &&
-        sl_interface_has_unpolled_queues(d->options.port.device, d->options.workers + 1))
+        sl_interface_has_unpolled_queues(d->options.port.device, d->options.workers))
         sl_finding_add(findings, SL_LOG_ERROR,
                        "port %s: the node would read only %u of the receive queues; %s",
-                       d->options.port.text, d->options.workers + 1, SL_UNPOLLED_QUEUES_ADVICE);
+                       d->options.port.text, d->options.workers, SL_UNPOLLED_QUEUES_ADVICE);
     if (d->options.port.kind == SL_PORT_AF_XDP && d->options.vlan != 0 &&
         sl_interface_feature_bit_if_enabled(d->options.port.device, "rx-vlan-hw-parse") != 0)
         sl_finding_add(findings, SL_LOG_ERROR,

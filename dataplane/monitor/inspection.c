@@ -327,6 +327,7 @@ struct sl_node_access sl_inspection_accessors(struct sl_inspection *inspection)
     };
     sl_inspection_add_kv_state_ops(&access);
     sl_inspection_add_capture_ops(&access);
+    sl_inspection_add_device_ops(&access);
     sl_inspection_add_aggregate_ops(&access);
     sl_inspection_add_neighbor_ops(&access);
     return access;

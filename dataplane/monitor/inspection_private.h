@@ -7,6 +7,7 @@
 #include "dataplane/monitor/inspection.h"
 
 void sl_inspection_add_kv_state_ops(struct sl_node_access *access);
+void sl_inspection_add_device_ops(struct sl_node_access *access);
 void sl_inspection_add_capture_ops(struct sl_node_access *access);
 void sl_inspection_add_aggregate_ops(struct sl_node_access *access);
 void sl_inspection_add_neighbor_ops(struct sl_node_access *access);

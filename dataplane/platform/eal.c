@@ -16,6 +16,7 @@
 #include <rte_log.h>
 #include <rte_memory.h>
 
+#include "dataplane/config/eal_args.h"
 #include "dataplane/platform/host_info.h"
 #include "lib/base/assert.h"
 #include "ports/device/workarounds/driver_filter.h"
@@ -23,11 +24,13 @@
 
 #define ARGUMENTS_MAX  18
 #define ARGUMENT_BYTES 4096
+#define EXTRA_BYTES    sizeof(((struct sl_options *)NULL)->eal_args)
 
 struct arguments {
     int count;
-    char *value[ARGUMENTS_MAX + 1];
+    char *value[ARGUMENTS_MAX + EXTRA_BYTES / 2 + 1];
     char text[ARGUMENTS_MAX][ARGUMENT_BYTES];
+    char extra[EXTRA_BYTES]; /* eal.args, split into words */
 };
 
 __attribute__((format(printf, 2, 3))) static void add_argument(struct arguments *args,
@@ -140,7 +143,7 @@ static int choose_page_type(const struct sl_eal_config *config)
 static int add_port_arguments(struct arguments *args, const struct sl_eal_config *config)
 {
     char value[ARGUMENT_BYTES - 16];
-    bool has_pci = false;
+    bool has_pci = sl_eal_args_allows_device(config->extra_args);
     for (uint32_t i = 0; config->specs[i] != NULL; i++) {
         if (config->is_missing[i])
             continue;
@@ -156,6 +159,16 @@ static int add_port_arguments(struct arguments *args, const struct sl_eal_config
     return 0;
 }
 
+/* Append eal.args. They come last, so that they override the daemon's arguments. */
+static void add_extra_arguments(struct arguments *args, const char *extra)
+{
+    char *rest = NULL;
+    snprintf(args->extra, sizeof(args->extra), "%s", extra);
+    for (char *word = strtok_r(args->extra, " ", &rest); word != NULL;
+         word = strtok_r(NULL, " ", &rest))
+        args->value[args->count++] = word;
+}
+
 static int build_arguments(struct arguments *args, const struct sl_eal_config *config, bool huge)
 {
     char value[ARGUMENT_BYTES - 16];
@@ -166,15 +179,20 @@ static int build_arguments(struct arguments *args, const struct sl_eal_config *c
         return rc;
     add_argument(args, "--lcores=%s", value);
     add_argument(args, "--main-lcore=0");
-    add_argument(args, "-m");
-    add_argument(args, "%u", config->memory_mb - (huge ? 0 : config->unused_mb));
+    if (!sl_eal_args_has(config->extra_args, "--socket-mem")) {
+        add_argument(args, "-m");
+        add_argument(args, "%u", config->memory_mb - (huge ? 0 : config->unused_mb));
+    }
     if (config->telemetry) { /* a fixed prefix lets DPDK replace a stale socket */
         add_argument(args, "--file-prefix=starling");
     } else {
         add_argument(args, "--file-prefix=starling-%d", (int)getpid());
         add_argument(args, "--no-telemetry");
     }
-    add_argument(args, "--log-level=error");
+    if (sl_eal_args_has(config->extra_args, "--log-level"))
+        add_argument(args, "--log-level=debug"); /* the global level limits that of each driver */
+    else
+        add_argument(args, "--log-level=error");
     if (huge) {
         add_argument(args, "--in-memory");
     } else {
@@ -182,6 +200,7 @@ static int build_arguments(struct arguments *args, const struct sl_eal_config *c
         add_argument(args, "--no-shconf");
     }
     rc = add_port_arguments(args, config);
+    add_extra_arguments(args, config->extra_args);
     args->value[args->count] = NULL;
     return rc;
 }
@@ -262,7 +281,7 @@ int sl_eal_start(const struct sl_eal_config *config)
     bool huge = false;
     int rc = prepare_arguments(args, config, &huge);
     if (rc == 0) {
-        sl_driver_filter_limit_to_ports(config->specs);
+        sl_driver_filter_limit_to_ports(config->extra_args[0] == '\0' ? config->specs : NULL);
         rc = run_eal_init(args, capture);
         sl_driver_filter_limit_to_ports(NULL);
         fflush(capture);
@@ -271,6 +290,9 @@ int sl_eal_start(const struct sl_eal_config *config)
             rc = setenv(HUGEPAGES_FAILED_ENV, "1", 1) == 0 ? -EAGAIN : -ENOMEM;
         } else {
             log_eal_output(rc, lines);
+            if (rc != 0 && config->extra_args[0] != '\0')
+                SL_LOG(SL_LOG_ERROR, "DPDK was started with eal.args = %s; check these arguments",
+                       config->extra_args);
             rc = rc == -EAGAIN ? -EIO : rc; /* -EAGAIN would make the caller re-execute */
         }
     }

@@ -5,11 +5,13 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include <rte_bitops.h>
 #include <rte_common.h>
 #include <rte_errno.h>
 
+#include "dataplane/config/eal_args.h"
 #include "dataplane/config/host_address.h"
 #include "dataplane/config/options_check.h"
 #include "dataplane/datapath/packet_pool.h"
@@ -29,10 +31,12 @@
 static int check_device_unused_by_host(const struct sl_options *o)
 {
     char errbuf[SL_OPTIONS_ERRBUF_SIZE], where[SL_OPTIONS_ERRBUF_SIZE];
-    const int rc = sl_host_guard_check_interface_unused(&o->port, errbuf, sizeof(errbuf));
-    if (rc == 0)
+    if (sl_host_guard_check_interface_unused(&o->port, errbuf, sizeof(errbuf)) != 0)
+        sl_options_format_source(o, "port", "device", where, sizeof(where));
+    else if (sl_eal_args_check_devices_unused(o->eal_args, errbuf, sizeof(errbuf)) != 0)
+        sl_options_format_source(o, "eal", "args", where, sizeof(where));
+    else
         return 0;
-    sl_options_format_source(o, "port", "device", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR, "%s: %s", where, errbuf);
     return -EADDRINUSE;
 }
@@ -58,10 +62,10 @@ static int platform_check_address(const struct sl_options *o)
     return -EADDRINUSE;
 }
 
-/* The memif PMD fails if the socket path already exists. */
-static int platform_check_memif(const struct sl_options *o)
+/* The memif, vhost, and virtio-user PMDs cannot listen on a path that already exists. */
+static int prepare_server_socket(const struct sl_options *o)
 {
-    char errbuf[SL_SOCKET_FILE_ERRBUF_SIZE];
+    char errbuf[SL_SOCKET_FILE_ERRBUF_SIZE], path[sizeof(o->port.options)];
     if (sl_memif_is_server(&o->port) && sl_memif_is_abstract(&o->port)) {
         SL_LOG(SL_LOG_ERROR,
                "port %s: any local user could connect to an abstract socket; use "
@@ -69,10 +73,14 @@ static int platform_check_memif(const struct sl_options *o)
                o->port.text);
         return -EINVAL;
     }
-    if (!sl_memif_is_server(&o->port) || sl_socket_file_remove_stale(o->port.device, errbuf) == 0)
+    if (sl_memif_is_server(&o->port))
+        strcpy(path, o->port.device);
+    else if (!sl_port_spec_vhost_server_path(&o->port, path, sizeof(path)))
+        return 0;
+    if (sl_socket_file_remove_stale(path, errbuf) == 0)
         return 0;
     SL_LOG(SL_LOG_ERROR, "port %s: %s: %s; clear the path, or use a different socket on both ends",
-           o->port.text, o->port.device, errbuf);
+           o->port.text, path, errbuf);
     return -EADDRINUSE;
 }
 
@@ -113,7 +121,7 @@ static int check_and_prepare_port(const struct sl_options *o)
     if (rc == 0)
         rc = platform_check_address(o);
     if (rc == 0)
-        rc = platform_check_memif(o);
+        rc = prepare_server_socket(o);
     if (rc == 0 && o->port.kind == SL_PORT_AF_XDP)
         rc = remove_stale_xdp_program(o);
     return rc;
@@ -138,7 +146,7 @@ static bool is_single_udp_worker(const struct sl_platform *platform)
  */
 static unsigned packets_per_queue(const struct sl_options *o)
 {
-    if (o->port.kind != SL_PORT_PCI)
+    if (!sl_port_spec_is_generic(&o->port))
         return o->port.kind == SL_PORT_UDP ? 1023 : 4095;
     /* Some drivers round a ring up to a power of two. */
     return rte_align32pow2(o->rx_descriptors) + rte_align32pow2(o->tx_descriptors) + 2047;
@@ -187,6 +195,7 @@ static int start_eal(struct sl_platform *platforms, uint32_t count)
         .cpus = o->cpus,
         .cpu_count = o->cpu_count,
         .telemetry = o->telemetry != 0,
+        .extra_args = o->eal_args,
     };
     /*
      * DPDK keeps metadata for every page, even unused ones, so request only what is needed. The
@@ -387,8 +396,11 @@ static int open_port(struct sl_platform *platform)
     if (rc != 0)
         return rc;
     const struct sl_port_config config = make_port_config(platform, o);
+    /* The vhost PMD creates its socket now, and trusts whoever can connect to it. */
+    const mode_t mask = umask(077);
     if (!platform->port.is_lost)
         rc = sl_port_open(&platform->port, &config);
+    umask(mask);
     if (rc != 0) {
         platform_free_pools(platform);
         return rc;
@@ -405,8 +417,7 @@ int sl_platform_plan_memory(struct sl_platform *platforms, struct sl_options *co
                             uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)
-        platforms[i] =
-            (struct sl_platform){.options = options[i], .workers = options[i]->workers + 1};
+        platforms[i] = (struct sl_platform){.options = options[i], .workers = options[i]->workers};
     return platform_check_memory(platforms, count);
 }
 

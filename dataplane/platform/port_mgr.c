@@ -55,6 +55,9 @@ static struct cause find_down_cause(const struct sl_options *o, const struct sl_
     if (o->port.kind == SL_PORT_MEMIF)
         return (struct cause){"the link is down",
                               "start the program at the other end of the memif socket"};
+    if (o->port.kind == SL_PORT_VDEV)
+        return (struct cause){"the link is down",
+                              "check the program or the NICs behind the virtual device"};
     return (struct cause){"the link is down", o->port.kind == SL_PORT_PCI
                                                   ? "check the cable and the switch"
                                                   : "check `ip link`, the cable, and the switch"};
@@ -391,7 +394,7 @@ static int reattach_port(struct sl_port_mgr *mgr, struct sl_joiner *joiner)
  */
 static bool reopen_needs_restart(const struct sl_port_spec *spec)
 {
-    return spec->kind == SL_PORT_AF_XDP || spec->kind == SL_PORT_PCI ||
+    return spec->kind == SL_PORT_AF_XDP || sl_port_spec_is_generic(spec) ||
            (spec->kind == SL_PORT_MEMIF && !sl_memif_has_socket_permission(spec));
 }
 
@@ -624,11 +627,11 @@ static void report_xdp_bypass(struct sl_port_mgr *mgr)
                         "link`) to skip this interface, or set port.device to an af_packet device",
                         "port %s: another XDP program has replaced the node's own program",
                         o->port.text);
-    else if (sl_interface_has_unpolled_queues(mgr->watch.name, o->workers + 1))
+    else if (sl_interface_has_unpolled_queues(mgr->watch.name, o->workers))
         sl_alarms_raise(
             mgr->alarms, SL_ALARM_XDP_BYPASSED, link_alarm_subject(o), 0, SL_UNPOLLED_QUEUES_ADVICE,
             "port %s: the node reads only %u of the receive queues, so packets are lost",
-            o->port.text, o->workers + 1);
+            o->port.text, o->workers);
     else
         sl_alarms_clear(mgr->alarms, SL_ALARM_XDP_BYPASSED, link_alarm_subject(o));
 }

@@ -167,6 +167,7 @@ int sl_sandbox_limit_capabilities(uint64_t keep, struct sl_reclaim *reclaim)
 #define IOCTL_TYPE_MASK 0xff00u
 #define IOCTL_VFIO      0x3b00u
 #define IOCTL_RDMA      0x1b00u
+#define IOCTL_VHOST     0xaf00u
 
 /*
  * The seccomp allowlist. A row allows `calls` for the port kinds in `ports`. If `mask` is nonzero,
@@ -252,8 +253,9 @@ static const struct row {
     {PORT(AF_PACKET), "socket", 0, INT_MASK, AF_PACKET},
     {PORT(MEMIF), "memfd_create", ALWAYS}, /* memory shared with the memif peer */
     {PORT(MEMIF), "fcntl", 1, INT_MASK, F_ADD_SEALS},
-    {PORT(PCI), "ioctl", 1, IOCTL_TYPE_MASK, IOCTL_VFIO},
-    {PORT(PCI), "ioctl", 1, IOCTL_TYPE_MASK, IOCTL_RDMA},
+    {PORT(PCI) | PORT(VDEV), "ioctl", 1, IOCTL_TYPE_MASK, IOCTL_VFIO},
+    {PORT(PCI) | PORT(VDEV), "ioctl", 1, IOCTL_TYPE_MASK, IOCTL_RDMA},
+    {PORT(VDEV), "ioctl", 1, IOCTL_TYPE_MASK, IOCTL_VHOST},
 };
 
 #define ROWS SL_COUNT_OF(rows)

@@ -309,7 +309,8 @@ bool sl_stats_format_propagation(char out[SL_STATS_LINE_BYTES],
 static const char *const dedicated_table_metrics[] = {
     "classes.rx_packets", "classes.rx_bytes",    "classes.tx_packets", "classes.tx_bytes",
     "drops.count",        "workers.cpu",         "workers.lcore",      "workers.polls",
-    "workers.busy_ns",    "workers.empty_polls", "workers.asleep_ns"};
+    "workers.busy_ns",    "workers.empty_polls", "workers.asleep_ns",  "queues.rx_packets",
+    "queues.tx_packets",  "queues.drops",        "queues.tx_full"};
 
 /* Identify histogram buckets, which the text output omits in favor of percentiles. */
 static bool is_histogram_bucket(const struct sl_control_metric *m)
@@ -398,6 +399,29 @@ static void print_workers(const struct sl_stats_interval *interval)
         sl_cli_table_print(table);
 }
 
+static void print_queues(const struct sl_stats_interval *interval)
+{
+    static const char *const headings[] = {"QUEUE", "RX PACKETS", "RX/S",    "TX PACKETS", "TX/S",
+                                           "DROPS", "DROPS/S",    "TX FULL", "FULL/S",     NULL};
+    static const char *const names[] = {"queues.rx_packets", "queues.tx_packets", "queues.drops",
+                                        "queues.tx_full"};
+    uint32_t at = 0;
+    const struct sl_control_metric *queue = next_metric(interval->after, names[0], &at);
+    struct sl_cli_table *table = queue != NULL ? sl_cli_table_create(headings, 0x1ff) : NULL;
+    if (table == NULL)
+        return;
+    for (; queue != NULL; queue = next_metric(interval->after, names[0], &at)) {
+        sl_cli_table_add(table, NULL, "%s", queue->item);
+        for (size_t i = 0; i < SL_COUNT_OF(names); i++) {
+            sl_cli_table_add(table, NULL, "%" PRIu64,
+                             sl_stats_get_value(interval->after, names[i], queue->item));
+            sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(interval, names[i], queue->item));
+        }
+    }
+    sl_cli_table_print(table);
+    putchar('\n');
+}
+
 static void add_value_cell(struct sl_cli_table *table, const struct sl_control_metric *metric)
 {
     char text[32];
@@ -453,6 +477,7 @@ static void print_stats(const struct sl_stats_interval *interval)
     putchar('\n');
     print_workers(interval);
     putchar('\n');
+    print_queues(interval);
     print_other_metrics(interval);
     if (sl_stats_format_kv_ages(ages, interval->after))
         printf("\nValue age on arrival: %s.", ages);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "lib/api/tags.h"
+#include "lib/base/device_metrics.h"
 #include "lib/base/version.h"
 #include "lib/wire/identity.h"
 #include "ports/control/call.h"
@@ -52,6 +53,7 @@ static int handle_stats(struct sl_call *call)
     if (error != 0)
         return error;
     sl_metrics_foreach(&all, send_metric, call);
+    sl_device_metrics_foreach(call->node, send_metric, call);
     return sl_call_set_result(call, json_pack("{s:I}", "time_ns", (json_int_t)all.time_ns));
 }
 

@@ -47,7 +47,7 @@ void sl_info_redact(struct sl_node_info *info);
 struct sl_control_metric {
     uint64_t value;
     bool is_gauge;
-    char unit[12], name[40], label[12], item[28], help[72];
+    char unit[12], name[40], label[12], item[68], help[72];
 };
 
 json_t *sl_metric_to_json(const struct sl_metric *metric);

@@ -7,6 +7,7 @@
 #include <rte_dev.h>
 #include <rte_ethdev.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 
@@ -19,6 +20,7 @@
 #include "ports/device/workarounds/doorbell.h"
 #include "ports/device/workarounds/memif_guard.h"
 #include "ports/device/xdp_program.h"
+#include "ports/device/xstats.h"
 #include "ports/os/log.h"
 
 static bool any_left_open;
@@ -208,10 +210,12 @@ static int configure_device(struct sl_port *port, const struct sl_port_config *c
                               "set port.device to another device type");
     snprintf(port->driver, sizeof(port->driver), "%s", info.driver_name);
     if (port->queues > info.max_rx_queues || port->queues > info.max_tx_queues) {
-        SL_LOG(SL_LOG_ERROR,
-               "port %s: %u workers need one queue pair each, but the device has %u; %s",
-               config->spec.text, port->queues, RTE_MIN(info.max_rx_queues, info.max_tx_queues),
-               "use fewer workers");
+        SL_LOG(
+            SL_LOG_ERROR, "port %s: %u workers need one queue pair each, but the device has %u; %s",
+            config->spec.text, port->queues, RTE_MIN(info.max_rx_queues, info.max_tx_queues),
+            config->spec.kind == SL_PORT_VDEV
+                ? "use fewer workers, or add the driver's option for more queues, such as queues=N"
+                : "use fewer workers");
         return -EINVAL;
     }
     struct rte_eth_conf conf;
@@ -329,7 +333,7 @@ int sl_port_open(struct sl_port *port, const struct sl_port_config *config)
 {
     memset(port, 0, sizeof(*port));
     port->queues = config->queues;
-    port->keeps_mbufs = config->spec.kind == SL_PORT_AF_XDP;
+    port->keeps_mbufs = config->spec.kind == SL_PORT_AF_XDP || config->spec.kind == SL_PORT_VDEV;
     int error = find_or_create_device(port, config);
     if (error)
         return error;
@@ -345,6 +349,8 @@ int sl_port_open(struct sl_port *port, const struct sl_port_config *config)
         error = start_device(port, config, other_doorbell);
     if (error)
         sl_port_close(port);
+    else if (port->ring[0] == NULL)
+        port->xstats = calloc(1, sizeof(*port->xstats));
     return error;
 }
 
@@ -370,6 +376,8 @@ void sl_port_close(struct sl_port *port)
     if (!port->is_open)
         return;
     port->is_open = false;
+    free(port->xstats);
+    port->xstats = NULL;
     sl_port_fault_unsubscribe(port);
     sl_kernel_drop_counter_close(&port->kernel_missed);
     if (strcmp(port->driver, "net_memif") == 0) {

@@ -20,6 +20,7 @@ __BEGIN_DECLS
 
 struct rte_ring;
 struct rte_eth_rxtx_callback;
+struct sl_xstats;
 
 /* Extra source ports, to vary the ECMP path of probe retries. */
 #define SL_PORT_ECMP_SOCKETS_MAX 15
@@ -72,7 +73,7 @@ struct sl_port {
     bool tx_checksum_ipv4; /* the device fills in the IPv4 header checksum */
     bool tx_checksum_udp;  /* the device fills in the UDP checksum */
     struct sl_rss rss;     /* predicts the RX queue of a reply */
-    /* The driver does not return all mbufs to the pool on close (af_xdp's fill ring). */
+    /* The driver may not return all mbufs to the pool on close (af_xdp's fill ring). */
     bool keeps_mbufs;
     /*
      * Descriptor that becomes readable when a packet arrives, so that an idle core can sleep in
@@ -104,6 +105,8 @@ struct sl_port {
     bool is_sampled;
     uint32_t sampled_link; /* enum sl_link */
     struct sl_port_counts sampled_counts;
+    /* NULL for udp and ring ports, and for ports that an application opened. Invalid if is_lost. */
+    struct sl_xstats *xstats;
 };
 
 /*

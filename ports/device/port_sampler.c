@@ -8,7 +8,11 @@
 
 #include "lib/api/macros.h"
 #include "ports/device/control_thread.h"
+#include "ports/device/xstats.h"
 #include "ports/os/clocks.h"
+
+/* Only monitoring uses the xstats, and reading them can take many firmware requests. */
+#define XSTATS_INTERVAL_NS SL_SECOND_NS
 
 /*
  * Return whether the port is started. The driver of a stopped port must not be called, because the
@@ -37,6 +41,12 @@ static void sample_counts(struct sl_port *port)
     __atomic_store_n(&port->sampled_counts.missed, counts.missed, __ATOMIC_RELAXED);
 }
 
+static void sample_xstats(struct sl_port *port)
+{
+    if (port->xstats != NULL && is_port_started(port))
+        sl_xstats_sample(port->xstats, port->ethdev_id);
+}
+
 /* Sleep for one sampling interval. Returns false if the sampler must stop. */
 static bool wait_interval(struct sl_port_sampler *sampler)
 {
@@ -49,12 +59,15 @@ static sl_thread_result run_sampler(void *argument)
 {
     struct sl_port_sampler *sampler = argument;
     const uint64_t rounds_per_stats = sampler->stats_interval_ns / sampler->link_interval_ns;
+    const uint64_t rounds_per_xstats = RTE_MAX(XSTATS_INTERVAL_NS / sampler->link_interval_ns, 1u);
     for (uint64_t round = 1; wait_interval(sampler); round++) {
         pthread_mutex_lock(&sampler->driver_lock);
         if (!__atomic_load_n(&sampler->is_paused, __ATOMIC_ACQUIRE)) {
             sample_link(sampler->port);
             if (round % rounds_per_stats == 0)
                 sample_counts(sampler->port);
+            if (round % rounds_per_xstats == 0)
+                sample_xstats(sampler->port);
         }
         pthread_mutex_unlock(&sampler->driver_lock);
     }
@@ -68,6 +81,7 @@ int sl_port_sampler_start(struct sl_port_sampler *sampler, struct sl_port *port,
         return 0;
     sample_link(port);
     sample_counts(port);
+    sample_xstats(port);
     port->is_sampled = true;
     sampler->port = port;
     sampler->link_interval_ns = port->uses_kernel_link_state ? stats_interval_ns : link_interval_ns;

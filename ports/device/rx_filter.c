@@ -74,7 +74,7 @@ void sl_rx_filter_apply(struct sl_port *port, const struct sl_port_config *confi
      */
     if (kind == SL_PORT_AF_PACKET || kind == SL_PORT_AF_XDP)
         (void)sl_interface_changes_add_filter(&port->changes, NULL);
-    else if (kind != SL_PORT_PCI)
+    else if (!sl_port_spec_is_generic(&config->spec))
         return;
     if (!config->v6.set && config->vip6_count == 0)
         return;
@@ -86,7 +86,8 @@ void sl_rx_filter_apply(struct sl_port *port, const struct sl_port_config *confi
                "port %s: cannot join %u IPv6 multicast groups: %s; falling back to all-multicast "
                "mode (on a VF, this requires `ip link set PF vf N trust on`)",
                config->spec.text, groups.count, strerror(-rc));
-    const bool needs_all = kind == SL_PORT_PCI && (rc != 0 || groups.count > VF_GROUPS_MAX);
+    const bool needs_all =
+        sl_port_spec_is_generic(&config->spec) && (rc != 0 || groups.count > VF_GROUPS_MAX);
     if (needs_all && rte_eth_allmulticast_enable(port->ethdev_id) == -ENOTSUP)
         rte_eth_promiscuous_enable(port->ethdev_id);
 }

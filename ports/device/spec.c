@@ -21,9 +21,9 @@
 #include "ports/device/xdp_program.h"
 #include "ports/os/plain_text.h"
 
-#define FORMS                                                                                  \
-    "expected udp, eth0, pci:0000:3b:00.0, af_packet:eth1, af_xdp:eth1, memif:/run/x.sock or " \
-    "ring, then ,option=value..."
+#define FORMS                                                                                \
+    "expected udp, eth0, pci:0000:3b:00.0, af_packet:eth1, af_xdp:eth1, memif:/run/x.sock, " \
+    "vdev:NAME or ring, then ,option=value..."
 
 static const struct {
     const char *name;
@@ -31,6 +31,7 @@ static const struct {
 } kinds[] = {
     {"udp", SL_PORT_UDP},       {"pci", SL_PORT_PCI},     {"af_packet", SL_PORT_AF_PACKET},
     {"af_xdp", SL_PORT_AF_XDP}, {"memif", SL_PORT_MEMIF}, {"ring", SL_PORT_RING},
+    {"vdev", SL_PORT_VDEV},
 };
 
 static bool parse_kind(const char *text, size_t bytes, enum sl_port_kind *kind)
@@ -91,6 +92,9 @@ static const char *check_device(struct sl_port_spec *spec)
                                                      : "not an interface name (1 to 15 characters)";
     case SL_PORT_MEMIF:
         return spec->device[0] == '/' ? NULL : "not an absolute socket path";
+    case SL_PORT_VDEV:
+        return isalpha((unsigned char)spec->device[0]) ? NULL
+                                                       : "not a vdev name (such as net_vhost0)";
     case SL_PORT_RING:
         return spec->device[0] == '\0' ? NULL : "not allowed because 'ring' takes no device name";
     }
@@ -184,6 +188,28 @@ void sl_port_spec_redact(char *text)
     }
 }
 
+const char *sl_port_spec_find_dedicated_kind(const char *devargs)
+{
+    static const char *const drivers[] = {"net_af_packet", "eth_af_packet", "net_af_xdp",
+                                          "net_memif"};
+    for (size_t i = 0; i < SL_COUNT_OF(drivers); i++) {
+        if (strstr(devargs, drivers[i]) != NULL)
+            return drivers[i] + strlen("net_");
+    }
+    return NULL;
+}
+
+static int reject_dedicated_driver(const struct sl_port_spec *spec, char *errbuf,
+                                   size_t errbuf_size)
+{
+    const char *kind = sl_port_spec_find_dedicated_kind(spec->text);
+    if (kind == NULL)
+        return 0;
+    return sl_errorf(EINVAL, errbuf, errbuf_size,
+                     "port \"%.64s\": this driver has its own port kind; use %s:DEVICE", spec->text,
+                     kind);
+}
+
 int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *errbuf,
                        size_t errbuf_size)
 {
@@ -230,7 +256,7 @@ int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *errbuf
                          "port \"%.64s\": malformed options \"%.64s\"; " FORMS, shown,
                          spec->options);
     }
-    return 0;
+    return spec->kind == SL_PORT_VDEV ? reject_dedicated_driver(spec, errbuf, errbuf_size) : 0;
 }
 
 /* ---- Device names, buffer sizes, and EAL arguments ---- */
@@ -293,6 +319,18 @@ static unsigned option_number(const struct sl_port_spec *spec, const char *key)
 {
     const char *value = option_value(spec, key);
     return value != NULL ? (unsigned)strtoul(value, NULL, 10) : 0;
+}
+
+bool sl_port_spec_vhost_server_path(const struct sl_port_spec *spec, char *out, size_t out_bytes)
+{
+    const char *path = NULL;
+    if (spec->kind != SL_PORT_VDEV)
+        return false;
+    if (strstr(spec->device, "virtio_user") != NULL)
+        path = option_number(spec, "server") != 0 ? option_value(spec, "path") : NULL;
+    else if (strstr(spec->device, "_vhost") != NULL)
+        path = option_number(spec, "client") == 0 ? option_value(spec, "iface") : NULL;
+    return path != NULL && copy_substring(out, out_bytes, path, strcspn(path, ",")) == 0;
 }
 
 /* Append a devarg unless the user set it. Drivers differ in how they handle duplicate keys. */
@@ -369,6 +407,9 @@ static void append_device(struct argument *arg, const struct sl_port_spec *spec,
         if (!has_option(spec, "socket-abstract"))
             append_format(arg,
                           ",socket-abstract=no"); /* the driver defaults to an abstract socket */
+        break;
+    case SL_PORT_VDEV:
+        append_format(arg, "--vdev=%s", name);
         break;
     case SL_PORT_UDP:
     case SL_PORT_RING:
@@ -551,6 +592,7 @@ int sl_port_spec_check(const struct sl_port_spec *spec, char *errbuf, size_t err
         return error ? error : check_no_foreign_xdp_program(&ctx);
     case SL_PORT_MEMIF:
         return check_memif(&ctx);
+    case SL_PORT_VDEV:
     case SL_PORT_RING:
         return 0;
     }

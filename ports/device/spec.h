@@ -15,12 +15,13 @@ enum sl_port_kind {
     SL_PORT_AF_PACKET, /* af_packet:eth1 */
     SL_PORT_AF_XDP,    /* af_xdp:eth1[,shared] */
     SL_PORT_MEMIF,     /* memif:/run/x.sock[,role=server] */
+    SL_PORT_VDEV,      /* vdev:net_vhost0,iface=/run/x.sock: any other virtual device */
     SL_PORT_RING,      /* ring: the port's own TX looped to its RX */
 };
 
 struct sl_port_spec {
     enum sl_port_kind kind;
-    char device[64]; /* PCI address, interface, socket path; empty for ring */
+    char device[64]; /* PCI address, interface, socket path, vdev name; empty for ring */
     /*
      * Devargs, passed to the driver unchanged. memif's zero-copy=yes also needs the EAL option
      * --single-file-segments.
@@ -47,8 +48,23 @@ void sl_port_spec_redact(char *text);
  */
 int sl_port_spec_check(const struct sl_port_spec *spec, char *errbuf, size_t errbuf_size);
 
-/* Return the vdev driver name, such as "net_memif", or NULL for udp, pci, and ring ports. */
+/* Return the vdev driver name, such as "net_memif", or NULL if the kind implies none. */
 const char *sl_port_spec_driver(const struct sl_port_spec *spec);
+
+/* Return true if the port's driver is unknown until DPDK probes it, so it may drive a real NIC. */
+static inline bool sl_port_spec_is_generic(const struct sl_port_spec *spec)
+{
+    return spec->kind == SL_PORT_PCI || spec->kind == SL_PORT_VDEV;
+}
+
+/*
+ * If `devargs` mentions a driver that has its own port kind, return the name of that kind, or else
+ * NULL. Such a driver needs the checks and workarounds of its kind.
+ */
+const char *sl_port_spec_find_dedicated_kind(const char *devargs);
+
+/* If the port listens on a vhost-user socket, copy the socket's path and return true. */
+bool sl_port_spec_vhost_server_path(const struct sl_port_spec *spec, char *out, size_t out_bytes);
 
 /* Format the ethdev name. It does not apply to ring and udp ports, which are named when opened. */
 void sl_port_spec_device_name(const struct sl_port_spec *spec, char *out, size_t out_bytes);

@@ -232,11 +232,12 @@ static void report_reachability(struct sl_reporter *reporter, const struct sl_no
     }
     const struct sl_endpoint *at = sl_endpoint_is_set(&self->v4) ? &self->v4 : &self->v6;
     char advice[sizeof(reporter->alarms.list[0].shown.advice)];
-    snprintf(advice, sizeof(advice),
-             "allow inbound UDP port %u in the firewall, and the next N ports if workers.count is "
-             "N; behind NAT, set port.advertise to the public address and forward its port to "
-             "this node",
-             at->port);
+    snprintf(
+        advice, sizeof(advice),
+        "allow inbound UDP port %u in the firewall, and the next N-1 ports if workers.count is "
+        "N; behind NAT, set port.advertise to the public address and forward its port to "
+        "this node",
+        at->port);
     sl_alarms_raise(&reporter->alarms, SL_ALARM_INBOUND_BLOCKED, "", 0, advice,
                     "members reply to this node, but their probes do not reach it at %s: either it "
                     "is behind NAT or a firewall blocks inbound UDP",

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "lib/api/word.h"
+#include "lib/base/device_metrics.h"
 #include "lib/base/metrics.h"
 #include "lib/wire/placeholder.h"
 #include "ports/device/dpdk.h"
@@ -124,6 +125,7 @@ int sl_telemetry_handle_stats(const struct sl_node_access *node, uint64_t page,
     struct metrics_page metrics_page = {.out = out, .first = page};
     rte_tel_data_start_dict(out);
     sl_metrics_foreach(&stats, add_metric, &metrics_page);
+    sl_device_metrics_foreach(node, add_metric, &metrics_page);
     uint64_t next = page + SL_TELEMETRY_PAGE_METRICS;
     sl_telemetry_add_uint(out, "next",
                           page < metrics_page.count && next < metrics_page.count ? next : 0);

@@ -262,7 +262,7 @@ TEST_F(Link, FailedReopenIsRetried)
 
 TEST_F(Link, WorkersResumeOnRecreatedInterface)
 {
-    Cluster cluster = start_cluster(net(), NODES, {"--workers.count=1"});
+    Cluster cluster = start_cluster(net(), NODES, {"--workers.count=2"});
     ASSERT_TRUE(formed(cluster));
     unplug_and_plug_again(cluster);
     EXPECT_TRUE(formed(cluster));

@@ -67,7 +67,7 @@ TEST_F(Port, TwoContainersOnOneInterfaceGetAllTheirFrames)
     const std::string seed = "--join.seeds=10.77.0.3";
     cluster[2]->start({seed});
     cluster[0]->start({seed}, container);
-    cluster[1]->start({seed, "--workers.count=1"}, container);
+    cluster[1]->start({seed, "--workers.count=2"}, container);
     EXPECT_TRUE(all_live(cluster));
 }
 
@@ -121,7 +121,7 @@ TEST_F(Port, NodesWithAndWithoutDedicatedWorkerInteroperate)
 {
     Cluster cluster = start_cluster(net(), 1);
     cluster.push_back(std::make_unique<Node>(net(), 2));
-    cluster[1]->start({"--workers.count=1"});
+    cluster[1]->start({"--workers.count=2"});
     EXPECT_TRUE(formed(cluster));
     cluster[1]->process().signal(SIGTERM);
     cluster[1]->expect_clean_exit();

@@ -148,7 +148,7 @@ class Rate(unittest.TestCase):
     @unittest.skipIf(len(os.sched_getaffinity(0)) < 2, "each queue needs a CPU")
     def test_pre_encrypted_batches_reach_two_workers_over_two_queues(self):
         self.start(port=f"device = memif:{self.path}/memif,role=server\naddress = {NODE}/24",
-                   more="[workers]\ncount = 1\n[protocol]\nbandwidth_limit = none")
+                   more="[workers]\ncount = 2\n[protocol]\nbandwidth_limit = none")
         result = self.generate("--members", 1000, "--queues", 2, "--ahead", 65536, "--trial-time", "500ms", "--repetitions", 1,
                                port=f"memif:{self.path}/memif")
         self.assert_replies(result)
@@ -320,6 +320,10 @@ class Scripts(unittest.TestCase):
     def test_demo_runs_on_poll_mode_ports_and_reports_encrypted_rate(self):
         shown = script("demo")
         self.assertEqual((shown["port"], shown["bench"]["suite"], shown["bench"]["drops"]), ("af_packet", "AES-128-GCM", 0))
+
+    def test_flood_reports_the_cost_of_a_reply_on_a_udp_socket(self):
+        result = script("bench/flood", "--port", "udp", "--trials", "1", "--trial-time", "100ms")
+        self.assertGreater(result["ports"]["udp"]["busy_ns_per_reply"], 0)
 
     def test_bench_veth_compares_node_with_testpmd(self):
         for port in ("af_xdp", "memif"):

@@ -49,7 +49,7 @@ static int check_options(const struct sl_option_check *c)
                                         "'%s' is not a valid tag; expected key=value", tag);
     if (o->fastprobe.name_count > 0 || o->fastprobe.same_zone != 0 || tag[0] != '\0')
         o->config.fastprobe = &o->fastprobe;
-    o->fastprobe.lanes = o->workers + 1;
+    o->fastprobe.lanes = o->workers;
     return 0;
 }
 

@@ -28,8 +28,8 @@ static bool is_driver_library(const char *file, const char *driver)
 }
 
 /*
- * A PCI port needs all drivers, because only DPDK knows which one matches. Bus libraries are loaded
- * as dependencies of their drivers.
+ * A pci or vdev port needs all drivers, because only DPDK knows which one matches. Bus libraries
+ * are loaded as dependencies of their drivers.
  */
 static bool is_library_needed(const char *path)
 {
@@ -39,7 +39,7 @@ static bool is_library_needed(const char *path)
         return true;
     name += strlen(LIBRARY_PREFIX);
     for (const struct sl_port_spec *const *spec = allowed_ports; *spec != NULL; spec++) {
-        if ((*spec)->kind == SL_PORT_PCI || is_driver_library(name, sl_port_spec_driver(*spec)))
+        if (sl_port_spec_is_generic(*spec) || is_driver_library(name, sl_port_spec_driver(*spec)))
             return true;
     }
     return is_driver_library(name, "mempool_ring");

@@ -67,7 +67,7 @@ TEST_F(Daemon, NotifiesSystemdOfStartReloadAndStop)
     };
     setenv("NOTIFY_SOCKET", address.sun_path, 1);
     setenv("WATCHDOG_USEC", "400000", 1);
-    start({"--workers.count", "2"});
+    start({"--workers.count", "3"});
     unsetenv("NOTIFY_SOCKET");
     unsetenv("WATCHDOG_USEC");
     EXPECT_TRUE(wait_for_message("READY=1\nSTATUS=cluster 'test': member; members: 1 of 1 up"))
@@ -200,7 +200,7 @@ TEST_F(Daemon, AllThreadsDropPrivileges)
 {
     if (SL_SANITIZED)
         GTEST_SKIP() << "a build with a sanitizer has no sandbox";
-    start({"--workers.count", "1", "--join.seeds", "a.name.invalid"});
+    start({"--workers.count", "2", "--join.seeds", "a.name.invalid"});
     ASSERT_TRUE(wait_for_log("is up")) << log_text;
     EXPECT_EQ(log_text.find("sandbox"), std::string::npos) << log_text;
     for (const auto &thread :
@@ -228,7 +228,7 @@ TEST_F(Daemon, AllThreadsRespectCpuAffinity)
     CPU_ZERO(&last);
     CPU_SET(cpu, &last);
     ASSERT_EQ(sched_setaffinity(0, sizeof(last), &last), 0);
-    start({"--workers.count", "1"});
+    start({"--workers.count", "2"});
     sched_setaffinity(0, sizeof(all), &all);
     ASSERT_TRUE(wait_for_log("is up")) << log_text;
     for (const auto &thread :
@@ -283,7 +283,7 @@ TEST_F(Daemon, TelemetrySocketReportsNodeState)
 
 TEST_F(Daemon, SigtermWithTwoWorkersExitsCleanly)
 {
-    start({"--workers.count", "2"});
+    start({"--workers.count", "3"});
     ASSERT_TRUE(wait_for_log("is up")) << log_text;
     kill(child, SIGTERM);
     EXPECT_EQ(wait_for_exit(), 0) << log_text;

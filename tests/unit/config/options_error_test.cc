@@ -195,7 +195,7 @@ TEST_F(Options, InvalidValueErrorGivesExpectedFormat)
         "FILE:9: [join] seeds = 10.0.0: seed '10.0.0': not a unicast address or DNS name; expected "
         "an address, [IPv6]:port, a DNS name, or name:port");
     EXPECT_EQ(complaint("[workers]\ncpus = 1,1\n"),
-              "FILE:9: [workers] cpus = 1,1: expected up to 33 distinct CPU numbers below 1024, "
+              "FILE:9: [workers] cpus = 1,1: expected up to 32 distinct CPU numbers below 1024, "
               "such as 2,4-7");
     EXPECT_EQ(complaint("[bfd]\npeers = 10.0.0.9, 10.0.0.x\n"),
               "FILE:9: [bfd] peers = 10.0.0.9, 10.0.0.x: '10.0.0.x' is neither an address nor a "
@@ -206,10 +206,10 @@ TEST_F(Options, InvalidValueErrorGivesExpectedFormat)
 
 TEST_F(Options, RejectsTooManyWorkers)
 {
-    std::string max = std::to_string(SL_WORKERS_MAX - 1);
+    std::string max = std::to_string(SL_WORKERS_MAX);
     ASSERT_EQ(load(std::string(kMinimalConfig) + "[workers]\ncount = " + max + "\n"), 0) << errbuf_;
-    EXPECT_EQ(o_->workers, SL_WORKERS_MAX - 1u);
-    std::string more = std::to_string(SL_WORKERS_MAX);
+    EXPECT_EQ(o_->workers, uint32_t{SL_WORKERS_MAX});
+    std::string more = std::to_string(SL_WORKERS_MAX + 1);
     EXPECT_NE(complaint("[workers]\ncount = " + more + "\n").find(max), std::string::npos);
 }
 
@@ -222,11 +222,12 @@ TEST_F(Options, ConflictingOptionsAreReportedWithLine)
     EXPECT_EQ(complaint("[port]\nmtu = 1200\n"),
               "FILE:9: [port] mtu: 1200 is less than max_udp_payload 1232 plus 28 bytes of "
               "headers; raise mtu or lower max_udp_payload");
-    EXPECT_EQ(complaint("[port]\nudp_port = 65535\n[workers]\ncount = 2\n"),
-              "FILE:9: [port] udp_port: the UDP port range for the engine, 2 workers, and "
+    EXPECT_EQ(complaint("[port]\nudp_port = 65535\n[workers]\ncount = 3\n"),
+              "FILE:9: [port] udp_port: the UDP port range for workers.count = 3 and "
               "ecmp_ports exceeds 65535; use at most 65531");
-    EXPECT_EQ(complaint("[workers]\ncount = 2\ncpus = 1,2\n"),
-              "FILE:10: [workers] cpus: 2 CPUs are listed, but the engine and 2 workers need 3");
+    EXPECT_EQ(complaint("[workers]\ncount = 3\ncpus = 1,2\n"),
+              "FILE:10: [workers] cpus: the list has length 2, but workers.count is 3; list one "
+              "CPU per worker");
     EXPECT_EQ(complaint("[protocol]\ngossip_fanout = 0\n"),
               "FILE:9: [protocol] gossip_fanout: gossip_fanout is 0, must be between 1 and 16");
     EXPECT_EQ(complaint("[protocol]\nkv_max_keys = 100\nkv_max_member_keys = 101\n"),

@@ -26,7 +26,7 @@ TEST_F(Options, MinimalFileGetsDefaults)
     EXPECT_EQ(o_->config.v6.port, 0);
     EXPECT_EQ(o_->v4.prefix_bits, 24);
     EXPECT_EQ(o_->dscp, 48u);
-    EXPECT_EQ(o_->workers, 0u);
+    EXPECT_EQ(o_->workers, 1u);
     EXPECT_EQ(o_->huge, (uint32_t)SL_HUGE_AUTO);
     EXPECT_EQ(o_->idle, (uint32_t)SL_IDLE_ADAPTIVE);
     EXPECT_EQ(o_->log_level, (uint32_t)SL_LOG_NOTICE);
@@ -133,12 +133,12 @@ TEST_F(Options, OptionsOverrideProfileRegardlessOfOrder)
 TEST_F(Options, FlagsWinOverTheFileInEveryForm)
 {
     ASSERT_EQ(
-        load(std::string(kMinimalConfig) + "[protocol]\ngossip_fanout = 2\n[workers]\ncount = 1\n",
-             {"--protocol.gossip_fanout=5", "--workers.count", "2", "--max_pause=1s"}),
+        load(std::string(kMinimalConfig) + "[protocol]\ngossip_fanout = 2\n[workers]\ncount = 2\n",
+             {"--protocol.gossip_fanout=5", "--workers.count", "3", "--max_pause=1s"}),
         0)
         << last_error();
     EXPECT_EQ(o_->config.gossip_fanout, 5u);
-    EXPECT_EQ(o_->workers, 2u);
+    EXPECT_EQ(o_->workers, 3u);
     EXPECT_EQ(o_->config.max_pause_ns, 1000000000u);
 }
 
@@ -156,7 +156,7 @@ TEST_F(Options, ParsesListsAndUnits)
 {
     ASSERT_EQ(load(std::string(kMinimalConfig) +
                    "[join]\nseeds = 10.0.0.1, [2001:db8::1]:99,seed.example:7000\n"
-                   "[workers]\ncount = 3\ncpus = 9, 2-4\n[protocol]\nbandwidth_limit = 200KB\n"
+                   "[workers]\ncount = 4\ncpus = 9, 2-4\n[protocol]\nbandwidth_limit = 200KB\n"
                    "max_udp_payload = 1KiB\ndead_retention = 10m\nmax_pause = 300000 us\n"),
               0)
         << last_error();

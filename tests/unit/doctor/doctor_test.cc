@@ -112,12 +112,12 @@ TEST_F(Doctor, ChecksCpuPresenceIsolationAndGovernor)
     write_host_file("/sys/devices/system/cpu/online", "0-3\n");
     write_host_file("/sys/devices/system/cpu/isolated", "2\n");
     write_host_file("/sys/devices/system/cpu/cpu3/cpufreq/scaling_governor", "powersave\n");
-    configure("ring", "[workers]\ncount = 2\ncpus = 2,3,9\nidle = busy\n", SL_HAS_NO_NODE);
+    configure("ring", "[workers]\ncount = 3\ncpus = 2,3,9\nidle = busy\n", SL_HAS_NO_NODE);
     expect("cpus", "error: workers.cpus lists CPUs that are missing or offline: 9; choose "
                    "from 0-3");
     expect("cpu-isolation", "CPUs 3,9; boot it with isolcpus=3,9");
     expect("governor", "CPU 3 uses frequency scaling (powersave)");
-    configure("ring", "[workers]\ncount = 1\ncpus = 2,3\n", SL_HAS_NO_NODE);
+    configure("ring", "[workers]\ncount = 2\ncpus = 2,3\n", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("cpus") + findings("cpu-isolation") + findings("governor"), "");
 }
 
@@ -125,7 +125,7 @@ TEST_F(Doctor, ReportsOldCipherLibraryWithWorkers)
 {
     configure("af_packet:eth1", "", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("cipher-library"), "");
-    configure("af_packet:eth1", "[workers]\ncount = 1\n", SL_HAS_NO_NODE);
+    configure("af_packet:eth1", "[workers]\ncount = 2\n", SL_HAS_NO_NODE);
 #if __has_include(<intel-ipsec-mb.h>) && IMB_VERSION_NUM < 0x10400
     expect("cipher-library", "notice: intel-ipsec-mb is older than 1.4");
 #else
@@ -140,9 +140,9 @@ TEST_F(Doctor, ReportsCpusOnRemoteNumaNode)
          {"/sys/bus/pci/devices/0000:3b:00.0/numa_node", "/sys/class/net/eth1/device/numa_node"})
         write_host_file(file, "1\n");
     for (const char *port : {"pci:0000:3b:00.0", "af_packet:eth1"}) {
-        configure(port, "[workers]\ncount = 1\ncpus = 3,4\n", SL_HAS_NO_NODE);
+        configure(port, "[workers]\ncount = 2\ncpus = 3,4\n", SL_HAS_NO_NODE);
         expect("numa", "notice: CPUs 3 are not local to the port, which is on NUMA node 1");
-        configure(port, "[workers]\ncount = 1\ncpus = 4,7\n", SL_HAS_NO_NODE);
+        configure(port, "[workers]\ncount = 2\ncpus = 4,7\n", SL_HAS_NO_NODE);
         EXPECT_EQ(findings("numa"), "");
     }
 }

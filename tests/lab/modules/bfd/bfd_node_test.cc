@@ -82,7 +82,7 @@ TEST_P(BfdNeighbor, ConfiguredSessionFollowsConnectivity)
                   "\n detect-multiplier 20\n transmit-interval 50\n receive-interval 50");
     Node node(net(), 1);
     node.start({"--bfd.peers=" + other, "--bfd.interval=50ms", "--bfd.multiplier=20",
-                "--port.address6=fd77::1/64", "--workers.count=1"});
+                "--port.address6=fd77::1/64", "--workers.count=2"});
     becomes(node, "up");
     EXPECT_TRUE(await("bfdd is up", [&] { return bfdd.field("Status") == "up"; }));
     net().bash("lab_partition 1");
