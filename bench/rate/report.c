@@ -57,73 +57,131 @@ void bench_progress_end(void)
 #define GROW_STEPS_MAX 32 /* maximum rate doublings while the loss stays within PDR_LOSS */
 #define BISECTIONS_MAX 10
 #define RESOLUTION     0.03 /* stop bisecting when the bounds differ by this fraction */
+#define ATTEMPTS_MAX   3    /* trials per rate; the last one counts even if it was disturbed */
 
-/* Every trial of a search, sorted by offered rate. */
+/* The latest trial at each rate of a search, sorted by scheduled rate. */
 struct curve {
     bench_trial_fn trial;
     void *context;
+    json_t *discarded;
     size_t count;
     struct point {
-        double offered_pps;
+        double scheduled_pps;
+        unsigned attempts;
         struct bench_trial_result result;
     } points[LOAD_STEPS + GROW_STEPS_MAX + 2 * BISECTIONS_MAX];
 };
 
+static double offered_pps(const struct point *p)
+{
+    return p->scheduled_pps * (1 - p->result.unsent);
+}
+
+/* Unsent frames are not lost, but a trial that has them does not prove its rate. */
+static bool proves_rate(const struct point *p, double max_loss)
+{
+    return p->result.loss + p->result.unsent <= max_loss;
+}
+
+static json_t *point_to_json(const struct point *p)
+{
+    return json_pack("[f, f]", offered_pps(p), p->result.replied_pps);
+}
+
+/*
+ * Return true if the generator did not keep its schedule, or if the trial failed a loss limit that
+ * a higher rate met, which points to a pause of the host.
+ */
+static bool is_disturbed(const struct curve *curve, const struct point *p)
+{
+    if (proves_rate(p, 0))
+        return false;
+    if (p->result.unsent > 0 || p->result.was_late)
+        return true;
+    for (const struct point *higher = p + 1; higher < curve->points + curve->count; higher++) {
+        if (proves_rate(higher, p->result.loss > PDR_LOSS ? PDR_LOSS : 0))
+            return true;
+    }
+    return false;
+}
+
+static void measure_point(struct curve *curve, struct point *p)
+{
+    if (p->attempts++ > 0)
+        json_array_append_new(curve->discarded, point_to_json(p));
+    bench_progress("search, trial %zu: %.0f packets per second",
+                   curve->count + json_array_size(curve->discarded), p->scheduled_pps);
+    p->result = curve->trial(curve->context, p->scheduled_pps);
+}
+
+/* Measure a new rate, and repeat the trials that now turn out to be disturbed. */
 static void add_point(struct curve *curve, double pps)
 {
-    bench_progress("search, trial %zu: %.0f packets per second", curve->count + 1, pps);
     size_t i = curve->count++;
-    for (; i > 0 && curve->points[i - 1].offered_pps > pps; i--)
+    for (; i > 0 && curve->points[i - 1].scheduled_pps > pps; i--)
         curve->points[i] = curve->points[i - 1];
-    curve->points[i] = (struct point){pps, curve->trial(curve->context, pps)};
+    curve->points[i] = (struct point){.scheduled_pps = pps};
+    measure_point(curve, &curve->points[i]);
+    do {
+        while (curve->points[i].attempts < ATTEMPTS_MAX && is_disturbed(curve, &curve->points[i]))
+            measure_point(curve, &curve->points[i]);
+    } while (i-- > 0);
 }
 
-/*
- * Narrow down the highest rate with at most `max_loss`, by bisecting between the highest rate that
- * passed and the next higher rate that was tried (RFC 2544, 26.1).
- */
-static void bisect_rate(struct curve *curve, double max_loss)
+/* Return the highest proven rate below all rates that lost more than `max_loss`, or NULL. */
+static const struct point *find_best_point(const struct curve *curve, double max_loss)
 {
-    for (int step = 0; step < BISECTIONS_MAX; step++) {
-        size_t next = curve->count;
-        while (next > 0 && curve->points[next - 1].result.loss > max_loss)
-            next--;
-        const double low = next > 0 ? curve->points[next - 1].offered_pps : 0;
-        if (next == curve->count || curve->points[next].offered_pps <= low * (1 + RESOLUTION))
-            return;
-        add_point(curve, (low + curve->points[next].offered_pps) / 2);
+    const struct point *best = NULL, *end = curve->points + curve->count;
+    double lossy_pps = INFINITY;
+    for (const struct point *p = curve->points; p < end; p++) {
+        if (p->result.loss > max_loss)
+            lossy_pps = fmin(lossy_pps, offered_pps(p));
     }
-}
-
-/*
- * Return the highest rate with at most `max_loss`. Cap each offered rate at the reply rate, because
- * buffering lets a short trial pass above the link's capacity.
- */
-static double highest_rate(const struct curve *curve, double max_loss)
-{
-    double best = 0;
-    for (const struct point *p = curve->points; p < curve->points + curve->count; p++) {
-        if (p->result.loss <= max_loss)
-            best = fmax(best, fmin(p->offered_pps, p->result.replied_pps));
+    for (const struct point *p = curve->points; p < end; p++) {
+        if (proves_rate(p, max_loss) && offered_pps(p) < lossy_pps)
+            best = p;
     }
     return best;
 }
 
+/* Bisect between the best rate so far and the next higher rate that was tried (RFC 2544, 26.1). */
+static void bisect_rate(struct curve *curve, double max_loss)
+{
+    for (int step = 0; step < BISECTIONS_MAX; step++) {
+        const struct point *best = find_best_point(curve, max_loss);
+        const struct point *next = best != NULL ? best + 1 : curve->points;
+        const double low = best != NULL ? best->scheduled_pps : 0;
+        if (next == curve->points + curve->count || next->scheduled_pps <= low * (1 + RESOLUTION))
+            return;
+        add_point(curve, (low + next->scheduled_pps) / 2);
+    }
+}
+
+/* Cap the result at the reply rate, because buffering lets a short trial pass above the link's
+ * capacity. */
+static double highest_rate(const struct curve *curve, double max_loss)
+{
+    const struct point *best = find_best_point(curve, max_loss);
+    return best != NULL ? fmin(offered_pps(best), best->result.replied_pps) : 0;
+}
+
 json_t *bench_search_ndr_pdr(bench_trial_fn trial, void *context, double pps, uint32_t trial_ms)
 {
-    struct curve curve = {.trial = trial, .context = context};
+    struct curve curve = {.trial = trial, .context = context, .discarded = json_array()};
     for (int step = 1; step <= LOAD_STEPS; step++)
         add_point(&curve, pps * step / 10);
-    for (int i = 0; i < GROW_STEPS_MAX && curve.points[curve.count - 1].result.loss <= PDR_LOSS;
+    for (int i = 0; i < GROW_STEPS_MAX && proves_rate(&curve.points[curve.count - 1], PDR_LOSS);
          i++)
-        add_point(&curve, curve.points[curve.count - 1].offered_pps * 2);
+        add_point(&curve, curve.points[curve.count - 1].scheduled_pps * 2);
     bisect_rate(&curve, PDR_LOSS);
     bisect_rate(&curve, 0);
     json_t *load = json_array();
     for (const struct point *p = curve.points; p < curve.points + curve.count; p++)
-        json_array_append_new(load, json_pack("[f, f]", p->offered_pps, p->result.replied_pps));
-    return json_pack("{s:f, s:f, s:o, s:i}", "ndr_pps", highest_rate(&curve, 0), "pdr_pps",
-                     highest_rate(&curve, PDR_LOSS), "load", load, "trial_ms", (int)trial_ms);
+        json_array_append_new(load, point_to_json(p));
+    const double ndr_pps = highest_rate(&curve, 0);
+    return json_pack("{s:f, s:f, s:o, s:o, s:i}", "ndr_pps", ndr_pps, "pdr_pps",
+                     fmax(ndr_pps, highest_rate(&curve, PDR_LOSS)), "load", load, "discarded",
+                     curve.discarded, "trial_ms", (int)trial_ms);
 }
 
 #define NINES          4 /* latency percentiles go up to four nines (99.99%) */
@@ -155,8 +213,9 @@ static int get_trial_ms(const json_t *search)
 void bench_search_print(const char *label, const json_t *search)
 {
     printf("  %-10s without loss (NDR) %.3g Mpps, with 0.1 %% (PDR) %.3g; open loop, trials of %d "
-           "ms\n",
-           label, get_mpps(search, "ndr_pps"), get_mpps(search, "pdr_pps"), get_trial_ms(search));
+           "ms, %zu repeated\n",
+           label, get_mpps(search, "ndr_pps"), get_mpps(search, "pdr_pps"), get_trial_ms(search),
+           json_array_size(json_object_get(search, "discarded")));
 }
 
 /* ---- gnuplot script ---- */

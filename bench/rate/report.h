@@ -13,8 +13,12 @@
 __BEGIN_DECLS
 
 struct bench_trial_result {
-    double loss;        /* fraction of the scheduled frames that got no reply */
+    double loss;        /* fraction of the sent frames that the responder or the link lost */
     double replied_pps; /* measured up to the last reply, so buffering cannot inflate it */
+    /* Fraction of the scheduled frames that the generator did not send, or whose reply it dropped.
+     */
+    double unsent;
+    bool was_late; /* the generator stalled, and then sent its backlog faster than the rate */
 };
 
 /* Runs one trial at this rate. */
@@ -23,7 +27,8 @@ typedef struct bench_trial_result (*bench_trial_fn)(void *context, double pps);
 /*
  * Search for the NDR and PDR, starting from the closed-loop rate `pps`. Return a JSON object with
  * "ndr_pps" (no loss), "pdr_pps" (up to 0.1% loss) and "load", a list of offered and replied rates.
- * `trial_ms` is only copied to the result.
+ * Each result is below every rate in "load" that lost more. Disturbed trials are repeated, and
+ * listed in "discarded" instead. `trial_ms` is only copied to the result.
  */
 json_t *bench_search_ndr_pdr(bench_trial_fn trial, void *context, double pps, uint32_t trial_ms);
 

@@ -35,7 +35,8 @@ hide_stderr() {
 
 # pair_generate PORT [OPTION...]: sets RESULT to what the generator prints.
 pair_generate() {
-    local spec=$1:eth0
-    [[ $1 != memif ]] || spec=memif:$RUN/memif.sock,role=client
-    capture_result hide_stderr ip netns exec "${LAB}2" "$STARLING-bench" generate --port "$spec" --config "$RUN/n1.conf" --json "${@:2}"
+    local spec=$1:eth0 ahead=200000 # a veth is too slow to use more prepared PINGs in a short trial
+    [[ $1 != memif ]] || spec=memif:$RUN/memif.sock,role=client ahead=1000000
+    capture_result hide_stderr ip netns exec "${LAB}2" "$STARLING-bench" generate --port "$spec" --config "$RUN/n1.conf" --json \
+        --ahead "$ahead" "${@:2}"
 }

@@ -322,7 +322,7 @@ class Scripts(unittest.TestCase):
         self.assertEqual((shown["port"], shown["bench"]["suite"], shown["bench"]["drops"]), ("af_packet", "AES-128-GCM", 0))
 
     def test_flood_reports_the_cost_of_a_reply_on_a_udp_socket(self):
-        result = script("bench/flood", "--port", "udp", "--trials", "1", "--trial-time", "100ms")
+        result = script("bench/flood", "--port", "udp", "--trials", "1", "--trial-time", "500ms")
         self.assertGreater(result["ports"]["udp"]["busy_ns_per_reply"], 0)
 
     def test_bench_veth_compares_node_with_testpmd(self):
