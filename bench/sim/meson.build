@@ -1,4 +1,5 @@
 sim_sources = files(
+  '../../dataplane/modules/checks/verdict.c',
   '../command_line.c',
   'base/invariants.c',
   'base/history.c',
@@ -41,6 +42,7 @@ sim_sources = files(
   'swarm/swarm_generate.c',
   'swarm/swarm_operations.c',
   'swarm/swarm_write.c',
+  'truth/availability.c',
   'truth/connectivity.c',
   'truth/estimates.c',
   'truth/item_metrics.c',

@@ -299,6 +299,13 @@ bool sim_check_one_owner(struct sim_invariants *invariants, uint64_t at_ns, cons
                             "n%u and n%u both own the group '%s'", node + 1, other + 1, group);
 }
 
+void sim_record_vip_violation(struct sim_invariants *invariants, enum sim_rule rule, uint64_t at_ns,
+                              const char *group, uint32_t node)
+{
+    record_violation(invariants, rule, at_ns, "n%u works, but does not serve the client of '%s'",
+                     node + 1, group);
+}
+
 uint64_t sim_count_violations(const struct sim_invariants *invariants)
 {
     uint64_t sum = 0;

@@ -46,6 +46,8 @@ __BEGIN_DECLS
     X(SESSION_SPLIT, "a BFD session follows the state that its peer signals")                \
     X(SESSION_RETURNS, "a BFD session is up soon after its last fault")                      \
     X(BACK_OFF, "a flapping fast neighbor is held down for longer after each flap")          \
+    X(VIP_SERVED, "a VIP is served soon whenever a candidate is able to serve it")           \
+    X(VIP_STEADY, "a working owner is interrupted only by a requested move or preemption")   \
     X(ONE_OWNER, "a group that requires a quorum never has two owners")
 
 enum sim_rule {
@@ -184,6 +186,10 @@ bool sim_check_flap_backoff(struct sim_invariants *invariants,
 /* Record a violation if `is_duplicate`, which means that both nodes serve the group. */
 bool sim_check_one_owner(struct sim_invariants *invariants, uint64_t at_ns, const char *group,
                          uint32_t node, uint32_t other, bool is_duplicate);
+
+/* Record that the client of a group is not served, although `node` is able to serve it. */
+void sim_record_vip_violation(struct sim_invariants *invariants, enum sim_rule rule, uint64_t at_ns,
+                              const char *group, uint32_t node);
 
 uint64_t sim_count_violations(const struct sim_invariants *invariants);
 

@@ -8,6 +8,7 @@
 #include "bench/sim/base/grow.h"
 #include "bench/sim/faults/forgeries.h"
 #include "bench/sim/network/node_host.h"
+#include "bench/sim/truth/availability.h"
 #include "bench/sim/truth/joins.h"
 #include "bench/sim/truth/picking.h"
 #include "lib/api/kv_state.h"
@@ -159,6 +160,8 @@ static void node_announce_update(struct sim_node *node, bool fails_check)
         .earlier = node->update,
     };
     node->update = sim_record_incident(&world->watch, SIM_INCIDENT_UPDATE, &incident);
+    if (fails_check)
+        sim_leases_set_healthy(node, false);
     sim_node_run_engine(node, NULL);
 }
 
@@ -412,6 +415,23 @@ static void run_failover_action(struct sim_node *node, const struct sim_action *
     sim_node_run_engine(by, NULL);
 }
 
+static void start_host_fault(struct sim_node *node, const struct sim_action *action,
+                             struct sim_rank rank)
+{
+    (void)rank;
+    const struct sim_world *world = node->world;
+    const uint64_t until_ns = world->now_ns + action->duration_ns;
+    node->leases.fault_until_ns[action->verb - SIM_DISCONNECT] = until_ns;
+    if (action->verb == SIM_DISCONNECT) {
+        node->clog_from_ns = world->now_ns;
+        node->clog_until_ns = until_ns + SIM_ARP_RETRY_NS;
+        node->exempt_until_ns = node->clog_until_ns + sim_fault_aftermath_ns(world);
+        record_blackout(node, node->clog_from_ns, node->clog_until_ns);
+    }
+    if (sim_leases_poll_host(node))
+        sim_node_run_engine(node, NULL);
+}
+
 static void apply_node_action(struct sim_node *node, const struct sim_action *action,
                               struct sim_rank rank)
 {
@@ -442,6 +462,9 @@ static void apply_node_action(struct sim_node *node, const struct sim_action *ac
         [SIM_FREEZE] = pause_node,
         [SIM_UNHEALTHY] = run_failover_action,
         [SIM_HEALTHY] = run_failover_action,
+        [SIM_DISCONNECT] = start_host_fault,
+        [SIM_LOSE_GATEWAY] = start_host_fault,
+        [SIM_STOP_SERVICE] = start_host_fault,
         [SIM_HANDOVER] = run_failover_action,
         [SIM_PROPOSE_VOTERS] = run_failover_action,
         [SIM_EDIT] = run_failover_action,
@@ -719,6 +742,7 @@ void sim_timeline_run(struct sim_world *world)
         uint64_t *due_ns = &world->action_due_ns[i];
         if (*due_ns <= now_ns) {
             run_action(world, action);
+            sim_availability_check(world);
             sim_record_action_time(&world->watch, now_ns);
             uint64_t next_ns = *due_ns + action->every_ns;
             *due_ns = action->every_ns == 0 || next_ns > action->until_ns ? SIM_NEVER : next_ns;

@@ -433,7 +433,7 @@ static bool parse_store_rollback(struct sim_parser *parser, struct sim_scenario 
     "outage, restore, forge, pick, partition, heal, loss, burst, mtu, rtt, delay, duplicate, " \
     "reorder, replay, corrupt, key, rewind, freeze, unhealthy, healthy, handover, "            \
     "propose_voters, block, unblock, unplug, plug, flows, edit, fail_check, drain, maintain, " \
-    "misadvertise, expect or a topology line"
+    "misadvertise, disconnect, lose_gateway, stop_service, expect or a topology line"
 
 typedef bool (*parse_fn)(struct sim_parser *parser, struct sim_scenario *scenario,
                          struct sim_action *action);
@@ -643,6 +643,9 @@ static const struct {
     {"freeze", SIM_FREEZE, parse_nodes_and_duration},
     {"unhealthy", SIM_UNHEALTHY, parse_failover_action},
     {"healthy", SIM_HEALTHY, parse_failover_action},
+    {"disconnect", SIM_DISCONNECT, parse_nodes_and_duration},
+    {"lose_gateway", SIM_LOSE_GATEWAY, parse_nodes_and_duration},
+    {"stop_service", SIM_STOP_SERVICE, parse_nodes_and_duration},
     {"handover", SIM_HANDOVER, parse_failover_action},
     {"propose_voters", SIM_PROPOSE_VOTERS, parse_failover_action},
     {"edit", SIM_EDIT, parse_failover_action},

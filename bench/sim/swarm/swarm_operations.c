@@ -132,6 +132,38 @@ static void fail_health_check(struct generator *gen)
     crash_and_restart(gen, "n3");
 }
 
+/* Unlike other incidents, these may overlap, because the VIP invariants have their own deadlines.
+ */
+static void disturb_candidates(struct generator *gen)
+{
+    static const char *const faults[] = {"disconnect",   "lose_gateway", "stop_service",
+                                         "stop_service", "pause",        "drain"};
+    for (uint32_t left = random_between(gen, 4, 20); left > 0; left--) {
+        const uint32_t node = random_between(gen, 1, 3), delay_ms = random_between(gen, 1, 6000);
+        const uint32_t duration_ms =
+            random_between(gen, 100, random_chance(gen, 50) ? 1500 : 12000);
+        const uint32_t kind = random_between(gen, 0, SL_COUNT_OF(faults));
+        if (kind == SL_COUNT_OF(faults))
+            add_delayed_action(gen, delay_ms, "handover n%u", node);
+        else
+            add_delayed_action(gen, delay_ms, "%s n%u for %ums", faults[kind], node, duration_ms);
+    }
+    gen->now_ms += RECOVERY_MS;
+}
+
+static void generate_failover_groups(struct generator *gen)
+{
+    static const char *const setups[][3] = {
+        {"voters n1-n2", "group a n1-n2 any", "group b n2,n1 any preempt_delay 2s"},
+        {"voters n1-n3", "group a n1-n2", "group b n3,n2,n1 preempt_delay 1s"},
+        {"voters n2-n4 lease_duration 300ms", "group a n1-n3", "group b n2,n1 any"},
+    };
+    const uint32_t setup = random_between(gen, 0, SL_COUNT_OF(setups) - 1);
+    for (size_t i = 0; i < SL_COUNT_OF(setups[0]); i++)
+        add_statement(gen->draft, setups[setup][i]);
+    disturb_candidates(gen);
+}
+
 static void generate_cluster(struct generator *gen)
 {
     struct sim_draft *draft = gen->draft;
@@ -171,5 +203,7 @@ void sim_draft_generate_operations(struct sim_draft *draft, uint64_t seed)
         episodes[random_between(&gen, 0, SL_COUNT_OF(episodes) - 1)](&gen);
         gen.now_ms += RECOVERY_MS;
     }
+    if (random_chance(&gen, 50))
+        generate_failover_groups(&gen);
     draft->faults_ms = gen.now_ms;
 }

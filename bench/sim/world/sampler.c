@@ -12,6 +12,7 @@
 #include "bench/sim/base/grow.h"
 #include "bench/sim/language/settings.h"
 #include "bench/sim/network/node_host.h"
+#include "bench/sim/truth/availability.h"
 #include "bench/sim/truth/connectivity.h"
 #include "lib/api/kv_state.h"
 #include "lib/api/service.h"
@@ -320,6 +321,17 @@ static void check_view_hashes(struct sim_world *world)
                           true);
 }
 
+static void sample_failover_groups(struct sim_world *world)
+{
+    if (world->scenario->owners.group_count == 0)
+        return;
+    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+        if (sim_leases_poll_host(&world->nodes[i]))
+            sim_node_run_engine(&world->nodes[i], NULL);
+    }
+    sim_availability_check(world);
+}
+
 void sim_sampler_run(struct sim_world *world)
 {
     uint64_t number = world->next_sample_ns / SIM_SAMPLE_NS;
@@ -335,6 +347,7 @@ void sim_sampler_run(struct sim_world *world)
     sim_repairs_check_sessions(world);
     sim_bfd_check_invariants(world);
     sim_connectivity_sample(world);
+    sample_failover_groups(world);
     check_visible_state(world, number % CHECK_EVERY == 0);
     if (number % CHECK_EVERY != 0)
         return;

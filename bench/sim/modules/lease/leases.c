@@ -11,7 +11,18 @@
 #include "lib/api/command.h"
 #include "lib/modules/lease/lease_record.h"
 
-#define RELOAD_TIMEOUT_NS 1000000000ull /* timeout of a configuration reload, as in starlingd */
+#define RELOAD_TIMEOUT_NS   1000000000ull /* timeout of a configuration reload, as in starlingd */
+#define REANNOUNCE_NS       (4 * SL_SECOND_NS) /* interval of gratuitous ARP, as in starlingd */
+/* Time allowed for a node to rely on a link after carrier returns. */
+#define CARRIER_RECOVERY_NS (3 * SL_SECOND_NS / 2)
+
+static const struct sl_check_config service_check = {
+    .pid_file = "/run/service.pid", .interval_ns = SL_SECOND_NS, .rise = 2};
+
+static bool has_fault(const struct sim_node *node, enum sim_host_fault fault)
+{
+    return node->world->now_ns < node->leases.fault_until_ns[fault];
+}
 
 /* ---- fences: which nodes serve each group ---- */
 
@@ -67,7 +78,7 @@ void sim_fences_update_stats(struct sim_world *world)
         update_group_stats(world, group);
 }
 
-static bool is_serving_vip(const struct sim_world *world, uint32_t group, uint32_t candidate)
+bool sim_fences_is_serving(const struct sim_world *world, uint32_t group, uint32_t candidate)
 {
     return !world->fences.groups[group].fences[candidate].is_crashed &&
            fence_close_ns(world, group, candidate) > world->now_ns;
@@ -98,6 +109,37 @@ static void check_single_owner(struct sim_world *world, uint32_t group, uint32_t
     }
 }
 
+static bool reaches_client(const struct sim_node *node)
+{
+    return !has_fault(node, SIM_FAULT_CARRIER) && !has_fault(node, SIM_FAULT_GATEWAY);
+}
+
+static void announce_vip(struct sim_world *world, uint32_t group, uint32_t candidate)
+{
+    struct sim_vip_client *client = &world->fences.groups[group].client;
+    client->announced_ns[candidate] = world->now_ns;
+    if (has_fault(candidate_node(world, group, candidate), SIM_FAULT_CARRIER))
+        return;
+    client->was_interrupted |= client->target != candidate;
+    client->target = candidate;
+}
+
+bool sim_vip_client_send_request(struct sim_world *world, uint32_t group)
+{
+    struct sim_vip_client *client = &world->fences.groups[group].client;
+    for (uint32_t i = 0; i < count_candidates(world, group); i++) {
+        if (sim_fences_is_serving(world, group, i) &&
+            world->now_ns >= client->announced_ns[i] + REANNOUNCE_NS)
+            announce_vip(world, group, i);
+    }
+    const struct sim_node *node = candidate_node(world, group, client->target);
+    if (!sim_fences_is_serving(world, group, client->target) || !reaches_client(node) ||
+        has_fault(node, SIM_FAULT_SERVICE))
+        return false;
+    client->served_ns = world->now_ns;
+    return true;
+}
+
 void sim_fences_set_deadline(struct sim_node *node, uint32_t group, uint64_t until_ns)
 {
     struct sim_world *world = node->world;
@@ -106,16 +148,21 @@ void sim_fences_set_deadline(struct sim_node *node, uint32_t group, uint64_t unt
     while (candidate_node(world, group, self) != node)
         self++;
     update_group_stats(world, group);
-    const bool was_open = is_serving_vip(world, group, self);
+    const bool was_open = sim_fences_is_serving(world, group, self);
+    if (was_open && until_ns == ownership->fences[self].until_ns)
+        announce_vip(world, group, self);
     ownership->fences[self] = (struct sim_fence){.until_ns = until_ns};
     check_single_owner(world, group, self);
-    if (was_open || !is_serving_vip(world, group, self))
+    if (was_open || !sim_fences_is_serving(world, group, self))
         return;
     if (ownership->served_ns != 0) {
         sim_times_add(&world->fences.gaps, world->now_ns - ownership->served_ns);
         sim_metric_add(world, SIM_METRIC_failovers, ownership->owner != self);
     }
     ownership->owner = self;
+    announce_vip(world, group, self);
+    ownership->client.was_interrupted |= ownership->client.target == self;
+    sim_vip_client_send_request(world, group);
 }
 
 void sim_fences_on_node_stop(struct sim_node *node)
@@ -137,7 +184,8 @@ bool sim_fences_is_owner(const struct sim_node *node)
     bool is_owner = false;
     for (uint32_t group = 0; group < world->scenario->owners.group_count; group++) {
         for (uint32_t i = 0; i < count_candidates(world, group); i++)
-            is_owner |= candidate_node(world, group, i) == node && is_serving_vip(world, group, i);
+            is_owner |=
+                candidate_node(world, group, i) == node && sim_fences_is_serving(world, group, i);
     }
     return is_owner;
 }
@@ -149,10 +197,10 @@ void sim_vip_compute_ownership_metrics(struct sim_world *world)
     for (uint32_t group = 0; group < world->scenario->owners.group_count; group++) {
         uint32_t owners = 0;
         for (uint32_t i = 0; i < count_candidates(world, group); i++)
-            owners += is_serving_vip(world, group, i);
+            owners += sim_fences_is_serving(world, group, i);
         values[SIM_METRIC_groups_unserved] += owners == 0;
         values[SIM_METRIC_groups_doubled] += owners > 1;
-        values[SIM_METRIC_groups_at_best] += is_serving_vip(world, group, 0);
+        values[SIM_METRIC_groups_at_best] += sim_fences_is_serving(world, group, 0);
     }
     values[SIM_METRIC_owner_gap_p50] = sim_times_percentile(&world->fences.gaps, 50);
     values[SIM_METRIC_owner_gap_p99] = sim_times_percentile(&world->fences.gaps, 99);
@@ -228,6 +276,9 @@ const struct sl_ownership_config *sim_leases_build_config(struct sim_node *node)
     c->read_clock = read_clock;
     c->set_deadline = set_deadline;
     leases->starts++;
+    leases->is_unhealthy = false;
+    leases->verdict = (struct sl_check_verdict){0};
+    leases->check_due_ns = leases->blockers = 0;
     leases->reload_until_ns = 0;
     for (uint32_t i = 0; i < c->group_count; i++) {
         leases->config->groups[i] = scenario->owners.groups[i];
@@ -269,25 +320,76 @@ void sim_leases_collect_stats(struct sim_node *node)
     bytes[0] = bytes[1] = 0;
 }
 
+uint64_t sim_lease_duration_ns(const struct sim_world *world)
+{
+    const struct sim_scenario *scenario = world->scenario;
+    return scenario->owners.lease_duration_ns != 0
+               ? scenario->owners.lease_duration_ns
+               : sl_ownership_default_lease_ns(scenario->options.config.max_pause_ns);
+}
+
 void sim_leases_exempt_after_freeze(struct sim_node *node)
 {
-    const struct sim_scenario *scenario = node->world->scenario;
-    const uint64_t lease_duration_ns =
-        scenario->owners.lease_duration_ns != 0
-            ? scenario->owners.lease_duration_ns
-            : sl_ownership_default_lease_ns(scenario->options.config.max_pause_ns);
-    node->leases.exempt_until_ns = sim_node_now_ns(node) + lease_duration_ns / 5 * 4;
+    node->leases.exempt_until_ns =
+        sim_node_now_ns(node) + sim_lease_duration_ns(node->world) / 5 * 4;
+}
+
+static void report_blocker(struct sim_node *node, enum sl_owner_reason reason, bool is_present)
+{
+    const struct sl_owner_blocker blocker = {SL_OWNER_ALL_GROUPS, reason, is_present};
+    if ((node->leases.blockers >> reason & 1) == is_present)
+        return;
+    node->leases.blockers ^= 1u << reason;
+    (void)sl_ownership_set_blocker(node->engine, sim_node_now_ns(node), &blocker, sizeof(blocker));
+}
+
+static uint64_t invitation_end_ns(const struct sim_world *world)
+{
+    return world->now_ns + 2 * sim_lease_duration_ns(world);
+}
+
+bool sim_leases_poll_host(struct sim_node *node)
+{
+    struct sim_leases *leases = &node->leases;
+    const uint64_t now_ns = node->world->now_ns;
+    const uint32_t before = leases->blockers;
+    /* An invitation waits in the RX ring of a stalled node. */
+    if (now_ns < leases->invited_until_ns && (node->state == SIM_NODE_PAUSED || node->is_starved))
+        leases->invited_until_ns = invitation_end_ns(node->world);
+    if (node->state != SIM_NODE_UP || leases->config == NULL)
+        return false;
+    const bool is_running = !has_fault(node, SIM_FAULT_SERVICE);
+    if (now_ns >= leases->check_due_ns || !is_running) {
+        leases->check_due_ns = now_ns + service_check.interval_ns - SIM_SAMPLE_NS / 2;
+        sl_check_record_result(&leases->verdict, &service_check, is_running, now_ns);
+    }
+    report_blocker(node, SL_OWNER_CHECK_FAILED,
+                   leases->is_unhealthy || !leases->verdict.is_passing);
+    report_blocker(node, SL_OWNER_NO_GATEWAY, has_fault(node, SIM_FAULT_GATEWAY));
+    report_blocker(node, SL_OWNER_NO_CARRIER, has_fault(node, SIM_FAULT_CARRIER));
+    return leases->blockers != before;
+}
+
+bool sim_leases_has_recovered(const struct sim_node *node)
+{
+    const uint64_t now_ns = node->world->now_ns, *until_ns = node->leases.fault_until_ns;
+    return !node->leases.is_unhealthy && now_ns >= until_ns[SIM_FAULT_GATEWAY] &&
+           now_ns >= until_ns[SIM_FAULT_CARRIER] + CARRIER_RECOVERY_NS &&
+           now_ns >= until_ns[SIM_FAULT_SERVICE] + service_check.rise * service_check.interval_ns;
 }
 
 void sim_leases_set_healthy(struct sim_node *node, bool is_healthy)
 {
-    const struct sl_owner_blocker blocker = {SL_OWNER_ALL_GROUPS, SL_OWNER_CHECK_FAILED,
-                                             !is_healthy};
-    (void)sl_ownership_set_blocker(node->engine, sim_node_now_ns(node), &blocker, sizeof(blocker));
+    node->leases.is_unhealthy = !is_healthy;
+    sim_leases_poll_host(node);
 }
 
 void sim_leases_handover(struct sim_node *node, uint32_t to)
 {
+    struct sim_leases *target = &node->world->nodes[to].leases;
+    /* A target whose service stays down must refuse, which excuses no interruption. */
+    if (target->fault_until_ns[SIM_FAULT_SERVICE] < invitation_end_ns(node->world))
+        target->invited_until_ns = invitation_end_ns(node->world);
     struct sl_owner_move move = {.group = 0};
     snprintf(move.to, sizeof(move.to), "n%u", to + 1);
     for (; move.group < node->world->scenario->owners.group_count; move.group++)

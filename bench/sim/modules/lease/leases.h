@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "bench/sim/base/measurements.h"
+#include "dataplane/modules/checks/verdict.h"
 #include "lib/modules/lease/ownership.h"
 
 __BEGIN_DECLS
@@ -16,6 +17,12 @@ __BEGIN_DECLS
 struct sim_node;
 struct sim_ownership;
 struct sim_world;
+
+/* After carrier returns, unicast traffic waits this long for the next ARP request, as on Linux. */
+#define SIM_ARP_RETRY_NS 1000000000ull
+
+/* Faults of a candidate's host, in the order of their actions from SIM_DISCONNECT on. */
+enum sim_host_fault { SIM_FAULT_CARRIER, SIM_FAULT_GATEWAY, SIM_FAULT_SERVICE, SIM_FAULT_COUNT };
 
 struct sim_leases {
     struct sim_ownership *config; /* NULL unless the node has started as a candidate or voter */
@@ -26,6 +33,12 @@ struct sim_leases {
     /* Latest possible end of a lease that the node requested before its host was frozen. */
     uint64_t exempt_until_ns;
     uint64_t bytes[2]; /* wire bytes sent and received since the node started */
+    uint64_t fault_until_ns[SIM_FAULT_COUNT];
+    uint64_t invited_until_ns; /* a requested handover to this node may happen until this time */
+    bool is_unhealthy;         /* set by the `unhealthy` action, which bypasses the check */
+    struct sl_check_verdict verdict; /* of a pid_file check with the default options */
+    uint64_t check_due_ns;
+    uint32_t blockers; /* as last reported to the engine */
 };
 
 /* Build the failover configuration for a starting node. Return NULL if it needs none. */
@@ -38,6 +51,12 @@ bool sim_is_lease_frame(const uint8_t *frame, uint32_t length_bytes);
 void sim_leases_collect_stats(struct sim_node *node);
 /* After a VM freeze, exempt leases that were requested earlier from the single-owner invariant. */
 void sim_leases_exempt_after_freeze(struct sim_node *node);
+
+uint64_t sim_lease_duration_ns(const struct sim_world *world);
+/* Run the node's check, and report its host's faults. Return true if the node needs a step. */
+bool sim_leases_poll_host(struct sim_node *node);
+/* Return true if the host has no fault, and has had the documented time to notice that. */
+bool sim_leases_has_recovered(const struct sim_node *node);
 
 /*
  * Set the node's health check result for all groups. After this command or one of those below, the
@@ -67,7 +86,19 @@ struct sim_fence {
     bool is_crashed;
 };
 
+/* A client that sends its requests to the candidate that last announced the VIP. */
+struct sim_vip_client {
+    uint32_t target;      /* index of the candidate in the client's ARP cache */
+    bool was_interrupted; /* the target changed or reacquired the group since the last check */
+    uint64_t served_ns;   /* time of the last successful request */
+    uint64_t announced_ns[SL_OWNER_CANDIDATES_MAX];
+    bool awaits_announcement[SL_OWNER_CANDIDATES_MAX];
+    /* When each candidate was last unable to serve, and when it was last not the steady owner. */
+    uint64_t unable_ns[SL_OWNER_CANDIDATES_MAX], unsteady_ns[SL_OWNER_CANDIDATES_MAX];
+};
+
 struct sim_group_ownership {
+    struct sim_vip_client client;
     struct sim_fence fences[SL_OWNER_CANDIDATES_MAX];
     uint64_t seen_ns;   /* simulator time of the last update to the fields below */
     uint64_t served_ns; /* last time at which the group had an owner, or 0 */
@@ -84,7 +115,10 @@ struct sim_fences {
 void sim_fences_update_stats(struct sim_world *world);
 /* Record until when the node may serve the group's VIP. `until_ns` is on the node's own clock. */
 void sim_fences_set_deadline(struct sim_node *node, uint32_t group, uint64_t until_ns);
+/* Deliver the announcements that are due, and return true if a request to the VIP succeeds. */
+bool sim_vip_client_send_request(struct sim_world *world, uint32_t group);
 void sim_fences_on_node_stop(struct sim_node *node);
+bool sim_fences_is_serving(const struct sim_world *world, uint32_t group, uint32_t candidate);
 /* Return true if the node currently serves any group. */
 bool sim_fences_is_owner(const struct sim_node *node);
 /* Compute the failover metrics at the end of a run. */

@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/sim/truth/availability.h"
+
+#include <sys/param.h>
+
+#include "bench/sim/world/world.h"
+
+/* Round trips allowed for a failover: staggered attempts, and a retry after a split vote. */
+#define FAILOVER_ROUND_TRIPS 24
+
+/* One group at the current time. */
+struct group {
+    struct sim_world *world;
+    const struct sl_owner_group *config;
+    struct sim_vip_client *client;
+    uint32_t index;
+};
+
+static const struct sim_node *candidate(const struct group *g, uint32_t i)
+{
+    return &g->world->nodes[g->world->scenario->owners.candidates[g->index][i]];
+}
+
+static bool is_running_normally(const struct sim_node *node)
+{
+    if (node->state != SIM_NODE_UP || node->is_starved || node->ring < SIM_RING_MAX)
+        return false;
+    if (node->is_misadvertised || sim_is_recently_revoked(node->world, node->number))
+        return false;
+    return sl_word_is_live(node->word) && node->joined_ns != SIM_NEVER;
+}
+
+static bool has_settled(const struct sim_node *node)
+{
+    const uint64_t now_ns = node->world->now_ns;
+    /* Allow for a clock that is 10% slow. */
+    return is_running_normally(node) && now_ns >= node->clog_until_ns &&
+           now_ns - node->started_ns > SL_OWNER_LEASE_NS_MAX / 9 * 10;
+}
+
+static const struct sim_path *path(const struct sim_node *from, const struct sim_node *to)
+{
+    return sim_path_between_nodes(&from->world->network.segments, from->number, to->number);
+}
+
+static uint64_t round_trip_ns(const struct sim_node *a, const struct sim_node *b)
+{
+    return path(a, b)->delay_ns + path(a, b)->jitter_ns + path(b, a)->delay_ns +
+           path(b, a)->jitter_ns;
+}
+
+/* Other invariants limit how long a node may take to learn the address of a new generation. */
+static bool knows_address(const struct sim_node *viewer, const struct sim_node *member)
+{
+    const uint64_t id = viewer->world->directory.entries[member->number].id;
+    return sl_word_generation(sl_view_word(sl_engine_view(viewer->engine), id)) ==
+           sl_word_generation(member->word);
+}
+
+static uint32_t failed_planes(const struct sim_node *a, const struct sim_node *b)
+{
+    return a->unplugged | b->unplugged | path(a, b)->blocked | path(b, a)->blocked;
+}
+
+/* Return true if two running nodes have a lossless path that is short enough for the lease. */
+static bool are_connected(const struct sim_node *a, const struct sim_node *b)
+{
+    const struct sim_world *world = a->world;
+    if (a == b)
+        return true;
+    const bool is_dual = sim_selector_has_node(&world->scenario->planes, a->number) &&
+                         sim_selector_has_node(&world->scenario->planes, b->number);
+    if (((is_dual ? 3u : 1u) & ~failed_planes(a, b)) == 0 || !knows_address(a, b) ||
+        !knows_address(b, a))
+        return false;
+    return sim_path_is_healthy(&world->network, a->number, b->number) &&
+           round_trip_ns(a, b) <= sim_lease_duration_ns(world) / 4;
+}
+
+static bool reaches_quorum(const struct sim_node *node)
+{
+    const struct sim_owners *owners = &node->world->scenario->owners;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < owners->lists[0].count; i++) {
+        const struct sim_node *voter = &node->world->nodes[owners->voters[0][i]];
+        count += has_settled(voter) && are_connected(node, voter);
+    }
+    return count > owners->lists[0].count / 2;
+}
+
+/* Return true if `rival` may serve without being able to coordinate with `node`. */
+static bool may_split_brain(const struct group *g, const struct sim_node *node,
+                            const struct sim_node *rival)
+{
+    if (rival->frozen_at_ns != 0)
+        return true;
+    if (g->config->quorum == SL_QUORUM_REQUIRED || rival->state != SIM_NODE_UP)
+        return false;
+    /* A node can see that it has lost carrier, so that outage is no excuse. */
+    const uint64_t carrier_ns = rival->leases.fault_until_ns[SIM_FAULT_CARRIER];
+    if (g->world->now_ns < rival->clog_until_ns)
+        return rival->clog_until_ns != carrier_ns + SIM_ARP_RETRY_NS;
+    return !is_running_normally(rival) || !are_connected(node, rival);
+}
+
+/* Return true if the candidate is eligible and works. Hold-downs are deliberately ignored. */
+static bool is_able_to_serve(const struct group *g, const struct sim_node *node)
+{
+    if (!has_settled(node) || !sim_leases_has_recovered(node) ||
+        sl_engine_stats(node->engine)->unreachable != 0)
+        return false;
+    if (sl_service_get_state(node->engine, sl_engine_self_id(node->engine)) != SL_SERVICE_SERVING)
+        return false;
+    for (uint32_t i = 0; i < g->config->candidate_count; i++) {
+        const uint32_t planes = g->world->scenario->owners.planes[g->index];
+        if (may_split_brain(g, node, candidate(g, i)) ||
+            (failed_planes(node, candidate(g, i)) & planes) != 0)
+            return false;
+    }
+    return g->config->quorum == SL_QUORUM_OPTIONAL || reaches_quorum(node);
+}
+
+static uint64_t failover_timeout_ns(const struct sim_node *node)
+{
+    const struct sim_world *world = node->world;
+    const struct sim_owners *owners = &world->scenario->owners;
+    uint64_t rtt_ns = 0;
+    for (uint32_t i = 0; i < owners->lists[0].count; i++)
+        rtt_ns = MAX(rtt_ns, round_trip_ns(node, &world->nodes[owners->voters[0][i]]));
+    return 2 * sim_lease_duration_ns(world) + FAILOVER_ROUND_TRIPS * rtt_ns + 2 * SIM_SAMPLE_NS;
+}
+
+/* Return true if preemption or an operator's request may take the group from a working owner. */
+static bool may_be_moved(const struct group *g, uint32_t owner)
+{
+    for (uint32_t i = 0; i < g->config->candidate_count; i++) {
+        if (i != owner && candidate(g, i)->leases.invited_until_ns > g->world->now_ns)
+            return true;
+    }
+    return g->config->preempt_delay_ns != 0 && owner != 0;
+}
+
+static void check_candidate(const struct group *g, uint32_t i, bool serves_client)
+{
+    struct sim_world *world = g->world;
+    struct sim_vip_client *client = g->client;
+    const struct sim_node *node = candidate(g, i);
+    const bool is_able = is_able_to_serve(g, node);
+    /* A second owner that stops while it is cut off leaves the client to the periodic announcement.
+     */
+    const bool has_stale_arp = sim_fences_is_serving(world, g->index, i) &&
+                               !sim_fences_is_serving(world, g->index, client->target);
+    const bool is_cut_off = !is_able || !has_settled(candidate(g, client->target));
+    client->awaits_announcement[i] =
+        has_stale_arp && (is_cut_off || client->awaits_announcement[i]);
+    if (!is_able || client->awaits_announcement[i]) {
+        client->unable_ns[i] = client->unsteady_ns[i] = world->now_ns;
+        return;
+    }
+    const uint64_t overdue_ns = world->now_ns - failover_timeout_ns(node);
+    if (MAX(client->unable_ns[i], client->served_ns) < overdue_ns)
+        sim_record_vip_violation(&world->invariants, SIM_RULE_VIP_SERVED,
+                                 sim_world_elapsed_ns(world), g->config->name, node->number);
+    const bool is_exempt = may_be_moved(g, i) || world->replayed_ns > overdue_ns;
+    const bool is_steady = serves_client && !client->was_interrupted;
+    if (!is_steady && !is_exempt && client->unsteady_ns[i] < overdue_ns)
+        sim_record_vip_violation(&world->invariants, SIM_RULE_VIP_STEADY,
+                                 sim_world_elapsed_ns(world), g->config->name, node->number);
+    if (!is_steady || is_exempt)
+        client->unsteady_ns[i] = world->now_ns;
+}
+
+void sim_availability_check(struct sim_world *world)
+{
+    const struct sim_owners *owners = &world->scenario->owners;
+    /* Nodes with different voter lists need not have a quorum, and an adversary can deny one. */
+    if (owners->list_count != 1 || world->scenario->has_adversary)
+        return;
+    for (uint32_t index = 0; index < owners->group_count; index++) {
+        const struct group g = {world, &owners->groups[index], &world->fences.groups[index].client,
+                                index};
+        const bool is_served = sim_vip_client_send_request(world, index);
+        for (uint32_t i = 0; i < g.config->candidate_count; i++)
+            check_candidate(&g, i, is_served && g.client->target == i);
+        g.client->was_interrupted = false;
+    }
+}
