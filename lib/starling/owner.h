@@ -9,7 +9,8 @@
  * partition or a pause. lib/modules/lease/README.md describes the protocol and its assumptions.
  *
  * The node reports #SL_EVENT_VIP_ACQUIRED, #SL_EVENT_VIP_RELEASED, and #SL_EVENT_VIP_MOVED, with
- * the group's name in `detail` and the name of an #sl_owner_reason in `payload`.
+ * the group's name in `detail` and the name of an #sl_owner_reason in `payload`. An owner
+ * repeats #SL_EVENT_VIP_ACQUIRED when a second owner has yielded to it.
  *
  * @warning Events can arrive late. Only sl_owner_may_serve() or the `set_deadline` callback
  * determines whether this node may serve.
@@ -199,8 +200,9 @@ struct sl_ownership_config {
     /**
      * Allow the group to be served until the lease clock reaches `until_ns`. Called at every
      * renewal, and before the event for a change. If `until_ns` is 0, stop serving before you
-     * return, because another candidate can acquire the group immediately. May be NULL if you use
-     * sl_owner_may_serve().
+     * return, because another candidate can acquire the group immediately. If it equals the
+     * previous deadline, announce the address again, because another node may have served it too.
+     * May be NULL if you use sl_owner_may_serve().
      */
     void (*set_deadline)(void *context, uint32_t group, uint64_t until_ns);
 };
@@ -278,8 +280,9 @@ int sl_owner_list(const struct sl_node *node, struct sl_owner_report *reports, u
 /**
  * Set or clear a blocker. While a group has one, this node hands it over and does not request it.
  *
- * #SL_OWNER_NO_GATEWAY and #SL_OWNER_NO_PLANE can affect all candidates at once, so they move the
- * group only to a candidate that has no blocker.
+ * Some blockers can affect all candidates at once, so they only impair this node: the group moves
+ * only to a candidate that is better off. From mildest to worst, they are #SL_OWNER_NO_GATEWAY or
+ * #SL_OWNER_NO_PLANE, and #SL_OWNER_NOT_ASSIGNED.
  *
  * Another candidate's sl_node_drain() completes as soon as this node has the lease. Keep a blocker
  * set whenever you could not serve immediately, or that drain leaves the group unserved.

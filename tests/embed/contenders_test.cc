@@ -86,8 +86,7 @@ TEST_F(VipContention, GrantFromUnconfiguredMemberIsIgnored)
 {
     Form();
     const sl_lease *lease = d.node->engine->lease;
-    const sl_grant grant = {
-        lease->instance_id, lease->number, 1, 0, 0, {}, {}, 1, {UINT8_MAX}, {}, {}};
+    const sl_grant grant = {lease->instance_id, lease->number, 1, 0, 0, {}, {}, 1, {{15, 0, 0}}};
     uint8_t record[SL_GRANT_BYTES_MAX];
     InjectRecord(d, f, record, sl_grant_record_write(record, &grant));
     EXPECT_EQ(Run(500), 0u);
@@ -193,16 +192,85 @@ TEST_F(VipContention, ImpairedOwnerReturnsVipToRestartedSuccessor)
     EXPECT_TRUE(e.Serves());
 }
 
-TEST_F(VipContention, ImpairedOwnerWaitsBeforeRetryingSuccessorThatCouldNotServe)
+TEST_F(VipContention, ImpairedOwnerReturnsVipAsSoonAsSuccessorRecovers)
 {
     Form();
     SetBlocker(d, SL_OWNER_NO_PLANE, true);
+    for (sl_owner_reason reason : {SL_OWNER_NOT_ASSIGNED, SL_OWNER_CHECK_FAILED}) {
+        Until([&] { return e.Serves(); });
+        SetBlocker(e, reason, true);
+        Until([&] { return d.Serves(); });
+        SetBlocker(e, reason, false);
+        EXPECT_LT(Run(300), 10u);
+        EXPECT_TRUE(e.Serves());
+    }
+}
+
+TEST_F(VipContention, LastCandidateKeepsLeaseWhileItsAddressIsUnassigned)
+{
+    Form();
+    e.Kill();
+    SetBlocker(d, SL_OWNER_NOT_ASSIGNED, true);
+    EXPECT_EQ(Run(1000), 0u);
+}
+
+TEST_F(VipContention, StableCandidateIsPreferredToOneThatJustRecovered)
+{
+    for (Member *member : all)
+        member->group.candidates[member->group.candidate_count++] = {"c", 50};
+    Form();
+    Run(11000);
+    for (bool is_present : {true, false})
+        SetBlocker(e, SL_OWNER_CHECK_FAILED, is_present);
+    d.Kill();
+    Until([&] { return c.Serves() || e.Serves(); });
+    EXPECT_TRUE(c.Serves());
+}
+
+TEST_F(VipContention, NodeStillAnnouncedAsUnhealthyServesButDoesNotPreempt)
+{
+    d.group.preempt_delay_ns = 100 * MS;
+    Form();
+    ASSERT_EQ(sl_service_set_failed_checks(d.node->engine, network.now_ns, "web", 3), 0);
+    SetBlocker(d, SL_OWNER_CHECK_FAILED, true);
     Until([&] { return e.Serves(); });
-    SetBlocker(e, SL_OWNER_NOT_ASSIGNED, true);
-    Until([&] { return d.Serves(); });
-    SetBlocker(e, SL_OWNER_NOT_ASSIGNED, false);
-    EXPECT_EQ(Run(6000), 0u);
-    EXPECT_TRUE(d.Serves());
+    SetBlocker(d, SL_OWNER_CHECK_FAILED, false);
+    EXPECT_EQ(Run(2000), 0u);
+    SetBlocker(e, SL_OWNER_CHECK_FAILED, true);
+    EXPECT_LT(Until([&] { return d.Serves(); }), 10u);
+}
+
+class VipPair : public VipContention
+{
+  protected:
+    void SetUp() override
+    {
+        MakeQuorumOptional();
+        for (Member *member : all)
+            member->config.voters = List(1, "de");
+        Form();
+    }
+};
+
+TEST_F(VipPair, StandbyListensForOwnerAfterItsOwnStall)
+{
+    Isolate(e);
+    sl_node *stalled = std::exchange(e.node, nullptr);
+    Run(1000);
+    e.node = stalled;
+    Run(150);
+    network.blocked_links.clear();
+    EXPECT_EQ(Run(1000), 0u);
+}
+
+TEST_F(VipPair, WinnerOfConflictRepeatsAcquiredEventOnce)
+{
+    Isolate(e);
+    ASSERT_TRUE(network.Until([&] { return e.Serves(); }));
+    network.blocked_links.clear();
+    network.Run(1000);
+    EXPECT_EQ(d.Count(SL_EVENT_VIP_ACQUIRED, "d"), 2u);
+    EXPECT_EQ(d.Count(SL_EVENT_VIP_RELEASED, "d"), 0u);
 }
 
 TEST_F(VipContention, OperatorCanMoveVipBetweenImpairedCandidates)

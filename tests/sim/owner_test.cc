@@ -3,6 +3,7 @@
 #include <fstream>
 #include <regex>
 
+#include "bench/sim/truth/availability.h"
 #include "tests/sim/scenario_run.h"
 #include "tests/sim/test_paths.h"
 
@@ -19,6 +20,19 @@ TEST(SimOwner, InvariantDetectsSecondOwner)
     sim_node_stop(&run.world.nodes[3]); // the crashed owner's lease has not expired yet
     sim_fences_set_deadline(&run.world.nodes[4], 0, run.world.now_ns + kMs);
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_ONE_OWNER], 1u);
+}
+
+TEST(SimOwner, InvariantsDetectOwnerThatStopsWithoutFault)
+{
+    ScenarioRun run(kNodes + "group vip n4\nrun 10s\n", 1);
+    ASSERT_EQ(run.metric(SIM_METRIC_violations), 0u);
+    sim_fences_set_deadline(&run.world.nodes[3], 0, 0);
+    sim_availability_check(&run.world);
+    EXPECT_EQ(run.world.invariants.broken[SIM_RULE_VIP_STEADY], 1u);
+    EXPECT_EQ(run.world.invariants.broken[SIM_RULE_VIP_SERVED], 0u);
+    run.world.now_ns += 2300 * kMs;
+    sim_availability_check(&run.world);
+    EXPECT_EQ(run.world.invariants.broken[SIM_RULE_VIP_SERVED], 1u);
 }
 
 TEST(SimOwner, CombinedFaultsCauseNoSecondOwner)

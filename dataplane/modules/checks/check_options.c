@@ -103,14 +103,19 @@ static bool is_http_url(const char *url)
     return strcspn(at != NULL ? at + 1 : authority, ":/?# ") > 0;
 }
 
+bool sl_check_is_listed(const struct sl_check_list *list, const char *name)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; i < list->count; i++)
+        is_found |= strcmp(list->names[i], name) == 0;
+    return is_found;
+}
+
 static bool is_used_by_vip_group(const struct sl_options *o, const char *name)
 {
     for (uint32_t group = 0; group < o->ownership.group_count; group++) {
-        const struct sl_check_list *list = &o->groups[group].checks;
-        for (uint32_t i = 0; i < list->count; i++) {
-            if (strcmp(list->names[i], name) == 0)
-                return true;
-        }
+        if (sl_check_is_listed(&o->groups[group].checks, name))
+            return true;
     }
     return false;
 }

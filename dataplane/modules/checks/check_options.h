@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The [check NAME] sections of the configuration. */
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/api/limits.h"
@@ -33,6 +34,8 @@ struct sl_check_list {
     uint32_t count;
     char names[SL_CHECK_LIST_MAX][SL_NAME_BYTES_MAX + 1];
 };
+
+bool sl_check_is_listed(const struct sl_check_list *list, const char *name);
 
 /** Return the first name in the list that is not a defined check, or NULL. */
 const char *sl_check_find_undefined(const struct sl_check_options *checks,

@@ -33,12 +33,10 @@ static bool is_commit_unconfirmed;
 
 const char *sl_checks_first_failing(const struct sl_check_list *list)
 {
-    for (uint32_t i = 0; i < list->count; i++) {
-        int at = 0;
-        while (at < report.count && strcmp(report.checks[at].name, list->names[i]) != 0)
-            at++;
-        if (at == report.count || !report.checks[at].is_passing)
-            return list->names[i];
+    for (const struct sl_check_status *c = report.checks; c < report.checks + report.count; c++) {
+        if (!c->is_passing && !c->is_held_down &&
+            (!c->is_vip_only || sl_check_is_listed(list, c->name)))
+            return c->name;
     }
     return NULL;
 }
@@ -89,7 +87,7 @@ static int start_runner(struct sl_daemon *d)
 static void fail_all_checks(const char *reason)
 {
     for (int i = 0; i < report.count; i++) {
-        report.checks[i].is_passing = false;
+        report.checks[i].is_passing = report.checks[i].is_held_down = false;
         strcpy(report.checks[i].output, reason);
     }
 }

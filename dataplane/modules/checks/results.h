@@ -4,7 +4,11 @@
 #include "dataplane/modules/checks/check_options.h"
 #include "ports/os/loop.h"
 
-/** Return the name of the first check in the list that is not passing, or NULL. */
+/**
+ * Return the name of the first failing check that is in the list or affects the whole node, or
+ * NULL. Flap damping is ignored, because it could hold down every candidate. Groups have their own
+ * hold-down.
+ */
 const char *sl_checks_first_failing(const struct sl_check_list *list);
 
 /** Run `source` whenever the results may have changed. There is only one subscriber. */

@@ -71,9 +71,11 @@ static void record_result(struct check *c, bool has_passed, const char *summary,
     if (!has_passed)
         snprintf(c->status.output, sizeof(c->status.output), "%s%s%s", summary,
                  summary[0] != '\0' && detail[0] != '\0' ? ": " : "", detail);
-    if (c->status.is_passing != c->verdict.is_passing)
+    const bool is_held_down = c->verdict.is_working && !c->verdict.is_passing;
+    if (c->status.is_passing != c->verdict.is_passing || c->status.is_held_down != is_held_down)
         runner.report_due_ns = 0;
     c->status.is_passing = c->verdict.is_passing;
+    c->status.is_held_down = is_held_down;
 }
 
 static void close_fd(int *fd)

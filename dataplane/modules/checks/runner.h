@@ -21,6 +21,7 @@ struct sl_check_status {
     char name[SL_CHECK_NAME_SIZE];
     char output[160]; /* output of the last failed run, or empty if none has failed */
     bool is_passing, is_vip_only;
+    bool is_held_down; /* only flap damping keeps the check from passing */
 };
 
 /* Message from the check runner to the daemon. Only the first `count` checks are sent. */

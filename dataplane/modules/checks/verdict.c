@@ -20,10 +20,14 @@ void sl_check_record_result(struct sl_check_verdict *verdict, const struct sl_ch
     const uint64_t age_ns = now_ns - verdict->changed_ns;
     /* A pid_file check ignores `fall`, because a process exit is not a transient failure. */
     const uint32_t fall = config->pid_file[0] != '\0' ? 1 : config->fall;
-    verdict->streak = has_passed == verdict->is_passing ? 0 : verdict->streak + 1;
-    if (verdict->has_result &&
-        (has_passed ? verdict->streak < config->rise || age_ns < verdict->hold_down_ns
-                    : verdict->streak < fall))
+    verdict->streak = has_passed == verdict->is_working ? 0 : verdict->streak + 1;
+    if (verdict->has_result && verdict->streak > 0 &&
+        verdict->streak < (has_passed ? config->rise : fall))
+        return;
+    verdict->is_working = has_passed;
+    verdict->streak = 0;
+    const bool is_held_down = has_passed && age_ns < verdict->hold_down_ns;
+    if (verdict->has_result && (has_passed == verdict->is_passing || is_held_down))
         return;
     if (!has_passed) {
         const uint64_t doubled_ns = age_ns < STABLE_NS ? 2 * verdict->hold_down_ns : 0;
@@ -31,6 +35,5 @@ void sl_check_record_result(struct sl_check_verdict *verdict, const struct sl_ch
     }
     verdict->is_passing = has_passed;
     verdict->has_result = true;
-    verdict->streak = 0;
     verdict->changed_ns = now_ns;
 }

@@ -9,7 +9,8 @@ __BEGIN_DECLS
 
 struct sl_check_verdict {
     bool is_passing, has_result;
-    uint32_t streak; /* consecutive results that differ from is_passing */
+    bool is_working; /* like is_passing, but without flap damping */
+    uint32_t streak; /* consecutive results that differ from is_working */
     uint64_t changed_ns;
     uint64_t hold_down_ns; /* minimum time from a failure to the recovery */
 };

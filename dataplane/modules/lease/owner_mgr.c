@@ -478,8 +478,8 @@ static void update_eligibility_alarms(const struct sl_owner_mgr *mgr, uint64_t n
         const char *check = sl_checks_first_failing(&mgr->options->groups[group].checks);
         sl_alarms_raise(mgr->alarms, SL_ALARM_NOT_ELIGIBLE, subject, 0, BLOCKERS[i].advice,
                         "this node %s group '%s', because %s%s",
-                        reason == SL_OWNER_NO_GATEWAY ? "is the least preferred owner of"
-                                                      : "cannot own",
+                        SL_LEASE_IMPAIRMENTS >> reason & 1 ? "is a less preferred owner of"
+                                                           : "cannot own",
                         mgr->options->leases[group].name, BLOCKERS[i].text,
                         reason == SL_OWNER_CHECK_FAILED && check != NULL ? check : "");
     }

@@ -1,17 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The candidate side of the lease protocol (README.md): requesting votes, handovers, and the
- * per-group state machine. evaluate_lease() decides whether this node acquires or renews a group's
- * lease, which it needs to act as the group's owner. Engine thread only.
+ * per-group state machine. Start with sl_candidate_update_group(). Engine thread only.
  */
 #include <errno.h>
 
 #include "lib/modules/lease/lease_private.h"
-
-static void lower_deadline(uint64_t *due_ns, uint64_t at_ns)
-{
-    *due_ns = sl_lease_min(*due_ns, at_ns);
-}
 
 /* ---- ASK and GRANT ---- */
 
@@ -33,9 +27,30 @@ static void build_vote_request(const struct sl_lease *lease, struct sl_ask *ask)
     };
     for (uint32_t i = 0; i < lease->config->group_count; i++) {
         ask->groups.all[i] = lease->groups[i].id;
-        if (lease->groups[i].is_wanted)
+        if (sl_group_is_wanted(&lease->groups[i]))
             sl_group_bits_add(&ask->wanted, i);
     }
+}
+
+/*
+ * Return true if a majority replied to the latest vote request (ASK) or to one of the `missed`
+ * before it. On a long path, the next ASK is sent before the replies arrive.
+ */
+static bool has_majority_replied(const struct sl_lease *lease, uint32_t missed)
+{
+    uint32_t replies = 0;
+    SL_FOR_EACH_VOTER (voter, lease)
+        replies += voter->ask_sent_ns != 0 && lease->number - voter->grant.number <= missed;
+    return replies >= sl_lease_majority(lease);
+}
+
+/*
+ * Return the end of a lease that the latest vote request renews. Even a lease without votes ends
+ * then, so the host stops serving if this node hangs.
+ */
+static uint64_t renewed_expiry_ns(const struct sl_lease *lease)
+{
+    return sl_lease_last_vote_request_ns(lease) + sl_lease_validity_ns(lease);
 }
 
 /*
@@ -44,32 +59,12 @@ static void build_vote_request(const struct sl_lease *lease, struct sl_ask *ask)
  */
 static bool did_last_vote_request_succeed(const struct sl_lease *lease)
 {
-    const uint64_t renewed_ns = sl_lease_last_vote_request_ns(lease) + sl_lease_validity_ns(lease);
-    uint32_t replies = 0;
-    for (const struct sl_group *group = lease->groups;
-         group < lease->groups + lease->config->group_count; group++) {
-        if (group->until_ns != 0 && group->until_ns < renewed_ns &&
+    SL_FOR_EACH_GROUP (group, lease) {
+        if (group->state == SL_GROUP_OWNER && group->until_ns < renewed_expiry_ns(lease) &&
             group->config->quorum == SL_QUORUM_REQUIRED)
             return false;
     }
-    for (const struct sl_voter *voter = lease->voters; voter < lease->voters + lease->voter_count;
-         voter++)
-        replies += voter->ask_sent_ns != 0 && voter->grant.number == lease->number;
-    return replies >= sl_lease_majority(lease);
-}
-
-/*
- * Return true if no majority has replied to the recent vote requests (ASKs). Late replies count,
- * because on a long path the next ASK is sent before they arrive.
- */
-static bool is_quorum_unresponsive(const struct sl_lease *lease)
-{
-    uint32_t replies = 0;
-    for (const struct sl_voter *voter = lease->voters; voter < lease->voters + lease->voter_count;
-         voter++)
-        replies +=
-            voter->ask_sent_ns != 0 && lease->number - voter->grant.number <= MISSED_REPLIES_MAX;
-    return replies < sl_lease_majority(lease);
+    return has_majority_replied(lease, 0);
 }
 
 static void send_vote_request(struct sl_engine *e, struct sl_contender *to, struct sl_ask *ask)
@@ -103,21 +98,6 @@ static void update_retry_backoff(struct sl_lease *lease)
         lease->retries++;
 }
 
-/*
- * Keep each group's first_number, the oldest vote request (ASK) whose votes count, within the
- * window of recent ASKs. Sequence numbers wrap, so it would otherwise appear to be in the future
- * after 2^31 ASKs.
- */
-static void advance_first_request_numbers(struct sl_lease *lease)
-{
-    const uint32_t oldest = lease->number - SL_LEASE_ASKS;
-    for (struct sl_group *group = lease->groups; group < lease->groups + lease->config->group_count;
-         group++) {
-        if (sl_lease_is_number_newer(oldest, group->first_number))
-            group->first_number = oldest;
-    }
-}
-
 void sl_candidate_send_vote_request(struct sl_engine *e)
 {
     struct sl_lease *lease = e->lease;
@@ -126,7 +106,12 @@ void sl_candidate_send_vote_request(struct sl_engine *e)
     lease->repeats -= lease->repeats > 0;
     lease->must_send_ask = false;
     lease->sent_ns[++lease->number % SL_LEASE_ASKS] = lease->now_ns;
-    advance_first_request_numbers(lease);
+    /* Sequence numbers wrap, so an old first_number would seem to be in the future after 2^31 ASKs.
+     */
+    SL_FOR_EACH_GROUP (group, lease) {
+        if (sl_lease_is_number_newer(lease->number - SL_LEASE_ASKS, group->first_number))
+            group->first_number = lease->number - SL_LEASE_ASKS;
+    }
     lease->renew_ns = lease->now_ns + lease->duration_ns / 4 -
                       sl_random_next(&e->random) % (lease->duration_ns / 100);
     build_vote_request(lease, &ask);
@@ -160,7 +145,7 @@ uint64_t sl_candidate_next_vote_request_ns(const struct sl_lease *lease)
     if (lease->repeats > 0)
         return ask_sent_ns + lease->step_ns;
     if (!did_last_vote_request_succeed(lease))
-        return sl_lease_min(retry_ns(lease), lease->renew_ns);
+        return SL_MIN(retry_ns(lease), lease->renew_ns);
     return ask_sent_ns + lease->duration_ns;
 }
 
@@ -174,22 +159,15 @@ static void update_rtt(struct sl_voter *voter, uint64_t rtt_ns)
     voter->round_trip_ns = is_shorter ? rtt_ns : (3 * voter->round_trip_ns + rtt_ns) / 4;
 }
 
-static void record_vote_holders(const struct sl_lease *lease, struct sl_voter *voter)
-{
-    memset(voter->holders, 0, sizeof(voter->holders));
-    for (uint8_t h = 0; h < voter->grant.holder_count; h++) {
-        for (uint32_t i = 0; i < lease->config->group_count; i++)
-            voter->holders[i] = sl_group_bits_test(&voter->grant.holders[h].groups, i)
-                                    ? (uint8_t)(h + 1)
-                                    : voter->holders[i];
-    }
-}
-
 static void record_votes(struct sl_lease *lease, struct sl_voter *voter)
 {
     for (uint32_t i = 0; i < lease->config->group_count; i++) {
         const struct sl_group *group = &lease->groups[i];
-        if (group->is_wanted &&
+        uint8_t holder = voter->grant.holder_count;
+        while (holder > 0 && !sl_group_bits_test(&voter->grant.holders[holder - 1].groups, i))
+            holder--;
+        voter->holders[i] = holder;
+        if (sl_group_is_wanted(group) &&
             !sl_lease_is_number_newer(group->first_number, voter->grant.number) &&
             sl_group_bits_test(&voter->grant.granted, i))
             voter->valid_ns[i] = voter->ask_sent_ns + sl_lease_validity_ns(lease);
@@ -216,7 +194,6 @@ static void handle_voter_grant(struct sl_lease *lease, struct sl_voter *voter,
     voter->grant = *grant;
     voter->ask_sent_ns = sent_ns;
     voter->grant_rx_ns = lease->now_ns;
-    record_vote_holders(lease, voter);
     record_votes(lease, voter);
 }
 
@@ -243,25 +220,82 @@ void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, const struct sl
     sl_proposal_handle_grant(lease, id, grant);
 }
 
+/* ---- Fitness and the hold-down ---- */
+
+/*
+ * Hold-down of a group without preempt_delay. It only orders working candidates, so that one whose
+ * service keeps crashing goes last.
+ */
+#define HOLD_DOWN_NS  (10 * SL_SECOND_NS)
+/*
+ * Preemption fails if the candidate cannot serve, or if nodes disagree about priorities. Each
+ * attempt multiplies the hold-down that follows it by 2^BACKOFF_SHIFT, up to BACKOFFS_MAX times.
+ */
+#define BACKOFF_SHIFT 4
+#define BACKOFFS_MAX  3
+/* Keeps the longest hold-down from overflowing. This is 13 days. */
+#define DELAY_NS_MAX  (1ull << 50)
+
+static uint64_t hold_down_duration_ns(const struct sl_group *group, uint32_t backoffs)
+{
+    const uint64_t delay_ns = SL_MIN(group->config->preempt_delay_ns, DELAY_NS_MAX);
+    return (delay_ns != 0 ? delay_ns : HOLD_DOWN_NS) << BACKOFF_SHIFT * backoffs;
+}
+
+static void hold_down(const struct sl_lease *lease, struct sl_group *group, uint32_t backoffs)
+{
+    group->hold_down_ns =
+        SL_MAX(group->hold_down_ns, lease->now_ns + hold_down_duration_ns(group, backoffs));
+}
+
+static enum sl_fitness local_fitness(const struct sl_lease *lease, const struct sl_group *group)
+{
+    if (group->blockers & 1u << SL_OWNER_NOT_ASSIGNED)
+        return SL_FITNESS_NO_ADDRESS;
+    if (group->blockers & SL_LEASE_PATH_FAULTS)
+        return SL_FITNESS_NO_PATH;
+    return lease->now_ns < group->hold_down_ns ? SL_FITNESS_HELD_DOWN : SL_FITNESS_FULL;
+}
+
+/* Call this before changing the state, so that the hold-down counts from the end of a fault. */
+static void update_fitness(struct sl_engine *e, struct sl_group *group)
+{
+    struct sl_lease *lease = e->lease;
+    const enum sl_fitness before = group->fitness;
+    const bool had_fault = group->state == SL_GROUP_INELIGIBLE || before > SL_FITNESS_HELD_DOWN;
+    if (had_fault || sl_lease_is_isolated(lease) || e->services[e->self_slot] != SL_SERVICE_SERVING)
+        hold_down(lease, group, 0);
+    group->fitness = local_fitness(lease, group);
+    if (group->state != SL_GROUP_OWNER)
+        return;
+    if (lease->now_ns >= group->hold_down_ns + hold_down_duration_ns(group, group->preempt_count))
+        group->preempt_count = 0;
+    /* The standbys may share the new fault, so query them again before inviting one. */
+    if (group->fitness > before) {
+        group->fresh_ns = lease->now_ns;
+        lease->must_send_ask = true;
+    }
+}
+
+/* Return the fault that impairs this eligible node, or `otherwise` if it has none. */
+static enum sl_owner_reason impairment_or(const struct sl_group *group, uint32_t otherwise)
+{
+    return group->blockers != 0 ? (uint32_t)__builtin_ctz(group->blockers) : otherwise;
+}
+
+static bool should_preempt(const struct sl_group *group, uint32_t owner)
+{
+    const struct sl_owner_candidate *all = group->config->candidates;
+    return group->config->preempt_delay_ns != 0 && group->fitness == SL_FITNESS_FULL &&
+           owner != SL_LEASE_NO_CANDIDATE && all[owner].priority < all[group->self].priority;
+}
+
 /* ---- Handover between candidates; the new owner still acquires the lease as usual ---- */
 
 _Static_assert(SL_OWNER_CANDIDATES_MAX <= 8, "handover_to has a bit for each candidate");
 
 /* Time that a former owner waits after a handover before it competes again, in units of step_ns. */
 #define HOLDOFF_STEPS 8
-
-/*
- * Delay before offering a group again after a handover. The successor may be unable to serve, and
- * each attempt interrupts traffic.
- */
-#define OFFER_AGAIN_NS 60000000000ull
-
-/*
- * Preemption fails if the candidate cannot serve, or if nodes disagree about priorities. Each
- * failure multiplies the delay by 2^PREEMPT_BACKOFF_SHIFT, for at most PREEMPTS_MAX attempts.
- */
-#define PREEMPT_BACKOFF_SHIFT 4
-#define PREEMPTS_MAX          3
 
 /*
  * Queue a HANDOVER, to be sent SL_LEASE_SENDS times. `to` is a candidate index, or
@@ -274,7 +308,6 @@ static void queue_handover(struct sl_lease *lease, struct sl_group *group,
     group->handover_step = (uint8_t)step;
     group->handover_to = (uint8_t)(to == SL_LEASE_NO_CANDIDATE ? others : 1u << to);
     group->handover_sends = SL_LEASE_SENDS;
-    group->is_preempting = false;
     lease->handover_ns = lease->now_ns;
 }
 
@@ -324,38 +357,34 @@ static void accept_handover_invitation(struct sl_engine *e, struct sl_group *gro
 {
     struct sl_lease *lease = e->lease;
     const bool lacks_quorum = sl_lease_lacks_quorum_for_duration(lease, lease->step_ns);
-    if (!group->is_wanted && (!lacks_quorum || group->config->quorum == SL_QUORUM_OPTIONAL))
+    if (!sl_group_is_wanted(group) &&
+        (!lacks_quorum || group->config->quorum == SL_QUORUM_OPTIONAL))
         queue_handover(lease, group, SL_HANDOVER_REQUEST, SL_LEASE_NO_CANDIDATE);
 }
 
-/* Return the member's generation, or 0 if it is not up. */
-static uint64_t generation_if_up(const struct sl_engine *e, uint64_t id)
+/* Start a handover with a candidate, at most once for each of its replies. */
+static void propose_handover(struct sl_lease *lease, struct sl_group *group,
+                             enum sl_handover_step step, uint32_t to)
 {
-    uint64_t word;
-    return sl_engine_member_is_up(e, id) && sl_view_find(e->view, id, &word) != SL_SLOT_NONE
-               ? sl_word_generation(word)
-               : 0;
+    if (group->contenders[to]->ask_sent_ns < group->fresh_ns)
+        return;
+    group->fresh_ns = lease->now_ns + lease->duration_ns / 8;
+    queue_handover(lease, group, step, to);
 }
 
-static void release_to_candidate(struct sl_engine *e, struct sl_group *group, uint32_t to)
+static void handle_step_as_owner(struct sl_engine *e, struct sl_group *group, uint32_t from,
+                                 uint8_t step)
 {
     struct sl_lease *lease = e->lease;
-    sl_group_release(e, group, SL_OWNER_MOVED);
-    group->holdoff_ns = lease->now_ns + HOLDOFF_STEPS * lease->step_ns;
-    group->preempt_ns = lease->now_ns + group->config->preempt_delay_ns;
-    group->offer_ns = lease->now_ns + OFFER_AGAIN_NS;
-    group->successor_id = group->candidates[to];
-    group->successor_generation = generation_if_up(e, group->successor_id);
-    queue_handover(lease, group, SL_HANDOVER_YOURS, to);
-}
-
-static void record_preemption(const struct sl_lease *lease, struct sl_group *group)
-{
-    if (!group->is_preempting)
-        return;
-    group->is_preempting = false;
-    group->preempt_count++;
-    group->preempted_ns = lease->now_ns;
+    if (step == SL_HANDOVER_REQUEST) {
+        sl_group_release(e, group, impairment_or(group, SL_OWNER_MOVED));
+        group->due_ns = lease->now_ns + HOLDOFF_STEPS * lease->step_ns;
+        hold_down(lease, group, 0);
+        queue_handover(lease, group, SL_HANDOVER_YOURS, from);
+    } else if (step == SL_HANDOVER_YIELDED && lease->now_ns >= group->due_ns) {
+        group->due_ns = lease->now_ns + lease->duration_ns / 2; /* skips the retransmissions */
+        sl_group_announce(e, group);
+    }
 }
 
 static void handle_handover_step(struct sl_engine *e, struct sl_group *group, uint64_t id,
@@ -364,23 +393,22 @@ static void handle_handover_step(struct sl_engine *e, struct sl_group *group, ui
     const uint32_t from = sl_group_candidate_index(group, id);
     const bool has_released = step == SL_HANDOVER_YOURS || step == SL_HANDOVER_FREE;
     if (from != SL_LEASE_NO_CANDIDATE && has_released)
-        group->contenders[from]->roles[sl_lease_group_index(e->lease, group)] = SL_ROLE_WANTS;
+        group->contenders[from]->standings[group - e->lease->groups].role = SL_ROLE_WANTS;
     if (step == SL_HANDOVER_INVITE) {
         if (from != SL_LEASE_NO_CANDIDATE || sl_voters_find(e->lease, id) != NULL)
             accept_handover_invitation(e, group);
     } else if (from == SL_LEASE_NO_CANDIDATE) {
         sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
-    } else if (step == SL_HANDOVER_OFFER) {
-        if (!sl_group_is_impaired(group))
-            accept_handover_invitation(e, group);
-    } else if (step == SL_HANDOVER_REQUEST) {
-        if (group->until_ns != 0)
-            release_to_candidate(e, group, from);
-    } else if (step == SL_HANDOVER_YOURS && !group->is_wanted) {
+    } else if (group->state == SL_GROUP_OWNER) {
+        handle_step_as_owner(e, group, from, step);
+    } else if (step == SL_HANDOVER_YOURS && group->state != SL_GROUP_ACQUIRING) {
         group->handover_sends = 0;
-        record_preemption(e->lease, group);
+        if (should_preempt(group, from)) {
+            group->preempt_count += group->preempt_count < BACKOFFS_MAX;
+            hold_down(e->lease, group, group->preempt_count);
+        }
         sl_group_start_acquire(e->lease, group);
-    } else if (!group->is_wanted && group->try_ns == 0) {
+    } else if (step == SL_HANDOVER_FREE && group->state == SL_GROUP_STANDBY) {
         group->last_owner_id = id;
         sl_group_schedule_attempt(e, group);
     }
@@ -389,8 +417,7 @@ static void handle_handover_step(struct sl_engine *e, struct sl_group *group, ui
 void sl_lease_handle_handover(struct sl_engine *e, uint64_t id, const struct sl_handover *handover)
 {
     struct sl_lease *lease = e->lease;
-    for (struct sl_group *group = lease->groups; group < lease->groups + lease->config->group_count;
-         group++) {
+    SL_FOR_EACH_GROUP (group, lease) {
         bool matches = false;
         for (uint32_t i = 0; i < handover->groups.count; i++)
             matches |= sl_group_ids_overlap(&handover->groups.all[i], &group->id);
@@ -415,7 +442,7 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
         return -ENOENT;
     if (group->self == SL_LEASE_NO_CANDIDATE && !lease->is_voter)
         return -EPERM;
-    if (to == group->self && group->until_ns != 0)
+    if (to == group->self && group->state == SL_GROUP_OWNER)
         return -EALREADY;
     if (!sl_word_is_live(sl_view_word(e->view, id)))
         return -EHOSTUNREACH;
@@ -465,17 +492,6 @@ static bool must_yield_group(const struct sl_lease *lease, const struct sl_group
             sl_group_candidate_outranks(group, contender, group->self));
 }
 
-/*
- * Extend the lease regardless of votes (require_quorum = no). It still expires a fixed time after
- * the latest vote request, so the host stops serving if this node hangs.
- */
-static void extend_lease_unconditionally(struct sl_engine *e, struct sl_group *group,
-                                         enum sl_owner_reason reason)
-{
-    sl_group_open_fence(
-        e, group, sl_lease_last_vote_request_ns(e->lease) + sl_lease_validity_ns(e->lease), reason);
-}
-
 /* ---- Acquiring and renewing ---- */
 
 /*
@@ -485,72 +501,53 @@ static void extend_lease_unconditionally(struct sl_engine *e, struct sl_group *g
 static void release_and_back_off(struct sl_engine *e, struct sl_group *group)
 {
     struct sl_lease *lease = e->lease;
+    /* This node has lost a conflict, but clients may still have its MAC address. */
+    if (group->state == SL_GROUP_OWNER)
+        queue_handover(lease, group, SL_HANDOVER_YIELDED, SL_LEASE_NO_CANDIDATE);
     sl_group_release(e, group, SL_OWNER_STANDBY);
     const uint64_t random =
         sl_hash(&(struct sl_hash_key){lease->instance_id, lease->number}, "", 0);
-    group->holdoff_ns = lease->now_ns + lease->step_ns + random % (2 * lease->step_ns);
+    group->due_ns = lease->now_ns + lease->step_ns + random % (2 * lease->step_ns);
 }
 
-/*
- * If the lease has expired, report the release and start reacquiring. Report it even if reacquiring
- * succeeds at once, because the host has already stopped serving.
- */
-static void check_lease_expiry(struct sl_engine *e, struct sl_group *group)
-{
-    if (group->until_ns == 0 || group->until_ns > e->lease->now_ns)
-        return;
-    sl_group_close_fence(e, group, SL_OWNER_EXPIRED);
-    sl_group_start_acquire(e->lease, group);
-}
-
-/* Return when an acquisition attempt times out, allowing two RTTs for other candidates to reply. */
-static uint64_t attempt_deadline_ns(const struct sl_group *group,
-                                    const struct sl_contention *contention)
-{
-    return sl_lease_max(group->try_end_ns, group->wanted_ns + 2 * contention->round_trip_ns);
-}
-
-static void evaluate_lease(struct sl_engine *e, struct sl_group *group,
-                           const struct sl_votes *votes, const struct sl_contention *contention)
+static void run_acquiring(struct sl_engine *e, struct sl_group *group, const struct sl_votes *votes,
+                          const struct sl_contention *contention)
 {
     struct sl_lease *lease = e->lease;
-    uint32_t vote_count;
-    const uint64_t voted_until_ns =
-        sl_voters_majority_expiry_ns(lease, sl_lease_group_index(lease, group), &vote_count);
-    const bool serves_with_optional_quorum =
-        group->until_ns != 0 && group->config->quorum == SL_QUORUM_OPTIONAL;
-    const bool is_over =
-        group->until_ns == 0 && lease->now_ns >= attempt_deadline_ns(group, contention);
-    const bool is_ask_recent =
-        lease->now_ns - sl_lease_last_vote_request_ns(lease) < sl_lease_validity_ns(lease);
-    if (group->until_ns != 0 ? contention->must_stop : !contention->may_begin) {
-        if (group->until_ns != 0 || is_over)
-            release_and_back_off(e, group);
+    const uint64_t until_ns = renewed_expiry_ns(lease);
+    /* Allow two RTTs for the other candidates to reply. */
+    group->due_ns = SL_MAX(group->due_ns, group->wanted_ns + 2 * contention->round_trip_ns);
+    if (contention->may_begin && votes->own_ns > lease->now_ns)
+        sl_group_open_fence(e, group, votes->own_ns, SL_OWNER_MAJORITY);
+    else if (lease->now_ns < group->due_ns)
+        return;
+    else if (contention->may_begin && until_ns > lease->now_ns &&
+             may_serve_without_majority(lease, group, votes))
+        sl_group_open_fence(e, group, until_ns, SL_OWNER_UNOPPOSED);
+    else
+        release_and_back_off(e, group);
+}
+
+static void run_owner(struct sl_engine *e, struct sl_group *group, const struct sl_votes *votes,
+                      const struct sl_contention *contention)
+{
+    struct sl_lease *lease = e->lease;
+    const bool is_optional = group->config->quorum == SL_QUORUM_OPTIONAL;
+    const bool is_unelected = is_optional && votes->own_ns <= lease->now_ns;
+    if (contention->must_stop ||
+        (is_unelected && must_yield_group(lease, group, votes, contention))) {
+        release_and_back_off(e, group);
         return;
     }
-    if (voted_until_ns > lease->now_ns && serves_with_optional_quorum)
-        extend_lease_unconditionally(e, group, SL_OWNER_MAJORITY);
-    else if (voted_until_ns > lease->now_ns)
-        sl_group_open_fence(e, group, voted_until_ns, SL_OWNER_MAJORITY);
-    else if (serves_with_optional_quorum
-                 ? !must_yield_group(lease, group, votes, contention)
-                 : is_over && is_ask_recent && may_serve_without_majority(lease, group, votes))
-        extend_lease_unconditionally(e, group, SL_OWNER_UNOPPOSED);
-    else if (serves_with_optional_quorum || is_over)
-        release_and_back_off(e, group);
-    if (group->until_ns != 0)
-        sl_lease_publish_owner(e, group, e->self_id, vote_count, group->until_ns);
+    sl_group_open_fence(e, group, is_optional ? renewed_expiry_ns(lease) : votes->own_ns,
+                        is_unelected ? SL_OWNER_UNOPPOSED : SL_OWNER_MAJORITY);
+    /* An owner that is only held down works, so moving the group would gain nothing. */
+    if (group->fitness > SL_FITNESS_HELD_DOWN && contention->standbys > 0 &&
+        sl_group_fitness(lease, group, contention->best_standby) < group->fitness)
+        propose_handover(lease, group, SL_HANDOVER_INVITE, contention->best_standby);
 }
 
 /* ---- Standby ---- */
-
-static bool is_voter_list_rejected(const struct sl_lease *lease)
-{
-    bool is_refused = false;
-    for (uint32_t i = 0; i < lease->voter_count; i++)
-        is_refused |= lease->voters[i].refuses_list;
-    return is_refused;
-}
 
 /*
  * Update the reported owner and return why this node is not serving. Keep the previous owner while
@@ -565,7 +562,7 @@ static enum sl_owner_reason update_observed_owner(struct sl_engine *e, struct sl
     const uint64_t known_id = group->report.owner_id;
     const bool lacks_quorum = sl_lease_is_isolated(lease);
     const uint32_t min_votes =
-        group->config->quorum == SL_QUORUM_OPTIONAL && !group->is_wanted ? 1 : majority;
+        group->config->quorum == SL_QUORUM_OPTIONAL && !sl_group_is_wanted(group) ? 1 : majority;
     const uint32_t possible = lease->voter_count - votes->replies +
                               (votes->contender_id == known_id ? votes->contender_votes : 0);
     if (votes->contender_votes >= min_votes) {
@@ -582,35 +579,8 @@ static enum sl_owner_reason update_observed_owner(struct sl_engine *e, struct sl
         return SL_OWNER_STANDBY;
     sl_lease_publish_owner(e, group, 0, 0, 0);
     if (lacks_quorum)
-        return is_voter_list_rejected(lease) ? SL_OWNER_VOTER_MISMATCH : SL_OWNER_NO_QUORUM;
+        return votes->is_list_rejected ? SL_OWNER_VOTER_MISMATCH : SL_OWNER_NO_QUORUM;
     return votes->replies - votes->free >= majority ? SL_OWNER_WAITING : SL_OWNER_REQUESTING;
-}
-
-/*
- * Return true if preempt_count is 0, or if the last preemption was at least `times` backoff periods
- * ago. The period is preempt_delay_ns, multiplied by 16 for each preemption in preempt_count.
- */
-static bool is_preempt_backoff_over(const struct sl_lease *lease, const struct sl_group *group,
-                                    uint32_t times)
-{
-    return group->preempt_count == 0 || (lease->now_ns - group->preempted_ns) >>
-                                            PREEMPT_BACKOFF_SHIFT * group->preempt_count >=
-                                            times * group->config->preempt_delay_ns;
-}
-
-static void maybe_preempt(struct sl_lease *lease, struct sl_group *group)
-{
-    const struct sl_owner_candidate *all = group->config->candidates;
-    const uint32_t owner = (uint32_t)group->report.owner;
-    if (group->config->preempt_delay_ns == 0 || lease->now_ns < group->preempt_ns ||
-        lease->quorum_lost_ns != 0 || owner == SL_LEASE_NO_CANDIDATE ||
-        all[owner].priority >= all[group->self].priority)
-        return;
-    if (group->preempt_count == PREEMPTS_MAX || !is_preempt_backoff_over(lease, group, 1))
-        return;
-    group->preempt_ns = lease->now_ns + lease->duration_ns;
-    queue_handover(lease, group, SL_HANDOVER_REQUEST, owner);
-    group->is_preempting = true;
 }
 
 /*
@@ -622,24 +592,26 @@ static void run_standby(struct sl_engine *e, struct sl_group *group, const struc
                         const struct sl_contention *contention)
 {
     struct sl_lease *lease = e->lease;
-    const bool is_free = votes->free >= sl_lease_majority(lease) && !is_quorum_unresponsive(lease);
+    const bool is_free =
+        votes->free >= sl_lease_majority(lease) && has_majority_replied(lease, MISSED_REPLIES_MAX);
     /*
      * Hold off after losing contact with the voters, because the previous owner may have lost
      * contact too. That owner retries every quarter of the lease duration, so it is likely to win
      * again, which preserves its connections.
      */
-    if (group->config->quorum == SL_QUORUM_REQUIRED &&
+    if (group->state == SL_GROUP_STANDBY && group->config->quorum == SL_QUORUM_REQUIRED &&
         sl_lease_lacks_quorum_for_duration(lease, lease->duration_ns / 4) &&
         group->last_owner_id != 0 && group->last_owner_id != e->self_id)
-        group->holdoff_ns = lease->now_ns + lease->duration_ns / 2;
+        group->due_ns = lease->now_ns + lease->duration_ns / 2;
     if (contention->owner_id != 0 || contention->is_silent)
-        group->try_ns = 0;
-    else if (group->try_ns == 0 && (is_free || may_serve_without_majority(lease, group, votes)))
+        group->state = SL_GROUP_STANDBY;
+    else if (group->state == SL_GROUP_STANDBY &&
+             (is_free || may_serve_without_majority(lease, group, votes)))
         sl_group_schedule_attempt(e, group);
-    if (group->try_ns != 0 && group->try_ns <= lease->now_ns)
+    if (group->state == SL_GROUP_SCHEDULED && group->due_ns <= lease->now_ns)
         sl_group_start_acquire(lease, group);
-    else
-        maybe_preempt(lease, group);
+    else if (lease->quorum_lost_ns == 0 && should_preempt(group, (uint32_t)group->report.owner))
+        propose_handover(lease, group, SL_HANDOVER_REQUEST, (uint32_t)group->report.owner);
 }
 
 static void withdraw_candidacy(struct sl_engine *e, struct sl_group *group,
@@ -649,36 +621,17 @@ static void withdraw_candidacy(struct sl_engine *e, struct sl_group *group,
      * Tell the other candidates that the group is free. Do so also when draining during an attempt,
      * because this node may hold votes that one of them needs.
      */
-    if (group->until_ns != 0 || (group->is_wanted && sl_drain_is_pending(e->lease)))
+    if (group->state == SL_GROUP_OWNER ||
+        (sl_group_is_wanted(group) && sl_drain_is_pending(e->lease)))
         queue_handover(e->lease, group, SL_HANDOVER_FREE, SL_LEASE_NO_CANDIDATE);
     else if (group->handover_step == SL_HANDOVER_REQUEST)
         group->handover_sends = 0;
-    if (group->is_wanted)
+    if (sl_group_is_wanted(group))
         sl_group_release(e, group, blocker);
-    group->try_ns = 0;
+    sl_group_enter(group, SL_GROUP_INELIGIBLE, 0);
 }
 
 /* ---- Per-group state machine ---- */
-
-/*
- * If this node owns the group but has degraded connectivity (SL_LEASE_IMPAIRMENTS), periodically
- * offer the group to the other candidates. Only unimpaired ones accept.
- */
-static void offer_handover_if_impaired(struct sl_engine *e, struct sl_group *group)
-{
-    struct sl_lease *lease = e->lease;
-    /* A successor that restarts or drains did not fail to serve, so OFFER_AGAIN_NS does not apply.
-     */
-    if (!sl_group_is_impaired(group) ||
-        (group->successor_id != 0 &&
-         generation_if_up(e, group->successor_id) != group->successor_generation)) {
-        group->offer_ns = 0;
-        group->successor_id = 0;
-    } else if (group->until_ns != 0 && lease->now_ns >= group->offer_ns) {
-        group->offer_ns = lease->now_ns + lease->duration_ns / 2;
-        queue_handover(lease, group, SL_HANDOVER_OFFER, SL_LEASE_NO_CANDIDATE);
-    }
-}
 
 /*
  * Move the deadlines in `due` earlier if this group needs a vote request (ASK) or a reevaluation
@@ -696,24 +649,25 @@ static void update_deadlines(const struct sl_lease *lease, const struct sl_group
      */
     if (contention->is_contested ||
         (contention->owner_id != 0 && votes->contender_id != contention->owner_id))
-        lower_deadline(&due->ask_ns, lease->renew_ns);
+        due->ask_ns = SL_MIN(due->ask_ns, lease->renew_ns);
     if (contention->owner_id != 0)
-        lower_deadline(&due->update_ns, contention->owner_ns);
-    if (group->is_wanted) {
-        lower_deadline(&due->ask_ns, group->until_ns != 0 ? lease->renew_ns : soonest_ns);
-        lower_deadline(&due->update_ns, group->until_ns != 0
-                                            ? group->until_ns
-                                            : attempt_deadline_ns(group, contention));
-    } else if (group->try_ns != 0) {
-        lower_deadline(&due->update_ns, group->try_ns);
+        due->update_ns = SL_MIN(due->update_ns, contention->owner_ns);
+    if (group->state == SL_GROUP_OWNER) {
+        due->ask_ns = SL_MIN(due->ask_ns, lease->renew_ns);
+        due->update_ns = SL_MIN(due->update_ns, group->until_ns);
+    } else if (group->state == SL_GROUP_ACQUIRING) {
+        due->ask_ns = SL_MIN(due->ask_ns, soonest_ns);
+        due->update_ns = SL_MIN(due->update_ns, group->due_ns);
+    } else if (group->state == SL_GROUP_SCHEDULED) {
+        due->update_ns = SL_MIN(due->update_ns, group->due_ns);
     } else if (votes->free_ns > sl_lease_last_vote_request_ns(lease)) {
-        lower_deadline(&due->ask_ns, sl_lease_max(votes->free_ns, soonest_ns));
+        due->ask_ns = SL_MIN(due->ask_ns, SL_MAX(votes->free_ns, soonest_ns));
     } else if (votes->free_ns != 0) { /* the votes should have expired, so poll again soon */
-        lower_deadline(&due->ask_ns, soonest_ns + lease->step_ns);
+        due->ask_ns = SL_MIN(due->ask_ns, soonest_ns + lease->step_ns);
     }
-    if (!group->is_wanted && group->config->quorum == SL_QUORUM_OPTIONAL &&
+    if (!sl_group_is_wanted(group) && group->config->quorum == SL_QUORUM_OPTIONAL &&
         votes->contender_ns > sl_lease_last_vote_request_ns(lease))
-        lower_deadline(&due->ask_ns, sl_lease_max(votes->contender_ns, soonest_ns));
+        due->ask_ns = SL_MIN(due->ask_ns, SL_MAX(votes->contender_ns, soonest_ns));
 }
 
 void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
@@ -723,26 +677,29 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
     const struct sl_votes votes = sl_voters_tally(e, sl_lease_group_index(lease, group));
     const enum sl_owner_reason blocker = sl_group_find_blocker(e, group);
     const bool is_eligible = blocker == SL_LEASE_ELIGIBLE;
-    if (!is_eligible || sl_group_is_impaired(group) || sl_lease_is_isolated(lease))
-        group->preempt_ns = lease->now_ns + group->config->preempt_delay_ns;
-    if (!is_eligible)
+    update_fitness(e, group);
+    if (!is_eligible) {
         withdraw_candidacy(e, group, blocker);
-    check_lease_expiry(e, group);
+    } else if (group->state == SL_GROUP_INELIGIBLE) {
+        sl_group_enter(group, SL_GROUP_STANDBY, 0);
+    } else if (group->state == SL_GROUP_OWNER && group->until_ns <= lease->now_ns) {
+        /* Report the release even if reacquiring succeeds at once: the host has stopped serving. */
+        sl_group_close_fence(e, group, SL_OWNER_EXPIRED);
+        sl_group_start_acquire(lease, group);
+    }
     const struct sl_contention contention = sl_contenders_evaluate(e, group);
     __atomic_store_n(&group->report.standbys, contention.standbys, __ATOMIC_RELAXED);
-    if (group->is_wanted)
-        evaluate_lease(e, group, &votes, &contention);
-    if (group->until_ns != 0 && is_preempt_backoff_over(lease, group, 2))
-        group->preempt_count = 0;
-    offer_handover_if_impaired(e, group);
-    if (group->until_ns == 0) {
+    if (group->state == SL_GROUP_OWNER)
+        run_owner(e, group, &votes, &contention);
+    else if (group->state == SL_GROUP_ACQUIRING)
+        run_acquiring(e, group, &votes, &contention);
+    if (group->state == SL_GROUP_OWNER) {
+        sl_lease_publish_owner(e, group, e->self_id, votes.own, group->until_ns);
+    } else {
         const enum sl_owner_reason reason = update_observed_owner(e, group, &votes, &contention);
-        const enum sl_owner_reason own = sl_group_is_impaired(group)
-                                             ? (enum sl_owner_reason)__builtin_ctz(group->blockers)
-                                             : reason;
-        sl_lease_publish_owner_reason(group, is_eligible ? own : blocker);
+        sl_lease_publish_owner_reason(group, is_eligible ? impairment_or(group, reason) : blocker);
     }
-    if (is_eligible && !group->is_wanted)
+    if (group->state == SL_GROUP_STANDBY || group->state == SL_GROUP_SCHEDULED)
         run_standby(e, group, &votes, &contention);
     update_deadlines(lease, group, &votes, &contention, due);
 }

@@ -15,7 +15,7 @@
 uint64_t sl_ownership_default_lease_ns(uint64_t max_pause_ns)
 {
     const uint64_t twice_ns = 2 * max_pause_ns / SL_LEASE_MS * SL_LEASE_MS;
-    return sl_lease_min(sl_lease_max(twice_ns, 300 * SL_LEASE_MS), SL_OWNER_LEASE_NS_MAX);
+    return SL_MIN(SL_MAX(twice_ns, 300 * SL_LEASE_MS), SL_OWNER_LEASE_NS_MAX);
 }
 
 static bool is_valid_name(const char name[SL_NAME_BYTES_MAX + 1])

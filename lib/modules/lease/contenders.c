@@ -20,7 +20,7 @@ static enum sl_role local_role(const struct sl_engine *e, const struct sl_group 
      * Just after startup, report the group as wanted, because this host may still be serving it
      * under the lease of a process that crashed.
      */
-    if (group->is_wanted || lease->now_ns - lease->started_ns < lease->duration_ns)
+    if (sl_group_is_wanted(group) || lease->now_ns - lease->started_ns < lease->duration_ns)
         return SL_ROLE_WANTS;
     const bool can_serve =
         sl_group_find_blocker(e, group) == SL_LEASE_ELIGIBLE && !sl_drain_is_pending(lease) &&
@@ -32,8 +32,7 @@ void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_reques
                                struct sl_grant *grant)
 {
     const struct sl_lease *lease = e->lease;
-    for (const struct sl_group *group = lease->groups;
-         group < lease->groups + lease->config->group_count; group++) {
+    SL_FOR_EACH_GROUP (group, lease) {
         const enum sl_role role =
             group->self == SL_LEASE_NO_CANDIDATE ? SL_ROLE_NONE : local_role(e, group);
         const bool is_unconfirmed =
@@ -44,12 +43,10 @@ void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_reques
             if (!sl_group_ids_overlap(
                     &group->id, &lease->vote_table.all[requester->vote_indexes[position]].group_id))
                 continue;
-            if (sl_group_is_impaired(group))
-                sl_group_bits_add(&grant->impaired, position);
-            if (is_unconfirmed)
-                sl_group_bits_add(&grant->unconfirmed, position);
-            grant->roles[position] = (uint8_t)sl_lease_max(grant->roles[position], role);
-            grant->role_count = (uint8_t)sl_lease_max(grant->role_count, position + 1);
+            if (role > grant->standings[position].role)
+                grant->standings[position] =
+                    (struct sl_standing){role & 0xf, group->fitness & 7, is_unconfirmed};
+            grant->role_count = (uint8_t)SL_MAX(grant->role_count, position + 1);
         }
     }
 }
@@ -106,10 +103,9 @@ void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender
         return;
     contender->ask_sent_ns = ask_sent_ns;
     contender->number = grant->number;
-    contender->round_trip_ns = lease->now_ns - ask_sent_ns;
-    memcpy(contender->roles, grant->roles, sizeof(contender->roles));
-    contender->unconfirmed = grant->unconfirmed;
-    contender->impaired = grant->impaired;
+    /* Limit the sample, because a pause inflates it. */
+    contender->round_trip_ns = SL_MIN(lease->now_ns - ask_sent_ns, lease->duration_ns / 2);
+    memcpy(contender->standings, grant->standings, sizeof(contender->standings));
 }
 
 /*
@@ -139,8 +135,7 @@ static enum sl_role contender_role(const struct sl_lease *lease,
 {
     const bool is_current = contender != NULL && contender->ask_sent_ns != 0 &&
                             lease->now_ns < contender->ask_sent_ns + sl_lease_validity_ns(lease);
-    return is_current ? (enum sl_role)contender->roles[sl_lease_group_index(lease, group)]
-                      : SL_ROLE_NONE;
+    return is_current ? contender->standings[group - lease->groups].role : SL_ROLE_NONE;
 }
 
 /*
@@ -155,6 +150,9 @@ static bool may_compete_for_group(const struct sl_lease *lease,
 {
     if (contender == NULL)
         return false;
+    /* A node that has heard from no other voter since its own outage may still be cut off. */
+    if (lease->now_ns < lease->listen_ns && (lease->quorum_lost_ns != 0 || lease->voter_count == 1))
+        return true;
     if (contender->same_list_ns != 0 && lease->now_ns >= contender->same_list_ns)
         return group->config->quorum == SL_QUORUM_OPTIONAL &&
                lease->now_ns < contender->ask_sent_ns + sl_lease_validity_ns(lease);
@@ -172,7 +170,7 @@ static bool has_declined_group(const struct sl_lease *lease, const struct sl_con
 {
     return contender->ask_sent_ns != 0 && contender->ask_sent_ns >= group->wanted_ns &&
            sl_lease_is_number_newer(contender->number, group->wanted_number) &&
-           contender->roles[sl_lease_group_index(lease, group)] < SL_ROLE_WANTS;
+           contender->standings[group - lease->groups].role < SL_ROLE_WANTS;
 }
 
 /*
@@ -200,8 +198,11 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
     struct sl_contention out = {.may_begin = true};
     for (uint32_t i = 0; i < group->config->candidate_count; i++) {
         const struct sl_contender *contender = group->contenders[i];
-        out.standbys += contender_role(lease, contender, group) == SL_ROLE_STANDBY;
-        out.responsive |= (uint32_t)(contender_role(lease, contender, group) != SL_ROLE_NONE) << i;
+        const enum sl_role role = contender_role(lease, contender, group);
+        if (role == SL_ROLE_STANDBY &&
+            (out.standbys++ == 0 || sl_group_prefers(lease, group, i, out.best_standby)))
+            out.best_standby = i;
+        out.responsive |= (uint32_t)(role != SL_ROLE_NONE) << i;
         check_competing_owner(e, contender, group, &out);
         if (!may_compete_for_group(lease, contender, group))
             continue;
@@ -209,11 +210,10 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
         out.may_begin &= has_declined_group(lease, contender, group);
         out.is_silent |= contender->silent_ns != 0 &&
                          lease->now_ns - contender->silent_ns > lease->duration_ns / 4;
-        out.round_trip_ns = sl_lease_max(out.round_trip_ns, contender->round_trip_ns);
+        out.round_trip_ns = SL_MAX(out.round_trip_ns, contender->round_trip_ns);
     }
     /* Also check the other voters, whose own configuration may list them as candidates. */
-    for (const struct sl_voter *voter = lease->voters; voter < lease->voters + lease->voter_count;
-         voter++) {
+    SL_FOR_EACH_VOTER (voter, lease) {
         if (sl_group_candidate_index(group, voter->id) == SL_LEASE_NO_CANDIDATE)
             check_competing_owner(e, &voter->as_contender, group, &out);
     }

@@ -52,14 +52,10 @@ static enum coverage contender_coverage(const struct sl_engine *e,
     if (!is_fresh)
         return sl_word_is_live(sl_view_word(e->view, contender->id)) ? COVERAGE_UNKNOWN
                                                                      : COVERAGE_NONE;
-    /*
-     * Do not count an impaired contender (SL_LEASE_IMPAIRMENTS), which may be unable to carry
-     * traffic. Make an exception if this node is impaired too, or a fault that all candidates share
-     * would prevent every drain.
-     */
-    if (sl_group_bits_test(&contender->impaired, group) && !lease->groups[group].was_impaired)
+    const struct sl_standing standing = contender->standings[group];
+    if (standing.fitness > lease->groups[group].successor_fitness)
         return COVERAGE_NONE;
-    switch (contender->roles[group]) {
+    switch (standing.role) {
     case SL_ROLE_NONE:
         return COVERAGE_NONE;
     case SL_ROLE_STANDBY:
@@ -67,8 +63,7 @@ static enum coverage contender_coverage(const struct sl_engine *e,
     case SL_ROLE_WANTS: /* also the role of any node that has just started, eligible or not */
         return COVERAGE_UNKNOWN;
     default:
-        return sl_group_bits_test(&contender->unconfirmed, group) ? COVERAGE_LEASED
-                                                                  : COVERAGE_SERVED;
+        return standing.is_unconfirmed ? COVERAGE_LEASED : COVERAGE_SERVED;
     }
 }
 
@@ -126,14 +121,13 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
          * that misses the HANDOVER finds the group free within one.
          */
         enter_drain_phase(lease, SL_DRAIN_RELEASED,
-                          sl_lease_min(2 * lease->duration_ns, PHASE_TIMEOUT_NS));
+                          SL_MIN(2 * lease->duration_ns, PHASE_TIMEOUT_NS));
     } else if (coverage == COVERAGE_NONE || is_overdue) {
         lease->drain.phase = SL_DRAIN_REFUSED;
         return;
     }
-    const uint64_t interval_ns =
-        sl_lease_max(lease->duration_ns / ASKS_PER_LEASE, ASK_INTERVAL_NS_MIN);
-    due->ask_ns = sl_lease_min(due->ask_ns, sl_lease_last_vote_request_ns(lease) + interval_ns);
+    const uint64_t interval_ns = SL_MAX(lease->duration_ns / ASKS_PER_LEASE, ASK_INTERVAL_NS_MIN);
+    due->ask_ns = SL_MIN(due->ask_ns, sl_lease_last_vote_request_ns(lease) + interval_ns);
 }
 
 /*
@@ -145,11 +139,11 @@ static bool start_drain(struct sl_engine *e)
     bool is_needed = false;
     lease->drain.started_ns = lease->now_ns;
     lease->drain.phase = SL_DRAIN_IDLE;
-    for (struct sl_group *group = lease->groups; group < lease->groups + lease->config->group_count;
-         group++) {
+    SL_FOR_EACH_GROUP (group, lease) {
         group->needs_successor = group->self != SL_LEASE_NO_CANDIDATE &&
                                  sl_group_find_blocker(e, group) == SL_LEASE_ELIGIBLE;
-        group->was_impaired = sl_group_is_impaired(group);
+        /* Accept an equally impaired successor, or a shared fault would prevent every drain. */
+        group->successor_fitness = SL_MAX(group->fitness, SL_FITNESS_HELD_DOWN);
         is_needed |= group->needs_successor;
     }
     if (is_needed)

@@ -13,9 +13,11 @@ static void store_relaxed(uint64_t *field, uint64_t value)
     __atomic_store_n(field, value, __ATOMIC_RELAXED);
 }
 
-static uint64_t load_relaxed(const uint64_t *field)
+/* Copy a report, all of whose fields have 64 bits. */
+static void load_report(void *out, const void *report, size_t bytes)
 {
-    return __atomic_load_n(field, __ATOMIC_RELAXED);
+    for (size_t i = 0; i < bytes / sizeof(uint64_t); i++)
+        ((uint64_t *)out)[i] = __atomic_load_n((const uint64_t *)report + i, __ATOMIC_RELAXED);
 }
 
 static void report_event(struct sl_engine *e, const struct sl_group *group, enum sl_event_type type,
@@ -79,19 +81,8 @@ uint32_t sl_ownership_list(const struct sl_engine *e,
                            struct sl_owner_report out[SL_OWNER_GROUPS_MAX])
 {
     const uint32_t count = e->lease == NULL ? 0 : e->lease->config->group_count;
-    for (uint32_t i = 0; i < count; i++) {
-        const struct sl_owner_report *r = &e->lease->groups[i].report;
-        out[i] = (struct sl_owner_report){
-            .reason = load_relaxed(&r->reason),
-            .owner_id = load_relaxed(&r->owner_id),
-            .owner = load_relaxed(&r->owner),
-            .since_ns = load_relaxed(&r->since_ns),
-            .until_ns = load_relaxed(&r->until_ns),
-            .votes = load_relaxed(&r->votes),
-            .changes = load_relaxed(&r->changes),
-            .standbys = load_relaxed(&r->standbys),
-        };
-    }
+    for (uint32_t i = 0; i < count; i++)
+        load_report(&out[i], &e->lease->groups[i].report, sizeof(*out));
     return count;
 }
 
@@ -100,12 +91,8 @@ uint32_t sl_ownership_voters(const struct sl_engine *e,
 {
     const uint32_t count =
         e->lease == NULL ? 0 : __atomic_load_n(&e->lease->report_count, __ATOMIC_ACQUIRE);
-    for (uint32_t i = 0; i < count; i++) {
-        const struct sl_owner_voter_report *r = &e->lease->reports[i];
-        out[i] = (struct sl_owner_voter_report){
-            load_relaxed(&r->id), load_relaxed(&r->last_reply_ns), load_relaxed(&r->round_trip_ns),
-            load_relaxed(&r->version)};
-    }
+    for (uint32_t i = 0; i < count; i++)
+        load_report(&out[i], &e->lease->reports[i], sizeof(*out));
     return count;
 }
 
@@ -129,7 +116,6 @@ static void init_group(struct sl_engine *e, struct sl_group *group,
     group->self = sl_group_candidate_index(group, e->self_id);
     sl_contenders_add(e->lease, group);
     group->blockers = config->blockers;
-    group->preempt_ns = e->lease->now_ns + config->preempt_delay_ns;
     group->report = (struct sl_owner_report){
         .reason = group->self == SL_LEASE_NO_CANDIDATE ? SL_OWNER_NO_CANDIDATE : SL_OWNER_WAITING,
         .owner = SL_LEASE_NO_CANDIDATE,
@@ -153,6 +139,24 @@ bool sl_group_candidate_outranks(const struct sl_group *group, uint32_t candidat
     return a->priority != b->priority ? a->priority > b->priority : strcmp(a->name, b->name) < 0;
 }
 
+enum sl_fitness sl_group_fitness(const struct sl_lease *lease, const struct sl_group *group,
+                                 uint32_t i)
+{
+    if (i == group->self)
+        return group->fitness;
+    const struct sl_standing last = group->contenders[i]->standings[group - lease->groups];
+    /* A candidate that was ineligible may have recovered since, but is then held down. */
+    return last.role == SL_ROLE_NONE ? SL_FITNESS_HELD_DOWN : last.fitness;
+}
+
+bool sl_group_prefers(const struct sl_lease *lease, const struct sl_group *group, uint32_t a,
+                      uint32_t b)
+{
+    const enum sl_fitness of_a = sl_group_fitness(lease, group, a);
+    const enum sl_fitness of_b = sl_group_fitness(lease, group, b);
+    return of_a != of_b ? of_a < of_b : sl_group_candidate_outranks(group, a, b);
+}
+
 /*
  * The membership view is used only to stagger the candidates' attempts, so mutual exclusion does
  * not depend on it. If the view is outdated, two candidates try at once or one waits too long.
@@ -160,13 +164,14 @@ bool sl_group_candidate_outranks(const struct sl_group *group, uint32_t candidat
 void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group)
 {
     const struct sl_lease *lease = e->lease;
-    uint32_t rank = sl_group_is_impaired(group) ? SL_OWNER_CANDIDATES_MAX : 0;
+    uint32_t rank = 0;
     for (uint32_t i = 0; i < group->config->candidate_count; i++) {
-        rank += sl_group_candidate_outranks(group, i, group->self) &&
+        rank += sl_group_prefers(lease, group, i, group->self) &&
                 group->candidates[i] != group->last_owner_id &&
                 sl_engine_member_is_up(e, group->candidates[i]);
     }
-    group->try_ns = sl_lease_max(lease->now_ns, group->holdoff_ns) + rank * lease->step_ns;
+    sl_group_enter(group, SL_GROUP_SCHEDULED,
+                   SL_MAX(lease->now_ns, group->due_ns) + rank * lease->step_ns);
 }
 
 enum sl_owner_reason sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group)
@@ -179,14 +184,14 @@ enum sl_owner_reason sl_group_find_blocker(const struct sl_engine *e, const stru
         return SL_OWNER_CERT_EXPIRED;
     if (e->stats.key_mismatch != 0)
         return SL_OWNER_KEY_MISMATCH;
-    if (e->services[e->self_slot] == SL_SERVICE_UNHEALTHY)
-        return SL_OWNER_CHECK_FAILED;
-    if (e->services[e->self_slot] != SL_SERVICE_SERVING ||
+    /* UNHEALTHY outlasts the failure of a flapping check, so the host sets a blocker instead. */
+    if (e->services[e->self_slot] == SL_SERVICE_DRAINING ||
+        e->services[e->self_slot] == SL_SERVICE_MAINTENANCE ||
         e->lease->drain.phase == SL_DRAIN_RELEASED)
         return SL_OWNER_NOT_SERVING;
     if ((group->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
         return (enum sl_owner_reason)__builtin_ctz(group->blockers & ~SL_LEASE_IMPAIRMENTS);
-    if (group->until_ns == 0 && group->config->quorum == SL_QUORUM_REQUIRED &&
+    if (group->state != SL_GROUP_OWNER && group->config->quorum == SL_QUORUM_REQUIRED &&
         sl_voters_have_list_conflict(e->lease, sl_lease_group_index(e->lease, group)))
         return SL_OWNER_VOTER_MISMATCH;
     return SL_LEASE_ELIGIBLE;
@@ -194,14 +199,13 @@ enum sl_owner_reason sl_group_find_blocker(const struct sl_engine *e, const stru
 
 void sl_group_start_acquire(struct sl_lease *lease, struct sl_group *group)
 {
-    if (!group->is_wanted)
+    if (!sl_group_is_wanted(group))
         group->first_number = lease->number + 1;
-    group->is_wanted = lease->must_send_ask = true;
+    lease->must_send_ask = true;
     group->wanted_number = lease->number;
     group->wanted_ns = lease->now_ns;
     group->was_elected = false;
-    group->try_ns = 0;
-    group->try_end_ns = lease->now_ns + SL_LEASE_SENDS * lease->step_ns;
+    sl_group_enter(group, SL_GROUP_ACQUIRING, lease->now_ns + SL_LEASE_SENDS * lease->step_ns);
 }
 
 static void set_deadline(struct sl_lease *lease, struct sl_group *group, uint64_t until_ns)
@@ -215,22 +219,30 @@ static void set_deadline(struct sl_lease *lease, struct sl_group *group, uint64_
 void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t until_ns,
                          enum sl_owner_reason reason)
 {
-    const bool is_new = group->until_ns == 0;
     if (until_ns > group->until_ns)
         set_deadline(e->lease, group, until_ns);
     sl_lease_publish_owner_reason(group, reason);
     group->was_elected |= reason == SL_OWNER_MAJORITY;
-    if (!is_new)
+    if (group->state == SL_GROUP_OWNER)
         return;
+    sl_group_enter(group, SL_GROUP_OWNER, 0);
     SL_STAT(e, vip_acquisitions);
     SL_STAT(e, vip_groups_owned);
     sl_lease_publish_owner(e, group, e->self_id, 0, until_ns);
     report_event(e, group, SL_EVENT_VIP_ACQUIRED, e->self_id, reason);
 }
 
+void sl_group_announce(struct sl_engine *e, struct sl_group *group)
+{
+    if (group->state != SL_GROUP_OWNER)
+        return;
+    set_deadline(e->lease, group, group->until_ns);
+    report_event(e, group, SL_EVENT_VIP_ACQUIRED, e->self_id, (uint32_t)group->report.reason);
+}
+
 void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_owner_reason reason)
 {
-    if (group->until_ns == 0)
+    if (group->state != SL_GROUP_OWNER)
         return;
     set_deadline(e->lease, group, 0);
     __atomic_store_n(&e->stats.vip_groups_owned, e->stats.vip_groups_owned - 1, __ATOMIC_RELAXED);
@@ -244,7 +256,7 @@ void sl_group_release(struct sl_engine *e, struct sl_group *group, enum sl_owner
 {
     struct sl_lease *lease = e->lease;
     sl_group_close_fence(e, group, reason);
-    group->is_wanted = false;
+    sl_group_enter(group, SL_GROUP_STANDBY, 0);
     for (uint32_t i = 0; i < lease->voter_count; i++)
         lease->voters[i].valid_ns[sl_lease_group_index(lease, group)] = 0;
     lease->must_send_ask = true;
@@ -310,7 +322,7 @@ static void observe_group(struct sl_engine *e, struct sl_group *group, struct sl
                                votes.contender_ns);
     } else if (holder != NULL) {
         sl_lease_publish_owner(e, group, holder->id, 1, holder->until_ns);
-        due->update_ns = sl_lease_min(due->update_ns, holder->until_ns);
+        due->update_ns = SL_MIN(due->update_ns, holder->until_ns);
     } else if (lease->quorum_lost_ns == 0 || sl_lease_is_isolated(lease) || !lease->is_candidate) {
         sl_lease_publish_owner(e, group, 0, 0, 0);
     }
@@ -322,8 +334,7 @@ static struct sl_lease_due update_groups(struct sl_engine *e)
     struct sl_lease_due due = {SL_LEASE_NEVER, SL_LEASE_NEVER};
     sl_voters_update_reachability(e);
     sl_drain_advance(e, &due);
-    for (struct sl_group *group = lease->groups; group < lease->groups + lease->config->group_count;
-         group++) {
+    SL_FOR_EACH_GROUP (group, lease) {
         sl_group_track_planes(e, group, &due);
         if (group->self == SL_LEASE_NO_CANDIDATE)
             observe_group(e, group, &due);
@@ -331,7 +342,7 @@ static struct sl_lease_due update_groups(struct sl_engine *e)
             sl_candidate_update_group(e, group, &due);
     }
     if (lease->is_candidate)
-        due.ask_ns = sl_lease_min(due.ask_ns, sl_candidate_next_vote_request_ns(lease));
+        due.ask_ns = SL_MIN(due.ask_ns, sl_candidate_next_vote_request_ns(lease));
     return due;
 }
 
@@ -351,19 +362,13 @@ void sl_lease_update(struct sl_engine *e)
     sl_lease_publish_voters(lease);
 
     /* The timer is set with a relative delay, so the lease and engine clocks need not agree. */
-    uint64_t next_ns = sl_lease_min(due.ask_ns, due.update_ns);
-    next_ns = lease->handover_ns != 0 ? sl_lease_min(next_ns, lease->handover_ns) : next_ns;
+    uint64_t next_ns = SL_MIN(due.ask_ns, due.update_ns);
+    next_ns = lease->handover_ns != 0 ? SL_MIN(next_ns, lease->handover_ns) : next_ns;
     if (next_ns == SL_LEASE_NEVER)
         sl_timer_cancel(&e->timers, &lease->timer);
     else
         sl_timer_set(&e->timers, &lease->timer,
                      e->now_ns + (next_ns > lease->now_ns ? next_ns - lease->now_ns : 1));
-}
-
-/* Return true if a vote release or a HANDOVER still has to be sent or retransmitted. */
-static bool is_handover_pending(const struct sl_engine *e)
-{
-    return e->lease->repeats > 0 || e->lease->handover_ns != 0;
 }
 
 bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns)
@@ -374,6 +379,17 @@ bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns)
     e->now_ns = now_ns;
     sl_lease_read_clock(e->lease);
     return true;
+}
+
+/* Time that a link may need after carrier returns. Linux repeats an ARP request only after 1 s. */
+#define LINK_SETTLE_NS (1500 * SL_LEASE_MS)
+
+static void set_blocker(struct sl_lease *lease, struct sl_group *group, uint32_t reason,
+                        bool is_set)
+{
+    if (reason == SL_OWNER_NO_CARRIER && !is_set && (group->blockers >> reason & 1))
+        lease->listen_ns = lease->now_ns + LINK_SETTLE_NS + lease->duration_ns;
+    group->blockers = (group->blockers & ~(1u << reason)) | (uint32_t)is_set << reason;
 }
 
 int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *arguments,
@@ -388,10 +404,8 @@ int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *a
         (blocker->group >= count && blocker->group != SL_OWNER_ALL_GROUPS))
         return -EINVAL;
     for (uint32_t i = 0; i < count; i++) {
-        uint32_t *blockers = &e->lease->groups[i].blockers;
         if (blocker->group == i || blocker->group == SL_OWNER_ALL_GROUPS)
-            *blockers = blocker->is_present ? *blockers | 1u << blocker->reason
-                                            : *blockers & ~(1u << blocker->reason);
+            set_blocker(e->lease, &e->lease->groups[i], blocker->reason, blocker->is_present);
     }
     sl_lease_update(e);
     return 0;
@@ -401,14 +415,10 @@ int sl_ownership_reemit_acquired(struct sl_engine *e, uint64_t now_ns, const voi
                                  uint32_t bytes)
 {
     const uint32_t *index = group;
-    if (e->lease == NULL)
+    if (!sl_lease_begin_command(e, now_ns))
         return -ENOTSUP;
     SL_ASSERT(bytes == sizeof(*index) && *index < e->lease->config->group_count);
-    const struct sl_group *lease_group = &e->lease->groups[*index];
-    e->now_ns = now_ns;
-    if (lease_group->until_ns != 0)
-        report_event(e, lease_group, SL_EVENT_VIP_ACQUIRED, e->self_id,
-                     (enum sl_owner_reason)lease_group->report.reason);
+    sl_group_announce(e, &e->lease->groups[*index]);
     return 0;
 }
 
@@ -421,7 +431,7 @@ int sl_ownership_report_snapshot(struct sl_engine *e, uint64_t now_ns, const voi
         return -ENOTSUP;
     struct sl_lease *lease = e->lease;
     for (uint32_t i = 0; i < lease->config->group_count; i++) {
-        if (lease->groups[i].is_wanted)
+        if (sl_group_is_wanted(&lease->groups[i]))
             sl_group_release(e, &lease->groups[i], SL_OWNER_EXPIRED);
     }
     for (uint32_t i = 0; i < lease->voter_count; i++)
@@ -500,18 +510,15 @@ static void on_eligibility_changed(struct sl_engine *e)
 {
     if (e->lease == NULL)
         return;
-    const uint32_t bit = 1u << SL_OWNER_UNREACHABLE;
-    for (uint32_t i = 0; i < e->lease->config->group_count; i++) {
-        struct sl_group *group = &e->lease->groups[i];
-        group->blockers =
-            e->stats.unreachable != 0 ? group->blockers | bit : group->blockers & ~bit;
-    }
+    SL_FOR_EACH_GROUP (group, e->lease)
+        set_blocker(e->lease, group, SL_OWNER_UNREACHABLE, e->stats.unreachable != 0);
     sl_lease_update(e);
 }
 
+/* Return true if a vote release or a HANDOVER still has to be sent or retransmitted. */
 static bool delays_leave(const struct sl_engine *e)
 {
-    return e->lease != NULL && is_handover_pending(e);
+    return e->lease != NULL && (e->lease->repeats > 0 || e->lease->handover_ns != 0);
 }
 
 const struct sl_module sl_lease_module = {

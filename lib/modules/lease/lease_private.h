@@ -4,6 +4,7 @@
  * Internals of the lease module (README.md). All times are on the host's lease clock (read_clock),
  * not the engine's.
  */
+#include "lib/api/macros.h"
 #include "lib/gossip/node/core.h"
 #include "lib/modules/lease/frames.h"
 #include "lib/modules/lease/lease_record.h"
@@ -64,6 +65,15 @@ struct sl_granted_votes {
 
 /* ---- Candidate state ---- */
 
+/* The state of a candidate in one group. README.md lists the transitions. */
+enum sl_group_state {
+    SL_GROUP_INELIGIBLE,
+    SL_GROUP_STANDBY,   /* it makes no attempt to acquire the group before due_ns */
+    SL_GROUP_SCHEDULED, /* the group seems free, and this node's attempt begins at due_ns */
+    SL_GROUP_ACQUIRING, /* it requests votes, and gives up at due_ns */
+    SL_GROUP_OWNER,     /* it serves until until_ns, and repeats no announcement before due_ns */
+};
+
 /* What this node knows of another candidate (contenders.c). */
 struct sl_contender {
     uint64_t id, instance_id;
@@ -75,12 +85,11 @@ struct sl_contender {
      */
     uint64_t same_list_ns;
     uint64_t silent_ns;   /* send time of the first ASK since its last reply, or 0 */
-    uint64_t ask_sent_ns; /* send time of the ASK that returned `roles`, or 0 */
-    uint32_t number;      /* sequence number of the ASK that returned `roles` */
+    uint64_t ask_sent_ns; /* send time of the ASK that returned `standings`, or 0 */
+    uint32_t number;      /* sequence number of the ASK that returned `standings` */
     uint32_t timestamp_s; /* the contender's clock when it replied to that ASK */
     uint64_t round_trip_ns;
-    uint8_t roles[SL_OWNER_GROUPS_MAX];         /* enum sl_role, by group */
-    struct sl_group_bits unconfirmed, impaired; /* per-group flags from its latest GRANT */
+    struct sl_standing standings[SL_OWNER_GROUPS_MAX]; /* by group */
 };
 
 /* A candidate's view of one voter. */
@@ -126,7 +135,8 @@ struct sl_group {
     uint32_t blockers; /* bitmask of enum sl_owner_reason */
     struct sl_contender *contenders[SL_OWNER_CANDIDATES_MAX]; /* by candidate; NULL for this node */
 
-    bool is_wanted; /* this node's ASKs request votes for this group */
+    enum sl_group_state state;
+    uint64_t due_ns; /* the timer of the current state */
     /* Sequence number of the first ASK that requested the group. Earlier votes do not count. */
     uint32_t first_number;
     /* Sequence number of the last ASK before the current attempt to acquire the group. */
@@ -134,21 +144,14 @@ struct sl_group {
     uint64_t wanted_ns; /* when the current attempt to acquire the group began */
     bool was_elected;   /* this node has had a majority at some point since it began to serve */
     uint64_t until_ns;  /* serve until this time, or 0 if not serving; read by any thread */
-    uint64_t try_ns;    /* when to try to acquire the group, or 0 if not scheduled */
-    /* When to abandon the current acquisition attempt and release any votes that it has won. */
-    uint64_t try_end_ns;
-    uint64_t holdoff_ns;    /* earliest time for the next acquisition attempt */
-    uint64_t preempt_ns;    /* when to preempt a lower-priority owner */
-    uint32_t preempt_count; /* consecutive preemptions after which this node did not stay owner */
-    bool is_preempting;     /* the last handover request was sent to preempt the owner */
-    uint64_t preempted_ns;  /* when the last preemption was accepted */
-    /* When to next offer a handover, while this node owns the group with degraded connectivity. */
-    uint64_t offer_ns;
-    /* The member whose handover postponed offer_ns, or 0, and its generation at that time. */
-    uint64_t successor_id, successor_generation;
     uint64_t last_owner_id;
-    bool needs_successor; /* this node could own the group when the pending drain began */
-    bool was_impaired;    /* a fault in SL_LEASE_IMPAIRMENTS was present when the drain began */
+
+    enum sl_fitness fitness;
+    uint64_t hold_down_ns;  /* when the hold-down ends */
+    uint32_t preempt_count; /* consecutive preemptions after which this node did not stay owner */
+    uint64_t fresh_ns;      /* only a reply to an ASK sent from this time on starts a handover */
+    bool needs_successor;   /* this node could own the group when the pending drain began */
+    enum sl_fitness successor_fitness; /* the worst that the pending drain accepts */
 
     /* Type (enum sl_handover_step) and remaining transmissions of the queued HANDOVER. */
     uint8_t handover_step, handover_sends;
@@ -221,6 +224,7 @@ struct sl_lease {
      */
     uint64_t step_ns;
     uint64_t quorum_lost_ns; /* when a majority stopped replying, or 0 while it replies */
+    uint64_t listen_ns;      /* after an outage of this node, silence proves nothing until then */
     uint32_t retries;        /* backoff exponent for unsuccessful ASKs */
     uint32_t repeats;        /* ASKs still to be sent to announce that votes were released */
     bool must_send_ask;
@@ -243,30 +247,24 @@ struct sl_contention {
     bool is_silent;         /* a contender whose consent is needed is unresponsive */
     uint64_t round_trip_ns; /* longest RTT of the contenders whose consent is needed */
     uint32_t standbys;
+    uint32_t best_standby; /* index of the most preferred standby, if there is any */
     /* Bit i is set if candidate i has recently reported a role other than SL_ROLE_NONE. */
     uint32_t responsive;
 };
 
-/* Tally of the responsive voters for one group. */
+/* Tally of the voters for one group. */
 struct sl_votes {
-    uint32_t replies;
-    uint32_t free; /* voters whose vote is free or granted to this node */
+    uint32_t own;          /* valid votes for this node */
+    uint64_t own_ns;       /* when this node stops holding a majority of the votes */
+    bool is_list_rejected; /* a voter rejects this node's voter list */
+    uint32_t replies;      /* responsive voters; only they count in the fields below */
+    uint32_t free;         /* voters whose vote is free or granted to this node */
     /* When a majority of the votes will be free, or SL_LEASE_NEVER if too few voters respond. */
     uint64_t free_ns;
     uint64_t contender_id; /* the other member with the most votes, or 0 */
     uint32_t contender_votes;
     uint64_t contender_ns; /* estimated expiry of the votes for contender_id */
 };
-
-static inline uint64_t sl_lease_min(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static inline uint64_t sl_lease_max(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 static inline uint32_t sl_lease_majority(const struct sl_lease *lease)
 {
@@ -288,16 +286,23 @@ static inline uint64_t sl_lease_last_vote_request_ns(const struct sl_lease *leas
     return lease->sent_ns[lease->number % SL_LEASE_ASKS];
 }
 
-/*
- * Faults that make a candidate less preferred but still let it own a group. They can affect all
- * candidates at once, and an impaired owner is better than none.
- */
-#define SL_LEASE_IMPAIRMENTS \
-    (1u << SL_OWNER_NO_GATEWAY | 1u << SL_OWNER_NO_PLANE | 1u << SL_OWNER_UNREACHABLE)
+#define SL_FOR_EACH_GROUP(g, lease)                                                               \
+    for (__auto_type g = (lease)->groups + 0; g < (lease)->groups + (lease)->config->group_count; \
+         g++)
+#define SL_FOR_EACH_VOTER(v, lease) \
+    for (__auto_type v = (lease)->voters + 0; v < (lease)->voters + (lease)->voter_count; v++)
 
-static inline bool sl_group_is_impaired(const struct sl_group *group)
+/* Return true if this node's ASKs request votes for the group. */
+static inline bool sl_group_is_wanted(const struct sl_group *group)
 {
-    return (group->blockers & SL_LEASE_IMPAIRMENTS) != 0;
+    return group->state >= SL_GROUP_ACQUIRING;
+}
+
+static inline void sl_group_enter(struct sl_group *group, enum sl_group_state state,
+                                  uint64_t due_ns)
+{
+    group->state = state;
+    group->due_ns = due_ns;
 }
 
 /* Compare ASK sequence numbers modulo 2^32. */
@@ -338,10 +343,16 @@ bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns);
 
 /* Index of the member among the candidates, or SL_LEASE_NO_CANDIDATE. */
 uint32_t sl_group_candidate_index(const struct sl_group *group, uint64_t id);
+/* Compare two candidates by priority, and then by name. */
 bool sl_group_candidate_outranks(const struct sl_group *group, uint32_t candidate, uint32_t than);
-/*
- * Schedule an acquisition attempt. After any holdoff, wait one step_ns per higher-priority
- * candidate that is up, except the previous owner. An impaired node goes after all others.
+/* Return a candidate's fitness, as far as this node knows. */
+enum sl_fitness sl_group_fitness(const struct sl_lease *lease, const struct sl_group *group,
+                                 uint32_t i);
+/* The order of preference: return true if candidate `a` is fitter than `b`, or as fit and outranks
+ * it. */
+bool sl_group_prefers(const struct sl_lease *lease, const struct sl_group *group, uint32_t a,
+                      uint32_t b);
+/* Schedule an attempt, after one step_ns per preferred candidate that is up, except the last owner.
  */
 void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group);
 /* Return what prevents this node from owning the group, or SL_LEASE_ELIGIBLE. */
@@ -350,9 +361,11 @@ void sl_group_start_acquire(struct sl_lease *lease, struct sl_group *group);
 /* Let the host serve the group until `until_ns`. An existing deadline is never shortened. */
 void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t until_ns,
                          enum sl_owner_reason reason);
-/* If the host serves the group, make it stop, and emit VIP_RELEASED. */
+/* Make the host announce a group that it serves again, and repeat VIP_ACQUIRED. */
+void sl_group_announce(struct sl_engine *e, struct sl_group *group);
+/* If the host serves the group, make it stop, and emit VIP_RELEASED. The caller sets the state. */
 void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_owner_reason reason);
-/* Stop serving the group, and schedule the ASKs that release its votes. */
+/* Become a standby, and schedule the ASKs that release its votes. */
 void sl_group_release(struct sl_engine *e, struct sl_group *group, enum sl_owner_reason reason);
 
 void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *group, uint64_t owner_id,
@@ -388,7 +401,7 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list);
 struct sl_voter *sl_voters_find(struct sl_lease *lease, uint64_t id);
 /* If the sender is in the proposed voter list and is able to vote, record that it replied. */
 void sl_proposal_handle_grant(struct sl_lease *lease, uint64_t id, const struct sl_grant *grant);
-/* Update step_ns and quorum_lost_ns from the voters' replies. */
+/* Update step_ns, quorum_lost_ns, and listen_ns from the voters' replies and local stalls. */
 void sl_voters_update_reachability(struct sl_engine *e);
 struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group);
 /*
@@ -396,12 +409,6 @@ struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group);
  * voted for another holder. A majority of a different list may then grant the group.
  */
 bool sl_voters_have_list_conflict(const struct sl_lease *lease, uint32_t group);
-/*
- * Return when this node stops holding a majority of the group's votes, and set *votes to the number
- * of valid votes.
- */
-uint64_t sl_voters_majority_expiry_ns(const struct sl_lease *lease, uint32_t group,
-                                      uint32_t *votes);
 
 /* contenders.c */
 void sl_contenders_add(struct sl_lease *lease, struct sl_group *group);

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/lease/lease_record.h"
 
-#define NS_PER_MS        1000000u
-#define HAS_ROLES        0x10 /* GRANT flag: a role count and the roles precede the holders */
-#define ROLE_UNCONFIRMED 0x80 /* role byte flag for sl_grant.unconfirmed */
-#define ROLE_IMPAIRED    0x40 /* role byte flag for sl_grant.impaired */
+#define NS_PER_MS 1000000u
+#define HAS_ROLES 0x10 /* GRANT flag: a role count and the roles precede the holders */
 
 _Static_assert(SL_OWNER_GROUPS_MAX <= 8 * sizeof(struct sl_group_bits), "a bit for each group");
 _Static_assert(sizeof(struct sl_group_id) == SL_GROUP_ID_BYTES, "callers size records by it");
@@ -86,12 +84,8 @@ bool sl_grant_record_read(const uint8_t *at, uint32_t bytes, struct sl_grant *ou
         bytes > holders_at + SL_HOLDERS_MAX * SL_HOLDER_BYTES)
         return false;
     for (uint32_t i = 0; i < out->role_count; i++) {
-        const uint8_t role = at[SL_GRANT_BYTES + 1 + i];
-        out->roles[i] = role & (ROLE_IMPAIRED - 1);
-        if (role & ROLE_IMPAIRED)
-            sl_group_bits_add(&out->impaired, i);
-        if (role & ROLE_UNCONFIRMED)
-            sl_group_bits_add(&out->unconfirmed, i);
+        const uint32_t role = at[SL_GRANT_BYTES + 1 + i];
+        out->standings[i] = (struct sl_standing){role & 0xf, role >> 4 & 7, role >> 7 & 1};
     }
     out->flags = at[1] & (SL_GRANT_NO_VOTE | SL_GRANT_SAME_LIST);
     out->instance_id = sl_be64_load(at + 4);
@@ -118,10 +112,9 @@ uint32_t sl_grant_record_write(uint8_t *out, const struct sl_grant *grant)
     memcpy(out + 18, &grant->granted, sizeof(grant->granted));
     if (grant->role_count > 0) {
         out[bytes++] = grant->role_count;
-        for (uint32_t i = 0; i < grant->role_count; i++)
-            out[bytes++] = grant->roles[i] |
-                           (sl_group_bits_test(&grant->impaired, i) ? ROLE_IMPAIRED : 0) |
-                           (sl_group_bits_test(&grant->unconfirmed, i) ? ROLE_UNCONFIRMED : 0);
+        for (const struct sl_standing *s = grant->standings;
+             s < grant->standings + grant->role_count; s++)
+            out[bytes++] = (uint8_t)(s->role | s->fitness << 4 | s->is_unconfirmed << 7);
     }
     for (uint32_t i = 0; i < grant->holder_count; i++, bytes += SL_HOLDER_BYTES) {
         const struct sl_holder *holder = &grant->holders[i];
@@ -140,7 +133,7 @@ bool sl_handover_read(const uint8_t *at, uint32_t bytes, struct sl_handover *out
     const uint32_t step = sl_be32_load(at + 12);
     out->candidate_id = sl_be64_load(at + 4);
     out->step = (uint8_t)step;
-    return step >= SL_HANDOVER_INVITE && step <= SL_HANDOVER_OFFER &&
+    return step >= SL_HANDOVER_INVITE && step <= SL_HANDOVER_YIELDED &&
            read_ids(at + SL_HANDOVER_BYTES, bytes - SL_HANDOVER_BYTES, &out->groups);
 }
 

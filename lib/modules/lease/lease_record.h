@@ -75,6 +75,22 @@ enum sl_role {
     SL_ROLE_ELECTED,                  /* serving with a majority */
 };
 
+/* How well an eligible candidate can serve a group, from best to worst. */
+enum sl_fitness {
+    SL_FITNESS_FULL,
+    SL_FITNESS_HELD_DOWN,   /* it works, but has recently recovered or given up the group */
+    SL_FITNESS_NO_PATH = 3, /* its gateway or plane is down, or probes do not reach it */
+    SL_FITNESS_NO_ADDRESS,  /* another program has failed to assign the address */
+};
+
+/* What the sender of a GRANT reports about itself for one group. */
+struct sl_standing {
+    uint8_t role : 4;    /* enum sl_role */
+    uint8_t fitness : 3; /* enum sl_fitness */
+    uint8_t
+        is_unconfirmed : 1; /* it has the lease, but its host has not confirmed that it serves */
+};
+
 struct sl_holder {
     /* Member that holds the votes, or 0 if they are withheld or several holders were merged. */
     uint64_t id;
@@ -90,20 +106,17 @@ struct sl_grant {
     uint8_t holder_count;
     struct sl_group_bits granted;
     struct sl_holder holders[SL_HOLDERS_MAX];
-    uint8_t role_count;                 /* roles that are encoded; the rest are SL_ROLE_NONE */
-    uint8_t roles[SL_OWNER_GROUPS_MAX]; /* enum sl_role, in the order of the requester's groups */
-    /* Groups for which the sender has the lease, but its host has not confirmed that it serves. */
-    struct sl_group_bits unconfirmed;
-    /* Groups for which the sender's gateway or plane is down, or the sender is unreachable. */
-    struct sl_group_bits impaired;
+    uint8_t role_count; /* roles that are encoded; the rest are SL_ROLE_NONE */
+    struct sl_standing standings[SL_OWNER_GROUPS_MAX]; /* in the order of the requester's groups */
 };
 
 enum sl_handover_step {
     SL_HANDOVER_INVITE = 1, /* tells a candidate to request these groups from their owner */
     SL_HANDOVER_REQUEST,    /* asks the owner to release these groups to the sender */
     SL_HANDOVER_YOURS,      /* tells the requester to acquire these groups now */
-    SL_HANDOVER_FREE,  /* tells the other candidates to acquire these groups in priority order */
-    SL_HANDOVER_OFFER, /* like INVITE, but sent to all other candidates; impaired ones ignore it */
+    SL_HANDOVER_FREE, /* tells the other candidates to acquire these groups in order of preference
+                       */
+    SL_HANDOVER_YIELDED, /* tells the owner that the sender also served, and has stopped */
 };
 
 struct sl_handover {

@@ -45,6 +45,14 @@ void sl_ownership_set_planes(struct sl_engine *engine, uint32_t group, uint32_t 
 
 /* ---- commands (command.h); each returns -ENOTSUP if the node has no `ownership` ---- */
 
+#define SL_LEASE_PATH_FAULTS \
+    (1u << SL_OWNER_NO_GATEWAY | 1u << SL_OWNER_NO_PLANE | 1u << SL_OWNER_UNREACHABLE)
+/*
+ * Faults that make a candidate less preferred but still let it own a group. They can affect all
+ * candidates at once, and an impaired owner is better than none.
+ */
+#define SL_LEASE_IMPAIRMENTS (SL_LEASE_PATH_FAULTS | 1u << SL_OWNER_NOT_ASSIGNED)
+
 struct sl_owner_blocker {
     uint32_t group;      /* group index, or SL_OWNER_ALL_GROUPS */
     uint32_t reason;     /* SL_OWNER_NO_CARRIER to SL_OWNER_NO_FENCE */
@@ -92,7 +100,8 @@ int sl_ownership_propose_voters(struct sl_engine *engine, uint64_t now_ns, const
 int sl_ownership_report_snapshot(struct sl_engine *engine, uint64_t now_ns, const void *none,
                                  uint32_t bytes);
 
-/* Emit VIP_ACQUIRED again if this node serves the group. The argument is a uint32_t group index. */
+/* Announce the group and emit VIP_ACQUIRED again, if this node serves it. The argument is a
+ * uint32_t group index. */
 int sl_ownership_reemit_acquired(struct sl_engine *engine, uint64_t now_ns, const void *group,
                                  uint32_t bytes);
 

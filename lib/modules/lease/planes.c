@@ -54,5 +54,5 @@ void sl_group_track_planes(struct sl_engine *e, struct sl_group *group, struct s
     /* Without any reply, this is the first node, and there is no member to test the plane with. */
     __atomic_store_n(&p->awaits_reply, is_untested && silent != SL_PLANE_SET_BOTH,
                      __ATOMIC_RELAXED);
-    due->update_ns = sl_lease_min(due->update_ns, now_ns + POLL_NS);
+    due->update_ns = SL_MIN(due->update_ns, now_ns + POLL_NS);
 }

@@ -202,7 +202,7 @@ static void add_holder_to_grant(struct sl_grant *grant, uint32_t position, uint6
     if (h == grant->holders + SL_HOLDERS_MAX) {
         h--;
         h->id = 0;
-        h->left_ms = (uint16_t)sl_lease_min(h->left_ms, left_ms);
+        h->left_ms = (uint16_t)SL_MIN(h->left_ms, left_ms);
     } else if (h == end) {
         *h = (struct sl_holder){.id = id, .left_ms = left_ms};
         grant->holder_count++;
@@ -216,7 +216,7 @@ void sl_voter_merge_holders(struct sl_grant *grant)
     while (grant->holder_count > 1) {
         const struct sl_holder *last = &grant->holders[--grant->holder_count];
         sum->id = 0;
-        sum->left_ms = (uint16_t)sl_lease_min(sum->left_ms, last->left_ms);
+        sum->left_ms = (uint16_t)SL_MIN(sum->left_ms, last->left_ms);
         for (size_t i = 0; i < sizeof(sum->groups.bytes); i++)
             sum->groups.bytes[i] |= last->groups.bytes[i];
     }
@@ -230,7 +230,7 @@ static bool is_allowed_candidate(const struct sl_lease *lease, uint32_t vote, ui
     if (!own->has_overlap)
         return vote >= count ||
                sl_group_candidate_index(&lease->groups[vote], id) != SL_LEASE_NO_CANDIDATE;
-    for (const struct sl_group *group = lease->groups; group < lease->groups + count; group++) {
+    SL_FOR_EACH_GROUP (group, lease) {
         if (sl_group_ids_overlap(&group->id, &own->group_id) &&
             sl_group_candidate_index(group, id) == SL_LEASE_NO_CANDIDATE)
             return false;
@@ -265,7 +265,7 @@ static void grant_votes(struct sl_lease *lease, struct sl_requester *requester,
      * from when it sent the original.
      */
     if (requester->until_ns <= lease->now_ns || ask->number != requester->number)
-        requester->until_ns = sl_lease_max(requester->until_ns, lease->now_ns + duration_ns);
+        requester->until_ns = SL_MAX(requester->until_ns, lease->now_ns + duration_ns);
     requester->number = ask->number;
 }
 
@@ -301,7 +301,7 @@ static bool accept_voter_list(struct sl_lease *lease, const struct sl_ask *ask)
     if (ask->version != table->version || ask->voters_hash != table->voters_hash)
         return ask->version == table->version + 1;
     table->in_use_ns =
-        sl_lease_max(table->in_use_ns, lease->now_ns + 2 * ask->lease_duration_ms * SL_LEASE_MS);
+        SL_MAX(table->in_use_ns, lease->now_ns + 2 * ask->lease_duration_ms * SL_LEASE_MS);
     return true;
 }
 
@@ -425,8 +425,7 @@ static bool is_voter_list_settled(const struct sl_lease *lease)
     uint32_t settled = 0;
     if (lease->vote_table.version != lease->version && lease->now_ns < lease->vote_table.in_use_ns)
         return false;
-    for (const struct sl_voter *voter = lease->voters; voter < lease->voters + lease->voter_count;
-         voter++)
+    SL_FOR_EACH_VOTER (voter, lease)
         settled +=
             voter->has_list_ns != 0 && lease->now_ns - voter->has_list_ns >= SL_LEASE_WAIT_NS;
     return lease->is_candidate ? settled >= sl_lease_majority(lease)
@@ -570,20 +569,26 @@ void sl_voters_update_reachability(struct sl_engine *e)
     struct sl_lease *lease = e->lease;
     uint64_t longest_ns = 0;
     uint32_t replies = 0, reachable_count = 0;
-    for (const struct sl_voter *voter = lease->voters; voter < lease->voters + lease->voter_count;
-         voter++) {
+    SL_FOR_EACH_VOTER (voter, lease) {
         replies += is_responsive(lease, voter);
         if (!has_voted_recently(lease, voter))
             continue;
         reachable_count++;
-        longest_ns = sl_lease_max(longest_ns, voter->round_trip_ns);
+        longest_ns = SL_MAX(longest_ns, voter->round_trip_ns);
     }
-    lease->step_ns =
-        sl_lease_min(sl_lease_max(longest_ns / 2 * 3, STEP_NS_MIN), lease->duration_ns / 4);
+    lease->step_ns = SL_MIN(SL_MAX(longest_ns / 2 * 3, STEP_NS_MIN), lease->duration_ns / 4);
     if (replies >= sl_lease_majority(lease))
         lease->quorum_lost_ns = 0;
     else if (lease->quorum_lost_ns == 0)
         lease->quorum_lost_ns = lease->now_ns;
+    /*
+     * An owner's renewals may be lost during a stall. Ignore a stall if the voters were already
+     * silent, or repeated stalls would keep the last running candidate from serving.
+     */
+    const uint64_t awake_ns = e->now_ns - e->resumed_ns;
+    if (e->stall_duration_ns > lease->duration_ns / 2 && awake_ns < lease->duration_ns &&
+        !sl_lease_lacks_quorum_for_duration(lease, e->stall_duration_ns + lease->duration_ns))
+        lease->listen_ns = SL_MAX(lease->listen_ns, lease->now_ns + lease->duration_ns - awake_ns);
     __atomic_store_n(&e->stats.vip_voters_reachable, reachable_count, __ATOMIC_RELAXED);
 }
 
@@ -594,8 +599,7 @@ void sl_voters_update_reachability(struct sl_engine *e)
  */
 bool sl_voters_have_list_conflict(const struct sl_lease *lease, uint32_t group)
 {
-    for (const struct sl_voter *voter = lease->voters; voter < lease->voters + lease->voter_count;
-         voter++) {
+    SL_FOR_EACH_VOTER (voter, lease) {
         if (voter->has_agreed ||
             lease->now_ns - voter->last_reply_ns > SL_LEASE_WAIT_NS + 2 * lease->duration_ns)
             continue;
@@ -618,8 +622,11 @@ struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
     const struct sl_lease *lease = e->lease;
     struct sl_votes votes = {.free_ns = SL_LEASE_NEVER};
     uint64_t ends_ns[SL_OWNER_VOTERS_MAX], ids[SL_OWNER_VOTERS_MAX];
-    for (const struct sl_voter *voter = lease->voters; voter < lease->voters + lease->voter_count;
-         voter++) {
+    uint64_t valid_ns[SL_OWNER_VOTERS_MAX] = {0};
+    SL_FOR_EACH_VOTER (voter, lease) {
+        insert_sorted(valid_ns, (uint32_t)(voter - lease->voters), voter->valid_ns[group]);
+        votes.own += voter->valid_ns[group] > lease->now_ns;
+        votes.is_list_rejected |= voter->refuses_list;
         if (!is_responsive(lease, voter))
             continue;
         const struct sl_holder *h =
@@ -634,23 +641,12 @@ struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
             equal += ids[i] == id;
         if (equal <= votes.contender_votes)
             continue;
-        votes.contender_ns =
-            id == votes.contender_id ? sl_lease_max(votes.contender_ns, end_ns) : end_ns;
+        votes.contender_ns = id == votes.contender_id ? SL_MAX(votes.contender_ns, end_ns) : end_ns;
         votes.contender_id = id;
         votes.contender_votes = equal;
     }
     if (votes.replies >= sl_lease_majority(lease))
         votes.free_ns = ends_ns[sl_lease_majority(lease) - 1];
+    votes.own_ns = valid_ns[lease->voter_count - sl_lease_majority(lease)];
     return votes;
-}
-
-uint64_t sl_voters_majority_expiry_ns(const struct sl_lease *lease, uint32_t group, uint32_t *votes)
-{
-    uint64_t ends_ns[SL_OWNER_VOTERS_MAX] = {0};
-    *votes = 0;
-    for (uint32_t i = 0; i < lease->voter_count; i++) {
-        insert_sorted(ends_ns, i, lease->voters[i].valid_ns[group]);
-        *votes += lease->voters[i].valid_ns[group] > lease->now_ns;
-    }
-    return ends_ns[lease->voter_count - sl_lease_majority(lease)];
 }

@@ -364,7 +364,7 @@ bool sim_leases_poll_host(struct sim_node *node)
         sl_check_record_result(&leases->verdict, &service_check, is_running, now_ns);
     }
     report_blocker(node, SL_OWNER_CHECK_FAILED,
-                   leases->is_unhealthy || !leases->verdict.is_passing);
+                   leases->is_unhealthy || !leases->verdict.is_working);
     report_blocker(node, SL_OWNER_NO_GATEWAY, has_fault(node, SIM_FAULT_GATEWAY));
     report_blocker(node, SL_OWNER_NO_CARRIER, has_fault(node, SIM_FAULT_CARRIER));
     return leases->blockers != before;

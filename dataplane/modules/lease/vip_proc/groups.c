@@ -195,7 +195,7 @@ static void check_external_addresses(const struct sl_vip_proc_child *proc,
     for (uint32_t i = 0; i < count; i++)
         is_missing |= sl_address_find_foreign(proc->netlink, addresses[i].ip) == 0;
     if (!is_missing) {
-        g->missed_ns = g->doublings = 0;
+        g->missed_ns = g->unassigned_ns = g->doublings = 0;
     } else if (g->missed_ns == 0) {
         g->missed_ns = proc->now_ns + SL_VIP_PROC_TICK_NS;
     } else if (proc->now_ns >= g->missed_ns && proc->now_ns >= g->unassigned_ns) {

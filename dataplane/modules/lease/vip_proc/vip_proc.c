@@ -77,14 +77,15 @@ void sl_vip_proc_wake_peer(const struct sl_vip_proc *proc)
 
 /*
  * Read the clock after storing the deadline. That way, if the VIP process saw the old deadline
- * expire, this function also sees it as expired and counts a new acquisition.
+ * expire, this function also sees it as expired and counts a new acquisition. So does a repeated
+ * deadline, with which the engine requests new announcements.
  */
 bool sl_vip_proc_set_deadline(const struct sl_vip_proc *proc, uint32_t group, uint64_t until_ns)
 {
     const uint64_t before_ns =
         __atomic_exchange_n(&proc->until_ns[group], until_ns, __ATOMIC_SEQ_CST);
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
-    const bool is_acquired = before_ns <= now_ns && until_ns > now_ns;
+    const bool is_acquired = (before_ns <= now_ns || before_ns == until_ns) && until_ns > now_ns;
     if (is_acquired)
         __atomic_fetch_add(&proc->mailbox->acquisitions[group], 1, __ATOMIC_RELEASE);
     if (is_acquired || until_ns < before_ns)

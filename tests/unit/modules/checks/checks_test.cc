@@ -59,6 +59,19 @@ TEST_F(HealthCheckVerdict, RiseAndFallCountConsecutiveResults)
     EXPECT_EQ(play("-"), "-") << "an exit bypasses fall";
 }
 
+TEST_F(HealthCheckVerdict, HeldDownServiceCountsAsWorkingByRiseAndFall)
+{
+    config.rise = config.fall = 2;
+    for (int i = 0; i < 6; i++)
+        play(std::string(20, '+') + "--");
+    std::string working;
+    for (const char *result : {"+", "+", "-", "+", "-", "-"}) {
+        ASSERT_EQ(play(result), "-");
+        working += verdict.is_working ? '+' : '-';
+    }
+    EXPECT_EQ(working, "-++++-");
+}
+
 TEST_F(HealthCheckVerdict, CrashLoopIsDampedUntilTheServiceIsStable)
 {
     config.rise = config.fall = 1;
