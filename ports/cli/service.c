@@ -186,7 +186,8 @@ const struct sl_cli_command sl_cli_maintenance = {
             "Options:\n"
             "  --for DURATION       Resume automatically after this time, up to 24h (default:\n"
             "                       30m).\n"
-            "  --force              Proceed even if no other candidate can take over a VIP.\n",
+            "  --force              Proceed even if no other candidate can take over a VIP,\n"
+            "                       or the quorum needs this voter.\n",
     .examples = "  starling maintenance --for 2h\n",
     .refusal = sl_item_explain_refusal,
     .options = drain_options,

@@ -95,6 +95,10 @@ static void complete_set_service(void *context, uint64_t token, int status)
                      "no other node can take over %s; make another candidate available first, or "
                      "add --force",
                      node.needed_for[0] != '\0' ? node.needed_for : "one of this node's groups");
+    } else if (status == -ENOLINK) {
+        status = sl_call_fail(call, EBUSY,
+                              "the VIPs would have no quorum without this voter; start or resume "
+                              "the other voters first, or add --force");
     }
     sl_call_complete(call, token, status);
 }

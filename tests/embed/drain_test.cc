@@ -12,7 +12,7 @@ namespace
 class Drain : public VipLease
 {
   protected:
-    int Request(Member &member)
+    virtual int Request(Member &member)
     {
         return sl_node_drain(member.node, network.now_ns, true);
     }
@@ -258,6 +258,64 @@ TEST_F(Drain, NonCandidateDrainsImmediately)
 {
     Form();
     EXPECT_EQ(Request(a), 0);
+}
+
+class VoterMaintenance : public Drain
+{
+  protected:
+    int Request(Member &member) override
+    {
+        const sl_service_command command = {60000 * MS, SL_SERVICE_MAINTENANCE, true};
+        const int result =
+            sl_service_announce(member.node->engine, network.now_ns, &command, sizeof(command));
+        sl_node_poll(member.node, network.now_ns);
+        return result;
+    }
+};
+
+TEST_F(VoterMaintenance, IsRefusedUntilFailedVoterVotesAgain)
+{
+    a.config.group_count = 0;
+    Form();
+    c.Kill();
+    EXPECT_EQ(Complete(a), -ENOLINK);
+    c.Start({&a});
+    EXPECT_EQ(Complete(a), -ENOLINK);
+    Run(2000);
+    EXPECT_EQ(Complete(a), 0);
+    EXPECT_EQ(Complete(b), -ENOLINK) << "a is in maintenance";
+    EXPECT_EQ(gap_ms, 0u);
+}
+
+TEST_F(VoterMaintenance, RefusalDoesNotInterruptOwner)
+{
+    for (Member *member : all)
+        member->config.voters = List(1, "cde");
+    Form();
+    c.Kill();
+    EXPECT_EQ(Complete(d), -ENOLINK);
+    EXPECT_EQ(gap_ms + Run(500), 0u);
+}
+
+TEST_F(VoterMaintenance, ConcurrentRequestsNeverBothSucceed)
+{
+    Form();
+    int results[] = {-EINPROGRESS, -EINPROGRESS};
+    Until([&] {
+        const bool is_first_done = Poll(a, results[0]);
+        return Poll(b, results[1]) && is_first_done;
+    });
+    EXPECT_TRUE(results[0] == -ENOLINK || results[1] == -ENOLINK);
+}
+
+TEST_F(VoterMaintenance, IsAllowedIfNoGroupRequiresQuorum)
+{
+    for (Member *member : all) {
+        member->config.voters = List(1, "de");
+        member->group.quorum = SL_QUORUM_OPTIONAL;
+    }
+    Form();
+    EXPECT_EQ(Complete(d), 0);
 }
 
 } // namespace

@@ -217,6 +217,9 @@ void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, const struct sl
      */
     if (voter != NULL && lease->is_candidate)
         handle_voter_grant(lease, voter, grant);
+    if (voter != NULL && !(grant->flags & (SL_GRANT_AWAY | SL_GRANT_OTHER_LIST)) &&
+        sl_lease_is_number_newer(grant->number, lease->drain.last_stale_number))
+        lease->drain.staying |= 1u << (voter - lease->voters);
     sl_proposal_handle_grant(lease, id, grant);
 }
 

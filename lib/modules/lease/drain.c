@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Guarded drain: a candidate announces draining or maintenance only after other candidates have
- * confirmed that they serve its groups.
+ * confirmed that they serve its groups. A voter announces maintenance, after which it is usually
+ * stopped, only if the other voters form a quorum.
  *
  * The node stops offering itself as a standby before it queries the others, and counts only replies
  * to later ASKs. Of two candidates that drain at once, at least one therefore sees that the other
@@ -93,6 +94,15 @@ static enum coverage evaluate_successor_coverage(struct sl_engine *e)
     return worst;
 }
 
+bool sl_drain_is_voter_away(const struct sl_engine *e)
+{
+    const struct sl_lease *lease = e->lease;
+    if (e->phase >= SL_PHASE_LEAVING || e->services[e->self_slot] == SL_SERVICE_MAINTENANCE)
+        return true;
+    return lease->now_ns < lease->vote_table.ready_ns ||
+           (sl_drain_is_pending(lease) && lease->drain.withdraws_vote);
+}
+
 static void enter_drain_phase(struct sl_lease *lease, enum sl_drain_phase phase,
                               uint64_t timeout_ns)
 {
@@ -114,8 +124,12 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
     const uint64_t deadline_ns = coverage == COVERAGE_LEASED
                                      ? lease->drain.started_ns + CONFIRM_TIMEOUT_NS
                                      : lease->drain.deadline_ns;
-    const bool is_overdue = coverage != COVERAGE_SERVED && lease->now_ns >= deadline_ns;
-    if (lease->drain.phase == SL_DRAIN_CHECKING && coverage >= COVERAGE_STANDBY) {
+    const bool keeps_quorum =
+        !lease->drain.withdraws_vote ||
+        (uint32_t)__builtin_popcount(lease->drain.staying) >= sl_lease_majority(lease);
+    const bool is_overdue =
+        (coverage != COVERAGE_SERVED || !keeps_quorum) && lease->now_ns >= deadline_ns;
+    if (lease->drain.phase == SL_DRAIN_CHECKING && coverage >= COVERAGE_STANDBY && keeps_quorum) {
         /*
          * Release the groups, and wait up to two lease durations for successors. Even a standby
          * that misses the HANDOVER finds the group free within one.
@@ -124,19 +138,29 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
                           SL_MIN(2 * lease->duration_ns, PHASE_TIMEOUT_NS));
     } else if (coverage == COVERAGE_NONE || is_overdue) {
         lease->drain.phase = SL_DRAIN_REFUSED;
+        lease->drain.refusal = keeps_quorum || coverage == COVERAGE_NONE ? -EBUSY : -ENOLINK;
         return;
     }
     const uint64_t interval_ns = SL_MAX(lease->duration_ns / ASKS_PER_LEASE, ASK_INTERVAL_NS_MIN);
     due->ask_ns = SL_MIN(due->ask_ns, sl_lease_last_vote_request_ns(lease) + interval_ns);
 }
 
-/*
- * Start a drain. Return false if none is needed, because this node is not eligible for any group.
+/* Return true if this node votes on a group that needs a quorum. It need not configure any group.
  */
-static bool start_drain(struct sl_engine *e)
+static bool votes_for_quorum(const struct sl_lease *lease)
+{
+    bool is_required = lease->config->group_count == 0 && lease->voter_count > 2;
+    SL_FOR_EACH_GROUP (group, lease)
+        is_required |= group->config->quorum == SL_QUORUM_REQUIRED;
+    return lease->is_voter && is_required;
+}
+
+/* Start a drain. Return false if none is needed, because no group depends on this node. */
+static bool start_drain(struct sl_engine *e, bool withdraws_vote)
 {
     struct sl_lease *lease = e->lease;
-    bool is_needed = false;
+    bool is_needed = lease->drain.withdraws_vote = withdraws_vote;
+    lease->drain.staying = 0;
     lease->drain.started_ns = lease->now_ns;
     lease->drain.phase = SL_DRAIN_IDLE;
     SL_FOR_EACH_GROUP (group, lease) {
@@ -151,17 +175,19 @@ static bool start_drain(struct sl_engine *e)
     return is_needed;
 }
 
-static int poll_drain(struct sl_engine *e)
+static int poll_drain(struct sl_engine *e, enum sl_service service)
 {
     struct sl_lease *lease = e->lease;
+    const bool withdraws_vote = service == SL_SERVICE_MAINTENANCE && votes_for_quorum(lease);
     const bool is_new = lease->drain.phase == SL_DRAIN_IDLE ||
+                        (withdraws_vote && !lease->drain.withdraws_vote) ||
                         lease->now_ns >= lease->drain.requested_ns + REQUEST_TIMEOUT_NS;
-    if (is_new && !start_drain(e))
+    if (is_new && !start_drain(e, withdraws_vote))
         return 0;
     lease->drain.requested_ns = lease->now_ns;
     sl_lease_update(e);
     if (lease->drain.phase == SL_DRAIN_REFUSED)
-        return -EBUSY;
+        return lease->drain.refusal;
     if (lease->drain.phase == SL_DRAIN_RELEASED &&
         evaluate_successor_coverage(e) == COVERAGE_SERVED)
         return 0;
@@ -175,7 +201,7 @@ int sl_drain_prepare_service(struct sl_engine *e, uint64_t now_ns,
         return 0;
     struct sl_lease *lease = e->lease;
     const bool is_guarded = command->is_guarded && command->service != SL_SERVICE_SERVING;
-    const int result = is_guarded ? poll_drain(e) : 0;
+    const int result = is_guarded ? poll_drain(e, command->service) : 0;
     if (result != -EINPROGRESS && lease->drain.phase != SL_DRAIN_IDLE) {
         lease->drain.phase = SL_DRAIN_IDLE;
         /*

@@ -179,6 +179,9 @@ struct sl_drain {
     uint64_t deadline_ns;  /* when the current phase times out */
     uint64_t started_ns;   /* when the drain was first requested */
     uint64_t requested_ns; /* when the request was last repeated */
+    bool withdraws_vote; /* this voter is entering maintenance, so the others must form a quorum */
+    uint32_t staying;    /* bit i is set if voter i has replied that it can vote and is not away */
+    int refusal;         /* the result in SL_DRAIN_REFUSED */
     /* The group that the drain last waited for. Written by the engine and read by any thread. */
     const struct sl_owner_group *blocker;
 };
@@ -451,6 +454,8 @@ void sl_lease_handle_handover(struct sl_engine *e, uint64_t id, const struct sl_
 void sl_group_track_planes(struct sl_engine *e, struct sl_group *group, struct sl_lease_due *due);
 
 /* drain.c */
+/* Return true if another voter that enters maintenance must not count on this node's vote. */
+bool sl_drain_is_voter_away(const struct sl_engine *e);
 /*
  * Advance a pending drain, and move `due` earlier if the drain needs to query the other candidates
  * sooner. Call it before updating the groups.
@@ -459,7 +464,8 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due);
 /*
  * Hook that runs before this node announces a service state. For a drain or maintenance with
  * is_guarded set, return -EINPROGRESS until other candidates serve this node's groups, or -EBUSY if
- * they cannot. Return 0 if the announcement may proceed.
+ * they cannot. Return -ENOLINK for maintenance of a voter that the quorum needs. Return 0 if the
+ * announcement may proceed.
  */
 int sl_drain_prepare_service(struct sl_engine *e, uint64_t now_ns,
                              const struct sl_service_command *command);

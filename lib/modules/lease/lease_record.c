@@ -87,7 +87,7 @@ bool sl_grant_record_read(const uint8_t *at, uint32_t bytes, struct sl_grant *ou
         const uint32_t role = at[SL_GRANT_BYTES + 1 + i];
         out->standings[i] = (struct sl_standing){role & 0xf, role >> 4 & 7, role >> 7 & 1};
     }
-    out->flags = at[1] & (SL_GRANT_NO_VOTE | SL_GRANT_SAME_LIST);
+    out->flags = at[1] & (SL_GRANT_NO_VOTE | SL_GRANT_SAME_LIST | SL_GRANT_AWAY);
     out->instance_id = sl_be64_load(at + 4);
     out->number = sl_be32_load(at + 12);
     out->version = sl_be16_load(at + 16);

@@ -63,6 +63,7 @@ struct sl_ask {
 #define SL_GRANT_SEND_GROUPS 0x02 /* the voter needs this instance's group IDs */
 #define SL_GRANT_OTHER_LIST  0x04 /* the voter rejects the requester's voter list */
 #define SL_GRANT_SAME_LIST   0x08 /* the sender is configured with the same voter list */
+#define SL_GRANT_AWAY        0x20 /* the sender cannot vote yet, or is about to stop */
 #define SL_GRANT_NO_VOTE     (SL_GRANT_SEND_GROUPS | SL_GRANT_OTHER_LIST)
 
 /* The role of a GRANT's sender in a group. If two nodes serve, the higher role wins. */

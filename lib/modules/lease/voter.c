@@ -321,6 +321,7 @@ bool sl_voter_handle_vote_request(struct sl_engine *e, uint64_t id, const struct
         .instance_id = ask->instance_id, .number = ask->number, .version = table->version};
     grant->flags |= is_accepted ? 0 : SL_GRANT_OTHER_LIST;
     grant->flags |= ask->voters_hash == lease->voters_hash ? SL_GRANT_SAME_LIST : 0;
+    grant->flags |= sl_drain_is_voter_away(e) ? SL_GRANT_AWAY : 0;
     struct sl_requester *requester = find_requester(table, id, ask->instance_id);
     if (requester == NULL && ask->groups.count == 0) {
         grant->flags |= SL_GRANT_SEND_GROUPS;
