@@ -55,6 +55,7 @@ const char *sl_owner_reason_name(uint64_t reason)
         [SL_OWNER_NO_PLANE] = "no-plane",
         [SL_OWNER_NOT_ASSIGNED] = "not-assigned",
         [SL_OWNER_NO_FENCE] = "no-fence",
+        [SL_OWNER_DEGRADED] = "degraded",
     };
     return find_enum_name(names, SL_COUNT_OF(names), reason);
 }

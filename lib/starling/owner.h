@@ -96,6 +96,8 @@ enum sl_owner_reason {
     SL_OWNER_NOT_ASSIGNED = 20,
     /** Blocker: the host cannot enforce deadlines or cannot assign the address. */
     SL_OWNER_NO_FENCE = 21,
+    /** Blocker: a health check is failing, but this node should serve if no other is better. */
+    SL_OWNER_DEGRADED = 22,
 };
 
 /**
@@ -281,8 +283,8 @@ int sl_owner_list(const struct sl_node *node, struct sl_owner_report *reports, u
  * Set or clear a blocker. While a group has one, this node hands it over and does not request it.
  *
  * Some blockers can affect all candidates at once, so they only impair this node: the group moves
- * only to a candidate that is better off. From mildest to worst, they are #SL_OWNER_NO_GATEWAY or
- * #SL_OWNER_NO_PLANE, and #SL_OWNER_NOT_ASSIGNED.
+ * only to a candidate that is better off. From mildest to worst, they are #SL_OWNER_DEGRADED,
+ * #SL_OWNER_NO_GATEWAY or #SL_OWNER_NO_PLANE, and #SL_OWNER_NOT_ASSIGNED.
  *
  * Another candidate's sl_node_drain() completes as soon as this node has the lease. Keep a blocker
  * set whenever you could not serve immediately, or that drain leaves the group unserved.
@@ -294,7 +296,7 @@ int sl_owner_list(const struct sl_node *node, struct sl_owner_report *reports, u
  * @param group
  *   Group index, or #SL_OWNER_ALL_GROUPS.
  * @param reason
- *   The blocker: #SL_OWNER_NO_CARRIER through #SL_OWNER_NO_FENCE.
+ *   The blocker: #SL_OWNER_NO_CARRIER through #SL_OWNER_DEGRADED.
  * @param is_present
  *   True to set the blocker, or false to clear it.
  * @return

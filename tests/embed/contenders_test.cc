@@ -206,6 +206,17 @@ TEST_F(VipContention, ImpairedOwnerReturnsVipAsSoonAsSuccessorRecovers)
     }
 }
 
+TEST_F(VipContention, SharedCheckFailureNeitherMovesVipNorHidesGatewayFailure)
+{
+    Form();
+    SetBlocker(e, SL_OWNER_DEGRADED, true);
+    SetBlocker(d, SL_OWNER_DEGRADED, true);
+    EXPECT_EQ(Run(1000), 0u);
+    EXPECT_EQ(e.Reason(), "degraded");
+    SetBlocker(d, SL_OWNER_NO_GATEWAY, true);
+    EXPECT_LT(Until([&] { return e.Serves(); }), 10u);
+}
+
 TEST_F(VipContention, LastCandidateKeepsLeaseWhileItsAddressIsUnassigned)
 {
     Form();

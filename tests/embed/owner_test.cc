@@ -326,7 +326,7 @@ TEST_F(VipLease, InvalidConfigErrorNamesCause)
         {[&] { a.config.voters.version = 0; }, "version"},
         {[&] { a.config.size_bytes = 0; }, "ownership->size_bytes"},
         {[&] { a.group.size_bytes += 8; }, "groups[0].size_bytes"},
-        {[&] { a.group.blockers = 2u << SL_OWNER_NO_FENCE; }, "blocker"},
+        {[&] { a.group.blockers = 2u << SL_OWNER_DEGRADED; }, "blocker"},
         {[&] { a.group.candidate_count = 0; }, "0 candidates"},
         {[&] { a.group.candidates[1].name[0] = 'd'; }, "'d' twice"},
         {[&] { a.config.groups = same_v4, a.config.group_count = 2; },

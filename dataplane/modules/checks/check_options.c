@@ -35,6 +35,9 @@ static const struct sl_option keys[SL_CHECK_KEYS] = {
            "Number of consecutive successful runs before a failing check is considered healthy."),
     OPTION("fall", NUMBER, fall, 1, 100, NULL, "3",
            "Number of consecutive failed runs before the check is considered failing."),
+    OPTION("on_failure", CHOICE, only_impairs, 0, 0, "release|impair", "release",
+           "What a failure does to VIPs: release them, or move them only to a better candidate. "
+           "Never use impair for a check that tests whether this node is the primary."),
     OPTION("scope", CHOICE, is_vip_only, 0, 0, "node|vip", "node",
            "What a failure affects: the whole node, or only the VIP groups that list the check."),
 };

@@ -11,7 +11,7 @@ __BEGIN_DECLS
 #define SL_CHECKS_MAX      90 /* enough for one health check per VIP group */
 #define SL_CHECK_NAME_SIZE 32
 #define SL_CHECK_LIST_MAX  8
-#define SL_CHECK_KEYS      10
+#define SL_CHECK_KEYS      11
 
 /* Unused bytes are zero, so memcmp() can compare two checks. */
 struct sl_check_config {
@@ -21,6 +21,7 @@ struct sl_check_config {
     uint64_t interval_ns, timeout_ns;
     uint32_t rise, fall;
     uint32_t is_vip_only;
+    uint32_t only_impairs;
 };
 
 struct sl_check_options {

@@ -31,11 +31,15 @@ static struct sl_source *subscriber;
 /* While set, the running checks are unknown, so a reload commits even unchanged checks. */
 static bool is_commit_unconfirmed;
 
-const char *sl_checks_first_failing(const struct sl_check_list *list)
+const char *sl_checks_first_failing(const struct sl_check_options *checks,
+                                    const struct sl_check_list *list, bool only_impairs)
 {
     for (const struct sl_check_status *c = report.checks; c < report.checks + report.count; c++) {
-        if (!c->is_passing && !c->is_held_down &&
-            (!c->is_vip_only || sl_check_is_listed(list, c->name)))
+        if (c->is_passing || c->is_held_down ||
+            (c->is_vip_only && !sl_check_is_listed(list, c->name)))
+            continue;
+        const int index = sl_check_find(checks, c->name); /* a reload may have removed it */
+        if (index >= 0 && checks->all[index].only_impairs == only_impairs)
             return c->name;
     }
     return NULL;

@@ -98,6 +98,18 @@ static bool is_vip_port_down(const struct sl_owner_mgr *mgr, uint32_t group)
     return __atomic_load_n(&p->is_down, __ATOMIC_RELAXED) && sl_port_carrier(p->port) != SL_LINK_UP;
 }
 
+/* Return the name of a check that gives the group this blocker, or NULL. */
+static const char *find_failing_check(const struct sl_owner_mgr *mgr, uint32_t group,
+                                      enum sl_owner_reason reason)
+{
+    const struct sl_options *o = mgr->options;
+    if ((reason != SL_OWNER_CHECK_FAILED && reason != SL_OWNER_DEGRADED) ||
+        !sl_vip_proc_is_candidate(o, group))
+        return NULL;
+    return sl_checks_first_failing(&o->checks, &o->groups[group].checks,
+                                   reason == SL_OWNER_DEGRADED);
+}
+
 static uint32_t collect_blockers(const struct sl_owner_mgr *mgr, uint32_t group,
                                  bool lacks_vip_proc)
 {
@@ -105,9 +117,10 @@ static uint32_t collect_blockers(const struct sl_owner_mgr *mgr, uint32_t group,
         .word = __atomic_load_n(&mgr->vip_proc.mailbox->groups[group].word, __ATOMIC_ACQUIRE)};
     const bool needs_missing_vip_proc =
         lacks_vip_proc && sl_vip_proc_manages_group(mgr->options, group);
-    const bool is_unhealthy = sl_vip_proc_is_candidate(mgr->options, group) &&
-                              sl_checks_first_failing(&mgr->options->groups[group].checks) != NULL;
+    const bool is_unhealthy = find_failing_check(mgr, group, SL_OWNER_CHECK_FAILED) != NULL;
+    const bool is_degraded = find_failing_check(mgr, group, SL_OWNER_DEGRADED) != NULL;
     return state.blockers | (is_unhealthy ? 1u << SL_OWNER_CHECK_FAILED : 0) |
+           (is_degraded ? 1u << SL_OWNER_DEGRADED : 0) |
            (needs_missing_vip_proc ? 1u << SL_OWNER_NO_FENCE : 0) |
            (is_vip_port_down(mgr, group) ? 1u << SL_OWNER_NO_CARRIER : 0);
 }
@@ -448,6 +461,7 @@ static const struct {
     {SL_OWNER_CHECK_FAILED, "this check is not passing: ",
      "fix the monitored service; if the check passes when run manually, see CHECKS in "
      "starlingd(8)"},
+    {SL_OWNER_DEGRADED, "this check is not passing: ", "fix the monitored service"},
 };
 
 /*
@@ -475,13 +489,12 @@ static void update_eligibility_alarms(const struct sl_owner_mgr *mgr, uint64_t n
             sl_alarms_clear(mgr->alarms, SL_ALARM_NOT_ELIGIBLE, subject);
             continue;
         }
-        const char *check = sl_checks_first_failing(&mgr->options->groups[group].checks);
-        sl_alarms_raise(mgr->alarms, SL_ALARM_NOT_ELIGIBLE, subject, 0, BLOCKERS[i].advice,
-                        "this node %s group '%s', because %s%s",
-                        SL_LEASE_IMPAIRMENTS >> reason & 1 ? "is a less preferred owner of"
-                                                           : "cannot own",
-                        mgr->options->leases[group].name, BLOCKERS[i].text,
-                        reason == SL_OWNER_CHECK_FAILED && check != NULL ? check : "");
+        const char *check = find_failing_check(mgr, group, reason);
+        sl_alarms_raise(
+            mgr->alarms, SL_ALARM_NOT_ELIGIBLE, subject, 0, BLOCKERS[i].advice,
+            "this node %s group '%s', because %s%s",
+            SL_LEASE_IMPAIRMENTS >> reason & 1 ? "is a less preferred owner of" : "cannot own",
+            mgr->options->leases[group].name, BLOCKERS[i].text, check != NULL ? check : "");
     }
 }
 

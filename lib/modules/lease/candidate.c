@@ -257,6 +257,8 @@ static enum sl_fitness local_fitness(const struct sl_lease *lease, const struct 
         return SL_FITNESS_NO_ADDRESS;
     if (group->blockers & SL_LEASE_PATH_FAULTS)
         return SL_FITNESS_NO_PATH;
+    if (group->blockers & 1u << SL_OWNER_DEGRADED)
+        return SL_FITNESS_DEGRADED;
     return lease->now_ns < group->hold_down_ns ? SL_FITNESS_HELD_DOWN : SL_FITNESS_FULL;
 }
 

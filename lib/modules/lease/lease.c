@@ -400,7 +400,7 @@ int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *a
         return -ENOTSUP;
     const uint32_t count = e->lease->config->group_count;
     if (bytes != sizeof(*blocker) || blocker->reason < SL_OWNER_NO_CARRIER ||
-        blocker->reason > SL_OWNER_NO_FENCE ||
+        blocker->reason > SL_OWNER_DEGRADED ||
         (blocker->group >= count && blocker->group != SL_OWNER_ALL_GROUPS))
         return -EINVAL;
     for (uint32_t i = 0; i < count; i++) {

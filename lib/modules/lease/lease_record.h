@@ -79,9 +79,10 @@ enum sl_role {
 /* How well an eligible candidate can serve a group, from best to worst. */
 enum sl_fitness {
     SL_FITNESS_FULL,
-    SL_FITNESS_HELD_DOWN,   /* it works, but has recently recovered or given up the group */
-    SL_FITNESS_NO_PATH = 3, /* its gateway or plane is down, or probes do not reach it */
-    SL_FITNESS_NO_ADDRESS,  /* another program has failed to assign the address */
+    SL_FITNESS_HELD_DOWN,  /* it works, but has recently recovered or given up the group */
+    SL_FITNESS_DEGRADED,   /* a check with on_failure = impair is failing */
+    SL_FITNESS_NO_PATH,    /* its gateway or plane is down, or probes do not reach it */
+    SL_FITNESS_NO_ADDRESS, /* another program has failed to assign the address */
 };
 
 /* What the sender of a GRANT reports about itself for one group. */

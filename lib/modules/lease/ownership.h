@@ -51,11 +51,12 @@ void sl_ownership_set_planes(struct sl_engine *engine, uint32_t group, uint32_t 
  * Faults that make a candidate less preferred but still let it own a group. They can affect all
  * candidates at once, and an impaired owner is better than none.
  */
-#define SL_LEASE_IMPAIRMENTS (SL_LEASE_PATH_FAULTS | 1u << SL_OWNER_NOT_ASSIGNED)
+#define SL_LEASE_IMPAIRMENTS \
+    (SL_LEASE_PATH_FAULTS | 1u << SL_OWNER_NOT_ASSIGNED | 1u << SL_OWNER_DEGRADED)
 
 struct sl_owner_blocker {
     uint32_t group;      /* group index, or SL_OWNER_ALL_GROUPS */
-    uint32_t reason;     /* SL_OWNER_NO_CARRIER to SL_OWNER_NO_FENCE */
+    uint32_t reason;     /* SL_OWNER_NO_CARRIER to SL_OWNER_DEGRADED */
     uint32_t is_present; /* 0 clears the blocker */
 };
 

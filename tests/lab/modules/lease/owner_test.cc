@@ -605,6 +605,17 @@ TEST_F(VipFailover, VipMovesIfGroupOrNodeWideHealthCheckFails)
     EXPECT_TRUE(serves(1));
 }
 
+TEST_F(VipFailover, ImpairingCheckMovesVipOnlyToHealthyCandidate)
+{
+    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n[check a]\non_failure = impair\nfall = "
+                                         "1\ncommand = test ! -e @.weak\n"));
+    net().bash("touch \"$RUN/n1.weak\"");
+    EXPECT_TRUE(serves(2));
+    net().bash("touch \"$RUN/n2.weak\"");
+    EXPECT_TRUE(cluster[1]->await_output({"info"}, "less preferred"));
+    EXPECT_TRUE(await("a candidate serves", [&] { return responding_host(V4) != 0; }));
+}
+
 TEST_F(VipFailover, TrackIpFailureMovesVipOnlyToHealthyCandidate)
 {
     for (const std::string gateway : {"10.77.0.51", "10.77.0.52", "10.77.0.53"})
