@@ -20,7 +20,7 @@ from lab import TIMEOUT_S, Lab, enter_namespaces, missing_prerequisite, run_para
 from nodes import Agent, Daemon
 from observers import start_observers
 from plan import FIXED_PLAN, Step, format_round, parse_plan, random_plan, soak_plan
-from topology import AGENT, DAEMONS, NODES, SEEDS, SOAK_NODE, VOTER_SETS
+from topology import AGENT, DAEMONS, NODES, SEEDS, SOAK_NODE, TOPOLOGIES, TOPOLOGY, TOPOLOGY_NAME, VOTER_SETS, select_topology
 from workload import Workload
 
 EXIT_HARNESS_ERROR = 2
@@ -31,15 +31,16 @@ STRICT_NICENESS = -10
 
 
 class Run:
-    def __init__(self, build, directory, seed, strict, signing=True):
+    def __init__(self, build, directory, seed, strict, signing=TOPOLOGY.signing):
         self.strict = strict
         self.checker = Checker()
         self.history = History(directory / "history.jsonl", self.checker)
         voters = VOTER_SETS[seed % len(VOTER_SETS)]
-        self.history.record("setup", seed=seed, strict=strict, voters=voters, unix_time=time.time())
+        self.history.record("setup", topology=TOPOLOGY_NAME, seed=seed, strict=strict, voters=voters, unix_time=time.time())
         self.lab = lab = Lab(build, directory, signing)
         self.nodes = {name: Daemon(name, lab, self.history, voters) for name in DAEMONS}
-        self.nodes[AGENT] = Agent(AGENT, lab, self.history)
+        if AGENT in NODES:
+            self.nodes[AGENT] = Agent(AGENT, lab, self.history)
         self.injector = Injector(lab, self.nodes, self.history)
         self.workload = Workload(lab, self.nodes, self.history, seed)
 
@@ -96,6 +97,7 @@ def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="the build directory")
     parser.add_argument("--seed", type=int, help="run random faults instead of the fixed plan, and enforce the timing rules")
+    parser.add_argument("--topology", choices=TOPOLOGIES, default="full", help="the cluster to run (default: full)")
     parser.add_argument("--seconds", type=int, default=300, help="how long to start new random rounds (default: 300)")
     parser.add_argument("--max-faults", type=int, default=4, help="maximum number of faults per random round (default: 4)")
     parser.add_argument("--soak", action="store_true",
@@ -105,10 +107,13 @@ def parse_arguments():
     parser.add_argument("--out", type=Path,
                         help="where to keep the history and logs (default: keep them only on failure or with --soak)")
     args = parser.parse_args()
+    select_topology(args.topology)
+    if args.topology != "full" and (args.seed is None or args.soak or args.sabotage):
+        parser.error(f"--topology {args.topology} requires --seed, and does not support --soak or --sabotage")
     if args.soak and args.seed is None:
         parser.error("--soak requires --seed")
     try:
-        args.rounds = parse_plan(args.plan or FIXED_PLAN)
+        args.rounds = parse_plan(args.plan or FIXED_PLAN) if args.plan or args.seed is None else None
     except ValueError as error:
         parser.error(str(error))
     return args
@@ -117,7 +122,7 @@ def parse_arguments():
 def select_rounds(args):
     if args.sabotage:
         return [[Step(0, 5, "sabotage", [])]]
-    if args.plan or args.seed is None:
+    if args.rounds:
         return args.rounds
     deadline = time.monotonic() + args.seconds
     plan = soak_plan if args.soak else random_plan

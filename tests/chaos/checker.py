@@ -9,10 +9,13 @@ from typing import NamedTuple
 
 from model import Model
 from rules import MAX_LATE_GROWTH, RULES
+from topology import select_topology
 
 STALL_EFFECT_S = 10  # how long a stall of the machine excuses violations of timing rules
 STALL_RECORD_DELAY_S = 1  # the effect of a stall can be recorded before the stall itself
 PERSISTENT_SNAPSHOTS = 20
+MAX_EXCUSED_SHARE = 0.2  # with more, a run says too little about the timing rules
+EXIT_INCONCLUSIVE = 3
 
 
 class Violation(NamedTuple):
@@ -28,7 +31,7 @@ class Checker:
         self.strict = True
         self.counts = collections.Counter()
         self.violations = []
-        self.stalls = []
+        self.excused = []  # (start, end) of the time around each stall
         self.reported = set()
         self.unconverged = collections.deque(maxlen=PERSISTENT_SNAPSHOTS)  # the violations in each recent snapshot
 
@@ -47,7 +50,7 @@ class Checker:
             case "setup":
                 self.strict = record["strict"]
             case "stall":
-                self.stalls.append(record)
+                self.excused.append((record["t"] - record["seconds"] - STALL_RECORD_DELAY_S, record["t"] + STALL_EFFECT_S))
             case "round":
                 self.reported.clear()
                 self.log(f"round: {record['plan']}")
@@ -81,8 +84,15 @@ class Checker:
 
     def is_exempt(self, violation):
         rule = RULES[violation.rule]
-        return rule.timing and rule.kind != "snapshot" and any(
-            -stall["seconds"] - STALL_RECORD_DELAY_S <= violation.time - stall["t"] <= STALL_EFFECT_S for stall in self.stalls)
+        return rule.timing and rule.kind != "snapshot" and any(start <= violation.time <= end for start, end in self.excused)
+
+    def excused_share(self):
+        total = covered = 0
+        for start, end in sorted(self.excused):
+            end = max(covered, min(end, self.model.now))
+            total += end - max(start, covered)
+            covered = end
+        return total / self.model.now if total else 0
 
     def failed_rules(self):
         return {violation.rule for violation in self.violations if not self.is_exempt(violation)}
@@ -92,9 +102,15 @@ class Checker:
         self.log(", ".join(f"{self.counts[kind]} {kind}s" for kind in ("round", "fault", "start", "operation", "stall")))
         if exempt := {violation.rule for violation in self.violations if self.is_exempt(violation)}:
             self.log(f"excused by stalls of the machine: {', '.join(sorted(exempt))}")
-        failed = self.failed_rules()
-        self.log(f"FAILED: {', '.join(sorted(failed))}" if failed else "passed")
-        return 1 if failed else 0
+        self.log(f"stalls excused {self.excused_share():.0%} of the time")
+        if failed := self.failed_rules():
+            self.log(f"FAILED: {', '.join(sorted(failed))}")
+            return 1
+        if self.strict and self.excused_share() > MAX_EXCUSED_SHARE:
+            self.log(f"INCONCLUSIVE: the limit is {MAX_EXCUSED_SHARE:.0%}; repeat the run on a quieter machine")
+            return EXIT_INCONCLUSIVE
+        self.log("passed")
+        return 0
 
 
 def main():
@@ -102,8 +118,10 @@ def main():
         sys.exit(__doc__)
     checker = Checker()
     with open(sys.argv[1]) as history:
-        for line in history:
-            checker.feed(json.loads(line))
+        for record in map(json.loads, history):
+            if record["kind"] == "setup":
+                select_topology(record["topology"])
+            checker.feed(record)
     return checker.report()
 
 

@@ -5,7 +5,7 @@ import io
 import itertools
 import unittest
 
-from checker import Checker
+from checker import EXIT_INCONCLUSIVE, Checker
 from faults import FAULTS, links_between
 from plan import format_round, parse_plan, random_plan
 from rules import RULES
@@ -30,8 +30,8 @@ def watch(change, **fields):
     return record("watch", change=change, member="n3", key="k", **fields)
 
 
-def fault(name, nodes=(), links=()):
-    return record("fault", id=1, name=name, nodes=nodes, links=links)
+def fault(name, nodes=(), links=(), fault_id=1):
+    return record("fault", id=fault_id, name=name, nodes=nodes, links=links)
 
 
 def soak(data_kb=(1000, 1000, 1000), rss_kb=(100, 100, 100), fds=(10, 10, 10)):
@@ -45,7 +45,7 @@ def snapshot(node="n3", **defects):
     return record("snapshot", 120, final=False, nodes={**dict.fromkeys(NODES, healthy), node: {**healthy, **defects}})
 
 
-def failed_rules(records, strict=True):
+def check(records, strict=True):
     history = [record("setup", 0, strict=strict, voters=VOTER_SETS[0])]
     for node in NODES:
         history += [event("up", index + 1, member, node=node, t=0) for index, member in enumerate(NODES)]
@@ -57,7 +57,17 @@ def failed_rules(records, strict=True):
     checker = Checker(io.StringIO())
     for entry in history:
         checker.feed(entry)
-    return checker.failed_rules()
+    return checker
+
+
+def failed_rules(records, strict=True):
+    return check(records, strict).failed_rules()
+
+
+def failed_requests(seconds):
+    """The client of vipa gets no answer, although n3 has the address."""
+    return [record("http", vip="vipa", server=None), record("http", 100 + seconds, vip="vipa", server="n1"),
+            record("tick", 100 + seconds)]
 
 
 LATER = record("tick", 120)
@@ -79,8 +89,12 @@ DEFECTS = {
     "healthy_comes_up": [record("start"), LATER],
     "excluded_is_down": [record("exclude", reason="unreachable"), LATER],
     "ttl_honored": [TTL_WRITE, watch("set", value="1:"), watch("expired", t=103)],
-    "vip_stays_up": [VIP_LOST, record("vip", 102, vip="vipa", owners=["n1"])],
-    "drain_keeps_vip": [fault("draining", VIPS["vipa"].candidates), VIP_LOST, LATER],
+    "deleted_stays_deleted": [watch("set", value="1:"), watch("deleted"), watch("set", value="1:")],
+    "writes_accepted": [record("operation", request="set", ok=False, error="ENOSPC")],
+    "messages_arrive": [operation("send", member="n2", payload="1:n3:n2:"), snapshot()],
+    "vip_stays_up": failed_requests(1),
+    "ineligible_owner_releases": [fault("crash_service", ["n3"]), LATER],
+    "split_brain_ends": [record("vip", vip="vipa", owners=["n1", "n3"]), LATER],
     "vip_fails_over": [fault("kill", ["n3"]), VIP_LOST, LATER],
     "bfd_stays_up": [event("bfd-down")],
     "no_false_alarm": [record("alarms", alarms={"auth-failed": "text"})],
@@ -134,6 +148,30 @@ class CheckerTest(unittest.TestCase):
         stall = record("stall", seconds=1)
         self.assertEqual(failed_rules([event("down"), stall, *DEFECTS["one_owner"]]), {"one_owner"})
         self.assertTrue(failed_rules([stall, event("down", t=120)]))
+
+    def test_run_is_inconclusive_if_stalls_excuse_over_a_fifth(self):
+        overlapping = [record("stall", t, seconds=1) for t in (50, 51, 56)]
+        self.assertAlmostEqual(check([*overlapping, LATER]).excused_share(), 18 / 120)
+        self.assertEqual(check([*overlapping, LATER]).report(), 0)
+        many = [*overlapping, record("stall", seconds=1), LATER]
+        self.assertEqual(check(many).report(), EXIT_INCONCLUSIVE)
+        self.assertEqual(check(many, strict=False).report(), 0)
+
+    def test_planned_operation_or_standby_fault_excuses_no_interruption(self):
+        for name, nodes in ("restart", ["n3"]), ("draining", VIPS["vipa"].candidates), ("kill", ["n1"]), ("fail_check", []):
+            self.assertEqual(failed_rules([fault(name, nodes), *failed_requests(1)]), {"vip_stays_up"}, name)
+
+    def test_owner_crash_excuses_one_failover_even_if_standbys_are_held_down(self):
+        faults = [fault("kill", ["n3"]), fault("hold_down", ["n1", "n2"], fault_id=2)]
+        self.assertFalse(failed_rules([*faults, *failed_requests(2.5)]))
+        self.assertEqual(failed_rules([*faults, *failed_requests(4)]), {"vip_fails_over"})
+
+    def test_lost_quorum_excuses_outage(self):
+        self.assertFalse(failed_rules([fault("kill", ["n1", "n5"]), *failed_requests(20)]))
+
+    def test_unrelated_link_does_not_excuse_late_detection(self):
+        link = fault("block_pair", links=links_between(["n5"], ["n6"], ["b"]))
+        self.assertIn("excluded_is_down", failed_rules([link, record("stop"), LATER]))
 
     def test_soak_allows_only_early_growth(self):
         self.assertFalse(failed_rules(soak(data_kb=[1000, 3000, 3100], fds=[10, 15, 15])))

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The daemons' configuration files and hook scripts."""
 from lab import RUN, STORE, serial_numbers
-from topology import BFD_ADDRESS, BFD_NODE, CLUSTER, PLANES, ROUTER, SEEDS, VIPS, address
+from topology import BFD_ADDRESS, BFD_NODE, CLUSTER, PLANES, ROUTER, SEEDS, TOPOLOGY, VIPS, address
 
 # The two styles of docs/hooks.md. Both maintain a file in which the last line about a member has its state.
 HOOKS = {
@@ -25,11 +25,20 @@ list_members() {{
 
 
 def failover_sections(node):
-    sections = {"failover": {"voters": ", ".join(node.voters), "lease_duration": "2s"}}
+    sections = {"failover": {"voters": ", ".join(node.voters)}}
+    if TOPOLOGY.lease_s:
+        sections["failover"]["lease_duration"] = f"{TOPOLOGY.lease_s}s"
     for name, vip in VIPS.items():
-        sections[f"vip {name}"] = {"candidates": ", ".join(vip.candidates), "address": f"{vip.address}/24",
-                                     "interface": f"eth{vip.plane}"}
-    sections["vip vipb"].update(preempt_delay="10s", track_ip=address(ROUTER, "b"), checks="vip")
+        group = sections[f"vip {name}"] = {"candidates": ", ".join(vip.candidates), "address": f"{vip.address}/24",
+                                           "interface": f"eth{vip.plane}"}
+        if vip.preempts:
+            group["preempt_delay"] = "10s"
+        if vip.tracks_router:
+            group["track_ip"] = address(ROUTER, vip.plane)
+        if vip.has_check:
+            group["checks"] = "vip"
+        if not TOPOLOGY.require_quorum:
+            group["require_quorum"] = "no"
     sections["check vip"] = {"command": f"test ! -e {node.directory}/unhealthy", "scope": "vip"}
     return sections
 
@@ -41,15 +50,22 @@ def daemon_config(node):
         "cluster": {"name": CLUSTER},
         "node": {"name": node.name, "zone": node.zone, "tags": f"role={node.name},revision={next(serial_numbers)}"},
         "port": {"device": "udp:etha"},
-        "port.b": {"device": "udp:ethb"},
         "join": {"seeds": ", ".join(address(seed, plane) for plane in PLANES for seed in SEEDS)},
-        "security": {"key_file": directory / "keys", "authority_key_file": RUN / "ca.key.pub"},
-        "authority": {"store": STORE, "cache_file": directory / "state/facts.saved"},
+        "security": {"key_file": directory / "keys"},
         "control": {"socket": directory / "sock"},
         "hook": {"program": directory / "hook", "events": node.hook_style},
         "log": {"level": "info"},
         "check service": {"pid_file": directory / "service.pid", "interval": "200ms"},
     }
+    if "b" in PLANES:
+        sections["port.b"] = {"device": "udp:ethb"}
+    if TOPOLOGY.signing:
+        sections["security"]["authority_key_file"] = RUN / "ca.key.pub"
+        sections["authority"] = {"cache_file": directory / "state/facts.saved"}
+    if TOPOLOGY.has_integrations:
+        sections["authority"]["store"] = STORE
+    else:
+        sections["check http"] = {"http": "http://127.0.0.1/"}
     if node.lab.signing:
         sections["security"].update(signing="yes", node_key_file=directory / "node.key", cert_file=directory / "node.cert")
     if node.name == BFD_NODE:

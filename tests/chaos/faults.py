@@ -8,16 +8,19 @@ import threading
 import time
 
 from lab import RUN, run_parallel, serial_numbers, shell, wait_until
-from topology import AGENT, DAEMONS, NODES, PLANES, ROUTER, SEEDS, SWITCH, VIPS, address
+from topology import ADMIN_NODE, AGENT, DAEMONS, NODES, PLANES, ROUTER, SEEDS, SWITCH, TOPOLOGY, VIPS, address
 
 FAULTS = {}  # name -> the possible values of each argument that follows the duration
 CANDIDATES = sorted({name for vip in VIPS.values() for name in vip.candidates})
+# Signed keys with a TTL tolerate a skew of one minute (docs/signing.md), and two clocks can step in opposite directions.
+CLOCK_STEP_S = 25 if TOPOLOGY.signing else 3600
 
 
-def fault(*domains):
-    """Make a method of Injector available to random plans."""
+def fault(*domains, when=True):
+    """Make a method of Injector available to plans, if the topology allows it."""
     def register(method):
-        FAULTS[method.__name__] = [list(domain) for domain in domains]
+        if when:
+            FAULTS[method.__name__] = [list(domain) for domain in domains]
         return method
     return register
 
@@ -46,10 +49,10 @@ class Injector:
         getattr(self, step.fault)(step.seconds, *step.arguments)
 
     @contextlib.contextmanager
-    def declared(self, name, nodes=(), links=()):
+    def declared(self, name, nodes=(), links=(), **fields):
         """Record which nodes and links the checkers must not expect to work."""
         fault_id = next(serial_numbers)
-        self.history.record("fault", id=fault_id, name=name, nodes=list(nodes), links=sorted(links))
+        self.history.record("fault", id=fault_id, name=name, nodes=list(nodes), links=sorted(links), **fields)
         yield
         self.history.record("heal", id=fault_id)
 
@@ -73,15 +76,24 @@ class Injector:
 
     @fault(NODES)
     def power_off(self, seconds, node):
-        """Kill the daemon's child processes too, so that they cannot clean up."""
+        """Kill the daemon's child processes too, so that they cannot clean up. The web server keeps running."""
         with self.stopped("power_off", node):
-            shell(f"kill -KILL $(ip netns pids {node})", check=False)
+            shell(f"for pid in $(ip netns pids {node}); do grep -q http_service /proc/$pid/cmdline || kill -KILL $pid || :; done")
             time.sleep(seconds)
 
     @fault(NODES)
     def stop(self, seconds, node):
         with self.stopped("stop", node, graceful=True):
             time.sleep(seconds)
+
+    @fault(DAEMONS)
+    def restart(self, _seconds, node):
+        """A planned restart, as in a package upgrade."""
+        with self.locks["process", node], self.declared("restart", [node]):
+            self.nodes[node].stop_signal = signal.SIGUSR2
+            self.nodes[node].stop(graceful=True)
+            self.nodes[node].stop_signal = signal.SIGTERM
+            self.nodes[node].start()
 
     @fault(NODES)
     def crash_loop(self, seconds, node):
@@ -104,6 +116,14 @@ class Injector:
         with self.locks["process", node], self.declared("pause", [node]):
             self.nodes[node].pause(seconds)
 
+    @fault(DAEMONS, ["ahead", "behind"])
+    def step_clock(self, seconds, node, direction):
+        """Step the wall clock, and then correct it. This excuses nothing."""
+        with self.locks["clock", node], self.declared("step_clock"):
+            self.nodes[node].set_clock_offset(CLOCK_STEP_S if direction == "ahead" else -CLOCK_STEP_S)
+            time.sleep(seconds)
+            self.nodes[node].set_clock_offset(0)
+
     # Network
 
     def drop(self, name, seconds, links, match=""):
@@ -115,7 +135,7 @@ class Injector:
             time.sleep(seconds)
             shell(f"nft delete table {table}", SWITCH)
 
-    @fault(NODES, NODES, NODES)
+    @fault(NODES, NODES, NODES, when=len(NODES) > 3)
     def partition(self, seconds, *side):
         self.drop("partition", seconds, links_between(side, set(NODES) - set(side)))
 
@@ -123,7 +143,7 @@ class Injector:
     def isolate(self, seconds, node):
         self.partition(seconds, node)
 
-    @fault(NODES, NODES)
+    @fault(*[NODES] * min(2, len(NODES) - 1))
     def flap(self, seconds, *side):
         for _ in range(int(seconds / 3) + 1):
             self.partition(2, *side)
@@ -173,8 +193,8 @@ class Injector:
 
     def withdraw(self, seconds, node, service, **fields):
         with self.locks["service", node], self.declared(service, [node]):
-            self.nodes[node].execute("set-service", service=service, **fields)
-            time.sleep(seconds)
+            if self.nodes[node].execute("set-service", service=service, **fields):
+                time.sleep(seconds)
             self.retry(node, "resume", lambda: self.nodes[node].execute("set-service", service="serving"))
 
     @fault(NODES)
@@ -205,9 +225,9 @@ class Injector:
         with self.declared("move_vips"):
             for name, vip in VIPS.items():
                 if node in vip.candidates:
-                    self.nodes["n3"].execute("move-vip", group=name, to=node)
+                    self.nodes[ADMIN_NODE].execute("move-vip", group=name, to=node)
 
-    @fault()
+    @fault(when=TOPOLOGY.has_integrations)
     def misadvertise(self, seconds):
         """Run the agent with an advertised UDP port on which nothing listens."""
         with self.stopped("misadvertise", AGENT):
@@ -216,7 +236,7 @@ class Injector:
             time.sleep(seconds)
             self.nodes[AGENT].stop(graceful=False)
 
-    @fault(NODES)
+    @fault(NODES, when=TOPOLOGY.has_integrations)
     def revoke(self, seconds, node):
         with self.locks["policy", node], self.declared("revoke", [node]):
             # A revocation with an end leaves the node's certificate valid.
@@ -231,7 +251,8 @@ class Injector:
         key_ids = re.search("--expect ([0-9a-f,]+)", self.lab.cli(f"keyring {command} --key-file {RUN}/keys").stdout)[1]
         for node in self.nodes.values():
             shell(f"cd {node.directory}; cp -p ../keys keys.new; mv keys.new keys; sleep 0.1")
-        self.retry("n3", f"keyring {command}", lambda: self.nodes["n3"].cli(f"keyring --expect {key_ids}").returncode == 0)
+        self.retry(ADMIN_NODE, f"keyring {command}",
+                   lambda: self.nodes[ADMIN_NODE].cli(f"keyring --expect {key_ids}").returncode == 0)
         return key_ids.split(",")
 
     @fault()
@@ -245,28 +266,30 @@ class Injector:
 
     # Dependencies
 
-    @fault(VIPS["vipb"].candidates)
+    @fault([node for vip in VIPS.values() if vip.has_check for node in vip.candidates])
     def fail_check(self, seconds, node):
-        with self.locks["check", node], self.declared("fail_check"):
-            shell(f"cd {RUN}/{node}; touch unhealthy; sleep {seconds}; rm -f unhealthy")
+        with self.locks["check", node]:
+            with self.declared("fail_check", candidate=node):
+                shell(f"cd {RUN}/{node}; touch unhealthy; sleep {seconds}; rm -f unhealthy")
             self.await_checks(node)
 
     def await_checks(self, node):
-        """Flap damping delays a recovery by up to 30 s, which counts as part of the fault."""
+        """Flap damping delays a recovery by up to 30 s, which excuses a member that is down, but no VIP outage."""
         def have_passed():
             return any(item["name"] == "checks.failing" and item["value"] == 0 for item in self.nodes[node].items("stats"))
         self.retry(node, "pass checks", have_passed)
 
     @fault(DAEMONS)
     def crash_service(self, seconds, node, crashes=1):
-        with self.locks["check", node], self.declared("crash_service", [node]):
+        with self.locks["check", node], self.declared("hold_down", [node]):
             for _ in range(crashes):
-                self.nodes[node].service.kill()
-                self.nodes[node].service.wait()
-                self.history.record("exclude", node=node, reason="unhealthy")
-                time.sleep(seconds / crashes)
-                self.history.record("include", node=node, reason="unhealthy")
-                self.nodes[node].start_service()
+                with self.declared("crash_service", [node]):
+                    self.nodes[node].service.kill()
+                    self.nodes[node].service.wait()
+                    self.history.record("exclude", node=node, reason="unhealthy")
+                    time.sleep(seconds / crashes)
+                    self.history.record("include", node=node, reason="unhealthy")
+                    self.nodes[node].start_service()
                 time.sleep(1)
             self.await_checks(node)
 
@@ -279,7 +302,7 @@ class Injector:
         with self.declared("fill_disk"):
             shell(f"cd {RUN}/{node}/state; cat /dev/zero >>filler || sleep {seconds}; rm -f filler")
 
-    @fault()
+    @fault(when=TOPOLOGY.has_integrations)
     def kill_etcd(self, seconds):
         with self.locks["etcd"], self.declared("kill_etcd"):
             self.lab.etcd.kill()

@@ -10,7 +10,7 @@ import threading
 import time
 from pathlib import Path
 
-from topology import BFD_ADDRESS, CLUSTER, NODES, PLANES, ROUTER, SWITCH, address, host_number
+from topology import BFD_ADDRESS, CLUSTER, NODES, PLANES, ROUTER, SWITCH, TOPOLOGY, address, host_number
 
 RUN = Path("/run/chaos")
 STORE = ",".join(f"http://{address(ROUTER, plane)}:2379" for plane in PLANES)
@@ -88,13 +88,15 @@ class Lab:
     def __init__(self, build, log_directory, signing):
         self.signing = signing
         self.build = build
+        self.clock_library = build / "tests/chaos/libclock_step.so"
         self.log_directory = log_directory
         shell(f"mount -t tmpfs -o mode=755 none /run; mkdir {RUN}")
         create_network()
         self.cli(f"keygen {RUN}/keys")
         self.cli(f"cert init-authority {RUN}/ca.key")
-        self.start_etcd()
-        self.start_frr()
+        if TOPOLOGY.has_integrations:
+            self.start_etcd()
+            self.start_frr()
 
     def spawn(self, host, log_name, command, **options):
         with open(self.log_directory / f"{log_name}.log", "a") as log:

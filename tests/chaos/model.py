@@ -34,6 +34,7 @@ class Process:
     written: dict = field(default_factory=dict)  # key -> possible values, with None for a deleted key
     watched: dict = field(default_factory=dict)
     newest_serial: dict = field(default_factory=dict)
+    deleted: set = field(default_factory=set)  # watched keys whose writer has deleted the newest value
     usage: list = field(default_factory=list)  # one record after startup, and one after each round
 
     def usage_by_third(self, resource):
@@ -45,6 +46,15 @@ class Process:
         return [statistics.median_low(values[third * count // 3:(third + 1) * count // 3]) for third in range(3)]
 
 
+@dataclass
+class Outage:
+    """A period in which a VIP had no owner, or its client's requests failed."""
+    vip: str
+    owner: str | None  # the last node that served the VIP
+    start: float
+    end: float = math.inf
+
+
 class Model:
     def __init__(self):
         self.now = 0
@@ -54,6 +64,11 @@ class Model:
         self.faults = {}
         self.excluded = {}  # (node, reason) -> since when it must not get traffic
         self.vips = {}  # name -> the latest record
+        self.servers = {}  # VIP -> the node that answered the client's latest request, or None
+        self.last_owners = {}
+        self.outages = []  # those that had not ended at the previous tick
+        self.messages = {}  # payload -> time, for this round's messages that no fault can have dropped
+        self.delivered = set()
         self.policy = {}
         self.expiry = {}  # value -> earliest time at which it may expire
 
@@ -65,12 +80,18 @@ class Model:
 
     def connected(self, host, peer, window_s=GRACE_S, planes=PLANES):
         """Return whether both hosts were healthy, with a lossless plane between them, throughout the window."""
+        if any(host in fault["nodes"] or peer in fault["nodes"] for fault in self.recent_faults(window_s)):
+            return False
+        return self.linked(host, peer, window_s, planes)
+
+    def linked(self, host, peer, window_s, planes=PLANES):
         usable = {"a"} if AGENT in (host, peer) else set(planes)
         for fault in self.recent_faults(window_s):
-            if host in fault["nodes"] or peer in fault["nodes"]:
-                return False
             usable -= {plane for plane, *ends in fault["links"] if set(ends) == {host, peer}}
         return bool(usable)
+
+    def is_served(self, vip):
+        return bool(self.vips.get(vip, {}).get("owners") and self.servers.get(vip, True))
 
     def apply(self, record):
         if handler := getattr(self, "on_" + record["kind"], None):
@@ -80,11 +101,14 @@ class Model:
         self.voters = record["voters"]
 
     def on_round(self, _record):
+        self.messages.clear()
+        self.delivered.clear()
         for process in self.processes.values():
             process.sent_events.clear()
 
     def on_fault(self, record):
         self.faults[record["id"]] = {**record, "end": math.inf}
+        self.messages = {payload: sent for payload, sent in self.messages.items() if sent < self.now - 1}
 
     def on_heal(self, record):
         self.faults[record["id"]]["end"] = self.now
@@ -109,6 +133,23 @@ class Model:
 
     def on_vip(self, record):
         self.vips[record["vip"]] = record
+        self.track_outage(record["vip"])
+
+    def on_http(self, record):
+        self.servers[record["vip"]] = record["server"]
+        self.track_outage(record["vip"])
+
+    def track_outage(self, vip):
+        current = next((outage for outage in self.outages if outage.vip == vip and outage.end == math.inf), None)
+        if self.is_served(vip):
+            self.last_owners[vip] = self.servers.get(vip) or self.vips[vip]["owners"][0]
+            if current:
+                current.end = self.now
+        elif not current:
+            self.outages.append(Outage(vip, self.last_owners.get(vip), self.now))
+
+    def on_tick(self, _record):
+        self.outages = [outage for outage in self.outages if outage.end == math.inf]
 
     def on_policy(self, record):
         if record["ok"]:
@@ -129,6 +170,8 @@ class Model:
             self.expiry[record["value"]] = record["began"] + record["ttl_ns"] / 1e9
         elif request in ("set", "del"):
             process.written[record["key"]] = [record.get("value")]
+        elif request == "send" and all(self.connected(node, record["member"], planes=[plane]) for plane in PLANES):
+            self.messages[record["payload"]] = self.now
         elif request == "send-event":
             process.sent_events[record["payload"]] = record["began"]
         elif request == "set-service" and record["service"] == "serving":
@@ -143,8 +186,12 @@ class Model:
         elif record["change"] in ("set", "present"):
             process.watched[key] = record.get("value")
             process.newest_serial[key] = serial_of(record.get("value")) or 0
+            process.deleted.discard(key)
         else:
             process.watched.pop(key, None)
+            # The keys of a member that is removed or revoked also disappear, and return with it.
+            if record["change"] == "deleted" and self.connected(record["node"], record["member"]):
+                process.deleted.add(key)
 
     def on_event(self, record):
         process = self.processes[record["node"]]
@@ -156,6 +203,7 @@ class Model:
                 process.up_since.pop(subject_of(record), None)
             case "user" | "message":
                 process.received.add(record["payload"])
+                self.delivered.add(record["payload"])
             case "joined":
                 process.joined = self.now
             case "isolated":

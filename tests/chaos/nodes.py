@@ -8,6 +8,7 @@ import re
 import signal
 import socket
 import subprocess
+import sys
 import threading
 import time
 from pathlib import Path
@@ -140,13 +141,24 @@ class Daemon(Node):
         (self.directory / "hook").write_text(hook_script(self))
         (self.directory / "hook").chmod(0o755)
         (self.directory / "hook.out").touch()
+        (self.directory / "clock").write_bytes(bytes(8))
         self.write_config()
         self.start_service()
 
     def start_service(self):
-        """Start the process that the health check watches. It is outside the node's namespace, so power_off spares it."""
-        self.service = subprocess.Popen(["sleep", "infinity"])
+        """Start the web server, which the health checks watch."""
+        command = [sys.executable, "-BS", Path(__file__).with_name("http_service.py"), self.name]
+        self.service = self.lab.spawn(self.name, "http", command, stdout=subprocess.PIPE)
+        with self.service.stdout as output:
+            if not output.readline():
+                raise RuntimeError(f"the web server of {self.name} did not start: see http.log")
         (self.directory / "service.pid").write_text(str(self.service.pid))
+
+    def set_clock_offset(self, seconds):
+        if not self.lab.clock_library.exists():
+            raise RuntimeError(f"{self.lab.clock_library} is missing: build tests/chaos/chaos-agent")
+        with open(self.directory / "clock", "r+b") as file:
+            file.write(seconds.to_bytes(8, sys.byteorder, signed=True))
 
     def write_config(self):
         with self.request_lock:
@@ -154,8 +166,11 @@ class Daemon(Node):
             (self.directory / "conf.new").rename(self.directory / "conf")
 
     def spawn(self):
-        return self.lab.spawn(self.name, self.name, [self.program, "--config", self.directory / "conf"],
-                              env={**os.environ, "STATE_DIRECTORY": str(self.directory / "state")})
+        env = {**os.environ, "STATE_DIRECTORY": str(self.directory / "state")}
+        if self.lab.clock_library.exists():  # the upgrade test also runs older builds
+            env.update(LD_PRELOAD=str(self.lab.clock_library), CLOCK_STEP=str(self.directory / "clock"),
+                       ASAN_OPTIONS=env.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+        return self.lab.spawn(self.name, self.name, [self.program, "--config", self.directory / "conf"], env=env)
 
     def terminate(self):
         self.process.send_signal(self.stop_signal)

@@ -2,6 +2,7 @@
 """Threads that observe the cluster from the outside for the whole run."""
 import contextlib
 import ctypes
+import http.client
 import itertools
 import os
 import socket
@@ -13,6 +14,8 @@ from lab import start_thread
 from topology import DAEMONS, NODES, ROUTER, SWITCH, VIPS, address, host_number
 
 PING_INTERVAL_S = 0.05
+HTTP_INTERVAL_S = 0.05
+HTTP_TIMEOUT_S = 0.2
 TICK_S = 0.5
 STALL_S = 0.2  # a larger scheduling delay puts the protocol's timers at risk
 ETH_P_IP = 0x0800
@@ -60,6 +63,28 @@ def observe_vip(history, name):
         previous = owners
 
 
+def fetch(vip):
+    """Return the node that answers a request on a new connection, or None."""
+    with contextlib.closing(http.client.HTTPConnection(vip.address, timeout=HTTP_TIMEOUT_S)) as connection:
+        try:
+            connection.request("GET", "/")
+            return connection.getresponse().read().decode()
+        except (OSError, http.client.HTTPException):
+            return None
+
+
+def observe_http(history, name):
+    """Act as an ordinary client, which depends on its ARP cache and on the owner's service."""
+    move_thread_to(ROUTER)
+    previous = ""
+    while True:
+        server = fetch(VIPS[name])
+        if server != previous:
+            history.record("http", vip=name, server=server)
+        previous = server
+        time.sleep(HTTP_INTERVAL_S)
+
+
 def observe_alarms(node):
     previous = {}
     while True:
@@ -105,6 +130,7 @@ def tick(history):
 def start_observers(history, nodes):
     for name in VIPS:
         start_thread(observe_vip, history, name)
+        start_thread(observe_http, history, name)
     for name in DAEMONS:
         start_thread(observe_alarms, nodes[name])
     for observer in observe_traffic, observe_stalls, tick:

@@ -11,7 +11,7 @@ MAX_START_S = 6
 
 FIXED_PLAN = """
 0 5 maintenance n1; 0 5 maintenance n2; 2 1 kill_seeds; 1 6 crash_service n2 /
-0 5 partition n1 n4 e7; 1 0 reload n2; 1 3 fill_disk n3; 2 3 kill_etcd /
+0 5 partition n1 n4 e7; 1 0 reload n2; 1 3 fill_disk n3; 2 3 kill_etcd; 1 3 step_clock n5 ahead /
 0 5 pause n3; 0 0 rotate_key; 1 4 loss n5; 2 2 stop n6; 0 1 service_crash_loop n4 /
 0 4 drain_candidates vipa; 1 3 fail_check n4; 5 0 move_vips n2; 0 9 misadvertise /
 0 4 block_plane b; 5 3 link_down n2 a; 1 4 block_one_way n4 n5; 1 4 crash_loop n1 /
@@ -61,14 +61,14 @@ def random_plan(seed, max_faults):
     """Yield rounds forever. Most focus on a few nodes, so that faults often coincide on one of them."""
     rng = random.Random(seed)
     while True:
-        focus = rng.sample(NODES, rng.choice([2, 4, len(NODES)]))
+        focus = rng.sample(NODES, min(rng.choice([2, 4, len(NODES)]), len(NODES)))
         yield sorted(random_step(rng, focus) for _ in range(rng.randint(1, max_faults)))
 
 
 def restarts_soak_node(step):
     if step.fault == "blackout":
         return SOAK_NODE not in step.arguments
-    return step.fault in ("kill", "power_off", "stop", "crash_loop") and SOAK_NODE in step.arguments
+    return step.fault in ("kill", "power_off", "stop", "restart", "crash_loop") and SOAK_NODE in step.arguments
 
 
 def soak_plan(seed, max_faults):

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The properties that a history must have. Each rule yields a description of each violation."""
+import itertools
 from typing import Callable, NamedTuple
 
+from availability import DRAINS, FAILOVER_S, Period, affects
 from model import GRACE_S, key_of, serial_of, subject_of
-from topology import BFD_NODE, DAEMONS, NODES, ROUTER, VIPS
+from topology import BFD_NODE, DAEMONS, NODES, ROUTER, TOPOLOGY, VIPS
 
-DETECT_S = 7  # deadline for failure detection and for VIP failover
+DETECT_S = 7  # deadline for failure detection
 JOIN_S = 12  # deadline for a member to come up; join_retry_max is 10 s
 HANDOVER_S = 0.5
 TTL_TOLERANCE_S = 0.25
@@ -16,11 +18,12 @@ MAX_FD_GROWTH = 10
 # malloc() extends the heap by about 132 KiB at a time, so the memory limit allows for one such step.
 MAX_LATE_GROWTH = {"data_kb": 256, "fds": 1}
 
-HARMLESS_TO_VIPS = {"rotate_key", "kill_etcd", "fill_disk", "move_vips"}
 # No fault gives a reason for these alarms.
 FALSE_ALARMS = set("""name-conflict member-limit address-conflict planes-swapped cluster-mismatch config-mismatch state-full
     encryption-mismatch signing-incomplete auth-failed key-file-invalid cert-expiring policy-invalid policy-lost store-mismatch policy-rejected duplicate-vip
     failover-mismatch fence-failed pmtu-reduced state-throttled kernel-address-conflict""".split())
+if not TOPOLOGY.require_quorum:
+    FALSE_ALARMS.remove("duplicate-vip")
 SLOW_ALARMS = {"key-unknown"}  # these last for a minute, so only the final check waits for them
 HOST_FINDINGS = {"overload", "clock-sync", "clock-source", "kernel-drops", "arp-table", "cpu-contention", "governor"}
 
@@ -69,7 +72,7 @@ def no_hang(_model, record):
 
 @rule("vip")
 def one_owner(_model, record):
-    if len(record["owners"]) > 1:
+    if len(record["owners"]) > 1 and TOPOLOGY.require_quorum:
         yield f"{record['owners']} all replied for {record['vip']}"
 
 
@@ -107,6 +110,14 @@ def values_monotonic(model, record):
     newest = model.processes[record["node"]].newest_serial.get(key_of(record), 0)
     if record["change"] in ("set", "present") and serial is not None and serial < newest:
         yield f"'{key_of(record)}' went from {newest} back to {serial} on {record['node']}"
+
+
+@rule("watch")
+def deleted_stays_deleted(model, record):
+    process, key = model.processes[record["node"]], key_of(record)
+    serial = serial_of(record.get("value"))
+    if record["change"] in ("set", "present") and key in process.deleted and serial and serial == process.newest_serial.get(key):
+        yield f"the deleted key '{key}' returned on {record['node']}"
 
 
 @rule("usage")
@@ -152,9 +163,13 @@ def healthy_comes_up(model, _tick):
 
 @rule("tick", timing=True)
 def excluded_is_down(model, _tick):
-    if any(fault["links"] or fault["name"] in ("pause", "kill_etcd") for fault in model.recent_faults(DETECT_S)):
+    faults = model.recent_faults(DETECT_S)
+    is_partitioned = not all(model.linked(*pair, DETECT_S) for pair in itertools.combinations(NODES, 2))
+    if is_partitioned or "pause" in model.recent_fault_names(DETECT_S):
         return
     for (member, reason), since in model.excluded.items():
+        if reason == "revoked" and any(fault["links"] or fault["name"] == "kill_etcd" for fault in faults):
+            continue
         for node, process in model.processes.items():
             if member not in process.up_since or not model.connected(node, node):
                 continue
@@ -172,36 +187,50 @@ def ttl_honored(model, record):
         yield f"'{key_of(record)}' expired {remaining_s:.1f} s early on {record['node']}"
 
 
-def unserved_vips(model, longer_than_s):
-    for name, record in model.vips.items():
-        if not record["owners"] and model.now - record["t"] > longer_than_s:
-            yield name, model.now - record["t"]
+@rule("operation", timing=True)
+def writes_accepted(model, record):
+    if record["request"] == "set" and not record["ok"] and model.connected(record["node"], record["node"]):
+        yield f"{record['node']} refused a write: {record['error']}"
 
 
-@rule("vip", timing=True)
-def vip_stays_up(model, record):
-    for name, outage_s in unserved_vips(model, HANDOVER_S):
-        if name == record["vip"] and model.recent_fault_names(outage_s + GRACE_S) <= HARMLESS_TO_VIPS:
-            yield f"{name} was down for {outage_s:.1f} s without a cause"
+def outages(model, longer_than_s):
+    return [outage for outage in model.outages if min(outage.end, model.now) - outage.start > longer_than_s]
 
 
 @rule("tick", timing=True)
-def drain_keeps_vip(model, _tick):
-    for name, outage_s in unserved_vips(model, DETECT_S):
-        causes = model.recent_fault_names(outage_s + GRACE_S) - HARMLESS_TO_VIPS
-        if causes and causes <= {"draining", "maintenance"}:
-            yield f"{name} has no owner after a drain"
+def vip_stays_up(model, _tick):
+    """Planned operations, refused commands, and faults of other nodes that leave the quorum intact interrupt nothing."""
+    for outage in outages(model, HANDOVER_S):
+        if outage.owner and not Period(model, outage.vip, outage.start - FAILOVER_S).excuses_interruption(outage.owner):
+            yield f"{outage.vip} went down at {outage.start}, although {outage.owner} could serve it or hand it over"
 
 
 @rule("tick", timing=True)
 def vip_fails_over(model, _tick):
-    if "fail_check" in model.recent_fault_names(DETECT_S):
-        return
-    for name, _ in unserved_vips(model, DETECT_S):
-        for node in VIPS[name].candidates:
-            votes = sum(model.connected(node, voter, DETECT_S) for voter in model.voters)
-            if 2 * votes > len(model.voters) and model.connected(node, ROUTER, DETECT_S, [VIPS[name].plane]):
-                yield f"{name} has no owner, although {node} can reach the client and a quorum"
+    for outage in outages(model, FAILOVER_S):
+        end = min(outage.end, model.now)
+        since = end - Period(model, outage.vip, end).failover_deadline_s()
+        period = Period(model, outage.vip, since)
+        if outage.start < since and (able := list(filter(period.can_serve, period.candidates))):
+            yield f"{outage.vip} is down since {outage.start}, although {able} can serve it"
+
+
+@rule("tick", timing=True)
+def ineligible_owner_releases(model, _tick):
+    for fault in model.recent_faults(0):
+        if fault["name"] in DRAINS | {"crash_service", "fail_check"} and model.now - fault["t"] > DETECT_S:
+            for name, record in model.vips.items():
+                if model.now - record["t"] > DETECT_S:
+                    yield from (f"{node} keeps {name} despite {fault['name']}"
+                                for node in record["owners"] if affects(fault, node, name))
+
+
+@rule("tick", timing=True)
+def split_brain_ends(model, _tick):
+    """Even without a quorum, candidates that can reach each other do not both serve."""
+    for name, record in model.vips.items():
+        if any(model.connected(*pair, FAILOVER_S) for pair in itertools.combinations(record["owners"], 2)):
+            yield f"{record['owners']} can reach each other, but all serve {name}"
 
 
 @rule("event", timing=True)
@@ -296,6 +325,14 @@ def user_events_arrive(model, node, _state, _snapshot):
             if sent > receiver.joined and payload not in receiver.received]
 
 
+@rule("snapshot", timing=True)
+def messages_arrive(model, _snapshot):
+    """Messages are not retransmitted, so a few may be lost."""
+    lost = model.messages.keys() - model.delivered
+    if 2 * len(lost) > len(model.messages):
+        yield f"{len(lost)} of {len(model.messages)} messages between healthy nodes were lost"
+
+
 @convergence_rule(DAEMONS)
 def policy_agrees(_model, _node, state, snapshot):
     return differences(state["policy"], snapshot["nodes"]["n1"]["policy"])
@@ -306,7 +343,7 @@ def policy_as_written(model, _node, state, _snapshot):
     return set(model.policy.values()) - {value for value, *_ in state["policy"].values()}
 
 
-@convergence_rule(DAEMONS)
+@convergence_rule(DAEMONS if TOPOLOGY.has_integrations else [])
 def policy_fresh(_model, _node, state, _snapshot):
     return {state["freshness"]} - {"fresh"}
 
@@ -314,8 +351,8 @@ def policy_fresh(_model, _node, state, _snapshot):
 @rule("snapshot")
 def vips_served(model, _snapshot):
     for name in VIPS:
-        if not model.vips.get(name, {}).get("owners"):
-            yield f"{name} has no owner"
+        if not model.is_served(name):
+            yield f"{name} has no owner, or does not answer its client"
 
 
 @convergence_rule(DAEMONS)
@@ -325,7 +362,7 @@ def owners_known(model, node, state, _snapshot):
             if [owner] != model.vips.get(name, {}).get("owners") and (owner or node in model.voters)}
 
 
-@convergence_rule([BFD_NODE])
+@convergence_rule([BFD_NODE] if TOPOLOGY.has_integrations else [])
 def bfd_up(_model, _node, state, _snapshot):
     return None if state["bfd"] == ["up"] else f"session states are {state['bfd']}"
 

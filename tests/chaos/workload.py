@@ -9,7 +9,7 @@ import random
 import threading
 
 from lab import serial_numbers, start_thread
-from topology import NODES
+from topology import NODES, TOPOLOGY
 
 OPERATION_INTERVAL_S = 0.1
 POLICY_INTERVAL_S = 3
@@ -51,7 +51,7 @@ class Workload:
             self.nodes[node].execute(request, **fields)
 
     def run_policy_changes(self):
-        while not self.stopping.wait(POLICY_INTERVAL_S):
+        while TOPOLOGY.has_integrations and not self.stopping.wait(POLICY_INTERVAL_S):
             serial = next(serial_numbers)
             key = f"setting{serial % 20}"
             self.history.record("policy", key=key, value=str(serial), ok=self.lab.commit_policy(f"policy set {key} {serial}"))
