@@ -5,6 +5,7 @@ from topology import LEASE_S, ROUTER, TOPOLOGY, VIPS
 FAILOVER_S = LEASE_S + 1
 RECOVERY_S = 4  # after a fault: a voter abstains, a check rises, or a tracker needs three replies
 TRACKER_S = 4  # track_ip needs three lost pings, at intervals of a second
+ANNOUNCE_S = 4  # the interval between gratuitous ARPs
 
 DRAINS = {"draining", "maintenance"}
 PLANNED_STOPS = {"stop", "restart"}
@@ -55,4 +56,6 @@ class Period:
 
     def failover_deadline_s(self):
         """A lease does not reveal a broken link to the client, so the tracker's time adds to it."""
+        if not TOPOLOGY.require_quorum and not self.model.linked(*self.candidates, self.window_s):
+            return FAILOVER_S + ANNOUNCE_S  # in a split brain, neither owner knows which one the client uses
         return FAILOVER_S + (0 if all(map(self.reaches_client, self.candidates)) else TRACKER_S)

@@ -51,6 +51,7 @@ class Outage:
     """A period in which a VIP had no owner, or its client's requests failed."""
     vip: str
     owner: str | None  # the last node that served the VIP
+    rivals: set  # other nodes that had the VIP at the start
     start: float
     end: float = math.inf
 
@@ -146,7 +147,8 @@ class Model:
             if current:
                 current.end = self.now
         elif not current:
-            self.outages.append(Outage(vip, self.last_owners.get(vip), self.now))
+            owner = self.last_owners.get(vip)
+            self.outages.append(Outage(vip, owner, set(self.vips.get(vip, {}).get("owners", [])) - {owner}, self.now))
 
     def on_tick(self, _record):
         self.outages = [outage for outage in self.outages if outage.end == math.inf]

@@ -24,7 +24,7 @@ FALSE_ALARMS = set("""name-conflict member-limit address-conflict planes-swapped
     failover-mismatch fence-failed pmtu-reduced state-throttled kernel-address-conflict""".split())
 if not TOPOLOGY.require_quorum:
     FALSE_ALARMS.remove("duplicate-vip")
-SLOW_ALARMS = {"key-unknown"}  # these last for a minute, so only the final check waits for them
+SLOW_ALARMS = {"key-unknown", "clock-skew"}  # these last for up to a minute, so only the final check waits for them
 HOST_FINDINGS = {"overload", "clock-sync", "clock-source", "kernel-drops", "arp-table", "cpu-contention", "governor"}
 
 
@@ -201,8 +201,13 @@ def outages(model, longer_than_s):
 def vip_stays_up(model, _tick):
     """Planned operations, refused commands, and faults of other nodes that leave the quorum intact interrupt nothing."""
     for outage in outages(model, HANDOVER_S):
-        if outage.owner and not Period(model, outage.vip, outage.start - FAILOVER_S).excuses_interruption(outage.owner):
-            yield f"{outage.vip} went down at {outage.start}, although {outage.owner} could serve it or hand it over"
+        period = Period(model, outage.vip, outage.start - FAILOVER_S)
+        # If the client's server yields after a split brain, the winner must attract the client.
+        has_yielded = not period.faults_of(outage.owner) and model.linked(
+            outage.owner, ROUTER, model.now - outage.start, [VIPS[outage.vip].plane])
+        for owner in {outage.owner, *(outage.rivals if has_yielded else [])} - {None}:
+            if not period.excuses_interruption(owner):
+                yield f"{outage.vip} went down at {outage.start}, although {owner} could serve it or hand it over"
 
 
 @rule("tick", timing=True)
