@@ -73,6 +73,26 @@ TEST_F(VipLease, HigherPriorityPreemptsAfterDelay)
     EXPECT_LE(Until([&] { return d.Serves(); }), 3u);
 }
 
+TEST_F(VipLease, RestartedCandidateRequestsNoHandoverWhileItNeedsItsOwnVote)
+{
+    for (Member *member : {&d, &e}) {
+        member->config.voters = List(1, "de");
+        member->group.quorum = SL_QUORUM_OPTIONAL;
+        member->group.preempt_delay_ns = 1000 * MS;
+        member->Start({&d});
+    }
+    Until([&] { return d.Serves(); });
+    d.Kill();
+    Until([&] { return e.Serves(); });
+    Run(1000);
+    d.Start({&e});
+    EXPECT_EQ(Run(3000), 0u);
+    ASSERT_EQ(sl_owner_hand_over(e.node, network.now_ns, 0, "d"), 0);
+    EXPECT_EQ(Run(900), 0u);
+    EXPECT_LT(Run(1000), 10u);
+    EXPECT_TRUE(d.Serves());
+}
+
 TEST_F(VipLease, LeaseExpiresDuringHostSuspend)
 {
     Form();

@@ -355,14 +355,26 @@ void sl_handover_send(struct sl_engine *e)
 }
 
 /*
- * Request the group from its owner. Decline if the group requires a quorum that this node cannot
- * reach, because the group would be left without an owner.
+ * Return true if this node has just started and needs its own vote, which it still withholds. It
+ * cannot serve without a majority yet, either.
+ */
+static bool awaits_own_vote(const struct sl_engine *e, const struct sl_group *group)
+{
+    const struct sl_lease *lease = e->lease;
+    return lease->is_voter && lease->now_ns < lease->vote_table.ready_ns &&
+           sl_voters_tally(e, sl_lease_group_index(lease, group)).replies <=
+               sl_lease_majority(lease);
+}
+
+/*
+ * Request the group from its owner. Decline if this node cannot get the votes that it needs,
+ * because the group would be left without an owner.
  */
 static void accept_handover_invitation(struct sl_engine *e, struct sl_group *group)
 {
     struct sl_lease *lease = e->lease;
     const bool lacks_quorum = sl_lease_lacks_quorum_for_duration(lease, lease->step_ns);
-    if (!sl_group_is_wanted(group) &&
+    if (!sl_group_is_wanted(group) && !awaits_own_vote(e, group) &&
         (!lacks_quorum || group->config->quorum == SL_QUORUM_OPTIONAL))
         queue_handover(lease, group, SL_HANDOVER_REQUEST, SL_LEASE_NO_CANDIDATE);
 }
@@ -615,7 +627,8 @@ static void run_standby(struct sl_engine *e, struct sl_group *group, const struc
         sl_group_schedule_attempt(e, group);
     if (group->state == SL_GROUP_SCHEDULED && group->due_ns <= lease->now_ns)
         sl_group_start_acquire(lease, group);
-    else if (lease->quorum_lost_ns == 0 && should_preempt(group, (uint32_t)group->report.owner))
+    else if (lease->quorum_lost_ns == 0 && !awaits_own_vote(e, group) &&
+             should_preempt(group, (uint32_t)group->report.owner))
         propose_handover(lease, group, SL_HANDOVER_REQUEST, (uint32_t)group->report.owner);
 }
 
