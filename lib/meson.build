@@ -225,6 +225,7 @@ dep_starling = declare_dependency(link_with: libsl_protocol, include_directories
 
 # The embedding API of libstarling.
 embed_sources = files(
+  'embed/batches.c',
   'embed/certificate.c',
   'embed/embedded.c',
   'embed/events.c',
@@ -236,6 +237,7 @@ embed_sources = files(
   'embed/sized.c',
   'embed/settings.c',
   'embed/state.c',
+  'embed/subscription.c',
   'embed/trust.c',
   'modules/lease/embedded.c',
 )

@@ -487,6 +487,7 @@ int sl_dpdk_detach(struct sl_dpdk *d)
         (void)sl_guard_run(&guard, close_runtime, d);
     sl_dpdk_rcu_restore(was_online);
     sl_dpdk_control_destroy(d->control);
+    sl_write_queues_destroy(&d->write_queues);
     sl_bfd_peers_destroy(&d->peers);
     sl_key_store_destroy(d->sealing);
     if (d->trust != NULL)
@@ -508,6 +509,10 @@ static int run_command(struct sl_node *node, sl_command_run_fn command, const vo
                        uint32_t bytes)
 {
     struct sl_dpdk *d = (struct sl_dpdk *)(void *)node;
+    const struct sl_write_queues *queues = &d->write_queues;
+    if (command == sl_command_leave)
+        return sl_command_channel_run_sync(&d->command_channel, sl_write_queues_flush_and_leave,
+                                           &queues, sizeof(queues));
     return sl_command_channel_run_sync(&d->command_channel, command, arguments, bytes);
 }
 

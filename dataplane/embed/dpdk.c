@@ -328,8 +328,13 @@ static int poll_worker(void *argument)
     if (slot != d->slots)
         return sl_worker_run_once(w, received, sl_clock_now(w->clock));
     sl_clock_adjust(&d->runtime.clock);
+    bool found = false;
+    if (sl_write_queues_exist(&d->write_queues)) {
+        sl_worker_flush(w); /* replies must not wait for the writes */
+        found = sl_write_queues_serve(&d->write_queues, w->loop);
+    }
     const uint64_t now_ns = sl_clock_now(w->clock);
-    const bool found = sl_worker_run_once(w, received, now_ns);
+    found |= sl_worker_run_once(w, received, now_ns);
     resolve_requested_mac(d, now_ns);
     if (d->peers.count > 0 && sl_bfd_peers_poll(&d->peers))
         __atomic_store_n(&d->node.peer_changes, d->node.peer_changes + 1, __ATOMIC_RELEASE);
@@ -362,8 +367,11 @@ uint64_t sl_dpdk_deadline(const struct sl_dpdk *d, uint16_t worker)
     if (w->received > 0 || (w->transmitter.count > 0 && !w->transmitter.backed_up) ||
         (w->second_transmitter.count > 0 && !w->second_transmitter.backed_up))
         return now_ns;
+    if (worker == 0 && sl_write_queues_have_work(&d->write_queues))
+        return now_ns;
     const uint64_t deadline_ns = sl_worker_deadline(w, now_ns);
-    const bool receives_handoffs = d->runtime.worker_count > 1 || d->trust != NULL;
+    const bool receives_handoffs =
+        d->runtime.worker_count > 1 || d->trust != NULL || sl_write_queues_exist(&d->write_queues);
     const uint64_t poll_ns =
         now_ns + (receives_handoffs ? SL_IDLE_SLEEP_MAX_NS : SL_IDLE_WAIT_MAX_NS);
     return worker == 0 ? RTE_MIN(deadline_ns, poll_ns) : deadline_ns;

@@ -7,6 +7,7 @@
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/embed/command_channel.h"
 #include "dataplane/embed/control.h"
+#include "dataplane/embed/write_queue.h"
 #include "dataplane/modules/bfd/bfd_peers.h"
 #include "lib/embed/embedded.h"
 #include "lib/starling/dpdk.h"
@@ -46,6 +47,7 @@ struct sl_dpdk {
     struct sl_key_store *sealing; /* NULL if encryption is off */
     struct sl_node_trust *trust;  /* NULL without signing or an authority */
     struct sl_command_channel command_channel;
+    struct sl_write_queues write_queues;
     struct sl_dpdk_control *control;
     struct sl_bfd_peers peers;
     struct sl_mac_request mac_request;

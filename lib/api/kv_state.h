@@ -23,6 +23,7 @@ struct sl_kv;        /* opaque local replica */
 enum sl_value_type {
     SL_VALUE_BYTES,
     SL_VALUE_NUMBER, /* int64_t, with a variable-length wire encoding */
+    SL_VALUE_NONE,   /* a deletion, in a batch of writes */
 };
 
 /* ---- Writers: engine thread only ---- */
@@ -52,6 +53,25 @@ struct sl_kv_write {
  */
 int sl_kv_set(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
 int sl_kv_delete(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
+
+/* Return the size of a write in a batch: truncated after its value, and padded for alignment. */
+static inline uint32_t sl_kv_write_bytes(const struct sl_kv_write *write)
+{
+    return ((uint32_t)offsetof(struct sl_kv_write, bytes) + write->key_bytes + write->value_bytes +
+            7) &
+           ~7u;
+}
+
+/*
+ * Engine command: apply consecutive writes that have passed sl_kv_validate_write(). It stops at the
+ * first failure, and also bounds its own latency. Deleting a missing key succeeds. Return the
+ * number of writes applied or, if the first one fails, an error of sl_kv_set().
+ */
+int sl_kv_write_batch(struct sl_engine *engine, uint64_t now_ns, const void *writes,
+                      uint32_t bytes);
+
+/* The most writes that sl_kv_write_batch() applies. */
+#define SL_KV_BATCH_MAX 32
 /*
  * Engine command: copy the keys of a member that is dead or has left, and those of any member's
  * previous run, into this node's log. Tags, and keys that this node has, are skipped. The argument

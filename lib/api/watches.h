@@ -9,15 +9,12 @@
 struct sl_watch;
 
 struct sl_watches {
-    /* Free entries are NULL. Written by the subscribers' thread and read by the engine. */
+    /* Free entries are NULL. Written by the subscribers' threads and read by the engine. */
     struct sl_watch *all[SL_WATCHES_MAX];
+    uint32_t open_mask; /* a bit for each entry in use */
 };
 
 static inline bool sl_watches_is_empty(const struct sl_watches *watches)
 {
-    for (int i = 0; i < SL_WATCHES_MAX; i++) {
-        if (__atomic_load_n(&watches->all[i], __ATOMIC_RELAXED) != NULL)
-            return false;
-    }
-    return true;
+    return __atomic_load_n(&watches->open_mask, __ATOMIC_RELAXED) == 0;
 }

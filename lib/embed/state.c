@@ -8,6 +8,7 @@
 #include "lib/api/macros.h"
 #include "lib/api/message.h"
 #include "lib/api/user_event.h"
+#include "lib/embed/batches.h"
 #include "lib/embed/embedded.h"
 #include "lib/gossip/kv/kv.h"
 #include "lib/gossip/node/core.h"
@@ -25,33 +26,32 @@ static size_t key_length(const char *key)
     return key != NULL ? strnlen(key, SL_KEY_BYTES_MAX + 1) : 0;
 }
 
-static int set_key(struct sl_kv_write *write, const void *key, size_t key_bytes)
+/* Limit a length to one that is still invalid, so that it survives the conversion. */
+static uint32_t narrow_length(size_t bytes)
 {
-    if (key == NULL || key_bytes == 0 || key_bytes > SL_KEY_BYTES_MAX)
-        return -EINVAL;
-    write->key_bytes = (uint8_t)key_bytes;
-    memcpy(write->bytes, key, key_bytes);
-    return 0;
+    return (uint32_t)SL_MIN(bytes, UINT32_MAX);
 }
 
 /* Validate first, so that the caller sees the error even if the command runs asynchronously. */
-static int submit_write(struct sl_node *node, uint64_t now_ns, sl_command_run_fn command,
-                        const struct sl_kv_write *write)
+static int submit_write(struct sl_node *node, uint64_t now_ns, const struct sl_write *write)
 {
-    int rc = sl_kv_validate_write(write, sizeof(*write));
-    return rc != 0 ? rc : sl_node_run_command(node, now_ns, command, write, sizeof(*write));
+    const sl_command_run_fn command = write->type == SL_WRITE_DELETE ? sl_kv_delete : sl_kv_set;
+    struct sl_kv_write packed;
+    const int rc = sl_write_pack(write, &packed);
+    return rc != 0
+               ? rc
+               : sl_node_run_command(node, now_ns, command, &packed, sl_kv_write_bytes(&packed));
 }
 
 int sl_node_setn(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
                  const void *value, size_t value_bytes, uint64_t ttl_ns)
 {
-    struct sl_kv_write write = {.ttl_ns = ttl_ns, .type = SL_VALUE_BYTES};
-    int rc = set_key(&write, key, key_bytes);
-    if (rc != 0 || value_bytes > SL_VALUE_BYTES_MAX || (value == NULL && value_bytes > 0))
-        return -EINVAL;
-    write.value_bytes = (uint16_t)value_bytes;
-    copy_bytes(write.bytes + write.key_bytes, value, value_bytes);
-    return submit_write(node, now_ns, sl_kv_set, &write);
+    const struct sl_write write = {.name = key,
+                                   .value = value,
+                                   .ttl_ns = ttl_ns,
+                                   .name_bytes = narrow_length(key_bytes),
+                                   .value_bytes = narrow_length(value_bytes)};
+    return submit_write(node, now_ns, &write);
 }
 
 int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const void *value,
@@ -63,9 +63,12 @@ int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const vo
 int sl_node_setn_number(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
                         int64_t value, uint64_t ttl_ns)
 {
-    struct sl_kv_write write = {.ttl_ns = ttl_ns, .number = value, .type = SL_VALUE_NUMBER};
-    int rc = set_key(&write, key, key_bytes);
-    return rc != 0 ? rc : submit_write(node, now_ns, sl_kv_set, &write);
+    const struct sl_write write = {.name = key,
+                                   .number = value,
+                                   .ttl_ns = ttl_ns,
+                                   .name_bytes = narrow_length(key_bytes),
+                                   .type = SL_WRITE_SET_NUMBER};
+    return submit_write(node, now_ns, &write);
 }
 
 int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *key, int64_t value,
@@ -76,9 +79,9 @@ int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *key, i
 
 int sl_node_unsetn(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes)
 {
-    struct sl_kv_write write = {.type = SL_VALUE_BYTES};
-    int rc = set_key(&write, key, key_bytes);
-    return rc != 0 ? rc : submit_write(node, now_ns, sl_kv_delete, &write);
+    const struct sl_write write = {
+        .name = key, .name_bytes = narrow_length(key_bytes), .type = SL_WRITE_DELETE};
+    return submit_write(node, now_ns, &write);
 }
 
 int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key)

@@ -24,6 +24,7 @@
  * return -EBADF. The inherited socket keeps the UDP port bound until the child calls exec or exits.
  */
 #include <starling/alarm.h>
+#include <starling/burst.h>
 #include <starling/members.h>
 #include <starling/pool.h>
 #include <starling/state.h>
@@ -275,6 +276,23 @@ void sl_agent_stop(struct sl_agent *agent, int leave_timeout_ms);
  *   Agent handle. If NULL, the function does nothing.
  */
 void sl_agent_destroy(struct sl_agent *agent);
+
+/**
+ * Wait until sl_subscription_read_burst() has work to do. Call this on the subscription's thread.
+ *
+ * @param agent
+ *   Agent handle.
+ * @param subscription
+ *   A subscription to the agent's node.
+ * @param timeout_ms
+ *   Maximum time to wait, in milliseconds. Use 0 to return immediately or -1 to wait indefinitely.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EAGAIN: No change arrived before the timeout expired.
+ *   - -ESHUTDOWN: The agent has stopped, and all changes have been read.
+ */
+int sl_agent_wait_changes(struct sl_agent *agent, const struct sl_subscription *subscription,
+                          int timeout_ms);
 
 #ifdef __cplusplus
 }

@@ -48,6 +48,7 @@
  * The common errors in node.h apply. -EBADF means that the handle is NULL or detached, or that its
  * port was closed.
  */
+#include <starling/burst.h>
 #include <starling/node.h>
 
 #ifdef __cplusplus
@@ -267,7 +268,8 @@ int sl_dpdk_control(struct sl_dpdk *dpdk, unsigned wait_ms);
  *
  * Any thread can modify the node. A call runs immediately on worker 0, or while there is no worker
  * 0. Otherwise, it blocks until worker 0 runs it in sl_dpdk_poll(), typically for 0.1 ms. After 1
- * second it returns -ETIMEDOUT, but it can still take effect.
+ * second it returns -ETIMEDOUT, but it can still take effect. To publish values without blocking,
+ * see sl_write_queue_create().
  *
  * Only one thread at a time may call sl_node_set_keys() or sl_node_next_event(). sl_node_receive(),
  * sl_node_poll(), sl_node_deadline(), and sl_node_destroy() have no effect on this node.
@@ -384,7 +386,7 @@ bool sl_dpdk_poll(struct sl_dpdk *dpdk, uint16_t worker);
  * Get the time by which a sleeping worker must call sl_dpdk_poll().
  *
  * An arriving packet must also wake the worker. Worker 0 can sleep for up to 20 ms, or 1 ms if
- * the node has other workers or verifies signatures.
+ * the node has other workers or write queues, or verifies signatures.
  *
  * @param dpdk
  *   Handle from sl_dpdk_attach().
@@ -410,6 +412,69 @@ uint64_t sl_dpdk_deadline(const struct sl_dpdk *dpdk, uint16_t worker);
  *   retry later: unless sl_dpdk_options::resolve is set, the node starts resolving it.
  */
 bool sl_dpdk_mac(const struct sl_dpdk *dpdk, const struct sl_endpoint *to, uint8_t mac[6]);
+
+/** Opaque handle of a queue of writes from one lcore to worker 0. */
+struct sl_write_queue;
+
+/**
+ * Handle a queued write that the node has rejected with @p error, which is one of sl_node_set().
+ *
+ * The callback runs on the queue's thread, inside its next call for the queue, and must not use the
+ * queue. @p write is valid only during the callback.
+ */
+typedef void (*sl_write_rejected_fn)(void *context, const struct sl_write *write, int error);
+
+/**
+ * Create a queue through which one thread at a time publishes values. That thread needs to be
+ * neither a worker nor registered with RCU. Any thread can call this function.
+ *
+ * Worker 0 applies each queue's writes in order, in sl_dpdk_poll() and before the node leaves. Only
+ * then do lookups see them. Queues are not ordered among each other, so send all writes of a name
+ * through the same one.
+ *
+ * @param dpdk
+ *   Handle from sl_dpdk_attach().
+ * @param queue_bytes
+ *   Size of the queue, up to 1 GiB, which is rounded up to a power of two. Defaults to 256 KiB if
+ *   0. A write takes about 24 bytes plus its name and contents.
+ * @param rejected
+ *   Called once for each write that was queued but not applied. Must not be NULL.
+ * @param context
+ *   First argument of @p rejected.
+ * @param[out] queue
+ *   Receives the handle, or NULL on failure. It is valid until the node is detached.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EINVAL: The queue is too long.
+ *   - -ENOMEM: Out of memory.
+ */
+int sl_write_queue_create(struct sl_dpdk *dpdk, size_t queue_bytes, sl_write_rejected_fn rejected,
+                          void *context, struct sl_write_queue **queue);
+
+/**
+ * Queue writes. This takes no lock, makes no system call, and allocates no memory.
+ *
+ * @param queue
+ *   Handle from sl_write_queue_create().
+ * @param writes
+ *   The writes. Names and contents are copied. A malformed write is consumed and rejected.
+ * @param count
+ *   Number of writes.
+ * @return
+ *   The number of writes consumed, which is less than @p count only if the queue is full.
+ */
+unsigned sl_write_queue_enqueue_burst(struct sl_write_queue *queue, const struct sl_write *writes,
+                                      unsigned count);
+
+/**
+ * Report the writes that have been rejected. Call this function while you have nothing to queue.
+ *
+ * @param queue
+ *   Handle from sl_write_queue_create().
+ * @return
+ *   True if every queued write has been applied or reported as rejected.
+ */
+bool sl_write_queue_poll(struct sl_write_queue *queue);
 
 #ifdef __cplusplus
 }

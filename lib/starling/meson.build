@@ -2,6 +2,7 @@
 starling_headers = files(
   'agent.h',
   'alarm.h',
+  'burst.h',
   'dpdk.h',
   'endpoint.h',
   'event.h',

@@ -144,9 +144,9 @@ struct sl_node_options {
     void (*retire)(void *context, struct sl_retire_ticket *ticket);
 
     /**
-     * Return zeroed memory that is aligned for any type. Called when a node or pool is created, and
-     * by the first sl_node_alarms(). Defaults to calloc() if NULL. Keys are kept in separate
-     * mappings, which are excluded from core dumps.
+     * Return zeroed memory that is aligned for any type. Called when a node, pool, or subscription
+     * is created, and by the first sl_node_alarms(). Defaults to calloc() if NULL. Keys are kept in
+     * separate mappings, which are excluded from core dumps.
      */
     void *(*allocate)(void *context, size_t bytes);
     /** Free memory from `allocate`. Set both callbacks or neither. */

@@ -12,7 +12,9 @@
 
 #include "lib/api/certificates.h"
 #include "lib/api/managed_pool.h"
+#include "lib/api/message.h"
 #include "lib/embed/events.h"
+#include "lib/embed/subscription.h"
 #include "lib/gossip/node/core.h"
 #include "ports/agent/agent_private.h"
 #include "ports/os/clocks.h"
@@ -124,6 +126,13 @@ static void adopt_pool(void *context, struct sl_pool *pool)
         sl_wake_signal(&agent->loop.wake);
 }
 
+/* Wake the threads in sl_agent_wait_changes(), because values may have changed. */
+static void wake_subscribers(struct sl_agent *agent)
+{
+    if (agent->waiting_subscribers > 0)
+        pthread_cond_broadcast(&agent->changed);
+}
+
 static int run_command(struct sl_node *node, sl_command_run_fn run, const void *arguments,
                        uint32_t bytes)
 {
@@ -133,6 +142,7 @@ static int run_command(struct sl_node *node, sl_command_run_fn run, const void *
         return -ESHUTDOWN;
     const uint64_t deadline_ns = sl_node_deadline(node);
     const int rc = sl_node_run_inline(node, sl_loop_now_ns(), run, arguments, bytes);
+    wake_subscribers(agent);
     if (refresh_pools(agent) || sl_node_deadline(node) < deadline_ns)
         sl_wake_signal(&agent->loop.wake);
     return rc;
@@ -164,6 +174,7 @@ static void poll_node(struct sl_source *source, short ready)
     if (ready != 0)
         sl_agent_udp_receive(agent);
     source->due_ns = sl_node_poll(agent->node, sl_loop_now_ns());
+    wake_subscribers(agent);
     /*
      * If member pool rebuilding is unfinished, resume it in 1 ms, so that other threads can acquire
      * the mutex in between.
@@ -528,6 +539,22 @@ int sl_agent_next_event(struct sl_agent *agent, int timeout_ms, struct sl_node_e
         may_wait = await_state_change(agent, &deadline);
     }
     return rc;
+}
+
+int sl_agent_wait_changes(struct sl_agent *agent, const struct sl_subscription *subscription,
+                          int timeout_ms)
+{
+    const struct timespec deadline = timeout_to_deadline(timeout_ms);
+    if (!is_valid_agent(agent) || subscription == NULL)
+        return -EBADF;
+    SL_NODE_LOCK(agent->node);
+    agent->waiting_subscribers++;
+    while (!sl_subscription_has_work(subscription) && await_state_change(agent, &deadline))
+        continue;
+    agent->waiting_subscribers--;
+    if (sl_subscription_has_work(subscription))
+        return 0;
+    return agent->is_stopped ? -ESHUTDOWN : -EAGAIN;
 }
 
 void sl_agent_stop(struct sl_agent *agent, int leave_ms)

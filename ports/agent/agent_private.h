@@ -70,6 +70,7 @@ struct sl_agent {
      * changed, and when the agent stops.
      */
     pthread_cond_t changed;
+    unsigned waiting_subscribers; /* threads in sl_agent_wait_changes() */
     struct sl_feed_reader cursor;
     bool is_readable; /* event_fd has been signaled */
     bool must_stop, is_stopped;

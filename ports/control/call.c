@@ -127,8 +127,7 @@ static void queue_status_line(struct sl_control_session *session, int status, co
     if (status != 0)
         json_object_update_new(line, json_pack("{s:s?, s:o}", "error", strerrorname_np(-status),
                                                "text", sl_json_from_text(message)));
-    else
-        json_object_update(line, result);
+    json_object_update(line, result);
     queue_line(session, line);
 }
 
@@ -136,7 +135,8 @@ static void log_call(const struct sl_call *call, int status, const char *outcome
 {
     if (call->request == NULL || !call->request->needs_admin)
         return;
-    const enum sl_log_level level = call->request->can_pipeline ? SL_LOG_DEBUG : SL_LOG_NOTICE;
+    const bool is_frequent = call->request->can_pipeline || call->request->is_frequent;
+    const enum sl_log_level level = is_frequent ? SL_LOG_DEBUG : SL_LOG_NOTICE;
     if (!sl_log_is_enabled(level))
         return;
     struct sl_log_event event = {.id = SL_LOG_ID_COMMAND};

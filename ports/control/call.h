@@ -75,6 +75,7 @@ struct sl_request {
      * either return the result of sl_call_submit() or fail without side effects.
      */
     bool can_pipeline;
+    bool is_frequent; /* logged only at debug level, although it is not pipelined */
 };
 
 extern const struct sl_request sl_node_requests[], sl_state_requests[];

@@ -14,9 +14,10 @@
 #include "ports/control/reports.h"
 
 /* Decode a key or prefix argument, without a NUL. Return its length or -EILSEQ. */
-static int parse_key(struct sl_call *call, const char *field, char out[SL_KEY_BYTES_MAX])
+static int parse_key(struct sl_call *call, const json_t *object, const char *field,
+                     char out[SL_KEY_BYTES_MAX])
 {
-    const int bytes = sl_key_from_text(sl_json_get_text(call->arguments, field), out);
+    const int bytes = sl_key_from_text(sl_json_get_text(object, field), out);
     if (bytes < 0)
         return sl_call_fail(call, EILSEQ, "invalid %s: expected " SL_KEY_TEXT_SYNTAX, field);
     return bytes;
@@ -49,7 +50,8 @@ static int parse_query(struct sl_call *call)
     struct sl_member_info member;
     if (sl_call_unpack_arguments(call, "{s?s, s?s}", "member", &name, "prefix", &prefix) != 0)
         return -EBADMSG;
-    const int bytes = prefix[0] != '\0' ? parse_key(call, "prefix", call->query.prefix) : 0;
+    const int bytes =
+        prefix[0] != '\0' ? parse_key(call, call->arguments, "prefix", call->query.prefix) : 0;
     if (bytes < 0)
         return bytes;
     call->query.prefix_bytes = (uint8_t)bytes;
@@ -83,7 +85,7 @@ static int handle_get(struct sl_call *call)
 {
     char key[SL_KEY_BYTES_MAX];
     struct sl_kv_item item = {0};
-    const int key_bytes = parse_key(call, "key", key);
+    const int key_bytes = parse_key(call, call->arguments, "key", key);
     int error = key_bytes < 0 ? key_bytes : parse_query(call);
     if (error == 0)
         error = call->node->get(call->node->context, call->query.originator_id, key,
@@ -223,53 +225,108 @@ static int handle_watch(struct sl_call *call)
 
 /* ---- Writing ---- */
 
-/* Set the key of `write`. Return its length or -EILSEQ. */
-static int parse_written_key(struct sl_call *call, struct sl_kv_write *write)
+/* Set the key of `write`. Return 0 or -EILSEQ. */
+static int parse_written_key(struct sl_call *call, const json_t *object, struct sl_kv_write *write)
 {
-    const int bytes = parse_key(call, "key", write->bytes);
+    const int bytes = parse_key(call, object, "key", write->bytes);
     if (bytes < 0)
         return bytes;
     write->key_bytes = (uint8_t)bytes;
     if (sl_kv_validate_write(write, sizeof(*write)) == -EINVAL)
         return sl_call_fail(call, EILSEQ,
                             "invalid key: a binary key must not start with tag/ or starling/");
-    return bytes;
+    return 0;
 }
 
-static int handle_set(struct sl_call *call)
+/* Fill in a zeroed `write` from the fields of a `set` request. Return 0 or -errno. */
+static int parse_set(struct sl_call *call, const json_t *object, struct sl_kv_write *write)
 {
-    const json_t *value = json_object_get(call->arguments, "value");
-    struct sl_kv_write write = {.number = json_integer_value(value),
-                                .type = json_is_integer(value) ? SL_VALUE_NUMBER : SL_VALUE_BYTES};
-    json_int_t ttl_ns = 0;
-    if (sl_call_unpack_arguments(call, "{s?I}", "ttl_ns", &ttl_ns) != 0)
-        return -EBADMSG;
-    const int key_bytes = parse_written_key(call, &write);
-    if (key_bytes < 0)
-        return key_bytes;
+    const json_t *value = json_object_get(object, "value"),
+                 *ttl = json_object_get(object, "ttl_ns");
+    if (ttl != NULL && !json_is_integer(ttl))
+        return sl_call_fail(call, EBADMSG, "invalid ttl_ns: expected an integer");
+    const int error = parse_written_key(call, object, write);
+    if (error != 0)
+        return error;
     const ssize_t bytes = json_is_integer(value)
                               ? 0
-                              : sl_json_get_bytes(call->arguments, "value", write.bytes + key_bytes,
+                              : sl_json_get_bytes(object, "value", write->bytes + write->key_bytes,
                                                   SL_VALUE_BYTES_MAX);
-    if (bytes < 0 || (uint64_t)ttl_ns > SL_KV_TTL_NS_MAX)
+    write->ttl_ns = (uint64_t)json_integer_value(ttl);
+    if (bytes < 0 || write->ttl_ns > SL_KV_TTL_NS_MAX)
         return sl_call_fail(
             call, EINVAL,
             "the value must be an integer or up to %d bytes, and ttl_ns must be 0 to %llu",
             SL_VALUE_BYTES_MAX, SL_KV_TTL_NS_MAX);
-    write.ttl_ns = (uint64_t)ttl_ns;
-    write.value_bytes = (uint16_t)bytes;
-    return sl_call_submit(call, sl_kv_set, &write,
-                          offsetof(struct sl_kv_write, bytes) + (size_t)(key_bytes + bytes));
+    write->number = json_integer_value(value);
+    write->type = json_is_integer(value) ? SL_VALUE_NUMBER : SL_VALUE_BYTES;
+    write->value_bytes = (uint16_t)bytes;
+    return 0;
+}
+
+static int handle_set(struct sl_call *call)
+{
+    struct sl_kv_write write = {0};
+    const int error = parse_set(call, call->arguments, &write);
+    return error != 0 ? error : sl_call_submit(call, sl_kv_set, &write, sl_kv_write_bytes(&write));
 }
 
 static int handle_del(struct sl_call *call)
 {
     struct sl_kv_write write = {0};
-    const int key_bytes = parse_written_key(call, &write);
-    if (key_bytes < 0)
-        return key_bytes;
-    return sl_call_submit(call, sl_kv_delete, &write,
-                          offsetof(struct sl_kv_write, bytes) + write.key_bytes);
+    const int error = parse_written_key(call, call->arguments, &write);
+    return error != 0 ? error
+                      : sl_call_submit(call, sl_kv_delete, &write, sl_kv_write_bytes(&write));
+}
+
+/* Parse an element of a `write` request. Return 0 or -errno. */
+static int parse_write(struct sl_call *call, const json_t *object, struct sl_kv_write *write)
+{
+    const json_t *deletes = json_object_get(object, "delete");
+    if (deletes != NULL && !json_is_boolean(deletes))
+        return sl_call_fail(call, EBADMSG, "invalid delete: expected true or false");
+    memset(write, 0, offsetof(struct sl_kv_write, bytes));
+    write->type = SL_VALUE_NONE;
+    const int error = json_is_true(deletes) ? parse_written_key(call, object, write)
+                                            : parse_set(call, object, write);
+    return error != 0 ? error : sl_kv_validate_write(write, sizeof(*write));
+}
+
+/* call->after counts the writes that have been applied. */
+static void continue_writing(void *context, uint64_t token, int status)
+{
+    struct sl_call *call = context;
+    if (status < 0) {
+        sl_call_complete(call, token, status);
+        return;
+    }
+    call->after += (uint64_t)status;
+    json_integer_set(json_object_get(call->result, "applied"), (json_int_t)call->after);
+    sl_call_schedule_retry(call, 0);
+}
+
+/* Submit one batch at a time, so that no write is applied after one that has failed. */
+static int handle_write(struct sl_call *call)
+{
+    _Alignas(struct sl_kv_write) uint8_t batch[SL_COMMAND_BYTES_MAX + sizeof(struct sl_kv_write)];
+    struct sl_command command = {sl_kv_write_batch, batch, .done = continue_writing,
+                                 .context = call};
+    const json_t *writes = json_object_get(call->arguments, "writes");
+    if (!json_is_array(writes))
+        return sl_call_fail(call, EBADMSG, "invalid writes: expected an array of objects");
+    int error = call->is_first ? sl_call_set_result(call, json_pack("{s:i}", "applied", 0)) : 0;
+    for (size_t i = call->after; error == 0 && i < json_array_size(writes); i++) {
+        struct sl_kv_write *write = (void *)(batch + command.bytes);
+        error = parse_write(call, json_array_get(writes, i), write);
+        if (error != 0 || command.bytes + sl_kv_write_bytes(write) > SL_COMMAND_BYTES_MAX)
+            break;
+        command.bytes += sl_kv_write_bytes(write);
+    }
+    if (command.bytes == 0)
+        return error;
+    call->errbuf[0] = '\0'; /* an invalid write is reported once it is the first of a batch */
+    error = call->node->submit(call->node->context, &command);
+    return error != 0 ? error : SL_CALL_PENDING;
 }
 
 /* How often and how long an adoption waits for keys. The total is below the CLI's timeout. */
@@ -381,6 +438,7 @@ const struct sl_request sl_state_requests[] = {
     {"replace-tags", .needs_admin = true, .run = handle_replace_tags},
     {"set", .needs_admin = true, .run = handle_set, .can_pipeline = true},
     {"del", .needs_admin = true, .run = handle_del, .can_pipeline = true},
+    {"write", .needs_admin = true, .run = handle_write, .is_frequent = true},
     {"adopt", .needs_admin = true, .run = handle_adopt},
     {"send-event", .needs_admin = true, .run = handle_send_event, .can_pipeline = true},
     {"send", .needs_admin = true, .run = send_message, .can_pipeline = true},

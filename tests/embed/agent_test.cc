@@ -19,6 +19,7 @@
 #include "lib/embed/embedded.h"
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/credentials.h"
+#include "tests/embed/mirror.h"
 #include "tests/embed/pools.h"
 #include "tests/unit/reserved_port.h"
 #include "tests/unit/temp_dir.h"
@@ -453,6 +454,24 @@ TEST(Agent, CallbackHasSignalsBlockedAndMayDestroyAgent)
     EXPECT_TRUE(b.WaitForEvent(SL_EVENT_SELF_JOINED));
     may_go_on.set_value();
     has_ended.get_future().wait();
+}
+
+TEST(Agent, WaitForChangesEndsOnRemoteWriteAndOnStop)
+{
+    Agent a("a"), b("b");
+    ASSERT_EQ(a.Start(), 0);
+    ASSERT_EQ(b.Start(a.At()), 0);
+    Mirror mirror(a.Node(), "k");
+    mirror.ReadAll();
+    EXPECT_EQ(sl_agent_wait_changes(a.agent, mirror.subscription, 0), -EAGAIN);
+    const sl_write write = SetWrite("k", "1");
+    ASSERT_EQ(sl_node_write_burst(b.Node(), 0, &write, 1), 1);
+    ASSERT_EQ(sl_agent_wait_changes(a.agent, mirror.subscription, -1), 0);
+    mirror.ReadAll();
+    EXPECT_EQ(mirror.log, "begin end k=1 ");
+    std::thread stopper(sl_agent_stop, a.agent, 0);
+    EXPECT_EQ(sl_agent_wait_changes(a.agent, mirror.subscription, -1), -ESHUTDOWN);
+    stopper.join();
 }
 
 TEST(Agent, ConcurrentCallsAndStopsAreSafe)

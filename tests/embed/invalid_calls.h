@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Calls the node and pool APIs with invalid arguments. */
+#include <starling/burst.h>
 #include <starling/members.h>
 #include <starling/pool.h>
 #include <starling/state.h>
@@ -26,6 +27,7 @@ inline void ExpectAllRefused(struct sl_node *node, struct sl_pool *pool)
          {sl_node_join(node, 0, &at, 1), sl_node_leave(node, 0), sl_node_set_unix_time(node, 0, 0),
           sl_node_set_keys(node, "", nullptr), sl_node_set(node, 0, "k", "v", 1, 0),
           sl_node_set_number(node, 0, "k", 1, 0), sl_node_unset(node, 0, "k"),
+          sl_node_write_burst(node, 0, nullptr, 0), sl_node_lookup_burst(node, nullptr, 0),
           sl_node_adopt(node, 0, 1), sl_node_get(node, 1, "k", frame, 1),
           sl_node_get_number(node, 1, "k", &number), sl_node_send_event(node, 0, "e", "", 0),
           sl_pool_create(node, nullptr, &made), sl_pool_refresh(pool),

@@ -332,6 +332,11 @@ class FakeNode
         if (command.run == sl_tags_replace) {
             tags.assign(arguments, command.bytes);
             result = update_status;
+        } else if (command.run == sl_kv_write_batch) {
+            // The engine may apply only a part of a batch.
+            const auto *first = static_cast<const struct sl_kv_write *>(command.arguments);
+            memcpy(&kv.writes.emplace_back(), first, sl_kv_write_bytes(first));
+            result = 1;
         } else if (command.run == sl_kv_set || command.run == sl_kv_delete) {
             struct sl_kv_write write = {};
             memcpy(&write, arguments, command.bytes);

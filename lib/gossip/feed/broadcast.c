@@ -66,6 +66,7 @@ uint64_t sl_broadcast_add(struct sl_broadcast *ring, const void *message, uint32
     }
     if (bytes % 8 > 0)
         __atomic_store_n(&words[at++ & mask], load_partial_word(last, bytes % 8), __ATOMIC_RELEASE);
+    __atomic_store_n(&ring->newest, ring->next, __ATOMIC_RELEASE);
     __atomic_store_n(&ring->next, at, __ATOMIC_RELEASE);
     __atomic_store_n(&ring->sequence, sequence, __ATOMIC_RELEASE);
     sl_wake_signal(ring->wake);
@@ -82,8 +83,17 @@ static bool is_message_intact(const struct sl_broadcast *ring, uint64_t position
     return __atomic_load_n(&ring->oldest, __ATOMIC_RELAXED) <= position;
 }
 
+static void copy_words(const struct sl_broadcast *ring, uint64_t position, uint64_t count,
+                       uint8_t *out)
+{
+    for (uint64_t i = 0; i < count; i++) {
+        const uint64_t word = load_word(ring, position + i);
+        memcpy(out + i * sizeof(word), &word, sizeof(word));
+    }
+}
+
 uint32_t sl_broadcast_read(const struct sl_broadcast *ring, struct sl_event_cursor *cursor,
-                           uint64_t out[SL_BROADCAST_MESSAGE_BYTES_MAX / 8])
+                           void *out)
 {
     for (;;) {
         if (!is_message_intact(ring, cursor->position))
@@ -94,8 +104,8 @@ uint32_t sl_broadcast_read(const struct sl_broadcast *ring, struct sl_event_curs
         if (!is_message_intact(ring, cursor->position))
             continue;
         bool is_new = head >> 16 > cursor->sequence;
-        for (uint64_t i = 1; is_new && i < message_words(head); i++)
-            out[i - 1] = load_word(ring, cursor->position + i);
+        if (is_new)
+            copy_words(ring, cursor->position + 1, message_words(head) - 1, out);
         if (!is_message_intact(ring, cursor->position))
             continue;
         cursor->position += message_words(head);
@@ -105,4 +115,11 @@ uint32_t sl_broadcast_read(const struct sl_broadcast *ring, struct sl_event_curs
         cursor->sequence = head >> 16;
         return head & UINT16_MAX;
     }
+}
+
+/* The sequence number is loaded last, so it covers at least the messages before the position. */
+void sl_broadcast_skip_all(const struct sl_broadcast *ring, struct sl_event_cursor *cursor)
+{
+    cursor->position = __atomic_load_n(&ring->newest, __ATOMIC_ACQUIRE);
+    cursor->sequence = sl_broadcast_sequence(ring);
 }

@@ -21,6 +21,7 @@ __BEGIN_DECLS
 
 struct sl_broadcast {
     uint64_t next;     /* position after the newest message */
+    uint64_t newest;   /* position of the newest message */
     uint64_t oldest;   /* position of the oldest intact message */
     uint64_t sequence; /* number of the newest message, starting at 1 */
     uint64_t mask;
@@ -41,10 +42,13 @@ uint64_t sl_broadcast_add(struct sl_broadcast *ring, const void *message, uint32
 uint64_t sl_broadcast_sequence(const struct sl_broadcast *ring);
 
 /*
- * Copy the next message and advance the cursor. Return its length, or 0 if there is none. Safe on
- * any thread.
+ * Copy the next message, padded to a multiple of 8 bytes, and advance the cursor. Return its
+ * length, or 0 if there is none. Safe on any thread.
  */
 uint32_t sl_broadcast_read(const struct sl_broadcast *ring, struct sl_event_cursor *cursor,
-                           uint64_t out[SL_BROADCAST_MESSAGE_BYTES_MAX / 8]);
+                           void *out);
+
+/* Move the cursor past the messages added so far. They do not count as lost. Safe on any thread. */
+void sl_broadcast_skip_all(const struct sl_broadcast *ring, struct sl_event_cursor *cursor);
 
 __END_DECLS

@@ -28,20 +28,24 @@ _Static_assert((8 + sizeof(struct packed)) * 4096 <= 8ull << SL_FEED_BITS, "rais
 _Static_assert(sizeof(struct packed) <= SL_BROADCAST_MESSAGE_BYTES_MAX,
                "an event must fit in the ring");
 
+/* Log2 of the size of the ring of value events in 64-bit words: 256 KB, or about 1,500 events. */
+#define VALUE_BITS 15
+
 size_t sl_feed_bytes(unsigned event_bits, unsigned message_bits)
 {
     return sizeof(struct sl_feed) + sl_broadcast_bytes(event_bits) +
-           sl_broadcast_bytes(message_bits);
+           sl_broadcast_bytes(message_bits) + sl_broadcast_bytes(VALUE_BITS);
 }
 
 struct sl_feed *sl_feed_init(void *memory, unsigned event_bits, unsigned message_bits,
                              struct sl_wake *wake)
 {
     struct sl_feed *feed = memory;
-    char *rings = (char *)(feed + 1);
+    char *events = (char *)(feed + 1), *messages = events + sl_broadcast_bytes(event_bits);
     *feed = (struct sl_feed){
-        .events = sl_broadcast_init(rings, event_bits, NULL),
-        .messages = sl_broadcast_init(rings + sl_broadcast_bytes(event_bits), message_bits, NULL),
+        .events = sl_broadcast_init(events, event_bits, NULL),
+        .messages = sl_broadcast_init(messages, message_bits, NULL),
+        .values = sl_broadcast_init(messages + sl_broadcast_bytes(message_bits), VALUE_BITS, NULL),
         .wake = wake,
     };
     return feed;
@@ -127,6 +131,10 @@ void sl_feed_add(struct sl_feed *feed, const struct sl_event *event, uint64_t ti
     size_t bytes = offsetof(struct packed, text) + entry.name_bytes + entry.accuser_bytes;
     bytes += pack_user_data(&entry, &event->user);
 
+    if (event->type == SL_EVENT_VALUE) {
+        sl_broadcast_add(feed->values, &entry, (uint32_t)bytes);
+        return;
+    }
     const bool is_message = event->type == SL_EVENT_MESSAGE;
     sl_broadcast_add(is_message ? feed->messages : feed->events, &entry, (uint32_t)bytes);
     if (!is_message)
@@ -138,11 +146,7 @@ void sl_feed_add(struct sl_feed *feed, const struct sl_event *event, uint64_t ti
 static bool read_ring(const struct sl_broadcast *ring, struct sl_event_cursor *cursor,
                       struct packed *entry)
 {
-    uint64_t message[SL_BROADCAST_MESSAGE_BYTES_MAX / 8];
-    uint32_t bytes = sl_broadcast_read(ring, cursor, message);
-    SL_ASSERT(bytes <= sizeof(*entry));
-    memcpy(entry, message, bytes);
-    return bytes > 0;
+    return sl_broadcast_read(ring, cursor, entry) > 0;
 }
 
 static void unpack_event(const struct packed *entry, struct sl_feed_event *out)
@@ -218,14 +222,22 @@ bool sl_feed_read_ring(const struct sl_broadcast *ring, struct sl_event_cursor *
     return true;
 }
 
+static bool read_message(struct sl_feed *feed, struct sl_event_cursor *cursor,
+                         struct sl_feed_event *out)
+{
+    if (!sl_feed_read_ring(feed->messages, cursor, out))
+        return false;
+    if (cursor->lost > 0)
+        sl_feed_count_unread(feed, cursor->lost);
+    return true;
+}
+
 bool sl_feed_read(struct sl_feed *feed, struct sl_feed_reader *reader, struct sl_feed_event *out)
 {
-    if (!sl_feed_read_ring(feed->events, &reader->events, out)) {
-        if (!sl_feed_read_ring(feed->messages, &reader->messages, out))
-            return false;
-        if (reader->messages.lost > 0)
-            sl_feed_count_unread(feed, reader->messages.lost);
-    }
-    out->sequence = reader->events.sequence + reader->messages.sequence;
+    if (!sl_feed_read_ring(feed->events, &reader->events, out) &&
+        !read_message(feed, &reader->messages, out) &&
+        !sl_feed_read_ring(feed->values, &reader->values, out))
+        return false;
+    out->sequence = reader->events.sequence + reader->messages.sequence + reader->values.sequence;
     return true;
 }

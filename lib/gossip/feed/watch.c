@@ -6,25 +6,18 @@
 #include "lib/base/assert.h"
 #include "lib/base/bytes.h"
 
-/* Ring encoding of a change. Only the used part of `text` is stored. */
-struct packed {
-    uint64_t time_ns, id, originator_id, version, left_ns;
-    int64_t number;
-    uint16_t value_bytes;
-    uint8_t change, type, is_orphan, key_bytes;
-    char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
-};
-
-_Static_assert(sizeof(struct packed) <= SL_BROADCAST_MESSAGE_BYTES_MAX,
+_Static_assert(sizeof(struct sl_watch_entry) <= SL_BROADCAST_MESSAGE_BYTES_MAX,
                "a change must fit in the ring");
 
 bool sl_watch_open(struct sl_watches *watches, struct sl_watch *watch)
 {
     for (uint32_t i = 0; i < SL_WATCHES_MAX; i++) {
-        if (watches->all[i] != NULL)
-            continue;
-        __atomic_store_n(&watches->all[i], watch, __ATOMIC_RELEASE);
-        return true;
+        struct sl_watch *none = NULL;
+        if (__atomic_compare_exchange_n(&watches->all[i], &none, watch, false, __ATOMIC_ACQ_REL,
+                                        __ATOMIC_RELAXED)) {
+            __atomic_fetch_or(&watches->open_mask, 1u << i, __ATOMIC_SEQ_CST);
+            return true;
+        }
     }
     return false;
 }
@@ -32,20 +25,18 @@ bool sl_watch_open(struct sl_watches *watches, struct sl_watch *watch)
 void sl_watch_close(struct sl_watches *watches, const struct sl_watch *watch)
 {
     for (uint32_t i = 0; i < SL_WATCHES_MAX; i++) {
-        if (watches->all[i] == watch)
-            __atomic_store_n(&watches->all[i], NULL, __ATOMIC_RELEASE);
+        if (__atomic_load_n(&watches->all[i], __ATOMIC_RELAXED) != watch)
+            continue;
+        __atomic_fetch_and(&watches->open_mask, ~(1u << i), __ATOMIC_RELAXED);
+        __atomic_store_n(&watches->all[i], NULL, __ATOMIC_RELEASE);
     }
 }
 
 bool sl_watch_next(struct sl_watch *watch, struct sl_node_change *out)
 {
-    uint64_t message[SL_BROADCAST_MESSAGE_BYTES_MAX / 8];
-    struct packed entry;
-    uint32_t bytes = sl_broadcast_read(watch->ring, &watch->cursor, message);
-    if (bytes == 0)
+    struct sl_watch_entry entry;
+    if (sl_broadcast_read(watch->ring, &watch->cursor, &entry) == 0)
         return false;
-    SL_ASSERT(bytes <= sizeof(entry));
-    memcpy(&entry, message, bytes);
     out->lost = watch->cursor.lost;
     out->time_ns = entry.time_ns;
     out->type = entry.change;
@@ -73,8 +64,8 @@ bool sl_kv_query_matches(const struct sl_kv_query *query, uint64_t originator_id
            memcmp(key, query->prefix, query->prefix_bytes) == 0;
 }
 
-static uint32_t pack_change(struct packed *entry, enum sl_node_change_type type, uint64_t time_ns,
-                            const struct sl_kv_item *item, const void *value)
+uint32_t sl_watch_pack_entry(struct sl_watch_entry *entry, enum sl_node_change_type type,
+                             uint64_t time_ns, const struct sl_kv_item *item, const void *value)
 {
     entry->time_ns = time_ns;
     entry->id = item->id;
@@ -89,21 +80,23 @@ static uint32_t pack_change(struct packed *entry, enum sl_node_change_type type,
     entry->key_bytes = item->key_bytes;
     sl_copy_short(entry->text, item->key, item->key_bytes);
     sl_copy_short(entry->text + item->key_bytes, value, item->value_bytes);
-    return (uint32_t)offsetof(struct packed, text) + item->key_bytes + item->value_bytes;
+    return (uint32_t)offsetof(struct sl_watch_entry, text) + item->key_bytes + item->value_bytes;
 }
 
 void sl_watches_publish_change(const struct sl_watches *watches, enum sl_node_change_type type,
                                uint64_t time_ns, const struct sl_kv_item *item, const void *value)
 {
-    struct packed entry; /* not zeroed: most of its text is not used */
+    struct sl_watch_entry entry; /* not zeroed: most of its text is not used */
     uint32_t bytes = 0;
-    for (uint32_t i = 0; i < SL_WATCHES_MAX; i++) {
-        const struct sl_watch *watch = __atomic_load_n(&watches->all[i], __ATOMIC_ACQUIRE);
+    for (uint32_t mask = __atomic_load_n(&watches->open_mask, __ATOMIC_ACQUIRE); mask != 0;
+         mask &= mask - 1) {
+        const struct sl_watch *watch =
+            __atomic_load_n(&watches->all[__builtin_ctz(mask)], __ATOMIC_ACQUIRE);
         if (watch == NULL ||
             !sl_kv_query_matches(&watch->query, item->originator_id, item->key, item->key_bytes))
             continue;
         if (bytes == 0)
-            bytes = pack_change(&entry, type, time_ns, item, value);
+            bytes = sl_watch_pack_entry(&entry, type, time_ns, item, value);
         sl_broadcast_add(watch->ring, &entry, bytes);
     }
 }

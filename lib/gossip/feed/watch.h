@@ -5,7 +5,8 @@
  * engine nor other readers. After an overflow, it learns how many changes it lost and must list the
  * keys again.
  *
- * One thread opens, reads, and closes watches. The engine thread adds changes.
+ * Each watch belongs to one thread, which opens, reads, and closes it. The engine thread adds
+ * changes.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -23,6 +24,19 @@ __BEGIN_DECLS
  * list all keys again.
  */
 #define SL_WATCH_BITS 18
+
+/* Ring encoding of a change. Only the used part of `text` is stored. */
+struct sl_watch_entry {
+    uint64_t time_ns, id, originator_id, version, left_ns;
+    int64_t number;
+    uint16_t value_bytes;
+    uint8_t change, type, is_orphan, key_bytes;
+    char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
+};
+
+/* Encode a change, and return its length. The data is read from `value`, not from item->value. */
+uint32_t sl_watch_pack_entry(struct sl_watch_entry *entry, enum sl_node_change_type type,
+                             uint64_t time_ns, const struct sl_kv_item *item, const void *value);
 
 struct sl_watch {
     struct sl_kv_query query;      /* constant while the watch is open */

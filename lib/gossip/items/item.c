@@ -263,8 +263,11 @@ void sl_items_erase(struct sl_engine *e, struct sl_items *items, uint32_t slot)
     count_usage(e, items, originator, cold, word, -1);
     unlink_item(items, originator, slot);
     sl_expiry_remove(items, slot);
-    if (!(word & SL_ITEM_DELETED))
+    if (!(word & SL_ITEM_DELETED)) {
+        /* A subscriber that sees the change must no longer find the item. */
+        sl_store_set_local_status(&items->store, slot, word | SL_ITEM_DELETED);
         notify_change(e, items, (struct sl_items_change){.type = SL_ITEMS_ERASE, cold, word});
+    }
     sl_rumors_remove(&items->rumors, slot);
     sl_store_erase(&items->store, slot);
     notify_simulator(items, id, word, 0);

@@ -208,8 +208,10 @@ bool sl_kv_create(struct sl_engine *e, struct sl_arena *arena, const struct sl_i
 
 /* ---- commands ---- */
 
-static int check_phase(const struct sl_engine *e)
+static int begin_command(struct sl_engine *e, uint64_t now_ns)
 {
+    SL_ASSERT(now_ns >= e->now_ns);
+    e->now_ns = now_ns;
     if (e->phase >= SL_PHASE_LEAVING)
         return -ESHUTDOWN;
     return sl_items_get_store(e, SL_STORE_KV) == NULL ? -EOPNOTSUPP : 0;
@@ -219,34 +221,29 @@ int sl_kv_validate_write(const struct sl_kv_write *write, uint32_t bytes)
 {
     const uint32_t head = offsetof(struct sl_kv_write, bytes);
     if (bytes < head || bytes < head + write->key_bytes + (uint32_t)write->value_bytes ||
-        write->value_bytes > SL_VALUE_BYTES_MAX || write->type > SL_VALUE_NUMBER ||
+        write->value_bytes > SL_VALUE_BYTES_MAX || write->type > SL_VALUE_NONE ||
         !is_valid_key(write->bytes, write->key_bytes, write->ttl_ns))
         return -EINVAL;
     return is_reserved_key(write->bytes, write->key_bytes) ? -EPERM : 0;
 }
 
-static int validate_command(const struct sl_engine *e, const struct sl_kv_write *write,
-                            uint32_t bytes)
+static int begin_validated_command(struct sl_engine *e, uint64_t now_ns,
+                                   const struct sl_kv_write *write, uint32_t bytes)
 {
-    int error = check_phase(e);
+    const int error = begin_command(e, now_ns);
     return error != 0 ? error : sl_kv_validate_write(write, bytes);
 }
 
-int sl_kv_set(struct sl_engine *e, uint64_t now_ns, const void *write, uint32_t bytes)
+static uint64_t own_item_id(const struct sl_engine *e, const struct sl_kv_write *write)
 {
-    int error = validate_command(e, write, bytes);
-    return error != 0 ? error : sl_kv_write(e, now_ns, write);
+    return sl_item_id(&e->cluster, e->self_id, write->bytes, write->key_bytes);
 }
 
-int sl_kv_write(struct sl_engine *e, uint64_t now_ns, const struct sl_kv_write *write)
+static int set_item(struct sl_engine *e, uint64_t id, const struct sl_kv_write *write)
 {
     char text[SL_KEY_BYTES_MAX + 8];
-    int error = check_phase(e);
-    if (error)
-        return error;
-    SL_ASSERT(now_ns >= e->now_ns);
-    e->now_ns = now_ns;
     struct sl_state_record record = {
+        .id = id,
         .left_ms = (uint32_t)((write->ttl_ns + 999999) / 1000000),
         .key_bytes = write->key_bytes,
         .value_bytes = write->value_bytes,
@@ -263,22 +260,59 @@ int sl_kv_write(struct sl_engine *e, uint64_t now_ns, const struct sl_kv_write *
     return sl_writer_append(e, &record);
 }
 
-int sl_kv_delete(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
+static int delete_item(struct sl_engine *e, uint64_t id, const struct sl_kv_write *write)
 {
-    const struct sl_kv_write *write = arguments;
-    struct sl_items *items = sl_items_get_store(e, SL_STORE_KV);
-    int error = validate_command(e, write, bytes);
-    if (error)
-        return error;
-    SL_ASSERT(now_ns >= e->now_ns);
-    e->now_ns = now_ns;
-    uint64_t id = sl_item_id(&e->cluster, e->self_id, write->bytes, write->key_bytes);
-    uint64_t word = sl_table_word(&items->store.table, id);
-    if (word == 0 || word & SL_ITEM_DELETED)
+    if (!sl_items_is_present(sl_table_word(&e->logs->items->store.table, id)))
         return -ENOENT;
     struct sl_state_record record = {
-        .word = SL_ITEM_DELETED, .key_bytes = write->key_bytes, .text = write->bytes};
+        .id = id, .word = SL_ITEM_DELETED, .key_bytes = write->key_bytes, .text = write->bytes};
     return sl_writer_append(e, &record);
+}
+
+int sl_kv_write(struct sl_engine *e, uint64_t now_ns, const struct sl_kv_write *write)
+{
+    const int error = begin_command(e, now_ns);
+    return error != 0 ? error : set_item(e, own_item_id(e, write), write);
+}
+
+int sl_kv_set(struct sl_engine *e, uint64_t now_ns, const void *write, uint32_t bytes)
+{
+    const int error = begin_validated_command(e, now_ns, write, bytes);
+    return error != 0 ? error : set_item(e, own_item_id(e, write), write);
+}
+
+int sl_kv_delete(struct sl_engine *e, uint64_t now_ns, const void *write, uint32_t bytes)
+{
+    const int error = begin_validated_command(e, now_ns, write, bytes);
+    return error != 0 ? error : delete_item(e, own_item_id(e, write), write);
+}
+
+int sl_kv_write_batch(struct sl_engine *e, uint64_t now_ns, const void *batch, uint32_t bytes)
+{
+    const struct sl_kv_write *writes[SL_KV_BATCH_MAX];
+    uint64_t ids[SL_KV_BATCH_MAX];
+    uint32_t slots[SL_KV_BATCH_MAX], count = 0;
+    int error = begin_command(e, now_ns);
+    if (error != 0 || bytes == 0)
+        return error;
+
+    const uint32_t max_count = SL_KV_BATCH_MAX / sl_items_publish_cost(e);
+    uint32_t at = 0;
+    do {
+        writes[count] = (const void *)((const uint8_t *)batch + at);
+        ids[count] = own_item_id(e, writes[count]);
+        sl_store_prefetch_item(&e->logs->items->store, ids[count]);
+        at += sl_kv_write_bytes(writes[count++]);
+    } while (at < bytes && count < max_count);
+    sl_entries_prefetch(e->logs, ids, count, slots);
+
+    for (uint32_t i = 0; i < count; i++) {
+        error = writes[i]->type == SL_VALUE_NONE ? delete_item(e, ids[i], writes[i])
+                                                 : set_item(e, ids[i], writes[i]);
+        if (error != 0 && error != -ENOENT)
+            return i > 0 ? (int)i : error;
+    }
+    return (int)count;
 }
 
 /* ---- Lock-free reads, safe on any thread ---- */
@@ -334,7 +368,35 @@ bool sl_kv_get(const struct sl_kv *kv, uint64_t originator_id, const char *key, 
            sl_kv_get_by_id(kv, sl_kv_item_id(kv, originator_id, key, key_bytes), now_ns, out);
 }
 
+void sl_kv_prefetch(const struct sl_kv *kv, const uint64_t *ids, uint32_t count)
+{
+    const struct sl_store *store = &get_item_store(kv)->store;
+    uint32_t slots[SL_KV_BATCH_MAX];
+    for (uint32_t i = 0; i < count; i++)
+        sl_store_prefetch_item(store, ids[i]);
+    for (uint32_t i = 0; i < count; i++) {
+        slots[i] = sl_store_find(store, ids[i], NULL);
+        if (slots[i] != SL_SLOT_NONE)
+            sl_store_prefetch_slot(store, slots[i]);
+    }
+    for (uint32_t i = 0; i < count; i++)
+        sl_store_prefetch_cold(store, slots[i]);
+}
+
 /* ---- lists ---- */
+
+uint32_t sl_kv_scan_ids(const struct sl_kv *kv, uint64_t after_id, uint64_t *ids, uint32_t count)
+{
+    struct sl_store_range range;
+    struct sl_item item;
+    uint32_t found = 0;
+    if (after_id == UINT64_MAX)
+        return 0;
+    sl_store_range_begin(&range, &get_item_store(kv)->store, after_id + 1, UINT64_MAX);
+    while (found < count && sl_store_range_next(&range, &item))
+        ids[found++] = item.id;
+    return found;
+}
 
 /* Insert `id` into a sorted array of the `count` smallest IDs seen, and return its new length. */
 static uint32_t insert_sorted(struct sl_kv_item *out, uint32_t found, uint32_t count, uint64_t id)

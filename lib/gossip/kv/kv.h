@@ -27,6 +27,15 @@ bool sl_kv_create(struct sl_engine *e, struct sl_arena *arena,
 /* Like sl_kv_set(), but without validation, so that it can write reserved keys. */
 int sl_kv_write(struct sl_engine *e, uint64_t now_ns, const struct sl_kv_write *write);
 
+/* Prefetch up to SL_KV_BATCH_MAX items for sl_kv_get_by_id(). Any reader thread. */
+void sl_kv_prefetch(const struct sl_kv *kv, const uint64_t *ids, uint32_t count);
+
+/*
+ * List the next item IDs in ascending order, including those of deleted keys, and return how many.
+ * Unlike sl_kv_list(), this does a bounded amount of work. Any reader thread.
+ */
+uint32_t sl_kv_scan_ids(const struct sl_kv *kv, uint64_t after_id, uint64_t *ids, uint32_t count);
+
 enum sl_kv_scope {
     SL_KV_ALL_KEYS,
     SL_KV_TAGS, /* all tags, and any other keys that were added before the newest tag */

@@ -312,6 +312,25 @@ void sl_entries_collect(struct sl_engine *e)
 
 /* ---- Storing ---- */
 
+void sl_entries_prefetch(const struct sl_logs *logs, const uint64_t *ids, uint32_t count,
+                         uint32_t *slots)
+{
+    const struct sl_store *store = &logs->items->store;
+    for (uint32_t i = 0; i < count; i++) {
+        slots[i] = sl_store_find(store, ids[i], NULL);
+        if (slots[i] == SL_SLOT_NONE)
+            continue;
+        sl_store_prefetch_slot(store, slots[i]);
+        __builtin_prefetch(&logs->order.nodes[slots[i]]);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (slots[i] == SL_SLOT_NONE)
+            continue;
+        sl_store_prefetch_cold(store, slots[i]);
+        sl_order_prefetch_neighbors(&logs->order, slots[i]);
+    }
+}
+
 static enum sl_items_result try_put(struct sl_engine *e, struct sl_log *log,
                                     struct sl_item_ref *ref, const struct sl_state_record *entry)
 {

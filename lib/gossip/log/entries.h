@@ -50,4 +50,11 @@ void sl_entries_collect(struct sl_engine *e);
  */
 int sl_entries_free_adopted(struct sl_engine *e, struct sl_log *log);
 
+/*
+ * Look up a batch of items that are about to be written, and prefetch in stages so that their cache
+ * misses overlap. Call sl_store_prefetch_item() for each ID first.
+ */
+void sl_entries_prefetch(const struct sl_logs *logs, const uint64_t *ids, uint32_t count,
+                         uint32_t *slots);
+
 __END_DECLS

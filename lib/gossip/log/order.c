@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/log/order.h"
 
+#include "lib/api/macros.h"
 #include "lib/base/mix.h"
 
 enum side { OLDER, NEWER };
@@ -93,6 +94,14 @@ void sl_order_insert(struct sl_order *order, struct sl_order_tree *tree, uint32_
         rotate_up(order, tree, slot + 1);
     if (is_last)
         __atomic_store_n(&tree->last, slot + 1, __ATOMIC_RELEASE);
+}
+
+void sl_order_prefetch_neighbors(const struct sl_order *order, uint32_t slot)
+{
+    const struct sl_order_node *node = &order->nodes[slot];
+    __builtin_prefetch(get_node(order, SL_MAX((uint32_t)node->parent, 1u)));
+    __builtin_prefetch(get_node(order, SL_MAX(node->children[OLDER], 1u)));
+    __builtin_prefetch(get_node(order, SL_MAX(node->children[NEWER], 1u)));
 }
 
 void sl_order_remove(struct sl_order *order, struct sl_order_tree *tree, uint32_t slot)

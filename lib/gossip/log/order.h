@@ -62,4 +62,7 @@ uint32_t sl_order_seek(const struct sl_order *order, const struct sl_order_tree 
 uint32_t sl_order_next(const struct sl_order *order, uint32_t slot);
 uint32_t sl_order_previous(const struct sl_order *order, uint32_t slot);
 
+/* Prefetch the nodes that sl_order_remove() changes first. */
+void sl_order_prefetch_neighbors(const struct sl_order *order, uint32_t slot);
+
 __END_DECLS

@@ -407,6 +407,7 @@ static bool mark_absent(struct sl_engine *e, struct sl_log *log, uint64_t *after
 struct batch {
     uint32_t count;
     struct sl_state_record entries[BATCH_SIZE];
+    uint64_t ids[BATCH_SIZE];
     uint32_t slots[BATCH_SIZE];
 };
 
@@ -418,19 +419,12 @@ static bool read_batch(const struct sl_engine *e, struct sl_range *rest, struct 
     for (batch->count = 0; batch->count < BATCH_SIZE && sl_range_next_entry(rest, entry);
          batch->count++, entry++) {
         entry->id = sl_item_id(&e->cluster, entry->originator_id, entry->text, entry->key_bytes);
+        batch->ids[batch->count] = entry->id;
         sl_store_prefetch_item(store, entry->id);
     }
-    for (uint32_t i = 0; i < batch->count; i++) {
-        batch->slots[i] = sl_store_find(store, batch->entries[i].id, NULL);
-        if (batch->slots[i] == SL_SLOT_NONE)
-            continue;
-        sl_store_prefetch_slot(store, batch->slots[i]);
-        __builtin_prefetch(&e->logs->order.nodes[batch->slots[i]]);
-    }
-    for (uint32_t i = 0; i < batch->count; i++) {
-        sl_store_prefetch_cold(store, batch->slots[i]);
+    sl_entries_prefetch(e->logs, batch->ids, batch->count, batch->slots);
+    for (uint32_t i = 0; i < batch->count; i++)
         batch->entries[i].hash = sl_log_entry_hash(&e->cluster, &batch->entries[i]);
-    }
     return batch->count > 0;
 }
 

@@ -12,7 +12,8 @@ int sl_writer_append(struct sl_engine *e, struct sl_state_record *change)
     struct sl_log *log = logs->own;
     change->originator_id = e->self_id;
     change->run = log->head.run;
-    change->id = sl_item_id(&e->cluster, e->self_id, change->text, change->key_bytes);
+    if (change->id == 0)
+        change->id = sl_item_id(&e->cluster, e->self_id, change->text, change->key_bytes);
     sl_store_prefetch_item(&items->store, change->id);
     if (!sl_items_fits_frame(e, change, items->keeps_signatures))
         return -EMSGSIZE;

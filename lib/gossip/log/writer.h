@@ -9,8 +9,9 @@ __BEGIN_DECLS
 #define SL_RUN_KEY "starling/run"
 
 /*
- * Append a change, and fill in its version and stamp. On entry, change->word is 0 or
- * SL_ITEM_DELETED. Returns the same as sl_items_set_local(). Engine thread only, like the rest.
+ * Append a change, and fill in its version, its stamp, and its ID if that is 0. On entry,
+ * change->word is 0 or SL_ITEM_DELETED. Returns the same as sl_items_set_local(). Engine thread
+ * only, like the rest.
  */
 int sl_writer_append(struct sl_engine *e, struct sl_state_record *change);
 

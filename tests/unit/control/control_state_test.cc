@@ -57,6 +57,24 @@ class ControlKv : public Control
     }
 };
 
+TEST_F(ControlKv, WriteAppliesBatchInOrderUpToFirstFailure)
+{
+    const std::string valid =
+        R"("writes": [{"key": "a", "value": 7}, {"key": "b", "delete": true})";
+    int fd = connect_with_hello();
+    send_request(fd, "write", valid + R"(, {"key": "starling/x"}, {"key": "c", "value": "v"}])");
+    const Reply reply = read_reply(fd);
+    EXPECT_EQ(reply.text("error"), "EPERM");
+    EXPECT_EQ(reply.number("applied"), 2u);
+    ASSERT_EQ(fake_.kv.writes.size(), 2u);
+    EXPECT_EQ(fake_.kv.writes[0].number, 7);
+    EXPECT_EQ(fake_.kv.writes[1].type, SL_VALUE_NONE);
+    EXPECT_EQ(request_status(fd, "write", valid + "]"), 0);
+    EXPECT_EQ(request_status(fd, "write", R"("writes": [])"), 0);
+    EXPECT_EQ(request_status(fd, "write", R"("writes": [3])"), EILSEQ);
+    EXPECT_EQ(request_status(fd, "write", R"("writes": 3)"), EBADMSG);
+}
+
 TEST_F(ControlKv, GetFindsKeyByOriginatorName)
 {
     struct sl_kv_item orphan = FakeKv::item("other", "load", 7);

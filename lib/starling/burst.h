@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/**
+ * @file
+ * Writing, reading, and following values in bursts, for state that changes at packet rates.
+ *
+ * The values are those of state.h. A burst shares the cost of the call, and overlaps its cache
+ * misses; 32 elements get most of the gain. DPDK applications also have a write queue for each
+ * lcore; see sl_write_queue_create().
+ *
+ * The structures in this file have no size field, and their layout will never change.
+ *
+ * @par Thread safety
+ * Any reader thread (see node.h) can look values up and read a subscription. Except in an agent,
+ * this takes no lock, makes no system call, and allocates no memory.
+ */
+#include <starling/node.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/** What a write does. */
+enum sl_write_type {
+    /** Publish `value`. */
+    SL_WRITE_SET,
+    /** Publish `number`. */
+    SL_WRITE_SET_NUMBER,
+    /** Delete the value. This also succeeds if it does not exist, because it may have expired. */
+    SL_WRITE_DELETE,
+};
+
+/** A change to one of this node's values. */
+struct sl_write {
+    /** Name of the value, which can contain any bytes. */
+    const void *name;
+    /** Contents, for #SL_WRITE_SET. May be NULL if the length is 0. */
+    const void *value;
+    /** Contents, for #SL_WRITE_SET_NUMBER. */
+    int64_t number;
+    /** Time until the value expires, in nanoseconds, up to 24 days. If 0, it does not expire. */
+    uint64_t ttl_ns;
+    /** Length of the name: 1 to #SL_VALUE_NAME_BYTES_MAX bytes. */
+    uint32_t name_bytes;
+    /** Length of `value`, up to #SL_VALUE_BYTES_MAX bytes. */
+    uint32_t value_bytes;
+    /** A value of #sl_write_type. */
+    uint32_t type;
+    /** Padding. */
+    uint32_t reserved;
+};
+
+/**
+ * Apply writes in order, up to the first one that fails, like sendmmsg(2).
+ *
+ * A burst is not a transaction: readers can see a part of it. The threading rules of sl_node_set()
+ * apply, so on a DPDK node, this function blocks unless worker 0 calls it.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param writes
+ *   The writes. Names and contents are copied.
+ * @param count
+ *   Number of writes.
+ * @return
+ *   The number of writes that were applied, or an error of sl_node_set() if the first one failed.
+ *   After a short count, pass the remaining writes again to get the error.
+ */
+int sl_node_write_burst(struct sl_node *node, uint64_t now_ns, const struct sl_write *writes,
+                        unsigned count);
+
+/** A request for one member's value. */
+struct sl_lookup {
+    /** ID of the member that wrote the value. */
+    uint64_t member_id;
+    /** Name of the value. */
+    const void *name;
+    /** Receives the contents, truncated to fit. May be NULL if the capacity is 0. */
+    void *value;
+    /** Length of the name, in bytes. */
+    uint32_t name_bytes;
+    /** Size of the buffer `value`, in bytes. */
+    uint32_t capacity_bytes;
+    /** Receives the result of sl_node_getn(): the full length of the value, -ENOENT, or -EINVAL. */
+    int32_t result;
+    /** Padding. */
+    uint32_t reserved;
+};
+
+/**
+ * Read values from the local view.
+ *
+ * @param node
+ *   Node handle.
+ * @param[in,out] lookups
+ *   The requests, which also receive the results.
+ * @param count
+ *   Number of requests.
+ * @return
+ *   The number of values that were found, or a negative errno value.
+ */
+int sl_node_lookup_burst(const struct sl_node *node, struct sl_lookup *lookups, unsigned count);
+
+/** What a subscription reports. Ignore the types that you do not know. */
+enum sl_change_type {
+    /** The value is now `value`. */
+    SL_CHANGE_SET,
+    /** The value is now `number`. */
+    SL_CHANGE_SET_NUMBER,
+    /** Its writer deleted the value, or it expired. */
+    SL_CHANGE_DELETE,
+    /**
+     * This node dropped the value for another reason: its writer restarted or was reaped, or a
+     * repair found it missing. After a restart, sl_node_adopt() can still recover it.
+     */
+    SL_CHANGE_DROP,
+    /**
+     * All values follow, mixed with new changes, because the subscription is new or its queue has
+     * overflowed. Mark your copies as stale. Another overflow repeats this before the end.
+     */
+    SL_CHANGE_SNAPSHOT_BEGIN,
+    /** All values have been reported. Delete the copies that are still marked as stale. */
+    SL_CHANGE_SNAPSHOT_END,
+};
+
+/** A change to a member's value. Fields that do not apply to its type are zero. */
+struct sl_change {
+    /** ID of the member that wrote the value, which can be this node. */
+    uint64_t member_id;
+    /** Name of the value. Not NUL-terminated or aligned. */
+    const void *name;
+    /** Contents, for #SL_CHANGE_SET. Not NUL-terminated or aligned. */
+    const void *value;
+    /** Contents, for #SL_CHANGE_SET_NUMBER. */
+    int64_t number;
+    /** TTL that remained when the change was queued, in nanoseconds, or 0 if it has none. */
+    uint64_t ttl_ns;
+    /** Length of the name, in bytes. */
+    uint32_t name_bytes;
+    /** Length of `value`, in bytes. */
+    uint32_t value_bytes;
+    /** A value of #sl_change_type. */
+    uint32_t type;
+    /** Padding. */
+    uint32_t reserved;
+};
+
+/** Opaque handle of a queue of changes. One thread at a time may use it. */
+struct sl_subscription;
+
+/**
+ * Subscribe to the values of all members, starting with a snapshot of the current ones.
+ *
+ * A subscription has its own queue, so a slow consumer delays nobody and costs no event. It never
+ * reports an older value after a newer one, but can skip values that have been overwritten, repeat
+ * a value, and report the deletion of one that it has skipped. Reserved names are omitted.
+ *
+ * The threading rules of sl_node_set() apply.
+ *
+ * @param node
+ *   Node handle.
+ * @param prefix
+ *   Report only the names that start with these bytes. May be NULL if the length is 0.
+ * @param prefix_bytes
+ *   Length of the prefix, up to #SL_VALUE_NAME_BYTES_MAX bytes.
+ * @param queue_bytes
+ *   Size of the queue, up to 1 GiB, which is rounded up to a power of two. Defaults to 2 MiB if 0.
+ *   A change takes about 64 bytes plus its name and contents.
+ * @param[out] subscription
+ *   Receives the handle, or NULL on failure. Free it with sl_subscription_destroy().
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EINVAL: The prefix or the queue is too long.
+ *   - -ENOMEM: Out of memory.
+ *   - -EMFILE: The node has 16 subscriptions, including those of `starling kv watch`.
+ *   - -EOPNOTSUPP: Values are disabled, because protocol.kv_max_keys is 0.
+ */
+int sl_subscription_create(struct sl_node *node, const void *prefix, size_t prefix_bytes,
+                           size_t queue_bytes, struct sl_subscription **subscription);
+
+/**
+ * Dequeue changes without blocking. With an agent, sl_agent_wait_changes() waits for them.
+ *
+ * @param subscription
+ *   Subscription handle.
+ * @param[out] changes
+ *   Receives the changes. Their names and contents are valid until the next call for this
+ *   subscription.
+ * @param capacity
+ *   Number of elements in the output array.
+ * @return
+ *   The number of changes, or a negative errno value. The work per call is bounded, so more can
+ *   follow a short count, and during a snapshot even a count of 0.
+ */
+int sl_subscription_read_burst(struct sl_subscription *subscription, struct sl_change *changes,
+                               unsigned capacity);
+
+/**
+ * Free a subscription, before or after its node. The threading rules of sl_node_set() apply.
+ *
+ * @param subscription
+ *   Subscription handle. If NULL, the function does nothing.
+ * @return
+ *   0 on success. After -EDEADLK, or -ETIMEDOUT or -EAGAIN from a DPDK node, the subscription has
+ *   ended but is not freed; call the function again.
+ */
+int sl_subscription_destroy(struct sl_subscription *subscription);
+
+#ifdef __cplusplus
+}
+#endif

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* A consumer of a subscription, and helpers that build writes. */
+#include <gtest/gtest.h>
+#include <starling/burst.h>
+
+#include <map>
+#include <set>
+#include <string>
+
+inline sl_write SetWrite(std::string_view name, std::string_view value)
+{
+    return {name.data(),
+            value.data(),
+            0,
+            0,
+            (uint32_t)name.size(),
+            (uint32_t)value.size(),
+            SL_WRITE_SET,
+            0};
+}
+
+inline sl_write DeleteWrite(std::string_view name)
+{
+    return {name.data(), nullptr, 0, 0, (uint32_t)name.size(), 0, SL_WRITE_DELETE, 0};
+}
+
+/* Keeps a copy of one writer's values, which must be numbers, and expects none to decrease. */
+class Mirror
+{
+  public:
+    Mirror(sl_node *node, std::string_view prefix, size_t queue_bytes = 0)
+    {
+        EXPECT_EQ(
+            sl_subscription_create(node, prefix.data(), prefix.size(), queue_bytes, &subscription),
+            0);
+    }
+    ~Mirror()
+    {
+        EXPECT_EQ(sl_subscription_destroy(subscription), 0);
+    }
+    Mirror(const Mirror &) = delete;
+
+    int Read(unsigned capacity = 32)
+    {
+        sl_change changes[32];
+        const int count = sl_subscription_read_burst(subscription, changes, capacity);
+        for (int i = 0; i < count; i++)
+            Apply(changes[i]);
+        return count;
+    }
+
+    void ReadAll()
+    {
+        while (Read() > 0 || is_in_snapshot_)
+            continue;
+    }
+
+    sl_subscription *subscription = nullptr;
+    std::map<std::string, std::string> values;
+    std::string log;
+    unsigned snapshots = 0; /* completed */
+
+  private:
+    void BeginSnapshot()
+    {
+        for (const auto &entry : values)
+            stale_.insert(entry.first);
+        is_in_snapshot_ = true;
+        log += "begin ";
+    }
+
+    void EndSnapshot()
+    {
+        for (const std::string &name : stale_)
+            values.erase(name);
+        stale_.clear();
+        is_in_snapshot_ = false;
+        snapshots++;
+        log += "end ";
+    }
+
+    void Apply(const sl_change &change)
+    {
+        if (change.type == SL_CHANGE_SNAPSHOT_BEGIN)
+            return BeginSnapshot();
+        if (change.type == SL_CHANGE_SNAPSHOT_END)
+            return EndSnapshot();
+        const std::string name((const char *)change.name, change.name_bytes);
+        stale_.erase(name);
+        if (change.type == SL_CHANGE_DELETE || change.type == SL_CHANGE_DROP) {
+            values.erase(name);
+            log += (change.type == SL_CHANGE_DROP ? "~" : "-") + name + " ";
+            return;
+        }
+        const std::string value = change.type == SL_CHANGE_SET
+                                      ? std::string((const char *)change.value, change.value_bytes)
+                                      : std::to_string(change.number);
+        EXPECT_GE(std::stol(value), highest_[name]) << name;
+        highest_[name] = std::stol(value);
+        values[name] = value;
+        log += name + "=" + value + " ";
+    }
+
+    std::map<std::string, long> highest_;
+    std::set<std::string> stale_;
+    bool is_in_snapshot_ = false;
+};
