@@ -21,4 +21,4 @@ test('agent', executable('agent-tests', 'agent_test.cc', include_directories: ro
   protocol: 'gtest', suite: 'race', timeout: 120)
 test('embed-endurance', executable('embed-endurance', files('network.cc', 'endurance_test.cc'), include_directories: root_inc,
     dependencies: [dep_libstarling, dep_starling, gtest], kwargs: test_program),
-  env: lazy_arenas, protocol: 'gtest', suite: 'sim', timeout: 1200)
+  env: lazy_arenas, protocol: 'gtest', suite: ['sim', 'slow'], timeout: 1200)
