@@ -226,6 +226,12 @@ static void host_sign_message(void *context, const uint8_t *message, size_t byte
     sl_ed25519_sign(host->node_key, message, bytes, signature);
 }
 
+static uint64_t host_message_space(void *context)
+{
+    const struct sl_engine_host *host = context;
+    return sl_feed_message_space(host->feed, host->now_ns);
+}
+
 struct sl_host sl_engine_host(struct sl_engine_host *host)
 {
     return (struct sl_host){
@@ -236,6 +242,7 @@ struct sl_host sl_engine_host(struct sl_engine_host *host)
         .retire = host_retire_memory,
         .check = host_queue_verification,
         .sign = host_sign_message,
+        .message_space = host_message_space,
     };
 }
 

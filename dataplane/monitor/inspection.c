@@ -313,6 +313,12 @@ static void count_unread(void *context, uint64_t messages)
     sl_feed_count_unread(inspection->runtime->feed, messages);
 }
 
+static void report_progress(void *context, const void *subscriber, uint64_t position)
+{
+    const struct sl_inspection *inspection = context;
+    sl_feed_report_progress(inspection->runtime->feed, subscriber, position);
+}
+
 struct sl_node_access sl_inspection_accessors(struct sl_inspection *inspection)
 {
     struct sl_node_access access = {
@@ -324,6 +330,7 @@ struct sl_node_access sl_inspection_accessors(struct sl_inspection *inspection)
         .changes = get_changed_slices,
         .event = next_event,
         .count_unread = count_unread,
+        .report_progress = report_progress,
     };
     sl_inspection_add_kv_state_ops(&access);
     sl_inspection_add_capture_ops(&access);

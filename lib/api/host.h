@@ -54,4 +54,7 @@ struct sl_host {
     /* Sign synchronously with this node's private key. Each engine step needs few signatures. */
     void (*sign)(void *context, const uint8_t *message, size_t bytes,
                  uint8_t signature[SL_SIGNATURE_BYTES]);
+
+    /* Return how many more bytes of message events may queue up. If NULL, there is no limit. */
+    uint64_t (*message_space)(void *context);
 };

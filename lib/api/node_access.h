@@ -314,6 +314,11 @@ struct sl_node_access {
     /* Count messages that a subscriber lost because it read too slowly. May be NULL. */
     void (*count_unread)(void *context, uint64_t messages);
     /*
+     * Make the senders of messages wait for a subscriber, which has reached this
+     * sl_event_cursor.message_position. UINT64_MAX ends that. May be NULL.
+     */
+    void (*report_progress)(void *context, const void *subscriber, uint64_t position);
+    /*
      * Join through seeds given as HOST[:PORT], which are resolved off the packet path. Return
      * -EINVAL if one is malformed or there are too many.
      */

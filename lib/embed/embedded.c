@@ -62,6 +62,12 @@ static void host_queue_event(void *context, const struct sl_event *event)
     sl_feed_add(node->feed, event, local->zero_ns + local->now_ns);
 }
 
+static uint64_t host_message_space(void *context)
+{
+    const struct sl_node *node = context;
+    return sl_feed_message_space(node->feed, node->own->now_ns);
+}
+
 void sl_node_retire(const struct sl_node *node, struct sl_retire_ticket *ticket)
 {
     if (node->options.retire != NULL)
@@ -106,6 +112,7 @@ static struct sl_host make_host_callbacks(struct sl_node *node)
         .retire = host_start_grace_period,
         .check = host_queue_verification,
         .sign = host_sign,
+        .message_space = host_message_space,
     };
 }
 
@@ -216,14 +223,14 @@ static void alloc_buffers(struct sl_node *node, struct sl_arena *arena,
     struct sl_node_local *local = sl_arena_alloc(arena, 1, sizeof(*local));
     struct sl_input *input = sl_arena_alloc(arena, 1, sl_input_bytes(config->frame_bytes));
     uint8_t *frame = sl_arena_alloc(arena, has_frame_allocator ? 0 : 1, config->frame_bytes);
-    void *feed = sl_arena_alloc(arena, 1, sl_feed_bytes(SL_EMBED_FEED_BITS, SL_EMBED_FEED_BITS));
+    void *feed = sl_arena_alloc(arena, 1, sl_feed_bytes(SL_EMBED_FEED_BITS, SL_FEED_MESSAGE_BITS));
     if (local == NULL)
         return;
     *local = (struct sl_node_local){.frame_bytes = config->frame_bytes,
                                     .input = input,
                                     .frame = has_frame_allocator ? NULL : frame};
     node->own = local;
-    node->feed = sl_feed_init(feed, SL_EMBED_FEED_BITS, SL_EMBED_FEED_BITS, NULL);
+    node->feed = sl_feed_init(feed, SL_EMBED_FEED_BITS, SL_FEED_MESSAGE_BITS, NULL);
 }
 
 /* Create the engine in the rest of the arena. Return 0 or -errno. */

@@ -8,6 +8,7 @@
 #include "lib/fastpath/sealed_private.h"
 #include "lib/modules/lease/lease_record.h"
 #include "lib/wire/frame_parse.h"
+#include "lib/wire/record_prefix.h"
 
 /*
  * Minimum interval between view mismatch reports to the engine, which starts anti-entropy only if
@@ -368,6 +369,16 @@ static inline bool is_message(const struct sl_frame_ctx *ctx)
  */
 #define MESSAGE_SENDER_PERCENT 125
 
+/* Other records must not reach the engine this way, which bypasses bandwidth_limit. */
+static uint32_t leading_messages_bytes(const struct sl_frame_ctx *ctx)
+{
+    const uint8_t *frame = ctx->io->bytes;
+    uint32_t at = SL_HEADER_BYTES, length = 1;
+    for (; length != 0 && at < ctx->received_bytes && frame[at] == SL_RECORD_MESSAGE; at += length)
+        length = sl_record_skippable_bytes(frame + at, ctx->received_bytes - at);
+    return at - SL_HEADER_BYTES;
+}
+
 static __attribute__((noinline)) enum sl_verdict handle_message(struct sl_frame_ctx *ctx)
 {
     const struct sl_cpu_account account = {&ctx->lane->messages,
@@ -378,7 +389,7 @@ static __attribute__((noinline)) enum sl_verdict handle_message(struct sl_frame_
                                __atomic_load_n(&ctx->fast->requires_pair_key, __ATOMIC_RELAXED);
     if (may_be_forged || sl_frame_ctx_sender(ctx)->trust < SL_SENDER_KNOWN || ctx->new_bytes != 0 ||
         !sl_frame_ctx_copy_record(ctx, ctx->io->bytes + SL_HEADER_BYTES,
-                                  sl_be16_load(ctx->io->bytes + SL_HEADER_BYTES + 2)))
+                                  leading_messages_bytes(ctx)))
         return sl_frame_ctx_drop(ctx, SL_DROP_MESSAGE_REJECTED);
     if (!sl_cpu_has_credit(account, ctx->now_ns)) {
         sl_frame_drop(ctx->lane, ctx->frame, SL_DROP_MESSAGE_RATE);

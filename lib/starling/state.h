@@ -310,9 +310,10 @@ int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains);
 /**
  * Send a message to one member, possibly this node, which receives #SL_EVENT_MESSAGE.
  *
- * A message is a single unacknowledged datagram, so it can be lost or reordered. The setting
- * protocol.message_bandwidth_limit limits the rate, by default to 200 KB/s with the "lan" profile.
- * Each message counts its payload plus 92 bytes.
+ * A message is sent once, so it can be lost or reordered. Under load, it waits up to 0.25 ms to
+ * share a packet with others. The setting protocol.message_bandwidth_limit limits the rate, by
+ * default to 10 MB/s with the "lan" profile, and so does another member that reads its events more
+ * slowly.
  *
  * @warning The sender is verified, and the payload hidden from other members, only if the cluster
  * uses both signing and encryption. Otherwise, any holder of the cluster key can send under any
@@ -331,9 +332,9 @@ int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains);
  * @param flags
  *   Must be 0. No flags are defined yet.
  * @return
- *   0 if the message was sent, or a negative errno value:
+ *   0 if the message was accepted, or a negative errno value:
  *   - -EAGAIN: Retry in a few milliseconds. The rate limit is reached, this node is joining, or the
- *     member has just started or its address is still being validated.
+ *     member is behind, has just started, or its address is still being validated.
  *   - -ENXIO: The member is unknown.
  *   - -EHOSTUNREACH: The member is dead, has left, is revoked, has an expired certificate, or
  *     shares no address family with this node.

@@ -572,6 +572,7 @@ void sl_agent_stop(struct sl_agent *agent, int leave_ms)
     while (agent->node->engine->phase == SL_PHASE_LEAVING &&
            !sl_guard_is_tripped(&agent->node->guard) && await_state_change(agent, &deadline))
         continue;
+    (void)run_command(agent->node, sl_message_flush, NULL, 0);
     agent->must_stop = true;
     agent->node->are_pools_closed = true;
     sl_wake_signal(&agent->loop.wake);

@@ -163,6 +163,8 @@ static void stop_kv_watch(struct sl_call *call)
 static void free_call(struct sl_call *call)
 {
     stop_kv_watch(call);
+    if (call->paces_messages)
+        call->node->report_progress(call->node->context, call, UINT64_MAX);
     if (call->capture != NULL)
         call->node->capture_end(call->node->context, call->capture);
     json_decref(call->arguments);

@@ -47,8 +47,9 @@ struct sl_call {
     uint64_t after;
     void *memory; /* freed with the call */
     struct sl_event_cursor cursor;
-    bool has_event;  /* an event was sent, so a later gap means that the client is too slow */
-    bool is_lagging; /* set when the client's socket is full; cleared by the handler */
+    bool has_event;      /* an event was sent, so a later gap means that the client is too slow */
+    bool is_lagging;     /* set when the client's socket is full; cleared by the handler */
+    bool paces_messages; /* the senders of messages wait for this subscriber */
     struct sl_event_cursor lookahead;
     uint64_t skip_messages_before; /* message events with a lower sequence number are dropped */
     struct sl_kv_query query;

@@ -548,6 +548,8 @@ static int handle_events(struct sl_call *call)
     if (error != 0)
         return error;
     if (call->is_first) {
+        call->paces_messages =
+            follows && counts_unread && call->is_admin && call->node->report_progress != NULL;
         const bool is_resuming = follows && after > 0;
         const uint64_t newest = is_resuming ? 0 : newest_event_sequence(call->node);
         call->cursor.sequence = (uint64_t)after;
@@ -558,6 +560,8 @@ static int handle_events(struct sl_call *call)
     for (int i = 0; i < SL_CALL_ITEMS; i++) {
         struct sl_feed_event event = {0};
         const int found = call->node->event(call->node->context, &call->cursor, &event);
+        if (call->paces_messages)
+            call->node->report_progress(call->node->context, call, call->cursor.message_position);
         if (found <= 0) {
             call->is_lagging = false;
             return found == 0 && follows ? SL_CALL_WAIT : found;

@@ -424,7 +424,7 @@ TEST(Agent, FdPollsReadableAndEventOverflowLeavesSequenceGap)
         continue;
     const uint64_t last = e.sequence;
     EXPECT_EQ(poll(&fd, 1, 0), 0);
-    for (int i = 0; i < 1000; i++)
+    for (int i = 0; i < 2000; i++)
         ASSERT_EQ(sl_node_send(a.Node(), 0, a.Id(), e.payload, SL_MESSAGE_BYTES_MAX, 0), 0);
     EXPECT_EQ(poll(&fd, 1, 0), 1);
     ASSERT_EQ(sl_agent_next_event(a.agent, 0, &e), 0);

@@ -7,6 +7,7 @@
 #include "lib/gossip/node/core.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/network.h"
+#include "tests/embed/sized_struct.h"
 
 namespace
 {
@@ -38,6 +39,17 @@ void Forge(Host &from, const Host &to, uint64_t named_id, uint32_t length, uint1
 uint64_t Drops(const Host &host, sl_drop reason)
 {
     return host.node->engine->counters.drops[reason] + host.node->own->counters.drops[reason];
+}
+
+/* A cluster with a limit of 1 MB/s, which a test reaches before flow control applies. */
+std::vector<std::unique_ptr<Host>> LimitedCluster(Network &network, unsigned count)
+{
+    auto hosts = Cluster(network, count);
+    for (const auto &host : hosts) {
+        sl_engine *e = host->node->engine;
+        e->config.message_bandwidth_limit = e->fast.message_bandwidth_limit = 1000000;
+    }
+    return hosts;
 }
 
 TEST(DirectMessage, ReachesOnlyRecipient)
@@ -192,7 +204,7 @@ TEST(DirectMessage, ForgeriesUnderClusterKeyAreNotChargedToMessageBudget)
 TEST(DirectMessage, FloodIsRateLimitedAndDoesNotBlockJoin)
 {
     Network network;
-    auto hosts = Cluster(network, 9);
+    auto hosts = LimitedCluster(network, 9);
     Host &a = *hosts[0], late(network, "late", 20);
     const uint64_t cap = a.node->engine->config.message_bandwidth_limit, seconds = 3;
     uint64_t sent_bytes = 0, accepted_bytes = 0;
@@ -211,27 +223,28 @@ TEST(DirectMessage, FloodIsRateLimitedAndDoesNotBlockJoin)
         EXPECT_TRUE(late.Sees(*host));
     }
     EXPECT_LE(sent_bytes, 8 * seconds * cap * 11 / 10);
-    EXPECT_GT(sent_bytes, 7 * seconds * cap);
+    EXPECT_GT(sent_bytes, 6 * seconds * cap);
     EXPECT_LE(accepted_bytes, 5 * seconds * cap * 11 / 10);
     EXPECT_GT(accepted_bytes, 4 * seconds * cap);
 }
 
-TEST(DirectMessage, SendingAtDefaultRateLimitLosesNoMessages)
+TEST(DirectMessage, SendingAtRateLimitLosesNoMessages)
 {
     Network network;
-    auto hosts = Cluster(network, 2);
+    auto hosts = LimitedCluster(network, 2);
     Host &a = *hosts[0], &b = *hosts[1];
     const uint32_t limit = a.node->engine->config.message_bandwidth_limit;
     size_t total = 0;
     for (uint64_t idle_ms : {2000, 60000}) {
         network.Run(idle_ms);
         size_t sent = 0;
-        for (int ms = 0; ms < 500; ms += 10, network.Run(10)) {
-            while (sent < 10000 && Send(a, IdOf(b), 32) == 0)
+        for (int ms = 0; ms < 500; ms += 5, network.Run(5)) {
+            while (sent < 20000 && Send(a, IdOf(b), 32) == 0)
                 sent++;
             ASSERT_EQ(Send(a, IdOf(b), 32), -EAGAIN);
         }
-        EXPECT_NEAR((double)sent, 0.6 * limit / (92 + 32), 250);
+        EXPECT_LT((double)sent, 0.6 * limit / (20 + 32));
+        EXPECT_GT((double)sent, 0.6 * limit / (20 + 32 + 15));
         total += sent;
         EXPECT_EQ(b.Count(SL_EVENT_MESSAGE, "a"), total);
         for (sl_engine *e : {a.node->engine, b.node->engine})
@@ -242,7 +255,7 @@ TEST(DirectMessage, SendingAtDefaultRateLimitLosesNoMessages)
 TEST(DirectMessage, ReceiverLimitsEachSenderSeparately)
 {
     Network network;
-    auto hosts = Cluster(network, 3);
+    auto hosts = LimitedCluster(network, 3);
     Host &a = *hosts[0], &flooder = *hosts[1], &honest = *hosts[2];
     network.Run(2000);
     for (int ms = 0; ms < 1000; ms += 10, network.Run(10)) {
@@ -254,6 +267,86 @@ TEST(DirectMessage, ReceiverLimitsEachSenderSeparately)
     EXPECT_LT(accepted * 592, 2 * a.node->engine->config.message_bandwidth_limit);
     EXPECT_EQ(Drops(a, SL_DROP_MESSAGE_RATE), 10000 - accepted);
     EXPECT_EQ(a.Count(SL_EVENT_MESSAGE, honest.name), 100u);
+}
+
+/* Senders flood a member that dequeues its events itself. */
+class MessageFlood : public testing::Test
+{
+  protected:
+    void SetUp() override
+    {
+        reader.options.event = nullptr;
+        reader.Start({senders[0].get()});
+        network.Run(3000);
+        Read(1000);
+    }
+
+    void Read(unsigned count)
+    {
+        for (auto event = Sized<sl_node_event>();
+             count > 0 && sl_node_next_event(reader.node, &event) == 0; count--)
+            received += event.type == SL_EVENT_MESSAGE;
+    }
+
+    /* Return the number of messages that were accepted. */
+    size_t Flood(unsigned ms, size_t sender_count, size_t bytes, unsigned reads_per_ms)
+    {
+        size_t accepted = 0;
+        for (; ms > 0; ms--, network.Run(1)) {
+            for (size_t i = 0; i < sender_count; i++) {
+                while (Send(*senders[i], IdOf(reader), bytes) == 0)
+                    accepted++;
+            }
+            Read(reads_per_ms);
+        }
+        return accepted;
+    }
+
+    Network network;
+    std::vector<std::unique_ptr<Host>> senders = Cluster(network, 8);
+    Host reader{network, "reader", 20};
+    size_t received = 0;
+};
+
+TEST_F(MessageFlood, MessagesSharePackets)
+{
+    size_t frames = 0;
+    network.filter = [&](const sl_endpoint &to, const std::vector<uint8_t> &) {
+        frames += memcmp(&to, &reader.endpoint, sizeof(to)) == 0;
+        return true;
+    };
+    const size_t accepted = Flood(100, 1, 32, 1000);
+    EXPECT_GT(accepted, 5 * frames);
+}
+
+TEST_F(MessageFlood, SlowReaderLosesNothingAndIsKeptBusy)
+{
+    const size_t accepted = Flood(3000, 8, 512, 2);
+    EXPECT_GT(received, 5900u);
+    network.Run(10);
+    Read(100000);
+    EXPECT_EQ(received, accepted);
+}
+
+TEST_F(MessageFlood, StoppedReaderBlocksSenderOnlyForTwoSeconds)
+{
+    EXPECT_LT(Flood(1900, 1, 512, 0), 1000u);
+    EXPECT_GT(Flood(500, 1, 512, 0), 1000u);
+}
+
+TEST_F(MessageFlood, LossNeverBlocksSenderForGood)
+{
+    network.filter = [](const sl_endpoint &, const std::vector<uint8_t> &frame) {
+        return frame.size() <= SL_HEADER_BYTES || frame[SL_HEADER_BYTES] != SL_RECORD_MESSAGE;
+    };
+    EXPECT_LT(Flood(500, 1, 32, 1000), 300u);
+    EXPECT_EQ(Flood(2000, 1, 32, 1000), 2u);
+    network.filter = nullptr;
+    const size_t accepted = Flood(200, 1, 32, 1000);
+    EXPECT_GT(accepted, 1000u);
+    network.Run(10);
+    Read(100000);
+    EXPECT_EQ(received, accepted) << "nothing is retransmitted";
 }
 
 } // namespace

@@ -215,7 +215,7 @@ TEST_F(NodeAlarms, UnreadMessagesRaiseAlarmUntilReaderKeepsUp)
     a.Start();
     b.Start({&a});
     network.Run(2000);
-    EXPECT_NE(send_then_read(1000).find("too slowly"), std::string::npos);
+    EXPECT_NE(send_then_read(3000).find("too slowly"), std::string::npos);
     EXPECT_TRUE(Becomes(a, "messages-dropped", false));
     EXPECT_EQ(send_then_read(100), "");
 }

@@ -2,6 +2,7 @@
 /* Replay protection when the frames of two planes arrive out of order. */
 #include <starling/state.h>
 
+#include "lib/gossip/engine/message_flow.h"
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/lan_fixture.h"
 
@@ -15,10 +16,8 @@ class PlaneLag : public LanCluster
 
     void FormWithTwoPlanes(int count)
     {
-        static const char *settings[] = {"message_bandwidth_limit=10MB", nullptr};
         for (int number = 1; number <= count; number++) {
             sl_node_options &options = At(number).options;
-            options.settings = settings;
             options.second = At(number).endpoint;
             options.second.ip[12] = 198;
             options.second.plane = 1;
@@ -46,8 +45,10 @@ class PlaneLag : public LanCluster
             return to.plane != busy_plane;
         };
         const uint64_t id = sl_node_member_id(At(1).node, "n2");
-        for (unsigned i = 0; i < kMessages; i++)
+        for (unsigned i = 0; i < kMessages; i++) {
+            At(1).node->engine->messages->flow_count = 0; /* bypass batching and flow control */
             ASSERT_EQ(sl_node_send(At(1).node, network.now_ns, id, "x", 1, 0), 0);
+        }
         ASSERT_TRUE(network.Until([&] { return is_overtaken; }));
         network.filter = nullptr;
     }

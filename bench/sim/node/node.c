@@ -113,7 +113,7 @@ static void host_sign(void *context, const uint8_t *message, size_t bytes,
 static struct sl_host make_host_callbacks(struct sim_node *node)
 {
     return (struct sl_host){node,        host_alloc_frame, host_send, host_event,
-                            host_retire, host_verify,      host_sign};
+                            host_retire, host_verify,      host_sign, NULL};
 }
 
 /* ---- start and stop ---- */

@@ -131,16 +131,19 @@ prepare_pair_key(struct sl_seal *seal, const struct sl_cluster_key *cluster_key,
 }
 
 /*
- * Erase a private message (marked with SL_LANE_PAIR) rather than send it under the cluster key. The
- * record header remains, so the receiver counts the loss.
+ * Erase private messages (marked with SL_LANE_PAIR) rather than send them under the cluster key.
+ * One empty record replaces them, so the receiver counts the loss.
  */
 static void wipe_private_message_body(const struct sl_sealed *frame)
 {
     const uint32_t at = SL_HEADER_BYTES + SL_RECORD_HEAD_BYTES;
     if (frame->frame[SL_HEADER_TYPE_AT] == SL_FRAME_GOSSIP &&
         (frame->frame[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0 && frame->length_bytes > at &&
-        frame->frame[SL_HEADER_BYTES] == SL_RECORD_MESSAGE)
+        frame->frame[SL_HEADER_BYTES] == SL_RECORD_MESSAGE) {
         memset(frame->frame + at, 0, frame->length_bytes - at);
+        sl_be32_store(frame->frame + SL_HEADER_BYTES,
+                      (uint32_t)SL_RECORD_MESSAGE << 24 | (frame->length_bytes - SL_HEADER_BYTES));
+    }
 }
 
 /*

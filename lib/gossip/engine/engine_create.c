@@ -105,6 +105,7 @@ static bool alloc_components(struct sl_engine *e, struct sl_arena *arena,
     sl_admission_create(&e->member->admission, arrays, config->max_members,
                         (uint64_t)config->max_members * view.member_record_bytes);
     (void)sl_ages_create(&e->member->ages, arrays, config->max_members);
+    e->messages->flows = sl_arena_alloc(arrays, SL_MESSAGE_FLOWS_MAX, sizeof(*e->messages->flows));
     sl_transitives_create(&e->gossip->transitives, arrays);
     sl_planes_create(e, arena, arrays);
     sl_path_tests_create(e, arena);
@@ -126,6 +127,7 @@ static struct sl_engine *init_engine(struct sl_whole_engine *whole, const struct
     e->detect = &whole->detect;
     e->sync = &whole->sync;
     e->leave = &whole->leave;
+    e->messages = &whole->messages;
     e->signing_change = &whole->signing_change;
     e->config = *config;
     sl_evidence_configure(&e->evidence, config->credentials, config->unsigned_for_ns != 0);

@@ -6,6 +6,7 @@
 #include "lib/crypto/sign/check.h"
 #include "lib/gossip/engine/leave.h"
 #include "lib/gossip/engine/member_up.h"
+#include "lib/gossip/engine/message_flow.h"
 #include "lib/gossip/engine/records.h"
 #include "lib/gossip/engine/signing_change.h"
 #include "lib/gossip/engine/timer_table.h"
@@ -25,5 +26,6 @@ struct sl_whole_engine {
     struct sl_detect_state detect;
     struct sl_sync_state sync;
     struct sl_leave leave;
+    struct sl_messages messages;
     struct sl_signing_change signing_change;
 };

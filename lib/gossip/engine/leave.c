@@ -7,6 +7,7 @@
 #include "lib/gossip/engine/leave.h"
 
 #include "lib/api/macros.h"
+#include "lib/api/message.h"
 
 /* Time without progress after which a leaving node stops anyway. */
 #define LEAVE_IDLE_NS SL_SECOND_NS
@@ -64,6 +65,7 @@ int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
         return -EALREADY;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
+    (void)sl_message_flush(e, now_ns, NULL, 0);
     e->leave->started_ns = now_ns;
     e->leave->was_joining = e->phase == SL_PHASE_JOINING;
     sl_engine_set_phase(e, SL_PHASE_LEAVING);

@@ -1,5 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Unreliable unicast messages between applications. Engine thread only. */
+/*
+ * Unreliable unicast messages between applications. Engine thread only.
+ *
+ * Flow control is credit-based, like MAX_DATA in QUIC (RFC 9000, section 4.1), but the receiver
+ * keeps no state: it grants credit beyond whatever offset a request names. Lost frames thus leak no
+ * credit.
+ */
 #include "lib/api/message.h"
 
 #include <errno.h>
@@ -10,22 +16,45 @@
 /* Layout after the receiver's ID (WIRE.md, "Messages"). The topic and the payload follow. */
 enum { AT_GENERATION = 12, AT_FLAGS = 17, AT_TOPIC_BYTES = 19, HEAD_BYTES = 20 };
 
+/* The record flags. A credit record has an offset and a number of bytes in place of the payload. */
+enum kind { DATA, CREDIT_REQUEST, CREDIT_GRANT };
+enum { AT_KIND = 1, AT_OFFSET = HEAD_BYTES, AT_CREDIT = 28, CREDIT_RECORD_BYTES = 32 };
+
 /* The generation is the upper five bytes of the 64-bit value at AT_GENERATION. */
 #define GENERATION_SHIFT 24
 /* A receiver must understand these flags, and may ignore the others. None is defined yet. */
 #define CRITICAL_FLAGS   0xff00u
 #define TOPIC_BYTES_MAX  63
 
-/*
- * Burst allowance of an idle sender, as time at its message rate limit. A longer burst could
- * overflow the receiver's queue, which probes share.
- */
+/* Burst allowance of an idle sender, as time at its message rate limit. */
 #define BURST_NS 100000000ull
 
-_Static_assert(SL_HEADER_BYTES + HEAD_BYTES + TOPIC_BYTES_MAX + SL_MESSAGE_BYTES_MAX +
-                       SL_FRAME_RESERVE_BYTES <=
-                   SL_FRAME_BYTES_MIN,
+/* The initial and the highest credit. With the cost of a frame, it allows at most 55 in flight. */
+#define CREDIT_BYTES_MAX    65536u
+#define FRAME_COST_BYTES    1024
+#define REQUESTS_PER_CREDIT 4
+/* A grant is this fraction of the receiver's space, which other senders may be filling too. */
+#define SPACE_SHARE         8
+/* Bounds of the time between the requests of a blocked sender, which backs off. */
+#define POLL_NS_MIN         500000ull
+#define POLL_NS_MAX         100000000ull
+/* An unused flow starts over after this time, and one without replies may send one more message. */
+#define FLOW_TIMEOUT_NS     SL_SECOND_NS
+
+/*
+ * Mean time between frames that are not full. After a burst of PARTIAL_BURST, messages wait for it
+ * or for a full frame, which batches them only under load.
+ */
+#define PARTIAL_INTERVAL_NS 250000ull
+#define PARTIAL_BURST       4
+
+/* Space for messages in a frame, which always has room for a credit request. */
+#define BATCH_BYTES_MAX (SL_FRAME_BYTES_MIN - SL_HEADER_BYTES - CREDIT_RECORD_BYTES)
+
+_Static_assert(HEAD_BYTES + TOPIC_BYTES_MAX + SL_MESSAGE_BYTES_MAX <= BATCH_BYTES_MAX,
                "every supported path carries the longest message");
+
+/* ---- Records and frames ---- */
 
 static bool is_message_well_formed(const uint8_t *record, uint32_t length)
 {
@@ -38,7 +67,7 @@ static bool is_message_well_formed(const uint8_t *record, uint32_t length)
 /* Applications can subscribe only to the default topic, which has an empty name. */
 static bool is_supported_message(const uint8_t *record)
 {
-    return record[1] == 0 && (sl_be16_load(record + AT_FLAGS) & CRITICAL_FLAGS) == 0 &&
+    return record[AT_KIND] == DATA && (sl_be16_load(record + AT_FLAGS) & CRITICAL_FLAGS) == 0 &&
            record[AT_TOPIC_BYTES] == 0;
 }
 
@@ -72,6 +101,213 @@ static bool is_addressed_to_self(const struct sl_engine *e, const uint8_t *recor
            !is_in_generation_start_second(e, e->self_word, 0);
 }
 
+static void write_head(uint8_t *out, enum kind kind, uint32_t length, uint64_t to_id,
+                       uint64_t generation)
+{
+    sl_be32_store(out, (uint32_t)SL_RECORD_MESSAGE << 24 | (uint32_t)kind << 16 | length);
+    sl_be64_store(out + SL_RECORD_AT_ID, to_id);
+    sl_be64_store(out + AT_GENERATION, generation << GENERATION_SHIFT);
+}
+
+static void write_credit(uint8_t *out, enum kind kind, uint64_t to_id, uint64_t offset,
+                         uint32_t credit_bytes)
+{
+    write_head(out, kind, CREDIT_RECORD_BYTES, to_id, 0);
+    sl_be64_store(out + AT_OFFSET, offset);
+    sl_be32_store(out + AT_CREDIT, credit_bytes);
+}
+
+/* Return false if the host has no buffer. */
+static bool send_records(struct sl_engine *e, const uint8_t *records, uint32_t bytes,
+                         const struct sl_endpoint *to, uint64_t to_id)
+{
+    struct sl_buffer buffer;
+    uint32_t at;
+    if (!sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &at))
+        return false;
+    /*
+     * Require the pair key. If it is missing, the payload is erased instead of being sent under the
+     * cluster key.
+     */
+    if (e->evidence.is_signed)
+        buffer.bytes[SL_HEADER_LANE_AT] = SL_LANE_PAIR;
+    memcpy(buffer.bytes + at, records, bytes);
+    sl_engine_send_unmetered(e, &buffer, at + bytes, SL_CLASS_BULK, to, to_id);
+    return true;
+}
+
+/* ---- Flows ---- */
+
+static struct sl_message_flow *find_flow(const struct sl_messages *messages, uint64_t member_id)
+{
+    for (uint32_t i = 0; i < messages->flow_count; i++) {
+        if (messages->flows[i].member_id == member_id)
+            return &messages->flows[i];
+    }
+    return NULL;
+}
+
+static void charge_bandwidth(struct sl_engine *e, uint32_t bytes)
+{
+    e->messages->paid_ns =
+        SL_MAX(e->messages->paid_ns, e->now_ns) + sl_message_cost_ns(&e->fast, bytes);
+}
+
+/* Send the batch, which may be empty. Return false, and keep it, if the host has no buffer. */
+static bool send_batch(struct sl_engine *e, struct sl_message_flow *flow, bool requests_credit)
+{
+    const uint32_t request_bytes = requests_credit ? CREDIT_RECORD_BYTES : 0;
+    if (requests_credit)
+        write_credit(flow->batch + flow->batch_bytes, CREDIT_REQUEST, flow->member_id, flow->offset,
+                     0);
+    if (!send_records(e, flow->batch, flow->batch_bytes + request_bytes, &flow->to,
+                      flow->member_id))
+        return false;
+    charge_bandwidth(e, SL_HEADER_BYTES + request_bytes);
+    flow->batch_bytes = 0;
+    flow->partial_paid_ns = SL_MIN(SL_MAX(flow->partial_paid_ns, e->now_ns),
+                                   e->now_ns + PARTIAL_BURST * PARTIAL_INTERVAL_NS) +
+                            PARTIAL_INTERVAL_NS;
+    if (!requests_credit)
+        return true;
+    flow->requested_offset = flow->offset;
+    flow->requested_ns = e->now_ns;
+    if (flow->unanswered_ns == 0)
+        flow->unanswered_ns = e->now_ns;
+    return true;
+}
+
+/* Return true if the flow's batch is now empty. */
+static bool flush_flow(struct sl_engine *e, struct sl_message_flow *flow)
+{
+    const bool needs_credit =
+        flow->offset - flow->requested_offset >= CREDIT_BYTES_MAX / REQUESTS_PER_CREDIT;
+    return flow->batch_bytes == 0 || send_batch(e, flow, needs_credit);
+}
+
+static void schedule_flush(struct sl_engine *e)
+{
+    if (!sl_timer_is_set(&e->messages->timer))
+        sl_timer_set(&e->timers, &e->messages->timer, e->now_ns + PARTIAL_INTERVAL_NS);
+}
+
+void sl_messages_handle_timer(struct sl_engine *e)
+{
+    for (uint32_t i = 0; i < e->messages->flow_count; i++) {
+        struct sl_message_flow *flow = &e->messages->flows[i];
+        if (flush_flow(e, flow))
+            continue;
+        if (e->now_ns - flow->used_ns < FLOW_TIMEOUT_NS)
+            schedule_flush(e);
+        else /* the port is down, and the host has counted the drop */
+            flow->batch_bytes = 0;
+    }
+}
+
+int sl_message_flush(struct sl_engine *e, uint64_t now_ns, const void *none, uint32_t bytes)
+{
+    (void)none;
+    (void)bytes;
+    SL_ASSERT(now_ns >= e->now_ns);
+    e->now_ns = now_ns;
+    sl_messages_handle_timer(e);
+    return 0;
+}
+
+/* Return an unused flow, or else the least recently used one. */
+static struct sl_message_flow *alloc_flow(struct sl_messages *messages)
+{
+    if (messages->flow_count < SL_MESSAGE_FLOWS_MAX)
+        return &messages->flows[messages->flow_count++];
+    struct sl_message_flow *oldest = messages->flows;
+    for (uint32_t i = 1; i < messages->flow_count; i++) {
+        if (messages->flows[i].used_ns < oldest->used_ns)
+            oldest = &messages->flows[i];
+    }
+    return oldest;
+}
+
+/* Return the flow to this run of the member, or NULL if an older batch must be sent first. */
+static struct sl_message_flow *open_flow(struct sl_engine *e, uint64_t member_id,
+                                         uint64_t generation)
+{
+    struct sl_message_flow *flow = find_flow(e->messages, member_id);
+    if (flow == NULL)
+        flow = alloc_flow(e->messages);
+    else if (flow->generation == generation && e->now_ns - flow->used_ns < FLOW_TIMEOUT_NS)
+        return flow;
+    if (!flush_flow(e, flow))
+        return NULL;
+    /* A random start keeps a replayed grant from matching. */
+    const uint64_t start = sl_random_next(&e->random) >> 1;
+    *flow = (struct sl_message_flow){.member_id = member_id,
+                                     .generation = generation,
+                                     .offset = start,
+                                     .requested_offset = start,
+                                     .granted_offset = start,
+                                     .max_offset = start + CREDIT_BYTES_MAX};
+    return flow;
+}
+
+/*
+ * Return true if the flow may accept a message. If not, request credit. The application's retries
+ * drive these requests, so a flow needs no timer.
+ */
+static bool acquire_credit(struct sl_engine *e, struct sl_message_flow *flow)
+{
+    if (flow->offset < flow->max_offset) {
+        flow->blocked_ns = 0;
+        return true;
+    }
+    if (flow->unanswered_ns != 0 && e->now_ns - flow->unanswered_ns >= FLOW_TIMEOUT_NS) {
+        flow->unanswered_ns = e->now_ns;
+        return true;
+    }
+    if (flow->blocked_ns == 0)
+        flow->blocked_ns = e->now_ns;
+    const uint64_t poll_ns = SL_MIN(POLL_NS_MIN + (e->now_ns - flow->blocked_ns) / 2, POLL_NS_MAX);
+    if (flow->requested_offset != flow->offset || e->now_ns - flow->requested_ns >= poll_ns)
+        (void)send_batch(e, flow, true);
+    return false;
+}
+
+/* ---- Receiving ---- */
+
+/* The reply is no larger than the request, whose sender the worker has rate-limited. */
+static void grant_credit(struct sl_engine *e, const struct sl_input *input, uint32_t slot,
+                         uint64_t offset)
+{
+    const uint32_t frame_bytes = SL_HEADER_BYTES + CREDIT_RECORD_BYTES;
+    if (!sl_engine_is_address_validated(e, slot, &input->from)) {
+        sl_probe_validate_address(e, slot);
+        if (sl_budget_unvalidated_reply_bytes(e, frame_bytes) == 0)
+            return;
+        sl_meter_add(&e->unvalidated_meter, e->now_ns, frame_bytes);
+    }
+    const uint64_t space_bytes =
+        e->host.message_space != NULL ? e->host.message_space(e->host.context) : UINT64_MAX;
+    uint8_t grant[CREDIT_RECORD_BYTES];
+    write_credit(grant, CREDIT_GRANT, input->header.sender_id, offset,
+                 (uint32_t)SL_MIN(space_bytes / SPACE_SHARE, CREDIT_BYTES_MAX));
+    (void)send_records(e, grant, sizeof(grant), &input->from, input->header.sender_id);
+}
+
+static void handle_credit(struct sl_engine *e, const struct sl_input *input, uint32_t slot,
+                          const uint8_t *record)
+{
+    const uint64_t offset = sl_be64_load(record + AT_OFFSET);
+    if (record[AT_KIND] == CREDIT_REQUEST) {
+        grant_credit(e, input, slot, offset);
+        return;
+    }
+    struct sl_message_flow *flow = find_flow(e->messages, input->header.sender_id);
+    if (flow == NULL || offset < flow->granted_offset || offset > flow->requested_offset)
+        return;
+    flow->granted_offset = offset;
+    flow->max_offset = offset + SL_MIN(sl_be32_load(record + AT_CREDIT), CREDIT_BYTES_MAX);
+    flow->unanswered_ns = 0;
+}
+
 static void deliver_message(struct sl_engine *e, uint32_t sender_slot, const void *payload,
                             uint32_t bytes)
 {
@@ -87,23 +323,64 @@ static void deliver_message(struct sl_engine *e, uint32_t sender_slot, const voi
     e->host.event(e->host.context, &event);
 }
 
+/* Return the reason to drop all messages of a frame, or SL_DROP_COUNT if there is none. */
+static enum sl_drop check_sender(struct sl_engine *e, const struct sl_input *input, uint32_t slot)
+{
+    /* Any holder of the cluster key can seal a frame in another member's name. */
+    if (input->used_cluster_key && e->evidence.is_signed)
+        return SL_DROP_MESSAGE_REJECTED;
+    if (slot == SL_SLOT_NONE || slot == e->self_slot ||
+        !sl_engine_member_has_address(e, slot, &input->from))
+        return SL_DROP_MESSAGE_REJECTED;
+    /* A frame that was meant for another node must not advance the replay window. */
+    if (sl_be64_load(input->records + SL_RECORD_AT_ID) != e->self_id)
+        return SL_DROP_MESSAGE_REJECTED;
+    return sl_replay_admit_message(e, input) ? SL_DROP_COUNT : SL_DROP_REPLAYED;
+}
+
+/* A credit record ends its frame, so that one frame draws at most one reply. */
+static bool is_credit(const uint8_t *record, const uint8_t *end)
+{
+    return end - record == CREDIT_RECORD_BYTES &&
+           (record[AT_KIND] == CREDIT_REQUEST || record[AT_KIND] == CREDIT_GRANT);
+}
+
+/* Allow one more frame to go out at once, so that batching never delays a reply to a message. */
+static void expect_reply(struct sl_engine *e, uint64_t member_id)
+{
+    struct sl_message_flow *flow = find_flow(e->messages, member_id);
+    if (flow != NULL && flow->partial_paid_ns > PARTIAL_INTERVAL_NS)
+        flow->partial_paid_ns -= PARTIAL_INTERVAL_NS;
+}
+
 void sl_message_deliver(struct sl_engine *e, const struct sl_input *input)
 {
-    const uint32_t length = sl_record_skippable_bytes(input->records, input->records_bytes);
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    /* Any holder of the cluster key can seal a frame in another member's name. */
-    const bool may_be_forged = input->used_cluster_key && e->evidence.is_signed;
-    if (!is_message_well_formed(input->records, length))
-        sl_engine_count_drop(e, SL_DROP_RECORD_MALFORMED);
-    else if (may_be_forged || slot == SL_SLOT_NONE || slot == e->self_slot ||
-             !sl_engine_member_has_address(e, slot, &input->from) ||
-             !is_addressed_to_self(e, input->records) || !is_supported_message(input->records))
-        sl_engine_count_drop(e, SL_DROP_MESSAGE_REJECTED);
-    else if (!sl_replay_admit_message(e, input))
-        sl_engine_count_drop(e, SL_DROP_REPLAYED);
-    else
-        deliver_message(e, slot, input->records + HEAD_BYTES, length - HEAD_BYTES);
+    const uint8_t *at = input->records, *end = at + input->records_bytes;
+    const enum sl_drop reason = input->records_bytes >= HEAD_BYTES ? check_sender(e, input, slot)
+                                                                   : SL_DROP_RECORD_MALFORMED;
+    if (reason != SL_DROP_COUNT) {
+        sl_engine_count_drop(e, reason);
+        return;
+    }
+    if (at[AT_KIND] == DATA)
+        expect_reply(e, input->header.sender_id);
+    for (uint32_t length; at < end && *at == SL_RECORD_MESSAGE; at += length) {
+        length = sl_record_skippable_bytes(at, (size_t)(end - at));
+        if (!is_message_well_formed(at, length)) {
+            sl_engine_count_drop(e, SL_DROP_RECORD_MALFORMED);
+            return;
+        }
+        if (is_credit(at, end))
+            handle_credit(e, input, slot, at);
+        else if (is_addressed_to_self(e, at) && is_supported_message(at))
+            deliver_message(e, slot, at + HEAD_BYTES, length - HEAD_BYTES);
+        else
+            sl_engine_count_drop(e, SL_DROP_MESSAGE_REJECTED);
+    }
 }
+
+/* ---- Sending ---- */
 
 /*
  * Probe the recipient to validate its address, and return -EAGAIN so that the caller retries. Skip
@@ -118,39 +395,45 @@ static int validate_recipient(struct sl_engine *e, uint32_t slot)
     return -EAGAIN;
 }
 
-static int send_message_frame(struct sl_engine *e, uint32_t slot, const struct sl_user_message *m)
+static int add_to_batch(struct sl_engine *e, struct sl_message_flow *flow,
+                        const struct sl_user_message *m)
+{
+    const uint32_t length = HEAD_BYTES + m->payload_bytes;
+    if (flow->batch_bytes + length > BATCH_BYTES_MAX && !flush_flow(e, flow))
+        return -EAGAIN;
+    uint8_t *record = flow->batch + flow->batch_bytes;
+    write_head(record, DATA, length, m->to_id, flow->generation);
+    sl_copy_short(record + HEAD_BYTES, m->payload, m->payload_bytes);
+    if (flow->batch_bytes == 0)
+        flow->offset += FRAME_COST_BYTES;
+    flow->offset += (uint64_t)SL_MESSAGE_OVERHEAD_BYTES + m->payload_bytes;
+    flow->batch_bytes += length;
+    charge_bandwidth(e, length);
+
+    const bool is_idle = flow->partial_paid_ns <= e->now_ns + PARTIAL_BURST * PARTIAL_INTERVAL_NS;
+    if (!is_idle || !flush_flow(e, flow))
+        schedule_flush(e);
+    return 0;
+}
+
+static int send_to_peer(struct sl_engine *e, uint32_t slot, const struct sl_user_message *m)
 {
     const struct sl_endpoint to = sl_engine_member_endpoint(e, slot);
-    const uint64_t generation = sl_word_generation(sl_view_slot_word(e->view, slot));
-    const uint32_t record_bytes = HEAD_BYTES + m->payload_bytes;
-    const uint32_t frame_bytes = SL_HEADER_BYTES + record_bytes;
-    struct sl_buffer buffer;
-    uint32_t at;
+    const uint64_t word = sl_view_slot_word(e->view, slot);
     if (!sl_endpoint_is_set(&to))
         return -EHOSTUNREACH;
-    if (e->phase != SL_PHASE_MEMBER || e->messages_paid_ns >= e->now_ns + BURST_NS)
+    if (e->phase != SL_PHASE_MEMBER || e->messages->paid_ns >= e->now_ns + BURST_NS)
         return -EAGAIN;
     if (!sl_engine_is_address_validated(e, slot, &to) || sl_reply_auth_needs_pairing(e, slot))
         return validate_recipient(e, slot);
-    if (is_in_generation_start_second(e, sl_view_slot_word(e->view, slot), CLOCK_MARGIN_US))
+    if (is_in_generation_start_second(e, word, CLOCK_MARGIN_US))
         return -EAGAIN;
-    if (!sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &at))
+    struct sl_message_flow *flow = open_flow(e, m->to_id, sl_word_generation(word));
+    if (flow == NULL)
         return -EAGAIN;
-    /*
-     * Require the pair key. If it is missing, the payload is erased instead of being sent under the
-     * cluster key.
-     */
-    if (e->evidence.is_signed)
-        buffer.bytes[SL_HEADER_LANE_AT] = SL_LANE_PAIR;
-    sl_be32_store(buffer.bytes + at, (uint32_t)SL_RECORD_MESSAGE << 24 | record_bytes);
-    sl_be64_store(buffer.bytes + at + SL_RECORD_AT_ID, m->to_id);
-    sl_be64_store(buffer.bytes + at + AT_GENERATION, generation << GENERATION_SHIFT);
-    memcpy(buffer.bytes + at + HEAD_BYTES, m->payload, m->payload_bytes);
-    if (e->messages_paid_ns < e->now_ns)
-        e->messages_paid_ns = e->now_ns;
-    e->messages_paid_ns += sl_message_cost_ns(&e->fast, frame_bytes);
-    sl_engine_send_unmetered(e, &buffer, frame_bytes, SL_CLASS_BULK, &to, m->to_id);
-    return 0;
+    flow->to = to;
+    flow->used_ns = e->now_ns;
+    return acquire_credit(e, flow) ? add_to_batch(e, flow, m) : -EAGAIN;
 }
 
 int sl_message_send(struct sl_engine *e, uint64_t now_ns, const void *message, uint32_t bytes)
@@ -168,7 +451,7 @@ int sl_message_send(struct sl_engine *e, uint64_t now_ns, const void *message, u
         sl_engine_id_is_revoked(e, m->to_id) || sl_engine_slot_is_cert_expired(e, slot))
         return -EHOSTUNREACH;
     if (slot != e->self_slot)
-        return send_message_frame(e, slot, m);
+        return send_to_peer(e, slot, m);
     deliver_message(e, slot, m->payload, m->payload_bytes);
     return 0;
 }

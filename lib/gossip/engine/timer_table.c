@@ -40,6 +40,7 @@ static const struct {
     {AT(head.pending.claim_timer), sl_service_refresh},
     {AT(detect.tests.timer), sl_path_tests_handle_timer},
     {AT(detect.tests.retest_timer), sl_path_retests_handle_timer},
+    {AT(messages.timer), sl_messages_handle_timer},
 };
 
 /* Timer kinds with several instances. They are numbered after the single timers. */

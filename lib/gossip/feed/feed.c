@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "lib/api/macros.h"
+#include "lib/api/message.h"
 #include "lib/base/assert.h"
 #include "lib/base/bytes.h"
 #include "lib/store/view/cold.h"
@@ -65,6 +67,61 @@ uint64_t sl_feed_unread(const struct sl_feed *feed)
 {
     return __atomic_load_n(&feed->unread, __ATOMIC_RELAXED);
 }
+
+/* ---- Flow control for messages ---- */
+
+/* A consumer that reads nothing for this long no longer holds the senders back. */
+#define CONSUMER_TIMEOUT_NS (2 * SL_SECOND_NS)
+
+_Static_assert(2 * sizeof(uint64_t) + offsetof(struct packed, text) + SL_NAME_BYTES_MAX <=
+                   SL_MESSAGE_OVERHEAD_BYTES,
+               "credit covers an entry with its header and padding");
+
+static struct sl_feed_consumer *find_consumer(struct sl_feed *feed, const void *owner)
+{
+    for (uint32_t i = 0; i < SL_FEED_CONSUMERS_MAX; i++) {
+        if (__atomic_load_n(&feed->consumers[i].owner, __ATOMIC_RELAXED) == owner)
+            return &feed->consumers[i];
+    }
+    return NULL;
+}
+
+void sl_feed_report_progress(struct sl_feed *feed, const void *owner, uint64_t position)
+{
+    struct sl_feed_consumer *consumer = find_consumer(feed, owner);
+    if (consumer == NULL) {
+        const void *none = NULL;
+        consumer = find_consumer(feed, NULL);
+        if (consumer == NULL || !__atomic_compare_exchange_n(&consumer->owner, &none, owner, false,
+                                                             __ATOMIC_ACQUIRE, __ATOMIC_RELAXED))
+            return;
+    }
+    __atomic_store_n(&consumer->position, position, __ATOMIC_RELAXED);
+    if (position == UINT64_MAX)
+        __atomic_store_n(&consumer->owner, NULL, __ATOMIC_RELEASE);
+}
+
+/* Half of the ring is kept for the credit that senders already have. */
+uint64_t sl_feed_message_space(struct sl_feed *feed, uint64_t now_ns)
+{
+    const uint64_t end = feed->messages->next, max_words = (feed->messages->mask + 1) / 2;
+    uint64_t backlog_words = 0;
+    for (uint32_t i = 0; i < SL_FEED_CONSUMERS_MAX; i++) {
+        struct sl_feed_consumer *consumer = &feed->consumers[i];
+        const uint64_t position = __atomic_load_n(&consumer->position, __ATOMIC_RELAXED);
+        if (__atomic_load_n(&consumer->owner, __ATOMIC_RELAXED) == NULL || position > end)
+            continue;
+        if (position != consumer->seen_position || end - position < max_words / 2) {
+            consumer->seen_position = position;
+            consumer->seen_ns = now_ns;
+        }
+        if (now_ns - consumer->seen_ns < CONSUMER_TIMEOUT_NS)
+            backlog_words = SL_MAX(backlog_words, end - position);
+    }
+    return (max_words - SL_MIN(backlog_words, max_words)) * sizeof(uint64_t);
+}
+
+/* ---- Writing and reading ---- */
 
 static void put_name(struct packed *entry, const char *name, size_t bytes)
 {
@@ -225,7 +282,9 @@ bool sl_feed_read_ring(const struct sl_broadcast *ring, struct sl_event_cursor *
 static bool read_message(struct sl_feed *feed, struct sl_event_cursor *cursor,
                          struct sl_feed_event *out)
 {
-    if (!sl_feed_read_ring(feed->messages, cursor, out))
+    const bool is_found = sl_feed_read_ring(feed->messages, cursor, out);
+    sl_feed_report_progress(feed, cursor, cursor->position);
+    if (!is_found)
         return false;
     if (cursor->lost > 0)
         sl_feed_count_unread(feed, cursor->lost);

@@ -22,6 +22,17 @@ __BEGIN_DECLS
  */
 #define SL_FEED_MESSAGE_BITS 17
 
+/* Readers of messages that can slow their senders down. Further ones lose what they cannot read. */
+#define SL_FEED_CONSUMERS_MAX 8
+
+struct sl_feed_consumer {
+    /* Written by the consumer, and read by the engine. */
+    const void *owner; /* NULL if the entry is free */
+    uint64_t position; /* in the message ring */
+    /* Engine only: the last position that it saw, and since when. */
+    uint64_t seen_position, seen_ns;
+};
+
 struct sl_feed {
     struct sl_broadcast *events, *messages;
     struct sl_broadcast *values; /* SL_EVENT_VALUE, which only sl_feed_read() reports */
@@ -29,6 +40,7 @@ struct sl_feed {
     uint64_t sequence;           /* number of the newest entry; any thread may read it */
     uint64_t last_event;         /* sequence number of the newest entry of `events`; engine only */
     uint64_t unread; /* messages lost, summed over all subscribers; any thread adds to it */
+    struct sl_feed_consumer consumers[SL_FEED_CONSUMERS_MAX];
 };
 
 /** Return the size of a feed whose rings have 2^event_bits and 2^message_bits words. */
@@ -46,6 +58,15 @@ void sl_feed_count_unread(struct sl_feed *feed, uint64_t messages);
 
 /** Return the total of sl_feed_count_unread(). Any thread. */
 uint64_t sl_feed_unread(const struct sl_feed *feed);
+
+/*
+ * Record how far a consumer has read the message ring. `owner` is any pointer that identifies it.
+ * The position UINT64_MAX removes the consumer. Any thread.
+ */
+void sl_feed_report_progress(struct sl_feed *feed, const void *owner, uint64_t position);
+
+/* Return how many more bytes of messages the slowest consumer can take. Engine thread only. */
+uint64_t sl_feed_message_space(struct sl_feed *feed, uint64_t now_ns);
 
 /* Append an event with a CLOCK_REALTIME timestamp. Engine thread only. */
 void sl_feed_add(struct sl_feed *feed, const struct sl_event *event, uint64_t time_ns);

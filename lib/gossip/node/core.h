@@ -59,6 +59,7 @@ struct sl_engine {
     struct sl_detect_state *detect;
     struct sl_sync_state *sync;
     struct sl_logs *logs; /* NULL if key-value state is disabled */
+    struct sl_messages *messages;
     struct sl_leave *leave;
     struct sl_signing_change *signing_change;
     enum sl_phase phase;
@@ -121,12 +122,7 @@ struct sl_engine {
     struct sl_meter
         reply_meters[SL_CLASS_COUNT];  /* part of `meter`: replies to validated members */
     struct sl_meter unvalidated_meter; /* part of `meter`: replies to unvalidated senders */
-    /*
-     * Rate limiter for user messages: the time at which the messages sent so far would have
-     * finished at message_bandwidth_limit.
-     */
-    uint64_t messages_paid_ns;
-    uint32_t replied_bytes; /* reply bytes sent for the current unvalidated frame */
+    uint32_t replied_bytes;            /* reply bytes sent for the current unvalidated frame */
 
     const struct sl_counters *lanes[SL_WORKERS_MAX]; /* written by the workers; load relaxed */
     uint32_t lane_count;

@@ -66,7 +66,7 @@ static void load_lan_profile(struct sl_config *config)
     config->dissemination_ns = 300 * MS;
     config->gossip_interval_ns = 100 * MS;
     config->bandwidth_limit = 100000;
-    config->message_bandwidth_limit = 200000;
+    config->message_bandwidth_limit = 10000000;
     config->state_bandwidth_limit = 10000000;
     config->join_bandwidth_limit = 250000;
     config->reconnect_interval_ns = 5 * S;
@@ -99,7 +99,7 @@ static void load_fast_profile(struct sl_config *config)
     config->dissemination_ns = 60 * MS;
     config->gossip_interval_ns = 10 * MS;
     config->bandwidth_limit = 1000000;
-    config->message_bandwidth_limit = 1000000;
+    config->message_bandwidth_limit = 10000000;
     config->state_bandwidth_limit = 10000000;
     config->join_bandwidth_limit = 1000000;
     config->reconnect_interval_ns = 1 * S;
