@@ -319,4 +319,11 @@ static inline struct sl_item_ref sl_items_find(const struct sl_items *items, uin
     return ref;
 }
 
+/* Return the size on the wire of an item with this many bytes of key and value, and no TTL. */
+static inline uint32_t sl_items_record_bytes(const struct sl_items *items, uint32_t text_bytes)
+{
+    const uint32_t stamp_bytes = items->config.kind == SL_STORE_KV ? SL_STATE_STAMP_BYTES : 0;
+    return sl_state_record_bytes(0, text_bytes, items->keeps_signatures) + stamp_bytes;
+}
+
 __END_DECLS

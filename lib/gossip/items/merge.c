@@ -115,7 +115,7 @@ void sl_items_forward(struct sl_engine *e, struct sl_items *items, const struct 
     if (via != SL_VIA_SYNC)
         sl_pace_add_update(
             e, &items->pace,
-            sl_state_record_bytes(record->key_bytes, record->value_bytes, record->tail != NULL));
+            sl_items_record_bytes(items, (uint32_t)record->key_bytes + record->value_bytes));
     /*
      * A HAVE announcement encodes the version timestamp in units of 65 ms, so it cannot distinguish
      * writes that are closer together.

@@ -132,7 +132,7 @@ void sl_rounds_expedite(struct sl_engine *e, struct sl_items *items)
 static uint32_t record_bytes(const struct sl_items *items, uint32_t slot)
 {
     const struct sl_items_cold *cold = sl_items_slot_cold(items, slot);
-    return sl_state_record_bytes(cold->key_bytes, cold->value_bytes, cold->is_signed);
+    return sl_items_record_bytes(items, (uint32_t)cold->key_bytes + cold->value_bytes);
 }
 
 /*
@@ -430,7 +430,7 @@ void sl_rounds_run(struct sl_engine *e, struct sl_items *items)
     items->last_round_ns = e->now_ns;
     if (items->config.kind == SL_STORE_KV) {
         const uint32_t count = items->store.totals.item_count;
-        const uint64_t head_bytes = sl_state_record_bytes(0, 0, items->keeps_signatures);
+        const uint64_t head_bytes = sl_items_record_bytes(items, 0);
         sl_pace_drain(e, &items->pace, count, count * head_bytes + items->text_bytes);
         publish_stats(e, items);
     }

@@ -134,7 +134,7 @@ static bool is_want_due(const struct sl_engine *e, const struct sl_want *want)
 static uint32_t mean_record_bytes(const struct sl_items *items)
 {
     const uint64_t mean_bytes = items->text_bytes / (items->store.totals.item_count + 1);
-    return sl_state_record_bytes(0, (uint32_t)mean_bytes, items->keeps_signatures);
+    return sl_items_record_bytes(items, (uint32_t)mean_bytes);
 }
 
 /* A peer replies to each WANT_ITEMS record with one frame, and the items that do not fit wait for a
