@@ -10,8 +10,9 @@ static void send_wanted_items(struct sl_engine *e, struct sl_items *items,
 {
     struct sl_buffer buffer;
     uint32_t length, limit = sl_engine_max_reply_bytes(e, input, sl_items_traffic_class(items));
-    const bool has_budget = limit > 0 && (sl_items_is_policy(items) ? sl_budget_policy_bytes(e) > 0
-                                                                    : sl_budget_allows_kv_reply(e));
+    const bool has_budget =
+        limit > 0 && (sl_items_is_policy(items) ? sl_budget_policy_bytes(e) > 0
+                                                : sl_budget_kv_reply_bytes(e) > 0);
     items->pace.was_throttled |= !has_budget;
     if (!has_budget || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;

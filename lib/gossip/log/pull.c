@@ -230,8 +230,9 @@ static uint32_t count_affordable_frames(struct sl_engine *e)
 {
     uint32_t max = e->evidence.keeps_signatures ? SIGNED_FRAMES_MAX : SL_WINDOW_FRAMES_MAX;
     if (!sl_log_has_own_limit(e)) {
+        /* Leave half of the budget for serving the peers' requests. */
         const uint32_t frames =
-            (sl_budget_kv_request_bytes(e) + e->config.frame_bytes - 1) / e->config.frame_bytes;
+            (sl_budget_kv_request_bytes(e) / 2 + e->config.frame_bytes - 1) / e->config.frame_bytes;
         e->logs->items->pace.was_throttled |= frames == 0;
         max = SL_MIN(max, frames);
     }
@@ -333,7 +334,9 @@ static bool may_serve(struct sl_engine *e, const struct sl_log_tx *tx)
 {
     if (sl_log_has_own_limit(e))
         return sl_cpu_has_credit(served_account(e, tx), e->now_ns);
-    const bool has_budget = sl_budget_allows_kv_reply(e);
+    /* The replies to this node's own pulls will count too. */
+    const uint32_t expected_bytes = e->logs->pulled_frames * e->config.frame_bytes;
+    const bool has_budget = sl_budget_kv_reply_bytes(e) > expected_bytes;
     e->logs->items->pace.was_throttled |= !has_budget;
     return has_budget;
 }

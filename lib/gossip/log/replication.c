@@ -126,7 +126,7 @@ static bool handle_departed(struct sl_engine *e, struct frame *frame, const uint
     if (departed.is_reply && accept_reply(e, frame->input))
         sl_catchup_handle_reply(e, frame->input, frame->peer_slot, &departed);
     if (!departed.is_reply && accept_request(e, frame) &&
-        (sl_log_has_own_limit(e) || sl_budget_allows_kv_reply(e)))
+        (sl_log_has_own_limit(e) || sl_budget_kv_reply_bytes(e) > 0))
         sl_catchup_serve(e, &frame->reply, &departed);
     return true;
 }

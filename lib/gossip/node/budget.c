@@ -260,9 +260,9 @@ uint32_t sl_budget_kv_request_bytes(struct sl_engine *e)
     return available < SL_BANDWIDTH_UNLIMITED ? (uint32_t)available : SL_BANDWIDTH_UNLIMITED;
 }
 
-bool sl_budget_allows_kv_reply(struct sl_engine *e)
+uint64_t sl_budget_kv_reply_bytes(struct sl_engine *e)
 {
-    return available_bytes(e, KV_PRIORITY) > 0;
+    return available_bytes(e, KV_PRIORITY);
 }
 
 /*

@@ -38,8 +38,8 @@ uint32_t sl_budget_policy_bytes(struct sl_engine *e);
 uint32_t sl_budget_kv_priority_bytes(struct sl_engine *e);
 /* Return how many bytes of items this node may request now. */
 uint32_t sl_budget_kv_request_bytes(struct sl_engine *e);
-/* Return true if the budget allows replying to a request for items. */
-bool sl_budget_allows_kv_reply(struct sl_engine *e);
+/* Return the bytes available for replies to requests for items. */
+uint64_t sl_budget_kv_reply_bytes(struct sl_engine *e);
 /* Estimate the kv send rate, in bytes per second, that this node can sustain. */
 uint32_t sl_budget_kv_sustainable_rate(struct sl_engine *e);
 /* Account for a transmitted anti-entropy frame of any item store. */
