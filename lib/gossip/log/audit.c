@@ -109,12 +109,25 @@ static bool has_conflict(struct sl_engine *e, const struct sl_input *input,
            through == audit->through;
 }
 
+/* While writers are paced, most copies differ, and pulling them would take bandwidth from gossip.
+ */
+static bool is_behind_by_pacing(const struct sl_engine *e, const struct sl_log *log,
+                                const struct sl_audit *audit)
+{
+    return e->logs->items->pace.gap_ns != 0 && audit->head.newest > log->head.newest &&
+           sl_log_is_writer_live(e, log);
+}
+
 void sl_audit_handle(struct sl_engine *e, const struct sl_input *input, uint32_t peer_slot,
                      const struct sl_audit *audit)
 {
     struct sl_log *log = sl_replica_open(e, audit->head.writer_id);
     if (log == NULL || log == e->logs->own)
         return;
+    if (is_behind_by_pacing(e, log, audit)) {
+        sl_log_close_if_idle(e, log);
+        return;
+    }
     const bool is_level = audit->head.newest == log->head.newest;
     if (audit->head.newest > log->head.newest || (is_level && audit->head.run > log->head.run)) {
         /* Give gossip time to deliver what the peer has. */
