@@ -92,7 +92,8 @@ install_man('scripts/dist/starling-demo.1')
 subdir('dataplane/config/completion')
 subdir('bench')
 starling_bench = executable('starling-bench', bench_sources, dpdk_overrides, include_directories: root_inc, kwargs: dpdk_program,
-  c_pch: get_option('precompile') ? 'ports/device/precompiled.h' : [], dependencies: [dep_dataplane, dep_cli], install: true)
+  c_pch: get_option('precompile') ? 'ports/device/precompiled.h' : [], dependencies: [dep_attached, dep_dataplane, dep_cli],
+  link_with: libsl_agent, install: true)
 starling_sim = executable('starling-sim', sim_main, dependencies: dep_sim, install: true)
 programs = [starlingd, starling_cli, starling_web, starling_kube, starling_bench, starling_sim, bench_memberlist, libraries]
 if meson.can_run_host_binaries()

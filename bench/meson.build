@@ -1,4 +1,5 @@
 subdir('rate')
+subdir('replicate')
 subdir('cluster')
 subdir('sim')
 subdir('scale')

@@ -19,6 +19,6 @@ struct bench_command {
 };
 
 extern const struct bench_command bench_packet, bench_encrypted, bench_generate, bench_compare,
-    bench_flow_command, bench_crowd;
+    bench_replicate, bench_flow_command, bench_crowd;
 
 __END_DECLS

@@ -9,9 +9,9 @@
 #include "lib/base/version.h"
 #include "ports/os/process.h"
 
-static const struct bench_command *const commands[] = {&bench_packet,       &bench_encrypted,
-                                                       &bench_generate,     &bench_compare,
-                                                       &bench_flow_command, &bench_crowd};
+static const struct bench_command *const commands[] = {
+    &bench_packet,    &bench_encrypted,    &bench_generate, &bench_compare,
+    &bench_replicate, &bench_flow_command, &bench_crowd};
 
 #define COMMANDS SL_COUNT_OF(commands)
 

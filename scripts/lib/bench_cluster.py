@@ -21,30 +21,17 @@ SEEDS = 3
 TIMEOUT_S = 120
 
 
-class Cluster:
-    """Encrypted nodes n0, n1, ... on the loopback interface of a private network namespace."""
+class Namespace:
+    """A private network namespace and a temporary directory. Closing `stack` kills the processes and removes both."""
 
-    def __init__(self, stack, build, name, size, tuning):
-        """`tuning` lists configuration file lines for Starling, or command-line flags for memberlist."""
-        self.build, self.name, self.size = build, name, size
-        self.is_starling = name.startswith("starling")
+    def __init__(self, stack):
         self.stack = stack
         self.directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="starling-bench.")))
-        self.cursors = [0] * size
         self.holder = self.spawn(["unshare", "--net", "sh", "-c", "echo; exec sleep infinity"], stdout=subprocess.PIPE)
         if not self.holder.stdout.readline():
             sys.exit("cannot create a network namespace; run as root")
         self.enter = ["nsenter", f"--target={self.holder.pid}", "--net"]
-        self.addresses = [f"10.77.{i // 250}.{i % 250 + 1}" for i in range(size)]
-        self.run("ip", "-batch", "-",
-                 stdin="link set lo mtu 1500 up\n" + "".join(f"address add {a}/32 dev lo\n" for a in self.addresses))
-        if self.is_starling:
-            self.run(build / "starling", "keygen", self.directory / "keys")
-            (self.directory / "node.conf").write_text("".join(line + "\n" for line in tuning))
-        self.nodes = [self.start_node(i, tuning) for i in range(size)]
-        if not self.wait_converged(TIMEOUT_S):
-            sys.exit(f"{name}: the cluster did not form in {TIMEOUT_S} s; try fewer --nodes")
-        self.formed_at = time.monotonic()
+        self.run("ip", "link", "set", "lo", "mtu", "1500", "up")
 
     def spawn(self, command, **streams):
         # With autogroup scheduling, a session per node gives each the CPU share of a separate service.
@@ -55,6 +42,29 @@ class Cluster:
 
     def run(self, *command, stdin=""):
         subprocess.run([*self.enter, *command], input=stdin, text=True, check=True, stdout=subprocess.DEVNULL)
+
+    def socket(self, i):
+        return f"{self.directory}/{i}.sock"
+
+
+class Cluster(Namespace):
+    """Encrypted nodes n0, n1, ... on the loopback interface of a private network namespace."""
+
+    def __init__(self, stack, build, name, size, tuning):
+        """`tuning` lists configuration file lines for Starling, or command-line flags for memberlist."""
+        super().__init__(stack)
+        self.build, self.name, self.size = build, name, size
+        self.is_starling = name.startswith("starling")
+        self.cursors = [0] * size
+        self.addresses = [f"10.77.{i // 250}.{i % 250 + 1}" for i in range(size)]
+        self.run("ip", "-batch", "-", stdin="".join(f"address add {a}/32 dev lo\n" for a in self.addresses))
+        if self.is_starling:
+            self.run(build / "starling", "keygen", self.directory / "keys")
+            (self.directory / "node.conf").write_text("".join(line + "\n" for line in tuning))
+        self.nodes = [self.start_node(i, tuning) for i in range(size)]
+        if not self.wait_converged(TIMEOUT_S):
+            sys.exit(f"{name}: the cluster did not form in {TIMEOUT_S} s; try fewer --nodes")
+        self.formed_at = time.monotonic()
 
     def start_node(self, i, tuning):
         seeds = self.addresses[:SEEDS]
@@ -67,9 +77,6 @@ class Cluster:
                        f"-socket={self.socket(i)}", *tuning, *seeds]
         with open(self.directory / f"{i}.log", "wb") as log:
             return self.spawn(self.enter + command, stdout=log, stderr=log)
-
-    def socket(self, i):
-        return f"{self.directory}/{i}.sock"
 
     def ask(self, i, request, **fields):
         client = starling_client.Client(self.socket(i), TIMEOUT_S)

@@ -11,6 +11,7 @@
   observe.py slowest TYPES                         read one such list per line, and print the slowest node's
                                                    times as one JSON object of minimum, median, maximum
   observe.py bench                                 print the benchmark's JSON object, read from stdin, as text
+  observe.py replication                           the same for `starling-bench replicate`
   observe.py ports COUNT                           print COUNT ports, and reserve them until the pipe is closed
 """
 import json
@@ -121,5 +122,11 @@ def bench():
     print(f"    latency at half that rate, in ns: {latency}")
 
 
+def replication():
+    for load in json.load(sys.stdin)["loads"]:
+        latency = ", ".join(f"{name} {load['latency_ns'][name] / 1e3:,.0f} us" for name in ("p50", "p99"))
+        print(f"    {load['load']} load: {load['delivered_per_s']:,.0f} updates/s delivered; {latency}")
+
+
 {"formed": formed, "incarnation": incarnation, "times": times, "table": table, "spread": spread,
- "slowest": slowest, "bench": bench, "ports": ports}[sys.argv[1]](*sys.argv[2:])
+ "slowest": slowest, "bench": bench, "replication": replication, "ports": ports}[sys.argv[1]](*sys.argv[2:])

@@ -8,6 +8,8 @@ test('sim-compare', find_program('python3'), args: files('sim_compare_test.py'),
 test('bench-figures', find_program('python3'), args: files('bench_figures_test.py'), suite: 'tools')
 test('bench-cluster', find_program('python3'), args: [files('bench_cluster_test.py'), meson.project_build_root()], suite: 'tools',
   depends: [starlingd, starling_cli, starling_bench, bench_memberlist_node], timeout: 300)
+test('bench-replicate', find_program('python3'), args: [files('replicate_test.py'), meson.project_build_root()], suite: 'tools',
+  depends: [starling_cli, starling_bench], timeout: 300)
 test('hooks', find_program('python3'), args: files('hooks_test.py'), suite: 'tools')
 test('guards', find_program('python3'), args: files('guards_test.py'), suite: ['tools', 'compiles'], timeout: 120)
 test('pages', find_program('python3'), args: files('pages_test.py'), suite: 'scripts')

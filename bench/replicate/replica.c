@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/replicate/replica.h"
+
+#include <err.h>
+#include <signal.h>
+#include <stdio.h>
+
+#include "lib/starling/state.h"
+
+static volatile sig_atomic_t caught_signal;
+
+static void record_signal(int number)
+{
+    caught_signal = number;
+}
+
+/* Exit from the polling loop instead of the handler, because the port must be closed. */
+static void defer_signals(void)
+{
+    static const int numbers[] = {SIGINT, SIGTERM, SIGHUP, SIGCHLD};
+    const struct sigaction action = {.sa_handler = record_signal,
+                                     .sa_flags = SA_NOCLDSTOP | SA_RESTART};
+    for (size_t i = 0; i < SL_COUNT_OF(numbers); i++) {
+        if (numbers[i] != SIGHUP || signal(SIGHUP, SIG_IGN) != SIG_IGN) /* respect nohup */
+            sigaction(numbers[i], &action, NULL);
+    }
+}
+
+void bench_replica_pin(const struct bench_replica *replica, enum bench_thread thread)
+{
+    int skip = (int)thread % CPU_COUNT(&replica->cpus);
+    size_t cpu = CPU_SETSIZE - 1;
+    while (!CPU_ISSET(cpu, &replica->cpus) || skip-- > 0)
+        cpu--;
+    cpu_set_t only;
+    CPU_ZERO(&only);
+    CPU_SET(cpu, &only);
+    if (sched_setaffinity(0, sizeof(only), &only) != 0)
+        err(1, "cannot run on CPU %zu", cpu);
+}
+
+bool bench_replica_shares_cpu(const struct bench_replica *replica, enum bench_thread thread,
+                              bool uses_queue)
+{
+    const int cpus = CPU_COUNT(&replica->cpus);
+    return (int)thread % cpus + cpus <= (uses_queue ? BENCH_THREAD_PRODUCER : BENCH_THREAD_WRITER);
+}
+
+static void create_node(struct bench_replica *replica)
+{
+    char max_keys[48], max_member_keys[48];
+    const uint32_t capacity = replica->keys * 100 / BENCH_STORE_PERCENT;
+    snprintf(max_keys, sizeof(max_keys), "kv_max_keys=%u", capacity);
+    snprintf(max_member_keys, sizeof(max_member_keys), "kv_max_member_keys=%u", capacity);
+    const char *const settings[] = {max_keys, max_member_keys, "bandwidth_limit=none",
+                                    "state_bandwidth_limit=none", NULL};
+    struct sl_node_options options = {
+        .size_bytes = sizeof(options),
+        .cluster = "starling-bench",
+        .name = replica->role == BENCH_THREAD_READER ? "reader" : "writer",
+        .keys = replica->cluster_keys,
+        .settings = settings,
+    };
+    *(sl_endpoint_is_v4(&replica->address) ? &options.v4 : &options.v6) = replica->address;
+    if (replica->spec.kind == SL_PORT_UDP)
+        bench_replica_udp_open(replica, &options);
+    else
+        bench_replica_dpdk_open(replica, &options);
+}
+
+void bench_replica_open(struct bench_replica *replica)
+{
+    const bool is_reader = replica->role == BENCH_THREAD_READER;
+    const char *prefix = is_reader ? BENCH_WRITER_PREFIX : BENCH_READER_PREFIX;
+    if (sched_getaffinity(0, sizeof(replica->cpus), &replica->cpus) != 0)
+        err(1, "cannot read the CPU affinity");
+    defer_signals();
+    create_node(replica);
+    bench_replica_pin(replica, replica->role);
+    bench_replica_usage_start(replica, false);
+    int rc =
+        sl_subscription_create(replica->node, prefix, strlen(prefix), 0, &replica->subscription);
+    if (rc == 0)
+        rc = sl_node_join(replica->node, bench_now_ns(), &replica->seed, is_reader ? 0 : 1);
+    if (rc != 0)
+        errx(1, "cannot start the node: %s", strerror(-rc));
+}
+
+void bench_replica_poll(struct bench_replica *replica, uint64_t wake_ns, bench_changes_fn handle,
+                        void *context)
+{
+    struct sl_change changes[BENCH_REPLICA_BURST];
+    bool had_work = wake_ns == 0;
+    if (caught_signal != 0)
+        errx(1, caught_signal == SIGCHLD ? "the writer has exited" : "interrupted");
+    if (replica->dpdk != NULL)
+        had_work |= bench_replica_dpdk_poll(replica);
+    else
+        bench_replica_udp_poll(replica, wake_ns);
+    int count;
+    while ((count = sl_subscription_read_burst(replica->subscription, changes,
+                                               BENCH_REPLICA_BURST)) > 0) {
+        handle(context, changes, (unsigned)count);
+        had_work = true;
+    }
+    if (count < 0)
+        errx(1, "cannot read changes: %s", strerror(-count));
+    if (replica->dpdk != NULL)
+        bench_busy_meter_record(&replica->meter, had_work);
+}
+
+bool bench_replica_publish(struct bench_replica *replica, const char *name, const void *value,
+                           size_t bytes)
+{
+    return sl_node_set(replica->node, bench_now_ns(), name, value, bytes, 0) == 0;
+}
+
+bool bench_change_read(const struct sl_change *change, const char *name, void *value, size_t bytes)
+{
+    if (change->value_bytes != bytes || change->name_bytes != strlen(name) ||
+        memcmp(change->name, name, change->name_bytes) != 0)
+        return false;
+    memcpy(value, change->value, bytes);
+    return true;
+}
+
+struct bench_usage bench_replica_usage_start(struct bench_replica *replica, bool uses_queue)
+{
+    const struct bench_usage start = {sl_time_ns(CLOCK_PROCESS_CPUTIME_ID), replica->sent_bytes};
+    replica->meter =
+        bench_busy_meter_start(bench_replica_shares_cpu(replica, replica->role, uses_queue));
+    return start;
+}
+
+struct bench_usage bench_replica_usage_since(const struct bench_replica *replica,
+                                             struct bench_usage start)
+{
+    const uint64_t idle_ns = replica->dpdk != NULL ? bench_busy_meter_idle_ns(&replica->meter) : 0;
+    return (struct bench_usage){sl_time_ns(CLOCK_PROCESS_CPUTIME_ID) - start.cpu_ns - idle_ns,
+                                replica->sent_bytes - start.sent_bytes};
+}

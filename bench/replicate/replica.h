@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * One of the two nodes of `starling-bench replicate`, driven through the public API. A process has
+ * only one. On failure, these functions print an error and exit.
+ */
+#include <sched.h>
+
+#include "bench/replicate/busy_meter.h"
+#include "bench/replicate/protocol.h"
+#include "lib/starling/dpdk.h"
+#include "ports/device/port.h"
+#include "ports/os/key_file.h"
+
+/* Packets, writes, or changes per call. */
+#define BENCH_REPLICA_BURST  32
+/* Time to wait for the other node. It is long enough to start that node by hand. */
+#define BENCH_PEER_TIMEOUT_S 60
+/* Share of the store's capacity that the keys occupy. */
+#define BENCH_STORE_PERCENT  70
+
+/* The threads get the highest available CPUs, in this order. */
+enum bench_thread { BENCH_THREAD_READER, BENCH_THREAD_WRITER, BENCH_THREAD_PRODUCER };
+
+struct bench_replica {
+    /* Set by the caller. Opening fills in a UDP port of 0, and can clear `hugepages`. */
+    enum bench_thread role;
+    struct sl_port_spec spec;
+    struct sl_endpoint address, seed;
+    char cluster_keys[SL_KEY_FILE_BYTES];
+    uint32_t keys;
+    bool hugepages;
+    char **argv;
+
+    cpu_set_t cpus; /* the affinity with which the process started */
+    struct sl_node *node;
+    struct sl_subscription *subscription;
+    uint64_t sent_bytes;
+
+    int socket; /* libstarling only */
+
+    struct sl_dpdk *dpdk; /* NULL with libstarling */
+    struct sl_port port;
+    struct bench_busy_meter meter;
+};
+
+/* Start the node, and subscribe to the other node's keys. `replica` is used until exit. */
+void bench_replica_open(struct bench_replica *replica);
+
+/* Pin the calling thread. */
+void bench_replica_pin(const struct bench_replica *replica, enum bench_thread thread);
+
+/* Return whether `thread` shares its CPU with another one if all of them run on this host. */
+bool bench_replica_shares_cpu(const struct bench_replica *replica, enum bench_thread thread,
+                              bool uses_queue);
+
+typedef void (*bench_changes_fn)(void *context, const struct sl_change *changes, unsigned count);
+
+/*
+ * Run the node once, and pass all of the other node's changes to `handle`. A node on a socket can
+ * sleep until `wake_ns`. Pass 0 if the caller has done work since the previous call.
+ */
+void bench_replica_poll(struct bench_replica *replica, uint64_t wake_ns, bench_changes_fn handle,
+                        void *context);
+
+/* Write a control key. Return false if the node has rejected it, so that the caller must retry. */
+bool bench_replica_publish(struct bench_replica *replica, const char *name, const void *value,
+                           size_t bytes);
+
+/* If `change` sets the control key `name`, copy its value and return true. */
+bool bench_change_read(const struct sl_change *change, const char *name, void *value, size_t bytes);
+
+/* Start measuring. Pass the result to bench_replica_usage_since(). */
+struct bench_usage bench_replica_usage_start(struct bench_replica *replica, bool uses_queue);
+struct bench_usage bench_replica_usage_since(const struct bench_replica *replica,
+                                             struct bench_usage start);
+
+/* ---- Transports, for replica.c ---- */
+
+void bench_replica_udp_open(struct bench_replica *replica, struct sl_node_options *options);
+void bench_replica_udp_poll(struct bench_replica *replica, uint64_t wake_ns);
+
+void bench_replica_dpdk_open(struct bench_replica *replica, const struct sl_node_options *options);
+/* Return true if the node had work. */
+bool bench_replica_dpdk_poll(struct bench_replica *replica);

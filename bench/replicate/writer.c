@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "bench/replicate/writer.h"
+
+#include <err.h>
+#include <pthread.h>
+
+#include "bench/prng.h"
+
+/* Time after the end of a trial at which a writer that is behind schedule gives up. */
+#define OVERTIME_NS SL_SECOND_NS
+
+/* State of the thread that writes: worker 0, or a producer with a write queue. */
+struct load {
+    struct bench_request request;
+    uint32_t keys;
+    uint64_t start_ns, end_ns;
+    uint64_t planned, attempted, rejected; /* writes of this request */
+    uint64_t first_serial;                 /* accepted writes of earlier requests */
+    uint64_t churned;                      /* attempted writes of earlier churn requests */
+    uint64_t producer_idle_ns;
+    struct sl_prng random;
+} __rte_cache_aligned;
+
+struct writer {
+    struct bench_replica *replica;
+    struct sl_write_queue *queue;
+    struct bench_usage usage_start;
+    struct bench_request request; /* the latest one */
+    uint64_t consumed_serial;     /* written by worker 0, read by the producer */
+    bool producer_is_done;        /* written by the producer, read by worker 0 */
+    struct load load;
+};
+
+static void handle_changes(void *context, const struct sl_change *changes, unsigned count)
+{
+    struct writer *writer = context;
+    for (const struct sl_change *change = changes; change < changes + count; change++) {
+        uint64_t serial;
+        if (bench_change_read(change, BENCH_PROGRESS_KEY, &serial, sizeof(serial)))
+            __atomic_store_n(&writer->consumed_serial, serial, __ATOMIC_RELAXED);
+        bench_change_read(change, BENCH_REQUEST_KEY, &writer->request, sizeof(writer->request));
+    }
+}
+
+static uint64_t last_serial(const struct load *load)
+{
+    return load->first_serial + load->attempted - load->rejected;
+}
+
+/* Return when a write of an open loop is due. */
+static uint64_t scheduled_ns(const struct load *load, uint64_t write)
+{
+    return load->start_ns + (uint64_t)((double)write * (1e9 / load->request.rate));
+}
+
+/* A trial has at least one write, even if the thread was preempted for all of its duration. */
+static bool is_finished(const struct load *load, uint64_t now_ns)
+{
+    return load->attempted == load->planned || (load->attempted > 0 && now_ns >= load->end_ns);
+}
+
+static unsigned count_due_writes(const struct writer *writer, uint64_t now_ns)
+{
+    const struct load *load = &writer->load;
+    const unsigned limit =
+        (unsigned)RTE_MIN(load->planned - load->attempted, (uint64_t)BENCH_REPLICA_BURST);
+    if (load->request.rate == 0) {
+        const uint64_t consumed = __atomic_load_n(&writer->consumed_serial, __ATOMIC_RELAXED);
+        return last_serial(load) < consumed + load->request.window ? limit : 0;
+    }
+    unsigned count = 0;
+    while (count < limit && scheduled_ns(load, load->attempted + count) <= now_ns)
+        count++;
+    return count;
+}
+
+static enum sl_write_type choose_write(struct load *load, uint64_t write, uint64_t *key_index)
+{
+    if (load->request.type == BENCH_REQUEST_CHURN) {
+        const uint64_t step = load->churned + write;
+        *key_index = step / 2 + step % 2 * load->keys;
+        return step % 2 == 0 ? SL_WRITE_DELETE : SL_WRITE_SET;
+    }
+    *key_index =
+        load->request.type == BENCH_REQUEST_FILL ? write : sl_prng_below(&load->random, load->keys);
+    return SL_WRITE_SET;
+}
+
+/* Return the number of writes consumed. A rejected write is counted, and is not retried. */
+static unsigned submit_writes(struct writer *writer, const struct sl_write *writes, unsigned count,
+                              uint64_t now_ns)
+{
+    if (writer->load.request.uses_queue)
+        return sl_write_queue_enqueue_burst(writer->queue, writes, count);
+    const int rc = sl_node_write_burst(writer->replica->node, now_ns, writes, count);
+    if (rc == (int)count)
+        return count;
+    writer->load.rejected++;
+    return (unsigned)RTE_MAX(rc, 0) + 1;
+}
+
+/* Return true if anything was written. */
+static bool write_burst(struct writer *writer, uint64_t now_ns)
+{
+    struct load *load = &writer->load;
+    struct bench_update_key keys[BENCH_REPLICA_BURST];
+    struct bench_update values[BENCH_REPLICA_BURST];
+    struct sl_write writes[BENCH_REPLICA_BURST];
+    const unsigned count = count_due_writes(writer, now_ns);
+    if (count == 0)
+        return false;
+    for (unsigned i = 0; i < count; i++) {
+        const uint64_t write = load->attempted + i;
+        memcpy(keys[i].prefix, BENCH_UPDATE_PREFIX, sizeof(keys[i].prefix));
+        values[i] = (struct bench_update){
+            .due_ns = load->request.rate == 0 ? now_ns : scheduled_ns(load, write),
+            .serial = last_serial(load) + i + 1,
+            .request = load->request.number};
+        writes[i] = (struct sl_write){.name = &keys[i],
+                                      .name_bytes = sizeof(keys[i]),
+                                      .value = &values[i],
+                                      .value_bytes = sizeof(values[i]),
+                                      .type = choose_write(load, write, &keys[i].index)};
+    }
+    const unsigned consumed = submit_writes(writer, writes, count, now_ns);
+    load->attempted += consumed;
+    return consumed > 0;
+}
+
+static void write_from_worker(struct writer *writer)
+{
+    const struct load *load = &writer->load;
+    for (uint64_t now_ns; !is_finished(load, now_ns = bench_now_ns());) {
+        uint64_t wake_ns = 0;
+        if (!write_burst(writer, now_ns))
+            wake_ns = load->request.rate == 0 ? load->end_ns : scheduled_ns(load, load->attempted);
+        bench_replica_poll(writer->replica, wake_ns, handle_changes, writer);
+    }
+}
+
+static void count_rejection(void *context, const struct sl_write *write, int error)
+{
+    struct load *load = context;
+    (void)write;
+    (void)error;
+    load->rejected++;
+}
+
+static void *run_producer(void *context)
+{
+    struct writer *writer = context;
+    bench_replica_pin(writer->replica, BENCH_THREAD_PRODUCER);
+    struct bench_busy_meter meter = bench_busy_meter_start(
+        bench_replica_shares_cpu(writer->replica, BENCH_THREAD_PRODUCER, true));
+    while (!is_finished(&writer->load, meter.now_ns)) {
+        const bool has_written = write_burst(writer, meter.now_ns);
+        if (!has_written)
+            sl_write_queue_poll(writer->queue);
+        bench_busy_meter_record(&meter, has_written);
+    }
+    while (!sl_write_queue_poll(writer->queue))
+        bench_busy_meter_record(&meter, false);
+    writer->load.producer_idle_ns = bench_busy_meter_idle_ns(&meter);
+    __atomic_store_n(&writer->producer_is_done, true, __ATOMIC_RELAXED);
+    return NULL;
+}
+
+static void write_from_producer(struct writer *writer)
+{
+    pthread_t thread;
+    int rc = 0;
+    writer->producer_is_done = false;
+    if (writer->replica->dpdk == NULL)
+        errx(1, "the reader has --write-queue, which requires a poll-mode --port on the writer");
+    if (writer->queue == NULL)
+        rc = sl_write_queue_create(writer->replica->dpdk, 0, count_rejection, &writer->load,
+                                   &writer->queue);
+    if (rc == 0)
+        rc = -pthread_create(&thread, NULL, run_producer, writer);
+    if (rc != 0)
+        errx(1, "cannot start the thread with the write queue: %s", strerror(-rc));
+    sched_yield(); /* the new thread starts on this CPU */
+    while (!__atomic_load_n(&writer->producer_is_done, __ATOMIC_RELAXED))
+        bench_replica_poll(writer->replica, UINT64_MAX, handle_changes, writer);
+    pthread_join(thread, NULL);
+}
+
+static void plan_load(struct load *load, const struct bench_request *request)
+{
+    load->first_serial = last_serial(load);
+    load->churned += load->request.type == BENCH_REQUEST_CHURN ? load->attempted : 0;
+    load->attempted = load->rejected = load->producer_idle_ns = 0;
+    load->request = *request;
+    load->start_ns = bench_now_ns();
+    load->end_ns = load->start_ns + request->trial_ms * (SL_SECOND_NS / 1000);
+    load->planned = request->type == BENCH_REQUEST_FILL ? load->keys : UINT64_MAX;
+    if (request->rate != 0) {
+        load->planned = ((uint64_t)request->rate * request->trial_ms + 999) / 1000;
+        load->end_ns += OVERTIME_NS;
+    }
+}
+
+static struct bench_reply serve_request(struct writer *writer)
+{
+    struct load *load = &writer->load;
+    struct bench_reply reply = {.number = writer->request.number, .keys = load->keys};
+    if (writer->request.type == BENCH_REQUEST_USAGE) {
+        reply.usage = bench_replica_usage_since(writer->replica, writer->usage_start);
+        reply.usage.cpu_ns -= load->producer_idle_ns;
+    } else if (writer->request.type != BENCH_REQUEST_TIME) {
+        const bool uses_queue = writer->request.uses_queue;
+        writer->usage_start = bench_replica_usage_start(writer->replica, uses_queue);
+        plan_load(load, &writer->request);
+        (uses_queue ? write_from_producer : write_from_worker)(writer);
+    }
+    reply.accepted = load->attempted - load->rejected;
+    reply.rejected = load->rejected;
+    reply.now_ns = bench_now_ns();
+    return reply;
+}
+
+/* Publish `reply`, and wait for the next request. */
+static void await_request(struct writer *writer, const struct bench_reply *reply)
+{
+    const uint64_t end_ns = bench_now_ns() + BENCH_PEER_TIMEOUT_S * SL_SECOND_NS;
+    for (bool is_sent = false; writer->request.number == reply->number;) {
+        if (bench_now_ns() >= end_ns)
+            errx(1, "no request from the reader for %d s; check the link, --peer, and --key-file",
+                 BENCH_PEER_TIMEOUT_S);
+        is_sent = is_sent ||
+                  bench_replica_publish(writer->replica, BENCH_REPLY_KEY, reply, sizeof(*reply));
+        bench_replica_poll(writer->replica, end_ns, handle_changes, writer);
+    }
+}
+
+void bench_writer_run(struct bench_replica *replica)
+{
+    struct writer writer = {.replica = replica, .load.keys = replica->keys};
+    await_request(&writer, &(struct bench_reply){0});
+    while (writer.request.type != BENCH_REQUEST_EXIT) {
+        const struct bench_reply reply = serve_request(&writer);
+        await_request(&writer, &reply);
+    }
+}

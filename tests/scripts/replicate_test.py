@@ -1,0 +1,72 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Smoke tests of `starling-bench replicate` and scripts/bench/replicate. Usage: replicate_test.py BUILD_DIRECTORY"""
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from contextlib import ExitStack
+from pathlib import Path
+
+SCRIPTS = Path(__file__).resolve().parents[2] / "scripts"
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(SCRIPTS))
+from lib.bench_cluster import Namespace  # noqa: E402
+
+BUILD = Path(sys.argv.pop(1)).resolve()
+REPLICATE = [BUILD / "starling-bench", "replicate", "--no-huge", "--json", "--keys=1000", "--trial-time=100ms", "--repetitions=1"]
+requires_root = unittest.skipUnless(os.geteuid() == 0, "namespaces require root")
+
+
+class Replicate(unittest.TestCase):
+    def measure(self, *flags, prefix=()):
+        started_ns = time.monotonic_ns()
+        loads = json.loads(subprocess.check_output([*prefix, *REPLICATE, *flags]))["loads"]
+        elapsed_ns = time.monotonic_ns() - started_ns
+        for load in loads:
+            self.assertTrue(0 < load["delivered"] <= load["accepted"], load)
+            self.assertGreater(load["wire_bytes"], 32)
+            for ns in (load["writer_cpu_ns"], load["reader_cpu_ns"], load["latency_ns"]["max"]):
+                self.assertTrue(0 < ns < elapsed_ns, load)
+        return loads
+
+    def test_percentage_is_relative_to_the_delivered_peak(self):
+        peak, half = self.measure("--port=udp", "--loads=peak,50%")
+        self.assertAlmostEqual(half["rate"] / peak["delivered_per_s"], 0.5, delta=0.01)
+
+    def test_each_queued_creation_and_deletion_counts_once_over_memif(self):
+        load, = self.measure("--churn", "--write-queue", "--loads=500")
+        self.assertEqual((load["delivered"], load["rejected"]), (load["accepted"], 0))
+
+    @requires_root
+    def test_latency_excludes_the_offset_of_the_writers_clock(self):
+        if not Path("/proc/self/ns/time").exists():
+            self.skipTest("the kernel has no time namespaces")
+        hosts = Namespace(self.enterContext(ExitStack()))
+        hosts.run(BUILD / "starling", "keygen", hosts.directory / "keys")
+        flags = ["--port=udp", f"--key-file={hosts.directory}/keys"]
+        hosts.spawn([*hosts.enter, "unshare", "--time", "--monotonic=86400", "--kill-child", *REPLICATE, *flags,
+                     "--role=writer", "--address=127.0.0.2", "--peer=127.0.0.1"])
+        load, = self.measure(*flags, "--role=reader", "--address=127.0.0.1", "--loads=peak", prefix=hosts.enter)
+        self.assertGreater(load["clock_error_ns"], 0)
+
+    def test_invalid_options_are_usage_errors(self):
+        for flags in ("--loads=50%", "--loads=peak,", "--port=ring", "--port=udp --write-queue", "--role=reader --port=udp"):
+            self.assertEqual(subprocess.run([*REPLICATE, *flags.split()], capture_output=True, check=False).returncode, 2, flags)
+
+    @requires_root
+    @unittest.skipUnless(shutil.which("redis-server"), "Redis is missing; scripts/install-deps --optional installs it")
+    def test_comparison_with_redis_is_rendered_for_the_performance_page(self):
+        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        subprocess.run([SCRIPTS / "bench/replicate", f"--build={BUILD}", f"--json={directory}/replicate.json", "--trials=1",
+                        "--trial-time=100ms", "--loads=peak", "--cases", "udp", "redis"], check=True)
+        subprocess.run([SCRIPTS / "bench/performance-page", f"--results={directory}", "--steps=render"], check=True)
+        self.assertRegex((directory / "tables.md").read_text(), r"UDP over Redis \| \d")
+
+
+if __name__ == "__main__":
+    unittest.main()
