@@ -46,7 +46,6 @@ struct sl_pull {
     uint8_t strikes;       /* consecutive incomplete replies from this source */
     uint8_t frames, received_frames;
     uint8_t requests; /* sent to this source */
-    bool uses_small_frames;
     struct sl_window window;
     uint64_t sent_ns;
     uint64_t requested_after;

@@ -89,7 +89,7 @@ void sl_pull_start(struct sl_engine *e, struct sl_log *log, uint32_t source_slot
     struct sl_pull *pull = &log->pull;
     if (pull->state == SL_PULL_IDLE) {
         pull->failures = 0;
-        pull->uses_small_frames = false;
+
     } else if (pull->state != SL_PULL_WAITING || needs_writer(e, log) ||
                pull->timer.deadline_ns <= e->now_ns + delay_ns) {
         return;
@@ -188,8 +188,12 @@ void sl_pull_handle_timer(struct sl_engine *e, struct sl_log *log)
     }
     if (e->logs->good_source_slot == pull->source_slot)
         e->logs->good_source_slot = SL_SLOT_NONE;
-    /* The path may be dropping large frames. */
-    pull->uses_small_frames |= pull->failures > 0;
+    /*
+     * The path may be dropping large frames, or the source may be over its budget. Let a test
+     * decide, because a request for small frames skips the large entries.
+     */
+    if (pull->failures > 0)
+        sl_pmtu_request_test(e, sl_pmtu_zone_index(e, pull->source_slot));
     finish_request(e, log, false);
 }
 
@@ -279,7 +283,7 @@ static void send_request(struct sl_engine *e, struct sl_log_tx *tx, struct sl_lo
         .run = log->head.run,
         .version = log->position,
         .frames = (uint8_t)SL_MIN(pull->window.frames, max_frames),
-        .frame_bytes = (uint16_t)(pull->uses_small_frames ? SL_FRAME_BYTES_MIN : pmtu_bytes),
+        .frame_bytes = (uint16_t)pmtu_bytes,
     };
     uint8_t *out = sl_log_tx_reserve(e, tx, SL_POSITION_BYTES);
     if (out != NULL)
@@ -334,9 +338,13 @@ static bool may_serve(struct sl_engine *e, const struct sl_log_tx *tx)
 {
     if (sl_log_has_own_limit(e))
         return sl_cpu_has_credit(served_account(e, tx), e->now_ns);
-    /* The replies to this node's own pulls will count too. */
+    /*
+     * The replies to this node's own pulls will count too. Also leave something for gossip, or one
+     * long log would delay the updates of all other members.
+     */
     const uint32_t expected_bytes = e->logs->pulled_frames * e->config.frame_bytes;
-    const bool has_budget = sl_budget_kv_reply_bytes(e) > expected_bytes;
+    const bool has_budget =
+        sl_budget_kv_reply_bytes(e) > expected_bytes && sl_budget_kv_bytes(e) > SL_FRAME_BYTES_MIN;
     e->logs->items->pace.was_throttled |= !has_budget;
     return has_budget;
 }
