@@ -11,6 +11,7 @@
 #include "lib/gossip/log/catchup.h"
 #include "lib/gossip/node/core.h"
 #include "lib/gossip/sync/sync_state.h"
+#include "lib/starling/owner.h"
 
 /* ---- seeds in two planes ---- */
 
@@ -493,6 +494,19 @@ static void schedule_retry(struct sl_engine *e, uint64_t wait_ns)
     sl_timer_set(&e->timers, &e->join_timer, next_ns);
 }
 
+/*
+ * A group that needs no quorum can have two owners until its candidates know each other, so a node
+ * with such a group hardly backs off (scenario owner_joins_after_partition).
+ */
+static uint64_t max_retry_ns(const struct sl_config *config)
+{
+    for (uint32_t i = 0; config->ownership != NULL && i < config->ownership->group_count; i++) {
+        if (config->ownership->groups[i].quorum == SL_QUORUM_OPTIONAL)
+            return 2 * config->join_retry_min_ns;
+    }
+    return config->join_retry_max_ns;
+}
+
 void sl_join_handle_timer(struct sl_engine *e)
 {
     struct sl_join *join = &e->sync->join;
@@ -521,8 +535,8 @@ void sl_join_handle_timer(struct sl_engine *e)
         join->swept_ns = e->now_ns + e->config.probe_helper_wait_ns;
     schedule_retry(e, join->wait_ns);
     join->wait_ns *= 2;
-    if (join->wait_ns > e->config.join_retry_max_ns)
-        join->wait_ns = e->config.join_retry_max_ns;
+    if (join->wait_ns > max_retry_ns(&e->config))
+        join->wait_ns = max_retry_ns(&e->config);
 }
 
 bool sl_join_select_peer(struct sl_engine *e, struct sl_sync *sync)
