@@ -608,10 +608,10 @@ TEST_F(VipFailover, VipMovesIfGroupOrNodeWideHealthCheckFails)
 TEST_F(VipFailover, ImpairingCheckMovesVipOnlyToHealthyCandidate)
 {
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n[check a]\non_failure = impair\nfall = "
-                                         "1\ncommand = test ! -e @.weak\n"));
-    net().bash("touch \"$RUN/n1.weak\"");
+                                         "1\ncommand = test ! -e @.sick\n"));
+    net().bash("touch \"$RUN/n1.sick\"");
     EXPECT_TRUE(serves(2));
-    net().bash("touch \"$RUN/n2.weak\"");
+    net().bash("touch \"$RUN/n2.sick\"");
     EXPECT_TRUE(cluster[1]->await_output({"info"}, "less preferred"));
     EXPECT_TRUE(await("a candidate serves", [&] { return responding_host(V4) != 0; }));
 }
