@@ -515,7 +515,7 @@ static bool must_yield_group(const struct sl_lease *lease, const struct sl_group
  * Release the group and wait a random time, which prevents repeated split votes. Groups that fail
  * after the same ASK wait equally long, or each would send its own ASKs from then on.
  */
-static void release_and_back_off(struct sl_engine *e, struct sl_group *group)
+static void release_and_back_off(struct sl_engine *e, struct sl_group *group, uint64_t extra_ns)
 {
     struct sl_lease *lease = e->lease;
     /* This node has lost a conflict, but clients may still have its MAC address. */
@@ -524,7 +524,7 @@ static void release_and_back_off(struct sl_engine *e, struct sl_group *group)
     sl_group_release(e, group, SL_OWNER_STANDBY);
     const uint64_t random =
         sl_hash(&(struct sl_hash_key){lease->instance_id, lease->number}, "", 0);
-    group->due_ns = lease->now_ns + lease->step_ns + random % (2 * lease->step_ns);
+    group->due_ns = lease->now_ns + extra_ns + lease->step_ns + random % (2 * lease->step_ns);
 }
 
 static void run_acquiring(struct sl_engine *e, struct sl_group *group, const struct sl_votes *votes,
@@ -532,6 +532,10 @@ static void run_acquiring(struct sl_engine *e, struct sl_group *group, const str
 {
     struct sl_lease *lease = e->lease;
     const uint64_t until_ns = renewed_expiry_ns(lease);
+    /* A contender can withhold its consent for a whole lease, and each attempt is a burst of ASKs.
+     */
+    const uint64_t consent_wait_ns =
+        SL_MIN(lease->now_ns - group->report.since_ns, lease->duration_ns / 4) / 8;
     /* Allow two RTTs for the other candidates to reply. */
     group->due_ns = SL_MAX(group->due_ns, group->wanted_ns + 2 * contention->round_trip_ns);
     if (contention->may_begin && votes->own_ns > lease->now_ns)
@@ -542,7 +546,7 @@ static void run_acquiring(struct sl_engine *e, struct sl_group *group, const str
              may_serve_without_majority(lease, group, votes))
         sl_group_open_fence(e, group, until_ns, SL_OWNER_UNOPPOSED);
     else
-        release_and_back_off(e, group);
+        release_and_back_off(e, group, contention->may_begin ? 0 : consent_wait_ns);
 }
 
 static void run_owner(struct sl_engine *e, struct sl_group *group, const struct sl_votes *votes,
@@ -553,7 +557,7 @@ static void run_owner(struct sl_engine *e, struct sl_group *group, const struct 
     const bool is_unelected = is_optional && votes->own_ns <= lease->now_ns;
     if (contention->must_stop ||
         (is_unelected && must_yield_group(lease, group, votes, contention))) {
-        release_and_back_off(e, group);
+        release_and_back_off(e, group, 0);
         return;
     }
     sl_group_open_fence(e, group, is_optional ? renewed_expiry_ns(lease) : votes->own_ns,
