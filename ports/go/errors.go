@@ -58,6 +58,7 @@ var causes = map[syscall.Errno]struct {
 	syscall.ENOENT:          {kind: ErrNoValue},
 	syscall.EMSGSIZE:        {ErrTooLarge, "the name and payload together do not fit in one packet"},
 	syscall.EDQUOT:          {ErrQuota, "this node has too many values or recent events; see Config.Settings"},
+	syscall.EMFILE:          {ErrQuota, "this node already has 16 subscriptions; close one"},
 	syscall.ENOSPC:          {ErrQuota, "the cluster has too many values or recent events; see Config.Settings"},
 }
 
@@ -100,7 +101,10 @@ func (n *Node) call(op string, function func(message *C.char) C.int) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	var message errbuf
-	result := function(&message[0])
+	return callError(op, function(&message[0]), &message)
+}
+
+func callError(op string, result C.int, message *errbuf) error {
 	if result >= 0 {
 		return nil
 	}

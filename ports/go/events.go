@@ -20,6 +20,9 @@ const (
 	MaxEventSize = C.SL_USER_EVENT_BYTES_MAX
 
 	queueSize = 4096
+	// eventSlots holds queueSize value events, queueSize other events, and an EventLost before and
+	// after each of the latter. The last slot reports an overflow.
+	eventSlots = 3*queueSize + 2
 )
 
 // EventType is an event's name, as starling-alarms(7) lists it. Ignore types that you do not know.
@@ -62,7 +65,9 @@ type Message struct {
 }
 
 // Events returns the event channel, which is closed with the node. A slow or absent reader never
-// blocks the node: once 4,096 events are queued, a single [EventLost] replaces further ones.
+// blocks the node: [EventLost] replaces the events that do not fit. An [EventValue] fits only while fewer
+// than 4,096 events are queued, which always leaves space for 4,096 of the other types. To follow values
+// that change often, use [Node.Subscribe].
 func (n *Node) Events() <-chan Event { return n.events }
 
 // Messages returns the channel of incoming messages, which is closed with the node. While 4,096 are
@@ -104,9 +109,24 @@ func (n *Node) queueEvent(event Event) {
 	if n.overflowing && len(n.events) > cap(n.events)/2 {
 		return
 	}
-	n.overflowing = len(n.events) == cap(n.events)-1
+	queued := len(n.events)
+	if event.Type == EventValue && queued >= queueSize {
+		event = Event{Type: EventLost, Time: event.Time}
+	}
+	if event.Type == EventLost && n.lostDepth > 0 && n.lostDepth <= queued {
+		return // the unread EventLost covers this loss too
+	}
+	n.overflowing = queued == cap(n.events)-1
 	if n.overflowing {
 		event = Event{Type: EventLost, Time: event.Time}
+	}
+	switch {
+	case event.Type == EventLost:
+		n.lostDepth = 1
+	case event.Type == EventValue && n.lostDepth > 0:
+		n.lostDepth++
+	default: // a later loss can make this event outdated, so it needs its own EventLost
+		n.lostDepth = 0
 	}
 	n.events <- event
 }

@@ -37,6 +37,9 @@ type Node struct {
 	messages        chan Message
 	droppedMessages atomic.Uint64
 	overflowing     bool // the newest queued event is EventLost; used only by queueEvent
+	// lostDepth counts the newest EventLost and the value events after it, or is 0 if another type has
+	// followed. Only queueEvent uses it.
+	lostDepth int
 
 	leaveOnce  sync.Once
 	eventsDone chan struct{} // closed after the last event
@@ -48,6 +51,8 @@ type Node struct {
 	node     *C.struct_sl_node  // nil once closed
 	lastSelf Member             // the local member at the time of closing
 	names    map[C.uint64_t]string
+
+	subscriptions map[*Subscription]bool // nil once the node is closing
 }
 
 // Start creates a node, which joins through config.Seeds in the background.
@@ -68,13 +73,15 @@ func Start(config Config) (*Node, error) {
 	n := &Node{
 		name:       config.Name,
 		hasKeyFile: config.KeyFile != "",
-		events:     make(chan Event, queueSize),
+		events:     make(chan Event, eventSlots),
 		messages:   make(chan Message, queueSize),
 		eventsDone: make(chan struct{}),
 		closed:     make(chan struct{}),
 		agent:      agent,
 		node:       C.sl_agent_node(agent),
 		names:      map[C.uint64_t]string{},
+
+		subscriptions: map[*Subscription]bool{},
 	}
 	go n.readEvents(config.Log)
 	return n, nil
@@ -177,7 +184,7 @@ func (n *Node) Resume() error {
 
 // Leave announces that the node is leaving and delivers its latest values and events, which typically
 // takes a few hundred milliseconds, and at most about 4 seconds. It then closes the node and its
-// pools. It is safe to call more than once.
+// pools and subscriptions. It is safe to call more than once.
 //
 // If ctx is done first, Leave closes the node immediately and returns an error that wraps ctx.Err().
 // The other members may then declare the node dead. Otherwise, Leave returns nil or [ErrUndelivered],
@@ -224,6 +231,7 @@ func (n *Node) shutDown() {
 	defer close(n.closed)
 	C.sl_agent_stop(n.agent, -1)
 	<-n.eventsDone
+	n.closeSubscriptions()
 	n.leaveErr = deliveryError(n.Counters())
 	self := n.LocalMember()
 	self.Status, self.Up = StatusLeft, false

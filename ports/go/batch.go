@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: BSD-3-Clause
+
+package starling
+
+// #include <errno.h>
+// #include <stdlib.h>
+// #include <starling/agent.h>
+import "C"
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"sync"
+	"time"
+	"unsafe"
+)
+
+const (
+	// burstSize is the number of writes or changes per library call. A call holds the agent's lock,
+	// so an unbounded one would delay probes.
+	burstSize = 1024
+	// waitMillis bounds each wait for changes, because a context cannot interrupt a C call.
+	waitMillis = 50
+)
+
+// Write is an element of [Node.WriteBatch].
+type Write struct {
+	Name   string
+	Value  []byte
+	TTL    time.Duration // if zero, the value does not expire
+	Delete bool          // delete the value if it exists; leave Value and TTL zero
+}
+
+func (w *Write) op() string { return "write " + strconv.Quote(w.Name) }
+
+func (w *Write) validate() error {
+	switch {
+	case len(w.Name) > C.SL_VALUE_NAME_BYTES_MAX:
+		return newError(w.op(), ErrInvalid, "the name must be 1 to %d bytes", C.SL_VALUE_NAME_BYTES_MAX)
+	case len(w.Value) > MaxValueSize:
+		return checkSize(w.op(), w.Value, MaxValueSize)
+	case w.TTL < 0 || w.TTL > MaxTTL:
+		return newError(w.op(), ErrInvalid, "TTL %v must be between 0 and %v", w.TTL, MaxTTL)
+	}
+	return nil
+}
+
+// WriteBatch applies writes in order, passing 1,024 per library call. It returns the number that it
+// applied. If that is less than len(writes), the error is that of the next write, as from [Node.Set].
+//
+// A batch is not a transaction: readers can see a part of it.
+func (n *Node) WriteBatch(writes []Write) (int, error) {
+	for done := 0; done < len(writes); {
+		count, err := n.writeBurst(writes[done:])
+		if err != nil {
+			return done, err
+		}
+		done += count
+	}
+	return len(writes), nil
+}
+
+// writeBurst applies some of the leading writes, or returns the error of the first.
+func (n *Node) writeBurst(writes []Write) (int, error) {
+	count, size := 0, 1 // the extra byte gives an empty last value an address
+	for ; count < len(writes) && count < burstSize && writes[count].validate() == nil; count++ {
+		size += len(writes[count].Name) + len(writes[count].Value)
+	}
+	if count == 0 {
+		return 0, writes[0].validate()
+	}
+	block := C.malloc(C.size_t(size)) // cgo forbids Go pointers in the array
+	defer C.free(block)
+	free, burst := unsafe.Slice((*byte)(block), size), make([]C.struct_sl_write, count)
+	for i, w := range writes[:count] {
+		burst[i] = C.struct_sl_write{
+			_type:       C.SL_WRITE_SET,
+			name:        unsafe.Pointer(&free[0]),
+			name_bytes:  C.uint32_t(len(w.Name)),
+			value:       unsafe.Pointer(&free[len(w.Name)]),
+			value_bytes: C.uint32_t(len(w.Value)),
+			ttl_ns:      C.uint64_t(w.TTL),
+		}
+		if w.Delete {
+			burst[i]._type = C.SL_WRITE_DELETE
+		}
+		free = free[copy(free, w.Name):]
+		free = free[copy(free, w.Value):]
+	}
+	var applied C.int
+	err := n.call(writes[0].op(), func(*C.char) C.int {
+		applied = C.sl_node_write_burst(n.node, 0, &burst[0], C.uint(count))
+		return applied
+	})
+	return int(applied), err
+}
+
+// ChangeType says what a [Change] reports. Ignore types that you do not know.
+type ChangeType string
+
+// The types of changes.
+const (
+	ChangeSet    ChangeType = "set"    // the value is now Value
+	ChangeDelete ChangeType = "delete" // its writer deleted the value, or it expired
+	// ChangeDrop means that this node dropped the value for another reason: its writer restarted or was
+	// reaped, or a repair found it missing. After a restart, Node.Adopt can still recover it.
+	ChangeDrop ChangeType = "drop"
+	// ChangeSnapshotBegin means that all values follow, mixed with new changes, because the subscription
+	// is new or has overflowed. Mark your copies as stale. Another overflow repeats it before the end.
+	ChangeSnapshotBegin ChangeType = "snapshot-begin"
+	// ChangeSnapshotEnd follows the last value of a snapshot. Delete the copies that are still stale.
+	ChangeSnapshotEnd ChangeType = "snapshot-end"
+)
+
+var changeTypes = [...]ChangeType{
+	C.SL_CHANGE_SET:            ChangeSet,
+	C.SL_CHANGE_SET_NUMBER:     ChangeSet,
+	C.SL_CHANGE_DELETE:         ChangeDelete,
+	C.SL_CHANGE_DROP:           ChangeDrop,
+	C.SL_CHANGE_SNAPSHOT_BEGIN: ChangeSnapshotBegin,
+	C.SL_CHANGE_SNAPSHOT_END:   ChangeSnapshotEnd,
+}
+
+// Change is a change to a member's value. Fields that do not apply to its type are zero.
+type Change struct {
+	Type   ChangeType
+	Member string // the value's writer, which can be this node
+	Name   string
+	Value  []byte        // a numeric value is in decimal, as from Node.Get
+	TTL    time.Duration // what remained when the change was queued, or zero if the value does not expire
+}
+
+// SubscriptionConfig configures [Node.Subscribe]. The zero value selects all values.
+type SubscriptionConfig struct {
+	Prefix string // report only the names that start with these bytes
+	// QueueBytes is the size of the queue, up to 1 GiB. The default is 2 MiB. A change takes about 64
+	// bytes plus its name and value.
+	QueueBytes int
+}
+
+// Subscription follows the values of all members. It has its own queue, so a slow reader delays nobody
+// and costs no event; after an overflow, it gets a new snapshot.
+//
+// It never reports an older value after a newer one, but can skip values that have been overwritten,
+// repeat a value, and report the deletion of one that it has skipped.
+type Subscription struct {
+	node *Node
+
+	mu     sync.Mutex                // guards the fields below; lock it before node.mu
+	handle *C.struct_sl_subscription // nil once closed; until then, the node keeps its agent
+	burst  []C.struct_sl_change
+	names  map[C.uint64_t]string // never evicted, because a ChangeDrop can follow its writer's removal
+}
+
+// Subscribe creates a subscription, which starts with a snapshot of the current values and lasts until
+// it or the node is closed. It returns [ErrQuota] if the node already has 16.
+func (n *Node) Subscribe(config SubscriptionConfig) (*Subscription, error) {
+	const op = "subscribe"
+	if len(config.Prefix) > C.SL_VALUE_NAME_BYTES_MAX || config.QueueBytes < 0 || config.QueueBytes > 1<<30 {
+		return nil, newError(op, ErrInvalid, "invalid %+v: expected a Prefix of up to %d bytes, and QueueBytes up to 1 GiB",
+			config, C.SL_VALUE_NAME_BYTES_MAX)
+	}
+	s := &Subscription{node: n, burst: make([]C.struct_sl_change, burstSize), names: map[C.uint64_t]string{}}
+	err := n.call(op, func(*C.char) C.int {
+		if n.subscriptions == nil {
+			return -C.ESHUTDOWN
+		}
+		var handle *C.struct_sl_subscription
+		result := C.sl_subscription_create(n.node, cBytes([]byte(config.Prefix)), C.size_t(len(config.Prefix)),
+			C.size_t(config.QueueBytes), &handle)
+		if result == 0 {
+			s.handle, n.subscriptions[s] = handle, true
+		}
+		return result
+	})
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// Next waits for changes and returns 1 to 1,024 of them, which the caller can keep. It returns
+// [ErrClosed] once the subscription or the node is closed, and notices within 50 ms that ctx is done.
+func (s *Subscription) Next(ctx context.Context) ([]Change, error) {
+	const op = "read changes"
+	for ctx.Err() == nil {
+		changes, err := s.read(op)
+		if len(changes) > 0 || (err != nil && !errors.Is(err, ErrBusy)) {
+			return changes, err
+		}
+	}
+	return nil, fmt.Errorf("starling: %s: %w", op, ctx.Err())
+}
+
+func (s *Subscription) read(op string) ([]Change, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.handle == nil {
+		return nil, newError(op, ErrClosed, "the subscription or its node is closed")
+	}
+	result := C.sl_agent_wait_changes(s.node.agent, s.handle, waitMillis)
+	if result == 0 {
+		result = C.sl_subscription_read_burst(s.handle, &s.burst[0], burstSize)
+	}
+	if result < 0 {
+		return nil, callError(op, result, &errbuf{})
+	}
+	changes := make([]Change, 0, result)
+	for i := range s.burst[:result] {
+		c := &s.burst[i]
+		// A writer without a name was reaped, with its values, before any of them was reported.
+		if member, ok := s.memberName(c.member_id); ok && int(c._type) < len(changeTypes) {
+			changes = append(changes, goChange(c, member))
+		}
+	}
+	return changes, nil
+}
+
+func goChange(c *C.struct_sl_change, member string) Change {
+	change := Change{
+		Type:   changeTypes[c._type],
+		Member: member,
+		Name:   C.GoStringN((*C.char)(c.name), C.int(c.name_bytes)),
+		TTL:    time.Duration(c.ttl_ns),
+	}
+	switch c._type {
+	case C.SL_CHANGE_SET:
+		change.Value = C.GoBytes(c.value, C.int(c.value_bytes))
+	case C.SL_CHANGE_SET_NUMBER:
+		change.Value = strconv.AppendInt(nil, int64(c.number), 10)
+	}
+	return change
+}
+
+func (s *Subscription) memberName(id C.uint64_t) (string, bool) {
+	if name, ok := s.names[id]; ok || id == 0 {
+		return name, true
+	}
+	s.node.mu.Lock()
+	defer s.node.mu.Unlock()
+	name, ok := s.node.cachedName(id)
+	if ok {
+		s.names[id] = name
+	}
+	return name, ok
+}
+
+// Close frees the subscription, and ends a waiting [Subscription.Next]. It is safe to call more than once.
+func (s *Subscription) Close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.burst = nil // it points into the queue
+	C.sl_subscription_destroy(s.handle)
+	s.handle = nil
+	s.node.mu.Lock()
+	defer s.node.mu.Unlock()
+	delete(s.node.subscriptions, s)
+}
+
+// closeSubscriptions returns once no subscription can use the agent.
+func (n *Node) closeSubscriptions() {
+	n.mu.Lock()
+	open := n.subscriptions
+	n.subscriptions = nil
+	n.mu.Unlock()
+	for s := range open {
+		s.Close()
+	}
+}

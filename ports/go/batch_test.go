@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: BSD-3-Clause
+
+package starling
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+func numberedWrites(count int) []Write {
+	writes := make([]Write, count)
+	for i := range writes {
+		writes[i] = Write{Name: fmt.Sprint("f\x00", i), Value: []byte(fmt.Sprint(i))}
+	}
+	return writes
+}
+
+func write(t *testing.T, n *Node, writes ...Write) {
+	t.Helper()
+	count, err := n.WriteBatch(writes)
+	wantErr(t, err, nil)
+	wantEqual(t, count, len(writes))
+}
+
+func subscribe(t *testing.T, n *Node, config SubscriptionConfig) *Subscription {
+	t.Helper()
+	s, err := n.Subscribe(config)
+	wantErr(t, err, nil)
+	return s
+}
+
+func next(t *testing.T, s *Subscription) []Change {
+	t.Helper()
+	changes, err := s.Next(ctx)
+	wantErr(t, err, nil)
+	return changes
+}
+
+func readSnapshot(t *testing.T, s *Subscription) (values map[string]string) {
+	t.Helper()
+	for {
+		for _, change := range next(t, s) {
+			switch {
+			case change.Type == ChangeSnapshotBegin:
+				values = map[string]string{}
+			case change.Type == ChangeSnapshotEnd:
+				return values
+			case change.Type == ChangeSet && values != nil:
+				values[change.Name] = string(change.Value)
+			}
+		}
+	}
+}
+
+func TestBatchReachesRemoteSubscriberWithValues(t *testing.T) {
+	t.Parallel()
+	a := start(t, Config{Name: "a"})
+	b := start(t, Config{Name: "b"}, a)
+	s := subscribe(t, a, SubscriptionConfig{Prefix: "f\x00"})
+	readSnapshot(t, s)
+	writes := numberedWrites(2*burstSize + 1)
+	write(t, b, Write{Name: "filtered"})
+	write(t, b, writes...)
+	got := map[string]Change{}
+	for len(got) < len(writes) {
+		for _, change := range next(t, s) {
+			got[change.Name] = change
+		}
+	}
+	for _, w := range writes {
+		wantEqual(t, got[w.Name], Change{Type: ChangeSet, Member: "b", Name: w.Name, Value: w.Value})
+	}
+}
+
+func TestSubscriptionReportsTTLAndDeletion(t *testing.T) {
+	t.Parallel()
+	a := start(t, Config{Name: "a"})
+	s := subscribe(t, a, SubscriptionConfig{})
+	readSnapshot(t, s)
+	write(t, a, Write{Name: "x", TTL: time.Hour}, Write{Name: "y"})
+	changes := next(t, s)
+	wantEqual(t, len(changes), 2)
+	wantEqual(t, changes[0].TTL.Round(time.Hour), time.Hour)
+	write(t, a, Write{Name: "absent", Delete: true}, Write{Name: "x", Delete: true})
+	wantEqual(t, next(t, s), []Change{{Type: ChangeDelete, Member: "a", Name: "x"}})
+}
+
+func TestBatchStopsAtFirstFailingWrite(t *testing.T) {
+	t.Parallel()
+	a := start(t, Config{Name: "a"})
+	write(t, a)
+	for bad, want := range map[*Write]error{
+		{}:                              ErrInvalid,
+		{Name: "starling/x"}:            ErrInvalid,
+		{Name: strings.Repeat("x", 64)}: ErrInvalid,
+		{Name: "x", TTL: -1}:            ErrInvalid,
+		{Name: "x", Value: make([]byte, MaxValueSize+1)}: ErrTooLarge,
+	} {
+		count, err := a.WriteBatch([]Write{{Name: "before"}, *bad, {Name: "after"}})
+		wantErr(t, err, want)
+		wantEqual(t, strings.Contains(err.Error(), bad.op()), true)
+		wantEqual(t, count, 1)
+		wantEqual(t, a.ValueNames("a"), []string{"before"})
+	}
+}
+
+func TestOverflowedSubscriptionGetsNewSnapshot(t *testing.T) {
+	t.Parallel()
+	a := start(t, Config{Name: "a"})
+	write(t, a, Write{Name: "old", Value: []byte("1")})
+	s := subscribe(t, a, SubscriptionConfig{QueueBytes: 1})
+	wantEqual(t, readSnapshot(t, s), map[string]string{"old": "1"})
+	writes, want := numberedWrites(5000), map[string]string{}
+	for _, w := range writes {
+		want[w.Name] = string(w.Value)
+	}
+	write(t, a, append(writes, Write{Name: "old", Delete: true})...)
+	wantEqual(t, readSnapshot(t, s), want)
+}
+
+func TestNextEndsWithContextSubscriptionOrNode(t *testing.T) {
+	t.Parallel()
+	a := start(t, Config{Name: "a"})
+	for _, end := range []func(*Subscription){(*Subscription).Close, func(*Subscription) { a.Close() }} {
+		s := subscribe(t, a, SubscriptionConfig{})
+		readSnapshot(t, s)
+		brief, cancel := context.WithTimeout(ctx, time.Millisecond)
+		_, err := s.Next(brief)
+		cancel()
+		wantErr(t, err, context.DeadlineExceeded)
+		go end(s)
+		_, err = s.Next(ctx)
+		wantErr(t, err, ErrClosed)
+		s.Close()
+	}
+	a.Close()
+	_, err := a.Subscribe(SubscriptionConfig{})
+	wantErr(t, err, ErrClosed)
+	_, err = a.WriteBatch(numberedWrites(1))
+	wantErr(t, err, ErrClosed)
+}
+
+func TestSubscribeEnforcesLimits(t *testing.T) {
+	t.Parallel()
+	a := start(t, Config{Name: "a"})
+	_, err := a.Subscribe(SubscriptionConfig{QueueBytes: -1})
+	wantErr(t, err, ErrInvalid)
+	var last *Subscription
+	for i := 0; i < 16; i++ {
+		last = subscribe(t, a, SubscriptionConfig{})
+	}
+	_, err = a.Subscribe(SubscriptionConfig{})
+	wantErr(t, err, ErrQuota)
+	last.Close()
+	subscribe(t, a, SubscriptionConfig{})
+}
