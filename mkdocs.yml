@@ -58,6 +58,7 @@ nav:
           - Health checks: health-checks.md
           - Embedding: embedding.md
           - DPDK l3fwd: l3fwd.md
+          - Session replication: session-replication.md
           - Migrate from memberlist: from-memberlist.md
   - Troubleshooting:
       - Troubleshooting: troubleshooting.md

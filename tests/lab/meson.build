@@ -79,6 +79,12 @@ test('lab-versions', executable('versions-lab-tests', 'versions_test.cc', object
   depends: [starlingd, starlingd_later, starling_cli], protocol: 'gtest', suite: ['lab', 'tools'], timeout: 300,
   is_parallel: false, priority: 1)
 
+# The session replication example, between kernel TCP endpoints.
+balancer = executable('balancer', '../../scripts/examples/embed/balancer.c',
+  dependencies: [dep_libstarling_dpdk, dep_dpdk], build_by_default: false)
+test('balancer', find_program('python3'), args: [files('balancer_test.py'), balancer], suite: ['lab', 'slow'], timeout: 600,
+  is_parallel: false, priority: 1)
+
 # A client in another language.
 test('python-client', find_program('python3'), args: [files('client_test.py'), starlingd, starling_cli], suite: 'lab', timeout: 300,
   is_parallel: false, priority: 1)

@@ -1,0 +1,603 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A stateful DPDK load balancer (full NAT) whose two instances replicate their flow table, so that
+ * TCP connections survive a failover. docs/session-replication.md explains the design.
+ *
+ *     balancer [EAL options] -- [--no-replication] primary|backup IPV4 PEER VIP KEYS BACKEND...
+ *
+ * KEYS is the path of the key file. All addresses are in one /24. The program needs two lcores, and
+ * a port with two queue pairs. */
+#include <arpa/inet.h>
+#include <rte_arp.h>
+#include <rte_eal.h>
+#include <rte_ethdev.h>
+#include <rte_hash.h>
+#include <rte_ip.h>
+#include <rte_tcp.h>
+#include <signal.h>
+#include <starling/dpdk.h>
+#include <starling/members.h>
+#include <starling/owner.h>
+#include <starling/state.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define SERVICE_PORT  80
+#define NAT_PORT_MIN  1024
+#define PORTS         65536
+#define PORT_TRIES    256 /* bounds the work per SYN when the table is nearly full */
+#define BACKENDS_MAX  16
+#define BURST         32
+#define SECOND_NS     1000000000ull
+#define OPEN_TTL_NS   (1800 * SECOND_NS) /* traffic renews a flow after half of its TTL */
+#define CLOSED_TTL_NS (10 * SECOND_NS)   /* covers retransmissions of the last segments */
+#define IDLE_SLEEP_US 500                /* lets the example share its cores */
+#define FLOW_PREFIX   "f/"
+
+/* Worker indexes, which are also their TX queues. */
+enum { ENGINE, FORWARDER, WORKERS };
+enum { CLIENT_FIN = 1, BACKEND_FIN = 2, CLOSED = CLIENT_FIN | BACKEND_FIN };
+
+struct client {
+    rte_be32_t ip;
+    rte_be16_t port;
+} __attribute__((packed));
+
+/* A flow is replicated as this name and value. Both instances must have the same byte order. */
+struct flow_name {
+    char prefix[sizeof(FLOW_PREFIX) - 1];
+    uint16_t nat_port;
+};
+
+struct flow_value {
+    uint64_t version; /* a Lamport timestamp, which orders the two instances' copies */
+    rte_be32_t backend;
+    struct client client;
+    uint8_t fins;
+} __attribute__((packed));
+
+struct flow {
+    struct flow_value value;
+    bool is_in_backlog;
+    uint64_t renew_ns, expiry_ns;
+};
+
+static const char *const NAMES[] = {"primary", "backup"};
+
+/* Constant after startup. */
+static unsigned self, backend_count;
+static rte_be32_t vip, backends[BACKENDS_MAX];
+static bool replicates = true;
+static struct rte_ether_addr own_mac;
+static struct rte_mempool *mbufs;
+static struct sl_dpdk *dpdk;
+static struct sl_node *node;
+
+/* Used only by the forwarder. */
+static struct flow flows[PORTS]; /* indexed by NAT port */
+static struct rte_hash *flows_by_client;
+static struct sl_write_queue *write_queue;
+static uint16_t backlog[PORTS], backlog_head, backlog_tail; /* a ring of flows to publish */
+static uint64_t last_version, now_ns;
+
+static struct sl_subscription *_Atomic subscription; /* from the engine to the forwarder */
+static _Atomic bool has_left;                        /* from the engine to the forwarder */
+static _Atomic bool has_snapshot;                    /* from the forwarder to the engine */
+static _Atomic int write_error;                      /* from the forwarder to the engine */
+static _Atomic bool should_leave;                    /* from the signal handler to the engine */
+
+static uint64_t read_clock(void *context __rte_unused)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_BOOTTIME, &now);
+    return (uint64_t)now.tv_sec * SECOND_NS + (uint64_t)now.tv_nsec;
+}
+
+static struct sl_endpoint make_endpoint(rte_be32_t ip)
+{
+    return sl_endpoint_v4((const uint8_t *)&ip, SL_UDP_PORT);
+}
+
+/* Returns false, and starts ARP, if the MAC address is unknown. */
+static bool resolve(rte_be32_t ip, struct rte_ether_addr *mac)
+{
+    const struct sl_endpoint to = make_endpoint(ip);
+    return sl_dpdk_mac(dpdk, &to, mac->addr_bytes);
+}
+
+static void check(int result, const char *action)
+{
+    if (result < 0)
+        rte_exit(1, "cannot %s: %s\n", action, strerror(-result));
+}
+
+static void sleep_briefly(uint16_t worker)
+{
+    sl_dpdk_pause(dpdk, worker);
+    usleep(IDLE_SLEEP_US);
+    sl_dpdk_resume(dpdk);
+}
+
+/* The flow table. An expired flow stays in it until its port or its client is reused. */
+
+static bool is_live(const struct flow *flow)
+{
+    return flow != NULL && now_ns < flow->expiry_ns;
+}
+
+static struct flow *find_flow(const struct client *client)
+{
+    void *flow;
+    return rte_hash_lookup_data(flows_by_client, client, &flow) >= 0 ? flow : NULL;
+}
+
+static void store_flow(struct flow *flow, const struct flow_value *value)
+{
+    struct flow *replaced = find_flow(&value->client);
+    if (replaced != NULL)
+        replaced->expiry_ns = 0;
+    if (find_flow(&flow->value.client) == flow)
+        rte_hash_del_key(flows_by_client, &flow->value.client);
+    flow->value = *value;
+    flow->renew_ns = 0;
+    rte_hash_add_key_data(flows_by_client, &value->client, flow); /* has space for every port */
+}
+
+/* The primary allocates even ports and the backup odd ones, in case both are active. */
+static struct flow *create_flow(struct client client)
+{
+    static unsigned next_port = NAT_PORT_MIN, next_backend;
+    for (unsigned i = 0; i < PORT_TRIES; i++) {
+        struct flow *flow = &flows[next_port + self];
+        next_port = next_port + 2 < PORTS ? next_port + 2 : NAT_PORT_MIN;
+        if (!is_live(flow)) {
+            const rte_be32_t backend = backends[next_backend++ % backend_count];
+            store_flow(flow, &(struct flow_value){.backend = backend, .client = client});
+            return flow;
+        }
+    }
+    return NULL;
+}
+
+/* Replication. */
+
+static uint64_t full_ttl_ns(const struct flow *flow)
+{
+    return flow->value.fins == CLOSED ? CLOSED_TTL_NS : OPEN_TTL_NS;
+}
+
+static void set_expiry(struct flow *flow, uint64_t ttl_ns)
+{
+    flow->expiry_ns = now_ns + ttl_ns;
+    flow->renew_ns = flow->expiry_ns - RTE_MIN(ttl_ns, full_ttl_ns(flow) / 2);
+}
+
+static void renew_flow(struct flow *flow)
+{
+    flow->value.version = ++last_version;
+    set_expiry(flow, full_ttl_ns(flow));
+    if (replicates && !flow->is_in_backlog) {
+        flow->is_in_backlog = true;
+        backlog[backlog_tail++] = (uint16_t)(flow - flows);
+    }
+}
+
+/* The flows that do not fit in the write queue stay in the backlog. */
+static unsigned publish_flows(void)
+{
+    struct flow_name names[BURST];
+    struct sl_write writes[BURST];
+    unsigned count = 0;
+    for (uint16_t i = backlog_head; i != backlog_tail && count < BURST; i++, count++) {
+        names[count].nat_port = backlog[i];
+        memcpy(names[count].prefix, FLOW_PREFIX, sizeof(names[count].prefix));
+        writes[count] = (struct sl_write){.type = SL_WRITE_SET,
+                                          .name = &names[count],
+                                          .name_bytes = sizeof(struct flow_name),
+                                          .value = &flows[backlog[i]].value,
+                                          .value_bytes = sizeof(struct flow_value),
+                                          .ttl_ns = full_ttl_ns(&flows[backlog[i]])};
+    }
+    if (count == 0)
+        sl_write_queue_poll(write_queue);
+    else
+        count = sl_write_queue_enqueue_burst(write_queue, writes, count);
+    for (unsigned i = 0; i < count; i++)
+        flows[backlog[backlog_head++]].is_in_backlog = false;
+    return count;
+}
+
+static struct flow *flow_by_name(const void *unaligned_name)
+{
+    struct flow_name name;
+    memcpy(&name, unaligned_name, sizeof(name));
+    return &flows[name.nat_port];
+}
+
+static void handle_rejected(void *context __rte_unused, const struct sl_write *write, int error)
+{
+    flow_by_name(write->name)->renew_ns = 0; /* its next packet publishes it again */
+    write_error = error;
+}
+
+static bool supersedes(const struct flow_value *value, const struct flow *flow)
+{
+    return !is_live(flow) || value->version > flow->value.version;
+}
+
+static void merge_flow(const struct sl_change *change)
+{
+    if (change->name_bytes != sizeof(struct flow_name) ||
+        change->value_bytes != sizeof(struct flow_value))
+        return;
+    const struct flow_value *value = change->value;
+    struct flow *flow = flow_by_name(change->name);
+    last_version = RTE_MAX(last_version, value->version);
+    if (supersedes(value, flow) && supersedes(value, find_flow(&value->client))) {
+        store_flow(flow, value);
+        set_expiry(flow, change->ttl_ns);
+        resolve(value->client.ip, &(struct rte_ether_addr){0}); /* ahead of a takeover */
+    }
+}
+
+/* Flows end only by their TTL, so deletions need no handling. In particular, a flow must outlive
+ * the SL_CHANGE_DROP that its writer's restart causes. */
+static unsigned import_flows(void)
+{
+    struct sl_change changes[BURST];
+    const int count = subscription ? sl_subscription_read_burst(subscription, changes, BURST) : 0;
+    for (int i = 0; i < count; i++) {
+        if (changes[i].type == SL_CHANGE_SET)
+            merge_flow(&changes[i]);
+        else if (changes[i].type == SL_CHANGE_SNAPSHOT_END)
+            has_snapshot = true;
+    }
+    return count > 0 ? (unsigned)count : 0;
+}
+
+/* Forwarding. */
+
+/* Returns the segment's flow, or NULL if it has none. */
+static struct flow *track_connection(rte_be32_t source, const struct rte_tcp_hdr *tcp)
+{
+    const bool is_from_client = ntohs(tcp->dst_port) == SERVICE_PORT;
+    const bool opens = is_from_client && tcp->tcp_flags & RTE_TCP_SYN_FLAG;
+    const struct client client = {source, tcp->src_port};
+    struct flow *flow = is_from_client ? find_flow(&client) : &flows[ntohs(tcp->dst_port)];
+    if (!is_live(flow))
+        flow = opens ? create_flow(client) : NULL;
+    if (flow == NULL || (!is_from_client && source != flow->value.backend))
+        return NULL;
+
+    uint8_t fins = opens ? 0 : flow->value.fins;
+    if (tcp->tcp_flags & RTE_TCP_FIN_FLAG)
+        fins |= is_from_client ? CLIENT_FIN : BACKEND_FIN;
+    if (tcp->tcp_flags & RTE_TCP_RST_FLAG)
+        fins = CLOSED;
+    if (fins != flow->value.fins || now_ns >= flow->renew_ns) {
+        flow->value.fins = fins;
+        renew_flow(flow);
+    }
+    return flow;
+}
+
+/* Updates a checksum for a changed field (RFC 1624, equation 3). */
+static uint16_t adjust_checksum(uint16_t checksum, uint32_t from, uint32_t to)
+{
+    uint64_t sum = (uint64_t)(uint16_t)~checksum + ~from + to;
+    while (sum > UINT16_MAX)
+        sum = (sum & UINT16_MAX) + (sum >> 16);
+    return (uint16_t)~sum;
+}
+
+/* Translates client -> VIP:80 to VIP:NAT port -> backend:80, and the reverse. */
+static bool translate(struct rte_ether_hdr *ether, size_t bytes)
+{
+    struct rte_ipv4_hdr *ip = (struct rte_ipv4_hdr *)(ether + 1);
+    struct rte_tcp_hdr *tcp = (struct rte_tcp_hdr *)(ip + 1);
+    if (bytes < sizeof(*ether) + sizeof(*ip) + sizeof(*tcp) ||
+        ip->version_ihl != RTE_IPV4_VHL_DEF || ip->next_proto_id != IPPROTO_TCP ||
+        ntohs(ip->fragment_offset) & ~RTE_IPV4_HDR_DF_FLAG || ip->dst_addr != vip)
+        return false;
+    const struct flow *flow = track_connection(ip->src_addr, tcp);
+    if (flow == NULL)
+        return false;
+
+    const bool is_from_client = ntohs(tcp->dst_port) == SERVICE_PORT;
+    const uint32_t old_ports = (uint32_t)tcp->src_port + tcp->dst_port;
+    tcp->src_port = htons(is_from_client ? (uint16_t)(flow - flows) : SERVICE_PORT);
+    tcp->dst_port = is_from_client ? htons(SERVICE_PORT) : flow->value.client.port;
+    tcp->cksum = adjust_checksum(tcp->cksum, old_ports, (uint32_t)tcp->src_port + tcp->dst_port);
+    /* The VIP only changes places, which does not affect the checksums. */
+    ip->dst_addr = is_from_client ? flow->value.backend : flow->value.client.ip;
+    tcp->cksum = adjust_checksum(tcp->cksum, ip->src_addr, ip->dst_addr);
+    ip->hdr_checksum = adjust_checksum(ip->hdr_checksum, ip->src_addr, ip->dst_addr);
+    ip->src_addr = vip;
+    ether->src_addr = own_mac;
+    return resolve(ip->dst_addr, &ether->dst_addr);
+}
+
+static void send_arp_reply(struct rte_ether_addr to_mac, rte_be32_t to_ip)
+{
+    struct rte_mbuf *m = rte_pktmbuf_alloc(mbufs);
+    if (m == NULL)
+        return;
+    struct rte_ether_hdr *ether = rte_pktmbuf_mtod(m, struct rte_ether_hdr *);
+    struct rte_arp_hdr *arp = (struct rte_arp_hdr *)(ether + 1);
+    *ether = (struct rte_ether_hdr){to_mac, own_mac, htons(RTE_ETHER_TYPE_ARP)};
+    *arp = (struct rte_arp_hdr){.arp_hardware = htons(RTE_ARP_HRD_ETHER),
+                                .arp_protocol = htons(RTE_ETHER_TYPE_IPV4),
+                                .arp_hlen = sizeof(own_mac),
+                                .arp_plen = sizeof(vip),
+                                .arp_opcode = htons(RTE_ARP_OP_REPLY),
+                                .arp_data = {own_mac, vip, to_ip == vip ? own_mac : to_mac, to_ip}};
+    m->pkt_len = m->data_len = sizeof(*ether) + sizeof(*arp);
+    if (rte_eth_tx_burst(0, FORWARDER, &m, 1) == 0)
+        rte_pktmbuf_free(m);
+}
+
+/* Sends a gratuitous ARP at a takeover, and then every second in case one is lost. */
+static void announce_vip(bool is_active)
+{
+    static uint64_t due_ns;
+    if (!is_active) {
+        due_ns = 0;
+    } else if (now_ns >= due_ns) {
+        send_arp_reply((struct rte_ether_addr){{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}}, vip);
+        due_ns = now_ns + SECOND_NS;
+    }
+}
+
+/* Keeps the backends resolved, so that no packet is dropped while it waits for ARP. */
+static void resolve_backends(void)
+{
+    static uint64_t due_ns, next;
+    if (now_ns >= due_ns) {
+        resolve(backends[next++ % backend_count], &(struct rte_ether_addr){0});
+        due_ns = now_ns + SECOND_NS / backend_count;
+    }
+}
+
+/* Returns true if the packet is to be forwarded. */
+static bool handle_packet(struct rte_mbuf *m)
+{
+    struct rte_ether_hdr *ether = rte_pktmbuf_mtod(m, struct rte_ether_hdr *);
+    const struct rte_arp_hdr *arp = (const struct rte_arp_hdr *)(ether + 1);
+    if (m->data_len < sizeof(*ether) + sizeof(*arp))
+        return false;
+    if (ntohs(ether->ether_type) == RTE_ETHER_TYPE_ARP &&
+        ntohs(arp->arp_opcode) == RTE_ARP_OP_REQUEST && arp->arp_data.arp_tip == vip)
+        send_arp_reply(arp->arp_data.arp_sha, arp->arp_data.arp_sip);
+    return ntohs(ether->ether_type) == RTE_ETHER_TYPE_IPV4 &&
+           rte_is_same_ether_addr(&ether->dst_addr, &own_mac) && translate(ether, m->data_len);
+}
+
+static unsigned forward_burst(uint16_t rx_queue, const uint64_t *lease)
+{
+    struct rte_mbuf *packets[BURST];
+    const uint16_t received = rte_eth_rx_burst(0, rx_queue, packets, BURST);
+    const uint16_t count = sl_dpdk_rx(dpdk, FORWARDER, packets, received);
+    now_ns = read_clock(NULL);
+    const bool is_active = sl_owner_may_serve(lease, now_ns);
+    announce_vip(is_active);
+    uint16_t ready = 0;
+    for (uint16_t i = 0; i < count; i++) {
+        if (is_active && handle_packet(packets[i]))
+            packets[ready++] = packets[i];
+        else
+            rte_pktmbuf_free(packets[i]);
+    }
+    const uint16_t sent = ready > 0 ? rte_eth_tx_burst(0, FORWARDER, packets, ready) : 0;
+    rte_pktmbuf_free_bulk(packets + sent, ready - sent);
+    return received;
+}
+
+static int run_forwarder(void *argument __rte_unused)
+{
+    check(sl_dpdk_begin(dpdk, FORWARDER), "start the forwarder");
+    const uint64_t *lease = sl_owner_deadline(node, 0);
+    while (!has_left) {
+        unsigned work = 0;
+        for (uint16_t queue = 0; queue < WORKERS; queue++)
+            work += forward_burst(queue, lease);
+        work += publish_flows();
+        work += import_flows();
+        resolve_backends();
+        if (!sl_dpdk_poll(dpdk, FORWARDER) && work == 0)
+            sleep_briefly(FORWARDER);
+    }
+    sl_dpdk_end(dpdk, FORWARDER);
+    return 0;
+}
+
+/* Failover, on the engine's lcore. */
+
+/* Adopts a batch of an instance's flows. Returns true once no more remain. */
+static bool adopt_flows(const char *name)
+{
+    const int result = sl_node_adopt(node, 0, sl_node_member_id(node, name));
+    if (result == -EINPROGRESS || result == -EAGAIN)
+        return false;
+    if (result == 0)
+        printf("adopted the flows of %s\n", name);
+    else if (result != -ENOENT)
+        printf("cannot adopt the flows of %s: %s\n", name, strerror(-result));
+    return true;
+}
+
+static void handle_events(bool should_adopt[2])
+{
+    struct sl_node_event event = {.size_bytes = sizeof(event)};
+    while (sl_node_next_event(node, &event) == 0) {
+        if (event.type == SL_EVENT_MEMBER_DEAD || event.type == SL_EVENT_MEMBER_LEFT)
+            should_adopt[!self] = true;
+        else if (event.type == SL_EVENT_MEMBER_UP) /* it may have been unreachable at startup */
+            should_adopt[self] = true;
+        else if (event.type == SL_EVENT_VIP_ACQUIRED || event.type == SL_EVENT_VIP_RELEASED)
+            puts(event.type == SL_EVENT_VIP_ACQUIRED ? "active" : "standby");
+        else if (event.type == SL_EVENT_SELF_LEFT)
+            has_left = true;
+    }
+}
+
+/* Loads the flow table, and only then makes this instance eligible. Returns true when done. */
+static bool load_flows(void)
+{
+    if (subscription == NULL) {
+        struct sl_subscription *created;
+        check(sl_subscription_create(node, FLOW_PREFIX, strlen(FLOW_PREFIX), 0, &created),
+              "subscribe");
+        subscription = created;
+    }
+    if (!has_snapshot)
+        return false;
+    check(sl_owner_set_blocker(node, 0, 0, SL_OWNER_CHECK_FAILED, false), "become eligible");
+    puts("ready");
+    return true;
+}
+
+static void run_engine(void)
+{
+    bool should_adopt[2] = {self == 0, self == 1}, is_ready = false;
+    int reported_error = 0;
+    while (!has_left) {
+        handle_events(should_adopt);
+        for (unsigned i = 0; i < 2; i++) {
+            if (should_adopt[i] && sl_node_is_synchronized(node))
+                should_adopt[i] = !adopt_flows(NAMES[i]);
+        }
+        if (!is_ready && !should_adopt[self])
+            is_ready = load_flows();
+        if (reported_error != write_error) {
+            reported_error = write_error;
+            printf("cannot replicate a flow: %s\n", strerror(-reported_error));
+        }
+        if (should_leave)
+            sl_node_leave(node, 0);
+        if (!sl_dpdk_poll(dpdk, ENGINE))
+            sleep_briefly(ENGINE);
+    }
+}
+
+/* Setup. */
+
+static void open_port(void)
+{
+    mbufs =
+        rte_pktmbuf_pool_create("mbufs", 8191, 128, 0, RTE_MBUF_DEFAULT_BUF_SIZE, SOCKET_ID_ANY);
+    check(mbufs != NULL ? 0 : -rte_errno, "allocate mbufs");
+    check(rte_eth_dev_configure(0, WORKERS, WORKERS, &(struct rte_eth_conf){0}), "set up port 0");
+    for (uint16_t i = 0; i < WORKERS; i++) {
+        check(rte_eth_rx_queue_setup(0, i, 1024, rte_socket_id(), NULL, mbufs), "set up RX");
+        check(rte_eth_tx_queue_setup(0, i, 1024, rte_socket_id(), NULL), "set up TX");
+    }
+    check(rte_eth_dev_start(0), "start port 0");
+    check(rte_eth_macaddr_get(0, &own_mac), "read the MAC address");
+}
+
+static void print_log(void *context __rte_unused, int level __rte_unused, const char *line)
+{
+    fprintf(stderr, "starling: %s\n", line);
+}
+
+static void handle_failure(void *context __rte_unused, const char *reason)
+{
+    rte_panic("the node is disabled: %s\n", reason);
+}
+
+static void attach_node(struct sl_endpoint address, const char *key_path)
+{
+    char keys[4096], errbuf[SL_ERRBUF_SIZE];
+    FILE *file = fopen(key_path, "r");
+    if (file == NULL)
+        rte_exit(1, "cannot open the key file '%s': %s\n", key_path, strerror(errno));
+    keys[fread(keys, 1, sizeof(keys) - 1, file)] = '\0';
+    fclose(file);
+    const struct sl_owner_group group = {.size_bytes = sizeof(group),
+                                         .name = "vip",
+                                         .quorum = SL_QUORUM_OPTIONAL,
+                                         .blockers = 1u << SL_OWNER_CHECK_FAILED,
+                                         .preempt_delay_ns = SECOND_NS,
+                                         .candidate_count = 2,
+                                         .candidates = {{"primary", 2}, {"backup", 1}}};
+    const struct sl_ownership_config ownership = {
+        .size_bytes = sizeof(ownership),
+        .voters = {.version = 1, .count = 2, .names = {"primary", "backup"}},
+        .groups = &group,
+        .group_count = 1,
+        .read_clock = read_clock};
+    const struct sl_node_options member = {.size_bytes = sizeof(member),
+                                           .cluster = "balancer",
+                                           .name = NAMES[self],
+                                           .v4 = address,
+                                           .keys = keys,
+                                           .failed = handle_failure,
+                                           .ownership = &ownership};
+    const struct sl_dpdk_options options = {.size_bytes = sizeof(options),
+                                            .node = &member,
+                                            .v4.prefix_bits = 24,
+                                            .packets = mbufs,
+                                            .workers = WORKERS,
+                                            .log = print_log};
+    if (sl_dpdk_attach(&options, &dpdk, errbuf) != 0)
+        rte_exit(1, "%s\n", errbuf);
+    node = sl_dpdk_node(dpdk);
+}
+
+static rte_be32_t parse_ip(const char *text)
+{
+    rte_be32_t ip;
+    if (inet_pton(AF_INET, text, &ip) != 1)
+        rte_exit(2, "invalid address '%s': expected an IPv4 address\n", text);
+    return ip;
+}
+
+static void handle_signal(int signal_number __rte_unused)
+{
+    should_leave = true;
+}
+
+int main(int argc, char **argv)
+{
+    setlinebuf(stdout);
+    int first = rte_eal_init(argc, argv) + 1;
+    check(first > 0 ? 0 : -rte_errno, "initialize the EAL");
+    replicates = first == argc || strcmp(argv[first], "--no-replication") != 0;
+    first += !replicates;
+    argc -= first, argv += first;
+    self = argc > 0 && strcmp(argv[0], "backup") == 0;
+    if (argc < 6 || argc > 5 + BACKENDS_MAX || strcmp(argv[0], NAMES[self]) != 0 ||
+        rte_lcore_count() != WORKERS)
+        rte_exit(2, "usage: balancer [EAL options for two lcores] -- [--no-replication] "
+                    "primary|backup IPV4 PEER VIP KEYS BACKEND...\n");
+    const struct sl_endpoint seeds[] = {make_endpoint(parse_ip(argv[1])),
+                                        make_endpoint(parse_ip(argv[2]))};
+    vip = parse_ip(argv[3]);
+    for (int i = 5; i < argc; i++)
+        backends[backend_count++] = parse_ip(argv[i]);
+
+    const struct rte_hash_parameters table = {.name = "flows",
+                                              .entries = PORTS,
+                                              .key_len = sizeof(struct client),
+                                              .socket_id = SOCKET_ID_ANY,
+                                              .extra_flag = RTE_HASH_EXTRA_FLAGS_EXT_TABLE};
+    flows_by_client = rte_hash_create(&table);
+    check(flows_by_client != NULL ? 0 : -rte_errno, "create the flow table");
+    open_port();
+    attach_node(seeds[0], argv[4]);
+    check(sl_write_queue_create(dpdk, 0, handle_rejected, NULL, &write_queue), "create a queue");
+    check(sl_dpdk_begin(dpdk, ENGINE), "start the engine");
+    check(sl_node_join(node, 0, seeds, RTE_DIM(seeds)), "join");
+    signal(SIGINT, handle_signal);
+    signal(SIGTERM, handle_signal);
+    puts("joining");
+    rte_eal_mp_remote_launch(run_forwarder, NULL, SKIP_MAIN);
+    run_engine();
+    sl_dpdk_end(dpdk, ENGINE);
+    rte_eal_mp_wait_lcore();
+    sl_subscription_destroy(subscription);
+    sl_dpdk_detach(dpdk);
+    return 0;
+}
