@@ -219,8 +219,9 @@ lib_sources = packet_sources + other_sources
 # tests/later replaces these files with extended versions.
 lib_replaceable = files('fastpath/act.c', 'gossip/engine/upcalls.c', 'wire/identity.c')
 version_source = vcs_tag(command: [files('../scripts/version')], input: 'base/version.c.in', output: 'version.c')
+# No library exports these functions, so they can be inlined although the code is position-independent.
 libsl_protocol = static_library('sl_protocol', lib_sources, version_source, include_directories: root_inc,
-  dependencies: dep_lib)
+  c_args: cc.get_supported_arguments('-fno-semantic-interposition'), dependencies: dep_lib)
 dep_starling = declare_dependency(link_with: libsl_protocol, include_directories: root_inc, dependencies: dep_lib)
 
 # The embedding API of libstarling.

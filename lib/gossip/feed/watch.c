@@ -61,7 +61,7 @@ bool sl_kv_query_matches(const struct sl_kv_query *query, uint64_t originator_id
 {
     return key_bytes > 0 && key_bytes >= query->prefix_bytes &&
            (query->originator_id == 0 || query->originator_id == originator_id) &&
-           memcmp(key, query->prefix, query->prefix_bytes) == 0;
+           (query->prefix_bytes == 0 || memcmp(key, query->prefix, query->prefix_bytes) == 0);
 }
 
 uint32_t sl_watch_pack_entry(struct sl_watch_entry *entry, enum sl_node_change_type type,

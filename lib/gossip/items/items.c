@@ -5,6 +5,8 @@
 
 /* Pause between two sl_items_sweep() calls, which lets other work run. */
 #define SWEEP_PAUSE_NS 50000ull
+/* Time after a write during which another one is expected. */
+#define REUSE_NS       10000000ull
 
 /* ---- Store callbacks ---- */
 
@@ -98,10 +100,26 @@ struct sl_items *sl_items_get_store(const struct sl_engine *e, enum sl_store_kin
     return (struct sl_items *)(uintptr_t)e->stores[kind];
 }
 
+/*
+ * While writes keep coming, they reuse retired records, which costs fewer cache misses than freeing
+ * them. Half of the spare memory must be untouched, so that no write fails for this.
+ */
+static bool should_keep_retired_records(const struct sl_engine *e, const struct sl_items *items)
+{
+    const struct sl_cold_pool *pool = &items->store.pool;
+    const uint64_t unused_bytes =
+        (uint64_t)(pool->unit_count - pool->unused_from) * SL_COLD_UNIT_BYTES;
+    return items->config.kind == SL_STORE_KV && e->now_ns - items->clock_ns < REUSE_NS &&
+           unused_bytes > items->config.spare_bytes / 2;
+}
+
 bool sl_items_reclaim(const struct sl_engine *e, enum sl_store_kind kind)
 {
     struct sl_items *items = sl_items_get_store(e, kind);
-    return items != NULL && sl_store_reclaim(&items->store, SL_STEP_RECLAIM_MAX);
+    if (items == NULL)
+        return false;
+    const uint32_t max_records = should_keep_retired_records(e, items) ? 0 : SL_STEP_RECLAIM_MAX;
+    return sl_store_reclaim(&items->store, max_records) && max_records > 0;
 }
 
 const struct sl_items_cold *sl_items_cold(const struct sl_items *items, uint32_t slot, uint64_t id,
@@ -110,14 +128,6 @@ const struct sl_items_cold *sl_items_cold(const struct sl_items *items, uint32_t
     const struct sl_items_shared *shared = items->config.shared;
     return sl_items_is_shared(&items->config) ? shared->find(shared->host, id, word)
                                               : sl_store_cold_record(&items->store, slot);
-}
-
-const struct sl_items_cold *sl_items_slot_cold(const struct sl_items *items, uint32_t slot)
-{
-    if (!sl_items_is_shared(&items->config))
-        return sl_store_cold_record(&items->store, slot);
-    return sl_items_cold(items, slot, sl_store_slot_id(&items->store, slot),
-                         sl_store_slot_word(&items->store, slot));
 }
 
 void sl_items_schedule_sweep(struct sl_engine *e, struct sl_items *items)

@@ -299,7 +299,15 @@ static inline uint32_t sl_items_coarse_timestamp(uint64_t word)
 }
 
 /* Like sl_items_cold(), for an occupied slot. Engine thread only. */
-const struct sl_items_cold *sl_items_slot_cold(const struct sl_items *items, uint32_t slot);
+static inline const struct sl_items_cold *sl_items_slot_cold(const struct sl_items *items,
+                                                             uint32_t slot)
+{
+    const struct sl_store *store = &items->store;
+    if (store->cold != NULL)
+        return (const struct sl_items_cold *)sl_store_cold_record(store, slot);
+    return sl_items_cold(items, slot, sl_store_slot_id(store, slot),
+                         sl_store_slot_word(store, slot));
+}
 
 /* Result of an item lookup. */
 struct sl_item_ref {

@@ -82,19 +82,20 @@ static void handle_item_change(struct sl_engine *e, struct sl_items *items,
     (void)items;
     const struct sl_items_cold *cold = change->cold;
     const bool is_tag = is_tag_key(cold->text, cold->key_bytes);
-    if (sl_service_is_key(cold->text, cold->key_bytes))
+    const bool is_reserved = sl_key_has_prefix(cold->text, cold->key_bytes, SL_RESERVED_PREFIX);
+    if (is_reserved && sl_service_is_key(cold->text, cold->key_bytes))
         sl_service_handle_key_change(e, change);
     if (is_tag) {
         sl_engine_mark_changed(e, cold->originator_id);
         sl_pending_handle_tag_change(e, change);
     }
-    if (is_tag || sl_key_has_prefix(cold->text, cold->key_bytes, SL_RESERVED_PREFIX)) {
+    if (is_tag || is_reserved) {
         SL_MODULES_WITH (sl_modules, key_changed, m)
             m->key_changed(e, change);
     }
     if (!change->is_same && !sl_watches_is_empty(&e->watches))
         notify_watches(e, change);
-    if (e->config.has_watch && !sl_key_has_prefix(cold->text, cold->key_bytes, SL_RESERVED_PREFIX))
+    if (e->config.has_watch && !is_reserved)
         emit_value_event(e, cold);
 }
 
@@ -132,6 +133,8 @@ static bool is_heartbeat_key(const char *key, uint32_t key_bytes)
  */
 static bool is_urgent(const char *key, uint32_t key_bytes)
 {
+    if (!sl_key_has_prefix(key, key_bytes, SL_RESERVED_PREFIX))
+        return false;
     const bool is_run_key =
         key_bytes == strlen(SL_RUN_KEY) && memcmp(key, SL_RUN_KEY, key_bytes) == 0;
     return is_run_key || sl_service_is_key(key, key_bytes) ||

@@ -312,6 +312,15 @@ void sl_entries_collect(struct sl_engine *e)
 
 /* ---- Storing ---- */
 
+/* A record with a short key and value can span three cache lines, and a write compares all of it.
+ */
+static void prefetch_record(const struct sl_store *store, uint32_t slot)
+{
+    const uint8_t *record = sl_store_cold_record(store, slot);
+    for (uint32_t line = 0; record != NULL && line < 3; line++)
+        __builtin_prefetch(record + line * SL_CACHE_LINE);
+}
+
 void sl_entries_prefetch(const struct sl_logs *logs, const uint64_t *ids, uint32_t count,
                          uint32_t *slots)
 {
@@ -326,7 +335,7 @@ void sl_entries_prefetch(const struct sl_logs *logs, const uint64_t *ids, uint32
     for (uint32_t i = 0; i < count; i++) {
         if (slots[i] == SL_SLOT_NONE)
             continue;
-        sl_store_prefetch_cold(store, slots[i]);
+        prefetch_record(store, slots[i]);
         sl_order_prefetch_neighbors(&logs->order, slots[i]);
     }
 }

@@ -15,9 +15,9 @@ static struct sl_order_node *get_node(const struct sl_order *order, uint32_t lin
     return &order->nodes[link - 1];
 }
 
-static bool outranks(const struct sl_order *order, uint32_t a, uint32_t b)
+static uint64_t priority(const struct sl_order *order, uint32_t link)
 {
-    return sl_hash_mix(order->secret, a) > sl_hash_mix(order->secret, b);
+    return sl_hash_mix(order->secret, link);
 }
 
 /* Store `child`, which may be 0, in `*edge`, which is a root or belongs to `parent`. */
@@ -90,7 +90,8 @@ void sl_order_insert(struct sl_order *order, struct sl_order_tree *tree, uint32_
     /* Most writers in a large cluster have one entry, whose node then never becomes resident. */
     if (parent != 0 || label != 0)
         *node = (struct sl_order_node){.parent = parent & PARENT_MASK, .label = label & 3};
-    for (; parent != 0 && outranks(order, slot + 1, parent); parent = node->parent)
+    const uint64_t own_priority = priority(order, slot + 1);
+    for (; parent != 0 && own_priority > priority(order, parent); parent = node->parent)
         rotate_up(order, tree, slot + 1);
     if (is_last)
         __atomic_store_n(&tree->last, slot + 1, __ATOMIC_RELEASE);
@@ -107,13 +108,20 @@ void sl_order_prefetch_neighbors(const struct sl_order *order, uint32_t slot)
 void sl_order_remove(struct sl_order *order, struct sl_order_tree *tree, uint32_t slot)
 {
     struct sl_order_node *node = &order->nodes[slot];
-    uint32_t *children = node->children;
     if (tree->last == slot + 1)
         __atomic_store_n(&tree->last, step(order, slot + 1, OLDER), __ATOMIC_RELEASE);
-    while (children[OLDER] != 0 && children[NEWER] != 0)
-        rotate_up(order, tree, children[outranks(order, children[NEWER], children[OLDER])]);
-    attach(order, incoming_edge(order, tree, slot + 1), node->parent,
-           children[OLDER] | children[NEWER]);
+
+    /* Join the two subtrees along their facing edges. */
+    uint32_t *edge = incoming_edge(order, tree, slot + 1), parent = node->parent;
+    uint32_t rest[] = {node->children[OLDER], node->children[NEWER]};
+    while (rest[OLDER] != 0 && rest[NEWER] != 0) {
+        const enum side side = priority(order, rest[NEWER]) > priority(order, rest[OLDER]);
+        attach(order, edge, parent, rest[side]);
+        parent = rest[side];
+        edge = &get_node(order, parent)->children[!side];
+        rest[side] = *edge;
+    }
+    attach(order, edge, parent, rest[OLDER] | rest[NEWER]);
     if (tree->root != 0 || node->label != 0)
         *node = (struct sl_order_node){.parent = 0};
 }

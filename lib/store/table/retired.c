@@ -78,20 +78,41 @@ void sl_retired_poll(struct sl_retired *retired)
         complete_batch(retired);
 }
 
+static size_t record_bytes(const struct sl_retired *retired, uint32_t reference)
+{
+    return retired->kind->cold_bytes(sl_cold_pool_ptr(retired->pool, reference));
+}
+
+static uint32_t pop_reclaimable(struct sl_retired *retired)
+{
+    const uint32_t reference = retired->reclaimable.first;
+    retired->reclaimable.first =
+        *sl_cold_pool_link_ptr(retired->pool, reference) & ~SL_COLD_PREV_FREE;
+    retired->returned_count++;
+    /* Prefetch the next record, which is unlikely to be cached after a grace period. */
+    const uint8_t *next = sl_cold_pool_ptr(retired->pool, retired->reclaimable.first);
+    __builtin_prefetch(next);
+    __builtin_prefetch(next + SL_CACHE_LINE);
+    return reference;
+}
+
 uint32_t sl_retired_free_records(struct sl_retired *retired, uint32_t max)
 {
     uint32_t returned = 0;
     for (; returned < max && retired->reclaimable.first != 0; returned++) {
-        uint32_t reference = retired->reclaimable.first;
-        retired->reclaimable.first =
-            *sl_cold_pool_link_ptr(retired->pool, reference) & ~SL_COLD_PREV_FREE;
-        /* Prefetch the next record, which is unlikely to be cached after a grace period. */
-        __builtin_prefetch(sl_cold_pool_ptr(retired->pool, retired->reclaimable.first));
-        size_t bytes = retired->kind->cold_bytes(sl_cold_pool_ptr(retired->pool, reference));
-        sl_cold_pool_free(retired->pool, reference, bytes);
+        const uint32_t reference = pop_reclaimable(retired);
+        sl_cold_pool_free(retired->pool, reference, record_bytes(retired, reference));
     }
-    retired->returned_count += returned;
     return returned;
+}
+
+uint32_t sl_retired_reuse_record(struct sl_retired *retired, size_t bytes)
+{
+    const uint32_t reference = retired->reclaimable.first;
+    /* A new record starts with a link of 0, so it must not follow a free block. */
+    if (reference == 0 || *sl_cold_pool_link_ptr(retired->pool, reference) & SL_COLD_PREV_FREE)
+        return 0;
+    return record_bytes(retired, reference) == bytes ? pop_reclaimable(retired) : 0;
 }
 
 /* ---- slots ---- */

@@ -52,6 +52,9 @@ void sl_retired_poll(struct sl_retired *retired);
 /* Free up to `max` cold records whose grace period has ended. Returns the number freed. */
 uint32_t sl_retired_free_records(struct sl_retired *retired, uint32_t max);
 
+/* Return the next such record in place of a new one of this size, or 0 if it does not fit. */
+uint32_t sl_retired_reuse_record(struct sl_retired *retired, size_t bytes);
+
 static inline bool sl_retired_has_reclaimable(const struct sl_retired *retired)
 {
     return retired->reclaimable.first != 0;

@@ -112,7 +112,11 @@ static void account_word_change(struct sl_store *store, uint32_t slot, uint64_t 
 
 uint32_t sl_store_cold_alloc(struct sl_store *store, size_t bytes)
 {
-    uint32_t reference = sl_cold_pool_alloc(&store->pool, bytes);
+    uint32_t reference = sl_retired_reuse_record(&store->retired, bytes);
+    if (reference != 0)
+        return reference;
+    (void)sl_retired_free_records(&store->retired, 1);
+    reference = sl_cold_pool_alloc(&store->pool, bytes);
     if (reference == 0)
         sl_retired_poll(&store->retired);
     /* Free retired records one at a time and retry, because one is usually enough. */
