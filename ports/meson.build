@@ -22,6 +22,8 @@ ports_plain_sources = files(
   'os/local_peer.c',
   'os/lock_file.c',
   'os/broker.c',
+  'os/children.c',
+  'os/mailbox.c',
   'os/packet_decryptor.c',
   'os/process.c',
   'os/saved_file.c',

@@ -167,6 +167,15 @@ static bool is_root_only(const char *path, int fd)
     return is_same;
 }
 
+/* At startup, use a blocking open, so that the file can be a pipe that has no writer yet. */
+static int open_config(const char *path)
+{
+    if (sl_broker_is_privileged_side())
+        return sl_broker_open_readonly(path);
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    return fd >= 0 ? fd : -errno;
+}
+
 int sl_config_file_read(const char *path, sl_config_entry_fn handler, void *argument, char *errbuf,
                         size_t errbuf_size)
 {
@@ -175,11 +184,8 @@ int sl_config_file_read(const char *path, sl_config_entry_fn handler, void *argu
                        .errbuf_size = errbuf_size,
                        .handler = handler,
                        .argument = argument};
-    /* Use a blocking open, so that the file can be a pipe whose writer has not started yet. */
-    FILE *file = fopen(path, "re");
-    const int fd = file != NULL ? 0 : errno == EACCES ? sl_broker_open_readonly(path) : -errno;
-    if (fd > 0)
-        file = fdopen(fd, "r");
+    const int fd = open_config(path);
+    FILE *file = fd >= 0 ? fdopen(fd, "r") : NULL;
     if (file == NULL) {
         int error = fd < 0 ? fd : -ENOMEM;
         snprintf(

@@ -424,8 +424,8 @@ static int check_tags(const struct sl_option_check *c)
 }
 
 /*
- * Treat an inaccessible path (EACCES) as executable: during a reload, the daemon has already
- * dropped the privileges that the hook program runs with.
+ * Treat an inaccessible path (EACCES) as executable: the user who validates the file may lack
+ * the privileges that the hook program runs with.
  */
 static bool is_executable(const char *path)
 {

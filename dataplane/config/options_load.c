@@ -18,7 +18,6 @@
 #include "lib/base/version.h"
 #include "lib/options/protocol_options.h"
 #include "ports/control/socket_path.h"
-#include "ports/os/broker.h"
 
 /* ---- the example and the help ---- */
 
@@ -385,8 +384,7 @@ static int parse_flags(struct loader *loader, int argc, char *const argv[], FILE
 
 static int read_config_file(struct loader *loader)
 {
-    if (loader->config == NULL && access(SL_OPTIONS_FILE, F_OK) != 0 &&
-        !sl_broker_has_job(sl_broker_open_file_job, SL_OPTIONS_FILE))
+    if (loader->config == NULL && access(SL_OPTIONS_FILE, F_OK) != 0)
         return 0;
     if (loader->config == NULL)
         loader->config = SL_OPTIONS_FILE;

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "dataplane/daemon/loader.h"
 #include "lib/api/macros.h"
 #include "ports/device/memif_socket.h"
 #include "ports/os/broker.h"
@@ -15,8 +16,6 @@ int sl_broker_jobs_start(struct sl_daemon *d)
     const struct sl_options *o = d->options;
     if (o->security != SL_SECURITY_OFF && sl_key_mgr_find_file(o->key_file, keys))
         sl_broker_add_job(sl_broker_open_file_job, keys, NULL);
-    sl_broker_add_job(sl_broker_open_file_job, o->file, NULL);
-    sl_broker_add_job(sl_broker_open_file_job, o->certificate, NULL);
     SL_MODULES_WITH (sl_daemon_modules, add_jobs, m)
         m->add_jobs(d);
     sl_control_register_broker_jobs(&d->control);
@@ -27,10 +26,19 @@ int sl_broker_jobs_start(struct sl_daemon *d)
                                                        : sl_memif_connect_job,
                               port->device, NULL);
     }
-    const int rc = sl_broker_start(d->sandbox.user);
+    int rc = sl_loader_init(&d->reload);
+    if (rc == 0)
+        rc = sl_hook_init(&d->hook, o);
+    SL_MODULES_WITH (sl_daemon_modules, add_children, m)
+        rc = rc != 0 ? rc : m->add_children(d);
+    if (rc == 0)
+        rc = sl_broker_start(d->sandbox.user);
+    if (rc == 0 && d->hook.follower != NULL)
+        rc = sl_broker_start_child(&d->hook.child);
     if (rc != 0)
         SL_LOG(SL_LOG_ERROR,
-               "cannot start the starling-broker process: %s; check the resource limits",
+               "cannot start the starling-broker process: %s; check the resource limits, and that "
+               "/proc is mounted",
                strerror(-rc));
     return rc;
 }

@@ -6,5 +6,6 @@
  */
 #include "dataplane/daemon/daemon_private.h"
 
-/* Register the jobs and fork the broker. Return 0, or log the error and return -errno. */
+/* Register the jobs and children, and fork the broker. Return 0, or log the error and return
+ * -errno. */
 int sl_broker_jobs_start(struct sl_daemon *d);

@@ -284,6 +284,7 @@ static void open_runtime_and_run(struct sl_daemon *d)
     }
     sl_runtime_stop(&d->runtime);
     sl_command_ring_shutdown(&d->runtime.commands);
+    sl_reload_stop_waiting(&d->reload, "the node is shutting down");
     sl_loop_close(&d->loop);
     sl_runtime_close(&d->runtime);
 }
@@ -381,17 +382,16 @@ enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, ch
     static struct sl_daemon d; /* too large for the stack */
     d.status = SL_EXIT_FAILED;
     set_options(&d, options);
-    d.reload = (struct sl_reload){.argc = argc,
-                                  .argv = argv,
-                                  .options = options,
-                                  .joiner = &d.joiner,
-                                  .node = &d.node,
-                                  .service = &d.service};
+    /* Set the fields one by one, so that reload.files uses no memory until the first reload. */
+    d.reload.argc = argc;
+    d.reload.argv = argv;
+    d.reload.options = options;
+    d.reload.joiner = &d.joiner;
+    d.reload.node = &d.node;
+    d.reload.service = &d.service;
     d.signals = signals;
     if (sl_sandbox_prepare(&d.sandbox, options) != 0)
         return SL_EXIT_OPTIONS;
-    sl_hook_start(&d.hook, options->hook_program, (enum sl_hook_events)options->hook_events,
-                  options->control_socket);
     if (sl_broker_jobs_start(&d) != 0)
         return SL_EXIT_FAILED;
     int rc = 0;

@@ -11,10 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/pidfd.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #define RESTART_DELAY_S_MAX   60
@@ -41,129 +37,94 @@ static const char *event_filter_flag(enum sl_hook_events events)
     return filters[events];
 }
 
-/* Unblock all signals except `signal_number`, which may be 0. */
-static void block_only_signal(int signal_number)
-{
-    sigset_t blocked;
-    sigemptyset(&blocked);
-    if (signal_number != 0)
-        sigaddset(&blocked, signal_number);
-    sigprocmask(SIG_SETMASK, &blocked, NULL);
-}
-
 /*
- * Request SIGTERM when the daemon's end of the pipe closes. PR_SET_PDEATHSIG does not work, because
- * the sandboxed daemon lacks permission to signal this process. SIGHUP stays blocked, because a
- * reload may send it to all of the service's processes.
+ * Request SIGTERM when the daemon's end of the doorbell closes. PR_SET_PDEATHSIG would not do: the
+ * broker can outlive the daemon, and if it dies first, the hook must still handle vip-released.
  */
-static bool request_sigterm_on_daemon_exit(int pipe_end)
+static bool request_sigterm_on_daemon_exit(int bell)
 {
-    struct pollfd closed = {.fd = pipe_end};
-    block_only_signal(SIGHUP);
-    return fcntl(pipe_end, F_SETOWN, getpid()) == 0 && fcntl(pipe_end, F_SETSIG, SIGTERM) == 0 &&
-           fcntl(pipe_end, F_SETFL, O_ASYNC) == 0 && poll(&closed, 1, 0) == 0;
+    struct pollfd closed = {.fd = bell};
+    sigset_t none;
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, NULL);
+    return fcntl(bell, F_SETOWN, getpid()) == 0 && fcntl(bell, F_SETSIG, SIGTERM) == 0 &&
+           fcntl(bell, F_SETFL, O_ASYNC) == 0 && poll(&closed, 1, 0) == 0;
 }
 
-static void exec_event_follower(const struct sl_hook *hook, const char *control_socket,
-                                pid_t supervisor)
+/* The follower updates its status in place, field by field. It never rings the doorbell. */
+static struct sl_follower *map_status(const struct sl_mailbox_end *end, int protection)
 {
-    char path[PATH_MAX];
+    void *status = mmap(NULL, sizeof(struct sl_follower), protection, MAP_SHARED, end->memory, 0);
+    return status != MAP_FAILED ? status : NULL;
+}
+
+static void exec_follower(const struct sl_child *child)
+{
+    const struct sl_hook *hook = child->context;
+    const struct sl_mailbox_end *end = &child->status.writer;
+    struct sl_follower *follower = map_status(end, PROT_READ | PROT_WRITE);
+    char path[PATH_MAX], number[12];
     find_cli_binary(path);
-    block_only_signal(0);
-    if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == supervisor)
-        execlp(path, COMMAND, "--socket", control_socket, "events", "--follow", "--exec",
-               hook->program, event_filter_flag(hook->events), (char *)NULL);
-    _exit(127);
+    snprintf(number, sizeof(number), "%d", dup(end->memory)); /* a duplicate survives exec */
+    if (follower == NULL || setenv(SL_FOLLOWER_VARIABLE, number, 1) != 0 ||
+        !request_sigterm_on_daemon_exit(dup(end->bell)))
+        return;
+    __atomic_store_n(&follower->pid, getpid(), __ATOMIC_RELAXED);
+    execlp(path, COMMAND, "--socket", hook->control_socket, "events", "--follow", "--exec",
+           hook->program, event_filter_flag(hook->events), (char *)NULL);
 }
 
 /*
- * Kill any hook program that `starling events` left running when it exited, so that it cannot
- * overlap with the next run.
+ * Kill any hook program that the follower left running when it exited, so that it cannot overlap
+ * with the next run. The daemon cannot write to the status, so it cannot choose the victim.
  */
-static void kill_hook_program(struct sl_follower *follower)
+static void kill_hook_program(const struct sl_child *child)
 {
-    pid_t group = __atomic_exchange_n(&follower->group, 0, __ATOMIC_RELAXED);
+    struct sl_follower *follower = map_status(&child->status.writer, PROT_READ | PROT_WRITE);
+    if (follower == NULL)
+        return;
+    const pid_t group = __atomic_exchange_n(&follower->group, 0, __ATOMIC_RELAXED);
     if (group > 0)
         kill(-group, SIGKILL);
     __atomic_store_n(&follower->is_gone, 1, __ATOMIC_RELAXED);
+    munmap(follower, sizeof(*follower));
 }
 
-/* Run `starling events --follow`, restarting it with exponential backoff whenever it exits. */
-static void supervise_event_follower(const struct sl_hook *hook, const char *control_socket,
-                                     int shared, int node)
+int sl_hook_init(struct sl_hook *hook, const struct sl_options *options)
 {
-    pid_t supervisor = getpid(), follower;
-    char text[12];
-    struct sl_follower *state =
-        mmap(NULL, sizeof(*state), PROT_READ | PROT_WRITE, MAP_SHARED, shared, 0);
-    snprintf(text, sizeof(text), "%d", shared);
-    if (state == MAP_FAILED || setenv(SL_FOLLOWER_VARIABLE, text, 1) != 0 ||
-        !request_sigterm_on_daemon_exit(node))
-        _exit(127);
-    prctl(PR_SET_NAME, "starling-hook");
-    for (unsigned wait_s = 1;;
-         wait_s = 2 * wait_s < RESTART_DELAY_S_MAX ? 2 * wait_s : RESTART_DELAY_S_MAX) {
-        time_t began_s = time(NULL);
-        follower = fork();
-        if (follower == 0) {
-            __atomic_store_n(&state->pid, getpid(), __ATOMIC_RELAXED);
-            exec_event_follower(hook, control_socket, supervisor);
-        }
-        while (follower > 0 && waitpid(follower, NULL, 0) < 0 && errno == EINTR)
-            continue;
-        kill_hook_program(state);
-        if (time(NULL) - began_s > RESTART_DELAY_S_MAX)
-            wait_s = 1;
-        sleep(wait_s);
-    }
+    *hook = (struct sl_hook){
+        .program = options->hook_program,
+        .events = (enum sl_hook_events)options->hook_events,
+        .control_socket = options->control_socket,
+        .child = {.name = COMMAND,
+                  .run = exec_follower,
+                  .handle_exit = kill_hook_program,
+                  .context = hook,
+                  .capabilities = SL_ALL_CAPABILITIES,
+                  .restart_delay_s_max = RESTART_DELAY_S_MAX,
+                  .status_bytes = sizeof(struct sl_follower)},
+    };
+    if (hook->program[0] == '\0')
+        return 0;
+    const int rc = sl_children_add(&hook->child);
+    if (rc != 0)
+        return rc;
+    hook->follower = map_status(&hook->child.status.reader, PROT_READ);
+    return hook->follower != NULL ? 0 : -errno;
 }
 
-/*
- * Map the state that `starling events --follow` shares with the daemon. Use a read-only descriptor,
- * because the privileged supervisor kills the process group recorded in that state, so a
- * compromised daemon must be unable to write to it.
- */
-static bool map_follower_state(struct sl_hook *hook, int shared)
+/* Return true if the follower is running, or the broker can restart it. */
+static bool can_deliver_events(const struct sl_hook *hook)
 {
-    char path[32];
-    snprintf(path, sizeof(path), "/proc/self/fd/%d", shared);
-    const int fd = ftruncate(shared, sizeof(*hook->follower)) == 0 ? open(path, O_RDONLY) : -1;
-    if (fd < 0)
-        return false;
-    hook->follower = mmap(NULL, sizeof(*hook->follower), PROT_READ, MAP_SHARED, fd, 0);
-    close(fd);
-    return hook->follower != MAP_FAILED;
-}
-
-void sl_hook_start(struct sl_hook *hook, const char *program, enum sl_hook_events events,
-                   const char *control_socket)
-{
-    int exit_pipe[2]; /* the daemon holds the write end open until it exits */
-    *hook = (struct sl_hook){.program = program, .events = events, .mgr = -1};
-    if (program[0] == '\0' || pipe2(exit_pipe, O_CLOEXEC) != 0)
-        return;
-    const int shared = memfd_create("follower", 0);
-    const pid_t supervisor = map_follower_state(hook, shared) ? fork() : -1;
-    if (supervisor == 0) {
-        close(exit_pipe[1]);
-        supervise_event_follower(hook, control_socket, shared, exit_pipe[0]);
-    }
-    hook->mgr = supervisor < 0 ? -1 : pidfd_open(supervisor, 0);
-    close(exit_pipe[0]);
-    close(shared);
-}
-
-static bool is_hook_supervisor_running(const struct sl_hook *hook)
-{
-    struct pollfd ended = {.fd = hook->mgr, .events = POLLIN};
-    return hook->mgr >= 0 && poll(&ended, 1, 0) == 0;
+    struct pollfd hangup = {.fd = hook->child.status.reader.bell};
+    return hook->follower != NULL && poll(&hangup, 1, 0) == 0;
 }
 
 bool sl_hook_delays_shutdown(struct sl_hook *hook, const struct sl_node_access *node,
                              uint64_t now_ns)
 {
     struct sl_feed_event event;
-    if (!is_hook_supervisor_running(hook) ||
+    if (!can_deliver_events(hook) ||
         (hook->events != SL_HOOK_MEMBERS && hook->events != SL_HOOK_ALL))
         return false;
     while (node->event(node->context, &hook->cursor, &event) == 1) {
@@ -186,12 +147,8 @@ void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms)
 {
     if (hook->program[0] == '\0')
         return;
-    bool supervisor_exited = !is_hook_supervisor_running(hook);
-    int error = supervisor_exited ? 0 : __atomic_load_n(&hook->follower->error, __ATOMIC_RELAXED);
-    if (supervisor_exited)
-        sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0, "restart the node",
-                        "events are no longer delivered to %s (hook.program)", hook->program);
-    else if (error != 0)
+    const int error = __atomic_load_n(&hook->follower->error, __ATOMIC_RELAXED);
+    if (error != 0)
         sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0,
                         "check the file and its permissions; the node retries on the next event",
                         "the program %s (hook.program) cannot be started: %s", hook->program,

@@ -1,32 +1,29 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Event hook (hook.program). The sandboxed daemon cannot execute programs, so it forks a supervisor
- * process at startup. The supervisor runs the follower, `starling events --follow --exec`, and
- * restarts it if it exits. Both exit with the daemon. Called on the control thread.
+ * Event hook (hook.program). The sandboxed daemon cannot execute programs, so the broker runs the
+ * follower, `starling events --follow --exec`. Called on the control thread.
  */
 #include "dataplane/config/options.h"
 #include "ports/control/follower.h"
 #include "ports/monitor/alarms.h"
+#include "ports/os/children.h"
 
 __BEGIN_DECLS
 
 struct sl_hook {
     const char *program; /* empty if no hook is configured */
     enum sl_hook_events events;
-    int mgr; /* pidfd of the supervisor process, or -1 if it was not started */
-    const struct sl_follower *follower;
+    const char *control_socket;
+    struct sl_child child;
+    const struct sl_follower *follower; /* the child's status, or NULL if no hook is configured */
     struct sl_event_cursor cursor;
     uint64_t last_released; /* sequence number of the last vip-released event before `cursor` */
     uint64_t give_up_ns;    /* shutdown deadline for the hook, or 0 if not waiting yet */
 };
 
-/*
- * Fork the supervisor process, unless `program` is empty. Call before the daemon has threads or
- * secrets. All arguments must outlive the hook.
- */
-void sl_hook_start(struct sl_hook *hook, const char *program, enum sl_hook_events events,
-                   const char *control_socket);
+/* If a hook is configured, define the follower before the broker starts. Return 0 or -errno. */
+int sl_hook_init(struct sl_hook *hook, const struct sl_options *options);
 
 /* Raise an alarm if the hook cannot run or keeps failing. Call once per second. */
 void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms);

@@ -10,10 +10,7 @@
 
 __BEGIN_DECLS
 
-/*
- * X-macro list of modules. Each defines `sl_NAME_daemon_module`. The check runner must fork before
- * `lease` maps the fence deadlines, so that health checks cannot write to them.
- */
+/* X-macro list of modules. Each defines `sl_NAME_daemon_module`. */
 #define SL_DAEMON_MODULES(X) X(bfd) X(authority) X(checks) X(lease)
 
 struct sl_daemon;
@@ -51,6 +48,8 @@ struct sl_daemon_module {
     int (*check)(struct sl_daemon *d);
     /* Register privileged files and sockets with the broker (ports/os/broker.h). */
     void (*add_jobs)(const struct sl_daemon *d);
+    /* Define the module's privileged processes (ports/os/children.h). The caller logs errors. */
+    int (*add_children)(const struct sl_daemon *d);
     /*
      * Called before any threads or secrets exist, so it may fork. Return -EADDRINUSE if another
      * node holds a required resource.
@@ -68,8 +67,14 @@ struct sl_daemon_module {
     void (*describe)(const struct sl_node_context *node, struct sl_node_info *info);
     /* Return true if the option can be changed without a restart. */
     bool (*can_reload)(const struct sl_reload *reload, const struct sl_option *option);
-    /* Return false, with the reason in reload->result.error, to reject the whole reload. */
-    bool (*accepts_reload)(struct sl_reload *reload);
+    /*
+     * Do the privileged or blocking part of a reload. Called in the loader, where reload->options
+     * are those of the startup. Return false, with the reason in reload->files.error, to reject the
+     * whole reload.
+     */
+    bool (*load)(struct sl_reload *reload);
+    /* Called in the loader once every module has accepted reload->fresh. */
+    void (*commit)(const struct sl_reload *reload);
     /* Apply reload->fresh, then call sl_reload_continue() exactly once, possibly asynchronously. */
     void (*reload)(struct sl_reload *reload);
 

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "dataplane/config/option_value.h"
@@ -86,15 +85,19 @@ static void apply_seeds(struct sl_reload *reload, const struct sl_options *fresh
                             "seeds");
 }
 
-static void end_reload(struct sl_reload *reload)
+static void report_result(struct sl_reload *reload)
 {
     sl_node_reloaded_fn done = reload->done;
-    free(reload->fresh);
-    reload->fresh = NULL;
     reload->done = NULL;
     sl_service_report_reload(reload->service, false);
     if (done != NULL)
         done(reload->done_context, &reload->result);
+}
+
+static void end_reload(struct sl_reload *reload)
+{
+    reload->state = SL_RELOAD_IDLE;
+    report_result(reload);
     if (reload->again)
         sl_reload(reload);
 }
@@ -162,7 +165,7 @@ static void apply_tags(struct sl_reload *reload)
 
 static bool has_certificate(const struct sl_options *o)
 {
-    return o->config.credentials != NULL && o->config.credentials->has_authority;
+    return o->signing_mode != SL_SIGNING_MODE_OFF && o->authority[0] != '\0';
 }
 
 static void on_certificate_applied(void *context, uint64_t token, int result)
@@ -180,83 +183,116 @@ static void on_certificate_applied(void *context, uint64_t token, int result)
     apply_tags(reload);
 }
 
-/*
- * Reread the certificate and pass it to the engine. A new path has no effect, because the
- * privileged broker opens only the paths registered at startup.
- */
-static void reload_certificate(struct sl_reload *reload)
+static void apply_certificate(struct sl_reload *reload)
 {
-    struct sl_certificate certificate;
+    const struct sl_credential *file = &reload->files.certificate;
     if (!has_certificate(reload->options)) {
         apply_tags(reload);
         return;
     }
     const struct sl_command command = {.run = sl_engine_set_certificate,
-                                       .arguments = &certificate,
-                                       .bytes = sizeof(certificate),
+                                       .arguments = &file->certificate,
+                                       .bytes = sizeof(file->certificate),
                                        .done = on_certificate_applied,
                                        .context = reload};
-    int rc =
-        sl_certificate_reload(reload->options->certificate, &reload->options->config, &certificate,
-                              reload->result.error, sizeof(reload->result.error));
+    int rc = -EINVAL;
+    strcpy(reload->result.error, reload->files.certificate_error);
+    if (reload->result.error[0] == '\0')
+        rc = sl_certificate_check_renewal(reload->options->certificate, file,
+                                          &reload->options->config, reload->result.error,
+                                          sizeof(reload->result.error));
     if (rc == 0)
         rc = reload->node->submit(reload->node->context, &command);
     if (rc != 0)
         on_certificate_applied(reload, 0, rc);
 }
 
-/* Returns an sl_options_result or -errno, with the reason in `errbuf`. */
-static int load_new_options(struct sl_reload *reload, char errbuf[SL_OPTIONS_ERRBUF_SIZE])
+/* Return false, with the reason in reload->files.error, if the reload must change nothing. */
+static bool load_options(struct sl_reload *reload)
 {
+    char *errbuf = reload->files.error;
+    const size_t size = sizeof(reload->files.error);
     if (reload->options->file[0] == '\0' && !has_certificate(reload->options)) {
-        snprintf(errbuf, SL_OPTIONS_ERRBUF_SIZE,
+        snprintf(errbuf, size,
                  "there is no configuration file to read; start the node with --config FILE");
-        return -ENOENT;
+        return false;
     }
-    reload->fresh = calloc(1, sizeof(*reload->fresh));
-    if (reload->fresh == NULL) {
-        snprintf(errbuf, SL_OPTIONS_ERRBUF_SIZE, "out of memory");
-        return -ENOMEM;
+    const int rc = sl_options_load(reload->fresh, reload->argc, reload->argv, stderr, errbuf, size);
+    if (reload->options->file[0] != '\0' && reload->fresh->file[0] == '\0') {
+        snprintf(errbuf, size, SL_OPTIONS_FILE " is missing; restore it, and reload again");
+        return false;
     }
-    return sl_options_load(reload->fresh, reload->argc, reload->argv, stderr, errbuf,
-                           SL_OPTIONS_ERRBUF_SIZE);
+    bool is_valid = rc == SL_OPTIONS_RUN;
+    SL_MODULES_WITH (sl_daemon_modules, load, m)
+        is_valid = is_valid && m->load(reload);
+    return is_valid;
 }
 
-static bool modules_accept_reload(struct sl_reload *reload)
+void sl_reload_load(struct sl_reload *reload)
 {
-    SL_MODULES_WITH (sl_daemon_modules, accepts_reload, m) {
-        if (!m->accepts_reload(reload))
-            return false;
+    struct sl_reload_files *files = &reload->files;
+    reload->fresh = &files->options;
+    if (!load_options(reload))
+        return;
+    files->error[0] = files->certificate_error[0] = '\0';
+    /* A new path of the certificate takes effect only after a restart. */
+    if (has_certificate(reload->options))
+        (void)sl_certificate_reload(reload->options->certificate, &files->certificate,
+                                    files->certificate_error, sizeof(files->certificate_error));
+    SL_MODULES_WITH (sl_daemon_modules, commit, m)
+        m->commit(reload);
+}
+
+static void set_failure(struct sl_reload *reload, const char *error)
+{
+    static const struct sl_log_event failed = {.id = SL_LOG_ID_RELOAD_FAILED};
+    _Static_assert(sizeof(reload->result.error) >= SL_OPTIONS_ERRBUF_SIZE,
+                   "error buffer is too small");
+    reload->result = (struct sl_node_reloaded){.applied = ""};
+    strcpy(reload->result.error, error);
+    sl_log_event_line(SL_LOG_ERROR, &failed, "reload: no changes applied: %s", error);
+}
+
+void sl_reload_apply(struct sl_reload *reload)
+{
+    if (reload->files.error[0] != '\0') {
+        set_failure(reload, reload->files.error);
+        end_reload(reload);
+        return;
     }
-    return true;
+    reload->state = SL_RELOAD_APPLYING;
+    reload->fresh = &reload->files.options;
+    reload->result = (struct sl_node_reloaded){.applied = ""};
+    reload->next_module = 0;
+    list_restart_options(reload, reload->result.waiting);
+    apply_certificate(reload);
+}
+
+void sl_reload_stop_waiting(struct sl_reload *reload, const char *error)
+{
+    if (reload->state != SL_RELOAD_LOADING)
+        return;
+    set_failure(reload, error);
+    report_result(reload);
 }
 
 void sl_reload(struct sl_reload *reload)
 {
-    static const struct sl_log_event failed = {.id = SL_LOG_ID_RELOAD_FAILED};
-    reload->again = reload->fresh != NULL;
+    reload->again = reload->state != SL_RELOAD_IDLE;
     if (reload->again)
         return;
-    reload->result = (struct sl_node_reloaded){.applied = ""};
+    reload->state = SL_RELOAD_LOADING;
     sl_service_report_reload(reload->service, true);
-    _Static_assert(sizeof(reload->result.error) >= SL_OPTIONS_ERRBUF_SIZE,
-                   "error buffer is too small");
-    if (load_new_options(reload, reload->result.error) == SL_OPTIONS_RUN &&
-        modules_accept_reload(reload)) {
-        reload->result.error[0] = '\0';
-        reload->next_module = 0;
-        list_restart_options(reload, reload->result.waiting);
-        reload_certificate(reload);
-        return;
+    if (reload->start_loader(reload) != 0) {
+        set_failure(reload,
+                    "starling-broker is not responding; reload again, or restart starlingd");
+        end_reload(reload);
     }
-    sl_log_event_line(SL_LOG_ERROR, &failed, "reload: no changes applied: %s",
-                      reload->result.error);
-    end_reload(reload);
 }
 
 int sl_reload_with_callback(struct sl_reload *reload, sl_node_reloaded_fn done, void *done_context)
 {
-    if (reload->fresh != NULL)
+    if (reload->state != SL_RELOAD_IDLE)
         return -EINPROGRESS;
     reload->done = done;
     reload->done_context = done_context;

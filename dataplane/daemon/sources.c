@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "dataplane/daemon/daemon_private.h"
+#include "dataplane/daemon/loader.h"
 #include "dataplane/daemon/signals.h"
 #include "dataplane/monitor/seed_routes.h"
 #include "dataplane/monitor/up_set_event.h"
@@ -197,11 +198,16 @@ static int open_joiner(struct sl_daemon *d)
     return sl_joiner_open(&d->joiner, &d->loop, &d->node, seeds);
 }
 
+static int open_loader(struct sl_daemon *d)
+{
+    return sl_loader_open(&d->loop);
+}
+
 static int open_control_socket(struct sl_daemon *d)
 {
     const int rc = sl_control_server_create(&d->server, &d->loop, &d->control,
                                             SL_CONTROL_DEFAULT_TIMEOUTS, &d->node);
-    if (rc == 0 && d->hook.mgr >= 0)
+    if (rc == 0 && d->hook.follower != NULL)
         sl_control_server_set_hook_pid(d->server, &d->hook.follower->pid);
     return rc;
 }
@@ -242,6 +248,7 @@ static const struct sl_task last_tasks[] = {
     {.open = open_monitor, .every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = poll_monitor},
     {.every_ms = SL_DAEMON_TICK_MS, .run = notify_service_manager},
     {.open = open_joiner},
+    {.open = open_loader},
     {.open = open_control_socket},
     {.open = open_telemetry},
     /* Open the state file last, so that a node that fails to start does not create it. */

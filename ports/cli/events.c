@@ -167,6 +167,7 @@ static void map_hook_state(void)
     if (shared != MAP_FAILED)
         follower = shared;
     close(fd);
+    close_range(STDERR_FILENO + 1, ~0u, CLOSE_RANGE_CLOEXEC); /* handlers get no doorbell */
     unsetenv(SL_FOLLOWER_VARIABLE);
 }
 

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "lib/base/assert.h"
+#include "ports/os/children.h"
 #include "ports/os/clocks.h"
 #include "ports/os/process.h"
 
@@ -32,8 +33,7 @@ static struct {
     uid_t node;
     int socket;         /* the daemon's end; -1 in the broker or if there is no broker */
     bool has_timed_out; /* the last request timed out, and its reply is outstanding */
-    bool has_exited;    /* a request found that the broker has exited; read by any thread */
-    bool is_running;    /* this process is the broker */
+    bool is_running;    /* this process is the broker or one of its children */
     int held;
     int linger_file; /* valid only if linger_ms is nonzero */
     unsigned linger_ms;
@@ -76,8 +76,9 @@ static void send_result(int peer, int result, int flags)
 /* ---- Broker side ---- */
 
 /*
- * Serve requests until the daemon closes its socket. A request is either a one-byte job index or a
- * descriptor to keep open. Return true if there were any such descriptors.
+ * Serve requests until the daemon closes its socket. A request is a one-byte job index,
+ * JOBS_MAX plus the index of a child to start, or a descriptor to keep open. Return true if there
+ * were any such descriptors.
  */
 static bool serve_requests(int node)
 {
@@ -85,12 +86,15 @@ static bool serve_requests(int node)
     for (;;) {
         struct reply request;
         init_reply(&request, 1);
+        sl_children_supervise(node);
         const ssize_t bytes = recvmsg(node, &request.message, MSG_CMSG_CLOEXEC);
         if (bytes > 1) {
             has_descriptors = true;
             continue;
         }
         const uint8_t i = *(const uint8_t *)request.data.iov_base;
+        if (bytes == 1 && i >= JOBS_MAX && sl_children_request(i - JOBS_MAX))
+            continue;
         if (bytes != 1 || i >= broker.count)
             return has_descriptors;
         const int result = broker.jobs[i].run(broker.jobs[i].path, broker.jobs[i].context);
@@ -115,10 +119,9 @@ static void wait_until_deleted(int fd, unsigned timeout_ms)
 static _Noreturn void broker_main(int node)
 {
     broker.is_running = true;
-    sl_process_close_other_fds(node, -1);
     prctl(PR_SET_NAME, "starling-broker");
     prctl(PR_SET_DUMPABLE, 0);
-    (void)sl_privilege_drop_except(SL_CAP_BIT(DAC_OVERRIDE) | SL_CAP_BIT(CHOWN));
+    sl_children_attach(node, SL_CAP_BIT(DAC_OVERRIDE) | SL_CAP_BIT(CHOWN));
     const bool has_descriptors = serve_requests(node);
     /* Close the standard descriptors now, so that programs reading the daemon's log see EOF. */
     close_range(STDIN_FILENO, STDERR_FILENO, 0);
@@ -190,6 +193,7 @@ int sl_broker_start(uid_t node)
         broker_main(ends[1]);
     const int error = child < 0 ? -errno : 0;
     close(ends[1]);
+    sl_children_detach();
     broker.socket = ends[0];
     return error;
 }
@@ -203,7 +207,6 @@ static int receive_result(int timeout_ms)
         return -ETIMEDOUT;
     init_reply(&reply, 1);
     const bool has_exited = recvmsg(broker.socket, &reply.message, MSG_CMSG_CLOEXEC) <= 0;
-    __atomic_store_n(&broker.has_exited, has_exited, __ATOMIC_RELAXED);
     if (has_exited || reply.result <= 0)
         return has_exited ? -EPIPE : reply.result;
     const struct cmsghdr *header = CMSG_FIRSTHDR(&reply.message);
@@ -234,6 +237,17 @@ int sl_broker_run_job(sl_broker_job job, const char *path, const void *context)
     return result;
 }
 
+int sl_broker_start_child(const struct sl_child *child)
+{
+    const uint8_t number = JOBS_MAX + child->index;
+    return send(broker.socket, &number, 1, MSG_NOSIGNAL | MSG_DONTWAIT) == 1 ? 0 : -errno;
+}
+
+bool sl_broker_is_privileged_side(void)
+{
+    return broker.is_running;
+}
+
 void sl_broker_keep_open(int fd)
 {
     if (broker.socket >= 0)
@@ -242,7 +256,7 @@ void sl_broker_keep_open(int fd)
 
 int sl_broker_open_readonly(const char *path)
 {
-    if (sl_broker_has_job(sl_broker_open_file_job, path))
+    if (broker.is_running || sl_broker_has_job(sl_broker_open_file_job, path))
         return sl_broker_run_job(sl_broker_open_file_job, path, NULL);
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     return fd >= 0 ? fd : -errno;
@@ -250,7 +264,8 @@ int sl_broker_open_readonly(const char *path)
 
 bool sl_broker_has_exited(void)
 {
-    return __atomic_load_n(&broker.has_exited, __ATOMIC_RELAXED);
+    struct pollfd hangup = {.fd = broker.socket};
+    return poll(&hangup, 1, 0) > 0;
 }
 
 void sl_broker_stop(void)

@@ -3,7 +3,8 @@
 /*
  * Privilege separation. The broker is a child process that keeps the original user ID and opens
  * configured files and sockets for the sandboxed daemon. Its jobs are fixed before it forks. The
- * daemon requests a job only by its index, and receives a descriptor or an error.
+ * daemon requests a job only by its index, and receives a descriptor or an error. The broker also
+ * supervises the other privileged processes (children.h).
  *
  * A process has at most one broker. Without one, as in the CLI and embedded nodes, jobs run in the
  * caller. Any thread may run a job; setup and teardown belong to the control thread.
@@ -40,7 +41,15 @@ int sl_broker_start(uid_t node);
  */
 int sl_broker_run_job(sl_broker_job job, const char *path, const void *context);
 
-/* Return true if a call has detected that the broker exited. */
+struct sl_child;
+
+/* Have the broker start a child and keep it running. Never blocks. Return 0 or -errno. */
+int sl_broker_start_child(const struct sl_child *child);
+
+/* Return true in the broker and in its children. */
+bool sl_broker_is_privileged_side(void);
+
+/* Return true if the broker was started and has exited. */
 bool sl_broker_has_exited(void);
 
 /* Close the connection, which makes the broker exit, and unregister all jobs. */
@@ -54,7 +63,8 @@ int sl_broker_open_file_job(const char *path, const void *unused);
 
 /*
  * Open a file for reading, through the broker if it is registered, so that a hung file system
- * blocks only the broker. Return a descriptor or -errno.
+ * blocks only the broker. On the privileged side, this is sl_broker_open_file_job(). Return a
+ * descriptor or -errno.
  */
 int sl_broker_open_readonly(const char *path);
 

@@ -125,21 +125,17 @@ int sl_node_credentials_load(const struct sl_credential_names *paths,
     return error;
 }
 
-int sl_certificate_reload(const char *path, const struct sl_config *config,
-                          struct sl_certificate *out, char *errbuf, size_t errbuf_size)
+int sl_certificate_reload(const char *path, struct sl_credential *out, char *errbuf,
+                          size_t errbuf_size)
 {
-    struct sl_credential parsed;
     const int fd = sl_broker_open_readonly(path);
     if (fd < 0)
         return sl_errorf(-fd, errbuf, errbuf_size,
                          "%s: %s; restore the certificate, and reload again", path, strerror(-fd));
-    int rc = read_file(path, SL_CREDENTIAL_CERTIFICATE, fd, &parsed, errbuf, errbuf_size);
+    const int rc = read_file(path, SL_CREDENTIAL_CERTIFICATE, fd, out, errbuf, errbuf_size);
     close(fd);
-    if (rc == 0)
-        rc = sl_certificate_check_renewal(path, &parsed, config, errbuf, errbuf_size);
-    if (rc == 0)
-        *out = parsed.certificate;
     /* Wipe the parsed data, because the file may hold a private key by mistake. */
-    explicit_bzero(&parsed, sizeof(parsed));
+    if (rc != 0)
+        explicit_bzero(out, sizeof(*out));
     return rc;
 }

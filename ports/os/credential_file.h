@@ -25,12 +25,12 @@ int sl_node_credentials_load(const struct sl_credential_names *paths,
                              char *errbuf, size_t errbuf_size);
 
 /**
- * Reload a running node's certificate through the broker, and check that it belongs to that node.
+ * Reread a running node's certificate, with the broker's restrictions on symbolic links.
  *
  * @return
  *   0 on success, or a negative errno value with a message in @p errbuf.
  */
-int sl_certificate_reload(const char *path, const struct sl_config *config,
-                          struct sl_certificate *out, char *errbuf, size_t errbuf_size);
+int sl_certificate_reload(const char *path, struct sl_credential *out, char *errbuf,
+                          size_t errbuf_size);
 
 __END_DECLS

@@ -98,6 +98,17 @@ int sl_privilege_drop_keep_permitted(uint64_t keep, uint64_t reserve)
     return syscall(SYS_capset, &header, sets) == 0 ? 0 : -errno;
 }
 
+int sl_privilege_set_effective(uint64_t effective)
+{
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3];
+    if (syscall(SYS_capget, &header, sets) != 0)
+        return -errno;
+    for (unsigned i = 0; i < _LINUX_CAPABILITY_U32S_3; i++)
+        sets[i].effective = sets[i].permitted & (uint32_t)(effective >> 32 * i);
+    return syscall(SYS_capset, &header, sets) == 0 ? 0 : -errno;
+}
+
 static bool has_trusted_owner(int fd, uid_t untrusted_uid)
 {
     struct stat file;
@@ -152,12 +163,22 @@ int sl_privilege_open_trusted_path(const char *path, int flags, uid_t untrusted_
     return S_ISDIR(file.st_mode) ? -EISDIR : -EINVAL;
 }
 
-void sl_process_close_other_fds(int keep_fd1, int keep_fd2)
+void sl_process_close_fds_except(const int *keep, size_t count)
 {
-    const int last = keep_fd1 > keep_fd2 ? keep_fd1 : keep_fd2;
+    int last = STDERR_FILENO;
+    for (size_t i = 0; i < count; i++)
+        last = keep[i] > last ? keep[i] : last;
     for (int fd = STDERR_FILENO + 1; fd < last; fd++) {
-        if (fd != keep_fd1 && fd != keep_fd2)
+        size_t i = 0;
+        while (i < count && keep[i] != fd)
+            i++;
+        if (i == count)
             close(fd);
     }
     close_range((unsigned)last + 1, ~0u, 0);
+}
+
+void sl_process_close_other_fds(int keep_fd1, int keep_fd2)
+{
+    sl_process_close_fds_except((const int[]){keep_fd1, keep_fd2}, 2);
 }

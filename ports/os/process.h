@@ -47,6 +47,9 @@ int sl_privilege_drop_except(uint64_t keep);
  */
 int sl_privilege_drop_keep_permitted(uint64_t keep, uint64_t reserve);
 
+/* Make only these of the permitted capabilities effective. Return 0 or -errno. */
+int sl_privilege_set_effective(uint64_t effective);
+
 /*
  * Open a regular file, creating it with mode 0644 if requested. Fail with -ELOOP if the user
  * `untrusted_uid` owns a symbolic link in the path or the directory that contains the link.
@@ -56,10 +59,13 @@ int sl_privilege_drop_keep_permitted(uint64_t keep, uint64_t reserve);
 int sl_privilege_open_trusted_path(const char *path, int flags, uid_t untrusted_uid);
 
 /*
- * Close all descriptors except the standard ones and these two. One may be -1 if the other is above
- * 2. Child processes call this so that they do not keep the daemon's descriptors open after it
+ * Close all descriptors except the standard ones and these two. Either may be -1.
+ * Child processes call this so that they do not keep the daemon's descriptors open after it
  * exits.
  */
 void sl_process_close_other_fds(int keep_fd1, int keep_fd2);
+
+/* Like sl_process_close_other_fds(), but keep `count` descriptors. */
+void sl_process_close_fds_except(const int *keep, size_t count);
 
 __END_DECLS

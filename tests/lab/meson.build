@@ -40,8 +40,6 @@ inside = shared_module('inside', 'fixture/inside.c', dependencies: dep_threads, 
 hung_disk = shared_module('hung_disk', 'fixture/hung_disk.c', override_options: 'b_sanitize=none', build_by_default: false)
 slow_fork = shared_module('slow_fork', 'fixture/slow_fork.c', dependencies: dep_threads,
   override_options: 'b_sanitize=none', build_by_default: false)
-stop_at_commit = shared_module('stop_at_commit', 'fixture/stop_at_commit.c', override_options: 'b_sanitize=none',
-  build_by_default: false)
 emulated_nic = shared_module('emulated_nic', 'fixture/emulated_nic.c', dependencies: [dep_dpdk, dep_threads],
   override_options: 'b_sanitize=none', build_by_default: false)
 configure_file(output: 'test_paths.h', configuration: configuration_data({
@@ -53,7 +51,6 @@ configure_file(output: 'test_paths.h', configuration: configuration_data({
     'SL_EMULATED_NIC_LIBRARY': '"@0@"'.format(emulated_nic.full_path()),
     'SL_HUNG_DISK_LIBRARY': '"@0@"'.format(hung_disk.full_path()),
     'SL_SLOW_FORK_LIBRARY': '"@0@"'.format(slow_fork.full_path()),
-    'SL_STOP_AT_COMMIT_LIBRARY': '"@0@"'.format(stop_at_commit.full_path()),
     'SL_SANITIZED': get_option('b_sanitize') == 'none' ? 'false' : 'true',
     'SL_CLI_PROGRAM': '"@0@"'.format(starling_cli.full_path()),
     'SL_SOURCE_ROOT': '"@0@"'.format(meson.project_source_root())}))
@@ -64,7 +61,7 @@ lab_fixture = static_library('lab-fixture', lab_fixture_sources,
 lab_units = custom_target(input: lab_sources, kwargs: unity, output: ['lab.cc', 'lab.modules.cc'])
 test('lab', executable('lab-tests', lab_units, objects: lab_fixture, include_directories: root_inc,
     dependencies: [dep_embed, dep_jansson, gtest], kwargs: test_program),
-  depends: [emulated_nic, forwarder, hung_disk, inside, slow_fork, stop_at_commit, starlingd, starling_cli, starling_web],
+  depends: [emulated_nic, forwarder, hung_disk, inside, slow_fork, starlingd, starling_cli, starling_web],
   protocol: 'gtest', suite: 'lab', timeout: 600, is_parallel: false, priority: 1)
 
 # Third-party routers as neighbors.

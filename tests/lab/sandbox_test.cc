@@ -12,7 +12,6 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "tests/lab/fixture/config_race.h"
 #include "tests/lab/fixture/inside.h"
 
 namespace lab
@@ -100,7 +99,8 @@ TEST_F(Sandbox, NodeSwitchesToDefaultOrConfiguredUser)
     EXPECT_EQ(status("Name"), "starlingd") << "however the program was named at its start";
     EXPECT_EQ(status("Uid"), format_ids(default_uid()));
     EXPECT_EQ(status("Groups").find_first_of("0123456789"), std::string::npos);
-    EXPECT_EQ(status_of(child("starling-broker"), "CapPrm"), "0000000000000003");
+    EXPECT_EQ(status_of(child("starling-broker"), "CapEff"), "0000000000000003");
+    EXPECT_EQ(status_of(child("starling-broker"), "CapPrm"), "00000000000020e3") << "for checks";
     node->crash();
     ASSERT_TRUE(starts({"--security.user=54321"}));
     EXPECT_EQ(status("Uid"), format_ids(54321));
@@ -160,7 +160,7 @@ TEST_F(Sandbox, InjectedCodeCannotMakeHookProcessKillOtherProcesses)
     Process victim({"setsid", "sleep", "100"});
     ASSERT_TRUE(starts({"--hook.program=/bin/true"}, inside.wrapper));
     ASSERT_TRUE(await("the follower runs", [&] {
-        return Process({"pgrep", "-P", std::to_string(child("starling-hook"))}).wait_exit() == 0;
+        return Process({"pgrep", "-P", std::to_string(child("starling-broker"))}).wait_exit() == 0;
     }));
     inside.attack("memory", (uint64_t)victim.pid() * 0x100000001);
     EXPECT_EQ(node->process().wait_exit(), 0);
@@ -168,6 +168,14 @@ TEST_F(Sandbox, InjectedCodeCannotMakeHookProcessKillOtherProcesses)
                       [&] { return net().bash("ip netns pids \"${LAB}1\"").empty(); }));
     victim.signal(SIGTERM);
     EXPECT_EQ(victim.wait_exit(), 128 + SIGTERM);
+}
+
+TEST_F(Sandbox, DaemonHasOnlyReadAccessToItsChildrensStatus)
+{
+    ASSERT_TRUE(starts({"--hook.program=/bin/true"}));
+    EXPECT_EQ(run({"find", "/proc/" + std::to_string(node->process().pid()) + "/fd", "-lname",
+                   "/memfd:mailbox*", "-printf", "%m,"}),
+              "500,500,500,");
 }
 
 TEST_F(Sandbox, KeyFileInRootOnlyDirectoryIsReloaded)
@@ -196,20 +204,6 @@ TEST_F(Sandbox, ReloadReadsRootOnlyFiles)
     configure("auth = sha1\npassword_file = " + root_only_dir + "/password\n");
     EXPECT_NE(reload().find("bfd.password_file"), std::string::npos);
     EXPECT_EQ(node->run_cli({"reload"})->wait_exit(), 0);
-}
-
-TEST_F(Sandbox, FileReplacedDuringReloadKeepsBfdPassword)
-{
-    configure("[bfd]\npeers = 10.77.0.9\nauth = sha1\n");
-    const std::string prefix = run({"cat", node->config}) + "password_file = " + root_only_dir;
-    std::ofstream(root_only_dir + "/a") << "first\n";
-    std::ofstream(root_only_dir + "/b") << "second\n";
-    std::ofstream(node->config) << prefix << "/a\n";
-    ASSERT_TRUE(starts({"--port.device=af_packet:eth0", "--port.address=10.77.0.8/24"}));
-    EXPECT_NE(reload_while_replacing(*node, prefix + "/a\n", prefix + "/b\n").find("cannot read"),
-              std::string::npos);
-    std::ofstream(node->config) << prefix << "/a\n";
-    EXPECT_EQ(reload(), "applied:         nothing\n");
 }
 
 TEST_F(Sandbox, ReloadRotatesBfdPasswordOnlyIfReadable)
@@ -256,7 +250,6 @@ TEST_F(Sandbox, NodeSurvivesHungBrokerAndExitsIfItDies)
     EXPECT_TRUE(
         await("a reload works", [&] { return node->run_cli({"reload"})->wait_exit() == 0; }));
     kill(broker, SIGKILL);
-    reload();
     EXPECT_EQ(node->process().wait_exit(), 1);
     EXPECT_TRUE(node->logs("starling-broker exited unexpectedly"));
 }

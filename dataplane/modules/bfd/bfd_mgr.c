@@ -10,7 +10,6 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "dataplane/config/options_load.h"
 #include "dataplane/modules/bfd/inspection_bfd.h"
 #include "dataplane/monitor/inspection.h"
 #include "ports/modules/bfd/bfd.h"
@@ -146,77 +145,22 @@ void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *refusals,
 static const uint8_t auth_types[] = {SL_BFD_AUTH_NONE, SL_BFD_AUTH_SHA1,
                                      SL_BFD_AUTH_METICULOUS_SHA1};
 
-struct password_file {
-    char path[sizeof(((struct sl_options_bfd *)NULL)->password_file)];
-    /* Allow for a newline, a NUL, and one extra byte to detect an overlong password. */
-    char line[SL_BFD_KEY_BYTES_MAX + 3];
-};
-
-/* Read once from `fd`, which may be -errno, and close it. Return 0 or -errno. */
-static int read_and_close(int fd, void *out, size_t size)
-{
-    if (fd < 0)
-        return fd;
-    const bool is_read = read(fd, out, size) > 0;
-    close(fd);
-    return is_read ? 0 : -ENODATA;
-}
-
-/* Return a pipe that holds `file`, or -errno. */
-static int copy_to_pipe(const struct password_file *file)
-{
-    int ends[2];
-    if (pipe2(ends, O_CLOEXEC) != 0)
-        return -errno;
-    const int rc = write(ends[1], file, sizeof(*file)) < 0 ? -errno : ends[0];
-    close(ends[1]);
-    if (rc < 0)
-        close(ends[0]);
-    return rc;
-}
-
-/*
- * Runs in the privileged broker, which rereads the configuration because a reload can change the
- * password file's path.
- */
-int sl_bfd_password_open(const char *key, const void *arguments)
-{
-    static struct sl_options fresh; /* too large for the stack */
-    char *const *argv = arguments, errbuf[SL_OPTIONS_ERRBUF_SIZE];
-    int argc = 0;
-    (void)key;
-    while (argv[argc] != NULL)
-        argc++;
-    if (sl_options_load(&fresh, argc, argv, stderr, errbuf, sizeof(errbuf)) != SL_OPTIONS_RUN)
-        return -EINVAL;
-    struct password_file file = {0};
-    strcpy(file.path, fresh.bfd.password_file);
-    int rc =
-        read_and_close(sl_broker_open_file_job(file.path, NULL), file.line, sizeof(file.line) - 1);
-    if (rc == 0)
-        rc = copy_to_pipe(&file);
-    explicit_bzero(&file, sizeof(file));
-    return rc;
-}
-
 /* Read the password from the first line of the file. */
 static int read_password_file(const char *path, uint8_t key[SL_BFD_KEY_BYTES_MAX])
 {
-    struct password_file file = {0};
-    int error = read_and_close(sl_broker_open_readonly(path), file.line, sizeof(file.line) - 1);
-    if (error == -EACCES && sl_broker_has_job(sl_bfd_password_open, SL_BFD_PASSWORD_KEY)) {
-        error = read_and_close(sl_broker_run_job(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, NULL),
-                               &file, sizeof(file));
-        /* The configuration file may have changed since the daemon read it. */
-        if (error == 0 && strcmp(file.path, path) != 0)
-            error = -ESTALE;
-    }
-    const size_t bytes = strcspn(file.line, "\n");
-    if (error == 0 && (bytes == 0 || bytes > SL_BFD_KEY_BYTES_MAX))
-        error = bytes == 0 ? -ENODATA : -EMSGSIZE;
-    if (error == 0)
-        memcpy(key, file.line, bytes);
-    explicit_bzero(&file, sizeof(file));
+    /* Allow for a newline, a NUL, and one extra byte to detect an overlong password. */
+    char line[SL_BFD_KEY_BYTES_MAX + 3] = "";
+    const int fd = sl_broker_open_readonly(path);
+    if (fd < 0)
+        return fd;
+    const size_t bytes = read(fd, line, sizeof(line) - 1) > 0 ? strcspn(line, "\n") : 0;
+    close(fd);
+    int error = bytes == 0 ? -ENODATA : 0;
+    if (bytes > SL_BFD_KEY_BYTES_MAX)
+        error = -EMSGSIZE;
+    else
+        memcpy(key, line, bytes);
+    explicit_bzero(line, sizeof(line));
     return error;
 }
 

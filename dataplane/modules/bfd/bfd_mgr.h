@@ -94,18 +94,6 @@ uint32_t sl_bfd_mgr_list_sessions(const struct sl_bfd_mgr *mgr, uint64_t *after,
                                   struct sl_node_bfd *out, uint32_t count);
 
 /*
- * The option that names the password file for static sessions. It also identifies the broker job
- * that opens the file.
- */
-#define SL_BFD_PASSWORD_KEY "bfd.password_file"
-
-/*
- * Broker job (ports/os/broker.h) that returns a pipe with the path and first bytes of the password
- * file. `arguments` is starlingd's argv.
- */
-int sl_bfd_password_open(const char *key, const void *arguments);
-
-/*
  * Read the password if authentication is enabled. On failure, log the error, leave `out` unchanged,
  * and return -errno.
  */

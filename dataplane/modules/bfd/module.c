@@ -28,7 +28,6 @@ static int check_password(struct sl_daemon *d)
 
 static void add_broker_jobs(const struct sl_daemon *d)
 {
-    sl_broker_add_job(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, d->reload.argv);
     sl_broker_add_job(sl_bfdd_connect_job, d->options->bfd.bfdd, NULL);
     sl_bfd_restart_init(&restart, d->options);
 }
@@ -184,12 +183,18 @@ static bool list_applied_options(struct sl_reload *reload, bool is_password_new)
     return has_changed;
 }
 
+static bool load_password(struct sl_reload *reload)
+{
+    reload->files.bfd.error = sl_bfd_password_read(&reload->fresh->bfd, &reload->files.bfd.auth);
+    return true;
+}
+
 /* Return true if the password has changed. After an error, the current authentication stays. */
 static bool reload_password(struct sl_reload *reload)
 {
     struct sl_options_bfd *fresh = &reload->fresh->bfd;
-    struct sl_bfd_auth auth;
-    if (sl_bfd_password_read(fresh, &auth) != 0) {
+    struct sl_bfd_auth *auth = &reload->files.bfd.auth;
+    if (reload->files.bfd.error != 0) {
         snprintf(reload->result.error, sizeof(reload->result.error),
                  "cannot read a BFD password from %.160s; check bfd.password_file and reload",
                  fresh->password_file);
@@ -199,10 +204,10 @@ static bool reload_password(struct sl_reload *reload)
                sizeof(fresh->password_file));
         return false;
     }
-    const bool is_new = auth.type != SL_BFD_AUTH_NONE &&
-                        memcmp(auth.key, sl_daemon_bfd.auth.key, sizeof(auth.key)) != 0;
-    sl_daemon_bfd.auth = auth;
-    explicit_bzero(&auth, sizeof(auth));
+    const bool is_new = auth->type != SL_BFD_AUTH_NONE &&
+                        memcmp(auth->key, sl_daemon_bfd.auth.key, sizeof(auth->key)) != 0;
+    sl_daemon_bfd.auth = *auth;
+    explicit_bzero(auth, sizeof(*auth));
     return is_new;
 }
 
@@ -256,6 +261,7 @@ const struct sl_daemon_module sl_bfd_daemon_module = {
     .tasks = tasks,
     .task_count = SL_COUNT_OF(tasks),
     .can_reload = can_reload,
+    .load = load_password,
     .reload = reload_options,
     .plan_restart = plan_restart,
     .leave = shut_down_sessions,

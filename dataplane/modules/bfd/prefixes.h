@@ -2,6 +2,7 @@
 #pragma once
 /* IP prefix lists, and the options of the [bfd] section. */
 #include "lib/base/plane_table.h"
+#include "lib/modules/bfd/packet.h"
 
 __BEGIN_DECLS
 
@@ -39,5 +40,11 @@ struct sl_options;
 /* Return the plane of an entry of bfd.peers, or an error of sl_bfd_find_plane(). */
 int sl_bfd_static_peer_plane(const struct sl_options *options, const uint8_t ip[16],
                              bool by_gossip);
+
+/* What a reload has read from bfd.password_file. */
+struct sl_bfd_loaded_password {
+    struct sl_bfd_auth auth;
+    int error;
+};
 
 __END_DECLS

@@ -2,13 +2,13 @@
 /* Health checks in starlingd: turns the runner's reports into announcements and alarms. */
 #include <errno.h>
 #include <string.h>
-#include <sys/socket.h>
+#include <unistd.h>
 
-#include "dataplane/config/options_load.h"
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/checks/results.h"
 #include "dataplane/modules/checks/runner.h"
 #include "lib/api/macros.h"
+#include "ports/os/broker.h"
 #include "ports/os/plain_text.h"
 
 /*
@@ -23,13 +23,12 @@
 /* Maximum number of failed-check alarms, which leaves space in the alarm table for other kinds. */
 #define ALARMS_MAX            8
 
+static struct sl_child runner;
 static struct sl_source source = {.fd = -1, .events = POLLIN};
 static struct sl_check_report report;
 static char announced[SL_FAILED_CHECKS_SIZE];
 static uint32_t missed_heartbeats;
 static struct sl_source *subscriber;
-/* While set, the running checks are unknown, so a reload commits even unchanged checks. */
-static bool is_commit_unconfirmed;
 
 const char *sl_checks_first_failing(const struct sl_check_options *checks,
                                     const struct sl_check_list *list, bool only_impairs)
@@ -60,7 +59,7 @@ static int validate_checks(struct sl_daemon *d)
 }
 
 /* List the checks until the runner first reports them, so that they fail if it never does. */
-static void init_report(const struct sl_check_options *checks, bool is_passing)
+static void start_runner(const struct sl_check_options *checks, bool is_passing)
 {
     report.count = (int32_t)checks->count;
     for (uint32_t i = 0; i < checks->count; i++) {
@@ -70,22 +69,24 @@ static void init_report(const struct sl_check_options *checks, bool is_passing)
     }
     missed_heartbeats = 0;
     source.due_ns = 0;
+    if (checks->count > 0)
+        (void)sl_broker_start_child(&runner);
 }
 
-static int start_runner(struct sl_daemon *d)
+static int add_runner(const struct sl_daemon *d)
 {
-    const struct sl_check_options *checks = &d->options->checks;
-    /* Without a configuration file, no reload can add a check. */
-    if (checks->count == 0 && d->options->file[0] == '\0')
+    /* Without a configuration file, there are no checks, and no reload can add one. */
+    if (d->options->file[0] == '\0')
         return 0;
-    init_report(checks, false);
-    source.fd = sl_check_runner_start(checks, d->reload.argc, d->reload.argv);
-    if (source.fd >= 0)
-        return 0;
-    SL_LOG(SL_LOG_ERROR,
-           "cannot start the check runner: %s; raise the resource limits of this process",
-           strerror(-source.fd));
-    return source.fd;
+    const int rc = sl_check_runner_init(&runner, &d->options->checks);
+    source.fd = runner.status.reader.bell;
+    return rc;
+}
+
+static int start_first_checks(struct sl_daemon *d)
+{
+    start_runner(&d->options->checks, false);
+    return 0;
 }
 
 static void fail_all_checks(const char *reason)
@@ -96,18 +97,18 @@ static void fail_all_checks(const char *reason)
     }
 }
 
-static void receive_report(void)
+static void receive_report(short ready)
 {
-    const int32_t count = report.count;
-    const ssize_t bytes = recv(source.fd, &report, sizeof(report), MSG_DONTWAIT);
-    missed_heartbeats = 0;
-    if (bytes == 0) {
+    struct sl_check_report fresh = {.count = -1};
+    if (ready & POLLHUP) /* the broker has died too, so the daemon is about to exit */
         source.fd = -1;
-        fail_all_checks("the check runner and its supervisor have died; restart starlingd");
-    } else if (report.count < 0) {
-        report.count = count;
+    else if (!sl_mailbox_read(&runner.status, &fresh, sizeof(fresh)))
+        return;
+    missed_heartbeats = 0;
+    if (fresh.count < 0)
         fail_all_checks("the check runner has died");
-    }
+    else
+        report = fresh;
 }
 
 /* Announce the names of the failed checks, omitting any that do not fit. */
@@ -160,7 +161,7 @@ static void poll_runner(struct sl_source *s, short ready)
 {
     struct sl_daemon *d = s->context;
     if (ready != 0)
-        receive_report();
+        receive_report(ready);
     else if (s->fd >= 0 && ++missed_heartbeats >= MISSED_HEARTBEATS_MAX)
         fail_all_checks("the check runner is not responding");
     /* If the command ring is full, the next run retries. */
@@ -216,45 +217,36 @@ static bool removes_check_used_by_group(const struct sl_reload *reload)
     return false;
 }
 
-static bool have_checks_changed(const struct sl_reload *reload)
+static bool can_apply_checks(const struct sl_reload *reload)
 {
-    return is_commit_unconfirmed || memcmp(reload->options->checks.all, reload->fresh->checks.all,
-                                           sizeof(reload->fresh->checks.all)) != 0;
+    return source.fd >= 0 && !removes_check_used_by_group(reload);
 }
 
-static bool accepts_reload(struct sl_reload *reload)
+static bool load_checks(struct sl_reload *reload)
 {
-    return !have_checks_changed(reload) || source.fd < 0 ||
-           sl_check_runner_prepare(&reload->fresh->checks, reload->result.error,
-                                   sizeof(reload->result.error)) == 0;
+    return sl_check_validate_prerequisites(&reload->fresh->checks, reload->files.error,
+                                           sizeof(reload->files.error)) == 0;
 }
 
-static void commit_checks(struct sl_reload *reload)
+static void send_checks_to_runner(const struct sl_reload *reload)
 {
-    struct sl_check_options *checks = &reload->options->checks;
-    const int rc = sl_check_runner_commit();
-    is_commit_unconfirmed = rc != 0;
-    if (rc != 0) {
-        snprintf(reload->result.error, sizeof(reload->result.error),
-                 "cannot confirm that the new health checks were applied: %s; reload again, or "
-                 "restart starlingd",
-                 strerror(-rc));
-        SL_LOG(SL_LOG_WARNING, "reload: %s", reload->result.error);
-        return;
-    }
-    sl_reload_append_option(reload->result.applied, "check", "*");
-    memcpy(checks, &reload->fresh->checks, sizeof(*checks));
-    if (report.count == 0)
-        init_report(checks, true);
+    const struct sl_check_options *fresh = &reload->fresh->checks;
+    if (can_apply_checks(reload) && !sl_mailbox_post(&runner.input, fresh, sizeof(*fresh)))
+        _exit(1); /* the broker starts the loader again */
 }
 
 static void reload_checks(struct sl_reload *reload)
 {
-    if (have_checks_changed(reload)) {
-        if (source.fd >= 0 && !removes_check_used_by_group(reload))
-            commit_checks(reload);
-        else
-            sl_reload_append_option(reload->result.waiting, "check", "*");
+    struct sl_check_options *checks = &reload->options->checks;
+    const bool has_changed =
+        memcmp(checks->all, reload->fresh->checks.all, sizeof(checks->all)) != 0;
+    if (has_changed && can_apply_checks(reload)) {
+        sl_reload_append_option(reload->result.applied, "check", "*");
+        memcpy(checks, &reload->fresh->checks, sizeof(*checks));
+        if (report.count == 0)
+            start_runner(checks, true);
+    } else if (has_changed) {
+        sl_reload_append_option(reload->result.waiting, "check", "*");
     }
     sl_reload_continue(reload);
 }
@@ -263,10 +255,12 @@ static const struct sl_task tasks[] = {{.open = start_monitoring}};
 
 const struct sl_daemon_module sl_checks_daemon_module = {
     .check = validate_checks,
-    .prepare = start_runner,
+    .add_children = add_runner,
+    .prepare = start_first_checks,
     .tasks = tasks,
     .task_count = SL_COUNT_OF(tasks),
     .describe = add_node_info,
-    .accepts_reload = accepts_reload,
+    .load = load_checks,
+    .commit = send_checks_to_runner,
     .reload = reload_checks,
 };

@@ -7,34 +7,22 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "dataplane/config/option_value.h"
-#include "dataplane/config/options_load.h"
 #include "dataplane/modules/checks/check_types.h"
 #include "dataplane/modules/checks/verdict.h"
-#include "lib/base/hash.h"
 #include "ports/modules/authority/http.h"
-#include "ports/os/broker.h"
 
-#define MS_NS            1000000ull
-#define RESTART_DELAY_MS 1000
-/* A request to the supervisor is a uint64_t: this value, or the ID of a reload to prepare. */
-#define COMMIT_REQUEST   0
+#define MS_NS 1000000ull
 
 /*
  * Time that a server's old process gets to restore the PID file after its successor exits, as when
  * an nginx upgrade is rolled back. It delays the report of a crash only while both processes exist.
  */
 #define ROLLBACK_NS (500 * MS_NS)
-
-struct supervisor_reply {
-    uint64_t id, checks_hash;
-    char error[SL_OPTIONS_ERRBUF_SIZE]; /* empty if the checks are valid */
-};
 
 struct check {
     struct sl_check_config config;
@@ -55,11 +43,8 @@ struct check {
 };
 
 static struct {
-    int socket;     /* carries reports to the daemon */
-    int control_fd; /* this process's end of the socket between the daemon and the supervisor */
-    int update_fd;  /* likewise between the supervisor and the runner, or -1 without a runner */
-    int argc;
-    char *const *argv;
+    const struct sl_child *self;
+    int input_fd; /* doorbell of the input, or -1 if the broker has died */
     uint64_t now_ns, report_due_ns;
     uint32_t count;
     struct check checks[SL_CHECKS_MAX];
@@ -282,8 +267,7 @@ static void send_report(void)
         report.checks[i] = runner.checks[i].status;
         report.checks[i].is_vip_only = runner.checks[i].config.is_vip_only;
     }
-    send(runner.socket, &report, offsetof(struct sl_check_report, checks[runner.count]),
-         MSG_NOSIGNAL);
+    sl_mailbox_post(&runner.self->status, &report, sizeof(report));
     runner.report_due_ns =
         runner.count > 0 ? runner.now_ns + SL_CHECK_HEARTBEAT_MS * MS_NS : UINT64_MAX;
 }
@@ -295,10 +279,10 @@ static _Noreturn void exit_runner(void)
     _exit(0);
 }
 
-/* Wait for one round of events and handle it. Return true if update_fd is readable. */
+/* Wait for one round of events and handle it. Return true if there are new checks. */
 static bool poll_checks(void)
 {
-    struct pollfd fds[2 + 2 * SL_CHECKS_MAX] = {{runner.update_fd, POLLIN, 0}};
+    struct pollfd fds[2 + 2 * SL_CHECKS_MAX] = {{runner.input_fd, POLLIN, 0}};
     uint64_t due_ns = runner.report_due_ns;
     for (uint32_t i = 0; i < runner.count; i++) {
         fds[1 + 2 * i] = (struct pollfd){runner.checks[i].pidfd, POLLIN, 0};
@@ -307,7 +291,7 @@ static bool poll_checks(void)
     }
     const uint64_t now_ns = sl_loop_now_ns(), wait_ns = due_ns - MIN(due_ns, now_ns);
     struct pollfd *hangup = &fds[1 + 2 * runner.count];
-    hangup->fd = runner.socket;
+    hangup->fd = runner.self->status.writer.bell;
     poll(fds, 2 + 2 * runner.count, due_ns == UINT64_MAX ? -1 : (int)howmany(wait_ns, MS_NS));
     if (hangup->revents != 0)
         exit_runner();
@@ -321,53 +305,50 @@ static bool poll_checks(void)
     }
     if (runner.now_ns >= runner.report_due_ns)
         send_report();
-    return fds[0].revents != 0;
+    if (fds[0].revents & POLLHUP)
+        runner.input_fd = -1;
+    return fds[0].revents & POLLIN;
 }
 
-/* Send or receive the checks on update_fd. Return false if the other process has exited. */
-static bool transfer_checks(struct sl_check_options *checks, bool is_sender)
+/* Run the checks until the daemon exits. Shutdown signals stay blocked. */
+static void run_checks(const struct sl_child *self)
 {
-    for (size_t left = sizeof(*checks); left > 0;) {
-        char *at = (char *)(checks + 1) - left;
-        const ssize_t bytes =
-            TEMP_FAILURE_RETRY(is_sender ? send(runner.update_fd, at, left, MSG_NOSIGNAL)
-                                         : recv(runner.update_fd, at, left, 0));
-        if (bytes <= 0)
-            return false;
-        left -= (size_t)bytes;
-    }
-    return true;
-}
-
-/* Run the checks until the daemon exits, even if the supervisor dies first. */
-static _Noreturn void runner_main(struct sl_check_options *checks, bool is_reload)
-{
-    sl_process_close_other_fds(runner.socket, runner.update_fd);
-    configure_checks(checks, is_reload);
+    struct sl_check_options *checks = self->context;
+    bool is_reload = checks->count == 0 && self->delay_s == 0;
+    runner.self = self;
+    runner.input_fd = self->input.reader.bell;
+    runner.report_due_ns = UINT64_MAX;
+    (void)sl_privilege_drop_keep_permitted(SL_CAP_BIT(DAC_OVERRIDE) | SL_CAP_BIT(KILL),
+                                           SL_CHECK_CAPABILITIES);
     for (;;) {
-        if (!poll_checks())
+        if (sl_mailbox_read(&self->input, checks, sizeof(*checks))) {
+            configure_checks(checks, is_reload);
+            is_reload = true;
+        }
+        while (!poll_checks())
             continue;
-        if (transfer_checks(checks, false))
-            configure_checks(checks, true);
-        else
-            close_fd(&runner.update_fd);
     }
 }
 
-/* ---- Supervisor side ---- */
-
-/* If fork() fails, update_fd hangs up as if the runner had died. */
-static void spawn_runner(struct sl_check_options *checks, bool is_reload)
+static void report_death(const struct sl_child *child)
 {
-    int ends[2];
-    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
-        return;
-    if (fork() == 0) {
-        runner.update_fd = ends[1];
-        runner_main(checks, is_reload);
-    }
-    runner.update_fd = ends[0];
-    close(ends[1]);
+    const struct sl_check_report report = {.count = -1};
+    sl_mailbox_post(&child->status, &report, sizeof(report));
+}
+
+int sl_check_runner_init(struct sl_child *child, struct sl_check_options *checks)
+{
+    *child = (struct sl_child){.name = "starling-check",
+                               .run = run_checks,
+                               .handle_exit = report_death,
+                               .context = checks,
+                               .capabilities = SL_CHECK_CAPABILITIES,
+                               .status_bytes = sizeof(struct sl_check_report),
+                               .input_bytes = sizeof(*checks)};
+    const int rc = sl_children_add(child);
+    if (rc != 0 || checks->count == 0)
+        return rc;
+    return sl_mailbox_post(&child->input, checks, sizeof(*checks)) ? 0 : -ENOMEM;
 }
 
 int sl_check_validate_prerequisites(const struct sl_check_options *checks, char *errbuf,
@@ -383,160 +364,4 @@ int sl_check_validate_prerequisites(const struct sl_check_options *checks, char 
                                           "[check %s]: cannot load libcurl; install it", c->name);
     }
     return 0;
-}
-
-static uint64_t hash_checks(const struct sl_check_options *checks)
-{
-    return sl_hash(&(struct sl_hash_key){0}, checks->all, checks->count * sizeof(checks->all[0]));
-}
-
-/* Read the configuration file and reply to the daemon. Return its checks, or NULL on failure. */
-static const struct sl_check_options *prepare_checks(uint64_t id)
-{
-    static struct sl_options fresh; /* too large for the stack */
-    struct supervisor_reply reply = {.id = id};
-    const bool is_loaded = sl_options_load(&fresh, runner.argc, runner.argv, stderr, reply.error,
-                                           sizeof(reply.error)) == SL_OPTIONS_RUN;
-    /* Fork to keep the libraries that validation loads out of the supervisor. */
-    const pid_t child = fork();
-    if (child == 0) {
-        if (is_loaded &&
-            sl_check_validate_prerequisites(&fresh.checks, reply.error, sizeof(reply.error)) == 0)
-            reply = (struct supervisor_reply){.id = id, .checks_hash = hash_checks(&fresh.checks)};
-        _exit(send(runner.control_fd, &reply, sizeof(reply), MSG_NOSIGNAL) < 0);
-    }
-    if (child > 0)
-        waitpid(child, NULL, 0);
-    return is_loaded ? &fresh.checks : NULL;
-}
-
-/* Wait for one request and handle it. Exit if the daemon has exited. */
-static void serve_request(struct sl_check_options *committed)
-{
-    static const struct sl_check_options *prepared;
-    uint64_t request;
-    if (TEMP_FAILURE_RETRY(recv(runner.control_fd, &request, sizeof(request), 0)) !=
-        sizeof(request)) {
-        wait(NULL);
-        _exit(0);
-    }
-    if (request != COMMIT_REQUEST) {
-        prepared = prepare_checks(request);
-    } else if (prepared != NULL) {
-        memcpy(committed, prepared, sizeof(*committed));
-        if (runner.update_fd >= 0)
-            transfer_checks(committed, true);
-        /* Confirm only now, because the runner can read queued checks even if this process dies. */
-        const struct supervisor_reply reply = {.id = COMMIT_REQUEST};
-        send(runner.control_fd, &reply, sizeof(reply), MSG_NOSIGNAL);
-    }
-}
-
-/*
- * Restart the runner whenever it dies. Shutdown signals stay blocked; the supervisor and the runner
- * exit when the daemon closes its socket.
- */
-static _Noreturn void supervise_runner(const struct sl_check_options *options)
-{
-    static struct sl_check_options committed;
-    const int32_t died = -1;
-    memcpy(&committed, options, sizeof(committed));
-    sl_broker_stop();
-    sl_process_close_other_fds(runner.socket, runner.control_fd);
-    signal(SIGCHLD, SIG_DFL);
-    prctl(PR_SET_NAME, "starling-check");
-    prctl(PR_SET_DUMPABLE, 0);
-    (void)sl_privilege_drop_keep_permitted(SL_CAP_BIT(DAC_OVERRIDE) | SL_CAP_BIT(KILL),
-                                           SL_CHECK_CAPABILITIES);
-    /* Without checks, sleep until a reload adds one. */
-    while (committed.count == 0)
-        serve_request(&committed);
-    spawn_runner(&committed, options->count == 0);
-    for (;;) {
-        struct pollfd fds[] = {{runner.control_fd, POLLIN, 0}, {.fd = runner.update_fd}};
-        const bool was_idle = committed.count == 0;
-        poll(fds, 2, runner.update_fd < 0 ? RESTART_DELAY_MS : -1);
-        if (fds[1].revents != 0) {
-            close_fd(&runner.update_fd);
-            wait(NULL);
-            send(runner.socket, &died, sizeof(died), MSG_NOSIGNAL);
-            continue;
-        }
-        if (fds[0].revents != 0)
-            serve_request(&committed);
-        if (runner.update_fd < 0)
-            spawn_runner(&committed, was_idle);
-    }
-}
-
-/* ---- Daemon side ---- */
-
-int sl_check_runner_start(const struct sl_check_options *checks, int argc, char *const argv[])
-{
-    int reports[2] = {-1, -1}, control[2] = {-1, -1};
-    const bool has_sockets = socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, reports) == 0 &&
-                             socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, control) == 0;
-    const pid_t child = has_sockets ? fork() : -1;
-    if (child == 0) {
-        runner.socket = reports[1];
-        runner.control_fd = control[1];
-        runner.update_fd = -1;
-        runner.argc = argc;
-        runner.argv = argv;
-        supervise_runner(checks);
-    }
-    const int rc = child < 0 ? -errno : reports[0];
-    close_fd(&reports[1]);
-    close_fd(&control[1]);
-    if (rc < 0) {
-        close_fd(&reports[0]);
-        close_fd(&control[0]);
-    }
-    runner.control_fd = control[0];
-    return rc;
-}
-
-static bool send_request(uint64_t request)
-{
-    return send(runner.control_fd, &request, sizeof(request), MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
-}
-
-/* Wait for the reply to `id`, skipping late replies to earlier requests. Return 0 or -errno. */
-static int receive_reply(uint64_t id, struct supervisor_reply *reply)
-{
-    const uint64_t due_ns = sl_loop_now_ns() + SL_BROKER_TIMEOUT_MS * MS_NS;
-    struct pollfd ready = {.fd = runner.control_fd, .events = POLLIN};
-    do {
-        const uint64_t now_ns = sl_loop_now_ns(), wait_ns = due_ns - MIN(due_ns, now_ns);
-        if (TEMP_FAILURE_RETRY(poll(&ready, 1, (int)howmany(wait_ns, MS_NS))) <= 0)
-            return -ETIMEDOUT;
-        if (recv(ready.fd, reply, sizeof(*reply), 0) <= 0)
-            return -EPIPE;
-    } while (reply->id != id);
-    return 0;
-}
-
-int sl_check_runner_prepare(const struct sl_check_options *expected, char *errbuf, size_t size)
-{
-    static uint64_t id;
-    struct supervisor_reply reply = {0};
-    const int rc = send_request(++id) ? receive_reply(id, &reply) : -errno;
-    if (rc != 0)
-        return sl_option_format_error(
-            errbuf, size,
-            "cannot validate the health checks: %s; reload again, or restart starlingd",
-            strerror(-rc));
-    if (reply.error[0] != '\0')
-        return sl_option_format_error(errbuf, size, "%s", reply.error);
-    if (reply.checks_hash != hash_checks(expected))
-        return sl_option_format_error(
-            errbuf, size, "the configuration file changed during the reload; reload again");
-    return 0;
-}
-
-int sl_check_runner_commit(void)
-{
-    struct supervisor_reply reply;
-    /* The prepare phase has consumed any late reply to an earlier commit. */
-    return send_request(COMMIT_REQUEST) ? receive_reply(COMMIT_REQUEST, &reply) : -errno;
 }

@@ -44,26 +44,25 @@ TEST_F(Daemon, HookReceivesOnlySelectedEvents)
     EXPECT_EQ(wait_for_exit(), 0) << log_text;
 }
 
-TEST_F(Daemon, HookManagerSurvivesSighupAndItsDeathRaisesAlarm)
+TEST_F(Daemon, BrokerSurvivesSighupAndItsDeathEndsDaemonAndHook)
 {
     start({"--hook.program", hook("echo \"$STARLING_EVENT for $PPID\"")});
     pid_t follower = wait_for_pid(" for ");
     ASSERT_GT(follower, 1) << log_text;
     std::ifstream status("/proc/" + std::to_string(follower) + "/status");
-    pid_t mgr = 0;
+    pid_t broker = 0;
     for (std::string line; std::getline(status, line);)
         if (line.rfind("PPid:", 0) == 0)
-            mgr = (pid_t)std::stoi(line.substr(5));
-    ASSERT_GT(mgr, 1);
-    ASSERT_NE(mgr, child);
+            broker = (pid_t)std::stoi(line.substr(5));
+    ASSERT_GT(broker, 1);
+    ASSERT_NE(broker, child);
     log_text.clear();
-    kill(mgr, SIGHUP);
+    kill(broker, SIGHUP);
     kill(follower, SIGHUP);
     ASSERT_GT(wait_for_pid(" for "), 1) << log_text;
-    kill(mgr, SIGKILL);
-    EXPECT_TRUE(wait_for_log("events are no longer delivered")) << log_text;
-    kill(child, SIGTERM);
-    EXPECT_EQ(wait_for_exit(), 0) << "its follower ends with it: " << log_text;
+    kill(broker, SIGKILL);
+    EXPECT_TRUE(wait_for_log("starling-broker exited unexpectedly")) << log_text;
+    EXPECT_EQ(wait_for_exit(), 1) << "its follower ends with it: " << log_text;
 }
 
 TEST_F(Daemon, DeletedHookRaisesAlarmUntilRestored)

@@ -2,15 +2,8 @@
 // Hook alarms. See daemon_hook_test.cc for tests that run a hook.
 #include "dataplane/daemon/hook.h"
 
-#include <sys/wait.h>
-#include <unistd.h>
-
 #include <cerrno>
 #include <memory>
-
-extern "C" { // Missing from the glibc 2.36 header.
-#include <sys/pidfd.h>
-}
 
 #include "tests/unit/captured_log.h"
 
@@ -22,12 +15,7 @@ class Hook : public CapturedLog
     Hook()
     {
         hook.program = "prog";
-        hook.mgr = pidfd_open(getpid(), 0);
         hook.follower = &follower;
-    }
-    ~Hook() override
-    {
-        close(hook.mgr);
     }
 
     std::string alarm()
@@ -61,21 +49,6 @@ TEST_F(Hook, RepeatedFailuresRaiseAlarm)
     EXPECT_NE(alarm().find("prog (hook.program) is failing"), std::string::npos);
     follower.failures = 0;
     EXPECT_EQ(alarm(), "");
-}
-
-TEST_F(Hook, ManagerExitRaisesAlarm)
-{
-    follower.error = ENOENT; // The manager's exit takes precedence.
-    pid_t child = fork();
-    if (child == 0)
-        _exit(0);
-    close(hook.mgr);
-    hook.mgr = pidfd_open(child, 0);
-    waitpid(child, nullptr, 0);
-    EXPECT_EQ(alarm(), "events are no longer delivered to prog (hook.program)");
-    close(hook.mgr);
-    hook.mgr = -1; // The manager failed to start.
-    EXPECT_EQ(alarm(), "events are no longer delivered to prog (hook.program)");
 }
 
 TEST_F(Hook, NoAlarmWhenUnconfigured)

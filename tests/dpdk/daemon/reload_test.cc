@@ -43,6 +43,11 @@ class Reload : public CapturedLog
         reload.joiner = &joiner;
         reload.node = &node;
         reload.service = &service;
+        reload.start_loader = [](struct sl_reload *r) {
+            sl_reload_load(r);
+            sl_reload_apply(r);
+            return 0;
+        };
     }
 
     ~Reload() override

@@ -6,7 +6,6 @@
 #include <fstream>
 #include <regex>
 
-#include "tests/lab/fixture/config_race.h"
 #include "tests/lab/fixture/node.h"
 #include "tests/lab/test_paths.h"
 #include "tests/unit/service_manager.h"
@@ -85,15 +84,17 @@ class HealthChecks : public LabTest
                 "mount -t tmpfs none /dev/pts && touch -d \"$0\" /dev/pts && exec \"$@\"",
                 date};
     }
-    static pid_t child_of(pid_t parent)
+    static pid_t child_of(pid_t parent, const std::string &name)
     {
-        return std::stoi(run({"pgrep", "-P", std::to_string(parent), "starling-check"}));
+        return std::stoi(run({"pgrep", "-P", std::to_string(parent), name}));
     }
-    static testing::AssertionResult stops(pid_t pid)
+    pid_t broker_pid()
     {
-        return await("the process stops", [&] {
-            return run({"ps", "-o", "state=", "-p", std::to_string(pid)})[0] == 'T';
-        });
+        return child_of(node().process().pid(), "starling-broker");
+    }
+    pid_t runner_pid()
+    {
+        return child_of(broker_pid(), "starling-check");
     }
 
     Cluster cluster;
@@ -221,7 +222,7 @@ TEST_F(HealthChecks, TcpAndHttpChecksTrackServerStateWithoutPrivileges)
     std::ofstream(file) << "ok";
     EXPECT_TRUE(becomes("alive"));
     server.signal(SIGSTOP);
-    const std::string runner = std::to_string(child_of(child_of(node().process().pid())));
+    const std::string runner = std::to_string(runner_pid());
     EXPECT_TRUE(await("the request runs as a user of its own", [&] {
         return Process({"pgrep", "-P", runner, "-u", "65530"}).wait_exit() == 0;
     }));
@@ -269,18 +270,16 @@ TEST_F(HealthChecks, HungOrDeadRunnerFailsTheChecks)
     const auto began = std::chrono::steady_clock::now();
     start("[check a]\ntimeout = 1m\ncommand = true\n");
     ASSERT_TRUE(becomes("alive"));
-    const pid_t supervisor = child_of(node().process().pid());
-    kill(child_of(supervisor), SIGSTOP);
+    kill(runner_pid(), SIGSTOP);
     EXPECT_TRUE(becomes("unhealthy"));
     EXPECT_GE(std::chrono::steady_clock::now() - began, std::chrono::seconds(10))
         << "a shorter stall must be tolerated";
-    kill(child_of(supervisor), SIGKILL);
+    kill(runner_pid(), SIGKILL);
     ASSERT_TRUE(becomes("alive"));
-    const pid_t runner = child_of(supervisor);
-    kill(supervisor, SIGKILL);
+    const pid_t runner = runner_pid();
+    kill(broker_pid(), SIGKILL);
     kill(runner, SIGKILL);
-    EXPECT_TRUE(becomes("unhealthy"));
-    EXPECT_TRUE(shows("restart starlingd"));
+    EXPECT_EQ(node().process().wait_exit(), 1);
 }
 
 TEST_F(HealthChecks, SlowForkDoesNotCountTowardTimeout)
@@ -349,7 +348,7 @@ TEST_F(HealthChecks, PipelineDoesNotOutliveKilledRunner)
     start("[check a]\ntimeout = 1h\ncommand = sleep 600 | (touch " + file + " && cat)\n");
     ASSERT_TRUE(await("the pipeline runs", [&] { return access(file.c_str(), F_OK) == 0; }));
     /* TearDown() looks for leftover processes. */
-    kill(child_of(child_of(node().process().pid())), SIGKILL);
+    kill(runner_pid(), SIGKILL);
 }
 
 TEST_F(HealthChecks, ReloadAddsFirstCheckWithoutInterruption)
@@ -367,85 +366,29 @@ TEST_F(HealthChecks, ReloadAddsFirstCheckWithoutInterruption)
     EXPECT_TRUE(becomes("unhealthy"));
 }
 
-TEST_F(HealthChecks, SupervisorSleepsWhileThereAreNoChecks)
+TEST_F(HealthChecks, NodeWithoutChecksHasNoRunner)
 {
     start("");
     ASSERT_TRUE(becomes("alive"));
-    const std::string supervisor = std::to_string(child_of(node().process().pid()));
-    auto switches = [&] { return run({"grep", "ctxt", "/proc/" + supervisor + "/status"}); };
-    EXPECT_TRUE(await("it sleeps through a reload and a heartbeat interval", [&] {
-        const std::string before = switches();
-        reload("");
-        poll(nullptr, 0, 1100);
-        return switches() == before;
-    }));
-    EXPECT_EQ(Process({"pgrep", "-P", supervisor}).wait_exit(), 1);
+    reload("");
+    EXPECT_EQ(Process({"pgrep", "-P", std::to_string(broker_pid()), "starling-check"}).wait_exit(),
+              1);
 }
 
-TEST_F(HealthChecks, FirstCheckNeedsRestartIfSupervisorIsDead)
+TEST_F(HealthChecks, StalledBrokerDelaysReloadButNotDaemonOrChecks)
 {
-    start("");
-    ASSERT_TRUE(becomes("alive"));
-    kill(child_of(node().process().pid()), SIGKILL);
-    EXPECT_NE(reload(marker_check()).find("restart"), std::string::npos);
-    EXPECT_TRUE(has_metric("failing\": 0\\b"));
-}
-
-TEST_F(HealthChecks, RunnerKeepsItsChecksIfSupervisorIsDead)
-{
+    const std::string failing = "[check a]\ncommand = false\n";
     start(marker_check());
     ASSERT_TRUE(becomes("alive"));
-    kill(child_of(node().process().pid()), SIGKILL);
-    EXPECT_NE(reload("").find("restart starlingd"), std::string::npos);
+    kill(broker_pid(), SIGSTOP);
+    std::ofstream(node().config) << base_config << failing;
+    node().process().signal(SIGHUP);
+    EXPECT_TRUE(await("the daemon replies",
+                      [&] { return reload(failing).find("in progress") != std::string::npos; }));
     EXPECT_TRUE(marker_appears());
-    EXPECT_FALSE(cluster[0]->reported("down", "n2"));
-}
-
-TEST_F(HealthChecks, SupervisorKilledDuringCommitFailsTheReload)
-{
-    if (SL_SANITIZED)
-        GTEST_SKIP() << "a sanitizer must be the first library to load";
-    start(marker_check(), {"env", "LD_PRELOAD=" SL_STOP_AT_COMMIT_LIBRARY});
-    ASSERT_TRUE(becomes("alive"));
-    const pid_t supervisor = child_of(node().process().pid());
-    std::ofstream(node().config) << base_config;
-    const auto reply = node().spawn_cli({"reload"});
-    EXPECT_TRUE(stops(supervisor));
-    kill(supervisor, SIGKILL);
-    EXPECT_NE(reply->wait_exit(), 0) << reply->out();
-    EXPECT_NE(reply->err().find("cannot confirm"), std::string::npos) << reply->err();
-    EXPECT_NE(reload("").find("restart starlingd"), std::string::npos);
-    EXPECT_TRUE(marker_appears());
-}
-
-TEST_F(HealthChecks, ReloadRestoresOldChecksAfterLateCommit)
-{
-    if (SL_SANITIZED)
-        GTEST_SKIP() << "a sanitizer must be the first library to load";
-    start(marker_check(), {"env", "LD_PRELOAD=" SL_STOP_AT_COMMIT_LIBRARY});
-    ASSERT_TRUE(becomes("alive"));
-    const pid_t supervisor = child_of(node().process().pid());
-    EXPECT_NE(reload("[check a]\ncommand = false\n").find("cannot confirm"), std::string::npos);
-    EXPECT_TRUE(stops(supervisor));
-    kill(supervisor, SIGCONT);
-    ASSERT_TRUE(becomes("unhealthy"));
-    ASSERT_EQ(reload(marker_check()), "applied:         check.*\n");
-    EXPECT_TRUE(becomes("alive"));
-    EXPECT_EQ(reload(marker_check()), "applied:         nothing\n");
-}
-
-TEST_F(HealthChecks, FileCorruptedBeforeSupervisorReadsFirstCheckFailsTheReload)
-{
-    start("");
-    ASSERT_TRUE(becomes("alive"));
-    const pid_t supervisor = child_of(node().process().pid());
-    kill(supervisor, SIGSTOP);
-    EXPECT_NE(reload("[check a]\ncommand = true\n").find("reload again"), std::string::npos);
-    std::ofstream(node().config) << "corrupt\n";
-    kill(supervisor, SIGCONT);
-    EXPECT_EQ(reload(marker_check()), "applied:         check.*\n") << "ignore the late reply";
-    EXPECT_TRUE(marker_appears());
-    EXPECT_FALSE(cluster[0]->reported("down", "n2"));
+    kill(broker_pid(), SIGCONT);
+    EXPECT_TRUE(node().logs("applied: check.*"));
+    EXPECT_TRUE(becomes("unhealthy"));
 }
 
 TEST_F(HealthChecks, FirstCheckSurvivesCorruptedFileAndRunnerRestart)
@@ -456,7 +399,7 @@ TEST_F(HealthChecks, FirstCheckSurvivesCorruptedFileAndRunnerRestart)
     std::ofstream(node().config) << "corrupt\n";
     ASSERT_TRUE(marker_appears());
     EXPECT_FALSE(cluster[0]->reported("down", "n2"));
-    kill(child_of(child_of(node().process().pid())), SIGKILL);
+    kill(runner_pid(), SIGKILL);
     ASSERT_TRUE(cluster[0]->await_event("down", "n2"));
     ASSERT_TRUE(becomes("alive"));
     EXPECT_TRUE(marker_appears());
@@ -466,7 +409,7 @@ TEST_F(HealthChecks, StalledRunnerAppliesReloadAfterFileIsRemoved)
 {
     start("[check a]\ntimeout = 1m\ncommand = true\n");
     ASSERT_TRUE(becomes("alive"));
-    const pid_t runner = child_of(child_of(node().process().pid()));
+    const pid_t runner = runner_pid();
     kill(runner, SIGSTOP);
     EXPECT_EQ(reload(marker_check()), "applied:         check.*\n");
     unlink(node().config.c_str());
@@ -474,20 +417,20 @@ TEST_F(HealthChecks, StalledRunnerAppliesReloadAfterFileIsRemoved)
     EXPECT_TRUE(marker_appears());
 }
 
-TEST_F(HealthChecks, FileReplacedDuringReloadChangesNothing)
+TEST_F(HealthChecks, ReloadReadsConfigurationOnce)
 {
     start(marker_check());
     ASSERT_TRUE(becomes("alive"));
-    const std::string failing = base_config + "[check a]\ncommand = false\n";
-    EXPECT_EQ(reload_while_replacing(node(), base_config + marker_check(), failing),
-              "applied:         nothing\n");
-    ASSERT_NE(reload_while_replacing(node(), base_config, failing).find("changed during"),
-              std::string::npos);
-    EXPECT_FALSE(cluster[0]->reported("down", "n2"));
-    kill(child_of(child_of(node().process().pid())), SIGKILL);
-    ASSERT_TRUE(cluster[0]->await_event("down", "n2"));
-    EXPECT_TRUE(becomes("alive")) << "the next runner must not use the rejected checks";
-    EXPECT_TRUE(marker_appears());
+    std::ofstream(node().config) << base_config;
+    /* Also watch for closes, because the kernel merges identical consecutive events. */
+    const int reads = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+    inotify_add_watch(reads, node().config.c_str(), IN_ACCESS | IN_CLOSE);
+    EXPECT_EQ(node().run_cli({"reload"})->out(), "applied:         check.*\n");
+    int count = 0;
+    for (inotify_event event; read(reads, &event, sizeof(event)) > 0;)
+        count += event.mask == IN_ACCESS;
+    close(reads);
+    EXPECT_EQ(count, 1);
 }
 } // namespace
 } // namespace lab
