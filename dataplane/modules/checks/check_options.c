@@ -30,7 +30,7 @@ static const struct sl_option keys[SL_CHECK_KEYS] = {
            "Interval between runs of the check, from 50ms to 1h."),
     OPTION("timeout", DURATION, timeout_ns, 0, UINT64_MAX, NULL, "1s",
            "Time limit for one run of the check, from 50ms to 1h. A run that takes longer is "
-           "killed and counts as a failure."),
+           "killed and counts as a failure. The default is the interval, and at least 1s."),
     OPTION("rise", NUMBER, rise, 1, 100, NULL, "2",
            "Number of consecutive successful runs before a failing check is considered healthy."),
     OPTION("fall", NUMBER, fall, 1, 100, NULL, "3",
@@ -75,6 +75,14 @@ static bool has_section(const char *name)
     return sl_section_instance_name(name, "check") != NULL;
 }
 
+static void derive_default_timeout(struct sl_check_config *c, const uint32_t lines[SL_CHECK_KEYS])
+{
+    for (uint32_t key = 0; key < SL_CHECK_KEYS; key++) {
+        if (strcmp(keys[key].key, "timeout") == 0 && lines[key] == 0)
+            c->timeout_ns = SL_MAX(c->interval_ns, SL_SECOND_NS);
+    }
+}
+
 static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry, char *errbuf,
                        size_t size)
 {
@@ -94,7 +102,10 @@ static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry
     if (entry->key == NULL)
         return 0;
     const uint32_t index = (uint32_t)sl_check_find(&o->checks, name);
-    return sl_section_parse(&section, o, index, o->checks.lines[index], entry, errbuf, size);
+    const int rc =
+        sl_section_parse(&section, o, index, o->checks.lines[index], entry, errbuf, size);
+    derive_default_timeout(&o->checks.all[index], o->checks.lines[index]);
+    return rc;
 }
 
 static bool is_http_url(const char *url)

@@ -14,6 +14,7 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "lib/api/macros.h"
@@ -38,6 +39,9 @@
  * this is not `nobody`, but an ID that neither useradd nor systemd allocates. It needs no account.
  */
 #define CHECK_ID 65530
+
+/* Time for killed processes to exit, before their children are looked for. */
+#define KILL_INTERVAL_MS 10
 
 static int64_t now_ms(clockid_t clock)
 {
@@ -233,14 +237,67 @@ static _Noreturn void run_http_check(const char *url)
  */
 static void kill_group_on_hangup(int fd)
 {
+    struct pollfd hangup = {.fd = fd};
     fcntl(fd, F_SETOWN, -getpid());
     fcntl(fd, F_SETSIG, SIGKILL);
     fcntl(fd, F_SETFL, O_ASYNC);
+    if (poll(&hangup, 1, 0) > 0)
+        _exit(1);
+}
+
+/* Kill this subreaper's children until none is left. It inherits theirs as they die. */
+static void kill_descendants(void)
+{
+    for (bool has_killed = true; has_killed; poll(NULL, 0, KILL_INTERVAL_MS)) {
+        FILE *list = fopen("/proc/thread-self/children", "re");
+        if (list == NULL)
+            return;
+        has_killed = false;
+        /* waitpid() also rejects the PIDs in a /proc that belongs to another PID namespace. */
+        for (pid_t pid; fscanf(list, "%d", &pid) == 1;) {
+            const pid_t reaped = waitpid(pid, NULL, WNOHANG);
+            has_killed |= reaped > 0 || (reaped == 0 && kill(pid, SIGKILL) == 0);
+        }
+        fclose(list);
+    }
+}
+
+/*
+ * Fork, and return in the child. The parent stays as its subreaper, because descendants can leave
+ * the process group, as timeout(1) does. It exits with the child's status, in the shell's encoding.
+ */
+static void fork_under_subreaper(int lifeline_fd)
+{
+    int status = 0;
+    setsid();
+    prctl(PR_SET_NAME, "starling-run");
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
+    const pid_t child = fork();
+    if (child == 0)
+        return;
+    const int pidfd = child > 0 ? (int)syscall(SYS_pidfd_open, child, 0) : -1;
+    if (pidfd < 0)
+        exit_with_error("cannot start", strerror(errno));
+    struct pollfd fds[] = {{pidfd, POLLIN, 0}, {.fd = lifeline_fd}};
+    TEMP_FAILURE_RETRY(poll(fds, 2, -1));
+    /* After a normal exit, spare other process groups: the command may have restarted a service. */
+    kill(-child, SIGKILL);
+    if (fds[1].revents != 0 || waitpid(child, &status, 0) != child) {
+        kill_descendants();
+        _exit(1);
+    }
+    _exit(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
 }
 
 void sl_check_exec(const struct sl_check_config *c, int output_fd, int lifeline_fd)
 {
     sigset_t none;
+    dup2(open("/dev/null", O_RDONLY), STDIN_FILENO);
+    dup2(output_fd, STDOUT_FILENO);
+    dup2(output_fd, STDERR_FILENO);
+    sl_process_close_other_fds(lifeline_fd, -1);
+    if (c->command[0] != '\0')
+        fork_under_subreaper(lifeline_fd);
     /*
      * Start a new session to detach from root's terminal, and so that the runner can kill the
      * check's whole process group.
@@ -250,11 +307,7 @@ void sl_check_exec(const struct sl_check_config *c, int output_fd, int lifeline_
     sigprocmask(SIG_SETMASK, &none, NULL);
     for (int number = 1; number < NSIG; number++)
         signal(number, SIG_DFL);
-    dup2(open("/dev/null", O_RDONLY), STDIN_FILENO);
-    dup2(output_fd, STDOUT_FILENO);
-    dup2(output_fd, STDERR_FILENO);
     kill_group_on_hangup(lifeline_fd);
-    sl_process_close_other_fds(STDERR_FILENO, lifeline_fd);
     drop_privileges(c);
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (c->tcp[0] != '\0')

@@ -40,7 +40,7 @@ uint32_t sl_check_count_listeners(pid_t pid);
 /**
  * Run a TCP, HTTP, or command check, and exit with status 0 on success. The caller must have forked
  * first, because this function takes over the calling process. `lifeline_fd` is the read end of a
- * pipe: closing its write end kills the check's process group.
+ * pipe: closing its write end kills the check and all of its descendants.
  */
 __attribute__((noreturn)) void sl_check_exec(const struct sl_check_config *config, int output_fd,
                                              int lifeline_fd);

@@ -94,6 +94,7 @@ static void fail_all_checks(const char *reason)
     for (int i = 0; i < report.count; i++) {
         report.checks[i].is_passing = report.checks[i].is_held_down = false;
         strcpy(report.checks[i].output, reason);
+        report.checks[i].has_result = true;
     }
 }
 
@@ -197,7 +198,7 @@ static void add_node_info(const struct sl_node_context *node, struct sl_node_inf
     if (info->phase == SL_PHASE_JOINING || info->uptime_ns > SL_SERVICE_READY_TIMEOUT_NS)
         return;
     for (const struct sl_check_status *c = report.checks; c < report.checks + report.count; c++) {
-        if (!c->is_passing && c->output[0] == '\0')
+        if (!c->is_passing && !c->has_result)
             snprintf(info->waits_for, sizeof(info->waits_for), "check '%.*s' has no result",
                      (int)sizeof(c->name), c->name);
     }

@@ -30,6 +30,8 @@ struct check {
     struct sl_check_status status;
     struct sl_pid_file pid_file;
     uint64_t started_ns, due_ns;
+    /* Until then, the lack of a first result does not take the node out of service. */
+    uint64_t grace_until_ns;
     /* During an upgrade: the previous PID file, whose process still runs, and the listener count.
      */
     struct sl_pid_file predecessor;
@@ -37,7 +39,7 @@ struct check {
     pid_t child;     /* process that is running the check, or 0 */
     int pidfd;       /* pidfd of `child` or of the PID file's process, or -1 */
     int output_fd;   /* pipe from the child, or -1 */
-    int lifeline_fd; /* pipe whose closing kills the child's process group, or -1 */
+    int lifeline_fd; /* pipe whose closing kills the child and its descendants, or -1 */
     uint32_t column;
     char line[120]; /* the child's last nonempty line of output */
 };
@@ -53,6 +55,9 @@ static struct {
 static void record_result(struct check *c, bool has_passed, const char *summary, const char *detail)
 {
     sl_check_record_result(&c->verdict, &c->config, has_passed, runner.now_ns);
+    if (!c->status.has_result)
+        runner.report_due_ns = 0;
+    c->status.has_result = true;
     if (!has_passed)
         snprintf(c->status.output, sizeof(c->status.output), "%s%s%s", summary,
                  summary[0] != '\0' && detail[0] != '\0' ? ": " : "", detail);
@@ -70,15 +75,7 @@ static void close_fd(int *fd)
     *fd = -1;
 }
 
-static void kill_child(const struct check *c)
-{
-    if (c->child > 0) {
-        /* Signal the child directly too, because it may not have created its process group yet. */
-        kill(c->child, SIGKILL);
-        kill(-c->child, SIGKILL);
-    }
-}
-
+/* Closing the lifeline kills a run that is in progress. */
 static void reset_check_run(struct check *c)
 {
     close_fd(&c->pidfd);
@@ -151,7 +148,6 @@ static void spawn_check(struct check *c)
     c->pidfd = c->child > 0 ? (int)syscall(SYS_pidfd_open, c->child, 0) : -1;
     if (c->pidfd < 0 || fcntl(c->output_fd, F_SETFL, O_NONBLOCK) != 0) {
         record_result(c, false, "cannot start", strerror(errno));
-        kill_child(c);
         reset_check_run(c);
     }
     close_fd(&ends[1]);
@@ -190,7 +186,7 @@ static void poll_child(struct check *c)
         return;
     if (c->child == 0)
         return spawn_check(c);
-    kill_child(c);
+    close_fd(&c->lifeline_fd);
     snprintf(summary, sizeof(summary), "timed out after %llu ms", c->config.timeout_ns / MS_NS);
     record_result(c, false, summary, c->line);
     c->due_ns = runner.now_ns + c->config.timeout_ns;
@@ -198,12 +194,8 @@ static void poll_child(struct check *c)
 
 static void finish_check_run(struct check *c, int status)
 {
-    const bool has_timed_out = c->due_ns != c->started_ns + c->config.timeout_ns;
+    const bool has_timed_out = c->lifeline_fd < 0;
     char summary[40] = "";
-    /*
-     * Kill any background processes that the check left, or they would accumulate with every run.
-     */
-    kill(-c->child, SIGKILL);
     read_output(c);
     if (WIFSIGNALED(status))
         snprintf(summary, sizeof(summary), "signal %d", WTERMSIG(status));
@@ -226,37 +218,80 @@ static void reap_children(void)
     }
 }
 
+static bool is_in_grace_period(const struct check *c)
+{
+    return !c->status.has_result && c->status.is_passing;
+}
+
+static bool is_unchanged(const struct check *c, const struct sl_check_options *options)
+{
+    const int i = sl_check_find(options, c->config.name);
+    return i >= 0 && memcmp(&c->config, &options->all[i], sizeof(c->config)) == 0;
+}
+
+/* Return true if `next` may be the new version of `old`, which a reload changes or removes. */
+static bool may_replace(const struct sl_check_config *next, const struct sl_check_config *old,
+                        const struct sl_check_options *options)
+{
+    return sl_check_find(options, old->name) < 0 || strcmp(old->name, next->name) == 0;
+}
+
 /*
- * Apply the health check configuration. A reload must not interrupt a healthy node, so a check that
- * it adds passes until its first result, a modified one keeps its pass/fail state, and an
- * unmodified one keeps running.
+ * A reload must not interrupt a healthy node, so a new or changed check gets one timeout to produce
+ * a result. It must not help any other node: replacing a check neither ends its failure nor extends
+ * its grace period.
  */
+static uint64_t reload_grace_until_ns(const struct sl_check_config *next,
+                                      const struct sl_check_options *options)
+{
+    uint64_t until_ns = runner.now_ns + next->timeout_ns;
+    for (const struct check *c = runner.checks; c < runner.checks + runner.count; c++) {
+        if (!may_replace(next, &c->config, options))
+            continue;
+        if (!c->status.is_passing)
+            return 0;
+        if (is_in_grace_period(c))
+            until_ns = MIN(until_ns, c->grace_until_ns);
+    }
+    return until_ns;
+}
+
+/* An unchanged check keeps running. Any other starts over, because old results say nothing about
+ * it. */
 static void configure_checks(const struct sl_check_options *options, bool is_reload)
 {
     static struct check next[SL_CHECKS_MAX];
     for (uint32_t i = 0; i < options->count; i++) {
-        next[i] = (struct check){
-            .pidfd = -1, .output_fd = -1, .lifeline_fd = -1, .status.is_passing = is_reload};
-        memcpy(&next[i].config, &options->all[i], sizeof(next[i].config));
-        strcpy(next[i].status.name, options->all[i].name);
         if (options->all[i].http[0] != '\0')
             sl_http_load_libcurl(); /* load it once here instead of in every child */
     }
+    runner.now_ns = sl_loop_now_ns();
+    for (uint32_t i = 0; i < options->count; i++) {
+        struct check *c = &next[i];
+        *c = (struct check){.pidfd = -1, .output_fd = -1, .lifeline_fd = -1};
+        memcpy(&c->config, &options->all[i], sizeof(c->config));
+        strcpy(c->status.name, c->config.name);
+        if (is_reload)
+            c->grace_until_ns = reload_grace_until_ns(&c->config, options);
+        c->status.is_passing = c->grace_until_ns > runner.now_ns;
+    }
     for (struct check *c = runner.checks; c < runner.checks + runner.count; c++) {
-        const int i = sl_check_find(options, c->config.name);
-        if (i < 0 || memcmp(&c->config, &options->all[i], sizeof(c->config)) != 0) {
-            kill_child(c);
+        if (is_unchanged(c, options))
+            memcpy(&next[sl_check_find(options, c->config.name)], c, sizeof(*c));
+        else
             reset_check_run(c);
-            c->due_ns = 0;
-        }
-        if (i >= 0) {
-            memcpy(&c->config, &options->all[i], sizeof(c->config));
-            memcpy(&next[i], c, sizeof(*c));
-        }
     }
     runner.count = options->count;
     runner.report_due_ns = 0;
     memcpy(runner.checks, next, runner.count * sizeof(next[0]));
+}
+
+static void expire_grace_period(struct check *c)
+{
+    if (is_in_grace_period(c) && runner.now_ns >= c->grace_until_ns) {
+        c->status.is_passing = false;
+        runner.report_due_ns = 0;
+    }
 }
 
 static void send_report(void)
@@ -272,13 +307,6 @@ static void send_report(void)
         runner.count > 0 ? runner.now_ns + SL_CHECK_HEARTBEAT_MS * MS_NS : UINT64_MAX;
 }
 
-static _Noreturn void exit_runner(void)
-{
-    for (uint32_t i = 0; i < runner.count; i++)
-        kill_child(&runner.checks[i]);
-    _exit(0);
-}
-
 /* Wait for one round of events and handle it. Return true if there are new checks. */
 static bool poll_checks(void)
 {
@@ -288,13 +316,15 @@ static bool poll_checks(void)
         fds[1 + 2 * i] = (struct pollfd){runner.checks[i].pidfd, POLLIN, 0};
         fds[2 + 2 * i] = (struct pollfd){runner.checks[i].output_fd, POLLIN, 0};
         due_ns = MIN(due_ns, runner.checks[i].due_ns);
+        if (is_in_grace_period(&runner.checks[i]))
+            due_ns = MIN(due_ns, runner.checks[i].grace_until_ns);
     }
     const uint64_t now_ns = sl_loop_now_ns(), wait_ns = due_ns - MIN(due_ns, now_ns);
     struct pollfd *hangup = &fds[1 + 2 * runner.count];
     hangup->fd = runner.self->status.writer.bell;
     poll(fds, 2 + 2 * runner.count, due_ns == UINT64_MAX ? -1 : (int)howmany(wait_ns, MS_NS));
     if (hangup->revents != 0)
-        exit_runner();
+        _exit(0);
     runner.now_ns = sl_loop_now_ns();
     reap_children();
     for (uint32_t i = 0; i < runner.count; i++) {
@@ -302,6 +332,7 @@ static bool poll_checks(void)
             poll_pid_file_check(&runner.checks[i], fds[1 + 2 * i].revents != 0);
         else
             poll_child(&runner.checks[i]);
+        expire_grace_period(&runner.checks[i]);
     }
     if (runner.now_ns >= runner.report_due_ns)
         send_report();

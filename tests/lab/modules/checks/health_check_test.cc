@@ -432,5 +432,40 @@ TEST_F(HealthChecks, ReloadReadsConfigurationOnce)
     close(reads);
     EXPECT_EQ(count, 1);
 }
+
+TEST_F(HealthChecks, RenamingFailedCheckDoesNotBringNodeUp)
+{
+    start("[check a]\ncommand = false\n");
+    ASSERT_TRUE(becomes("unhealthy"));
+    reload("[check renamed]\ntimeout = 1h\ncommand = sleep 600\n");
+    EXPECT_TRUE(cluster[0]->await_output({"members"}, "renamed"));
+    EXPECT_FALSE(cluster[0]->reported("up", "n2"));
+}
+
+TEST_F(HealthChecks, FirstResultOfChangedCheckDecides)
+{
+    const std::string check = "[check a]\ninterval = 1h\ntimeout = 1h\ncommand = ";
+    start(check + "true\n");
+    ASSERT_TRUE(becomes("alive"));
+    reload(check + "false\n");
+    EXPECT_TRUE(becomes("unhealthy"));
+}
+
+TEST_F(HealthChecks, RepeatedReloadsDoNotKeepHungCheckPassing)
+{
+    int seconds = 600;
+    start(marker_check());
+    ASSERT_TRUE(becomes("alive"));
+    EXPECT_TRUE(await("n2 is unhealthy", [&] {
+        reload("[check a]\ntimeout = 2s\ncommand = sleep " + std::to_string(seconds++) + "\n");
+        return cluster[0]->status_of("n2") == "unhealthy";
+    }));
+}
+
+TEST_F(HealthChecks, TimeoutKillsDescendantsInOtherSessions)
+{
+    start("[check a]\ncommand = setsid -f sleep 100 && echo started && timeout 100 sleep 100\n");
+    EXPECT_TRUE(shows("1000 ms: started")); /* TearDown() looks for leftover processes */
+}
 } // namespace
 } // namespace lab

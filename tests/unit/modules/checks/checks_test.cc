@@ -33,6 +33,16 @@ TEST_F(Options, InvalidCheckIsRejectedWithItsName)
         EXPECT_EQ(complaint("[check x]\n" + keys + "\n").substr(0, message.size()), message);
 }
 
+TEST_F(Options, CheckTimeoutDefaultsToIntervalAndAtLeastOneSecond)
+{
+    const std::pair<std::string, uint64_t> cases[] = {
+        {"interval = 5s", 5}, {"interval = 50ms", 1}, {"timeout = 2s\ninterval = 5s", 2}};
+    for (const auto &[keys, seconds] : cases) {
+        ASSERT_EQ(load(kMinimalConfig + ("[check a]\ntcp = a:1\n" + keys)), 0) << last_error();
+        EXPECT_EQ(o_->checks.all[0].timeout_ns, seconds * 1000000000) << keys;
+    }
+}
+
 class HealthCheckVerdict : public testing::Test
 {
   protected:
