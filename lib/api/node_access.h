@@ -103,15 +103,15 @@ struct sl_member_info {
     char accuser[SL_NAME_BYTES_MAX + 1];       /* empty if there is none or it is unknown */
     char tags[SL_TAGS_BYTES_MAX + 1];          /* key=value lines */
     char failed_checks[SL_FAILED_CHECKS_SIZE]; /* comma-separated names */
+    struct sl_failed_tags failed_tags;
 };
 
 /* Member filter. A zeroed query matches all members. */
 struct sl_member_query {
-    uint64_t after_id;  /* pagination cursor: the last ID of the previous page */
-    const char *name;   /* only the member of this name */
-    const bool *slices; /* optional SL_SLICES flags that select ID ranges (slices.h) */
-    bool
-        only_with_problems; /* only members whose status is not "alive", or that have a path down */
+    uint64_t after_id;       /* pagination cursor: the last ID of the previous page */
+    const char *name;        /* only the member of this name */
+    const bool *slices;      /* optional SL_SLICES flags that select ID ranges (slices.h) */
+    bool only_with_problems; /* only members that are not "alive", or have a failed path or tag */
 };
 
 #define SL_NODE_ALARMS_MAX   24

@@ -7,6 +7,7 @@
  */
 #include <stdint.h>
 
+#include "lib/api/failed_tags.h"
 #include "lib/api/limits.h"
 
 __BEGIN_DECLS
@@ -17,7 +18,7 @@ struct sl_engine;
     X(SERVING, "serving")         \
     X(DRAINING, "draining")       \
     X(MAINTENANCE, "maintenance") \
-    X(UNHEALTHY, "unhealthy") /* only through sl_service_set_failed_checks() */
+    X(UNHEALTHY, "unhealthy") /* only through sl_service_set_check_results() */
 
 enum sl_service {
 #define SL_SERVICE_ENUM(name, text) SL_SERVICE_##name,
@@ -58,19 +59,33 @@ int sl_service_announce(struct sl_engine *engine, uint64_t now_ns, const void *c
 /** Buffer size for a comma-separated list of failed health checks. */
 #define SL_FAILED_CHECKS_SIZE 128
 
+struct sl_check_results {
+    char failed_names[SL_FAILED_CHECKS_SIZE]; /* comma-separated; empty if all checks pass */
+    uint32_t is_unhealthy;                    /* a check that affects the whole node fails */
+    struct sl_failed_tags failed_tags;
+};
+
 /**
  * Announce which of this node's health checks fail. This is a command (command.h).
  *
- * While any check fails, the node is UNHEALTHY whenever it would otherwise be SERVING. A drain or
+ * With is_unhealthy, the node is UNHEALTHY whenever it would otherwise be SERVING. A drain or
  * maintenance takes precedence, and keeps its deadline.
  *
- * @param names
- *   Comma-separated names, without a terminator. Empty if all checks pass.
+ * @param results
+ *   A struct sl_check_results.
  * @return
- *   0 on success, -EINVAL if the list is too long, or -EOPNOTSUPP if key-value state is disabled.
+ *   0 on success, -EINVAL for a wrong size, or -EOPNOTSUPP if key-value state is disabled.
+ */
+int sl_service_set_check_results(struct sl_engine *engine, uint64_t now_ns, const void *results,
+                                 uint32_t bytes);
+
+/** Likewise for checks of the whole node, given their comma-separated names without a terminator.
  */
 int sl_service_set_failed_checks(struct sl_engine *engine, uint64_t now_ns, const void *names,
                                  uint32_t bytes);
+
+/** Return the tags whose checks fail on a member. Requires a read-side critical section. */
+struct sl_failed_tags sl_service_get_failed_tags(const struct sl_engine *engine, uint64_t id);
 
 /** Copy a member's list of failed checks. Any thread inside a read-side critical section. */
 void sl_service_get_failed_checks(const struct sl_engine *engine, uint64_t id, uint64_t now_ns,

@@ -599,6 +599,14 @@ static bool has_tag(const struct sl_pool *pool, uint64_t id)
            memcmp(value, pool->tag_value, (size_t)bytes) == 0;
 }
 
+static bool has_failed_tag(const struct sl_pool *pool, uint64_t id)
+{
+    if (pool->tag_key[0] == 0)
+        return false;
+    const struct sl_failed_tags failed = sl_service_get_failed_tags(pool->node->engine, id);
+    return sl_failed_tags_contain(&failed, pool->tag_key + SL_TAG_PREFIX_BYTES);
+}
+
 /* Exclude this node until it has joined, or it would assign all traffic to itself. */
 static bool should_include_self(const struct sl_pool *pool)
 {
@@ -609,8 +617,9 @@ static bool should_include_self(const struct sl_pool *pool)
 static bool should_include_member(const struct sl_pool *pool, const struct sl_member *member)
 {
     const bool is_eligible =
-        member->is_up ||
-        (pool->work.is_fallback && sl_engine_member_is_unhealthy(pool->node->engine, member->id));
+        pool->work.is_fallback
+            ? member->is_up || sl_engine_member_is_unhealthy(pool->node->engine, member->id)
+            : member->is_up && !has_failed_tag(pool, member->id);
     return is_eligible && (!member->is_self || should_include_self(pool)) &&
            (pool->zone[0] == 0 || strcmp(pool->zone, member->zone) == 0) &&
            has_tag(pool, member->id);

@@ -46,7 +46,10 @@ struct sl_pool_options {
     size_t size_bytes;
     /** Include only members in this zone. Use NULL for all zones. */
     const char *zone;
-    /** Include only members with this tag, such as `role=cache`. Use NULL to ignore tags. */
+    /**
+     * Include only members with this tag, such as `role=cache`. Use NULL to ignore tags. A member
+     * counts as unhealthy while a health check for this tag fails.
+     */
     const char *tag;
     /**
      * Number of lookup table slots: a prime up to #SL_POOL_TABLE_SIZE_MAX, or 0 for

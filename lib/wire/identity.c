@@ -85,13 +85,14 @@ static bool v6_is_unicast(const uint8_t *ip)
 
 /*
  * Maximum total size of the defined extension fields: SECOND, ABILITIES, NOT_SERVING (or
- * UNHEALTHY), KEYS, TAGS, SETUP, and UNREACHABLE. Add every new field to this sum.
+ * UNHEALTHY), KEYS, TAGS, SETUP, UNREACHABLE, EXPIRED, and FAILED_TAGS. Add every new field to this
+ * sum.
  */
 #define FIELD_BYTES(value_bytes) (2 + (value_bytes))
 #define DEFINED_FIELDS_BYTES                                                                     \
     (FIELD_BYTES(2 + 16) + FIELD_BYTES(4) + FIELD_BYTES(0) + FIELD_BYTES(4 * SL_RING_KEYS_MAX) + \
      FIELD_BYTES(8 + 4 * SL_TAGS_NAMED_MAX) + FIELD_BYTES(sizeof(struct sl_setup_info)) +        \
-     FIELD_BYTES(0))
+     2 * FIELD_BYTES(0) + FIELD_BYTES(4 * SL_FAILED_TAGS_MAX))
 
 _Static_assert(DEFINED_FIELDS_BYTES + 2 * FIELD_BYTES(SL_PUBLIC_KEY_BYTES) <= SL_FIELDS_BYTES_MAX,
                "WIRE.md reserves space in every claim for two key exchange keys");
@@ -173,6 +174,27 @@ uint8_t sl_fields_write_tag_info(char *out, const struct sl_tag_info *info)
     for (uint32_t i = 0; i < info->count; i++)
         sl_be32_store((uint8_t *)out + 10 + 4 * i, info->ids_high[i]);
     return (uint8_t)(10 + 4 * info->count);
+}
+
+struct sl_failed_tags sl_identity_failed_tags(const struct sl_identity *identity)
+{
+    const uint8_t *field = find_field(identity, SL_FIELD_FAILED_TAGS);
+    const uint32_t count = field != NULL ? field[1] / 4u : 0;
+    struct sl_failed_tags failed = {.count = 0};
+    for (; failed.count < count && failed.count < SL_FAILED_TAGS_MAX; failed.count++)
+        failed.ids[failed.count] = sl_be32_load(field + 2 + 4 * failed.count);
+    return failed;
+}
+
+uint8_t sl_fields_write_failed_tags(char *out, const struct sl_failed_tags *failed)
+{
+    if (failed->count == 0)
+        return 0;
+    out[0] = SL_FIELD_FAILED_TAGS;
+    out[1] = (char)(4 * failed->count);
+    for (uint32_t i = 0; i < failed->count; i++)
+        sl_be32_store((uint8_t *)out + 2 + 4 * i, failed->ids[i]);
+    return (uint8_t)(2 + 4 * failed->count);
 }
 
 struct sl_setup_info sl_identity_setup_info(const struct sl_identity *identity)

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "lib/api/credentials.h"
+#include "lib/api/failed_tags.h"
 #include "lib/api/ip_address.h"
 #include "lib/api/key_info.h"
 #include "lib/api/setup_info.h"
@@ -60,6 +61,8 @@ struct sl_signed {
 #define SL_FIELD_UNHEALTHY   8
 /* Empty field: the member is out of service because its certificate has expired. */
 #define SL_FIELD_EXPIRED     9
+/* IDs of the tags whose health checks fail (struct sl_failed_tags), 4 bytes each. */
+#define SL_FIELD_FAILED_TAGS 10
 
 /* The tags that a receiver must have before it reports the member as up. */
 struct sl_tag_info {
@@ -115,6 +118,11 @@ uint8_t sl_fields_write_key_info(char *out, const struct sl_key_info *info);
 struct sl_tag_info sl_identity_tag_info(const struct sl_identity *identity);
 /* Encode the tag info, unless it has no tags. Returns the number of bytes written. */
 uint8_t sl_fields_write_tag_info(char *out, const struct sl_tag_info *info);
+
+/* Decode the failed tags of a valid identity. */
+struct sl_failed_tags sl_identity_failed_tags(const struct sl_identity *identity);
+/* Encode the failed tags, if there are any. Returns the number of bytes written. */
+uint8_t sl_fields_write_failed_tags(char *out, const struct sl_failed_tags *failed);
 
 /*
  * Decode the software version and configuration digests in a valid identity. Any part that the

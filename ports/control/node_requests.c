@@ -268,6 +268,18 @@ static bool has_tag(const struct sl_node_access *node, const struct sl_member_in
     return fnmatch(pattern, (const char *)item.value, 0) == 0;
 }
 
+/* Show a member as unhealthy in a list that selects a tag whose check fails. */
+static void apply_tag_checks(const struct filter *f, struct sl_member_info *m)
+{
+    for (size_t i = 0; m->up && i < json_array_size(f->tags); i++) {
+        if (sl_failed_tags_contain(&m->failed_tags,
+                                   json_string_value(json_array_get(f->tags, i)))) {
+            m->up = false;
+            m->status = SL_STATUS_UNHEALTHY;
+        }
+    }
+}
+
 static bool matches_filter(const struct sl_node_access *node, const struct filter *f,
                            const struct sl_member_info *m)
 {
@@ -322,8 +334,9 @@ static int start_member_listing(struct sl_call *call, const struct filter *filte
 static bool can_use_compact_member_format(const struct sl_member_info *m)
 {
     return m->status == SL_STATUS_ALIVE && m->up && !m->self && !m->indirect &&
-           !m->tags_truncated && m->refused == 0 && m->second.port == 0 &&
-           m->paths[0] == SL_PATH_NONE && (m->v4.port == 0 || m->v6.port == 0);
+           m->failed_tags.count == 0 && !m->tags_truncated && m->refused == 0 &&
+           m->second.port == 0 && m->paths[0] == SL_PATH_NONE &&
+           (m->v4.port == 0 || m->v6.port == 0);
 }
 
 /*
@@ -376,6 +389,7 @@ static int handle_members(struct sl_call *call)
                                          filter.id != NULL ? 1 : SL_CALL_ITEMS);
     for (int i = 0; i < count; i++) {
         call->after = page[i].id;
+        apply_tag_checks(&filter, &page[i]);
         if ((filter.id == NULL || page[i].id == id) &&
             matches_filter(call->node, &filter, &page[i]))
             send_member(call, &page[i], form);

@@ -56,7 +56,7 @@ enum sl_member_status sl_census_member_status(const struct sl_engine *engine,
 bool sl_census_member_has_problem(const struct sl_engine *engine, uint64_t id,
                                   enum sl_member_status status)
 {
-    return status != SL_STATUS_ALIVE ||
+    return status != SL_STATUS_ALIVE || sl_service_get_failed_tags(engine, id).count > 0 ||
            sl_engine_member_path_state(engine, id, 0) == SL_PATH_DOWN ||
            sl_engine_member_path_state(engine, id, 1) == SL_PATH_DOWN;
 }
@@ -91,6 +91,7 @@ void sl_census_describe_member(const struct sl_engine *engine, const struct sl_v
     m->status = (uint8_t)sl_census_member_status(engine, member);
     m->revoked = m->status == SL_STATUS_REVOKED;
     m->up = m->status <= SL_STATUS_SUSPECT && sl_engine_member_is_up(engine, m->id);
+    m->failed_tags = sl_identity_failed_tags(&identity);
     fill_path_states(engine, m);
 }
 
@@ -140,7 +141,10 @@ static void count_members_in_slice(struct sl_census *census, const struct sl_eng
          */
         if (status > SL_STATUS_SUSPECT && status != SL_STATUS_UNHEALTHY)
             continue;
-        const uint64_t seed = status == SL_STATUS_UNHEALTHY ? ~item.id : item.id;
+        uint64_t seed = status == SL_STATUS_UNHEALTHY ? ~item.id : item.id;
+        const struct sl_failed_tags failed = sl_identity_failed_tags(&identity);
+        for (uint32_t i = 0; i < failed.count; i++)
+            seed += failed.ids[i];
         const struct sl_endpoint second = sl_cold_second_endpoint(item.cold);
         s->up +=
             hash_endpoint(hash_endpoint(hash_endpoint(seed, &identity.v4), &identity.v6), &second);

@@ -8,6 +8,7 @@
 #include <map>
 
 #include "lib/api/service.h"
+#include "lib/api/tags.h"
 #include "lib/embed/embedded.h"
 #include "lib/store/view/view.h"
 #include "tests/embed/network.h"
@@ -445,6 +446,32 @@ TEST(MemberPool, FallsBackToUnhealthyMembersOnlyIfNoneIsHealthy)
     EXPECT_TRUE(sizes_become(0, 1));
     ASSERT_EQ(0, sl_node_drain(c.node, network.now_ns, true));
     EXPECT_TRUE(sizes_become(0, 0));
+}
+
+TEST(MemberPool, FailedTagCheckAffectsOnlyPoolsOfThatTag)
+{
+    Network network;
+    Host a(network, "a", 1), b(network, "b", 2);
+    a.Start();
+    b.Start({&a});
+    const char tags[] = "web=80\ncache=1";
+    ASSERT_EQ(0, sl_tags_replace(b.node->engine, network.now_ns, tags, sizeof(tags) - 1));
+    auto options = Sized<sl_pool_options>();
+    options.tag = "web=80";
+    Pool web(a, options);
+    options.tag = "cache=1";
+    Pool cache(a, options);
+    options.fallback = true;
+    Pool lenient(a, options);
+    for (uint32_t failures : {0u, 1u, 0u}) {
+        const sl_check_results results = {"", false, {failures, {sl_failed_tag_id("cache")}}};
+        ASSERT_EQ(0, sl_service_set_check_results(b.node->engine, network.now_ns, &results,
+                                                  sizeof(results)));
+        EXPECT_TRUE(network.Until([&] {
+            Refresh(web.pool), Refresh(cache.pool), Refresh(lenient.pool);
+            return web.Count() == 1 && cache.Count() == 1 - failures && lenient.Count() == 1;
+        }));
+    }
 }
 
 TEST(MemberPool, IncrementalRefreshBecomesVisibleOnlyWhenComplete)

@@ -7,6 +7,7 @@
 #include "dataplane/config/named_section.h"
 #include "dataplane/config/option_value.h"
 #include "dataplane/config/options_check.h"
+#include "lib/api/failed_tags.h"
 #include "lib/api/macros.h"
 
 #define DURATION_NS_MIN (SL_SECOND_NS / 20)
@@ -40,6 +41,9 @@ static const struct sl_option keys[SL_CHECK_KEYS] = {
            "Never use impair for a check that tests whether this node is the primary."),
     OPTION("scope", CHOICE, is_vip_only, 0, 0, "node|vip", "node",
            "What a failure affects: the whole node, or only the VIP groups that list the check."),
+    OPTION("tag", STRING, tag, 0, SL_CHECK_TAG_SIZE - 1, NULL, "",
+           "Key of one of node.tags. A failure then removes the node only from the pools and lists "
+           "that select this tag."),
 };
 
 static struct sl_option option_for_check(uint32_t key, uint32_t index)
@@ -172,12 +176,41 @@ static int validate_check(const struct sl_options *o, const struct sl_check_conf
     return 0;
 }
 
+static bool has_tag_key(const char *lines, const char *key)
+{
+    for (const char *at = lines; (at = strstr(at, key)) != NULL; at++) {
+        if ((at == lines || at[-1] == '\n') && strcspn(at, "=") == strlen(key))
+            return true;
+    }
+    return false;
+}
+
+/* `checked` collects the tags of all checks, because they may all fail at once. */
+static int validate_tag(const struct sl_options *o, const struct sl_check_config *c,
+                        struct sl_failed_tags *checked, char *errbuf, size_t size)
+{
+    if (c->tag[0] == '\0')
+        return 0;
+    if (c->is_vip_only)
+        return sl_option_format_error(errbuf, size, "set only one of tag and scope = vip");
+    if (!has_tag_key(o->tags, c->tag))
+        return sl_option_format_error(
+            errbuf, size, "tag = %s: expected a key from node.tags, such as 'web' for web=80",
+            c->tag);
+    if (!sl_failed_tags_add(checked, c->tag))
+        return sl_option_format_error(errbuf, size, "tag = %s: at most %d tags can have checks",
+                                      c->tag, SL_FAILED_TAGS_MAX);
+    return 0;
+}
+
 static int validate_check_sections(const struct sl_option_check *all)
 {
     const struct sl_options *o = all->options;
     char reason[SL_OPTIONS_ERRBUF_SIZE];
+    struct sl_failed_tags checked = {.count = 0};
     for (uint32_t i = 0; i < o->checks.count; i++) {
-        if (validate_check(o, &o->checks.all[i], reason, sizeof(reason)) != 0)
+        if (validate_check(o, &o->checks.all[i], reason, sizeof(reason)) != 0 ||
+            validate_tag(o, &o->checks.all[i], &checked, reason, sizeof(reason)) != 0)
             return sl_option_format_error(all->errbuf, all->errbuf_size, "%s: [check %s] %s",
                                           o->file, o->checks.all[i].name, reason);
     }

@@ -10,14 +10,16 @@ __BEGIN_DECLS
 
 #define SL_CHECKS_MAX      90 /* enough for one health check per VIP group */
 #define SL_CHECK_NAME_SIZE 32
+#define SL_CHECK_TAG_SIZE  64
 #define SL_CHECK_LIST_MAX  8
-#define SL_CHECK_KEYS      11
+#define SL_CHECK_KEYS      12
 
 /* Unused bytes are zero, so memcmp() can compare two checks. */
 struct sl_check_config {
     char name[SL_CHECK_NAME_SIZE];
     char pid_file[256], tcp[256], http[256], command[256]; /* exactly one is set */
     char user[64];
+    char tag[SL_CHECK_TAG_SIZE]; /* key of the only tag that a failure affects, or empty */
     uint64_t interval_ns, timeout_ns;
     uint32_t rise, fall;
     uint32_t is_vip_only;

@@ -26,7 +26,7 @@
 static struct sl_child runner;
 static struct sl_source source = {.fd = -1, .events = POLLIN};
 static struct sl_check_report report;
-static char announced[SL_FAILED_CHECKS_SIZE];
+static struct sl_check_results announced;
 static uint32_t missed_heartbeats;
 static struct sl_source *subscriber;
 
@@ -66,6 +66,7 @@ static void start_runner(const struct sl_check_options *checks, bool is_passing)
         report.checks[i] = (struct sl_check_status){.is_passing = is_passing,
                                                     .is_vip_only = checks->all[i].is_vip_only};
         strcpy(report.checks[i].name, checks->all[i].name);
+        strcpy(report.checks[i].tag, checks->all[i].tag);
     }
     missed_heartbeats = 0;
     source.due_ns = 0;
@@ -112,23 +113,30 @@ static void receive_report(short ready)
         report = fresh;
 }
 
-/* Announce the names of the failed checks, omitting any that do not fit. */
+/* The name is omitted if it does not fit. */
+static void add_failed_check(struct sl_check_results *results, const struct sl_check_status *c)
+{
+    char *names = results->failed_names;
+    if (c->tag[0] == '\0' || !sl_failed_tags_add(&results->failed_tags, c->tag))
+        results->is_unhealthy = true;
+    if (strlen(names) + 1 + strlen(c->name) < sizeof(results->failed_names))
+        strcat(strcat(names, names[0] != '\0' ? "," : ""), c->name);
+}
+
 static int announce_failed_checks(const struct sl_daemon *d)
 {
-    char names[SL_FAILED_CHECKS_SIZE] = "";
-    uint32_t bytes = 0;
+    struct sl_check_results results = {.failed_names = ""};
     for (const struct sl_check_status *c = report.checks; c < report.checks + report.count; c++) {
-        if (c->is_passing || c->is_vip_only || bytes + 1 + strlen(c->name) >= sizeof(names))
-            continue;
-        if (bytes > 0)
-            names[bytes++] = ',';
-        bytes = (uint32_t)(stpcpy(names + bytes, c->name) - names);
+        if (!c->is_passing && !c->is_vip_only)
+            add_failed_check(&results, c);
     }
+    if (memcmp(&results, &announced, sizeof(results)) == 0)
+        return 0;
     const struct sl_command command = {
-        .run = sl_service_set_failed_checks, .arguments = names, .bytes = bytes};
-    const int rc = strcmp(names, announced) != 0 ? d->node.submit(d->node.context, &command) : 0;
+        .run = sl_service_set_check_results, .arguments = &results, .bytes = sizeof(results)};
+    const int rc = d->node.submit(d->node.context, &command);
     if (rc == 0)
-        strcpy(announced, names);
+        announced = results;
     return rc;
 }
 

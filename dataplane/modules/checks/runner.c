@@ -271,6 +271,7 @@ static void configure_checks(const struct sl_check_options *options, bool is_rel
         *c = (struct check){.pidfd = -1, .output_fd = -1, .lifeline_fd = -1};
         memcpy(&c->config, &options->all[i], sizeof(c->config));
         strcpy(c->status.name, c->config.name);
+        strcpy(c->status.tag, c->config.tag);
         if (is_reload)
             c->grace_until_ns = reload_grace_until_ns(&c->config, options);
         c->status.is_passing = c->grace_until_ns > runner.now_ns;

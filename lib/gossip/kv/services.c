@@ -64,7 +64,7 @@ static enum sl_service apply_health_checks(const struct sl_engine *e, enum sl_se
 {
     if (service != SL_SERVICE_SERVING && service != SL_SERVICE_UNHEALTHY)
         return service;
-    return e->failed_checks[0] != '\0' ? SL_SERVICE_UNHEALTHY : SL_SERVICE_SERVING;
+    return e->checks.is_unhealthy ? SL_SERVICE_UNHEALTHY : SL_SERVICE_SERVING;
 }
 
 /*
@@ -120,7 +120,7 @@ void sl_service_handle_key_change(struct sl_engine *e, const struct sl_items_cha
      * A timed drain has expired while health checks are failing, so rewrite the service key. Use
      * the timer, because the store cannot be written from its own callback.
      */
-    if (slot == e->self_slot && change->type != SL_ITEMS_SET && e->failed_checks[0] != '\0') {
+    if (slot == e->self_slot && change->type != SL_ITEMS_SET && e->checks.failed_names[0] != '\0') {
         e->is_service_key_stale = true;
         sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns);
     }
@@ -139,9 +139,10 @@ static int write_service_key(struct sl_engine *e, uint64_t now_ns, enum sl_servi
                              uint64_t ttl_ns)
 {
     struct sl_kv_write write = {.ttl_ns = ttl_ns, .key_bytes = sizeof(SL_SERVICE_KEY) - 1};
-    const int bytes = snprintf(write.bytes, sizeof(write.bytes), SL_SERVICE_KEY "%s%s%s",
-                               sl_service_name(apply_health_checks(e, service)),
-                               e->failed_checks[0] != '\0' ? " " : "", e->failed_checks);
+    const int bytes =
+        snprintf(write.bytes, sizeof(write.bytes), SL_SERVICE_KEY "%s%s%s",
+                 sl_service_name(apply_health_checks(e, service)),
+                 e->checks.failed_names[0] != '\0' ? " " : "", e->checks.failed_names);
     write.value_bytes = (uint16_t)(bytes - write.key_bytes);
     return sl_kv_write(e, now_ns, &write);
 }
@@ -175,19 +176,41 @@ void sl_service_refresh(struct sl_engine *e)
     }
 }
 
-int sl_service_set_failed_checks(struct sl_engine *e, uint64_t now_ns, const void *names,
+int sl_service_set_check_results(struct sl_engine *e, uint64_t now_ns, const void *results,
                                  uint32_t bytes)
 {
-    if (bytes >= sizeof(e->failed_checks))
+    if (bytes != sizeof(e->checks))
         return -EINVAL;
     if (sl_engine_kv_store(e) == NULL)
         return -EOPNOTSUPP;
-    memcpy(e->failed_checks, names, bytes);
-    e->failed_checks[bytes] = '\0';
-    e->is_service_key_stale = true;
+    memcpy(&e->checks, results, bytes);
     e->now_ns = now_ns;
+    /* Go down first, so that no claim shows a gap when a tag's failure becomes the node's. */
+    if (e->checks.is_unhealthy && e->phase < SL_PHASE_LEAVING)
+        update_service_state(e, e->self_slot, (enum sl_service)e->services[e->self_slot]);
+    e->is_service_key_stale = true;
     sl_service_refresh(e);
     return 0;
+}
+
+int sl_service_set_failed_checks(struct sl_engine *e, uint64_t now_ns, const void *names,
+                                 uint32_t bytes)
+{
+    struct sl_check_results results = {.is_unhealthy = bytes > 0};
+    if (bytes >= sizeof(results.failed_names))
+        return -EINVAL;
+    memcpy(results.failed_names, names, bytes);
+    return sl_service_set_check_results(e, now_ns, &results, sizeof(results));
+}
+
+struct sl_failed_tags sl_service_get_failed_tags(const struct sl_engine *e, uint64_t id)
+{
+    const uint32_t slot = sl_view_find(e->view, id, NULL);
+    const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold_record(e->view, slot) : NULL;
+    if (cold == NULL)
+        return (struct sl_failed_tags){.count = 0};
+    const struct sl_identity identity = sl_cold_identity(cold);
+    return sl_identity_failed_tags(&identity);
 }
 
 void sl_service_get_failed_checks(const struct sl_engine *e, uint64_t id, uint64_t now_ns,
@@ -195,8 +218,9 @@ void sl_service_get_failed_checks(const struct sl_engine *e, uint64_t id, uint64
 {
     struct sl_kv_item item;
     names[0] = '\0';
-    if (sl_service_get_state(e, id) == SL_SERVICE_SERVING ||
-        !read_service_key(e, id, now_ns, &item))
+    const bool is_healthy = sl_service_get_state(e, id) == SL_SERVICE_SERVING &&
+                            sl_service_get_failed_tags(e, id).count == 0;
+    if (is_healthy || !read_service_key(e, id, now_ns, &item))
         return;
     item.value[item.value_bytes] = '\0';
     const char *space = strchr((const char *)item.value, ' ');

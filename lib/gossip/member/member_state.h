@@ -16,9 +16,10 @@
 #include "lib/store/table/ages.h"
 
 struct sl_member_state {
-    struct sl_identity identity;      /* contents of this node's ALIVE record */
-    char fields[SL_FIELDS_BYTES_MAX]; /* storage for identity.fields */
-    uint8_t service_field;            /* SL_FIELD_NOT_SERVING, SL_FIELD_UNHEALTHY, or 0 */
+    struct sl_identity identity;       /* contents of this node's ALIVE record */
+    char fields[SL_FIELDS_BYTES_MAX];  /* storage for identity.fields */
+    struct sl_failed_tags failed_tags; /* as advertised */
+    uint8_t service_field;             /* SL_FIELD_NOT_SERVING, SL_FIELD_UNHEALTHY, or 0 */
     bool is_unreachable;
     bool has_pending_addresses; /* the view had no space for the record with the new addresses */
     struct sl_tag_info tags;

@@ -27,6 +27,7 @@ static uint8_t write_extension_fields(struct sl_engine *e, uint8_t service_field
     bytes += sl_fields_write_key_info(fields + bytes, &e->config.keys);
     bytes += sl_fields_write_tag_info(fields + bytes, &e->member->tags);
     bytes += sl_fields_write_setup_info(fields + bytes, &e->config.setup);
+    bytes += sl_fields_write_failed_tags(fields + bytes, &e->checks.failed_tags);
     if (SL_ABILITIES != 0) {
         const char abilities[] = {SL_FIELD_ABILITIES, 1, SL_ABILITIES};
         memcpy(fields + bytes, abilities, sizeof(abilities));
@@ -214,6 +215,7 @@ static bool advertise_fields(struct sl_engine *e, uint8_t service_field)
         return false;
     e->member->identity = changed;
     e->member->service_field = service_field;
+    e->member->failed_tags = e->checks.failed_tags;
     if (sl_engine_announce(e, e->now_ns) == 0 && e->evidence.keeps_signatures)
         sl_signing_sign_claim(e);
     return true;
@@ -221,14 +223,17 @@ static bool advertise_fields(struct sl_engine *e, uint8_t service_field)
 
 bool sl_self_advertise_service(struct sl_engine *e, uint8_t service_field)
 {
-    if (service_field == e->member->service_field)
+    if (service_field == e->member->service_field &&
+        memcmp(&e->checks.failed_tags, &e->member->failed_tags, sizeof(struct sl_failed_tags)) == 0)
         return true;
     /*
      * Run a gossip round now, so that the ALIVE record goes out no later than the service key. The
      * host may shut down right away.
      */
     sl_timer_set(&e->timers, &e->gossip->gossip_timer, e->now_ns);
-    return advertise_fields(e, service_field);
+    const bool is_advertised = advertise_fields(e, service_field);
+    sl_engine_mark_changed(e, e->self_id);
+    return is_advertised;
 }
 
 static bool advertise_flag(struct sl_engine *e, bool *flag, bool value)

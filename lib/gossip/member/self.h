@@ -40,8 +40,9 @@ void sl_self_handle_dead(struct sl_engine *e, uint64_t word);
 /* Set this node's state word, and publish it to the workers. */
 void sl_self_publish_word(struct sl_engine *e, uint64_t word);
 /*
- * Publish a new incarnation with SL_FIELD_NOT_SERVING, SL_FIELD_UNHEALTHY, or neither (0), unless
- * that field is unchanged. Return false if there is no space for the record.
+ * Publish a new incarnation with SL_FIELD_NOT_SERVING, SL_FIELD_UNHEALTHY, or neither (0), and with
+ * the failed tags, unless that field is unchanged. Return false if there is no space for the
+ * record.
  */
 bool sl_self_advertise_service(struct sl_engine *e, uint8_t service_field);
 /* Publish a new incarnation with or without SL_FIELD_UNREACHABLE. Return false if there is no space

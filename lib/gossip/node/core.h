@@ -90,8 +90,8 @@ struct sl_engine {
     /* change counters per member ID range; NULL unless the host uses them */
     struct sl_slices *slices;
 
-    char failed_checks[SL_FAILED_CHECKS_SIZE]; /* this node's failed health checks */
-    bool is_service_key_stale;                 /* SL_SERVICE_KEY does not list failed_checks yet */
+    struct sl_check_results checks; /* this node's failed health checks */
+    bool is_service_key_stale;      /* SL_SERVICE_KEY does not list them yet */
 
     /* Workers read this for every frame, so it is aligned to avoid false sharing. */
     struct sl_fast fast __attribute__((aligned(SL_CACHE_LINE)));

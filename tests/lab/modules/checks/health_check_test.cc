@@ -467,5 +467,27 @@ TEST_F(HealthChecks, TimeoutKillsDescendantsInOtherSessions)
     start("[check a]\ncommand = setsid -f sleep 100 && echo started && timeout 100 sleep 100\n");
     EXPECT_TRUE(shows("1000 ms: started")); /* TearDown() looks for leftover processes */
 }
+
+TEST_F(HealthChecks, FailedTagCheckAffectsOnlyListsOfThatTag)
+{
+    Process service({"sleep", "600"});
+    std::ofstream(file) << service.pid();
+    start("[node]\ntags = web=80,cache=1\n[check redis]\ntag = cache\npid_file = " + file);
+    ASSERT_TRUE(cluster[0]->await_output({"members", "--up", "--tag=cache"}, "n2"));
+    const auto changes = [&] { return cluster[0]->run_cli({"events", "--up-set"})->out(); };
+    const std::string before = changes();
+    service.signal(SIGKILL);
+    for (const auto &viewer : cluster) {
+        const auto list = [&](const char *tag, const char *flag = "--up") {
+            return viewer->run_cli({"members", "--up", "--names", "--tag", tag, flag})->out();
+        };
+        EXPECT_TRUE(await("n2 leaves the list", [&] { return list("cache=1").empty(); }));
+        EXPECT_EQ(list("web"), "n2\n");
+        EXPECT_EQ(list("cache", "--fallback"), "n2\n");
+        EXPECT_TRUE(viewer->await_output({"members"}, "redis"));
+    }
+    EXPECT_TRUE(await("hooks are told", [&] { return changes() != before; }));
+    EXPECT_FALSE(cluster[0]->reported("down", "n2"));
+}
 } // namespace
 } // namespace lab

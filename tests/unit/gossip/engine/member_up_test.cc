@@ -96,6 +96,21 @@ TEST_F(MemberUpWithHealthChecks, MembersAndJoinersSeeWhichChecksFail)
     EXPECT_TRUE(cluster.run_until([&] { return n3_is_up(1) && n3_is_up(4); }, 2 * kS));
 }
 
+TEST_F(MemberUpWithHealthChecks, JoinerKnowsFailedTagAsSoonAsMemberIsUp)
+{
+    sl_check_results results = {"redis", false, {}};
+    sl_failed_tags_add(&results.failed_tags, "cache");
+    ASSERT_EQ(0, sl_service_set_check_results(cluster.node(3).engine, cluster.now(), &results,
+                                              sizeof(results)));
+    EXPECT_FALSE(cluster.run_until([&] { return !n3_is_up(1); }, 2 * kS));
+    EXPECT_EQ(seen_by(1), "serving:redis");
+    const ClusterNode &joiner = cluster.start(4, {1});
+    ASSERT_TRUE(cluster.run_until([&] { return n3_is_up(4); }, 5 * kS));
+    const sl_failed_tags failed = sl_service_get_failed_tags(joiner.engine, joiner.id_of("n3"));
+    EXPECT_TRUE(sl_failed_tags_contain(&failed, "cache=6379"));
+    EXPECT_FALSE(sl_failed_tags_contain(&failed, "web"));
+}
+
 TEST_F(MemberUpWithHealthChecks, NodeWithoutKvStoreDistinguishesUnhealthyFromDrainingPeer)
 {
     cluster.configure = [](sl_config &config) { config.kv_max_keys = 0; };

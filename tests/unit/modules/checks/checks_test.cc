@@ -25,6 +25,7 @@ TEST_F(Options, InvalidCheckIsRejectedWithItsName)
         {"http = https://user@:80/health", "FILE: [check x] http: expected a URL"},
         {"command = true\nscope = vip", "FILE: [check x] scope = vip: no group lists"},
         {"pid_file = /x.pid\nuser = root", "FILE: [check x] user = root: has no effect"},
+        {"command = true\ntag = web", "FILE: [check x] tag = web: expected a key from node.tags"},
         {"fall = 0", "FILE:9: [check x] fall = 0"},
         {"commanz = true", "FILE:9: [check x] unknown"},
         {"[check a,b]\ncommand = true", "FILE:9: [check a,b] invalid name"},
