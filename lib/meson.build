@@ -153,6 +153,7 @@ other_sources = files(
   'gossip/member/cert_expiry.c',
   'gossip/member/peer_clock.c',
   'gossip/member/merge.c',
+  'gossip/member/restart_grace.c',
   'gossip/member/replay.c',
   'gossip/member/retention.c',
   'gossip/member/self.c',

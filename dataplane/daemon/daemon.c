@@ -180,13 +180,15 @@ void sl_daemon_plan_restart(struct sl_daemon *d)
     if (d->leave_until_ns != 0 || sl_node_phase(&d->runtime) >= SL_PHASE_LEAVING)
         return;
     sl_log_event_line(SL_LOG_NOTICE, &ending, "restart signal received: leaving the cluster");
+    d->is_restart_planned = true;
     SL_MODULES_WITH (sl_daemon_modules, plan_restart, m)
         m->plan_restart();
 }
 
 void sl_daemon_leave(struct sl_daemon *d)
 {
-    const struct sl_command leave = {.run = sl_command_leave};
+    const struct sl_command leave = {.run = d->is_restart_planned ? sl_engine_leave_for_restart
+                                                                  : sl_command_leave};
     if (d->leave_until_ns != 0)
         return;
     handle_explicit_leave(d);

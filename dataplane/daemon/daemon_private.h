@@ -26,7 +26,8 @@ struct sl_daemon {
     struct sl_loop loop;
     enum sl_exit status;
     bool should_exit;
-    bool has_seeds; /* the seeds have been passed to the joiner */
+    bool is_restart_planned; /* the node is leaving because of SIGUSR2 */
+    bool has_seeds;          /* the seeds have been passed to the joiner */
     int signals;
     unsigned stop_signal_count;   /* number of shutdown signals received */
     uint64_t sent_wall_offset_us; /* wall-clock offset last sent to the engine */

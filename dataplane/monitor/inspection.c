@@ -119,8 +119,8 @@ static void fill_member_info(struct sl_inspection *inspection, struct sl_member_
     struct sl_identity identity = sl_cold_identity(item->cold);
     sl_census_describe_member(engine, item, m);
     fill_version(m, &identity);
-    m->tags_truncated = !sl_tags_read(sl_engine_kv_store(engine), m->id,
-                                      sl_clock_now(&inspection->runtime->clock), m->tags);
+    m->tags_truncated =
+        !sl_member_read_tags(engine, m->id, sl_clock_now(&inspection->runtime->clock), m->tags);
     if (identity.zone_bytes > 0)
         copy_text(m->zone, sizeof(m->zone), identity.zone, identity.zone_bytes);
     else

@@ -120,6 +120,16 @@ int sl_engine_join(struct sl_engine *engine, uint64_t now_ns, const struct sl_en
 int sl_engine_leave(struct sl_engine *engine, uint64_t now_ns);
 
 /*
+ * How long a member stays up after it leaves for a planned restart. Nothing watches its services
+ * meanwhile, so this is no longer than the time that BFD peers grant.
+ */
+#define SL_RESTART_GRACE_NS 5000000000ull
+
+/* Engine command without arguments: like sl_engine_leave(), but for a planned restart. */
+int sl_engine_leave_for_restart(struct sl_engine *engine, uint64_t now_ns, const void *none,
+                                uint32_t bytes);
+
+/*
  * Increment this node's incarnation and gossip a new ALIVE record. A joining node gossips it only
  * if its name is known to be free. Return 0, -EOVERFLOW if incarnations are exhausted, or
  * -ESHUTDOWN if leaving or left.
@@ -236,9 +246,12 @@ uint64_t sl_engine_tag_changes(const struct sl_engine *engine);
  * - This node has finished joining, or is the member itself.
  * - It is directly reachable: its zone responds, it shares an address family with this node, and
  *   fast probes do not report it as down or, without fast probes, it does not depend on helpers.
+ * A member that leaves for a planned restart stays up for at most SL_RESTART_GRACE_NS.
  * Each transition emits MEMBER_UP or MEMBER_DOWN. Callable from any thread that may read the view.
  */
 bool sl_engine_member_is_up(const struct sl_engine *engine, uint64_t id);
+/* Return true if the member is up, and is not between the two runs of a planned restart. */
+bool sl_engine_member_is_up_and_live(const struct sl_engine *engine, uint64_t id);
 /**
  * Return true if only a failed health check keeps the member from being up. Callable from any
  * thread that may read the view.

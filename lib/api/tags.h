@@ -13,6 +13,7 @@ __BEGIN_DECLS
 
 struct sl_engine;
 struct sl_kv;
+struct sl_kv_item;
 
 #define SL_TAG_PREFIX        "tag/"
 #define SL_TAG_PREFIX_BYTES  4
@@ -47,5 +48,15 @@ int sl_tags_reconfigure(struct sl_engine *engine, uint64_t now_ns, const void *c
  */
 bool sl_tags_read(const struct sl_kv *kv, uint64_t originator_id, uint64_t now_ns,
                   char out[SL_TAGS_BYTES_MAX + 1]);
+
+/*
+ * Like sl_tags_read() and sl_kv_get(), for code that selects members by tag. A new run hides the
+ * old tags before its own arrive. During a planned restart, these functions fill that gap with the
+ * old values of the tags that the member's ALIVE record lists. `key` includes SL_TAG_PREFIX.
+ */
+bool sl_member_read_tags(const struct sl_engine *engine, uint64_t id, uint64_t now_ns,
+                         char out[SL_TAGS_BYTES_MAX + 1]);
+bool sl_member_get_tag(const struct sl_engine *engine, uint64_t id, const char *key,
+                       uint64_t now_ns, struct sl_kv_item *out);
 
 __END_DECLS

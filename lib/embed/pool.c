@@ -11,6 +11,7 @@
 
 #include "lib/api/certificates.h"
 #include "lib/api/contact.h"
+#include "lib/api/kv_state.h"
 #include "lib/api/managed_pool.h"
 #include "lib/api/service.h"
 #include "lib/api/tags.h"
@@ -591,12 +592,13 @@ static enum sl_pool_verdict evaluate_unresponsive_members(struct sl_pool_silence
 
 static bool has_tag(const struct sl_pool *pool, uint64_t id)
 {
-    char value[SL_VALUE_BYTES_MAX];
+    struct sl_kv_item tag;
     if (pool->tag_key[0] == 0)
         return true;
-    const int bytes = sl_node_get(pool->node, id, pool->tag_key, value, sizeof(value));
-    return bytes >= 0 && (size_t)bytes == strlen(pool->tag_value) &&
-           memcmp(value, pool->tag_value, (size_t)bytes) == 0;
+    return sl_member_get_tag(pool->node->engine, id, pool->tag_key, sl_node_now_ns(pool->node),
+                             &tag) &&
+           tag.type == SL_VALUE_BYTES && tag.value_bytes == strlen(pool->tag_value) &&
+           memcmp(tag.value, pool->tag_value, tag.value_bytes) == 0;
 }
 
 static bool has_failed_tag(const struct sl_pool *pool, uint64_t id)

@@ -37,7 +37,7 @@ struct sl_member {
     char name[SL_NAME_BYTES_MAX + 1];
     /** Zone name. */
     char zone[SL_ZONE_BYTES_MAX + 1];
-    /** Result of sl_node_is_up(). */
+    /** Result of sl_node_is_up(). It stays true while a daemon has left for a planned restart. */
     bool is_up;
     /** Result of sl_node_is_revoked(). */
     bool is_revoked;

@@ -29,6 +29,8 @@ enum sl_member_status sl_census_member_status(const struct sl_engine *engine,
         return SL_STATUS_REMOVED;
     if (sl_engine_is_revoked(engine, member->id))
         return SL_STATUS_REVOKED;
+    if (sl_word_status(member->word) == SL_LEFT && sl_engine_member_is_up(engine, member->id))
+        return SL_STATUS_ALIVE; /* a planned restart */
     if (!sl_word_is_live(member->word) || sl_engine_member_is_up(engine, member->id))
         return (enum sl_member_status)sl_word_status(member->word);
     if (sl_engine_is_cert_expired(engine, member->slot))

@@ -70,6 +70,7 @@ unit_sources = files(
   'gossip/engine/member_up_test.cc',
   'gossip/engine/traffic_test.cc',
   'gossip/engine/memberlist_cases_test.cc',
+  'gossip/engine/planned_restart_test.cc',
   'gossip/member/merge_test.cc',
   'gossip/member/outdated_claim_test.cc',
   'base/meter_test.cc',

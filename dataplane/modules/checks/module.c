@@ -7,6 +7,7 @@
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/checks/results.h"
 #include "dataplane/modules/checks/runner.h"
+#include "dataplane/modules/checks/saved_results.h"
 #include "lib/api/macros.h"
 #include "ports/os/broker.h"
 #include "ports/os/plain_text.h"
@@ -28,6 +29,7 @@ static struct sl_source source = {.fd = -1, .events = POLLIN};
 static struct sl_check_report report;
 static struct sl_check_results announced;
 static uint32_t missed_heartbeats;
+static bool was_reloaded; /* the checks are no longer those of the startup */
 static struct sl_source *subscriber;
 
 const char *sl_checks_first_failing(const struct sl_check_options *checks,
@@ -59,10 +61,11 @@ static int validate_checks(struct sl_daemon *d)
 }
 
 /* List the checks until the runner first reports them, so that they fail if it never does. */
-static void start_runner(const struct sl_check_options *checks, bool is_passing)
+static void start_runner(const struct sl_check_options *checks, bool is_reload)
 {
     report.count = (int32_t)checks->count;
     for (uint32_t i = 0; i < checks->count; i++) {
+        const bool is_passing = is_reload || sl_saved_results_contain(&checks->all[i]);
         report.checks[i] = (struct sl_check_status){.is_passing = is_passing,
                                                     .is_vip_only = checks->all[i].is_vip_only};
         strcpy(report.checks[i].name, checks->all[i].name);
@@ -79,6 +82,7 @@ static int add_runner(const struct sl_daemon *d)
     /* Without a configuration file, there are no checks, and no reload can add one. */
     if (d->options->file[0] == '\0')
         return 0;
+    sl_saved_results_load(d->options->control_socket, &runner);
     const int rc = sl_check_runner_init(&runner, &d->options->checks);
     source.fd = runner.status.reader.bell;
     return rc;
@@ -182,6 +186,14 @@ static void poll_runner(struct sl_source *s, short ready)
         subscriber->due_ns = 0;
 }
 
+static void save_results_for_restart(struct sl_source *s)
+{
+    const struct sl_daemon *d = s->context;
+    const bool is_current = report.count > 0 && missed_heartbeats < MISSED_HEARTBEATS_MAX;
+    if (d->is_restart_planned && d->stop_signal_count == 0 && is_current)
+        sl_saved_results_write();
+}
+
 /*
  * Start polling the runner, and announce the checks as failed until they have results. The engine
  * applies this announcement before it sends or replies to any packet.
@@ -191,7 +203,10 @@ static int start_monitoring(struct sl_daemon *d)
     if (source.fd < 0)
         return 0;
     source.run = poll_runner;
+    source.close = save_results_for_restart;
     source.context = d;
+    sl_saved_results_delete();
+    receive_report(POLLIN); /* a kept result may already be outdated */
     const int rc = announce_failed_checks(d);
     return rc != 0 ? rc : sl_loop_add(&d->loop, &source);
 }
@@ -206,7 +221,7 @@ static void add_node_info(const struct sl_node_context *node, struct sl_node_inf
     if (info->phase == SL_PHASE_JOINING || info->uptime_ns > SL_SERVICE_READY_TIMEOUT_NS)
         return;
     for (const struct sl_check_status *c = report.checks; c < report.checks + report.count; c++) {
-        if (!c->is_passing && !c->has_result)
+        if (!c->has_result && (!c->is_passing || !was_reloaded))
             snprintf(info->waits_for, sizeof(info->waits_for), "check '%.*s' has no result",
                      (int)sizeof(c->name), c->name);
     }
@@ -252,6 +267,7 @@ static void reload_checks(struct sl_reload *reload)
     if (has_changed && can_apply_checks(reload)) {
         sl_reload_append_option(reload->result.applied, "check", "*");
         memcpy(checks, &reload->fresh->checks, sizeof(*checks));
+        was_reloaded = true;
         if (report.count == 0)
             start_runner(checks, true);
     } else if (has_changed) {

@@ -13,6 +13,7 @@
 
 #include "dataplane/config/option_value.h"
 #include "dataplane/modules/checks/check_types.h"
+#include "dataplane/modules/checks/saved_results.h"
 #include "dataplane/modules/checks/verdict.h"
 #include "ports/modules/authority/http.h"
 
@@ -272,8 +273,11 @@ static void configure_checks(const struct sl_check_options *options, bool is_rel
         memcpy(&c->config, &options->all[i], sizeof(c->config));
         strcpy(c->status.name, c->config.name);
         strcpy(c->status.tag, c->config.tag);
+        c->status.fingerprint = sl_check_fingerprint(&c->config);
         if (is_reload)
             c->grace_until_ns = reload_grace_until_ns(&c->config, options);
+        else if (runner.self->delay_s == 0 && sl_saved_results_contain(&c->config))
+            c->grace_until_ns = runner.now_ns + c->config.timeout_ns;
         c->status.is_passing = c->grace_until_ns > runner.now_ns;
     }
     for (struct check *c = runner.checks; c < runner.checks + runner.count; c++) {

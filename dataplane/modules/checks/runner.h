@@ -13,6 +13,7 @@
 #define SL_CHECK_HEARTBEAT_MS 1000
 
 struct sl_check_status {
+    uint64_t fingerprint; /* of the configuration that this status is about */
     char name[SL_CHECK_NAME_SIZE];
     char tag[SL_CHECK_TAG_SIZE];
     bool has_result;  /* false until the current configuration has completed a run */

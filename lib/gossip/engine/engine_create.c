@@ -82,6 +82,7 @@ static bool alloc_components(struct sl_engine *e, struct sl_arena *arena,
     e->view = sl_view_create(arena, &view);
     e->stores[SL_STORE_MEMBERS] = sl_view_get_store(e->view);
     sl_timers_create(&e->timers, arena, sl_engine_timer_count(e));
+    e->up.grace_ticks = sl_arena_alloc(arrays, config->max_members, sizeof(*e->up.grace_ticks));
     e->up.is_up = sl_arena_alloc(arrays, config->max_members, sizeof(*e->up.is_up));
     sl_peers_create(&e->peers, arrays, config->max_members);
     alloc_zone_tables(e, arena, arrays);

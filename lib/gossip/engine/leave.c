@@ -8,6 +8,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/api/message.h"
+#include "lib/gossip/member/restart_grace.h"
 
 /* Time without progress after which a leaving node stops anyway. */
 #define LEAVE_IDLE_NS SL_SECOND_NS
@@ -59,7 +60,7 @@ static void finish_leaving(struct sl_engine *e)
     sl_member_emit_event(e, SL_EVENT_SELF_LEFT, SL_SLOT_NONE, e->self_word, 0, 0);
 }
 
-int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
+static int leave_with_word(struct sl_engine *e, uint64_t now_ns, uint64_t word)
 {
     if (e->phase >= SL_PHASE_LEAVING)
         return -EALREADY;
@@ -72,7 +73,8 @@ int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
     /* Notify the modules before announcing LEFT, so that failover handovers start first. */
     SL_MODULES_WITH (sl_modules, traffic_changed, m)
         m->traffic_changed(e);
-    sl_self_publish_word(e, sl_word_with_status(e->self_word, SL_LEFT));
+    sl_restart_grace_update(e, e->self_slot, word);
+    sl_self_publish_word(e, word);
     sl_view_advance_word(e->view, e->self_slot, e->self_word);
     sl_recent_changes_record(e);
     sl_engine_mark_member_dirty(e, e->self_slot);
@@ -84,6 +86,22 @@ int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
         sl_logs_schedule(e, SL_LOG_TIMER_STREAMS, 0);
     sl_timer_set(&e->timers, &e->leave->timer, now_ns);
     return 0;
+}
+
+int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
+{
+    return leave_with_word(e, now_ns, sl_word_with_status(e->self_word, SL_LEFT));
+}
+
+int sl_engine_leave_for_restart(struct sl_engine *e, uint64_t now_ns, const void *none,
+                                uint32_t bytes)
+{
+    (void)none;
+    (void)bytes;
+    /* The LEFT may overtake the claim that reports a drain or a failed check. */
+    return sl_engine_member_is_up(e, e->self_id)
+               ? leave_with_word(e, now_ns, sl_restart_word(e->self_word))
+               : sl_engine_leave(e, now_ns);
 }
 
 int sl_command_leave(struct sl_engine *e, uint64_t now_ns, const void *none, uint32_t bytes)

@@ -4,6 +4,7 @@
 
 #include "lib/api/service.h"
 #include "lib/gossip/engine/engine_state.h"
+#include "lib/gossip/member/restart_grace.h"
 #include "lib/modules/fastprobe/fast_neighbors.h"
 #include "lib/store/view/outdated.h"
 
@@ -124,10 +125,23 @@ static inline bool awaits_claim(const struct sl_engine *e, uint32_t slot, uint64
            !__atomic_load_n(&e->up.is_up[slot], __ATOMIC_RELAXED);
 }
 
+/* Return true if a planned restart excuses that the member has left, or that its tags are missing.
+ */
+static __attribute__((noinline)) bool is_restarting(const struct sl_engine *e, uint64_t id,
+                                                    uint32_t slot, uint64_t word)
+{
+    if (!sl_restart_grace_is_active(e, slot) || sl_engine_id_is_revoked(e, id) ||
+        sl_engine_slot_is_cert_expired(e, slot))
+        return false;
+    return !sl_word_is_live(word) ||
+           (!sl_reachability_reports_unreachable(&e->detect->reachability, slot) &&
+            is_member_reachable(e, id, slot));
+}
+
 static inline bool is_up(const struct sl_engine *e, uint64_t id, uint32_t slot, uint64_t word)
 {
     return !awaits_claim(e, slot, word) && load_service_state(e, slot) == SL_SERVICE_SERVING &&
-           is_member_usable(e, id, slot, word);
+           (is_member_usable(e, id, slot, word) || is_restarting(e, id, slot, word));
 }
 
 bool sl_engine_member_is_unhealthy(const struct sl_engine *e, uint64_t id)
@@ -144,6 +158,13 @@ bool sl_engine_member_is_up(const struct sl_engine *e, uint64_t id)
     uint64_t word;
     const uint32_t slot = sl_view_find(e->view, id, &word);
     return slot != SL_SLOT_NONE && is_up(e, id, slot, word);
+}
+
+bool sl_engine_member_is_up_and_live(const struct sl_engine *e, uint64_t id)
+{
+    uint64_t word;
+    const uint32_t slot = sl_view_find(e->view, id, &word);
+    return slot != SL_SLOT_NONE && sl_word_is_live(word) && is_up(e, id, slot, word);
 }
 
 /* ---- Events ---- */
@@ -171,8 +192,10 @@ void sl_up_events_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uin
     (void)previous;
     sl_engine_mark_member_dirty(e, slot);
     /* The member is being reaped. Emit its `down` event now, while its name is still stored. */
-    if (word == 0)
+    if (word == 0) {
+        sl_restart_grace_update(e, slot, 0);
         emit_up_down_event_if_changed(e, slot, false);
+    }
 }
 
 static void report_joined(struct sl_engine *e)

@@ -6,6 +6,7 @@
 #include "lib/api/macros.h"
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/gossip/kv/services.h"
+#include "lib/gossip/member/restart_grace.h"
 
 /* The maximum acceptable state word grows with the clock, so republish it every round. */
 static void run_gossip_round(struct sl_engine *e)
@@ -41,6 +42,7 @@ static const struct {
     {AT(detect.tests.timer), sl_path_tests_handle_timer},
     {AT(detect.tests.retest_timer), sl_path_retests_handle_timer},
     {AT(messages.timer), sl_messages_handle_timer},
+    {AT(head.up.grace_timer), sl_restart_grace_handle_timer},
 };
 
 /* Timer kinds with several instances. They are numbered after the single timers. */

@@ -364,6 +364,21 @@ bool sl_kv_get_by_id(const struct sl_kv *kv, uint64_t id, uint64_t now_ns, struc
     return cold != NULL && copy_item(get_item_store(kv), cold, word, now_ns, out);
 }
 
+bool sl_kv_get_current_or_previous(const struct sl_kv *kv, uint64_t id, uint64_t now_ns,
+                                   struct sl_kv_item *out)
+{
+    const struct sl_items *items = get_item_store(kv);
+    for (;;) { /* retry if the item is replaced meanwhile */
+        uint64_t word;
+        const uint32_t slot = sl_store_find(&items->store, id, &word);
+        if (slot == SL_SLOT_NONE || (word & (SL_ITEM_DELETED | SL_ITEM_HIDDEN)) == SL_ITEM_DELETED)
+            return false;
+        const struct sl_items_cold *cold = sl_items_cold(items, slot, id, word);
+        if (cold != NULL && cold->version_low == (uint32_t)sl_item_version(word))
+            return copy_item(items, cold, word, now_ns, out);
+    }
+}
+
 bool sl_kv_get(const struct sl_kv *kv, uint64_t originator_id, const char *key, size_t key_bytes,
                uint64_t now_ns, struct sl_kv_item *out)
 {

@@ -50,6 +50,10 @@ void sl_kv_for_each(const struct sl_kv *kv, uint64_t originator_id, enum sl_kv_s
                     uint64_t now_ns, void (*visit)(void *context, const struct sl_kv_item *item),
                     void *context);
 
+/* Like sl_kv_get_by_id(), but also find an item that is hidden because its writer has restarted. */
+bool sl_kv_get_current_or_previous(const struct sl_kv *kv, uint64_t id, uint64_t now_ns,
+                                   struct sl_kv_item *out);
+
 /* Prefix of internal keys (wire/WIRE.md), which users cannot write. */
 #define SL_RESERVED_PREFIX "starling/"
 

@@ -10,6 +10,8 @@
 #include "lib/gossip/items/items_state.h"
 #include "lib/gossip/kv/kv.h"
 #include "lib/gossip/log/entries.h"
+#include "lib/gossip/member/restart_grace.h"
+#include "lib/store/diff/have_filter.h"
 
 struct lines {
     const char *at, *end;
@@ -199,6 +201,7 @@ struct text {
     char *lines;
     size_t bytes;
     bool is_truncated;
+    struct sl_tag_info kept; /* tags that are read separately during a planned restart */
     /*
      * The first line in sort order that did not fit, or empty. All later lines are omitted too, so
      * that the result does not depend on arrival order.
@@ -250,9 +253,8 @@ static void add_line(struct text *text, const char *line, size_t bytes)
     text->bytes += bytes;
 }
 
-static void add_tag(void *context, const struct sl_kv_item *item)
+static void add_tag(struct text *text, const struct sl_kv_item *item)
 {
-    struct text *text = context;
     if (!sl_key_has_prefix(item->key, item->key_bytes, SL_TAG_PREFIX))
         return;
     char line[LINE_BYTES_MAX + 1];
@@ -269,11 +271,75 @@ static void add_tag(void *context, const struct sl_kv_item *item)
     add_line(text, line, at);
 }
 
+static struct sl_tag_info find_kept_tags(const struct sl_engine *e, uint64_t id)
+{
+    const uint32_t slot = sl_view_find(e->view, id, NULL);
+    const bool is_restarting = slot != SL_SLOT_NONE && sl_restart_grace_is_active(e, slot);
+    const struct sl_cold *cold = is_restarting ? sl_view_cold_record(e->view, slot) : NULL;
+    if (cold == NULL || sl_engine_kv_store(e) == NULL)
+        return (struct sl_tag_info){.count = 0};
+    const struct sl_identity identity = sl_cold_identity(cold);
+    return sl_identity_tag_info(&identity);
+}
+
+static bool is_kept(const struct sl_tag_info *kept, uint64_t item_id)
+{
+    for (uint32_t i = 0; i < kept->count; i++) {
+        if (kept->ids_high[i] == sl_have_from_item(item_id, 0).id_high)
+            return true;
+    }
+    return false;
+}
+
+static void add_tag_unless_kept(void *context, const struct sl_kv_item *item)
+{
+    struct text *text = context;
+    if (!is_kept(&text->kept, item->id))
+        add_tag(text, item);
+}
+
+static bool finish_text(struct text *text, const struct sl_kv *kv, uint64_t id, uint64_t now_ns)
+{
+    sl_kv_for_each(kv, id, SL_KV_TAGS, now_ns, add_tag_unless_kept, text);
+    text->lines[text->bytes > 0 ? text->bytes - 1 : 0] = '\0';
+    return !text->is_truncated;
+}
+
 bool sl_tags_read(const struct sl_kv *kv, uint64_t originator_id, uint64_t now_ns,
                   char out[SL_TAGS_BYTES_MAX + 1])
 {
-    struct text text = {.lines = out};
-    sl_kv_for_each(kv, originator_id, SL_KV_TAGS, now_ns, add_tag, &text);
-    out[text.bytes > 0 ? text.bytes - 1 : 0] = '\0';
-    return !text.is_truncated;
+    return finish_text(&(struct text){.lines = out}, kv, originator_id, now_ns);
+}
+
+bool sl_member_read_tags(const struct sl_engine *e, uint64_t id, uint64_t now_ns,
+                         char out[SL_TAGS_BYTES_MAX + 1])
+{
+    const struct sl_kv *kv = sl_engine_kv_store(e);
+    struct text text = {.lines = out, .kept = find_kept_tags(e, id)};
+    for (uint32_t i = 0; i < text.kept.count; i++) {
+        const uint64_t first_id = (uint64_t)text.kept.ids_high[i] << 32;
+        struct sl_store_range range;
+        struct sl_item stored;
+        struct sl_kv_item item;
+        sl_store_range_begin(&range, &sl_items_get_store(e, SL_STORE_KV)->store, first_id,
+                             first_id | UINT32_MAX);
+        while (sl_store_range_next(&range, &stored)) {
+            if (sl_kv_get_current_or_previous(kv, stored.id, now_ns, &item) &&
+                item.originator_id == id)
+                add_tag(&text, &item);
+        }
+    }
+    return finish_text(&text, kv, id, now_ns);
+}
+
+bool sl_member_get_tag(const struct sl_engine *e, uint64_t id, const char *key, uint64_t now_ns,
+                       struct sl_kv_item *out)
+{
+    const struct sl_kv *kv = sl_engine_kv_store(e);
+    if (kv == NULL)
+        return false;
+    const uint64_t item_id = sl_kv_item_id(kv, id, key, strlen(key));
+    const struct sl_tag_info kept = find_kept_tags(e, id);
+    return is_kept(&kept, item_id) ? sl_kv_get_current_or_previous(kv, item_id, now_ns, out)
+                                   : sl_kv_get_by_id(kv, item_id, now_ns, out);
 }

@@ -7,6 +7,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/gossip/member/member_state.h"
+#include "lib/gossip/member/restart_grace.h"
 #include "lib/store/view/cold_claim.h"
 #include "lib/store/view/outdated.h"
 #include "lib/wire/record_prefix.h"
@@ -155,6 +156,7 @@ static void advance_state_word(struct sl_engine *e, uint32_t slot, uint64_t word
         for (uint32_t plane = 0; e->planes != NULL && plane < SL_PLANES; plane++)
             sl_planes_mark_stale(e->planes, slot, plane);
     }
+    sl_restart_grace_update(e, slot, removed ? 0 : word);
     if (removed)
         sl_view_mark_removed(e->view, slot, word);
     else

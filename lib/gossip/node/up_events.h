@@ -10,12 +10,15 @@
 
 #include "lib/api/ip_address.h"
 #include "lib/api/limits.h"
+#include "lib/base/timers.h"
 
 struct sl_up_events {
     uint8_t *is_up;                      /* per member slot: the last reported state */
     uint32_t dirty[SL_STEP_RECORDS_MAX]; /* slots to check; overflow triggers a full scan */
     uint32_t dirty_count;
     uint32_t next_slot, slots_left; /* progress of an incremental check of all members */
+    uint8_t *grace_ticks; /* per member slot: time left of a planned restart (restart_grace.h) */
+    struct sl_timer grace_timer;
 
     /*
      * The `joined` event is still to be emitted. It waits for the initial `up` events, which could

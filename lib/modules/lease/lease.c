@@ -168,7 +168,7 @@ void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group)
     for (uint32_t i = 0; i < group->config->candidate_count; i++) {
         rank += sl_group_prefers(lease, group, i, group->self) &&
                 group->candidates[i] != group->last_owner_id &&
-                sl_engine_member_is_up(e, group->candidates[i]);
+                sl_engine_member_is_up_and_live(e, group->candidates[i]);
     }
     sl_group_enter(group, SL_GROUP_SCHEDULED,
                    SL_MAX(lease->now_ns, group->due_ns) + rank * lease->step_ns);

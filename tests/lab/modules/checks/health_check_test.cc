@@ -489,5 +489,34 @@ TEST_F(HealthChecks, FailedTagCheckAffectsOnlyListsOfThatTag)
     EXPECT_TRUE(await("hooks are told", [&] { return changes() != before; }));
     EXPECT_FALSE(cluster[0]->reported("down", "n2"));
 }
+
+TEST_F(HealthChecks, OnlyPlannedRestartKeepsResultOfUnchangedCheck)
+{
+    /* The check passes while the file exists, and otherwise waits for it. */
+    const std::string check =
+        "[check a]\ninterval = 1h\ncommand = until test -e " + file + "; do sleep 0.1; done\n";
+    const auto is_serving_after = [&](int signal, const std::string &next) {
+        node().process().signal(signal);
+        node().process().wait_exit();
+        unlink(file.c_str());
+        start(next);
+        EXPECT_TRUE(await("n2 has joined", [&] { return node().phase() == "member"; }));
+        return node().run_cli({"health"})->out().find("State: serving") == 0;
+    };
+    const auto pass = [&] {
+        std::ofstream(file) << "";
+        EXPECT_TRUE(node().await_output({"health", "--check"}, "serving"));
+    };
+    start(check);
+    pass();
+    EXPECT_TRUE(is_serving_after(SIGUSR2, check));
+    EXPECT_FALSE(is_serving_after(SIGUSR2, check)) << "a kept result is not kept again";
+    for (int signal : {SIGKILL, SIGTERM}) {
+        pass();
+        EXPECT_FALSE(is_serving_after(signal, check)) << signal;
+    }
+    pass();
+    EXPECT_FALSE(is_serving_after(SIGUSR2, check + "user = root\n"));
+}
 } // namespace
 } // namespace lab
