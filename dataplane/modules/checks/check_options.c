@@ -23,6 +23,13 @@ static const struct sl_option keys[SL_CHECK_KEYS] = {
            "exits."),
     OPTION("tcp", STRING, tcp, 0, 255, NULL, "", "HOST:PORT that must accept a TCP connection."),
     OPTION("http", STRING, http, 0, 255, NULL, "", "URL that must return a 2xx or 3xx status."),
+    OPTION("host", STRING, host, 0, 255, NULL, "",
+           "With http, the name to use in the Host header and for TLS. The check still connects to "
+           "the host in the URL."),
+    OPTION("ca_file", STRING, ca_file, 0, 255, NULL, "",
+           "With an https URL, a PEM file of the certificates to trust instead of the system's."),
+    OPTION("tls_verify", CHOICE, skips_tls_verify, 0, 0, "yes|no", "yes",
+           "With an https URL, whether to verify the server's certificate and name."),
     OPTION("command", STRING, command, 0, 255, NULL, "",
            "Shell command that must exit with status 0."),
     OPTION("user", STRING, user, 0, 63, NULL, "",
@@ -176,6 +183,22 @@ static int validate_check(const struct sl_options *o, const struct sl_check_conf
     return 0;
 }
 
+static int validate_http_options(const struct sl_check_config *c, char *errbuf, size_t size)
+{
+    const bool has_ca = c->ca_file[0] != '\0';
+    if (c->host[0] != '\0' && c->http[0] == '\0')
+        return sl_option_format_error(errbuf, size, "host: has no effect without http; remove it");
+    if (c->host[strspn(c->host, NAME_CHARACTERS)] != '\0')
+        return sl_option_format_error(
+            errbuf, size, "host = %.60s: expected a name without a port, such as app.example",
+            c->host);
+    if ((has_ca || c->skips_tls_verify) && strncmp(c->http, "https://", 8) != 0)
+        return sl_option_format_error(errbuf, size, "ca_file and tls_verify require an https URL");
+    if (has_ca && c->skips_tls_verify)
+        return sl_option_format_error(errbuf, size, "set only one of ca_file and tls_verify = no");
+    return 0;
+}
+
 static bool has_tag_key(const char *lines, const char *key)
 {
     for (const char *at = lines; (at = strstr(at, key)) != NULL; at++) {
@@ -210,6 +233,7 @@ static int validate_check_sections(const struct sl_option_check *all)
     struct sl_failed_tags checked = {.count = 0};
     for (uint32_t i = 0; i < o->checks.count; i++) {
         if (validate_check(o, &o->checks.all[i], reason, sizeof(reason)) != 0 ||
+            validate_http_options(&o->checks.all[i], reason, sizeof(reason)) != 0 ||
             validate_tag(o, &o->checks.all[i], &checked, reason, sizeof(reason)) != 0)
             return sl_option_format_error(all->errbuf, all->errbuf_size, "%s: [check %s] %s",
                                           o->file, o->checks.all[i].name, reason);

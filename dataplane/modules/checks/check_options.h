@@ -12,17 +12,18 @@ __BEGIN_DECLS
 #define SL_CHECK_NAME_SIZE 32
 #define SL_CHECK_TAG_SIZE  64
 #define SL_CHECK_LIST_MAX  8
-#define SL_CHECK_KEYS      12
+#define SL_CHECK_KEYS      15
 
 /* Unused bytes are zero, so memcmp() can compare two checks. */
 struct sl_check_config {
     char name[SL_CHECK_NAME_SIZE];
     char pid_file[256], tcp[256], http[256], command[256]; /* exactly one is set */
+    char host[256], ca_file[256];                          /* only with http */
     char user[64];
     char tag[SL_CHECK_TAG_SIZE]; /* key of the only tag that a failure affects, or empty */
     uint64_t interval_ns, timeout_ns;
     uint32_t rise, fall;
-    uint32_t is_vip_only;
+    uint32_t is_vip_only, skips_tls_verify;
     uint32_t only_impairs;
 };
 

@@ -220,10 +220,14 @@ static _Noreturn void run_tcp_check(const char *target)
 }
 
 /* The output omits the URL, which may contain a password. */
-static _Noreturn void run_http_check(const char *url)
+static _Noreturn void run_http_check(const struct sl_check_config *c, int ca_fd)
 {
+    char ca_path[32] = "";
+    if (ca_fd > 0)
+        snprintf(ca_path, sizeof(ca_path), "/proc/self/fd/%d", ca_fd);
+    const struct sl_http_get get = {c->http, c->host, ca_path, c->skips_tls_verify};
     long status;
-    const char *error = sl_http_get_status(url, &status);
+    const char *error = sl_http_get_status(&get, &status);
     if (error != NULL)
         exit_with_error("HTTP GET", error);
     dprintf(STDERR_FILENO, "HTTP status %ld\n", status);
@@ -308,12 +312,16 @@ void sl_check_exec(const struct sl_check_config *c, int output_fd, int lifeline_
     for (int number = 1; number < NSIG; number++)
         signal(number, SIG_DFL);
     kill_group_on_hangup(lifeline_fd);
+    /* Copy the CA file first, because the check's user may be unable to read it. */
+    const int ca_fd = c->ca_file[0] != '\0' ? sl_http_copy_file_to_memfd_job(c->ca_file, NULL) : 0;
+    if (ca_fd < 0)
+        exit_with_error(c->ca_file, strerror(-ca_fd));
     drop_privileges(c);
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (c->tcp[0] != '\0')
         run_tcp_check(c->tcp);
     if (c->http[0] != '\0')
-        run_http_check(c->http);
+        run_http_check(c, ca_fd);
     /* Keep the command out of the shell's arguments, where `pgrep -f` would find its own pattern.
      */
     if (setenv("SL_CMD", c->command, 1) == 0)

@@ -395,6 +395,10 @@ int sl_check_validate_prerequisites(const struct sl_check_options *checks, char 
             return sl_option_format_error(
                 errbuf, size, "[check %s]: no user '%s'; create it with useradd --system", c->name,
                 c->user);
+        if (c->ca_file[0] != '\0' && access(c->ca_file, R_OK) != 0)
+            return sl_option_format_error(errbuf, size,
+                                          "[check %s]: cannot read ca_file %s: %s; check the path",
+                                          c->name, c->ca_file, strerror(errno));
         if (c->http[0] != '\0' && !sl_http_load_libcurl())
             return sl_option_format_error(errbuf, size,
                                           "[check %s]: cannot load libcurl; install it", c->name);

@@ -19,6 +19,7 @@
 #include "ports/os/broker.h"
 
 #define COPY_BYTES_MAX     (16u << 20)
+#define URL_BYTES_MAX      1024
 #define SOCKETS_MAX        16
 #define CONNECT_TIMEOUT_MS 3000l
 
@@ -102,17 +103,49 @@ static size_t discard_data(char *bytes, size_t size, size_t count, void *context
     return size * count;
 }
 
-const char *sl_http_get_status(const char *url, long *status)
+/*
+ * Put get->host in the URL, from which libcurl takes the TLS name, but connect to the original
+ * host. Return a list to free after the request, or NULL on failure.
+ */
+static struct curl_slist *override_host(CURL *handle, const struct sl_http_get *get)
+{
+    char text[URL_BYTES_MAX];
+    const char *authority = strchr(get->url, '/') + 2;
+    const char *at = memrchr(authority, '@', strcspn(authority, "/?#"));
+    const char *host = at != NULL ? at + 1 : authority, *end = host + strcspn(host, ":/?#");
+    if (host[0] == '[' && strchr(host, ']') != NULL)
+        end = strchr(host, ']') + 1;
+    snprintf(text, sizeof(text), "%.*s%s%s", (int)(host - get->url), get->url, get->host, end);
+    libcurl.easy_setopt(handle, CURLOPT_URL, text);
+    snprintf(text, sizeof(text), "::%.*s:", (int)(end - host), host);
+    struct curl_slist *target = libcurl.slist_append(NULL, text);
+    libcurl.easy_setopt(handle, CURLOPT_CONNECT_TO, target);
+    return target;
+}
+
+const char *sl_http_get_status(const struct sl_http_get *get, long *status)
 {
     CURL *handle = sl_http_load_libcurl() ? libcurl.easy_init() : NULL;
     if (handle == NULL)
         return "cannot load libcurl";
-    libcurl.easy_setopt(handle, CURLOPT_URL, url);
+    libcurl.easy_setopt(handle, CURLOPT_URL, get->url);
+    const bool has_host = get->host[0] != '\0';
+    struct curl_slist *target = has_host ? override_host(handle, get) : NULL;
+    if (get->ca_file[0] != '\0') {
+        libcurl.easy_setopt(handle, CURLOPT_CAINFO, get->ca_file);
+        libcurl.easy_setopt(handle, CURLOPT_CAPATH, NULL);
+    }
+    if (get->skips_verification) {
+        libcurl.easy_setopt(handle, CURLOPT_SSL_VERIFYPEER, 0l);
+        libcurl.easy_setopt(handle, CURLOPT_SSL_VERIFYHOST, 0l);
+    }
     libcurl.easy_setopt(handle, CURLOPT_PROXY, "");
     libcurl.easy_setopt(handle, CURLOPT_WRITEFUNCTION, discard_data);
-    const CURLcode result = libcurl.easy_perform(handle);
+    const CURLcode result =
+        has_host && target == NULL ? CURLE_OUT_OF_MEMORY : libcurl.easy_perform(handle);
     libcurl.easy_getinfo(handle, CURLINFO_RESPONSE_CODE, status);
     libcurl.easy_cleanup(handle);
+    libcurl.slist_free_all(target);
     return result == CURLE_OK ? NULL : libcurl.easy_strerror(result);
 }
 

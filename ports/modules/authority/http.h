@@ -80,10 +80,17 @@ void sl_http_cancel(struct sl_http_request *request);
 /** Load libcurl ahead of its first use. Return false if it cannot be loaded or initialized. */
 bool sl_http_load_libcurl(void);
 
+struct sl_http_get {
+    const char *url;  /* starts with http:// or https:// */
+    const char *host; /* name for the Host header, SNI, and verification, or empty for the URL's */
+    const char *ca_file; /* the only trusted certificates, or empty for the system's */
+    bool skips_verification;
+};
+
 /**
  * Send a blocking GET request without a proxy, and store the HTTP status in *status. Return NULL on
  * success, or an error message.
  */
-const char *sl_http_get_status(const char *url, long *status);
+const char *sl_http_get_status(const struct sl_http_get *get, long *status);
 
 __END_DECLS

@@ -518,5 +518,22 @@ TEST_F(HealthChecks, OnlyPlannedRestartKeepsResultOfUnchangedCheck)
     pass();
     EXPECT_FALSE(is_serving_after(SIGUSR2, check + "user = root\n"));
 }
+
+TEST_F(HealthChecks, HttpsCheckVerifiesHostAgainstCaFileUnlessDisabled)
+{
+    run(net().inside("2", {"ip", "link", "set", "lo", "up"}));
+    run({"openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=app.example",
+         "-keyout", file, "-out", file});
+    run({"chmod", "600", file});
+    Process server(
+        net().inside("2", {"openssl", "s_server", "-www", "-port", "8443", "-cert", file}));
+    const std::string url = "timeout = 1m\nrise = 1\nhttp = https://127.0.0.1:8443/\n";
+    const std::string host = "host = app.example\n", ca = "ca_file = " + file + "\n";
+    start("[check both]\n" + url + host + ca + "[check unverified]\ntls_verify = no\n" + url);
+    EXPECT_TRUE(becomes("alive"));
+    reload("[check no-ca]\n" + url + host + "[check no-host]\n" + url + ca);
+    EXPECT_TRUE(shows("'no-ca' failed: HTTP GET: SSL peer certificate"));
+    EXPECT_TRUE(shows("'no-host' failed: HTTP GET: SSL peer certificate"));
+}
 } // namespace
 } // namespace lab
