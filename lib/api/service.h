@@ -97,4 +97,18 @@ void sl_service_get_failed_checks(const struct sl_engine *engine, uint64_t id, u
  */
 enum sl_service sl_service_get_state(const struct sl_engine *engine, uint64_t id);
 
+/* One of this node's health checks. The strings are valid until the control loop continues. */
+struct sl_node_check {
+    const char *name;
+    const char *state;  /* "passing", "failing", or "pending" */
+    const char *scope;  /* "node", "vip", or "tag" */
+    const char *tag;    /* empty unless the scope is "tag" */
+    const char *output; /* why the check fails, or empty */
+};
+
+/* See SL_NODE_EXPOSE(). Only the daemon has checks. */
+struct sl_checks_access {
+    bool (*get)(uint32_t index, struct sl_node_check *out); /* returns false after the last one */
+};
+
 __END_DECLS

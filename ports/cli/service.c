@@ -10,6 +10,7 @@
 #include "ports/cli/fail.h"
 #include "ports/cli/item.h"
 #include "ports/cli/node.h"
+#include "ports/cli/table.h"
 #include "ports/cli/text.h"
 #include "ports/os/clocks.h"
 
@@ -74,8 +75,21 @@ static int check_readiness(struct sl_cli *cli, const struct sl_node_info *info)
     return SL_CLI_OK;
 }
 
+static void add_check_row(struct sl_cli_table *table, const json_t *check)
+{
+    sl_cli_table_add_field(table, check, "name");
+    sl_cli_table_add_field(table, check, "state");
+    if (sl_json_field_equals(check, "scope", "tag"))
+        sl_cli_table_add(table, NULL, "tag %s", sl_json_get_text(check, "tag"));
+    else
+        sl_cli_table_add_field(table, check, "scope");
+    sl_cli_table_add_field(table, check, "output");
+}
+
 static int run_health(struct sl_cli *cli, int argc, char **argv)
 {
+    static const char *const headings[] = {"CHECK", "STATE", "SCOPE", "OUTPUT", NULL};
+    json_auto_t *checks = NULL;
     struct sl_node_info info;
     bool check = false;
     while (sl_cli_next_option(cli, argc, argv) != -1)
@@ -83,14 +97,18 @@ static int run_health(struct sl_cli *cli, int argc, char **argv)
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
     int code = sl_cli_check_revocation(cli, &info);
-    if (code == SL_CLI_OK && check)
-        code = check_readiness(cli, &info);
+    if (code == SL_CLI_OK)
+        code =
+            check ? check_readiness(cli, &info) : sl_cli_request_list(cli, "checks", NULL, &checks);
     if (code != SL_CLI_OK)
         return code;
     const char *name = sl_service_name((enum sl_service)info.self.service);
     if (cli->json)
-        return sl_cli_print_json(cli, json_pack("{s:s}", "service", name), 0);
-    return print_service(cli, name, 0);
+        return sl_cli_print_json(cli, json_pack("{s:s, s:O*}", "service", name, "checks", checks),
+                                 0);
+    code = print_service(cli, name, 0);
+    return json_array_size(checks) > 0 ? sl_cli_print_table(cli, headings, 0, checks, add_check_row)
+                                       : code;
 }
 
 static int set_service_state(struct sl_cli *cli, int argc, char **argv, enum sl_service service)
@@ -149,7 +167,8 @@ const struct sl_cli_command sl_cli_health = {
     .arguments = "",
     .summary = "Show this node's service state, or check that it is ready",
     .help = "The state is 'serving', 'unhealthy', 'draining', or 'maintenance'. The command\n"
-            "fails if the node is revoked.\n\n"
+            "fails if the node is revoked. Each health check is listed as 'passing',\n"
+            "'failing', or 'pending' (no result yet).\n\n"
             "Options:\n"
             "  --check              Fail unless the node has joined and is serving. Use this\n"
             "                       option for readiness probes and load balancer checks.\n",

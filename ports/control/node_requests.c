@@ -41,6 +41,18 @@ static int handle_info(struct sl_call *call)
     return error != 0 ? error : sl_call_set_result(call, sl_info_to_json(&node));
 }
 
+static int handle_checks(struct sl_call *call)
+{
+    const struct sl_checks_access *checks = SL_NODE_MODULE(call->node, checks);
+    struct sl_node_check c;
+    for (uint32_t i = 0; checks != NULL && checks->get(i, &c); i++)
+        sl_call_send_item(call,
+                          json_pack("{s:s, s:s, s:s, s:o, s:o}", "name", c.name, "state", c.state,
+                                    "scope", c.scope, "tag", sl_json_from_text(c.tag), "output",
+                                    sl_json_from_text(call->is_admin ? c.output : "")));
+    return 0;
+}
+
 static void send_metric(void *call, const struct sl_metric *metric)
 {
     sl_call_send_item(call, sl_metric_to_json(metric));
@@ -646,6 +658,7 @@ const struct sl_request sl_node_requests[] = {
     {"histogram", .run = handle_histogram},
     {"seeds", .run = handle_seeds},
     {"members", .run = handle_members},
+    {"checks", .run = handle_checks},
     {"problems", .run = sl_problems_handle_request},
     {"keyring", .run = handle_keyring},
     {"events", .run = handle_events},

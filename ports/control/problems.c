@@ -35,10 +35,12 @@ struct group {
 struct member_scan {
     struct sl_node_info info;
     struct group by_status[SL_STATUS_COUNT];
-    struct group idle;                /* live members that are not serving, such as draining ones */
-    struct group unreachable;         /* unreachable members whose zone is reachable */
-    struct group dead[ZONES_MAX + 1]; /* dead members, grouped by zone */
-    struct group path_down[SL_PLANES]; /* alive members whose path is down, by plane */
+    struct group idle;    /* live members that are not serving, such as draining ones */
+    struct group failing; /* members with a failed check, of the node or of a tag */
+    char failed_checks[SL_FAILED_CHECKS_SIZE]; /* their distinct names, as many as fit */
+    struct group unreachable;                  /* unreachable members whose zone is reachable */
+    struct group dead[ZONES_MAX + 1];          /* dead members, grouped by zone */
+    struct group path_down[SL_PLANES];         /* alive members whose path is down, by plane */
 };
 
 /* ---- Member scan ---- */
@@ -75,10 +77,33 @@ static void add_member_to_group(struct group *g, const struct sl_member_info *m)
     g->first[at] = *m;
 }
 
+static bool is_listed(const char *list, const char *name)
+{
+    for (const char *at = list; (at = strstr(at, name)) != NULL; at++) {
+        if ((at == list || at[-1] == ',') && strcspn(at, ",") == strlen(name))
+            return true;
+    }
+    return false;
+}
+
+static void add_failing_member(struct member_scan *scan, const struct sl_member_info *m)
+{
+    char names[sizeof(m->failed_checks)], *rest = strcpy(names, m->failed_checks);
+    char *all = scan->failed_checks;
+    add_member_to_group(&scan->failing, m);
+    for (const char *name; (name = strsep(&rest, ",")) != NULL;) {
+        const bool fits = strlen(all) + 1 + strlen(name) < sizeof(scan->failed_checks);
+        if (name[0] != '\0' && fits && !is_listed(all, name))
+            strcat(strcat(all, all[0] != '\0' ? "," : ""), name);
+    }
+}
+
 static void classify_member(struct member_scan *scan, const struct sl_member_info *m)
 {
     uint32_t zone = 0;
     add_member_to_group(&scan->by_status[m->status], m);
+    if (m->status == SL_STATUS_UNHEALTHY || (m->up && m->failed_tags.count > 0))
+        add_failing_member(scan, m);
     if (m->status >= SL_STATUS_PENDING)
         add_member_to_group(&scan->idle, m);
     if (m->status == SL_STATUS_UNREACHABLE && !has_alarm(&scan->info, ALARM_ZONE, m->zone))
@@ -128,6 +153,7 @@ static const struct words ARE_DEAD = {"is dead", "are dead"},
                           ARE_SILENT = {"is not responding", "are not responding"},
                           ARE_UNREACHABLE = {"is unreachable from this node",
                                              "are unreachable from this node"},
+                          ARE_FAILING = {"fails a health check", "fail health checks"},
                           ARE_IDLE = {"receives no traffic", "receive no traffic"};
 
 /* Writes "n4 and n5 are dead", or "412 members are dead". Returns `text`. */
@@ -220,11 +246,24 @@ static void add_path_problems(json_t *list, const struct member_scan *scan)
     }
 }
 
+static void add_failed_checks(json_t *list, const struct member_scan *scan)
+{
+    json_t *problem = add_problem(list, "alarm", &scan->failing, ARE_FAILING);
+    if (scan->failed_checks[0] != '\0') {
+        append_text(json_object_get(problem, "text"), ": ");
+        append_marked_text(json_object_get(problem, "text"), "name", scan->failed_checks);
+    }
+    append_text(json_object_get(problem, "advice"), "to see the reason, run this on the member: ");
+    append_marked_text(json_object_get(problem, "advice"), "code", "starling health");
+}
+
 /* Add problems for members that are suspect or not serving. These entries carry no advice. */
 static void add_suspect_and_idle_members(json_t *list, const struct member_scan *scan)
 {
     add_problem(list, "suspect", &scan->by_status[SL_STATUS_SUSPECT], ARE_SILENT);
     for (uint32_t status = SL_STATUS_PENDING; status < SL_STATUS_COUNT; status++) {
+        if (status == SL_STATUS_UNHEALTHY)
+            continue;
         json_t *problem = add_problem(list, "idle", &scan->by_status[status], ARE_IDLE);
         append_text(json_object_get(problem, "text"), ": %s", sl_member_status_name(status));
     }
@@ -291,6 +330,8 @@ static void append_status_summary(json_t *title, const struct member_scan *scan)
                    alarms = scan->info.alarm_count;
     if (scan->by_status[SL_STATUS_SUSPECT].count > 0) {
         append_members(title, &scan->by_status[SL_STATUS_SUSPECT], ARE_SILENT);
+    } else if (scan->failing.count > 0) {
+        append_members(title, &scan->failing, ARE_FAILING);
     } else if (alarms > 0) {
         append_marked_text(title, "name", scan->info.self.name);
         append_text(title, " has %u alarm%s", alarms, alarms > 1 ? "s" : "");
@@ -343,6 +384,7 @@ static json_t *build_report(const struct member_scan *scan)
         add_alarms(list, &scan->info, ALARM_ISOLATED);
     const bool is_bad = json_array_size(list) > 0;
     add_path_problems(list, scan);
+    add_failed_checks(list, scan);
     add_alarms(list, &scan->info, NULL);
     const bool warns = json_array_size(list) > 0 || scan->by_status[SL_STATUS_SUSPECT].count > 0;
     add_suspect_and_idle_members(list, scan);

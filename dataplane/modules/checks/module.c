@@ -227,6 +227,28 @@ static void add_node_info(const struct sl_node_context *node, struct sl_node_inf
     }
 }
 
+static bool get_check(uint32_t index, struct sl_node_check *out)
+{
+    if (index >= (uint32_t)report.count)
+        return false;
+    const struct sl_check_status *c = &report.checks[index];
+    *out = (struct sl_node_check){.name = c->name,
+                                  .state = "pending",
+                                  .scope = "tag",
+                                  .tag = c->tag,
+                                  .output = c->is_passing ? "" : c->output};
+    if (c->has_result)
+        out->state = c->is_passing ? "passing" : "failing";
+    if (c->tag[0] == '\0')
+        out->scope = c->is_vip_only ? "vip" : "node";
+    return true;
+}
+
+static void register_accessors(struct sl_node_access *access)
+{
+    SL_NODE_EXPOSE(access, checks, .get = get_check);
+}
+
 /*
  * Return true if the reload would remove a check that a VIP group uses. Groups change only on
  * restart, so their checks must stay until then.
@@ -282,6 +304,7 @@ const struct sl_daemon_module sl_checks_daemon_module = {
     .check = validate_checks,
     .add_children = add_runner,
     .prepare = start_first_checks,
+    .expose = register_accessors,
     .tasks = tasks,
     .task_count = SL_COUNT_OF(tasks),
     .describe = add_node_info,

@@ -66,6 +66,14 @@ class ClusterProblems : public Control
     Texts texts_, advice_;
 };
 
+TEST_F(ClusterProblems, UnhealthyMembersAreWarningThatNamesEachCheckOnce)
+{
+    strcpy(add("a", SL_STATUS_UNHEALTHY).failed_checks, "web2,web");
+    strcpy(add("b", SL_STATUS_UNHEALTHY).failed_checks, "web2,web");
+    EXPECT_EQ(fetch_summary(), "warn: <a> and <b> fail health checks.");
+    EXPECT_EQ(texts_, Texts{"<a> and <b> fail health checks: <web2,web>"});
+}
+
 TEST_F(ClusterProblems, NoneAreListedIfAllMembersAreAliveOrLeft)
 {
     add("gone", SL_STATUS_LEFT);

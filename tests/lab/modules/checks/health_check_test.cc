@@ -535,5 +535,19 @@ TEST_F(HealthChecks, HttpsCheckVerifiesHostAgainstCaFileUnlessDisabled)
     EXPECT_TRUE(shows("'no-ca' failed: HTTP GET: SSL peer certificate"));
     EXPECT_TRUE(shows("'no-host' failed: HTTP GET: SSL peer certificate"));
 }
+
+TEST_F(HealthChecks, HealthListsEveryCheckAndDoctorNamesFailedOnes)
+{
+    start("[node]\ntags = t=1\n" + marker_check() +
+          "[check b]\ntag = t\ncommand = exit 7\n[check c]\ntag = t\ntimeout = 1h\ncommand = sleep "
+          "600\n");
+    for (const char *row :
+         {"marker  passing  node", "failing  tag t  exit code 7", "pending  tag t"})
+        EXPECT_TRUE(node().await_output({"health"}, row));
+    EXPECT_TRUE(await("doctor warns", [&] {
+        return cluster[0]->run_cli({"doctor"})->out().find("n2 fails a health check: b,c") !=
+               std::string::npos;
+    }));
+}
 } // namespace
 } // namespace lab
