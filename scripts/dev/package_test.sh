@@ -94,6 +94,47 @@ test_upgrade() {
     on_server 1 "! $run | cmp - old-run"
 }
 
+# Adds a hook, a VIP, and the health check guide's two checks of a systemd service.
+configure_supervised_node() {
+    local guide=$ROOT/docs/health-checks.md
+    on_server 1 "cat >/etc/systemd/system/app.service <<'END'
+[Service]
+ExecStart=/bin/sleep infinity
+$(grep ^ExecStartPost= "$guide")
+END
+cat >>/etc/starling/starlingd.conf <<'END'
+$(sed -n '/^\[check app-/,/^```/p' "$guide" | grep -v '^```')
+[hook]
+program = /bin/true
+[failover]
+voters = server1
+[vip web]
+candidates = server1
+require_quorum = no
+address = 192.0.2.100/24
+interface = eth0
+END
+systemctl daemon-reload && systemctl restart app starlingd"
+}
+
+# Checks that the node recovers by itself from the death of any of its five processes.
+# shellcheck disable=SC2016  # the server's shell expands it
+test_supervision() {
+    local name works='starling health --check && ip address | grep -F 192.0.2.100/ && (($(pgrep -c ^starling) == 5))'
+    on_server 1 'cp /etc/starling/starlingd.conf saved.conf'
+    configure_supervised_node
+    eventually server_run 1 "$works"
+    on_server 1 'systemctl reload starlingd && systemctl restart starlingd'
+    eventually server_run 1 "$works"
+    for name in starling starling-check starling-vip starling-broker starlingd; do
+        on_server 1 "pgrep -x $name >victim"' && kill -9 $(<victim)'
+        eventually server_run 1 '! kill -0 $(<victim) && '"$works"
+    done
+    on_server 1 'systemctl kill -s KILL app'
+    eventually server_run 1 'starling health | grep -c failing | grep -x 2'
+    on_server 1 'cp saved.conf /etc/starling/starlingd.conf && systemctl restart starlingd'
+}
+
 test_servers() {
     servers_make
     run_readme_steps
@@ -101,6 +142,7 @@ test_servers() {
     on_server 1 'pgrep -u starling -x starlingd && ! command -v cc gcc clang'
     on_server 1 'cd /usr/share/doc/starling && grep -x "# Starling" README.md && zgrep -x "# Changelog" changelog.gz'
     test_demo
+    test_supervision
     on_server 1 'systemctl enable --now starling-web'
     server_halt 1
     server_boot 1

@@ -34,7 +34,7 @@ server_boot() {
         # Allow the capabilities and system calls that the systemd units and the daemon's sandbox need.
         SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 exec systemd-nspawn --quiet --boot --directory="$FRESH.$1" --machine="$SERVER$1" \
             --register=no --keep-unit --console=passive --resolv-conf=off --link-journal=no \
-            --network-namespace-path="/run/netns/$SERVER$1" --capability=CAP_IPC_LOCK,CAP_BPF,CAP_PERFMON \
+            --network-namespace-path="/run/netns/$SERVER$1" --capability=CAP_NET_ADMIN,CAP_IPC_LOCK,CAP_BPF,CAP_PERFMON \
             --system-call-filter='bpf seccomp landlock_create_ruleset landlock_add_rule landlock_restrict_self @memlock'
     ) </dev/null >"$FRESH.$1.log" 2>&1 &
     NSPAWN[$1]=$!
