@@ -257,6 +257,18 @@ static uint64_t reload_grace_until_ns(const struct sl_check_config *next,
     return until_ns;
 }
 
+/* What is known about a PID file, such as that it is stale, remains true under a new check. */
+static void inherit_pid_file_history(struct check *next)
+{
+    for (const struct check *c = runner.checks; c < runner.checks + runner.count; c++) {
+        if (strcmp(c->config.pid_file, next->config.pid_file) == 0) {
+            next->pid_file = c->pid_file;
+            next->predecessor = c->predecessor;
+            next->listeners = c->listeners;
+        }
+    }
+}
+
 /* An unchanged check keeps running. Any other starts over, because old results say nothing about
  * it. */
 static void configure_checks(const struct sl_check_options *options, bool is_reload)
@@ -271,6 +283,7 @@ static void configure_checks(const struct sl_check_options *options, bool is_rel
         struct check *c = &next[i];
         *c = (struct check){.pidfd = -1, .output_fd = -1, .lifeline_fd = -1};
         memcpy(&c->config, &options->all[i], sizeof(c->config));
+        inherit_pid_file_history(c);
         strcpy(c->status.name, c->config.name);
         strcpy(c->status.tag, c->config.tag);
         c->status.fingerprint = sl_check_fingerprint(&c->config);

@@ -155,6 +155,8 @@ TEST_F(HealthChecks, RestoredPidFileFailsIfListenerEndedWithSuccessor)
     successor.wait_exit();
     run({"mv", file + ".old", file});
     EXPECT_TRUE(shows("no longer listens"));
+    reload("[check renamed]\ninterval = 50ms\npid_file = " + file);
+    EXPECT_TRUE(shows("'renamed' failed"));
     run({"touch", file});
     EXPECT_TRUE(becomes("alive"));
 }
