@@ -32,15 +32,13 @@ static uint32_t missed_heartbeats;
 static bool was_reloaded; /* the checks are no longer those of the startup */
 static struct sl_source *subscriber;
 
-const char *sl_checks_first_failing(const struct sl_check_options *checks,
-                                    const struct sl_check_list *list, bool only_impairs)
+const char *sl_checks_first_failing(const struct sl_check_list *list, bool only_impairs)
 {
     for (const struct sl_check_status *c = report.checks; c < report.checks + report.count; c++) {
-        if (c->is_passing || c->is_held_down ||
-            (c->is_vip_only && !sl_check_is_listed(list, c->name)))
+        const bool affects_node = !c->is_vip_only && c->tag[0] == '\0';
+        if (c->is_passing || c->is_held_down || c->only_impairs != only_impairs)
             continue;
-        const int index = sl_check_find(checks, c->name); /* a reload may have removed it */
-        if (index >= 0 && checks->all[index].only_impairs == only_impairs)
+        if (affects_node || sl_check_is_listed(list, c->name))
             return c->name;
     }
     return NULL;
@@ -65,11 +63,8 @@ static void start_runner(const struct sl_check_options *checks, bool is_reload)
 {
     report.count = (int32_t)checks->count;
     for (uint32_t i = 0; i < checks->count; i++) {
-        const bool is_passing = is_reload || sl_saved_results_contain(&checks->all[i]);
-        report.checks[i] = (struct sl_check_status){.is_passing = is_passing,
-                                                    .is_vip_only = checks->all[i].is_vip_only};
-        strcpy(report.checks[i].name, checks->all[i].name);
-        strcpy(report.checks[i].tag, checks->all[i].tag);
+        report.checks[i] = sl_check_initial_status(&checks->all[i]);
+        report.checks[i].is_passing = is_reload || sl_saved_results_contain(&checks->all[i]);
     }
     missed_heartbeats = 0;
     source.due_ns = 0;

@@ -10,8 +10,7 @@
  * hold-down.
  * `only_impairs` selects the checks with or without on_failure = impair.
  */
-const char *sl_checks_first_failing(const struct sl_check_options *checks,
-                                    const struct sl_check_list *list, bool only_impairs);
+const char *sl_checks_first_failing(const struct sl_check_list *list, bool only_impairs);
 
 /** Run `source` whenever the results may have changed. There is only one subscriber. */
 void sl_checks_subscribe(struct sl_source *source);

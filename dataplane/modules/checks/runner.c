@@ -53,6 +53,16 @@ static struct {
     struct check checks[SL_CHECKS_MAX];
 } runner;
 
+struct sl_check_status sl_check_initial_status(const struct sl_check_config *config)
+{
+    struct sl_check_status status = {.fingerprint = sl_check_fingerprint(config),
+                                     .is_vip_only = config->is_vip_only,
+                                     .only_impairs = config->only_impairs};
+    strcpy(status.name, config->name);
+    strcpy(status.tag, config->tag);
+    return status;
+}
+
 static void record_result(struct check *c, bool has_passed, const char *summary, const char *detail)
 {
     sl_check_record_result(&c->verdict, &c->config, has_passed, runner.now_ns);
@@ -284,9 +294,7 @@ static void configure_checks(const struct sl_check_options *options, bool is_rel
         *c = (struct check){.pidfd = -1, .output_fd = -1, .lifeline_fd = -1};
         memcpy(&c->config, &options->all[i], sizeof(c->config));
         inherit_pid_file_history(c);
-        strcpy(c->status.name, c->config.name);
-        strcpy(c->status.tag, c->config.tag);
-        c->status.fingerprint = sl_check_fingerprint(&c->config);
+        c->status = sl_check_initial_status(&c->config);
         if (is_reload)
             c->grace_until_ns = reload_grace_until_ns(&c->config, options);
         else if (runner.self->delay_s == 0 && sl_saved_results_contain(&c->config))
@@ -316,10 +324,8 @@ static void send_report(void)
 {
     static struct sl_check_report report;
     report.count = (int32_t)runner.count;
-    for (uint32_t i = 0; i < runner.count; i++) {
+    for (uint32_t i = 0; i < runner.count; i++)
         report.checks[i] = runner.checks[i].status;
-        report.checks[i].is_vip_only = runner.checks[i].config.is_vip_only;
-    }
     sl_mailbox_post(&runner.self->status, &report, sizeof(report));
     runner.report_due_ns =
         runner.count > 0 ? runner.now_ns + SL_CHECK_HEARTBEAT_MS * MS_NS : UINT64_MAX;

@@ -18,7 +18,7 @@ struct sl_check_status {
     char tag[SL_CHECK_TAG_SIZE];
     bool has_result;  /* false until the current configuration has completed a run */
     char output[160]; /* output of the last failed run, or empty if none has failed */
-    bool is_passing, is_vip_only;
+    bool is_passing, is_vip_only, only_impairs;
     bool is_held_down; /* only flap damping keeps the check from passing */
 };
 
@@ -27,6 +27,9 @@ struct sl_check_report {
     int32_t count; /* -1 if the runner has died */
     struct sl_check_status checks[SL_CHECKS_MAX];
 };
+
+/** Return the status of a check that has not run yet. */
+struct sl_check_status sl_check_initial_status(const struct sl_check_config *config);
 
 /** Define the runner with its first checks, before the broker starts. Return 0 or -errno. */
 int sl_check_runner_init(struct sl_child *child, struct sl_check_options *checks);

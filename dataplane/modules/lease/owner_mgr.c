@@ -106,8 +106,7 @@ static const char *find_failing_check(const struct sl_owner_mgr *mgr, uint32_t g
     if ((reason != SL_OWNER_CHECK_FAILED && reason != SL_OWNER_DEGRADED) ||
         !sl_vip_proc_is_candidate(o, group))
         return NULL;
-    return sl_checks_first_failing(&o->checks, &o->groups[group].checks,
-                                   reason == SL_OWNER_DEGRADED);
+    return sl_checks_first_failing(&o->groups[group].checks, reason == SL_OWNER_DEGRADED);
 }
 
 static uint32_t collect_blockers(const struct sl_owner_mgr *mgr, uint32_t group,

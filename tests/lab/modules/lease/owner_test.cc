@@ -588,12 +588,14 @@ TEST_F(VipFailover, ShutdownWaitsForReleaseHook)
 
 TEST_F(VipFailover, VipMovesIfGroupOrNodeWideHealthCheckFails)
 {
-    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\nchecks = a, b\n"
-                                         "[check a]\nscope = vip\ncommand = true\n"
-                                         "[check b]\nscope = vip\ncommand = ! grep group @.sick\n"
-                                         "[check other]\nscope = vip\ncommand = false\n"
-                                         "[vip other]\ncandidates = n1, n2\nchecks = other\n"
-                                         "[check c]\ncommand = ! grep node @.sick\n"));
+    ASSERT_NO_FATAL_FAILURE(start("udp",
+                                  "interface = eth0\nchecks = a, b\n"
+                                  "[check a]\nscope = vip\ncommand = true\n"
+                                  "[check b]\nscope = vip\ncommand = ! grep group @.sick\n"
+                                  "[check other]\nscope = vip\ncommand = false\n"
+                                  "[vip other]\ncandidates = n1, n2\nchecks = other\n"
+                                  "[node]\ntags = t=1\n[check unlisted]\ntag = t\ncommand = false\n"
+                                  "[check c]\ncommand = ! grep node @.sick\n"));
     net().bash("echo group >\"$RUN/n1.sick\"");
     EXPECT_TRUE(serves(2));
     EXPECT_TRUE(cluster[2]->await_output({"members", "--up", "--names"}, "n1"));
