@@ -71,12 +71,13 @@ type Message struct {
 func (n *Node) Events() <-chan Event { return n.events }
 
 // Messages returns the channel of incoming messages, which is closed with the node. While 4,096 are
-// queued, new ones are dropped, which raises the alarm "messages-dropped"; see [Node.Alarms].
+// queued, senders wait. If you then read none for 100 ms, new ones are dropped, which raises the alarm
+// "messages-dropped"; see [Node.Alarms].
 func (n *Node) Messages() <-chan Message { return n.messages }
 
-// Send sends one unacknowledged datagram to a member. It can be lost, reordered, or duplicated.
+// Send sends a message to a member, without retransmission. It can be lost, reordered, or duplicated.
 //
-// Send waits until the member's address is validated and the bandwidth limit allows the message.
+// Send waits until the member's address is validated, and the member and the bandwidth limit allow the message.
 // Errors include [ErrNoMember], [ErrUnreachable], and [ErrTooLarge].
 func (n *Node) Send(ctx context.Context, member string, payload []byte) error {
 	op := "send to " + strconv.Quote(member)
@@ -131,13 +132,28 @@ func (n *Node) queueEvent(event Event) {
 	n.events <- event
 }
 
+// queueMessage waits for a slow reader, which makes the senders wait too. That also delays events,
+// so after a timeout, it does not wait again until the reader has caught up.
 func (n *Node) queueMessage(message Message) {
-	select {
-	case n.messages <- message:
-	default:
-		n.droppedMessages.Add(1)
-		C.sl_node_count_unread(n.node, 1)
+	const maxWait = 100 * time.Millisecond
+	n.readerStalled = n.readerStalled && len(n.messages) > cap(n.messages)/2
+	if len(n.messages) < cap(n.messages) {
+		n.messages <- message
+		return
 	}
+	if !n.readerStalled {
+		timer := time.NewTimer(maxWait)
+		defer timer.Stop()
+		select {
+		case n.messages <- message:
+			return
+		case <-timer.C:
+		case <-n.stopping:
+		}
+	}
+	n.readerStalled = true
+	n.droppedMessages.Add(1)
+	C.sl_node_count_unread(n.node, 1)
 }
 
 func goEvent(e *C.struct_sl_node_event) Event {

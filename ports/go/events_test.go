@@ -69,6 +69,22 @@ func TestSlowReaderGetsOccasionalLostEvents(t *testing.T) {
 	}
 }
 
+func TestFullMessageChannelWaitsForReaderOnlyOncePerBacklog(t *testing.T) {
+	n := Node{messages: make(chan Message, 4)}
+	for i := 0; i < 5; i++ {
+		wantEqual(t, n.readerStalled, false)
+		n.queueMessage(Message{})
+	}
+	<-n.messages
+	n.queueMessage(Message{})
+	wantEqual(t, n.readerStalled, true)
+	<-n.messages
+	<-n.messages
+	n.queueMessage(Message{})
+	wantEqual(t, n.readerStalled, false)
+	wantEqual(t, n.droppedMessages.Load(), 1)
+}
+
 func TestUnreadMessagesAreCountedAndRaiseAlarm(t *testing.T) {
 	t.Parallel()
 	n := start(t, Config{Name: "a"})

@@ -36,12 +36,14 @@ type Node struct {
 	events          chan Event
 	messages        chan Message
 	droppedMessages atomic.Uint64
+	readerStalled   bool // the reader of messages has timed out; used only by queueMessage
 	overflowing     bool // the newest queued event is EventLost; used only by queueEvent
 	// lostDepth counts the newest EventLost and the value events after it, or is 0 if another type has
 	// followed. Only queueEvent uses it.
 	lostDepth int
 
 	leaveOnce  sync.Once
+	stopping   chan struct{} // closed once the agent has stopped
 	eventsDone chan struct{} // closed after the last event
 	closed     chan struct{} // closed after the agent is destroyed
 	leaveErr   error         // valid once closed is closed
@@ -75,6 +77,7 @@ func Start(config Config) (*Node, error) {
 		hasKeyFile: config.KeyFile != "",
 		events:     make(chan Event, eventSlots),
 		messages:   make(chan Message, queueSize),
+		stopping:   make(chan struct{}),
 		eventsDone: make(chan struct{}),
 		closed:     make(chan struct{}),
 		agent:      agent,
@@ -230,6 +233,7 @@ func deliveryError(counters map[string]uint64) error {
 func (n *Node) shutDown() {
 	defer close(n.closed)
 	C.sl_agent_stop(n.agent, -1)
+	close(n.stopping)
 	<-n.eventsDone
 	n.closeSubscriptions()
 	n.leaveErr = deliveryError(n.Counters())
