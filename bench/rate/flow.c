@@ -78,7 +78,22 @@ struct counts {
     uint32_t watch_overflows;
 };
 
+/* Requests without a final reply. That is more than the socket buffers hold. */
+#define PENDING_MAX  8192
+/* Messages in flight while the node is refusing some, which bounds the work that refusals waste. */
+#define RETRY_WINDOW 128
+
+struct pending_queue {
+    uint32_t head, count;
+    struct pending {
+        uint32_t sequence;
+        uint64_t due_ns;
+    } all[PENDING_MAX];
+};
+
 struct flow {
+    struct pending_queue in_flight, retries;
+    uint64_t retry_ns; /* earliest time of the next retry, relative to start_ns */
     struct connection sender, receiver;
     char tag[TAG_BYTES + 1];
     char out[32768];
@@ -114,7 +129,7 @@ static double process_cpu_ns(uint32_t pid)
 static void reset_trial(struct flow *flow)
 {
     flow->start_ns = sl_time_ns(CLOCK_MONOTONIC);
-    flow->now_ns = flow->last_reply_ns = flow->last_delivery_ns = 0;
+    flow->now_ns = flow->retry_ns = flow->last_reply_ns = flow->last_delivery_ns = 0;
     flow->counts = (struct counts){0};
     snprintf(flow->tag, sizeof(flow->tag), "@%08x", (uint32_t)(flow->start_ns / 1000));
     sl_histogram_reset(flow->latency_ns);
@@ -124,12 +139,27 @@ static void reset_trial(struct flow *flow)
         errx(1, "out of memory; use a shorter --trial-time");
 }
 
-static bool queue_request(struct flow *flow, uint64_t due_ns)
+static void push_pending(struct pending_queue *queue, struct pending request)
 {
-    if (flow->out_bytes + REQUEST_BYTES_MAX > sizeof(flow->out))
-        return false;
+    queue->all[(queue->head + queue->count++) % PENDING_MAX] = request;
+}
+
+static struct pending pop_pending(struct pending_queue *queue)
+{
+    queue->count--;
+    return queue->all[queue->head++ % PENDING_MAX];
+}
+
+static bool has_output_space(const struct flow *flow, uint32_t window)
+{
+    return flow->out_bytes + REQUEST_BYTES_MAX <= sizeof(flow->out) &&
+           flow->in_flight.count < window;
+}
+
+static void write_request(struct flow *flow, uint32_t sequence, uint64_t due_ns)
+{
     char *at = flow->out + flow->out_bytes;
-    const uint32_t sequence = flow->counts.sent++, key = sequence % options.keys;
+    const uint32_t key = sequence % options.keys;
     int bytes;
     if (options.request == REQUEST_GET)
         bytes = snprintf(at, REQUEST_BYTES_MAX, "{\"request\":\"get\",\"key\":\"k%u\"}\n", key);
@@ -143,15 +173,41 @@ static bool queue_request(struct flow *flow, uint64_t due_ns)
                          "\"}\n",
                          options.member, flow->tag, sequence, due_ns);
     flow->out_bytes += (size_t)bytes;
+    push_pending(&flow->in_flight, (struct pending){sequence, due_ns});
+}
+
+static bool queue_request(struct flow *flow, uint64_t due_ns)
+{
+    if (flow->retries.count > 0 ||
+        !has_output_space(flow, flow->retry_ns != 0 ? RETRY_WINDOW : PENDING_MAX))
+        return false;
+    write_request(flow, flow->counts.sent++, due_ns);
     return true;
+}
+
+/* A retry keeps its due time, so backpressure counts as latency. */
+static void queue_retries(struct flow *flow)
+{
+    while (flow->retries.count > 0 && flow->now_ns >= flow->retry_ns &&
+           has_output_space(flow, RETRY_WINDOW)) {
+        const struct pending request = pop_pending(&flow->retries);
+        write_request(flow, request.sequence, request.due_ns);
+    }
 }
 
 static void handle_reply(struct flow *flow, const char *line)
 {
-    if (strstr(line, "\"ok\": true") != NULL)
+    const struct pending request = pop_pending(&flow->in_flight);
+    const bool may_retry = options.request == REQUEST_SEND &&
+                           flow->now_ns < request.due_ns + options.deadline_ms * MS_NS;
+    if (strstr(line, "\"ok\": true") != NULL) {
         flow->counts.accepted++;
-    else
+    } else if (may_retry && strstr(line, "EAGAIN") != NULL) {
+        push_pending(&flow->retries, request);
+        flow->retry_ns = flow->now_ns + MS_NS / 2;
+    } else {
         flow->counts.refused++;
+    }
     flow->last_reply_ns = flow->now_ns;
 }
 
@@ -200,6 +256,7 @@ static void poll_connections(struct flow *flow)
 {
     struct pollfd fds[] = {{flow->sender.client.fd, POLLIN, 0},
                            {flow->receiver.client.fd, POLLIN, 0}};
+    queue_retries(flow);
     const ssize_t sent = flow->out_bytes > 0 ? send(fds[0].fd, flow->out, flow->out_bytes,
                                                     MSG_DONTWAIT | MSG_NOSIGNAL)
                                              : 0;
