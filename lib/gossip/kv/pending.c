@@ -214,6 +214,18 @@ void sl_pending_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
         schedule_request(e);
 }
 
+/*
+ * If a member restarts with its clock set back, the previous run's tags look current. They vanish
+ * only when an entry of the new run arrives, which may be ahead of its tags.
+ */
+static bool has_lost_listed_tag(const struct sl_engine *e, uint32_t slot,
+                                const struct sl_items_change *change)
+{
+    if (change->type != SL_ITEMS_ERASE || slot == e->self_slot)
+        return false;
+    return sl_word_is_live(sl_view_slot_word(e->view, slot)) && lacks_items(e, slot);
+}
+
 void sl_pending_handle_tag_change(struct sl_engine *e, const struct sl_items_change *change)
 {
     const uint32_t slot = sl_view_find(e->view, change->cold->originator_id, NULL);
@@ -225,6 +237,9 @@ void sl_pending_handle_tag_change(struct sl_engine *e, const struct sl_items_cha
     if (e->pending.states[slot] != SL_PENDING_NOT) {
         if (!lacks_items(e, slot) && !has_digest_mismatch(e, slot))
             set_pending_state(e, slot, SL_PENDING_NOT);
+    } else if (has_lost_listed_tag(e, slot, change)) {
+        set_pending_state(e, slot, SL_PENDING_NEW);
+        schedule_request(e);
     } else if (!change->is_same && sl_word_is_live(sl_view_slot_word(e->view, slot))) {
         sl_counter_add(&e->pending.tag_changes, 1);
     }
