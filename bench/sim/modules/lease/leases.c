@@ -373,9 +373,12 @@ bool sim_leases_poll_host(struct sim_node *node)
 bool sim_leases_has_recovered(const struct sim_node *node)
 {
     const uint64_t now_ns = node->world->now_ns, *until_ns = node->leases.fault_until_ns;
+    /* A paused host runs no checks, so a failed one starts to rise only when the host resumes. */
+    const uint64_t resumed_ns = node->leases.verdict.is_working ? 0 : node->resumed_ns;
+    const uint64_t rising_ns = SL_MAX(until_ns[SIM_FAULT_SERVICE], resumed_ns);
     return !node->leases.is_unhealthy && now_ns >= until_ns[SIM_FAULT_GATEWAY] &&
            now_ns >= until_ns[SIM_FAULT_CARRIER] + CARRIER_RECOVERY_NS &&
-           now_ns >= until_ns[SIM_FAULT_SERVICE] + service_check.rise * service_check.interval_ns;
+           now_ns >= rising_ns + service_check.rise * service_check.interval_ns;
 }
 
 void sim_leases_set_healthy(struct sim_node *node, bool is_healthy)
