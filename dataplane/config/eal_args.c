@@ -9,15 +9,30 @@
 #include "lib/base/errorf.h"
 #include "ports/device/host_guard.h"
 
-/* Return the start of the value of the first `option` in `args`, or NULL if there is no such
- * option. */
+/*
+ * Return the end of the option's name if getopt_long() would read `word` as that option, or else
+ * NULL. A long option can be abbreviated, and a short one can follow those that have no value.
+ */
+static const char *match_option(const char *word, const char *option)
+{
+    if (word[0] != '-')
+        return NULL;
+    if (option[1] != '-') {
+        const char *letter = word + 1 + strspn(word + 1, "hv");
+        return *letter == option[1] ? letter + 1 : NULL;
+    }
+    const size_t length = strcspn(word, " =");
+    const bool is_long_enough = length > strlen("--") || length == strlen(option);
+    return is_long_enough && strncmp(word, option, length) == 0 ? word + length : NULL;
+}
+
+/* Return the start of the value of the first `option` in `args`, or NULL if there is none. */
 static const char *find_value(const char *args, const char *option)
 {
-    const bool is_short = option[1] != '-';
-    for (const char *at = args; (at = strstr(at, option)) != NULL; at++) {
-        const char *end = at + strlen(option);
-        const bool starts_word = at == args || at[-1] == ' ';
-        if (starts_word && (is_short || strcspn(end, " =") == 0))
+    for (const char *word = args; *word != '\0'; word += strcspn(word, " ")) {
+        word += strspn(word, " ");
+        const char *end = match_option(word, option);
+        if (end != NULL)
             return end + strspn(end, " =");
     }
     return NULL;

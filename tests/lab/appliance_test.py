@@ -115,6 +115,7 @@ class Appliance(unittest.TestCase):
 
     def test_invalid_eal_arguments_are_reported(self):
         for arguments, advice in (("-n 4 -l0-1", "set workers.cpus"), ("--lcores=0", "set workers.cpus"), ("--nonsense", "eal.args = --nonsense"),
+                                  ("--allo eth1", "invalid device 'eth1'"), ("-va eth1", "invalid device 'eth1'"),
                                   ("-a ff:1f.7 --allow=eth1", "invalid device 'eth1'")):
             self.assertIn(advice, self.refusal("ring", f"--eal.args={arguments}"))
 
