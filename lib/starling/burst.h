@@ -118,7 +118,8 @@ enum sl_change_type {
     SL_CHANGE_DROP,
     /**
      * All values follow, mixed with new changes, because the subscription is new or its queue has
-     * overflowed. Mark your copies as stale. Another overflow repeats this before the end.
+     * overflowed. Mark your copies as stale. Changes go first, so the snapshot advances only while
+     * you read faster than they arrive. Another overflow starts it again.
      */
     SL_CHANGE_SNAPSHOT_BEGIN,
     /** All values have been reported. Delete the copies that are still marked as stale. */

@@ -328,6 +328,17 @@ TEST_F(MessageFlood, SlowReaderLosesNothingAndIsKeptBusy)
     EXPECT_EQ(received, accepted);
 }
 
+TEST_F(MessageFlood, PauseEarnsSenderNoCredit)
+{
+    size_t accepted = 0;
+    for (int burst = 0; burst < 10; burst++) {
+        accepted += Flood(1, 8, 512, 10);
+        network.Run(1100);
+    }
+    Read(100000);
+    EXPECT_EQ(received, accepted);
+}
+
 TEST_F(MessageFlood, StoppedReaderBlocksSenderOnlyForTwoSeconds)
 {
     EXPECT_LT(Flood(1900, 1, 512, 0), 1000u);

@@ -38,7 +38,8 @@ enum { AT_KIND = 1, AT_OFFSET = HEAD_BYTES, AT_CREDIT = 28, CREDIT_RECORD_BYTES 
 /* Bounds of the time between the requests of a blocked sender, which backs off. */
 #define POLL_NS_MIN         500000ull
 #define POLL_NS_MAX         100000000ull
-/* An unused flow starts over after this time, and one without replies may send one more message. */
+/* After this time, a flow without replies may send one more message, and an unsent batch is lost.
+ */
 #define FLOW_TIMEOUT_NS     SL_SECOND_NS
 
 /*
@@ -234,7 +235,7 @@ static struct sl_message_flow *open_flow(struct sl_engine *e, uint64_t member_id
     struct sl_message_flow *flow = find_flow(e->messages, member_id);
     if (flow == NULL)
         flow = alloc_flow(e->messages);
-    else if (flow->generation == generation && e->now_ns - flow->used_ns < FLOW_TIMEOUT_NS)
+    else if (flow->generation == generation)
         return flow;
     if (!flush_flow(e, flow))
         return NULL;
