@@ -196,6 +196,7 @@ other_sources = files(
   'modules/fastprobe/fastprobe.c',
   'modules/fastprobe/quality.c',
   'modules/fastprobe/verdict.c',
+  'modules/lease/aliases.c',
   'modules/lease/candidate.c',
   'modules/lease/check.c',
   'modules/lease/drain.c',

@@ -13,6 +13,7 @@
 #include "dataplane/config/options_check.h"
 #include "dataplane/config/options_load.h"
 #include "lib/api/macros.h"
+#include "lib/modules/lease/aliases.h"
 #include "lib/options/renamed.h"
 #include "lib/wire/identity.h"
 #include "ports/os/plain_text.h"
@@ -334,6 +335,23 @@ bool sl_vip_group_has_candidate(const struct sl_owner_group *g, const char *name
     return false;
 }
 
+const uint8_t *sl_vip_group_address(const struct sl_options_group *g, bool is_v6, uint32_t index)
+{
+    for (const struct sl_options_vip *vip = g->vips.all; vip < g->vips.all + g->vips.count; vip++) {
+        if (vip->is_v6 == is_v6 && index-- == 0)
+            return vip->address;
+    }
+    return NULL;
+}
+
+uint32_t sl_vip_group_alias_count(const struct sl_options_group *g)
+{
+    uint32_t counts[2] = {0, 0};
+    for (uint32_t i = 0; i < g->vips.count; i++)
+        counts[g->vips.all[i].is_v6]++;
+    return g->vips.count == 0 ? 0 : SL_MAX(counts[0], counts[1]) - 1;
+}
+
 /* ---- Validation ---- */
 
 #define TRACK_INTERVAL_NS_MIN 50000000ull
@@ -342,7 +360,7 @@ bool sl_vip_group_has_candidate(const struct sl_owner_group *g, const char *name
 struct check {
     const struct sl_options *options;
     uint32_t group;
-    uint32_t vip_counts[2]; /* IPv4 and IPv6 VIPs checked so far */
+    uint32_t alias_count; /* in the groups checked so far; see aliases.h */
     char *errbuf;
     size_t errbuf_size;
 };
@@ -381,7 +399,7 @@ static bool is_port_address(const struct sl_options_vip *vip, const struct sl_op
     return own->set && memcmp(own->address, vip->address, sizeof(vip->address)) == 0;
 }
 
-static int check_address(struct check *c, const struct sl_options_vip *vip)
+static int check_address(const struct check *c, const struct sl_options_vip *vip)
 {
     const struct sl_options *o = c->options;
     const char *key = vip->is_v6 ? "address6" : "address";
@@ -397,9 +415,6 @@ static int check_address(struct check *c, const struct sl_options_vip *vip)
             return report_group_error(c, key, "group '%s' already uses %s", o->leases[i].name,
                                       text);
     }
-    if (++c->vip_counts[vip->is_v6] > SL_FAMILY_VIPS)
-        return report_group_error(c, key, "a node can have at most %d VIPs of each address family",
-                                  SL_FAMILY_VIPS);
     /* Require /32 on lo, where the kernel would treat every address in the IPv4 subnet as local. */
     if (!vip->is_v6 && vip->prefix_bits != 32 && strcmp(vip->interface, "lo") == 0)
         return report_group_error(c, key, "an address on lo must have a /32 prefix");
@@ -426,6 +441,26 @@ static int check_vip_interface(const struct check *c, const char *interface)
     return 0;
 }
 
+_Static_assert(SL_FAMILY_VIPS >= SL_OWNER_GROUPS_MAX, "the limit on IDs must also limit the VIPs");
+
+/* One vote request must hold the IDs of all groups and their aliases. */
+static int check_id_count(struct check *c, const struct sl_options_group *g)
+{
+    const char *key = sl_vip_group_address(g, false, 1) != NULL ? "address" : "address6";
+    c->alias_count += sl_vip_group_alias_count(g);
+    const uint32_t count = c->options->ownership.group_count + c->alias_count;
+    const uint32_t bytes = sl_ask_frame_bytes(count);
+    if (count > SL_OWNER_GROUPS_MAX)
+        return report_group_error(
+            c, key, "a node can have at most %d groups and additional addresses in total",
+            SL_OWNER_GROUPS_MAX);
+    if (c->alias_count > 0 && bytes > c->options->config.frame_bytes)
+        return report_group_error(c, key,
+                                  "max_udp_payload is %u, must be at least %u for these addresses",
+                                  c->options->config.frame_bytes, bytes);
+    return 0;
+}
+
 static int check_addresses(struct check *c)
 {
     const struct sl_options_group *g = &c->options->groups[c->group];
@@ -439,7 +474,7 @@ static int check_addresses(struct check *c)
         if (check_address(c, vip) != 0 || check_vip_interface(c, vip->interface) != 0)
             return -EINVAL;
     }
-    return 0;
+    return check_id_count(c, g);
 }
 
 /* Return the plane of one of the group's interfaces as a set, or 0, or SL_PLANE_SET_UNSURE. */

@@ -8,9 +8,11 @@
 #include <unistd.h>
 
 #include "dataplane/modules/checks/results.h"
+#include "dataplane/modules/lease/groups.h"
 #include "dataplane/modules/lease/vip_proc/spawn.h"
 #include "dataplane/platform/host_info.h"
 #include "lib/api/macros.h"
+#include "lib/modules/lease/aliases.h"
 #include "ports/modules/lease/fence/fence.h"
 #include "ports/net/mld.h"
 #include "ports/os/clocks.h"
@@ -272,11 +274,32 @@ int sl_owner_mgr_open(struct sl_owner_mgr *mgr, struct sl_options *o)
     return error;
 }
 
+static int add_aliases(const struct sl_options *o, struct sl_engine *engine)
+{
+    for (uint32_t i = 0; i < o->ownership.group_count; i++) {
+        const struct sl_options_group *g = &o->groups[i];
+        for (uint32_t n = 1; n <= sl_vip_group_alias_count(g); n++) {
+            if (sl_ownership_add_alias(engine, i, sl_vip_group_address(g, false, n),
+                                       sl_vip_group_address(g, true, n)) == 0)
+                continue;
+            SL_LOG(SL_LOG_ERROR,
+                   "[vip %s]: its name or one of its IPv6 addresses has the same hash as another; "
+                   "change one of them",
+                   o->leases[i].name);
+            return -EEXIST;
+        }
+    }
+    return 0;
+}
+
 int sl_owner_mgr_start(struct sl_owner_mgr *mgr, struct sl_runtime *runtime, struct sl_loop *loop,
                        struct sl_alarms *alarms)
 {
     if (mgr->options->config.ownership == NULL)
         return 0;
+    const int error = add_aliases(mgr->options, runtime->loop.engine);
+    if (error != 0)
+        return error;
     mgr->runtime = runtime;
     mgr->alarms = alarms;
     mgr->started_ns = read_clock(mgr);

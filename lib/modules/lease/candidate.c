@@ -30,6 +30,7 @@ static void build_vote_request(const struct sl_lease *lease, struct sl_ask *ask)
         if (sl_group_is_wanted(&lease->groups[i]))
             sl_group_bits_add(&ask->wanted, i);
     }
+    sl_aliases_add_to_ask(lease, ask);
 }
 
 /*
@@ -73,7 +74,7 @@ static void send_vote_request(struct sl_engine *e, struct sl_contender *to, stru
     uint8_t record[SL_ASK_BYTES + sizeof(ask->groups.all)];
     const bool is_self = to->id == e->self_id;
     ask->voter_id = to->id;
-    ask->groups.count = is_self || to->lacks_groups ? e->lease->config->group_count : 0;
+    ask->groups.count = is_self || to->lacks_groups ? sl_lease_id_count(e->lease) : 0;
     to->lacks_groups = false;
     if (is_self && sl_voter_handle_vote_request(e, to->id, ask, &grant))
         sl_candidate_handle_grant(e, to->id, &grant);
@@ -197,7 +198,7 @@ static void handle_voter_grant(struct sl_lease *lease, struct sl_voter *voter,
     record_votes(lease, voter);
 }
 
-void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, const struct sl_grant *grant)
+void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, struct sl_grant *grant)
 {
     struct sl_lease *lease = e->lease;
     struct sl_voter *voter = sl_voters_find(lease, id);
@@ -209,6 +210,7 @@ void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, const struct sl
         sl_engine_count_drop(e, SL_DROP_UNSOLICITED);
         return;
     }
+    sl_aliases_merge_grant(lease, grant);
     if (contender != NULL)
         sl_contender_handle_grant(lease, contender, grant);
     /*
@@ -330,6 +332,8 @@ static void send_handover_to_member(struct sl_engine *e, uint8_t step, uint64_t 
             continue;
         waiting[i] &= (uint8_t)~bit;
         handover.groups.all[handover.groups.count++] = lease->groups[i].id;
+        SL_FOR_EACH_ALIAS (alias, &lease->groups[i])
+            handover.groups.all[handover.groups.count++] = lease->aliases.all[alias];
     }
     if (sl_lease_find_endpoint(e, id, &to))
         sl_lease_send(e, record, sl_handover_write(record, &handover), id, &to);
@@ -437,7 +441,7 @@ void sl_lease_handle_handover(struct sl_engine *e, uint64_t id, const struct sl_
     SL_FOR_EACH_GROUP (group, lease) {
         bool matches = false;
         for (uint32_t i = 0; i < handover->groups.count; i++)
-            matches |= sl_group_ids_overlap(&handover->groups.all[i], &group->id);
+            matches |= sl_group_overlaps(lease, group, &handover->groups.all[i]);
         if (matches && group->self != SL_LEASE_NO_CANDIDATE &&
             sl_group_find_blocker(e, group) == SL_LEASE_ELIGIBLE)
             handle_handover_step(e, group, id, handover->step);

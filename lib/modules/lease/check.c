@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "lib/base/errorf.h"
+#include "lib/modules/lease/aliases.h"
 #include "lib/modules/lease/lease_private.h"
 
 #define QUORUM_VOTERS_MIN 3
@@ -98,12 +99,15 @@ static int check_group(const struct sl_ownership_config *config, uint32_t index,
     return check_candidates(group, errbuf, errbuf_size);
 }
 
+uint32_t sl_ask_frame_bytes(uint32_t id_count)
+{
+    return SL_HEADER_BYTES + SL_ASK_BYTES + SL_GROUP_ID_BYTES * id_count + SL_FRAME_RESERVE_BYTES;
+}
+
 int sl_ownership_check(const struct sl_ownership_config *config, uint32_t frame_bytes, char *errbuf,
                        size_t errbuf_size)
 {
-    const uint64_t ask_bytes = SL_HEADER_BYTES + SL_ASK_BYTES +
-                               (uint64_t)SL_GROUP_ID_BYTES * config->group_count +
-                               SL_FRAME_RESERVE_BYTES;
+    const uint32_t ask_bytes = sl_ask_frame_bytes(config->group_count);
     if (config->lease_duration_ns != 0 && (config->lease_duration_ns < SL_OWNER_LEASE_NS_MIN ||
                                            config->lease_duration_ns > SL_OWNER_LEASE_NS_MAX ||
                                            config->lease_duration_ns % SL_LEASE_MS != 0))
@@ -118,7 +122,7 @@ int sl_ownership_check(const struct sl_ownership_config *config, uint32_t frame_
     if (ask_bytes > frame_bytes)
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "max_udp_payload is %u, must be at least %u for %u groups", frame_bytes,
-                         (uint32_t)ask_bytes, config->group_count);
+                         ask_bytes, config->group_count);
     int error = check_voters(&config->voters, errbuf, errbuf_size);
     for (uint32_t i = 0; error == 0 && i < config->group_count; i++)
         error = check_group(config, i, errbuf, errbuf_size);

@@ -40,8 +40,9 @@ void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_reques
             !lease->is_confirmed(lease->config->context, sl_lease_group_index(lease, group));
         for (uint32_t position = 0; role != SL_ROLE_NONE && position < requester->count;
              position++) {
-            if (!sl_group_ids_overlap(
-                    &group->id, &lease->vote_table.all[requester->vote_indexes[position]].group_id))
+            if (!sl_group_overlaps(
+                    lease, group,
+                    &lease->vote_table.all[requester->vote_indexes[position]].group_id))
                 continue;
             if (role > grant->standings[position].role)
                 grant->standings[position] =

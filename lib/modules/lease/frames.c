@@ -99,7 +99,7 @@ static struct sl_cpu_account sender_cpu_account(struct sl_lease *lease, uint64_t
  */
 static uint64_t frame_cost_ns(const struct sl_lease *lease)
 {
-    return COST_FRAME_NS + COST_COMPARISON_NS * lease->config->group_count *
+    return COST_FRAME_NS + COST_COMPARISON_NS * sl_lease_id_count(lease) *
                                (lease->vote_table.count + SL_OWNER_GROUPS_MAX);
 }
 

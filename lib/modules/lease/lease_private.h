@@ -130,6 +130,7 @@ struct sl_group_planes {
 struct sl_group {
     const struct sl_owner_group *config;
     struct sl_group_id id;
+    uint32_t first_alias, alias_count;            /* its range in sl_lease.aliases */
     uint64_t candidates[SL_OWNER_CANDIDATES_MAX]; /* ids, in the configuration's order */
     uint32_t self;     /* this node's index in `candidates`, or SL_LEASE_NO_CANDIDATE */
     uint32_t blockers; /* bitmask of enum sl_owner_reason */
@@ -216,6 +217,7 @@ struct sl_lease {
     struct sl_owner_voter_report reports[SL_OWNER_VOTERS_MAX];
 
     struct sl_group groups[SL_OWNER_GROUPS_MAX];
+    struct sl_group_ids aliases;
     bool is_candidate, is_voter;
 
     uint32_t number;                 /* sequence number of the latest ASK */
@@ -433,7 +435,7 @@ void sl_candidate_send_vote_request(struct sl_engine *e);
  * responds. Its votes do not count until the list is installed.
  */
 void sl_candidate_query_new_voter(struct sl_engine *e);
-void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, const struct sl_grant *grant);
+void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, struct sl_grant *grant);
 /* Return when the next vote request (ASK) is due, ignoring per-group deadlines. */
 uint64_t sl_candidate_next_vote_request_ns(const struct sl_lease *lease);
 
@@ -469,5 +471,24 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due);
  */
 int sl_drain_prepare_service(struct sl_engine *e, uint64_t now_ns,
                              const struct sl_service_command *command);
+
+/* ---- aliases.c ---- */
+
+#define SL_FOR_EACH_ALIAS(i, group) \
+    for (uint32_t i = (group)->first_alias; i < (group)->first_alias + (group)->alias_count; i++)
+
+static inline uint32_t sl_lease_id_count(const struct sl_lease *lease)
+{
+    return lease->config->group_count + lease->aliases.count;
+}
+
+/* Return true if `id` shares the group's name or any of its addresses. */
+bool sl_group_overlaps(const struct sl_lease *lease, const struct sl_group *group,
+                       const struct sl_group_id *id);
+
+void sl_aliases_add_to_ask(const struct sl_lease *lease, struct sl_ask *ask);
+
+/* Apply the refusals, holders, and roles that a GRANT reports for aliases to their groups. */
+void sl_aliases_merge_grant(const struct sl_lease *lease, struct sl_grant *grant);
 
 __END_DECLS

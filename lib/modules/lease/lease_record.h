@@ -43,6 +43,11 @@ static inline void sl_group_bits_add(struct sl_group_bits *bits, uint32_t positi
     bits->bytes[position / 8] |= (uint8_t)(0x80 >> position % 8);
 }
 
+static inline void sl_group_bits_remove(struct sl_group_bits *bits, uint32_t position)
+{
+    bits->bytes[position / 8] &= (uint8_t) ~(0x80 >> position % 8);
+}
+
 struct sl_group_ids {
     uint32_t count;
     struct sl_group_id all[SL_OWNER_GROUPS_MAX];

@@ -180,7 +180,7 @@ uint32_t sl_voter_max_group_comparisons(struct sl_lease *lease, uint64_t id,
                                         const struct sl_ask *ask)
 {
     const struct sl_requester *requester = find_requester(&lease->vote_table, id, ask->instance_id);
-    const uint32_t entries = lease->vote_table.count + lease->config->group_count;
+    const uint32_t entries = lease->vote_table.count + sl_lease_id_count(lease);
     if (requester != NULL)
         return requester->count * entries;
     return ADMISSION_SCANS * ask->groups.count * (entries + ask->groups.count);

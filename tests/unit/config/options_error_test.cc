@@ -123,6 +123,20 @@ TEST_F(Options, VipGroupErrorGivesNameAndLine)
     EXPECT_NE(complaint("[vip x]\ncandidates = a\n").find("[failover] voters"), std::string::npos);
 }
 
+TEST_F(Options, AddressesThatDoNotFitInOneVoteRequestAreRefused)
+{
+    std::string text = "[failover]\nvoters = a, b, c\n";
+    for (int i = 0; i < 90; i++) {
+        if (i % 15 == 0)
+            text += "\n[vip g" + std::to_string(i) + "]\ncandidates = a\naddress =";
+        text += " 10.0.1." + std::to_string(1 + i) + "/24";
+    }
+    EXPECT_NE(complaint(text + "\n[vip last]\ncandidates = a\n").find("at most 90 groups and"),
+              std::string::npos);
+    EXPECT_NE(complaint(text + "\n[protocol]\nmax_udp_payload = 1000\n").find("these addresses"),
+              std::string::npos);
+}
+
 TEST_F(Options, MoreThanNinetyGroupsAreRefused)
 {
     std::string groups = kVoters;

@@ -654,6 +654,36 @@ TEST_F(VipFailover, MismatchAlarmListsDifferingOptions)
     EXPECT_TRUE(cluster[0]->await_alarm_cleared("failover-mismatch"));
 }
 
+TEST_F(VipFailover, AddressInDifferentGroupsOnTwoNodesHasOneOwner)
+{
+    const auto section = [](const std::string &name, const std::string &node,
+                            const std::string &addresses) {
+        return "[vip " + name + "]\ninterface = eth0\ncandidates = " + node + "\n" + addresses +
+               "\n";
+    };
+    /* Neither node is a voter or lists the other, so only the votes can exclude one of them. */
+    group = "[failover]\nvoters = n3\nlease_duration = 4s\n";
+    const std::string optional = "require_quorum = no\n";
+    add_node("udp", section("a", "n1",
+                            optional + "address = 10.77.0.101/24, 10.77.0.100/24\n"
+                                       "address6 = fd77::101/64, fd77::103/64, fd77::100/64"));
+    add_node("udp",
+             section("b", "n2", optional + "address = 10.77.0.102/24, 10.77.0.100/24") +
+                 section("c", "n2", optional + "address6 = fd77::100/64") +
+                 section("d", "n2", optional + "address = 10.77.0.104/24, 10.77.0.105/24"),
+             {"--node.start_drained=yes"});
+    add_node("udp", "");
+    ASSERT_TRUE(cluster[0]->await_output({"vip"}, " 1/1 "));
+    ASSERT_TRUE(serves(1));
+    ASSERT_EQ(cluster[1]->run_cli({"resume"})->wait_exit(), 0);
+    ASSERT_TRUE(await("n2 serves its unrelated group",
+                      [&] { return responding_host("10.77.0.105") == 2; }));
+    EXPECT_FALSE(has_address(2));
+    cluster[0]->process().signal(SIGTERM);
+    cluster[0]->expect_clean_exit();
+    EXPECT_TRUE(serves(2));
+}
+
 TEST_F(VipFailover, VipIsNotSelectedAsNodeAddress)
 {
     on(1, "ip address add fd77::100/64 dev eth0 nodad"); /* the host's only global IPv6 address */

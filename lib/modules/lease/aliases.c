@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Additional IDs of groups with several addresses. They follow the groups in an ASK's list. */
+#include "lib/modules/lease/aliases.h"
+
+#include <errno.h>
+
+#include "lib/modules/lease/lease_private.h"
+
+int sl_ownership_add_alias(struct sl_engine *e, uint32_t index, const uint8_t *address4,
+                           const uint8_t *address6)
+{
+    struct sl_lease *lease = e->lease;
+    struct sl_group *group = &lease->groups[index];
+    struct sl_owner_group addresses = {.name = ""};
+    SL_ASSERT(sl_lease_id_count(lease) < SL_OWNER_GROUPS_MAX);
+    if (address4 != NULL)
+        memcpy(addresses.address4, address4, sizeof(addresses.address4));
+    if (address6 != NULL)
+        memcpy(addresses.address6, address6, sizeof(addresses.address6));
+    struct sl_group_id id = sl_group_id_from_config(&e->cluster, &addresses);
+    id.name = (uint32_t)(((uint64_t)group->id.name + group->alias_count) % UINT32_MAX) + 1;
+    SL_FOR_EACH_GROUP (other, lease) {
+        if (sl_group_overlaps(lease, other, &id))
+            return -EEXIST;
+    }
+    if (group->alias_count == 0)
+        group->first_alias = lease->aliases.count;
+    SL_ASSERT(group->first_alias + group->alias_count == lease->aliases.count);
+    group->alias_count++;
+    lease->aliases.all[lease->aliases.count++] = id;
+    /* The list is fixed for each instance, and a command may already have caused an ASK. */
+    lease->instance_id++;
+    return 0;
+}
+
+bool sl_group_overlaps(const struct sl_lease *lease, const struct sl_group *group,
+                       const struct sl_group_id *id)
+{
+    bool overlaps = sl_group_ids_overlap(&group->id, id);
+    SL_FOR_EACH_ALIAS (alias, group)
+        overlaps |= sl_group_ids_overlap(&lease->aliases.all[alias], id);
+    return overlaps;
+}
+
+void sl_aliases_add_to_ask(const struct sl_lease *lease, struct sl_ask *ask)
+{
+    SL_FOR_EACH_GROUP (group, lease) {
+        SL_FOR_EACH_ALIAS (alias, group) {
+            const uint32_t position = lease->config->group_count + alias;
+            ask->groups.all[position] = lease->aliases.all[alias];
+            if (sl_group_is_wanted(group))
+                sl_group_bits_add(&ask->wanted, position);
+        }
+    }
+}
+
+static struct sl_holder *find_holder(struct sl_grant *grant, uint32_t position)
+{
+    for (uint32_t i = 0; i < grant->holder_count; i++) {
+        if (sl_group_bits_test(&grant->holders[i].groups, position))
+            return &grant->holders[i];
+    }
+    return NULL;
+}
+
+static void merge_position(struct sl_grant *grant, uint32_t group, uint32_t alias)
+{
+    struct sl_holder *holder = find_holder(grant, alias);
+    const struct sl_standing standing = grant->standings[alias];
+    if (!sl_group_bits_test(&grant->granted, alias))
+        sl_group_bits_remove(&grant->granted, group);
+    if (holder != NULL && find_holder(grant, group) == NULL)
+        sl_group_bits_add(&holder->groups, group);
+    /* A standby for just one of the addresses cannot take over the group. */
+    if (standing.role >= SL_ROLE_WANTS && standing.role > grant->standings[group].role)
+        grant->standings[group] = standing;
+}
+
+void sl_aliases_merge_grant(const struct sl_lease *lease, struct sl_grant *grant)
+{
+    const uint32_t count = lease->config->group_count;
+    for (uint32_t i = 0; i < count; i++) {
+        SL_FOR_EACH_ALIAS (alias, &lease->groups[i])
+            merge_position(grant, i, count + alias);
+    }
+}
