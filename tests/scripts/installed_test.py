@@ -184,7 +184,7 @@ class Installed(unittest.TestCase):
     def test_libraries_export_exactly_the_declared_functions(self):
         text = "".join(re.sub(r"/\*.*?\*/", "", header.read_text(), flags=re.S) for header in self.headers.iterdir())
         all_declared = set(re.findall(r"^(?!static)[a-z][\w *]*?\b(\w+)\([^;{]*\);", text, re.M))
-        declared = {name for name in all_declared if not name.startswith("sl_dpdk_")}
+        declared = {name for name in all_declared if not name.startswith(("sl_dpdk_", "sl_write_queue_"))}
         for library, names in (("libstarling.so", declared), ("libstarling-dpdk.so", all_declared)):
             with self.subTest(library=library):
                 symbols = run("nm", "-D", "--defined-only", self.libraries / library)
