@@ -86,7 +86,8 @@ void sl_probe_test_remaining_path(struct sl_engine *e, const struct sl_probe *pr
 
 /*
  * Use a probe rather than a path test, which could mistake a crash for a path failure. The reply in
- * one plane starts the test of the other.
+ * one plane starts the test of the other. The probe is lightweight, because all BFD peers of a
+ * member may send one at once.
  */
 static void probe_untested_paths(struct sl_engine *e, uint64_t id)
 {
@@ -103,7 +104,7 @@ static void probe_untested_paths(struct sl_engine *e, uint64_t id)
         sl_engine_mark_changed(e, id); /* the result arrived after the caller looked */
     else if (__builtin_popcountll(e->detect->probes_used) < ON_DEMAND_PROBES_MAX &&
              sl_budget_allows_ping(e))
-        (void)sl_probe_start(e, slot, SL_PROBE_ROUND, word);
+        (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, word);
 }
 
 int sl_command_test_paths(struct sl_engine *e, uint64_t now_ns, const void *ids, uint32_t bytes)
