@@ -92,6 +92,17 @@ test("membership events do not clear an out-of-service status", () => {
   }
 });
 
+test("a failed check of the node or of a tag is drawn as unhealthy until it passes", () => {
+  for (const status of ["unhealthy", "alive"]) {
+    const members = membersOf(member("a", { status, failed_checks: ["web"] }));
+    assert.deepEqual(members.counts(), { alive: 0, unhealthy: 1 });
+    assert.ok(members.agreesWith({ [status]: 1 }));
+    members.replace({ instance_id: 7, since: 5, revision: 6, slices: [2], members: [member("a")] });
+    assert.deepEqual(members.counts(), { alive: 1 });
+    assert.equal(members.byId.get("a").failed_checks, null);
+  }
+});
+
 test("a member that returns needs a new list, because it may be draining", () => {
   const members = membersOf(member("a", { status: "dead" }), member("b", { status: "suspect" }));
   assert.equal(members.apply(event("alive", "a", { generation: 11 })), false);

@@ -78,7 +78,7 @@ export class MemberMap {
   }
 
   #drawLabels() {
-    this.failing = [...this.members.notAlive].filter((member) => FAILING.includes(member.status));
+    this.failing = [...this.members.notAlive].filter((member) => FAILING.includes(drawnStatus(member)));
     this.failing.sort((a, b) => a.index - b.index);
     for (const block of this.layout.blocks) {
       const isInside = ({ index }) => index >= block.first && index < block.first + block.count;
@@ -89,7 +89,7 @@ export class MemberMap {
   #drawMarks() {
     this.marks.clear();
     for (const status of this.layout.cell.isNamed ? [] : FAILING) {
-      const alike = this.failing.filter((member) => member.status === status);
+      const alike = this.failing.filter((member) => drawnStatus(member) === status);
       if (alike.length <= RINGS_MAX) for (const member of alike) this.#drawRing(member);
     }
     if (this.cursor >= 0) this.#frame(this.cursor, 2, "ink");
@@ -109,13 +109,13 @@ export class MemberMap {
 
   #drawRing(member) {
     const { context } = this.marks;
-    const [x, y] = this.#frame(member.index, 4, member.status);
+    const [x, y] = this.#frame(member.index, 4, drawnStatus(member));
     const text = visible(member.name);
     context.font = `600 12px ${this.marks.font}`;
     context.textBaseline = "middle";
     const width = context.measureText(text).width + 10;
     const left = x + width + 4 > this.root.clientWidth ? x - width - this.layout.cell.width - 12 : x + 4;
-    context.fillStyle = this.marks.color(member.status);
+    context.fillStyle = this.marks.color(drawnStatus(member));
     context.beginPath();
     context.roundRect(left, y - 9, width, 18, 3);
     context.fill();

@@ -28,7 +28,7 @@ export const byName = (a, b) => (keyOf(a) < keyOf(b) ? -1 : +(a.key > b.key));
 // The first 10 bits of the id (lib/api/slices.h).
 const sliceOf = (id) => parseInt(id.slice(0, 3), 16) >> 2;
 
-const RARE = "accuser accuser_name service address4 address6 paths tags_truncated refused_records";
+const RARE = "accuser accuser_name service address4 address6 paths tags_truncated refused_records failed_checks";
 const NOT_IN_ROW = Object.fromEntries(RARE.split(" ").map((field) => [field, null]));
 
 /** Parses a member from its compact row encoding (ports/control/PROTOCOL.md). */
@@ -51,7 +51,7 @@ export class Members {
   byId = new Map();
   sorted = []; // by zone, then name
   zones = []; // {name, members}
-  notAlive = new Set(); // members whose status is not "alive"
+  notAlive = new Set(); // members that are not drawn as "alive"
   changed = new Set(); // members to draw again; the map clears it
   version = 0; // incremented when members are added or removed
   revision = 0; // revision of the last list, or 0 to request a full list
@@ -150,7 +150,7 @@ export class Members {
     const known = this.byId.get(member.id);
     if (known?.zone === member.zone) return this.#update(known, { ...NOT_IN_ROW, ...member });
     this.notAlive.delete(known);
-    if (member.status !== "alive") this.notAlive.add(member);
+    if (drawnStatus(member) !== "alive") this.notAlive.add(member);
     this.byId.set(member.id, member);
     this.#isSettled = false;
   }
@@ -168,7 +168,7 @@ export class Members {
   #update(member, fields) {
     const before = drawnStatus(member);
     Object.assign(member, fields);
-    if (member.status === "alive") this.notAlive.delete(member);
+    if (drawnStatus(member) === "alive") this.notAlive.delete(member);
     else this.notAlive.add(member);
     if (drawnStatus(member) !== before) this.changed.add(member);
   }
