@@ -15,6 +15,15 @@ void sl_restart_grace_update(struct sl_engine *e, uint32_t slot, uint64_t word)
         sl_timer_set(&e->timers, &e->up.grace_timer, e->now_ns + TICK_NS);
 }
 
+void sl_restart_grace_cover_join(struct sl_engine *e)
+{
+    for (uint32_t slot = 0; slot < sl_view_get_store(e->view)->used_slots; slot++) {
+        const uint64_t word = sl_view_slot_word(e->view, slot);
+        if (slot != e->self_slot && sl_word_is_live(word))
+            sl_restart_grace_update(e, slot, sl_restart_word(word));
+    }
+}
+
 void sl_restart_grace_handle_timer(struct sl_engine *e)
 {
     const uint32_t used_slots = sl_view_get_store(e->view)->used_slots;

@@ -30,6 +30,12 @@ static inline bool sl_restart_grace_is_active(const struct sl_engine *e, uint32_
  */
 void sl_restart_grace_update(struct sl_engine *e, uint32_t slot, uint64_t word);
 
+/*
+ * Start a grace period for every other member that is up. Members can reach a starting node before
+ * it has resolved its seeds, and the join that follows must not take them down.
+ */
+void sl_restart_grace_cover_join(struct sl_engine *e);
+
 void sl_restart_grace_handle_timer(struct sl_engine *e);
 
 __END_DECLS

@@ -9,6 +9,7 @@
 
 #include "lib/base/plane_table.h"
 #include "lib/gossip/log/catchup.h"
+#include "lib/gossip/member/restart_grace.h"
 #include "lib/gossip/node/core.h"
 #include "lib/gossip/sync/sync_state.h"
 #include "lib/starling/owner.h"
@@ -332,6 +333,8 @@ static void reset_backoff(struct sl_engine *e)
 
 void sl_join_restart(struct sl_engine *e)
 {
+    if (e->phase == SL_PHASE_STANDALONE)
+        sl_restart_grace_cover_join(e);
     if (e->phase != SL_PHASE_JOINING)
         e->sync->join.started_ns = e->now_ns;
     e->sync->join.swept_ns = UINT64_MAX;

@@ -39,6 +39,30 @@ TEST(MemberUp, MemberWithoutCommonAddressFamilyIsDown)
     EXPECT_TRUE(sl_engine_member_is_up(node.engine, node.id_of("n1"))) << "itself";
 }
 
+TEST(MemberUp, LateStartOfJoinTakesMemberDownOnlyIfJoinStalls)
+{
+    for (bool stalls : {false, true}) {
+        Cluster cluster;
+        sl_config config;
+        cluster.configure = [&](sl_config &used) { config = used; };
+        cluster.start(1, {});
+        // Replace n1 with a node that is still resolving its seeds.
+        cluster.nodes[1] =
+            std::make_unique<ClusterNode>(cluster, 1, config, 1, cluster.wall_s, nullptr);
+        ClusterNode &node = cluster.node(1);
+        node.step(nullptr);
+        cluster.start(2, {1});
+        const auto is_up = [&] { return sl_engine_member_is_up(node.engine, node.id_of("n2")); };
+        ASSERT_TRUE(cluster.run_until(is_up, 10 * kS));
+        cluster.run(10 * kS);
+        if (stalls)
+            cluster.kill(2);
+        ASSERT_EQ(0, sl_engine_join(node.engine, cluster.now(), &config.v4, 1));
+        node.step(nullptr);
+        EXPECT_EQ(cluster.run_until([&] { return !is_up(); }, SL_RESTART_GRACE_NS + kS), stalls);
+    }
+}
+
 void announce(Cluster &cluster, int number, sl_service service, uint64_t for_ns)
 {
     const sl_service_command command = {for_ns, (uint32_t)service, 0};
