@@ -75,6 +75,8 @@ struct sl_daemon_module {
     bool (*load)(struct sl_reload *reload);
     /* Called in the loader once every module has accepted reload->fresh. */
     void (*commit)(const struct sl_reload *reload);
+    /* Called before anything in reload->fresh, such as a new tag, takes effect. */
+    void (*begin_reload)(const struct sl_reload *reload);
     /* Apply reload->fresh, then call sl_reload_continue() exactly once, possibly asynchronously. */
     void (*reload)(struct sl_reload *reload);
 

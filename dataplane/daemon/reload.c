@@ -265,6 +265,8 @@ void sl_reload_apply(struct sl_reload *reload)
     reload->result = (struct sl_node_reloaded){.applied = ""};
     reload->next_module = 0;
     list_restart_options(reload, reload->result.waiting);
+    SL_MODULES_WITH (sl_daemon_modules, begin_reload, m)
+        m->begin_reload(reload);
     apply_certificate(reload);
 }
 

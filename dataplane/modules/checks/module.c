@@ -23,11 +23,16 @@
 #define ALARM_NS              (4 * SL_SECOND_NS)
 /* Maximum number of failed-check alarms, which leaves space in the alarm table for other kinds. */
 #define ALARMS_MAX            8
+/* Time for the removal of a tag to reach all members. */
+#define TAG_REMOVAL_NS        (2 * SL_SECOND_NS)
 
 static struct sl_child runner;
 static struct sl_source source = {.fd = -1, .events = POLLIN};
 static struct sl_check_report report;
+/* Checks of the tags that a reload has added. They count as failed until the runner decides. */
+static struct sl_check_report unproven;
 static struct sl_check_results announced;
+static uint64_t hold_until_ns; /* when the failures of removed checks end, or 0 if there are none */
 static uint32_t missed_heartbeats;
 static bool was_reloaded; /* the checks are no longer those of the startup */
 static struct sl_source *subscriber;
@@ -122,6 +127,43 @@ static void add_failed_check(struct sl_check_results *results, const struct sl_c
         strcat(strcat(names, names[0] != '\0' ? "," : ""), c->name);
 }
 
+static bool is_decided(uint64_t fingerprint)
+{
+    for (const struct sl_check_status *c = report.checks; c < report.checks + report.count; c++) {
+        if (c->fingerprint == fingerprint)
+            return c->has_result || !c->is_passing;
+    }
+    return false;
+}
+
+static bool checks_tag(const struct sl_check_report *list, uint32_t tag_id)
+{
+    for (int i = 0; i < list->count; i++) {
+        if (sl_failed_tag_id(list->checks[i].tag) == tag_id)
+            return true;
+    }
+    return false;
+}
+
+/*
+ * A tag is usually removed along with its check, but the two changes travel separately. If the
+ * failure ended first, members would send traffic to the failed service.
+ */
+static void hold_failures_of_removed_checks(struct sl_failed_tags *failed)
+{
+    const uint64_t now_ns = sl_loop_now_ns();
+    const uint64_t until_ns = hold_until_ns != 0 ? hold_until_ns : now_ns + TAG_REMOVAL_NS;
+    hold_until_ns = 0;
+    for (uint32_t i = 0; now_ns < until_ns && i < announced.failed_tags.count; i++) {
+        const uint32_t id = announced.failed_tags.ids[i];
+        const bool is_checked = checks_tag(&report, id) || checks_tag(&unproven, id);
+        if (!is_checked && failed->count < SL_FAILED_TAGS_MAX) {
+            failed->ids[failed->count++] = id;
+            hold_until_ns = until_ns;
+        }
+    }
+}
+
 static int announce_failed_checks(const struct sl_daemon *d)
 {
     struct sl_check_results results = {.failed_names = ""};
@@ -129,6 +171,13 @@ static int announce_failed_checks(const struct sl_daemon *d)
         if (!c->is_passing && !c->is_vip_only)
             add_failed_check(&results, c);
     }
+    for (int i = 0; i < unproven.count;) {
+        if (is_decided(unproven.checks[i].fingerprint))
+            unproven.checks[i] = unproven.checks[--unproven.count];
+        else
+            add_failed_check(&results, &unproven.checks[i++]);
+    }
+    hold_failures_of_removed_checks(&results.failed_tags);
     if (memcmp(&results, &announced, sizeof(results)) == 0)
         return 0;
     const struct sl_command command = {
@@ -173,7 +222,7 @@ static void poll_runner(struct sl_source *s, short ready)
     else if (s->fd >= 0 && ++missed_heartbeats >= MISSED_HEARTBEATS_MAX)
         fail_all_checks("the check runner is not responding");
     /* If the command ring is full, the next run retries. */
-    const bool is_idle = announce_failed_checks(d) == 0 && report.count == 0;
+    const bool is_idle = announce_failed_checks(d) == 0 && report.count == 0 && hold_until_ns == 0;
     s->due_ns = is_idle ? UINT64_MAX : sl_loop_now_ns() + SL_CHECK_HEARTBEAT_MS * 1000000ull;
     update_alarms(&d->reporter.alarms);
     update_stats(&d->context.stats);
@@ -276,6 +325,47 @@ static void send_checks_to_runner(const struct sl_reload *reload)
         _exit(1); /* the broker starts the loader again */
 }
 
+/* Return the line "KEY=VALUE" of a tag, with the lines that follow it, or "" if there is none. */
+static const char *find_tag(const char *lines, const char *key)
+{
+    const size_t bytes = strlen(key);
+    while (*lines != '\0' && (strncmp(lines, key, bytes) != 0 || lines[bytes] != '=')) {
+        lines = strchrnul(lines, '\n');
+        lines += *lines != '\0';
+    }
+    return lines;
+}
+
+static bool is_tag_new(const struct sl_reload *reload, const char *key)
+{
+    const char *old = find_tag(reload->options->tags, key);
+    const char *fresh = find_tag(reload->fresh->tags, key);
+    const size_t bytes = strcspn(fresh, "\n");
+    return bytes != strcspn(old, "\n") || memcmp(old, fresh, bytes) != 0;
+}
+
+/*
+ * The runner's grace period keeps a service in rotation, but must not put one there. So announce a
+ * new tag as failed before the tag itself is published.
+ */
+static void withhold_new_tags(const struct sl_reload *reload)
+{
+    const struct sl_check_options *fresh = &reload->fresh->checks;
+    struct sl_failed_tags withheld = {.count = 0};
+    if (!can_apply_checks(reload))
+        return;
+    while (unproven.count > 0)
+        sl_failed_tags_add(&withheld, unproven.checks[--unproven.count].tag);
+    for (const struct sl_check_config *c = fresh->all; c < fresh->all + fresh->count; c++) {
+        if (c->tag[0] == '\0')
+            continue;
+        if (is_tag_new(reload, c->tag) || sl_failed_tags_contain(&withheld, c->tag))
+            unproven.checks[unproven.count++] = sl_check_initial_status(c);
+    }
+    hold_until_ns = 0; /* this reload may remove more checks, so restart the wait */
+    (void)announce_failed_checks(source.context);
+}
+
 static void reload_checks(struct sl_reload *reload)
 {
     struct sl_check_options *checks = &reload->options->checks;
@@ -305,5 +395,6 @@ const struct sl_daemon_module sl_checks_daemon_module = {
     .describe = add_node_info,
     .load = load_checks,
     .commit = send_checks_to_runner,
+    .begin_reload = withhold_new_tags,
     .reload = reload_checks,
 };

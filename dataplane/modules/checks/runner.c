@@ -240,11 +240,20 @@ static bool is_unchanged(const struct check *c, const struct sl_check_options *o
     return i >= 0 && memcmp(&c->config, &options->all[i], sizeof(c->config)) == 0;
 }
 
+static bool has_same_target(const struct sl_check_config *a, const struct sl_check_config *b)
+{
+    return strcmp(a->pid_file, b->pid_file) == 0 && strcmp(a->tcp, b->tcp) == 0 &&
+           strcmp(a->http, b->http) == 0 && strcmp(a->command, b->command) == 0;
+}
+
 /* Return true if `next` may be the new version of `old`, which a reload changes or removes. */
 static bool may_replace(const struct sl_check_config *next, const struct sl_check_config *old,
                         const struct sl_check_options *options)
 {
-    return sl_check_find(options, old->name) < 0 || strcmp(old->name, next->name) == 0;
+    if (sl_check_find(options, old->name) >= 0)
+        return strcmp(old->name, next->name) == 0;
+    /* The check of a tag says nothing about the node's other services. */
+    return old->tag[0] == '\0' || strcmp(old->tag, next->tag) == 0 || has_same_target(old, next);
 }
 
 /*

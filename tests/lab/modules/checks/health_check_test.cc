@@ -476,6 +476,7 @@ TEST_F(HealthChecks, FailedTagCheckAffectsOnlyListsOfThatTag)
     std::ofstream(file) << service.pid();
     start("[node]\ntags = web=80,cache=1\n[check redis]\ntag = cache\npid_file = " + file);
     ASSERT_TRUE(cluster[0]->await_output({"members", "--up", "--tag=cache"}, "n2"));
+    ASSERT_TRUE(await("n2 has joined", [&] { return node().phase() == "member"; }));
     const auto changes = [&] { return cluster[0]->run_cli({"events", "--up-set"})->out(); };
     const std::string before = changes();
     service.signal(SIGKILL);
@@ -490,6 +491,44 @@ TEST_F(HealthChecks, FailedTagCheckAffectsOnlyListsOfThatTag)
     }
     EXPECT_TRUE(await("hooks are told", [&] { return changes() != before; }));
     EXPECT_FALSE(cluster[0]->reported("down", "n2"));
+}
+
+TEST_F(HealthChecks, TagAddedByReloadWaitsForItsCheck)
+{
+    const std::string hung = "timeout = 1h\ncommand = sleep 600\n";
+    const std::string both = "[node]\ntags = web=80,cache=1\n[check a]\ntag = web\n" + hung;
+    const auto list = [&](const char *tag) {
+        return node().run_cli({"members", "--up", "--names", "--tag", tag})->out();
+    };
+    start("[node]\ntags = web=80\n");
+    ASSERT_TRUE(await("n2 serves web", [&] { return list("web") == "n2\n"; }));
+    for (const std::string name : {"b", "renamed"}) {
+        reload(both + "[check " + name + "]\ntag = cache\n" + hung);
+        EXPECT_EQ(list("cache"), "") << name;
+        EXPECT_EQ(list("web"), "n2\n") << name;
+    }
+    reload(both + marker_check() + "tag = cache\n");
+    EXPECT_TRUE(cluster[0]->await_output({"members", "--up", "--tag=cache"}, "n2"));
+}
+
+TEST_F(HealthChecks, RemovingFailedTagCheckDoesNotInterruptOtherServices)
+{
+    start("[node]\ntags = cache=1\n[check b]\ntag = cache\ncommand = false\n" + marker_check());
+    ASSERT_TRUE(becomes("alive"));
+    reload("[check marker]\ntimeout = 1h\ncommand = sleep 600\n");
+    ASSERT_TRUE(node().await_output({"health"}, "pending"));
+    EXPECT_TRUE(has_metric("failing\": 0\\b"));
+}
+
+TEST_F(HealthChecks, FailureOfRemovedCheckLastsUntilTagRemovalCanSpread)
+{
+    const std::string tags = "[node]\ntags = cache=1\n";
+    start(tags + "[check b]\ntag = cache\ncommand = false\n");
+    ASSERT_TRUE(becomes("alive"));
+    const auto began = std::chrono::steady_clock::now();
+    reload(tags);
+    EXPECT_TRUE(cluster[0]->await_output({"members", "--up", "--tag=cache"}, "n2"));
+    EXPECT_GE(std::chrono::steady_clock::now() - began, std::chrono::seconds(2));
 }
 
 TEST_F(HealthChecks, OnlyPlannedRestartKeepsResultOfUnchangedCheck)
