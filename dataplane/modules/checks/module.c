@@ -217,9 +217,10 @@ static void update_stats(struct sl_daemon_stats *stats)
 static void poll_runner(struct sl_source *s, short ready)
 {
     struct sl_daemon *d = s->context;
+    const bool is_first_poll = s->due_ns == 0; /* no heartbeat was due yet */
     if (ready != 0)
         receive_report(ready);
-    else if (s->fd >= 0 && ++missed_heartbeats >= MISSED_HEARTBEATS_MAX)
+    else if (s->fd >= 0 && !is_first_poll && ++missed_heartbeats >= MISSED_HEARTBEATS_MAX)
         fail_all_checks("the check runner is not responding");
     /* If the command ring is full, the next run retries. */
     const bool is_idle = announce_failed_checks(d) == 0 && report.count == 0 && hold_until_ns == 0;
