@@ -70,7 +70,7 @@ uint64_t sl_node_member_id(const struct sl_node *node, const char *name);
  * A member is up if it is alive or only suspected, is reachable from this node, is not revoked,
  * draining, in maintenance, or failing a health check, and its configured tags have arrived. A
  * member that is excluded for an expired certificate, or reports that probes do not reach it, is
- * not up. While this node is joining, no other member is up, because it does not yet know which
+ * not up. While this node is joining, no other member comes up, because it does not yet know which
  * ones are draining. Pools and `starling members --up` use the same rule.
  *
  * On a node embedded in a DPDK application, the ID of a BFD peer that is up also yields true.

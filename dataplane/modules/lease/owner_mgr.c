@@ -93,6 +93,8 @@ static bool is_vip_proc_down(const struct sl_owner_mgr *mgr)
 static bool is_vip_port_down(const struct sl_owner_mgr *mgr, uint32_t group)
 {
     const struct sl_options_group *g = &mgr->options->groups[group];
+    if (mgr->runtime == NULL) /* the ports are not open yet */
+        return false;
     if (!sl_options_has_plane_b(mgr->options) || !sl_group_has_address(g) ||
         sl_group_is_fenced(g) || !sl_vip_proc_is_candidate(mgr->options, group))
         return false;
