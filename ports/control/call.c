@@ -21,6 +21,12 @@
 #define OK_LINE               "{\"ok\": true}\n"
 #define IDLE_BUFFER_BYTES_MAX 65536u /* larger output buffers are freed once they drain */
 
+/*
+ * Interval between writes to a full socket whose reader paces the senders of messages. POLLOUT would
+ * show its progress too late: only once three quarters of the buffer are free.
+ */
+#define PACED_RETRY_NS (SL_SECOND_NS / 4)
+
 #define DECLARE(name) extern const struct sl_request sl_##name##_requests[];
 #define TABLE(name)   sl_##name##_requests,
 SL_PORT_MODULES(DECLARE)
@@ -475,6 +481,20 @@ static enum step process_session(struct sl_control_session *session)
     return error == 0 ? step : error == -EAGAIN ? STEP_WRITE : STEP_CLOSE;
 }
 
+static uint64_t next_run_ns(const struct sl_control_session *session, enum step step)
+{
+    const struct sl_call *call = session->call;
+    if (step == STEP_AGAIN)
+        return 0;
+    if (call == NULL)
+        return session->deadline_ns;
+    if (step == STEP_WAIT && call->retry_ns != 0)
+        return call->retry_ns;
+    if (step == STEP_WRITE && call->paces_messages)
+        return sl_loop_now_ns() + PACED_RETRY_NS;
+    return session->deadline_ns;
+}
+
 bool sl_control_session_serve(struct sl_control_session *session, short ready, uint32_t unread_ms)
 {
     const enum step step = process_session(session);
@@ -489,9 +509,7 @@ bool sl_control_session_serve(struct sl_control_session *session, short ready, u
         session->deadline_ns = UINT64_MAX;
     else if (session->deadline_ns == UINT64_MAX)
         session->deadline_ns = sl_loop_now_ns() + unread_ms * 1000000ull;
-    session->source.due_ns = step == STEP_AGAIN ? 0 : session->deadline_ns;
-    if (step == STEP_WAIT && session->call != NULL && session->call->retry_ns != 0)
-        session->source.due_ns = session->call->retry_ns;
+    session->source.due_ns = next_run_ns(session, step);
     session->source.events = step == STEP_READ ? POLLIN : step == STEP_WRITE ? POLLOUT : 0;
     session->source.run_on_wakeup = session->call != NULL;
     return true;

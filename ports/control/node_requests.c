@@ -520,9 +520,15 @@ static int handle_keyring(struct sl_call *call)
 #define LOOKAHEAD_ENTRIES 4096
 
 /*
+ * Events per write to a subscriber that paces the senders. The kernel frees socket space only in
+ * whole writes, so a slow reader of large ones would appear to have stopped.
+ */
+#define PACED_ITEMS 8
+
+/*
  * For a lagging subscriber, skip the unicast messages that are queued ahead of a cluster event, so
  * that they do not delay it. The event cannot be sent first, because clients resume by sequence
- * number.
+ * number. A subscriber that paces the senders is exempt, because they rely on it to get them all.
  */
 static void skip_message_backlog(struct sl_call *call)
 {
@@ -581,9 +587,10 @@ static int handle_events(struct sl_call *call)
         call->cursor.sequence = (uint64_t)after;
         call->after = newest > (uint64_t)after ? newest : (uint64_t)after;
     }
-    if (follows && call->is_lagging)
+    if (follows && call->is_lagging && !call->paces_messages)
         skip_message_backlog(call);
-    for (int i = 0; i < SL_CALL_ITEMS; i++) {
+    const int max_items = call->paces_messages ? PACED_ITEMS : SL_CALL_ITEMS;
+    for (int i = 0; i < max_items; i++) {
         struct sl_feed_event event = {0};
         const int found = call->node->event(call->node->context, &call->cursor, &event);
         if (call->paces_messages)

@@ -352,6 +352,48 @@ TEST_F(Control, MessageBacklogIsSkippedToDeliverMembershipEventToSlowClient)
     EXPECT_EQ(fake_.unread, kMessages - delivered);
 }
 
+// A subscriber that paces the senders, and whose socket is full of messages.
+class PacedSubscriber : public Control
+{
+  protected:
+    void SetUp() override
+    {
+        Control::SetUp();
+        const_cast<sl_node_access *>(fake_.node())->report_progress = [](void *, const void *,
+                                                                         uint64_t) { reports_++; };
+        fake_.event_capacity = kMessages + 1;
+        fd_ = connect_client();
+        send_request(fd_, "events", FOLLOW);
+        for (unsigned i = 0; i < kMessages; i++)
+            fake_.add_event(SL_EVENT_MESSAGE, "sender");
+        for (unsigned i = 0; i < kMessages; i++)
+            run(0);
+    }
+
+    static constexpr unsigned kMessages = 4000; // several socket buffers
+    static inline unsigned reports_;
+    int fd_;
+};
+
+TEST_F(PacedSubscriber, LosesNoMessageToMembershipEvent)
+{
+    fake_.add_event(SL_EVENT_MEMBER_DEAD, "other");
+    unsigned count = 0;
+    while (read_reply(fd_).text("type") == "message")
+        count++;
+    EXPECT_EQ(count, kMessages);
+}
+
+TEST_F(PacedSubscriber, ShowsProgressAfterReadingFewMessages)
+{
+    const unsigned before = reports_;
+    for (int i = 0; i < 16; i++)
+        read_reply(fd_);
+    for (int timers = 0; timers < 4 && reports_ == before; timers++)
+        run(-1);
+    EXPECT_GT(reports_, before);
+}
+
 TEST_F(Control, GapBeforeSubscriptionIsNotCountedAsUnread)
 {
     fake_.skip_event();
