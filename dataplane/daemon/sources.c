@@ -130,7 +130,7 @@ static void poll_address_locks(struct sl_daemon *d)
 
 static int start_key_file_watch(struct sl_daemon *d)
 {
-    return sl_key_mgr_start_watching(&d->keys);
+    return sl_key_mgr_start_watching(&d->keys, &d->loop.wake);
 }
 
 static void stop_key_file_watch(struct sl_daemon *d)
@@ -188,7 +188,12 @@ static void poll_monitor(struct sl_daemon *d)
 
 static void notify_service_manager(struct sl_daemon *d)
 {
+    const uint64_t keepalive_due_ns = d->service.keepalive_due_ns;
     sl_service_report_poll(&d->service, sl_loop_now_ns());
+    /* An idle worker could sleep until the next keepalive, and would then appear to have stalled.
+     */
+    if (d->service.keepalive_due_ns != keepalive_due_ns)
+        sl_wake_signal(&d->runtime.bell.wake);
 }
 
 static int open_joiner(struct sl_daemon *d)
@@ -265,11 +270,11 @@ static size_t source_count;
 
 /*
  * After QUIET_AFTER_NS without a wakeup from the engine, stretch short task periods to
- * QUIET_TICK_NS. This applies only if the worker can block and the systemd watchdog interval allows
- * it.
+ * QUIET_TICK_NS until the next one. This applies only if the worker can block and the systemd
+ * watchdog interval allows it.
  */
 #define QUIET_AFTER_NS (2 * SL_SECOND_NS)
-#define QUIET_TICK_NS  (SL_KEY_FILE_POLL_MS * 1000000ull)
+#define QUIET_TICK_NS  SL_SECOND_NS
 
 static bool is_main_loop_idle(const struct sl_daemon *d, uint64_t now_ns)
 {
@@ -284,7 +289,10 @@ static void run_task(struct sl_source *source, short ready)
     struct sl_daemon *d = source->context;
     uint64_t now_ns = sl_loop_now_ns(), every_ns = task->every_ms * 1000000ull;
     (void)ready;
-    if (every_ns != 0 && every_ns < QUIET_TICK_NS && is_main_loop_idle(d, now_ns))
+    const bool is_stretched =
+        every_ns != 0 && every_ns < QUIET_TICK_NS && is_main_loop_idle(d, now_ns);
+    source->run_on_wakeup = task->run_on_wake || is_stretched;
+    if (is_stretched)
         every_ns = QUIET_TICK_NS;
     if (every_ns != 0) /* align the timers, so that one wakeup serves several tasks */
         source->due_ns = now_ns + every_ns - (now_ns - d->context.started_ns) % every_ns;

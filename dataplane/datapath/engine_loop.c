@@ -237,6 +237,11 @@ uint64_t sl_engine_loop_deadline(const struct sl_engine_loop *loop)
 {
     if (loop->step.more)
         return loop->host->now_ns;
-    uint64_t bfd_ns = loop->bfd != NULL ? sl_bfd_speaker_deadline(loop->bfd) : UINT64_MAX;
-    return RTE_MIN(bfd_ns, RTE_MIN(loop->step.next_deadline_ns, loop->neighbor_due_ns));
+    uint64_t deadline_ns = RTE_MIN(loop->step.next_deadline_ns, loop->neighbor_due_ns);
+    if (loop->bfd != NULL)
+        deadline_ns = RTE_MIN(deadline_ns, sl_bfd_speaker_deadline(loop->bfd));
+    /* Isolation checks have no timers of their own. */
+    if (sl_engine_all_peers_silent(loop->engine))
+        deadline_ns = RTE_MIN(deadline_ns, loop->host->now_ns + loop->watch.every_ns / 2);
+    return deadline_ns;
 }

@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "dataplane/datapath/packet_pool.h"
+
 #define INPUT_CACHE 32
 
 static struct rte_ring *create_elem_ring(const char *prefix, const char *suffix, unsigned bytes,
@@ -30,12 +32,14 @@ static struct rte_mempool *create_input_pool(const struct sl_handoff_config *con
 {
     char name[RTE_MEMPOOL_NAMESIZE];
     snprintf(name, sizeof(name), "%s-inputs", config->name);
+    /* Per-lcore caches take over 1 MB, and gain little for the few inputs of a lone worker. */
+    const unsigned cache = config->ordinary_inputs > 2 * SL_BURST ? INPUT_CACHE : 0;
     /* Each per-lcore mempool cache can hold up to 1.5 times its nominal size. */
     unsigned count = config->urgent_inputs + config->ordinary_inputs + config->unchecked_inputs +
-                     (config->workers + 1) * (INPUT_CACHE + INPUT_CACHE / 2 + SL_PLANES);
+                     (config->workers + 1) * (cache + cache / 2 + SL_PLANES);
     struct rte_mempool *pool =
-        rte_mempool_create_empty(name, count, (unsigned)sl_input_bytes(config->frame_bytes),
-                                 INPUT_CACHE, 0, SOCKET_ID_ANY, RTE_MEMPOOL_F_NO_IOVA_CONTIG);
+        rte_mempool_create_empty(name, count, (unsigned)sl_input_bytes(config->frame_bytes), cache,
+                                 0, SOCKET_ID_ANY, RTE_MEMPOOL_F_NO_IOVA_CONTIG);
     if (pool == NULL)
         return NULL;
     if (rte_mempool_set_ops_byname(pool, "ring_mt_rts", NULL) != 0 ||

@@ -30,8 +30,9 @@ __BEGIN_DECLS
 
 /*
  * Timeout when every source of work wakes the worker, so that only link monitoring needs polling.
+ * It exceeds the probe interval of `lan`, which then needs no additional wakeups.
  */
-#define SL_IDLE_WAIT_LONG_NS 50000000
+#define SL_IDLE_WAIT_LONG_NS 250000000
 
 /* An eventfd with which the control thread wakes a worker that is blocked waiting for packets. */
 struct sl_idle_wakeup {

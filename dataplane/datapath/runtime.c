@@ -414,6 +414,9 @@ static void init_worker(struct sl_runtime *r, unsigned index, const struct sl_ru
     init_worker_queues(r, index);
 }
 
+/* Link checks that are due less often than this can wait for the next probe to wake the worker. */
+#define FREQUENT_LINK_CHECK_NS (SL_SECOND_NS / 20)
+
 /*
  * Worker 0 must keep polling if work can arrive without a wakeup (from other workers, the checker,
  * BFD, leases, or a second link), or if the profile needs frequent link checks.
@@ -427,7 +430,7 @@ static int init_engine_wakeup(struct sl_runtime *r, const struct sl_runtime_conf
     const int rc = sl_idle_wakeup_open(&r->bell);
     r->bell.must_poll = c->workers > 1 || needs_signature_checker(c->config) || c->bfd != NULL ||
                         c->config->ownership != NULL || c->second.net != NULL ||
-                        r->loop.watch.every_ns < SL_IDLE_WAIT_LONG_NS;
+                        r->loop.watch.every_ns < FREQUENT_LINK_CHECK_NS;
     return rc;
 }
 

@@ -199,11 +199,14 @@ static int poll_key_file(void *context)
     struct sl_key_mgr *mgr = context;
     const int rc =
         sl_key_file_watcher_poll(&mgr->file, sl_loop_now_ns(), &mgr->store->file_ring, mgr->errbuf);
+    if (rc == -EINPROGRESS)
+        sl_wake_signal(mgr->on_change);
     return rc != 0 ? rc : check_cipher_suites(mgr, &mgr->store->file_ring, mgr->errbuf);
 }
 
-int sl_key_mgr_start_watching(struct sl_key_mgr *mgr)
+int sl_key_mgr_start_watching(struct sl_key_mgr *mgr, struct sl_wake *on_change)
 {
+    mgr->on_change = on_change;
     mgr->disk = (struct sl_disk_thread){.job = poll_key_file, .context = mgr};
     return sl_disk_thread_open(&mgr->disk);
 }

@@ -24,6 +24,7 @@ struct sl_key_mgr {
     bool is_advertised;         /* the current fingerprints have been submitted to the engine */
     struct sl_key_store *store; /* NULL without encryption */
     struct sl_disk_thread disk; /* reads the key file and reports errors in `errbuf` */
+    struct sl_wake *on_change;  /* keeps the control loop polling quickly while the file changes */
     char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     bool is_read_overdue; /* the disk thread's read of the key file is overdue */
 };
@@ -57,7 +58,7 @@ struct sl_key_stats sl_key_mgr_stats(const struct sl_key_mgr *mgr);
  * Start the mgr->disk thread, which the caller must close. Return 0, or log the error and return
  * -errno.
  */
-int sl_key_mgr_start_watching(struct sl_key_mgr *mgr);
+int sl_key_mgr_start_watching(struct sl_key_mgr *mgr, struct sl_wake *on_change);
 
 /*
  * Activate the keys from the last read, wipe the old ones, and start the next read. An invalid file

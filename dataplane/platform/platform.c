@@ -144,8 +144,12 @@ static bool is_single_udp_worker(const struct sl_platform *platform)
  * packets waiting for the engine or neighbor resolution. Kernel sockets have their own buffers and
  * need fewer.
  */
-static unsigned packets_per_queue(const struct sl_options *o)
+static unsigned packets_per_queue(const struct sl_platform *platform)
 {
+    const struct sl_options *o = platform->options;
+    /* This pool has no cache, and its packets never wait for another thread. */
+    if (is_single_udp_worker(platform))
+        return 255;
     if (!sl_port_spec_is_generic(&o->port))
         return o->port.kind == SL_PORT_UDP ? 1023 : 4095;
     /* Some drivers round a ring up to a power of two. */
@@ -163,7 +167,7 @@ static int platform_check_memory(struct sl_platform *platforms, uint32_t count)
     const struct sl_options *o = platforms->options;
     unsigned packets = 0, buffer_bytes = 0;
     for (const struct sl_platform *platform = platforms; platform < platforms + count; platform++) {
-        packets += platform->workers * packets_per_queue(platform->options);
+        packets += platform->workers * packets_per_queue(platform);
         buffer_bytes = RTE_MAX(buffer_bytes, sl_port_spec_mbuf_data_size(&platform->options->port));
     }
     platforms->needed_mb =
@@ -238,7 +242,7 @@ static int create_numa_pool(struct sl_platform *platform, const struct sl_option
     for (unsigned i = platform->workers; i-- > worker;)
         sharing += sockets[i] == sockets[worker];
     snprintf(name, sizeof(name), "packets%u", o->plane * SL_WORKERS_MAX + worker);
-    const unsigned packets = sharing * packets_per_queue(o),
+    const unsigned packets = sharing * packets_per_queue(platform),
                    buffer_bytes = sl_port_spec_mbuf_data_size(&o->port);
     struct rte_mempool *pool =
         is_single_udp_worker(platform)

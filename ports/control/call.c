@@ -22,8 +22,8 @@
 #define IDLE_BUFFER_BYTES_MAX 65536u /* larger output buffers are freed once they drain */
 
 /*
- * Interval between writes to a full socket whose reader paces the senders of messages. POLLOUT would
- * show its progress too late: only once three quarters of the buffer are free.
+ * Interval between writes to a full socket whose reader paces the senders of messages. POLLOUT
+ * would show its progress too late: only once three quarters of the buffer are free.
  */
 #define PACED_RETRY_NS (SL_SECOND_NS / 4)
 

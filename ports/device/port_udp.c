@@ -83,15 +83,12 @@ int sl_port_udp_create(struct sl_port *port, const struct sl_port_config *config
  * Free packets that the TX callback has already sent through a socket. net_ring loops their mbufs
  * back to the RX side.
  */
-static void free_sent_mbufs(struct rte_ring *ring, struct rte_mbuf **first, uint16_t count)
+static void free_sent_mbufs(struct rte_ring *ring)
 {
-    struct rte_mbuf *more[SL_UDP_BURST];
-    unsigned left;
-    rte_pktmbuf_free_bulk(first, count);
-    do {
-        unsigned dequeued = rte_ring_dequeue_burst(ring, (void **)more, SL_UDP_BURST, &left);
-        rte_pktmbuf_free_bulk(more, dequeued);
-    } while (left > 0);
+    struct rte_mbuf *sent[SL_UDP_BURST];
+    unsigned count;
+    while ((count = rte_ring_dequeue_burst(ring, (void **)sent, SL_UDP_BURST, NULL)) > 0)
+        rte_pktmbuf_free_bulk(sent, count);
 }
 
 static uint16_t rx_callback(uint16_t ethdev_id, uint16_t queue, struct rte_mbuf *packets[],
@@ -99,8 +96,10 @@ static uint16_t rx_callback(uint16_t ethdev_id, uint16_t queue, struct rte_mbuf 
 {
     const struct sl_port *port = context;
     (void)ethdev_id;
-    if (count > 0)
-        free_sent_mbufs(port->ring[queue], packets, count);
+    if (count > 0) {
+        rte_pktmbuf_free_bulk(packets, count);
+        free_sent_mbufs(port->ring[queue]);
+    }
     count = sl_udp_socket_receive(port->udp[queue], packets, max_count);
     for (uint16_t i = 0; queue == 0 && i < port->ecmp_count && count < max_count; i++)
         count = (uint16_t)(count + sl_udp_socket_receive(port->udp_ecmp[i], packets + count,
@@ -131,6 +130,7 @@ static uint16_t tx_callback(uint16_t ethdev_id, uint16_t queue, struct rte_mbuf 
 {
     const struct sl_port *port = context;
     (void)ethdev_id;
+    free_sent_mbufs(port->ring[queue]); /* or many bursts between two polls would empty the pool */
     if (queue == 0 && port->ecmp_count > 0)
         return send_by_source_port(port, packets, count);
     return sl_udp_socket_send(port->udp[queue], packets, count);
