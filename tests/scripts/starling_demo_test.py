@@ -19,7 +19,7 @@ EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "scripts/dist/starlingd.
 PAGE = EXAMPLE.parents[2] / "docs/quickstart.md"
 POLLED = "--port.device=af_packet:no-such-card --port.address=192.0.2.9/24"
 OWNER = "[node]\nname = a\n[failover]\nvoters = a, b, c\n[vip vip]\ncandidates = a, b\n"
-UID = 61234
+UID = 60000 + os.getpid() % 5000  # a concurrent run must not count this one's files as its leftovers
 AS_USER = {"user": UID, "group": UID, "extra_groups": []} if os.geteuid() == 0 else {}
 
 
