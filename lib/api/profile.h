@@ -22,7 +22,7 @@ void sl_config_scale(struct sl_config *config);
 /* Recompute the other key-value quotas after changing kv_max_keys. A member gets half of each. */
 void sl_config_derive_kv_quotas(struct sl_config *config);
 
-/* Recompute the suspicion and zone timeouts after changing max_pause_ns or dissemination_ns. */
+/* Recompute the timeouts that depend on max_pause_ns, gossip_interval_ns, or dissemination_ns. */
 void sl_config_derive(struct sl_config *config);
 
 /* Fills in config->setup. Call it when all other settings are final. */

@@ -7,7 +7,14 @@
  */
 #include <stdint.h>
 
-enum sl_setup_key { SL_SETUP_PROFILE, SL_SETUP_MAX_PAUSE, SL_SETUP_FRAME_BYTES, SL_SETUP_KEYS };
+enum sl_setup_key {
+    SL_SETUP_PROFILE,
+    SL_SETUP_MAX_PAUSE,
+    SL_SETUP_FRAME_BYTES,
+    SL_SETUP_PROBE_INTERVAL,
+    SL_SETUP_GOSSIP_INTERVAL,
+    SL_SETUP_KEYS,
+};
 
 struct sl_setup_info {
     uint8_t version[3];             /* major, minor, patch; all zero if unknown */

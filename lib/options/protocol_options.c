@@ -5,6 +5,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/api/profile.h"
+#include "lib/base/bounds.h"
 #include "lib/base/errorf.h"
 
 #define OPTION(type, name, field, choices, help) \
@@ -55,10 +56,56 @@ static void derive_defaults(struct sl_config *config, enum sl_protocol_option op
     }
 }
 
+/*
+ * The intervals are bounded relative to the time between a probe's PINGs, which reflects the RTT
+ * that the profile allows for. Timeouts that count probe periods or gossip rounds must outlast an
+ * RTT, and work that is done once per period must keep up with the suspicion timeout.
+ */
+#define PROBES_PER_TRY_MAX     2
+#define TRIES_PER_PROBE_MAX    50
+#define ROUNDS_PER_TRY_MAX     5
+/* A leaving node waits one second for its LEFT record to be gossiped, which takes two rounds. */
+#define GOSSIP_INTERVAL_NS_MAX (SL_SECOND_NS / 2)
+/* Bandwidth needed per probe. Two PINGs and two ACKs then use a quarter of the limit. */
+#define LIMIT_BYTES_PER_PROBE  1600
+
+static int check_interval(uint64_t value_ns, uint64_t min_ns, uint64_t max_ns, char *errbuf,
+                          size_t errbuf_size)
+{
+    char min[32], max[32];
+    if (value_ns >= min_ns && value_ns <= max_ns)
+        return 0;
+    sl_bound_format(min, sizeof(min), min_ns, SL_BOUND_TIME);
+    sl_bound_format(max, sizeof(max), max_ns, SL_BOUND_TIME);
+    return sl_errorf(EINVAL, errbuf, errbuf_size, "must be between %s and %s with this profile",
+                     min, max);
+}
+
+static int check_intervals(const struct sl_config *config, uint64_t default_period_ns,
+                           enum sl_protocol_option *failed, char *errbuf, size_t errbuf_size)
+{
+    const uint64_t try_ns = config->probe_try_interval_ns, period_ns = config->probe_period_ns;
+    *failed = SL_PROTOCOL_gossip_interval;
+    if (check_interval(config->gossip_interval_ns, try_ns / ROUNDS_PER_TRY_MAX,
+                       GOSSIP_INTERVAL_NS_MAX, errbuf, errbuf_size) != 0)
+        return -EINVAL;
+    *failed = SL_PROTOCOL_probe_interval;
+    if (check_interval(period_ns, try_ns / PROBES_PER_TRY_MAX, try_ns * TRIES_PER_PROBE_MAX, errbuf,
+                       errbuf_size) != 0)
+        return -EINVAL;
+    const uint32_t needed = (uint32_t)(LIMIT_BYTES_PER_PROBE * SL_SECOND_NS / period_ns);
+    if (period_ns >= default_period_ns || config->bandwidth_limit >= needed)
+        return 0;
+    return sl_errorf(EINVAL, errbuf, errbuf_size,
+                     "needs a bandwidth_limit of at least %u bytes per second; raise either value",
+                     needed);
+}
+
 int sl_protocol_options_apply(struct sl_config *config,
                               const char *const values[SL_PROTOCOL_OPTION_COUNT],
                               enum sl_protocol_option *failed, char *errbuf, size_t errbuf_size)
 {
+    const uint64_t default_period_ns = config->probe_period_ns;
     for (enum sl_protocol_option i = 0; i < SL_PROTOCOL_OPTION_COUNT; i++) {
         void *field = (char *)config + options[i].offset;
         *failed = i;
@@ -67,6 +114,8 @@ int sl_protocol_options_apply(struct sl_config *config,
             return -EINVAL;
         derive_defaults(config, i);
     }
+    if (check_intervals(config, default_period_ns, failed, errbuf, errbuf_size) != 0)
+        return -EINVAL;
     if (config->kv_max_keys != 0 && config->kv_max_member_keys > config->kv_max_keys) {
         *failed = SL_PROTOCOL_kv_max_member_keys;
         return sl_errorf(EINVAL, errbuf, errbuf_size,

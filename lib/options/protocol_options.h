@@ -45,6 +45,12 @@ __BEGIN_DECLS
       "eighth of the store. Use 0 to disable user events on this node.")                           \
     X(NUMBER, max_policy_records, max_policy_records, NULL,                                        \
       "Maximum number of policy records, such as revocations, that this node stores.")             \
+    X(DURATION, probe_interval, probe_period_ns, NULL,                                             \
+      "Interval between this node's routine probes. A longer interval reduces idle traffic, but "  \
+      "delays the first probe of a failed member. Use the same value on all nodes.")               \
+    X(DURATION, gossip_interval, gossip_interval_ns, NULL,                                         \
+      "Interval between gossip rounds while there are updates to send. If it is longer than the "  \
+      "profile's, the suspicion timeout grows too. Use the same value on all nodes.")              \
     X(DURATION, max_pause, max_pause_ns, NULL,                                                     \
       "How long an otherwise healthy member can stop responding without being declared dead.")     \
     X(DURATION, zone_timeout, zone_timeout_ns, NULL,                                               \

@@ -11,6 +11,9 @@ static const struct {
     [SL_SETUP_MAX_PAUSE] = {"protocol.max_pause",
                             "only the shorter of the two pause limits applies"},
     [SL_SETUP_FRAME_BYTES] = {"protocol.max_udp_payload", "large values may not reach all members"},
+    [SL_SETUP_PROBE_INTERVAL] = {"protocol.probe_interval",
+                                 "a new member may report that probes do not reach it"},
+    [SL_SETUP_GOSSIP_INTERVAL] = {"protocol.gossip_interval", "refutations may arrive too late"},
 };
 
 bool sl_setup_watch_compare_member(struct sl_setup_watch *watch, const struct sl_setup_info *own,

@@ -44,6 +44,33 @@ TEST(Settings, ExplicitValuesOverrideDefaultsRegardlessOfOrder)
     EXPECT_EQ(config.left_retention_ns, 7200000000000u);
 }
 
+TEST(Settings, SlowerGossipLengthensTimeoutsButFasterGossipDoesNotShortenThem)
+{
+    for (const auto &[setting, factor] :
+         {std::pair{"gossip_interval=500ms", 5u}, {"gossip_interval=20ms", 1u}}) {
+        Network network;
+        Host a(network, "a", 1);
+        const char *settings[] = {setting, "probe_interval=1s", nullptr};
+        a.options.profile = "lan";
+        a.options.settings = settings;
+        ASSERT_NO_FATAL_FAILURE(a.Start());
+        const sl_config &config = a.node->engine->config;
+        EXPECT_EQ(config.probe_period_ns, 1000 * MS);
+        EXPECT_EQ(config.suspicion_min_ns, config.max_pause_ns + factor * 300 * MS);
+        EXPECT_EQ(config.repair_delay_ns, factor * 1000 * MS);
+    }
+}
+
+TEST(Settings, IntervalsMustSuitProfileAndBandwidthLimit)
+{
+    for (const char *setting :
+         {"probe_interval=0s", "probe_interval=1m", "gossip_interval=1ms", "gossip_interval=1s"})
+        EXPECT_NE(ErrorOf(setting).find("with this profile"), std::string::npos) << setting;
+    EXPECT_EQ(ErrorOf("probe_interval=10ms", "bandwidth_limit=20KB"),
+              "invalid setting probe_interval=10ms: needs a bandwidth_limit of at least 160000 "
+              "bytes per second; raise either value");
+}
+
 TEST(Settings, EveryProtocolOptionIsParsed)
 {
     for (int i = 0; i < SL_PROTOCOL_OPTION_COUNT; i++) {

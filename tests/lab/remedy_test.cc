@@ -225,7 +225,8 @@ TEST_F(Remedy, MatchingOptionsClearConfigMismatch)
     };
     node->start();
     for (const std::string setting :
-         {"cluster.profile=wan", "protocol.max_pause=7s", "protocol.max_udp_payload=900"}) {
+         {"cluster.profile=wan", "protocol.max_pause=7s", "protocol.probe_interval=40ms",
+          "protocol.gossip_interval=20ms", "protocol.max_udp_payload=900"}) {
         const std::string key = setting.substr(0, setting.find('='));
         ASSERT_TRUE(joins());
         restart({node.get()}, {"--" + setting});

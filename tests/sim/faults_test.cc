@@ -167,9 +167,10 @@ TEST(SimFaults, ForgedDeathIsRefutedAndNotCountedAsFalse)
 
 TEST(SimFaults, SettingsCanDifferPerNode)
 {
-    ScenarioRun run("nodes 20\nprofile lan\nstart formed\nrun 20s\nset probe_period 2s for n1-n5\n"
-                    "set max_pause 1s for n6\nset probe_tries 4\n",
-                    1);
+    ScenarioRun run(
+        "nodes 20\nprofile lan\nstart formed\nrun 20s\nset probe_interval 2s for n1-n5\n"
+        "set max_pause 1s for n6\nset probe_tries 4\n",
+        1);
     uint64_t slow = sl_engine_stats(run.world.nodes[4].engine)->probes;
     uint64_t quick = sl_engine_stats(run.world.nodes[9].engine)->probes;
     EXPECT_LT(5 * slow, quick);

@@ -34,7 +34,7 @@ class Scenario : public ::testing::Test
 
 TEST_F(Scenario, ParsesTopologyAndSettings)
 {
-    ASSERT_EQ(parse("zone a 10\nzone b 5 # five\n\nprofile wan\nset probe_period 300ms\n"
+    ASSERT_EQ(parse("zone a 10\nzone b 5 # five\n\nprofile wan\nset probe_interval 300ms\n"
                     "rtt a b 40ms jitter 4ms\nstart formed n1-n12\nseeds n2-n3\nrun 5m\nseed 9\n"),
               0)
         << errbuf;
@@ -256,10 +256,10 @@ TEST_F(Scenario, ErrorsGiveLineTokenAndExpectedInput)
     EXPECT_EQ(parse_error("nodes 3\nprofile moon"),
               "f:2: unknown profile 'moon'; expected 'lan', 'wan', 'fast' or 'metered'");
     EXPECT_EQ(
-        parse_error("nodes 3\nset probe_periot 1s"),
-        "f:2: unknown setting 'probe_periot', expected a key of starlingd's [protocol] or one from "
+        parse_error("nodes 3\nset probe_triez 1s"),
+        "f:2: unknown setting 'probe_triez', expected a key of starlingd's [protocol] or one from "
         "bench/sim/language/settings.c; did you mean "
-        "'probe_period'?");
+        "'probe_tries'?");
     EXPECT_EQ(parse_error("nodes 3\nset probe_tries x"),
               "f:2: invalid value 'x' for probe_tries; expected a non-negative integer");
     EXPECT_EQ(parse_error("nodes 3\nat 5s crash n4"), "f:2: n4 does not exist, expected n1 to n3");

@@ -23,18 +23,28 @@
 
 /* Parameters that starlingd derives from its profile and does not expose. See lib/api/config.h. */
 static const struct sl_option knobs[] = {
-    NUMBER(table_load_percent),   SIZE(member_record_bytes),
-    NUMBER(max_rumors),           NUMBER(max_suspicions),
-    DURATION(probe_period),       NUMBER(probe_tries),
-    DURATION(probe_try_interval), NUMBER(probe_helpers),
-    NUMBER(probe_helper_rounds),  DURATION(probe_helper_wait),
-    DURATION(dissemination),      DURATION(suspicion_min),
-    DURATION(suspicion_max),      NUMBER(suspicion_confirmations),
-    DURATION(gossip_interval),    DURATION(gossip_idle_interval),
-    NUMBER(gossip_near_percent),  NUMBER(transmit_multiplier),
-    SIZE(seed_bandwidth_limit),   DURATION(join_grace),
-    DURATION(join_retry_min),     DURATION(left_retention),
-    DURATION(reconnect_interval), DURATION(repair_delay),
+    NUMBER(table_load_percent),
+    SIZE(member_record_bytes),
+    NUMBER(max_rumors),
+    NUMBER(max_suspicions),
+    NUMBER(probe_tries),
+    DURATION(probe_try_interval),
+    NUMBER(probe_helpers),
+    NUMBER(probe_helper_rounds),
+    DURATION(probe_helper_wait),
+    DURATION(dissemination),
+    DURATION(suspicion_min),
+    DURATION(suspicion_max),
+    NUMBER(suspicion_confirmations),
+    DURATION(gossip_idle_interval),
+    NUMBER(gossip_near_percent),
+    NUMBER(transmit_multiplier),
+    SIZE(seed_bandwidth_limit),
+    DURATION(join_grace),
+    DURATION(join_retry_min),
+    DURATION(left_retention),
+    DURATION(reconnect_interval),
+    DURATION(repair_delay),
 };
 #define KNOB_COUNT SL_COUNT_OF(knobs)
 
@@ -157,7 +167,7 @@ static bool setting_has_key(const struct sim_setting *setting, const char *key)
 static bool is_base_setting(const struct sim_setting *setting)
 {
     return setting_has_key(setting, "max_pause") || setting_has_key(setting, "dissemination") ||
-           setting_has_key(setting, "max_members");
+           setting_has_key(setting, "gossip_interval") || setting_has_key(setting, "max_members");
 }
 
 /*

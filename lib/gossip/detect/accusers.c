@@ -12,6 +12,8 @@
  * this time.
  */
 #define PROBATION_TIMEOUTS 4
+/* The minimum in probe periods, because such a member must be probed before it is accused. */
+#define PROBATION_PERIODS  10
 
 /* Return how many distinct accusers fully confirm a suspicion. */
 static uint32_t accuser_threshold(const struct sl_engine *e)
@@ -73,15 +75,13 @@ static uint32_t accuser_zones(const struct sl_engine *e, const struct sl_suspici
 
 /* ---- Accuser eligibility ---- */
 
-/*
- * Return true if the member's state word has been unchanged for PROBATION_TIMEOUTS maximum
- * suspicion timeouts.
- */
+/* Return true if the member's state word has been unchanged for the whole probation. */
 static bool is_past_probation(const struct sl_engine *e, uint32_t slot)
 {
     uint64_t since_s = e->member->ages.since_s[slot];
-    return e->now_ns - e->started_ns >=
-           since_s * SL_SECOND_NS + PROBATION_TIMEOUTS * e->config.suspicion_max_ns;
+    uint64_t probation_ns = SL_MAX(PROBATION_TIMEOUTS * e->config.suspicion_max_ns,
+                                   PROBATION_PERIODS * e->config.probe_period_ns);
+    return e->now_ns - e->started_ns >= since_s * SL_SECOND_NS + probation_ns;
 }
 
 bool sl_accusers_is_credible(const struct sl_engine *e, uint32_t slot)

@@ -27,7 +27,7 @@ static uint32_t load_percent(const struct sl_config *config)
 /* Bytes reserved in each member record for the field that lists its tags, assuming three tags. */
 #define TAG_INFO_BYTES   22u
 /* Bytes reserved in each member record for the digests of its configuration. */
-#define SETUP_INFO_BYTES 8u
+#define SETUP_INFO_BYTES (2 + (uint32_t)sizeof(struct sl_setup_info))
 
 /*
  * Base size of each member's stored name, zone, and addresses, enough for any name and an IPv6

@@ -118,6 +118,14 @@ static void load_metered_profile(struct sl_config *config)
     config->message_bandwidth_limit = 10000;
 }
 
+static const struct {
+    const char *name;
+    void (*load)(struct sl_config *);
+} profiles[] = {{"lan", load_lan_profile},
+                {"wan", load_wan_profile},
+                {"fast", load_fast_profile},
+                {"metered", load_metered_profile}};
+
 /* Cluster size whose view transfers in about a second at a profile's join_bandwidth_limit. */
 #define JOINED_MEMBERS    1024
 /* Upper bound on scaled byte values, which keeps them below SL_BANDWIDTH_UNLIMITED. */
@@ -164,8 +172,27 @@ void sl_config_scale(struct sl_config *config)
     scale_to_cluster_size(config, &config->join_bandwidth_limit, JOINED_MEMBERS, SCALED_BYTES_MAX);
 }
 
+/*
+ * If gossip is slower than in the profile, keep the times that wait for it at the same number of
+ * rounds. Faster gossip does not shorten them, because they also allow for the RTT and for the
+ * bandwidth limit.
+ */
+static void allow_for_slow_gossip(struct sl_config *config)
+{
+    struct sl_config profile = {0};
+    profiles[config->profile_number - 1].load(&profile);
+    if (config->gossip_interval_ns <= profile.gossip_interval_ns)
+        return;
+    const uint64_t percent = 100 * config->gossip_interval_ns / profile.gossip_interval_ns;
+    config->dissemination_ns =
+        SL_MAX(config->dissemination_ns, profile.dissemination_ns * percent / 100);
+    config->repair_delay_ns =
+        SL_MAX(config->repair_delay_ns, profile.repair_delay_ns * percent / 100);
+}
+
 void sl_config_derive(struct sl_config *config)
 {
+    allow_for_slow_gossip(config);
     /*
      * A healthy member may pause for max_pause, and must then learn of the suspicion and refute it.
      * The final probe reaches it directly, so one dissemination time covers both.
@@ -179,14 +206,6 @@ void sl_config_derive(struct sl_config *config)
 
 int sl_profile_load(struct sl_config *config, const char *profile)
 {
-    static const struct {
-        const char *name;
-        void (*load)(struct sl_config *);
-    } profiles[] = {{"lan", load_lan_profile},
-                    {"wan", load_wan_profile},
-                    {"fast", load_fast_profile},
-                    {"metered", load_metered_profile}};
-
     for (size_t i = 0; i < SL_COUNT_OF(profiles); i++) {
         if (strcmp(profile, profiles[i].name) != 0)
             continue;
@@ -213,6 +232,8 @@ void sl_config_fill_setup_info(struct sl_config *config)
     config->setup.digests[SL_SETUP_PROFILE] = config->profile_number;
     config->setup.digests[SL_SETUP_MAX_PAUSE] = digest_to_byte(config->max_pause_ns);
     config->setup.digests[SL_SETUP_FRAME_BYTES] = digest_to_byte(config->frame_bytes);
+    config->setup.digests[SL_SETUP_PROBE_INTERVAL] = digest_to_byte(config->probe_period_ns);
+    config->setup.digests[SL_SETUP_GOSSIP_INTERVAL] = digest_to_byte(config->gossip_interval_ns);
 }
 
 #define COUNT SL_BOUND_COUNT
@@ -278,7 +299,7 @@ static int check_times(const struct sl_config *config, char *errbuf, size_t errb
     static const char retention_hint[] = "at least zone_timeout plus suspicion_max, so that dead "
                                          "and left members are retained through a partition";
     const struct sl_bound bounds[] = {
-        {"probe_period", config->probe_period_ns, 1 * MS, day, TIME, NULL},
+        {"probe_interval", config->probe_period_ns, 1 * MS, day, TIME, NULL},
         {"probe_try_interval", config->probe_try_interval_ns, MS / 10, day, TIME, NULL},
         {"probe_helper_wait", config->probe_helper_wait_ns, MS / 10, day, TIME, NULL},
         /* Times derived from max_pause must stay within a day. */

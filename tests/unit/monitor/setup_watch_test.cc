@@ -32,7 +32,7 @@ std::string encode_field(const sl_setup_info &info)
 }
 
 // Return, for each setting, the first member that differs from profile lan. Members are named a, b,
-// and so on.
+// and so on. Trailing settings without a mismatch are omitted.
 Names find_mismatches(const std::vector<std::string> &fields_of_members)
 {
     const sl_setup_info own = make_setup_info("lan");
@@ -47,18 +47,22 @@ Names find_mismatches(const std::vector<std::string> &fields_of_members)
         sl_setup_watch_compare_member(&watch, &own, &identity);
         name++;
     }
-    return {watch.names, watch.names + SL_SETUP_KEYS};
+    Names names(watch.names, watch.names + SL_SETUP_KEYS);
+    while (!names.empty() && names.back().empty())
+        names.pop_back();
+    return names;
 }
 
 TEST(SetupInfo, EncodingMatchesSpec)
 {
     const std::string field = encode_field(make_setup_info("wan"));
-    ASSERT_EQ(field.size(), 8u);
-    EXPECT_EQ(field.substr(0, 2), "\6\6");
+    ASSERT_EQ(field.size(), 10u);
+    EXPECT_EQ(field.substr(0, 2), "\6\10");
     EXPECT_EQ(std::to_string(field[2]) + "." + std::to_string(field[3]) + "." +
                   std::to_string(field[4]),
               std::string(sl_build_version, strcspn(sl_build_version, "-~+")));
-    EXPECT_EQ(field.substr(5), std::string({2, char(1 + 2 * kS % 251), char(1 + 1232 % 251)}));
+    EXPECT_EQ(field.substr(5), std::string({2, char(1 + 2 * kS % 251), char(1 + 1232 % 251),
+                                            char(1 + 500 * kMs % 251), char(1 + 200 * kMs % 251)}));
 }
 
 TEST(SetupInfo, DigestsOfCommonValuesAreDistinct)
@@ -81,7 +85,7 @@ TEST(SetupInfo, ReportsFirstMismatchPerSetting)
 
 TEST(SetupInfo, ProfileMismatchIsReportedWithoutSettingsDerivedFromIt)
 {
-    EXPECT_EQ(find_mismatches({encode_field(make_setup_info("wan"))}), (Names{"a", "", ""}));
+    EXPECT_EQ(find_mismatches({encode_field(make_setup_info("wan"))}), (Names{"a"}));
 }
 
 TEST(SetupInfo, DifferentVersionOrLengthIsNotMismatch)
@@ -90,9 +94,8 @@ TEST(SetupInfo, DifferentVersionOrLengthIsNotMismatch)
     later.version[0]++;
     std::string shorter = encode_field(later).substr(0, 6), longer = encode_field(later) + "more";
     shorter[1] = 4;
-    longer[1] = 10;
-    EXPECT_EQ(find_mismatches({encode_field(later), shorter + "\x09\x01x", longer, ""}),
-              (Names{"", "", ""}));
+    longer[1] += 4;
+    EXPECT_EQ(find_mismatches({encode_field(later), shorter + "\x09\x01x", longer, ""}), Names{});
 }
 
 } // namespace
