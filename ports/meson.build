@@ -15,7 +15,6 @@ ports_plain_sources = files(
   'device/host_guard.c',
   'device/interface.c',
   'device/memif_socket.c',
-  'device/ping.c',
   'device/spec.c',
   'device/xdp_program.c',
   'os/credential_file.c',

@@ -24,6 +24,7 @@ sim_sources = files(
   'modules/lease/leases.c',
   'network/overhead.c',
   'network/directory.c',
+  'network/icmp.c',
   'network/node_host.c',
   'network/network.c',
   'network/signer.c',

@@ -15,8 +15,8 @@
 #include "dataplane/platform/port_mgr.h"
 #include "dataplane/platform/sandbox.h"
 #include "ports/control/server.h"
-#include "ports/device/ping.h"
 #include "ports/dns/joiner.h"
+#include "ports/icmp/ping.h"
 #include "ports/monitor/monitor.h"
 #include "ports/os/credential_file.h"
 #include "ports/os/loop.h"
@@ -38,7 +38,7 @@ struct sl_daemon {
     uint32_t plane_count;
     struct sl_options *planes[SL_PLANES]; /* `options`, and a copy for [port.b] */
     struct sl_platform platforms[SL_PLANES];
-    struct sl_ping pings[SL_PLANES]; /* ICMP sockets for the isolation check on udp ports */
+    struct sl_ping pings[SL_PLANES]; /* ICMP sockets for udp ports */
     struct sl_runtime runtime;
     struct sl_joiner joiner;
     struct sl_address_mgr addresses[SL_PLANES];

@@ -8,7 +8,10 @@
 #include "lib/fastpath/lane.h"
 #include "lib/wire/frame.h"
 #include "lib/wire/placeholder.h"
+#include "ports/net/address_guard.h"
+#include "ports/net/icmp.h"
 #include "ports/net/mac.h"
+#include "ports/net/next_hop.h"
 #include "ports/os/clocks.h"
 
 static struct rte_mbuf *port_alloc_mbuf(void *context)
@@ -232,8 +235,65 @@ static uint64_t host_message_space(void *context)
     return sl_feed_message_space(host->feed, host->now_ns);
 }
 
+/* The PING that accompanies the request resolves an unknown next hop. */
+static void port_send_echo(struct sl_engine_port *p, const struct sl_endpoint *to)
+{
+    uint8_t next_hop[16];
+    struct rte_ether_addr mac;
+    if (p->is_down || sl_neighbors_address_state(p->neighbors) == SL_ADDRESS_DUPLICATE)
+        return;
+    if (!sl_net_next_hop(p->net, to, next_hop) || !sl_neighbor_find(p->neighbors, next_hop, &mac))
+        return;
+    struct rte_mbuf *m = port_alloc_mbuf(p);
+    if (m == NULL)
+        return;
+    sl_net_echo_request(p->net, m, to, &mac, p->echo_token);
+    port_transmit(p, m);
+}
+
+static struct sl_engine_port *find_open_port(struct sl_engine_host *host, uint32_t plane)
+{
+    if (plane >= host->port_count || sl_port_is_lost(host->ports[plane].port))
+        return NULL;
+    return &host->ports[plane];
+}
+
+static void host_send_echo(void *context, const struct sl_endpoint *to)
+{
+    struct sl_engine_port *p = find_open_port(context, to->plane);
+    if (p == NULL)
+        return;
+    if (p->ping != NULL)
+        sl_ping_send(p->ping, to, p->host->now_ns);
+    else if (!p->net->shares_address) /* otherwise, the application would get the reply */
+        port_send_echo(p, to);
+}
+
+static enum sl_icmp_status host_get_icmp_status(void *context, const struct sl_endpoint *at,
+                                                uint64_t since_ns)
+{
+    const struct sl_engine_port *p = find_open_port(context, at->plane);
+    if (p == NULL)
+        return SL_ICMP_SILENT;
+    if (p->ping == NULL)
+        return sl_icmp_log_get_status(&p->icmp, at, since_ns, p->host->now_ns);
+    if (sl_udp_socket_is_port_unreachable(p->port->udp[0], at))
+        return SL_ICMP_PORT_CLOSED;
+    return sl_ping_has_reply_since(p->ping, at, since_ns, p->host->now_ns) ? SL_ICMP_HOST_REPLIES
+                                                                           : SL_ICMP_SILENT;
+}
+
+void sl_engine_port_handle_icmp(struct sl_engine_port *p, struct rte_mbuf *m,
+                                const struct sl_net_l3 *l3)
+{
+    if (!sl_net_icmp_input(p->net, m, l3, p->echo_token, &p->icmp, p->host->now_ns))
+        sl_counter_add(&p->host->counters->drops[SL_DROP_NOT_GOSSIP], 1);
+    rte_pktmbuf_free(m);
+}
+
 struct sl_host sl_engine_host(struct sl_engine_host *host)
 {
+    static const struct sl_icmp_ops icmp = {host_send_echo, host_get_icmp_status};
     return (struct sl_host){
         .context = host,
         .alloc_buffer = host_alloc_frame,
@@ -243,6 +303,7 @@ struct sl_host sl_engine_host(struct sl_engine_host *host)
         .check = host_queue_verification,
         .sign = host_sign_message,
         .message_space = host_message_space,
+        .icmp = &icmp,
     };
 }
 

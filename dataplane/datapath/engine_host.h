@@ -13,11 +13,13 @@
 #include "dataplane/datapath/transmitter.h"
 #include "lib/api/fast.h"
 #include "lib/api/host.h"
+#include "lib/base/icmp_log.h"
 #include "lib/crypto/sign/ed25519.h"
 #include "lib/fastpath/lane.h"
 #include "lib/gossip/feed/feed.h"
 #include "lib/store/view/published.h"
 #include "ports/device/port.h"
+#include "ports/icmp/ping.h"
 #include "ports/net/neighbor.h"
 
 __BEGIN_DECLS
@@ -36,7 +38,11 @@ struct sl_engine_port {
     /* External next-hop resolver (see struct sl_neighbor_host), or NULL to use ARP and ND. */
     bool (*resolve)(void *context, const uint8_t next_hop[16], uint8_t mac[6]);
     void *resolve_context;
-    bool is_down; /* reported to the engine as down; used only with two planes */
+    bool is_down;         /* reported to the engine as down; used only with two planes */
+    struct sl_ping *ping; /* ICMP sockets of a kernel UDP port, or NULL */
+    /* A polled port sends and receives ICMP itself. */
+    uint64_t echo_token; /* random payload of its echo requests */
+    struct sl_icmp_log icmp;
 };
 
 struct sl_engine_host {
@@ -85,5 +91,9 @@ struct rte_mbuf *sl_engine_port_adopt_mbuf(struct sl_engine_port *port, struct r
  */
 void sl_engine_host_send(struct sl_engine_host *host, struct rte_mbuf *m,
                          const struct sl_endpoint *to, uint32_t flow);
+
+/* Record an SL_NET_ICMP packet, and free it. */
+void sl_engine_port_handle_icmp(struct sl_engine_port *port, struct rte_mbuf *m,
+                                const struct sl_net_l3 *l3);
 
 __END_DECLS

@@ -129,6 +129,8 @@ static void handle_packet(struct sl_engine_loop *loop, struct rte_mbuf *m)
     struct sl_packet_meta meta = *sl_packet_meta(m);
     if (meta.reason == SL_PACKET_NEIGHBOR)
         sl_neighbor_input(loop->host->ports[meta.plane].neighbors, m, &meta.l3, loop->host->now_ns);
+    else if (meta.reason == SL_PACKET_ICMP)
+        sl_engine_port_handle_icmp(&loop->host->ports[meta.plane], m, &meta.l3);
     else
         sl_engine_host_send(loop->host, m, &meta.to, 0);
 }

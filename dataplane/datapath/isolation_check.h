@@ -9,8 +9,8 @@
 #include <stdint.h>
 
 #include "lib/api/engine.h"
-#include "ports/device/ping.h"
 #include "ports/device/port.h"
+#include "ports/icmp/ping.h"
 #include "ports/net/neighbor.h"
 
 __BEGIN_DECLS

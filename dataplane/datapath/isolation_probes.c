@@ -77,7 +77,7 @@ static void send_ping(struct sl_isolation_check *check, const struct sl_endpoint
 static bool has_ping_reply(struct sl_isolation_check *check, const struct sl_endpoint *target)
 {
     return sl_ping_has_reply(check->ping, target, check->probed_ns) &&
-           !sl_udp_socket_is_port_unreachable(check->port->udp[0], target->ip);
+           !sl_udp_socket_is_port_unreachable(check->port->udp[0], target);
 }
 
 const struct sl_isolation_ops sl_isolation_ping_ops = {find_gateways, is_on_same_link, send_ping,

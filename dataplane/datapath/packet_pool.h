@@ -15,6 +15,7 @@ __BEGIN_DECLS
 enum sl_packet_reason {
     SL_PACKET_RELAY,    /* a UDP payload to relay, still without headers */
     SL_PACKET_NEIGHBOR, /* an ARP or neighbor discovery frame, as received */
+    SL_PACKET_ICMP,     /* an ICMP echo reply or error, as received */
 };
 
 /* Written by the worker that hands an mbuf to the engine's core, read there. */

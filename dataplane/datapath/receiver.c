@@ -65,6 +65,18 @@ static void relay_frame(struct sl_receiver *r, struct rte_mbuf *m, const struct 
     sl_transmitter_add(r->transmitter, m);
 }
 
+/* Anybody can send ICMP, so leave most of the ring to ARP, ND, and relayed frames. */
+static void hand_off_icmp(struct sl_receiver *r, struct rte_mbuf *m, const struct sl_net_rx *rx)
+{
+    if (rte_ring_count(r->handoff->packets) >= SL_BURST) {
+        sl_counter_add(&r->counters->drops[SL_DROP_NOT_GOSSIP], 1);
+        defer_mbuf_free(r, m);
+        return;
+    }
+    sl_packet_set_rx_meta(m, SL_PACKET_ICMP, &rx->l3, r->net->plane);
+    sl_handoff_enqueue_packet(r->handoff, m, r->counters);
+}
+
 /* Handles a packet that is not a gossip frame. */
 static void handle_non_gossip(struct sl_receiver *r, struct rte_mbuf *m, enum sl_net_kind kind,
                               const struct sl_net_rx *rx)
@@ -78,6 +90,8 @@ static void handle_non_gossip(struct sl_receiver *r, struct rte_mbuf *m, enum sl
         bfd.path.interface = sl_net_bfd_plane_to_interface(r->net->plane);
         sl_handoff_enqueue_bfd(r->handoff, &bfd, r->counters);
         defer_mbuf_free(r, m);
+    } else if (kind == SL_NET_ICMP) {
+        hand_off_icmp(r, m, rx);
     } else if (kind == SL_NET_ECHO) {
         sl_net_echo_reply(r->net, m, rx);
         sl_transmitter_add(r->transmitter, m);

@@ -40,6 +40,8 @@ static int add_port(struct sl_runtime *r, const struct sl_runtime_config *c,
         .transmitter = sl_worker_transmitter(r->workers[0], plane),
         .resolve = given->resolve,
         .resolve_context = given->resolve_context,
+        .ping = given->ping,
+        .echo_token = sl_random_next(&r->random),
     };
     *p->port = *given->port;
     const struct sl_neighbor_host host = sl_engine_port_neighbor_ops(p);
@@ -305,22 +307,22 @@ static int create_engine(struct sl_runtime *r, const struct sl_runtime_config *c
     return 0;
 }
 
-static void init_isolation_check(struct sl_runtime *r, uint32_t plane, struct sl_ping *ping)
+static void init_isolation_check(struct sl_runtime *r, uint32_t plane)
 {
     const struct sl_engine_port *p = &r->host.ports[plane];
     /*
      * Disable the check if it cannot probe: another network stack handles ARP and ND, and there is
      * no ping socket.
      */
-    if (p->resolve != NULL && ping == NULL)
+    if (p->resolve != NULL && p->ping == NULL)
         return;
     r->loop.isolation_checks[plane] = (struct sl_isolation_check){
         .engine = r->loop.engine,
         .plane = plane,
-        .ops = ping != NULL ? &sl_isolation_ping_ops : &sl_isolation_neighbor_ops,
+        .ops = p->ping != NULL ? &sl_isolation_ping_ops : &sl_isolation_neighbor_ops,
         .neighbors = p->neighbors,
         .net = p->net,
-        .ping = ping,
+        .ping = p->ping,
         .port = p->port,
         .wait_ns = 2 * r->loop.watch.every_ns};
 }
@@ -337,7 +339,7 @@ static void init_local_fault_detection(struct sl_runtime *r, const struct sl_run
         watch->loads[i] = &r->workers[i]->load;
     }
     for (uint32_t plane = 0; plane < r->host.port_count; plane++)
-        init_isolation_check(r, plane, plane == 0 ? c->ping : c->second.ping);
+        init_isolation_check(r, plane);
 }
 
 static void init_signature_checker(struct sl_runtime *r, const struct sl_runtime_config *c)

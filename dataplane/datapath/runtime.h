@@ -52,7 +52,7 @@ struct sl_runtime_config {
      */
     bool (*resolve)(void *context, const uint8_t next_hop[16], uint8_t mac[6]);
     void *resolve_context;
-    struct sl_ping *ping;          /* for the isolation check on a kernel UDP port, or NULL */
+    struct sl_ping *ping;          /* ICMP sockets for a kernel UDP port, or NULL */
     struct sl_wake *wake;          /* optional; signaled on events and command results */
     struct sl_runtime_port second; /* port of plane b, if there is one */
 };

@@ -109,6 +109,7 @@ struct sl_config {
     uint32_t probe_helper_rounds;  /* rounds of indirect probes, each with new helpers */
     uint64_t probe_helper_wait_ns; /* minimum wait for a reply to each round of indirect probes */
     uint64_t max_pause_ns;         /* longest pause that a healthy member survives */
+    uint64_t max_stall_ns;         /* longest suspicion of a member whose host responds */
     uint64_t dissemination_ns;     /* time for an update to reach nearly all members */
     /* Suspicion timeout once enough members have confirmed it: max_pause_ns + dissemination_ns. */
     uint64_t suspicion_min_ns;

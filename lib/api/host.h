@@ -25,6 +25,22 @@ struct sl_buffer {
     uint32_t flow;
 };
 
+/* What ICMP reveals about a member's host. A higher value overrides a lower one. */
+enum sl_icmp_status {
+    SL_ICMP_SILENT,
+    SL_ICMP_HOST_REPLIES,
+    SL_ICMP_PORT_CLOSED,
+};
+
+/* Lets the engine tell a stalled process from a dead one. Called with the host's context. */
+struct sl_icmp_ops {
+    /* Send an ICMP echo request, if possible. */
+    void (*send_echo)(void *context, const struct sl_endpoint *to);
+    /* Consider the echo replies since the engine time `since_ns`, and all recent errors. */
+    enum sl_icmp_status (*get_status)(void *context, const struct sl_endpoint *at,
+                                      uint64_t since_ns);
+};
+
 struct sl_host {
     void *context;
     /* Allocate an empty TX buffer. Return false if none is available; the engine retries later. */
@@ -57,4 +73,6 @@ struct sl_host {
 
     /* Return how many more bytes of message events may queue up. If NULL, there is no limit. */
     uint64_t (*message_space)(void *context);
+
+    const struct sl_icmp_ops *icmp; /* if NULL, a stalled member gets no extra time */
 };

@@ -54,6 +54,12 @@ bool sl_engine_has_joined(const struct sl_engine *engine);
 bool sl_engine_is_peer_reachable(const struct sl_engine *engine, uint64_t id, uint32_t planes,
                                  bool was_up);
 /*
+ * Deny a member the extra time of max_stall, because a gossip-backed BFD session depends on it. The
+ * mark is lost when the member changes, so repeat this whenever the session is evaluated. Callable
+ * as above.
+ */
+void sl_engine_mark_bfd_peer(struct sl_engine *engine, uint64_t id);
+/*
  * Command (command.h) that probes members with untested paths ahead of their turn. Its argument is
  * an array of member IDs. Members are skipped while probes or bandwidth are short, so repeat the
  * command until their paths are tested.

@@ -53,6 +53,10 @@ __BEGIN_DECLS
       "profile's, the suspicion timeout grows too. Use the same value on all nodes.")              \
     X(DURATION, max_pause, max_pause_ns, NULL,                                                     \
       "How long an otherwise healthy member can stop responding without being declared dead.")     \
+    X(DURATION, max_stall, max_stall_ns, NULL,                                                     \
+      "How long a member can remain suspect while its host replies to ICMP echo and its UDP port " \
+      "is open. A hung process keeps its traffic for this long. Use 0s to treat it like a dead "   \
+      "host. Use the same value on all nodes.")                                                    \
     X(DURATION, zone_timeout, zone_timeout_ns, NULL,                                               \
       "How long a zone can be unreachable before its members are declared dead. Defaults to "      \
       "slightly more than 5 minutes.")                                                             \

@@ -171,6 +171,8 @@ static void poll_node(struct sl_source *source, short ready)
     sl_node_verify_next(agent->node);
     if (agent->join_request != NULL)
         handle_join_request(agent);
+    if ((ready & POLLERR) != 0)
+        (void)sl_udp_errors_read(source->fd, &agent->closed_ports, sl_loop_now_ns());
     if (ready != 0)
         sl_agent_udp_receive(agent);
     source->due_ns = sl_node_poll(agent->node, sl_loop_now_ns());
@@ -233,6 +235,7 @@ static void free_agent(struct sl_agent *agent)
     sl_node_destroy(agent->node);
     if (agent->socket.fd >= 0)
         close(agent->socket.fd);
+    sl_ping_close(&agent->ping);
     if (agent->event_fd >= 0)
         close(agent->event_fd);
     pthread_cond_destroy(&agent->changed);
@@ -342,6 +345,7 @@ static int create_node(struct sl_agent *agent, const struct sl_agent_options *op
     if (sl_node_defer_verification(agent->node) != 0)
         return sl_node_fail_nomem(errbuf);
     SL_LOG(SL_LOG_NOTICE, "'%s' is listening on %s", node.name, sl_endpoint_text(&node.bound).text);
+    sl_agent_icmp_open(agent);
     return tags.after[0] != '\0' ? publish_tags(agent, &tags, errbuf) : 0;
 }
 
@@ -372,6 +376,7 @@ static int init_agent(struct sl_agent *agent, const struct sl_agent_options *opt
     *agent = (struct sl_agent){
         .memory = {agent, sizeof(*agent)},
         .event_fd = -1,
+        .ping = {.v4_fd = -1, .v6_fd = -1},
         .socket =
             {.fd = -1, .events = POLLIN, .run_on_wakeup = true, .run = poll_node, .context = agent},
         .tick = {.fd = -1, .run = run_housekeeping, .context = agent},

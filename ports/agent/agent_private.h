@@ -8,6 +8,8 @@
 #include "lib/starling/agent.h"
 #include "ports/agent/node_monitor.h"
 #include "ports/dns/joiner.h"
+#include "ports/icmp/ping.h"
+#include "ports/icmp/udp_errors.h"
 #include "ports/os/disk_thread.h"
 #include "ports/os/key_file.h"
 #include "ports/os/log.h"
@@ -75,6 +77,8 @@ struct sl_agent {
     bool is_readable; /* event_fd has been signaled */
     bool must_stop, is_stopped;
     int send_error, logged_send_error; /* errno of the last failed send, except for a full buffer */
+    struct sl_ping ping;
+    struct sl_icmp_log closed_ports;
     struct sl_join_request *join_request;
     int join_error; /* negative errno value that explains a failing join, or 0 */
     char join_errbuf[SL_ERRBUF_SIZE];
@@ -101,6 +105,8 @@ bool sl_agent_reselect_address(struct sl_agent *agent);
 /* Open agent->socket.fd and set the addresses in `node`. Returns 0, or -errno with a message. */
 int sl_agent_udp_open(struct sl_agent *agent, const struct sl_agent_options *options,
                       struct sl_node_options *node, char *errbuf);
+/* Open the ICMP sockets and let the engine use them, unless max_stall is 0. */
+void sl_agent_icmp_open(struct sl_agent *agent);
 /* Move the socket and the node to another local address. If it cannot be bound, nothing changes. */
 void sl_agent_udp_move(struct sl_agent *agent, struct sl_endpoint to);
 void sl_agent_udp_send(void *agent, const void *frame, size_t bytes, const struct sl_endpoint *to);

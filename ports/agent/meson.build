@@ -6,6 +6,8 @@ libsl_ports_base = static_library('sl_ports_base', files(
     '../dns/joiner.c',
     '../dns/resolver.c',
     '../dns/seed.c',
+    '../icmp/ping.c',
+    '../icmp/udp_errors.c',
     '../modules/authority/authority_watch.c',
     '../modules/lease/lease_watch.c',
     '../monitor/alarms.c',

@@ -7,6 +7,7 @@
 #include <linux/sock_diag.h>
 #include <unistd.h>
 
+#include "lib/gossip/node/core.h"
 #include "lib/starling/socket.h"
 #include "ports/agent/agent_private.h"
 #include "ports/os/udp_options.h"
@@ -20,6 +21,9 @@
  * kernel may grant less.
  */
 #define RECEIVE_BUFFER_BYTES (4 << 20)
+
+/* A send fails once for each ICMP error that an earlier datagram has caused meanwhile. */
+#define SEND_TRIES 3
 
 /* Use AF_INET for IPv4 instead of mapped addresses, because the kernel may lack IPv6. */
 union address {
@@ -53,7 +57,8 @@ static int open_socket(struct sl_endpoint *at)
     const int fd = socket(address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
         return -errno;
-    if (bind(fd, &address.any, bytes) != 0 || getsockname(fd, &address.any, &bytes) != 0) {
+    if (bind(fd, &address.any, bytes) != 0 || getsockname(fd, &address.any, &bytes) != 0 ||
+        sl_udp_errors_enable(fd, !sl_endpoint_is_v4(at)) != 0) {
         const int error = errno;
         close(fd);
         return -error;
@@ -124,9 +129,15 @@ void sl_agent_udp_send(void *context, const void *frame, size_t bytes, const str
 {
     struct sl_agent *agent = context;
     const union address address = endpoint_to_sockaddr(to);
-    if (sendto(agent->socket.fd, frame, bytes, 0, &address.any, sizeof(address)) >= 0)
-        return;
-    if (errno == EAGAIN || errno == ENOBUFS)
+    for (int i = 0; i < SEND_TRIES; i++) {
+        /* ENOBUFS means that the interface dropped the datagram, which is ordinary packet loss. */
+        if (sendto(agent->socket.fd, frame, bytes, 0, &address.any, sizeof(address)) >= 0 ||
+            errno == ENOBUFS)
+            return;
+        if (errno == EAGAIN)
+            break;
+    }
+    if (errno == EAGAIN)
         sl_counter_add(&agent->node->own->counters.drops[SL_DROP_TX_FULL], 1);
     else
         agent->send_error = errno;
@@ -141,8 +152,10 @@ void sl_agent_udp_receive(struct sl_agent *agent)
         socklen_t address_bytes = sizeof(address);
         const ssize_t bytes =
             recvfrom(agent->socket.fd, frame, sizeof(frame), 0, &address.any, &address_bytes);
-        if (bytes < 0)
+        if (bytes < 0 && errno == EAGAIN)
             return;
+        if (bytes < 0)
+            continue; /* an ICMP error, which is also in the error queue */
         const struct sl_endpoint from = sockaddr_to_endpoint(&address);
         sl_node_receive(agent->node, sl_loop_now_ns(), frame, (size_t)bytes, sizeof(frame), &from);
         if (sl_loop_now_ns() >= end_ns)
@@ -160,4 +173,36 @@ void sl_agent_udp_count_drops(struct sl_agent *agent)
         return;
     sl_counter_add(missed, memory[SK_MEMINFO_DROPS] - agent->socket_drops);
     agent->socket_drops = memory[SK_MEMINFO_DROPS];
+}
+
+/* ---- ICMP ---- */
+
+static void send_echo(void *context, const struct sl_endpoint *to)
+{
+    const struct sl_node *node = context;
+    struct sl_agent *agent = node->options.context;
+    sl_ping_send(&agent->ping, to, sl_node_now_ns(node));
+}
+
+static enum sl_icmp_status get_icmp_status(void *context, const struct sl_endpoint *at,
+                                           uint64_t since_ns)
+{
+    const struct sl_node *node = context;
+    struct sl_agent *agent = node->options.context;
+    const uint64_t now_ns = sl_loop_now_ns();
+    if (sl_icmp_log_is_port_closed(&agent->closed_ports, at, now_ns))
+        return SL_ICMP_PORT_CLOSED;
+    return sl_ping_has_reply_since(&agent->ping, at, since_ns, now_ns) ? SL_ICMP_HOST_REPLIES
+                                                                       : SL_ICMP_SILENT;
+}
+
+void sl_agent_icmp_open(struct sl_agent *agent)
+{
+    static const struct sl_icmp_ops ops = {send_echo, get_icmp_status};
+    struct sl_engine *engine = agent->node->engine;
+    if (engine->config.max_stall_ns == 0)
+        return;
+    sl_ping_open(&agent->ping);
+    sl_ping_log_if_unavailable(&agent->ping, &agent->node->options.bound);
+    engine->host.icmp = &ops;
 }

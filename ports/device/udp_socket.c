@@ -10,7 +10,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include <linux/errqueue.h> /* must follow the C library's time.h */
 #include <linux/sock_diag.h>
 #include <rte_ip.h>
 #include <rte_malloc.h>
@@ -20,9 +19,8 @@
 #include "lib/api/ip_address.h"
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
+#include "ports/icmp/udp_errors.h"
 #include "ports/os/udp_options.h"
-
-#define UNREACHABLE_MAX 16 /* hosts tracked for ICMP port unreachable; oldest is replaced */
 
 /*
  * Recent delivery errors. A remote host sends ICMP port unreachable if the process has exited, but
@@ -30,98 +28,24 @@
  * firewall or a missing route.
  */
 struct udp_errors {
-    uint32_t next;
     int send_error;            /* errno of the last send, or 0 if it succeeded */
     uint64_t failing_since_ns; /* start of the current series of send failures */
-    struct {
-        uint8_t ip[16]; /* IPv6 or IPv4-mapped address */
-        uint64_t at_ns; /* CLOCK_MONOTONIC time of its last ICMP port unreachable */
-    } all[UNREACHABLE_MAX];
+    struct sl_icmp_log icmp;   /* times are CLOCK_MONOTONIC */
 };
 
 /* ---- Error tracking ---- */
 
-#define UNREACHABLE_MAX_AGE_NS 5000000000ull
 /*
  * How long all sends must fail before the error is reported as persistent. Shorter failures may
  * affect only one destination.
  */
-#define SEND_ERROR_MIN_NS      SL_SECOND_NS
+#define SEND_ERROR_MIN_NS SL_SECOND_NS
 
 static uint64_t now_ns(void)
 {
     struct timespec t;
     clock_gettime(CLOCK_MONOTONIC, &t);
     return (uint64_t)t.tv_sec * SL_SECOND_NS + (uint64_t)t.tv_nsec;
-}
-
-/* Makes the kernel report ICMP errors on this socket. Returns 0 or -errno. */
-static int enable_icmp_errors(int fd, bool is_v6)
-{
-    const int one = 1;
-    int rc = is_v6 ? setsockopt(fd, IPPROTO_IPV6, IPV6_RECVERR, &one, sizeof(one))
-                   : setsockopt(fd, IPPROTO_IP, IP_RECVERR, &one, sizeof(one));
-    return rc == 0 ? 0 : -errno;
-}
-
-static void record_port_unreachable(struct udp_errors *errors, const struct sockaddr_in6 *to)
-{
-    const struct sockaddr_in *v4 = (const struct sockaddr_in *)(const void *)to;
-    struct sl_endpoint at = to->sin6_family == AF_INET
-                                ? sl_endpoint_v4((const uint8_t *)&v4->sin_addr, 0)
-                                : sl_endpoint_v6(to->sin6_addr.s6_addr, 0);
-    uint32_t i = 0;
-    while (i < UNREACHABLE_MAX && memcmp(errors->all[i].ip, at.ip, sizeof(at.ip)) != 0)
-        i++;
-    if (i == UNREACHABLE_MAX)
-        i = errors->next++ % UNREACHABLE_MAX;
-    memcpy(errors->all[i].ip, at.ip, sizeof(at.ip));
-    errors->all[i].at_ns = now_ns();
-}
-
-static bool is_port_unreachable(struct msghdr *message)
-{
-    for (struct cmsghdr *c = CMSG_FIRSTHDR(message); c != NULL; c = CMSG_NXTHDR(message, c)) {
-        struct sock_extended_err error;
-        bool is_error = (c->cmsg_level == IPPROTO_IP && c->cmsg_type == IP_RECVERR) ||
-                        (c->cmsg_level == IPPROTO_IPV6 && c->cmsg_type == IPV6_RECVERR);
-        if (!is_error)
-            continue;
-        memcpy(&error, CMSG_DATA(c), sizeof(error));
-        return error.ee_errno == ECONNREFUSED;
-    }
-    return false;
-}
-
-/* Drain the socket's error queue. The socket keeps signaling epoll until it is empty. */
-static void drain_error_queue(struct udp_errors *errors, int fd)
-{
-    for (;;) {
-        _Alignas(struct cmsghdr) uint8_t control[256];
-        struct sockaddr_in6 to; /* destination of the failed datagram, in either family */
-        struct msghdr message = {.msg_name = &to,
-                                 .msg_namelen = sizeof(to),
-                                 .msg_control = control,
-                                 .msg_controllen = sizeof(control)};
-        if (recvmsg(fd, &message, MSG_ERRQUEUE | MSG_DONTWAIT) < 0)
-            return;
-        if (is_port_unreachable(&message))
-            record_port_unreachable(errors, &to);
-    }
-}
-
-/*
- * Return true if `ip` recently sent ICMP port unreachable. The window is long because kernels
- * rate-limit ICMP errors.
- */
-static bool was_recently_unreachable(const struct udp_errors *errors, const uint8_t ip[16])
-{
-    for (uint32_t i = 0; i < UNREACHABLE_MAX; i++) {
-        if (memcmp(errors->all[i].ip, ip, sizeof(errors->all[i].ip)) == 0)
-            return errors->all[i].at_ns != 0 &&
-                   now_ns() - errors->all[i].at_ns < UNREACHABLE_MAX_AGE_NS;
-    }
-    return false;
 }
 
 /* Record the result of a send: an errno value, or 0 on success. */
@@ -179,7 +103,7 @@ static int set_socket_options(int fd, const struct sl_udp_config *config, bool i
          setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, config->interface,
                     (socklen_t)strlen(config->interface) + 1) != 0))
         return -errno;
-    return enable_icmp_errors(fd, is_v6);
+    return sl_udp_errors_enable(fd, is_v6);
 }
 
 static int bind_socket(int fd, const struct sl_udp_config *config, bool is_v6)
@@ -396,14 +320,15 @@ static void drain_error_queues(struct sl_udp_socket *sock)
 {
     sock->has_queued_errors = false;
     if (sock->v4 >= 0)
-        drain_error_queue(&sock->errors, sock->v4);
+        sock->has_queued_errors |= sl_udp_errors_read(sock->v4, &sock->errors.icmp, now_ns());
     if (sock->v6 >= 0)
-        drain_error_queue(&sock->errors, sock->v6);
+        sock->has_queued_errors |= sl_udp_errors_read(sock->v6, &sock->errors.icmp, now_ns());
 }
 
-bool sl_udp_socket_is_port_unreachable(const struct sl_udp_socket *sock, const uint8_t ip[16])
+bool sl_udp_socket_is_port_unreachable(const struct sl_udp_socket *sock,
+                                       const struct sl_endpoint *at)
 {
-    return was_recently_unreachable(&sock->errors, ip);
+    return sl_icmp_log_is_port_closed(&sock->errors.icmp, at, now_ns());
 }
 
 uint16_t sl_udp_socket_receive(struct sl_udp_socket *sock, struct rte_mbuf **packets,

@@ -12,6 +12,7 @@
 #include <rte_ether.h>
 #include <rte_mempool.h>
 
+#include "lib/api/ip_address.h"
 #include "ports/os/own_address.h"
 
 __BEGIN_DECLS
@@ -49,8 +50,9 @@ uint16_t sl_udp_socket_receive(struct sl_udp_socket *sock, struct rte_mbuf **pac
  */
 uint16_t sl_udp_socket_send(struct sl_udp_socket *sock, struct rte_mbuf **packets, uint16_t count);
 
-/* Return true if `ip` (IPv4-mapped or IPv6) sent ICMP port unreachable in the last 5 s. */
-bool sl_udp_socket_is_port_unreachable(const struct sl_udp_socket *sock, const uint8_t ip[16]);
+/* Return true if a datagram to `at` drew an ICMP port unreachable in the last 5 s. */
+bool sl_udp_socket_is_port_unreachable(const struct sl_udp_socket *sock,
+                                       const struct sl_endpoint *at);
 
 /* Return the errno value if all sends have failed for at least 1 s, or else 0. Thread-safe. */
 int sl_udp_socket_persistent_send_error(const struct sl_udp_socket *sock);

@@ -50,7 +50,8 @@ type Config struct {
 	// MaxMembers is the capacity of the member table. The default is 16,384.
 	MaxMembers uint32
 	// MaxPause is how long a member can stall without being declared dead. The default depends on the
-	// profile. Use the same value on all members.
+	// profile. Use the same value on all members. While its host answers ICMP echo, a member can also
+	// stall for as long as the setting max_stall allows.
 	MaxPause time.Duration
 	// StartDrained keeps the node out of all pools until you call Node.Resume.
 	StartDrained bool

@@ -2,6 +2,7 @@
 /* Packet classification and header construction on the fast path. */
 #include "ports/net/net.h"
 
+#include <netinet/icmp6.h>
 #include <netinet/in.h>
 #include <netinet/ip_icmp.h>
 
@@ -113,6 +114,9 @@ static inline enum sl_net_kind classify_v4_l4(const struct sl_net *net, const st
         return drop_packet(rx, SL_DROP_IP_MALFORMED);
     if (!sl_cksum_buffer_is_valid(icmp, bytes))
         return drop_packet(rx, SL_DROP_CHECKSUM);
+    if (icmp->icmp_type == ICMP_ECHOREPLY ||
+        (icmp->icmp_type == ICMP_DEST_UNREACH && icmp->icmp_code == ICMP_PORT_UNREACH))
+        return SL_NET_ICMP;
     if (icmp->icmp_type != ICMP_ECHO || icmp->icmp_code != 0)
         return drop_packet(rx, SL_DROP_NOT_GOSSIP);
     return SL_NET_ECHO;
@@ -195,6 +199,9 @@ static enum sl_net_kind classify_icmp6(const struct sl_net *net, struct sl_net_r
         return drop_packet(rx, SL_DROP_IP_NOT_LOCAL);
     if (!sl_net_is_valid_source_v6(sl_ipv6_source(ip)))
         return drop_packet(rx, SL_DROP_IP_MALFORMED);
+    if (icmp->icmp_type == SL_ICMP6_ECHO_REPLY ||
+        (icmp->icmp_type == ICMP6_DST_UNREACH && icmp->icmp_code == ICMP6_DST_UNREACH_NOPORT))
+        return SL_NET_ICMP;
     if (icmp->icmp_type != SL_ICMP6_ECHO_REQUEST || icmp->icmp_code != 0)
         return drop_packet(rx, SL_DROP_NOT_GOSSIP);
     return SL_NET_ECHO;

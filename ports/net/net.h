@@ -66,6 +66,7 @@ enum sl_net_kind {
     SL_NET_NEIGHBOR, /* ARP or neighbor discovery, for the engine thread */
     SL_NET_BFD,      /* BFD, for the core that runs the sessions */
     SL_NET_ECHO,     /* ICMP or ICMPv6 echo request for this node */
+    SL_NET_ICMP,     /* ICMP echo reply or port unreachable, for the engine thread */
     SL_NET_DROP,     /* drop the packet; sl_net_rx.drop has the reason */
 };
 

@@ -129,6 +129,45 @@ TEST(Agent, FindsItsIpv6AddressByTheRouteToItsSeed)
     EXPECT_TRUE(a.WaitForEvent(SL_EVENT_MEMBER_UP, "b"));
 }
 
+/* Holding an agent's lock stalls its thread, but leaves its socket open. */
+void ExpectExtensionUntilPortCloses(const std::string &host)
+{
+    if (close(socket(AF_INET, SOCK_DGRAM, IPPROTO_ICMP)) != 0 &&
+        close(socket(AF_INET, SOCK_RAW, IPPROTO_ICMP)) != 0)
+        GTEST_SKIP() << "ICMP sockets need CAP_NET_RAW or a group in net.ipv4.ping_group_range";
+    const char *settings[] = {"max_stall=60s", nullptr};
+    const std::string listen = host + ":0";
+    Agent a("a"), b("b");
+    a.node.settings = b.node.settings = settings;
+    a.options.listen = b.options.listen = listen.c_str();
+    const int rc = a.Start();
+    if (rc == -EADDRNOTAVAIL || rc == -EAFNOSUPPORT)
+        GTEST_SKIP() << "loopback has no IPv6";
+    ASSERT_EQ(b.Start(a.At(host)), 0) << b.errbuf;
+    ASSERT_EQ(b.Wait(), 0);
+    for (int ms = 0; sl_engine_probe_counts(b.Node()->engine).acked == 0 && ms < kTimeoutMs;
+         ms += 10)
+        poll(nullptr, 0, 10);
+    {
+        SL_NODE_LOCK(a.Node());
+        ASSERT_TRUE(b.WaitForEvent(SL_EVENT_MEMBER_SUSPECT, "a"));
+        for (auto e = Sized<sl_node_event>(); sl_agent_next_event(b.agent, 1500, &e) == 0;)
+            ASSERT_NE(e.type, SL_EVENT_MEMBER_DEAD);
+    }
+    sl_agent_stop(a.agent, 0);
+    EXPECT_TRUE(b.WaitForEvent(SL_EVENT_MEMBER_DEAD, "a"));
+}
+
+TEST(Agent, StalledPeerIsNotDeadUntilItsPortCloses)
+{
+    ExpectExtensionUntilPortCloses("127.0.0.1");
+}
+
+TEST(Agent, StalledIpv6PeerIsNotDeadUntilItsPortCloses)
+{
+    ExpectExtensionUntilPortCloses("[::1]");
+}
+
 TEST(Agent, AdvertisesAddressAndRecognizesItselfAsSeed)
 {
     Agent a("a");

@@ -315,7 +315,7 @@ TEST(EmbeddedNode, AliveRecordAdvertisesProfileAndSettings)
     a.Start();
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
-    const size_t at = b.sent.find("b\6\10");
+    const size_t at = b.sent.find("b\6\11");
     ASSERT_NE(at, std::string::npos);
     EXPECT_EQ(b.sent.substr(at + 6, 3), std::string({2, 1 + 6, 1 + 8}));
 }

@@ -216,7 +216,7 @@ static void configure(struct run *r)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct run r = {.at = data, .end = data + size, .now_ns = SL_SECOND_NS};
-    struct sl_host host = {&r, alloc_buffer, on_send, on_event, retire, NULL, NULL, NULL};
+    struct sl_host host = {&r, alloc_buffer, on_send, on_event, retire, NULL, NULL, NULL, NULL};
     configure(&r);
     struct sl_arena arena = {.size_bytes = sl_engine_arena_bytes(&r.config, NULL)};
     arena.base = aligned_alloc(SL_CACHE_LINE, arena.size_bytes);

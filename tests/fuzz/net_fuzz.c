@@ -156,6 +156,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     SL_ASSERT(kind != SL_NET_DROP || rx.drop < SL_DROP_COUNT);
     if (kind == SL_NET_GOSSIP)
         check_payload(m, &rx);
+    if (kind == SL_NET_ICMP)
+        (void)sl_net_icmp_input(&net, m, &rx.l3, 0, &(struct sl_icmp_log){0}, 1);
     if (kind == SL_NET_BFD)
         check_bfd(m, &rx.l3);
     if (kind == SL_NET_NEIGHBOR)

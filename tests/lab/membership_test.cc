@@ -230,6 +230,28 @@ TEST_F(Membership, PausedNodeRefutesSuspicion)
     EXPECT_FALSE(cluster[0]->reported("dead", paused.name));
 }
 
+/* The observer uses kernel sockets in the first round, and a polled port in the second. */
+TEST_F(Membership, StalledNodeStaysSuspectUntilItIsKilled)
+{
+    build(4);
+    for (int first : {1, 3}) {
+        const Flags flags = {"--cluster.profile=lan", "--protocol.max_stall=60s",
+                             "--join.seeds=10.77.0." + std::to_string(first)};
+        Node observer(net(), first, first == 1 ? "udp" : "af_packet"),
+            victim(net(), first + 1, "udp");
+        observer.start(flags);
+        ASSERT_TRUE(await("the seed is ready", [&] { return observer.phase() == "member"; }));
+        victim.start(flags);
+        ASSERT_TRUE(await("the victim replies", [&] { return observer.probes_answered() >= 3; }));
+        victim.process().signal(SIGSTOP);
+        EXPECT_TRUE(observer.await_event("suspect", victim.name));
+        poll(nullptr, 0, 1500); /* longer than the suspicion timeout */
+        EXPECT_EQ(observer.status_of(victim.name), "suspect");
+        victim.crash();
+        EXPECT_TRUE(observer.await_event("dead", victim.name));
+    }
+}
+
 TEST_F(Membership, NodeWithDuplicateNameWaitsUntilFirstStops)
 {
     build(3);

@@ -194,7 +194,7 @@ ClusterNode::ClusterNode(Cluster &parent, int number_, const sl_config &config_,
       buffer_(config_.frame_bytes), input_(sl_input_bytes(config_.frame_bytes)),
       version_(parent.version(number_)), started_ns_(parent.now()), wall_s_(wall_s), keys_(keys)
 {
-    sl_host host = {this, alloc_frame, send, event, retire, check, sign, nullptr};
+    sl_host host = {this, alloc_frame, send, event, retire, check, sign, nullptr, nullptr};
     size_t bytes = sl_engine_arena_bytes(&config, nullptr);
     memory_ = aligned_alloc(SL_CACHE_LINE, bytes);
     memset(memory_, 0, bytes);

@@ -51,7 +51,7 @@ class SingleEngine : public ::testing::Test
 
     void create()
     {
-        sl_host host = {this, alloc_frame, send, event, retire, check, sign, nullptr};
+        sl_host host = {this, alloc_frame, send, event, retire, check, sign, nullptr, nullptr};
         e = sl_engine_create(memory_.arena(), &config, nullptr, &host, {1, 0}, 1000, now);
         ASSERT_NE(e, nullptr);
     }

@@ -199,10 +199,11 @@ static void exclude_unaffected_observers(const struct sim_node *crashed,
 
 static void crash_node(struct sim_node *node, const struct sim_action *action, struct sim_rank rank)
 {
-    (void)action, (void)rank;
+    (void)rank;
     struct sim_world *world = node->world;
     struct sim_incident incident = {.at_ns = sim_world_elapsed_ns(world), .node = node->number};
     sim_node_stop(node);
+    node->kernel.outlives_process = action->verb == SIM_KILL;
     incident.earlier = SIM_INCIDENT_NONE;
     exclude_unaffected_observers(node, &incident);
     node->crash = sim_record_incident(&world->watch, SIM_INCIDENT_CRASH, &incident);
@@ -257,6 +258,7 @@ static void pause_node(struct sim_node *node, const struct sim_action *action, s
 {
     (void)rank;
     record_blackout(node, node->world->now_ns, node->world->now_ns + action->duration_ns);
+    node->kernel.outlives_process = action->verb == SIM_STALL;
     if (action->verb == SIM_FREEZE)
         sim_node_freeze(node);
     else
@@ -437,8 +439,10 @@ static void apply_node_action(struct sim_node *node, const struct sim_action *ac
 {
     static void (*const acts[])(struct sim_node *, const struct sim_action *, struct sim_rank) = {
         [SIM_CRASH] = crash_node,
+        [SIM_KILL] = crash_node,
         [SIM_RESTART] = schedule_start,
         [SIM_PAUSE] = pause_node,
+        [SIM_STALL] = pause_node,
         [SIM_LEAVE] = leave_cluster,
         [SIM_JOIN] = schedule_start,
         [SIM_CLOCK] = step_wall_clock,
@@ -648,7 +652,7 @@ static bool selects_whole_zone(const struct sim_world *world, const struct sim_s
 
 static void record_zone_crashes(struct sim_world *world, const struct sim_action *action)
 {
-    bool at_once = action->verb == SIM_CRASH && action->duration_ns == 0;
+    bool at_once = sim_is_crash(action->verb) && action->duration_ns == 0;
     for (uint32_t zone = 0; at_once && zone < world->scenario->zone_count; zone++) {
         if (selects_whole_zone(world, &action->selector, zone))
             record_zone_incident(world, SIM_INCIDENT_UNREACHABLE, zone);
@@ -671,7 +675,7 @@ static void remove_selected_members(struct sim_world *world, const struct sim_ac
  */
 static void record_fault_time(struct sim_world *world, const struct sim_action *action)
 {
-    const bool is_usual = action->verb == SIM_CRASH || action->verb == SIM_RESTART ||
+    const bool is_usual = sim_is_crash(action->verb) || action->verb == SIM_RESTART ||
                           action->verb == SIM_JOIN || action->verb == SIM_LEAVE ||
                           action->verb == SIM_UPDATE || action->verb == SIM_LOSS ||
                           (action->verb >= SIM_SET && action->verb <= SIM_REQUEST_AGGREGATE);
@@ -715,7 +719,7 @@ static void run_action(struct sim_world *world, const struct sim_action *action)
     uint32_t *chosen = sim_check_alloc(malloc(world->scenario->node_count * sizeof(*chosen)));
     uint32_t count = sim_world_pick_nodes(world, &action->selector, action->verb, chosen);
     bool is_staggered =
-        action->duration_ns != 0 && (action->verb == SIM_CRASH || action->verb == SIM_LEAVE);
+        action->duration_ns != 0 && (sim_is_crash(action->verb) || action->verb == SIM_LEAVE);
     for (uint32_t i = 0; i < count; i++) {
         struct sim_rank rank = {i, count};
         if (is_staggered)

@@ -40,8 +40,10 @@ struct sim_zone {
  */
 enum sim_verb {
     SIM_CRASH,
+    SIM_KILL,
     SIM_RESTART,
     SIM_PAUSE,
+    SIM_STALL,
     SIM_LEAVE,
     SIM_JOIN,
     SIM_CLOCK,
@@ -96,6 +98,12 @@ enum sim_verb {
     SIM_PLUG,
     SIM_FLOWS,
 };
+
+/* Return true if the action stops a node abruptly, with or without its host. */
+static inline bool sim_is_crash(enum sim_verb verb)
+{
+    return verb == SIM_CRASH || verb == SIM_KILL;
+}
 
 #define SIM_FROM_OUTSIDER UINT32_MAX
 #define SIM_SAME_ZONE     UINT32_MAX

@@ -433,7 +433,7 @@ static bool parse_store_rollback(struct sim_parser *parser, struct sim_scenario 
     "outage, restore, forge, pick, partition, heal, loss, burst, mtu, rtt, delay, duplicate, " \
     "reorder, replay, corrupt, key, rewind, freeze, unhealthy, healthy, handover, "            \
     "propose_voters, block, unblock, unplug, plug, flows, edit, fail_check, drain, maintain, " \
-    "misadvertise, disconnect, lose_gateway, stop_service, expect or a topology line"
+    "misadvertise, disconnect, lose_gateway, stop_service, kill, stall, expect or a topology line"
 
 typedef bool (*parse_fn)(struct sim_parser *parser, struct sim_scenario *scenario,
                          struct sim_action *action);
@@ -614,8 +614,10 @@ static const struct {
     parse_fn parse;
 } verbs[] = {
     {"crash", SIM_CRASH, parse_staggered_action},
+    {"kill", SIM_KILL, parse_staggered_action},
     {"restart", SIM_RESTART, parse_staggered_action},
     {"pause", SIM_PAUSE, parse_nodes_and_duration},
+    {"stall", SIM_STALL, parse_nodes_and_duration},
     {"leave", SIM_LEAVE, parse_staggered_action},
     {"join", SIM_JOIN, parse_staggered_action},
     {"move", SIM_MOVE, parse_address_change},
@@ -673,7 +675,7 @@ static const struct {
 
 bool sim_action_can_be_staggered(enum sim_verb verb)
 {
-    return verb == SIM_JOIN || verb == SIM_CRASH || verb == SIM_RESTART || verb == SIM_LEAVE;
+    return verb == SIM_JOIN || sim_is_crash(verb) || verb == SIM_RESTART || verb == SIM_LEAVE;
 }
 
 const char *sim_action_keyword(uint32_t verb)

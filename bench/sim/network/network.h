@@ -66,7 +66,7 @@ struct sim_network {
     uint64_t burst_salt;
     uint32_t duplicate, reorder, replay, corrupt; /* probability per packet, in ppm */
     uint64_t reorder_ns, replay_ns;
-    struct sl_prng prng;
+    struct sl_prng prng, icmp_prng;
 };
 
 #define SIM_COPIES_MAX 2 /* a packet and its duplicate */

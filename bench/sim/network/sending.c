@@ -61,6 +61,12 @@ static bool is_unplugged(const struct sim_world *world, uint32_t from, uint32_t 
     return ((world->nodes[from].unplugged | world->nodes[to].unplugged) >> plane & 1) != 0;
 }
 
+static bool are_links_up(const struct sim_world *world, uint32_t from, uint32_t to, uint32_t plane)
+{
+    return to < world->scenario->node_count && !has_link_outage(world, from) &&
+           !has_link_outage(world, to) && !is_unplugged(world, from, to, plane);
+}
+
 static struct sim_delivery plan_delivery(struct sim_world *world, uint32_t from, uint32_t to,
                                          uint32_t plane, uint32_t length_bytes)
 {
@@ -69,8 +75,7 @@ static struct sim_delivery plan_delivery(struct sim_world *world, uint32_t from,
         .now_ns = world->now_ns, .from = from, .to = to, .plane = plane, .flow = world->flow};
     sim_metric_add(world, SIM_METRIC_frames_sent, 1);
     info.length_bytes = length_bytes;
-    if (to < world->scenario->node_count && !has_link_outage(world, from) &&
-        !has_link_outage(world, to) && !is_unplugged(world, from, to, plane))
+    if (are_links_up(world, from, to, plane))
         delivery = sim_network_plan_delivery(&world->network, &info);
     if (delivery.copies == 0)
         sim_metric_add(world, SIM_METRIC_frames_lost, 1);
@@ -116,6 +121,25 @@ struct sim_delivery sim_world_send_bfd(struct sim_world *world, uint32_t from, u
     for (uint32_t i = 0; i < delivery.copies; i++)
         schedule_arrival(world, from, to, bytes, length_bytes, delivery.delay_ns[i])->side = side;
     return delivery;
+}
+
+void sim_world_send_icmp(struct sim_world *world, uint32_t from, uint32_t to, uint32_t plane,
+                         uint8_t type)
+{
+    if (!are_links_up(world, from, to, plane))
+        return;
+    /* Use separate random numbers, so that runs with and without ICMP are comparable. */
+    struct sim_network network = world->network;
+    network.prng.state ^= sl_prng_next(&world->network.icmp_prng);
+    const struct sim_packet_info info = {
+        .now_ns = world->now_ns, .from = from, .to = to, .plane = plane};
+    const struct sim_delivery delivery = sim_network_plan_delivery(&network, &info);
+    for (uint32_t i = 0; i < delivery.copies; i++) {
+        struct sim_packet *packet =
+            schedule_arrival(world, from, to, &type, sizeof(type), delivery.delay_ns[i]);
+        packet->timer.kind = SIM_TIMER_ICMP;
+        packet->plane = (uint8_t)plane;
+    }
 }
 
 void sim_world_send_from_outside(struct sim_world *world, uint32_t to, const uint8_t *bytes,

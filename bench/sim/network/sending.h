@@ -55,4 +55,8 @@ void sim_capture_close(struct sim_capture *capture, const char *path);
 void sim_capture_frame(struct sim_capture *capture, const struct sim_world *world, uint32_t to,
                        const struct sl_endpoint *from, const uint8_t *bytes, uint32_t length_bytes);
 
+/* Send an ICMP packet (icmp.h). It is subject to network faults, but not metered. */
+void sim_world_send_icmp(struct sim_world *world, uint32_t from, uint32_t to, uint32_t plane,
+                         uint8_t type);
+
 __END_DECLS

@@ -112,8 +112,8 @@ static void host_sign(void *context, const uint8_t *message, size_t bytes,
 
 static struct sl_host make_host_callbacks(struct sim_node *node)
 {
-    return (struct sl_host){node,        host_alloc_frame, host_send, host_event,
-                            host_retire, host_verify,      host_sign, NULL};
+    return (struct sl_host){node,        host_alloc_frame, host_send, host_event,   host_retire,
+                            host_verify, host_sign,        NULL,      &sim_icmp_ops};
 }
 
 /* ---- start and stop ---- */
@@ -216,6 +216,8 @@ static int create_engine(struct sim_node *node, const struct sl_config *base, ui
     if (sim_sealing_start(node, wall_s) != 0)
         return -ENOMEM;
     node->state = SIM_NODE_UP;
+    node->kernel.outlives_process = false;
+    memset(&node->kernel.log, 0, sizeof(node->kernel.log));
     node->start_count++;
     node->started_ns = world->now_ns;
     node->joined_ns = node->join_limit_until_ns = SIM_NEVER;
@@ -618,8 +620,10 @@ void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
 {
     struct sim_world *world = node->world;
     if (node->state == SIM_NODE_DOWN) {
-        if (packet->side == SIM_SIDE_NONE)
+        if (packet->side == SIM_SIDE_NONE) {
             sim_node_count_bytes_while_down(node, packet->length_bytes);
+            sim_icmp_refuse(node, packet);
+        }
         sim_metric_add(world, SIM_METRIC_frames_lost, 1);
         sim_packet_free(&world->pool, packet);
         return;
@@ -717,6 +721,7 @@ void sim_node_resume(struct sim_node *node)
     if (node->frozen_at_ns != 0)
         unfreeze_clock(node);
     node->state = SIM_NODE_UP;
+    node->kernel.outlives_process = false;
     node->resumed_ns = world->now_ns;
     if (world->now_ns - node->paused_ns > world->scenario->options.config.max_pause_ns) {
         node->exempt_until_ns = world->now_ns + sim_fault_aftermath_ns(world);

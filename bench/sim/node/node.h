@@ -3,6 +3,7 @@
 /* A simulated node: the real engine and fast path, and simulator state that survives restarts. */
 #include "bench/sim/base/byte_window.h"
 #include "bench/sim/modules/lease/leases.h"
+#include "bench/sim/network/icmp.h"
 #include "bench/sim/network/packet.h"
 #include "bench/sim/network/sealing.h"
 #include "bench/sim/node/saved_state.h"
@@ -122,6 +123,7 @@ struct sim_node {
     struct sim_saved_state saved;
     bool is_misadvertised;   /* the node runs, but advertises a wrong UDP port */
     bool misadvertises_next; /* the value of is_misadvertised after its next start */
+    struct sim_kernel kernel;
 } __attribute__((aligned(SL_CACHE_LINE)));
 
 /* Return the offset of the engine in a node's private memory, after the lane and counters. */

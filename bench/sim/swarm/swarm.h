@@ -27,6 +27,7 @@ __BEGIN_DECLS
 struct sim_draft_event {
     uint64_t at_ms, every_ms, until_ms; /* every_ms is 0 for a one-time action */
     char what[72];
+    bool spares_host; /* write `crash` as `kill`, and `pause` as `stall` */
 };
 
 /* Cluster size in generated adversary scenarios. Node n4 is the adversary. */

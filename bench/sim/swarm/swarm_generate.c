@@ -58,7 +58,7 @@ void sim_draft_add_action(struct sim_draft *draft, const struct sim_draft_event 
 static void __attribute__((format(printf, 3, 4)))
 add_action(struct generator *gen, uint64_t at_ms, const char *format, ...)
 {
-    struct sim_draft_event event = {.at_ms = at_ms};
+    struct sim_draft_event event = {.at_ms = at_ms, .spares_host = at_ms % 2 == 1};
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(event.what, sizeof(event.what), format, arguments);

@@ -38,7 +38,8 @@ static void __attribute__((format(printf, 3, 4)))
 add_delayed_action(struct generator *gen, uint32_t delay_ms, const char *format, ...)
 {
     gen->now_ms += delay_ms;
-    struct sim_draft_event event = {.at_ms = gen->now_ms};
+    struct sim_draft_event event = {.at_ms = gen->now_ms,
+                                    .spares_host = (gen->now_ms + gen->draft->seed) % 2 == 1};
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(event.what, sizeof(event.what), format, arguments);

@@ -89,6 +89,17 @@ static void write_topology(struct textbuf *buf, const struct sim_draft *draft)
     append_text(buf, "start formed n1-n%u\n", nodes - draft->joiners);
 }
 
+static void write_action(struct textbuf *buf, const struct sim_draft_event *event)
+{
+    const char *what = event->what;
+    if (event->spares_host && strncmp(what, "crash ", strlen("crash ")) == 0)
+        append_text(buf, "kill%s\n", strchr(what, ' '));
+    else if (event->spares_host && strncmp(what, "pause ", strlen("pause ")) == 0)
+        append_text(buf, "stall%s\n", strchr(what, ' '));
+    else
+        append_text(buf, "%s\n", what);
+}
+
 static void write_timeline(struct textbuf *buf, const struct sim_draft *draft)
 {
     uint32_t nodes = sim_draft_node_count(draft) - draft->unused;
@@ -100,7 +111,7 @@ static void write_timeline(struct textbuf *buf, const struct sim_draft *draft)
         append_text(buf, "at %" PRIu64 "ms ", e->at_ms);
         if (e->every_ms != 0)
             append_text(buf, "every %" PRIu64 "ms until %" PRIu64 "ms ", e->every_ms, e->until_ms);
-        append_text(buf, "%s\n", e->what);
+        write_action(buf, e);
     }
 }
 

@@ -14,6 +14,7 @@ bool sim_action_applies_to_node(const struct sim_node *node, enum sim_verb verb)
     case SIM_JOIN:
         return node->state == SIM_NODE_DOWN;
     case SIM_CRASH:
+    case SIM_KILL:
         return node->state != SIM_NODE_DOWN;
     case SIM_CLOCK:
     case SIM_MOVE:

@@ -16,6 +16,8 @@
 #include "bench/sim/truth/connectivity.h"
 #include "lib/api/kv_state.h"
 #include "lib/api/service.h"
+#include "lib/gossip/detect/suspicion.h"
+#include "lib/gossip/node/core.h"
 
 /* ---- member status and event delivery ---- */
 
@@ -248,6 +250,23 @@ static void check_no_resurrection(struct sim_world *world, uint32_t viewer, uint
     sim_check_no_resurrection(&world->invariants, &held);
 }
 
+/* A stopped member may get an extension only if a fault delayed or lost its host's ICMP packets. */
+static void check_extension(struct sim_world *world, const struct sim_node *viewer,
+                            const struct sim_node *member)
+{
+    const struct sl_engine *e = viewer->engine;
+    const uint32_t slot = sl_view_find(e->view, world->directory.entries[member->number].id, NULL);
+    const struct sl_suspicion *suspicion = sl_suspicion_find(e, slot);
+    if (suspicion == NULL || suspicion->extended_ns == 0 || sim_node_with_same_name(member) != NULL)
+        return;
+    const bool was_stopped = member->state == SIM_NODE_DOWN &&
+                             member->down_ns < sim_node_to_world_ns(viewer, suspicion->raised_ns);
+    const bool is_late = suspicion->extended_ns - suspicion->raised_ns >= e->config.max_stall_ns;
+    if (is_late || (was_stopped && world->disturbed_ns < member->down_ns))
+        sim_record_violation(&world->invariants, SIM_RULE_EXTENSION, sim_world_elapsed_ns(world),
+                             viewer->number, member->number);
+}
+
 static void check_watched_view(struct sim_world *world, uint32_t index)
 {
     uint32_t viewer = world->watched[index];
@@ -267,6 +286,8 @@ static void check_watched_view(struct sim_world *world, uint32_t index)
         sim_check_state_word_monotonic(&world->invariants, sim_world_elapsed_ns(world), viewer, i,
                                        words[i], now);
         words[i] = now;
+        if (sl_word_status(now) == SL_SUSPECT)
+            check_extension(world, node, &world->nodes[i]);
         if (world->history.ended > 0 && !sim_member_can_be_impersonated(world, i))
             check_no_resurrection(world, viewer, i, now);
     }

@@ -155,6 +155,7 @@ void sim_world_destroy(struct sim_world *world)
         for (uint32_t i = 0; i < world->scenario->node_count; i++) {
             sim_node_stop(&world->nodes[i]);
             free(world->nodes[i].leases.config);
+            free(world->nodes[i].kernel.refilled_ns);
         }
     }
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++)
@@ -204,6 +205,8 @@ static void handle_event(struct sim_world *world, struct sim_timer *timer)
         sim_node_receive(node, (struct sim_packet *)(void *)timer);
     else if (timer->kind == SIM_TIMER_WAKE)
         sim_node_wake(node);
+    else if (timer->kind == SIM_TIMER_ICMP)
+        sim_icmp_receive(node, (struct sim_packet *)(void *)timer);
     else if (timer->kind == SIM_TIMER_BFD)
         sim_bfd_run_timers(node);
     else

@@ -37,7 +37,13 @@ __BEGIN_DECLS
 #define SIM_SAMPLE_NS   100000000ull
 #define SIM_WATCHED_MAX 8 /* randomly chosen nodes whose whole view is checked */
 
-enum sim_timer_kind { SIM_TIMER_PACKET, SIM_TIMER_WAKE, SIM_TIMER_TASK, SIM_TIMER_BFD };
+enum sim_timer_kind {
+    SIM_TIMER_PACKET,
+    SIM_TIMER_WAKE,
+    SIM_TIMER_TASK,
+    SIM_TIMER_BFD,
+    SIM_TIMER_ICMP
+};
 
 /* A pending action on one node, from a statement that is staggered with `over TIME`. */
 struct sim_staggered_action {

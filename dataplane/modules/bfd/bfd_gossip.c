@@ -302,6 +302,8 @@ static void evaluate_session(struct sl_bfd_gossip *gossip, uint32_t slot, bool h
     struct sl_bfd_gossip_session *session = &gossip->all[slot];
     struct sl_bfd_status status = {.discriminator = session->discriminator, .slot = slot};
     const uint32_t planes = 1u << session->plane | 1u << session->remote_plane;
+    if (session->member_id != 0 && !session->is_admin_down)
+        sl_engine_mark_bfd_peer(gossip->runtime->loop.engine, session->member_id);
     if (session->is_admin_down) {
         status.state = SL_BFD_ADMIN_DOWN;
         status.diagnostic = SL_BFD_DIAGNOSTIC_ADMIN_DOWN;

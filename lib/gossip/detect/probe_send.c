@@ -92,6 +92,8 @@ static bool send_ping(struct sl_engine *e, struct sl_probe *probe)
         return false;
     if (sl_probe_needs_both_planes(probe))
         sl_probe_ping_other_plane(e, probe);
+    if (probe->purpose == SL_PROBE_FINAL && sl_suspicion_find(e, probe->slot) != NULL)
+        sl_host_check_send_echo(e, probe->slot);
     if (probe->tries == 0) {
         probe->first_bytes = length;
         probe->first_try_ns = e->now_ns;

@@ -7,12 +7,15 @@
  * suspicion_max_ns to suspicion_min_ns (Lifeguard, section IV.B). The member refutes the suspicion
  * by incrementing its incarnation number.
  *
- * This implementation differs from SWIM in three ways:
+ * This implementation differs from SWIM in four ways:
  *
  * - Final probe. The timeout alone does not declare a member dead; a final probe must also fail.
  *   Accusers probe at the end of the timeout. Other nodes wait for the resulting DEAD record and
  *   probe much later, as a fallback. A refutation that is slow to reach some nodes therefore does
  *   not cause a false positive.
+ *
+ * - Extension. If the final probe fails but the member's process is only stalled (host_check.c),
+ *   the timeout and the probe repeat until the suspicion is max_stall_ns old.
  *
  * - Pending DEAD. A received DEAD record is treated as SUSPECT until the member has had time to
  *   refute it (the hold time). An accuser with heavy packet loss may have failed to deliver the
@@ -134,18 +137,34 @@ static uint64_t hold_deadline_ns(const struct sl_engine *e, const struct sl_susp
     return suspicion->started_ns + hold_time_ns(e, suspicion);
 }
 
+/*
+ * Return when the timeout ends. Only accusers cut an extension short at max_stall_ns, so that
+ * fallback probes remain staggered. A pending DEAD cancels the extension.
+ */
+static uint64_t timeout_end_ns(const struct sl_engine *e, const struct sl_suspicion *suspicion,
+                               uint64_t timeout_ns)
+{
+    const uint64_t end_ns = suspicion->started_ns + timeout_ns;
+    if (suspicion->extended_ns == 0 || suspicion->death_accuser_id != 0)
+        return end_ns;
+    uint64_t extended_end_ns = suspicion->extended_ns + timeout_ns;
+    if (suspicion->has_failed_probe)
+        extended_end_ns = SL_MIN(extended_end_ns, suspicion->raised_ns + e->config.max_stall_ns);
+    return SL_MAX(end_ns, extended_end_ns);
+}
+
 uint64_t sl_suspicion_final_probe_time_ns(struct sl_engine *e, const struct sl_suspicion *suspicion,
                                           uint32_t slot)
 {
     const struct sl_config *config = &e->config;
     uint64_t timeout_ns =
-        suspicion->has_failed_probe
+        suspicion->has_failed_probe || suspicion->is_expedited
             ? sl_suspicion_timeout(config->suspicion_min_ns, config->suspicion_max_ns,
                                    suspicion->accuser_count - 1,
                                    sl_suspicion_expected_confirmations(e))
             : fallback_timeout_ns(e, suspicion);
     uint64_t window_ns = sl_probe_window_ns(e, slot, SL_PROBE_FINAL);
-    return suspicion->started_ns + (timeout_ns > window_ns ? timeout_ns - window_ns : 0);
+    return timeout_end_ns(e, suspicion, timeout_ns) - SL_MIN(timeout_ns, window_ns);
 }
 
 /* ---- State transitions ---- */
@@ -185,6 +204,23 @@ static struct sl_suspicion *alloc_suspicion(struct sl_engine *e, uint32_t slot, 
     return suspicion;
 }
 
+static bool is_bfd_peer(const struct sl_engine *e, uint32_t slot)
+{
+    return __atomic_load_n(&e->detect->is_bfd_peer[slot], __ATOMIC_RELAXED);
+}
+
+/*
+ * The accusers of a stalled member extend its suspicion, but a BFD session must not wait for that.
+ * Check the peer's host now, so that this node can send the final probe in their place.
+ */
+static void expedite_if_bfd_peer(struct sl_engine *e, struct sl_suspicion *suspicion, uint32_t slot)
+{
+    if (!is_bfd_peer(e, slot) || e->config.max_stall_ns == 0)
+        return;
+    suspicion->is_expedited = true;
+    sl_host_check_send_echo(e, slot);
+}
+
 /*
  * Merge an accusation into the view and record its accuser. Return the suspicion, or NULL if the
  * suspicion table is full. The caller is responsible for arming the timer.
@@ -201,6 +237,7 @@ static struct sl_suspicion *merge_accusation(struct sl_engine *e, uint32_t slot,
         return NULL;
     bool below_threshold = !sl_accusers_meet_threshold(e, suspicion);
     if (sl_accusers_add(e, suspicion, accuser)) {
+        expedite_if_bfd_peer(e, suspicion, slot);
         if (suspicion->accuser_count > 1)
             SL_STAT(e, confirmations);
         /*
@@ -334,6 +371,8 @@ void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uin
 {
     if (word == previous) /* a replaced claim is not a refutation */
         return;
+    if (sl_word_status(word) != SL_SUSPECT && is_bfd_peer(e, slot))
+        __atomic_store_n(&e->detect->is_bfd_peer[slot], false, __ATOMIC_RELAXED);
     struct sl_suspicion *suspicion =
         e->detect->suspicion_map.count > 0 ? sl_suspicion_find(e, slot) : NULL;
     if (suspicion == NULL)
@@ -375,6 +414,11 @@ void sl_suspicion_handle_timer(struct sl_engine *e, uint32_t entry)
                               suspicion->death_accuser_id, SL_RUMOR);
         return;
     }
+    if (suspicion->is_expedited && !sl_host_check_is_stalled(e, slot, suspicion->raised_ns)) {
+        suspicion->is_expedited = false; /* the accusers will not wait either */
+        rearm_timer(e, suspicion, slot);
+        return;
+    }
     if (suspicion->death_accuser_id != 0 &&
         sl_suspicion_final_probe_time_ns(e, suspicion, slot) > e->now_ns) {
         /* The deadline has moved, for example because the accuser is now unreliable. */
@@ -406,6 +450,7 @@ static void reset_suspicion(struct sl_engine *e, struct sl_suspicion *suspicion,
     suspicion->started_ns = e->now_ns;
     suspicion->accuser_count = 0;
     suspicion->is_death_forwarded = false;
+    suspicion->is_expedited = false;
     suspicion->has_failed_probe = probe_failed;
     if (probe_failed)
         add_self_as_accuser(e, suspicion);
@@ -425,6 +470,16 @@ static bool is_probe_premature(const struct sl_engine *e, const struct sl_suspic
            e->now_ns - suspicion->started_ns < e->config.suspicion_min_ns;
 }
 
+/* Once another node has declared the member dead, an extension would only make the views differ. */
+static bool should_extend(const struct sl_engine *e, const struct sl_suspicion *suspicion,
+                          uint32_t slot, uint64_t probe_start_ns)
+{
+    if (suspicion->death_accuser_id != 0 || suspicion->is_gone_elsewhere || is_bfd_peer(e, slot))
+        return false;
+    return e->now_ns - suspicion->raised_ns < e->config.max_stall_ns &&
+           sl_host_check_is_stalled(e, slot, probe_start_ns);
+}
+
 void sl_suspicion_handle_final_probe(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns,
                                      bool acked)
 {
@@ -442,6 +497,9 @@ void sl_suspicion_handle_final_probe(struct sl_engine *e, uint32_t slot, uint64_
         suspicion->has_failed_probe = true;
         add_self_as_accuser(e, suspicion);
         rearm_timer(e, suspicion, slot);
+    } else if (should_extend(e, suspicion, slot, probe_start_ns)) {
+        suspicion->extended_ns = e->now_ns;
+        rearm_timer(e, suspicion, slot);
     } else {
         SL_STAT(e, deaths_declared);
         add_self_as_accuser(e, suspicion);
@@ -456,7 +514,7 @@ void sl_suspicion_withdraw_probe_failure(struct sl_engine *e, uint32_t slot)
     if (suspicion == NULL)
         return;
     suspicion->started_ns = e->now_ns;
-    suspicion->has_failed_probe = false;
+    suspicion->has_failed_probe = suspicion->is_expedited = false;
     rearm_timer(e, suspicion, slot);
 }
 

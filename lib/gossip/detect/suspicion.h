@@ -24,6 +24,7 @@ struct sl_suspicion {
     uint64_t word; /* the accused state word, with status SUSPECT */
     uint64_t raised_ns;
     uint64_t started_ns;                /* start of the timeout; moved by stalls and restarts */
+    uint64_t extended_ns;               /* when a final probe last found the member stalled, or 0 */
     uint64_t accusers[SL_ACCUSERS_MAX]; /* distinct member IDs */
     uint32_t accuser_count;
     uint64_t death_accuser_id;   /* accuser of the pending DEAD, or 0 if none is pending */
@@ -32,6 +33,7 @@ struct sl_suspicion {
     uint64_t removed_word, remover_id; /* state word and issuer of a pending removal, or 0 */
     bool is_gone_elsewhere; /* a failed local probe was verifying a DEAD or REMOVED record */
     bool has_failed_probe;  /* a local probe of the member has failed */
+    bool is_expedited; /* a BFD peer, whose final probe is due as if this node had accused it */
 };
 
 /* Return the member's suspicion, or NULL. */

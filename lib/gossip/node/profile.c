@@ -63,6 +63,7 @@ static void load_lan_profile(struct sl_config *config)
     config->probe_try_interval_ns = 100 * MS;
     config->probe_helper_wait_ns = 250 * MS; /* a failing probe takes 550 ms in total */
     config->max_pause_ns = 500 * MS;
+    config->max_stall_ns = 3 * S;
     config->dissemination_ns = 300 * MS;
     config->gossip_interval_ns = 100 * MS;
     config->bandwidth_limit = 100000;
@@ -81,6 +82,7 @@ static void load_wan_profile(struct sl_config *config)
     config->probe_helper_rounds = 2;
     config->probe_helper_wait_ns = 750 * MS; /* a failing probe takes 2,250 ms in total */
     config->max_pause_ns = 2 * S;
+    config->max_stall_ns = 6 * S;
     config->dissemination_ns = 900 * MS;
     config->gossip_interval_ns = 200 * MS;
     config->bandwidth_limit = 50000;
@@ -234,6 +236,7 @@ void sl_config_fill_setup_info(struct sl_config *config)
     config->setup.digests[SL_SETUP_FRAME_BYTES] = digest_to_byte(config->frame_bytes);
     config->setup.digests[SL_SETUP_PROBE_INTERVAL] = digest_to_byte(config->probe_period_ns);
     config->setup.digests[SL_SETUP_GOSSIP_INTERVAL] = digest_to_byte(config->gossip_interval_ns);
+    config->setup.digests[SL_SETUP_MAX_STALL] = digest_to_byte(config->max_stall_ns);
 }
 
 #define COUNT SL_BOUND_COUNT
@@ -304,6 +307,7 @@ static int check_times(const struct sl_config *config, char *errbuf, size_t errb
         {"probe_helper_wait", config->probe_helper_wait_ns, MS / 10, day, TIME, NULL},
         /* Times derived from max_pause must stay within a day. */
         {"max_pause", config->max_pause_ns, 0, day / 4, TIME, NULL},
+        {"max_stall", config->max_stall_ns, 0, 60 * S, TIME, NULL},
         {"dissemination", config->dissemination_ns, 1 * MS, day, TIME, NULL},
         {"suspicion_min", config->suspicion_min_ns, 1 * MS, day, TIME, NULL},
         {"suspicion_max", config->suspicion_max_ns, config->suspicion_min_ns, day, TIME,

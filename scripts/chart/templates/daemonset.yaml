@@ -25,6 +25,8 @@ spec:
         {{- end }}
     spec:
       {{- include "starling.pod" . | nindent 6 }}
+        # Part of the securityContext. It lets the node ping the pod of a stalled member.
+        sysctls: [{name: net.ipv4.ping_group_range, value: "65534 65534"}]
       affinity: {{ toJson .Values.affinity }}
       tolerations: {{ toJson .Values.tolerations }}
       priorityClassName: {{ quote .Values.priorityClassName }}

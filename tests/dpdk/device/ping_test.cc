@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/device/ping.h"
+#include "ports/icmp/ping.h"
 
 #include <arpa/inet.h>
 #include <poll.h>

@@ -56,13 +56,14 @@ Names find_mismatches(const std::vector<std::string> &fields_of_members)
 TEST(SetupInfo, EncodingMatchesSpec)
 {
     const std::string field = encode_field(make_setup_info("wan"));
-    ASSERT_EQ(field.size(), 10u);
-    EXPECT_EQ(field.substr(0, 2), "\6\10");
+    ASSERT_EQ(field.size(), 11u);
+    EXPECT_EQ(field.substr(0, 2), "\6\11");
     EXPECT_EQ(std::to_string(field[2]) + "." + std::to_string(field[3]) + "." +
                   std::to_string(field[4]),
               std::string(sl_build_version, strcspn(sl_build_version, "-~+")));
     EXPECT_EQ(field.substr(5), std::string({2, char(1 + 2 * kS % 251), char(1 + 1232 % 251),
-                                            char(1 + 500 * kMs % 251), char(1 + 200 * kMs % 251)}));
+                                            char(1 + 500 * kMs % 251), char(1 + 200 * kMs % 251),
+                                            char(1 + 6 * kS % 251)}));
 }
 
 TEST(SetupInfo, DigestsOfCommonValuesAreDistinct)

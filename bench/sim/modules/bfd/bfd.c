@@ -625,10 +625,12 @@ void sim_bfd_refresh_from_gossip(struct sim_node *node)
     for (uint32_t at = speaker->first; at != SIM_SIDE_NONE; at = world->sessions.sides[at].next) {
         struct sim_bfd_side *side = &world->sessions.sides[at];
         uint64_t id = world->directory.entries[side->other].id;
-        if (sim_bfd_follows_gossip(side))
-            record_state_change(
-                world, side,
-                sl_engine_is_peer_reachable(node->engine, id, SL_PLANE_SET_A, side->is_up), true);
+        if (!sim_bfd_follows_gossip(side))
+            continue;
+        sl_engine_mark_bfd_peer(node->engine, id);
+        record_state_change(
+            world, side, sl_engine_is_peer_reachable(node->engine, id, SL_PLANE_SET_A, side->is_up),
+            true);
     }
 }
 

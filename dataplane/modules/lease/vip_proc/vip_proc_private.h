@@ -10,7 +10,7 @@
 #include <linux/capability.h>
 
 #include "dataplane/modules/lease/vip_proc/vip_proc.h"
-#include "ports/device/ping.h"
+#include "ports/icmp/ping.h"
 #include "ports/modules/lease/fence/address.h"
 #include "ports/modules/lease/fence/fence.h"
 #include "ports/os/process.h"

@@ -332,3 +332,18 @@ TEST_F(Probes, ReconnectsToDeadButNotLeftMembers)
     ASSERT_TRUE(cluster.run_until([&] { return pings(h) >= 3; }, 60 * kS));
     EXPECT_EQ(pings(m), 0u);
 }
+
+using HostCheck = ProbeFixture;
+
+TEST_F(HostCheck, UnvalidatedAddressGetsNoEchoAndNoExtension)
+{
+    static const sl_icmp_ops ops = {
+        [](void *, const sl_endpoint *) { ADD_FAILURE() << "an echo request was sent"; },
+        [](void *, const sl_endpoint *, uint64_t) { return SL_ICMP_HOST_REPLIES; }};
+    cluster.start(1, {1});
+    m.introduce(node());
+    engine().host.icmp = &ops;
+    engine().config.max_stall_ns = 60 * kS;
+    Probe();
+    EXPECT_TRUE(cluster.run_until([&] { return node().status_of("m") == SL_DEAD; }, 30 * kS));
+}

@@ -11,12 +11,14 @@
 
 __BEGIN_DECLS
 
-#define SL_PING_HOSTS_MAX 16 /* concurrent targets; the oldest is replaced */
+#define SL_PING_HOSTS_MAX 64 /* concurrent targets; the oldest is replaced */
 
 struct sl_ping_host {
     struct sl_endpoint at; /* address to ping; its UDP port is ignored */
     uint64_t sent_ns, replied_ns;
-    uint64_t token; /* payload of the latest request, echoed in the reply */
+    uint64_t token;       /* payload of the latest request, echoed in the reply */
+    uint64_t first_token; /* payload of the first request that is still unanswered */
+    uint64_t answered_ns; /* value of sent_ns when a reply to any request was last read, or 0 */
 };
 
 #define SL_PING_GATEWAYS_MAX 2 /* one per family */
@@ -38,6 +40,13 @@ void sl_ping_send(struct sl_ping *ping, const struct sl_endpoint *at, uint64_t n
 
 /* Return true if the host has replied to the latest request. */
 bool sl_ping_has_reply(struct sl_ping *ping, const struct sl_endpoint *at, uint64_t now_ns);
+
+/* Return true if the host has replied to any request since about `since_ns`. */
+bool sl_ping_has_reply_since(struct sl_ping *ping, const struct sl_endpoint *at, uint64_t since_ns,
+                             uint64_t now_ns);
+
+/* Log that max_stall has no effect, if there is no socket for the family of a local address. */
+void sl_ping_log_if_unavailable(const struct sl_ping *ping, const struct sl_endpoint *local);
 
 /*
  * Find the default gateways on the interface with index `link`, and return their number. Also makes

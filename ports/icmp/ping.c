@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* ICMP echo over kernel sockets. */
-#include "ports/device/ping.h"
+#include "ports/icmp/ping.h"
+#include "ports/os/log.h"
 #include "ports/os/own_address.h"
 
 #include <net/if.h>
@@ -116,12 +117,21 @@ static struct sl_ping_host *find_host(struct sl_ping *ping, const struct sl_endp
 
 /* ---- Replies ---- */
 
-/* Record a reply, unless it is for an earlier request or another process. */
+/* Packets read per call. This empties a default socket buffer, but a flood cannot prolong it. */
+#define RECEIVE_MAX 1024
+
+/* Record a reply, unless it is a duplicate or for another process. */
 static void record_reply(struct sl_ping *ping, const struct sl_endpoint *from,
                          const struct echo *reply, uint64_t now_ns)
 {
     struct sl_ping_host *host = find_host(ping, from);
-    if (host != NULL && memcmp(reply->token, &host->token, sizeof(host->token)) == 0)
+    uint64_t token;
+    memcpy(&token, reply->token, sizeof(token));
+    if (host == NULL || token < host->first_token || token > host->token)
+        return;
+    host->first_token = token + 1;
+    host->answered_ns = host->sent_ns; /* not now_ns, because the reply may have waited for long */
+    if (token == host->token)
         host->replied_ns = now_ns;
 }
 
@@ -131,9 +141,11 @@ static void receive_replies_v4(struct sl_ping *ping, uint64_t now_ns)
     struct sockaddr_in from;
     struct echo reply;
     socklen_t bytes = sizeof(from);
-    ssize_t got;
-    while (ping->v4_fd >= 0 && (got = recvfrom(ping->v4_fd, packet, sizeof(packet), 0,
-                                               (struct sockaddr *)&from, &bytes)) > 0) {
+    for (int i = 0; ping->v4_fd >= 0 && i < RECEIVE_MAX; i++) {
+        const ssize_t got =
+            recvfrom(ping->v4_fd, packet, sizeof(packet), 0, (struct sockaddr *)&from, &bytes);
+        if (got <= 0)
+            return;
         /* A raw socket also gets the IP header, and all other ICMP messages. */
         const size_t at = ping->v4_is_raw ? (packet[0] & 15u) * 4u : 0;
         const struct sl_endpoint sender = sl_endpoint_v4((const uint8_t *)&from.sin_addr, 0);
@@ -151,9 +163,11 @@ static void receive_replies_v6(struct sl_ping *ping, uint64_t now_ns)
     struct echo reply;
     struct sockaddr_in6 from;
     socklen_t bytes = sizeof(from);
-    ssize_t got;
-    while (ping->v6_fd >= 0 && (got = recvfrom(ping->v6_fd, &reply, sizeof(reply), 0,
-                                               (struct sockaddr *)&from, &bytes)) > 0) {
+    for (int i = 0; ping->v6_fd >= 0 && i < RECEIVE_MAX; i++) {
+        const ssize_t got =
+            recvfrom(ping->v6_fd, &reply, sizeof(reply), 0, (struct sockaddr *)&from, &bytes);
+        if (got <= 0)
+            return;
         const struct sl_endpoint sender = sl_endpoint_v6(from.sin6_addr.s6_addr, 0);
         if ((size_t)got == sizeof(reply) && reply.type == ICMP6_ECHO_REPLY)
             record_reply(ping, &sender, &reply, now_ns);
@@ -173,9 +187,13 @@ void sl_ping_send(struct sl_ping *ping, const struct sl_endpoint *at, uint64_t n
 {
     receive_replies(ping, now_ns); /* drain the socket buffers so that the reply fits */
     struct sl_ping_host *host = find_host(ping, at);
-    if (host == NULL)
+    if (host == NULL) {
         host = &ping->hosts[ping->next++ % SL_PING_HOSTS_MAX];
-    *host = (struct sl_ping_host){.at = *at, .sent_ns = now_ns, .token = ++ping->token};
+        *host = (struct sl_ping_host){.at = *at, .first_token = ping->token + 1};
+    }
+    host->sent_ns = now_ns;
+    host->replied_ns = 0;
+    host->token = ++ping->token;
     if (sl_endpoint_is_v4(at))
         send_echo_v4(ping, host);
     else
@@ -187,6 +205,24 @@ bool sl_ping_has_reply(struct sl_ping *ping, const struct sl_endpoint *at, uint6
     receive_replies(ping, now_ns);
     const struct sl_ping_host *host = find_host(ping, at);
     return host != NULL && host->replied_ns != 0;
+}
+
+bool sl_ping_has_reply_since(struct sl_ping *ping, const struct sl_endpoint *at, uint64_t since_ns,
+                             uint64_t now_ns)
+{
+    receive_replies(ping, now_ns);
+    const struct sl_ping_host *host = find_host(ping, at);
+    return host != NULL && host->answered_ns >= since_ns;
+}
+
+void sl_ping_log_if_unavailable(const struct sl_ping *ping, const struct sl_endpoint *local)
+{
+    const int fd = sl_endpoint_is_v4(local) ? ping->v4_fd : ping->v6_fd;
+    if (fd < 0)
+        SL_LOG(SL_LOG_NOTICE,
+               "cannot open an ICMP socket, so this node ignores max_stall; add group %u to the "
+               "sysctl net.ipv4.ping_group_range",
+               (unsigned)getegid());
 }
 
 /* ---- Gateway and interface lookup ---- */
