@@ -80,6 +80,8 @@ struct sl_cli_command {
      */
     const char *(*complete)(size_t number);
     const char *members;
+    /* Like `members`, for the argument after candidate `number` of `complete`. May be NULL. */
+    const char *(*action_members)(size_t number);
     int (*run)(struct sl_cli *cli, int argc, char **argv); /* returns an sl_cli_exit */
 };
 
@@ -87,14 +89,13 @@ extern const struct sl_cli_command sl_cli_members, sl_cli_info, sl_cli_stats, sl
     sl_cli_join, sl_cli_leave, sl_cli_remove, sl_cli_tags, sl_cli_kv_get, sl_cli_kv_set,
     sl_cli_kv_del, sl_cli_kv_adopt, sl_cli_kv_list, sl_cli_kv_watch, sl_cli_event, sl_cli_message,
     sl_cli_health, sl_cli_drain, sl_cli_maintenance, sl_cli_resume, sl_cli_keygen, sl_cli_keyring,
-    sl_cli_cert, sl_cli_export, sl_cli_capture, sl_cli_reload, sl_cli_top;
+    sl_cli_cert, sl_cli_capture, sl_cli_reload, sl_cli_top;
 
 /* Defined in dataplane/doctor/, because they parse the daemon's configuration. */
 extern const struct sl_cli_command sl_cli_doctor;
 extern void (*const sl_cli_config_loader)(struct sl_cli *cli);
 /* Defined by modules, and declared here because starling-web serves their output. */
-extern const struct sl_cli_command sl_cli_policy, sl_cli_neighbors, sl_cli_vip, sl_cli_bfd,
-    sl_cli_authority;
+extern const struct sl_cli_command sl_cli_policy, sl_cli_neighbors, sl_cli_vip, sl_cli_bfd;
 
 /* Global options, handled by sl_cli_next_option(). Every option table must end with them. */
 #define SL_CLI_OPTIONS                                                                       \

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/version.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/commands.h"
@@ -63,8 +64,23 @@ static bool has_subcommands(const char *word)
     return false;
 }
 
-static _Noreturn void fail_unknown_command(const struct sl_cli *cli, const char *name)
+/* Returns the command that the user probably meant, or NULL. */
+static const char *suggest_command(const char *name)
 {
+    /* For these names, the closest spelling would be the wrong command or none. */
+    static const struct {
+        const char *name, *command;
+    } hints[] = {
+        {"status", "info"},
+        {"export", "info --yang"},
+        {"authority", "policy status"},
+        {"revoke", "policy revoke"},
+        {"unrevoke", "policy unrevoke"},
+    };
+    for (size_t i = 0; i < SL_COUNT_OF(hints); i++) {
+        if (strcmp(name, hints[i].name) == 0)
+            return hints[i].command;
+    }
     const struct sl_cli_command *command;
     const char *best = NULL;
     uint32_t min_distance = UINT32_MAX;
@@ -77,10 +93,13 @@ static _Noreturn void fail_unknown_command(const struct sl_cli *cli, const char 
             best = command->name;
         }
     }
-    /* Suggest `info` for "status", although `stats` is closer in spelling. */
-    if (strcmp(name, "status") == 0)
-        best = "info";
-    if (min_distance <= sl_typo_tolerance(name))
+    return min_distance <= sl_typo_tolerance(name) ? best : NULL;
+}
+
+static _Noreturn void fail_unknown_command(const struct sl_cli *cli, const char *name)
+{
+    const char *best = suggest_command(name);
+    if (best != NULL)
         sl_cli_usage(cli, "unknown command '%.80s' (did you mean '%s'?)", name, best);
     sl_cli_usage(cli, "unknown command '%.80s'", name);
 }

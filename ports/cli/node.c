@@ -16,6 +16,7 @@
 #include "ports/cli/member.h"
 #include "ports/cli/stats.h"
 #include "ports/cli/text.h"
+#include "ports/cli/yang_export.h"
 #include "ports/modules/authority/cli/revocation.h"
 #include "ports/os/plain_text.h"
 
@@ -120,11 +121,10 @@ static int print_info(const struct sl_cli *cli, const struct sl_node_info *info,
     return SL_CLI_OK;
 }
 
-static int run_info(struct sl_cli *cli, int argc, char **argv)
+static int show_info(struct sl_cli *cli)
 {
     static struct sl_stats_snapshot stats; /* too large for the stack */
     struct sl_node_info info;
-    sl_cli_expect_no_arguments(cli, argc, argv);
     json_auto_t *reply = NULL;
     int code =
         sl_cli_request(cli, "info", json_pack("{s:b}", "redact", cli->is_output_public), &reply);
@@ -139,13 +139,28 @@ static int run_info(struct sl_cli *cli, int argc, char **argv)
     return sl_cli_print_json(cli, json_incref(reply), JSON_INDENT(2));
 }
 
+static const struct option info_options[] = {{"yang", no_argument, NULL, 'y'}, SL_CLI_OPTIONS};
+
+static int run_info(struct sl_cli *cli, int argc, char **argv)
+{
+    bool is_yang = false;
+    while (sl_cli_next_option(cli, argc, argv) != -1)
+        is_yang = true;
+    if (optind < argc)
+        sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
+    return is_yang ? sl_cli_print_yang(cli) : show_info(cli);
+}
+
 const struct sl_cli_command sl_cli_info = {
     .name = "info",
     .group = SL_CLI_GROUP_NODE,
     .arguments = "",
     .summary = "Show this node's identity, state, and alarms",
-    .help = "",
+    .help = "Options:\n"
+            "  --yang               Print the state, members, and counters as JSON for the\n"
+            "                       starling YANG module (RFC 7951).\n",
     .examples = "  starling info\n",
+    .options = info_options,
     .run = run_info,
 };
 

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * `starling export --yang`: print the node's state as JSON instance data for starling.yang. 64-bit
+ * `starling info --yang`: print the node's state as JSON instance data for starling.yang. 64-bit
  * integers are encoded as strings (RFC 7951, section 6.1).
  */
+#include "ports/cli/yang_export.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -160,16 +162,9 @@ static int fetch_snapshot(struct sl_cli *cli, struct snapshot *snapshot)
     return code == SL_CLI_OK ? sl_cli_try_request(cli, "bfd", NULL, &snapshot->sessions) : code;
 }
 
-static const struct option options[] = {{"yang", no_argument, NULL, 'y'}, SL_CLI_OPTIONS};
-
-static int run_export(struct sl_cli *cli, int argc, char **argv)
+int sl_cli_print_yang(struct sl_cli *cli)
 {
     static struct snapshot snapshot; /* too large for the stack */
-    bool is_yang = false;
-    while (sl_cli_next_option(cli, argc, argv) != -1)
-        is_yang = true;
-    if (!is_yang || optind < argc)
-        sl_cli_usage(cli, "expected `export --yang`");
     int code = fetch_snapshot(cli, &snapshot);
     if (code == SL_CLI_OK && snapshot.members.count > 0)
         qsort(snapshot.members.all, snapshot.members.count, sizeof(*snapshot.members.all),
@@ -180,16 +175,3 @@ static int run_export(struct sl_cli *cli, int argc, char **argv)
     json_decref(snapshot.sessions);
     return code;
 }
-
-const struct sl_cli_command sl_cli_export = {
-    .name = "export",
-    .group = SL_CLI_GROUP_MONITORING,
-    .arguments = "--yang",
-    .summary = "Export this node's state for a NETCONF or gNMI gateway",
-    .help = "Options:\n"
-            "  --yang               Print JSON that conforms to the starling YANG module (RFC\n"
-            "                       7951).\n",
-    .examples = "  starling export --yang\n",
-    .options = options,
-    .run = run_export,
-};

@@ -139,6 +139,11 @@ static const struct sl_http_resource resources[] = {
      .type = "application/json",
      .policy = SL_HTTP_POLICY,
      .accepts_since = true},
+    {.path = "/v1/authority",
+     .command = &sl_cli_policy,
+     .arguments = {"status"},
+     .type = "application/json",
+     .policy = SL_HTTP_POLICY},
     JSON("/v1/info", sl_cli_info),
     JSON("/v1/members", sl_cli_members),
     JSON("/v1/problems", problems),
@@ -148,7 +153,6 @@ static const struct sl_http_resource resources[] = {
     JSON("/v1/neighbors", sl_cli_neighbors),
     JSON("/v1/vip", sl_cli_vip),
     JSON("/v1/bfd", sl_cli_bfd),
-    JSON("/v1/authority", sl_cli_authority),
 };
 
 const struct sl_http_resource *sl_http_resource_find(const char *path, bool wants_openmetrics)

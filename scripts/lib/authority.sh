@@ -21,6 +21,7 @@ authority_prepare() {
 # authority_publish revoke|unrevoke NODE: publishes a policy record and sets PUBLISHED_NS to the time that it was sent to
 # etcd.
 authority_publish() {
-    capture_result ip netns exec "${LAB}sw" "$STARLING" --socket "$(node_socket 1)" --json "$1" "n$2" --authority "$RUN/ca.key"
+    capture_result ip netns exec "${LAB}sw" "$STARLING" --socket "$(node_socket 1)" --json policy "$1" "n$2" \
+        --authority "$RUN/ca.key"
     PUBLISHED_NS=$(python3 -c 'import json, sys; print(json.load(sys.stdin)["time_ns"])' <<<"$RESULT")
 }

@@ -240,11 +240,11 @@ class Injector:
     def revoke(self, seconds, node):
         with self.locks["policy", node], self.declared("revoke", [node]):
             # A revocation with an end leaves the node's certificate valid.
-            if self.lab.commit_policy(f"revoke {node} --until 24h --reason test"):
+            if self.lab.commit_policy(f"policy revoke {node} --until 24h --reason test"):
                 self.history.record("exclude", node=node, reason="revoked")
             time.sleep(seconds)
             self.history.record("include", node=node, reason="revoked")
-            self.retry(node, "unrevoke", lambda: self.lab.commit_policy(f"unrevoke {node}"))
+            self.retry(node, "unrevoke", lambda: self.lab.commit_policy(f"policy unrevoke {node}"))
 
     def change_keyring(self, command):
         """Apply one step of a key rotation to all nodes, and return the IDs in the keyring."""

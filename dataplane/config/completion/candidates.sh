@@ -45,7 +45,7 @@ __starling_needs_value() {
 # __starling_candidates PROGRAM WORD...
 __starling_candidates() {
     [ -z "${ZSH_VERSION-}" ] || emulate -L sh
-    local program=$1 command='' before='' socket='' count=0 options
+    local program=$1 command='' before='' socket='' action='' options
     options=$(__starling_options '')
     shift
     while [ $# -gt 1 ]; do
@@ -63,7 +63,7 @@ __starling_candidates() {
                 if [ -n "$(__starling_subcommands "$command")" ]; then
                     command=${command:+$command }$1
                 else
-                    count=$((count + 1))
+                    action=${action:-$1}
                 fi
                 options=$(__starling_options "$command")
                 ;;
@@ -79,8 +79,8 @@ __starling_candidates() {
     case $1 in
     -*) printf '%s\n' ${options//=/} ;;
     *)
-        [ $count -gt 0 ] || printf '%s\n' $(__starling_subcommands "$command") $(__starling_words "$command")
-        __starling_names "$program" "$socket" $(__starling_statuses "$command")
+        [ -n "$action" ] || printf '%s\n' $(__starling_subcommands "$command") $(__starling_words "$command")
+        __starling_names "$program" "$socket" $(__starling_statuses "$command:$action")
         ;;
     esac
 }

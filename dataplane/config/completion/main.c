@@ -45,6 +45,18 @@ static void print_option_values(const char *option, const char *(*word)(size_t i
     puts("' ;;");
 }
 
+/* Prints which members to complete. Each pattern matches COMMAND:FIRST_ARGUMENT. */
+static void print_member_statuses(const struct sl_cli_command *command)
+{
+    if (command->members != NULL)
+        printf("    '%s':*) echo '%s' ;;\n", command->name, command->members);
+    for (size_t i = 0; command->action_members != NULL && command->complete(i) != NULL; i++) {
+        if (command->action_members(i) != NULL)
+            printf("    '%s':%s) echo '%s' ;;\n", command->name, command->complete(i),
+                   command->action_members(i));
+    }
+}
+
 static void print_commands(void)
 {
     printf("__starling_commands() {\n    printf '%%s\\n' help");
@@ -70,11 +82,8 @@ static void print_cli_completions(void)
     print_option_values("--sort", sl_member_sort_field_by_index);
     print_case_end();
     print_case_start("__starling_statuses");
-    for (size_t i = 0; sl_cli_command_by_index(i) != NULL; i++) {
-        if (sl_cli_command_by_index(i)->members != NULL)
-            printf("    '%s') echo '%s' ;;\n", sl_cli_command_by_index(i)->name,
-                   sl_cli_command_by_index(i)->members);
-    }
+    for (size_t i = 0; sl_cli_command_by_index(i) != NULL; i++)
+        print_member_statuses(sl_cli_command_by_index(i));
     print_case_end();
 }
 

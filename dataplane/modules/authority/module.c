@@ -171,7 +171,7 @@ static void exit_if_revoked(struct sl_daemon *d)
     else if (now_ns > exit_deadline_ns) {
         sl_log_event_line(SL_LOG_ERROR, &event,
                           "the authority has revoked node '%s': exiting (authority.on_revoked); "
-                          "run `starling unrevoke %s` before restarting the node",
+                          "run `starling policy unrevoke %s` before restarting the node",
                           d->options->config.name, d->options->config.name);
         d->status = SL_EXIT_REVOKED;
         d->should_exit = true;

@@ -9,7 +9,8 @@ static void raise_revoked(struct sl_alarms *alarms, const struct sl_node_info *i
 {
     char advice[SL_NAME_BYTES_MAX + 160];
     snprintf(advice, sizeof(advice),
-             "ask the cluster administrator to lift the revocation with `starling unrevoke '%s'`, "
+             "ask the cluster administrator to lift the revocation with `starling policy unrevoke "
+             "'%s'`, "
              "and to replace any older certificate",
              info->self.name);
     sl_alarms_raise(alarms, SL_ALARM_REVOKED, "", 0, advice,
@@ -29,7 +30,7 @@ static void check_freshness(struct sl_alarms *alarms,
                             const struct sl_node_authority *authority_state)
 {
     static const char advice[] = "check that the store is running and reachable from the members; "
-                                 "run `starling authority status` for details";
+                                 "run `starling policy status` for details";
     const char *url =
         authority_state->store.url[0] != '\0' ? authority_state->store.url : "the policy store";
     const struct sl_authority_status *status = &authority_state->status;

@@ -82,8 +82,8 @@ static void report_invalid_record(struct sl_intake *in, const char *where, const
     in->list_has_bad = true;
     snprintf(text, sizeof(text), "%.120s in the policy store has no effect: %s", where, reason);
     raise_alarm(in, SL_AUTHORITY_BAD_POLICY, text,
-                "find out who wrote the record, then overwrite it with `starling revoke`, "
-                "`starling unrevoke`, or `starling policy set`");
+                "find out who wrote the record, then overwrite it with `starling policy revoke`, "
+                "`starling policy unrevoke`, or `starling policy set`");
 }
 
 /* ---- Cache of verified records ---- */

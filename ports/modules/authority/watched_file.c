@@ -96,7 +96,7 @@ static void process_records(struct sl_watched_file *file, const json_t *root)
 static const char *advice_for_error(int error)
 {
     if (error == -ENOENT)
-        return "create the policy file with `starling revoke` or `starling policy set`";
+        return "create the policy file with `starling policy revoke` or `starling policy set`";
     if (error == -EBADMSG)
         return "move it away, and rebuild it with `starling policy restore`";
     return "check the file's permissions";

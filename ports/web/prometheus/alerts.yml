@@ -110,7 +110,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} may be missing recent revocations"
-          description: "No member can reach the policy store. Run starling authority status."
+          description: "No member can reach the policy store. Run starling policy status."
       - alert: StarlingMemberLimit
         expr: sum without (status) (starling_members) / starling_members_limit > 0.9
         labels: {severity: warning}

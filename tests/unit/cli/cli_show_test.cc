@@ -188,7 +188,7 @@ TEST_F(Cli, YangExportConformsToModule)
     fake_.bfd[0].discriminator = 7;
     fake_.bfd[0].state = 3;
     serve();
-    ASSERT_EQ(run({"export", "--yang"}), 0) << err_;
+    ASSERT_EQ(run({"info", "--yang"}), 0) << err_;
     Json shown = parse(out_);
     json_t *node = json_object_get(shown.get(), "starling:node");
     ASSERT_EQ(json_array_size(json_object_get(node, "member")), 2u);
@@ -210,7 +210,6 @@ TEST_F(Cli, YangExportConformsToModule)
         std::system(("yanglint -t get -f json -o /dev/null " + module + " " + data + " 2>/dev/null")
                         .c_str()),
         0);
-    EXPECT_EQ(run({"export"}), 2);
 }
 
 } // namespace

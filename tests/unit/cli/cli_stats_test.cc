@@ -271,15 +271,25 @@ TEST_F(ScriptedDaemon, ControlCharactersNeverReachTerminal)
                              "owner", "member", "change", "group", "provider", "freshness",
                              "authority", "store", "zone", "phase", "tags_text"})
         fields += '"' + std::string(name) + R"(": "\u001b[2J\u009b", )";
-    command_ = {};
     for (const char *end : {"true", "false"}) {
         replies_ = "{" + fields + "\"raw\": \"\xc2\x9b\"}\n{" + fields + "\"ok\": " + end + "}\n";
-        for (const char *command : {"members", "events", "kv list", "kv watch", "bfd", "neighbors",
-                                    "vip", "authority", "keyring", "tags", "reload"}) {
+        for (const auto &command : std::vector<std::vector<std::string>>{{"members"},
+                                                                         {"events"},
+                                                                         {"kv list"},
+                                                                         {"kv watch"},
+                                                                         {"bfd"},
+                                                                         {"neighbors"},
+                                                                         {"vip"},
+                                                                         {"policy", "status"},
+                                                                         {"keyring"},
+                                                                         {"tags"},
+                                                                         {"reload"}}) {
+            SCOPED_TRACE(command[0]);
+            command_ = command;
             for (const char *form : {"--json", "--timeout=5s"}) {
-                EXPECT_GE(run_with_replies({command, form}), 0) << command;
-                EXPECT_NE(out_ + err_, "") << command;
-                EXPECT_EQ((out_ + err_).find_first_of("\x1b\x9b"), std::string::npos) << command;
+                EXPECT_GE(run_with_replies({form}), 0);
+                EXPECT_NE(out_ + err_, "");
+                EXPECT_EQ((out_ + err_).find_first_of("\x1b\x9b"), std::string::npos);
             }
         }
     }

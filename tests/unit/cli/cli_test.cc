@@ -352,6 +352,8 @@ TEST_F(Cli, UnknownCommandSuggestsAlternative)
               std::string::npos);
     EXPECT_EQ(run({"status"}), 2);
     EXPECT_NE(err_.find("did you mean 'info'?"), std::string::npos) << err_;
+    EXPECT_EQ(run({"revoke", "east"}), 2);
+    EXPECT_NE(err_.find("did you mean 'policy revoke'?"), std::string::npos) << err_;
     EXPECT_EQ(run({"get", "load"}), 2);
     EXPECT_NE(err_.find("did you mean 'kv get'?"), std::string::npos) << err_;
     EXPECT_EQ(run({"kv"}), 2);

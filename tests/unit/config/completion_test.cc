@@ -88,6 +88,14 @@ TEST_P(Completion, CompletesRemovableMembersFromDaemon)
     EXPECT_TRUE(terminal_->shows("remove dead\\ one"));
 }
 
+TEST_P(Completion, CompletesActionAndThenItsMember)
+{
+    terminal_->type("starling --socket " + path_ + " policy rev\t");
+    EXPECT_TRUE(terminal_->shows("policy revoke"));
+    terminal_->type("dead\t");
+    EXPECT_TRUE(terminal_->shows("dead\\ one"));
+}
+
 INSTANTIATE_TEST_SUITE_P(Shells, Completion,
                          testing::Values(Shell{{"bash", "--norc", "--noprofile", "-i"},
                                                ". " SL_COMPLETION_DIR "/starling"},

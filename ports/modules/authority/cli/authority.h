@@ -28,12 +28,16 @@
     "  --user NAME          etcd user name.\n"                                             \
     "  --password-file FILE File that contains the etcd password.\n"
 
-extern const struct sl_cli_command sl_cli_revoke, sl_cli_unrevoke;
-
 struct sl_authority_args {
-    const char *authority; /* path of the private key */
+    const char *authority;      /* path of the private key */
+    const char *until, *reason; /* the values of --until and --reason, or NULL */
     struct sl_authority_store store;
 };
+
+/* Actions of `starling policy`. `words` are the action's arguments. Each returns an exit code. */
+int sl_cli_policy_status(struct sl_cli *cli, struct sl_authority_args *args, char **words);
+int sl_cli_policy_revoke(struct sl_cli *cli, struct sl_authority_args *args, char **words);
+int sl_cli_policy_unrevoke(struct sl_cli *cli, struct sl_authority_args *args, char **words);
 
 /* Parse one of SL_AUTHORITY_OPTIONS. Return false for any other option. */
 bool sl_authority_parse_option(const struct sl_cli *cli, int opt, struct sl_authority_args *args);

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The `starling authority status` command. */
+/* The `starling policy status` command. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "ports/cli/fail.h"
 #include "ports/cli/text.h"
 #include "ports/modules/authority/cli/authority.h"
 
@@ -54,27 +52,14 @@ static int print_text(const json_t *status)
     return SL_CLI_OK;
 }
 
-static int run_authority_status(struct sl_cli *cli, int argc, char **argv)
+int sl_cli_policy_status(struct sl_cli *cli, struct sl_authority_args *args, char **words)
 {
     json_auto_t *authority = NULL;
-    while (sl_cli_next_option(cli, argc, argv) != -1)
-        continue;
-    if (optind < argc && (strcmp(argv[optind], "status") != 0 || argc - optind > 1))
-        sl_cli_usage(cli, "expected `authority status`");
+    (void)args;
+    (void)words;
     int code = sl_cli_request(cli, "authority", NULL, &authority);
     if (code != SL_CLI_OK)
         return code;
     return cli->json ? sl_cli_print_json(cli, json_incref(authority), JSON_INDENT(2))
                      : print_text(authority);
 }
-
-const struct sl_cli_command sl_cli_authority = {
-    .name = "authority",
-    .group = SL_CLI_GROUP_SECURITY,
-    .arguments = "[status]",
-    .summary = "Show whether this node's policy records are up to date",
-    .help = "",
-    .examples = "  starling authority status\n",
-    .refusal = sl_authority_describe_error,
-    .run = run_authority_status,
-};

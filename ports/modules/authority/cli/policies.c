@@ -255,40 +255,66 @@ static int run_sign(struct sl_cli *cli, struct sl_authority_args *args, char **w
 
 /* ---- the command ---- */
 
-static const struct {
+static const struct action {
     const char *name;
     int arguments;
+    const char *expected; /* describes the arguments */
     int (*run)(struct sl_cli *cli, struct sl_authority_args *args, char **arguments);
-} actions[] = {{"list", 0, run_list},
-               {"set", 2, run_set},
-               {"unset", 1, run_unset},
-               {"restore", 0, run_restore},
-               {"sign", 1, run_sign}};
+    const char *members; /* statuses of the members to complete, or NULL if it takes no member */
+} actions[] = {
+    {"list", 0, "no arguments", run_list, NULL},
+    {"status", 0, "no arguments", sl_cli_policy_status, NULL},
+    {"revoke", 1, "one member name", sl_cli_policy_revoke, "any"},
+    {"unrevoke", 1, "one member name", sl_cli_policy_unrevoke, "revoked"},
+    {"set", 2, "a key and a value", run_set, NULL},
+    {"unset", 1, "one key", run_unset, NULL},
+    {"restore", 0, "no arguments", run_restore, NULL},
+    {"sign", 1, "one file", run_sign, NULL},
+};
 #define ACTION_COUNT SL_COUNT_OF(actions)
 
-static const char *const argument_hints[] = {"no arguments", "one argument", "a key and a value"};
+static const struct action *find_action(const struct sl_cli *cli, const char *name)
+{
+    for (size_t i = 0; i < ACTION_COUNT; i++) {
+        if (strcmp(name, actions[i].name) == 0)
+            return &actions[i];
+    }
+    sl_cli_usage(cli,
+                 "unknown action '%.80s': expected 'list', 'status', 'revoke', 'unrevoke', "
+                 "'set', 'unset', 'restore', or 'sign'",
+                 name);
+}
 
-static const struct option options[] = {SL_AUTHORITY_OPTIONS, SL_CLI_OPTIONS};
+static const struct option options[] = {{"until", required_argument, NULL, 'U'},
+                                        {"reason", required_argument, NULL, 'r'},
+                                        SL_AUTHORITY_OPTIONS,
+                                        SL_CLI_OPTIONS};
 
 static int run_policy(struct sl_cli *cli, int argc, char **argv)
 {
     static struct sl_authority_args args;
     int opt;
-    size_t i = 0;
-    while ((opt = sl_cli_next_option(cli, argc, argv)) != -1)
-        sl_authority_parse_option(cli, opt, &args);
-    if (optind == argc)
-        return run_list(cli, &args, NULL);
-    while (i < ACTION_COUNT && strcmp(argv[optind], actions[i].name) != 0)
-        i++;
-    if (i == ACTION_COUNT)
-        sl_cli_usage(
-            cli, "unknown action '%.80s': expected 'list', 'set', 'unset', 'restore', or 'sign'",
-            argv[optind]);
-    if (argc - optind - 1 != actions[i].arguments)
-        sl_cli_usage(cli, "`policy %s` takes %s", actions[i].name,
-                     argument_hints[actions[i].arguments]);
-    return actions[i].run(cli, &args, argv + optind + 1);
+    while ((opt = sl_cli_next_option(cli, argc, argv)) != -1) {
+        if (opt == 'U')
+            args.until = optarg;
+        else if (opt == 'r')
+            args.reason = optarg;
+        else
+            sl_authority_parse_option(cli, opt, &args);
+    }
+    const struct action *action = find_action(cli, optind < argc ? argv[optind++] : "list");
+    if (argc - optind != action->arguments)
+        sl_cli_usage(cli, "`policy %s` takes %s", action->name, action->expected);
+    if (args.until != NULL && action->run != sl_cli_policy_revoke)
+        sl_cli_usage(cli, "--until applies only to `policy revoke`");
+    if (args.reason != NULL && action->members == NULL)
+        sl_cli_usage(cli, "--reason applies only to `policy revoke` and `policy unrevoke`");
+    return action->run(cli, &args, argv + optind);
+}
+
+static const char *action_members_by_index(size_t i)
+{
+    return actions[i].members;
 }
 
 static const char *action_name_by_index(size_t i)
@@ -300,9 +326,14 @@ const struct sl_cli_command sl_cli_policy = {
     .name = "policy",
     .group = SL_CLI_GROUP_SECURITY,
     .arguments = "[ACTION]",
-    .summary = "Show or change the policy records signed by the authority",
+    .summary = "Revoke members, and show or change other signed policy records",
     .help = "Actions:\n"
             "  list                 List this node's policy records (default).\n"
+            "  status               Show whether these records are up to date.\n"
+            "  revoke NAME          Make all nodes drop a member's packets. NAME does not have\n"
+            "                       to be a current member.\n"
+            "  unrevoke NAME        Lift a revocation. Certificates issued before it stay\n"
+            "                       invalid, unless it had --until.\n"
             "  set KEY VALUE        Set a cluster-wide value.\n"
             "  unset KEY            Delete a cluster-wide value.\n"
             "  restore              Write this node's records back to a store that has lost\n"
@@ -310,13 +341,17 @@ const struct sl_cli_command sl_cli_policy = {
             "  sign FILE            Re-sign this node's records with a new authority key. FILE\n"
             "                       must contain both the old and the new public key.\n"
             "\n"
-            "Options:\n" SL_AUTHORITY_HELP,
-    .examples = "  starling policy set limit 12 --authority ca.key\n",
+            "Options:\n"
+            "  --until TIME         End a revocation after a duration such as 2h, or at a\n"
+            "                       local time such as '2026-12-24 18:00'.\n"
+            "  --reason TEXT        A note to store with revoke or unrevoke.\n" SL_AUTHORITY_HELP,
+    .examples = "  starling policy revoke node3 --authority ca.key --reason stolen\n"
+                "  starling policy set limit 12 --authority ca.key\n",
     .refusal = sl_authority_describe_error,
     .options = options,
     .complete = action_name_by_index,
+    .action_members = action_members_by_index,
     .run = run_policy,
 };
 
-const struct sl_cli_command *const sl_authority_commands[] = {
-    &sl_cli_revoke, &sl_cli_unrevoke, &sl_cli_policy, &sl_cli_authority, NULL};
+const struct sl_cli_command *const sl_authority_commands[] = {&sl_cli_policy, NULL};

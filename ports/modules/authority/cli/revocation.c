@@ -12,7 +12,8 @@ void sl_revocation_format_status(char out[SL_REVOCATION_TEXT_BYTES],
         snprintf(since, sizeof(since), " (since revision %llu%s%s)",
                  (unsigned long long)info->revocation, reason[0] != '\0' ? ": " : "", reason);
     snprintf(out, SL_REVOCATION_TEXT_BYTES,
-             "by the authority%s, so all members ignore this node; run `starling unrevoke '%s'` to "
+             "by the authority%s, so all members ignore this node; run `starling policy unrevoke "
+             "'%s'` to "
              "reinstate it",
              since, info->self.name);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The `starling revoke` and `starling unrevoke` commands. */
+/* The `starling policy revoke` and `starling policy unrevoke` commands. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -11,11 +11,6 @@
 #include "ports/modules/authority/cli/write_result.h"
 #include "ports/modules/authority/policy_file.h"
 #include "ports/os/plain_text.h"
-
-struct revoke_args {
-    struct sl_authority_args authority;
-    struct sl_policy policy;
-};
 
 /* Parse a duration such as "2h", or a local time such as "2026-12-24 18:00", into Unix time. */
 static uint32_t parse_expiry(const struct sl_cli *cli, const char *text)
@@ -46,31 +41,6 @@ static void parse_reason(const struct sl_cli *cli, const char *text, struct sl_p
         sl_cli_usage(cli, "--reason is longer than %zu bytes", sizeof(policy->value));
     memcpy(policy->value, text, bytes);
     policy->value_bytes = (uint16_t)bytes;
-}
-
-static const struct option options[] = {{"until", required_argument, NULL, 'U'},
-                                        {"reason", required_argument, NULL, 'r'},
-                                        SL_AUTHORITY_OPTIONS,
-                                        SL_CLI_OPTIONS};
-
-/* Parse the command line, and return the name of the member that it refers to. */
-static const char *parse_arguments(struct sl_cli *cli, int argc, char **argv,
-                                   struct revoke_args *revoke_args)
-{
-    int opt;
-    while ((opt = sl_cli_next_option(cli, argc, argv)) != -1) {
-        if (opt == 'r')
-            parse_reason(cli, optarg, &revoke_args->policy);
-        else if (opt == 'U')
-            revoke_args->policy.until_s = parse_expiry(cli, optarg);
-        else
-            sl_authority_parse_option(cli, opt, &revoke_args->authority);
-    }
-    if (optind == argc)
-        sl_cli_usage(cli, "missing member name");
-    if (argc - optind > 1)
-        sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind + 1]);
-    return argv[optind];
 }
 
 static bool has_surrounding_space(const char *name)
@@ -154,62 +124,28 @@ static int write_member_policy(struct sl_cli *cli, struct sl_cli_writer *writer,
     return sl_cli_print_policy_result(cli, writer, policy, done, member);
 }
 
-static int run_member_policy(struct sl_cli *cli, int argc, char **argv,
+static int run_member_policy(struct sl_cli *cli, struct sl_authority_args *args, const char *name,
                              enum sl_policy_operation operation)
 {
-    static struct revoke_args revoke_args; /* too large for the stack */
+    struct sl_policy policy = {.operation = (uint8_t)operation};
     struct sl_cli_writer writer;
-    const char *name = parse_arguments(cli, argc, argv, &revoke_args);
-    if (operation == SL_POLICY_ALLOW && revoke_args.policy.until_s != 0)
-        sl_cli_usage(cli, "--until applies only to `starling revoke`");
-    revoke_args.policy.operation = (uint8_t)operation;
-    int code = sl_cli_writer_open(cli, &writer, &revoke_args.authority, true);
+    if (args->reason != NULL)
+        parse_reason(cli, args->reason, &policy);
+    if (args->until != NULL)
+        policy.until_s = parse_expiry(cli, args->until);
+    int code = sl_cli_writer_open(cli, &writer, args, true);
     if (code == SL_CLI_OK)
-        code = write_member_policy(cli, &writer, name, &revoke_args.policy);
+        code = write_member_policy(cli, &writer, name, &policy);
     sl_cli_writer_close(&writer);
     return code;
 }
 
-static int run_revoke(struct sl_cli *cli, int argc, char **argv)
+int sl_cli_policy_revoke(struct sl_cli *cli, struct sl_authority_args *args, char **words)
 {
-    return run_member_policy(cli, argc, argv, SL_POLICY_REVOKE);
+    return run_member_policy(cli, args, words[0], SL_POLICY_REVOKE);
 }
 
-static int run_unrevoke(struct sl_cli *cli, int argc, char **argv)
+int sl_cli_policy_unrevoke(struct sl_cli *cli, struct sl_authority_args *args, char **words)
 {
-    return run_member_policy(cli, argc, argv, SL_POLICY_ALLOW);
+    return run_member_policy(cli, args, words[0], SL_POLICY_ALLOW);
 }
-
-const struct sl_cli_command sl_cli_revoke = {
-    .name = "revoke",
-    .group = SL_CLI_GROUP_SECURITY,
-    .arguments = "NAME",
-    .summary = "Revoke a member, so that all nodes drop its packets",
-    .help = "The revocation is written to the authority's store and propagates from there. NAME\n"
-            "does not have to be a current member.\n"
-            "\n"
-            "Options:\n"
-            "  --until TIME         End the revocation after a duration such as 2h, or at a\n"
-            "                       local time such as '2026-12-24 18:00'.\n"
-            "  --reason TEXT        A note to show in `starling policy`.\n" SL_AUTHORITY_HELP,
-    .examples = "  starling revoke node3 --authority ca.key --reason stolen\n",
-    .refusal = sl_authority_describe_error,
-    .options = options,
-    .members = "any",
-    .run = run_revoke,
-};
-
-const struct sl_cli_command sl_cli_unrevoke = {
-    .name = "unrevoke",
-    .group = SL_CLI_GROUP_SECURITY,
-    .arguments = "NAME",
-    .summary = "Lift a revocation",
-    .help = "Certificates issued before the revocation stay invalid, unless it had --until.\n\n"
-            "Options:\n  --reason TEXT        Reason to show in the output of `starling "
-            "policy`.\n" SL_AUTHORITY_HELP,
-    .examples = "  starling unrevoke node3 --authority ca.key\n",
-    .refusal = sl_authority_describe_error,
-    .options = options,
-    .members = "revoked",
-    .run = run_unrevoke,
-};

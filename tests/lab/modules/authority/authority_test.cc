@@ -91,20 +91,20 @@ TEST_F(Policies, RevocationInEtcdIsEnforcedUntilUndone)
                 "--authority.client_key_file=" + private_key});
     Cluster cluster = start_cluster(net(), 5, all);
     EXPECT_TRUE(formed(cluster));
-    ASSERT_TRUE(cluster[0]->await_output({"authority"}, "fresh: ")) << etcd->err();
+    ASSERT_TRUE(cluster[0]->await_output({"policy", "status"}, "fresh: ")) << etcd->err();
     /*
      * Run in the switch's namespace, which can reach etcd. The control socket works from any
      * namespace.
      */
     auto decide = [&](const std::string &what) {
-        return run(net().inside("sw", {SL_CLI_PROGRAM, "--socket", cluster[0]->socket, what, "n5",
-                                       "--authority", key, "--certificate", certificate, "--key",
-                                       private_key}));
+        return run(net().inside("sw", {SL_CLI_PROGRAM, "--socket", cluster[0]->socket, "policy",
+                                       what, "n5", "--authority", key, "--certificate", certificate,
+                                       "--key", private_key}));
     };
     EXPECT_NE(decide("revoke").find(" of " + url), std::string::npos);
     EXPECT_TRUE(all_see(cluster, "n5", "revoked"));
     EXPECT_TRUE(cluster[4]->await_output({"info"}, "has revoked this node"));
-    EXPECT_TRUE(cluster[3]->await_output({"authority"}, "fresh: "));
+    EXPECT_TRUE(cluster[3]->await_output({"policy", "status"}, "fresh: "));
     decide("unrevoke");
     EXPECT_TRUE(formed(cluster));
     for (const auto &node : cluster)
@@ -123,12 +123,12 @@ TEST_F(Policies, RevocationsSurviveLossOfStoreData)
     auto etcd = start_etcd("sw", url, {});
     Cluster cluster = start_cluster(net(), 4, flags(url));
     EXPECT_TRUE(formed(cluster));
-    ASSERT_TRUE(cluster[0]->await_output({"authority"}, "fresh: ")) << etcd->err();
+    ASSERT_TRUE(cluster[0]->await_output({"policy", "status"}, "fresh: ")) << etcd->err();
     /* Write directly to the store, without a node. */
     auto revokes = [&](const std::string &name) {
-        Process writer(net().inside("sw", {SL_CLI_PROGRAM, "--socket", "/nowhere", "revoke", name,
-                                           "--authority", key, "--store", url, "--cluster",
-                                           cluster[0]->info("cluster")}));
+        Process writer(net().inside("sw", {SL_CLI_PROGRAM, "--socket", "/nowhere", "policy",
+                                           "revoke", name, "--authority", key, "--store", url,
+                                           "--cluster", cluster[0]->info("cluster")}));
         return writer.wait_exit() == 0;
     };
     EXPECT_TRUE(revokes("n4"));
@@ -168,7 +168,7 @@ TEST_F(Policies, NodeReconnectsToEtcdByHostName)
     Flags all = flags("http://localhost:2379");
     all.insert(all.end(), {"--authority.degraded_after=1s", "--authority.stale_after=2s"});
     node.start(all);
-    EXPECT_TRUE(node.await_output({"authority"}, "fresh: "));
+    EXPECT_TRUE(node.await_output({"policy", "status"}, "fresh: "));
     etcd.reset();
     EXPECT_TRUE(node.await_alarm("policy-stale"));
     etcd = start_etcd("1", "http://127.0.0.1:2379", {});
@@ -230,9 +230,10 @@ TEST_F(Policies, RevocationSurvivesAuthorityKeyRotation)
         start(*cluster.back(), key + ".pub", key);
     }
     ASSERT_TRUE(formed(cluster));
-    ASSERT_EQ(
-        cluster[0]->run_cli({"revoke", "n4", "--authority", key, "--store", store})->wait_exit(),
-        0);
+    ASSERT_EQ(cluster[0]
+                  ->run_cli({"policy", "revoke", "n4", "--authority", key, "--store", store})
+                  ->wait_exit(),
+              0);
     ASSERT_TRUE(all_see(cluster, "n4", "revoked"));
     const std::unique_ptr<Node> revoked = std::move(cluster.back());
     cluster.pop_back();
@@ -245,7 +246,7 @@ TEST_F(Policies, RevocationSurvivesAuthorityKeyRotation)
                 await(node->name + " has joined", [&] { return node->phase() == "member"; }));
             for (const auto &other : cluster)
                 EXPECT_TRUE(all_see(cluster, other->name, "alive"));
-            EXPECT_TRUE(node->await_output({"authority"}, "1 member revoked"));
+            EXPECT_TRUE(node->await_output({"policy", "status"}, "1 member revoked"));
             EXPECT_NE(node->status_of("n4"), "alive");
         }
     };
@@ -258,9 +259,10 @@ TEST_F(Policies, RevocationSurvivesAuthorityKeyRotation)
             node->await_output({"policy"}, "  " + sign->out().substr(strlen("The key "), 4)));
     restart_each(both, next);
     restart_each(next + ".pub", next);
-    EXPECT_EQ(
-        cluster[0]->run_cli({"unrevoke", "n4", "--authority", key, "--store", store})->wait_exit(),
-        1)
+    EXPECT_EQ(cluster[0]
+                  ->run_cli({"policy", "unrevoke", "n4", "--authority", key, "--store", store})
+                  ->wait_exit(),
+              1)
         << "the old key";
 }
 
@@ -276,7 +278,8 @@ TEST_F(Policies, AreAppliedWhileDiskHangsAndSavedLater)
     relay.start(flags(store));
     ASSERT_TRUE(await("they meet", [&] { return node.alive({"n1", "n2"}); }));
     disk.hangs(true);
-    EXPECT_EQ(relay.run_cli({"revoke", "n3", "--authority", key, "--store", store})->wait_exit(),
+    EXPECT_EQ(relay.run_cli({"policy", "revoke", "n3", "--authority", key, "--store", store})
+                  ->wait_exit(),
               0);
     EXPECT_TRUE(node.await_output({"policy"}, "member/n3"));
     EXPECT_TRUE(node.await_alarm("policy-save-failed"));
@@ -302,8 +305,8 @@ TEST_F(Policies, SurviveClusterRestartWithoutStore)
     }
     EXPECT_TRUE(formed(cluster));
     EXPECT_TRUE(await("n3 is a member", [&] { return cluster[2]->phase() == "member"; }));
-    auto revoke =
-        cluster[1]->run_cli({"revoke", "n3", "--authority", key, "--store", "file:" + path});
+    auto revoke = cluster[1]->run_cli(
+        {"policy", "revoke", "n3", "--authority", key, "--store", "file:" + path});
     EXPECT_EQ(revoke->wait_exit(), 0) << revoke->err();
     for (const auto &node : cluster)
         EXPECT_TRUE(node->await_output({"policy"}, "member/n3"));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `starling revoke`, `unrevoke`, `policy` and `authority`: writing to the authority's store and
+// `starling policy`: writing to the authority's store and
 // reading the node's policy records.
 #include <cerrno>
 #include <fstream>
@@ -106,7 +106,8 @@ TEST_F(CliPolicies, RecordsAreWrittenToStore)
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("east", SL_ALIVE);
     serve();
-    ASSERT_EQ(run_as_authority({"revoke", "east", "--reason", "stolen", "--until", "2h"}), 0)
+    ASSERT_EQ(run_as_authority({"policy", "revoke", "east", "--reason", "stolen", "--until", "2h"}),
+              0)
         << err_;
     EXPECT_EQ(
         out_without_time(),
@@ -116,7 +117,7 @@ TEST_F(CliPolicies, RecordsAreWrittenToStore)
             "others, check --store, --cluster, and --prefix, or run `starling policy restore`.\n");
     ASSERT_EQ(run_as_authority({"policy", "set", "limit", "12"}), 0) << err_;
     EXPECT_EQ(out_without_time(), "'limit' is set (revision NOW of " + store_ + ").\n");
-    ASSERT_EQ(run_as_authority({"unrevoke", "east", "--json"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"policy", "unrevoke", "east", "--json"}), 0) << err_;
     Json reply = parse(out_);
     EXPECT_EQ(text_of(json_object_get(reply.get(), "record"), "key"), "member/east");
     EXPECT_EQ(stored(), (std::vector<std::string>{"set/limit set NOW", "member/east allow NOW"}));
@@ -130,22 +131,23 @@ TEST_F(CliPolicies, CertificateCutoffOfPermanentRevocationSurvivesLaterRecords)
             json_object_get(json_object_get(parse(out_).get(), "record"), "from"));
     };
     const time_t issued_from_s = time(nullptr) - SL_CERTIFICATE_BACKDATE_S;
-    ASSERT_EQ(run_as_authority({"unrevoke", "east", "--json"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"policy", "unrevoke", "east", "--json"}), 0) << err_;
     EXPECT_EQ(cutoff_s(), 0) << "the member was never revoked";
-    ASSERT_EQ(run_as_authority({"revoke", "east"}), 0) << err_;
-    ASSERT_EQ(run_as_authority({"unrevoke", "east", "--json"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"policy", "revoke", "east"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"policy", "unrevoke", "east", "--json"}), 0) << err_;
     const json_int_t first_s = cutoff_s();
     EXPECT_GT(first_s, issued_from_s);
-    ASSERT_EQ(run_as_authority({"revoke", "east", "--until", "2h", "--json"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"policy", "revoke", "east", "--until", "2h", "--json"}), 0) << err_;
     EXPECT_EQ(cutoff_s(), first_s);
 }
 
 TEST_F(CliPolicies, WorksWithoutNodeGivenStoreAndCluster)
 {
-    ASSERT_EQ(run_as_authority({"revoke", "east", "--store", store_, "--cluster", "test"}), 0)
+    ASSERT_EQ(
+        run_as_authority({"policy", "revoke", "east", "--store", store_, "--cluster", "test"}), 0)
         << err_;
     EXPECT_EQ(stored(), (std::vector<std::string>{"member/east revoke NOW"}));
-    EXPECT_EQ(run_as_authority({"revoke", "east", "--store", store_}), 3);
+    EXPECT_EQ(run_as_authority({"policy", "revoke", "east", "--store", store_}), 3);
     expect_one_line_of_error();
     EXPECT_NE(err_.find("pass --store, --cluster and, for https, --ca"), std::string::npos) << err_;
 }
@@ -155,19 +157,19 @@ TEST_F(CliPolicies, RevokingUnknownMemberWarns)
     for (const char *name : {"me", "east", "west"})
         fake_.add_member(name, SL_ALIVE);
     serve();
-    ASSERT_EQ(run_as_authority({"revoke", "East"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"policy", "revoke", "East"}), 0) << err_;
     EXPECT_NE(out_.find("\n"
                         "Warning: no known member has this name; did you mean 'east'?\n"),
               std::string::npos)
         << out_;
     EXPECT_EQ(stored(), (std::vector<std::string>{"member/East revoke NOW"}));
-    ASSERT_EQ(run_as_authority({"revoke", "a-router", "--json"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"policy", "revoke", "a-router", "--json"}), 0) << err_;
     Json reply = parse(out_);
     EXPECT_TRUE(json_is_false(json_object_get(reply.get(), "is_member")));
     EXPECT_TRUE(json_is_null(json_object_get(reply.get(), "closest_member")));
-    ASSERT_EQ(run_as_authority({"revoke", "west"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"policy", "revoke", "west"}), 0) << err_;
     EXPECT_EQ(std::count(out_.begin(), out_.end(), '\n'), 1) << out_;
-    ASSERT_EQ(run_as_authority({"unrevoke", "east"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"policy", "unrevoke", "east"}), 0) << err_;
     EXPECT_NE(out_.find("\nThe member was not revoked in this store.\n"), std::string::npos)
         << out_;
 }
@@ -177,9 +179,9 @@ TEST_F(CliPolicies, TrailingSpaceIsRejectedUnlessMemberExists)
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("east ", SL_ALIVE);
     serve();
-    EXPECT_EQ(run_as_authority({"revoke", "me "}), 2);
+    EXPECT_EQ(run_as_authority({"policy", "revoke", "me "}), 2);
     EXPECT_NE(err_.find("has a leading or trailing space"), std::string::npos) << err_;
-    EXPECT_EQ(run_as_authority({"revoke", "east "}), 0) << err_;
+    EXPECT_EQ(run_as_authority({"policy", "revoke", "east "}), 0) << err_;
 }
 
 TEST_F(CliPolicies, NodeCannotBeRevokedInItsOwnFileStore)
@@ -187,17 +189,17 @@ TEST_F(CliPolicies, NodeCannotBeRevokedInItsOwnFileStore)
     const std::string other = "file:" + dir_.file("other.json");
     fake_.add_member("me", SL_ALIVE);
     serve();
-    EXPECT_EQ(run_as_authority({"revoke", "me"}), 1);
+    EXPECT_EQ(run_as_authority({"policy", "revoke", "me"}), 1);
     expect_one_line_of_error();
     EXPECT_NE(err_.find("use another --store"), std::string::npos) << err_;
-    EXPECT_EQ(run_as_authority({"unrevoke", "me"}), 0) << err_;
-    EXPECT_EQ(run_as_authority({"revoke", "me", "--store", other}), 0) << err_;
+    EXPECT_EQ(run_as_authority({"policy", "unrevoke", "me"}), 0) << err_;
+    EXPECT_EQ(run_as_authority({"policy", "revoke", "me", "--store", other}), 0) << err_;
 }
 
 TEST_F(CliPolicies, DoesNotTrustNodeToChooseLocalFilesOrWhereToSendPassword)
 {
     serve();
-    EXPECT_EQ(run({"revoke", "east", "--authority", key_}), 1);
+    EXPECT_EQ(run({"policy", "revoke", "east", "--authority", key_}), 1);
     EXPECT_NE(err_.find("--store is required"), std::string::npos) << err_;
     EXPECT_FALSE(std::ifstream(store_.substr(5)).is_open());
     set(node().store.url, "http://127.0.0.1:1");
@@ -206,7 +208,7 @@ TEST_F(CliPolicies, DoesNotTrustNodeToChooseLocalFilesOrWhereToSendPassword)
     set(node().store.user, "root");
     for (auto *path : {&node().store.password_file, &node().store.certificate, &node().store.key})
         set(*path, "/chosen");
-    EXPECT_EQ(run({"revoke", "east", "--authority", key_}), 1);
+    EXPECT_EQ(run({"policy", "revoke", "east", "--authority", key_}), 1);
     EXPECT_NE(err_.find("http://127.0.0.1:1: Could"), std::string::npos) << err_;
 }
 
@@ -214,8 +216,8 @@ TEST_F(CliPolicies, MissingCredentialFileIsReportedBeforeConnecting)
 {
     const std::string missing = dir_.path() + "/missing", url = "https://127.0.0.1:1";
     for (const char *option : {"--ca", "--password-file"}) {
-        std::vector<std::string> words = {"revoke",    "east", "--store", url,
-                                          "--cluster", "test", option,    missing};
+        std::vector<std::string> words = {"policy",    "revoke", "east", "--store", url,
+                                          "--cluster", "test",   option, missing};
         if (strcmp(option, "--ca") != 0)
             words.insert(words.end(), {"--user", "root"});
         EXPECT_EQ(run_as_authority(words), 1);
@@ -230,9 +232,10 @@ TEST_F(CliPolicies, ExplicitOptionsWorkIfNodeHasNoAuthority)
 {
     fake_.authority_status = -EOPNOTSUPP;
     serve();
-    EXPECT_EQ(run_as_authority({"revoke", "east", "--store", store_, "--cluster", "test"}), 0)
+    EXPECT_EQ(
+        run_as_authority({"policy", "revoke", "east", "--store", store_, "--cluster", "test"}), 0)
         << err_;
-    EXPECT_EQ(run_as_authority({"revoke", "east"}), 1);
+    EXPECT_EQ(run_as_authority({"policy", "revoke", "east"}), 1);
     EXPECT_NE(err_.find("security.authority_key_file"), std::string::npos) << err_;
 }
 
@@ -240,7 +243,7 @@ TEST_F(CliPolicies, WrongAuthorityKeyIsRejected)
 {
     node().store.authority.first[0] ^= 1;
     serve();
-    EXPECT_EQ(run_as_authority({"revoke", "east"}), 1);
+    EXPECT_EQ(run_as_authority({"policy", "revoke", "east"}), 1);
     expect_one_line_of_error();
     EXPECT_NE(err_.find("security.authority_key_file"), std::string::npos) << err_;
 }
@@ -248,11 +251,11 @@ TEST_F(CliPolicies, WrongAuthorityKeyIsRejected)
 TEST_F(CliPolicies, UnreachableStoreIsNamedInError)
 {
     serve();
-    EXPECT_EQ(run_as_authority({"revoke", "east", "--store", "http://127.0.0.1:1"}), 1);
+    EXPECT_EQ(run_as_authority({"policy", "revoke", "east", "--store", "http://127.0.0.1:1"}), 1);
     expect_one_line_of_error();
     EXPECT_NE(err_.find("http://127.0.0.1:1: Could"), std::string::npos) << err_;
     node().store.url[0] = '\0';
-    EXPECT_EQ(run_as_authority({"revoke", "east"}), 1);
+    EXPECT_EQ(run_as_authority({"policy", "revoke", "east"}), 1);
     expect_one_line_of_error();
     EXPECT_NE(err_.find("--store"), std::string::npos) << err_;
 }
@@ -261,30 +264,30 @@ TEST_F(CliPolicies, InvalidArgumentsAreUsageErrors)
 {
     serve();
     for (const std::vector<std::string> &wrong : std::vector<std::vector<std::string>>{
-             {"revoke"},
-             {"revoke", "east", "west"},
-             {"revoke", "a\nb"},
-             {"revoke", "east", "--until", "yesterday"},
-             {"revoke", "east", "--until", "2001-01-01"},
-             {"unrevoke", "east", "--until", "2h"},
-             {"revoke", "east", "--store", "facts.json"},
-             {"revoke", "east", "--store", "https://10.0.0.1"},
-             {"revoke", "east", "--store", "https://10.0.0.1:"},
-             {"revoke", "east", "--store", "https://[::1]"},
-             {"revoke", "east", "--store", "https://a:1", "--certificate", "a"},
-             {"revoke", "east", "--store", "https://a:1", "--user", "a"},
+             {"policy", "revoke"},
+             {"policy", "revoke", "east", "west"},
+             {"policy", "revoke", "a\nb"},
+             {"policy", "revoke", "east", "--until", "yesterday"},
+             {"policy", "revoke", "east", "--until", "2001-01-01"},
+             {"policy", "unrevoke", "east", "--until", "2h"},
+             {"policy", "revoke", "east", "--store", "facts.json"},
+             {"policy", "revoke", "east", "--store", "https://10.0.0.1"},
+             {"policy", "revoke", "east", "--store", "https://10.0.0.1:"},
+             {"policy", "revoke", "east", "--store", "https://[::1]"},
+             {"policy", "revoke", "east", "--store", "https://a:1", "--certificate", "a"},
+             {"policy", "revoke", "east", "--store", "https://a:1", "--user", "a"},
              {"policy", "set", "limit"},
              {"policy", "get", "limit"},
              {"policy", "set", std::string(60, 'k'), "1"},
-             {"authority", "state"}}) {
-        std::vector<std::string> words = wrong;
-        EXPECT_EQ(wrong[0] == "authority" ? run(words) : run_as_authority(words), 2)
-            << wrong.back();
+             {"policy", "set", "limit", "1", "--until", "2h"},
+             {"policy", "set", "limit", "1", "--reason", "why"},
+             {"policy", "status", "stray"}}) {
+        EXPECT_EQ(run_as_authority(wrong), 2) << wrong.back();
         expect_one_line_of_error();
     }
-    EXPECT_EQ(run({"revoke", "east", "--authority", "nowhere"}), 1);
+    EXPECT_EQ(run({"policy", "revoke", "east", "--authority", "nowhere"}), 1);
     EXPECT_NE(err_.find("pass the file created by"), std::string::npos) << err_;
-    EXPECT_EQ(run({"revoke", "east"}), 2);
+    EXPECT_EQ(run({"policy", "revoke", "east"}), 2);
     EXPECT_NE(err_.find("--authority"), std::string::npos) << err_;
 }
 
@@ -393,7 +396,7 @@ TEST_F(CliAuthorityKeyRotation, SigningWithNewKeyKeepsNewerRecordsInStore)
     add_signed_policy("member/east", SL_POLICY_ALLOW, key_);
     add_signed_policy("member/west", SL_POLICY_REVOKE, key_);
     serve();
-    ASSERT_EQ(run_as_authority({"revoke", "east"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"policy", "revoke", "east"}), 0) << err_;
     ASSERT_EQ(sign(), 0) << err_;
     EXPECT_EQ(stored(),
               (std::vector<std::string>{"member/east revoke NOW", "member/west revoke NOW"}));
@@ -424,13 +427,13 @@ TEST_F(CliPolicies, StatusShowsFreshness)
     node().status.revoked = 1;
     node().is_reading = true;
     serve();
-    ASSERT_EQ(run({"authority", "status"}), 0) << err_;
+    ASSERT_EQ(run({"policy", "status"}), 0) << err_;
     EXPECT_NE(out_.find("freshness    fresh: a member reached the store 1.50 s ago\n"
                         "revision     6; other members have 7\n"
                         "records      4, 1 member revoked\n"),
               std::string::npos)
         << out_;
-    ASSERT_EQ(run({"authority", "--json"}), 0) << err_;
+    ASSERT_EQ(run({"policy", "status", "--json"}), 0) << err_;
     Json status = parse(out_);
     EXPECT_EQ(text_of(status.get(), "freshness"), "fresh");
     EXPECT_EQ(text_of(status.get(), "store"), store_);
@@ -441,8 +444,8 @@ TEST_F(CliPolicies, FailsIfNodeHasNoAuthority)
 {
     fake_.authority_status = -EOPNOTSUPP;
     serve();
-    for (const char *command : {"policy", "authority"}) {
-        EXPECT_EQ(run({command}), 1);
+    for (const char *action : {"list", "status"}) {
+        EXPECT_EQ(run({"policy", action}), 1);
         expect_one_line_of_error();
         EXPECT_NE(err_.find("security.authority_key_file"), std::string::npos) << err_;
     }
@@ -478,7 +481,7 @@ TEST_F(CliPolicies, RevokedNodeShowsReasonAndFailsHealthCheck)
 {
     const std::string reason =
         "by the authority (since revision 1798000007: stolen), so all members "
-        "ignore this node; run `starling unrevoke 'me'` to reinstate it\n";
+        "ignore this node; run `starling policy unrevoke 'me'` to reinstate it\n";
     fake_.add_member("me", SL_ALIVE);
     fake_.members[0].revoked = true;
     fake_.revocation = 1798000007;
