@@ -161,9 +161,9 @@ static void update_save_alarm(const struct sl_self_saver *saver)
     const struct sl_service_command now = effective_service_state(&saver->current, now_s());
     const struct sl_service_command next = effective_service_state(&saver->saved, now_s());
     if (now.service == next.service && now.for_ns == next.for_ns)
-        sl_alarms_clear(saver->alarms, SL_ALARM_DRAIN_SAVE_FAILED, "");
+        sl_alarms_clear(saver->alarms, SL_ALARM_SAVE_FAILED, "service");
     else
-        sl_alarms_raise(saver->alarms, SL_ALARM_DRAIN_SAVE_FAILED, "", 0,
+        sl_alarms_raise(saver->alarms, SL_ALARM_SAVE_FAILED, "service", 0,
                         "give the node a writable directory (see STATE_DIRECTORY in starlingd(8)), "
                         "or set the node's state manually after each restart",
                         "this node will revert to %s after a restart because it cannot save its "

@@ -42,7 +42,8 @@ static int print_service(const struct sl_cli *cli, const char *name, uint64_t du
 static void warn_if_unsaved(struct sl_cli *cli, const struct sl_node_info *info)
 {
     for (uint32_t i = 0; i < info->alarm_count; i++) {
-        if (strcmp(info->alarms[i].kind, "drain-save-failed") == 0)
+        if (strcmp(info->alarms[i].kind, "save-failed") == 0 &&
+            strcmp(info->alarms[i].subject, "service") == 0)
             fprintf(stderr, "starling %s: %s; %s\n", cli->command->name,
                     sl_text_sanitized(info->alarms[i].text).text,
                     sl_text_sanitized(info->alarms[i].advice).text);

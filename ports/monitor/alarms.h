@@ -38,10 +38,8 @@ __BEGIN_DECLS
       "This node's network planes 'a' and 'b' are swapped relative to most members.")              \
     X(PMTU_REDUCED, "pmtu-reduced", WARNING,                                                       \
       "Large packets to a zone are lost, so the node sends smaller ones.")                         \
-    X(CLUSTER_MISMATCH, "cluster-mismatch", WARNING,                                               \
-      "Packets are arriving from a node with a different cluster name.")                           \
     X(CONFIG_MISMATCH, "config-mismatch", WARNING,                                                 \
-      "A member and this node disagree on an option that must match on all nodes.")                \
+      "Another node and this one disagree on an option that must match on all nodes.")             \
     X(BANDWIDTH_LIMITED, "bandwidth-limited", WARNING, "The bandwidth limit is delaying updates.") \
     X(TAGS_MISSING, "tags-missing", WARNING,                                                       \
       "Live members receive no traffic because their tags have not arrived.")                      \
@@ -50,7 +48,7 @@ __BEGIN_DECLS
     X(STATE_THROTTLED, "state-throttled", WARNING,                                                 \
       "Members are updating keys faster than the bandwidth limit allows.")                         \
     X(STATE_FULL, "state-full", WARNING,                                                           \
-      "Keys or events from other members are rejected because a limit was reached.")               \
+      "Keys, events, or policy records are rejected because a limit was reached.")                 \
     X(OVERLOAD, "overload", WARNING, "The node is dropping packets because it cannot keep up.")    \
     X(LOGS_DROPPED, "logs-dropped", WARNING,                                                       \
       "Log messages are dropped because standard error is not being read.")                        \
@@ -58,11 +56,8 @@ __BEGIN_DECLS
     X(NODE_FAILED, "node-failed", ERROR, "An embedded node has stopped after a fatal error.")      \
     X(POOL_UNDERSIZED, "pool-undersized", WARNING,                                                 \
       "A pool's lookup table is too small to balance its members evenly.")                         \
-    X(CLOCK_INVALID, "clock-invalid", WARNING, "The system clock is wrong by decades.")            \
     X(CLOCK_SKEW, "clock-skew", WARNING,                                                           \
-      "A member's clock differs from this node's by more than 30 seconds.")                        \
-    X(ENCRYPTION_MISMATCH, "encryption-mismatch", WARNING,                                         \
-      "Unencrypted packets are arriving, but this node requires encryption.")                      \
+      "This node's clock is implausible, or differs from a member's by more than 30 seconds.")     \
     X(SIGNING_INCOMPLETE, "signing-incomplete", WARNING,                                           \
       "Signing is still in 'permissive' mode, or only some members have it enabled.")              \
     X(KEY_UNKNOWN, "key-unknown", WARNING,                                                         \
@@ -81,17 +76,10 @@ __BEGIN_DECLS
     X(MASS_EXPIRY, "mass-expiry", ERROR,                                                           \
       "The certificates of most members appear to have expired.")                                  \
     X(STORE_UNREACHABLE, "store-unreachable", WARNING, "This node cannot read the policy store.")  \
-    X(POLICY_INVALID, "policy-invalid", WARNING,                                                   \
-      "The policy store contains a record that the authority did not sign.")                       \
-    X(POLICY_LOST, "policy-lost", WARNING, "Records have disappeared from the policy store.")      \
-    X(STORE_MISMATCH, "store-mismatch", WARNING,                                                   \
-      "The policy store's servers belong to different etcd clusters.")                             \
-    X(POLICY_REJECTED, "policy-rejected", WARNING,                                                 \
-      "Policy records exceed this node's count or size limit.")                                    \
-    X(POLICY_SAVE_FAILED, "policy-save-failed", WARNING,                                           \
-      "The policy cache cannot be written, so a restart could lose revocations.")                  \
-    X(DRAIN_SAVE_FAILED, "drain-save-failed", WARNING,                                             \
-      "The drain or maintenance state cannot be saved and would not survive a restart.")           \
+    X(STORE_INCONSISTENT, "store-inconsistent", WARNING,                                           \
+      "The policy store has unsigned records, has lost records, or is split.")                     \
+    X(SAVE_FAILED, "save-failed", WARNING,                                                         \
+      "The service state or the policy cannot be saved and would not survive a restart.")          \
     X(CHECK_FAILED, "check-failed", ERROR, "A health check on this node is failing.")              \
     X(BFD_SESSION_DOWN, "bfd-session-down", WARNING,                                               \
       "A BFD session has been down for three seconds.")                                            \

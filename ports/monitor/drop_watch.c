@@ -86,11 +86,11 @@ struct rule {
 
 static const struct rule rules[SL_DROP_COUNT] = {
     [SL_DROP_CLUSTER_MISMATCH] =
-        {SL_ALARM_CLUSTER_MISMATCH, false, "",
+        {SL_ALARM_CONFIG_MISMATCH, false, "cluster.name",
          "dropping packets from a cluster with a different name",
          "compare cluster.name on this node and the sender, or correct the sender's join.seeds if "
          "it belongs to another cluster; then restart the node that you changed"},
-    [SL_DROP_UNENCRYPTED] = {SL_ALARM_ENCRYPTION_MISMATCH, false, "",
+    [SL_DROP_UNENCRYPTED] = {SL_ALARM_CONFIG_MISMATCH, false, "security.encryption",
                              "dropping unencrypted packets",
                              "the sender has security.encryption = off; copy a member's key file "
                              "to the sender, enable encryption there, and restart the sender"},

@@ -60,7 +60,7 @@ static void check_clock_skew(const struct sl_engine_reader *reader, struct sl_al
     const bool is_skewed = sl_engine_find_clock_skew(reader->engine, alarms->now_ns, &skew);
     reader->rcu_offline();
     if (!is_skewed) {
-        sl_alarms_clear(alarms, SL_ALARM_CLOCK_SKEW, NULL);
+        sl_alarms_clear(alarms, SL_ALARM_CLOCK_SKEW, "");
         return;
     }
     sl_alarms_raise(alarms, SL_ALARM_CLOCK_SKEW, "", 0,

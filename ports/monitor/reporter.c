@@ -306,10 +306,10 @@ static void check_clock(struct sl_reporter *reporter, uint64_t time_ns)
 {
     uint64_t now_s = time_ns / SL_SECOND_NS;
     if (now_s >= SL_GENERATION_EPOCH_S && now_s <= SL_GENERATION_START_MAX)
-        sl_alarms_clear(&reporter->alarms, SL_ALARM_CLOCK_INVALID, NULL);
+        sl_alarms_clear(&reporter->alarms, SL_ALARM_CLOCK_SKEW, "self");
     else
         sl_alarms_raise(
-            &reporter->alarms, SL_ALARM_CLOCK_INVALID, "", 0,
+            &reporter->alarms, SL_ALARM_CLOCK_SKEW, "self", 0,
             "set the system clock with NTP or `timedatectl`",
             "the system clock is wrong by decades, so log and event timestamps are wrong too");
 }

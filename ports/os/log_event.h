@@ -16,8 +16,8 @@ __BEGIN_DECLS
 
 /*
  * X(constant, ID, name). IDs from 101 are engine events (lib/api/engine_event.h), and IDs from 201
- * are alarms (ports/monitor/alarms.h). Never change or reuse a released ID or name. Retired: 243,
- * "alarm-port-closed".
+ * are alarms (ports/monitor/alarms.h). Never change or reuse a released ID or name. Retired: 211,
+ * 216, 217, 224 to 228, 242, and 243.
  */
 #define SL_LOG_EVENTS(X)                                                               \
     X(OTHER, 1, "other")                 /* all lines that have no id of their own */  \
@@ -91,7 +91,6 @@ __BEGIN_DECLS
     X(ALARM_POOL_UNDERSIZED, 261, "alarm-pool-undersized")                             \
     X(ALARM_ZONE_UNREACHABLE, 209, "alarm-zone-unreachable")                           \
     X(ALARM_PMTU_REDUCED, 210, "alarm-pmtu-reduced")                                   \
-    X(ALARM_CLUSTER_MISMATCH, 211, "alarm-cluster-mismatch")                           \
     X(ALARM_CONFIG_MISMATCH, 272, "alarm-config-mismatch")                             \
     X(ALARM_BANDWIDTH_LIMITED, 212, "alarm-bandwidth-limited")                         \
     X(ALARM_MESSAGES_DROPPED, 277, "alarm-messages-dropped")                           \
@@ -100,8 +99,6 @@ __BEGIN_DECLS
     X(ALARM_OVERLOAD, 213, "alarm-overload")                                           \
     X(ALARM_LOGS_DROPPED, 214, "alarm-logs-dropped")                                   \
     X(ALARM_ISOLATED, 215, "alarm-isolated")                                           \
-    X(ALARM_CLOCK_INVALID, 216, "alarm-clock-invalid")                                 \
-    X(ALARM_ENCRYPTION_MISMATCH, 217, "alarm-encryption-mismatch")                     \
     X(ALARM_SIGNING_INCOMPLETE, 241, "alarm-signing-incomplete")                       \
     X(ALARM_KEY_UNKNOWN, 218, "alarm-key-unknown")                                     \
     X(ALARM_AUTH_FAILED, 219, "alarm-auth-failed")                                     \
@@ -113,12 +110,8 @@ __BEGIN_DECLS
     X(ALARM_CERT_EXPIRING, 222, "alarm-cert-expiring")                                 \
     X(ALARM_MASS_EXPIRY, 287, "alarm-mass-expiry")                                     \
     X(ALARM_STORE_UNREACHABLE, 223, "alarm-store-unreachable")                         \
-    X(ALARM_POLICY_INVALID, 224, "alarm-policy-invalid")                               \
-    X(ALARM_POLICY_LOST, 225, "alarm-policy-lost")                                     \
-    X(ALARM_STORE_MISMATCH, 226, "alarm-store-mismatch")                               \
-    X(ALARM_POLICY_REJECTED, 227, "alarm-policy-rejected")                             \
-    X(ALARM_POLICY_SAVE_FAILED, 228, "alarm-policy-save-failed")                       \
-    X(ALARM_DRAIN_SAVE_FAILED, 242, "alarm-drain-save-failed")                         \
+    X(ALARM_STORE_INCONSISTENT, 233, "alarm-store-inconsistent")                       \
+    X(ALARM_SAVE_FAILED, 234, "alarm-save-failed")                                     \
     X(ALARM_CHECK_FAILED, 300, "alarm-check-failed")                                   \
     X(ALARM_BFD_SESSION_DOWN, 301, "alarm-bfd-session-down")                           \
     X(ALARM_HOOK_FAILED, 229, "alarm-hook-failed")                                     \

@@ -111,7 +111,7 @@ TEST_F(AuthorityManager, RejectedRecordRaisesAlarmButHeartbeatReportsCompleteRea
         open();
         EXPECT_EQ(run(-error), 0);
         EXPECT_TRUE(heartbeat.is_complete);
-        EXPECT_TRUE(sl_alarms_is_active(&alarms, SL_ALARM_POLICY_REJECTED));
+        EXPECT_TRUE(sl_alarms_is_active(&alarms, SL_ALARM_STATE_FULL));
         sl_authority_mgr_close(&mgr);
     }
 }
@@ -139,11 +139,11 @@ TEST_F(AuthorityManager, RejectedRecordIsResubmittedAndAlarmClears)
     EXPECT_EQ(run(-ENOSPC), 0);
     sl_authority_mgr_poll(&mgr);
     EXPECT_EQ(run(), 0);
-    EXPECT_TRUE(sl_alarms_is_active(&alarms, SL_ALARM_POLICY_REJECTED));
+    EXPECT_TRUE(sl_alarms_is_active(&alarms, SL_ALARM_STATE_FULL));
     mgr.reread_ns = 0;
     sl_authority_mgr_poll(&mgr);
     EXPECT_EQ(run(), 1);
-    EXPECT_FALSE(sl_alarms_is_active(&alarms, SL_ALARM_POLICY_REJECTED));
+    EXPECT_FALSE(sl_alarms_is_active(&alarms, SL_ALARM_STATE_FULL));
 }
 
 TEST_F(AuthorityManager, RetriesRecordAfterEagain)
@@ -202,7 +202,7 @@ TEST_F(AuthorityManager, UnwritableFileRaisesAlarm)
     struct sl_policy_saver saver = {};
     open();
     sl_policy_saver_open(&saver, (directory.path + "/none/saved").c_str(), &mgr);
-    EXPECT_TRUE(sl_alarms_is_active(&alarms, SL_ALARM_POLICY_SAVE_FAILED));
+    EXPECT_TRUE(sl_alarms_is_active(&alarms, SL_ALARM_SAVE_FAILED));
     sl_policy_saver_poll(&saver);
     sl_policy_saver_close(&saver);
 }
@@ -223,7 +223,7 @@ TEST_F(AuthorityManager, PersistentEagainDoesNotBlockHeartbeat)
         ASSERT_LT(++tries, 100);
         ASSERT_FALSE(commands.empty());
     }
-    EXPECT_TRUE(sl_alarms_is_active(&alarms, SL_ALARM_POLICY_REJECTED));
+    EXPECT_TRUE(sl_alarms_is_active(&alarms, SL_ALARM_STATE_FULL));
 }
 
 TEST_F(AuthorityManager, ReadsEtcdOnlyWhileNodeIsPolicyRelay)

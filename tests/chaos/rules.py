@@ -19,8 +19,8 @@ MAX_FD_GROWTH = 10
 MAX_LATE_GROWTH = {"data_kb": 256, "fds": 1}
 
 # No fault gives a reason for these alarms.
-FALSE_ALARMS = set("""name-conflict member-limit address-conflict planes-swapped cluster-mismatch config-mismatch state-full
-    encryption-mismatch signing-incomplete auth-failed key-file-invalid cert-expiring policy-invalid policy-lost store-mismatch policy-rejected duplicate-vip
+FALSE_ALARMS = set("""name-conflict member-limit address-conflict planes-swapped config-mismatch state-full
+    signing-incomplete auth-failed key-file-invalid cert-expiring store-inconsistent duplicate-vip
     failover-mismatch fence-failed pmtu-reduced state-throttled kernel-address-conflict""".split())
 if not TOPOLOGY.require_quorum:
     FALSE_ALARMS.remove("duplicate-vip")

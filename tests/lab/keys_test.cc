@@ -496,7 +496,7 @@ TEST_F(EncryptionKeys, UnencryptedNodeRaisesEncryptionMismatch)
     Flags flags = RELAXED_TIMING;
     flags.push_back("--security.encryption=off");
     clear.start(flags);
-    EXPECT_TRUE(n(1).await_output({"info"}, "encryption-mismatch"));
+    EXPECT_TRUE(n(1).await_output({"info"}, "dropping unencrypted packets"));
     EXPECT_EQ(clear.info("security"), "off");
     EXPECT_NE(clear.run_cli({"keyring"})->out().find("security.encryption = off"),
               std::string::npos);

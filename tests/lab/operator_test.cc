@@ -148,7 +148,7 @@ TEST_F(Operator, FailedJoinReportsSeedAndCause)
     EXPECT_TRUE(silent.await_output({"info"}, "'10.77.0.9'"));
     EXPECT_TRUE(mismatched.logs("'10.77.0.1' is not responding"));
     EXPECT_TRUE(mismatched.await_output({"info"}, "'10.77.0.1' is not responding"));
-    EXPECT_TRUE(other.logs("cluster-mismatch: "));
+    EXPECT_TRUE(other.logs("config-mismatch: "));
     EXPECT_EQ(silent.phase(), "joining");
 }
 

@@ -111,20 +111,22 @@ TEST_F(Remedy, MatchingClusterNameEncryptionAndKeyAllowsJoin)
 {
     const std::string other_keys = run_dir() + "/other.keys";
     run({SL_CLI_PROGRAM, "keygen", other_keys});
-    const std::vector<std::pair<std::string, std::string>> mistakes = {
-        {"cluster-mismatch", "--cluster.name=other"},
-        {"encryption-mismatch", "--security.encryption=off"},
-        {"key-unknown", "--security.key_file=" + other_keys}};
-    for (const auto &[alarm, flag] : mistakes) {
-        node->start({flag});
-        EXPECT_TRUE(first->await_alarm(alarm));
-        EXPECT_NE(first->alarm(alarm).find("from 10.77.0.2:7947)"), std::string::npos);
+    const struct {
+        std::string alarm, text, flag;
+    } mistakes[] = {
+        {"config-mismatch", "dropping packets from a cluster", "--cluster.name=other"},
+        {"config-mismatch", "dropping unencrypted packets", "--security.encryption=off"},
+        {"key-unknown", "dropping packets encrypted", "--security.key_file=" + other_keys}};
+    for (const auto &mistake : mistakes) {
+        node->start({mistake.flag});
+        EXPECT_TRUE(first->await_output({"info"}, mistake.text));
+        EXPECT_NE(first->alarm(mistake.alarm).find("from 10.77.0.2:7947)"), std::string::npos);
         node->crash();
     }
     node->start();
     EXPECT_TRUE(joins());
-    for (const auto &[alarm, flag] : mistakes)
-        EXPECT_TRUE(first->await_alarm_cleared(alarm));
+    for (const auto &mistake : mistakes)
+        EXPECT_TRUE(first->await_alarm_cleared(mistake.alarm));
     std::filesystem::remove(other_keys);
 }
 

@@ -133,9 +133,9 @@ TEST_F(ReplicatedState, DrainSurvivesRestartOnReadOnlyDisk)
     node.crash();
     node.start(RELAXED_TIMING, read_only);
     EXPECT_TRUE(node.await_output({"health"}, "State: draining"));
-    EXPECT_EQ(node.alarm("drain-save-failed"), "");
+    EXPECT_EQ(node.alarm("save-failed"), "");
     cli_output(node, {"resume"});
-    EXPECT_NE(node.alarm("drain-save-failed").find("Read-only file system"), std::string::npos);
+    EXPECT_NE(node.alarm("save-failed").find("Read-only file system"), std::string::npos);
     EXPECT_TRUE(node.await_output({"health"}, "State: serving"));
     run({"rm", "-r", disk});
 }
@@ -156,8 +156,7 @@ TEST_F(ReplicatedState, HungDiskDoesNotBlockCliEventsOrWatchdog)
 
     disk.hangs(true);
     cli_output(node, {"drain"});
-    EXPECT_NE(node.alarm("drain-save-failed").find("the disk is not responding"),
-              std::string::npos);
+    EXPECT_NE(node.alarm("save-failed").find("the disk is not responding"), std::string::npos);
     ASSERT_TRUE(node.await_alarm("key-file-invalid"));
     EXPECT_NE(node.run_cli({"keyring"})->out().find("its key file"), std::string::npos);
     other.crash();
@@ -169,7 +168,7 @@ TEST_F(ReplicatedState, HungDiskDoesNotBlockCliEventsOrWatchdog)
     cli_output(node, {"maintenance"}); /* while the first write still waits */
 
     disk.hangs(false);
-    EXPECT_TRUE(node.await_alarm_cleared("drain-save-failed"));
+    EXPECT_TRUE(node.await_alarm_cleared("save-failed"));
     EXPECT_TRUE(node.await_alarm_cleared("key-file-invalid"));
     node.crash();
     node.start(RELAXED_TIMING);

@@ -57,7 +57,7 @@ static void report_rejection(struct sl_authority_mgr *mgr, int error)
         advice = "raise protocol.max_udp_payload on every node, or shorten the record";
     }
     mgr->is_refused = true;
-    sl_alarms_raise(mgr->alarms, SL_ALARM_POLICY_REJECTED, "", 0, advice,
+    sl_alarms_raise(mgr->alarms, SL_ALARM_STATE_FULL, "policy", 0, advice,
                     "this node is missing policy records: %s", reason);
 }
 
@@ -117,7 +117,7 @@ static void submit_queued_policies(struct sl_authority_mgr *mgr)
                                        .bytes = sizeof(mgr->heartbeat)};
     mgr->has_heartbeat = mgr->node->submit(mgr->node->context, &command) != 0;
     if (!mgr->is_refused && mgr->heartbeat.is_complete)
-        sl_alarms_clear(mgr->alarms, SL_ALARM_POLICY_REJECTED, NULL);
+        sl_alarms_clear(mgr->alarms, SL_ALARM_STATE_FULL, "policy");
 }
 
 /* ---- Store callbacks ---- */
@@ -152,11 +152,14 @@ static void on_store_heartbeat(void *context, const struct sl_authority_heartbea
     submit_queued_policies(mgr);
 }
 
-static const enum sl_alarm_kind alarm_kinds[SL_AUTHORITY_ALARMS] = {
-    [SL_AUTHORITY_UNREACHABLE] = SL_ALARM_STORE_UNREACHABLE,
-    [SL_AUTHORITY_BAD_POLICY] = SL_ALARM_POLICY_INVALID,
-    [SL_AUTHORITY_LOST] = SL_ALARM_POLICY_LOST,
-    [SL_AUTHORITY_CLUSTER_MISMATCH] = SL_ALARM_STORE_MISMATCH,
+static const struct {
+    enum sl_alarm_kind kind;
+    const char *subject;
+} store_alarms[SL_AUTHORITY_ALARMS] = {
+    [SL_AUTHORITY_UNREACHABLE] = {SL_ALARM_STORE_UNREACHABLE, ""},
+    [SL_AUTHORITY_BAD_POLICY] = {SL_ALARM_STORE_INCONSISTENT, "invalid"},
+    [SL_AUTHORITY_LOST] = {SL_ALARM_STORE_INCONSISTENT, "lost"},
+    [SL_AUTHORITY_CLUSTER_MISMATCH] = {SL_ALARM_STORE_INCONSISTENT, "split"},
 };
 
 static void on_store_alarm(void *context, enum sl_authority_alarm alarm, const char *text,
@@ -164,9 +167,10 @@ static void on_store_alarm(void *context, enum sl_authority_alarm alarm, const c
 {
     struct sl_authority_mgr *mgr = context;
     if (text != NULL)
-        sl_alarms_raise(mgr->alarms, alarm_kinds[alarm], "", 0, advice, "%s", text);
+        sl_alarms_raise(mgr->alarms, store_alarms[alarm].kind, store_alarms[alarm].subject, 0,
+                        advice, "%s", text);
     else
-        sl_alarms_clear(mgr->alarms, alarm_kinds[alarm], NULL);
+        sl_alarms_clear(mgr->alarms, store_alarms[alarm].kind, store_alarms[alarm].subject);
 }
 
 /* ---- Polling ---- */
@@ -194,7 +198,7 @@ static void close_policy_source(struct sl_authority_mgr *mgr)
     sl_authority_source_close(mgr->source);
     mgr->source = NULL;
     for (int i = 0; i < SL_AUTHORITY_ALARMS; i++)
-        sl_alarms_clear(mgr->alarms, alarm_kinds[i], NULL);
+        sl_alarms_clear(mgr->alarms, store_alarms[i].kind, store_alarms[i].subject);
 }
 
 void sl_authority_mgr_open(struct sl_authority_mgr *mgr, struct sl_loop *loop,
@@ -222,7 +226,7 @@ void sl_authority_mgr_poll(struct sl_authority_mgr *mgr)
     if (should_read && mgr->source == NULL)
         open_policy_source(mgr);
     else if (!should_read)
-        sl_alarms_clear(mgr->alarms, SL_ALARM_POLICY_REJECTED, NULL);
+        sl_alarms_clear(mgr->alarms, SL_ALARM_STATE_FULL, "policy");
     if (mgr->source != NULL)
         sl_authority_source_expect_records(mgr->source, now.status.revision, now.status.policies);
     submit_queued_policies(mgr);
@@ -254,9 +258,9 @@ static void update_save_alarm(const struct sl_policy_saver *saver, int error)
 {
     struct sl_alarms *alarms = saver->mgr->alarms;
     if (error == 0)
-        sl_alarms_clear(alarms, SL_ALARM_POLICY_SAVE_FAILED, NULL);
+        sl_alarms_clear(alarms, SL_ALARM_SAVE_FAILED, "policy");
     else
-        sl_alarms_raise(alarms, SL_ALARM_POLICY_SAVE_FAILED, "", 0,
+        sl_alarms_raise(alarms, SL_ALARM_SAVE_FAILED, "policy", 0,
                         "set authority.cache_file to a writable file that no other node uses",
                         "cannot save the policy, so a restart may lose revocations: %s: %s",
                         saver->path, sl_saved_file_strerror(error));

@@ -31,7 +31,7 @@ TEST_F(DaemonRemedy, WritableCacheFileClearsPolicyAlarm)
     auto flags = authority;
     flags.push_back(directory + "/no/where/facts");
     start(flags);
-    EXPECT_TRUE(wait_for_log("policy-save-failed: ")) << log_text;
+    EXPECT_TRUE(wait_for_log("save-failed: ")) << log_text;
     flags.back() = directory + "/facts";
     EXPECT_EQ(alarms_after_restart(flags), "");
 }

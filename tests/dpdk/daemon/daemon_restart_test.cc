@@ -63,11 +63,11 @@ TEST_F(DaemonRestart, UnwritableStateDirectoryRaisesAlarm)
     EXPECT_EQ(run_cli("resume"), "State: serving\n");
     const std::string reply = run_cli("drain");
     EXPECT_NE(reply.find("will revert to serving after a restart"), reply.npos) << reply;
-    EXPECT_NE(run_cli("info --json").find("drain-save-failed"), std::string::npos);
+    EXPECT_NE(run_cli("info --json").find("save-failed"), std::string::npos);
     std::filesystem::create_directory(directory + "/none");
     restart(SIGTERM);
     EXPECT_EQ(run_cli("drain"), "State: draining\n");
-    EXPECT_EQ(run_cli("info --json").find("drain-save-failed"), std::string::npos);
+    EXPECT_EQ(run_cli("info --json").find("save-failed"), std::string::npos);
     unsetenv("STATE_DIRECTORY");
 }
 
@@ -90,7 +90,7 @@ TEST_F(DaemonRestart, FullDiskKeepsOldStateAndRetriesSave)
     ASSERT_EQ(prlimit(child, RLIMIT_FSIZE, &full, nullptr), 0);
     (void)run_cli("resume");
     ASSERT_EQ(prlimit(child, RLIMIT_FSIZE, &unlimited, nullptr), 0);
-    while (run_cli("info --json").find("drain-save-failed") != std::string::npos)
+    while (run_cli("info --json").find("save-failed") != std::string::npos)
         poll(nullptr, 0, 100);
     restart(SIGKILL);
     EXPECT_EQ(run_cli("health"), "State: serving\n");

@@ -40,7 +40,7 @@ class KeyWatch : public CapturedLog
 TEST_F(KeyWatch, PlaintextOrUnknownKeyRaisesAlarmImmediately)
 {
     drop(SL_DROP_UNENCRYPTED);
-    EXPECT_TRUE(sl_alarms_is_active(&t_, SL_ALARM_ENCRYPTION_MISMATCH));
+    EXPECT_TRUE(sl_alarms_is_active(&t_, SL_ALARM_CONFIG_MISMATCH));
     drop(SL_DROP_KEY_UNKNOWN);
     EXPECT_TRUE(sl_alarms_is_active(&t_, SL_ALARM_KEY_UNKNOWN));
 }

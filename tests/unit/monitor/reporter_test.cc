@@ -201,11 +201,11 @@ TEST_F(Reporter, ClusterMismatchRaisesAlarm)
 {
     fake_.next_stats.counters.drops[SL_DROP_CLUSTER_MISMATCH] = 1;
     poll_at(11 * S);
-    EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_CLUSTER_MISMATCH));
+    EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_CONFIG_MISMATCH));
     poll_at(70 * S);
-    EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_CLUSTER_MISMATCH));
+    EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_CONFIG_MISMATCH));
     poll_at(72 * S);
-    EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_CLUSTER_MISMATCH));
+    EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_CONFIG_MISMATCH));
 }
 
 /* The operator needs one stable address to investigate, even if many nodes are misconfigured. */
@@ -356,9 +356,9 @@ TEST_F(Reporter, InvalidClockRaisesAlarmUntilCorrected)
     for (uint64_t now_s : {(uint64_t)0, (uint64_t)SL_GENERATION_EPOCH_S - 1,
                            (uint64_t)SL_GENERATION_START_MAX + 1}) {
         sl_reporter_poll(&r_, 11 * S, now_s * S);
-        EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_CLOCK_INVALID)) << now_s;
+        EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_CLOCK_SKEW)) << now_s;
         sl_reporter_poll(&r_, 11 * S, TODAY);
-        EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_CLOCK_INVALID)) << now_s;
+        EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_CLOCK_SKEW)) << now_s;
     }
 }
 

@@ -282,9 +282,9 @@ TEST_F(Policies, AreAppliedWhileDiskHangsAndSavedLater)
                   ->wait_exit(),
               0);
     EXPECT_TRUE(node.await_output({"policy"}, "member/n3"));
-    EXPECT_TRUE(node.await_alarm("policy-save-failed"));
+    EXPECT_TRUE(node.await_alarm("save-failed"));
     disk.hangs(false);
-    EXPECT_TRUE(node.await_alarm_cleared("policy-save-failed"));
+    EXPECT_TRUE(node.await_alarm_cleared("save-failed"));
     EXPECT_TRUE(await("it is saved", [&] {
         return net().bash("cat \"$RUN/n1.facts\"").find("member/n3") != std::string::npos;
     }));
