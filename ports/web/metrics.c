@@ -224,6 +224,47 @@ static void print_metrics(struct output *out, struct sl_stats_snapshot *stats)
     }
 }
 
+/* ---- Unused modules ---- */
+
+static bool has_prefix(const struct sl_control_metric *m, const char *prefix)
+{
+    return strncmp(m->name, prefix, strlen(prefix)) == 0;
+}
+
+/* Remove the metrics whose names start with `prefix`, if all of them are zero. */
+static void omit_if_all_zero(struct sl_stats_snapshot *stats, const char *prefix)
+{
+    for (uint32_t i = 0; i < stats->count; i++) {
+        if (has_prefix(&stats->metrics[i], prefix) && stats->metrics[i].value != 0)
+            return;
+    }
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < stats->count; i++) {
+        if (!has_prefix(&stats->metrics[i], prefix))
+            stats->metrics[kept++] = stats->metrics[i];
+    }
+    stats->count = kept;
+}
+
+/*
+ * Only zeros are omitted, so this cannot hide a fault from an alert. Most modules have a nonzero
+ * count while they are in use, but healthy planes and a fresh, empty policy do not.
+ */
+static int omit_unused_modules(struct sl_cli *cli, const struct sl_node_info *info,
+                               struct sl_stats_snapshot *stats)
+{
+    omit_if_all_zero(stats, "bfd.");
+    omit_if_all_zero(stats, "checks.");
+    omit_if_all_zero(stats, "neighbors.");
+    omit_if_all_zero(stats, "vip.");
+    if (info->second_port[0] == '\0')
+        omit_if_all_zero(stats, "planes.");
+    const int code = sl_cli_try_request(cli, "authority", NULL, NULL);
+    if (cli->client.refusal != 0)
+        omit_if_all_zero(stats, "policy.");
+    return code;
+}
+
 /* ---- Node information ---- */
 
 static void print_gauge(struct output *out, const char *family, const char *unit, const char *help,
@@ -324,11 +365,14 @@ static int run_metrics(struct sl_cli *cli, int argc, char **argv)
     struct sl_node_info info;
     json_auto_t *owners = NULL;
     struct output out = {.is_openmetrics = argc > 1 && strcmp(argv[1], "openmetrics") == 0};
+    const bool wants_all = argc > 2 && strcmp(argv[2], "all") == 0;
     int code = sl_cli_fetch_info(cli, &info);
     if (code == SL_CLI_OK)
         code = sl_stats_fetch(cli, &stats);
     if (code == SL_CLI_OK && sl_stats_get_value(&stats, "vip.groups", "") > 0)
         code = sl_cli_try_request(cli, "vip", NULL, &owners);
+    if (code == SL_CLI_OK && !wants_all)
+        code = omit_unused_modules(cli, &info, &stats);
     if (code != SL_CLI_OK)
         return code;
     print_node_info(&out, &info);

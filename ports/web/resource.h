@@ -23,7 +23,7 @@ struct sl_http_resource {
 /* Return the resource for a path, or NULL if there is none. */
 const struct sl_http_resource *sl_http_resource_find(const char *path, bool wants_openmetrics);
 
-/* Prints Prometheus metrics. The argument is "openmetrics" or "text". */
+/* Prints Prometheus metrics. The arguments are "openmetrics" or "text", and optionally "all". */
 extern const struct sl_cli_command sl_http_metrics;
 
 /* Prints the embedded file that its argument names. */

@@ -73,7 +73,7 @@ def scrape():
         while time.monotonic() < deadline and all(process.poll() is None for process in processes):
             connection = http.client.HTTPConnection("127.0.0.1", port, timeout=START_TIMEOUT_S)
             with contextlib.suppress(ConnectionError), contextlib.closing(connection):
-                connection.request("GET", "/metrics")
+                connection.request("GET", "/metrics/all")
                 text = connection.getresponse().read().decode()
                 if "starling_vip_owned" in text:  # appears last, once the node has loaded its groups
                     return text

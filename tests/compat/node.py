@@ -97,7 +97,7 @@ class Node:
         """Return each metric's type and label names. A new label changes the result of existing queries."""
         def scrape():
             with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_S)) as connection:
-                connection.request("GET", "/metrics")
+                connection.request("GET", "/metrics/all")
                 response = connection.getresponse()
                 return response.status == 200 and response.read().decode()
 

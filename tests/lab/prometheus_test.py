@@ -71,6 +71,10 @@ class Prometheus(unittest.TestCase):
 if shutil.which("prometheus") is None or shutil.which("promtool") is None:
     skip("prometheus is not installed")
 with Cluster(*sys.argv[1:4]) as cluster:
+    # The rules and panels cover every module, and a node exports only those that it uses.
+    with open(cluster.path / "groups.conf", "a", encoding="utf-8") as node_config:
+        node_config.write("[check always]\ncommand = true\n")
+    cluster.starling("reload")
     config = cluster.path / "prometheus.yml"
     config.write_text(CONFIG % (DIRECTORY / "alerts.yml"), encoding="utf-8")
     cluster.start("prometheus", f"--config.file={config}", f"--storage.tsdb.path={cluster.path}/data",

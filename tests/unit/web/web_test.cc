@@ -454,6 +454,32 @@ TEST_F(Web, MetricsIncludeInactiveAlarmKinds)
             << line;
 }
 
+TEST_F(Web, MetricsOfUnusedModulesAppearOnlyOnRequest)
+{
+    fake_.plain_stats = true;
+    fake_.authority_status = -EOPNOTSUPP;
+    serve();
+    Client used(at_), all(at_);
+    ASSERT_EQ(used.get("/metrics"), 200);
+    ASSERT_EQ(all.get("/metrics/all"), 200);
+    for (const std::string module : {"bfd", "checks", "neighbor", "vip", "plane", "policy"}) {
+        EXPECT_EQ(used.body.find("starling_" + module), std::string::npos) << module;
+        EXPECT_NE(all.body.find("starling_" + module), std::string::npos) << module;
+    }
+}
+
+TEST_F(Web, MetricsOfUsedModulesIncludeZeros)
+{
+    fake_.plain_stats = true;
+    fake_.next_stats.daemon.checks = fake_.next_stats.daemon.bfd_up = 1;
+    serve();
+    Client client(at_);
+    ASSERT_EQ(client.get("/metrics"), 200);
+    for (const char *line : {"\nstarling_checks_failing 0\n", "\nstarling_bfd_sessions_down 0\n",
+                             "\nstarling_policy_freshness{state=\"stale\"} 0\n"})
+        EXPECT_NE(client.body.find(line), std::string::npos) << line;
+}
+
 TEST_F(Web, MetricsExposeStatesAndKeyIdAsLabels)
 {
     fake_.plain_stats = true;
