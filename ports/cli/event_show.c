@@ -37,12 +37,17 @@ static void write_bfd_event(FILE *out, const json_t *event)
 
 static void write_member_event(FILE *out, const json_t *event)
 {
-    if (sl_json_has_field(event, "status"))
-        write_field(out, "", event, "incarnation");
     write_field(out, "accused by ", event,
                 sl_json_has_field(event, "accuser_name") ? "accuser_name" : "accuser");
     write_field(out, sl_json_field_equals(event, "type", "joined") ? "via seed " : "at ", event,
                 "endpoint");
+}
+
+bool sl_event_is_derived(const json_t *event)
+{
+    return sl_json_field_equals(event, "type", "up") ||
+           sl_json_field_equals(event, "type", "down") ||
+           sl_json_field_equals(event, "type", "up-set-changed");
 }
 
 void sl_event_write(FILE *out, const json_t *event)
@@ -65,7 +70,7 @@ void sl_event_write(FILE *out, const json_t *event)
         write_member_event(out, event);
 }
 
-int sl_event_show(const struct sl_cli *cli, json_t *event)
+int sl_event_show(const struct sl_cli *cli, json_t *event, bool is_verbose)
 {
     char when[SL_TIME_TEXT_BYTES];
     if (cli->json)
@@ -73,6 +78,8 @@ int sl_event_show(const struct sl_cli *cli, json_t *event)
     sl_text_format_time(when, sl_json_get_u64(event, "time_ns"));
     printf("%s  ", when);
     sl_event_write(stdout, event);
+    if (is_verbose && sl_json_has_field(event, "status"))
+        write_field(stdout, "incarnation ", event, "incarnation");
     putchar('\n');
     return sl_cli_flush(cli);
 }

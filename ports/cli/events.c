@@ -110,7 +110,7 @@ static int reorder_buffer_print_expired(struct reorder_buffer *buffer, const str
         due--;
     for (size_t i = 0; i < due; i++) {
         if (code == SL_CLI_OK)
-            code = sl_event_show(cli, buffer->held[i]->event);
+            code = sl_event_show(cli, buffer->held[i]->event, false);
         json_decref(buffer->held[i]->event);
         free(buffer->held[i]);
     }
@@ -409,7 +409,7 @@ struct events {
     struct sl_cli *cli;
     const char *program;          /* handler to run for each event, or NULL to print events */
     struct sl_follower *follower; /* handler progress; set only with --exec */
-    bool following, only_users, no_users, only_up_set;
+    bool following, only_users, no_users, only_up_set, is_verbose;
     bool skip_history;   /* --new: discard events until the history has been read */
     bool needs_resync;   /* the handler's member list may be outdated */
     uint64_t wait_ns;    /* --reorder delay, or 0 to print immediately */
@@ -495,12 +495,22 @@ static int flush_up_set_event(struct events *ctx)
     return event != NULL ? run_handler(ctx, event) : SL_CLI_OK;
 }
 
+/* Only a person at a terminal is spared the derived events. Programs route traffic by them. */
+static bool hides_derived_events(const struct events *ctx)
+{
+    if (ctx->is_verbose || ctx->program != NULL || ctx->cli->json)
+        return false;
+    return isatty(STDOUT_FILENO);
+}
+
 static bool matches_filter(const struct events *ctx, json_t *event)
 {
     if (ctx->skip_history)
         return false;
     if (ctx->only_up_set)
         return sl_json_field_equals(event, "type", "up-set-changed");
+    if (sl_event_is_derived(event) && hides_derived_events(ctx))
+        return false;
     const bool is_user_event = sl_json_field_equals(event, "type", "user") ||
                                sl_json_field_equals(event, "type", "message");
     return is_user_event ? !ctx->no_users : !ctx->only_users;
@@ -615,7 +625,7 @@ static int handle_event(struct events *ctx, json_t *event)
     }
     ctx->missed = 0;
     if (ctx->wait_ns == 0)
-        return sl_event_show(ctx->cli, event);
+        return sl_event_show(ctx->cli, event, ctx->is_verbose);
     return buffer_event(ctx, event)
                ? SL_CLI_OK
                : sl_cli_fail(ctx->cli, SL_CLI_REFUSED, "out of memory while storing %zu events",
@@ -719,15 +729,12 @@ static int follow_with_reconnect(struct events *ctx)
     }
 }
 
-static const struct option options[] = {{"follow", no_argument, NULL, 'f'},
-                                        {"new", no_argument, NULL, 'n'},
-                                        {"user", no_argument, NULL, 'u'},
-                                        {"members", no_argument, NULL, 'm'},
-                                        {"up-set", no_argument, NULL, 'T'},
-                                        {"reorder", required_argument, NULL, 'w'},
-                                        {"exec", required_argument, NULL, 'x'},
-                                        {"recent", no_argument, NULL, 'r'},
-                                        SL_CLI_OPTIONS};
+static const struct option options[] = {
+    {"follow", no_argument, NULL, 'f'},     {"new", no_argument, NULL, 'n'},
+    {"user", no_argument, NULL, 'u'},       {"members", no_argument, NULL, 'm'},
+    {"up-set", no_argument, NULL, 'T'},     {"reorder", required_argument, NULL, 'w'},
+    {"exec", required_argument, NULL, 'x'}, {"recent", no_argument, NULL, 'r'},
+    {"verbose", no_argument, NULL, 'v'},    SL_CLI_OPTIONS};
 
 static int run_events(struct sl_cli *cli, int argc, char **argv)
 {
@@ -740,6 +747,7 @@ static int run_events(struct sl_cli *cli, int argc, char **argv)
         events.only_users |= opt == 'u' || opt == 'w';
         events.no_users |= opt == 'm';
         events.only_up_set |= opt == 'T';
+        events.is_verbose |= opt == 'v';
         is_recent |= opt == 'r';
         if (opt == 'w')
             events.wait_ns = sl_cli_parse_duration(cli, "--reorder", optarg, WAIT_NS_MAX);
@@ -786,6 +794,9 @@ const struct sl_cli_command sl_cli_events = {
             "  --follow             Keep running and show new events.\n"
             "  --new                Like --follow, but skip past events.\n"
             "  --recent             Show at most 4,096 past events.\n"
+            "  --verbose            Show incarnations, and the events up, down, and\n"
+            "                       up-set-changed. Pipes, files, --json, and --exec always\n"
+            "                       get these events.\n"
             "  --user               Show only user events and messages.\n"
             "  --members            Show everything except user events and messages.\n"
             "  --up-set             Show only changes to the set of members that are up, or to\n"

@@ -70,12 +70,9 @@ static void join_tags(char out[JOINED_BYTES], const struct sl_member_info *m)
         *end = ',';
 }
 
-/*
- * Optional columns. `tags` and `paths` are set by command-line options; the others depend on the
- * listed members.
- */
 struct extra_columns {
-    bool versions, accusers, refusals, checks, tags, paths;
+    bool incarnations, tags, paths;            /* set by command-line options */
+    bool versions, accusers, refusals, checks; /* set if a listed member needs them */
 };
 
 static void add_path_cell(struct sl_cli_table *table, const struct sl_endpoint *at, uint8_t state)
@@ -98,7 +95,8 @@ static void add_row(struct sl_cli_table *table, const struct sl_member_info *m,
     sl_text_format_incarnation(incarnation, m->word);
     sl_cli_table_add(table, NULL, "%s%s", m->name, m->self ? " *" : "");
     sl_cli_table_add(table, sl_text_ansi_color(sl_member_color(m)), "%s", sl_member_status(m));
-    sl_cli_table_add(table, NULL, "%s", incarnation);
+    if (extra_columns->incarnations)
+        sl_cli_table_add(table, NULL, "%s", incarnation);
     if (extra_columns->paths) {
         add_path_cell(table, sl_member_plane_endpoint(m, 0), m->paths[0]);
         add_path_cell(table, &m->second, m->paths[1]);
@@ -121,14 +119,15 @@ static void add_row(struct sl_cli_table *table, const struct sl_member_info *m,
         sl_cli_table_add(table, NULL, "%s", joined);
 }
 
-static int print_table(const struct sl_cli *cli, const struct sl_member_list *members, bool tags,
-                       bool paths)
+static int print_table(const struct sl_cli *cli, const struct sl_member_list *members,
+                       struct extra_columns extra_columns)
 {
-    const char *headings[SL_CLI_TABLE_COLUMNS_MAX + 1] = {"NAME", "STATUS", "INCARNATION"};
-    struct extra_columns extra_columns = {.tags = tags, .paths = paths};
-    int columns = 3;
-    headings[columns++] = paths ? "PLANE A" : "ADDRESS";
-    if (paths)
+    const char *headings[SL_CLI_TABLE_COLUMNS_MAX + 1] = {"NAME", "STATUS"};
+    int columns = 2;
+    if (extra_columns.incarnations)
+        headings[columns++] = "INCARNATION";
+    headings[columns++] = extra_columns.paths ? "PLANE A" : "ADDRESS";
+    if (extra_columns.paths)
         headings[columns++] = "PLANE B";
     headings[columns++] = "ZONE";
     for (size_t i = 0; i < members->count; i++) {
@@ -145,7 +144,7 @@ static int print_table(const struct sl_cli *cli, const struct sl_member_list *me
         headings[columns++] = "REFUSED";
     if (extra_columns.checks)
         headings[columns++] = "FAILED CHECKS";
-    if (tags)
+    if (extra_columns.tags)
         headings[columns] = "TAGS";
     struct sl_cli_table *table = sl_cli_table_create(headings, 0);
     if (table == NULL)
@@ -159,7 +158,8 @@ static int print_table(const struct sl_cli *cli, const struct sl_member_list *me
 struct list_options {
     json_t *filter;
     sl_member_order order;
-    bool tags, names, paths, fallback;
+    struct extra_columns columns;
+    bool names, fallback;
 };
 
 static void parse_option(struct sl_cli *cli, int opt, struct list_options *list_options)
@@ -204,24 +204,33 @@ static void parse_option(struct sl_cli *cli, int opt, struct list_options *list_
                          "'incarnation'",
                          optarg);
         break;
+    case 'v':
+        list_options->columns.incarnations = true;
+        break;
     case 'P':
-        list_options->paths = true;
+        list_options->columns.paths = true;
         break;
     case 'N':
         list_options->names = true;
         break;
     default:
-        list_options->tags = true;
+        list_options->columns.tags = true;
     }
 }
 
-static const struct option options[] = {
-    {"up", no_argument, NULL, 'u'},           {"fallback", no_argument, NULL, 'F'},
-    {"status", required_argument, NULL, 'S'}, {"zone", required_argument, NULL, 'z'},
-    {"name", required_argument, NULL, 'n'},   {"tag", required_argument, NULL, 'T'},
-    {"sort", required_argument, NULL, 'o'},   {"tags", no_argument, NULL, 'a'},
-    {"paths", no_argument, NULL, 'P'},        {"names", no_argument, NULL, 'N'},
-    {"unresponsive", no_argument, NULL, 'L'}, SL_CLI_OPTIONS};
+static const struct option options[] = {{"up", no_argument, NULL, 'u'},
+                                        {"fallback", no_argument, NULL, 'F'},
+                                        {"status", required_argument, NULL, 'S'},
+                                        {"zone", required_argument, NULL, 'z'},
+                                        {"name", required_argument, NULL, 'n'},
+                                        {"tag", required_argument, NULL, 'T'},
+                                        {"sort", required_argument, NULL, 'o'},
+                                        {"tags", no_argument, NULL, 'a'},
+                                        {"paths", no_argument, NULL, 'P'},
+                                        {"names", no_argument, NULL, 'N'},
+                                        {"unresponsive", no_argument, NULL, 'L'},
+                                        {"verbose", no_argument, NULL, 'v'},
+                                        SL_CLI_OPTIONS};
 
 static struct list_options parse_options(struct sl_cli *cli, int argc, char **argv)
 {
@@ -267,10 +276,9 @@ static int run_members(struct sl_cli *cli, int argc, char **argv)
     if (code == SL_CLI_OK && !cli->json && members.count > 0)
         qsort(members.all, members.count, sizeof(*members.all), list_options.order);
     if (code == SL_CLI_OK)
-        code = cli->json ? print_json(cli, &members, list_options.order)
-               : list_options.names
-                   ? print_names(&members)
-                   : print_table(cli, &members, list_options.tags, list_options.paths);
+        code = cli->json            ? print_json(cli, &members, list_options.order)
+               : list_options.names ? print_names(&members)
+                                    : print_table(cli, &members, list_options.columns);
     free(members.all);
     json_decref(members.lines);
     return code;
@@ -299,6 +307,7 @@ const struct sl_cli_command sl_cli_members = {
             "                       incarnation.\n"
             "  --tags               Show tags. JSON output always includes them.\n"
             "  --paths              Show each member's address and path state in both planes.\n"
+            "  --verbose            Show incarnations. JSON output always includes them.\n"
             "  --names              Print only names, one per line.\n",
     .examples = "  starling members --up --tag role=cache\n"
                 "  starling members --name 'edge-*' --sort zone\n",

@@ -82,8 +82,7 @@ static int print_info(const struct sl_cli *cli, const struct sl_node_info *info,
                       const struct sl_stats_snapshot *stats)
 {
     const struct sl_member_info *self = &info->self;
-    char endpoint[SL_ENDPOINT_TEXT_BYTES], incarnation[SL_INCARNATION_TEXT_BYTES], uptime[32];
-    sl_text_format_incarnation(incarnation, self->word);
+    char endpoint[SL_ENDPOINT_TEXT_BYTES], uptime[32];
     sl_text_format_duration(uptime, sizeof(uptime), info->uptime_ns);
     print_revocation(info);
     print_line("name", self->name);
@@ -95,7 +94,6 @@ static int print_info(const struct sl_cli *cli, const struct sl_node_info *info,
         print_line("progress", info->waits_for);
     print_line("service", self->revoked ? "none (this node is revoked)"
                                         : sl_service_name((enum sl_service)self->service));
-    print_line("incarnation", incarnation);
     sl_text_format_endpoint(endpoint, sl_member_family_endpoint(self, false));
     if (endpoint[0] != '\0')
         print_line("address", endpoint);

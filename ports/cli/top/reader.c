@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "ports/cli/event_show.h"
 #include "ports/cli/fail.h"
 #include "ports/os/clocks.h"
 
@@ -38,7 +39,8 @@ static int fetch_events(struct poller *poller)
     while (code == SL_CLI_OK && (code = sl_cli_receive(&poller->cli, &event, &more)) == SL_CLI_OK &&
            more) {
         poller->last_event = sl_json_get_u64(event, "sequence");
-        sl_top_events_add(&poller->events, event);
+        if (!sl_event_is_derived(event))
+            sl_top_events_add(&poller->events, event);
     }
     return code;
 }

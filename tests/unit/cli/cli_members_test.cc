@@ -42,8 +42,17 @@ TEST_F(Cli, MembersPrintsPlainTableSortedByName)
     fake_.add_member("amy", SL_DEAD);
     serve();
     ASSERT_EQ(run({"members"}), 0) << err_;
+    EXPECT_EQ(out_, "NAME   STATUS  ADDRESS        ZONE\n"
+                    "amy    dead    10.0.0.2:7947  west\n"
+                    "zoe *  alive   10.0.0.1:7947  east\n");
+}
+
+TEST_F(Cli, VerboseMembersShowsIncarnations)
+{
+    fake_.add_member("zoe", SL_ALIVE);
+    serve();
+    ASSERT_EQ(run({"members", "--verbose"}), 0) << err_;
     EXPECT_EQ(out_, "NAME   STATUS  INCARNATION   ADDRESS        ZONE\n"
-                    "amy    dead    1700000000.2  10.0.0.2:7947  west\n"
                     "zoe *  alive   1700000000.2  10.0.0.1:7947  east\n");
 }
 
@@ -67,14 +76,14 @@ TEST_F(Cli, MembersHidesRemovedUnlessRequested)
     snprintf(fake_.members[2].accuser, sizeof(fake_.members[2].accuser), "zoe");
     serve();
     ASSERT_EQ(run({"members"}), 0) << err_;
-    EXPECT_EQ(out_, "NAME   STATUS  INCARNATION   ADDRESS        ZONE\n"
-                    "amy    left    1700000000.2  10.0.0.2:7947  west\n"
-                    "zoe *  alive   1700000000.2  10.0.0.1:7947  east\n");
+    EXPECT_EQ(out_, "NAME   STATUS  ADDRESS        ZONE\n"
+                    "amy    left    10.0.0.2:7947  west\n"
+                    "zoe *  alive   10.0.0.1:7947  east\n");
     ASSERT_EQ(run({"members", "--json"}), 0) << err_;
     EXPECT_EQ(json_array_size(json_object_get(parse(out_).get(), "members")), 2u);
     ASSERT_EQ(run({"members", "--status", "removed"}), 0) << err_;
-    EXPECT_EQ(out_, "NAME  STATUS   INCARNATION   ADDRESS        ZONE  ACCUSED BY\n"
-                    "bob   removed  1700000000.2  10.0.0.3:7947  east  zoe\n");
+    EXPECT_EQ(out_, "NAME  STATUS   ADDRESS        ZONE  ACCUSED BY\n"
+                    "bob   removed  10.0.0.3:7947  east  zoe\n");
     ASSERT_EQ(run({"members", "--status", "left", "--json"}), 0) << err_;
     EXPECT_EQ(json_array_size(json_object_get(parse(out_).get(), "members")), 1u);
     ASSERT_EQ(run({"info", "--json"}), 0) << err_;
@@ -226,9 +235,9 @@ TEST_F(Cli, MembersShowsTagAndAccuserColumns)
     snprintf(fake_.members[1].accuser, SL_NAME_BYTES_MAX, "me");
     serve();
     ASSERT_EQ(run({"members", "--tags"}), 0);
-    EXPECT_EQ(out_, "NAME    STATUS   INCARNATION   ADDRESS        ZONE  ACCUSED BY  TAGS\n"
-                    "me *    alive    1700000000.2  10.0.0.1:7947  east              role=me\n"
-                    "victim  suspect  1700000000.2  10.0.0.2:7947  west  me          "
+    EXPECT_EQ(out_, "NAME    STATUS   ADDRESS        ZONE  ACCUSED BY  TAGS\n"
+                    "me *    alive    10.0.0.1:7947  east              role=me\n"
+                    "victim  suspect  10.0.0.2:7947  west  me          "
                     "role=edge,rack=12,...\n");
 }
 
@@ -313,10 +322,10 @@ TEST_F(Cli, WideCharactersTakeTwoColumns)
     fake_.add_member("zu\xcc\x88rich", SL_ALIVE); // A combining accent.
     serve();
     ASSERT_EQ(run({"members"}), 0);
-    EXPECT_EQ(out_, "NAME    STATUS  INCARNATION   ADDRESS        ZONE\n"
-                    "abcd    alive   1700000000.2  10.0.0.2:7947  west\n"
-                    "zu\xcc\x88rich  alive   1700000000.2  10.0.0.3:7947  east\n"
-                    "\xe6\x9d\xb1\xe4\xba\xac *  alive   1700000000.2  10.0.0.1:7947  east\n");
+    EXPECT_EQ(out_, "NAME    STATUS  ADDRESS        ZONE\n"
+                    "abcd    alive   10.0.0.2:7947  west\n"
+                    "zu\xcc\x88rich  alive   10.0.0.3:7947  east\n"
+                    "\xe6\x9d\xb1\xe4\xba\xac *  alive   10.0.0.1:7947  east\n");
 }
 
 TEST_F(Cli, MembersUpListsOnlyAliveAndSuspect)

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "tests/unit/cli/cli_fixture.h"
+#include "tests/unit/cli/terminal.h"
 
 namespace
 {
@@ -141,9 +142,28 @@ TEST_F(Cli, EventTextNamesAccuser)
     fake_.add_event(SL_EVENT_MEMBER_SUSPECT, "x");
     serve();
     ASSERT_EQ(run({"events"}), 0) << err_;
-    EXPECT_NE(out_.find("  suspect           x  1700000000.1  accused by witness\n"),
-              std::string::npos)
-        << out_;
+    EXPECT_NE(out_.find("  suspect           x  accused by witness\n"), std::string::npos) << out_;
+}
+
+TEST_F(Cli, DerivedEventsAreHiddenOnlyInPlainTextOnTerminal)
+{
+    for (auto type : {SL_EVENT_MEMBER_DEAD, SL_EVENT_MEMBER_DOWN, SL_EVENT_UP_SET_CHANGED})
+        fake_.add_event(type, "x");
+    serve();
+    const auto shows = [&](const std::string &arguments, const char *text) {
+        Terminal terminal({"sh", "-c", SL_CLI_PROGRAM " events " + arguments},
+                          {{"STARLING_SOCKET", path_}});
+        EXPECT_EQ(terminal.ends(), 0) << terminal.shown();
+        return terminal.shown().find(text) != std::string::npos;
+    };
+    EXPECT_TRUE(shows("", "dead"));
+    for (const char *type : {"down", "up-set-changed"}) {
+        EXPECT_FALSE(shows("", type)) << type;
+        for (const char *arguments : {"--verbose", "--json", "--exec /bin/cat", "| cat"})
+            EXPECT_TRUE(shows(arguments, type)) << arguments << ": " << type;
+    }
+    EXPECT_TRUE(shows("--up-set", "up-set-changed"));
+    EXPECT_TRUE(shows("--verbose", "incarnation 1700000000.1"));
 }
 
 TEST_F(Cli, EventAboutAZoneNamesTheZoneAndHasNoStatus)
