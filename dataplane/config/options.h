@@ -81,7 +81,7 @@ struct sl_options_plane_b {
     uint32_t mtu, vlan;
 };
 
-#define SL_GROUP_KEYS    15 /* number of options in a [vip NAME] section */
+#define SL_GROUP_KEYS    14 /* number of options in a [vip NAME] section */
 #define SL_GROUP_UPLINKS 4
 
 struct sl_options_uplinks {
@@ -114,7 +114,6 @@ struct sl_options_group {
     char file[108];  /* optional state file */
     struct sl_check_list checks;
     uint64_t track_interval_ns;
-    uint32_t track_fall;
     uint32_t plane;  /* index into auto, a, b, both, none */
     uint32_t planes; /* the set of planes that this node tracks for the group; derived */
     uint32_t lines[SL_GROUP_KEYS]; /* line number of each option, or 0 if unset */

@@ -30,7 +30,6 @@ static const struct {
     struct sl_value_syntax syntax;
 } authority_options[] = {
     AUTHORITY_OPTION(CHOICE, "on_stale", on_stale, "grace|drain|serve"),
-    AUTHORITY_OPTION(DURATION, "degraded_after", fresh_ns, NULL),
     AUTHORITY_OPTION(DURATION, "stale_after", stale_ns, NULL),
     AUTHORITY_OPTION(DURATION, "grace_period", grace_ns, NULL),
 };

@@ -46,7 +46,6 @@ static const struct sl_rename options[] = {
     {"authority", "certificate", "client_cert_file"},
     {"authority", "key", "client_key_file"},
     {"authority", "saved", "cache_file"},
-    {"authority", "fresh", "degraded_after"},
     {"authority", "stale", "stale_after"},
     {"authority", "grace", "grace_period"},
     {"bfd", "bfdd", "frr_socket"},

@@ -222,7 +222,7 @@ struct sl_node_options {
      * of this structure.
      *
      * To fail closed on stale policy, you can also set the `authority` options `on_stale`,
-     * `degraded_after`, `stale_after`, and `grace_period`.
+     * `stale_after` and `grace_period`.
      */
     const char *const *settings;
 

@@ -57,7 +57,7 @@ type Config struct {
 	StartDrained bool
 	// Settings sets "dscp", "bootstrap", and any protocol option of starlingd by name, for example
 	// {"bandwidth_limit": "1MB"}. It overrides MaxMembers and MaxPause. It also accepts
-	// "on_stale", "degraded_after", "stale_after", and "grace_period".
+	// "on_stale", "stale_after", and "grace_period".
 	Settings map[string]string
 
 	// Watch limits EventValue to values whose names have this prefix, which cannot contain a NUL.

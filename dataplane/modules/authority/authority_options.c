@@ -39,9 +39,6 @@ static const struct sl_option options[] = {
         "stale_after. `serve` only raises an alarm. `grace` drains when grace_period ends, and "
         "`drain` drains immediately, so with either, a store outage drains every node. Known "
         "revocations are always enforced."),
-    SL_OPTION(
-        "authority", "degraded_after", DURATION, config.fresh_ns, 0, UINT64_MAX, NULL, "5s", NULL,
-        "How long the policy store can be unreachable before the policy is reported as degraded."),
     SL_OPTION("authority", "stale_after", DURATION, config.stale_ns, 0, UINT64_MAX, NULL, "60s",
               NULL,
               "How long the policy store can be unreachable before the policy is considered stale "

@@ -218,9 +218,6 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
               "IPv6 address to ping; see track_ip."),
     SL_OPTION("vip", "track_interval", DURATION, groups[0].track_interval_ns, 0, UINT64_MAX, NULL,
               "1s", NULL, "Interval between pings to a tracked address, from 50ms to 1h."),
-    SL_OPTION(
-        "vip", "track_fall", NUMBER, groups[0].track_fall, 3, 100, NULL, "3", NULL,
-        "Number of consecutive lost pings after which the owner considers a tracked address down."),
     SL_OPTION_OF_LIST("vip", "checks", checks, groups[0].checks, "", NULL,
                       "Names of [check NAME] sections. If any of these checks fails, the node "
                       "releases the group, even if no other candidate can take it."),

@@ -490,7 +490,7 @@ static const struct {
 
 /*
  * Return true if the blocker warrants an alarm. A standby sets the track_ip blocker after one lost
- * ping, but the alarm waits for track_fall consecutive losses.
+ * ping, but the alarm waits for three consecutive losses.
  */
 static bool has_blocker(const struct sl_owner_mgr *mgr, uint32_t group, enum sl_owner_reason reason)
 {

@@ -82,7 +82,7 @@ TEST_F(Options, EachVipGroupHasOwnOptionsAndDefaults)
     EXPECT_EQ(c->groups[1].quorum, SL_QUORUM_OPTIONAL);
     EXPECT_EQ(o_->groups[0].vips.count, 0u);
     EXPECT_TRUE(o_->groups[1].vips.all[0].is_v6);
-    EXPECT_EQ(o_->groups[1].track_fall, 3u);
+    EXPECT_EQ(o_->groups[1].track_interval_ns, SL_SECOND_NS);
     auto before = std::make_unique<sl_options>(*o_);
     EXPECT_TRUE(sl_groups_are_equal(before.get(), o_.get()));
     ASSERT_EQ(load(groups + "preempt_delay = 1m\n"), 0) << last_error();

@@ -24,7 +24,7 @@ TEST_F(Options, EveryRenamedOptionInTheChangelogNamesAValidReplacement)
         load(m.str(1) + "\n" + m.str(3) + " = 1\n");
         EXPECT_EQ(last_error().find("unknown"), std::string::npos) << last_error();
     }
-    EXPECT_GE(count, 40);
+    EXPECT_GE(count, 39);
 }
 
 TEST_F(Options, RenamedSectionsAndValuesNameTheirReplacements)

@@ -8,13 +8,13 @@
 /*
  * Hysteresis that prevents a failover when the tracked address is down for all nodes, which ping it
  * at different times. A standby considers the address down from its first lost ping until it gets
- * this many replies. The VIP's owner does so only after at least this many lost pings.
+ * this many replies. The VIP's owner does so only after this many lost pings.
  */
 #define HYSTERESIS_PINGS 3
 
 static bool is_same_check(const struct sl_vip_proc_check *a, const struct sl_vip_proc_check *b)
 {
-    if (a->interval_ns != b->interval_ns || a->failures_max != b->failures_max)
+    if (a->interval_ns != b->interval_ns)
         return false;
     return sl_ip_equal(&a->gateway, &b->gateway) && a->link == b->link;
 }
@@ -29,8 +29,7 @@ struct sl_vip_proc_check *sl_vip_proc_add_tracked_ip(struct sl_vip_proc_child *p
                                    .link = sl_ip_is_link_local(gateway->ip) ? g->links[0] : NULL,
                                    .replies_needed = 1,
                                    .interval_ns = g->options->track_interval_ns,
-                                   .failures = g->options->track_fall,
-                                   .failures_max = g->options->track_fall};
+                                   .failures = HYSTERESIS_PINGS};
     for (uint32_t i = 0; i < proc->check_count; i++) {
         if (is_same_check(&proc->checks[i], check))
             return &proc->checks[i];
@@ -55,8 +54,7 @@ uint32_t sl_vip_proc_get_ping_fds(const struct sl_vip_proc_child *proc, struct p
 
 bool sl_vip_proc_is_tracked_ip_down(const struct sl_vip_proc_check *check, bool is_owner)
 {
-    return is_owner ? check->failures >= check->failures_max && check->failures >= HYSTERESIS_PINGS
-                    : check->replies_needed > 0;
+    return is_owner ? check->failures >= HYSTERESIS_PINGS : check->replies_needed > 0;
 }
 
 void sl_vip_proc_poll_tracked_ips(struct sl_vip_proc_child *proc)

@@ -39,9 +39,9 @@ struct sl_vip_proc_check {
     struct sl_endpoint gateway;
     const struct sl_vip_proc_link *link; /* interface of a link-local gateway, or NULL */
     uint64_t interval_ns, due_ns;
-    uint32_t replies_needed;         /* replies needed before a standby considers the address up */
-    uint32_t failures, failures_max; /* consecutive lost pings, and the track_fall limit */
-    bool is_pending;                 /* a ping is outstanding */
+    uint32_t replies_needed; /* replies needed before a standby considers the address up */
+    uint32_t failures;       /* consecutive lost pings */
+    bool is_pending;         /* a ping is outstanding */
     struct sl_ping ping;
 };
 

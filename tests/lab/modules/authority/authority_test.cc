@@ -166,7 +166,7 @@ TEST_F(Policies, NodeReconnectsToEtcdByHostName)
     auto etcd = start_etcd("1", "http://127.0.0.1:2379", {});
     Node node(net(), 1);
     Flags all = flags("http://localhost:2379");
-    all.insert(all.end(), {"--authority.degraded_after=1s", "--authority.stale_after=2s"});
+    all.push_back("--authority.stale_after=5s");
     node.start(all);
     EXPECT_TRUE(node.await_output({"policy", "status"}, "fresh: "));
     etcd.reset();
