@@ -263,6 +263,19 @@ static void drop_unhealthy_if_any_up(struct sl_member_list *members)
         members->count = count;
 }
 
+/* Without this warning, a node that cannot join looks like a healthy cluster of one. */
+static void warn_if_not_joined(struct sl_cli *cli)
+{
+    json_auto_t *info = NULL;
+    if (sl_control_transact(&cli->client, "info", NULL, NULL, &info) != 0)
+        return;
+    if (sl_json_field_equals(info, "phase", sl_phase_name(SL_PHASE_STANDALONE)) ||
+        sl_json_field_equals(info, "phase", sl_phase_name(SL_PHASE_JOINING)))
+        fputs("starling members: this node has not joined a cluster yet, so the list may be "
+              "incomplete; run `starling info` for the reason\n",
+              stderr);
+}
+
 static int run_members(struct sl_cli *cli, int argc, char **argv)
 {
     const struct list_options list_options = parse_options(cli, argc, argv);
@@ -279,6 +292,8 @@ static int run_members(struct sl_cli *cli, int argc, char **argv)
         code = cli->json            ? print_json(cli, &members, list_options.order)
                : list_options.names ? print_names(&members)
                                     : print_table(cli, &members, list_options.columns);
+    if (code == SL_CLI_OK && !cli->json && !list_options.names)
+        warn_if_not_joined(cli);
     free(members.all);
     json_decref(members.lines);
     return code;

@@ -47,6 +47,19 @@ TEST_F(Cli, MembersPrintsPlainTableSortedByName)
                     "zoe *  alive   10.0.0.1:7947  east\n");
 }
 
+TEST_F(Cli, MembersWarnsUntilNodeHasJoined)
+{
+    fake_.add_member("zoe", SL_ALIVE);
+    for (auto phase : {SL_PHASE_STANDALONE, SL_PHASE_JOINING, SL_PHASE_MEMBER}) {
+        server_.reset();
+        fake_.phase = phase;
+        serve();
+        EXPECT_EQ(run({"members"}), 0);
+        EXPECT_EQ(err_.find("has not joined") != std::string::npos, phase != SL_PHASE_MEMBER)
+            << err_;
+    }
+}
+
 TEST_F(Cli, VerboseMembersShowsIncarnations)
 {
     fake_.add_member("zoe", SL_ALIVE);

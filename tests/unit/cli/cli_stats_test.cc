@@ -186,6 +186,7 @@ class ScriptedDaemon : public Cli
                 break; // The client has closed the connection.
             sent += (size_t)n;
         }
+        shutdown(fd, SHUT_WR);
         int code = finish();
         close(fd);
         close(listener);
