@@ -296,7 +296,11 @@ static void open_ports_and_run(struct sl_daemon *d)
     int rc = 0;
     SL_MODULES_WITH (sl_daemon_modules, open, m)
         rc = rc != 0 ? rc : m->open(d);
-    if (rc != 0 || sl_daemon_open_ports(d) != 0)
+    if (rc == 0)
+        rc = sl_daemon_open_ports(d);
+    if (rc == -EADDRINUSE)
+        d->status = SL_EXIT_IN_USE;
+    if (rc != 0)
         return;
     urcu_qsbr_register_thread();
     urcu_qsbr_thread_offline();

@@ -38,7 +38,7 @@ static int check_device_unused_by_host(const struct sl_options *o)
     else
         return 0;
     SL_LOG(SL_LOG_ERROR, "%s: %s", where, errbuf);
-    return -EADDRINUSE;
+    return -EBUSY;
 }
 
 /*
@@ -59,7 +59,7 @@ static int platform_check_address(const struct sl_options *o)
            o->bfd.bfdd[0] != '\0' ? "give the node another free address in the same subnet, "
                                     "because FRR needs the kernel's address"
                                   : SL_KERNEL_ADDRESS_ADVICE);
-    return -EADDRINUSE;
+    return -EBUSY;
 }
 
 /* The memif, vhost, and virtio-user PMDs cannot listen on a path that already exists. */
@@ -81,7 +81,7 @@ static int prepare_server_socket(const struct sl_options *o)
         return 0;
     SL_LOG(SL_LOG_ERROR, "port %s: %s: %s; clear the path, or use a different socket on both ends",
            o->port.text, path, errbuf);
-    return -EADDRINUSE;
+    return -EBUSY;
 }
 
 /* The AF_XDP PMD fails if a killed node has left its XDP program attached. */

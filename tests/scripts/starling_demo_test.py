@@ -7,6 +7,7 @@ import pathlib
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -20,6 +21,8 @@ PAGE = EXAMPLE.parents[2] / "docs/quickstart.md"
 POLLED = "--port.device=af_packet:no-such-card --port.address=192.0.2.9/24"
 OWNER = "[node]\nname = a\n[failover]\nvoters = a, b, c\n[vip vip]\ncandidates = a, b\n"
 UID = 60000 + os.getpid() % 5000  # a concurrent run must not count this one's files as its leftovers
+LONE_NODE = ("RUNTIME_DIRECTORY=$PWD STATE_DIRECTORY=$PWD exec ./starlingd -c /dev/null --cluster.name=c --node.name=n "
+             "--port.address=127.0.0.1/8 --encryption=off --control.socket=$PWD/control")
 AS_USER = {"user": UID, "group": UID, "extra_groups": []} if os.geteuid() == 0 else {}
 
 
@@ -153,6 +156,13 @@ class GettingStarted(unittest.TestCase):
                 self.assertEqual(status, expected, output)
                 self.assertIn(cause, output)
                 self.assertIn("the configuration is valid", output)
+
+    def test_udp_port_in_use_exits_with_4(self):
+        with socket.socket(type=socket.SOCK_DGRAM) as other:
+            other.bind(("127.0.0.1", 0))
+            done = self.sh(f"{LONE_NODE} --udp_port={other.getsockname()[1]}")
+        self.assertEqual(done.returncode, 4, done.stderr)
+        self.assertIn("in use by another process", done.stderr)
 
     def test_print_config_has_each_section_once(self):
         sections = re.findall(r"^\[.*", self.sh("./starlingd --print-config").stdout, re.M)
