@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <net/if.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -425,11 +426,19 @@ int sl_platform_plan_memory(struct sl_platform *platforms, struct sl_options *co
     return platform_check_memory(platforms, count);
 }
 
+static bool lacks_interface(const struct sl_options *o)
+{
+    return o->lacks_address && o->port.device[0] != '\0' && if_nametoindex(o->port.device) == 0;
+}
+
 int sl_platform_check_devices(const struct sl_platform *platforms, uint32_t count)
 {
+    const struct sl_options *first = platforms[0].options, *last = platforms[count - 1].options;
     uint32_t missing = 0;
+    if (lacks_interface(first) && lacks_interface(last))
+        return -ENODEV;
     for (const struct sl_platform *platform = platforms; platform < platforms + count; platform++) {
-        if (platforms[0].options->lacks_address && platforms[count - 1].options->lacks_address)
+        if (first->lacks_address && last->lacks_address)
             break; /* not an error, because the node would wait for an address */
         int rc = platform_check_device(platform->options);
         if (rc == 0)

@@ -147,7 +147,8 @@ class GettingStarted(unittest.TestCase):
         for more, flags, expected, cause in (
                 ("", POLLED, 1, "no interface no-such-card"),
                 ("", "--workers.cpus=1023", 1, "CPU 1023"),
-                ("", "--port.device=udp:no-such-card", 0, "would wait"),
+                ("", "--port.device=udp:no-such-card", 1, "an interface 'no-such-card'"),
+                ("", "--port.address=203.0.113.77/24", 0, "would wait"),
                 ("", "--port.address=127.0.0.1/8 --port.b.device=udp:no-such-card", 0, "no-such-card"),
                 (OWNER + "address = 192.0.2.100/24\ninterface = no-such-card\n", "", 0, "no-such-card"),
                 ("", "--security.key_file=credential", 0, "not checked")):
