@@ -27,7 +27,7 @@ static void print_help(FILE *out)
     const struct sl_cli_command *command;
     fputs("Usage: starling [OPTION...] COMMAND [ARGUMENT...]\n"
           "       starling help [COMMAND]\n"
-          "       starling -V | --version\n\n"
+          "       starling version | -V | --version\n\n"
           "Inspect and control the Starling node on this host.\n",
           out);
     for (enum sl_cli_group group = 0; group < SL_CLI_GROUP_COUNT; group++) {
@@ -114,13 +114,19 @@ static const struct sl_cli_command *find_command(const struct sl_cli *cli, int a
         if (optind + 1 == argc || argv[optind + 1][0] == '-')
             return NULL;
         snprintf(both, sizeof(both), "%s %s", name, argv[++optind]);
-        name = both;
+        name = strcmp(both, "kv put") == 0 ? "kv set" : both; /* as in Consul and etcd */
     }
     for (size_t i = 0; sl_cli_command_by_index(i) != NULL; i++) {
         if (strcmp(name, sl_cli_command_by_index(i)->name) == 0)
             return sl_cli_command_by_index(i);
     }
     fail_unknown_command(cli, name);
+}
+
+static int print_version(void)
+{
+    printf("starling %s\n", sl_build_version);
+    return SL_CLI_OK;
 }
 
 /* Parse the options before the command name. Returns -1 to continue, or an exit code. */
@@ -130,7 +136,7 @@ static int parse_global_options(struct sl_cli *cli, int argc, char **argv)
     if (opt == 'h')
         print_help(stdout);
     if (opt == 'V')
-        printf("starling %s\n", sl_build_version);
+        return print_version();
     return opt == -1 ? -1 : SL_CLI_OK;
 }
 
@@ -164,6 +170,8 @@ static int dispatch_command(struct sl_cli *cli, int argc, char **argv)
     }
     if (strcmp(argv[optind], "help") == 0)
         return run_help(cli, argc, argv);
+    if (strcmp(argv[optind], "version") == 0)
+        return print_version();
     cli->command = find_command(cli, argc, argv);
     const int used = optind++;
     if (cli->command == NULL) {

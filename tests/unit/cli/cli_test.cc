@@ -345,6 +345,14 @@ TEST_F(Cli, JsonOptionAppliesToErrors)
               std::string::npos);
 }
 
+TEST_F(Cli, AcceptsVersionCommandAndKvPut)
+{
+    EXPECT_EQ(run({"version"}), 0);
+    EXPECT_EQ(out_, std::string("starling ") + sl_build_version + "\n");
+    EXPECT_EQ(run({"kv", "put", "--help"}), 0);
+    EXPECT_EQ(out_.find("Usage: starling kv set"), 0u) << out_;
+}
+
 TEST_F(Cli, UnknownCommandSuggestsAlternative)
 {
     EXPECT_EQ(run({"mebmers"}), 2);
