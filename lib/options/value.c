@@ -17,8 +17,9 @@ const struct sl_unit sl_time_units[] = {
     {"us", 1000ull},         {"ns", 1ull},          {NULL, 0},
 };
 const struct sl_unit sl_size_units[] = {
-    {"MB", 1000000ull}, {"KB", 1000ull},       {"MiB", 1ull << 20}, {"KiB", 1ull << 10}, {"", 1ull},
-    {"B", 1ull},        {"GB", 1000000000ull}, {"GiB", 1ull << 30}, {NULL, 0},
+    {"MB", 1000000ull}, {"KB", 1000ull},   {"MiB", 1ull << 20},   {"KiB", 1ull << 10},
+    {"", 1ull},         {"B", 1ull},       {"GB", 1000000000ull}, {"GiB", 1ull << 30},
+    {"K", 1ull << 10},  {"M", 1ull << 20}, {"G", 1ull << 30},     {NULL, 0},
 };
 
 #define RATE(name, factor) \
@@ -44,19 +45,41 @@ bool sl_digits_parse(const char **text, uint64_t *value)
     return errno == 0;
 }
 
+/* Parse a decimal number, such as 1.5, as the fraction `*digits` / `*scale`. */
+static bool parse_decimal(const char **text, uint64_t *digits, uint64_t *scale)
+{
+    *scale = 1;
+    if (!sl_digits_parse(text, digits))
+        return false;
+    if (**text != '.')
+        return true;
+    while (isdigit((unsigned char)*++*text)) {
+        if (__builtin_mul_overflow(*scale, 10, scale) ||
+            __builtin_mul_overflow(*digits, 10, digits) ||
+            __builtin_add_overflow(*digits, **text - '0', digits))
+            return false;
+    }
+    return *scale > 1;
+}
+
 bool sl_quantity_parse(const char *text, const struct sl_unit *units, uint64_t *value)
 {
-    if (!sl_digits_parse(&text, value))
+    uint64_t scale;
+    if (!parse_decimal(&text, value, &scale))
         return false;
     if (*value == 0 && *text == '\0')
         return true;
     while (*text == ' ')
         text++;
-    for (; units->name != NULL; units++) {
-        if (strcmp(text, units->name) == 0)
-            return !__builtin_mul_overflow(*value, units->factor, value);
-    }
-    return false;
+    while (units->name != NULL && strcmp(text, units->name) != 0)
+        units++;
+    /* Reject digits below a byte or nanosecond: "1.500" bytes may be meant as 1500. */
+    if (units->name == NULL || scale > units->factor)
+        return false;
+    if (__builtin_mul_overflow(*value, units->factor, value))
+        return false;
+    *value /= scale;
+    return true;
 }
 
 void sl_quantity_format(char *out, size_t out_bytes, uint64_t value, const struct sl_unit *units)
@@ -133,7 +156,7 @@ int sl_value_parse(struct sl_value_syntax syntax, const char *text, void *field,
         if (sl_quantity_parse(text, sl_time_units, field))
             return 0;
         return sl_errorf(EINVAL, errbuf, errbuf_size,
-                         "expected an integer with a unit (ns, us, ms, s, m, h), such as 200ms");
+                         "expected a number with a unit (ns, us, ms, s, m, h), such as 200ms");
     default:
         return parse_number(syntax, text, field, errbuf, errbuf_size);
     }

@@ -24,7 +24,7 @@ void sl_cli_print_common_help(FILE *out)
           "  --json               Print output and errors as JSON.\n"
           "  --timeout DURATION   Time to wait for the daemon (default: 5s).\n"
           "  -h, --help           Show this help.\n\n"
-          "A duration is an integer followed by ns, us, ms, s, m, or h.\n"
+          "A duration is a number followed by ns, us, ms, s, m, or h.\n"
           "Exit codes: 0 success, 1 failure, 2 usage error, 3 daemon unreachable.\n",
           out);
 }

@@ -178,11 +178,24 @@ TEST_F(Options, MissingOptionErrorSuggestsFix)
               "--print-config` prints a template)");
 }
 
+TEST_F(Options, AcceptsFractionsAndShortSizeUnits)
+{
+    ASSERT_EQ(
+        load(kMinimalConfig, {"--max_pause=1.05s", "--memory=1G", "--bandwidth_limit=0.5MB/s"}),
+        SL_OPTIONS_RUN)
+        << last_error();
+    EXPECT_EQ(o_->config.max_pause_ns, 1050000000u);
+    EXPECT_EQ(o_->memory_mb, 1024u);
+    EXPECT_EQ(o_->config.bandwidth_limit, 500000u);
+    EXPECT_LT(load(kMinimalConfig, {"--bandwidth_limit=1M"}), 0) << "it could mean bits";
+}
+
 TEST_F(Options, InvalidValueErrorGivesExpectedFormat)
 {
     const std::string duration =
-        ": expected an integer with a unit (ns, us, ms, s, m, h), such as 200ms";
-    for (const char *bad : {"200", "ms", "-1s", "1.5s", "200 parsecs", "99999999999999h", ""})
+        ": expected a number with a unit (ns, us, ms, s, m, h), such as 200ms";
+    for (const char *bad : {"200", "ms", "-1s", "1.s", ".5s", "1.5", "1.5ns", "1.2.3s",
+                            "0.00000000000000000001s", "200 parsecs", "99999999999999h", ""})
         EXPECT_EQ(complaint(std::string("[protocol]\nmax_pause = ") + bad + "\n"),
                   std::string("FILE:9: [protocol] max_pause = ") + bad + duration);
     EXPECT_EQ(complaint("[protocol]\nbandwidth_limit = 5GB\n"),
