@@ -46,7 +46,8 @@ static const struct sl_option core_options[] = {
         "port", "address", PREFIX4, v4, 0, 0, NULL, "", NULL,
         "IPv4 address and prefix length. With the `udp` device, the address must be one of the "
         "host's addresses, and defaults to the source address of the route to the first seed. A "
-        "poll-mode device requires a dedicated address, set with this option or with address6."),
+        "poll-mode device requires a dedicated address, set with this option or with address6. "
+        "A node with a single `udp` device can omit the prefix length."),
     SL_OPTION("port", "address6", PREFIX6, v6, 0, 0, NULL, "", NULL,
               "IPv6 address and prefix length."),
     SL_OPTION("port", "gateway", GATEWAY4, v4, 0, 0, NULL, "", NULL,

@@ -86,6 +86,19 @@ int sl_option_parse_prefix(int family, const char *text, struct sl_options_famil
     return 0;
 }
 
+/* Parse a port's address. Without a prefix length, `prefix_bits` is 0. */
+static int parse_port_address(int family, const char *text, struct sl_options_family *field,
+                              char *errbuf, size_t errbuf_size)
+{
+    char host[INET6_ADDRSTRLEN + sizeof("/128")];
+    if (inet_pton(family, text, field->address) != 1)
+        return sl_option_parse_prefix(family, text, field, errbuf, errbuf_size);
+    snprintf(host, sizeof(host), "%s/%d", text, family == AF_INET ? 32 : 128);
+    const int error = sl_option_parse_prefix(family, host, field, errbuf, errbuf_size);
+    field->prefix_bits = 0;
+    return error;
+}
+
 static int parse_gateway(int family, const char *text, struct sl_options_family *field,
                          char *errbuf, size_t errbuf_size)
 {
@@ -310,9 +323,9 @@ int sl_option_parse(const struct sl_option *option, const char *text, struct sl_
                    ? 0
                    : sl_port_spec_parse(text, field, errbuf, errbuf_size);
     case SL_OPTION_PREFIX4:
-        return sl_option_parse_prefix(AF_INET, text, field, errbuf, errbuf_size);
+        return parse_port_address(AF_INET, text, field, errbuf, errbuf_size);
     case SL_OPTION_PREFIX6:
-        return sl_option_parse_prefix(AF_INET6, text, field, errbuf, errbuf_size);
+        return parse_port_address(AF_INET6, text, field, errbuf, errbuf_size);
     case SL_OPTION_GATEWAY4:
         return parse_gateway(AF_INET, text, field, errbuf, errbuf_size);
     case SL_OPTION_GATEWAY6:

@@ -122,6 +122,22 @@ static int check_kernel_port(const struct sl_option_check *c)
     return 0;
 }
 
+/* The node needs its subnet to route packets itself, or to tell its two planes apart. */
+static int check_prefix_lengths(const struct sl_option_check *c)
+{
+    const struct sl_options *o = c->options;
+    const char *reason = o->port.kind != SL_PORT_UDP ? "a poll-mode device" : "a dual-plane node";
+    if (o->port.kind == SL_PORT_UDP && !sl_options_has_plane_b(o))
+        return 0;
+    if (o->v4.set && o->v4.prefix_bits == 0)
+        return sl_option_report_invalid(c, "port", "address",
+                                        "%s requires a prefix length, as in 192.0.2.1/24", reason);
+    if (o->v6.set && o->v6.prefix_bits == 0)
+        return sl_option_report_invalid(
+            c, "port", "address6", "%s requires a prefix length, as in 2001:db8::1/64", reason);
+    return 0;
+}
+
 static int check_addresses(const struct sl_option_check *c)
 {
     struct sl_options *o = c->options;
@@ -133,7 +149,8 @@ static int check_addresses(const struct sl_option_check *c)
             c, "port", "address",
             "a poll-mode device requires an address; set address or address6, "
             "such as 192.0.2.1/24");
-    if (o->port.kind != SL_PORT_UDP)
+    error = check_prefix_lengths(c);
+    if (error == 0 && o->port.kind != SL_PORT_UDP)
         error = check_address_and_gateway(c, &o->v4, "address", "gateway");
     if (error == 0 && o->port.kind != SL_PORT_UDP)
         error = check_address_and_gateway(c, &o->v6, "address6", "gateway6");

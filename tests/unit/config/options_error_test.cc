@@ -190,6 +190,18 @@ TEST_F(Options, AcceptsFractionsAndShortSizeUnits)
     EXPECT_LT(load(kMinimalConfig, {"--bandwidth_limit=1M"}), 0) << "it could mean bits";
 }
 
+TEST_F(Options, OnlySingleUdpPortCanOmitPrefixLength)
+{
+    ASSERT_EQ(load(kMinimalConfig, {"--port.device=udp", "--port.address=127.0.0.1"}),
+              SL_OPTIONS_RUN)
+        << last_error();
+    EXPECT_EQ(o_->v4.address[0], 127);
+    EXPECT_LT(load(kMinimalConfig, {"--port.device=udp", "--port.address=224.0.0.1"}), 0);
+    EXPECT_EQ(complaint("[port.b]\ndevice = udp\naddress = 10.1.0.2\n"),
+              "FILE:10: [port.b] address: a dual-plane node requires a prefix length, as in "
+              "192.0.2.1/24");
+}
+
 TEST_F(Options, InvalidValueErrorGivesExpectedFormat)
 {
     const std::string duration =
@@ -215,8 +227,8 @@ TEST_F(Options, InvalidValueErrorGivesExpectedFormat)
               "FILE:9: [port] address6 = 10.0.0.1/24: expected a unicast address and prefix "
               "length, such as 2001:db8::1/64");
     EXPECT_EQ(complaint("[port]\naddress6 = 2001:db8::1\n"),
-              "FILE:9: [port] address6 = 2001:db8::1: expected an address and prefix length, such "
-              "as 2001:db8::1/64");
+              "FILE:9: [port] address6: a poll-mode device requires a prefix length, as in "
+              "2001:db8::1/64");
     EXPECT_EQ(
         complaint("[join]\nseeds = 10.0.0\n"),
         "FILE:9: [join] seeds = 10.0.0: seed '10.0.0': not a unicast address or DNS name; expected "
