@@ -256,13 +256,17 @@ static void log_memory_usage(const struct sl_daemon *d)
 
 static void run_main_loop(struct sl_daemon *d)
 {
+    const struct sl_port *port = &d->platforms[0].port;
+    char detail[sizeof(port->driver) + sizeof(" ()")] = "";
+    /* The driver behind a udp port is an implementation detail. */
+    if (port->is_lost || d->options->port.kind != SL_PORT_UDP)
+        snprintf(detail, sizeof(detail), " (%s)", port->is_lost ? "not open yet" : port->driver);
     struct sl_log_event event = {.id = SL_LOG_ID_STARTED};
     sl_log_add_field(&event, "member", "%s", d->options->config.name);
     sl_log_add_field(&event, "cluster", "%s", d->options->config.cluster_name);
-    sl_log_event_line(SL_LOG_NOTICE, &event, "node '%s' of cluster '%s' is up on %s (%s)",
+    sl_log_event_line(SL_LOG_NOTICE, &event, "node '%s' of cluster '%s' is up on %s%s",
                       d->options->config.name, d->options->config.cluster_name,
-                      d->options->port.text,
-                      d->platforms[0].port.is_lost ? "not open yet" : d->platforms[0].port.driver);
+                      d->options->port.text, detail);
     if (d->plane_count > 1)
         SL_LOG(SL_LOG_NOTICE, "plane b is on %s, at %s", d->planes[1]->port.text,
                d->planes[1]->lacks_address ? "no address yet"

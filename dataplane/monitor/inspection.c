@@ -211,11 +211,11 @@ static void describe_join_progress(const struct sl_engine *engine, struct sl_nod
     const uint32_t fetched = sl_node_live_count(info),
                    pending = info->members_by_status[SL_STATUS_PENDING];
     if (all != 0)
-        snprintf(info->waits_for, sizeof(info->waits_for), "it has fetched %u of %u members",
+        snprintf(info->waits_for, sizeof(info->waits_for), "fetched %u of %u members",
                  fetched < all ? fetched : all, all);
     else if (pending != 0)
-        snprintf(info->waits_for, sizeof(info->waits_for),
-                 "it has fetched the tags of %u of %u members", fetched - pending, fetched);
+        snprintf(info->waits_for, sizeof(info->waits_for), "fetched the tags of %u of %u members",
+                 fetched - pending, fetched);
 }
 
 struct sl_engine_reader sl_inspection_engine_reader(const struct sl_inspection *inspection)

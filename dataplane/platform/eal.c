@@ -117,6 +117,15 @@ static int check_memory(const struct sl_eal_config *config)
 /* Environment variable that makes the re-executed process run without hugepages. */
 #define HUGEPAGES_FAILED_ENV "STARLINGD_HUGE_PAGES_WERE_TAKEN"
 
+static bool has_poll_mode_port(const struct sl_eal_config *config)
+{
+    for (size_t i = 0; config->specs[i] != NULL; i++) {
+        if (config->specs[i]->kind != SL_PORT_UDP)
+            return true;
+    }
+    return false;
+}
+
 /* Return 1 to use hugepages or 0 for normal pages, or log the error and return -errno. */
 static int choose_page_type(const struct sl_eal_config *config)
 {
@@ -128,7 +137,7 @@ static int choose_page_type(const struct sl_eal_config *config)
     if (config->huge == SL_HUGE_AUTO && check_memory(config) != 0)
         return -ENOMEM;
     if (config->huge == SL_HUGE_AUTO) {
-        SL_LOG(SL_LOG_NOTICE,
+        SL_LOG(has_poll_mode_port(config) ? SL_LOG_NOTICE : SL_LOG_INFO,
                "fewer than %u MB of hugepages are free, so packet memory is in ordinary pages",
                config->memory_mb);
         return 0;

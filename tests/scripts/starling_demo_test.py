@@ -15,6 +15,10 @@ import time
 import unittest
 import urllib.request
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "scripts"))
+from lib.reserved_port import reserve_port
+
 PROGRAMS = sys.argv[1:]
 EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "scripts/dist/starlingd.conf.example"
 PAGE = EXAMPLE.parents[2] / "docs/quickstart.md"
@@ -164,6 +168,12 @@ class GettingStarted(unittest.TestCase):
             done = self.sh(f"{LONE_NODE} --udp_port={other.getsockname()[1]}")
         self.assertEqual(done.returncode, 4, done.stderr)
         self.assertIn("in use by another process", done.stderr)
+
+    def test_udp_node_logs_no_dpdk_details(self):
+        log = self.sh(f"{LONE_NODE} --udp_port={reserve_port()} & "
+                      "while kill -0 $! && ! ./starling --socket control leave; do sleep 0.1; done; wait").stderr
+        self.assertIn("is up on udp\n", log)
+        self.assertNotIn("hugepages are free", log)
 
     def test_print_config_has_each_section_once(self):
         sections = re.findall(r"^\[.*", self.sh("./starlingd --print-config").stdout, re.M)

@@ -87,7 +87,7 @@ class NodeInEmulatedCluster(unittest.TestCase):
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd, unittest.mock.patch.dict(os.environ, NOTIFY_SOCKET="@" + name):
             systemd.bind("\0" + name)
             with Crowd(BUILD, 10000, node_flags=["--join_bandwidth_limit=50KB"]) as run:
-                progress = r"it has fetched \d+ of 1000\d members"
+                progress = r"fetched \d+ of 1000\d members"
                 run.wait(lambda: re.search("STATUS=.*joining; " + progress, systemd.recv(999).decode()))
                 run.logged(rf"(?s)(joining: {progress}.*){{6}}")
                 run.wait(lambda: re.search(progress, run.starling("info")))
@@ -147,7 +147,7 @@ class Consumers(unittest.TestCase):
         directory = self.install_hook(0)
         (directory / "backends").write_text("old\n")
         with Crowd(BUILD, 10000, node_flags=["--join_bandwidth_limit=50KB"]) as run:
-            run.logged("joining: it has fetched")
+            run.logged("joining: fetched")
             with unittest.mock.patch.dict(os.environ, PATH=f"{BUILD}:{os.defpath}", STARLING_SOCKET=f"{run.directory}/socket"):
                 self.assertIn("not joined", subprocess.run(directory / "hook", capture_output=True, text=True).stderr)
         self.assertEqual((directory / "backends").read_text(), "old\n")
