@@ -38,6 +38,17 @@ INSTANTIATE_TEST_SUITE_P(All, BenchCase,
                              return name;
                          });
 
+TEST(Bench, SlowWorkloadIsNotPrintedAsFractionOfMpps)
+{
+    Outcome run = bench("packet --repetitions 1 --case new-updates --no-huge --members 1000 "
+                        "--in-flight 64 --trial-time 20ms");
+    const size_t row = run.output.find("\n  starling ");
+    ASSERT_NE(row, std::string::npos) << run.output;
+    double rate = 0;
+    ASSERT_EQ(sscanf(run.output.c_str() + row, " starling %*f %lf", &rate), 1);
+    EXPECT_TRUE(rate >= 1 || has(run, "kpps  [min")) << run.output;
+}
+
 TEST(Bench, OutputErrorExitsWith1)
 {
     for (const char *what : {"--version", "packet --help",
