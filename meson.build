@@ -58,6 +58,7 @@ dep_sodium = dependency('libsodium')
 dep_dpdk = dependency('libdpdk', version: '>=22.11', include_type: 'system', required: not meson.is_subproject())
 
 subdir('lib')
+subdir('ports/notice')
 subdir('ports/agent')
 subdir('lib/starling')
 if not dep_dpdk.found()

@@ -153,6 +153,7 @@ other_sources = files(
   'gossip/log/writer.c',
   'gossip/member/admission.c',
   'gossip/member/cert_expiry.c',
+  'gossip/member/own_notice.c',
   'gossip/member/peer_clock.c',
   'gossip/member/merge.c',
   'gossip/member/restart_grace.c',

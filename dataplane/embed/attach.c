@@ -487,6 +487,7 @@ int sl_dpdk_detach(struct sl_dpdk *d)
         (void)sl_guard_run(&guard, close_runtime, d);
     sl_dpdk_rcu_restore(was_online);
     sl_dpdk_control_destroy(d->control);
+    sl_companion_close(&d->companion);
     sl_write_queues_destroy(&d->write_queues);
     sl_bfd_peers_destroy(&d->peers);
     sl_key_store_destroy(d->sealing);
@@ -664,6 +665,9 @@ static int build_node(void *argument)
     if (rc != 0)
         return rc;
     init_node_handle(d, &a->node);
+    rc = sl_companion_open(&d->companion, &d->node, d->runtime.host.lane, a->errbuf);
+    if (rc != 0)
+        return rc;
     rc = register_port_events(d);
     for (uint32_t plane = 0; plane < d->runtime.host.port_count && rc == 0; plane++) {
         /* Keep the port sampler paused until worker 0 calls sl_dpdk_begin(). */

@@ -11,6 +11,7 @@
 #include "dataplane/modules/bfd/bfd_peers.h"
 #include "lib/embed/embedded.h"
 #include "lib/starling/dpdk.h"
+#include "ports/notice/companion.h"
 
 /* Binding of a worker to an application thread. */
 struct sl_dpdk_worker_slot {
@@ -50,6 +51,7 @@ struct sl_dpdk {
     struct sl_write_queues write_queues;
     struct sl_dpdk_control *control;
     struct sl_bfd_peers peers;
+    struct sl_companion companion;
     struct sl_mac_request mac_request;
     struct sl_dpdk_worker_slot slots[SL_DPDK_WORKERS_MAX];
     bool exists;

@@ -332,8 +332,8 @@ static void free_node(struct sl_node *node, struct sl_node_trust *trust)
     sl_handle_destroy(node, sizeof(*node));
 }
 
-int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struct sl_node **out,
-                   char errbuf[SL_ERRBUF_SIZE])
+int sl_node_create_for_host(const struct sl_node_options *options, bool is_agent, uint64_t now_ns,
+                            struct sl_node **out, char errbuf[SL_ERRBUF_SIZE])
 {
     if (out == NULL)
         return sl_node_fail_einval(errbuf, "argument 'node' must not be NULL");
@@ -347,6 +347,9 @@ int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struc
     node->guard = (struct sl_guard){false, node->options.failed, node->options.context};
     if (rc == 0)
         rc = check_callbacks(&node->options, errbuf);
+    if (rc == 0 && node->settings.crash_notice && !is_agent)
+        rc = sl_node_fail_einval(errbuf, "invalid setting crash_notice=yes: this node performs no "
+                                         "I/O; use sl_agent_start() or sl_dpdk_attach()");
     if (rc == 0)
         rc = sl_guard_run(&node->guard, init_node, &c);
     if (rc == 0) {
@@ -358,6 +361,12 @@ int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struc
         (void)sl_node_fail_einval(errbuf, "an internal assertion failed; please report this bug "
                                           "and include the options that you used");
     return rc == -ENOMEM ? sl_node_fail_nomem(errbuf) : rc;
+}
+
+int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struct sl_node **out,
+                   char errbuf[SL_ERRBUF_SIZE])
+{
+    return sl_node_create_for_host(options, false, now_ns, out, errbuf);
 }
 
 static void free_running_node(struct sl_node *node)

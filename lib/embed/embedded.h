@@ -5,6 +5,10 @@
 
 __BEGIN_DECLS
 
+/** Like sl_node_create(). With `is_agent`, also accept the settings that the agent implements. */
+int sl_node_create_for_host(const struct sl_node_options *options, bool is_agent, uint64_t now_ns,
+                            struct sl_node **out, char errbuf[SL_ERRBUF_SIZE]);
+
 /** Read all counters and gauges. Callable from any thread that may read the member table. */
 void sl_node_read_stats(const struct sl_node *node, const struct sl_engine *engine,
                         struct sl_node_stats *stats);

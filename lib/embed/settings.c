@@ -38,7 +38,7 @@ static const struct {
 struct values {
     const char *authority[SL_COUNT_OF(authority_options)];
     const char *protocol[SL_PROTOCOL_OPTION_COUNT];
-    const char *dscp, *start_drained, *bootstrap;
+    const char *dscp, *start_drained, *bootstrap, *crash_notice;
 };
 
 static bool has_prefix(const char *text, const char *prefix, char separator)
@@ -68,6 +68,8 @@ static const char **find_value(struct values *values, const char *setting)
         return &values->dscp;
     if (setting_has_name(setting, "join", "bootstrap"))
         return &values->bootstrap;
+    if (setting_has_name(setting, "node", "crash_notice"))
+        return &values->crash_notice;
     return setting_has_name(setting, "node", "start_drained") ? &values->start_drained : NULL;
 }
 
@@ -80,11 +82,11 @@ static int report_unknown_setting(const char *setting, char *errbuf)
     if (renamed != NULL)
         return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
                          "unknown setting '%s'; it was renamed to '%s'", name, renamed->new_name);
-    return sl_errorf(
-        EINVAL, errbuf, SL_ERRBUF_SIZE,
-        "unknown setting '%.60s': expected NAME=VALUE, where NAME is dscp, bootstrap, "
-        "start_drained, on_stale or one of its timers, or a [protocol] option of starlingd",
-        setting);
+    return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
+                     "unknown setting '%.60s': expected NAME=VALUE, where NAME is dscp, bootstrap, "
+                     "crash_notice, start_drained, on_stale or one of its timers, or a [protocol] "
+                     "option of starlingd",
+                     setting);
 }
 
 static int collect_values(const char *const *settings, struct values *values, char *errbuf)
@@ -116,9 +118,12 @@ static int apply_host_values(const struct values *values, const struct sl_config
     const struct sl_value_syntax flag = {.type = SL_SYNTAX_CHOICE, .choices = "no|yes"};
     const char *dscp = values->dscp != NULL ? values->dscp : SL_DSCP_DEFAULT;
     const char *drained = values->start_drained != NULL ? values->start_drained : "no";
+    const char *notice = values->crash_notice != NULL ? values->crash_notice : "no";
     char reason[REASON_BYTES];
     if (sl_value_parse(code_point, dscp, &host->dscp, reason, sizeof(reason)) != 0)
         return report_invalid_value("dscp", dscp, reason, errbuf);
+    if (sl_value_parse(flag, notice, &host->crash_notice, reason, sizeof(reason)) != 0)
+        return report_invalid_value("crash_notice", notice, reason, errbuf);
     if (sl_value_parse(flag, drained, &host->start_drained, reason, sizeof(reason)) != 0)
         return report_invalid_value("start_drained", drained, reason, errbuf);
     if (host->start_drained && config->kv_max_keys == 0)

@@ -8,6 +8,7 @@
 struct sl_host_settings {
     uint32_t dscp;
     uint32_t start_drained;
+    uint32_t crash_notice;
 };
 
 /** Apply the settings to a freshly loaded profile. Return 0, or -EINVAL with a message. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/api/counters.h"
+#include "lib/api/crash_notice.h"
 #include "lib/api/fast.h"
 #include "lib/base/cpu_budget.h"
 #include "lib/base/meter.h"
@@ -91,6 +92,17 @@ static inline void sl_lane_seal_frame(struct sl_lane *lane, uint8_t *frame, uint
         sl_header_set_counter(frame, lane->id, ++lane->counter);
     else
         sl_seal_encrypt(lane->seal, frame, length_bytes, to_id, plane);
+}
+
+/* Like sl_lane_seal_frame(), for a crash notice. `lane` must be the one that the engine uses. */
+static inline void sl_lane_seal_crash_notice(struct sl_lane *lane, struct sl_crash_notice *notice)
+{
+    if (notice->recipient_count == 0)
+        return;
+    if (lane->seal == NULL)
+        sl_header_set_counter(notice->frame, SL_LANE_CRASH_NOTICE, ++lane->counter);
+    else
+        sl_seal_encrypt_crash_notice(lane->seal, notice->frame, notice->frame_bytes);
 }
 
 /* Return the boot salt that this node currently puts in its frame headers. */

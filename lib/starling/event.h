@@ -142,7 +142,8 @@ struct sl_node_event {
     uint64_t id;
     /** The member's sl_member::generation, if `status` is known. */
     uint64_t generation;
-    /** ID of the node that suspected the member, declared it dead, or removed it. */
+    /** ID of the node that suspected the member, declared it dead, or removed it. After a crash
+     * notice, it equals `id`. */
     uint64_t accuser_id;
     /** For BFD events, the time that the session spent in its previous state, in nanoseconds. */
     uint64_t lasted_ns;

@@ -19,9 +19,12 @@ starling_headers = files(
 )
 install_headers(starling_headers, subdir: 'starling')
 exported = files('exported.map')
+starling_notice = executable('starling-notice', kwargs: notice_program, install: true,
+  install_dir: get_option('libdir') / notice_subdir, install_tag: 'library')
+meson.add_devenv({'STARLING_NOTICE': starling_notice.full_path()})
 # A DNS lookup thread may outlive its agent, so dlclose() must not unmap the library.
 libstarling = shared_library('starling', link_whole: [libsl_embed, libsl_agent], link_with: libsl_ports_base, dependencies: dep_lib,
-  link_args: '-Wl,-z,nodelete,--version-script=' + meson.current_source_dir() / 'exported.map', link_depends: exported,
+  link_args: '-Wl,-z,nodelete,--version-script=' + meson.current_source_dir() / 'exported.map', link_depends: [exported, starling_notice],
   version: library_version, install: true, install_tag: 'library')
 make_archive = [files('archive.sh'), find_program('ld'), find_program('objcopy'), find_program('ar')]
 libstarling_static = custom_target('libstarling.a', input: [exported, libsl_embed, libsl_agent, libsl_ports_base, libsl_protocol],

@@ -223,6 +223,10 @@ struct sl_node_options {
      *
      * To fail closed on stale policy, you can also set the `authority` options `on_stale`,
      * `stale_after` and `grace_period`.
+     *
+     * Agents and DPDK nodes also accept `crash_notice=yes`. It starts the companion process
+     * `starling-notice`, which tells the other members at once if this process ends, or destroys
+     * the node, without leaving. Startup fails with -ENOENT if that program is missing.
      */
     const char *const *settings;
 

@@ -145,7 +145,7 @@ uint32_t sl_record_write_departed(uint8_t *out, uint32_t capacity, uint64_t id, 
 uint32_t sl_record_write_accusation(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
                                     uint64_t accuser_id)
 {
-    SL_ASSERT(accuser_id != 0 && accuser_id != id);
+    SL_ASSERT(accuser_id != 0 && (accuser_id != id || sl_word_status(word) == SL_DEAD));
     if (capacity < SL_RECORD_ACCUSATION_BYTES)
         return 0;
     static const uint8_t types[] = {SL_RECORD_SUSPECT, SL_RECORD_SUSPECT, SL_RECORD_DEAD,

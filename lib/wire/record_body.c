@@ -43,7 +43,7 @@ bool sl_record_body_is_valid(const struct sl_record_prefix *record)
     if (!sl_record_is_accusation(record->type))
         return true;
     uint64_t accuser_id = sl_record_accuser_id(record);
-    return accuser_id != 0 && accuser_id != record->id;
+    return accuser_id != 0 && (accuser_id != record->id || record->type == SL_RECORD_DEAD);
 }
 
 bool sl_record_body_matches_identity(const struct sl_record_prefix *claim,

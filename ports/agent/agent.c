@@ -233,6 +233,7 @@ static void free_agent(struct sl_agent *agent)
     if (agent->node != NULL)
         agent->node->lock = NULL; /* detach the node from the agent so that it can be destroyed */
     sl_node_destroy(agent->node);
+    sl_companion_close(&agent->companion);
     if (agent->socket.fd >= 0)
         close(agent->socket.fd);
     sl_ping_close(&agent->ping);
@@ -329,13 +330,15 @@ static int create_node(struct sl_agent *agent, const struct sl_agent_options *op
         rc = sl_agent_watch_keys(agent, options->key_file, keys, errbuf);
     }
     if (rc == 0)
-        rc = sl_node_create(&node, sl_loop_now_ns(), &agent->node, errbuf);
+        rc = sl_node_create_for_host(&node, true, sl_loop_now_ns(), &agent->node, errbuf);
     explicit_bzero(keys, sizeof(keys));
     if (rc == 0)
         rc = sl_udp_set_ip_options(agent->socket.fd, !sl_endpoint_is_v4(&node.bound),
                                    agent->node->settings.dscp);
     if (rc == 0)
         rc = sl_node_monitor_create(agent->node, &agent->joiner);
+    if (rc == 0)
+        rc = sl_companion_open(&agent->companion, agent->node, &agent->node->own->lane, errbuf);
     if (rc != 0)
         return rc;
     agent->node->lock = lock_or_unlock;

@@ -10,6 +10,7 @@
 #include "ports/dns/joiner.h"
 #include "ports/icmp/ping.h"
 #include "ports/icmp/udp_errors.h"
+#include "ports/notice/companion.h"
 #include "ports/os/disk_thread.h"
 #include "ports/os/key_file.h"
 #include "ports/os/log.h"
@@ -37,6 +38,7 @@ struct sl_agent {
     void *context;
     /* The mapping that holds this struct. It is wiped on fork, so a child sees only zeros. */
     struct sl_secret_memory memory;
+    struct sl_companion companion;
     int event_fd;
     pthread_t thread, event_thread;
     bool has_thread, has_event_thread, has_disk_thread;

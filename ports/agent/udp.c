@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "lib/gossip/node/core.h"
-#include "lib/starling/socket.h"
 #include "ports/agent/agent_private.h"
+#include "ports/os/socket_address.h"
 #include "ports/os/udp_options.h"
 
 /* Limits on one receive burst, which holds the mutex and so delays timers and API calls. */
@@ -25,34 +25,10 @@
 /* A send fails once for each ICMP error that an earlier datagram has caused meanwhile. */
 #define SEND_TRIES 3
 
-/* Use AF_INET for IPv4 instead of mapped addresses, because the kernel may lack IPv6. */
-union address {
-    struct sockaddr any;
-    struct sockaddr_in v4;
-    struct sockaddr_in6 v6;
-};
-
-static union address endpoint_to_sockaddr(const struct sl_endpoint *endpoint)
-{
-    union address address = {.v6 = sl_endpoint_to_socket(endpoint)};
-    if (sl_endpoint_is_v4(endpoint)) {
-        address.v4.sin_family = AF_INET;
-        memcpy(&address.v4.sin_addr, endpoint->ip + sizeof(SL_V4_PREFIX), 4);
-    }
-    return address;
-}
-
-static struct sl_endpoint sockaddr_to_endpoint(const union address *a)
-{
-    if (a->any.sa_family == AF_INET6)
-        return sl_endpoint_from_socket(&a->v6);
-    return sl_endpoint_v4((const uint8_t *)&a->v4.sin_addr, ntohs(a->v4.sin_port));
-}
-
 /* Returns a socket that is bound to *at, or -errno. Replaces port 0 with the actual port. */
 static int open_socket(struct sl_endpoint *at)
 {
-    union address address = endpoint_to_sockaddr(at);
+    union sl_sockaddr address = sl_endpoint_to_sockaddr(at);
     socklen_t bytes = sizeof(address);
     const int fd = socket(address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
@@ -65,7 +41,7 @@ static int open_socket(struct sl_endpoint *at)
     }
     const int buffer_bytes = RECEIVE_BUFFER_BYTES;
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof(buffer_bytes));
-    *at = sockaddr_to_endpoint(&address);
+    *at = sl_endpoint_from_sockaddr(&address);
     return fd;
 }
 
@@ -128,7 +104,7 @@ void sl_agent_udp_move(struct sl_agent *agent, struct sl_endpoint to)
 void sl_agent_udp_send(void *context, const void *frame, size_t bytes, const struct sl_endpoint *to)
 {
     struct sl_agent *agent = context;
-    const union address address = endpoint_to_sockaddr(to);
+    const union sl_sockaddr address = sl_endpoint_to_sockaddr(to);
     for (int i = 0; i < SEND_TRIES; i++) {
         /* ENOBUFS means that the interface dropped the datagram, which is ordinary packet loss. */
         if (sendto(agent->socket.fd, frame, bytes, 0, &address.any, sizeof(address)) >= 0 ||
@@ -148,7 +124,7 @@ void sl_agent_udp_receive(struct sl_agent *agent)
     uint64_t frame[SL_FRAME_BYTES_MAX / 8];
     const uint64_t end_ns = sl_loop_now_ns() + BURST_NS;
     for (int i = 0; i < BURST_FRAMES; i++) {
-        union address address;
+        union sl_sockaddr address;
         socklen_t address_bytes = sizeof(address);
         const ssize_t bytes =
             recvfrom(agent->socket.fd, frame, sizeof(frame), 0, &address.any, &address_bytes);
@@ -156,7 +132,7 @@ void sl_agent_udp_receive(struct sl_agent *agent)
             return;
         if (bytes < 0)
             continue; /* an ICMP error, which is also in the error queue */
-        const struct sl_endpoint from = sockaddr_to_endpoint(&address);
+        const struct sl_endpoint from = sl_endpoint_from_sockaddr(&address);
         sl_node_receive(agent->node, sl_loop_now_ns(), frame, (size_t)bytes, sizeof(frame), &from);
         if (sl_loop_now_ns() >= end_ns)
             return;

@@ -55,6 +55,9 @@ type Config struct {
 	MaxPause time.Duration
 	// StartDrained keeps the node out of all pools until you call Node.Resume.
 	StartDrained bool
+	// CrashNotice starts the companion process starling-notice, which tells the other members at once
+	// if this process ends, or closes the node, without leaving. It is installed with libstarling.
+	CrashNotice bool
 	// Settings sets "dscp", "bootstrap", and any protocol option of starlingd by name, for example
 	// {"bandwidth_limit": "1MB"}. It overrides MaxMembers and MaxPause. It also accepts
 	// "on_stale", "stale_after", and "grace_period".
@@ -119,6 +122,9 @@ func (c *Config) options(a *arena) *C.struct_sl_agent_options {
 	settings := formatPairs(c.Settings)
 	if c.StartDrained {
 		settings = append(settings, "start_drained=yes")
+	}
+	if c.CrashNotice {
+		settings = append(settings, "crash_notice=yes")
 	}
 	node := (*C.struct_sl_node_options)(a.alloc(C.sizeof_struct_sl_node_options))
 	*node = C.struct_sl_node_options{

@@ -295,3 +295,10 @@ func TestCloseIsSafeDuringOtherCalls(t *testing.T) {
 	}
 	pool.Close()
 }
+
+func TestCrashNoticeNeedsTheCompanion(t *testing.T) {
+	start(t, Config{Name: "a", CrashNotice: true})
+	t.Setenv("STARLING_NOTICE", "/missing")
+	_, err := Start(Config{Cluster: "c", Name: "b", Listen: "127.0.0.1:0", Insecure: true, CrashNotice: true})
+	wantEqual(t, err != nil && strings.Contains(err.Error(), "cannot run '/missing'"), true)
+}

@@ -4,6 +4,7 @@ embed_sources = files('burst_test.cc', 'calls_test.cc', 'clock_test.cc', 'counte
     'keys_test.cc', 'adversary_test.cc', 'members_test.cc', 'message_test.cc', 'node_test.cc', 'options_test.cc', 'outage_test.cc', 'owner_test.cc', 'plane_lag_test.cc', 'planes_test.cc',
     'pool_test.cc', 'replicas_test.cc', 'contenders_test.cc', 'snapshot_test.cc', 'state_test.cc', 'trust_test.cc', 'unix_time_test.cc',
     'clock_skew_test.cc',
+    'crash_notice_test.cc',
     'action_replay_test.cc',
     'stale_policy_test.cc',
     'mass_expiry_test.cc',
@@ -19,6 +20,9 @@ test('embed-race', executable('embed-race', files('network.cc', 'race_test.cc'),
 test('agent', executable('agent-tests', 'agent_test.cc', include_directories: root_inc,
     dependencies: [dep_libstarling, dep_starling, dep_threads, gtest], kwargs: test_program),
   protocol: 'gtest', suite: 'race', timeout: 120)
+test('companion', executable('companion-tests', 'companion_test.cc', include_directories: root_inc,
+    dependencies: [dep_libstarling, dep_threads, gtest], kwargs: test_program),
+  env: lazy_arenas, protocol: 'gtest', suite: 'unit', priority: 1, timeout: 120)
 test('embed-endurance', executable('embed-endurance', files('network.cc', 'endurance_test.cc'), include_directories: root_inc,
     dependencies: [dep_libstarling, dep_starling, gtest], kwargs: test_program),
   env: lazy_arenas, protocol: 'gtest', suite: ['sim', 'slow'], timeout: 1200)

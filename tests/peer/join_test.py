@@ -120,6 +120,14 @@ class Member(unittest.TestCase):
         peer.broadcast(wire.policy(peer.cluster, nodes.authority(), b"member/python", now_us // 10**6, 1))
         wait_for("the peer is revoked", lambda: nodes.statuses("python") == ["revoked", "revoked"])
 
+    def test_crash_notice_is_accepted_and_relayed(self):
+        nodes, peer = self.join("AES-128-GCM", signs=True)
+        notice = peer.frame(Type.GOSSIP, peer.signed(wire.crash_notice(peer.id, peer.word)), lane=wire.CRASH_NOTICE_LANE)
+        self.expect_to_stay(nodes, peer)
+        peer.send(address(1), notice)
+        wait_for("both nodes report the death", lambda: all(
+            "its own crash notice" in (nodes.path / f"n{number}.log").read_text() for number in NUMBERS))
+
     def test_nodes_pull_acknowledge_relay_and_audit_the_log_of_the_peer(self):
         nodes, peer = self.join("AES-128-GCM", signs=True)
         self.expect_to_stay(nodes, peer)

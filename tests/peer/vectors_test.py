@@ -75,8 +75,11 @@ def plain_frames():
 
 def sealed_frames():
     old_counter = dataclasses.replace(FIRST_PING, type=Type.OLD_COUNTER, text=struct.pack(">QQ", MERLIN, 1 << 56 | 0xabcdef012345))
+    own_death = wire.sign(CLUSTER, KESTREL_KEY, wire.crash_notice(KESTREL, KESTREL_WORD))
+    notice = dataclasses.replace(FIRST_PING, type=Type.GOSSIP, lane=wire.CRASH_NOTICE_LANE, probe=0, unsettled=1, text=own_death)
     return {"sealed": FIRST_PING.write(KEYS[0]), "sealed-2": FIRST_PING.write(KEYS[1]), "sealed-3": FIRST_PING.write(KEYS[2]),
-            "pair": FIRST_PING.write(KEYS[0], counting(0x20)), "old-counter": old_counter.write(KEYS[0])}
+            "pair": FIRST_PING.write(KEYS[0], counting(0x20)), "old-counter": old_counter.write(KEYS[0]),
+            "crash-notice": notice.write(KEYS[0])}
 
 
 def signed_records():

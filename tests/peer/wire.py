@@ -14,6 +14,7 @@ from cryptography.hazmat.primitives.asymmetric import ed25519, x25519
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM, ChaCha20Poly1305
 from cryptography.hazmat.primitives.kdf.hkdf import HKDFExpand
 
+CRASH_NOTICE_LANE = 63
 PORT = 7947
 FRAME_BYTES, HEADER_BYTES, SIGNATURE_BYTES, CERTIFICATE_BYTES = 1232, 72, 64, 77
 ALL_BITS = 2**64 - 1
@@ -296,6 +297,10 @@ def left(member, state_word):
 
 def accusation(kind, member, state_word, accuser):
     return record(kind, struct.pack(">QQQ", member, state_word, accuser))
+
+
+def crash_notice(member, alive_word):
+    return accusation(Record.DEAD, member, alive_word | Status.DEAD, member)
 
 
 def number(value):

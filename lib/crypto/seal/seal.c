@@ -8,7 +8,7 @@
 #include "lib/crypto/seal/envelope.h"
 #include "lib/wire/record_prefix.h"
 
-_Static_assert(SL_WORKERS_MAX <= SL_LANE_NUMBER_MASK + 1, "overlapping flags would repeat nonces");
+_Static_assert(SL_WORKERS_MAX <= SL_LANE_CRASH_NOTICE, "overlapping lanes would repeat nonces");
 
 bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal_node *node,
                     uint32_t max_members, uint8_t lane)
@@ -43,8 +43,8 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
  * Derive a new TX key if the next `count` frames need one. Return the first frame's counter minus
  * 1.
  */
-static uint64_t update_tx_key(struct sl_seal *seal, const struct sl_key_ring *ring, uint8_t *frame,
-                              uint32_t count)
+static inline __attribute__((always_inline)) uint64_t
+update_tx_key(struct sl_seal *seal, const struct sl_key_ring *ring, uint8_t *frame, uint32_t count)
 {
     const struct sl_key_epoch epoch = sl_key_epoch_load(seal->node);
     const uint64_t epoch_salt = sl_key_epoch_salt(seal->node, epoch);
@@ -207,6 +207,17 @@ void sl_seal_encrypt(struct sl_seal *seal, uint8_t *frame, uint32_t length_bytes
     struct sl_sealed sealed = {
         .frame = frame, .length_bytes = length_bytes, .to_id = to_id, .plane = plane != 0};
     sl_seal_encrypt_burst(seal, &sealed, 1);
+}
+
+void sl_seal_encrypt_crash_notice(struct sl_seal *seal, uint8_t *frame, uint32_t length_bytes)
+{
+    const struct sl_key_ring *ring = __atomic_load_n(&seal->node->ring, __ATOMIC_ACQUIRE);
+    const uint64_t counter = update_tx_key(seal, ring, frame, 1) + 1;
+    struct sl_aead_op op;
+    __atomic_store_n(&seal->counter, counter, __ATOMIC_RELAXED);
+    sl_envelope_init_op(&op, seal->tx_key, frame, length_bytes);
+    sl_envelope_write_header(frame, &ring->keys[0], seal->boot_salt, SL_LANE_CRASH_NOTICE, counter);
+    sl_aead_seal_burst(&seal->node->aeads[ring->keys[0].suite], &op, 1);
 }
 
 bool sl_seal_peer_has_pair_key(const struct sl_seal *seal, uint64_t member_id, uint64_t boot_salt)

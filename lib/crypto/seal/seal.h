@@ -171,6 +171,18 @@ void sl_seal_encrypt(struct sl_seal *seal, uint8_t *frame, uint32_t length_bytes
                      uint16_t plane);
 
 /*
+ * The lane number of crash notices. No other frame advances its replay window, so a notice stays
+ * acceptable however many frames and key epochs follow it.
+ */
+#define SL_LANE_CRASH_NOTICE SL_LANE_NUMBER_MASK
+
+/*
+ * Encrypt a frame for SL_LANE_CRASH_NOTICE under the cluster key. It uses up one of this lane's
+ * counters, so the nonce is unique as long as only one lane of a node calls this.
+ */
+void sl_seal_encrypt_crash_notice(struct sl_seal *seal, uint8_t *frame, uint32_t length_bytes);
+
+/*
  * Return whether this lane's cache shows that the peer has used the pair key in the key epoch
  * that `boot_salt` identifies. This proves that the peer has derived the key.
  */

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A node marks a member DEAD for one of three reasons: its own final probe failed
- * (sl_suspicion_handle_final_probe()), it received a DEAD record that the rules below accept, or
- * the member's zone was unreachable for zone_timeout_ns (zone.c). See README.md for an overview.
+ * A node marks a member DEAD for one of four reasons: its own final probe failed
+ * (sl_suspicion_handle_final_probe()), it received the member's crash notice, it received another
+ * DEAD record that the rules below accept, or the member's zone was unreachable for zone_timeout_ns
+ * (zone.c). See README.md for an overview.
  */
 #include "lib/gossip/detect/detect_state.h"
 
@@ -285,6 +286,23 @@ static void verify_rejected_dead(struct sl_engine *e, const struct sl_member_sou
         verify_dead_record(e, source, slot, stored);
 }
 
+/*
+ * A member's DEAD record about itself is trusted like its LEFT, so it takes effect immediately,
+ * even if this node has missed the ALIVE record of that incarnation.
+ */
+static void handle_crash_notice(struct sl_engine *e, const struct sl_member_source *source,
+                                uint32_t slot, const struct sl_record *record)
+{
+    if (!sl_word_is_live(sl_view_slot_word(e->view, slot)))
+        return;
+    if (e->evidence.is_signed && record->signature == NULL) {
+        verify_rejected_dead(e, source, record);
+        return;
+    }
+    sl_merge_dead_or_left(e, slot, record->word, record->id, sl_merge_rumor_mode(source));
+    sl_accusers_save_crash_notice(e, slot, record);
+}
+
 void sl_accusation_handle_dead(struct sl_engine *e, const struct sl_member_source *source,
                                const struct sl_record *record)
 {
@@ -294,6 +312,10 @@ void sl_accusation_handle_dead(struct sl_engine *e, const struct sl_member_sourc
         verify_rejected_dead(e, source, record);
     if (slot == SL_SLOT_NONE || record->word == stored)
         return;
+    if (record->accuser_id == record->id) {
+        handle_crash_notice(e, source, slot, record);
+        return;
+    }
     struct sl_accuser accuser = get_accuser(e, source, record);
     const int conditions =
         LIVE * sl_word_is_live(stored) | ZONE_REPLIES * sl_zones_is_responsive(&e->zones, slot) |

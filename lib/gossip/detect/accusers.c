@@ -191,6 +191,18 @@ void sl_accusers_save_from_suspicion(struct sl_engine *e, const struct sl_suspic
     saved->signatures = e->detect->signatures[suspicion - e->detect->suspicions];
 }
 
+void sl_accusers_save_crash_notice(struct sl_engine *e, uint32_t slot,
+                                   const struct sl_record *notice)
+{
+    if (notice->signature == NULL)
+        return;
+    struct sl_accusers *saved = &e->detect->accusers[slot % SL_ACCUSER_LISTS_MAX];
+    saved->id = saved->accusers[0] = notice->id;
+    saved->word = sl_word_with_status(notice->word, SL_SUSPECT);
+    saved->count = 1;
+    memcpy(saved->signatures.bytes[0], notice->signature, SL_SIGNATURE_BYTES);
+}
+
 /* ---- rumors ---- */
 
 /* The accusers of a SUSPECT or DEAD member. */

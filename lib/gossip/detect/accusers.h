@@ -18,6 +18,7 @@ __BEGIN_DECLS
 
 struct sl_accuser;
 struct sl_engine;
+struct sl_record;
 struct sl_suspicion;
 
 #define SL_ACCUSER_LISTS_MAX 512 /* size of the cache of dead members' accusers */
@@ -62,6 +63,9 @@ void sl_accusers_probe_to_confirm(struct sl_engine *e, const struct sl_suspicion
 /* Save the accusers of a suspicion that has ended in DEAD. */
 void sl_accusers_save_from_suspicion(struct sl_engine *e, const struct sl_suspicion *suspicion,
                                      uint32_t slot);
+/* Save the signature of a crash notice, which makes the member's other accusers unnecessary. */
+void sl_accusers_save_crash_notice(struct sl_engine *e, uint32_t slot,
+                                   const struct sl_record *notice);
 /* Like sl_claim_write(), but include accusers' signatures in SUSPECT and DEAD records. */
 uint32_t sl_accusers_write_record(struct sl_engine *e, uint8_t *out, uint32_t capacity,
                                   uint32_t slot, uint8_t record_type, uint64_t accuser_id);

@@ -209,6 +209,7 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
         __atomic_store_n(&e->generation, e->generation + 1, __ATOMIC_RELEASE);
     }
     e->has_changed = false;
+    sl_crash_notice_update(e, e->self_word);
     struct sl_step step = {
         .next_deadline_ns = sl_timers_next_ns(&e->timers),
         .more = more || sl_timers_next_ns(&e->timers) <= now_ns,

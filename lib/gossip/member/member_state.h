@@ -7,6 +7,7 @@
 #include "lib/gossip/member/cert_expiry.h"
 #include "lib/gossip/member/merge.h"
 #include "lib/gossip/member/observer.h"
+#include "lib/gossip/member/own_notice.h"
 #include "lib/gossip/member/peer_clock.h"
 #include "lib/gossip/member/replay.h"
 #include "lib/gossip/member/retention.h"
@@ -31,6 +32,7 @@ struct sl_member_state {
     struct sl_timer retention_timer;
     uint32_t evict_cursor;
     uint64_t full_notified_ns;
+    struct sl_crash_notice_state crash_notice;
     struct sl_signing signing;
     struct sl_cert_expiry cert_expiry;
     struct sl_clock_skew_state clock_skew;

@@ -63,6 +63,8 @@ static void build_identity(struct sl_engine *e)
 
 void sl_self_publish_word(struct sl_engine *e, uint64_t word)
 {
+    /* The notice comes first, so that no peer can learn of a word that supersedes it. */
+    sl_crash_notice_update(e, word);
     e->self_word = word;
     sl_engine_mark_slice_changed(e, e->self_id);
     __atomic_store_n(&sl_view_summary_mutable(e->view)->self_word, word, __ATOMIC_RELAXED);

@@ -82,6 +82,7 @@ struct sl_engine {
 #define SL_MODULE_STATE(name, state) struct sl_##state *state;
     SL_MODULES(SL_MODULE_STATE)
     struct sl_planes *planes; /* NULL on a single-plane node */
+    bool has_crash_notice;    /* the host has enabled crash notices */
     bool is_revoked;          /* a policy record has revoked this node */
     bool is_drained;          /* this node announced DRAINING because its policy is stale */
     uint64_t wall_us;         /* Unix time at which now_ns was 0 */

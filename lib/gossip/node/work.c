@@ -28,6 +28,8 @@ bool sl_work_try_charge_cpu(struct sl_engine *e, struct sl_cpu_account account, 
 
 bool sl_work_admit_refutation(struct sl_engine *e, const struct sl_input *input, uint64_t word)
 {
+    /* Each incarnation needs a signature for its claim, and one for its crash notice. */
+    const uint64_t cost_ns = e->has_crash_notice ? 2 * SL_COST_SIGN_NS : SL_COST_SIGN_NS;
     return !e->evidence.keeps_signatures || word <= e->self_word ||
-           sl_work_try_charge_cpu(e, sl_work_select_cpu_account(e, input, false), SL_COST_SIGN_NS);
+           sl_work_try_charge_cpu(e, sl_work_select_cpu_account(e, input, false), cost_ns);
 }
