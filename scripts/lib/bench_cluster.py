@@ -17,8 +17,13 @@ import starling_client
 
 ROOT = Path(__file__).resolve().parents[2]
 MEMBERLIST = "bench/cluster/memberlist-node"
+EMBEDDED = "bench/cluster/embedded-node"
 SEEDS = 3
 TIMEOUT_S = 120
+
+
+def program_of(system):
+    return {"starling": "starlingd", "embedded": EMBEDDED, "memberlist": MEMBERLIST}[system.split("-")[0]]
 
 
 class Namespace:
@@ -51,32 +56,65 @@ class Cluster(Namespace):
     """Encrypted nodes n0, n1, ... on the loopback interface of a private network namespace."""
 
     def __init__(self, stack, build, name, size, tuning):
-        """`tuning` lists configuration file lines for Starling, or command-line flags for memberlist."""
+        """`tuning` lists configuration file lines for starlingd, or command-line flags for memberlist. An embedded node knows "signed"."""
         super().__init__(stack)
-        self.build, self.name, self.size = build, name, size
-        self.is_starling = name.startswith("starling")
+        self.build, self.name, self.size, self.tuning = build, name, size, tuning
+        self.program = program_of(name)
+        self.is_starling = self.program != MEMBERLIST
+        self.failed = set()  # indexes of the nodes that cannot reply
         self.cursors = [0] * size
         self.addresses = [f"10.77.{i // 250}.{i % 250 + 1}" for i in range(size)]
         self.run("ip", "-batch", "-", stdin="".join(f"address add {a}/32 dev lo\n" for a in self.addresses))
         if self.is_starling:
             self.run(build / "starling", "keygen", self.directory / "keys")
             (self.directory / "node.conf").write_text("".join(line + "\n" for line in tuning))
-        self.nodes = [self.start_node(i, tuning) for i in range(size)]
+        self.nodes = [self.start_node(i) for i in range(size)]
         if not self.wait_converged(TIMEOUT_S):
             sys.exit(f"{name}: the cluster did not form in {TIMEOUT_S} s; try fewer --nodes")
         self.formed_at = time.monotonic()
 
-    def start_node(self, i, tuning):
+    def start_node(self, i):
         seeds = self.addresses[:SEEDS]
-        if self.is_starling:
+        if self.program == EMBEDDED:
+            signing = ["env", f"NODE_KEY={self.node_key(i)}"] if "signed" in self.tuning else []
+            command = [*signing, self.build / EMBEDDED, f"n{i}", f"{self.addresses[i]}:7947", self.directory / "keys", self.socket(i), *seeds]
+        elif self.is_starling:
             command = [self.build / "starlingd", f"--config={self.directory}/node.conf", "--cluster.name=bench", f"--node.name=n{i}",
                        f"--port.address={self.addresses[i]}/32", "--join.seeds=" + ",".join(seeds), "--eal.hugepages=no",
                        f"--security.key_file={self.directory}/keys", f"--control.socket={self.socket(i)}"]
         else:
             command = [self.build / MEMBERLIST, f"-name=n{i}", f"-address={self.addresses[i]}", f"-nodes={self.size}",
-                       f"-socket={self.socket(i)}", *tuning, *seeds]
+                       f"-socket={self.socket(i)}", *self.tuning, *seeds]
         with open(self.directory / f"{i}.log", "wb") as log:
             return self.spawn(self.enter + command, stdout=log, stderr=log)
+
+    def node_key(self, i):
+        if not (path := self.directory / f"{i}.key").exists():
+            self.run(self.build / "starling", "cert", "keygen", path)
+        return path.read_text()
+
+    def kill(self, i):
+        self.failed.add(i)
+        self.nodes[i].kill()
+        self.nodes[i].wait()
+
+    def hang(self, i):
+        self.failed.add(i)
+        self.nodes[i].send_signal(signal.SIGSTOP)
+
+    def power_off(self, i):
+        """Silence the node and its address, so that the kernel does not reply for it either."""
+        self.hang(i)
+        self.set_filter("off", "".join(f"ip daddr {self.addresses[k]} drop;" for k in self.failed))
+
+    def restart_failed(self):
+        for i in list(self.failed):
+            self.kill(i)
+        self.set_filter("off", "")
+        while self.failed:
+            i = self.failed.pop()
+            Path(self.socket(i)).unlink(missing_ok=True)
+            self.nodes[i], self.cursors[i] = self.start_node(i), 0
 
     def ask(self, i, request, **fields):
         client = starling_client.Client(self.socket(i), TIMEOUT_S)
@@ -99,17 +137,19 @@ class Cluster(Namespace):
     def new_events(self):
         """Return the events of all running nodes since the previous call. "observer" is the node's index."""
         events = []
-        for i, node in enumerate(self.nodes):
-            for event in self.ask(i, "events", after=self.cursors[i]) if node.returncode is None else ():
+        for i in set(range(self.size)) - self.failed:
+            for event in self.ask(i, "events", after=self.cursors[i]):
                 self.cursors[i] = event["sequence"]
                 events.append({**event, "observer": i})
         return events
 
     def set_loss(self, percent):
         """Drop this share of all packets, UDP and TCP alike."""
-        rule = f"numgen random mod 100 < {percent} drop;" if percent else ""
-        self.run("nft", "-f", "-", stdin="add table ip loss\ndelete table ip loss\n"
-                 f"table ip loss {{ chain input {{ type filter hook input priority 0; {rule} }}; }}\n")
+        self.set_filter("loss", f"numgen random mod 100 < {percent} drop;" if percent else "")
+
+    def set_filter(self, table, rules):
+        self.run("nft", "-f", "-", stdin=f"add table ip {table}\ndelete table ip {table}\n"
+                 f"table ip {table} {{ chain input {{ type filter hook input priority 0; {rules} }}; }}\n")
 
     def sum_proc(self, files, pattern):
         """Add up a number in the /proc files of all nodes and their child processes."""
@@ -168,7 +208,7 @@ def start_clusters(options, systems):
     """Start one cluster for each selected system, so that they all warm up at the same time."""
     if options.nodes < SEEDS:
         sys.exit(f"invalid --nodes {options.nodes}: expected at least {SEEDS}")
-    for program in {"starlingd" if name.startswith("starling") else MEMBERLIST for name in options.systems}:
+    for program in map(program_of, options.systems):
         if not (options.build / program).exists():
             sys.exit(f"{options.build / program} does not exist; run scripts/install-deps --optional, and build again")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))

@@ -7,7 +7,7 @@ test('package', find_program('python3'), args: files('package_test.py'), suite: 
 test('sim-compare', find_program('python3'), args: files('sim_compare_test.py'), suite: 'tools')
 test('bench-figures', find_program('python3'), args: files('bench_figures_test.py'), suite: 'tools')
 test('bench-cluster', find_program('python3'), args: [files('bench_cluster_test.py'), meson.project_build_root()], suite: 'tools',
-  depends: [starlingd, starling_cli, starling_bench, bench_memberlist_node], timeout: 300)
+  depends: [starlingd, starling_cli, starling_bench, bench_embedded_node, bench_memberlist_node], timeout: 300)
 test('bench-replicate', find_program('python3'), args: [files('replicate_test.py'), meson.project_build_root()], suite: 'tools',
   depends: [starling_cli, starling_bench], timeout: 300)
 test('hooks', find_program('python3'), args: files('hooks_test.py'), suite: 'tools')
