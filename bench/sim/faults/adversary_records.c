@@ -230,7 +230,7 @@ static uint32_t write_accusation(struct sim_forgery *forgery, enum sl_status sta
     const uint64_t id = forgery->world->directory.entries[member].id,
                    accuser_id = sim_forgery_fuzz_member_id(forgery, accuser);
     const bool is_signed = status != SL_LEFT && should_sign(forgery);
-    if (accuser_id == 0 || accuser_id == id)
+    if (accuser_id == 0 || (accuser_id == id && status != SL_DEAD))
         return 0;
     return sim_signer_write_accusation(
         forgery->world, is_signed ? choose_signing_node(forgery, accuser) : SIM_NODE_NONE, id,

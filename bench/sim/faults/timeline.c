@@ -202,6 +202,8 @@ static void crash_node(struct sim_node *node, const struct sim_action *action, s
     (void)rank;
     struct sim_world *world = node->world;
     struct sim_incident incident = {.at_ns = sim_world_elapsed_ns(world), .node = node->number};
+    if (action->verb == SIM_KILL)
+        sim_node_send_crash_notice(node);
     sim_node_stop(node);
     node->kernel.outlives_process = action->verb == SIM_KILL;
     incident.earlier = SIM_INCIDENT_NONE;

@@ -216,6 +216,12 @@ static bool parse_saved_state(struct sim_parser *parser, struct sim_scenario *sc
     return sim_require_keyword(parser, "state");
 }
 
+static bool parse_announced_crashes(struct sim_parser *parser, struct sim_scenario *scenario)
+{
+    scenario->has_crash_notices = true;
+    return sim_require_keyword(parser, "crashes");
+}
+
 static bool parse_private_records(struct sim_parser *parser, struct sim_scenario *scenario)
 {
     scenario->has_private_records = scenario->changes_identities = true;
@@ -253,6 +259,7 @@ static const struct statement {
     {"ecmp", parse_ecmp_ports, false, true},
     {"tags", parse_tags, false, true},
     {"saved", parse_saved_state, false, true},
+    {"announced", parse_announced_crashes, false, true},
     {"private", parse_private_records, false, true},
     {"merge", parse_merge_deadline, false, true},
 };

@@ -285,6 +285,7 @@ struct sim_scenario {
     bool has_adversary;    /* `attack ... about` is used, so nodes may store forged data */
     struct sim_selector seeds;
 
+    bool has_crash_notices;    /* a companion process reports each `kill` */
     bool has_saved_state;      /* member addresses and maintenance mode survive a restart */
     bool has_private_records;  /* each node stores its own copy of a key, with its own expiry */
     uint64_t merge_timeout_ns; /* deadline for connected nodes to merge, or 0 for no check */

@@ -116,6 +116,24 @@ static struct sl_host make_host_callbacks(struct sim_node *node)
                             host_verify, host_sign,        NULL,      &sim_icmp_ops};
 }
 
+/* ---- crash notices ---- */
+
+static void store_crash_notice(void *context, struct sl_crash_notice *notice)
+{
+    struct sim_node *node = context;
+    sl_lane_seal_crash_notice(node->lane, notice);
+    node->crash_notice = *notice;
+}
+
+void sim_node_send_crash_notice(struct sim_node *node)
+{
+    const struct sl_crash_notice *notice = &node->crash_notice;
+    node->world->flow = 0;
+    for (uint32_t i = 0; i < notice->recipient_count; i++)
+        sim_world_send_unmetered(node->world, node->number, &notice->recipients[i].to,
+                                 notice->frame, notice->frame_bytes);
+}
+
 /* ---- start and stop ---- */
 
 /*
@@ -213,6 +231,8 @@ static int create_engine(struct sim_node *node, const struct sl_config *base, ui
         sl_ownership_set_planes(node->engine, i, world->scenario->owners.planes[i]);
     sl_lane_init(node->lane, 0, 1, node->counters);
     sl_engine_add_lane(node->engine, node->counters);
+    if (world->scenario->has_crash_notices)
+        sl_engine_enable_crash_notice(node->engine, store_crash_notice, node);
     if (sim_sealing_start(node, wall_s) != 0)
         return -ENOMEM;
     node->state = SIM_NODE_UP;
@@ -403,6 +423,7 @@ void sim_node_stop(struct sim_node *node)
     sim_sealing_stop(node);
     sim_bfd_stop(node);
     node->engine = NULL;
+    node->crash_notice.recipient_count = 0;
     node->state = SIM_NODE_DOWN;
     node->down_ns = world->now_ns;
     memset(&node->meter, 0, sizeof(node->meter));

@@ -116,8 +116,9 @@ struct sim_node {
     uint64_t state_sent_bytes;        /* kv bytes sent, for the overhead metrics */
     uint64_t frozen_at_ns;            /* local time at which its clock froze, or 0 */
     struct sim_out_of_service away;
-    uint64_t maintained_ns; /* end of its last maintenance period */
-    uint64_t up_sum;        /* sum of the IDs of the members that it has reported up */
+    uint64_t maintained_ns;              /* end of its last maintenance period */
+    uint64_t up_sum;                     /* sum of the IDs of the members that it has reported up */
+    struct sl_crash_notice crash_notice; /* what its companion process would send */
     struct sim_leases leases;
     struct sim_sealing sealing;
     struct sim_saved_state saved;
@@ -141,6 +142,8 @@ int sim_node_start(struct sim_node *node);
 int sim_node_start_preloaded(struct sim_node *node, const struct sim_node *model);
 /* Stop the node without announcing a leave. */
 void sim_node_stop(struct sim_node *node);
+/* Act as the companion process of a node that is being killed. */
+void sim_node_send_crash_notice(struct sim_node *node);
 
 /* Add the engine's counters to the run's metrics. Call this when the node stops or the run ends. */
 void sim_node_collect_stats(struct sim_node *node);

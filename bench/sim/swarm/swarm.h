@@ -16,7 +16,7 @@ __BEGIN_DECLS
 #define SIM_DRAFT_ZONES_MAX  4
 #define SIM_DRAFT_EVENTS_MAX 60
 #define SIM_DRAFT_KNOBS_MAX  8
-#define SIM_DRAFT_LINES_MAX  10
+#define SIM_DRAFT_LINES_MAX  11
 #define SIM_DRAFT_NODES_MIN  4 /* minimum cluster size, because actions may name n1 to n4 */
 #define SIM_DRAFT_TEXT_BYTES 8192
 

@@ -789,6 +789,8 @@ void sim_draft_generate(struct sim_draft *draft, uint64_t seed)
     gen_drain_or_maintenance(&gen);
     if (seed / 2 % 2 == 1)
         add_statement(&gen, "ecmp ports");
+    if (seed % 3 != 0)
+        add_statement(&gen, "announced crashes");
     sort_events_by_time(draft);
 }
 

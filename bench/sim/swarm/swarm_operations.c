@@ -180,6 +180,8 @@ static void generate_cluster(struct generator *gen)
         add_statement(draft, "saved state");
     if (random_chance(gen, 40))
         add_statement(draft, "tags 2");
+    if (draft->seed % 3 != 0)
+        add_statement(draft, "announced crashes");
 }
 
 void sim_draft_generate_operations(struct sim_draft *draft, uint64_t seed)
