@@ -17,6 +17,7 @@
 #include <rte_memory.h>
 
 #include "dataplane/config/eal_args.h"
+#include "dataplane/platform/driver_log.h"
 #include "dataplane/platform/host_info.h"
 #include "lib/base/assert.h"
 #include "ports/device/workarounds/driver_filter.h"
@@ -272,7 +273,7 @@ static int run_eal_init(struct arguments *args, FILE *log)
     int rc = rte_eal_init(args->count, args->value) < 0 ? -(rte_errno != 0 ? rte_errno : EIO) : 0;
     umask(mask);
     dup2(standard_error, STDERR_FILENO);
-    rte_openlog_stream(NULL);
+    rte_openlog_stream(sl_driver_log_open());
     close(standard_error);
     close(null_fd);
     return rc;

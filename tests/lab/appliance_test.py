@@ -4,6 +4,7 @@
 
     appliance_test.py BUILD_DIRECTORY [unittest's arguments]
 """
+import fcntl
 import json
 import os
 import pathlib
@@ -155,6 +156,23 @@ class Appliance(unittest.TestCase):
                 self.assertCountEqual(names, set(names))
             for node in nodes[::order]:
                 self.stop(node)
+
+    def test_driver_errors_use_the_log_format_and_are_not_repeated(self):
+        server = self.start(1, f"vdev:net_vhost0,iface={self.path}/vhost")
+        client = self.start(2, f"vdev:net_virtio_user0,path={self.path}/vhost", "--log.format=json")
+        self.stop(server)
+        wait_for("the driver reports the disconnection", lambda: "virtio-user port 0 is down" in self.log(2))
+        self.stop(client)
+        texts = [json.loads(line)["text"] for line in self.log(2).splitlines()]
+        errors = [text for text in texts if text.startswith("DPDK: ")]
+        self.assertCountEqual(errors, set(errors))
+
+    def test_driver_messages_do_not_hang_a_node_whose_stderr_is_blocked(self):
+        os.mkfifo(self.path / "pipe")
+        pipe = self.enterContext(open(self.path / "pipe", "r+b", buffering=0))
+        pipe.write(bytes(fcntl.fcntl(pipe, fcntl.F_GETPIPE_SZ)))
+        self.stop(self.start(1, f"vdev:net_vhost0,iface={self.path}/vhost", "--eal.args=--log-level=lib.vhost.config:info",
+                             wrapper=("sh", "-c", 'exec "$@" 2>"$0"', self.path / "pipe")))
 
     def test_packets_and_drops_are_counted_on_their_queue(self):
         self.start(1, "udp", "--workers.count=2", subnet="127.0.0")
