@@ -102,6 +102,7 @@ int sl_kv_adopt(struct sl_engine *e, uint64_t now_ns, const void *member_id, uin
     }
     logs->adopted_id = id;
     logs->adopting_until_ns = now_ns + SL_SECOND_NS;
+    sl_entries_hold_previous(e, log);
     int result = sl_recovery_poll(e, log);
     if (result == 0)
         result = adopt_entries(e, log);

@@ -10,6 +10,9 @@
 #define TOMBSTONE_MS        600000
 #define COLLECT_INTERVAL_NS (60 * SL_SECOND_NS)
 
+/* Outlasts the pauses that loss and rate limits cause between an adopter's requests. */
+#define ADOPTION_HOLD_NS (20 * SL_SECOND_NS)
+
 /* An eviction scan ends once it has marked 1/EVICTED_SHARE of the store for removal. */
 #define EVICTED_SHARE         16
 #define EVICTION_INTERVAL_NS  SL_SECOND_NS
@@ -165,6 +168,12 @@ static bool clean_up_entry(struct sl_engine *e, struct sl_log *log)
         erase_entry(e, log, slot);
     }
     return true;
+}
+
+void sl_entries_hold_previous(const struct sl_engine *e, struct sl_log *log)
+{
+    if (e->now_ns < log->previous_until_ns) /* never interrupt an eviction */
+        log->previous_until_ns = SL_MAX(log->previous_until_ns, e->now_ns + ADOPTION_HOLD_NS);
 }
 
 void sl_entries_clean_up(struct sl_engine *e, struct sl_log *log)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/log/pull.h"
 
+#include "lib/gossip/log/entries.h"
+
 /* Incomplete replies before another source is tried. The first may only validate this node. */
 #define STRIKES_MAX                2
 /* Requests to one source in a row, so that it cannot hold a log back by feigning progress. */
@@ -405,6 +407,8 @@ void sl_pull_serve(struct sl_engine *e, struct sl_log_tx *tx, const struct sl_po
     const uint32_t frame_bytes = SL_MAX(request->frame_bytes, (uint32_t)SL_FRAME_BYTES_MIN);
     tx->frame_bytes = SL_MIN(tx->frame_bytes, frame_bytes);
     struct sl_log *log = sl_log_open(e, writer_slot);
+    if (request->wants_previous)
+        sl_entries_hold_previous(e, log);
     if (log->cleanup != SL_CLEANUP_END_RUN)
         *frames_left -= send_ranges(e, tx, log, request, SL_MIN(request->frames, *frames_left));
     sl_log_close_if_idle(e, log);

@@ -5,14 +5,14 @@
 class DepartedWriter : public LogCluster
 {
   protected:
-    int adopt(int number, int member)
+    int adopt(int number, int member, uint64_t pause_ns = kMs)
     {
-        const uint64_t id = id_of(key("n", member)), end_ns = cluster.now() + 5 * kS;
+        const uint64_t id = id_of(key("n", member)), end_ns = cluster.now() + 5000 * pause_ns;
         int result;
         do {
             result = sl_kv_adopt(engine(number), cluster.now(), &id, sizeof(id));
             cluster.node(number).step(nullptr);
-            cluster.run(kMs);
+            cluster.run(pause_ns);
         } while ((result == -EINPROGRESS || result == -EAGAIN) && cluster.now() < end_ns);
         return result;
     }
@@ -204,6 +204,25 @@ TEST_F(DepartedWriter, AdoptionAfterQuickRestartIncludesChangesThatOnlyOnePeerRe
         ASSERT_EQ(adopt(adopter, 1), 0);
         EXPECT_EQ(key_count(adopter), 50u);
         EXPECT_EQ(get(adopter, adopter, "key99"), "vv");
+    }
+}
+
+TEST_F(DepartedWriter, KeysOfPreviousRunDoNotExpireDuringAdoption)
+{
+    cluster.configure = [](sl_config &c) { c.state_bandwidth_limit = 50000; };
+    for (int adopter : {1, 2}) {
+        cluster.nodes.clear();
+        start(2);
+        set_many(1, "key", 3000);
+        ASSERT_TRUE(converges(20 * kS));
+        cluster.kill(1);
+        join(1, 2);
+        cluster.run(SL_PREVIOUS_RUN_NS - kS);
+
+        EXPECT_EQ(adopt(adopter, 1, 500 * kMs), 0);
+        EXPECT_EQ(cluster.node(adopter).stats().state_keys_adopted, 3000u) << adopter;
+        cluster.run(SL_PREVIOUS_RUN_NS);
+        EXPECT_EQ(adopt(2, 1), -ENOENT) << "they expire afterward";
     }
 }
 
