@@ -237,6 +237,9 @@ int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **dpdk,
  * the latter frees its memory. No other thread may be using the node or its pools, or be in
  * sl_dpdk_control().
  *
+ * Writes that are still queued are discarded without a callback. To account for all of them, wait
+ * until sl_write_queue_poll() returns true before you end worker 0.
+ *
  * @param dpdk
  *   Handle from sl_dpdk_attach(). If NULL, the function does nothing.
  * @return
@@ -438,7 +441,7 @@ typedef void (*sl_write_rejected_fn)(void *context, const struct sl_write *write
  *   Size of the queue, up to 1 GiB, which is rounded up to a power of two. Defaults to 256 KiB if
  *   0. A write takes about 24 bytes plus its name and contents.
  * @param rejected
- *   Called once for each write that was queued but not applied. Must not be NULL.
+ *   Called once for each rejected write; see also sl_dpdk_detach(). Must not be NULL.
  * @param context
  *   First argument of @p rejected.
  * @param[out] queue
