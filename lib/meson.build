@@ -64,6 +64,7 @@ packet_sources = files(
   'store/view/key_log.c',
   'store/view/outdated.c',
   'store/view/paths.c',
+  'store/view/rtt.c',
   'store/view/view.c',
   'wire/buckets.c',
   'wire/digest.c',

@@ -14,6 +14,7 @@
 #include "lib/base/metrics.h"
 #include "lib/base/version.h"
 #include "lib/gossip/detect/indirect.h"
+#include "lib/store/view/rtt.h"
 #include "ports/control/times.h"
 #include "ports/os/clocks.h"
 
@@ -131,6 +132,7 @@ static void fill_member_info(struct sl_inspection *inspection, struct sl_member_
     m->service = (uint8_t)sl_service_get_state(engine, m->id);
     sl_service_get_failed_checks(engine, m->id, sl_clock_now(&inspection->runtime->clock),
                                  m->failed_checks);
+    m->rtt_ns = sl_view_rtt_ns(sl_engine_view(engine), m->id);
     m->refused = sl_engine_rejected_item_count(engine, m->id);
     fill_accuser(inspection, m, item->slot);
 }

@@ -86,6 +86,7 @@ struct sl_member_info {
      * there is none, or if the event that named the accuser is no longer retained.
      */
     uint64_t accuser_id;
+    uint64_t rtt_ns; /* smoothed round-trip time, or 0 if it is unknown */
     struct sl_endpoint v4, v6;
     struct sl_endpoint second; /* address on plane b, if any */
     /*

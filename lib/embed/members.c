@@ -6,6 +6,7 @@
 
 #include "lib/api/planes.h"
 #include "lib/embed/embedded.h"
+#include "lib/store/view/rtt.h"
 #include "lib/store/view/view.h"
 #include "lib/wire/placeholder.h"
 
@@ -75,6 +76,7 @@ static void fill_member(const struct sl_engine *engine, uint64_t id, uint64_t wo
         out->is_up_in[plane] = out->is_up && sl_engine_has_usable_path(engine, id, plane);
     out->is_revoked = sl_engine_is_revoked(engine, id);
     out->is_self = id == sl_engine_self_id(engine);
+    out->rtt_ns = sl_view_rtt_ns(sl_engine_view(engine), id);
 }
 
 bool sl_node_member(const struct sl_node *node, uint64_t id, struct sl_member *out)

@@ -47,6 +47,12 @@ struct sl_member {
     bool is_up_in[SL_PLANES];
     /** Padding. */
     uint8_t reserved[3];
+    /**
+     * Smoothed round-trip time of this node's direct probes. It is 0 for this node, and for a
+     * member that is dead, has left, or is not measured yet. A change does not advance
+     * sl_node_view_version().
+     */
+    uint64_t rtt_ns;
 };
 
 /**

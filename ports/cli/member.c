@@ -89,6 +89,14 @@ static int compare_by_incarnation(const void *a, const void *b)
     return order != 0 ? order : compare_by_name(a, b);
 }
 
+/* An unknown RTT is 0, which wraps around and sorts last. */
+static int compare_by_rtt(const void *a, const void *b)
+{
+    const struct sl_member_info *x = a, *y = b;
+    int order = compare_u64(x->rtt_ns - 1, y->rtt_ns - 1);
+    return order != 0 ? order : compare_by_name(a, b);
+}
+
 static const struct {
     const char *word;
     sl_member_order order;
@@ -98,6 +106,7 @@ static const struct {
     {"zone", compare_by_zone},
     {"address", compare_by_address},
     {"incarnation", compare_by_incarnation},
+    {"rtt", compare_by_rtt},
 };
 #define SORT_FIELD_COUNT SL_COUNT_OF(sort_fields)
 

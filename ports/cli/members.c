@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* `starling members`: list, filter, and sort members. */
+/* `starling members` and `starling rtt`: list, filter, and sort members. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -71,9 +71,17 @@ static void join_tags(char out[JOINED_BYTES], const struct sl_member_info *m)
 }
 
 struct extra_columns {
-    bool incarnations, tags, paths;            /* set by command-line options */
+    bool incarnations, tags, paths, rtt;       /* set by command-line options */
     bool versions, accusers, refusals, checks; /* set if a listed member needs them */
 };
+
+static struct sl_text format_rtt(uint64_t rtt_ns)
+{
+    struct sl_text rtt = {"unknown"};
+    if (rtt_ns != 0)
+        sl_text_format_duration(rtt.text, sizeof(rtt.text), rtt_ns);
+    return rtt;
+}
 
 static void add_path_cell(struct sl_cli_table *table, const struct sl_endpoint *at, uint8_t state)
 {
@@ -104,6 +112,8 @@ static void add_row(struct sl_cli_table *table, const struct sl_member_info *m,
         sl_cli_table_add(table, NULL, "%s", endpoint);
     }
     sl_cli_table_add(table, NULL, "%s", m->zone);
+    if (extra_columns->rtt)
+        sl_cli_table_add(table, NULL, "%s", format_rtt(m->rtt_ns).text);
     if (extra_columns->versions)
         sl_cli_table_add(table, NULL, "%s", m->version);
     if (extra_columns->accusers && m->accuser_id != 0 && m->accuser[0] == '\0')
@@ -130,6 +140,8 @@ static int print_table(const struct sl_cli *cli, const struct sl_member_list *me
     if (extra_columns.paths)
         headings[columns++] = "PLANE B";
     headings[columns++] = "ZONE";
+    if (extra_columns.rtt)
+        headings[columns++] = "RTT";
     for (size_t i = 0; i < members->count; i++) {
         extra_columns.versions |= strcmp(members->all[i].version, members->all[0].version) != 0;
         extra_columns.accusers |= members->all[i].accuser_id != 0;
@@ -198,10 +210,11 @@ static void parse_option(struct sl_cli *cli, int opt, struct list_options *list_
         break;
     case 'o':
         list_options->order = sl_member_find_comparator(optarg);
+        list_options->columns.rtt = strcmp(optarg, "rtt") == 0;
         if (list_options->order == NULL)
             sl_cli_usage(cli,
-                         "invalid --sort '%s': expected 'name', 'status', 'zone', 'address', or "
-                         "'incarnation'",
+                         "invalid --sort '%s': expected 'name', 'status', 'zone', 'address', "
+                         "'incarnation', or 'rtt'",
                          optarg);
         break;
     case 'v':
@@ -318,8 +331,8 @@ const struct sl_cli_command sl_cli_members = {
             "  --zone ZONE          Filter by zone.\n"
             "  --name GLOB          Filter by name.\n"
             "  --tag KEY[=GLOB]     Filter by tag. If repeated, all tags must match.\n"
-            "  --sort FIELD         Sort by name (default), status, zone, address, or\n"
-            "                       incarnation.\n"
+            "  --sort FIELD         Sort by name (default), status, zone, address, incarnation,\n"
+            "                       or rtt (round-trip time, nearest first).\n"
             "  --tags               Show tags. JSON output always includes them.\n"
             "  --paths              Show each member's address and path state in both planes.\n"
             "  --verbose            Show incarnations. JSON output always includes them.\n"
@@ -328,4 +341,47 @@ const struct sl_cli_command sl_cli_members = {
                 "  starling members --name 'edge-*' --sort zone\n",
     .options = options,
     .run = run_members,
+};
+
+static int run_rtt(struct sl_cli *cli, int argc, char **argv)
+{
+    json_auto_t *members = NULL;
+    while (sl_cli_next_option(cli, argc, argv) != -1)
+        continue;
+    if (optind == argc)
+        sl_cli_usage(cli, "missing member name");
+    const char *name = argv[optind++];
+    if (optind < argc)
+        sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
+    /* The filter is a pattern, which a name with special characters would not match. */
+    json_t *filter =
+        strpbrk(name, "[\\") == NULL ? json_pack("{s:o}", "name", sl_json_from_text(name)) : NULL;
+    const int code = sl_cli_request_list(cli, "members", filter, &members);
+    if (code != SL_CLI_OK)
+        return code;
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        if (!sl_json_field_equals(member, "name", name))
+            continue;
+        if (cli->json)
+            return sl_cli_print_json(
+                cli,
+                json_pack("{s:s, s:O?}", "name", name, "rtt_ns", json_object_get(member, "rtt_ns")),
+                0);
+        puts(format_rtt(sl_json_get_u64(member, "rtt_ns")).text);
+        return SL_CLI_OK;
+    }
+    return sl_cli_fail(cli, SL_CLI_REFUSED, "unknown member '%.80s'; see `starling members`", name);
+}
+
+const struct sl_cli_command sl_cli_rtt = {
+    .name = "rtt",
+    .group = SL_CLI_GROUP_CLUSTER,
+    .arguments = "NAME",
+    .summary = "Show the round-trip time to a member",
+    .help = "The time is a moving average over this node's probes. It is 'unknown' until the\n"
+            "member has replied to one. To compare members, use `starling members --sort rtt`.\n",
+    .examples = "  starling rtt node2\n",
+    .members = "any",
+    .run = run_rtt,
 };

@@ -3,7 +3,7 @@
 /* Aligned text tables for terminal output. */
 #include "ports/cli/cli.h"
 
-#define SL_CLI_TABLE_COLUMNS_MAX 11
+#define SL_CLI_TABLE_COLUMNS_MAX 12
 
 struct sl_cli_table; /* opaque */
 

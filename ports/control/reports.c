@@ -125,6 +125,8 @@ json_t *sl_member_to_json(const struct sl_member_info *m)
         json_object_set_new(member, "address_b", sl_json_from_endpoint(&m->second));
     if (m->failed_checks[0] != '\0')
         json_object_set_new(member, "failed_checks", failed_checks_json(m->failed_checks));
+    json_object_set_new(member, "rtt_ns",
+                        m->rtt_ns != 0 ? json_integer((json_int_t)m->rtt_ns) : json_null());
     json_object_set_new(member, "paths", paths_json(m));
     json_object_set_new(member, "version", sl_json_from_text(m->version));
 #define ADD_FLAG(name, help) json_object_set_new(member, #name, json_boolean(m->name));
@@ -184,6 +186,7 @@ void sl_member_from_json(const json_t *json, struct sl_member_info *m)
     m->word = sl_word(sl_json_get_u64(json, "generation"),
                       (uint32_t)sl_json_get_u64(json, "refutations"), (enum sl_status)word_status);
     m->accuser_id = sl_json_get_id(json, "accuser");
+    m->rtt_ns = sl_json_get_u64(json, "rtt_ns");
     m->refused = (uint32_t)sl_json_get_u64(json, "refused_records");
     SL_JSON_COPY(m->name, json, "name");
     SL_JSON_COPY(m->zone, json, "zone");

@@ -5,7 +5,10 @@ package starling
 // #include <starling/members.h>
 import "C"
 
-import "net/netip"
+import (
+	"net/netip"
+	"time"
+)
 
 // Status is the failure detector's verdict on a member. To route traffic, use Member.Up instead.
 type Status uint32
@@ -64,6 +67,16 @@ func (n *Node) Member(name string) (Member, bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.memberByID(n.memberID(name))
+}
+
+// MemberRTT returns the smoothed round-trip time of this node's probes to a member. It reports
+// false for this node, and for a member that is not live or has not been measured yet.
+func (n *Node) MemberRTT(name string) (time.Duration, bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	m := C.struct_sl_member{size_bytes: C.sizeof_struct_sl_member}
+	C.sl_node_member(n.node, n.memberID(name), &m)
+	return time.Duration(m.rtt_ns), m.rtt_ns != 0
 }
 
 // LocalMember returns this node as a member, even after it is closed.

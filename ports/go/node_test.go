@@ -259,6 +259,12 @@ func TestProbesAppearInCountersAndRTT(t *testing.T) {
 	if rtt := b.RTT(); rtt.P50 <= 0 || rtt.P90 < rtt.P50 || rtt.P99 < rtt.P90 || rtt.Max <= 0 || rtt.Sum <= 0 {
 		t.Errorf("inconsistent summary %+v", rtt)
 	}
+	if rtt, ok := b.MemberRTT("a"); !ok || rtt <= 0 {
+		t.Errorf("the RTT to a probed member is %v, %v", rtt, ok)
+	}
+	if rtt, ok := b.MemberRTT("nobody"); ok {
+		t.Errorf("the RTT to an unknown member is %v", rtt)
+	}
 	for _, name := range []string{"local_health_score", "probes.failed", "drops.count/CHECKSUM"} {
 		if _, ok := b.Counters()[name]; !ok {
 			t.Errorf("counter %q is missing", name)

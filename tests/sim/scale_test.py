@@ -107,15 +107,18 @@ def query(run, request, **fields):
 
 class Consumers(unittest.TestCase):
     def test_slice_changes_keep_replica_in_sync(self):
+        def by_id(members):
+            return {one["id"]: {**one, "rtt_ns": None} for one in members}  # a new RTT marks no slice as changed
+
         def fetch_all_members():
-            return {one["id"]: one for one in query(run, "members")[0]}
+            return by_id(query(run, "members")[0])
 
         def sync_replica_and_compare():
             nonlocal copy, last
             items, last = query(run, "members", since=last["revision"])
             self.assertLess(len(items), 500)
             copy = {id_: one for id_, one in copy.items() if int(id_, 16) >> 54 not in last["slices"]}
-            copy.update((one["id"], one) for one in items)
+            copy.update(by_id(items))
             return copy == fetch_all_members()
 
         with Crowd(BUILD, 2000) as run:

@@ -4,6 +4,7 @@
  * from them. Engine thread.
  */
 #include "lib/gossip/detect/probe_private.h"
+#include "lib/store/view/rtt.h"
 
 static void compare_view_hash(struct sl_engine *e, const struct sl_header *header)
 {
@@ -98,6 +99,7 @@ static void update_path_estimates(struct sl_engine *e, const struct sl_probe *pr
         if (i == acked_try) {
             sl_histogram_record(e->detect->probe_rtt, elapsed_ns);
             sl_round_trip_add_sample(trip, elapsed_ns);
+            sl_view_add_rtt_sample(e->view, probe->target_id, elapsed_ns);
             sl_round_trip_update_loss(trip, 0, 1);
         } else if (i < acked_try && timeout_ns != 0 && elapsed_ns > timeout_ns) {
             lost++;

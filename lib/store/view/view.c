@@ -251,9 +251,11 @@ struct sl_view *sl_view_create(struct sl_arena *arena, const struct sl_view_conf
             sl_arena_alloc(arrays, (config->max_members + 63) / 64, sizeof(*v->validated));
     v->removed = sl_arena_alloc(arrays, (config->max_members + 63) / 64, sizeof(*v->removed));
     v->outdated = sl_arena_alloc(arrays, (config->max_members + 63) / 64, sizeof(*v->outdated));
+    v->rtts = sl_arena_alloc(arrays, config->max_members, sizeof(*v->rtts));
     v->shared_cold = config->shared_cold;
     v->shared_cold_host = config->shared_cold_host;
-    return ok && v->validated != NULL && v->removed != NULL && v->outdated != NULL ? view : NULL;
+    ok &= v->validated != NULL && v->removed != NULL && v->outdated != NULL;
+    return ok && v->rtts != NULL ? view : NULL;
 }
 
 /* Copy the store's hash and member counts into the summary that workers read. */
@@ -435,6 +437,7 @@ static void clear_validation(struct sl_view *view, uint32_t slot, uint32_t plane
         plane_count(view) > 1 && sl_view_is_validated_in_plane(view, slot, plane ^ 1);
     set_bit(view->validated, slot, other_is_validated);
     set_bit(view->validated_in[plane], slot, false);
+    __atomic_store_n(&view->rtts[slot], 0, __ATOMIC_RELAXED); /* it belongs to the old address */
 }
 
 static bool address_differs(const struct sl_cold *stored, const struct sl_identity *identity,

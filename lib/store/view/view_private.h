@@ -19,6 +19,7 @@ struct sl_view {
     void *shared_cold_host;
     struct sl_key_log key_log;
     uint64_t *outdated; /* bitmap by slot (outdated.h); meaningless for ALIVE members */
+    uint16_t *rtts;     /* by slot (rtt.h) */
 };
 
 __END_DECLS

@@ -69,6 +69,22 @@ TEST_F(Cli, VerboseMembersShowsIncarnations)
                     "zoe *  alive   1700000000.2  10.0.0.1:7947  east\n");
 }
 
+TEST_F(Cli, UnmeasuredRttIsUnknownAndSortsLast)
+{
+    for (const char *name : {"amy", "bob", "zoe"})
+        fake_.add_member(name, SL_ALIVE);
+    fake_.members[1].rtt_ns = 30000000;
+    fake_.members[2].rtt_ns = 1250000;
+    serve();
+    ASSERT_EQ(run({"members", "--sort", "rtt", "--names"}), 0) << err_;
+    EXPECT_EQ(out_, "zoe\nbob\namy\n");
+    ASSERT_EQ(run({"rtt", "zoe"}), 0) << err_;
+    EXPECT_EQ(out_, "1.25 ms\n");
+    ASSERT_EQ(run({"rtt", "amy"}), 0) << err_;
+    EXPECT_EQ(out_, "unknown\n");
+    EXPECT_EQ(run({"rtt", "z*"}), 1);
+}
+
 TEST_F(Cli, MembersWithNamesOptionOmitsUnprintableNames)
 {
     fake_.add_member("zoe", SL_ALIVE);

@@ -188,14 +188,14 @@ TEST(View, MillionMembersWithOwnColdRecordsUse88BytesEach)
         ASSERT_EQ(view.add(sl_prng_next(&prng), alive(5), nullptr, "member-12345"), 0) << i;
 }
 
-TEST(View, PackedViewWithSharedColdRecordsUses30BytesPerPeer)
+TEST(View, PackedViewWithSharedColdRecordsUses32BytesPerPeer)
 {
     Host host;
     sl_view_config config = make_config(&host, 10000, 88);
     config.shared_cold = shared_find;
     config.shared_cold_host = &host;
     View view(config);
-    EXPECT_LE(view.bytes_per_member(), 30.0 + OVERFLOW_BYTES);
+    EXPECT_LE(view.bytes_per_member(), 32.0 + OVERFLOW_BYTES);
     RecordProperty("bytes_per_member", std::to_string(view.bytes_per_member()));
 
     std::vector<uint64_t> memory(8);
