@@ -60,6 +60,7 @@ nav:
           - DPDK l3fwd: l3fwd.md
           - Session replication: session-replication.md
           - Migrate from memberlist: from-memberlist.md
+          - Migrate from Serf: from-serf.md
   - Troubleshooting:
       - Troubleshooting: troubleshooting.md
       - FAQ: faq.md

@@ -112,6 +112,7 @@ other_sources = files(
   'gossip/engine/member_up.c',
   'gossip/engine/message.c',
   'gossip/engine/preload.c',
+  'gossip/engine/query.c',
   'gossip/engine/records.c',
   'gossip/engine/signing_change.c',
   'gossip/engine/timer_table.c',

@@ -7,6 +7,7 @@ ports_plain_sources = files(
   'control/listen.c',
   'control/node_requests.c',
   'control/problems.c',
+  'control/query_requests.c',
   'control/reports.c',
   'control/server.c',
   'control/service_manager.c',

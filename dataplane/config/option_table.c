@@ -166,13 +166,17 @@ static const struct sl_option core_options[] = {
     SL_OPTION("hook", "program", STRING, hook_program, 0, 255, NULL, "", NULL,
               "Program to run for each event, such as a member failure; see `starling events "
               "--exec`. It runs with the privileges that the daemon had at startup."),
-    SL_OPTION("hook", "events", CHOICE, hook_events, 0, 0, "members|user|all|up-set", "members",
-              NULL,
+    SL_OPTION("hook", "events", CHOICE, hook_events, 0, 0, "members|user|all|up-set|none",
+              "members", NULL,
               "Events that trigger the hook. `members` selects membership and local node events, "
               "and `user` selects those from `starling send-event`. With `all`, a burst of user "
               "events can delay the hook's response to a member failure. `up-set` runs the hook "
               "only when a member enters or leaves the `up` state or an `up` member's tags change, "
-              "so that many simultaneous failures cause a single run."),
+              "so that many simultaneous failures cause a single run. Use `none` for a hook that "
+              "only answers queries."),
+    SL_OPTION("hook", "queries", STRING, hook_queries, 0, 255, NULL, "", NULL,
+              "Comma-separated names of the queries that the hook answers; see `starling query`. "
+              "Any member can run the hook with these names and a payload of its choice."),
 
     SL_OPTION("eal", "hugepages", CHOICE, huge, 0, 0, "auto|yes|no", "auto", NULL,
               "Allocate packet memory from hugepages. With `auto`, hugepages are used if enough "

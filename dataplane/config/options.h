@@ -52,6 +52,8 @@ enum sl_hook_events {
     SL_HOOK_USER,
     SL_HOOK_ALL,
     SL_HOOK_UP_SET, /* only changes to the set of up members or their tags */
+    SL_HOOK_NONE,
+    SL_HOOK_QUERIES, /* not a choice of hook.events, but the role of a second follower */
 };
 
 enum sl_on_revoked {
@@ -200,6 +202,7 @@ struct sl_options {
     char control_admin_group[64]; /* empty selects the socket's group */
     char hook_program[256];       /* path of the event hook, or empty */
     uint32_t hook_events;         /* enum sl_hook_events */
+    char hook_queries[256];       /* comma-separated names */
     uint32_t huge;                /* enum sl_huge */
     uint32_t memory_mb;
     char eal_args[512]; /* see eal_args.h */

@@ -459,6 +459,10 @@ static int check_hook(const struct sl_option_check *c)
     const char *program = c->options->hook_program, *dirs = getenv("PATH");
     char path[PATH_MAX];
     bool is_name = strchr(program, '/') == NULL, is_found = program[0] == '\0';
+    if (program[0] == '\0' && c->options->hook_queries[0] != '\0')
+        return sl_option_report_invalid(c, "hook", "queries",
+                                        "no program answers '%s'; set hook.program",
+                                        c->options->hook_queries);
     if (!is_name)
         is_found = is_executable(program);
     while (is_name && !is_found && dirs != NULL) {

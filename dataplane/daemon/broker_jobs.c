@@ -28,13 +28,17 @@ int sl_broker_jobs_start(struct sl_daemon *d)
     }
     int rc = sl_loader_init(&d->reload);
     if (rc == 0)
-        rc = sl_hook_init(&d->hook, o);
+        rc = sl_hook_init(&d->hook, o, (enum sl_hook_events)o->hook_events);
+    if (rc == 0 && o->hook_queries[0] != '\0')
+        rc = sl_hook_init(&d->query_hook, o, SL_HOOK_QUERIES);
     SL_MODULES_WITH (sl_daemon_modules, add_children, m)
         rc = rc != 0 ? rc : m->add_children(d);
     if (rc == 0)
         rc = sl_broker_start(d->sandbox.user);
     if (rc == 0 && d->hook.follower != NULL)
         rc = sl_broker_start_child(&d->hook.child);
+    if (rc == 0 && d->query_hook.follower != NULL)
+        rc = sl_broker_start_child(&d->query_hook.child);
     if (rc != 0)
         SL_LOG(SL_LOG_ERROR,
                "cannot start the starling-broker process: %s; check the resource limits, and that "

@@ -55,6 +55,7 @@ struct sl_daemon {
     struct sl_reporter reporter;
     struct sl_service_report service;
     struct sl_hook hook;
+    struct sl_hook query_hook; /* a separate follower, so that queries never delay events */
 };
 
 /* Returns nanoseconds since 1970; 0 if the clock shows an earlier time. */

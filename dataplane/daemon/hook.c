@@ -33,7 +33,8 @@ static void find_cli_binary(char path[PATH_MAX])
 
 static const char *event_filter_flag(enum sl_hook_events events)
 {
-    static const char *const filters[] = {"--members", "--user", NULL, "--up-set"};
+    static const char *const filters[] = {"--members", "--user", NULL,
+                                          "--up-set", [SL_HOOK_QUERIES] = "--queries"};
     return filters[events];
 }
 
@@ -90,11 +91,11 @@ static void kill_hook_program(const struct sl_child *child)
     munmap(follower, sizeof(*follower));
 }
 
-int sl_hook_init(struct sl_hook *hook, const struct sl_options *options)
+int sl_hook_init(struct sl_hook *hook, const struct sl_options *options, enum sl_hook_events events)
 {
     *hook = (struct sl_hook){
         .program = options->hook_program,
-        .events = (enum sl_hook_events)options->hook_events,
+        .events = events,
         .control_socket = options->control_socket,
         .child = {.name = COMMAND,
                   .run = exec_follower,
@@ -104,7 +105,7 @@ int sl_hook_init(struct sl_hook *hook, const struct sl_options *options)
                   .restart_delay_s_max = RESTART_DELAY_S_MAX,
                   .status_bytes = sizeof(struct sl_follower)},
     };
-    if (hook->program[0] == '\0')
+    if (hook->program[0] == '\0' || events == SL_HOOK_NONE)
         return 0;
     const int rc = sl_children_add(&hook->child);
     if (rc != 0)
@@ -145,26 +146,27 @@ bool sl_hook_delays_shutdown(struct sl_hook *hook, const struct sl_node_access *
 
 void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms)
 {
-    if (hook->program[0] == '\0')
+    if (hook->follower == NULL)
         return;
+    const char *subject = hook->events == SL_HOOK_QUERIES ? "queries" : "";
     const int error = __atomic_load_n(&hook->follower->error, __ATOMIC_RELAXED);
     if (error != 0)
-        sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0,
+        sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, subject, 0,
                         "check the file and its permissions; the node retries on the next event",
                         "the program %s (hook.program) cannot be started: %s", hook->program,
                         strerror(error));
     else if (__atomic_load_n(&hook->follower->is_gone, __ATOMIC_RELAXED))
-        sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0,
+        sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, subject, 0,
                         "the hook runner, `starling events --follow`, exited and is being "
                         "restarted; if this persists, check that `starling` is installed",
                         "events are not being delivered to %s (hook.program)", hook->program);
     else if (__atomic_load_n(&hook->follower->failures, __ATOMIC_RELAXED) >= FAILURES_BEFORE_ALARM)
-        sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0,
+        sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, subject, 0,
                         "check the program's output in this node's log; the node reruns the "
                         "program until it succeeds",
                         "the program %s (hook.program) is failing, so traffic may be sent to "
                         "members that are down",
                         hook->program);
     else
-        sl_alarms_clear(alarms, SL_ALARM_HOOK_FAILED, "");
+        sl_alarms_clear(alarms, SL_ALARM_HOOK_FAILED, subject);
 }

@@ -23,7 +23,8 @@ struct sl_hook {
 };
 
 /* If a hook is configured, define the follower before the broker starts. Return 0 or -errno. */
-int sl_hook_init(struct sl_hook *hook, const struct sl_options *options);
+int sl_hook_init(struct sl_hook *hook, const struct sl_options *options,
+                 enum sl_hook_events events);
 
 /* Raise an alarm if the hook cannot run or keeps failing. Call once per second. */
 void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms);

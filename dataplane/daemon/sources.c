@@ -9,6 +9,7 @@
 #include "dataplane/monitor/up_set_event.h"
 #include "dataplane/platform/host_info.h"
 #include "lib/api/macros.h"
+#include "lib/api/query.h"
 #include "lib/base/assert.h"
 #include "ports/os/log.h"
 #include "ports/telemetry/telemetry.h"
@@ -167,8 +168,27 @@ static void close_self_saver(struct sl_daemon *d)
 static void poll_hook(struct sl_daemon *d)
 {
     /* Raise no hook alarm during shutdown, because the signal may also have killed the hook. */
-    if (d->leave_until_ns == 0)
-        sl_hook_poll(&d->hook, &d->reporter.alarms);
+    if (d->leave_until_ns != 0)
+        return;
+    sl_hook_poll(&d->hook, &d->reporter.alarms);
+    sl_hook_poll(&d->query_hook, &d->reporter.alarms);
+}
+
+static int open_queries(struct sl_daemon *d)
+{
+    d->node.queries = calloc(1, sl_queries_bytes());
+    if (d->node.queries == NULL) {
+        SL_LOG(SL_LOG_ERROR, "out of memory for queries; raise the daemon's memory limit");
+        return -ENOMEM;
+    }
+    sl_queries_attach(d->runtime.loop.engine, d->node.queries, d->options->hook_queries,
+                      &d->loop.wake);
+    return 0;
+}
+
+static void close_queries(struct sl_daemon *d)
+{
+    free(d->node.queries);
 }
 
 static int open_monitor(struct sl_daemon *d)
@@ -249,7 +269,7 @@ static const struct sl_task first_tasks[] = {
 
 static const struct sl_task last_tasks[] = {
     {.every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = poll_up_set_event},
-    {.every_ms = 1000, .run = poll_hook},
+    {.open = open_queries, .every_ms = 1000, .run = poll_hook, .close = close_queries},
     {.open = open_monitor, .every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = poll_monitor},
     {.every_ms = SL_DAEMON_TICK_MS, .run = notify_service_manager},
     {.open = open_joiner},

@@ -3,6 +3,7 @@
 /*
  * Direct messages to one member, each sent once (lib/wire/WIRE.md, "Messages").
  */
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/api/limits.h"
@@ -29,6 +30,9 @@ int sl_message_flush(struct sl_engine *engine, uint64_t now_ns, const void *none
  * Called from sl_engine_step().
  */
 void sl_message_deliver(struct sl_engine *engine, const struct sl_input *input);
+
+/* Try once to send a query record, without flow control. Return false at the bandwidth limit. */
+bool sl_message_send_query(struct sl_engine *e, const char *name, const struct sl_user_message *m);
 
 /* Send the messages that have waited long enough for a full frame. */
 void sl_messages_handle_timer(struct sl_engine *engine);

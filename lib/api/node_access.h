@@ -366,6 +366,7 @@ struct sl_node_access {
      * returns. Return -EINPROGRESS if a reload is already running.
      */
     int (*reload)(void *context, sl_node_reloaded_fn done, void *done_context);
+    struct sl_queries *queries; /* see query.h; NULL in an embedded node */
     uint32_t module_count;
     struct {
         const char *name;

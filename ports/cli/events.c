@@ -2,20 +2,12 @@
 /* `starling events`: print events, or run a handler program for each one. */
 #include <errno.h>
 #include <inttypes.h>
-#include <libgen.h>
-#include <limits.h>
-#include <poll.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/pidfd.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -23,6 +15,7 @@
 #include "ports/cli/cli.h"
 #include "ports/cli/event_show.h"
 #include "ports/cli/fail.h"
+#include "ports/cli/handler.h"
 #include "ports/cli/text.h"
 #include "ports/control/follower.h"
 #include "ports/os/clocks.h"
@@ -129,254 +122,6 @@ static void reorder_buffer_free(struct reorder_buffer *buffer)
     free(buffer->held);
 }
 
-/* ---- Handler execution (--exec) ---- */
-
-#define EXEC_SECONDS 10 /* time after which a handler is killed */
-
-static struct sl_follower own_follower, *follower = &own_follower;
-
-static const int exit_signals[] = {SIGTERM, SIGINT, SIGHUP};
-
-/* Return a memfd that contains the event as JSON and is at offset 0, or -ENOMEM. */
-static int create_event_memfd(const json_t *event)
-{
-    int fd = memfd_create("event", MFD_CLOEXEC);
-    int copy = fd < 0 ? -1 : dup(fd);
-    FILE *file = copy < 0 ? NULL : fdopen(copy, "w");
-    bool is_written = file != NULL && sl_text_json_write(event, JSON_COMPACT, file) == 0 &&
-                      fputc('\n', file) != EOF;
-    if (file != NULL)
-        is_written &= fclose(file) == 0;
-    else if (copy >= 0)
-        close(copy);
-    if (is_written && lseek(fd, 0, SEEK_SET) == 0)
-        return fd;
-    if (fd >= 0)
-        close(fd);
-    return -ENOMEM;
-}
-
-/* If the daemon started this process as an event hook, map the state that it shares with us. */
-static void map_hook_state(void)
-{
-    const char *descriptor = getenv(SL_FOLLOWER_VARIABLE);
-    if (descriptor == NULL)
-        return;
-    int fd = atoi(descriptor);
-    void *shared = mmap(NULL, sizeof(*follower), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-    if (shared != MAP_FAILED)
-        follower = shared;
-    close(fd);
-    close_range(STDERR_FILENO + 1, ~0u, CLOSE_RANGE_CLOEXEC); /* handlers get no doorbell */
-    unsetenv(SL_FOLLOWER_VARIABLE);
-}
-
-/* Set the socket variable and extend PATH so that the handler can run `starling`. */
-static void export_cli_environment(const struct sl_cli *cli)
-{
-    const char *path = getenv("PATH");
-    char own[PATH_MAX] = "", both[2 * PATH_MAX];
-    setenv(SL_CLI_SOCKET_VARIABLE, cli->socket, 1);
-    if (readlink("/proc/self/exe", own, sizeof(own) - 1) > 0 && path != NULL &&
-        snprintf(both, sizeof(both), "%s:%s", path, dirname(own)) < (int)sizeof(both))
-        setenv("PATH", both, 1);
-}
-
-/* Send a request on a new connection, because the main one may be streaming events. */
-static int request_on_new_connection(const struct sl_cli *cli, const char *request,
-                                     json_t *arguments, json_t **line)
-{
-    struct sl_cli other = *cli;
-    bool more;
-    other.client = (struct sl_control_client){.fd = -1};
-    int code = sl_cli_send(&other, request, arguments);
-    if (code == SL_CLI_OK)
-        code = sl_cli_receive(&other, line, &more);
-    sl_control_client_close(&other.client);
-    return code;
-}
-
-/*
- * Return the value of STARLING_UP. Query the daemon, because an alive member may be draining and
- * the event may be stale.
- */
-static const char *query_member_up(const struct sl_cli *cli, const json_t *event)
-{
-    json_auto_t *member = NULL;
-    if (sl_json_field_equals(event, "type", "down"))
-        return "no";
-    if (!sl_json_has_field(event, "status") ||
-        request_on_new_connection(cli, "members",
-                                  json_pack("{s:s}", "id", sl_json_get_text(event, "id")),
-                                  &member) != SL_CLI_OK)
-        return "";
-    if (sl_json_get_bool(member, "up"))
-        return "yes";
-    /*
-     * An alive or suspect member is not marked up while this node is still joining. Return ""
-     * (unknown) in that case, because "no" would make handlers drop healthy members.
-     */
-    return sl_member_status_from_name(sl_json_get_text(member, "status")) <= SL_STATUS_SUSPECT
-               ? ""
-               : "no";
-}
-
-static void set_handler_environment(const struct sl_cli *cli, const json_t *event, uint64_t missed)
-{
-    char address[SL_ENDPOINT_TEXT_BYTES], count[24];
-    const struct sl_endpoint endpoint = sl_json_get_endpoint(event, "endpoint");
-    sl_text_format_address(address, &endpoint);
-    snprintf(count, sizeof(count), "%" PRIu64, missed);
-    setenv("STARLING_EVENT", sl_json_get_text(event, "type"), 1);
-    setenv("STARLING_NAME", sl_json_get_text(event, "name"), 1);
-    setenv("STARLING_STATUS", sl_json_get_text(event, "status"), 1);
-    setenv("STARLING_UP", query_member_up(cli, event), 1);
-    setenv("STARLING_ADDRESS", address, 1);
-    setenv("STARLING_GROUP", sl_json_get_text(event, "group"), 1);
-    setenv("STARLING_PLANE", sl_json_get_text(event, "plane"), 1);
-    setenv("STARLING_MISSED", count, 1);
-}
-
-static void kill_handler_and_exit(int signal)
-{
-    pid_t group = __atomic_load_n(&follower->group, __ATOMIC_RELAXED);
-    if (group != 0)
-        kill(-group, SIGKILL);
-    /* Terminate with the same signal. SA_RESETHAND has already restored its default action. */
-    raise(signal);
-}
-
-static void block_exit_signals(sigset_t *before)
-{
-    sigset_t mask;
-    sigemptyset(&mask);
-    for (size_t i = 0; i < SL_COUNT_OF(exit_signals); i++)
-        sigaddset(&mask, exit_signals[i]);
-    sigprocmask(SIG_BLOCK, &mask, before);
-}
-
-/*
- * Prepare to run handlers, and make termination signals also kill the handler's process group.
- * Returns the progress record, which holds the last event handled by a previous hook process, if
- * any.
- */
-static struct sl_follower *prepare_handler_execution(const struct sl_cli *cli)
-{
-    map_hook_state();
-    export_cli_environment(cli);
-    const struct sigaction action = {.sa_handler = kill_handler_and_exit,
-                                     .sa_flags = (int)SA_RESETHAND};
-    for (size_t i = 0; i < SL_COUNT_OF(exit_signals); i++) {
-        struct sigaction before;
-        sigaction(exit_signals[i], NULL, &before);
-        if (before.sa_handler != SIG_IGN) /* keep ignored signals ignored, as under nohup */
-            sigaction(exit_signals[i], &action, NULL);
-    }
-    return follower;
-}
-
-/* Starts the program in its own process group, so that its children can be killed with it. Returns
- * 0 or an error number. */
-static int spawn_handler(const char *program, int input, pid_t *pid)
-{
-    sigset_t before;
-    char *const arguments[] = {(char *)(uintptr_t)program, NULL};
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attr;
-    posix_spawn_file_actions_init(&files);
-    posix_spawnattr_init(&attr);
-    posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
-    posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK);
-    /*
-     * Block termination signals until follower->group is set, so that the signal handler can kill
-     * the new process group.
-     */
-    block_exit_signals(&before);
-    posix_spawnattr_setsigmask(&attr, &before);
-    int error = posix_spawnp(pid, program, &files, &attr, arguments, environ);
-    __atomic_store_n(&follower->group, error == 0 ? *pid : 0, __ATOMIC_RELAXED);
-    __atomic_store_n(&follower->error, error, __ATOMIC_RELAXED);
-    sigprocmask(SIG_SETMASK, &before, NULL);
-    posix_spawn_file_actions_destroy(&files);
-    posix_spawnattr_destroy(&attr);
-    return error;
-}
-
-/* Reap the handler, killing it after EXEC_SECONDS. Returns false if it timed out. */
-static bool wait_for_handler(pid_t pid, int *status)
-{
-    struct pollfd ended = {.fd = pidfd_open(pid, 0), .events = POLLIN};
-    bool timed_out = ended.fd >= 0 && poll(&ended, 1, EXEC_SECONDS * 1000) == 0;
-    if (timed_out)
-        kill(-pid, SIGKILL);
-    while (waitpid(pid, status, 0) < 0 && errno == EINTR)
-        continue;
-    __atomic_store_n(&follower->group, 0, __ATOMIC_RELAXED);
-    if (ended.fd >= 0)
-        close(ended.fd);
-    return !timed_out;
-}
-
-static void report_handler_failure(const char *program, const json_t *event, bool timed_out,
-                                   int status)
-{
-    const struct sl_text type = sl_text_sanitized_json_field(event, "type");
-    if (timed_out)
-        fprintf(
-            stderr,
-            "starling events: %s timed out after %d s while handling event '%s' and was killed\n",
-            program, EXEC_SECONDS, type.text);
-    else if (WIFSIGNALED(status))
-        fprintf(stderr, "starling events: %s was killed by signal %d while handling event '%s'\n",
-                program, WTERMSIG(status), type.text);
-    else if (WEXITSTATUS(status) != 0)
-        fprintf(stderr, "starling events: %s failed with status %d on event '%s'\n", program,
-                WEXITSTATUS(status), type.text);
-}
-
-/*
- * Run the handler for one event and wait for it to exit. It receives the event as a line of JSON on
- * standard input, and the main fields in the environment (see set_handler_environment()). `missed`
- * is the number of events lost before this one.
- *
- * Returns SL_CLI_OK and sets *has_failed if the handler ran. If it could not be started, prints an
- * error and returns an exit code.
- */
-static int exec_event_handler(const struct sl_cli *cli, const char *program, const json_t *event,
-                              uint64_t missed, bool *has_failed)
-{
-    pid_t pid;
-    int status, input = create_event_memfd(event);
-    if (input < 0)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
-    set_handler_environment(cli, event, missed);
-    int error = spawn_handler(program, input, &pid);
-    close(input);
-    if (error != 0)
-        return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "cannot start %s: %s; --exec expects an executable, not a shell command",
-                           program, strerror(error));
-    bool timed_out = !wait_for_handler(pid, &status);
-    report_handler_failure(program, event, timed_out, status);
-    *has_failed = status != 0;
-    return SL_CLI_OK;
-}
-
-/* Runs the program for the synthetic event "resync", which means that the program's list of
- * members may differ from the node's. Does nothing until the node has joined. Uses its own
- * connection, and returns like exec_event_handler(). */
-static int exec_resync_handler(const struct sl_cli *cli, const char *program, bool *has_failed)
-{
-    json_auto_t *info = NULL;
-    const int code = request_on_new_connection(cli, "info", NULL, &info);
-    if (code != SL_CLI_OK || !sl_json_field_equals(info, "phase", "member"))
-        return code;
-    const struct sl_feed_event blank = {.time_ns = sl_time_ns(CLOCK_REALTIME)};
-    json_auto_t *event = sl_event_to_json(&blank, cli->client.instance_id);
-    json_object_set_new(event, "type", json_string("resync"));
-    return exec_event_handler(cli, program, event, 0, has_failed);
-}
-
 /* ---- Command ---- */
 
 #define WAIT_NS_MAX 3600000000000ull
@@ -455,7 +200,7 @@ static void update_retry_backoff(struct events *ctx, bool has_failed)
 static int run_handler(struct events *ctx, json_t *event)
 {
     bool has_failed = true;
-    int code = exec_event_handler(ctx->cli, ctx->program, event, ctx->missed, &has_failed);
+    int code = sl_handler_run_event(ctx->cli, ctx->program, event, ctx->missed, &has_failed);
     update_retry_backoff(ctx, has_failed);
     /*
      * Record the sequence number at which a restarted hook resumes. For a deferred unicast message,
@@ -480,7 +225,7 @@ static void resync_if_needed(struct events *ctx)
     bool has_failed = false;
     if (ctx->program == NULL || !(ctx->needs_resync || is_rerun) || ctx->only_users)
         return;
-    ctx->needs_resync = exec_resync_handler(ctx->cli, ctx->program, &has_failed) != SL_CLI_OK;
+    ctx->needs_resync = sl_handler_run_resync(ctx->cli, ctx->program, &has_failed) != SL_CLI_OK;
     update_retry_backoff(ctx, has_failed || ctx->needs_resync);
 }
 
@@ -520,7 +265,7 @@ static bool matches_filter(const struct events *ctx, json_t *event)
 static uint64_t fetch_newest_sequence(const struct sl_cli *cli)
 {
     json_auto_t *info = NULL;
-    return request_on_new_connection(cli, "info", NULL, &info) == SL_CLI_OK
+    return sl_cli_request_separately(cli, "info", NULL, &info) == SL_CLI_OK
                ? sl_json_get_u64(info, "sequence")
                : 0;
 }
@@ -563,7 +308,7 @@ static void report_dropped_messages(struct events *ctx)
     if (ctx->unreported_drops == 0)
         return;
     json_t *arguments = json_pack("{s:I}", "messages", (json_int_t)ctx->unreported_drops);
-    (void)request_on_new_connection(ctx->cli, "count-unread", arguments, &reply);
+    (void)sl_cli_request_separately(ctx->cli, "count-unread", arguments, &reply);
     ctx->unreported_drops = 0;
 }
 
@@ -729,17 +474,22 @@ static int follow_with_reconnect(struct events *ctx)
     }
 }
 
-static const struct option options[] = {
-    {"follow", no_argument, NULL, 'f'},     {"new", no_argument, NULL, 'n'},
-    {"user", no_argument, NULL, 'u'},       {"members", no_argument, NULL, 'm'},
-    {"up-set", no_argument, NULL, 'T'},     {"reorder", required_argument, NULL, 'w'},
-    {"exec", required_argument, NULL, 'x'}, {"recent", no_argument, NULL, 'r'},
-    {"verbose", no_argument, NULL, 'v'},    SL_CLI_OPTIONS};
+static const struct option options[] = {{"follow", no_argument, NULL, 'f'},
+                                        {"new", no_argument, NULL, 'n'},
+                                        {"user", no_argument, NULL, 'u'},
+                                        {"members", no_argument, NULL, 'm'},
+                                        {"up-set", no_argument, NULL, 'T'},
+                                        {"reorder", required_argument, NULL, 'w'},
+                                        {"exec", required_argument, NULL, 'x'},
+                                        {"recent", no_argument, NULL, 'r'},
+                                        {"verbose", no_argument, NULL, 'v'},
+                                        {"queries", no_argument, NULL, 'q'},
+                                        SL_CLI_OPTIONS};
 
 static int run_events(struct sl_cli *cli, int argc, char **argv)
 {
     struct events events = {.cli = cli};
-    bool is_recent = false;
+    bool is_recent = false, answers_queries = false;
     int opt;
     while ((opt = sl_cli_next_option(cli, argc, argv)) != -1) {
         events.following |= opt == 'f' || opt == 'n';
@@ -749,6 +499,7 @@ static int run_events(struct sl_cli *cli, int argc, char **argv)
         events.only_up_set |= opt == 'T';
         events.is_verbose |= opt == 'v';
         is_recent |= opt == 'r';
+        answers_queries |= opt == 'q';
         if (opt == 'w')
             events.wait_ns = sl_cli_parse_duration(cli, "--reorder", optarg, WAIT_NS_MAX);
         if (opt == 'x')
@@ -759,13 +510,17 @@ static int run_events(struct sl_cli *cli, int argc, char **argv)
             cli, "--members, --up-set, and --user (implied by --reorder) are mutually exclusive");
     if (events.program != NULL && (events.wait_ns != 0 || is_recent))
         sl_cli_usage(cli, "--exec cannot be combined with --reorder or --recent");
+    if (answers_queries && events.program == NULL)
+        sl_cli_usage(cli, "--queries requires --exec");
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
     const uint64_t newest = is_recent ? fetch_newest_sequence(cli) : 0;
     events.last = newest > BACKLOG_MAX ? newest - BACKLOG_MAX : 0;
     setvbuf(stdout, NULL, _IOLBF, 0); /* line-buffer output to pipes too */
     if (events.program != NULL)
-        events.follower = prepare_handler_execution(cli);
+        events.follower = sl_handler_prepare(cli);
+    if (answers_queries)
+        return sl_handler_answer_queries(cli, events.program);
     if (events.program != NULL && events.following && !events.only_users)
         events.messages = json_array();
     const int code = events.program != NULL && events.following
@@ -804,7 +559,9 @@ const struct sl_cli_command sl_cli_events = {
             "  --reorder DURATION   Show only user events, and buffer each for this long to\n"
             "                       sort them by Lamport time.\n"
             "  --exec PROGRAM       Run a program for each event, one at a time, instead of\n"
-            "                       printing it.\n",
+            "                       printing it.\n"
+            "  --queries            With --exec, answer queries instead of handling events.\n"
+            "                       The daemon runs this itself for hook.queries.\n",
     .examples = "  starling events --follow\n"
                 "  starling events --follow --up-set --exec /usr/local/bin/next-hops\n",
     .options = options,

@@ -126,6 +126,39 @@ sl_member_order sl_member_find_comparator(const char *word)
 
 /* ---- Fetching ---- */
 
+bool sl_member_parse_filter_option(const struct sl_cli *cli, int opt, json_t *filter)
+{
+    json_t *tags = json_object_get(filter, "tags");
+    switch (opt) {
+    case 'S':
+        if (sl_member_status_from_name(optarg) == SL_STATUS_COUNT)
+            sl_cli_usage(
+                cli,
+                "invalid --status '%s': expected alive, suspect, dead, left, removed, "
+                "revoked, unreachable, pending, maintenance, draining, expired, or unhealthy",
+                optarg);
+        json_object_set_new(filter, "status", sl_json_from_text(optarg));
+        break;
+    case 'u':
+        json_object_set_new(filter, "up", json_true());
+        break;
+    case 'z':
+        json_object_set_new(filter, "zone", sl_json_from_text(optarg));
+        break;
+    case 'n':
+        json_object_set_new(filter, "name", sl_json_from_text(optarg));
+        break;
+    case 'T':
+        if (json_array_size(tags) == SL_CONTROL_TAGS_MAX)
+            sl_cli_usage(cli, "--tag can be used at most %d times", SL_CONTROL_TAGS_MAX);
+        json_array_append_new(tags, sl_json_from_text(optarg));
+        break;
+    default:
+        return false;
+    }
+    return true;
+}
+
 static bool append_member(struct sl_member_list *members, const json_t *member, const char *line)
 {
     if (members->count == members->capacity) {

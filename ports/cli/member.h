@@ -47,6 +47,12 @@ struct sl_member_list {
 };
 
 /*
+ * Add --up ('u'), --status ('S'), --zone ('z'), --name ('n'), or --tag ('T') to a filter, which
+ * must have a "tags" array. Returns false for any other option.
+ */
+bool sl_member_parse_filter_option(const struct sl_cli *cli, int opt, json_t *filter);
+
+/*
  * Append the members that match `filter` (see PROTOCOL.md), and free the filter. NULL matches all
  * members except removed ones. Returns SL_CLI_OK, or an exit code after printing an error.
  */

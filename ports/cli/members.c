@@ -176,37 +176,16 @@ struct list_options {
 
 static void parse_option(struct sl_cli *cli, int opt, struct list_options *list_options)
 {
-    json_t *filter = list_options->filter, *tags = json_object_get(filter, "tags");
+    json_t *filter = list_options->filter;
+    if (sl_member_parse_filter_option(cli, opt, filter))
+        return;
     switch (opt) {
-    case 'S':
-        if (sl_member_status_from_name(optarg) == SL_STATUS_COUNT)
-            sl_cli_usage(
-                cli,
-                "invalid --status '%s': expected alive, suspect, dead, left, removed, "
-                "revoked, unreachable, pending, maintenance, draining, expired, or unhealthy",
-                optarg);
-        json_object_set_new(filter, "status", sl_json_from_text(optarg));
-        break;
-    case 'u':
-        json_object_set_new(filter, "up", json_true());
-        break;
     case 'L':
         json_object_set_new(filter, "unresponsive", json_true());
         break;
     case 'F':
         json_object_set_new(filter, "or_unhealthy", json_true());
         list_options->fallback = true;
-        break;
-    case 'z':
-        json_object_set_new(filter, "zone", sl_json_from_text(optarg));
-        break;
-    case 'n':
-        json_object_set_new(filter, "name", sl_json_from_text(optarg));
-        break;
-    case 'T':
-        if (json_array_size(tags) == SL_CONTROL_TAGS_MAX)
-            sl_cli_usage(cli, "--tag can be used at most %d times", SL_CONTROL_TAGS_MAX);
-        json_array_append_new(tags, sl_json_from_text(optarg));
         break;
     case 'o':
         list_options->order = sl_member_find_comparator(optarg);

@@ -31,7 +31,7 @@
 #define TABLE(name)   sl_##name##_requests,
 SL_PORT_MODULES(DECLARE)
 static const struct sl_request *const tables[] = {sl_node_requests, sl_state_requests,
-                                                  SL_PORT_MODULES(TABLE) NULL};
+                                                  sl_query_requests, SL_PORT_MODULES(TABLE) NULL};
 
 /* ---- Output ---- */
 
@@ -157,6 +157,11 @@ static void log_call(const struct sl_call *call, int status, const char *outcome
                                  CALL_LINE, call->text, call->uid, call->pid, outcome);
 }
 
+void sl_call_log_start(const struct sl_call *call)
+{
+    log_call(call, 0, "begins");
+}
+
 static void stop_kv_watch(struct sl_call *call)
 {
     if (call->watch == NULL)
@@ -254,7 +259,10 @@ int sl_call_unpack_arguments(struct sl_call *call, const char *format, ...)
 
 void sl_call_send_item(struct sl_call *call, json_t *item)
 {
-    queue_line(call->session, item);
+    if (call->session != NULL)
+        queue_line(call->session, item);
+    else /* the client of a pending call has disconnected */
+        json_decref(item);
 }
 
 int sl_call_set_result(struct sl_call *call, json_t *result)
@@ -301,7 +309,7 @@ int sl_call_pass_stream_socket(struct sl_call *call)
     sl_local_peer_close(error == 0 ? *session_fd : ends[0]);
     if (error == 0) {
         *session_fd = ends[0];
-        log_call(call, 0, "begins");
+        sl_call_log_start(call);
     }
     return error;
 }

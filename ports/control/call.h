@@ -79,7 +79,10 @@ struct sl_request {
     bool is_frequent; /* logged only at debug level, although it is not pipelined */
 };
 
-extern const struct sl_request sl_node_requests[], sl_state_requests[];
+extern const struct sl_request sl_node_requests[], sl_state_requests[], sl_query_requests[];
+
+/* Log a call that has effects even if its client disconnects before the end. */
+void sl_call_log_start(const struct sl_call *call);
 
 /* Parse the arguments like json_unpack(). Return 0 or -EBADMSG. */
 int sl_call_unpack_arguments(struct sl_call *call, const char *format, ...);

@@ -11,7 +11,7 @@
 #include "lib/base/device_metrics.h"
 #include "lib/base/version.h"
 #include "lib/wire/identity.h"
-#include "ports/control/call.h"
+#include "ports/control/node_requests.h"
 #include "ports/control/problems.h"
 #include "ports/control/reports.h"
 #include "ports/control/times.h"
@@ -367,8 +367,9 @@ static void send_single_field(struct sl_call *call, const char *field, const cha
         sl_call_send_item(call, json_pack("{s:o}", field, sl_json_from_text(text)));
 }
 
-static void send_member(struct sl_call *call, const struct sl_member_info *m, const char *form)
+static void send_member(struct sl_call *call, const struct sl_member_info *m)
 {
+    const char *form = sl_json_get_text(call->arguments, "form");
     char row[ROW_BYTES];
     if (strcmp(form, "name") == 0 && !m->self)
         return send_single_field(call, "name", m->name);
@@ -380,21 +381,19 @@ static void send_member(struct sl_call *call, const struct sl_member_info *m, co
     send_single_field(call, "row", row);
 }
 
-static int handle_members(struct sl_call *call)
+int sl_call_visit_members(struct sl_call *call, const bool *slices,
+                          void (*visit)(struct sl_call *call, const struct sl_member_info *m))
 {
     struct sl_member_info page[SL_CALL_ITEMS] = {0};
     struct filter filter = {0};
     const uint64_t id = sl_json_get_id(call->arguments, "id");
-    const char *form = sl_json_get_text(call->arguments, "form");
     int error = parse_filter(call, &filter);
-    if (error == 0 && call->is_first && filter.id == NULL)
-        error = start_member_listing(call, &filter);
     if (error != 0)
         return error;
     const struct sl_member_query query = {
         .after_id = filter.id != NULL ? id - 1 : call->after,
         .name = filter.name != NULL && strpbrk(filter.name, "*?[\\") == NULL ? filter.name : NULL,
-        .slices = call->memory,
+        .slices = slices,
         .only_with_problems =
             filter.is_silent || (filter.status != NULL && strcmp(filter.status, "alive") != 0)};
     const int count = call->node->search(call->node->context, &query, page,
@@ -404,9 +403,18 @@ static int handle_members(struct sl_call *call)
         apply_tag_checks(&filter, &page[i]);
         if ((filter.id == NULL || page[i].id == id) &&
             matches_filter(call->node, &filter, &page[i]))
-            send_member(call, &page[i], form);
+            visit(call, &page[i]);
     }
     return sl_call_page_status(count);
+}
+
+static int handle_members(struct sl_call *call)
+{
+    struct filter filter = {0};
+    int error = parse_filter(call, &filter);
+    if (error == 0 && call->is_first && filter.id == NULL)
+        error = start_member_listing(call, &filter);
+    return error != 0 ? error : sl_call_visit_members(call, call->memory, send_member);
 }
 
 /* ---- Keyring ---- */

@@ -21,6 +21,7 @@ lab_sources = files(
   'page_test.cc',
   'planes_test.cc',
   'port_test.cc',
+  'query_test.cc',
   'remedy_test.cc',
   'sandbox_test.cc',
   'shared_interface_test.cc',

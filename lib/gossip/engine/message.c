@@ -10,6 +10,7 @@
 
 #include <errno.h>
 
+#include "lib/api/query.h"
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/wire/record_prefix.h"
 
@@ -17,7 +18,7 @@
 enum { AT_GENERATION = 12, AT_FLAGS = 17, AT_TOPIC_BYTES = 19, HEAD_BYTES = 20 };
 
 /* The record flags. A credit record has an offset and a number of bytes in place of the payload. */
-enum kind { DATA, CREDIT_REQUEST, CREDIT_GRANT };
+enum kind { DATA, CREDIT_REQUEST, CREDIT_GRANT, QUERY };
 enum { AT_KIND = 1, AT_OFFSET = HEAD_BYTES, AT_CREDIT = 28, CREDIT_RECORD_BYTES = 32 };
 
 /* The generation is the upper five bytes of the 64-bit value at AT_GENERATION. */
@@ -65,11 +66,17 @@ static bool is_message_well_formed(const uint8_t *record, uint32_t length)
     return length >= payload_at && length - payload_at <= SL_MESSAGE_BYTES_MAX;
 }
 
-/* Applications can subscribe only to the default topic, which has an empty name. */
-static bool is_supported_message(const uint8_t *record)
+/*
+ * Applications can subscribe only to the default topic, which has an empty name. A query record
+ * ends its frame, so that one frame draws at most one reply.
+ */
+static bool is_supported_message(const uint8_t *record, bool ends_frame)
 {
-    return record[AT_KIND] == DATA && (sl_be16_load(record + AT_FLAGS) & CRITICAL_FLAGS) == 0 &&
-           record[AT_TOPIC_BYTES] == 0;
+    if ((sl_be16_load(record + AT_FLAGS) & CRITICAL_FLAGS) != 0)
+        return false;
+    if (record[AT_KIND] == QUERY)
+        return ends_frame;
+    return record[AT_KIND] == DATA && record[AT_TOPIC_BYTES] == 0;
 }
 
 /*
@@ -372,12 +379,16 @@ void sl_message_deliver(struct sl_engine *e, const struct sl_input *input)
             sl_engine_count_drop(e, SL_DROP_RECORD_MALFORMED);
             return;
         }
+        const uint32_t payload_at = (uint32_t)HEAD_BYTES + at[AT_TOPIC_BYTES];
         if (is_credit(at, end))
             handle_credit(e, input, slot, at);
-        else if (is_addressed_to_self(e, at) && is_supported_message(at))
-            deliver_message(e, slot, at + HEAD_BYTES, length - HEAD_BYTES);
-        else
+        else if (!is_addressed_to_self(e, at) || !is_supported_message(at, at + length == end))
             sl_engine_count_drop(e, SL_DROP_MESSAGE_REJECTED);
+        else if (at[AT_KIND] == QUERY)
+            sl_query_receive(e, slot, at + HEAD_BYTES, at[AT_TOPIC_BYTES], at + payload_at,
+                             length - payload_at);
+        else
+            deliver_message(e, slot, at + payload_at, length - payload_at);
     }
 }
 
@@ -417,42 +428,81 @@ static int add_to_batch(struct sl_engine *e, struct sl_message_flow *flow,
     return 0;
 }
 
-static int send_to_peer(struct sl_engine *e, uint32_t slot, const struct sl_user_message *m)
+struct recipient {
+    uint32_t slot;
+    uint64_t generation;
+    struct sl_endpoint at;
+};
+
+/* Return 0 if the member can be sent a message now. For this node, to->at is not set. */
+static int find_recipient(struct sl_engine *e, uint64_t id, struct recipient *to)
 {
-    const struct sl_endpoint to = sl_engine_member_endpoint(e, slot);
+    const uint32_t slot = id != 0 ? sl_view_find(e->view, id, NULL) : SL_SLOT_NONE;
+    if (e->phase >= SL_PHASE_LEAVING)
+        return -ESHUTDOWN;
+    if (slot == SL_SLOT_NONE)
+        return e->phase == SL_PHASE_MEMBER ? -ENXIO : -EAGAIN;
     const uint64_t word = sl_view_slot_word(e->view, slot);
-    if (!sl_endpoint_is_set(&to))
+    if (!sl_word_is_live(word) || sl_engine_id_is_revoked(e, id) ||
+        sl_engine_slot_is_cert_expired(e, slot))
         return -EHOSTUNREACH;
-    if (e->phase != SL_PHASE_MEMBER || e->messages->paid_ns >= e->now_ns + BURST_NS)
+    *to = (struct recipient){.slot = slot, .generation = sl_word_generation(word)};
+    if (slot == e->self_slot)
+        return 0;
+    to->at = sl_engine_member_endpoint(e, slot);
+    if (!sl_endpoint_is_set(&to->at))
+        return -EHOSTUNREACH;
+    if (e->phase != SL_PHASE_MEMBER)
         return -EAGAIN;
-    if (!sl_engine_is_address_validated(e, slot, &to) || sl_reply_auth_needs_pairing(e, slot))
+    if (!sl_engine_is_address_validated(e, slot, &to->at) || sl_reply_auth_needs_pairing(e, slot))
         return validate_recipient(e, slot);
-    if (is_in_generation_start_second(e, word, CLOCK_MARGIN_US))
-        return -EAGAIN;
-    struct sl_message_flow *flow = open_flow(e, m->to_id, sl_word_generation(word));
-    if (flow == NULL)
-        return -EAGAIN;
-    flow->to = to;
-    flow->used_ns = e->now_ns;
-    return acquire_credit(e, flow) ? add_to_batch(e, flow, m) : -EAGAIN;
+    return is_in_generation_start_second(e, word, CLOCK_MARGIN_US) ? -EAGAIN : 0;
 }
 
 int sl_message_send(struct sl_engine *e, uint64_t now_ns, const void *message, uint32_t bytes)
 {
     const struct sl_user_message *m = message;
+    struct recipient to;
     SL_ASSERT(bytes == sizeof(*m) && m->payload_bytes <= SL_MESSAGE_BYTES_MAX);
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    const uint32_t slot = m->to_id != 0 ? sl_view_find(e->view, m->to_id, NULL) : SL_SLOT_NONE;
-    if (e->phase >= SL_PHASE_LEAVING)
-        return -ESHUTDOWN;
-    if (slot == SL_SLOT_NONE)
-        return e->phase == SL_PHASE_MEMBER ? -ENXIO : -EAGAIN;
-    if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) ||
-        sl_engine_id_is_revoked(e, m->to_id) || sl_engine_slot_is_cert_expired(e, slot))
-        return -EHOSTUNREACH;
-    if (slot != e->self_slot)
-        return send_to_peer(e, slot, m);
-    deliver_message(e, slot, m->payload, m->payload_bytes);
-    return 0;
+    const int error = find_recipient(e, m->to_id, &to);
+    if (error != 0)
+        return error;
+    if (to.slot == e->self_slot) {
+        deliver_message(e, to.slot, m->payload, m->payload_bytes);
+        return 0;
+    }
+    if (e->messages->paid_ns >= e->now_ns + BURST_NS)
+        return -EAGAIN;
+    struct sl_message_flow *flow = open_flow(e, m->to_id, to.generation);
+    if (flow == NULL)
+        return -EAGAIN;
+    flow->to = to.at;
+    flow->used_ns = e->now_ns;
+    return acquire_credit(e, flow) ? add_to_batch(e, flow, m) : -EAGAIN;
+}
+
+bool sl_message_send_query(struct sl_engine *e, const char *name, const struct sl_user_message *m)
+{
+    const uint32_t name_bytes = (uint32_t)strlen(name);
+    const uint32_t length = HEAD_BYTES + name_bytes + m->payload_bytes;
+    uint64_t *paid_ns = &e->messages->query_paid_ns;
+    uint8_t record[BATCH_BYTES_MAX];
+    struct recipient to;
+    if (find_recipient(e, m->to_id, &to) != 0)
+        return true;
+    if (to.slot == e->self_slot) {
+        sl_query_receive(e, to.slot, name, name_bytes, m->payload, m->payload_bytes);
+        return true;
+    }
+    if (*paid_ns >= e->now_ns + BURST_NS)
+        return false;
+    *paid_ns = SL_MAX(*paid_ns, e->now_ns) + sl_message_cost_ns(&e->fast, SL_HEADER_BYTES + length);
+    write_head(record, QUERY, length, m->to_id, to.generation);
+    record[AT_TOPIC_BYTES] = (uint8_t)name_bytes;
+    memcpy(record + HEAD_BYTES, name, name_bytes);
+    memcpy(record + HEAD_BYTES + name_bytes, m->payload, m->payload_bytes);
+    (void)send_records(e, record, length, &to.at, m->to_id);
+    return true;
 }

@@ -31,6 +31,9 @@ struct sl_messages {
     uint64_t paid_ns;      /* rate limiter for message_bandwidth_limit */
     uint32_t flow_count;
     struct sl_message_flow *flows;
+    /* Queries have their own limiter, so that they and the application cannot starve each other. */
+    uint64_t query_paid_ns;
+    struct sl_queries *queries; /* NULL without sl_queries_attach() */
 };
 
 __END_DECLS
