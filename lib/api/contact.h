@@ -12,7 +12,7 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-struct sl_contact {
+struct sl_contact_times {
     uint64_t last_reply_ns;    /* time of the last reply from any member */
     uint64_t reply_timeout_ns; /* a connected node receives a reply within this time */
     uint64_t recovery_ns;      /* time for members declared dead to return after a partition */
@@ -22,6 +22,6 @@ struct sl_contact {
 };
 
 /* Return the current connectivity. Thread-safe. */
-struct sl_contact sl_engine_peer_contact_times(const struct sl_engine *engine);
+struct sl_contact_times sl_engine_peer_contact_times(const struct sl_engine *engine);
 
 __END_DECLS

@@ -546,7 +546,7 @@ int sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *out, unsi
  * be the last survivor.
  */
 static bool should_hold_pool(const struct sl_pool_silence *silence,
-                             const struct sl_contact *contact, uint64_t now_ns)
+                             const struct sl_contact_times *contact, uint64_t now_ns)
 {
     const bool is_reply_overdue = now_ns >= contact->last_reply_ns + contact->reply_timeout_ns;
     const bool may_be_isolated = contact->is_isolated || is_reply_overdue ||
@@ -559,7 +559,7 @@ static bool should_hold_pool(const struct sl_pool_silence *silence,
  * Members return gradually, so wait as long as the partition lasted, up to recovery_ns.
  */
 static bool is_recovering_from_partition(const struct sl_pool_silence *silence,
-                                         const struct sl_contact *contact, uint64_t now_ns)
+                                         const struct sl_contact_times *contact, uint64_t now_ns)
 {
     const uint64_t lasted_ns = silence->last_ns - silence->first_ns;
     return silence->was_hold_needed &&
@@ -572,7 +572,7 @@ static enum sl_pool_verdict evaluate_unresponsive_members(struct sl_pool_silence
                                                           const struct sl_engine *engine,
                                                           uint64_t now_ns)
 {
-    const struct sl_contact contact = sl_engine_peer_contact_times(engine);
+    const struct sl_contact_times contact = sl_engine_peer_contact_times(engine);
     if (contact.are_others_down)
         return SL_POOL_REMOVE;
     if (should_hold_pool(silence, &contact, now_ns)) {

@@ -44,9 +44,9 @@ static bool add_seed_addresses(const struct sl_agent *agent, const char *seed,
  */
 static bool has_member_replied(const struct sl_engine *e, const struct address_set *set)
 {
-    const struct sl_join *join = &e->sync->join;
-    for (uint32_t i = 0; i < join->seed_count; i++) {
-        if (sl_join_seed_is_live(e, i) && address_set_contains(set, &join->seeds[i]))
+    for (uint32_t i = 0; i < e->sync->contacts.seed_count; i++) {
+        const struct sl_contact *seed = &e->sync->contacts.all[i];
+        if (sl_contact_is_live(e, seed) && address_set_contains(set, &seed->endpoint))
             return true;
     }
     return false;

@@ -78,7 +78,7 @@ static int explain_join_failure(struct sl_agent *agent)
     const struct sl_alarms *alarms = &agent->node->monitor->reporter.alarms;
     const struct sl_alarm *joining = sl_alarms_first_of_kind(alarms, SL_ALARM_NOT_JOINED);
     const struct sl_alarm *seed = sl_alarms_first_of_kind(alarms, SL_ALARM_SEED_UNREACHABLE);
-    const struct sl_alarm *key = agent->node->engine->stats.key_mismatch != 0
+    const struct sl_alarm *key = agent->node->engine->has_key_mismatch
                                      ? joining
                                      : sl_alarms_first_of_kind(alarms, SL_ALARM_KEY_UNKNOWN);
     if (joining == NULL)

@@ -157,7 +157,7 @@ void sl_name_conflict_handle_claim(struct sl_engine *e, const struct sl_record *
 static bool should_yield_name(const struct sl_engine *e, uint64_t other_initial_word,
                               const struct sl_endpoint *other)
 {
-    if (e->phase == SL_PHASE_JOINING && !e->name_is_free)
+    if (sl_join_awaits_name(e->join_state))
         return true;
     uint64_t own_generation = sl_word_generation(e->fast.initial_word);
     uint64_t other_generation = sl_word_generation(other_initial_word);
@@ -232,19 +232,6 @@ static uint32_t count_name_holder_reply(struct sl_engine *e, const struct sl_end
 }
 
 /*
- * Stop gossiping this node's ALIVE record, and return to the joining phase until the name is free.
- */
-static void wait_for_name(struct sl_engine *e)
-{
-    e->name_is_free = false;
-    sl_rumors_remove(&e->gossip->rumors, e->gossip->own_item);
-    if (e->phase == SL_PHASE_JOINING)
-        return;
-    sl_engine_set_phase(e, SL_PHASE_JOINING);
-    sl_budget_publish(e);
-}
-
-/*
  * Return true if an attacker may be faking the name conflict. An attacker can replay a signed ALIVE
  * record with this node's previous address and reply from there. A genuine holder of the name would
  * see the current record in the PING and sign a greater state word.
@@ -261,8 +248,8 @@ void sl_name_conflict_handle_ack(struct sl_engine *e, const struct sl_probe *pro
     uint32_t replies = 0;
     if (should_yield_name(e, other_initial_word, &probe->endpoint) && !may_be_replayed(e, probe)) {
         replies = count_name_holder_reply(e, &probe->endpoint);
-        if (replies >= REPLIES_TO_YIELD)
-            wait_for_name(e);
+        if (replies >= REPLIES_TO_YIELD && sl_join_transition(e, SL_JOIN_ON_NAME_LOST))
+            sl_rumors_remove(&e->gossip->rumors, e->gossip->own_item);
         sl_probe_start_name_conflict_check(e, &probe->endpoint, probe->word,
                                            replies < REPLIES_TO_YIELD ? HOLDER_PROBE_NS
                                                                       : HOLDER_SLOW_PROBE_NS);

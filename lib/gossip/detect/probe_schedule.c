@@ -96,8 +96,7 @@ void sl_probe_run_period(struct sl_engine *e)
     if (next_ns <= e->now_ns)
         next_ns = e->now_ns + period_ns;
     sl_timer_set(&e->timers, &e->detect->probe_timer, next_ns);
-    bool waits_for_name = e->phase == SL_PHASE_JOINING && !e->name_is_free;
-    if (waits_for_name || e->phase >= SL_PHASE_LEAVING)
+    if (sl_join_awaits_name(e->join_state) || e->phase >= SL_PHASE_LEAVING)
         return;
     sl_indirect_reprobe(e);
     probe_untracked_suspect(e);

@@ -81,7 +81,7 @@ static void supersede_state_word(struct sl_engine *e, uint64_t word)
     if (is_at_fault && sl_word_status(word) != SL_ALIVE)
         penalize_health(e);
     sl_member_emit_event(e, SL_EVENT_SELF_SUSPECTED, SL_SLOT_NONE, raised, word, 0);
-    if (e->phase == SL_PHASE_MEMBER || e->name_is_free)
+    if (sl_join_owns_name(e->join_state))
         sl_self_disseminate(e);
     if (is_at_fault && !sl_word_is_live(word))
         sl_stall_handle_declared_dead(e);

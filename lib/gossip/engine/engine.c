@@ -311,7 +311,7 @@ void sl_engine_prefetch(const struct sl_engine *e)
     prefetch_range(&get_components(e)->detect.probe_timer, sizeof(e->detect->probe_timer));
     prefetch_range(&get_components(e)->gossip.gossip_timer, sizeof(e->gossip->gossip_timer));
     prefetch_range(&get_components(e)->member.settle, sizeof(e->member->settle));
-    prefetch_range(&get_components(e)->sync.reconnect.timer, sizeof(e->sync->reconnect.timer));
+    prefetch_range(&e->join_timer, sizeof(e->join_timer));
     prefetch_range(&e->meter, sizeof(e->meter));
     prefetch_range(&e->counters, SL_CACHE_LINE);
 }
@@ -332,10 +332,10 @@ void sl_engine_prefetch_referenced_data(const struct sl_engine *e)
  */
 #define RECOVERY_RECONNECTS 5
 
-struct sl_contact sl_engine_peer_contact_times(const struct sl_engine *e)
+struct sl_contact_times sl_engine_peer_contact_times(const struct sl_engine *e)
 {
     const uint64_t last_rx_ns = __atomic_load_n(&e->detect->last_rx_ns, __ATOMIC_RELAXED);
-    return (struct sl_contact){
+    return (struct sl_contact_times){
         .last_reply_ns = __atomic_load_n(&e->detect->last_reply_ns, __ATOMIC_RELAXED),
         .reply_timeout_ns = e->config.probe_period_ns + e->config.suspicion_min_ns,
         .recovery_ns = RECOVERY_RECONNECTS * e->config.reconnect_interval_ns,

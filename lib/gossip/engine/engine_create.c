@@ -194,7 +194,7 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
         return NULL;
     sl_engine_init_timers(e);
     sl_self_create(e, wall_s);
-    sl_engine_set_phase(e, SL_PHASE_STANDALONE);
+    sl_engine_publish_phase(e);
     e->gossip->own_item = sl_item(SL_ITEM_MEMBER, e->self_slot);
     sl_pmtu_create(e);
     sl_replication_start(e);

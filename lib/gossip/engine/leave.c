@@ -56,7 +56,7 @@ static void finish_leaving(struct sl_engine *e)
                      __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.leave_unconfirmed_changes,
                      has_readers ? sl_replication_count_unconfirmed(e) : 0, __ATOMIC_RELAXED);
-    sl_engine_set_phase(e, SL_PHASE_LEFT);
+    sl_join_transition(e, SL_JOIN_ON_LEAVE_DONE);
     sl_member_emit_event(e, SL_EVENT_SELF_LEFT, SL_SLOT_NONE, e->self_word, 0, 0);
 }
 
@@ -69,7 +69,7 @@ static int leave_with_word(struct sl_engine *e, uint64_t now_ns, uint64_t word)
     (void)sl_message_flush(e, now_ns, NULL, 0);
     e->leave->started_ns = now_ns;
     e->leave->was_joining = e->phase == SL_PHASE_JOINING;
-    sl_engine_set_phase(e, SL_PHASE_LEAVING);
+    sl_join_transition(e, SL_JOIN_ON_LEAVE);
     /* Notify the modules before announcing LEFT, so that failover handovers start first. */
     SL_MODULES_WITH (sl_modules, traffic_changed, m)
         m->traffic_changed(e);

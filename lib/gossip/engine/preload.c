@@ -5,9 +5,8 @@
 
 static void enter_member_phase(struct sl_engine *e)
 {
-    e->name_is_free = true;
     e->validated_ns = 0;
-    sl_engine_set_phase(e, SL_PHASE_MEMBER);
+    sl_join_transition(e, SL_JOIN_ON_BOOTSTRAP);
     e->up.slots_left = 0; /* emit no initial `up` events */
     sl_catchup_handle_bootstrap(e);
     if (e->logs != NULL)
@@ -72,16 +71,11 @@ void sl_engine_preload_clone(struct sl_engine *e, const struct sl_engine *other)
 void sl_engine_preload_seeds(struct sl_engine *e, const struct sl_endpoint *seeds,
                              const uint64_t *ids, uint32_t count)
 {
-    struct sl_join *join = &e->sync->join;
+    struct sl_contact *contact = e->sync->contacts.all;
     SL_ASSERT(count <= SL_SEEDS_MAX);
-    join->seed_count = 0;
+    sl_contacts_set_seeds(e, seeds, count);
     for (uint32_t i = 0; i < count; i++) {
-        if (sl_self_has_endpoint(e, &seeds[i])) {
-            e->is_seed = true;
-            continue;
-        }
-        join->seeds[join->seed_count] = sl_seed_assign_plane(e, &seeds[i]);
-        join->seed_ids[join->seed_count++] = ids[i];
+        if (!sl_self_has_endpoint(e, &seeds[i]))
+            (contact++)->id = ids[i];
     }
-    sl_budget_publish(e);
 }

@@ -32,7 +32,6 @@ static const struct {
     {AT(gossip.gossip_timer), run_gossip_round},
     {AT(member.settle.timer), sl_recent_changes_advance_window},
     {AT(head.join_timer), sl_join_handle_timer},
-    {AT(sync.reconnect.timer), sl_reconnect_handle_timer},
     {AT(member.retention_timer), sl_retention_sweep},
     {AT(leave.timer), sl_leave_handle_timer},
     {AT(signing_change.timer), sl_signing_change_handle_timer},

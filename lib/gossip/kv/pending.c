@@ -159,7 +159,7 @@ static bool find_outdated_tags(const struct sl_engine *e, uint32_t slot, struct 
 static void end_tag_wait(struct sl_engine *e)
 {
     e->pending.has_waited = true;
-    if (e->has_view)
+    if (e->join_state == SL_JOIN_SYNC_STATE)
         sl_timer_set(&e->timers, &e->join_timer, e->now_ns);
 }
 
@@ -305,7 +305,7 @@ static void request_missing_tags(struct sl_engine *e)
 void sl_pending_handle_timer(struct sl_engine *e)
 {
     struct sl_pending *pending = &e->pending;
-    const bool is_early = e->phase == SL_PHASE_JOINING && !e->has_view;
+    const bool is_early = sl_join_awaits_view(e->join_state);
     if (pending->count == 0 || e->phase >= SL_PHASE_LEAVING)
         return;
     if (pending->awaited > 0 && e->now_ns - pending->progress_ns >= SL_TAGS_TIMEOUT_NS)

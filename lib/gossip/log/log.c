@@ -204,6 +204,6 @@ void sl_log_set_awaited(struct sl_engine *e, struct sl_log *log, bool is_awaited
         return;
     if (catchup->state == SL_CATCHUP_FETCHING)
         sl_logs_schedule(e, SL_LOG_TIMER_CATCHUP, 0);
-    if (e->has_view) /* the join waits for the logs */
+    if (e->join_state == SL_JOIN_SYNC_STATE) /* the join waits for the logs */
         sl_timer_set(&e->timers, &e->join_timer, e->now_ns);
 }

@@ -83,7 +83,7 @@ void sl_cert_expiry_create(struct sl_engine *e, struct sl_arena *arena)
 void sl_cert_expiry_handle_own_record(struct sl_engine *e, const struct sl_record *record)
 {
     struct sl_cert_expiry *expiry = &e->member->cert_expiry;
-    if (e->phase != SL_PHASE_JOINING || e->has_view || expiry->history == SL_CERT_HISTORY_EXCLUDED)
+    if (!sl_join_awaits_view(e->join_state) || expiry->history == SL_CERT_HISTORY_EXCLUDED)
         return;
     const bool was_excluded = record->type == SL_RECORD_ALIVE &&
                               sl_identity_has_field(&record->identity, SL_FIELD_EXPIRED);

@@ -202,7 +202,7 @@ int sl_engine_announce(struct sl_engine *e, uint64_t now_ns)
     sl_self_publish_word(e, raised);
     sl_view_advance_word(e->view, e->self_slot, raised);
     sl_recent_changes_record(e);
-    if (e->phase == SL_PHASE_MEMBER || e->name_is_free)
+    if (sl_join_owns_name(e->join_state))
         disseminate_update(e);
     return 0;
 }

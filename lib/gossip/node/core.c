@@ -155,7 +155,7 @@ uint64_t sl_engine_sum_lane_counter(const struct sl_engine *e, size_t offset)
 
 void sl_engine_publish_recent_changes(struct sl_engine *e, uint32_t changes)
 {
-    uint32_t joining = e->phase < SL_PHASE_MEMBER && !e->has_view ? SL_UNSETTLED_JOINING : 0;
+    uint32_t joining = e->join_state < SL_JOIN_SYNC_STATE ? SL_UNSETTLED_JOINING : 0;
     if (changes >= SL_UNSETTLED_JOINING)
         changes = SL_UNSETTLED_JOINING - 1;
     __atomic_store_n(&sl_view_summary_mutable(e->view)->unsettled, changes | joining,
@@ -201,14 +201,13 @@ bool sl_engine_is_exempt_from_suspicion(const struct sl_engine *e, uint32_t slot
     return service == SL_SERVICE_MAINTENANCE || awaits_key || sl_engine_slot_is_revoked(e, slot);
 }
 
-void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase)
+void sl_engine_publish_phase(struct sl_engine *e)
 {
     uint32_t changes = sl_view_summary(e->view)->unsettled & ~SL_UNSETTLED_JOINING;
-    e->phase = phase;
     /* Recheck all members, because no other member counts as up while this node is joining. */
     sl_engine_mark_member_dirty(e, SL_SLOT_NONE);
     sl_engine_publish_recent_changes(e, changes);
-    __atomic_store_n(&e->stats.phase, (uint64_t)phase, __ATOMIC_RELEASE);
+    __atomic_store_n(&e->stats.phase, (uint64_t)e->phase, __ATOMIC_RELEASE);
 }
 
 struct sl_endpoint sl_engine_member_endpoint(const struct sl_engine *e, uint32_t slot)

@@ -23,6 +23,7 @@
 #include "lib/gossip/node/budget.h"
 #include "lib/gossip/node/evidence.h"
 #include "lib/gossip/node/health.h"
+#include "lib/gossip/node/join_state.h"
 #include "lib/gossip/node/module.h"
 #include "lib/gossip/node/peer_select.h"
 #include "lib/gossip/node/peers.h"
@@ -62,10 +63,10 @@ struct sl_engine {
     struct sl_messages *messages;
     struct sl_leave *leave;
     struct sl_signing_change *signing_change;
-    enum sl_phase phase;
-    bool is_seed;      /* this node's address is in the seed list */
-    bool name_is_free; /* no name conflict was found, so this node may gossip its own record */
-    bool has_view;     /* still joining, but the membership sync is complete */
+    enum sl_join_state join_state; /* changed only by sl_join_transition() */
+    enum sl_phase phase;           /* the summary of join_state that hosts see */
+    bool is_seed;                  /* this node's address is in the seed list */
+    bool has_key_mismatch;         /* see sync/key_mismatch.h */
 
     struct sl_evidence evidence;
     uint64_t self_id, self_word;
@@ -105,7 +106,7 @@ struct sl_engine {
     struct sl_pmtu *pmtu; /* path MTU state, indexed by zone */
     struct sl_responders responders;
     struct sl_addr_limiter addr_limiter;
-    struct sl_timer join_timer;             /* retries the seeds */
+    struct sl_timer join_timer;             /* drives the current join state */
     uint64_t resumed_ns, stall_duration_ns; /* end and duration of the last local stall */
     /* Until backlog_until_ns, a received frame may have been queued for up to backlog_age_ns. */
     uint64_t backlog_until_ns, backlog_age_ns;
@@ -201,7 +202,7 @@ void sl_engine_send_reply(struct sl_engine *e, const struct sl_input *input,
                           struct sl_buffer *buffer, uint32_t length_bytes, enum sl_class traffic,
                           uint64_t to_id);
 void sl_engine_count_drop(struct sl_engine *e, enum sl_drop reason);
-void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase);
+void sl_engine_publish_phase(struct sl_engine *e);
 /* Publish the number of recent view changes and the joining flag, for use in frame headers. */
 void sl_engine_publish_recent_changes(struct sl_engine *e, uint32_t changes);
 /*

@@ -337,7 +337,7 @@ void sl_gossip_pick_peers(struct sl_engine *e, uint32_t fanout, struct sl_gossip
      * Pick no peers until the join has fetched the view, because simultaneous joiners know the same
      * few members and would flood them. Sync sessions carry the joiner's updates instead.
      */
-    if (e->phase == SL_PHASE_JOINING && !e->has_view)
+    if (sl_join_awaits_view(e->join_state))
         return;
     uint32_t slots[SL_FANOUT_MAX];
     uint32_t picked = replace_unvalidated_peers(e, slots, sl_select_gossip_peers(e, slots, fanout));

@@ -11,10 +11,11 @@
 
 void sl_key_mismatch_publish_seeds(struct sl_engine *e)
 {
-    const struct sl_join *join = &e->sync->join;
-    const uint32_t count = e->sync->key_mismatch.is_ruled_out ? 0 : join->seed_count;
+    const struct sl_contacts *contacts = &e->sync->contacts;
+    const uint32_t count = e->sync->key_mismatch.is_ruled_out ? 0 : contacts->seed_count;
     for (uint32_t i = 0; i < count; i++)
-        __atomic_store_n(&e->fast.seed_hashes[i], sl_seed_hash(&join->seeds[i]), __ATOMIC_RELAXED);
+        __atomic_store_n(&e->fast.seed_hashes[i], sl_seed_hash(&contacts->all[i].endpoint),
+                         __ATOMIC_RELAXED);
     __atomic_store_n(&e->fast.seed_count, count, __ATOMIC_RELAXED);
 }
 
@@ -45,14 +46,15 @@ void sl_key_mismatch_poll(struct sl_engine *e)
     if (packets != m->packets)
         m->expires_ns = e->now_ns + lifetime_ns(&e->config);
     m->packets = packets;
-    m->is_ruled_out = e->sync->join.had_peers || has_authenticated_peer(e);
+    m->is_ruled_out = m->had_peers || has_authenticated_peer(e);
     if (m->is_ruled_out)
         sl_key_mismatch_publish_seeds(e);
 
     const bool is_mismatch =
-        !m->is_ruled_out && e->sync->join.seed_count > 0 && e->now_ns < m->expires_ns;
-    if (is_mismatch == (e->stats.key_mismatch != 0))
+        !m->is_ruled_out && e->sync->contacts.seed_count > 0 && e->now_ns < m->expires_ns;
+    if (is_mismatch == e->has_key_mismatch)
         return;
+    e->has_key_mismatch = is_mismatch;
     __atomic_store_n(&e->stats.key_mismatch, is_mismatch, __ATOMIC_RELAXED);
     sl_engine_mark_member_dirty(e, e->self_slot);
     if (is_mismatch || e->phase == SL_PHASE_JOINING)

@@ -22,13 +22,14 @@ struct sl_engine;
 struct sl_key_mismatch {
     uint64_t packets; /* the lanes' seed_key_unknown at the last poll */
     uint64_t expires_ns;
+    bool had_peers; /* an earlier run had peers, even if all have left since */
     bool is_ruled_out;
 };
 
 /* Publish the current seeds to the fast path. */
 void sl_key_mismatch_publish_seeds(struct sl_engine *e);
 
-/* Update the key_mismatch gauge and the phase. Call it once per probe period. */
+/* Update has_key_mismatch, its gauge, and the join state. Call it once per probe period. */
 void sl_key_mismatch_poll(struct sl_engine *e);
 
 __END_DECLS

@@ -6,9 +6,6 @@
  */
 #include "lib/gossip/sync/sync_state.h"
 
-#include <errno.h>
-#include <string.h>
-
 #include "lib/api/macros.h"
 
 /* The search for a dead member scans SLOTS_PER_STEP slots at a time, STEP_NS apart. */
@@ -75,9 +72,6 @@ static void probe_next_dead_member(struct sl_engine *e)
 
 /* ---- seeds and saved members that are missing from the view ---- */
 
-/* Maximum seeds and saved members that are queried per timer expiry. */
-#define CONTACTS_PER_STEP 8
-
 /*
  * A hello is a sync request for an ID that no member has, so its reply only identifies the
  * responder. It needs no padding and changes no view, which keeps a long list of dead contacts
@@ -87,12 +81,11 @@ static void probe_next_dead_member(struct sl_engine *e)
 #define HELLO_BYTES (SL_HEADER_BYTES + SL_SYNC_BODY_BYTES)
 
 /* Return true if the failure detector would notice that another node has replaced this seed. */
-static bool is_seed_monitored(const struct sl_engine *e, uint32_t index)
+static bool is_seed_monitored(const struct sl_engine *e, const struct sl_contact *seed)
 {
-    if (e->is_revoked || !sl_join_seed_is_live(e, index))
+    if (e->is_revoked || !sl_contact_is_live(e, seed))
         return false;
-    return !sl_engine_is_exempt_from_suspicion(
-        e, sl_view_find(e->view, e->sync->join.seed_ids[index], NULL));
+    return !sl_engine_is_exempt_from_suspicion(e, sl_view_find(e->view, seed->id, NULL));
 }
 
 /*
@@ -100,45 +93,29 @@ static bool is_seed_monitored(const struct sl_engine *e, uint32_t index)
  * be the only one that lists it. The time limit ends the extra traffic to an obsolete seed that all
  * nodes list.
  */
-static bool is_seed_undiscovered(const struct sl_engine *e, uint32_t index)
+static bool is_seed_undiscovered(const struct sl_engine *e, const struct sl_contact *seed)
 {
-    const struct sl_join *join = &e->sync->join;
-    const uint64_t id = join->seed_ids[index];
-    return (id == 0 || sl_view_word(e->view, id) == 0) &&
-           e->now_ns - join->seeds_set_ns < e->config.dead_retention_ns;
+    return (seed->id == 0 || sl_view_word(e->view, seed->id) == 0) &&
+           e->now_ns - e->sync->contacts.seeds_set_ns < e->config.dead_retention_ns;
 }
 
-/*
- * Return the address of the seed or saved member at this index, or NULL if it needs no query in
- * this round. Saved members follow the seeds, and are retried for as long as a dead member would
- * be.
- */
-static const struct sl_endpoint *missing_contact_endpoint(const struct sl_engine *e, uint32_t index)
+static bool needs_hello(const struct sl_engine *e, const struct sl_contact *contact, bool tries_all)
 {
-    const struct sl_join *join = &e->sync->join;
-    if (index < join->seed_count && is_seed_undiscovered(e, index))
-        return &join->seeds[index];
-    if (!e->sync->reconnect.tries_all_contacts)
-        return NULL;
-    if (index < join->seed_count)
-        return is_seed_monitored(e, index) ? NULL : &join->seeds[index];
-    index -= join->seed_count;
-    if (index >= join->former_count || (join->former_seen >> index & 1) != 0)
-        return NULL;
-    const bool has_expired = e->now_ns - join->started_ns >= e->config.dead_retention_ns;
-    return has_expired && e->peers.count > 0 ? NULL : &join->former[index];
+    if (contact->is_seed)
+        return tries_all ? !is_seed_monitored(e, contact) : is_seed_undiscovered(e, contact);
+    if (!tries_all || contact->id != 0)
+        return false;
+    /* A saved member is retried for as long as a dead member would be. */
+    return e->peers.count == 0 ||
+           e->now_ns - e->sync->join.started_ns < e->config.dead_retention_ns;
 }
 
 static void send_hellos(struct sl_engine *e)
 {
-    struct sl_reconnect *reconnect = &e->sync->reconnect;
-    for (uint32_t sent = 0; sent < CONTACTS_PER_STEP && reconnect->contacts_left > 0;) {
-        const struct sl_endpoint *contact = missing_contact_endpoint(e, --reconnect->contacts_left);
-        if (contact == NULL || !sl_budget_allows_member_sync(e, HELLO_BYTES))
-            continue;
-        sl_join_send_member_query(e, contact, HELLO_ID, 0, 0);
-        sent++;
-    }
+    const struct sl_contact *batch[SL_CONTACTS_MAX];
+    const uint32_t count = sl_contacts_dequeue(&e->sync->contacts, false, batch);
+    for (uint32_t i = 0; i < count && sl_budget_allows_member_sync(e, HELLO_BYTES); i++)
+        sl_contacts_send_query(e, &batch[i]->endpoint, HELLO_ID, 0, 0);
 }
 
 bool sl_reconnect_handle_reply(struct sl_engine *e, const struct sl_input *input)
@@ -173,21 +150,20 @@ static void request_readmission(struct sl_engine *e)
 static void start_round(struct sl_engine *e)
 {
     struct sl_reconnect *reconnect = &e->sync->reconnect;
+    struct sl_contacts *contacts = &e->sync->contacts;
     const uint64_t interval_ns = e->config.reconnect_interval_ns;
-    reconnect->wait_ns = reconnect->wait_ns < interval_ns ? reconnect->wait_ns : interval_ns;
-    reconnect->next_round_ns = e->now_ns + sl_engine_jitter(e, reconnect->wait_ns);
-    reconnect->wait_ns *= 2;
-    if (e->phase != SL_PHASE_MEMBER)
-        return;
+    const uint64_t wait_ns = sl_contacts_back_off(contacts, interval_ns);
+    reconnect->next_round_ns = e->now_ns + sl_engine_jitter(e, wait_ns);
     /*
      * In a large cluster, only a few random nodes try all missing seeds and saved members in each
      * interval. Seeds always do, because a seed with the wrong key detects the mismatch from their
      * packets. Revoked nodes do too, as does a node with new seeds, which no other node may know.
      */
-    reconnect->tries_all_contacts = e->is_seed || e->is_revoked || reconnect->has_new_seeds ||
-                                    sl_random_next(&e->random) % scan_period_ns(e) < interval_ns;
-    reconnect->contacts_left = e->sync->join.seed_count + e->sync->join.former_count;
-    reconnect->has_new_seeds &= reconnect->wait_ns < 2 * interval_ns;
+    const bool tries_all = e->is_seed || e->is_revoked || reconnect->has_new_seeds ||
+                           sl_random_next(&e->random) % scan_period_ns(e) < interval_ns;
+    for (uint32_t i = 0; i < contacts->count; i++)
+        contacts->all[i].is_due = needs_hello(e, &contacts->all[i], tries_all);
+    reconnect->has_new_seeds &= wait_ns < interval_ns;
     if (e->member->gone_count > 0)
         reconnect->slots_left = slots_per_round(e);
     if (e->is_revoked)
@@ -196,51 +172,27 @@ static void start_round(struct sl_engine *e)
 
 void sl_reconnect_start(struct sl_engine *e)
 {
-    struct sl_reconnect *reconnect = &e->sync->reconnect;
-    reconnect->cursor = sl_random_below(&e->random, e->config.max_members);
-    reconnect->wait_ns = e->config.reconnect_interval_ns;
-    sl_timer_set(&e->timers, &reconnect->timer,
-                 e->now_ns + sl_random_next(&e->random) % reconnect->wait_ns);
+    const uint64_t interval_ns = e->config.reconnect_interval_ns;
+    e->sync->reconnect.cursor = sl_random_below(&e->random, e->config.max_members);
+    e->sync->contacts.wait_ns = interval_ns;
+    sl_timer_set(&e->timers, &e->join_timer, e->now_ns + sl_random_next(&e->random) % interval_ns);
 }
 
 void sl_reconnect_expedite(struct sl_engine *e)
 {
-    struct sl_reconnect *reconnect = &e->sync->reconnect;
-    reconnect->wait_ns = SL_SECOND_NS;
-    reconnect->slots_left = reconnect->contacts_left = 0;
-    sl_timer_set(&e->timers, &reconnect->timer, e->now_ns);
+    e->sync->reconnect.next_round_ns = e->now_ns;
+    e->sync->contacts.wait_ns = SL_SECOND_NS;
+    sl_timer_set(&e->timers, &e->join_timer, e->now_ns);
 }
 
 void sl_reconnect_handle_timer(struct sl_engine *e)
 {
-    struct sl_reconnect *reconnect = &e->sync->reconnect;
-    if (e->phase != SL_PHASE_MEMBER)
-        reconnect->slots_left = reconnect->contacts_left = 0;
-    if (reconnect->slots_left + reconnect->contacts_left == 0)
+    const struct sl_reconnect *reconnect = &e->sync->reconnect;
+    if (e->now_ns >= reconnect->next_round_ns)
         start_round(e);
     probe_next_dead_member(e);
     send_hellos(e);
-    uint64_t next_ns = reconnect->slots_left + reconnect->contacts_left > 0
-                           ? e->now_ns + STEP_NS
-                           : reconnect->next_round_ns;
-    sl_timer_set(&e->timers, &reconnect->timer,
-                 next_ns > e->now_ns ? next_ns : e->now_ns + STEP_NS);
-}
-
-/* The old keys may be why nobody replies, so retry immediately when they change. */
-int sl_engine_advertise_keys(struct sl_engine *e, uint64_t now_ns, const void *arguments,
-                             uint32_t bytes)
-{
-    const struct sl_key_info *info = arguments;
-    if (bytes != sizeof(*info) || info->count > SL_RING_KEYS_MAX)
-        return -EINVAL;
-    if (memcmp(info, &e->config.keys, bytes) == 0 || e->phase >= SL_PHASE_LEAVING)
-        return 0;
-    SL_ASSERT(now_ns >= e->now_ns);
-    e->now_ns = now_ns;
-    if (e->phase == SL_PHASE_JOINING && !e->has_view)
-        sl_join_restart(e);
-    else if (e->peers.count == 0)
-        sl_reconnect_expedite(e);
-    return sl_self_advertise_keys(e, info) ? 0 : -EAGAIN;
+    const bool has_more = reconnect->slots_left > 0 || sl_contacts_are_due(&e->sync->contacts);
+    sl_timer_set(&e->timers, &e->join_timer,
+                 has_more ? e->now_ns + STEP_NS : reconnect->next_round_ns);
 }

@@ -349,7 +349,7 @@ void sl_sync_handle_exchange_timer(struct sl_engine *e, uint32_t index)
     bool is_abandoned =
         exchange->kind == SL_EXCHANGE_FOLLOW || (exchange->round_trips > 0 && !is_span);
     exchange->round_trips = 0;
-    bool has_only_seeds = sync->joining && e->peers.count == 0 && e->sync->join.seed_count > 1;
+    bool has_only_seeds = sync->joining && e->peers.count == 0 && e->sync->contacts.seed_count > 1;
     if (is_abandoned ||
         ++exchange->failures > (has_only_seeds ? FAILURES_MAX_SEEDS_ONLY : FAILURES_MAX)) {
         sync->failed = true;

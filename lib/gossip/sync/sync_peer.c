@@ -4,8 +4,8 @@
 
 static bool is_seed(const struct sl_engine *e, uint64_t id)
 {
-    for (uint32_t i = 0; i < e->sync->join.seed_count; i++) {
-        if (e->sync->join.seed_ids[i] == id)
+    for (uint32_t i = 0; i < e->sync->contacts.seed_count; i++) {
+        if (e->sync->contacts.all[i].id == id)
             return true;
     }
     return false;

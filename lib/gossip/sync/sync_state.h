@@ -4,6 +4,7 @@
 #include <stdint.h>
 
 #include "lib/gossip/detect/detect_state.h"
+#include "lib/gossip/sync/contacts.h"
 #include "lib/gossip/sync/join.h"
 #include "lib/gossip/sync/key_mismatch.h"
 #include "lib/gossip/sync/reconnect.h"
@@ -14,6 +15,7 @@
 
 struct sl_sync_state {
     struct sl_join join;
+    struct sl_contacts contacts;
     struct sl_sync runs[SL_STORE_KINDS];
     struct sl_reconnect reconnect;
     struct sl_key_mismatch key_mismatch;

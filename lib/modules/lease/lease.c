@@ -182,7 +182,7 @@ enum sl_owner_reason sl_group_find_blocker(const struct sl_engine *e, const stru
         return SL_OWNER_REVOKED;
     if (sl_engine_slot_is_cert_expired(e, e->self_slot))
         return SL_OWNER_CERT_EXPIRED;
-    if (e->stats.key_mismatch != 0)
+    if (e->has_key_mismatch)
         return SL_OWNER_KEY_MISMATCH;
     /* UNHEALTHY outlasts the failure of a flapping check, so the host sets a blocker instead. */
     if (e->services[e->self_slot] == SL_SERVICE_DRAINING ||

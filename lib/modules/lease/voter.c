@@ -314,7 +314,7 @@ bool sl_voter_handle_vote_request(struct sl_engine *e, uint64_t id, const struct
      * Do not vote until this node's name is known to be unique, or two nodes could act as the same
      * voter.
      */
-    if (e->phase == SL_PHASE_JOINING && !e->name_is_free)
+    if (sl_join_awaits_name(e->join_state))
         return false;
     const bool is_accepted = accept_voter_list(lease, ask);
     *grant = (struct sl_grant){

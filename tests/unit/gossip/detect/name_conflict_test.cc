@@ -225,6 +225,20 @@ TEST(NameConflict, MemberReclaimsNameFromUnresponsiveImpostor)
     }
 }
 
+TEST(NameConflict, ReloadOfEmptySeedListDoesNotReclaimName)
+{
+    Cluster cluster;
+    form(cluster, 3);
+    ClusterNode &node = cluster.node(1);
+    Impostor impostor(cluster, 9, "n1");
+    impostor.set_responsive(true);
+    impostor.claim(node);
+    ASSERT_TRUE(
+        cluster.run_until([&] { return node.count_events(SL_EVENT_NAME_IN_USE) == 1; }, 10 * kS));
+    ASSERT_EQ(sl_engine_join(node.engine, cluster.now(), nullptr, 0), 0);
+    EXPECT_EQ(node.stats().phase, (uint64_t)SL_PHASE_JOINING);
+}
+
 TEST(NameConflict, ClaimWithOwnIdButDifferentNameIsRejected)
 {
     Cluster cluster;

@@ -112,9 +112,9 @@ Outcome offer_seeds(uint64_t count)
 {
     Node n;
     std::vector<sl_endpoint> seeds(count, Cluster::address_of(9));
-    uint32_t before = n.node->engine->sync->join.seed_count;
+    uint32_t before = n.node->engine->sync->contacts.seed_count;
     int error = sl_engine_join(n.node->engine, n.now(), seeds.data(), (uint32_t)count);
-    uint32_t held = n.node->engine->sync->join.seed_count;
+    uint32_t held = n.node->engine->sync->contacts.seed_count;
     EXPECT_EQ(held, error == 0 ? count : before);
     return {error == 0 ? held : SL_SEEDS_MAX, error != 0};
 }
@@ -127,7 +127,9 @@ Outcome offer_former(uint64_t count)
         members.push_back(Cluster::address_of(100 + (int)i));
     int error = sl_engine_add_former_peers(n.node->engine, n.now(), members.data(),
                                            (uint32_t)(members.size() * sizeof(sl_endpoint)));
-    return {error == 0 ? n.node->engine->sync->join.former_count : SL_FORMER_PEERS_MAX, error != 0};
+    return {error == 0 ? sl_contacts_count_saved(&n.node->engine->sync->contacts)
+                       : SL_FORMER_PEERS_MAX,
+            error != 0};
 }
 
 Outcome offer_probes(uint64_t count)

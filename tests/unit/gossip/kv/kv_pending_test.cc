@@ -138,8 +138,7 @@ TEST_F(PendingTags, MemberWhoseTagsAlreadyTimedOutDoesNotDelayJoin)
     start(4, "");
     ASSERT_TRUE(cluster.run_until([&] { return is_ready(4); }, 10 * kS));
     ASSERT_TRUE(is_overdue(4, 3));
-    sl_engine_set_phase(engine(4),
-                        SL_PHASE_STANDALONE); // as if its seeds had not resolved yet
+    sl_join_transition(engine(4), SL_JOIN_ON_SEARCH); // as if its seeds had not resolved yet
     const sl_endpoint seed = Cluster::address_of(1);
     ASSERT_EQ(sl_engine_join(engine(4), cluster.now(), &seed, 1), 0);
     cluster.node(4).step(nullptr);

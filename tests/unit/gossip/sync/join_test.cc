@@ -41,6 +41,16 @@ TEST(Join, SeedsAreTriedSequentiallyThenInParallel)
     EXPECT_EQ(tries[3].size(), 3u);
 }
 
+TEST(Join, DeadSeedsDoNotDelayQueryOfSavedMember)
+{
+    Cluster cluster;
+    form(cluster, 2);
+    cluster.former = [](int) { return std::vector<int>{2}; };
+    const sl_engine *joiner = cluster.start(9, {5, 6, 7}).engine;
+    EXPECT_TRUE(cluster.run_until([&] { return sl_join_owns_name(joiner->join_state); },
+                                  joiner->config.join_retry_min_ns / 2));
+}
+
 /* For example, a rack without power or a stale seed list. */
 TEST(Join, CompletesWithinThreeSecondsWithMostSeedsDead)
 {
@@ -118,10 +128,10 @@ TEST(Join, RetryBackoffDoesNotGrowDuringSession)
     sl_engine *joiner = cluster.start(9, {1, 2}).engine;
     ASSERT_TRUE(
         cluster.run_until([&] { return sl_sync_get_run(joiner, SL_STORE_MEMBERS)->active; }, kS));
-    uint64_t wait_ns = joiner->sync->join.wait_ns;
+    uint64_t wait_ns = joiner->sync->contacts.wait_ns;
     for (int i = 0; i < 10; i++)
         sl_join_handle_timer(joiner);
-    EXPECT_EQ(joiner->sync->join.wait_ns, wait_ns);
+    EXPECT_EQ(joiner->sync->contacts.wait_ns, wait_ns);
 }
 
 /*
@@ -228,7 +238,7 @@ TEST_F(Rejoin, RetriesBackOffIfClusterIsGone)
     cluster.run(kS); // drain packets in flight
     const sl_engine *joiner = cluster.start(1, {2}).engine;
     cluster.run(5 * kS);
-    EXPECT_GT(joiner->sync->join.wait_ns, 4 * joiner->config.join_retry_min_ns);
+    EXPECT_GT(joiner->sync->contacts.wait_ns, 4 * joiner->config.join_retry_min_ns);
 }
 
 /* Simulates a power outage. If one node stays down, the others wait a few seconds for it. */

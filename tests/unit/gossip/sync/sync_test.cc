@@ -274,7 +274,7 @@ TEST(Sync, JoiningNodeLearnsMemberIdOfEverySeed)
     ClusterNode &joiner = cluster.start(20, {1, 2, 3, 4, 5, 6, 7, 8});
     cluster.run(3 * kS);
     for (uint32_t i = 0; i < 8; i++)
-        EXPECT_NE(joiner.engine->sync->join.seed_ids[i], 0u) << i;
+        EXPECT_NE(joiner.engine->sync->contacts.all[i].id, 0u) << i;
 }
 
 // A join completes only when the joiner's view matches that of its peers.
