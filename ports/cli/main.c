@@ -52,16 +52,32 @@ static const char *command_last_word(const struct sl_cli_command *command)
     return space != NULL ? space + 1 : command->name;
 }
 
+static bool is_subcommand_of(const struct sl_cli_command *command, const char *word)
+{
+    const size_t length = strlen(word);
+    return strncmp(command->name, word, length) == 0 && command->name[length] == ' ';
+}
+
 /* Returns whether `word` is the first word of a two-word command. */
 static bool has_subcommands(const char *word)
 {
-    const size_t length = strlen(word);
     for (size_t i = 0; sl_cli_command_by_index(i) != NULL; i++) {
-        const char *name = sl_cli_command_by_index(i)->name;
-        if (strncmp(name, word, length) == 0 && name[length] == ' ')
+        if (is_subcommand_of(sl_cli_command_by_index(i), word))
             return true;
     }
     return false;
+}
+
+static void print_subcommands(const char *word)
+{
+    const struct sl_cli_command *command;
+    printf("Usage: starling %s SUBCOMMAND [ARGUMENT...]\n\nSubcommands:\n", word);
+    for (size_t i = 0; (command = sl_cli_command_by_index(i)) != NULL; i++) {
+        if (is_subcommand_of(command, word))
+            printf("  %-13s  %s\n", command_last_word(command), command->summary);
+    }
+    putchar('\n');
+    sl_cli_print_common_help(stdout);
 }
 
 /* Returns the command that the user probably meant, or NULL. */
@@ -152,6 +168,8 @@ static int run_help(struct sl_cli *cli, int argc, char **argv)
         sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind + 1]);
     if (command != NULL)
         sl_cli_print_help(command);
+    else if (optind < argc)
+        print_subcommands(argv[optind]);
     else
         print_help(stdout);
     return SL_CLI_OK;
@@ -175,10 +193,10 @@ static int dispatch_command(struct sl_cli *cli, int argc, char **argv)
     cli->command = find_command(cli, argc, argv);
     const int used = optind++;
     if (cli->command == NULL) {
-        code = parse_global_options(cli, argc, argv);
-        if (code < 0)
+        if (sl_cli_next_option(cli, argc, argv) != 'h')
             sl_cli_usage(cli, "expected a subcommand after '%s'", argv[used]);
-        return code;
+        print_subcommands(argv[used]);
+        return SL_CLI_OK;
     }
     optind = 0; /* reset getopt */
     return cli->command->run(cli, argc - used, argv + used);

@@ -297,7 +297,8 @@ TEST_F(Cli, HelpAndVersionNeedNoDaemon)
     EXPECT_EQ(out_, help);
     EXPECT_NE(out_.find("Exit codes: 0 success, 1 failure, 2 usage error, 3 daemon unreachable"),
               std::string::npos);
-    for (const char *command : {"members", "info", "stats", "events", "join", "leave", "tags"}) {
+    for (const char *command :
+         {"members", "info", "stats", "events", "join", "leave", "tags", "kv"}) {
         EXPECT_EQ(run({command, "--help"}), 0);
         EXPECT_EQ(out_.find(std::string("Usage: starling ") + command), 0u) << out_;
         EXPECT_NE(out_.find("Exit codes: 0 success"), std::string::npos);
@@ -307,6 +308,13 @@ TEST_F(Cli, HelpAndVersionNeedNoDaemon)
         EXPECT_EQ(run({"help", command}), 0);
         EXPECT_EQ(out_, help);
     }
+}
+
+TEST_F(Cli, HelpOfCommandGroupListsOnlyItsSubcommands)
+{
+    EXPECT_EQ(run({"kv", "--help"}), 0);
+    EXPECT_NE(out_.find("\n  watch "), std::string::npos) << out_;
+    EXPECT_EQ(out_.find("\n  members "), std::string::npos) << out_;
 }
 
 TEST_F(Cli, SocketOptionOverridesConfigWhichOverridesEnvironment)
