@@ -230,6 +230,14 @@ static void report_reachability(struct sl_reporter *reporter, const struct sl_no
         sl_alarms_clear(&reporter->alarms, SL_ALARM_INBOUND_BLOCKED, NULL);
         return;
     }
+    if (reporter->lacks_signature) {
+        sl_alarms_raise(&reporter->alarms, SL_ALARM_INBOUND_BLOCKED, "", 0,
+                        "resolve the signing-incomplete alarm; if the members are in permissive "
+                        "mode, check that inbound UDP reaches this node",
+                        "members reply to this node but do not probe it, probably because it lacks "
+                        "a signature or certificate");
+        return;
+    }
     const struct sl_endpoint *at = sl_endpoint_is_set(&self->v4) ? &self->v4 : &self->v6;
     char advice[sizeof(reporter->alarms.list[0].shown.advice)];
     snprintf(

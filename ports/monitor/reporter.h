@@ -32,6 +32,7 @@ struct sl_reporter {
     uint16_t key_id;          /* ID of the active encryption key, or 0 */
     bool all_peers_dead;      /* all other members are dead in this node's view */
     bool has_no_peers;        /* the view has no other live member */
+    bool lacks_signature;     /* other members have a signature or certificate, unlike this node */
     struct sl_log_rate events[SL_EVENT_COUNT];
     uint64_t held_ids[SL_EVENT_COUNT]; /* the member that each deferred message refers to */
     uint64_t held_sequences[SL_EVENT_COUNT];

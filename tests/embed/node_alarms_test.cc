@@ -85,6 +85,9 @@ TEST_F(NodeAlarms, UnsignedNodeInSigningClusterRaisesAlarmAndStaysDown)
     b.Start({&a});
     c.Start({&a});
     EXPECT_TRUE(Becomes(c, "signing-incomplete", true));
+    EXPECT_TRUE(Logs(c, "inbound-blocked: members reply to this node but do not probe it"));
+    for (const RecordedEvent &event : c.events)
+        EXPECT_EQ(event.payload.find("firewall"), std::string::npos) << event.payload;
     EXPECT_FALSE(c.Sees(c));
 }
 
