@@ -4,6 +4,7 @@
 #include "lib/modules/aggregate/sample_record.h"
 #include "lib/store/diff/have_filter.h"
 #include "lib/store/view/outdated.h"
+#include "lib/wire/accusers_record.h"
 #include "lib/wire/record_body.h"
 #include "lib/wire/state_record.h"
 
@@ -365,6 +366,18 @@ static __attribute__((noinline)) void filter_zone_reports(struct sl_frame_ctx *c
     }
 }
 
+static __attribute__((noinline)) void filter_accuser_requests(struct sl_frame_ctx *ctx,
+                                                              struct sl_record_cursor cursor)
+{
+    struct sl_want_accusers want;
+    if (ctx->frame->header.type != SL_FRAME_GOSSIP ||
+        sl_frame_ctx_sender(ctx)->trust < SL_SENDER_KNOWN)
+        return;
+    for (uint32_t i = 0; i < SL_WANT_ACCUSERS_MAX && sl_want_accusers_next(&cursor, &want); i++)
+        ctx->to_engine |= sl_frame_ctx_copy_record(ctx, cursor.at - SL_WANT_ACCUSERS_BYTES,
+                                                   SL_WANT_ACCUSERS_BYTES);
+}
+
 /*
  * Transitive records are gossiped onward even if their type is unknown. To prevent amplification,
  * accept them only from members with a validated address.
@@ -527,6 +540,8 @@ bool sl_frame_ctx_filter_records(struct sl_frame_ctx *ctx)
         filter_zone_reports(ctx, cursor);
     else if (*cursor.at >= SL_RECORD_SUMMARY && *cursor.at <= SL_RECORD_WANT_ITEMS)
         filter_state_preamble(ctx, cursor);
+    else if (*cursor.at == SL_RECORD_WANT_ACCUSERS)
+        filter_accuser_requests(ctx, cursor);
     bool exceeds_cache = sl_view_exceeds_cache(ctx->fast->view);
     while (exceeds_cache ? filter_member_records(ctx, &cursor, true)
                          : filter_member_records(ctx, &cursor, false)) {

@@ -47,7 +47,8 @@
     X(144, RANGE_REQUEST) /* requests the entries after a position */       \
     X(145, RANGE_ACK)     /* acknowledges a RANGE that its writer pushed */ \
     X(146, AUDIT)         /* salted hash of part of a change log */         \
-    X(147, DEPARTED)      /* lists the logs of members that have stopped */
+    X(147, DEPARTED)      /* lists the logs of members that have stopped */ \
+    X(148, WANT_ACCUSERS) /* requests signatures: accusers_record.h */
 
 /*
  * Transitive records (lib/gossip/rumor/transitives.h), which are forwarded even if their type is

@@ -102,6 +102,7 @@ field("member.outdated", "bool", "Outdated claim", 8, nil, 0x04)
 field("member.key", "bytes", "Public key")
 field("member.certificate", "bytes", "Certificate")
 field("accuser", "uint64", "Accuser", base.HEX)
+field("accuser_fingerprint", "uint16", "Fingerprint of a known accuser", base.HEX)
 field("zone", "uint64", "Zone", base.HEX)
 field("item", "uint64", "Item", base.HEX)
 field("item.version", "absolute_time", "Version", base.UTC)
@@ -349,6 +350,13 @@ end
 
 local function dissect_zone_report(r)
     r:add("zone", 8)
+end
+
+local function dissect_want_accusers(r)
+    r:add_member_id("member")
+    for _ = 1, 3 do
+        r:add("accuser_fingerprint", 2)
+    end
 end
 
 local function dissect_bucket(r)
@@ -643,6 +651,7 @@ local RECORDS = {
     [145] = { "RANGE_ACK", dissect_position },
     [146] = { "AUDIT", dissect_audit },
     [147] = { "DEPARTED", dissect_departed },
+    [148] = { "WANT_ACCUSERS", dissect_want_accusers },
     [192] = { "POLICY", dissect_policy },
     [224] = { "STATE", dissect_state },
     [225] = { "EVENT", dissect_event },

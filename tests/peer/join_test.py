@@ -175,7 +175,7 @@ class Member(unittest.TestCase):
         peer.send(address(1), peer.frame(13, os.urandom(64)), n1)
         wait_for("n1 counts the frame of a key exchange", lambda: nodes.dropped("WIRE_TYPE") == 1)
         notice = struct.pack(">QQ", peer.id, peer.word)
-        peer.request(address(1), Type.PING, body + wire.record(148, notice) + wire.record(193, notice), n1)
+        peer.request(address(1), Type.PING, body + wire.record(191, notice) + wire.record(193, notice), n1)
         self.expect_to_stay(nodes, peer)
 
 

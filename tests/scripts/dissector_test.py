@@ -3,8 +3,8 @@
 """scripts/dist/starling.lua in tshark, on captures in tests/data:
 
 frames.pcap     a frame of each type, and a record of each type, signed and not, as the simulator's nodes sent them
-                (`starling-sim run --capture`; editcap picked them), an OLD_COUNTER as it is once opened, a MESSAGE made by hand,
-                and LOG frames with the vectors of WIRE.md
+                (`starling-sim run --capture`; editcap picked them), an OLD_COUNTER as it is once opened, a MESSAGE and a
+                WANT_ACCUSERS made by hand, and LOG frames with the vectors of WIRE.md
 join.pcapng     a node joins by the one that `starling capture --decrypt` ran at; the last frames are still sealed
 """
 import os

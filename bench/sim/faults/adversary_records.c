@@ -9,6 +9,7 @@
 #include "lib/gossip/member/signing.h"
 #include "lib/modules/aggregate/sample_record.h"
 #include "lib/modules/authority/policy.h"
+#include "lib/wire/accusers_record.h"
 #include "lib/wire/buckets.h"
 #include "lib/wire/digest.h"
 #include "lib/wire/have_record.h"
@@ -271,6 +272,15 @@ static uint32_t write_zone_report(struct sim_forgery *forgery)
     return sl_record_write_zone_report(sim_forgery_tail(forgery), id);
 }
 
+static uint32_t write_want_accusers(struct sim_forgery *forgery)
+{
+    const struct sl_want_accusers want = {
+        .id = sim_forgery_fuzz_member_id(forgery, sim_forgery_pick_member(forgery))};
+    if (sim_forgery_tailroom(forgery) < SL_WANT_ACCUSERS_BYTES)
+        return 0;
+    return sl_want_accusers_write(sim_forgery_tail(forgery), &want);
+}
+
 static uint32_t write_digest(struct sim_forgery *forgery)
 {
     struct sl_digest d = {.type =
@@ -422,6 +432,7 @@ void sim_forgery_add_skippable_record(struct sim_forgery *forgery)
         write_have_or_want_record,
         write_samples,
         write_random_skippable_record,
+        write_want_accusers,
     };
     const uint32_t i =
         sim_forgery_pick_bit(forgery, forgery->attack->record_kinds, SL_COUNT_OF(kinds));

@@ -161,12 +161,12 @@ static bool can_afford_verification(struct sl_engine *e)
 /*
  * Verify a DEAD record with a probe. A sync can deliver hundreds; any that are skipped arrive again
  * in the next session. A long-standing suspect has had time to refute, so it gets a final probe,
- * whose failure declares it dead.
+ * whose failure declares it dead. Rumors do not cause that, or each such death would trigger more.
  */
 static void verify_dead_record(struct sl_engine *e, const struct sl_member_source *source,
                                uint32_t slot, uint64_t word)
 {
-    bool is_long = sl_suspicion_is_overdue(e, slot, word);
+    bool is_long = source->via_sync && sl_suspicion_is_overdue(e, slot, word);
     if (!is_long && !sl_select_should_self_verify(e, verifier_count(e, source)))
         return;
     if (can_afford_verification(e))
@@ -300,7 +300,7 @@ static void handle_crash_notice(struct sl_engine *e, const struct sl_member_sour
         return;
     }
     sl_merge_dead_or_left(e, slot, record->word, record->id, sl_merge_rumor_mode(source));
-    sl_accusers_save_crash_notice(e, slot, record);
+    sl_accusers_save_crash_notice(e, record);
 }
 
 void sl_accusation_handle_dead(struct sl_engine *e, const struct sl_member_source *source,

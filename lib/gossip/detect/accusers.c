@@ -5,6 +5,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
+#include "lib/wire/accusers_record.h"
 
 /*
  * How long accusations by a member that has never replied to this node are distrusted, in multiples
@@ -170,12 +171,28 @@ bool sl_accusers_allow_dead(const struct sl_engine *e, const struct sl_suspicion
            sl_accusers_meet_threshold(e, suspicion);
 }
 
-void sl_accusers_probe_to_confirm(struct sl_engine *e, const struct sl_suspicion *suspicion,
-                                  uint32_t slot, bool from_accuser)
+uint32_t sl_accusers_count_candidates(const struct sl_engine *e,
+                                      const struct sl_suspicion *suspicion)
 {
-    if (!sl_accusers_allow_dead(e, suspicion) && sl_zones_is_responsive(&e->zones, slot) &&
-        (from_accuser || sl_select_should_self_verify(e, SL_VERIFIERS)))
-        sl_probe_start(e, slot, SL_PROBE_FINAL, suspicion->word);
+    const uint32_t zone = accuser_zones(e, suspicion);
+    const uint32_t own = sl_zones_get_index(&e->zones, e->self_slot);
+    const bool adds_second_zone =
+        zone != MULTIPLE_ZONES && zone_set_add(zone, own) == MULTIPLE_ZONES;
+    return e->peers.count - (adds_second_zone ? e->zones.all[zone].live_count : 0);
+}
+
+/* Return the accusers of the death that preceded the latest one by `age` deaths. */
+static struct sl_accusers *get_saved_accusers(const struct sl_engine *e, uint32_t age)
+{
+    return &e->detect->accusers[(e->detect->next_accusers - 1 - age) % SL_ACCUSER_LISTS_MAX];
+}
+
+static struct sl_accusers *alloc_saved_accusers(struct sl_engine *e)
+{
+    e->detect->next_accusers++;
+    struct sl_accusers *saved = get_saved_accusers(e, 0);
+    saved->saved_ns = e->now_ns;
+    return saved;
 }
 
 void sl_accusers_save_from_suspicion(struct sl_engine *e, const struct sl_suspicion *suspicion,
@@ -183,7 +200,7 @@ void sl_accusers_save_from_suspicion(struct sl_engine *e, const struct sl_suspic
 {
     if (!e->evidence.keeps_signatures)
         return;
-    struct sl_accusers *saved = &e->detect->accusers[slot % SL_ACCUSER_LISTS_MAX];
+    struct sl_accusers *saved = alloc_saved_accusers(e);
     saved->id = sl_view_slot_id(e->view, slot);
     saved->word = suspicion->word;
     saved->count = suspicion->accuser_count;
@@ -191,12 +208,11 @@ void sl_accusers_save_from_suspicion(struct sl_engine *e, const struct sl_suspic
     saved->signatures = e->detect->signatures[suspicion - e->detect->suspicions];
 }
 
-void sl_accusers_save_crash_notice(struct sl_engine *e, uint32_t slot,
-                                   const struct sl_record *notice)
+void sl_accusers_save_crash_notice(struct sl_engine *e, const struct sl_record *notice)
 {
     if (notice->signature == NULL)
         return;
-    struct sl_accusers *saved = &e->detect->accusers[slot % SL_ACCUSER_LISTS_MAX];
+    struct sl_accusers *saved = alloc_saved_accusers(e);
     saved->id = saved->accusers[0] = notice->id;
     saved->word = sl_word_with_status(notice->word, SL_SUSPECT);
     saved->count = 1;
@@ -216,14 +232,18 @@ static struct accuser_list find_accusers(const struct sl_engine *e, uint32_t slo
                                          uint64_t suspected)
 {
     struct sl_detect_state *detect = e->detect;
-    struct sl_accusers *saved = &detect->accusers[slot % SL_ACCUSER_LISTS_MAX];
     struct sl_suspicion *suspicion = sl_suspicion_find(e, slot);
     if (suspicion != NULL)
         return (struct accuser_list){suspicion->accusers,
                                      &detect->signatures[suspicion - detect->suspicions],
                                      suspicion->accuser_count};
-    bool is_kept = saved->id == sl_view_slot_id(e->view, slot) && saved->word == suspected;
-    return (struct accuser_list){saved->accusers, &saved->signatures, is_kept ? saved->count : 0};
+    const uint64_t id = sl_view_slot_id(e->view, slot);
+    for (uint32_t age = 0; age < SL_ACCUSER_LISTS_MAX; age++) {
+        struct sl_accusers *saved = get_saved_accusers(e, age);
+        if (saved->id == id && saved->word == suspected)
+            return (struct accuser_list){saved->accusers, &saved->signatures, saved->count};
+    }
+    return (struct accuser_list){.count = 0};
 }
 
 static bool is_signed(const struct accuser_list *list, uint32_t index)
@@ -247,43 +267,85 @@ static bool sign_own_accusation(struct sl_engine *e, const struct accuser_list *
 
 #define NO_INDEX SL_ACCUSERS_NEEDED
 
-/*
- * Return the index of the next signed accusation, starting at `from` and wrapping around. Skip the
- * index `except`. Return NO_INDEX if there is none.
- */
-static uint32_t find_signed_accusation(const struct accuser_list *list, uint32_t from,
-                                       uint32_t except)
+/* Return the index of the next signed accusation from `from` on, wrapping around, or NO_INDEX. */
+static uint32_t find_signed_accusation(const struct accuser_list *list, uint32_t from)
 {
     for (uint32_t i = 0; i < list->count; i++) {
         uint32_t index = (from + i) % list->count;
-        if (index != except && is_signed(list, index))
+        if (is_signed(list, index))
             return index;
     }
     return NO_INDEX;
 }
 
-static uint32_t write_accusation(const struct accuser_list *list, uint32_t index, uint8_t *out,
-                                 uint32_t capacity, uint64_t id, uint64_t word)
+#define ACCUSATION_BYTES SL_RECORD_SIGNED_ACCUSATION_BYTES
+#define FULL_LIST_BYTES  (SL_ACCUSERS_NEEDED * ACCUSATION_BYTES)
+
+static bool is_known_accuser(const struct sl_want_accusers *want, uint64_t id)
 {
-    return sl_record_write_signed_accusation(out, capacity, id, word, list->accusers[index],
-                                             list->signatures->bytes[index]);
+    bool is_known = false;
+    for (uint32_t i = 0; i < SL_KNOWN_ACCUSERS_MAX; i++)
+        is_known |= want->known[i] == sl_accuser_fingerprint(id);
+    return is_known;
+}
+
+/*
+ * Write the accusation at `index` with the given word. Precede a DEAD with SUSPECT records of as
+ * many other wanted accusers as fit.
+ */
+static uint32_t write_accusations(const struct accuser_list *list, uint32_t index,
+                                  const struct sl_want_accusers *want, uint64_t word, uint8_t *out,
+                                  uint32_t capacity)
+{
+    const uint64_t suspected = sl_word_with_status(word, SL_SUSPECT);
+    uint32_t bytes = 0;
+    for (uint32_t i = 0; word != suspected && i < list->count; i++) {
+        const bool is_wanted =
+            i != index && is_signed(list, i) && !is_known_accuser(want, list->accusers[i]);
+        if (is_wanted && bytes + 2 * ACCUSATION_BYTES <= capacity)
+            bytes += sl_record_write_signed_accusation(out + bytes, capacity - bytes, want->id,
+                                                       suspected, list->accusers[i],
+                                                       list->signatures->bytes[i]);
+    }
+    return bytes + sl_record_write_signed_accusation(out + bytes, capacity - bytes, want->id, word,
+                                                     list->accusers[index],
+                                                     list->signatures->bytes[index]);
+}
+
+/* Simultaneous deaths whose signatures fit in one gossip round at the default bandwidth limits. */
+#define PUSHED_DEATHS_MAX 2
+
+static bool has_many_deaths(const struct sl_engine *e)
+{
+    const struct sl_accusers *earlier = get_saved_accusers(e, PUSHED_DEATHS_MAX);
+    return earlier->id != 0 &&
+           get_saved_accusers(e, 0)->saved_ns - earlier->saved_ns < e->config.suspicion_max_ns;
+}
+
+/* A crash notice always carries its signature, which is the only one that it needs. */
+static bool should_push_signatures(const struct sl_engine *e, uint8_t record_type,
+                                   bool is_crash_notice)
+{
+    if (record_type == SL_RECORD_DEAD && e->evidence.is_signed)
+        return is_crash_notice || !has_many_deaths(e);
+    return e->evidence.keeps_signatures &&
+           (record_type == SL_RECORD_SUSPECT || record_type == SL_RECORD_DEAD);
 }
 
 uint32_t sl_accusers_write_record(struct sl_engine *e, uint8_t *out, uint32_t capacity,
                                   uint32_t slot, uint8_t record_type, uint64_t accuser_id)
 {
-    if (!e->evidence.keeps_signatures ||
-        (record_type != SL_RECORD_SUSPECT && record_type != SL_RECORD_DEAD))
-        return sl_claim_write(e, out, capacity, slot, record_type, accuser_id);
     uint64_t id = sl_view_slot_id(e->view, slot), word = sl_view_slot_word(e->view, slot);
+    if (!should_push_signatures(e, record_type, accuser_id == id))
+        return sl_claim_write(e, out, capacity, slot, record_type, accuser_id);
     uint64_t suspected = sl_word_with_status(word, SL_SUSPECT);
     const struct accuser_list list = find_accusers(e, slot, suspected);
-    uint32_t first = 0, other = NO_INDEX, bytes = 0;
+    uint32_t first = 0;
     if (!sign_own_accusation(e, &list, id, suspected))
         return 0;
     while (first < list.count && list.accusers[first] != accuser_id)
         first++;
-    uint32_t index = find_signed_accusation(&list, first, NO_INDEX);
+    uint32_t index = find_signed_accusation(&list, first);
     /*
      * While signing is enabled but not enforced, an unsigned accusation counts as a confirmation,
      * so forward it as is instead of substituting a signed one.
@@ -292,15 +354,126 @@ uint32_t sl_accusers_write_record(struct sl_engine *e, uint8_t *out, uint32_t ca
         first < list.count && !is_signed(&list, first) && !e->evidence.is_signed;
     if (index == NO_INDEX || is_only_unsigned)
         return sl_claim_write(e, out, capacity, slot, record_type, accuser_id);
-    /*
-     * Send one more random accuser with each DEAD. Receivers collect the rest from other copies,
-     * and more DEAD records fit in a frame.
-     */
-    if (record_type == SL_RECORD_DEAD)
-        other = find_signed_accusation(&list, sl_random_below(&e->random, list.count), index);
-    if (capacity < (other == NO_INDEX ? 1 : 2) * SL_RECORD_SIGNED_ACCUSATION_BYTES)
+    return write_accusations(&list, index, &(struct sl_want_accusers){.id = id}, word, out,
+                             capacity);
+}
+
+/* ---- Requests for signatures ---- */
+
+_Static_assert(SL_KNOWN_ACCUSERS_MAX < SL_ACCUSERS_NEEDED, "a reply must have space for the DEAD");
+
+static uint32_t reply_bytes(const struct sl_want_accusers *want)
+{
+    uint32_t bytes = FULL_LIST_BYTES;
+    for (uint32_t i = 0; i < SL_KNOWN_ACCUSERS_MAX; i++)
+        bytes -= want->known[i] != 0 ? ACCUSATION_BYTES : 0;
+    return bytes;
+}
+
+/* Return true and fill in `want` if the record is an unsigned DEAD that signatures would confirm.
+ */
+static bool make_request(const struct sl_engine *e, const struct sl_record *record,
+                         struct sl_want_accusers *want)
+{
+    uint64_t stored = 0;
+    if (record->type != SL_RECORD_DEAD || record->signature != NULL || record->id == e->self_id)
+        return false;
+    const uint32_t slot = sl_view_find(e->view, record->id, &stored);
+    if (slot == SL_SLOT_NONE || !sl_word_is_live(stored) || record->word < stored)
+        return false;
+    *want = (struct sl_want_accusers){.id = record->id};
+    const struct sl_suspicion *suspicion = sl_suspicion_find(e, slot);
+    if (suspicion == NULL)
+        return true;
+    /* Accusers of an incarnation that this node has missed can only make the DEAD pending. */
+    if (sl_signing_is_future_incarnation(e, stored, record->word))
+        return suspicion->death_accuser_id == 0;
+    const bool has_enough = sl_accusers_meet_threshold(e, suspicion);
+    if (!has_enough && suspicion->accuser_count == SL_ACCUSERS_NEEDED)
+        return true; /* a zone is missing, so request the whole list */
+    for (uint32_t i = 0; i < suspicion->accuser_count && i < SL_KNOWN_ACCUSERS_MAX; i++)
+        want->known[i] = sl_accuser_fingerprint(suspicion->accusers[i]);
+    return !has_enough || suspicion->death_accuser_id == 0;
+}
+
+void sl_accusers_request_missing(struct sl_engine *e, const struct sl_input *input)
+{
+    struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
+    struct sl_want_accusers wants[SL_WANT_ACCUSERS_MAX];
+    struct sl_record record;
+    struct sl_buffer buffer;
+    enum sl_wire_error error;
+    uint32_t count = 0, expected_bytes = 0, length;
+    /* Anti-entropy also delivers the other side's deaths after a partition, which need a probe. */
+    const uint8_t type = input->header.type;
+    if (!e->evidence.is_signed || type == SL_FRAME_SYNC || type == SL_FRAME_SYNC_REQUEST)
+        return;
+    while (count < SL_WANT_ACCUSERS_MAX && sl_record_next(&cursor, &record, &error)) {
+        if (!make_request(e, &record, &wants[count]))
+            continue;
+        expected_bytes += reply_bytes(&wants[count]);
+        if (expected_bytes > sl_budget_accuser_bytes(e))
+            break;
+        count++;
+    }
+    const uint32_t request_bytes = SL_HEADER_BYTES + count * SL_WANT_ACCUSERS_BYTES;
+    if (count == 0 || sl_engine_max_reply_bytes(e, input, SL_CLASS_SUSPICION) < request_bytes ||
+        !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+        return;
+    for (uint32_t i = 0; i < count; i++)
+        length += sl_want_accusers_write(buffer.bytes + length, &wants[i]);
+    sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_SUSPICION, 0);
+}
+
+/* Write up to FULL_LIST_BYTES of accusations, or nothing unless the member is DEAD. */
+static uint32_t write_reply(struct sl_engine *e, const struct sl_want_accusers *want, uint8_t *out)
+{
+    uint64_t word = 0;
+    const uint32_t slot = sl_view_find(e->view, want->id, &word);
+    if (slot == SL_SLOT_NONE || sl_word_status(word) != SL_DEAD)
         return 0;
-    if (other != NO_INDEX)
-        bytes = write_accusation(&list, other, out, capacity, id, suspected);
-    return bytes + write_accusation(&list, index, out + bytes, capacity - bytes, id, word);
+    const uint64_t suspected = sl_word_with_status(word, SL_SUSPECT);
+    const struct accuser_list list = find_accusers(e, slot, suspected);
+    (void)sign_own_accusation(e, &list, want->id, suspected);
+    uint32_t first = 0;
+    while (first < list.count && is_known_accuser(want, list.accusers[first]))
+        first++;
+    const uint32_t index = find_signed_accusation(&list, first);
+    return index == NO_INDEX ? 0
+                             : write_accusations(&list, index, want, word, out, reply_bytes(want));
+}
+
+static void send_accusations(struct sl_engine *e, const struct sl_input *input,
+                             const uint8_t *records, uint32_t bytes)
+{
+    for (uint32_t at = 0; at < bytes;) {
+        const uint32_t limit = sl_engine_max_reply_bytes(e, input, SL_CLASS_SUSPICION);
+        struct sl_buffer buffer;
+        uint32_t length;
+        if (limit < SL_HEADER_BYTES + ACCUSATION_BYTES ||
+            !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+            return;
+        for (; at < bytes && length + ACCUSATION_BYTES <= limit; at += ACCUSATION_BYTES) {
+            memcpy(buffer.bytes + length, records + at, ACCUSATION_BYTES);
+            length += ACCUSATION_BYTES;
+        }
+        sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_SUSPICION, 0);
+    }
+}
+
+void sl_accusers_handle_requests(struct sl_engine *e, const struct sl_input *input)
+{
+    struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
+    uint8_t records[SL_WANT_ACCUSERS_MAX * FULL_LIST_BYTES];
+    struct sl_want_accusers want;
+    uint32_t bytes = 0;
+    if (!e->evidence.keeps_signatures)
+        return;
+    for (uint32_t i = 0; i < SL_WANT_ACCUSERS_MAX && sl_want_accusers_next(&cursor, &want); i++) {
+        if (!sl_work_try_charge_cpu(e, sl_work_select_cpu_account(e, input, false),
+                                    SL_COST_REPLY_NS))
+            break;
+        bytes += write_reply(e, &want, records + bytes);
+    }
+    send_accusations(e, input, records, bytes);
 }

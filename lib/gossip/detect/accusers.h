@@ -5,8 +5,9 @@
  *
  * A compromised member can sign false accusations. When signing is enforced, a received DEAD
  * therefore takes effect only if a local probe also failed or enough distinct members accuse the
- * member. To reach that threshold quickly, rumors carry accusers' signatures, and a few nodes probe
- * the member as soon as they receive the DEAD record. Engine thread only.
+ * member. A DEAD rumor carries their signatures. If many members die, gossip has no bandwidth for
+ * that, so the rumors go out unsigned and each receiver requests the signatures once (lazy push).
+ * Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -18,6 +19,7 @@ __BEGIN_DECLS
 
 struct sl_accuser;
 struct sl_engine;
+struct sl_input;
 struct sl_record;
 struct sl_suspicion;
 
@@ -32,6 +34,7 @@ struct sl_accusers {
     uint64_t id, word; /* the member's ID, and its state word with status SUSPECT */
     uint64_t accusers[SL_ACCUSERS_NEEDED];
     struct sl_signatures signatures;
+    uint64_t saved_ns;
     uint32_t count;
 };
 
@@ -55,19 +58,22 @@ bool sl_accusers_meet_threshold(const struct sl_engine *e, const struct sl_suspi
  */
 bool sl_accusers_allow_dead(const struct sl_engine *e, const struct sl_suspicion *suspicion);
 /*
- * Handle the first DEAD record about a suspect. If it has too few accusers, possibly start a final
- * probe, whose failure makes this node another accuser.
+ * Return how many nodes are as useful as this one as further accusers. That is all peers, unless
+ * this node is outside the only zone that has accused the member so far.
  */
-void sl_accusers_probe_to_confirm(struct sl_engine *e, const struct sl_suspicion *suspicion,
-                                  uint32_t slot, bool from_accuser);
+uint32_t sl_accusers_count_candidates(const struct sl_engine *e,
+                                      const struct sl_suspicion *suspicion);
 /* Save the accusers of a suspicion that has ended in DEAD. */
 void sl_accusers_save_from_suspicion(struct sl_engine *e, const struct sl_suspicion *suspicion,
                                      uint32_t slot);
 /* Save the signature of a crash notice, which makes the member's other accusers unnecessary. */
-void sl_accusers_save_crash_notice(struct sl_engine *e, uint32_t slot,
-                                   const struct sl_record *notice);
+void sl_accusers_save_crash_notice(struct sl_engine *e, const struct sl_record *notice);
 /* Like sl_claim_write(), but include accusers' signatures in SUSPECT and DEAD records. */
 uint32_t sl_accusers_write_record(struct sl_engine *e, uint8_t *out, uint32_t capacity,
                                   uint32_t slot, uint8_t record_type, uint64_t accuser_id);
+/* Ask the frame's sender for the signatures that this node lacks to accept its DEAD records. */
+void sl_accusers_request_missing(struct sl_engine *e, const struct sl_input *input);
+/* Reply to the frame's WANT_ACCUSERS records. */
+void sl_accusers_handle_requests(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

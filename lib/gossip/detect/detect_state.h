@@ -44,7 +44,8 @@ struct sl_detect_state {
     uint64_t next_search_ns; /* start time of the next scan for suspects, or 0 */
     /* The next two arrays exist only if signing is enabled. */
     struct sl_signatures *signatures; /* the accusers' signatures, per suspicion */
-    struct sl_accusers *accusers;     /* indexed by slot % SL_ACCUSER_LISTS_MAX */
+    struct sl_accusers *accusers;     /* ring of the latest SL_ACCUSER_LISTS_MAX deaths */
+    uint32_t next_accusers;           /* free-running write index of that ring */
     struct sl_reply_auth reply_auth;
     struct sl_reachability reachability;
 

@@ -68,11 +68,6 @@ uint32_t sl_suspicion_expected_confirmations(const struct sl_engine *e)
  * scenario at a rate of 8).
  */
 #define FALLBACK_PROBES_PER_SEC 20
-/*
- * Multiplier for the fallback probe rate while a pending DEAD has too few accusers. Signed
- * accusations propagate slowly during a mass failure, so more nodes must probe for themselves.
- */
-#define FALLBACK_SPEEDUP        4
 
 /*
  * Return the hold time of a pending DEAD, measured from the start of the suspicion.
@@ -91,11 +86,16 @@ static uint64_t hold_time_ns(const struct sl_engine *e, const struct sl_suspicio
  * Return the suspicion timeout for a node that has no failed probe of its own.
  *
  * The base timeout gives the accusers time to declare the member dead first. It is shorter when a
- * DEAD record is already pending. Per-node jitter staggers the fallback probes across the cluster.
+ * DEAD record is already pending, but never below the minimum timeout, because an adversary could
+ * time that record to a pause. Per-node jitter staggers the fallback probes across the cluster.
  */
 static uint64_t fallback_timeout_ns(const struct sl_engine *e, const struct sl_suspicion *suspicion)
 {
-    uint64_t max_jitter_ns = e->peers.count * SL_SECOND_NS / FALLBACK_PROBES_PER_SEC;
+    const bool lacks_accusers =
+        suspicion->death_accuser_id != 0 && !sl_accusers_allow_dead(e, suspicion);
+    const uint32_t nodes =
+        lacks_accusers ? sl_accusers_count_candidates(e, suspicion) : e->peers.count;
+    uint64_t max_jitter_ns = nodes * SL_SECOND_NS / FALLBACK_PROBES_PER_SEC;
     /*
      * Scale a 32-bit Fibonacci hash (multiplier: 2^64 / golden ratio) to [0, max_jitter_ns). Unlike
      * a random number, the hash stays the same when the timer is rearmed.
@@ -104,8 +104,8 @@ static uint64_t fallback_timeout_ns(const struct sl_engine *e, const struct sl_s
         ((e->self_id ^ suspicion->word) * 0x9e3779b97f4a7c15ull >> 32) * (max_jitter_ns >> 16) >>
         16;
     uint64_t max_ns = e->config.suspicion_max_ns;
-    if (suspicion->death_accuser_id != 0 && !sl_accusers_allow_dead(e, suspicion))
-        return hold_time_ns(e, suspicion) + jitter_ns / FALLBACK_SPEEDUP;
+    if (lacks_accusers)
+        return e->config.suspicion_min_ns + jitter_ns;
     return (suspicion->death_accuser_id != 0 ? max_ns : 2 * max_ns + e->config.dissemination_ns) +
            jitter_ns;
 }
@@ -299,8 +299,6 @@ bool sl_suspicion_defer_dead(struct sl_engine *e, uint32_t slot, uint64_t word,
      */
     if (suspicion == NULL)
         return e->evidence.accusers_needed != 0;
-    if (suspicion->death_accuser_id == 0)
-        sl_accusers_probe_to_confirm(e, suspicion, slot, from_accuser);
     suspicion->death_accuser_id = accuser.id;
     suspicion->death_accuser_word = sl_view_word(e->view, accuser.id);
     suspicion->is_death_forwarded |= !from_accuser;
@@ -457,19 +455,6 @@ static void reset_suspicion(struct sl_engine *e, struct sl_suspicion *suspicion,
     rearm_timer(e, suspicion, slot);
 }
 
-/*
- * Return true if it is too early for a failed final probe to declare the member dead.
- *
- * When signing is enforced, a single DEAD record can trigger an immediate final probe. A
- * compromised sender could time that record to coincide with a pause of the member. Until the
- * minimum timeout has elapsed, a failed probe therefore counts only as an accusation.
- */
-static bool is_probe_premature(const struct sl_engine *e, const struct sl_suspicion *suspicion)
-{
-    return e->evidence.accusers_needed != 0 &&
-           e->now_ns - suspicion->started_ns < e->config.suspicion_min_ns;
-}
-
 /* Once another node has declared the member dead, an extension would only make the views differ. */
 static bool should_extend(const struct sl_engine *e, const struct sl_suspicion *suspicion,
                           uint32_t slot, uint64_t probe_start_ns)
@@ -493,10 +478,6 @@ void sl_suspicion_handle_final_probe(struct sl_engine *e, uint32_t slot, uint64_
                sl_engine_is_exempt_from_suspicion(e, slot)) {
         /* Inconclusive: this node is isolated, or the member is exempt from failure detection. */
         reset_suspicion(e, suspicion, slot, suspicion->has_failed_probe);
-    } else if (is_probe_premature(e, suspicion)) {
-        suspicion->has_failed_probe = true;
-        add_self_as_accuser(e, suspicion);
-        rearm_timer(e, suspicion, slot);
     } else if (should_extend(e, suspicion, slot, probe_start_ns)) {
         suspicion->extended_ns = e->now_ns;
         rearm_timer(e, suspicion, slot);

@@ -119,7 +119,9 @@ static void probe_canaries(struct sl_engine *e, uint32_t zone, uint32_t except, 
     const uint32_t replaced = 1 + sl_random_below(&e->random, CANARIES_PROBED);
     for (uint32_t i = 1; i <= SL_ZONE_CANARIES && probed < wanted; i++) {
         uint32_t canary = entry->canaries[(entry->next_canary - i) % SL_ZONE_CANARIES];
-        if (i == replaced && wanted == CANARIES_PROBED)
+        /* Until members have replied, every node's list has the same ones. */
+        const bool has_replied = i <= entry->next_canary;
+        if (!has_replied || (i == replaced && wanted == CANARIES_PROBED))
             canary = sl_select_zone_member(e, zone, except);
         probed += canary != except && sl_zone_probe(e, zone, canary);
     }

@@ -160,6 +160,7 @@ static void handle_input(struct sl_engine *e, const struct sl_input *input)
         record_rx(e, input->header.type);
     if (frame_handlers[input->header.type] != NULL)
         frame_handlers[input->header.type](e, input);
+    sl_accusers_request_missing(e, input);
     sl_sync_check_view_hash(e, input);
     sl_zone_check_convergence(e, input);
     /*
@@ -169,6 +170,7 @@ static void handle_input(struct sl_engine *e, const struct sl_input *input)
     if (input->records_bytes > 0 && input->records[0] >= SL_RECORD_SKIPPABLE) {
         compare_store_summary(e, input);
         sl_haves_handle_frame(e, input);
+        sl_accusers_handle_requests(e, input);
         if (input->records[0] == SL_RECORD_MESSAGE &&
             !sl_cert_expiry_rejects_member(e, input->header.sender_id))
             sl_message_deliver(e, input);

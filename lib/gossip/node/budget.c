@@ -12,6 +12,7 @@ enum traffic {
     POLICY,       /* gossip and sync requests for policy records */
     SAMPLES,      /* samples for aggregates, which can wait */
     MESSAGES,     /* probes that validate the recipients of messages */
+    ACCUSERS,     /* signed accusations that this node requests */
     PINGS,
     HELPERS, /* indirect probe requests */
     REPLIES, /* replies to validated members, per traffic class */
@@ -60,6 +61,8 @@ static const struct rule {
      * protocol traffic does.
      */
     [MESSAGES] = {.share = 3, .load = 7},
+    /* Signatures outrank rumors, because a DEAD rumor has no effect without them. */
+    [ACCUSERS] = {.load = 11, .borrows = 2},
     /*
      * Cap PINGs, because an isolated node probes many members per second, and after it reconnects
      * each reply may be ten times the size of the PING. The cap also bounds the burst of final
@@ -293,6 +296,11 @@ void sl_budget_charge_kv(struct sl_engine *e, uint64_t bytes)
 void sl_budget_charge_policy(struct sl_engine *e, uint64_t bytes)
 {
     sl_meter_add(&e->policy_meter, e->now_ns, bytes);
+}
+
+uint64_t sl_budget_accuser_bytes(struct sl_engine *e)
+{
+    return available_bytes(e, ACCUSERS);
 }
 
 bool sl_budget_allows_samples(struct sl_engine *e, uint64_t bytes)

@@ -14,6 +14,7 @@ static void clear_canaries(struct sl_zone *zone)
 {
     for (uint32_t i = 0; i < SL_ZONE_CANARIES; i++)
         zone->canaries[i] = SL_SLOT_NONE;
+    zone->next_canary = 0;
 }
 
 /* Return the member's index in zone->canaries, or SL_ZONE_CANARIES if it is absent. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Dissemination: gossip rounds to random peers while there are rumors (Demers et al. 1987; SWIM,
  * section 4.1). */
+#include <string.h>
+
 #include "lib/gossip/rumor/gossip_state.h"
 
 /* ---- packing rumors into frames, the most urgent first ---- */
@@ -329,18 +331,23 @@ static uint32_t replace_unvalidated_peers(struct sl_engine *e, uint32_t *slots, 
     return kept;
 }
 
-void sl_gossip_pick_peers(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers *out)
+static uint32_t pick_peer_slots(struct sl_engine *e, uint32_t *slots, uint32_t fanout)
 {
-    out->pmtu_bytes = e->config.frame_bytes;
-    out->count = 0;
     /*
      * Pick no peers until the join has fetched the view, because simultaneous joiners know the same
      * few members and would flood them. Sync sessions carry the joiner's updates instead.
      */
     if (sl_join_awaits_view(e->join_state))
-        return;
+        return 0;
+    return replace_unvalidated_peers(e, slots, sl_select_gossip_peers(e, slots, fanout));
+}
+
+void sl_gossip_pick_peers(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers *out)
+{
     uint32_t slots[SL_FANOUT_MAX];
-    uint32_t picked = replace_unvalidated_peers(e, slots, sl_select_gossip_peers(e, slots, fanout));
+    const uint32_t picked = pick_peer_slots(e, slots, fanout);
+    out->pmtu_bytes = e->config.frame_bytes;
+    out->count = 0;
     for (uint32_t i = 0; i < picked; i++) {
         uint32_t bytes = sl_pmtu_bytes(e, sl_pmtu_zone_index(e, slots[i]));
         out->to[out->count] = sl_engine_member_endpoint(e, slots[i]);
@@ -419,6 +426,35 @@ static void send_round(struct sl_engine *e, enum sl_frame_type type, uint32_t fa
     }
 }
 
+/*
+ * Gossip frames use the cluster key, which does not prove who sent a piggyback. If pair keys are in
+ * use, repeat the piggybacks under those. The frames carry no rumors, because a peer that has not
+ * derived the key yet drops them.
+ */
+static void send_authenticated_piggybacks(struct sl_engine *e, uint32_t fanout)
+{
+    uint8_t frame[SL_FRAME_BYTES_MIN];
+    uint32_t slots[SL_FANOUT_MAX];
+    if (!e->evidence.keeps_signatures)
+        return;
+    const uint32_t length = write_piggybacks(e, frame, SL_HEADER_BYTES);
+    if (length == SL_HEADER_BYTES)
+        return;
+    const uint32_t count = pick_peer_slots(e, slots, fanout);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sl_endpoint to = sl_engine_member_endpoint(e, slots[i]);
+        struct sl_buffer buffer;
+        uint32_t at;
+        if (!sl_endpoint_is_set(&to) || round_budget(e) < length ||
+            !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &at))
+            continue;
+        memcpy(buffer.bytes + at, frame + at, length - at);
+        sl_meter_add(&e->rumor_meter, e->now_ns, length);
+        sl_engine_send_to_member(e, &buffer, length, SL_CLASS_MEMBERSHIP, &to,
+                                 sl_view_slot_id(e->view, slots[i]));
+    }
+}
+
 void sl_gossip_run_round(struct sl_engine *e)
 {
     if (e->phase == SL_PHASE_LEFT)
@@ -437,8 +473,9 @@ void sl_gossip_run_round(struct sl_engine *e)
     bool should_pull = e->config.gossip_mode != SL_GOSSIP_PUSH && !pushing;
     /* An idle round still sends the view hash to one peer, so that divergence is detected. */
     bool is_active = busy || has_piggyback_updates(e);
-    send_round(e, should_pull ? SL_FRAME_PULL : SL_FRAME_GOSSIP,
-               is_active ? e->config.gossip_fanout : 1);
+    const uint32_t fanout = is_active ? e->config.gossip_fanout : 1;
+    send_authenticated_piggybacks(e, fanout);
+    send_round(e, should_pull ? SL_FRAME_PULL : SL_FRAME_GOSSIP, fanout);
     uint64_t wait_ns = is_active && e->peers.count > 0 ? e->config.gossip_interval_ns
                                                        : e->config.gossip_idle_interval_ns;
     sl_timer_set(&e->timers, &e->gossip->gossip_timer, e->now_ns + sl_engine_jitter(e, wait_ns));

@@ -2,6 +2,7 @@
 // With signing enabled, a single accusation is not enough to declare a member dead.
 #include <set>
 
+#include "lib/wire/accusers_record.h"
 #include "tests/unit/single_engine.h"
 
 namespace
@@ -79,6 +80,35 @@ class Accusers : public SingleEngine
         return sl_word_status(sl_view_word(sl_engine_view(e), id_of(i)));
     }
 
+    void confirm_death(uint32_t i)
+    {
+        for (uint32_t accuser = 1; accuser <= 4; accuser++)
+            receive_verified(dead_by(i, accuser));
+    }
+
+    // Builds a request about member i from a node that has accusers 1 to `known`.
+    Bytes request(uint32_t i, uint32_t known) const
+    {
+        sl_want_accusers want = {id_of(i), {}};
+        for (uint32_t k = 0; k < known; k++)
+            want.known[k] = sl_accuser_fingerprint(id_of(kMembers - 1 - k));
+        Bytes out(SL_WANT_ACCUSERS_BYTES);
+        sl_want_accusers_write(out.data(), &want);
+        return out;
+    }
+
+    // Delivers a record, and returns the records of the frames that are sent in response.
+    Bytes reply_to(const Bytes &record)
+    {
+        Bytes reply;
+        step(nullptr);
+        sent.clear();
+        receive({record});
+        for (const Sent &frame : sent)
+            reply.insert(reply.end(), frame.bytes.begin() + SL_HEADER_BYTES, frame.bytes.end());
+        return reply;
+    }
+
     const sl_credentials credentials_ = {};
 };
 
@@ -96,7 +126,7 @@ TEST_F(Accusers, ThreeAdversariesCannotKillResponsiveMember)
 TEST_F(Accusers, AdversaryCannotGetBrieflyPausedMemberDeclaredDead)
 {
     acks = false;
-    receive_verified(dead_by_id(5, id_of(0)));
+    receive_verified(dead_by(5, 0));
     run(config.max_pause_ns);
     acks = true;
     EXPECT_EQ(status_of(5), SL_SUSPECT);
@@ -219,7 +249,48 @@ TEST_F(Accusers, DeathRumorsCarrySignedAccusations)
                 named.insert(r.accuser_id);
         }
     }
-    EXPECT_GT(named.size(), 2u) << "each rumor has two, of which one is drawn anew";
+    EXPECT_EQ(named.size(), 4u);
+}
+
+TEST_F(Accusers, RumorsOfManyDeathsAreUnsigned)
+{
+    for (uint32_t i = 5; i < 10; i++)
+        confirm_death(i);
+    run(config.dissemination_ns + kMs);
+    const Sent *round = next_round();
+    ASSERT_NE(round, nullptr);
+    ASSERT_FALSE(round->records.empty());
+    for (const sl_record &r : round->records)
+        EXPECT_EQ(r.signature, nullptr);
+}
+
+TEST_F(Accusers, UnsignedDeathCausesRequestUntilAccusersSuffice)
+{
+    EXPECT_EQ(reply_to(dead(5)), request(5, 0));
+    receive_verified(dead_by(5, 1));
+    EXPECT_EQ(reply_to(dead(5)), request(5, 1));
+    confirm_death(5);
+    EXPECT_EQ(reply_to(dead(5)), Bytes());
+}
+
+TEST_F(Accusers, RequestGetsOnlyMissingAccusersOfDeadMember)
+{
+    confirm_death(5);
+    EXPECT_EQ(reply_to(request(5, 0)), Bytes()) << "the member can still refute";
+    run(config.dissemination_ns + kS);
+    EXPECT_EQ(reply_to(request(5, 0)).size(), 4u * SL_RECORD_SIGNED_ACCUSATION_BYTES);
+    EXPECT_EQ(reply_to(request(5, 3)), dead_by(5, 4));
+}
+
+TEST_F(Accusers, RepliesToRequestFloodRespectBandwidthLimit)
+{
+    confirm_death(5);
+    run(config.dissemination_ns + kS);
+    for (int i = 0; i < 1000; i++) {
+        receive({request(5, 0)});
+        run(kMs);
+    }
+    EXPECT_LE(peak_bytes_per_second([](const Sent &) { return true; }), config.bandwidth_limit);
 }
 
 } // namespace
