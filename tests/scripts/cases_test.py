@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks that the tests named in CASES.md, REMEDIES.md, and SECURITY.md exist, and that REMEDIES.md covers every alarm.
-Arguments: the test executables."""
+"""Checks that the tests named in CASES.md, REMEDIES.md, SECURITY.md, and the failure detector's rule table exist, and
+that REMEDIES.md covers every alarm. Arguments: the test executables."""
 import configparser
 import fnmatch
 import re
@@ -14,6 +14,8 @@ TESTS = Path(__file__).resolve().parent.parent
 PAGE = TESTS / "CASES.md"
 REMEDIES = TESTS / "REMEDIES.md"
 ALARMS = TESTS.parent / "ports/monitor/alarms.h"
+DETECTOR = TESTS.parent / "lib/gossip/detect/README.md"
+SCENARIOS = TESTS.parent / "bench/sim/scenarios"
 PROGRAMS = sys.argv[1:]
 NAME = re.compile(r"`(\w*)\.([A-Z*]\w*\*?)`")
 
@@ -70,6 +72,18 @@ class Cases(unittest.TestCase):
         self.assertEqual({name for name in named if not fnmatch.filter(tests, name)}, set())
         scripts = "".join(path.read_text() for path in TESTS.rglob("*_test.py"))
         self.assertEqual([name for name in re.findall(r"`(test_\w+)`", security) if f"def {name}(" not in scripts], [])
+
+    def test_each_of_our_detector_rules_names_existing_scenarios_or_tests(self):
+        scenarios = {str(path.relative_to(SCENARIOS).with_suffix("")) for path in SCENARIOS.rglob("*.scenario")}
+        tests = declared_tests()
+        known = scenarios | tests | {test.split(".")[0] for test in tests}
+        rules = re.findall(r"^\| (.*) \| ours \| (.*) \| .* \|$", DETECTOR.read_text(), re.M)
+        self.assertGreater(len(rules), 0)
+        for rule, reason in rules:
+            with self.subTest(rule):
+                named = set(re.findall(r"`([\w./]+)`(?=[^()]*\))", reason))
+                self.assertTrue(named, "name a scenario that fails without this rule, or delete the rule")
+                self.assertEqual(named - known, set())
 
 
 if __name__ == "__main__":

@@ -324,12 +324,6 @@ bool sl_suspicion_defer_removal(struct sl_engine *e, uint32_t slot, uint64_t wor
 }
 
 /*
- * Accusations are not suppressed while more than 1/MANY_SUSPECTS_DIVISOR of the peers are suspect.
- * In an outage that large, the existing accusers may have failed as well.
- */
-#define MANY_SUSPECTS_DIVISOR 4
-
-/*
  * Return true if the member already has enough accusers and this node should not become another.
  * All accusers send their final probes at about the same time, so too many of them would push the
  * member over its bandwidth limit.
@@ -337,8 +331,7 @@ bool sl_suspicion_defer_removal(struct sl_engine *e, uint32_t slot, uint64_t wor
 static bool should_suppress_accusation(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_suspicion *suspicion = sl_suspicion_find(e, slot);
-    bool many_suspects = e->detect->suspicion_map.count > e->peers.count / MANY_SUSPECTS_DIVISOR;
-    return suspicion != NULL && !suspicion->has_failed_probe && !many_suspects &&
+    return suspicion != NULL && !suspicion->has_failed_probe &&
            sl_suspicion_expected_confirmations(e) > 0 && sl_accusers_meet_threshold(e, suspicion);
 }
 

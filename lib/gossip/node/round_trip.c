@@ -6,14 +6,6 @@
 /* EWMA weight of 1/32, small enough that noise at 1% loss does not add retries. */
 #define LOSS_SHIFT 5
 
-/*
- * At 5% loss, the fast average is too low a fifth of the time, which causes most false suspicions.
- * A slow average provides a lower bound. Its cap limits the cost after a period of heavy loss to
- * one extra PING and one extra helper.
- */
-#define SLOW_LOSS_SHIFT 8
-#define SLOW_LOSS_MAX   (Q16_ONE / 8)
-
 static uint64_t abs_diff(uint64_t a, uint64_t b)
 {
     return a > b ? a - b : b - a;
@@ -35,21 +27,11 @@ void sl_round_trip_add_sample(struct sl_round_trip *trip, uint64_t rtt_ns)
         trip->smoothed_ns = 1;
 }
 
-static uint32_t update_ewma(uint32_t share, bool lost, uint32_t shift)
-{
-    return share - (share >> shift) + (lost ? Q16_ONE >> shift : 0);
-}
-
 static void add_loss_sample(struct sl_round_trip *trip, bool lost)
 {
-    const uint32_t slow = update_ewma(trip->lost_slow, lost, SLOW_LOSS_SHIFT);
-    trip->lost = update_ewma(trip->lost, lost, LOSS_SHIFT);
-    trip->lost_slow = slow < SLOW_LOSS_MAX ? slow : SLOW_LOSS_MAX;
-}
-
-static uint32_t expected_loss(const struct sl_round_trip *trip)
-{
-    return trip->lost > trip->lost_slow ? trip->lost : trip->lost_slow;
+    trip->lost -= trip->lost >> LOSS_SHIFT;
+    if (lost)
+        trip->lost += Q16_ONE >> LOSS_SHIFT;
 }
 
 void sl_round_trip_update_loss(struct sl_round_trip *trip, uint32_t lost, uint32_t acked)
@@ -79,13 +61,13 @@ static uint32_t attempts_needed(uint32_t loss, uint32_t target, uint32_t min, ui
 
 uint32_t sl_round_trip_tries_needed(const struct sl_round_trip *trip, uint32_t min, uint32_t max)
 {
-    return attempts_needed(expected_loss(trip), Q16_ONE / 4096, min, max);
+    return attempts_needed(trip->lost, Q16_ONE / 4096, min, max);
 }
 
 uint32_t sl_round_trip_helpers_needed(const struct sl_round_trip *trip, uint32_t min, uint32_t max)
 {
     /* A probe through a helper takes two round trips, and either may be lost. */
-    uint32_t success_rate = Q16_ONE - expected_loss(trip);
+    uint32_t success_rate = Q16_ONE - trip->lost;
     uint32_t loss = Q16_ONE - (uint32_t)((uint64_t)success_rate * success_rate >> 16);
     return attempts_needed(loss, Q16_ONE / 256, min, max);
 }

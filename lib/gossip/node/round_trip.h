@@ -12,8 +12,7 @@ __BEGIN_DECLS
 struct sl_round_trip {
     uint64_t smoothed_ns; /* SRTT, or 0 before the first sample */
     uint64_t deviation_ns;
-    uint32_t lost;      /* fast moving average of the loss rate, in Q16 */
-    uint32_t lost_slow; /* slow moving average of the loss rate, in Q16; at most 1/8 */
+    uint32_t lost; /* moving average of the loss rate, in Q16 */
 };
 
 /*

@@ -35,6 +35,25 @@ TEST(IndirectPaths, OneWayFailureIsDetectedWithoutSuspicion)
     EXPECT_EQ(cluster.node(1).stats().indirect_members, 0u);
 }
 
+// Routine probes reach each member only once in 5 s here.
+TEST(IndirectPaths, MembersAreUpSoonAfterTheirPathsAreRepaired)
+{
+    Cluster cluster;
+    form(cluster, 26);
+    cluster.run(10 * kS); // until all addresses are validated
+    ClusterNode &node = cluster.node(1);
+    const auto count_up = [&] {
+        int count = 0;
+        for (const char *name : {"n2", "n3", "n4", "n5"})
+            count += sl_engine_member_is_up(node.engine, node.id_of(name));
+        return count;
+    };
+    cluster.reachable = [](int from, int to) { return from != 1 || to > 5; };
+    ASSERT_TRUE(cluster.run_until([&] { return count_up() == 0; }, 40 * kS));
+    cluster.reachable = [](int, int) { return true; };
+    EXPECT_TRUE(cluster.run_until([&] { return count_up() == 4; }, 2 * kS));
+}
+
 class IndirectProbes : public ProbeFixture
 {
   protected:

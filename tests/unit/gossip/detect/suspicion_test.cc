@@ -90,21 +90,6 @@ class Accusers : public ProbeFixture, public ::testing::WithParamInterface<int>
 {
 };
 
-TEST_F(SuspicionConfirmations, NodeAddsOwnAccusationIfManyMembersAreSuspected)
-{
-    Start();
-    engine().config.suspicion_confirmations = 3;
-    for (Puppet &h : helpers)
-        h.nacks = h.acks = true;
-    uint64_t word = sl_word_with_status(m.word, SL_SUSPECT);
-    for (int i = 0; i < 4; i++)
-        helpers[0].gossip(node(), {m.accusation("m", word, "far" + std::to_string(i))});
-    helpers[0].gossip(node(), {m.accusation("h3", word, "far")});
-    Probe();
-    cluster.run(Window() + 10 * kMs);
-    EXPECT_EQ(sl_engine_stats(&engine())->suspicions_raised, 1u);
-}
-
 TEST_P(Accusers, NodeAddsNoAccusationToFullyConfirmedSuspicion)
 {
     Start();

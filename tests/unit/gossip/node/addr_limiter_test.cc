@@ -114,6 +114,8 @@ TEST(AddrLimiter, ManyFakeMembersCannotFloodVictim)
     cluster.run(15 * kS);
     EXPECT_GT(count, 0);
     EXPECT_LT(count, 3 * (3 + 12));
+    cluster.run(60 * kS);
+    EXPECT_LT(count, 180) << "the token buckets alone would allow 234";
 }
 
 // Otherwise anti-entropy could not make two views converge.

@@ -97,14 +97,6 @@ TEST(RoundTrip, TriesAndHelpersRiseWithTheLossUpToTheirBounds)
     EXPECT_EQ(sl_round_trip_helpers_needed(&dead, 3, 16), 16u);
 }
 
-TEST(RoundTrip, BriefPeriodWithoutLossDoesNotReduceProbeRetries)
-{
-    sl_round_trip path = lossy(9);
-    sl_round_trip_update_loss(&path, 0, 40);
-    EXPECT_EQ(sl_round_trip_tries_needed(&path, 3, 16), 4u);
-    EXPECT_EQ(sl_round_trip_helpers_needed(&path, 3, 16), 4u);
-}
-
 TEST(RoundTrip, LossEstimateDecays)
 {
     sl_round_trip path = lossy(2);
