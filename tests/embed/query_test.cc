@@ -5,6 +5,8 @@
 #include <gtest/gtest.h>
 #include <starling/state.h>
 
+#include <utility>
+
 #include "lib/embed/embedded.h"
 #include "lib/gossip/engine/message_flow.h"
 #include "tests/embed/network.h"
@@ -141,6 +143,22 @@ TEST_F(Query, HandlerDoesNotStartAfterTimeout)
     EXPECT_EQ(Finish(*Make(500)), SL_QUERY_TICKET);
     network.Run(10);
     EXPECT_EQ(Command(b, sl_query_take_job, &job), -EAGAIN);
+}
+
+TEST_F(Query, HandlerDoesNotStartAfterSenderIsRevoked)
+{
+    auto q = Make();
+    sl_engine *responder = b.node->engine;
+    ASSERT_TRUE(network.Until([&] {
+        Command(a, sl_query_poll, q.get());
+        return sl_queries_may_have_job(responder->messages->queries);
+    }));
+    uint64_t filter = 0, ids[8] = {};
+    sl_denied revoked = {&filter, ids, 63, 7, 0};
+    ASSERT_TRUE(sl_denied_set(&revoked, a.node->engine->self_id, true));
+    const auto original = std::exchange(responder->fast.denied, &revoked);
+    EXPECT_EQ(Command(b, sl_query_take_job, &job), -EAGAIN);
+    responder->fast.denied = original;
 }
 
 TEST_F(Query, IsNotBlockedBySlowConsumerOfMessages)

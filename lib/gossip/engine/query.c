@@ -151,6 +151,12 @@ bool sl_queries_may_have_job(const struct sl_queries *queries)
     return __atomic_load_n(&queries->may_have_job, __ATOMIC_RELAXED);
 }
 
+/* A member can lose its rights while its queries wait for the handler. */
+static bool is_trusted(const struct sl_engine *e, uint64_t member_id)
+{
+    return !sl_engine_id_is_revoked(e, member_id) && !sl_engine_id_is_cert_expired(e, member_id);
+}
+
 int sl_query_take_job(struct sl_engine *e, uint64_t now_ns, const void *pointer, uint32_t bytes)
 {
     struct sl_query_job *job = begin_command(e, now_ns, pointer, bytes);
@@ -159,7 +165,7 @@ int sl_query_take_job(struct sl_engine *e, uint64_t now_ns, const void *pointer,
         struct entry *entry = &e->messages->queries->cache[i];
         if (entry->deadline_ns <= now_ns || entry->state == FINISHED)
             continue;
-        if (entry->state == RUNNING)
+        if (entry->state == RUNNING || !is_trusted(e, entry->job.message.member_id))
             finish_entry(e, entry, (struct sl_query_message){.type = SL_QUERY_INTERRUPTED});
         else if (oldest == NULL || entry->job.number < oldest->job.number)
             oldest = entry;
