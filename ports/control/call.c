@@ -178,6 +178,8 @@ static void free_call(struct sl_call *call)
         call->node->report_progress(call->node->context, call, UINT64_MAX);
     if (call->capture != NULL)
         call->node->capture_end(call->node->context, call->capture);
+    if (call->active_count != NULL)
+        --*call->active_count;
     json_decref(call->arguments);
     json_decref(call->result);
     free(call->memory);

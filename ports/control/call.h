@@ -55,6 +55,7 @@ struct sl_call {
     struct sl_kv_query query;
     struct sl_node_watch *watch; /* released with the call */
     struct sl_capture *capture;  /* released with the call */
+    uint32_t *active_count;      /* decremented when the call is freed */
 
     /* Private to call.c: */
     const struct sl_request *request;

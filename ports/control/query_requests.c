@@ -42,6 +42,27 @@ static int parse_payload(struct sl_call *call, struct sl_query_message *m)
 
 /* ---- Asking ---- */
 
+/*
+ * Each query keeps polling through the engine's command ring. Together with SL_CALL_PIPELINE_MAX,
+ * this limit leaves space for other commands, such as a drain.
+ */
+#define ACTIVE_QUERIES_MAX 32
+
+static int admit_query(struct sl_call *call)
+{
+    static uint32_t active_count; /* only the daemon has queries, and it runs one node */
+    if (active_count == ACTIVE_QUERIES_MAX)
+        return sl_call_fail(call, EBUSY,
+                            "this node is already asking %d queries; try again when one has ended",
+                            ACTIVE_QUERIES_MAX);
+    const int error = alloc_call_memory(call, sizeof(struct sl_query));
+    if (error != 0)
+        return error;
+    active_count++;
+    call->active_count = &active_count;
+    return 0;
+}
+
 static int start_query(struct sl_call *call)
 {
     struct sl_node_info node = {0};
@@ -51,11 +72,13 @@ static int start_query(struct sl_call *call)
         0)
         return -EBADMSG;
     if (!sl_name_is_valid(name, strlen(name)))
-        return -EILSEQ;
+        return sl_call_fail(call, EINVAL,
+                            "invalid query name: expected 1 to %d bytes without control characters",
+                            SL_NAME_BYTES_MAX);
     if (timeout_ns < 1000000 || timeout_ns / 1000000 > SL_QUERY_TIMEOUT_MS_MAX)
         return sl_call_fail(call, EINVAL, "invalid timeout of %lld ms: expected 1 ms to %d s",
                             timeout_ns / 1000000, SL_QUERY_TIMEOUT_MS_MAX / 1000);
-    const int error = alloc_call_memory(call, sizeof(struct sl_query));
+    const int error = admit_query(call);
     if (error != 0)
         return error;
     /* With a partial member list, the query would seem complete. */

@@ -31,11 +31,12 @@ case $STARLING_QUERY in
 echo) echo "from $STARLING_NAME"; grep -o 'pay-[a-z]*' ;;
 long) seq 100000 && exit 3 ;;
 hang) kill -STOP $PPID; echo "follower $PPID" >&2 ;;
+wait) exec sleep 60 ;;
 esac
 )";
         std::filesystem::permissions(hook(), std::filesystem::perms::owner_all);
         return {"--hook.program=" + hook(), "--hook.events=" + events,
-                "--hook.queries=echo,long,hang"};
+                "--hook.queries=echo,long,hang,wait"};
     }
     std::string hook() const
     {
@@ -86,6 +87,20 @@ TEST_F(Queries, StuckHandlerDelaysNoEventAndIsNotRepeated)
     EXPECT_EQ(stuck->out(), "n1 (interrupted)\n");
     EXPECT_EQ(node.process().err().find("for query hang"),
               node.process().err().rfind("for query hang"));
+}
+
+TEST_F(Queries, ExcessQueryIsRefusedUntilAnotherEnds)
+{
+    Node node(net(), 1, "udp");
+    node.start(hook_flags("none"));
+    ASSERT_TRUE(is_member(node));
+    std::vector<std::unique_ptr<Process>> waiting;
+    for (int i = 0; i < 33; i++)
+        waiting.push_back(node.spawn_cli({"query", "wait", "--timeout=60s"}));
+    ASSERT_TRUE(node.logs("already asking 32 queries"));
+    EXPECT_EQ(node.run_cli({"drain"})->wait_exit(), 0);
+    waiting.clear();
+    EXPECT_TRUE(node.await_output({"query", "unlisted"}, "no-handler"));
 }
 
 } // namespace
