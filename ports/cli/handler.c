@@ -292,6 +292,31 @@ int sl_handler_run_resync(const struct sl_cli *cli, const char *program, bool *h
 #define STATUS_NOT_STARTED 127
 #define STATUS_SIGNALED    128
 
+/*
+ * A service that the handler has started may still hold the pipe, and its writes would fail without
+ * a reader. Leave one behind, detached so that it also outlives a restart of the daemon.
+ */
+static void discard_later_output(int fd)
+{
+    struct pollfd hangup = {.fd = fd};
+    if (poll(&hangup, 1, 0) > 0)
+        return;
+    const pid_t child = fork();
+    if (child > 0)
+        waitpid(child, NULL, 0);
+    if (child != 0)
+        return;
+    follower = &own_follower; /* a signal to the reader must not kill a later handler */
+    setsid();
+    dup2(fd, STDIN_FILENO);
+    closefrom(STDOUT_FILENO);
+    if (fork() == 0) {
+        while (read_output(&(struct output){.fd = STDIN_FILENO}))
+            continue;
+    }
+    _exit(0);
+}
+
 /* Return the exit status. A failure is not logged, because any member could then flood the log. */
 static int run_query_handler(const char *program, const json_t *query, struct output *out)
 {
@@ -307,6 +332,7 @@ static int run_query_handler(const char *program, const json_t *query, struct ou
     out->fd = ends[0];
     if (is_started)
         wait_for_handler(pid, out, &status);
+    discard_later_output(ends[0]);
     close(ends[0]);
     if (!is_started)
         return STATUS_NOT_STARTED;

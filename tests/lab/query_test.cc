@@ -32,11 +32,12 @@ echo) echo "from $STARLING_NAME"; grep -o 'pay-[a-z]*' ;;
 long) seq 100000 && exit 3 ;;
 hang) kill -STOP $PPID; echo "follower $PPID" >&2 ;;
 wait) exec sleep 60 ;;
+start) (while [ -e "$0" ]; do sleep 0.05; done; seq 100000; echo "write status $?" >&2) & ;;
 esac
 )";
         std::filesystem::permissions(hook(), std::filesystem::perms::owner_all);
         return {"--hook.program=" + hook(), "--hook.events=" + events,
-                "--hook.queries=echo,long,hang,wait"};
+                "--hook.queries=echo,long,hang,wait,start"};
     }
     std::string hook() const
     {
@@ -101,6 +102,17 @@ TEST_F(Queries, ExcessQueryIsRefusedUntilAnotherEnds)
     EXPECT_EQ(node.run_cli({"drain"})->wait_exit(), 0);
     waiting.clear();
     EXPECT_TRUE(node.await_output({"query", "unlisted"}, "no-handler"));
+}
+
+TEST_F(Queries, BackgroundProcessCanWriteAfterReply)
+{
+    Node node(net(), 1, "udp");
+    node.start(hook_flags("none"));
+    ASSERT_TRUE(is_member(node));
+    EXPECT_EQ(ask(node, {"start"}, 0), "n1 (done)\n");
+    std::filesystem::remove(hook()); /* tells the process to write */
+    ASSERT_TRUE(node.logs("write status"));
+    EXPECT_NE(node.process().err().find("write status 0"), std::string::npos);
 }
 
 } // namespace
