@@ -283,6 +283,17 @@ static enum sl_icmp_status host_get_icmp_status(void *context, const struct sl_e
                                                                            : SL_ICMP_SILENT;
 }
 
+static void host_forget_closed_port(void *context, const struct sl_endpoint *at)
+{
+    struct sl_engine_port *p = find_open_port(context, at->plane);
+    if (p == NULL)
+        return;
+    if (p->ping == NULL)
+        sl_icmp_log_forget_closed_port(&p->icmp, at);
+    else
+        sl_udp_socket_forget_closed_port(p->port->udp[0], at);
+}
+
 void sl_engine_port_handle_icmp(struct sl_engine_port *p, struct rte_mbuf *m,
                                 const struct sl_net_l3 *l3)
 {
@@ -293,7 +304,8 @@ void sl_engine_port_handle_icmp(struct sl_engine_port *p, struct rte_mbuf *m,
 
 struct sl_host sl_engine_host(struct sl_engine_host *host)
 {
-    static const struct sl_icmp_ops icmp = {host_send_echo, host_get_icmp_status};
+    static const struct sl_icmp_ops icmp = {host_send_echo, host_get_icmp_status,
+                                            host_forget_closed_port};
     return (struct sl_host){
         .context = host,
         .alloc_buffer = host_alloc_frame,

@@ -39,6 +39,8 @@ struct sl_icmp_ops {
     /* Consider the echo replies since the engine time `since_ns`, and all recent errors. */
     enum sl_icmp_status (*get_status)(void *context, const struct sl_endpoint *at,
                                       uint64_t since_ns);
+    /* Discard the errors about a UDP port, which is open again. */
+    void (*forget_closed_port)(void *context, const struct sl_endpoint *at);
 };
 
 struct sl_host {

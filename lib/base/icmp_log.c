@@ -5,8 +5,7 @@
 
 /*
  * How long an error counts. After a burst of six, Linux sends each peer only one per second, so the
- * packets of a probe may draw none. A longer time tolerates more lost errors, but also applies for
- * longer to a process that has restarted.
+ * packets of a probe may draw none.
  */
 #define CLOSED_NS (5 * SL_SECOND_NS)
 
@@ -48,6 +47,14 @@ void sl_icmp_log_add_closed_port(struct sl_icmp_log *log, const struct sl_endpoi
 {
     if (at->port != 0) /* a forged error must not pass for an echo reply */
         add_entry(log, at, at->port, now_ns);
+}
+
+void sl_icmp_log_forget_closed_port(struct sl_icmp_log *log, const struct sl_endpoint *at)
+{
+    for (size_t i = 0; i < SL_COUNT_OF(log->entries); i++) {
+        if (matches(&log->entries[i], at, at->port))
+            log->entries[i] = (struct sl_icmp_entry){.at_ns = 0};
+    }
 }
 
 bool sl_icmp_log_is_port_closed(const struct sl_icmp_log *log, const struct sl_endpoint *at,

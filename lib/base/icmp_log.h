@@ -18,6 +18,7 @@ void sl_icmp_log_add_echo_reply(struct sl_icmp_log *log, const struct sl_endpoin
                                 uint64_t now_ns);
 void sl_icmp_log_add_closed_port(struct sl_icmp_log *log, const struct sl_endpoint *at,
                                  uint64_t now_ns);
+void sl_icmp_log_forget_closed_port(struct sl_icmp_log *log, const struct sl_endpoint *at);
 
 /* Return true if the UDP port was reported closed in the last five seconds. */
 bool sl_icmp_log_is_port_closed(const struct sl_icmp_log *log, const struct sl_endpoint *at,

@@ -172,9 +172,16 @@ static enum sl_icmp_status get_icmp_status(void *context, const struct sl_endpoi
                                                                        : SL_ICMP_SILENT;
 }
 
+static void forget_closed_port(void *context, const struct sl_endpoint *at)
+{
+    const struct sl_node *node = context;
+    struct sl_agent *agent = node->options.context;
+    sl_icmp_log_forget_closed_port(&agent->closed_ports, at);
+}
+
 void sl_agent_icmp_open(struct sl_agent *agent)
 {
-    static const struct sl_icmp_ops ops = {send_echo, get_icmp_status};
+    static const struct sl_icmp_ops ops = {send_echo, get_icmp_status, forget_closed_port};
     struct sl_engine *engine = agent->node->engine;
     if (engine->config.max_stall_ns == 0)
         return;

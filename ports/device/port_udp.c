@@ -58,7 +58,7 @@ static int open_sockets(struct sl_port *port, const struct sl_port_config *confi
         int error = sl_udp_socket_open(ecmp, &udp);
         port->ecmp_count = (uint16_t)(port->ecmp_count + (error == 0));
         if (error == 0)
-            error = sl_udp_socket_add_to_poll_set(port->udp[0], *ecmp);
+            error = sl_udp_socket_attach_ecmp(port->udp[0], *ecmp);
         if (error)
             return log_open_error(config, udp.port, error);
     }

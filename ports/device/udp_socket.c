@@ -83,6 +83,7 @@ struct sl_udp_socket {
     uint64_t polls;         /* ECMP sockets: polls since the last send */
     bool has_queued_errors; /* the error queue may be nonempty */
     struct udp_errors errors;
+    struct sl_icmp_log *closed_ports; /* errors.icmp of this socket, or of the main one */
     struct rx_batch rx_batch;
 };
 
@@ -159,6 +160,7 @@ int sl_udp_socket_open(struct sl_udp_socket **out, const struct sl_udp_config *c
     if (sock == NULL)
         return -ENOMEM;
     sock->config = *config;
+    sock->closed_ports = &sock->errors.icmp;
     sock->v4 = sock->v6 = sock->epoll_fd = -1;
     for (uint32_t i = 0; i < SL_UDP_BURST; i++)
         sock->rx_batch.messages[i].msg_hdr = (struct msghdr){.msg_name = &sock->rx_batch.from[i],
@@ -184,9 +186,11 @@ void sl_udp_socket_close(struct sl_udp_socket *sock)
     rte_free(sock);
 }
 
-int sl_udp_socket_add_to_poll_set(struct sl_udp_socket *sock, const struct sl_udp_socket *other)
+int sl_udp_socket_attach_ecmp(struct sl_udp_socket *sock, struct sl_udp_socket *ecmp)
 {
-    return add_to_epoll(sock, other->epoll_fd);
+    /* A host limits its errors per peer, so the only one may answer a datagram of any socket. */
+    ecmp->closed_ports = sock->closed_ports;
+    return add_to_epoll(sock, ecmp->epoll_fd);
 }
 
 int sl_udp_socket_poll_fd(const struct sl_udp_socket *sock)
@@ -320,15 +324,20 @@ static void drain_error_queues(struct sl_udp_socket *sock)
 {
     sock->has_queued_errors = false;
     if (sock->v4 >= 0)
-        sock->has_queued_errors |= sl_udp_errors_read(sock->v4, &sock->errors.icmp, now_ns());
+        sock->has_queued_errors |= sl_udp_errors_read(sock->v4, sock->closed_ports, now_ns());
     if (sock->v6 >= 0)
-        sock->has_queued_errors |= sl_udp_errors_read(sock->v6, &sock->errors.icmp, now_ns());
+        sock->has_queued_errors |= sl_udp_errors_read(sock->v6, sock->closed_ports, now_ns());
 }
 
 bool sl_udp_socket_is_port_unreachable(const struct sl_udp_socket *sock,
                                        const struct sl_endpoint *at)
 {
-    return sl_icmp_log_is_port_closed(&sock->errors.icmp, at, now_ns());
+    return sl_icmp_log_is_port_closed(sock->closed_ports, at, now_ns());
+}
+
+void sl_udp_socket_forget_closed_port(struct sl_udp_socket *sock, const struct sl_endpoint *at)
+{
+    sl_icmp_log_forget_closed_port(sock->closed_ports, at);
 }
 
 uint16_t sl_udp_socket_receive(struct sl_udp_socket *sock, struct rte_mbuf **packets,

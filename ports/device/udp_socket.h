@@ -53,6 +53,7 @@ uint16_t sl_udp_socket_send(struct sl_udp_socket *sock, struct rte_mbuf **packet
 /* Return true if a datagram to `at` drew an ICMP port unreachable in the last 5 s. */
 bool sl_udp_socket_is_port_unreachable(const struct sl_udp_socket *sock,
                                        const struct sl_endpoint *at);
+void sl_udp_socket_forget_closed_port(struct sl_udp_socket *sock, const struct sl_endpoint *at);
 
 /* Return the errno value if all sends have failed for at least 1 s, or else 0. Thread-safe. */
 int sl_udp_socket_persistent_send_error(const struct sl_udp_socket *sock);
@@ -69,8 +70,11 @@ struct sl_udp_counts {
 /* Return the socket's packet counters. Thread-safe. */
 struct sl_udp_counts sl_udp_socket_counts(const struct sl_udp_socket *sock);
 
-/* Make the poll descriptor of `socket` also signal datagrams on `other`. Returns 0 or -errno. */
-int sl_udp_socket_add_to_poll_set(struct sl_udp_socket *socket, const struct sl_udp_socket *other);
+/*
+ * Make `sock` also signal the datagrams of `ecmp` on its poll descriptor, and report its closed
+ * ports. One thread must use both. Returns 0 or -errno.
+ */
+int sl_udp_socket_attach_ecmp(struct sl_udp_socket *sock, struct sl_udp_socket *ecmp);
 /* Return the UDP source port of an outgoing packet, or 0 if it is not UDP. */
 uint16_t sl_udp_socket_source_port(const struct rte_mbuf *packet);
 

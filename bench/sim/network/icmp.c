@@ -29,7 +29,13 @@ static enum sl_icmp_status get_status(void *context, const struct sl_endpoint *a
     return sl_icmp_log_get_status(&node->kernel.log, at, since_ns, sim_node_now_ns(node));
 }
 
-const struct sl_icmp_ops sim_icmp_ops = {send_echo, get_status};
+static void forget_closed_port(void *context, const struct sl_endpoint *at)
+{
+    struct sim_node *node = context;
+    sl_icmp_log_forget_closed_port(&node->kernel.log, at);
+}
+
+const struct sl_icmp_ops sim_icmp_ops = {send_echo, get_status, forget_closed_port};
 
 static void handle_packet(struct sim_node *node, const struct sim_packet *packet)
 {

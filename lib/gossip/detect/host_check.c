@@ -37,6 +37,15 @@ bool sl_host_check_is_stalled(const struct sl_engine *e, uint32_t slot, uint64_t
     return result == SL_ICMP_HOST_REPLIES;
 }
 
+void sl_host_check_forget_closed_ports(struct sl_engine *e, uint32_t slot)
+{
+    for (uint32_t plane = 0; e->host.icmp != NULL && plane < SL_PLANES; plane++) {
+        const struct sl_endpoint at = sl_engine_member_plane_endpoint(e, slot, plane);
+        if (sl_endpoint_is_set(&at))
+            e->host.icmp->forget_closed_port(e->host.context, &at);
+    }
+}
+
 void sl_engine_mark_bfd_peer(struct sl_engine *e, uint64_t id)
 {
     const uint32_t slot = sl_view_find(e->view, id, NULL);

@@ -17,5 +17,7 @@ struct sl_engine;
 void sl_host_check_send_echo(struct sl_engine *e, uint32_t slot);
 /* Return true if the member's host has replied since since_ns, and has not closed the UDP port. */
 bool sl_host_check_is_stalled(const struct sl_engine *e, uint32_t slot, uint64_t since_ns);
+/* Discard the errors from before a live member's restart. */
+void sl_host_check_forget_closed_ports(struct sl_engine *e, uint32_t slot);
 
 __END_DECLS

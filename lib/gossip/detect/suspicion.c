@@ -362,6 +362,8 @@ void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uin
 {
     if (word == previous) /* a replaced claim is not a refutation */
         return;
+    if (word != 0 && sl_word_status(word) == SL_ALIVE)
+        sl_host_check_forget_closed_ports(e, slot);
     if (sl_word_status(word) != SL_SUSPECT && is_bfd_peer(e, slot))
         __atomic_store_n(&e->detect->is_bfd_peer[slot], false, __ATOMIC_RELAXED);
     struct sl_suspicion *suspicion =

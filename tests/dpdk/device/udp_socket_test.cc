@@ -46,12 +46,17 @@ class UdpSocket : public testing::TestWithParam<bool>
             sl_udp_socket_close(one);
     }
 
+    sl_endpoint destination() const
+    {
+        return GetParam() ? sl_endpoint_v6(net[1].v6.address, net[1].udp_port)
+                          : sl_endpoint_v4(net[1].v4.address, net[1].udp_port);
+    }
+
     /* Build a packet from socket 0 to socket 1, with the headers that a worker adds. */
     rte_mbuf *packet(const std::vector<uint8_t> &payload)
     {
         rte_mbuf *m = pool.allocate(payload);
-        sl_endpoint to = GetParam() ? sl_endpoint_v6(net[1].v6.address, net[1].udp_port)
-                                    : sl_endpoint_v4(net[1].v4.address, net[1].udp_port);
+        sl_endpoint to = destination();
         sl_net_encapsulate(&net[0], m, &to, &net[1].mac, 0);
         return m;
     }
@@ -154,6 +159,22 @@ TEST_P(UdpSocket, IcmpErrorDoesNotKeepSocketReadable)
     EXPECT_EQ(poll(&bell, 1, 0), 0) << "the worker would never sleep again";
     for (rte_mbuf *m : receive(32))
         rte_pktmbuf_free(m);
+}
+
+TEST_P(UdpSocket, ReportsClosedPortOfEcmpSocketUntilItIsForgotten)
+{
+    ASSERT_EQ(sl_udp_socket_attach_ecmp(socket[1], socket[0]), 0);
+    net[1].udp_port = reserve_port();
+    const sl_endpoint closed = destination();
+    rte_mbuf *m = packet({1});
+    EXPECT_EQ(sl_udp_socket_send(socket[0], &m, 1), 1);
+    rte_pktmbuf_free(m);
+    EXPECT_TRUE(receive(1).empty()); /* waits for the error */
+    EXPECT_EQ(sl_udp_socket_receive(socket[0], &m, 1), 0);
+    EXPECT_TRUE(sl_udp_socket_is_port_unreachable(socket[1], &closed));
+
+    sl_udp_socket_forget_closed_port(socket[1], &closed);
+    EXPECT_FALSE(sl_udp_socket_is_port_unreachable(socket[1], &closed));
 }
 
 INSTANTIATE_TEST_SUITE_P(Families, UdpSocket, testing::Bool(), [](const auto &family) {

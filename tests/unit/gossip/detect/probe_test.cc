@@ -339,7 +339,8 @@ TEST_F(HostCheck, UnvalidatedAddressGetsNoEchoAndNoExtension)
 {
     static const sl_icmp_ops ops = {
         [](void *, const sl_endpoint *) { ADD_FAILURE() << "an echo request was sent"; },
-        [](void *, const sl_endpoint *, uint64_t) { return SL_ICMP_HOST_REPLIES; }};
+        [](void *, const sl_endpoint *, uint64_t) { return SL_ICMP_HOST_REPLIES; },
+        [](void *, const sl_endpoint *) {}};
     cluster.start(1, {1});
     m.introduce(node());
     engine().host.icmp = &ops;
