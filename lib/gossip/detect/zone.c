@@ -452,8 +452,11 @@ void sl_zone_handle_timer(struct sl_engine *e)
 
 void sl_zone_postpone_timeouts(struct sl_engine *e, uint64_t delay_ns)
 {
-    for (uint32_t zone = 1; e->zones.silent_count != 0 && zone < e->zones.count; zone++)
-        e->detect->zone_watches[zone].silent_ns += delay_ns;
+    for (uint32_t zone = 1; e->zones.silent_count != 0 && zone < e->zones.count; zone++) {
+        struct sl_zone_watch *watch = &e->detect->zone_watches[zone];
+        /* Reports can overlap, as when a pause also overflows the RX queue. */
+        watch->silent_ns = SL_MIN(watch->silent_ns + delay_ns, e->now_ns);
+    }
 }
 
 bool sl_engine_zone_is_unreachable(const struct sl_engine *e, const char *zone, size_t zone_bytes)

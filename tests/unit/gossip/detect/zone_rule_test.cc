@@ -254,6 +254,16 @@ TEST_F(ZoneReachability, FailedZoneIsDeclaredDeadOnlyAfterTimeout)
     EXPECT_TRUE(all_find("bc", 'a', false));
 }
 
+TEST_F(ZoneReachability, StallReportLongerThanZoneSilenceDoesNotEndTimeout)
+{
+    form(10, 10, 10);
+    partition("a");
+    ASSERT_TRUE(cluster.run_until([this] { return all_find("bc", 'a', true); }, 10 * kS));
+    sl_engine_report_stall(cluster.node(101).engine, cluster.now(), SL_STALL_RX_OVERFLOW, 30 * kS);
+    cluster.run(20 * kS);
+    EXPECT_EQ(cluster.node(101).count_events(SL_EVENT_MEMBER_DEAD), 0u);
+}
+
 TEST_F(ZoneReachability, LateJoinerLearnsFromPeersThatZoneIsDead)
 {
     zone_timeout_ns = 30 * kS;
