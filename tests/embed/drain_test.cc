@@ -218,6 +218,24 @@ TEST_F(Drain, OwnerKeepsVipIfStandbyJustCrashed)
     EXPECT_EQ(gap_ms, 0u);
 }
 
+TEST_F(Drain, RefusalDoesNotWaitForTheExtraTimeOfAHungStandby)
+{
+    static const sl_icmp_ops host_replies = {
+        [](void *, const sl_endpoint *) {},
+        [](void *, const sl_endpoint *, uint64_t) { return SL_ICMP_HOST_REPLIES; },
+        [](void *, const sl_endpoint *) {}};
+    Form();
+    for (Member *member : all) {
+        member->node->engine->host.icmp = &host_replies;
+        member->node->engine->config.max_stall_ns = 60000 * MS;
+    }
+    const uint64_t standby_id = e.node->engine->self_id;
+    e.Kill();
+    Run(1000);
+    ASSERT_EQ(sl_word_status(sl_view_word(d.node->engine->view, standby_id)), SL_SUSPECT);
+    EXPECT_EQ(Request(d), -EBUSY);
+}
+
 TEST_F(Drain, DrainOfStandbyIsRefusedIfTheOwnerJustCrashed)
 {
     Form();

@@ -465,7 +465,7 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
         return -EPERM;
     if (to == group->self && group->state == SL_GROUP_OWNER)
         return -EALREADY;
-    if (!sl_word_is_live(sl_view_word(e->view, id)))
+    if (sl_lease_has_member_failed(e, id))
         return -EHOSTUNREACH;
     /*
      * Send the invitation even if the target seems to be the owner, because another node may have

@@ -51,8 +51,7 @@ static enum coverage contender_coverage(const struct sl_engine *e,
         lease->now_ns < contender->ask_sent_ns + sl_lease_validity_ns(lease) &&
         sl_lease_is_number_newer(contender->number, lease->drain.last_stale_number);
     if (!is_fresh)
-        return sl_word_is_live(sl_view_word(e->view, contender->id)) ? COVERAGE_UNKNOWN
-                                                                     : COVERAGE_NONE;
+        return sl_lease_has_member_failed(e, contender->id) ? COVERAGE_NONE : COVERAGE_UNKNOWN;
     const struct sl_standing standing = contender->standings[group];
     if (standing.fitness > lease->groups[group].successor_fitness)
         return COVERAGE_NONE;

@@ -4,6 +4,7 @@
 
 #include "lib/base/errorf.h"
 #include "lib/gossip/detect/probe.h"
+#include "lib/gossip/detect/suspicion.h"
 #include "lib/modules/lease/lease_private.h"
 
 /* ---- Reports, readable from any thread ---- */
@@ -157,6 +158,17 @@ bool sl_group_prefers(const struct sl_lease *lease, const struct sl_group *group
     return of_a != of_b ? of_a < of_b : sl_group_candidate_outranks(group, a, b);
 }
 
+bool sl_lease_has_member_failed(const struct sl_engine *e, uint64_t id)
+{
+    uint64_t word;
+    const uint32_t slot = sl_view_find(e->view, id, &word);
+    if (slot == SL_SLOT_NONE || !sl_word_is_live(word))
+        return true;
+    const struct sl_suspicion *suspicion = sl_suspicion_find(e, slot);
+    return suspicion != NULL && e->config.max_stall_ns != 0 &&
+           e->now_ns >= suspicion->started_ns + e->config.suspicion_min_ns;
+}
+
 /*
  * The membership view is used only to stagger the candidates' attempts, so mutual exclusion does
  * not depend on it. If the view is outdated, two candidates try at once or one waits too long.
@@ -168,7 +180,8 @@ void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group)
     for (uint32_t i = 0; i < group->config->candidate_count; i++) {
         rank += sl_group_prefers(lease, group, i, group->self) &&
                 group->candidates[i] != group->last_owner_id &&
-                sl_engine_member_is_up_and_live(e, group->candidates[i]);
+                sl_engine_member_is_up_and_live(e, group->candidates[i]) &&
+                !sl_lease_has_member_failed(e, group->candidates[i]);
     }
     sl_group_enter(group, SL_GROUP_SCHEDULED,
                    SL_MAX(lease->now_ns, group->due_ns) + rank * lease->step_ns);

@@ -357,6 +357,11 @@ enum sl_fitness sl_group_fitness(const struct sl_lease *lease, const struct sl_g
  * it. */
 bool sl_group_prefers(const struct sl_lease *lease, const struct sl_group *group, uint32_t a,
                       uint32_t b);
+/*
+ * Return true if a member is gone, or has been suspect for long enough to be dead without
+ * max_stall. Failover must not wait for the extra time that a stalled process gets.
+ */
+bool sl_lease_has_member_failed(const struct sl_engine *e, uint64_t id);
 /* Schedule an attempt, after one step_ns per preferred candidate that is up, except the last owner.
  */
 void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group);
