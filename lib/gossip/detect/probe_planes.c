@@ -97,7 +97,8 @@ static void probe_untested_paths(struct sl_engine *e, uint64_t id)
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
         if (!sl_engine_is_path_untested(e, id, plane))
             continue;
-        sl_planes_mark_stale(e->planes, slot, plane); /* so that the reply wakes the caller */
+        if (e->planes != NULL)
+            sl_planes_mark_stale(e->planes, slot, plane); /* so that the reply wakes the caller */
         is_untested = true;
     }
     if (!is_untested)
