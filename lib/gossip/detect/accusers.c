@@ -16,11 +16,28 @@
 /* The minimum in probe periods, because such a member must be probed before it is accused. */
 #define PROBATION_PERIODS  10
 
+struct sl_suspicion *sl_suspicion_find(const struct sl_engine *e, uint32_t slot)
+{
+    uint32_t entry = sl_slot_map_find(&e->detect->suspicion_map, slot);
+    return entry == SL_ENTRY_NONE ? NULL : &e->detect->suspicions[entry];
+}
+
+uint32_t sl_accusers_expected_confirmations(const struct sl_engine *e)
+{
+    if (sl_health_is_mass_failure(&e->health))
+        return 0;
+    uint32_t other_peers = e->peers.count > 1 ? e->peers.count - 1 : 0;
+    uint32_t expected = e->config.suspicion_confirmations;
+    if (expected >= e->evidence.accusers_kept)
+        expected = e->evidence.accusers_kept - 1u; /* not counting the first accuser */
+    return other_peers < expected ? 0 : expected;
+}
+
 /* Return how many distinct accusers fully confirm a suspicion. */
 static uint32_t accuser_threshold(const struct sl_engine *e)
 {
     return e->evidence.accusers_needed != 0 ? e->evidence.accusers_needed
-                                            : sl_suspicion_expected_confirmations(e) + 1;
+                                            : sl_accusers_expected_confirmations(e) + 1;
 }
 
 /* ---- zones ---- */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Accuser lists and the accuser threshold.
+ * The entries of the suspicion table, their accuser lists, and the accuser threshold.
  *
  * A compromised member can sign false accusations. When signing is enforced, a received DEAD
  * therefore takes effect only if a local probe also failed or enough distinct members accuse the
@@ -13,17 +13,40 @@
 #include <stdint.h>
 
 #include "lib/api/credentials.h"
+#include "lib/api/limits.h"
+#include "lib/base/timers.h"
 #include "lib/gossip/node/evidence.h"
 
 __BEGIN_DECLS
 
-struct sl_accuser;
 struct sl_engine;
 struct sl_input;
 struct sl_record;
-struct sl_suspicion;
 
 #define SL_ACCUSER_LISTS_MAX 512 /* size of the cache of dead members' accusers */
+
+struct sl_accuser {
+    uint64_t id;
+    const uint8_t *signature; /* verified signature, or NULL */
+    bool is_authentic;        /* the accuser is authenticated, or signing is not enforced */
+};
+
+struct sl_suspicion {
+    struct sl_timer timer;
+    uint64_t word; /* the accused state word, with status SUSPECT */
+    uint64_t raised_ns;
+    uint64_t started_ns;                /* start of the timeout; moved by stalls and restarts */
+    uint64_t extended_ns;               /* when a final probe last found the member stalled, or 0 */
+    uint64_t accusers[SL_ACCUSERS_MAX]; /* distinct member IDs */
+    uint32_t accuser_count;
+    uint64_t death_accuser_id;   /* accuser of the pending DEAD, or 0 if none is pending */
+    uint64_t death_accuser_word; /* state word of death_accuser_id when the DEAD arrived */
+    bool is_death_forwarded;     /* a node other than its accuser has forwarded the DEAD record */
+    uint64_t removed_word, remover_id; /* state word and issuer of a pending removal, or 0 */
+    bool is_gone_elsewhere; /* a failed local probe was verifying a DEAD or REMOVED record */
+    bool has_failed_probe;  /* a local probe of the member has failed */
+    bool is_expedited; /* a BFD peer, whose final probe is due as if this node had accused it */
+};
 
 struct sl_signatures {
     uint8_t bytes[SL_ACCUSERS_NEEDED][SL_SIGNATURE_BYTES];
@@ -38,6 +61,13 @@ struct sl_accusers {
     uint32_t count;
 };
 
+/* Return the member's suspicion, or NULL. */
+struct sl_suspicion *sl_suspicion_find(const struct sl_engine *e, uint32_t slot);
+/*
+ * Return the confirmations needed to reach the minimum timeout. This is 0 if the cluster is too
+ * small to provide them, and during a mass failure, when they would saturate gossip.
+ */
+uint32_t sl_accusers_expected_confirmations(const struct sl_engine *e);
 /*
  * Return false if the member could be fake (a Sybil attack): signing is enforced without
  * certificates, and the member appeared or changed recently and has never replied to this node. Its

@@ -76,3 +76,33 @@ void sl_deferred_relays_flush(struct sl_engine *e, uint64_t member_id, const str
             entry->until_ns = 0;
     }
 }
+
+/*
+ * Relay the ACK in the plane of the request, which may be the requester's only working one. If that
+ * path is marked down, retest it immediately.
+ */
+static void prefer_request_plane(struct sl_engine *e, const struct sl_input *input)
+{
+    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    if (slot == SL_SLOT_NONE)
+        return;
+    sl_planes_set_member_preference(e->planes, slot, input->from.plane);
+    if (sl_paths_is_down(&e->planes->paths, slot, input->from.plane))
+        sl_path_tests_start(e, slot, input->from.plane, SL_TEST_RETRY);
+}
+
+void sl_probe_handle_ping_req(struct sl_engine *e, const struct sl_input *input)
+{
+    struct sl_buffer buffer;
+    uint32_t length;
+    if (e->planes != NULL)
+        prefer_request_plane(e, input);
+    sl_deferred_relays_handle_request(e, input);
+    if (sl_engine_max_reply_bytes(e, input, SL_CLASS_PROBE) <
+            sl_frame_records_offset(SL_FRAME_NACK) ||
+        !sl_engine_alloc_frame(e, SL_FRAME_NACK, input->header.probe, &buffer, &length))
+        return;
+    sl_probe_body_write(buffer.bytes, &input->body.probe);
+    sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_PROBE,
+                         input->used_cluster_key ? 0 : input->header.sender_id);
+}

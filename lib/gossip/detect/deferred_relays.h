@@ -29,6 +29,8 @@ struct sl_deferred_relays {
     uint32_t next;
 };
 
+/* Handle a PING_REQ as a helper: send a NACK, and relay the PING if the worker could not. */
+void sl_probe_handle_ping_req(struct sl_engine *e, const struct sl_input *input);
 /* Handle a PING_REQ that a worker has accepted. */
 void sl_deferred_relays_handle_request(struct sl_engine *e, const struct sl_input *input);
 /* Send the unexpired deferred PINGs for this member to the destination address `at`. */

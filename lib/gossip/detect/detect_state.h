@@ -10,6 +10,7 @@
 #include "lib/gossip/detect/evict.h"
 #include "lib/gossip/detect/host_check.h"
 #include "lib/gossip/detect/indirect.h"
+#include "lib/gossip/detect/isolation.h"
 #include "lib/gossip/detect/name_conflict.h"
 #include "lib/gossip/detect/path_tests.h"
 #include "lib/gossip/detect/probe.h"

@@ -181,18 +181,6 @@ void sl_path_tests_create(struct sl_engine *e, struct sl_arena *arena)
         e->detect->tests.all = sl_arena_alloc(arena, SL_PATH_TESTS, sizeof(struct sl_path_test));
 }
 
-bool sl_path_tests_may_ping(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at)
-{
-    if (e->is_revoked || e->phase >= SL_PHASE_LEAVING || !sl_endpoint_is_set(at) ||
-        sl_paths_state(&e->planes->paths, at->plane) == SL_PLANE_NO_LINK ||
-        !sl_budget_allows_ping(e))
-        return false;
-    return slot == SL_SLOT_NONE || sl_engine_is_address_validated(e, slot, at) ||
-           (sl_addr_limiter_admit_probe(&e->addr_limiter, at, sl_view_slot_id(e->view, slot),
-                                        e->now_ns, SL_URGENCY_NONE) &&
-            sl_addr_limiter_admit_ping(&e->addr_limiter, at, e->now_ns, false));
-}
-
 /* Return true if the member is still live, not revoked, and at the tested address. */
 static bool is_target_unchanged(const struct sl_engine *e, const struct sl_path_test *test)
 {
@@ -225,7 +213,7 @@ static bool send_ping(struct sl_engine *e, const struct sl_path_test *test)
 {
     struct sl_buffer buffer;
     uint32_t length;
-    if (!sl_path_tests_may_ping(e, test->slot, &test->at) ||
+    if (!sl_probe_may_ping_path(e, test->slot, &test->at) ||
         !sl_engine_alloc_frame(e, SL_FRAME_PING,
                                test->number | sl_reply_auth_key_flag(e, test->slot), &buffer,
                                &length))
@@ -434,4 +422,42 @@ bool sl_path_tests_handle_ack(struct sl_engine *e, const struct sl_input *input)
     if (test->kind == SL_TEST_SAMPLE)
         handle_sample_ack(e, plane);
     return true;
+}
+
+/* ---- Tests on demand ---- */
+
+/* On-demand probes leave most probe entries to failure detection. */
+#define ON_DEMAND_PROBES_MAX (SL_PROBES_MAX / 4)
+
+/*
+ * Use a probe rather than a path test, which could mistake a crash for a path failure. The reply in
+ * one plane starts the test of the other. The probe is lightweight, because all BFD peers of a
+ * member may send one at once.
+ */
+static void probe_untested_paths(struct sl_engine *e, uint64_t id)
+{
+    uint64_t word;
+    const uint32_t slot = sl_view_find(e->view, id, &word);
+    bool is_untested = false;
+    for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
+        if (!sl_engine_is_path_untested(e, id, plane))
+            continue;
+        if (e->planes != NULL)
+            sl_planes_mark_stale(e->planes, slot, plane); /* so that the reply wakes the caller */
+        is_untested = true;
+    }
+    if (!is_untested)
+        sl_engine_mark_changed(e, id); /* the result arrived after the caller looked */
+    else if (__builtin_popcountll(e->detect->probes_used) < ON_DEMAND_PROBES_MAX &&
+             sl_budget_allows_ping(e))
+        (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, word);
+}
+
+int sl_command_test_paths(struct sl_engine *e, uint64_t now_ns, const void *ids, uint32_t bytes)
+{
+    const uint64_t *id = ids;
+    e->now_ns = now_ns;
+    for (uint32_t i = 0; i < bytes / sizeof(*id) && e->phase == SL_PHASE_MEMBER; i++)
+        probe_untested_paths(e, id[i]);
+    return 0;
 }

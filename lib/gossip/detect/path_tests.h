@@ -55,11 +55,6 @@ struct sl_path_tests {
 
 void sl_path_tests_create(struct sl_engine *e, struct sl_arena *arena);
 /*
- * Return true if a PING may be sent to this address now. For an unvalidated address, this consumes
- * a rate limiter token.
- */
-bool sl_path_tests_may_ping(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at);
-/*
  * Start a path test, unless the member has no address in the plane, the path is already being
  * tested, or the table is full.
  */

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Probe state machine (SWIM, section 3.1). Probes and their tries may overlap, and an ACK of any
- * try completes the probe. Every PING carries the prober's state word for the target, so a suspect
- * learns of the suspicion directly (Lifeguard's buddy system).
+ * The probe table, starting probes, and direct PINGs (SWIM, section 3.1). Probes and their tries
+ * may overlap, and an ACK of any try completes the probe. Every PING carries the prober's state
+ * word for the target, so a suspect learns of the suspicion directly (Lifeguard's buddy system).
  */
 #include <string.h>
 
-#include "lib/gossip/detect/probe_private.h"
+#include "lib/gossip/detect/detect_state.h"
 
 /*
  * Number of (probe, try) pairs. The lowest bits of a PING's request number hold the try, and the
@@ -67,10 +67,36 @@ bool sl_probe_is_active(const struct sl_engine *e, uint32_t slot, enum sl_probe_
     return false;
 }
 
+bool sl_probe_affects_health(const struct sl_probe *probe)
+{
+    return probe->purpose != SL_PROBE_CONFLICT && probe->purpose != SL_PROBE_CANARY &&
+           !probe->is_lightweight;
+}
+
+uint32_t sl_probe_helper_index(const struct sl_probe *probe, uint64_t id)
+{
+    uint32_t i = 0;
+    while (i < probe->helper_count && probe->helper_ids[i] != id)
+        i++;
+    return i < probe->helper_count ? i : SL_HELPERS_MAX;
+}
+
 struct sl_round_trip *sl_probe_zone_rtt_estimator(struct sl_engine *e, uint32_t slot)
 {
     return &e->detect->round_trips[sl_zones_get_index(&e->zones,
                                                       slot == SL_SLOT_NONE ? e->self_slot : slot)];
+}
+
+void sl_engine_publish_path_stats(struct sl_engine *e)
+{
+    uint64_t slowest_ns = 0, lost = 0;
+    for (uint32_t i = 0; i < e->zones.count; i++) {
+        const struct sl_round_trip *trip = &e->detect->round_trips[i];
+        slowest_ns = trip->smoothed_ns > slowest_ns ? trip->smoothed_ns : slowest_ns;
+        lost = trip->lost > lost ? trip->lost : lost;
+    }
+    __atomic_store_n(&e->stats.path_rtt_ns, slowest_ns, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.path_loss_permille, lost * 1000 >> 16, __ATOMIC_RELAXED);
 }
 
 static struct sl_probe_plan make_probe_plan(struct sl_engine *e, uint32_t slot,
@@ -88,7 +114,168 @@ uint64_t sl_probe_window_ns(struct sl_engine *e, uint32_t slot, enum sl_probe_pu
     return sl_probe_plan_window_ns(&plan);
 }
 
-/* ---- starting a probe ---- */
+/* ---- Direct PINGs ---- */
+
+uint64_t sl_probe_target_word(const struct sl_engine *e, const struct sl_probe *probe)
+{
+    if (probe->slot == SL_SLOT_NONE || sl_view_slot_id(e->view, probe->slot) != probe->target_id)
+        return probe->purpose == SL_PROBE_CONFLICT ? 0 : probe->word;
+    return sl_word_merge(probe->word, sl_view_slot_word(e->view, probe->slot));
+}
+
+/* Append padding if a PMTU test is due, and rumors otherwise. */
+static uint32_t append_ping_payload(struct sl_engine *e, const struct sl_probe *probe,
+                                    uint8_t *frame, uint32_t length_bytes,
+                                    struct sl_payload *payload)
+{
+    uint32_t zone = sl_pmtu_zone_index(e, probe->slot);
+    uint32_t test_bytes = sl_pmtu_test_bytes(e, zone);
+    if (test_bytes == 0)
+        return sl_gossip_append_rumors(e, frame, length_bytes, sl_pmtu_bytes(e, zone), payload);
+    sl_record_write_pad(frame + length_bytes, test_bytes - length_bytes);
+    return test_bytes;
+}
+
+/*
+ * Return true if the PING should carry this node's ALIVE record. In a name conflict, peers may not
+ * forward that record because they hold the other node's record or key.
+ */
+static bool should_attach_alive_record(const struct sl_engine *e, const struct sl_probe *probe)
+{
+    return probe->purpose == SL_PROBE_CONFLICT && e->phase == SL_PHASE_MEMBER &&
+           probe->word <= e->self_word;
+}
+
+/*
+ * Apply the rate limit of an unvalidated address. The probe's start time is moved forward until its
+ * first PING has been sent.
+ */
+static bool admit_ping(struct sl_engine *e, struct sl_probe *probe)
+{
+    if (!probe->is_unvalidated)
+        return true;
+    if (probe->first_bytes == 0)
+        probe->started_ns = e->now_ns;
+    return sl_addr_limiter_admit_ping(&e->addr_limiter, &probe->endpoint, e->now_ns,
+                                      probe->purpose != SL_PROBE_RECONNECT);
+}
+
+/*
+ * Send one PING, with rumors or padding if may_be_long is set. Return its length, or 0 if no buffer
+ * is available.
+ */
+static uint32_t send_ping_to(struct sl_engine *e, const struct sl_probe *probe,
+                             const struct sl_endpoint *to, uint32_t number, bool may_be_long)
+{
+    struct sl_buffer buffer;
+    uint32_t length;
+    if (!sl_engine_alloc_frame(e, SL_FRAME_PING, number | sl_reply_auth_key_flag(e, probe->slot),
+                               &buffer, &length))
+        return 0;
+    struct sl_probe_body body = {probe->target_id, e->self_id, sl_probe_target_word(e, probe)};
+    sl_probe_body_write(buffer.bytes, &body);
+    struct sl_payload payload = {.count = 0};
+    if (may_be_long)
+        length = append_ping_payload(e, probe, buffer.bytes, length, &payload);
+    if (should_attach_alive_record(e, probe))
+        length += sl_claim_write(e, buffer.bytes + length, SL_FRAME_BYTES_MIN - length,
+                                 e->self_slot, SL_RECORD_ALIVE, 0);
+    buffer.flow = number % SL_TRIES_MAX;
+    sl_engine_send_to_member(e, &buffer, length, SL_CLASS_PROBE, to,
+                             probe->slot != SL_SLOT_NONE ? probe->target_id : 0);
+    sl_meter_add(&e->ping_meter, e->now_ns, length);
+    sl_gossip_count_sends(e, &payload, 1);
+    return length;
+}
+
+bool sl_probe_may_ping_path(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at)
+{
+    if (e->is_revoked || e->phase >= SL_PHASE_LEAVING || !sl_endpoint_is_set(at) ||
+        sl_paths_state(&e->planes->paths, at->plane) == SL_PLANE_NO_LINK ||
+        !sl_budget_allows_ping(e))
+        return false;
+    return slot == SL_SLOT_NONE || sl_engine_is_address_validated(e, slot, at) ||
+           (sl_addr_limiter_admit_probe(&e->addr_limiter, at, sl_view_slot_id(e->view, slot),
+                                        e->now_ns, SL_URGENCY_NONE) &&
+            sl_addr_limiter_admit_ping(&e->addr_limiter, at, e->now_ns, false));
+}
+
+/*
+ * The first try of a routine probe usually succeeds, so it uses one plane unless it is the only
+ * try.
+ */
+static bool needs_both_planes(const struct sl_probe *probe)
+{
+    return probe->tries > 0 || probe->plan.tries == 1 || probe->purpose != SL_PROBE_ROUND;
+}
+
+bool sl_probe_has_other_address(const struct sl_engine *e, const struct sl_probe *probe)
+{
+    return sl_endpoint_is_set(&probe->other.at) &&
+           (probe->slot == SL_SLOT_NONE ||
+            (sl_view_slot_id(e->view, probe->slot) == probe->target_id &&
+             sl_engine_member_has_address(e, probe->slot, &probe->other.at)));
+}
+
+void sl_probe_ping_other_plane(struct sl_engine *e, struct sl_probe *probe)
+{
+    const uint32_t max_tries =
+        probe->plan.tries > e->config.probe_tries ? probe->plan.tries : e->config.probe_tries;
+    if (sl_probe_has_other_address(e, probe) &&
+        probe->other.tries < (probe->is_lightweight ? 1 : max_tries) &&
+        sl_probe_may_ping_path(e, probe->slot, &probe->other.at) &&
+        send_ping_to(e, probe, &probe->other.at, probe->other.number + probe->other.tries, false) !=
+            0)
+        probe->other.tries++;
+}
+
+static bool send_ping(struct sl_engine *e, struct sl_probe *probe)
+{
+    /*
+     * Peers ignore a revoked node's PINGs, so it sends only single-PING probes, whose failure
+     * accuses nobody.
+     */
+    bool is_suppressed = e->is_revoked && !probe->is_lightweight;
+    if (is_suppressed || !sl_budget_allows_ping(e) || !admit_ping(e, probe))
+        return false;
+    /*
+     * Only the first PING may be large, in case of a path MTU black hole. Unvalidated addresses get
+     * no rumors.
+     */
+    const bool may_be_long = probe->purpose == SL_PROBE_ROUND && !probe->is_lightweight &&
+                             probe->tries == 0 && !probe->is_unvalidated;
+    const uint32_t length =
+        send_ping_to(e, probe, &probe->endpoint, probe->number + probe->tries, may_be_long);
+    if (length == 0)
+        return false;
+    if (needs_both_planes(probe))
+        sl_probe_ping_other_plane(e, probe);
+    if (probe->purpose == SL_PROBE_FINAL && sl_suspicion_find(e, probe->slot) != NULL)
+        sl_host_check_send_echo(e, probe->slot);
+    if (probe->tries == 0) {
+        probe->first_bytes = length;
+        probe->first_try_ns = e->now_ns;
+    }
+    probe->sent_us[probe->tries++] = (uint32_t)((e->now_ns - probe->first_try_ns) / 1000);
+    return true;
+}
+
+void sl_probe_send_try(struct sl_engine *e, struct sl_probe *probe, uint64_t due_ns)
+{
+    /*
+     * A PING that cannot be sent is normally postponed. Waiting for an unvalidated address's token
+     * bucket would delay detection by seconds, so skip ahead to the helpers (scenario
+     * found/made_up_suspects).
+     */
+    if (!send_ping(e, probe) && probe->is_unvalidated && probe->tries > 0 &&
+        probe->helper_rounds == 0)
+        probe->plan.tries = probe->tries;
+    const bool is_last = probe->tries == probe->plan.tries;
+    sl_timer_set(&e->timers, &probe->timer,
+                 due_ns + (is_last ? probe->plan.last_wait_ns : probe->plan.try_interval_ns));
+}
+
+/* ---- Starting a probe ---- */
 
 static uint32_t canary_helper_count(const struct sl_engine *e)
 {
@@ -153,17 +340,49 @@ static bool admit_probe(struct sl_engine *e, uint32_t slot, enum sl_probe_purpos
                                        e->now_ns, urgency);
 }
 
+/* Return the address for the first PING of the next probe, with port 0 if none is usable. */
+static struct sl_endpoint first_address(struct sl_engine *e, uint32_t slot)
+{
+    if (e->planes == NULL)
+        return sl_engine_member_endpoint(e, slot);
+    return sl_paths_choose(&e->fast, slot, sl_view_cold_record(e->view, slot),
+                           sl_planes_next_probe_plane(e->planes), true);
+}
+
 /* If the address in one plane is rate-limited, fall back to the other plane. */
 static bool select_address(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose,
                            struct sl_endpoint *at)
 {
-    *at = sl_probe_first_address(e, slot);
+    *at = first_address(e, slot);
     if (admit_probe(e, slot, purpose, at))
         return true;
     if (e->planes == NULL || !sl_endpoint_is_set(at))
         return false;
     *at = sl_engine_member_plane_endpoint(e, slot, at->plane ^ 1u);
     return sl_endpoint_is_set(at) && admit_probe(e, slot, purpose, at);
+}
+
+static uint8_t network_mask(bool has_v4, bool has_v6, struct sl_endpoint second)
+{
+    const int in_second = !sl_endpoint_is_set(&second) ? 0 : sl_endpoint_is_v4(&second) ? 4 : 8;
+    return (uint8_t)(has_v4 | has_v6 << 1 | in_second);
+}
+
+uint8_t sl_probe_network_mask(const struct sl_engine *e, uint32_t slot)
+{
+    const struct sl_cold *cold = sl_view_cold_record(e->view, slot);
+    return network_mask(cold->v4_port != 0, cold->v6_port != 0, sl_cold_second_endpoint(cold));
+}
+
+static void start_dual_stack_search(struct sl_engine *e, struct sl_dual_stack_search *search,
+                                    uint32_t target_slot)
+{
+    const struct sl_config *config = &e->config;
+    *search = (struct sl_dual_stack_search){
+        .slot = sl_random_below(&e->random, e->config.max_members),
+        .slots_left = e->config.max_members,
+        .own_networks = network_mask(config->v4.port != 0, config->v6.port != 0, config->second),
+        .target_networks = sl_probe_network_mask(e, target_slot)};
 }
 
 bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose,
@@ -188,10 +407,20 @@ bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose pu
         sl_counter_add(&e->detect->counts.started_v4, sl_endpoint_is_v4(&endpoint));
         sl_probe_send_try(e, probe, e->now_ns);
     } else {
-        sl_dual_stack_start_search(e, &probe->dual_stack_peers, slot);
+        start_dual_stack_search(e, &probe->dual_stack_peers, slot);
         sl_timer_set(&e->timers, &probe->timer, e->now_ns);
     }
     return true;
+}
+
+void sl_probe_validate_address(struct sl_engine *e, uint32_t slot)
+{
+    if (sl_view_is_validated(e->view, slot) ||
+        (e->detect->validating_ns != 0 &&
+         e->now_ns - e->detect->validating_ns < e->config.gossip_interval_ns))
+        return;
+    e->detect->validating_ns = e->now_ns;
+    (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
 }
 
 bool sl_probe_start_name_conflict_check(struct sl_engine *e, const struct sl_endpoint *endpoint,
@@ -209,12 +438,6 @@ bool sl_probe_start_name_conflict_check(struct sl_engine *e, const struct sl_end
     init_probe(e, probe, SL_PROBE_CONFLICT, SL_SLOT_NONE, word);
     sl_timer_set(&e->timers, &probe->timer, e->now_ns + wait_ns);
     return true;
-}
-
-bool sl_probe_affects_health(const struct sl_probe *probe)
-{
-    return probe->purpose != SL_PROBE_CONFLICT && probe->purpose != SL_PROBE_CANARY &&
-           !probe->is_lightweight;
 }
 
 /* ---- Local stalls ---- */
@@ -246,213 +469,5 @@ void sl_probe_postpone_all(struct sl_engine *e, uint64_t delay_ns, bool replies_
                           e->now_ns + probe->plan.try_interval_ns + (replies_lost ? delay_ns : 0));
         else
             sl_timer_set(&e->timers, &probe->timer, probe->timer.deadline_ns + delay_ns);
-    }
-}
-
-/* ---- Timeouts and failure ---- */
-
-/*
- * Return the local health penalty for a failed probe, based on missing NACKs. If there were helpers
- * in the local zone, count only those, because other NACKs may have been lost between zones.
- */
-static int32_t health_penalty(const struct sl_probe *probe)
-{
-    uint32_t all = (1u << probe->helper_count) - 1;
-    uint32_t due = probe->near_helpers != 0 ? probe->near_helpers : all;
-    return sl_health_failure_penalty((uint32_t)__builtin_popcount(due),
-                                     (uint32_t)__builtin_popcount(due & probe->nacks));
-}
-
-static bool has_same_addresses(const struct sl_engine *e, const struct sl_probe *probe)
-{
-    const struct sl_endpoint first =
-        sl_engine_member_plane_endpoint(e, probe->slot, probe->endpoint.plane);
-    const struct sl_endpoint other =
-        sl_engine_member_plane_endpoint(e, probe->slot, probe->endpoint.plane ^ 1u);
-    return sl_endpoint_equal(&first, &probe->endpoint) &&
-           sl_endpoint_equal(&other, &probe->other.at);
-}
-
-/*
- * Return true if the target is still live, with the probed incarnation and addresses.
- * A probe that verifies another node's report (SL_PROBE_CHECK) may be about a later incarnation
- * than the view has.
- */
-static bool is_target_unchanged(const struct sl_engine *e, const struct sl_probe *probe)
-{
-    uint64_t stored = sl_view_slot_word(e->view, probe->slot);
-    /* Check the ID and status first, because a reaped member has no address to compare. */
-    if (sl_view_slot_id(e->view, probe->slot) != probe->target_id || !sl_word_is_live(stored))
-        return false;
-    bool incarnation_matches =
-        probe->purpose == SL_PROBE_CHECK
-            ? sl_word_incarnation(stored) <= sl_word_incarnation(probe->word)
-            : sl_word_incarnation(stored) == sl_word_incarnation(probe->word);
-    return incarnation_matches && has_same_addresses(e, probe);
-}
-
-/*
- * Return true if the failure is evidence against the target, rather than a sign of a zone outage or
- * local isolation. For final probes, sl_suspicion_handle_final_probe() checks for isolation.
- */
-static bool should_accuse(struct sl_engine *e, const struct sl_probe *probe)
-{
-    bool final = probe->purpose == SL_PROBE_FINAL;
-    return !probe->is_lightweight && is_target_unchanged(e, probe) &&
-           sl_zone_admit_accusation(e, probe->slot, probe->word, probe->started_ns, final) &&
-           (final || !sl_engine_is_isolated(e, probe->started_ns));
-}
-
-static void accuse_target(struct sl_engine *e, const struct sl_probe *probe)
-{
-    if (probe->purpose == SL_PROBE_FINAL)
-        sl_suspicion_handle_final_probe(e, probe->slot, probe->started_ns, false);
-    else
-        sl_suspicion_raise_local(e, probe->slot, probe->word);
-}
-
-/*
- * Send this node's ALIVE record to the target of a failed probe. A member that has restarted needs
- * the record to decrypt PINGs under the pair key. This cannot wait until the member is declared
- * dead, because it may be exempt from failure detection.
- */
-static void resend_own_claim(struct sl_engine *e, const struct sl_probe *probe)
-{
-    if (!e->evidence.keeps_signatures || probe->is_unvalidated || !is_target_unchanged(e, probe))
-        return;
-    sl_self_send_claim(e, &probe->endpoint);
-    if (sl_view_is_validated_in_plane(e->view, probe->slot, probe->other.at.plane))
-        sl_self_send_claim(e, &probe->other.at);
-}
-
-static void handle_probe_failure(struct sl_engine *e, struct sl_probe *probe)
-{
-    struct sl_probe ended = *probe;
-    sl_probe_release(e, probe);
-    if (ended.purpose == SL_PROBE_CONFLICT) {
-        sl_name_conflict_handle_timeout(e, &ended.endpoint, ended.word);
-        return;
-    }
-    resend_own_claim(e, &ended);
-    if (ended.purpose == SL_PROBE_CANARY) {
-        sl_zone_handle_probe_end(e, ended.zone);
-        return;
-    }
-    SL_STAT(e, probes_failed);
-    if (ended.purpose == SL_PROBE_ROUND && !ended.is_lightweight &&
-        sl_accusers_is_credible(e, ended.slot))
-        sl_health_record_probe(&e->health, false);
-    if (sl_probe_affects_health(&ended))
-        sl_stall_adjust_health(e, health_penalty(&ended));
-    if (ended.purpose == SL_PROBE_RECONNECT)
-        sl_evict_handle_probe_failure(e, &ended);
-    else
-        sl_stall_check_isolation(e, ended.started_ns);
-    if (should_accuse(e, &ended))
-        accuse_target(e, &ended);
-}
-
-/*
- * Return true if the probe table is nearly full. The last probe before DEAD then gets no extra
- * PINGs, so that it does not delay the detection of real crashes.
- */
-static bool is_probe_table_nearly_full(const struct sl_engine *e)
-{
-    return __builtin_popcountll(e->detect->probes_used) > SL_PROBES_MAX / 4 * 3;
-}
-
-/*
- * Return how many direct and relayed PINGs the target must miss. A suspicion requires probe_tries.
- * DEAD requires more on a lossy path, and the count doubles if no other node has confirmed the
- * suspicion. Without this, the found/joiners_accuse_joiners scenario has a false positive in 3 of
- * 20 seeds.
- */
-static uint32_t required_missed_pings(struct sl_engine *e, const struct sl_probe *probe)
-{
-    const uint32_t configured_tries = e->config.probe_tries;
-    if (probe->purpose != SL_PROBE_FINAL || is_probe_table_nearly_full(e))
-        return configured_tries;
-    const uint32_t tries = sl_round_trip_tries_needed(sl_probe_zone_rtt_estimator(e, probe->slot),
-                                                      configured_tries, 2 * configured_tries);
-    return sl_suspicion_is_unconfirmed(e, probe->slot) ? 2 * tries : tries;
-}
-
-/* The token bucket can cut a probe of an unvalidated address short, and a joining node has few
- * helpers and no loss estimate. Such probes continue until the target has missed enough PINGs. */
-static bool needs_another_try(struct sl_engine *e, const struct sl_probe *probe)
-{
-    const bool is_weak = probe->is_unvalidated || e->phase == SL_PHASE_JOINING;
-    return is_weak && sl_probe_affects_health(probe) && probe->tries < SL_TRIES_MAX &&
-           probe->tries + (uint32_t)__builtin_popcount(probe->nacks) <
-               required_missed_pings(e, probe);
-}
-
-/*
- * Accuse a member of another address family if no dual-stack peer exists, or if one accepted the
- * PING_REQ but relayed no ACK.
- */
-static void finish_dual_stack_probe(struct sl_engine *e, struct sl_probe *probe)
-{
-    const struct sl_probe ended = *probe;
-    sl_probe_release(e, probe);
-    if (ended.dual_stack_peers.has_found ? ended.nacks != 0 && should_accuse(e, &ended)
-                                         : is_target_unchanged(e, &ended))
-        accuse_target(e, &ended);
-}
-
-/*
- * Advance the probe of a member that shares no address family with this node. Dual-stack peers
- * probe the member themselves, so a routine probe only checks that such a peer exists. If none
- * does, wait for the normal probe duration before failing.
- */
-static void advance_dual_stack_probe(struct sl_engine *e, struct sl_probe *probe)
-{
-    const bool needs_help = probe->purpose != SL_PROBE_ROUND;
-    uint64_t wait_ns = 0;
-    if (!sl_dual_stack_continue_search(e, &probe->dual_stack_peers, needs_help))
-        wait_ns = SL_DUAL_STACK_STEP_NS;
-    else if (probe->dual_stack_peers.has_found)
-        wait_ns = needs_help ? sl_probe_send_indirect(e, probe) : 0;
-    else if (probe->tries++ == 0)
-        wait_ns = sl_probe_plan_window_ns(&probe->plan);
-    if (wait_ns == 0)
-        finish_dual_stack_probe(e, probe);
-    else
-        sl_timer_set(&e->timers, &probe->timer, e->now_ns + wait_ns);
-}
-
-void sl_probe_handle_timer(struct sl_engine *e, uint32_t index)
-{
-    struct sl_probe *probe = &e->detect->probes[index];
-    /* Schedule from the deadline, not from now, so that a late timer does not extend the probe. */
-    uint64_t due_ns = probe->timer.deadline_ns;
-    SL_ASSERT(probe->purpose != SL_PROBE_FREE);
-    if (!sl_endpoint_is_set(&probe->endpoint)) {
-        advance_dual_stack_probe(e, probe);
-        return;
-    }
-    if (probe->tries < probe->plan.tries) {
-        sl_probe_send_try(e, probe, due_ns);
-        return;
-    }
-    const bool awaits_other = sl_probe_awaits_other_plane(e, probe);
-    if (probe->helper_rounds == 0 || awaits_other)
-        sl_probe_ping_other_plane(e, probe);
-    /*
-     * The direct PINGs have timed out. If this probe can lead to an accusation, check whether the
-     * target's whole zone is unreachable.
-     */
-    if (probe->helper_rounds == 0 && sl_probe_affects_health(probe))
-        sl_zone_handle_ping_timeout(e, probe->slot, probe->started_ns);
-    uint64_t wait_ns = sl_probe_send_indirect(e, probe);
-    if (wait_ns != 0) {
-        sl_timer_set(&e->timers, &probe->timer, due_ns + wait_ns);
-    } else if (needs_another_try(e, probe)) {
-        probe->plan.tries = probe->tries + 1;
-        sl_probe_send_try(e, probe, due_ns);
-    } else if (awaits_other) {
-        sl_timer_set(&e->timers, &probe->timer, due_ns + probe->plan.last_wait_ns);
-    } else {
-        handle_probe_failure(e, probe);
     }
 }

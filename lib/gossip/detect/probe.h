@@ -7,7 +7,6 @@
 #include "lib/api/ip_address.h"
 #include "lib/api/limits.h"
 #include "lib/base/timers.h"
-#include "lib/gossip/detect/dual_stack_peers.h"
 #include "lib/gossip/detect/probe_plan.h"
 #include "lib/gossip/node/round_trip.h"
 
@@ -31,6 +30,18 @@ struct sl_probe_other {
     struct sl_endpoint at; /* port 0 if there is no such address */
     uint32_t number;       /* separate nonce, so that each address is validated independently */
     uint32_t tries;
+};
+
+/*
+ * Search for dual-stack peers, which can probe a member that shares no address family with this
+ * node. If there is no such peer, the member counts as failed. A cluster of thousands may have just
+ * one dual-stack peer, so the whole table is scanned incrementally.
+ */
+struct sl_dual_stack_search {
+    uint32_t slot;
+    uint32_t slots_left;
+    uint8_t own_networks, target_networks; /* a bit for each plane and address family */
+    bool has_found;
 };
 
 struct sl_probe {
@@ -60,7 +71,6 @@ struct sl_probe {
     uint64_t helper_ids[SL_HELPERS_MAX]; /* helpers of all rounds; only these may relay an ACK */
 };
 
-void sl_probe_handle_ack(struct sl_engine *e, const struct sl_input *input);
 /*
  * Start a probe of a known member. Return false if the member already has an active probe with this
  * purpose, the probe table is full, the member is revoked, or its address cannot be probed now.
@@ -74,9 +84,9 @@ bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose pu
  */
 bool sl_probe_start_name_conflict_check(struct sl_engine *e, const struct sl_endpoint *endpoint,
                                         uint64_t word, uint64_t wait_ns);
+/* Send a PING to validate a member's address. Limited to one per gossip interval. */
+void sl_probe_validate_address(struct sl_engine *e, uint32_t slot);
 bool sl_probe_is_active(const struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose);
-/* Handle a helper's NACK, which confirms that it received the PING_REQ. */
-void sl_probe_handle_helper_nack(struct sl_engine *e, const struct sl_input *input);
 /* Return how long a probe of this member would take to fail. */
 uint64_t sl_probe_window_ns(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose);
 /*
@@ -86,6 +96,7 @@ uint64_t sl_probe_window_ns(struct sl_engine *e, uint32_t slot, enum sl_probe_pu
 uint32_t sl_probe_canary_ping_count(const struct sl_engine *e, uint32_t zone);
 /* Return the RTT estimator of the member's zone, or of the local zone for SL_SLOT_NONE. */
 struct sl_round_trip *sl_probe_zone_rtt_estimator(struct sl_engine *e, uint32_t slot);
+void sl_engine_publish_path_stats(struct sl_engine *e);
 /*
  * Extend the timeouts of active probes after a local stall. Restart a probe instead if replies were
  * lost, or if it is the last one before DEAD (SL_PROBE_FINAL). Probes older than max_age_ns are not
@@ -94,52 +105,43 @@ struct sl_round_trip *sl_probe_zone_rtt_estimator(struct sl_engine *e, uint32_t 
 void sl_probe_postpone_all(struct sl_engine *e, uint64_t delay_ns, bool replies_lost,
                            uint64_t max_age_ns);
 
+/* ---- For the upper layers of the detector ---- */
+
+/* Returns the probe that uses this number on the wire, or NULL if it has ended. */
+struct sl_probe *sl_probe_find(struct sl_engine *e, uint32_t number);
 void sl_probe_release(struct sl_engine *e, struct sl_probe *probe);
 /* Return true if the probe's result affects the local health score. */
 bool sl_probe_affects_health(const struct sl_probe *probe);
-
-void sl_probe_handle_timer(struct sl_engine *e, uint32_t index);
-
-/* ---- probes in two planes (probe_planes.c) ---- */
-
-/* Return the address for the first PING of the next probe, with port 0 if none is usable. */
-struct sl_endpoint sl_probe_first_address(struct sl_engine *e, uint32_t slot);
-/* Return true if the probe's next PING should be sent in both planes. */
-bool sl_probe_needs_both_planes(const struct sl_probe *probe);
+/* Returns the member's index in helper_ids, or SL_HELPERS_MAX if it is not a helper. */
+uint32_t sl_probe_helper_index(const struct sl_probe *probe, uint64_t id);
+/* Return the state word to put in the PING: the greater of the probed and the current one. */
+uint64_t sl_probe_target_word(const struct sl_engine *e, const struct sl_probe *probe);
+/* Return true if the probe has an address in the other plane and the target still uses it. */
+bool sl_probe_has_other_address(const struct sl_engine *e, const struct sl_probe *probe);
+/* Return a bitmask of the planes and address families in which a member has an address. */
+uint8_t sl_probe_network_mask(const struct sl_engine *e, uint32_t slot);
+/*
+ * Return true if a PING may be sent to this address now. For an unvalidated address, this consumes
+ * a rate limiter token.
+ */
+bool sl_probe_may_ping_path(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at);
+/*
+ * Sends the PING that was due at `due_ns`, and arms the probe's timer for the next PING or the ACK
+ * timeout.
+ */
+void sl_probe_send_try(struct sl_engine *e, struct sl_probe *probe, uint64_t due_ns);
 /*
  * Send a PING in the other plane, if the target has an address there, tries remain, and the rate
  * limits allow it.
  */
 void sl_probe_ping_other_plane(struct sl_engine *e, struct sl_probe *probe);
-/* Return true if the probe needs more tries in the other plane before it may fail. */
-bool sl_probe_awaits_other_plane(const struct sl_engine *e, const struct sl_probe *probe);
-/* Return true if the frame acknowledges a PING that was sent in the other plane. */
-bool sl_probe_is_other_plane_ack(const struct sl_engine *e, const struct sl_probe *probe,
-                                 const struct sl_input *input);
-/* After an ACK in one plane, start a path test of the remaining plane if necessary. */
-void sl_probe_test_remaining_path(struct sl_engine *e, const struct sl_probe *probe,
-                                  bool via_other_plane);
 
-/* ---- Probe scheduling (probe_schedule.c) ---- */
+/* ---- Entry points (probe_schedule.c, probe_timeout.c, probe_reply.c) ---- */
 
 void sl_probe_run_period(struct sl_engine *e);
-/*
- * Schedule a scan for untracked suspects, because the member in `slot` did not fit in the suspicion
- * table.
- */
-void sl_probe_schedule_suspect_scan(struct sl_engine *e, uint32_t slot, uint64_t word);
-/* Send a PING to validate a member's address. Limited to one per gossip interval. */
-void sl_probe_validate_address(struct sl_engine *e, uint32_t slot);
-
-/* ---- frames ---- */
-
-/*
- * Send one PING, with rumors or padding if may_be_long is set. Return its length, or 0 if no buffer
- * is available.
- */
-uint32_t sl_probe_send_ping(struct sl_engine *e, const struct sl_probe *probe,
-                            const struct sl_endpoint *to, uint32_t number, bool may_be_long);
-/* Handle a PING_REQ as a helper: send a NACK, and relay the PING if the worker could not. */
-void sl_probe_handle_ping_req(struct sl_engine *e, const struct sl_input *input);
+void sl_probe_handle_timer(struct sl_engine *e, uint32_t index);
+void sl_probe_handle_ack(struct sl_engine *e, const struct sl_input *input);
+/* Handle a helper's NACK, which confirms that it received the PING_REQ. */
+void sl_probe_handle_helper_nack(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

@@ -3,7 +3,7 @@
  * Matches ACKs and NACKs to probes, and updates address validation, path estimates and suspicions
  * from them. Engine thread.
  */
-#include "lib/gossip/detect/probe_private.h"
+#include "lib/gossip/detect/detect_state.h"
 #include "lib/store/view/rtt.h"
 
 static void compare_view_hash(struct sl_engine *e, const struct sl_header *header)
@@ -111,6 +111,21 @@ static void update_path_estimates(struct sl_engine *e, const struct sl_probe *pr
         update_pmtu(e, probe, acked_try);
 }
 
+/* After an ACK in one plane, start a path test of the remaining plane if necessary. */
+static void test_remaining_path(struct sl_engine *e, const struct sl_probe *probe,
+                                bool via_other_plane)
+{
+    if (!sl_probe_has_other_address(e, probe) || probe->slot == SL_SLOT_NONE)
+        return;
+    if (!via_other_plane && probe->other.tries > 0)
+        sl_path_tests_continue_probe(e, probe->slot, &probe->other.at, probe->other.number);
+    else if (via_other_plane && probe->tries > 0)
+        sl_path_tests_continue_probe(e, probe->slot, &probe->endpoint, probe->number);
+    else
+        sl_path_tests_start_validation(
+            e, probe->slot, via_other_plane ? probe->endpoint.plane : probe->other.at.plane);
+}
+
 /* Handle a direct ACK, which validates the address that it came from. */
 static void validate_target(struct sl_engine *e, const struct sl_probe *probe, bool via_other_plane)
 {
@@ -120,7 +135,7 @@ static void validate_target(struct sl_engine *e, const struct sl_probe *probe, b
     sl_member_validate_address(e, probe->target_id, at);
     if (probe->is_unvalidated)
         sl_deferred_relays_flush(e, probe->target_id, at);
-    sl_probe_test_remaining_path(e, probe, via_other_plane);
+    test_remaining_path(e, probe, via_other_plane);
 }
 
 /* Update zone and suspicion state. The member may have been reaped during the probe. */
@@ -185,6 +200,13 @@ static void complete_probe(struct sl_engine *e, struct sl_probe *probe,
     apply_probe_success(e, &ended, input, direct);
 }
 
+/* Return true if the frame acknowledges a PING that was sent in the other plane. */
+static bool is_other_plane_ack(const struct sl_engine *e, const struct sl_probe *probe,
+                               const struct sl_input *input)
+{
+    return sl_reply_auth_request_number(e, input) / SL_TRIES_MAX != probe->number / SL_TRIES_MAX;
+}
+
 static bool is_from_target(const struct sl_probe *probe, const struct sl_endpoint *probed,
                            const struct sl_input *input)
 {
@@ -216,7 +238,7 @@ void sl_probe_handle_ack(struct sl_engine *e, const struct sl_input *input)
         return;
     }
     sl_budget_charge_reply(e, input);
-    const bool via_other_plane = sl_probe_is_other_plane_ack(e, probe, input);
+    const bool via_other_plane = is_other_plane_ack(e, probe, input);
     const bool direct =
         is_from_target(probe, via_other_plane ? &probe->other.at : &probe->endpoint, input);
     if (!direct && (via_other_plane || find_helper(e, probe, input) == SL_HELPERS_MAX))

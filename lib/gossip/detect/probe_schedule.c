@@ -40,55 +40,6 @@ static uint32_t probes_per_period(const struct sl_engine *e)
                : sl_health_probes_per_period(&e->health);
 }
 
-#define SEARCHED_SLOTS_MAX 1024 /* slots scanned for untracked suspects per probe period */
-
-static void start_queued_scan(struct sl_engine *e)
-{
-    struct sl_detect_state *detect = e->detect;
-    if (detect->unsearched_slots > 0 || detect->next_search_ns == 0)
-        return;
-    detect->search_ns = detect->next_search_ns;
-    detect->next_search_ns = 0;
-    detect->unsearched_slots = e->config.max_members;
-}
-
-/*
- * Delay the scan until a node that is not an accuser would probe this suspect. That time has
- * per-node jitter, so that nodes do not all probe at once. A scheduled scan is never postponed, or
- * repeated overflows would starve it.
- */
-void sl_probe_schedule_suspect_scan(struct sl_engine *e, uint32_t slot, uint64_t word)
-{
-    const struct sl_suspicion untracked = {.word = word, .started_ns = e->now_ns};
-    if (e->detect->unsearched_slots == e->config.max_members)
-        return; /* the scheduled scan has not started and will find this member */
-    e->detect->next_search_ns = sl_suspicion_final_probe_time_ns(e, &untracked, slot);
-    start_queued_scan(e);
-}
-
-/*
- * A suspect that did not fit in the suspicion table has no timer. Probe one per period, so that it
- * either refutes or is accused again.
- */
-static void probe_untracked_suspect(struct sl_engine *e)
-{
-    struct sl_detect_state *detect = e->detect;
-    start_queued_scan(e);
-    if (e->now_ns < detect->search_ns)
-        return;
-    for (uint32_t i = 0; i < SEARCHED_SLOTS_MAX && detect->unsearched_slots > 0; i++) {
-        const uint32_t slot = detect->search_cursor;
-        const uint64_t word = sl_view_slot_word(e->view, slot);
-        detect->search_cursor = (slot + 1) % e->config.max_members;
-        detect->unsearched_slots--;
-        if (sl_word_status(word) == SL_SUSPECT && sl_suspicion_find(e, slot) == NULL &&
-            sl_zones_is_responsive(&e->zones, slot)) {
-            (void)sl_probe_start(e, slot, SL_PROBE_ROUND, word);
-            return;
-        }
-    }
-}
-
 void sl_probe_run_period(struct sl_engine *e)
 {
     uint64_t period_ns = sl_health_scale_duration(&e->health, e->config.probe_period_ns);
@@ -99,7 +50,7 @@ void sl_probe_run_period(struct sl_engine *e)
     if (sl_join_awaits_name(e->join_state) || e->phase >= SL_PHASE_LEAVING)
         return;
     sl_indirect_reprobe(e);
-    probe_untracked_suspect(e);
+    sl_suspicion_probe_untracked(e);
     uint32_t wanted = probes_per_period(e);
     for (uint32_t i = 0; i < CANDIDATES_MAX && wanted > 0; i++) {
         uint32_t slot = sl_reply_auth_next_paired_peer(e);
@@ -115,14 +66,4 @@ void sl_probe_run_period(struct sl_engine *e)
         sl_probe_start(e, slot, SL_PROBE_ROUND, sl_view_slot_word(e->view, slot));
         wanted -= sl_zones_is_responsive(&e->zones, slot);
     }
-}
-
-void sl_probe_validate_address(struct sl_engine *e, uint32_t slot)
-{
-    if (sl_view_is_validated(e->view, slot) ||
-        (e->detect->validating_ns != 0 &&
-         e->now_ns - e->detect->validating_ns < e->config.gossip_interval_ns))
-        return;
-    e->detect->validating_ns = e->now_ns;
-    (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
 }

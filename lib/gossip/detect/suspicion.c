@@ -50,17 +50,6 @@ uint64_t sl_suspicion_timeout(uint64_t min_ns, uint64_t max_ns, uint32_t confirm
     return max_ns - ((span_us * fraction_q16) >> 16) * 1000;
 }
 
-uint32_t sl_suspicion_expected_confirmations(const struct sl_engine *e)
-{
-    if (sl_health_is_mass_failure(&e->health))
-        return 0;
-    uint32_t other_peers = e->peers.count > 1 ? e->peers.count - 1 : 0;
-    uint32_t expected = e->config.suspicion_confirmations;
-    if (expected >= e->evidence.accusers_kept)
-        expected = e->evidence.accusers_kept - 1u; /* not counting the first accuser */
-    return other_peers < expected ? 0 : expected;
-}
-
 /*
  * Average cluster-wide rate of fallback probes per suspect. The first few probes produce either a
  * refutation or a DEAD record, which cancels the rest. A higher rate adds load on the suspect; a
@@ -153,18 +142,66 @@ static uint64_t timeout_end_ns(const struct sl_engine *e, const struct sl_suspic
     return SL_MAX(end_ns, extended_end_ns);
 }
 
-uint64_t sl_suspicion_final_probe_time_ns(struct sl_engine *e, const struct sl_suspicion *suspicion,
-                                          uint32_t slot)
+/* Return when to start the final probe so that it fails at the end of the timeout. */
+static uint64_t final_probe_time_ns(struct sl_engine *e, const struct sl_suspicion *suspicion,
+                                    uint32_t slot)
 {
     const struct sl_config *config = &e->config;
     uint64_t timeout_ns =
         suspicion->has_failed_probe || suspicion->is_expedited
             ? sl_suspicion_timeout(config->suspicion_min_ns, config->suspicion_max_ns,
                                    suspicion->accuser_count - 1,
-                                   sl_suspicion_expected_confirmations(e))
+                                   sl_accusers_expected_confirmations(e))
             : fallback_timeout_ns(e, suspicion);
     uint64_t window_ns = sl_probe_window_ns(e, slot, SL_PROBE_FINAL);
     return timeout_end_ns(e, suspicion, timeout_ns) - SL_MIN(timeout_ns, window_ns);
+}
+
+/* ---- Suspects that did not fit in the table ---- */
+
+#define SEARCHED_SLOTS_MAX 1024 /* slots scanned for untracked suspects per probe period */
+
+static void start_queued_scan(struct sl_engine *e)
+{
+    struct sl_detect_state *detect = e->detect;
+    if (detect->unsearched_slots > 0 || detect->next_search_ns == 0)
+        return;
+    detect->search_ns = detect->next_search_ns;
+    detect->next_search_ns = 0;
+    detect->unsearched_slots = e->config.max_members;
+}
+
+/*
+ * Delay the scan until a node that is not an accuser would probe this suspect. That time has
+ * per-node jitter, so that nodes do not all probe at once. A scheduled scan is never postponed, or
+ * repeated overflows would starve it.
+ */
+static void schedule_suspect_scan(struct sl_engine *e, uint32_t slot, uint64_t word)
+{
+    const struct sl_suspicion untracked = {.word = word, .started_ns = e->now_ns};
+    if (e->detect->unsearched_slots == e->config.max_members)
+        return; /* the scheduled scan has not started and will find this member */
+    e->detect->next_search_ns = final_probe_time_ns(e, &untracked, slot);
+    start_queued_scan(e);
+}
+
+void sl_suspicion_probe_untracked(struct sl_engine *e)
+{
+    struct sl_detect_state *detect = e->detect;
+    start_queued_scan(e);
+    if (e->now_ns < detect->search_ns)
+        return;
+    for (uint32_t i = 0; i < SEARCHED_SLOTS_MAX && detect->unsearched_slots > 0; i++) {
+        const uint32_t slot = detect->search_cursor;
+        const uint64_t word = sl_view_slot_word(e->view, slot);
+        detect->search_cursor = (slot + 1) % e->config.max_members;
+        detect->unsearched_slots--;
+        if (sl_word_status(word) == SL_SUSPECT && sl_suspicion_find(e, slot) == NULL &&
+            sl_zones_is_responsive(&e->zones, slot)) {
+            (void)sl_probe_start(e, slot, SL_PROBE_ROUND, word);
+            return;
+        }
+    }
 }
 
 /* ---- State transitions ---- */
@@ -179,13 +216,7 @@ static void arm_suspicion_timer(struct sl_engine *e, struct sl_suspicion *suspic
 
 static void rearm_timer(struct sl_engine *e, struct sl_suspicion *suspicion, uint32_t slot)
 {
-    arm_suspicion_timer(e, suspicion, sl_suspicion_final_probe_time_ns(e, suspicion, slot));
-}
-
-struct sl_suspicion *sl_suspicion_find(const struct sl_engine *e, uint32_t slot)
-{
-    uint32_t entry = sl_slot_map_find(&e->detect->suspicion_map, slot);
-    return entry == SL_ENTRY_NONE ? NULL : &e->detect->suspicions[entry];
+    arm_suspicion_timer(e, suspicion, final_probe_time_ns(e, suspicion, slot));
 }
 
 /* If the suspicion table is full, schedule a scan for untracked suspects and return NULL. */
@@ -194,7 +225,7 @@ static struct sl_suspicion *alloc_suspicion(struct sl_engine *e, uint32_t slot, 
     uint32_t entry = sl_slot_map_add(&e->detect->suspicion_map, slot);
     if (entry == SL_ENTRY_NONE) {
         sl_engine_count_drop(e, SL_DROP_SUSPICIONS_FULL);
-        sl_probe_schedule_suspect_scan(e, slot, word);
+        schedule_suspect_scan(e, slot, word);
         return NULL;
     }
     struct sl_suspicion *suspicion = &e->detect->suspicions[entry];
@@ -332,7 +363,7 @@ static bool should_suppress_accusation(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_suspicion *suspicion = sl_suspicion_find(e, slot);
     return suspicion != NULL && !suspicion->has_failed_probe &&
-           sl_suspicion_expected_confirmations(e) > 0 && sl_accusers_meet_threshold(e, suspicion);
+           sl_accusers_expected_confirmations(e) > 0 && sl_accusers_meet_threshold(e, suspicion);
 }
 
 void sl_suspicion_raise_local(struct sl_engine *e, uint32_t slot, uint64_t probed_word)
@@ -412,8 +443,7 @@ void sl_suspicion_handle_timer(struct sl_engine *e, uint32_t entry)
         rearm_timer(e, suspicion, slot);
         return;
     }
-    if (suspicion->death_accuser_id != 0 &&
-        sl_suspicion_final_probe_time_ns(e, suspicion, slot) > e->now_ns) {
+    if (suspicion->death_accuser_id != 0 && final_probe_time_ns(e, suspicion, slot) > e->now_ns) {
         /* The deadline has moved, for example because the accuser is now unreliable. */
         rearm_timer(e, suspicion, slot);
         return;

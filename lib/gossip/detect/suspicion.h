@@ -4,8 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/limits.h"
-#include "lib/base/timers.h"
+#include "lib/gossip/detect/accusers.h"
 #include "lib/gossip/member/merge.h"
 
 __BEGIN_DECLS
@@ -13,31 +12,6 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_input;
 
-struct sl_accuser {
-    uint64_t id;
-    const uint8_t *signature; /* verified signature, or NULL */
-    bool is_authentic;        /* the accuser is authenticated, or signing is not enforced */
-};
-
-struct sl_suspicion {
-    struct sl_timer timer;
-    uint64_t word; /* the accused state word, with status SUSPECT */
-    uint64_t raised_ns;
-    uint64_t started_ns;                /* start of the timeout; moved by stalls and restarts */
-    uint64_t extended_ns;               /* when a final probe last found the member stalled, or 0 */
-    uint64_t accusers[SL_ACCUSERS_MAX]; /* distinct member IDs */
-    uint32_t accuser_count;
-    uint64_t death_accuser_id;   /* accuser of the pending DEAD, or 0 if none is pending */
-    uint64_t death_accuser_word; /* state word of death_accuser_id when the DEAD arrived */
-    bool is_death_forwarded;     /* a node other than its accuser has forwarded the DEAD record */
-    uint64_t removed_word, remover_id; /* state word and issuer of a pending removal, or 0 */
-    bool is_gone_elsewhere; /* a failed local probe was verifying a DEAD or REMOVED record */
-    bool has_failed_probe;  /* a local probe of the member has failed */
-    bool is_expedited; /* a BFD peer, whose final probe is due as if this node had accused it */
-};
-
-/* Return the member's suspicion, or NULL. */
-struct sl_suspicion *sl_suspicion_find(const struct sl_engine *e, uint32_t slot);
 /*
  * Return true if this incarnation has been suspect for twice the maximum timeout. The margin allows
  * for slow refutations when there are many false accusations.
@@ -91,6 +65,11 @@ void sl_suspicion_handle_final_probe(struct sl_engine *e, uint32_t slot, uint64_
  */
 void sl_suspicion_withdraw_probe_failure(struct sl_engine *e, uint32_t slot);
 /*
+ * A suspect that did not fit in the suspicion table has no timer. Probe one per period, so that it
+ * either refutes or is accused again.
+ */
+void sl_suspicion_probe_untracked(struct sl_engine *e);
+/*
  * After a local stall, extend suspicions that have a failed local probe or a pending DEAD, unless
  * they are older than max_age_ns.
  */
@@ -103,13 +82,5 @@ void sl_suspicion_restart(struct sl_engine *e, uint32_t zone);
 /* Return the suspicion timeout in nanoseconds (Lifeguard, section IV.B). */
 uint64_t sl_suspicion_timeout(uint64_t min_ns, uint64_t max_ns, uint32_t confirmations,
                               uint32_t expected);
-/*
- * Return the confirmations needed to reach the minimum timeout. This is 0 if the cluster is too
- * small to provide them, and during a mass failure, when they would saturate gossip.
- */
-uint32_t sl_suspicion_expected_confirmations(const struct sl_engine *e);
-/* Return when to start the final probe so that it fails at the end of the timeout. */
-uint64_t sl_suspicion_final_probe_time_ns(struct sl_engine *e, const struct sl_suspicion *suspicion,
-                                          uint32_t slot);
 
 __END_DECLS

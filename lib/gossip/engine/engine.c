@@ -124,7 +124,7 @@ static void record_rx(struct sl_engine *e, uint8_t type)
     if (type == SL_FRAME_ACK || type == SL_FRAME_NACK || type == SL_FRAME_SYNC ||
         type == SL_FRAME_STATE)
         __atomic_store_n(&e->detect->last_reply_ns, e->now_ns, __ATOMIC_RELAXED);
-    sl_stall_record_rx(e);
+    sl_isolation_record_rx(e);
 }
 
 static void handle_input(struct sl_engine *e, const struct sl_input *input)

@@ -275,16 +275,16 @@ TEST(Isolated, PeersDownHintFromApplicationIsClearedByReplyOrTimeout)
     form(cluster, 6);
     ClusterNode &isolated = cluster.node(1);
     sl_engine_report_peers_down(isolated.engine, cluster.now());
-    EXPECT_TRUE(sl_stall_were_peers_reported_down(isolated.engine));
+    EXPECT_TRUE(sl_isolation_were_peers_reported_down(isolated.engine));
     cluster.run(500 * kMs);
-    EXPECT_FALSE(sl_stall_were_peers_reported_down(isolated.engine)) << "one answered";
+    EXPECT_FALSE(sl_isolation_were_peers_reported_down(isolated.engine)) << "one answered";
     cluster.reachable = [](int from, int to) { return from != 1 && to != 1; };
     cluster.run(500 * kMs);
     sl_engine_report_peers_down(isolated.engine, cluster.now());
     cluster.run(isolated.config.suspicion_max_ns / 2);
-    EXPECT_TRUE(sl_stall_were_peers_reported_down(isolated.engine));
+    EXPECT_TRUE(sl_isolation_were_peers_reported_down(isolated.engine));
     cluster.run(isolated.config.suspicion_max_ns);
-    EXPECT_FALSE(sl_stall_were_peers_reported_down(isolated.engine))
+    EXPECT_FALSE(sl_isolation_were_peers_reported_down(isolated.engine))
         << "the host said nothing more";
 }
 

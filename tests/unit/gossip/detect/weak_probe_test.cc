@@ -22,7 +22,7 @@ class ProbeEvidence : public ProbeFixture
         node().step(nullptr);
         for (int i = 0; i < 400 && Suspected(); i++) {
             node().step(nullptr);
-            sl_stall_record_rx(&engine()); // keep the node from considering itself isolated
+            sl_isolation_record_rx(&engine()); // keep the node from considering itself isolated
             cluster.run(50 * kMs);
         }
         EXPECT_EQ(node().status_of("m"), SL_DEAD);
@@ -93,7 +93,7 @@ TEST_F(ProbeEvidence, SuspicionNeedsOnlyThreePingsOnLossyPath)
     Probe();
     for (int i = 0; i < 400 && !Suspected(); i++) {
         node().step(nullptr);
-        sl_stall_record_rx(&engine());
+        sl_isolation_record_rx(&engine());
         cluster.run(50 * kMs);
     }
     EXPECT_EQ(Pings(), 3u);
