@@ -189,6 +189,18 @@ static void hold_dead_record(struct sl_engine *e, const struct sl_member_source 
         verify_dead_record(e, source, slot, word);
 }
 
+static bool should_ignore_removal(struct sl_engine *e, uint32_t slot, uint64_t stored,
+                                  uint64_t word)
+{
+    if (sl_signing_is_future_incarnation(e, stored, word))
+        return true;
+    if (word == stored && sl_view_is_removed(e->view, slot))
+        return true;
+    /* A REMOVED rumor would replace the DEAD rumor and lose the accusers' signatures. */
+    return e->evidence.accusers_needed != 0 && sl_word_status(stored) == SL_DEAD &&
+           sl_rumors_item_traffic_class(&e->gossip->rumors, slot) == SL_CLASS_SUSPICION;
+}
+
 /*
  * A member that is gone, revoked, or in maintenance is removed immediately. Any other member gets
  * the chance to refute the removal.
@@ -198,15 +210,7 @@ void sl_accusation_handle_removed(struct sl_engine *e, const struct sl_member_so
 {
     uint64_t stored = 0;
     uint32_t slot = find_accused_slot(e, record, &stored);
-    if (slot == SL_SLOT_NONE || sl_signing_is_future_incarnation(e, stored, record->word) ||
-        (record->word == stored && sl_view_is_removed(e->view, slot)))
-        return;
-    /*
-     * Ignore the removal while the DEAD rumor is being gossiped. A REMOVED rumor would replace it
-     * and lose the accusers' signatures.
-     */
-    if (e->evidence.accusers_needed != 0 && sl_word_status(stored) == SL_DEAD &&
-        sl_rumors_item_traffic_class(&e->gossip->rumors, slot) == SL_CLASS_SUSPICION)
+    if (slot == SL_SLOT_NONE || should_ignore_removal(e, slot, stored, record->word))
         return;
     bool open = sl_zones_is_responsive(&e->zones, slot);
     if (!sl_word_is_live(stored) || sl_engine_is_exempt_from_suspicion(e, slot))
@@ -261,10 +265,12 @@ void sl_accusation_handle_suspect(struct sl_engine *e, const struct sl_member_so
 static bool should_accuse_known_incarnation(struct sl_engine *e, const struct sl_record *record,
                                             uint64_t stored)
 {
-    return record->signature != NULL && e->evidence.is_signed &&
-           sl_signing_is_future_incarnation(e, stored, record->word) &&
-           sl_word_generation(record->word) == sl_word_generation(stored) &&
-           !sl_health_is_mass_failure(&e->health) && !can_afford_verification(e);
+    if (record->signature == NULL || !e->evidence.is_signed)
+        return false;
+    const bool missed_refutation = sl_signing_is_future_incarnation(e, stored, record->word) &&
+                                   sl_word_generation(record->word) == sl_word_generation(stored);
+    return missed_refutation && !sl_health_is_mass_failure(&e->health) &&
+           !can_afford_verification(e);
 }
 
 /*
@@ -308,9 +314,11 @@ void sl_accusation_handle_dead(struct sl_engine *e, const struct sl_member_sourc
 {
     uint64_t stored = 0;
     uint32_t slot = find_accused_slot(e, record, &stored);
-    if (slot == SL_SLOT_NONE)
+    if (slot == SL_SLOT_NONE) {
         verify_rejected_dead(e, source, record);
-    if (slot == SL_SLOT_NONE || record->word == stored)
+        return;
+    }
+    if (record->word == stored)
         return;
     if (record->accuser_id == record->id) {
         handle_crash_notice(e, source, slot, record);
@@ -332,7 +340,8 @@ void sl_accusation_handle_dead(struct sl_engine *e, const struct sl_member_sourc
         verify_dead_record(e, source, slot, record->word);
     else if (verdict == SUSPECT)
         hold_dead_record(e, source, slot, record->word, accuser);
-    else if (verdict != IGNORE)
-        sl_merge_dead_or_left(e, slot, record->word, record->accuser_id,
-                              verdict == DEAD ? sl_merge_rumor_mode(source) : SL_RUMOR_NONE);
+    else if (verdict == DEAD)
+        sl_merge_dead_or_left(e, slot, record->word, accuser.id, sl_merge_rumor_mode(source));
+    else if (verdict == DEAD_QUIETLY)
+        sl_merge_dead_or_left(e, slot, record->word, accuser.id, SL_RUMOR_NONE);
 }

@@ -177,9 +177,11 @@ bool sl_accusers_add(struct sl_engine *e, struct sl_suspicion *suspicion, struct
 
 bool sl_accusers_meet_threshold(const struct sl_engine *e, const struct sl_suspicion *suspicion)
 {
-    return suspicion->accuser_count >= accuser_threshold(e) &&
-           (!e->evidence.requires_two_zones || reachable_zones(e) != MULTIPLE_ZONES ||
-            accuser_zones(e, suspicion) == MULTIPLE_ZONES);
+    if (suspicion->accuser_count < accuser_threshold(e))
+        return false;
+    const bool needs_two_zones =
+        e->evidence.requires_two_zones && reachable_zones(e) == MULTIPLE_ZONES;
+    return !needs_two_zones || accuser_zones(e, suspicion) == MULTIPLE_ZONES;
 }
 
 bool sl_accusers_allow_dead(const struct sl_engine *e, const struct sl_suspicion *suspicion)
@@ -413,14 +415,27 @@ static bool make_request(const struct sl_engine *e, const struct sl_record *reco
     return !has_enough || suspicion->death_accuser_id == 0;
 }
 
+static void send_requests(struct sl_engine *e, const struct sl_input *input,
+                          const struct sl_want_accusers *wants, uint32_t count)
+{
+    struct sl_buffer buffer;
+    uint32_t length;
+    const uint32_t request_bytes = SL_HEADER_BYTES + count * SL_WANT_ACCUSERS_BYTES;
+    if (sl_engine_max_reply_bytes(e, input, SL_CLASS_SUSPICION) < request_bytes ||
+        !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+        return;
+    for (uint32_t i = 0; i < count; i++)
+        length += sl_want_accusers_write(buffer.bytes + length, &wants[i]);
+    sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_SUSPICION, 0);
+}
+
 void sl_accusers_request_missing(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     struct sl_want_accusers wants[SL_WANT_ACCUSERS_MAX];
     struct sl_record record;
-    struct sl_buffer buffer;
     enum sl_wire_error error;
-    uint32_t count = 0, expected_bytes = 0, length;
+    uint32_t count = 0, expected_bytes = 0;
     /* Anti-entropy also delivers the other side's deaths after a partition, which need a probe. */
     const uint8_t type = input->header.type;
     if (!e->evidence.is_signed || type == SL_FRAME_SYNC || type == SL_FRAME_SYNC_REQUEST)
@@ -433,13 +448,8 @@ void sl_accusers_request_missing(struct sl_engine *e, const struct sl_input *inp
             break;
         count++;
     }
-    const uint32_t request_bytes = SL_HEADER_BYTES + count * SL_WANT_ACCUSERS_BYTES;
-    if (count == 0 || sl_engine_max_reply_bytes(e, input, SL_CLASS_SUSPICION) < request_bytes ||
-        !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
-        return;
-    for (uint32_t i = 0; i < count; i++)
-        length += sl_want_accusers_write(buffer.bytes + length, &wants[i]);
-    sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_SUSPICION, 0);
+    if (count > 0)
+        send_requests(e, input, wants, count);
 }
 
 /* Write up to FULL_LIST_BYTES of accusations, or nothing unless the member is DEAD. */

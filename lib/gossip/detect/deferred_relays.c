@@ -40,9 +40,10 @@ static void relay_in_other_plane(struct sl_engine *e, const struct sl_input *inp
     const uint32_t plane =
         sl_paths_choose(&e->fast, slot, cold, input->from.plane, false).plane ^ 1u;
     const struct sl_endpoint to = sl_engine_member_plane_endpoint(e, slot, plane);
-    if (!sl_endpoint_is_set(&to) || !sl_view_is_validated_in_plane(e->view, slot, plane) ||
-        sl_paths_is_down(&e->planes->paths, slot, plane) ||
-        !sl_engine_is_source_validated(e, input) ||
+    const bool is_path_usable = sl_endpoint_is_set(&to) &&
+                                sl_view_is_validated_in_plane(e->view, slot, plane) &&
+                                !sl_paths_is_down(&e->planes->paths, slot, plane);
+    if (!is_path_usable || !sl_engine_is_source_validated(e, input) ||
         !sl_budget_allows_member_sync(e, DEFERRED_RELAY_BYTES))
         return;
     const struct sl_deferred_relay entry = make_relay(e, input);

@@ -76,3 +76,17 @@ struct sl_detect_state {
     struct sl_histogram *probe_rtt, *convergence;
     struct sl_probe_counts counts; /* written by the engine, read relaxed by any thread */
 };
+
+/* Return true if an event happened less than window_ns ago. A time of 0 means that it never did. */
+static inline bool sl_detect_is_recent(const struct sl_engine *e, uint64_t at_ns,
+                                       uint64_t window_ns)
+{
+    return at_ns != 0 && e->now_ns - at_ns < window_ns;
+}
+
+/* Return true if the slot still belongs to this member, and the member is ALIVE or SUSPECT. */
+static inline bool sl_detect_is_still_live(const struct sl_engine *e, uint32_t slot, uint64_t id)
+{
+    return sl_view_slot_id(e->view, slot) == id &&
+           sl_word_is_live(sl_view_slot_word(e->view, slot));
+}

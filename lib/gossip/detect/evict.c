@@ -17,8 +17,7 @@ void sl_evict_probe_candidate(struct sl_engine *e)
     struct sl_admission *admission = &e->member->admission;
     admission->needs_eviction = false;
     admission->refused_ns = e->now_ns;
-    if (admission->evict_probe_ns != 0 &&
-        e->now_ns - admission->evict_probe_ns < e->config.gossip_interval_ns / 4)
+    if (sl_detect_is_recent(e, admission->evict_probe_ns, e->config.gossip_interval_ns / 4))
         return;
     for (uint32_t i = 0; i < SAMPLES_MAX && e->peers.count > 0; i++) {
         uint32_t slot = sl_peers_get_slot(&e->peers, sl_random_below(&e->random, e->peers.count));
@@ -42,10 +41,9 @@ void sl_evict_probe_candidate(struct sl_engine *e)
 void sl_evict_handle_probe_failure(struct sl_engine *e, const struct sl_probe *probe)
 {
     uint64_t refused_ns = e->member->admission.refused_ns;
-    if (refused_ns == 0 || e->now_ns - refused_ns > EVICTION_WINDOW_NS ||
-        sl_view_slot_id(e->view, probe->slot) != probe->target_id ||
-        sl_view_is_validated(e->view, probe->slot) ||
-        !sl_word_is_live(sl_view_slot_word(e->view, probe->slot)))
+    if (refused_ns == 0 || e->now_ns - refused_ns > EVICTION_WINDOW_NS)
         return;
-    sl_retention_reap_member(e, probe->slot);
+    if (sl_detect_is_still_live(e, probe->slot, probe->target_id) &&
+        !sl_view_is_validated(e->view, probe->slot))
+        sl_retention_reap_member(e, probe->slot);
 }

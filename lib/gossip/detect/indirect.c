@@ -107,8 +107,7 @@ void sl_indirect_reprobe(struct sl_engine *e)
     for (struct sl_indirect *entry = all; entry < all + SL_INDIRECT_MEMBERS_MAX; entry++) {
         if (entry->id == 0)
             continue;
-        if (sl_view_slot_id(e->view, entry->slot) != entry->id ||
-            !sl_word_is_live(sl_view_slot_word(e->view, entry->slot)))
+        if (!sl_detect_is_still_live(e, entry->slot, entry->id))
             update_entry(e, entry, 0, 0);
         else if (next == NULL || entry->due_ns < next->due_ns)
             next = entry;

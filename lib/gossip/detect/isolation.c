@@ -45,12 +45,16 @@ bool sl_isolation_were_peers_reported_down(const struct sl_engine *e)
            e->now_ns - e->detect->others_down_ns < e->config.suspicion_max_ns;
 }
 
+static bool has_unexplained_silence(const struct sl_engine *e, uint64_t since_ns)
+{
+    return e->detect->last_rx_ns < since_ns && !sl_isolation_were_peers_reported_down(e);
+}
+
 bool sl_engine_is_isolated(const struct sl_engine *e, uint64_t since_ns)
 {
     /* With a single peer, silence does not show which side has failed. */
-    return e->peers.count > 1 && e->detect->last_rx_ns < since_ns &&
-           e->now_ns - e->detect->last_rx_ns < isolation_timeout_ns(e) &&
-           !sl_isolation_were_peers_reported_down(e);
+    return e->peers.count > 1 && has_unexplained_silence(e, since_ns) &&
+           e->now_ns - e->detect->last_rx_ns < isolation_timeout_ns(e);
 }
 
 static void publish_isolated(struct sl_engine *e, bool is_isolated)
@@ -69,9 +73,9 @@ void sl_isolation_record_rx(struct sl_engine *e)
 
 void sl_isolation_check(struct sl_engine *e, uint64_t since_ns)
 {
-    uint64_t last_rx_ns = e->detect->last_rx_ns;
-    if (e->stats.isolated == 0 && e->phase == SL_PHASE_MEMBER && last_rx_ns < since_ns &&
-        e->now_ns - last_rx_ns >= e->config.suspicion_min_ns &&
-        !sl_isolation_were_peers_reported_down(e))
+    if (e->stats.isolated != 0 || e->phase != SL_PHASE_MEMBER)
+        return;
+    if (has_unexplained_silence(e, since_ns) &&
+        e->now_ns - e->detect->last_rx_ns >= e->config.suspicion_min_ns)
         publish_isolated(e, true);
 }

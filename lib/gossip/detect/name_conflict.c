@@ -13,9 +13,8 @@
 static void notify_conflict(struct sl_engine *e, enum sl_event_type type,
                             const struct sl_endpoint *endpoint, uint64_t other_initial_word)
 {
-    bool again = type == SL_EVENT_NAME_CONFLICT && e->detect->name_conflict_notified_ns != 0 &&
-                 e->now_ns - e->detect->name_conflict_notified_ns < NOTIFY_INTERVAL_NS;
-    if (again)
+    if (type == SL_EVENT_NAME_CONFLICT &&
+        sl_detect_is_recent(e, e->detect->name_conflict_notified_ns, NOTIFY_INTERVAL_NS))
         return;
     e->detect->name_conflict_notified_ns = e->now_ns;
     struct sl_event event = {
@@ -133,6 +132,7 @@ void sl_name_conflict_handle_claim(struct sl_engine *e, const struct sl_record *
     const struct sl_identity *other = &claim->identity;
     bool has_v4 = sl_endpoint_is_set(&e->config.v4) && sl_endpoint_is_set(&other->v4);
     bool has_v6 = sl_endpoint_is_set(&e->config.v6) && sl_endpoint_is_set(&other->v6);
+    const bool shares_family = has_v4 || has_v6;
     const struct sl_endpoint *address =
         has_v4 || !sl_endpoint_is_set(&other->v6) ? &other->v4 : &other->v6;
     const struct sl_endpoint second = usable_second_endpoint(e, other);
@@ -140,7 +140,7 @@ void sl_name_conflict_handle_claim(struct sl_engine *e, const struct sl_record *
      * Prefer plane b if plane a has only a placeholder address, which is unroutable and identical
      * for all nodes with the same name.
      */
-    const bool has_first_plane = (has_v4 || has_v6) &&
+    const bool has_first_plane = shares_family &&
                                  !sl_is_placeholder_address(&other->v4, e->self_id) &&
                                  !sl_is_placeholder_address(&e->config.v4, e->self_id);
     if (!has_first_plane && sl_endpoint_is_set(&second))
@@ -148,7 +148,7 @@ void sl_name_conflict_handle_claim(struct sl_engine *e, const struct sl_record *
     e->detect->conflict_second = second;
     if (failed_conflict_probe_recently(e, address))
         supersede_stale_claim(e, claim->word);
-    else if (has_v4 || has_v6 || address == &second)
+    else if (shares_family || address == &second)
         sl_probe_start_name_conflict_check(e, address, claim->word, 0);
     else
         sl_name_conflict_handle_timeout(e, address, claim->word);
@@ -205,9 +205,8 @@ void sl_name_conflict_check(struct sl_engine *e, const struct sl_endpoint *membe
 
 bool sl_name_conflict_is_newcomer(const struct sl_engine *e)
 {
-    uint64_t since_ns = e->detect->name_check.since_ns;
     return e->phase == SL_PHASE_JOINING ||
-           (since_ns != 0 && e->now_ns - since_ns < NEWCOMER_PERIOD_NS);
+           sl_detect_is_recent(e, e->detect->name_check.since_ns, NEWCOMER_PERIOD_NS);
 }
 
 void sl_name_conflict_handle_frame(struct sl_engine *e, const struct sl_input *input)

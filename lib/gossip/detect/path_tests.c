@@ -110,12 +110,17 @@ static void handle_sample_ack(struct sl_engine *e, uint32_t plane)
         sl_planes_mark_partially_up(e, plane);
 }
 
-static bool should_retest_reported_path(struct sl_engine *e, const struct sl_plane *plane_info)
+static bool should_retest_reported_path(struct sl_engine *e, const struct sl_plane *plane_info,
+                                        const struct sl_path_retest *retest, bool is_down)
 {
+    if (plane_info->reported == 0)
+        return false;
+    if (retest->is_searching)
+        return true;
     const uint64_t cycle_ns = (e->peers.count + 1ull) * e->config.probe_period_ns;
-    return plane_info->reported > 0 &&
-           sl_random_next(&e->random) % cycle_ns <
-               RETEST_RATE_FACTOR * retest_interval_ns(e) * plane_info->reported;
+    const uint64_t share_ns = RETEST_RATE_FACTOR * retest_interval_ns(e) * plane_info->reported;
+    const bool is_sampling_round = is_down && retest->count / RETEST_CYCLE % 2 != 0;
+    return sl_random_next(&e->random) % cycle_ns < share_ns && !is_sampling_round;
 }
 
 /*
@@ -127,12 +132,10 @@ static bool run_retest_round(struct sl_engine *e, uint32_t plane, struct sl_path
     const struct sl_plane *plane_info = &e->planes->all[plane];
     const bool is_down = sl_paths_is_plane_down(&e->planes->paths, plane);
     const bool has_others = is_down || plane_info->reported > 0;
-    if (plane_info->unreported > 0 &&
-        (!has_others || retest->count % RETEST_CYCLE != RETEST_CYCLE - 1))
+    const bool is_reserved = has_others && retest->count % RETEST_CYCLE == RETEST_CYCLE - 1;
+    if (plane_info->unreported > 0 && !is_reserved)
         return test_next_failed_path(e, plane, false);
-    if (retest->is_searching ? plane_info->reported > 0
-                             : should_retest_reported_path(e, plane_info) &&
-                                   (!is_down || retest->count / RETEST_CYCLE % 2 == 0))
+    if (should_retest_reported_path(e, plane_info, retest, is_down))
         return test_next_failed_path(e, plane, true);
     if (is_down)
         start_plane_sampling(e, plane);
@@ -184,8 +187,7 @@ void sl_path_tests_create(struct sl_engine *e, struct sl_arena *arena)
 /* Return true if the member is still live, not revoked, and at the tested address. */
 static bool is_target_unchanged(const struct sl_engine *e, const struct sl_path_test *test)
 {
-    uint64_t word;
-    return sl_view_slot_has_id(e->view, test->slot, test->id, &word) && sl_word_is_live(word) &&
+    return sl_detect_is_still_live(e, test->slot, test->id) &&
            !sl_engine_id_is_revoked(e, test->id) &&
            sl_engine_member_has_address(e, test->slot, &test->at);
 }
@@ -344,9 +346,9 @@ void sl_path_tests_start(struct sl_engine *e, uint32_t slot, uint32_t plane,
                          enum sl_path_test_kind kind)
 {
     const struct sl_endpoint at = sl_engine_member_plane_endpoint(e, slot, plane);
-    struct sl_path_test *test = sl_endpoint_is_set(&at) && !is_test_active(e, slot, plane)
-                                    ? alloc_path_test(e, slot, &at, kind)
-                                    : NULL;
+    if (!sl_endpoint_is_set(&at) || is_test_active(e, slot, plane))
+        return;
+    struct sl_path_test *test = alloc_path_test(e, slot, &at, kind);
     if (test == NULL)
         return;
     test->number = sl_reply_auth_generate_number(e, SL_TRIES_MAX, 0);

@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
 /*
@@ -17,14 +18,15 @@
 _Static_assert(SL_PROBES_MAX == 64, "probes_used is a 64-bit bitmap");
 _Static_assert(SL_HELPERS_MAX <= 16, "the helper bitmaps have 16 bits");
 
-struct sl_probe *sl_probe_find(struct sl_engine *e, uint32_t number)
+struct sl_probe *sl_probe_find(struct sl_engine *e, const struct sl_input *reply)
 {
+    const uint32_t number = sl_reply_auth_request_number(e, reply);
     struct sl_probe *probe = &e->detect->probes[number % PING_IDS / SL_TRIES_MAX];
     const uint32_t first = number - number % SL_TRIES_MAX;
-    bool same =
-        probe->purpose != SL_PROBE_FREE &&
-        (probe->number == first || (probe->other.tries > 0 && probe->other.number == first));
-    return same ? probe : NULL;
+    if (probe->purpose == SL_PROBE_FREE || probe->target_id != reply->body.probe.target_id)
+        return NULL;
+    const bool matches_other = probe->other.tries > 0 && probe->other.number == first;
+    return probe->number == first || matches_other ? probe : NULL;
 }
 
 static void assign_request_numbers(struct sl_engine *e, struct sl_probe *probe)
@@ -190,14 +192,16 @@ static uint32_t send_ping_to(struct sl_engine *e, const struct sl_probe *probe,
 
 bool sl_probe_may_ping_path(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at)
 {
-    if (e->is_revoked || e->phase >= SL_PHASE_LEAVING || !sl_endpoint_is_set(at) ||
-        sl_paths_state(&e->planes->paths, at->plane) == SL_PLANE_NO_LINK ||
+    if (e->is_revoked || e->phase >= SL_PHASE_LEAVING || !sl_endpoint_is_set(at))
+        return false;
+    if (sl_paths_state(&e->planes->paths, at->plane) == SL_PLANE_NO_LINK ||
         !sl_budget_allows_ping(e))
         return false;
-    return slot == SL_SLOT_NONE || sl_engine_is_address_validated(e, slot, at) ||
-           (sl_addr_limiter_admit_probe(&e->addr_limiter, at, sl_view_slot_id(e->view, slot),
-                                        e->now_ns, SL_URGENCY_NONE) &&
-            sl_addr_limiter_admit_ping(&e->addr_limiter, at, e->now_ns, false));
+    if (slot == SL_SLOT_NONE || sl_engine_is_address_validated(e, slot, at))
+        return true;
+    return sl_addr_limiter_admit_probe(&e->addr_limiter, at, sl_view_slot_id(e->view, slot),
+                                       e->now_ns, SL_URGENCY_NONE) &&
+           sl_addr_limiter_admit_ping(&e->addr_limiter, at, e->now_ns, false);
 }
 
 /*
@@ -211,22 +215,24 @@ static bool needs_both_planes(const struct sl_probe *probe)
 
 bool sl_probe_has_other_address(const struct sl_engine *e, const struct sl_probe *probe)
 {
-    return sl_endpoint_is_set(&probe->other.at) &&
-           (probe->slot == SL_SLOT_NONE ||
-            (sl_view_slot_id(e->view, probe->slot) == probe->target_id &&
-             sl_engine_member_has_address(e, probe->slot, &probe->other.at)));
+    if (!sl_endpoint_is_set(&probe->other.at))
+        return false;
+    if (probe->slot == SL_SLOT_NONE)
+        return true;
+    return sl_view_slot_id(e->view, probe->slot) == probe->target_id &&
+           sl_engine_member_has_address(e, probe->slot, &probe->other.at);
 }
 
 void sl_probe_ping_other_plane(struct sl_engine *e, struct sl_probe *probe)
 {
+    struct sl_probe_other *other = &probe->other;
     const uint32_t max_tries =
-        probe->plan.tries > e->config.probe_tries ? probe->plan.tries : e->config.probe_tries;
-    if (sl_probe_has_other_address(e, probe) &&
-        probe->other.tries < (probe->is_lightweight ? 1 : max_tries) &&
-        sl_probe_may_ping_path(e, probe->slot, &probe->other.at) &&
-        send_ping_to(e, probe, &probe->other.at, probe->other.number + probe->other.tries, false) !=
-            0)
-        probe->other.tries++;
+        probe->is_lightweight ? 1 : SL_MAX(probe->plan.tries, e->config.probe_tries);
+    if (!sl_probe_has_other_address(e, probe) || other->tries >= max_tries)
+        return;
+    if (sl_probe_may_ping_path(e, probe->slot, &other->at) &&
+        send_ping_to(e, probe, &other->at, other->number + other->tries, false) != 0)
+        other->tries++;
 }
 
 static bool send_ping(struct sl_engine *e, struct sl_probe *probe)
@@ -267,8 +273,8 @@ void sl_probe_send_try(struct sl_engine *e, struct sl_probe *probe, uint64_t due
      * bucket would delay detection by seconds, so skip ahead to the helpers (scenario
      * found/made_up_suspects).
      */
-    if (!send_ping(e, probe) && probe->is_unvalidated && probe->tries > 0 &&
-        probe->helper_rounds == 0)
+    const bool is_retry = probe->tries > 0 && probe->helper_rounds == 0;
+    if (!send_ping(e, probe) && probe->is_unvalidated && is_retry)
         probe->plan.tries = probe->tries;
     const bool is_last = probe->tries == probe->plan.tries;
     sl_timer_set(&e->timers, &probe->timer,
@@ -416,8 +422,7 @@ bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose pu
 void sl_probe_validate_address(struct sl_engine *e, uint32_t slot)
 {
     if (sl_view_is_validated(e->view, slot) ||
-        (e->detect->validating_ns != 0 &&
-         e->now_ns - e->detect->validating_ns < e->config.gossip_interval_ns))
+        sl_detect_is_recent(e, e->detect->validating_ns, e->config.gossip_interval_ns))
         return;
     e->detect->validating_ns = e->now_ns;
     (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
@@ -456,6 +461,7 @@ static void restart_probe(struct sl_engine *e, struct sl_probe *probe, uint64_t 
 void sl_probe_postpone_all(struct sl_engine *e, uint64_t delay_ns, bool replies_lost,
                            uint64_t max_age_ns)
 {
+    const uint64_t restart_ns = e->now_ns + (replies_lost ? delay_ns : 0);
     for (uint64_t left = e->detect->probes_used; left != 0; left &= left - 1) {
         struct sl_probe *probe = &e->detect->probes[__builtin_ctzll(left)];
         if (e->now_ns - probe->started_ns >= max_age_ns || !sl_timer_is_set(&probe->timer))
@@ -465,8 +471,7 @@ void sl_probe_postpone_all(struct sl_engine *e, uint64_t delay_ns, bool replies_
          * member DEAD. Otherwise, just extend its timeout.
          */
         if (replies_lost || probe->purpose == SL_PROBE_FINAL)
-            restart_probe(e, probe,
-                          e->now_ns + probe->plan.try_interval_ns + (replies_lost ? delay_ns : 0));
+            restart_probe(e, probe, restart_ns + probe->plan.try_interval_ns);
         else
             sl_timer_set(&e->timers, &probe->timer, probe->timer.deadline_ns + delay_ns);
     }

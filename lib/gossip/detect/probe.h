@@ -107,8 +107,8 @@ void sl_probe_postpone_all(struct sl_engine *e, uint64_t delay_ns, bool replies_
 
 /* ---- For the upper layers of the detector ---- */
 
-/* Returns the probe that uses this number on the wire, or NULL if it has ended. */
-struct sl_probe *sl_probe_find(struct sl_engine *e, uint32_t number);
+/* Return the probe that an ACK or NACK belongs to, or NULL if it has ended. */
+struct sl_probe *sl_probe_find(struct sl_engine *e, const struct sl_input *reply);
 void sl_probe_release(struct sl_engine *e, struct sl_probe *probe);
 /* Return true if the probe's result affects the local health score. */
 bool sl_probe_affects_health(const struct sl_probe *probe);

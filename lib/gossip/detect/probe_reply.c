@@ -117,13 +117,12 @@ static void test_remaining_path(struct sl_engine *e, const struct sl_probe *prob
 {
     if (!sl_probe_has_other_address(e, probe) || probe->slot == SL_SLOT_NONE)
         return;
-    if (!via_other_plane && probe->other.tries > 0)
-        sl_path_tests_continue_probe(e, probe->slot, &probe->other.at, probe->other.number);
-    else if (via_other_plane && probe->tries > 0)
-        sl_path_tests_continue_probe(e, probe->slot, &probe->endpoint, probe->number);
+    const struct sl_probe_other first = {probe->endpoint, probe->number, probe->tries};
+    const struct sl_probe_other *path = via_other_plane ? &first : &probe->other;
+    if (path->tries > 0)
+        sl_path_tests_continue_probe(e, probe->slot, &path->at, path->number);
     else
-        sl_path_tests_start_validation(
-            e, probe->slot, via_other_plane ? probe->endpoint.plane : probe->other.at.plane);
+        sl_path_tests_start_validation(e, probe->slot, path->at.plane);
 }
 
 /* Handle a direct ACK, which validates the address that it came from. */
@@ -138,21 +137,16 @@ static void validate_target(struct sl_engine *e, const struct sl_probe *probe, b
     test_remaining_path(e, probe, via_other_plane);
 }
 
-/* Update zone and suspicion state. The member may have been reaped during the probe. */
+/* Update zone and suspicion state. */
 static void apply_probe_success(struct sl_engine *e, const struct sl_probe *probe,
                                 const struct sl_input *input, bool direct)
 {
-    bool same_member = sl_view_slot_id(e->view, probe->slot) == probe->target_id;
-    if (same_member) {
-        if (!input->used_cluster_key || sl_word_is_live(sl_view_slot_word(e->view, probe->slot)))
-            sl_zone_handle_reply(e, probe->slot);
-        if (sl_endpoint_is_set(&probe->endpoint))
-            sl_indirect_record_result(e, probe, direct);
-    }
+    if (!input->used_cluster_key || sl_word_is_live(sl_view_slot_word(e->view, probe->slot)))
+        sl_zone_handle_reply(e, probe->slot);
+    if (sl_endpoint_is_set(&probe->endpoint))
+        sl_indirect_record_result(e, probe, direct);
     if (probe->purpose == SL_PROBE_CANARY)
         sl_zone_handle_probe_end(e, probe->zone);
-    if (!same_member)
-        return;
     request_alive_record(e, probe, input->body.probe.target_word);
     /*
      * If a DEAD member replies with the cluster key instead of the pair key, it no longer has this
@@ -197,7 +191,11 @@ static void complete_probe(struct sl_engine *e, struct sl_probe *probe,
         sl_name_conflict_check(e, &ended.endpoint);
         pull_updates(e, &ended, &input->header);
     }
-    apply_probe_success(e, &ended, input, direct);
+    /* The member may have been reaped during the probe. */
+    if (sl_view_slot_id(e->view, ended.slot) == ended.target_id)
+        apply_probe_success(e, &ended, input, direct);
+    else if (ended.purpose == SL_PROBE_CANARY)
+        sl_zone_handle_probe_end(e, ended.zone);
 }
 
 /* Return true if the frame acknowledges a PING that was sent in the other plane. */
@@ -219,18 +217,18 @@ static uint32_t find_helper(const struct sl_engine *e, const struct sl_probe *pr
                             const struct sl_input *input)
 {
     uint32_t index = sl_probe_helper_index(probe, input->header.sender_id);
-    uint64_t word;
-    uint32_t slot = index == SL_HELPERS_MAX ? SL_SLOT_NONE
-                                            : sl_view_find(e->view, input->header.sender_id, &word);
-    return slot != SL_SLOT_NONE && sl_engine_member_has_address(e, slot, &input->from)
-               ? index
-               : SL_HELPERS_MAX;
+    if (index == SL_HELPERS_MAX)
+        return SL_HELPERS_MAX;
+    uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    if (slot == SL_SLOT_NONE || !sl_engine_member_has_address(e, slot, &input->from))
+        return SL_HELPERS_MAX;
+    return index;
 }
 
 void sl_probe_handle_ack(struct sl_engine *e, const struct sl_input *input)
 {
-    struct sl_probe *probe = sl_probe_find(e, sl_reply_auth_request_number(e, input));
-    if (probe == NULL || input->body.probe.target_id != probe->target_id) {
+    struct sl_probe *probe = sl_probe_find(e, input);
+    if (probe == NULL) {
         if (sl_path_tests_handle_ack(e, input))
             return;
         sl_reply_auth_handle_late_ack(e, input);
@@ -249,10 +247,8 @@ void sl_probe_handle_ack(struct sl_engine *e, const struct sl_input *input)
 
 void sl_probe_handle_helper_nack(struct sl_engine *e, const struct sl_input *input)
 {
-    struct sl_probe *probe = sl_probe_find(e, sl_reply_auth_request_number(e, input));
-    uint32_t index = probe == NULL || input->body.probe.target_id != probe->target_id
-                         ? SL_HELPERS_MAX
-                         : find_helper(e, probe, input);
+    struct sl_probe *probe = sl_probe_find(e, input);
+    uint32_t index = probe == NULL ? SL_HELPERS_MAX : find_helper(e, probe, input);
     if (index == SL_HELPERS_MAX) {
         sl_engine_count_drop(e, SL_DROP_UNSOLICITED);
         return;

@@ -40,6 +40,24 @@ static uint32_t probes_per_period(const struct sl_engine *e)
                : sl_health_probes_per_period(&e->health);
 }
 
+static void probe_next_targets(struct sl_engine *e)
+{
+    uint32_t wanted = probes_per_period(e);
+    for (uint32_t i = 0; i < CANDIDATES_MAX && wanted > 0; i++) {
+        uint32_t slot = sl_reply_auth_next_paired_peer(e);
+        if (slot == SL_SLOT_NONE)
+            slot = sl_peers_next(&e->peers, &e->random);
+        if (slot == SL_SLOT_NONE)
+            return;
+        if (!should_skip_suspect(e, slot)) {
+            sl_probe_start(e, slot, SL_PROBE_ROUND, sl_view_slot_word(e->view, slot));
+            wanted -= sl_zones_is_responsive(&e->zones, slot);
+        } else if (sl_accusers_is_credible(e, slot)) {
+            sl_health_record_probe(&e->health, false);
+        }
+    }
+}
+
 void sl_probe_run_period(struct sl_engine *e)
 {
     uint64_t period_ns = sl_health_scale_duration(&e->health, e->config.probe_period_ns);
@@ -51,19 +69,5 @@ void sl_probe_run_period(struct sl_engine *e)
         return;
     sl_indirect_reprobe(e);
     sl_suspicion_probe_untracked(e);
-    uint32_t wanted = probes_per_period(e);
-    for (uint32_t i = 0; i < CANDIDATES_MAX && wanted > 0; i++) {
-        uint32_t slot = sl_reply_auth_next_paired_peer(e);
-        if (slot == SL_SLOT_NONE)
-            slot = sl_peers_next(&e->peers, &e->random);
-        if (slot == SL_SLOT_NONE)
-            return;
-        if (should_skip_suspect(e, slot)) {
-            if (sl_accusers_is_credible(e, slot))
-                sl_health_record_probe(&e->health, false);
-            continue;
-        }
-        sl_probe_start(e, slot, SL_PROBE_ROUND, sl_view_slot_word(e->view, slot));
-        wanted -= sl_zones_is_responsive(&e->zones, slot);
-    }
+    probe_next_targets(e);
 }

@@ -199,7 +199,7 @@ static bool is_target_unchanged(const struct sl_engine *e, const struct sl_probe
 {
     uint64_t stored = sl_view_slot_word(e->view, probe->slot);
     /* Check the ID and status first, because a reaped member has no address to compare. */
-    if (sl_view_slot_id(e->view, probe->slot) != probe->target_id || !sl_word_is_live(stored))
+    if (!sl_detect_is_still_live(e, probe->slot, probe->target_id))
         return false;
     bool incarnation_matches =
         probe->purpose == SL_PROBE_CHECK
@@ -215,9 +215,11 @@ static bool is_target_unchanged(const struct sl_engine *e, const struct sl_probe
 static bool should_accuse(struct sl_engine *e, const struct sl_probe *probe)
 {
     bool final = probe->purpose == SL_PROBE_FINAL;
-    return !probe->is_lightweight && is_target_unchanged(e, probe) &&
-           sl_zone_admit_accusation(e, probe->slot, probe->word, probe->started_ns, final) &&
-           (final || !sl_engine_is_isolated(e, probe->started_ns));
+    if (probe->is_lightweight || !is_target_unchanged(e, probe))
+        return false;
+    if (!sl_zone_admit_accusation(e, probe->slot, probe->word, probe->started_ns, final))
+        return false;
+    return final || !sl_engine_is_isolated(e, probe->started_ns);
 }
 
 static void accuse_target(struct sl_engine *e, const struct sl_probe *probe)
@@ -299,9 +301,10 @@ static uint32_t required_missed_pings(struct sl_engine *e, const struct sl_probe
 static bool needs_another_try(struct sl_engine *e, const struct sl_probe *probe)
 {
     const bool is_weak = probe->is_unvalidated || e->phase == SL_PHASE_JOINING;
-    return is_weak && sl_probe_affects_health(probe) && probe->tries < SL_TRIES_MAX &&
-           probe->tries + (uint32_t)__builtin_popcount(probe->nacks) <
-               required_missed_pings(e, probe);
+    if (!is_weak || !sl_probe_affects_health(probe))
+        return false;
+    const uint32_t missed = probe->tries + (uint32_t)__builtin_popcount(probe->nacks);
+    return probe->tries < SL_TRIES_MAX && missed < required_missed_pings(e, probe);
 }
 
 /*
@@ -310,6 +313,12 @@ static bool needs_another_try(struct sl_engine *e, const struct sl_probe *probe)
  */
 #define OTHER_PLANE_TIMEOUT_NS 4000000000ull
 
+static bool has_plane_replied(const struct sl_engine *e, const struct sl_probe *probe,
+                              uint32_t plane)
+{
+    return e->planes->all[plane].last_reply_ns >= probe->started_ns;
+}
+
 /*
  * If no member has replied in the first plane since the probe started, that plane may have just
  * failed. The other path must then get all of its tries, even if it is rate-limited or a path test
@@ -317,13 +326,17 @@ static bool needs_another_try(struct sl_engine *e, const struct sl_probe *probe)
  */
 static bool awaits_other_plane(const struct sl_engine *e, const struct sl_probe *probe)
 {
-    return sl_probe_has_other_address(e, probe) && sl_probe_affects_health(probe) &&
-           probe->other.tries < e->config.probe_tries &&
-           e->now_ns - probe->started_ns < OTHER_PLANE_TIMEOUT_NS &&
-           e->planes->all[probe->endpoint.plane].last_reply_ns < probe->started_ns &&
-           !sl_paths_is_down(&e->planes->paths, probe->slot, probe->other.at.plane) &&
-           (!sl_view_is_validated_in_plane(e->view, probe->slot, probe->other.at.plane) ||
-            e->planes->all[probe->other.at.plane].last_reply_ns >= probe->started_ns);
+    const uint32_t other = probe->other.at.plane;
+    if (!sl_probe_has_other_address(e, probe) || !sl_probe_affects_health(probe))
+        return false;
+    if (probe->other.tries >= e->config.probe_tries ||
+        e->now_ns - probe->started_ns >= OTHER_PLANE_TIMEOUT_NS)
+        return false;
+    if (has_plane_replied(e, probe, probe->endpoint.plane) ||
+        sl_paths_is_down(&e->planes->paths, probe->slot, other))
+        return false;
+    return !sl_view_is_validated_in_plane(e->view, probe->slot, other) ||
+           has_plane_replied(e, probe, other);
 }
 
 /*
@@ -334,8 +347,10 @@ static void finish_dual_stack_probe(struct sl_engine *e, struct sl_probe *probe)
 {
     const struct sl_probe ended = *probe;
     sl_probe_release(e, probe);
-    if (ended.dual_stack_peers.has_found ? ended.nacks != 0 && should_accuse(e, &ended)
-                                         : is_target_unchanged(e, &ended))
+    const bool has_failed = ended.dual_stack_peers.has_found
+                                ? ended.nacks != 0 && should_accuse(e, &ended)
+                                : is_target_unchanged(e, &ended);
+    if (has_failed)
         accuse_target(e, &ended);
 }
 
@@ -360,20 +375,8 @@ static void advance_dual_stack_probe(struct sl_engine *e, struct sl_probe *probe
         sl_timer_set(&e->timers, &probe->timer, e->now_ns + wait_ns);
 }
 
-void sl_probe_handle_timer(struct sl_engine *e, uint32_t index)
+static void handle_ack_timeout(struct sl_engine *e, struct sl_probe *probe, uint64_t due_ns)
 {
-    struct sl_probe *probe = &e->detect->probes[index];
-    /* Schedule from the deadline, not from now, so that a late timer does not extend the probe. */
-    uint64_t due_ns = probe->timer.deadline_ns;
-    SL_ASSERT(probe->purpose != SL_PROBE_FREE);
-    if (!sl_endpoint_is_set(&probe->endpoint)) {
-        advance_dual_stack_probe(e, probe);
-        return;
-    }
-    if (probe->tries < probe->plan.tries) {
-        sl_probe_send_try(e, probe, due_ns);
-        return;
-    }
     const bool awaits_other = awaits_other_plane(e, probe);
     if (probe->helper_rounds == 0 || awaits_other)
         sl_probe_ping_other_plane(e, probe);
@@ -394,4 +397,18 @@ void sl_probe_handle_timer(struct sl_engine *e, uint32_t index)
     } else {
         handle_probe_failure(e, probe);
     }
+}
+
+void sl_probe_handle_timer(struct sl_engine *e, uint32_t index)
+{
+    struct sl_probe *probe = &e->detect->probes[index];
+    /* Schedule from the deadline, not from now, so that a late timer does not extend the probe. */
+    uint64_t due_ns = probe->timer.deadline_ns;
+    SL_ASSERT(probe->purpose != SL_PROBE_FREE);
+    if (!sl_endpoint_is_set(&probe->endpoint))
+        advance_dual_stack_probe(e, probe);
+    else if (probe->tries < probe->plan.tries)
+        sl_probe_send_try(e, probe, due_ns);
+    else
+        handle_ack_timeout(e, probe, due_ns);
 }

@@ -102,10 +102,10 @@ static bool is_key_rejected(const struct sl_engine *e, struct sl_reachability *s
            e->now_ns - state->auth_failed_ns < accusation_exemption_ns(e);
 }
 
-static bool is_self_unreachable(struct sl_engine *e, struct sl_reachability *state)
+/* Restart the observation if this node has been probed or appears to be partitioned. */
+static void update_baselines(const struct sl_engine *e, struct sl_reachability *state,
+                             uint64_t pings, uint64_t acks)
 {
-    const uint64_t pings = SL_LANE_TOTAL(e, pings_answered);
-    const uint64_t acks = e->detect->counts.acked;
     const uint32_t pings_needed = e->member->is_unreachable ? state->pings_needed : 1;
     if (pings - state->pings >= pings_needed || e->is_revoked) {
         state->pings = pings;
@@ -121,6 +121,13 @@ static bool is_self_unreachable(struct sl_engine *e, struct sl_reachability *sta
     /* Until the join completes, peers may still probe the address of the previous generation. */
     if (e->phase == SL_PHASE_JOINING)
         state->pings_at_join = pings;
+}
+
+static bool is_self_unreachable(struct sl_engine *e, struct sl_reachability *state)
+{
+    const uint64_t pings = SL_LANE_TOTAL(e, pings_answered);
+    const uint64_t acks = e->detect->counts.acked;
+    update_baselines(e, state, pings, acks);
     /*
      * Require an accusation as confirmation, because peers with slower timers would also be silent.
      * A node that has not been probed since its join needs none if a peer shares its view. The same

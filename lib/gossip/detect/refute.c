@@ -25,6 +25,13 @@ static bool is_accusation_plausible(const struct sl_engine *e)
     return !e->evidence.is_signed || e->health.had_mass_failure;
 }
 
+/* Return true if this node has joined, and the word has a later incarnation than its own. */
+static bool is_ahead_of_member(const struct sl_engine *e, uint64_t word)
+{
+    return e->phase == SL_PHASE_MEMBER &&
+           sl_word_incarnation(word) > sl_word_incarnation(e->self_word);
+}
+
 /*
  * Return true if a signing member must start a new generation to refute this state word. That
  * applies to an incarnation above its own that has a later generation or uses up more than half of
@@ -32,10 +39,10 @@ static bool is_accusation_plausible(const struct sl_engine *e)
  */
 static bool needs_generation_jump(const struct sl_engine *e, uint64_t word)
 {
-    return e->evidence.keeps_signatures && e->phase == SL_PHASE_MEMBER &&
-           sl_word_incarnation(word) > sl_word_incarnation(e->self_word) &&
-           (sl_word_generation(word) > sl_word_generation(e->self_word) ||
-            sl_word_refutations(word) > SL_REFUTATION_MAX / 2);
+    if (!e->evidence.keeps_signatures || !is_ahead_of_member(e, word))
+        return false;
+    return sl_word_generation(word) > sl_word_generation(e->self_word) ||
+           sl_word_refutations(word) > SL_REFUTATION_MAX / 2;
 }
 
 /*
@@ -44,8 +51,8 @@ static bool needs_generation_jump(const struct sl_engine *e, uint64_t word)
  */
 static void penalize_health(struct sl_engine *e)
 {
-    const uint64_t last_ns = e->detect->accused_ns;
-    if (e->evidence.is_signed && last_ns != 0 && e->now_ns - last_ns < e->config.suspicion_max_ns)
+    if (e->evidence.is_signed &&
+        sl_detect_is_recent(e, e->detect->accused_ns, e->config.suspicion_max_ns))
         return;
     e->detect->accused_ns = e->now_ns;
     sl_engine_record_local_fault(e);
@@ -118,8 +125,7 @@ void sl_refute_alive_from_other_run(struct sl_engine *e, uint64_t word)
  */
 static bool is_forged_incarnation(const struct sl_engine *e, uint64_t word)
 {
-    return e->evidence.is_signed && e->phase == SL_PHASE_MEMBER && !e->health.had_mass_failure &&
-           sl_word_incarnation(word) > sl_word_incarnation(e->self_word) &&
+    return !is_accusation_plausible(e) && is_ahead_of_member(e, word) &&
            e->now_ns - e->started_ns >= STARTUP_GRACE_PERIODS * e->config.join_grace_ns;
 }
 
@@ -130,11 +136,41 @@ bool sl_refute_admit_word(struct sl_engine *e, uint64_t word)
         return false;
     if (!needs_generation_jump(e, word))
         return true;
-    if (detect->generation_jump_ns != 0 &&
-        e->now_ns - detect->generation_jump_ns < GENERATION_JUMP_INTERVAL_NS)
+    if (sl_detect_is_recent(e, detect->generation_jump_ns, GENERATION_JUMP_INTERVAL_NS))
         return false;
     detect->generation_jump_ns = e->now_ns;
     return true;
+}
+
+/* Send this node's ALIVE record, and the sender's own record if it is DEAD or LEFT. */
+static void reply_with_claims(struct sl_engine *e, const struct sl_input *input, uint32_t slot,
+                              uint64_t stored)
+{
+    /*
+     * Validate an unvalidated sender instead of replying, because the ACK has already used up its
+     * anti-amplification allowance.
+     */
+    if (!sl_engine_is_source_validated(e, input)) {
+        sl_probe_validate_address(e, slot);
+        return;
+    }
+    struct sl_buffer buffer;
+    uint32_t length;
+    const uint32_t limit = sl_engine_max_reply_bytes(e, input, SL_CLASS_REFUTATION);
+    if (limit == 0 || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+        return;
+    length +=
+        sl_claim_write(e, buffer.bytes + length, limit - length, e->self_slot, SL_RECORD_ALIVE, 0);
+    if (!sl_word_is_live(stored)) {
+        bool left = sl_word_status(stored) == SL_LEFT && !sl_view_is_removed(e->view, slot);
+        /*
+         * sl_claim_write() turns SL_RECORD_DEAD into a REMOVED record if the member's status is
+         * LEFT.
+         */
+        uint8_t type = left ? SL_RECORD_LEFT : SL_RECORD_DEAD;
+        length += sl_claim_write(e, buffer.bytes + length, limit - length, slot, type, e->self_id);
+    }
+    sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_REFUTATION, 0);
 }
 
 void sl_refute_handle_ping(struct sl_engine *e, const struct sl_input *input)
@@ -152,32 +188,6 @@ void sl_refute_handle_ping(struct sl_engine *e, const struct sl_input *input)
         return;
     if (is_self_accused || accused > e->self_word)
         sl_refute(e, accused);
-    bool gone = slot != SL_SLOT_NONE && !sl_word_is_live(stored);
-    if (slot == SL_SLOT_NONE || !(is_self_accused || gone))
-        return;
-    /*
-     * Validate an unvalidated sender instead of replying, because the ACK has already used up its
-     * anti-amplification allowance.
-     */
-    if (!sl_engine_is_source_validated(e, input)) {
-        sl_probe_validate_address(e, slot);
-        return;
-    }
-    struct sl_buffer buffer;
-    uint32_t length;
-    const uint32_t limit = sl_engine_max_reply_bytes(e, input, SL_CLASS_REFUTATION);
-    if (limit == 0 || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
-        return;
-    length +=
-        sl_claim_write(e, buffer.bytes + length, limit - length, e->self_slot, SL_RECORD_ALIVE, 0);
-    if (gone) {
-        bool left = sl_word_status(stored) == SL_LEFT && !sl_view_is_removed(e->view, slot);
-        /*
-         * sl_claim_write() turns SL_RECORD_DEAD into a REMOVED record if the member's status is
-         * LEFT.
-         */
-        uint8_t type = left ? SL_RECORD_LEFT : SL_RECORD_DEAD;
-        length += sl_claim_write(e, buffer.bytes + length, limit - length, slot, type, e->self_id);
-    }
-    sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_REFUTATION, 0);
+    if (slot != SL_SLOT_NONE && (is_self_accused || !sl_word_is_live(stored)))
+        reply_with_claims(e, input, slot, stored);
 }

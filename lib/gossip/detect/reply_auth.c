@@ -123,9 +123,10 @@ void sl_reply_auth_handle_late_ack(struct sl_engine *e, const struct sl_input *i
 {
     uint64_t stored = 0;
     const uint32_t from = sl_view_find(e->view, input->header.sender_id, &stored);
-    if (e->detect->reply_auth.members != NULL && from != SL_SLOT_NONE &&
-        (input->header.lane & SL_LANE_PAIR) != 0 &&
-        input->body.probe.target_id == input->header.sender_id &&
+    if (e->detect->reply_auth.members == NULL || from == SL_SLOT_NONE)
+        return;
+    const bool is_direct = input->body.probe.target_id == input->header.sender_id;
+    if (is_direct && (input->header.lane & SL_LANE_PAIR) != 0 &&
         sl_word_generation(input->body.probe.target_word) == sl_word_generation(stored))
         e->detect->reply_auth.members[from] |= IS_PAIRED;
 }
@@ -140,7 +141,7 @@ uint32_t sl_reply_auth_next_paired_peer(struct sl_engine *e)
     for (uint32_t i = 0; i < SCAN_SLOTS && i < max_members; i++) {
         const uint32_t slot = a->cursor;
         a->cursor = (slot + 1) % max_members;
-        if ((a->members[slot] & IS_PAIRED) != 0 && has_used_pair_key(e, slot))
+        if (has_used_pair_key(e, slot))
             return slot;
     }
     return SL_SLOT_NONE;

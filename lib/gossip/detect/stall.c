@@ -88,8 +88,8 @@ void sl_engine_report_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall 
  */
 void sl_stall_handle_declared_dead(struct sl_engine *e)
 {
-    const uint64_t last_ns = e->detect->declared_dead_ns;
-    if (e->evidence.is_signed && last_ns != 0 && e->now_ns - last_ns < max_postponement_ns(e))
+    if (e->evidence.is_signed &&
+        sl_detect_is_recent(e, e->detect->declared_dead_ns, max_postponement_ns(e)))
         return;
     e->detect->declared_dead_ns = e->now_ns;
     SL_STAT(e, stalls);

@@ -144,11 +144,9 @@ static void check_zone_after_holdoff(struct sl_engine *e, uint32_t zone)
 {
     struct sl_zone_watch *watch = sl_zone_get_detector_state(e, zone);
     uint64_t pause_ns = check_interval_ns(e, zone);
-    uint64_t last_ns = watch->holdoff_until_ns > watch->next_probe_ns ? watch->holdoff_until_ns
-                                                                      : watch->next_probe_ns;
-    if (e->now_ns >= last_ns &&
-        e->now_ns - last_ns >=
-            pause_ns + SL_ZONE_REPORT_INTERVALS * e->config.gossip_idle_interval_ns)
+    uint64_t last_ns = SL_MAX(watch->holdoff_until_ns, watch->next_probe_ns);
+    uint64_t expiry_ns = pause_ns + SL_ZONE_REPORT_INTERVALS * e->config.gossip_idle_interval_ns;
+    if (e->now_ns >= last_ns + expiry_ns)
         watch->holdoff_until_ns =
             e->now_ns + (pause_ns > 0 ? sl_random_next(&e->random) % pause_ns : 0);
     const bool may_burst =
@@ -445,9 +443,9 @@ void sl_zone_handle_timer(struct sl_engine *e)
     if (timed_out)
         declare_zone_members_dead(e);
     bool is_scanning = timed_out && e->detect->death_cursor != 0;
+    uint64_t wait_ns = is_scanning ? DEATHS_INTERVAL_NS : e->config.gossip_interval_ns;
     if (e->zones.silent_count != 0 || e->stats.zones_unreachable != 0)
-        sl_timer_set(&e->timers, &e->detect->zone_timer,
-                     e->now_ns + (is_scanning ? DEATHS_INTERVAL_NS : e->config.gossip_interval_ns));
+        sl_timer_set(&e->timers, &e->detect->zone_timer, e->now_ns + wait_ns);
 }
 
 void sl_zone_postpone_timeouts(struct sl_engine *e, uint64_t delay_ns)
