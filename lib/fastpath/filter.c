@@ -532,6 +532,20 @@ static __attribute__((noinline)) bool filter_signed(struct sl_frame_ctx *ctx,
     return true;
 }
 
+/* Filter a run of signed records, a run of items, or one skippable record. */
+static inline __attribute__((always_inline)) bool
+filter_other_records(struct sl_frame_ctx *ctx, struct sl_record_cursor *cursor)
+{
+    const uint8_t *start = cursor->at;
+    if (*start < SL_RECORD_SKIPPABLE && !filter_signed(ctx, cursor))
+        return false;
+    if (cursor->at == start)
+        cursor->at = filter_items(ctx, start, cursor->end);
+    if (cursor->at == start)
+        cursor->at += filter_skippable_record(ctx, start, (size_t)(cursor->end - start));
+    return cursor->at != start;
+}
+
 bool sl_frame_ctx_filter_records(struct sl_frame_ctx *ctx)
 {
     const struct sl_frame_io *io = ctx->io;
@@ -543,24 +557,14 @@ bool sl_frame_ctx_filter_records(struct sl_frame_ctx *ctx)
     else if (*cursor.at == SL_RECORD_WANT_ACCUSERS)
         filter_accuser_requests(ctx, cursor);
     bool exceeds_cache = sl_view_exceeds_cache(ctx->fast->view);
-    while (exceeds_cache ? filter_member_records(ctx, &cursor, true)
-                         : filter_member_records(ctx, &cursor, false)) {
+    for (;;) {
+        const bool is_valid = exceeds_cache ? filter_member_records(ctx, &cursor, true)
+                                            : filter_member_records(ctx, &cursor, false);
+        if (!is_valid)
+            return false;
         if (__builtin_expect(cursor.at == cursor.end, 1))
             return true;
-        const uint8_t *before = cursor.at;
-        if (*cursor.at < SL_RECORD_SKIPPABLE && !filter_signed(ctx, &cursor))
+        if (!filter_other_records(ctx, &cursor))
             return false;
-        if (cursor.at != before)
-            continue;
-        const uint8_t *next = filter_items(ctx, cursor.at, cursor.end);
-        if (next != cursor.at) {
-            cursor.at = next;
-            continue;
-        }
-        uint32_t length = filter_skippable_record(ctx, cursor.at, (size_t)(cursor.end - cursor.at));
-        if (length == 0)
-            return false;
-        cursor.at += length;
     }
-    return false;
 }

@@ -169,9 +169,9 @@ static __attribute__((noinline)) enum sl_drop charge_ack(struct sl_frame_ctx *ct
     uint64_t *entry = &lane->acked[key >> 56];
     uint64_t acks = (*entry & ~255ull) == key ? *entry & 255 : 0;
     const bool is_ack_rate_low = acks_bytes * lane->lane_count * LOW_ACK_RATE_DIVISOR <= cap;
-    if (acks >= (direct || over_budget ? ACKS_DIRECT
-                 : is_ack_rate_low     ? SL_HELPERS_MAX
-                                       : ACKS_RELAYED))
+    const uint32_t max_relayed = is_ack_rate_low ? SL_HELPERS_MAX : ACKS_RELAYED;
+    const uint32_t max_acks = direct || over_budget ? ACKS_DIRECT : max_relayed;
+    if (acks >= max_acks)
         return over_budget ? SL_DROP_BANDWIDTH_LIMIT : SL_DROP_PING_REDUNDANT;
     *entry = key | (acks + 1);
     for (uint32_t i = 0; i <= rank; i++)

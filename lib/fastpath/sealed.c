@@ -121,6 +121,17 @@ __attribute__((noinline)) void sl_sealed_count_unknown_key(const struct sl_fast 
     sl_counter_add(&lane->counters->seed_key_unknown, is_seed);
 }
 
+static void reject_frame(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+                         struct sl_frame *frame, const struct sl_sealed *sealed)
+{
+    const enum sl_drop reason = sealed->drop_reason;
+    sl_frame_drop(lane, frame, reason);
+    if (reason == SL_DROP_KEY_UNKNOWN)
+        sl_sealed_count_unknown_key(fast, lane, frame);
+    if (reason == SL_DROP_OLD_KEY_EPOCH || reason == SL_DROP_REPLAYED || reason == SL_DROP_TOO_LATE)
+        reply_old_counter(fast, lane, now_ns, frame, sealed->newest);
+}
+
 static void open_batch(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                        struct sl_frame *frames, uint32_t count)
 {
@@ -141,14 +152,8 @@ static void open_batch(const struct sl_fast *fast, struct sl_lane *lane, uint64_
     }
     sl_seal_decrypt_burst(lane->seal, sealed, batch_count);
     for (uint32_t i = 0; i < batch_count; i++) {
-        const enum sl_drop refused = sealed[i].drop_reason;
-        if (__builtin_expect(refused != SL_DROP_COUNT, 0)) {
-            sl_frame_drop(lane, batch[i], refused);
-            if (refused == SL_DROP_KEY_UNKNOWN)
-                sl_sealed_count_unknown_key(fast, lane, batch[i]);
-            if (refused == SL_DROP_OLD_KEY_EPOCH || refused == SL_DROP_REPLAYED ||
-                refused == SL_DROP_TOO_LATE)
-                reply_old_counter(fast, lane, now_ns, batch[i], sealed[i].newest);
+        if (__builtin_expect(sealed[i].drop_reason != SL_DROP_COUNT, 0)) {
+            reject_frame(fast, lane, now_ns, batch[i], &sealed[i]);
         } else if (__builtin_expect(batch[i]->header.type == SL_FRAME_OLD_COUNTER, 0)) {
             handle_old_counter(fast, lane, batch[i]->io->bytes);
             batch[i]->verdict = SL_VERDICT_DROP;

@@ -146,6 +146,16 @@ static void wipe_private_message_body(const struct sl_sealed *frame)
     }
 }
 
+/* A flagged PING only reports whether there is a pair key. Return the pair key to use, or NULL. */
+static inline const struct sl_aead_key *apply_pair_key_flag(uint8_t *frame,
+                                                            const struct sl_aead_key *pair)
+{
+    if (frame[SL_HEADER_TYPE_AT] != SL_FRAME_PING || !sl_probe_has_pair_key_flag(frame))
+        return pair;
+    sl_probe_set_pair_key_flag(frame, pair != NULL);
+    return NULL;
+}
+
 /*
  * Like prepare_tx_ops(), with pair keys. A cache miss may evict a key that an earlier frame
  * uses, so those frames are encrypted first. Returns how many frames are already encrypted.
@@ -168,11 +178,7 @@ static uint32_t prepare_pair_key_tx_ops(struct sl_seal *seal,
             if (pair == NULL)
                 wipe_private_message_body(frame);
         }
-        if (frame->frame[SL_HEADER_TYPE_AT] == SL_FRAME_PING &&
-            sl_probe_has_pair_key_flag(frame->frame)) {
-            sl_probe_set_pair_key_flag(frame->frame, pair != NULL);
-            pair = NULL;
-        }
+        pair = apply_pair_key_flag(frame->frame, pair);
         sl_envelope_init_op(&ops[i], pair != NULL ? pair : seal->tx_key, frame->frame,
                             frame->length_bytes);
         sl_envelope_write_header(frame->frame, cluster_key, seal->boot_salt,
@@ -524,6 +530,19 @@ decrypt_candidate(struct sl_seal *seal, struct candidate *candidate, struct batc
     batch->candidates[batch->count++] = candidate;
 }
 
+static inline __attribute__((always_inline)) void
+prefetch_window_and_key(const struct sl_associations *sas, struct sl_association *sa,
+                        uint64_t counter)
+{
+    if (!sl_replay_is_beyond_window(sa->accepted, counter))
+        __builtin_prefetch(sl_replay_word(sl_association_replay_window(sas, sa), counter), 1);
+    if (sa->key_id == 0 && sas->derived != NULL) {
+        const struct sl_derived_key *derived = sl_association_derived_key(sas, sa);
+        __builtin_prefetch(derived->raw);
+        __builtin_prefetch(&derived->key_id);
+    }
+}
+
 /*
  * Check the headers and look up the associations. Per-sender state rarely fits in the CPU cache, so
  * each stage prefetches for the whole burst before the next stage reads.
@@ -549,15 +568,9 @@ collect_decrypt_candidates(struct sl_seal *seal, const struct sl_key_ring *ring,
         struct candidate *candidate = &candidates[i];
         const uint64_t counter = candidate->frame->header->counter;
         const struct sl_associations *sas = has_pairs ? candidate->sas : &seal->rx_sas;
-        struct sl_association *sa = sl_associations_find(sas, candidate->frame->header);
-        candidate->association = sa;
-        if (sa != NULL && !sl_replay_is_beyond_window(sa->accepted, counter))
-            __builtin_prefetch(sl_replay_word(sl_association_replay_window(sas, sa), counter), 1);
-        if (sa != NULL && sa->key_id == 0 && sas->derived != NULL) {
-            const struct sl_derived_key *derived = sl_association_derived_key(sas, sa);
-            __builtin_prefetch(derived->raw);
-            __builtin_prefetch(&derived->key_id);
-        }
+        candidate->association = sl_associations_find(sas, candidate->frame->header);
+        if (candidate->association != NULL)
+            prefetch_window_and_key(sas, candidate->association, counter);
     }
     return found;
 }
