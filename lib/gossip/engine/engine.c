@@ -127,6 +127,22 @@ static void record_rx(struct sl_engine *e, uint8_t type)
     sl_isolation_record_rx(e);
 }
 
+/*
+ * Store summaries, HAVEs, and user messages precede any member records, so the type of the
+ * first record shows whether the frame can contain them.
+ */
+static void handle_leading_records(struct sl_engine *e, const struct sl_input *input)
+{
+    if (input->records_bytes == 0 || input->records[0] < SL_RECORD_SKIPPABLE)
+        return;
+    compare_store_summary(e, input);
+    sl_haves_handle_frame(e, input);
+    sl_accusers_handle_requests(e, input);
+    if (input->records[0] == SL_RECORD_MESSAGE &&
+        !sl_cert_expiry_rejects_member(e, input->header.sender_id))
+        sl_message_deliver(e, input);
+}
+
 static void handle_input(struct sl_engine *e, const struct sl_input *input)
 {
     /* The input comes from another core, so recheck its bounds as if it came from the wire. */
@@ -163,20 +179,21 @@ static void handle_input(struct sl_engine *e, const struct sl_input *input)
     sl_accusers_request_missing(e, input);
     sl_sync_check_view_hash(e, input);
     sl_zone_check_convergence(e, input);
-    /*
-     * Store summaries, HAVEs, and user messages precede any member records, so the type of the
-     * first record shows whether the frame can contain them.
-     */
-    if (input->records_bytes > 0 && input->records[0] >= SL_RECORD_SKIPPABLE) {
-        compare_store_summary(e, input);
-        sl_haves_handle_frame(e, input);
-        sl_accusers_handle_requests(e, input);
-        if (input->records[0] == SL_RECORD_MESSAGE &&
-            !sl_cert_expiry_rejects_member(e, input->header.sender_id))
-            sl_message_deliver(e, input);
-    }
+    handle_leading_records(e, input);
     SL_MODULES_WITH (sl_modules, after_frame, m)
         m->after_frame(e, input);
+}
+
+/* Return true if more remains to be reclaimed. */
+static bool reclaim_stores(struct sl_engine *e)
+{
+    bool more = sl_view_reclaim(e->view, SL_STEP_RECLAIM_MAX);
+    for (int kind = SL_STORE_KV; kind < SL_STORE_KINDS; kind++)
+        more |= sl_items_needs_reclaim(e->stores[kind]) &&
+                sl_items_reclaim(e, (enum sl_store_kind)kind);
+    if (e->logs != NULL && sl_items_needs_reclaim(&e->logs->heads))
+        more |= sl_store_reclaim(&e->logs->heads, SL_STEP_RECLAIM_MAX);
+    return more;
 }
 
 struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct sl_input *input)
@@ -197,12 +214,7 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
         sl_engine_dispatch_timer(e, timer);
         fired++;
     }
-    bool more = sl_view_reclaim(e->view, SL_STEP_RECLAIM_MAX);
-    for (int kind = SL_STORE_KV; kind < SL_STORE_KINDS; kind++)
-        more |= sl_items_needs_reclaim(e->stores[kind]) &&
-                sl_items_reclaim(e, (enum sl_store_kind)kind);
-    if (e->logs != NULL && sl_items_needs_reclaim(&e->logs->heads))
-        more |= sl_store_reclaim(&e->logs->heads, SL_STEP_RECLAIM_MAX);
+    bool more = reclaim_stores(e);
     more |= e->is_expired != NULL && sl_cert_expiry_poll(e);
     more |= sl_up_events_report(e);
     if (e->has_changed) {

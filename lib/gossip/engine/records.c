@@ -32,15 +32,10 @@ static bool is_from_unexpired_peer(const struct sl_engine *e, const struct sl_me
            (slot != SL_SLOT_NONE && sl_engine_member_has_address(e, slot, &source->input->from));
 }
 
-static void merge_record_about_self(struct sl_engine *e, const struct sl_member_source *source,
-                                    const struct sl_record *record)
+static void merge_alive_about_self(struct sl_engine *e, const struct sl_member_source *source,
+                                   const struct sl_record *record)
 {
-    if (!sl_work_admit_refutation(e, source->input, record->word))
-        return;
-    if (sl_record_is_accusation(record->type) && !sl_refute_admit_word(e, record->word))
-        return;
-    bool is_own = record->type != SL_RECORD_ALIVE || has_own_address(e, &record->identity);
-    if (record->type == SL_RECORD_ALIVE && !sl_merge_id_matches_name(e, record, e->self_slot)) {
+    if (!sl_merge_id_matches_name(e, record, e->self_slot)) {
         sl_engine_count_drop(e, SL_DROP_WIRE_FIELD);
         return;
     }
@@ -49,7 +44,7 @@ static void merge_record_about_self(struct sl_engine *e, const struct sl_member_
      * if an unexpired peer forwarded it, so that the old key's holder cannot choose this node's
      * generation.
      */
-    if (record->type == SL_RECORD_ALIVE && sl_cert_expiry_is_superseded(e, e->self_slot, record)) {
+    if (sl_cert_expiry_is_superseded(e, e->self_slot, record)) {
         sl_engine_count_drop(e, SL_DROP_CERT_EXPIRED);
         if (is_from_unexpired_peer(e, source))
             sl_refute_alive_from_other_run(e, record->word);
@@ -59,15 +54,27 @@ static void merge_record_about_self(struct sl_engine *e, const struct sl_member_
      * Ignore ALIVE records that have this node's name but an unacceptable signing key, except
      * around the join, when they reveal that the name is in use.
      */
-    if (record->type == SL_RECORD_ALIVE && !sl_name_conflict_is_newcomer(e) &&
-        !sl_signing_accepts_key(e, e->self_slot, record))
+    if (!sl_name_conflict_is_newcomer(e) && !sl_signing_accepts_key(e, e->self_slot, record))
+        return;
+    if (!has_own_address(e, &record->identity))
+        sl_name_conflict_handle_claim(e, record);
+    else if (!is_own_identity(e, record))
+        sl_refute_alive_from_other_run(e, record->word);
+    else
+        sl_refute(e, record->word);
+}
+
+static void merge_record_about_self(struct sl_engine *e, const struct sl_member_source *source,
+                                    const struct sl_record *record)
+{
+    if (!sl_work_admit_refutation(e, source->input, record->word))
+        return;
+    if (sl_record_is_accusation(record->type) && !sl_refute_admit_word(e, record->word))
         return;
     if (record->type == SL_RECORD_DEAD || record->type == SL_RECORD_REMOVED)
         sl_self_handle_dead(e, record->word);
-    if (!is_own)
-        sl_name_conflict_handle_claim(e, record);
-    else if (record->type == SL_RECORD_ALIVE && !is_own_identity(e, record))
-        sl_refute_alive_from_other_run(e, record->word);
+    if (record->type == SL_RECORD_ALIVE)
+        merge_alive_about_self(e, source, record);
     else
         sl_refute(e, record->word);
 }
@@ -149,6 +156,24 @@ static bool is_rejected_by_module(const struct sl_engine *e, const struct sl_rec
     return false;
 }
 
+static inline void dispatch_record(struct sl_engine *e, const struct sl_member_source *source,
+                                   const struct sl_record *record,
+                                   const struct sl_record_prefix *prefix)
+{
+    const bool is_claim = record->type == SL_RECORD_ALIVE;
+    const bool is_outdated =
+        is_claim && prefix->at[SL_RECORD_AT_HAS_LEFT] & SL_RECORD_MARK_OUTDATED;
+    if (is_claim && !sl_word_is_live(record->word))
+        sl_merge_tombstone(e, source, record, is_outdated);
+    else if (record->id == e->self_id)
+        merge_record_about_self(e, source, record);
+    else if (is_outdated)
+        sl_suspicion_handle_outdated_claim(e, source, record);
+    else if (!sl_record_is_accusation(record->type) ||
+             !sl_cert_expiry_rejects_member(e, record->accuser_id))
+        merge_by_type[record->type](e, source, record);
+}
+
 /* Return false if the record is malformed. */
 static bool merge_record(struct sl_engine *e, const struct sl_member_source *source,
                          const struct sl_record_prefix *prefix)
@@ -178,17 +203,7 @@ static bool merge_record(struct sl_engine *e, const struct sl_member_source *sou
         strip_signature(&record);
     if (record.id == e->self_id && source->is_solicited)
         sl_cert_expiry_handle_own_record(e, &record);
-    const bool is_outdated = record.type == SL_RECORD_ALIVE &&
-                             prefix->at[SL_RECORD_AT_HAS_LEFT] & SL_RECORD_MARK_OUTDATED;
-    if (record.type == SL_RECORD_ALIVE && !sl_word_is_live(record.word))
-        sl_merge_tombstone(e, source, &record, is_outdated);
-    else if (record.id == e->self_id)
-        merge_record_about_self(e, source, &record);
-    else if (is_outdated)
-        sl_suspicion_handle_outdated_claim(e, source, &record);
-    else if (!sl_record_is_accusation(record.type) ||
-             !sl_cert_expiry_rejects_member(e, record.accuser_id))
-        merge_by_type[record.type](e, source, &record);
+    dispatch_record(e, source, &record, prefix);
     if (e->member->admission.needs_eviction)
         sl_evict_probe_candidate(e);
     return true;

@@ -49,6 +49,19 @@ static uint32_t find_next_entry(const struct sl_engine *e, const struct sl_log *
     return next;
 }
 
+static int adopt_entry(struct sl_engine *e, uint32_t slot)
+{
+    const uint64_t version = sl_order_version(&e->logs->order, slot);
+    if (should_adopt(e, slot)) {
+        const int error = sl_writer_append_copy(e, slot);
+        if (error != 0)
+            return error;
+        SL_STAT(e, state_keys_adopted);
+    }
+    e->logs->adopted_version = version;
+    return 0;
+}
+
 static int adopt_entries(struct sl_engine *e, struct sl_log *log)
 {
     struct sl_logs *logs = e->logs;
@@ -58,19 +71,11 @@ static int adopt_entries(struct sl_engine *e, struct sl_log *log)
         const uint32_t slot = find_next_entry(e, log);
         if (slot == SL_SLOT_NONE)
             return logs->adopted_version != 0 ? 0 : -ENOENT;
-        const uint64_t version = sl_order_version(&logs->order, slot);
-        if (should_adopt(e, slot)) {
-            int error = sl_writer_append_copy(e, slot);
-            if (error == -ENOSPC && logs->adopted_version != 0) {
-                error = sl_entries_free_adopted(e, log);
-                if (error == 0)
-                    continue;
-            }
-            if (error != 0)
-                return error;
-            SL_STAT(e, state_keys_adopted);
-        }
-        logs->adopted_version = version;
+        int error = adopt_entry(e, slot);
+        if (error == -ENOSPC && logs->adopted_version != 0)
+            error = sl_entries_free_adopted(e, log); /* the next iteration retries the entry */
+        if (error != 0)
+            return error;
     }
     return -EINPROGRESS;
 }

@@ -299,6 +299,21 @@ static void send_request(struct sl_engine *e, struct sl_log_tx *tx, struct sl_lo
               sl_window_timeout_ns(&pull->window, &e->config, pull->failures / STRIKES_MAX));
 }
 
+static void request_or_postpone(struct sl_engine *e, struct sl_log_tx *tx, struct sl_log *log,
+                                uint32_t frames, uint64_t retry_ns)
+{
+    if (needs_writer(e, log))
+        sl_log_tx_flush(e, tx); /* validating the writer needs the buffer */
+    if (sl_engine_slot_is_cert_expired(e, log->writer_slot) || !update_source(e, log))
+        record_failure(e, log);
+    else if (log->cleanup != SL_CLEANUP_NONE || !can_verify_reply(e, log->pull.source_slot))
+        schedule_request(e, &log->pull, retry_ns);
+    else if (!admit_request(e, log))
+        schedule_request(e, &log->pull, sl_engine_jitter(e, e->config.dissemination_ns));
+    else /* leave half of the frames to other logs, in case this source stalls */
+        send_request(e, tx, log, (frames + 1) / 2);
+}
+
 void sl_pull_send_requests(struct sl_engine *e)
 {
     struct sl_logs *logs = e->logs;
@@ -312,16 +327,7 @@ void sl_pull_send_requests(struct sl_engine *e)
         const uint32_t frames = count_affordable_frames(e);
         if (frames == 0)
             break;
-        if (needs_writer(e, log))
-            sl_log_tx_flush(e, &tx); /* validating the writer needs the buffer */
-        if (sl_engine_slot_is_cert_expired(e, log->writer_slot) || !update_source(e, log))
-            record_failure(e, log);
-        else if (log->cleanup != SL_CLEANUP_NONE || !can_verify_reply(e, log->pull.source_slot))
-            schedule_request(e, &log->pull, retry_ns);
-        else if (!admit_request(e, log))
-            schedule_request(e, &log->pull, sl_engine_jitter(e, e->config.dissemination_ns));
-        else /* leave half of the frames to other logs, in case this source stalls */
-            send_request(e, &tx, log, (frames + 1) / 2);
+        request_or_postpone(e, &tx, log, frames, retry_ns);
     }
     sl_log_tx_flush(e, &tx);
     if (logs->ready_pulls.count > 0)

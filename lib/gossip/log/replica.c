@@ -90,7 +90,8 @@ static void rewind_log(struct sl_engine *e, struct sl_log *log, uint32_t peer_sl
     const bool may_have_skipped = log->is_pass_unreliable && log->rewinds == 0;
     start_pass(e, log,
                !may_have_skipped && !sl_log_is_complete(log) && range->verified > log->verified);
-    if (log->rewinds < (is_transient ? IMMEDIATE_REWINDS : REWIND_SHIFT_MAX))
+    const uint32_t max_rewinds = is_transient ? IMMEDIATE_REWINDS : REWIND_SHIFT_MAX;
+    if (log->rewinds < max_rewinds)
         log->rewinds++;
     if (log->rewinds >= IMMEDIATE_REWINDS)
         log->rewind_ns = e->now_ns + (e->config.gossip_interval_ns << log->rewinds);
@@ -269,10 +270,10 @@ static enum action choose_action(const struct sl_logs *logs, const struct sl_log
     const bool may_add = is_vouched_for && source->may_add;
     if (is_version_taken(logs, log, version, ref->slot))
         return IGNORE;
-    if (ref->slot == SL_SLOT_NONE || ref->stored_word & SL_ITEM_HIDDEN)
-        return version > log->floor || may_add ? STORE : IGNORE;
-    if (version > stored)
-        return version > log->verified || may_add ? STORE : IGNORE;
+    const bool is_new_key = ref->slot == SL_SLOT_NONE || ref->stored_word & SL_ITEM_HIDDEN;
+    const uint64_t known_through = is_new_key ? log->floor : log->verified;
+    if (is_new_key || version > stored)
+        return version > known_through || may_add ? STORE : IGNORE;
 
     const struct sl_items_cold *cold = sl_items_slot_cold(logs->items, ref->slot);
     const bool is_same = version == stored && cold->originator_id == entry->originator_id &&
@@ -280,10 +281,10 @@ static enum action choose_action(const struct sl_logs *logs, const struct sl_log
     if (is_same)
         return is_vouched_for && sl_entry_place(logs, ref->slot) == SL_ENTRY_ABSENT ? RESTORE
                                                                                     : IGNORE;
-    if (source->may_roll_back && stored <= source->exact_through)
-        return STORE;
+    const bool rolls_back = source->may_roll_back && stored <= source->exact_through;
     /* Of two unverified entries with one version, all nodes keep the same. */
-    return version == stored && version > log->floor && entry->hash > cold->hash ? STORE : IGNORE;
+    const bool wins_tie = version == stored && version > log->floor && entry->hash > cold->hash;
+    return rolls_back || wins_tie ? STORE : IGNORE;
 }
 
 /* Merge an entry of the log's run. Return the result of storing it, or SL_ITEMS_STORED if known. */
@@ -348,6 +349,16 @@ static void handle_new_entry(struct sl_engine *e, struct sl_log *log,
     sl_pull_start(e, log, sl_view_find(e->view, sender_id, NULL), delay_ns);
 }
 
+static void dispute_conflicting_entry(struct sl_engine *e, struct sl_log *log,
+                                      const struct sl_state_record *entry, uint64_t sender_id)
+{
+    if (sl_item_version(entry->word) != log->head.newest || entry->digest == log->expected_digest)
+        return;
+    const uint32_t peer_slot =
+        e->evidence.is_signed ? SL_SLOT_NONE : sl_view_find(e->view, sender_id, NULL);
+    sl_replica_dispute(e, log, peer_slot, entry->digest);
+}
+
 void sl_replica_merge_entry(struct sl_engine *e, struct sl_item_ref *ref,
                             struct sl_state_record *entry, enum sl_via via, uint64_t sender_id)
 {
@@ -361,11 +372,7 @@ void sl_replica_merge_entry(struct sl_engine *e, struct sl_item_ref *ref,
     const uint64_t version = sl_item_version(entry->word), highest = log->highest;
     const struct source source = {.via = via, .is_forwarded = is_paced_rumor(e, via)};
     if (enter_run(e, log, entry)) {
-        if (version == log->head.newest && entry->digest != log->expected_digest)
-            sl_replica_dispute(e, log,
-                               e->evidence.is_signed ? SL_SLOT_NONE
-                                                     : sl_view_find(e->view, sender_id, NULL),
-                               entry->digest);
+        dispute_conflicting_entry(e, log, entry, sender_id);
         entry->hash = sl_log_entry_hash(&e->cluster, entry);
         /* Earlier entries may free the space that this one needs. */
         if (merge_entry(e, log, entry, ref->slot, &source) != SL_ITEMS_STORED)
@@ -560,6 +567,17 @@ static void forget_forged_version(struct sl_log *log, const struct sl_range *fro
     log->floor = SL_MIN(log->floor, log->highest);
 }
 
+static void finish_pushed_range(struct sl_engine *e, struct sl_log *log,
+                                const struct sl_input *input, const struct sl_range *range,
+                                uint64_t old_position, bool closes_gap)
+{
+    const bool has_gap = range->head.run != log->head.run || log->position < range->through;
+    if (log->position != old_position && !sl_log_may_be_spoofed(e, input))
+        follow_stream(e, log, range);
+    if (range->flags & SL_RANGE_LAST || closes_gap || log->position < old_position)
+        send_ack(e, log, input, has_gap);
+}
+
 void sl_replica_merge_range(struct sl_engine *e, const struct sl_input *input, uint32_t peer_slot,
                             const struct sl_range *range)
 {
@@ -582,11 +600,7 @@ void sl_replica_merge_range(struct sl_engine *e, const struct sl_input *input, u
     }
 
     if (range->flags & SL_RANGE_PUSHED) {
-        const bool has_gap = range->head.run != log->head.run || log->position < range->through;
-        if (log->position != position && !sl_log_may_be_spoofed(e, input))
-            follow_stream(e, log, range);
-        if (range->flags & SL_RANGE_LAST || closes_gap || log->position < position)
-            send_ack(e, log, input, has_gap);
+        finish_pushed_range(e, log, input, range, position, closes_gap);
     } else {
         if (log->position >= range->head.newest && !is_being_emptied(log))
             sl_announce_log(e, log);

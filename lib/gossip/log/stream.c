@@ -151,6 +151,17 @@ static bool is_idle(const struct sl_engine *e, const struct sl_stream *stream)
     return stream->acked >= e->logs->own->head.newest;
 }
 
+static void sample_round_trip(struct sl_engine *e, struct sl_stream *stream, uint16_t number,
+                              bool has_gap)
+{
+    if (stream->timed_ns == 0 || is_number_after(stream->timed_number, number))
+        return;
+    sl_window_record_round_trip(&stream->window, &e->config, e->now_ns - stream->timed_ns,
+                                stream->was_full && !has_gap);
+    stream->timed_ns = 0;
+    stream->was_full = false;
+}
+
 void sl_streams_handle_ack(struct sl_engine *e, uint32_t peer_slot, uint32_t probe,
                            const struct sl_position *ack)
 {
@@ -161,12 +172,7 @@ void sl_streams_handle_ack(struct sl_engine *e, uint32_t peer_slot, uint32_t pro
     if (stream == NULL || probe >> 16 != stream->nonce ||
         is_number_after(number, stream->sent_number))
         return;
-    if (stream->timed_ns != 0 && !is_number_after(stream->timed_number, number)) {
-        sl_window_record_round_trip(&stream->window, &e->config, e->now_ns - stream->timed_ns,
-                                    stream->was_full && !ack->has_gap);
-        stream->timed_ns = 0;
-        stream->was_full = false;
-    }
+    sample_round_trip(e, stream, number, ack->has_gap);
 
     const uint64_t position = ack->run == head->run ? SL_MIN(ack->version, head->newest) : 0;
     const bool is_latest = is_number_after(number, stream->acked_number);

@@ -266,16 +266,8 @@ static void finish_scan_phase(struct sl_cert_expiry *expiry)
     expiry->next_slot = 0;
 }
 
-bool sl_cert_expiry_poll(struct sl_engine *e)
+static void continue_scan(struct sl_engine *e, struct sl_cert_expiry *expiry)
 {
-    struct sl_cert_expiry *expiry = &e->member->cert_expiry;
-    if (e->phase < SL_PHASE_MEMBER || expiry->startup_end_ns == 0)
-        expiry->startup_end_ns = e->now_ns + STARTUP_S * SL_SECOND_NS;
-    /* A node that starts with an expired certificate must not be up before the first scan. */
-    if (expiry->scan_s == 0 && wall_s(e) > expiry->status.until_s)
-        set_expired(e, e->self_slot, true);
-    if (expiry->scan == SL_CERT_SCAN_IDLE && !start_scan(expiry, wall_s(e)))
-        return false;
     const uint32_t end = sl_view_get_store(e->view)->used_slots;
     for (uint32_t i = 0; i < SLOTS_PER_STEP && expiry->next_slot < end; i++) {
         const uint32_t slot = expiry->next_slot++;
@@ -289,6 +281,19 @@ bool sl_cert_expiry_poll(struct sl_engine *e)
     }
     if (expiry->next_slot >= end)
         finish_scan_phase(expiry);
+}
+
+bool sl_cert_expiry_poll(struct sl_engine *e)
+{
+    struct sl_cert_expiry *expiry = &e->member->cert_expiry;
+    if (e->phase < SL_PHASE_MEMBER || expiry->startup_end_ns == 0)
+        expiry->startup_end_ns = e->now_ns + STARTUP_S * SL_SECOND_NS;
+    /* A node that starts with an expired certificate must not be up before the first scan. */
+    if (expiry->scan_s == 0 && wall_s(e) > expiry->status.until_s)
+        set_expired(e, e->self_slot, true);
+    if (expiry->scan == SL_CERT_SCAN_IDLE && !start_scan(expiry, wall_s(e)))
+        return false;
+    continue_scan(e, expiry);
     return expiry->scan != SL_CERT_SCAN_IDLE || expiry->due_s == 0;
 }
 

@@ -326,7 +326,8 @@ static void merge_late_claim(struct sl_engine *e, uint32_t slot, const struct sl
         record->signature != NULL || cold->tail_bytes != 0)
         return;
     const bool was_outdated = sl_view_is_claim_outdated(e->view, slot, stored);
-    if (is_outdated != was_outdated ? is_outdated : !wins_tie_break(e, slot, record))
+    const bool wins = is_outdated == was_outdated ? wins_tie_break(e, slot, record) : was_outdated;
+    if (!wins)
         return;
     const bool has_changed = !sl_cold_equal(cold, &record->identity);
     const int error = sl_merge_set_identity(e, slot, &record->identity);

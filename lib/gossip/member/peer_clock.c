@@ -28,6 +28,29 @@ static int32_t sample_offset_s(uint64_t sample)
     return (int32_t)(uint32_t)sample;
 }
 
+static void record_skew(struct sl_engine *e, uint64_t sender_id, int64_t offset_s)
+{
+    struct sl_clock_skew_state *state = &e->member->clock_skew;
+    const uint32_t slot = sl_view_find(e->view, sender_id, NULL);
+    const bool is_tracked = state->seen_ns != 0 && slot == sample_slot(state->sample);
+    const bool is_held = state->seen_ns != 0 && e->now_ns - state->seen_ns < HOLD_NS;
+    if (slot == SL_SLOT_NONE || slot == e->self_slot || (is_held && !is_tracked))
+        return;
+    if (!is_tracked || llabs(offset_s - sample_offset_s(state->sample)) > JITTER_S)
+        __atomic_store_n(&state->sample, (uint64_t)slot << 32 | (uint32_t)offset_s,
+                         __ATOMIC_RELAXED);
+    __atomic_store_n(&state->seen_ns, e->now_ns, __ATOMIC_RELEASE);
+}
+
+/* Return true if a correct timestamp from this sender ends the recorded skew. */
+static bool has_skew_ended(const struct sl_engine *e, uint64_t sender_id)
+{
+    const struct sl_clock_skew_state *state = &e->member->clock_skew;
+    const bool is_tracked = sl_view_find(e->view, sender_id, NULL) == sample_slot(state->sample);
+    const uint64_t age_ns = e->now_ns - state->seen_ns;
+    return age_ns >= REPORT_NS || (is_tracked && age_ns >= HOLD_NS);
+}
+
 void sl_clock_skew_observe(struct sl_engine *e, const struct sl_input *input, uint64_t delay_ns)
 {
     struct sl_clock_skew_state *state = &e->member->clock_skew;
@@ -36,22 +59,10 @@ void sl_clock_skew_observe(struct sl_engine *e, const struct sl_input *input, ui
     const int64_t offset_s = (int32_t)(input->header.probe - sl_engine_timestamp_s(e));
     const bool is_skewed = offset_s > SL_CLOCK_SKEW_ALARM_S ||
                            offset_s + (int64_t)(delay_ns / SL_SECOND_NS) < -SL_CLOCK_SKEW_ALARM_S;
-    if (!is_skewed && state->seen_ns == 0)
-        return;
-    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    const bool is_tracked = state->seen_ns != 0 && slot == sample_slot(state->sample);
-    const bool is_held = state->seen_ns != 0 && e->now_ns - state->seen_ns < HOLD_NS;
-    if (!is_skewed) {
-        if ((is_tracked && !is_held) || e->now_ns - state->seen_ns >= REPORT_NS)
-            __atomic_store_n(&state->seen_ns, 0, __ATOMIC_RELAXED);
-        return;
-    }
-    if (slot == SL_SLOT_NONE || slot == e->self_slot || (is_held && !is_tracked))
-        return;
-    if (!is_tracked || llabs(offset_s - sample_offset_s(state->sample)) > JITTER_S)
-        __atomic_store_n(&state->sample, (uint64_t)slot << 32 | (uint32_t)offset_s,
-                         __ATOMIC_RELAXED);
-    __atomic_store_n(&state->seen_ns, e->now_ns, __ATOMIC_RELEASE);
+    if (is_skewed)
+        record_skew(e, input->header.sender_id, offset_s);
+    else if (state->seen_ns != 0 && has_skew_ended(e, input->header.sender_id))
+        __atomic_store_n(&state->seen_ns, 0, __ATOMIC_RELAXED);
 }
 
 bool sl_engine_find_clock_skew(const struct sl_engine *e, uint64_t now_ns,

@@ -350,9 +350,8 @@ uint32_t sl_request_alloc(struct sl_engine *e, struct sl_buffer *buffer, uint32_
     bool is_state = body->kind != SL_STORE_MEMBERS;
     bool is_suppressed = sl_engine_is_restricted_by_revocation(e) &&
                          (is_state ? body->kind != SL_STORE_POLICIES : body->salt != 0);
-    if (is_suppressed ||
-        !sl_engine_alloc_frame(e, is_state ? SL_FRAME_STATE_REQUEST : SL_FRAME_SYNC_REQUEST, number,
-                               buffer, &length))
+    enum sl_frame_type type = is_state ? SL_FRAME_STATE_REQUEST : SL_FRAME_SYNC_REQUEST;
+    if (is_suppressed || !sl_engine_alloc_frame(e, type, number, buffer, &length))
         return 0;
     sl_sync_body_write(buffer->bytes, body);
     if (with_claim)

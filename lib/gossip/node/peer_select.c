@@ -95,13 +95,12 @@ static uint32_t pick_peer(struct sl_engine *e, const struct filter *filter, uint
         uint32_t slot = pick_random_peer(e);
         if (slot == except || contains_slot(chosen, count, slot))
             continue;
-        bool is_usable = allows_unreachable || is_probably_reachable(e, slot);
-        if (is_usable && zone_matches(filter, sl_zones_get_index(&e->zones, slot)))
-            return slot;
-        if (is_usable)
-            reachable = slot;
-        else
+        if (!allows_unreachable && !is_probably_reachable(e, slot))
             unreachable = slot;
+        else if (zone_matches(filter, sl_zones_get_index(&e->zones, slot)))
+            return slot;
+        else
+            reachable = slot;
     }
     uint32_t slot = SL_SLOT_NONE;
     if (filter->in != ANY_ZONE)

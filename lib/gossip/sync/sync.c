@@ -165,33 +165,36 @@ static bool is_agreement_conclusive(const struct sl_engine *e, const struct sl_s
     return !sync->joining || sync->is_peer_established || sl_join_may_complete(e);
 }
 
+/*
+ * Records sent to the peer count as changes only in a membership repair. A joiner's records
+ * also reach the peer through other nodes. For item stores, the peer may keep rejecting the
+ * same items for lack of space.
+ */
+static bool has_many_changes(struct sl_engine *e, const struct sl_sync *sync)
+{
+    if (!sl_sync_is_membership(sync))
+        return session_change_count(e, sync) > CONVERGED_CHANGES_MAX;
+    bool is_churning = sync->joining && sl_health_is_mass_failure(&e->health);
+    uint32_t share = is_churning ? AGREEMENT_SHARE_SILENT : AGREEMENT_SHARE;
+    uint32_t threshold = 1 + sl_sync_totals(e, sync)->live_count / share;
+    return session_change_count(e, sync) > threshold ||
+           (!sync->joining && sync->records_sent > threshold);
+}
+
 static void close_session(struct sl_engine *e, struct sl_sync *sync)
 {
     update_session_stats(e, sync);
-    bool is_churning = sync->joining && sl_health_is_mass_failure(&e->health);
-    uint32_t share = is_churning ? AGREEMENT_SHARE_SILENT : AGREEMENT_SHARE;
-    uint32_t threshold = sl_sync_is_membership(sync)
-                             ? 1 + sl_sync_totals(e, sync)->live_count / share
-                             : CONVERGED_CHANGES_MAX;
     uint32_t wanted = sync->joining ? AGREEMENTS_JOINING : AGREEMENTS_REPAIRING;
     uint32_t max_sessions = sync->joining || !sl_sync_is_membership(sync) ? SESSIONS_MAX_JOINING
                                                                           : SESSIONS_MAX_REPAIRING;
     if (wanted > e->peers.count)
         wanted = e->peers.count;
-    /*
-     * Records sent to the peer count as changes only in a membership repair. A joiner's records
-     * also reach the peer through other nodes. For item stores, the peer may keep rejecting the
-     * same items for lack of space.
-     */
-    bool counts_sent = sl_sync_is_membership(sync) && !sync->joining;
-    bool has_many_changes = session_change_count(e, sync) > threshold ||
-                            (counts_sent && sync->records_sent > threshold);
-    sync->is_quiet = !sync->failed && !has_many_changes;
+    sync->is_quiet = !sync->failed && !has_many_changes(e, sync);
     sync->agreed = sync->is_quiet ? sync->agreed + is_agreement_conclusive(e, sync) : 0;
+    bool has_converged = sync->agreed >= wanted && is_agreement_conclusive(e, sync);
     if (sync->failed && e->peers.count == 0)
         end_run(e, sync, false);
-    else if ((sync->agreed >= wanted && is_agreement_conclusive(e, sync)) ||
-             sync->sessions >= max_sessions)
+    else if (has_converged || sync->sessions >= max_sessions)
         end_run(e, sync, true);
     else if (sync->agreed > 0 && sync->agreed < wanted)
         sl_timer_set(&e->timers, &sync->timer, e->now_ns);
@@ -313,8 +316,10 @@ static void schedule_retry(struct sl_engine *e, struct sl_sync *sync, struct sl_
         is_last_range(sync, exchange) ? 2 * sl_sync_timeout_ns(e, sync) : WAIT_NS_MAX;
     if (max_ns > bound_ns)
         max_ns = bound_ns;
-    if (should_reuse_peer(e, exchange) ? exchange->failures % 2 == 0
-                                       : sync->joining || exchange->failures > 1 || is_span)
+    bool switches_peer = should_reuse_peer(e, exchange)
+                             ? exchange->failures % 2 == 0
+                             : sync->joining || exchange->failures > 1 || is_span;
+    if (switches_peer)
         (void)sl_sync_pick_peer(e, sync, exchange->failures, &exchange->to, &exchange->zone);
     if (exchange->kind == SL_EXCHANGE_OPENING) {
         sync->peer = exchange->to;
@@ -350,8 +355,8 @@ void sl_sync_handle_exchange_timer(struct sl_engine *e, uint32_t index)
         exchange->kind == SL_EXCHANGE_FOLLOW || (exchange->round_trips > 0 && !is_span);
     exchange->round_trips = 0;
     bool has_only_seeds = sync->joining && e->peers.count == 0 && e->sync->contacts.seed_count > 1;
-    if (is_abandoned ||
-        ++exchange->failures > (has_only_seeds ? FAILURES_MAX_SEEDS_ONLY : FAILURES_MAX)) {
+    uint32_t max_failures = has_only_seeds ? FAILURES_MAX_SEEDS_ONLY : FAILURES_MAX;
+    if (is_abandoned || ++exchange->failures > max_failures) {
         sync->failed = true;
         sl_sync_release_exchange(e, exchange);
         sl_sync_fill_window(e, sync);

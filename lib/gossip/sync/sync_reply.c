@@ -174,6 +174,29 @@ bool sl_sync_is_from_peer(const struct sl_engine *e, const struct sl_input *inpu
     return sl_endpoint_equal(&destination, &stored) && sl_ip_equal(&destination, &input->from);
 }
 
+static void advance_exchange(struct sl_engine *e, struct sl_sync *sync,
+                             struct sl_exchange *exchange, const struct sl_input *input)
+{
+    if (exchange->kind == SL_EXCHANGE_SPAN) {
+        sl_spans_handle_reply(e, sync, exchange, input);
+        return;
+    }
+    if (exchange->kind == SL_EXCHANGE_OPENING && exchange->round_trips == 0 &&
+        record_differing_parts(sync, input)) {
+        sl_sync_release_exchange(e, exchange);
+        sl_walk_start(e, sync);
+        return;
+    }
+    bool more = continue_exchange(e, sync, exchange, input);
+    exchange->round_trips++;
+    if (exchange->kind == SL_EXCHANGE_WALK || exchange->kind == SL_EXCHANGE_WALK_OPENING)
+        sl_walk_handle_reply(e, sync, exchange, input);
+    else if (more && exchange->round_trips < ROUND_TRIPS_MAX)
+        sl_timer_set(&e->timers, &exchange->timer, e->now_ns + sl_sync_timeout_ns(e, sync));
+    else
+        sl_sync_release_exchange(e, exchange);
+}
+
 void sl_sync_handle_reply(struct sl_engine *e, const struct sl_input *input)
 {
     const struct sl_sync_body *body = &input->body.sync;
@@ -211,26 +234,6 @@ void sl_sync_handle_reply(struct sl_engine *e, const struct sl_input *input)
         sync->window++;
     if (e->now_ns - exchange->requested_ns > sync->slowest_ns)
         sync->slowest_ns = e->now_ns - exchange->requested_ns;
-    if (exchange->kind == SL_EXCHANGE_SPAN) {
-        sl_spans_handle_reply(e, sync, exchange, input);
-        sl_sync_fill_window(e, sync);
-        return;
-    }
-    if (exchange->kind == SL_EXCHANGE_OPENING && exchange->round_trips == 0 &&
-        record_differing_parts(sync, input)) {
-        sl_sync_release_exchange(e, exchange);
-        sl_walk_start(e, sync);
-        sl_sync_fill_window(e, sync);
-        return;
-    }
-    bool more = continue_exchange(e, sync, exchange, input);
-    exchange->round_trips++;
-    if (exchange->kind == SL_EXCHANGE_WALK || exchange->kind == SL_EXCHANGE_WALK_OPENING) {
-        sl_walk_handle_reply(e, sync, exchange, input);
-    } else if (more && exchange->round_trips < ROUND_TRIPS_MAX) {
-        sl_timer_set(&e->timers, &exchange->timer, e->now_ns + sl_sync_timeout_ns(e, sync));
-    } else {
-        sl_sync_release_exchange(e, exchange);
-    }
+    advance_exchange(e, sync, exchange, input);
     sl_sync_fill_window(e, sync);
 }
