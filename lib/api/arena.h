@@ -68,7 +68,9 @@ static inline void *sl_arena_alloc(struct sl_arena *a, size_t count, size_t each
      * because only free() unpoisons them. The heap test is slow, so later allocations check for the
      * preceding red zone instead.
      */
-    if (at == 0 ? sl_arena_heap_bytes(a->base) > 0 : __asan_address_is_poisoned(a->base + at - 1)) {
+    const int is_on_heap =
+        at == 0 ? sl_arena_heap_bytes(a->base) > 0 : __asan_address_is_poisoned(a->base + at - 1);
+    if (is_on_heap) {
         ASAN_POISON_MEMORY_REGION(a->base + at, bytes);
         ASAN_UNPOISON_MEMORY_REGION(a->base + at, count * each_bytes);
     }

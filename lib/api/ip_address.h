@@ -5,6 +5,12 @@
 
 static const uint8_t SL_V4_PREFIX[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 
+/* Compare two addresses of one family, which have 4 or 16 bytes. */
+static inline bool sl_ip_bytes_equal(const uint8_t *a, const uint8_t *b, bool is_v6)
+{
+    return memcmp(a, b, is_v6 ? 16 : 4) == 0;
+}
+
 /* Compares the IP addresses only, not the ports. */
 static inline bool sl_ip_equal(const struct sl_endpoint *a, const struct sl_endpoint *b)
 {

@@ -111,6 +111,28 @@ static int report_invalid_profile(const char *profile, char *errbuf)
                      profile);
 }
 
+/* Copy the node's names and addresses. Return an error message, or NULL on success. */
+static const char *copy_identity(const struct sl_node_options *options, struct sl_config *config)
+{
+    if (!copy_string(config->cluster_name, sizeof(config->cluster_name), options->cluster))
+        return "options.cluster is missing or is longer than 63 bytes";
+    if (!copy_string(config->name, sizeof(config->name), options->name))
+        return "options.name is missing or is longer than 63 bytes";
+    if (options->zone != NULL && !copy_string(config->zone, sizeof(config->zone), options->zone))
+        return "options.zone is longer than 63 bytes";
+    config->v4 = options->v4;
+    config->v6 = options->v6;
+    config->v4.plane = config->v6.plane = 0;
+    if (sl_endpoint_is_set(&options->second) && !set_second_address(config, &options->second))
+        return "options.second is not a unicast address";
+    const bool is_v4 = sl_endpoint_is_v4(&options->bound);
+    const struct sl_endpoint *advertised = is_v4 ? &config->v4 : &config->v6;
+    if (sl_endpoint_is_set(&options->bound) && !sl_endpoint_is_set(advertised))
+        return "the local and advertised addresses must have the same address family";
+    *(is_v4 ? &config->bound_v4 : &config->bound_v6) = options->bound;
+    return NULL;
+}
+
 static int build_config(const struct sl_node_options *options, struct sl_config *config,
                         const struct sl_fastprobe_config *fastprobe, struct sl_host_settings *host,
                         char *errbuf)
@@ -118,24 +140,10 @@ static int build_config(const struct sl_node_options *options, struct sl_config 
     const char *profile = options->profile != NULL ? options->profile : "lan";
     if (sl_profile_load(config, profile) != 0)
         return report_invalid_profile(profile, errbuf);
-    if (!copy_string(config->cluster_name, sizeof(config->cluster_name), options->cluster))
-        return sl_node_fail_einval(errbuf, "options.cluster is missing or is longer than 63 bytes");
-    if (!copy_string(config->name, sizeof(config->name), options->name))
-        return sl_node_fail_einval(errbuf, "options.name is missing or is longer than 63 bytes");
-    if (options->zone != NULL && !copy_string(config->zone, sizeof(config->zone), options->zone))
-        return sl_node_fail_einval(errbuf, "options.zone is longer than 63 bytes");
+    const char *problem = copy_identity(options, config);
+    if (problem != NULL)
+        return sl_node_fail_einval(errbuf, problem);
     config->fastprobe = fastprobe->name_count > 0 || fastprobe->tag[0] != '\0' ? fastprobe : NULL;
-    config->v4 = options->v4;
-    config->v6 = options->v6;
-    config->v4.plane = config->v6.plane = 0;
-    if (sl_endpoint_is_set(&options->second) && !set_second_address(config, &options->second))
-        return sl_node_fail_einval(errbuf, "options.second is not a unicast address");
-    const bool is_v4 = sl_endpoint_is_v4(&options->bound);
-    if (sl_endpoint_is_set(&options->bound) &&
-        !sl_endpoint_is_set(is_v4 ? &config->v4 : &config->v6))
-        return sl_node_fail_einval(
-            errbuf, "the local and advertised addresses must have the same address family");
-    *(is_v4 ? &config->bound_v4 : &config->bound_v6) = options->bound;
     config->has_watch = options->watch != NULL;
     if (config->has_watch && !copy_string(config->watch, sizeof(config->watch), options->watch))
         return sl_node_fail_einval(errbuf, "options.watch is longer than 63 bytes");

@@ -329,6 +329,8 @@ int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, 
         return -EINVAL;
     if (pool->is_managed || pool->was_refreshed)
         return -EALREADY;
+    if (count == 0)
+        return 0;
     /* Copy into an unused list, so that a failure leaves previously restored members intact. */
     struct sl_pool_list *list = &pool->tables->lists[1];
     if (list == pool->settled)
@@ -339,8 +341,8 @@ int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, 
         if (i > 0 && list->members[i].id <= list->members[i - 1].id)
             return -EINVAL;
     }
-    const int rc = count > 0 ? add_join_targets(pool->node, list->members, count) : 0;
-    if (rc != 0 || count == 0)
+    const int rc = add_join_targets(pool->node, list->members, count);
+    if (rc != 0)
         return rc;
     list->count = count;
     pool->settled = list;

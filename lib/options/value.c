@@ -89,6 +89,11 @@ void sl_quantity_format(char *out, size_t out_bytes, uint64_t value, const struc
     snprintf(out, out_bytes, "%" PRIu64 "%s", value / units->factor, value != 0 ? units->name : "");
 }
 
+static bool parse_quantity32(const char *text, const struct sl_unit *units, uint64_t *value)
+{
+    return sl_quantity_parse(text, units, value) && *value <= UINT32_MAX;
+}
+
 static int parse_number(struct sl_value_syntax syntax, const char *text, uint32_t *field,
                         char *errbuf, size_t errbuf_size)
 {
@@ -97,11 +102,11 @@ static int parse_number(struct sl_value_syntax syntax, const char *text, uint32_
     if (syntax.type == SL_SYNTAX_RATE_LIMIT && strcmp(text, "none") == 0) {
         value = SL_BANDWIDTH_UNLIMITED;
     } else if (syntax.type == SL_SYNTAX_RATE || syntax.type == SL_SYNTAX_RATE_LIMIT) {
-        if (!sl_quantity_parse(text, sl_rate_units, &value) || value > UINT32_MAX)
+        if (!parse_quantity32(text, sl_rate_units, &value))
             return sl_errorf(EINVAL, errbuf, errbuf_size,
                              "expected a rate below 4GiB/s, such as 100KB/s or 1MB/s");
     } else if (syntax.type == SL_SYNTAX_SIZE) {
-        if (!sl_quantity_parse(text, sl_size_units, &value) || value > UINT32_MAX)
+        if (!parse_quantity32(text, sl_size_units, &value))
             return sl_errorf(EINVAL, errbuf, errbuf_size,
                              "expected a size below 4GiB, such as 1232, 100KB or 1MiB");
     } else if (!sl_digits_parse(&text, &value) || *text != '\0') {

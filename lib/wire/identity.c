@@ -30,37 +30,43 @@ static bool is_printable_ascii_fast(const char *text, size_t length_bytes)
     return is_printable_ascii8(text + length_bytes - 8);
 }
 
+/* Return the length of the character at `at`, or 0 if it is malformed or a control character. */
+static size_t printable_char_bytes(const uint8_t *at, const uint8_t *end)
+{
+    /* Lowest valid code point by number of continuation bytes. U+0080..U+009F are C1 controls. */
+    static const uint32_t min_code_point[] = {0, 0xa0, 0x800, 0x10000};
+    const uint32_t lead = *at++;
+    if (lead < 0x80)
+        return lead >= 0x20 && lead != 0x7f;
+    const int continuations = 1 + (lead >= 0xe0) + (lead >= 0xf0);
+    if (lead < 0xc2 || lead > 0xf4 || end - at < continuations)
+        return 0;
+    uint32_t point = lead & (0x3fu >> continuations);
+    for (int i = 0; i < continuations; i++) {
+        if ((at[i] & 0xc0) != 0x80)
+            return 0;
+        point = point << 6 | (at[i] & 0x3fu);
+    }
+    const bool is_surrogate = point >= 0xd800 && point <= 0xdfff;
+    if (point < min_code_point[continuations] || point > 0x10ffff || is_surrogate)
+        return 0;
+    return 1 + (size_t)continuations;
+}
+
 /*
  * Validate UTF-8 (RFC 3629). Reject C0 and C1 control characters, because names are printed to
  * terminals.
  */
 static bool text_is_printable(const char *text, size_t length_bytes)
 {
-    /* Lowest valid code point by number of continuation bytes. U+0080..U+009F are C1 controls. */
-    static const uint32_t min_code_point[] = {0, 0xa0, 0x800, 0x10000};
     if (is_printable_ascii_fast(text, length_bytes))
         return true;
     const uint8_t *at = (const uint8_t *)text;
     const uint8_t *end = at + length_bytes;
 
-    while (at < end) {
-        uint32_t lead = *at++;
-        if (lead < 0x80) {
-            if (lead < 0x20 || lead == 0x7f)
-                return false;
-            continue;
-        }
-        int continuations = lead >= 0xf0 ? 3 : lead >= 0xe0 ? 2 : 1;
-        if (lead < 0xc2 || lead > 0xf4 || end - at < continuations)
-            return false;
-        uint32_t point = lead & (0x3fu >> continuations);
-        for (int i = 0; i < continuations; i++, at++) {
-            if ((*at & 0xc0) != 0x80)
-                return false;
-            point = point << 6 | (*at & 0x3fu);
-        }
-        if (point < min_code_point[continuations] || point > 0x10ffff ||
-            (point >= 0xd800 && point <= 0xdfff))
+    for (size_t bytes; at < end; at += bytes) {
+        bytes = printable_char_bytes(at, end);
+        if (bytes == 0)
             return false;
     }
     return true;

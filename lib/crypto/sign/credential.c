@@ -154,41 +154,52 @@ static bool is_second_authority_header(const char *line, size_t length,
            kind == SL_CREDENTIAL_AUTHORITY;
 }
 
+struct line_reader {
+    const char *text, *next, *end;
+    size_t length;
+    uint32_t number;
+};
+
+/* Advance to the next line that is neither empty nor a comment. Return false at the end. */
+static bool read_line(struct line_reader *line)
+{
+    while (line->next < line->end) {
+        line->text = line->next;
+        const char *newline = memchr(line->text, '\n', (size_t)(line->end - line->text));
+        line->length = (size_t)((newline != NULL ? newline : line->end) - line->text);
+        line->next += line->length + 1;
+        line->number++;
+        if (line->length > 0 && *line->text != '#')
+            return true;
+    }
+    return false;
+}
+
 int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *out, char *errbuf,
                         size_t errbuf_size)
 {
-    const char *end = text + bytes;
-    bool has_kind = false;
-    uint32_t seen = 0, bit;
+    struct line_reader line = {.next = text, .end = text + bytes};
+    uint32_t seen = 0;
     memset(out, 0, sizeof(*out));
-    for (uint32_t number = 1; text < end; number++) {
-        const char *newline = memchr(text, '\n', (size_t)(end - text));
-        const char *line = text;
-        size_t length = (size_t)((newline != NULL ? newline : end) - line);
-        text += length + 1;
-        if (length == 0 || *line == '#')
-            continue;
-        if (!has_kind) {
-            has_kind = parse_header(line, length, &out->kind);
-            if (!has_kind)
-                return sl_errorf(EBADMSG, errbuf, errbuf_size,
-                                 "line %u: unknown credential type or version", number);
-            continue;
-        }
-        if (seen != 0 && is_second_authority_header(line, length, out)) {
+    if (!read_line(&line))
+        return sl_errorf(EBADMSG, errbuf, errbuf_size, "the credential is empty");
+    if (!parse_header(line.text, line.length, &out->kind))
+        return sl_errorf(EBADMSG, errbuf, errbuf_size,
+                         "line %u: unknown credential type or version", line.number);
+    while (read_line(&line)) {
+        if (seen != 0 && is_second_authority_header(line.text, line.length, out)) {
             memcpy(out->earlier_key, out->key, sizeof(out->key));
             seen = 0;
             continue;
         }
-        bit = parse_field(line, length, out);
+        const uint32_t bit = parse_field(line.text, line.length, out);
         if (bit == 0 || (seen & bit) != 0)
             return sl_errorf(EBADMSG, errbuf, errbuf_size, "line %u is malformed or duplicated",
-                             number);
+                             line.number);
         seen |= bit;
     }
     out->certificate.signer_id = sl_signer_id(out->authority);
-    return has_kind ? validate_credential(out, seen, errbuf, errbuf_size)
-                    : sl_errorf(EBADMSG, errbuf, errbuf_size, "the credential is empty");
+    return validate_credential(out, seen, errbuf, errbuf_size);
 }
 
 struct sl_authority_keys sl_credential_authority(const struct sl_credential *credential)

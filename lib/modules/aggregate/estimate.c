@@ -18,6 +18,11 @@ struct weighted {
     bool has_value;
 };
 
+static bool is_zone_selected(uint32_t selection, uint32_t zone)
+{
+    return selection == SL_ZONE_ALL || selection == zone;
+}
+
 /*
  * Copy the samples of `zone` (or SL_ZONE_ALL) to `out`, weighting each by the number of members
  * that it represents. Return the number copied.
@@ -30,7 +35,7 @@ static uint32_t weight_samples(const struct sl_samples *table, uint32_t zone, st
         samples[table->all[i].zone]++;
     *member_count = 0;
     for (uint32_t z = 0; z < table->zone_count; z++) {
-        if (zone != SL_ZONE_ALL && zone != z)
+        if (!is_zone_selected(zone, z))
             continue;
         *member_count += table->zone_members[z];
         sampled_members += samples[z] > 0 ? table->zone_members[z] : 0;
@@ -39,7 +44,7 @@ static uint32_t weight_samples(const struct sl_samples *table, uint32_t zone, st
     double scale = sampled_members > 0 ? (double)*member_count / sampled_members : 1;
     for (uint32_t i = 0; i < table->count; i++) {
         uint32_t z = table->all[i].zone;
-        if (zone != SL_ZONE_ALL && zone != z)
+        if (!is_zone_selected(zone, z))
             continue;
         double weight = scale * table->zone_members[z] / samples[z];
         out[count++] = (struct weighted){table->all[i].value, weight < 1 ? 1 : weight,

@@ -125,6 +125,11 @@ static bool has_newer_sample(const struct sl_extremes *extremes, const struct sl
     return false;
 }
 
+static bool is_more_extreme(const struct sl_sample *a, const struct sl_sample *b, bool greatest)
+{
+    return greatest ? a->value > b->value : a->value < b->value;
+}
+
 static void insert_extreme(struct sl_extremes *extremes, const struct sl_sample *sample,
                            bool greatest)
 {
@@ -132,8 +137,7 @@ static void insert_extreme(struct sl_extremes *extremes, const struct sl_sample 
         return;
     remove_member_extreme(extremes, sample->slot);
     uint64_t at = 0;
-    while (at < extremes->count && (greatest ? extremes->all[at].value >= sample->value
-                                             : extremes->all[at].value <= sample->value))
+    while (at < extremes->count && !is_more_extreme(sample, &extremes->all[at], greatest))
         at++;
     if (!sample->has_value || at == SL_EXTREMES_MAX)
         return;

@@ -128,8 +128,8 @@ static bool announce_service(struct sl_engine *e, bool must_drain)
  */
 static void announce_changes(struct sl_engine *e, struct sl_freshness_state *state)
 {
-    if (state->announced_stale != state->is_stale &&
-        sl_freshness_publish_level(e, state->is_stale ? "stale" : "fresh"))
+    const char *level = state->is_stale ? "stale" : "fresh";
+    if (state->announced_stale != state->is_stale && sl_freshness_publish_level(e, level))
         state->announced_stale = state->is_stale;
     if (state->announced_drain != state->must_drain && announce_service(e, state->must_drain))
         state->announced_drain = state->must_drain;

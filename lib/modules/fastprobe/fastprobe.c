@@ -612,8 +612,8 @@ static bool handle_ack(struct sl_engine *e, const struct sl_input *input)
     uint64_t age = (peer->quality.sent - 1 - (uint64_t)(ping - peer->pings)) % SL_QUALITY_PINGS;
     ping->number = 0;
     sl_round_trip_add_sample(&peer->round_trip, rtt_ns);
-    if (sl_quality_record_ack(&peer->quality, peer->quality.sent - 1 - age,
-                              ping->is_boosted ? 0 : rtt_ns, e->now_ns))
+    uint64_t sample_ns = ping->is_boosted ? 0 : rtt_ns;
+    if (sl_quality_record_ack(&peer->quality, peer->quality.sent - 1 - age, sample_ns, e->now_ns))
         SL_STAT(e, fastprobe_lost);
     sl_fastprobe_on_ack(e, peer, rtt_ns, input->body.probe.target_word);
     return true;

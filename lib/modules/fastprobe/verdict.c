@@ -210,10 +210,11 @@ void sl_fastprobe_check_timeout(struct sl_engine *e, struct sl_fastprobe_peer *p
     if (sl_fastprobe_is_up(e->fastprobe, peer)) {
         mark_down(e, peer);
         suspect_neighbor(e, peer);
-    } else if (sl_fastprobe_peer_state(e->fastprobe, peer) == SL_FASTPROBE_STARTING &&
-               silence_ns >= (sl_view_is_validated(e->view, peer->slot) ? FIRST_ACK_TIMEOUT_NS
-                                                                        : UNVALIDATED_NS)) {
-        mark_down(e, peer); /* no suspicion, because other nodes may reach this member */
+    } else if (sl_fastprobe_peer_state(e->fastprobe, peer) == SL_FASTPROBE_STARTING) {
+        uint64_t timeout_ns =
+            sl_view_is_validated(e->view, peer->slot) ? FIRST_ACK_TIMEOUT_NS : UNVALIDATED_NS;
+        if (silence_ns >= timeout_ns)
+            mark_down(e, peer); /* no suspicion, because other nodes may reach this member */
     }
 }
 

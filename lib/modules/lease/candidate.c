@@ -412,15 +412,19 @@ static void handle_handover_step(struct sl_engine *e, struct sl_group *group, ui
                                  uint8_t step)
 {
     const uint32_t from = sl_group_candidate_index(group, id);
-    const bool has_released = step == SL_HANDOVER_YOURS || step == SL_HANDOVER_FREE;
-    if (from != SL_LEASE_NO_CANDIDATE && has_released)
-        group->contenders[from]->standings[group - e->lease->groups].role = SL_ROLE_WANTS;
+    const bool is_candidate = from != SL_LEASE_NO_CANDIDATE;
     if (step == SL_HANDOVER_INVITE) {
-        if (from != SL_LEASE_NO_CANDIDATE || sl_voters_find(e->lease, id) != NULL)
+        if (is_candidate || sl_voters_find(e->lease, id) != NULL)
             accept_handover_invitation(e, group);
-    } else if (from == SL_LEASE_NO_CANDIDATE) {
+        return;
+    }
+    if (!is_candidate) {
         sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
-    } else if (group->state == SL_GROUP_OWNER) {
+        return;
+    }
+    if (step == SL_HANDOVER_YOURS || step == SL_HANDOVER_FREE) /* the sender has released it */
+        group->contenders[from]->standings[group - e->lease->groups].role = SL_ROLE_WANTS;
+    if (group->state == SL_GROUP_OWNER) {
         handle_step_as_owner(e, group, from, step);
     } else if (step == SL_HANDOVER_YOURS && group->state != SL_GROUP_ACQUIRING) {
         group->handover_sends = 0;
