@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/base/errorf.h"
 #include "ports/os/broker.h"
 #include "ports/os/directory_error.h"
 #include "ports/os/process.h"
@@ -125,23 +126,25 @@ static size_t bom_length(const char *text)
     return strncmp(text, mark, strlen(mark)) == 0 ? strlen(mark) : 0;
 }
 
+static int read_raw_line(struct reader *r, char *text, size_t length)
+{
+    r->line++;
+    if (length > SL_CONFIG_LINE_BYTES_MAX || strlen(text) != length)
+        return sl_errorf(
+            EINVAL, r->errbuf, r->errbuf_size,
+            "%s:%u: line exceeds %d bytes or contains binary data; check the file path", r->path,
+            r->line, SL_CONFIG_LINE_BYTES_MAX);
+    return read_line(r, text + (r->line == 1 ? bom_length(text) : 0));
+}
+
 static int read_lines(struct reader *r, FILE *file)
 {
     char *text = NULL;
     size_t capacity = 0;
     ssize_t length;
     int error = 0;
-    while (error == 0 && (length = getline(&text, &capacity, file)) >= 0) {
-        r->line++;
-        if (length > SL_CONFIG_LINE_BYTES_MAX || strlen(text) != (size_t)length) {
-            snprintf(r->errbuf, r->errbuf_size,
-                     "%s:%u: line exceeds %d bytes or contains binary data; check the file path",
-                     r->path, r->line, SL_CONFIG_LINE_BYTES_MAX);
-            error = -EINVAL;
-        } else {
-            error = read_line(r, text + (r->line == 1 ? bom_length(text) : 0));
-        }
-    }
+    while (error == 0 && (length = getline(&text, &capacity, file)) >= 0)
+        error = read_raw_line(r, text, (size_t)length);
     if (error == 0 && ferror(file)) {
         error = -errno;
         snprintf(r->errbuf, r->errbuf_size, "%s: cannot read: %s", r->path,
@@ -155,8 +158,9 @@ static int read_lines(struct reader *r, FILE *file)
 static bool is_root_only(const char *path, int fd)
 {
     struct stat file, resolved;
-    if (fstat(fd, &file) != 0 || file.st_uid != 0 ||
-        (file.st_mode & (S_IWOTH | (file.st_gid != 0 ? S_IWGRP : 0))) != 0)
+    if (fstat(fd, &file) != 0 || file.st_uid != 0)
+        return false;
+    if (file.st_mode & S_IWOTH || (file.st_mode & S_IWGRP && file.st_gid != 0))
         return false;
     const int resolved_fd = sl_privilege_open_trusted_path(path, O_PATH, SL_ANY_USER);
     if (resolved_fd < 0) /* a pipe has no path to compare */

@@ -207,7 +207,7 @@ static struct sl_prefix find_subnet(bool is_v6, const uint8_t *ip)
     struct sl_address_list list = sl_own_address_list(is_v6);
     struct sl_prefix network = sl_prefix_make(ip, is_v6 ? 128 : 32, is_v6);
     for (uint32_t i = 0; i < list.count; i++) {
-        if (memcmp(list.all[i].address.ip, ip, is_v6 ? 16 : 4) == 0)
+        if (sl_ip_bytes_equal(list.all[i].address.ip, ip, is_v6))
             network = sl_prefix_make(ip, list.all[i].about.ifa_prefixlen, is_v6);
     }
     free(list.all);
@@ -308,6 +308,17 @@ static void choose_addresses(struct sl_options *o, const struct sl_address_searc
     }
 }
 
+static void record_replaced_address(const struct sl_options *o, struct sl_address_search *search,
+                                    bool is_v6, const struct sl_own_address *next)
+{
+    const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
+    if (!search->is_confirmed[is_v6])
+        return;
+    if (current->set && get_address_state(o, is_v6) == SL_OWN_MISSING)
+        search->lost[is_v6] = *current;
+    search->is_confirmed[is_v6] = is_same_address(current, next);
+}
+
 bool sl_host_address_update(struct sl_options *o, struct sl_address_search *search)
 {
     if (!o->auto_address) {
@@ -322,12 +333,9 @@ bool sl_host_address_update(struct sl_options *o, struct sl_address_search *sear
     o->lacks_address = !first->own.set;
     if (o->lacks_address || (is_same_address(&o->v4, &v4.own) && is_same_address(&o->v6, &v6.own)))
         return false;
-    for (int is_v6 = 0; is_v6 < 2 && search != NULL; is_v6++) {
-        const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
-        if (search->is_confirmed[is_v6] && current->set &&
-            get_address_state(o, is_v6) == SL_OWN_MISSING)
-            search->lost[is_v6] = *current;
-        search->is_confirmed[is_v6] &= is_same_address(current, is_v6 ? &v6.own : &v4.own);
+    if (search != NULL) {
+        record_replaced_address(o, search, false, &v4.own);
+        record_replaced_address(o, search, true, &v6.own);
     }
     set_address(&o->v4, &v4.own);
     set_address(&o->v6, &v6.own);

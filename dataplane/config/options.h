@@ -126,13 +126,19 @@ static inline bool sl_group_has_address(const struct sl_options_group *g)
     return g->vips.count > 0;
 }
 
+/* Return the family's address, or NULL if it has none. */
+static inline const uint8_t *sl_family_address(const struct sl_options_family *family)
+{
+    return family->set ? family->address : NULL;
+}
+
 /* Return the group's VIP with this address, or its first of the family if `address` is NULL. */
 static inline const struct sl_options_vip *sl_group_find_vip(const struct sl_options_group *g,
                                                              bool is_v6, const uint8_t *address)
 {
     for (const struct sl_options_vip *vip = g->vips.all; vip < g->vips.all + g->vips.count; vip++) {
         if (vip->is_v6 == is_v6 &&
-            (address == NULL || memcmp(vip->address, address, is_v6 ? 16 : 4) == 0))
+            (address == NULL || sl_ip_bytes_equal(vip->address, address, is_v6)))
             return vip;
     }
     return NULL;

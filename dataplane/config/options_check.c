@@ -62,6 +62,8 @@ static int check_address_and_gateway(const struct sl_option_check *c,
     const bool is_v6 = family == &c->options->v6;
     const struct sl_prefix subnet = sl_prefix_make(family->address, family->prefix_bits, is_v6);
     const bool is_host_prefix = subnet.bits == 128;
+    if (c->options->port.kind == SL_PORT_UDP)
+        return 0;
     if (!is_v6 && family->set && family->address[0] == IN_LOOPBACKNET)
         return sl_option_report_invalid(c, "port", address,
                                         "a loopback address requires device = udp");
@@ -150,9 +152,9 @@ static int check_addresses(const struct sl_option_check *c)
             "a poll-mode device requires an address; set address or address6, "
             "such as 192.0.2.1/24");
     error = check_prefix_lengths(c);
-    if (error == 0 && o->port.kind != SL_PORT_UDP)
+    if (error == 0)
         error = check_address_and_gateway(c, &o->v4, "address", "gateway");
-    if (error == 0 && o->port.kind != SL_PORT_UDP)
+    if (error == 0)
         error = check_address_and_gateway(c, &o->v6, "address6", "gateway6");
     if (o->v4.set)
         o->config.v4 = sl_endpoint_v4(o->v4.address, (uint16_t)o->udp_port);
@@ -314,23 +316,27 @@ static int check_all_planes(const struct sl_option_check *c)
     return error == 0 && sl_options_has_plane_b(o) ? check_plane_b(c) : error;
 }
 
+static void add_plane(struct sl_plane_table *table, const struct sl_port_spec *port,
+                      const struct sl_options_family *v4, const struct sl_options_family *v6)
+{
+    const uint32_t plane = table->count++;
+    table->poll_mode |= (uint32_t)(port->kind != SL_PORT_UDP) << plane;
+    for (int is_v6 = 0; is_v6 < 2; is_v6++) {
+        const struct sl_options_family *f = is_v6 ? v6 : v4;
+        table->gateways[is_v6] |= (uint32_t)f->has_gateway << plane;
+        if (f->set)
+            table->subnets[plane][is_v6] = sl_prefix_make(f->address, f->prefix_bits, is_v6);
+    }
+}
+
 struct sl_plane_table sl_options_plane_table(const struct sl_options *o)
 {
-    const struct sl_options_plane_b a = {.port = o->port, .v4 = o->v4, .v6 = o->v6};
     /* A port that adds a VLAN tag is not on the link of its interface. */
     struct sl_plane_table table = {
-        .count = sl_options_has_plane_b(o) ? 2 : 1,
         .interfaces = {o->vlan ? "" : o->port.device, o->second.vlan ? "" : o->second.port.device}};
-    for (uint32_t i = 0; i < table.count; i++) {
-        const struct sl_options_plane_b *plane = i == 0 ? &a : &o->second;
-        table.poll_mode |= (uint32_t)(plane->port.kind != SL_PORT_UDP) << i;
-        for (int is_v6 = 0; is_v6 < 2; is_v6++) {
-            const struct sl_options_family *f = is_v6 ? &plane->v6 : &plane->v4;
-            table.gateways[is_v6] |= (uint32_t)f->has_gateway << i;
-            if (f->set)
-                table.subnets[i][is_v6] = sl_prefix_make(f->address, f->prefix_bits, is_v6);
-        }
-    }
+    add_plane(&table, &o->port, &o->v4, &o->v6);
+    if (sl_options_has_plane_b(o))
+        add_plane(&table, &o->second.port, &o->second.v4, &o->second.v6);
     return table;
 }
 

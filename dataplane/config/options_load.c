@@ -322,9 +322,23 @@ static int find_flag(struct loader *loader, const char *name)
                       : set_load_error(loader, "starlingd: unknown flag --%.60s%s", name, hint);
 }
 
-/* Parse --name=value or --name value. Return the number of arguments consumed, or -errno. */
+/* Parse -cFILE or -c FILE. */
+static int parse_config_flag(struct loader *loader, char *const argv[])
+{
+    const bool is_attached = argv[0][2] != '\0';
+    loader->config = is_attached ? argv[0] + 2 : argv[1];
+    if (loader->config == NULL)
+        return set_load_error(loader, "starlingd: -c requires a value");
+    return is_attached ? 1 : 2;
+}
+
+/* Parse -c, --name=value, or --name value. Return the number of arguments consumed, or -errno. */
 static int parse_flag(struct loader *loader, char *const argv[])
 {
+    if (strncmp(argv[0], "-c", 2) == 0)
+        return parse_config_flag(loader, argv);
+    if (strncmp(argv[0], "--", 2) != 0 || argv[0][2] == '\0')
+        return reject_argument(loader, argv[0]);
     char name[128];
     size_t length = strcspn(argv[0] + 2, "=");
     const char *value = argv[0][2 + length] == '=' ? argv[0] + 3 + length : argv[1];
@@ -368,13 +382,9 @@ static int parse_flags(struct loader *loader, int argc, char *const argv[], FILE
             print = print_version;
         else if (strcmp(flag, "--check") == 0)
             loader->check_only = true;
-        else if (strcmp(flag, "-c") == 0 && i + 1 == argc)
-            return set_load_error(loader, "starlingd: -c requires a value");
-        else if (strncmp(flag, "-c", 2) == 0)
-            loader->config = flag[2] != '\0' ? flag + 2 : argv[i + used++];
-        else if (strncmp(flag, "--", 2) != 0 || flag[2] == '\0')
-            return reject_argument(loader, flag);
-        else if ((used = parse_flag(loader, argv + i)) < 0)
+        else
+            used = parse_flag(loader, argv + i);
+        if (used < 0)
             return used;
     }
     if (print == NULL)

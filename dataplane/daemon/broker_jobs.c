@@ -10,7 +10,7 @@
 #include "ports/os/log.h"
 #include "ports/os/socket_file.h"
 
-int sl_broker_jobs_start(struct sl_daemon *d)
+static void add_jobs(struct sl_daemon *d)
 {
     static char keys[PATH_MAX];
     const struct sl_options *o = d->options;
@@ -21,11 +21,17 @@ int sl_broker_jobs_start(struct sl_daemon *d)
     sl_control_register_broker_jobs(&d->control);
     for (uint32_t i = 0; i < d->plane_count; i++) {
         const struct sl_port_spec *port = &d->planes[i]->port;
-        if (port->kind == SL_PORT_MEMIF)
-            sl_broker_add_job(sl_memif_is_server(port) ? sl_socket_file_remove
-                                                       : sl_memif_connect_job,
-                              port->device, NULL);
+        if (port->kind != SL_PORT_MEMIF)
+            continue;
+        sl_broker_add_job(sl_memif_is_server(port) ? sl_socket_file_remove : sl_memif_connect_job,
+                          port->device, NULL);
     }
+}
+
+int sl_broker_jobs_start(struct sl_daemon *d)
+{
+    const struct sl_options *o = d->options;
+    add_jobs(d);
     int rc = sl_loader_init(&d->reload);
     if (rc == 0)
         rc = sl_hook_init(&d->hook, o, (enum sl_hook_events)o->hook_events);

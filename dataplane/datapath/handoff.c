@@ -118,7 +118,8 @@ struct sl_input *sl_handoff_enqueue_input(struct sl_handoff *h, struct sl_input 
         sl_counter_add(&counters->drops[SL_DROP_NO_HANDOFF_BUFFER], 1);
         return filled;
     }
-    if (rte_ring_enqueue(filled->urgent ? h->urgent : h->ordinary, filled) != 0) {
+    struct rte_ring *ring = filled->urgent ? h->urgent : h->ordinary;
+    if (rte_ring_enqueue(ring, filled) != 0) {
         sl_counter_add(&counters->drops[SL_DROP_ENGINE_RING_FULL], 1);
         sl_handoff_free_input(h, next);
         return filled;

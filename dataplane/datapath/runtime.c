@@ -436,7 +436,7 @@ static int init_engine_wakeup(struct sl_runtime *r, const struct sl_runtime_conf
     return rc;
 }
 
-static int create_runtime_components(struct sl_runtime *r, const struct sl_runtime_config *c)
+static int create_handoff(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     /*
      * A single worker on a single port drains its inputs in every iteration, so small rings
@@ -455,6 +455,11 @@ static int create_runtime_components(struct sl_runtime *r, const struct sl_runti
         .unchecked_inputs = verification_ring_size(c->config),
         .bfd_packets = c->bfd != NULL ? BFD_PACKETS : 0,
     };
+    return sl_handoff_create(&r->handoff, &handoff);
+}
+
+static int create_runtime_components(struct sl_runtime *r, const struct sl_runtime_config *c)
+{
     void *feed = alloc_for_worker(c, 0, sl_feed_bytes(SL_FEED_BITS, SL_FEED_MESSAGE_BITS));
     if (feed == NULL)
         return -ENOMEM;
@@ -469,17 +474,17 @@ static int create_runtime_components(struct sl_runtime *r, const struct sl_runti
         struct sl_arena arena = {(uint8_t *)(r->workers[i] + 1), bytes, 0};
         r->workers[i]->latency_ns = sl_histogram_create(&arena, &latency);
     }
-    int rc = sl_handoff_create(&r->handoff, &handoff);
+    int rc = create_handoff(r, c);
     if (rc == 0)
         rc = sl_reclaim_start(&r->reclaim, c->busy);
     if (rc == 0)
         rc = create_engine(r, c);
     if (rc == 0)
         rc = add_ports(r, c);
-    if (rc == 0)
-        init_signature_checker(r, c);
-    if (rc == 0)
-        rc = create_member_secret_table(r, c);
+    if (rc != 0)
+        return rc;
+    init_signature_checker(r, c);
+    rc = create_member_secret_table(r, c);
     if (rc == 0)
         rc = create_bfd_speaker(r, c);
     if (rc != 0)

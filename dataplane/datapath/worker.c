@@ -75,7 +75,8 @@ int sl_worker_init(struct sl_worker *w)
 
 void sl_worker_fini(struct sl_worker *w)
 {
-    for (uint32_t plane = 0; plane < (w->has_planes ? SL_PLANES : 1u); plane++) {
+    const uint32_t plane_count = w->has_planes ? SL_PLANES : 1u;
+    for (uint32_t plane = 0; plane < plane_count; plane++) {
         sl_transmitter_stop(sl_worker_transmitter(w, plane));
         sl_receiver_stop(sl_worker_receiver(w, plane));
     }

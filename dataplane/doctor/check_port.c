@@ -130,8 +130,8 @@ void sl_check_address(const struct sl_doctor *d, struct sl_findings *findings)
     const struct sl_options *o = &d->options;
     char address[SL_HOST_USE_SIZE], errbuf[SL_OPTIONS_ERRBUF_SIZE];
     if (sl_doctor_port_uses_kernel_interface(d) &&
-        sl_kernel_has_address(o->port.device, o->v4.set ? o->v4.address : NULL,
-                              o->v6.set ? o->v6.address : NULL, address))
+        sl_kernel_has_address(o->port.device, sl_family_address(&o->v4), sl_family_address(&o->v6),
+                              address))
         sl_finding_add(findings, SL_LOG_ERROR,
                        "the kernel has the node's address %s and would reply in place of the "
                        "node; " SL_KERNEL_ADDRESS_ADVICE,

@@ -263,13 +263,16 @@ static void print_skipped_checks(const struct sl_doctor *d)
         if (is_check_skipped(d, &sl_doctor_checks[i]))
             printf("%s%s", count++ == 0 ? "Skipped: " : ", ", sl_doctor_checks[i].name);
     }
-    if (count > 0 && (d->has & SL_HAS_NODE_NETNS) == 0)
+    if (count == 0)
+        return;
+    if ((d->has & SL_HAS_NODE_NETNS) == 0)
         printf("; the node is in another network namespace, so run this command under `nsenter -t "
                "%u -n`.\n",
                d->pid);
-    else if (count > 0)
-        puts((d->has & SL_HAS_NODE_USER) == 0 ? "; run this command as the node's user."
-                                              : "; the node did not respond.");
+    else if ((d->has & SL_HAS_NODE_USER) == 0)
+        puts("; run this command as the node's user.");
+    else
+        puts("; the node did not respond.");
 }
 
 static void print_text(const struct sl_cli *cli, const struct sl_doctor *d,

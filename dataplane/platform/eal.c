@@ -279,6 +279,18 @@ static int run_eal_init(struct arguments *args, FILE *log)
     return rc;
 }
 
+/* Return -EAGAIN only if the caller should re-execute without hugepages. */
+static int report_eal_result(const struct sl_eal_config *config, bool huge, int rc, char *lines)
+{
+    if (rc != 0 && huge && config->huge == SL_HUGE_AUTO)
+        return setenv(HUGEPAGES_FAILED_ENV, "1", 1) == 0 ? -EAGAIN : -ENOMEM;
+    log_eal_output(rc, lines);
+    if (rc != 0 && config->extra_args[0] != '\0')
+        SL_LOG(SL_LOG_ERROR, "DPDK was started with eal.args = %s; check these arguments",
+               config->extra_args);
+    return rc == -EAGAIN ? -EIO : rc;
+}
+
 int sl_eal_start(const struct sl_eal_config *config)
 {
     struct arguments *args = calloc(1, sizeof(*args));
@@ -296,15 +308,7 @@ int sl_eal_start(const struct sl_eal_config *config)
         sl_driver_filter_limit_to_ports(NULL);
         fflush(capture);
         remove_runtime_directory();
-        if (rc != 0 && huge && config->huge == SL_HUGE_AUTO) {
-            rc = setenv(HUGEPAGES_FAILED_ENV, "1", 1) == 0 ? -EAGAIN : -ENOMEM;
-        } else {
-            log_eal_output(rc, lines);
-            if (rc != 0 && config->extra_args[0] != '\0')
-                SL_LOG(SL_LOG_ERROR, "DPDK was started with eal.args = %s; check these arguments",
-                       config->extra_args);
-            rc = rc == -EAGAIN ? -EIO : rc; /* -EAGAIN would make the caller re-execute */
-        }
+        rc = report_eal_result(config, huge, rc, lines);
     }
     fclose(capture);
     free(lines);

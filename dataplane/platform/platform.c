@@ -50,8 +50,8 @@ static int platform_check_address(const struct sl_options *o)
 {
     bool polls_interface = o->port.kind == SL_PORT_AF_PACKET || o->port.kind == SL_PORT_AF_XDP;
     char where[SL_OPTIONS_ERRBUF_SIZE], address[SL_HOST_USE_SIZE];
-    if (!polls_interface || !sl_kernel_has_address(o->port.device, o->v4.set ? o->v4.address : NULL,
-                                                   o->v6.set ? o->v6.address : NULL, address))
+    if (!polls_interface || !sl_kernel_has_address(o->port.device, sl_family_address(&o->v4),
+                                                   sl_family_address(&o->v6), address))
         return check_device_unused_by_host(o);
     sl_options_format_source(o, "port", strchr(address, ':') != NULL ? "address6" : "address",
                              where, sizeof(where));

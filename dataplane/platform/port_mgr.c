@@ -569,8 +569,8 @@ static void report_kernel_address_conflict(struct sl_port_mgr *mgr)
     if (!mgr->watch.addresses_changed || !uses_kernel_interface(mgr))
         return;
     mgr->watch.addresses_changed = false;
-    if (sl_kernel_has_address(mgr->watch.name, o->v4.set ? o->v4.address : NULL,
-                              o->v6.set ? o->v6.address : NULL, address))
+    if (sl_kernel_has_address(mgr->watch.name, sl_family_address(&o->v4), sl_family_address(&o->v6),
+                              address))
         sl_alarms_raise(
             mgr->alarms, SL_ALARM_KERNEL_ADDRESS_CONFLICT, link_alarm_subject(mgr->options), 0,
             SL_KERNEL_ADDRESS_ADVICE,

@@ -14,8 +14,9 @@ static int read_aggregate(void *context, const char *key, const char *zone,
     const struct sl_engine *engine = inspection->runtime->loop.engine;
     if (sl_engine_kv_store(engine) == NULL)
         return -EOPNOTSUPP;
+    const char *zone_filter = zone[0] != '\0' ? zone : NULL;
     urcu_qsbr_thread_online();
-    if (!sl_aggregate_read(engine, key, strlen(key), zone[0] != '\0' ? zone : NULL, out))
+    if (!sl_aggregate_read(engine, key, strlen(key), zone_filter, out))
         memset(out, 0, sizeof(*out));
     urcu_qsbr_thread_offline();
     return 0;

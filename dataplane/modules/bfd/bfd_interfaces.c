@@ -105,6 +105,20 @@ static uint32_t plane_ifindex(const struct sl_plane_table *table, uint32_t plane
     return index != 0 ? index : UINT32_MAX - plane;
 }
 
+static struct best_match match_ports(const struct sl_plane_table *table,
+                                     const struct sl_bfd_path *path, bool is_v6)
+{
+    struct best_match best = {0};
+    /* A port is always a candidate, because its interface may be missing or have no address. */
+    for (uint32_t i = 0; i < table->count; i++) {
+        const struct sl_prefix *own = &table->subnets[i][is_v6];
+        add_match(&best, 1, plane_ifindex(table, i));
+        if (own->bits != 0 && (table->poll_mode >> i & 1))
+            add_match(&best, rank_address(own, path), plane_ifindex(table, i));
+    }
+    return best;
+}
+
 int sl_bfd_select_plane(struct sl_bfd_interfaces *cache, const struct sl_options *options,
                         struct sl_bfd_path *path)
 {
@@ -112,14 +126,7 @@ int sl_bfd_select_plane(struct sl_bfd_interfaces *cache, const struct sl_options
     const struct sl_endpoint remote = sl_bfd_remote_endpoint(path);
     const bool is_v6 = !sl_endpoint_is_v4(&remote);
     if (path->interface == 0 && !path->is_multihop) {
-        struct best_match best = {0};
-        /* A port is always a candidate, because its interface may be missing or have no address. */
-        for (uint32_t i = 0; i < table.count; i++) {
-            const struct sl_prefix *own = &table.subnets[i][is_v6];
-            add_match(&best, 1, plane_ifindex(&table, i));
-            if (own->bits != 0 && (table.poll_mode >> i & 1))
-                add_match(&best, rank_address(own, path), plane_ifindex(&table, i));
-        }
+        struct best_match best = match_ports(&table, path, is_v6);
         match_kernel_addresses(&best, cache, path);
         if (best.is_tied)
             return -ENOTUNIQ;

@@ -99,17 +99,19 @@ static int check_options(const struct sl_option_check *c)
 {
     const struct sl_options *o = c->options;
     const struct sl_options_bfd *bfd = &o->bfd;
-    if (sl_options_plane_table(o).poll_mode == 0 && (bfd->peers.count > 0 || bfd->bfdd[0] != '\0'))
+    const bool has_peers = bfd->peers.count > 0, uses_frr = bfd->bfdd[0] != '\0';
+    const struct sl_port_spec *port = o->port.is_shared ? &o->port : &o->second.port;
+    if (sl_options_plane_table(o).poll_mode == 0 && (has_peers || uses_frr))
         return sl_option_report_invalid(
-            c, "bfd", bfd->peers.count > 0 ? "peers" : "frr_socket",
+            c, "bfd", has_peers ? "peers" : "frr_socket",
             "BFD requires a poll-mode device with a dedicated address, such as "
             "port.device = af_packet:eth1");
-    if ((o->port.is_shared || o->second.port.is_shared) && bfd->bfdd[0] != '\0')
+    if (uses_frr && port->is_shared)
         return sl_option_report_invalid(
             c, "bfd", "frr_socket",
             "FRR's sessions use the kernel's address, whose packets a shared "
             "device does not receive; set port.device = af_packet:%s",
-            o->port.is_shared ? o->port.device : o->second.port.device);
+            port->device);
     if (!is_bfd_interval(bfd->interval_ns))
         return sl_option_report_invalid(c, "bfd", "interval", "must be between 1ms and 60s");
     if (bfd->echo_interval_ns != 0 && !is_bfd_interval(bfd->echo_interval_ns))

@@ -20,9 +20,9 @@ void sl_check_record_result(struct sl_check_verdict *verdict, const struct sl_ch
     const uint64_t age_ns = now_ns - verdict->changed_ns;
     /* A pid_file check ignores `fall`, because a process exit is not a transient failure. */
     const uint32_t fall = config->pid_file[0] != '\0' ? 1 : config->fall;
+    const uint32_t required_streak = has_passed ? config->rise : fall;
     verdict->streak = has_passed == verdict->is_working ? 0 : verdict->streak + 1;
-    if (verdict->has_result && verdict->streak > 0 &&
-        verdict->streak < (has_passed ? config->rise : fall))
+    if (verdict->has_result && verdict->streak > 0 && verdict->streak < required_streak)
         return;
     verdict->is_working = has_passed;
     verdict->streak = 0;

@@ -146,6 +146,15 @@ static void append_differing_options(struct sl_alarm *alarm, const char *group, 
     }
 }
 
+static const uint32_t *find_group_row(const struct settings *settings, uint32_t key)
+{
+    for (uint32_t i = 1; i < settings->count; i++) {
+        if (settings->rows[i][0] == key)
+            return settings->rows[i];
+    }
+    return NULL;
+}
+
 /* A missing [vip NAME] section is a mismatch only if the member is a candidate for that group. */
 static void compare_with_member(struct comparison *c, const char *name)
 {
@@ -162,11 +171,9 @@ static void compare_with_member(struct comparison *c, const char *name)
     append_differing_options(&alarm, NULL, c->own.rows[0], other.rows[0]);
     for (uint32_t i = 1; i < c->own.count; i++) {
         const struct sl_owner_group *g = &c->mgr->options->leases[i - 1];
-        uint32_t at = 1;
-        while (at < other.count && other.rows[at][0] != c->own.rows[i][0])
-            at++;
-        if (at < other.count)
-            append_differing_options(&alarm, g->name, c->own.rows[i], other.rows[at]);
+        const uint32_t *row = find_group_row(&other, c->own.rows[i][0]);
+        if (row != NULL)
+            append_differing_options(&alarm, g->name, c->own.rows[i], row);
         else if (sl_vip_group_has_candidate(g, name))
             append_option_name(&alarm, g->name, "(missing on that member)");
     }

@@ -39,24 +39,30 @@ static bool attach_reply_filter(int listener, bool is_v6, const uint8_t *ip)
     return setsockopt(listener, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) == 0;
 }
 
+/* Return the first fenced VIP of this family for which the node is a candidate, or NULL. */
+static const struct sl_options_vip *find_fenced_vip(const struct sl_options *o, bool is_v6)
+{
+    for (uint32_t i = 0; i < o->ownership.group_count; i++) {
+        const struct sl_options_vip *vip = sl_group_find_vip(&o->groups[i], is_v6, NULL);
+        if (vip != NULL && sl_group_is_fenced(&o->groups[i]) && sl_vip_proc_is_candidate(o, i))
+            return vip;
+    }
+    return NULL;
+}
+
 int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *proc)
 {
     const int min_bytes = 0;
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
-        for (uint32_t i = 0; i < proc->options->ownership.group_count; i++) {
-            const struct sl_options_group *o = &proc->options->groups[i];
-            const struct sl_options_vip *vip = sl_group_find_vip(o, is_v6, NULL);
-            if (vip == NULL || !sl_group_is_fenced(o) ||
-                !sl_vip_proc_is_candidate(proc->options, i))
-                continue;
-            const int fd =
-                socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, htons(is_v6 ? ETH_P_IPV6 : ETH_P_ARP));
-            if (fd < 0 || !attach_reply_filter(fd, is_v6, vip->address))
-                return -errno;
-            setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &min_bytes, sizeof(min_bytes));
-            proc->search.listeners[is_v6] = fd;
-            break;
-        }
+        const struct sl_options_vip *vip = find_fenced_vip(proc->options, is_v6);
+        if (vip == NULL)
+            continue;
+        const int fd =
+            socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, htons(is_v6 ? ETH_P_IPV6 : ETH_P_ARP));
+        if (fd < 0 || !attach_reply_filter(fd, is_v6, vip->address))
+            return -errno;
+        setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &min_bytes, sizeof(min_bytes));
+        proc->search.listeners[is_v6] = fd;
     }
     return 0;
 }

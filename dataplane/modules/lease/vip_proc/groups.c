@@ -289,32 +289,38 @@ static uint64_t read_lease_deadline(const struct sl_vip_proc_child *proc, uint32
     return 0;
 }
 
+/* Return true if this node serves the group. */
+static bool poll_group(struct sl_vip_proc_child *proc, uint32_t index, bool may_add)
+{
+    struct sl_vip_proc_group *g = &proc->groups[index];
+    const uint64_t until_ns = read_lease_deadline(proc, index);
+    const bool serves = until_ns > proc->now_ns && (may_add || g->serves) &&
+                        sl_vip_proc_group_state(proc, g).problem <= SL_VIP_PROC_FENCE_NOT_FIRST;
+    /*
+     * Announce every new acquisition, because another node may have owned the group between
+     * polls.
+     */
+    const uint64_t acquisition_count =
+        __atomic_load_n(&proc->node.mailbox->acquisitions[index], __ATOMIC_ACQUIRE);
+    const bool is_reacquired = serves && may_add && acquisition_count != g->acquisitions;
+    if (serves != g->serves || is_reacquired)
+        set_group_serving(proc, g, serves);
+    g->acquisitions = acquisition_count;
+    if (serves && may_add)
+        refresh_vips(proc, g);
+    if (may_add)
+        record_error(proc, g, SL_VIP_PROC_FILE_REFUSED, repair_state_file(g));
+    if (serves)
+        sl_vip_proc_schedule_wakeup(proc, until_ns);
+    return serves;
+}
+
 uint32_t sl_vip_proc_groups_poll(struct sl_vip_proc_child *proc, bool may_add)
 {
     uint32_t served = 0;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
-        struct sl_vip_proc_group *g = &proc->groups[i];
-        if (g->options == NULL)
-            continue;
-        const uint64_t until_ns = read_lease_deadline(proc, i);
-        const bool serves = until_ns > proc->now_ns && (may_add || g->serves) &&
-                            sl_vip_proc_group_state(proc, g).problem <= SL_VIP_PROC_FENCE_NOT_FIRST;
-        /*
-         * Announce every new acquisition, because another node may have owned the group between
-         * polls.
-         */
-        const uint64_t acquisition_count =
-            __atomic_load_n(&proc->node.mailbox->acquisitions[i], __ATOMIC_ACQUIRE);
-        if (serves != g->serves || (serves && may_add && acquisition_count != g->acquisitions))
-            set_group_serving(proc, g, serves);
-        g->acquisitions = acquisition_count;
-        if (serves && may_add)
-            refresh_vips(proc, g);
-        if (may_add)
-            record_error(proc, g, SL_VIP_PROC_FILE_REFUSED, repair_state_file(g));
-        if (serves)
-            sl_vip_proc_schedule_wakeup(proc, until_ns);
-        served += serves;
+        if (proc->groups[i].options != NULL)
+            served += poll_group(proc, i, may_add);
     }
     return served;
 }

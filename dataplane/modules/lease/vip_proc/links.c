@@ -42,6 +42,19 @@ static void set_link_problem(const struct sl_vip_proc_child *proc, struct sl_vip
     link->held_ns = proc->now_ns + SL_VIP_PROC_TICK_NS;
 }
 
+static enum sl_filter_state attach_fence(struct sl_vip_proc_child *proc,
+                                         struct sl_vip_proc_link *link)
+{
+    if (sl_filter_create_qdisc(proc->netlink, link->info.index))
+        link->added_qdisc_ifindex = link->info.index;
+    int error = sl_filter_attach_fence(proc->netlink, link->info.index, &proc->fence);
+    enum sl_filter_state state =
+        sl_filter_find_fence_position(proc->netlink, link->info.index, &proc->fence).state;
+    if (error != 0 || state == SL_FILTER_MISSING)
+        set_link_problem(proc, link, SL_VIP_PROC_FENCE_REFUSED, error != 0 ? error : -ENOENT);
+    return state;
+}
+
 /*
  * Reattach a missing fence immediately. The node still releases its groups, because whatever
  * removed the fence may do so again.
@@ -52,14 +65,8 @@ static void ensure_fence_attached(struct sl_vip_proc_child *proc, struct sl_vip_
         sl_filter_find_fence_position(proc->netlink, link->info.index, &proc->fence).state;
     if (state == SL_FILTER_MISSING && link->has_fence)
         set_link_problem(proc, link, SL_VIP_PROC_FENCE_LOST, 0);
-    if (state != SL_FILTER_FIRST) {
-        if (sl_filter_create_qdisc(proc->netlink, link->info.index))
-            link->added_qdisc_ifindex = link->info.index;
-        int error = sl_filter_attach_fence(proc->netlink, link->info.index, &proc->fence);
-        state = sl_filter_find_fence_position(proc->netlink, link->info.index, &proc->fence).state;
-        if (error != 0 || state == SL_FILTER_MISSING)
-            set_link_problem(proc, link, SL_VIP_PROC_FENCE_REFUSED, error != 0 ? error : -ENOENT);
-    }
+    if (state != SL_FILTER_FIRST)
+        state = attach_fence(proc, link);
     link->has_fence = state != SL_FILTER_MISSING;
     if (proc->now_ns >= link->held_ns)
         link->problem = state == SL_FILTER_BEHIND ? SL_VIP_PROC_FENCE_NOT_FIRST : SL_VIP_PROC_OK;
