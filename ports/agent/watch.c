@@ -29,8 +29,9 @@ int sl_agent_watch_keys(struct sl_agent *agent, const char *path, char keys[SL_K
     /* Make the path absolute in case of a later chdir(). Keep symlinks, which may be replaced. */
     char cwd[PATH_MAX];
     const bool is_relative = path[0] != '/' && getcwd(cwd, sizeof(cwd)) != NULL;
-    if (snprintf(agent->key_path, PATH_MAX, "%s%s%s", is_relative ? cwd : "",
-                 is_relative ? "/" : "", path) >= PATH_MAX)
+    const int length = snprintf(agent->key_path, PATH_MAX, "%s%s%s", is_relative ? cwd : "",
+                                is_relative ? "/" : "", path);
+    if (length >= PATH_MAX)
         return -ENAMETOOLONG;
     agent->key_file = (struct sl_key_file_watcher){.open = open_file,
                                                    .context = agent->key_path,

@@ -281,7 +281,8 @@ static int run_keyring(struct sl_cli *cli, int argc, char **argv)
     const char *expected = NULL, *path = NULL;
     for (int option; (option = sl_cli_next_option(cli, argc, argv)) != -1;)
         *(option == 'e' ? &expected : &path) = optarg;
-    if (optind == argc ? path != NULL : expected != NULL)
+    const bool has_stray_option = optind == argc ? path != NULL : expected != NULL;
+    if (has_stray_option)
         sl_cli_usage(cli, "--key-file is valid only with 'install', 'use', or 'remove', and "
                           "--expect is valid only without an action");
     if (optind == argc)

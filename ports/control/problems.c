@@ -277,7 +277,8 @@ static void add_alarms(json_t *list, const struct sl_node_info *info, const char
         const bool is_zone_alarm = strcmp(alarm->kind, ALARM_ZONE) == 0;
         const bool is_critical = is_zone_alarm || strcmp(alarm->kind, ALARM_ISOLATED) == 0 ||
                                  strcmp(alarm->kind, ALARM_NO_OWNER) == 0;
-        if (kind != NULL ? strcmp(alarm->kind, kind) != 0 : is_critical)
+        const bool is_wanted = kind != NULL ? strcmp(alarm->kind, kind) == 0 : !is_critical;
+        if (!is_wanted)
             continue;
         json_array_append_new(list, json_pack("{s:s, s:o, s:[o], s:[o], s:I, s:n}", "status",
                                               is_zone_alarm ? "unreachable" : "alarm", "kind",

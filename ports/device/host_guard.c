@@ -208,6 +208,7 @@ static bool has_tcp_connection(const uint8_t ip[16])
 static void scan_addresses(struct scan *scan, bool is_v6, const uint8_t *wanted)
 {
     const struct sl_address_list list = sl_own_address_list(is_v6);
+    const int family = is_v6 ? AF_INET6 : AF_INET;
     for (uint32_t i = 0; i < list.count && !is_interface_in_use(scan); i++) {
         const struct link *link = find_link(scan, list.all[i].about.ifa_index);
         const uint8_t *ip = list.all[i].address.ip;
@@ -215,9 +216,9 @@ static void scan_addresses(struct scan *scan, bool is_v6, const uint8_t *wanted)
         if (link == NULL)
             continue;
         const bool matches = wanted != NULL
-                                 ? memcmp(ip, wanted, is_v6 ? 16 : 4) == 0
+                                 ? sl_ip_bytes_equal(ip, wanted, is_v6)
                                  : !is_v6 || !sl_ip_is_link_local(ip) || has_tcp_connection(ip);
-        if (matches && inet_ntop(is_v6 ? AF_INET6 : AF_INET, ip, text, sizeof(text)) != NULL)
+        if (matches && inet_ntop(family, ip, text, sizeof(text)) != NULL)
             snprintf(scan->use, sizeof(scan->use), "%s on %s", text, link->name);
     }
     free(list.all);

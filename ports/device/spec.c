@@ -510,7 +510,8 @@ static int check_memif(const struct check_context *ctx)
     char path[sizeof(ctx->spec->device)];
     memcpy(path, ctx->spec->device, sizeof(path));
     const char *directory = dirname(path);
-    if (access(directory, sl_memif_is_server(ctx->spec) ? W_OK | X_OK : X_OK) == 0)
+    const int mode = sl_memif_is_server(ctx->spec) ? W_OK | X_OK : X_OK;
+    if (access(directory, mode) == 0)
         return 0;
     return fail_check(
         ctx, errno,

@@ -124,7 +124,8 @@ int sl_seed_parse(const char *text, uint16_t default_port, struct sl_seed *seed,
         seed->endpoint = sl_endpoint_v4(address, seed->port);
     else
         seed->numeric = false;
-    if (seed->numeric ? !is_unicast(&seed->endpoint) : !is_dns_name(seed->host))
+    const bool is_valid = seed->numeric ? is_unicast(&seed->endpoint) : is_dns_name(seed->host);
+    if (!is_valid)
         return report_invalid_seed(text, "not a unicast address or DNS name", errbuf, errbuf_size);
     return 0;
 }

@@ -60,13 +60,14 @@ static void update_family_alarm(struct sl_alarms *alarms, const struct sl_member
                                 const struct sl_member_info *all, int count, uint32_t plane)
 {
     const char *section = plane == 0 ? "port" : "port.b";
+    const struct sl_endpoint *own = plane == 0 ? &self->v4 : &self->second;
     const struct sl_member_info *mismatched = NULL;
     int margin = 0; /* count of members without a path minus count of members with one */
     for (const struct sl_member_info *m = all; m < all + count; m++) {
         mismatched = m->paths[plane] == SL_PATH_NONE ? m : mismatched;
         margin += mismatched == m ? 1 : -1;
     }
-    if (margin <= 0 || sl_is_placeholder_address(plane == 0 ? &self->v4 : &self->second, self->id))
+    if (margin <= 0 || sl_is_placeholder_address(own, self->id))
         sl_alarms_clear(alarms, SL_ALARM_CONFIG_MISMATCH, section);
     else
         sl_alarms_raise(alarms, SL_ALARM_CONFIG_MISMATCH, section, 0,

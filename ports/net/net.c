@@ -66,8 +66,8 @@ static enum sl_net_kind classify_bfd(const struct sl_net *net, struct sl_net_rx 
     if (!is_bfd(net, udp))
         return drop_packet(rx, SL_DROP_NOT_GOSSIP);
     bool is_echo = udp->dst_port == rte_cpu_to_be_16(SL_BFD_PORT_ECHO);
-    if (udp->dst_port != rte_cpu_to_be_16(SL_BFD_PORT_MULTIHOP) &&
-        ttl < SL_BFD_TTL_DIRECT - (is_echo ? 1 : 0))
+    int min_ttl = SL_BFD_TTL_DIRECT - (is_echo ? 1 : 0);
+    if (udp->dst_port != rte_cpu_to_be_16(SL_BFD_PORT_MULTIHOP) && ttl < min_ttl)
         return drop_packet(rx, SL_DROP_BFD_TTL);
     if (is_echo && rte_be_to_cpu_16(udp->dgram_len) > sizeof(*udp) + SL_BFD_PACKET_BYTES_MAX)
         return drop_packet(rx, SL_DROP_BFD_LENGTH);

@@ -51,7 +51,9 @@ bool sl_net_next_hop(const struct sl_net *net, const struct sl_endpoint *to, uin
         return false;
 
     memcpy(next_hop, to->ip, 16);
-    if (is_v4 ? is_on_link_v4(f, to->ip + sizeof(SL_V4_PREFIX)) : is_on_link_v6(f, to->ip))
+    bool is_on_link =
+        is_v4 ? is_on_link_v4(f, to->ip + sizeof(SL_V4_PREFIX)) : is_on_link_v6(f, to->ip);
+    if (is_on_link)
         return true;
     if (!f->has_gateway)
         return false;

@@ -83,7 +83,8 @@ static void poll_until_deadline(struct pollfd *fds, uint32_t count, uint64_t dea
 {
     uint64_t now_ns = sl_loop_now_ns(), left_ns = deadline_ns > now_ns ? deadline_ns - now_ns : 0;
     struct timespec t = {(time_t)(left_ns / SL_SECOND_NS), (long)(left_ns % SL_SECOND_NS)};
-    if (ppoll(fds, count, deadline_ns == UINT64_MAX ? NULL : &t, NULL) <= 0) {
+    const struct timespec *timeout = deadline_ns == UINT64_MAX ? NULL : &t;
+    if (ppoll(fds, count, timeout, NULL) <= 0) {
         for (uint32_t i = 0; i < count; i++)
             fds[i].revents = 0; /* ppoll() does not update revents on failure */
     }

@@ -273,7 +273,7 @@ bool sl_own_address_find_interface(const char *wanted, bool is_v6, const uint8_t
     name[0] = '\0';
     for (uint32_t i = 0; i < list.count; i++) {
         const char *entry = list.all[i].interface.ifr_name;
-        if (memcmp(list.all[i].address.ip, ip, is_v6 ? 16 : 4) == 0 &&
+        if (sl_ip_bytes_equal(list.all[i].address.ip, ip, is_v6) &&
             (bytes == 0 || (strcspn(entry, ":") == bytes && memcmp(entry, wanted, bytes) == 0)))
             memcpy(name, entry, IFNAMSIZ);
     }
@@ -307,7 +307,7 @@ enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const 
     struct sl_address_list list = sl_own_address_list(is_v6);
     enum sl_own_state state = SL_OWN_MISSING;
     for (uint32_t i = 0; i < list.count && state != SL_OWN_USABLE; i++) {
-        if (memcmp(list.all[i].address.ip, ip, is_v6 ? 16 : 4) == 0)
+        if (sl_ip_bytes_equal(list.all[i].address.ip, ip, is_v6))
             state =
                 list.all[i].interface.ifr_flags & IFF_RUNNING ? SL_OWN_USABLE : SL_OWN_NO_CARRIER;
     }

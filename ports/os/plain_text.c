@@ -85,13 +85,14 @@ size_t sl_utf8_sanitize(char *out, size_t out_bytes, const char *text)
         uint32_t code;
         size_t bytes = sl_utf8_decode(text, &code);
         bool is_good = bytes != 0 && !is_in_unsafe_range(code);
-        if (used + (is_good ? bytes : 1) >= out_bytes)
+        size_t written = is_good ? bytes : 1;
+        if (used + written >= out_bytes)
             break;
         if (is_good)
             memmove(out + used, text, bytes);
         else
             out[used] = '?';
-        used += is_good ? bytes : 1;
+        used += written;
         text += bytes != 0 ? bytes : 1;
     }
     out[used] = '\0';

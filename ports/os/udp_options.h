@@ -11,12 +11,12 @@
 static inline int sl_udp_set_ip_options(int fd, bool is_v6, uint32_t dscp)
 {
     const int level = is_v6 ? IPPROTO_IPV6 : IPPROTO_IP;
+    const int discover_option = is_v6 ? IPV6_MTU_DISCOVER : IP_MTU_DISCOVER;
     const int discover = is_v6 ? IPV6_PMTUDISC_PROBE : IP_PMTUDISC_PROBE;
+    const int class_option = is_v6 ? IPV6_TCLASS : IP_TOS;
     const int traffic_class = (int)dscp << 2;
-    if (setsockopt(fd, level, is_v6 ? IPV6_MTU_DISCOVER : IP_MTU_DISCOVER, &discover,
-                   sizeof(discover)) != 0 ||
-        setsockopt(fd, level, is_v6 ? IPV6_TCLASS : IP_TOS, &traffic_class,
-                   sizeof(traffic_class)) != 0)
+    if (setsockopt(fd, level, discover_option, &discover, sizeof(discover)) != 0 ||
+        setsockopt(fd, level, class_option, &traffic_class, sizeof(traffic_class)) != 0)
         return -errno;
     return 0;
 }

@@ -540,6 +540,12 @@ static enum MHD_Result count_host_headers(void *context, enum MHD_ValueKind kind
     return MHD_YES;
 }
 
+static bool serve_resource(struct client *client, const struct sl_http_resource *resource)
+{
+    return resource->is_stream ? subscribe_client(client, resource)
+                               : fetch_response(client, resource);
+}
+
 static void dispatch_request(struct client *client, const char *method, const char *target)
 {
     char target_host[SL_HTTP_HOST_BYTES];
@@ -563,8 +569,7 @@ static void dispatch_request(struct client *client, const char *method, const ch
                    "add the name with --allowed-host");
     else if (resource == NULL)
         send_error(client, 404, "no such path; /v1/openapi.json lists all paths");
-    else if (!(resource->is_stream ? subscribe_client(client, resource)
-                                   : fetch_response(client, resource)))
+    else if (!serve_resource(client, resource))
         send_error(client, 503, "the server is out of resources; try again");
 }
 

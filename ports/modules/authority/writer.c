@@ -197,8 +197,10 @@ static int try_write_policy(struct sl_writer *writer, const struct writer_ops *o
     /*
      * Skip the write if the store already has the record, as after an attempt whose reply was lost.
      */
-    if (writer->renewed_revision != 0 ? adopt_stored_record(writer, &snapshot, policy)
-                                      : is_already_stored(&snapshot, policy))
+    const bool is_stored = writer->renewed_revision != 0
+                               ? adopt_stored_record(writer, &snapshot, policy)
+                               : is_already_stored(&snapshot, policy);
+    if (is_stored)
         return 0;
     if (writer->authority == NULL && snapshot.has_policy &&
         snapshot.policy.revision >= policy->revision)

@@ -165,17 +165,21 @@ static bool is_in_subnet(const struct kernel_address *entry, const struct sl_lin
            difference >> (32 - subnet->prefix_bits) == 0;
 }
 
+static bool is_wanted(const struct search *search, const struct kernel_address *entry)
+{
+    if (search->ip != NULL)
+        return !entry->is_short_lived &&
+               memcmp(entry->address.ip, search->ip, sizeof(entry->address.ip)) == 0;
+    if (search->subnet != NULL)
+        return entry->is_ours && !entry->is_secondary && is_in_subnet(entry, search->subnet);
+    return entry->is_ours;
+}
+
 static void collect_address(void *context, const struct nlmsghdr *message)
 {
     struct search *search = context;
     struct kernel_address entry;
-    if (search->count == VIPS_MAX || !parse_address(message, &entry))
-        return;
-    if (search->ip != NULL
-            ? !entry.is_short_lived &&
-                  memcmp(entry.address.ip, search->ip, sizeof(entry.address.ip)) == 0
-            : entry.is_ours && (search->subnet == NULL ||
-                                (!entry.is_secondary && is_in_subnet(&entry, search->subnet))))
+    if (search->count != VIPS_MAX && parse_address(message, &entry) && is_wanted(search, &entry))
         search->found[search->count++] = entry.address;
 }
 
