@@ -132,6 +132,8 @@ other_sources = files(
   'gossip/items/wants.c',
   'gossip/items/ring.c',
   'gossip/items/rounds.c',
+  'gossip/items/schedule.c',
+  'gossip/items/sweep.c',
   'gossip/kv/adopt.c',
   'gossip/kv/events.c',
   'gossip/kv/pending.c',

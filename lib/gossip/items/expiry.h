@@ -18,8 +18,7 @@ struct sl_items;
 void sl_expiry_add(struct sl_engine *e, struct sl_items *items, uint32_t slot, uint32_t left_ms);
 /* Remove an item from the timer wheel, if it is scheduled. */
 void sl_expiry_remove(struct sl_items *items, uint32_t slot);
-
-/* Expire and erase a bounded number of items, and rearm the sweep timer if work remains. */
-void sl_items_sweep(struct sl_engine *e, struct sl_items *items);
+/* Arm the sweep timer for the next bucket, unless it will fire earlier. */
+void sl_expiry_arm_timer(struct sl_engine *e, struct sl_items *items);
 
 __END_DECLS

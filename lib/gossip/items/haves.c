@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/haves.h"
 
-#include "lib/gossip/items/items_state.h"
+#include "lib/gossip/items/items.h"
+#include "lib/gossip/items/wants.h"
+#include "lib/gossip/node/core.h"
 #include "lib/store/diff/have_filter.h"
 
 /* Reply with one frame of the requested items. The peer retries any that do not fit. */

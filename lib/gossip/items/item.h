@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Stores, expires, removes, and encodes single items, with the related accounting and change
- * callbacks. Engine thread only, except where noted.
+ * Stores, expires, and removes single items, with the related accounting and change callbacks.
+ * Engine thread only.
  */
 #include "lib/gossip/items/items.h"
 
@@ -58,34 +58,5 @@ void sl_items_hide(struct sl_engine *e, struct sl_items *items, uint32_t slot);
 void sl_items_expire(struct sl_engine *e, struct sl_items *items, uint32_t slot);
 /* Remove an item from the store. */
 void sl_items_erase(struct sl_engine *e, struct sl_items *items, uint32_t slot);
-
-/* ---- Reading and encoding ---- */
-
-/* Convert a stored item to a wire record, whose text points into the cold record. */
-struct sl_state_record sl_items_to_record(const struct sl_items_cold *cold, uint64_t word,
-                                          uint64_t now_ns);
-
-/* Like sl_items_to_record(), for the item in a slot. */
-struct sl_state_record sl_items_slot_record(const struct sl_engine *e, const struct sl_items *items,
-                                            uint32_t slot);
-
-/* Return true if the record fits in every type of frame that may have to carry it. */
-bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record *record,
-                         bool is_signed);
-
-/*
- * Return an item's cold record and store its state word in *word. Return NULL if the item is
- * unknown or deleted; the TTL is not checked. Safe on any thread inside an RCU read-side critical
- * section.
- */
-const struct sl_items_cold *sl_items_find_cold_record(const struct sl_items *items, uint64_t id,
-                                                      uint64_t *word);
-
-/* Encode the item in `slot`. Return the length, or 0 if it does not fit. */
-uint32_t sl_items_encode_slot(const struct sl_engine *e, const struct sl_items *items,
-                              uint32_t slot, uint8_t *out, uint32_t capacity);
-/* The `write` callback of struct sl_kind, which workers also call. */
-uint32_t sl_items_encode(const struct sl_store *store, const struct sl_item *item, uint64_t self_id,
-                         uint64_t now_ns, uint8_t *out, uint32_t capacity);
 
 __END_DECLS

@@ -1,12 +1,104 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/items.h"
 
-#include "lib/gossip/items/items_state.h"
+#include "lib/gossip/node/core.h"
 
 /* Pause between two sl_items_sweep() calls, which lets other work run. */
 #define SWEEP_PAUSE_NS 50000ull
 /* Time after a write during which another one is expected. */
 #define REUSE_NS       10000000ull
+
+/* ---- Reading and encoding ---- */
+
+struct sl_state_record sl_items_to_record(const struct sl_items_cold *cold, uint64_t word,
+                                          uint64_t now_ns)
+{
+    struct sl_state_record record = {
+        .id = cold->id,
+        .word = word,
+        .originator_id = cold->originator_id,
+        .hops = cold->hops,
+        .text = cold->text,
+    };
+    const bool has_ended = (word & SL_ITEM_STATUS) == SL_ITEM_DELETED || cold->is_tombstone;
+    if (has_ended && cold->has_ttl && cold->run == 0) /* an expired event has no contents */
+        return record;
+
+    record.word = (word & ~(uint64_t)SL_ITEM_STATUS) | (cold->is_tombstone ? SL_ITEM_DELETED : 0);
+    record.key_bytes = cold->key_bytes;
+    record.value_bytes = cold->value_bytes;
+    record.has_ttl = cold->has_ttl;
+    record.is_number = cold->is_number;
+    record.run = cold->run;
+    record.digest = cold->digest;
+    if (cold->has_ttl && !has_ended)
+        record.left_ms = sl_items_ttl_left_ms(cold, now_ns);
+    if (cold->is_signed)
+        record.tail = (const uint8_t *)cold->text + cold->key_bytes + cold->value_bytes;
+    return record;
+}
+
+struct sl_state_record sl_items_slot_record(const struct sl_engine *e, const struct sl_items *items,
+                                            uint32_t slot)
+{
+    return sl_items_to_record(sl_items_slot_cold(items, slot),
+                              sl_store_slot_word(&items->store, slot), e->now_ns);
+}
+
+/* Check against the overhead of a sync reply, which is the largest of any frame type. */
+bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record *record,
+                         bool is_signed)
+{
+    const size_t bytes = sl_state_record_bytes(record->key_bytes, record->value_bytes, is_signed) +
+                         (record->has_ttl ? sizeof(record->left_ms) : 0) +
+                         (record->run != 0 ? SL_STATE_STAMP_BYTES : 0);
+    return SL_FRAME_OVERHEAD_BYTES + bytes <= e->config.frame_bytes;
+}
+
+/*
+ * The cold record and the state word are not updated atomically, so retry until their versions
+ * match.
+ */
+const struct sl_items_cold *sl_items_find_cold_record(const struct sl_items *items, uint64_t id,
+                                                      uint64_t *word)
+{
+    /* Prefetch the hash cell and the slot together, so that their cache misses overlap. */
+    sl_store_prefetch_item(&items->store, id);
+    for (;;) {
+        uint32_t slot = sl_store_find(&items->store, id, word);
+        if (slot == SL_SLOT_NONE || *word & SL_ITEM_DELETED)
+            return NULL;
+        const struct sl_items_cold *cold = sl_items_cold(items, slot, id, *word);
+        if (cold != NULL && cold->version_low == (uint32_t)sl_item_version(*word))
+            return cold;
+    }
+}
+
+uint32_t sl_items_encode_slot(const struct sl_engine *e, const struct sl_items *items,
+                              uint32_t slot, uint8_t *out, uint32_t capacity)
+{
+    const struct sl_state_record record = sl_items_slot_record(e, items, slot);
+    return sl_state_record_write(out, capacity, items->config.record_type, &record);
+}
+
+uint32_t sl_items_encode(const struct sl_store *store, const struct sl_item *item, uint64_t self_id,
+                         uint64_t now_ns, uint8_t *out, uint32_t capacity)
+{
+    (void)self_id;
+    const struct sl_items *items = (const struct sl_items *)(const void *)store;
+    const struct sl_items_cold *cold = sl_items_cold(items, item->slot, item->id, item->word);
+    /*
+     * Use at least the time of the last write. A worker reads the clock once per burst, possibly
+     * before the item was written, which would inflate the remaining TTL.
+     */
+    const uint64_t written_ns = __atomic_load_n(&items->clock_ns, __ATOMIC_RELAXED);
+    if (now_ns < written_ns)
+        now_ns = written_ns;
+    if (cold == NULL || cold->version_low != (uint32_t)sl_item_version(item->word))
+        return 0;
+    struct sl_state_record record = sl_items_to_record(cold, item->word, now_ns);
+    return sl_state_record_write(out, capacity, items->config.record_type, &record);
+}
 
 /* ---- Store callbacks ---- */
 
@@ -80,7 +172,7 @@ bool sl_items_create(struct sl_engine *e, struct sl_arena *arena,
     items->members = e->view != NULL ? sl_view_get_store(e->view) : NULL;
     items->keeps_signatures = keeps_signatures;
     items->originator_count = originator_count;
-    sl_wants_create(&items->wants);
+    items->wants.loss_rate = SL_WANTS_Q16_ONE / 5; /* assumed until there are measurements */
     items->next_by_originator =
         sl_arena_alloc(arena, store_config.max_items, sizeof(*items->next_by_originator));
     items->next_to_expire =

@@ -8,7 +8,7 @@
  * linked list. Items are removed after a retention time, or when their originator is reaped. The
  * change logs (lib/gossip/log/) decide which key-value items are stored and gossiped.
  *
- * The engine thread writes. Any thread may read with sl_items_find_cold_record() (item.h).
+ * The engine thread writes. Any thread may read with sl_items_find_cold_record().
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,7 +20,7 @@
 #include "lib/gossip/items/delays.h"
 #include "lib/gossip/items/pace.h"
 #include "lib/gossip/items/ring.h"
-#include "lib/gossip/items/wants.h"
+#include "lib/gossip/items/wants_state.h"
 #include "lib/gossip/rumor/rumors.h"
 #include "lib/store/table/store.h"
 
@@ -333,5 +333,34 @@ static inline uint32_t sl_items_record_bytes(const struct sl_items *items, uint3
     const uint32_t stamp_bytes = items->config.kind == SL_STORE_KV ? SL_STATE_STAMP_BYTES : 0;
     return sl_state_record_bytes(0, text_bytes, items->keeps_signatures) + stamp_bytes;
 }
+
+/* ---- Reading and encoding ---- */
+
+/* Convert a stored item to a wire record, whose text points into the cold record. */
+struct sl_state_record sl_items_to_record(const struct sl_items_cold *cold, uint64_t word,
+                                          uint64_t now_ns);
+
+/* Like sl_items_to_record(), for the item in a slot. */
+struct sl_state_record sl_items_slot_record(const struct sl_engine *e, const struct sl_items *items,
+                                            uint32_t slot);
+
+/* Return true if the record fits in every type of frame that may have to carry it. */
+bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record *record,
+                         bool is_signed);
+
+/*
+ * Return an item's cold record and store its state word in *word. Return NULL if the item is
+ * unknown or deleted; the TTL is not checked. Safe on any thread inside an RCU read-side critical
+ * section.
+ */
+const struct sl_items_cold *sl_items_find_cold_record(const struct sl_items *items, uint64_t id,
+                                                      uint64_t *word);
+
+/* Encode the item in `slot`. Return the length, or 0 if it does not fit. */
+uint32_t sl_items_encode_slot(const struct sl_engine *e, const struct sl_items *items,
+                              uint32_t slot, uint8_t *out, uint32_t capacity);
+/* The `write` callback of struct sl_kind, which workers also call. */
+uint32_t sl_items_encode(const struct sl_store *store, const struct sl_item *item, uint64_t self_id,
+                         uint64_t now_ns, uint8_t *out, uint32_t capacity);
 
 __END_DECLS

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Common includes of the item component. Use sl_items_get_store() to get a store's state. */
+/* Includes for users of the item stores. Use sl_items_get_store() to get a store's state. */
 #include "lib/gossip/items/expiry.h"
 #include "lib/gossip/items/haves.h"
 #include "lib/gossip/items/item.h"
@@ -10,4 +10,7 @@
 #include "lib/gossip/items/publish.h"
 #include "lib/gossip/items/quota.h"
 #include "lib/gossip/items/rounds.h"
+#include "lib/gossip/items/schedule.h"
+#include "lib/gossip/items/sweep.h"
+#include "lib/gossip/items/wants.h"
 #include "lib/gossip/rumor/gossip_state.h"

@@ -3,7 +3,11 @@
 
 #include "lib/api/macros.h"
 #include "lib/crypto/sign/check.h"
-#include "lib/gossip/items/items_state.h"
+#include "lib/gossip/items/originators.h"
+#include "lib/gossip/items/quota.h"
+#include "lib/gossip/items/schedule.h"
+#include "lib/gossip/items/wants.h"
+#include "lib/gossip/node/core.h"
 
 /* ---- Merging one record ---- */
 

@@ -3,7 +3,8 @@
 
 #include "lib/api/kv_state.h"
 #include "lib/api/macros.h"
-#include "lib/gossip/items/items_state.h"
+#include "lib/gossip/items/items.h"
+#include "lib/gossip/node/core.h"
 
 uint32_t sl_engine_rejected_item_count(const struct sl_engine *e, uint64_t originator_id)
 {
@@ -49,14 +50,4 @@ void sl_originators_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
 bool sl_originators_may_have_detached_items(const struct sl_items *items, uint32_t originator_slot)
 {
     return items->detached_head != 0 && items->originators[originator_slot].first == 0;
-}
-
-bool sl_originators_sweep(struct sl_engine *e, struct sl_items *items, uint32_t *work_left)
-{
-    for (; items->detached_head != 0 && *work_left > 0; --*work_left) {
-        if (items->config.forget != NULL)
-            items->config.forget(e, items->detached_head - 1);
-        sl_items_erase(e, items, items->detached_head - 1);
-    }
-    return items->detached_head != 0;
 }

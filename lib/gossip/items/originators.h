@@ -22,7 +22,4 @@ void sl_originators_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
  */
 bool sl_originators_may_have_detached_items(const struct sl_items *items, uint32_t originator_slot);
 
-/* Erase detached items, decrementing the work budget *work_left. Return true if work remains. */
-bool sl_originators_sweep(struct sl_engine *e, struct sl_items *items, uint32_t *work_left);
-
 __END_DECLS

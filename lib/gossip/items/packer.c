@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/packer.h"
 
-#include "lib/gossip/items/items_state.h"
+#include "lib/gossip/items/schedule.h"
 #include "lib/gossip/node/core.h"
 
 /* Stop adding records of a traffic class to a frame after this many have failed to fit. */

@@ -3,6 +3,7 @@
 /* Packs HAVEs and item records into a gossip frame (rounds.h). Engine thread only. */
 #include "lib/gossip/items/items.h"
 #include "lib/gossip/rumor/gossip.h"
+#include "lib/wire/have_record.h"
 
 __BEGIN_DECLS
 

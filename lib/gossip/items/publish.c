@@ -4,7 +4,9 @@
 #include <errno.h>
 
 #include "lib/crypto/sign/signature.h"
-#include "lib/gossip/items/items_state.h"
+#include "lib/gossip/items/quota.h"
+#include "lib/gossip/items/schedule.h"
+#include "lib/gossip/node/core.h"
 
 uint64_t sl_items_next_version(const struct sl_engine *e, struct sl_items *items)
 {

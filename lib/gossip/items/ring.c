@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/ring.h"
 
-#include "lib/gossip/items/items_state.h"
+#include "lib/gossip/node/core.h"
+#include "lib/gossip/rumor/gossip.h"
 
 /* Maximum members scanned per ID range when searching for the ring successor, to bound latency. */
 #define SEARCHED_MAX 256

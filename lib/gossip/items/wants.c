@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/wants.h"
 
-#include "lib/gossip/items/items_state.h"
+#include "lib/gossip/items/schedule.h"
+#include "lib/gossip/node/core.h"
 #include "lib/store/diff/have_filter.h"
 
 /* Maximum requests for an item before it is left to anti-entropy. */
