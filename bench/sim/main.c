@@ -13,6 +13,7 @@
 #include "bench/sim/report/plot.h"
 #include "bench/sim/report/report.h"
 #include "bench/sim/swarm/swarm.h"
+#include "bench/sim/world/main_loop.h"
 #include "lib/api/macros.h"
 #include "lib/base/version.h"
 #include "ports/os/process.h"

@@ -54,7 +54,7 @@ sim_sources = files(
   'truth/oracle.c',
   'truth/tally.c',
   'world/sampler.c',
-  'world/world.c',
+  'world/main_loop.c',
 )
 libsl_sim = static_library('sl_sim', sim_sources, include_directories: root_inc,
   dependencies: [dep_options, dep_jansson])

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "bench/sim/report/curve.h"
 #include "bench/sim/report/results.h"
+#include "bench/sim/world/main_loop.h"
 
 #include <gtest/gtest.h>
 

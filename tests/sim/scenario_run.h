@@ -7,6 +7,7 @@
 #include <string>
 
 #include "bench/sim/report/report.h"
+#include "bench/sim/world/main_loop.h"
 
 class ScenarioRun
 {

@@ -14,6 +14,7 @@
 #include "bench/command_line.h"
 #include "bench/sim/node/footprint.h"
 #include "bench/sim/report/results.h"
+#include "bench/sim/world/main_loop.h"
 #include "lib/api/macros.h"
 
 /* ---- gnuplot scripts and data files ---- */

@@ -22,7 +22,7 @@
 #include "bench/sim/base/measurements.h"
 #include "bench/sim/base/wall_clock.h"
 #include "bench/sim/report/results.h"
-#include "bench/sim/world/world.h"
+#include "bench/sim/world/main_loop.h"
 #include "lib/api/macros.h"
 
 /* ---- running a scenario ---- */

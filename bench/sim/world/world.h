@@ -119,16 +119,6 @@ struct sim_world {
     struct sim_adversaries adversaries;
 };
 
-/* Build the initial cluster. Return 0 or -ENOMEM. */
-int sim_world_create(struct sim_world *world, const struct sim_scenario *scenario, uint64_t seed);
-void sim_world_destroy(struct sim_world *world);
-
-/*
- * Run the simulation until `until_ns` after its start, or until the scenario ends if that is
- * earlier.
- */
-void sim_world_run(struct sim_world *world, uint64_t until_ns);
-
 static inline uint64_t sim_world_elapsed_ns(const struct sim_world *world)
 {
     return world->now_ns - world->start_ns;

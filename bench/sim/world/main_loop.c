@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "bench/sim/world/world.h"
+#include "bench/sim/world/main_loop.h"
 
 #include <errno.h>
 #include <stdlib.h>
