@@ -6,15 +6,18 @@
 #include "lib/gossip/node/core.h"
 #include "lib/store/diff/have_filter.h"
 
+static uint64_t reply_budget(struct sl_engine *e, const struct sl_items *items)
+{
+    return sl_items_is_policy(items) ? sl_budget_policy_bytes(e) : sl_budget_kv_reply_bytes(e);
+}
+
 /* Reply with one frame of the requested items. The peer retries any that do not fit. */
 static void send_wanted_items(struct sl_engine *e, struct sl_items *items,
                               const struct sl_input *input, const struct sl_haves *haves)
 {
     struct sl_buffer buffer;
     uint32_t length, limit = sl_engine_max_reply_bytes(e, input, sl_items_traffic_class(items));
-    const bool has_budget =
-        limit > 0 && (sl_items_is_policy(items) ? sl_budget_policy_bytes(e) > 0
-                                                : sl_budget_kv_reply_bytes(e) > 0);
+    const bool has_budget = limit > 0 && reply_budget(e, items) > 0;
     items->pace.was_throttled |= !has_budget;
     if (!has_budget || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
@@ -28,15 +31,20 @@ static void send_wanted_items(struct sl_engine *e, struct sl_items *items,
     sl_engine_send_reply(e, input, &buffer, length, sl_items_traffic_class(items), 0);
 }
 
+static struct sl_items *find_store(const struct sl_engine *e, uint8_t kind)
+{
+    if (kind == SL_STORE_MEMBERS || kind >= SL_STORE_KINDS)
+        return NULL;
+    return sl_items_get_store(e, (enum sl_store_kind)kind);
+}
+
 void sl_haves_handle_frame(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     struct sl_haves haves;
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     while (slot != SL_SLOT_NONE && sl_haves_next(&cursor, &haves)) {
-        bool is_kind = haves.kind > SL_STORE_MEMBERS && haves.kind < SL_STORE_KINDS;
-        struct sl_items *items =
-            is_kind ? sl_items_get_store(e, (enum sl_store_kind)haves.kind) : NULL;
+        struct sl_items *items = find_store(e, haves.kind);
         if (items == NULL)
             continue;
         /* Charge the CPU budget per record, because each one can cause a reply frame. */

@@ -134,6 +134,13 @@ static void send_piggyback_frame(struct sl_engine *e, struct sl_items *items)
         send_frame(e, items, &peers, 0, true);
 }
 
+static uint32_t update_fanout(const struct sl_engine *e, const struct sl_items *items, bool is_busy)
+{
+    if (is_busy && !sl_items_has_urgent_updates(items))
+        return SL_MIN(e->config.gossip_fanout, SL_BUSY_PEERS);
+    return e->config.gossip_fanout;
+}
+
 /* Send one gossip round. Return true if more updates are ready than it could carry. */
 static bool send_round(struct sl_engine *e, struct sl_items *items, bool has_updates, bool is_extra)
 {
@@ -143,10 +150,8 @@ static bool send_round(struct sl_engine *e, struct sl_items *items, bool has_upd
     if (needs_piggyback_frame)
         send_piggyback_frame(e, items);
     const uint32_t budget = sl_items_round_budget(e, items);
-    uint32_t fanout = has_updates ? e->config.gossip_fanout : 1;
+    const uint32_t fanout = has_updates ? update_fanout(e, items, is_busy) : 1;
     struct sl_gossip_peers peers;
-    if (is_busy && fanout > SL_BUSY_PEERS && !sl_items_has_urgent_updates(items))
-        fanout = SL_BUSY_PEERS;
     sl_gossip_pick_peers(e, fanout, &peers);
     sl_ring_add_successor_to_peers(e, &items->ring, fanout, &peers);
     items->pace.was_throttled |= has_updates && budget < SL_SMALL_FRAME_BYTES;

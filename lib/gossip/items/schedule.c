@@ -169,7 +169,8 @@ static bool is_probably_disseminated(const struct sl_engine *e, const struct sl_
                                      uint8_t hops)
 {
     const uint64_t first = sl_updates_initial_fanout(e, items);
-    return hops >= 32 || (first != 0 ? first : e->config.gossip_fanout) << hops >= e->peers.count;
+    const uint64_t copies = first != 0 ? first : e->config.gossip_fanout;
+    return hops >= 32 || copies << hops >= e->peers.count;
 }
 
 void sl_updates_forward(struct sl_engine *e, struct sl_items *items, const struct sl_item_ref *ref,

@@ -16,18 +16,21 @@ static uint32_t check_item_expiry(struct sl_engine *e, struct sl_items *items, u
         return 1;
     if (left_ms > 0) {
         sl_expiry_add(e, items, slot, left_ms);
-    } else if (items->config.delete_expired != NULL && cold->originator_id == e->self_id) {
+        return 1;
+    }
+    if (items->config.delete_expired != NULL && cold->originator_id == e->self_id) {
         if (!items->config.delete_expired(e, slot))
             sl_expiry_add(e, items, slot, 0);
         return sl_items_publish_cost(e);
-    } else if (sl_items_is_past_retention(items, cold, word, e->now_ns)) {
-        sl_items_erase(e, items, slot);
-    } else {
-        if (sl_items_is_present(word))
-            sl_items_expire(e, items, slot);
-        if (items->config.kept_ms != 0)
-            sl_expiry_add(e, items, slot, items->config.kept_ms);
     }
+    if (sl_items_is_past_retention(items, cold, word, e->now_ns)) {
+        sl_items_erase(e, items, slot);
+        return 1;
+    }
+    if (sl_items_is_present(word))
+        sl_items_expire(e, items, slot);
+    if (items->config.kept_ms != 0)
+        sl_expiry_add(e, items, slot, items->config.kept_ms);
     return 1;
 }
 

@@ -106,11 +106,12 @@ bool sl_wants_complete(struct sl_wants *wants, const struct sl_state_record *rec
         return false;
     update_loss_rate(wants, want, true);
     free_want_entry(wants, index);
-    if (want->tries > 0 && wants->in_flight > 0)
+    if (want->tries == 0)
+        return false;
+    if (wants->in_flight > 0)
         wants->in_flight--;
-    if (want->tries > 0)
-        wants->retries[want->member_slot % SL_WANTS_RETRY_COUNTERS] = 0;
-    return want->tries > 0;
+    wants->retries[want->member_slot % SL_WANTS_RETRY_COUNTERS] = 0;
+    return true;
 }
 
 /* ---- sending ---- */
