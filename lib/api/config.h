@@ -152,7 +152,7 @@ struct sl_config {
     uint32_t transmit_multiplier;
     /*
      * Limit on the bytes sent plus received in any second, or SL_BANDWIDTH_UNLIMITED.
-     * gossip/node/budget.c defines the traffic priorities.
+     * base/bandwidth.h defines the traffic priorities.
      */
     uint32_t bandwidth_limit;
     uint32_t join_bandwidth_limit; /* applies while joining, and for join_grace_ns after startup */

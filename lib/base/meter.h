@@ -10,12 +10,6 @@
 #define SL_METER_INTERVALS   21 /* one second of completed intervals, plus the current one */
 #define SL_METER_INTERVAL_NS 50000000ull
 
-/*
- * Traffic with senders whose address is not validated counts against the bandwidth limit only up to
- * 1/8 of that limit. The engine's replies to such senders are also capped at 1/8.
- */
-#define SL_SERVED_SHARE 8
-
 struct sl_meter {
     uint64_t intervals[SL_METER_INTERVALS]; /* bytes in each completed interval */
     /* Bytes in the window's completed intervals. `sum` also includes the current interval. */

@@ -439,7 +439,7 @@ static inline enum sl_verdict process_frame(struct sl_frame_ctx *ctx)
         return handle_unmetered_log_frame(ctx);
     sl_backlog_detect(ctx->lane, ctx->now_ns);
     ctx->is_load_low = sl_frame_ctx_has_bandwidth(ctx, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES,
-                                                  SL_LOW_LOAD_SIXTEENTHS);
+                                                  SL_TRAFFIC(LOW_LOAD).load);
     if (!ctx->is_load_low && exceeds_sender_quota(ctx))
         return sl_frame_ctx_drop(ctx, SL_DROP_SENDER_RATE_LIMIT);
     enum sl_verdict verdict = dispatch_frame(ctx);

@@ -32,7 +32,7 @@ struct sl_frame_ctx {
     uint32_t received_bytes;
     uint32_t records_at; /* offset of the first record */
     /*
-     * Traffic is below SL_LOW_LOAD_SIXTEENTHS of the bandwidth limit, so the frame counts against
+     * Traffic is below the LOW_LOAD threshold (base/bandwidth.h), so the frame counts against
      * the limit whoever sent it.
      */
     bool is_load_low;

@@ -24,16 +24,6 @@
 #define SL_LANE_ACKED 256
 
 /*
- * Low-load threshold, in sixteenths of the bandwidth limit. Below it, traffic is charged to the
- * limit regardless of its sender, which avoids a lookup per frame. Above it, only validated members
- * are charged, so that unvalidated senders cannot exhaust the rest.
- */
-#define SL_LOW_LOAD_SIXTEENTHS 4
-
-/* Replies stop piggybacking updates above this load, in sixteenths of the bandwidth limit. */
-#define SL_PIGGYBACK_LOAD_SIXTEENTHS 8
-
-/*
  * Priority of a PING when ACKs are rate-limited, from lowest to highest. An ACK counts against the
  * budgets of its own rank and all lower ones, so a low-rank flood cannot starve higher ranks.
  */

@@ -82,7 +82,7 @@ static void load_rumor_block(struct sl_predicted *predictor)
     uint64_t quota = predictor->fast->piggyback_bytes_per_second / predictor->lane->lane_count;
     uint64_t sent = sl_meter_sum(&predictor->lane->piggybacked, predictor->now_ns);
     predictor->piggyback_quota_bytes = quota > sent ? quota - sent : 0;
-    predictor->blocks_load_bytes = remaining_budget(predictor, SL_PIGGYBACK_LOAD_SIXTEENTHS);
+    predictor->blocks_load_bytes = remaining_budget(predictor, SL_TRAFFIC(PIGGYBACK).load);
 }
 
 void sl_predicted_begin_burst(struct sl_predicted *predictor, const struct sl_fast *fast,
@@ -94,7 +94,7 @@ void sl_predicted_begin_burst(struct sl_predicted *predictor, const struct sl_fa
     predictor->frames = predictor->received_bytes = predictor->sent_bytes = predictor->stale_count =
         predictor->settled_count = 0;
     sl_backlog_detect(lane, now_ns);
-    const uint64_t budget_bytes = remaining_budget(predictor, SL_LOW_LOAD_SIXTEENTHS);
+    const uint64_t budget_bytes = remaining_budget(predictor, SL_TRAFFIC(LOW_LOAD).load);
     const bool is_rejoin_disabled = __atomic_load_n(&fast->is_rejoin_disabled, __ATOMIC_RELAXED);
     predictor->budget_bytes =
         is_rejoin_disabled || sl_backlog_is_draining(lane, now_ns) ? 0 : budget_bytes;

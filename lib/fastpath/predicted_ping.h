@@ -37,7 +37,7 @@ struct sl_predicted {
     struct sl_lane *lane;
     const struct sl_rumor_block *block; /* NULL if there are no rumors */
     uint64_t now_ns;
-    uint64_t budget_bytes; /* RX and TX bytes left until the load exceeds SL_LOW_LOAD_SIXTEENTHS */
+    uint64_t budget_bytes; /* RX and TX bytes left until the load exceeds the LOW_LOAD threshold */
     /*
      * Bytes of total traffic, and of piggybacked gossip, that may still pass before ACKs stop
      * carrying gossip. Valid only if `block` is set.
@@ -62,7 +62,7 @@ void sl_predicted_begin_burst(struct sl_predicted *predictor, const struct sl_fa
 /* Adds the burst's counts to the lane. */
 void sl_predicted_end_burst(struct sl_predicted *predictor);
 
-/* Return true if traffic stays within SL_LOW_LOAD_SIXTEENTHS after this PING and its ACK. */
+/* Return true if traffic stays within the LOW_LOAD threshold after this PING and its ACK. */
 static inline bool sl_predicted_has_budget(const struct sl_predicted *predictor,
                                            uint32_t length_bytes)
 {

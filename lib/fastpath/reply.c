@@ -25,15 +25,6 @@ uint32_t sl_frame_ctx_max_reply_bytes(struct sl_frame_ctx *ctx)
                : limit;
 }
 
-/*
- * Limits on ACK and SYNC replies to senders whose address is not validated, in sixteenths of the
- * bandwidth limit. They are separate so that a PING flood cannot starve joining nodes, and small
- * because the requests use as much bandwidth again. The ACK limit applies only while traffic
- * exceeds a quarter of the bandwidth limit.
- */
-#define UNVALIDATED_ACKS_SIXTEENTHS  2
-#define UNVALIDATED_SYNCS_SIXTEENTHS 3
-
 bool sl_frame_ctx_charge_unvalidated(struct sl_frame_ctx *ctx, uint32_t bytes,
                                      enum sl_class traffic)
 {
@@ -42,7 +33,8 @@ bool sl_frame_ctx_charge_unvalidated(struct sl_frame_ctx *ctx, uint32_t bytes,
     if (is_ack && ctx->is_load_low)
         return true;
     struct sl_meter *meter = is_ack ? &lane->unvalidated_acks : &lane->unvalidated_syncs;
-    uint64_t share = is_ack ? UNVALIDATED_ACKS_SIXTEENTHS : UNVALIDATED_SYNCS_SIXTEENTHS;
+    uint64_t share =
+        is_ack ? SL_TRAFFIC(UNVALIDATED_ACKS).share : SL_TRAFFIC(UNVALIDATED_SYNCS).share;
     uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);
     uint64_t sum = sl_meter_sum(meter, ctx->now_ns) + bytes;
     if (sum * lane->lane_count * 16 > cap * share) {
@@ -77,7 +69,7 @@ static uint32_t piggyback_limit(struct sl_frame_ctx *ctx, uint64_t key)
 {
     struct sl_lane *lane = ctx->lane;
     if (lane->blocks_sent[key >> 54] == key ||
-        !sl_frame_ctx_has_bandwidth(ctx, SL_RUMOR_BLOCK_BYTES, SL_PIGGYBACK_LOAD_SIXTEENTHS))
+        !sl_frame_ctx_has_bandwidth(ctx, SL_RUMOR_BLOCK_BYTES, SL_TRAFFIC(PIGGYBACK).load))
         return 0;
     uint64_t quota = ctx->fast->piggyback_bytes_per_second / lane->lane_count;
     uint64_t sent = sl_meter_sum(&lane->piggybacked, ctx->now_ns);
@@ -111,26 +103,8 @@ uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_
  * zone. Zones and planes are counted separately, because a one-way partition may block the return
  * path through one of them.
  */
-#define ACKS_DIRECT          1
-#define ACKS_RELAYED         2
-/*
- * While ACKs use at most 1/N of the bandwidth limit, acknowledge an indirect probe through every
- * helper instead of only ACKS_RELAYED of them. Two helpers are too few under packet loss, and
- * key-value traffic could otherwise keep that restriction in effect indefinitely.
- */
-#define LOW_ACK_RATE_DIVISOR 32
-/*
- * Sixteenths of the bandwidth limit reserved for ACKs to members, so that a loaded node is not
- * declared dead. Once this is exhausted, ACK each prober once per second. Skip probers that already
- * consider this node dead, because the refutation will reach them.
- */
-#define ACK_SIXTEENTHS       3
-
-/*
- * A sender's PINGs rank as SL_PING_LOW_RATE while they use at most 1/N of the bandwidth limit. With
- * N = 32, three compromised members can use only half of the ACK budget for such PINGs.
- */
-#define LOW_RATE_DIVISOR 32
+#define ACKS_DIRECT  1
+#define ACKS_RELAYED 2
 
 static enum sl_ping_rank classify_ping(struct sl_frame_ctx *ctx, uint32_t bytes, uint64_t cap)
 {
@@ -139,7 +113,7 @@ static enum sl_ping_rank classify_ping(struct sl_frame_ctx *ctx, uint32_t bytes,
         return SL_PING_ANY;
     const bool is_over = sl_sender_quota_charge(
         &ctx->lane->ping_shares, header->sender_id, ctx->now_ns, bytes * ctx->lane->lane_count,
-        cap * 16 / (SL_SENDER_QUOTA_SIXTEENTHS * LOW_RATE_DIVISOR));
+        cap * 16 / (SL_TRAFFIC(ONE_SENDER).share * SL_LOW_PING_RATE_DIVISOR));
     return is_over ? SL_PING_PAIRED : SL_PING_LOW_RATE;
 }
 
@@ -158,7 +132,7 @@ static __attribute__((noinline)) enum sl_drop charge_ack(struct sl_frame_ctx *ct
     uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);
     const enum sl_ping_rank rank = classify_ping(ctx, bytes, cap);
     uint64_t acks_bytes = sl_meter_sum(&lane->acks[rank], ctx->now_ns) + bytes;
-    bool over_budget = acks_bytes * lane->lane_count * 16 > cap * ACK_SIXTEENTHS;
+    bool over_budget = acks_bytes * lane->lane_count * 16 > cap * SL_TRAFFIC(ACKS).reserved;
     if (over_budget && sl_word_status(body->target_word) == SL_DEAD)
         return SL_DROP_BANDWIDTH_LIMIT;
     bool direct = !over_budget && ctx->frame->header.sender_id == body->prober_id;
@@ -168,7 +142,7 @@ static __attribute__((noinline)) enum sl_drop charge_ack(struct sl_frame_ctx *ct
     uint64_t key = sl_hash_mix(sl_hash_mix(body->prober_id, dedup_id), path) & ~255ull;
     uint64_t *entry = &lane->acked[key >> 56];
     uint64_t acks = (*entry & ~255ull) == key ? *entry & 255 : 0;
-    const bool is_ack_rate_low = acks_bytes * lane->lane_count * LOW_ACK_RATE_DIVISOR <= cap;
+    const bool is_ack_rate_low = acks_bytes * lane->lane_count * SL_LOW_ACK_RATE_DIVISOR <= cap;
     const uint32_t max_relayed = is_ack_rate_low ? SL_HELPERS_MAX : ACKS_RELAYED;
     const uint32_t max_acks = direct || over_budget ? ACKS_DIRECT : max_relayed;
     if (acks >= max_acks)
@@ -249,13 +223,8 @@ enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *ctx, uint8_t type, uint6
     return SL_VERDICT_RELAY;
 }
 
-/*
- * Minimum cost of an indirect probe to the helper: PING, NACK, and the ACK in and out. Relaying is
- * limited to RELAY_SIXTEENTHS/16 of the bandwidth limit, because a member that can reach both sides
- * of a partition receives everyone's requests.
- */
-#define RELAY_BYTES      (4 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
-#define RELAY_SIXTEENTHS 10
+/* Minimum cost of an indirect probe to the helper: PING, NACK, and the ACK in and out. */
+#define RELAY_BYTES (4 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 
 /*
  * Return true if this node may relay the sender's PING_REQ. To prevent amplification, a member with
@@ -278,7 +247,7 @@ enum sl_verdict sl_frame_ctx_handle_ping_req(struct sl_frame_ctx *ctx)
     const struct sl_probe_body *body = &ctx->body.probe;
     if (!may_relay_for_sender(ctx))
         return sl_frame_ctx_drop(ctx, SL_DROP_SENDER_UNVALIDATED);
-    if (!sl_frame_ctx_has_bandwidth(ctx, RELAY_BYTES, RELAY_SIXTEENTHS))
+    if (!sl_frame_ctx_has_bandwidth(ctx, RELAY_BYTES, SL_TRAFFIC(RELAYS).load))
         return sl_frame_ctx_drop(ctx, SL_DROP_BANDWIDTH_LIMIT);
     if (!sl_frame_ctx_sender_is_validated(ctx) &&
         !sl_frame_ctx_charge_unvalidated(ctx, RELAY_BYTES, SL_CLASS_PROBE))

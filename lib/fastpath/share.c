@@ -13,7 +13,7 @@ bool sl_sender_quota_charge(struct sl_sender_quotas *shares, uint64_t id, uint64
     if (share->second != second || share->id != id)
         *share = (struct sl_sender_quota){.id = id, .second = second};
     share->bytes += bytes;
-    if (share->bytes * 16ull <= bandwidth_limit * SL_SENDER_QUOTA_SIXTEENTHS)
+    if (share->bytes * 16ull <= bandwidth_limit * SL_TRAFFIC(ONE_SENDER).share)
         return false;
     shares->over_second = second;
     return true;

@@ -10,12 +10,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/base/bandwidth.h"
 #include "lib/wire/frame.h"
 
 __BEGIN_DECLS
 
-#define SL_SENDER_QUOTA_BUCKETS    512
-#define SL_SENDER_QUOTA_SIXTEENTHS 12 /* per-sender quota, in sixteenths of the bandwidth limit */
+#define SL_SENDER_QUOTA_BUCKETS 512
 
 struct sl_sender_quota {
     uint64_t id;
@@ -64,7 +64,7 @@ static inline bool sl_sender_quota_is_exceeded(struct sl_sender_quotas *shares, 
         return false;
     const struct sl_sender_quota *share = sl_sender_quota_bucket(shares, id);
     return share->id == id && share->second == second &&
-           share->bytes * 16ull > bandwidth_limit * SL_SENDER_QUOTA_SIXTEENTHS;
+           share->bytes * 16ull > bandwidth_limit * SL_TRAFFIC(ONE_SENDER).share;
 }
 
 __END_DECLS

@@ -7,31 +7,6 @@
 #include "lib/store/diff/compare.h"
 #include "lib/wire/buckets.h"
 
-/*
- * Reply to a SYNC_REQUEST only while traffic is below this many sixteenths of the bandwidth limit.
- * Under heavier load, gossip may still deliver the changes, and the requester can try another peer.
- * The remainder is headroom for the unavoidable traffic that a node receives after a partition
- * heals.
- */
-#define SL_SYNC_SIXTEENTHS             6
-/*
- * Load threshold for SYNC replies to unvalidated senders. It is lower because thousands of joining
- * nodes may send padded requests to a few members. When 1,000 nodes join a cluster of 1,000, they
- * overshoot by up to 35 KB before backing off.
- */
-#define SL_SYNC_SIXTEENTHS_UNVALIDATED 5
-/*
- * Load threshold for STATE replies, in sixteenths of the bandwidth limit. It leaves headroom
- * because all nodes request state at once after a partition, and the key list in one reply can
- * trigger six frames of records.
- */
-#define SL_STATE_SIXTEENTHS            6
-/*
- * Load threshold for replies with policy records. It is the highest, so that revocations propagate
- * even while an adversary floods other sync requests.
- */
-#define SL_POLICIES_SIXTEENTHS         12
-
 void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame)
 {
     const struct sl_store *store = sl_view_get_store(fast->view);
@@ -208,7 +183,8 @@ enum sl_verdict sl_frame_ctx_reply_sync(struct sl_frame_ctx *ctx)
 
     bool validated = sl_frame_ctx_sender_is_validated(ctx);
     uint32_t limit = reply_size_limit(ctx);
-    uint32_t sixteenths = validated ? SL_SYNC_SIXTEENTHS : SL_SYNC_SIXTEENTHS_UNVALIDATED;
+    uint32_t sixteenths =
+        validated ? SL_TRAFFIC(SYNC_REPLIES).load : SL_TRAFFIC(UNVALIDATED_SYNCS).load;
     uint32_t served = validated ? unvalidated_load_bytes(ctx) : 0;
     sixteenths += __atomic_load_n(&ctx->fast->kv_sixteenths, __ATOMIC_RELAXED);
     if (!sl_frame_ctx_has_bandwidth(ctx, limit + served, sixteenths))
@@ -231,7 +207,8 @@ enum sl_verdict sl_frame_ctx_reply_state(struct sl_frame_ctx *ctx)
     if (store == NULL || trust != SL_SENDER_VALIDATED)
         return sl_frame_ctx_drop(ctx, SL_DROP_STATE_REQUEST_REJECTED);
     uint32_t limit = reply_size_limit(ctx);
-    uint32_t sixteenths = kind == SL_STORE_POLICIES ? SL_POLICIES_SIXTEENTHS : SL_STATE_SIXTEENTHS;
+    uint32_t sixteenths = kind == SL_STORE_POLICIES ? SL_TRAFFIC(POLICY_REPLIES).load
+                                                    : SL_TRAFFIC(STATE_REPLIES).load;
     if (!sl_frame_ctx_has_bandwidth(ctx, limit + unvalidated_load_bytes(ctx), sixteenths))
         return sl_frame_ctx_drop(ctx, SL_DROP_STATE_REQUEST_REJECTED);
     return build_sync_reply(ctx, sl_store_compared(store),

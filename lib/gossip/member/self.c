@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/api/macros.h"
+#include "lib/base/bandwidth.h"
 #include "lib/gossip/member/member_state.h"
 #include "lib/store/view/cold_claim.h"
 #include "lib/wire/record_prefix.h"
@@ -144,7 +145,7 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s)
         .zone_of_slot = e->zones.of_slot,
         .bandwidth_limit = sl_budget_current_limit(e),
         .word_max = sl_self_max_word(e),
-        .piggyback_bytes_per_second = e->config.bandwidth_limit / 16,
+        .piggyback_bytes_per_second = e->config.bandwidth_limit / 16 * SL_TRAFFIC(PIGGYBACK).share,
         .state_bandwidth_limit = e->config.state_bandwidth_limit,
         .message_bandwidth_limit = e->config.message_bandwidth_limit != SL_BANDWIDTH_UNLIMITED
                                        ? e->config.message_bandwidth_limit

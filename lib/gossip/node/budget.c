@@ -1,78 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/api/macros.h"
+#include "lib/base/bandwidth.h"
 #include "lib/gossip/node/core.h"
-
-enum traffic {
-    RUMORS,       /* membership updates, gossiped or piggybacked on PINGs */
-    MEMBERS,      /* membership sync requests */
-    STATE,        /* kv and event sync requests */
-    KV,           /* gossip of kv items and user events */
-    KV_REQUESTED, /* items that this node requests */
-    KV_PRIORITY,  /* first transmissions, replies to item requests, and infrequent events */
-    POLICY,       /* gossip and sync requests for policy records */
-    SAMPLES,      /* samples for aggregates, which can wait */
-    MESSAGES,     /* probes that validate the recipients of messages */
-    ACCUSERS,     /* signed accusations that this node requests */
-    PINGS,
-    HELPERS, /* indirect probe requests */
-    REPLIES, /* replies to validated members, per traffic class */
-};
-
-/*
- * Per-second budgets, in sixteenths of the bandwidth limit.
- *
- * The limit includes received traffic, which a node cannot control. When thousands of members
- * gossip at once, some receive over three times the mean (with Poisson arrivals at 15 frames/s, 49
- * frames arrive once in 10^11 seconds). Half of the limit is therefore headroom for probes,
- * replies, and such peaks. Heavy kv traffic may borrow some of it; see borrowable_headroom().
- */
-static const struct rule {
-    uint8_t share;    /* maximum for this kind, or 0 if only `load` applies */
-    uint8_t load;     /* stop sending while total RX and TX traffic exceeds this */
-    uint8_t reserved; /* amount that may be sent regardless of load */
-    bool preempts_kv; /* kv traffic, up to its share, does not count toward `load` */
-    uint8_t rounds;   /* burst size, in gossip rounds */
-    uint8_t borrows;  /* added to `load` while kv traffic borrows headroom */
-} rules[] = {
-    /*
-     * Membership traffic has priority over kv traffic. Refutations have a reserve, because delaying
-     * one could get a live member declared dead.
-     */
-    [RUMORS] =
-        {.share = 4, .load = 8, .reserved = 2, .preempts_kv = true, .rounds = 1, .borrows = 2},
-    [MEMBERS] = {.load = 8, .preempts_kv = true, .borrows = 2},
-    /*
-     * Anti-entropy also borrows headroom, or continuous writes would starve it. It borrows less
-     * than gossip so that it does not delay new updates.
-     */
-    [STATE] = {.load = 8, .borrows = 2},
-    /*
-     * Allow bursts: the newest updates are sent first, so one that misses its round may wait for a
-     * long time.
-     */
-    [KV] = {.share = 4, .load = 9, .rounds = 2, .borrows = 3},
-    [KV_REQUESTED] = {.load = 9, .borrows = 3},
-    [KV_PRIORITY] = {.share = 5, .load = 10, .rounds = 2, .borrows = 3},
-    /* Policy records are rare, and must get through when the kv budget is exhausted. */
-    [POLICY] = {.share = 2, .load = 12, .rounds = 2, .borrows = 2},
-    [SAMPLES] = {.load = 12, .borrows = 3},
-    /*
-     * Probes of message recipients have the lowest load threshold, so that they stop before
-     * protocol traffic does.
-     */
-    [MESSAGES] = {.share = 3, .load = 7},
-    /* Signatures outrank rumors, because a DEAD rumor has no effect without them. */
-    [ACCUSERS] = {.load = 11, .borrows = 2},
-    /*
-     * Cap PINGs, because an isolated node probes many members per second, and after it reconnects
-     * each reply may be ten times the size of the PING. The cap also bounds the burst of final
-     * probes after a mass failure.
-     */
-    [PINGS] = {.share = 4, .load = 12, .reserved = 2, .borrows = 2},
-    [HELPERS] = {.load = 12, .borrows = 3},
-    /* The per-class reserve keeps a flood in one class from starving the others. */
-    [REPLIES] = {.load = 13, .reserved = 3},
-};
 
 static uint64_t share_to_bytes(uint64_t cap, uint8_t count)
 {
@@ -108,22 +37,16 @@ uint64_t sl_budget_current_limit(const struct sl_engine *e)
 }
 
 /*
- * Maximum kv traffic, in sixteenths of the limit, that workers exclude from the load when they
- * decide whether to serve a membership sync. Sustained kv traffic would otherwise block syncs.
- */
-#define KV_SIXTEENTHS_MAX 7
-
-/*
  * Estimate kv traffic in sixteenths of the limit. The factor of 2 assumes that a node receives
  * about as much as it sends.
  */
 static uint32_t kv_traffic_share(struct sl_engine *e)
 {
     const uint64_t sent = sl_meter_sum(&e->kv_meter, e->now_ns);
-    if (sent < share_to_bytes(e->config.bandwidth_limit, 2))
+    if (sent < share_to_bytes(e->config.bandwidth_limit, SL_KV_SIXTEENTHS_MIN))
         return 0;
     const uint64_t share = 2 * sent * 16 / sl_budget_current_limit(e);
-    return share < KV_SIXTEENTHS_MAX ? (uint32_t)share : KV_SIXTEENTHS_MAX;
+    return share < SL_KV_SIXTEENTHS_MAX ? (uint32_t)share : SL_KV_SIXTEENTHS_MAX;
 }
 
 void sl_budget_publish(struct sl_engine *e)
@@ -139,11 +62,12 @@ void sl_budget_publish(struct sl_engine *e)
  * Return the extra sixteenths of the bandwidth limit that this kind of traffic may use under heavy
  * kv load. Return 0 during a storm of membership updates.
  */
-static uint8_t borrowable_headroom(struct sl_engine *e, enum traffic kind)
+static uint8_t borrowable_headroom(struct sl_engine *e, enum sl_traffic kind)
 {
     const bool is_storm = sl_view_summary(e->view)->unsettled > LOW_CHURN_CHANGES_MAX ||
-                          sl_meter_sum(&e->rumor_meter, e->now_ns) >= e->config.bandwidth_limit / 8;
-    return is_storm ? 0 : rules[kind].borrows;
+                          sl_meter_sum(&e->rumor_meter, e->now_ns) >=
+                              e->config.bandwidth_limit / SL_RUMOR_STORM_DIVISOR;
+    return is_storm ? 0 : sl_traffic_rules[kind].borrows;
 }
 
 /*
@@ -152,10 +76,10 @@ static uint8_t borrowable_headroom(struct sl_engine *e, enum traffic kind)
  * kinds so that they keep their priority. New nodes do not borrow, because they all send to the
  * same few validated members.
  */
-static uint8_t borrowed_headroom(struct sl_engine *e, enum traffic kind)
+static uint8_t borrowed_headroom(struct sl_engine *e, enum sl_traffic kind)
 {
     const bool is_kv_heavy =
-        sl_meter_sum(&e->kv_meter, e->now_ns) >= e->config.bandwidth_limit / 16;
+        sl_meter_sum(&e->kv_meter, e->now_ns) >= e->config.bandwidth_limit / SL_HEAVY_KV_DIVISOR;
     return is_kv_heavy && !is_in_join_grace(e) ? borrowable_headroom(e, kind) : 0;
 }
 
@@ -163,30 +87,30 @@ static uint8_t borrowed_headroom(struct sl_engine *e, enum traffic kind)
  * Return the bytes left before total traffic reaches this kind's load threshold. Traffic from
  * unvalidated senders counts only up to a fixed share, so a flood cannot exhaust the budget.
  */
-static uint64_t available_bytes_under_limit(struct sl_engine *e, enum traffic kind, uint64_t cap)
+static uint64_t available_bytes_under_limit(struct sl_engine *e, enum sl_traffic kind, uint64_t cap)
 {
-    uint64_t limit =
-        share_to_bytes(cap, rules[kind].load) + share_to_bytes(cap, borrowed_headroom(e, kind));
+    uint64_t limit = share_to_bytes(cap, sl_traffic_rules[kind].load) +
+                     share_to_bytes(cap, borrowed_headroom(e, kind));
     uint64_t max = sl_budget_current_limit(e) / SL_SERVED_SHARE;
     uint64_t served = sl_meter_sum(&e->served_meter, e->now_ns);
     uint64_t sum = sl_meter_sum(&e->meter, e->now_ns) + (served < max ? served : max);
-    if (rules[kind].preempts_kv) {
+    if (sl_traffic_rules[kind].preempts_kv) {
         uint64_t sent = sl_meter_sum(&e->kv_meter, e->now_ns);
         uint64_t kv_bytes = 2 * (sent + sl_meter_sum(&e->repair_meter, e->now_ns));
-        max = share_to_bytes(e->config.bandwidth_limit, rules[KV].share);
+        max = share_to_bytes(e->config.bandwidth_limit, SL_TRAFFIC(KV).share);
         limit += kv_bytes < max ? kv_bytes : max;
     }
     return sum < limit ? limit - sum : 0;
 }
 
-static uint64_t available_bytes(struct sl_engine *e, enum traffic kind)
+static uint64_t available_bytes(struct sl_engine *e, enum sl_traffic kind)
 {
     return available_bytes_under_limit(e, kind, sl_budget_current_limit(e));
 }
 
 bool sl_budget_allows_member_sync(struct sl_engine *e, uint64_t bytes)
 {
-    return bytes <= available_bytes(e, MEMBERS);
+    return bytes <= available_bytes(e, SL_TRAFFIC_MEMBERS);
 }
 
 /*
@@ -201,7 +125,8 @@ bool sl_budget_allows_state_sync(struct sl_engine *e, uint64_t bytes, bool is_po
     if (cap > steady_bandwidth_limit(e) && !e->is_seed &&
         age_ns + GRACE_MARGIN_NS >= e->config.join_grace_ns)
         cap = steady_bandwidth_limit(e);
-    return bytes <= available_bytes_under_limit(e, is_policy ? POLICY : STATE, cap);
+    return bytes <=
+           available_bytes_under_limit(e, is_policy ? SL_TRAFFIC_POLICY : SL_TRAFFIC_STATE, cap);
 }
 
 void sl_budget_charge_reply(struct sl_engine *e, const struct sl_input *input)
@@ -214,16 +139,17 @@ void sl_budget_charge_reply(struct sl_engine *e, const struct sl_input *input)
  * are based on bandwidth_limit even while joining, because that is the receivers' limit. The burst
  * size is at least min_bytes, and large enough for any ALIVE record.
  */
-static uint32_t round_budget(struct sl_engine *e, enum traffic kind, uint64_t used,
+static uint32_t round_budget(struct sl_engine *e, enum sl_traffic kind, uint64_t used,
                              uint64_t min_bytes)
 {
-    uint64_t share = share_to_bytes(e->config.bandwidth_limit, rules[kind].share),
+    uint64_t share = share_to_bytes(e->config.bandwidth_limit, sl_traffic_rules[kind].share),
              available = available_bytes(e, kind);
-    if (kind == KV || kind == KV_PRIORITY)
+    if (kind == SL_TRAFFIC_KV || kind == SL_TRAFFIC_KV_PRIORITY)
         share += share_to_bytes(e->config.bandwidth_limit, borrowed_headroom(e, kind));
     uint64_t left = used < share ? share - used : 0;
     uint64_t round = share * e->config.gossip_interval_ns / SL_SECOND_NS;
-    round = rules[kind].rounds * (round > SL_FRAME_BYTES_MIN ? round : SL_FRAME_BYTES_MIN);
+    round =
+        sl_traffic_rules[kind].rounds * (round > SL_FRAME_BYTES_MIN ? round : SL_FRAME_BYTES_MIN);
     round = round > min_bytes ? round : min_bytes;
     left = left < available ? left : available;
     return (uint32_t)(left < round ? left : round);
@@ -232,8 +158,9 @@ static uint32_t round_budget(struct sl_engine *e, enum traffic kind, uint64_t us
 uint32_t sl_budget_rumor_bytes(struct sl_engine *e, bool is_urgent)
 {
     const uint64_t used = sl_meter_sum(&e->rumor_meter, e->now_ns);
-    const uint64_t reserved = share_to_bytes(e->config.bandwidth_limit, rules[RUMORS].reserved);
-    const uint32_t normal_bytes = round_budget(e, RUMORS, used, 0);
+    const uint64_t reserved =
+        share_to_bytes(e->config.bandwidth_limit, SL_TRAFFIC(RUMORS).reserved);
+    const uint32_t normal_bytes = round_budget(e, SL_TRAFFIC_RUMORS, used, 0);
     const uint64_t reserve_left = is_urgent && used < reserved ? reserved - used : 0;
     if (normal_bytes >= SL_FRAME_BYTES_MIN || reserve_left <= normal_bytes)
         return normal_bytes;
@@ -242,30 +169,31 @@ uint32_t sl_budget_rumor_bytes(struct sl_engine *e, bool is_urgent)
 
 uint32_t sl_budget_kv_bytes(struct sl_engine *e)
 {
-    return round_budget(e, KV, sl_meter_sum(&e->kv_meter, e->now_ns), 0);
+    return round_budget(e, SL_TRAFFIC_KV, sl_meter_sum(&e->kv_meter, e->now_ns), 0);
 }
 
 /* Allow a burst of one full frame per peer, so that even the largest record can be gossiped. */
 uint32_t sl_budget_policy_bytes(struct sl_engine *e)
 {
     uint64_t frames_bytes = (uint64_t)e->config.gossip_fanout * e->config.frame_bytes;
-    return round_budget(e, POLICY, sl_meter_sum(&e->policy_meter, e->now_ns), frames_bytes);
+    return round_budget(e, SL_TRAFFIC_POLICY, sl_meter_sum(&e->policy_meter, e->now_ns),
+                        frames_bytes);
 }
 
 uint32_t sl_budget_kv_priority_bytes(struct sl_engine *e)
 {
-    return round_budget(e, KV_PRIORITY, sl_meter_sum(&e->kv_meter, e->now_ns), 0);
+    return round_budget(e, SL_TRAFFIC_KV_PRIORITY, sl_meter_sum(&e->kv_meter, e->now_ns), 0);
 }
 
 uint32_t sl_budget_kv_request_bytes(struct sl_engine *e)
 {
-    const uint64_t available = available_bytes(e, KV_REQUESTED);
+    const uint64_t available = available_bytes(e, SL_TRAFFIC_KV_REQUESTED);
     return available < SL_BANDWIDTH_UNLIMITED ? (uint32_t)available : SL_BANDWIDTH_UNLIMITED;
 }
 
 uint64_t sl_budget_kv_reply_bytes(struct sl_engine *e)
 {
-    return available_bytes(e, KV_PRIORITY);
+    return available_bytes(e, SL_TRAFFIC_KV_PRIORITY);
 }
 
 /*
@@ -276,7 +204,8 @@ uint64_t sl_budget_kv_reply_bytes(struct sl_engine *e)
 uint32_t sl_budget_kv_sustainable_rate(struct sl_engine *e)
 {
     const uint64_t cap = e->config.bandwidth_limit, min = share_to_bytes(cap, 1);
-    const uint64_t limit = share_to_bytes(cap, rules[KV].load + borrowable_headroom(e, KV));
+    const uint64_t limit =
+        share_to_bytes(cap, SL_TRAFFIC(KV).load + borrowable_headroom(e, SL_TRAFFIC_KV));
     const uint64_t others =
         3 * (sl_meter_sum(&e->rumor_meter, e->now_ns) + sl_meter_sum(&e->ping_meter, e->now_ns));
     const uint64_t rate = others < limit ? (limit - others) * 5 / 12 : 0;
@@ -300,19 +229,19 @@ void sl_budget_charge_policy(struct sl_engine *e, uint64_t bytes)
 
 uint64_t sl_budget_accuser_bytes(struct sl_engine *e)
 {
-    return available_bytes(e, ACCUSERS);
+    return available_bytes(e, SL_TRAFFIC_ACCUSERS);
 }
 
 bool sl_budget_allows_samples(struct sl_engine *e, uint64_t bytes)
 {
-    return bytes <= available_bytes(e, SAMPLES);
+    return bytes <= available_bytes(e, SL_TRAFFIC_SAMPLES);
 }
 
 bool sl_budget_allows_message_probe(struct sl_engine *e, uint64_t bytes)
 {
     const uint64_t sent = sl_meter_sum(&e->message_meter, e->now_ns);
-    return sent + bytes <= share_to_bytes(steady_bandwidth_limit(e), rules[MESSAGES].share) &&
-           bytes <= available_bytes(e, MESSAGES);
+    return sent + bytes <= share_to_bytes(steady_bandwidth_limit(e), SL_TRAFFIC(MESSAGES).share) &&
+           bytes <= available_bytes(e, SL_TRAFFIC_MESSAGES);
 }
 
 /* Completed meter intervals whose PINGs count as in flight, for a round trip of 100-150 ms. */
@@ -337,16 +266,16 @@ bool sl_budget_allows_ping(struct sl_engine *e)
 {
     uint64_t cap = sl_budget_current_limit(e);
     uint64_t needed = sl_meter_sum(&e->ping_meter, e->now_ns) + SL_SMALL_FRAME_BYTES;
-    return needed <= share_to_bytes(cap, rules[PINGS].reserved) ||
-           (needed <= share_to_bytes(cap, rules[PINGS].share) &&
-            available_bytes(e, PINGS) > expected_ack_bytes(e));
+    return needed <= share_to_bytes(cap, SL_TRAFFIC(PINGS).reserved) ||
+           (needed <= share_to_bytes(cap, SL_TRAFFIC(PINGS).share) &&
+            available_bytes(e, SL_TRAFFIC_PINGS) > expected_ack_bytes(e));
 }
 
 bool sl_budget_allows_reply(struct sl_engine *e, enum sl_class traffic)
 {
     const uint64_t sent = sl_meter_sum(&e->reply_meters[traffic], e->now_ns);
-    return sent < share_to_bytes(sl_budget_current_limit(e), rules[REPLIES].reserved) ||
-           available_bytes(e, REPLIES) > 0;
+    return sent < share_to_bytes(sl_budget_current_limit(e), SL_TRAFFIC(REPLIES).reserved) ||
+           available_bytes(e, SL_TRAFFIC_REPLIES) > 0;
 }
 
 uint32_t sl_budget_unvalidated_reply_bytes(struct sl_engine *e, uint32_t wanted_bytes)
@@ -360,7 +289,7 @@ uint32_t sl_budget_unvalidated_reply_bytes(struct sl_engine *e, uint32_t wanted_
 
 uint32_t sl_budget_limit_helpers(struct sl_engine *e, uint32_t wanted)
 {
-    uint64_t affordable = available_bytes(e, HELPERS) / HELPER_BYTES;
+    uint64_t affordable = available_bytes(e, SL_TRAFFIC_HELPERS) / HELPER_BYTES;
     if (affordable >= wanted)
         return wanted;
     return affordable > 0 ? (uint32_t)affordable : 1;
