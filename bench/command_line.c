@@ -9,18 +9,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "lib/options/value.h"
 
-#define NS_PER_MS   1000000ull
 #define OPTIONS_MAX 64
 #define FIRST_CODE  256 /* getopt_long() returns this plus an option's index */
 
 static void describe_duration(const struct bench_option *option, FILE *out)
 {
     char min[32], max[32];
-    sl_quantity_format(min, sizeof(min), option->min * NS_PER_MS, sl_time_units);
-    sl_quantity_format(max, sizeof(max), option->max * NS_PER_MS, sl_time_units);
+    sl_quantity_format(min, sizeof(min), option->min * SL_MILLISECOND_NS, sl_time_units);
+    sl_quantity_format(max, sizeof(max), option->max * SL_MILLISECOND_NS, sl_time_units);
     fprintf(out, "a duration from %s to %s", min, max);
 }
 
@@ -76,10 +76,10 @@ static bool read_number(const struct bench_option *option, const char *given)
 static bool read_duration(const struct bench_option *option, const char *given)
 {
     uint64_t ns;
-    if (!sl_quantity_parse(given, sl_time_units, &ns) || ns % NS_PER_MS != 0)
+    if (!sl_quantity_parse(given, sl_time_units, &ns) || ns % SL_MILLISECOND_NS != 0)
         return false;
-    *(uint32_t *)option->value = (uint32_t)(ns / NS_PER_MS);
-    return ns / NS_PER_MS >= option->min && ns / NS_PER_MS <= option->max;
+    *(uint32_t *)option->value = (uint32_t)(ns / SL_MILLISECOND_NS);
+    return ns / SL_MILLISECOND_NS >= option->min && ns / SL_MILLISECOND_NS <= option->max;
 }
 
 static bool read_word(const struct bench_option *option, const char *given)

@@ -22,8 +22,7 @@
 #include "ports/os/clocks.h"
 #include "ports/os/key_file.h"
 
-#define MS              1000000ull
-#define TICK_NS         (10 * MS)
+#define TICK_NS         (10 * SL_MILLISECOND_NS)
 #define VISITS_PER_TICK 100
 #define DELAYED_MAX     4096 /* capacity of the delay queue */
 #define TAG_KEY         "tag/role"
@@ -167,7 +166,8 @@ static void send_from_member(struct emulator *emu, uint32_t member, const uint8_
     if (emu->queued - emu->sent == DELAYED_MAX)
         return;
     struct delayed *d = &emu->delayed[emu->queued++ % DELAYED_MAX];
-    *d = (struct delayed){.due_ns = emu->now_ns + rtt_ms * MS, .member = member, .bytes = bytes};
+    *d = (struct delayed){
+        .due_ns = emu->now_ns + rtt_ms * SL_MILLISECOND_NS, .member = member, .bytes = bytes};
     bench_senders_seal_frame(&emu->senders, member, memcpy(d->frame, frame, bytes), bytes);
 }
 
@@ -417,7 +417,7 @@ static void run_event_loop(struct emulator *emu)
 {
     for (uint64_t tick_ns = 0;;) {
         struct pollfd fds[] = {{.fd = emu->socket, .events = POLLIN}, {.fd = 0, .events = POLLIN}};
-        poll(fds, SL_COUNT_OF(fds), emu->sent != emu->queued ? 1 : TICK_NS / MS);
+        poll(fds, SL_COUNT_OF(fds), emu->sent != emu->queued ? 1 : TICK_NS / SL_MILLISECOND_NS);
         emu->now_ns = sl_time_ns(CLOCK_MONOTONIC);
         for (uint32_t i = 0; i < 32 && receive_packet(emu);)
             i++;

@@ -25,11 +25,10 @@
 #include "ports/control/client.h"
 #include "ports/os/clocks.h"
 
-#define MS_NS             1000000ull
 #define RATE_MAX          2000000u /* requests per second */
 #define REQUEST_BYTES_MAX 192
 #define SETUP_TIMEOUT_MS  60000
-#define MARKER_RETRY_NS   (100 * MS_NS)
+#define MARKER_RETRY_NS   (100 * SL_MILLISECOND_NS)
 
 /* A payload has 32 bytes: a tag that is unique to the run, a sequence number, and the due time. */
 #define PAYLOAD_FORMAT "%s%08x:%014" PRIx64
@@ -199,12 +198,12 @@ static void handle_reply(struct flow *flow, const char *line)
 {
     const struct pending request = pop_pending(&flow->in_flight);
     const bool may_retry = options.request == REQUEST_SEND &&
-                           flow->now_ns < request.due_ns + options.deadline_ms * MS_NS;
+                           flow->now_ns < request.due_ns + options.deadline_ms * SL_MILLISECOND_NS;
     if (strstr(line, "\"ok\": true") != NULL) {
         flow->counts.accepted++;
     } else if (may_retry && strstr(line, "EAGAIN") != NULL) {
         push_pending(&flow->retries, request);
-        flow->retry_ns = flow->now_ns + MS_NS / 2;
+        flow->retry_ns = flow->now_ns + SL_MILLISECOND_NS / 2;
     } else {
         flow->counts.refused++;
     }
@@ -213,7 +212,7 @@ static void handle_reply(struct flow *flow, const char *line)
 
 static void handle_delivery(struct flow *flow, const char *line)
 {
-    const uint64_t trial_ns = options.trial_ms * MS_NS;
+    const uint64_t trial_ns = options.trial_ms * SL_MILLISECOND_NS;
     const char *payload = strstr(line, flow->tag);
     char *end;
     flow->is_listing = strstr(line, "\"change\": \"present\"") != NULL;
@@ -228,7 +227,7 @@ static void handle_delivery(struct flow *flow, const char *line)
     const uint64_t latency_ns = flow->now_ns - strtoull(end + 1, NULL, 16);
     flow->seen[sequence / 8] |= (uint8_t)(1u << sequence % 8);
     flow->counts.delivered++;
-    flow->counts.on_time += latency_ns <= options.deadline_ms * MS_NS;
+    flow->counts.on_time += latency_ns <= options.deadline_ms * SL_MILLISECOND_NS;
     flow->counts.delivered_steady += flow->now_ns >= trial_ns / 4 && flow->now_ns < trial_ns;
     flow->last_delivery_ns = flow->now_ns;
     sl_histogram_record(flow->latency_ns, latency_ns);
@@ -290,7 +289,7 @@ static void subscribe_on_receiver(struct flow *flow)
             : sl_control_send(&flow->receiver.client, "events", json_pack("{s:b}", "follow", 1));
     reset_trial(flow);
     while (flow->counts.delivered == 0 || has_pending_replies(flow) || flow->is_listing) {
-        if (error != 0 || flow->now_ns > SETUP_TIMEOUT_MS * MS_NS)
+        if (error != 0 || flow->now_ns > SETUP_TIMEOUT_MS * SL_MILLISECOND_NS)
             errx(1, "nothing was delivered to %s; check that both nodes are in the same cluster",
                  options.receiver);
         if (!has_pending_replies(flow) && flow->now_ns >= flow->counts.sent * MARKER_RETRY_NS)
@@ -308,8 +307,8 @@ static void offer_load(struct flow *flow)
     const uint32_t rate = options.rate != 0 ? options.rate : RATE_MAX;
     const uint64_t end_ms = options.trial_ms + (options.rate != 0 ? options.deadline_ms : 0);
     flow->planned = (uint32_t)((uint64_t)rate * options.trial_ms / 1000);
-    while (flow->counts.sent < flow->planned && flow->now_ns < end_ms * MS_NS) {
-        const uint64_t due_ns = (uint64_t)flow->counts.sent * 1000 / rate * MS_NS;
+    while (flow->counts.sent < flow->planned && flow->now_ns < end_ms * SL_MILLISECOND_NS) {
+        const uint64_t due_ns = (uint64_t)flow->counts.sent * 1000 / rate * SL_MILLISECOND_NS;
         if (due_ns > flow->now_ns ||
             !queue_request(flow, options.rate != 0 ? due_ns : flow->now_ns))
             poll_connections(flow);
@@ -324,9 +323,9 @@ static void offer_load(struct flow *flow)
  */
 static void wait_for_deliveries(struct flow *flow)
 {
-    const uint64_t quiet_ns = 2 * options.deadline_ms * MS_NS, from_ns = flow->now_ns;
+    const uint64_t quiet_ns = 2 * options.deadline_ms * SL_MILLISECOND_NS, from_ns = flow->now_ns;
     while (has_pending_replies(flow)) {
-        if (flow->now_ns > from_ns + SETUP_TIMEOUT_MS * MS_NS)
+        if (flow->now_ns > from_ns + SETUP_TIMEOUT_MS * SL_MILLISECOND_NS)
             errx(1, "%s stopped replying; see the node's log", options.sender);
         poll_connections(flow);
     }

@@ -29,7 +29,6 @@
 #include "ports/os/clocks.h"
 #include "ports/os/plain_text.h"
 
-#define MS      1000000ull
 #define PACKETS 8191 /* mbufs per queue */
 
 /* Senders differ in their UDP port, so that RSS spreads them over the node's workers. */
@@ -183,7 +182,7 @@ static void exit_if_interrupted(struct bench_generator *gen)
 
 static int await_link(struct bench_generator *gen)
 {
-    const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + LINK_MS * MS;
+    const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + LINK_MS * SL_MILLISECOND_NS;
     for (; sl_time_ns(CLOCK_MONOTONIC) < end_ns; rte_delay_us_sleep(1000)) {
         exit_if_interrupted(gen);
         if (sl_port_effective_link_state(&gen->port) == SL_LINK_UP)
@@ -201,7 +200,7 @@ static int resolve_addresses(struct bench_generator *gen)
     const struct sl_neighbor_host host = {gen, neighbor_allocate, neighbor_transmit,
                                           on_address_conflict, NULL};
     uint64_t now_ns = sl_time_ns(CLOCK_MONOTONIC);
-    const uint64_t end_ns = now_ns + LINK_MS * MS;
+    const uint64_t end_ns = now_ns + LINK_MS * SL_MILLISECOND_NS;
     gen->neighbors = sl_neighbors_create(&gen->net, &host);
     SL_ASSERT(gen->neighbors != NULL);
     sl_neighbor_start_address_guard(gen->neighbors, now_ns);
@@ -290,7 +289,8 @@ static bool send_request(struct bench_generator *gen, struct request *request, i
                request->frame + at, request->bytes - at);
         seal_and_encapsulate(gen, m, CONTROL_SENDER, CONTROL_SENDER, request->bytes);
         send_packet(gen->queues, m);
-        for (const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + REQUEST_TIMEOUT_MS * MS;
+        for (const uint64_t end_ns =
+                 sl_time_ns(CLOCK_MONOTONIC) + REQUEST_TIMEOUT_MS * SL_MILLISECOND_NS;
              sl_time_ns(CLOCK_MONOTONIC) < end_ns;)
             if ((m = poll_queues(gen)) != NULL && match_reply(gen, m, probe, request))
                 return true;
@@ -466,7 +466,7 @@ int bench_generator_join_members(struct bench_generator *gen)
     for (uint32_t first = 1; is_done && !is_interrupted && !target->is_echo && first < count;
          first += BATCH) {
         bench_progress("introducing member %u of %u", first, count);
-        is_done = join_and_leave_batch(gen, first, RTE_MIN(first + BATCH, count));
+        is_done = join_and_leave_batch(gen, first, SL_MIN(first + BATCH, count));
     }
     gen->senders.gap = count;
     bench_progress_end();
@@ -596,7 +596,7 @@ static int refill_ring(void *queue)
     const double seconds = tsc_to_seconds(gen->end_tsc - gen->start_tsc);
     const double pps = gen->pace.pps > 0 ? gen->pace.pps / gen->port.queues : 1e9;
     const uint64_t wanted =
-        RTE_MIN((uint64_t)(pps * seconds) + BENCH_BURST, (uint64_t)gen->config.ahead);
+        SL_MIN((uint64_t)(pps * seconds) + BENCH_BURST, (uint64_t)gen->config.ahead);
     struct rte_mbuf *m = rte_pktmbuf_alloc(q->pool);
     SL_ASSERT(m != NULL);
     for (; q->prepared - q->used < wanted; q->prepared++) {
@@ -664,7 +664,7 @@ static bool receive_replies(struct bench_queue *q)
     const uint16_t count = rte_eth_rx_burst(gen->port.ethdev_id, q->number, burst, BENCH_BURST);
     const uint64_t now_tsc = rte_rdtsc();
     const uint64_t part_tsc = RTE_MIN(now_tsc, trial_part_end_tsc(gen) - 1);
-    const uint64_t trial_tsc = gen->done_tsc + RTE_MAX(part_tsc, gen->start_tsc) - gen->start_tsc;
+    const uint64_t trial_tsc = gen->done_tsc + SL_MAX(part_tsc, gen->start_tsc) - gen->start_tsc;
     struct sl_histogram *latency_ns = q->latency_ns[trial_tsc / ms_to_tsc(1000)];
     const double ns_per_tsc = 1e9 / (double)rte_get_tsc_hz();
     uint32_t done = 0, replies[BENCH_QUEUES_MAX] = {0};
@@ -687,7 +687,7 @@ static bool receive_replies(struct bench_queue *q)
         replies[queue]++;
         q->reply_tsc = now_tsc;
         sl_histogram_record(latency_ns,
-                            (uint64_t)((double)(now_tsc - RTE_MIN(due_tsc, now_tsc)) * ns_per_tsc));
+                            (uint64_t)((double)(now_tsc - SL_MIN(due_tsc, now_tsc)) * ns_per_tsc));
     }
     for (uint16_t i = 0; done > 0 && i < gen->port.queues; i++) /* one atomic add per burst */
         __atomic_fetch_add(&gen->queues[i].replied, replies[i], __ATOMIC_RELAXED);
@@ -744,7 +744,7 @@ static void send_open_loop(struct bench_queue *queue)
     while ((now_tsc = rte_rdtsc()) < trial_part_end_tsc(gen)) {
         const uint64_t due =
             (double)now_tsc < start ? 0 : 1 + (uint64_t)(((double)now_tsc - start) / interval);
-        const uint32_t count = (uint32_t)RTE_MIN(due - done, (uint64_t)BENCH_BURST);
+        const uint32_t count = (uint32_t)SL_MIN(due - done, (uint64_t)BENCH_BURST);
         const double due_tsc = start + (double)done * interval;
         const uint32_t sent = count > 0 ? send_pings(queue, count, due_tsc, interval) : 0;
         for (uint32_t i = 0; i < sent && due_tsc + i * interval + late_tsc < (double)now_tsc; i++)
@@ -823,7 +823,7 @@ static void finish_trial_part(struct bench_generator *gen, struct bench_flow *fl
         }
     } while (keep_waiting && awaited > 0);
     for (struct bench_queue *queue = gen->queues; queue < gen->queues + gen->port.queues; queue++) {
-        last_tsc = RTE_MAX(last_tsc, queue->reply_tsc);
+        last_tsc = SL_MAX(last_tsc, queue->reply_tsc);
         /*
          * A traffic shaper's burst credit speeds up the first window of PINGs, so extrapolate the
          * duration from the later ones.
@@ -896,7 +896,7 @@ struct bench_flow bench_generator_run(struct bench_generator *gen, const struct 
          * backlog and drops most of them.
          */
         wake_node(gen);
-        gen->start_tsc = rte_rdtsc() + ms_to_tsc(2 * SL_BACKLOG_NS / 1000000);
+        gen->start_tsc = rte_rdtsc() + ms_to_tsc(2 * SL_BACKLOG_NS / SL_MILLISECOND_NS);
         gen->end_tsc = gen->start_tsc + trial_tsc - gen->done_tsc;
         run_on_queues(gen, run_trial_part);
         finish_trial_part(gen, &flow);
@@ -904,7 +904,7 @@ struct bench_flow bench_generator_run(struct bench_generator *gen, const struct 
             from_tsc = gen->start_tsc;
         for (; second * 1000 < ms; second++) {
             const uint64_t to_tsc =
-                gen->start_tsc + ms_to_tsc(RTE_MIN(ms, (second + 1) * 1000)) - gen->done_tsc;
+                gen->start_tsc + ms_to_tsc(SL_MIN(ms, (second + 1) * 1000)) - gen->done_tsc;
             if (to_tsc > gen->end_tsc)
                 break;
             merge_interval_histograms(gen, second, from_tsc, to_tsc, latency);

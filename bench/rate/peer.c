@@ -132,7 +132,7 @@ static uint64_t client_run(struct bench_client *client, uint32_t ms, uint64_t *e
     }
     for (unsigned received; out > 0 && (received = receive_batch(client)) > 0;) {
         replies += received; /* count late replies, since their CPU time is included */
-        out -= received < out ? received : out;
+        out -= SL_MIN(received, out);
     }
     *elapsed_ns = sl_time_ns(CLOCK_MONOTONIC) - start;
     return replies;
@@ -218,7 +218,7 @@ struct bench_kernel_peer *bench_kernel_peer_start(int cpu, const uint8_t *ping, 
     if (peer == NULL)
         return NULL;
     peer->reply_bytes = reply_bytes;
-    memcpy(peer->reply, ping, ping_bytes < reply_bytes ? ping_bytes : reply_bytes);
+    memcpy(peer->reply, ping, SL_MIN(ping_bytes, reply_bytes));
     int error = open_server(peer, &port);
     if (error == 0)
         error = start_thread(serve_canned_reply, peer, cpu, &peer->thread, &peer->clock);

@@ -18,6 +18,7 @@
 #include <rte_cycles.h>
 #include <rte_version.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "lib/base/version.h"
 #include "ports/control/times.h"
@@ -389,8 +390,7 @@ uint64_t bench_rdtsc_overhead(void)
     uint64_t min = UINT64_MAX;
     for (int i = 0; i < 1000; i++) {
         uint64_t start = rte_rdtsc_precise(), end = rte_rdtsc_precise();
-        if (end - start < min)
-            min = end - start;
+        min = SL_MIN(min, end - start);
     }
     return min;
 }

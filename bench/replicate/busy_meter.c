@@ -15,7 +15,7 @@ static uint64_t measure_preemption(struct bench_busy_meter *meter)
     const uint64_t before_ns = meter->off_cpu_ns, cpu_ns = sl_time_ns(CLOCK_THREAD_CPUTIME_ID);
     meter->now_ns = bench_now_ns();
     meter->off_cpu_ns = meter->now_ns - cpu_ns;
-    return meter->off_cpu_ns - MIN(before_ns, meter->off_cpu_ns);
+    return meter->off_cpu_ns - SL_MIN(before_ns, meter->off_cpu_ns);
 }
 
 struct bench_busy_meter bench_busy_meter_start(bool shares_cpu)
@@ -43,5 +43,5 @@ void bench_busy_meter_record(struct bench_busy_meter *meter, bool had_work)
 uint64_t bench_busy_meter_idle_ns(const struct bench_busy_meter *meter)
 {
     const uint64_t cpu_ns = sl_time_ns(CLOCK_THREAD_CPUTIME_ID) - meter->start_cpu_ns;
-    return cpu_ns - MIN(meter->busy_ns, cpu_ns);
+    return cpu_ns - SL_MIN(meter->busy_ns, cpu_ns);
 }

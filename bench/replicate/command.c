@@ -224,7 +224,7 @@ static void add_trial(struct bench_delivery *sum, const struct bench_delivery *t
     sum->rejected += trial->rejected;
     sum->delivered += trial->delivered;
     sum->elapsed_ns += trial->elapsed_ns;
-    sum->clock_error_ns = RTE_MAX(sum->clock_error_ns, trial->clock_error_ns);
+    sum->clock_error_ns = SL_MAX(sum->clock_error_ns, trial->clock_error_ns);
     sum->writer.cpu_ns += trial->writer.cpu_ns;
     sum->reader.cpu_ns += trial->reader.cpu_ns;
     sum->writer.sent_bytes += trial->writer.sent_bytes;
@@ -235,7 +235,7 @@ static void measure_load(struct bench_reader *reader, struct load *load, double 
 {
     double per_s[BENCH_TRIALS_MAX] = {0};
     if (load->percent != 0)
-        load->rate = (uint32_t)RTE_MAX(peak_per_s * load->percent / 100, 1.0);
+        load->rate = (uint32_t)SL_MAX(peak_per_s * load->percent / 100, 1.0);
     const struct bench_request request = {
         .type = options.churn ? BENCH_REQUEST_CHURN : BENCH_REQUEST_OVERWRITE,
         .trial_ms = options.trial_ms,
@@ -328,7 +328,7 @@ static void print_text(const struct bench_replica *replica, const struct load *l
            "reader ns", "bytes", "p50 us", "p99 us", "p99.9 us", "skipped %", "rejected");
     for (uint32_t i = 0; i < count; i++) {
         print_row(&loads[i]);
-        clock_error_ns = RTE_MAX(clock_error_ns, loads[i].sum.clock_error_ns);
+        clock_error_ns = SL_MAX(clock_error_ns, loads[i].sum.clock_error_ns);
     }
     printf("  CPU time%s and wire bytes are per delivered update.\n",
            replica->dpdk != NULL ? " (without empty polls)" : "");

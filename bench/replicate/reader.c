@@ -30,11 +30,11 @@ static void consume_update(struct bench_reader *reader, const struct sl_change *
     if (change->value_bytes != sizeof(update))
         return;
     memcpy(&update, change->value, sizeof(update));
-    reader->serial = RTE_MAX(reader->serial, update.serial);
+    reader->serial = SL_MAX(reader->serial, update.serial);
     if (reader->latency_ns == NULL || update.request != reader->request_number)
         return;
     reader->delivered++;
-    sl_histogram_record(reader->latency_ns, writer_now_ns - RTE_MIN(update.due_ns, writer_now_ns));
+    sl_histogram_record(reader->latency_ns, writer_now_ns - SL_MIN(update.due_ns, writer_now_ns));
 }
 
 static void handle_changes(void *context, const struct sl_change *changes, unsigned count)
@@ -113,7 +113,7 @@ static uint64_t synchronize_clock(struct bench_reader *reader)
     reader->clock = next;
     reader->clock_drift = (double)(next.offset_ns - reader->first_clock.offset_ns) /
                           (double)(next.at_ns - reader->first_clock.at_ns);
-    return RTE_MAX(previous.error_ns, next.error_ns + miss_ns);
+    return SL_MAX(previous.error_ns, next.error_ns + miss_ns);
 }
 
 void bench_reader_prepare(struct bench_reader *reader)

@@ -67,7 +67,7 @@ void bench_replica_udp_poll(struct bench_replica *replica, uint64_t wake_ns)
     if (deadline_ns <= now_ns) {
         sl_node_poll(replica->node, now_ns);
     } else if (!has_received && wake_ns > now_ns) {
-        const uint64_t ns = RTE_MIN(wake_ns, deadline_ns) - now_ns;
+        const uint64_t ns = SL_MIN(wake_ns, deadline_ns) - now_ns;
         const struct timespec timeout = {(time_t)(ns / SL_SECOND_NS), (long)(ns % SL_SECOND_NS)};
         ppoll(&(struct pollfd){.fd = replica->socket, .events = POLLIN}, 1, &timeout, NULL);
     }

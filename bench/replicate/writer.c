@@ -63,7 +63,7 @@ static unsigned count_due_writes(const struct writer *writer, uint64_t now_ns)
 {
     const struct load *load = &writer->load;
     const unsigned limit =
-        (unsigned)RTE_MIN(load->planned - load->attempted, (uint64_t)BENCH_REPLICA_BURST);
+        (unsigned)SL_MIN(load->planned - load->attempted, (uint64_t)BENCH_REPLICA_BURST);
     if (load->request.rate == 0) {
         const uint64_t consumed = __atomic_load_n(&writer->consumed_serial, __ATOMIC_RELAXED);
         return last_serial(load) < consumed + load->request.window ? limit : 0;
@@ -96,7 +96,7 @@ static unsigned submit_writes(struct writer *writer, const struct sl_write *writ
     if (rc == (int)count)
         return count;
     writer->load.rejected++;
-    return (unsigned)RTE_MAX(rc, 0) + 1;
+    return (unsigned)SL_MAX(rc, 0) + 1;
 }
 
 /* Return true if anything was written. */

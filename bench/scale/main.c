@@ -29,7 +29,7 @@
 #include "lib/gossip/node/core.h"
 #include "ports/os/clocks.h"
 
-#define TICK_NS     100000ull /* all times are multiples of this */
+#define TICK_NS     (100 * SL_MICROSECOND_NS) /* all times are multiples of this */
 #define TICKS_PER_S 10000u
 #define CRASH_TICK  1000u
 #define DELAY_TICKS 4u /* one-way delay, plus up to two ticks of jitter */
@@ -194,7 +194,7 @@ static void count_bytes(uint32_t bytes)
 {
     node->bytes = bytes + (node->second == tick / TICKS_PER_S ? node->bytes : 0);
     node->second = tick / TICKS_PER_S;
-    seen.peak_bytes = node->bytes > seen.peak_bytes ? node->bytes : seen.peak_bytes;
+    seen.peak_bytes = SL_MAX(node->bytes, seen.peak_bytes);
     seen.bytes += bytes;
 }
 
@@ -258,7 +258,7 @@ static void step_engine(const struct sl_input *input)
         const uint64_t began_ns = times_steps ? sl_time_ns(CLOCK_THREAD_CPUTIME_ID) : 0;
         s = sl_engine_step(node->engine, now_ns(), input);
         const uint64_t took_ns = times_steps ? sl_time_ns(CLOCK_THREAD_CPUTIME_ID) - began_ns : 0;
-        seen.longest_step_ns = took_ns > seen.longest_step_ns ? took_ns : seen.longest_step_ns;
+        seen.longest_step_ns = SL_MAX(took_ns, seen.longest_step_ns);
     }
     const uint32_t wake_tick =
         tick + (uint32_t)((s.next_deadline_ns - now_ns() + TICK_NS - 1) / TICK_NS);

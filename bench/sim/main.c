@@ -49,8 +49,8 @@ static uint64_t resident_mb(void)
 
 static void show_progress(const struct sim_world *world, uint64_t began_ms)
 {
-    uint64_t now_ms = sim_world_elapsed_ns(world) / 1000000,
-             all_ms = world->scenario->run_ns / 1000000;
+    uint64_t now_ms = sim_world_elapsed_ns(world) / SL_MILLISECOND_NS,
+             all_ms = world->scenario->run_ns / SL_MILLISECOND_NS;
     uint64_t wall_ms = sim_wall_ms() - began_ms + 1;
     fprintf(stderr,
             "%" PRIu64 " of %" PRIu64 " s, %" PRIu64 ".%" PRIu64 " times real time, %" PRIu64

@@ -199,7 +199,7 @@ void sl_daemon_leave(struct sl_daemon *d)
     sl_service_manager_notify(SL_SERVICE_STOPPING);
     SL_MODULES_WITH (sl_daemon_modules, leave, m)
         m->leave();
-    d->leave_until_ns = sl_loop_now_ns() + SL_DAEMON_LEAVE_MS * 1000000ull;
+    d->leave_until_ns = sl_loop_now_ns() + SL_DAEMON_LEAVE_MS * SL_MILLISECOND_NS;
     d->node.submit(d->node.context, &leave);
 }
 

@@ -17,7 +17,7 @@
 /* Consecutive hook failures that raise an alarm. This many retries take about a second. */
 #define FAILURES_BEFORE_ALARM 4
 /* Shutdown timeout: long enough for the current hook run and one more. */
-#define SHUTDOWN_TIMEOUT_NS   20000000000ull
+#define SHUTDOWN_TIMEOUT_NS   (20 * SL_SECOND_NS)
 
 static const char COMMAND[] = "starling";
 

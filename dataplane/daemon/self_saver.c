@@ -106,10 +106,8 @@ static struct sl_service_command effective_service_state(const struct sl_self_st
                                                          uint64_t now_s)
 {
     uint64_t left_s = stored->until_s > now_s ? stored->until_s - now_s : 0;
-    if (left_s > stored->for_s)
-        left_s = stored->for_s;
-    if (left_s > SL_MAINTENANCE_NS_MAX / SL_SECOND_NS)
-        left_s = SL_MAINTENANCE_NS_MAX / SL_SECOND_NS;
+    left_s = SL_MIN(left_s, stored->for_s);
+    left_s = SL_MIN(left_s, SL_MAINTENANCE_NS_MAX / SL_SECOND_NS);
     if (stored->for_s != 0 && left_s == 0)
         return (struct sl_service_command){.service = SL_SERVICE_SERVING};
     return (struct sl_service_command){.service = stored->service, .for_ns = left_s * SL_SECOND_NS};

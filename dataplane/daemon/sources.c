@@ -307,7 +307,7 @@ static void run_task(struct sl_source *source, short ready)
 {
     const struct sl_task *task = task_of_source[source - sources];
     struct sl_daemon *d = source->context;
-    uint64_t now_ns = sl_loop_now_ns(), every_ns = task->every_ms * 1000000ull;
+    uint64_t now_ns = sl_loop_now_ns(), every_ns = task->every_ms * SL_MILLISECOND_NS;
     (void)ready;
     const bool is_stretched =
         every_ns != 0 && every_ns < QUIET_TICK_NS && is_main_loop_idle(d, now_ns);

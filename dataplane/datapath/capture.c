@@ -55,7 +55,7 @@ static void capture_packet(struct lane *lane, const struct rte_mbuf *m, uint64_t
     *packet = (struct sl_node_packet){.time_ns = time_ns,
                                       .lost = lane->lost,
                                       .whole_bytes = (uint16_t)m->pkt_len,
-                                      .bytes = (uint16_t)RTE_MIN(m->pkt_len, snap_len),
+                                      .bytes = (uint16_t)SL_MIN(m->pkt_len, snap_len),
                                       .worker = lane->worker,
                                       .is_sent = is_sent};
     const void *from = rte_pktmbuf_read(m, 0, packet->bytes, packet->data);
@@ -185,7 +185,7 @@ int sl_capture_create(struct sl_capture **out, uint16_t workers, uint16_t mtu,
 {
     static const struct rte_mbuf_dynflag captured_flag = {.name = "starling_captured"};
     const size_t bytes = sizeof(struct sl_capture) + workers * sizeof(struct lane);
-    const uint32_t data_bytes = RTE_MIN((uint32_t)mtu + L2_HEADER_BYTES, SL_PACKET_BYTES_MAX);
+    const uint32_t data_bytes = SL_MIN((uint32_t)mtu + L2_HEADER_BYTES, SL_PACKET_BYTES_MAX);
     int bit = rte_mbuf_dynflag_register(&captured_flag);
     struct sl_capture *capture = bit >= 0 ? aligned_alloc(RTE_CACHE_LINE_SIZE, bytes) : NULL;
     if (capture == NULL)

@@ -12,10 +12,10 @@
  * Delay before a rate change takes effect. Every thread must see the change before then, or time
  * could go backward.
  */
-#define RATE_CHANGE_DELAY_NS 10000000ull
+#define RATE_CHANGE_DELAY_NS (10 * SL_MILLISECOND_NS)
 
 /* Discard a sample as imprecise if reading both clocks took longer than this. */
-#define SAMPLE_MAX_NS 20000ull
+#define SAMPLE_MAX_NS (20 * SL_MICROSECOND_NS)
 
 /*
  * Read both clocks several times and keep the fastest sample, in case the thread is preempted.

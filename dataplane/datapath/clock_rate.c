@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/datapath/clock_rate.h"
 
+#include "lib/api/macros.h"
+
 /*
  * Ignore a measured rate that is off by more than 1/JUMP_DIVISOR: one of the clocks jumped or was
  * suspended.
@@ -67,10 +69,8 @@ uint64_t sl_clock_rate_update(struct sl_clock_rate *discipline, const struct sl_
     else
         discipline->rate -= deviation / SMOOTHING;
     error_ns -= discipline->offset_ns;
-    if (error_ns > CATCH_UP_MAX)
-        error_ns = CATCH_UP_MAX;
-    if (error_ns < -CATCH_UP_MAX)
-        error_ns = -CATCH_UP_MAX;
+    error_ns = SL_MIN(error_ns, CATCH_UP_MAX);
+    error_ns = SL_MAX(error_ns, -CATCH_UP_MAX);
     return (uint64_t)((sl_clock_wide)discipline->rate +
                       (sl_clock_wide)discipline->rate * error_ns / CATCH_UP_NS);
 }

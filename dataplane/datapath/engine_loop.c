@@ -7,7 +7,7 @@
  * Interval between MLD reports. Switches keep a multicast membership for 260 s by default, but
  * forget it when the link flaps, so report often enough that they relearn it quickly.
  */
-#define MLD_INTERVAL_NS 10000000000ull
+#define MLD_INTERVAL_NS (10 * SL_SECOND_NS)
 
 /*
  * Interval for summing the workers' byte counters. The bandwidth limit applies per second, so a
@@ -77,7 +77,7 @@ static void run_neighbor_timers(struct sl_engine_loop *loop)
             continue;
         loop->neighbor_due_ns = RTE_MIN(loop->neighbor_due_ns, send_mld_reports(loop, plane));
         const uint64_t due_ns = sl_neighbor_tick(p->neighbors, loop->host->now_ns);
-        loop->neighbor_due_ns = RTE_MIN(loop->neighbor_due_ns, due_ns);
+        loop->neighbor_due_ns = SL_MIN(loop->neighbor_due_ns, due_ns);
     }
 }
 
@@ -239,11 +239,11 @@ uint64_t sl_engine_loop_deadline(const struct sl_engine_loop *loop)
 {
     if (loop->step.more)
         return loop->host->now_ns;
-    uint64_t deadline_ns = RTE_MIN(loop->step.next_deadline_ns, loop->neighbor_due_ns);
+    uint64_t deadline_ns = SL_MIN(loop->step.next_deadline_ns, loop->neighbor_due_ns);
     if (loop->bfd != NULL)
         deadline_ns = RTE_MIN(deadline_ns, sl_bfd_speaker_deadline(loop->bfd));
     /* Isolation checks have no timers of their own. */
     if (sl_engine_all_peers_silent(loop->engine))
-        deadline_ns = RTE_MIN(deadline_ns, loop->host->now_ns + loop->watch.every_ns / 2);
+        deadline_ns = SL_MIN(deadline_ns, loop->host->now_ns + loop->watch.every_ns / 2);
     return deadline_ns;
 }

@@ -64,10 +64,10 @@ uint64_t sl_idler_next_sleep_ns(struct sl_idler *idler, bool did_work, uint64_t 
         idler->bell != NULL && !idler->bell->must_poll && idler->doorbell_fds[0] != 0;
     uint64_t sleep_ns = all_sources_wake ? SL_IDLE_WAIT_LONG_NS : idler->sleep_ns;
     uint64_t longest_ns = idler->doorbell_fds[0] != 0 ? SL_IDLE_WAIT_MAX_NS : SL_IDLE_SLEEP_MAX_NS;
-    idler->sleep_ns = 2 * sleep_ns < longest_ns ? 2 * sleep_ns : longest_ns;
+    idler->sleep_ns = SL_MIN(2 * sleep_ns, longest_ns);
     if (deadline_ns <= now_ns)
         return 0;
-    return sleep_ns < deadline_ns - now_ns ? sleep_ns : deadline_ns - now_ns;
+    return SL_MIN(sleep_ns, deadline_ns - now_ns);
 }
 
 /*
@@ -124,7 +124,7 @@ void sl_idler_sleep(struct sl_idler *idler, const struct sl_clock *clock, uint64
 void sl_idler_record_load(struct sl_idler *idler, bool did_work, uint64_t loop_ns)
 {
     struct sl_worker_load *load = idler->load;
-    uint64_t slept_ns = idler->slept_ns < loop_ns ? idler->slept_ns : loop_ns;
+    uint64_t slept_ns = SL_MIN(idler->slept_ns, loop_ns);
     sl_counter_add(&load->polls, 1);
     sl_counter_add(&load->asleep_ns, slept_ns);
     if (did_work)

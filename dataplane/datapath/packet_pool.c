@@ -8,8 +8,7 @@
 static unsigned mbuf_buffer_size(unsigned payload_bytes_max)
 {
     unsigned size = payload_bytes_max + SL_NET_HEADERS_MAX;
-    return RTE_PKTMBUF_HEADROOM +
-           (size < RTE_MBUF_DEFAULT_DATAROOM ? RTE_MBUF_DEFAULT_DATAROOM : size);
+    return RTE_PKTMBUF_HEADROOM + SL_MAX(size, RTE_MBUF_DEFAULT_DATAROOM);
 }
 
 unsigned sl_packet_pool_object_bytes(unsigned payload_bytes_max)

@@ -4,13 +4,13 @@
 #include "lib/api/planes.h"
 #include "ports/net/address_guard.h"
 
-#define CHECK_INTERVAL_MIN_NS 10000000ull
+#define CHECK_INTERVAL_MIN_NS (10 * SL_MILLISECOND_NS)
 
 /*
  * Maximum interval between samples of the port's link state and counters. Alarms and statistics
  * need fresh samples even with a slow profile.
  */
-#define SAMPLE_NS_MAX 100000000ull
+#define SAMPLE_NS_MAX (100 * SL_MILLISECOND_NS)
 
 /*
  * Report an RX overflow if the port missed more than 1/OVERFLOW_DIVISOR of its packets since the
@@ -24,14 +24,13 @@ uint64_t sl_self_watch_interval_ns(const struct sl_config *config)
     /* Check as often as possible, because fast probes time out within tens of milliseconds. */
     if (config->fastprobe != NULL)
         return CHECK_INTERVAL_MIN_NS;
-    return config->probe_try_interval_ns > CHECK_INTERVAL_MIN_NS ? config->probe_try_interval_ns
-                                                                 : CHECK_INTERVAL_MIN_NS;
+    return SL_MAX(config->probe_try_interval_ns, CHECK_INTERVAL_MIN_NS);
 }
 
 int sl_self_watch_start_port_sampler(const struct sl_self_watch *watch, uint32_t plane,
                                      struct sl_port_sampler *sampler)
 {
-    const uint64_t interval_ns = RTE_MIN(watch->every_ns, SAMPLE_NS_MAX);
+    const uint64_t interval_ns = SL_MIN(watch->every_ns, SAMPLE_NS_MAX);
     return sl_port_sampler_start(sampler, watch->host->ports[plane].port,
                                  watch->host->port_count > 1 ? CHECK_INTERVAL_MIN_NS : interval_ns,
                                  interval_ns);

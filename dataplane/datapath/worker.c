@@ -36,7 +36,7 @@ uint64_t sl_worker_deadline(const struct sl_worker *w, uint64_t now_ns)
     uint64_t deadline_ns = w->loop != NULL ? sl_engine_loop_deadline(w->loop) : UINT64_MAX;
     /* Poll a backed-up TX queue, because nothing signals when it drains. */
     if (w->transmitter.backed_up || w->second_transmitter.backed_up)
-        return RTE_MIN(deadline_ns, now_ns + SL_IDLE_SLEEP_MAX_NS);
+        return SL_MIN(deadline_ns, now_ns + SL_IDLE_SLEEP_MAX_NS);
     return deadline_ns;
 }
 

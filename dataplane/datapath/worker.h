@@ -68,7 +68,7 @@ static inline unsigned sl_worker_poll(struct sl_worker *w, uint64_t now_ns)
     if (unlikely(w->has_planes && !w->is_lost[1]))
         second = sl_receiver_poll(&w->second_receiver, now_ns);
     sl_worker_record_rx(w, first + second, now_ns);
-    return RTE_MAX(first, second);
+    return SL_MAX(first, second);
 }
 
 /* Transmit the buffered packets and record the latency of the replies. */

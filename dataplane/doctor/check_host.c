@@ -92,7 +92,7 @@ static void check_free_hugepages(const struct sl_doctor *d, struct sl_findings *
     uint64_t reserved = read_meminfo(d, "HugePages_Rsvd:"),
              total = read_meminfo(d, "HugePages_Total:");
     uint64_t needed = page_kb == 0 ? 0 : (d->options.memory_mb * 1024ull + page_kb - 1) / page_kb;
-    free -= reserved < free ? reserved : free;
+    free -= SL_MIN(reserved, free);
     if (has_free_hugepages(d))
         check_hugepage_cgroup_limit(d, findings);
     else if (page_kb == 0)

@@ -54,7 +54,7 @@ void sl_check_iommu(const struct sl_doctor *d, struct sl_findings *findings)
         return;
     snprintf(path, sizeof(path), "%s/sys/bus/pci/devices/%s/driver", d->root, device);
     ssize_t length = readlink(path, driver, sizeof(driver) - 1);
-    driver[length < 0 ? 0 : length] = '\0';
+    driver[SL_MAX(length, 0)] = '\0';
     snprintf(path, sizeof(path), "%s/sys/bus/pci/devices/%s/iommu_group", d->root, device);
     bool is_uio = strstr(driver, "uio_pci_generic") != NULL;
     if ((strstr(driver, "vfio-pci") == NULL && !is_uio) || access(path, F_OK) == 0)

@@ -106,7 +106,7 @@ static void on_tick(struct sl_source *source, short ready)
     struct sl_dpdk_control *control = source->context;
     const uint64_t now_ns = sl_loop_now_ns();
     (void)ready;
-    source->due_ns = now_ns + TICK_MS * 1000000ull;
+    source->due_ns = now_ns + TICK_MS * SL_MILLISECOND_NS;
     if (control->follows_wall_clock)
         follow_wall_clock(control);
     sl_monitor_poll(&control->monitor, now_ns, sl_time_ns(CLOCK_REALTIME));
@@ -155,7 +155,7 @@ int sl_dpdk_control_run_once(struct sl_dpdk_control *control, unsigned wait_ms)
     if (pthread_mutex_trylock(&control->lock) != 0)
         return -EBUSY;
     const struct sl_log_sink *before = sl_log_set_thread_sink(&control->sink);
-    control->wait_ms = wait_ms < TICK_MS ? wait_ms : TICK_MS;
+    control->wait_ms = SL_MIN(wait_ms, TICK_MS);
     const int rc =
         must_stop(control) ? -EBADF : sl_guard_run(&control->guard, run_loop_once, control);
     urcu_qsbr_thread_offline(); /* a failed assertion may have left the thread RCU-online */

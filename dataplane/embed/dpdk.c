@@ -374,5 +374,5 @@ uint64_t sl_dpdk_deadline(const struct sl_dpdk *d, uint16_t worker)
         d->runtime.worker_count > 1 || d->trust != NULL || sl_write_queues_exist(&d->write_queues);
     const uint64_t poll_ns =
         now_ns + (receives_handoffs ? SL_IDLE_SLEEP_MAX_NS : SL_IDLE_WAIT_MAX_NS);
-    return worker == 0 ? RTE_MIN(deadline_ns, poll_ns) : deadline_ns;
+    return worker == 0 ? SL_MIN(deadline_ns, poll_ns) : deadline_ns;
 }

@@ -142,7 +142,7 @@ static void release_consumed_writes(struct sl_write_queue *q)
         q->reported_errors += *error != 0;
         *error = 0;
     }
-    q->reported = RTE_MAX(q->reported, applied);
+    q->reported = SL_MAX(q->reported, applied);
 }
 
 bool sl_write_queue_poll(struct sl_write_queue *q)

@@ -159,11 +159,11 @@ static int search_members(void *context, const struct sl_member_query *q,
     if (q->name != NULL) {
         const struct sl_cluster cluster = sl_cluster_from_name(inspection->config->cluster_name);
         last_id = sl_member_id(&cluster, q->name, strlen(q->name));
-        after_id = RTE_MAX(after_id, last_id - 1);
+        after_id = SL_MAX(after_id, last_id - 1);
     }
     urcu_qsbr_thread_online();
     for (uint64_t end_id; after_id < last_id && found < count; after_id = end_id) {
-        end_id = RTE_MIN(last_id, (after_id + 1) | (SL_SLICE_IDS - 1));
+        end_id = SL_MIN(last_id, (after_id + 1) | (SL_SLICE_IDS - 1));
         if (can_skip_slice(inspection, q, (uint32_t)(end_id / SL_SLICE_IDS)))
             continue;
         sl_view_range_begin(&range, sl_engine_view(engine), after_id + 1, end_id);
@@ -214,7 +214,7 @@ static void describe_join_progress(const struct sl_engine *engine, struct sl_nod
                    pending = info->members_by_status[SL_STATUS_PENDING];
     if (all != 0)
         snprintf(info->waits_for, sizeof(info->waits_for), "fetched %u of %u members",
-                 fetched < all ? fetched : all, all);
+                 SL_MIN(fetched, all), all);
     else if (pending != 0)
         snprintf(info->waits_for, sizeof(info->waits_for), "fetched the tags of %u of %u members",
                  fetched - pending, fetched);

@@ -13,7 +13,7 @@ static int start_capture(void *context, struct sl_capture **out)
     if (r->capture != NULL)
         return -EBUSY;
     const uint64_t zero_ns = sl_time_ns(CLOCK_REALTIME) - sl_clock_now(&r->clock);
-    const uint16_t mtu = r->port.mtu > r->second_port.mtu ? r->port.mtu : r->second_port.mtu;
+    const uint16_t mtu = SL_MAX(r->port.mtu, r->second_port.mtu);
     int error =
         sl_capture_create(out, (uint16_t)r->worker_count, mtu, &r->clock, zero_ns, r->feed->wake);
     for (uint32_t plane = 0; plane < r->host.port_count && error == 0; plane++) {

@@ -94,7 +94,7 @@ static bool are_workers_running(struct sl_service_report *report)
                 SL_LOG_ERROR, &event,
                 "worker %u has not run for %u ms: if this persists, the service manager will "
                 "restart the node; check the load on its CPU (workers.cpus)",
-                i, (unsigned)(report->keepalive_interval_ns / 1000000u));
+                i, (unsigned)(report->keepalive_interval_ns / SL_MILLISECOND_NS));
         all_running = !stalled;
     }
     for (uint32_t i = 0; i < stats.worker_count; i++)

@@ -16,7 +16,7 @@ __BEGIN_DECLS
  * Report readiness after this time even if the node has not joined. It keeps retrying its seeds, so
  * being killed by the service manager would not help.
  */
-#define SL_SERVICE_READY_TIMEOUT_NS 30000000000ull
+#define SL_SERVICE_READY_TIMEOUT_NS (30 * SL_SECOND_NS)
 
 struct sl_service_report {
     const struct sl_node_access *node;

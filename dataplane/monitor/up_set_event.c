@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#define MIN_INTERVAL_NS 100000000ull /* minimum time between up-set-changed events */
+#define MIN_INTERVAL_NS (100 * SL_MILLISECOND_NS) /* minimum time between up-set-changed events */
 
 struct notice {
     struct sl_engine_host *host;

@@ -5,7 +5,7 @@
 
 #include "ports/os/plain_text.h"
 
-#define ALARM_TTL_NS 60000000000ull /* lifetime of the conflict alarm */
+#define ALARM_TTL_NS (60 * SL_SECOND_NS) /* lifetime of the conflict alarm */
 
 int sl_address_mgr_open(struct sl_address_mgr *mgr, const struct sl_options *o)
 {

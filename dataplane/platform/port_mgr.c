@@ -111,7 +111,7 @@ static void update_link_alarm(struct sl_alarms *alarms, const struct sl_options 
 /* ---- Reopening the port ---- */
 
 #define REOPEN_NS_MIN SL_SECOND_NS
-#define REOPEN_NS_MAX 30000000000ull
+#define REOPEN_NS_MAX (30 * SL_SECOND_NS)
 
 /* Time allowed for the memif handshake. */
 #define HANDSHAKE_NS SL_SECOND_NS
@@ -119,16 +119,16 @@ static void update_link_alarm(struct sl_alarms *alarms, const struct sl_options 
  * Interval between attempts to connect to a memif server. If the server hangs, each attempt blocks
  * the control thread for half of this interval.
  */
-#define REDIAL_NS    200000000ull
+#define REDIAL_NS    (200 * SL_MILLISECOND_NS)
 
 /*
  * Polling intervals for the host's address; the kernel does not report changes in source address
  * selection. Poll more often after a change or without an address, because DHCP clients and tunnels
  * add routes after the address.
  */
-#define ADDRESS_NS_MIN     25000000ull
+#define ADDRESS_NS_MIN     (25 * SL_MILLISECOND_NS)
 #define ADDRESS_NS_LACKING 250000000ull
-#define ADDRESS_NS_MAX     5000000000ull
+#define ADDRESS_NS_MAX     (5 * SL_SECOND_NS)
 #define HOLDOFF_FACTOR     20 /* limits address checks to 1/20 of a CPU */
 
 /* Address attempts logged at notice level. The first node of a cluster may keep trying for days. */
@@ -246,14 +246,14 @@ static bool poll_host_address(struct sl_port_mgr *mgr)
     bool is_lost = mgr->plane->port->is_lost; /* the port could not be opened last time */
     if (o->port.kind != SL_PORT_UDP || now_ns < mgr->holdoff_ns ||
         (!is_lost && !mgr->watch.addresses_changed &&
-         now_ns < RTE_MIN(mgr->address_ns, mgr->attempt_end_ns)))
+         now_ns < SL_MIN(mgr->address_ns, mgr->attempt_end_ns)))
         return false;
     const uint64_t cpu_ns = sl_time_ns(CLOCK_THREAD_CPUTIME_ID);
     bool has_moved = select_address(mgr) || if_nametoindex(o->port.device) != mgr->interface;
     mgr->address_wait_ns = mgr->watch.addresses_changed
                                ? ADDRESS_NS_MIN
-                               : RTE_MIN(2 * mgr->address_wait_ns,
-                                         o->lacks_address ? ADDRESS_NS_LACKING : ADDRESS_NS_MAX);
+                               : SL_MIN(2 * mgr->address_wait_ns,
+                                        o->lacks_address ? ADDRESS_NS_LACKING : ADDRESS_NS_MAX);
     mgr->address_ns = now_ns + mgr->address_wait_ns;
     report_small_mtu(mgr);
     mgr->watch.addresses_changed = false;
@@ -264,7 +264,7 @@ static bool poll_host_address(struct sl_port_mgr *mgr)
      * thousands.
      */
     const uint64_t elapsed_ns = sl_time_ns(CLOCK_THREAD_CPUTIME_ID) - cpu_ns;
-    mgr->holdoff_ns = now_ns + RTE_MIN(HOLDOFF_FACTOR * elapsed_ns, ADDRESS_NS_MAX);
+    mgr->holdoff_ns = now_ns + SL_MIN(HOLDOFF_FACTOR * elapsed_ns, ADDRESS_NS_MAX);
     return (has_moved || is_lost) && !o->lacks_address;
 }
 
@@ -297,7 +297,7 @@ static void schedule_reopen(struct sl_port_mgr *mgr, int error)
 {
     mgr->reported_link = SL_LINK_GONE;
     mgr->reopen_wait_ns =
-        mgr->reopen_wait_ns == 0 ? REOPEN_NS_MIN : RTE_MIN(2 * mgr->reopen_wait_ns, REOPEN_NS_MAX);
+        mgr->reopen_wait_ns == 0 ? REOPEN_NS_MIN : SL_MIN(2 * mgr->reopen_wait_ns, REOPEN_NS_MAX);
     mgr->reopen_ns = sl_loop_now_ns() + mgr->reopen_wait_ns;
     sl_alarms_raise(mgr->alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(mgr->options), 0,
                     "see the previous log message for how to fix this; the node keeps retrying",
@@ -486,7 +486,7 @@ static int handle_device_fault(struct sl_port_mgr *mgr)
 #define DAD_POLL_NS   5000000l
 #define DAD_POLLS_MAX 200
 /* Polling interval for an AF_XDP port, needed because rtnetlink does not report queue changes. */
-#define XDP_POLL_NS   2000000000ull
+#define XDP_POLL_NS   (2 * SL_SECOND_NS)
 
 int sl_port_mgr_open(struct sl_port_mgr *mgr, struct sl_options *options, struct sl_config *config,
                      struct sl_platform *platform, struct sl_runtime *runtime,

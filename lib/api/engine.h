@@ -123,7 +123,7 @@ int sl_engine_leave(struct sl_engine *engine, uint64_t now_ns);
  * How long a member stays up after it leaves for a planned restart. Nothing watches its services
  * meanwhile, so this is no longer than the time that BFD peers grant.
  */
-#define SL_RESTART_GRACE_NS 5000000000ull
+#define SL_RESTART_GRACE_NS (5 * SL_SECOND_NS)
 
 /* Engine command without arguments: like sl_engine_leave(), but for a planned restart. */
 int sl_engine_leave_for_restart(struct sl_engine *engine, uint64_t now_ns, const void *none,

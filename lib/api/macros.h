@@ -4,7 +4,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define SL_SECOND_NS UINT64_C(1000000000)
+/* Units of time, each expressed in the unit of its suffix. */
+#define SL_MICROSECOND_NS UINT64_C(1000)
+#define SL_MILLISECOND_NS UINT64_C(1000000)
+#define SL_SECOND_NS      UINT64_C(1000000000)
+#define SL_SECOND_US      UINT64_C(1000000)
 
 /* Both macros evaluate an argument twice. */
 #define SL_MIN(a, b) ((a) < (b) ? (a) : (b))

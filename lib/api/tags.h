@@ -21,7 +21,7 @@ struct sl_kv_item;
 /* Maximum tags that an ALIVE record lists. A member is not up until those tags have arrived. */
 #define SL_TAGS_NAMED_MAX    12
 /* A node stops waiting for members' tags once it has made no progress for this long. */
-#define SL_TAGS_TIMEOUT_NS   5000000000ull
+#define SL_TAGS_TIMEOUT_NS   (5 * SL_SECOND_NS)
 
 /*
  * Engine command: replace all of this node's tags with those in `text`. The cost is linear in this

@@ -16,6 +16,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/api/macros.h"
+
 enum sl_status {
     SL_ALIVE = 0,
     SL_SUSPECT = 1,
@@ -120,7 +122,7 @@ static inline bool sl_word_is_acceptable(uint64_t word)
 /* Return the highest state word that is acceptable at Unix time `wall_s`. */
 static inline uint64_t sl_word_max_acceptable(uint64_t wall_s)
 {
-    uint64_t now_s = wall_s > SL_GENERATION_EPOCH_S ? wall_s : SL_GENERATION_EPOCH_S;
+    uint64_t now_s = SL_MAX(wall_s, SL_GENERATION_EPOCH_S);
     uint64_t max = now_s + SL_GENERATION_AHEAD_S;
     if (now_s >= SL_GENERATION_MAX || max > SL_GENERATION_MAX)
         max = SL_GENERATION_MAX;
@@ -129,7 +131,7 @@ static inline uint64_t sl_word_max_acceptable(uint64_t wall_s)
 
 static inline uint64_t sl_word_merge(uint64_t a, uint64_t b)
 {
-    return a > b ? a : b;
+    return SL_MAX(a, b);
 }
 
 /* Return the state word that refutes an accusation: ALIVE, with the next incarnation. */

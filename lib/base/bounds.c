@@ -7,15 +7,17 @@
 
 #include "lib/api/macros.h"
 
-#define MS 1000000ull
-#define S  SL_SECOND_NS
-
 void sl_bound_format(char *out, size_t out_bytes, uint64_t value, enum sl_bound_unit unit)
 {
     static const struct {
         const char *name;
         uint64_t ns;
-    } units[] = {{"h", 3600 * S}, {"m", 60 * S}, {"s", S}, {"ms", MS}, {"us", 1000}, {"ns", 1}};
+    } units[] = {{"h", 3600 * SL_SECOND_NS},
+                 {"m", 60 * SL_SECOND_NS},
+                 {"s", SL_SECOND_NS},
+                 {"ms", SL_MILLISECOND_NS},
+                 {"us", 1000},
+                 {"ns", 1}};
     size_t i = 0;
     if (unit == SL_BOUND_COUNT || value == 0) {
         snprintf(out, out_bytes, "%" PRIu64, value);

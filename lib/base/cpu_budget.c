@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/base/cpu_budget.h"
 
+#include "lib/api/macros.h"
+
 /*
  * Maximum time for which an idle budget accumulates credit. A longer time absorbs larger bursts of
  * legitimate updates, but lets the start of a flood delay other frames for longer.
  */
-#define BURST_NS 200000000ull
+#define BURST_NS (200 * SL_MILLISECOND_NS)
 
 #define SENDER_BURST_NS (BURST_NS * SL_CPU_SENDER_PARTS / 2)
 
@@ -24,7 +26,7 @@ static uint32_t find_sender_entry(const struct sl_cpu_budget *budget, uint64_t s
 
 static void add_debt(uint64_t *repaid_ns, uint64_t now_ns, uint64_t debt_ns)
 {
-    *repaid_ns = (*repaid_ns > now_ns ? *repaid_ns : now_ns) + debt_ns;
+    *repaid_ns = SL_MAX(*repaid_ns, now_ns) + debt_ns;
 }
 
 static void remove_debt(uint64_t *repaid_ns, uint64_t debt_ns)

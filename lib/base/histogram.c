@@ -5,6 +5,8 @@
 #include <errno.h>
 #include <math.h>
 
+#include "lib/api/macros.h"
+
 #define DIGITS_MAX     5
 /* The range of the first bucket must fit in an int64_t. */
 #define VALUE_BITS_MAX 62
@@ -99,7 +101,7 @@ void sl_histogram_merge(struct sl_histogram *into, const struct sl_histogram *fr
         if (count == 0)
             continue;
         const uint64_t value = sl_histogram_slot_high(from, slot), max = from->config.highest;
-        sl_histogram_record_n(into, value < max ? value : max, count);
+        sl_histogram_record_n(into, SL_MIN(value, max), count);
     }
     sl_histogram_add(&into->clamped, sl_histogram_clamped(from));
 }

@@ -7,8 +7,10 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
+
 #define SL_METER_INTERVALS   21 /* one second of completed intervals, plus the current one */
-#define SL_METER_INTERVAL_NS 50000000ull
+#define SL_METER_INTERVAL_NS (50 * SL_MILLISECOND_NS)
 
 struct sl_meter {
     uint64_t intervals[SL_METER_INTERVALS]; /* bytes in each completed interval */

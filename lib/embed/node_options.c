@@ -85,7 +85,7 @@ static int configure_fastprobe(const struct sl_node_options *options,
         return sl_node_fail_einval(errbuf, "invalid options.fast_probe_tag: expected key=value");
     fastprobe->interval_ns = options->fast_probe_interval_ns != 0 ? options->fast_probe_interval_ns
                                                                   : NEIGHBOR_INTERVAL_NS;
-    fastprobe->multiplier = multiplier < UINT32_MAX ? (uint32_t)multiplier : UINT32_MAX;
+    fastprobe->multiplier = (uint32_t)SL_MIN(multiplier, UINT32_MAX);
     if (multiplier == 0)
         fastprobe->multiplier = NEIGHBOR_MULTIPLIER;
     return 0;

@@ -182,8 +182,7 @@ static void publish_view(struct sl_pool *pool, const struct sl_pool_view *view)
 static int alloc_tables(struct sl_pool *pool)
 {
     const uint32_t known = pool->node->engine->config.max_members;
-    const uint32_t capacity = pool->max_members =
-        known > SL_MEMBERS_DEFAULT ? known : SL_MEMBERS_DEFAULT;
+    const uint32_t capacity = pool->max_members = SL_MAX(known, SL_MEMBERS_DEFAULT);
     const size_t view_words = pool->table_size + count_buckets(capacity);
     const size_t member_bytes =
         3 * sizeof(struct sl_pool_member) + sizeof(struct sl_maglev_permutation);
@@ -565,8 +564,7 @@ static bool is_recovering_from_partition(const struct sl_pool_silence *silence,
 {
     const uint64_t lasted_ns = silence->last_ns - silence->first_ns;
     return silence->was_hold_needed &&
-           now_ns < silence->last_ns +
-                        (lasted_ns < contact->recovery_ns ? lasted_ns : contact->recovery_ns);
+           now_ns < silence->last_ns + SL_MIN(lasted_ns, contact->recovery_ns);
 }
 
 /* Decide whether unresponsive members stay in the pool. There must be at least one of them. */
@@ -579,7 +577,7 @@ static enum sl_pool_verdict evaluate_unresponsive_members(struct sl_pool_silence
         return SL_POOL_REMOVE;
     if (should_hold_pool(silence, &contact, now_ns)) {
         if (!silence->was_hold_needed)
-            silence->first_ns = contact.last_reply_ns < now_ns ? contact.last_reply_ns : now_ns;
+            silence->first_ns = SL_MIN(contact.last_reply_ns, now_ns);
         silence->was_hold_needed = true;
         silence->last_ns = now_ns;
         return SL_POOL_HOLD;
@@ -806,8 +804,7 @@ static int collect_members(struct sl_pool *pool, const struct sl_engine *engine)
 static void clear_table_chunk(uint32_t *table, uint32_t count, uint32_t from, int byte)
 {
     if (from < count)
-        memset(table + from, byte,
-               (count - from < STEP_CLEARED ? count - from : STEP_CLEARED) * sizeof(*table));
+        memset(table + from, byte, SL_MIN(count - from, STEP_CLEARED) * sizeof(*table));
 }
 
 static void clear_tables(struct sl_pool_work *work, struct sl_pool_view *view)

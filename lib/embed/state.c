@@ -111,8 +111,7 @@ int sl_node_getn(const struct sl_node *node, uint64_t member_id, const void *key
     const int rc = read_item(node, member_id, key, key_bytes, SL_VALUE_BYTES, &item);
     if (rc != 0)
         return rc;
-    copy_bytes(value, item.value,
-               item.value_bytes < capacity_bytes ? item.value_bytes : capacity_bytes);
+    copy_bytes(value, item.value, SL_MIN(item.value_bytes, capacity_bytes));
     return item.value_bytes;
 }
 

@@ -14,7 +14,7 @@
  * Minimum interval between view mismatch reports to the engine, which starts anti-entropy only if
  * the mismatch persists.
  */
-#define MISMATCH_INTERVAL_NS 100000000ull
+#define MISMATCH_INTERVAL_NS (100 * SL_MILLISECOND_NS)
 
 static const uint8_t class_of_type[] = {
 #define CLASS(number, name, body, traffic, ...) [number] = SL_CLASS_##traffic,

@@ -11,7 +11,7 @@
 /* A gap this long between frames is treated as a possible stall. */
 #define SL_BACKLOG_SILENCE_NS SL_SECOND_NS
 /* Expected time to drain the RX queue after a stall. */
-#define SL_BACKLOG_NS         10000000ull
+#define SL_BACKLOG_NS         (10 * SL_MILLISECOND_NS)
 
 /* Detect the end of a stall. Call it for each frame or burst, before reading the lane's meter. */
 static inline void sl_backlog_detect(struct sl_lane *lane, uint64_t now_ns)

@@ -14,7 +14,7 @@
  * Minimum interval between handing a store's summary records to the engine. They are rate-limited
  * because every state frame carries one.
  */
-#define SUMMARY_INTERVAL_NS 100000000ull
+#define SUMMARY_INTERVAL_NS (100 * SL_MILLISECOND_NS)
 
 static void filter_summary(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
 {
@@ -33,7 +33,7 @@ static void filter_summary(struct sl_frame_ctx *ctx, struct sl_record_cursor cur
  * Minimum interval between forwarding aggregate samples to the engine. It keeps merging below 1% of
  * the engine's time, and losing some samples does no harm.
  */
-#define SAMPLES_INTERVAL_NS 2000000ull
+#define SAMPLES_INTERVAL_NS (2 * SL_MILLISECOND_NS)
 
 /* Forward the record of aggregate samples, if one follows the summary record at `cursor`. */
 static void filter_samples(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)

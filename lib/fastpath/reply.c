@@ -19,7 +19,7 @@ static uint32_t pmtu_bytes(struct sl_frame_ctx *ctx)
 uint32_t sl_frame_ctx_max_reply_bytes(struct sl_frame_ctx *ctx)
 {
     const uint32_t pmtu = pmtu_bytes(ctx);
-    const uint32_t limit = ctx->io->capacity_bytes < pmtu ? ctx->io->capacity_bytes : pmtu;
+    const uint32_t limit = SL_MIN(ctx->io->capacity_bytes, pmtu);
     return ctx->received_bytes < limit && !sl_frame_ctx_sender_is_validated(ctx)
                ? ctx->received_bytes
                : limit;
@@ -88,7 +88,7 @@ uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_
     if (limit <= length_bytes)
         return length_bytes;
     uint32_t free_bytes = limit - length_bytes;
-    uint32_t bytes = rumor_bytes_within_capacity(block, free_bytes < quota ? free_bytes : quota);
+    uint32_t bytes = rumor_bytes_within_capacity(block, SL_MIN(free_bytes, quota));
     if (bytes == 0)
         return length_bytes;
     memcpy(ctx->io->bytes + length_bytes, block->records, bytes);

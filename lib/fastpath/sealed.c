@@ -8,7 +8,7 @@
 
 /* ---- Recovery from counter rollback ---- */
 
-#define OLD_COUNTER_INTERVAL_NS 10000000ull
+#define OLD_COUNTER_INTERVAL_NS (10 * SL_MILLISECOND_NS)
 /*
  * Maximum number of frames from old key epochs that a lane decrypts per OLD_COUNTER_INTERVAL_NS, so
  * that it can warn their senders with an OLD_COUNTER reply. At most one reply is sent per interval,
@@ -166,8 +166,7 @@ void sl_sealed_decrypt_burst(const struct sl_fast *fast, struct sl_lane *lane, u
 {
     refill_old_epoch_budget(fast, lane, now_ns);
     for (uint32_t at = 0; at < count; at += SL_SEAL_BURST_MAX)
-        open_batch(fast, lane, now_ns, frames + at,
-                   count - at < SL_SEAL_BURST_MAX ? count - at : SL_SEAL_BURST_MAX);
+        open_batch(fast, lane, now_ns, frames + at, SL_MIN(count - at, SL_SEAL_BURST_MAX));
 }
 
 void sl_sealed_mark_key_type(const struct sl_seal *seal, struct sl_input *input)
@@ -242,6 +241,5 @@ static void seal_batch(struct sl_lane *lane, struct sl_frame *frames, uint32_t c
 void sl_sealed_encrypt_burst(struct sl_lane *lane, struct sl_frame *frames, uint32_t count)
 {
     for (uint32_t at = 0; at < count; at += SL_SEAL_BURST_MAX)
-        seal_batch(lane, frames + at,
-                   count - at < SL_SEAL_BURST_MAX ? count - at : SL_SEAL_BURST_MAX);
+        seal_batch(lane, frames + at, SL_MIN(count - at, SL_SEAL_BURST_MAX));
 }

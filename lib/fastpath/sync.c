@@ -20,7 +20,7 @@ static uint32_t reply_size_limit(struct sl_frame_ctx *ctx)
 {
     const uint32_t limit = sl_frame_ctx_max_reply_bytes(ctx);
     const uint32_t requested = ctx->body.sync.max_reply_bytes & ~SL_SYNC_FLAGS;
-    const uint32_t wanted = requested > SL_FRAME_BYTES_MIN ? requested : SL_FRAME_BYTES_MIN;
+    const uint32_t wanted = SL_MAX(requested, SL_FRAME_BYTES_MIN);
     return requested != 0 && wanted < limit ? wanted : limit;
 }
 
@@ -86,8 +86,7 @@ static uint32_t write_comparison(struct sl_frame_ctx *ctx, const struct sl_store
         .salt = body->salt,
         .first_id = body->first_id,
         .last_id = body->last_id,
-        .live_count = ctx->body.sync.live_count > body->live_count ? ctx->body.sync.live_count
-                                                                   : body->live_count,
+        .live_count = SL_MAX(ctx->body.sync.live_count, body->live_count),
         .work = comparison_budget(body, validated),
         .out = ctx->io->bytes + SL_HEADER_BYTES + SL_SYNC_BODY_BYTES,
         .capacity = capacity,
@@ -122,7 +121,7 @@ static uint32_t unvalidated_load_bytes(struct sl_frame_ctx *ctx)
                          (2 * SL_SERVED_SHARE) / lane->lane_count;
     uint64_t served = 2 * (sl_meter_sum(&lane->unvalidated_acks, ctx->now_ns) +
                            sl_meter_sum(&lane->unvalidated_syncs, ctx->now_ns));
-    return (uint32_t)(served < max_bytes ? served : max_bytes);
+    return (uint32_t)SL_MIN(served, max_bytes);
 }
 
 /*

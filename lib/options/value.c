@@ -13,13 +13,13 @@
 #include "lib/base/errorf.h"
 
 const struct sl_unit sl_time_units[] = {
-    {"h", 3600000000000ull}, {"m", 60000000000ull}, {"s", SL_SECOND_NS}, {"ms", 1000000ull},
+    {"h", 3600000000000ull}, {"m", 60000000000ull}, {"s", SL_SECOND_NS}, {"ms", SL_MILLISECOND_NS},
     {"us", 1000ull},         {"ns", 1ull},          {NULL, 0},
 };
 const struct sl_unit sl_size_units[] = {
-    {"MB", 1000000ull}, {"KB", 1000ull},   {"MiB", 1ull << 20},   {"KiB", 1ull << 10},
-    {"", 1ull},         {"B", 1ull},       {"GB", 1000000000ull}, {"GiB", 1ull << 30},
-    {"K", 1ull << 10},  {"M", 1ull << 20}, {"G", 1ull << 30},     {NULL, 0},
+    {"MB", 1000000ull}, {"KB", 1000ull},   {"MiB", 1ull << 20},  {"KiB", 1ull << 10},
+    {"", 1ull},         {"B", 1ull},       {"GB", SL_SECOND_NS}, {"GiB", 1ull << 30},
+    {"K", 1ull << 10},  {"M", 1ull << 20}, {"G", 1ull << 30},    {NULL, 0},
 };
 
 #define RATE(name, factor) \
@@ -30,7 +30,7 @@ const struct sl_unit sl_size_units[] = {
 
 const struct sl_unit sl_rate_units[] = {
     RATE("MB", 1000000ull),  RATE("KB", 1000ull), RATE("MiB", 1ull << 20),
-    RATE("KiB", 1ull << 10), RATE("B", 1ull),     RATE("GB", 1000000000ull),
+    RATE("KiB", 1ull << 10), RATE("B", 1ull),     RATE("GB", SL_SECOND_NS),
     RATE("GiB", 1ull << 30), {"", 1ull},          {NULL, 0},
 };
 
@@ -97,7 +97,7 @@ static bool parse_quantity32(const char *text, const struct sl_unit *units, uint
 static int parse_number(struct sl_value_syntax syntax, const char *text, uint32_t *field,
                         char *errbuf, size_t errbuf_size)
 {
-    const uint64_t max = syntax.max < UINT32_MAX ? syntax.max : UINT32_MAX;
+    const uint64_t max = SL_MIN(syntax.max, UINT32_MAX);
     uint64_t value;
     if (syntax.type == SL_SYNTAX_RATE_LIMIT && strcmp(text, "none") == 0) {
         value = SL_BANDWIDTH_UNLIMITED;

@@ -208,7 +208,7 @@ struct sl_setup_info sl_identity_setup_info(const struct sl_identity *identity)
     const uint8_t *field = find_field(identity, SL_FIELD_SETUP);
     struct sl_setup_info info = {0};
     if (field != NULL)
-        memcpy(&info, field + 2, field[1] < sizeof(info) ? field[1] : sizeof(info));
+        memcpy(&info, field + 2, SL_MIN(field[1], sizeof(info)));
     return info;
 }
 

@@ -143,12 +143,12 @@ bool sl_state_record_clamp_ttl(uint8_t *record, const struct sl_state_record *pa
     uint64_t written_us = sl_item_version(parsed->word), ttl_ms = sl_be32_load(parsed->tail);
     uint64_t age_ms = wall_us > written_us ? (wall_us - written_us) / 1000 : 0;
     uint64_t min_ms = ttl_ms > age_ms ? (ttl_ms - age_ms) / 2 : 0;
-    uint64_t left_ms = parsed->left_ms < ttl_ms ? parsed->left_ms : ttl_ms;
-    sl_be32_store(record + AT_TTL, (uint32_t)(left_ms > min_ms ? left_ms : min_ms));
+    uint64_t left_ms = SL_MIN(parsed->left_ms, ttl_ms);
+    sl_be32_store(record + AT_TTL, (uint32_t)SL_MAX(left_ms, min_ms));
     /* A log keeps an expired entry until its writer deletes it, which a dead writer never does. */
     if (parsed->run != 0 && parsed->left_ms == 0)
         return true;
-    return age_ms <= ttl_ms + (ttl_ms > CLOCK_SKEW_MIN_MS ? ttl_ms : CLOCK_SKEW_MIN_MS);
+    return age_ms <= ttl_ms + SL_MAX(ttl_ms, CLOCK_SKEW_MIN_MS);
 }
 
 /*
@@ -173,7 +173,7 @@ bool sl_summary_read(const uint8_t *at, const uint8_t *end, struct sl_summary *o
 
 uint32_t sl_summary_write(uint8_t *out, const struct sl_summary *summary)
 {
-    uint32_t unsettled = summary->unsettled < UNSETTLED_MAX ? summary->unsettled : UNSETTLED_MAX;
+    uint32_t unsettled = SL_MIN(summary->unsettled, UNSETTLED_MAX);
     sl_be32_store(out, (uint32_t)SL_RECORD_SUMMARY << 24 | SL_SUMMARY_BYTES);
     sl_be32_store(out + 4, (uint32_t)summary->kind << 24 | unsettled);
     sl_be64_store(out + 8, summary->hash);

@@ -62,7 +62,7 @@ static bool await_dns_result(struct sl_resolver *resolver, struct sl_seed_state 
         is_pending |= states[i].looking_up;
     const uint64_t now_ns = sl_loop_now_ns();
     return is_pending && now_ns < deadline_ns &&
-           poll(&fd, 1, (int)((deadline_ns - now_ns) / 1000000)) != 0;
+           poll(&fd, 1, (int)((deadline_ns - now_ns) / SL_MILLISECOND_NS)) != 0;
 }
 
 /* Resolve the seeds for address selection. If that fails, the default route is used instead. */

@@ -21,8 +21,6 @@
 #include "ports/os/signal_mask.h"
 #include "ports/os/udp_options.h"
 
-#define MS_NS UINT64_C(1000000)
-
 /*
  * Maximum sl_pool_refresh_step() calls per refresh of the load-balancing pools, which takes a few
  * milliseconds. With up to a few thousand members, a pool is then up to date before the application
@@ -182,7 +180,7 @@ static void poll_node(struct sl_source *source, short ready)
      * the mutex in between.
      */
     if (refresh_pools(agent))
-        source->due_ns = sl_loop_now_ns() + MS_NS;
+        source->due_ns = sl_loop_now_ns() + SL_MILLISECOND_NS;
     if (sl_node_has_unverified_input(agent->node))
         source->due_ns = 0;
     if (!agent->must_stop)
@@ -202,7 +200,7 @@ static void run_housekeeping(struct sl_source *source, short ready)
     (void)ready;
     SL_NODE_LOCK(agent->node);
     const uint64_t now_ns = sl_loop_now_ns();
-    source->due_ns = now_ns + SL_KEY_FILE_POLL_MS * MS_NS;
+    source->due_ns = now_ns + SL_KEY_FILE_POLL_MS * SL_MILLISECOND_NS;
     (void)sl_node_set_unix_time(agent->node, now_ns, sl_time_ns(CLOCK_REALTIME));
     sl_agent_udp_count_drops(agent);
     if (sl_agent_reselect_address(agent))
@@ -432,8 +430,9 @@ static bool is_valid_agent(const struct sl_agent *agent)
 
 static struct timespec timeout_to_deadline(int timeout_ms)
 {
-    const uint64_t ns =
-        timeout_ms < 0 ? UINT64_MAX / 2 : sl_loop_now_ns() + (uint64_t)timeout_ms * MS_NS;
+    const uint64_t ns = timeout_ms < 0
+                            ? UINT64_MAX / 2
+                            : sl_loop_now_ns() + (uint64_t)timeout_ms * SL_MILLISECOND_NS;
     return (struct timespec){(time_t)(ns / SL_SECOND_NS), (long)(ns % SL_SECOND_NS)};
 }
 

@@ -166,7 +166,8 @@ static bool await_packet(struct capture *capture)
         if (fflush(capture->out) != 0)
             return false;
         uint64_t now_ns = sl_time_ns(CLOCK_MONOTONIC);
-        uint64_t left_ms = capture->end_ns > now_ns ? (capture->end_ns - now_ns) / 1000000 + 1 : 0;
+        uint64_t left_ms =
+            capture->end_ns > now_ns ? (capture->end_ns - now_ns) / SL_MILLISECOND_NS + 1 : 0;
         ready = poll(fds, 3, left_ms > INT32_MAX ? -1 : (int)left_ms);
     }
     bool should_stop = fds[1].revents != 0 || (fds[2].revents & POLLERR) != 0;

@@ -55,7 +55,7 @@ uint64_t sl_cli_parse_duration(const struct sl_cli *cli, const char *option, con
 static void parse_timeout(struct sl_cli *cli, const char *text)
 {
     const uint64_t ns = sl_cli_parse_duration(cli, "--timeout", text, SL_CLI_DAY_NS);
-    cli->timeout_ms = (uint32_t)((ns + 999999) / 1000000);
+    cli->timeout_ms = (uint32_t)((ns + SL_MILLISECOND_NS - 1) / SL_MILLISECOND_NS);
 }
 
 const struct option *sl_cli_long_options(const struct sl_cli_command *command)

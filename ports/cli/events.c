@@ -124,7 +124,7 @@ static void reorder_buffer_free(struct reorder_buffer *buffer)
 
 /* ---- Command ---- */
 
-#define WAIT_NS_MAX 3600000000000ull
+#define WAIT_NS_MAX (3600 * SL_SECOND_NS)
 
 /* Interval between attempts to reconnect to the daemon, in seconds. */
 #define RETRY_S        1
@@ -134,7 +134,7 @@ static void reorder_buffer_free(struct reorder_buffer *buffer)
  * With --up-set, the delay before a failed handler is retried. It doubles with each consecutive
  * failure, up to RERUN_DOUBLINGS_MAX times.
  */
-#define RERUN_FIRST_NS      125000000ull
+#define RERUN_FIRST_NS      (125 * SL_MILLISECOND_NS)
 #define RERUN_DOUBLINGS_MAX 5
 
 /*
@@ -177,7 +177,7 @@ static bool buffer_event(struct events *ctx, json_t *event)
     uint64_t age_ns = wall_ns > time_ns ? wall_ns - time_ns : 0;
     uint64_t due_ns =
         sl_time_ns(CLOCK_MONOTONIC) + (age_ns < ctx->wait_ns ? ctx->wait_ns - age_ns : 0);
-    ctx->done_ns = due_ns > ctx->done_ns ? due_ns : ctx->done_ns;
+    ctx->done_ns = SL_MAX(due_ns, ctx->done_ns);
     return reorder_buffer_insert(&ctx->order, event, due_ns);
 }
 
@@ -191,7 +191,7 @@ static void update_retry_backoff(struct events *ctx, bool has_failed)
     if (!ctx->only_up_set || !ctx->following)
         return;
     const uint32_t before = __atomic_load_n(&ctx->follower->failures, __ATOMIC_RELAXED);
-    const uint32_t doublings = before < RERUN_DOUBLINGS_MAX ? before : RERUN_DOUBLINGS_MAX;
+    const uint32_t doublings = SL_MIN(before, RERUN_DOUBLINGS_MAX);
     ctx->rerun_ns = has_failed ? sl_time_ns(CLOCK_MONOTONIC) + (RERUN_FIRST_NS << doublings) : 0;
     __atomic_store_n(&ctx->follower->failures, has_failed ? before + 1 : 0, __ATOMIC_RELAXED);
 }
@@ -385,7 +385,7 @@ static bool wait_for_event(const struct events *ctx)
     if (ctx->rerun_ns != 0 && ctx->rerun_ns < due_ns)
         due_ns = ctx->rerun_ns;
     if (due_ns != UINT64_MAX)
-        timeout_ms = due_ns > now_ns ? (int)((due_ns - now_ns) / 1000000) + 1 : 0;
+        timeout_ms = due_ns > now_ns ? (int)((due_ns - now_ns) / SL_MILLISECOND_NS) + 1 : 0;
     return sl_cli_wait_for_reply(ctx->cli, timeout_ms);
 }
 

@@ -217,10 +217,10 @@ static bool wait_for_handler(pid_t pid, struct output *out, int *status)
 {
     /* The exit is polled first, so that the same poll() reports all output that precedes it. */
     struct pollfd fds[] = {{pidfd_open(pid, 0), POLLIN, 0}, {out->fd, POLLIN, 0}};
-    const uint64_t end_ms = sl_time_ns(CLOCK_MONOTONIC) / 1000000 + EXEC_SECONDS * 1000;
+    const uint64_t end_ms = sl_time_ns(CLOCK_MONOTONIC) / SL_MILLISECOND_NS + EXEC_SECONDS * 1000;
     bool timed_out = false;
     while (!timed_out && fds[0].revents == 0 && (fds[0].fd >= 0 || fds[1].fd >= 0)) {
-        const uint64_t now_ms = sl_time_ns(CLOCK_MONOTONIC) / 1000000;
+        const uint64_t now_ms = sl_time_ns(CLOCK_MONOTONIC) / SL_MILLISECOND_NS;
         timed_out = now_ms >= end_ms || poll(fds, 2, (int)(end_ms - now_ms)) == 0;
         if (!timed_out && fds[1].revents != 0 && !read_output(out))
             fds[1].fd = -1;

@@ -169,7 +169,7 @@ static int remove_members(struct sl_cli *cli, int count, char **names, json_t *r
     int worst = SL_CLI_OK;
     for (int i = 0; i < count && worst != SL_CLI_UNREACHABLE; i++) {
         int code = remove_member(cli, names[i], removed);
-        worst = code > worst ? code : worst;
+        worst = SL_MAX(code, worst);
     }
     return worst;
 }

@@ -166,7 +166,7 @@ void sl_text_format_time(char out[SL_TIME_TEXT_BYTES], uint64_t time_ns)
     localtime_r(&seconds, &local);
     size_t bytes = strftime(out, SL_TIME_TEXT_BYTES, "%F %T", &local);
     snprintf(out + bytes, SL_TIME_TEXT_BYTES - bytes, ".%03u",
-             (unsigned)(time_ns / 1000000u % 1000u));
+             (unsigned)(time_ns / SL_MILLISECOND_NS % 1000u));
 }
 
 void sl_text_format_duration(char *out, size_t out_bytes, uint64_t ns)
@@ -174,7 +174,7 @@ void sl_text_format_duration(char *out, size_t out_bytes, uint64_t ns)
     double value = (double)ns;
     if (ns < 1000)
         snprintf(out, out_bytes, "%" PRIu64 " ns", ns);
-    else if (ns < 1000000)
+    else if (ns < SL_MILLISECOND_NS)
         snprintf(out, out_bytes, "%.2f us", value / 1e3);
     else if (ns < SL_SECOND_NS)
         snprintf(out, out_bytes, "%.2f ms", value / 1e6);

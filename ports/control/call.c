@@ -518,7 +518,7 @@ bool sl_control_session_serve(struct sl_control_session *session, short ready, u
     if (session->has_request && !is_unread)
         session->deadline_ns = UINT64_MAX;
     else if (session->deadline_ns == UINT64_MAX)
-        session->deadline_ns = sl_loop_now_ns() + unread_ms * 1000000ull;
+        session->deadline_ns = sl_loop_now_ns() + unread_ms * SL_MILLISECOND_NS;
     session->source.due_ns = next_run_ns(session, step);
     session->source.events = step == STEP_READ ? POLLIN : step == STEP_WRITE ? POLLOUT : 0;
     session->source.run_on_wakeup = session->call != NULL;

@@ -21,7 +21,8 @@
 #define CAPTURED_BYTES    32768 /* captured data sent per handler invocation */
 #define ROW_BYTES         1024  /* upper bound for a member in the compact "row" form */
 
-#define DRAIN_POLL_NS 20000000ull /* poll interval while a drain waits for a VIP handover */
+#define DRAIN_POLL_NS \
+    (20 * SL_MILLISECOND_NS) /* poll interval while a drain waits for a VIP handover */
 
 /* ---- Node ---- */
 
@@ -197,7 +198,7 @@ static int handle_seeds(struct sl_call *call)
                                           sl_json_from_text(all[i].text), "state",
                                           states[all[i].state], "addresses", (int)all[i].addresses,
                                           "reason", sl_json_from_text_or_null(all[i].reason)));
-    return count < 0 ? count : 0;
+    return SL_MIN(count, 0);
 }
 
 static int handle_leave(struct sl_call *call)
@@ -421,8 +422,7 @@ static int handle_members(struct sl_call *call)
 
 static uint32_t out_of_sync_list_length(const struct sl_node_keys *keys)
 {
-    return keys->behind_count < SL_NODE_KEYS_BEHIND_MAX ? keys->behind_count
-                                                        : SL_NODE_KEYS_BEHIND_MAX;
+    return SL_MIN(keys->behind_count, SL_NODE_KEYS_BEHIND_MAX);
 }
 
 static struct sl_key_ids member_key_ids(const struct sl_node_key_behind *member)
@@ -593,7 +593,7 @@ static int handle_events(struct sl_call *call)
         const bool is_resuming = follows && after > 0;
         const uint64_t newest = is_resuming ? 0 : newest_event_sequence(call->node);
         call->cursor.sequence = (uint64_t)after;
-        call->after = newest > (uint64_t)after ? newest : (uint64_t)after;
+        call->after = SL_MAX(newest, (uint64_t)after);
     }
     if (follows && call->is_lagging && !call->paces_messages)
         skip_message_backlog(call);

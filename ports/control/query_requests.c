@@ -7,7 +7,8 @@
 #include "lib/wire/identity.h"
 #include "ports/control/node_requests.h"
 
-#define POLL_NS            5000000ull /* with SL_QUERY_BATCH, allows up to 12,800 requests per second */
+#define POLL_NS \
+    (5 * SL_MILLISECOND_NS) /* with SL_QUERY_BATCH, allows up to 12,800 requests per second */
 #define DEFAULT_TIMEOUT_NS (5 * SL_SECOND_NS)
 
 static int alloc_call_memory(struct sl_call *call, size_t bytes)
@@ -75,9 +76,11 @@ static int start_query(struct sl_call *call)
         return sl_call_fail(call, EINVAL,
                             "invalid query name: expected 1 to %d bytes without control characters",
                             SL_NAME_BYTES_MAX);
-    if (timeout_ns < 1000000 || timeout_ns / 1000000 > SL_QUERY_TIMEOUT_MS_MAX)
+    if (timeout_ns < (json_int_t)SL_MILLISECOND_NS ||
+        timeout_ns / (json_int_t)SL_MILLISECOND_NS > SL_QUERY_TIMEOUT_MS_MAX)
         return sl_call_fail(call, EINVAL, "invalid timeout of %lld ms: expected 1 ms to %d s",
-                            timeout_ns / 1000000, SL_QUERY_TIMEOUT_MS_MAX / 1000);
+                            timeout_ns / (json_int_t)SL_MILLISECOND_NS,
+                            SL_QUERY_TIMEOUT_MS_MAX / 1000);
     const int error = admit_query(call);
     if (error != 0)
         return error;
@@ -86,7 +89,7 @@ static int start_query(struct sl_call *call)
         return -ENOTCONN;
     struct sl_query *q = call->memory;
     strcpy(q->request.name, name);
-    q->request.timeout_ms = (uint32_t)(timeout_ns / 1000000);
+    q->request.timeout_ms = (uint32_t)(timeout_ns / (json_int_t)SL_MILLISECOND_NS);
     snprintf(call->text, sizeof(call->text), "query '%s'", name);
     sl_call_log_start(call);
     return parse_payload(call, &q->request);

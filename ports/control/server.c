@@ -16,19 +16,20 @@
 
 #define FILE_CHECK_NS      SL_SECOND_NS /* interval between checks that the socket file exists */
 #define PENDING_CLOSES_MAX 256          /* limit on background threads that close connections */
-#define ACCEPT_PAUSE_NS    10000000ull  /* accept() pause at PENDING_CLOSES_MAX */
+#define ACCEPT_PAUSE_NS    (10 * SL_MILLISECOND_NS) /* accept() pause at PENDING_CLOSES_MAX */
 #define SLOT_COUNT         (SL_CONTROL_ADMINS_MAX + SL_CONTROL_READERS_MAX)
 /*
  * This many of the most recently accepted clients never count as idle for eviction, because they
  * may just be between two requests.
  */
 #define RECENT_CLIENTS     16
-#define READER_BUDGET_NS   5000000ull /* time budget for read-only clients per loop iteration */
+#define READER_BUDGET_NS \
+    (5 * SL_MILLISECOND_NS) /* time budget for read-only clients per loop iteration */
 /*
  * Maximum accepts per loop iteration. The listen backlog must drain quickly, or read-only clients
  * could fill it and lock out root.
  */
-#define ACCEPTS_MAX        128
+#define ACCEPTS_MAX 128
 
 _Static_assert(SLOT_COUNT + 2 * ACCEPTS_MAX <= SL_LOOP_SOURCES_MAX,
                "an evicted client keeps its source until the iteration ends");
@@ -206,7 +207,7 @@ static void accept_client(struct sl_control_server *server, int fd)
     session->node = server->node;
     session->pipelined_count = &server->pipelined_count;
     session->readers = &server->readers;
-    session->deadline_ns = client->active_ns + server->timeouts.first_ms * 1000000ull;
+    session->deadline_ns = client->active_ns + server->timeouts.first_ms * SL_MILLISECOND_NS;
     session->source = (struct sl_source){
         .fd = fd,
         .events = POLLIN,
@@ -234,7 +235,7 @@ static void check_socket_file(struct sl_control_server *server)
     server->source.due_ns = now_ns + FILE_CHECK_NS;
     if (sl_control_listener_is_reachable(&server->listener) || now_ns < server->restore_ns)
         return;
-    server->restore_ns = now_ns + SL_CONTROL_RESTORE_MS * 1000000ull;
+    server->restore_ns = now_ns + SL_CONTROL_RESTORE_MS * SL_MILLISECOND_NS;
     recreate_socket(server);
 }
 

@@ -212,7 +212,7 @@ static int configure_device(struct sl_port *port, const struct sl_port_config *c
     if (port->queues > info.max_rx_queues || port->queues > info.max_tx_queues) {
         SL_LOG(
             SL_LOG_ERROR, "port %s: %u workers need one queue pair each, but the device has %u; %s",
-            config->spec.text, port->queues, RTE_MIN(info.max_rx_queues, info.max_tx_queues),
+            config->spec.text, port->queues, SL_MIN(info.max_rx_queues, info.max_tx_queues),
             config->spec.kind == SL_PORT_VDEV
                 ? "use fewer workers, or add the driver's option for more queues, such as queues=N"
                 : "use fewer workers");

@@ -59,7 +59,7 @@ static sl_thread_result run_sampler(void *argument)
 {
     struct sl_port_sampler *sampler = argument;
     const uint64_t rounds_per_stats = sampler->stats_interval_ns / sampler->link_interval_ns;
-    const uint64_t rounds_per_xstats = RTE_MAX(XSTATS_INTERVAL_NS / sampler->link_interval_ns, 1u);
+    const uint64_t rounds_per_xstats = SL_MAX(XSTATS_INTERVAL_NS / sampler->link_interval_ns, 1u);
     for (uint64_t round = 1; wait_interval(sampler); round++) {
         pthread_mutex_lock(&sampler->driver_lock);
         if (!__atomic_load_n(&sampler->is_paused, __ATOMIC_ACQUIRE)) {

@@ -73,7 +73,7 @@ void sl_rss_read_device_config(struct sl_rss *rss, uint16_t ethdev_id, uint16_t 
         return;
     rss->first_port = first_port;
     rss->ports =
-        (uint16_t)RTE_MIN(SL_RSS_PORTS_PER_QUEUE * (uint32_t)queues, UINT16_MAX + 1u - first_port);
+        (uint16_t)SL_MIN(SL_RSS_PORTS_PER_QUEUE * (uint32_t)queues, UINT16_MAX + 1u - first_port);
     compute_hash_deltas(rss);
     rss->known = true;
 }

@@ -168,7 +168,7 @@ static int report_unknown_kind(const char *text, size_t kind_bytes, char *errbuf
     char suggestion[128];
     suggest_kind(text, kind_bytes, suggestion, sizeof(suggestion));
     return sl_errorf(EINVAL, errbuf, errbuf_size, "port \"%.64s\": unknown kind \"%.*s\"; %s" FORMS,
-                     text, (int)(kind_bytes < 32 ? kind_bytes : 32), text, suggestion);
+                     text, (int)SL_MIN(kind_bytes, 32), text, suggestion);
 }
 
 void sl_port_spec_redact(char *text)
@@ -368,7 +368,7 @@ unsigned sl_port_spec_mbuf_data_size(const struct sl_port_spec *spec)
     unsigned size = packet_bytes(spec) + LINK_BYTES;
     if (spec->kind == SL_PORT_AF_PACKET) {
         unsigned ours = ring_frame_bytes(spec), given = option_number(spec, "framesz");
-        return given > ours ? given : ours;
+        return SL_MAX(given, ours);
     }
     return spec->kind == SL_PORT_AF_XDP ? size + XDP_HEADROOM : size;
 }
@@ -376,8 +376,7 @@ unsigned sl_port_spec_mbuf_data_size(const struct sl_port_spec *spec)
 static void append_ring_devargs(struct argument *arg, const struct sl_port_spec *spec)
 {
     unsigned frame = ring_frame_bytes(spec);
-    append_default_devarg(arg, spec, "blocksz",
-                          frame < RING_BLOCK_BYTES ? RING_BLOCK_BYTES : frame);
+    append_default_devarg(arg, spec, "blocksz", SL_MAX(frame, RING_BLOCK_BYTES));
     append_default_devarg(arg, spec, "framesz", frame);
     append_default_devarg(arg, spec, "framecnt", SL_PORT_RING_FRAMES);
 }
@@ -541,7 +540,7 @@ static int check_pci(const struct check_context *ctx)
                           device);
     snprintf(path, sizeof(path), "/sys/bus/pci/devices/%s/driver", device);
     ssize_t length = readlink(path, target, sizeof(target) - 1);
-    target[length < 0 ? 0 : length] = '\0';
+    target[SL_MAX(length, 0)] = '\0';
     const char *driver = basename(target);
     if (length < 0 || !is_usable_driver(driver))
         return fail_check(ctx, EBUSY,

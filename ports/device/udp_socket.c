@@ -301,7 +301,7 @@ static uint16_t receive_batch(struct sl_udp_socket *sock, int fd, struct rte_mbu
     struct rx_batch *in = &sock->rx_batch;
     uint16_t received = 0;
     unsigned wanted =
-        refill_rx_batch(in, sock->config.pool, RTE_MIN(max_count, (unsigned)SL_UDP_BURST));
+        refill_rx_batch(in, sock->config.pool, SL_MIN(max_count, (unsigned)SL_UDP_BURST));
     int count = wanted > 0 ? recvmmsg(fd, in->messages, wanted, MSG_DONTWAIT, NULL) : 0;
     sock->has_queued_errors |= count < 0 && errno != EAGAIN && errno != EWOULDBLOCK;
     for (int i = 0; i < count; i++) {
@@ -346,7 +346,7 @@ uint16_t sl_udp_socket_receive(struct sl_udp_socket *sock, struct rte_mbuf **pac
     if (sock->config.is_ecmp) {
         if (++sock->polls > ECMP_POLLS && sock->polls % ECMP_POLL_INTERVAL != 0)
             return 0;
-        max_count = max_count < ECMP_BURST ? max_count : ECMP_BURST;
+        max_count = SL_MIN(max_count, ECMP_BURST);
     }
     uint16_t count = sock->v4 >= 0 ? receive_batch(sock, sock->v4, packets, max_count) : 0;
     if (sock->v6 >= 0 && count < max_count)

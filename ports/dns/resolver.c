@@ -293,7 +293,7 @@ uint32_t sl_resolver_get_seed_states(struct sl_resolver *resolver,
             out[i].v4 += is_v4;
             out[i].v6 += !is_v4;
         }
-        out[i].count = target->count < SL_SEED_ADDRESSES ? target->count : SL_SEED_ADDRESSES;
+        out[i].count = SL_MIN(target->count, SL_SEED_ADDRESSES);
         memcpy(out[i].found, target->found, sizeof(out[i].found));
     }
     pthread_mutex_unlock(&resolver->mutex);

@@ -170,5 +170,5 @@ bool sl_kube_limit_try_acquire(struct sl_kube_limit *limit, uint64_t now_ns)
 
 void sl_kube_limit_pause(struct sl_kube_limit *limit, uint64_t retry_after_s, uint64_t now_ns)
 {
-    limit->pause_until_ns = now_ns + MIN(MAX(retry_after_s, 1), PAUSE_S_MAX) * SL_SECOND_NS;
+    limit->pause_until_ns = now_ns + SL_MIN(SL_MAX(retry_after_s, 1), PAUSE_S_MAX) * SL_SECOND_NS;
 }

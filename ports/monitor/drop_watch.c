@@ -18,11 +18,11 @@
 #define ALARM_TTL_RETRIES 6
 
 /* Polls are one second apart, so a gap this long means that the process stalled. */
-#define STALL_NS       2000000000ull
+#define STALL_NS       (2 * SL_SECOND_NS)
 /*
  * After the process stalls, its backlog hits the bandwidth limit, so suppress that alarm this long.
  */
-#define STALL_GRACE_NS 3000000000ull
+#define STALL_GRACE_NS (3 * SL_SECOND_NS)
 
 /*
  * Raise the bandwidth-limited alarm only if packets were delayed in at least this many of the last

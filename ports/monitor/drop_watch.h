@@ -12,7 +12,7 @@
 
 __BEGIN_DECLS
 
-#define SL_DROP_WATCH_SUMMARY_NS 60000000000ull
+#define SL_DROP_WATCH_SUMMARY_NS (60 * SL_SECOND_NS)
 
 struct sl_drop_sender {
     struct sl_endpoint from;

@@ -12,7 +12,7 @@
  * Lifetime of the name-conflict alarm. The engine repeats the event while the conflict lasts, but
  * does not report its end.
  */
-#define CONFLICT_NS 60000000000ull
+#define CONFLICT_NS (60 * SL_SECOND_NS)
 
 /* Maps each engine event type to its structured log ID. */
 static const enum sl_log_id ids[SL_EVENT_COUNT] = {

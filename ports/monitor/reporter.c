@@ -143,7 +143,7 @@ static void log_cluster_joined(struct sl_reporter *reporter, const struct sl_fee
     sl_log_event_line(SL_LOG_NOTICE, &fields,
                       "joined cluster '%s' via %s after %" PRIu64 ".%03" PRIu64 " s: %u members",
                       reporter->cluster, seed.text, (now_ns - reporter->started_ns) / SL_SECOND_NS,
-                      (now_ns - reporter->started_ns) / 1000000u % 1000u,
+                      (now_ns - reporter->started_ns) / SL_MILLISECOND_NS % 1000u,
                       sl_node_live_count(&info));
 }
 

@@ -13,7 +13,7 @@
 __BEGIN_DECLS
 
 /* Time allowed for a slow seed to respond before an alarm is raised. */
-#define SL_SEED_WATCH_TIMEOUT_NS 3000000000ull
+#define SL_SEED_WATCH_TIMEOUT_NS (3 * SL_SECOND_NS)
 
 /** Local addresses and routes, which determine whether this node can use a seed's address. */
 struct sl_seed_network {

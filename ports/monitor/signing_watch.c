@@ -7,10 +7,10 @@
 
 #include "lib/api/macros.h"
 
-#define MINUTE_NS 60000000000ull
+#define MINUTE_NS (60 * SL_SECOND_NS)
 
 /* Time for members to exchange signatures and republish their state once all of them sign. */
-#define SETTLE_NS            15000000000ull
+#define SETTLE_NS            (15 * SL_SECOND_NS)
 #define SETTLE_NS_PER_MEMBER 250000000ull
 
 /*

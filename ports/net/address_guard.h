@@ -19,14 +19,16 @@ __BEGIN_DECLS
  * millisecond. To keep startup fast, we probe for only 150 ms, and still yield the address if an
  * ARP reply arrives within SL_ADDRESS_NEW_NS.
  */
-#define SL_ADDRESS_PROBES      3
-#define SL_ADDRESS_PROBE_NS    50000000ull
-#define SL_ADDRESS_NEW_NS      5000000000ull
-#define SL_ADDRESS_WAIT_NS     5000000000ull /* delay before probing again after a conflict */
-#define SL_ADDRESS_ECHO_NS     500000000ull  /* time for our own probes to stop looping back */
-#define SL_ADDRESS_DEFEND_NS   (10 * SL_SECOND_NS) /* RFC 5227's DEFEND_INTERVAL */
-#define SL_ADDRESS_CONFLICT_NS 60000000000ull /* a conflict expires if not seen for this long */
-#define SL_ADDRESS_REPORT_NS   SL_SECOND_NS   /* minimum interval between conflict reports */
+#define SL_ADDRESS_PROBES   3
+#define SL_ADDRESS_PROBE_NS (50 * SL_MILLISECOND_NS)
+#define SL_ADDRESS_NEW_NS   (5 * SL_SECOND_NS)
+#define SL_ADDRESS_WAIT_NS  (5 * SL_SECOND_NS) /* delay before probing again after a conflict */
+#define SL_ADDRESS_ECHO_NS \
+    (500 * SL_MILLISECOND_NS)                    /* time for our own probes to stop looping back */
+#define SL_ADDRESS_DEFEND_NS (10 * SL_SECOND_NS) /* RFC 5227's DEFEND_INTERVAL */
+#define SL_ADDRESS_CONFLICT_NS \
+    (60 * SL_SECOND_NS)                   /* a conflict expires if not seen for this long */
+#define SL_ADDRESS_REPORT_NS SL_SECOND_NS /* minimum interval between conflict reports */
 
 struct sl_address_guard {
     uint32_t state; /* enum sl_address_state; readable by any thread */

@@ -11,12 +11,12 @@
 #include "ports/net/neighbor_table.h"
 #include "ports/net/next_hop.h"
 
-#define REACHABLE_NS     30000000000ull /* RFC 4861's REACHABLE_TIME */
-#define SWEEP_NS         50000000ull
+#define REACHABLE_NS     (30 * SL_SECOND_NS) /* RFC 4861's REACHABLE_TIME */
+#define SWEEP_NS         (50 * SL_MILLISECOND_NS)
 #define SWEEP_SLOTS      64 /* slots scanned every SWEEP_NS; the whole table takes 6.4 s */
 #define RETRIES_PER_TICK 64
 /* Minimum interval between verifications of an entry, which limits the effect of spoofed ARP. */
-#define CONTEST_NS       250000000ull
+#define CONTEST_NS       (250 * SL_MILLISECOND_NS)
 
 struct sl_neighbors *sl_neighbors_create(const struct sl_net *net,
                                          const struct sl_neighbor_host *host)
@@ -174,7 +174,7 @@ static void handle_mac_mismatch(struct sl_neighbors *cache, struct sl_neighbor_e
 uint32_t sl_neighbors_list_seen_hosts(const struct sl_neighbors *cache,
                                       uint8_t out[SL_SEEN_HOSTS_MAX][16])
 {
-    uint32_t count = RTE_MIN(cache->seen_host_count, (uint32_t)SL_SEEN_HOSTS_MAX);
+    uint32_t count = SL_MIN(cache->seen_host_count, (uint32_t)SL_SEEN_HOSTS_MAX);
     memcpy(out, cache->seen_hosts, count * sizeof(out[0]));
     return count;
 }
@@ -184,7 +184,7 @@ static void record_seen_host(struct sl_neighbors *cache, const uint8_t ip[16])
     static const uint8_t none[4];
     if (memcmp(ip + 12, none, sizeof(none)) == 0) /* ignore ARP probes, whose sender IP is 0 */
         return;
-    uint32_t count = RTE_MIN(cache->seen_host_count, (uint32_t)SL_SEEN_HOSTS_MAX);
+    uint32_t count = SL_MIN(cache->seen_host_count, (uint32_t)SL_SEEN_HOSTS_MAX);
     for (uint32_t i = 0; i < count; i++) {
         if (memcmp(cache->seen_hosts[i], ip, sizeof(cache->seen_hosts[i])) == 0)
             return;
@@ -292,7 +292,7 @@ uint64_t sl_neighbor_tick(struct sl_neighbors *cache, uint64_t now_ns)
     retry_requests(cache, &cache->soliciting, now_ns);
     if (cache->known == 0)
         return next_ns;
-    next_ns = RTE_MIN(next_ns, cache->sweep_ns);
+    next_ns = SL_MIN(next_ns, cache->sweep_ns);
     return RTE_MIN(next_ns,
                    RTE_MIN(first_retry_ns(&cache->contested), first_retry_ns(&cache->soliciting)));
 }

@@ -101,7 +101,7 @@ bool sl_neighbor_table_test_and_clear_used(struct sl_neighbor_table *table, uint
  * Retry interval. It is shorter than RFC 1122's one second, because a lost request would otherwise
  * use up the failure detection time of a fast cluster.
  */
-#define RETRY_NS 250000000ull
+#define RETRY_NS (250 * SL_MILLISECOND_NS)
 
 static struct sl_neighbor_queue *select_retry_queue(struct sl_neighbors *cache,
                                                     const struct sl_neighbor_entry *entry)

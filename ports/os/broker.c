@@ -106,7 +106,7 @@ static bool serve_requests(int node)
 
 static void wait_until_deleted(int fd, unsigned timeout_ms)
 {
-    const uint64_t until_ns = sl_time_ns(CLOCK_MONOTONIC) + timeout_ms * 1000000ull;
+    const uint64_t until_ns = sl_time_ns(CLOCK_MONOTONIC) + timeout_ms * SL_MILLISECOND_NS;
     struct stat file;
     while (sl_time_ns(CLOCK_MONOTONIC) < until_ns && fstat(fd, &file) == 0 && file.st_nlink > 0)
         poll(NULL, 0, LINGER_POLL_MS);

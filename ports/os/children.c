@@ -100,7 +100,8 @@ static void handle_exit(struct sl_child *child, bool has_failed, uint64_t now_ns
     if (child->handle_exit != NULL)
         child->handle_exit(child);
     const bool was_stable = now_ns - child->start_ns > child->restart_delay_s_max * SL_SECOND_NS;
-    child->delay_s = was_stable ? 1 : MAX(1, MIN(2 * child->delay_s, child->restart_delay_s_max));
+    child->delay_s =
+        was_stable ? 1 : SL_MAX(1, SL_MIN(2 * child->delay_s, child->restart_delay_s_max));
     child->start_ns = now_ns + child->delay_s * SL_SECOND_NS;
     child->is_wanted = true;
 }
@@ -142,7 +143,7 @@ void sl_children_supervise(int socket)
             continue;
         for (uint8_t i = 0; i < child_count; i++) {
             const uint64_t child_ns = poll_child(children[i]);
-            wait_ns = MIN(wait_ns, child_ns);
+            wait_ns = SL_MIN(wait_ns, child_ns);
         }
         poll(fds, 2, wait_ns == UINT64_MAX ? -1 : (int)howmany(wait_ns, 1000000));
     }

@@ -8,11 +8,12 @@
 #include <semaphore.h>
 #include <stdbool.h>
 
+#include "lib/api/macros.h"
 #include "lib/api/wake.h"
 
 __BEGIN_DECLS
 
-#define SL_DISK_TIMEOUT_NS 2000000000ull
+#define SL_DISK_TIMEOUT_NS (2 * SL_SECOND_NS)
 
 struct sl_disk_thread {
     int (*job)(void *context); /* the caller sets job, context, and wake, and zeroes the rest */

@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <sys/stat.h>
 
+#include "lib/api/macros.h"
 #include "lib/crypto/seal/key_ring.h"
 
 __BEGIN_DECLS
@@ -16,8 +17,9 @@ __BEGIN_DECLS
 #define SL_KEY_FILE_ERRBUF_SIZE 512                      /* bytes for the longest error message */
 #define SL_KEY_FILE_BYTES       4096                     /* maximum file size */
 
-#define SL_KEY_FILE_POLL_MS   250          /* interval for sl_key_file_watcher_poll() */
-#define SL_KEY_FILE_SETTLE_NS 500000000ull /* time a file must be unchanged before it is used */
+#define SL_KEY_FILE_POLL_MS 250 /* interval for sl_key_file_watcher_poll() */
+#define SL_KEY_FILE_SETTLE_NS \
+    (500 * SL_MILLISECOND_NS) /* time a file must be unchanged before it is used */
 
 #define SL_KEY_USER_GROUPS_MAX 64
 

@@ -71,12 +71,11 @@ static uint64_t earliest_deadline_ns(const struct sl_loop *loop, int timeout_ms)
 {
     uint64_t first_ns = loop->rearm_ns;
     for (uint32_t i = 0; i < loop->count; i++) {
-        if (loop->sources[i]->due_ns < first_ns)
-            first_ns = loop->sources[i]->due_ns;
+        first_ns = SL_MIN(first_ns, loop->sources[i]->due_ns);
     }
     uint64_t end_ns =
-        timeout_ms < 0 ? UINT64_MAX : sl_loop_now_ns() + (uint64_t)timeout_ms * 1000000u;
-    return first_ns < end_ns ? first_ns : end_ns;
+        timeout_ms < 0 ? UINT64_MAX : sl_loop_now_ns() + (uint64_t)timeout_ms * SL_MILLISECOND_NS;
+    return SL_MIN(first_ns, end_ns);
 }
 
 static void poll_until_deadline(struct pollfd *fds, uint32_t count, uint64_t deadline_ns)

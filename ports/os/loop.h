@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/api/macros.h"
 #include "lib/api/wake.h"
 
 __BEGIN_DECLS
@@ -18,7 +19,7 @@ __BEGIN_DECLS
  * Wakeups are coalesced over this interval, which limits the system calls made by a busy thread
  * such as the engine's.
  */
-#define SL_LOOP_COALESCE_NS 1000000ull
+#define SL_LOOP_COALESCE_NS SL_MILLISECOND_NS
 
 struct sl_source {
     int fd;             /* -1 if the source has no descriptor */

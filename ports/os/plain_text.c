@@ -199,10 +199,8 @@ uint32_t sl_typo_distance(const char *a, const char *b)
         for (uint32_t j = 1; j <= length; j++) {
             uint32_t best = diagonal + (a[i - 1] != b[j - 1]);
             diagonal = row[j];
-            if (row[j] + 1 < best)
-                best = row[j] + 1;
-            if (row[j - 1] + 1 < best)
-                best = row[j - 1] + 1;
+            best = SL_MIN(best, row[j] + 1);
+            best = SL_MIN(best, row[j - 1] + 1);
             row[j] = best;
         }
     }
@@ -212,5 +210,5 @@ uint32_t sl_typo_distance(const char *a, const char *b)
 uint32_t sl_typo_tolerance(const char *word)
 {
     uint32_t third = (uint32_t)strlen(word) / 3;
-    return third > 2 ? third : 2;
+    return SL_MAX(third, 2);
 }

@@ -167,7 +167,7 @@ void sl_process_close_fds_except(const int *keep, size_t count)
 {
     int last = STDERR_FILENO;
     for (size_t i = 0; i < count; i++)
-        last = keep[i] > last ? keep[i] : last;
+        last = SL_MAX(keep[i], last);
     for (int fd = STDERR_FILENO + 1; fd < last; fd++) {
         size_t i = 0;
         while (i < count && keep[i] != fd)

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/api/macros.h"
 #include "ports/os/process.h"
 
 int sl_saved_file_open(const char *path)
@@ -54,7 +55,7 @@ int sl_saved_file_write(int fd, const char *text, size_t bytes)
         return -errno;
     if (old.st_nlink == 0)
         return -ENOENT;
-    off_t append_offset = old.st_size > (off_t)bytes ? old.st_size : (off_t)bytes;
+    off_t append_offset = SL_MAX(old.st_size, (off_t)bytes);
     int error = pwrite_all_and_sync(fd, "\n", 1, append_offset);
     if (error == 0)
         error = pwrite_all_and_sync(fd, text, bytes, append_offset + 1);

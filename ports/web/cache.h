@@ -14,7 +14,7 @@
 #define SL_HTTP_FRESH_NS          SL_SECOND_NS
 #define SL_HTTP_URGENT_NS         (SL_SECOND_NS / 10)
 /* A reader process that takes longer than this to generate a response is killed. */
-#define SL_HTTP_READER_TIMEOUT_NS 30000000000ull
+#define SL_HTTP_READER_TIMEOUT_NS (30 * SL_SECOND_NS)
 #define SL_HTTP_CACHE_BYTES       (64u << 20) /* cache size; the oldest entries are evicted */
 
 struct sl_http_cache;

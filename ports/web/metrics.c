@@ -129,8 +129,7 @@ static void print_histogram(struct output *out, const struct sl_stats_snapshot *
     }
     snprintf(total, sizeof(total), "%.*s" SUMMARY_INFIX "count", bytes, m->name);
     /* The buckets and the total are read at different moments, so the greater count is used. */
-    if (sl_stats_get_value(stats, total, "") > count)
-        count = sl_stats_get_value(stats, total, "");
+    count = SL_MAX(count, sl_stats_get_value(stats, total, ""));
     snprintf(total, sizeof(total), "%.*s" SUMMARY_INFIX "sum", bytes, m->name);
     printf("%s_bucket{le=\"+Inf\"} %" PRIu64 "\n%s_count %" PRIu64 "\n%s_sum", family, count,
            family, count, family);

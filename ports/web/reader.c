@@ -62,8 +62,7 @@ int sl_http_reader_start(struct sl_http_reader *reader, const struct sl_cli *cli
     int pidfd = pid > 0 ? pidfd_open(pid, 0) : -1;
     int error = pidfd < 0 ? -errno : 0;
     /* Never store fork()'s -1: passing it to kill() would signal every process. */
-    *reader =
-        (struct sl_http_reader){.pid = pid > 0 ? pid : 0, .pidfd = pidfd, .error_fd = error_fd};
+    *reader = (struct sl_http_reader){.pid = SL_MAX(pid, 0), .pidfd = pidfd, .error_fd = error_fd};
     if (error != 0 && pid > 0)
         sl_http_reader_finish(reader, &error_fd);
     if (error != 0)

@@ -8,6 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "lib/api/macros.h"
+
 const char *sl_http_target_split(const char *target, char host[SL_HTTP_HOST_BYTES])
 {
     static const char scheme[] = "http://";
@@ -36,7 +38,7 @@ static double parse_accept_quality(const char *accept, const char *type)
             if (strncasecmp(word, "q=", 2) == 0)
                 quality = strtod(word + 2, NULL);
         }
-        best = quality > best ? quality : best;
+        best = SL_MAX(quality, best);
     }
     return best;
 }

@@ -120,11 +120,11 @@ int sl_http_listen(const char *spec, bool *is_local, char errbuf[SL_SOCKET_FILE_
 #define CONNECTIONS_MAX 128 /* further connections wait in the listen backlog */
 
 #define FIRST_REQUEST_NS (10 * SL_SECOND_NS) /* time to send the first request */
-#define IDLE_NS          90000000000ull      /* time to send each further request */
-#define SEND_TIMEOUT_NS  60000000000ull      /* time allowed to read a response */
-#define HEARTBEAT_NS     15000000000ull      /* heartbeat interval, to detect lost clients */
+#define IDLE_NS          (90 * SL_SECOND_NS) /* time to send each further request */
+#define SEND_TIMEOUT_NS  (60 * SL_SECOND_NS) /* time allowed to read a response */
+#define HEARTBEAT_NS     (15 * SL_SECOND_NS) /* heartbeat interval, to detect lost clients */
 /* A client counts as slow if it takes longer than this to send a request or read a response. */
-#define SLOW_NS          5000000ull
+#define SLOW_NS          (5 * SL_MILLISECOND_NS)
 
 #define ERROR_TYPE "application/json"
 #define RETRY      "retry: 1000\n\n" /* a browser reconnects after 1,000 ms */
@@ -442,7 +442,7 @@ static ssize_t read_events(void *context, uint64_t position, char *out, size_t o
     while (!is_lost && bytes < out_bytes &&
            (event = sl_http_stream_peek(&server.stream, &client->cursor, &is_lost)) != NULL) {
         const size_t left = event->bytes - client->event_at;
-        const size_t part = left < out_bytes - bytes ? left : out_bytes - bytes;
+        const size_t part = SL_MIN(left, out_bytes - bytes);
         memcpy(out + bytes, event->text + client->event_at, part);
         bytes += part;
         client->event_at = part < left ? client->event_at + part : 0;
@@ -637,8 +637,8 @@ static void run_mhd(struct sl_source *source, short ready)
     while (server.count > CLIENTS_MAX && drop_oldest_client(false))
         continue;
     uint64_t wait_ns = server.count > CLIENTS_MAX ? SLOW_NS : UINT64_MAX;
-    if (MHD_get_timeout(server.mhd, &wait_ms) == MHD_YES && wait_ms * 1000000 < wait_ns)
-        wait_ns = wait_ms * 1000000;
+    if (MHD_get_timeout(server.mhd, &wait_ms) == MHD_YES && wait_ms * SL_MILLISECOND_NS < wait_ns)
+        wait_ns = wait_ms * SL_MILLISECOND_NS;
     if (source->due_ns != 0 && wait_ns != UINT64_MAX)
         source->due_ns = sl_loop_now_ns() + wait_ns;
 }

@@ -26,7 +26,8 @@ record_violation(struct sim_invariants *invariants, enum sim_rule rule, uint64_t
     if (invariants->broken[rule]++ != 0)
         return false;
     char *out = invariants->first[rule];
-    int at = snprintf(out, sizeof(invariants->first[rule]), "at %" PRIu64 " ms: ", at_ns / 1000000);
+    int at = snprintf(out, sizeof(invariants->first[rule]),
+                      "at %" PRIu64 " ms: ", at_ns / SL_MILLISECOND_NS);
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(out + at, sizeof(invariants->first[rule]) - (size_t)at, format, arguments);
@@ -58,7 +59,7 @@ bool sim_check_no_resurrection(struct sim_invariants *invariants, const struct s
                             "n%u considers n%u alive (word %016" PRIx64
                             ") although that member has been gone for %" PRIu64 " ms",
                             change->viewer + 1, change->member + 1, change->word,
-                            change->gone_ns / 1000000);
+                            change->gone_ns / SL_MILLISECOND_NS);
 }
 
 bool sim_check_state_word_monotonic(struct sim_invariants *invariants, uint64_t at_ns,
@@ -164,7 +165,7 @@ bool sim_check_sync_duration(struct sim_invariants *invariants, uint64_t at_ns, 
     return record_violation(invariants, SIM_RULE_REPAIR_ENDS, at_ns,
                             "an anti-entropy session of n%u has lasted %" PRIu64
                             " ms; the limit is %" PRIu64 " ms",
-                            node + 1, took_ns / 1000000, bound_ns / 1000000);
+                            node + 1, took_ns / SL_MILLISECOND_NS, bound_ns / SL_MILLISECOND_NS);
 }
 
 bool sim_check_sync_progress(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
@@ -209,7 +210,8 @@ static bool check_item_not_resurrected(struct sim_invariants *invariants,
         invariants, SIM_RULE_STATE_RETURNS, change->at_ns,
         "n%u accepted the version word %016" PRIx64
         " for a key of n%u, although all nodes could have known of its deletion for %" PRIu64 " ms",
-        change->viewer + 1, change->word, change->originator + 1, change->gone_ns / 1000000);
+        change->viewer + 1, change->word, change->originator + 1,
+        change->gone_ns / SL_MILLISECOND_NS);
 }
 
 bool sim_check_item_change(struct sim_invariants *invariants, const struct sim_item_change *change)

@@ -100,7 +100,7 @@ uint64_t sim_convergence_time_ns(const struct sim_measurements *watch,
         if (s->at_ns < watch->last_action_ns)
             continue;
         if (s->has_refutation && took_ns != SIM_NEVER && millionths == SIM_MILLION) {
-            longest_ns = took_ns > longest_ns ? took_ns : longest_ns;
+            longest_ns = SL_MAX(took_ns, longest_ns);
             start_ns = s[-1].at_ns;
         }
         if (enough && took_ns == SIM_NEVER)
@@ -108,7 +108,7 @@ uint64_t sim_convergence_time_ns(const struct sim_measurements *watch,
         else if (!enough && millionths == SIM_MILLION)
             took_ns = SIM_NEVER;
     }
-    return took_ns > longest_ns ? took_ns : longest_ns;
+    return SL_MAX(took_ns, longest_ns);
 }
 
 static int compare_u64(const void *a, const void *b)

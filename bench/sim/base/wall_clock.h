@@ -5,5 +5,5 @@
 /** Return real (not simulated) time in milliseconds, from an arbitrary origin. */
 static inline uint64_t sim_wall_ms(void)
 {
-    return sl_time_ns(CLOCK_MONOTONIC) / 1000000;
+    return sl_time_ns(CLOCK_MONOTONIC) / SL_MILLISECOND_NS;
 }

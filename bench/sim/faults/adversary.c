@@ -415,6 +415,6 @@ void sim_adversaries_run(struct sim_world *world)
             continue;
         for (; attack->next_ns <= world->now_ns; attack->next_ns += attack->every_ns)
             send_unsolicited_forgery(world, attack);
-        all->next_ns = attack->next_ns < all->next_ns ? attack->next_ns : all->next_ns;
+        all->next_ns = SL_MIN(attack->next_ns, all->next_ns);
     }
 }

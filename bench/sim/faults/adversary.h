@@ -17,7 +17,7 @@ struct sim_world;
  * How long forged state words and TX counters can have an effect after an attack ends. The affected
  * member waits up to a minute before it overrides the forged values.
  */
-#define SIM_FORGERY_AFTERMATH_NS 60000000000ull
+#define SIM_FORGERY_AFTERMATH_NS (60 * SL_SECOND_NS)
 
 #define SIM_ATTACKS_MAX    32
 /* Number of captured records that the adversary keeps for replay, per attack topic. */

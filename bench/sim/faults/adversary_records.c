@@ -605,8 +605,8 @@ static uint32_t write_event(struct sim_forgery *forgery)
         sl_word_generation(sl_word_max_acceptable(sim_forgery_unix_time_s(forgery))) << 20;
     init_item(forgery, &item);
     record->has_ttl = !sim_forgery_should_fuzz(forgery);
-    record->left_ms =
-        (uint32_t)sim_forgery_fuzz_value(forgery, SL_USER_EVENT_RETENTION_NS / 1000000, UINT32_MAX);
+    record->left_ms = (uint32_t)sim_forgery_fuzz_value(
+        forgery, SL_USER_EVENT_RETENTION_NS / SL_MILLISECOND_NS, UINT32_MAX);
     record->key_bytes = EVENT_KEY_BYTES;
     record->value_bytes = (uint16_t)(sim_forgery_fuzz_value(forgery, 2, SL_VALUE_BYTES_MAX) %
                                      (SL_VALUE_BYTES_MAX + 1));

@@ -282,11 +282,9 @@ static bool check_ranges(struct sim_parser *parser, const struct sim_scenario *s
         for (uint32_t j = 0; j < i; j++) {
             if (selector->ranges[i].first <= selector->ranges[j].last &&
                 selector->ranges[j].first <= selector->ranges[i].last)
-                return sim_parse_error(parser, "n%u is listed twice, expected each node once",
-                                       (selector->ranges[i].first > selector->ranges[j].first
-                                            ? selector->ranges[i].first
-                                            : selector->ranges[j].first) +
-                                           1);
+                return sim_parse_error(
+                    parser, "n%u is listed twice, expected each node once",
+                    SL_MAX(selector->ranges[i].first, selector->ranges[j].first) + 1);
         }
     }
     return true;

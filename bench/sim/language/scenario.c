@@ -70,9 +70,9 @@ static bool parse_ecmp_ports(struct sim_parser *parser, struct sim_scenario *sce
 
 /* ---- top-level statements ---- */
 
-#define RTT_NS         1000000ull
-#define JITTER_NS      200000ull
-#define RUN_NS         60000000000ull
+#define RTT_NS         SL_MILLISECOND_NS
+#define JITTER_NS      (200 * SL_MICROSECOND_NS)
+#define RUN_NS         (60 * SL_SECOND_NS)
 #define TEXT_BYTES_MAX (1u << 20)
 
 /* A zone name must be valid on the wire, unique, and distinct from any node selector. */
@@ -336,10 +336,10 @@ static bool check_action_time(struct sim_parser *parser, const struct sim_scenar
     if (last_ns <= scenario->run_ns)
         return true;
     parser->line = action->line;
-    return sim_parse_error(parser,
-                           "'%s' at %llu ms, but the run ends at %llu ms; expected a longer 'run'",
-                           sim_action_keyword(action->verb), (unsigned long long)last_ns / 1000000,
-                           (unsigned long long)scenario->run_ns / 1000000);
+    return sim_parse_error(
+        parser, "'%s' at %llu ms, but the run ends at %llu ms; expected a longer 'run'",
+        sim_action_keyword(action->verb), (unsigned long long)last_ns / SL_MILLISECOND_NS,
+        (unsigned long long)scenario->run_ns / SL_MILLISECOND_NS);
 }
 
 static bool check_duplicate_names(struct sim_parser *parser, const struct sim_scenario *scenario)
@@ -384,8 +384,8 @@ static bool validate_scenario(struct sim_parser *parser, struct sim_scenario *sc
             return sim_parse_error(parser,
                                    "'expect' is scheduled at %llu ms, but the run ends at %llu ms; "
                                    "expected a longer 'run'",
-                                   (unsigned long long)expect->at_ns / 1000000,
-                                   (unsigned long long)scenario->run_ns / 1000000);
+                                   (unsigned long long)expect->at_ns / SL_MILLISECOND_NS,
+                                   (unsigned long long)scenario->run_ns / SL_MILLISECOND_NS);
     }
     return true;
 }

@@ -355,7 +355,7 @@ uint32_t sim_scenario_count_keys(const struct sim_scenario *scenario)
     }
     keys += keys == 0 ? 0 : scenario->node_count;
     keys += scenario->has_policy_store ? RELAY_STATUS_KEYS : 0;
-    return keys < SL_KEYS_MAX ? (uint32_t)keys : SL_KEYS_MAX;
+    return (uint32_t)SL_MIN(keys, SL_KEYS_MAX);
 }
 
 /* ---- address changes and failover actions ---- */
@@ -741,7 +741,8 @@ static bool check_name_defined(struct sim_parser *parser, const struct sim_scena
         return true;
     return sim_parse_error(parser, "'%s' is picked at %llu ms, expected that time or later",
                            scenario->names[selector->number].text,
-                           (unsigned long long)scenario->names[selector->number].from_ns / 1000000);
+                           (unsigned long long)scenario->names[selector->number].from_ns /
+                               SL_MILLISECOND_NS);
 }
 
 static bool check_names_defined(struct sim_parser *parser, const struct sim_scenario *scenario,

@@ -55,8 +55,8 @@ bool sim_parse_fastprobe(struct sim_parser *parser, struct sim_scenario *scenari
 
 /* ---- bfd ---- */
 
-#define INTERVAL_NS_MIN 3000000ull
-#define INTERVAL_NS_MAX 60000000000ull
+#define INTERVAL_NS_MIN (3 * SL_MILLISECOND_NS)
+#define INTERVAL_NS_MAX (60 * SL_SECOND_NS)
 
 static uint32_t count_bfd_node_pairs(const struct sim_scenario *scenario, const struct sim_bfd *bfd)
 {

@@ -224,7 +224,7 @@ static void make_config(const struct sim_scenario *scenario, uint32_t node, uint
     strcpy(config->cluster_name, "sim");
     strcpy(config->name, "n1");
     config->v4 = (struct sl_endpoint){.port = SL_UDP_PORT};
-    config->max_members = scenario->node_count < 2 ? 2 : scenario->node_count;
+    config->max_members = SL_MAX(scenario->node_count, 2);
     apply_settings(scenario, node, skipped, true, options);
     sl_config_scale(config);
     sl_config_derive(config);

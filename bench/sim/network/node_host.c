@@ -122,8 +122,7 @@ static uint64_t current_bandwidth_limit(const struct sim_node *node)
 {
     const struct sl_config *config = &node->world->scenario->options.config;
     if (node->is_seed)
-        return config->bandwidth_limit > SIM_SEED_CAP_BYTES ? config->bandwidth_limit
-                                                            : SIM_SEED_CAP_BYTES;
+        return SL_MAX(config->bandwidth_limit, SIM_SEED_CAP_BYTES);
     return node->world->now_ns < node->join_limit_until_ns &&
                    config->bandwidth_limit != SL_BANDWIDTH_UNLIMITED
                ? config->join_bandwidth_limit

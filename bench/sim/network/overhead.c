@@ -50,7 +50,7 @@ void sim_overhead_set_metrics(struct sim_world *world)
     uint64_t max = 0, sum = 0, senders = 0;
     for (uint32_t i = 0; i < world->scenario->node_count; i++) {
         const uint64_t bytes = world->nodes[i].state_sent_bytes;
-        max = bytes > max ? bytes : max;
+        max = SL_MAX(bytes, max);
         sum += bytes;
         senders += bytes != 0;
     }

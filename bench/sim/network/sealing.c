@@ -93,7 +93,7 @@ static bool fake_key_agreement(const void *own, const uint8_t key[SL_PUBLIC_KEY_
 {
     static const struct sl_hash_key secret = {0x0ddba11, 0x5ca1ab1e};
     const uint64_t mine = sl_be64_load(own), other = sl_be64_load(key);
-    const uint64_t both[2] = {mine < other ? mine : other, mine < other ? other : mine};
+    const uint64_t both[2] = {SL_MIN(mine, other), SL_MAX(mine, other)};
     memset(shared, 0, SL_SECRET_BYTES);
     sl_be64_store(shared, sl_hash(&secret, both, sizeof(both)));
     return true;

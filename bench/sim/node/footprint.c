@@ -24,7 +24,8 @@ uint64_t sim_footprint_bytes(const struct sim_scenario *scenario)
         MIN(sim_scenario_count_keys(scenario), scenario->options.config.kv_max_keys);
     const bool shares_views = scenario->is_formed && !scenario->changes_identities;
     const uint64_t view_bytes = shares_views ? 0 : nodes * MEMBER_BYTES;
-    const uint64_t state_bytes = keys * KEY_BYTES + MIN(keys, nodes) * sizeof(struct sl_originator);
+    const uint64_t state_bytes =
+        keys * KEY_BYTES + SL_MIN(keys, nodes) * sizeof(struct sl_originator);
     return nodes * (ENGINE_BYTES + view_bytes + state_bytes);
 }
 
@@ -45,7 +46,7 @@ static uint64_t memory_limit_bytes(void)
     const uint64_t physical = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
     const uint64_t v1 = read_cgroup_limit("/sys/fs/cgroup/memory/memory.limit_in_bytes");
     const uint64_t v2 = read_cgroup_limit("/sys/fs/cgroup/memory.max");
-    return MIN(physical, MIN(v1, v2));
+    return SL_MIN(physical, SL_MIN(v1, v2));
 }
 
 void sim_require_enough_memory(const struct sim_scenario *scenario)

@@ -20,8 +20,8 @@ __BEGIN_DECLS
 struct sim_action;
 struct sim_world;
 
-#define SIM_POLL_NS    1000000ull /* base poll interval, which starvation lengthens */
-#define SIM_POLL_BURST 32         /* packets per poll while CPU-starved */
+#define SIM_POLL_NS    SL_MILLISECOND_NS /* base poll interval, which starvation lengthens */
+#define SIM_POLL_BURST 32                /* packets per poll while CPU-starved */
 
 #define SIM_SEED_CAP_BYTES 5000000u /* bandwidth limit of a seed, in bytes per second */
 

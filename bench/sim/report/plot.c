@@ -101,7 +101,7 @@ static double plot_range_s(const struct sim_curve *curve)
     uint64_t max = 0;
     uint32_t i = 0;
     for (uint32_t j = 0; j < curve->count; j++)
-        max = curve->points[j].millionths > max ? curve->points[j].millionths : max;
+        max = SL_MAX(curve->points[j].millionths, max);
     while (i + 1 < curve->count && (uint64_t)curve->points[i].millionths * 1000 < max * 999)
         i++;
     return (double)curve->points[i].after_ns / SECOND;

@@ -131,7 +131,7 @@ void sim_world_finish(struct sim_world *world)
     const struct sim_selector all = {.kind = SIM_PICK_ALL};
     for (uint32_t i = 0; i < world->scenario->node_count; i++)
         sim_node_collect_stats(&world->nodes[i]);
-    uint64_t node_ms = world->node_ns / 1000000 + 1;
+    uint64_t node_ms = world->node_ns / SL_MILLISECOND_NS + 1;
     set_metric(world, SIM_METRIC_bytes_per_node_mean, world->bytes * 1000 / node_ms);
     set_metric(world, SIM_METRIC_packets_per_node_mean, world->packets * 1000 / node_ms);
     set_metric(world, SIM_METRIC_state_bytes_mean, world->state_bytes * 1000 / node_ms);

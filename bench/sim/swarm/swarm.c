@@ -318,8 +318,7 @@ static bool shrink_initial_delay(struct minimizer *minimizer)
     struct sim_draft draft = *minimizer->best;
     uint64_t first_ms = draft.joiners != 0 ? draft.join_at_ms : UINT64_MAX;
     for (uint32_t i = 0; i < draft.event_count; i++) {
-        if (draft.events[i].at_ms < first_ms)
-            first_ms = draft.events[i].at_ms;
+        first_ms = SL_MIN(first_ms, draft.events[i].at_ms);
     }
     if (first_ms <= 1000 || first_ms >= draft.faults_ms)
         return false;

@@ -619,7 +619,7 @@ static void gen_zones(struct generator *gen)
     /* Draw the size limit first, so that small clusters are as common as large ones. */
     static const uint32_t sizes[] = {16, 40, 100, 300};
     uint32_t max = sizes[random_between(gen, 0, 3)];
-    max = max < gen->limits->nodes_max ? max : gen->limits->nodes_max;
+    max = SL_MIN(max, gen->limits->nodes_max);
     uint32_t nodes = (uint32_t)random_between(gen, 8, max);
     draft->zone_count =
         random_chance(gen, 40) ? 1 : (uint32_t)random_between(gen, 2, SIM_DRAFT_ZONES_MAX);

@@ -10,8 +10,6 @@
 #include "bench/sim/swarm/swarm.h"
 #include "lib/api/macros.h"
 
-#define MS 1000000ull
-
 struct textbuf {
     char *text;
     size_t length;
@@ -238,7 +236,7 @@ static bool get_convergence_deadline(const char *text, uint64_t *ms)
     bool ok = scenario != NULL &&
               sim_scenario_parse(scenario, "draft", text, errbuf, sizeof(errbuf)) == 0;
     if (ok)
-        *ms = sim_convergence_deadline_ns(scenario) / MS;
+        *ms = sim_convergence_deadline_ns(scenario) / SL_MILLISECOND_NS;
     free(scenario);
     return ok;
 }
@@ -256,7 +254,7 @@ bool sim_draft_format_scenario(const struct sim_draft *draft, char text[SIM_DRAF
      * attacked, because signatures do not cover them.
      */
     if (draft->adversary == SIM_ADVERSARY_KEY || has_action(draft, "attack n4 about counters"))
-        wait_ms += SIM_FORGERY_AFTERMATH_NS / MS;
+        wait_ms += SIM_FORGERY_AFTERMATH_NS / SL_MILLISECOND_NS;
     append_text(&textbuf, "seed %" PRIu64 "\n", draft->run_seed);
     append_text(&textbuf, "run %" PRIu64 "ms\n",
                 draft->settles ? last_replay_ms(draft) + wait_ms + 1000 : draft->faults_ms);

@@ -158,7 +158,7 @@ static void check_candidate(const struct group *g, uint32_t i, bool serves_clien
         return;
     }
     const uint64_t overdue_ns = world->now_ns - failover_timeout_ns(node);
-    if (MAX(client->unable_ns[i], client->served_ns) < overdue_ns)
+    if (SL_MAX(client->unable_ns[i], client->served_ns) < overdue_ns)
         sim_record_vip_violation(&world->invariants, SIM_RULE_VIP_SERVED,
                                  sim_world_elapsed_ns(world), g->config->name, node->number);
     const bool is_exempt = may_be_moved(g, i) || world->replayed_ns > overdue_ns;

@@ -40,8 +40,7 @@ void sim_estimates_sample(struct sim_world *world)
 void sim_estimates_set_metrics(struct sim_world *world)
 {
     struct sim_estimates *estimates = &world->estimates;
-    const uint32_t count =
-        estimates->count < SIM_ESTIMATES_KEPT ? estimates->count : SIM_ESTIMATES_KEPT;
+    const uint32_t count = SL_MIN(estimates->count, SIM_ESTIMATES_KEPT);
     for (uint32_t i = 0; i < SIM_ESTIMATES_RANKS && count > 0; i++)
         world->metrics.values[ranks[i].metric] = sim_percentile(estimates->read_ns[i], count, 50);
 }

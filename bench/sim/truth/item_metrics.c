@@ -76,7 +76,7 @@ static bool should_have_received_write(const struct sim_world *world, const stru
         sim_is_revoked(world, node->number) || sim_is_revoked(world, originator))
         return false;
     uint64_t from_ns = world->start_ns + at_ns;
-    from_ns = node->joined_ns > from_ns ? node->joined_ns : from_ns;
+    from_ns = SL_MAX(node->joined_ns, from_ns);
     return sim_history_connected_ns(&world->history, world->directory.entries[originator].zone,
                                     from_ns, world->now_ns) > delivery_timeout_ns(world);
 }
@@ -130,8 +130,8 @@ static bool has_diverged(const struct sim_world *world, const struct sim_item *i
             continue;
         const struct sl_store *store = sl_engine_fast_path_state(node->engine)->stores[SL_STORE_KV];
         const uint64_t version = sl_item_version(sl_table_word(&store->table, item->id));
-        min = version < min ? version : min;
-        max = version > max ? version : max;
+        min = SL_MIN(version, min);
+        max = SL_MAX(version, max);
     }
     return min < max;
 }

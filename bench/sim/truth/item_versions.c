@@ -184,7 +184,7 @@ static void update_tx_backlog(struct sim_world *world, struct sim_version *ver)
     struct sim_items *items = &world->items;
     uint64_t bytes = (uint32_t)SL_STATE_HEAD_BYTES + ver->cold->key_bytes + ver->cold->value_bytes;
     uint64_t tx_ns = bytes * config->gossip_fanout * SL_SECOND_NS / (config->bandwidth_limit / 4);
-    uint64_t from_ns = items->backlog_end_ns > ver->at_ns ? items->backlog_end_ns : ver->at_ns;
+    uint64_t from_ns = SL_MAX(items->backlog_end_ns, ver->at_ns);
     items->total_tx_ns += tx_ns;
     items->backlog_end_ns = from_ns + tx_ns;
     ver->prior_tx_ns = items->total_tx_ns - (items->backlog_end_ns - ver->at_ns);
@@ -312,8 +312,7 @@ static uint64_t time_since_invalidation(const struct sim_world *world, const str
     if (end == NULL)
         return 0;
     uint64_t from_ns = world->start_ns + end->at_ns;
-    if (world->replayed_ns > from_ns)
-        from_ns = world->replayed_ns;
+    from_ns = SL_MAX(from_ns, world->replayed_ns);
     uint64_t connected_ns = sim_history_connected_ns(
         &world->history, world->directory.entries[item->originator].zone, from_ns, world->now_ns);
     uint64_t busy_ns = world->items.total_tx_ns - end->prior_tx_ns;

@@ -140,9 +140,7 @@ static bool is_death_justified(const struct sim_node *member)
 static bool is_past_retention(const struct sim_world *world, uint64_t ended_ns)
 {
     const struct sl_config *config = &world->scenario->options.config;
-    uint64_t kept_ns = config->dead_retention_ns < config->left_retention_ns
-                           ? config->dead_retention_ns
-                           : config->left_retention_ns;
+    uint64_t kept_ns = SL_MIN(config->dead_retention_ns, config->left_retention_ns);
     return world->now_ns - ended_ns > kept_ns;
 }
 
@@ -157,7 +155,7 @@ static uint64_t generation_end_ns(const struct sim_world *world, uint32_t member
     uint64_t ended_ns = sim_generation_ended_ns(&world->history, member, generation);
     uint64_t others_ns =
         other == SIM_NODE_NONE ? 0 : sim_generation_ended_ns(&world->history, other, generation);
-    ended_ns = ended_ns > others_ns ? ended_ns : others_ns;
+    ended_ns = SL_MAX(ended_ns, others_ns);
     return ended_ns == 0 ? SIM_ENDLESS : ended_ns;
 }
 
@@ -184,11 +182,10 @@ uint64_t sim_time_since_generation_end(const struct sim_world *world, uint32_t v
         return 0;
     if (ended_ns == SIM_ENDLESS || joined_ns == SIM_NEVER || is_past_retention(world, ended_ns))
         return 0;
-    uint64_t from_ns = ended_ns > joined_ns ? ended_ns : joined_ns;
+    uint64_t from_ns = SL_MAX(ended_ns, joined_ns);
     if (world->now_ns < world->nodes[member].maintained_ns)
         return 0;
-    if (from_ns < world->nodes[member].maintained_ns)
-        from_ns = world->nodes[member].maintained_ns;
+    from_ns = SL_MAX(from_ns, world->nodes[member].maintained_ns);
     if (world->now_ns - from_ns <= sim_resurrection_grace_ns(world))
         return world->now_ns - from_ns;
     /*

@@ -69,7 +69,7 @@ static uint32_t selection_size(const struct sim_selector *selector, uint32_t eli
         count = ((uint64_t)eligible * selector->number + SIM_MILLION / 2) / SIM_MILLION;
         count = count == 0 && selector->number > 0 ? 1 : count;
     }
-    return count < eligible ? (uint32_t)count : eligible;
+    return (uint32_t)SL_MIN(count, eligible);
 }
 
 uint32_t sim_world_pick_nodes(struct sim_world *world, const struct sim_selector *selector,

@@ -10,7 +10,7 @@
 #define ROUNDS               12
 #define RANGE_MEMBERS        16
 /* Time that a session may spend waiting for bandwidth. */
-#define BANDWIDTH_WAIT_NS    60000000000ull
+#define BANDWIDTH_WAIT_NS    (60 * SL_SECOND_NS)
 #define UNVALIDATED_RETRY_NS SL_SECOND_NS
 
 static uint64_t request_timeout_ns(const struct sl_config *config)

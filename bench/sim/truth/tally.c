@@ -110,7 +110,7 @@ static void count_observer_member_event(const struct sim_world *world, struct si
     uint16_t *pair = &tally->pairs[(uint64_t)viewer->number * world->scenario->node_count + member];
     if (*pair < UINT16_MAX)
         ++*pair;
-    tally->value = *pair > tally->value ? *pair : tally->value;
+    tally->value = SL_MAX(*pair, tally->value);
 }
 
 void sim_tallies_on_event(struct sim_world *world, const struct sim_node *viewer,

@@ -215,8 +215,7 @@ static void handle_event(struct sim_world *world, struct sim_timer *timer)
 
 void sim_world_run(struct sim_world *world, uint64_t until_ns)
 {
-    if (until_ns > world->scenario->run_ns)
-        until_ns = world->scenario->run_ns;
+    until_ns = SL_MIN(until_ns, world->scenario->run_ns);
     while (sim_world_elapsed_ns(world) <= until_ns) {
         struct sim_timer *timer;
         if (sim_world_elapsed_ns(world) >= world->next_action_ns)

@@ -22,7 +22,7 @@
 /* ---- member status and event delivery ---- */
 
 /* A failed path is retested within this time. */
-#define PATH_TESTS_NS 20000000000ull
+#define PATH_TESTS_NS (20 * SL_SECOND_NS)
 
 #define FEW_CRASHES 3
 

@@ -34,7 +34,7 @@ __BEGIN_DECLS
 /* Initial tick of the simulated clock. It is nonzero so that no valid timestamp is 0. */
 #define SIM_START_TICK  (1ull << 25)
 #define SIM_WALL_S      1800000000ull /* Unix time at the start of every run */
-#define SIM_SAMPLE_NS   100000000ull
+#define SIM_SAMPLE_NS   (100 * SL_MILLISECOND_NS)
 #define SIM_WATCHED_MAX 8 /* randomly chosen nodes whose whole view is checked */
 
 enum sim_timer_kind {

@@ -28,7 +28,7 @@
  * Delay before rereading the store after the engine rejected a policy record. The record may fit in
  * the engine's table by then, if others were shortened or replaced.
  */
-#define REREAD_DELAY_NS 60000000000ull
+#define REREAD_DELAY_NS (60 * SL_SECOND_NS)
 
 struct sl_waiting_policy {
     struct sl_waiting_policy *next;
@@ -285,7 +285,7 @@ int sl_policy_saver_open(struct sl_policy_saver *saver, const char *path,
         SL_LOG(SL_LOG_WARNING,
                "%s: ignored %d line%s without a policy record signed by this cluster's authority",
                path, bad, bad == 1 ? "" : "s");
-    update_save_alarm(saver, saver->fd < 0 ? saver->fd : bad < 0 ? bad : 0);
+    update_save_alarm(saver, saver->fd < 0 ? saver->fd : SL_MIN(bad, 0));
     saver->disk = (struct sl_disk_thread){
         .job = write_cache_file, .context = saver, .wake = &mgr->loop->wake};
     return saver->fd < 0 ? 0 : sl_disk_thread_open(&saver->disk);
@@ -308,7 +308,7 @@ static int write_policy_lines(const struct sl_node_access *node, FILE *out)
                 return -ENOMEM;
         }
     }
-    return count < 0 ? count : 0;
+    return SL_MIN(count, 0);
 }
 
 /*

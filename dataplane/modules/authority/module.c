@@ -151,7 +151,7 @@ static void close_authority(struct sl_daemon *d)
  * to learn whether the revocation was lifted.
  */
 #define EXIT_DELAY_NS         (10 * SL_SECOND_NS)
-#define STARTUP_EXIT_DELAY_NS 60000000000ull
+#define STARTUP_EXIT_DELAY_NS (60 * SL_SECOND_NS)
 
 static void exit_if_revoked(struct sl_daemon *d)
 {

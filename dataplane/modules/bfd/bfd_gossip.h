@@ -23,7 +23,7 @@ __BEGIN_DECLS
 #define SL_BFD_SEARCH_NS SL_SECOND_NS
 
 /* How long a session stays bound to a live member that no longer lists the address. */
-#define SL_BFD_UNCLAIMED_NS 5000000000ull
+#define SL_BFD_UNCLAIMED_NS (5 * SL_SECOND_NS)
 
 struct sl_bfd_gossip_session {
     uint32_t discriminator; /* 0 if the slot is unused */

@@ -13,7 +13,7 @@
 #include "ports/os/own_address.h"
 
 /* A longer time saves netlink dumps, but hides a new address from more sessions. */
-#define CACHE_NS 1000000000ull
+#define CACHE_NS SL_SECOND_NS
 
 struct sl_bfd_kernel_address {
     struct sl_prefix subnet; /* includes the host bits */

@@ -52,8 +52,8 @@ static const struct sl_option options[] = {
               "Plane of the static and multihop sessions whose addresses match both planes."),
 };
 
-#define BFD_INTERVAL_MIN_NS 1000000ull
-#define BFD_INTERVAL_MAX_NS 60000000000ull
+#define BFD_INTERVAL_MIN_NS SL_MILLISECOND_NS
+#define BFD_INTERVAL_MAX_NS (60 * SL_SECOND_NS)
 
 static bool is_bfd_interval(uint64_t ns)
 {

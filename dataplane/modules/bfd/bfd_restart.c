@@ -96,7 +96,7 @@ void sl_bfd_restart_load(struct sl_bfd_restart *restart, struct sl_runtime *runt
     sl_bfd_restore_sessions(runtime->bfd.sessions, restart->restored.sessions,
                             restart->restored.count, sl_clock_now(&runtime->clock) + remaining_ns);
     SL_LOG(SL_LOG_NOTICE, "resuming BFD sessions after a restart: %u saved, %u ms to spare",
-           restart->restored.count, (unsigned)(remaining_ns / 1000000));
+           restart->restored.count, (unsigned)(remaining_ns / SL_MILLISECOND_NS));
 }
 
 /* bfdd runs the sessions that fit on no connection itself, and sends Down within a second. */

@@ -62,7 +62,7 @@ int sl_prefixes_parse(const char *text, struct sl_prefixes *out, char *errbuf, s
                 errbuf, errbuf_size,
                 "'%.*s' is neither an address nor a network, such as 192.0.2.9 "
                 "or 2001:db8::/64",
-                (int)(length < 60 ? length : 60), text);
+                (int)SL_MIN(length, 60), text);
         text += length;
     }
     return 0;

@@ -45,7 +45,7 @@
 
 static int64_t now_ms(clockid_t clock)
 {
-    return (int64_t)(sl_time_ns(clock) / 1000000);
+    return (int64_t)(sl_time_ns(clock) / SL_MILLISECOND_NS);
 }
 
 static int64_t mtime_ms(const struct stat *file)
@@ -91,7 +91,7 @@ static int64_t earliest_wall_time_ms(int64_t boottime_ms)
     if (stat(BOOT_MOUNT, &boot) != 0)
         return from_now_ms;
     const int64_t mounted_ms = read_process_start_ms(1) + BOOT_MOUNT_DELAY_MS_MAX;
-    return MIN(from_now_ms, mtime_ms(&boot) + MAX(boottime_ms - mounted_ms, 0));
+    return MIN(from_now_ms, mtime_ms(&boot) + SL_MAX(boottime_ms - mounted_ms, 0));
 }
 
 /*

@@ -224,7 +224,7 @@ static void poll_runner(struct sl_source *s, short ready)
         fail_all_checks("the check runner is not responding");
     /* If the command ring is full, the next run retries. */
     const bool is_idle = announce_failed_checks(d) == 0 && report.count == 0 && hold_until_ns == 0;
-    s->due_ns = is_idle ? UINT64_MAX : sl_loop_now_ns() + SL_CHECK_HEARTBEAT_MS * 1000000ull;
+    s->due_ns = is_idle ? UINT64_MAX : sl_loop_now_ns() + SL_CHECK_HEARTBEAT_MS * SL_MILLISECOND_NS;
     update_alarms(&d->reporter.alarms);
     update_stats(&d->context.stats);
     if (subscriber != NULL)

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <pwd.h>
 #include <signal.h>
 #include <string.h>
@@ -17,13 +18,11 @@
 #include "dataplane/modules/checks/verdict.h"
 #include "ports/modules/authority/http.h"
 
-#define MS_NS 1000000ull
-
 /*
  * Time that a server's old process gets to restore the PID file after its successor exits, as when
  * an nginx upgrade is rolled back. It delays the report of a crash only while both processes exist.
  */
-#define ROLLBACK_NS (500 * MS_NS)
+#define ROLLBACK_NS (500 * SL_MILLISECOND_NS)
 
 struct check {
     struct sl_check_config config;
@@ -198,7 +197,8 @@ static void poll_child(struct check *c)
     if (c->child == 0)
         return spawn_check(c);
     close_fd(&c->lifeline_fd);
-    snprintf(summary, sizeof(summary), "timed out after %llu ms", c->config.timeout_ns / MS_NS);
+    snprintf(summary, sizeof(summary), "timed out after %" PRIu64 " ms",
+             c->config.timeout_ns / SL_MILLISECOND_NS);
     record_result(c, false, summary, c->line);
     c->due_ns = runner.now_ns + c->config.timeout_ns;
 }
@@ -271,7 +271,7 @@ static uint64_t reload_grace_until_ns(const struct sl_check_config *next,
         if (!c->status.is_passing)
             return 0;
         if (is_in_grace_period(c))
-            until_ns = MIN(until_ns, c->grace_until_ns);
+            until_ns = SL_MIN(until_ns, c->grace_until_ns);
     }
     return until_ns;
 }
@@ -337,7 +337,7 @@ static void send_report(void)
         report.checks[i] = runner.checks[i].status;
     sl_mailbox_post(&runner.self->status, &report, sizeof(report));
     runner.report_due_ns =
-        runner.count > 0 ? runner.now_ns + SL_CHECK_HEARTBEAT_MS * MS_NS : UINT64_MAX;
+        runner.count > 0 ? runner.now_ns + SL_CHECK_HEARTBEAT_MS * SL_MILLISECOND_NS : UINT64_MAX;
 }
 
 /* Wait for one round of events and handle it. Return true if there are new checks. */
@@ -348,14 +348,15 @@ static bool poll_checks(void)
     for (uint32_t i = 0; i < runner.count; i++) {
         fds[1 + 2 * i] = (struct pollfd){runner.checks[i].pidfd, POLLIN, 0};
         fds[2 + 2 * i] = (struct pollfd){runner.checks[i].output_fd, POLLIN, 0};
-        due_ns = MIN(due_ns, runner.checks[i].due_ns);
+        due_ns = SL_MIN(due_ns, runner.checks[i].due_ns);
         if (is_in_grace_period(&runner.checks[i]))
-            due_ns = MIN(due_ns, runner.checks[i].grace_until_ns);
+            due_ns = SL_MIN(due_ns, runner.checks[i].grace_until_ns);
     }
-    const uint64_t now_ns = sl_loop_now_ns(), wait_ns = due_ns - MIN(due_ns, now_ns);
+    const uint64_t now_ns = sl_loop_now_ns(), wait_ns = due_ns - SL_MIN(due_ns, now_ns);
     struct pollfd *hangup = &fds[1 + 2 * runner.count];
     hangup->fd = runner.self->status.writer.bell;
-    poll(fds, 2 + 2 * runner.count, due_ns == UINT64_MAX ? -1 : (int)howmany(wait_ns, MS_NS));
+    poll(fds, 2 + 2 * runner.count,
+         due_ns == UINT64_MAX ? -1 : (int)howmany(wait_ns, SL_MILLISECOND_NS));
     if (hangup->revents != 0)
         _exit(0);
     runner.now_ns = sl_loop_now_ns();

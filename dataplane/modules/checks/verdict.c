@@ -31,7 +31,7 @@ void sl_check_record_result(struct sl_check_verdict *verdict, const struct sl_ch
         return;
     if (!has_passed) {
         const uint64_t doubled_ns = age_ns < STABLE_NS ? 2 * verdict->hold_down_ns : 0;
-        verdict->hold_down_ns = MIN(MAX(doubled_ns, HOLD_DOWN_NS_MIN), HOLD_DOWN_NS_MAX);
+        verdict->hold_down_ns = SL_MIN(SL_MAX(doubled_ns, HOLD_DOWN_NS_MIN), HOLD_DOWN_NS_MAX);
     }
     verdict->is_passing = has_passed;
     verdict->has_result = true;

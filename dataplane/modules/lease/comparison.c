@@ -24,7 +24,7 @@
 #define PAGE_ROWS    12
 #define PAGES        ((1 + SL_OWNER_GROUPS_MAX) / PAGE_ROWS + 1)
 #define NODES_MAX    4 /* mismatch alarms at a time, to leave space for other alarms */
-#define ALARM_TTL_NS 2500000000ull
+#define ALARM_TTL_NS (2500 * SL_MILLISECOND_NS)
 
 static const char *const FAILOVER_KEYS[CELLS] = {NULL, "voters", "voters_version"};
 static const char *const GROUP_KEYS[CELLS] = {
@@ -70,7 +70,7 @@ static void hash_local_settings(struct comparison *c)
              one < g->candidates + g->candidate_count; one++)
             row[1] ^= hash_setting(c, one->name, strlen(one->name), one->priority);
         row[2] = htobe32(g->quorum);
-        row[3] = htobe32((uint32_t)(g->preempt_delay_ns / 1000000));
+        row[3] = htobe32((uint32_t)(g->preempt_delay_ns / SL_MILLISECOND_NS));
         for (uint32_t n = 0; n < o->groups[i].vips.count; n++) {
             const struct sl_options_vip *vip = &o->groups[i].vips.all[n];
             row[4 + vip->is_v6] ^=
@@ -113,7 +113,7 @@ static int write_settings_page(struct sl_engine *engine, uint64_t now_ns, const 
 static void publish_settings(const struct comparison *c)
 {
     for (uint32_t first = 0; first <= c->own.count; first += PAGE_ROWS) {
-        const uint32_t rows = RTE_MIN(c->own.count - first, (uint32_t)PAGE_ROWS);
+        const uint32_t rows = SL_MIN(c->own.count - first, (uint32_t)PAGE_ROWS);
         struct sl_kv_write write = {.value_bytes = (uint16_t)(rows * sizeof(c->own.rows[0]))};
         const struct sl_command command = {
             .run = write_settings_page, .arguments = &write, .bytes = sizeof(write)};

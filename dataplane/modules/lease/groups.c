@@ -351,8 +351,8 @@ uint32_t sl_vip_group_alias_count(const struct sl_options_group *g)
 
 /* ---- Validation ---- */
 
-#define TRACK_INTERVAL_NS_MIN 50000000ull
-#define TRACK_INTERVAL_NS_MAX 3600000000000ull
+#define TRACK_INTERVAL_NS_MIN (50 * SL_MILLISECOND_NS)
+#define TRACK_INTERVAL_NS_MAX (3600 * SL_SECOND_NS)
 
 struct check {
     const struct sl_options *options;

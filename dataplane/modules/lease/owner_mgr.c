@@ -18,12 +18,12 @@
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
 
-#define TICK_NS             200000000ull
+#define TICK_NS             (200 * SL_MILLISECOND_NS)
 #define VIP_PROC_TIMEOUT_NS (3 * SL_VIP_PROC_TICK_NS)
 /* Number of gratuitous ARP or ND packets in the initial burst for a VIP on the node's own port. */
 #define ANNOUNCEMENTS       4
-#define ANNOUNCE_NS         20000000ull
-#define REANNOUNCE_NS       4000000000ull /* steady-state interval between VIP announcements */
+#define ANNOUNCE_NS         (20 * SL_MILLISECOND_NS)
+#define REANNOUNCE_NS       (4 * SL_SECOND_NS) /* steady-state interval between VIP announcements */
 /* Maximum commands in flight, which leaves space in the ring for others, such as a leave. */
 #define COMMANDS_MAX        16
 

@@ -21,8 +21,7 @@ static void start_epoch(struct sl_seal_node *node, struct sl_key_epoch current, 
 void sl_key_epoch_renew(struct sl_seal_node *node, uint32_t count_from, uint64_t entropy)
 {
     const struct sl_key_epoch current = sl_key_epoch_load(node);
-    start_epoch(node, current, count_from > current.count_from ? count_from : current.count_from,
-                entropy);
+    start_epoch(node, current, SL_MAX(count_from, current.count_from), entropy);
 }
 
 /*

@@ -16,7 +16,7 @@ __BEGIN_DECLS
  */
 static inline struct sl_key_epoch sl_key_epoch_initial(uint64_t wall_s)
 {
-    const uint64_t from = wall_s < SL_GENERATION_START_MAX ? wall_s : SL_GENERATION_START_MAX;
+    const uint64_t from = SL_MIN(wall_s, SL_GENERATION_START_MAX);
     return (struct sl_key_epoch){.count_from = (uint32_t)from, .salt = 0};
 }
 

@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/api/macros.h"
 #include "lib/wire/frame.h"
 
 #define SL_REPLAY_WORDS  24
@@ -85,6 +86,6 @@ static inline bool sl_replay_update(struct sl_replay *replay, struct sl_replay_h
     for (uint64_t word = newest / 64 + 1; word <= counter / 64; word++)
         *sl_replay_word(replay, word * 64) = 0;
     *sl_replay_word(replay, counter) |= 1ull << counter % 64;
-    *head = (struct sl_replay_head){(counter > newest ? counter : newest) & SL_COUNTER_MAX, true};
+    *head = (struct sl_replay_head){SL_MAX(counter, newest) & SL_COUNTER_MAX, true};
     return true;
 }

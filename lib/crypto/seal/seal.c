@@ -50,8 +50,7 @@ update_tx_key(struct sl_seal *seal, const struct sl_key_ring *ring, uint8_t *fra
     const uint64_t epoch_salt = sl_key_epoch_salt(seal->node, epoch);
     uint64_t counter = seal->counter;
     uint32_t number = sl_key_number_from_counter(counter + count);
-    if (number < epoch.count_from)
-        number = epoch.count_from;
+    number = SL_MAX(number, epoch.count_from);
     if (__builtin_expect(number == seal->key_number && epoch_salt == seal->epoch_salt &&
                              ring->number == seal->ring_number,
                          1))

@@ -127,8 +127,7 @@ void sl_accusation_handle_left(struct sl_engine *e, const struct sl_member_sourc
 static uint32_t verifier_count(const struct sl_engine *e, const struct sl_member_source *source)
 {
     const struct sl_recent_changes *recent = &e->member->settle;
-    uint64_t since_ns =
-        recent->agreed_ns < recent->differed_ns ? recent->agreed_ns : recent->differed_ns;
+    uint64_t since_ns = SL_MIN(recent->agreed_ns, recent->differed_ns);
     uint64_t doublings = (e->now_ns - since_ns) / (e->config.repair_delay_ns / 2);
     if (source->input->header.unsettled > 0 || sl_view_summary(e->view)->unsettled > 0)
         return SL_VERIFIERS;

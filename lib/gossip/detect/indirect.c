@@ -57,8 +57,7 @@ static void handle_direct_ack(struct sl_engine *e, struct sl_indirect *entry)
 static void handle_relayed_ack(struct sl_engine *e, struct sl_indirect *entry,
                                const struct sl_probe *probe)
 {
-    const uint32_t tries =
-        probe->tries < LOSSES_PER_PROBE_MAX ? probe->tries : LOSSES_PER_PROBE_MAX;
+    const uint32_t tries = SL_MIN(probe->tries, LOSSES_PER_PROBE_MAX);
     entry->slot = probe->slot;
     if (entry->lost_tries == 0)
         entry->since_ns = e->now_ns;
@@ -97,8 +96,8 @@ static uint64_t reprobe_interval_ns(const struct sl_engine *e, const struct sl_i
 {
     const uint64_t max_ns = e->peers.count * e->config.probe_period_ns / REPROBE_RATE_FACTOR;
     const uint64_t age_ns = e->now_ns - entry->since_ns;
-    const uint64_t wait_ns = age_ns < max_ns ? age_ns : max_ns;
-    return wait_ns > REPROBE_NS_MIN ? wait_ns : REPROBE_NS_MIN;
+    const uint64_t wait_ns = SL_MIN(age_ns, max_ns);
+    return SL_MAX(wait_ns, REPROBE_NS_MIN);
 }
 
 void sl_indirect_reprobe(struct sl_engine *e)

@@ -25,8 +25,8 @@ uint32_t sl_engine_pick_members(struct sl_engine *e, uint32_t plane, struct sl_e
                                 uint32_t count)
 {
     uint32_t slots[SL_PICK_MAX];
-    uint32_t picked = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots,
-                                    count < SL_PICK_MAX ? count : SL_PICK_MAX);
+    uint32_t picked =
+        sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, SL_MIN(count, SL_PICK_MAX));
     for (uint32_t i = 0; i < picked; i++)
         out[i] = sl_engine_member_plane_endpoint(e, slots[i], plane);
     return picked;

@@ -33,7 +33,7 @@ static void notify_conflict(struct sl_engine *e, enum sl_event_type type,
  * respond each time and flood the cluster with rumors.
  */
 #define SUPERSEDE_MAX       2
-#define SUPERSEDE_WINDOW_NS 60000000000ull
+#define SUPERSEDE_WINDOW_NS (60 * SL_SECOND_NS)
 
 /* Return true if a conflict probe of this address failed recently. */
 static bool failed_conflict_probe_recently(const struct sl_engine *e,
@@ -90,7 +90,7 @@ static void supersede_stale_claim(struct sl_engine *e, uint64_t word)
  */
 #define REPLIES_TO_YIELD     5
 #define HOLDER_PROBE_NS      SL_SECOND_NS
-#define HOLDER_SLOW_PROBE_NS 5000000000ull
+#define HOLDER_SLOW_PROBE_NS (5 * SL_SECOND_NS)
 #define HOLDER_TIMEOUT_NS    (8 * HOLDER_PROBE_NS)
 
 void sl_name_conflict_handle_timeout(struct sl_engine *e, const struct sl_endpoint *endpoint,
@@ -177,7 +177,7 @@ static bool should_yield_name(const struct sl_engine *e, uint64_t other_initial_
  * CHECK_EVERY_MAX_NS.
  */
 #define CHECKS_PER_AGE     4
-#define CHECK_EVERY_MAX_NS 60000000000ull
+#define CHECK_EVERY_MAX_NS (60 * SL_SECOND_NS)
 
 void sl_name_conflict_start_checks(struct sl_engine *e)
 {
@@ -190,8 +190,7 @@ void sl_name_conflict_check(struct sl_engine *e, const struct sl_endpoint *membe
     if (e->phase != SL_PHASE_MEMBER || check->since_ns == 0)
         return;
     uint64_t every_ns = (e->now_ns - check->since_ns) / CHECKS_PER_AGE;
-    if (every_ns > CHECK_EVERY_MAX_NS)
-        every_ns = CHECK_EVERY_MAX_NS;
+    every_ns = SL_MIN(every_ns, CHECK_EVERY_MAX_NS);
     if (e->now_ns - check->requested_ns >= every_ns &&
         sl_request_range(e, member, e->self_id, e->self_id, 0, false, SL_CLAIM_REQUEST_BYTES))
         check->requested_ns = e->now_ns;
@@ -201,7 +200,7 @@ void sl_name_conflict_check(struct sl_engine *e, const struct sl_endpoint *membe
  * For this long after joining, peers may still associate this node's name with another node's
  * signing key.
  */
-#define NEWCOMER_PERIOD_NS 30000000000ull
+#define NEWCOMER_PERIOD_NS (30 * SL_SECOND_NS)
 
 bool sl_name_conflict_is_newcomer(const struct sl_engine *e)
 {

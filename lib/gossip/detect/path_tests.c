@@ -21,18 +21,18 @@
 #define SAMPLES_NEEDED     8
 /* The search for a failed path scans SLOTS_PER_STEP member slots at a time, STEP_NS apart. */
 #define SLOTS_PER_STEP     4096
-#define STEP_NS            1000000ull
+#define STEP_NS            SL_MILLISECOND_NS
 
 static uint64_t retest_interval_ns(const struct sl_engine *e)
 {
-    return e->config.probe_period_ns > RETEST_NS_MIN ? e->config.probe_period_ns : RETEST_NS_MIN;
+    return SL_MAX(e->config.probe_period_ns, RETEST_NS_MIN);
 }
 
 static void arm_retest_timer(struct sl_engine *e)
 {
     struct sl_path_tests *tests = &e->detect->tests;
     const uint64_t a_ns = tests->retests[0].due_ns, b_ns = tests->retests[1].due_ns;
-    sl_timer_set(&e->timers, &tests->retest_timer, a_ns < b_ns ? a_ns : b_ns);
+    sl_timer_set(&e->timers, &tests->retest_timer, SL_MIN(a_ns, b_ns));
 }
 
 void sl_path_retests_start(struct sl_engine *e)
@@ -196,8 +196,7 @@ static void schedule_next_step(struct sl_engine *e, struct sl_path_test *test)
 {
     struct sl_timer *timer = &e->detect->tests.timer;
     uint64_t wait_ns = sl_round_trip_timeout_ns(sl_probe_zone_rtt_estimator(e, test->slot));
-    if (wait_ns < e->config.probe_try_interval_ns)
-        wait_ns = e->config.probe_try_interval_ns;
+    wait_ns = SL_MAX(wait_ns, e->config.probe_try_interval_ns);
     if (test->pings_left > 0)
         wait_ns = sl_engine_is_address_validated(e, test->slot, &test->at) ? wait_ns / 2
                                                                            : UNVALIDATED_PAUSE_NS;

@@ -94,8 +94,8 @@ void sl_engine_publish_path_stats(struct sl_engine *e)
     uint64_t slowest_ns = 0, lost = 0;
     for (uint32_t i = 0; i < e->zones.count; i++) {
         const struct sl_round_trip *trip = &e->detect->round_trips[i];
-        slowest_ns = trip->smoothed_ns > slowest_ns ? trip->smoothed_ns : slowest_ns;
-        lost = trip->lost > lost ? trip->lost : lost;
+        slowest_ns = SL_MAX(trip->smoothed_ns, slowest_ns);
+        lost = SL_MAX(trip->lost, lost);
     }
     __atomic_store_n(&e->stats.path_rtt_ns, slowest_ns, __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.path_loss_permille, lost * 1000 >> 16, __ATOMIC_RELAXED);
@@ -285,8 +285,7 @@ void sl_probe_send_try(struct sl_engine *e, struct sl_probe *probe, uint64_t due
 
 static uint32_t canary_helper_count(const struct sl_engine *e)
 {
-    return e->config.probe_helpers < SL_CANARY_HELPERS ? e->config.probe_helpers
-                                                       : SL_CANARY_HELPERS;
+    return SL_MIN(e->config.probe_helpers, SL_CANARY_HELPERS);
 }
 
 uint32_t sl_probe_canary_ping_count(const struct sl_engine *e, uint32_t zone)

@@ -6,8 +6,8 @@
 static uint64_t clamp_timeout(uint64_t wanted_ns, uint64_t min_ns, uint64_t configured_ns)
 {
     uint64_t max_ns = SL_WAIT_STRETCH_MAX * configured_ns;
-    uint64_t wait_ns = wanted_ns > min_ns ? wanted_ns : min_ns;
-    return wait_ns < max_ns ? wait_ns : max_ns;
+    uint64_t wait_ns = SL_MAX(wanted_ns, min_ns);
+    return SL_MIN(wait_ns, max_ns);
 }
 
 struct sl_probe_plan sl_probe_plan_make(const struct sl_config *config,

@@ -8,7 +8,7 @@
 /* ---- Dual-stack peers ---- */
 
 #define SLOTS_PER_STEP     1024
-#define DUAL_STACK_STEP_NS 1000000ull /* pause between two batches of the table scan */
+#define DUAL_STACK_STEP_NS SL_MILLISECOND_NS /* pause between two batches of the table scan */
 
 static bool is_dual_stack_peer(const struct sl_engine *e, const struct sl_dual_stack_search *search,
                                uint32_t slot)
@@ -311,7 +311,7 @@ static bool needs_another_try(struct sl_engine *e, const struct sl_probe *probe)
  * Maximum time to wait for the tries in the other plane. An unvalidated address gets one PING per
  * second, which other traffic may consume.
  */
-#define OTHER_PLANE_TIMEOUT_NS 4000000000ull
+#define OTHER_PLANE_TIMEOUT_NS (4 * SL_SECOND_NS)
 
 static bool has_plane_replied(const struct sl_engine *e, const struct sl_probe *probe,
                               uint32_t plane)

@@ -110,7 +110,7 @@ void sl_refute_alive_from_other_run(struct sl_engine *e, uint64_t word)
  * Minimum interval between refutations that start a new generation. Each one reopens the grace
  * period in which peers accept replies under the cluster key (reply_auth.h).
  */
-#define GENERATION_JUMP_INTERVAL_NS 600000000000ull
+#define GENERATION_JUMP_INTERVAL_NS (600 * SL_SECOND_NS)
 
 /*
  * How long after startup this node may still learn of a previous run's incarnation, in join grace

@@ -210,8 +210,8 @@ void sl_suspicion_probe_untracked(struct sl_engine *e)
 static void arm_suspicion_timer(struct sl_engine *e, struct sl_suspicion *suspicion, uint64_t at_ns)
 {
     uint64_t hold_end_ns = hold_deadline_ns(e, suspicion);
-    at_ns = at_ns < hold_end_ns ? at_ns : hold_end_ns;
-    sl_timer_set(&e->timers, &suspicion->timer, at_ns > e->now_ns ? at_ns : e->now_ns);
+    at_ns = SL_MIN(at_ns, hold_end_ns);
+    sl_timer_set(&e->timers, &suspicion->timer, SL_MAX(at_ns, e->now_ns));
 }
 
 static void rearm_timer(struct sl_engine *e, struct sl_suspicion *suspicion, uint32_t slot)
@@ -549,7 +549,7 @@ void sl_suspicion_postpone_all(struct sl_engine *e, uint64_t delay_ns, uint64_t 
             e->now_ns - suspicion->raised_ns >= max_age_ns)
             continue;
         uint64_t new_start_ns = suspicion->started_ns + delay_ns;
-        suspicion->started_ns = new_start_ns < e->now_ns ? new_start_ns : e->now_ns;
+        suspicion->started_ns = SL_MIN(new_start_ns, e->now_ns);
         arm_suspicion_timer(e, suspicion, suspicion->timer.deadline_ns + delay_ns);
     }
 }

@@ -35,7 +35,7 @@
  * silent trigger those probes without a random delay. The resulting burst uses up to half of the
  * zone's bandwidth limit.
  */
-#define BURST_WINDOW_NS 3000000000ull
+#define BURST_WINDOW_NS (3 * SL_SECOND_NS)
 /* Combined size of a PING and its ACK. */
 #define PING_BYTES      (2 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 
@@ -241,7 +241,7 @@ void sl_zone_handle_reply(struct sl_engine *e, uint32_t slot)
  * Pause between steps when declaring a timed-out zone's members dead. It keeps CPU use low; a
  * million members take about 30 seconds.
  */
-#define DEATHS_INTERVAL_NS 1000000ull
+#define DEATHS_INTERVAL_NS SL_MILLISECOND_NS
 
 static void emit_zone_event(struct sl_engine *e, enum sl_event_type type, uint32_t zone)
 {
@@ -297,7 +297,7 @@ static uint64_t next_probe_ns(struct sl_engine *e, uint32_t zone)
     /* Each probe of a silent zone costs one direct PING plus one PING per helper. */
     uint64_t pause_ns = sl_zone_probe_interval_ns(e, zone, 1 + SL_CANARY_HELPERS);
     uint64_t min_ns = e->config.gossip_idle_interval_ns;
-    return e->now_ns + sl_engine_jitter(e, pause_ns > min_ns ? pause_ns : min_ns);
+    return e->now_ns + sl_engine_jitter(e, SL_MAX(pause_ns, min_ns));
 }
 
 void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone)

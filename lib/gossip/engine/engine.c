@@ -60,7 +60,7 @@ static bool has_signed_records(const struct sl_engine *e)
 
 /* The part of a CPU budget's burst that gossip of keys and events cannot use. Otherwise a high
  * write rate would displace suspicions, refutations, and revocations. */
-#define RESERVED_BURST_NS 50000000ull
+#define RESERVED_BURST_NS (50 * SL_MILLISECOND_NS)
 
 static bool is_state_gossip(const struct sl_input *input)
 {

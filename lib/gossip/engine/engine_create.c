@@ -184,7 +184,7 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
     e->member->admission.secret = sl_random_key(&e->random);
     e->now_ns = now_ns;
     e->started_ns = now_ns;
-    e->wall_us = wall_s * 1000000 - now_ns / 1000;
+    e->wall_us = wall_s * SL_SECOND_US - now_ns / 1000;
     e->detect->last_rx_ns = e->detect->last_reply_ns = now_ns;
     e->detect->step_deadline_ns = UINT64_MAX;
     e->gossip->published_block = SL_RUMOR_BLOCKS;

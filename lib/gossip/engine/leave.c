@@ -26,7 +26,7 @@ static uint64_t estimate_notified_members(const struct sl_engine *e)
     if (e->now_ns - e->detect->last_rx_ns >
         lasted_ns + RX_WINDOW_PERIODS * e->config.probe_period_ns)
         return 0;
-    return e->gossip->leave_sends < e->peers.count ? e->gossip->leave_sends : e->peers.count;
+    return SL_MIN(e->gossip->leave_sends, e->peers.count);
 }
 
 static void ping_random_peer(struct sl_engine *e)

@@ -225,7 +225,7 @@ bool sl_up_events_report(struct sl_engine *e)
         const uint32_t scanned = is_last ? e->config.max_members - up->next_slot : 1;
         reevaluate_member(e, up->next_slot);
         up->next_slot = is_last ? 0 : up->next_slot + 1;
-        up->slots_left -= scanned < up->slots_left ? scanned : up->slots_left;
+        up->slots_left -= SL_MIN(scanned, up->slots_left);
     }
     if (up->is_join_unreported && up->slots_left == 0)
         report_joined(e);

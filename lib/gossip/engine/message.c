@@ -28,7 +28,7 @@ enum { AT_KIND = 1, AT_OFFSET = HEAD_BYTES, AT_CREDIT = 28, CREDIT_RECORD_BYTES 
 #define TOPIC_BYTES_MAX  63
 
 /* Burst allowance of an idle sender, as time at its message rate limit. */
-#define BURST_NS 100000000ull
+#define BURST_NS (100 * SL_MILLISECOND_NS)
 
 /* The initial and the highest credit. With the cost of a frame, it allows at most 55 in flight. */
 #define CREDIT_BYTES_MAX    65536u
@@ -37,8 +37,8 @@ enum { AT_KIND = 1, AT_OFFSET = HEAD_BYTES, AT_CREDIT = 28, CREDIT_RECORD_BYTES 
 /* A grant is this fraction of the receiver's space, which other senders may be filling too. */
 #define SPACE_SHARE         8
 /* Bounds of the time between the requests of a blocked sender, which backs off. */
-#define POLL_NS_MIN         500000ull
-#define POLL_NS_MAX         100000000ull
+#define POLL_NS_MIN         (500 * SL_MICROSECOND_NS)
+#define POLL_NS_MAX         (100 * SL_MILLISECOND_NS)
 /* After this time, a flow without replies may send one more message, and an unsent batch is lost.
  */
 #define FLOW_TIMEOUT_NS     SL_SECOND_NS
@@ -47,7 +47,7 @@ enum { AT_KIND = 1, AT_OFFSET = HEAD_BYTES, AT_CREDIT = 28, CREDIT_RECORD_BYTES 
  * Mean time between frames that are not full. After a burst of PARTIAL_BURST, messages wait for it
  * or for a full frame, which batches them only under load.
  */
-#define PARTIAL_INTERVAL_NS 250000ull
+#define PARTIAL_INTERVAL_NS (250 * SL_MICROSECOND_NS)
 #define PARTIAL_BURST       4
 
 /* Space for messages in a frame, which always has room for a credit request. */
@@ -93,8 +93,9 @@ static bool is_supported_message(const uint8_t *record, bool ends_frame)
 static bool is_in_generation_start_second(const struct sl_engine *e, uint64_t word,
                                           uint64_t margin_us)
 {
-    const uint64_t now_us = sl_engine_wall_us(e), start_us = sl_word_generation(word) * 1000000;
-    return now_us + margin_us >= start_us && now_us < start_us + 1000000 + margin_us;
+    const uint64_t now_us = sl_engine_wall_us(e),
+                   start_us = sl_word_generation(word) * SL_SECOND_US;
+    return now_us + margin_us >= start_us && now_us < start_us + SL_SECOND_US + margin_us;
 }
 
 /*

@@ -18,8 +18,7 @@
 enum { AT_TYPE, AT_STATUS, AT_FLAGS, AT_TIMEOUT = 4, AT_ID = 8, AT_TICKET = 16, HEAD_BYTES = 24 };
 #define FLAG_TRUNCATED 1
 
-#define MS_NS    1000000ull
-#define RETRY_NS (100 * MS_NS) /* allows 50 tries within the default timeout */
+#define RETRY_NS (100 * SL_MILLISECOND_NS) /* allows 50 tries within the default timeout */
 #define INBOX_BITS \
     15 /* 256 KB, or about 400 replies. Retries recover those that are overwritten. */
 
@@ -120,8 +119,9 @@ static void handle_request(struct sl_engine *e, uint32_t slot, const struct sl_q
         return send_empty_reply(e, m, SL_QUERY_NO_HANDLER, 0);
     const uint64_t clock_ns = queries->clock_origin + e->now_ns, left_ns = m->ticket - clock_ns;
     if (m->ticket == 0)
-        return send_empty_reply(e, m, SL_QUERY_TICKET, clock_ns + m->timeout_ms * MS_NS);
-    if (left_ns == 0 || left_ns > SL_QUERY_TIMEOUT_MS_MAX * MS_NS)
+        return send_empty_reply(e, m, SL_QUERY_TICKET,
+                                clock_ns + m->timeout_ms * SL_MILLISECOND_NS);
+    if (left_ns == 0 || left_ns > SL_QUERY_TIMEOUT_MS_MAX * SL_MILLISECOND_NS)
         return send_empty_reply(e, m, SL_QUERY_INTERRUPTED, 0);
     struct entry *entry = find_entry(e, m);
     if (entry == NULL)
@@ -247,7 +247,8 @@ static void handle_reply(struct sl_query *q, const struct sl_query_message *m)
 /* Serve the targets round-robin, so that the bandwidth limit starves none of them. */
 static void send_requests(struct sl_engine *e, struct sl_query *q)
 {
-    q->request.timeout_ms = (uint32_t)((q->deadline_ns - e->now_ns + MS_NS - 1) / MS_NS);
+    q->request.timeout_ms =
+        (uint32_t)((q->deadline_ns - e->now_ns + SL_MILLISECOND_NS - 1) / SL_MILLISECOND_NS);
     for (uint32_t i = 0, sent = 0; i < q->target_count && sent < SL_QUERY_BATCH; i++) {
         struct sl_query_target *target = &q->targets[q->next_target];
         if (target->last_reply < SL_QUERY_DONE && target->retry_ns <= e->now_ns) {
@@ -268,7 +269,7 @@ int sl_query_poll(struct sl_engine *e, uint64_t now_ns, const void *pointer, uin
     const struct sl_broadcast *inbox = e->messages->queries->inbox;
     struct sl_query_message m;
     if (q->deadline_ns == 0) {
-        q->deadline_ns = now_ns + q->request.timeout_ms * MS_NS;
+        q->deadline_ns = now_ns + q->request.timeout_ms * SL_MILLISECOND_NS;
         q->request.id = sl_random_next(&e->random);
         q->inbox_position = inbox->next;
     }

@@ -9,9 +9,9 @@
  * It waits longer after requesting a record, and between two full scans.
  */
 #define SLOTS_PER_STEP       256
-#define STEP_NS              1000000ull
-#define REQUEST_INTERVAL_NS  100000000ull
-#define SCAN_INTERVAL_MIN_NS 5000000000ull
+#define STEP_NS              SL_MILLISECOND_NS
+#define REQUEST_INTERVAL_NS  (100 * SL_MILLISECOND_NS)
+#define SCAN_INTERVAL_MIN_NS (5 * SL_SECOND_NS)
 
 /*
  * Cluster-wide scan rate, which bounds the requests to each unsigned member and the rate at which
@@ -62,7 +62,7 @@ static void finish_scan(struct sl_engine *e, struct sl_signing_change *migration
 static uint64_t scan_interval_ns(const struct sl_engine *e)
 {
     uint64_t paced_ns = e->peers.count * SL_SECOND_NS / SCANS_PER_SECOND;
-    return paced_ns > SCAN_INTERVAL_MIN_NS ? paced_ns : SCAN_INTERVAL_MIN_NS;
+    return SL_MAX(paced_ns, SCAN_INTERVAL_MIN_NS);
 }
 
 /*
@@ -100,6 +100,5 @@ void sl_signing_change_handle_timer(struct sl_engine *e)
     }
     const uint64_t left_ns = e->config.unsigned_for_ns - lasted_ns;
     wait_ns = sl_engine_jitter(e, wait_ns);
-    sl_timer_set(&e->timers, &migration->timer,
-                 e->now_ns + (wait_ns < left_ns ? wait_ns : left_ns));
+    sl_timer_set(&e->timers, &migration->timer, e->now_ns + SL_MIN(wait_ns, left_ns));
 }

@@ -257,7 +257,7 @@ bool sl_feed_next(const struct sl_feed *feed, struct sl_event_cursor *cursor,
         next_event = peek_ring(feed->events, &cursor->position, cursor->sequence, &event);
         next_message =
             peek_ring(feed->messages, &cursor->message_position, cursor->sequence, &message);
-        sequence = next_event < next_message ? next_event : next_message;
+        sequence = SL_MIN(next_event, next_message);
     } while (sequence > newest && newest != sl_feed_sequence(feed));
     if (sequence == UINT64_MAX)
         return false;

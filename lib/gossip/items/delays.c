@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/delays.h"
 
+#include "lib/api/macros.h"
+
 #define UNIT_US              64
 #define STEPS_BITS           3
 #define BUCKETS_PER_DOUBLING (1u << STEPS_BITS) /* buckets for each doubling */
@@ -13,8 +15,8 @@
  * ENOUGH_SAMPLES samples, and the long one otherwise.
  */
 #define ENOUGH_SAMPLES     1024
-#define SHORT_HALF_LIFE_NS 4000000000ull
-#define LONG_HALF_LIFE_NS  60000000000ull
+#define SHORT_HALF_LIFE_NS (4 * SL_SECOND_NS)
+#define LONG_HALF_LIFE_NS  (60 * SL_SECOND_NS)
 
 static uint32_t bucket_index(uint64_t delay_us)
 {

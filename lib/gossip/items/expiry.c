@@ -26,7 +26,7 @@ void sl_expiry_add(struct sl_engine *e, struct sl_items *items, uint32_t slot, u
     if (items->next_to_expire[slot] != 0)
         return;
     uint64_t now_s = e->now_ns / SL_SECOND_NS;
-    uint64_t due_s = (e->now_ns + left_ms * 1000000ull) / SL_SECOND_NS + 1;
+    uint64_t due_s = (e->now_ns + left_ms * SL_MILLISECOND_NS) / SL_SECOND_NS + 1;
     if (items->expiring_count == 0)
         items->expired_s = now_s;
     if (due_s >= items->expired_s + SL_EXPIRY_BUCKETS)

@@ -4,9 +4,9 @@
 #include "lib/gossip/node/core.h"
 
 /* Pause between two sl_items_sweep() calls, which lets other work run. */
-#define SWEEP_PAUSE_NS 50000ull
+#define SWEEP_PAUSE_NS (50 * SL_MICROSECOND_NS)
 /* Time after a write during which another one is expected. */
-#define REUSE_NS       10000000ull
+#define REUSE_NS       (10 * SL_MILLISECOND_NS)
 
 /* ---- Reading and encoding ---- */
 
@@ -92,8 +92,7 @@ uint32_t sl_items_encode(const struct sl_store *store, const struct sl_item *ite
      * before the item was written, which would inflate the remaining TTL.
      */
     const uint64_t written_ns = __atomic_load_n(&items->clock_ns, __ATOMIC_RELAXED);
-    if (now_ns < written_ns)
-        now_ns = written_ns;
+    now_ns = SL_MAX(now_ns, written_ns);
     if (cold == NULL || cold->version_low != (uint32_t)sl_item_version(item->word))
         return 0;
     struct sl_state_record record = sl_items_to_record(cold, item->word, now_ns);

@@ -253,7 +253,7 @@ const struct sl_items_cold *sl_items_cold(const struct sl_items *items, uint32_t
 /* Convert engine time to the 32-bit milliseconds used in cold records. */
 static inline uint32_t sl_items_time_ms(uint64_t now_ns)
 {
-    return (uint32_t)(now_ns / 1000000);
+    return (uint32_t)(now_ns / SL_MILLISECOND_NS);
 }
 
 /* Return the remaining TTL, or 0 if it has expired. */

@@ -223,7 +223,8 @@ static void merge_item(struct sl_engine *e, struct incoming *in,
  */
 static bool may_have_expired(const struct sl_engine *e, const struct sl_state_record *record)
 {
-    return record->left_ms != 0 && record->left_ms * 1000000ull < sl_engine_max_queue_delay_ns(e);
+    return record->left_ms != 0 &&
+           record->left_ms * SL_MILLISECOND_NS < sl_engine_max_queue_delay_ns(e);
 }
 
 /*
@@ -232,8 +233,8 @@ static bool may_have_expired(const struct sl_engine *e, const struct sl_state_re
  */
 static uint64_t max_version(const struct sl_engine *e)
 {
-    const uint64_t epoch_us = SL_GENERATION_EPOCH_S * 1000000, now_us = sl_engine_wall_us(e);
-    return (now_us > epoch_us ? now_us : epoch_us) + SL_ITEM_AHEAD_US;
+    const uint64_t epoch_us = SL_GENERATION_EPOCH_S * SL_SECOND_US, now_us = sl_engine_wall_us(e);
+    return SL_MAX(now_us, epoch_us) + SL_ITEM_AHEAD_US;
 }
 
 /* Return the reason to reject the record, or SL_DROP_COUNT if there is none. */

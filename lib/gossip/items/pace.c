@@ -3,8 +3,6 @@
 
 #include "lib/gossip/node/core.h"
 
-#define SECOND_US 1000000ull
-
 /*
  * Per-update overhead of HAVE announcements and headers, on top of an average of 1.25 copies of the
  * record.
@@ -106,25 +104,24 @@ static uint64_t max_backlog(struct sl_engine *e, uint32_t item_count, uint64_t r
     if (item_count > 0 && item_count <= e->peers.count)
         bytes = bytes * (e->peers.count + 1) / item_count;
     const uint64_t gap_us =
-        (bytes + bytes / SPARE_SHARE) * SECOND_US / sl_budget_kv_sustainable_rate(e);
+        (bytes + bytes / SPARE_SHARE) * SL_SECOND_US / sl_budget_kv_sustainable_rate(e);
     const uint64_t drain_us = gap_us / GAIN + SLACK_ROUNDS * e->config.gossip_interval_ns / 1000;
-    return drain_us * (e->config.bandwidth_limit / NOMINAL_RATE_DIVISOR) / SECOND_US;
+    return drain_us * (e->config.bandwidth_limit / NOMINAL_RATE_DIVISOR) / SL_SECOND_US;
 }
 
 void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace, uint32_t item_count,
                    uint64_t records_bytes)
 {
     uint64_t elapsed_us = (e->now_ns - pace->drained_ns) / 1000;
-    if (elapsed_us > DECAY_S * SECOND_US)
-        elapsed_us = DECAY_S * SECOND_US;
+    elapsed_us = SL_MIN(elapsed_us, DECAY_S * SL_SECOND_US);
     const uint64_t drained = update_drain_rate(e, pace) + pace->backlog_bytes / DECAY_S;
-    pace->backlog_bytes = saturating_sub(pace->backlog_bytes, drained * elapsed_us / SECOND_US);
+    pace->backlog_bytes = saturating_sub(pace->backlog_bytes, drained * elapsed_us / SL_SECOND_US);
     pace->drained_ns = e->now_ns;
     const uint64_t max = max_backlog(e, item_count, records_bytes);
     if (pace->backlog_bytes > max)
         pace->backlog_bytes = max;
-    const uint64_t drain_ns =
-        pace->backlog_bytes * SECOND_US / (e->config.bandwidth_limit / NOMINAL_RATE_DIVISOR) * 1000;
+    const uint64_t drain_ns = pace->backlog_bytes * SL_SECOND_US /
+                              (e->config.bandwidth_limit / NOMINAL_RATE_DIVISOR) * 1000;
     pace->gap_ns = GAIN * saturating_sub(drain_ns, SLACK_ROUNDS * e->config.gossip_interval_ns);
     __atomic_store_n(&e->stats.state_throttle_delay_ns, SL_MAX(pace->gap_ns, pace->stream_delay_ns),
                      __ATOMIC_RELAXED);
@@ -139,7 +136,7 @@ static uint64_t local_batch_interval_ns(struct sl_engine *e, const struct sl_pac
 {
     const uint64_t all_bytes = (uint64_t)pace->batch_bytes * (e->peers.count + 1);
     const uint64_t equal_ns = all_bytes * 1000 / sl_budget_kv_sustainable_rate(e) * 1000000;
-    return equal_ns < pace->gap_ns ? equal_ns : pace->gap_ns;
+    return SL_MIN(equal_ns, pace->gap_ns);
 }
 
 bool sl_pace_start_batch(struct sl_engine *e, struct sl_pace *pace)

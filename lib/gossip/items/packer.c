@@ -131,8 +131,7 @@ static void pack_have_records(struct sl_items *items, struct sl_packer *packer,
                    rest = free_bytes % SL_HAVES_BYTES_MAX;
     const uint32_t fit = free_bytes / SL_HAVES_BYTES_MAX * SL_HAVES_MAX +
                          (rest > SL_HAVES_HEAD ? (rest - SL_HAVES_HEAD) / SL_HAVE_BYTES : 0);
-    collect_have_entries(&items->rumors, packer,
-                         fit < SL_PACKER_HAVES_MAX ? fit : SL_PACKER_HAVES_MAX);
+    collect_have_entries(&items->rumors, packer, SL_MIN(fit, SL_PACKER_HAVES_MAX));
     for (uint32_t i = 0; i < packer->announced_count;) {
         struct sl_haves haves = {.type = SL_RECORD_HAVE, .kind = (uint8_t)items->config.kind};
         for (; i < packer->announced_count && haves.count < SL_HAVES_MAX; i++) {
@@ -212,8 +211,7 @@ void sl_packer_count_sends(struct sl_engine *e, struct sl_items *items,
     for (uint32_t i = 0; i < packer->records.count; i++) {
         const uint32_t entry = packer->records.entries[i];
         const uint32_t left = SL_SENDS_EAGER - items->rumors.all[entry].sends;
-        sl_rumors_add_sends(&items->rumors, entry, sends < left ? sends : left, SL_SENDS_MAX,
-                            e->now_ns);
+        sl_rumors_add_sends(&items->rumors, entry, SL_MIN(sends, left), SL_SENDS_MAX, e->now_ns);
     }
     sl_rumors_expire(&items->rumors, e->now_ns, SL_PACKER_HAVES_MAX);
 }

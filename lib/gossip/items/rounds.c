@@ -65,8 +65,7 @@ static void send_initial_burst(struct sl_engine *e, struct sl_items *items)
     sl_items_charge_budget(e, items, (uint64_t)length * peers.count);
     sl_engine_send(e, &buffer, length, sl_items_traffic_class(items), peers.to, peers.count);
     sl_packer_count_sends(e, items, &own, peers.count);
-    items->initial_burst_ns =
-        (items->initial_burst_ns > e->now_ns ? items->initial_burst_ns : e->now_ns) + each_ns;
+    items->initial_burst_ns = SL_MAX(items->initial_burst_ns, e->now_ns) + each_ns;
 }
 
 static bool has_piggyback(const struct sl_engine *e, const struct sl_items *items)
@@ -106,8 +105,7 @@ static bool send_frame(struct sl_engine *e, struct sl_items *items,
         with_piggyback ? write_piggyback(e, items, buffer.bytes, packer.length_bytes, peers) : 0;
     packer.length_bytes += piggyback_bytes;
     uint32_t limit = budget_bytes / peers->count + piggyback_bytes;
-    if (limit > peers->pmtu_bytes)
-        limit = peers->pmtu_bytes;
+    limit = SL_MIN(limit, peers->pmtu_bytes);
     if (limit > packer.length_bytes)
         sl_packer_add_updates(e, items, &packer, limit, limit == peers->pmtu_bytes);
     sl_items_charge_budget(e, items,

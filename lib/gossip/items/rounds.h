@@ -17,7 +17,7 @@
 
 __BEGIN_DECLS
 
-#define SL_PIGGYBACK_INTERVAL_NS 200000000ull
+#define SL_PIGGYBACK_INTERVAL_NS (200 * SL_MILLISECOND_NS)
 
 void sl_rounds_run(struct sl_engine *e, struct sl_items *items);
 

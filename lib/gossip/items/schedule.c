@@ -25,7 +25,7 @@ static uint64_t round_spacing_ns(const struct sl_engine *e, const struct sl_item
         items->keeps_signatures ? frame_bytes / sl_state_record_bytes(0, 0, true) : 0;
     const uint64_t verify_ns =
         signatures * SL_COST_VERIFY_NS * SL_CPU_SENDER_PARTS * 100 / SL_CPU_PERCENT_MEMBERS;
-    return send_ns > verify_ns ? send_ns : verify_ns;
+    return SL_MAX(send_ns, verify_ns);
 }
 
 /*
@@ -36,8 +36,7 @@ static uint64_t round_spacing_ns(const struct sl_engine *e, const struct sl_item
  */
 bool sl_rounds_may_run_extra(const struct sl_engine *e, const struct sl_items *items)
 {
-    const uint32_t bytes =
-        e->config.frame_bytes > SL_FRAME_BYTES ? e->config.frame_bytes : SL_FRAME_BYTES;
+    const uint32_t bytes = SL_MAX(e->config.frame_bytes, SL_FRAME_BYTES);
     return !sl_items_is_policy(items) &&
            round_spacing_ns(e, items, bytes) < e->config.gossip_interval_ns * 7 / 8;
 }
@@ -105,8 +104,7 @@ void sl_rounds_resume(struct sl_engine *e, struct sl_items *items)
 void sl_rounds_expedite(struct sl_engine *e, struct sl_items *items)
 {
     uint64_t next_ns = items->last_round_ns + e->config.gossip_interval_ns;
-    if (next_ns < e->now_ns)
-        next_ns = e->now_ns;
+    next_ns = SL_MAX(next_ns, e->now_ns);
     if (!sl_timer_is_set(&items->round_timer) || next_ns < items->round_timer.deadline_ns)
         sl_timer_set(&e->timers, &items->round_timer, next_ns);
 }
@@ -158,7 +156,7 @@ uint32_t sl_updates_initial_fanout(const struct sl_engine *e, const struct sl_it
     /* Policy records need no high initial fanout, because several nodes inject them. */
     if (sl_items_is_policy(items) || count <= e->config.gossip_fanout)
         return 0;
-    return count < SL_FANOUT_MAX ? count : SL_FANOUT_MAX;
+    return SL_MIN(count, SL_FANOUT_MAX);
 }
 
 /*

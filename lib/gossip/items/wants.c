@@ -130,7 +130,7 @@ static bool is_want_due(const struct sl_engine *e, const struct sl_want *want)
     const uint64_t round_ns = e->config.gossip_interval_ns * 3 / 4;
     const uint64_t path_ns = e->stats.path_rtt_ns * 5 / 4;
     return want->tries == 0 ||
-           (now_us(e) - want->sent_us) * 1000ull >= (round_ns > path_ns ? round_ns : path_ns);
+           (now_us(e) - want->sent_us) * SL_MICROSECOND_NS >= SL_MAX(round_ns, path_ns);
 }
 
 static uint32_t mean_record_bytes(const struct sl_items *items)

@@ -20,7 +20,7 @@
 /* Extra bytes for expired records that await an RCU grace period. */
 #define SPARE_BYTES (1u << 17)
 
-#define KEPT_MS      (SL_USER_EVENT_RETENTION_NS / 1000000)
+#define KEPT_MS      (SL_USER_EVENT_RETENTION_NS / SL_MILLISECOND_NS)
 #define CLOCK_SKEW_S 600
 
 /* One member may originate at most 1/MEMBER_SHARE of the stored events. */
@@ -74,7 +74,7 @@ static bool is_within_limits(const struct sl_state_record *record)
  */
 static bool was_sent_after_startup(const struct sl_engine *e, const struct sl_items_cold *cold)
 {
-    const uint64_t left_ns = sl_items_ttl_left_ms(cold, e->now_ns) * 1000000ull;
+    const uint64_t left_ns = sl_items_ttl_left_ms(cold, e->now_ns) * SL_MILLISECOND_NS;
     return left_ns + (e->now_ns - e->started_ns) >= SL_USER_EVENT_RETENTION_NS;
 }
 
@@ -97,8 +97,7 @@ static void handle_item_change(struct sl_engine *e, struct sl_items *items,
     uint64_t time = sl_be64_load((const uint8_t *)change->cold->text);
     if (time > max_lamport_time(e, 0))
         return;
-    if (time > max_lamport_time(e, CLOCK_SKEW_S))
-        time = max_lamport_time(e, CLOCK_SKEW_S);
+    time = SL_MIN(time, max_lamport_time(e, CLOCK_SKEW_S));
     if (time > items->lamport_time)
         items->lamport_time = time;
     if (was_sent_after_startup(e, change->cold))

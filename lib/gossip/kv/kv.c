@@ -22,7 +22,7 @@ static void copy_metadata(const struct sl_items *items, const struct sl_items_co
     out->id = cold->id;
     out->originator_id = cold->originator_id;
     out->version = sl_item_version(word);
-    out->left_ns = cold->has_ttl ? sl_items_ttl_left_ms(cold, now_ns) * 1000000ull : 0;
+    out->left_ns = cold->has_ttl ? sl_items_ttl_left_ms(cold, now_ns) * SL_MILLISECOND_NS : 0;
     out->type = cold->is_number ? SL_VALUE_NUMBER : SL_VALUE_BYTES;
     out->is_orphan = !sl_word_is_live(sl_table_word(&items->members->table, cold->originator_id));
     out->key_bytes = cold->key_bytes;
@@ -162,7 +162,7 @@ static bool is_valid_key(const char *key, uint32_t key_bytes, uint64_t ttl_ns)
 
 static bool is_within_limits(const struct sl_state_record *record)
 {
-    return is_valid_key(record->text, record->key_bytes, record->left_ms * 1000000ull) &&
+    return is_valid_key(record->text, record->key_bytes, record->left_ms * SL_MILLISECOND_NS) &&
            (!sl_service_is_key(record->text, record->key_bytes) ||
             sl_service_is_valid_record(record));
 }
@@ -247,7 +247,7 @@ static int set_item(struct sl_engine *e, uint64_t id, const struct sl_kv_write *
     char text[SL_KEY_BYTES_MAX + 8];
     struct sl_state_record record = {
         .id = id,
-        .left_ms = (uint32_t)((write->ttl_ns + 999999) / 1000000),
+        .left_ms = (uint32_t)((write->ttl_ns + SL_MILLISECOND_NS - 1) / SL_MILLISECOND_NS),
         .key_bytes = write->key_bytes,
         .value_bytes = write->value_bytes,
         .has_ttl = write->ttl_ns != 0,

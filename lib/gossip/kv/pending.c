@@ -54,10 +54,9 @@ static struct sl_tag_info build_tag_info(const struct sl_engine *e, uint32_t slo
             !is_advertised_tag(sl_items_cold(items, next - 1, id, word)))
             continue;
         info.ids_high[found++ % SL_TAGS_NAMED_MAX] = sl_have_from_item(id, word).id_high;
-        info.since = sl_items_coarse_timestamp(word) < info.since ? sl_items_coarse_timestamp(word)
-                                                                  : info.since;
+        info.since = SL_MIN(sl_items_coarse_timestamp(word), info.since);
     }
-    info.count = found < SL_TAGS_NAMED_MAX ? found : SL_TAGS_NAMED_MAX;
+    info.count = SL_MIN(found, SL_TAGS_NAMED_MAX);
     return info;
 }
 
@@ -232,8 +231,7 @@ void sl_pending_handle_tag_change(struct sl_engine *e, const struct sl_items_cha
     if (slot == SL_SLOT_NONE)
         return;
     if (slot == e->self_slot && !sl_timer_is_set(&e->pending.claim_timer))
-        sl_timer_set(&e->timers, &e->pending.claim_timer,
-                     e->pending.claim_ns > e->now_ns ? e->pending.claim_ns : e->now_ns);
+        sl_timer_set(&e->timers, &e->pending.claim_timer, SL_MAX(e->pending.claim_ns, e->now_ns));
     if (e->pending.states[slot] != SL_PENDING_NOT) {
         if (!lacks_items(e, slot) && !has_digest_mismatch(e, slot))
             set_pending_state(e, slot, SL_PENDING_NOT);

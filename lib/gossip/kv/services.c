@@ -44,7 +44,7 @@ bool sl_service_is_valid_record(const struct sl_state_record *record)
 {
     return is_valid_duration(
         parse_service_state(record->text + record->key_bytes, record->value_bytes), record->has_ttl,
-        record->left_ms * 1000000ull);
+        record->left_ms * SL_MILLISECOND_NS);
 }
 
 static void emit_service_event(struct sl_engine *e, uint32_t slot, enum sl_service service)

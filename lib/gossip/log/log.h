@@ -232,7 +232,7 @@ struct sl_logs {
 };
 
 /* Pause between two parts of a long task, which lets other work run. */
-#define SL_LOG_PAUSE_NS     50000ull
+#define SL_LOG_PAUSE_NS     (50 * SL_MICROSECOND_NS)
 /* Entries per part of such a task. Each takes up to 0.8 us. */
 #define SL_LOG_STEP_ENTRIES 64u
 

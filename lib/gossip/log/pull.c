@@ -16,9 +16,9 @@
 #define DEPARTED_BACKOFF_SHIFT_MAX 10
 /* Frames in flight with signing, whose verification must fit in a burst of the CPU budget. */
 #define SIGNED_FRAMES_MAX          8
-#define SIGNED_RESERVE_NS          150000000ull
+#define SIGNED_RESERVE_NS          (150 * SL_MILLISECOND_NS)
 /* Time per member over which requests to the writer itself are spread, so as not to flood it. */
-#define WRITER_SPACING_NS          10000000ull
+#define WRITER_SPACING_NS          (10 * SL_MILLISECOND_NS)
 /* Mean time between rationed requests, and the number that may be early. */
 #define GAP_SPACING_DISSEMINATIONS 2
 #define GAP_BURST                  2

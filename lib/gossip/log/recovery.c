@@ -12,7 +12,7 @@
 #define LARGE_FRAME_TRIES 10
 #define TRIES_MAX         20
 /* The tries must outlast a pause that a bandwidth or CPU limit causes. */
-#define RETRY_NS_MIN      100000000ull
+#define RETRY_NS_MIN      (100 * SL_MILLISECOND_NS)
 
 static void restart_from_verified(struct sl_recovery *recovery)
 {

@@ -15,7 +15,7 @@
 #define REWIND_SHIFT_MAX      8
 /* Any member can dispute a log, so each such rescan and each of its entries delay the next one. */
 #define DISPUTE_COST_NS       (3 * SL_SECOND_NS)
-#define DISPUTE_ENTRY_COST_NS 1000000ull
+#define DISPUTE_ENTRY_COST_NS SL_MILLISECOND_NS
 #define DISPUTE_BURST_NS      (15 * SL_SECOND_NS)
 /* Gossip intervals of silence after which a writer's stream counts as interrupted. */
 #define STREAM_SILENCE_ROUNDS 2

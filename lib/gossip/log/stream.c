@@ -11,11 +11,11 @@
  * Mean time between frames that are not full, over all streams. After a burst of PARTIAL_BURST per
  * stream, changes wait for it or for a full frame, which batches them only under load.
  */
-#define PARTIAL_INTERVAL_NS   250000ull
+#define PARTIAL_INTERVAL_NS   (250 * SL_MICROSECOND_NS)
 #define PARTIAL_BURST         4
 /* Burst allowances, as time at state_bandwidth_limit and at a peer's rate of verification. */
-#define BURST_NS              10000000ull
-#define VERIFY_BURST_NS       100000000ull
+#define BURST_NS              (10 * SL_MILLISECOND_NS)
+#define VERIFY_BURST_NS       (100 * SL_MILLISECOND_NS)
 /* Time per signature at nine tenths of the CPU budget that a peer has for one sender. */
 #define VERIFY_SPACING_NS     (SL_COST_VERIFY_NS * SL_CPU_SENDER_PARTS * 111 / SL_CPU_PERCENT_MEMBERS)
 /* Timeouts until a peer must get the log from others, and until probing stops. */

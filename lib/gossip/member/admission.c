@@ -58,7 +58,7 @@ static enum trust classify_source(const struct sl_engine *e, const struct sl_mem
 static bool is_generation_recent(const struct sl_engine *e, uint64_t word)
 {
     const uint64_t uptime_ns = e->now_ns - e->started_ns;
-    const uint64_t span_ns = uptime_ns < RECENT_START_NS ? uptime_ns : RECENT_START_NS;
+    const uint64_t span_ns = SL_MIN(uptime_ns, RECENT_START_NS);
     return sl_word_generation(word) >= (e->wall_us + (e->now_ns - span_ns) / 1000) / 1000000;
 }
 
@@ -87,7 +87,7 @@ bool sl_admission_has_cookie(const struct sl_engine *e, const struct sl_input *i
  * Rate limit for requests for ALIVE records. Replayed frames could direct them at any address, and
  * the stale frames that queue up during a stall would trigger many at once.
  */
-#define REQUEST_INTERVAL_NS 10000000ull
+#define REQUEST_INTERVAL_NS (10 * SL_MILLISECOND_NS)
 #define REQUEST_BURST       8
 
 /*
@@ -101,7 +101,7 @@ static bool admit_request(struct sl_engine *e, const struct sl_endpoint *to, boo
     if (*next_ns > e->now_ns + slack_ns ||
         (!is_validated && !sl_addr_limiter_admit_ping(&e->addr_limiter, to, e->now_ns, false)))
         return false;
-    *next_ns = (*next_ns > e->now_ns ? *next_ns : e->now_ns) + REQUEST_INTERVAL_NS;
+    *next_ns = SL_MAX(*next_ns, e->now_ns) + REQUEST_INTERVAL_NS;
     return true;
 }
 
@@ -166,8 +166,7 @@ static bool is_within_provisional_quota(const struct sl_engine *e, enum trust tr
     const struct sl_admission *admission = &e->member->admission;
     uint64_t eighths = trust == UNVALIDATED ? SL_UNVALIDATED_SHARE : SL_PROVISIONAL_SHARE;
     uint64_t members = e->config.max_members * eighths / 8;
-    if (members < SL_PROVISIONAL_LIMIT_MIN)
-        members = SL_PROVISIONAL_LIMIT_MIN;
+    members = SL_MAX(members, SL_PROVISIONAL_LIMIT_MIN);
     return admission->count < members &&
            admission->cold_bytes + cold_bytes <= admission->cold_bytes_max * eighths / 16;
 }
@@ -185,7 +184,7 @@ static bool is_rate_limited(struct sl_engine *e)
         admission->second = second;
         admission->newcomers = 0;
     }
-    return admission->newcomers >= (max > SL_NEWCOMERS_LIMIT_MIN ? max : SL_NEWCOMERS_LIMIT_MIN);
+    return admission->newcomers >= SL_MAX(max, SL_NEWCOMERS_LIMIT_MIN);
 }
 
 bool sl_admission_is_provisional(const struct sl_engine *e, uint32_t slot)

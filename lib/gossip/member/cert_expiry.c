@@ -26,7 +26,7 @@
 
 static uint64_t wall_s(const struct sl_engine *e)
 {
-    return sl_engine_wall_us(e) / 1000000;
+    return sl_engine_wall_us(e) / SL_SECOND_US;
 }
 
 static bool is_valid_at(const struct sl_certificate *certificate, uint64_t now_s)

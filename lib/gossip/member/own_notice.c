@@ -23,7 +23,8 @@ void sl_engine_enable_crash_notice(struct sl_engine *e, sl_crash_notice_store_fn
  */
 static bool could_restart_reuse_generation(const struct sl_engine *e, uint64_t word)
 {
-    const uint64_t now_s = sl_engine_wall_us(e) / 1000000, generation = sl_word_generation(word);
+    const uint64_t now_s = sl_engine_wall_us(e) / SL_SECOND_US,
+                   generation = sl_word_generation(word);
     return generation >= now_s && generation < now_s + DETECTED_AFTER_S;
 }
 

@@ -2,7 +2,7 @@
 /* DEAD and LEFT members are kept as tombstones so that old rumors cannot resurrect them. */
 #include "lib/gossip/member/member_state.h"
 
-#define SWEEP_NS        100000000ull
+#define SWEEP_NS        (100 * SL_MILLISECOND_NS)
 #define SLOTS_PER_SWEEP 64
 
 void sl_retention_schedule_sweep(struct sl_engine *e)

@@ -112,10 +112,9 @@ static void publish_addresses(struct sl_engine *e)
 void sl_self_create(struct sl_engine *e, uint64_t wall_s)
 {
     const bool is_permissive = e->evidence.keeps_signatures && !e->evidence.is_signed;
-    e->member->wall_s = wall_s > SL_GENERATION_EPOCH_S ? wall_s : SL_GENERATION_EPOCH_S;
+    e->member->wall_s = SL_MAX(wall_s, SL_GENERATION_EPOCH_S);
     uint64_t generation = wall_s == 0 ? 1 : wall_s;
-    if (generation > SL_GENERATION_START_MAX)
-        generation = SL_GENERATION_START_MAX;
+    generation = SL_MIN(generation, SL_GENERATION_START_MAX);
     build_identity(e);
     e->self_id =
         sl_member_id(&e->cluster, e->member->identity.name, e->member->identity.name_bytes);
@@ -334,8 +333,7 @@ uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t capacity, ui
 uint32_t sl_request_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                          uint32_t pad_to_bytes, const struct sl_endpoint *to)
 {
-    if (pad_to_bytes > sl_pmtu_min_bytes(e))
-        pad_to_bytes = sl_pmtu_min_bytes(e);
+    pad_to_bytes = SL_MIN(pad_to_bytes, sl_pmtu_min_bytes(e));
     if (pad_to_bytes >= length_bytes + 4) {
         sl_record_write_pad(buffer->bytes + length_bytes, pad_to_bytes - length_bytes);
         length_bytes = pad_to_bytes;

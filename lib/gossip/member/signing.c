@@ -75,7 +75,7 @@ bool sl_signing_sign_accusation(struct sl_engine *e, uint64_t id, uint64_t word,
  * Minimum interval between SL_EVENT_KEY_REJECTED events, because a second node with the same name
  * keeps resending its record.
  */
-#define NOTIFY_INTERVAL_NS 60000000000ull
+#define NOTIFY_INTERVAL_NS (60 * SL_SECOND_NS)
 
 static void report_key_mismatch(struct sl_engine *e, uint32_t slot, const struct sl_record *claim)
 {

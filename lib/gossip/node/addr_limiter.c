@@ -73,7 +73,7 @@ bool sl_addr_limiter_admit_probe(struct sl_addr_limiter *limiter, const struct s
     /* Probes that confirm a death skip the backoff, which would otherwise delay convergence. */
     if (entry->is_shared && urgency != SL_URGENCY_NONE)
         return true;
-    const uint32_t growth = entry->probes < GROWTH_MAX ? entry->probes : GROWTH_MAX;
+    const uint32_t growth = SL_MIN(entry->probes, GROWTH_MAX);
     if (entry->is_shared && now_ns - entry->probed_ns < REFILL_NS << 2 * growth)
         return false;
     entry->member_id = member_id;
@@ -91,7 +91,7 @@ bool sl_addr_limiter_admit_ping(struct sl_addr_limiter *limiter, const struct sl
     if (now_ns + burst_ns < entry->free_ns)
         return false;
     entry->pinged_hash = now_ns >= entry->free_ns || entry->pinged_hash == ip_hash ? ip_hash : 0;
-    entry->free_ns = (entry->free_ns > now_ns ? entry->free_ns : now_ns) + REFILL_NS;
+    entry->free_ns = SL_MAX(entry->free_ns, now_ns) + REFILL_NS;
     entry->was_probe = is_probe;
     return true;
 }

@@ -46,7 +46,7 @@ static uint32_t kv_traffic_share(struct sl_engine *e)
     if (sent < share_to_bytes(e->config.bandwidth_limit, SL_KV_SIXTEENTHS_MIN))
         return 0;
     const uint64_t share = 2 * sent * 16 / sl_budget_current_limit(e);
-    return share < SL_KV_SIXTEENTHS_MAX ? (uint32_t)share : SL_KV_SIXTEENTHS_MAX;
+    return (uint32_t)SL_MIN(share, SL_KV_SIXTEENTHS_MAX);
 }
 
 void sl_budget_publish(struct sl_engine *e)
@@ -93,12 +93,12 @@ static uint64_t available_bytes_under_limit(struct sl_engine *e, enum sl_traffic
                      share_to_bytes(cap, borrowed_headroom(e, kind));
     uint64_t max = sl_budget_current_limit(e) / SL_SERVED_SHARE;
     uint64_t served = sl_meter_sum(&e->served_meter, e->now_ns);
-    uint64_t sum = sl_meter_sum(&e->meter, e->now_ns) + (served < max ? served : max);
+    uint64_t sum = sl_meter_sum(&e->meter, e->now_ns) + SL_MIN(served, max);
     if (sl_traffic_rules[kind].preempts_kv) {
         uint64_t sent = sl_meter_sum(&e->kv_meter, e->now_ns);
         uint64_t kv_bytes = 2 * (sent + sl_meter_sum(&e->repair_meter, e->now_ns));
         max = share_to_bytes(e->config.bandwidth_limit, SL_TRAFFIC(KV).share);
-        limit += kv_bytes < max ? kv_bytes : max;
+        limit += SL_MIN(kv_bytes, max);
     }
     return sum < limit ? limit - sum : 0;
 }
@@ -148,11 +148,10 @@ static uint32_t round_budget(struct sl_engine *e, enum sl_traffic kind, uint64_t
         share += share_to_bytes(e->config.bandwidth_limit, borrowed_headroom(e, kind));
     uint64_t left = used < share ? share - used : 0;
     uint64_t round = share * e->config.gossip_interval_ns / SL_SECOND_NS;
-    round =
-        sl_traffic_rules[kind].rounds * (round > SL_FRAME_BYTES_MIN ? round : SL_FRAME_BYTES_MIN);
-    round = round > min_bytes ? round : min_bytes;
-    left = left < available ? left : available;
-    return (uint32_t)(left < round ? left : round);
+    round = sl_traffic_rules[kind].rounds * SL_MAX(round, SL_FRAME_BYTES_MIN);
+    round = SL_MAX(round, min_bytes);
+    left = SL_MIN(left, available);
+    return (uint32_t)SL_MIN(left, round);
 }
 
 uint32_t sl_budget_rumor_bytes(struct sl_engine *e, bool is_urgent)
@@ -164,7 +163,7 @@ uint32_t sl_budget_rumor_bytes(struct sl_engine *e, bool is_urgent)
     const uint64_t reserve_left = is_urgent && used < reserved ? reserved - used : 0;
     if (normal_bytes >= SL_FRAME_BYTES_MIN || reserve_left <= normal_bytes)
         return normal_bytes;
-    return reserve_left < SL_FRAME_BYTES_MIN ? (uint32_t)reserve_left : SL_FRAME_BYTES_MIN;
+    return (uint32_t)SL_MIN(reserve_left, SL_FRAME_BYTES_MIN);
 }
 
 uint32_t sl_budget_kv_bytes(struct sl_engine *e)
@@ -188,7 +187,7 @@ uint32_t sl_budget_kv_priority_bytes(struct sl_engine *e)
 uint32_t sl_budget_kv_request_bytes(struct sl_engine *e)
 {
     const uint64_t available = available_bytes(e, SL_TRAFFIC_KV_REQUESTED);
-    return available < SL_BANDWIDTH_UNLIMITED ? (uint32_t)available : SL_BANDWIDTH_UNLIMITED;
+    return (uint32_t)SL_MIN(available, SL_BANDWIDTH_UNLIMITED);
 }
 
 uint64_t sl_budget_kv_reply_bytes(struct sl_engine *e)
@@ -209,7 +208,7 @@ uint32_t sl_budget_kv_sustainable_rate(struct sl_engine *e)
     const uint64_t others =
         3 * (sl_meter_sum(&e->rumor_meter, e->now_ns) + sl_meter_sum(&e->ping_meter, e->now_ns));
     const uint64_t rate = others < limit ? (limit - others) * 5 / 12 : 0;
-    return (uint32_t)(rate > min ? rate : min);
+    return (uint32_t)SL_MAX(rate, min);
 }
 
 void sl_budget_charge_repair(struct sl_engine *e, uint64_t bytes)

@@ -236,7 +236,7 @@ static inline uint64_t sl_engine_wall_us(const struct sl_engine *e)
 /* Return the timestamp for outgoing frames: Unix time modulo 2^32. */
 static inline uint32_t sl_engine_timestamp_s(const struct sl_engine *e)
 {
-    return (uint32_t)(sl_engine_wall_us(e) / 1000000);
+    return (uint32_t)(sl_engine_wall_us(e) / SL_SECOND_US);
 }
 /** Return an upper bound on how long a stall has delayed the current frame, or 0 without one. */
 static inline uint64_t sl_engine_max_queue_delay_ns(const struct sl_engine *e)

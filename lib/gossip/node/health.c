@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/node/health.h"
 
+#include "lib/api/macros.h"
 #include "lib/base/assert.h"
 
 /* EWMA weight of 1/8: three consecutive failures push the failure rate above 25%. */
@@ -16,9 +17,8 @@
 static uint32_t add_clamped(uint32_t value, int32_t delta)
 {
     int64_t sum = (int64_t)value + delta;
-    if (sum < 0)
-        sum = 0;
-    return sum > SL_HEALTH_MAX ? SL_HEALTH_MAX : (uint32_t)sum;
+    sum = SL_MAX(sum, 0);
+    return (uint32_t)SL_MIN(sum, SL_HEALTH_MAX);
 }
 
 void sl_health_adjust_score(struct sl_health *health, int32_t delta)
@@ -64,7 +64,7 @@ uint32_t sl_health_probes_per_period(const struct sl_health *health)
 
 uint64_t sl_health_scale_duration(const struct sl_health *health, uint64_t duration_ns)
 {
-    uint32_t score = health->score < health->contradicted ? health->score : health->contradicted;
+    uint32_t score = SL_MIN(health->score, health->contradicted);
     return duration_ns * (score + 1);
 }
 

@@ -242,9 +242,7 @@ void sl_planes_record_failure(struct sl_engine *e, uint32_t slot, uint32_t plane
     if (fail_count == 0) {
         set_fail_count(e, slot, plane, 1);
         plane_info->recent = plane_info->recent << 1 | 1;
-        plane_info->unreported_peak = plane_info->unreported > plane_info->unreported_peak
-                                          ? plane_info->unreported
-                                          : plane_info->unreported_peak;
+        plane_info->unreported_peak = SL_MAX(plane_info->unreported, plane_info->unreported_peak);
     }
     if (sl_paths_is_plane_down(&e->planes->paths, plane))
         return;

@@ -29,7 +29,7 @@ static void set_zone_pmtu(struct sl_engine *e, uint32_t zone, uint32_t bytes)
     uint32_t min = e->config.frame_bytes;
     e->pmtu[zone].bytes = bytes;
     for (uint32_t i = 0; i < e->zones.capacity; i++)
-        min = e->pmtu[i].bytes < min ? e->pmtu[i].bytes : min;
+        min = SL_MIN(e->pmtu[i].bytes, min);
     __atomic_store_n(&e->fast.pmtu_bytes[zone], (uint16_t)bytes, __ATOMIC_RELAXED);
     __atomic_store_n(&e->fast.pmtu_bytes_min, min, __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.pmtu_bytes, min, __ATOMIC_RELAXED);
@@ -131,7 +131,7 @@ uint32_t sl_pmtu_test_bytes(struct sl_engine *e, uint32_t zone)
     /* The search has converged. Retry the full size, in case the loss was random or is over. */
     pmtu->search_max_bytes = e->config.frame_bytes;
     pmtu->test_ns = e->now_ns + sl_engine_jitter(e, pmtu->wait_ns);
-    pmtu->wait_ns = 2 * pmtu->wait_ns < TEST_NS_MAX ? 2 * pmtu->wait_ns : TEST_NS_MAX;
+    pmtu->wait_ns = SL_MIN(2 * pmtu->wait_ns, TEST_NS_MAX);
     return e->config.frame_bytes;
 }
 
@@ -141,7 +141,7 @@ void sl_pmtu_record_test_result(struct sl_engine *e, uint32_t zone, uint32_t byt
     if (bytes <= pmtu->bytes)
         return;
     if (!acked) {
-        pmtu->search_max_bytes = bytes < pmtu->search_max_bytes ? bytes : pmtu->search_max_bytes;
+        pmtu->search_max_bytes = SL_MIN(bytes, pmtu->search_max_bytes);
         return;
     }
     set_zone_pmtu(e, zone, bytes);

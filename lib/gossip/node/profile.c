@@ -13,9 +13,6 @@
 #include "lib/gossip/node/module.h"
 #include "lib/wire/frame.h"
 
-#define MS 1000000ull
-#define S  SL_SECOND_NS
-
 /* Settings that do not depend on the network. */
 static void load_common_defaults(struct sl_config *config)
 {
@@ -25,10 +22,10 @@ static void load_common_defaults(struct sl_config *config)
     config->frame_bytes = SL_FRAME_BYTES;
     config->max_events = 8192; /* senders stop at half of this limit */
     config->max_policy_records = 4096;
-    config->fresh_ns = 5 * S;
-    config->stale_ns = 60 * S;
+    config->fresh_ns = 5 * SL_SECOND_NS;
+    config->stale_ns = 60 * SL_SECOND_NS;
     config->on_stale = SL_STALE_SERVE;
-    config->grace_ns = 300 * S;
+    config->grace_ns = 300 * SL_SECOND_NS;
     config->kv_max_keys = 131072;
     sl_config_derive_kv_quotas(config);
     config->probe_tries = 3;
@@ -38,18 +35,18 @@ static void load_common_defaults(struct sl_config *config)
     config->gossip_mode = SL_GOSSIP_PUSH_PULL;
     config->gossip_fanout = 3;
     config->gossip_near_percent = 50;
-    config->gossip_idle_interval_ns = 1 * S;
+    config->gossip_idle_interval_ns = 1 * SL_SECOND_NS;
     /*
      * Half of memberlist's value, because members that the push misses (a fraction of e^-sends)
      * pull the rumor.
      */
     config->transmit_multiplier = 2;
-    config->join_grace_ns = 60 * S;
+    config->join_grace_ns = 60 * SL_SECOND_NS;
     config->seed_bandwidth_limit = 5000000; /* three seeds serve 2,000 joiners in a few seconds */
-    config->join_retry_min_ns = 200 * MS;
-    config->join_retry_max_ns = 10 * S;
-    config->dead_retention_ns = 3600 * S;
-    config->left_retention_ns = 3600 * S;
+    config->join_retry_min_ns = 200 * SL_MILLISECOND_NS;
+    config->join_retry_max_ns = 10 * SL_SECOND_NS;
+    config->dead_retention_ns = 3600 * SL_SECOND_NS;
+    config->left_retention_ns = 3600 * SL_SECOND_NS;
 }
 
 /*
@@ -59,53 +56,57 @@ static void load_common_defaults(struct sl_config *config)
  */
 static void load_lan_profile(struct sl_config *config)
 {
-    config->probe_period_ns = 200 * MS;
-    config->probe_try_interval_ns = 100 * MS;
-    config->probe_helper_wait_ns = 250 * MS; /* a failing probe takes 550 ms in total */
-    config->max_pause_ns = 500 * MS;
-    config->max_stall_ns = 3 * S;
-    config->dissemination_ns = 300 * MS;
-    config->gossip_interval_ns = 100 * MS;
+    config->probe_period_ns = 200 * SL_MILLISECOND_NS;
+    config->probe_try_interval_ns = 100 * SL_MILLISECOND_NS;
+    config->probe_helper_wait_ns =
+        250 * SL_MILLISECOND_NS; /* a failing probe takes 550 ms in total */
+    config->max_pause_ns = 500 * SL_MILLISECOND_NS;
+    config->max_stall_ns = 3 * SL_SECOND_NS;
+    config->dissemination_ns = 300 * SL_MILLISECOND_NS;
+    config->gossip_interval_ns = 100 * SL_MILLISECOND_NS;
     config->bandwidth_limit = 100000;
     config->message_bandwidth_limit = 10000000;
     config->state_bandwidth_limit = 10000000;
     config->join_bandwidth_limit = 250000;
-    config->reconnect_interval_ns = 5 * S;
-    config->repair_delay_ns = 1 * S;
+    config->reconnect_interval_ns = 5 * SL_SECOND_NS;
+    config->repair_delay_ns = 1 * SL_SECOND_NS;
 }
 
 static void load_wan_profile(struct sl_config *config)
 {
-    config->probe_period_ns = 500 * MS;
-    config->probe_try_interval_ns = 250 * MS; /* twice the RTT of an intercontinental path */
+    config->probe_period_ns = 500 * SL_MILLISECOND_NS;
+    config->probe_try_interval_ns =
+        250 * SL_MILLISECOND_NS; /* twice the RTT of an intercontinental path */
     config->probe_helpers = 5;
     config->probe_helper_rounds = 2;
-    config->probe_helper_wait_ns = 750 * MS; /* a failing probe takes 2,250 ms in total */
-    config->max_pause_ns = 2 * S;
-    config->max_stall_ns = 6 * S;
-    config->dissemination_ns = 900 * MS;
-    config->gossip_interval_ns = 200 * MS;
+    config->probe_helper_wait_ns =
+        750 * SL_MILLISECOND_NS; /* a failing probe takes 2,250 ms in total */
+    config->max_pause_ns = 2 * SL_SECOND_NS;
+    config->max_stall_ns = 6 * SL_SECOND_NS;
+    config->dissemination_ns = 900 * SL_MILLISECOND_NS;
+    config->gossip_interval_ns = 200 * SL_MILLISECOND_NS;
     config->bandwidth_limit = 50000;
     config->message_bandwidth_limit = 50000;
     config->join_bandwidth_limit = 250000;
-    config->reconnect_interval_ns = 10 * S;
-    config->repair_delay_ns = 3 * S;
+    config->reconnect_interval_ns = 10 * SL_SECOND_NS;
+    config->repair_delay_ns = 3 * SL_SECOND_NS;
 }
 
 static void load_fast_profile(struct sl_config *config)
 {
-    config->probe_period_ns = 20 * MS;
-    config->probe_try_interval_ns = 10 * MS;
-    config->probe_helper_wait_ns = 30 * MS; /* a failing probe takes 60 ms in total */
-    config->max_pause_ns = 50 * MS;
-    config->dissemination_ns = 60 * MS;
-    config->gossip_interval_ns = 10 * MS;
+    config->probe_period_ns = 20 * SL_MILLISECOND_NS;
+    config->probe_try_interval_ns = 10 * SL_MILLISECOND_NS;
+    config->probe_helper_wait_ns =
+        30 * SL_MILLISECOND_NS; /* a failing probe takes 60 ms in total */
+    config->max_pause_ns = 50 * SL_MILLISECOND_NS;
+    config->dissemination_ns = 60 * SL_MILLISECOND_NS;
+    config->gossip_interval_ns = 10 * SL_MILLISECOND_NS;
     config->bandwidth_limit = 1000000;
     config->message_bandwidth_limit = 10000000;
     config->state_bandwidth_limit = 10000000;
     config->join_bandwidth_limit = 1000000;
-    config->reconnect_interval_ns = 1 * S;
-    config->repair_delay_ns = 500 * MS;
+    config->reconnect_interval_ns = 1 * SL_SECOND_NS;
+    config->repair_delay_ns = 500 * SL_MILLISECOND_NS;
 }
 
 /*
@@ -115,8 +116,8 @@ static void load_fast_profile(struct sl_config *config)
 static void load_metered_profile(struct sl_config *config)
 {
     load_wan_profile(config);
-    config->probe_period_ns = 10 * S;
-    config->gossip_idle_interval_ns = 30 * S;
+    config->probe_period_ns = 10 * SL_SECOND_NS;
+    config->gossip_idle_interval_ns = 30 * SL_SECOND_NS;
     config->message_bandwidth_limit = 10000;
 }
 
@@ -140,7 +141,7 @@ static void scale_to_cluster_size(const struct sl_config *config, uint32_t *valu
 {
     const uint64_t scaled = (uint64_t)*value * config->max_members / members;
     if (scaled > *value)
-        *value = scaled < max ? (uint32_t)scaled : max;
+        *value = (uint32_t)SL_MIN(scaled, max);
 }
 
 /* In the largest clusters, the store grows so that every member can still have a few tags. */
@@ -203,7 +204,8 @@ void sl_config_derive(struct sl_config *config)
     /* A single accuser may itself be faulty, so it waits longer for confirmations. */
     config->suspicion_max_ns = 2 * config->suspicion_min_ns;
     /* Tolerate a five-minute partition, plus the time to resolve earlier suspicions. */
-    config->zone_timeout_ns = 300 * S + config->suspicion_max_ns + config->dissemination_ns;
+    config->zone_timeout_ns =
+        300 * SL_SECOND_NS + config->suspicion_max_ns + config->dissemination_ns;
 }
 
 int sl_profile_load(struct sl_config *config, const char *profile)
@@ -297,37 +299,40 @@ static int check_sizes(const struct sl_config *config, char *errbuf, size_t errb
 
 static int check_times(const struct sl_config *config, char *errbuf, size_t errbuf_size)
 {
-    const uint64_t day = 86400 * S;
+    const uint64_t day = 86400 * SL_SECOND_NS;
     const uint64_t max_partition_ns = config->zone_timeout_ns + config->suspicion_max_ns;
     static const char retention_hint[] = "at least zone_timeout plus suspicion_max, so that dead "
                                          "and left members are retained through a partition";
     const struct sl_bound bounds[] = {
-        {"probe_interval", config->probe_period_ns, 1 * MS, day, TIME, NULL},
-        {"probe_try_interval", config->probe_try_interval_ns, MS / 10, day, TIME, NULL},
-        {"probe_helper_wait", config->probe_helper_wait_ns, MS / 10, day, TIME, NULL},
+        {"probe_interval", config->probe_period_ns, 1 * SL_MILLISECOND_NS, day, TIME, NULL},
+        {"probe_try_interval", config->probe_try_interval_ns, SL_MILLISECOND_NS / 10, day, TIME,
+         NULL},
+        {"probe_helper_wait", config->probe_helper_wait_ns, SL_MILLISECOND_NS / 10, day, TIME,
+         NULL},
         /* Times derived from max_pause must stay within a day. */
         {"max_pause", config->max_pause_ns, 0, day / 4, TIME, NULL},
-        {"max_stall", config->max_stall_ns, 0, 60 * S, TIME, NULL},
-        {"dissemination", config->dissemination_ns, 1 * MS, day, TIME, NULL},
-        {"suspicion_min", config->suspicion_min_ns, 1 * MS, day, TIME, NULL},
+        {"max_stall", config->max_stall_ns, 0, 60 * SL_SECOND_NS, TIME, NULL},
+        {"dissemination", config->dissemination_ns, 1 * SL_MILLISECOND_NS, day, TIME, NULL},
+        {"suspicion_min", config->suspicion_min_ns, 1 * SL_MILLISECOND_NS, day, TIME, NULL},
         {"suspicion_max", config->suspicion_max_ns, config->suspicion_min_ns, day, TIME,
          "at least suspicion_min"},
-        {"zone_timeout", config->zone_timeout_ns, 1 * S, day, TIME, NULL},
-        {"gossip_interval", config->gossip_interval_ns, 1 * MS, day, TIME, NULL},
+        {"zone_timeout", config->zone_timeout_ns, 1 * SL_SECOND_NS, day, TIME, NULL},
+        {"gossip_interval", config->gossip_interval_ns, 1 * SL_MILLISECOND_NS, day, TIME, NULL},
         {"gossip_idle_interval", config->gossip_idle_interval_ns, config->gossip_interval_ns, day,
          TIME, "at least gossip_interval"},
         {"stale_after", config->stale_ns, config->fresh_ns, day, TIME, NULL},
         {"grace_period", config->grace_ns, config->stale_ns, 365 * day, TIME,
          "at least stale_after"},
         {"join_grace", config->join_grace_ns, 0, day, TIME, NULL},
-        {"join_retry_min", config->join_retry_min_ns, 1 * MS, day, TIME, NULL},
+        {"join_retry_min", config->join_retry_min_ns, 1 * SL_MILLISECOND_NS, day, TIME, NULL},
         {"join_retry_max", config->join_retry_max_ns, config->join_retry_min_ns, day, TIME, NULL},
         /* Retention must outlast a partition, or its other side could resurrect a reaped member. */
         {"dead_retention", config->dead_retention_ns, max_partition_ns, 365 * day, TIME,
          retention_hint},
         {"left_retention", config->left_retention_ns, max_partition_ns, 365 * day, TIME,
          retention_hint},
-        {"reconnect_interval", config->reconnect_interval_ns, 10 * MS, day, TIME, NULL},
+        {"reconnect_interval", config->reconnect_interval_ns, 10 * SL_MILLISECOND_NS, day, TIME,
+         NULL},
         {"repair_delay", config->repair_delay_ns, config->dissemination_ns, day, TIME,
          "at least dissemination"},
     };

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/node/round_trip.h"
 
+#include "lib/api/macros.h"
+
 #define Q16_ONE 65536u /* 1.0 in Q16 fixed point */
 
 /* EWMA weight of 1/32, small enough that noise at 1% loss does not add retries. */
@@ -19,7 +21,7 @@ void sl_round_trip_add_sample(struct sl_round_trip *trip, uint64_t rtt_ns)
         return;
     }
     uint64_t max_ns = 2 * sl_round_trip_timeout_ns(trip);
-    uint64_t sample_ns = rtt_ns < max_ns ? rtt_ns : max_ns;
+    uint64_t sample_ns = SL_MIN(rtt_ns, max_ns);
     trip->deviation_ns =
         trip->deviation_ns - trip->deviation_ns / 4 + abs_diff(trip->smoothed_ns, sample_ns) / 4;
     trip->smoothed_ns = trip->smoothed_ns - trip->smoothed_ns / 8 + sample_ns / 8;

@@ -5,6 +5,7 @@
  * Probing and timers are not charged, but signatures that a PING or ACK causes to be verified or
  * created are. Engine thread only.
  */
+#include "lib/api/macros.h"
 #include "lib/base/cpu_budget.h"
 
 __BEGIN_DECLS
@@ -13,9 +14,9 @@ struct sl_engine;
 struct sl_input;
 
 /* Modeled CPU times; see the table in SECURITY.md. */
-#define SL_COST_VERIFY_NS 60000ull
-#define SL_COST_SIGN_NS   25000ull
-#define SL_COST_REPLY_NS  5000ull /* build, seal, and send one frame */
+#define SL_COST_VERIFY_NS (60 * SL_MICROSECOND_NS)
+#define SL_COST_SIGN_NS   (25 * SL_MICROSECOND_NS)
+#define SL_COST_REPLY_NS  (5 * SL_MICROSECOND_NS) /* build, seal, and send one frame */
 
 /* Each class has its own budget, so spoofed senders cannot starve authenticated ones. */
 enum sl_work_class {

@@ -29,9 +29,7 @@ static uint32_t find_canary(const struct sl_zone *zone, uint32_t slot)
 void sl_zones_create(struct sl_zones *zones, struct sl_arena *arena, uint32_t max_members)
 {
     const uint32_t wanted = max_members / ZONE_MEMBERS;
-    zones->capacity = wanted < ZONES_MIN      ? ZONES_MIN
-                      : wanted < SL_ZONES_MAX ? wanted
-                                              : SL_ZONES_MAX;
+    zones->capacity = wanted < ZONES_MIN ? ZONES_MIN : SL_MIN(wanted, SL_ZONES_MAX);
     zones->count = 1;
     zones->all = sl_arena_alloc(arena, zones->capacity, sizeof(zones->all[0]));
     zones->chains = sl_arena_alloc(arena, zones->capacity, sizeof(zones->chains[0]));

@@ -69,7 +69,7 @@ static struct packer init_packer(struct sl_engine *e, uint8_t *frame, uint32_t l
     uint32_t max = (limit_bytes - length_bytes) / SL_TRANSITIVE_SHARE;
     uint32_t affordable = sl_transitives_budget(e);
     return (struct packer){frame,   length_bytes,  limit_bytes,
-                           payload, SL_ENTRY_NONE, max < affordable ? max : affordable};
+                           payload, SL_ENTRY_NONE, SL_MIN(max, affordable)};
 }
 
 /*
@@ -206,8 +206,8 @@ static uint32_t retransmit_limit(const struct sl_engine *e)
         digits++;
     uint32_t limit = e->config.transmit_multiplier * digits;
     uint32_t min = 2 * e->config.gossip_fanout;
-    limit = limit > min ? limit : min;
-    return limit < SL_SENDS_MAX ? limit : SL_SENDS_MAX;
+    limit = SL_MAX(limit, min);
+    return SL_MIN(limit, SL_SENDS_MAX);
 }
 
 /*
@@ -244,8 +244,7 @@ void sl_gossip_expedite(struct sl_engine *e)
 {
     struct sl_gossip_state *gossip = e->gossip;
     uint64_t next_ns = gossip->last_round_ns + e->config.gossip_interval_ns;
-    if (next_ns < e->now_ns)
-        next_ns = e->now_ns;
+    next_ns = SL_MAX(next_ns, e->now_ns);
     if (next_ns < gossip->gossip_timer.deadline_ns)
         sl_timer_set(&e->timers, &gossip->gossip_timer, next_ns);
 }
@@ -284,8 +283,7 @@ uint32_t sl_gossip_append_rumors(struct sl_engine *e, uint8_t *frame, uint32_t l
         return length_bytes;
     /* Use at most one peer's share of a round's budget. */
     uint32_t limit = length_bytes + round_budget(e) / e->config.gossip_fanout;
-    if (limit > limit_bytes)
-        limit = limit_bytes;
+    limit = SL_MIN(limit, limit_bytes);
     uint32_t loaded_bytes = pack_rumors(e, frame, length_bytes, limit, payload);
     sl_meter_add(&e->rumor_meter, e->now_ns, loaded_bytes - length_bytes);
     return loaded_bytes;
@@ -353,7 +351,7 @@ void sl_gossip_pick_peers(struct sl_engine *e, uint32_t fanout, struct sl_gossip
         out->to[out->count] = sl_engine_member_endpoint(e, slots[i]);
         if (!sl_endpoint_is_set(&out->to[out->count]))
             continue;
-        out->pmtu_bytes = bytes < out->pmtu_bytes ? bytes : out->pmtu_bytes;
+        out->pmtu_bytes = SL_MIN(bytes, out->pmtu_bytes);
         out->count++;
     }
 }
@@ -372,16 +370,14 @@ static uint32_t fill_frame(struct sl_engine *e, const struct round *round, uint8
                            uint32_t *length_bytes, uint32_t count, struct sl_payload *payload)
 {
     uint32_t budget = round->budget;
-    uint32_t limit = budget / count > SL_FRAME_BYTES_MIN ? budget / count : SL_FRAME_BYTES_MIN;
-    if (limit > budget)
-        limit = budget;
-    if (limit > round->pmtu_bytes)
-        limit = round->pmtu_bytes;
+    uint32_t limit = SL_MAX(budget / count, SL_FRAME_BYTES_MIN);
+    limit = SL_MIN(limit, budget);
+    limit = SL_MIN(limit, round->pmtu_bytes);
     uint32_t length = write_piggybacks(e, frame, *length_bytes);
-    length = pack_rumors(e, frame, length, limit > length ? limit : length, payload);
+    length = pack_rumors(e, frame, length, SL_MAX(limit, length), payload);
     *length_bytes = length;
     uint32_t affordable = budget > length ? budget / length : 1;
-    count = affordable < count ? affordable : count;
+    count = SL_MIN(affordable, count);
     sl_meter_add(&e->rumor_meter, e->now_ns, (uint64_t)length * count);
     return count;
 }
@@ -404,8 +400,8 @@ static bool send_frame(struct sl_engine *e, struct round *round, enum sl_frame_t
         return false;
     struct sl_payload payload = {.count = 0};
     count = fill_frame(e, round, buffer.bytes, &length, count, &payload);
-    round->budget -= length * count < round->budget ? length * count : round->budget;
-    round->waiting -= payload.count < round->waiting ? payload.count : round->waiting;
+    round->budget -= SL_MIN(length * count, round->budget);
+    round->waiting -= SL_MIN(payload.count, round->waiting);
     sl_engine_send(e, &buffer, length, SL_CLASS_MEMBERSHIP, peers.to, count);
     sl_gossip_count_sends(e, &payload, count);
     SL_STAT(e, gossip_rounds);

@@ -34,7 +34,7 @@ static bool has_authenticated_peer(const struct sl_engine *e)
 static uint64_t lifetime_ns(const struct sl_config *config)
 {
     const uint64_t member_ns = config->reconnect_interval_ns, joiner_ns = config->join_retry_max_ns;
-    return EXPIRY_INTERVALS * (member_ns > joiner_ns ? member_ns : joiner_ns);
+    return EXPIRY_INTERVALS * SL_MAX(member_ns, joiner_ns);
 }
 
 void sl_key_mismatch_poll(struct sl_engine *e)

@@ -10,13 +10,13 @@
 
 /* The search for a dead member scans SLOTS_PER_STEP slots at a time, STEP_NS apart. */
 #define SLOTS_PER_STEP 256
-#define STEP_NS        1000000ull
+#define STEP_NS        SL_MILLISECOND_NS
 
 /* Return the target duration of one full scan of the table. */
 static uint64_t scan_period_ns(const struct sl_engine *e)
 {
     uint64_t paced_ns = e->peers.count * SL_SECOND_NS / SL_VERIFIERS;
-    return paced_ns > e->config.reconnect_interval_ns ? paced_ns : e->config.reconnect_interval_ns;
+    return SL_MAX(paced_ns, e->config.reconnect_interval_ns);
 }
 
 /* Return the number of slots to scan in this round, with randomized rounding. */

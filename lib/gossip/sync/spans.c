@@ -69,8 +69,7 @@ void sl_spans_write_request(const struct sl_sync *sync, struct sl_exchange *exch
     uint64_t width = exchange->last_id - exchange->first_id;
     uint32_t depth = width == 0 ? SL_BUCKETS_DEPTH_MAX : (uint32_t)__builtin_clzll(width);
     depth += width == UINT64_MAX ? BUCKETS_BITS : BUCKETS_BITS_SPAN;
-    if (depth > SL_BUCKETS_DEPTH_MAX)
-        depth = SL_BUCKETS_DEPTH_MAX;
+    depth = SL_MIN(depth, SL_BUCKETS_DEPTH_MAX);
     exchange->span.first_id = exchange->first_id;
     exchange->span.last_id = exchange->last_id;
     exchange->span.found = 0;
@@ -113,7 +112,7 @@ static void adapt_span_width(struct sl_engine *e, struct sl_sync *sync,
     if (exchange->last_id + 1 == exchange->span.first_id)
         return;
     uint32_t own_count = sl_sync_totals(e, sync)->live_count;
-    uint64_t all = own_count > sync->their_count ? own_count : sync->their_count;
+    uint64_t all = SL_MAX(own_count, sync->their_count);
     uint64_t covered = exchange->last_id - exchange->span.first_id;
     uint64_t items = all * (covered >> 32) >> 32;
     spans->is_share_large = (uint64_t)exchange->span.found * LARGE_SHARE > items;

@@ -75,12 +75,12 @@ void sl_sync_start_exchange(struct sl_engine *e, struct sl_sync *sync, struct sl
  * Cap on the randomized exponential backoff between retries. A peer that ignored a request for lack
  * of budget recovers within about a second.
  */
-#define WAIT_NS_MAX             2000000000ull
+#define WAIT_NS_MAX             (2 * SL_SECOND_NS)
 /*
  * Session timeout. The peer controls how much each reply covers, so only a time limit guarantees
  * termination. Records that were already received are kept.
  */
-#define SESSION_NS_MAX          20000000000ull
+#define SESSION_NS_MAX          (20 * SL_SECOND_NS)
 
 void sl_sync_set_peer_count(struct sl_engine *e, struct sl_sync *sync, uint32_t count)
 {
@@ -187,8 +187,7 @@ static void close_session(struct sl_engine *e, struct sl_sync *sync)
     uint32_t wanted = sync->joining ? AGREEMENTS_JOINING : AGREEMENTS_REPAIRING;
     uint32_t max_sessions = sync->joining || !sl_sync_is_membership(sync) ? SESSIONS_MAX_JOINING
                                                                           : SESSIONS_MAX_REPAIRING;
-    if (wanted > e->peers.count)
-        wanted = e->peers.count;
+    wanted = SL_MIN(wanted, e->peers.count);
     sync->is_quiet = !sync->failed && !has_many_changes(e, sync);
     sync->agreed = sync->is_quiet ? sync->agreed + is_agreement_conclusive(e, sync) : 0;
     bool has_converged = sync->agreed >= wanted && is_agreement_conclusive(e, sync);
@@ -314,8 +313,7 @@ static void schedule_retry(struct sl_engine *e, struct sl_sync *sync, struct sl_
         max_ns *= 2;
     uint64_t bound_ns =
         is_last_range(sync, exchange) ? 2 * sl_sync_timeout_ns(e, sync) : WAIT_NS_MAX;
-    if (max_ns > bound_ns)
-        max_ns = bound_ns;
+    max_ns = SL_MIN(max_ns, bound_ns);
     bool switches_peer = should_reuse_peer(e, exchange)
                              ? exchange->failures % 2 == 0
                              : sync->joining || exchange->failures > 1 || is_span;

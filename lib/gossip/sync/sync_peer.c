@@ -70,8 +70,8 @@ static bool pick_mismatched_peer(struct sl_engine *e, const struct sl_sync *sync
      */
     if (count == 0 || sync->spans.is_behind)
         return false;
-    const struct sl_sync_peer *peer = &sync->unequal[sl_random_below(
-        &e->random, count < SL_SYNC_UNEQUAL ? count : SL_SYNC_UNEQUAL)];
+    const struct sl_sync_peer *peer =
+        &sync->unequal[sl_random_below(&e->random, SL_MIN(count, SL_SYNC_UNEQUAL))];
     *out = peer->endpoint;
     *zone = peer->zone;
     return true;

@@ -108,9 +108,7 @@ static void update_pmtu(struct sl_engine *e, const struct sl_exchange *exchange,
                         const struct sl_input *input)
 {
     uint32_t reply_bytes = sl_frame_records_offset(SL_FRAME_SYNC) + input->records_bytes;
-    sl_pmtu_record_delivery(e, exchange->zone,
-                            reply_bytes > exchange->request_bytes ? reply_bytes
-                                                                  : exchange->request_bytes);
+    sl_pmtu_record_delivery(e, exchange->zone, SL_MAX(reply_bytes, exchange->request_bytes));
 }
 
 /*
@@ -121,7 +119,7 @@ static void update_peer_count(struct sl_engine *e, struct sl_sync *sync, uint32_
 {
     const uint32_t max = sl_store_compared(e->stores[sync->subject->kind])->config.max_items;
     if (live_count > sync->their_count)
-        sl_sync_set_peer_count(e, sync, live_count < max ? live_count : max);
+        sl_sync_set_peer_count(e, sync, SL_MIN(live_count, max));
 }
 
 static bool matches_exchange(const struct sl_sync *sync, const struct sl_input *input)

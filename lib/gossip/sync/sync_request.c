@@ -2,7 +2,7 @@
 /* Builds anti-entropy requests and sends them within the bandwidth limit. Engine thread. */
 #include "lib/gossip/sync/sync_private.h"
 
-#define BUDGET_RETRY_NS 50000000ull
+#define BUDGET_RETRY_NS (50 * SL_MILLISECOND_NS)
 
 uint64_t sl_sync_timeout_ns(const struct sl_engine *e, const struct sl_sync *sync)
 {
@@ -20,8 +20,7 @@ uint64_t sl_sync_timeout_ns(const struct sl_engine *e, const struct sl_sync *syn
      * accepted.
      */
     uint64_t adaptive_ns = rtt_factor * sync->slowest_ns;
-    if (adaptive_ns < 2 * config->gossip_interval_ns)
-        adaptive_ns = 2 * config->gossip_interval_ns;
+    adaptive_ns = SL_MAX(adaptive_ns, 2 * config->gossip_interval_ns);
     return sync->slowest_ns != 0 && adaptive_ns < max_ns ? adaptive_ns : max_ns;
 }
 
@@ -37,7 +36,7 @@ struct sl_compare sl_sync_init_compare(const struct sl_engine *e, const struct s
         .salt = sync->salt,
         .first_id = exchange->first_id,
         .last_id = exchange->last_id,
-        .live_count = live > sync->their_count ? live : sync->their_count,
+        .live_count = SL_MAX(live, sync->their_count),
         .work = sl_sync_is_membership(sync) ? SL_COMPARE_WORK : SL_COMPARE_WORK_STATE,
         .out = frame + length_bytes,
         .capacity = exchange->max_bytes - length_bytes,
@@ -108,7 +107,7 @@ static uint32_t padded_bytes(const struct sl_sync *sync, const struct sl_exchang
         return 0;
     if (sync->window <= SL_EXCHANGES_MIN)
         return SL_FRAME_BYTES_MIN;
-    return exchange->max_bytes < SL_FRAME_BYTES ? exchange->max_bytes : SL_FRAME_BYTES;
+    return SL_MIN(exchange->max_bytes, SL_FRAME_BYTES);
 }
 
 /*

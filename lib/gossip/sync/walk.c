@@ -32,10 +32,10 @@ void sl_walk_start(struct sl_engine *e, struct sl_sync *sync)
 static uint64_t range_width(const struct sl_engine *e, const struct sl_sync *sync)
 {
     uint32_t own_count = sl_sync_totals(e, sync)->item_count; /* includes DEAD and LEFT members */
-    uint64_t all = own_count > sync->their_count ? own_count : sync->their_count;
+    uint64_t all = SL_MAX(own_count, sync->their_count);
     /* Each range ends with a partly empty reply, so use wider ranges in large views. */
     const uint32_t min = sl_sync_max_exchanges(sync->their_count);
-    uint64_t members = sync->walk.range_members > min ? sync->walk.range_members : min;
+    uint64_t members = SL_MAX(sync->walk.range_members, min);
     return all <= members ? UINT64_MAX : UINT64_MAX / all * members;
 }
 

@@ -52,7 +52,7 @@ static const double units[SL_SKETCH_PARTS] = {1.0 / INT16_MAX, 1.0 / 256, 1, 1, 
 
 static uint32_t now_ms(const struct sl_engine *e)
 {
-    return (uint32_t)(e->now_ns / 1000000);
+    return (uint32_t)(e->now_ns / SL_MILLISECOND_NS);
 }
 
 /* ---- writing a record of samples ---- */
@@ -280,8 +280,7 @@ static struct sl_interest *find_requested_key(const struct sl_engine *e, const c
 static void add_requested_key(struct sl_engine *e, const char *key, uint32_t key_bytes,
                               uint64_t left_ns)
 {
-    uint64_t until_ns =
-        e->now_ns + (left_ns < SL_AGGREGATE_REQUEST_TTL_NS ? left_ns : SL_AGGREGATE_REQUEST_TTL_NS);
+    uint64_t until_ns = e->now_ns + SL_MIN(left_ns, SL_AGGREGATE_REQUEST_TTL_NS);
     if (key_bytes > SL_AGGREGATE_KEY_BYTES_MAX || !sl_name_is_valid(key, key_bytes))
         return;
     struct sl_interest *one = find_requested_key(e, key, key_bytes);
@@ -301,7 +300,7 @@ static void on_key_changed(struct sl_engine *e, const struct sl_items_change *ch
         change->type != SL_ITEMS_SET || !cold->has_ttl)
         return;
     add_requested_key(e, cold->text + PREFIX_BYTES, cold->key_bytes - (uint32_t)PREFIX_BYTES,
-                      sl_items_ttl_left_ms(cold, e->now_ns) * 1000000ull);
+                      sl_items_ttl_left_ms(cold, e->now_ns) * SL_MILLISECOND_NS);
 }
 
 static uint32_t count_free_key_entries(const struct sl_engine *e)
@@ -400,8 +399,7 @@ static void correct_sketch(struct sl_samples *samples)
 static void count_members(const struct sl_engine *e, struct sl_samples *samples)
 {
     uint32_t others = 0;
-    samples->zone_count =
-        e->zones.count < SL_SAMPLE_ZONES_MAX ? e->zones.count : SL_SAMPLE_ZONES_MAX;
+    samples->zone_count = SL_MIN(e->zones.count, SL_SAMPLE_ZONES_MAX);
     for (uint32_t i = 1; i < samples->zone_count; i++) {
         samples->zone_ids[i] = e->zones.all[i].id;
         samples->zone_members[i] = e->zones.all[i].live_count;
@@ -481,9 +479,7 @@ static uint32_t piggyback_samples(struct sl_engine *e, uint8_t *frame, uint32_t 
     correct_sketch(samples);
     publish_samples(&a->published[a->current], samples);
 
-    uint32_t capacity = ROUND_BYTES / copies > SL_SAMPLES_RECORD_BYTES_MIN
-                            ? ROUND_BYTES / copies
-                            : SL_SAMPLES_RECORD_BYTES_MIN;
+    uint32_t capacity = SL_MAX(ROUND_BYTES / copies, SL_SAMPLES_RECORD_BYTES_MIN);
     uint32_t overhead = is_samples_only_frame(e, length_bytes, copies) ? length_bytes : 0;
     if (copies == 1)
         capacity -= overhead;

@@ -47,8 +47,8 @@ static uint32_t weight_samples(const struct sl_samples *table, uint32_t zone, st
         if (!is_zone_selected(zone, z))
             continue;
         double weight = scale * table->zone_members[z] / samples[z];
-        out[count++] = (struct weighted){table->all[i].value, weight < 1 ? 1 : weight,
-                                         table->all[i].has_value};
+        out[count++] =
+            (struct weighted){table->all[i].value, SL_MAX(weight, 1), table->all[i].has_value};
     }
     return count;
 }

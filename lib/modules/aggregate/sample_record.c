@@ -95,7 +95,7 @@ uint32_t sl_sample_write(uint8_t *out, uint32_t capacity, const struct sl_wire_s
         return 0;
     uint32_t age = (sample->age_ms + AGE_UNIT_MS / 2) / AGE_UNIT_MS;
     sl_be32_store(out, sample->member);
-    out[4] = (uint8_t)(age < 255 ? age : 255);
+    out[4] = (uint8_t)SL_MIN(age, 255);
     out[5] = (uint8_t)(sample->has_value ? value_bytes : NO_VALUE);
     sl_copy_short(out + SAMPLE_HEAD_BYTES, value, value_bytes);
     return SAMPLE_HEAD_BYTES + value_bytes;

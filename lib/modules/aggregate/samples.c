@@ -44,7 +44,7 @@ static uint32_t relayed_sample_quota(const struct sl_samples *samples)
     uint32_t members = 0;
     for (uint32_t zone = 0; zone < samples->zone_count; zone++)
         members += samples->zone_members[zone];
-    const uint32_t quota = (members < SL_SAMPLES_MAX ? members : SL_SAMPLES_MAX) / RELAYED_DIVISOR;
+    const uint32_t quota = SL_MIN(members, SL_SAMPLES_MAX) / RELAYED_DIVISOR;
     return quota == 0 ? 1 : quota;
 }
 

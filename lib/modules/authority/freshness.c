@@ -46,7 +46,7 @@ static uint64_t time_without_heartbeat_ns(const struct sl_engine *e, uint64_t no
 {
     uint64_t age_ns = sl_freshness_age_ns(e, now_ns);
     uint64_t uptime_ns = now_ns > e->started_ns ? now_ns - e->started_ns : 0;
-    return age_ns < uptime_ns ? age_ns : uptime_ns;
+    return SL_MIN(age_ns, uptime_ns);
 }
 
 static bool is_policy_stale(const struct sl_engine *e, uint64_t now_ns)

@@ -21,7 +21,7 @@ __BEGIN_DECLS
  * other node that reads the policy store waits for SL_HEARTBEAT_MISSED_NS.
  */
 #define SL_HEARTBEAT_SILENCE_NS SL_SECOND_NS
-#define SL_HEARTBEAT_MISSED_NS  4000000000ull
+#define SL_HEARTBEAT_MISSED_NS  (4 * SL_SECOND_NS)
 
 struct sl_freshness_state {
     uint64_t announce_ns; /* when to gossip the stale and drain state, or 0 if not scheduled */

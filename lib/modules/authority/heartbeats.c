@@ -11,7 +11,7 @@ void sl_heartbeats_on_key_changed(struct sl_engine *e, const struct sl_items_cha
         change->type != SL_ITEMS_SET || !cold->has_ttl || !cold->is_number ||
         sl_engine_id_is_revoked(e, cold->originator_id))
         return;
-    uint64_t left_ns = sl_items_ttl_left_ms(cold, e->now_ns) * 1000000ull;
+    uint64_t left_ns = sl_items_ttl_left_ms(cold, e->now_ns) * SL_MILLISECOND_NS;
     uint64_t age_ns = left_ns < SL_HEARTBEAT_TTL_NS ? SL_HEARTBEAT_TTL_NS - left_ns : 0;
     /*
      * Add the time that the heartbeat may have spent queued during a stall, so that it does not

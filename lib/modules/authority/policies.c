@@ -14,7 +14,8 @@
 #define SPARE_BYTES (1u << 16)
 
 #define POLL_INTERVAL_NS SL_SECOND_NS
-#define RESUME_DELAY_NS  50000ull /* delay before continuing a scan of the revocations */
+#define RESUME_DELAY_NS \
+    (50 * SL_MICROSECOND_NS) /* delay before continuing a scan of the revocations */
 
 /*
  * Handle a stored policy record. If this version cannot parse it, the previous revocation state
@@ -136,11 +137,6 @@ int sl_policies_handle_heartbeat(struct sl_engine *e, uint64_t now_ns, const voi
 
 /* ---- Lock-free readers ---- */
 
-static uint64_t max_u64(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 bool sl_policies_status(const struct sl_engine *e, uint64_t now_ns, struct sl_authority_status *out)
 {
     const struct sl_policies *policies = e->policies;
@@ -152,7 +148,7 @@ bool sl_policies_status(const struct sl_engine *e, uint64_t now_ns, struct sl_au
     uint64_t age_ns = sl_freshness_age_ns(e, now_ns);
     *out = (struct sl_authority_status){
         .revision = held,
-        .advertised_revision = max_u64(held, max_u64(unseen, stored)),
+        .advertised_revision = SL_MAX(held, SL_MAX(unseen, stored)),
         .store_revision = stored,
         .heartbeat_age_ns = age_ns,
         .digest = __atomic_load_n(&policies->digest, __ATOMIC_RELAXED),

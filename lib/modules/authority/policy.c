@@ -127,7 +127,7 @@ void sl_policy_inherit_cutoff(struct sl_policy *policy, const struct sl_policy *
     /* A permanent revocation has no start, so that it holds whatever a node's clock shows. */
     if (policy->operation == SL_POLICY_SET || is_permanent_revocation(policy))
         return;
-    const uint64_t revoked_s = replaced->revision < now_s ? replaced->revision : now_s;
+    const uint64_t revoked_s = SL_MIN(replaced->revision, now_s);
     uint32_t cutoff_s = replaced->from_s;
     if (is_permanent_revocation(replaced) && revoked_s >= SL_CERTIFICATE_BACKDATE_S)
         cutoff_s = (uint32_t)(revoked_s + 1 - SL_CERTIFICATE_BACKDATE_S);

@@ -185,7 +185,7 @@ static void schedule_next_change(struct sl_revocations *revocations,
 void sl_revocations_update(struct sl_engine *e, uint32_t slot, const struct sl_policy *policy)
 {
     struct sl_revocation *revocation = &e->policies->revocations.all[slot];
-    uint64_t wall_s = sl_engine_wall_us(e) / 1000000;
+    uint64_t wall_s = sl_engine_wall_us(e) / SL_SECOND_US;
     uint64_t member_id = sl_policy_member_id(policy, &e->cluster);
     if (member_id == 0)
         return;
@@ -203,7 +203,7 @@ void sl_revocations_update(struct sl_engine *e, uint32_t slot, const struct sl_p
 bool sl_revocations_poll(struct sl_engine *e)
 {
     struct sl_revocations *revocations = &e->policies->revocations;
-    uint64_t wall_s = sl_engine_wall_us(e) / 1000000;
+    uint64_t wall_s = sl_engine_wall_us(e) / SL_SECOND_US;
     uint32_t changes = 0;
     if (detect_clock_rollback(revocations, wall_s) || detect_renewal(e)) {
         revocations->next_slot = 0;

@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "lib/base/mix.h"
 #include "lib/modules/bfd/sessions_private.h"
@@ -86,11 +87,6 @@ void sl_bfd_send(struct sl_bfd_sessions *table, struct sl_bfd_session *session, 
 
 /* ---- Poll Sequences (6.5) ---- */
 
-static uint32_t max_u32(uint32_t a, uint32_t b)
-{
-    return a > b ? a : b;
-}
-
 /* Start a Poll Sequence, or queue one behind the previous one. Skip it if the peer is unknown. */
 static void start_poll_sequence(struct sl_bfd_session *session)
 {
@@ -130,12 +126,7 @@ static uint32_t interval_us(const struct sl_bfd_session *session)
         return session->config.is_passive ? 0 : session->tx_us;
     bool is_demanded = remote->demand && session->status.state == SL_BFD_UP &&
                        session->remote_state == SL_BFD_UP && !session->poll.running;
-    return remote->min_rx_us == 0 || is_demanded ? 0 : max_u32(session->tx_us, remote->min_rx_us);
-}
-
-static uint64_t max_u64(uint64_t a_ns, uint64_t b_ns)
-{
-    return a_ns > b_ns ? a_ns : b_ns;
+    return remote->min_rx_us == 0 || is_demanded ? 0 : SL_MAX(session->tx_us, remote->min_rx_us);
 }
 
 /* Recompute the TX interval and the Detection Time, and rearm their timers if needed. */
@@ -145,21 +136,22 @@ static void update_timers(struct sl_bfd_sessions *table, struct sl_bfd_session *
     uint32_t interval = interval_us(session);
     if (interval != session->interval_us) {
         session->interval_us = interval;
-        if (interval == 0)
+        if (interval == 0) {
             sl_timer_cancel(&table->timers, &session->send_timer);
-        else
-            sl_timer_set(&table->timers, &session->send_timer,
-                         max_u64(now_ns, session->sent_ns + sl_bfd_jittered_ns(table, interval)));
+        } else {
+            const uint64_t due_ns = session->sent_ns + sl_bfd_jittered_ns(table, interval);
+            sl_timer_set(&table->timers, &session->send_timer, SL_MAX(now_ns, due_ns));
+        }
     }
     const struct sl_bfd_remote *remote = &session->status.remote;
     if (remote->discriminator == 0)
         return;
     session->detection_ns =
         /* RFC 5880, 6.8.4 */
-        1000ull * remote->detect_multiplier * max_u32(session->rx_us, remote->min_tx_us);
+        1000ull * remote->detect_multiplier * SL_MAX(session->rx_us, remote->min_tx_us);
     uint64_t silent_ns = session->last_rx_ns + session->detection_ns;
     if (!sl_timer_is_set(&session->detect_timer) || silent_ns < session->detect_timer.deadline_ns)
-        sl_timer_set(&table->timers, &session->detect_timer, max_u64(now_ns, silent_ns));
+        sl_timer_set(&table->timers, &session->detect_timer, SL_MAX(now_ns, silent_ns));
 }
 
 /*
@@ -171,12 +163,12 @@ void sl_bfd_set_intervals(struct sl_bfd_sessions *table, struct sl_bfd_session *
 {
     bool is_up = session->status.state == SL_BFD_UP;
     uint32_t tx_us =
-        is_up ? session->config.min_tx_us : max_u32(session->config.min_tx_us, SL_BFD_SLOW_US);
+        is_up ? session->config.min_tx_us : SL_MAX(session->config.min_tx_us, SL_BFD_SLOW_US);
     if (sl_bfd_uses_restart_timers(table, session))
-        tx_us = max_u32(tx_us, SL_BFD_RESTART_US / session->config.detect_multiplier);
+        tx_us = SL_MAX(tx_us, SL_BFD_RESTART_US / session->config.detect_multiplier);
     bool has_echo = sl_bfd_schedule_echo(table, session, now_ns);
     uint32_t rx_us =
-        has_echo ? max_u32(session->config.min_rx_us, SL_BFD_SLOW_US) : session->config.min_rx_us;
+        has_echo ? SL_MAX(session->config.min_rx_us, SL_BFD_SLOW_US) : session->config.min_rx_us;
     if (tx_us != session->desired_min_tx_us || rx_us != session->required_min_rx_us)
         start_poll_sequence(session);
     session->desired_min_tx_us = tx_us;
@@ -339,10 +331,9 @@ const struct sl_bfd_filter *sl_bfd_filter(const struct sl_bfd_sessions *table)
 static uint64_t first_packet_delay_ns(struct sl_bfd_sessions *table,
                                       const struct sl_bfd_config *config)
 {
-    uint32_t longer_us =
-        config->min_tx_us > config->min_rx_us ? config->min_tx_us : config->min_rx_us;
+    uint32_t longer_us = SL_MAX(config->min_tx_us, config->min_rx_us);
     uint64_t listens_us = (uint64_t)LISTEN_INTERVALS * longer_us;
-    return 1000 * (listens_us < SL_BFD_SLOW_US ? listens_us : SL_BFD_SLOW_US) +
+    return 1000 * SL_MIN(listens_us, SL_BFD_SLOW_US) +
            sl_random_below(&table->random, START_JITTER_NS);
 }
 
@@ -500,7 +491,7 @@ int sl_bfd_add_or_update_session(struct sl_bfd_sessions *table, const struct sl_
 void sl_bfd_advance_clock(struct sl_bfd_sessions *table, uint64_t now_ns)
 {
     uint64_t due_ns = sl_timers_next_ns(&table->timers);
-    uint64_t awaited_ns = due_ns > table->called_ns ? due_ns : table->called_ns;
+    uint64_t awaited_ns = SL_MAX(due_ns, table->called_ns);
     if (now_ns > awaited_ns && now_ns - awaited_ns > SL_BFD_LATE_NS)
         table->stalled_ns += now_ns - awaited_ns;
     table->called_ns = now_ns;
@@ -521,7 +512,7 @@ static void check_detection_timeout(struct sl_bfd_sessions *table, struct sl_bfd
     uint64_t end_ns =
         session->last_rx_ns + session->detection_ns + table->stalled_ns - session->stalled_ns;
     if (sl_bfd_is_resuming(session))
-        end_ns = max_u64(end_ns, table->resume_until_ns);
+        end_ns = SL_MAX(end_ns, table->resume_until_ns);
     if (now_ns < end_ns) {
         sl_timer_set(&table->timers, &session->detect_timer, end_ns);
         return;

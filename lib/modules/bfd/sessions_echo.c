@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Echo packets (RFC 5880, 6.4, 6.8.5 and 6.8.9; RFC 5881, 4). */
+#include "lib/api/macros.h"
 #include "lib/base/bytes.h"
 #include "lib/modules/bfd/sessions_private.h"
 
@@ -29,7 +30,7 @@ static uint32_t negotiated_echo_us(const struct sl_bfd_sessions *table,
         own_us == 0 || other_us == 0 || sl_ip_is_link_local(path.local) ||
         sl_bfd_uses_restart_timers(table, session))
         return 0;
-    return own_us > other_us ? own_us : other_us;
+    return SL_MAX(own_us, other_us);
 }
 
 /* Until the first echo returns, send echoes at intervals of at least SL_BFD_SLOW_US. */
@@ -103,8 +104,7 @@ void sl_bfd_on_echo_timer(struct sl_bfd_sessions *table, struct sl_bfd_session *
     if (now_ns >= session->echo.due_ns)
         send_echo(table, session, now_ns);
     uint64_t end_ns = echo_deadline_ns(table, session);
-    sl_timer_set(&table->timers, &session->echo.timer,
-                 end_ns < session->echo.due_ns ? end_ns : session->echo.due_ns);
+    sl_timer_set(&table->timers, &session->echo.timer, SL_MIN(end_ns, session->echo.due_ns));
 }
 
 static struct sl_bfd_session *find_originating_session(const struct sl_bfd_sessions *table,

@@ -178,7 +178,7 @@ static void on_neighbor_timer(struct sl_engine *e, uint32_t index)
             peer->next_ns = next_ping_ns(e, peer, e->now_ns);
     }
     uint64_t down_ns = sl_fastprobe_deadline_ns(e, peer);
-    sl_timer_set(&e->timers, &peer->timer, down_ns < peer->next_ns ? down_ns : peer->next_ns);
+    sl_timer_set(&e->timers, &peer->timer, SL_MIN(down_ns, peer->next_ns));
 }
 
 /* Return the outstanding fast probe that this ACK matches, or NULL. */
@@ -219,7 +219,7 @@ static void record_plane_ack(struct sl_engine *e, struct sl_fastprobe_peer *peer
 
 /* ---- Neighbor selection ---- */
 
-#define SCAN_INTERVAL_NS 10000000ull
+#define SCAN_INTERVAL_NS (10 * SL_MILLISECOND_NS)
 #define SCAN_BATCH       64
 
 /* Schedule a scan for members that match the fast-probe configuration but are not yet probed. */
@@ -240,7 +240,7 @@ static void load_config(struct sl_engine *e)
     const struct sl_fastprobe_config *config = fastprobe->config;
     uint64_t one_bytes = sl_fastprobe_min_bandwidth(config, 1);
     uint64_t capacity = e->config.bandwidth_limit / one_bytes;
-    fastprobe->capacity = capacity < SL_FASTPROBE_MAX ? (uint32_t)capacity : SL_FASTPROBE_MAX;
+    fastprobe->capacity = (uint32_t)SL_MIN(capacity, SL_FASTPROBE_MAX);
     for (uint32_t i = 0; i < config->name_count; i++)
         fastprobe->listed[i] =
             sl_member_id(&e->cluster, config->names[i], strlen(config->names[i]));
@@ -432,7 +432,7 @@ static void scan_members(struct sl_engine *e)
 {
     struct sl_fastprobe *fastprobe = e->fastprobe;
     uint32_t end = fastprobe->cursor + SCAN_BATCH;
-    end = end < e->config.max_members ? end : e->config.max_members;
+    end = SL_MIN(end, e->config.max_members);
     sl_timer_set(&e->timers, &fastprobe->scan_timer, e->now_ns + SCAN_INTERVAL_NS);
     for (; fastprobe->cursor < end; fastprobe->cursor++)
         fastprobe->skipped += add_or_skip_neighbor(e, fastprobe->cursor);
@@ -489,7 +489,6 @@ uint32_t sl_fastprobe_list(const struct sl_engine *e,
 
 /* ---- the module ---- */
 
-#define MS         1000000ull
 #define SCAN_TIMER SL_FASTPROBE_MAX /* lower timer indexes belong to the neighbors */
 
 /* Traffic per neighbor in each probe interval: a PING and an ACK in each direction. */
@@ -503,13 +502,13 @@ uint32_t sl_fastprobe_list(const struct sl_engine *e,
  */
 static uint32_t bandwidth_divisor(const struct sl_fastprobe_config *fastprobe)
 {
-    return fastprobe->lanes * 2 > FASTPROBE_CAP_SHARE ? fastprobe->lanes * 2 : FASTPROBE_CAP_SHARE;
+    return SL_MAX(fastprobe->lanes * 2, FASTPROBE_CAP_SHARE);
 }
 
 uint64_t sl_fastprobe_min_bandwidth(const struct sl_fastprobe_config *fastprobe, uint32_t count)
 {
     /* Jitter shortens the intervals by an eighth on average. */
-    return bandwidth_divisor(fastprobe) * count * FASTPROBE_BYTES * 1000 * MS /
+    return bandwidth_divisor(fastprobe) * count * FASTPROBE_BYTES * 1000 * SL_MILLISECOND_NS /
            (fastprobe->interval_ns * 7 / 8);
 }
 
@@ -531,7 +530,8 @@ static int check_config(const struct sl_config *config, char *errbuf, size_t err
     if (fastprobe == NULL)
         return 0;
     const struct sl_bound bounds[] = {
-        {"interval", fastprobe->interval_ns, 3 * MS, 50 * MS, SL_BOUND_TIME, NULL},
+        {"interval", fastprobe->interval_ns, 3 * SL_MILLISECOND_NS, 50 * SL_MILLISECOND_NS,
+         SL_BOUND_TIME, NULL},
         {"multiplier", fastprobe->multiplier, 2, 50, SL_BOUND_COUNT, NULL},
     };
     int error = sl_bounds_check(bounds, SL_COUNT_OF(bounds), errbuf, errbuf_size);

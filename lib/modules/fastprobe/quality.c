@@ -3,16 +3,18 @@
 
 #include <string.h>
 
+#include "lib/api/macros.h"
+
 /*
  * A second loss within this time marks the path as lossy. With 300 PINGs in that time, a loss rate
  * of 1% is confirmed 95% of the time, and a rate of 1 in 50,000 less than once a day.
  */
-#define CONFIRM_NS 300000000ull
+#define CONFIRM_NS (300 * SL_MILLISECOND_NS)
 /*
  * A lossy path counts as healthy again after this long without a loss. At 1% loss and 100 PINGs per
  * second, such a gap practically never occurs.
  */
-#define CLEAN_NS   30000000000ull
+#define CLEAN_NS   (30 * SL_SECOND_NS)
 
 /* The loss rate is an EWMA over about 512 PINGs. */
 #define LOST_SHIFT 9
@@ -79,7 +81,7 @@ static void record_rtt(struct sl_quality *quality, uint64_t rtt_ns)
     if (rtt_ns == 0)
         return;
     uint32_t slot = quality->round_trip_count++ % SL_QUALITY_ROUND_TRIPS;
-    quality->round_trips_ns[slot] = rtt_ns < UINT32_MAX ? (uint32_t)rtt_ns : UINT32_MAX;
+    quality->round_trips_ns[slot] = (uint32_t)SL_MIN(rtt_ns, UINT32_MAX);
     if (quality->round_trip_count < SL_QUALITY_ROUND_TRIPS ||
         quality->round_trip_count % (SL_QUALITY_ROUND_TRIPS / 2) != 0)
         return;

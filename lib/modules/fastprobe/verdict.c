@@ -15,9 +15,10 @@
 #include "lib/api/macros.h"
 #include "lib/modules/fastprobe/fastprobe_state.h"
 
-#define ACKS_REQUIRED        3
-#define HOLD_NS_MAX          (10 * SL_SECOND_NS)
-#define BACKOFF_DECAY_NS     60000000000ull /* each such period of uptime halves the hold-down time */
+#define ACKS_REQUIRED 3
+#define HOLD_NS_MAX   (10 * SL_SECOND_NS)
+#define BACKOFF_DECAY_NS \
+    (60 * SL_SECOND_NS) /* each such period of uptime halves the hold-down time */
 /* Maximum consecutive timeout restarts, so that local faults cannot keep a neighbor up forever. */
 #define RESTARTS_MAX         16
 /* Timeout for the first ACK. It is long because the RTT is still unknown. */
@@ -26,7 +27,7 @@
  * Timeout for the first ACK from an unvalidated address. Such an address gets only one PING per
  * second, and the first ones may be lost.
  */
-#define UNVALIDATED_NS       3000000000ull
+#define UNVALIDATED_NS       (3 * SL_SECOND_NS)
 /*
  * Count a local stall if the engine runs late by at least 1/LATE_SHARE of the probe interval.
  * Shorter delays are normal.
@@ -38,9 +39,8 @@ static uint64_t detection_time_ns(const struct sl_engine *e, const struct sl_fas
     const struct sl_fastprobe_config *config = e->fastprobe->config;
     uint64_t late_ns = 4 * peer->round_trip.deviation_ns; /* RFC 6298, section 2 */
     uint64_t min_ns = config->interval_ns / 10;
-    late_ns = late_ns > min_ns ? late_ns : min_ns;
-    return config->multiplier * config->interval_ns +
-           (late_ns < config->interval_ns ? late_ns : config->interval_ns);
+    late_ns = SL_MAX(late_ns, min_ns);
+    return config->multiplier * config->interval_ns + SL_MIN(late_ns, config->interval_ns);
 }
 
 static uint64_t time_without_ack_ns(const struct sl_engine *e, const struct sl_fastprobe_peer *peer)
@@ -128,7 +128,7 @@ static void mark_down(struct sl_engine *e, struct sl_fastprobe_peer *peer)
 {
     struct sl_fastprobe_stats *peer_stats = sl_fastprobe_peer_stats(e->fastprobe, peer);
     uint64_t hold_ns = detection_time_ns(e, peer) << peer->backoff;
-    peer->hold_ns = e->now_ns + (hold_ns < HOLD_NS_MAX ? hold_ns : HOLD_NS_MAX);
+    peer->hold_ns = e->now_ns + SL_MIN(hold_ns, HOLD_NS_MAX);
     peer->backoff += hold_ns < HOLD_NS_MAX;
     peer->acks = 0;
     peer->quality.is_lossy = peer->quality.is_slow = false;

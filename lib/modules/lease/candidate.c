@@ -22,7 +22,7 @@ static void build_vote_request(const struct sl_lease *lease, struct sl_ask *ask)
         .instance_id = lease->instance_id,
         .number = lease->number,
         .version = lease->version,
-        .lease_duration_ms = (uint16_t)(lease->duration_ns / SL_LEASE_MS),
+        .lease_duration_ms = (uint16_t)(lease->duration_ns / SL_MILLISECOND_NS),
         .voters_hash = lease->voters_hash,
     };
     for (uint32_t i = 0; i < lease->config->group_count; i++) {

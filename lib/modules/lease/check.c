@@ -15,8 +15,8 @@
  */
 uint64_t sl_ownership_default_lease_ns(uint64_t max_pause_ns)
 {
-    const uint64_t twice_ns = 2 * max_pause_ns / SL_LEASE_MS * SL_LEASE_MS;
-    return SL_MIN(SL_MAX(twice_ns, 300 * SL_LEASE_MS), SL_OWNER_LEASE_NS_MAX);
+    const uint64_t twice_ns = 2 * max_pause_ns / SL_MILLISECOND_NS * SL_MILLISECOND_NS;
+    return SL_MIN(SL_MAX(twice_ns, 300 * SL_MILLISECOND_NS), SL_OWNER_LEASE_NS_MAX);
 }
 
 static bool is_valid_name(const char name[SL_NAME_BYTES_MAX + 1])
@@ -110,7 +110,7 @@ int sl_ownership_check(const struct sl_ownership_config *config, uint32_t frame_
     const uint32_t ask_bytes = sl_ask_frame_bytes(config->group_count);
     if (config->lease_duration_ns != 0 && (config->lease_duration_ns < SL_OWNER_LEASE_NS_MIN ||
                                            config->lease_duration_ns > SL_OWNER_LEASE_NS_MAX ||
-                                           config->lease_duration_ns % SL_LEASE_MS != 0))
+                                           config->lease_duration_ns % SL_MILLISECOND_NS != 0))
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "lease_duration must be 100 ms to 4 s, in whole milliseconds");
     if (config->group_count > SL_OWNER_GROUPS_MAX)

@@ -21,7 +21,7 @@
  * Timeout, from the start of the drain, that replaces PHASE_TIMEOUT_NS while a successor has the
  * lease but is still adding the address. With its default timers, keepalived needs up to 4 s.
  */
-#define CONFIRM_TIMEOUT_NS  (4500 * SL_LEASE_MS)
+#define CONFIRM_TIMEOUT_NS  (4500 * SL_MILLISECOND_NS)
 /* A drain is abandoned if the caller does not repeat its request for this long. */
 #define REQUEST_TIMEOUT_NS  (4 * SL_SECOND_NS)
 /*
@@ -83,7 +83,7 @@ static enum coverage evaluate_successor_coverage(struct sl_engine *e)
         enum coverage best = COVERAGE_NONE;
         for (uint32_t i = 0; i < lease_group->config->candidate_count; i++) {
             const enum coverage coverage = contender_coverage(e, lease_group->contenders[i], group);
-            best = coverage > best ? coverage : best;
+            best = SL_MAX(coverage, best);
         }
         if (best < worst) {
             worst = best;

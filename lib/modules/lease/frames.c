@@ -72,7 +72,7 @@ static void reply_to_vote_request(struct sl_engine *e, const struct sl_input *in
 }
 
 /* Modeled CPU times; see the table in SECURITY.md. */
-#define COST_FRAME_NS      3000ull
+#define COST_FRAME_NS      (3 * SL_MICROSECOND_NS)
 #define COST_COMPARISON_NS 2ull /* comparing two group IDs */
 
 /*

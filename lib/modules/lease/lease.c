@@ -395,7 +395,7 @@ bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns)
 }
 
 /* Time that a link may need after carrier returns. Linux repeats an ARP request only after 1 s. */
-#define LINK_SETTLE_NS (1500 * SL_LEASE_MS)
+#define LINK_SETTLE_NS (1500 * SL_MILLISECOND_NS)
 
 static void set_blocker(struct sl_lease *lease, struct sl_group *group, uint32_t reason,
                         bool is_set)

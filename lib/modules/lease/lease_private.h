@@ -12,7 +12,6 @@
 
 __BEGIN_DECLS
 
-#define SL_LEASE_MS           1000000ull
 #define SL_LEASE_NEVER        UINT64_MAX
 #define SL_LEASE_ASKS         64 /* replies are accepted for this many recent vote requests (ASKs) */
 /*

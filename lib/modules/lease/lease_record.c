@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/lease/lease_record.h"
 
-#define NS_PER_MS 1000000u
 #define HAS_ROLES 0x10 /* GRANT flag: a role count and the roles precede the holders */
 
 _Static_assert(SL_OWNER_GROUPS_MAX <= 8 * sizeof(struct sl_group_bits), "a bit for each group");
@@ -53,8 +52,8 @@ bool sl_ask_record_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
     out->lease_duration_ms = sl_be16_load(at + 26);
     out->voters_hash = sl_be64_load(at + 28);
     memcpy(&out->wanted, at + 36, sizeof(out->wanted));
-    return out->lease_duration_ms >= SL_OWNER_LEASE_NS_MIN / NS_PER_MS &&
-           out->lease_duration_ms <= SL_OWNER_LEASE_NS_MAX / NS_PER_MS &&
+    return out->lease_duration_ms >= SL_OWNER_LEASE_NS_MIN / SL_MILLISECOND_NS &&
+           out->lease_duration_ms <= SL_OWNER_LEASE_NS_MAX / SL_MILLISECOND_NS &&
            read_ids(at + SL_ASK_BYTES, bytes - SL_ASK_BYTES, &out->groups);
 }
 

@@ -4,16 +4,16 @@
 #include "lib/modules/lease/lease_private.h"
 
 /* Interval between checks of the planes. It adds to the failover time. */
-#define POLL_NS         (200 * SL_LEASE_MS)
+#define POLL_NS         (200 * SL_MILLISECOND_NS)
 /* Time allowed for all nodes to detect that a plane has recovered. */
-#define RECOVERY_NS     (3000 * SL_LEASE_MS)
+#define RECOVERY_NS     (3000 * SL_MILLISECOND_NS)
 /* Maximum skew between nodes in detecting a plane failure. */
-#define FAILURE_SKEW_NS (900 * SL_LEASE_MS)
+#define FAILURE_SKEW_NS (900 * SL_MILLISECOND_NS)
 /*
  * Time after startup within which a plane either gets a reply or is found to be down. If neither
  * happens, no other member is on that plane.
  */
-#define TEST_NS         (15000 * SL_LEASE_MS)
+#define TEST_NS         (15000 * SL_MILLISECOND_NS)
 
 void sl_ownership_set_planes(struct sl_engine *e, uint32_t group, uint32_t planes)
 {

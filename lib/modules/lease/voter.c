@@ -195,7 +195,7 @@ uint32_t sl_voter_max_group_comparisons(struct sl_lease *lease, uint64_t id,
 static void add_holder_to_grant(struct sl_grant *grant, uint32_t position, uint64_t id,
                                 uint64_t left_ns)
 {
-    const uint16_t left_ms = (uint16_t)((left_ns + SL_LEASE_MS - 1) / SL_LEASE_MS);
+    const uint16_t left_ms = (uint16_t)((left_ns + SL_MILLISECOND_NS - 1) / SL_MILLISECOND_NS);
     struct sl_holder *h = grant->holders, *end = h + grant->holder_count;
     while (h < end && (h->id != id || h->left_ms != left_ms))
         h++;
@@ -241,7 +241,7 @@ static bool is_allowed_candidate(const struct sl_lease *lease, uint32_t vote, ui
 static void grant_votes(struct sl_lease *lease, struct sl_requester *requester,
                         const struct sl_ask *ask, struct sl_grant *grant)
 {
-    const uint64_t duration_ns = ask->lease_duration_ms * SL_LEASE_MS;
+    const uint64_t duration_ns = ask->lease_duration_ms * SL_MILLISECOND_NS;
     /*
      * Release the requester's old votes first. They share one expiry time, so extending it would
      * otherwise revive votes that have expired.
@@ -301,7 +301,7 @@ static bool accept_voter_list(struct sl_lease *lease, const struct sl_ask *ask)
     if (ask->version != table->version || ask->voters_hash != table->voters_hash)
         return ask->version == table->version + 1;
     table->in_use_ns =
-        SL_MAX(table->in_use_ns, lease->now_ns + 2 * ask->lease_duration_ms * SL_LEASE_MS);
+        SL_MAX(table->in_use_ns, lease->now_ns + 2 * ask->lease_duration_ms * SL_MILLISECOND_NS);
     return true;
 }
 
@@ -344,7 +344,7 @@ bool sl_voter_handle_vote_request(struct sl_engine *e, uint64_t id, const struct
     if (lease->now_ns < table->ready_ns)
         withhold_votes(requester, grant, table->ready_ns - lease->now_ns);
     else if (requests_any_group(ask) && sl_engine_id_is_cert_expired(e, id))
-        withhold_votes(requester, grant, ask->lease_duration_ms * SL_LEASE_MS);
+        withhold_votes(requester, grant, ask->lease_duration_ms * SL_MILLISECOND_NS);
     else
         grant_votes(lease, requester, ask, grant);
     SL_STAT(e, vip_vote_replies);
@@ -354,15 +354,15 @@ bool sl_voter_handle_vote_request(struct sl_engine *e, uint64_t id, const struct
 /* ---- a candidate's list of voters ---- */
 
 /* Minimum delay between successive candidates' attempts. Longer RTTs increase it. */
-#define STEP_NS_MIN (5 * SL_LEASE_MS)
+#define STEP_NS_MIN (5 * SL_MILLISECOND_NS)
 
 /* How long replies count toward a proposed voter list. It allows several round trips on a WAN. */
-#define PROPOSAL_LIFETIME_NS (2000 * SL_LEASE_MS)
+#define PROPOSAL_LIFETIME_NS (2000 * SL_MILLISECOND_NS)
 /*
  * Minimum time between queries to the members of a proposed voter list, however often the caller
  * polls.
  */
-#define PROPOSAL_RETRY_NS    (50 * SL_LEASE_MS)
+#define PROPOSAL_RETRY_NS    (50 * SL_MILLISECOND_NS)
 
 struct sl_voter *sl_voters_find(struct sl_lease *lease, uint64_t id)
 {
@@ -632,7 +632,7 @@ struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
             continue;
         const struct sl_holder *h =
             voter->holders[group] == 0 ? NULL : &voter->grant.holders[voter->holders[group] - 1];
-        const uint64_t end_ns = h == NULL ? 0 : voter->grant_rx_ns + h->left_ms * SL_LEASE_MS;
+        const uint64_t end_ns = h == NULL ? 0 : voter->grant_rx_ns + h->left_ms * SL_MILLISECOND_NS;
         const uint64_t id = h == NULL || h->id == e->self_id ? 0 : h->id;
         insert_sorted(ends_ns, votes.replies, end_ns);
         ids[votes.replies++] = id;

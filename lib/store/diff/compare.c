@@ -206,7 +206,7 @@ static void handle_items(struct sl_compare *compare, const struct sl_digest *dig
      */
     uint32_t want_bytes = SL_DIGEST_HEAD_BYTES + 4 * digest->count;
     uint32_t quarter = (compare->capacity - compare->length_bytes) / 4;
-    uint32_t available = compare->capacity - (want_bytes < quarter ? want_bytes : quarter);
+    uint32_t available = compare->capacity - SL_MIN(want_bytes, quarter);
     sl_compare_range_init(compare, digest->depth, digest->bucket, &range);
     while (!full && sl_store_range_next(&range, &item)) {
         /* To guarantee progress, the first record may also use the reserved space. */

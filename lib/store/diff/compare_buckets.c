@@ -39,8 +39,7 @@ static uint32_t output_bytes_left(const struct reply_builder *builder)
 static bool stop_at_id(struct reply_builder *builder, uint64_t id)
 {
     builder->is_done = true;
-    if (id < builder->c->first_id)
-        id = builder->c->first_id;
+    id = SL_MAX(id, builder->c->first_id);
     builder->c->covered_id = id == 0 ? 0 : id - 1; /* avoid underflow; no item has ID 0 */
     return false;
 }

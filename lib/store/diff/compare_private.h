@@ -19,10 +19,8 @@ static inline void sl_compare_range_init(const struct sl_compare *compare, uint3
                                          uint32_t bucket, struct sl_store_range *range)
 {
     uint64_t first = sl_bucket_first_id(depth, bucket), last = sl_bucket_last_id(depth, bucket);
-    if (first < compare->first_id)
-        first = compare->first_id;
-    if (last > compare->last_id)
-        last = compare->last_id;
+    first = SL_MAX(first, compare->first_id);
+    last = SL_MIN(last, compare->last_id);
     sl_store_range_begin(range, compare->store, first, last);
 }
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "lib/store/table/cold_block.h"
 
@@ -24,7 +25,7 @@ struct hole {
 static uint32_t bytes_to_units(size_t bytes)
 {
     uint32_t count = (uint32_t)((bytes + SL_COLD_UNIT_BYTES - 1) / SL_COLD_UNIT_BYTES);
-    return count > SL_COLD_UNITS_MIN ? count : SL_COLD_UNITS_MIN;
+    return SL_MAX(count, SL_COLD_UNITS_MIN);
 }
 
 bool sl_cold_pool_create(struct sl_cold_pool *pool, struct sl_arena *arena, uint64_t bytes,
@@ -48,7 +49,7 @@ static struct hole *get_free_block(const struct sl_cold_pool *pool, uint32_t ref
 
 static uint32_t free_list_index(const struct sl_cold_pool *pool, uint32_t size)
 {
-    return size < pool->large ? size : pool->large;
+    return SL_MIN(size, pool->large);
 }
 
 static void insert_free_block(struct sl_cold_pool *pool, uint32_t reference, uint32_t size)

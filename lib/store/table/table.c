@@ -49,7 +49,7 @@ static uint32_t probe_limit(uint32_t load_percent)
 {
     uint32_t free_percent = 100 - load_percent;
     uint32_t lines = SL_CELL_PROBE_MAX / SL_LINE_CELLS * 10000 / (free_percent * free_percent) + 1;
-    return (lines < PROBE_LINES_MAX ? lines : PROBE_LINES_MAX) * (uint32_t)SL_LINE_CELLS;
+    return SL_MIN(lines, PROBE_LINES_MAX) * (uint32_t)SL_LINE_CELLS;
 }
 
 bool sl_table_create(struct sl_table *table, struct sl_arena *arena, uint32_t max_items,
@@ -240,7 +240,7 @@ static void scan_set_last_id(struct scan *scan, uint64_t last_id)
     while (line > first_line && line * SL_LINE_CELLS + table->probe_limit > end &&
            load_id(&table->cells[line * SL_LINE_CELLS - 1]) != 0) {
         const uint64_t earlier_end = probe_range_end(table, --line);
-        end = earlier_end > end ? earlier_end : end;
+        end = SL_MAX(earlier_end, end);
     }
     scan->last_id = last_id < SL_ID_VACANT ? last_id : SL_ID_VACANT - 1;
     scan->end = end;

@@ -100,7 +100,7 @@ static void set_column_widths(int widths[SL_TOP_COLUMNS])
     }
     if (left <= 0)
         return;
-    int for_names = left * 2 / 3 < NAME_COLUMNS_MAX ? left * 2 / 3 : NAME_COLUMNS_MAX;
+    int for_names = SL_MIN(left * 2 / 3, NAME_COLUMNS_MAX);
     widths[SL_TOP_NAME] += for_names;
     widths[SL_TOP_ZONE] += (left - for_names) / 2;
     widths[SL_TOP_ADDRESS] += left; /* clipped at the edge of the screen */
@@ -266,7 +266,7 @@ void sl_top_draw(const struct sl_top_node *node, struct sl_top_view *view)
     } else {
         /* Do not claim "No problems" before the first poll has finished. */
         bool is_known = node->read_ns != 0 || node->failure[0] != '\0';
-        int row = is_known ? draw_problems(node, rows / 6 > 1 ? rows / 6 : 1) : 0;
+        int row = is_known ? draw_problems(node, SL_MAX(rows / 6, 1)) : 0;
         if (node->read_ns != 0) {
             row += draw_node(&node->info, row);
             row += draw_metrics(node, row);

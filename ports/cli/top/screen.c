@@ -83,7 +83,7 @@ void sl_screen_draw_sanitized_text(int row, int column, int width, enum sl_style
 {
     int available = sl_screen_columns() - column;
     uint32_t used = 0;
-    width = width < available ? width : available;
+    width = SL_MIN(width, available);
     if (row < 0 || row >= sl_screen_rows() || width <= 0)
         return;
     size_t bytes = sl_text_fit_prefix(text, (uint32_t)width, &used);

@@ -2,6 +2,7 @@
 /* Substitute for RX interrupts on af_packet and af_xdp. */
 #include "ports/device/workarounds/doorbell.h"
 
+#include "lib/api/macros.h"
 #include "ports/device/workarounds/driver_socket.h"
 
 int sl_doorbell_find_existing_xdp_fd(const struct sl_port_spec *spec)
@@ -17,5 +18,5 @@ int sl_doorbell_find_driver_fd(const struct sl_port_spec *spec, int exclude_fd)
     int fds[2] = {0, 0};
     sl_driver_sockets_find(spec, fds, 2);
     const int fd = fds[0] != exclude_fd ? fds[0] : fds[1];
-    return fd > 0 ? fd : 0;
+    return SL_MAX(fd, 0);
 }

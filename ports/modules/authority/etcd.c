@@ -86,10 +86,10 @@ static inline const char *current_server(const struct sl_etcd *etcd)
 }
 
 #define HEARTBEAT_NS      SL_SECOND_NS
-#define OUTAGE_GRACE_NS   3000000000ull
-#define STABLE_SESSION_NS 5000000000ull /* a session this long resets the failure count */
-#define RETRY_NS          100000000ull  /* initial retry backoff; doubles up to RETRY_MAX_NS */
-#define RETRY_MAX_NS      3200000000ull
+#define OUTAGE_GRACE_NS   (3 * SL_SECOND_NS)
+#define STABLE_SESSION_NS (5 * SL_SECOND_NS) /* a session this long resets the failure count */
+#define RETRY_NS          (100 * SL_MILLISECOND_NS) /* initial retry backoff; doubles up to RETRY_MAX_NS */
+#define RETRY_MAX_NS      (3200 * SL_MILLISECOND_NS)
 
 /* ---- Reply validation ---- */
 
@@ -311,8 +311,8 @@ static void handle_timer(struct sl_source *source, short ready)
         start_listing(etcd);
     if (now_ns >= etcd->heartbeat_ns)
         send_heartbeat(etcd);
-    uint64_t due_ns = etcd->retry_ns < etcd->list_ns ? etcd->retry_ns : etcd->list_ns;
-    source->due_ns = due_ns < etcd->heartbeat_ns ? due_ns : etcd->heartbeat_ns;
+    uint64_t due_ns = SL_MIN(etcd->retry_ns, etcd->list_ns);
+    source->due_ns = SL_MIN(due_ns, etcd->heartbeat_ns);
 }
 
 int sl_etcd_open(struct sl_etcd **out, struct sl_loop *loop, struct sl_intake *in)
@@ -353,7 +353,7 @@ void sl_etcd_close(struct sl_etcd *etcd)
 /* ---- Paginated listing of one snapshot ---- */
 
 #define PAGE_PAIRS         128
-#define RELIST_INTERVAL_NS 30000000000ull
+#define RELIST_INTERVAL_NS (30 * SL_SECOND_NS)
 
 /*
  * Build a range request from `from`, or the store's first key if it is NULL, to the store's last
@@ -448,9 +448,8 @@ static void complete_listing(struct sl_etcd *etcd)
         etcd->processed = etcd->list_counter;
     compare_cluster_ids(etcd);
     uint64_t revision = etcd->processed.revision;
-    sl_intake_end_store_listing(
-        etcd->in, etcd->list_max_revision > revision ? etcd->list_max_revision : revision,
-        etcd->list_count);
+    sl_intake_end_store_listing(etcd->in, SL_MAX(etcd->list_max_revision, revision),
+                                etcd->list_count);
     sl_intake_report_heartbeat(etcd->in, revision, true);
     set_deadline(etcd, &etcd->list_ns,
                  etcd->list_again ? now_ns : now_ns + add_jitter(etcd, RELIST_INTERVAL_NS));
@@ -506,7 +505,7 @@ static void schedule_listing(struct sl_etcd *etcd)
  * A watch that receives nothing for this long is restarted. A healthy one answers a progress
  * request every second.
  */
-#define WATCH_TIMEOUT_NS 5000000000ull
+#define WATCH_TIMEOUT_NS (5 * SL_SECOND_NS)
 
 static void process_watch_events(struct sl_etcd *etcd, const json_t *events)
 {

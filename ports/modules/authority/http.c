@@ -204,7 +204,7 @@ static int set_timer(CURLM *multi, long timeout_ms, void *context)
     struct sl_http *http = context;
     (void)multi;
     http->timer.due_ns =
-        timeout_ms < 0 ? UINT64_MAX : sl_loop_now_ns() + (uint64_t)timeout_ms * 1000000u;
+        timeout_ms < 0 ? UINT64_MAX : sl_loop_now_ns() + (uint64_t)timeout_ms * SL_MILLISECOND_NS;
     return 0;
 }
 
@@ -298,7 +298,7 @@ static size_t fill_upload_buffer(char *out, size_t size, size_t count, void *con
 {
     struct sl_http_request *request = context;
     size_t left = request->upload_bytes - request->upload_at;
-    size_t bytes = left < size * count ? left : size * count;
+    size_t bytes = SL_MIN(left, size * count);
     request->is_paused = bytes == 0;
     if (bytes == 0)
         return CURL_READFUNC_PAUSE;

@@ -85,7 +85,7 @@ static void process_records(struct sl_watched_file *file, const json_t *root)
         snprintf(where, sizeof(where), "record %zu of %s", i + 1, file->path);
         uint64_t revision =
             text != NULL ? sl_intake_process_record(file->in, where, text, strlen(text)) : 0;
-        max_revision = revision > max_revision ? revision : max_revision;
+        max_revision = SL_MAX(revision, max_revision);
         count += revision != 0;
         free(text);
     }

@@ -159,8 +159,7 @@ static int sign_with_next_revision(struct sl_writer *writer, const struct snapsh
                                    const struct timespec *now, struct sl_policy *policy)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(writer->store->cluster);
-    uint64_t last = writer->known_revision > snapshot->max_revision ? writer->known_revision
-                                                                    : snapshot->max_revision;
+    uint64_t last = SL_MAX(writer->known_revision, snapshot->max_revision);
     policy->revision = sl_revision_next(last, (uint64_t)now->tv_sec);
     if (policy->revision == 0)
         return report_invalid_clock(writer, now);
@@ -215,7 +214,7 @@ static int try_write_policy(struct sl_writer *writer, const struct writer_ops *o
     writer->replaced = snapshot.has_policy ? snapshot.policy.operation : SL_POLICY_OPERATIONS;
     writer->sent_ns = (uint64_t)now.tv_sec * SL_SECOND_NS + (uint64_t)now.tv_nsec;
     return ops->commit(writer, context, &snapshot, policy,
-                       policy->revision > snapshot.counter ? policy->revision : snapshot.counter);
+                       SL_MAX(policy->revision, snapshot.counter));
 }
 
 /* ---- File backend ---- */
@@ -395,7 +394,7 @@ static void set_call_timeout(struct session *session, int tries)
 {
     uint64_t now_ns = sl_loop_now_ns(),
              left_ns = session->end_ns > now_ns ? session->end_ns - now_ns : 0;
-    session->call.timeout_ms = 1 + (long)(left_ns / 1000000u) / tries;
+    session->call.timeout_ms = 1 + (long)(left_ns / SL_MILLISECOND_NS) / tries;
 }
 
 static void reset_call(struct session *session)
@@ -457,7 +456,7 @@ static int open_session(struct sl_writer *writer, void **context)
     session->server_count = sl_store_parse_servers(store->url, session->servers);
     session->end_ns =
         sl_loop_now_ns() +
-        1000000ull * (writer->timeout_ms != 0 ? writer->timeout_ms : SL_WRITER_TIMEOUT_MS);
+        SL_MILLISECOND_NS * (writer->timeout_ms != 0 ? writer->timeout_ms : SL_WRITER_TIMEOUT_MS);
     *context = session;
     return 0;
 }

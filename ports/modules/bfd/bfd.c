@@ -34,7 +34,7 @@ void sl_net_bfd_parse_headers(const struct rte_mbuf *m, const struct sl_net_l3 *
     if (udp->dst_port == rte_cpu_to_be_16(SL_BFD_PORT_ECHO))
         rx->echo_port = rte_be_to_cpu_16(udp->src_port);
     uint32_t bytes = rte_be_to_cpu_16(udp->dgram_len) - (uint32_t)sizeof(*udp);
-    rx->payload_bytes = (uint8_t)RTE_MIN(bytes, sizeof(rx->payload));
+    rx->payload_bytes = (uint8_t)SL_MIN(bytes, sizeof(rx->payload));
     memcpy(rx->payload, udp + 1, rx->payload_bytes);
 }
 

@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/api/macros.h"
 #include "lib/base/slot_map.h"
 #include "lib/modules/bfd/session.h"
 
@@ -23,9 +24,9 @@ __BEGIN_DECLS
  * How long sessions survive without a bfdd connection. watchfrr needs 10 s to restart a crashed
  * bfdd.
  */
-#define SL_BFD_REGISTRY_GRACE_NS    15000000000ull
+#define SL_BFD_REGISTRY_GRACE_NS    (15 * SL_SECOND_NS)
 /* Delay before a new session is reported Down. */
-#define SL_BFD_DOWN_REPORT_DELAY_NS 5000000000ull
+#define SL_BFD_DOWN_REPORT_DELAY_NS (5 * SL_SECOND_NS)
 
 struct sl_bfd_registry_entry {
     bool in_use;

@@ -12,9 +12,7 @@ static uint64_t detection_time_us(const struct sl_node_bfd *session)
 {
     if (session->echo_us != 0)
         return (uint64_t)session->multiplier * session->echo_us;
-    uint32_t interval_us = session->min_rx_us > session->remote_min_tx_us
-                               ? session->min_rx_us
-                               : session->remote_min_tx_us;
+    uint32_t interval_us = SL_MAX(session->min_rx_us, session->remote_min_tx_us);
     return (uint64_t)session->remote_multiplier * interval_us;
 }
 

@@ -39,7 +39,7 @@ static int handle_vip(struct sl_call *call)
     const int count = lease->owners(call->node->context, all);
     for (int i = 0; i < count; i++)
         sl_call_send_item(call, group_to_json(&all[i]));
-    return count < 0 ? count : 0;
+    return SL_MIN(count, 0);
 }
 
 /* Moving a group to its current owner counts as success. */

@@ -102,7 +102,7 @@ static void record_errors(struct sim_aggregate_errors *stats, const struct truth
     uint64_t worst = 0;
     for (size_t i = 0; i < SL_COUNT_OF(percentiles); i++) {
         uint64_t error = rank_error(truth, read, percentiles[i]);
-        worst = error > worst ? error : worst;
+        worst = SL_MAX(error, worst);
     }
     add_error(stats, SIM_COUNT_ERROR, relative_error(read->count, truth->count));
     add_error(stats, SIM_SUM_ERROR, relative_error(read->sum, truth->sum));

@@ -80,7 +80,7 @@ uint32_t sim_count_policy_converged(const struct sim_world *world, uint32_t *tot
 
 /* ---- the authority's store ---- */
 
-#define POLL_NS 10000000ull
+#define POLL_NS (10 * SL_MILLISECOND_NS)
 /* Interval between scans for relays, which are the nodes that read the authority's store. */
 #define SCAN_NS SL_SECOND_NS
 
@@ -88,11 +88,11 @@ uint32_t sim_count_policy_converged(const struct sim_world *world, uint32_t *tot
 #define HEARTBEAT_NS SL_SECOND_NS
 
 /* Delay from a commit until readers see it, which models the store's consensus round. */
-#define COMMIT_NS 50000000ull
+#define COMMIT_NS (50 * SL_MILLISECOND_NS)
 
 /* Time for a reader to connect, and its maximum retry delay after an outage. */
-#define CONNECT_NS   200000000ull
-#define RECONNECT_NS 2000000000ull
+#define CONNECT_NS   (200 * SL_MILLISECOND_NS)
+#define RECONNECT_NS (2 * SL_SECOND_NS)
 
 const struct sl_authority_keys sim_authority_keys = {.first = "the authority of all scenarios"};
 
@@ -142,7 +142,7 @@ static uint64_t next_revision(const struct sim_world *world, uint32_t member)
         if (i == member || world->nodes[i].state != SIM_NODE_UP ||
             !sl_policies_status(world->nodes[i].engine, 0, &status))
             continue;
-        return (status.revision > greatest ? status.revision : greatest) + 1;
+        return SL_MAX(status.revision, greatest) + 1;
     }
     return greatest + 1;
 }

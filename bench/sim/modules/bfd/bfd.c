@@ -28,16 +28,6 @@
 #define FIRST_REPLY_TIMEOUT_NS SL_SECOND_NS
 #define SLOW_TX_INTERVAL_NS    (1000ull * SL_BFD_SLOW_US)
 
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t max_u64(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 static struct sim_bfd_side *peer_endpoint(const struct sim_world *world,
                                           const struct sim_bfd_side *side)
 {
@@ -75,15 +65,15 @@ static uint64_t unreachable_since_ns(const struct sim_world *world, const struct
 {
     const struct sim_node *other = &world->nodes[side->other];
     const struct sim_path *path = inbound_path(world, side);
-    uint64_t since_ns = min_u64(link_outage_start_ns(world, other),
-                                link_outage_start_ns(world, &world->nodes[side->node]));
+    uint64_t since_ns = SL_MIN(link_outage_start_ns(world, other),
+                               link_outage_start_ns(world, &world->nodes[side->node]));
     if (path->is_partitioned)
-        since_ns = min_u64(since_ns, path->partition_ns);
+        since_ns = SL_MIN(since_ns, path->partition_ns);
     if (other->state == SIM_NODE_DOWN)
-        since_ns = min_u64(since_ns, other->down_ns);
+        since_ns = SL_MIN(since_ns, other->down_ns);
     if (other->state == SIM_NODE_PAUSED &&
         world->now_ns - other->paused_ns > tolerated_pause_ns(side))
-        since_ns = min_u64(since_ns, other->paused_ns);
+        since_ns = SL_MIN(since_ns, other->paused_ns);
     return since_ns;
 }
 
@@ -100,24 +90,24 @@ static uint64_t starved_until_ns(const struct sim_node *node)
 static uint64_t healthy_since_ns(const struct sim_node *node, uint64_t max_pause_ns)
 {
     bool was_long = node->resumed_ns > node->paused_ns + max_pause_ns;
-    uint64_t since_ns = max_u64(node->started_ns, was_long ? node->resumed_ns : 0);
-    return max_u64(since_ns, max_u64(node->clog_until_ns, starved_until_ns(node)));
+    uint64_t since_ns = SL_MAX(node->started_ns, was_long ? node->resumed_ns : 0);
+    return SL_MAX(since_ns, SL_MAX(node->clog_until_ns, starved_until_ns(node)));
 }
 
 /* Return when the last fault on the session's paths or nodes ended, or will end. */
 static uint64_t fault_free_since_ns(const struct sim_world *world, const struct sim_bfd_side *side)
 {
     uint64_t nodes_ns =
-        max_u64(healthy_since_ns(&world->nodes[side->node], tolerated_pause_ns(side)),
-                healthy_since_ns(&world->nodes[side->other], tolerated_pause_ns(side)));
-    return max_u64(nodes_ns, max_u64(inbound_path(world, side)->healed_ns,
-                                     inbound_path(world, peer_endpoint(world, side))->healed_ns));
+        SL_MAX(healthy_since_ns(&world->nodes[side->node], tolerated_pause_ns(side)),
+               healthy_since_ns(&world->nodes[side->other], tolerated_pause_ns(side)));
+    return SL_MAX(nodes_ns, SL_MAX(inbound_path(world, side)->healed_ns,
+                                   inbound_path(world, peer_endpoint(world, side))->healed_ns));
 }
 
 static uint64_t fault_since_ns(const struct sim_world *world, const struct sim_bfd_side *side)
 {
-    return min_u64(unreachable_since_ns(world, side),
-                   unreachable_since_ns(world, peer_endpoint(world, side)));
+    return SL_MIN(unreachable_since_ns(world, side),
+                  unreachable_since_ns(world, peer_endpoint(world, side)));
 }
 
 /* Return true if a fault may affect plane a, on which the sessions that follow gossip depend. */
@@ -150,8 +140,8 @@ static uint64_t rx_silence_ns(const struct sim_world *world, const struct sim_bf
      * A node notices a pause only from its next timer deadline, so up to one interval of the pause
      * still counts as silence.
      */
-    uint64_t stalled_ns = node->resumed_ns - max_u64(node->paused_ns, side->last_rx_ns);
-    return rx_silence_ns - stalled_ns + min_u64(stalled_ns, side->params->interval_ns);
+    uint64_t stalled_ns = node->resumed_ns - SL_MAX(node->paused_ns, side->last_rx_ns);
+    return rx_silence_ns - stalled_ns + SL_MIN(stalled_ns, side->params->interval_ns);
 }
 
 /*
@@ -170,7 +160,7 @@ static void check_false_timeout(struct sim_world *world, const struct sim_bfd_si
         (by_gossip && may_lack_plane(world, side)))
         return;
     sim_metric_add(world, SIM_METRIC_sessions_false_down, 1);
-    uint64_t fault_free_ns = world->now_ns - max_u64(side->lost_ns, side->late_ns);
+    uint64_t fault_free_ns = world->now_ns - SL_MAX(side->lost_ns, side->late_ns);
     if (!by_gossip && fault_free_ns > side->detection_ns + side->params->interval_ns + aftermath_ns)
         sim_record_bfd_pause_violation(&world->invariants, sim_world_elapsed_ns(world), side->node,
                                        side->other);
@@ -205,7 +195,7 @@ static void record_state_change(struct sim_world *world, struct sim_bfd_side *si
         handle_session_down(world, side, is_timeout);
     else if (side->changed_ns != 0 && fault_free_since_ns(world, side) <= world->now_ns)
         sim_times_add(&world->sessions.up,
-                      world->now_ns - max_u64(side->changed_ns, fault_free_since_ns(world, side)));
+                      world->now_ns - SL_MAX(side->changed_ns, fault_free_since_ns(world, side)));
     side->changed_ns = world->now_ns;
 }
 
@@ -233,10 +223,10 @@ static uint64_t max_silence_ns(const struct sim_world *world, const struct sim_b
 static void check_up_session(struct sim_world *world, const struct sim_bfd_side *side)
 {
     const struct sim_node *node = &world->nodes[side->node];
-    uint64_t from_ns = max_u64(node->started_ns, max_u64(node->resumed_ns, starved_until_ns(node)));
+    uint64_t from_ns = SL_MAX(node->started_ns, SL_MAX(node->resumed_ns, starved_until_ns(node)));
     uint64_t last_rx_ns =
         sim_bfd_follows_gossip(side) ? unreachable_since_ns(world, side) : side->last_rx_ns;
-    from_ns = max_u64(from_ns, max_u64(last_rx_ns, side->changed_ns));
+    from_ns = SL_MAX(from_ns, SL_MAX(last_rx_ns, side->changed_ns));
     if (from_ns >= world->now_ns)
         return;
     struct sim_timed_condition rx_silence =
@@ -251,7 +241,7 @@ static void check_up_session(struct sim_world *world, const struct sim_bfd_side 
  */
 static uint64_t recovery_deadline_ns(const struct sim_world *world, const struct sim_bfd_side *side)
 {
-    uint64_t slow_ns = max_u64(SLOW_TX_INTERVAL_NS, side->params->interval_ns);
+    uint64_t slow_ns = SL_MAX(SLOW_TX_INTERVAL_NS, side->params->interval_ns);
     uint64_t path_ns = inbound_path(world, side)->delay_ns +
                        inbound_path(world, peer_endpoint(world, side))->delay_ns;
     uint32_t detections = world->scenario->is_sealed ? 3 : 1;
@@ -265,7 +255,7 @@ static uint64_t recovery_deadline_ns(const struct sim_world *world, const struct
 static void check_gossip_recovery(struct sim_world *world, const struct sim_bfd_side *side)
 {
     uint64_t fault_free_ns = sim_world_elapsed_ns(world) -
-                             min_u64(world->watch.last_action_ns, sim_world_elapsed_ns(world));
+                             SL_MIN(world->watch.last_action_ns, sim_world_elapsed_ns(world));
     struct sim_timed_condition wait =
         make_timed_condition(world, side, fault_free_ns,
                              sim_convergence_deadline_ns(world->scenario) + SIM_HOLD_DOWN_NS_MAX);
@@ -277,9 +267,8 @@ static void check_gossip_recovery(struct sim_world *world, const struct sim_bfd_
 
 static void check_down_session(struct sim_world *world, const struct sim_bfd_side *side)
 {
-    uint64_t lost_ns = max_u64(side->lost_ns, peer_endpoint(world, side)->lost_ns);
-    uint64_t from_ns =
-        max_u64(side->changed_ns, max_u64(fault_free_since_ns(world, side), lost_ns));
+    uint64_t lost_ns = SL_MAX(side->lost_ns, peer_endpoint(world, side)->lost_ns);
+    uint64_t from_ns = SL_MAX(side->changed_ns, SL_MAX(fault_free_since_ns(world, side), lost_ns));
     if (from_ns >= world->now_ns || fault_since_ns(world, side) != SIM_NEVER)
         return;
     if (sim_bfd_follows_gossip(side)) {
@@ -571,7 +560,7 @@ static void record_rx(struct sim_bfd_side *side, const struct sl_bfd_packet *pac
 {
     uint64_t desired_ns = 1000ull * packet->desired_min_tx_us, own_ns = side->params->interval_ns;
     side->last_rx_ns = now_ns;
-    side->detection_ns = packet->detect_multiplier * (desired_ns > own_ns ? desired_ns : own_ns);
+    side->detection_ns = packet->detect_multiplier * SL_MAX(desired_ns, own_ns);
 }
 
 /* Treat a reordered packet as late: it may advertise an older, shorter TX interval. */

@@ -21,7 +21,7 @@ static uint64_t tolerated_pause_ns(const struct sim_node *viewer)
 /* ---- flap damping ---- */
 
 /* Each flap doubles the hold-down time, up to 10 s. Each minute of uptime halves it again. */
-#define BACKOFF_DECAY_NS 59000000000ull /* just under a minute, to allow for clock drift */
+#define BACKOFF_DECAY_NS (59 * SL_SECOND_NS) /* just under a minute, to allow for clock drift */
 
 static struct sim_flaps *get_flap_state(struct sim_world *world, const struct sim_node *viewer,
                                         const struct sim_node *member)
@@ -50,7 +50,7 @@ static void start_hold_down(struct sim_world *world, const struct sim_node *view
         flaps->up_ns == 0 ? 0 : (world->now_ns - flaps->up_ns) / BACKOFF_DECAY_NS;
     flaps->doublings -= decay_steps < flaps->doublings ? (uint32_t)decay_steps : flaps->doublings;
     flaps->held_ns = fastprobe->multiplier * fastprobe->interval_ns << flaps->doublings;
-    flaps->held_ns = flaps->held_ns < SIM_HOLD_DOWN_NS_MAX ? flaps->held_ns : SIM_HOLD_DOWN_NS_MAX;
+    flaps->held_ns = SL_MIN(flaps->held_ns, SIM_HOLD_DOWN_NS_MAX);
     flaps->doublings += flaps->held_ns < SIM_HOLD_DOWN_NS_MAX;
     flaps->down_ns = world->now_ns;
 }

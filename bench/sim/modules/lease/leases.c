@@ -11,7 +11,7 @@
 #include "lib/api/command.h"
 #include "lib/modules/lease/lease_record.h"
 
-#define RELOAD_TIMEOUT_NS   1000000000ull /* timeout of a configuration reload, as in starlingd */
+#define RELOAD_TIMEOUT_NS   SL_SECOND_NS /* timeout of a configuration reload, as in starlingd */
 #define REANNOUNCE_NS       (4 * SL_SECOND_NS) /* interval of gratuitous ARP, as in starlingd */
 /* Time allowed for a node to rely on a link after carrier returns. */
 #define CARRIER_RECOVERY_NS (3 * SL_SECOND_NS / 2)
@@ -57,16 +57,16 @@ static void update_group_stats(struct sim_world *world, uint32_t group)
     uint64_t last_ns = 0, second_ns = 0;
     for (uint32_t i = 0; i < count_candidates(world, group); i++) {
         uint64_t at_ns = ownership->fences[i].is_crashed ? 0 : fence_close_ns(world, group, i);
-        at_ns = at_ns < world->now_ns ? at_ns : world->now_ns;
+        at_ns = SL_MIN(at_ns, world->now_ns);
         if (at_ns > second_ns)
-            second_ns = at_ns < last_ns ? at_ns : last_ns;
-        last_ns = at_ns > last_ns ? at_ns : last_ns;
+            second_ns = SL_MIN(at_ns, last_ns);
+        last_ns = SL_MAX(at_ns, last_ns);
     }
     if (last_ns > ownership->served_ns)
         ownership->served_ns = last_ns;
     if (second_ns > ownership->seen_ns)
         ownership->twice_ns += second_ns - ownership->seen_ns;
-    *longest_ns = ownership->twice_ns > *longest_ns ? ownership->twice_ns : *longest_ns;
+    *longest_ns = SL_MAX(ownership->twice_ns, *longest_ns);
     if (second_ns < world->now_ns)
         ownership->twice_ns = 0;
     ownership->seen_ns = world->now_ns;
@@ -308,8 +308,8 @@ void sim_leases_collect_stats(struct sim_node *node)
 {
     struct sim_world *world = node->world;
     uint64_t *bytes = node->leases.bytes;
-    const uint64_t max = bytes[0] > bytes[1] ? bytes[0] : bytes[1];
-    const uint64_t rate = max * 1000 / ((world->now_ns - node->started_ns) / 1000000 + 1);
+    const uint64_t max = SL_MAX(bytes[0], bytes[1]);
+    const uint64_t rate = max * 1000 / ((world->now_ns - node->started_ns) / SL_MILLISECOND_NS + 1);
     uint64_t *owner_bytes = &world->metrics.values[SIM_METRIC_owner_bytes];
     if (node->leases.config == NULL)
         sim_metric_add(world, SIM_METRIC_bystander_bytes, max);

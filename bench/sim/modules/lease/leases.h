@@ -19,7 +19,7 @@ struct sim_ownership;
 struct sim_world;
 
 /* After carrier returns, unicast traffic waits this long for the next ARP request, as on Linux. */
-#define SIM_ARP_RETRY_NS 1000000000ull
+#define SIM_ARP_RETRY_NS SL_SECOND_NS
 
 /* Faults of a candidate's host, in the order of their actions from SIM_DISCONNECT on. */
 enum sim_host_fault { SIM_FAULT_CARRIER, SIM_FAULT_GATEWAY, SIM_FAULT_SERVICE, SIM_FAULT_COUNT };

@@ -212,7 +212,7 @@ static void announce_vips(const struct sl_vip_proc_child *proc, struct sl_vip_pr
     const uint32_t count = g->options->assign ? sl_vip_proc_group_addresses(g, addresses) : 0;
     for (uint32_t i = 0; i < count; i++)
         sl_vip_link_announce(sl_vip_proc_vip_link(g, i), proc->announcer, addresses[i].ip);
-    g->announce_ns = proc->now_ns + ANNOUNCE_MS[g->announcements] * 1000000ull;
+    g->announce_ns = proc->now_ns + ANNOUNCE_MS[g->announcements] * SL_MILLISECOND_NS;
     g->announcements += g->announcements + 1 < ANNOUNCE_PAUSES;
 }
 

@@ -20,7 +20,7 @@
  * Delay before restoring a removed VIP. `ip address flush`, which ifdown runs, fails if addresses
  * reappear too quickly.
  */
-#define RESTORE_AFTER_NS 100000000ull
+#define RESTORE_AFTER_NS (100 * SL_MILLISECOND_NS)
 
 struct sl_vip_proc_link *sl_vip_proc_links_add(struct sl_vip_proc_child *proc, const char *name,
                                                bool needs_fence)

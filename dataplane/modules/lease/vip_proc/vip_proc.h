@@ -15,8 +15,8 @@
 
 __BEGIN_DECLS
 
-#define SL_VIP_PROC_TICK_NS  SL_SECOND_NS  /* maximum interval between heartbeats */
-#define SL_VIP_PROC_PROBE_NS 4000000000ull /* interval between duplicate VIP probes */
+#define SL_VIP_PROC_TICK_NS  SL_SECOND_NS       /* maximum interval between heartbeats */
+#define SL_VIP_PROC_PROBE_NS (4 * SL_SECOND_NS) /* interval between duplicate VIP probes */
 
 /*
  * Problems in order of increasing priority. All after SL_VIP_PROC_FENCE_NOT_FIRST set the

@@ -16,7 +16,7 @@
 #include "ports/os/plain_text.h"
 
 #define WAIT_NS          (5ull * SL_SECOND_NS)
-#define POLL_INTERVAL_NS (100ull * 1000000) /* interval between polls for samples */
+#define POLL_INTERVAL_NS (100 * SL_MILLISECOND_NS) /* interval between polls for samples */
 
 _Static_assert(SL_AGGREGATES_MAX == 4 && SL_AGGREGATE_KEY_BYTES_MAX == 49,
                "the texts below name these limits");

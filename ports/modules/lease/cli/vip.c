@@ -90,7 +90,7 @@ static bool has_vip_moved(const json_t *groups, const char *group, const char *t
 
 static int await_vip_move(struct sl_cli *cli, const char *group, const char *to)
 {
-    const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + cli->timeout_ms * 1000000ull;
+    const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + cli->timeout_ms * SL_MILLISECOND_NS;
     for (;; poll(NULL, 0, POLL_INTERVAL_MS)) {
         json_auto_t *groups = NULL;
         const int code = sl_cli_request_list(cli, "vip", NULL, &groups);

@@ -141,7 +141,7 @@ static int get_program_id(int program, uint32_t *id)
 int sl_fence_load(struct sl_fence *fence, int deadlines)
 {
     fence->addresses = create_address_map();
-    int error = fence->addresses < 0 ? fence->addresses : 0;
+    int error = SL_MIN(fence->addresses, 0);
     for (int direction = 0; direction < SL_FENCE_DIRECTIONS && error == 0; direction++) {
         fence->programs[direction] =
             load_program(fence->addresses, deadlines, direction == SL_FENCE_OUT);
