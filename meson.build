@@ -58,8 +58,8 @@ dep_sodium = dependency('libsodium')
 dep_dpdk = dependency('libdpdk', version: '>=22.11', include_type: 'system', required: not meson.is_subproject())
 
 subdir('lib')
-subdir('ports/notice')
-subdir('ports/agent')
+subdir('ports/programs/notice')
+subdir('ports/bindings/c')
 subdir('lib/starling')
 if not dep_dpdk.found()
   subdir_done()
@@ -82,9 +82,9 @@ if meson.is_subproject()
   subdir_done()
 endif
 
-starling_web = executable('starling-web', 'ports/web/main.c', dependencies: dep_http, pie: true, install: true)
+starling_web = executable('starling-web', 'ports/programs/web/main.c', dependencies: dep_http, pie: true, install: true)
 starling_kube = executable('starling-kube', kube_sources, dependencies: [dep_ports_plain, dep_curl, dep_microhttpd], pie: true, install: true)
-starling_cli = executable('starling', 'ports/cli/main.c', cli_commands, dependencies: [dep_cli, dep_doctor, dep_top], pie: true, install: true)
+starling_cli = executable('starling', 'ports/programs/cli/main.c', cli_commands, dependencies: [dep_cli, dep_doctor, dep_top], pie: true, install: true)
 starlingd = executable('starlingd', starlingd_sources, dependencies: dep_dataplane, pie: true, install: true,
   install_dir: get_option('sbindir'), kwargs: dpdk_program)
 starling_demo = configure_file(input: 'scripts/dist/starling-demo', output: 'starling-demo', copy: true,
@@ -93,7 +93,7 @@ install_man('scripts/dist/starling-demo.1')
 subdir('dataplane/config/completion')
 subdir('bench')
 starling_bench = executable('starling-bench', bench_sources, dpdk_overrides, include_directories: root_inc, kwargs: dpdk_program,
-  c_pch: get_option('precompile') ? 'ports/device/precompiled.h' : [], dependencies: [dep_attached, dep_dataplane, dep_cli],
+  c_pch: get_option('precompile') ? 'ports/packet_io/device/precompiled.h' : [], dependencies: [dep_attached, dep_dataplane, dep_cli],
   link_with: libsl_agent, install: true)
 starling_sim = executable('starling-sim', sim_main, dependencies: dep_sim, install: true)
 programs = [starlingd, starling_cli, starling_web, starling_kube, starling_bench, starling_sim, bench_memberlist, libraries]
@@ -102,9 +102,9 @@ if meson.can_run_host_binaries()
 endif
 # Everything that `meson install --no-rebuild` needs, without the tests.
 alias_target('programs', programs)
-install_man('ports/cli/starling.1', 'ports/web/starling-web.8', 'dataplane/daemon/starlingd.8',
+install_man('ports/programs/cli/starling.1', 'ports/programs/web/starling-web.8', 'dataplane/daemon/starlingd.8',
   'dataplane/monitor/starling-alarms.7', 'bench/starling-bench.1',
-  'ports/kube/starling-kube.8', 'bench/starling-sim.1')
+  'ports/programs/kube/starling-kube.8', 'bench/starling-sim.1')
 # systemd searches lib/systemd/system under both /usr and /usr/local.
 service = configure_file(input: 'scripts/starlingd.service.in', output: 'starlingd.service',
   configuration: {'bindir': get_option('prefix') / get_option('bindir'), 'sbindir': get_option('prefix') / get_option('sbindir')},
@@ -116,9 +116,9 @@ bind_service = configure_file(input: 'scripts/dist/starling-bind@.service.in', o
   configuration: {'libexecdir': get_option('prefix') / get_option('libexecdir')},
   install_dir: get_option('prefix') / 'lib' / 'systemd' / 'system')
 install_data('scripts/dist/starling-bind', install_dir: get_option('libexecdir') / 'starling', install_mode: 'rwxr-xr-x')
-install_data('ports/web/prometheus/alerts.yml', 'ports/web/prometheus/dashboard.json',
+install_data('ports/programs/web/prometheus/alerts.yml', 'ports/programs/web/prometheus/dashboard.json',
   install_dir: get_option('datadir') / 'starling' / 'prometheus')
-install_data('ports/cli/starling.yang', install_dir: get_option('datadir') / 'yang' / 'modules' / 'starling')
+install_data('ports/programs/cli/starling.yang', install_dir: get_option('datadir') / 'yang' / 'modules' / 'starling')
 install_data('scripts/dist/starling.lua', install_dir: get_option('datadir') / 'starling')
 install_data('scripts/dist/starlingd.conf.example', install_dir: get_option('datadir') / 'doc' / 'starling')
 if get_option('tests')

@@ -78,7 +78,7 @@ nav:
       - Architecture: architecture.md
       - Security model: source/SECURITY.md
       - Wire protocol: source/lib/wire/WIRE.md
-      - Control protocol: source/ports/control/PROTOCOL.md
+      - Control protocol: source/ports/management/control/PROTOCOL.md
       - Benchmarks: source/bench/README.md
       - Simulator: source/bench/sim/README.md
       - Contributing: source/CONTRIBUTING.md

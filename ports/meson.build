@@ -1,33 +1,17 @@
 # These sources do not link DPDK, which keeps the CLI's startup fast.
 ports_plain_sources = files(
-  'control/call.c',
-  'control/client.c',
-  'control/json.c',
-  'control/key_text.c',
-  'control/listen.c',
-  'control/node_requests.c',
-  'control/problems.c',
-  'control/query_requests.c',
-  'control/reports.c',
-  'control/server.c',
-  'control/service_manager.c',
-  'control/state_requests.c',
-  'device/address_lock.c',
-  'device/host_guard.c',
-  'device/interface.c',
-  'device/memif_socket.c',
-  'device/spec.c',
-  'device/xdp_program.c',
-  'os/credential_file.c',
-  'os/local_peer.c',
-  'os/lock_file.c',
-  'os/broker.c',
-  'os/children.c',
-  'os/mailbox.c',
-  'os/packet_decryptor.c',
-  'os/process.c',
-  'os/saved_file.c',
-  'os/socket_file.c',
+  'management/control/call.c',
+  'management/control/client.c',
+  'management/control/json.c',
+  'management/control/key_text.c',
+  'management/control/listen.c',
+  'management/control/node_requests.c',
+  'management/control/problems.c',
+  'management/control/query_requests.c',
+  'management/control/reports.c',
+  'management/control/server.c',
+  'management/control/service_manager.c',
+  'management/control/state_requests.c',
   'modules/aggregate/requests.c',
   'modules/authority/policy_file.c',
   'modules/authority/requests.c',
@@ -35,13 +19,29 @@ ports_plain_sources = files(
   'modules/bfd/bfdd.c',
   'modules/bfd/link.c',
   'modules/bfd/message.c',
-  'modules/bfd/requests.c',
   'modules/bfd/registry.c',
+  'modules/bfd/requests.c',
   'modules/bfd/restart_file.c',
   'modules/fastprobe/requests.c',
   'modules/lease/fence/address.c',
   'modules/lease/fence/fence.c',
   'modules/lease/requests.c',
+  'os/broker.c',
+  'os/children.c',
+  'os/files/credential_file.c',
+  'os/files/lock_file.c',
+  'os/files/saved_file.c',
+  'os/local_peer.c',
+  'os/mailbox.c',
+  'os/packet_decryptor.c',
+  'os/process.c',
+  'os/socket_file.c',
+  'packet_io/device/address_lock.c',
+  'packet_io/device/host_guard.c',
+  'packet_io/device/interface.c',
+  'packet_io/device/memif_socket.c',
+  'packet_io/device/spec.c',
+  'packet_io/device/xdp_program.c',
 )
 libsl_ports_plain = static_library('sl_ports_plain', ports_plain_sources, include_directories: root_inc,
   objects: libsl_ports_base.extract_all_objects(recursive: false),
@@ -53,43 +53,43 @@ dep_ports_plain = declare_dependency(link_with: libsl_ports_plain, dependencies:
 dep_net_ring = cc.find_library('rte_net_ring')
 
 ports_sources = files(
-  'device/interface_changes.c',
-  'device/link_watch.c',
-  'device/port.c',
-  'device/port_fault.c',
-  'device/port_read.c',
-  'device/port_ring.c',
-  'device/port_sampler.c',
-  'device/xstats.c',
-  'device/port_udp.c',
-  'device/rx_filter.c',
-  'device/share.c',
-  'device/rss.c',
-  'device/udp_socket.c',
-  'device/workarounds/doorbell.c',
-  'device/workarounds/driver_filter.c',
-  'device/workarounds/driver_socket.c',
-  'device/workarounds/kernel_missed.c',
-  'device/workarounds/memif_guard.c',
-  'telemetry/handlers.c',
-  'telemetry/telemetry.c',
+  'management/telemetry/handlers.c',
+  'management/telemetry/telemetry.c',
+  'packet_io/device/interface_changes.c',
+  'packet_io/device/link_watch.c',
+  'packet_io/device/port.c',
+  'packet_io/device/port_fault.c',
+  'packet_io/device/port_read.c',
+  'packet_io/device/port_ring.c',
+  'packet_io/device/port_sampler.c',
+  'packet_io/device/port_udp.c',
+  'packet_io/device/rss.c',
+  'packet_io/device/rx_filter.c',
+  'packet_io/device/share.c',
+  'packet_io/device/udp_socket.c',
+  'packet_io/device/workarounds/doorbell.c',
+  'packet_io/device/workarounds/driver_filter.c',
+  'packet_io/device/workarounds/driver_socket.c',
+  'packet_io/device/workarounds/kernel_missed.c',
+  'packet_io/device/workarounds/memif_guard.c',
+  'packet_io/device/xstats.c',
 )
-subdir('device')
-dpdk_pch = get_option('precompile') ? 'device/precompiled.h' : []
+subdir('packet_io/device')
+dpdk_pch = get_option('precompile') ? 'packet_io/device/precompiled.h' : []
 libsl_ports = static_library('sl_ports', ports_sources, include_directories: root_inc, c_pch: dpdk_pch,
   dependencies: [dep_ports_plain, dep_dpdk, dep_net_ring])
 net_sources = files(
-  'net/address_guard.c',
-  'net/arp.c',
-  'net/icmp.c',
-  'net/mld.c',
-  'net/nd.c',
-  'net/neighbor.c',
-  'net/neighbor_table.c',
-  'net/net.c',
-  'net/next_hop.c',
   'modules/bfd/bfd.c',
   'modules/lease/responder.c',
+  'packet_io/net/address_guard.c',
+  'packet_io/net/arp.c',
+  'packet_io/net/icmp.c',
+  'packet_io/net/mld.c',
+  'packet_io/net/nd.c',
+  'packet_io/net/neighbor.c',
+  'packet_io/net/neighbor_table.c',
+  'packet_io/net/net.c',
+  'packet_io/net/next_hop.c',
 )
 libsl_net = static_library('sl_net', net_sources, include_directories: root_inc, c_pch: dpdk_pch,
   dependencies: [dep_ports_plain, dep_dpdk])
@@ -101,7 +101,7 @@ if meson.is_subproject()
   subdir_done()
 endif
 
-subdir('device/workarounds')
+subdir('packet_io/device/workarounds')
 
 # libcurl is loaded on demand at run time.
 authority_sources = files(
@@ -123,15 +123,15 @@ module_commands = files(
   'modules/authority/cli/authority.c',
   'modules/authority/cli/authority_status.c',
   'modules/authority/cli/authority_store.c',
-  'modules/authority/cli/write_result.c',
   'modules/authority/cli/policies.c',
   'modules/authority/cli/revocation.c',
   'modules/authority/cli/revoke.c',
+  'modules/authority/cli/write_result.c',
   'modules/bfd/cli/bfd.c',
   'modules/fastprobe/cli/neighbors.c',
   'modules/lease/cli/vip.c',
 )
-subdir('cli')
-subdir('cli/top')
-subdir('web')
-subdir('kube')
+subdir('programs/cli')
+subdir('programs/cli/top')
+subdir('programs/web')
+subdir('programs/kube')

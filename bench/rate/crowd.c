@@ -20,7 +20,7 @@
 #include "lib/gossip/items/items_state.h"
 #include "lib/gossip/log/replica.h"
 #include "ports/os/clocks.h"
-#include "ports/os/key_file.h"
+#include "ports/os/files/key_file.h"
 
 #define TICK_NS         (10 * SL_MILLISECOND_NS)
 #define VISITS_PER_TICK 100

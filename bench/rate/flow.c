@@ -22,7 +22,7 @@
 #include "bench/rate/report.h"
 #include "bench/rate/session.h"
 #include "lib/api/macros.h"
-#include "ports/control/client.h"
+#include "ports/management/control/client.h"
 #include "ports/os/clocks.h"
 
 #define RATE_MAX          2000000u /* requests per second */

@@ -22,12 +22,12 @@
 #include "lib/fastpath/backlog.h"
 #include "lib/wire/record.h"
 #include "lib/wire/record_prefix.h"
-#include "ports/device/memif_socket.h"
-#include "ports/net/address_guard.h"
-#include "ports/net/link.h"
-#include "ports/net/nd.h"
 #include "ports/os/clocks.h"
 #include "ports/os/plain_text.h"
+#include "ports/packet_io/device/memif_socket.h"
+#include "ports/packet_io/net/address_guard.h"
+#include "ports/packet_io/net/link.h"
+#include "ports/packet_io/net/nd.h"
 
 #define PACKETS 8191 /* mbufs per queue */
 

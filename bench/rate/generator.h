@@ -15,9 +15,9 @@
 #include "bench/rate/load.h"
 #include "bench/rate/sealing.h"
 #include "lib/api/histogram.h"
-#include "ports/cli/hdr_file.h"
-#include "ports/device/port.h"
-#include "ports/net/neighbor.h"
+#include "ports/packet_io/device/port.h"
+#include "ports/packet_io/net/neighbor.h"
+#include "ports/programs/cli/hdr_file.h"
 
 #define BENCH_QUEUES_MAX 16
 /* A probe number holds the PING's ring slot in this many low bits, and its queue in the rest. */

@@ -23,8 +23,8 @@
 
 #include "bench/rate/load.h"
 #include "lib/crypto/aead/aead.h"
-#include "ports/device/udp_socket.h"
 #include "ports/os/clocks.h"
+#include "ports/packet_io/device/udp_socket.h"
 
 /* ---- client ---- */
 

@@ -21,7 +21,7 @@
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "lib/base/version.h"
-#include "ports/control/times.h"
+#include "ports/management/control/times.h"
 
 /* ---- progress ---- */
 

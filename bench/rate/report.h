@@ -8,7 +8,7 @@
 
 #include "bench/rate/commands.h"
 #include "lib/api/histogram.h"
-#include "ports/cli/hdr_file.h"
+#include "ports/programs/cli/hdr_file.h"
 
 __BEGIN_DECLS
 

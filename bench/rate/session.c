@@ -17,7 +17,7 @@
 #include "dataplane/platform/host_info.h"
 #include "lib/api/limits.h"
 #include "lib/base/version.h"
-#include "ports/device/spec.h"
+#include "ports/packet_io/device/spec.h"
 
 /* ---- EAL ---- */
 

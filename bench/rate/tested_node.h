@@ -14,7 +14,7 @@
 #include "bench/rate/sealing.h"
 #include "bench/rate/sums.h"
 #include "dataplane/datapath/runtime.h"
-#include "ports/device/port.h"
+#include "ports/packet_io/device/port.h"
 
 __BEGIN_DECLS
 

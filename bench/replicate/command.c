@@ -14,9 +14,9 @@
 #include "bench/rate/session.h"
 #include "bench/replicate/reader.h"
 #include "bench/replicate/writer.h"
-#include "ports/device/host_guard.h"
-#include "ports/dns/seed.h"
+#include "ports/os/dns/seed.h"
 #include "ports/os/plain_text.h"
+#include "ports/packet_io/device/host_guard.h"
 
 #define LOADS_MAX      16
 #define RATE_MAX       100000000

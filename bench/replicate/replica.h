@@ -9,8 +9,8 @@
 #include "bench/replicate/busy_meter.h"
 #include "bench/replicate/protocol.h"
 #include "lib/starling/dpdk.h"
-#include "ports/device/port.h"
-#include "ports/os/key_file.h"
+#include "ports/os/files/key_file.h"
+#include "ports/packet_io/device/port.h"
 
 /* Packets, writes, or changes per call. */
 #define BENCH_REPLICA_BURST  32

@@ -12,7 +12,7 @@
 
 #include "lib/base/errorf.h"
 #include "ports/os/broker.h"
-#include "ports/os/directory_error.h"
+#include "ports/os/files/directory_error.h"
 #include "ports/os/process.h"
 
 struct reader {

@@ -7,7 +7,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/base/errorf.h"
-#include "ports/device/host_guard.h"
+#include "ports/packet_io/device/host_guard.h"
 
 /*
  * Return the end of the option's name if getopt_long() would read `word` as that option, or else

@@ -6,7 +6,7 @@
  */
 #include "dataplane/config/options.h"
 #include "lib/api/engine.h"
-#include "ports/dns/address_select.h"
+#include "ports/os/dns/address_select.h"
 
 __BEGIN_DECLS
 

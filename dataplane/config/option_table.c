@@ -10,7 +10,7 @@
 #include "lib/base/assert.h"
 #include "lib/options/protocol_options.h"
 #include "lib/options/renamed.h"
-#include "ports/os/key_file.h"
+#include "ports/os/files/key_file.h"
 #include "ports/os/plain_text.h"
 
 #define PROTOCOL_OPTION(type, name, field, choices, help) \

@@ -17,8 +17,8 @@
 #include "lib/modules/authority/node_authority.h"
 #include "lib/modules/fastprobe/fast_neighbors.h"
 #include "lib/modules/lease/ownership.h"
-#include "ports/device/spec.h"
-#include "ports/dns/seed.h"
+#include "ports/os/dns/seed.h"
+#include "ports/packet_io/device/spec.h"
 
 __BEGIN_DECLS
 

@@ -17,7 +17,7 @@
 #include "lib/api/profile.h"
 #include "lib/base/version.h"
 #include "lib/options/protocol_options.h"
-#include "ports/control/socket_path.h"
+#include "ports/management/control/socket_path.h"
 
 /* ---- the example and the help ---- */
 

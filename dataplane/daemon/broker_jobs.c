@@ -5,10 +5,10 @@
 
 #include "dataplane/daemon/loader.h"
 #include "lib/api/macros.h"
-#include "ports/device/memif_socket.h"
 #include "ports/os/broker.h"
 #include "ports/os/log.h"
 #include "ports/os/socket_file.h"
+#include "ports/packet_io/device/memif_socket.h"
 
 static void add_jobs(struct sl_daemon *d)
 {

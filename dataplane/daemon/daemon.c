@@ -12,9 +12,9 @@
 #include "dataplane/daemon/broker_jobs.h"
 #include "dataplane/daemon/daemon_ports.h"
 #include "lib/api/macros.h"
-#include "ports/control/service_manager.h"
+#include "ports/management/control/service_manager.h"
 #include "ports/os/broker.h"
-#include "ports/os/credential_file.h"
+#include "ports/os/files/credential_file.h"
 #include "ports/os/log_event.h"
 #include "ports/os/plain_text.h"
 

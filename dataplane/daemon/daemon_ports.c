@@ -7,8 +7,8 @@
 
 #include "dataplane/config/options_check.h"
 #include "dataplane/platform/host_info.h"
-#include "ports/device/share.h"
 #include "ports/os/log.h"
+#include "ports/packet_io/device/share.h"
 
 void sl_daemon_init_planes(struct sl_daemon *d)
 {

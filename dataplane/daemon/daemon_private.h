@@ -14,11 +14,11 @@
 #include "dataplane/platform/platform.h"
 #include "dataplane/platform/port_mgr.h"
 #include "dataplane/platform/sandbox.h"
-#include "ports/control/server.h"
-#include "ports/dns/joiner.h"
-#include "ports/icmp/ping.h"
-#include "ports/monitor/monitor.h"
-#include "ports/os/credential_file.h"
+#include "ports/management/control/server.h"
+#include "ports/management/monitor/monitor.h"
+#include "ports/os/dns/joiner.h"
+#include "ports/os/files/credential_file.h"
+#include "ports/os/icmp/ping.h"
 #include "ports/os/loop.h"
 
 struct sl_daemon {

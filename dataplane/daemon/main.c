@@ -10,7 +10,7 @@
 #include "dataplane/config/options_load.h"
 #include "dataplane/daemon/daemon.h"
 #include "dataplane/daemon/signals.h"
-#include "ports/control/service_manager.h"
+#include "ports/management/control/service_manager.h"
 #include "ports/os/log_event.h"
 #include "ports/os/plain_text.h"
 #include "ports/os/process.h"

@@ -11,8 +11,8 @@
 #include "dataplane/keys/key_mgr.h"
 #include "dataplane/monitor/inspection.h"
 #include "lib/api/node_access.h"
-#include "ports/dns/joiner.h"
-#include "ports/monitor/alarms.h"
+#include "ports/management/monitor/alarms.h"
+#include "ports/os/dns/joiner.h"
 
 __BEGIN_DECLS
 

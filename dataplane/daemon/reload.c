@@ -10,7 +10,7 @@
 #include "dataplane/daemon/module.h"
 #include "lib/api/certificates.h"
 #include "lib/api/macros.h"
-#include "ports/os/credential_file.h"
+#include "ports/os/files/credential_file.h"
 #include "ports/os/log_event.h"
 
 static bool is_reloadable(const struct sl_reload *reload, const struct sl_option *option)

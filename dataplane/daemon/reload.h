@@ -8,8 +8,8 @@
 #include "dataplane/config/options.h"
 #include "dataplane/monitor/service_report.h"
 #include "lib/api/node_access.h"
-#include "ports/dns/joiner.h"
-#include "ports/os/credential_file.h"
+#include "ports/os/dns/joiner.h"
+#include "ports/os/files/credential_file.h"
 
 __BEGIN_DECLS
 

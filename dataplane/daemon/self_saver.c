@@ -12,13 +12,13 @@
 #include "lib/api/engine.h"
 #include "lib/api/macros.h"
 #include "lib/api/word.h"
-#include "ports/dns/seed.h"
 #include "ports/os/clocks.h"
-#include "ports/os/key_file.h"
+#include "ports/os/dns/seed.h"
+#include "ports/os/files/key_file.h"
+#include "ports/os/files/saved_file.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 #include "ports/os/plain_text.h"
-#include "ports/os/saved_file.h"
 
 /* ---- File format ---- */
 

@@ -15,8 +15,8 @@
 #include "lib/api/limits.h"
 #include "lib/api/node_access.h"
 #include "lib/api/service.h"
-#include "ports/monitor/alarms.h"
-#include "ports/os/disk_thread.h"
+#include "ports/management/monitor/alarms.h"
+#include "ports/os/files/disk_thread.h"
 
 __BEGIN_DECLS
 

@@ -11,8 +11,8 @@
 #include "lib/api/macros.h"
 #include "lib/api/query.h"
 #include "lib/base/assert.h"
+#include "ports/management/telemetry/telemetry.h"
 #include "ports/os/log.h"
-#include "ports/telemetry/telemetry.h"
 
 static void deliver_command_results(struct sl_daemon *d)
 {

@@ -10,7 +10,7 @@
 #include "dataplane/datapath/clock.h"
 #include "lib/api/node_access.h"
 #include "lib/api/wake.h"
-#include "ports/device/port.h"
+#include "ports/packet_io/device/port.h"
 
 __BEGIN_DECLS
 

@@ -8,11 +8,11 @@
 #include "lib/fastpath/lane.h"
 #include "lib/wire/frame.h"
 #include "lib/wire/placeholder.h"
-#include "ports/net/address_guard.h"
-#include "ports/net/icmp.h"
-#include "ports/net/mac.h"
-#include "ports/net/next_hop.h"
 #include "ports/os/clocks.h"
+#include "ports/packet_io/net/address_guard.h"
+#include "ports/packet_io/net/icmp.h"
+#include "ports/packet_io/net/mac.h"
+#include "ports/packet_io/net/next_hop.h"
 
 static struct rte_mbuf *port_alloc_mbuf(void *context)
 {

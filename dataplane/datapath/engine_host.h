@@ -18,9 +18,9 @@
 #include "lib/fastpath/lane.h"
 #include "lib/gossip/feed/feed.h"
 #include "lib/store/view/published.h"
-#include "ports/device/port.h"
-#include "ports/icmp/ping.h"
-#include "ports/net/neighbor.h"
+#include "ports/os/icmp/ping.h"
+#include "ports/packet_io/device/port.h"
+#include "ports/packet_io/net/neighbor.h"
 
 __BEGIN_DECLS
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/datapath/engine_loop.h"
 
-#include "ports/net/mld.h"
+#include "ports/packet_io/net/mld.h"
 
 /*
  * Interval between MLD reports. Switches keep a multicast membership for 260 s by default, but

@@ -9,9 +9,9 @@
 #include <stdint.h>
 
 #include "lib/api/engine.h"
-#include "ports/device/port.h"
-#include "ports/icmp/ping.h"
-#include "ports/net/neighbor.h"
+#include "ports/os/icmp/ping.h"
+#include "ports/packet_io/device/port.h"
+#include "ports/packet_io/net/neighbor.h"
 
 __BEGIN_DECLS
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "dataplane/datapath/isolation_check.h"
-#include "ports/net/next_hop.h"
+#include "ports/packet_io/net/next_hop.h"
 
 /* ---- ARP and neighbor discovery ---- */
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/datapath/packet_pool.h"
 
-#include "ports/net/net.h"
+#include "ports/packet_io/net/net.h"
 
 #define POOL_CACHE 128
 

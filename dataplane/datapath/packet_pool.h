@@ -5,7 +5,7 @@
 #include <stdbool.h>
 
 #include "lib/api/ip_address.h"
-#include "ports/net/net.h"
+#include "ports/packet_io/net/net.h"
 
 __BEGIN_DECLS
 

@@ -7,9 +7,9 @@
 
 #include "lib/fastpath/stages.h"
 #include "ports/modules/lease/responder.h"
-#include "ports/net/address_guard.h"
-#include "ports/net/icmp.h"
-#include "ports/net/next_hop.h"
+#include "ports/packet_io/net/address_guard.h"
+#include "ports/packet_io/net/icmp.h"
+#include "ports/packet_io/net/next_hop.h"
 
 int sl_receiver_start(struct sl_receiver *r)
 {

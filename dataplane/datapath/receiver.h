@@ -17,8 +17,8 @@
 #include "lib/fastpath/act.h"
 #include "lib/fastpath/predicted_ping.h"
 #include "lib/store/view/published.h"
-#include "ports/net/neighbor.h"
-#include "ports/net/net.h"
+#include "ports/packet_io/net/neighbor.h"
+#include "ports/packet_io/net/net.h"
 
 __BEGIN_DECLS
 

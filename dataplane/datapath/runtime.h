@@ -16,7 +16,7 @@
 #include "lib/api/config.h"
 #include "lib/base/random.h"
 #include "lib/base/secret_memory.h"
-#include "ports/device/port.h"
+#include "ports/packet_io/device/port.h"
 
 __BEGIN_DECLS
 

@@ -2,7 +2,7 @@
 #include "dataplane/datapath/self_watch.h"
 #include "lib/api/macros.h"
 #include "lib/api/planes.h"
-#include "ports/net/address_guard.h"
+#include "ports/packet_io/net/address_guard.h"
 
 #define CHECK_INTERVAL_MIN_NS (10 * SL_MILLISECOND_NS)
 

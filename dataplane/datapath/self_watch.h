@@ -11,7 +11,7 @@
 #include "dataplane/datapath/engine_host.h"
 #include "lib/api/engine.h"
 #include "lib/api/node_access.h"
-#include "ports/device/port_sampler.h"
+#include "ports/packet_io/device/port_sampler.h"
 
 __BEGIN_DECLS
 

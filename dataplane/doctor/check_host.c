@@ -14,8 +14,8 @@
 #include "dataplane/doctor/checks_private.h"
 #include "dataplane/platform/host_info.h"
 #include "lib/crypto/aead/aead.h"
-#include "ports/os/credential_file.h"
-#include "ports/os/key_file.h"
+#include "ports/os/files/credential_file.h"
+#include "ports/os/files/key_file.h"
 
 /* ---- Memory and clock ---- */
 

@@ -5,9 +5,9 @@
 
 #include "dataplane/doctor/checks_private.h"
 #include "lib/api/word.h"
-#include "ports/cli/text.h"
-#include "ports/dns/resolver.h"
-#include "ports/monitor/alarms.h"
+#include "ports/management/monitor/alarms.h"
+#include "ports/os/dns/resolver.h"
+#include "ports/programs/cli/text.h"
 
 /* Report packet loss above 1/LOSS_DIVISOR. */
 #define LOSS_DIVISOR 10000

@@ -14,9 +14,9 @@
 #include "dataplane/config/options_check.h"
 #include "dataplane/doctor/checks_private.h"
 #include "dataplane/platform/host_info.h"
-#include "ports/device/host_guard.h"
-#include "ports/device/interface.h"
 #include "ports/os/netlink.h"
+#include "ports/packet_io/device/host_guard.h"
+#include "ports/packet_io/device/interface.h"
 
 /* Report packet loss above 1/LOSS_DIVISOR. */
 #define LOSS_DIVISOR 10000

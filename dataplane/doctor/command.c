@@ -13,11 +13,11 @@
 #include "dataplane/doctor/doctor.h"
 #include "dataplane/platform/host_info.h"
 #include "lib/api/word.h"
-#include "ports/cli/cli.h"
-#include "ports/cli/fail.h"
-#include "ports/cli/member.h"
-#include "ports/cli/stats.h"
-#include "ports/cli/text.h"
+#include "ports/programs/cli/cli.h"
+#include "ports/programs/cli/commands/stats.h"
+#include "ports/programs/cli/fail.h"
+#include "ports/programs/cli/member.h"
+#include "ports/programs/cli/text.h"
 
 #define ARGUMENTS_MAX 128
 

@@ -12,7 +12,7 @@
 
 #include "dataplane/config/options.h"
 #include "lib/modules/fastprobe/fast_neighbors.h"
-#include "ports/control/protocol.h"
+#include "ports/management/control/protocol.h"
 #include "ports/os/log.h"
 
 __BEGIN_DECLS

@@ -20,8 +20,8 @@
 #include "lib/embed/ecmp_copy.h"
 #include "lib/embed/embedded.h"
 #include "lib/embed/node_options.h"
-#include "ports/device/port_fault.h"
 #include "ports/os/signal_mask.h"
+#include "ports/packet_io/device/port_fault.h"
 
 /* ---- Port discovery ---- */
 

@@ -5,7 +5,7 @@
  */
 #include "dataplane/datapath/runtime.h"
 #include "lib/starling/dpdk.h"
-#include "ports/device/port.h"
+#include "ports/packet_io/device/port.h"
 
 __BEGIN_DECLS
 

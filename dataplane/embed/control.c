@@ -13,11 +13,11 @@
 #include "dataplane/monitor/up_set_event.h"
 #include "lib/api/planes.h"
 #include "lib/crypto/seal/key_epoch.h"
-#include "ports/control/server.h"
-#include "ports/device/control_thread.h"
-#include "ports/device/port_fault.h"
+#include "ports/management/control/server.h"
+#include "ports/management/telemetry/telemetry.h"
 #include "ports/os/clocks.h"
-#include "ports/telemetry/telemetry.h"
+#include "ports/packet_io/device/control_thread.h"
+#include "ports/packet_io/device/port_fault.h"
 
 #define TICK_MS 100u
 

@@ -9,7 +9,7 @@
 #include "dataplane/monitor/inspection.h"
 #include "lib/base/guard.h"
 #include "lib/starling/dpdk.h"
-#include "ports/monitor/monitor.h"
+#include "ports/management/monitor/monitor.h"
 #include "ports/os/loop.h"
 
 __BEGIN_DECLS

@@ -8,8 +8,8 @@
 #include "dataplane/datapath/capture.h"
 #include "dataplane/embed/attach.h"
 #include "dataplane/embed/state.h"
-#include "ports/net/next_hop.h"
-#include "ports/net/prefilter.h"
+#include "ports/packet_io/net/next_hop.h"
+#include "ports/packet_io/net/prefilter.h"
 
 /* Minimum interval between neighbor resolutions requested by the application. */
 #define RESOLVE_EVERY_NS 100000

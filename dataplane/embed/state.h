@@ -11,7 +11,7 @@
 #include "dataplane/modules/bfd/bfd_peers.h"
 #include "lib/embed/embedded.h"
 #include "lib/starling/dpdk.h"
-#include "ports/notice/companion.h"
+#include "ports/programs/notice/companion.h"
 
 /* Binding of a worker to an application thread. */
 struct sl_dpdk_worker_slot {

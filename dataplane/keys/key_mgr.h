@@ -12,9 +12,9 @@
 #include "dataplane/datapath/runtime.h"
 #include "lib/api/node_access.h"
 #include "lib/crypto/seal/key_store.h"
-#include "ports/monitor/alarms.h"
-#include "ports/os/disk_thread.h"
-#include "ports/os/key_file.h"
+#include "ports/management/monitor/alarms.h"
+#include "ports/os/files/disk_thread.h"
+#include "ports/os/files/key_file.h"
 
 __BEGIN_DECLS
 

@@ -15,7 +15,7 @@
 #include "lib/base/version.h"
 #include "lib/gossip/detect/indirect.h"
 #include "lib/store/view/rtt.h"
-#include "ports/control/times.h"
+#include "ports/management/control/times.h"
 #include "ports/os/clocks.h"
 
 #define DUAL_STACK_CACHE_NS SL_SECOND_NS

@@ -6,8 +6,8 @@
  */
 #include "dataplane/datapath/runtime.h"
 #include "lib/api/node_access.h"
-#include "ports/monitor/alarms.h"
-#include "ports/monitor/census.h"
+#include "ports/management/monitor/alarms.h"
+#include "ports/management/monitor/census.h"
 
 __BEGIN_DECLS
 

@@ -5,7 +5,7 @@
 #include "dataplane/monitor/inspection_private.h"
 #include "lib/api/macros.h"
 #include "lib/base/device_metrics.h"
-#include "ports/device/xstats.h"
+#include "ports/packet_io/device/xstats.h"
 
 static uint64_t load_counter(const uint64_t *counter)
 {

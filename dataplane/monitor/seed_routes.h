@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 #include "dataplane/config/options.h"
-#include "ports/monitor/seed_watch.h"
+#include "ports/management/monitor/seed_watch.h"
 
 __BEGIN_DECLS
 

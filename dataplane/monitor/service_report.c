@@ -6,8 +6,8 @@
 
 #include "lib/api/macros.h"
 #include "lib/api/word.h"
-#include "ports/control/reports.h"
-#include "ports/control/service_manager.h"
+#include "ports/management/control/reports.h"
+#include "ports/management/control/service_manager.h"
 #include "ports/os/log_event.h"
 #include "ports/os/plain_text.h"
 

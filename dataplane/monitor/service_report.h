@@ -2,8 +2,8 @@
 #pragma once
 /*
  * Sends readiness, status, and watchdog notifications to the service manager
- * (ports/control/service_manager.h). If a packet core stalls, the keepalives stop and the manager
- * restarts the node. Runs on the control thread.
+ * (ports/management/control/service_manager.h). If a packet core stalls, the keepalives stop and
+ * the manager restarts the node. Runs on the control thread.
  */
 #include <stdbool.h>
 #include <stdint.h>

@@ -6,8 +6,8 @@
  */
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/engine_host.h"
-#include "ports/device/address_lock.h"
-#include "ports/monitor/alarms.h"
+#include "ports/management/monitor/alarms.h"
+#include "ports/packet_io/device/address_lock.h"
 
 struct sl_address_mgr {
     struct sl_endpoint addresses[2]; /* IPv4 and IPv6; the port is 0 if unset */

@@ -8,9 +8,9 @@
 
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
-#include "ports/device/spec.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
+#include "ports/packet_io/device/spec.h"
 
 /* Some drivers repeat a few errors whenever the link state is read. */
 #define RECENT_LINES 8

@@ -20,8 +20,8 @@
 #include "dataplane/platform/driver_log.h"
 #include "dataplane/platform/host_info.h"
 #include "lib/base/assert.h"
-#include "ports/device/workarounds/driver_filter.h"
 #include "ports/os/log.h"
+#include "ports/packet_io/device/workarounds/driver_filter.h"
 
 #define ARGUMENTS_MAX  18
 #define ARGUMENT_BYTES 4096

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "dataplane/config/options.h"
-#include "ports/device/spec.h"
+#include "ports/packet_io/device/spec.h"
 
 __BEGIN_DECLS
 

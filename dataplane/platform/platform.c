@@ -19,13 +19,13 @@
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/platform/eal.h"
 #include "lib/base/assert.h"
-#include "ports/device/host_guard.h"
-#include "ports/device/memif_socket.h"
-#include "ports/device/xdp_program.h"
-#include "ports/net/nd.h"
 #include "ports/os/broker.h"
 #include "ports/os/log.h"
 #include "ports/os/socket_file.h"
+#include "ports/packet_io/device/host_guard.h"
+#include "ports/packet_io/device/memif_socket.h"
+#include "ports/packet_io/device/xdp_program.h"
+#include "ports/packet_io/net/nd.h"
 
 /* ---- Checks before EAL initialization, whose own errors are unhelpful ---- */
 

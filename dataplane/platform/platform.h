@@ -4,8 +4,8 @@
 #include <rte_mempool.h>
 
 #include "dataplane/config/options.h"
-#include "ports/device/port.h"
-#include "ports/net/net.h"
+#include "ports/packet_io/device/port.h"
+#include "ports/packet_io/net/net.h"
 
 __BEGIN_DECLS
 

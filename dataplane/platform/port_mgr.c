@@ -15,15 +15,15 @@
 #include "dataplane/datapath/capture.h"
 #include "lib/api/macros.h"
 #include "lib/api/planes.h"
-#include "ports/device/host_guard.h"
-#include "ports/device/interface.h"
-#include "ports/device/memif_socket.h"
-#include "ports/net/address_guard.h"
-#include "ports/net/mac.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 #include "ports/os/plain_text.h"
+#include "ports/packet_io/device/host_guard.h"
+#include "ports/packet_io/device/interface.h"
+#include "ports/packet_io/device/memif_socket.h"
+#include "ports/packet_io/net/address_guard.h"
+#include "ports/packet_io/net/mac.h"
 
 /* ---- The link-down alarm ---- */
 

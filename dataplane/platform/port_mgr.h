@@ -9,10 +9,10 @@
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/platform/platform.h"
-#include "ports/device/link_watch.h"
-#include "ports/device/port_fault.h"
-#include "ports/dns/joiner.h"
-#include "ports/monitor/alarms.h"
+#include "ports/management/monitor/alarms.h"
+#include "ports/os/dns/joiner.h"
+#include "ports/packet_io/device/link_watch.h"
+#include "ports/packet_io/device/port_fault.h"
 
 __BEGIN_DECLS
 

@@ -31,9 +31,9 @@
 #include "dataplane/config/options_check.h"
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
-#include "ports/device/interface.h"
 #include "ports/os/log.h"
 #include "ports/os/process.h"
+#include "ports/packet_io/device/interface.h"
 
 /* ---- capabilities ---- */
 

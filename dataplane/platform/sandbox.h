@@ -9,7 +9,7 @@
 
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/reclaim.h"
-#include "ports/device/spec.h"
+#include "ports/packet_io/device/spec.h"
 
 __BEGIN_DECLS
 

@@ -2,8 +2,8 @@
 /* Implements `starling banner`. */
 #include <stdio.h>
 
-#include "ports/cli/cli.h"
-#include "ports/cli/text.h"
+#include "ports/programs/cli/cli.h"
+#include "ports/programs/cli/text.h"
 
 static int run(struct sl_cli *cli, int argc, char **argv)
 {

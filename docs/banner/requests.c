@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "lib/modules/banner/banner.h"
-#include "ports/control/call.h"
+#include "ports/management/control/call.h"
 
 static int set_banner(struct sl_call *call)
 {

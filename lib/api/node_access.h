@@ -26,8 +26,8 @@
 #include "lib/api/word.h"
 
 /*
- * Each report is a struct, which ports/control/reports.c or a module's requests.c encodes as JSON.
- * Clients decode it into the same struct.
+ * Each report is a struct, which ports/management/control/reports.c or a module's requests.c
+ * encodes as JSON. Clients decode it into the same struct.
  */
 
 /*

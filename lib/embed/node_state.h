@@ -84,7 +84,7 @@ struct sl_node {
     struct sl_fastprobe_config fastprobe;
     struct sl_ownership_copy ownership;
     struct sl_host_settings settings;
-    struct sl_node_monitor *monitor; /* set by ports/agent/node_monitor.h, or NULL */
+    struct sl_node_monitor *monitor; /* set by ports/bindings/c/node_monitor.h, or NULL */
     /*
      * Number of load-balancing pools that have too many members for their Maglev table. Threads
      * that refresh or destroy a pool update it atomically, and any thread may read it.

@@ -4,7 +4,7 @@
 #include <stddef.h>
 
 #include "lib/crypto/seal/reader.h"
-#include "ports/os/key_file.h"
+#include "ports/os/files/key_file.h"
 
 __BEGIN_DECLS
 

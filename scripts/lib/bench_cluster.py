@@ -13,9 +13,10 @@ import tempfile
 import time
 from pathlib import Path
 
-import starling_client
-
 ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "ports/bindings/python"))
+import starling_client  # noqa: E402
+
 MEMBERLIST = "bench/cluster/memberlist-node"
 EMBEDDED = "bench/cluster/embedded-node"
 SEEDS = 3

@@ -14,7 +14,7 @@ source_checksums() (
 # source_export DIRECTORY VERSION: copies HEAD, or an unpacked release, to a new directory. The copy reports VERSION and
 # builds without git or npm. Files from git get the commit's timestamp.
 source_export() {
-    local uplot=ports/web/page/node_modules/uplot
+    local uplot=ports/programs/web/page/node_modules/uplot
     [[ -d $ROOT/$uplot ]] || die "uPlot is not installed, and the package would have no web UI; run scripts/install-deps --package"
     mkdir -p "$1/${uplot%/*}"
     if [[ -e $ROOT/.git ]]; then
@@ -24,8 +24,8 @@ source_export() {
     fi
     cp -rLT "$ROOT/$uplot" "$1/$uplot"
     # Verify uPlot's checksums, because git does not track its files and would not show modifications.
-    source_checksums "$1/$uplot" | diff "$1/ports/web/page/uplot.sha256" - >&2 ||
-        die "$uplot does not match ports/web/page/uplot.sha256; run 'npm ci' in ports/web/page"
+    source_checksums "$1/$uplot" | diff "$1/ports/programs/web/page/uplot.sha256" - >&2 ||
+        die "$uplot does not match ports/programs/web/page/uplot.sha256; run 'npm ci' in ports/programs/web/page"
     echo "$2" >"$1/.version"
 }
 

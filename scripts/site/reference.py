@@ -18,7 +18,7 @@ from lib.reserved_port import reserve_port
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ["STARLING_BUILD"])
 START_TIMEOUT_S = 60
-TABLE_HEADERS = {"ALARMS": "ports/monitor/alarms.h", "EVENTS": "lib/api/event_types.h"}
+TABLE_HEADERS = {"ALARMS": "ports/management/monitor/alarms.h", "EVENTS": "lib/api/event_types.h"}
 
 
 def run(program, *arguments):

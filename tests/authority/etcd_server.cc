@@ -9,7 +9,7 @@
 #include <chrono>
 #include <filesystem>
 
-#include "ports/control/json.h"
+#include "ports/management/control/json.h"
 #include "ports/modules/authority/etcd_call.h"
 #include "tests/unit/give_up.h"
 #include "tests/unit/reserved_port.h"

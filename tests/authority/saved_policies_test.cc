@@ -9,7 +9,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "ports/os/saved_file.h"
+#include "ports/os/files/saved_file.h"
 #include "tests/authority/etcd_server.h"
 #include "tests/authority/follower.h"
 

@@ -130,7 +130,7 @@ class Node:
 
 
 class Daemon(Node):
-    """A starlingd process, driven through its control socket (ports/control/PROTOCOL.md)."""
+    """A starlingd process, driven through its control socket (ports/management/control/PROTOCOL.md)."""
 
     def __init__(self, name, lab, history, voters):
         super().__init__(name, lab, history)

@@ -59,7 +59,7 @@ def c_symbols(library):
 def go(build):
     environment = dict(os.environ, GOCACHE=f"{build}/go-cache", GOPATH=f"{build}/go-path", GOPROXY="off", CC="gcc",
                        PKG_CONFIG_PATH=f"{build}/meson-uninstalled", CGO_CPPFLAGS=f"-I{ROOT}/lib")
-    return output("go", "run", HERE / "go_api.go", cwd=ROOT / "ports/go", env=environment).splitlines()
+    return output("go", "run", HERE / "go_api.go", cwd=ROOT / "ports/bindings/go", env=environment).splitlines()
 
 
 def options(daemon):
@@ -91,7 +91,7 @@ def schema_fields(path, schema, schemas):
 
 def json_schemas():
     """These include the fields that a single node never reports. lab/web_test.py checks real replies against them."""
-    schemas = json.loads(read("ports/web/openapi.json"))["components"]["schemas"]
+    schemas = json.loads(read("ports/programs/web/openapi.json"))["components"]["schemas"]
     for name in "Member", "Event", "Info", "Problems", "Bfd", "Neighbors", "Owners", "Authority", "Facts", "State":
         yield from schema_fields(name, schemas[name], schemas)
 
@@ -107,7 +107,7 @@ def control_names():
     for prefix, file, pattern in (
             ("histogram item has", "node_requests.c", r'json_pack\([^;]*"up_to_ns"[^;]*'),
             ("watch item.change can be", "state_requests.c", r'types\[\] = [^;]*|send_change\(call, "\w+"')):
-        source = "".join(re.findall(pattern, read(f"ports/control/{file}")))
+        source = "".join(re.findall(pattern, read(f"ports/management/control/{file}")))
         yield from (f"{prefix} {name}" for name in re.findall(r'"(\w+)"', source))
 
 

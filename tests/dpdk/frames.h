@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "ports/net/net.h"
+#include "ports/packet_io/net/net.h"
 
 namespace frames
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Queries a fake node through DPDK's telemetry socket.
-#include "ports/telemetry/telemetry.h"
+#include "ports/management/telemetry/telemetry.h"
 
 #include <gtest/gtest.h>
 #include <jansson.h>

@@ -12,8 +12,8 @@
 #include <thread>
 
 #include "lib/embed/embedded.h"
-#include "ports/agent/agent_private.h"
-#include "ports/notice/shared.h"
+#include "ports/bindings/c/agent_private.h"
+#include "ports/programs/notice/shared.h"
 #include "tests/embed/sized_struct.h"
 #include "tests/unit/reserved_port.h"
 

@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "lib/base/assert.h"
-#include "ports/control/client.h"
-#include "ports/control/reports.h"
+#include "ports/management/control/client.h"
+#include "ports/management/control/reports.h"
 #include "tests/fuzz/fuzz.h"
 
 #define BYTES_MAX 32768 /* fits in the socket buffer */

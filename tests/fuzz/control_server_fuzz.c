@@ -14,7 +14,7 @@
 #include "lib/modules/authority/node_authority.h"
 #include "lib/modules/bfd/node_bfd.h"
 #include "lib/modules/fastprobe/fast_neighbors.h"
-#include "ports/control/server.h"
+#include "ports/management/control/server.h"
 #include "ports/os/log.h"
 #include "tests/fuzz/fuzz.h"
 

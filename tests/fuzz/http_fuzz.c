@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "ports/web/request.h"
+#include "ports/programs/web/request.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

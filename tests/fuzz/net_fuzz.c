@@ -12,10 +12,10 @@
 
 #include "lib/base/assert.h"
 #include "ports/modules/bfd/bfd.h"
-#include "ports/net/arp.h"
-#include "ports/net/icmp.h"
-#include "ports/net/nd.h"
-#include "ports/net/net.h"
+#include "ports/packet_io/net/arp.h"
+#include "ports/packet_io/net/icmp.h"
+#include "ports/packet_io/net/nd.h"
+#include "ports/packet_io/net/net.h"
 #include "tests/fuzz/fuzz.h"
 
 #define FRAME_BYTES_MAX 9000

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "ports/device/spec.h"
+#include "ports/packet_io/device/spec.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Tests scripts/starling_client.py against real nodes. Arguments: starlingd, starling."""
+"""Tests ports/bindings/python/starling_client.py against real nodes. Arguments: starlingd, starling."""
 import errno
 import json
 import pathlib
@@ -12,7 +12,7 @@ import unittest
 
 from web_cluster import Cluster, run, wait_for
 
-PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "scripts/starling_client.py"
+PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "ports/bindings/python/starling_client.py"
 sys.path.insert(0, str(PROGRAM.parent))
 import starling_client  # noqa: E402
 
@@ -85,7 +85,7 @@ class Client(unittest.TestCase):
         self.assertEqual(self.client.info()["cluster"], "web")
 
     def test_documented_protocol_examples_succeed(self):
-        page = (PROGRAM.parents[1] / "ports/control/PROTOCOL.md").read_text(encoding="utf-8")
+        page = (PROGRAM.parents[3] / "ports/management/control/PROTOCOL.md").read_text(encoding="utf-8")
         examples = [json.loads(line) for line in re.findall(r"^\$ ask '(.*)'", page, re.M)]
         self.assertGreater(len(examples), 3)
         for example in examples:

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Adds the control request `later`, which returns counters. Replaces ports/control/call.c. */
-#include "ports/control/call.h"
+/* Adds the control request `later`, which returns counters. Replaces
+ * ports/management/control/call.c. */
+#include "ports/management/control/call.h"
 #include "tests/later/later.h"
 
 static int report_counters(struct sl_call *call)
@@ -15,4 +16,4 @@ static const struct sl_request later_requests[] = {{.name = "later", .run = repo
 
 /* Extend the list of request tables. */
 #define sl_state_requests sl_state_requests, later_requests
-#include "ports/control/call.c"
+#include "ports/management/control/call.c"

@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { cellAt, cornerOf, layOut } from "../../ports/web/page/layout.js";
-import { Members } from "../../ports/web/page/members.js";
-import { List } from "../../ports/web/page/source.js";
-import { Suspicions } from "../../ports/web/page/suspicions.js";
-import { visibleKey } from "../../ports/web/page/text.js";
+import { cellAt, cornerOf, layOut } from "../../ports/programs/web/page/layout.js";
+import { Members } from "../../ports/programs/web/page/members.js";
+import { List } from "../../ports/programs/web/page/source.js";
+import { Suspicions } from "../../ports/programs/web/page/suspicions.js";
+import { visibleKey } from "../../ports/programs/web/page/text.js";
 
 const member = (id, more) => ({
   ...{ id, name: id, zone: "east", status: "alive", service: "serving", generation: 10, refutations: 0, address: null },

@@ -88,9 +88,9 @@ test("every local link leads to an existing file and anchor", () => {
 });
 
 for (const [page, source, pattern, prefix] of [
-  ["alarms", "ports/monitor/alarms.h", /X\(\w+, "([\w-]+)"/g, 'id="'],
+  ["alarms", "ports/management/monitor/alarms.h", /X\(\w+, "([\w-]+)"/g, 'id="'],
   ["events", "lib/api/event_types.h", /X\(\w+, "([\w-]+)"/g, 'id="'],
-  ["metrics", "ports/web/metrics.c", /"(starling_\w+)/g, "<code>"],
+  ["metrics", "ports/programs/web/metrics.c", /"(starling_\w+)/g, "<code>"],
   ["commands", `${SITE}/../dataplane/config/completion/tables.sh`, /'([\w -]+)'\) echo/g, '">starling '],
   ["options", "scripts/dist/starlingd.conf.example", /^#? ?(\w+) =/gm, "."],
 ]) {

@@ -13,7 +13,7 @@ from pathlib import Path
 TESTS = Path(__file__).resolve().parent.parent
 PAGE = TESTS / "CASES.md"
 REMEDIES = TESTS / "REMEDIES.md"
-ALARMS = TESTS.parent / "ports/monitor/alarms.h"
+ALARMS = TESTS.parent / "ports/management/monitor/alarms.h"
 DETECTOR = TESTS.parent / "lib/gossip/detect/README.md"
 SCENARIOS = TESTS.parent / "bench/sim/scenarios"
 PROGRAMS = sys.argv[1:]

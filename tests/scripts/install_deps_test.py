@@ -57,7 +57,7 @@ class InstallDeps(unittest.TestCase):
         self.assertEqual(0, self.install())
 
     def test_reconfigures_only_after_npm_succeeds(self):
-        page = self.home / "ports/web/page"
+        page = self.home / "ports/programs/web/page"
         page.mkdir(parents=True)
         for name in ("package-lock.json", "meson.build"):
             (page / name).touch()

@@ -93,16 +93,16 @@ class Installed(unittest.TestCase):
             self.skipTest("Go or memberlist is not installed")
         # Go's cache ignores C headers and pkg-config output but is keyed by directory. Copying the sources forces a
         # rebuild while reusing the cached standard library.
-        for source in ("ports/go", "tests/go", "scripts/examples/go", "scripts/demos"):
+        for source in ("ports/bindings/go", "tests/go", "scripts/examples/go", "scripts/demos"):
             shutil.copytree(ROOT / source, self.top / source, dirs_exist_ok=True)
         variables = dict(self.environment, LD_LIBRARY_PATH=str(self.libraries), GOCACHE=os.path.abspath(f"{BUILD}/go-cache"),
                          GOPROXY="off", GOPATH=str(self.top / "gopath"), GOFLAGS="-buildvcs=false", CC="gcc", CXX="g++")
         return run(*command, cwd=self.top / directory, env=variables)
 
     def test_the_go_package_passes_vet_and_its_tests_with_the_race_detector(self):
-        self.assertEqual("", self.with_go(".", "gofmt", "-l", "ports/go", "scripts/examples/go", "tests/go"))
+        self.assertEqual("", self.with_go(".", "gofmt", "-l", "ports/bindings/go", "scripts/examples/go", "tests/go"))
         # The race detector needs its own standard library, which compiles faster without optimization.
-        self.with_go("ports/go", "go", "test", "-race", "-gcflags=std=-N -l -dwarf=false", "-vet=all", "-timeout=60s", "-parallel=8")
+        self.with_go("ports/bindings/go", "go", "test", "-race", "-gcflags=std=-N -l -dwarf=false", "-vet=all", "-timeout=60s", "-parallel=8")
         self.with_go("tests/go", "go", "build", "-o", self.top / "pick")
 
     def test_go_and_c_members_interoperate(self):

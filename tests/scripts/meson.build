@@ -17,9 +17,9 @@ test('lease-model', find_program('python3'), args: files('lease_model_test.py'),
 test('cases', find_program('python3'),
   args: [files('cases_test.py'), unit_tests, control_tests, sim_tests], suite: 'scripts')
 test('manual', find_program('python3'),
-  args: [files('manual_test.py'), starling_cli, starlingd, starling_web, meson.project_source_root() / 'ports/cli/starling.1',
-    meson.project_source_root() / 'dataplane/daemon/starlingd.8', meson.project_source_root() / 'ports/web/starling-web.8',
-    starling_kube, meson.project_source_root() / 'ports/kube/starling-kube.8'],
+  args: [files('manual_test.py'), starling_cli, starlingd, starling_web, meson.project_source_root() / 'ports/programs/cli/starling.1',
+    meson.project_source_root() / 'dataplane/daemon/starlingd.8', meson.project_source_root() / 'ports/programs/web/starling-web.8',
+    starling_kube, meson.project_source_root() / 'ports/programs/kube/starling-kube.8'],
   suite: 'scripts')
 foreach name, unit : {'service': service, 'web-service': web_service, 'bind-service': bind_service}
   test(name, find_program('python3'), args: [files('service_test.py'), unit], suite: 'scripts')

@@ -24,10 +24,10 @@ class Package(unittest.TestCase):
         shutil.copytree(ROOT / "scripts", self.root / "scripts", ignore=shutil.ignore_patterns("__pycache__"))
         for name in ("meson.build", "CHANGELOG.md"):
             shutil.copy(ROOT / name, self.root)
-        for name in ("build/starlingd", "ports/web/page/node_modules/uplot/uplot.js", "ports/web/page/node_modules/other/other.js"):
+        for name in ("build/starlingd", "ports/programs/web/page/node_modules/uplot/uplot.js", "ports/programs/web/page/node_modules/other/other.js"):
             (self.root / name).parent.mkdir(parents=True)
             (self.root / name).touch()
-        (self.root / "ports/web/page/uplot.sha256").write_text(f"{hashlib.sha256().hexdigest()}  ./uplot.js\n")
+        (self.root / "ports/programs/web/page/uplot.sha256").write_text(f"{hashlib.sha256().hexdigest()}  ./uplot.js\n")
         (self.out / "bin").mkdir()
         for name, script in TOOLS.items():
             (self.out / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
@@ -46,24 +46,24 @@ class Package(unittest.TestCase):
 
     def test_only_committed_files_are_packaged(self):
         self.git("init", "-q")
-        self.git("add", "scripts", "meson.build", "ports/web/page/uplot.sha256")
+        self.git("add", "scripts", "meson.build", "ports/programs/web/page/uplot.sha256")
         self.git("commit", "-qm", "all")
         files = self.package()
         self.assertIn("./debian/rules", files)
-        self.assertIn("./ports/web/page/node_modules/uplot/uplot.js", files)
+        self.assertIn("./ports/programs/web/page/node_modules/uplot/uplot.js", files)
         self.assertNotIn("./CHANGELOG.md", files)
 
     def test_source_archive_is_packaged_without_build_output(self):
         files = self.package()
         self.assertIn("./debian/rules", files)
         self.assertIn("./CHANGELOG.md", files)
-        self.assertIn("./ports/web/page/node_modules/uplot/uplot.js", files)
+        self.assertIn("./ports/programs/web/page/node_modules/uplot/uplot.js", files)
         for other in ("build/", "packages/", "other.js"):
             self.assertFalse([file for file in files if other in file])
 
     def test_an_added_or_modified_uplot_file_is_refused(self):
         for name in ("added.js", "uplot.js"):
-            planted = self.root / "ports/web/page/node_modules/uplot" / name
+            planted = self.root / "ports/programs/web/page/node_modules/uplot" / name
             planted.write_text("planted")
             with self.assertRaisesRegex(AssertionError, "does not match"):
                 self.package()

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "dataplane/config/option_table.h"
-#include "ports/cli/commands.h"
-#include "ports/cli/member.h"
+#include "ports/programs/cli/commands.h"
+#include "ports/programs/cli/member.h"
 
 static void print_case_start(const char *function)
 {

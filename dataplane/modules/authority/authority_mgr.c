@@ -11,8 +11,8 @@
 #include "lib/modules/authority/policy.h"
 #include "ports/modules/authority/policy_file.h"
 #include "ports/modules/authority/store.h"
+#include "ports/os/files/saved_file.h"
 #include "ports/os/log.h"
-#include "ports/os/saved_file.h"
 
 /* Maximum outstanding commands, which leaves space in the ring for other submitters. */
 #define IN_FLIGHT_MAX 16

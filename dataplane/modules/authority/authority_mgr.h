@@ -9,9 +9,9 @@
 
 #include "lib/api/node_access.h"
 #include "lib/base/hash.h"
+#include "ports/management/monitor/alarms.h"
 #include "ports/modules/authority/source.h"
-#include "ports/monitor/alarms.h"
-#include "ports/os/disk_thread.h"
+#include "ports/os/files/disk_thread.h"
 #include "ports/os/loop.h"
 
 __BEGIN_DECLS

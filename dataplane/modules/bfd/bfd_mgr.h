@@ -15,8 +15,8 @@
 #include "lib/modules/bfd/provider.h"
 #include "lib/modules/bfd/restart.h"
 #include "lib/modules/bfd/session.h"
+#include "ports/management/monitor/alarms.h"
 #include "ports/modules/bfd/bfdd.h"
-#include "ports/monitor/alarms.h"
 
 __BEGIN_DECLS
 

@@ -15,7 +15,7 @@
 #include "lib/modules/bfd/session.h"
 #include "lib/modules/bfd/sessions.h"
 #include "ports/modules/bfd/bfd.h"
-#include "ports/net/net.h"
+#include "ports/packet_io/net/net.h"
 
 __BEGIN_DECLS
 

@@ -18,9 +18,9 @@
 #include <unistd.h>
 
 #include "lib/api/macros.h"
-#include "ports/dns/seed.h"
 #include "ports/modules/authority/http.h"
 #include "ports/os/clocks.h"
+#include "ports/os/dns/seed.h"
 
 #define START_TIME_FIELD 22 /* position of `starttime` in /proc/PID/stat */
 #define SECOND_MS        INT64_C(1000)

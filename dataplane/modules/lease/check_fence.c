@@ -6,9 +6,9 @@
 
 #include "dataplane/doctor/checks_private.h"
 #include "dataplane/modules/lease/vip_proc/vip_proc.h"
-#include "ports/device/address_lock.h"
 #include "ports/modules/lease/fence/fence.h"
 #include "ports/os/netlink.h"
+#include "ports/packet_io/device/address_lock.h"
 
 static bool needs_fence(const struct sl_options *o, const char *link)
 {

@@ -14,9 +14,9 @@
 #include "lib/api/macros.h"
 #include "lib/modules/lease/aliases.h"
 #include "ports/modules/lease/fence/fence.h"
-#include "ports/net/mld.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
+#include "ports/packet_io/net/mld.h"
 
 #define TICK_NS             (200 * SL_MILLISECOND_NS)
 #define VIP_PROC_TIMEOUT_NS (3 * SL_VIP_PROC_TICK_NS)

@@ -8,10 +8,10 @@
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/lease/vip_proc/vip_proc.h"
 #include "lib/modules/lease/node_owners.h"
-#include "ports/device/address_lock.h"
+#include "ports/management/monitor/alarms.h"
 #include "ports/modules/lease/responder.h"
-#include "ports/monitor/alarms.h"
 #include "ports/os/loop.h"
+#include "ports/packet_io/device/address_lock.h"
 
 __BEGIN_DECLS
 

@@ -6,8 +6,8 @@
 #include "lib/api/macros.h"
 #include "lib/modules/aggregate/aggregate.h"
 #include "lib/wire/identity.h"
-#include "ports/control/call.h"
-#include "ports/control/key_text.h"
+#include "ports/management/control/call.h"
+#include "ports/management/control/key_text.h"
 
 /* Decode the key into a string. Return false unless it is text and short enough to aggregate. */
 static bool parse_key(const struct sl_call *call, char key[SL_KEY_BYTES_MAX])

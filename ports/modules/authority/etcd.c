@@ -13,7 +13,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/base/random.h"
-#include "ports/control/json.h"
+#include "ports/management/control/json.h"
 #include "ports/modules/authority/etcd_call.h"
 
 #define SL_ETCD_NEVER UINT64_MAX

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "ports/control/json.h"
+#include "ports/management/control/json.h"
 #include "ports/os/broker.h"
 
 #define CALL_TIMEOUT_MS 3000l

@@ -14,7 +14,7 @@
 
 #include "lib/base/errorf.h"
 #include "lib/modules/authority/policy.h"
-#include "ports/control/json.h"
+#include "ports/management/control/json.h"
 #include "ports/os/broker.h"
 
 json_t *sl_policy_file_read(const char *path, int *error, char *errbuf, size_t errbuf_size)

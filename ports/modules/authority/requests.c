@@ -4,7 +4,7 @@
 
 #include "lib/base/hex.h"
 #include "lib/modules/authority/node_authority.h"
-#include "ports/control/call.h"
+#include "ports/management/control/call.h"
 #include "ports/modules/authority/policy_file.h"
 
 static json_t *key_json(const uint8_t key[SL_PUBLIC_KEY_BYTES])

@@ -15,10 +15,10 @@
 #include <jansson.h>
 
 #include "lib/api/macros.h"
-#include "ports/control/json.h"
+#include "ports/management/control/json.h"
 #include "ports/modules/authority/etcd_call.h"
 #include "ports/modules/authority/policy_file.h"
-#include "ports/os/lock_file.h"
+#include "ports/os/files/lock_file.h"
 
 /*
  * Number of recent records sampled to check that the signing key matches the store. One record is

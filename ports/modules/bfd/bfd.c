@@ -7,7 +7,7 @@
 #include <rte_udp.h>
 #include <string.h>
 
-#include "ports/net/next_hop.h"
+#include "ports/packet_io/net/next_hop.h"
 
 void sl_net_bfd_parse_headers(const struct rte_mbuf *m, const struct sl_net_l3 *l3,
                               struct sl_net_bfd_rx *rx)

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "lib/modules/bfd/session.h"
-#include "ports/net/net.h"
+#include "ports/packet_io/net/net.h"
 
 __BEGIN_DECLS
 

@@ -2,7 +2,7 @@
 /* The request `bfd` of the control socket. */
 #include "lib/modules/bfd/node_bfd.h"
 #include "lib/modules/bfd/packet.h"
-#include "ports/control/call.h"
+#include "ports/management/control/call.h"
 
 /*
  * Return the detection time (RFC 5880, 6.8.4), or 0 if nothing has been received. While echo is

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "lib/modules/fastprobe/fast_neighbors.h"
-#include "ports/control/call.h"
+#include "ports/management/control/call.h"
 
 static json_t *neighbor_to_json(const struct sl_node_neighbor *one)
 {

@@ -9,7 +9,7 @@
 
 #include "lib/base/hash.h"
 #include "lib/modules/lease/ownership.h"
-#include "ports/monitor/monitor.h"
+#include "ports/management/monitor/monitor.h"
 
 /*
  * How long a problem must last to raise an alarm. This exceeds both the time for which a voter

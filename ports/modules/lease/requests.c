@@ -5,7 +5,7 @@
 
 #include "lib/modules/lease/node_owners.h"
 #include "lib/wire/identity.h"
-#include "ports/control/call.h"
+#include "ports/management/control/call.h"
 
 static json_t *words_to_json(const char *text)
 {

@@ -2,10 +2,10 @@
 /* ARP, ND, and ICMP echo replies for VIPs. */
 #include "ports/modules/lease/responder.h"
 
-#include "ports/net/arp.h"
-#include "ports/net/icmp.h"
-#include "ports/net/prefilter.h"
 #include "ports/os/clocks.h"
+#include "ports/packet_io/net/arp.h"
+#include "ports/packet_io/net/icmp.h"
+#include "ports/packet_io/net/prefilter.h"
 
 /* Return a copy of the port's network settings with `at` as the local address. */
 static struct sl_net copy_net_with_address(const struct sl_net *net, const struct sl_endpoint *at)

@@ -5,7 +5,7 @@
  * requests for a VIP while this node holds its lease. Runs on any packet core.
  */
 #include "lib/modules/lease/ownership.h"
-#include "ports/net/net.h"
+#include "ports/packet_io/net/net.h"
 
 __BEGIN_DECLS
 

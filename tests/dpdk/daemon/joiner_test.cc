@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Seed resolution, retry timing, and delivery of the addresses to the engine.
-#include "ports/dns/joiner.h"
+#include "ports/os/dns/joiner.h"
 
 #include <gtest/gtest.h>
 #include <netdb.h>

@@ -4,7 +4,7 @@
 #define SL_TEST_LCORES "(0-1)@0"
 #include "dataplane/daemon/node.h"
 #include "dataplane/keys/key_epoch_mgr.h"
-#include "ports/monitor/alarms.h"
+#include "ports/management/monitor/alarms.h"
 
 #include <urcu/urcu-qsbr.h>
 
@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "lib/gossip/engine/preload.h"
-#include "ports/net/neighbor_table.h"
-#include "ports/os/key_file.h"
+#include "ports/os/files/key_file.h"
+#include "ports/packet_io/net/neighbor_table.h"
 #include "tests/dpdk/eal_environment.h"
 #include "tests/dpdk/test_node.h"
 #include "tests/unit/temp_dir.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/icmp/ping.h"
+#include "ports/os/icmp/ping.h"
 
 #include <arpa/inet.h>
 #include <poll.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/device/port.h"
+#include "ports/packet_io/device/port.h"
 
 #include <fcntl.h>
 #include <rte_ethdev.h>
@@ -8,8 +8,8 @@
 
 #include <algorithm>
 
-#include "ports/device/rss.h"
 #include "ports/os/log.h"
+#include "ports/packet_io/device/rss.h"
 #include "tests/dpdk/eal_environment.h"
 
 namespace

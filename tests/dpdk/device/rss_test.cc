@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/device/rss.h"
+#include "ports/packet_io/device/rss.h"
 
 #include <rte_dev.h>
 #include <rte_ethdev.h>
 #include <rte_thash.h>
 
 #include "lib/base/bytes.h"
-#include "ports/device/port.h"
-#include "ports/net/net.h"
+#include "ports/packet_io/device/port.h"
+#include "ports/packet_io/net/net.h"
 #include "tests/dpdk/eal_environment.h"
 
 namespace

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/device/udp_socket.h"
+#include "ports/packet_io/device/udp_socket.h"
 
 #include <arpa/inet.h>
 #include <poll.h>
@@ -7,7 +7,7 @@
 
 #include <thread>
 
-#include "ports/net/net.h"
+#include "ports/packet_io/net/net.h"
 #include "tests/dpdk/eal_environment.h"
 #include "tests/unit/reserved_port.h"
 

@@ -3,8 +3,8 @@
 #include <poll.h>
 
 #include "dataplane/embed/state.h"
-#include "ports/notice/shared.h"
 #include "ports/os/socket_address.h"
+#include "ports/programs/notice/shared.h"
 #include "tests/dpdk/embed/attach_fixture.h"
 #include "tests/unit/reserved_port.h"
 

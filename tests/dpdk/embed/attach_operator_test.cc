@@ -9,8 +9,8 @@
 #include <thread>
 
 #include "lib/gossip/feed/feed.h"
-#include "ports/control/client.h"
-#include "ports/control/reports.h"
+#include "ports/management/control/client.h"
+#include "ports/management/control/reports.h"
 #include "tests/dpdk/embed/attach_guest_fixture.h"
 #include "tests/embed/active_alarms.h"
 

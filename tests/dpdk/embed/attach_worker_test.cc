@@ -4,7 +4,7 @@
 #include <thread>
 
 #include "dataplane/embed/state.h"
-#include "ports/device/rss.h"
+#include "ports/packet_io/device/rss.h"
 #include "tests/dpdk/embed/attach_fixture.h"
 
 using namespace attach_test;

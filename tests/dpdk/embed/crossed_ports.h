@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "dataplane/datapath/packet_pool.h"
-#include "ports/device/port.h"
+#include "ports/packet_io/device/port.h"
 
 /* A packet pool like the daemon's. The destructor fails the test if an mbuf leaked. */
 class PacketPool

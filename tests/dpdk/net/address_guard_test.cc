@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Address conflict detection and defense (RFC 5227, RFC 4862). */
-#include "ports/net/address_guard.h"
+#include "ports/packet_io/net/address_guard.h"
 
 #include <algorithm>
 

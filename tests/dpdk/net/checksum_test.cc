@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Compares the optimized Internet checksum with a reference implementation.
-#include "ports/net/checksum.h"
+#include "ports/packet_io/net/checksum.h"
 
 #include <gtest/gtest.h>
 

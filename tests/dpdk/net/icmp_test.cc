@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/net/icmp.h"
+#include "ports/packet_io/net/icmp.h"
 #include "tests/dpdk/net/net_fixture.h"
 
 #include <rte_ip.h>

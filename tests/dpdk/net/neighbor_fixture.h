@@ -3,7 +3,7 @@
 /* A neighbor table in virtual time. Records transmitted frames and reported address conflicts. */
 #include <gtest/gtest.h>
 
-#include "ports/net/neighbor.h"
+#include "ports/packet_io/net/neighbor.h"
 #include "tests/dpdk/eal_environment.h"
 #include "tests/dpdk/frames.h"
 

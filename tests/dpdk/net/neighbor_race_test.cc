@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "bench/prng.h"
-#include "ports/net/neighbor_table.h"
+#include "ports/packet_io/net/neighbor_table.h"
 
 namespace
 {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/net/neighbor.h"
+#include "ports/packet_io/net/neighbor.h"
 
 #include <sched.h>
 #include <thread>
 
-#include "ports/net/nd.h"
-#include "ports/net/neighbor_table.h"
+#include "ports/packet_io/net/nd.h"
+#include "ports/packet_io/net/neighbor_table.h"
 #include "tests/dpdk/net/neighbor_fixture.h"
 
 using namespace frames;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Fixture for sl_net_classify() tests. */
-#include "ports/net/net.h"
+#include "ports/packet_io/net/net.h"
 #include "tests/dpdk/eal_environment.h"
 #include "tests/dpdk/frames.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/net/next_hop.h"
+#include "ports/packet_io/net/next_hop.h"
 #include "tests/dpdk/net/net_fixture.h"
 
 namespace

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The prefilter that selects the node's packets on a port shared with an application. */
-#include "ports/net/prefilter.h"
+#include "ports/packet_io/net/prefilter.h"
 
 #include "tests/dpdk/net/net_fixture.h"
 

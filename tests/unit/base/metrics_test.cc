@@ -10,7 +10,7 @@
 #include <set>
 #include <string>
 
-#include "ports/control/reports.h"
+#include "ports/management/control/reports.h"
 
 namespace
 {

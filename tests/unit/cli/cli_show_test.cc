@@ -221,7 +221,7 @@ TEST_F(Cli, YangExportConformsToModule)
     if (std::system("command -v yanglint >/dev/null") != 0)
         GTEST_SKIP() << "yanglint is not installed";
     const std::string data = dir_.file("node.json"),
-                      module = SL_SOURCE_ROOT "/ports/cli/starling.yang";
+                      module = SL_SOURCE_ROOT "/ports/programs/cli/starling.yang";
     std::ofstream(data) << out_;
     EXPECT_EQ(std::system(("yanglint -t get -f json -o /dev/null " + module + " " + data).c_str()),
               0);

@@ -6,7 +6,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "ports/cli/stats.h"
+#include "ports/programs/cli/commands/stats.h"
 #include "tests/unit/cli/cli_fixture.h"
 
 namespace

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "lib/api/word.h"
-#include "ports/cli/top/roster.h"
-#include "ports/cli/top/summary.h"
-#include "ports/cli/top/view.h"
+#include "ports/programs/cli/top/roster.h"
+#include "ports/programs/cli/top/summary.h"
+#include "ports/programs/cli/top/view.h"
 
 #define NCURSES_NOMACROS /* such as clear and move */
 #include <curses.h>

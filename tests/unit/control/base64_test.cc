@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "ports/control/json.h"
+#include "ports/management/control/json.h"
 
 #include <gtest/gtest.h>
 

@@ -7,8 +7,8 @@
 #include <thread>
 
 #include "lib/wire/placeholder.h"
-#include "ports/control/client.h"
-#include "ports/control/reports.h"
+#include "ports/management/control/client.h"
+#include "ports/management/control/reports.h"
 
 namespace
 {

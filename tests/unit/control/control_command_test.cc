@@ -2,7 +2,7 @@
 // Commands from control clients to the node, and their results.
 #include <cstddef>
 
-#include "ports/control/call.h"
+#include "ports/management/control/call.h"
 #include "tests/unit/control/control_fixture.h"
 
 namespace

@@ -8,8 +8,8 @@
 #include <cerrno>
 #include <memory>
 
-#include "ports/control/json.h"
-#include "ports/control/server.h"
+#include "ports/management/control/json.h"
+#include "ports/management/control/server.h"
 #include "tests/unit/fake_node.h"
 #include "tests/unit/temp_dir.h"
 

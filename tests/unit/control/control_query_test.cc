@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Read-only requests: statistics, members, and events.
-#include "ports/control/call.h"
+#include "ports/management/control/call.h"
 #include "tests/unit/control/control_fixture.h"
 
 namespace

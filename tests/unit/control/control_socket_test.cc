@@ -13,7 +13,7 @@
 #include <thread>
 #include <utility>
 
-#include "ports/control/client.h"
+#include "ports/management/control/client.h"
 #include "tests/unit/control/control_fixture.h"
 #include "tests/unit/control/server_thread.h"
 

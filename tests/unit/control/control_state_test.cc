@@ -2,7 +2,7 @@
 // Reading, writing, and watching key-value state through the control socket.
 #include <cstddef>
 
-#include "ports/control/key_text.h"
+#include "ports/management/control/key_text.h"
 #include "tests/unit/control/control_fixture.h"
 
 namespace

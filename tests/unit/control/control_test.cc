@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 
 #include "lib/base/version.h"
-#include "ports/control/client.h"
+#include "ports/management/control/client.h"
 #include "tests/unit/control/control_fixture.h"
 
 namespace

@@ -6,7 +6,7 @@
 #include <string>
 #include <thread>
 
-#include "ports/control/server.h"
+#include "ports/management/control/server.h"
 #include "ports/os/loop.h"
 #include "tests/unit/fake_node.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The messages that the service manager receives.
-#include "ports/control/service_manager.h"
+#include "ports/management/control/service_manager.h"
 
 #include <ctime>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Only one process per host may serve an address on a kernel interface.
-#include "ports/device/address_lock.h"
+#include "ports/packet_io/device/address_lock.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -8,8 +8,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "ports/device/host_guard.h"
 #include "ports/os/process.h"
+#include "ports/packet_io/device/host_guard.h"
 #include "tests/unit/captured_log.h"
 
 namespace

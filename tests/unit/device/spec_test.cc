@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "ports/device/spec.h"
+#include "ports/packet_io/device/spec.h"
 
 #include <errno.h>
 #include <gtest/gtest.h>

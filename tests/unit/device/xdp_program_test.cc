@@ -8,7 +8,7 @@
 #include "ports/os/netlink.h"
 
 extern "C" {
-#include "ports/device/xdp_program.h"
+#include "ports/packet_io/device/xdp_program.h"
 
 decltype(sl_netlink_transact_once) __wrap_sl_netlink_transact_once;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "ports/dns/resolver.h"
+#include "ports/os/dns/resolver.h"
 
 #include <gtest/gtest.h>
 #include <netdb.h>

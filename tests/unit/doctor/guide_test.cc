@@ -10,7 +10,7 @@
 #include "dataplane/config/option_table.h"
 #include "dataplane/doctor/doctor.h"
 #include "lib/api/engine_event.h"
-#include "ports/monitor/alarms.h"
+#include "ports/management/monitor/alarms.h"
 #include "tests/unit/test_paths.h"
 
 namespace
@@ -114,7 +114,7 @@ TEST_F(AlarmsManPage, DocumentsEveryDoctorCheck)
 TEST_F(AlarmsManPage, DocumentsEveryPrometheusAlert)
 {
     auto all = section("ALERTS");
-    std::ifstream rules(SL_SOURCE_ROOT "/ports/web/prometheus/alerts.yml");
+    std::ifstream rules(SL_SOURCE_ROOT "/ports/programs/web/prometheus/alerts.yml");
     const std::regex alert(" *- alert: (\\w+)");
     std::string line;
     std::smatch found;
@@ -129,7 +129,7 @@ TEST_F(AlarmsManPage, DocumentsEveryPrometheusAlert)
 TEST_F(AlarmsManPage, DocumentsEveryExitCode)
 {
     check_exit_codes("EXIT CODES OF STARLINGD", "/dataplane/daemon/daemon.h", "SL_EXIT_");
-    check_exit_codes("EXIT CODES OF STARLING", "/ports/cli/cli.h", "SL_CLI_");
+    check_exit_codes("EXIT CODES OF STARLING", "/ports/programs/cli/cli.h", "SL_CLI_");
 }
 
 TEST_F(AlarmsManPage, MentionsOnlyExistingOptions)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The rules of starling-kube(8). Each test changes one thing about a power loss among three
 // hosts.
-#include "ports/kube/rules.h"
+#include "ports/programs/kube/rules.h"
 
 #include <gtest/gtest.h>
 

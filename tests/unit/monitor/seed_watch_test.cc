@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Alarms that explain why a node cannot join.
-#include "ports/monitor/seed_watch.h"
+#include "ports/management/monitor/seed_watch.h"
 
 #include <netdb.h>
 

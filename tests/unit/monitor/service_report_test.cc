@@ -2,7 +2,7 @@
 // The messages that the service manager receives about a node's state.
 #include "dataplane/monitor/service_report.h"
 
-#include "ports/control/service_manager.h"
+#include "ports/management/control/service_manager.h"
 #include "tests/unit/captured_log.h"
 #include "tests/unit/fake_node.h"
 #include "tests/unit/service_manager.h"

@@ -7,7 +7,7 @@
 
 #include "lib/api/profile.h"
 #include "lib/base/version.h"
-#include "ports/monitor/setup_watch.h"
+#include "ports/management/monitor/setup_watch.h"
 
 namespace
 {

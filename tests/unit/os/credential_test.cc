@@ -6,7 +6,7 @@
 #include <cerrno>
 #include <string>
 
-#include "ports/os/credential_file.h"
+#include "ports/os/files/credential_file.h"
 #include "tests/unit/temp_dir.h"
 
 namespace

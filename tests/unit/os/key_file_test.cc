@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "lib/crypto/seal/key_ring.h"
-#include "ports/os/key_file.h"
+#include "ports/os/files/key_file.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

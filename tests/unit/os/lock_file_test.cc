@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Lock files that unprivileged users can neither acquire nor block. */
-#include "ports/os/lock_file.h"
+#include "ports/os/files/lock_file.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@
 
 #include <cerrno>
 
-#include "ports/control/listen.h"
+#include "ports/management/control/listen.h"
 #include "tests/unit/temp_dir.h"
 
 namespace

@@ -8,7 +8,7 @@
 #include <iterator>
 #include <vector>
 
-#include "ports/os/key_file.h"
+#include "ports/os/files/key_file.h"
 #include "tests/unit/temp_dir.h"
 #include "tests/unit/wire/wire_spec.h"
 

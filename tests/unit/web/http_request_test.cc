@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "ports/web/request.h"
+#include "ports/programs/web/request.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <string>
 
-#include "ports/web/server.h"
+#include "ports/programs/web/server.h"
 #include "tests/unit/temp_dir.h"
 
 namespace

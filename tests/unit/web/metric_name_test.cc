@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Prometheus names of the node's metrics.
-#include "ports/web/metric_name.h"
+#include "ports/programs/web/metric_name.h"
 
 #include <gtest/gtest.h>
 
@@ -11,7 +11,7 @@
 #include <string>
 
 #include "lib/base/metrics.h"
-#include "ports/control/reports.h"
+#include "ports/management/control/reports.h"
 
 namespace
 {

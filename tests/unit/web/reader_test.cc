@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "ports/web/reader.h"
+#include "ports/programs/web/reader.h"
 
 #include <gtest/gtest.h>
 #include <linux/filter.h>

@@ -10,9 +10,9 @@
 #include <linux/capability.h>
 
 #include "dataplane/modules/lease/vip_proc/vip_proc.h"
-#include "ports/icmp/ping.h"
 #include "ports/modules/lease/fence/address.h"
 #include "ports/modules/lease/fence/fence.h"
+#include "ports/os/icmp/ping.h"
 #include "ports/os/process.h"
 
 #define SL_VIP_PROC_GROUP_LINKS  (1 + SL_GROUP_UPLINKS + SL_GROUP_VIPS)

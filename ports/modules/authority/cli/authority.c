@@ -9,8 +9,8 @@
 
 #include "lib/api/macros.h"
 #include "lib/base/hex.h"
-#include "ports/cli/fail.h"
-#include "ports/os/credential_file.h"
+#include "ports/os/files/credential_file.h"
+#include "ports/programs/cli/fail.h"
 
 /* ---- options ---- */
 

@@ -4,8 +4,8 @@
  * Options and setup shared by the commands that write policy records. The local node supplies
  * defaults for omitted options.
  */
-#include "ports/cli/cli.h"
 #include "ports/modules/authority/writer.h"
+#include "ports/programs/cli/cli.h"
 
 #define SL_AUTHORITY_OPTIONS                                                                 \
     {"authority", required_argument, NULL, 'a'}, {"store", required_argument, NULL, 'S'},    \

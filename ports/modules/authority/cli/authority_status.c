@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "ports/cli/text.h"
 #include "ports/modules/authority/cli/authority.h"
+#include "ports/programs/cli/text.h"
 
 static void print_freshness(const json_t *status)
 {

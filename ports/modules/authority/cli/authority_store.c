@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "lib/api/macros.h"
-#include "ports/cli/fail.h"
 #include "ports/modules/authority/cli/authority.h"
+#include "ports/programs/cli/fail.h"
 
 static int check_files(const struct sl_cli *cli, const struct sl_authority_store *store)
 {

@@ -6,13 +6,13 @@
 #include <time.h>
 
 #include "lib/api/macros.h"
-#include "ports/cli/fail.h"
-#include "ports/cli/table.h"
-#include "ports/cli/text.h"
 #include "ports/modules/authority/cli/authority.h"
 #include "ports/modules/authority/cli/write_result.h"
 #include "ports/modules/authority/policy_file.h"
-#include "ports/os/credential_file.h"
+#include "ports/os/files/credential_file.h"
+#include "ports/programs/cli/fail.h"
+#include "ports/programs/cli/table.h"
+#include "ports/programs/cli/text.h"
 
 static const char SETTING_PREFIX[] = "set/";
 

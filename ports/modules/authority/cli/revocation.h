@@ -3,7 +3,7 @@
 /* Status text for a node that the authority has revoked. */
 #include <stddef.h>
 
-#include "ports/control/protocol.h"
+#include "ports/management/control/protocol.h"
 
 #define SL_REVOCATION_TEXT_BYTES 512
 

@@ -5,12 +5,12 @@
 #include <time.h>
 
 #include "lib/api/macros.h"
-#include "ports/cli/fail.h"
-#include "ports/cli/text.h"
 #include "ports/modules/authority/cli/authority.h"
 #include "ports/modules/authority/cli/write_result.h"
 #include "ports/modules/authority/policy_file.h"
 #include "ports/os/plain_text.h"
+#include "ports/programs/cli/fail.h"
+#include "ports/programs/cli/text.h"
 
 /* Parse a duration such as "2h", or a local time such as "2026-12-24 18:00", into Unix time. */
 static uint32_t parse_expiry(const struct sl_cli *cli, const char *text)

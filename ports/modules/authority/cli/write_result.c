@@ -4,8 +4,8 @@
 
 #include <stdio.h>
 
-#include "ports/cli/text.h"
 #include "ports/modules/authority/policy_file.h"
+#include "ports/programs/cli/text.h"
 
 static int print_json(const struct sl_cli *cli, const struct sl_writer *writer,
                       const struct sl_policy *policy, const struct sl_member_name_lookup *member)

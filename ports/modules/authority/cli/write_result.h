@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Output of commands that write a policy record. */
-#include "ports/cli/member.h"
 #include "ports/modules/authority/cli/authority.h"
+#include "ports/programs/cli/member.h"
 
 /*
  * Print a record that was written. `done` describes its effect. `member` is the result of looking

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ports/cli/cli.h"
-#include "ports/cli/fail.h"
-#include "ports/cli/table.h"
-#include "ports/cli/text.h"
+#include "ports/programs/cli/cli.h"
+#include "ports/programs/cli/fail.h"
+#include "ports/programs/cli/table.h"
+#include "ports/programs/cli/text.h"
 
 static const char *describe_error(int error)
 {

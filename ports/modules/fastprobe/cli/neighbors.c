@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "ports/cli/cli.h"
-#include "ports/cli/table.h"
+#include "ports/programs/cli/cli.h"
+#include "ports/programs/cli/table.h"
 
 static const char *describe_error(int error)
 {

@@ -7,12 +7,12 @@
 #include <string.h>
 
 #include "lib/modules/lease/node_owners.h"
-#include "ports/cli/fail.h"
-#include "ports/cli/table.h"
-#include "ports/cli/text.h"
-#include "ports/device/address_lock.h"
 #include "ports/modules/lease/fence/fence.h"
 #include "ports/os/clocks.h"
+#include "ports/packet_io/device/address_lock.h"
+#include "ports/programs/cli/fail.h"
+#include "ports/programs/cli/table.h"
+#include "ports/programs/cli/text.h"
 
 #define POLL_INTERVAL_MS 10
 

@@ -7,7 +7,7 @@
 #include <regex>
 
 #include "lib/modules/authority/policy.h"
-#include "ports/os/credential_file.h"
+#include "ports/os/files/credential_file.h"
 #include "tests/unit/cli/cli_fixture.h"
 
 namespace

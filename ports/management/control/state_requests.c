@@ -1,0 +1,446 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Request handlers for key-value state, user events, and messages. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/api/message.h"
+#include "lib/api/tags.h"
+#include "lib/api/user_event.h"
+#include "lib/base/hash.h"
+#include "lib/wire/identity.h"
+#include "ports/management/control/call.h"
+#include "ports/management/control/key_text.h"
+#include "ports/management/control/reports.h"
+
+/* Decode a key or prefix argument, without a NUL. Return its length or -EILSEQ. */
+static int parse_key(struct sl_call *call, const json_t *object, const char *field,
+                     char out[SL_KEY_BYTES_MAX])
+{
+    const int bytes = sl_key_from_text(sl_json_get_text(object, field), out);
+    if (bytes < 0)
+        return sl_call_fail(call, EILSEQ, "invalid %s: expected " SL_KEY_TEXT_SYNTAX, field);
+    return bytes;
+}
+
+/* Validate and copy a name argument, without a NUL. Return its length or -EILSEQ. */
+static int parse_name(const struct sl_call *call, const char *field, char out[SL_NAME_BYTES_MAX])
+{
+    const char *name = sl_json_get_text(call->arguments, field);
+    const size_t bytes = strlen(name);
+    if (!sl_name_is_valid(name, bytes))
+        return -EILSEQ;
+    memcpy(out, name, bytes);
+    return (int)bytes;
+}
+
+/* ---- Reading ---- */
+
+static bool find_member(const struct sl_node_access *node, uint64_t id,
+                        struct sl_member_info *member)
+{
+    return node->members(node->context, id - 1, member, 1) == 1 && member->id == id;
+}
+
+/* Sets call->query from the arguments "member" and "prefix". */
+static int parse_query(struct sl_call *call)
+{
+    const char *name = "", *prefix = "";
+    struct sl_node_info info = {0};
+    struct sl_member_info member;
+    if (sl_call_unpack_arguments(call, "{s?s, s?s}", "member", &name, "prefix", &prefix) != 0)
+        return -EBADMSG;
+    const int bytes =
+        prefix[0] != '\0' ? parse_key(call, call->arguments, "prefix", call->query.prefix) : 0;
+    if (bytes < 0)
+        return bytes;
+    call->query.prefix_bytes = (uint8_t)bytes;
+    if (name[0] == '\0')
+        return 0;
+    const int error = call->node->info(call->node->context, &info);
+    if (error != 0)
+        return error;
+    if (!sl_name_is_valid(name, strlen(name)))
+        return -ENXIO;
+    const struct sl_cluster cluster = sl_cluster_from_name(info.cluster);
+    call->query.originator_id = sl_member_id(&cluster, name, strlen(name));
+    return find_member(call->node, call->query.originator_id, &member) ? 0 : -ENXIO;
+}
+
+static json_t *item_json(struct sl_kv_item *item)
+{
+    item->value[item->value_bytes] = '\0';
+    return sl_item_to_json(item);
+}
+
+/* Send a change notification. `item` may be NULL. */
+static void send_change(struct sl_call *call, const char *type, uint64_t time_ns, json_t *item)
+{
+    json_t *line = json_pack("{s:s, s:I}", "change", type, "time_ns", (json_int_t)time_ns);
+    json_object_update_new(line, item);
+    sl_call_send_item(call, line);
+}
+
+static int handle_get(struct sl_call *call)
+{
+    char key[SL_KEY_BYTES_MAX];
+    struct sl_kv_item item = {0};
+    const int key_bytes = parse_key(call, call->arguments, "key", key);
+    int error = key_bytes < 0 ? key_bytes : parse_query(call);
+    if (error == 0)
+        error = call->node->get(call->node->context, call->query.originator_id, key,
+                                (size_t)key_bytes, &item);
+    return error != 0 ? error : sl_call_set_result(call, item_json(&item));
+}
+
+/*
+ * The item versions that a watch sent in its initial listing, sorted by ID. Changes queued during
+ * the listing may be older than these versions, and are then skipped. Stored in call->memory until
+ * the change queue is empty.
+ */
+struct listing {
+    size_t count, capacity;
+    struct listed_item {
+        uint64_t id, version;
+    } items[];
+};
+
+static void free_listing(struct sl_call *call)
+{
+    free(call->memory);
+    call->memory = NULL;
+}
+
+static int record_listed_item_version(struct sl_call *call, const struct sl_kv_item *item)
+{
+    struct listing *listing = call->memory;
+    const size_t count = listing != NULL ? listing->count : 0;
+    if (listing == NULL || count == listing->capacity) {
+        const size_t capacity = 2 * count + SL_CALL_ITEMS;
+        listing = realloc(listing, sizeof(*listing) + capacity * sizeof(listing->items[0]));
+        if (listing == NULL)
+            return -ENOMEM;
+        listing->capacity = capacity;
+        call->memory = listing;
+    }
+    listing->items[count] = (struct listed_item){item->id, item->version};
+    listing->count = count + 1;
+    return 0;
+}
+
+static int compare_listed_item_id(const void *key, const void *element)
+{
+    const uint64_t *id = key;
+    const struct listed_item *item = element;
+    return (*id > item->id) - (*id < item->id);
+}
+
+/* Return true if the client already received a newer version of this key in the initial listing. */
+static bool skip_change_older_than_listing(struct listing *listing,
+                                           const struct sl_kv_item *changed)
+{
+    if (listing == NULL)
+        return false;
+    struct listed_item *listed = bsearch(&changed->id, listing->items, listing->count,
+                                         sizeof(*listed), compare_listed_item_id);
+    if (listed == NULL)
+        return false;
+    if (changed->version < listed->version)
+        return true;
+    /* Stop filtering this key, because it may be deleted and return with a lower version. */
+    listed->version = 0;
+    return false;
+}
+
+/* Send the next page of items. A watch receives them as changes of type "present". */
+static int send_item_page(struct sl_call *call)
+{
+    struct sl_kv_item items[SL_CALL_ITEMS] = {0};
+    const int count = call->node->state(call->node->context, &call->query, items, SL_CALL_ITEMS);
+    for (int i = 0; i < count; i++) {
+        if (call->watch != NULL && record_listed_item_version(call, &items[i]) != 0)
+            return -ENOMEM;
+        json_t *item = item_json(&items[i]);
+        call->query.after_id = items[i].id;
+        if (call->watch != NULL)
+            send_change(call, "present", items[i].version * 1000, item);
+        else
+            sl_call_send_item(call, item);
+    }
+    return sl_call_page_status(count);
+}
+
+static int handle_list(struct sl_call *call)
+{
+    const int error = call->is_first ? parse_query(call) : 0;
+    return error != 0 ? error : send_item_page(call);
+}
+
+/*
+ * Start or restart a watch, which lists the existing items and then streams changes. Subscribe
+ * before listing, so that no change is missed. call->after is a flag that stays 0 until the listing
+ * is complete.
+ */
+static int start_watch(struct sl_call *call)
+{
+    call->after = call->query.after_id = 0;
+    free_listing(call);
+    const int error = sl_call_start_kv_watch(call);
+    return error != 0 ? error : SL_CALL_MORE;
+}
+
+static int send_changes(struct sl_call *call)
+{
+    static const char *const types[] = {"present", "set", "deleted", "expired", "reaped"};
+    for (int i = 0; i < SL_CALL_ITEMS; i++) {
+        struct sl_node_change change = {0};
+        const int found = call->node->watched(call->node->context, call->watch, &change);
+        if (found <= 0) {
+            free_listing(call);
+            return found < 0 ? found : SL_CALL_WAIT;
+        }
+        if (change.lost > 0) {
+            send_change(call, "lost", change.time_ns, NULL);
+            return start_watch(call);
+        }
+        if (!skip_change_older_than_listing(call->memory, &change.item))
+            send_change(call, types[change.type], change.time_ns, item_json(&change.item));
+    }
+    return SL_CALL_MORE;
+}
+
+static int handle_watch(struct sl_call *call)
+{
+    if (call->is_first) {
+        const int error = parse_query(call);
+        call->is_stream = true;
+        return error != 0 ? error : start_watch(call);
+    }
+    if (call->after != 0)
+        return send_changes(call);
+    const int status = send_item_page(call);
+    call->after = status == 0;
+    return status < 0 ? status : SL_CALL_MORE;
+}
+
+/* ---- Writing ---- */
+
+/* Set the key of `write`. Return 0 or -EILSEQ. */
+static int parse_written_key(struct sl_call *call, const json_t *object, struct sl_kv_write *write)
+{
+    const int bytes = parse_key(call, object, "key", write->bytes);
+    if (bytes < 0)
+        return bytes;
+    write->key_bytes = (uint8_t)bytes;
+    if (sl_kv_validate_write(write, sizeof(*write)) == -EINVAL)
+        return sl_call_fail(call, EILSEQ,
+                            "invalid key: a binary key must not start with tag/ or starling/");
+    return 0;
+}
+
+/* Fill in a zeroed `write` from the fields of a `set` request. Return 0 or -errno. */
+static int parse_set(struct sl_call *call, const json_t *object, struct sl_kv_write *write)
+{
+    const json_t *value = json_object_get(object, "value"),
+                 *ttl = json_object_get(object, "ttl_ns");
+    if (ttl != NULL && !json_is_integer(ttl))
+        return sl_call_fail(call, EBADMSG, "invalid ttl_ns: expected an integer");
+    const int error = parse_written_key(call, object, write);
+    if (error != 0)
+        return error;
+    const ssize_t bytes = json_is_integer(value)
+                              ? 0
+                              : sl_json_get_bytes(object, "value", write->bytes + write->key_bytes,
+                                                  SL_VALUE_BYTES_MAX);
+    write->ttl_ns = (uint64_t)json_integer_value(ttl);
+    if (bytes < 0 || write->ttl_ns > SL_KV_TTL_NS_MAX)
+        return sl_call_fail(
+            call, EINVAL,
+            "the value must be an integer or up to %d bytes, and ttl_ns must be 0 to %llu",
+            SL_VALUE_BYTES_MAX, SL_KV_TTL_NS_MAX);
+    write->number = json_integer_value(value);
+    write->type = json_is_integer(value) ? SL_VALUE_NUMBER : SL_VALUE_BYTES;
+    write->value_bytes = (uint16_t)bytes;
+    return 0;
+}
+
+static int handle_set(struct sl_call *call)
+{
+    struct sl_kv_write write = {0};
+    const int error = parse_set(call, call->arguments, &write);
+    return error != 0 ? error : sl_call_submit(call, sl_kv_set, &write, sl_kv_write_bytes(&write));
+}
+
+static int handle_del(struct sl_call *call)
+{
+    struct sl_kv_write write = {0};
+    const int error = parse_written_key(call, call->arguments, &write);
+    return error != 0 ? error
+                      : sl_call_submit(call, sl_kv_delete, &write, sl_kv_write_bytes(&write));
+}
+
+/* Parse an element of a `write` request. Return 0 or -errno. */
+static int parse_write(struct sl_call *call, const json_t *object, struct sl_kv_write *write)
+{
+    const json_t *deletes = json_object_get(object, "delete");
+    if (deletes != NULL && !json_is_boolean(deletes))
+        return sl_call_fail(call, EBADMSG, "invalid delete: expected true or false");
+    memset(write, 0, offsetof(struct sl_kv_write, bytes));
+    write->type = SL_VALUE_NONE;
+    const int error = json_is_true(deletes) ? parse_written_key(call, object, write)
+                                            : parse_set(call, object, write);
+    return error != 0 ? error : sl_kv_validate_write(write, sizeof(*write));
+}
+
+/* call->after counts the writes that have been applied. */
+static void continue_writing(void *context, uint64_t token, int status)
+{
+    struct sl_call *call = context;
+    if (status < 0) {
+        sl_call_complete(call, token, status);
+        return;
+    }
+    call->after += (uint64_t)status;
+    json_integer_set(json_object_get(call->result, "applied"), (json_int_t)call->after);
+    sl_call_schedule_retry(call, 0);
+}
+
+/* Submit one batch at a time, so that no write is applied after one that has failed. */
+static int handle_write(struct sl_call *call)
+{
+    _Alignas(struct sl_kv_write) uint8_t batch[SL_COMMAND_BYTES_MAX + sizeof(struct sl_kv_write)];
+    struct sl_command command = {sl_kv_write_batch, batch, .done = continue_writing,
+                                 .context = call};
+    const json_t *writes = json_object_get(call->arguments, "writes");
+    if (!json_is_array(writes))
+        return sl_call_fail(call, EBADMSG, "invalid writes: expected an array of objects");
+    int error = call->is_first ? sl_call_set_result(call, json_pack("{s:i}", "applied", 0)) : 0;
+    for (size_t i = call->after; error == 0 && i < json_array_size(writes); i++) {
+        struct sl_kv_write *write = (void *)(batch + command.bytes);
+        error = parse_write(call, json_array_get(writes, i), write);
+        if (error != 0 || command.bytes + sl_kv_write_bytes(write) > SL_COMMAND_BYTES_MAX)
+            break;
+        command.bytes += sl_kv_write_bytes(write);
+    }
+    if (command.bytes == 0)
+        return error;
+    call->errbuf[0] = '\0'; /* an invalid write is reported once it is the first of a batch */
+    error = call->node->submit(call->node->context, &command);
+    return error != 0 ? error : SL_CALL_PENDING;
+}
+
+/* How often and how long an adoption waits for keys. The total is below the CLI's timeout. */
+#define ADOPT_POLL_NS   (SL_SECOND_NS / 100)
+#define ADOPT_POLLS_MAX 300
+
+/* Run the next batch, or end the call. call->after counts the polls since the last progress. */
+static void continue_adoption(void *context, uint64_t token, int status)
+{
+    struct sl_call *call = context;
+    call->after = status == -EAGAIN ? call->after + 1 : 0;
+    if (status == -EINPROGRESS || (status == -EAGAIN && call->after < ADOPT_POLLS_MAX)) {
+        sl_call_schedule_retry(call, status == -EAGAIN ? ADOPT_POLL_NS : 0);
+        return;
+    }
+    sl_call_complete(call, token, status);
+}
+
+static int handle_adopt(struct sl_call *call)
+{
+    int error = call->is_first ? parse_query(call) : 0;
+    if (error != 0)
+        return error;
+    if (call->query.originator_id == 0)
+        return -ENXIO;
+    snprintf(call->text, sizeof(call->text), "adopt %s",
+             sl_json_get_text(call->arguments, "member"));
+    const struct sl_command command = {.run = sl_kv_adopt,
+                                       .arguments = &call->query.originator_id,
+                                       .bytes = sizeof(call->query.originator_id),
+                                       .done = continue_adoption,
+                                       .context = call};
+    error = call->node->submit(call->node->context, &command);
+    return error != 0 ? error : SL_CALL_PENDING;
+}
+
+static int handle_replace_tags(struct sl_call *call)
+{
+    const char *text;
+    size_t bytes;
+    if (sl_call_unpack_arguments(call, "{s:s%}", "tags_text", &text, &bytes) != 0)
+        return -EBADMSG;
+    if (bytes > SL_TAGS_BYTES_MAX)
+        return sl_call_fail(call, EINVAL, "the tags have more than %d bytes", SL_TAGS_BYTES_MAX);
+    return sl_call_submit(call, sl_tags_replace, text, bytes);
+}
+
+static int handle_send_event(struct sl_call *call)
+{
+    struct sl_user_event sent = {0};
+    const int name_bytes = parse_name(call, "name", sent.bytes);
+    if (name_bytes < 0)
+        return name_bytes;
+    const ssize_t bytes = sl_json_get_bytes(call->arguments, "payload", sent.bytes + name_bytes,
+                                            SL_USER_EVENT_BYTES_MAX);
+    if (bytes < 0)
+        return sl_call_fail(
+            call, EINVAL,
+            "the payload must be text or base64, with a decoded size of up to %d bytes",
+            SL_USER_EVENT_BYTES_MAX);
+    sent.name_bytes = (uint8_t)name_bytes;
+    sent.payload_bytes = (uint16_t)bytes;
+    return sl_call_submit(call, sl_user_event_send, &sent,
+                          offsetof(struct sl_user_event, bytes) + (size_t)(name_bytes + bytes));
+}
+
+/*
+ * Resolve the recipient's name to an ID. The session caches the result, because a lookup costs more
+ * than sending a message. Caching is safe: a name always has the same ID, and the engine checks
+ * that the member still exists.
+ */
+static int resolve_recipient(struct sl_call *call)
+{
+    struct sl_control_session *session = call->session;
+    const char *name = sl_json_get_text(call->arguments, "member");
+    if (name[0] == '\0')
+        return -ENXIO;
+    if (strcmp(name, session->recipient) == 0)
+        return 0;
+    const int error = parse_query(call);
+    if (error != 0)
+        return error;
+    session->recipient_id = call->query.originator_id;
+    SL_JSON_COPY(session->recipient, call->arguments, "member");
+    return 0;
+}
+
+static int send_message(struct sl_call *call)
+{
+    const int error = resolve_recipient(call);
+    if (error != 0)
+        return error;
+    struct sl_user_message sent = {.to_id = call->session->recipient_id};
+    const ssize_t bytes =
+        sl_json_get_bytes(call->arguments, "payload", sent.payload, SL_MESSAGE_BYTES_MAX);
+    if (bytes < 0)
+        return sl_call_fail(
+            call, EINVAL,
+            "the payload must be text or base64, with a decoded size of up to %d bytes",
+            SL_MESSAGE_BYTES_MAX);
+    sent.payload_bytes = (uint16_t)bytes;
+    return sl_call_submit(call, sl_message_send, &sent, sizeof(sent));
+}
+
+const struct sl_request sl_state_requests[] = {
+    {"get", .run = handle_get},
+    {"list", .run = handle_list},
+    {"watch", .run = handle_watch},
+    {"replace-tags", .needs_admin = true, .run = handle_replace_tags},
+    {"set", .needs_admin = true, .run = handle_set, .can_pipeline = true},
+    {"del", .needs_admin = true, .run = handle_del, .can_pipeline = true},
+    {"write", .needs_admin = true, .run = handle_write, .is_frequent = true},
+    {"adopt", .needs_admin = true, .run = handle_adopt},
+    {"send-event", .needs_admin = true, .run = handle_send_event, .can_pipeline = true},
+    {"send", .needs_admin = true, .run = send_message, .can_pipeline = true},
+    {.name = NULL},
+};

@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The commands that show and change the node's service state. */
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "lib/api/macros.h"
+#include "lib/api/service.h"
+#include "ports/os/clocks.h"
+#include "ports/programs/cli/cli.h"
+#include "ports/programs/cli/commands/node.h"
+#include "ports/programs/cli/fail.h"
+#include "ports/programs/cli/item.h"
+#include "ports/programs/cli/table.h"
+#include "ports/programs/cli/text.h"
+
+#define DEFAULT_MAINTENANCE_NS (30ull * 60 * SL_SECOND_NS)
+
+/* Print the service state and, unless duration_ns is 0, the time at which it ends. */
+static int print_service(const struct sl_cli *cli, const char *name, uint64_t duration_ns)
+{
+    struct tm local;
+    char until[32];
+    uint64_t until_ns = sl_time_ns(CLOCK_REALTIME) + duration_ns;
+    if (cli->json)
+        return sl_cli_print_json(
+            cli,
+            json_pack("{s:s, s:o}", "service", name, "until_ns",
+                      duration_ns != 0 ? json_integer((json_int_t)until_ns) : json_null()),
+            0);
+    time_t seconds = (time_t)(until_ns / SL_SECOND_NS);
+    localtime_r(&seconds, &local);
+    strftime(until, sizeof(until), "%F %T", &local);
+    if (duration_ns != 0)
+        printf("State: %s until %s, then serving\n", name, until);
+    else
+        printf("State: %s\n", name);
+    return SL_CLI_OK;
+}
+
+/* Warn if the drain or maintenance state could not be saved to disk, so a restart would lose it. */
+static void warn_if_unsaved(struct sl_cli *cli, const struct sl_node_info *info)
+{
+    for (uint32_t i = 0; i < info->alarm_count; i++) {
+        if (strcmp(info->alarms[i].kind, "save-failed") == 0 &&
+            strcmp(info->alarms[i].subject, "service") == 0)
+            fprintf(stderr, "starling %s: %s; %s\n", cli->command->name,
+                    sl_text_sanitized(info->alarms[i].text).text,
+                    sl_text_sanitized(info->alarms[i].advice).text);
+    }
+}
+
+/*
+ * Implement --check: fail unless this node is ready for traffic. Readiness probes see only the exit
+ * code.
+ */
+static int check_readiness(struct sl_cli *cli, const struct sl_node_info *info)
+{
+    if (info->phase != SL_PHASE_MEMBER)
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "this node is not a cluster member (phase: %s); see `starling info`",
+                           sl_phase_name(info->phase));
+    if (info->waits_for[0] != '\0')
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "this node is not ready yet: %s; try again",
+                           info->waits_for);
+    if (info->self.service != SL_SERVICE_SERVING)
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "this node is out of service (state: %s)",
+                           sl_service_name((enum sl_service)info->self.service));
+    if (info->self.status == SL_STATUS_EXPIRED)
+        return sl_cli_fail(
+            cli, SL_CLI_REFUSED,
+            "this node's certificate has expired; renew it and run `starling reload`");
+    if (info->self.status == SL_STATUS_UNREACHABLE)
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "other members cannot reach this node; see `starling info`");
+    return SL_CLI_OK;
+}
+
+static void add_check_row(struct sl_cli_table *table, const json_t *check)
+{
+    sl_cli_table_add_field(table, check, "name");
+    sl_cli_table_add_field(table, check, "state");
+    if (sl_json_field_equals(check, "scope", "tag"))
+        sl_cli_table_add(table, NULL, "tag %s", sl_json_get_text(check, "tag"));
+    else
+        sl_cli_table_add_field(table, check, "scope");
+    sl_cli_table_add_field(table, check, "output");
+}
+
+static int run_health(struct sl_cli *cli, int argc, char **argv)
+{
+    static const char *const headings[] = {"CHECK", "STATE", "SCOPE", "OUTPUT", NULL};
+    json_auto_t *checks = NULL;
+    struct sl_node_info info;
+    bool check = false;
+    while (sl_cli_next_option(cli, argc, argv) != -1)
+        check = true;
+    if (optind < argc)
+        sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
+    int code = sl_cli_check_revocation(cli, &info);
+    if (code == SL_CLI_OK)
+        code =
+            check ? check_readiness(cli, &info) : sl_cli_request_list(cli, "checks", NULL, &checks);
+    if (code != SL_CLI_OK)
+        return code;
+    const char *name = sl_service_name((enum sl_service)info.self.service);
+    if (cli->json)
+        return sl_cli_print_json(cli, json_pack("{s:s, s:O*}", "service", name, "checks", checks),
+                                 0);
+    code = print_service(cli, name, 0);
+    return json_array_size(checks) > 0 ? sl_cli_print_table(cli, headings, 0, checks, add_check_row)
+                                       : code;
+}
+
+static int set_service_state(struct sl_cli *cli, int argc, char **argv, enum sl_service service)
+{
+    const char *name = sl_service_name(service);
+    uint64_t duration_ns = service == SL_SERVICE_MAINTENANCE ? DEFAULT_MAINTENANCE_NS : 0;
+    struct sl_node_info info;
+    bool force = false;
+    for (int option; (option = sl_cli_next_option(cli, argc, argv)) != -1;) {
+        if (option == 'F')
+            force = true;
+        else
+            duration_ns = sl_cli_parse_duration(cli, "--for", optarg, SL_MAINTENANCE_NS_MAX);
+    }
+    if (optind < argc)
+        sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
+    int code = sl_cli_check_revocation(cli, &info);
+    if (code == SL_CLI_OK)
+        code = sl_cli_request(cli, "set-service",
+                              json_pack("{s:b, s:s, s:I}", "force", force, "service", name,
+                                        "duration_ns", (json_int_t)duration_ns),
+                              NULL);
+    if (code != SL_CLI_OK)
+        return code;
+    if (sl_cli_fetch_info(cli, &info) == SL_CLI_OK) {
+        warn_if_unsaved(cli, &info);
+        if (service == SL_SERVICE_SERVING && info.self.service == SL_SERVICE_UNHEALTHY)
+            name = sl_service_name(SL_SERVICE_UNHEALTHY);
+    }
+    return print_service(cli, name, duration_ns);
+}
+
+static int run_drain(struct sl_cli *cli, int argc, char **argv)
+{
+    return set_service_state(cli, argc, argv, SL_SERVICE_DRAINING);
+}
+
+static int run_maintenance(struct sl_cli *cli, int argc, char **argv)
+{
+    return set_service_state(cli, argc, argv, SL_SERVICE_MAINTENANCE);
+}
+
+static int run_resume(struct sl_cli *cli, int argc, char **argv)
+{
+    return set_service_state(cli, argc, argv, SL_SERVICE_SERVING);
+}
+
+static const struct option health_options[] = {{"check", no_argument, NULL, 'C'}, SL_CLI_OPTIONS};
+
+static const struct option drain_options[] = {
+    {"for", required_argument, NULL, 'f'}, {"force", no_argument, NULL, 'F'}, SL_CLI_OPTIONS};
+
+const struct sl_cli_command sl_cli_health = {
+    .name = "health",
+    .group = SL_CLI_GROUP_NODE,
+    .arguments = "",
+    .summary = "Show this node's service state, or check that it is ready",
+    .help = "The state is 'serving', 'unhealthy', 'draining', or 'maintenance'. The command\n"
+            "fails if the node is revoked. Each health check is listed as 'passing',\n"
+            "'failing', or 'pending' (no result yet).\n\n"
+            "Options:\n"
+            "  --check              Fail unless the node has joined and is serving. Use this\n"
+            "                       option for readiness probes and load balancer checks.\n",
+    .examples = "  starling health --check\n",
+    .refusal = sl_item_explain_refusal,
+    .options = health_options,
+    .run = run_health,
+};
+
+const struct sl_cli_command sl_cli_drain = {
+    .name = "drain",
+    .group = SL_CLI_GROUP_NODE,
+    .arguments = "",
+    .summary = "Stop this node from receiving new traffic",
+    .help = "The node hands over its VIPs but remains a member of the cluster. The 'draining'\n"
+            "state persists across restarts.\n\n"
+            "Options:\n"
+            "  --for DURATION       Resume automatically after this time, up to 24h (default:\n"
+            "                       never).\n"
+            "  --force              Proceed even if no other candidate can take over a VIP.\n",
+    .examples = "  starling drain --for 10m\n",
+    .refusal = sl_item_explain_refusal,
+    .options = drain_options,
+    .run = run_drain,
+};
+
+const struct sl_cli_command sl_cli_maintenance = {
+    .name = "maintenance",
+    .group = SL_CLI_GROUP_NODE,
+    .arguments = "",
+    .summary = "Drain this node and exempt it from failure detection",
+    .help = "Other members do not declare the node dead during maintenance. The maintenance\n"
+            "state persists across restarts.\n\n"
+            "Options:\n"
+            "  --for DURATION       Resume automatically after this time, up to 24h (default:\n"
+            "                       30m).\n"
+            "  --force              Proceed even if no other candidate can take over a VIP,\n"
+            "                       or the quorum needs this voter.\n",
+    .examples = "  starling maintenance --for 2h\n",
+    .refusal = sl_item_explain_refusal,
+    .options = drain_options,
+    .run = run_maintenance,
+};
+
+const struct sl_cli_command sl_cli_resume = {
+    .name = "resume",
+    .group = SL_CLI_GROUP_NODE,
+    .arguments = "",
+    .summary = "Return this node to service after a drain or maintenance",
+    .help = "",
+    .examples = "  starling resume\n",
+    .refusal = sl_item_explain_refusal,
+    .run = run_resume,
+};
