@@ -87,9 +87,9 @@ starling_kube = executable('starling-kube', kube_sources, dependencies: [dep_por
 starling_cli = executable('starling', 'ports/programs/cli/main.c', cli_commands, dependencies: [dep_cli, dep_doctor, dep_top], pie: true, install: true)
 starlingd = executable('starlingd', starlingd_sources, dependencies: dep_dataplane, pie: true, install: true,
   install_dir: get_option('sbindir'), kwargs: dpdk_program)
-starling_demo = configure_file(input: 'scripts/dist/starling-demo', output: 'starling-demo', copy: true,
+starling_demo = configure_file(input: 'scripts/packaging/demo/starling-demo', output: 'starling-demo', copy: true,
   install_dir: get_option('bindir'))
-install_man('scripts/dist/starling-demo.1')
+install_man('scripts/packaging/demo/starling-demo.1')
 subdir('dataplane/config/completion')
 subdir('bench')
 starling_bench = executable('starling-bench', bench_sources, dpdk_overrides, include_directories: root_inc, kwargs: dpdk_program,
@@ -106,21 +106,21 @@ install_man('ports/programs/cli/starling.1', 'ports/programs/web/starling-web.8'
   'dataplane/monitor/starling-alarms.7', 'bench/starling-bench.1',
   'ports/programs/kube/starling-kube.8', 'bench/starling-sim.1')
 # systemd searches lib/systemd/system under both /usr and /usr/local.
-service = configure_file(input: 'scripts/starlingd.service.in', output: 'starlingd.service',
+service = configure_file(input: 'scripts/packaging/systemd/starlingd.service.in', output: 'starlingd.service',
   configuration: {'bindir': get_option('prefix') / get_option('bindir'), 'sbindir': get_option('prefix') / get_option('sbindir')},
   install_dir: get_option('prefix') / 'lib' / 'systemd' / 'system')
-web_service = configure_file(input: 'scripts/dist/starling-web.service.in', output: 'starling-web.service',
+web_service = configure_file(input: 'scripts/packaging/systemd/starling-web.service.in', output: 'starling-web.service',
   configuration: {'bindir': get_option('prefix') / get_option('bindir')},
   install_dir: get_option('prefix') / 'lib' / 'systemd' / 'system')
-bind_service = configure_file(input: 'scripts/dist/starling-bind@.service.in', output: 'starling-bind@.service',
+bind_service = configure_file(input: 'scripts/packaging/systemd/starling-bind@.service.in', output: 'starling-bind@.service',
   configuration: {'libexecdir': get_option('prefix') / get_option('libexecdir')},
   install_dir: get_option('prefix') / 'lib' / 'systemd' / 'system')
-install_data('scripts/dist/starling-bind', install_dir: get_option('libexecdir') / 'starling', install_mode: 'rwxr-xr-x')
-install_data('ports/programs/web/prometheus/alerts.yml', 'ports/programs/web/prometheus/dashboard.json',
+install_data('scripts/packaging/systemd/starling-bind', install_dir: get_option('libexecdir') / 'starling', install_mode: 'rwxr-xr-x')
+install_data('scripts/packaging/prometheus/alerts.yml', 'scripts/packaging/prometheus/dashboard.json',
   install_dir: get_option('datadir') / 'starling' / 'prometheus')
 install_data('ports/programs/cli/starling.yang', install_dir: get_option('datadir') / 'yang' / 'modules' / 'starling')
-install_data('scripts/dist/starling.lua', install_dir: get_option('datadir') / 'starling')
-install_data('scripts/dist/starlingd.conf.example', install_dir: get_option('datadir') / 'doc' / 'starling')
+install_data('scripts/packaging/wireshark/starling.lua', install_dir: get_option('datadir') / 'starling')
+install_data('scripts/packaging/starlingd.conf.example', install_dir: get_option('datadir') / 'doc' / 'starling')
 if get_option('tests')
   subdir('tests')
 endif

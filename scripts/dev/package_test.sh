@@ -161,7 +161,7 @@ test_servers() {
 check_dependency_count() {
     local count
     count=$(fresh_run apt-get install -s "${@:3}" | grep -c '^Inst')
-    [[ $count -le $2 ]] || die "installing $1 brings $count packages, more than $2; see Depends in scripts/debian/control"
+    [[ $count -le $2 ]] || die "installing $1 brings $count packages, more than $2; see Depends in scripts/packaging/debian/control"
     say "installing $1 brings $count packages"
 }
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
 # Exports the source tree and the public key for packages and releases. Source this after common.sh.
-. "$ROOT/scripts/addresses.conf"
+. "$ROOT/scripts/packaging/addresses.conf"
 
 # debian_version VERSION: converts 1.2.0-rc1 to 1.2.0~rc1, which dpkg sorts before 1.2.0.
 debian_version() { tr - '~' <<<"$1"; }

@@ -23,7 +23,7 @@ import unittest
 
 CLONE_NEWNET = 0x40000000
 KUBE, WEB = sys.argv.pop(1), sys.argv.pop(1)
-ALERTS = pathlib.Path(__file__).resolve().parents[2] / "ports/programs/web/prometheus/alerts.yml"
+ALERTS = pathlib.Path(__file__).resolve().parents[2] / "scripts/packaging/prometheus/alerts.yml"
 REFUSES, IS_SILENT, HAS_NO_ROUTE = "127.0.0.1", "192.0.2.3", "198.51.100.1"
 
 

@@ -69,7 +69,7 @@ def pid_of(machine, program):
 
 
 def upgrade(options):
-    cluster.shell(f"helm upgrade starling scripts/chart -n starling --reset-then-reuse-values {options}")
+    cluster.shell(f"helm upgrade starling scripts/packaging/chart -n starling --reset-then-reuse-values {options}")
 
 
 def controller_nodes():
@@ -140,22 +140,22 @@ class Page(unittest.TestCase):
         self.assertIn("Forbidden", attempt("--as system:serviceaccount:starling:starling get pods"))
 
     def test_default_install_cannot_modify_pods(self):
-        manifests = cluster.shell("helm template scripts/chart")
+        manifests = cluster.shell("helm template scripts/packaging/chart")
         self.assertNotIn("[patch]", manifests)
         self.assertIn("--dry-run", manifests)
 
     def test_misspelled_value_is_rejected(self):
         for name in "dryRun", "controller.dryrun", "kube.act":
-            self.assertIn("schema", cluster.shell(f"! helm template scripts/chart --set {name}=true 2>&1"))
+            self.assertIn("schema", cluster.shell(f"! helm template scripts/packaging/chart --set {name}=true 2>&1"))
 
     def test_user_memory_setting_replaces_default(self):
         for config in "", "[eal]\nmemory = 128MiB":
-            manifests = cluster.shell("helm template scripts/chart -f -", input=json.dumps({"config": config}))
+            manifests = cluster.shell("helm template scripts/packaging/chart -f -", input=json.dumps({"config": config}))
             self.assertEqual(manifests.count("memory ="), 1)
 
     def test_the_api_server_accepts_pods_that_poll(self):
         for name in "macvlan", "sriov":
-            cluster.shell(f"helm template scripts/chart -f scripts/chart/{name}.yaml -s templates/daemonset.yaml |"
+            cluster.shell(f"helm template scripts/packaging/chart -f scripts/packaging/chart/{name}.yaml -s templates/daemonset.yaml |"
                           "kubectl apply --dry-run=server -f -", stderr=subprocess.STDOUT)
 
     # Tests run in the order of their names, and this one does not wait for the pods of host 3 to return.
@@ -285,7 +285,7 @@ class Faults(unittest.TestCase):
         cluster.run_doc_commands("Upgrade")
 
     def test_chart_of_a_later_release_brings_its_image(self):
-        cluster.shell("helm package scripts/chart --version 9.9.9 --app-version 9.9.9")
+        cluster.shell("helm package scripts/packaging/chart --version 9.9.9 --app-version 9.9.9")
         manifests = cluster.shell("helm upgrade starling starling-9.9.9.tgz -n starling --reuse-values --dry-run=server")
         self.assertEqual(set(re.findall(r'image: ".*:(.*)"', manifests)), {"9.9.9"})
 
@@ -295,7 +295,7 @@ class Faults(unittest.TestCase):
         values = {"affinity": {"nodeAffinity": nodes}, "updateStrategy": {"type": "OnDelete"}, "podAnnotations": {"a": 1},
                   "controller": {"affinity": {"podAntiAffinity": {required: [{"topologyKey": "rack"}]}}},
                   "networkPolicy": {"enabled": True, "httpFrom": [{"podSelector": {}}]}}
-        output = cluster.shell("helm template scripts/chart -f - | kubectl apply --server-side --force-conflicts --dry-run=server -o json -f -",
+        output = cluster.shell("helm template scripts/packaging/chart -f - | kubectl apply --server-side --force-conflicts --dry-run=server -o json -f -",
                                input=json.dumps(values))
         specs = {one["kind"]: one.get("spec") for one in json.loads(output)["items"]}
         affinity = specs["Deployment"]["template"]["spec"]["affinity"]
@@ -303,7 +303,7 @@ class Faults(unittest.TestCase):
         self.assertEqual([term["topologyKey"] for term in affinity["podAntiAffinity"][required]], ["rack", "kubernetes.io/hostname"])
         self.assertEqual(specs["DaemonSet"]["updateStrategy"]["type"], "OnDelete")
         self.assertEqual(len(specs["NetworkPolicy"]["ingress"]), 3)
-        self.assertIn("kind: PodMonitor", cluster.shell("helm template scripts/chart --set podMonitor.enabled=true"))
+        self.assertIn("kind: PodMonitor", cluster.shell("helm template scripts/packaging/chart --set podMonitor.enabled=true"))
 
     def test_controllers_recover_when_their_service_is_recreated(self):
         wait = "wait pods -l app.kubernetes.io/name=starling-kube --timeout 300s --for condition=Ready"
@@ -394,7 +394,7 @@ class Faults(unittest.TestCase):
         first = len(cluster.history) - 1
         kubectl("label node n1 only=this")
         cluster.shell("helm uninstall starling -n starling --wait --cascade foreground; "
-                      "helm install starling scripts/chart -n starling --set nodeSelector.only=this --wait "
+                      "helm install starling scripts/packaging/chart -n starling --set nodeSelector.only=this --wait "
                       "--set controller.podDisruptionBudget.enabled=true")
         kubectl("rollout status daemonset/starling --timeout 300s")
         self.assertEqual(kubectl("exec daemonset/starling -- starling members --names"), "n1\n")

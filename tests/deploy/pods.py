@@ -16,7 +16,7 @@ import tempfile
 import time
 
 CLONE_NEWNET = 0x40000000
-TEMPLATES = pathlib.Path(__file__).resolve().parents[2] / "scripts/chart/templates"
+TEMPLATES = pathlib.Path(__file__).resolve().parents[2] / "scripts/packaging/chart/templates"
 CHART = "".join(file.read_text(encoding="utf-8") for file in TEMPLATES.iterdir())
 USER, GROUP, FILE_GROUP, MODE = (re.search(rf"{name}: (\d\d+)", CHART)[1] for name in ("runAsUser", "runAsGroup", "fsGroup", "defaultMode"))
 WEB_USER = re.search(r'name: starling-web.*?"runAsUser" (\d+)', CHART, re.S)[1]

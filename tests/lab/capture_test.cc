@@ -43,8 +43,8 @@ class Capture : public LabTest
         std::string rows =
             run({"setpriv", "--reuid=65534", "--regid=65534", "--clear-groups",
                  "--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search", "tshark", "-n",
-                 "-X", "lua_script:" SL_SOURCE_ROOT "/scripts/dist/starling.lua", "-r", file, "-o",
-                 "udp.check_checksum:TRUE", "-Y", filter});
+                 "-X", "lua_script:" SL_SOURCE_ROOT "/scripts/packaging/wireshark/starling.lua",
+                 "-r", file, "-o", "udp.check_checksum:TRUE", "-Y", filter});
         return std::count(rows.begin(), rows.end(), '\n');
     }
 

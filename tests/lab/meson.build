@@ -91,7 +91,7 @@ test('python-client', find_program('python3'), args: [files('client_test.py'), s
 test('web-answers', find_program('python3'), args: [files('web_test.py'), starlingd, starling_cli, starling_web],
   suite: 'lab', timeout: 300, is_parallel: false, priority: 1)
 test('prometheus', find_program('python3'), args: [files('prometheus_test.py'), starlingd, starling_cli, starling_web,
-    meson.project_source_root() / 'ports/programs/web/prometheus'], suite: ['lab', 'tools'], timeout: 300, is_parallel: false, priority: 1)
+    meson.project_source_root() / 'scripts/packaging/prometheus'], suite: ['lab', 'tools'], timeout: 300, is_parallel: false, priority: 1)
 
 test('appliance', find_program('python3'), args: [files('appliance_test.py'), meson.project_build_root()],
   depends: [starlingd, starling_cli], suite: ['lab', 'slow'], timeout: 600, is_parallel: false, priority: 1)

@@ -73,12 +73,13 @@ class HostInterfaceGuard : public Nic
                                         program + " --config " + node->config +
                                         " 2>&1 | tr -s ' \n' ' '"));
         }
-        outputs.push_back(shell("export ROOT=" + scratch +
-                                "; rm -rf $ROOT/sys/class; mkdir -p $ROOT/sys/class/net\n"
-                                "cd $ROOT/sys/class/net; ln -s /sys/class/net/* .\n"
-                                "ln -sfn $ROOT/sys/bus/pci/devices/*/net/eth0 eth0\n"
-                                "ln -sf /sys/class/net/eth0/upper_* eth0/\n" SL_SOURCE_ROOT
-                                "/scripts/dist/starling-bind bind 0000:3b:00.0 2>&1 || true"));
+        outputs.push_back(
+            shell("export ROOT=" + scratch +
+                  "; rm -rf $ROOT/sys/class; mkdir -p $ROOT/sys/class/net\n"
+                  "cd $ROOT/sys/class/net; ln -s /sys/class/net/* .\n"
+                  "ln -sfn $ROOT/sys/bus/pci/devices/*/net/eth0 eth0\n"
+                  "ln -sf /sys/class/net/eth0/upper_* eth0/\n" SL_SOURCE_ROOT
+                  "/scripts/packaging/systemd/starling-bind bind 0000:3b:00.0 2>&1 || true"));
         return outputs;
     }
 

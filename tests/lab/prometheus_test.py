@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Tests starling-web with a real Prometheus. Arguments: starlingd, starling, starling-web, ports/programs/web/prometheus."""
+"""Tests starling-web with a real Prometheus. Arguments: starlingd, starling, starling-web, scripts/packaging/prometheus."""
 import json
 import pathlib
 import re

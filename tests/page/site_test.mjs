@@ -92,7 +92,7 @@ for (const [page, source, pattern, prefix] of [
   ["events", "lib/api/event_types.h", /X\(\w+, "([\w-]+)"/g, 'id="'],
   ["metrics", "ports/programs/web/metrics.c", /"(starling_\w+)/g, "<code>"],
   ["commands", `${SITE}/../dataplane/config/completion/tables.sh`, /'([\w -]+)'\) echo/g, '">starling '],
-  ["options", "scripts/dist/starlingd.conf.example", /^#? ?(\w+) =/gm, "."],
+  ["options", "scripts/packaging/starlingd.conf.example", /^#? ?(\w+) =/gm, "."],
 ]) {
   test(`the ${page} reference lists every name in ${basename(source)}`, () => {
     const names = captures(read(resolve(ROOT, source)), pattern);

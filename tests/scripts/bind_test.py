@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Tests scripts/dist/starling-bind against a fake sysfs. A fake `tee` emulates the kernel's response to writes."""
+"""Tests scripts/packaging/systemd/starling-bind against a fake sysfs. A fake `tee` emulates the kernel's response to writes."""
 import os
 import pathlib
 import subprocess
 import tempfile
 import unittest
 
-SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "scripts/dist/starling-bind"
+SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "scripts/packaging/systemd/starling-bind"
 NIC = "0000:3b:00.0"
 KERNEL = """#!/bin/bash
 read -r value

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""scripts/dist/starling.lua in tshark, on captures in tests/data:
+"""scripts/packaging/wireshark/starling.lua in tshark, on captures in tests/data:
 
 frames.pcap     a frame of each type, and a record of each type, signed and not, as the simulator's nodes sent them
                 (`starling-sim run --capture`; editcap picked them), an OLD_COUNTER as it is once opened, a MESSAGE and a
@@ -34,7 +34,7 @@ NOT_ROOT = [] if os.getuid() else ["setpriv", "--reuid=65534", "--regid=65534", 
 
 def decode(capture, *fields, only="starling"):
     """The fields' values in each frame that passes the filter, as lists, because records may repeat a field."""
-    command = [*NOT_ROOT, "tshark", "-n", "-X", f"lua_script:{ROOT}/scripts/dist/starling.lua", "-r", capture, "-Y", only,
+    command = [*NOT_ROOT, "tshark", "-n", "-X", f"lua_script:{ROOT}/scripts/packaging/wireshark/starling.lua", "-r", capture, "-Y", only,
                "-T", "fields", "-E", "occurrence=a", "-E", "aggregator=|"]
     for field in ("frame.number", *fields):
         command += ["-e", field]

@@ -107,8 +107,8 @@ class Package(unittest.TestCase):
     def test_library_packages_are_named_after_major_version(self):
         major = self.output("scripts/version", "--release").split(".")[0]
         for name in (f"libstarling{major}", f"libstarling-dpdk{major}"):
-            self.assertIn(f"Package: {name}\n", (ROOT / "scripts/debian/control").read_text())
-            self.assertTrue((ROOT / f"scripts/debian/{name}.install").exists())
+            self.assertIn(f"Package: {name}\n", (ROOT / "scripts/packaging/debian/control").read_text())
+            self.assertTrue((ROOT / f"scripts/packaging/debian/{name}.install").exists())
 
     def test_sbom_lists_package_with_dependencies_and_bundled_code(self):
         (self.out / "deb/DEBIAN").mkdir(parents=True)
@@ -152,7 +152,7 @@ class Package(unittest.TestCase):
         for version, contact, warns, stops in (("7.0.0-rc1", "a@b.invalid", True, False), ("7.0.0", "a@b.invalid", True, True),
                                                ("7.0.0", "a@b.org", False, False)):
             (self.root / "CHANGELOG.md").write_text(f"## {version}\nNotes\n")
-            (self.root / "scripts/addresses.conf").write_text(f"SECURITY_CONTACT={contact}\n")
+            (self.root / "scripts/packaging/addresses.conf").write_text(f"SECURITY_CONTACT={contact}\n")
             self.commit(version)
             lines = self.refusal().splitlines()
             self.assertEqual((warns, stops), ("placeholder" in lines[0], "placeholder" in lines[-1]), lines)
@@ -185,7 +185,7 @@ class Upgrade(unittest.TestCase):
         (root / "starlingd").write_text(f"#!/bin/sh\n{check}\n")
         (root / "starlingd").chmod(0o755)
         (root / "unit").write_text(f"ExecStart=/usr/sbin/starlingd -c default\n# drop-in\nExecStart=\nExecStart={command}\n")
-        script = (ROOT / "scripts/debian/starling.postinst").read_text().replace("/run/systemd/system", f"{root}/units")
+        script = (ROOT / "scripts/packaging/debian/starling.postinst").read_text().replace("/run/systemd/system", f"{root}/units")
         script = script.replace("#DEBHELPER#", f"echo restart; find {root}/units -name '*.conf' -exec cat {{}} +")
         with subprocess.Popen([root / "old/starlingd", "-", "forged"], stdin=subprocess.PIPE, stderr=subprocess.DEVNULL,
                               preexec_fn=lambda: signal.pthread_sigmask(signal.SIG_SETMASK, blocked)) as daemon:

@@ -20,7 +20,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "scripts"))
 from lib.reserved_port import reserve_port
 
 PROGRAMS = sys.argv[1:]
-EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "scripts/dist/starlingd.conf.example"
+EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "scripts/packaging/starlingd.conf.example"
 PAGE = EXAMPLE.parents[2] / "docs/quickstart.md"
 POLLED = "--port.device=af_packet:no-such-card --port.address=192.0.2.9/24"
 OWNER = "[node]\nname = a\n[failover]\nvoters = a, b, c\n[vip vip]\ncandidates = a, b\n"

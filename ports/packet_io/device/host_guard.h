@@ -9,8 +9,8 @@
  *   - an established TCP connection on its IPv6 link-local address, or
  *   - Open vSwitch above it, whose forwarding cannot be inspected.
  *
- * scripts/dist/starling-bind applies the same rules; tests/lab/nic_test.cc compares the two.
- * The functions block on netlink and see only the caller's network namespace.
+ * scripts/packaging/systemd/starling-bind applies the same rules; tests/lab/nic_test.cc compares
+ * the two. The functions block on netlink and see only the caller's network namespace.
  */
 #include <stdbool.h>
 #include <stdint.h>

@@ -114,7 +114,7 @@ TEST_F(AlarmsManPage, DocumentsEveryDoctorCheck)
 TEST_F(AlarmsManPage, DocumentsEveryPrometheusAlert)
 {
     auto all = section("ALERTS");
-    std::ifstream rules(SL_SOURCE_ROOT "/ports/programs/web/prometheus/alerts.yml");
+    std::ifstream rules(SL_SOURCE_ROOT "/scripts/packaging/prometheus/alerts.yml");
     const std::regex alert(" *- alert: (\\w+)");
     std::string line;
     std::smatch found;

@@ -16,10 +16,10 @@ namespace
 {
 using Names = std::map<int, std::string>;
 
-// The names in a table of scripts/dist/starling.lua, by number.
+// The names in a table of scripts/packaging/wireshark/starling.lua, by number.
 Names names_in(const std::string &table)
 {
-    std::ifstream file(SL_SOURCE_ROOT "/scripts/dist/starling.lua");
+    std::ifstream file(SL_SOURCE_ROOT "/scripts/packaging/wireshark/starling.lua");
     std::string text{std::istreambuf_iterator<char>(file), {}};
     size_t from = text.find("local " + table + " = {\n");
     if (from == std::string::npos)

@@ -306,7 +306,7 @@ TEST_F(VipFailover, FenceDoesNotBlockHostAddressAndIsRemovedWithGroup)
     node.crash();
     EXPECT_NE(filters(1).find("starling_fence"), std::string::npos);
     on(1, "env PATH=\"$(dirname " SL_CLI_PROGRAM "):$PATH\" sh " SL_SOURCE_ROOT
-          "/scripts/debian/starling.prerm remove");
+          "/scripts/packaging/debian/starling.prerm remove");
     EXPECT_EQ(filters(1), "") << "removing the package removes the fence";
     node.start();
     ASSERT_TRUE(node.await_output({"--json", "vip"}, "\"candidates\""));

@@ -1,6 +1,6 @@
 -- SPDX-License-Identifier: BSD-3-Clause
 -- Starling dissector for Wireshark and tshark 4.0 or later. lib/wire/WIRE.md specifies the format.
---   tshark -X lua_script:scripts/dist/starling.lua -r FILE      or copy it to ~/.local/lib/wireshark/plugins/
+--   tshark -X lua_script:scripts/packaging/wireshark/starling.lua -r FILE      or copy it to ~/.local/lib/wireshark/plugins/
 -- To see the contents of encrypted packets, capture them with `starling capture --decrypt`.
 
 local starling = Proto("starling", "Starling gossip")
