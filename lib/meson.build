@@ -226,7 +226,7 @@ if dep_ipsec_mb.found()
 endif
 dep_lib = [dep_libm, dep_sodium, dependency('nettle'), dep_ipsec_mb]
 lib_sources = packet_sources + other_sources
-# tests/later replaces these files with extended versions.
+# tests/compat/later replaces these files with extended versions.
 lib_replaceable = files('fastpath/act.c', 'gossip/engine/upcalls.c', 'wire/identity.c')
 version_source = vcs_tag(command: [files('../scripts/version')], input: 'base/version.c.in', output: 'version.c')
 # No library exports these functions, so they can be inlined although the code is position-independent.

@@ -41,7 +41,7 @@ struct sl_signed {
 #define SL_FIELD_SECOND     1
 /* Bitmap of capabilities added after version 1.0. Omitted if empty. */
 #define SL_FIELD_ABILITIES  2
-#ifndef SL_ABILITIES /* the compatibility tests in tests/later override this */
+#ifndef SL_ABILITIES /* the compatibility tests in tests/compat/later override this */
 #define SL_ABILITIES 0
 #endif
 /* Empty field: the member is draining or in maintenance. */

@@ -67,7 +67,7 @@
     X(224, STATE, SL_STORE_KV)        \
     X(225, EVENT, SL_STORE_EVENTS)
 
-/* Hooks with which tests/later builds a simulated future version for compatibility tests. */
+/* Hooks with which tests/compat/later builds a simulated future version for compatibility tests. */
 #ifndef SL_LATER_MEMBER_RECORDS
 #define SL_LATER_MEMBER_RECORDS(X)
 #define SL_LATER_TRANSITIVE_TYPES(X)

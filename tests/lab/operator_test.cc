@@ -28,7 +28,7 @@ class Operator : public LabTest
 
 TEST_F(Operator, HookKeepsNexthopGroupInSyncWithMembers)
 {
-    const std::string example = std::string(SL_SOURCE_ROOT) + "/scripts/examples/next-hops";
+    const std::string example = std::string(SL_SOURCE_ROOT) + "/scripts/examples/hooks/next-hops";
     Cluster cluster;
     for (int i = 1; i <= 3; i++) {
         cluster.push_back(std::make_unique<Node>(net(), i));
@@ -88,7 +88,7 @@ TEST_F(Operator, HookSeesNewMembersAndTagChanges)
 /* The kernel deletes next hops, and routes over them, when their interface goes down. */
 TEST_F(Operator, HookRunsAgainAfterLinkUp)
 {
-    const std::string example = std::string(SL_SOURCE_ROOT) + "/scripts/examples/next-hops";
+    const std::string example = std::string(SL_SOURCE_ROOT) + "/scripts/examples/hooks/next-hops";
     Node node(net(), 1, "udp"), other(net(), 2, "udp");
     node.start({"--hook.program=" + example, "--hook.events=up-set"},
                {"env", "NEXT_HOPS_DEVICE=eth0", "NEXT_HOPS_ROUTES=198.51.100.0/24"});

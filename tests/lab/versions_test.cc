@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Daemons of this version and of a later one (tests/later) in one cluster. */
+/* Daemons of this version and of a later one (tests/compat/later) in one cluster. */
 #include "tests/lab/fixture/node.h"
 #include "tests/lab/test_paths.h"
 

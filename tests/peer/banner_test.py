@@ -18,7 +18,7 @@ class Banner(unittest.TestCase):
     def test_example_module_adds_record_command_and_metric(self):
         copy = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(ROOT, copy, dirs_exist_ok=True, ignore=shutil.ignore_patterns(".git", "build", "build-*", "tests"))
-        for command in (["docs/banner/add"], [sys.executable, "scripts/dev/layering.py"],
+        for command in (["scripts/examples/module/add"], [sys.executable, "scripts/dev/layering.py"],
                         ["meson", "setup", "build", "--buildtype=plain", "-Dtests=false"],
                         ["ninja", "-C", "build", "-j2", "starlingd", "starling"]):
             subprocess.run(command, cwd=copy, check=True)

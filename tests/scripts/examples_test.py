@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
-EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "scripts/examples"
+EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "scripts/examples/hooks"
 GROUT = """VRF   ID    ORIGIN  IFACE  TYPE   INFO
 main  7     static  p0     L3     family=ipv4 addr=192.0.2.7 state=new
 main  1002  static  p0     L3     family=ipv4 addr=192.0.2.2 state=new

@@ -2,7 +2,7 @@
 /* Adds the control request `later`, which returns counters. Replaces
  * ports/management/control/call.c. */
 #include "ports/management/control/call.h"
-#include "tests/later/later.h"
+#include "tests/compat/later/later.h"
 
 static int report_counters(struct sl_call *call)
 {

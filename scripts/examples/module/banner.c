@@ -10,7 +10,7 @@
 #include "lib/wire/record_prefix.h"
 
 #define BANNER_ID 1                  /* shared ID: a new banner replaces the old one */
-#define RESEND_NS  (2 * SL_SECOND_NS) /* resend interval, for members that join later */
+#define RESEND_NS (2 * SL_SECOND_NS) /* resend interval, for members that join later */
 
 struct sl_banner {
     struct sl_timer resend;

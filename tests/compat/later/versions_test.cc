@@ -4,8 +4,8 @@
 
 #include <set>
 
-#include "tests/later/later.h"
-#include "tests/later/test_paths.h"
+#include "tests/compat/later/later.h"
+#include "tests/compat/later/test_paths.h"
 #include "tests/unit/crypto/signed_fixture.h"
 
 namespace

@@ -5,7 +5,7 @@
  * that they apply to every source file of the library.
  */
 #include "lib/wire/frame.h"
-#include "tests/later/later.h"
+#include "tests/compat/later/later.h"
 
 /* Older nodes reject a frame that contains this record. */
 #define SL_LATER_MEMBER_RECORDS(X) \

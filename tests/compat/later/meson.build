@@ -16,6 +16,6 @@ starlingd_later = executable('starlingd-later', starlingd_sources, 'control.c', 
 
 configure_file(output: 'test_paths.h', configuration: configuration_data({
     'SL_LATER_LIBRARY': '"@0@"'.format(starling_later.full_path())}))
-test('versions', executable('versions-tests', files('versions_test.cc', '../unit/cluster.cc'),
+test('versions', executable('versions-tests', files('versions_test.cc', '../../unit/cluster.cc'),
     dependencies: [dep_starling, gtest], kwargs: test_program),
   depends: starling_later, protocol: 'gtest', suite: ['sim', 'tools'])
