@@ -17,7 +17,8 @@
 #define MEMBER_BYTES 32u
 #define KEY_BYTES    32u
 
-uint64_t sim_footprint_bytes(const struct sim_scenario *scenario)
+/* Return a low estimate of the resident bytes once all nodes have joined and set their keys. */
+static uint64_t footprint_bytes(const struct sim_scenario *scenario)
 {
     const uint64_t nodes = scenario->node_count;
     const uint64_t keys =
@@ -51,7 +52,7 @@ static uint64_t memory_limit_bytes(void)
 
 void sim_require_enough_memory(const struct sim_scenario *scenario)
 {
-    const uint64_t needed = sim_footprint_bytes(scenario), limit = memory_limit_bytes();
+    const uint64_t needed = footprint_bytes(scenario), limit = memory_limit_bytes();
     if (needed > limit)
         errx(2,
              "%s: not enough memory: %u nodes need an estimated %" PRIu64

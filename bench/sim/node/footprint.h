@@ -6,9 +6,6 @@
 
 __BEGIN_DECLS
 
-/** Return a low estimate of the resident bytes once all nodes have joined and set their keys. */
-uint64_t sim_footprint_bytes(const struct sim_scenario *scenario);
-
 /** Exit with status 2 and a message if the estimate exceeds the machine's or container's memory. */
 void sim_require_enough_memory(const struct sim_scenario *scenario);
 

@@ -20,7 +20,6 @@ struct request {
     uint64_t page;
     struct rte_tel_data *out;
     int result;
-    bool is_done;
 };
 
 /* Protected by `lock`, which the control thread holds while it runs a handler. */
@@ -46,7 +45,6 @@ static void serve_request(struct sl_source *source, short ready)
     if (mailbox.request != NULL) {
         struct request *request = mailbox.request;
         request->result = request->handler(mailbox.node, request->page, request->out);
-        request->is_done = true;
         mailbox.request = NULL;
         pthread_cond_broadcast(&mailbox.changed);
     }
