@@ -12,16 +12,10 @@
 #include "lib/starling/members.h"
 #include "lib/starling/pool.h"
 #include "lib/store/view/view.h"
+#include "ports/os/clocks.h"
 
 #define STEPS_MAX 4096
 #define RUNS      5 /* the fastest run of each step is used, to exclude interrupts */
-
-static uint64_t now_ns(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
-}
 
 static void send_nothing(void *context, const void *frame, size_t bytes,
                          const struct sl_endpoint *to)
@@ -49,9 +43,9 @@ static unsigned time_steps(struct sl_node *node, uint64_t min_ns[STEPS_MAX])
     unsigned steps = 0;
     sl_pool_create(node, NULL, &pool);
     for (int rc = -EINPROGRESS; rc == -EINPROGRESS && steps < STEPS_MAX; steps++) {
-        const uint64_t begun_ns = now_ns();
+        const uint64_t begun_ns = sl_time_ns(CLOCK_MONOTONIC);
         rc = sl_pool_refresh(pool);
-        const uint64_t took_ns = now_ns() - begun_ns;
+        const uint64_t took_ns = sl_time_ns(CLOCK_MONOTONIC) - begun_ns;
         if (min_ns[steps] == 0 || took_ns < min_ns[steps])
             min_ns[steps] = took_ns;
     }

@@ -11,20 +11,9 @@
 
 /* The times that observing nodes needed to learn of the incidents of one kind. */
 struct pool {
-    uint64_t *after_ns;
-    uint64_t count, capacity;
+    struct sim_times times;
     uint64_t total, events; /* see struct sim_curve */
 };
-
-static void add_latency(struct pool *pool, uint64_t after_ns)
-{
-    if (pool->count == pool->capacity) {
-        pool->capacity = pool->capacity == 0 ? 1024 : 2 * pool->capacity;
-        pool->after_ns =
-            sim_check_alloc(realloc(pool->after_ns, pool->capacity * sizeof(*pool->after_ns)));
-    }
-    pool->after_ns[pool->count++] = after_ns;
-}
 
 static void collect_incident_latencies(struct pool *pool, const struct sim_world *world,
                                        const struct sim_incident *incident, uint8_t *counts)
@@ -34,7 +23,7 @@ static void collect_incident_latencies(struct pool *pool, const struct sim_world
     for (uint32_t i = 0; i < incident->count; i++) {
         uint8_t *is_counted = &counts[incident->observations[i].viewer];
         if (*is_counted)
-            add_latency(pool, incident->observations[i].at_ns - incident->at_ns);
+            sim_times_add(&pool->times, incident->observations[i].at_ns - incident->at_ns);
         *is_counted = 0; /* count each observing node only once */
     }
 }
@@ -52,7 +41,7 @@ static void collect_join_latencies(struct pool *pool, const struct sim_world *wo
 {
     for (uint32_t i = 0; i < world->watch.start_count; i++) {
         if (world->watch.starts[i].took_ns != SIM_NEVER)
-            add_latency(pool, world->watch.starts[i].took_ns);
+            sim_times_add(&pool->times, world->watch.starts[i].took_ns);
         pool->total++;
         pool->events++;
     }
@@ -67,22 +56,24 @@ static int compare_u64(const void *a, const void *b)
 /* Downsample the latencies to a cumulative distribution with steps of about equal height. */
 static bool build_cdf(const struct pool *pool, struct sim_curve *curve)
 {
-    uint64_t step = pool->count / (SIM_CURVE_POINTS - 1) + 1;
+    const struct sim_times *times = &pool->times;
+    uint64_t step = times->count / (SIM_CURVE_POINTS - 1) + 1;
     memset(curve, 0, sizeof(*curve));
-    if (pool->count != 0)
-        qsort(pool->after_ns, pool->count, sizeof(*pool->after_ns), compare_u64);
+    if (times->count != 0)
+        qsort(times->all, times->count, sizeof(*times->all), compare_u64);
     curve->events = pool->events;
     curve->total = pool->total;
-    for (uint64_t i = 0; i < pool->count; i += step) {
-        uint64_t last = i + step < pool->count ? i : pool->count - 1;
+    for (uint64_t i = 0; i < times->count; i += step) {
+        uint64_t last = i + step < times->count ? i : times->count - 1;
         if (i == 0)
             last = 0;
         curve->points[curve->count++] = (struct sim_point){
-            pool->after_ns[last], (uint32_t)((last + 1) * SIM_MILLION / pool->total)};
+            times->all[last], (uint32_t)((last + 1) * SIM_MILLION / pool->total)};
     }
-    if (pool->count > 1 && step >= pool->count)
-        curve->points[curve->count++] = (struct sim_point){
-            pool->after_ns[pool->count - 1], (uint32_t)(pool->count * SIM_MILLION / pool->total)};
+    if (times->count > 1 && step >= times->count)
+        curve->points[curve->count++] =
+            (struct sim_point){times->all[times->count - 1],
+                               (uint32_t)((uint64_t)times->count * SIM_MILLION / pool->total)};
     return curve->count != 0;
 }
 
@@ -116,7 +107,7 @@ const char *sim_curve_name(enum sim_curve_kind kind)
 bool sim_curve_make(const struct sim_world *world, enum sim_curve_kind kind,
                     struct sim_curve *curve)
 {
-    struct pool pool = {.count = 0};
+    struct pool pool = {.total = 0};
     if (kind == SIM_CURVE_VIEWS) {
         memset(curve, 0, sizeof(*curve));
         build_view_curve(world, curve);
@@ -128,7 +119,7 @@ bool sim_curve_make(const struct sim_world *world, enum sim_curve_kind kind,
         collect_latencies(&pool, world,
                           kind == SIM_CURVE_DEATHS ? SIM_INCIDENT_CRASH : SIM_INCIDENT_UPDATE);
     bool any = build_cdf(&pool, curve);
-    free(pool.after_ns);
+    free(pool.times.all);
     return any;
 }
 

@@ -249,11 +249,6 @@ static void on_item_written(void *host, enum sl_store_kind kind, uint64_t word,
 
 /* ---- coverage: the share of running nodes that have each version ---- */
 
-static bool is_item_live(uint64_t word)
-{
-    return word != 0 && !(word & SL_ITEM_DELETED);
-}
-
 static void update_coverage(struct sim_world *world, uint32_t number)
 {
     struct sim_items *items = &world->items;
@@ -335,11 +330,12 @@ static void check_ttl(const struct sim_node *node, const struct sim_item *item, 
     const uint64_t originator_ns = sim_node_now_ns(&world->nodes[item->originator]);
     const int32_t remaining_ms =
         (int32_t)(version->cold->expires_ms - sl_items_time_ms(originator_ns));
-    if (is_item_live(version->word) && !is_item_live(word) && remaining_ms > TTL_EARLY_TOLERANCE_MS)
+    if (sl_items_is_present(version->word) && !sl_items_is_present(word) &&
+        remaining_ms > TTL_EARLY_TOLERANCE_MS)
         sim_record_violation(&world->invariants, SIM_RULE_EXPIRES_EARLY,
                              sim_world_elapsed_ns(world), node->number, item->originator);
-    if (is_item_live(word) && !is_item_live(before) && remaining_ms < -TTL_LATE_TOLERANCE_MS &&
-        world->now_ns - node->resumed_ns > QUEUE_DRAIN_NS)
+    if (sl_items_is_present(word) && !sl_items_is_present(before) &&
+        remaining_ms < -TTL_LATE_TOLERANCE_MS && world->now_ns - node->resumed_ns > QUEUE_DRAIN_NS)
         sim_record_violation(&world->invariants, SIM_RULE_EXPIRED_RETURNS,
                              sim_world_elapsed_ns(world), node->number, item->originator);
 }
@@ -357,7 +353,7 @@ static void check_item_change(const struct sim_node *node, const struct sim_item
         .is_written = version_find(&world->items, item, word) != NULL,
         .grace_ns = sim_resurrection_grace_ns(world),
     };
-    if (is_item_live(word) && !is_item_live(before) && !item->is_event)
+    if (sl_items_is_present(word) && !sl_items_is_present(before) && !item->is_event)
         item_change.gone_ns = time_since_invalidation(world, item);
     if (world->scenario->has_private_records && !world->scenario->has_adversary)
         check_ttl(node, item, before, word);
@@ -385,7 +381,7 @@ static bool is_version_still_valid(const struct sim_world *world, const struct s
     for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = world->items.versions[i].earlier) {
         const struct sim_version *ver = &world->items.versions[i];
         const uint64_t at_ns = world->start_ns + ver->at_ns;
-        if (!is_item_live(ver->word) || at_ns < originator->started_ns ||
+        if (!sl_items_is_present(ver->word) || at_ns < originator->started_ns ||
             (ver->cold->has_ttl &&
              sl_items_ttl_left_ms(ver->cold, sim_node_now_ns(originator)) == 0))
             return false;
@@ -401,7 +397,7 @@ static void check_dropped_item(const struct sim_node *node, const struct sim_ite
 {
     struct sim_world *world = node->world;
     const uint64_t originator_id = world->directory.entries[item->originator].id;
-    if (is_item_live(before) && !item->is_event &&
+    if (sl_items_is_present(before) && !item->is_event &&
 
         sl_word_is_live(sl_view_word(sl_engine_view(node->engine), originator_id)) &&
         !sim_member_can_be_impersonated(world, item->originator) &&
@@ -447,8 +443,8 @@ static void on_item_change(void *host, uint64_t id, uint64_t before, uint64_t wo
     /* The entries of a previous run count as erased. */
     before = before & SL_ITEM_HIDDEN ? 0 : before;
     word = word & SL_ITEM_HIDDEN ? 0 : word;
-    item->live += is_item_live(word);
-    item->live -= is_item_live(before);
+    item->live += sl_items_is_present(word);
+    item->live -= sl_items_is_present(before);
     if (word == 0) {
         uncount_version_holder(&world->items, item, before);
         check_dropped_item(node, item, before);
@@ -496,7 +492,7 @@ static void release_items(struct sim_node *node, const struct sl_store *store)
         struct sim_item *item = item_find(&node->world->items, sl_store_slot_id(store, slot));
         if (item == NULL) /* skip items that the adversary forged */
             continue;
-        item->live -= is_item_live(word);
+        item->live -= sl_items_is_present(word);
         uncount_version_holder(&node->world->items, item, word);
         if (item->is_event)
             item->reported[node->number / 64] &= ~(1ull << node->number % 64);
