@@ -62,19 +62,16 @@ static char *unquote(char *value)
 static int read_section(struct reader *r, char *text)
 {
     size_t length = strlen(text);
-    if (text[length - 1] != ']') {
-        snprintf(r->errbuf, r->errbuf_size, "%s:%u: missing ']' at the end of the section header",
-                 r->path, r->line);
-        return -EINVAL;
-    }
+    if (text[length - 1] != ']')
+        return sl_errorf(EINVAL, r->errbuf, r->errbuf_size,
+                         "%s:%u: missing ']' at the end of the section header", r->path, r->line);
     text[length - 1] = '\0';
     const char *name = trim_whitespace(text + 1);
-    if (*name == '\0' || strlen(name) >= sizeof(r->section)) {
-        snprintf(r->errbuf, r->errbuf_size,
-                 "%s:%u: invalid section header: expected a name of 1 to %zu bytes, as in [port]",
-                 r->path, r->line, sizeof(r->section) - 1);
-        return -EINVAL;
-    }
+    if (*name == '\0' || strlen(name) >= sizeof(r->section))
+        return sl_errorf(
+            EINVAL, r->errbuf, r->errbuf_size,
+            "%s:%u: invalid section header: expected a name of 1 to %zu bytes, as in [port]",
+            r->path, r->line, sizeof(r->section) - 1);
     memcpy(r->section, name, strlen(name) + 1);
     const struct sl_config_entry header = {.section = r->section, .line = r->line};
     return r->handler(r->argument, &header, r->errbuf, r->errbuf_size);
@@ -89,31 +86,26 @@ static int read_line(struct reader *r, char *text)
     if (*text == '[')
         return read_section(r, text);
     char *equals = strchr(text, '=');
-    if (equals == NULL || equals == text) {
-        snprintf(r->errbuf, r->errbuf_size,
-                 "%s:%u: expected 'key = value' or '[section]', found '%.60s'", r->path, r->line,
-                 text);
-        return -EINVAL;
-    }
+    if (equals == NULL || equals == text)
+        return sl_errorf(EINVAL, r->errbuf, r->errbuf_size,
+                         "%s:%u: expected 'key = value' or '[section]', found '%.60s'", r->path,
+                         r->line, text);
     *equals = '\0';
     struct sl_config_entry entry = {.section = r->section,
                                     .key = trim_whitespace(text),
                                     .value = unquote(trim_whitespace(equals + 1)),
                                     .line = r->line,
                                     .is_root_only = r->is_root_only};
-    if (entry.value == NULL) {
-        snprintf(r->errbuf, r->errbuf_size,
-                 "%s:%u: the value of '%.60s' has an unterminated quote; close it or remove it",
-                 r->path, r->line, entry.key);
-        return -EINVAL;
-    }
-    if (r->section[0] == '\0') {
-        snprintf(
-            r->errbuf, r->errbuf_size,
+    if (entry.value == NULL)
+        return sl_errorf(
+            EINVAL, r->errbuf, r->errbuf_size,
+            "%s:%u: the value of '%.60s' has an unterminated quote; close it or remove it", r->path,
+            r->line, entry.key);
+    if (r->section[0] == '\0')
+        return sl_errorf(
+            EINVAL, r->errbuf, r->errbuf_size,
             "%s:%u: option '%.60s' is outside any section; move it below a header such as [node]",
             r->path, r->line, entry.key);
-        return -EINVAL;
-    }
     return r->handler(r->argument, &entry, r->errbuf, r->errbuf_size);
 }
 

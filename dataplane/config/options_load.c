@@ -15,6 +15,7 @@
 #include "dataplane/config/options_check.h"
 #include "lib/api/macros.h"
 #include "lib/api/profile.h"
+#include "lib/base/errorf.h"
 #include "lib/base/version.h"
 #include "lib/options/protocol_options.h"
 #include "ports/management/control/socket_path.h"
@@ -276,16 +277,14 @@ static int handle_entry(void *argument, const struct sl_config_entry *entry, cha
     if (row < 0) {
         char hint[192];
         sl_option_suggest(entry->section, entry->key, hint, sizeof(hint));
-        snprintf(errbuf, errbuf_size, "%s:%u: unknown option '%.60s' in [%s]%s", loader->config,
-                 entry->line, entry->key, entry->section, hint);
-        return -EINVAL;
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "%s:%u: unknown option '%.60s' in [%s]%s",
+                         loader->config, entry->line, entry->key, entry->section, hint);
     }
-    if (loader->line[row] != 0) {
-        snprintf(errbuf, errbuf_size,
-                 "%s:%u: duplicate option '%s' in [%s]: line %u already sets it; remove one",
-                 loader->config, entry->line, entry->key, entry->section, loader->line[row]);
-        return -EINVAL;
-    }
+    if (loader->line[row] != 0)
+        return sl_errorf(
+            EINVAL, errbuf, errbuf_size,
+            "%s:%u: duplicate option '%s' in [%s]: line %u already sets it; remove one",
+            loader->config, entry->line, entry->key, entry->section, loader->line[row]);
     loader->line[row] = entry->line;
     if (loader->options->origin[row] == SL_ORIGIN_FLAG)
         return 0;

@@ -13,6 +13,7 @@
 #include "lib/api/macros.h"
 #include "lib/base/bytes.h"
 #include "lib/base/cksum.h"
+#include "lib/base/errorf.h"
 
 /* Minimum interval between key file reloads, which a failed decryption triggers. */
 #define RELOAD_INTERVAL_NS SL_SECOND_NS
@@ -103,11 +104,9 @@ int sl_packet_decryptor_init(struct sl_packet_decryptor *decryptor, const char *
 {
     const uint32_t bytes = (sl_seal_reader_bytes() + 63) / 64 * 64;
     void *memory = aligned_alloc(64, bytes);
-    if (memory == NULL) {
-        snprintf(errbuf, SL_KEY_FILE_ERRBUF_SIZE,
-                 "out of memory while loading the encryption keys");
-        return -ENOMEM;
-    }
+    if (memory == NULL)
+        return sl_errorf(ENOMEM, errbuf, SL_KEY_FILE_ERRBUF_SIZE,
+                         "out of memory while loading the encryption keys");
     *decryptor = (struct sl_packet_decryptor){.key_file = key_file};
     sl_seal_reader_init(&decryptor->reader, memory);
     int error = sl_key_file_load(key_file, NULL, &decryptor->reader.ring, errbuf);

@@ -11,6 +11,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "lib/base/errorf.h"
 #include "ports/os/local_peer.h"
 #include "ports/os/process.h"
 
@@ -47,16 +48,14 @@ int sl_socket_file_remove_stale(const char *path, char errbuf[SL_SOCKET_FILE_ERR
     if (error == -ENOENT)
         return 0;
     /* Check the file type first, because connect() cannot tell other files from a stale socket. */
-    if (error == 0 && !S_ISSOCK(file.st_mode)) {
-        snprintf(errbuf, SL_SOCKET_FILE_ERRBUF_SIZE, "a file that is not a socket is there");
-        return -EADDRINUSE;
-    }
+    if (error == 0 && !S_ISSOCK(file.st_mode))
+        return sl_errorf(EADDRINUSE, errbuf, SL_SOCKET_FILE_ERRBUF_SIZE,
+                         "a file that is not a socket is there");
     if (error == 0)
         error = find_listening_process(path, &server);
-    if (error == 0) {
-        snprintf(errbuf, SL_SOCKET_FILE_ERRBUF_SIZE, "%s listens there", server.text);
-        return -EADDRINUSE;
-    }
+    if (error == 0)
+        return sl_errorf(EADDRINUSE, errbuf, SL_SOCKET_FILE_ERRBUF_SIZE, "%s listens there",
+                         server.text);
     if (error == -ECONNREFUSED)
         error = unlink(path) == 0 ? 0 : -errno;
     snprintf(errbuf, SL_SOCKET_FILE_ERRBUF_SIZE, "%s", strerror(-error));

@@ -9,6 +9,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/base/bounds.h"
+#include "lib/base/errorf.h"
 #include "lib/base/version.h"
 #include "lib/gossip/node/module.h"
 #include "lib/wire/frame.h"
@@ -289,11 +290,10 @@ static int check_sizes(const struct sl_config *config, char *errbuf, size_t errb
         {"seed_bandwidth_limit", config->seed_bandwidth_limit, 4 * SL_FRAME_BYTES_MIN, 1u << 31,
          COUNT, NULL},
     };
-    if (config->table_load_percent > 0 && config->table_load_percent < SL_LOAD_PERCENT_MIN) {
-        snprintf(errbuf, errbuf_size, "table_load_percent is %" PRIu32 ", must be 0 or at least %d",
-                 config->table_load_percent, SL_LOAD_PERCENT_MIN);
-        return -EINVAL;
-    }
+    if (config->table_load_percent > 0 && config->table_load_percent < SL_LOAD_PERCENT_MIN)
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
+                         "table_load_percent is %" PRIu32 ", must be 0 or at least %d",
+                         config->table_load_percent, SL_LOAD_PERCENT_MIN);
     return sl_bounds_check(bounds, SL_COUNT_OF(bounds), errbuf, errbuf_size);
 }
 
@@ -341,18 +341,12 @@ static int check_times(const struct sl_config *config, char *errbuf, size_t errb
 
 int sl_config_check(const struct sl_config *config, char *errbuf, size_t errbuf_size)
 {
-    if (config->cluster_name[0] == '\0') {
-        snprintf(errbuf, errbuf_size, "the cluster name is missing");
-        return -EINVAL;
-    }
-    if (config->name[0] == '\0') {
-        snprintf(errbuf, errbuf_size, "the node name is missing");
-        return -EINVAL;
-    }
-    if (!sl_endpoint_is_set(&config->v4) && !sl_endpoint_is_set(&config->v6)) {
-        snprintf(errbuf, errbuf_size, "the node has no address");
-        return -EINVAL;
-    }
+    if (config->cluster_name[0] == '\0')
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "the cluster name is missing");
+    if (config->name[0] == '\0')
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "the node name is missing");
+    if (!sl_endpoint_is_set(&config->v4) && !sl_endpoint_is_set(&config->v6))
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "the node has no address");
     int error = check_sizes(config, errbuf, errbuf_size);
     if (error == 0)
         error = check_times(config, errbuf, errbuf_size);

@@ -16,8 +16,7 @@
 
 static int report_invalid_seed(const char *text, const char *what, char *errbuf, size_t errbuf_size)
 {
-    snprintf(errbuf, errbuf_size, "seed '%.80s': %s; " FORMS, text, what);
-    return -EINVAL;
+    return sl_errorf(EINVAL, errbuf, errbuf_size, "seed '%.80s': %s; " FORMS, text, what);
 }
 
 static bool parse_port(const char *text, uint16_t *port)
