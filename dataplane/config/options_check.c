@@ -180,8 +180,7 @@ static int check_port(const struct sl_option_check *c)
             "mtu or lower max_udp_payload",
             o->mtu, o->config.frame_bytes, headers);
     o->port.packet_bytes = o->config.frame_bytes + headers;
-    if (o->port.packet_bytes < o->mtu)
-        o->port.packet_bytes = o->mtu;
+    o->port.packet_bytes = SL_MAX(o->port.packet_bytes, o->mtu);
     if (o->port.is_shared && o->vlan != 0)
         return sl_option_report_invalid(
             c, "port", "vlan",

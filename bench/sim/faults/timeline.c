@@ -753,8 +753,7 @@ void sim_timeline_run(struct sim_world *world)
             uint64_t next_ns = *due_ns + action->every_ns;
             *due_ns = action->every_ns == 0 || next_ns > action->until_ns ? SIM_NEVER : next_ns;
         }
-        if (*due_ns < world->next_action_ns)
-            world->next_action_ns = *due_ns;
+        world->next_action_ns = SL_MIN(world->next_action_ns, *due_ns);
     }
     run_staggered_actions(world);
     if (world->staggered_count > 0 && world->staggered[0].at_ns < world->next_action_ns)

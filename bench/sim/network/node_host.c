@@ -104,8 +104,7 @@ void sim_node_apply_address_change(struct sim_node *node)
 
 void sim_node_extend_join_bandwidth_limit(struct sim_node *node, uint64_t until_ns)
 {
-    if (node->join_limit_until_ns < until_ns)
-        node->join_limit_until_ns = until_ns;
+    node->join_limit_until_ns = SL_MAX(node->join_limit_until_ns, until_ns);
 }
 
 void sim_node_mark_joined(struct sim_node *node)
@@ -148,8 +147,7 @@ void sim_node_count_bytes(struct sim_node *node, uint32_t bytes, bool is_exempt)
     uint64_t sum = sim_byte_window_add(&node->meter, world->now_ns, bytes);
     world->bytes += bytes;
     world->packets++;
-    if (sum > *max)
-        *max = sum;
+    *max = SL_MAX(*max, sum);
     sum -= sim_byte_window_add(&node->refused, world->now_ns, is_exempt ? bytes : 0);
     if (node->is_adversary)
         return;
@@ -178,8 +176,7 @@ void sim_node_count_bytes_while_down(struct sim_node *node, uint32_t bytes)
     struct sim_world *world = node->world;
     uint64_t *max = &world->metrics.values[SIM_METRIC_bytes_to_down_1s];
     uint64_t sum = sim_byte_window_add(&node->meter, world->now_ns, bytes);
-    if (sum > *max)
-        *max = sum;
+    *max = SL_MAX(*max, sum);
     sim_check_bytes_to_stopped_node(&world->invariants, sim_world_elapsed_ns(world), node->number,
                                     sum, current_bandwidth_limit(node));
 }

@@ -428,8 +428,7 @@ void sim_node_stop(struct sim_node *node)
     node->down_ns = world->now_ns;
     memset(&node->meter, 0, sizeof(node->meter));
     memset(&node->refused, 0, sizeof(node->refused));
-    if (node->join_limit_until_ns > world->now_ns + LAST_REPLIES_NS)
-        node->join_limit_until_ns = world->now_ns + LAST_REPLIES_NS;
+    node->join_limit_until_ns = SL_MIN(node->join_limit_until_ns, world->now_ns + LAST_REPLIES_NS);
     world->up_count--;
     sim_generation_end(&world->history, node->number, world->now_ns);
     update_zone_count(node, -1);

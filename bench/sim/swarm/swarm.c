@@ -186,8 +186,7 @@ static bool shrink_nodes(struct minimizer *minimizer, uint32_t numerator, uint32
     if (draft.unused != 0 || nodes == before || nodes < SIM_DRAFT_NODES_MIN)
         return false;
     draft.joiners = draft.joiners * numerator / denominator;
-    if (draft.joiners > nodes - SIM_DRAFT_NODES_MIN)
-        draft.joiners = nodes - SIM_DRAFT_NODES_MIN;
+    draft.joiners = SL_MIN(draft.joiners, nodes - SIM_DRAFT_NODES_MIN);
     return try_smaller_scenario(minimizer, &draft);
 }
 

@@ -68,8 +68,7 @@ struct sl_etcd {
 static inline void set_deadline(struct sl_etcd *etcd, uint64_t *deadline, uint64_t due_ns)
 {
     *deadline = due_ns;
-    if (due_ns < etcd->timer.due_ns)
-        etcd->timer.due_ns = due_ns;
+    etcd->timer.due_ns = SL_MIN(etcd->timer.due_ns, due_ns);
 }
 
 /*
@@ -128,8 +127,7 @@ static bool check_read_revision(struct sl_etcd *etcd, const json_t *reply, uint6
         return false;
     if (revision < since || revision == 0)
         etcd->reason = "the etcd server's revision number has decreased";
-    if (revision > etcd->read_revision)
-        etcd->read_revision = revision;
+    etcd->read_revision = SL_MAX(etcd->read_revision, revision);
     return etcd->reason == NULL;
 }
 
@@ -424,8 +422,7 @@ static bool handle_page_reply(void *context, const json_t *reply)
     json_array_foreach(pairs, i, pair)
     {
         uint64_t revision = process_kv_pair(etcd, pair, &etcd->list_counter);
-        if (revision > etcd->list_max_revision)
-            etcd->list_max_revision = revision;
+        etcd->list_max_revision = SL_MAX(etcd->list_max_revision, revision);
         etcd->list_count += revision != 0;
     }
     if (json_is_true(json_object_get(reply, "more")))

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "lib/api/macros.h"
 #include "lib/modules/authority/policy.h"
 #include "ports/modules/authority/policy_file.h"
 
@@ -156,8 +157,7 @@ uint64_t sl_intake_process_record(struct sl_intake *in, const char *where, const
         *seen = (struct sl_intake_cache_entry){digest, policy.revision};
         in->seen_count++;
     }
-    if (policy.revision > in->max_revision)
-        in->max_revision = policy.revision;
+    in->max_revision = SL_MAX(in->max_revision, policy.revision);
     in->callbacks.policy(in->callbacks.context, &policy);
     return policy.revision;
 }
@@ -179,8 +179,7 @@ void sl_intake_end_store_listing(struct sl_intake *in, uint64_t revision, uint32
     char text[400];
     if (!in->list_has_bad)
         clear_alarm(in, SL_AUTHORITY_BAD_POLICY);
-    if (count > in->max_count)
-        in->max_count = count;
+    in->max_count = SL_MAX(in->max_count, count);
     in->has_lost = revision < in->list_min_revision || revision > in->max_revision ||
                    count < in->list_min_count;
     if (!in->has_lost) {

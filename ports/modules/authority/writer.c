@@ -99,8 +99,7 @@ static void add_to_snapshot(const struct sl_writer *writer, struct snapshot *sna
         return;
     }
     snapshot->good++;
-    if (policy.revision > snapshot->max_revision)
-        snapshot->max_revision = policy.revision;
+    snapshot->max_revision = SL_MAX(snapshot->max_revision, policy.revision);
     if (strcmp(policy.key, key) == 0) {
         snapshot->has_policy = true;
         snapshot->policy = policy;

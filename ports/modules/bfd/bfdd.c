@@ -128,8 +128,7 @@ static bool has_spare_link(const struct sl_bfdd *bfdd)
 
 static void schedule_poll(struct sl_bfdd *bfdd, uint64_t at_ns)
 {
-    if (at_ns < bfdd->source.due_ns)
-        bfdd->source.due_ns = at_ns;
+    bfdd->source.due_ns = SL_MIN(bfdd->source.due_ns, at_ns);
 }
 
 static void close_link(struct sl_bfdd *bfdd, uint32_t index)

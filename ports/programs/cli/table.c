@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "ports/programs/cli/fail.h"
 #include "ports/programs/cli/text.h"
 
@@ -64,8 +65,7 @@ void sl_cli_table_add_sanitized(struct sl_cli_table *table, const char *color, c
 {
     const uint32_t column = table->next_column, width = sl_text_width(clean);
     table->next_column = (column + 1) % table->columns;
-    if (width > table->width[column])
-        table->width[column] = width;
+    table->width[column] = SL_MAX(table->width[column], width);
     if (column == 0)
         table->line = scols_table_new_line(table->scols, NULL);
     struct libscols_cell *cell = scols_line_get_cell(table->line, column);
@@ -113,8 +113,7 @@ static void truncate_cell(struct libscols_cell *cell, uint32_t width)
 
 void sl_cli_table_limit_width(struct sl_cli_table *table, uint32_t column, uint32_t width)
 {
-    if (table->width[column] > width)
-        table->width[column] = width;
+    table->width[column] = SL_MIN(table->width[column], width);
 }
 
 void sl_cli_table_print(struct sl_cli_table *table)

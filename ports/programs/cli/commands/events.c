@@ -82,8 +82,7 @@ static void reorder_buffer_compact(struct reorder_buffer *buffer, size_t removed
     buffer->due_ns = UINT64_MAX;
     for (size_t i = 0; i < buffer->count; i++) {
         buffer->held[i] = buffer->held[removed + i];
-        if (buffer->held[i]->due_ns < buffer->due_ns)
-            buffer->due_ns = buffer->held[i]->due_ns;
+        buffer->due_ns = SL_MIN(buffer->due_ns, buffer->held[i]->due_ns);
     }
 }
 

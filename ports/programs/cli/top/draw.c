@@ -157,8 +157,7 @@ static void update_selection(struct sl_top_view *view, const struct sl_top_row *
         view->selected = count > 0 ? count - 1 : 0;
     view->id = count > 0 ? rows[view->selected].member->id : 0;
     view->page = page > 0 ? page : 1;
-    if (view->first > view->selected)
-        view->first = view->selected;
+    view->first = SL_MIN(view->first, view->selected);
     if (view->first + view->page <= view->selected)
         view->first = view->selected - view->page + 1;
     if (view->first + view->page > count)
