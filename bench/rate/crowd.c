@@ -17,7 +17,6 @@
 #include "lib/api/fast.h"
 #include "lib/api/profile.h"
 #include "lib/fastpath/lane.h"
-#include "lib/gossip/items/items_state.h"
 #include "lib/gossip/log/replica.h"
 #include "ports/os/clocks.h"
 #include "ports/os/files/key_file.h"

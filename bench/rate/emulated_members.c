@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/limits.h"
 #include "lib/gossip/log/replica.h"
 #include "lib/wire/record.h"
 #include "lib/wire/state_record.h"

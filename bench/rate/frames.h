@@ -10,7 +10,6 @@
 #include "bench/rate/emulated_members.h"
 #include "bench/rate/load.h"
 #include "bench/rate/sealing.h"
-#include "lib/api/limits.h"
 #include "ports/packet_io/net/net.h"
 
 #define BENCH_START_BYTES_MAX (BENCH_ETHER_BYTES + 48 + SL_HEADER_BYTES + SL_SYNC_BODY_BYTES)

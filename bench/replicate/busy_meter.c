@@ -2,7 +2,6 @@
 #include "bench/replicate/busy_meter.h"
 
 #include <sched.h>
-#include <sys/param.h>
 
 /* A longer iteration did work that the node does not report, such as reclaiming memory. */
 #define EMPTY_POLL_NS_MAX 2000

@@ -11,7 +11,6 @@
 
 #include "dataplane/config/options.h"
 #include "lib/api/command.h"
-#include "lib/api/ip_address.h"
 #include "lib/api/limits.h"
 #include "lib/api/node_access.h"
 #include "lib/api/service.h"

@@ -6,7 +6,6 @@
 #include "lib/base/assert.h"
 #include "lib/embed/ecmp_copy.h"
 #include "lib/fastpath/lane.h"
-#include "lib/wire/frame.h"
 #include "lib/wire/placeholder.h"
 #include "ports/os/clocks.h"
 #include "ports/packet_io/net/address_guard.h"

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Checks of the seeds and of the state reported by a running node. */
 #include <inttypes.h>
-#include <string.h>
 
 #include "dataplane/doctor/checks_private.h"
-#include "lib/api/word.h"
 #include "ports/management/monitor/alarms.h"
 #include "ports/os/dns/resolver.h"
 #include "ports/programs/cli/text.h"

@@ -5,7 +5,6 @@
  */
 #include "dataplane/datapath/runtime.h"
 #include "lib/starling/dpdk.h"
-#include "ports/packet_io/device/port.h"
 
 __BEGIN_DECLS
 

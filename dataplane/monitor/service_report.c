@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "lib/api/macros.h"
-#include "lib/api/word.h"
 #include "ports/management/control/reports.h"
 #include "ports/management/control/service_manager.h"
 #include "ports/os/log_event.h"

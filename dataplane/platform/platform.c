@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/platform/platform.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <net/if.h>
 #include <stdio.h>
@@ -13,7 +12,6 @@
 #include <rte_errno.h>
 
 #include "dataplane/config/eal_args.h"
-#include "dataplane/config/host_address.h"
 #include "dataplane/config/options_check.h"
 #include "dataplane/datapath/packet_pool.h"
 #include "dataplane/datapath/runtime.h"

@@ -9,7 +9,6 @@
 
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/reclaim.h"
-#include "ports/packet_io/device/spec.h"
 
 __BEGIN_DECLS
 

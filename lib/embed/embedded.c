@@ -3,7 +3,6 @@
 #include "lib/embed/embedded.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>

@@ -15,7 +15,6 @@
 #include "lib/base/assert.h"
 #include "lib/base/errorf.h"
 #include "lib/embed/sized.h"
-#include "lib/modules/lease/ownership.h"
 #include "lib/options/renamed.h"
 #include "lib/wire/identity.h"
 

@@ -21,7 +21,6 @@
 #include "lib/gossip/node/core.h"
 #include "lib/starling/members.h"
 #include "lib/starling/pool.h"
-#include "lib/starling/state.h"
 
 /*
  * Members' shares of the Maglev table differ by up to one slot. With fewer slots per member than

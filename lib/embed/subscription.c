@@ -9,10 +9,8 @@
 #include "lib/embed/subscription.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/macros.h"
 #include "lib/embed/batches.h"
 #include "lib/embed/embedded.h"
 #include "lib/gossip/feed/watch.h"

@@ -5,8 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/certificates.h"
-#include "lib/api/macros.h"
 #include "lib/embed/node_options.h"
 #include "lib/wire/input.h"
 

@@ -9,7 +9,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/base/bytes.h"
 #include "lib/wire/record.h"
 
 __BEGIN_DECLS

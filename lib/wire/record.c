@@ -3,7 +3,6 @@
 
 #include <stddef.h>
 
-#include "lib/api/limits.h"
 #include "lib/base/assert.h"
 #include "lib/wire/record_packed.h"
 

@@ -2,7 +2,6 @@
 /* Nonblocking log output in text, JSON, or RFC 5424 format. */
 #include "ports/os/log.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdarg.h>

@@ -7,7 +7,6 @@
 #include "bench/sim/world/world.h"
 #include "lib/base/bytes.h"
 #include "lib/gossip/member/signing.h"
-#include "lib/modules/authority/policy.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record.h"
 

@@ -6,7 +6,6 @@
 #include "bench/sim/truth/connectivity.h"
 #include "bench/sim/world/world.h"
 #include "lib/api/planes.h"
-#include "lib/modules/authority/policy_api.h"
 
 /* ---- dual-plane failures ---- */
 

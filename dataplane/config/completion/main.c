@@ -2,7 +2,6 @@
 /* Runs at build time and writes shell functions for candidates.sh that list the options of
  * `starling` and `starlingd`. Options that need a value end in "=". */
 #include <stdio.h>
-#include <string.h>
 
 #include "dataplane/config/option_table.h"
 #include "ports/programs/cli/commands.h"

@@ -14,7 +14,6 @@
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/bfd/bfd_notices.h"
 #include "lib/api/macros.h"
-#include "lib/modules/bfd/mailbox.h"
 
 __BEGIN_DECLS
 

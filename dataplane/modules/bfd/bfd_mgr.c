@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "dataplane/modules/bfd/inspection_bfd.h"
-#include "dataplane/monitor/inspection.h"
 #include "ports/modules/bfd/bfd.h"
 #include "ports/modules/bfd/registry.h"
 #include "ports/os/broker.h"

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "dataplane/config/options_check.h"
 #include "lib/modules/bfd/planes.h"

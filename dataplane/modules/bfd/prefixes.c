@@ -6,7 +6,6 @@
 
 #include "dataplane/config/option_value.h"
 #include "lib/api/ip_address.h"
-#include "ports/os/plain_text.h"
 
 #define V4_BITS 32
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Health checks in starlingd: turns the runner's reports into announcements and alarms. */
-#include <errno.h>
 #include <string.h>
 #include <unistd.h>
 

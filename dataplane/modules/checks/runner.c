@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <pwd.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/syscall.h>

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/modules/checks/verdict.h"
 
-#include <sys/param.h>
-
 #include "lib/api/macros.h"
 
 /*

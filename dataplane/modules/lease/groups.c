@@ -11,12 +11,10 @@
 #include "dataplane/config/named_section.h"
 #include "dataplane/config/option_value.h"
 #include "dataplane/config/options_check.h"
-#include "dataplane/config/options_load.h"
 #include "lib/api/macros.h"
 #include "lib/modules/lease/aliases.h"
 #include "lib/options/renamed.h"
 #include "lib/wire/identity.h"
-#include "ports/os/plain_text.h"
 
 /* ---- lists ---- */
 

@@ -6,9 +6,6 @@
 #include "lib/crypto/aead/libraries.h"
 
 #include <intel-ipsec-mb.h>
-#include <string.h>
-
-#include "lib/base/assert.h"
 
 _Static_assert(sizeof(struct gcm_key_data) <= SL_AEAD_PREPARED_BYTES_MAX,
                "SL_AEAD_PREPARED_BYTES_MAX is too small");

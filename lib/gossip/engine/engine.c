@@ -4,7 +4,6 @@
 #include "lib/api/macros.h"
 #include "lib/api/message.h"
 #include "lib/gossip/engine/engine_state.h"
-#include "lib/gossip/engine/leave.h"
 #include "lib/gossip/engine/records.h"
 
 static void consume_ack(struct sl_engine *e, const struct sl_input *input)

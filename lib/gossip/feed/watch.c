@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "lib/base/assert.h"
 #include "lib/base/bytes.h"
 
 _Static_assert(sizeof(struct sl_watch_entry) <= SL_BROADCAST_MESSAGE_BYTES_MAX,

@@ -2,7 +2,6 @@
 #include "lib/gossip/items/originators.h"
 
 #include "lib/api/kv_state.h"
-#include "lib/api/macros.h"
 #include "lib/gossip/items/items.h"
 #include "lib/gossip/node/core.h"
 

@@ -2,7 +2,6 @@
 #include "lib/gossip/items/schedule.h"
 
 #include "lib/gossip/node/core.h"
-#include "lib/gossip/rumor/gossip.h"
 
 /* ---- pacing of extra rounds ---- */
 

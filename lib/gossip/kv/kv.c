@@ -8,7 +8,6 @@
 #include "lib/api/macros.h"
 #include "lib/api/tags.h"
 #include "lib/gossip/feed/watch.h"
-#include "lib/gossip/items/items_state.h"
 #include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/log/writer.h"

@@ -7,11 +7,9 @@
 
 #include "lib/api/kv_state.h"
 #include "lib/api/tags.h"
-#include "lib/gossip/items/items_state.h"
 #include "lib/gossip/kv/kv.h"
 #include "lib/gossip/log/entries.h"
 #include "lib/gossip/member/restart_grace.h"
-#include "lib/store/diff/have_filter.h"
 
 struct lines {
     const char *at, *end;

@@ -8,7 +8,6 @@
 #include "lib/modules/authority/freshness.h"
 #include "lib/modules/authority/heartbeats.h"
 #include "lib/modules/authority/policy.h"
-#include "lib/modules/authority/policy_api.h"
 #include "lib/modules/authority/revocations.h"
 
 /* sl_policies_status() reads some fields from other threads with relaxed loads. */

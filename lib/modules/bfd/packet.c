@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/bfd/packet.h"
 
-#include <string.h>
-
 #include <nettle/memops.h>
 #include <nettle/sha1.h>
 

@@ -18,7 +18,6 @@
 #include "lib/api/macros.h"
 #include "lib/api/tags.h"
 #include "lib/base/bounds.h"
-#include "lib/gossip/items/items_state.h"
 #include "lib/gossip/kv/kv.h"
 #include "lib/modules/fastprobe/fastprobe_state.h"
 

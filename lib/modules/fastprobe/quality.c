@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/fastprobe/quality.h"
 
-#include <string.h>
-
 #include "lib/api/macros.h"
 
 /*

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "lib/embed/embedded.h"
 #include "lib/modules/lease/ownership.h"

@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include "lib/base/assert.h"
-
 /* ---- lists ---- */
 
 static void link_slot(struct sl_retired *retired, uint32_t item, uint32_t next)

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "lib/base/assert.h"
 #include "lib/store/table/store.h"
 #include "lib/wire/record.h"
 

@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/limits.h"
 #include "ports/os/plain_text.h"
 
 /* ---- Writing ---- */

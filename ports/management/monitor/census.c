@@ -7,7 +7,6 @@
 
 #include "lib/api/certificates.h"
 #include "lib/api/service.h"
-#include "lib/api/tags.h"
 #include "lib/base/mix.h"
 #include "lib/gossip/detect/indirect.h"
 #include "lib/store/view/outdated.h"

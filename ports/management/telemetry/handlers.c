@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/word.h"
 #include "lib/base/device_metrics.h"
 #include "lib/base/metrics.h"
 #include "lib/wire/placeholder.h"

@@ -16,7 +16,6 @@
 #include <rte_mbuf.h>
 #include <rte_udp.h>
 
-#include "lib/api/ip_address.h"
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "ports/os/clocks.h"
@@ -42,11 +41,16 @@ struct udp_errors {
  */
 #define SEND_ERROR_MIN_NS SL_SECOND_NS
 
+static uint64_t now_ns(void)
+{
+    return sl_time_ns(CLOCK_MONOTONIC);
+}
+
 /* Record the result of a send: an errno value, or 0 on success. */
 static void record_send_result(struct udp_errors *errors, int error)
 {
     if (error != 0 && errors->send_error == 0)
-        __atomic_store_n(&errors->failing_since_ns, sl_time_ns(CLOCK_MONOTONIC), __ATOMIC_RELAXED);
+        __atomic_store_n(&errors->failing_since_ns, now_ns(), __ATOMIC_RELAXED);
     if (error != errors->send_error)
         __atomic_store_n(&errors->send_error, error, __ATOMIC_RELEASE);
 }
@@ -55,8 +59,7 @@ static int get_persistent_send_error(const struct udp_errors *errors)
 {
     int error = __atomic_load_n(&errors->send_error, __ATOMIC_ACQUIRE);
     if (error == 0 ||
-        sl_time_ns(CLOCK_MONOTONIC) - __atomic_load_n(&errors->failing_since_ns, __ATOMIC_RELAXED) <
-            SEND_ERROR_MIN_NS)
+        now_ns() - __atomic_load_n(&errors->failing_since_ns, __ATOMIC_RELAXED) < SEND_ERROR_MIN_NS)
         return 0;
     return error;
 }
@@ -319,17 +322,15 @@ static void drain_error_queues(struct sl_udp_socket *sock)
 {
     sock->has_queued_errors = false;
     if (sock->v4 >= 0)
-        sock->has_queued_errors |=
-            sl_udp_errors_read(sock->v4, sock->closed_ports, sl_time_ns(CLOCK_MONOTONIC));
+        sock->has_queued_errors |= sl_udp_errors_read(sock->v4, sock->closed_ports, now_ns());
     if (sock->v6 >= 0)
-        sock->has_queued_errors |=
-            sl_udp_errors_read(sock->v6, sock->closed_ports, sl_time_ns(CLOCK_MONOTONIC));
+        sock->has_queued_errors |= sl_udp_errors_read(sock->v6, sock->closed_ports, now_ns());
 }
 
 bool sl_udp_socket_is_port_unreachable(const struct sl_udp_socket *sock,
                                        const struct sl_endpoint *at)
 {
-    return sl_icmp_log_is_port_closed(sock->closed_ports, at, sl_time_ns(CLOCK_MONOTONIC));
+    return sl_icmp_log_is_port_closed(sock->closed_ports, at, now_ns());
 }
 
 void sl_udp_socket_forget_closed_port(struct sl_udp_socket *sock, const struct sl_endpoint *at)

@@ -20,7 +20,6 @@
 #include "lib/api/macros.h"
 #include "lib/api/query.h"
 #include "ports/os/clocks.h"
-#include "ports/os/plain_text.h"
 #include "ports/programs/cli/fail.h"
 #include "ports/programs/cli/text.h"
 

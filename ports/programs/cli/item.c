@@ -6,9 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
-#include "lib/api/kv_state.h"
 #include "lib/wire/identity.h"
 #include "ports/management/control/key_text.h"
 #include "ports/os/plain_text.h"

@@ -13,7 +13,6 @@
 #include "lib/api/service.h"
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/commands/stats.h"
-#include "ports/programs/cli/fail.h"
 #include "ports/programs/cli/member.h"
 #include "ports/programs/cli/text.h"
 

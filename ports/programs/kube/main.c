@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "lib/base/version.h"
-#include "ports/management/control/json.h"
 #include "ports/management/control/socket_path.h"
 #include "ports/os/dns/resolver.h"
 #include "ports/os/log.h"

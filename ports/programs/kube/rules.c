@@ -2,8 +2,6 @@
 /* Safety rules R1 to R7 of starling-kube(8). */
 #include "ports/programs/kube/rules.h"
 
-#include <sys/param.h>
-
 /*
  * Rule R1: how long to keep probing a host after its member has left gracefully. This covers
  * several of systemd's 90 s stop timeouts.

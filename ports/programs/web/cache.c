@@ -2,7 +2,6 @@
 /* Response cache of starling-web. */
 #include "ports/programs/web/cache.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

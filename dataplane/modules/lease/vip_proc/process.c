@@ -5,9 +5,6 @@
  */
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 

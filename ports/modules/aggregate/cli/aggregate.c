@@ -6,14 +6,11 @@
 #include <string.h>
 #include <time.h>
 
-#include "lib/api/kv_state.h"
 #include "lib/api/limits.h"
 #include "lib/api/macros.h"
-#include "ports/os/plain_text.h"
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/fail.h"
 #include "ports/programs/cli/item.h"
-#include "ports/programs/cli/text.h"
 
 #define WAIT_NS          (5ull * SL_SECOND_NS)
 #define POLL_INTERVAL_NS (100 * SL_MILLISECOND_NS) /* interval between polls for samples */

@@ -3,7 +3,6 @@
 #include "ports/modules/authority/cli/authority.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 

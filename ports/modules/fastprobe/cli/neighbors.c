@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The `starling neighbors` command. */
 #include <errno.h>
-#include <stdio.h>
 
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/table.h"

@@ -16,14 +16,11 @@
 #include <unistd.h>
 
 #include "lib/base/version.h"
-#include "ports/management/control/protocol.h"
 #include "ports/os/clocks.h"
 #include "ports/os/files/key_file.h"
 #include "ports/os/packet_decryptor.h"
-#include "ports/os/plain_text.h"
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/fail.h"
-#include "ports/programs/cli/text.h"
 
 /* ---- pcapng writer ---- */
 

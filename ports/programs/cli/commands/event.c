@@ -6,7 +6,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/api/limits.h"
 #include "lib/wire/identity.h"
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/fail.h"

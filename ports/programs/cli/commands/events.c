@@ -7,19 +7,16 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "lib/api/macros.h"
 #include "ports/management/control/follower.h"
 #include "ports/os/clocks.h"
-#include "ports/os/plain_text.h"
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/event_show.h"
 #include "ports/programs/cli/fail.h"
 #include "ports/programs/cli/handler.h"
-#include "ports/programs/cli/text.h"
 
 /* ---- Reorder buffer ---- */
 

@@ -12,7 +12,6 @@
 
 #include "lib/api/kv_state.h"
 #include "ports/management/control/key_text.h"
-#include "ports/os/plain_text.h"
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/fail.h"
 #include "ports/programs/cli/item.h"

@@ -6,7 +6,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "lib/api/limits.h"
 #include "ports/os/dns/seed.h"
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/fail.h"

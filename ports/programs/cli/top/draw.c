@@ -2,13 +2,11 @@
 /* Screen layout: problems, metrics, members, and events, from top to bottom. */
 #include "ports/programs/cli/top/draw.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/api/macros.h"
-#include "lib/api/word.h"
 #include "ports/os/clocks.h"
 #include "ports/programs/cli/member.h"
 #include "ports/programs/cli/text.h"

@@ -7,7 +7,6 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "ports/os/clocks.h"
 #include "ports/programs/cli/event_show.h"

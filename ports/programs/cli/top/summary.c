@@ -2,7 +2,6 @@
 /* Metric summary lines of `starling top`. */
 #include "ports/programs/cli/top/summary.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
