@@ -55,9 +55,9 @@ TEST(Settings, SlowerGossipLengthensTimeoutsButFasterGossipDoesNotShortenThem)
         a.options.settings = settings;
         ASSERT_NO_FATAL_FAILURE(a.Start());
         const sl_config &config = a.node->engine->config;
-        EXPECT_EQ(config.probe_period_ns, 1000 * MS);
-        EXPECT_EQ(config.suspicion_min_ns, config.max_pause_ns + factor * 300 * MS);
-        EXPECT_EQ(config.repair_delay_ns, factor * 1000 * MS);
+        EXPECT_EQ(config.probe_period_ns, 1000 * SL_MILLISECOND_NS);
+        EXPECT_EQ(config.suspicion_min_ns, config.max_pause_ns + factor * 300 * SL_MILLISECOND_NS);
+        EXPECT_EQ(config.repair_delay_ns, factor * 1000 * SL_MILLISECOND_NS);
     }
 }
 
