@@ -60,7 +60,7 @@ static void format_alive_event(struct sl_event_line *line, const struct sl_feed_
 static void format_accusation(struct sl_event_line *line, enum sl_log_level level,
                               const struct sl_feed_event *e, const char *what)
 {
-    if (e->type == SL_EVENT_MEMBER_DEAD && e->accuser_id == e->id)
+    if (e->type == SL_EVENT_MEMBER_DEAD && e->accuser_id != 0 && e->accuser_id == e->id)
         set_message(line, level, "member '%s' is %s by its own crash notice", e->name, what);
     else if (e->accuser[0] != '\0')
         set_message(line, level, "member '%s' is %s by '%s'", e->name, what, e->accuser);
