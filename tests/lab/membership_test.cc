@@ -40,6 +40,7 @@ TEST_F(Membership, JoiningNodeReportsNoPeerAsUp)
     first.start({"--join.seeds=10.77.0.2"});
     second.start({"--join.seeds=10.77.0.1"});
     ASSERT_TRUE(await("n2 knows n1", [&] { return second.status_of("n1") == "alive"; }));
+    ASSERT_TRUE(await("n2 starts joining", [&] { return second.phase() != "standalone"; }));
     const std::string members = second.run_cli({"members", "--json"})->out();
     const std::string info = second.run_cli({"info", "--json"})->out();
     if (second.phase() != "joining")

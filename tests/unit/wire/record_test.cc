@@ -373,7 +373,7 @@ TEST(RecordDeathTest, WritersAssertOnInvalidRecords)
     EXPECT_DEATH(sl_record_write_alive(out, sizeof(out), 5, sl_word(7, 0, SL_ALIVE), &nowhere),
                  "assertion");
     EXPECT_DEATH(sl_record_write_left(out, sizeof(out), 5, sl_word(7, 0, SL_ALIVE)), "assertion");
-    EXPECT_DEATH(sl_record_write_accusation(out, sizeof(out), 5, sl_word(7, 0, SL_DEAD), 5),
+    EXPECT_DEATH(sl_record_write_accusation(out, sizeof(out), 5, sl_word(7, 0, SL_SUSPECT), 5),
                  "assertion");
 }
 

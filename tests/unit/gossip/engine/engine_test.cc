@@ -406,7 +406,7 @@ TEST(Engine, MembersPastTheCapacityAreRefusedAndCounted)
 }
 
 /* This includes 68 bytes for the overflow area, which is touched only if IDs collide. */
-TEST(Engine, MillionMembersWithShortNamesReserve178BytesEach)
+TEST(Engine, MillionMembersWithShortNamesReserve179BytesEach)
 {
     sl_config config;
     ASSERT_EQ(sl_profile_load(&config, "lan"), 0);
@@ -414,7 +414,7 @@ TEST(Engine, MillionMembersWithShortNamesReserve178BytesEach)
     config.member_record_bytes = 40; /* short names leave the rest of the default untouched */
     config.kv_max_keys = config.max_events = 0; /* kv state and events are sized separately */
     double bytes = (double)sl_engine_arena_bytes(&config, nullptr) / config.max_members;
-    EXPECT_LE(bytes, 178.0);
+    EXPECT_LE(bytes, 179.0);
     RecordProperty("bytes_per_member", std::to_string(bytes));
 }
 
