@@ -152,6 +152,7 @@ static __rte_always_inline unsigned respond_encrypted(struct bench_worker *worke
 {
     const struct sl_aead *aead = bench_sealing_aead(&worker->node->sealing);
     struct sl_aead_op texts[BENCH_BURST];
+    unsigned opened = 0;
     struct burst burst;
     receive_burst(worker, &burst);
     for (unsigned i = 0; i < burst.in_count; i++)
@@ -159,10 +160,15 @@ static __rte_always_inline unsigned respond_encrypted(struct bench_worker *worke
     for (unsigned i = 0; i < burst.in_count; i++) {
         const struct packet_headers hdrs = locate_headers(burst.in[i], v6);
         const uint32_t slot = bench_frame_from_mbuf(&worker->frames, burst.in[i])->slot;
+        /* A new key replaces the one that an earlier frame of this sender may still need. */
+        if (unlikely(worker->baseline_keys.numbers[slot] != bench_frame_key_number(hdrs.payload))) {
+            sl_aead_open_burst(aead, texts + opened, i - opened);
+            opened = i;
+        }
         sl_envelope_init_op(&texts[i], bench_keys_find(&worker->baseline_keys, slot, hdrs.payload),
                             hdrs.payload, burst.in[i]->data_len - hdrs.header_bytes);
     }
-    sl_aead_open_burst(aead, texts, burst.in_count);
+    sl_aead_open_burst(aead, texts + opened, burst.in_count - opened);
     /* Encrypt all replies with the first request's key, because only the cost matters. */
     for (unsigned i = 0; i < burst.in_count; i++) {
         const struct packet_headers hdrs = locate_headers(burst.in[i], v6);

@@ -75,8 +75,7 @@ const struct sl_aead_key *bench_keys_find(struct bench_keys *keys, uint32_t slot
                                           const uint8_t *frame)
 {
     const struct bench_sealing *sealing = keys->sealing;
-    const uint32_t number =
-        sl_key_number_from_counter(sl_be64_load(frame + SL_HEADER_LANE_AT) & SL_COUNTER_MAX);
+    const uint32_t number = bench_frame_key_number(frame);
     void *key = keys->prepared + (size_t)slot * bench_sealing_aead(sealing)->prepared_bytes;
     if (__builtin_expect(keys->numbers[slot] != number, 0)) {
         const uint64_t secret[SL_SECRET_BYTES / 8] = {sl_be64_load(frame + SL_HEADER_SENDER_AT)};
