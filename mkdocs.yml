@@ -12,12 +12,13 @@ theme:
 extra_css: [site.css]
 hooks: [scripts/site/hooks.py]
 markdown_extensions:
+  - def_list
   - sane_lists
   - pymdownx.highlight
   - pymdownx.superfences
   - toc: {permalink: true, toc_depth: 3}
 
-# source/PATH is the file PATH, relative to the top of the source tree.
+# source/PATH is the file PATH, relative to the top of the source tree. man/NAME.md is the man page NAME.
 nav:
   - Getting started:
       - Overview: index.md
@@ -74,6 +75,15 @@ nav:
       - Compatibility: compatibility.md
       - Glossary: glossary.md
       - Changelog: source/CHANGELOG.md
+      - Man pages:
+          - starling(1): man/starling.1.md
+          - starlingd(8): man/starlingd.8.md
+          - starling-alarms(7): man/starling-alarms.7.md
+          - starling-web(8): man/starling-web.8.md
+          - starling-kube(8): man/starling-kube.8.md
+          - starling-bench(1): man/starling-bench.1.md
+          - starling-sim(1): man/starling-sim.1.md
+          - starling-demo(1): man/starling-demo.1.md
   - Internals:
       - Architecture: architecture.md
       - Security model: source/SECURITY.md

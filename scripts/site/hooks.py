@@ -7,20 +7,45 @@ from pathlib import Path
 
 from mkdocs.structure.files import File
 
-import reference
+import roff
 
 ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
 CODE_BLOCK = re.compile(r"(^```.*?^```$)", re.M | re.S)
 LOCAL_LINK = re.compile(r"(?<=\]\()[^):#\s]+(?=[#)])")
 LIST_ITEM = r"(?:[-*]|\d+\.) "
+TEST_LINK = re.compile(r"\[([^]]+)\]\((?:\.\./)*(tests/[^)#]*)[^)]*\)")
+API_BUTTON = '<a class="md-button" href="../api/html/files.html">Open the API reference</a>'
+MAN_PAGES = {f"man/{path.name}.md": path for directory in ("bench", "dataplane", "ports", "scripts")
+             for path in (ROOT / directory).rglob("starling*.[1-8]")}
+MAN_CITATION = re.compile(r"(?<![\[`])(`?)(starling[\w-]*)\1\((\d)\)")
 log = logging.getLogger("mkdocs.starling")
 
 
 def site_path(path):
+    if path in MAN_PAGES.values():
+        return f"man/{path.name}.md"
     name = path.relative_to(DOCS) if path.is_relative_to(DOCS) else "source" / path.relative_to(ROOT)
     # Append .txt to source files, so that browsers display them instead of downloading them.
     return str(name) if path.suffix in (".md", ".svg", ".png") else f"{name}.txt"
+
+
+def source_path(name):
+    return ROOT / name.removeprefix("source/") if name.startswith("source/") else MAN_PAGES.get(name, DOCS / name)
+
+
+def unlink_tests(prose):
+    """Replaces each link into tests/ with its path, because those files are not on the site."""
+    return TEST_LINK.sub(lambda link: f"`{link[2]}`" if link[1].strip("`") == link[2] else f"{link[1]} (`{link[2]}`)", prose)
+
+
+def link_man_pages(prose, path):
+    """Turns citations such as starlingd(8) into links."""
+    def link(citation):
+        target = MAN_PAGES.get(f"man/{citation[2]}.{citation[3]}.md", path)
+        return citation[0] if target == path else f"[{citation[2]}({citation[3]})]({os.path.relpath(target, path.parent)})"
+
+    return MAN_CITATION.sub(link, prose)
 
 
 def link_target(page, link):
@@ -42,10 +67,10 @@ def on_config(config):
 def on_files(files, config):
     """Adds each file outside docs/ that the navigation or a page links to."""
     nav = nav_paths(config["nav"])
-    for file in files.documentation_pages():
-        if file.src_uri not in nav:
-            log.warning("docs/%s is not in the navigation: add it to mkdocs.yml", file.src_uri)
-    pending = [ROOT / name.removeprefix("source/") if name.startswith("source/") else DOCS / name for name in nav]
+    for name in (*(file.src_uri for file in files.documentation_pages()), *MAN_PAGES):
+        if name not in nav:
+            log.warning("%s is not in the navigation: add it to mkdocs.yml", name)
+    pending = [source_path(name) for name in nav]
     visited = set()
     while pending:
         path = pending.pop()
@@ -57,13 +82,14 @@ def on_files(files, config):
             file.abs_src_path = str(path)
             files.append(file)
         if path.suffix == ".md":
-            prose = CODE_BLOCK.sub("", path.read_text(encoding="utf-8"))
+            prose = unlink_tests(CODE_BLOCK.sub("", path.read_text(encoding="utf-8")))
             pending += [link_target(path, link) for link in LOCAL_LINK.findall(prose)]
     return files
 
 
 def convert_prose(prose, path):
     directory = Path(site_path(path)).parent
+    prose = link_man_pages(unlink_tests(prose), path)
     prose = LOCAL_LINK.sub(lambda link: os.path.relpath(site_path(link_target(path, link[0])), directory), prose)
     # Unlike CommonMark, Python-Markdown needs a blank line before a list or table, and four spaces to nest a list.
     prose = re.sub(rf"^(?!{LIST_ITEM}|[\s|]).+\n(?=- |1\. |\|)", "\\g<0>\n", prose, flags=re.M)
@@ -71,6 +97,9 @@ def convert_prose(prose, path):
 
 
 def on_page_markdown(markdown, page, **_):
+    path = Path(page.file.abs_src_path)
+    if path in MAN_PAGES.values():
+        markdown = "\n".join(roff.convert_page(markdown))
     parts = CODE_BLOCK.split(markdown)
-    parts[::2] = [convert_prose(prose, Path(page.file.abs_src_path)) for prose in parts[::2]]
-    return re.sub(r"^<!-- generated: (.+) -->$", lambda marker: reference.generate(marker[1]), "".join(parts), flags=re.M)
+    parts[::2] = [convert_prose(prose, path) for prose in parts[::2]]
+    return "".join(parts).replace("<!-- link to Doxygen -->", API_BUTTON)

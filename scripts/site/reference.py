@@ -1,10 +1,13 @@
+#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Generates the Markdown that replaces each `<!-- generated: NAME -->` line in docs/reference/."""
+"""Regenerates the text between `<!-- generated: NAME -->` and `<!-- end generated -->` in docs/reference/.
+Uses the programs in $STARLING_BUILD (default: build)."""
+import argparse
 import contextlib
+import difflib
 import http.client
 import os
 import re
-import shlex
 import subprocess
 import sys
 import tempfile
@@ -14,20 +17,20 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from lib.reserved_port import reserve_port
+from roff import convert_line, escape_markdown
 
 ROOT = Path(__file__).resolve().parents[2]
-BUILD = Path(os.environ["STARLING_BUILD"])
+BUILD = Path(os.environ.get("STARLING_BUILD") or ROOT / "build").resolve()
+PROGRAMS = ("starlingd", "starling", "starling-web")
+# The pages are committed, so they must not depend on the caller's locale or settings.
+ENVIRONMENT = {name: os.environ[name] for name in ("PATH", "LD_LIBRARY_PATH") if name in os.environ}
+GENERATED = re.compile(r"^(<!-- generated: (.+?) -->)$.*?^(<!-- end generated -->)$", re.M | re.S)
 START_TIMEOUT_S = 60
 TABLE_HEADERS = {"ALARMS": "ports/management/monitor/alarms.h", "EVENTS": "lib/api/event_types.h"}
 
 
 def run(program, *arguments):
-    return subprocess.check_output([BUILD / program, *arguments], text=True)
-
-
-def escape(text):
-    """Escapes Markdown syntax outside code spans."""
-    return re.sub(r"(`[^`]*`)|[<*|]", lambda found: found[1] or f"&#{ord(found[0])};", text)
+    return subprocess.check_output([BUILD / program, *arguments], encoding="utf-8", env=ENVIRONMENT)
 
 
 def options():
@@ -38,10 +41,10 @@ def options():
         if header := re.fullmatch(r"\[([\w.]+).*\]", last):
             section = header[1]
             yield f"## `{last}`"
-            yield escape(" ".join(description))
+            yield escape_markdown(" ".join(description))
         elif option := re.match(r"(\w+) =", last):
             yield f"### {section}.{option[1]}"
-            yield escape("\n".join(description))
+            yield escape_markdown("\n".join(description))
             yield f"```ini\n{last}\n```"
         else:
             raise ValueError(f"cannot parse starlingd --print-config: expected a section or an option, found '{last}'")
@@ -64,7 +67,7 @@ def scrape():
         daemon = [BUILD / "starlingd", "--config", Path(__file__).with_name("node.conf"), f"--control.socket={control}",
                   f"--port.udp_port={reserve_port()}"]
         exporter = [BUILD / "starling-web", "--socket", control, "--listen", f"127.0.0.1:{port}"]
-        environment = {**os.environ, "RUNTIME_DIRECTORY": directory, "STATE_DIRECTORY": directory}
+        environment = {**ENVIRONMENT, "RUNTIME_DIRECTORY": directory, "STATE_DIRECTORY": directory}
         processes = []
         for command in (daemon, exporter):
             processes.append(stack.enter_context(subprocess.Popen(command, env=environment)))
@@ -72,7 +75,7 @@ def scrape():
         deadline = time.monotonic() + START_TIMEOUT_S
         while time.monotonic() < deadline and all(process.poll() is None for process in processes):
             connection = http.client.HTTPConnection("127.0.0.1", port, timeout=START_TIMEOUT_S)
-            with contextlib.suppress(ConnectionError), contextlib.closing(connection):
+            with contextlib.suppress(ConnectionError, http.client.HTTPException), contextlib.closing(connection):
                 connection.request("GET", "/metrics/all")
                 text = connection.getresponse().read().decode()
                 if "starling_vip_owned" in text:  # appears last, once the node has loaded its groups
@@ -88,22 +91,8 @@ def metrics():
     for name, kind in sorted(re.findall(r"^# TYPE (\w+) (\w+)", text, re.M)):
         samples = "".join(re.findall(rf"^{name}{{.*", text, re.M))
         labels = ", ".join(dict.fromkeys(re.findall(r'(\w+)="', samples)))
-        rows.append(f"| `{name}` | {kind} | {labels} | {escape(descriptions[name])} |")
+        rows.append(f"| `{name}` | {kind} | {labels} | {escape_markdown(descriptions[name])} |")
     yield "\n".join(rows)
-
-
-def roff_to_markdown(line):
-    for sequence, text in ((r"\-", "-"), (r"\(lq", "“"), (r"\(rq", "”"), (r"\&", ""), (r"\(aq", "'")):
-        line = line.replace(sequence, text)
-    if line in (".IP", ".PP"):
-        return ""
-    if font := re.fullmatch(r"\.([BIR]{1,2}) (.*)", line):
-        words = shlex.split(font[2]) if len(font[1]) == 2 else [font[2].strip('"')]
-        return "".join(word if font[1][index % 2] == "R" else f"`{word}`" for index, word in enumerate(words))
-    line = re.sub(r"\\f[BIRP]", "`", line)
-    if re.match(r"\.[A-Za-z]", line) or "\\" in line:
-        raise ValueError(f"unsupported roff syntax in '{line}': add it to scripts/site/reference.py")
-    return line
 
 
 def manual_entries(section):
@@ -111,7 +100,7 @@ def manual_entries(section):
     page = (ROOT / "dataplane/monitor/starling-alarms.7").read_text(encoding="utf-8")
     body = dict(re.findall(r"^\.SH ([^\n]+)\n(.*?)(?=^\.SH|\Z)", page, re.M | re.S))[section]
     for index, entry in enumerate(body.split(".TP\n")):
-        lines = [roff_to_markdown(line) for line in entry.splitlines()]
+        lines = [convert_line(line) for line in entry.splitlines()]
         name, _, severity = (lines.pop(0) if index > 0 else "").partition(" (")
         yield name, severity.rstrip(")"), "\n".join(lines)
 
@@ -121,7 +110,7 @@ def format_entry(name, severity, *paragraphs):
         yield f"### {name}"
     if severity:
         yield f"**Severity:** {severity}"
-    yield from map(escape, filter(None, paragraphs))
+    yield from map(escape_markdown, filter(None, paragraphs))
 
 
 def manual(section):
@@ -144,11 +133,30 @@ def table(section):
         yield from format_entry(f"`{name}`", severity.lower(), summary, text and f"__Details:__ {text}")
 
 
-def api():
-    yield '<a class="md-button" href="../api/html/files.html">Open the API reference</a>'
-
-
 def generate(marker):
     name, *arguments = marker.split(" ", 1)
-    generators = {"options": options, "commands": commands, "metrics": metrics, "manual": manual, "table": table, "api": api}
-    return "\n\n".join(generators[name](*arguments))
+    generators = {"options": options, "commands": commands, "metrics": metrics, "manual": manual, "table": table}
+    return "\n\n".join(filter(None, generators[name](*arguments)))
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--check", action="store_true", help="change nothing, and fail if a page is out of date")
+    check_only = parser.parse_args().check
+    if missing := [program for program in PROGRAMS if not (BUILD / program).exists()]:
+        sys.exit(f"{BUILD} lacks {', '.join(missing)}; run: ninja -C {BUILD} programs")
+    differences = []
+    for page in sorted(ROOT.glob("docs/reference/*.md")):
+        old = page.read_text(encoding="utf-8")
+        new = GENERATED.sub(lambda block: f"{block[1]}\n\n{generate(block[2])}\n\n{block[3]}", old)
+        if check_only:
+            differences += difflib.unified_diff(old.splitlines(True), new.splitlines(True), str(page), "generated", n=1)
+        elif new != old:
+            page.write_text(new, encoding="utf-8")
+    if differences:
+        sys.exit(f"{''.join(differences)}docs/reference is out of date; run: "
+                 f"ninja -C {BUILD} programs && STARLING_BUILD={BUILD} scripts/site/reference.py")
+
+
+if __name__ == "__main__":
+    main()

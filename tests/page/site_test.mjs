@@ -20,6 +20,8 @@ const SEARCHES = {
   "split brain": "/partitions.html",
   "rolling upgrade": "/upgrades.html",
   "false positive": "/failure-detection.html",
+  "session replication": "/session-replication.html",
+  hugepages: "/dpdk.html",
 };
 
 // Build first, so that a broken site fails even where the browser tests are skipped.
@@ -50,28 +52,45 @@ async function visit(path, check) {
   }
 }
 
-for (const [phrase, expected] of Object.entries(SEARCHES)) {
-  test(`searching for "${phrase}" ranks ${expected} among the first three`, (context) =>
-    visit("/index.html", async (page) => {
-      await shows(page, ".md-search-result__meta", /Type to start/);
-      await page.click(".md-search__input");
-      // Insert the whole phrase at once, so that no results for a prefix appear.
-      await page.keyboard.sendCharacter(phrase);
-      await page.keyboard.press("End");
-      await page.waitForSelector(".md-search-result__item");
-      const paths = await page.$$eval(".md-search-result__item", (items) =>
-        items.slice(0, 3).map((item) => item.querySelector("a").pathname),
-      );
-      context.diagnostic(paths.join(" "));
-      assert.ok(paths.includes(expected));
-    }));
+async function search(page, phrase) {
+  await page.click(".md-search__input");
+  await page.$eval(".md-search__input", (input) => input.select());
+  await page.keyboard.press("Backspace");
+  await shows(page, ".md-search-result__meta", /Type to start/);
+  await page.waitForFunction(() => !document.querySelector(".md-search-result__item"));
+  // Insert the whole phrase at once, so that no results for a prefix appear.
+  await page.keyboard.sendCharacter(phrase);
+  await page.keyboard.press("End");
+  await page.waitForSelector(".md-search-result__item");
+  return page.$$eval(".md-search-result__item", (items) => items.map((item) => item.querySelector("a").pathname));
 }
+
+// The searches share a page, because each page load builds the index again.
+test("searching ranks the right page among the first three", (context) =>
+  visit("/index.html", async (page) => {
+    await shows(page, ".md-search-result__meta", /Type to start/);
+    for (const [phrase, expected] of Object.entries(SEARCHES)) {
+      await context.test(`"${phrase}" finds ${expected}`, async (subtest) => {
+        const paths = (await search(page, phrase)).slice(0, 3);
+        subtest.diagnostic(paths.join(" "));
+        assert.ok(paths.includes(expected));
+      });
+    }
+  }));
 
 test("the API page leads to the Doxygen reference", () =>
   visit("/reference/api.html", async (page) => {
     await Promise.all([page.waitForNavigation(), page.click(".md-button")]);
     await shows(page, ".contents", /agent\.h/);
   }));
+
+test("a citation leads to its man page", () =>
+  visit("/quickstart.html", async (page) => {
+    await Promise.all([page.waitForNavigation(), page.click('article a[href="man/starlingd.8.html"]')]);
+    await shows(page, "article dt", /--config FILE/);
+  }));
+
+test("the site omits the READMEs of the tests", () => assert.ok(!existsSync(`${SITE}/source/tests`)));
 
 test("every local link leads to an existing file and anchor", () => {
   const { docs } = JSON.parse(read(`${SITE}/search/search_index.json`));
