@@ -72,6 +72,8 @@ nav:
       - Events: reference/events.md
       - Alarms: reference/alarms.md
       - C API: reference/api.md
+      - Membership details: reference/membership-details.md
+      - State and message details: reference/state-details.md
       - Compatibility: compatibility.md
       - Glossary: glossary.md
       - Changelog: source/CHANGELOG.md
