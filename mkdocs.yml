@@ -26,6 +26,7 @@ nav:
       - Installation: installation.md
       - Configuration: configuration.md
   - Concepts:
+      - How gossip works: how-gossip-works.md
       - Cluster membership: membership.md
       - Failure detection: failure-detection.md
       - Network partitions and split brain: partitions.md
@@ -65,6 +66,7 @@ nav:
   - Troubleshooting:
       - Troubleshooting: troubleshooting.md
       - FAQ: faq.md
+      - Known limitations: limitations.md
   - Reference:
       - Options: reference/options.md
       - Commands: reference/commands.md
