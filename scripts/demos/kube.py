@@ -16,6 +16,10 @@ import tempfile
 import threading
 import time
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+from lib.plot_colors import color_of
+
 SCRIPTS = pathlib.Path(__file__).resolve().parents[1]
 SERVICE, PODS = ("10.96.0.8", 80), 6  # as in lib/kube/web.yaml
 SLICES = "/apis/discovery.k8s.io/v1/endpointslices?watch=1&resourceVersion=0&labelSelector=kubernetes.io/service-name=web"
@@ -129,7 +133,8 @@ def plot(rows, path):
     end = max(max(failures, default=0) for _, failures in rows) + 5
     lines = ["set terminal svg size 720,300 font 'sans,13' background 'white'", "set key left top Left reverse", "set grid",
              "set xlabel 'seconds after the power loss'", "set ylabel 'failed connections'", f"set xrange [0:{end}]",
-             "plot " + ", ".join(f"'-' with steps linewidth 3 title '{title}: {len(failures)}'" for title, failures in rows)]
+             "plot " + ", ".join(f"'-' with steps linewidth 3 linecolor '{color_of(title)}' title '{title}: {len(failures)}'"
+                                 for title, failures in rows)]
     for _, failures in rows:
         lines += [f"{when} {count}" for count, when in enumerate([0, *failures])] + [f"{end} {len(failures)}", "e"]
     path.write_bytes(subprocess.check_output("gnuplot", input="\n".join(lines).encode()))

@@ -10,6 +10,10 @@ import subprocess
 import sys
 from pathlib import Path
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from lib.plot_colors import color_of
+
 
 def percentile(values, share):
     return sorted(values)[math.ceil(share * len(values)) - 1]
@@ -40,7 +44,7 @@ def draw_bar_chart(rows, path):
               "two owners, mean for one fault (s)": lambda row: row["two_s"] / row["faults"],
               "no owner, mean for one fault (s)": lambda row: row["none_s"] / row["faults"]}
     tics = ", ".join(f"'{kind}' {i}" for i, kind in enumerate(kinds))
-    script = ["set terminal svg size 900,780 font 'sans,12' background 'white'", "set multiplot layout 3,1", "set style fill solid 0.8",
+    script = ["set terminal svg size 900,780 font 'sans,12' background 'white'", "set multiplot layout 3,1",
               f"set boxwidth {width * 0.9}", f"set xtics ({tics}) scale 0", f"set xrange [-0.5:{len(kinds) - 0.5}]", "set grid ytics",
               "set key outside right top"]
     for title, value in panels.items():
@@ -50,7 +54,9 @@ def draw_bar_chart(rows, path):
             offset = (i - (len(contenders) - 1) / 2) * width
             points = (f"{kinds.index(row['kind']) + offset} {value(row)}" for row in rows if row["contender"] == contender)
             script += [f"$bars{i} << END", *points, "END"]
-            plots += [f"$bars{i} with boxes linetype {i + 1} title '{contender}'",
+            color = color_of(contender)
+            density = 0.5 ** sum(color_of(earlier) == color for earlier in contenders[:i])
+            plots += [f"$bars{i} with boxes linecolor '{color}' fillstyle solid {density} title '{contender}'",
                       f"$bars{i} using 1:2:(sprintf('%.2f', $2)) with labels offset 0,0.6 font ',10' notitle"]
         script.append("plot " + ", ".join(plots))
     with open(path, "wb") as picture:
