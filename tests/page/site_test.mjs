@@ -15,6 +15,8 @@ const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 const SITE = resolve(process.argv[2], "html");
 const TYPES = { ".html": "text/html", ".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml" };
 const SEARCHES = {
+  "fanout": "/how-gossip-works.html",
+  "convergence": "/how-gossip-works.html",
   "key rotation": "/key-rotation.html",
   "network partition": "/partitions.html",
   "split brain": "/partitions.html",
