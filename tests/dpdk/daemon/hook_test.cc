@@ -53,8 +53,8 @@ TEST_F(Hook, RepeatedFailuresRaiseAlarm)
 
 TEST_F(Hook, NoAlarmWhenUnconfigured)
 {
-    hook.program = "";
-    follower.is_gone = 1;
+    const auto options = std::make_unique<sl_options>();
+    ASSERT_EQ(sl_hook_init(&hook, options.get(), SL_HOOK_MEMBERS), 0);
     EXPECT_EQ(alarm(), "");
 }
 } // namespace
