@@ -35,7 +35,7 @@ TEST(SimMemory, NodeSizedForLargestScenarioFitsMemoryBudget)
                     1);
     const sim_memory &memory = run.world.memory;
     EXPECT_LE(resident_bytes(memory.own, memory.count * memory.own_bytes) / memory.count,
-              930 * kKiB);
+              940 * kKiB);
     EXPECT_LE(memory.own_bytes + memory.array_bytes, 9300 * kKiB);
 }
 

@@ -112,6 +112,7 @@ TEST_P(Versions, UnknownRecordAndFrameTypesCauseNoFalseDeaths)
 TEST_P(Versions, UpgradeAndRollbackSendNewRequestOnlyToCapableMembers)
 {
     constexpr int kNodes = 6;
+    uint64_t unavoidable = 0;
     upgraded.clear();
     form(cluster, kNodes);
     for (int step = 0; step < 2 * kNodes; step++) {
@@ -119,6 +120,9 @@ TEST_P(Versions, UpgradeAndRollbackSendNewRequestOnlyToCapableMembers)
         switch_version(step % kNodes + 1);
         ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 10 * kS));
         state->echoes = 0;
+        // Until now, peers could not know that the restarted node has lost an ability.
+        const int restarted = step % kNodes + 1;
+        unavoidable += refused(restarted, restarted, SL_DROP_WIRE_TYPE);
         for (int number = 1; number <= kNodes; number++)
             ASSERT_EQ(set(number, "step", std::to_string(step)), 0);
         cluster.run(5 * kS);
@@ -127,7 +131,7 @@ TEST_P(Versions, UpgradeAndRollbackSendNewRequestOnlyToCapableMembers)
                 EXPECT_EQ(get(reader, writer, "step"), std::to_string(step));
         }
         EXPECT_EQ(state->echoes > 0, upgraded.size() >= 2);
-        EXPECT_EQ(refused(1, kNodes, SL_DROP_WIRE_TYPE), 0u);
+        EXPECT_EQ(refused(1, kNodes, SL_DROP_WIRE_TYPE), unavoidable);
         EXPECT_EQ(refused(1, kNodes, SL_DROP_RECORD_MALFORMED), 0u);
         expect_no_deaths();
     }
