@@ -69,15 +69,15 @@ class Cluster(Namespace):
         if self.is_starling:
             self.run(build / "starling", "keygen", self.directory / "keys")
             (self.directory / "node.conf").write_text("".join(line + "\n" for line in tuning))
-        self.nodes = [self.start_node(i) for i in range(size)]
+        self.nodes = [self.start_node(i, tuning) for i in range(size)]
         if not self.wait_converged(TIMEOUT_S):
             sys.exit(f"{name}: the cluster did not form in {TIMEOUT_S} s; try fewer --nodes")
         self.formed_at = time.monotonic()
 
-    def start_node(self, i):
+    def start_node(self, i, tuning):
         seeds = self.addresses[:SEEDS]
         if self.program == EMBEDDED:
-            signing = ["env", f"NODE_KEY={self.node_key(i)}"] if "signed" in self.tuning else []
+            signing = ["env", f"NODE_KEY={self.node_key(i)}"] if "signed" in tuning else []
             command = [*signing, self.build / EMBEDDED, f"n{i}", f"{self.addresses[i]}:7947", self.directory / "keys", self.socket(i), *seeds]
         elif self.is_starling:
             command = [self.build / "starlingd", f"--config={self.directory}/node.conf", "--cluster.name=bench", f"--node.name=n{i}",
@@ -85,7 +85,7 @@ class Cluster(Namespace):
                        f"--security.key_file={self.directory}/keys", f"--control.socket={self.socket(i)}"]
         else:
             command = [self.build / MEMBERLIST, f"-name=n{i}", f"-address={self.addresses[i]}", f"-nodes={self.size}",
-                       f"-socket={self.socket(i)}", *self.tuning, *seeds]
+                       f"-socket={self.socket(i)}", *tuning, *seeds]
         with open(self.directory / f"{i}.log", "wb") as log:
             return self.spawn(self.enter + command, stdout=log, stderr=log)
 
@@ -115,7 +115,7 @@ class Cluster(Namespace):
         while self.failed:
             i = self.failed.pop()
             Path(self.socket(i)).unlink(missing_ok=True)
-            self.nodes[i], self.cursors[i] = self.start_node(i), 0
+            self.nodes[i], self.cursors[i] = self.start_node(i, self.tuning), 0
 
     def ask(self, i, request, **fields):
         client = starling_client.Client(self.socket(i), TIMEOUT_S)
@@ -138,7 +138,7 @@ class Cluster(Namespace):
     def new_events(self):
         """Return the events of all running nodes since the previous call. "observer" is the node's index."""
         events = []
-        for i in set(range(self.size)) - self.failed:
+        for i in {i for i, node in enumerate(self.nodes) if node.returncode is None} - self.failed:
             for event in self.ask(i, "events", after=self.cursors[i]):
                 self.cursors[i] = event["sequence"]
                 events.append({**event, "observer": i})
