@@ -38,12 +38,13 @@ TEST_F(Membership, JoiningNodeReportsNoPeerAsUp)
     build(2);
     Node first(net(), 1), second(net(), 2);
     first.start({"--join.seeds=10.77.0.2"});
+    // A member that is known before the join begins stays up.
+    ASSERT_TRUE(await("n1 is joining", [&] { return first.phase() == "joining"; }));
     second.start({"--join.seeds=10.77.0.1"});
-    ASSERT_TRUE(await("n2 knows n1", [&] { return second.status_of("n1") == "alive"; }));
-    ASSERT_TRUE(await("n2 starts joining", [&] { return second.phase() != "standalone"; }));
-    const std::string members = second.run_cli({"members", "--json"})->out();
-    const std::string info = second.run_cli({"info", "--json"})->out();
-    if (second.phase() != "joining")
+    ASSERT_TRUE(await("n1 knows n2", [&] { return first.status_of("n2") == "alive"; }));
+    const std::string members = first.run_cli({"members", "--json"})->out();
+    const std::string info = first.run_cli({"info", "--json"})->out();
+    if (first.phase() != "joining")
         GTEST_SKIP() << "the nodes wait 5 s for each other, and this machine took longer to ask";
     EXPECT_NE(members.find("\"up\": false"), std::string::npos) << members;
     EXPECT_NE(info.find("\"up\": 1,"), std::string::npos) << info;
