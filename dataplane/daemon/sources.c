@@ -298,7 +298,8 @@ static size_t source_count;
 
 static bool is_main_loop_idle(const struct sl_daemon *d, uint64_t now_ns)
 {
-    return !d->runtime.bell.must_poll && now_ns - d->loop.wakeup_ns > QUIET_AFTER_NS &&
+    const uint64_t active_ns = SL_MAX(d->loop.wakeup_ns, d->context.started_ns);
+    return !d->runtime.bell.must_poll && now_ns - active_ns > QUIET_AFTER_NS &&
            (d->service.keepalive_interval_ns == 0 ||
             d->service.keepalive_interval_ns > QUIET_TICK_NS);
 }
