@@ -205,6 +205,7 @@ def main():
     parser = argparse.ArgumentParser(prog="scripts/test --long scenarios", description=__doc__.splitlines()[0])
     parser.add_argument("--jobs", type=int, default=1, help="parallel runs (default: 1); a run with 10,000 nodes needs up to 20 GB")
     parser.add_argument("--only", nargs="+", default=[], metavar="NAME", help="scenarios to run (default: all)")
+    parser.add_argument("--once", action="store_true", help="run each scenario only with seed 1, and make no plots")
     parser.add_argument("--out", type=Path, default=ROOT / "build" / "long", help="output directory (default: build/long)")
     parser.add_argument("--scenarios", type=Path, default=ROOT / "bench" / "sim" / "scenarios", help=argparse.SUPPRESS)
     parser.add_argument("--program", default=str(ROOT / "build" / "starling-sim"), help=argparse.SUPPRESS)
@@ -212,6 +213,9 @@ def main():
     if options.jobs < 1:
         parser.error("--jobs: at least 1")
     scenarios = find_scenarios(options.scenarios, options.only)
+    if options.once:
+        for scenario in scenarios:
+            scenario.seeds, scenario.is_plotted = 1, False
     state = hash_program(options.program)
     options.out.mkdir(parents=True, exist_ok=True)
     works = [Work(scenario, seed, state, options.out)
