@@ -72,6 +72,10 @@ class RunLong(unittest.TestCase):
         self.assertIn("| [fine](#fine) | What fine shows. | yes | 3 | 30 |", report)
         self.assertIn("![drawn.svg](drawn.svg)", report)
 
+    def test_once_runs_only_the_first_seed(self):
+        self.scenario("fine", 3)
+        self.assertEqual((self.run_it("--once")[0], self.calls()), (0, ["run fine.scenario 1"]))
+
     def test_large_scenario_is_not_plotted(self):
         self.scenario("fine", 1)
         path = self.directory / "scenarios" / "vast.scenario"
