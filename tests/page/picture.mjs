@@ -15,7 +15,7 @@ cluster.events.forEach((event, i) => (event.time_ns = (since_ms + [0, 1900, 15_0
 for (const member of cluster.members) if (member.zone === FAR) member.status = "unreachable";
 const dead = cluster.members[1503];
 const zone = {
-  ...{ status: "unreachable", since_ns: (since_ms + 15_000) * 1e6, text: [`nobody in zone '${FAR}' answers`] },
+  ...{ status: "unreachable", since_ns: (since_ms + 15_000) * 1e6, text: [`no member of zone '${FAR}' is responding`] },
   advice: ["check that the zone has power and a route to this node"],
 };
 const death = {

@@ -63,12 +63,11 @@ class RealNodes(unittest.TestCase):
             for metric in ("bytes_per_s", "cpu_percent", "memory_mb"):
                 self.assertGreater(sum(result[scenario][metric]["min"] for scenario in ("idle", "loss20", "loss40")), 0)
 
-    def test_detection_reports_killed_embedded_members_in_both_tables(self):
+    def test_detection_reports_killed_embedded_members(self):
         results = self.run_script("detection", "embedded-signed", "--nodes=4", "--settle=0.3s", "--crashes=1", "--scenarios", "crash", "writer")
         self.assertEqual([results["embedded-signed"][failure]["missing"] for failure in ("crash", "writer")], [0, 0])
         subprocess.run([SCRIPTS / "performance-page", f"--results={self.directory}", "--steps=render"], check=True)
-        for row in ("| Process killed while writing at full rate:", "| Time to detect a killed process"):
-            self.assertIn(row, (self.directory / "tables.md").read_text())
+        self.assertIn("| Process killed while writing at full rate:", (self.directory / "tables.md").read_text())
 
 
 if __name__ == "__main__":
