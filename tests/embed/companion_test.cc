@@ -4,6 +4,7 @@
 #include <starling/agent.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include <filesystem>
@@ -35,6 +36,10 @@ class Companion : public testing::Test
   protected:
     void SetUp() override
     {
+        void *head;
+        size_t bytes;
+        if (syscall(SYS_get_robust_list, 0, &head, &bytes) != 0 && errno == ENOSYS)
+            GTEST_SKIP() << "the companion requires robust futexes, which QEMU's user mode lacks";
         prctl(PR_SET_CHILD_SUBREAPER, 1);
     }
 
