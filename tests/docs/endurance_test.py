@@ -30,7 +30,8 @@ STOPS = {"signing": ["## Revoke a member"]}
 # Commands that undo the faults that a guide demonstrates. Stopped daemons are always started.
 REPAIRS = {
     "dual-plane": [("switch", "plane a 2 forwarding")],
-    "health-checks": [("node2", "rm /run/db-down"), ("node3", "rm /run/db-down")],
+    "health-checks": [("node3", "rm /run/db-down"),
+                      ("node2", "sed 's/8080/6379/; s/web.pid/cache.pid/' /etc/web.conf >/etc/cache.conf && nginx -c /etc/cache.conf")],
 }
 
 
