@@ -16,8 +16,11 @@ def percentile(values, percent):
     return values[max((len(values) * percent + 99) // 100, 1) - 1] if values else None
 
 
-def aggregate(expectations):
-    """Aggregates one expectation over all seeds. Returns (measured, ok, latency count or None)."""
+def aggregate(expectations, seed_share=1):
+    """Aggregates one expectation over all seeds. Returns (measured, ok, latency count or None).
+
+    If only a share of the scenario's seeds ran, they must reach that share of a minimum total.
+    """
     first = expectations[0]
     if "latencies_ns" in first:
         values = [value for expectation in expectations for value in expectation["latencies_ns"]]
@@ -25,7 +28,8 @@ def aggregate(expectations):
         return measured, measured is not None and measured <= first["within_ns"], len(values)
     if first.get("added"):
         total = sum(expectation["measured"] for expectation in expectations)
-        return total, COMPARES[first["compare"]](total, first["value"]), None
+        expected = first["value"] * (seed_share if first["compare"].startswith(">") else 1)
+        return total, COMPARES[first["compare"]](total, expected), None
     failed = [expectation for expectation in expectations if not expectation["ok"]]
     worst = (min if first["wants_much"] else max)((expectation["measured"] for expectation in failed or expectations),
                                     key=lambda value: float("inf") if value is None else value)
@@ -44,13 +48,13 @@ def format_value(text, measured):
     return f"{measured:,}"
 
 
-def table_rows(runs):
+def table_rows(runs, seed_share):
     """Yields a row for each expectation, aggregated over all seeds, and then the rows for the invariants.
 
     A row is (description, result text, whether it passed, number of latency samples or None).
     """
     for at, expectation in enumerate(runs[0]["expectations"]):
-        measured, ok, events = aggregate([run["expectations"][at] for run in runs])
+        measured, ok, events = aggregate([run["expectations"][at] for run in runs], seed_share)
         yield expectation["text"].removeprefix("expect "), format_value(expectation["text"], measured), ok, events
     broken = {}
     for run in runs:
@@ -92,7 +96,7 @@ class Section:
 
     def add_runs(self, runs):
         self.lines += ["| expected | measured | ok | samples |", "|---|---|---|---|"]
-        for expected, measured, ok, latencies in table_rows(runs):
+        for expected, measured, ok, latencies in table_rows(runs, len(runs) / self.scenario.seeds):
             of = pluralize(len(runs), "seed") + (f", {latencies:,} latencies" if latencies is not None else "")
             self.lines.append(f"| {escape_cell(expected)} | {escape_cell(measured)} | {'yes' if ok else '**no**'} | {of} |")
             self.good &= ok

@@ -40,6 +40,9 @@ class Scenario:
         self.size = node_seconds(text)
         self.is_plotted = self.size <= PLOTTED_NODE_SECONDS
 
+    def seeds_and_plots(self):
+        return [*range(1, self.seeds + 1), *([None] if self.is_plotted else [])]
+
 
 def node_seconds(text):
     """Returns nodes times simulated seconds, which is used to estimate the run time."""
@@ -213,14 +216,10 @@ def main():
     if options.jobs < 1:
         parser.error("--jobs: at least 1")
     scenarios = find_scenarios(options.scenarios, options.only)
-    if options.once:
-        for scenario in scenarios:
-            scenario.seeds, scenario.is_plotted = 1, False
     state = hash_program(options.program)
     options.out.mkdir(parents=True, exist_ok=True)
     works = [Work(scenario, seed, state, options.out)
-             for scenario in scenarios
-             for seed in [*range(1, scenario.seeds + 1), *([None] if scenario.is_plotted else [])]]
+             for scenario in scenarios for seed in ([1] if options.once else scenario.seeds_and_plots())]
     results = execute_all(works, Runner(options.program, options.out), options.jobs)
     if results is None:
         print("long: interrupted; the same command continues from here", flush=True)

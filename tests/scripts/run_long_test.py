@@ -132,6 +132,10 @@ class RunLong(unittest.TestCase):
         scenario = run_long.find_scenarios(self.directory / "scenarios", [])[0]
         self.assertEqual((scenario.seeds, scenario.title, scenario.size), (50, "What fine shows.", 3600))
 
+    def test_share_of_the_seeds_must_reach_that_share_of_a_total(self):
+        runs = [{"measured": 6, "added": True, "compare": ">=", "value": 20}]
+        self.assertEqual([long_report.aggregate(runs, share)[1] for share in (1 / 4, 1 / 2)], [True, False])
+
     def test_counts_of_events_are_added_up(self):
         runs = [{"text": "expect chances >= 10", "ok": False, "measured": 6, "added": True, "compare": ">=", "value": 10} for _ in range(2)]
         self.assertEqual(long_report.aggregate(runs), (12, True, None))
