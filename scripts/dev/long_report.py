@@ -38,7 +38,7 @@ def aggregate(expectations, seed_share=1):
 
 def format_value(text, measured):
     """Formats a measured value in the unit of its expectation."""
-    expected = text.split()[-1]
+    expected = re.sub(r" at \w+$", "", text).split()[-1]
     if measured is None:
         return "never"
     if re.fullmatch(r"\d+(us|ms|s|m|h)", expected) or expected == "rounds":

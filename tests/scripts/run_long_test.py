@@ -136,6 +136,9 @@ class RunLong(unittest.TestCase):
         runs = [{"measured": 6, "added": True, "compare": ">=", "value": 20}]
         self.assertEqual([long_report.aggregate(runs, share)[1] for share in (1 / 4, 1 / 2)], [True, False])
 
+    def test_count_at_a_given_time_is_not_shown_as_a_duration(self):
+        self.assertEqual(long_report.format_value("expect policies_stale >= 2999 at 90s", 2999), "2,999")
+
     def test_counts_of_events_are_added_up(self):
         runs = [{"text": "expect chances >= 10", "ok": False, "measured": 6, "added": True, "compare": ">=", "value": 10} for _ in range(2)]
         self.assertEqual(long_report.aggregate(runs), (12, True, None))
