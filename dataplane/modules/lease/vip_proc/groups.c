@@ -56,8 +56,9 @@ static int reject_existing_address(const struct sl_vip_proc_child *proc, uint32_
         return link;
     if_indextoname((unsigned)link, name);
     SL_LOG(SL_LOG_ERROR,
-           "[vip %s]: interface %s already has the VIP, and this node did not add it; choose an "
-           "unused address, or set manage_address = no if another program manages it",
+           "[vip %s]: interface %s already has the VIP, and this node did not add it; delete it "
+           "if you added it manually, choose an unused address, or set manage_address = no if "
+           "another program manages it",
            proc->options->leases[group].name, name);
     return -EEXIST;
 }
