@@ -305,6 +305,30 @@ TEST_P(ClusterMerge, NodeServesAgainAfterSeedWithDifferentClusterKeyStops)
     EXPECT_EQ(PoolSize(1), 1u);
 }
 
+TEST_P(ClusterMerge, EstablishedSingleNodeKeepsServingWhenSeedStartsWithWrongKey)
+{
+    At(2).options.keys = other_key.c_str();
+    Start(1, {1, 2});
+    network.Run(95000);
+    Start(2, {1, 2});
+    network.Run(7000);
+    for (int i = 0; i < 40; i++) {
+        ASSERT_EQ(PoolSize(1), 1u);
+        ASSERT_EQ(PoolSize(2), 0u);
+        network.Run(5000);
+    }
+}
+
+TEST_P(ClusterMerge, NewSeedDetectsWrongKeyIfFirstContactedAfterOneMinute)
+{
+    At(2).options.keys = other_key.c_str();
+    Start(2, {1, 2});
+    network.Run(70000);
+    Start(1, {1, 2}, {3});
+    network.Run(7000);
+    EXPECT_EQ(PoolSize(2), 0u);
+}
+
 TEST_P(ClusterMerge, KeyMismatchIsIgnoredIfSenderIsNotSeedOrNodeHasSavedPeers)
 {
     At(3).options.keys = other_key.c_str();

@@ -174,6 +174,34 @@ TEST_F(VipLease, CandidateWithWrongKeyCannotAcquireVipEvenIfQuorumIsOptional)
     EXPECT_EQ(d.Reason(), "key-mismatch");
 }
 
+TEST_F(VipLease, NodeThatMayNotBootstrapServesAloneOnlyIfItHadPeers)
+{
+    const char *settings[] = {"join.bootstrap=no", nullptr};
+    d.options.settings = settings;
+    d.group.quorum = SL_QUORUM_OPTIONAL;
+    d.Start({&a});
+    EXPECT_FALSE(network.Until([&] { return d.Serves(); }));
+    EXPECT_EQ(d.Reason(), "no-quorum");
+    ASSERT_EQ(0, sl_engine_add_former_peers(d.node->engine, network.now_ns, &e.endpoint,
+                                            sizeof(e.endpoint)));
+    Until([&] { return d.Serves(); });
+}
+
+TEST_F(VipLease, NodeThatMayNotBootstrapTakesOverFromItsOnlyPeer)
+{
+    const char *settings[] = {"join.bootstrap=no", nullptr};
+    e.options.settings = settings;
+    for (Member *member : {&d, &e}) {
+        member->config.voters = List(1, "de");
+        member->group.quorum = SL_QUORUM_OPTIONAL;
+        member->Start({&d});
+    }
+    Until([&] { return d.Serves(); });
+    Run(5000);
+    d.Kill();
+    Until([&] { return e.Serves(); });
+}
+
 TEST_F(VipLease, LeavingOwnerRetransmitsLostHandover)
 {
     Form();

@@ -66,6 +66,7 @@ struct sl_engine {
     enum sl_join_state join_state; /* changed only by sl_join_transition() */
     enum sl_phase phase;           /* the summary of join_state that hosts see */
     bool is_seed;                  /* this node's address is in the seed list */
+    bool had_peers;                /* an earlier run had peers, even if all have left since */
     bool has_key_mismatch;         /* see sync/key_mismatch.h */
 
     struct sl_evidence evidence;

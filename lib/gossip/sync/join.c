@@ -366,7 +366,7 @@ int sl_engine_add_former_peers(struct sl_engine *e, uint64_t now_ns, const void 
     if (count > SL_FORMER_PEERS_MAX)
         return -EINVAL;
     exit_standalone_mode(e);
-    e->sync->key_mismatch.had_peers = true;
+    e->had_peers = true;
     for (uint32_t i = 0; i < count; i++)
         sl_contacts_add_saved(e, &members[i]);
     return 0;

@@ -9,6 +9,9 @@
  */
 #define EXPIRY_INTERVALS 3
 
+/* Members can take this long to find a new seed's address in DNS. */
+#define SEED_DISCOVERY_NS (60 * SL_SECOND_NS)
+
 void sl_key_mismatch_publish_seeds(struct sl_engine *e)
 {
     const struct sl_contacts *contacts = &e->sync->contacts;
@@ -37,6 +40,19 @@ static uint64_t lifetime_ns(const struct sl_config *config)
     return EXPIRY_INTERVALS * SL_MAX(member_ns, joiner_ns);
 }
 
+/* Start or cancel the probation period. Return true if it has ended. */
+static bool update_probation(struct sl_engine *e)
+{
+    struct sl_key_mismatch *m = &e->sync->key_mismatch;
+    if (e->join_state != SL_JOIN_MEMBER) {
+        m->probation_until_ns = 0;
+        return false;
+    }
+    if (m->probation_until_ns == 0)
+        m->probation_until_ns = e->now_ns + SEED_DISCOVERY_NS + lifetime_ns(&e->config);
+    return e->now_ns >= m->probation_until_ns;
+}
+
 void sl_key_mismatch_poll(struct sl_engine *e)
 {
     struct sl_key_mismatch *m = &e->sync->key_mismatch;
@@ -46,7 +62,8 @@ void sl_key_mismatch_poll(struct sl_engine *e)
     if (packets != m->packets)
         m->expires_ns = e->now_ns + lifetime_ns(&e->config);
     m->packets = packets;
-    m->is_ruled_out = m->had_peers || has_authenticated_peer(e);
+    const bool is_established = update_probation(e);
+    m->is_ruled_out = is_established || e->had_peers || has_authenticated_peer(e);
     if (m->is_ruled_out)
         sl_key_mismatch_publish_seeds(e);
 

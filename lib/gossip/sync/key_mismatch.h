@@ -9,7 +9,9 @@
  * stays in or returns to the joining phase.
  *
  * Anyone can forge such packets. The evidence therefore expires, and is ignored by a node that has
- * ever authenticated a peer, in this run or an earlier one.
+ * ever authenticated a peer, in this run or an earlier one. It is also ignored once this node has
+ * served for so long that an existing cluster would have contacted it, because the sender is then
+ * the newer node.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -22,7 +24,8 @@ struct sl_engine;
 struct sl_key_mismatch {
     uint64_t packets; /* the lanes' seed_key_unknown at the last poll */
     uint64_t expires_ns;
-    bool had_peers; /* an earlier run had peers, even if all have left since */
+    uint64_t
+        probation_until_ns; /* when this node stops counting as new, or 0 until it has joined */
     bool is_ruled_out;
 };
 

@@ -486,14 +486,22 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
 
 /* ---- require_quorum = no ---- */
 
+/* A new node that may not bootstrap attributes silence to a fault of its own, such as a wrong key.
+ */
+static bool must_join_first(const struct sl_engine *e)
+{
+    return e->config.is_bootstrap_forbidden && !e->had_peers && e->join_state < SL_JOIN_SYNC_STATE;
+}
+
 /*
  * Return true if this node may serve the group without a majority of the votes. That is never
  * allowed just after startup, when it might not know the voters' addresses yet.
  */
-static bool may_serve_without_majority(const struct sl_lease *lease, const struct sl_group *group,
+static bool may_serve_without_majority(const struct sl_engine *e, const struct sl_group *group,
                                        const struct sl_votes *votes)
 {
-    if (group->config->quorum != SL_QUORUM_OPTIONAL ||
+    const struct sl_lease *lease = e->lease;
+    if (group->config->quorum != SL_QUORUM_OPTIONAL || must_join_first(e) ||
         lease->now_ns - lease->started_ns < SL_LEASE_WAIT_NS)
         return false;
     if (votes->replies == 0)
@@ -551,7 +559,7 @@ static void run_acquiring(struct sl_engine *e, struct sl_group *group, const str
     else if (lease->now_ns < group->due_ns)
         return;
     else if (contention->may_begin && until_ns > lease->now_ns &&
-             may_serve_without_majority(lease, group, votes))
+             may_serve_without_majority(e, group, votes))
         sl_group_open_fence(e, group, until_ns, SL_OWNER_UNOPPOSED);
     else
         release_and_back_off(e, group, contention->may_begin ? 0 : consent_wait_ns);
@@ -635,7 +643,7 @@ static void run_standby(struct sl_engine *e, struct sl_group *group, const struc
     if (contention->owner_id != 0 || contention->is_silent)
         group->state = SL_GROUP_STANDBY;
     else if (group->state == SL_GROUP_STANDBY &&
-             (is_free || may_serve_without_majority(lease, group, votes)))
+             (is_free || may_serve_without_majority(e, group, votes)))
         sl_group_schedule_attempt(e, group);
     if (group->state == SL_GROUP_SCHEDULED && group->due_ns <= lease->now_ns)
         sl_group_start_acquire(lease, group);
