@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Task tables of the control thread's event loop. */
 #include <errno.h>
+#include <stdlib.h>
 
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/daemon/loader.h"
