@@ -486,8 +486,7 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
 
 /* ---- require_quorum = no ---- */
 
-/* A new node that may not bootstrap attributes silence to a fault of its own, such as a wrong key.
- */
+/* A new node that may not bootstrap attributes silence to its own fault, such as a wrong key. */
 static bool must_join_first(const struct sl_engine *e)
 {
     return e->config.is_bootstrap_forbidden && !e->had_peers && e->join_state < SL_JOIN_SYNC_STATE;
