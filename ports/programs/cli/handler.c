@@ -166,7 +166,7 @@ struct sl_follower *sl_handler_prepare(const struct sl_cli *cli)
  * 0 or an error number. */
 static int spawn_handler(const char *program, int input, int output, pid_t *pid)
 {
-    sigset_t before;
+    sigset_t before, restored;
     char *const arguments[] = {(char *)(uintptr_t)program, NULL};
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attr;
@@ -175,7 +175,12 @@ static int spawn_handler(const char *program, int input, int output, pid_t *pid)
     posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
     if (output >= 0)
         posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
-    posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK);
+    posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK |
+                                        POSIX_SPAWN_SETSIGDEF);
+    /* The daemon and systemd ignore SIGPIPE, but the program's pipelines rely on it. */
+    sigemptyset(&restored);
+    sigaddset(&restored, SIGPIPE);
+    posix_spawnattr_setsigdefault(&attr, &restored);
     /*
      * Block termination signals until follower->group is set, so that the signal handler can kill
      * the new process group.

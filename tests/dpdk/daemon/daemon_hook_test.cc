@@ -32,6 +32,15 @@ TEST_F(Daemon, ProcessThatRunsHooksIsRestartedIfKilled)
     EXPECT_EQ(wait_for_exit(), 0) << "programs that go on would keep the pipe open: " << log_text;
 }
 
+TEST_F(Daemon, HookDoesNotInheritIgnoredSigpipe)
+{
+    start({"--hook.program", hook("sh -c 'kill -PIPE $$'; echo \"status $? seen\"")});
+    ASSERT_TRUE(wait_for_log(" seen\n")) << log_text;
+    EXPECT_NE(log_text.find("status 141 seen"), std::string::npos) << log_text;
+    kill(child, SIGTERM);
+    EXPECT_EQ(wait_for_exit(), 0) << log_text;
+}
+
 TEST_F(Daemon, HookReceivesOnlySelectedEvents)
 {
     const std::string program = hook("echo \"got $STARLING_EVENT\"");
