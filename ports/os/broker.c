@@ -19,7 +19,11 @@
 #include "ports/os/process.h"
 
 #define JOBS_MAX 24
-#define HOLD_MS  1000
+
+/* Requests for a child, to which its index is added. Lower numbers are jobs. */
+enum { REQUEST_START = JOBS_MAX, REQUEST_REPLACE = 128 };
+
+#define HOLD_MS 1000
 
 #define LINGER_POLL_MS 10 /* adds up to this much to a planned restart */
 
@@ -76,9 +80,8 @@ static void send_result(int peer, int result, int flags)
 /* ---- Broker side ---- */
 
 /*
- * Serve requests until the daemon closes its socket. A request is a one-byte job index,
- * JOBS_MAX plus the index of a child to start, or a descriptor to keep open. Return true if there
- * were any such descriptors.
+ * Serve requests until the daemon closes its socket. A request is a one-byte number, or a
+ * descriptor to keep open. Return true if there were any such descriptors.
  */
 static bool serve_requests(int node)
 {
@@ -93,7 +96,9 @@ static bool serve_requests(int node)
             continue;
         }
         const uint8_t i = *(const uint8_t *)request.data.iov_base;
-        if (bytes == 1 && i >= JOBS_MAX && sl_children_request(i - JOBS_MAX))
+        if (bytes == 1 && i >= REQUEST_REPLACE && sl_children_replace(i - REQUEST_REPLACE))
+            continue;
+        if (bytes == 1 && i >= REQUEST_START && sl_children_request(i - REQUEST_START))
             continue;
         if (bytes != 1 || i >= broker.count)
             return has_descriptors;
@@ -237,10 +242,19 @@ int sl_broker_run_job(sl_broker_job job, const char *path, const void *context)
     return result;
 }
 
+static int send_child_request(uint8_t number)
+{
+    return send(broker.socket, &number, 1, MSG_NOSIGNAL | MSG_DONTWAIT) == 1 ? 0 : -errno;
+}
+
 int sl_broker_start_child(const struct sl_child *child)
 {
-    const uint8_t number = JOBS_MAX + child->index;
-    return send(broker.socket, &number, 1, MSG_NOSIGNAL | MSG_DONTWAIT) == 1 ? 0 : -errno;
+    return send_child_request(REQUEST_START + child->index);
+}
+
+int sl_broker_replace_child(const struct sl_child *child)
+{
+    return send_child_request(REQUEST_REPLACE + child->index);
 }
 
 bool sl_broker_is_privileged_side(void)

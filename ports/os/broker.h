@@ -46,6 +46,9 @@ struct sl_child;
 /* Have the broker start a child and keep it running. Never blocks. Return 0 or -errno. */
 int sl_broker_start_child(const struct sl_child *child);
 
+/* Have the broker kill and restart a replaceable child. Never blocks. Return 0 or -errno. */
+int sl_broker_replace_child(const struct sl_child *child);
+
 /* Return true in the broker and in its children. */
 bool sl_broker_is_privileged_side(void);
 

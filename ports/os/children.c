@@ -92,6 +92,15 @@ bool sl_children_request(unsigned index)
     return index < child_count;
 }
 
+bool sl_children_replace(unsigned index)
+{
+    if (index >= child_count || !children[index]->is_replaceable)
+        return false;
+    struct sl_child *child = children[index];
+    child->is_hung = child->pid > 0 && kill(child->pid, SIGKILL) == 0;
+    return true;
+}
+
 static void handle_exit(struct sl_child *child, bool has_failed, uint64_t now_ns)
 {
     child->pid = 0;
@@ -109,6 +118,7 @@ static void handle_exit(struct sl_child *child, bool has_failed, uint64_t now_ns
 static void start_child(struct sl_child *child, uint64_t now_ns)
 {
     child->is_wanted = false;
+    child->is_hung = false;
     child->start_ns = now_ns;
     child->pid = fork();
     if (child->pid == 0) {

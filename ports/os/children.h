@@ -25,6 +25,7 @@ struct sl_child {
     unsigned restart_delay_s_max;
     /* The loader writes the inputs of the other children, and is restarted only if it fails. */
     bool is_loader;
+    bool is_replaceable;              /* the daemon may have the child killed if it hangs */
     size_t status_bytes, input_bytes; /* input_bytes is 0 if the child has no input */
 
     /* Set by sl_children_add(): */
@@ -35,6 +36,7 @@ struct sl_child {
     /* Set by the broker: */
     pid_t pid;        /* 0 while the child is not running */
     bool is_wanted;   /* the child starts at start_ns, or when the running one has exited */
+    bool is_hung;     /* the broker has killed the running child to replace it */
     unsigned delay_s; /* delay of the last restart, or 0 if there was none */
     uint64_t start_ns;
 };
@@ -52,6 +54,9 @@ void sl_children_attach(int socket, uint64_t broker_capabilities);
 
 /* Schedule the start of a child. Return false if there is no such child. */
 bool sl_children_request(unsigned index);
+
+/* Kill a child so that it restarts. Return false if there is no such replaceable child. */
+bool sl_children_replace(unsigned index);
 
 /* Start, reap, and restart children until `socket` is readable. */
 void sl_children_supervise(int socket);

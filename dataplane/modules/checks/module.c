@@ -12,12 +12,14 @@
 #include "ports/os/plain_text.h"
 
 /*
- * Heartbeats that the check runner may miss before all checks fail. They are counted in timer ticks
+ * Heartbeats that the check runner may miss before it is replaced. They are counted in timer ticks
  * rather than elapsed time, so that a pause of the whole host does not fail checks. A stalled
  * runner is no evidence against the services, so it gets as long as systemd's watchdog gives the
  * daemon. Its exit is detected immediately.
  */
 #define MISSED_HEARTBEATS_MAX 10
+/* Further heartbeats that the replacement may miss before all checks fail. */
+#define SUCCESSOR_HEARTBEATS  5
 /* How long an alarm lasts unless a heartbeat renews it. */
 #define ALARM_NS              (4 * SL_SECOND_NS)
 /* Maximum number of failed-check alarms, which leaves space in the alarm table for other kinds. */
@@ -114,6 +116,16 @@ static void receive_report(short ready)
         fail_all_checks("the check runner has died");
     else
         report = fresh;
+}
+
+static void handle_missed_heartbeat(void)
+{
+    if (++missed_heartbeats % MISSED_HEARTBEATS_MAX == 0) {
+        SL_LOG(SL_LOG_WARNING, "starling-check is not responding; restarting it");
+        (void)sl_broker_replace_child(&runner);
+    }
+    if (missed_heartbeats >= MISSED_HEARTBEATS_MAX + SUCCESSOR_HEARTBEATS)
+        fail_all_checks("the check runner is not responding");
 }
 
 /* The name is omitted if it does not fit. */
@@ -219,8 +231,8 @@ static void poll_runner(struct sl_source *s, short ready)
     const bool is_first_poll = s->due_ns == 0; /* no heartbeat was due yet */
     if (ready != 0)
         receive_report(ready);
-    else if (s->fd >= 0 && !is_first_poll && ++missed_heartbeats >= MISSED_HEARTBEATS_MAX)
-        fail_all_checks("the check runner is not responding");
+    else if (s->fd >= 0 && !is_first_poll && report.count > 0)
+        handle_missed_heartbeat();
     /* If the command ring is full, the next run retries. */
     const bool is_idle = announce_failed_checks(d) == 0 && report.count == 0 && hold_until_ns == 0;
     s->due_ns = is_idle ? UINT64_MAX : sl_loop_now_ns() + SL_CHECK_HEARTBEAT_MS * SL_MILLISECOND_NS;

@@ -305,7 +305,7 @@ static void configure_checks(const struct sl_check_options *options, bool is_rel
         c->status = sl_check_initial_status(&c->config);
         if (is_reload)
             c->grace_until_ns = reload_grace_until_ns(&c->config, options);
-        else if (runner.self->delay_s == 0 && sl_saved_results_contain(&c->config))
+        else if (sl_saved_results_contain(&c->config))
             c->grace_until_ns = runner.now_ns + c->config.timeout_ns;
         c->status.is_passing = c->grace_until_ns > runner.now_ns;
     }
@@ -394,17 +394,21 @@ static void run_checks(const struct sl_child *self)
     }
 }
 
-static void report_death(const struct sl_child *child)
+/* A crash fails all checks. The results of a hung runner last until its successor has its own. */
+static void handle_exit(const struct sl_child *child)
 {
     const struct sl_check_report report = {.count = -1};
-    sl_mailbox_post(&child->status, &report, sizeof(report));
+    if (!child->is_hung)
+        sl_mailbox_post(&child->status, &report, sizeof(report));
+    sl_saved_results_keep(child);
 }
 
 int sl_check_runner_init(struct sl_child *child, struct sl_check_options *checks)
 {
     *child = (struct sl_child){.name = "starling-check",
                                .run = run_checks,
-                               .handle_exit = report_death,
+                               .handle_exit = handle_exit,
+                               .is_replaceable = true,
                                .context = checks,
                                .capabilities = SL_CHECK_CAPABILITIES,
                                .status_bytes = sizeof(struct sl_check_report),

@@ -267,16 +267,29 @@ TEST_F(HealthChecks, BackgroundProcessDoesNotOutliveItsCommand)
     EXPECT_TRUE(becomes("alive")); /* TearDown() looks for leftover processes */
 }
 
-TEST_F(HealthChecks, HungOrDeadRunnerFailsTheChecks)
+TEST_F(HealthChecks, HungRunnerIsReplacedWithoutFailingTheChecks)
+{
+    start(marker_check());
+    ASSERT_TRUE(becomes("alive"));
+    const pid_t runner = runner_pid();
+    kill(runner, SIGSTOP);
+    ASSERT_TRUE(await("the runner is gone", [&] { return kill(runner, 0) != 0; }));
+    EXPECT_TRUE(marker_appears());
+    EXPECT_TRUE(marker_appears()); /* the first run has now been reported */
+    EXPECT_FALSE(cluster[0]->reported("down", "n2"));
+}
+
+TEST_F(HealthChecks, RunnerThatCannotBeReplacedFailsTheChecks)
 {
     const auto began = std::chrono::steady_clock::now();
     start("[check a]\ntimeout = 1m\ncommand = true\n");
     ASSERT_TRUE(becomes("alive"));
+    kill(broker_pid(), SIGSTOP);
     kill(runner_pid(), SIGSTOP);
     EXPECT_TRUE(becomes("unhealthy"));
     EXPECT_GE(std::chrono::steady_clock::now() - began, std::chrono::seconds(10))
         << "a shorter stall must be tolerated";
-    kill(runner_pid(), SIGKILL);
+    kill(broker_pid(), SIGCONT);
     ASSERT_TRUE(becomes("alive"));
     const pid_t runner = runner_pid();
     kill(broker_pid(), SIGKILL);
