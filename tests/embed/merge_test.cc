@@ -373,6 +373,15 @@ TEST_P(BootstrapForbidden, NodeWithoutSeedsWaits)
     EXPECT_EQ(JoinOutcome(1), "still joining");
 }
 
+TEST_P(BootstrapForbidden, SeedThatLeavesBeforeJoiningIsNotTakenForMember)
+{
+    Start(1, {1, 2});
+    network.Run(1000);
+    ASSERT_EQ(0, sl_node_leave(At(1).node, network.now_ns));
+    Start(2, {1, 2});
+    EXPECT_EQ(JoinOutcome(2), "still joining");
+}
+
 TEST_P(BootstrapForbidden, RestartOfAllNodesNeedsMajorityOfSavedMembers)
 {
     for (int number : {1, 2})

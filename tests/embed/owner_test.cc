@@ -174,6 +174,58 @@ TEST_F(VipLease, CandidateWithWrongKeyCannotAcquireVipEvenIfQuorumIsOptional)
     EXPECT_EQ(d.Reason(), "key-mismatch");
 }
 
+TEST_F(VipLease, OwnerThatNeverReachedItsSeedKeepsVipWhenSeedStartsWithWrongKey)
+{
+    const std::string other_key = "AES-128-GCM " + std::string(64, '2') + "\n";
+    a.options.keys = other_key.c_str();
+    d.options.keys = KEYS;
+    d.group.quorum = SL_QUORUM_OPTIONAL;
+    d.Start({&a});
+    network.Run(95000);
+    a.Start({&a, &d});
+    EXPECT_EQ(Run(5000), 0u);
+}
+
+/* A pair without an authority, in which d signs and owns a group that needs no quorum. */
+class SignedPair : public VipLease
+{
+  protected:
+    void SetUp() override
+    {
+        for (Member *member : {&d, &e}) {
+            member->config.voters = List(1, "de");
+            member->group.quorum = SL_QUORUM_OPTIONAL;
+            member->options.keys = KEYS;
+            member->options.node_key = member->credentials.texts[0].c_str();
+        }
+        d.Start({&d, &e});
+        Until([&] { return d.Serves(); });
+    }
+
+    void ExpectTakeoverOnlyAfterOwnerDies()
+    {
+        e.Start({&d, &e});
+        EXPECT_FALSE(network.Until([&] { return e.Serves() || !d.Serves(); }, 120000));
+        d.Kill();
+        EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 40000));
+    }
+};
+
+TEST_F(SignedPair, CandidateWithRejectedSigningKeyDoesNotDuplicateVip)
+{
+    e.Start({&d, &e});
+    Run(5000);
+    e.Kill();
+    e.options.node_key = a.credentials.texts[0].c_str();
+    ExpectTakeoverOnlyAfterOwnerDies();
+}
+
+TEST_F(SignedPair, UnsignedCandidateDoesNotDuplicateVip)
+{
+    e.options.node_key = nullptr;
+    ExpectTakeoverOnlyAfterOwnerDies();
+}
+
 TEST_F(VipLease, NodeThatMayNotBootstrapServesAloneOnlyIfItHadPeers)
 {
     const char *settings[] = {"join.bootstrap=no", nullptr};

@@ -175,8 +175,10 @@ void sl_reachability_poll(struct sl_engine *e)
         update_unreachable_field(e, &e->detect->reachability);
     else if (!e->member->is_unreachable)
         e->detect->reachability.silent_since_ns = 0;
-    const bool is_unreachable =
-        (has_peers && e->member->is_unreachable) || is_key_rejected(e, &e->detect->reachability);
+    const bool lacks_probes = has_peers && e->member->is_unreachable;
+    e->is_rejected =
+        lacks_probes ? sl_engine_awaits_admission(e) : is_key_rejected(e, &e->detect->reachability);
+    const bool is_unreachable = lacks_probes || e->is_rejected;
     set_unreachable(e, e->self_slot, is_unreachable);
     __atomic_store_n(&e->stats.unreachable, is_unreachable, __ATOMIC_RELAXED);
 }

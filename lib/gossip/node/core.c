@@ -156,6 +156,9 @@ uint64_t sl_engine_sum_lane_counter(const struct sl_engine *e, size_t offset)
 void sl_engine_publish_recent_changes(struct sl_engine *e, uint32_t changes)
 {
     uint32_t joining = e->join_state < SL_JOIN_SYNC_STATE ? SL_UNSETTLED_JOINING : 0;
+    /* A node that leaves before it has joined must not look like an established member. */
+    if (e->join_state >= SL_JOIN_LEAVING)
+        joining = sl_view_summary(e->view)->unsettled & SL_UNSETTLED_JOINING;
     if (changes >= SL_UNSETTLED_JOINING)
         changes = SL_UNSETTLED_JOINING - 1;
     __atomic_store_n(&sl_view_summary_mutable(e->view)->unsettled, changes | joining,

@@ -68,6 +68,7 @@ struct sl_engine {
     bool is_seed;                  /* this node's address is in the seed list */
     bool had_peers;                /* an earlier run had peers, even if all have left since */
     bool has_key_mismatch;         /* see sync/key_mismatch.h */
+    bool is_rejected;              /* running peers refuse its signing key, or its lack of one */
 
     struct sl_evidence evidence;
     uint64_t self_id, self_word;

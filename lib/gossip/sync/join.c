@@ -219,17 +219,31 @@ static void query_next_batch(struct sl_engine *e, bool in_session)
     join->query_count += count;
 }
 
+static bool has_group_without_quorum(const struct sl_config *config)
+{
+    for (uint32_t i = 0; config->ownership != NULL && i < config->ownership->group_count; i++) {
+        if (config->ownership->groups[i].quorum == SL_QUORUM_OPTIONAL)
+            return true;
+    }
+    return false;
+}
+
+bool sl_join_may_serve(const struct sl_engine *e)
+{
+    if (e->join_state != SL_JOIN_DISCOVER)
+        return e->join_state == SL_JOIN_MEMBER;
+    return has_group_without_quorum(&e->config) && !e->config.is_bootstrap_forbidden &&
+           !e->has_key_mismatch;
+}
+
 /*
  * A group that needs no quorum can have two owners until its candidates know each other, so a node
  * with such a group hardly backs off (scenario owner_joins_after_partition).
  */
 static uint64_t max_retry_ns(const struct sl_config *config)
 {
-    for (uint32_t i = 0; config->ownership != NULL && i < config->ownership->group_count; i++) {
-        if (config->ownership->groups[i].quorum == SL_QUORUM_OPTIONAL)
-            return 2 * config->join_retry_min_ns;
-    }
-    return config->join_retry_max_ns;
+    return has_group_without_quorum(config) ? 2 * config->join_retry_min_ns
+                                            : config->join_retry_max_ns;
 }
 
 /* Continue the sweep, and return the pause before the next step. */

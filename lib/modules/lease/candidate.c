@@ -494,13 +494,14 @@ static bool must_join_first(const struct sl_engine *e)
 
 /*
  * Return true if this node may serve the group without a majority of the votes. That is never
- * allowed just after startup, when it might not know the voters' addresses yet.
+ * allowed just after startup, when it might not know the voters' addresses yet. Nor is it allowed
+ * while peers reject this node, because their silence then does not mean that they are down.
  */
 static bool may_serve_without_majority(const struct sl_engine *e, const struct sl_group *group,
                                        const struct sl_votes *votes)
 {
     const struct sl_lease *lease = e->lease;
-    if (group->config->quorum != SL_QUORUM_OPTIONAL || must_join_first(e) ||
+    if (group->config->quorum != SL_QUORUM_OPTIONAL || must_join_first(e) || e->is_rejected ||
         lease->now_ns - lease->started_ns < SL_LEASE_WAIT_NS)
         return false;
     if (votes->replies == 0)
@@ -571,7 +572,7 @@ static void run_owner(struct sl_engine *e, struct sl_group *group, const struct 
     const bool is_optional = group->config->quorum == SL_QUORUM_OPTIONAL;
     const bool is_unelected = is_optional && votes->own_ns <= lease->now_ns;
     if (contention->must_stop ||
-        (is_unelected && must_yield_group(lease, group, votes, contention))) {
+        (is_unelected && (e->is_rejected || must_yield_group(lease, group, votes, contention)))) {
         release_and_back_off(e, group, 0);
         return;
     }

@@ -110,10 +110,11 @@ static const struct rule rules[SL_DROP_COUNT] = {
                           "look for a path that delays some of the sender's packets, or lower the "
                           "sender's packet rate; another host may also be replaying old packets"},
     [SL_DROP_CLAIM_UNSIGNED] = {SL_ALARM_SIGNING_INCOMPLETE, false, "others",
-                                "this node cannot join because it requires signatures and the "
-                                "responding members do not sign",
-                                "set security.signing = permissive on this node and restart it, "
-                                "then do the same on every other member"},
+                                "this node is alone because the responding members do not sign, "
+                                "or sign with a key that it rejects",
+                                "if the log names a rejected key, restore that member's old key; "
+                                "otherwise set security.signing = permissive on this node and "
+                                "restart it, then do the same on every other member"},
     [SL_DROP_GRO_COALESCED] =
         {SL_ALARM_GRO_ENABLED, false, "path",
          "GRO on the path is coalescing UDP packets, and the node drops coalesced packets",
