@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs scripts/demo without network namespaces, and then the commands that it suggests. Usage: demo_test.py BUILD"""
+"""Runs scripts/demo, mostly without namespaces, and the commands that it suggests. Usage: demo_test.py BUILD"""
 import os
 import re
 import shutil
@@ -66,6 +66,14 @@ class Demo(unittest.TestCase):
     @unittest.skipUnless(AS_USER, "requires root")
     def test_root_without_namespaces_falls_back_to_loopback(self):
         self.assertRegex(self.output_of("scripts/demo --nodes 3 --crashes 1", {}), "not permitted.*loopback UDP")
+
+    @unittest.skipUnless(AS_USER and shutil.which("etcd"), "requires root and etcd")
+    def test_authority_demo_runs_to_the_end(self):
+        if subprocess.run(["unshare", "--net", "true"], check=False).returncode != 0:
+            self.skipTest("requires network namespaces")
+        environment = f"PATH=/usr/sbin:/usr/bin STARLING_BUILD={BUILD}"
+        output = self.output_of(f"{environment} scripts/demo --authority --nodes 3 --port udp", {})
+        self.assertIn("nothing is left behind", output)
 
     def test_failed_build_shows_end_of_its_log(self):
         (self.clone / "stubs/ninja").write_text("#!/bin/sh\nseq 1000; exit 1\n")
