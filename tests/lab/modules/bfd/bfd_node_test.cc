@@ -524,6 +524,7 @@ class BfdRouter : public BfdNode
          * Drop BFD packets until BGP has connected, because FRR then recreates its sessions. A peer
          * that is already in Init would keep the old discriminator, and FRR would ignore the new
          * session's Down packets for a whole detection time (20 x 1 s), and then count a failure.
+         * Wait for the session's local address, because FRR 10 sends no routes while BFD is down.
          */
         filter_switch("table bridge bfd { chain lost { type filter hook forward priority 0; "
                       "udp dport 3784 drop; }; }");
@@ -531,14 +532,20 @@ class BfdRouter : public BfdNode
         second = std::make_unique<Frr>(net(), 2, 1);
         node = std::make_unique<Node>(net(), 1);
         start();
-        has_routes();
+        for (const Frr *router : {first.get(), second.get()})
+            ASSERT_TRUE(await("BGP has connected", [&] { return has_local_address(*router); }));
         becomes(*node, "down");
         filter_switch("delete table bridge bfd");
         becomes(*node, "up");
         for (const Frr *router : {first.get(), second.get()})
             ASSERT_TRUE(await("bfdd is up", [&] { return is_up(*router); }));
+        has_routes();
     }
 
+    static bool has_local_address(const Frr &router)
+    {
+        return router.show("bfd peers").find("local-address 10.9.0.") != std::string::npos;
+    }
     static bool is_up(const Frr &router)
     {
         return router.show("bfd peers").find("Status: up") != std::string::npos;
