@@ -305,6 +305,19 @@ static bool accept_voter_list(struct sl_lease *lease, const struct sl_ask *ask)
     return true;
 }
 
+/* Time to read the frames that were queued during a local stall. */
+#define BACKLOG_NS (5 * SL_MILLISECOND_NS)
+
+/*
+ * Return true if the ASK may have been queued for longer than its lease. Its sender could not use
+ * the vote, which would only block or displace the next owner.
+ */
+static bool may_have_expired(const struct sl_engine *e, const struct sl_ask *ask)
+{
+    return e->stall_duration_ns > ask->lease_duration_ms * SL_MILLISECOND_NS &&
+           e->now_ns - e->resumed_ns < BACKLOG_NS;
+}
+
 bool sl_voter_handle_vote_request(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
                                   struct sl_grant *grant)
 {
@@ -345,6 +358,8 @@ bool sl_voter_handle_vote_request(struct sl_engine *e, uint64_t id, const struct
         withhold_votes(requester, grant, table->ready_ns - lease->now_ns);
     else if (requests_any_group(ask) && sl_engine_id_is_cert_expired(e, id))
         withhold_votes(requester, grant, ask->lease_duration_ms * SL_MILLISECOND_NS);
+    else if (requests_any_group(ask) && id != e->self_id && may_have_expired(e, ask))
+        withhold_votes(requester, grant, BACKLOG_NS);
     else
         grant_votes(lease, requester, ask, grant);
     SL_STAT(e, vip_vote_replies);
