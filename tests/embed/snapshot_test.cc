@@ -5,8 +5,8 @@
 #include <cstdlib>
 #include <cstring>
 #include <map>
-#include <sanitizer/asan_interface.h>
 
+#include "lib/api/arena.h"
 #include "lib/embed/embedded.h"
 #include "tests/embed/network.h"
 
@@ -40,7 +40,9 @@ class VirtualMachine : public Host
         for (const sl_secret_memory &keys : {node->sealing->memory, node->sealing->lane_memory})
             blocks_[keys.addr].resize(keys.bytes);
         for (auto &block : blocks_) {
-            ASAN_UNPOISON_MEMORY_REGION(block.first, block.second.size()); /* it has red zones */
+#ifdef SL_ARENA_HAS_RED_ZONES
+            ASAN_UNPOISON_MEMORY_REGION(block.first, block.second.size());
+#endif
             memcpy(block.second.data(), block.first, block.second.size());
         }
     }
