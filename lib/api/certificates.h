@@ -37,9 +37,12 @@ bool sl_engine_is_unsigned_among_signers(const struct sl_engine *engine);
 
 /**
  * Return true if peers may be rejecting this node: it lacks the signature or certificate that they
- * have, and it has not yet had a PING to answer. Engine thread only.
+ * have, and no PING has carried its current state word. Engine thread only.
  */
 bool sl_engine_awaits_admission(const struct sl_engine *engine);
+
+/** Return true if peers keep refusing this node's signing key, or its lack of one. Thread-safe. */
+bool sl_engine_is_rejected(const struct sl_engine *engine);
 
 /** Describe in @p text an expiry that is near or past. Return false if no warning is due. */
 bool sl_certificate_format_warning(uint32_t until_s, uint64_t now_s,

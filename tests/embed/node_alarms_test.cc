@@ -135,6 +135,7 @@ TEST_P(ReplacedSigningKey, NodeStaysDownUntilPeersForgetItsOldKey)
     RestartWithNewKey();
     EXPECT_FALSE(network.Until([&] { return c.Sees(c); }, 20000));
     EXPECT_TRUE(Becomes(c, "inbound-blocked", true));
+    EXPECT_TRUE(Logs(c, "inbound-blocked: members reject this node"));
     EXPECT_TRUE(network.Until([&] { return c.Sees(c) && a.Sees(c); }, 240000));
 }
 

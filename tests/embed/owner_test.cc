@@ -187,7 +187,8 @@ TEST_F(VipLease, OwnerThatNeverReachedItsSeedKeepsVipWhenSeedStartsWithWrongKey)
 }
 
 /* A pair without an authority, in which d signs and owns a group that needs no quorum. */
-class SignedPair : public VipLease
+class SignedPair : public VipLease,
+                   public testing::WithParamInterface<std::tuple<const char *, int>>
 {
   protected:
     void SetUp() override
@@ -197,6 +198,7 @@ class SignedPair : public VipLease
             member->group.quorum = SL_QUORUM_OPTIONAL;
             member->options.keys = KEYS;
             member->options.node_key = member->credentials.texts[0].c_str();
+            member->options.profile = std::get<0>(GetParam());
         }
         d.Start({&d, &e});
         Until([&] { return d.Serves(); });
@@ -204,14 +206,20 @@ class SignedPair : public VipLease
 
     void ExpectTakeoverOnlyAfterOwnerDies()
     {
+        network.Run(std::get<1>(GetParam()));
         e.Start({&d, &e});
         EXPECT_FALSE(network.Until([&] { return e.Serves() || !d.Serves(); }, 120000));
         d.Kill();
-        EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 40000));
+        EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 15000));
     }
 };
 
-TEST_F(SignedPair, CandidateWithRejectedSigningKeyDoesNotDuplicateVip)
+/* The parameters are the profile, and the time in milliseconds for which e is down. */
+INSTANTIATE_TEST_SUITE_P(Profiles, SignedPair,
+                         testing::Combine(testing::Values("fast", "lan", "wan"),
+                                          testing::Values(0, 60000)));
+
+TEST_P(SignedPair, CandidateWithRejectedSigningKeyDoesNotDuplicateVip)
 {
     e.Start({&d, &e});
     Run(5000);
@@ -220,8 +228,17 @@ TEST_F(SignedPair, CandidateWithRejectedSigningKeyDoesNotDuplicateVip)
     ExpectTakeoverOnlyAfterOwnerDies();
 }
 
-TEST_F(SignedPair, UnsignedCandidateDoesNotDuplicateVip)
+TEST_P(SignedPair, UnsignedCandidateDoesNotDuplicateVip)
 {
+    e.options.node_key = nullptr;
+    ExpectTakeoverOnlyAfterOwnerDies();
+}
+
+TEST_P(SignedPair, CandidateThatStoppedSigningDoesNotDuplicateVip)
+{
+    e.Start({&d, &e});
+    Run(5000);
+    e.Kill();
     e.options.node_key = nullptr;
     ExpectTakeoverOnlyAfterOwnerDies();
 }

@@ -30,6 +30,9 @@
  */
 #define PINGS_NEEDED_MAX 32
 
+/* Minimum silence after which the peers that reject this node count as gone. */
+#define REFUSAL_TTL_NS_MIN (5 * SL_SECOND_NS)
+
 static uint64_t accusation_exemption_ns(const struct sl_engine *e)
 {
     return EXEMPT_TIMEOUTS * e->config.suspicion_max_ns;
@@ -63,14 +66,24 @@ bool sl_engine_is_unsigned_among_signers(const struct sl_engine *e)
     return __atomic_load_n(&e->detect->reachability.has_signing_peers, __ATOMIC_RELAXED);
 }
 
-bool sl_engine_awaits_admission(const struct sl_engine *e)
+/* Peers that reject this node still probe its previous run, so those PINGs do not count. */
+static bool may_lack_credentials(const struct sl_engine *e)
 {
     /* One misconfigured joiner must not take the cluster's first node out of service. */
     const bool is_first =
         !e->detect->reachability.is_joiner && !sl_endpoint_is_set(&e->up.joined_by);
-    const uint32_t min_peers = is_first ? 2 : 1;
-    return sl_engine_is_unsigned_among_signers(e) && e->peers.count >= min_peers &&
-           SL_LANE_TOTAL(e, pings_answered) == 0;
+    return sl_engine_is_unsigned_among_signers(e) && (!is_first || e->peers.count >= 2) &&
+           SL_LANE_TOTAL(e, current_pings) == 0;
+}
+
+bool sl_engine_awaits_admission(const struct sl_engine *e)
+{
+    return may_lack_credentials(e) && e->peers.count > 0;
+}
+
+bool sl_engine_is_rejected(const struct sl_engine *e)
+{
+    return __atomic_load_n(&e->rejection, __ATOMIC_RELAXED) == SL_REJECTION_CONFIRMED;
 }
 
 bool sl_reachability_is_exempt(const struct sl_engine *e, uint32_t slot)
@@ -82,24 +95,43 @@ bool sl_reachability_is_exempt(const struct sl_engine *e, uint32_t slot)
 }
 
 /*
- * Return true if peers appear to reject this node's signing key. Without an authority, they refuse
- * a node that restarts with a new key. The node still gets their view, but their ACKs use the old
- * pair key and fail authentication. Anybody can send such packets, so this evidence expires, and
- * one reply under a valid pair key disables the check.
+ * Without an authority, peers refuse a node that restarts with a new signing key. The node still
+ * gets their view, but its probes fail. One reply under a valid pair key rules that out.
  */
-static bool is_key_rejected(const struct sl_engine *e, struct sl_reachability *state)
+static bool may_have_changed_key(const struct sl_engine *e)
 {
-    if (!e->evidence.is_signed || e->evidence.is_certified || e->detect->reply_auth.has_paired)
-        return false;
-    const uint64_t auth_failures = SL_LANE_TOTAL(e, drops[SL_DROP_AUTH_FAILED]);
-    if (auth_failures != state->auth_failures) {
-        state->auth_failures = auth_failures;
-        state->auth_failed_ns = e->now_ns;
+    return e->evidence.is_signed && !e->evidence.is_certified &&
+           !e->detect->reply_auth.has_paired && sl_endpoint_is_set(&e->up.joined_by) &&
+           e->stats.probes_failed >= e->detect->counts.acked;
+}
+
+/*
+ * Count the packets from peers that are running but have not accepted this node, or return 0 if
+ * one has. Peers that remember an earlier signing key use a pair key that this node cannot derive.
+ */
+static uint64_t count_refusals(const struct sl_engine *e)
+{
+    if (may_lack_credentials(e))
+        return e->detect->counts.acked + SL_LANE_TOTAL(e, drops[SL_DROP_PAIR_KEY_UNKNOWN]);
+    return may_have_changed_key(e) ? SL_LANE_TOTAL(e, drops[SL_DROP_AUTH_FAILED]) : 0;
+}
+
+/* The evidence expires, because the peers may crash, and anybody can send undecryptable packets. */
+static enum sl_rejection assess_rejection(const struct sl_engine *e, struct sl_reachability *state)
+{
+    const uint64_t window_ns = SILENT_PERIODS * e->config.probe_period_ns;
+    const uint64_t refusals = count_refusals(e);
+    if (refusals > state->refusals) {
+        if (e->rejection == SL_REJECTION_NONE)
+            state->first_refusal_ns = e->now_ns;
+        state->last_refusal_ns = e->now_ns;
     }
-    return sl_endpoint_is_set(&e->up.joined_by) &&
-           e->stats.probes_failed >= e->detect->counts.acked + ACKS_NEEDED &&
-           auth_failures >= ACKS_NEEDED &&
-           e->now_ns - state->auth_failed_ns < accusation_exemption_ns(e);
+    state->refusals = refusals;
+    if (refusals == 0 || e->now_ns - state->last_refusal_ns > SL_MAX(window_ns, REFUSAL_TTL_NS_MIN))
+        return SL_REJECTION_NONE;
+    if (refusals < ACKS_NEEDED || state->last_refusal_ns - state->first_refusal_ns < window_ns)
+        return SL_REJECTION_SUSPECTED;
+    return SL_REJECTION_CONFIRMED;
 }
 
 /* Restart the observation if this node has been probed or appears to be partitioned. */
@@ -175,10 +207,10 @@ void sl_reachability_poll(struct sl_engine *e)
         update_unreachable_field(e, &e->detect->reachability);
     else if (!e->member->is_unreachable)
         e->detect->reachability.silent_since_ns = 0;
-    const bool lacks_probes = has_peers && e->member->is_unreachable;
-    e->is_rejected =
-        lacks_probes ? sl_engine_awaits_admission(e) : is_key_rejected(e, &e->detect->reachability);
-    const bool is_unreachable = lacks_probes || e->is_rejected;
+    const enum sl_rejection rejection = assess_rejection(e, &e->detect->reachability);
+    __atomic_store_n(&e->rejection, rejection, __ATOMIC_RELAXED);
+    const bool is_unreachable =
+        (has_peers && e->member->is_unreachable) || sl_engine_is_rejected(e);
     set_unreachable(e, e->self_slot, is_unreachable);
     __atomic_store_n(&e->stats.unreachable, is_unreachable, __ATOMIC_RELAXED);
 }

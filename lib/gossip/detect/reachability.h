@@ -32,8 +32,8 @@ struct sl_reachability {
     uint64_t claimed_ns;      /* when SL_FIELD_UNREACHABLE was last added, renewed, or removed */
     uint64_t polled_acks;     /* the ACK counter at the previous poll */
     uint64_t pings_at_join;   /* the PING counter at the last poll before the join completed */
-    uint64_t auth_failures;   /* packets that failed authentication, at the previous poll */
-    uint64_t auth_failed_ns;  /* when auth_failures last grew */
+    uint64_t refusals;        /* see count_refusals(); at the previous poll */
+    uint64_t first_refusal_ns, last_refusal_ns;
     uint32_t polls_without_ack;
     uint32_t pings_needed;  /* incoming PINGs required to count as reachable again */
     bool is_joiner;         /* this node has seeds, and is not one of them */

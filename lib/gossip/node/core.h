@@ -47,6 +47,13 @@ __BEGIN_DECLS
  */
 #define SL_SERVICE_BY_CLAIM 0x08
 
+/* Whether running peers refuse this node's signing key, or its lack of one. */
+enum sl_rejection {
+    SL_REJECTION_NONE,
+    SL_REJECTION_SUSPECTED, /* enough to keep the node from taking over, but not to stop it */
+    SL_REJECTION_CONFIRMED,
+};
+
 /* Shared engine state. Each component declares its private state in its *_state.h. */
 struct sl_engine {
     struct sl_config config;
@@ -68,7 +75,7 @@ struct sl_engine {
     bool is_seed;                  /* this node's address is in the seed list */
     bool had_peers;                /* an earlier run had peers, even if all have left since */
     bool has_key_mismatch;         /* see sync/key_mismatch.h */
-    bool is_rejected;              /* running peers refuse its signing key, or its lack of one */
+    enum sl_rejection rejection;   /* other threads load it relaxed */
 
     struct sl_evidence evidence;
     uint64_t self_id, self_word;

@@ -501,8 +501,8 @@ static bool may_serve_without_majority(const struct sl_engine *e, const struct s
                                        const struct sl_votes *votes)
 {
     const struct sl_lease *lease = e->lease;
-    if (group->config->quorum != SL_QUORUM_OPTIONAL || must_join_first(e) || e->is_rejected ||
-        lease->now_ns - lease->started_ns < SL_LEASE_WAIT_NS)
+    if (group->config->quorum != SL_QUORUM_OPTIONAL || must_join_first(e) ||
+        e->rejection != SL_REJECTION_NONE || lease->now_ns - lease->started_ns < SL_LEASE_WAIT_NS)
         return false;
     if (votes->replies == 0)
         return sl_lease_is_isolated(lease);
@@ -571,8 +571,9 @@ static void run_owner(struct sl_engine *e, struct sl_group *group, const struct 
     struct sl_lease *lease = e->lease;
     const bool is_optional = group->config->quorum == SL_QUORUM_OPTIONAL;
     const bool is_unelected = is_optional && votes->own_ns <= lease->now_ns;
+    const bool is_rejected = e->rejection == SL_REJECTION_CONFIRMED;
     if (contention->must_stop ||
-        (is_unelected && (e->is_rejected || must_yield_group(lease, group, votes, contention)))) {
+        (is_unelected && (is_rejected || must_yield_group(lease, group, votes, contention)))) {
         release_and_back_off(e, group, 0);
         return;
     }

@@ -92,6 +92,7 @@ void sl_monitor_poll(struct sl_monitor *m, uint64_t now_ns, uint64_t unix_time_n
     struct sl_alarms *alarms = &m->reporter->alarms;
     sl_census_update(m->census, &m->reader);
     m->reporter->lacks_signature = sl_engine_is_unsigned_among_signers(m->reader.engine);
+    m->reporter->is_rejected = sl_engine_is_rejected(m->reader.engine);
     sl_reporter_poll(m->reporter, now_ns, unix_time_ns);
     sl_reporter_report_missing_tags(m->reporter, m->census->overdue);
     sl_setup_watch_report(&m->census->setup, alarms);

@@ -238,6 +238,13 @@ static void report_reachability(struct sl_reporter *reporter, const struct sl_no
                         "a signature or certificate");
         return;
     }
+    if (reporter->is_rejected) {
+        sl_alarms_raise(&reporter->alarms, SL_ALARM_INBOUND_BLOCKED, "", 0,
+                        "restore the previous security.node_key_file and restart, or wait until "
+                        "the members have removed this node's name from their member lists",
+                        "members reject this node, probably because its signing key has changed");
+        return;
+    }
     const struct sl_endpoint *at = sl_endpoint_is_set(&self->v4) ? &self->v4 : &self->v6;
     char advice[sizeof(reporter->alarms.list[0].shown.advice)];
     snprintf(

@@ -33,6 +33,7 @@ struct sl_reporter {
     bool all_peers_dead;      /* all other members are dead in this node's view */
     bool has_no_peers;        /* the view has no other live member */
     bool lacks_signature;     /* other members have a signature or certificate, unlike this node */
+    bool is_rejected;         /* see sl_engine_is_rejected() */
     struct sl_log_rate events[SL_EVENT_COUNT];
     uint64_t held_ids[SL_EVENT_COUNT]; /* the member that each deferred message refers to */
     uint64_t held_sequences[SL_EVENT_COUNT];
