@@ -45,7 +45,8 @@ struct check {
 
 static struct {
     const struct sl_child *self;
-    int input_fd; /* doorbell of the input, or -1 if the broker has died */
+    int input_fd;     /* doorbell of the input, or -1 if the broker has died */
+    bool was_healthy; /* all checks of the previous runner passed; set in the broker */
     uint64_t now_ns, report_due_ns;
     uint32_t count;
     struct check checks[SL_CHECKS_MAX];
@@ -67,6 +68,7 @@ static void record_result(struct check *c, bool has_passed, const char *summary,
     if (!c->status.has_result)
         runner.report_due_ns = 0;
     c->status.has_result = true;
+    c->status.has_passed |= has_passed;
     if (!has_passed)
         snprintf(c->status.output, sizeof(c->status.output), "%s%s%s", summary,
                  summary[0] != '\0' && detail[0] != '\0' ? ": " : "", detail);
@@ -287,6 +289,18 @@ static void inherit_pid_file_history(struct check *next)
     }
 }
 
+/*
+ * A check that passed in the previous process again needs `fall` failures. If that process hung on
+ * a healthy node, any other check comes from a reload that it missed.
+ */
+static void inherit_saved_result(struct check *c)
+{
+    const bool was_passing = sl_saved_results_contain(&c->config);
+    c->verdict.has_result = c->verdict.is_working = c->verdict.is_passing = was_passing;
+    if (was_passing || runner.was_healthy)
+        c->grace_until_ns = runner.now_ns + c->config.timeout_ns;
+}
+
 /* An unchanged check keeps running. Any other starts over, because old results say nothing about
  * it. */
 static void configure_checks(const struct sl_check_options *options, bool is_reload)
@@ -305,8 +319,8 @@ static void configure_checks(const struct sl_check_options *options, bool is_rel
         c->status = sl_check_initial_status(&c->config);
         if (is_reload)
             c->grace_until_ns = reload_grace_until_ns(&c->config, options);
-        else if (sl_saved_results_contain(&c->config))
-            c->grace_until_ns = runner.now_ns + c->config.timeout_ns;
+        else
+            inherit_saved_result(c);
         c->status.is_passing = c->grace_until_ns > runner.now_ns;
     }
     for (struct check *c = runner.checks; c < runner.checks + runner.count; c++) {
@@ -323,6 +337,7 @@ static void configure_checks(const struct sl_check_options *options, bool is_rel
 static void expire_grace_period(struct check *c)
 {
     if (is_in_grace_period(c) && runner.now_ns >= c->grace_until_ns) {
+        c->verdict = (struct sl_check_verdict){0};
         c->status.is_passing = false;
         runner.report_due_ns = 0;
     }
@@ -400,7 +415,7 @@ static void handle_exit(const struct sl_child *child)
     const struct sl_check_report report = {.count = -1};
     if (!child->is_hung)
         sl_mailbox_post(&child->status, &report, sizeof(report));
-    sl_saved_results_keep(child);
+    runner.was_healthy = sl_saved_results_keep(child);
 }
 
 int sl_check_runner_init(struct sl_child *child, struct sl_check_options *checks)

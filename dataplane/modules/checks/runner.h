@@ -17,6 +17,7 @@ struct sl_check_status {
     char name[SL_CHECK_NAME_SIZE];
     char tag[SL_CHECK_TAG_SIZE];
     bool has_result;  /* false until the current configuration has completed a run */
+    bool has_passed;  /* one of those runs has passed */
     char output[160]; /* output of the last failed run, or empty if none has failed */
     bool is_passing, is_vip_only, only_impairs;
     bool is_held_down; /* only flap damping keeps the check from passing */

@@ -60,26 +60,29 @@ static bool is_recent(const struct saved_results *saved)
            now.written_ns - saved->written_ns < SL_RESTART_GRACE_NS;
 }
 
-/* In the broker, fill in zeroed results from the runner's last report. Return false if none. */
-static bool read_passing_checks(const struct sl_child *runner, struct saved_results *saved)
+/*
+ * In the broker, fill in zeroed results from the runner's last report. Return the number of checks
+ * in the report, or -ENODATA.
+ */
+static int read_passing_checks(const struct sl_child *runner, struct saved_results *saved)
 {
     const struct sl_mailbox status = {.reader = {runner->status.writer.memory, .bell = -1}};
     struct sl_check_report report;
-    if (!sl_mailbox_read(&status, &report, sizeof(report)))
-        return false;
+    if (!sl_mailbox_read(&status, &report, sizeof(report)) || report.count < 0)
+        return -ENODATA;
     /* Omit a result that was only kept, so that repeated restarts cannot prolong it. */
     for (int i = 0; i < report.count; i++) {
-        if (report.checks[i].has_result && report.checks[i].is_passing)
+        if (report.checks[i].has_passed && report.checks[i].is_passing)
             saved->passing[i] = report.checks[i].fingerprint;
     }
-    return true;
+    return report.count;
 }
 
 /* The broker takes the results from the runner, so the daemon has no say in the file's contents. */
 static int write_file_job(const char *path, const void *runner)
 {
     struct saved_results saved = {.boot_id = ""};
-    if (!read_passing_checks(runner, &saved) || !set_timestamp(&saved))
+    if (read_passing_checks(runner, &saved) < 0 || !set_timestamp(&saved))
         return -ENODATA;
     const int fd = sl_privilege_open_trusted_path(path, O_WRONLY | O_CREAT | O_EXCL, SL_ANY_USER);
     if (fd < 0)
@@ -105,10 +108,15 @@ void sl_saved_results_load(const char *control_socket, const struct sl_child *ru
     close(fd);
 }
 
-void sl_saved_results_keep(const struct sl_child *runner)
+bool sl_saved_results_keep(const struct sl_child *runner)
 {
     memset(&previous, 0, sizeof(previous));
-    (void)read_passing_checks(runner, &previous);
+    const int count = read_passing_checks(runner, &previous);
+    for (int i = 0; i < count; i++) {
+        if (previous.passing[i] == 0)
+            return false;
+    }
+    return count >= 0;
 }
 
 bool sl_saved_results_contain(const struct sl_check_config *config)

@@ -13,8 +13,8 @@ uint64_t sl_check_fingerprint(const struct sl_check_config *config);
  * starts. */
 void sl_saved_results_load(const char *control_socket, const struct sl_child *runner);
 
-/* In the broker, keep the results of the runner's last report for the next runner. */
-void sl_saved_results_keep(const struct sl_child *runner);
+/* In the broker, keep the last results for the next runner. Return true if all checks passed. */
+bool sl_saved_results_keep(const struct sl_child *runner);
 
 /* Return true if this same check was passing in the previous process. */
 bool sl_saved_results_contain(const struct sl_check_config *config);

@@ -279,6 +279,28 @@ TEST_F(HealthChecks, HungRunnerIsReplacedWithoutFailingTheChecks)
     EXPECT_FALSE(cluster[0]->reported("down", "n2"));
 }
 
+TEST_F(HealthChecks, NewRunnerToleratesOneFailureOfPassingCheck)
+{
+    /* The command fails once for each removal of the file. */
+    start("[check a]\ntimeout = 1m\nfall = 3\ncommand = ! mkfifo " + file + "\n");
+    ASSERT_TRUE(becomes("alive"));
+    kill(runner_pid(), SIGSTOP);
+    EXPECT_TRUE(marker_appears());
+    EXPECT_TRUE(marker_appears());
+    EXPECT_FALSE(cluster[0]->reported("down", "n2"));
+}
+
+TEST_F(HealthChecks, ReloadWhileRunnerHangsCausesNoInterruption)
+{
+    start("[check a]\ntimeout = 1m\ncommand = true\n");
+    ASSERT_TRUE(becomes("alive"));
+    kill(runner_pid(), SIGSTOP);
+    reload(marker_check() + "[check slow]\ntimeout = 1m\ncommand = sleep 50\n");
+    EXPECT_TRUE(marker_appears());
+    EXPECT_TRUE(marker_appears());
+    EXPECT_FALSE(cluster[0]->reported("down", "n2"));
+}
+
 TEST_F(HealthChecks, RunnerThatCannotBeReplacedFailsTheChecks)
 {
     const auto began = std::chrono::steady_clock::now();
