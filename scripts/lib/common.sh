@@ -68,10 +68,9 @@ configure_shared() {
     configure build "${setup[@]}"
 }
 
-# Meson options of the build with sanitizers, which has the fuzz targets.
+# Meson options for ASan and UBSan, with just enough debug information for stack traces.
 # shellcheck disable=SC2034  # used by some of the scripts
-FUZZ_OPTIONS=(-Doptimization=1 -Ddebug=true -Dc_args=-g1 -Dcpp_args=-g1 -Dfuzz=true
-    "-Db_sanitize=address,undefined" -Db_lundef=false)
+ASAN_BUILD_OPTIONS=(-Doptimization=1 -Ddebug=true -Dc_args=-g1 -Dcpp_args=-g1 "-Db_sanitize=address,undefined" -Db_lundef=false)
 
 # compile DIR [TARGET...]: builds the targets, or all if none is named, at a low priority.
 compile() { nice ninja -C "$ROOT/$1" -j "$(nproc)" "${@:2}"; }

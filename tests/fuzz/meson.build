@@ -37,16 +37,10 @@ foreach target : fuzz_targets
     args: meson.current_source_dir() / 'corpus' / target[1], protocol: 'gtest', suite: ['fuzz', 'slow'], timeout: 120)
 endforeach
 
-# These are short smoke runs. Use `scripts/dev/fuzz` or `scripts/test --long` for longer ones.
+# `scripts/dev/fuzz` and `scripts/test --long fuzz` run these.
 if get_option('fuzz')
   foreach target : fuzz_targets
-    fuzzer = executable(target[0] + '-fuzz', target[0].underscorify() + '_fuzz.c', dependencies: target[2],
+    executable(target[0] + '-fuzz', target[0].underscorify() + '_fuzz.c', dependencies: target[2],
       c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
-    # Inputs with new coverage are saved in `found`, and crashing inputs next to it. Override libFuzzer's crash status
-    # of 77, which Meson would count as a skip.
-    found = meson.current_build_dir() / 'found' / target[0]
-    test(target[0] + '-fuzz', fuzzer, suite: 'fuzzing', timeout: 120, args: ['-max_total_time=4', '-create_missing_dirs=1',
-      '-max_len=9000', '-error_exitcode=1', '-artifact_prefix=' + found + '-', found,
-      meson.current_source_dir() / 'corpus' / target[1]])
   endforeach
 endif

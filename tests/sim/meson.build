@@ -3,8 +3,6 @@ sim_test_paths = configuration_data({
     'SL_SIM_PROGRAM': '"@0@"'.format(starling_sim.full_path())})
 sim_test_depends = [starling_sim, libsl_protocol]
 
-# Use one seed with sanitizers, which are several times slower and gain little from more seeds.
-sim_test_paths.set('SL_SEEDS', get_option('b_sanitize') == 'none' ? 3 : 1)
 # Sanitizers change which symbols the library references.
 if get_option('b_sanitize') == 'none'
   sim_test_paths.set_quoted('SL_LIBRARY', libsl_protocol.full_path())

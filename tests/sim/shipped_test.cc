@@ -29,16 +29,30 @@ TEST(SimNewcomers, DetectCrashAsFastAsExistingMembers)
 
 // Scenarios that only `scripts/test --long` runs, because each needs about 10 s or more, or 5 GB.
 // Scenarios that the documentation cites run here if possible.
-const std::set<std::string> kSlow = {"aggregate_deaths",  "bfd_2000",
-                                     "cold_2000",         "crash_wan",
-                                     "dissemination_wan", "dissemination_wan_lossy",
-                                     "events_storm",      "join_1000",
-                                     "log_1000_signed",   "owner_power_100",
-                                     "revoked_partition", "rotation_1000",
-                                     "rounds_push_10000", "rounds_push_pull_10000",
-                                     "sick_few_fast",     "sick_few_lan",
-                                     "state_partition",   "state_wan",
-                                     "steady_10000"};
+const std::set<std::string> kSlow = {"aggregate_1000",
+                                     "aggregate_deaths",
+                                     "bfd_2000",
+                                     "cold_2000",
+                                     "crash_wan",
+                                     "dissemination_wan",
+                                     "dissemination_wan_lossy",
+                                     "events_storm",
+                                     "join_1000",
+                                     "log_1000_signed",
+                                     "owner_power_100",
+                                     "revoked_partition",
+                                     "rotation_1000",
+                                     "rounds_push_10000",
+                                     "rounds_push_pull_10000",
+                                     "sick_few_fast",
+                                     "sick_few_lan",
+                                     "state_fast_10000_a_second",
+                                     "state_partition",
+                                     "state_partition_busy",
+                                     "state_partition_many_keys",
+                                     "state_wan",
+                                     "steady_10000",
+                                     "zone_death"};
 
 std::vector<std::string> list_quick_scenarios()
 {

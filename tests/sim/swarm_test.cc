@@ -106,9 +106,7 @@ TEST(SimSwarm, GeneratedScenariosParseAndCoverAllVerbs)
             << sim_action_keyword(verb);
 }
 
-// Number of random scenarios to run. Sanitizer builds are slower, so they run fewer.
-constexpr uint64_t kRandomScenarios = SL_SEEDS > 1 ? 100 : 10;
-
+// `scripts/test --long seeds` runs the instances that are named MoreSeeds.
 class SimSwarmRandom : public testing::TestWithParam<uint64_t>
 {
 };
@@ -120,17 +118,17 @@ TEST_P(SimSwarmRandom, MeetsAllGuarantees)
     EXPECT_GT(verdict.events, 0u);
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmRandom, testing::Range<uint64_t>(1, kRandomScenarios + 1),
-                         [](const auto &seed) { return std::to_string(seed.param); });
-
-TEST(SimSwarm, ClustersRecoverInTimeFromRandomOperatorActions)
+TEST_P(SimSwarmRandom, ClusterRecoversInTimeFromOperatorActions)
 {
-    for (uint64_t seed = 1; seed <= kRandomScenarios; seed++) {
-        const std::string text = operations_scenario_text(seed);
-        const sim_verdict verdict = run_scenario(text);
-        EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << text;
-    }
+    const std::string text = operations_scenario_text(GetParam());
+    const sim_verdict verdict = run_scenario(text);
+    EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << text;
 }
+
+INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmRandom, testing::Range<uint64_t>(1, 31),
+                         testing::PrintToStringParamName());
+INSTANTIATE_TEST_SUITE_P(MoreSeeds, SimSwarmRandom, testing::Range<uint64_t>(31, 101),
+                         testing::PrintToStringParamName());
 
 TEST(SimSwarm, VerySlowNetworkViolatesTheMergeInvariants)
 {
@@ -166,13 +164,13 @@ INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmAdversary,
                                           testing::Range<uint64_t>(1, 4)));
 INSTANTIATE_TEST_SUITE_P(MoreSeeds, SimSwarmAdversary,
                          testing::Combine(testing::Values(SIM_ADVERSARY_SIGNED, SIM_ADVERSARY_KEY),
-                                          testing::Range<uint64_t>(4, SL_SEEDS > 1 ? 13 : 5)));
+                                          testing::Range<uint64_t>(4, 13)));
 
 // Regression seeds. The adversary can hide a crash unless DEAD records are sent before refutations
 // (seed 23), evidence of a failure survives a forged reply and a removal (103), a DEAD record
 // counts even if the matching ALIVE was missed (189), and a member cannot be made to look newly
 // joined (1527).
-INSTANTIATE_TEST_SUITE_P(MoreSeedsThatFailed, SimSwarmAdversary,
+INSTANTIATE_TEST_SUITE_P(SeedsThatFailed, SimSwarmAdversary,
                          testing::Combine(testing::Values(SIM_ADVERSARY_SIGNED),
                                           testing::Values<uint64_t>(23, 103, 189, 1527)));
 
@@ -213,23 +211,33 @@ std::vector<std::string> list_regression_scenarios()
     return names;
 }
 
-class SimSwarmFound : public testing::TestWithParam<std::string>
+class SimSwarmFound : public testing::TestWithParam<std::tuple<std::string, int>>
 {
+  public:
+    static std::string case_name(const testing::TestParamInfo<ParamType> &info)
+    {
+        return std::get<0>(info.param) + "_" + std::to_string(std::get<1>(info.param));
+    }
 };
 
 TEST_P(SimSwarmFound, RegressionScenarioPasses)
 {
-    std::ifstream in(SL_SCENARIOS "/found/" + GetParam() + ".scenario");
+    const auto &[name, seed] = GetParam();
+    std::ifstream in(SL_SCENARIOS "/found/" + name + ".scenario");
     std::string text((std::istreambuf_iterator<char>(in)), std::istreambuf_iterator<char>());
     text = std::regex_replace(text, std::regex("\nseed [0-9]+\n"), "\n");
-    for (int seed = 1; seed <= SL_SEEDS; seed++) {
-        sim_verdict verdict = run_scenario(text + "seed " + std::to_string(seed) + "\n");
-        EXPECT_STREQ(verdict.what, "") << "seed " << seed << ": " << verdict.detail;
-    }
+    const sim_verdict verdict = run_scenario(text + "seed " + std::to_string(seed) + "\n");
+    EXPECT_STREQ(verdict.what, "") << verdict.detail;
 }
 
-INSTANTIATE_TEST_SUITE_P(Scenarios, SimSwarmFound, testing::ValuesIn(list_regression_scenarios()),
-                         [](const auto &name) { return name.param; });
+INSTANTIATE_TEST_SUITE_P(Scenarios, SimSwarmFound,
+                         testing::Combine(testing::ValuesIn(list_regression_scenarios()),
+                                          testing::Values(1)),
+                         SimSwarmFound::case_name);
+INSTANTIATE_TEST_SUITE_P(MoreSeeds, SimSwarmFound,
+                         testing::Combine(testing::ValuesIn(list_regression_scenarios()),
+                                          testing::Values(2, 3)),
+                         SimSwarmFound::case_name);
 
 // If the partition never heals, the views differ at the end, because zone_timeout is short.
 TEST(SimSwarm, FailsIfViewsDivergeAtEnd)
