@@ -376,11 +376,11 @@ static bool poll_checks(void)
     runner.now_ns = sl_loop_now_ns();
     reap_children();
     for (uint32_t i = 0; i < runner.count; i++) {
+        expire_grace_period(&runner.checks[i]);
         if (runner.checks[i].config.pid_file[0] != '\0')
             poll_pid_file_check(&runner.checks[i], fds[1 + 2 * i].revents != 0);
         else
             poll_child(&runner.checks[i]);
-        expire_grace_period(&runner.checks[i]);
     }
     if (runner.now_ns >= runner.report_due_ns)
         send_report();

@@ -290,6 +290,24 @@ TEST_F(HealthChecks, NewRunnerToleratesOneFailureOfPassingCheck)
     EXPECT_FALSE(cluster[0]->reported("down", "n2"));
 }
 
+TEST_F(HealthChecks, KeptResultEndsAfterOneTimeoutDespiteFall)
+{
+    const std::string check =
+        "[check a]\ntimeout = 2s\nfall = 100\ninterval = 1h\ncommand = mkfifo " + file +
+        " || { rm " + file + "; sleep 600; }\n";
+    start(check);
+    ASSERT_TRUE(becomes("alive"));
+    node().process().signal(SIGUSR2);
+    node().process().wait_exit();
+    start(check);
+    ASSERT_TRUE(await("the check hangs", [&] { return access(file.c_str(), F_OK) != 0; }));
+    /* The stall makes the run and the grace period expire in the same poll. */
+    kill(runner_pid(), SIGSTOP);
+    sleep(2);
+    kill(runner_pid(), SIGCONT);
+    EXPECT_TRUE(becomes("unhealthy"));
+}
+
 TEST_F(HealthChecks, ReloadWhileRunnerHangsCausesNoInterruption)
 {
     start("[check a]\ntimeout = 1m\ncommand = true\n");
