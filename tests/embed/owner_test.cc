@@ -214,10 +214,9 @@ class SignedPair : public VipLease,
     }
 };
 
-/* The parameters are the profile, and the time in milliseconds for which e is down. */
-INSTANTIATE_TEST_SUITE_P(Profiles, SignedPair,
-                         testing::Combine(testing::Values("fast", "lan", "wan"),
-                                          testing::Values(0, 60000)));
+const auto kProfilesAndDowntimesMs =
+    testing::Combine(testing::Values("fast", "lan", "wan"), testing::Values(0, 60000));
+INSTANTIATE_TEST_SUITE_P(Profiles, SignedPair, kProfilesAndDowntimesMs);
 
 TEST_P(SignedPair, CandidateWithRejectedSigningKeyDoesNotDuplicateVip)
 {
@@ -241,6 +240,39 @@ TEST_P(SignedPair, CandidateThatStoppedSigningDoesNotDuplicateVip)
     e.Kill();
     e.options.node_key = nullptr;
     ExpectTakeoverOnlyAfterOwnerDies();
+}
+
+/* Both nodes have signed in permissive mode, and e is down. */
+class PermissivePair : public SignedPair
+{
+  protected:
+    void SetUp() override
+    {
+        d.options.unsigned_for_ns = e.options.unsigned_for_ns = 3600000 * MS;
+        SignedPair::SetUp();
+        e.Start({&d, &e});
+        Run(5000);
+        e.Kill();
+    }
+};
+
+INSTANTIATE_TEST_SUITE_P(Profiles, PermissivePair, kProfilesAndDowntimesMs);
+
+TEST_P(PermissivePair, CandidateWithRejectedSigningKeyDoesNotDuplicateVip)
+{
+    e.options.node_key = a.credentials.texts[0].c_str();
+    ExpectTakeoverOnlyAfterOwnerDies();
+}
+
+TEST_P(PermissivePair, CandidateCanStopSigning)
+{
+    e.options.node_key = nullptr;
+    e.options.unsigned_for_ns = 0;
+    network.Run(std::get<1>(GetParam()));
+    e.Start({&d, &e});
+    EXPECT_FALSE(network.Until([&] { return e.Serves() || !d.Serves(); }, 30000));
+    EXPECT_EQ(d.Reason(), "majority");
+    EXPECT_EQ(e.Reason(), "standby");
 }
 
 TEST_F(VipLease, NodeThatMayNotBootstrapServesAloneOnlyIfItHadPeers)

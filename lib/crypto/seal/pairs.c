@@ -68,6 +68,12 @@ bool sl_pairs_read_or_request_secret(struct sl_pairs *pairs, uint64_t id,
     return found;
 }
 
+bool sl_pairs_is_rx_only(const struct sl_pairs *pairs, uint64_t id)
+{
+    const struct sl_pair *pair = find_entry(pairs, id, id);
+    return pair != NULL && __atomic_load_n(&pair->is_rx_only, __ATOMIC_RELAXED);
+}
+
 uint64_t sl_pairs_dequeue_request(struct sl_pairs *pairs)
 {
     for (uint32_t i = 0; i < SL_PAIRS_WANTED; i++) {
@@ -116,6 +122,7 @@ void sl_pairs_put_secret(struct sl_pairs *pairs, uint64_t id, uint64_t key_start
     memcpy(words, secret, sizeof(words));
     __atomic_store_n(&pair->seq, pair->seq + 1, __ATOMIC_RELAXED);
     pair->key_start = key_start;
+    __atomic_store_n(&pair->is_rx_only, false, __ATOMIC_RELAXED);
     for (uint32_t i = 0; i < SL_SECRET_BYTES / 8; i++)
         __atomic_store_n(&pair->secret[i], words[i], __ATOMIC_RELEASE);
     __atomic_store_n(&pair->id, id, __ATOMIC_RELEASE);
@@ -123,4 +130,14 @@ void sl_pairs_put_secret(struct sl_pairs *pairs, uint64_t id, uint64_t key_start
     if (!is_new)
         __atomic_store_n(&pairs->changes, pairs->changes + 1, __ATOMIC_RELEASE);
     explicit_bzero(words, sizeof(words));
+}
+
+void sl_pairs_set_rx_only(struct sl_pairs *pairs, uint64_t id, bool is_rx_only)
+{
+    struct sl_pair *pair = find_entry(pairs, id, id);
+    if (pair == NULL || pair->is_rx_only == is_rx_only)
+        return;
+    __atomic_store_n(&pair->is_rx_only, is_rx_only, __ATOMIC_RELAXED);
+    if (is_rx_only)
+        __atomic_store_n(&pairs->changes, pairs->changes + 1, __ATOMIC_RELEASE);
 }

@@ -19,7 +19,8 @@ struct sl_pair {
     uint64_t id;        /* peer ID, or 0 if the entry is free */
     uint64_t key_start; /* prefix of the peer's public key, to detect a key change */
     uint64_t secret[SL_SECRET_BYTES / 8];
-    uint32_t seq; /* seqlock counter; odd during an update */
+    uint32_t seq;    /* seqlock counter; odd during an update */
+    bool is_rx_only; /* see sl_pairs_set_rx_only(); loaded relaxed */
 } __attribute__((aligned(SL_CACHE_LINE)));
 
 struct sl_pairs {
@@ -49,6 +50,9 @@ void sl_pairs_wipe(struct sl_pairs *pairs);
 bool sl_pairs_read_or_request_secret(struct sl_pairs *pairs, uint64_t id,
                                      uint8_t secret[SL_SECRET_BYTES]);
 
+/* Return true if frames for this peer must not use its cached secret. */
+bool sl_pairs_is_rx_only(const struct sl_pairs *pairs, uint64_t id);
+
 /* ---- Writer thread only ---- */
 
 /* Dequeue a requested peer ID. Returns 0 if there is none. */
@@ -66,5 +70,10 @@ bool sl_pairs_should_derive(const struct sl_pairs *pairs, uint64_t id, uint64_t 
                             bool is_wanted);
 void sl_pairs_put_secret(struct sl_pairs *pairs, uint64_t id, uint64_t key_start,
                          const uint8_t secret[SL_SECRET_BYTES]);
+/*
+ * Stop or resume sending under a cached secret. A member whose claim has lost its key may have
+ * stopped signing. If a relay only stripped the key, the member still sends under the secret.
+ */
+void sl_pairs_set_rx_only(struct sl_pairs *pairs, uint64_t id, bool is_rx_only);
 
 __END_DECLS

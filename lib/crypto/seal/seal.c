@@ -117,6 +117,7 @@ prepare_pair_key(struct sl_seal *seal, const struct sl_cluster_key *cluster_key,
 {
     uint8_t secret[SL_SECRET_BYTES];
     if (frame->to_id == seal->node->pairs->self_id ||
+        sl_pairs_is_rx_only(seal->node->pairs, frame->to_id) ||
         !sl_pairs_read_or_request_secret(seal->node->pairs, frame->to_id, secret))
         return NULL;
     const uint32_t slot = sl_pair_keys_find_or_add(&seal->pair_keys, frame->to_id);

@@ -35,8 +35,11 @@ static void bind_secret_to_members(const struct sl_pairing *pairing, uint64_t id
 static bool derive_pair_secret(struct sl_pairing *pairing, uint32_t slot, bool is_wanted)
 {
     const struct sl_cold *cold = sl_view_cold_record(pairing->view, slot);
-    const uint8_t *key = cold == NULL ? NULL : sl_cold_public_key(cold);
+    if (cold == NULL)
+        return false;
+    const uint8_t *key = sl_cold_public_key(cold);
     uint8_t shared[SL_SECRET_BYTES], secret[SL_SECRET_BYTES];
+    sl_pairs_set_rx_only(pairing->pairs, cold->id, key == NULL);
     if (key == NULL || cold->id == pairing->pairs->self_id ||
         !sl_pairs_should_derive(pairing->pairs, cold->id, sl_be64_load(key), is_wanted) ||
         !pairing->agree(pairing->own, key, shared))

@@ -67,13 +67,18 @@ bool sl_engine_is_unsigned_among_signers(const struct sl_engine *e)
 }
 
 /* Peers that reject this node still probe its previous run, so those PINGs do not count. */
+static bool was_probed(const struct sl_engine *e)
+{
+    return SL_LANE_TOTAL(e, current_pings) != 0;
+}
+
 static bool may_lack_credentials(const struct sl_engine *e)
 {
     /* One misconfigured joiner must not take the cluster's first node out of service. */
     const bool is_first =
         !e->detect->reachability.is_joiner && !sl_endpoint_is_set(&e->up.joined_by);
     return sl_engine_is_unsigned_among_signers(e) && (!is_first || e->peers.count >= 2) &&
-           SL_LANE_TOTAL(e, current_pings) == 0;
+           !was_probed(e);
 }
 
 bool sl_engine_awaits_admission(const struct sl_engine *e)
@@ -96,13 +101,13 @@ bool sl_reachability_is_exempt(const struct sl_engine *e, uint32_t slot)
 
 /*
  * Without an authority, peers refuse a node that restarts with a new signing key. The node still
- * gets their view, but its probes fail. One reply under a valid pair key rules that out.
+ * gets their view, but is never probed. One reply under a valid pair key also rules that out.
  */
 static bool may_have_changed_key(const struct sl_engine *e)
 {
-    return e->evidence.is_signed && !e->evidence.is_certified &&
+    return e->evidence.keeps_signatures && !e->evidence.is_certified &&
            !e->detect->reply_auth.has_paired && sl_endpoint_is_set(&e->up.joined_by) &&
-           e->stats.probes_failed >= e->detect->counts.acked;
+           !was_probed(e);
 }
 
 /*

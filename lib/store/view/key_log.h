@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The members whose public key was added to the view or replaced most recently. The view's writer
+ * The members that were added, or whose public key changed, most recently. The view's writer
  * appends to the log, and any thread may follow it to refresh what it has derived from a key.
  */
 #include <stdint.h>

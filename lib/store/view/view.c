@@ -324,11 +324,11 @@ static void record_address_families(struct sl_view *view, const struct sl_identi
         __atomic_store_n(&view->summary.some_lack_v6, true, __ATOMIC_RELAXED);
 }
 
-static bool has_new_key(const struct sl_identity *identity, const uint8_t *old_key)
+static bool key_differs(const struct sl_identity *identity, const uint8_t *old_key)
 {
-    return identity->signed_last.tail_bytes != 0 &&
-           (old_key == NULL ||
-            memcmp(old_key, identity->signed_last.tail, SL_PUBLIC_KEY_BYTES) != 0);
+    if (identity->signed_last.tail_bytes == 0)
+        return old_key != NULL;
+    return old_key == NULL || memcmp(old_key, identity->signed_last.tail, SL_PUBLIC_KEY_BYTES) != 0;
 }
 
 /* Log that a member's public key has changed. Call this after the new key is visible to readers. */
@@ -354,8 +354,8 @@ int sl_view_add(struct sl_view *view, uint64_t id, uint64_t word,
     sl_store_add(&view->store, &reservation, id, word);
     adjust_status_count(view, word, 1);
     publish_totals(view);
-    /* Log a new member's key too, because it may have had another key before it was reaped. */
-    if (!is_shared && has_new_key(identity, NULL))
+    /* Log a new member too, because it may have had another key before it was reaped. */
+    if (!is_shared)
         log_key_change(&view->key_log, reservation.slot);
     *slot = reservation.slot;
     return 0;
@@ -478,9 +478,9 @@ int sl_view_set_identity(struct sl_view *view, uint32_t slot, const struct sl_id
             clear_validation(view, slot, plane);
     }
     record_address_families(view, identity);
-    const bool is_new_key = has_new_key(identity, sl_cold_public_key(stored));
+    const bool has_key_changed = key_differs(identity, sl_cold_public_key(stored));
     sl_store_cold_replace(&view->store, slot, reference);
-    if (is_new_key)
+    if (has_key_changed)
         log_key_change(&view->key_log, slot);
     publish_totals(view);
     return 0;
