@@ -149,8 +149,6 @@ struct sl_counters {
 #undef SL_CLASS_FIELD
     uint64_t drops[SL_DROP_COUNT];
     SL_TRAFFIC_METRICS(SL_METRIC_FIELD)
-    /* Answered PINGs whose prober knows this node's current state word. Not exported. */
-    uint64_t current_pings;
 };
 
 /* Single-writer increment that readers on other threads may load at any time. */

@@ -149,6 +149,8 @@
       "received records that were newer than the local state")                                 \
     X(pings_answered, "records.pings_answered", COUNTER, "",                                   \
       "PINGs from other nodes that this node answered")                                        \
+    X(pings_current, "records.pings_current", COUNTER, "",                                     \
+      "answered PINGs whose sender knew this node's current incarnation")                      \
     X(pings_fastpath, "records.pings_fastpath", COUNTER, "",                                   \
       "PINGs without updates that were answered with a prebuilt reply")                        \
     X(seed_key_unknown, "keys.unknown_from_seeds", COUNTER, "",                                \

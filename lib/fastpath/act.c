@@ -84,7 +84,7 @@ static inline enum sl_verdict reply_to_ping(struct sl_frame_ctx *ctx)
         length_bytes = sl_frame_ctx_piggyback(ctx, block, length_bytes);
     sl_counter_add(&ctx->lane->counters->pings_answered, 1);
     if (body->target_word == ctx->self_word)
-        sl_counter_add(&ctx->lane->counters->current_pings, 1);
+        sl_counter_add(&ctx->lane->counters->pings_current, 1);
     return sl_frame_ctx_reply(ctx, SL_FRAME_ACK, length_bytes, SL_CLASS_PROBE);
 }
 

@@ -115,7 +115,7 @@ void sl_predicted_end_burst(struct sl_predicted *predictor)
     sl_counter_add(&counters->tx_frames[SL_CLASS_PROBE], predictor->frames);
     sl_counter_add(&counters->tx_bytes[SL_CLASS_PROBE], predictor->sent_bytes);
     sl_counter_add(&counters->pings_answered, predictor->frames);
-    sl_counter_add(&counters->current_pings, predictor->frames);
+    sl_counter_add(&counters->pings_current, predictor->frames);
     sl_counter_add(&counters->pings_fastpath, predictor->frames);
     sl_counter_add(&counters->records_stale, predictor->stale_count);
     sl_counter_add(&counters->view_comparisons, predictor->settled_count);

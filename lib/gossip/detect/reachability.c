@@ -69,7 +69,7 @@ bool sl_engine_is_unsigned_among_signers(const struct sl_engine *e)
 /* Peers that reject this node still probe its previous run, so those PINGs do not count. */
 static bool was_probed(const struct sl_engine *e)
 {
-    return SL_LANE_TOTAL(e, current_pings) != 0;
+    return SL_LANE_TOTAL(e, pings_current) != 0;
 }
 
 static bool may_lack_credentials(const struct sl_engine *e)
