@@ -212,6 +212,7 @@ other_sources = files(
   'modules/lease/lease.c',
   'modules/lease/contenders.c',
   'modules/lease/planes.c',
+  'modules/lease/rejected_owners.c',
   'modules/lease/voter.c',
   'options/protocol_options.c',
   'options/renamed.c',

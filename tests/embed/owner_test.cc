@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* VIP ownership: election, handover, and voter list changes. */
+#include "lib/gossip/detect/detect_state.h"
 #include "tests/embed/owner_fixture.h"
 
 namespace owner_test
@@ -273,6 +274,117 @@ TEST_P(PermissivePair, CandidateCanStopSigning)
     EXPECT_FALSE(network.Until([&] { return e.Serves() || !d.Serves(); }, 30000));
     EXPECT_EQ(d.Reason(), "majority");
     EXPECT_EQ(e.Reason(), "standby");
+}
+
+enum class Lacks { kSignature, kCertificate };
+
+/* Node e requires a credential that d lacks. */
+class MixedPair : public VipLease,
+                  public testing::WithParamInterface<std::tuple<const char *, Lacks>>
+{
+  protected:
+    void SetUp() override
+    {
+        for (Member *member : {&d, &e}) {
+            member->config.voters = List(1, "de");
+            member->group.quorum = SL_QUORUM_OPTIONAL;
+            member->options.keys = KEYS;
+            member->options.profile = std::get<0>(GetParam());
+            if (std::get<1>(GetParam()) == Lacks::kCertificate)
+                member->options.node_key = member->credentials.texts[0].c_str();
+        }
+    }
+
+    void StartOwnerThenEnforceOnStandby()
+    {
+        d.Start({&d, &e});
+        e.Start({&d, &e});
+        Until([&] { return d.Serves(); });
+        Run(5000);
+        e.Kill();
+        e.credentials.ApplyTo(e.options);
+        e.options.unix_time_ns += 60000 * MS; /* a new generation, and a skewed clock */
+        e.Start({&d, &e});
+    }
+
+    void ExpectOneOwnerEventually()
+    {
+        network.Run(30000);
+        EXPECT_FALSE(network.Until([&] { return d.Serves() == e.Serves(); }, 60000))
+            << d.Reason() << " and " << e.Reason() << " at " << network.now_ns / MS << " ms";
+    }
+};
+
+INSTANTIATE_TEST_SUITE_P(Profiles, MixedPair,
+                         testing::Combine(testing::Values("fast", "lan", "wan"),
+                                          testing::Values(Lacks::kSignature, Lacks::kCertificate)));
+
+TEST_P(MixedPair, EnforcingNodeTakesOverOnlyAfterRejectedOwnerDies)
+{
+    StartOwnerThenEnforceOnStandby();
+    EXPECT_FALSE(network.Until([&] { return e.Serves() || !d.Serves(); }, 120000));
+    d.Kill();
+    EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 5000));
+}
+
+TEST_P(MixedPair, EnforcingNodeTakesOverIfRejectedOwnerFailsItsCheck)
+{
+    StartOwnerThenEnforceOnStandby();
+    network.Run(10000);
+    ASSERT_FALSE(e.Serves());
+    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, true), 0);
+    EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 5000));
+}
+
+TEST_P(MixedPair, ColdStartEndsWithOneOwner)
+{
+    e.credentials.ApplyTo(e.options);
+    e.Start({&d});
+    d.Start({&d});
+    ExpectOneOwnerEventually();
+}
+
+TEST_P(MixedPair, EndOfPermissiveModeLeavesOneOwner)
+{
+    e.credentials.ApplyTo(e.options);
+    e.options.unsigned_for_ns = 10000 * MS;
+    d.Start({&d, &e});
+    e.Start({&d, &e});
+    ExpectOneOwnerEventually();
+}
+
+TEST_P(MixedPair, EndOfPermissiveModeLeavesOneOwnerWithThirdVoter)
+{
+    for (Member *member : {&a, &e}) {
+        member->credentials.ApplyTo(member->options);
+        member->options.unsigned_for_ns = 20000 * MS;
+    }
+    for (Member *member : {&a, &d, &e}) {
+        member->config.voters = List(1, "ade");
+        member->group.quorum = SL_QUORUM_OPTIONAL;
+        member->options.keys = KEYS;
+        member->options.profile = std::get<0>(GetParam());
+        member->Start({&a});
+    }
+    network.Run(60000);
+    ExpectOneOwnerEventually();
+}
+
+TEST_P(MixedPair, ImpostorCannotDisplaceOwnerThatHasAuthenticatedTheCandidate)
+{
+    for (Member *member : {&d, &e}) {
+        member->credentials.ApplyTo(member->options);
+        member->Start({&d});
+    }
+    Until([&] { return d.Serves(); });
+    d.Kill();
+    Until([&] { return e.Serves(); });
+    d.options.node_key = d.options.authority_key = d.options.certificate = nullptr;
+    d.Start();
+    ASSERT_EQ(sl_node_join(d.node, network.now_ns, &e.endpoint, 1), 0);
+    d.node->engine->detect->reachability.is_joiner = false; /* An impostor does not yield. */
+    EXPECT_FALSE(network.Until([&] { return !e.Serves(); }, 30000));
+    EXPECT_TRUE(d.Serves());
 }
 
 TEST_F(VipLease, NodeThatMayNotBootstrapServesAloneOnlyIfItHadPeers)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/detect/reply_auth.h"
 
+#include "lib/api/certificates.h"
 #include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
@@ -50,12 +51,13 @@ void sl_reply_auth_handle_dead(struct sl_engine *e, uint32_t slot)
 /*
  * Return true if the member is in the grace period for replies under the cluster key. A DEAD or
  * LEFT member always is, since it may have reaped this node and lost the pair key. That is safe
- * because only a signed ALIVE record can revive the member.
+ * because only a signed ALIVE record can revive the member. The period also lasts while this node
+ * awaits admission, because members that reject it cannot derive a pair key.
  */
 static bool is_in_grace_period(const struct sl_engine *e, uint32_t slot)
 {
     const uint32_t entry = e->detect->reply_auth.members[slot];
-    return !sl_word_is_live(sl_view_slot_word(e->view, slot)) ||
+    return !sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_awaits_admission(e) ||
            ((entry & IS_REPORTED_DEAD) == 0 && uptime_s(e) - (entry & SECONDS_MASK) < GRACE_S);
 }
 

@@ -124,6 +124,7 @@ void sl_candidate_send_vote_request(struct sl_engine *e)
         if (sl_voters_find(lease, contender->id) == NULL)
             send_vote_request(e, contender, &ask);
     }
+    sl_rejected_owner_send_notices(e, &ask);
     SL_STAT(e, vip_vote_requests);
 }
 

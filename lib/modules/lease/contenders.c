@@ -218,5 +218,11 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
         if (sl_group_candidate_index(group, voter->id) == SL_LEASE_NO_CANDIDATE)
             check_competing_owner(e, &voter->as_contender, group, &out);
     }
+    if (lease->now_ns < group->rejected_owner.until_ns) {
+        out.owner_id = group->rejected_owner.id;
+        out.owner_ns = group->rejected_owner.until_ns;
+        out.may_begin = false;
+        out.must_stop = true;
+    }
     return out;
 }

@@ -30,7 +30,8 @@ static void send_record(struct sl_engine *e, const uint8_t *record, uint32_t byt
 void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
                    const struct sl_endpoint *to)
 {
-    const uint32_t slot = e->planes != NULL ? sl_view_find(e->view, id, NULL) : SL_SLOT_NONE;
+    const uint32_t slot =
+        e->planes != NULL && id != 0 ? sl_view_find(e->view, id, NULL) : SL_SLOT_NONE;
     send_record(e, record, bytes, id, to);
     if (slot == SL_SLOT_NONE)
         return;
@@ -167,17 +168,39 @@ static enum sl_drop handle_record(struct sl_engine *e, const struct sl_input *in
     return SL_DROP_COUNT;
 }
 
+/*
+ * If members sign, require a pair key, because any holder of the cluster key can impersonate
+ * another member.
+ */
+static bool is_from_member(const struct sl_engine *e, const struct sl_input *input)
+{
+    return !input->is_source_unknown && !(input->used_cluster_key && e->evidence.is_signed);
+}
+
+/* Notices can be forged, so they use the bystanders' budget, under an ID that no member uses. */
+static void handle_rejected_frame(struct sl_engine *e, const struct sl_input *input)
+{
+    const struct sl_cpu_account account = {&e->lease->bystander_budget, BYSTANDER_PERCENT,
+                                           e->self_id};
+    sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
+    if (sl_rejected_owner_may_notify(e, input->header.sender_id) &&
+        sl_work_try_charge_cpu(e, account, frame_cost_ns(e->lease)))
+        sl_rejected_owner_handle_notice(e, input);
+}
+
 bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input)
 {
-    /*
-     * If members sign, require a pair key, because any holder of the cluster key can impersonate
-     * another member.
-     */
-    if (e->lease == NULL || input->header.sender_id == e->self_id ||
-        (input->used_cluster_key && e->evidence.is_signed)) {
+    if (e->lease == NULL || input->header.sender_id == e->self_id) {
         sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
         return false;
     }
+    if (!is_from_member(e, input)) {
+        handle_rejected_frame(e, input);
+        return false;
+    }
+    struct sl_contender *sender = sl_contenders_find(e->lease, input->header.sender_id);
+    if (sender != NULL && e->evidence.is_signed)
+        sender->is_authenticated = true;
     const struct sl_cpu_account account = sender_cpu_account(e->lease, input->header.sender_id);
     if (!sl_work_try_charge_cpu(e, account, frame_cost_ns(e->lease)))
         return false;

@@ -21,7 +21,8 @@ struct sl_input;
 bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input);
 /*
  * Send a record to member `id` on both planes, if there are two. A lease could otherwise expire
- * before probing detects a failed path.
+ * before probing detects a failed path. With an `id` of 0, send it only to `to`, under the
+ * cluster key.
  */
 void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
                    const struct sl_endpoint *to);

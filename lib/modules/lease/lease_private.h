@@ -78,6 +78,7 @@ struct sl_contender {
     uint64_t id, instance_id;
     struct sl_endpoint endpoint; /* last known address; kept if the member is reaped */
     bool lacks_groups;
+    bool is_authenticated; /* one of its frames was accepted while signing was enforced */
     /*
      * Time from which this contender is trusted to use our voter list, or 0 if its list is
      * different or unknown.
@@ -145,6 +146,10 @@ struct sl_group {
     bool was_elected;   /* this node has had a majority at some point since it began to serve */
     uint64_t until_ns;  /* serve until this time, or 0 if not serving; read by any thread */
     uint64_t last_owner_id;
+    /* A candidate whose credentials this node rejects, but which serves (rejected_owners.c). */
+    struct {
+        uint64_t id, until_ns;
+    } rejected_owner;
 
     enum sl_fitness fitness;
     uint64_t hold_down_ns;  /* when the hold-down ends */
@@ -431,6 +436,13 @@ void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender
                                const struct sl_grant *grant);
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e,
                                             const struct sl_group *group);
+
+/* rejected_owners.c */
+/* Send `ask` as a notice to the contenders that may reject this node. Modifies `ask`. */
+void sl_rejected_owner_send_notices(struct sl_engine *e, struct sl_ask *ask);
+/* Return true if this node heeds notices that claim to come from member `id`. */
+bool sl_rejected_owner_may_notify(struct sl_engine *e, uint64_t id);
+void sl_rejected_owner_handle_notice(struct sl_engine *e, const struct sl_input *input);
 
 /* candidate.c */
 void sl_candidate_send_vote_request(struct sl_engine *e);
