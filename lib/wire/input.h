@@ -40,7 +40,6 @@ struct sl_input {
      * could have forged the sender ID.
      */
     bool used_cluster_key;
-    bool is_source_unknown; /* lease frames only: the source is not a known address of the sender */
     uint16_t refused_count; /* records removed by signature verification */
     uint16_t skipped_count; /* signature verifications avoided, for example by cache hits */
     uint16_t record_count;  /* at most SL_STEP_RECORDS_MAX */

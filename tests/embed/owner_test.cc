@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* VIP ownership: election, handover, and voter list changes. */
-#include "lib/gossip/detect/detect_state.h"
 #include "tests/embed/owner_fixture.h"
 
 namespace owner_test
@@ -307,6 +306,15 @@ class MixedPair : public VipLease,
         e.Start({&d, &e});
     }
 
+    void StartEnforcingOwner()
+    {
+        e.credentials.ApplyTo(e.options);
+        e.Start({&d, &e});
+        Until([&] { return e.Serves(); });
+        d.Start({&d, &e});
+        EXPECT_EQ(Run(9000), 0u);
+    }
+
     void ExpectOneOwnerEventually()
     {
         network.Run(30000);
@@ -370,21 +378,51 @@ TEST_P(MixedPair, EndOfPermissiveModeLeavesOneOwnerWithThirdVoter)
     ExpectOneOwnerEventually();
 }
 
-TEST_P(MixedPair, ImpostorCannotDisplaceOwnerThatHasAuthenticatedTheCandidate)
+TEST_P(MixedPair, RejectedCandidateDoesNotDisplaceOwner)
 {
+    StartEnforcingOwner();
+    EXPECT_FALSE(network.Until([&] { return d.Serves() || !e.Serves(); }, 120000));
+    EXPECT_EQ(d.Last(SL_EVENT_VIP_MOVED), "e vip standby");
+}
+
+TEST_P(MixedPair, RejectedCandidateTakesOverIfOwnerFailsItsCheck)
+{
+    StartEnforcingOwner();
+    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, true), 0);
+    EXPECT_LT(Until([&] { return d.Serves(); }), 2000u);
+    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, false), 0);
+    EXPECT_FALSE(network.Until([&] { return e.Serves() || !d.Serves(); }, 30000));
+}
+
+TEST_P(MixedPair, RejectedCandidateYieldsWhenPartitionHeals)
+{
+    StartEnforcingOwner();
+    Isolate(d);
+    ASSERT_TRUE(network.Until([&] { return d.Serves(); }, 20000));
+    const unsigned announced = e.Count(SL_EVENT_VIP_ACQUIRED, "e");
+    network.blocked_links.clear();
+    EXPECT_TRUE(network.Until([&] { return !d.Serves(); }, 1000));
+    EXPECT_TRUE(e.Serves());
+    EXPECT_EQ(e.Count(SL_EVENT_VIP_ACQUIRED, "e"), announced + 1);
+}
+
+TEST_P(MixedPair, ImpostorOfAuthenticatedCandidateCannotBlockTakeover)
+{
+    const sl_node_options impostor = d.options;
+    e.group.blockers = 1u << SL_OWNER_CHECK_FAILED;
     for (Member *member : {&d, &e}) {
         member->credentials.ApplyTo(member->options);
         member->Start({&d});
     }
     Until([&] { return d.Serves(); });
     d.Kill();
-    Until([&] { return e.Serves(); });
-    d.options.node_key = d.options.authority_key = d.options.certificate = nullptr;
-    d.Start();
-    ASSERT_EQ(sl_node_join(d.node, network.now_ns, &e.endpoint, 1), 0);
-    d.node->engine->detect->reachability.is_joiner = false; /* An impostor does not yield. */
-    EXPECT_FALSE(network.Until([&] { return !e.Serves(); }, 30000));
-    EXPECT_TRUE(d.Serves());
+    d.options = impostor;
+    d.options.unix_time_ns += 60000 * MS;
+    d.Start({&e});
+    network.Run(10000);
+    ASSERT_TRUE(d.Serves());
+    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, false), 0);
+    EXPECT_TRUE(network.Until([&] { return e.Serves() && !d.Serves(); }, 5000));
 }
 
 TEST_F(VipLease, NodeThatMayNotBootstrapServesAloneOnlyIfItHadPeers)

@@ -50,7 +50,7 @@ __BEGIN_DECLS
 /* Whether running peers refuse this node's signing key, or its lack of one. */
 enum sl_rejection {
     SL_REJECTION_NONE,
-    SL_REJECTION_SUSPECTED, /* enough to keep the node from taking over, but not to stop it */
+    SL_REJECTION_SUSPECTED, /* refusals have arrived, but too few or too briefly */
     SL_REJECTION_CONFIRMED,
 };
 

@@ -124,7 +124,7 @@ void sl_candidate_send_vote_request(struct sl_engine *e)
         if (sl_voters_find(lease, contender->id) == NULL)
             send_vote_request(e, contender, &ask);
     }
-    sl_rejected_owner_send_notices(e, &ask);
+    sl_notices_send(e, &ask);
     SL_STAT(e, vip_vote_requests);
 }
 
@@ -403,10 +403,18 @@ static void handle_step_as_owner(struct sl_engine *e, struct sl_group *group, ui
         group->due_ns = lease->now_ns + HOLDOFF_STEPS * lease->step_ns;
         hold_down(lease, group, 0);
         queue_handover(lease, group, SL_HANDOVER_YOURS, from);
-    } else if (step == SL_HANDOVER_YIELDED && lease->now_ns >= group->due_ns) {
-        group->due_ns = lease->now_ns + lease->duration_ns / 2; /* skips the retransmissions */
-        sl_group_announce(e, group);
+    } else if (step == SL_HANDOVER_YIELDED) {
+        sl_group_announce_after_conflict(e, group);
     }
+}
+
+void sl_group_announce_after_conflict(struct sl_engine *e, struct sl_group *group)
+{
+    const struct sl_lease *lease = e->lease;
+    if (lease->now_ns < group->due_ns)
+        return;
+    group->due_ns = lease->now_ns + lease->duration_ns / 2; /* skips the retransmissions */
+    sl_group_announce(e, group);
 }
 
 static void handle_handover_step(struct sl_engine *e, struct sl_group *group, uint64_t id,
@@ -495,15 +503,14 @@ static bool must_join_first(const struct sl_engine *e)
 
 /*
  * Return true if this node may serve the group without a majority of the votes. That is never
- * allowed just after startup, when it might not know the voters' addresses yet. Nor is it allowed
- * while peers reject this node, because their silence then does not mean that they are down.
+ * allowed just after startup, when it might not know the voters' addresses yet.
  */
 static bool may_serve_without_majority(const struct sl_engine *e, const struct sl_group *group,
                                        const struct sl_votes *votes)
 {
     const struct sl_lease *lease = e->lease;
     if (group->config->quorum != SL_QUORUM_OPTIONAL || must_join_first(e) ||
-        e->rejection != SL_REJECTION_NONE || lease->now_ns - lease->started_ns < SL_LEASE_WAIT_NS)
+        lease->now_ns - lease->started_ns < SL_LEASE_WAIT_NS)
         return false;
     if (votes->replies == 0)
         return sl_lease_is_isolated(lease);
@@ -572,9 +579,8 @@ static void run_owner(struct sl_engine *e, struct sl_group *group, const struct 
     struct sl_lease *lease = e->lease;
     const bool is_optional = group->config->quorum == SL_QUORUM_OPTIONAL;
     const bool is_unelected = is_optional && votes->own_ns <= lease->now_ns;
-    const bool is_rejected = e->rejection == SL_REJECTION_CONFIRMED;
     if (contention->must_stop ||
-        (is_unelected && (is_rejected || must_yield_group(lease, group, votes, contention)))) {
+        (is_unelected && must_yield_group(lease, group, votes, contention))) {
         release_and_back_off(e, group, 0);
         return;
     }

@@ -98,6 +98,7 @@ void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender
          !sl_lease_is_number_newer(grant->number, contender->number)))
         return;
     contender->silent_ns = 0;
+    contender->notice.until_ns = 0;
     record_voter_list_match(lease, contender, (grant->flags & SL_GRANT_SAME_LIST) != 0);
     contender->lacks_groups = (grant->flags & SL_GRANT_SEND_GROUPS) != 0;
     if (contender->lacks_groups)
@@ -193,6 +194,20 @@ static void check_competing_owner(const struct sl_engine *e, const struct sl_con
                       (role != own ? role > own : contender->id < e->self_id);
 }
 
+/* Like check_competing_owner(), for a contender that this node knows only through notices. */
+static void check_notice(const struct sl_lease *lease, const struct sl_contender *contender,
+                         const struct sl_group *group, struct sl_contention *out)
+{
+    if (contender == NULL || lease->now_ns >= contender->notice.until_ns ||
+        group->config->quorum != SL_QUORUM_OPTIONAL ||
+        !sl_group_bits_test(&contender->notice.groups, sl_lease_group_index(lease, group)))
+        return;
+    out->owner_id = contender->id;
+    out->owner_ns = contender->notice.until_ns;
+    out->may_begin = false;
+    out->must_stop |= contender->notice.has_precedence;
+}
+
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const struct sl_group *group)
 {
     const struct sl_lease *lease = e->lease;
@@ -205,6 +220,7 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
             out.best_standby = i;
         out.responsive |= (uint32_t)(role != SL_ROLE_NONE) << i;
         check_competing_owner(e, contender, group, &out);
+        check_notice(lease, contender, group, &out);
         if (!may_compete_for_group(lease, contender, group))
             continue;
         out.is_contested = true;
@@ -217,12 +233,6 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
     SL_FOR_EACH_VOTER (voter, lease) {
         if (sl_group_candidate_index(group, voter->id) == SL_LEASE_NO_CANDIDATE)
             check_competing_owner(e, &voter->as_contender, group, &out);
-    }
-    if (lease->now_ns < group->rejected_owner.until_ns) {
-        out.owner_id = group->rejected_owner.id;
-        out.owner_ns = group->rejected_owner.until_ns;
-        out.may_begin = false;
-        out.must_stop = true;
     }
     return out;
 }

@@ -40,22 +40,18 @@ void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, u
         send_record(e, record, bytes, id, &other);
 }
 
-/* Send a shortened vote reply (GRANT), if the anti-amplification and bandwidth limits allow. */
-static void reply_to_unvalidated_sender(struct sl_engine *e, const struct sl_input *input,
-                                        struct sl_grant *grant)
+void sl_lease_send_limited_reply(struct sl_engine *e, const struct sl_input *input,
+                                 const uint8_t *record, uint32_t bytes, uint64_t id)
 {
     struct sl_buffer buffer;
     uint32_t length;
-    uint8_t record[SL_GRANT_BYTES_MAX];
-    sl_voter_merge_holders(grant);
-    const uint32_t bytes = sl_grant_record_write(record, grant);
     if (sl_engine_max_reply_bytes(e, input, SL_CLASS_MEMBERSHIP) < SL_HEADER_BYTES + bytes ||
         !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
     memcpy(buffer.bytes + length, record, bytes);
     length += bytes;
     sl_counter_add(&e->stats.vip_tx_bytes, length);
-    sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_MEMBERSHIP, input->header.sender_id);
+    sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_MEMBERSHIP, id);
 }
 
 static void reply_to_vote_request(struct sl_engine *e, const struct sl_input *input,
@@ -66,10 +62,12 @@ static void reply_to_vote_request(struct sl_engine *e, const struct sl_input *in
     const uint64_t id = input->header.sender_id;
     if (!sl_voter_handle_vote_request(e, id, ask, &grant))
         return;
-    if (sl_engine_is_source_validated(e, input))
+    if (sl_engine_is_source_validated(e, input)) {
         send_record(e, record, sl_grant_record_write(record, &grant), id, &input->from);
-    else
-        reply_to_unvalidated_sender(e, input, &grant);
+    } else {
+        sl_voter_merge_holders(&grant);
+        sl_lease_send_limited_reply(e, input, record, sl_grant_record_write(record, &grant), id);
+    }
 }
 
 /* Modeled CPU times; see the table in SECURITY.md. */
@@ -168,34 +166,35 @@ static enum sl_drop handle_record(struct sl_engine *e, const struct sl_input *in
     return SL_DROP_COUNT;
 }
 
-/*
- * If members sign, require a pair key, because any holder of the cluster key can impersonate
- * another member.
- */
-static bool is_from_member(const struct sl_engine *e, const struct sl_input *input)
-{
-    return !input->is_source_unknown && !(input->used_cluster_key && e->evidence.is_signed);
-}
-
-/* Notices can be forged, so they use the bystanders' budget, under an ID that no member uses. */
-static void handle_rejected_frame(struct sl_engine *e, const struct sl_input *input)
+/* The sender ID of a notice can be forged, so all notices share one bystander's budget. */
+static void handle_notice(struct sl_engine *e, const struct sl_input *input)
 {
     const struct sl_cpu_account account = {&e->lease->bystander_budget, BYSTANDER_PERCENT,
                                            e->self_id};
-    sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
-    if (sl_rejected_owner_may_notify(e, input->header.sender_id) &&
-        sl_work_try_charge_cpu(e, account, frame_cost_ns(e->lease)))
-        sl_rejected_owner_handle_notice(e, input);
+    struct sl_ask notice;
+    if (!sl_ask_record_read(input->records, input->records_bytes, &notice)) {
+        sl_engine_count_drop(e, SL_DROP_RECORD_MALFORMED);
+    } else if (notice.voter_id != e->self_id) {
+        sl_engine_count_drop(e, SL_DROP_TARGET_MISMATCH);
+    } else if (sl_work_try_charge_cpu(e, account, 2 * frame_cost_ns(e->lease))) {
+        sl_lease_read_clock(e->lease);
+        sl_notices_handle(e, input, &notice);
+    }
 }
 
 bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input)
 {
-    if (e->lease == NULL || input->header.sender_id == e->self_id) {
-        sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
+    if (e->lease != NULL && sl_lease_record_is_notice(input->records)) {
+        handle_notice(e, input);
         return false;
     }
-    if (!is_from_member(e, input)) {
-        handle_rejected_frame(e, input);
+    /*
+     * If members sign, require a pair key, because any holder of the cluster key can impersonate
+     * another member.
+     */
+    if (e->lease == NULL || input->header.sender_id == e->self_id ||
+        (input->used_cluster_key && e->evidence.is_signed)) {
+        sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
         return false;
     }
     struct sl_contender *sender = sl_contenders_find(e->lease, input->header.sender_id);

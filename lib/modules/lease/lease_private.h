@@ -73,12 +73,20 @@ enum sl_group_state {
     SL_GROUP_OWNER,     /* it serves until until_ns, and repeats no announcement before due_ns */
 };
 
+/* The groups that a candidate wants although it exchanges no roles with this node (notices.c). */
+struct sl_notice {
+    uint64_t until_ns;
+    struct sl_group_bits groups; /* by this node's group index */
+    bool has_precedence;         /* it rejects this node, which must therefore stop serving them */
+};
+
 /* What this node knows of another candidate (contenders.c). */
 struct sl_contender {
     uint64_t id, instance_id;
     struct sl_endpoint endpoint; /* last known address; kept if the member is reaped */
     bool lacks_groups;
     bool is_authenticated; /* one of its frames was accepted while signing was enforced */
+    struct sl_notice notice;
     /*
      * Time from which this contender is trusted to use our voter list, or 0 if its list is
      * different or unknown.
@@ -146,10 +154,6 @@ struct sl_group {
     bool was_elected;   /* this node has had a majority at some point since it began to serve */
     uint64_t until_ns;  /* serve until this time, or 0 if not serving; read by any thread */
     uint64_t last_owner_id;
-    /* A candidate whose credentials this node rejects, but which serves (rejected_owners.c). */
-    struct {
-        uint64_t id, until_ns;
-    } rejected_owner;
 
     enum sl_fitness fitness;
     uint64_t hold_down_ns;  /* when the hold-down ends */
@@ -437,14 +441,15 @@ void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e,
                                             const struct sl_group *group);
 
-/* rejected_owners.c */
-/* Send `ask` as a notice to the contenders that may reject this node. Modifies `ask`. */
-void sl_rejected_owner_send_notices(struct sl_engine *e, struct sl_ask *ask);
-/* Return true if this node heeds notices that claim to come from member `id`. */
-bool sl_rejected_owner_may_notify(struct sl_engine *e, uint64_t id);
-void sl_rejected_owner_handle_notice(struct sl_engine *e, const struct sl_input *input);
+/* notices.c */
+/* Turn `ask` into a notice, and send it to the contenders that may be rejecting this node. */
+void sl_notices_send(struct sl_engine *e, struct sl_ask *ask);
+void sl_notices_handle(struct sl_engine *e, const struct sl_input *input,
+                       const struct sl_ask *notice);
 
 /* candidate.c */
+/* Announce an owned group again, at most twice per lease duration. */
+void sl_group_announce_after_conflict(struct sl_engine *e, struct sl_group *group);
 void sl_candidate_send_vote_request(struct sl_engine *e);
 /*
  * Send a vote request (ASK) to the voter that a proposed voter list adds, to check that it
