@@ -41,12 +41,6 @@ bool sl_engine_is_unsigned_among_signers(const struct sl_engine *engine);
  */
 bool sl_engine_awaits_admission(const struct sl_engine *engine);
 
-/**
- * Return true if this node lacks credentials that a peer has, or no peer has accepted its signing
- * key yet. Engine thread only.
- */
-bool sl_engine_may_be_rejected(const struct sl_engine *engine);
-
 /** Return true if peers keep refusing this node's signing key, or its lack of one. Thread-safe. */
 bool sl_engine_is_rejected(const struct sl_engine *engine);
 

@@ -227,6 +227,21 @@ TEST_P(SignedPair, CandidateWithRejectedSigningKeyDoesNotDuplicateVip)
     ExpectTakeoverOnlyAfterOwnerDies();
 }
 
+TEST_P(SignedPair, CandidateThatOnlyTheOwnerRejectsDoesNotDuplicateVip)
+{
+    e.Start({&d, &e});
+    Run(5000);
+    e.Kill();
+    e.options.node_key = a.credentials.texts[0].c_str();
+    e.Start({&d, &e});
+    Run(3000);
+    b.options.keys = KEYS;
+    b.options.node_key = b.credentials.texts[0].c_str();
+    b.options.profile = e.options.profile;
+    b.Start({&e});
+    EXPECT_FALSE(network.Until([&] { return e.Serves() || !d.Serves(); }, 30000));
+}
+
 TEST_P(SignedPair, UnsignedCandidateDoesNotDuplicateVip)
 {
     e.options.node_key = nullptr;
@@ -392,6 +407,21 @@ TEST_P(MixedPair, RejectedCandidateTakesOverIfOwnerFailsItsCheck)
     EXPECT_LT(Until([&] { return d.Serves(); }), 2000u);
     ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, false), 0);
     EXPECT_FALSE(network.Until([&] { return e.Serves() || !d.Serves(); }, 30000));
+}
+
+TEST_P(MixedPair, VipLeavesOwnerThatAloneHasLostItsGateway)
+{
+    const auto set_gateway_down = [&](Member &member, bool is_down) {
+        ASSERT_EQ(
+            sl_owner_set_blocker(member.node, network.now_ns, 0, SL_OWNER_NO_GATEWAY, is_down), 0);
+    };
+    StartEnforcingOwner();
+    set_gateway_down(e, true);
+    EXPECT_TRUE(network.Until([&] { return d.Serves() && !e.Serves(); }, 3000));
+    set_gateway_down(d, true);
+    EXPECT_FALSE(network.Until([&] { return !d.Serves() || e.Serves(); }, 10000));
+    set_gateway_down(e, false);
+    EXPECT_TRUE(network.Until([&] { return e.Serves() && !d.Serves(); }, 3000));
 }
 
 TEST_P(MixedPair, RejectedCandidateYieldsWhenPartitionHeals)

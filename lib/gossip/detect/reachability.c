@@ -110,11 +110,6 @@ static bool may_have_changed_key(const struct sl_engine *e)
            !was_probed(e);
 }
 
-bool sl_engine_may_be_rejected(const struct sl_engine *e)
-{
-    return sl_engine_is_unsigned_among_signers(e) || may_have_changed_key(e);
-}
-
 /*
  * Count the packets from peers that are running but have not accepted this node, or return 0 if
  * one has. Peers that remember an earlier signing key use a pair key that this node cannot derive.

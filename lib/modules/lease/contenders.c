@@ -98,7 +98,7 @@ void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender
          !sl_lease_is_number_newer(grant->number, contender->number)))
         return;
     contender->silent_ns = 0;
-    contender->notice.until_ns = 0;
+    contender->notice.effect = SL_NOTICE_IGNORE;
     record_voter_list_match(lease, contender, (grant->flags & SL_GRANT_SAME_LIST) != 0);
     contender->lacks_groups = (grant->flags & SL_GRANT_SEND_GROUPS) != 0;
     if (contender->lacks_groups)
@@ -198,14 +198,15 @@ static void check_competing_owner(const struct sl_engine *e, const struct sl_con
 static void check_notice(const struct sl_lease *lease, const struct sl_contender *contender,
                          const struct sl_group *group, struct sl_contention *out)
 {
-    if (contender == NULL || lease->now_ns >= contender->notice.until_ns ||
+    if (contender == NULL || contender->notice.effect == SL_NOTICE_IGNORE ||
+        lease->now_ns >= contender->notice.until_ns ||
         group->config->quorum != SL_QUORUM_OPTIONAL ||
         !sl_group_bits_test(&contender->notice.groups, sl_lease_group_index(lease, group)))
         return;
     out->owner_id = contender->id;
     out->owner_ns = contender->notice.until_ns;
     out->may_begin = false;
-    out->must_stop |= contender->notice.has_precedence;
+    out->must_stop |= contender->notice.effect == SL_NOTICE_YIELD;
 }
 
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const struct sl_group *group)

@@ -12,6 +12,12 @@ bool sl_lease_find_endpoint(const struct sl_engine *e, uint64_t id, struct sl_en
     return sl_endpoint_is_set(endpoint);
 }
 
+/* A notice uses the cluster key, because its recipient may be unable to derive the pair key. */
+static uint64_t pair_key_id(const uint8_t *record, uint64_t id)
+{
+    return sl_lease_record_is_notice(record) ? 0 : id;
+}
+
 static void send_record(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
                         const struct sl_endpoint *to)
 {
@@ -24,14 +30,13 @@ static void send_record(struct sl_engine *e, const uint8_t *record, uint32_t byt
     memcpy(buffer.bytes + length, record, bytes);
     length += bytes;
     sl_counter_add(&e->stats.vip_tx_bytes, length);
-    sl_engine_send_unmetered(e, &buffer, length, SL_CLASS_MEMBERSHIP, to, id);
+    sl_engine_send_unmetered(e, &buffer, length, SL_CLASS_MEMBERSHIP, to, pair_key_id(record, id));
 }
 
 void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
                    const struct sl_endpoint *to)
 {
-    const uint32_t slot =
-        e->planes != NULL && id != 0 ? sl_view_find(e->view, id, NULL) : SL_SLOT_NONE;
+    const uint32_t slot = e->planes != NULL ? sl_view_find(e->view, id, NULL) : SL_SLOT_NONE;
     send_record(e, record, bytes, id, to);
     if (slot == SL_SLOT_NONE)
         return;
@@ -41,7 +46,7 @@ void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, u
 }
 
 void sl_lease_send_limited_reply(struct sl_engine *e, const struct sl_input *input,
-                                 const uint8_t *record, uint32_t bytes, uint64_t id)
+                                 const uint8_t *record, uint32_t bytes)
 {
     struct sl_buffer buffer;
     uint32_t length;
@@ -51,7 +56,8 @@ void sl_lease_send_limited_reply(struct sl_engine *e, const struct sl_input *inp
     memcpy(buffer.bytes + length, record, bytes);
     length += bytes;
     sl_counter_add(&e->stats.vip_tx_bytes, length);
-    sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_MEMBERSHIP, id);
+    sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_MEMBERSHIP,
+                         pair_key_id(record, input->header.sender_id));
 }
 
 static void reply_to_vote_request(struct sl_engine *e, const struct sl_input *input,
@@ -66,7 +72,7 @@ static void reply_to_vote_request(struct sl_engine *e, const struct sl_input *in
         send_record(e, record, sl_grant_record_write(record, &grant), id, &input->from);
     } else {
         sl_voter_merge_holders(&grant);
-        sl_lease_send_limited_reply(e, input, record, sl_grant_record_write(record, &grant), id);
+        sl_lease_send_limited_reply(e, input, record, sl_grant_record_write(record, &grant));
     }
 }
 

@@ -73,11 +73,17 @@ enum sl_group_state {
     SL_GROUP_OWNER,     /* it serves until until_ns, and repeats no announcement before due_ns */
 };
 
+enum sl_notice_effect {
+    SL_NOTICE_IGNORE,
+    SL_NOTICE_WAIT,  /* do not start to serve */
+    SL_NOTICE_YIELD, /* also stop serving */
+};
+
 /* The groups that a candidate wants although it exchanges no roles with this node (notices.c). */
 struct sl_notice {
     uint64_t until_ns;
     struct sl_group_bits groups; /* by this node's group index */
-    bool has_precedence;         /* it rejects this node, which must therefore stop serving them */
+    enum sl_notice_effect effect;
 };
 
 /* What this node knows of another candidate (contenders.c). */

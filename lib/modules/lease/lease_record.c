@@ -45,7 +45,7 @@ bool sl_ask_record_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
 {
     if (bytes < SL_ASK_BYTES || at[0] != SL_RECORD_ASK)
         return false;
-    out->flags = at[1] & (SL_ASK_NOTICE | SL_ASK_REPLY);
+    out->flags = at[1] & (SL_ASK_NOTICE | SL_ASK_REPLY | SL_ASK_IMPAIRED);
     out->voter_id = sl_be64_load(at + 4);
     out->instance_id = sl_be64_load(at + 12);
     out->number = sl_be32_load(at + 20);

@@ -53,8 +53,9 @@ struct sl_group_ids {
     struct sl_group_id all[SL_OWNER_GROUPS_MAX];
 };
 
-#define SL_ASK_NOTICE 0x02 /* states what the sender wants, but requests no vote (notices.c) */
-#define SL_ASK_REPLY  0x04 /* the notice answers one of the recipient's */
+#define SL_ASK_NOTICE   0x02 /* states what the sender wants, but requests no vote (notices.c) */
+#define SL_ASK_REPLY    0x04 /* the notice answers one of the recipient's */
+#define SL_ASK_IMPAIRED 0x08 /* the sender of the notice is impaired for one of its groups */
 
 static inline bool sl_lease_record_is_notice(const uint8_t *record)
 {
