@@ -102,6 +102,7 @@ unit_sources = files(
   'gossip/member/remove_test.cc',
   'modules/aggregate/samples_test.cc',
   'gossip/node/addr_limiter_test.cc',
+  'gossip/log/account_test.cc',
   'gossip/log/departed_test.cc',
   'gossip/log/forged_log_test.cc',
   'gossip/log/order_test.cc',

@@ -38,7 +38,6 @@ static uint64_t local_word(const struct sl_state_record *record)
 static void notify_change(struct sl_engine *e, struct sl_items *items,
                           struct sl_items_change change)
 {
-
     items->config.changed(e, items, &change);
 }
 
@@ -58,12 +57,14 @@ static void count_usage(const struct sl_engine *e, struct sl_items *items,
                         struct sl_originator *originator, const struct sl_items_cold *cold,
                         uint64_t word, int sign)
 {
-    const int64_t bytes = sign * (int64_t)sl_items_text_bytes(cold, word);
-    items->text_bytes += (uint64_t)bytes;
-    if (originator == NULL || !sl_items_uses_quota(cold, word))
+    if (word == 0)
         return;
-    originator->bytes += (uint32_t)bytes;
-    originator->live_count += (uint32_t)sign;
+    const uint32_t bytes = sl_items_text_bytes(cold, word);
+    items->text_bytes += (uint64_t)sign * bytes;
+    if (originator == NULL)
+        return;
+    sl_account_add(&originator->account, sl_items_classify(items, cold->text, cold->key_bytes),
+                   sl_items_is_tombstone(cold), bytes, sign);
     if (items->config.compute_digest != NULL && sl_items_is_present(word))
         originator->digest += (uint32_t)sign * items->config.compute_digest(e, cold);
 }
@@ -86,7 +87,6 @@ static void link_to_originator(struct sl_items *items, struct sl_originator *ori
     else
         items->previous_by_originator[originator->first - 1] = slot + 1;
     __atomic_store_n(&originator->first, slot + 1, __ATOMIC_RELEASE);
-    originator->item_count++;
 }
 
 /* The item keeps its forward link, which a reader may be about to follow. */
@@ -106,7 +106,6 @@ static void unlink_item(struct sl_items *items, struct sl_originator *originator
         __atomic_store_n(&originator->tags_from, next, __ATOMIC_RELEASE);
     if (next == 0)
         originator->last = previous;
-    originator->item_count--;
 }
 
 static enum sl_items_result errno_to_result(int error)
@@ -128,7 +127,7 @@ static enum sl_items_result insert_item(struct sl_engine *e, struct sl_items *it
                            e->now_ns);
     sl_store_add(&items->store, &reservation, record->id, local_word(record));
     link_to_originator(items, &items->originators[ref->originator_slot], reservation.slot);
-    if (items->config.is_tag != NULL && items->config.is_tag(record->text, record->key_bytes))
+    if (sl_items_classify(items, record->text, record->key_bytes) == SL_KEY_TAG)
         __atomic_store_n(&items->originators[ref->originator_slot].tags_from, reservation.slot + 1,
                          __ATOMIC_RELEASE);
     ref->slot = reservation.slot;
@@ -195,8 +194,12 @@ enum sl_items_result sl_items_insert_or_replace(struct sl_engine *e, struct sl_i
         return result;
     struct sl_originator *originator = &items->originators[ref->originator_slot];
     const struct sl_items_cold *after = sl_items_cold(items, ref->slot, record->id, record->word);
-    count_usage(e, items, originator, before, ref->stored_word, -1);
-    count_usage(e, items, originator, after, local_word(record), 1);
+    /* Any change of a tag changes its originator's digest. */
+    if (!sl_items_is_same_size(record, before, ref->stored_word) ||
+        sl_items_classify(items, record->text, record->key_bytes) == SL_KEY_TAG) {
+        count_usage(e, items, originator, before, ref->stored_word, -1);
+        count_usage(e, items, originator, after, local_word(record), 1);
+    }
     sl_meter_add(&items->changes, e->now_ns, 1);
     __atomic_store_n(&items->clock_ns, e->now_ns, __ATOMIC_RELAXED);
     notify_simulator(items, record->id, ref->stored_word, local_word(record));

@@ -23,21 +23,44 @@ static inline uint32_t sl_items_is_present(uint64_t word)
     return word != 0 && !(word & SL_ITEM_DELETED);
 }
 
-/*
- * Return true if the item counts toward its originator's quotas. A log entry keeps its value when
- * it expires, so it counts until a tombstone replaces it.
- */
-static inline bool sl_items_uses_quota(const struct sl_items_cold *cold, uint64_t word)
-{
-    return sl_items_is_present(word) || (word != 0 && cold->run != 0 && !cold->is_tombstone);
-}
-
-/* Return the key and value bytes that count toward the store's limit. An expired event has none. */
+/* Return the key and value bytes that count toward the quotas. An expired event has none. */
 static inline uint32_t sl_items_text_bytes(const struct sl_items_cold *cold, uint64_t word)
 {
     if (word == 0 || (word & SL_ITEM_DELETED && cold->run == 0))
         return 0;
     return (uint32_t)cold->key_bytes + cold->value_bytes;
+}
+
+/* Add an item to an account if `sign` is 1, or subtract it if `sign` is -1. */
+static inline void sl_account_add(struct sl_account *account, enum sl_key_class key_class,
+                                  bool is_tombstone, uint32_t bytes, int sign)
+{
+    account->items += (uint32_t)sign;
+    if (is_tombstone) {
+        account->tombstones += (uint32_t)sign;
+        return;
+    }
+    account->bytes += (uint32_t)sign * bytes;
+    if (key_class == SL_KEY_ORDINARY)
+        return;
+    struct sl_class_usage *usage = &account->classes[key_class];
+    usage->items = (uint16_t)(usage->items + sign);
+    usage->bytes = (uint16_t)(usage->bytes + (uint32_t)sign * bytes);
+}
+
+/* Return true for a deletion in a log. An expired event is none, because it must be retained. */
+static inline bool sl_items_is_tombstone(const struct sl_items_cold *cold)
+{
+    return cold->is_tombstone && cold->run != 0;
+}
+
+/* Return true if a record replaces a live value of the same size, so that no usage changes. */
+static inline bool sl_items_is_same_size(const struct sl_state_record *record,
+                                         const struct sl_items_cold *before, uint64_t stored_word)
+{
+    return sl_items_is_present(stored_word) &&
+           sl_items_is_present(record->word | record->local_status) &&
+           before->key_bytes == record->key_bytes && before->value_bytes == record->value_bytes;
 }
 
 void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record *record,

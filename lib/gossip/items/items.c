@@ -126,7 +126,7 @@ uint32_t sl_items_capacity(const struct sl_items_config *config)
 {
     const uint32_t more =
         config->sole_originator_id == 0 ? config->max_items / SL_LIGHT_USER_SHARE : 0;
-    return config->max_items + config->urgent_items + more;
+    return config->max_items + config->reserve_items + more;
 }
 
 /* A simulator may choose a denser table, to save memory. */
@@ -160,7 +160,7 @@ bool sl_items_create(struct sl_engine *e, struct sl_arena *arena,
         .cold_bytes_max = SL_ITEMS_COLD_BYTES_MAX + tail_bytes,
         .hash_content = config->index == NULL ? hash_item : NULL,
         .index = config->index,
-        .cold_bytes_spare = config->spare_bytes,
+        .cold_bytes_spare = config->spare_bytes + config->reserve_bytes,
         .retire = e->host.retire,
         .retire_host = e->host.context,
     };

@@ -75,16 +75,25 @@ typedef void (*sl_items_changed_fn)(struct sl_engine *e, struct sl_items *items,
 #define SL_LIGHT_USER_BYTES 2048
 #define SL_LIGHT_USER_SHARE 8
 
+/* A member's tags and its reserved keys each have an allowance on top of its quota. */
+enum sl_key_class { SL_KEY_TAG, SL_KEY_RESERVED, SL_KEY_ORDINARY };
+#define SL_ALLOWANCES SL_KEY_ORDINARY
+
+/* Each allowance covers the configured tags twice over, or all reserved keys that exist. */
+#define SL_ALLOWANCE_ITEMS 64
+#define SL_ALLOWANCE_BYTES 4096
+
 struct sl_items_config {
     enum sl_store_kind kind;
     uint8_t record_type; /* type of its records on the wire */
     uint64_t
         sole_originator_id; /* originator and signer of all items, or 0 if members write them */
     uint32_t max_items;
-    uint32_t max_items_per_originator; /* item limit per originator, excluding tombstones */
-    uint32_t urgent_items;         /* extra quota for urgent items, per originator and in total */
-    uint32_t bytes;                /* limit of all keys and values, plus 32 bytes per item */
-    uint32_t bytes_per_originator; /* limit of one originator's keys and values */
+    uint32_t bytes; /* limit of all keys and values, plus SL_ITEM_OVERHEAD_BYTES per item */
+    /* One originator's quota of items other than tombstones, and of their keys and values. */
+    uint32_t max_items_per_originator, bytes_per_originator;
+    /* Capacity beyond the limits, for items within an allowance and for urgent policy records. */
+    uint32_t reserve_items, reserve_bytes;
     uint32_t spare_bytes; /* extra space for replaced records that await an RCU grace period */
     uint32_t max_rumors;
     /* How long an expired item is kept. If this is 0, it is kept until it is replaced. */
@@ -102,15 +111,25 @@ struct sl_items_config {
      * a TTL. May be NULL.
      */
     uint32_t (*compute_digest)(const struct sl_engine *e, const struct sl_items_cold *cold);
-    /* Return true if the key is gossiped first and may exceed the normal quotas. May be NULL. */
+    /* Return true if the key is gossiped first. May be NULL. */
     bool (*is_urgent)(const char *key, uint32_t key_bytes);
-    /* Return whether the key is a tag; see sl_originator.tags_from. May be NULL. */
-    bool (*is_tag)(const char *key, uint32_t key_bytes);
-    /* Return whether the key is a tag or an internal key, which no other member can adopt. */
-    bool (*describes_member)(const char *key, uint32_t key_bytes);
+    /* If this is NULL, all keys are ordinary. */
+    enum sl_key_class (*classify)(const char *key, uint32_t key_bytes);
     /* Return whether the key is accepted from a member with an expired certificate. May be NULL. */
     bool (*ignores_cert_expiry)(const char *key, uint32_t key_bytes);
     const struct sl_items_shared *shared; /* NULL outside the simulator */
+};
+
+struct sl_class_usage {
+    uint16_t items, bytes;
+};
+
+/* Everything that is stored in an originator's name, including tombstones and hidden items. */
+struct sl_account {
+    uint32_t items;
+    uint32_t tombstones; /* items that are deletions in a log; the fields below omit them */
+    uint32_t bytes;      /* of keys and values */
+    struct sl_class_usage classes[SL_ALLOWANCES]; /* indexed by enum sl_key_class */
 };
 
 /* Per-originator state, indexed by member slot. A sole originator has index 0. */
@@ -120,11 +139,9 @@ struct sl_originator {
      * thread may read `first`.
      */
     uint32_t first, last;
-    uint32_t item_count; /* includes tombstones */
-    uint32_t live_count; /* items for which sl_items_uses_quota() is true */
-    uint32_t bytes;      /* bytes of their keys and values */
-    uint32_t digest;     /* sum of config.compute_digest() over the live items */
-    uint32_t refused;    /* rejected records; any thread may read this */
+    struct sl_account account;
+    uint32_t digest;  /* sum of config.compute_digest() over the live items */
+    uint32_t refused; /* rejected records; any thread may read this */
     /*
      * `second` is the engine time, in seconds, at which one of this originator's items was last
      * queued for gossip. `changes` counts the items queued in that second.
@@ -193,8 +210,15 @@ struct sl_items {
 bool sl_items_create(struct sl_engine *e, struct sl_arena *arena,
                      const struct sl_items_config *config);
 
-/* Return the item capacity, including the reserves for urgent items and members with few keys. */
+/* Return the item capacity, including the reserve and the part for light users. */
 uint32_t sl_items_capacity(const struct sl_items_config *config);
+
+static inline enum sl_key_class sl_items_classify(const struct sl_items *items, const char *key,
+                                                  uint32_t key_bytes)
+{
+    return items->config.classify != NULL ? items->config.classify(key, key_bytes)
+                                          : SL_KEY_ORDINARY;
+}
 
 /* Return true if the simulator keeps the cold records. */
 static inline bool sl_items_is_shared(const struct sl_items_config *config)

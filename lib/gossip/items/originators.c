@@ -31,8 +31,8 @@ static void detach_items(struct sl_engine *e, struct sl_items *items, uint32_t o
     items->detached_head = originator->first;
     __atomic_store_n(&originator->first, 0, __ATOMIC_RELAXED);
     __atomic_store_n(&originator->tags_from, 0, __ATOMIC_RELAXED);
-    originator->last = originator->item_count = originator->live_count = originator->bytes =
-        originator->digest = 0;
+    originator->last = originator->digest = 0;
+    originator->account = (struct sl_account){0};
     sl_items_schedule_sweep(e, items);
 }
 

@@ -5,97 +5,96 @@
 #include "lib/gossip/node/core.h"
 #include "lib/store/table/capacity.h"
 
-/* The change in usage that storing one record causes. */
-struct growth {
-    int32_t items, text_bytes;      /* of the store */
-    int32_t live_items, live_bytes; /* of the originator */
+struct charge {
+    uint32_t items, bytes;
 };
 
-static struct growth compute_growth(const struct sl_state_record *record,
-                                    const struct sl_items_cold *before, uint64_t stored)
+static struct sl_usage get_usage(const struct sl_items *items, uint32_t originator_slot)
 {
-    const int32_t was_live = sl_items_uses_quota(before, stored);
-    const int32_t is_live = !(record->word & SL_ITEM_DELETED);
-    const int32_t before_bytes = (int32_t)sl_items_text_bytes(before, stored);
-    const int32_t after_bytes = record->key_bytes + record->value_bytes;
-    return (struct growth){
-        .items = stored == 0,
-        .text_bytes = after_bytes - before_bytes,
-        .live_items = is_live - was_live,
-        .live_bytes = is_live * after_bytes - was_live * before_bytes,
-    };
+    return (struct sl_usage){items->originators[originator_slot].account,
+                             items->store.totals.item_count, items->text_bytes};
 }
 
-static bool exceeds(uint64_t used, int32_t growth, uint64_t limit)
+/* Return the part of an account that its allowances do not cover. */
+static struct charge compute_charge(const struct sl_account *account)
 {
-    return growth > 0 && used + (uint64_t)growth > limit;
+    struct charge charge = {account->items - account->tombstones, account->bytes};
+    for (int i = 0; i < SL_ALLOWANCES; i++) {
+        charge.items -= SL_MIN(account->classes[i].items, (uint32_t)SL_ALLOWANCE_ITEMS);
+        charge.bytes -= SL_MIN(account->classes[i].bytes, (uint32_t)SL_ALLOWANCE_BYTES);
+    }
+    return charge;
 }
 
-static bool is_within_originator_quota(const struct sl_items_config *config,
-                                       const struct sl_originator *originator, struct growth growth,
-                                       bool is_urgent)
+static bool exceeds(uint64_t before, uint64_t after, uint64_t limit)
 {
-    /* Expired events must be retained, whereas the tombstones of a log make way for other items. */
-    const uint32_t count = config->kept_ms != 0 ? originator->item_count : originator->live_count;
-    const uint32_t max = config->max_items_per_originator + (is_urgent ? config->urgent_items : 0);
-    if (exceeds(count, growth.live_items, max))
-        return false;
-    return is_urgent ||
-           !exceeds(originator->bytes, growth.live_bytes, config->bytes_per_originator);
+    return after > before && after > limit;
 }
 
-/*
- * Return true if the originator stores so little that it may use the store's reserve. Without the
- * reserve, a few members could fill the store and lock out the rest. Tombstones count, so that they
- * cannot fill the reserve.
- */
-static bool is_low_usage_originator(const struct sl_items *items,
-                                    const struct sl_originator *originator, struct growth growth)
+/* Tombstones are limited too, so that they cannot fill the reserve. */
+static bool is_within_allowance(const struct sl_account *account, enum sl_key_class key_class)
 {
-    return !sl_items_is_policy(items) &&
-           originator->bytes + (uint32_t)growth.live_bytes <= SL_LIGHT_USER_BYTES &&
-           originator->live_count + (uint32_t)growth.live_items <= SL_LIGHT_USER_ITEMS &&
-           (items->config.kept_ms != 0 || originator->item_count < 2 * SL_LIGHT_USER_ITEMS);
+    return key_class != SL_KEY_ORDINARY && account->tombstones <= SL_ALLOWANCE_ITEMS &&
+           account->classes[key_class].items <= SL_ALLOWANCE_ITEMS &&
+           account->classes[key_class].bytes <= SL_ALLOWANCE_BYTES;
 }
 
-/*
- * Return true if the record fits within the store's item and byte limits. Capacity beyond them is a
- * reserve, of which may_use_reserve permits an extra 1/SL_LIGHT_USER_SHARE of each limit.
- */
-static bool is_within_store_quota(const struct sl_items_config *config, uint64_t used_items,
-                                  uint64_t used_bytes, struct growth growth, bool may_use_reserve)
+static bool is_light_user(const struct sl_account *account, struct charge charge)
 {
+    return charge.items <= SL_LIGHT_USER_ITEMS && charge.bytes <= SL_LIGHT_USER_BYTES &&
+           account->tombstones <= SL_LIGHT_USER_ITEMS;
+}
+
+/* Return true if the store stays within its limits, plus the extra capacity that it may use. */
+static bool fits_store(const struct sl_items *items, const struct sl_usage *before,
+                       const struct sl_usage *after, bool is_light, bool may_use_reserve)
+{
+    const struct sl_items_config *config = &items->config;
     uint64_t max_items = config->max_items, max_bytes = config->bytes;
-    if (may_use_reserve) {
+    if ((is_light || may_use_reserve) && !sl_items_is_policy(items)) {
         max_items += max_items / SL_LIGHT_USER_SHARE;
         max_bytes += max_bytes / SL_LIGHT_USER_SHARE;
     }
-    return !exceeds(used_items, growth.items, max_items) &&
-           !exceeds(used_bytes + used_items * SL_ITEM_OVERHEAD_BYTES,
-                    growth.text_bytes + growth.items * SL_ITEM_OVERHEAD_BYTES, max_bytes);
+    if (may_use_reserve) {
+        max_items += config->reserve_items;
+        max_bytes += config->reserve_bytes;
+    }
+    return !exceeds(before->store_items, after->store_items, max_items) &&
+           !exceeds(before->store_text_bytes + before->store_items * SL_ITEM_OVERHEAD_BYTES,
+                    after->store_text_bytes + after->store_items * SL_ITEM_OVERHEAD_BYTES,
+                    max_bytes);
 }
 
-static enum sl_items_result check_quotas(const struct sl_engine *e, const struct sl_items *items,
-                                         uint32_t originator_slot,
-                                         const struct sl_state_record *record, struct growth growth)
+/* Add a record that replaces `before` to *usage, and check the result against all quotas. */
+static enum sl_items_result add_usage(const struct sl_items *items, struct sl_usage *usage,
+                                      const struct sl_state_record *record,
+                                      const struct sl_items_cold *before, uint64_t stored_word)
 {
     const struct sl_items_config *config = &items->config;
-    const struct sl_originator *originator = &items->originators[originator_slot];
-    const bool is_urgent =
-        config->is_urgent != NULL && config->is_urgent(record->text, record->key_bytes);
-    if (!is_within_originator_quota(config, originator, growth, is_urgent))
+    const enum sl_key_class key_class = sl_items_classify(items, record->text, record->key_bytes);
+    const uint32_t bytes = (uint32_t)record->key_bytes + record->value_bytes;
+    const uint32_t old_bytes = sl_items_text_bytes(before, stored_word);
+    const bool is_tombstone = (record->word & SL_ITEM_DELETED) != 0;
+    const struct sl_usage old = *usage;
+    if (stored_word != 0)
+        sl_account_add(&usage->account, key_class, sl_items_is_tombstone(before), old_bytes, -1);
+    if (key_class != SL_KEY_ORDINARY && !is_tombstone &&
+        usage->account.classes[key_class].bytes + bytes > UINT16_MAX)
         return SL_ITEMS_OVER_QUOTA;
-    /*
-     * A member whose tags are pending may use the store's reserve, because it is not reported as up
-     * until they arrive.
-     */
-    const bool is_pending =
-        config->kind == SL_STORE_KV && e->pending.states[originator_slot] != SL_PENDING_NOT;
-    const bool may_use_reserve = is_pending || is_low_usage_originator(items, originator, growth);
-    const bool fits =
-        is_urgent || is_within_store_quota(config, items->store.totals.item_count,
-                                           items->text_bytes, growth, may_use_reserve);
-    return fits ? SL_ITEMS_STORED : SL_ITEMS_FULL;
+    sl_account_add(&usage->account, key_class, is_tombstone, bytes, 1);
+    usage->store_items += stored_word == 0;
+    usage->store_text_bytes += (uint64_t)bytes - old_bytes;
+
+    const struct charge was = compute_charge(&old.account), is = compute_charge(&usage->account);
+    if (exceeds(was.items, is.items, config->max_items_per_originator) ||
+        exceeds(was.bytes, is.bytes, config->bytes_per_originator))
+        return SL_ITEMS_OVER_QUOTA;
+    const bool is_light = is_light_user(&usage->account, is);
+    const bool may_use_reserve = sl_items_is_policy(items)
+                                     ? config->is_urgent(record->text, record->key_bytes)
+                                     : is_within_allowance(&usage->account, key_class);
+    return fits_store(items, &old, usage, is_light, may_use_reserve) ? SL_ITEMS_STORED
+                                                                     : SL_ITEMS_FULL;
 }
 
 enum sl_items_result sl_items_put_within_quota(struct sl_engine *e, struct sl_items *items,
@@ -107,8 +106,11 @@ enum sl_items_result sl_items_put_within_quota(struct sl_engine *e, struct sl_it
         ref->slot == SL_SLOT_NONE ? NULL : sl_items_slot_cold(items, ref->slot);
     if (before != NULL && before->originator_id != record->originator_id)
         return SL_ITEMS_ID_CONFLICT;
-    enum sl_items_result result = check_quotas(e, items, ref->originator_slot, record,
-                                               compute_growth(record, before, ref->stored_word));
+    enum sl_items_result result = SL_ITEMS_STORED;
+    if (!sl_items_is_same_size(record, before, ref->stored_word)) {
+        struct sl_usage usage = get_usage(items, ref->originator_slot);
+        result = add_usage(items, &usage, record, before, ref->stored_word);
+    }
     if (result != SL_ITEMS_STORED)
         return result;
 
@@ -135,9 +137,7 @@ enum sl_items_result sl_items_put_within_quota(struct sl_engine *e, struct sl_it
 
 struct sl_items_plan sl_items_plan_start(const struct sl_engine *e, const struct sl_items *items)
 {
-    return (struct sl_items_plan){.self = items->originators[e->self_slot],
-                                  .item_count = items->store.totals.item_count,
-                                  .text_bytes = items->text_bytes};
+    return (struct sl_items_plan){.usage = get_usage(items, e->self_slot)};
 }
 
 enum sl_items_result sl_items_plan_add(const struct sl_items *items, struct sl_items_plan *plan,
@@ -149,22 +149,9 @@ enum sl_items_result sl_items_plan_add(const struct sl_items *items, struct sl_i
         slot == SL_SLOT_NONE ? NULL : sl_items_slot_cold(items, slot);
     if (before != NULL && before->originator_id != record->originator_id)
         return SL_ITEMS_ID_CONFLICT;
-    const struct growth growth = compute_growth(record, before, stored);
-    if (!is_within_originator_quota(&items->config, &plan->self, growth, false))
-        return SL_ITEMS_OVER_QUOTA;
-    if (!is_within_store_quota(&items->config, plan->item_count, plan->text_bytes, growth,
-                               is_low_usage_originator(items, &plan->self, growth)))
-        return SL_ITEMS_FULL;
-
-    plan->self.item_count += (uint32_t)growth.items;
-    plan->self.live_count += (uint32_t)growth.live_items;
-    plan->self.bytes += (uint32_t)growth.live_bytes;
-    plan->item_count += (uint64_t)growth.items;
-    plan->text_bytes += (uint64_t)growth.text_bytes;
     plan->record_count++;
-    if (sl_items_cold_bytes_needed(record) > plan->max_cold_bytes)
-        plan->max_cold_bytes = sl_items_cold_bytes_needed(record);
-    return SL_ITEMS_STORED;
+    plan->max_cold_bytes = SL_MAX(plan->max_cold_bytes, sl_items_cold_bytes_needed(record));
+    return add_usage(items, &plan->usage, record, before, stored);
 }
 
 enum sl_items_result sl_items_plan_check_memory(struct sl_items *items,
@@ -172,7 +159,8 @@ enum sl_items_result sl_items_plan_check_memory(struct sl_items *items,
 {
     struct sl_store *store = &items->store;
     const size_t tail_bytes = items->keeps_signatures ? SL_STATE_TAIL_BYTES : 0;
-    if (sl_store_has_free_slots(store, (uint32_t)plan->item_count - store->totals.item_count) &&
+    if (sl_store_has_free_slots(store,
+                                (uint32_t)plan->usage.store_items - store->totals.item_count) &&
         sl_store_has_free_records(store, plan->record_count, plan->max_cold_bytes + tail_bytes))
         return SL_ITEMS_STORED;
     return SL_ITEMS_TRY_AGAIN;

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Enforces the quotas of each originator and of the store. Engine thread only. */
+/*
+ * Enforces the quotas of each originator and of the store. Whether an account fits depends only on
+ * what it contains, so a replica can store whatever its writer can. Engine thread only.
+ */
 #include "lib/gossip/items/item.h"
 
 __BEGIN_DECLS
@@ -13,10 +16,15 @@ enum sl_items_result sl_items_put_within_quota(struct sl_engine *e, struct sl_it
                                                struct sl_item_ref *ref,
                                                const struct sl_state_record *record);
 
+/* What an originator and the whole store use. */
+struct sl_usage {
+    struct sl_account account;
+    uint64_t store_items, store_text_bytes;
+};
+
 /* What a series of local writes to distinct keys would use, so that all or none can be made. */
 struct sl_items_plan {
-    struct sl_originator self;       /* this node's usage after the writes */
-    uint64_t item_count, text_bytes; /* the store's usage after the writes */
+    struct sl_usage usage; /* after the writes */
     uint32_t record_count;
     size_t max_cold_bytes;
     enum sl_items_result result; /* for the caller: why the plan failed */
@@ -24,7 +32,7 @@ struct sl_items_plan {
 
 struct sl_items_plan sl_items_plan_start(const struct sl_engine *e, const struct sl_items *items);
 /*
- * Add a write or deletion of a key that is not urgent, and check the quotas like
+ * Add a write or deletion, and check the quotas like
  * sl_items_put_within_quota(). The record's version may be any but 0.
  */
 enum sl_items_result sl_items_plan_add(const struct sl_items *items, struct sl_items_plan *plan,

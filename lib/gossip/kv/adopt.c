@@ -22,7 +22,7 @@ static bool should_adopt(const struct sl_engine *e, uint32_t slot)
     const struct sl_items *items = e->logs->items;
     const struct sl_state_record entry = sl_items_slot_record(e, items, slot);
     const bool is_gone = entry.word & SL_ITEM_DELETED || (entry.has_ttl && entry.left_ms == 0);
-    if (is_gone || items->config.describes_member(entry.text, entry.key_bytes))
+    if (is_gone || sl_items_classify(items, entry.text, entry.key_bytes) != SL_KEY_ORDINARY)
         return false;
     const uint64_t own_id = sl_item_id(&e->cluster, e->self_id, entry.text, entry.key_bytes);
     return !sl_items_is_present(sl_table_word(&items->store.table, own_id));

@@ -163,8 +163,8 @@ static int validate_command(const struct sl_engine *e, const struct sl_user_even
 static int check_quota(const struct sl_engine *e, const struct sl_items *items, uint32_t bytes)
 {
     const struct sl_items_config *c = &items->config;
-    const uint32_t own_items = items->originators[e->self_slot].item_count + 1;
-    const uint32_t own_bytes = items->originators[e->self_slot].bytes + bytes;
+    const uint32_t own_items = items->originators[e->self_slot].account.items + 1;
+    const uint32_t own_bytes = items->originators[e->self_slot].account.bytes + bytes;
     const uint64_t all_items = items->store.totals.item_count + 1;
     const uint64_t all_bytes = items->text_bytes + bytes + all_items * SL_ITEM_OVERHEAD_BYTES;
     if (own_items > c->max_items_per_originator / SENDER_SHARE ||

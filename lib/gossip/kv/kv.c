@@ -69,9 +69,12 @@ static void emit_value_event(struct sl_engine *e, const struct sl_items_cold *co
     e->host.event(e->host.context, &event);
 }
 
-static bool is_tag_key(const char *key, uint32_t key_bytes)
+static enum sl_key_class classify_key(const char *key, uint32_t key_bytes)
 {
-    return sl_key_has_prefix(key, key_bytes, SL_TAG_PREFIX);
+    if (sl_key_has_prefix(key, key_bytes, SL_TAG_PREFIX))
+        return SL_KEY_TAG;
+    return sl_key_has_prefix(key, key_bytes, SL_RESERVED_PREFIX) ? SL_KEY_RESERVED
+                                                                 : SL_KEY_ORDINARY;
 }
 
 /* Dispatch a change to the service and tag code, the modules, and the subscribers. */
@@ -80,8 +83,8 @@ static void handle_item_change(struct sl_engine *e, struct sl_items *items,
 {
     (void)items;
     const struct sl_items_cold *cold = change->cold;
-    const bool is_tag = is_tag_key(cold->text, cold->key_bytes);
-    const bool is_reserved = sl_key_has_prefix(cold->text, cold->key_bytes, SL_RESERVED_PREFIX);
+    const enum sl_key_class key_class = classify_key(cold->text, cold->key_bytes);
+    const bool is_tag = key_class == SL_KEY_TAG, is_reserved = key_class == SL_KEY_RESERVED;
     if (is_reserved && sl_service_is_key(cold->text, cold->key_bytes))
         sl_service_handle_key_change(e, change);
     if (is_tag) {
@@ -106,9 +109,13 @@ static void handle_item_change(struct sl_engine *e, struct sl_items *items,
  */
 #define SPARE_BYTES (1u << 20)
 
-/* Item quota reserved for urgent internal keys, in case user keys fill the store. */
-#define URGENT_ITEMS 16
-#define URGENT_SHARE 32 /* a further 1/32 of kv_max_keys is added for urgent keys */
+/*
+ * The reserve for tags and reserved keys is 1/RESERVE_SHARE of the limits, plus the whole
+ * allowances of RESERVE_MEMBERS members, so that one member cannot use up even that of a small
+ * store.
+ */
+#define RESERVE_SHARE   32
+#define RESERVE_MEMBERS 4
 
 /* Age of updates on arrival: 1 ms to one hour. One significant digit keeps the histogram small. */
 static const struct sl_histogram_config age_histogram = {
@@ -141,22 +148,12 @@ static bool is_urgent(const char *key, uint32_t key_bytes)
            is_heartbeat_key(key, key_bytes);
 }
 
-static bool is_reserved_key(const char *key, uint32_t key_bytes)
-{
-    return sl_key_has_prefix(key, key_bytes, SL_RESERVED_PREFIX);
-}
-
-static bool describes_member(const char *key, uint32_t key_bytes)
-{
-    return is_tag_key(key, key_bytes) || is_reserved_key(key, key_bytes);
-}
-
 /* A key can have any bytes, but tags and reserved keys must be text. */
 static bool is_valid_key(const char *key, uint32_t key_bytes, uint64_t ttl_ns)
 {
     if (ttl_ns > SL_KV_TTL_NS_MAX || key_bytes == 0 || key_bytes > SL_KEY_BYTES_MAX)
         return false;
-    return !describes_member(key, key_bytes) || sl_name_is_valid(key, key_bytes);
+    return classify_key(key, key_bytes) == SL_KEY_ORDINARY || sl_name_is_valid(key, key_bytes);
 }
 
 static bool is_within_limits(const struct sl_state_record *record)
@@ -169,6 +166,9 @@ static bool is_within_limits(const struct sl_state_record *record)
 bool sl_kv_create(struct sl_engine *e, struct sl_arena *arena, const struct sl_items_shared *shared)
 {
     const struct sl_config *node_config = &e->config;
+    const uint32_t reserved_items = RESERVE_MEMBERS * SL_ALLOWANCES * SL_ALLOWANCE_ITEMS;
+    const uint32_t reserved_bytes = RESERVE_MEMBERS * SL_ALLOWANCES * SL_ALLOWANCE_BYTES +
+                                    reserved_items * SL_ITEM_OVERHEAD_BYTES;
     const struct sl_items_config config = {
         .kind = SL_STORE_KV,
         .record_type = SL_RECORD_STATE,
@@ -176,23 +176,23 @@ bool sl_kv_create(struct sl_engine *e, struct sl_arena *arena, const struct sl_i
         .max_items_per_originator = node_config->kv_max_member_keys,
         .bytes = node_config->kv_max_bytes,
         .bytes_per_originator = node_config->kv_max_member_bytes,
+        .reserve_items = node_config->kv_max_keys / RESERVE_SHARE + reserved_items,
+        .reserve_bytes = node_config->kv_max_bytes / RESERVE_SHARE + reserved_bytes,
         .spare_bytes = SPARE_BYTES,
         .max_rumors = node_config->max_rumors,
         .changed = handle_item_change,
         .delete_expired = sl_writer_delete_expired,
         .forget = sl_entry_forget,
-        .describes_member = describes_member,
         .compute_digest = sl_pending_tag_digest,
         .is_within_limits = is_within_limits,
-        .is_tag = is_tag_key,
-        .is_urgent = is_urgent, /* user writes must not starve these keys */
+        .classify = classify_key,
+        .is_urgent = is_urgent,
         /*
          * Accept authority heartbeats even if the certificate of the member that publishes them has
          * expired. Without them, the policy would become stale on all nodes, which may then stop
          * serving.
          */
         .ignores_cert_expiry = is_heartbeat_key,
-        .urgent_items = URGENT_ITEMS + node_config->kv_max_keys / URGENT_SHARE,
         .shared = shared,
     };
     e->services = sl_arena_alloc(arena, node_config->max_members, sizeof(*e->services));
@@ -226,7 +226,7 @@ int sl_kv_validate_write(const struct sl_kv_write *write, uint32_t bytes)
         write->value_bytes > SL_VALUE_BYTES_MAX || write->type > SL_VALUE_NONE ||
         !is_valid_key(write->bytes, write->key_bytes, write->ttl_ns))
         return -EINVAL;
-    return is_reserved_key(write->bytes, write->key_bytes) ? -EPERM : 0;
+    return classify_key(write->bytes, write->key_bytes) == SL_KEY_RESERVED ? -EPERM : 0;
 }
 
 static int begin_validated_command(struct sl_engine *e, uint64_t now_ns,

@@ -10,7 +10,7 @@
 
 bool sl_announce_is_control_entry(const struct sl_items *items, const struct sl_state_record *entry)
 {
-    return items->config.is_tag(entry->text, entry->key_bytes) ||
+    return sl_items_classify(items, entry->text, entry->key_bytes) == SL_KEY_TAG ||
            items->config.is_urgent(entry->text, entry->key_bytes);
 }
 

@@ -100,7 +100,7 @@ static bool has_conflict(struct sl_engine *e, const struct sl_input *input,
         return true;
     /* This node may have more tombstones in the audited part than the sender. */
     const uint32_t max_entries =
-        SL_MIN(2 * ENTRIES_MAX, e->logs->items->originators[log->writer_slot].item_count + 1);
+        SL_MIN(2 * ENTRIES_MAX, e->logs->items->originators[log->writer_slot].account.items + 1);
     if (!sl_work_try_charge_cpu(e, sl_work_select_cpu_account(e, input, false),
                                 max_entries * COST_ENTRY_NS))
         return false;

@@ -121,7 +121,7 @@ static bool has_application_keys(const struct sl_engine *e, const struct sl_orde
     for (uint32_t i = 0; i < SL_LOG_STEP_ENTRIES && slot != SL_SLOT_NONE; i++) {
         const struct sl_items_cold *cold = sl_items_slot_cold(logs->items, slot);
         if (!cold->is_tombstone &&
-            !logs->items->config.describes_member(cold->text, cold->key_bytes))
+            sl_items_classify(logs->items, cold->text, cold->key_bytes) == SL_KEY_ORDINARY)
             return true;
         slot = sl_order_previous(&logs->order, slot);
     }

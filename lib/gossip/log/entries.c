@@ -19,25 +19,48 @@
 /* Writers scanned at a time. In a small cluster, a failed write thus learns the result at once. */
 #define EVICTION_STEP_WRITERS 256
 
-/* ---- The tombstone list ---- */
+/* ---- The tombstone lists ---- */
 
-static void unlist_tombstone(struct sl_logs *logs, uint32_t slot)
+static void append_to_list(struct sl_logs *logs, enum sl_tombstone_list list, uint32_t *oldest,
+                           uint32_t slot)
 {
-    struct sl_tombstone_link *links = logs->tombstones;
-    const struct sl_tombstone_link link = links[slot + 1];
-    if (links[link.older].newer != slot + 1)
-        return;
-    links[link.older].newer = link.newer;
-    links[link.newer].older = link.older;
+    if (*oldest == 0)
+        *oldest = logs->tombstones[slot][list].older = slot + 1;
+    struct sl_tombstone_link *first = &logs->tombstones[*oldest - 1][list];
+    const uint32_t last = first->older;
+    logs->tombstones[slot][list] = (struct sl_tombstone_link){last, *oldest};
+    logs->tombstones[last - 1][list].newer = first->older = slot + 1;
 }
 
-static void list_tombstone(struct sl_engine *e, uint32_t slot)
+static void remove_from_list(struct sl_logs *logs, enum sl_tombstone_list list, uint32_t *oldest,
+                             uint32_t slot)
 {
-    struct sl_tombstone_link *links = e->logs->tombstones;
-    links[slot + 1] = (struct sl_tombstone_link){.older = links[0].older};
-    links[links[0].older].newer = slot + 1;
-    links[0].older = slot + 1;
+    const struct sl_tombstone_link link = logs->tombstones[slot][list];
+    if (link.newer == 0)
+        return;
+    logs->tombstones[link.older - 1][list].newer = link.newer;
+    logs->tombstones[link.newer - 1][list].older = link.older;
+    logs->tombstones[slot][list].newer = 0;
+    if (*oldest == slot + 1)
+        *oldest = link.newer != slot + 1 ? link.newer : 0;
+}
+
+static void list_tombstone(struct sl_engine *e, const struct sl_log *log, uint32_t slot)
+{
+    struct sl_logs *logs = e->logs;
+    append_to_list(logs, SL_TOMBSTONES_ALL, &logs->oldest_tombstone, slot);
+    append_to_list(logs, SL_TOMBSTONES_OF_WRITER, &logs->writers[log->writer_slot].oldest_tombstone,
+                   slot);
     sl_logs_schedule(e, SL_LOG_TIMER_COLLECT, COLLECT_INTERVAL_NS);
+}
+
+/* `log` is NULL if the writer has been reaped. */
+static void unlist_tombstone(struct sl_logs *logs, const struct sl_log *log, uint32_t slot)
+{
+    uint32_t none = 0;
+    remove_from_list(logs, SL_TOMBSTONES_ALL, &logs->oldest_tombstone, slot);
+    remove_from_list(logs, SL_TOMBSTONES_OF_WRITER,
+                     log != NULL ? &logs->writers[log->writer_slot].oldest_tombstone : &none, slot);
 }
 
 static bool is_tombstone(const struct sl_logs *logs, uint32_t slot)
@@ -67,7 +90,7 @@ static void load_newest(struct sl_logs *logs, struct sl_log *log)
     log->expected_digest = cold->digest;
     log->highest = SL_MAX(log->highest, log->head.newest);
     if (cold->is_tombstone)
-        unlist_tombstone(logs, slot);
+        unlist_tombstone(logs, log, slot);
 }
 
 static void link_entry(struct sl_engine *e, struct sl_log *log, uint32_t slot,
@@ -86,7 +109,7 @@ static void link_entry(struct sl_engine *e, struct sl_log *log, uint32_t slot,
     log->head.digest += (uint32_t)sl_items_slot_cold(logs->items, slot)->hash;
     const uint32_t older = sl_order_last(tree) == slot ? last : slot;
     if (is_tombstone(logs, older))
-        list_tombstone(e, older);
+        list_tombstone(e, log, older);
     load_newest(logs, log);
 }
 
@@ -101,7 +124,7 @@ static void unlink_entry(struct sl_logs *logs, struct sl_log *log, uint32_t slot
         return;
     log->head.digest -= (uint32_t)hash;
     if (hash == 0)
-        unlist_tombstone(logs, slot);
+        unlist_tombstone(logs, log, slot);
     if (is_last)
         load_newest(logs, log);
 }
@@ -135,7 +158,7 @@ void sl_entry_restore(struct sl_engine *e, struct sl_log *log, uint32_t slot)
 
 void sl_entry_forget(struct sl_engine *e, uint32_t slot)
 {
-    unlist_tombstone(e->logs, slot);
+    unlist_tombstone(e->logs, NULL, slot);
     e->logs->order.nodes[slot] = (struct sl_order_node){.parent = 0};
 }
 
@@ -193,7 +216,7 @@ void sl_entries_clean_up(struct sl_engine *e, struct sl_log *log)
 static bool collect_tombstone(struct sl_engine *e, int32_t min_age_ms)
 {
     struct sl_logs *logs = e->logs;
-    const uint32_t slot = logs->tombstones[0].newer - 1;
+    const uint32_t slot = logs->oldest_tombstone - 1;
     if (slot == SL_SLOT_NONE)
         return false;
     const struct sl_items_cold *cold = sl_items_slot_cold(logs->items, slot);
@@ -202,7 +225,8 @@ static bool collect_tombstone(struct sl_engine *e, int32_t min_age_ms)
 
     const uint32_t writer_slot = sl_items_find_originator(logs->items, cold->originator_id);
     if (writer_slot == SL_SLOT_NONE || sl_order_is_empty(&logs->writers[writer_slot].entries)) {
-        unlist_tombstone(logs, slot); /* the writer was reaped, and its items are being erased */
+        unlist_tombstone(logs, NULL,
+                         slot); /* the writer was reaped, and its items are being erased */
         return true;
     }
     /* A caller may be using the log, so leave it open if it was. */
@@ -243,7 +267,7 @@ static void evict_ended_runs(struct sl_engine *e, uint32_t writer_slot)
 {
     struct sl_logs *logs = e->logs;
     struct sl_log *log = sl_log_find(logs, writer_slot);
-    const uint32_t item_count = logs->items->originators[writer_slot].item_count;
+    const uint32_t item_count = logs->items->originators[writer_slot].account.items;
     if (log != NULL && log->cleanup == SL_CLEANUP_END_RUN)
         return;
     const bool is_being_adopted = e->now_ns < logs->adopting_until_ns &&
@@ -288,22 +312,41 @@ static bool start_eviction(struct sl_engine *e)
     return logs->evicted_count > 0 || logs->items->detached_head != 0;
 }
 
+/* Erase an entry of the writer that is not part of its log. Return false if there is none. */
+static bool erase_outdated_entry(struct sl_engine *e, struct sl_log *log)
+{
+    const uint32_t slot = sl_order_seek(
+        &e->logs->order, sl_order_is_empty(&log->previous) ? &log->absent : &log->previous, 0);
+    if (slot != SL_SLOT_NONE)
+        erase_entry(e, log, slot);
+    return slot != SL_SLOT_NONE;
+}
+
+/* Keep a writer's tombstones within its account, by erasing one before an entry is added. */
+static void limit_tombstones(struct sl_engine *e, struct sl_log *log)
+{
+    const struct sl_logs *logs = e->logs;
+    if (logs->items->originators[log->writer_slot].account.items < sl_entries_max_count(logs))
+        return;
+    const uint32_t slot = logs->writers[log->writer_slot].oldest_tombstone - 1;
+    if (slot != SL_SLOT_NONE)
+        erase_entry(e, log, slot);
+    else
+        (void)erase_outdated_entry(e, log);
+}
+
 bool sl_entries_make_space(struct sl_engine *e, struct sl_log *log, enum sl_items_result *result)
 {
     if (*result == SL_ITEMS_STORED || *result == SL_ITEMS_ID_CONFLICT)
         return false;
     if (*result != SL_ITEMS_OVER_QUOTA && collect_tombstone(e, INT32_MIN))
         return true;
-    const struct sl_order_tree *expendable =
-        sl_order_is_empty(&log->previous) ? &log->absent : &log->previous;
-    if (*result != SL_ITEMS_TRY_AGAIN && !sl_order_is_empty(expendable)) {
-        erase_entry(e, log, sl_order_seek(&e->logs->order, expendable, 0));
+    /* Memory that only awaits a grace period is no reason to give up a key. */
+    if (*result == SL_ITEMS_TRY_AGAIN && sl_items_needs_reclaim(&e->logs->items->store))
+        return false;
+    if (erase_outdated_entry(e, log))
         return true;
-    }
-    /* Memory that only awaits a grace period is no reason to evict. */
-    const bool is_reclaiming =
-        *result == SL_ITEMS_TRY_AGAIN && sl_items_needs_reclaim(&e->logs->items->store);
-    if (*result != SL_ITEMS_OVER_QUOTA && !is_reclaiming && start_eviction(e))
+    if (*result != SL_ITEMS_OVER_QUOTA && start_eviction(e))
         *result = SL_ITEMS_TRY_AGAIN;
     return false;
 }
@@ -313,7 +356,7 @@ void sl_entries_collect(struct sl_engine *e)
     uint32_t left = SL_LOG_STEP_ENTRIES;
     while (left > 0 && collect_tombstone(e, TOMBSTONE_MS))
         left--;
-    if (e->logs->tombstones[0].newer != 0)
+    if (e->logs->oldest_tombstone != 0)
         sl_logs_schedule(e, SL_LOG_TIMER_COLLECT,
                          left == 0 ? SL_LOG_PAUSE_NS : COLLECT_INTERVAL_NS);
     continue_eviction(e);
@@ -365,6 +408,8 @@ static enum sl_items_result try_put(struct sl_engine *e, struct sl_log *log,
         erase_entry(e, log, ref->slot);
         *ref = (struct sl_item_ref){log->writer_slot, SL_SLOT_NONE, 0};
     }
+    if (ref->slot == SL_SLOT_NONE)
+        limit_tombstones(e, log);
     const enum sl_items_result result = sl_items_put_within_quota(e, logs->items, ref, entry);
     if (result != SL_ITEMS_STORED)
         return result;

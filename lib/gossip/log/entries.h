@@ -17,6 +17,16 @@ static inline enum sl_entry_place sl_entry_place(const struct sl_logs *logs, uin
 }
 
 /*
+ * Return how many entries a writer can have, including tombstones. At its quota, it still has an
+ * eighth more for those, or it would collect them before its replicas have seen them.
+ */
+static inline uint32_t sl_entries_max_count(const struct sl_logs *logs)
+{
+    const uint32_t quota = logs->items->config.max_items_per_originator;
+    return quota + quota / 8 + (SL_ALLOWANCES + 1) * SL_ALLOWANCE_ITEMS;
+}
+
+/*
  * Store an entry, whose `hash` must be set, in place of any other version of its key. It belongs to
  * a previous run if its local status includes SL_ITEM_HIDDEN.
  */

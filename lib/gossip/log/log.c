@@ -101,7 +101,7 @@ bool sl_logs_create(struct sl_engine *e, struct sl_arena *arena, struct sl_items
     logs->open = sl_arena_alloc(arena, members, sizeof(*logs->open));
     logs->streams.all = sl_arena_alloc(arena, SL_STREAMS_MAX, sizeof(*logs->streams.all));
     logs->order.nodes = sl_arena_alloc(arena, slots, sizeof(*logs->order.nodes));
-    logs->tombstones = sl_arena_alloc(arena, slots + 1, sizeof(*logs->tombstones));
+    logs->tombstones = sl_arena_alloc(arena, slots, sizeof(*logs->tombstones));
     sl_timers_create(&logs->ready_pulls, arena, members);
     config.index = &logs->heads;
     /* An exhausted arena keeps failing, so this also covers the allocations above. */
@@ -186,7 +186,7 @@ void sl_log_destroy(struct sl_engine *e, struct sl_log *log)
     const uint32_t head_slot = sl_store_find(&logs->heads, log->head.writer_id, NULL);
     if (head_slot != SL_SLOT_NONE)
         sl_store_erase(&logs->heads, head_slot);
-    writer->entries.root = 0;
+    writer->entries.root = writer->oldest_tombstone = 0;
     __atomic_store_n(&writer->entries.last, 0, __ATOMIC_RELAXED);
     writer->is_evicted = writer->is_offered = false;
     sl_timer_cancel(&e->timers, &log->timer);

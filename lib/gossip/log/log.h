@@ -93,9 +93,10 @@ struct sl_log {
 /* Permanent state of a log, indexed by member slot. */
 struct sl_log_writer {
     struct sl_order_tree entries;
-    uint32_t open_index : 30; /* index + 1 in sl_logs.open, or 0 if the log is closed */
-    uint32_t is_evicted : 1;  /* ignore the log until its writer is live again */
-    uint32_t is_offered : 1;  /* this node saw the writer depart, and offers its log to joiners */
+    uint32_t oldest_tombstone; /* slot + 1, or 0 */
+    uint32_t open_index : 30;  /* index + 1 in sl_logs.open, or 0 if the log is closed */
+    uint32_t is_evicted : 1;   /* ignore the log until its writer is live again */
+    uint32_t is_offered : 1;   /* this node saw the writer depart, and offers its log to joiners */
 };
 
 /* A writer pushes its log to up to this many peers. Its bandwidth is divided among them. */
@@ -188,7 +189,11 @@ enum sl_log_timer {
     SL_LOG_TIMERS, /* higher indexes: `timer` and `pull.timer` of each open log, in turn */
 };
 
-/* A node of the circular list of collectible tombstones. Links are slot + 1; 0 is the list head. */
+/* Each collectible tombstone is in two circular lists, oldest first: the store's and its writer's.
+ */
+enum sl_tombstone_list { SL_TOMBSTONES_ALL, SL_TOMBSTONES_OF_WRITER, SL_TOMBSTONE_LISTS };
+
+/* Links are slot + 1, or 0 if the entry is not listed. */
 struct sl_tombstone_link {
     uint32_t older, newer;
 };
@@ -199,7 +204,8 @@ struct sl_logs {
     struct sl_items *items;
     struct sl_order order;
     struct sl_log_writer *writers;
-    struct sl_tombstone_link *tombstones;
+    struct sl_tombstone_link (*tombstones)[SL_TOMBSTONE_LISTS]; /* indexed by slot */
+    uint32_t oldest_tombstone;                                  /* slot + 1, or 0 */
     struct sl_log *open;
     uint32_t open_end, first_free; /* high-water mark of `open`; index + 1 of a free one, or 0 */
     struct sl_timer timers[SL_LOG_TIMERS];

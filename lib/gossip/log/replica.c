@@ -108,7 +108,7 @@ void sl_replica_dispute(struct sl_engine *e, struct sl_log *log, uint32_t peer_s
     if (!sl_log_is_complete(log) || *paid_ns > e->now_ns + DISPUTE_BURST_NS)
         return;
     *paid_ns = SL_MAX(*paid_ns, e->now_ns) + DISPUTE_COST_NS +
-               e->logs->items->originators[log->writer_slot].item_count * DISPUTE_ENTRY_COST_NS;
+               e->logs->items->originators[log->writer_slot].account.items * DISPUTE_ENTRY_COST_NS;
     log->is_disputed = true;
     log->disputer_slot = peer_slot;
     log->verified = 0;

@@ -245,7 +245,7 @@ uint32_t sl_replication_count_unconfirmed(const struct sl_engine *e)
         sl_order_seek(&logs->order, sl_log_entries(logs, logs->own), logs->streams.confirmed);
     for (; slot != SL_SLOT_NONE; slot = sl_order_next(&logs->order, slot)) {
         const struct sl_items_cold *cold = sl_items_slot_cold(logs->items, slot);
-        count += !logs->items->config.describes_member(cold->text, cold->key_bytes);
+        count += sl_items_classify(logs->items, cold->text, cold->key_bytes) == SL_KEY_ORDINARY;
     }
     return count;
 }

@@ -44,19 +44,20 @@ static bool create_module(struct sl_engine *e, struct sl_arena *arena,
     const struct sl_config *node_config = &e->config;
     if (node_config->authority == NULL)
         return true;
+    const uint32_t reserved_slots = sl_revocations_reserved_slots(node_config->max_policy_records);
     const struct sl_items_config config = {
         .kind = SL_STORE_POLICIES,
         .record_type = SL_RECORD_POLICY,
         .sole_originator_id = sl_authority_id(&e->cluster),
         .max_items = node_config->max_policy_records,
-        .urgent_items = sl_revocations_reserved_slots(node_config->max_policy_records),
+        .reserve_items = reserved_slots,
+        .reserve_bytes = reserved_slots * BYTES_MEAN,
         /* Apply no per-writer limit, because the authority writes all policy records. */
         .max_items_per_originator = SL_KEYS_MAX,
         .bytes = node_config->max_policy_records * BYTES_MEAN + LONG_BYTES,
         .bytes_per_originator = UINT32_MAX,
         .spare_bytes = SPARE_BYTES,
-        .max_rumors = node_config->max_policy_records +
-                      sl_revocations_reserved_slots(node_config->max_policy_records),
+        .max_rumors = node_config->max_policy_records + reserved_slots,
         .changed = on_policy_changed,
         .is_urgent = sl_policy_is_member_key,
         .shared = shared,

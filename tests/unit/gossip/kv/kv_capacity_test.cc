@@ -82,8 +82,8 @@ TEST_F(KvCapacity, QuotaCountersStayValidIfKeysArriveDuringEviction)
     }
     const sl_originator &counted =
         kv_items(1)->originators[sl_view_find(reader->view, id_of(3), nullptr)];
-    EXPECT_LE(counted.live_count, 99u);
-    EXPECT_LE(counted.bytes, 99u * 6);
+    EXPECT_LE(counted.account.items, 99u);
+    EXPECT_LE(counted.account.bytes, 99u * 6);
 }
 
 TEST_F(KvCapacity, LiveMembersKeysAreNotEvicted)

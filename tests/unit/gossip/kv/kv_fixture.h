@@ -101,7 +101,7 @@ class KvCluster : public ::testing::Test
     void collect_tombstones(int number)
     {
         sl_engine *e = cluster.node(number).engine;
-        for (sl_items_result result = SL_ITEMS_FULL; e->logs->tombstones[0].newer != 0;)
+        for (sl_items_result result = SL_ITEMS_FULL; e->logs->oldest_tombstone != 0;)
             sl_entries_make_space(e, e->logs->own, &result);
     }
     void partition(int first, int last)

@@ -62,7 +62,7 @@ TEST_F(Tags, ReadingTagsDoesNotScanKeysWrittenAfterThem)
     del(1, "tag/b");
     for (int i = 10; i < 1000; i++)
         del(1, "k" + std::to_string(i));
-    ASSERT_TRUE(cluster.run_until([&] { return self.item_count < 500; }, 700 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return self.account.items < 500; }, 700 * kS));
     for (int i = 0; i < 1000; i++)
         ASSERT_EQ(set(1, "new" + std::to_string(i), "v"), 0);
     EXPECT_EQ(count_visits(), 1);
@@ -122,17 +122,26 @@ TEST_F(Tags, MalformedInputChangesNothing)
     EXPECT_EQ(replace(1, longest + "=1"), 0);
 }
 
+std::string many_tags(int count, size_t value_bytes)
+{
+    std::string lines;
+    for (int i = 0; i < count; i++)
+        lines += "t" + std::to_string(i) + "=" + std::string(value_bytes, 'x') + "\n";
+    return lines;
+}
+
 TEST_F(Tags, ExceedingQuotaChangesNothing)
 {
     cluster.configure = [](sl_config &c) {
         c.kv_max_member_keys = 3;
-        c.kv_max_keys = 4;
+        c.kv_max_keys = 100;
         c.kv_max_member_bytes = 192;
     };
     cluster.start(1, {});
     ASSERT_EQ(replace(1, "a=1\nb=2"), 0);
-    EXPECT_EQ(replace(1, "a=2\nc=1\nd=1"), -EDQUOT) << "keys of one member";
-    EXPECT_EQ(replace(1, "a=2\nb=" + std::string(200, 'x')), -EDQUOT) << "bytes";
+    EXPECT_EQ(replace(1, "a=2\n" + many_tags(SL_ALLOWANCE_ITEMS + 2, 1)), -EDQUOT) << "keys";
+    EXPECT_EQ(replace(1, "a=2\n" + many_tags(SL_ALLOWANCE_BYTES / 200 + 2, 200)), -EDQUOT)
+        << "bytes";
     EXPECT_EQ(read(1, 1), "a=1\nb=2");
     EXPECT_EQ(replace(1, "a=2\nc=1"), 0);
     EXPECT_EQ(read(1, 1), "a=2\nc=1");
@@ -151,7 +160,7 @@ TEST_F(Tags, ExceedingStoreBytesChangesNothing)
     ASSERT_EQ(replace(1, "a=1\nb=2"), 0);
     for (int i = 0; set(1, "k" + std::to_string(i), std::string(100, 'x')) == 0;)
         i++;
-    EXPECT_EQ(replace(1, "a=2\nc=" + std::string(200, 'x')), -ENOSPC);
+    EXPECT_EQ(replace(1, "a=2\n" + many_tags(SL_ALLOWANCE_BYTES / 200 + 2, 200)), -ENOSPC);
     EXPECT_EQ(read(1, 1), "a=1\nb=2");
     EXPECT_EQ(replace(1, "a=3"), 0) << "needs no more space";
 }
