@@ -17,7 +17,6 @@ sim_sources = files(
   'language/scenario_modules.c',
   'language/settings.c',
   'language/parser.c',
-  'modules/aggregate/readings.c',
   'modules/authority/authority.c',
   'modules/bfd/bfd.c',
   'modules/fastprobe/fastprobe.c',

@@ -80,13 +80,6 @@
 /* Maximum number of failover groups that one voter tracks, summed over all candidates. */
 #define SL_OWNER_VOTES_MAX      1024
 
-/* Aggregates of key-value state (aggregate.h). */
-#define SL_AGGREGATES_MAX           4 /* keys aggregated concurrently */
-/* Maximum length of an aggregated key. It leaves space for the prefix "starling/want/". */
-#define SL_AGGREGATE_KEY_BYTES_MAX  49
-#define SL_AGGREGATE_REQUEST_TTL_NS (60ull * SL_SECOND_NS)
-#define SL_SAMPLES_MAX              768 /* sampled members per key */
-
 /* Longest time for which a leaving node delivers its remaining keys and events. */
 #define SL_LEAVE_NS_MAX (4 * SL_SECOND_NS)
 

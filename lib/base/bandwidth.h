@@ -32,7 +32,6 @@ struct sl_traffic_rule {
     X(KV_REQUESTED,       0,  9, 0, 3, 0, false) /* items that this node requests */              \
     X(KV_PRIORITY,        5, 10, 0, 3, 2, false) /* first sends, item replies, rare events */     \
     X(POLICY,             2, 12, 0, 2, 2, false) /* policy gossip and sync requests */            \
-    X(SAMPLES,            0, 12, 0, 3, 0, false) /* samples for aggregates, which can wait */     \
     X(MESSAGES,           3,  7, 0, 0, 0, false) /* probes of message recipients */               \
     X(ACCUSERS,           0, 11, 0, 2, 0, false) /* requested signed accusations */               \
     X(PINGS,              4, 12, 2, 2, 0, false) /* direct probes */                              \

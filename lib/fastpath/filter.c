@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Record filter: discards records that are already known and copies the rest for the engine. */
 #include "lib/fastpath/frame_ctx_private.h"
-#include "lib/modules/aggregate/sample_record.h"
 #include "lib/store/diff/have_filter.h"
 #include "lib/store/view/outdated.h"
 #include "lib/wire/accusers_record.h"
@@ -29,27 +28,6 @@ static void filter_summary(struct sl_frame_ctx *ctx, struct sl_record_cursor cur
     ctx->to_engine |= sl_frame_ctx_copy_record(ctx, cursor.at, SL_SUMMARY_BYTES);
 }
 
-/*
- * Minimum interval between forwarding aggregate samples to the engine. It keeps merging below 1% of
- * the engine's time, and losing some samples does no harm.
- */
-#define SAMPLES_INTERVAL_NS (2 * SL_MILLISECOND_NS)
-
-/* Forward the record of aggregate samples, if one follows the summary record at `cursor`. */
-static void filter_samples(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
-{
-    struct sl_lane *lane = ctx->lane;
-    const uint8_t *at =
-        cursor.at + sl_record_skippable_bytes(cursor.at, (size_t)(cursor.end - cursor.at));
-    uint32_t length = sl_samples_bytes(at, cursor.end);
-    if (length == 0 || ctx->fast->stores[SL_STORE_KV] == NULL ||
-        ctx->now_ns - lane->samples_reported_ns < SAMPLES_INTERVAL_NS ||
-        sl_frame_ctx_sender(ctx)->trust < SL_SENDER_KNOWN)
-        return;
-    lane->samples_reported_ns = ctx->now_ns;
-    ctx->to_engine |= sl_frame_ctx_copy_record(ctx, at, length);
-}
-
 static void filter_have_records(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
 {
     struct sl_haves haves;
@@ -67,11 +45,10 @@ static void filter_have_records(struct sl_frame_ctx *ctx, struct sl_record_curso
     }
 }
 
-/* Process the records that precede the items: the summary, samples, and HAVE or WANT lists. */
+/* Process the records that precede the items: the summary, and HAVE or WANT lists. */
 static void filter_state_preamble(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
 {
     filter_summary(ctx, cursor);
-    filter_samples(ctx, cursor);
     filter_have_records(ctx, cursor);
 }
 

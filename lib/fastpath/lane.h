@@ -52,8 +52,7 @@ struct sl_lane {
     uint64_t mismatch_reported_ns; /* last time a view hash mismatch was handed to the engine */
     uint64_t summary_reported_ns[SL_STORE_KINDS]; /* last time a summary of each kind was handed to
                                                      the engine */
-    uint64_t samples_reported_ns; /* last time aggregate samples were handed to the engine */
-    uint64_t old_counter_sent_ns; /* time of the last OLD_COUNTER reply */
+    uint64_t old_counter_sent_ns;                 /* time of the last OLD_COUNTER reply */
     uint64_t old_epoch_refill_ns;
     /* Which rumor blocks were sent to which peers, as hashes from sl_lane_sent_block_hash(). */
     uint64_t blocks_sent[SL_LANE_BLOCKS];

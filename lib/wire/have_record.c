@@ -22,7 +22,7 @@ static bool parse_have_record(const uint8_t *record, uint32_t length, struct sl_
 bool sl_haves_next(struct sl_record_cursor *cursor, struct sl_haves *out)
 {
     while (cursor->end - cursor->at >= SL_RECORD_HEAD_BYTES && *cursor->at >= SL_RECORD_SUMMARY &&
-           *cursor->at <= SL_RECORD_SAMPLES) {
+           *cursor->at <= SL_RECORD_WANT_ITEMS) {
         const uint8_t *record = cursor->at;
         uint32_t length = sl_be16_load(record + 2);
         if (length < SL_RECORD_HEAD_BYTES || length > (size_t)(cursor->end - record))

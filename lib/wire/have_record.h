@@ -44,8 +44,7 @@ static inline int16_t sl_have_version_delta(struct sl_have have, uint64_t word)
 }
 
 /*
- * Read the next HAVE or WANT_ITEMS record, or return false. Only SUMMARY and SAMPLES records may
- * precede them.
+ * Read the next HAVE or WANT_ITEMS record, or return false. Only SUMMARY records may precede them.
  */
 bool sl_haves_next(struct sl_record_cursor *cursor, struct sl_haves *out);
 /* Return the number of bytes written, or 0 if the list is empty or does not fit. */

@@ -37,7 +37,6 @@
     X(134, SUMMARY)       /* hash of one store: state_record.h */           \
     X(135, HAVE)          /* advertises items: have_record.h */             \
     X(136, WANT_ITEMS)    /* requests advertised items */                   \
-    X(137, SAMPLES)       /* sampled values of one key: sample_record.h */  \
     X(138, BUCKETS)       /* anti-entropy for items: buckets.h */           \
     X(139, ASK)           /* lease request: lease_record.h */               \
     X(140, GRANT)         /* a voter's reply to an ASK */                   \

@@ -25,7 +25,7 @@ EVERYWHERE = {"lib": {"api", "starling"}}  # components that the whole layer may
 # Core files that may include a module header. Do not add to this list.
 MODULE_USERS = set("""dataplane/config/options.h dataplane/datapath/engine_loop.h dataplane/datapath/handoff.h
     dataplane/datapath/receiver.c dataplane/doctor/doctor.h dataplane/embed/control_access.c dataplane/embed/state.h
-    lib/embed/node_options.h lib/fastpath/act.c lib/fastpath/filter.c lib/gossip/engine/member_up.c
+    lib/embed/node_options.h lib/fastpath/act.c lib/gossip/engine/member_up.c
     ports/programs/cli/commands/node.c ports/packet_io/net/prefilter.h ports/packet_io/net/net.c""".split())
 
 

@@ -8,10 +8,10 @@
 #include "lib/gossip/member/admission.h"
 #include "lib/gossip/member/self.h"
 #include "lib/gossip/member/signing.h"
-#include "lib/modules/aggregate/aggregate.h"
 #include "lib/modules/authority/freshness.h"
 #include "tests/embed/owner_fixture.h"
 #include "tests/embed/pools.h"
+#include "tests/unit/modules/aggregate/scan.h"
 
 namespace owner_test
 {
@@ -348,11 +348,9 @@ TEST_P(CertificateExpiry, ExpiredMemberIsExcludedFromAggregatesUntilItRenews)
     for (Member *member : all)
         ASSERT_EQ(
             0, sl_node_set_number(member->node, network.now_ns, "load", member == &c ? 100 : 1, 0));
-    ASSERT_EQ(0, sl_aggregate_request(a.node->engine, network.now_ns, "load", 4));
-    const auto reads = [](const Member &member, uint32_t count, double sum) {
-        sl_aggregate result;
-        return sl_aggregate_read(member.node->engine, "load", 4, nullptr, &result) &&
-               result.member_count == count && result.sum == sum;
+    const auto reads = [&](const Member &member, uint32_t count, int64_t sum) {
+        const AggregateScan result = scan_aggregate(member.node->engine, network.now_ns, "load");
+        return result.members == count && result.sum == sum;
     };
     Until([&] { return reads(a, 5, 104); });
     Until([&] { return reads(a, 4, 4) && reads(c, 4, 4); });

@@ -284,7 +284,6 @@ class RecordCost : public CpuBudget
         engine->lease->peer_budget = engine->lease->bystander_budget = {};
         engine->logs->served = a.node->own->lane.log_frames = {};
         a.node->own->lane.comparisons = {};
-        a.node->own->lane.samples_reported_ns = 0;
         if (a.node->own->trust != nullptr)
             std::fill_n(a.node->own->trust->check.cache, SL_SIGN_CACHE_SIZE, 0);
     }
@@ -429,19 +428,6 @@ TEST_F(RecordCost, PrintsCpuTimePerFrameOfUnsignedRecords)
     Measure("MESSAGE", [&](uint32_t) {
         return Record(SL_RECORD_MESSAGE, 512,
                       {IdOf("a"), sl_word_generation(engine->self_word) << 24});
-    });
-    Measure("SUMMARY, SAMPLES", [&](uint32_t n) {
-        Bytes records = Record(SL_RECORD_SUMMARY, SL_SUMMARY_BYTES, {1ull << 56});
-        const uint64_t key_hash =
-            sl_cluster_hash(&engine->cluster, SL_HASH_SAMPLE_KEY, "k", 1) >> 32;
-        Bytes samples = Record(SL_RECORD_SAMPLES, 13 + 7 * 160, {key_hash << 32 | 0xff0100});
-        samples[12] = 'k';
-        for (uint32_t i = 0; i < 160; i++) {
-            sl_be32_store(&samples[13 + 7 * i], (uint32_t)(MemberId(160 * n + i) >> 32));
-            samples[13 + 7 * i + 5] = 1;
-        }
-        records.insert(records.end(), samples.begin(), samples.end());
-        return records;
     });
 }
 

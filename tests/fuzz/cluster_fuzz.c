@@ -555,7 +555,7 @@ static int write_unchecked(struct sl_engine *e, uint64_t now_ns, const void *key
 
 static void announce(struct host *h, uint64_t choice)
 {
-    static const char *const keys[] = {"starling/service", "starling/want/k0", "tag/k0", "\xff"};
+    static const char *const keys[] = {"starling/service", "starling/k0", "tag/k0", "\xff"};
     sl_node_send_event(h->node, run.now_ns, "e", value, choice * 3);
     struct sl_member to = {.size_bytes = sizeof(to)};
     if (sl_node_members(h->node, choice << 56, &to, 1) == 1)
@@ -583,12 +583,14 @@ static void drain(struct host *h, uint64_t choice)
 
 static void aggregate(struct host *h, uint64_t choice)
 {
-    struct sl_aggregate result;
-    const char *key = key_of(choice);
-    sl_node_run_command(h->node, run.now_ns,
-                        choice & 4 ? sl_aggregate_request : sl_aggregate_request_unprivileged, key,
-                        (uint32_t)strlen(key));
-    sl_aggregate_read(h->node->engine, key, strlen(key), choice & 8 ? "far" : NULL, &result);
+    struct sl_aggregate *scan =
+        calloc(1, sizeof(*scan) + SL_AGGREGATE_PAGE_MEMBERS * sizeof(scan->values[0]));
+    scan->key_bytes = (uint8_t)strlen(key_of(choice));
+    memcpy(scan->key, key_of(choice), scan->key_bytes);
+    strcpy(scan->zone, choice & 8 ? "far" : "");
+    if (sl_engine_kv_store(h->node->engine) != NULL)
+        SL_ASSERT(!sl_aggregate_scan_page(h->node->engine, run.now_ns, scan));
+    free(scan);
 }
 
 static void hand_over(struct host *h, uint64_t choice)

@@ -136,12 +136,12 @@ static int state(void *context, const struct sl_kv_query *query, struct sl_kv_it
     return (int)copied;
 }
 
-static int aggregate(void *context, const char *key, const char *zone, struct sl_aggregate *out)
+/* Each page has one value, and there are as many pages as the key has bytes. */
+static int scan_page(void *context, struct sl_aggregate *aggregate)
 {
     (void)context;
-    memset(out, 0, sizeof(*out));
-    out->sample_count = (uint32_t)(strlen(key) + strlen(zone));
-    return 0;
+    aggregate->values[aggregate->value_count++] = INT64_MAX;
+    return aggregate->value_count < aggregate->key_bytes;
 }
 
 /* The handle counts the changes delivered. The last change reports an overrun. */
@@ -310,7 +310,7 @@ static void start_server(void)
                                          .reload = reload};
     static struct sl_source results = {
         .fd = -1, .run_on_wakeup = true, .due_ns = UINT64_MAX, .run = deliver};
-    SL_NODE_EXPOSE(&node, aggregate, .read = aggregate);
+    SL_NODE_EXPOSE(&node, aggregate, .scan_page = scan_page);
     SL_NODE_EXPOSE(&node, authority, .policies = policies, .status = authority);
     SL_NODE_EXPOSE(&node, bfd, .sessions = bfd);
     SL_NODE_EXPOSE(&node, fastprobe, .neighbors = neighbors);

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/modules/aggregate/sample_record.h"
 #include "lib/wire/have_record.h"
 #include "lib/wire/log_record.h"
 #include "lib/wire/record.h"
@@ -81,25 +80,6 @@ static void check_other_log_records(const uint8_t *bytes, uint32_t length_bytes)
     SL_ASSERT(same.version == position.version && same.has_gap == position.has_gap);
 }
 
-static void check_samples(const uint8_t *bytes, uint32_t length_bytes)
-{
-    struct sl_samples_cursor cursor;
-    struct sl_wire_sketch sketch;
-    struct sl_wire_sample sample;
-    uint8_t buffer[SL_SAMPLE_BYTES_MAX], sketches[9 * SL_WIRE_SKETCH_PARTS],
-        head[SL_SAMPLES_HEAD_BYTES];
-    if (sl_samples_bytes(bytes, bytes + length_bytes) == 0 ||
-        !sl_samples_cursor_init(&cursor, bytes, sl_samples_bytes(bytes, bytes + length_bytes)))
-        return;
-    if (sl_samples_read_sketch(&cursor, &sketch))
-        SL_ASSERT(sl_sketch_write(sketches, sizeof(sketches), &sketch) != 0);
-    sl_samples_write_head(head, sl_samples_bytes(bytes, bytes + length_bytes), &cursor.head);
-    SL_ASSERT(memcmp(head + 4, bytes + 4, sizeof(head) - 4) == 0);
-    while (sl_samples_next(&cursor, &sample))
-        SL_ASSERT(sl_sample_write(buffer, sizeof(buffer), &sample) != 0);
-    SL_ASSERT(cursor.at <= cursor.end && cursor.end <= bytes + length_bytes);
-}
-
 static void check_summary(const uint8_t *from, const uint8_t *end)
 {
     struct sl_summary summary, same;
@@ -120,6 +100,5 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_state(data, (uint32_t)size);
     check_range(data, (uint32_t)size);
     check_other_log_records(data, (uint32_t)size);
-    check_samples(data, (uint32_t)size);
     return 0;
 }

@@ -145,11 +145,6 @@ class Limits(unittest.TestCase):
             self.send(record(200, struct.pack(">QQ", length, 1).ljust(length - 4, b"p")))
         for kind, store, count in itertools.product((135, 136), (1, 2, 3, 255), (32, 33, 190)):
             self.send(record(kind, struct.pack("B3x", store) + os.urandom(6 * count)))
-        for name, value in itertools.product((49, 50, 255), (8, 9, 254)):
-            key_hash = self.peer.cluster.hash(wire.Domain.SAMPLE_KEY, b"w" * name)
-            head = struct.pack(">IBBBB", key_hash >> 32, 0, 255, name, 0) + b"w" * name
-            sample = struct.pack(">IBB", self.peer.id >> 32, 0, value) + bytes(value)
-            self.send(record(134, struct.pack(">IQ", 1 << 24, 0)) + record(137, head + sample))
         for kind, depth, bits, count in itertools.product(range(130, 134), (24, 25, 255), (0, 8, 9), (256, 257)):
             digests = record(kind, struct.pack(">BB6x", depth, bits) + os.urandom(4 * count))
             self.send(wire.SYNC_BODY.pack(0, wire.ALL_BITS, 7, 2**32 - 1, 2**32 - 1) + digests, Type.SYNC_REQUEST, probe=5)

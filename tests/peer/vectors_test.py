@@ -137,8 +137,7 @@ def rows():
         "secret of kestrel and merlin": KESTREL_KEY.pair_secret(KESTREL, MERLIN, MERLIN_KEY.public),
     }
     texts = {"k0, k1": f"{CLUSTER.k0:016x}` `{CLUSTER.k1:016x}", "cluster id": f"{CLUSTER.id:08x}",
-             "mark of the item": f"{wire.digest(load, SALT, 16):04x}",
-             "its key in SAMPLES": f"{CLUSTER.hash(Domain.SAMPLE_KEY, b'load') >> 32:08x}"}
+             "mark of the item": f"{wire.digest(load, SALT, 16):04x}"}
     for key in KEYS:
         texts[f"c0, c1, fingerprint with suite {key.suite}"] = f"{key.c0:016x}` `{key.c1:016x}` `{key.fingerprint:08x}"
         values[f"frame key with suite {key.suite}"] = key.frame_key(FIRST_PING.write(key))

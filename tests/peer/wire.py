@@ -38,7 +38,8 @@ class Record:
 class Domain:
     """Hash domains."""
     MEMBER_ID, ZONE_ID, AUTHORITY_ID, ITEM_ID, LOG_ENTRY, VERSION = range(6)
-    CLAIM_CONTENT, ITEM_CONTENT, TAG, SAMPLE_KEY, GROUP_NAME, GROUP_PREFIX = range(6, 12)
+    CLAIM_CONTENT, ITEM_CONTENT, TAG = range(6, 9)
+    GROUP_NAME, GROUP_PREFIX = range(10, 12)
 
 
 class Status:

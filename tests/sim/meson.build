@@ -11,7 +11,7 @@ endif
 configure_file(output: 'test_paths.h', configuration: sim_test_paths)
 sim_sources = files(
     'authority_test.cc', 'curve_test.cc', 'faults_test.cc', 'statistics_test.cc', 'identity_test.cc', 'invariants_test.cc', 'generations_test.cc', 'fastprobe_test.cc', 'network_test.cc', 'owner_test.cc', 'pairs_test.cc', 'segments_test.cc', 'planes_test.cc',
-    'program_test.cc', 'rate_test.cc', 'aggregates_test.cc', 'repairs_test.cc', 'replay_test.cc', 'run_test.cc', 'scenario_test.cc', 'byte_window_test.cc', 'sessions_test.cc', 'shipped_test.cc', 'state_test.cc', 'swarm_test.cc', 'tally_test.cc',
+    'program_test.cc', 'rate_test.cc', 'repairs_test.cc', 'replay_test.cc', 'run_test.cc', 'scenario_test.cc', 'byte_window_test.cc', 'sessions_test.cc', 'shipped_test.cc', 'state_test.cc', 'swarm_test.cc', 'tally_test.cc',
     'memory_test.cc', 'rtt_test.cc', 'wheel_test.cc')
 sim_tests = executable('sim-tests', custom_target(output: 'sim.cc', kwargs: unity, input: sim_sources),
   dependencies: [dep_sim, gtest], kwargs: test_program)

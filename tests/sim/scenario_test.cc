@@ -276,8 +276,7 @@ TEST_F(Scenario, ErrorsGiveLineTokenAndExpectedInput)
         parse_error("nodes 3\nat 5s explode n1"),
         "f:2: unknown action 'explode'; expected at, crash, restart, pause, leave, remove, join, "
         "update, "
-        "move, clock, drift, clog, starve, ring, attack, set, delete, event, request_aggregate, "
-        "read, revoke, "
+        "move, clock, drift, clog, starve, ring, attack, set, delete, event, revoke, "
         "allow, outage, restore, forge, pick, partition, heal, loss, burst, mtu, rtt, delay, "
         "duplicate, "
         "reorder, replay, corrupt, key, rewind, freeze, unhealthy, healthy, handover, "

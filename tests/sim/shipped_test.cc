@@ -29,9 +29,7 @@ TEST(SimNewcomers, DetectCrashAsFastAsExistingMembers)
 
 // Scenarios that only `scripts/test --long` runs, because each needs about 10 s or more, or 5 GB.
 // Scenarios that the documentation cites run here if possible.
-const std::set<std::string> kSlow = {"aggregate_1000",
-                                     "aggregate_deaths",
-                                     "bfd_2000",
+const std::set<std::string> kSlow = {"bfd_2000",
                                      "cold_2000",
                                      "crash_wan",
                                      "dissemination_wan",

@@ -92,12 +92,18 @@ class FakeNode
                          uint32_t count) {
             return self(c)->fill_originator_names(out, self(c)->kv.list(*query, out, count));
         };
-        const auto read_aggregate = [](void *c, const char *key, const char *zone,
-                                       struct sl_aggregate *out) {
+        // Each page has one member.
+        const auto scan_page = [](void *c, struct sl_aggregate *scan) {
             FakeNode *node = self(c);
-            node->read.push_back(std::string(key) + "@" + zone);
-            *out = node->aggregate;
-            return 0;
+            if (scan->member_count == 0)
+                node->aggregated.push_back(std::string(scan->key, scan->key_bytes) + "@" +
+                                           scan->zone);
+            if (scan->member_count == node->aggregate_members)
+                return 0;
+            if (scan->member_count++ < node->aggregate_values.size())
+                scan->values[scan->value_count++] = node->aggregate_values[scan->member_count - 1];
+            scan->non_integer_count = node->aggregate_non_integers;
+            return 1;
         };
         node_.watch = [](void *c, const struct sl_kv_query *query, struct sl_node_watch **out) {
             return self(c)->kv.watch(*query, out);
@@ -135,7 +141,7 @@ class FakeNode
             std::copy(all.begin(), all.end(), out);
             return all.empty() ? -EOPNOTSUPP : (int)all.size();
         };
-        SL_NODE_EXPOSE(&node_, aggregate, read_aggregate);
+        SL_NODE_EXPOSE(&node_, aggregate, scan_page);
         SL_NODE_EXPOSE(&node_, authority, list_policies, read_authority);
         SL_NODE_EXPOSE(&node_, bfd, list_sessions);
         SL_NODE_EXPOSE(&node_, fastprobe, list_neighbors);
@@ -275,10 +281,10 @@ class FakeNode
     int reload_status = 0;
     uint32_t phase = SL_PHASE_MEMBER;
     std::string reason;
-    struct sl_aggregate aggregate = {}; // returned for every key
-    // Aggregate keys that were requested, and those that were read (as "key@zone").
-    std::vector<std::string> requested, read;
-    bool requested_as_reader = false;
+    // The result of every aggregate request, and the requests so far, as "key@zone".
+    uint32_t aggregate_members = 0, aggregate_non_integers = 0;
+    std::vector<int64_t> aggregate_values;
+    std::vector<std::string> aggregated;
     std::atomic<int> submit_status{0}; // if nonzero, every command fails with this error
     std::vector<int> adopt_results;    // indexed by `submitted`
     uint64_t adopted_id = 0;
@@ -355,11 +361,6 @@ class FakeNode
             result = kv.write_status;
         } else if (command.run == sl_service_announce) {
             memcpy(&service, arguments, sizeof(service));
-            result = kv.write_status;
-        } else if (command.run == sl_aggregate_request ||
-                   command.run == sl_aggregate_request_unprivileged) {
-            requested.emplace_back(arguments, command.bytes);
-            requested_as_reader = command.run == sl_aggregate_request_unprivileged;
             result = kv.write_status;
         } else if (command.run != sl_command_leave) {
             removed.emplace_back(arguments, command.bytes);

@@ -59,7 +59,6 @@ bool sim_metric_is_readable_mid_run(enum sim_metric metric)
     case SIM_METRIC_unreachable_seen:
     case SIM_METRIC_reachable_seen:
     case SIM_METRIC_state_written:
-    case SIM_METRIC_aggregates_read:
     case SIM_METRIC_events_sent:
     case SIM_METRIC_policies_committed:
     case SIM_METRIC_policies_readers:

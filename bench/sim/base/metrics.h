@@ -71,16 +71,6 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(state_busiest, SHARE, "kv bytes sent by the busiest node, relative to the mean")          \
     X(state_sent, COUNT, "kv and user event packets sent")                                      \
     X(state_bytes_mean, BYTES, "kv and user event bytes per node and second")                   \
-    X(aggregates_read, COUNT, "times that a node read the aggregate of a key")                  \
-    X(count_error_p50, SHARE, "error of an aggregate, as a share of the true count")            \
-    X(count_error_p99, SHARE, "error of an aggregate, as a share of the true count")            \
-    X(sum_error_p50, SHARE, "error of an aggregate, as a share of the true sum")                \
-    X(sum_error_p99, SHARE, "error of an aggregate, as a share of the true sum")                \
-    X(mean_error_p50, SHARE, "error of an aggregate, as a share of the true mean")              \
-    X(mean_error_p99, SHARE, "error of an aggregate, as a share of the true mean")              \
-    X(rank_error_p50, SHARE, "worst rank error of an aggregate's p50, p90 and p99")             \
-    X(rank_error_p99, SHARE, "worst rank error of an aggregate's p50, p90 and p99")             \
-    X(sample_bytes_mean, BYTES, "aggregation bytes sent and received per node per second")      \
     X(policies_committed, COUNT, "policy records committed by the authority")                   \
     X(policies_refused, COUNT, "policy records that a relay could not store")                   \
     X(policies_readers, COUNT, "peak number of nodes reading the authority's store")            \
@@ -157,7 +147,6 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(state_lost)            \
     X(state_split)           \
     X(state_sent)            \
-    X(aggregates_read)       \
     X(policies_committed)    \
     X(policies_refused)      \
     X(policies_stale)        \

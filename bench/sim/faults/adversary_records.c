@@ -7,7 +7,6 @@
 #include "lib/api/macros.h"
 #include "lib/gossip/log/log.h"
 #include "lib/gossip/member/signing.h"
-#include "lib/modules/aggregate/sample_record.h"
 #include "lib/modules/authority/policy.h"
 #include "lib/wire/accusers_record.h"
 #include "lib/wire/buckets.h"
@@ -253,7 +252,7 @@ void sim_forgery_add_member_record(struct sim_forgery *forgery)
     forgery->length_bytes += kinds[i].write(forgery, kinds[i].status);
 }
 
-/* ---- skippable records: zone reports, digests, HAVEs and samples ---- */
+/* ---- skippable records: zone reports, digests and HAVEs ---- */
 
 static uint8_t random_store_kind(struct sim_forgery *forgery)
 {
@@ -356,52 +355,6 @@ static uint32_t write_have_or_want_record(struct sim_forgery *forgery)
     return sl_haves_write(sim_forgery_tail(forgery), sim_forgery_tailroom(forgery), &haves);
 }
 
-/* Frame space needed to start a samples record, including the key name and the largest sketch. */
-#define SAMPLES_MIN_BYTES 100
-
-/*
- * Write a summary followed by forged aggregation samples. Receivers ignore samples unless a summary
- * precedes them.
- */
-static uint32_t write_samples(struct sim_forgery *forgery)
-{
-    static const char key[] = "load";
-    forgery->length_bytes += write_store_summary(forgery, SL_STORE_KV);
-    uint8_t *out = sim_forgery_tail(forgery);
-    uint32_t length = SL_SAMPLES_HEAD_BYTES + sizeof(key) - 1;
-    if (sim_forgery_tailroom(forgery) < SAMPLES_MIN_BYTES)
-        return 0;
-    struct sl_wire_sketch sketch;
-    for (uint32_t i = 0; i < SL_WIRE_SKETCH_PARTS; i++)
-        sketch.parts[i] = (int64_t)sim_forgery_fuzz_value(forgery, 100 * i, INT64_MAX);
-    const struct sl_samples_head head = {
-        .key_hash = (uint32_t)(sl_cluster_hash(&forgery->world->directory.cluster,
-                                               SL_HASH_SAMPLE_KEY, key, sizeof(key) - 1) >>
-                               32),
-        .extreme_count = (uint8_t)sim_forgery_fuzz_value(forgery, 1, UINT8_MAX),
-        .left_s = (uint8_t)sim_forgery_fuzz_value(forgery, 30, UINT8_MAX),
-        .key_bytes = sizeof(key) - 1,
-        .sketch_bytes =
-            (uint8_t)sl_sketch_write(out + length, sim_forgery_tailroom(forgery) - length, &sketch),
-        .key = key,
-    };
-    memcpy(out + SL_SAMPLES_HEAD_BYTES, key, head.key_bytes);
-    length += head.sketch_bytes;
-    for (uint32_t left = sim_forgery_rand_below(forgery, 20); left > 0; left--) {
-        const struct sl_wire_sample sample = {
-            .member =
-                (uint32_t)(sim_forgery_fuzz_member_id(forgery, sim_forgery_pick_member(forgery)) >>
-                           32),
-            .age_ms = sim_forgery_rand_below(forgery, SL_SAMPLE_AGE_MS_MAX),
-            .value = (int64_t)sim_forgery_fuzz_value(forgery, 100, INT64_MAX),
-            .has_value = sim_forgery_chance(forgery, 90),
-        };
-        length += sl_sample_write(out + length, sim_forgery_tailroom(forgery) - length, &sample);
-    }
-    sl_samples_write_head(out, length, &head);
-    return length;
-}
-
 /* Write padding or another skippable record with random length and contents. */
 static uint32_t write_random_skippable_record(struct sim_forgery *forgery)
 {
@@ -430,7 +383,6 @@ void sim_forgery_add_skippable_record(struct sim_forgery *forgery)
         write_buckets,
         write_summary,
         write_have_or_want_record,
-        write_samples,
         write_random_skippable_record,
         write_want_accusers,
     };
@@ -454,13 +406,8 @@ struct item {
 static uint8_t random_kv_key(struct sim_forgery *forgery, char *key)
 {
     static const char *const known[] = {
-        "starling/heartbeat",
-        "starling/freshness",
-        "starling/service",
-        "starling/want/load",
-        "tag/role",
-        "starling/want/",
-        "junk",
+        "starling/heartbeat", "starling/freshness", "starling/service",
+        "starling/unknown",   "tag/role",           "junk",
     };
     const struct sim_scenario *scenario = forgery->world->scenario;
     const struct sim_action *action =

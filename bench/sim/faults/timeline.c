@@ -14,7 +14,6 @@
 #include "lib/api/kv_state.h"
 #include "lib/api/macros.h"
 #include "lib/api/user_event.h"
-#include "lib/modules/aggregate/aggregate.h"
 
 /* ---- operator actions: leave, update, remove, kv writes and events ---- */
 
@@ -85,12 +84,6 @@ static void node_send_event(struct sim_node *node, const char *name)
     memcpy(event.bytes, name, event.name_bytes);
     int error = sl_user_event_send(node->engine, sim_node_now_ns(node), &event, sizeof(event));
     sim_metric_add(node->world, SIM_METRIC_events_sent, error == 0);
-    sim_node_run_engine(node, NULL);
-}
-
-static void node_request_aggregate(struct sim_node *node, const char *key)
-{
-    (void)sl_aggregate_request(node->engine, sim_node_now_ns(node), key, (uint32_t)strlen(key));
     sim_node_run_engine(node, NULL);
 }
 
@@ -378,13 +371,6 @@ static void send_event(struct sim_node *node, const struct sim_action *action, s
     node_send_event(node, action->text);
 }
 
-static void request_aggregate(struct sim_node *node, const struct sim_action *action,
-                              struct sim_rank rank)
-{
-    (void)rank;
-    node_request_aggregate(node, action->text);
-}
-
 static void commit_policy(struct sim_node *node, const struct sim_action *action,
                           struct sim_rank rank)
 {
@@ -460,7 +446,6 @@ static void apply_node_action(struct sim_node *node, const struct sim_action *ac
         [SIM_SET] = write_kv_keys,
         [SIM_DELETE] = write_kv_keys,
         [SIM_EVENT] = send_event,
-        [SIM_REQUEST_AGGREGATE] = request_aggregate,
         [SIM_REVOKE] = commit_policy,
         [SIM_ALLOW] = commit_policy,
         [SIM_OUTAGE] = start_store_outage,
@@ -680,7 +665,7 @@ static void record_fault_time(struct sim_world *world, const struct sim_action *
     const bool is_usual = sim_is_crash(action->verb) || action->verb == SIM_RESTART ||
                           action->verb == SIM_JOIN || action->verb == SIM_LEAVE ||
                           action->verb == SIM_UPDATE || action->verb == SIM_LOSS ||
-                          (action->verb >= SIM_SET && action->verb <= SIM_REQUEST_AGGREGATE);
+                          (action->verb >= SIM_SET && action->verb <= SIM_EVENT);
     if (!is_usual && world->disturbed_ns < world->now_ns + action->duration_ns)
         world->disturbed_ns = world->now_ns + action->duration_ns;
 }
@@ -702,10 +687,6 @@ static void run_action(struct sim_world *world, const struct sim_action *action)
     }
     if (action->verb == SIM_RESTORE) {
         sim_authority_roll_back_store(world, action->duration_ns);
-        return;
-    }
-    if (action->verb == SIM_READ) {
-        sim_measure_aggregate_errors(world, action);
         return;
     }
     if (action->verb == SIM_PICK) {

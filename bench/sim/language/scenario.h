@@ -63,7 +63,6 @@ enum sim_verb {
     SIM_SET,
     SIM_DELETE,
     SIM_EVENT,
-    SIM_REQUEST_AGGREGATE,
     SIM_REVOKE,
     SIM_ALLOW,
     SIM_OUTAGE,
@@ -76,7 +75,6 @@ enum sim_verb {
     SIM_HANDOVER,
     SIM_PROPOSE_VOTERS,
     SIM_EDIT,
-    SIM_READ,
     SIM_FORGE,
     SIM_REMOVE,
     SIM_RESTORE,
@@ -107,7 +105,6 @@ static inline bool sim_is_crash(enum sim_verb verb)
 
 #define SIM_FROM_OUTSIDER UINT32_MAX
 #define SIM_SAME_ZONE     UINT32_MAX
-#define SIM_ALL_ZONES     UINT32_MAX
 
 /* The kind of value that a `set` action writes: random bytes, or a number from a distribution. */
 enum sim_values { SIM_VALUES_BYTES, SIM_VALUES_UNIFORM, SIM_VALUES_SKEWED };
@@ -146,7 +143,7 @@ struct sim_action {
      * - block, unblock, plug, unplug: the plane
      * - rewind: the number of frames
      * - forge: the incarnation increment
-     * - move, read: the zone, or SIM_SAME_ZONE and SIM_ALL_ZONES respectively
+     * - move: the zone, or SIM_SAME_ZONE
      */
     uint32_t number;
     enum sim_key_change change;

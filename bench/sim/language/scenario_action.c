@@ -275,38 +275,6 @@ static bool parse_event(struct sim_parser *parser, struct sim_scenario *scenario
     return true;
 }
 
-static bool parse_aggregate_key(struct sim_parser *parser, struct sim_scenario *scenario,
-                                struct sim_action *action)
-{
-    const char *key = sim_parse_selector(parser, scenario, &action->selector)
-                          ? sim_parse_next_word(parser, "a key")
-                          : NULL;
-    if (key == NULL)
-        return false;
-    if (strlen(key) > SL_AGGREGATE_KEY_BYTES_MAX)
-        return sim_parse_error(parser, "key '%s' is too long (maximum %d bytes)", key,
-                               SL_AGGREGATE_KEY_BYTES_MAX);
-    strcpy(action->text, key);
-    return true;
-}
-
-static bool parse_aggregate_request(struct sim_parser *parser, struct sim_scenario *scenario,
-                                    struct sim_action *action)
-{
-    return parse_aggregate_key(parser, scenario, action);
-}
-
-/* Parses `WHO KEY [of zone Z]`. */
-static bool parse_aggregate_read(struct sim_parser *parser, struct sim_scenario *scenario,
-                                 struct sim_action *action)
-{
-    action->number = SIM_ALL_ZONES;
-    return parse_aggregate_key(parser, scenario, action) &&
-           (!sim_accept_keyword(parser, "of") ||
-            (sim_require_keyword(parser, "zone") &&
-             sim_parse_zone(parser, scenario, &action->number)));
-}
-
 /*
  * Return an upper bound on the number of nodes selected. A dynamic selector counts as all nodes,
  * because repetitions may eventually select each of them.
@@ -339,16 +307,16 @@ static bool rewrites_same_keys(const struct sim_scenario *scenario, uint32_t act
 #define RELAY_STATUS_KEYS 256
 
 /*
- * In addition to tags and written keys, count one key for each aggregate request and each drain,
- * maintenance or failed health check. If there are any keys, add one per node as a margin.
+ * In addition to tags and written keys, count one key for each drain, maintenance or failed health
+ * check. If there are any keys, add one per node as a margin.
  */
 uint32_t sim_scenario_count_keys(const struct sim_scenario *scenario)
 {
     uint64_t keys = (uint64_t)scenario->tag_count * scenario->node_count;
     for (uint32_t i = 0; i < scenario->action_count; i++) {
         const struct sim_action *action = &scenario->actions[i];
-        if (action->verb == SIM_REQUEST_AGGREGATE || action->verb == SIM_DRAIN ||
-            action->verb == SIM_FAIL_CHECK || action->verb == SIM_MAINTAIN ||
+        if (action->verb == SIM_DRAIN || action->verb == SIM_FAIL_CHECK ||
+            action->verb == SIM_MAINTAIN ||
             (action->verb == SIM_SET && !rewrites_same_keys(scenario, i)))
             keys += (uint64_t)count_originators(scenario, &action->selector) *
                     (action->keys == 0 ? 1 : action->keys);
@@ -429,7 +397,7 @@ static bool parse_store_rollback(struct sim_parser *parser, struct sim_scenario 
 
 #define VERBS                                                                                  \
     "at, crash, restart, pause, leave, remove, join, update, move, clock, drift, clog, "       \
-    "starve, ring, attack, set, delete, event, request_aggregate, read, revoke, allow, "       \
+    "starve, ring, attack, set, delete, event, revoke, allow, "                                \
     "outage, restore, forge, pick, partition, heal, loss, burst, mtu, rtt, delay, duplicate, " \
     "reorder, replay, corrupt, key, rewind, freeze, unhealthy, healthy, handover, "            \
     "propose_voters, block, unblock, unplug, plug, flows, edit, fail_check, drain, maintain, " \
@@ -637,8 +605,6 @@ static const struct {
     {"set", SIM_SET, parse_kv_action},
     {"delete", SIM_DELETE, parse_kv_action},
     {"event", SIM_EVENT, parse_event},
-    {"request_aggregate", SIM_REQUEST_AGGREGATE, parse_aggregate_request},
-    {"read", SIM_READ, parse_aggregate_read},
     {"revoke", SIM_REVOKE, parse_policy_action},
     {"allow", SIM_ALLOW, parse_policy_action},
     {"outage", SIM_OUTAGE, parse_store_outage},

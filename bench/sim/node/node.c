@@ -14,12 +14,10 @@
 #include "lib/base/assert.h"
 #include "lib/embed/ecmp_copy.h"
 #include "lib/fastpath/lane.h"
-#include "lib/modules/aggregate/sample_record.h"
 #include "lib/store/view/view.h"
 #include "lib/wire/frame.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record_prefix.h"
-#include "lib/wire/state_record.h"
 
 /* ---- host callbacks ---- */
 
@@ -29,20 +27,6 @@ static bool host_alloc_frame(void *context, struct sl_buffer *buffer)
     *buffer =
         (struct sl_buffer){world->tx_buffer, world->scenario->options.config.frame_bytes, NULL, 0};
     return true;
-}
-
-/*
- * Return how many bytes of a frame to attribute to aggregation: those of its samples, or the whole
- * frame if it carries only a store summary and samples.
- */
-static uint32_t count_sample_bytes(const uint8_t *frame, uint32_t length_bytes)
-{
-    const uint8_t *at = frame + SL_HEADER_BYTES, *end = frame + length_bytes;
-    struct sl_summary summary;
-    if (frame[SL_HEADER_TYPE_AT] != SL_FRAME_GOSSIP || !sl_summary_read(at, end, &summary))
-        return 0;
-    uint32_t samples = sl_samples_bytes(at + SL_SUMMARY_BYTES, end);
-    return at + SL_SUMMARY_BYTES + samples == end && samples != 0 ? length_bytes : samples;
 }
 
 /*
@@ -67,9 +51,6 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
     struct sim_node *node = context;
     if (traffic == SL_CLASS_BULK && buffer->bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC_REQUEST)
         sim_repairs_record_request(node, sim_find_node_by_address(node->world, to));
-    if (traffic == SL_CLASS_STATE)
-        node->world->sample_bytes +=
-            (uint64_t)to_count * count_sample_bytes(buffer->bytes, length_bytes);
     const bool is_lease = sim_leases_count_frame(node, buffer->bytes, length_bytes, false);
     if (node->world->scenario->has_ecmp_ports &&
         sl_ecmp_should_copy(sl_engine_view(node->engine), buffer, length_bytes, to, to_id))

@@ -58,32 +58,6 @@ static void print_metrics(const struct sim_world *world, FILE *out)
     }
 }
 
-/* Names under which reports list each kind of aggregate error. */
-static const char *const error_names[SIM_ERROR_KINDS] = {
-    [SIM_COUNT_ERROR] = "count",
-    [SIM_SUM_ERROR] = "sum",
-    [SIM_MEAN_ERROR] = "mean",
-    [SIM_RANK_ERROR] = "rank",
-};
-
-static void print_aggregate_errors(const struct sim_world *world, FILE *out)
-{
-    const struct sim_aggregate_errors *stats = &world->readings;
-    for (uint32_t i = 0; i < stats->moment_count; i++) {
-        const struct sim_error_summary *summary = &stats->moments[i];
-        char at[48], error[48];
-        format_value(SIM_UNIT_NS, summary->at_ns, at, sizeof(at));
-        fprintf(out,
-                "read   line %u, %s: errors of 99%% of %" PRIu32 " nodes are up to:", summary->line,
-                at, summary->count);
-        for (int j = 0; j < SIM_ERROR_KINDS; j++) {
-            format_value(SIM_UNIT_SHARE, summary->p99[j], error, sizeof(error));
-            fprintf(out, " %s %s", error_names[j], error);
-        }
-        fputc('\n', out);
-    }
-}
-
 bool sim_report_text(struct sim_world *world, const struct sim_cost *cost, FILE *out)
 {
     const struct sim_scenario *scenario = world->scenario;
@@ -93,7 +67,6 @@ bool sim_report_text(struct sim_world *world, const struct sim_cost *cost, FILE 
             scenario->path, scenario->node_count, scenario->run_ns / SL_SECOND_NS, world->seed,
             world->trace);
     print_metrics(world, out);
-    print_aggregate_errors(world, out);
     sim_curve_print(world, out);
     for (uint32_t i = 0; i < scenario->expect_count; i++) {
         uint64_t measured;
@@ -197,23 +170,6 @@ static json_t *json_invariants(const struct sim_world *world, bool *ok)
     return list;
 }
 
-static json_t *json_aggregate_errors(const struct sim_world *world)
-{
-    const struct sim_aggregate_errors *stats = &world->readings;
-    json_t *list = json_array();
-    for (uint32_t i = 0; i < stats->moment_count; i++) {
-        const struct sim_error_summary *summary = &stats->moments[i];
-        json_t *one = json_pack("{s:i, s:I, s:i}", "line", (int)summary->line, "at_ns",
-                                (json_int_t)summary->at_ns, "nodes", (int)summary->count);
-        for (int j = 0; j < SIM_ERROR_KINDS; j++)
-            json_object_set_new(one, error_names[j],
-                                json_pack("{s:I, s:I}", "p50", (json_int_t)summary->p50[j], "p99",
-                                          (json_int_t)summary->p99[j]));
-        json_array_append_new(list, one);
-    }
-    return list;
-}
-
 bool sim_report_json(struct sim_world *world, const struct sim_cost *cost, FILE *out)
 {
     char trace[17];
@@ -221,11 +177,10 @@ bool sim_report_json(struct sim_world *world, const struct sim_cost *cost, FILE 
     json_t *expects = expectations_to_json(world, &ok);
     json_t *broken = json_invariants(world, &ok);
     snprintf(trace, sizeof(trace), "%016" PRIx64, world->trace);
-    json_t *all = json_pack("{s:b, s:s, s:I, s:s, s:o, s:o, s:o, s:o, s:I, s:I}", "ok", ok,
-                            "scenario", world->scenario->path, "seed", (json_int_t)world->seed,
-                            "trace_hash", trace, "expectations", expects, "broken", broken,
-                            "metrics", json_metrics(&world->metrics), "aggregates",
-                            json_aggregate_errors(world), "wall_ms", (json_int_t)cost->wall_ms,
+    json_t *all = json_pack("{s:b, s:s, s:I, s:s, s:o, s:o, s:o, s:I, s:I}", "ok", ok, "scenario",
+                            world->scenario->path, "seed", (json_int_t)world->seed, "trace_hash",
+                            trace, "expectations", expects, "broken", broken, "metrics",
+                            json_metrics(&world->metrics), "wall_ms", (json_int_t)cost->wall_ms,
                             "resident_mb", (json_int_t)cost->resident_mb);
     json_dumpf(all, out, JSON_COMPACT);
     fputc('\n', out);

@@ -105,27 +105,6 @@ static void set_metric(struct sim_world *world, enum sim_metric metric, uint64_t
     world->metrics.values[metric] = value;
 }
 
-static void set_aggregate_metrics(struct sim_world *world)
-{
-    struct sim_aggregate_errors *stats = &world->readings;
-    set_metric(world, SIM_METRIC_count_error_p50,
-               sim_aggregate_errors_percentile(stats, SIM_COUNT_ERROR, 50));
-    set_metric(world, SIM_METRIC_count_error_p99,
-               sim_aggregate_errors_percentile(stats, SIM_COUNT_ERROR, 99));
-    set_metric(world, SIM_METRIC_sum_error_p50,
-               sim_aggregate_errors_percentile(stats, SIM_SUM_ERROR, 50));
-    set_metric(world, SIM_METRIC_sum_error_p99,
-               sim_aggregate_errors_percentile(stats, SIM_SUM_ERROR, 99));
-    set_metric(world, SIM_METRIC_mean_error_p50,
-               sim_aggregate_errors_percentile(stats, SIM_MEAN_ERROR, 50));
-    set_metric(world, SIM_METRIC_mean_error_p99,
-               sim_aggregate_errors_percentile(stats, SIM_MEAN_ERROR, 99));
-    set_metric(world, SIM_METRIC_rank_error_p50,
-               sim_aggregate_errors_percentile(stats, SIM_RANK_ERROR, 50));
-    set_metric(world, SIM_METRIC_rank_error_p99,
-               sim_aggregate_errors_percentile(stats, SIM_RANK_ERROR, 99));
-}
-
 void sim_world_finish(struct sim_world *world)
 {
     const struct sim_selector all = {.kind = SIM_PICK_ALL};
@@ -135,8 +114,6 @@ void sim_world_finish(struct sim_world *world)
     set_metric(world, SIM_METRIC_bytes_per_node_mean, world->bytes * 1000 / node_ms);
     set_metric(world, SIM_METRIC_packets_per_node_mean, world->packets * 1000 / node_ms);
     set_metric(world, SIM_METRIC_state_bytes_mean, world->state_bytes * 1000 / node_ms);
-    set_metric(world, SIM_METRIC_sample_bytes_mean, 2 * world->sample_bytes * 1000 / node_ms);
-    set_aggregate_metrics(world);
     sim_fastprobe_set_metrics(world);
     sim_planes_set_metrics(world);
     sim_bfd_set_metrics(world);

@@ -584,17 +584,14 @@ static void gen_events(struct generator *gen)
         repeat_last_action(gen, random_between(gen, 100, 5000), 0);
 }
 
-static void gen_aggregates(struct generator *gen)
+static void gen_numbers(struct generator *gen)
 {
-    uint64_t at_ms = random_fault_time(gen, 2000);
-    add_action(gen, at_ms, "set all load to skewed 1000");
-    add_action(gen, at_ms + random_between(gen, 0, 1000), "request_aggregate 1 nodes load");
-    add_action(gen, at_ms + random_between(gen, 1000, 1900), "read all load");
+    add_action(gen, random_fault_time(gen, 0), "set all load to skewed 1000");
 }
 
 static const struct weighted_generator kv_workloads[] = {
     {gen_writes, 70}, {gen_expiring_keys, 30}, {gen_deletions, 40},
-    {gen_events, 40}, {gen_aggregates, 30},    {gen_short_lived_keys, 30},
+    {gen_events, 40}, {gen_numbers, 30},       {gen_short_lived_keys, 30},
 };
 
 static void gen_kv_workload(struct generator *gen)
@@ -857,10 +854,6 @@ static void gen_workload(struct generator *gen)
         add_action(gen, random_fault_time(gen, 0), "set all lease for 3s");
     if (random_chance(gen, 50))
         add_action(gen, random_fault_time(gen, 0), "event 5 nodes deploy");
-    if (random_chance(gen, 30)) {
-        add_action(gen, random_fault_time(gen, 3000), "request_aggregate n1 load");
-        add_action(gen, end_ms - 1000, "read all load");
-    }
     add_action(gen, end_ms, "set all last");
     add_action(gen, end_ms, "event all done");
 }

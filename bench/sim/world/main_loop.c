@@ -160,7 +160,6 @@ void sim_world_destroy(struct sim_world *world)
     }
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++)
         free(world->watched_words[i]);
-    sim_aggregate_errors_destroy(&world->readings);
     sim_fastprobe_destroy(&world->fastprobe, world->scenario->node_count);
     sim_planes_destroy(&world->planes);
     sim_bfd_destroy(world);

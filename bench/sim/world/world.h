@@ -11,7 +11,6 @@
 #include "bench/sim/base/metrics.h"
 #include "bench/sim/faults/adversary.h"
 #include "bench/sim/faults/forgeries.h"
-#include "bench/sim/modules/aggregate/readings.h"
 #include "bench/sim/modules/authority/authority.h"
 #include "bench/sim/modules/bfd/bfd.h"
 #include "bench/sim/modules/fastprobe/fastprobe.h"
@@ -92,8 +91,6 @@ struct sim_world {
     uint64_t node_ns;        /* total node uptime; added to when a node stops or the run ends */
     uint64_t bytes, packets; /* totals sent and received by all nodes */
     uint64_t state_bytes;    /* bytes of kv and event gossip sent */
-    uint64_t sample_bytes;   /* bytes of aggregation samples sent */
-    struct sim_aggregate_errors readings;
     struct sim_fastprobe_oracle fastprobe;
     struct sim_planes planes;
     uint32_t flow; /* ECMP flow of the frame that is being sent */

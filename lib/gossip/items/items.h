@@ -200,7 +200,6 @@ struct sl_items {
     uint64_t clock_ns;           /* time of the last write; workers use relaxed loads */
     struct sl_delays delays;     /* propagation delays; recorded only for the kv store */
     struct sl_wants wants;
-    uint64_t piggyback_ns; /* earliest time of the next frame with only module data */
 };
 
 /*

@@ -68,68 +68,26 @@ static void send_initial_burst(struct sl_engine *e, struct sl_items *items)
     items->initial_burst_ns = SL_MAX(items->initial_burst_ns, e->now_ns) + each_ns;
 }
 
-static bool has_piggyback(const struct sl_engine *e, const struct sl_items *items)
-{
-    SL_MODULES_WITH (sl_modules, has_piggyback, m) {
-        if (items->config.kind == SL_STORE_KV && m->has_piggyback(e))
-            return true;
-    }
-    return false;
-}
-
-/* Let the modules append their data to a kv gossip frame. Return the number of bytes appended. */
-static uint32_t write_piggyback(struct sl_engine *e, const struct sl_items *items, uint8_t *frame,
-                                uint32_t length_bytes, const struct sl_gossip_peers *peers)
-{
-    if (items->config.kind != SL_STORE_KV)
-        return 0;
-    uint32_t end_bytes = length_bytes;
-    SL_MODULES_WITH (sl_modules, piggyback, m)
-        end_bytes = m->piggyback(e, frame, end_bytes, peers->pmtu_bytes, peers->count);
-    return end_bytes - length_bytes;
-}
-
 /*
  * Send one frame to each peer, and return true if it was full. When the store is busy, the round
  * counts as SL_SENDS_EAGER sends despite its lower fanout.
  */
 static bool send_frame(struct sl_engine *e, struct sl_items *items,
-                       const struct sl_gossip_peers *peers, uint32_t budget_bytes,
-                       bool with_piggyback)
+                       const struct sl_gossip_peers *peers, uint32_t budget_bytes)
 {
     struct sl_buffer buffer;
     struct sl_packer packer;
     if (!alloc_frame(e, items, &buffer, &packer))
         return false;
-    uint32_t piggyback_bytes =
-        with_piggyback ? write_piggyback(e, items, buffer.bytes, packer.length_bytes, peers) : 0;
-    packer.length_bytes += piggyback_bytes;
-    uint32_t limit = budget_bytes / peers->count + piggyback_bytes;
-    limit = SL_MIN(limit, peers->pmtu_bytes);
+    const uint32_t limit = SL_MIN(budget_bytes / peers->count, peers->pmtu_bytes);
     if (limit > packer.length_bytes)
         sl_packer_add_updates(e, items, &packer, limit, limit == peers->pmtu_bytes);
-    sl_items_charge_budget(e, items,
-                           (uint64_t)(packer.length_bytes - piggyback_bytes) * peers->count);
+    sl_items_charge_budget(e, items, (uint64_t)packer.length_bytes * peers->count);
     sl_engine_send(e, &buffer, packer.length_bytes, sl_items_traffic_class(items), peers->to,
                    peers->count);
     sl_packer_count_sends(e, items, &packer,
                           sl_items_is_busy(e, items) ? SL_SENDS_EAGER : peers->count);
     return sl_packer_is_full(items, &packer);
-}
-
-/*
- * Data that modules piggyback must reach random peers, but half of a busy node's frames go to its
- * ring successor (ring.h). Send that data in a separate frame, about once per piggyback interval.
- */
-static void send_piggyback_frame(struct sl_engine *e, struct sl_items *items)
-{
-    struct sl_gossip_peers peers;
-    if (e->now_ns < items->piggyback_ns)
-        return;
-    items->piggyback_ns = e->now_ns + SL_PIGGYBACK_INTERVAL_NS * 3 / 4;
-    sl_gossip_pick_peers(e, e->config.gossip_fanout, &peers);
-    if (peers.count > 0)
-        send_frame(e, items, &peers, 0, true);
 }
 
 static uint32_t update_fanout(const struct sl_engine *e, const struct sl_items *items, bool is_busy)
@@ -140,13 +98,9 @@ static uint32_t update_fanout(const struct sl_engine *e, const struct sl_items *
 }
 
 /* Send one gossip round. Return true if more updates are ready than it could carry. */
-static bool send_round(struct sl_engine *e, struct sl_items *items, bool has_updates, bool is_extra)
+static bool send_round(struct sl_engine *e, struct sl_items *items, bool has_updates)
 {
     const bool is_busy = sl_items_is_busy(e, items);
-    const bool needs_piggyback_frame = is_busy && has_piggyback(e, items);
-    const bool with_piggyback = !needs_piggyback_frame && !is_extra;
-    if (needs_piggyback_frame)
-        send_piggyback_frame(e, items);
     const uint32_t budget = sl_items_round_budget(e, items);
     const uint32_t fanout = has_updates ? update_fanout(e, items, is_busy) : 1;
     struct sl_gossip_peers peers;
@@ -154,8 +108,8 @@ static bool send_round(struct sl_engine *e, struct sl_items *items, bool has_upd
     sl_ring_add_successor_to_peers(e, &items->ring, fanout, &peers);
     items->pace.was_throttled |= has_updates && budget < SL_SMALL_FRAME_BYTES;
     bool is_full = false;
-    if (peers.count > 0 && (budget > 0 || (with_piggyback && has_piggyback(e, items))))
-        is_full = send_frame(e, items, &peers, budget, with_piggyback);
+    if (peers.count > 0 && budget > 0)
+        is_full = send_frame(e, items, &peers, budget);
     if (is_busy)
         sl_updates_downgrade_to_haves(items);
     sl_rounds_postpone_extra(e, items);
@@ -172,7 +126,7 @@ void sl_rounds_run_extra(struct sl_engine *e, struct sl_items *items)
             sl_rounds_postpone_extra(e, items);
             return;
         }
-        if (!send_round(e, items, true, true))
+        if (!send_round(e, items, true))
             return;
     }
     sl_rounds_schedule_extra(e, items);
@@ -218,11 +172,9 @@ void sl_rounds_run(struct sl_engine *e, struct sl_items *items)
     const bool is_empty = items->store.totals.item_count == 0;
     if (is_empty && !has_open_wants && items->pace.gap_ns == 0)
         return;
-    if (!is_empty && send_round(e, items, has_updates, false))
+    if (!is_empty && send_round(e, items, has_updates))
         sl_rounds_schedule_extra(e, items);
     uint64_t wait_ns = has_updates || has_open_wants ? e->config.gossip_interval_ns
                                                      : e->config.gossip_idle_interval_ns;
-    if (has_piggyback(e, items) && wait_ns > SL_PIGGYBACK_INTERVAL_NS)
-        wait_ns = SL_PIGGYBACK_INTERVAL_NS;
     sl_timer_set(&e->timers, &items->round_timer, e->now_ns + sl_engine_jitter(e, wait_ns));
 }

@@ -17,8 +17,6 @@
 
 __BEGIN_DECLS
 
-#define SL_PIGGYBACK_INTERVAL_NS (200 * SL_MILLISECOND_NS)
-
 void sl_rounds_run(struct sl_engine *e, struct sl_items *items);
 
 /** Run the extra rounds that are due, up to a fixed number per engine step. */

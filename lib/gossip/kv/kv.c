@@ -143,9 +143,7 @@ static bool is_urgent(const char *key, uint32_t key_bytes)
         return false;
     const bool is_run_key =
         key_bytes == strlen(SL_RUN_KEY) && memcmp(key, SL_RUN_KEY, key_bytes) == 0;
-    return is_run_key || sl_service_is_key(key, key_bytes) ||
-           sl_key_has_prefix(key, key_bytes, SL_RESERVED_PREFIX "want/") ||
-           is_heartbeat_key(key, key_bytes);
+    return is_run_key || sl_service_is_key(key, key_bytes) || is_heartbeat_key(key, key_bytes);
 }
 
 /* A key can have any bytes, but tags and reserved keys must be text. */

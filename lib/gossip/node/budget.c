@@ -231,11 +231,6 @@ uint64_t sl_budget_accuser_bytes(struct sl_engine *e)
     return available_bytes(e, SL_TRAFFIC_ACCUSERS);
 }
 
-bool sl_budget_allows_samples(struct sl_engine *e, uint64_t bytes)
-{
-    return bytes <= available_bytes(e, SL_TRAFFIC_SAMPLES);
-}
-
 bool sl_budget_allows_message_probe(struct sl_engine *e, uint64_t bytes)
 {
     const uint64_t sent = sl_meter_sum(&e->message_meter, e->now_ns);

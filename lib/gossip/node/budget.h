@@ -49,8 +49,6 @@ void sl_budget_charge_kv(struct sl_engine *e, uint64_t bytes);
 void sl_budget_charge_policy(struct sl_engine *e, uint64_t bytes);
 /* Return how many bytes of signed accusations this node may request. */
 uint64_t sl_budget_accuser_bytes(struct sl_engine *e);
-/* Return true if the budget allows sending this many bytes of aggregate samples. */
-bool sl_budget_allows_samples(struct sl_engine *e, uint64_t bytes);
 /** Return whether this node may spend @p bytes to validate the recipient of a message. */
 bool sl_budget_allows_message_probe(struct sl_engine *e, uint64_t bytes);
 /* Return true if the budget allows originating a PING. */

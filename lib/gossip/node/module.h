@@ -22,8 +22,7 @@ __BEGIN_DECLS
 #define SL_MODULES(X)       \
     X(fastprobe, fastprobe) \
     X(lease, lease)         \
-    X(authority, policies)  \
-    X(aggregate, aggregates)
+    X(authority, policies)
 
 struct sl_config;
 struct sl_engine;
@@ -58,14 +57,6 @@ struct sl_module {
     bool (*rejects_claim)(const struct sl_engine *e, const struct sl_record *claim);
     /* Called after the engine has processed a frame. */
     void (*after_frame)(struct sl_engine *e, const struct sl_input *input);
-    /* Return true to force a kv gossip round every SL_PIGGYBACK_INTERVAL_NS, even when idle. */
-    bool (*has_piggyback)(const struct sl_engine *e);
-    /*
-     * Append records, within the module's own budget, to a kv gossip frame that will be sent
-     * `copies` times. Return the new frame length.
-     */
-    uint32_t (*piggyback)(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
-                          uint32_t limit_bytes, uint32_t copies);
 
     /*
      * Another member's state word or ALIVE record changed, so `word` may equal `previous`.

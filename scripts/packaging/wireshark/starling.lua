@@ -183,17 +183,6 @@ field("bucket.count", "uint8", "Count", base.DEC, nil, 0x3f)
 field("bucket.mark", "uint16", "Mark", base.HEX)
 field("bucket.word", "uint64", "Word", base.HEX)
 field("bucket.content", "uint16", "Content mark", base.HEX)
-field("samples.key", "uint32", "Key (upper half)", base.HEX)
-field("samples.extreme", "uint8", "Extreme samples")
-field("samples.requested", "uint8", "Requested for (s)")
-field("samples.name_bytes", "uint8", "Key length")
-field("samples.sketch_bytes", "uint8", "Sketch length")
-field("samples.name", "string", "Key")
-field("samples.sketch", "bytes", "Sketch")
-field("sample", "uint32", "Member (upper half)", base.HEX)
-field("sample.age", "uint8", "Age (32 ms)")
-field("sample.value_bytes", "uint8", "Value length")
-field("sample.value", "int64", "Value")
 
 local fields = {}
 for _, one in pairs(f) do
@@ -392,24 +381,6 @@ local function dissect_have_list(r)
         r:add("have.time", 2)
     end
     return STORES[store]
-end
-
-local function dissect_samples(r)
-    r:add("samples.key", 4)
-    r:add("samples.extreme", 1)
-    r:add("samples.requested", 1)
-    local name_bytes, sketch_bytes = r:add_uint("samples.name_bytes", 1), r:add_uint("samples.sketch_bytes", 1)
-    local _, name = r:add("samples.name", name_bytes)
-    r:add("samples.sketch", sketch_bytes)
-    while r:remaining_bytes() > 0 do
-        r:add("sample", 4)
-        r:add("sample.age", 1)
-        local bytes = r:add_uint("sample.value_bytes", 1)
-        if bytes ~= 255 then
-            r:add_integer("sample.value", bytes)
-        end
-    end
-    return name and name:string(ENC_UTF_8)
 end
 
 local function dissect_buckets(r)
@@ -640,7 +611,6 @@ local RECORDS = {
     [134] = { "SUMMARY", dissect_summary },
     [135] = { "HAVE", dissect_have_list },
     [136] = { "WANT_ITEMS", dissect_have_list },
-    [137] = { "SAMPLES", dissect_samples },
     [138] = { "BUCKETS", dissect_buckets },
     [139] = { "ASK", dissect_ask },
     [140] = { "GRANT", dissect_grant },

@@ -178,21 +178,6 @@ TEST_F(FastPath, OversizedFrameDoesNotOverflowEngineInput)
     EXPECT_EQ(counters.drops[SL_DROP_TOO_MANY_RECORDS], 20 - FRAME_LIMIT / claim.size());
 }
 
-TEST_F(FastPath, SamplesLargerThanEngineInputAreIgnored)
-{
-    fast.stores[SL_STORE_KV] = sl_view_get_store(view);
-    Bytes unread_summary(SL_SUMMARY_BYTES, 0xff);
-    sl_be32_store(unread_summary.data(), SL_RECORD_SUMMARY << 24 | SL_SUMMARY_BYTES);
-    const Bytes head = gossip() + unread_summary;
-    for (uint32_t bytes : {FRAME_LIMIT, FRAME_LIMIT + 1, BUFFER_BYTES - (uint32_t)head.size()}) {
-        Bytes samples(bytes);
-        sl_be32_store(samples.data(), SL_RECORD_SAMPLES << 24 | bytes);
-        now += SECOND;
-        run(head + samples);
-        EXPECT_EQ(io.to_engine, bytes <= FRAME_LIMIT) << bytes;
-    }
-}
-
 TEST_F(FastPath, MalformedRecordDropsFrameWithoutSideEffects)
 {
     Bytes bad_name = alive(NON_MEMBER, word(0, SL_ALIVE), 60);

@@ -257,8 +257,6 @@ TEST_F(WireSpec, SignedStateMatchesVectors)
               read_table_row("item hash of the event \"deploy\""));
     EXPECT_EQ(to_be_bytes(sl_bucket_fingerprint(id, 0x1122334455667788), 2),
               read_table_row("mark of the item"));
-    EXPECT_EQ(to_be_bytes(sl_cluster_hash(&cluster, SL_HASH_SAMPLE_KEY, "load", 4) >> 32, 4),
-              read_table_row("its key in SAMPLES"));
 
     Bytes number(8), key(12);
     number.resize(sl_number_write(number.data(), -300));

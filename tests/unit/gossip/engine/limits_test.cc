@@ -395,26 +395,22 @@ const std::set<std::string> elsewhere = {
     "SL_FRAME_BYTES",
     "SL_MEMBERS_DEFAULT",
     "SL_LARGE_TABLE_MEMBERS",
-    "SL_STEP_RECLAIM_MAX",         // EngineHousekeeping.StepFreesBoundedNumberOfRetiredRecords
-    "SL_CELL_PROBE_MAX",           // View.CollidingMembersOverflowAndAreListedInOrder
-    "SL_WORKERS_MAX",              // Options.RejectsTooManyWorkers
-    "SL_OWNER_REQUESTERS_MAX",     // VipLease.FullVoterIgnoresNewRequestersUntilVotesExpire
-    "SL_OWNER_VOTES_MAX",          // VipLease.FullVoterIgnoresNewRequestersUntilVotesExpire
-    "SL_FASTPROBE_MAX",            // Options.RejectsTooManyFastProbeMembers
-    "SL_FASTPROBE_TAG_BYTES_MAX",  // Options.RejectsTooManyFastProbeMembers
-    "SL_UNVALIDATED_SHARE",        // Admission.UnvalidatedSenderFillsLimitedShareOfTable
-    "SL_PROVISIONAL_SHARE",        // Admission.ValidatedSenderHasLargerButLimitedShare
-    "SL_NEWCOMERS_LIMIT_MIN",      // Admission.AdmitsAtMostQuarterOfTablePerSecond
-    "SL_NEWCOMERS_SHARE",          // Admission.AdmitsAtMostQuarterOfTablePerSecond
-    "SL_PROVISIONAL_LIMIT_MIN",    // Admission.SmallTableStillAdmitsAFewProvisionalMembers
-    "SL_TRANSITIVE_SHARE",         // TransitiveRecords.UseBoundedShareOfBandwidth
-    "SL_RUMOR_BLOCK_BYTES",        // SingleEngine.RumorBlockIsFilledToSizeLimit
-    "SL_USER_EVENT_RETENTION_NS",  // UserEvents.AreDeliveredAfterPartitionShorterThanRetention
-    "SL_AGGREGATES_MAX",           // Aggregate.NumberOfKeysIsBounded
-    "SL_AGGREGATE_KEY_BYTES_MAX",  // Aggregate.NumberOfKeysIsBounded
-    "SL_AGGREGATE_REQUEST_TTL_NS", // Aggregate.SamplesAreSentOnlyWhileRequested
-    "SL_LEAVE_NS_MAX",             // LogStream.LeaveReportsChangesThatNoPeerAcknowledged
-    "SL_SAMPLES_MAX",              // AggregateSamples.FullSetEvictsOldest
+    "SL_STEP_RECLAIM_MAX",        // EngineHousekeeping.StepFreesBoundedNumberOfRetiredRecords
+    "SL_CELL_PROBE_MAX",          // View.CollidingMembersOverflowAndAreListedInOrder
+    "SL_WORKERS_MAX",             // Options.RejectsTooManyWorkers
+    "SL_OWNER_REQUESTERS_MAX",    // VipLease.FullVoterIgnoresNewRequestersUntilVotesExpire
+    "SL_OWNER_VOTES_MAX",         // VipLease.FullVoterIgnoresNewRequestersUntilVotesExpire
+    "SL_FASTPROBE_MAX",           // Options.RejectsTooManyFastProbeMembers
+    "SL_FASTPROBE_TAG_BYTES_MAX", // Options.RejectsTooManyFastProbeMembers
+    "SL_UNVALIDATED_SHARE",       // Admission.UnvalidatedSenderFillsLimitedShareOfTable
+    "SL_PROVISIONAL_SHARE",       // Admission.ValidatedSenderHasLargerButLimitedShare
+    "SL_NEWCOMERS_LIMIT_MIN",     // Admission.AdmitsAtMostQuarterOfTablePerSecond
+    "SL_NEWCOMERS_SHARE",         // Admission.AdmitsAtMostQuarterOfTablePerSecond
+    "SL_PROVISIONAL_LIMIT_MIN",   // Admission.SmallTableStillAdmitsAFewProvisionalMembers
+    "SL_TRANSITIVE_SHARE",        // TransitiveRecords.UseBoundedShareOfBandwidth
+    "SL_RUMOR_BLOCK_BYTES",       // SingleEngine.RumorBlockIsFilledToSizeLimit
+    "SL_USER_EVENT_RETENTION_NS", // UserEvents.AreDeliveredAfterPartitionShorterThanRetention
+    "SL_LEAVE_NS_MAX",            // LogStream.LeaveReportsChangesThatNoPeerAcknowledged
 };
 
 TEST(LimitsHeader, EveryDefinedLimitHasATest)
