@@ -18,20 +18,10 @@ static uint32_t find_sender_entry(const struct sl_cpu_budget *budget, uint64_t s
     for (uint32_t i = 0; i < SL_CPU_BUDGET_SENDERS; i++) {
         if (budget->senders[i] == sender)
             return i;
-        if (budget->sender_repaid_ns[i] < budget->sender_repaid_ns[min])
+        if (budget->sender_limiters[i].repaid_ns < budget->sender_limiters[min].repaid_ns)
             min = i;
     }
     return min;
-}
-
-static void add_debt(uint64_t *repaid_ns, uint64_t now_ns, uint64_t debt_ns)
-{
-    *repaid_ns = SL_MAX(*repaid_ns, now_ns) + debt_ns;
-}
-
-static void remove_debt(uint64_t *repaid_ns, uint64_t debt_ns)
-{
-    *repaid_ns = *repaid_ns > debt_ns ? *repaid_ns - debt_ns : 0;
 }
 
 bool sl_cpu_has_credit(struct sl_cpu_account account, uint64_t now_ns)
@@ -42,11 +32,11 @@ bool sl_cpu_has_credit(struct sl_cpu_account account, uint64_t now_ns)
 bool sl_cpu_has_reserve(struct sl_cpu_account account, uint64_t now_ns, uint64_t reserve_ns)
 {
     const struct sl_cpu_budget *budget = account.budget;
-    if (budget->repaid_ns + reserve_ns >= now_ns + BURST_NS)
+    if (sl_rate_debt_ns(&budget->total, now_ns) + reserve_ns >= BURST_NS)
         return false;
     const uint32_t i = find_sender_entry(budget, account.sender);
     return budget->senders[i] != account.sender ||
-           budget->sender_repaid_ns[i] + reserve_ns < now_ns + SENDER_BURST_NS;
+           sl_rate_debt_ns(&budget->sender_limiters[i], now_ns) + reserve_ns < SENDER_BURST_NS;
 }
 
 void sl_cpu_charge(struct sl_cpu_account account, uint64_t now_ns, uint64_t cost_ns)
@@ -56,10 +46,10 @@ void sl_cpu_charge(struct sl_cpu_account account, uint64_t now_ns, uint64_t cost
     const uint32_t i = find_sender_entry(budget, account.sender);
     if (budget->senders[i] != account.sender) {
         budget->senders[i] = account.sender;
-        budget->sender_repaid_ns[i] = 0;
+        budget->sender_limiters[i] = (struct sl_rate_limiter){0};
     }
-    add_debt(&budget->repaid_ns, now_ns, debt_ns);
-    add_debt(&budget->sender_repaid_ns[i], now_ns, debt_ns * SL_CPU_SENDER_PARTS);
+    sl_rate_charge(&budget->total, now_ns, debt_ns);
+    sl_rate_charge(&budget->sender_limiters[i], now_ns, debt_ns * SL_CPU_SENDER_PARTS);
 }
 
 void sl_cpu_refund(struct sl_cpu_account account, uint64_t cost_ns)
@@ -67,7 +57,7 @@ void sl_cpu_refund(struct sl_cpu_account account, uint64_t cost_ns)
     struct sl_cpu_budget *budget = account.budget;
     const uint64_t debt_ns = cost_ns * 100 / account.percent;
     const uint32_t i = find_sender_entry(budget, account.sender);
-    remove_debt(&budget->repaid_ns, debt_ns);
+    sl_rate_refund(&budget->total, debt_ns);
     if (budget->senders[i] == account.sender)
-        remove_debt(&budget->sender_repaid_ns[i], debt_ns * SL_CPU_SENDER_PARTS);
+        sl_rate_refund(&budget->sender_limiters[i], debt_ns * SL_CPU_SENDER_PARTS);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A rate limit on CPU time, in total and per sender (generic cell rate algorithm, ITU-T I.371).
+ * A rate limit on CPU time, in total and per sender (rate_limiter.h).
  * Callers charge the modeled cost of their work rather than a measured time, so the protocol stays
  * deterministic and preemption is not blamed on a sender. SECURITY.md lists the budgets and costs.
  *
@@ -14,6 +14,7 @@
 #include "lib/api/ip_address.h"
 #include "lib/base/bytes.h"
 #include "lib/base/mix.h"
+#include "lib/base/rate_limiter.h"
 
 __BEGIN_DECLS
 
@@ -34,9 +35,9 @@ __BEGIN_DECLS
 #define SL_CPU_PERCENT_MEMBERS     20
 
 struct sl_cpu_budget {
-    uint64_t repaid_ns; /* time at which the budget is full again if nothing more is charged */
+    struct sl_rate_limiter total;
     uint64_t senders[SL_CPU_BUDGET_SENDERS];
-    uint64_t sender_repaid_ns[SL_CPU_BUDGET_SENDERS];
+    struct sl_rate_limiter sender_limiters[SL_CPU_BUDGET_SENDERS];
 };
 
 /** Identifies the CPU budget and the sender to which work is charged. */

@@ -74,6 +74,7 @@ unit_sources = files(
   'gossip/member/outdated_claim_test.cc',
   'base/meter_test.cc',
   'base/metrics_test.cc',
+  'base/rate_limiter_test.cc',
   'gossip/detect/name_conflict_race_test.cc',
   'gossip/detect/name_conflict_test.cc',
   'os/number_test.cc',

@@ -64,14 +64,12 @@ void sim_icmp_refuse(struct sim_node *node, const struct sim_packet *packet)
     struct sim_kernel *kernel = &node->kernel;
     if (!kernel->outlives_process || packet->from >= world->scenario->node_count)
         return;
-    if (kernel->refilled_ns == NULL)
-        kernel->refilled_ns = calloc(world->scenario->node_count, sizeof(*kernel->refilled_ns));
-    if (kernel->refilled_ns == NULL)
+    if (kernel->error_limiters == NULL)
+        kernel->error_limiters =
+            calloc(world->scenario->node_count, sizeof(*kernel->error_limiters));
+    if (kernel->error_limiters == NULL)
         errx(1, "out of memory while tracking the ICMP rate limits of n%u", node->number + 1);
-    const uint64_t refilled_ns =
-        SL_MAX(kernel->refilled_ns[packet->from], world->now_ns) + ERROR_INTERVAL_NS;
-    if (refilled_ns - world->now_ns > ERROR_BURST * ERROR_INTERVAL_NS)
-        return;
-    kernel->refilled_ns[packet->from] = refilled_ns;
-    sim_world_send_icmp(world, node->number, packet->from, packet->plane, PORT_UNREACHABLE);
+    if (sl_rate_admit(&kernel->error_limiters[packet->from], world->now_ns, ERROR_INTERVAL_NS,
+                      (ERROR_BURST - 1) * ERROR_INTERVAL_NS))
+        sim_world_send_icmp(world, node->number, packet->from, packet->plane, PORT_UNREACHABLE);
 }

@@ -6,6 +6,7 @@
  */
 #include "bench/sim/network/packet.h"
 #include "lib/base/icmp_log.h"
+#include "lib/base/rate_limiter.h"
 
 __BEGIN_DECLS
 
@@ -14,8 +15,7 @@ struct sim_node;
 struct sim_kernel {
     bool outlives_process; /* the node is stalled or was killed */
     struct sl_icmp_log log;
-    /* Rate limit of errors: per peer, when its token bucket is full again. Allocated on demand. */
-    uint64_t *refilled_ns;
+    struct sl_rate_limiter *error_limiters; /* one per peer, allocated on demand */
 };
 
 /* The engine's callbacks, whose context is a struct sim_node. */

@@ -155,7 +155,7 @@ void sim_world_destroy(struct sim_world *world)
         for (uint32_t i = 0; i < world->scenario->node_count; i++) {
             sim_node_stop(&world->nodes[i]);
             free(world->nodes[i].leases.config);
-            free(world->nodes[i].kernel.refilled_ns);
+            free(world->nodes[i].kernel.error_limiters);
         }
     }
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++)

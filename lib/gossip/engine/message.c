@@ -44,11 +44,11 @@ enum { AT_KIND = 1, AT_OFFSET = HEAD_BYTES, AT_CREDIT = 28, CREDIT_RECORD_BYTES 
 #define FLOW_TIMEOUT_NS     SL_SECOND_NS
 
 /*
- * Mean time between frames that are not full. After a burst of PARTIAL_BURST, messages wait for it
+ * Mean time between frames that are not full. After a short burst, messages wait for it
  * or for a full frame, which batches them only under load.
  */
 #define PARTIAL_INTERVAL_NS (250 * SL_MICROSECOND_NS)
-#define PARTIAL_BURST       4
+#define PARTIAL_BURST_NS    (4 * PARTIAL_INTERVAL_NS)
 
 /* Space for messages in a frame, which always has room for a credit request. */
 #define BATCH_BYTES_MAX (SL_FRAME_BYTES_MIN - SL_HEADER_BYTES - CREDIT_RECORD_BYTES)
@@ -158,8 +158,7 @@ static struct sl_message_flow *find_flow(const struct sl_messages *messages, uin
 
 static void charge_bandwidth(struct sl_engine *e, uint32_t bytes)
 {
-    e->messages->paid_ns =
-        SL_MAX(e->messages->paid_ns, e->now_ns) + sl_message_cost_ns(&e->fast, bytes);
+    sl_rate_charge(&e->messages->limiter, e->now_ns, sl_message_cost_ns(&e->fast, bytes));
 }
 
 /* Send the batch, which may be empty. Return false, and keep it, if the host has no buffer. */
@@ -174,9 +173,7 @@ static bool send_batch(struct sl_engine *e, struct sl_message_flow *flow, bool r
         return false;
     charge_bandwidth(e, SL_HEADER_BYTES + request_bytes);
     flow->batch_bytes = 0;
-    flow->partial_paid_ns = SL_MIN(SL_MAX(flow->partial_paid_ns, e->now_ns),
-                                   e->now_ns + PARTIAL_BURST * PARTIAL_INTERVAL_NS) +
-                            PARTIAL_INTERVAL_NS;
+    sl_rate_charge_capped(&flow->partial_limiter, e->now_ns, PARTIAL_INTERVAL_NS, PARTIAL_BURST_NS);
     if (!requests_credit)
         return true;
     flow->requested_offset = flow->offset;
@@ -358,8 +355,8 @@ static bool is_credit(const uint8_t *record, const uint8_t *end)
 static void expect_reply(struct sl_engine *e, uint64_t member_id)
 {
     struct sl_message_flow *flow = find_flow(e->messages, member_id);
-    if (flow != NULL && flow->partial_paid_ns > PARTIAL_INTERVAL_NS)
-        flow->partial_paid_ns -= PARTIAL_INTERVAL_NS;
+    if (flow != NULL)
+        sl_rate_refund(&flow->partial_limiter, PARTIAL_INTERVAL_NS);
 }
 
 void sl_message_deliver(struct sl_engine *e, const struct sl_input *input)
@@ -423,7 +420,7 @@ static int add_to_batch(struct sl_engine *e, struct sl_message_flow *flow,
     flow->batch_bytes += length;
     charge_bandwidth(e, length);
 
-    const bool is_idle = flow->partial_paid_ns <= e->now_ns + PARTIAL_BURST * PARTIAL_INTERVAL_NS;
+    const bool is_idle = sl_rate_debt_ns(&flow->partial_limiter, e->now_ns) <= PARTIAL_BURST_NS;
     if (!is_idle || !flush_flow(e, flow))
         schedule_flush(e);
     return 0;
@@ -474,7 +471,7 @@ int sl_message_send(struct sl_engine *e, uint64_t now_ns, const void *message, u
         deliver_message(e, to.slot, m->payload, m->payload_bytes);
         return 0;
     }
-    if (e->messages->paid_ns >= e->now_ns + BURST_NS)
+    if (sl_rate_debt_ns(&e->messages->limiter, e->now_ns) >= BURST_NS)
         return -EAGAIN;
     struct sl_message_flow *flow = open_flow(e, m->to_id, to.generation);
     if (flow == NULL)
@@ -488,7 +485,7 @@ bool sl_message_send_query(struct sl_engine *e, const char *name, const struct s
 {
     const uint32_t name_bytes = (uint32_t)strlen(name);
     const uint32_t length = HEAD_BYTES + name_bytes + m->payload_bytes;
-    uint64_t *paid_ns = &e->messages->query_paid_ns;
+    struct sl_rate_limiter *limiter = &e->messages->query_limiter;
     uint8_t record[BATCH_BYTES_MAX];
     struct recipient to;
     if (find_recipient(e, m->to_id, &to) != 0)
@@ -497,9 +494,9 @@ bool sl_message_send_query(struct sl_engine *e, const char *name, const struct s
         sl_query_receive(e, to.slot, name, name_bytes, m->payload, m->payload_bytes);
         return true;
     }
-    if (*paid_ns >= e->now_ns + BURST_NS)
+    if (sl_rate_debt_ns(limiter, e->now_ns) >= BURST_NS)
         return false;
-    *paid_ns = SL_MAX(*paid_ns, e->now_ns) + sl_message_cost_ns(&e->fast, SL_HEADER_BYTES + length);
+    sl_rate_charge(limiter, e->now_ns, sl_message_cost_ns(&e->fast, SL_HEADER_BYTES + length));
     write_head(record, QUERY, length, m->to_id, to.generation);
     record[AT_TOPIC_BYTES] = (uint8_t)name_bytes;
     memcpy(record + HEAD_BYTES, name, name_bytes);

@@ -2,6 +2,7 @@
 #pragma once
 /* State of the sender of messages (lib/api/message.h). Engine thread only. */
 #include "lib/api/message.h"
+#include "lib/base/rate_limiter.h"
 #include "lib/gossip/node/core.h"
 
 __BEGIN_DECLS
@@ -19,20 +20,20 @@ struct sl_message_flow {
     uint64_t granted_offset;   /* the request that `max_offset` answers */
     uint64_t max_offset;
     uint64_t used_ns, requested_ns;
-    uint64_t blocked_ns;      /* since when the flow has had no credit, or 0 */
-    uint64_t unanswered_ns;   /* since when requests have had no reply, or 0 */
-    uint64_t partial_paid_ns; /* rate limiter for frames that are not full */
+    uint64_t blocked_ns;                    /* since when the flow has had no credit, or 0 */
+    uint64_t unanswered_ns;                 /* since when requests have had no reply, or 0 */
+    struct sl_rate_limiter partial_limiter; /* for frames that are not full */
     /* Frames have the minimum size, because nothing repeats what a PMTU black hole drops. */
     uint8_t batch[SL_FRAME_BYTES_MIN - SL_HEADER_BYTES];
 };
 
 struct sl_messages {
-    struct sl_timer timer; /* sends the batches that are not full */
-    uint64_t paid_ns;      /* rate limiter for message_bandwidth_limit */
+    struct sl_timer timer;          /* sends the batches that are not full */
+    struct sl_rate_limiter limiter; /* for message_bandwidth_limit */
     uint32_t flow_count;
     struct sl_message_flow *flows;
     /* Queries have their own limiter, so that they and the application cannot starve each other. */
-    uint64_t query_paid_ns;
+    struct sl_rate_limiter query_limiter;
     struct sl_queries *queries; /* NULL without sl_queries_attach() */
 };
 

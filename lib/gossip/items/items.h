@@ -15,6 +15,7 @@
 
 #include "lib/api/histogram.h"
 #include "lib/base/meter.h"
+#include "lib/base/rate_limiter.h"
 #include "lib/base/timers.h"
 #include "lib/gossip/items/cold.h"
 #include "lib/gossip/items/delays.h"
@@ -182,11 +183,7 @@ struct sl_items {
     struct sl_rumors rumors;
     uint32_t leftover;      /* slot + 1 of a record that did not fit in the last frame, or 0 */
     bool has_local_updates; /* a local update was queued since the last round */
-    /*
-     * Rate limiter for the first, high-fanout send of local updates. Each such send moves this time
-     * forward, and they pause while it is too far ahead (rounds.c).
-     */
-    uint64_t initial_burst_ns;
+    struct sl_rate_limiter initial_burst_limiter; /* for the first send of local updates */
     struct sl_pace pace;
     struct sl_ring ring;
     uint64_t text_bytes;         /* bytes of all keys and values */
@@ -194,11 +191,11 @@ struct sl_items {
     struct sl_meter changes;     /* rate of item writes; counts items, not bytes */
     uint64_t last_round_ns;
     struct sl_timer round_timer, sweep_timer;
-    struct sl_timer extra_timer; /* starts gossip rounds between the regular ones */
-    uint64_t next_extra_ns;      /* when the bandwidth limit allows the next extra round */
-    uint32_t queued_bytes;       /* size of the records queued since the last round */
-    uint64_t clock_ns;           /* time of the last write; workers use relaxed loads */
-    struct sl_delays delays;     /* propagation delays; recorded only for the kv store */
+    struct sl_timer extra_timer;          /* starts gossip rounds between the regular ones */
+    struct sl_rate_limiter round_limiter; /* spaces the extra rounds */
+    uint32_t queued_bytes;                /* size of the records queued since the last round */
+    uint64_t clock_ns;                    /* time of the last write; workers use relaxed loads */
+    struct sl_delays delays;              /* propagation delays; recorded only for the kv store */
     struct sl_wants wants;
 };
 

@@ -52,7 +52,8 @@ static void send_initial_burst(struct sl_engine *e, struct sl_items *items)
     struct sl_packer own = {.frame = records}, head;
     struct sl_gossip_peers peers;
     struct sl_buffer buffer;
-    if (count == 0 || items->initial_burst_ns > e->now_ns + (INITIAL_BURSTS_MAX - 1) * each_ns)
+    if (count == 0 || sl_rate_debt_ns(&items->initial_burst_limiter, e->now_ns) >
+                          (INITIAL_BURSTS_MAX - 1) * each_ns)
         return;
     sl_packer_add_local_updates(e, items, &own, sizeof(records));
     if (own.length_bytes == 0 || sl_budget_kv_priority_bytes(e) == 0)
@@ -65,7 +66,7 @@ static void send_initial_burst(struct sl_engine *e, struct sl_items *items)
     sl_items_charge_budget(e, items, (uint64_t)length * peers.count);
     sl_engine_send(e, &buffer, length, sl_items_traffic_class(items), peers.to, peers.count);
     sl_packer_count_sends(e, items, &own, peers.count);
-    items->initial_burst_ns = SL_MAX(items->initial_burst_ns, e->now_ns) + each_ns;
+    sl_rate_charge(&items->initial_burst_limiter, e->now_ns, each_ns);
 }
 
 /*
@@ -121,7 +122,8 @@ void sl_rounds_run_extra(struct sl_engine *e, struct sl_items *items)
     if (e->phase >= SL_PHASE_LEFT)
         return;
     (void)sl_wants_retry(e, items);
-    for (uint32_t i = 0; i < SL_STEP_ROUNDS_MAX && items->next_extra_ns <= e->now_ns; i++) {
+    for (uint32_t i = 0; i < SL_STEP_ROUNDS_MAX && sl_rounds_extra_ready_ns(e, items) <= e->now_ns;
+         i++) {
         if (sl_rumors_count(&items->rumors) == 0) {
             sl_rounds_postpone_extra(e, items);
             return;

@@ -40,21 +40,24 @@ bool sl_rounds_may_run_extra(const struct sl_engine *e, const struct sl_items *i
            round_spacing_ns(e, items, bytes) < e->config.gossip_interval_ns * 7 / 8;
 }
 
+uint64_t sl_rounds_extra_ready_ns(const struct sl_engine *e, const struct sl_items *items)
+{
+    const uint64_t spacing_ns = round_spacing_ns(e, items, e->config.frame_bytes);
+    return sl_rate_ready_ns(&items->round_limiter, (SL_STEP_ROUNDS_MAX - 1) * spacing_ns);
+}
+
 void sl_rounds_schedule_extra(struct sl_engine *e, struct sl_items *items)
 {
     if (!sl_timer_is_set(&items->extra_timer) && sl_rounds_may_run_extra(e, items))
         sl_timer_set(&e->timers, &items->extra_timer,
-                     items->next_extra_ns > e->now_ns ? items->next_extra_ns : e->now_ns + 1);
+                     SL_MAX(sl_rounds_extra_ready_ns(e, items), e->now_ns + 1));
 }
 
 void sl_rounds_postpone_extra(struct sl_engine *e, struct sl_items *items)
 {
     const uint64_t spacing_ns = round_spacing_ns(e, items, e->config.frame_bytes);
-    const uint64_t credit_ns = (SL_STEP_ROUNDS_MAX - 1) * spacing_ns;
-    if (items->next_extra_ns + credit_ns < e->now_ns)
-        items->next_extra_ns = e->now_ns - credit_ns;
-    if (items->next_extra_ns <= e->now_ns + spacing_ns)
-        items->next_extra_ns += spacing_ns;
+    (void)sl_rate_admit(&items->round_limiter, e->now_ns, spacing_ns,
+                        SL_STEP_ROUNDS_MAX * spacing_ns);
     items->queued_bytes = 0;
     sl_timer_cancel(&e->timers, &items->extra_timer);
 }

@@ -24,6 +24,9 @@ void sl_rounds_expedite(struct sl_engine *e, struct sl_items *items);
 /** Return whether the bandwidth limit is high enough for extra rounds of this store. */
 bool sl_rounds_may_run_extra(const struct sl_engine *e, const struct sl_items *items);
 
+/** Return the earliest time at which the bandwidth limit allows an extra round. */
+uint64_t sl_rounds_extra_ready_ns(const struct sl_engine *e, const struct sl_items *items);
+
 /*
  * Arm the extra round timer for a future time, so that the host handles received frames before that
  * round.

@@ -7,6 +7,7 @@
  * exists only while a log is *open*, which keeps the cost per member low in large clusters.
  */
 #include "lib/api/macros.h"
+#include "lib/base/rate_limiter.h"
 #include "lib/gossip/items/items_state.h"
 #include "lib/gossip/log/order.h"
 #include "lib/gossip/log/window.h"
@@ -118,11 +119,11 @@ struct sl_stream {
     uint64_t sent_bytes;     /* the part of sl_logs.written_bytes that is no longer pending */
     struct sl_window window;
     uint64_t timed_ns;
-    uint64_t timeout_ns;      /* when the frames in flight count as lost */
-    uint64_t gap_ns;          /* when the gap after `acked` counts as a loss, or 0 */
-    uint64_t partial_paid_ns; /* rate limiter for frames that are not full */
-    uint64_t verify_paid_ns;  /* rate limiter for signatures */
-    uint64_t small_until_ns;  /* use the minimum frame size until then */
+    uint64_t timeout_ns;                    /* when the frames in flight count as lost */
+    uint64_t gap_ns;                        /* when the gap after `acked` counts as a loss, or 0 */
+    struct sl_rate_limiter partial_limiter; /* for frames that are not full */
+    struct sl_rate_limiter verify_limiter;  /* for signatures */
+    uint64_t small_until_ns;                /* use the minimum frame size until then */
 };
 
 struct sl_streams {
@@ -226,10 +227,10 @@ struct sl_logs {
     struct sl_early_range *early; /* SL_WINDOW_FRAMES_MAX elements */
     uint32_t early_count;
 
-    uint64_t paid_ns;              /* rate limiter for state_bandwidth_limit */
-    struct sl_cpu_budget served;   /* the part of that limit that each peer may request */
-    uint64_t gap_requests_paid_ns; /* see admit_request() in pull.c */
-    uint64_t disputes_paid_ns;     /* rate limiter for rescans that a peer's report causes */
+    struct sl_rate_limiter limiter; /* for state_bandwidth_limit */
+    struct sl_cpu_budget served;    /* the part of that limit that each peer may request */
+    struct sl_rate_limiter gap_request_limiter; /* see admit_request() in pull.c */
+    struct sl_rate_limiter dispute_limiter;     /* for rescans that a peer's report causes */
 
     uint32_t eviction_slot, eviction_left, evicted_count; /* progress of the eviction scan */
     uint64_t eviction_ns;                                 /* earliest start of the next one */

@@ -264,11 +264,8 @@ static bool admit_request(struct sl_engine *e, const struct sl_log *log)
     if (!is_congested || is_progressing || log->via == SL_VIA_SYNC || log->is_awaited)
         return true;
     const uint64_t spacing_ns = GAP_SPACING_DISSEMINATIONS * e->config.dissemination_ns;
-    uint64_t *paid_ns = &e->logs->gap_requests_paid_ns;
-    if (*paid_ns > e->now_ns + GAP_BURST * spacing_ns)
-        return false;
-    *paid_ns = SL_MAX(*paid_ns, e->now_ns) + spacing_ns;
-    return true;
+    return sl_rate_admit(&e->logs->gap_request_limiter, e->now_ns, spacing_ns,
+                         GAP_BURST * spacing_ns);
 }
 
 static void send_request(struct sl_engine *e, struct sl_log_tx *tx, struct sl_log *log,

@@ -104,11 +104,12 @@ void sl_replica_dispute(struct sl_engine *e, struct sl_log *log, uint32_t peer_s
     /* Without the writer, nobody knows which copy is right, so the greater digest wins. */
     if (!sl_log_is_writer_live(e, log) && (digest < log->head.digest || peer_slot == SL_SLOT_NONE))
         return;
-    uint64_t *paid_ns = &e->logs->disputes_paid_ns;
-    if (!sl_log_is_complete(log) || *paid_ns > e->now_ns + DISPUTE_BURST_NS)
+    const uint64_t cost_ns =
+        DISPUTE_COST_NS +
+        e->logs->items->originators[log->writer_slot].account.items * DISPUTE_ENTRY_COST_NS;
+    if (!sl_log_is_complete(log) ||
+        !sl_rate_admit(&e->logs->dispute_limiter, e->now_ns, cost_ns, DISPUTE_BURST_NS))
         return;
-    *paid_ns = SL_MAX(*paid_ns, e->now_ns) + DISPUTE_COST_NS +
-               e->logs->items->originators[log->writer_slot].account.items * DISPUTE_ENTRY_COST_NS;
     log->is_disputed = true;
     log->disputer_slot = peer_slot;
     log->verified = 0;

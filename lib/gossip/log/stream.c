@@ -219,16 +219,6 @@ static uint64_t partial_interval_ns(const struct sl_engine *e)
     return PARTIAL_INTERVAL_NS * e->logs->streams.count;
 }
 
-static void add_debt(const struct sl_engine *e, uint64_t *paid_ns, uint64_t cost_ns)
-{
-    *paid_ns = SL_MAX(*paid_ns, e->now_ns) + cost_ns;
-}
-
-static uint64_t earliest_ns(uint64_t paid_ns, uint64_t burst_ns)
-{
-    return paid_ns > burst_ns ? paid_ns - burst_ns : 0;
-}
-
 /* Send the entries up to version `end`. A frame that cannot be sent counts as lost. */
 static void send_frame(struct sl_engine *e, struct sl_stream *stream, uint64_t end, uint8_t flags)
 {
@@ -270,12 +260,11 @@ static void send_frame(struct sl_engine *e, struct sl_stream *stream, uint64_t e
     if (stream->sent == range.head.newest) {
         logs->streams.throttled_ns = 0;
         stream->sent_bytes = logs->written_bytes;
-        add_debt(e, &stream->partial_paid_ns, partial_interval_ns(e));
-        stream->partial_paid_ns = SL_MIN(stream->partial_paid_ns,
-                                         e->now_ns + (PARTIAL_BURST + 1) * partial_interval_ns(e));
+        sl_rate_charge_capped(&stream->partial_limiter, e->now_ns, partial_interval_ns(e),
+                              PARTIAL_BURST * partial_interval_ns(e));
     }
     if (e->evidence.keeps_signatures)
-        add_debt(e, &stream->verify_paid_ns, range.entry_count * VERIFY_SPACING_NS);
+        sl_rate_charge(&stream->verify_limiter, e->now_ns, range.entry_count * VERIFY_SPACING_NS);
 }
 
 /* Ask for the peer's position with an empty range, which costs little if the peer is dead. */
@@ -302,9 +291,9 @@ static uint64_t next_frame_ns(const struct sl_engine *e, const struct sl_stream 
 {
     if (!may_send_entries(stream) || stream->sent >= e->logs->own->head.newest)
         return UINT64_MAX;
-    const uint64_t verify_ns = earliest_ns(stream->verify_paid_ns, VERIFY_BURST_NS);
+    const uint64_t verify_ns = sl_rate_ready_ns(&stream->verify_limiter, VERIFY_BURST_NS);
     const uint64_t partial_ns =
-        earliest_ns(stream->partial_paid_ns, PARTIAL_BURST * partial_interval_ns(e));
+        sl_rate_ready_ns(&stream->partial_limiter, PARTIAL_BURST * partial_interval_ns(e));
     return bytes_until_full(e, stream) == 0 ? verify_ns : SL_MAX(verify_ns, partial_ns);
 }
 
@@ -322,7 +311,7 @@ static uint64_t next_recovery_ns(const struct sl_engine *e, const struct sl_stre
 static uint64_t next_budget_ns(struct sl_engine *e)
 {
     if (sl_log_has_own_limit(e))
-        return earliest_ns(e->logs->paid_ns, BURST_NS);
+        return sl_rate_ready_ns(&e->logs->limiter, BURST_NS);
     return sl_budget_kv_priority_bytes(e) >= SL_SMALL_FRAME_BYTES
                ? 0
                : e->now_ns + e->config.gossip_interval_ns / 4;

@@ -93,8 +93,7 @@ void sl_log_tx_flush(struct sl_engine *e, struct sl_log_tx *tx)
     if (sl_log_has_own_limit(e)) {
         /* Acknowledgments are free, or a peer could starve this node's streams by drawing them. */
         if (tx->buffer.bytes[SL_HEADER_BYTES] == SL_RECORD_RANGE)
-            e->logs->paid_ns =
-                SL_MAX(e->logs->paid_ns, e->now_ns) + sl_state_cost_ns(&e->fast, length);
+            sl_rate_charge(&e->logs->limiter, e->now_ns, sl_state_cost_ns(&e->fast, length));
         sl_engine_send_unmetered(e, &tx->buffer, length, SL_CLASS_BULK, &tx->to, tx->to_id);
     } else {
         sl_budget_charge_kv(e, length);

@@ -96,12 +96,12 @@ bool sl_admission_has_cookie(const struct sl_engine *e, const struct sl_input *i
  */
 static bool admit_request(struct sl_engine *e, const struct sl_endpoint *to, bool is_validated)
 {
-    uint64_t *next_ns = &e->member->admission.next_request_ns;
+    struct sl_rate_limiter *limiter = &e->member->admission.request_limiter;
     const uint64_t slack_ns = is_validated ? (REQUEST_BURST - 1) * REQUEST_INTERVAL_NS : 0;
-    if (*next_ns > e->now_ns + slack_ns ||
+    if (sl_rate_debt_ns(limiter, e->now_ns) > slack_ns ||
         (!is_validated && !sl_addr_limiter_admit_ping(&e->addr_limiter, to, e->now_ns, false)))
         return false;
-    *next_ns = SL_MAX(*next_ns, e->now_ns) + REQUEST_INTERVAL_NS;
+    sl_rate_charge(limiter, e->now_ns, REQUEST_INTERVAL_NS);
     return true;
 }
 

@@ -20,6 +20,7 @@
 
 #include "lib/api/arena.h"
 #include "lib/base/hash.h"
+#include "lib/base/rate_limiter.h"
 
 __BEGIN_DECLS
 
@@ -35,14 +36,14 @@ struct sl_admission {
     uint32_t count;        /* provisional members */
     uint64_t cold_bytes;   /* size of the provisional members' cold records */
     uint64_t cold_bytes_max;
-    uint64_t evict_probe_ns;   /* time of the last eviction probe, or 0 */
-    uint64_t refused_ns;       /* when needs_eviction was last handled, or 0 */
-    uint64_t second;           /* current rate limit window, in units of 2^30 ns */
-    uint32_t newcomers;        /* members added from gossip in the current window */
-    bool needs_eviction;       /* no space for a self-announced or requested member */
-    struct sl_hash_key secret; /* random key for sl_admission_request_cookie() */
-    uint64_t next_request_ns;  /* when the next request is due under the rate limit */
-    uint64_t requested_id;     /* the member whose ALIVE record was requested last */
+    uint64_t evict_probe_ns;                /* time of the last eviction probe, or 0 */
+    uint64_t refused_ns;                    /* when needs_eviction was last handled, or 0 */
+    uint64_t second;                        /* current rate limit window, in units of 2^30 ns */
+    uint32_t newcomers;                     /* members added from gossip in the current window */
+    bool needs_eviction;                    /* no space for a self-announced or requested member */
+    struct sl_hash_key secret;              /* random key for sl_admission_request_cookie() */
+    struct sl_rate_limiter request_limiter; /* for requests for ALIVE records */
+    uint64_t requested_id;                  /* the member whose ALIVE record was requested last */
 };
 
 void sl_admission_create(struct sl_admission *admission, struct sl_arena *arena,

@@ -44,14 +44,14 @@ static struct sl_addr_limit *acquire_entry(struct sl_addr_limiter *limiter,
 /* Return true if the token bucket has not refilled since a probe last used it. */
 static bool is_refilling_after_probe(const struct sl_addr_limit *entry, uint64_t now_ns)
 {
-    return entry->was_probe && now_ns < entry->free_ns;
+    return entry->was_probe && sl_rate_debt_ns(&entry->bucket, now_ns) > 0;
 }
 
 bool sl_addr_limiter_is_idle(struct sl_addr_limiter *limiter, const struct sl_endpoint *to,
                              uint64_t now_ns)
 {
     const struct sl_addr_limit *entry = get_entry(limiter, hash_address(to));
-    return now_ns >= entry->free_ns;
+    return sl_rate_debt_ns(&entry->bucket, now_ns) == 0;
 }
 
 bool sl_addr_limiter_is_contested(struct sl_addr_limiter *limiter, const struct sl_endpoint *to,
@@ -88,10 +88,10 @@ bool sl_addr_limiter_admit_ping(struct sl_addr_limiter *limiter, const struct sl
     const uint64_t ip_hash = hash_address(to);
     struct sl_addr_limit *entry = get_entry(limiter, ip_hash);
     const uint64_t burst_ns = is_probe ? (BURST_PINGS - 1) * REFILL_NS : 0;
-    if (now_ns + burst_ns < entry->free_ns)
+    const bool was_full = sl_rate_debt_ns(&entry->bucket, now_ns) == 0;
+    if (!sl_rate_admit(&entry->bucket, now_ns, REFILL_NS, burst_ns))
         return false;
-    entry->pinged_hash = now_ns >= entry->free_ns || entry->pinged_hash == ip_hash ? ip_hash : 0;
-    entry->free_ns = SL_MAX(entry->free_ns, now_ns) + REFILL_NS;
+    entry->pinged_hash = was_full || entry->pinged_hash == ip_hash ? ip_hash : 0;
     entry->was_probe = is_probe;
     return true;
 }
@@ -111,5 +111,5 @@ void sl_addr_limiter_reset(struct sl_addr_limiter *limiter, const struct sl_endp
     if (entry->ip_hash == ip_hash)
         reset_backoff(entry);
     if (entry->pinged_hash == ip_hash)
-        entry->free_ns = 0;
+        entry->bucket = (struct sl_rate_limiter){0};
 }

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "lib/api/ip_address.h"
+#include "lib/base/rate_limiter.h"
 
 __BEGIN_DECLS
 
@@ -18,8 +19,8 @@ __BEGIN_DECLS
 /* Addresses that hash to the same entry share its token bucket. */
 struct sl_addr_limit {
     uint64_t pinged_hash; /* hash of the address that drained the bucket, or 0 if several did */
-    uint64_t free_ns;     /* when the bucket is full again */
-    bool was_probe;       /* the last token was used by a probe */
+    struct sl_rate_limiter bucket;
+    bool was_probe; /* the last token was used by a probe */
 
     /* The remaining fields apply only to the address in ip_hash. */
     bool is_shared; /* several members advertise this address */

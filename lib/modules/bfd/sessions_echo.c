@@ -143,13 +143,10 @@ static enum sl_bfd_drop handle_returned_echo(struct sl_bfd_sessions *table,
 /* Rate-limit the peer's echoes, allowing for 25% jitter (6.8.9). */
 static bool admit_peer_echo(struct sl_bfd_session *session, uint64_t now_ns)
 {
-    uint64_t each_ns = 750ull * session->config.min_echo_rx_us,
-             *used_ns = &session->echo.peer_limiter_ns;
-    if (*used_ns < now_ns)
-        *used_ns = now_ns;
-    if (*used_ns - now_ns >= PEER_ECHO_BURST * each_ns)
+    const uint64_t each_ns = 750ull * session->config.min_echo_rx_us;
+    if (sl_rate_debt_ns(&session->echo.peer_limiter, now_ns) >= PEER_ECHO_BURST * each_ns)
         return false;
-    *used_ns += each_ns;
+    sl_rate_charge(&session->echo.peer_limiter, now_ns, each_ns);
     return true;
 }
 

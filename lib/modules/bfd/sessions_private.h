@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "lib/base/random.h"
+#include "lib/base/rate_limiter.h"
 #include "lib/base/slot_map.h"
 #include "lib/base/timers.h"
 #include "lib/modules/bfd/restart.h"
@@ -29,9 +30,8 @@ struct sl_bfd_echo {
     uint32_t sent, received; /* last sequence numbers sent and returned */
     uint64_t due_ns;
     uint64_t last_rx_ns;
-    uint64_t stalled_ns; /* snapshot of sl_bfd_sessions.stalled_ns at last_rx_ns */
-    /* Rate limiter for the peer's echoes: the time at which its burst allowance is full again. */
-    uint64_t peer_limiter_ns;
+    uint64_t stalled_ns;                 /* snapshot of sl_bfd_sessions.stalled_ns at last_rx_ns */
+    struct sl_rate_limiter peer_limiter; /* for the peer's echoes */
     struct sl_timer timer;
 };
 
