@@ -115,7 +115,7 @@ static const struct sl_option core_options[] = {
     SL_OPTION("join", "bootstrap", CHOICE, config.is_bootstrap_forbidden, 0, 0, "yes|no", "yes",
               NULL,
               "Whether this node may start a new cluster. With `no`, it waits for a running "
-              "member, or for most of the members that it knew before a restart."),
+              "member or, if it has had peers, for any other node of its cluster."),
     SL_OPTION("security", "encryption", CHOICE, security, 0, 0, "on|off", "on", NULL,
               "Encrypt and authenticate packets. If this is off, anyone who can reach the UDP port "
               "can modify the cluster. Must be the same on all nodes."),

@@ -333,7 +333,25 @@ static bool is_saved_member_live(const struct sl_self_saver *saver, uint32_t i)
     if (m == NULL || !is_live_peer(m))
         return false;
     const struct sl_endpoint endpoint = member_endpoint(saver, m, saver->current.members[i].plane);
-    return sl_endpoint_equal(&endpoint, &saver->current.members[i]);
+    return sl_endpoint_is_set(&endpoint);
+}
+
+/* Update the addresses of saved members that have moved, and return true if there were any. */
+static bool update_moved_members(struct sl_self_saver *saver)
+{
+    bool has_changed = false;
+    for (uint32_t i = 0; i < saver->current.member_count; i++) {
+        struct sl_endpoint *saved = &saver->current.members[i];
+        const struct sl_member_info *m = find_saved_member(saver, i);
+        if (m == NULL)
+            continue;
+        const struct sl_endpoint endpoint = member_endpoint(saver, m, saved->plane);
+        if (sl_endpoint_is_set(&endpoint) && !sl_ip_and_port_equal(saved, &endpoint)) {
+            *saved = endpoint;
+            has_changed = true;
+        }
+    }
+    return has_changed;
 }
 
 /*
@@ -380,19 +398,15 @@ static uint32_t find_saved_member_slot(const struct sl_self_saver *saver,
 }
 
 /*
- * Update the member addresses that are saved for rejoining, and return true if they changed. A dead
- * member's address stays until a live member replaces it, because an isolated node sees no live
- * members. The scan starts at this node's ID, so that different nodes save different members.
+ * Save live members, and return true if the addresses changed. A dead member's address stays until
+ * a live member replaces it, because an isolated node sees no live members. The scan starts at this
+ * node's ID, so that different nodes save different members.
  */
-static bool refresh_saved_members(struct sl_self_saver *saver)
+static bool add_live_members(struct sl_self_saver *saver, uint64_t self_id)
 {
     static struct sl_member_info page[2 * SL_FORMER_PEERS_MAX]; /* too large for the stack */
-    static struct sl_node_info info;
-    bool has_changed = remove_departed_members(saver);
-    saver->node->info(saver->node->context, &info);
-    saver->has_v4 = sl_endpoint_is_set(&info.self.v4);
-    saver->has_v6 = sl_endpoint_is_set(&info.self.v6);
-    int count = saver->node->members(saver->node->context, info.self.id, page, SL_FORMER_PEERS_MAX);
+    bool has_changed = false;
+    int count = saver->node->members(saver->node->context, self_id, page, SL_FORMER_PEERS_MAX);
     count += saver->node->members(saver->node->context, 0, page + count, SL_FORMER_PEERS_MAX);
     for (int i = 0; i < count * SL_PLANES; i++) {
         const struct sl_member_info *m = &page[i / SL_PLANES];
@@ -410,6 +424,22 @@ static bool refresh_saved_members(struct sl_self_saver *saver)
         saver->current.had_peers = true;
         saver->member_ids[slot] = m->id;
     }
+    return has_changed;
+}
+
+/* Update the member addresses that are saved for rejoining, and return true if they changed. */
+static bool refresh_saved_members(struct sl_self_saver *saver)
+{
+    static struct sl_node_info info; /* too large for the stack */
+    saver->node->info(saver->node->context, &info);
+    /* Nodes that shut down together see each other leave, and would all erase their lists. */
+    if (info.phase >= SL_PHASE_LEAVING)
+        return false;
+    saver->has_v4 = sl_endpoint_is_set(&info.self.v4);
+    saver->has_v6 = sl_endpoint_is_set(&info.self.v6);
+    bool has_changed = remove_departed_members(saver);
+    has_changed |= update_moved_members(saver);
+    has_changed |= add_live_members(saver, info.self.id);
     return has_changed;
 }
 

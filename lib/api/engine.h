@@ -109,6 +109,14 @@ int sl_engine_disable_rejoin(struct sl_engine *engine, uint64_t now_ns, const vo
                              uint32_t bytes);
 
 /*
+ * Engine command without arguments: start joining while the seeds are still being resolved, through
+ * former peers and any member that contacts this node. Until sl_engine_join() supplies the seeds,
+ * the node bootstraps only if it has had peers. Does nothing if the join has started. Return 0.
+ */
+int sl_engine_join_before_seeds(struct sl_engine *engine, uint64_t now_ns, const void *none,
+                                uint32_t bytes);
+
+/*
  * Replace the seeds and start joining, unless already a member. Without seeds or former peers, the
  * node bootstraps a new cluster. Return 0, -EINVAL for more than SL_SEEDS_MAX seeds, or -ESHUTDOWN
  * if leaving.

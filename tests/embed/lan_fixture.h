@@ -40,8 +40,8 @@ class LanCluster : public testing::TestWithParam<bool>
         return host;
     }
 
-    /* Starts the node, after crashing it if it is running. */
-    void Start(int number, const std::vector<int> &seeds, const std::vector<int> &saved = {})
+    /* Creates the node without joining, after crashing it if it is running. */
+    void Create(int number, const std::vector<int> &saved)
     {
         Node &host = At(number);
         char errbuf[SL_ERRBUF_SIZE] = "";
@@ -57,8 +57,18 @@ class LanCluster : public testing::TestWithParam<bool>
                                                     Endpoints(saved).data(),
                                                     saved.size() * sizeof(sl_endpoint)));
         }
-        ASSERT_EQ(0,
-                  sl_node_join(host.node, network.now_ns, Endpoints(seeds).data(), seeds.size()));
+    }
+
+    void Join(int number, const std::vector<int> &seeds)
+    {
+        ASSERT_EQ(0, sl_node_join(At(number).node, network.now_ns, Endpoints(seeds).data(),
+                                  seeds.size()));
+    }
+
+    void Start(int number, const std::vector<int> &seeds, const std::vector<int> &saved = {})
+    {
+        ASSERT_NO_FATAL_FAILURE(Create(number, saved));
+        Join(number, seeds);
     }
 
     void Form(int count, const std::vector<int> &seeds)

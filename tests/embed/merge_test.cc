@@ -24,6 +24,17 @@ class ClusterMerge : public LanCluster
         network.Run(2000);
     }
 
+    void StartWithoutDns(int number, const std::vector<int> &saved = {},
+                         bool have_all_peers_left = false)
+    {
+        Create(number, saved);
+        sl_engine *engine = At(number).node->engine;
+        if (have_all_peers_left) {
+            ASSERT_EQ(0, sl_engine_add_former_peers(engine, network.now_ns, nullptr, 0));
+        }
+        ASSERT_EQ(0, sl_engine_join_before_seeds(engine, network.now_ns, nullptr, 0));
+    }
+
     /* Waits for the node's `joined` event, and returns its detail. */
     std::string JoinOutcome(int number)
     {
@@ -340,6 +351,42 @@ TEST_P(ClusterMerge, KeyMismatchIsIgnoredIfSenderIsNotSeedOrNodeHasSavedPeers)
     EXPECT_EQ(PoolSize(2), 1u);
 }
 
+TEST_P(ClusterMerge, RestartedClusterFormsThroughSavedMembersWithoutDns)
+{
+    for (int number : FirstNodes(3))
+        StartWithoutDns(number, FirstNodes(3));
+    EXPECT_TRUE(MergesWithin(3000));
+}
+
+TEST_P(ClusterMerge, NodeWithoutDnsOrSavedMembersJoinsPeersThatRememberIt)
+{
+    Form(3, {1});
+    StartWithoutDns(3);
+    EXPECT_EQ(JoinOutcome(3), "");
+    EXPECT_TRUE(MergesWithin(3000));
+}
+
+TEST_P(ClusterMerge, NewNodeBootstrapsOnlyAfterItsSeedsResolveAndTimeOut)
+{
+    StartWithoutDns(1);
+    EXPECT_EQ(JoinOutcome(1), "still joining");
+    Join(1, {1, 2});
+    network.Run(900);
+    EXPECT_EQ(At(1).Count(SL_EVENT_SELF_JOINED, "n1"), 0u);
+    EXPECT_EQ(JoinOutcome(1), "bootstrapped");
+}
+
+TEST_P(ClusterMerge, NodeThatHadPeersBootstrapsAfterWaitingForDns)
+{
+    StartWithoutDns(1, {}, true);
+    network.Run(25000);
+    EXPECT_EQ(At(1).Count(SL_EVENT_SELF_JOINED, "n1"), 0u);
+    EXPECT_EQ(JoinOutcome(1), "bootstrapped");
+    Start(2, {});
+    Join(1, {2});
+    EXPECT_TRUE(MergesWithin(3000)) << "seeds that resolve late still merge the clusters";
+}
+
 class BootstrapForbidden : public ClusterMerge
 {
   protected:
@@ -382,13 +429,28 @@ TEST_P(BootstrapForbidden, SeedThatLeavesBeforeJoiningIsNotTakenForMember)
     EXPECT_EQ(JoinOutcome(2), "still joining");
 }
 
-TEST_P(BootstrapForbidden, RestartOfAllNodesNeedsMajorityOfSavedMembers)
+TEST_P(BootstrapForbidden, TwoNodesThatHadPeersFormClusterAgain)
+{
+    Start(1, {1, 2}, FirstNodes(5));
+    EXPECT_EQ(JoinOutcome(1), "still joining");
+    Start(2, {1, 2}, FirstNodes(5));
+    EXPECT_TRUE(MergesWithin(20000));
+}
+
+TEST_P(BootstrapForbidden, NodesWithStaleSavedMembersFormClusterThroughSeeds)
 {
     for (int number : {1, 2})
-        Start(number, {1, 2}, FirstNodes(5));
-    EXPECT_EQ(JoinOutcome(1), "still joining");
-    Start(3, {1, 2}, FirstNodes(5));
+        Start(number, {1, 2}, {11, 12});
     EXPECT_TRUE(MergesWithin(20000));
+}
+
+TEST_P(BootstrapForbidden, NodesThatStoppedInTurnFormClusterWithoutDns)
+{
+    StartWithoutDns(3, {}, true);
+    EXPECT_EQ(JoinOutcome(3), "still joining");
+    StartWithoutDns(2, {3});
+    EXPECT_TRUE(MergesWithin(20000));
+    EXPECT_EQ(JoinOutcome(3), "");
 }
 
 class Readmission : public LanCluster

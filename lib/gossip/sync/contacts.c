@@ -51,6 +51,7 @@ void sl_contacts_set_seeds(struct sl_engine *e, const struct sl_endpoint *seeds,
             append_contact(e, (struct sl_contact){.endpoint = seeds[i], .id = id, .is_seed = true});
     }
     contacts->seed_count = contacts->count;
+    contacts->are_seeds_unresolved = false;
     contacts->seeds_set_ns = e->now_ns;
     for (uint32_t i = before.seed_count; i < before.count; i++)
         contacts->all[contacts->count++] = before.all[i];
@@ -105,7 +106,6 @@ bool sl_contacts_record_reply(struct sl_engine *e, const struct sl_input *input)
         struct sl_contact *contact = &e->sync->contacts.all[i];
         if (!sl_ip_and_port_equal(&contact->endpoint, &input->from))
             continue;
-        contact->has_replied = true;
         /* An ID ends the retries of a saved member, so wait until it is in the view. */
         if (contact->is_seed || is_in_view)
             contact->id = input->header.sender_id;

@@ -14,13 +14,13 @@ struct sl_contact {
     struct sl_endpoint endpoint;
     uint64_t id;  /* the member last seen at this address, or 0 */
     bool is_seed; /* otherwise, a member saved by the previous run */
-    bool has_replied;
-    bool is_due; /* the current sweep has yet to query it */
+    bool is_due;  /* the current sweep has yet to query it */
 };
 
 struct sl_contacts {
     uint32_t count, seed_count;
-    uint64_t wait_ns; /* pause before the next sweep */
+    bool are_seeds_unresolved; /* seeds are configured, but the host has not supplied any yet */
+    uint64_t wait_ns;          /* pause before the next sweep */
     uint64_t seeds_set_ns;
     struct sl_contact all[SL_CONTACTS_MAX]; /* the seeds come first */
 };

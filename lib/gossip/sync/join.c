@@ -12,26 +12,25 @@
 
 /* ---- when a node may start a new cluster ---- */
 
-/* Only a seed, or a node without seeds, may start a new cluster. */
+/*
+ * Only a seed, or a node without seeds, may start a new cluster. A node whose seeds are unresolved
+ * may be a seed, and acts as one if it has had peers, because DNS may depend on the cluster.
+ */
 static bool may_bootstrap(const struct sl_engine *e)
 {
-    return !e->config.is_bootstrap_forbidden && (e->is_seed || e->sync->contacts.seed_count == 0);
+    const struct sl_contacts *contacts = &e->sync->contacts;
+    if (e->config.is_bootstrap_forbidden)
+        return false;
+    return contacts->are_seeds_unresolved ? e->had_peers : e->is_seed || contacts->seed_count == 0;
 }
 
 /*
- * Joiners that sync with each other also start a cluster, and they may share a wrong key. If that
- * is forbidden, allow it only to a majority of the previous run's members, counting this node, so
- * that the cluster still recovers from a power failure.
+ * Joiners that sync with each other also start a cluster, and new ones may share a wrong key. A
+ * node that has had peers only forms its cluster again, which is always allowed.
  */
 static bool may_sync_with_joiners(const struct sl_engine *e)
 {
-    const struct sl_contacts *contacts = &e->sync->contacts;
-    if (!e->config.is_bootstrap_forbidden)
-        return true;
-    uint32_t replied = 0;
-    for (uint32_t i = contacts->seed_count; i < contacts->count; i++)
-        replied += contacts->all[i].has_replied;
-    return replied > 0 && 2 * (replied + 1) > sl_contacts_count_saved(contacts) + 1;
+    return !e->config.is_bootstrap_forbidden || e->had_peers;
 }
 
 /*
@@ -46,7 +45,9 @@ static bool may_sync_with_joiners(const struct sl_engine *e)
 static uint64_t search_deadline_ns(const struct sl_engine *e, uint64_t timeout)
 {
     const struct sl_join *join = &e->sync->join;
-    if (may_bootstrap(e) && sl_contacts_count_saved(&e->sync->contacts) == 0)
+    const struct sl_contacts *contacts = &e->sync->contacts;
+    if (may_bootstrap(e) && !contacts->are_seeds_unresolved &&
+        sl_contacts_count_saved(contacts) == 0)
         timeout = TIMEOUT_NEW_CLUSTER;
     return SL_MAX(join->started_ns + timeout * e->config.join_retry_min_ns, join->swept_ns);
 }
@@ -74,11 +75,17 @@ static bool is_conflict_probe_active(const struct sl_engine *e)
     return sl_probe_is_active(e, SL_SLOT_NONE, SL_PROBE_CONFLICT);
 }
 
+static bool has_nobody_to_contact(const struct sl_contacts *contacts)
+{
+    return contacts->count == 0 && !contacts->are_seeds_unresolved;
+}
+
 static bool should_bootstrap(const struct sl_engine *e)
 {
     if (!may_bootstrap(e) || is_conflict_probe_active(e) || e->has_key_mismatch)
         return false;
-    return e->sync->contacts.count == 0 || e->now_ns >= search_deadline_ns(e, TIMEOUT_NO_REPLY);
+    return has_nobody_to_contact(&e->sync->contacts) ||
+           e->now_ns >= search_deadline_ns(e, TIMEOUT_NO_REPLY);
 }
 
 /* ---- SYNC_STATE, and the end of a join ---- */
@@ -395,6 +402,22 @@ int sl_engine_disable_rejoin(struct sl_engine *e, uint64_t now_ns, const void *n
     return 0;
 }
 
+int sl_engine_join_before_seeds(struct sl_engine *e, uint64_t now_ns, const void *none,
+                                uint32_t bytes)
+{
+    (void)none;
+    (void)bytes;
+    if (e->join_state != SL_JOIN_IDLE)
+        return 0;
+    SL_ASSERT(now_ns >= e->now_ns);
+    e->now_ns = now_ns;
+    e->sync->contacts.are_seeds_unresolved = true;
+    e->detect->reachability.is_joiner = !may_bootstrap(e);
+    exit_standalone_mode(e);
+    sl_join_restart(e);
+    return 0;
+}
+
 int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoint *seeds,
                    uint32_t seed_count)
 {
@@ -404,6 +427,9 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
         return -ESHUTDOWN;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
+    /* However long DNS took, the seeds get the full timeout to reply. */
+    if (e->sync->contacts.are_seeds_unresolved && is_searching(e))
+        e->sync->join.started_ns = now_ns;
     sl_contacts_set_seeds(e, seeds, seed_count);
     sl_contacts_shuffle_seeds(&e->sync->contacts, &e->random);
     sl_key_mismatch_publish_seeds(e);
@@ -413,7 +439,7 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     e->sync->reconnect.has_new_seeds = e->join_state >= SL_JOIN_SYNC_STATE;
     if (e->sync->reconnect.has_new_seeds)
         sl_reconnect_expedite(e);
-    else if (e->sync->contacts.count == 0 && may_bootstrap(e))
+    else if (has_nobody_to_contact(&e->sync->contacts) && may_bootstrap(e))
         complete_join(e, SL_JOIN_ON_BOOTSTRAP);
     else
         sl_join_restart(e);

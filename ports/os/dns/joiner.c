@@ -134,6 +134,13 @@ int sl_joiner_open(struct sl_joiner *joiner, struct sl_loop *loop,
     return sl_loop_add(loop, &joiner->source);
 }
 
+/* Start the join without waiting for DNS, which may be down until the cluster has formed. */
+static int submit_join_before_seeds(const struct sl_joiner *joiner)
+{
+    const struct sl_command command = {.run = sl_engine_join_before_seeds};
+    return joiner->node->submit(joiner->node->context, &command);
+}
+
 static int start_resolving(struct sl_joiner *joiner, const char *const *seeds, uint32_t count)
 {
     char errbuf[ERRBUF_SIZE];
@@ -147,7 +154,7 @@ static int start_resolving(struct sl_joiner *joiner, const char *const *seeds, u
     joiner->refreshed_ns = sl_loop_now_ns();
     joiner->dns_deadline_ns = joiner->refreshed_ns + SL_SECOND_NS;
     joiner->source.due_ns = count > 0 ? joiner->refreshed_ns + joiner->retry_ns : UINT64_MAX;
-    return count > 0 ? 0 : submit_seeds(joiner, NULL, 0);
+    return count > 0 ? submit_join_before_seeds(joiner) : submit_seeds(joiner, NULL, 0);
 }
 
 static bool list_contains_seed(const char *seed, const char *const *seeds, uint32_t count)

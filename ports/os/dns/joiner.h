@@ -53,9 +53,9 @@ int sl_joiner_open(struct sl_joiner *joiner, struct sl_loop *loop,
 
 /*
  * Start resolving the configured seeds, the `added` seeds, and those added earlier. Earlier
- * additions are dropped if they failed to resolve or the total would exceed SL_SEEDS_MAX. If there
- * are no seeds, bootstrap a new cluster. Returns 0, -EINVAL after logging an invalid seed list, or
- * the error from submitting the command.
+ * additions are dropped if they failed to resolve or the total would exceed SL_SEEDS_MAX. The join
+ * starts at once, whether or not a seed resolves. Returns 0, -EINVAL after logging an invalid seed
+ * list, or the error from submitting the command.
  */
 int sl_joiner_update_seeds(struct sl_joiner *joiner, const char *const *added,
                            uint32_t added_count);

@@ -28,7 +28,9 @@ class Joiner : public testing::Test
         node.context = this;
         node.submit = [](void *context, const struct sl_command *command) {
             Joiner *test = static_cast<Joiner *>(context);
-            if (test->submit_result == 0)
+            if (command->run == sl_engine_join_before_seeds)
+                test->has_started = true;
+            else if (test->submit_result == 0)
                 test->commands.push_back(command->bytes / sizeof(struct sl_endpoint));
             return test->submit_result;
         };
@@ -79,6 +81,7 @@ class Joiner : public testing::Test
     sl_node_access node = {};
     sl_joiner joiner = {};
     std::vector<size_t> commands; // Seed count of each submitted command.
+    bool has_started = false;     // The engine was told to join before the seeds are known.
     int submit_result = 0;
 };
 
@@ -87,6 +90,12 @@ TEST_F(Joiner, SubmitsResolvedSeeds)
     ASSERT_EQ(set("192.0.2.7"), 0);
     run_until_joined();
     EXPECT_EQ(commands, std::vector<size_t>{1});
+}
+
+TEST_F(Joiner, JoinStartsBeforeAnySeedResolves)
+{
+    ASSERT_EQ(set("no..name"), 0);
+    EXPECT_TRUE(has_started);
 }
 
 TEST_F(Joiner, AddedAndConfiguredSeedsDoNotReplaceEachOther)

@@ -12,44 +12,90 @@
 
 namespace
 {
-void poll_and_write(sl_self_saver *saver)
+class SavedPeerList : public testing::Test
 {
-    sl_self_saver_poll(saver);
-    for (; saver->disk.began_ns != 0; std::this_thread::yield())
-        sl_self_saver_collect_write_result(saver);
-}
+  protected:
+    void SetUp() override
+    {
+        snprintf(options->key_file, sizeof(options->key_file), "%s", dir.file("keys").c_str());
+        dir.file("..saved");
+        for (int i = 0; i <= SL_FORMER_PEERS_MAX; i++)
+            node.add_member("n", SL_ALIVE);
+        open();
+        poll_and_write();
+        ASSERT_EQ(saver.saved.member_count, (uint32_t)SL_FORMER_PEERS_MAX);
+        ASSERT_TRUE(sl_endpoint_equal(&saver.saved.members[4], &node.members[5].v4));
+    }
 
-TEST(SavedPeerList, ReplacesDeadMembersAndRemovesThoseThatLeft)
-{
+    void TearDown() override
+    {
+        sl_self_saver_close(&saver);
+    }
+
+    void open()
+    {
+        ASSERT_EQ(sl_self_saver_open(&saver, options.get(), node.node(), alarms.get(), nullptr), 0);
+    }
+
+    void restart()
+    {
+        sl_self_saver_close(&saver);
+        open();
+    }
+
+    void poll_and_write()
+    {
+        saver.due_ns = 0;
+        sl_self_saver_poll(&saver);
+        for (; saver.disk.began_ns != 0; std::this_thread::yield())
+            sl_self_saver_collect_write_result(&saver);
+    }
+
+    void make_all_members_leave()
+    {
+        for (sl_member_info &member : node.members)
+            member.word = sl_word_with_status(member.word, SL_LEFT);
+        poll_and_write();
+    }
+
     TempDir dir;
     FakeNode node;
     sl_self_saver saver;
-    auto options = std::make_unique<sl_options>();
-    auto alarms = std::make_unique<sl_alarms>();
-    snprintf(options->key_file, sizeof(options->key_file), "%s", dir.file("keys").c_str());
-    dir.file("..saved");
-    for (int i = 0; i <= SL_FORMER_PEERS_MAX; i++)
-        node.add_member("n", SL_ALIVE);
-    ASSERT_EQ(sl_self_saver_open(&saver, options.get(), node.node(), alarms.get(), nullptr), 0);
-    poll_and_write(&saver);
-    ASSERT_EQ(saver.saved.member_count, (uint32_t)SL_FORMER_PEERS_MAX);
-    ASSERT_TRUE(sl_endpoint_equal(&saver.saved.members[4], &node.members[5].v4));
+    std::unique_ptr<sl_options> options = std::make_unique<sl_options>();
+    std::unique_ptr<sl_alarms> alarms = std::make_unique<sl_alarms>();
+};
 
+TEST_F(SavedPeerList, ReplacesDeadMembersAndRemovesThoseThatLeft)
+{
     node.members[5].word = sl_word_with_status(node.members[5].word, SL_DEAD);
     node.add_member("new", SL_ALIVE, 1);
-    saver.due_ns = 0;
-    poll_and_write(&saver);
+    poll_and_write();
     EXPECT_TRUE(sl_endpoint_equal(&saver.saved.members[4], &node.members.back().v4));
 
-    for (sl_member_info &member : node.members)
-        member.word = sl_word_with_status(member.word, SL_LEFT);
-    saver.due_ns = 0;
-    poll_and_write(&saver);
+    make_all_members_leave();
     EXPECT_EQ(saver.saved.member_count, 0u);
-    sl_self_saver_close(&saver);
-
-    ASSERT_EQ(sl_self_saver_open(&saver, options.get(), node.node(), alarms.get(), nullptr), 0);
+    restart();
     EXPECT_TRUE(saver.current.had_peers) << "or a peer with the wrong key could make it not ready";
-    sl_self_saver_close(&saver);
+}
+
+TEST_F(SavedPeerList, FollowsMembersThatMoveOrSwapAddresses)
+{
+    node.members[5].v4.port++;
+    poll_and_write();
+    EXPECT_TRUE(sl_endpoint_equal(&saver.saved.members[4], &node.members[5].v4));
+
+    std::swap(node.members[5].v4, node.members[6].v4);
+    poll_and_write();
+    restart();
+    for (int i = 0; i < SL_FORMER_PEERS_MAX; i++)
+        EXPECT_TRUE(sl_endpoint_equal(&saver.saved.members[i], &node.members[i + 1].v4)) << i;
+}
+
+TEST_F(SavedPeerList, KeepsMembersThatLeaveWhileThisNodeShutsDown)
+{
+    node.phase = SL_PHASE_LEAVING;
+    make_all_members_leave();
+    restart();
+    EXPECT_EQ(saver.saved.member_count, (uint32_t)SL_FORMER_PEERS_MAX);
 }
 } // namespace
