@@ -336,7 +336,6 @@ int sl_option_parse(const struct sl_option *option, const char *text, struct sl_
         return parse_advertise(AF_INET6, text, field, errbuf, errbuf_size);
     case SL_OPTION_NUMBER:
     case SL_OPTION_SIZE:
-    case SL_OPTION_RATE:
     case SL_OPTION_RATE_LIMIT:
     case SL_OPTION_CHOICE:
     case SL_OPTION_DURATION:
@@ -366,6 +365,17 @@ static void format_choice(const struct sl_option *option, uint32_t index, char *
     snprintf(out, out_bytes, "%.*s", (int)strcspn(at, "|"), at);
 }
 
+static void format_rate_limit(const struct sl_option *option, uint64_t value, char *out,
+                              size_t out_bytes)
+{
+    if (value == SL_BANDWIDTH_UNLIMITED)
+        snprintf(out, out_bytes, "none");
+    else if (value == 0 && option->choices != NULL)
+        snprintf(out, out_bytes, "%s", option->choices);
+    else
+        sl_quantity_format(out, out_bytes, value, sl_rate_units);
+}
+
 void sl_option_format(const struct sl_option *option, const struct sl_options *options, char *out,
                       size_t out_bytes)
 {
@@ -376,10 +386,8 @@ void sl_option_format(const struct sl_option *option, const struct sl_options *o
         format_choice(option, (uint32_t)value, out, out_bytes);
     else if (option->type == SL_OPTION_NUMBER)
         snprintf(out, out_bytes, "%" PRIu64, value);
-    else if (option->type == SL_OPTION_RATE_LIMIT && value == SL_BANDWIDTH_UNLIMITED)
-        snprintf(out, out_bytes, "none");
-    else if (option->type == SL_OPTION_RATE || option->type == SL_OPTION_RATE_LIMIT)
-        sl_quantity_format(out, out_bytes, value, sl_rate_units);
+    else if (option->type == SL_OPTION_RATE_LIMIT)
+        format_rate_limit(option, value, out, out_bytes);
     else
         sl_quantity_format(out, out_bytes, value, duration ? sl_time_units : sl_size_units);
 }
@@ -432,7 +440,6 @@ bool sl_option_is_equal(const struct sl_option *option, const struct sl_options 
     case SL_OPTION_CHOICE:
     case SL_OPTION_NUMBER:
     case SL_OPTION_SIZE:
-    case SL_OPTION_RATE:
     case SL_OPTION_RATE_LIMIT:
     case SL_OPTION_MEMORY:
     case SL_OPTION_MODE:

@@ -44,8 +44,7 @@ static void format_default(const struct sl_option *option, const char *profile, 
 static const char *const syntax_hints[] = {
     [SL_OPTION_SIZE] = "A size.",
     [SL_OPTION_MEMORY] = "A size.",
-    [SL_OPTION_RATE] = "A rate.",
-    [SL_OPTION_RATE_LIMIT] = "A rate, or none.",
+    [SL_OPTION_RATE_LIMIT] = "A rate; 0 is no limit.",
     [SL_OPTION_DURATION] = "A duration.",
     [SL_OPTION_PORT] = "KIND:DEVICE[,OPTION=VALUE...].",
     [SL_OPTION_PREFIX4] = "ADDRESS/BITS.",
@@ -136,6 +135,7 @@ void sl_options_print_example(FILE *out)
           "# Durations are numbers with a unit: ns, us, ms, s, m, or h. Sizes are in bytes, or\n"
           "# in KB, MB, GB, KiB, MiB, or GiB. Rates are sizes per second, such as 1.5MB/s.\n"
           "# In a size, but not in a rate, K, M, and G stand for KiB, MiB, and GiB.\n"
+          "# A rate of 0, which can also be written as none, means no limit.\n"
           "# Booleans are yes, true, or on, and no, false, or off.\n"
           "# A '#' starts a comment at the beginning of a line or after whitespace.\n"
           "# Flags, such as --protocol.max_pause=1s, override this file.\n",

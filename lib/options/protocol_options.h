@@ -69,15 +69,15 @@ __BEGIN_DECLS
       "Maximum rate at which this node sends and receives, averaged over any 3 seconds. Within a " \
       "single second, traffic can occasionally exceed the limit by 25%. Gossip is deferred while " \
       "traffic exceeds half of the limit. Key-value updates and events can use a quarter of the "  \
-      "limit. For benchmarks, `none` disables both this limit and join_bandwidth_limit.")          \
-    X(RATE, join_bandwidth_limit, join_bandwidth_limit, NULL,                                      \
+      "limit. Disabling this limit also disables join_bandwidth_limit.")                           \
+    X(RATE_LIMIT, join_bandwidth_limit, join_bandwidth_limit, NULL,                                \
       "Bandwidth limit that applies instead of bandwidth_limit until the node has joined, and "    \
       "during the node's first minute.")                                                           \
-    X(RATE_LIMIT, state_bandwidth_limit, state_bandwidth_limit, NULL,                              \
+    X(RATE_LIMIT, state_bandwidth_limit, state_bandwidth_limit, "shared",                          \
       "Maximum rate at which this node sends key-value changes to its peers, in addition to "      \
-      "bandwidth_limit. With 0, they count toward bandwidth_limit instead. A nonzero default is "  \
-      "raised to at least bandwidth_limit. Each worker accepts 1.25 times this rate from one "     \
-      "sender, and 5 times this rate in total. Use the same value on all nodes.")                  \
+      "bandwidth_limit. With `shared`, they count toward bandwidth_limit instead. Any other "      \
+      "default is raised to at least bandwidth_limit. Each worker accepts 1.25 times this rate "   \
+      "from one sender, and 5 times this rate in total. Use the same value on all nodes.")         \
     X(RATE_LIMIT, message_bandwidth_limit, message_bandwidth_limit, NULL,                          \
       "Maximum rate at which this node sends direct messages, which do not count toward "          \
       "bandwidth_limit. Each worker accepts 1.25 times this rate from one sender, and 5 times "    \

@@ -89,9 +89,23 @@ void sl_quantity_format(char *out, size_t out_bytes, uint64_t value, const struc
     snprintf(out, out_bytes, "%" PRIu64 "%s", value / units->factor, value != 0 ? units->name : "");
 }
 
-static bool parse_quantity32(const char *text, const struct sl_unit *units, uint64_t *value)
+/* Parse a bandwidth limit. A rate of 0 means no limit, and only `zero_word` is stored as 0. */
+static int parse_rate_limit(const char *zero_word, const char *text, uint32_t *field, char *errbuf,
+                            size_t errbuf_size)
 {
-    return sl_quantity_parse(text, units, value) && *value <= UINT32_MAX;
+    uint64_t value = 0;
+    if (zero_word != NULL && strcmp(text, zero_word) == 0) {
+        *field = 0;
+        return 0;
+    }
+    if (strcmp(text, "none") != 0 && !sl_quantity_parse(text, sl_rate_units, &value))
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
+                         "expected bytes per second with a full unit, such as 100KB/s or 1GB/s, "
+                         "or 0 for no limit");
+    if (value > SL_BANDWIDTH_UNLIMITED)
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "must be at most 2GiB/s; use 0 for no limit");
+    *field = value != 0 ? (uint32_t)value : SL_BANDWIDTH_UNLIMITED;
+    return 0;
 }
 
 static int parse_number(struct sl_value_syntax syntax, const char *text, uint32_t *field,
@@ -99,16 +113,10 @@ static int parse_number(struct sl_value_syntax syntax, const char *text, uint32_
 {
     const uint64_t max = SL_MIN(syntax.max, UINT32_MAX);
     uint64_t value;
-    if (syntax.type == SL_SYNTAX_RATE_LIMIT && strcmp(text, "none") == 0) {
-        value = SL_BANDWIDTH_UNLIMITED;
-    } else if (syntax.type == SL_SYNTAX_RATE || syntax.type == SL_SYNTAX_RATE_LIMIT) {
-        if (!parse_quantity32(text, sl_rate_units, &value))
+    if (syntax.type == SL_SYNTAX_SIZE) {
+        if (!sl_quantity_parse(text, sl_size_units, &value))
             return sl_errorf(EINVAL, errbuf, errbuf_size,
-                             "expected a rate below 4GiB/s, such as 100KB/s or 1MB/s");
-    } else if (syntax.type == SL_SYNTAX_SIZE) {
-        if (!parse_quantity32(text, sl_size_units, &value))
-            return sl_errorf(EINVAL, errbuf, errbuf_size,
-                             "expected a size below 4GiB, such as 1232, 100KB or 1MiB");
+                             "expected a size, such as 1232, 100KB or 1MiB");
     } else if (!sl_digits_parse(&text, &value) || *text != '\0') {
         return sl_errorf(EINVAL, errbuf, errbuf_size, "expected a non-negative integer");
     }
@@ -162,6 +170,8 @@ int sl_value_parse(struct sl_value_syntax syntax, const char *text, void *field,
             return 0;
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "expected a number with a unit (ns, us, ms, s, m, h), such as 200ms");
+    case SL_SYNTAX_RATE_LIMIT:
+        return parse_rate_limit(syntax.choices, text, field, errbuf, errbuf_size);
     default:
         return parse_number(syntax, text, field, errbuf, errbuf_size);
     }

@@ -36,7 +36,6 @@ void sl_quantity_format(char *out, size_t out_bytes, uint64_t value, const struc
 enum sl_syntax_type {
     SL_SYNTAX_NUMBER,     /**< uint32_t */
     SL_SYNTAX_SIZE,       /**< uint32_t bytes */
-    SL_SYNTAX_RATE,       /**< uint32_t bytes per second */
     SL_SYNTAX_RATE_LIMIT, /**< uint32_t bytes per second, or SL_BANDWIDTH_UNLIMITED */
     SL_SYNTAX_DURATION,   /**< uint64_t nanoseconds */
     SL_SYNTAX_CHOICE,     /**< uint32_t index into `choices` */
@@ -44,8 +43,9 @@ enum sl_syntax_type {
 
 struct sl_value_syntax {
     enum sl_syntax_type type;
-    uint64_t min, max;   /**< Bounds of a number, size, or rate. */
-    const char *choices; /**< For example, "no|yes". */
+    uint64_t min, max; /**< Bounds of a number or size. */
+    /** For example, "no|yes". For a rate limit, the word that is stored as 0, or NULL. */
+    const char *choices;
 };
 
 /** Parse @p text into @p field. Return 0, or -EINVAL with a message to follow "name = value: ". */

@@ -39,7 +39,7 @@ static const struct sl_option knobs[] = {
     DURATION(gossip_idle_interval),
     NUMBER(gossip_near_percent),
     NUMBER(transmit_multiplier),
-    SIZE(seed_bandwidth_limit),
+    KNOB(SL_OPTION_RATE_LIMIT, "seed_bandwidth_limit", seed_bandwidth_limit),
     DURATION(join_grace),
     DURATION(join_retry_min),
     DURATION(left_retention),

@@ -21,10 +21,14 @@ static bool is_in_join_grace(const struct sl_engine *e)
 /* Stands in for "unlimited". Small enough that multiplying by shares or lanes cannot overflow. */
 #define UNLIMITED_BYTES (1ull << 48)
 
+static uint64_t limit_to_bytes(uint32_t limit)
+{
+    return limit == SL_BANDWIDTH_UNLIMITED ? UNLIMITED_BYTES : limit;
+}
+
 static uint64_t steady_bandwidth_limit(const struct sl_engine *e)
 {
-    return e->config.bandwidth_limit == SL_BANDWIDTH_UNLIMITED ? UNLIMITED_BYTES
-                                                               : e->config.bandwidth_limit;
+    return limit_to_bytes(e->config.bandwidth_limit);
 }
 
 uint64_t sl_budget_current_limit(const struct sl_engine *e)
@@ -32,8 +36,7 @@ uint64_t sl_budget_current_limit(const struct sl_engine *e)
     if (e->config.bandwidth_limit == SL_BANDWIDTH_UNLIMITED)
         return UNLIMITED_BYTES;
     uint32_t cap = is_in_join_grace(e) ? e->config.join_bandwidth_limit : e->config.bandwidth_limit;
-    return e->is_seed && e->config.seed_bandwidth_limit > cap ? e->config.seed_bandwidth_limit
-                                                              : cap;
+    return limit_to_bytes(e->is_seed ? SL_MAX(cap, e->config.seed_bandwidth_limit) : cap);
 }
 
 /*

@@ -286,7 +286,7 @@ static int check_sizes(const struct sl_config *config, char *errbuf, size_t errb
          SL_BANDWIDTH_UNLIMITED, COUNT, NULL},
         {"state_bandwidth_limit", config->state_bandwidth_limit,
          config->state_bandwidth_limit != 0 ? 16 * SL_FRAME_BYTES : 0, SL_BANDWIDTH_UNLIMITED,
-         COUNT, "or 0, to share bandwidth_limit"},
+         COUNT, "or `shared`, to count toward bandwidth_limit"},
         {"seed_bandwidth_limit", config->seed_bandwidth_limit, 4 * SL_FRAME_BYTES_MIN, 1u << 31,
          COUNT, NULL},
     };

@@ -190,6 +190,33 @@ TEST_F(Options, AcceptsFractionsAndShortSizeUnits)
     EXPECT_LT(load(kMinimalConfig, {"--bandwidth_limit=1M"}), 0) << "it could mean bits";
 }
 
+TEST_F(Options, ZeroMeansNoLimitInEveryBandwidthOption)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < sl_option_count(); i++) {
+        const sl_option *option = sl_option_by_index(i);
+        if (strstr(option->key, "bandwidth") == nullptr)
+            continue;
+        for (const char *value : {"0", "0KB/s", "none"}) {
+            char text[32];
+            const std::string flag = std::string("--") + option->key + "=" + value;
+            ASSERT_EQ(load(kMinimalConfig, {flag.c_str()}), SL_OPTIONS_RUN) << last_error();
+            sl_option_format(option, &*o_, text, sizeof(text));
+            EXPECT_STREQ(text, "none") << flag;
+        }
+        count++;
+    }
+    EXPECT_GE(count, 4u);
+}
+
+TEST_F(Options, OnlyStateBandwidthLimitCanBeShared)
+{
+    ASSERT_EQ(load(kMinimalConfig, {"--state_bandwidth_limit=shared"}), SL_OPTIONS_RUN)
+        << last_error();
+    EXPECT_EQ(o_->config.state_bandwidth_limit, 0u);
+    EXPECT_LT(load(kMinimalConfig, {"--message_bandwidth_limit=shared"}), 0);
+}
+
 TEST_F(Options, OnlySingleUdpPortCanOmitPrefixLength)
 {
     ASSERT_EQ(load(kMinimalConfig, {"--port.device=udp", "--port.address=127.0.0.1"}),
@@ -210,9 +237,12 @@ TEST_F(Options, InvalidValueErrorGivesExpectedFormat)
                             "0.00000000000000000001s", "200 parsecs", "99999999999999h", ""})
         EXPECT_EQ(complaint(std::string("[protocol]\nmax_pause = ") + bad + "\n"),
                   std::string("FILE:9: [protocol] max_pause = ") + bad + duration);
-    EXPECT_EQ(complaint("[protocol]\nbandwidth_limit = 5GB\n"),
-              "FILE:9: [protocol] bandwidth_limit = 5GB: expected a rate below 4GiB/s, such as "
-              "100KB/s or 1MB/s");
+    EXPECT_EQ(
+        complaint("[protocol]\nbandwidth_limit = 5GB\n"),
+        "FILE:9: [protocol] bandwidth_limit = 5GB: must be at most 2GiB/s; use 0 for no limit");
+    EXPECT_EQ(complaint("[protocol]\nbandwidth_limit = 1G\n"),
+              "FILE:9: [protocol] bandwidth_limit = 1G: expected bytes per second with a full "
+              "unit, such as 100KB/s or 1GB/s, or 0 for no limit");
     EXPECT_EQ(complaint("[port]\nvlan = 4095\n"),
               "FILE:9: [port] vlan = 4095: must be between 0 and 4094");
     EXPECT_EQ(complaint("[port]\nvlan = 0x10\n"),
