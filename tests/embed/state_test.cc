@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "lib/api/histogram.h"
+#include "lib/api/kv_state.h"
 #include "tests/embed/network.h"
 
 static const uint64_t DAY_NS = 86400 * 1000000000ull;
@@ -30,6 +32,20 @@ TEST(EmbeddedState, ValuesPropagateToPeers)
     EXPECT_EQ("none", Get(*hosts[2], *hosts[0], "load")) << "a number is no text";
     EXPECT_EQ(-ENOENT, sl_node_get_number(hosts[2]->node, id, "path", &load));
     EXPECT_EQ("none", Get(*hosts[2], *hosts[1], "path")) << "another member's";
+}
+
+TEST(EmbeddedState, UpdateAgeIsAccurateToOnePercent)
+{
+    Network network;
+    auto hosts = Cluster(network, 2);
+    for (int i = 0; i < 20; i++) {
+        network.Run(100);
+        ASSERT_EQ(0, sl_node_set_number(hosts[0]->node, network.now_ns, "load", i, 0));
+    }
+    const sl_histogram *ages = sl_engine_kv_age_histogram(hosts[1]->node->engine);
+    const uint64_t age_ns = sl_histogram_percentile(ages, 50);
+    ASSERT_GE(age_ns, 1000000u);
+    EXPECT_LT(age_ns % 1000000, age_ns / 100) << "the network's clock advances in steps of 1 ms";
 }
 
 TEST(EmbeddedState, ValueIsRemovedByTtlOrUnset)

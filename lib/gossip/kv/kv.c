@@ -117,9 +117,9 @@ static void handle_item_change(struct sl_engine *e, struct sl_items *items,
 #define RESERVE_SHARE   32
 #define RESERVE_MEMBERS 4
 
-/* Age of updates on arrival: 1 ms to one hour. One significant digit keeps the histogram small. */
+/* Age of updates on arrival: 1 us to one hour, with the precision of the probe RTT histogram. */
 static const struct sl_histogram_config age_histogram = {
-    .lowest = 1000000, .highest = 3600000000000, .decimal_digits = 1};
+    .lowest = 1000, .highest = 3600000000000, .decimal_digits = 2};
 
 const struct sl_histogram *sl_engine_kv_age_histogram(const struct sl_engine *e)
 {
