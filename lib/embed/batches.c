@@ -3,6 +3,8 @@
 #include "lib/embed/batches.h"
 
 #include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
 
 #include "lib/api/macros.h"
 #include "lib/base/bytes.h"
@@ -101,6 +103,19 @@ int sl_node_write_burst(struct sl_node *node, uint64_t now_ns, const struct sl_w
 
 /* ---- Lookups ---- */
 
+int sl_value_copy(const struct sl_kv_item *item, void *value, size_t capacity_bytes)
+{
+    char digits[sizeof("-9223372036854775808")];
+    const void *contents = item->value;
+    size_t bytes = item->value_bytes;
+    if (item->type == SL_VALUE_NUMBER) {
+        bytes = (size_t)snprintf(digits, sizeof(digits), "%" PRId64, item->number);
+        contents = digits;
+    }
+    sl_copy_short(value, contents, SL_MIN(bytes, capacity_bytes));
+    return (int)bytes;
+}
+
 static bool is_valid_lookup(const struct sl_lookup *lookup)
 {
     return is_valid_name(lookup->name, lookup->name_bytes) && lookup->reserved == 0 &&
@@ -127,11 +142,9 @@ static int read_batch(const struct sl_kv *kv, uint64_t now_ns, struct sl_lookup 
     int found = 0;
     for (uint32_t i = 0; i < valid_count; i++) {
         struct sl_kv_item item;
-        if (!sl_kv_get_by_id(kv, ids[i], now_ns, &item) || item.type != SL_VALUE_BYTES)
+        if (!sl_kv_get_by_id(kv, ids[i], now_ns, &item))
             continue;
-        sl_copy_short(valid[i]->value, item.value,
-                      SL_MIN(item.value_bytes, valid[i]->capacity_bytes));
-        valid[i]->result = item.value_bytes;
+        valid[i]->result = sl_value_copy(&item, valid[i]->value, valid[i]->capacity_bytes);
         found++;
     }
     return found;

@@ -90,7 +90,7 @@ int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key)
 }
 
 static int read_item(const struct sl_node *node, uint64_t member_id, const void *key,
-                     size_t key_bytes, uint8_t type, struct sl_kv_item *item)
+                     size_t key_bytes, struct sl_kv_item *item)
 {
     SL_NODE_LOCK(node);
     const struct sl_engine *engine = sl_node_engine(node);
@@ -99,7 +99,7 @@ static int read_item(const struct sl_node *node, uint64_t member_id, const void 
     const struct sl_kv *kv = sl_engine_kv_store(engine);
     const bool is_found =
         kv != NULL && sl_kv_get(kv, member_id, key, key_bytes, sl_node_now_ns(node), item);
-    return is_found && item->type == type ? 0 : -ENOENT;
+    return is_found ? 0 : -ENOENT;
 }
 
 int sl_node_getn(const struct sl_node *node, uint64_t member_id, const void *key, size_t key_bytes,
@@ -108,11 +108,8 @@ int sl_node_getn(const struct sl_node *node, uint64_t member_id, const void *key
     struct sl_kv_item item;
     if (value == NULL && capacity_bytes > 0)
         return -EINVAL;
-    const int rc = read_item(node, member_id, key, key_bytes, SL_VALUE_BYTES, &item);
-    if (rc != 0)
-        return rc;
-    copy_bytes(value, item.value, SL_MIN(item.value_bytes, capacity_bytes));
-    return item.value_bytes;
+    const int rc = read_item(node, member_id, key, key_bytes, &item);
+    return rc != 0 ? rc : sl_value_copy(&item, value, capacity_bytes);
 }
 
 int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key, void *value,
@@ -127,10 +124,13 @@ int sl_node_getn_number(const struct sl_node *node, uint64_t member_id, const vo
     struct sl_kv_item item;
     if (value == NULL)
         return -EINVAL;
-    const int rc = read_item(node, member_id, key, key_bytes, SL_VALUE_NUMBER, &item);
-    if (rc == 0)
-        *value = item.number;
-    return rc;
+    const int rc = read_item(node, member_id, key, key_bytes, &item);
+    if (rc != 0)
+        return rc;
+    if (item.type != SL_VALUE_NUMBER)
+        return -ENOENT;
+    *value = item.number;
+    return 0;
 }
 
 int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const char *key,

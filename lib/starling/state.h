@@ -86,7 +86,7 @@ int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *name, 
 int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *name);
 
 /**
- * Read a member's value from the local view.
+ * Read a member's value from the local view. A numeric value is returned as decimal text.
  *
  * @param node
  *   Node handle.
@@ -100,7 +100,7 @@ int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *name);
  * @param capacity_bytes
  *   Size of the buffer, in bytes.
  * @return
- *   The full length of the value, in bytes, or -ENOENT if it does not exist or is numeric.
+ *   The full length of the value, in bytes, or -ENOENT if it does not exist.
  */
 int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *name, void *value,
                 size_t capacity_bytes);

@@ -69,6 +69,20 @@ TEST_F(Burst, WritesOfAllSizesReachPeerAndAreFoundByLookups)
     EXPECT_EQ(lookups[101].result, -EINVAL);
 }
 
+TEST_F(Burst, LookupReturnsNumberAsDecimalText)
+{
+    char whole[32] = "", part[4] = "";
+    ASSERT_EQ(sl_node_set_number(a.node, network.now_ns, "min", INT64_MIN, 0), 0);
+    sl_lookup lookups[] = {{a_id, "min", whole, 3, sizeof(whole), 0, 0},
+                           {a_id, "min", part, 3, sizeof(part) - 1, 0, 0},
+                           {a_id, "min", nullptr, 3, 0, 0, 0}};
+    ASSERT_EQ(sl_node_lookup_burst(a.node, lookups, 3), 3);
+    EXPECT_STREQ(whole, "-9223372036854775808");
+    EXPECT_STREQ(part, "-92");
+    for (const sl_lookup &lookup : lookups)
+        EXPECT_EQ(lookup.result, 20);
+}
+
 TEST_F(Burst, WritesStopAtFirstFailure)
 {
     const std::string name(63, 'n'), value(1024, 'v');

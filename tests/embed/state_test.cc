@@ -29,7 +29,7 @@ TEST(EmbeddedState, ValuesPropagateToPeers)
         network.Until([&] { return sl_node_get_number(hosts[2]->node, id, "load", &load) == 0; }));
     EXPECT_EQ(-17, load);
     ASSERT_TRUE(network.Until([&] { return Get(*hosts[2], *hosts[0], "path") == "/srv"; }));
-    EXPECT_EQ("none", Get(*hosts[2], *hosts[0], "load")) << "a number is no text";
+    EXPECT_EQ("-17", Get(*hosts[2], *hosts[0], "load"));
     EXPECT_EQ(-ENOENT, sl_node_get_number(hosts[2]->node, id, "path", &load));
     EXPECT_EQ("none", Get(*hosts[2], *hosts[1], "path")) << "another member's";
 }

@@ -67,10 +67,6 @@ func (n *Node) Get(member, name string) ([]byte, bool) {
 	if size := C.sl_node_getn(n.node, id, cName, nameSize, buffer, MaxValueSize); size >= 0 {
 		return C.GoBytes(buffer, size), true
 	}
-	var number C.int64_t
-	if C.sl_node_getn_number(n.node, id, cName, nameSize, &number) == 0 {
-		return strconv.AppendInt(nil, int64(number), 10), true
-	}
 	return nil, false
 }
 
