@@ -296,17 +296,21 @@ static void print_text(const struct sl_cli *cli, const struct sl_doctor *d,
 }
 
 /*
- * Read the control socket's path from the configuration file. An invalid file is fatal, except to
- * `doctor`, which reports it as a finding.
+ * Read the default paths from the configuration file. An invalid file is fatal, except to `doctor`,
+ * which reports it as a finding.
  */
 static void load_config(struct sl_cli *cli)
 {
     static struct sl_doctor loaded;
     load_options(&loaded, cli->config);
-    if ((loaded.has & SL_HAS_OPTIONS) != 0)
+    if ((loaded.has & SL_HAS_OPTIONS) == 0) {
+        if (cli->command != &sl_cli_doctor)
+            exit(sl_cli_fail(cli, SL_CLI_USAGE, "%s", loaded.load_error));
+        return;
+    }
+    cli->key_file = loaded.options.key_file;
+    if (!cli->has_socket_option)
         cli->socket = loaded.options.control_socket;
-    else if (cli->command != &sl_cli_doctor)
-        exit(sl_cli_fail(cli, SL_CLI_USAGE, "%s", loaded.load_error));
 }
 
 void (*const sl_cli_config_loader)(struct sl_cli *cli) = load_config;

@@ -11,13 +11,14 @@
 #include <unistd.h>
 
 #include "lib/options/value.h"
+#include "ports/os/files/key_file.h"
 #include "ports/programs/cli/fail.h"
 #include "ports/programs/cli/text.h"
 
 void sl_cli_print_common_help(FILE *out)
 {
     fputs("Global options:\n"
-          "  -c, --config FILE    Use the control socket set in this configuration file.\n"
+          "  -c, --config FILE    Use the control socket and key file set in this file.\n"
           "  --socket PATH        Control socket (default: $" SL_CLI_SOCKET_VARIABLE
           " or " SL_CONTROL_SOCKET ").\n"
           "  --json               Print output and errors as JSON.\n"
@@ -107,7 +108,7 @@ int sl_cli_next_option(struct sl_cli *cli, int argc, char **argv)
             return opt;
         }
     }
-    if (cli->command != NULL && cli->config != NULL && !cli->has_socket_option)
+    if (cli->command != NULL && cli->config != NULL)
         cli->load_config(cli);
     return -1;
 }
@@ -118,6 +119,18 @@ void sl_cli_expect_no_arguments(struct sl_cli *cli, int argc, char **argv)
         continue;
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
+}
+
+const char *sl_cli_default_key_file(const struct sl_cli *cli)
+{
+    if (cli->key_file == NULL)
+        return SL_KEY_FILE;
+    if (strchr(cli->key_file, '/') == NULL)
+        sl_cli_usage(cli,
+                     "security.key_file = %.80s is a systemd credential; pass the path of the file "
+                     "from which the unit loads it",
+                     cli->key_file);
+    return cli->key_file;
 }
 
 int sl_cli_connect(struct sl_cli *cli)

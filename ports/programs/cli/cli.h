@@ -46,9 +46,10 @@ struct sl_cli {
     const char *socket;
     bool has_socket_option; /* --socket was given, and overrides --config */
     const char *config;     /* the argument of --config, or NULL */
+    const char *key_file;   /* security.key_file in `config`, or NULL */
     /*
-     * Sets `socket` from the configuration file `config`. This is a callback because the
-     * configuration parser is part of the daemon's code.
+     * Sets `socket` and `key_file` from the configuration file `config`. This is a callback because
+     * the configuration parser is part of the daemon's code.
      */
     void (*load_config)(struct sl_cli *cli);
     bool json;
@@ -118,6 +119,12 @@ const struct option *sl_cli_long_options(const struct sl_cli_command *command);
 
 /* Parse the global options, and exit with a usage error if there is any other argument. */
 void sl_cli_expect_no_arguments(struct sl_cli *cli, int argc, char **argv);
+
+/*
+ * Return the key file that --config names, or else the default one. Call this after parsing the
+ * options. A systemd credential has no path here, and is a usage error.
+ */
+const char *sl_cli_default_key_file(const struct sl_cli *cli);
 
 /* Parses a duration in the syntax of the configuration file. Exits with a usage error unless it is
  * positive and at most max_ns. */

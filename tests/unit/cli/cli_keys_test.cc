@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include <cerrno>
+#include <fstream>
 
 #include "tests/unit/cli/cli_fixture.h"
 
@@ -30,6 +31,14 @@ class CliKeys : public Cli
     {
         EXPECT_EQ(run({"keygen", path, "--json"}), 0) << err_;
         return text_of(parse(out_).get(), "key");
+    }
+    // Write a configuration file and return its path.
+    std::string configure(const std::string &key_file)
+    {
+        const std::string path = dir_.file("starlingd.conf");
+        std::ofstream(path) << "[cluster]\nname = lab\n[node]\nname = me\n[port]\n"
+                            << "address = 127.0.0.1\n[security]\nkey_file = " << key_file << "\n";
+        return path;
     }
 };
 
@@ -98,6 +107,25 @@ TEST_F(CliKeys, KeyringCommandsEditKeyFileWithoutRunningDaemon)
     ASSERT_EQ(chmod(other.c_str(), 0644), 0);
     EXPECT_EQ(edit("install", other), "refused");
     EXPECT_NE(err_.find("chmod 600"), std::string::npos) << err_;
+}
+
+TEST_F(CliKeys, CommandsUseKeyFileOfConfigurationFile)
+{
+    const std::string path = dir_.file("keys"), config = configure(path);
+    ASSERT_EQ(run({"capture", "--decrypt", "-c", config}), 1);
+    ASSERT_NE(err_.find(path), std::string::npos) << "the file does not exist yet: " << err_;
+    ASSERT_EQ(run({"-c", config, "keygen", "--json"}), 0) << err_;
+    const Json created = parse(out_);
+    ASSERT_EQ(text_of(created.get(), "file"), path);
+    const std::string id = text_of(created.get(), "key");
+    ASSERT_EQ(run({"keyring", "use", id, "-c", config, "--socket=/nowhere"}), 0) << err_;
+    EXPECT_EQ(out_.find(path + " now contains " + id), 0u) << out_;
+}
+
+TEST_F(CliKeys, SystemdCredentialIsNotTakenForPath)
+{
+    EXPECT_EQ(run({"-c", configure("keys"), "keyring", "use", "52e2"}), 2);
+    EXPECT_NE(err_.find("systemd credential"), std::string::npos) << err_;
 }
 
 TEST_F(CliKeys, RejectsInvalidArguments)

@@ -302,16 +302,20 @@ static const struct option options[] = {{"output", required_argument, NULL, 'w'}
 static int run_capture(struct sl_cli *cli, int argc, char **argv)
 {
     struct capture capture = {.cli = cli, .path = "-"};
+    bool wants_decryption = false;
     sigset_t mask;
     int opt;
     while ((opt = sl_cli_next_option(cli, argc, argv)) != -1) {
+        wants_decryption |= opt == 'd';
         if (opt == 'w')
             capture.path = optarg;
         else if (opt == 'f')
             capture.duration_ns = sl_cli_parse_duration(cli, "--for", optarg, 365 * SL_CLI_DAY_NS);
         else
-            capture.key_file = optarg != NULL ? optarg : SL_KEY_FILE;
+            capture.key_file = optarg;
     }
+    if (wants_decryption && capture.key_file == NULL)
+        capture.key_file = sl_cli_default_key_file(cli);
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind]);
     if (output_is_stdout(&capture) && (cli->json || isatty(STDOUT_FILENO)))
@@ -341,8 +345,8 @@ const struct sl_cli_command sl_cli_capture = {
             "Options:\n"
             "  -w, --output FILE    Write to a file (default: - for standard output).\n"
             "  --for DURATION       Stop after this time (default: run until interrupted).\n"
-            "  --decrypt[=FILE]     Decrypt packets with this key file (default:\n"
-            "                       " SL_KEY_FILE ").\n",
+            "  --decrypt[=FILE]     Decrypt packets with this key file (default: that of\n"
+            "                       --config, or " SL_KEY_FILE ").\n",
     .examples = "  starling capture --for 10s -w node1.pcapng\n"
                 "  starling capture --decrypt | tshark -X lua_script:starling.lua -r -\n",
     .refusal = explain_refusal,

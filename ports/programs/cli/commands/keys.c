@@ -56,9 +56,9 @@ static int run_keygen(struct sl_cli *cli, int argc, char **argv)
         suite = parse_suite(cli, optarg);
     if (argc - optind > 1)
         sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind + 1]);
-    const char *path = optind < argc ? argv[optind] : SL_KEY_FILE;
+    const char *path = optind < argc ? argv[optind] : sl_cli_default_key_file(cli);
     /* Create the directory of the default key file, as systemd does when it starts the daemon. */
-    if (optind == argc)
+    if (strcmp(path, SL_KEY_FILE) == 0)
         (void)mkdir(SL_KEY_DIRECTORY, 0700);
     int error = sl_key_file_create(path, suite, &key);
     snprintf(id, sizeof(id), "%04x", key.id);
@@ -80,7 +80,7 @@ const struct sl_cli_command sl_cli_keygen = {
     .group = SL_CLI_GROUP_SECURITY,
     .arguments = "[FILE]",
     .summary = "Generate a cluster encryption key",
-    .help = "FILE defaults to " SL_KEY_FILE ".\n"
+    .help = "FILE defaults to the key file of --config, or " SL_KEY_FILE ".\n"
             "\n"
             "Options:\n"
             "  --cipher NAME        AES-128-GCM (default), AES-256-GCM, or ChaCha20-Poly1305.\n"
@@ -239,6 +239,7 @@ static const struct action {
 static int save_keyring(const struct sl_cli *cli, const char *path, const struct sl_key_ring *ring)
 {
     struct sl_key_ids ids = {""};
+    char clean[SL_TEXT_CLEAN_BYTES];
     const int error = sl_key_file_replace(path, ring);
     if (error != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
@@ -250,9 +251,10 @@ static int save_keyring(const struct sl_cli *cli, const char *path, const struct
     if (cli->json)
         return sl_cli_print_json(
             cli, json_pack("{s:o, s:s}", "file", sl_json_from_text(path), "keys", ids.text), 0);
-    printf("The key file now contains %s. Copy it to every member, then wait until\n`starling "
+    sl_text_sanitize(clean, sizeof(clean), path);
+    printf("%s now contains %s. Copy it to every member, then wait until\n`starling "
            "keyring --expect %s` succeeds.\n",
-           ids.text, ids.text);
+           clean, ids.text, ids.text);
     return SL_CLI_OK;
 }
 
@@ -297,7 +299,8 @@ static int run_keyring(struct sl_cli *cli, int argc, char **argv)
         sl_cli_usage(cli, "%s", actions[i].missing_message);
     if (argc - optind > 2)
         sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind + 2]);
-    return edit_key_file(cli, path != NULL ? path : SL_KEY_FILE, &actions[i], argv[optind + 1]);
+    return edit_key_file(cli, path != NULL ? path : sl_cli_default_key_file(cli), &actions[i],
+                         argv[optind + 1]);
 }
 
 static const char *action_name_by_index(size_t i)
@@ -320,7 +323,8 @@ const struct sl_cli_command sl_cli_keyring = {
             "  remove ID            Remove this key.\n\n"
             "Options:\n"
             "  --expect IDS         Also require exactly these key IDs, in file order.\n"
-            "  --key-file FILE      The file to edit (default: " SL_KEY_FILE ").\n",
+            "  --key-file FILE      The file to edit (default: the key file of --config, or\n"
+            "                       " SL_KEY_FILE ").\n",
     .examples = "  starling keyring install new.keys\n"
                 "  starling keyring --expect 52e2,00a1\n",
     .options = keyring_options,
