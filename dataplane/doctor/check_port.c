@@ -24,13 +24,16 @@
 void sl_check_port(const struct sl_doctor *d, struct sl_findings *findings)
 {
     char errbuf[SL_OPTIONS_ERRBUF_SIZE];
-    if (sl_port_spec_check(&d->options.port, errbuf, sizeof(errbuf)) != 0)
+    if (sl_port_spec_check(&d->options.port, errbuf, sizeof(errbuf)) != 0 ||
+        sl_port_spec_check_queues(&d->options.port, d->options.workers, errbuf, sizeof(errbuf)) !=
+            0)
         sl_finding_add(findings, SL_LOG_ERROR, "%s", errbuf);
     if (d->options.port.kind == SL_PORT_AF_XDP &&
         sl_interface_has_unpolled_queues(d->options.port.device, d->options.workers))
         sl_finding_add(findings, SL_LOG_ERROR,
                        "port %s: the node would read only %u of the receive queues; %s",
-                       d->options.port.text, d->options.workers, SL_UNPOLLED_QUEUES_ADVICE);
+                       d->options.port.text, d->options.workers,
+                       sl_interface_unpolled_queues_advice(d->options.port.device));
     if (d->options.port.kind == SL_PORT_AF_XDP && d->options.vlan != 0 &&
         sl_interface_feature_bit_if_enabled(d->options.port.device, "rx-vlan-hw-parse") != 0)
         sl_finding_add(findings, SL_LOG_ERROR,

@@ -98,7 +98,9 @@ static int remove_stale_xdp_program(const struct sl_options *o)
 static int platform_check_device(const struct sl_options *o)
 {
     char errbuf[SL_OPTIONS_ERRBUF_SIZE], where[SL_OPTIONS_ERRBUF_SIZE];
-    const int rc = sl_port_spec_check(&o->port, errbuf, sizeof(errbuf));
+    int rc = sl_port_spec_check(&o->port, errbuf, sizeof(errbuf));
+    if (rc == 0)
+        rc = sl_port_spec_check_queues(&o->port, o->workers, errbuf, sizeof(errbuf));
     const bool is_missing = rc == -ENODEV || (rc == 0 && o->lacks_address);
     if (rc == 0 && !is_missing)
         return 0;

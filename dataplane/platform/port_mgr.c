@@ -629,7 +629,8 @@ static void report_xdp_bypass(struct sl_port_mgr *mgr)
                         o->port.text);
     else if (sl_interface_has_unpolled_queues(mgr->watch.name, o->workers))
         sl_alarms_raise(
-            mgr->alarms, SL_ALARM_XDP_BYPASSED, link_alarm_subject(o), 0, SL_UNPOLLED_QUEUES_ADVICE,
+            mgr->alarms, SL_ALARM_XDP_BYPASSED, link_alarm_subject(o), 0,
+            sl_interface_unpolled_queues_advice(mgr->watch.name),
             "port %s: the node reads only %u of the receive queues, so packets are lost",
             o->port.text, o->workers);
     else

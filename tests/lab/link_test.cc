@@ -234,6 +234,11 @@ TEST_F(Link, UnreadAfXdpQueuesRaiseAlarm)
     Process doctor(net().inside("2", {SL_CLI_PROGRAM, "doctor", "--config", node.config}));
     doctor.wait_exit();
     EXPECT_NE(doctor.out().find("would read only 1 of"), std::string::npos) << doctor.out();
+    EXPECT_EQ(doctor.out().find("raise workers.count"), std::string::npos) << doctor.out();
+    Process check(net().inside(
+        "2", {SL_DAEMON_PROGRAM, "--check", "--config", node.config, "--workers.count=2"}));
+    EXPECT_NE(check.wait_exit(), 0) << "a veth has no combined channels";
+    EXPECT_NE(check.err().find("combined channel"), std::string::npos) << check.err();
     node.start();
     ASSERT_TRUE(node.await_alarm("xdp-bypassed"));
     net().bash("ip netns exec ${LAB}2 ethtool -L eth0 rx 1");

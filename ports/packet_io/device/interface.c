@@ -67,6 +67,24 @@ uint32_t sl_interface_rx_queue_count(const char *name)
     return ethtool_ioctl(name, &channels) == 0 ? channels.rx_count + channels.combined_count : 0;
 }
 
+uint32_t sl_interface_xdp_queue_limit(const char *name)
+{
+    struct ethtool_channels channels = {.cmd = ETHTOOL_GCHANNELS};
+    const bool has_combined = ethtool_ioctl(name, &channels) == 0 && channels.max_combined > 0;
+    return has_combined ? channels.combined_count : 1;
+}
+
+#define UNPOLLED_QUEUES_ADVICE                                                                \
+    "steer the node's packets to its queues (`ethtool -N`), or reduce the NIC's queue count " \
+    "(`ethtool -L`, which may interrupt its link)"
+
+const char *sl_interface_unpolled_queues_advice(const char *name)
+{
+    return sl_interface_xdp_queue_limit(name) >= sl_interface_rx_queue_count(name)
+               ? "raise workers.count, " UNPOLLED_QUEUES_ADVICE
+               : UNPOLLED_QUEUES_ADVICE;
+}
+
 bool sl_interface_has_unpolled_queues(const char *name, uint32_t queues)
 {
     struct ethtool_rxnfc rules = {.cmd = ETHTOOL_GRXCLSRLCNT};

@@ -20,13 +20,17 @@ int sl_interface_set_mtu(const char *name, uint16_t mtu);
 bool sl_interface_is_ethernet(const char *name);
 uint32_t sl_interface_rx_queue_count(const char *name);
 /*
+ * Return how many queues DPDK's AF_XDP driver accepts on the interface. It counts only combined
+ * channels, and allows one queue if the NIC has only separate RX and TX channels, as veth does.
+ */
+uint32_t sl_interface_xdp_queue_limit(const char *name);
+/*
  * Return true if packets may arrive on RX queues other than the first `queues`, where an AF_XDP
  * port would miss them. If the NIC has ntuple rules, they are assumed to be correct.
  */
 bool sl_interface_has_unpolled_queues(const char *name, uint32_t queues);
-#define SL_UNPOLLED_QUEUES_ADVICE                                                                \
-    "raise workers.count, steer the node's packets to its queues (`ethtool -N`), or reduce the " \
-    "NIC's queue count (`ethtool -L`, which may interrupt its link)"
+/* Return the remedy for unpolled queues. It offers more workers only if they could read all. */
+const char *sl_interface_unpolled_queues_advice(const char *name);
 
 /** Return whether an administrator has put the interface @p name into promiscuous mode. */
 bool sl_interface_is_promiscuous(const char *name);

@@ -598,3 +598,19 @@ int sl_port_spec_check(const struct sl_port_spec *spec, char *errbuf, size_t err
     }
     return -EINVAL;
 }
+
+int sl_port_spec_check_queues(const struct sl_port_spec *spec, uint32_t queues, char *errbuf,
+                              size_t errbuf_size)
+{
+    const struct check_context ctx = {spec, errbuf, errbuf_size};
+    if (spec->kind != SL_PORT_AF_XDP)
+        return 0;
+    const uint32_t limit = sl_interface_xdp_queue_limit(spec->device);
+    if (queues <= limit)
+        return 0;
+    return fail_check(&ctx, ERANGE,
+                      "the driver can use only %u of the %u queues that the workers need, because "
+                      "each needs a combined channel (`ethtool -l %s`); use fewer workers, add "
+                      "channels, or use af_packet",
+                      limit, queues, spec->device);
+}

@@ -3,6 +3,7 @@
 /* Parsing and validation of port specifications: KIND:DEVICE[,OPTION=VALUE...]. */
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/cdefs.h>
 
 __BEGIN_DECLS
@@ -47,6 +48,10 @@ void sl_port_spec_redact(char *text);
  * errno value with a message in `errbuf`.
  */
 int sl_port_spec_check(const struct sl_port_spec *spec, char *errbuf, size_t errbuf_size);
+
+/* Check that an existing device supports this many queues. Returns like sl_port_spec_check(). */
+int sl_port_spec_check_queues(const struct sl_port_spec *spec, uint32_t queues, char *errbuf,
+                              size_t errbuf_size);
 
 /* Return the vdev driver name, such as "net_memif", or NULL if the kind implies none. */
 const char *sl_port_spec_driver(const struct sl_port_spec *spec);
