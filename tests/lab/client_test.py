@@ -70,6 +70,13 @@ class Client(unittest.TestCase):
             wait_for(f"n2 reads {value}", lambda field=field, expected=expected: self.read_by_other("load")[field] == expected)
         self.assertGreater(self.read_by_other("load")["ttl_ns"], 0)
 
+    def test_ttl_below_one_second_expires_key(self):
+        for ttl_s in 0.05, "0.05", 1e-12:
+            self.client.set("brief", "v")
+            wait_for("n2 reads the key", lambda: self.read_by_other("brief")["value"] == "v")
+            self.client.set("brief", "v", ttl_s=ttl_s)
+            wait_for("the key expires", lambda: self.read_by_other("brief")["value"] is None)
+
     @staticmethod
     def read_by_other(key):
         try:

@@ -76,7 +76,7 @@ class Client:
             fields = {"value": int(value)}
         else:
             fields = {"value": str(value) if isinstance(value, int) else value}
-        self.ask("set", key=key, ttl_ns=int(ttl_s) * 10**9, **fields)
+        self.ask("set", key=key, ttl_ns=math.ceil(float(ttl_s) * 10**9), **fields)
 
     def join(self, *seeds):
         self.ask("join", seeds=seeds)
@@ -97,5 +97,5 @@ if __name__ == "__main__":
             print(json.dumps(item), flush=True)
     except KeyboardInterrupt:  # the normal way to stop `events`
         pass
-    except (OSError, TypeError, ValueError) as error:
+    except (OSError, OverflowError, TypeError, ValueError) as error:
         raise SystemExit(f"{args.socket}: {getattr(error, 'strerror', None) or error}") from None
