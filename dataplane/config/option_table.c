@@ -110,8 +110,8 @@ static const struct sl_option core_options[] = {
               "802.1Q VLAN ID on plane B, or 0 for untagged traffic."),
     SL_OPTION("join", "seeds", SEEDS, seeds, 0, SL_SEEDS_MAX, NULL, "", NULL,
               "Members to contact when joining. Each entry is an IP address or DNS name with an "
-              "optional UDP port, as in name:7947 or [2001:db8::1]:7947. Use the same list on all "
-              "nodes; a node skips its own entry."),
+              "optional UDP port, as in name:7947 or [2001:db8::1]:7947. The port defaults to "
+              "this node's udp_port. Use the same list on all nodes; a node skips its own entry."),
     SL_OPTION("join", "bootstrap", CHOICE, config.is_bootstrap_forbidden, 0, 0, "yes|no", "yes",
               NULL,
               "Whether this node may start a new cluster. With `no`, it waits for a running "

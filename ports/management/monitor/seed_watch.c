@@ -158,6 +158,30 @@ static void raise_seed_is_self_alarm(struct sl_alarms *alarms, const struct sl_s
 }
 
 /*
+ * Return true if a seed without a port has inherited an unusual one from this node. If that makes
+ * the seed this node itself, it may have been meant for a node on the same host's default port.
+ */
+static bool has_inherited_unusual_port(const struct sl_seed_state *seed)
+{
+    char host[SL_HOST_BYTES_MAX + 1];
+    const char *port;
+    return sl_host_port_split(seed->text, host, &port) && port == NULL &&
+           seed->found[0].port != SL_UDP_PORT;
+}
+
+static void raise_inherited_port_alarm(struct sl_alarms *alarms, const struct sl_seed_state *seed)
+{
+    char advice[sizeof(alarms->list[0].shown.advice)];
+    snprintf(advice, sizeof(advice),
+             "add a port to the seed: %u to join a node that uses the default port on this host, "
+             "or %u if this node is the seed",
+             SL_UDP_PORT, seed->found[0].port);
+    sl_alarms_raise(alarms, SL_ALARM_SEED_UNREACHABLE, seed->text, 0, advice,
+                    "'%.100s' is this node itself, because a seed's port defaults to this node's",
+                    seed->text);
+}
+
+/*
  * Raise or clear one seed's alarm. A DNS failure is always reported, and other problems only if the
  * join is overdue. With `may_be_self`, a seed that is this node is acceptable, since nodes often
  * share one seed list.
@@ -166,6 +190,10 @@ static void check_seed(const struct sl_seed_watch *watch, struct sl_alarms *alar
                        const struct sl_seed_state *seed, bool is_overdue, bool may_be_self)
 {
     struct sl_seed_verdict verdict = sl_seed_verdict(watch->network, seed);
+    if (is_overdue && verdict.is_self && has_inherited_unusual_port(seed)) {
+        raise_inherited_port_alarm(alarms, seed);
+        return;
+    }
     is_overdue &= !(verdict.is_self && may_be_self);
     if (verdict.problem[0] != '\0' && (is_overdue || seed->error != 0))
         sl_alarms_raise(alarms, SL_ALARM_SEED_UNREACHABLE, seed->text, 0, verdict.advice,

@@ -219,6 +219,27 @@ TEST_F(SeedWatch, BootstrappedNodeReportsUnresponsiveSeeds)
     EXPECT_EQ(alarms_.count, 0u);
 }
 
+TEST_F(SeedWatch, LoneNodeReportsSeedThatIsItselfOnlyByInheritedPort)
+{
+    options_->config.v4.port = 7999;
+    add_address(options_->config.v4);
+    watch_.has_no_known_peers = true;
+    poll_watch(SL_PHASE_MEMBER, S);
+    poll_watch(SL_PHASE_MEMBER, 9 * S);
+    ASSERT_EQ(alarms_.count, 1u);
+    EXPECT_NE(strstr(alarms_.list[0].shown.advice, "add a port to the seed: 7947"), nullptr);
+
+    watch_.has_no_known_peers = false;
+    poll_watch(SL_PHASE_MEMBER, 10 * S);
+    EXPECT_EQ(alarms_.count, 0u) << "a whole cluster may use another port";
+
+    watch_.has_no_known_peers = true;
+    snprintf(seed_.text, sizeof(seed_.text), "s:7999");
+    poll_watch(SL_PHASE_MEMBER, 11 * S);
+    poll_watch(SL_PHASE_MEMBER, 19 * S);
+    EXPECT_EQ(alarms_.count, 0u);
+}
+
 TEST_F(SeedWatch, SelfAsSeedRaisesNoAlarmAfterJoinOrIfOtherSeedsExist)
 {
     add_address(v4(10, 0, 0, 1));
