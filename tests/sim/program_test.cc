@@ -59,6 +59,15 @@ TEST_F(Program, RefusesAScenarioThatCannotFitInMemory)
     EXPECT_NE(output.find("nodes need an estimated"), std::string::npos) << output;
 }
 
+TEST_F(Program, TextOmitsUnmeasuredMetricsAndShowsMicroseconds)
+{
+    write("nodes 2\nrtt 100us\nprofile lan\nstart formed\nrun 3s\nat 1s set n1 key\n");
+    ASSERT_EQ(run(SL_SIM_PROGRAM, "run " + path), 0) << output;
+    EXPECT_NE(output.find("  state_age_max "), std::string::npos) << output;
+    EXPECT_EQ(output.find(" 0.000 s"), std::string::npos) << output;
+    EXPECT_EQ(output.find("failovers"), std::string::npos) << output;
+}
+
 TEST_F(Program, JsonHasEveryExpectationAndMetric)
 {
     ASSERT_EQ(run(SL_SIM_PROGRAM, "run " + path + " --json"), 0) << output;

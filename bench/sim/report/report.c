@@ -23,6 +23,8 @@ static void format_value(enum sim_unit unit, uint64_t value, char *out, size_t o
 {
     if (unit == SIM_UNIT_NS && value == SIM_NEVER)
         snprintf(out, out_bytes, "never");
+    else if (unit == SIM_UNIT_NS && value > 0 && value < SL_MILLISECOND_NS)
+        snprintf(out, out_bytes, "0.%06" PRIu64 " s", value / 1000);
     else if (unit == SIM_UNIT_NS)
         snprintf(out, out_bytes, "%" PRIu64 ".%03" PRIu64 " s", value / SL_SECOND_NS,
                  value / 1000000 % 1000);
@@ -48,14 +50,18 @@ static bool print_violations(const struct sim_world *world, FILE *out)
     return ok;
 }
 
+/* Omit the metrics that are 0, most of which belong to features that the scenario does not use. */
 static void print_metrics(const struct sim_world *world, FILE *out)
 {
     char value[48];
     for (int m = 0; m < SIM_METRIC_COUNT; m++) {
         enum sim_metric metric = (enum sim_metric)m;
+        if (world->metrics.values[m] == 0)
+            continue;
         format_value(sim_metric_unit(metric), world->metrics.values[m], value, sizeof(value));
         fprintf(out, "  %-22s %14s  %s\n", sim_metric_name(metric), value, sim_metric_text(metric));
     }
+    fputs("  All other metrics are 0 or were not measured; --json lists them.\n", out);
 }
 
 bool sim_report_text(struct sim_world *world, const struct sim_cost *cost, FILE *out)
