@@ -32,9 +32,7 @@ enum sl_huge {
     SL_HUGE_NO,
 };
 
-/* Default paths. */
-#define SL_NODE_KEY_FILE "/var/lib/starling/node.key"
-#define SL_POLICIES_FILE "/var/lib/starling/facts.saved"
+#define SL_NODE_KEY_FILE "/var/lib/starling/node.key" /* the default signing key file */
 
 enum sl_security {
     SL_SECURITY_ENCRYPTED,

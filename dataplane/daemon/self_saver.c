@@ -3,18 +3,17 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "dataplane/config/state_path.h"
 #include "lib/api/engine.h"
 #include "lib/api/macros.h"
 #include "lib/api/word.h"
 #include "ports/os/clocks.h"
 #include "ports/os/dns/seed.h"
-#include "ports/os/files/key_file.h"
 #include "ports/os/files/saved_file.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
@@ -115,32 +114,17 @@ static struct sl_service_command effective_service_state(const struct sl_self_st
 
 /* ---- the file's path ---- */
 
-/* Append `name` and a dot, replacing slashes with underscores. */
-static void append_name(char *path, size_t path_bytes, const char *name)
-{
-    size_t at = strlen(path);
-    snprintf(path + at, path_bytes - at, "%s.", name);
-    for (char *slash = path + at; (slash = strchr(slash, '/')) != NULL;)
-        *slash = '_';
-}
-
 /*
  * Build the state file's path. It includes the cluster and node names, because several nodes may
  * share the directory.
  */
 static void build_state_file_path(struct sl_self_saver *saver, const struct sl_options *o)
 {
-    char keys[sizeof(o->key_file)];
-    const char *state = getenv("STATE_DIRECTORY");
-    bool is_credential = strchr(o->key_file, '/') == NULL;
-    snprintf(keys, sizeof(keys), "%s", is_credential ? SL_KEY_FILE : o->key_file);
-    if (state != NULL && state[0] == '/')
-        snprintf(saver->path, sizeof(saver->path), "%.*s/", (int)strcspn(state, ":"), state);
-    else
-        snprintf(saver->path, sizeof(saver->path), "%s/", dirname(keys));
-    append_name(saver->path, sizeof(saver->path), o->config.cluster_name);
-    append_name(saver->path, sizeof(saver->path), o->config.name);
-    strncat(saver->path, "saved", sizeof(saver->path) - strlen(saver->path) - 1);
+    char name[NAME_MAX + 1];
+    snprintf(name, sizeof(name), "%s.%s.saved", o->config.cluster_name, o->config.name);
+    for (char *slash = name; (slash = strchr(slash, '/')) != NULL;)
+        *slash = '_';
+    sl_state_path_resolve(o, name, saver->path);
 }
 
 /* ---- saving and reading ---- */

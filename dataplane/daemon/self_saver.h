@@ -2,8 +2,8 @@
 #pragma once
 /*
  * Persists this node's service state (serving, draining, or maintenance) and some member addresses,
- * and restores them before the node joins. The file is in systemd's STATE_DIRECTORY if set, or next
- * to the key file. Runs on the control thread; a background thread does the writes.
+ * and restores them before the node joins. The file is in the state directory. Runs on the control
+ * thread; a background thread does the writes.
  */
 #include <stdbool.h>
 #include <stddef.h>

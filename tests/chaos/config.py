@@ -61,7 +61,7 @@ def daemon_config(node):
         sections["port.b"] = {"device": "udp:ethb"}
     if TOPOLOGY.signing:
         sections["security"]["authority_key_file"] = RUN / "ca.key.pub"
-        sections["authority"] = {"cache_file": directory / "state/facts.saved"}
+        sections["authority"] = {"cache_file": "policy.saved"}
     if TOPOLOGY.has_integrations:
         sections["authority"]["store"] = STORE
     else:

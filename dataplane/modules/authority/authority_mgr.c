@@ -276,8 +276,6 @@ static int write_cache_file(void *context)
 int sl_policy_saver_open(struct sl_policy_saver *saver, const char *path,
                          struct sl_authority_mgr *mgr)
 {
-    if (path[0] == '\0')
-        return 0;
     *saver = (struct sl_policy_saver){.mgr = mgr, .path = path, .fd = sl_saved_file_open(path)};
     int bad =
         saver->fd < 0 ? 0 : sl_saved_policies_read(saver->fd, mgr->store, on_cached_policy, mgr);

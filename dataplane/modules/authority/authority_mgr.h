@@ -72,8 +72,8 @@ struct sl_policy_saver {
 };
 
 /*
- * Pass the cached records to `mgr`. An empty `path` disables the cache. All arguments must outlive
- * the saver. Return 0, or log the error and return -errno.
+ * Pass the cached records to `mgr`. All arguments must outlive the saver. Return 0, or log the
+ * error and return -errno.
  */
 int sl_policy_saver_open(struct sl_policy_saver *saver, const char *path,
                          struct sl_authority_mgr *mgr);

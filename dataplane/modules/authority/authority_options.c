@@ -25,10 +25,10 @@ static const struct sl_option options[] = {
     STORE("client_key_file", key, "", "Private key of the TLS client certificate."),
     STORE("user", user, "", "User name, if etcd requires authentication."),
     STORE("password_file", password_file, "", "File that contains the password of the etcd user."),
-    SL_OPTION("authority", "cache_file", STRING, policies_file, 0, 255, NULL, SL_POLICIES_FILE,
-              NULL,
+    SL_OPTION("authority", "cache_file", STRING, policies_file, 0, 255, NULL, "policy.saved", NULL,
               "File that caches policy records, so that they survive a restart while the store is "
-              "unreachable. Each node needs its own file. Leave it empty to disable the cache."),
+              "unreachable. A relative path is in the state directory; see STATE_DIRECTORY in "
+              "starlingd(8). Each node needs its own file. Leave it empty to disable the cache."),
     SL_OPTION("authority", "on_revoked", CHOICE, on_revoked, 0, 0, "drain|exit", "drain", NULL,
               "Action to take when this node is revoked. `drain` keeps the node drained until the "
               "revocation is lifted. `exit` drains the node and then exits with status 5 after 10 "

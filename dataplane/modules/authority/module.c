@@ -5,6 +5,7 @@
 #include <unistd.h>
 #include <urcu/urcu-qsbr.h>
 
+#include "dataplane/config/state_path.h"
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/authority/authority_mgr.h"
 #include "lib/api/macros.h"
@@ -120,10 +121,12 @@ static void register_accessors(struct sl_node_access *access)
 
 static int open_authority(struct sl_daemon *d)
 {
+    static char cache_path[PATH_MAX];
     sl_authority_mgr_open(&mgr, &d->loop, &d->node, &d->reporter.alarms, &d->options->store);
-    if (d->options->config.authority == NULL)
+    if (d->options->config.authority == NULL || d->options->policies_file[0] == '\0')
         return 0;
-    return sl_policy_saver_open(&saver, d->options->policies_file, &mgr);
+    sl_state_path_resolve(d->options, d->options->policies_file, cache_path);
+    return sl_policy_saver_open(&saver, cache_path, &mgr);
 }
 
 static void poll_authority(struct sl_daemon *d)

@@ -36,6 +36,21 @@ TEST_F(DaemonRemedy, WritableCacheFileClearsPolicyAlarm)
     EXPECT_EQ(alarms_after_restart(flags), "");
 }
 
+TEST_F(DaemonRemedy, PolicyCacheDefaultsToStateDirectory)
+{
+    const std::string state = directory + "/state";
+    const std::vector<std::string> flags = {"--security.authority_key_file",
+                                            directory + "/ca.key.pub"};
+    run_cli("cert init-authority " + directory + "/ca.key");
+    setenv("STATE_DIRECTORY", (state + ":/other").c_str(), 1);
+    start(flags);
+    EXPECT_TRUE(wait_for_log(state + "/policy.saved: ")) << log_text;
+    std::filesystem::create_directory(state);
+    EXPECT_EQ(alarms_after_restart(flags), "");
+    EXPECT_TRUE(std::filesystem::exists(state + "/policy.saved"));
+    unsetenv("STATE_DIRECTORY");
+}
+
 TEST_F(DaemonRemedy, ReloadingRenewedCertificateClearsAlarm)
 {
     const std::string authority = directory + "/ca.key", own = directory + "/node.key";
