@@ -161,6 +161,23 @@ static const struct rule unencrypted_rule = {
     "dropping encrypted packets because security.encryption is off",
     "copy a member's key file to this node, set security.encryption = on, and restart this node"};
 
+/* Two members derive different pair keys if one knows the other by an earlier signing key. */
+static const struct rule signed_auth_failed_rule = {
+    SL_ALARM_AUTH_FAILED, true, "",
+    "dropping packets that fail authentication, because a signing key has changed or the packets "
+    "are forged or corrupted",
+    "if the sender is a member, run `starling doctor` there to see whether its key is rejected; "
+    "otherwise find the sending program (`ss -uapn`), or the device that corrupts the packets"};
+
+static const struct rule *find_rule(const struct sl_drop_watch *watch, enum sl_drop reason)
+{
+    if (reason == SL_DROP_KEY_UNKNOWN && watch->is_unencrypted)
+        return &unencrypted_rule;
+    if (reason == SL_DROP_AUTH_FAILED && watch->is_signing)
+        return &signed_auth_failed_rule;
+    return &rules[reason];
+}
+
 static bool is_overload_drop(enum sl_drop reason)
 {
     return reason == SL_DROP_ENGINE_RING_FULL || reason == SL_DROP_NO_HANDOFF_BUFFER ||
@@ -169,11 +186,12 @@ static bool is_overload_drop(enum sl_drop reason)
 }
 
 /* Return true if an active alarm already explains these drops. */
-static bool is_explained_by_other_alarm(const struct sl_alarms *alarms, enum sl_drop reason)
+static bool is_explained_by_other_alarm(const struct sl_drop_watch *watch,
+                                        const struct sl_alarms *alarms, enum sl_drop reason)
 {
     switch (reason) {
-    case SL_DROP_AUTH_FAILED: /* packets coalesced by GRO fail authentication */
-        return sl_alarms_is_active(alarms, SL_ALARM_GRO_ENABLED);
+    case SL_DROP_AUTH_FAILED: /* GRO coalesces packets, or peers use an outdated pair key */
+        return watch->is_rejected || sl_alarms_is_active(alarms, SL_ALARM_GRO_ENABLED);
     case SL_DROP_TX_FULL: /* a node whose link is down cannot send */
         return sl_alarms_is_active(alarms, SL_ALARM_LINK_DOWN);
     case SL_DROP_BANDWIDTH_LIMIT: /* an isolated node keeps probing every member */
@@ -223,11 +241,10 @@ static void format_sender(char out[SENDER_BYTES], const struct sl_drop_sender *s
 static void raise_alarm(struct sl_drop_watch *watch, struct sl_alarms *alarms, enum sl_drop reason,
                         bool persists)
 {
-    const bool is_encryption_off = reason == SL_DROP_KEY_UNKNOWN && watch->is_unencrypted;
-    const struct rule *rule = is_encryption_off ? &unencrypted_rule : &rules[reason];
+    const struct rule *rule = find_rule(watch, reason);
     char sender[SENDER_BYTES];
     format_sender(sender, &watch->senders[reason]);
-    if (is_explained_by_other_alarm(alarms, reason))
+    if (is_explained_by_other_alarm(watch, alarms, reason))
         return;
     if (reason == SL_DROP_BANDWIDTH_LIMIT) {
         watch->rate_limit_history |= watch->last_poll_ns >= watch->grace_until_ns;
@@ -314,4 +331,6 @@ void sl_drop_watch_poll(struct sl_drop_watch *watch, struct sl_alarms *alarms,
             log_drops(watch, reason, drops[i], now_ns);
     }
     update_signing_alarm(watch, alarms);
+    if (watch->is_rejected) /* the alarm may have been raised before the rejection was confirmed */
+        sl_alarms_clear(alarms, SL_ALARM_AUTH_FAILED, NULL);
 }

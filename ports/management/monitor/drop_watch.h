@@ -24,6 +24,8 @@ struct sl_drop_watch {
     const struct sl_node_access *node; /* used to identify senders; may be NULL */
     uint64_t alarm_ttl_ns;    /* how long an alarm stays active after the last rejected frame */
     bool is_unencrypted;      /* set by the caller if encryption is off */
+    bool is_signing;          /* set by the caller if this node has a signing key */
+    bool is_rejected;         /* set by the caller if the members reject this node's signing key */
     bool has_no_peers;        /* set by the caller if no other member is live */
     uint8_t unsigned_history; /* one bit per recent poll that found unsigned records and no peer */
     uint64_t last_poll_ns;

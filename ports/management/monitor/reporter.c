@@ -29,6 +29,7 @@ void sl_reporter_open(struct sl_reporter *reporter, const struct sl_node_access 
     reporter->node = node;
     reporter->cluster = config->cluster_name;
     sl_drop_watch_open(&reporter->drops, node, config->join_retry_max_ns);
+    reporter->drops.is_signing = config->credentials != NULL;
     reporter->started_ns = now_ns;
     sl_alarms_tick(&reporter->alarms, now_ns, time_ns);
     reporter->log_lost = sl_log_dropped_count();
@@ -226,7 +227,9 @@ static void check_isolation(struct sl_reporter *reporter, const struct sl_node_i
 static void report_reachability(struct sl_reporter *reporter, const struct sl_node_stats *stats,
                                 const struct sl_member_info *self)
 {
-    if (stats->engine.unreachable == 0) {
+    /* Members probe only one of the nodes that share a name, so the network is not to blame. */
+    if (stats->engine.unreachable == 0 ||
+        sl_alarms_is_active(&reporter->alarms, SL_ALARM_NAME_CONFLICT)) {
         sl_alarms_clear(&reporter->alarms, SL_ALARM_INBOUND_BLOCKED, NULL);
         return;
     }
@@ -240,9 +243,11 @@ static void report_reachability(struct sl_reporter *reporter, const struct sl_no
     }
     if (reporter->is_rejected) {
         sl_alarms_raise(&reporter->alarms, SL_ALARM_INBOUND_BLOCKED, "", 0,
-                        "restore the previous security.node_key_file and restart, or wait until "
-                        "the members have removed this node's name from their member lists",
-                        "members reject this node, probably because its signing key has changed");
+                        "restore the previous security.node_key_file and restart, set a unique "
+                        "node.name if this is a different node, or wait until the members have "
+                        "removed the name from their member lists",
+                        "members reject this node, probably because they know its name with "
+                        "another signing key");
         return;
     }
     const struct sl_endpoint *at = sl_endpoint_is_set(&self->v4) ? &self->v4 : &self->v6;
@@ -300,6 +305,7 @@ static void report_counters(struct sl_reporter *reporter, uint64_t now_ns)
          */
         if (info.phase == SL_PHASE_JOINING)
             reporter->drops.grace_until_ns = now_ns + 2 * SL_REPORTER_COUNTERS_NS;
+        reporter->drops.is_rejected = reporter->is_rejected;
         reporter->drops.has_no_peers = reporter->has_no_peers;
         sl_drop_watch_poll(&reporter->drops, &reporter->alarms, stats.counters.drops, now_ns);
         check_state_throttling(reporter, stats.engine.state_throttle_delay_ns);

@@ -103,4 +103,15 @@ TEST_F(KeyWatch, OnlyRepeatedAuthFailuresRaiseAlarm)
     EXPECT_TRUE(sl_alarms_is_active(&t_, SL_ALARM_AUTH_FAILED));
 }
 
+TEST_F(KeyWatch, AuthFailuresWithSigningPointToRejectedKey)
+{
+    d_.is_signing = true;
+    drop(SL_DROP_AUTH_FAILED);
+    drop(SL_DROP_AUTH_FAILED);
+    EXPECT_NE(advice().find("whether its key is rejected"), std::string::npos) << advice();
+    d_.is_rejected = true;
+    drop(SL_DROP_AUTH_FAILED);
+    EXPECT_EQ(t_.count, 0u) << "the rejected node's inbound-blocked alarm names the cause";
+}
+
 } // namespace

@@ -19,6 +19,18 @@ TEST_F(Reporter, JoinLogsSeedAndDuration)
             "notice starlingd: joined cluster 'test' via 10.0.0.9:7947 after 1.234 s: 2 members"});
 }
 
+TEST_F(Reporter, DuplicateNameIsNotReportedAsBlockedInboundTraffic)
+{
+    fake_.add_member("me", SL_ALIVE);
+    fake_.next_stats.engine.unreachable = 1;
+    poll_at(11 * S);
+    ASSERT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_INBOUND_BLOCKED));
+    event(SL_EVENT_NAME_IN_USE, "me");
+    poll_at(12 * S);
+    EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_NAME_CONFLICT));
+    EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_INBOUND_BLOCKED));
+}
+
 TEST_F(Reporter, JoinEventClearsNoPeersFlagImmediately)
 {
     const uint8_t address[4] = {10, 0, 0, 9};
