@@ -234,7 +234,7 @@ struct sl_node_seed {
     char text[264];     /* the seed as the operator wrote it */
     uint32_t state;     /* enum sl_node_seed_state */
     uint32_t addresses; /* addresses in use */
-    char reason[128];   /* empty unless the seed is skipped */
+    char reason[256];   /* empty unless the seed is skipped */
 };
 
 enum sl_node_change_type {

@@ -75,7 +75,7 @@ static void describe_unusable_seed(struct sl_seed_verdict *verdict,
 {
     verdict->is_self = seed_addrs->mine > 0;
     if (verdict->is_self)
-        set_problem(verdict, "add another member to [join] seeds", "is this node itself");
+        set_problem(verdict, "use another member's address as a seed", "is this node itself");
     else if (seed_addrs->loopback > 0)
         set_problem(verdict,
                     "correct /etc/hosts or the DNS record so that the name resolves to the seed's "

@@ -71,6 +71,56 @@ static void refresh_seed_dns(struct sl_joiner *joiner, uint64_t now_ns)
         joiner->retry_ns = joiner->options.config->join_retry_max_ns;
 }
 
+static bool is_own_endpoint(const struct sl_joiner *joiner, const struct sl_endpoint *endpoint)
+{
+    const struct sl_config *c = joiner->options.config;
+    const struct sl_endpoint own[] = {c->v4,       c->v6,       c->second,
+                                      c->bound_v4, c->bound_v6, c->bound_second};
+    bool is_own = false;
+    for (size_t i = 0; i < SL_COUNT_OF(own); i++)
+        is_own |= sl_ip_and_port_equal(endpoint, &own[i]);
+    return is_own;
+}
+
+static uint32_t count_own_endpoints(const struct sl_joiner *joiner,
+                                    const struct sl_endpoint *endpoints, uint32_t count)
+{
+    uint32_t own_count = 0;
+    for (uint32_t i = 0; i < count; i++)
+        own_count += is_own_endpoint(joiner, &endpoints[i]);
+    return own_count;
+}
+
+/* Return true if seeds are configured, and none of them is known to be this node. */
+static bool are_only_others_configured(const struct sl_joiner *joiner)
+{
+    for (uint32_t i = 0; i < *joiner->options.seed_count; i++) {
+        struct sl_endpoint found[SL_SEEDS_MAX];
+        const uint32_t count =
+            sl_resolver_get_seed_endpoints(joiner->resolver, joiner->options.seeds[i], found);
+        if (count_own_endpoints(joiner, found, count) > 0)
+            return false;
+    }
+    return *joiner->options.seed_count > 0;
+}
+
+/*
+ * Collect the endpoints for the engine. An added seed must not turn a node that waits for its
+ * configured seeds into a seed, which would bootstrap a separate cluster.
+ */
+static uint32_t collect_seeds(const struct sl_joiner *joiner, struct sl_endpoint out[SL_SEEDS_MAX])
+{
+    const uint32_t count = sl_resolver_collect_endpoints(joiner->resolver, out);
+    uint32_t kept = 0;
+    if (joiner->added_count == 0 || !are_only_others_configured(joiner))
+        return count;
+    for (uint32_t i = 0; i < count; i++) {
+        if (!is_own_endpoint(joiner, &out[i]))
+            out[kept++] = out[i];
+    }
+    return kept;
+}
+
 /*
  * Return true to wait briefly for more DNS results if all seed addresses so far are this node's
  * own. Its own name usually resolves first, and a node whose only seed is itself would bootstrap a
@@ -79,17 +129,8 @@ static void refresh_seed_dns(struct sl_joiner *joiner, uint64_t now_ns)
 static bool should_wait_for_other_seeds(struct sl_joiner *joiner, const struct sl_endpoint *seeds,
                                         uint32_t count)
 {
-    const struct sl_config *c = joiner->options.config;
-    const struct sl_endpoint own[] = {c->v4,       c->v6,       c->second,
-                                      c->bound_v4, c->bound_v6, c->bound_second};
-    for (uint32_t i = 0; i < count; i++) {
-        bool is_own = false;
-        for (size_t k = 0; k < SL_COUNT_OF(own); k++)
-            is_own |= sl_ip_and_port_equal(&seeds[i], &own[k]);
-        if (!is_own)
-            return false;
-    }
-    return sl_loop_now_ns() < joiner->dns_deadline_ns;
+    return count_own_endpoints(joiner, seeds, count) == count &&
+           sl_loop_now_ns() < joiner->dns_deadline_ns;
 }
 
 static void poll_joiner(struct sl_source *source, short ready)
@@ -104,7 +145,7 @@ static void poll_joiner(struct sl_source *source, short ready)
     joiner->results++;
     if (!sl_resolver_has_unresolved(joiner->resolver))
         joiner->dns_deadline_ns = 0;
-    uint32_t count = sl_resolver_collect_endpoints(joiner->resolver, seeds);
+    uint32_t count = collect_seeds(joiner, seeds);
     /* Never submit an empty list here: a DNS failure must not bootstrap a new cluster. */
     joiner->needs_submit = count > 0 && !are_seeds_submitted(joiner, seeds, count) &&
                            (should_wait_for_other_seeds(joiner, seeds, count) ||

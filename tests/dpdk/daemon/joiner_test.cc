@@ -110,6 +110,21 @@ TEST_F(Joiner, AddedAndConfiguredSeedsDoNotReplaceEachOther)
     EXPECT_EQ(seeds(), (Texts{"192.0.2.1", "192.0.2.2", "192.0.2.8"}));
 }
 
+TEST_F(Joiner, AddedOwnAddressMakesNodeSeedOnlyIfNoOtherIsConfigured)
+{
+    const uint8_t own[4] = {192, 0, 2, 1};
+    config.v4 = sl_endpoint_v4(own, 7947);
+    ASSERT_EQ(add("192.0.2.1"), 0);
+    run_until_joined();
+    ASSERT_EQ(set("192.0.2.7"), 0);
+    run_until_joined();
+    EXPECT_EQ(joiner.submitted[0].ip[15], 7);
+    ASSERT_EQ(set("192.0.2.1:7947"), 0);
+    run_until_joined();
+    EXPECT_EQ(joiner.submitted[0].ip[15], 1);
+    EXPECT_EQ(commands, (std::vector<size_t>{1, 1, 1}));
+}
+
 TEST_F(Joiner, FullListEvictsOldestAddedSeed)
 {
     ASSERT_EQ(set("192.0.2.200"), 0);

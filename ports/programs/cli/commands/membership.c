@@ -82,9 +82,10 @@ static int run_join(struct sl_cli *cli, int argc, char **argv)
     for (size_t i = 0; code == SL_CLI_OK && !cli->json && i < json_array_size(seeds); i++)
         print_seed(json_array_get(seeds, i));
     if (code == SL_CLI_OK && !has_seed_in_state(seeds, "resolved"))
-        return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "no seed is usable yet; check the seeds' DNS names (the node will keep "
-                           "trying to resolve them)");
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "no seed is usable yet; %s",
+                           has_seed_in_state(seeds, "resolving")
+                               ? "check that the DNS server is responding"
+                               : "the output gives the reason for each seed");
     if (code == SL_CLI_OK && !cli->json)
         puts("Run `starling members` to confirm that the node has joined.");
     return code;
