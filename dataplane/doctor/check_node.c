@@ -38,14 +38,19 @@ void sl_check_alarms(const struct sl_doctor *d, struct sl_findings *findings)
 }
 
 /*
- * Warn about a lone node without seeds. It forms a new cluster, which is correct only for the first
- * node.
+ * Report a join that no alarm explains yet, and warn about a lone member without seeds. It has
+ * formed a new cluster, which is correct only for the first node.
  */
 void sl_check_missing_seeds(const struct sl_doctor *d, struct sl_findings *findings)
 {
     const uint32_t *members = d->info.members_by_status;
     uint32_t gone = members[SL_STATUS_DEAD] + members[SL_STATUS_LEFT];
-    if (d->options.seed_count == 0 && sl_node_live_count(&d->info) == 1 && gone == 0)
+    if (d->info.phase < SL_PHASE_MEMBER && d->info.alarm_count == 0)
+        sl_finding_add(findings, SL_LOG_NOTICE,
+                       "this node is still joining, so its connection to the cluster was not "
+                       "checked; run this command again in a few seconds");
+    if (d->info.phase == SL_PHASE_MEMBER && d->options.seed_count == 0 &&
+        sl_node_live_count(&d->info) == 1 && gone == 0)
         sl_finding_add(findings, SL_LOG_WARNING,
                        "this node is the only member of its cluster, because join.seeds is empty; "
                        "to join an existing cluster, add a member's address to join.seeds and pass "

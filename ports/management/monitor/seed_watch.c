@@ -254,6 +254,27 @@ static bool is_join_overdue(struct sl_seed_watch *watch, const struct sl_alarms 
     return now_ns - watch->joining_since_ns >= SL_SEED_WATCH_TIMEOUT_NS;
 }
 
+static void raise_not_joined_alarm(const struct sl_seed_watch *watch, struct sl_alarms *alarms,
+                                   uint32_t seed_count)
+{
+    const char *cause = "no seed is responding";
+    const char *advice =
+        "see the seed-unreachable alarms to find out why each seed is not responding";
+    if (watch->network.config->is_bootstrap_forbidden) {
+        cause = "no running cluster responds, and join.bootstrap = no";
+        advice = "check the seeds and the key file; if no member is running, start one seed with "
+                 "join.bootstrap = yes";
+    } else if (watch->is_manual) {
+        advice = MANUAL_JOIN_ADVICE;
+    } else if (seed_count == 0) {
+        cause = "it has no seeds, and no saved member is responding";
+        advice = "start a former member, or set join.seeds; otherwise this node will soon "
+                 "bootstrap a new cluster";
+    }
+    sl_alarms_raise(alarms, SL_ALARM_NOT_JOINED, "", 0, advice, "this node has not joined: %s",
+                    cause);
+}
+
 void sl_seed_watch_poll(struct sl_seed_watch *watch, struct sl_alarms *alarms, enum sl_phase phase,
                         const struct sl_seed_state *states, uint32_t count, uint64_t now_ns)
 {
@@ -262,20 +283,8 @@ void sl_seed_watch_poll(struct sl_seed_watch *watch, struct sl_alarms *alarms, e
         sl_alarms_raise(
             alarms, SL_ALARM_NOT_JOINED, "", 0, "copy the key file from a running member",
             "key mismatch: a seed encrypts its packets with a key that this node does not have");
-    else if (is_overdue && phase != SL_PHASE_MEMBER &&
-             watch->network.config->is_bootstrap_forbidden)
-        sl_alarms_raise(
-            alarms, SL_ALARM_NOT_JOINED, "", 0,
-            "check the seeds and the key file; if no member is running, start one seed with "
-            "join.bootstrap = yes",
-            "this node has not joined: no running cluster responds, and join.bootstrap = no");
     else if (is_overdue && phase != SL_PHASE_MEMBER)
-        sl_alarms_raise(
-            alarms, SL_ALARM_NOT_JOINED, "", 0,
-            watch->is_manual
-                ? MANUAL_JOIN_ADVICE
-                : "see the seed-unreachable alarms to find out why each seed is not responding",
-            "this node has not joined: no seed is responding");
+        raise_not_joined_alarm(watch, alarms, count);
     else
         sl_alarms_clear(alarms, SL_ALARM_NOT_JOINED, NULL);
     clear_removed_seed_alarms(alarms, states, count);

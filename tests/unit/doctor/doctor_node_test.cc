@@ -55,6 +55,11 @@ TEST_F(Doctor, ReportsMissingSeedsUntilAnotherMemberJoins)
 {
     configure("ring", "", SL_HAS_NODE);
     d_->info.members_by_status[0] = 1;
+    d_->info.phase = SL_PHASE_JOINING;
+    expect("seeds", "notice: this node is still joining");
+    d_->info.alarm_count = 1;
+    EXPECT_EQ(findings("seeds"), "") << "the not-joined alarm has the advice";
+    d_->info.phase = SL_PHASE_MEMBER;
     expect("seeds", "join.seeds is empty");
     d_->info.members_by_status[0] = 2;
     EXPECT_EQ(findings("seeds"), "");

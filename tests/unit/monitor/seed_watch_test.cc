@@ -206,6 +206,14 @@ TEST_F(SeedWatch, JoinClearsAlarms)
     EXPECT_EQ(alarms_.count, 0u);
 }
 
+TEST_F(SeedWatch, NodeWithoutSeedsBlamesItsSavedMembers)
+{
+    poll_watch(SL_PHASE_JOINING, S, 0);
+    poll_watch(SL_PHASE_JOINING, 9 * S, 0);
+    ASSERT_EQ(alarms_.count, 1u);
+    EXPECT_NE(strstr(alarms_.list[0].shown.text, "no saved member is responding"), nullptr);
+}
+
 TEST_F(SeedWatch, BootstrappedNodeReportsUnresponsiveSeeds)
 {
     add_address(v4(10, 0, 0, 9));
