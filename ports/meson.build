@@ -80,6 +80,7 @@ libsl_ports = static_library('sl_ports', ports_sources, include_directories: roo
   dependencies: [dep_ports_plain, dep_dpdk, dep_net_ring])
 net_sources = files(
   'modules/bfd/bfd.c',
+  'modules/lease/port_prober.c',
   'modules/lease/responder.c',
   'packet_io/net/address_guard.c',
   'packet_io/net/arp.c',

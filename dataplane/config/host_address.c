@@ -128,6 +128,12 @@ static bool is_configured_address_missing(const struct sl_options *o)
            (o->v6.set && get_address_state(o, true) == SL_OWN_MISSING);
 }
 
+bool sl_host_address_exists(const struct sl_options *o)
+{
+    return !o->lacks_address || (o->v4.set && get_address_state(o, false) != SL_OWN_MISSING) ||
+           (o->v6.set && get_address_state(o, true) != SL_OWN_MISSING);
+}
+
 /*
  * Skip the link check for an explicitly configured address, because its packets can arrive on any
  * interface. That does not hold if the port is bound to one interface or the node has two planes.

@@ -50,6 +50,9 @@ bool sl_host_address_update(struct sl_options *options, struct sl_address_search
 bool sl_host_address_try_next_candidate(struct sl_options *options,
                                         struct sl_address_search *search);
 
+/* Return true if the host has the node's address in at least one family. */
+bool sl_host_address_exists(const struct sl_options *options);
+
 /*
  * Return true if the interface with the node's address has carrier, or if packets for that address
  * can arrive on another interface. Return false while options->lacks_address is set.

@@ -6,6 +6,7 @@
 #include <rte_ethdev.h>
 
 #include "lib/fastpath/stages.h"
+#include "ports/modules/lease/port_prober.h"
 #include "ports/modules/lease/responder.h"
 #include "ports/packet_io/net/address_guard.h"
 #include "ports/packet_io/net/icmp.h"
@@ -125,6 +126,8 @@ static void parse_burst(struct sl_receiver *r, struct frame_batch *batch, struct
             sl_receiver_prefetch(packets[i + SL_RECEIVER_PREFETCH_AHEAD]);
         enum sl_net_kind kind = sl_net_classify(r->net, m, rx);
         if (unlikely(kind != SL_NET_GOSSIP)) {
+            if (r->net->prober != NULL)
+                sl_port_prober_inspect(r->net->prober, m);
             if (!reply_for_vip(r, m, kind, rx))
                 handle_non_gossip(r, m, kind, rx);
             continue;

@@ -140,6 +140,7 @@ void sl_runtime_attach_port(struct sl_runtime *r, uint32_t plane, const struct s
     *own = *net;
     own->plane = before.plane;
     own->served = before.served;
+    own->prober = before.prober;
     own->is_sealed = before.is_sealed;
     own->accepts_bfd = before.accepts_bfd;
     for (unsigned i = 0; i < r->worker_count; i++)

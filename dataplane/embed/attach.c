@@ -588,6 +588,15 @@ static void attach_ports(struct sl_dpdk *d, const struct plane_setup *planes)
         attach_tx_queues(d, plane, &planes[plane].options);
 }
 
+static void attach_probers(struct sl_dpdk *d, const struct sl_ownership_config *ownership)
+{
+    struct sl_runtime *r = &d->runtime;
+    for (uint32_t plane = 0; plane < r->host.port_count; plane++)
+        sl_port_prober_init(&d->probers[plane], plane == 0 ? &r->net : &r->second_net,
+                            sl_engine_port_neighbor_ops(&r->host.ports[plane]));
+    sl_port_probers_add_groups(d->probers, r->host.port_count, r->loop.engine, ownership);
+}
+
 static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
                         const struct sl_node_options *node, const struct sl_config *config,
                         char *errbuf)
@@ -630,6 +639,8 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
                          "cannot allocate memory for the node: increase the EAL memory (-m), or "
                          "lower options.node->max_members or the setting kv_max_keys");
     attach_ports(d, planes);
+    if (config->ownership != NULL)
+        attach_probers(d, config->ownership);
     return 0;
 }
 

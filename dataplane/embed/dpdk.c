@@ -224,6 +224,8 @@ extract_node_packets(struct sl_dpdk *d, const struct sl_net *net, uint16_t worke
     for (uint16_t i = first; i < count; i++) {
         struct rte_mbuf *m = packets[i];
         if (likely(!sl_net_is_for_node(net, m))) {
+            if (net->prober != NULL)
+                sl_port_prober_inspect(net->prober, m);
             packets[left++] = m;
             continue;
         }

@@ -11,6 +11,7 @@
 #include "dataplane/modules/bfd/bfd_peers.h"
 #include "lib/embed/embedded.h"
 #include "lib/starling/dpdk.h"
+#include "ports/modules/lease/port_prober.h"
 #include "ports/programs/notice/companion.h"
 
 /* Binding of a worker to an application thread. */
@@ -51,6 +52,7 @@ struct sl_dpdk {
     struct sl_write_queues write_queues;
     struct sl_dpdk_control *control;
     struct sl_bfd_peers peers;
+    struct sl_port_prober probers[SL_PLANES];
     struct sl_companion companion;
     struct sl_mac_request mac_request;
     struct sl_dpdk_worker_slot slots[SL_DPDK_WORKERS_MAX];

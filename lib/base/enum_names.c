@@ -47,7 +47,7 @@ const char *sl_owner_reason_name(uint64_t reason)
         [SL_OWNER_NOT_SERVING] = "not-serving",
         [SL_OWNER_REVOKED] = "revoked",
         [SL_OWNER_CERT_EXPIRED] = "cert-expired",
-        [SL_OWNER_KEY_MISMATCH] = "key-mismatch",
+        [SL_OWNER_NAME_CONFLICT] = "name-conflict",
         [SL_OWNER_UNREACHABLE] = "unreachable",
         [SL_OWNER_NO_CARRIER] = "no-carrier",
         [SL_OWNER_NO_GATEWAY] = "no-gateway",
@@ -56,6 +56,8 @@ const char *sl_owner_reason_name(uint64_t reason)
         [SL_OWNER_NOT_ASSIGNED] = "not-assigned",
         [SL_OWNER_NO_FENCE] = "no-fence",
         [SL_OWNER_DEGRADED] = "degraded",
+        [SL_OWNER_NO_OWN_ADDRESS] = "no-own-address",
+        [SL_OWNER_ADDRESS_IN_USE] = "address-in-use",
     };
     return find_enum_name(names, SL_COUNT_OF(names), reason);
 }

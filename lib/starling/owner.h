@@ -80,8 +80,8 @@ enum sl_owner_reason {
     SL_OWNER_REVOKED = 12,
     /** This node's certificate has expired. */
     SL_OWNER_CERT_EXPIRED = 13,
-    /** This node is new, and its seeds use a different cluster key. */
-    SL_OWNER_KEY_MISMATCH = 14,
+    /** An older node has this node's name. */
+    SL_OWNER_NAME_CONFLICT = 14,
     /** Other members' probes do not reach this node. */
     SL_OWNER_UNREACHABLE = 15,
     /** Blocker: the group's interface has no carrier. */
@@ -98,6 +98,10 @@ enum sl_owner_reason {
     SL_OWNER_NO_FENCE = 21,
     /** Blocker: a health check is failing, but this node should serve if no other is better. */
     SL_OWNER_DEGRADED = 22,
+    /** Blocker: the host has lost the address with which this node gossips. */
+    SL_OWNER_NO_OWN_ADDRESS = 23,
+    /** This node has no majority, and another host answers for an address of the group. */
+    SL_OWNER_ADDRESS_IN_USE = 32,
 };
 
 /**
@@ -114,7 +118,11 @@ const char *sl_owner_reason_name(uint64_t reason);
 enum sl_owner_quorum {
     /** The group has no owner. This mode requires at least three voters. */
     SL_QUORUM_REQUIRED,
-    /** A candidate serves anyway, so each side of a partition can have an owner. */
+    /**
+     * A candidate serves anyway, so each side of a partition can have an owner. A DPDK node first
+     * checks with ARP or ND that no other host answers for the group's addresses, if one of them is
+     * in the subnet of one of its ports. Answer such requests only while you may serve the group.
+     */
     SL_QUORUM_OPTIONAL,
 };
 
@@ -233,6 +241,8 @@ struct sl_owner_report {
     uint64_t changes;
     /** On the owner, the number of other candidates that report being eligible. */
     uint64_t standbys;
+    /** MAC address, as a 48-bit number, of another host that answers for the group, or 0. */
+    uint64_t other_mac;
 };
 
 /**
@@ -296,7 +306,7 @@ int sl_owner_list(const struct sl_node *node, struct sl_owner_report *reports, u
  * @param group
  *   Group index, or #SL_OWNER_ALL_GROUPS.
  * @param reason
- *   The blocker: #SL_OWNER_NO_CARRIER through #SL_OWNER_DEGRADED.
+ *   The blocker: #SL_OWNER_NO_CARRIER through #SL_OWNER_NO_OWN_ADDRESS.
  * @param is_present
  *   True to set the blocker, or false to clear it.
  * @return

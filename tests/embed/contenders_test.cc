@@ -263,17 +263,6 @@ class VipPair : public VipContention
     }
 };
 
-TEST_F(VipPair, StandbyListensForOwnerAfterItsOwnStall)
-{
-    Isolate(e);
-    sl_node *stalled = std::exchange(e.node, nullptr);
-    Run(1000);
-    e.node = stalled;
-    Run(150);
-    network.blocked_links.clear();
-    EXPECT_EQ(Run(1000), 0u);
-}
-
 TEST_F(VipPair, WinnerOfConflictRepeatsAcquiredEventOnce)
 {
     Isolate(e);

@@ -56,17 +56,54 @@ struct Member : Host {
         options.ownership = &config;
     }
 
+    /* Start the node, with address probes if it has neighbors. */
+    void Start(const std::vector<Host *> &seeds = {})
+    {
+        Host::Start(seeds);
+        if (!neighbors.empty())
+            sl_ownership_set_prober(node->engine, 0, {this, SendProbe, CollectAnswer});
+    }
+
+    static void SendProbe(void *context, uint32_t, bool is_first)
+    {
+        Member *self = static_cast<Member *>(context);
+        self->probes++;
+        if (is_first)
+            self->answer = {};
+        self->answer.own_mac = self->mac;
+        for (Member *other : self->neighbors) {
+            if (self->is_unplugged || other->is_unplugged)
+                continue;
+            other->answer.is_awaited = true;
+            if (other->Serves())
+                self->answer.mac = other->mac;
+        }
+    }
+
+    static bool CollectAnswer(void *context, uint32_t, sl_address_answer *out)
+    {
+        Member *self = static_cast<Member *>(context);
+        if (!self->is_prober_hung)
+            *out = std::exchange(self->answer, {});
+        return !self->is_prober_hung;
+    }
+
     /* The fence outlives the node, like the kernel's. */
     bool Serves() const
     {
         return network.now_ns < fence_ns;
     }
 
-    std::string Reason() const
+    sl_owner_report Report() const
     {
         auto report = Sized<sl_owner_report>();
         EXPECT_EQ(sl_owner_list(node, &report, 1), 1);
-        return sl_owner_reason_name(report.reason);
+        return report;
+    }
+
+    std::string Reason() const
+    {
+        return sl_owner_reason_name(Report().reason);
     }
 
     std::string Last(sl_event_type type) const
@@ -97,6 +134,12 @@ struct Member : Host {
     sl_owner_group group;
     sl_ownership_config config;
     uint64_t fence_ns = 0;
+    /* The clients' network, which blocked links do not affect. */
+    std::vector<Member *> neighbors;
+    uint64_t mac = (uint64_t)name[0];
+    bool is_unplugged = false, is_prober_hung = false;
+    unsigned probes = 0;
+    sl_address_answer answer = {};
     sl_grant grant = {}; /* last GRANT sent */
     unsigned grants = 0;
     struct Sent {
@@ -151,6 +194,17 @@ class VipLease : public testing::Test
         return result;
     }
 
+    /* Make d and e the only voters of a group that needs no quorum, on one network with clients. */
+    void ConfigurePair()
+    {
+        for (Member *member : {&d, &e}) {
+            member->config.voters = List(1, "de");
+            member->group.quorum = SL_QUORUM_OPTIONAL;
+        }
+        d.neighbors = {&e};
+        e.neighbors = {&d};
+    }
+
     void Isolate(Member &member)
     {
         for (Member *other : all)
@@ -162,7 +216,7 @@ class VipLease : public testing::Test
                            const sl_owner_group &group = Group("other"), bool is_by_group = false)
     {
         sl_ask ask = {
-            sl_node_member_id(a.node, "a"), instance, number, 1, 300, 0, {}, {1, {Id(group)}}, 0};
+            sl_node_member_id(a.node, "a"), instance, number, 1, 300, 0, {}, {1, {Id(group)}}};
         uint8_t record[SL_FRAME_BYTES];
         for (const char *voter : {"a", "b", "c"})
             ask.voters_hash += sl_node_member_id(a.node, voter);

@@ -162,30 +162,6 @@ TEST_F(VipLease, UnreachableOwnerHandsOverToReachableCandidate)
     Until([&] { return d.Reason() == "unreachable"; });
 }
 
-TEST_F(VipLease, CandidateWithWrongKeyCannotAcquireVipEvenIfQuorumIsOptional)
-{
-    const std::string other_key = "AES-128-GCM " + std::string(64, '2') + "\n";
-    a.options.keys = KEYS;
-    d.options.keys = other_key.c_str();
-    d.group.quorum = SL_QUORUM_OPTIONAL;
-    a.Start({&a, &d});
-    d.Start({&a, &d});
-    EXPECT_FALSE(network.Until([&] { return d.Serves(); }));
-    EXPECT_EQ(d.Reason(), "key-mismatch");
-}
-
-TEST_F(VipLease, OwnerThatNeverReachedItsSeedKeepsVipWhenSeedStartsWithWrongKey)
-{
-    const std::string other_key = "AES-128-GCM " + std::string(64, '2') + "\n";
-    a.options.keys = other_key.c_str();
-    d.options.keys = KEYS;
-    d.group.quorum = SL_QUORUM_OPTIONAL;
-    d.Start({&a});
-    network.Run(95000);
-    a.Start({&a, &d});
-    EXPECT_EQ(Run(5000), 0u);
-}
-
 /* A pair without an authority, in which d signs and owns a group that needs no quorum. */
 class SignedPair : public VipLease,
                    public testing::WithParamInterface<std::tuple<const char *, int>>
@@ -193,9 +169,8 @@ class SignedPair : public VipLease,
   protected:
     void SetUp() override
     {
+        ConfigurePair();
         for (Member *member : {&d, &e}) {
-            member->config.voters = List(1, "de");
-            member->group.quorum = SL_QUORUM_OPTIONAL;
             member->options.keys = KEYS;
             member->options.node_key = member->credentials.texts[0].c_str();
             member->options.profile = std::get<0>(GetParam());
@@ -299,9 +274,8 @@ class MixedPair : public VipLease,
   protected:
     void SetUp() override
     {
+        ConfigurePair();
         for (Member *member : {&d, &e}) {
-            member->config.voters = List(1, "de");
-            member->group.quorum = SL_QUORUM_OPTIONAL;
             member->options.keys = KEYS;
             member->options.profile = std::get<0>(GetParam());
             if (std::get<1>(GetParam()) == Lacks::kCertificate)
@@ -397,7 +371,7 @@ TEST_P(MixedPair, RejectedCandidateDoesNotDisplaceOwner)
 {
     StartEnforcingOwner();
     EXPECT_FALSE(network.Until([&] { return d.Serves() || !e.Serves(); }, 120000));
-    EXPECT_EQ(d.Last(SL_EVENT_VIP_MOVED), "e vip standby");
+    EXPECT_EQ(d.Report().other_mac, e.mac);
 }
 
 TEST_P(MixedPair, RejectedCandidateTakesOverIfOwnerFailsItsCheck)
@@ -407,65 +381,6 @@ TEST_P(MixedPair, RejectedCandidateTakesOverIfOwnerFailsItsCheck)
     EXPECT_LT(Until([&] { return d.Serves(); }), 2000u);
     ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, false), 0);
     EXPECT_FALSE(network.Until([&] { return e.Serves() || !d.Serves(); }, 30000));
-}
-
-TEST_P(MixedPair, VipLeavesOwnerThatAloneHasLostItsGateway)
-{
-    const auto set_gateway_down = [&](Member &member, bool is_down) {
-        ASSERT_EQ(
-            sl_owner_set_blocker(member.node, network.now_ns, 0, SL_OWNER_NO_GATEWAY, is_down), 0);
-    };
-    StartEnforcingOwner();
-    set_gateway_down(e, true);
-    EXPECT_TRUE(network.Until([&] { return d.Serves() && !e.Serves(); }, 3000));
-    set_gateway_down(d, true);
-    EXPECT_FALSE(network.Until([&] { return !d.Serves() || e.Serves(); }, 10000));
-    set_gateway_down(e, false);
-    EXPECT_TRUE(network.Until([&] { return e.Serves() && !d.Serves(); }, 3000));
-}
-
-TEST_P(MixedPair, RejectedCandidateYieldsWhenPartitionHeals)
-{
-    StartEnforcingOwner();
-    Isolate(d);
-    ASSERT_TRUE(network.Until([&] { return d.Serves(); }, 20000));
-    const unsigned announced = e.Count(SL_EVENT_VIP_ACQUIRED, "e");
-    network.blocked_links.clear();
-    EXPECT_TRUE(network.Until([&] { return !d.Serves(); }, 1000));
-    EXPECT_TRUE(e.Serves());
-    EXPECT_EQ(e.Count(SL_EVENT_VIP_ACQUIRED, "e"), announced + 1);
-}
-
-TEST_P(MixedPair, ImpostorOfAuthenticatedCandidateCannotBlockTakeover)
-{
-    const sl_node_options impostor = d.options;
-    e.group.blockers = 1u << SL_OWNER_CHECK_FAILED;
-    for (Member *member : {&d, &e}) {
-        member->credentials.ApplyTo(member->options);
-        member->Start({&d});
-    }
-    Until([&] { return d.Serves(); });
-    d.Kill();
-    d.options = impostor;
-    d.options.unix_time_ns += 60000 * MS;
-    d.Start({&e});
-    network.Run(10000);
-    ASSERT_TRUE(d.Serves());
-    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, false), 0);
-    EXPECT_TRUE(network.Until([&] { return e.Serves() && !d.Serves(); }, 5000));
-}
-
-TEST_F(VipLease, NodeThatMayNotBootstrapServesAloneOnlyIfItHadPeers)
-{
-    const char *settings[] = {"join.bootstrap=no", nullptr};
-    d.options.settings = settings;
-    d.group.quorum = SL_QUORUM_OPTIONAL;
-    d.Start({&a});
-    EXPECT_FALSE(network.Until([&] { return d.Serves(); }));
-    EXPECT_EQ(d.Reason(), "no-quorum");
-    ASSERT_EQ(0, sl_engine_add_former_peers(d.node->engine, network.now_ns, &e.endpoint,
-                                            sizeof(e.endpoint)));
-    Until([&] { return d.Serves(); });
 }
 
 TEST_F(VipLease, NodeThatMayNotBootstrapTakesOverFromItsOnlyPeer)
@@ -655,7 +570,7 @@ TEST_F(VipLease, InvalidConfigErrorNamesCause)
         {[&] { a.config.voters.version = 0; }, "version"},
         {[&] { a.config.size_bytes = 0; }, "ownership->size_bytes"},
         {[&] { a.group.size_bytes += 8; }, "groups[0].size_bytes"},
-        {[&] { a.group.blockers = 2u << SL_OWNER_DEGRADED; }, "blocker"},
+        {[&] { a.group.blockers = 2u << SL_OWNER_NO_OWN_ADDRESS; }, "blocker"},
         {[&] { a.group.candidate_count = 0; }, "0 candidates"},
         {[&] { a.group.candidates[1].name[0] = 'd'; }, "'d' twice"},
         {[&] { a.config.groups = same_v4, a.config.group_count = 2; },

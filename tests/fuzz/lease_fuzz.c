@@ -89,7 +89,7 @@ static void on_send(void *context, struct sl_buffer *buffer, uint32_t length, en
     (void)to;
     if (buffer->bytes[SL_HEADER_TYPE_AT] != SL_FRAME_GOSSIP || !sl_is_lease_record(at, bytes))
         return;
-    SL_ASSERT(count == 1 && (to_id != 0 || sl_lease_record_is_notice(at)));
+    SL_ASSERT(count == 1 && to_id != 0);
     SL_ASSERT(sl_ask_record_read(at, bytes, &r->last_vote_request) ||
               sl_grant_record_read(at, bytes, &grant) || sl_handover_read(at, bytes, &handover));
 }

@@ -308,6 +308,12 @@ void sim_record_vip_violation(struct sim_invariants *invariants, enum sim_rule r
                      node + 1, group);
 }
 
+void sim_record_vip_conflict(struct sim_invariants *invariants, uint64_t at_ns, const char *group)
+{
+    record_violation(invariants, SIM_RULE_VIP_UNIQUE, at_ns,
+                     "two owners of '%s' keep serving, although they hear each other", group);
+}
+
 uint64_t sim_count_violations(const struct sim_invariants *invariants)
 {
     uint64_t sum = 0;

@@ -49,6 +49,7 @@ __BEGIN_DECLS
     X(BACK_OFF, "a flapping fast neighbor is held down for longer after each flap")          \
     X(VIP_SERVED, "a VIP is served soon whenever a candidate is able to serve it")           \
     X(VIP_STEADY, "a working owner is interrupted only by a requested move or preemption")   \
+    X(VIP_UNIQUE, "of two owners that hear each other's ARP packets, one soon stops")        \
     X(ONE_OWNER, "a group that requires a quorum never has two owners")
 
 enum sim_rule {
@@ -191,6 +192,7 @@ bool sim_check_one_owner(struct sim_invariants *invariants, uint64_t at_ns, cons
 /* Record that the client of a group is not served, although `node` is able to serve it. */
 void sim_record_vip_violation(struct sim_invariants *invariants, enum sim_rule rule, uint64_t at_ns,
                               const char *group, uint32_t node);
+void sim_record_vip_conflict(struct sim_invariants *invariants, uint64_t at_ns, const char *group);
 
 uint64_t sim_count_violations(const struct sim_invariants *invariants);
 

@@ -208,8 +208,8 @@ static int create_engine(struct sim_node *node, const struct sl_config *base, ui
     if (node->engine == NULL)
         return -ENOMEM;
     SL_ASSERT(arena.used_bytes <= arena.size_bytes && arrays.used_bytes <= arrays.size_bytes);
-    for (uint32_t i = 0; config.ownership != NULL && i < config.ownership->group_count; i++)
-        sl_ownership_set_planes(node->engine, i, world->scenario->owners.planes[i]);
+    if (config.ownership != NULL)
+        sim_leases_start(node);
     sl_lane_init(node->lane, 0, 1, node->counters);
     sl_engine_add_lane(node->engine, node->counters);
     if (world->scenario->has_crash_notices)

@@ -8,6 +8,10 @@
 /* Round trips allowed for a failover: staggered attempts, and a retry after a split vote. */
 #define FAILOVER_ROUND_TRIPS 24
 
+/* Time allowed for address probes to find that an owner has stopped, and to end a conflict. */
+#define PROBE_TAKEOVER_NS (1000 * SL_MILLISECOND_NS)
+#define PROBE_CONFLICT_NS (3000 * SL_MILLISECOND_NS)
+
 /* One group at the current time. */
 struct group {
     struct sim_world *world;
@@ -88,14 +92,24 @@ static bool reaches_quorum(const struct sim_node *node)
     return count > owners->lists[0].count / 2;
 }
 
-/* Return true if `rival` may serve without being able to coordinate with `node`. */
-static bool may_split_brain(const struct group *g, const struct sim_node *node,
-                            const struct sim_node *rival)
+static bool hear_each_others_arp(const struct sim_node *a, const struct sim_node *b)
 {
+    return sim_hosts_exchange_arp(a, b) &&
+           sim_path_is_healthy(&a->world->network, a->number, b->number);
+}
+
+/* Return true if candidate `i` may serve without being able to coordinate with `node`. */
+static bool may_split_brain(const struct group *g, const struct sim_node *node, uint32_t i)
+{
+    const struct sim_node *rival = candidate(g, i);
     if (rival->frozen_at_ns != 0)
         return true;
     if (g->config->quorum == SL_QUORUM_REQUIRED || rival->state != SIM_NODE_UP)
         return false;
+    /* Behind a firewall, a standby still hears the owner, so only an owner is excused. */
+    if (g->world->now_ns < rival->leases.fault_until_ns[SIM_FAULT_FIREWALL] &&
+        hear_each_others_arp(node, rival))
+        return g->world->now_ns < g->client->serving_ns[i] + PROBE_TAKEOVER_NS;
     /* A node can see that it has lost carrier, so that outage is no excuse. */
     const uint64_t carrier_ns = rival->leases.fault_until_ns[SIM_FAULT_CARRIER];
     if (g->world->now_ns < rival->clog_until_ns)
@@ -113,8 +127,7 @@ static bool is_able_to_serve(const struct group *g, const struct sim_node *node)
         return false;
     for (uint32_t i = 0; i < g->config->candidate_count; i++) {
         const uint32_t planes = g->world->scenario->owners.planes[g->index];
-        if (may_split_brain(g, node, candidate(g, i)) ||
-            (failed_planes(node, candidate(g, i)) & planes) != 0)
+        if (may_split_brain(g, node, i) || (failed_planes(node, candidate(g, i)) & planes) != 0)
             return false;
     }
     return g->config->quorum == SL_QUORUM_OPTIONAL || reaches_quorum(node);
@@ -170,6 +183,34 @@ static void check_candidate(const struct group *g, uint32_t i, bool serves_clien
         client->unsteady_ns[i] = world->now_ns;
 }
 
+static bool is_running_owner(const struct group *g, uint32_t i)
+{
+    return sim_fences_is_serving(g->world, g->index, i) && candidate(g, i)->state == SIM_NODE_UP &&
+           !candidate(g, i)->is_starved;
+}
+
+static bool has_audible_conflict(const struct group *g)
+{
+    for (uint32_t i = 0; i < g->config->candidate_count; i++) {
+        for (uint32_t k = 0; k < i; k++) {
+            if (is_running_owner(g, i) && is_running_owner(g, k) &&
+                hear_each_others_arp(candidate(g, i), candidate(g, k)))
+                return true;
+        }
+    }
+    return false;
+}
+
+static void check_conflict(const struct group *g)
+{
+    struct sim_world *world = g->world;
+    const uint64_t timeout_ns = 2 * sim_lease_duration_ns(world) + PROBE_CONFLICT_NS;
+    if (!has_audible_conflict(g))
+        g->client->undisputed_ns = world->now_ns;
+    else if (world->now_ns > g->client->undisputed_ns + timeout_ns)
+        sim_record_vip_conflict(&world->invariants, sim_world_elapsed_ns(world), g->config->name);
+}
+
 void sim_availability_check(struct sim_world *world)
 {
     const struct sim_owners *owners = &world->scenario->owners;
@@ -180,6 +221,11 @@ void sim_availability_check(struct sim_world *world)
         const struct group g = {world, &owners->groups[index], &world->fences.groups[index].client,
                                 index};
         const bool is_served = sim_vip_client_send_request(world, index);
+        for (uint32_t i = 0; i < g.config->candidate_count; i++) {
+            if (sim_fences_is_serving(world, index, i))
+                g.client->serving_ns[i] = world->now_ns;
+        }
+        check_conflict(&g);
         for (uint32_t i = 0; i < g.config->candidate_count; i++)
             check_candidate(&g, i, is_served && g.client->target == i);
         g.client->was_interrupted = false;

@@ -7,7 +7,8 @@ __BEGIN_DECLS
 
 struct sim_world;
 
-/* Check VIP_SERVED and VIP_STEADY. Call at each sample, and after each action to see short faults.
+/* Check VIP_SERVED, VIP_STEADY, and VIP_UNIQUE. Call at each sample, and after each action to see
+ * short faults.
  */
 void sim_availability_check(struct sim_world *world);
 

@@ -61,6 +61,7 @@ static void register_accessors(struct sl_node_access *access)
 static int start_owner_mgr(struct sl_daemon *d)
 {
     d->monitor.lease.voters = &mgr.voters;
+    mgr.planes = d->planes;
     return sl_owner_mgr_start(&mgr, &d->runtime, &d->loop, &d->reporter.alarms);
 }
 

@@ -9,6 +9,7 @@
 #include "dataplane/modules/lease/vip_proc/vip_proc.h"
 #include "lib/modules/lease/node_owners.h"
 #include "ports/management/monitor/alarms.h"
+#include "ports/modules/lease/port_prober.h"
 #include "ports/modules/lease/responder.h"
 #include "ports/os/loop.h"
 #include "ports/packet_io/device/address_lock.h"
@@ -17,6 +18,7 @@ __BEGIN_DECLS
 
 struct sl_owner_mgr {
     const struct sl_options *options;
+    struct sl_options *const *planes; /* the options of each port, with its current address */
     struct sl_runtime *runtime;
     struct sl_alarms *alarms;
     struct sl_address_lock lock;
@@ -32,6 +34,7 @@ struct sl_owner_mgr {
     uint64_t vm_generation;
     uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* VIP restorations already reported */
     struct sl_vip_responder served;
+    struct sl_port_prober port_prober;
     struct { /* gratuitous ARP and ND schedule; private to the engine core */
         uint32_t left;
         uint64_t next_ns;

@@ -124,7 +124,6 @@ void sl_candidate_send_vote_request(struct sl_engine *e)
         if (sl_voters_find(lease, contender->id) == NULL)
             send_vote_request(e, contender, &ask);
     }
-    sl_notices_send(e, &ask);
     SL_STAT(e, vip_vote_requests);
 }
 
@@ -403,18 +402,10 @@ static void handle_step_as_owner(struct sl_engine *e, struct sl_group *group, ui
         group->due_ns = lease->now_ns + HOLDOFF_STEPS * lease->step_ns;
         hold_down(lease, group, 0);
         queue_handover(lease, group, SL_HANDOVER_YOURS, from);
-    } else if (step == SL_HANDOVER_YIELDED) {
-        sl_group_announce_after_conflict(e, group);
+    } else if (step == SL_HANDOVER_YIELDED && lease->now_ns >= group->due_ns) {
+        group->due_ns = lease->now_ns + lease->duration_ns / 2; /* skips the retransmissions */
+        sl_group_announce(e, group);
     }
-}
-
-void sl_group_announce_after_conflict(struct sl_engine *e, struct sl_group *group)
-{
-    const struct sl_lease *lease = e->lease;
-    if (lease->now_ns < group->due_ns)
-        return;
-    group->due_ns = lease->now_ns + lease->duration_ns / 2; /* skips the retransmissions */
-    sl_group_announce(e, group);
 }
 
 static void handle_handover_step(struct sl_engine *e, struct sl_group *group, uint64_t id,
@@ -431,8 +422,10 @@ static void handle_handover_step(struct sl_engine *e, struct sl_group *group, ui
         sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
         return;
     }
-    if (step == SL_HANDOVER_YOURS || step == SL_HANDOVER_FREE) /* the sender has released it */
+    if (step == SL_HANDOVER_YOURS || step == SL_HANDOVER_FREE) { /* the sender has released it */
         group->contenders[from]->standings[group - e->lease->groups].role = SL_ROLE_WANTS;
+        sl_address_probe_assume_free(e->lease, group);
+    }
     if (group->state == SL_GROUP_OWNER) {
         handle_step_as_owner(e, group, from, step);
     } else if (step == SL_HANDOVER_YOURS && group->state != SL_GROUP_ACQUIRING) {
@@ -495,22 +488,12 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
 
 /* ---- require_quorum = no ---- */
 
-/* A new node that may not bootstrap attributes silence to its own fault, such as a wrong key. */
-static bool must_join_first(const struct sl_engine *e)
-{
-    return e->config.is_bootstrap_forbidden && !e->had_peers && e->join_state < SL_JOIN_SYNC_STATE;
-}
-
-/*
- * Return true if this node may serve the group without a majority of the votes. That is never
- * allowed just after startup, when it might not know the voters' addresses yet.
- */
-static bool may_serve_without_majority(const struct sl_engine *e, const struct sl_group *group,
+/* Return true if this node may begin to serve the group without a majority of the votes. */
+static bool may_serve_without_majority(const struct sl_lease *lease, const struct sl_group *group,
                                        const struct sl_votes *votes)
 {
-    const struct sl_lease *lease = e->lease;
-    if (group->config->quorum != SL_QUORUM_OPTIONAL || must_join_first(e) ||
-        lease->now_ns - lease->started_ns < SL_LEASE_WAIT_NS)
+    if (group->config->quorum != SL_QUORUM_OPTIONAL || lease->now_ns < lease->listen_ns ||
+        !sl_address_probe_is_free(lease, group))
         return false;
     if (votes->replies == 0)
         return sl_lease_is_isolated(lease);
@@ -567,7 +550,7 @@ static void run_acquiring(struct sl_engine *e, struct sl_group *group, const str
     else if (lease->now_ns < group->due_ns)
         return;
     else if (contention->may_begin && until_ns > lease->now_ns &&
-             may_serve_without_majority(e, group, votes))
+             may_serve_without_majority(lease, group, votes))
         sl_group_open_fence(e, group, until_ns, SL_OWNER_UNOPPOSED);
     else
         release_and_back_off(e, group, contention->may_begin ? 0 : consent_wait_ns);
@@ -582,6 +565,10 @@ static void run_owner(struct sl_engine *e, struct sl_group *group, const struct 
     if (contention->must_stop ||
         (is_unelected && must_yield_group(lease, group, votes, contention))) {
         release_and_back_off(e, group, 0);
+        return;
+    }
+    if (is_unelected && sl_address_probe_must_stop(lease, group, contention)) {
+        release_and_back_off(e, group, SL_ADDRESS_PROBE_TAKEOVER_NS);
         return;
     }
     sl_group_open_fence(e, group, is_optional ? renewed_expiry_ns(lease) : votes->own_ns,
@@ -623,6 +610,8 @@ static enum sl_owner_reason update_observed_owner(struct sl_engine *e, struct sl
     if (!lacks_quorum && known_id != 0 && possible >= majority)
         return SL_OWNER_STANDBY;
     sl_lease_publish_owner(e, group, 0, 0, 0);
+    if (group->report.other_mac != 0)
+        return SL_OWNER_ADDRESS_IN_USE;
     if (lacks_quorum)
         return votes->is_list_rejected ? SL_OWNER_VOTER_MISMATCH : SL_OWNER_NO_QUORUM;
     return votes->replies - votes->free >= majority ? SL_OWNER_WAITING : SL_OWNER_REQUESTING;
@@ -651,7 +640,7 @@ static void run_standby(struct sl_engine *e, struct sl_group *group, const struc
     if (contention->owner_id != 0 || contention->is_silent)
         group->state = SL_GROUP_STANDBY;
     else if (group->state == SL_GROUP_STANDBY &&
-             (is_free || may_serve_without_majority(e, group, votes)))
+             (is_free || may_serve_without_majority(lease, group, votes)))
         sl_group_schedule_attempt(e, group);
     if (group->state == SL_GROUP_SCHEDULED && group->due_ns <= lease->now_ns)
         sl_group_start_acquire(lease, group);
@@ -735,6 +724,7 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
     }
     const struct sl_contention contention = sl_contenders_evaluate(e, group);
     __atomic_store_n(&group->report.standbys, contention.standbys, __ATOMIC_RELAXED);
+    sl_address_probe_collect(e, group, &contention);
     if (group->state == SL_GROUP_OWNER)
         run_owner(e, group, &votes, &contention);
     else if (group->state == SL_GROUP_ACQUIRING)
@@ -748,4 +738,6 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
     if (group->state == SL_GROUP_STANDBY || group->state == SL_GROUP_SCHEDULED)
         run_standby(e, group, &votes, &contention);
     update_deadlines(lease, group, &votes, &contention, due);
+    const uint64_t probe_ns = sl_address_probe_send(lease, group, &votes, &contention);
+    due->update_ns = SL_MIN(due->update_ns, probe_ns);
 }

@@ -98,7 +98,6 @@ void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender
          !sl_lease_is_number_newer(grant->number, contender->number)))
         return;
     contender->silent_ns = 0;
-    contender->notice.effect = SL_NOTICE_IGNORE;
     record_voter_list_match(lease, contender, (grant->flags & SL_GRANT_SAME_LIST) != 0);
     contender->lacks_groups = (grant->flags & SL_GRANT_SEND_GROUPS) != 0;
     if (contender->lacks_groups)
@@ -127,6 +126,12 @@ void sl_contenders_handle_vote_request(struct sl_lease *lease, uint64_t id,
 
 /* ---- Evaluation ---- */
 
+static bool is_silent_for(const struct sl_lease *lease, const struct sl_contender *contender,
+                          uint64_t duration_ns)
+{
+    return contender->silent_ns != 0 && lease->now_ns - contender->silent_ns >= duration_ns;
+}
+
 /*
  * Return the contender's role in the group, or SL_ROLE_NONE if its reply is older than the lease
  * validity period.
@@ -152,13 +157,10 @@ static bool may_compete_for_group(const struct sl_lease *lease,
 {
     if (contender == NULL)
         return false;
-    /* A node that has heard from no other voter since its own outage may still be cut off. */
-    if (lease->now_ns < lease->listen_ns && (lease->quorum_lost_ns != 0 || lease->voter_count == 1))
-        return true;
     if (contender->same_list_ns != 0 && lease->now_ns >= contender->same_list_ns)
         return group->config->quorum == SL_QUORUM_OPTIONAL &&
                lease->now_ns < contender->ask_sent_ns + sl_lease_validity_ns(lease);
-    return contender->silent_ns == 0 || lease->now_ns < contender->silent_ns + lease->duration_ns ||
+    return !is_silent_for(lease, contender, lease->duration_ns) ||
            lease->now_ns < lease->started_ns + SL_LEASE_WAIT_NS;
 }
 
@@ -194,21 +196,6 @@ static void check_competing_owner(const struct sl_engine *e, const struct sl_con
                       (role != own ? role > own : contender->id < e->self_id);
 }
 
-/* Like check_competing_owner(), for a contender that this node knows only through notices. */
-static void check_notice(const struct sl_lease *lease, const struct sl_contender *contender,
-                         const struct sl_group *group, struct sl_contention *out)
-{
-    if (contender == NULL || contender->notice.effect == SL_NOTICE_IGNORE ||
-        lease->now_ns >= contender->notice.until_ns ||
-        group->config->quorum != SL_QUORUM_OPTIONAL ||
-        !sl_group_bits_test(&contender->notice.groups, sl_lease_group_index(lease, group)))
-        return;
-    out->owner_id = contender->id;
-    out->owner_ns = contender->notice.until_ns;
-    out->may_begin = false;
-    out->must_stop |= contender->notice.effect == SL_NOTICE_YIELD;
-}
-
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const struct sl_group *group)
 {
     const struct sl_lease *lease = e->lease;
@@ -221,13 +208,13 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
             out.best_standby = i;
         out.responsive |= (uint32_t)(role != SL_ROLE_NONE) << i;
         check_competing_owner(e, contender, group, &out);
-        check_notice(lease, contender, group, &out);
+        out.has_lost_contact |=
+            contender != NULL && is_silent_for(lease, contender, lease->duration_ns);
         if (!may_compete_for_group(lease, contender, group))
             continue;
         out.is_contested = true;
         out.may_begin &= has_declined_group(lease, contender, group);
-        out.is_silent |= contender->silent_ns != 0 &&
-                         lease->now_ns - contender->silent_ns > lease->duration_ns / 4;
+        out.is_silent |= is_silent_for(lease, contender, lease->duration_ns / 4);
         out.round_trip_ns = SL_MAX(out.round_trip_ns, contender->round_trip_ns);
     }
     /* Also check the other voters, whose own configuration may list them as candidates. */

@@ -24,7 +24,7 @@ int sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, unsig
     const unsigned groups = engine != NULL ? sl_ownership_list(engine, all) : 0;
     if (out == NULL || count == 0)
         return (int)groups;
-    const size_t size = SL_SIZE_OF(out, standbys);
+    const size_t size = SL_SIZE_OF(out, other_mac);
     if (size == 0)
         return -EINVAL;
     for (unsigned i = 0; i < count && i < groups; i++)

@@ -12,12 +12,6 @@ bool sl_lease_find_endpoint(const struct sl_engine *e, uint64_t id, struct sl_en
     return sl_endpoint_is_set(endpoint);
 }
 
-/* A notice uses the cluster key, because its recipient may be unable to derive the pair key. */
-static uint64_t pair_key_id(const uint8_t *record, uint64_t id)
-{
-    return sl_lease_record_is_notice(record) ? 0 : id;
-}
-
 static void send_record(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
                         const struct sl_endpoint *to)
 {
@@ -30,7 +24,7 @@ static void send_record(struct sl_engine *e, const uint8_t *record, uint32_t byt
     memcpy(buffer.bytes + length, record, bytes);
     length += bytes;
     sl_counter_add(&e->stats.vip_tx_bytes, length);
-    sl_engine_send_unmetered(e, &buffer, length, SL_CLASS_MEMBERSHIP, to, pair_key_id(record, id));
+    sl_engine_send_unmetered(e, &buffer, length, SL_CLASS_MEMBERSHIP, to, id);
 }
 
 void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
@@ -45,8 +39,9 @@ void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, u
         send_record(e, record, bytes, id, &other);
 }
 
-void sl_lease_send_limited_reply(struct sl_engine *e, const struct sl_input *input,
-                                 const uint8_t *record, uint32_t bytes)
+/* Reply to `input` if the anti-amplification and bandwidth limits allow. */
+static void send_limited_reply(struct sl_engine *e, const struct sl_input *input,
+                               const uint8_t *record, uint32_t bytes)
 {
     struct sl_buffer buffer;
     uint32_t length;
@@ -56,8 +51,7 @@ void sl_lease_send_limited_reply(struct sl_engine *e, const struct sl_input *inp
     memcpy(buffer.bytes + length, record, bytes);
     length += bytes;
     sl_counter_add(&e->stats.vip_tx_bytes, length);
-    sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_MEMBERSHIP,
-                         pair_key_id(record, input->header.sender_id));
+    sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_MEMBERSHIP, input->header.sender_id);
 }
 
 static void reply_to_vote_request(struct sl_engine *e, const struct sl_input *input,
@@ -72,7 +66,7 @@ static void reply_to_vote_request(struct sl_engine *e, const struct sl_input *in
         send_record(e, record, sl_grant_record_write(record, &grant), id, &input->from);
     } else {
         sl_voter_merge_holders(&grant);
-        sl_lease_send_limited_reply(e, input, record, sl_grant_record_write(record, &grant));
+        send_limited_reply(e, input, record, sl_grant_record_write(record, &grant));
     }
 }
 
@@ -172,28 +166,8 @@ static enum sl_drop handle_record(struct sl_engine *e, const struct sl_input *in
     return SL_DROP_COUNT;
 }
 
-/* The sender ID of a notice can be forged, so all notices share one bystander's budget. */
-static void handle_notice(struct sl_engine *e, const struct sl_input *input)
-{
-    const struct sl_cpu_account account = {&e->lease->bystander_budget, BYSTANDER_PERCENT,
-                                           e->self_id};
-    struct sl_ask notice;
-    if (!sl_ask_record_read(input->records, input->records_bytes, &notice)) {
-        sl_engine_count_drop(e, SL_DROP_RECORD_MALFORMED);
-    } else if (notice.voter_id != e->self_id) {
-        sl_engine_count_drop(e, SL_DROP_TARGET_MISMATCH);
-    } else if (sl_work_try_charge_cpu(e, account, 2 * frame_cost_ns(e->lease))) {
-        sl_lease_read_clock(e->lease);
-        sl_notices_handle(e, input, &notice);
-    }
-}
-
 bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input)
 {
-    if (e->lease != NULL && sl_lease_record_is_notice(input->records)) {
-        handle_notice(e, input);
-        return false;
-    }
     /*
      * If members sign, require a pair key, because any holder of the cluster key can impersonate
      * another member.
@@ -203,9 +177,6 @@ bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input)
         sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
         return false;
     }
-    struct sl_contender *sender = sl_contenders_find(e->lease, input->header.sender_id);
-    if (sender != NULL && e->evidence.is_signed)
-        sender->is_authenticated = true;
     const struct sl_cpu_account account = sender_cpu_account(e->lease, input->header.sender_id);
     if (!sl_work_try_charge_cpu(e, account, frame_cost_ns(e->lease)))
         return false;

@@ -25,9 +25,6 @@ bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input);
  */
 void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
                    const struct sl_endpoint *to);
-/* Reply to `input` if the anti-amplification and bandwidth limits allow. */
-void sl_lease_send_limited_reply(struct sl_engine *e, const struct sl_input *input,
-                                 const uint8_t *record, uint32_t bytes);
 /* Refresh *endpoint from the view if the member is known. Return true if *endpoint is usable. */
 bool sl_lease_find_endpoint(const struct sl_engine *e, uint64_t id, struct sl_endpoint *endpoint);
 

@@ -7,21 +7,10 @@
 #include "lib/fastpath/frame_ctx_private.h"
 #include "lib/modules/lease/lease_record.h"
 
-/* A notice may come from a non-member. It is not urgent, so that a flood cannot delay a renewal. */
-static enum sl_verdict handle_notice(struct sl_frame_ctx *ctx, const uint8_t *record)
-{
-    if (!sl_frame_ctx_copy_record(ctx, record, sl_be16_load(record + 2)))
-        return sl_frame_ctx_drop(ctx, SL_DROP_LEASE_REJECTED);
-    ctx->urgent = false;
-    return SL_VERDICT_DONE;
-}
-
 enum sl_verdict sl_frame_ctx_handle_lease(struct sl_frame_ctx *ctx)
 {
     const uint8_t *record = ctx->io->bytes + ctx->records_at;
     const uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);
-    if (sl_lease_record_is_notice(record))
-        return handle_notice(ctx, record);
     if (sl_frame_ctx_sender(ctx)->trust == SL_SENDER_UNVALIDATED)
         return sl_frame_ctx_drop(ctx, SL_DROP_LEASE_REJECTED);
     if (sl_sender_quota_charge(&ctx->lane->shares, sl_sender_quota_key(&ctx->frame->header),

@@ -195,8 +195,8 @@ enum sl_owner_reason sl_group_find_blocker(const struct sl_engine *e, const stru
         return SL_OWNER_REVOKED;
     if (sl_engine_slot_is_cert_expired(e, e->self_slot))
         return SL_OWNER_CERT_EXPIRED;
-    if (e->has_key_mismatch)
-        return SL_OWNER_KEY_MISMATCH;
+    if (e->join_state == SL_JOIN_NAME_IN_USE)
+        return SL_OWNER_NAME_CONFLICT;
     /* UNHEALTHY outlasts the failure of a flapping check, so the host sets a blocker instead. */
     if (e->services[e->self_slot] == SL_SERVICE_DRAINING ||
         e->services[e->self_slot] == SL_SERVICE_MAINTENANCE ||
@@ -239,6 +239,7 @@ void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t u
     if (group->state == SL_GROUP_OWNER)
         return;
     sl_group_enter(group, SL_GROUP_OWNER, 0);
+    sl_address_probe_reset(group);
     SL_STAT(e, vip_acquisitions);
     SL_STAT(e, vip_groups_owned);
     sl_lease_publish_owner(e, group, e->self_id, 0, until_ns);
@@ -258,6 +259,7 @@ void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_o
     if (group->state != SL_GROUP_OWNER)
         return;
     set_deadline(e->lease, group, 0);
+    sl_address_probe_reset(group);
     __atomic_store_n(&e->stats.vip_groups_owned, e->stats.vip_groups_owned - 1, __ATOMIC_RELAXED);
     sl_counter_add(&e->stats.vip_leases_expired, reason == SL_OWNER_EXPIRED);
     sl_lease_publish_owner_reason(group, SL_OWNER_REQUESTING);
@@ -285,7 +287,8 @@ void sl_lease_read_clock(struct sl_lease *lease)
 
 /*
  * Choose a new instance ID, so that votes granted to this node's previous run do not count. As a
- * voter, grant no votes until those that the previous run may have granted have expired.
+ * voter, grant no votes until those that the previous run may have granted have expired. Wait as
+ * long before serving without a majority, because the voters' addresses may not be known yet.
  */
 static void start_instance(struct sl_engine *e)
 {
@@ -293,7 +296,7 @@ static void start_instance(struct sl_engine *e)
     sl_random_reseed(&e->random, lease->now_ns ^ e->wall_us);
     lease->instance_id = sl_random_next(&e->random);
     lease->started_ns = lease->now_ns;
-    lease->vote_table.ready_ns = lease->now_ns + SL_LEASE_WAIT_NS;
+    lease->vote_table.ready_ns = lease->listen_ns = lease->now_ns + SL_LEASE_WAIT_NS;
     lease->must_send_ask = true;
 }
 
@@ -394,14 +397,16 @@ bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns)
     return true;
 }
 
-/* Time that a link may need after carrier returns. Linux repeats an ARP request only after 1 s. */
+/* Time that a switch port may need to forward after carrier returns. Until then, probes are lost.
+ */
 #define LINK_SETTLE_NS (1500 * SL_MILLISECOND_NS)
 
 static void set_blocker(struct sl_lease *lease, struct sl_group *group, uint32_t reason,
                         bool is_set)
 {
     if (reason == SL_OWNER_NO_CARRIER && !is_set && (group->blockers >> reason & 1))
-        lease->listen_ns = lease->now_ns + LINK_SETTLE_NS + lease->duration_ns;
+        lease->listen_ns =
+            SL_MAX(lease->listen_ns, lease->now_ns + LINK_SETTLE_NS + lease->duration_ns);
     group->blockers = (group->blockers & ~(1u << reason)) | (uint32_t)is_set << reason;
 }
 
@@ -413,7 +418,7 @@ int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *a
         return -ENOTSUP;
     const uint32_t count = e->lease->config->group_count;
     if (bytes != sizeof(*blocker) || blocker->reason < SL_OWNER_NO_CARRIER ||
-        blocker->reason > SL_OWNER_DEGRADED ||
+        blocker->reason > SL_OWNER_NO_OWN_ADDRESS ||
         (blocker->group >= count && blocker->group != SL_OWNER_ALL_GROUPS))
         return -EINVAL;
     for (uint32_t i = 0; i < count; i++) {

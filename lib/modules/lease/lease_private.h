@@ -6,6 +6,7 @@
  */
 #include "lib/api/macros.h"
 #include "lib/gossip/node/core.h"
+#include "lib/modules/lease/address_probe.h"
 #include "lib/modules/lease/frames.h"
 #include "lib/modules/lease/lease_record.h"
 #include "lib/modules/lease/ownership.h"
@@ -73,26 +74,11 @@ enum sl_group_state {
     SL_GROUP_OWNER,     /* it serves until until_ns, and repeats no announcement before due_ns */
 };
 
-enum sl_notice_effect {
-    SL_NOTICE_IGNORE,
-    SL_NOTICE_WAIT,  /* do not start to serve */
-    SL_NOTICE_YIELD, /* also stop serving */
-};
-
-/* The groups that a candidate wants although it exchanges no roles with this node (notices.c). */
-struct sl_notice {
-    uint64_t until_ns;
-    struct sl_group_bits groups; /* by this node's group index */
-    enum sl_notice_effect effect;
-};
-
 /* What this node knows of another candidate (contenders.c). */
 struct sl_contender {
     uint64_t id, instance_id;
     struct sl_endpoint endpoint; /* last known address; kept if the member is reaped */
     bool lacks_groups;
-    bool is_authenticated; /* one of its frames was accepted while signing was enforced */
-    struct sl_notice notice;
     /*
      * Time from which this contender is trusted to use our voter list, or 0 if its list is
      * different or unknown.
@@ -141,6 +127,24 @@ struct sl_group_planes {
     uint64_t up_until_ns;   /* the owner treats a failed plane as up until then */
 };
 
+enum sl_address_probe_state {
+    SL_ADDRESS_PROBE_OFF,
+    SL_ADDRESS_PROBE_SENT, /* the answer is collected at collect_ns */
+    SL_ADDRESS_PROBE_COLLECTED,
+};
+
+/* The ARP and ND probes for a group's addresses (address_probe.c). */
+struct sl_address_probe {
+    struct sl_address_prober prober; /* all zeros if there is nothing to probe */
+    enum sl_address_probe_state state;
+    uint64_t sent_ns, collect_ns;
+    struct sl_address_answer answer; /* to the latest probe that was collected */
+    uint32_t answers;                /* answered probes since the addresses were last free */
+    uint32_t misses;                 /* consecutive unanswered probes */
+    uint64_t free_until_ns;          /* no other host is assumed to have the addresses until then */
+    uint32_t accepted_faults; /* the blockers that this node has had ever since it began to serve */
+};
+
 struct sl_group {
     const struct sl_owner_group *config;
     struct sl_group_id id;
@@ -173,6 +177,7 @@ struct sl_group {
     uint8_t handover_to; /* recipients, as a bitmask of candidate indexes */
 
     struct sl_group_planes planes;
+    struct sl_address_probe probe;
     struct sl_owner_report report;
 };
 
@@ -243,7 +248,7 @@ struct sl_lease {
      */
     uint64_t step_ns;
     uint64_t quorum_lost_ns; /* when a majority stopped replying, or 0 while it replies */
-    uint64_t listen_ns;      /* after an outage of this node, silence proves nothing until then */
+    uint64_t listen_ns;      /* silence proves nothing until then, after a start or a link outage */
     uint32_t retries;        /* backoff exponent for unsuccessful ASKs */
     uint32_t repeats;        /* ASKs still to be sent to announce that votes were released */
     bool must_send_ask;
@@ -263,6 +268,7 @@ struct sl_contention {
     uint64_t owner_id, owner_ns;
     bool may_begin, must_stop;
     bool is_contested;      /* other candidates must consent before this node serves */
+    bool has_lost_contact;  /* some contender has not replied for a lease duration */
     bool is_silent;         /* a contender whose consent is needed is unresponsive */
     uint64_t round_trip_ns; /* longest RTT of the contenders whose consent is needed */
     uint32_t standbys;
@@ -425,7 +431,7 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list);
 struct sl_voter *sl_voters_find(struct sl_lease *lease, uint64_t id);
 /* If the sender is in the proposed voter list and is able to vote, record that it replied. */
 void sl_proposal_handle_grant(struct sl_lease *lease, uint64_t id, const struct sl_grant *grant);
-/* Update step_ns, quorum_lost_ns, and listen_ns from the voters' replies and local stalls. */
+/* Update step_ns and quorum_lost_ns from the voters' replies. */
 void sl_voters_update_reachability(struct sl_engine *e);
 struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group);
 /*
@@ -447,15 +453,28 @@ void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e,
                                             const struct sl_group *group);
 
-/* notices.c */
-/* Turn `ask` into a notice, and send it to the contenders that may be rejecting this node. */
-void sl_notices_send(struct sl_engine *e, struct sl_ask *ask);
-void sl_notices_handle(struct sl_engine *e, const struct sl_input *input,
-                       const struct sl_ask *notice);
+/* address_probe.c */
+/* Time that a standby needs to notice through its probes that the owner has stopped, and take over.
+ */
+#define SL_ADDRESS_PROBE_TAKEOVER_NS (1500 * SL_MILLISECOND_NS)
+/* Forget the answers so far. Call it when this node begins or ceases to serve. */
+void sl_address_probe_reset(struct sl_group *group);
+/* Treat the addresses as free for a moment, unless a probe is answered. */
+void sl_address_probe_assume_free(const struct sl_lease *lease, struct sl_group *group);
+/* Process the answer to the latest probe, if it is due. */
+void sl_address_probe_collect(struct sl_engine *e, struct sl_group *group,
+                              const struct sl_contention *contention);
+/* Send a probe if one is due. Return when the group must be updated again. */
+uint64_t sl_address_probe_send(const struct sl_lease *lease, struct sl_group *group,
+                               const struct sl_votes *votes,
+                               const struct sl_contention *contention);
+/* Return true if no other host answers for the group's addresses, or there is nothing to probe. */
+bool sl_address_probe_is_free(const struct sl_lease *lease, const struct sl_group *group);
+/* Return true if an owner without a majority must leave the addresses to another host. */
+bool sl_address_probe_must_stop(const struct sl_lease *lease, const struct sl_group *group,
+                                const struct sl_contention *contention);
 
 /* candidate.c */
-/* Announce an owned group again, at most twice per lease duration. */
-void sl_group_announce_after_conflict(struct sl_engine *e, struct sl_group *group);
 void sl_candidate_send_vote_request(struct sl_engine *e);
 /*
  * Send a vote request (ASK) to the voter that a proposed voter list adds, to check that it

@@ -45,7 +45,6 @@ bool sl_ask_record_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
 {
     if (bytes < SL_ASK_BYTES || at[0] != SL_RECORD_ASK)
         return false;
-    out->flags = at[1] & (SL_ASK_NOTICE | SL_ASK_REPLY | SL_ASK_IMPAIRED);
     out->voter_id = sl_be64_load(at + 4);
     out->instance_id = sl_be64_load(at + 12);
     out->number = sl_be32_load(at + 20);
@@ -68,7 +67,7 @@ uint32_t sl_ask_record_write(uint8_t *out, const struct sl_ask *ask)
     sl_be64_store(out + 28, ask->voters_hash);
     memcpy(out + 36, &ask->wanted, sizeof(ask->wanted));
     sl_be32_store(out + 48, 0);
-    return write_head(out, SL_RECORD_ASK, ask->flags,
+    return write_head(out, SL_RECORD_ASK, 0,
                       SL_ASK_BYTES + write_ids(out + SL_ASK_BYTES, &ask->groups));
 }
 

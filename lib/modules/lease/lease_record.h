@@ -53,15 +53,6 @@ struct sl_group_ids {
     struct sl_group_id all[SL_OWNER_GROUPS_MAX];
 };
 
-#define SL_ASK_NOTICE   0x02 /* states what the sender wants, but requests no vote (notices.c) */
-#define SL_ASK_REPLY    0x04 /* the notice answers one of the recipient's */
-#define SL_ASK_IMPAIRED 0x08 /* the sender of the notice is impaired for one of its groups */
-
-static inline bool sl_lease_record_is_notice(const uint8_t *record)
-{
-    return record[0] == SL_RECORD_ASK && (record[1] & SL_ASK_NOTICE) != 0;
-}
-
 struct sl_ask {
     /* Member ID of the recipient, included so that the ASK cannot be replayed to another voter. */
     uint64_t voter_id;
@@ -72,7 +63,6 @@ struct sl_ask {
     uint64_t voters_hash;
     struct sl_group_bits wanted;
     struct sl_group_ids groups; /* sent only when the voter requests them */
-    uint8_t flags;              /* SL_ASK_* */
 };
 
 #define SL_GRANT_SEND_GROUPS 0x02 /* the voter needs this instance's group IDs */

@@ -14,14 +14,15 @@
 
 /* A group, and its owner as far as this node knows. */
 struct sl_node_owner {
-    uint64_t for_ns;  /* time since the owner, or the lack of one, became known */
-    uint64_t left_ns; /* time until the lease, or the owner's votes, expire */
-    uint64_t changes; /* times that the owner has changed */
-    uint32_t reason;  /* enum sl_owner_reason */
-    uint32_t prefer;  /* enum sl_owner_quorum */
-    uint32_t votes;   /* votes held by the owner */
-    uint32_t voters;  /* size of the voter list */
-    uint32_t serves;  /* nonzero if this node may serve the group now */
+    uint64_t for_ns;    /* time since the owner, or the lack of one, became known */
+    uint64_t left_ns;   /* time until the lease, or the owner's votes, expire */
+    uint64_t changes;   /* times that the owner has changed */
+    uint64_t other_mac; /* as in struct sl_owner_report */
+    uint32_t reason;    /* enum sl_owner_reason */
+    uint32_t prefer;    /* enum sl_owner_quorum */
+    uint32_t votes;     /* votes held by the owner */
+    uint32_t voters;    /* size of the voter list */
+    uint32_t serves;    /* nonzero if this node may serve the group now */
     char name[SL_NAME_BYTES_MAX + 1];
     char owner[SL_NAME_BYTES_MAX + 1];         /* empty if unknown */
     char addresses[SL_NODE_ADDRESSES_BYTES];   /* space-separated, in CIDR notation */

@@ -56,7 +56,7 @@ void sl_ownership_set_planes(struct sl_engine *engine, uint32_t group, uint32_t 
 
 struct sl_owner_blocker {
     uint32_t group;      /* group index, or SL_OWNER_ALL_GROUPS */
-    uint32_t reason;     /* SL_OWNER_NO_CARRIER to SL_OWNER_DEGRADED */
+    uint32_t reason;     /* SL_OWNER_NO_CARRIER to SL_OWNER_NO_OWN_ADDRESS */
     uint32_t is_present; /* 0 clears the blocker */
 };
 

@@ -597,14 +597,6 @@ void sl_voters_update_reachability(struct sl_engine *e)
         lease->quorum_lost_ns = 0;
     else if (lease->quorum_lost_ns == 0)
         lease->quorum_lost_ns = lease->now_ns;
-    /*
-     * An owner's renewals may be lost during a stall. Ignore a stall if the voters were already
-     * silent, or repeated stalls would keep the last running candidate from serving.
-     */
-    const uint64_t awake_ns = e->now_ns - e->resumed_ns;
-    if (e->stall_duration_ns > lease->duration_ns / 2 && awake_ns < lease->duration_ns &&
-        !sl_lease_lacks_quorum_for_duration(lease, e->stall_duration_ns + lease->duration_ns))
-        lease->listen_ns = SL_MAX(lease->listen_ns, lease->now_ns + lease->duration_ns - awake_ns);
     __atomic_store_n(&e->stats.vip_voters_reachable, reachable_count, __ATOMIC_RELAXED);
 }
 

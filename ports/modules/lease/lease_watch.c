@@ -10,6 +10,7 @@
 #include "lib/base/hash.h"
 #include "lib/modules/lease/ownership.h"
 #include "ports/management/monitor/monitor.h"
+#include "ports/modules/lease/probe_packet.h"
 
 /*
  * How long a problem must last to raise an alarm. This exceeds both the time for which a voter
@@ -112,7 +113,8 @@ static void report_unreachable_voter(const struct snapshot *snapshot)
     uint64_t silent_id = 0;
     bool is_requesting = false;
     for (uint32_t i = 0; i < snapshot->group_count; i++)
-        is_requesting |= snapshot->groups[i].reason < SL_OWNER_NO_CANDIDATE;
+        is_requesting |= snapshot->groups[i].reason < SL_OWNER_NO_CANDIDATE ||
+                         snapshot->groups[i].reason == SL_OWNER_ADDRESS_IN_USE;
     for (uint32_t i = snapshot->voter_count; i-- > 0;) {
         if (track_time_since_change_ns(snapshot, &watch->replies[i],
                                        snapshot->voters[i].last_reply_ns) >= TIMEOUT_NS)
@@ -144,16 +146,26 @@ static bool is_voter_or_candidate(const struct snapshot *snapshot,
     return found;
 }
 
+/*
+ * A host that answers for the address is probably an owner that gossip does not reach. A node
+ * without an address or a name of its own cannot tell, and has another alarm for that.
+ */
+static bool may_have_owner(const struct sl_owner_report *report)
+{
+    return report->owner_id != 0 || report->other_mac != 0 ||
+           report->reason == SL_OWNER_NO_OWN_ADDRESS || report->reason == SL_OWNER_NAME_CONFLICT;
+}
+
 static void report_ownerless_groups(const struct snapshot *snapshot, bool is_starting)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < snapshot->group_count; i++) {
         const struct sl_owner_group *group = &snapshot->config->groups[i];
-        const uint64_t owner_id = snapshot->groups[i].owner_id;
+        const bool is_owned = may_have_owner(&snapshot->groups[i]);
         const bool is_ownerless =
-            track_time_since_change_ns(snapshot, &snapshot->monitor->lease.owners[i], owner_id) >=
+            track_time_since_change_ns(snapshot, &snapshot->monitor->lease.owners[i], is_owned) >=
                 OUTAGE_NS &&
-            owner_id == 0;
+            !is_owned;
         if (is_ownerless && !is_starting && is_voter_or_candidate(snapshot, group) &&
             count++ < OUTAGES_MAX)
             sl_alarms_raise(snapshot->alarms, SL_ALARM_NO_OWNER, group->name, 0,
@@ -162,6 +174,48 @@ static void report_ownerless_groups(const struct snapshot *snapshot, bool is_sta
         else
             sl_alarms_clear(snapshot->alarms, SL_ALARM_NO_OWNER, group->name);
     }
+}
+
+/* Return the first group that this node does or does not own, and another host answers for. */
+static uint32_t find_answered_group(const struct snapshot *snapshot, bool is_owned)
+{
+    const uint64_t owner_id = is_owned ? sl_engine_self_id(snapshot->monitor->reader.engine) : 0;
+    uint32_t i = 0;
+    while (i < snapshot->group_count &&
+           (snapshot->groups[i].other_mac == 0 || snapshot->groups[i].owner_id != owner_id))
+        i++;
+    return i;
+}
+
+static void report_duplicate_vip(const struct snapshot *snapshot)
+{
+    const uint32_t group = find_answered_group(snapshot, true);
+    if (group == snapshot->group_count)
+        sl_alarms_clear(snapshot->alarms, SL_ALARM_DUPLICATE_VIP, "");
+    else
+        sl_alarms_raise(
+            snapshot->alarms, SL_ALARM_DUPLICATE_VIP, "", 0,
+            "locate the other host by its MAC address and remove the VIP from it; if it "
+            "is a router that proxies ARP, set probe_address = no",
+            "another host, %s, responds for a VIP of group '%s'",
+            sl_mac_number_text(snapshot->groups[group].other_mac).text,
+            snapshot->config->groups[group].name);
+}
+
+static void report_blocked_takeover(const struct snapshot *snapshot)
+{
+    const char *subject = sl_owner_reason_name(SL_OWNER_ADDRESS_IN_USE);
+    const uint32_t group = find_answered_group(snapshot, false);
+    if (group == snapshot->group_count)
+        sl_alarms_clear(snapshot->alarms, SL_ALARM_NOT_ELIGIBLE, subject);
+    else
+        sl_alarms_raise(snapshot->alarms, SL_ALARM_NOT_ELIGIBLE, subject, 0,
+                        "if that host is the owner, restore gossip with it; if it is a router that "
+                        "proxies ARP, set probe_address = no",
+                        "this node does not take over group '%s', because it has no majority and "
+                        "%s responds for a VIP",
+                        snapshot->config->groups[group].name,
+                        sl_mac_number_text(snapshot->groups[group].other_mac).text);
 }
 
 static void report_unknown_members(const struct snapshot *snapshot)
@@ -205,6 +259,8 @@ void sl_lease_watch_poll(struct sl_monitor *m)
     snapshot.group_count = sl_ownership_list(m->reader.engine, snapshot.groups);
     snapshot.voter_count = sl_ownership_voters(m->reader.engine, snapshot.voters);
     report_ownerless_groups(&snapshot, is_starting);
+    report_duplicate_vip(&snapshot);
+    report_blocked_takeover(&snapshot);
     report_no_quorum(&snapshot);
     report_unreachable_voter(&snapshot);
     if (!is_starting)

@@ -19,6 +19,7 @@ __BEGIN_DECLS
 /* Headroom needed for the Ethernet, 802.1Q, IPv6, and UDP headers. */
 #define SL_NET_HEADERS_MAX (14 + 4 + 40 + 8)
 
+struct sl_port_prober;   /* detects other hosts that have a VIP; see port_prober.h */
 struct sl_vip_responder; /* answers ARP and ND for VIPs; see responder.h */
 
 struct sl_net_family {
@@ -46,6 +47,7 @@ struct sl_net {
     uint16_t udp_ports;       /* number of UDP ports: at least one per worker, plus ECMP ports */
     const struct sl_rss *rss; /* for source port selection; NULL if RSS is unknown */
     const struct sl_vip_responder *served; /* VIPs served on this port, or NULL */
+    struct sl_port_prober *prober;         /* NULL if no VIP is probed on this port */
     uint16_t mtu;
     uint16_t plane; /* the port's network plane, as in struct sl_endpoint */
     /*

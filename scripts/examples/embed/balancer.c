@@ -515,13 +515,14 @@ static void attach_node(struct sl_endpoint address, const char *key_path)
         rte_exit(1, "cannot open the key file '%s': %s\n", key_path, strerror(errno));
     keys[fread(keys, 1, sizeof(keys) - 1, file)] = '\0';
     fclose(file);
-    const struct sl_owner_group group = {.size_bytes = sizeof(group),
-                                         .name = "vip",
-                                         .quorum = SL_QUORUM_OPTIONAL,
-                                         .blockers = 1u << SL_OWNER_CHECK_FAILED,
-                                         .preempt_delay_ns = SECOND_NS,
-                                         .candidate_count = 2,
-                                         .candidates = {{"primary", 2}, {"backup", 1}}};
+    struct sl_owner_group group = {.size_bytes = sizeof(group),
+                                   .name = "vip",
+                                   .quorum = SL_QUORUM_OPTIONAL,
+                                   .blockers = 1u << SL_OWNER_CHECK_FAILED,
+                                   .preempt_delay_ns = SECOND_NS,
+                                   .candidate_count = 2,
+                                   .candidates = {{"primary", 2}, {"backup", 1}}};
+    memcpy(group.address4, &vip, sizeof(vip)); /* the node probes it before a takeover */
     const struct sl_ownership_config ownership = {
         .size_bytes = sizeof(ownership),
         .voters = {.version = 1, .count = 2, .names = {"primary", "backup"}},

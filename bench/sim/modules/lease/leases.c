@@ -32,6 +32,14 @@ static const struct sim_node *candidate_node(const struct sim_world *world, uint
     return &world->nodes[world->scenario->owners.candidates[group][candidate]];
 }
 
+static uint32_t candidate_index(const struct sim_node *node, uint32_t group)
+{
+    uint32_t index = 0;
+    while (candidate_node(node->world, group, index) != node)
+        index++;
+    return index;
+}
+
 static uint32_t count_candidates(const struct sim_world *world, uint32_t group)
 {
     return world->scenario->owners.groups[group].candidate_count;
@@ -144,9 +152,7 @@ void sim_fences_set_deadline(struct sim_node *node, uint32_t group, uint64_t unt
 {
     struct sim_world *world = node->world;
     struct sim_group_ownership *ownership = &world->fences.groups[group];
-    uint32_t self = 0;
-    while (candidate_node(world, group, self) != node)
-        self++;
+    const uint32_t self = candidate_index(node, group);
     update_group_stats(world, group);
     const bool was_open = sim_fences_is_serving(world, group, self);
     if (was_open && until_ns == ownership->fences[self].until_ns)
@@ -205,6 +211,79 @@ void sim_vip_compute_ownership_metrics(struct sim_world *world)
     values[SIM_METRIC_owner_gap_p50] = sim_times_percentile(&world->fences.gaps, 50);
     values[SIM_METRIC_owner_gap_p99] = sim_times_percentile(&world->fences.gaps, 99);
     values[SIM_METRIC_owner_gap_max] = sim_times_percentile(&world->fences.gaps, 100);
+}
+
+/* ---- address probes ---- */
+
+/* A firewall spares ARP, and so does the wait for an ARP retry after carrier has returned. */
+static bool passes_arp(const struct sim_node *node)
+{
+    const uint64_t now_ns = node->world->now_ns, *until_ns = node->leases.fault_until_ns;
+    const bool is_clogged = now_ns >= node->clog_from_ns && now_ns < node->clog_until_ns;
+    const bool is_only_gossip_cut =
+        node->clog_until_ns == until_ns[SIM_FAULT_FIREWALL] ||
+        node->clog_until_ns == until_ns[SIM_FAULT_CARRIER] + SIM_ARP_RETRY_NS;
+    return !has_fault(node, SIM_FAULT_CARRIER) && (!is_clogged || is_only_gossip_cut);
+}
+
+bool sim_hosts_exchange_arp(const struct sim_node *a, const struct sim_node *b)
+{
+    return passes_arp(a) && passes_arp(b);
+}
+
+/* The clients' network shares partitions and loss with gossip, but not the failure of a plane. */
+static bool is_arp_delivered(const struct sim_node *from, const struct sim_node *to)
+{
+    struct sim_world *world = from->world;
+    const struct sim_path *path =
+        sim_path_between_nodes(&world->network.segments, from->number, to->number);
+    return sim_hosts_exchange_arp(from, to) && !path->is_partitioned &&
+           (path->loss == 0 || sl_prng_below(&world->prng, SIM_MILLION) >= path->loss);
+}
+
+/* Order the MAC addresses differently in each group, so that they favor no candidate. */
+static uint64_t mac_address(const struct sim_node *node, uint32_t group)
+{
+    return 1 + (node->number ^ group % 4);
+}
+
+static void send_probe(void *context, uint32_t group, bool is_first)
+{
+    const struct sim_node *node = context;
+    struct sim_world *world = node->world;
+    struct sl_address_answer *answers = world->fences.groups[group].answers;
+    struct sl_address_answer *own = &answers[candidate_index(node, group)];
+    if (is_first)
+        *own = (struct sl_address_answer){.mac = 0};
+    own->own_mac = mac_address(node, group);
+    for (uint32_t i = 0; i < count_candidates(world, group); i++) {
+        const struct sim_node *other = candidate_node(world, group, i);
+        if (other == node || !is_arp_delivered(node, other))
+            continue;
+        answers[i].is_awaited = true;
+        if (sim_fences_is_serving(world, group, i) && is_arp_delivered(other, node))
+            own->mac = mac_address(other, group);
+    }
+}
+
+static bool collect_answer(void *context, uint32_t group, struct sl_address_answer *out)
+{
+    const struct sim_node *node = context;
+    struct sl_address_answer *own =
+        &node->world->fences.groups[group].answers[candidate_index(node, group)];
+    *out = *own;
+    *own = (struct sl_address_answer){.mac = 0};
+    return true;
+}
+
+void sim_leases_start(struct sim_node *node)
+{
+    const struct sim_owners *owners = &node->world->scenario->owners;
+    for (uint32_t i = 0; i < owners->group_count; i++) {
+        sl_ownership_set_planes(node->engine, i, owners->planes[i]);
+        sl_ownership_set_prober(node->engine, i,
+                                (struct sl_address_prober){node, send_probe, collect_answer});
+    }
 }
 
 /* ---- a node's configuration, traffic and commands ---- */

@@ -10,6 +10,7 @@
 
 #include "bench/sim/base/measurements.h"
 #include "dataplane/modules/checks/verdict.h"
+#include "lib/modules/lease/address_probe.h"
 #include "lib/modules/lease/ownership.h"
 
 __BEGIN_DECLS
@@ -22,7 +23,13 @@ struct sim_world;
 #define SIM_ARP_RETRY_NS SL_SECOND_NS
 
 /* Faults of a candidate's host, in the order of their actions from SIM_DISCONNECT on. */
-enum sim_host_fault { SIM_FAULT_CARRIER, SIM_FAULT_GATEWAY, SIM_FAULT_SERVICE, SIM_FAULT_COUNT };
+enum sim_host_fault {
+    SIM_FAULT_CARRIER,
+    SIM_FAULT_GATEWAY,
+    SIM_FAULT_SERVICE,
+    SIM_FAULT_FIREWALL,
+    SIM_FAULT_COUNT
+};
 
 struct sim_leases {
     struct sim_ownership *config; /* NULL unless the node has started as a candidate or voter */
@@ -43,6 +50,8 @@ struct sim_leases {
 
 /* Build the failover configuration for a starting node. Return NULL if it needs none. */
 const struct sl_ownership_config *sim_leases_build_config(struct sim_node *node);
+/* Connect a new engine to the simulated host. */
+void sim_leases_start(struct sim_node *node);
 /* If this plaintext frame carries lease records, count its bytes and return true. */
 bool sim_leases_count_frame(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes,
                             bool is_received);
@@ -95,11 +104,14 @@ struct sim_vip_client {
     bool awaits_announcement[SL_OWNER_CANDIDATES_MAX];
     /* When each candidate was last unable to serve, and when it was last not the steady owner. */
     uint64_t unable_ns[SL_OWNER_CANDIDATES_MAX], unsteady_ns[SL_OWNER_CANDIDATES_MAX];
+    uint64_t serving_ns[SL_OWNER_CANDIDATES_MAX]; /* when each candidate last served */
+    uint64_t undisputed_ns; /* when no two owners could last hear each other's ARP packets */
 };
 
 struct sim_group_ownership {
     struct sim_vip_client client;
     struct sim_fence fences[SL_OWNER_CANDIDATES_MAX];
+    struct sl_address_answer answers[SL_OWNER_CANDIDATES_MAX]; /* not yet collected */
     uint64_t seen_ns;   /* simulator time of the last update to the fields below */
     uint64_t served_ns; /* last time at which the group had an owner, or 0 */
     uint64_t twice_ns;  /* how long the group has continuously had two owners */
@@ -115,6 +127,8 @@ struct sim_fences {
 void sim_fences_update_stats(struct sim_world *world);
 /* Record until when the node may serve the group's VIP. `until_ns` is on the node's own clock. */
 void sim_fences_set_deadline(struct sim_node *node, uint32_t group, uint64_t until_ns);
+/* Return true if no fault of the two hosts themselves keeps their ARP packets apart. */
+bool sim_hosts_exchange_arp(const struct sim_node *a, const struct sim_node *b);
 /* Deliver the announcements that are due, and return true if a request to the VIP succeeds. */
 bool sim_vip_client_send_request(struct sim_world *world, uint32_t group);
 void sim_fences_on_node_stop(struct sim_node *node);

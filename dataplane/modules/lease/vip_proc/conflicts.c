@@ -1,68 +1,79 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Duplicate VIP detection. Probes one VIP at a time with ARP or ND. A socket filter selects the
- * replies, and this privileged process reads only the sender's MAC address, never packet data.
+ * Address probes (lib/modules/lease/address_probe.h) on kernel interfaces. The sockets are read
+ * only before and after a probe, so that packets from the network never wake this privileged
+ * process.
  */
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
 #include <errno.h>
 #include <net/if.h>
-#include <netinet/icmp6.h>
-#include <netinet/if_ether.h>
 #include <netpacket/packet.h>
 #include <string.h>
 
 #include <linux/filter.h>
 
-#include "lib/base/bytes.h"
+#include "ports/modules/lease/probe_packet.h"
+#include "ports/os/clocks.h"
 
-/* Maximum replies read from a socket at a time. This is more than its receive buffer can hold. */
-#define REPLIES_MAX 16
+/* Maximum packets read from a socket at a time. This is more than its receive buffer can hold. */
+#define PACKETS_MAX 1024
+/* Time to wait for answers. One that takes longer counts for the next probe. */
+#define WAIT_NS     (10 * SL_MILLISECOND_NS)
 
-#define REQUIRE(size, at, value)                                                               \
-    BPF_STMT(BPF_LD | BPF_ABS | (size), at), BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 1, 0), \
-        BPF_STMT(BPF_RET | BPF_K, 0)
+#define LOAD(size, at)           BPF_STMT(BPF_LD | BPF_ABS | (size), at)
+#define IF_EQUAL(value, yes, no) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, yes, no)
+#define RETURN(bytes)            BPF_STMT(BPF_RET | BPF_K, bytes)
 
-/* Accept only ARP packets from `ip`, or neighbor advertisements for `ip`. */
-static bool attach_reply_filter(int listener, bool is_v6, const uint8_t *ip)
+/* The start of each socket filter loads the last 32 bits of the address that a packet is about. */
+static const struct sock_filter ARP_PROLOGUE[] = {
+    LOAD(BPF_W, SL_ARP_SENDER_AT),
+    IF_EQUAL(0, 0, 1),
+    LOAD(BPF_W, SL_ARP_TARGET_AT),
+};
+static const struct sock_filter ND_PROLOGUE[] = {
+    LOAD(BPF_B, SL_IPV6_PROTOCOL_AT),    IF_EQUAL(IPPROTO_ICMPV6, 0, 3),
+    LOAD(BPF_B, SL_ND_TYPE_AT),          IF_EQUAL(ND_NEIGHBOR_ADVERT, 2, 0),
+    IF_EQUAL(ND_NEIGHBOR_SOLICIT, 1, 0), RETURN(0),
+    LOAD(BPF_W, SL_ND_TARGET_AT + 12),
+};
+#define FILTER_LENGTH_MAX (SL_COUNT_OF(ND_PROLOGUE) + 2 * SL_FAMILY_VIPS + 1)
+
+/* Build a filter for this node's fenced VIPs of one family. Return its length, or 0 if it has none.
+ */
+static uint16_t build_filter(const struct sl_options *o, bool is_v6, struct sock_filter *code)
 {
-    struct sock_filter v4[] = {REQUIRE(BPF_W, 14, sl_be32_load(ip)), BPF_STMT(BPF_RET | BPF_K, 1)};
-    struct sock_filter v6[] = {REQUIRE(BPF_B, 6, IPPROTO_ICMPV6),
-                               REQUIRE(BPF_B, 40, ND_NEIGHBOR_ADVERT),
-                               REQUIRE(BPF_W, 48, sl_be32_load(ip)),
-                               REQUIRE(BPF_W, 52, sl_be32_load(ip + 4)),
-                               REQUIRE(BPF_W, 56, sl_be32_load(ip + 8)),
-                               REQUIRE(BPF_W, 60, sl_be32_load(ip + 12)),
-                               BPF_STMT(BPF_RET | BPF_K, 1)};
-    const struct sock_fprog filter = {(is_v6 ? sizeof(v6) : sizeof(v4)) / sizeof(v4[0]),
-                                      is_v6 ? v6 : v4};
-    return setsockopt(listener, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) == 0;
-}
-
-/* Return the first fenced VIP of this family for which the node is a candidate, or NULL. */
-static const struct sl_options_vip *find_fenced_vip(const struct sl_options *o, bool is_v6)
-{
+    const uint16_t start = is_v6 ? SL_COUNT_OF(ND_PROLOGUE) : SL_COUNT_OF(ARP_PROLOGUE);
+    uint16_t length = start;
+    memcpy(code, is_v6 ? ND_PROLOGUE : ARP_PROLOGUE, start * sizeof(*code));
     for (uint32_t i = 0; i < o->ownership.group_count; i++) {
-        const struct sl_options_vip *vip = sl_group_find_vip(&o->groups[i], is_v6, NULL);
-        if (vip != NULL && sl_group_is_fenced(&o->groups[i]) && sl_vip_proc_is_candidate(o, i))
-            return vip;
+        const struct sl_options_group *g = &o->groups[i];
+        if (!g->probe || !sl_group_is_fenced(g) || !sl_vip_proc_is_candidate(o, i))
+            continue;
+        const uint8_t *ip;
+        for (uint32_t n = 0; (ip = sl_vip_group_address(g, is_v6, n)) != NULL; n++) {
+            code[length++] =
+                (struct sock_filter)IF_EQUAL(sl_be32_load(ip + (is_v6 ? 12 : 0)), 0, 1);
+            code[length++] = (struct sock_filter)RETURN(SL_PROBE_PACKET_BYTES);
+        }
     }
-    return NULL;
+    code[length] = (struct sock_filter)RETURN(0);
+    return length > start ? length + 1 : 0;
 }
 
 int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *proc)
 {
-    const int min_bytes = 0;
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
-        const struct sl_options_vip *vip = find_fenced_vip(proc->options, is_v6);
-        if (vip == NULL)
+        struct sock_filter code[FILTER_LENGTH_MAX];
+        const struct sock_fprog filter = {build_filter(proc->options, is_v6, code), code};
+        proc->listeners[is_v6] = -1;
+        if (filter.len == 0)
             continue;
         const int fd =
             socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, htons(is_v6 ? ETH_P_IPV6 : ETH_P_ARP));
-        if (fd < 0 || !attach_reply_filter(fd, is_v6, vip->address))
+        if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) != 0)
             return -errno;
-        setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &min_bytes, sizeof(min_bytes));
-        proc->search.listeners[is_v6] = fd;
+        proc->listeners[is_v6] = fd;
     }
     return 0;
 }
@@ -83,69 +94,102 @@ static bool is_local_mac(const struct sl_vip_proc_child *proc, const uint8_t *ma
     return found;
 }
 
-/* Drain a listener. Return the MAC address of another host that replied on `link`, or 0. */
-static uint64_t drain_replies(const struct sl_vip_proc_child *proc, bool is_v6, uint32_t link)
+static void record_packet(struct sl_vip_proc_probe *probe, const struct sl_vip_link *link,
+                          enum sl_probe_packet_kind kind, const struct sl_endpoint *address,
+                          const uint8_t *mac)
 {
-    uint64_t mac = 0;
-    for (int i = 0; i < REPLIES_MAX; i++) {
-        struct sockaddr_ll from;
-        socklen_t bytes = sizeof(from);
-        if (recvfrom(proc->search.listeners[is_v6], &mac, 0, MSG_DONTWAIT, (struct sockaddr *)&from,
-                     &bytes) < 0)
-            break;
-        if (mac == 0 && from.sll_ifindex == (int)link && !is_local_mac(proc, from.sll_addr))
-            memcpy(&mac, from.sll_addr, ETH_ALEN);
+    if (kind == SL_PROBE_PACKET_PROBE) {
+        probe->answer.is_awaited = true;
+    } else if (probe->answer.mac == 0 ||
+               memcmp(address->ip, probe->answered.ip, sizeof(address->ip)) <= 0) {
+        probe->answer.mac = sl_mac_number(mac);
+        probe->answer.own_mac = sl_mac_number(link->mac);
+        probe->answered = *address;
     }
-    return mac;
 }
 
-static void probe_next_vip(struct sl_vip_proc_child *proc)
+static void handle_packet(struct sl_vip_proc_child *proc, const struct sockaddr_ll *from,
+                          const uint8_t *packet, size_t bytes)
 {
-    proc->search.vip++;
-    while (proc->search.vip >= sl_vip_proc_vip_count(&proc->groups[proc->search.group])) {
-        proc->search.group = (proc->search.group + 1) % SL_OWNER_GROUPS_MAX;
-        proc->search.vip = 0;
-    }
-    const struct sl_vip_proc_group *g = &proc->groups[proc->search.group];
-    const struct sl_options_vip *vip = &g->options->vips.all[proc->search.vip];
-    const struct sl_vip_link *link = sl_vip_proc_vip_link(g, proc->search.vip);
-    proc->search.acquisition = 0;
-    if (!g->serves || !link->is_ethernet ||
-        !attach_reply_filter(proc->search.listeners[vip->is_v6], vip->is_v6, vip->address))
+    struct sl_endpoint address;
+    const enum sl_probe_packet_kind kind =
+        sl_probe_packet_parse(ntohs(from->sll_protocol), from->sll_addr, packet, bytes, &address);
+    if (kind == SL_PROBE_PACKET_OTHER)
         return;
-    proc->search.acquisition = g->acquisitions;
-    drain_replies(proc, vip->is_v6, 0);
-    sl_vip_link_probe_duplicate(link, proc->announcer, vip->is_v6, vip->address);
+    for (struct sl_vip_proc_group *g = proc->groups; g < proc->groups + SL_OWNER_GROUPS_MAX; g++) {
+        struct sl_link_address vips[SL_GROUP_VIPS];
+        const uint32_t count = sl_vip_proc_group_addresses(g, vips);
+        for (uint32_t i = 0; i < count; i++) {
+            if ((int)vips[i].link == from->sll_ifindex &&
+                memcmp(vips[i].ip, address.ip, sizeof(address.ip)) == 0)
+                record_packet(&g->probe, sl_vip_proc_vip_link(g, i), kind, &address,
+                              from->sll_addr);
+        }
+    }
 }
 
-/*
- * Count replies as conflicts only if this node has held the lease since it sent the probe.
- * Otherwise, they may come from a legitimate owner.
- */
-static void publish_probe_result(const struct sl_vip_proc_child *proc)
+static void read_packets(struct sl_vip_proc_child *proc, int listener)
 {
-    const struct sl_vip_proc_group *g = &proc->groups[proc->search.group];
-    const uint32_t vip = proc->search.vip;
-    uint64_t *shared = &proc->node.mailbox->conflicts[proc->search.group];
-    const union sl_vip_conflict previous = {.word = __atomic_load_n(shared, __ATOMIC_RELAXED)};
-    union sl_vip_conflict found = {.word = 0};
-    if (g->serves && proc->search.acquisition != 0 && proc->search.acquisition == g->acquisitions)
-        found.word = drain_replies(proc, g->options->vips.all[vip].is_v6,
-                                   sl_vip_proc_vip_link(g, vip)->index);
-    if (found.word != 0)
-        found.vip = (uint8_t)vip;
-    if (found.word != 0 || previous.vip == vip)
-        __atomic_store_n(shared, found.word, __ATOMIC_RELAXED);
+    uint64_t remote_mac = 0; /* saves the system calls of is_local_mac() for most packets */
+    for (int i = 0; listener >= 0 && i < PACKETS_MAX; i++) {
+        uint8_t packet[SL_PROBE_PACKET_BYTES];
+        struct sockaddr_ll from;
+        socklen_t from_bytes = sizeof(from);
+        const ssize_t bytes = recvfrom(listener, packet, sizeof(packet), MSG_DONTWAIT,
+                                       (struct sockaddr *)&from, &from_bytes);
+        if (bytes < 0)
+            return;
+        if (from.sll_halen != ETH_ALEN ||
+            (sl_mac_number(from.sll_addr) != remote_mac && is_local_mac(proc, from.sll_addr)))
+            continue;
+        remote_mac = sl_mac_number(from.sll_addr);
+        handle_packet(proc, &from, packet, (size_t)bytes);
+    }
+}
+
+static void send_probes(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g,
+                        uint32_t request)
+{
+    if (request & SL_VIP_PROC_FIRST_PROBE)
+        g->probe.answer = (struct sl_address_answer){.mac = 0};
+    for (uint32_t i = 0; i < sl_vip_proc_vip_count(g); i++) {
+        const struct sl_options_vip *vip = &g->options->vips.all[i];
+        const struct sl_vip_link *link = sl_vip_proc_vip_link(g, i);
+        if (link->is_ethernet)
+            sl_vip_link_probe_duplicate(link, proc->announcer, vip->is_v6, vip->address);
+    }
+    g->probe.request = request;
+    g->probe.due_ns = sl_time_ns(CLOCK_BOOTTIME) + WAIT_NS;
+}
+
+static void publish_answer(struct sl_vip_proc_mailbox *mailbox, uint32_t group,
+                           struct sl_vip_proc_probe *probe)
+{
+    mailbox->answers[group] = probe->answer;
+    __atomic_store_n(&mailbox->completed_probes[group], probe->request, __ATOMIC_RELEASE);
+    *probe = (struct sl_vip_proc_probe){.request = probe->request};
+}
+
+static void poll_probe(struct sl_vip_proc_child *proc, uint32_t group)
+{
+    struct sl_vip_proc_probe *probe = &proc->groups[group].probe;
+    const uint32_t request =
+        __atomic_load_n(&proc->node.mailbox->probe_requests[group], __ATOMIC_ACQUIRE);
+    if (proc->now_ns < probe->due_ns || (probe->due_ns == 0 && request == probe->request))
+        return;
+    read_packets(proc, proc->listeners[0]);
+    read_packets(proc, proc->listeners[1]);
+    if (request != probe->request)
+        send_probes(proc, &proc->groups[group], request);
+    else
+        publish_answer(proc->node.mailbox, group, probe);
 }
 
 void sl_vip_proc_conflicts_poll(struct sl_vip_proc_child *proc)
 {
-    if (proc->search.vip_count == 0)
-        return;
-    if (proc->now_ns >= proc->search.due_ns) {
-        publish_probe_result(proc);
-        probe_next_vip(proc);
-        proc->search.due_ns = proc->now_ns + SL_VIP_PROC_PROBE_NS / proc->search.vip_count;
+    for (uint32_t i = 0; i < proc->options->ownership.group_count; i++) {
+        poll_probe(proc, i);
+        if (proc->groups[i].probe.due_ns != 0)
+            sl_vip_proc_schedule_wakeup(proc, proc->groups[i].probe.due_ns);
     }
-    sl_vip_proc_schedule_wakeup(proc, proc->search.due_ns);
 }

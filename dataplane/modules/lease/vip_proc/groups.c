@@ -101,7 +101,6 @@ int sl_vip_proc_groups_open(struct sl_vip_proc_child *proc)
             continue;
         proc->groups[i].options = &proc->options->groups[i];
         init_group(proc, &proc->groups[i]);
-        proc->search.vip_count += sl_vip_proc_vip_count(&proc->groups[i]);
         error = add_vips_to_fence(proc, i);
     }
     return error;

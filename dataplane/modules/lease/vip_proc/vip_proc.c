@@ -100,6 +100,31 @@ bool sl_vip_proc_is_acquisition_confirmed(const struct sl_vip_proc *proc, uint32
            confirmed == __atomic_load_n(&proc->mailbox->acquisitions[group], __ATOMIC_RELAXED);
 }
 
+static void request_probe(void *context, uint32_t group, bool is_first)
+{
+    const struct sl_vip_proc *proc = context;
+    uint32_t *request = &proc->mailbox->probe_requests[group];
+    const uint32_t serial = (*request + 1) & ~SL_VIP_PROC_FIRST_PROBE;
+    __atomic_store_n(request, serial | (is_first ? SL_VIP_PROC_FIRST_PROBE : 0), __ATOMIC_RELEASE);
+    sl_vip_proc_wake_peer(proc);
+}
+
+static bool collect_answer(void *context, uint32_t group, struct sl_address_answer *out)
+{
+    const struct sl_vip_proc *proc = context;
+    const struct sl_vip_proc_mailbox *mailbox = proc->mailbox;
+    if (__atomic_load_n(&mailbox->completed_probes[group], __ATOMIC_ACQUIRE) !=
+        mailbox->probe_requests[group])
+        return false;
+    *out = mailbox->answers[group];
+    return true;
+}
+
+struct sl_address_prober sl_vip_proc_prober(struct sl_vip_proc *proc)
+{
+    return (struct sl_address_prober){proc, request_probe, collect_answer};
+}
+
 bool sl_vip_proc_drain_wakeups(const struct sl_vip_proc *proc)
 {
     char bytes[256];

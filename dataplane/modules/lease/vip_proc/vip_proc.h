@@ -5,18 +5,18 @@
  * It attaches the fence, adds, removes, and announces VIPs, writes state files, and pings tracked
  * addresses. The daemon forks it before entering the sandbox.
  *
- * The daemon supplies only lease deadlines. The process has its own copy of the configuration, so a
- * compromised daemon cannot add other addresses or keep a VIP for much longer than one lease after
- * it exits. The process never parses gossip packets. If the daemon hangs or is killed, it removes
- * each VIP at its deadline.
+ * The daemon supplies only lease deadlines and requests for address probes. The process has its own
+ * copy of the configuration, so a compromised daemon cannot add other addresses or keep a VIP for
+ * much longer than one lease after it exits. The process never parses gossip packets. If the daemon
+ * hangs or is killed, it removes each VIP at its deadline.
  */
 #include "dataplane/modules/lease/groups.h"
 #include "lib/api/macros.h"
+#include "lib/modules/lease/address_probe.h"
 
 __BEGIN_DECLS
 
-#define SL_VIP_PROC_TICK_NS  SL_SECOND_NS       /* maximum interval between heartbeats */
-#define SL_VIP_PROC_PROBE_NS (4 * SL_SECOND_NS) /* interval between duplicate VIP probes */
+#define SL_VIP_PROC_TICK_NS SL_SECOND_NS /* maximum interval between heartbeats */
 
 /*
  * Problems in order of increasing priority. All after SL_VIP_PROC_FENCE_NOT_FIRST set the
@@ -42,14 +42,8 @@ union sl_vip_proc_state {
     };
 };
 
-/* Another host that responds for a VIP. */
-union sl_vip_conflict {
-    uint64_t word; /* all fields as one value, for atomic access */
-    struct {
-        uint8_t mac[6];
-        uint8_t vip; /* index in the group's VIPs */
-    };
-};
+/* A request to probe a group's addresses is a serial number, which may have this flag. */
+#define SL_VIP_PROC_FIRST_PROBE (1u << 31)
 
 /* Memory shared between the daemon and the VIP process. */
 struct sl_vip_proc_mailbox {
@@ -60,7 +54,9 @@ struct sl_vip_proc_mailbox {
      * Per group, the value of `acquisitions` for which the VIPs and state file are in place, or 0.
      */
     uint64_t confirmed[SL_OWNER_GROUPS_MAX];
-    uint64_t conflicts[SL_OWNER_GROUPS_MAX];    /* a union sl_vip_conflict, or 0 */
+    /* Per group, the latest probe request that was completed. It publishes `answers`. */
+    uint32_t completed_probes[SL_OWNER_GROUPS_MAX];
+    struct sl_address_answer answers[SL_OWNER_GROUPS_MAX];
     uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* times that a removed VIP was restored */
     /*
      * Per group, true if a track_ip address has missed enough pings for an owner to give up the
@@ -70,6 +66,7 @@ struct sl_vip_proc_mailbox {
     /* Written by the daemon. */
     uint64_t is_ending; /* nonzero once the daemon is shutting down gracefully */
     uint64_t acquisitions[SL_OWNER_GROUPS_MAX]; /* times that each lease was acquired */
+    uint32_t probe_requests[SL_OWNER_GROUPS_MAX];
 };
 
 struct sl_vip_proc {
@@ -104,6 +101,9 @@ bool sl_vip_proc_set_deadline(const struct sl_vip_proc *vip_proc, uint32_t group
 
 /** Return true if the group's addresses and file are in place for its current lease. */
 bool sl_vip_proc_is_acquisition_confirmed(const struct sl_vip_proc *vip_proc, uint32_t group);
+
+/* Return the prober for groups whose VIPs are on kernel interfaces. */
+struct sl_address_prober sl_vip_proc_prober(struct sl_vip_proc *vip_proc);
 
 /* Discard pending wakeups. Return false if the other process has exited. */
 bool sl_vip_proc_drain_wakeups(const struct sl_vip_proc *vip_proc);

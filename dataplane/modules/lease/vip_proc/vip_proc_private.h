@@ -45,6 +45,14 @@ struct sl_vip_proc_check {
     struct sl_ping ping;
 };
 
+/* A group's address probe. */
+struct sl_vip_proc_probe {
+    uint32_t request;                /* the latest one that was sent */
+    uint64_t due_ns;                 /* when to publish its answer, or 0 if that has been done */
+    struct sl_address_answer answer; /* what has been heard since the last one was published */
+    struct sl_endpoint answered;     /* the VIP that answer.mac has */
+};
+
 struct sl_vip_proc_group {
     const struct sl_options_group *options; /* NULL if the group does not use this process */
     uint32_t link_count, check_count;
@@ -55,6 +63,7 @@ struct sl_vip_proc_group {
     uint64_t acquisitions;  /* lease acquisition count last read from the mailbox */
     uint32_t announcements; /* index into ANNOUNCE_MS */
     uint64_t renew_ns, announce_ns;
+    struct sl_vip_proc_probe probe;
     /* The next three fields apply only if another program adds the VIPs (manage_address = no). */
     uint64_t missed_ns;     /* deadline for the VIPs to appear, or 0 if they are present */
     uint64_t unassigned_ns; /* ownership is blocked until then, because the VIPs did not appear */
@@ -72,14 +81,7 @@ struct sl_vip_proc_child {
     int netlink, events, announcer;
     uint64_t now_ns;
     uint64_t next_ns; /* earliest wakeup requested during this iteration */
-    struct {
-        int listeners[2];    /* sockets for ARP and ND replies to duplicate VIP probes */
-        uint32_t group, vip; /* the VIP that was probed last */
-        uint32_t vip_count;  /* number of VIPs to probe in all groups */
-        /* The group's lease acquisition count at the last probe, or 0 if no probe was sent. */
-        uint64_t acquisition;
-        uint64_t due_ns;
-    } search;
+    int listeners[2]; /* sockets for ARP and ND packets about the VIPs, or -1 */
     uint32_t link_count, check_count;
     struct sl_vip_proc_link links[SL_VIP_PROC_LINKS_MAX];
     struct sl_vip_proc_check checks[SL_VIP_PROC_CHECKS_MAX];

@@ -48,7 +48,9 @@ static void add_list(struct sl_cli_table *table, const json_t *names)
 static void add_row(struct sl_cli_table *table, const json_t *group)
 {
     const bool has_owner = sl_json_has_field(group, "owner");
-    char age[32], left[32] = "-";
+    char age[32], left[32] = "-", other[32] = "";
+    if (sl_json_has_field(group, "other_mac"))
+        snprintf(other, sizeof(other), " (%s answers)", sl_json_get_text(group, "other_mac"));
     sl_text_format_duration(age, sizeof(age), sl_json_get_u64(group, "uptime_ns"));
     if (sl_json_get_u64(group, "lease_remaining_ns") != 0)
         sl_text_format_duration(left, sizeof(left), sl_json_get_u64(group, "lease_remaining_ns"));
@@ -60,8 +62,8 @@ static void add_row(struct sl_cli_table *table, const json_t *group)
     sl_cli_table_add(table, NULL, "%s", left);
     sl_cli_table_add(table, NULL, "%" PRIu64 "/%" PRIu64, sl_json_get_u64(group, "votes"),
                      sl_json_get_u64(group, "voters"));
-    sl_cli_table_add(table, NULL, "%s%s", sl_json_get_bool(group, "active") ? "active: " : "",
-                     sl_json_get_text(group, "reason"));
+    sl_cli_table_add(table, NULL, "%s%s%s", sl_json_get_bool(group, "active") ? "active: " : "",
+                     sl_json_get_text(group, "reason"), other);
     add_list(table, json_object_get(group, "candidates"));
 }
 

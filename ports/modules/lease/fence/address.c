@@ -21,6 +21,7 @@
 
 #include "lib/api/ip_address.h"
 #include "lib/base/bytes.h"
+#include "ports/modules/lease/probe_packet.h"
 #include "ports/os/netlink.h"
 
 #define OUR_PROTOCOL 83 /* IFA_PROTO value that marks Starling's addresses; the kernel uses 0-3 */
@@ -348,10 +349,6 @@ void sl_vip_link_announce(const struct sl_vip_link *link, int packet_fd, const u
         send_nd_message(link, packet_fd, ND_NEIGHBOR_ADVERT, ip, all_nodes, ip);
 }
 
-/*
- * Probe for a duplicate of the VIP. For IPv6, use a link-local source address, because a reply to
- * the unspecified address is multicast and would redirect all hosts to the responder.
- */
 void sl_vip_link_probe_duplicate(const struct sl_vip_link *link, int packet_fd, bool is_v6,
                                  const uint8_t *ip)
 {
@@ -362,7 +359,7 @@ void sl_vip_link_probe_duplicate(const struct sl_vip_link *link, int packet_fd, 
         return;
     }
     const uint8_t solicited[16] = {0xff, 0x02, [11] = 1, 0xff, ip[13], ip[14], ip[15]};
-    uint8_t from[16] = {0xfe, 0x80};
-    memcpy(from + sizeof(from) - ETH_ALEN, link->mac, ETH_ALEN);
+    uint8_t from[16];
+    sl_probe_packet_source(from, link->mac);
     send_nd_message(link, packet_fd, ND_NEIGHBOR_SOLICIT, from, solicited, ip);
 }

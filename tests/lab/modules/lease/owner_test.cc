@@ -431,6 +431,63 @@ TEST_F(VipFailover, DuplicateVipAlarmNamesOtherHost)
     EXPECT_TRUE(cluster[0]->await_alarm_cleared("duplicate-vip"));
 }
 
+/* A pair whose nodes cannot gossip with each other. The parameter is the port's driver. */
+class PairWithoutGossip : public VipFailover, public testing::WithParamInterface<const char *>
+{
+  protected:
+    void add_candidate(const std::string &addresses, const std::string &options = "")
+    {
+        const bool is_kernel = std::string(GetParam()) == "udp";
+        group = "[failover]\nvoters = n1, n2\nlease_duration = 1s\n"
+                "[vip vip]\ncandidates = n1, n2\nrequire_quorum = no\n" +
+                addresses;
+        add_node(GetParam(), (is_kernel ? "interface = eth0\n" : "") + options,
+                 {"--cluster.name=c" + std::to_string(cluster.size())});
+    }
+};
+
+INSTANTIATE_TEST_SUITE_P(Ports, PairWithoutGossip, testing::Values("udp", "af_packet"));
+
+TEST_P(PairWithoutGossip, StandbyWaitsWhileAnyAddressIsAnswered)
+{
+    const std::string addresses =
+        "address = 10.77.0.100/24, 10.77.0.101/24\naddress6 = fd77::100/64\n";
+    add_candidate(addresses);
+    ASSERT_TRUE(serves(1));
+    add_candidate(addresses);
+    ASSERT_TRUE(cluster[1]->await_output({"vip"}, "address-in-use (02:53:4c:00:00:01 answers)"));
+    EXPECT_TRUE(cluster[1]->await_output({"info"}, "02:53:4c:00:00:01 responds"));
+    on(CLIENT, "ip address add 10.77.0.101/24 dev eth0");
+    cluster[0]->process().signal(SIGSTOP);
+    ASSERT_TRUE(cluster[1]->await_output({"vip"}, "address-in-use (02:53:4c:00:00:04 answers)"));
+    on(CLIENT, "ip address del 10.77.0.101/24 dev eth0");
+    EXPECT_TRUE(serves(2));
+    cluster[0]->process().signal(SIGCONT);
+    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "address-in-use (02:53:4c:00:00:02 answers)"));
+}
+
+TEST_P(PairWithoutGossip, NeighborAdvertisementBlocksTakeoverUnlessProbesAreDisabled)
+{
+    on(CLIENT, "ip address add fd77::100/64 dev eth0 nodad");
+    add_candidate("address6 = fd77::100/64\n");
+    add_candidate("address6 = fd77::100/64\n", "probe_address = no\n");
+    EXPECT_TRUE(cluster[1]->await_output({"vip"}, "active: unopposed"));
+    on(CLIENT, "ip address del fd77::100/64 dev eth0");
+    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "address-in-use (02:53:4c:00:00:02 answers)"));
+}
+
+TEST_F(VipFailover, OwnerThatLosesItsOwnAddressReleasesVip)
+{
+    group = "[failover]\nvoters = n1\n[vip vip]\nrequire_quorum = no\ncandidates = n1\naddress = "
+            "10.77.0.100/24\naddress6 = fd77::100/64\n";
+    add_node("udp", "interface = eth0\n");
+    ASSERT_TRUE(serves(1));
+    on(1, "ip address flush dev eth0 scope global");
+    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "no-own-address"));
+    on(1, "ip address add 10.77.0.1/24 dev eth0");
+    EXPECT_TRUE(serves(1));
+}
+
 TEST_F(VipFailover, OwnerHandsOverIfUnmanagedVipIsRemoved)
 {
     for (int host : {1, 2}) {

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Address probes (lib/modules/lease/address_probe.h) on a DPDK port. */
+#include "lib/modules/lease/ownership.h"
+#include "ports/packet_io/net/neighbor.h"
+
+__BEGIN_DECLS
+
+/* The addresses are added before the workers start, and are then read-only. */
+struct sl_port_prober {
+    struct sl_net *net;
+    struct sl_neighbor_host host;
+    uint32_t count;
+    struct sl_probed_address {
+        struct sl_endpoint at; /* the UDP port is ignored */
+        uint32_t group;
+    } all[2 * SL_OWNER_GROUPS_MAX];
+    /* By group, as in struct sl_address_answer. Set by workers, and cleared by the engine. */
+    uint64_t macs[SL_OWNER_GROUPS_MAX];
+    bool is_awaited[SL_OWNER_GROUPS_MAX];
+};
+
+/* Bind a zeroed prober to a port. `host` sends from the engine's thread. */
+void sl_port_prober_init(struct sl_port_prober *prober, struct sl_net *net,
+                         struct sl_neighbor_host host);
+
+/* Make the engine probe for an address of a group. All of a group's must be on the same port. */
+void sl_port_prober_add(struct sl_port_prober *prober, struct sl_engine *engine, uint32_t group,
+                        struct sl_endpoint at);
+
+/* Assign each group of an embedded node to the first port whose subnet has one of its addresses. */
+void sl_port_probers_add_groups(struct sl_port_prober *probers, uint32_t count,
+                                struct sl_engine *engine, const struct sl_ownership_config *config);
+
+/* Record what a received packet says about the probed addresses. Runs on any packet core. */
+void sl_port_prober_inspect(struct sl_port_prober *prober, const struct rte_mbuf *m);
+
+__END_DECLS

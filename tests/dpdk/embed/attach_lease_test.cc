@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Address probes of an embedded DPDK node. The test plays another host on the second port. */
+#include <starling/owner.h>
+
+#include "tests/dpdk/embed/attach_fixture.h"
+
+namespace attach_test
+{
+/* Node a is a candidate of a pair whose other node never replies. The parameter is the VIP. */
+class DpdkAttachLease : public DpdkAttach, public testing::WithParamInterface<std::string>
+{
+  protected:
+    void SetUp() override
+    {
+        const Bytes vip = address(GetParam());
+        std::copy(vip.begin(), vip.end(), vip.size() == 4 ? group.address4 : group.address6);
+        node[0].v6 = frames::endpoint(MY_V6, SL_UDP_PORT);
+        options[0].v6.prefix_bits = 64;
+        node[0].ownership = &ownership;
+        start(0);
+        clock_offset_ns = SL_OWNER_LEASE_NS_MAX; /* skip the wait after startup */
+    }
+
+    static uint64_t read_clock(void *self)
+    {
+        const auto now = std::chrono::steady_clock::now().time_since_epoch();
+        return (uint64_t)std::chrono::nanoseconds(now).count() +
+               static_cast<DpdkAttachLease *>(self)->clock_offset_ns;
+    }
+
+    Bytes build_answer() const
+    {
+        if (address(GetParam()).size() == 4)
+            return ethernet(port_mac(0), PEER_MAC, 0x0806,
+                            arp(2, PEER_MAC, GetParam(), port_mac(0), "0.0.0.0"));
+        Ip ip = from_peer("fe80::1", 58);
+        ip.from = GetParam();
+        return ethernet(port_mac(0), PEER_MAC, 0x86dd,
+                        packet(ip, nd(ip, 136, 0x60, GetParam(), 2, PEER_MAC)));
+    }
+
+    /* Answer each packet that mentions the VIP. */
+    void answer_probes()
+    {
+        const Bytes vip = address(GetParam());
+        rte_mbuf *m;
+        while (rte_eth_rx_burst(options[1].port_id, 0, &m, 1) == 1) {
+            const Bytes frame = mbuf_bytes(m);
+            rte_pktmbuf_free(m);
+            if (std::search(frame.begin(), frame.end(), vip.begin(), vip.end()) == frame.end())
+                continue;
+            m = pool.allocate(build_answer());
+            ASSERT_EQ(rte_eth_tx_burst(options[1].port_id, 0, &m, 1), 1);
+        }
+    }
+
+    sl_owner_report report()
+    {
+        auto out = Sized<sl_owner_report>();
+        EXPECT_EQ(sl_owner_list(sl_dpdk_node(dpdk[0]), &out, 1), 1);
+        return out;
+    }
+
+    uint64_t clock_offset_ns = 0;
+    sl_owner_group group = {
+        sizeof(group), "vip", SL_QUORUM_OPTIONAL, 0, 0, 2, {{"a", 2}, {"b", 1}}, {}, {}};
+    sl_ownership_config ownership = {sizeof(ownership), 0,      {1, 2, {"a", "b"}}, &group, 1, this,
+                                     read_clock,        nullptr};
+};
+
+INSTANTIATE_TEST_SUITE_P(Families, DpdkAttachLease, testing::Values("10.0.0.100", "fd00::100"));
+
+TEST_P(DpdkAttachLease, ServesWithoutMajorityOnlyOnceNobodyAnswers)
+{
+    ASSERT_TRUE(until([&] {
+        answer_probes();
+        return report().other_mac != 0;
+    }));
+    EXPECT_EQ(report().reason, SL_OWNER_ADDRESS_IN_USE);
+    EXPECT_EQ(report().changes, 0u);
+    EXPECT_EQ(app_packets[0].back(), build_answer()) << "the application still gets the packet";
+    EXPECT_TRUE(until([&] { return report().reason == SL_OWNER_UNOPPOSED; }));
+}
+} // namespace attach_test

@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A pair that asks the clients' network. Run() and Until() fail if both nodes serve. */
+#include "tests/embed/active_alarms.h"
+#include "tests/embed/owner_fixture.h"
+
+using namespace owner_test;
+
+namespace
+{
+
+/* The parameter is true if d has the lower MAC address. */
+class ProbingPair : public VipLease, public testing::WithParamInterface<bool>
+{
+  protected:
+    void SetUp() override
+    {
+        ConfigurePair();
+        if (!GetParam())
+            std::swap(d.mac, e.mac);
+        for (Member *member : all)
+            member->config.lease_duration_ns = 1000 * MS;
+    }
+
+    void FormPair()
+    {
+        d.Start({&d, &e});
+        e.Start({&d, &e});
+        Until([&] { return d.Serves(); });
+        Run(3000);
+    }
+
+    void CutGossip()
+    {
+        FormPair();
+        Isolate(e);
+        ASSERT_EQ(Run(3000), 0u);
+    }
+
+    /* Let both nodes serve for a while, and then reconnect only the clients' network. */
+    void HealPartitionExceptGossip()
+    {
+        FormPair();
+        Isolate(e);
+        e.is_unplugged = true;
+        network.Run(5000);
+        ASSERT_TRUE(d.Serves() && e.Serves());
+        e.is_unplugged = false;
+    }
+
+    void SetBlocker(Member &member, sl_owner_reason reason, bool is_present)
+    {
+        ASSERT_EQ(sl_owner_set_blocker(member.node, network.now_ns, 0, reason, is_present), 0);
+    }
+
+    /* Make a, which runs no node, answer for the address. */
+    void AddForeignHost()
+    {
+        a.fence_ns = UINT64_MAX;
+        d.neighbors.push_back(&a);
+        e.neighbors.push_back(&a);
+    }
+
+    Member &lower = GetParam() ? d : e, &higher = GetParam() ? e : d;
+};
+
+INSTANTIATE_TEST_SUITE_P(MacOrders, ProbingPair, testing::Bool());
+
+TEST_P(ProbingPair, StandbyWithoutGossipLeavesAddressToOwnerEveryTime)
+{
+    FormPair();
+    for (int i = 0; i < 2; i++) {
+        Isolate(e);
+        EXPECT_EQ(Run(5000), 0u);
+        EXPECT_EQ(e.Reason(), "address-in-use");
+        EXPECT_EQ(e.Report().other_mac, d.mac);
+        network.blocked_links.clear();
+        EXPECT_EQ(Run(5000), 0u);
+        EXPECT_EQ(e.Reason(), "standby");
+        EXPECT_EQ(e.Report().other_mac, 0u);
+    }
+    EXPECT_EQ(d.Count(SL_EVENT_VIP_ACQUIRED, "d"), 1u);
+}
+
+TEST_P(ProbingPair, BlockedStandbyNamesOwnersMacInsteadOfReportingOutage)
+{
+    CutGossip();
+    Run(10000);
+    const std::string mac = GetParam() ? "00:00:00:00:00:64" : "00:00:00:00:00:65";
+    EXPECT_NE(AlarmText(e.node, "not-eligible").find(mac), std::string::npos);
+    EXPECT_EQ(AlarmText(e.node, "no-owner"), "");
+    network.blocked_links.clear();
+    Run(5000);
+    EXPECT_EQ(AlarmText(e.node, "not-eligible"), "");
+}
+
+TEST_P(ProbingPair, BlockedStandbyTakesOverOnceOwnerStopsAnswering)
+{
+    CutGossip();
+    d.Kill();
+    EXPECT_LT(Until([&] { return e.Serves(); }), 800u);
+}
+
+TEST_P(ProbingPair, ProbesDoNotDelayTakeoverFromHungOwner)
+{
+    FormPair();
+    e.probes = 0;
+    d.Kill(); /* its fence stays open until the lease ends */
+    EXPECT_LT(Until([&] { return e.Serves(); }), 250u);
+    EXPECT_EQ(e.probes, 3u);
+}
+
+TEST_P(ProbingPair, ProbesDoNotDelayHandoverWithoutMajority)
+{
+    d.config.voters = e.config.voters = List(1, "abd");
+    FormPair();
+    ASSERT_EQ(d.Reason(), "unopposed");
+    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+    EXPECT_LT(Until([&] { return e.Serves(); }), 30u);
+}
+
+TEST_P(ProbingPair, StandbyWaitsUntilItsHostHasSentProbes)
+{
+    FormPair();
+    e.is_prober_hung = true;
+    Isolate(e);
+    EXPECT_EQ(Run(3000), 0u);
+}
+
+TEST_P(ProbingPair, HealthyPairProbesOnlyRarely)
+{
+    FormPair();
+    d.probes = e.probes = 0;
+    Run(8000);
+    EXPECT_EQ(d.probes, 2u);
+    EXPECT_EQ(e.probes, 0u);
+}
+
+TEST_P(ProbingPair, StalledStandbyLeavesAddressToOwner)
+{
+    FormPair();
+    Isolate(e);
+    sl_node *stalled = std::exchange(e.node, nullptr);
+    Run(3000);
+    e.node = stalled;
+    EXPECT_EQ(Run(3000), 0u);
+}
+
+TEST_P(ProbingPair, StalledOwnerLeavesAddressToItsSuccessor)
+{
+    CutGossip();
+    sl_node *stalled = std::exchange(d.node, nullptr);
+    Until([&] { return e.Serves(); });
+    d.node = stalled;
+    EXPECT_EQ(Run(3000), 0u);
+    EXPECT_TRUE(e.Serves());
+}
+
+TEST_P(ProbingPair, NodeWithWrongKeyServesOnlyAfterOwnerDies)
+{
+    const std::string other_key = "AES-128-GCM " + std::string(64, '2') + "\n";
+    const char *settings[] = {"join.bootstrap=no", nullptr};
+    d.options.keys = KEYS;
+    e.options.keys = other_key.c_str();
+    e.options.settings = settings;
+    d.Start({&d, &e});
+    Until([&] { return d.Serves(); });
+    e.Start({&d, &e});
+    EXPECT_EQ(Run(15000), 0u);
+    d.Kill();
+    Until([&] { return e.Serves(); });
+}
+
+TEST_P(ProbingPair, SimultaneousStartWithoutGossipSoonHasOneOwner)
+{
+    Isolate(e);
+    d.Start({&d, &e});
+    e.Start({&d, &e});
+    ASSERT_TRUE(network.Until([&] { return d.Serves() && e.Serves(); }));
+    EXPECT_TRUE(network.Until([&] { return !higher.Serves(); }, 350));
+    EXPECT_EQ(Run(5000), 0u);
+    EXPECT_EQ(lower.Count(SL_EVENT_VIP_ACQUIRED, lower.name), 2u);
+}
+
+TEST_P(ProbingPair, OwnerWithHigherMacStopsAndOtherAnnouncesAgain)
+{
+    HealPartitionExceptGossip();
+    EXPECT_TRUE(network.Until([&] { return !higher.Serves(); }, 2000));
+    EXPECT_EQ(Run(5000), 0u);
+    EXPECT_EQ(lower.Count(SL_EVENT_VIP_ACQUIRED, lower.name), 2u);
+    EXPECT_EQ(lower.Count(SL_EVENT_VIP_RELEASED, lower.name), 0u);
+}
+
+TEST_P(ProbingPair, RolesSettleConflictIfGossipReturnsOneSecondAfterArp)
+{
+    HealPartitionExceptGossip();
+    network.Run(1000);
+    network.blocked_links.clear();
+    EXPECT_TRUE(network.Until([&] { return !e.Serves(); }, 500));
+    EXPECT_EQ(Run(5000), 0u);
+    EXPECT_EQ(d.Count(SL_EVENT_VIP_RELEASED, "d"), 0u);
+}
+
+TEST_P(ProbingPair, OwnerWithoutMajorityYieldsToElectedOneThatItOnlyHears)
+{
+    for (Member *member : {&a, &d, &e})
+        member->config.voters = List(1, "ade");
+    a.Start({&d, &e});
+    FormPair();
+    Isolate(d);
+    ASSERT_TRUE(network.Until([&] { return e.Serves(); }));
+    EXPECT_TRUE(network.Until([&] { return !d.Serves(); }, 3000));
+    EXPECT_EQ(Run(5000), 0u);
+    EXPECT_EQ(e.Count(SL_EVENT_VIP_ACQUIRED, "e"), 2u);
+}
+
+TEST_P(ProbingPair, ForeignHostCannotStopOrBlockCandidateWithMajority)
+{
+    AddForeignHost();
+    FormPair();
+    EXPECT_EQ(Run(5000), 0u);
+    EXPECT_EQ(d.Report().other_mac, a.mac);
+    SetBlocker(d, SL_OWNER_CHECK_FAILED, true);
+    EXPECT_LT(Until([&] { return e.Serves(); }), 30u);
+}
+
+TEST_P(ProbingPair, ImpairedOwnerMakesWayForStandbyThatItOnlyHears)
+{
+    CutGossip();
+    SetBlocker(d, SL_OWNER_NO_GATEWAY, true);
+    EXPECT_LT(Until([&] { return e.Serves(); }), 800u);
+    SetBlocker(d, SL_OWNER_NO_GATEWAY, false);
+    EXPECT_EQ(Run(3000), 0u);
+    SetBlocker(e, SL_OWNER_NO_GATEWAY, true);
+    EXPECT_LT(Until([&] { return d.Serves(); }), 800u);
+}
+
+TEST_P(ProbingPair, SharedImpairmentWithoutGossipMovesAddressOnlyOnce)
+{
+    CutGossip();
+    SetBlocker(e, SL_OWNER_NO_GATEWAY, true);
+    SetBlocker(d, SL_OWNER_NO_GATEWAY, true);
+    Until([&] { return e.Serves(); });
+    EXPECT_EQ(Run(10000), 0u);
+}
+
+TEST_P(ProbingPair, ImpairedOwnerKeepsServingIfNobodyWaits)
+{
+    CutGossip();
+    e.Kill();
+    Run(1000);
+    SetBlocker(d, SL_OWNER_NO_GATEWAY, true);
+    EXPECT_EQ(Run(5000), 0u);
+}
+
+TEST_P(ProbingPair, OwnerWithoutOwnAddressLeavesGroupToStandby)
+{
+    CutGossip();
+    SetBlocker(d, SL_OWNER_NO_OWN_ADDRESS, true);
+    Until([&] { return e.Serves(); });
+    EXPECT_EQ(d.Reason(), "no-own-address");
+}
+
+TEST_P(ProbingPair, NodeWhoseNameIsInUseIsIneligible)
+{
+    FormPair();
+    b.options.name = "e";
+    b.config.voters = e.config.voters;
+    b.group.quorum = SL_QUORUM_OPTIONAL;
+    b.neighbors = {&d, &e};
+    b.Start({&d});
+    EXPECT_FALSE(network.Until([&] { return b.Serves(); }, 10000));
+    EXPECT_EQ(b.Reason(), "name-conflict");
+    EXPECT_EQ(AlarmText(b.node, "no-owner"), "");
+    SetBlocker(e, SL_OWNER_CHECK_FAILED, true);
+    d.Kill();
+    EXPECT_FALSE(network.Until([&] { return b.Serves(); }, 10000));
+}
+
+} // namespace
