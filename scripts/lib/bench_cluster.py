@@ -24,7 +24,7 @@ TIMEOUT_S = 120
 
 
 def program_of(system):
-    return {"starling": "starlingd", "embedded": EMBEDDED, "memberlist": MEMBERLIST, "serf": "serf"}[system.split("-")[0]]
+    return {"starling": "starlingd", "embedded": EMBEDDED, "memberlist": MEMBERLIST}[system.split("-")[0]]
 
 
 class Namespace:

@@ -89,11 +89,11 @@ class Installed(unittest.TestCase):
         self.assertNotIn("libstarling", run("readelf", "--dynamic", program))
 
     def with_go(self, directory, *command):
-        if shutil.which("go") is None or not os.path.isdir("/usr/share/gocode/src/github.com/hashicorp/memberlist"):
-            self.skipTest("Go or memberlist is not installed")
+        if shutil.which("go") is None:
+            self.skipTest("Go is not installed")
         # Go's cache ignores C headers and pkg-config output but is keyed by directory. Copying the sources forces a
         # rebuild while reusing the cached standard library.
-        for source in ("ports/bindings/go", "tests/go", "scripts/examples/go", "scripts/demos"):
+        for source in ("ports/bindings/go", "tests/go", "scripts/examples/go"):
             shutil.copytree(ROOT / source, self.top / source, dirs_exist_ok=True)
         variables = dict(self.environment, LD_LIBRARY_PATH=str(self.libraries), GOCACHE=os.path.abspath(f"{BUILD}/go-cache"),
                          GOPROXY="off", GOPATH=str(self.top / "gopath"), GOFLAGS="-buildvcs=false", CC="gcc", CXX="g++")
@@ -123,10 +123,6 @@ class Installed(unittest.TestCase):
         writer.wait()
         latecomer = self.start(program, "node3", "127.74.5.3:7947", self.keys, "127.74.5.2")
         self.await_line(latecomer, "stored .*100000 bytes")
-
-    def test_the_demo_counts_lost_jobs_with_both_libraries(self):
-        output = self.with_go(".", "scripts/demos/demo-shard", "--processes=3", "--kills=1")
-        self.assertRegex(output, r"memberlist: \d+ jobs.*\nstarling: \d+ jobs")
 
     def test_a_program_in_cpp_lists_the_members(self):
         members = self.compile("members.cc", ["g++", "-std=c++17"], *self.flags("--libs"))

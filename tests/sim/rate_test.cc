@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Key-value updates at and above the bandwidth limit. scripts/bench/sim-figures measures the
-// same with 1,000 nodes.
+// Key-value updates at and above the bandwidth limit.
 #include "tests/sim/scenario_run.h"
 
 namespace
