@@ -211,7 +211,6 @@ other_sources = files(
   'modules/lease/planes.c',
   'modules/lease/voter.c',
   'options/protocol_options.c',
-  'options/renamed.c',
   'options/value.c',
 )
 dep_libm = cc.find_library('m')

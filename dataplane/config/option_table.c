@@ -9,7 +9,6 @@
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "lib/options/protocol_options.h"
-#include "lib/options/renamed.h"
 #include "ports/os/files/key_file.h"
 #include "ports/os/plain_text.h"
 
@@ -263,8 +262,6 @@ static bool resembles_port_b(const char *section)
 
 static const char *find_similar_section(const char *section)
 {
-    if (sl_renamed_section(section) != NULL)
-        return sl_renamed_section(section);
     if (resembles_port_b(section))
         return "port.b";
     uint32_t best = sl_typo_tolerance(section) + 1;
@@ -331,12 +328,7 @@ static void suggest_section(const char *section, const char *key, char *out, siz
 void sl_option_suggest(const char *section, const char *key, char *out, size_t out_bytes)
 {
     const struct sl_option *option = find_similar_option(section, key);
-    const struct sl_rename *renamed = sl_renamed_option(section, key);
-    if (sl_renamed_section(section) != NULL)
-        snprintf(out, out_bytes, "; the section was renamed to [%s]", sl_renamed_section(section));
-    else if (renamed != NULL)
-        snprintf(out, out_bytes, "; it was renamed to '%s'", renamed->new_name);
-    else if (!is_known_section(section))
+    if (!is_known_section(section))
         suggest_section(section, key, out, out_bytes);
     else if (option == NULL)
         snprintf(out, out_bytes, SL_OPTIONS_FIND_KEY);
@@ -351,11 +343,8 @@ void sl_option_suggest_flag(const char *section, const char *key, char *out, siz
     if (section != NULL && !is_known_section(section))
         section = find_similar_section(section);
     const struct sl_option *option = find_similar_option(section, key);
-    const struct sl_rename *renamed = sl_renamed_option(section, key);
-    if (renamed != NULL && is_known_section(renamed->scope))
-        snprintf(out, out_bytes, "; it was renamed to --%s.%s", renamed->scope, renamed->new_name);
-    else if (option != NULL)
+    if (option != NULL)
         snprintf(out, out_bytes, "; did you mean --%s.%s?", option->section, option->key);
     else
-        snprintf(out, out_bytes, "; see `starlingd --list-options`");
+        snprintf(out, out_bytes, SL_OPTIONS_FIND_KEY);
 }

@@ -11,7 +11,6 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "lib/options/renamed.h"
 #include "lib/wire/identity.h"
 #include "ports/os/plain_text.h"
 
@@ -307,10 +306,6 @@ int sl_option_parse(const struct sl_option *option, const char *text, struct sl_
                     char *errbuf, size_t errbuf_size)
 {
     void *field = (char *)options + option->offset;
-    const char *renamed = sl_renamed_value(option->key, text);
-    if (renamed != NULL)
-        return sl_option_format_error(errbuf, errbuf_size, "this value was renamed to '%s'",
-                                      renamed);
     switch (option->type) {
     case SL_OPTION_STRING:
         return parse_string(option, text, field, errbuf, errbuf_size);

@@ -253,8 +253,6 @@ static inline bool sl_options_has_plane_b(const struct sl_options *options)
 }
 
 /* Error message suffix for an unknown option with no close match. */
-#define SL_OPTIONS_FIND_KEY                                                                  \
-    "; see `starlingd --list-options`, or /usr/share/doc/starling/changelog.gz for options " \
-    "that were removed"
+#define SL_OPTIONS_FIND_KEY "; see `starlingd --list-options`"
 
 __END_DECLS

@@ -15,7 +15,6 @@
 #include "lib/base/assert.h"
 #include "lib/base/errorf.h"
 #include "lib/embed/sized.h"
-#include "lib/options/renamed.h"
 #include "lib/wire/identity.h"
 
 #define NEIGHBOR_INTERVAL_NS 10000000
@@ -101,10 +100,6 @@ static bool set_second_address(struct sl_config *config, const struct sl_endpoin
 
 static int report_invalid_profile(const char *profile, char *errbuf)
 {
-    const char *renamed = sl_renamed_value("profile", profile);
-    if (renamed != NULL)
-        return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
-                         "invalid options.profile '%s': it was renamed to '%s'", profile, renamed);
     return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
                      "invalid options.profile '%.60s': expected lan, wan, fast, or metered",
                      profile);

@@ -10,7 +10,6 @@
 #include "lib/api/service.h"
 #include "lib/base/errorf.h"
 #include "lib/options/protocol_options.h"
-#include "lib/options/renamed.h"
 
 #define REASON_BYTES 128
 #define NUMBER_BYTES 24
@@ -75,13 +74,6 @@ static const char **find_value(struct values *values, const char *setting)
 
 static int report_unknown_setting(const char *setting, char *errbuf)
 {
-    const char *start = has_prefix(setting, "protocol", '.') ? strchr(setting, '.') + 1 : setting;
-    char name[64];
-    snprintf(name, sizeof(name), "%.*s", (int)strcspn(start, "="), start);
-    const struct sl_rename *renamed = sl_renamed_option("protocol", name);
-    if (renamed != NULL)
-        return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
-                         "unknown setting '%s'; it was renamed to '%s'", name, renamed->new_name);
     return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
                      "unknown setting '%.60s': expected NAME=VALUE, where NAME is dscp, bootstrap, "
                      "crash_notice, start_drained, on_stale or one of its timers, or a [protocol] "

@@ -94,17 +94,14 @@ TEST(Settings, ErrorsNameTheSetting)
         EXPECT_EQ(ErrorOf(unknown).find("unknown setting"), 0u) << unknown;
 }
 
-TEST(Settings, RenamedSettingOrProfileNamesItsReplacement)
+TEST(Settings, UnknownProfileIsRejectedWithValidChoices)
 {
-    for (const char *setting : {"byte_cap=1MB", "protocol.byte_cap=1MB"})
-        EXPECT_EQ(ErrorOf(setting),
-                  "unknown setting 'byte_cap'; it was renamed to 'bandwidth_limit'");
     Network network;
     Host host(network, "a", 1);
     char errbuf[SL_ERRBUF_SIZE] = "";
     host.options.profile = "edge";
     EXPECT_EQ(sl_node_create(&host.options, network.now_ns, &host.node, errbuf), -EINVAL);
-    EXPECT_STREQ(errbuf, "invalid options.profile 'edge': it was renamed to 'fast'");
+    EXPECT_STREQ(errbuf, "invalid options.profile 'edge': expected lan, wan, fast, or metered");
 }
 
 TEST(Settings, NodeThatStartsDrainedIsNeverUpUntilItResumes)

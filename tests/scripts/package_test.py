@@ -6,7 +6,6 @@ import json
 import os
 import pathlib
 import shutil
-import signal
 import subprocess
 import tempfile
 import unittest
@@ -151,7 +150,7 @@ class Package(unittest.TestCase):
     def test_placeholder_contact_stops_final_release_but_not_candidate(self):
         for version, contact, warns, stops in (("7.0.0-rc1", "a@b.invalid", True, False), ("7.0.0", "a@b.invalid", True, True),
                                                ("7.0.0", "a@b.org", False, False)):
-            (self.root / "CHANGELOG.md").write_text(f"## {version}\nNotes\n")
+            (self.root / "CHANGELOG.md").write_text("## 7.0.0\nNotes\n")
             (self.root / "scripts/packaging/addresses.conf").write_text(f"SECURITY_CONTACT={contact}\n")
             self.commit(version)
             lines = self.refusal().splitlines()
@@ -172,40 +171,32 @@ class Package(unittest.TestCase):
 
 
 class Upgrade(unittest.TestCase):
-    def run_postinst(self, blocked=(signal.SIGUSR2,), check="exit 0", is_running=True, action="configure", env=None,
+    def run_postinst(self, check="exit 0", is_running=True, action="configure", env=None,
                      command='/usr/sbin/starlingd -c \\\n "my file"'):
-        """Runs postinst next to a daemon that blocks these signals. `check` is the body of the new starlingd.
-
-        In place of the restart, the script prints "restart" and the unit's drop-ins.
-        """
+        """Runs postinst with `check` as the body of the new starlingd. In place of the restart, it prints "restart"."""
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name in ("units", "old"):
-            (root / name).mkdir()
+        (root / "units").mkdir()
+        (root / "old").mkdir()
         (root / "old/starlingd").symlink_to("/bin/cat")
         (root / "starlingd").write_text(f"#!/bin/sh\n{check}\n")
         (root / "starlingd").chmod(0o755)
         (root / "unit").write_text(f"ExecStart=/usr/sbin/starlingd -c default\n# drop-in\nExecStart=\nExecStart={command}\n")
         script = (ROOT / "scripts/packaging/debian/starling.postinst").read_text().replace("/run/systemd/system", f"{root}/units")
-        script = script.replace("#DEBHELPER#", f"echo restart; find {root}/units -name '*.conf' -exec cat {{}} +")
-        with subprocess.Popen([root / "old/starlingd", "-", "forged"], stdin=subprocess.PIPE, stderr=subprocess.DEVNULL,
-                              preexec_fn=lambda: signal.pthread_sigmask(signal.SIG_SETMASK, blocked)) as daemon:
+        script = script.replace("#DEBHELPER#", "echo restart")
+        with subprocess.Popen([root / "old/starlingd", "-", "forged"], stdin=subprocess.PIPE, stderr=subprocess.DEVNULL) as daemon:
             pid = daemon.pid if is_running else 0
             fakes = f"PATH={root}:$PATH; getent() {{ :; }}; groupadd() {{ :; }};\n"
             fakes += f"systemctl() {{ if [ $1 = cat ]; then cat {root}/unit; else echo {pid}; fi; }}\n"
-            result = subprocess.run(["sh", "-c", fakes + script, "postinst", action, "0.9.0~1"], text=True,
+            result = subprocess.run(["sh", "-c", fakes + script, "postinst", action, "1.0.0-1"], text=True,
                                     capture_output=True, env=env)
-        self.assertEqual([], os.listdir(root / "units"))
         self.assertEqual(result.returncode == 0, "restart" in result.stdout)
         return result
 
-    def test_daemon_without_planned_restart_gets_sigterm(self):
-        self.assertIn("RestartKillSignal=SIGTERM", self.run_postinst(blocked={signal.SIGTERM}).stdout)
-
-    def test_daemon_with_planned_restart_keeps_the_restart_signal(self):
+    def test_daemon_is_restarted_if_new_release_accepts_its_options(self):
         self.assertEqual("restart\n", self.run_postinst().stdout)
 
     def test_daemon_keeps_running_if_new_release_rejects_its_options(self):
-        result = self.run_postinst(blocked={signal.SIGTERM}, check='printf "<%s>" "$@" >&2; exit 2')
+        result = self.run_postinst(check='printf "<%s>" "$@" >&2; exit 2')
         self.assertEqual(1, result.returncode)
         self.assertIn("<--check><-c><my file>", result.stderr)
 

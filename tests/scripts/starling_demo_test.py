@@ -118,7 +118,7 @@ class GettingStarted(unittest.TestCase):
 
     def test_check_reports_startup_errors(self):
         self.sh("./starling keygen keys")
-        for more, flags, cause in (("origin = owner\n", "", "/usr/share/doc/starling/changelog.gz"),
+        for more, flags, cause in (("origin = owner\n", "", "starlingd --list-options"),
                                    ("user = no-such-user\n", "", "no-such-user"),
                                    ("signing = on\nnode_key_file = /no/such/key\n", "", "/no/such/key"),
                                    ("", "--port.device=af_packet:eth0 --port.address=127.0.0.1/8", "loopback"),

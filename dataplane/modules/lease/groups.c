@@ -13,7 +13,6 @@
 #include "dataplane/config/options_check.h"
 #include "lib/api/macros.h"
 #include "lib/modules/lease/aliases.h"
-#include "lib/options/renamed.h"
 #include "lib/wire/identity.h"
 
 /* ---- lists ---- */
@@ -299,11 +298,6 @@ static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry
         return group;
     if (entry->key == NULL)
         return 0;
-    const struct sl_rename *renamed = sl_renamed_option(SECTION_KIND, entry->key);
-    if (renamed != NULL)
-        return sl_option_format_error(errbuf, errbuf_size,
-                                      "unknown option '%s'; it was renamed to '%s'", entry->key,
-                                      renamed->new_name);
     if (sl_option_find("failover", entry->key) >= 0)
         return sl_option_format_error(errbuf, errbuf_size,
                                       "'%s' belongs in [failover], which applies to all groups",
