@@ -9,6 +9,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "lib/base/plane_table.h"
 #include "ports/os/own_address.h"
 
 #define OWN_ADDRESSES_MAX     8 /* maximum number of local addresses that a seed node tries */

@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "dataplane/modules/bfd/prefixes.h"
+#include "dataplane/modules/bfd/bfd_options.h"
 #include "dataplane/modules/checks/check_options.h"
 #include "lib/api/config.h"
 #include "lib/api/tags.h"

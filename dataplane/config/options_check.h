@@ -2,6 +2,7 @@
 #pragma once
 /* Validates loaded options, and derives the settings of each plane from them. */
 #include "dataplane/config/options.h"
+#include "lib/base/plane_table.h"
 
 __BEGIN_DECLS
 

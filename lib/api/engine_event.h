@@ -28,7 +28,7 @@ struct sl_event_user_data {
 
 struct sl_event {
     enum sl_event_type type;
-    /* Member ID, or the hash of a zone's name or of a non-member BFD peer's address. */
+    /* Member ID, or the hash of a zone's name or of a BFD peer's address. */
     uint64_t id;
     uint64_t word;          /* the member's new state word, or 0 if the event reports none */
     uint64_t previous_word; /* state word before the change, or 0 if unknown or not reported */

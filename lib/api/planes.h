@@ -41,32 +41,6 @@ enum sl_path_state sl_engine_member_path_state(const struct sl_engine *engine, u
 /* Return true if both nodes have this plane and its path is not down. Callable as above. */
 bool sl_engine_has_usable_path(const struct sl_engine *engine, uint64_t id, uint32_t plane);
 /*
- * Return true if the path to a live member has neither replied nor failed since the member joined
- * or returned. Callable as above.
- */
-bool sl_engine_is_path_untested(const struct sl_engine *engine, uint64_t id, uint32_t plane);
-/* Return true once this node has joined. Callable from any thread. */
-bool sl_engine_has_joined(const struct sl_engine *engine);
-/*
- * Return true if a gossip-backed BFD session with a member is up. The session depends on the path
- * in each of `planes`, a set of planes (plane_table.h). Callable as above.
- */
-bool sl_engine_is_peer_reachable(const struct sl_engine *engine, uint64_t id, uint32_t planes,
-                                 bool was_up);
-/*
- * Deny a member the extra time of max_stall, because a gossip-backed BFD session depends on it. The
- * mark is lost when the member changes, so repeat this whenever the session is evaluated. Callable
- * as above.
- */
-void sl_engine_mark_bfd_peer(struct sl_engine *engine, uint64_t id);
-/*
- * Command (command.h) that probes members with untested paths ahead of their turn. Its argument is
- * an array of member IDs. Members are skipped while probes or bandwidth are short, so repeat the
- * command until their paths are tested.
- */
-int sl_command_test_paths(struct sl_engine *engine, uint64_t now_ns, const void *ids,
-                          uint32_t bytes);
-/*
  * Return the member's current destination address, or an unset endpoint. Callable from any thread
  * that may read the view.
  */

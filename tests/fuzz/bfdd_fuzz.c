@@ -52,7 +52,7 @@ static void check_replies(int fd)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct sl_bfd_provider provider = {
+    static const struct sl_bfdd_ops ops = {
         .set = set, .remove = end_session, .status = status, .next_changed = next_changed};
     static struct sl_bfd_registry wanted;
     static struct sl_log_rate refusals;
@@ -63,7 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct sl_bfdd_link *link = calloc(1, sizeof(*link));
     SL_ASSERT(link != NULL && socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0);
     link->source.fd = ends[0];
-    link->provider = &provider;
+    link->ops = &ops;
     link->wanted = &wanted;
     link->refusals = &refusals;
     size_t piece = size > 0 ? data[0] + 1u : 0, at = 1;

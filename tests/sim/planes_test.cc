@@ -104,18 +104,6 @@ TEST(SimPlanes, VipMovesOnlyIfOwnerAloneLosesItsPlane)
     }
 }
 
-TEST(SimPlanes, GossipBackedSessionFollowsOnlyItsPlane)
-{
-    const std::pair<std::string, uint64_t> cases[] = {
-        {"block a n2", 0}, {"block b n2", 2}, {"block a n2\nat 12s unblock a", 2}};
-    for (const auto &[fault, sessions] : cases) {
-        ScenarioRun run("nodes 6\nplanes all\nstart formed\nbfd n1 n2 by gossip\nrun 20s\nat 5s " +
-                            fault + "\n",
-                        1);
-        EXPECT_EQ(run.metric(SIM_METRIC_sessions_up), sessions) << fault;
-    }
-}
-
 // If all retries used the same source port, 1/8 of the probes would need an indirect probe, instead
 // of 1/64.
 TEST(SimPlanes, RetriesAvoidBrokenEcmpLink)

@@ -8,10 +8,6 @@ namespace
 constexpr uint64_t kMs = 1000000;
 
 const std::string kBfd = "nodes 8\nstart formed\nbfd n1 n2-n8 every 50ms x3\n";
-const std::string kGossip =
-    "nodes 8\nprofile fast\nset bandwidth_limit 20MB\nset join_bandwidth_limit 20MB\n"
-    "start formed\nfastprobe n1-n4 n1-n4 every 10ms x3\n"
-    "bfd n1 n2-n8 by gossip\n";
 
 TEST(SimSessions, GoesDownWithinDetectionTimeAndUpAfterRestart)
 {
@@ -78,20 +74,10 @@ TEST(SimSessions, BfdFlapCausedByReorderingViolatesNoInvariant)
     }
 }
 
-TEST(SimSessions, GossipBackedBfdDetectsPathFailureSoonerWithFastProbes)
-{
-    ScenarioRun run(kGossip + "run 10s\nat 5s partition n2 -> n1\nat 5s partition n8 -> n1\n", 1);
-    EXPECT_EQ(run.metric(SIM_METRIC_sessions_up), 10u);
-    EXPECT_LE(run.metric(SIM_METRIC_session_down_p50), 35 * kMs) << "n2's";
-    EXPECT_LE(run.metric(SIM_METRIC_session_down_max), 2000 * kMs) << "n8's";
-    EXPECT_EQ(run.metric(SIM_METRIC_sessions_false_down), 0u);
-    EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u);
-}
-
 TEST(SimSessions, FirstMatchingScenarioLineConfiguresBfdSession)
 {
     ScenarioRun run(
-        "nodes 4\nstart formed\nrun 2s\nbfd n1 n2 every 50ms x3\nbfd all all by gossip\n", 1);
+        "nodes 4\nstart formed\nrun 2s\nbfd n1 n2 every 50ms x3\nbfd all all every 50ms x5\n", 1);
     EXPECT_EQ(run.world.sessions.count, 12u);
     EXPECT_EQ(run.world.sessions.sides[0].params->multiplier, 3u);
     EXPECT_EQ(run.metric(SIM_METRIC_sessions_up), 12u);
@@ -108,13 +94,12 @@ TEST(SimSessions, RejectsInvalidScenarioLines)
             << line;
         return std::string(errbuf);
     };
-    EXPECT_EQ(parse_error("bfd n1 n1 by gossip\n"),
+    EXPECT_EQ(parse_error("bfd n1 n1 every 50ms x3\n"),
               "f:3: 'bfd' selects 0 pairs of nodes, expected 1 to 16384");
     EXPECT_EQ(parse_error("bfd n1 n2 every 10us x3\n"),
               "f:3: the interval of 10 us is out of range, expected 3ms to 60s");
     EXPECT_EQ(parse_error("bfd n1 n2 every 10ms x256\n"),
               "f:3: invalid multiplier 'x256'; expected x and a number of intervals, such as x3");
-    EXPECT_EQ(parse_error("bfd n1 n2 by hand\n"), "f:3: unexpected word 'hand'; expected 'gossip'");
 }
 
 } // namespace

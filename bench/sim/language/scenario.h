@@ -226,7 +226,7 @@ struct sim_fastprobe {
 /* A `bfd` statement, which creates a session for each pair of nodes from two sets. */
 struct sim_bfd {
     struct sim_selector selector, peers;
-    uint64_t interval_ns; /* TX interval, or 0 if the state comes from gossip */
+    uint64_t interval_ns; /* TX interval */
     uint32_t multiplier;
 };
 

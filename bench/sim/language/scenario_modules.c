@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "bench/sim/language/scenario_lines.h"
+#include "lib/base/plane_table.h"
 
 /* ---- fastprobe ---- */
 
@@ -73,8 +74,6 @@ static uint32_t count_bfd_node_pairs(const struct sim_scenario *scenario, const 
 
 static bool parse_bfd_timers(struct sim_parser *parser, struct sim_bfd *bfd)
 {
-    if (sim_accept_keyword(parser, "by"))
-        return sim_require_keyword(parser, "gossip");
     if (!sim_require_keyword(parser, "every") || !sim_parse_duration(parser, &bfd->interval_ns) ||
         !parse_multiplier(parser, UINT8_MAX, &bfd->multiplier))
         return false;

@@ -458,8 +458,6 @@ void sim_node_run_engine(struct sim_node *node, const struct sl_input *input)
         record_state_word(node, word);
     if (node == world->planes.pair.from)
         sim_planes_track_path_failover(world);
-    if (node->has_events)
-        sim_bfd_refresh_from_gossip(node);
     if (node->has_left)
         sim_node_stop(node);
 }

@@ -52,7 +52,6 @@ struct sim_node {
     /* The node left or lost a name conflict, and is stopped when the engine step returns. */
     bool has_left;
     bool is_starved;
-    bool has_events; /* gossip-driven BFD sessions need a refresh */
     bool is_seed;
     bool has_tags;       /* the node set the scenario's tags at startup */
     uint32_t sent;       /* frames sent in the current engine step */

@@ -28,7 +28,6 @@ struct generator {
     struct sl_prng prng;
     struct sim_draft *draft;
     const struct profile_limits *limits;
-    bool has_gossip_hub; /* n4 has BFD sessions that follow gossip */
 };
 
 static uint64_t random_between(struct generator *gen, uint64_t min, uint64_t max)
@@ -669,20 +668,8 @@ static void gen_bfd_sessions(struct generator *gen)
                   random_between(gen, 1, 5));
     add_statement(gen, "bfd n1 all every %" PRIu64 "ms x%" PRIu64, random_between(gen, 50, 1000),
                   random_between(gen, 2, 5));
-    gen->has_gossip_hub = true;
     if (random_chance(gen, 50))
         add_statement(gen, "fastprobe n4 n3 every 50ms x%" PRIu64, random_between(gen, 2, 5));
-}
-
-/* With two planes, all peers of a hub test their paths to it at once, which its limit must allow.
- */
-static void gen_gossip_hub(struct generator *gen)
-{
-    const uint32_t count = sim_draft_node_count(gen->draft), max_peers = 16;
-    if (gen->has_gossip_hub && gen->draft->planes != NULL && count > max_peers)
-        add_statement(gen, "bfd n4 n1-n%u by gossip", max_peers);
-    else if (gen->has_gossip_hub)
-        add_statement(gen, "bfd n4 all by gossip");
 }
 
 static const struct profile_limits *choose_profile(struct generator *gen)
@@ -782,7 +769,6 @@ void sim_draft_generate(struct sim_draft *draft, uint64_t seed)
     gen_snapshot_restores(&gen);
     gen_failover_groups(&gen);
     gen_dual_plane_faults(&gen, 20);
-    gen_gossip_hub(&gen);
     gen_drain_or_maintenance(&gen);
     if (seed / 2 % 2 == 1)
         add_statement(&gen, "ecmp ports");

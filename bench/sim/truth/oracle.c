@@ -424,7 +424,6 @@ void sim_oracle_handle_event(struct sim_world *world, struct sim_node *viewer,
     world->trace = sim_trace_mix(world->trace, world->now_ns ^ (uint64_t)viewer->number << 40);
     world->trace = sim_trace_mix(world->trace, event->word ^ (uint64_t)event->type << 56);
     world->trace = sim_trace_mix(world->trace, event->id);
-    viewer->has_events = true;
     if (sl_event_is_zone_reachability(event->type)) {
         handle_zone_event(world, viewer, event);
         return;

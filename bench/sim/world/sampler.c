@@ -373,11 +373,6 @@ void sim_sampler_run(struct sim_world *world)
     if (number % CHECK_EVERY != 0)
         return;
     sim_repairs_check_termination(world);
-    for (uint32_t i = 0; world->sessions.speakers != NULL && i < world->scenario->node_count; i++) {
-        if (world->nodes[i].state == SIM_NODE_UP && sim_bfd_test_paths(&world->nodes[i]))
-            sim_node_run_engine(&world->nodes[i], NULL);
-        sim_bfd_refresh_from_gossip(&world->nodes[i]);
-    }
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++)
         check_watched_view(world, i);
     check_view_hashes(world);

@@ -133,7 +133,7 @@ int sl_bfd_select_plane(struct sl_bfd_interfaces *cache, const struct sl_options
         path->interface = best.index;
     }
     int plane =
-        path->interface == 0 ? sl_bfd_find_plane(&table, path, options->bfd.plane, false) : -ENODEV;
+        path->interface == 0 ? sl_bfd_find_plane(&table, path, options->bfd.plane) : -ENODEV;
     for (uint32_t i = 0; i < table.count; i++) {
         if ((table.poll_mode >> i & 1) && plane_ifindex(&table, i) == path->interface)
             plane = (int)i;

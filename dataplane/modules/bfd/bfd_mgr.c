@@ -13,6 +13,7 @@
 #include "dataplane/modules/bfd/inspection_bfd.h"
 #include "ports/modules/bfd/bfd.h"
 #include "ports/modules/bfd/registry.h"
+#include "ports/os/allocate.h"
 #include "ports/os/broker.h"
 #include "ports/os/log.h"
 #include "ports/os/plain_text.h"
@@ -181,21 +182,33 @@ int sl_bfd_password_read(const struct sl_options_bfd *options, struct sl_bfd_aut
 
 /* ---- opening and closing ---- */
 
+static int create_mailbox(struct sl_bfd_mgr *mgr, struct sl_wake *wake)
+{
+    struct sl_arena arena = sl_arena_for_sizing();
+    (void)sl_bfd_mailbox_create(&arena, mgr->capacity, wake);
+    mgr->mailbox_memory = sl_arena_allocate(&arena);
+    mgr->mailbox = sl_bfd_mailbox_create(&arena, mgr->capacity, wake);
+    if (mgr->mailbox != NULL)
+        return 0;
+    SL_LOG(SL_LOG_ERROR, "cannot allocate memory for %u BFD sessions", mgr->capacity);
+    return -ENOMEM;
+}
+
 int sl_bfd_mgr_open(struct sl_bfd_mgr *mgr, const struct sl_options *options, struct sl_wake *wake)
 {
     bool has_bfdd = options->bfd.bfdd[0] != '\0';
-    uint32_t capacity = has_bfdd || options->bfd.peers.count > 0 ? SL_PREFIXES_MAX : 0;
+    uint32_t capacity = has_bfdd || options->bfd.peers.count > 0 ? SL_BFD_ADDRESSES_MAX : 0;
     if (has_bfdd)
         capacity += SL_BFD_REGISTRY_MAX;
-    *mgr = (struct sl_bfd_mgr){.options = options, .bfdd_fd = -1};
+    *mgr = (struct sl_bfd_mgr){.options = options, .capacity = capacity, .bfdd_fd = -1};
     if (has_bfdd)
         mgr->bfdd_fd = sl_bfdd_connect(options->bfd.bfdd);
-    return sl_bfd_providers_open(&mgr->providers, options, capacity, wake);
+    return capacity == 0 ? 0 : create_mailbox(mgr, wake);
 }
 
 void sl_bfd_mgr_close(struct sl_bfd_mgr *mgr)
 {
-    sl_bfd_providers_close(&mgr->providers);
+    free(mgr->mailbox_memory);
     free(mgr->interfaces.all);
     explicit_bzero(&mgr->auth, sizeof(mgr->auth));
     if (mgr->bfdd_fd >= 0)
@@ -261,10 +274,10 @@ static uint32_t plane_interface_id(const struct sl_bfd_mgr *mgr, uint32_t plane)
 static struct sl_bfd_config peer_config(const struct sl_bfd_mgr *mgr, uint32_t i)
 {
     const struct sl_options_bfd *bfd = &mgr->options->bfd;
-    struct sl_bfd_config config = static_session_config(bfd, bfd->peers.all[i].ip);
+    struct sl_bfd_config config = static_session_config(bfd, bfd->peers.all[i]);
     config.discriminator = mgr->discriminators[i];
     config.auth = mgr->auth;
-    const uint32_t plane = sl_bfd_static_peer_plane(mgr->options, config.path.remote, false) == 1;
+    const uint32_t plane = sl_bfd_static_peer_plane(mgr->options, config.path.remote) == 1;
     config.path.interface = plane_interface_id(mgr, plane);
     set_local_address(plane == 0 ? &mgr->runtime->net : mgr->runtime->host.ports[plane].net,
                       &config.path);
@@ -291,7 +304,7 @@ static uint32_t initial_discriminator(const struct sl_bfd_mgr *mgr, uint32_t i)
 static int set_static_session(struct sl_bfd_mgr *mgr, uint32_t i)
 {
     const struct sl_bfd_config config = peer_config(mgr, i);
-    int error = sl_bfd_providers_set_session(&mgr->providers, &config);
+    int error = sl_bfd_mailbox_set_session(mgr->mailbox, &config);
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "cannot start BFD session %u: %s", i + 1, strerror(-error));
     return error;
@@ -301,8 +314,6 @@ int sl_bfd_mgr_start(struct sl_bfd_mgr *mgr, struct sl_runtime *runtime)
 {
     mgr->runtime = runtime;
     int error = sl_bfd_password_read(&mgr->options->bfd, &mgr->auth);
-    if (error == 0)
-        error = sl_bfd_providers_start(&mgr->providers, runtime);
     for (uint32_t i = 0; i < mgr->options->bfd.peers.count && error == 0; i++) {
         mgr->discriminators[i] = initial_discriminator(mgr, i);
         error = set_static_session(mgr, i);
@@ -312,26 +323,26 @@ int sl_bfd_mgr_start(struct sl_bfd_mgr *mgr, struct sl_runtime *runtime)
 
 /* ---- Reload ---- */
 
-static uint32_t find_peer(const struct sl_prefixes *peers, const struct sl_prefix *peer)
+static uint32_t find_peer(const struct sl_bfd_addresses *peers, const uint8_t peer[16])
 {
     uint32_t i = 0;
-    while (i < peers->count && memcmp(peers->all[i].ip, peer->ip, sizeof(peer->ip)) != 0)
+    while (i < peers->count && memcmp(peers->all[i], peer, 16) != 0)
         i++;
     return i;
 }
 
 /* Unchanged peers keep their discriminators, so their sessions are not interrupted. */
-static void update_static_peers(struct sl_bfd_mgr *mgr, const struct sl_prefixes *fresh)
+static void update_static_peers(struct sl_bfd_mgr *mgr, const struct sl_bfd_addresses *fresh)
 {
-    const struct sl_prefixes *before = &mgr->options->bfd.peers;
-    uint32_t own[SL_PREFIXES_MAX];
+    const struct sl_bfd_addresses *before = &mgr->options->bfd.peers;
+    uint32_t own[SL_BFD_ADDRESSES_MAX];
     for (uint32_t i = 0; i < fresh->count; i++) {
-        uint32_t at = find_peer(before, &fresh->all[i]);
+        uint32_t at = find_peer(before, fresh->all[i]);
         own[i] = at < before->count ? mgr->discriminators[at] : new_discriminator(mgr);
     }
     for (uint32_t i = 0; i < before->count; i++) {
-        if (find_peer(fresh, &before->all[i]) == fresh->count)
-            sl_bfd_providers_remove_session(&mgr->providers, mgr->discriminators[i]);
+        if (find_peer(fresh, before->all[i]) == fresh->count)
+            sl_bfd_mailbox_remove_session(mgr->mailbox, mgr->discriminators[i]);
     }
     memcpy(mgr->discriminators, own, fresh->count * sizeof(own[0]));
 }
@@ -339,8 +350,6 @@ static void update_static_peers(struct sl_bfd_mgr *mgr, const struct sl_prefixes
 void sl_bfd_mgr_reload(struct sl_bfd_mgr *mgr, struct sl_options_bfd *running,
                        const struct sl_options_bfd *fresh)
 {
-    struct sl_bfd_config config;
-    uint64_t after = 0;
     running->auth = fresh->auth;
     running->key_id = fresh->key_id;
     memcpy(running->password_file, fresh->password_file, sizeof(running->password_file));
@@ -349,12 +358,6 @@ void sl_bfd_mgr_reload(struct sl_bfd_mgr *mgr, struct sl_options_bfd *running,
     running->interval_ns = fresh->interval_ns;
     running->multiplier = fresh->multiplier;
     running->echo_interval_ns = fresh->echo_interval_ns;
-    running->by_gossip = fresh->by_gossip;
-    while (sl_bfd_providers_next_session(&mgr->providers, &after, &config)) {
-        if (!is_static_session(mgr, config.discriminator))
-            /* Set the session again, because it may switch between BFD packets and gossip. */
-            (void)sl_bfd_providers_set_session(&mgr->providers, &config);
-    }
     for (uint32_t i = 0; i < running->peers.count; i++)
         (void)set_static_session(mgr, i);
 }
@@ -374,7 +377,7 @@ static int set_session(void *context, const struct sl_bfd_config *request)
     }
     forget_refused_session(&mgr->refusals, config.discriminator);
     config.path.interface = plane_interface_id(mgr, (uint32_t)plane);
-    return sl_bfd_providers_set_session(&mgr->providers, &config);
+    return sl_bfd_mailbox_set_session(mgr->mailbox, &config);
 }
 
 static void remove_session(void *context, uint32_t discriminator)
@@ -382,14 +385,14 @@ static void remove_session(void *context, uint32_t discriminator)
     struct sl_bfd_mgr *mgr = context;
     forget_refused_session(&mgr->refusals, discriminator);
     if (!is_static_session(mgr, discriminator))
-        sl_bfd_providers_remove_session(&mgr->providers, discriminator);
+        sl_bfd_mailbox_remove_session(mgr->mailbox, discriminator);
 }
 
 static bool get_session_status(void *context, uint32_t discriminator, struct sl_bfd_status *out)
 {
     const struct sl_bfd_mgr *mgr = context;
     struct sl_bfd_report report;
-    if (!sl_bfd_providers_read_session(&mgr->providers, discriminator, &report))
+    if (!sl_bfd_mailbox_read_report(mgr->mailbox, discriminator, &report))
         return false;
     *out = report.status;
     return true;
@@ -398,7 +401,7 @@ static bool get_session_status(void *context, uint32_t discriminator, struct sl_
 static bool next_changed_session(void *context, uint32_t *discriminator)
 {
     struct sl_bfd_mgr *mgr = context;
-    while (sl_bfd_providers_next_changed_session(&mgr->providers, discriminator)) {
+    while (sl_bfd_mailbox_next_changed(mgr->mailbox, discriminator)) {
         if (!is_static_session(mgr, *discriminator))
             return true;
     }
@@ -408,11 +411,11 @@ static bool next_changed_session(void *context, uint32_t *discriminator)
 int sl_bfd_mgr_serve_bfdd(struct sl_bfd_mgr *mgr, struct sl_loop *loop)
 {
     const char *path = mgr->options->bfd.bfdd;
-    mgr->bfdd_ops = (struct sl_bfd_provider){.context = mgr,
-                                             .set = set_session,
-                                             .remove = remove_session,
-                                             .status = get_session_status,
-                                             .next_changed = next_changed_session};
+    mgr->bfdd_ops = (struct sl_bfdd_ops){.context = mgr,
+                                         .set = set_session,
+                                         .remove = remove_session,
+                                         .status = get_session_status,
+                                         .next_changed = next_changed_session};
     int error = 0;
     if (path[0] != '\0')
         error = sl_bfdd_open(&mgr->bfdd, loop, path, mgr->bfdd_fd, &mgr->bfdd_ops);
@@ -423,27 +426,30 @@ int sl_bfd_mgr_serve_bfdd(struct sl_bfd_mgr *mgr, struct sl_loop *loop)
     return error;
 }
 
-/* Without a bfdd connection to consume session state changes, discard them here. */
 void sl_bfd_mgr_poll(struct sl_bfd_mgr *mgr)
 {
     uint32_t discriminator;
-    if (mgr->providers.packets == NULL)
-        return;
-    sl_bfd_providers_poll(&mgr->providers);
-    while (mgr->bfdd == NULL && next_changed_session(mgr, &discriminator))
+    while (mgr->mailbox != NULL && mgr->bfdd == NULL && next_changed_session(mgr, &discriminator))
         continue;
+}
+
+/* Copy the next session's configuration and advance the cursor, which starts at 0. */
+static bool next_session(const struct sl_bfd_mgr *mgr, uint64_t *after, struct sl_bfd_config *out)
+{
+    if (*after >= mgr->capacity || !sl_bfd_mailbox_next_config(mgr->mailbox, (uint32_t)*after, out))
+        return false;
+    *after = out->slot + 1ull;
+    return true;
 }
 
 void sl_bfd_mgr_shut_down_static_sessions(struct sl_bfd_mgr *mgr)
 {
     struct sl_bfd_config config;
-    uint64_t after = 0;
-    while (mgr->providers.packets != NULL &&
-           sl_bfd_providers_next_session(&mgr->providers, &after, &config)) {
+    for (uint64_t after = 0; next_session(mgr, &after, &config);) {
         config.is_admin_down = true;
         if (is_static_session(mgr, config.discriminator))
             /* Updating an existing session cannot run out of mailbox slots. */
-            (void)sl_bfd_providers_set_session(&mgr->providers, &config);
+            (void)sl_bfd_mailbox_set_session(mgr->mailbox, &config);
     }
 }
 
@@ -461,13 +467,10 @@ static struct sl_node_bfd describe_session(const struct sl_bfd_mgr *mgr,
                                            const struct sl_bfd_config *config)
 {
     struct sl_bfd_report report;
-    if (!sl_bfd_providers_read_session(&mgr->providers, config->discriminator, &report))
+    if (!sl_bfd_mailbox_read_report(mgr->mailbox, config->discriminator, &report))
         report = (struct sl_bfd_report){.status = {.state = SL_BFD_DOWN}};
     struct sl_node_bfd out =
         sl_inspection_describe_bfd_session(config, &report, sl_clock_now(&mgr->runtime->clock));
-    out.by_gossip = sl_bfd_providers_uses_gossip(&mgr->providers, &config->path);
-    out.has_no_member =
-        out.by_gossip && !sl_bfd_gossip_has_member(&mgr->providers.gossip, config->slot);
     out.is_bfdd = !is_static_session(mgr, config->discriminator);
     return out;
 }
@@ -477,7 +480,7 @@ uint32_t sl_bfd_mgr_list_sessions(const struct sl_bfd_mgr *mgr, uint64_t *after,
 {
     struct sl_bfd_config config;
     uint32_t found = 0;
-    while (found < count && sl_bfd_providers_next_session(&mgr->providers, after, &config))
+    while (found < count && next_session(mgr, after, &config))
         out[found++] = describe_session(mgr, &config);
     return found;
 }

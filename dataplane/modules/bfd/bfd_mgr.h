@@ -2,17 +2,16 @@
 #pragma once
 /*
  * Control-thread management of BFD sessions: static sessions from the configuration, and sessions
- * requested by FRR's bfdd (ports/modules/bfd/bfdd.h). The providers in bfd_providers.h run them.
+ * requested by FRR's bfdd (ports/modules/bfd/bfdd.h). The speaker in bfd_speaker.h runs them.
  */
 #include <stdint.h>
 
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/bfd/bfd_interfaces.h"
-#include "dataplane/modules/bfd/bfd_providers.h"
+#include "lib/modules/bfd/mailbox.h"
 #include "lib/modules/bfd/node_bfd.h"
 #include "lib/modules/bfd/packet.h"
-#include "lib/modules/bfd/provider.h"
 #include "lib/modules/bfd/restart.h"
 #include "lib/modules/bfd/session.h"
 #include "ports/management/monitor/alarms.h"
@@ -44,13 +43,15 @@ void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *refusals,
 struct sl_bfd_mgr {
     const struct sl_options *options;
     struct sl_runtime *runtime;
-    struct sl_bfd_providers providers;
-    struct sl_bfd_provider bfdd_ops; /* callbacks for the bfdd connection */
+    struct sl_bfd_mailbox *mailbox; /* NULL without BFD */
+    void *mailbox_memory;
+    uint32_t capacity;           /* maximum number of sessions */
+    struct sl_bfdd_ops bfdd_ops; /* callbacks for the bfdd connection */
     struct sl_bfdd *bfdd;
     struct sl_bfd_refusals refusals; /* sessions of bfdd that the port cannot serve */
     int bfdd_fd;                     /* socket to bfdd until sl_bfd_mgr_serve_bfdd(), or negative */
     struct sl_bfd_auth auth;         /* authentication settings of the static sessions */
-    uint32_t discriminators[SL_PREFIXES_MAX]; /* discriminators of the static sessions */
+    uint32_t discriminators[SL_BFD_ADDRESSES_MAX]; /* discriminators of the static sessions */
     struct sl_bfd_interfaces interfaces;
 };
 
@@ -58,7 +59,7 @@ struct sl_bfd_mgr {
 extern struct sl_bfd_mgr sl_daemon_bfd;
 
 /*
- * Create the mailboxes, and connect to bfdd if it is listening. Call before opening the runtime.
+ * Create the mailbox, and connect to bfdd if it is listening. Call before opening the runtime.
  * Return 0, or log the error and return -errno.
  */
 int sl_bfd_mgr_open(struct sl_bfd_mgr *mgr, const struct sl_options *options, struct sl_wake *wake);
@@ -77,7 +78,7 @@ void sl_bfd_mgr_reload(struct sl_bfd_mgr *mgr, struct sl_options_bfd *running,
 /* Start serving bfdd, if configured. Return 0, or log the error and return -errno. */
 int sl_bfd_mgr_serve_bfdd(struct sl_bfd_mgr *mgr, struct sl_loop *loop);
 
-/* Update the gossip-backed sessions. Call on every wakeup, and once per second. */
+/* Discard the session state changes if there is no bfdd to consume them. Call on every wakeup. */
 void sl_bfd_mgr_poll(struct sl_bfd_mgr *mgr);
 
 /*

@@ -1,31 +1,62 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The [bfd] section of the configuration. */
+#include <arpa/inet.h>
 #include <errno.h>
 #include <string.h>
 
 #include "dataplane/config/config_module.h"
+#include "dataplane/config/option_value.h"
 #include "dataplane/config/options_check.h"
 #include "lib/api/macros.h"
 #include "lib/modules/bfd/planes.h"
 
-static int parse_prefixes(const char *text, void *field, char *errbuf, size_t errbuf_size)
+static bool parse_address(const char *word, size_t length, uint8_t ip[16])
 {
-    return sl_prefixes_parse(text, field, errbuf, errbuf_size);
+    char text[INET6_ADDRSTRLEN] = "";
+    if (length >= sizeof(text))
+        return false;
+    memcpy(text, word, length);
+    memcpy(ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX));
+    return inet_pton(AF_INET, text, ip + sizeof(SL_V4_PREFIX)) == 1 ||
+           inet_pton(AF_INET6, text, ip) == 1;
 }
 
-static bool are_prefixes_equal(const void *one, const void *other)
+int sl_bfd_addresses_parse(const char *text, struct sl_bfd_addresses *out, char *errbuf,
+                           size_t errbuf_size)
 {
-    return memcmp(one, other, sizeof(struct sl_prefixes)) == 0;
+    memset(out, 0, sizeof(*out));
+    for (text += strspn(text, ", \t"); *text != '\0'; text += strspn(text, ", \t")) {
+        size_t length = strcspn(text, ", \t");
+        if (out->count == SL_BFD_ADDRESSES_MAX)
+            return sl_option_format_error(errbuf, errbuf_size, "cannot list more than %d addresses",
+                                          SL_BFD_ADDRESSES_MAX);
+        if (!parse_address(text, length, out->all[out->count++]))
+            return sl_option_format_error(
+                errbuf, errbuf_size, "'%.*s' is not an address, such as 192.0.2.9 or 2001:db8::9",
+                (int)SL_MIN(length, 60), text);
+        text += length;
+    }
+    return 0;
 }
 
-static const struct sl_option_list prefixes = {parse_prefixes, are_prefixes_equal};
+static int parse_addresses(const char *text, void *field, char *errbuf, size_t errbuf_size)
+{
+    return sl_bfd_addresses_parse(text, field, errbuf, errbuf_size);
+}
+
+static bool are_addresses_equal(const void *one, const void *other)
+{
+    return memcmp(one, other, sizeof(struct sl_bfd_addresses)) == 0;
+}
+
+static const struct sl_option_list addresses = {parse_addresses, are_addresses_equal};
 
 static const struct sl_option options[] = {
     SL_OPTION("bfd", "frr_socket", STRING, bfd.bfdd, 0, 107, NULL, "", NULL,
               "Data plane socket of FRR's bfdd, which must be started with `--dplaneaddr "
               "unix:SOCKET`. If set, this node runs BFD sessions on behalf of bfdd."),
     SL_OPTION_OF_LIST(
-        "bfd", "peers", prefixes, bfd.peers, "", NULL,
+        "bfd", "peers", addresses, bfd.peers, "", NULL,
         "Addresses of directly connected BFD peers, for static sessions that do not involve FRR."),
     SL_OPTION("bfd", "interval", DURATION, bfd.interval_ns, 0, UINT64_MAX, NULL, "300ms", NULL,
               "Transmit and receive interval of the static sessions listed in bfd.peers."),
@@ -44,10 +75,6 @@ static const struct sl_option options[] = {
               "the password."),
     SL_OPTION("bfd", "password_file", STRING, bfd.password_file, 0, 255, NULL, "", NULL,
               "File whose first line is the authentication password, 1 to 20 bytes long."),
-    SL_OPTION_OF_LIST("bfd", "gossip_peers", prefixes, bfd.by_gossip, "", NULL,
-                      "Addresses or prefixes of peers whose session state comes from gossip "
-                      "instead of BFD packets. Each of these sessions stays up as long as the peer "
-                      "is a cluster member in the `up` state; see starlingd(8)."),
     SL_OPTION("bfd", "plane", CHOICE, bfd.plane, 0, 0, "auto|a|b", "auto", NULL,
               "Plane of the static and multihop sessions whose addresses match both planes."),
 };
@@ -60,7 +87,7 @@ static bool is_bfd_interval(uint64_t ns)
     return ns >= BFD_INTERVAL_MIN_NS && ns <= BFD_INTERVAL_MAX_NS;
 }
 
-int sl_bfd_static_peer_plane(const struct sl_options *o, const uint8_t ip[16], bool by_gossip)
+int sl_bfd_static_peer_plane(const struct sl_options *o, const uint8_t ip[16])
 {
     const struct sl_plane_table table = sl_options_plane_table(o);
     struct sl_bfd_path path = {0};
@@ -70,17 +97,15 @@ int sl_bfd_static_peer_plane(const struct sl_options *o, const uint8_t ip[16], b
             memcmp(table.subnets[i][1].ip, ip, 16) == 0)
             return -ENODEV; /* this node's own address */
     }
-    return sl_bfd_find_plane(&table, &path, o->bfd.plane, by_gossip);
+    return sl_bfd_find_plane(&table, &path, o->bfd.plane);
 }
 
 static int check_peers(const struct sl_option_check *c)
 {
     const struct sl_options_bfd *bfd = &c->options->bfd;
     for (uint32_t i = 0; i < bfd->peers.count; i++) {
-        const struct sl_prefix *peer = &bfd->peers.all[i];
-        const bool by_gossip = sl_prefixes_contain(&bfd->by_gossip, peer->ip);
-        const int plane = sl_bfd_static_peer_plane(c->options, peer->ip, by_gossip);
-        if (peer->bits != 128 || plane == -ENODEV)
+        const int plane = sl_bfd_static_peer_plane(c->options, bfd->peers.all[i]);
+        if (plane == -ENODEV)
             return sl_option_report_invalid(
                 c, "bfd", "peers",
                 "entry %u is not the address of a directly connected peer on a poll-mode port; use "

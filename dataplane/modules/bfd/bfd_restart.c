@@ -175,7 +175,7 @@ static int write_file(const struct sl_bfd_restart *restart, const struct sl_bfd_
 {
     struct sl_bfd_restart_state state = {.until_ns =
                                              restart->announced_ns + 1000ull * SL_BFD_RESTART_US};
-    state.sessions = calloc(mgr->providers.capacity, sizeof(state.sessions[0]));
+    state.sessions = calloc(mgr->capacity, sizeof(state.sessions[0]));
     if (state.sessions == NULL)
         return -ENOMEM;
     state.count = sl_bfd_mgr_save(mgr, state.sessions);

@@ -188,16 +188,14 @@ static const char *session_down_reason(const struct sl_bfd_transition *transitio
     return is_off ? "neighbor-admin-down" : sl_bfd_diagnostic_name(transition->diagnostic);
 }
 
-void sl_bfd_emit_transition_event(struct sl_engine_host *host,
-                                  const struct sl_bfd_transition *transition, uint64_t id,
-                                  const struct sl_cold *member)
+static void emit_transition_event(struct sl_engine_host *host,
+                                  const struct sl_bfd_transition *transition)
 {
     const char *cause = session_down_reason(transition);
     const struct sl_event event = {
         .type = transition->is_up ? SL_EVENT_BFD_UP : SL_EVENT_BFD_DOWN,
-        .id = id != 0 ? id : event_id_from_address(&transition->remote),
+        .id = event_id_from_address(&transition->remote),
         .endpoint = transition->remote,
-        .cold = member,
         .lasted_ns = transition->lasted_ns,
         .user = {.name = cause, .name_bytes = (uint8_t)strlen(cause)},
     };
@@ -324,7 +322,7 @@ static void revalidate_next_hop(const struct sl_bfd_speaker *speaker,
 static void on_transition(void *context, const struct sl_bfd_transition *transition)
 {
     const struct sl_bfd_speaker *speaker = context;
-    sl_bfd_emit_transition_event(speaker->host, transition, 0, NULL);
+    emit_transition_event(speaker->host, transition);
     if (!transition->is_up && transition->diagnostic != SL_BFD_DIAGNOSTIC_ADMIN_DOWN)
         revalidate_next_hop(speaker, transition);
 }

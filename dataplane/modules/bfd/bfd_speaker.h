@@ -72,12 +72,4 @@ bool sl_bfd_speaker_poll(struct sl_bfd_speaker *speaker, bool is_behind, uint64_
 /* Return the time by which the speaker must be polled again. */
 uint64_t sl_bfd_speaker_deadline(const struct sl_bfd_speaker *speaker);
 
-/*
- * Raise a bfd-up or bfd-down event. `id` and `member` identify the member behind a gossip-backed
- * session; otherwise pass 0 and NULL.
- */
-void sl_bfd_emit_transition_event(struct sl_engine_host *host,
-                                  const struct sl_bfd_transition *transition, uint64_t id,
-                                  const struct sl_cold *member);
-
 __END_DECLS

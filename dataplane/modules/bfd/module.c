@@ -39,14 +39,14 @@ static int open_module(struct sl_daemon *d)
 
 static void configure_runtime(struct sl_runtime_config *config)
 {
-    config->bfd = sl_daemon_bfd.providers.packets;
-    config->bfd_sessions = sl_daemon_bfd.providers.capacity;
+    config->bfd = sl_daemon_bfd.mailbox;
+    config->bfd_sessions = sl_daemon_bfd.capacity;
 }
 
 /* The session tables exist only if BFD was configured at startup. */
 static bool is_bfd_enabled(void)
 {
-    return sl_daemon_bfd.providers.packets != NULL;
+    return sl_daemon_bfd.mailbox != NULL;
 }
 
 static int list_sessions(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t count)
@@ -144,12 +144,10 @@ static const struct sl_task tasks[] = {
 /* The new peers were validated against the new ports, which take effect only after a restart. */
 static bool can_reload_peers(const struct sl_reload *reload)
 {
-    const struct sl_prefixes *peers = &reload->fresh->bfd.peers;
+    const struct sl_bfd_addresses *peers = &reload->fresh->bfd.peers;
     for (uint32_t i = 0; i < peers->count; i++) {
-        const uint8_t *ip = peers->all[i].ip;
-        const bool by_gossip = sl_prefixes_contain(&reload->fresh->bfd.by_gossip, ip);
-        if (sl_bfd_static_peer_plane(reload->options, ip, by_gossip) !=
-            sl_bfd_static_peer_plane(reload->fresh, ip, by_gossip))
+        if (sl_bfd_static_peer_plane(reload->options, peers->all[i]) !=
+            sl_bfd_static_peer_plane(reload->fresh, peers->all[i]))
             return false;
     }
     return true;
@@ -159,7 +157,7 @@ static bool can_reload(const struct sl_reload *reload, const struct sl_option *o
 {
     if (!is_bfd_enabled() || strcmp(option->section, "bfd") != 0)
         return false;
-    if (strcmp(option->key, "peers") == 0 || strcmp(option->key, "gossip_peers") == 0)
+    if (strcmp(option->key, "peers") == 0)
         return can_reload_peers(reload);
     return strcmp(option->key, "frr_socket") != 0 && strcmp(option->key, "plane") != 0;
 }
@@ -215,10 +213,8 @@ static void reload_options(struct sl_reload *reload)
 {
     if (is_bfd_enabled() && list_applied_options(reload, reload_password(reload))) {
         struct sl_options_bfd fresh = reload->fresh->bfd;
-        if (!can_reload_peers(reload)) {
+        if (!can_reload_peers(reload))
             fresh.peers = reload->options->bfd.peers;
-            fresh.by_gossip = reload->options->bfd.by_gossip;
-        }
         sl_bfd_mgr_reload(&sl_daemon_bfd, &reload->options->bfd, &fresh);
     }
     sl_reload_continue(reload);

@@ -45,7 +45,6 @@ struct sl_suspicion {
     uint64_t removed_word, remover_id; /* state word and issuer of a pending removal, or 0 */
     bool is_gone_elsewhere; /* a failed local probe was verifying a DEAD or REMOVED record */
     bool has_failed_probe;  /* a local probe of the member has failed */
-    bool is_expedited; /* a BFD peer, whose final probe is due as if this node had accused it */
 };
 
 struct sl_signatures {

@@ -34,7 +34,6 @@ struct sl_detect_state {
     uint64_t validating_ns; /* when sl_probe_validate_address() last tried to probe */
     struct sl_slot_map suspicion_map;
     struct sl_suspicion *suspicions;
-    bool *is_bfd_peer; /* per slot; any thread sets it and the engine clears it, both relaxed */
     /*
      * State of the scan for untracked suspects, which are SUSPECT members that did not fit in the
      * suspicion table.

@@ -45,10 +45,3 @@ void sl_host_check_forget_closed_ports(struct sl_engine *e, uint32_t slot)
             e->host.icmp->forget_closed_port(e->host.context, &at);
     }
 }
-
-void sl_engine_mark_bfd_peer(struct sl_engine *e, uint64_t id)
-{
-    const uint32_t slot = sl_view_find(e->view, id, NULL);
-    if (slot != SL_SLOT_NONE)
-        __atomic_store_n(&e->detect->is_bfd_peer[slot], true, __ATOMIC_RELAXED);
-}

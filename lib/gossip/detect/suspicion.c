@@ -148,7 +148,7 @@ static uint64_t final_probe_time_ns(struct sl_engine *e, const struct sl_suspici
 {
     const struct sl_config *config = &e->config;
     uint64_t timeout_ns =
-        suspicion->has_failed_probe || suspicion->is_expedited
+        suspicion->has_failed_probe
             ? sl_suspicion_timeout(config->suspicion_min_ns, config->suspicion_max_ns,
                                    suspicion->accuser_count - 1,
                                    sl_accusers_expected_confirmations(e))
@@ -235,23 +235,6 @@ static struct sl_suspicion *alloc_suspicion(struct sl_engine *e, uint32_t slot, 
     return suspicion;
 }
 
-static bool is_bfd_peer(const struct sl_engine *e, uint32_t slot)
-{
-    return __atomic_load_n(&e->detect->is_bfd_peer[slot], __ATOMIC_RELAXED);
-}
-
-/*
- * The accusers of a stalled member extend its suspicion, but a BFD session must not wait for that.
- * Check the peer's host now, so that this node can send the final probe in their place.
- */
-static void expedite_if_bfd_peer(struct sl_engine *e, struct sl_suspicion *suspicion, uint32_t slot)
-{
-    if (!is_bfd_peer(e, slot) || e->config.max_stall_ns == 0)
-        return;
-    suspicion->is_expedited = true;
-    sl_host_check_send_echo(e, slot);
-}
-
 /*
  * Merge an accusation into the view and record its accuser. Return the suspicion, or NULL if the
  * suspicion table is full. The caller is responsible for arming the timer.
@@ -268,7 +251,6 @@ static struct sl_suspicion *merge_accusation(struct sl_engine *e, uint32_t slot,
         return NULL;
     bool below_threshold = !sl_accusers_meet_threshold(e, suspicion);
     if (sl_accusers_add(e, suspicion, accuser)) {
-        expedite_if_bfd_peer(e, suspicion, slot);
         if (suspicion->accuser_count > 1)
             SL_STAT(e, confirmations);
         /*
@@ -395,8 +377,6 @@ void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uin
         return;
     if (word != 0 && sl_word_status(word) == SL_ALIVE)
         sl_host_check_forget_closed_ports(e, slot);
-    if (sl_word_status(word) != SL_SUSPECT && is_bfd_peer(e, slot))
-        __atomic_store_n(&e->detect->is_bfd_peer[slot], false, __ATOMIC_RELAXED);
     struct sl_suspicion *suspicion =
         e->detect->suspicion_map.count > 0 ? sl_suspicion_find(e, slot) : NULL;
     if (suspicion == NULL)
@@ -438,11 +418,6 @@ void sl_suspicion_handle_timer(struct sl_engine *e, uint32_t entry)
                               suspicion->death_accuser_id, SL_RUMOR);
         return;
     }
-    if (suspicion->is_expedited && !sl_host_check_is_stalled(e, slot, suspicion->raised_ns)) {
-        suspicion->is_expedited = false; /* the accusers will not wait either */
-        rearm_timer(e, suspicion, slot);
-        return;
-    }
     if (suspicion->death_accuser_id != 0 && final_probe_time_ns(e, suspicion, slot) > e->now_ns) {
         /* The deadline has moved, for example because the accuser is now unreliable. */
         rearm_timer(e, suspicion, slot);
@@ -473,7 +448,6 @@ static void reset_suspicion(struct sl_engine *e, struct sl_suspicion *suspicion,
     suspicion->started_ns = e->now_ns;
     suspicion->accuser_count = 0;
     suspicion->is_death_forwarded = false;
-    suspicion->is_expedited = false;
     suspicion->has_failed_probe = probe_failed;
     if (probe_failed)
         add_self_as_accuser(e, suspicion);
@@ -484,7 +458,7 @@ static void reset_suspicion(struct sl_engine *e, struct sl_suspicion *suspicion,
 static bool should_extend(const struct sl_engine *e, const struct sl_suspicion *suspicion,
                           uint32_t slot, uint64_t probe_start_ns)
 {
-    if (suspicion->death_accuser_id != 0 || suspicion->is_gone_elsewhere || is_bfd_peer(e, slot))
+    if (suspicion->death_accuser_id != 0 || suspicion->is_gone_elsewhere)
         return false;
     return e->now_ns - suspicion->raised_ns < e->config.max_stall_ns &&
            sl_host_check_is_stalled(e, slot, probe_start_ns);
@@ -520,7 +494,7 @@ void sl_suspicion_withdraw_probe_failure(struct sl_engine *e, uint32_t slot)
     if (suspicion == NULL)
         return;
     suspicion->started_ns = e->now_ns;
-    suspicion->has_failed_probe = suspicion->is_expedited = false;
+    suspicion->has_failed_probe = false;
     rearm_timer(e, suspicion, slot);
 }
 

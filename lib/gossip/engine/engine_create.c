@@ -88,7 +88,6 @@ static bool alloc_components(struct sl_engine *e, struct sl_arena *arena,
     alloc_zone_tables(e, arena, arrays);
     sl_sync_create(e, arena);
     sl_slot_map_create(&e->detect->suspicion_map, arrays, config->max_suspicions);
-    e->detect->is_bfd_peer = sl_arena_alloc(arrays, config->max_members, sizeof(bool));
     e->detect->suspicions =
         sl_arena_alloc(arrays, config->max_suspicions, sizeof(e->detect->suspicions[0]));
     e->detect->signatures =

@@ -69,7 +69,6 @@ static enum sl_service apply_health_checks(const struct sl_engine *e, enum sl_se
 
 /*
  * Derive the service state from the member's ALIVE record, which can arrive before the service key.
- * The record distinguishes unhealthy from draining, because BFD must tell them apart right away.
  */
 static uint8_t service_state_from_alive_record(const struct sl_engine *e, uint32_t slot)
 {

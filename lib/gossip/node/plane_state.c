@@ -297,53 +297,6 @@ bool sl_engine_has_usable_path(const struct sl_engine *e, uint64_t id, uint32_t 
     return state != SL_PATH_DOWN;
 }
 
-static bool awaits_validation(const struct sl_engine *e, uint64_t id)
-{
-    uint64_t word;
-    const uint32_t slot = sl_view_find(e->view, id, &word);
-    return slot != SL_SLOT_NONE && id != e->self_id && sl_word_is_live(word) &&
-           !sl_view_is_validated(e->view, slot);
-}
-
-bool sl_engine_is_path_untested(const struct sl_engine *e, uint64_t id, uint32_t plane)
-{
-    /* A single plane has no path state, but only a validated BFD peer is checked for a stall. */
-    if (e->planes == NULL)
-        return e->config.max_stall_ns != 0 && awaits_validation(e, id);
-    const enum sl_path_state state = sl_engine_member_path_state(e, id, plane);
-    if (state != SL_PATH_DOWN)
-        return state == SL_PATH_UNKNOWN;
-    uint64_t word;
-    const uint32_t slot = sl_view_find(e->view, id, &word);
-    return slot != SL_SLOT_NONE && sl_word_is_live(word) &&
-           sl_planes_is_stale(e->planes, slot, plane) &&
-           !sl_paths_is_down(&e->planes->paths, slot, plane);
-}
-
-bool sl_engine_has_joined(const struct sl_engine *e)
-{
-    return __atomic_load_n(&e->stats.phase, __ATOMIC_RELAXED) >= SL_PHASE_MEMBER;
-}
-
-/*
- * With two planes, an untested path keeps a session down, but does not take it down. A change of
- * the member's gossip address also makes a path untested, and must not withdraw routes. Sessions
- * stay down until the node has joined, even though it may already know the members that contacted
- * it first.
- */
-bool sl_engine_is_peer_reachable(const struct sl_engine *e, uint64_t id, uint32_t planes,
-                                 bool was_up)
-{
-    const bool needs_test = !was_up && e->planes != NULL;
-    bool is_up = sl_engine_has_joined(e) && sl_engine_member_is_up(e, id);
-    for (uint32_t plane = 0; plane < SL_PLANES && is_up; plane++) {
-        if (planes >> plane & 1)
-            is_up = sl_engine_has_usable_path(e, id, plane) &&
-                    (!needs_test || !sl_engine_is_path_untested(e, id, plane));
-    }
-    return is_up;
-}
-
 struct sl_endpoint sl_engine_member_endpoint_by_id(const struct sl_engine *e, uint64_t id)
 {
     const uint32_t slot = sl_view_find(e->view, id, NULL);

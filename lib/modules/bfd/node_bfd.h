@@ -15,9 +15,7 @@ struct sl_node_bfd {
      * the Detection Time expires.
      */
     uint8_t remote_diagnostic;
-    uint8_t by_gossip;     /* the state follows cluster membership, without BFD packets */
-    uint8_t has_no_member; /* by_gossip is set, but no member has the peer's address */
-    uint8_t is_bfdd;       /* created by FRR's bfdd rather than the configuration */
+    uint8_t is_bfdd; /* created by FRR's bfdd rather than the configuration */
     uint8_t multiplier, remote_multiplier;
     uint32_t min_tx_us, min_rx_us, remote_min_tx_us, remote_min_rx_us;
     uint32_t echo_us;  /* Echo interval, or 0 if Echo is not active */

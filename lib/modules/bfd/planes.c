@@ -4,7 +4,7 @@
 #include <errno.h>
 
 int sl_bfd_find_plane(const struct sl_plane_table *table, const struct sl_bfd_path *path,
-                      uint32_t configured, bool by_gossip)
+                      uint32_t configured)
 {
     const struct sl_endpoint peer = sl_bfd_remote_endpoint(path);
     const uint32_t remote = sl_plane_lookup(table, NULL, path->remote);
@@ -17,8 +17,7 @@ int sl_bfd_find_plane(const struct sl_plane_table *table, const struct sl_bfd_pa
     planes &= table->poll_mode;
     if (planes == 0)
         return -ENODEV;
-    const bool is_certain = table->count == 1 || (remote | local) == planes;
-    if (planes == SL_PLANE_SET_BOTH || (by_gossip && !is_certain))
+    if (planes == SL_PLANE_SET_BOTH)
         planes &= configured;
     return planes != 0 ? planes == SL_PLANE_SET_B : -ENOTUNIQ;
 }

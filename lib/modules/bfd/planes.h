@@ -9,11 +9,8 @@ __BEGIN_DECLS
 /*
  * Return the poll-mode plane for a static or multihop session, -ENODEV if there is none, or
  * -ENOTUNIQ if the addresses are ambiguous and `configured`, a set of at most one plane, is empty.
- *
- * On the wrong plane, BFD packets get no reply, but gossip would report the session up. With
- * `by_gossip`, the addresses must therefore also rule out a plane that cannot run BFD.
  */
 int sl_bfd_find_plane(const struct sl_plane_table *table, const struct sl_bfd_path *path,
-                      uint32_t configured, bool by_gossip);
+                      uint32_t configured);
 
 __END_DECLS

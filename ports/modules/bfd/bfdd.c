@@ -19,7 +19,7 @@
 struct sl_bfdd {
     struct sl_source source; /* timer for connection maintenance and state reports */
     struct sl_loop *loop;
-    const struct sl_bfd_provider *provider;
+    const struct sl_bfdd_ops *ops;
     const char *path;
     int initial_fd;         /* bfdd socket opened at startup and not yet in `links`, or -1 */
     bool has_connect_error; /* the last connection attempt failed; suppresses repeated warnings */
@@ -51,7 +51,7 @@ static struct sl_bfdd_link *find_active_link(const struct sl_bfdd *bfdd)
 /*
  * Report changed sessions to bfdd. Without an active connection, discard the changes, because each
  * state is reported when bfdd requests the session again. If the output buffer is full, leave them
- * queued in the provider.
+ * queued in the session manager.
  */
 static void send_state_changes(struct sl_bfdd *bfdd)
 {
@@ -59,8 +59,8 @@ static void send_state_changes(struct sl_bfdd *bfdd)
     struct sl_bfd_status status;
     uint32_t discriminator;
     while ((link == NULL || sl_bfdd_link_can_send(link)) &&
-           bfdd->provider->next_changed(bfdd->provider->context, &discriminator)) {
-        if (link != NULL && bfdd->provider->status(bfdd->provider->context, discriminator, &status))
+           bfdd->ops->next_changed(bfdd->ops->context, &discriminator)) {
+        if (link != NULL && bfdd->ops->status(bfdd->ops->context, discriminator, &status))
             sl_bfdd_link_send_state(link, &status);
     }
 }
@@ -74,7 +74,7 @@ static void send_pending_states(struct sl_bfdd *bfdd, uint64_t now_ns)
     while (link != NULL && sl_bfdd_link_can_send(link) &&
            (discriminator = sl_bfd_registry_next_due_report(&bfdd->registry, now_ns)) != 0) {
         sl_bfd_registry_mark_reported(&bfdd->registry, discriminator);
-        if (bfdd->provider->status(bfdd->provider->context, discriminator, &status))
+        if (bfdd->ops->status(bfdd->ops->context, discriminator, &status))
             sl_bfdd_link_send_state(link, &status);
     }
 }
@@ -93,7 +93,7 @@ static void resend_states(struct sl_bfdd *bfdd, uint64_t now_ns)
     while (sent < SL_BFDD_RESENDS_PER_SEC && sl_bfdd_link_can_send(link) &&
            (discriminator =
                 sl_bfd_registry_next_resendable(&bfdd->registry, &bfdd->resend_index)) != 0) {
-        if (bfdd->provider->status(bfdd->provider->context, discriminator, &status))
+        if (bfdd->ops->status(bfdd->ops->context, discriminator, &status))
             sl_bfdd_link_send_state(link, &status);
         sent++;
     }
@@ -227,7 +227,7 @@ static int add_link(struct sl_bfdd *bfdd)
         free(link);
         return error;
     }
-    link->provider = bfdd->provider;
+    link->ops = bfdd->ops;
     link->wanted = &bfdd->registry;
     link->refusals = &bfdd->refusals;
     bfdd->links[bfdd->count++] = link;
@@ -297,7 +297,7 @@ static void expire_orphaned_sessions(struct sl_bfdd *bfdd, uint64_t now_ns)
     if (is_bfdd_silent(bfdd) && now_ns - bfdd->added_ns < SL_BFDD_START_NS)
         bfdd->registry.awaited_ns = now_ns;
     while ((discriminator = sl_bfd_registry_pop_expired(&bfdd->registry, now_ns)) != 0)
-        bfdd->provider->remove(bfdd->provider->context, discriminator);
+        bfdd->ops->remove(bfdd->ops->context, discriminator);
 }
 
 static void poll_bfdd(struct sl_source *source, short ready)
@@ -314,7 +314,7 @@ static void poll_bfdd(struct sl_source *source, short ready)
     maintain_links(bfdd, now_ns);
 }
 
-/* Close all bfdd connections and free the instance. The sessions keep running in the provider. */
+/* Close all bfdd connections and free the instance. The sessions keep running. */
 static void close_source(struct sl_source *source)
 {
     struct sl_bfdd *bfdd = source->context;
@@ -362,13 +362,13 @@ void sl_bfdd_keep_links_open(const struct sl_bfdd *bfdd)
 }
 
 int sl_bfdd_open(struct sl_bfdd **out, struct sl_loop *loop, const char *path, int initial_fd,
-                 const struct sl_bfd_provider *provider)
+                 const struct sl_bfdd_ops *ops)
 {
     struct sl_bfdd *bfdd = calloc(1, sizeof(*bfdd));
     if (bfdd == NULL)
         return -ENOMEM;
     bfdd->loop = loop;
-    bfdd->provider = provider;
+    bfdd->ops = ops;
     bfdd->path = path;
     bfdd->initial_fd = initial_fd;
     bfdd->source = (struct sl_source){.fd = -1, /* due_ns is 0, so the source runs immediately */

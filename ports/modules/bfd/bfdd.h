@@ -2,13 +2,13 @@
 #pragma once
 /*
  * Data plane for FRR's bfdd ("distributed BFD"). bfdd holds the configuration and notifies clients
- * such as BGP and OSPF, while this node's BFD provider determines the session states.
+ * such as BGP and OSPF, while this node runs the sessions.
  *
  * bfdd must run with `--dplaneaddr unix:PATH`. Each connection to that socket is called a link.
  * Sessions keep running while the node reconnects. Runs on the control thread.
  */
 #include "lib/api/macros.h"
-#include "lib/modules/bfd/provider.h"
+#include "lib/modules/bfd/session.h"
 #include "ports/os/loop.h"
 
 __BEGIN_DECLS
@@ -29,6 +29,22 @@ __BEGIN_DECLS
 
 struct sl_bfdd; /* opaque */
 
+/* Callbacks into the session manager, which runs the sessions that bfdd requests. */
+struct sl_bfdd_ops {
+    void *context;
+    /*
+     * Like sl_bfd_add_or_update_session(). May also return -ENODEV, -ENOTUNIQ, or -EAFNOSUPPORT if
+     * the peer is unreachable; the manager reports those errors to the operator itself.
+     */
+    int (*set)(void *context, const struct sl_bfd_config *config);
+    /* Remove a session. Unknown discriminators are ignored. */
+    void (*remove)(void *context, uint32_t discriminator);
+    /* Copy a session's status. Return false if it does not exist. */
+    bool (*status)(void *context, uint32_t discriminator, struct sl_bfd_status *out);
+    /* Dequeue the next changed session. Return false if there is none. */
+    bool (*next_changed)(void *context, uint32_t *discriminator);
+};
+
 /*
  * Connect to bfdd, and return the descriptor or -errno. Call this early during startup: after one
  * second without a data plane, bfdd's built-in BFD implementation sends Down to the neighbors.
@@ -39,12 +55,12 @@ int sl_bfdd_connect(const char *path);
 int sl_bfdd_connect_job(const char *path, const void *unused);
 
 /*
- * Start the data plane on `loop`, which the provider must wake when a session changes. `loop`,
- * `path`, and `provider` must outlive the instance. `initial_fd` is a connection from
+ * Start the data plane on `loop`, which the session manager must wake when a session changes.
+ * `loop`, `path`, and `ops` must outlive the instance. `initial_fd` is a connection from
  * sl_bfdd_connect(), or negative; the instance owns it on success. Return 0 or -errno.
  */
 int sl_bfdd_open(struct sl_bfdd **bfdd, struct sl_loop *loop, const char *path, int initial_fd,
-                 const struct sl_bfd_provider *provider);
+                 const struct sl_bfdd_ops *ops);
 
 /* Open enough connections for bfdd to hand over `sessions` at once. Errors are logged. */
 void sl_bfdd_reserve_links(struct sl_bfdd *bfdd, uint32_t sessions);

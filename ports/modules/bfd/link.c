@@ -86,30 +86,30 @@ static void log_rejected_session(struct sl_bfdd_link *link, const struct sl_bfd_
 
 /*
  * Add or update a session and report its state, because bfdd considers it down until told
- * otherwise. If the provider rejects an update, the session keeps its old settings.
+ * otherwise. If the session manager rejects an update, the session keeps its old settings.
  */
 static void add_or_update_session(struct sl_bfdd_link *link, const struct sl_bfd_config *config)
 {
-    const struct sl_bfd_provider *provider = link->provider;
+    const struct sl_bfdd_ops *ops = link->ops;
     struct sl_bfd_status status;
     uint32_t replaced;
     int error = sl_bfd_registry_add(link->wanted, config, link, &replaced);
     if (error != 0) {
-        provider->remove(provider->context, config->discriminator);
+        ops->remove(ops->context, config->discriminator);
         log_rejected_session(link, config, error);
         return;
     }
     sl_bfd_registry_schedule_report(link->wanted, config->discriminator,
                                     sl_loop_now_ns() + SL_BFD_DOWN_REPORT_DELAY_NS);
     link->accepted_sessions++;
-    error = provider->set(provider->context, config);
+    error = ops->set(ops->context, config);
     /* Remove the displaced session only after set(), so that the new one can inherit its state. */
     if (replaced != 0)
-        provider->remove(provider->context, replaced);
-    /* The provider raises an alarm for a session that no port can serve. */
+        ops->remove(ops->context, replaced);
+    /* The session manager raises an alarm for a session that no port can serve. */
     if (error != 0 && error != -ENODEV && error != -ENOTUNIQ && error != -EAFNOSUPPORT)
         log_rejected_session(link, config, error);
-    if (provider->status(provider->context, config->discriminator, &status))
+    if (ops->status(ops->context, config->discriminator, &status))
         sl_bfdd_link_send_state(link, &status);
 }
 
@@ -130,7 +130,7 @@ static void send_counters(struct sl_bfdd_link *link, const struct sl_bfdd_messag
 {
     uint32_t discriminator = sl_bfdd_counters_request_read(message);
     struct sl_bfd_status status;
-    if (!link->provider->status(link->provider->context, discriminator, &status))
+    if (!link->ops->status(link->ops->context, discriminator, &status))
         status = (struct sl_bfd_status){.discriminator = discriminator};
     write_filler_echo_replies(link, message->version);
     link->out_end += sl_bfdd_counters_write(reserve_output(link), message, &status);
@@ -159,7 +159,7 @@ static int handle_message(struct sl_bfdd_link *link, const struct sl_bfdd_messag
         error = sl_bfdd_session_read(message, &config);
         if (error == 0) {
             sl_bfd_registry_remove(link->wanted, config.discriminator);
-            link->provider->remove(link->provider->context, config.discriminator);
+            link->ops->remove(link->ops->context, config.discriminator);
         }
         break;
     case SL_BFDD_COUNTERS_REQUEST:

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * One connection to FRR's bfdd: buffering, and dispatch of its requests to the BFD provider. Runs
- * on the control thread.
+ * One connection to FRR's bfdd: buffering, and dispatch of its requests to the session manager.
+ * Runs on the control thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/modules/bfd/provider.h"
+#include "ports/modules/bfd/bfdd.h"
 #include "ports/modules/bfd/message.h"
 #include "ports/modules/bfd/registry.h"
 #include "ports/os/log_rate.h"
@@ -18,7 +18,7 @@
 
 struct sl_bfdd_link {
     struct sl_source source;
-    const struct sl_bfd_provider *provider;
+    const struct sl_bfdd_ops *ops;
     struct sl_bfd_registry *wanted; /* sessions that bfdd has requested */
     struct sl_log_rate *refusals;   /* limits log lines about refused sessions */
     uint8_t version;                /* bfdd's protocol version; 0 until its first message */

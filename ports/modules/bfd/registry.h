@@ -54,7 +54,7 @@ void sl_bfd_registry_destroy(struct sl_bfd_registry *registry);
  * Register a session. Return 0, -ENOSPC, or -EADDRINUSE.
  *
  * The session may displace one whose bfdd connection has closed, to reuse its path or slot.
- * *replaced is then the old discriminator, which the caller must remove from the provider;
+ * *replaced is then the old discriminator, which the caller must remove from the session manager;
  * otherwise it is 0. A session with an open connection is never displaced: bfdd requests the same
  * path twice only in different VRFs, which its messages do not identify.
  */

@@ -29,16 +29,14 @@ static json_t *session_to_json(const struct sl_node_bfd *session)
 {
     static const char *const states[] = {"admin-down", "down", "init", "up"};
     return json_pack(
-        "{s:o, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:s, s:o, s:o}", "peer",
+        "{s:o, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:o, s:o}", "peer",
         sl_json_from_endpoint(&session->remote), "state",
         session->state < 4 ? states[session->state] : "?", "reason",
-        session->has_no_member ? "no member has this address"
-                               : sl_bfd_diagnostic_name(session->diagnostic),
-        "state_ns", (json_int_t)session->state_ns, "detection_us",
-        (json_int_t)detection_time_us(session), "echo_us", (json_int_t)session->echo_us, "ups",
-        (json_int_t)session->ups, "downs", (json_int_t)session->downs, "packets_received",
-        (json_int_t)session->received, "packets_sent", (json_int_t)session->sent, "provider",
-        session->by_gossip ? "gossip" : "packets", "client",
+        sl_bfd_diagnostic_name(session->diagnostic), "state_ns", (json_int_t)session->state_ns,
+        "detection_us", (json_int_t)detection_time_us(session), "echo_us",
+        (json_int_t)session->echo_us, "ups", (json_int_t)session->ups, "downs",
+        (json_int_t)session->downs, "packets_received", (json_int_t)session->received,
+        "packets_sent", (json_int_t)session->sent, "client",
         session->is_bfdd ? "bfdd" : "configuration", "local",
         parameters_to_json(session->discriminator, session->diagnostic, session->min_tx_us,
                            session->min_rx_us, session->multiplier),

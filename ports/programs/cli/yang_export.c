@@ -89,11 +89,10 @@ static json_t *sessions_json(const json_t *sessions)
         json_array_append_new(
             list,
             json_pack(
-                "{s:I, s:s, s:i, s:s, s:s, s:o, s:o}", "discriminator",
+                "{s:I, s:s, s:i, s:s, s:o, s:o}", "discriminator",
                 (json_int_t)sl_json_get_u64(json_object_get(session, "local"), "discriminator"),
                 "peer", address, "port", remote.port, "state", sl_json_get_text(session, "state"),
-                "provider", sl_json_get_text(session, "provider"), "up-count",
-                u64_to_json(sl_json_get_u64(session, "ups")), "down-count",
+                "up-count", u64_to_json(sl_json_get_u64(session, "ups")), "down-count",
                 u64_to_json(sl_json_get_u64(session, "downs"))));
     }
     return list;

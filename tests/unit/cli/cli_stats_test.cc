@@ -269,7 +269,7 @@ TEST_F(ScriptedDaemon, ControlCharactersNeverReachTerminal)
 {
     std::string fields;
     for (const char *name : {"name", "type", "status", "state", "reason", "text", "key", "value",
-                             "owner", "member", "change", "group", "provider", "freshness",
+                             "owner", "member", "change", "group", "client", "freshness",
                              "authority", "store", "zone", "phase", "tags_text"})
         fields += '"' + std::string(name) + R"(": "\u001b[2J\u009b", )";
     for (const char *end : {"true", "false"}) {

@@ -267,8 +267,8 @@ TEST_F(Options, InvalidValueErrorGivesExpectedFormat)
               "FILE:9: [workers] cpus = 1,1: expected up to 32 distinct CPU numbers below 1024, "
               "such as 2,4-7");
     EXPECT_EQ(complaint("[bfd]\npeers = 10.0.0.9, 10.0.0.x\n"),
-              "FILE:9: [bfd] peers = 10.0.0.9, 10.0.0.x: '10.0.0.x' is neither an address nor a "
-              "network, such as 192.0.2.9 or 2001:db8::/64");
+              "FILE:9: [bfd] peers = 10.0.0.9, 10.0.0.x: '10.0.0.x' is not an address, such as "
+              "192.0.2.9 or 2001:db8::9");
     EXPECT_EQ(complaint("[node]\nzone = " + std::string(64, 'z') + "\n"),
               "FILE:9: [node] zone = " + std::string(60, 'z') + ": length must be 1 to 63 bytes");
 }
@@ -310,64 +310,13 @@ TEST_F(Options, RejectsInvalidBfdPeersAndIntervals)
     const std::string refused =
         "FILE:9: [bfd] peers: entry 2 is not the address of a directly "
         "connected peer on a poll-mode port; use FRR's bfdd for multihop sessions";
-    for (const char *other : {"10.0.1.9", "10.0.0.0/24", "10.0.0.2", "fe80::9"})
+    for (const char *other : {"10.0.1.9", "10.0.0.2", "fe80::9"})
         EXPECT_EQ(complaint(std::string("[bfd]\npeers = 10.0.0.9 ") + other + "\n"), refused);
     EXPECT_EQ(complaint("[bfd]\ninterval = 61s\n"),
               "FILE:9: [bfd] interval: must be between 1ms and 60s");
     for (const char *wrong : {"999us", "61s"})
         EXPECT_EQ(complaint(std::string("[bfd]\necho_interval = ") + wrong + "\n"),
                   "FILE:9: [bfd] echo_interval: must be 0 or between 1ms and 60s");
-}
-
-TEST_F(Options, RejectsGossipBackedBfdPeerThatMatchesBothPlanes)
-{
-    const std::string config = std::string(kMinimalConfig) +
-                               "[port.b]\ndevice = af_packet:eth9\naddress = 10.0.0.3/16\n"
-                               "[bfd]\npeers = 10.0.1.9, 10.0.0.9\n";
-    EXPECT_EQ(load(config + "gossip_peers = 10.0.1.9\n"), 0) << errbuf_;
-    EXPECT_EQ(load(config + "gossip_peers = 10.0.0.0/16\n"), -EINVAL);
-    EXPECT_NE(last_error().find("entry 2 matches both planes"), std::string::npos) << errbuf_;
-}
-
-TEST_F(Options, RejectsGossipBackedBfdPeerInSubnetSharedWithUdpPlane)
-{
-    for (const auto &[polled, udp] : {std::pair{"[port]", "[port.b]"}, {"[port.b]", "[port]"}}) {
-        const std::string config =
-            std::string("[cluster]\nname = c\n[bfd]\npeers = 10.0.0.9\ngossip_peers = 10.0.0.9\n") +
-            polled + "\ndevice = af_packet:eth0\naddress = 10.0.0.2/24\n" + udp +
-            "\ndevice = udp\n";
-        EXPECT_EQ(load(config + "address = 10.0.1.3/24\n"), 0) << errbuf_;
-        EXPECT_EQ(load(config + "address = 10.0.0.3/24\n"), -EINVAL);
-        EXPECT_NE(last_error().find("matches both planes"), std::string::npos) << errbuf_;
-    }
-}
-
-TEST_F(Options, AcceptsGossipBackedBfdPeerOnlyIfConfigurationRulesOutOtherPlane)
-{
-    const std::tuple<std::string, std::string, bool> cases[] = {
-        {"10.0.0.9", "udp:lo", false},
-        {"10.0.0.9", "udp:missing0", false},
-        {"10.0.0.9", "udp\naddress = 10.0.1.3/16", false},
-        {"10.0.0.9", "udp\naddress = 10.0.0.3/32\nadvertise = 192.0.2.1", false},
-        {"10.0.0.9", "udp:lo\naddress = 10.0.1.3/24", true},
-        {"fd00::9", "udp\naddress = 10.0.1.3/24", false},
-        {"fd00::9", "udp\naddress = 10.0.1.3/24\naddress6 = fd00::3/64", false},
-        {"fd00::9", "udp\naddress = 10.0.0.3/24\naddress6 = fd01::3/64", true},
-        {"fd00::9", "af_packet:eth1\naddress = 10.0.1.3/24", true},
-        {"fe80::9", "udp\naddress6 = fd01::3/64", false},
-        {"fe80::9", "af_packet:eth1\naddress = 10.0.1.3/24", false},
-    };
-    for (const auto &[own, other] : {std::pair{"[port]", "[port.b]"}, {"[port.b]", "[port]"}}) {
-        for (const auto &[peer, device, is_valid] : cases) {
-            const std::string config =
-                std::string("[cluster]\nname = c\n") + own +
-                "\ndevice = af_packet:eth0\naddress = 10.0.0.2/24\naddress6 = fd00::2/64\n" +
-                other + "\ndevice = " + device + "\n[bfd]\npeers = " + peer + "\n";
-            SCOPED_TRACE(config);
-            EXPECT_EQ(load(config), 0) << errbuf_;
-            EXPECT_EQ(load(config + "gossip_peers = " + peer + "\n"), is_valid ? 0 : -EINVAL);
-        }
-    }
 }
 
 TEST_F(Options, InvalidFlagErrorNamesFlag)

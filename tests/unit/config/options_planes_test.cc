@@ -53,8 +53,8 @@ TEST_F(SecondPort, BfdPeerInSharedSubnetRequiresPlane)
     const std::string both =
         "[port.b]\ndevice = ring\naddress = 10.0.0.3/24\n[bfd]\npeers = 10.0.0.9\n";
     EXPECT_NE(complaint(both).find("set plane in [bfd]"), std::string::npos);
-    ASSERT_EQ(load(kMinimalConfig + both + "plane = b\ngossip_peers = 10.0.0.9\n"), 0) << errbuf_;
-    EXPECT_EQ(sl_bfd_static_peer_plane(o_.get(), o_->bfd.peers.all[0].ip, true), 1);
+    ASSERT_EQ(load(kMinimalConfig + both + "plane = b\n"), 0) << errbuf_;
+    EXPECT_EQ(sl_bfd_static_peer_plane(o_.get(), o_->bfd.peers.all[0]), 1);
 }
 
 TEST_F(SecondPort, VipMatchesPlaneByInterfaceOrSubnetOrRequiresOption)

@@ -190,25 +190,16 @@ TEST_F(Options, ExcessiveMaxPauseErrorNamesMaxPause)
               "FILE:9: [protocol] max_pause: max_pause is 20h, must be between 0 and 6h");
 }
 
-TEST_F(Options, PrefixListMatchesAddresses)
+TEST_F(Options, BfdPeersAreAddressesWithoutPrefixLength)
 {
-    struct sl_prefixes all;
-    auto has = [&](const std::string &address) {
-        uint8_t ip[16];
-        if (inet_pton(AF_INET6, address.c_str(), ip) != 1)
-            ADD_FAILURE() << address;
-        return sl_prefixes_contain(&all, ip);
-    };
-    ASSERT_EQ(sl_prefixes_parse("192.0.2.9, 198.51.100.130/25 2001:db8::/33", &all, errbuf_,
-                                sizeof(errbuf_)),
-              0)
-        << errbuf_;
-    EXPECT_TRUE(has("::ffff:192.0.2.9"));
-    EXPECT_FALSE(has("::ffff:192.0.2.8"));
-    EXPECT_TRUE(has("::ffff:198.51.100.128") && has("::ffff:198.51.100.255"));
-    EXPECT_FALSE(has("::ffff:198.51.100.127") || has("::ffff:198.51.101.130"));
-    EXPECT_TRUE(has("2001:db8:7fff::1"));
-    EXPECT_FALSE(has("2001:db8:8000::1"));
+    struct sl_bfd_addresses list;
+    char text[INET6_ADDRSTRLEN];
+    ASSERT_EQ(sl_bfd_addresses_parse("192.0.2.9, 2001:db8::9", &list, errbuf_, sizeof(errbuf_)), 0);
+    ASSERT_EQ(list.count, 2u);
+    EXPECT_STREQ(inet_ntop(AF_INET6, list.all[0], text, sizeof(text)), "::ffff:192.0.2.9");
+    EXPECT_STREQ(inet_ntop(AF_INET6, list.all[1], text, sizeof(text)), "2001:db8::9");
+    EXPECT_NE(complaint("[bfd]\npeers = 10.0.0.0/24\n").find("'10.0.0.0/24' is not an address"),
+              std::string::npos);
 }
 
 TEST_F(Options, ParsesAndValidatesTags)

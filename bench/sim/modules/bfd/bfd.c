@@ -5,28 +5,19 @@
 #include <string.h>
 
 #include "bench/sim/base/trace.h"
-#include "bench/sim/language/settings.h"
 #include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
 #include "lib/api/macros.h"
-#include "lib/api/planes.h"
 #include "lib/base/assert.h"
 #include "ports/os/allocate.h"
 
 /* ---- tolerances and helpers ---- */
 
 /* Allowance for tick rounding and scheduling delay. */
-#define SLACK_NS               2000000u
+#define SLACK_NS            2000000u
 /* Allow for 1% of clock drift. */
-#define DRIFT_DIVISOR          100
-/*
- * Maximum number of times that a fast neighbor's timeout restarts while this node cannot send
- * (lib/modules/fastprobe/verdict.c).
- */
-#define TIMEOUT_RESTARTS_MAX   16
-/* Timeout for the first reply from a fast neighbor. */
-#define FIRST_REPLY_TIMEOUT_NS SL_SECOND_NS
-#define SLOW_TX_INTERVAL_NS    (1000ull * SL_BFD_SLOW_US)
+#define DRIFT_DIVISOR       100
+#define SLOW_TX_INTERVAL_NS (1000ull * SL_BFD_SLOW_US)
 
 static struct sim_bfd_side *peer_endpoint(const struct sim_world *world,
                                           const struct sim_bfd_side *side)
@@ -42,14 +33,12 @@ static const struct sim_path *inbound_path(const struct sim_world *world,
 
 /*
  * Return the longest peer pause that the session must survive: multiplier - 1 intervals, plus slack
- * for tick rounding. Return 0 for a session whose state comes from gossip.
+ * for tick rounding.
  */
 static uint64_t tolerated_pause_ns(const struct sim_bfd_side *side)
 {
     uint64_t interval_ns = side->params->interval_ns;
-    return sim_bfd_follows_gossip(side)
-               ? 0
-               : (side->params->multiplier - 1) * interval_ns + interval_ns / SIM_BFD_SLACK_DIVISOR;
+    return (side->params->multiplier - 1) * interval_ns + interval_ns / SIM_BFD_SLACK_DIVISOR;
 }
 
 /* ---- faults ---- */
@@ -110,15 +99,6 @@ static uint64_t fault_since_ns(const struct sim_world *world, const struct sim_b
                   unreachable_since_ns(world, peer_endpoint(world, side)));
 }
 
-/* Return true if a fault may affect plane a, on which the sessions that follow gossip depend. */
-static bool may_lack_plane(const struct sim_world *world, const struct sim_bfd_side *side)
-{
-    const uint32_t unplugged =
-        world->nodes[side->node].unplugged | world->nodes[side->other].unplugged;
-    return world->scenario->planes.count > 0 &&
-           (unplugged != 0 || !sim_network_is_healthy(&world->network));
-}
-
 /* ---- session state changes ---- */
 
 static struct sim_timed_condition make_timed_condition(const struct sim_world *world,
@@ -150,18 +130,15 @@ static uint64_t rx_silence_ns(const struct sim_world *world, const struct sim_bf
  */
 static void check_false_timeout(struct sim_world *world, const struct sim_bfd_side *side)
 {
-    bool by_gossip = sim_bfd_follows_gossip(side);
-    uint64_t aftermath_ns =
-        by_gossip ? sim_fault_aftermath_ns(world) : side->detection_ns + 2 * side->delay_ns;
+    uint64_t aftermath_ns = side->detection_ns + 2 * side->delay_ns;
     if (world->now_ns < fault_free_since_ns(world, side) + aftermath_ns ||
-        (!by_gossip && !peer_endpoint(world, side)->is_up))
+        !peer_endpoint(world, side)->is_up)
         return;
-    if (world->nodes[side->other].has_left || sim_is_revoked(world, side->other) ||
-        (by_gossip && may_lack_plane(world, side)))
+    if (world->nodes[side->other].has_left || sim_is_revoked(world, side->other))
         return;
     sim_metric_add(world, SIM_METRIC_sessions_false_down, 1);
     uint64_t fault_free_ns = world->now_ns - SL_MAX(side->lost_ns, side->late_ns);
-    if (!by_gossip && fault_free_ns > side->detection_ns + side->params->interval_ns + aftermath_ns)
+    if (fault_free_ns > side->detection_ns + side->params->interval_ns + aftermath_ns)
         sim_record_bfd_pause_violation(&world->invariants, sim_world_elapsed_ns(world), side->node,
                                        side->other);
 }
@@ -169,7 +146,7 @@ static void check_false_timeout(struct sim_world *world, const struct sim_bfd_si
 static void handle_session_down(struct sim_world *world, struct sim_bfd_side *side, bool is_timeout)
 {
     uint64_t fault_ns = fault_since_ns(world, side);
-    if (is_timeout && !sim_bfd_follows_gossip(side)) {
+    if (is_timeout) {
         struct sim_timed_condition silence =
             make_timed_condition(world, side, rx_silence_ns(world, side),
                                  side->detection_ns - side->detection_ns / DRIFT_DIVISOR);
@@ -201,36 +178,21 @@ static void record_state_change(struct sim_world *world, struct sim_bfd_side *si
 
 /* ---- invariants ---- */
 
-/*
- * Return how long a BFD endpoint may stay up without receiving, or SIM_NEVER if there is no bound.
- */
-static uint64_t max_silence_ns(const struct sim_world *world, const struct sim_bfd_side *side)
+/* Return how long a BFD endpoint may stay up without receiving. */
+static uint64_t max_silence_ns(const struct sim_bfd_side *side)
 {
-    const struct sl_fastprobe_config *fastprobe =
-        sim_find_fastprobe_config(world->scenario, side->node);
-    uint64_t id = world->directory.entries[side->other].id;
-    if (!sim_bfd_follows_gossip(side))
-        return side->detection_ns + side->detection_ns / DRIFT_DIVISOR + SLACK_NS;
-    enum sl_fastprobe_state state = sl_fastprobe_state(world->nodes[side->node].engine, id);
-    if (fastprobe == NULL || state == SL_FASTPROBE_NONE)
-        return SIM_NEVER;
-    uint64_t window_ns = (fastprobe->multiplier + 1) * fastprobe->interval_ns;
-    return (1 + TIMEOUT_RESTARTS_MAX) *
-               (state == SL_FASTPROBE_STARTING ? FIRST_REPLY_TIMEOUT_NS : window_ns) +
-           SLACK_NS;
+    return side->detection_ns + side->detection_ns / DRIFT_DIVISOR + SLACK_NS;
 }
 
 static void check_up_session(struct sim_world *world, const struct sim_bfd_side *side)
 {
     const struct sim_node *node = &world->nodes[side->node];
     uint64_t from_ns = SL_MAX(node->started_ns, SL_MAX(node->resumed_ns, starved_until_ns(node)));
-    uint64_t last_rx_ns =
-        sim_bfd_follows_gossip(side) ? unreachable_since_ns(world, side) : side->last_rx_ns;
-    from_ns = SL_MAX(from_ns, SL_MAX(last_rx_ns, side->changed_ns));
+    from_ns = SL_MAX(from_ns, SL_MAX(side->last_rx_ns, side->changed_ns));
     if (from_ns >= world->now_ns)
         return;
     struct sim_timed_condition rx_silence =
-        make_timed_condition(world, side, world->now_ns - from_ns, max_silence_ns(world, side));
+        make_timed_condition(world, side, world->now_ns - from_ns, max_silence_ns(side));
     sim_check_bfd_late_timeout(&world->invariants, &rx_silence);
 }
 
@@ -248,33 +210,12 @@ static uint64_t recovery_deadline_ns(const struct sim_world *world, const struct
     return (3 + detections * side->params->multiplier) * slow_ns + 3 * path_ns;
 }
 
-/*
- * Check that a session whose state comes from gossip does not stay down. Allow time for the views
- * to converge and for a fast neighbor's longest backoff.
- */
-static void check_gossip_recovery(struct sim_world *world, const struct sim_bfd_side *side)
-{
-    uint64_t fault_free_ns = sim_world_elapsed_ns(world) -
-                             SL_MIN(world->watch.last_action_ns, sim_world_elapsed_ns(world));
-    struct sim_timed_condition wait =
-        make_timed_condition(world, side, fault_free_ns,
-                             sim_convergence_deadline_ns(world->scenario) + SIM_HOLD_DOWN_NS_MAX);
-    if (sim_path_is_healthy(&world->network, side->node, side->other) &&
-        !may_lack_plane(world, side) && !sim_is_revoked(world, side->node) &&
-        !sim_is_revoked(world, side->other))
-        sim_check_bfd_recovery(&world->invariants, &wait);
-}
-
 static void check_down_session(struct sim_world *world, const struct sim_bfd_side *side)
 {
     uint64_t lost_ns = SL_MAX(side->lost_ns, peer_endpoint(world, side)->lost_ns);
     uint64_t from_ns = SL_MAX(side->changed_ns, SL_MAX(fault_free_since_ns(world, side), lost_ns));
     if (from_ns >= world->now_ns || fault_since_ns(world, side) != SIM_NEVER)
         return;
-    if (sim_bfd_follows_gossip(side)) {
-        check_gossip_recovery(world, side);
-        return;
-    }
     struct sim_timed_condition wait = make_timed_condition(world, side, world->now_ns - from_ns,
                                                            recovery_deadline_ns(world, side));
     sim_check_bfd_recovery(&world->invariants, &wait);
@@ -459,12 +400,12 @@ static struct sl_bfd_config make_session_config(const struct sim_node *node, uin
     return config;
 }
 
-static uint32_t count_packet_sessions(const struct sim_node *node)
+static uint32_t count_sessions(const struct sim_node *node)
 {
     const struct sim_bfd_side *sides = node->world->sessions.sides;
     uint32_t count = 0;
     for (uint32_t at = node_bfd_speaker(node)->first; at != SIM_SIDE_NONE; at = sides[at].next)
-        count += !sim_bfd_follows_gossip(&sides[at]);
+        count++;
     return count;
 }
 
@@ -486,8 +427,7 @@ bool sim_bfd_start(struct sim_node *node)
 {
     const struct sim_bfd_side *sides = node->world->sessions.sides;
     struct sim_speaker *speaker = node_bfd_speaker(node);
-    uint32_t count = speaker == NULL ? 0 : count_packet_sessions(node);
-    node->has_events = true;
+    uint32_t count = speaker == NULL ? 0 : count_sessions(node);
     if (count == 0)
         return true;
     speaker->table = create_session_table(node, speaker, count);
@@ -495,9 +435,8 @@ bool sim_bfd_start(struct sim_node *node)
         return false;
     for (uint32_t at = speaker->first; at != SIM_SIDE_NONE; at = sides[at].next) {
         struct sl_bfd_config config = make_session_config(node, at);
-        if (!sim_bfd_follows_gossip(&sides[at]))
-            SL_ASSERT(
-                sl_bfd_add_or_update_session(speaker->table, &config, sim_node_now_ns(node)) == 0);
+        SL_ASSERT(sl_bfd_add_or_update_session(speaker->table, &config, sim_node_now_ns(node)) ==
+                  0);
     }
     sim_bfd_run_timers(node);
     return true;
@@ -602,36 +541,4 @@ void sim_bfd_receive(struct sim_node *node, const struct sim_packet *packet)
 void sim_bfd_record_drop(struct sim_world *world, const struct sim_packet *packet)
 {
     world->sessions.sides[packet->side].lost_ns = world->now_ns;
-}
-
-void sim_bfd_refresh_from_gossip(struct sim_node *node)
-{
-    struct sim_world *world = node->world;
-    const struct sim_speaker *speaker = node_bfd_speaker(node);
-    node->has_events = false;
-    if (speaker == NULL || node->state != SIM_NODE_UP)
-        return;
-    for (uint32_t at = speaker->first; at != SIM_SIDE_NONE; at = world->sessions.sides[at].next) {
-        struct sim_bfd_side *side = &world->sessions.sides[at];
-        uint64_t id = world->directory.entries[side->other].id;
-        if (!sim_bfd_follows_gossip(side))
-            continue;
-        sl_engine_mark_bfd_peer(node->engine, id);
-        record_state_change(
-            world, side, sl_engine_is_peer_reachable(node->engine, id, SL_PLANE_SET_A, side->is_up),
-            true);
-    }
-}
-
-bool sim_bfd_test_paths(struct sim_node *node)
-{
-    const struct sim_bfd_side *sides = node->world->sessions.sides;
-    bool is_testing = false;
-    for (uint32_t at = node_bfd_speaker(node)->first; at != SIM_SIDE_NONE; at = sides[at].next) {
-        const uint64_t id = node->world->directory.entries[sides[at].other].id;
-        if (sim_bfd_follows_gossip(&sides[at]) && sl_engine_is_path_untested(node->engine, id, 0))
-            is_testing =
-                sl_command_test_paths(node->engine, sim_node_now_ns(node), &id, sizeof(id)) == 0;
-    }
-    return is_testing;
 }

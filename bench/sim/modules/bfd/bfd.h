@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Simulated BFD sessions (RFC 5880). Each side either runs lib/modules/bfd/ or follows its peer's
- * gossip status. State changes are checked against the injected faults.
+ * Simulated BFD sessions (RFC 5880), which run lib/modules/bfd/. State changes are checked against
+ * the injected faults.
  */
 #include "bench/sim/base/measurements.h"
 #include "bench/sim/language/scenario.h"
@@ -35,7 +35,7 @@ struct sim_bfd_side {
 
 /* The BFD sessions of one node. */
 struct sim_speaker {
-    /* NULL if the node is stopped or has no session that exchanges BFD packets. */
+    /* NULL if the node is stopped or has no session. */
     struct sl_bfd_sessions *table;
     void *memory;
     struct sim_timer wake;
@@ -49,11 +49,6 @@ struct sim_sessions {
     struct sim_times down;        /* latency from a fault to session down */
     struct sim_times up;          /* latency from the end of all faults to session up */
 };
-
-static inline bool sim_bfd_follows_gossip(const struct sim_bfd_side *side)
-{
-    return side->params->interval_ns == 0;
-}
 
 /* Return false if out of memory. */
 bool sim_bfd_create(struct sim_world *world);
@@ -69,13 +64,6 @@ void sim_bfd_run_timers(struct sim_node *node);
 void sim_bfd_receive(struct sim_node *node, const struct sim_packet *packet);
 /* Record that a BFD packet was dropped because the RX ring was full. */
 void sim_bfd_record_drop(struct sim_world *world, const struct sim_packet *packet);
-/*
- * Refresh the sessions whose state comes from gossip. As in starlingd, this happens after each
- * event and once per second.
- */
-void sim_bfd_refresh_from_gossip(struct sim_node *node);
-/* Probe the untested paths of those sessions. Return true if the engine must then run. */
-bool sim_bfd_test_paths(struct sim_node *node);
 
 /* Check the BFD invariants for all sessions. */
 void sim_bfd_check_invariants(struct sim_world *world);

@@ -30,16 +30,15 @@ static void add_row(struct sl_cli_table *table, const json_t *session)
     sl_cli_table_add(table, NULL, "%s", detection);
     sl_cli_table_add_field(table, session, "ups");
     sl_cli_table_add_field(table, session, "downs");
-    sl_cli_table_add(
-        table, NULL, "%s",
-        sl_json_get_u64(session, "echo_us") != 0 ? "echo" : sl_json_get_text(session, "provider"));
+    sl_cli_table_add(table, NULL, "%s",
+                     sl_json_get_u64(session, "echo_us") != 0 ? "echo" : "async");
     sl_cli_table_add_field(table, session, "client");
 }
 
 static int show_peers(struct sl_cli *cli)
 {
-    static const char *const headings[] = {"PEER", "STATE", "UPTIME",   "DIAG",   "DETECT TIME",
-                                           "UPS",  "DOWNS", "PROVIDER", "CLIENT", NULL};
+    static const char *const headings[] = {"PEER", "STATE", "UPTIME", "DIAG",   "DETECT TIME",
+                                           "UPS",  "DOWNS", "MODE",   "CLIENT", NULL};
     json_auto_t *peers = NULL;
     const int code = sl_cli_request_list(cli, "bfd", NULL, &peers);
     if (code != SL_CLI_OK)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * BFD session management on the control thread: session ownership and state providers. See
+ * BFD session management on the control thread: session ownership and plane selection. See
  * tests/lab/modules/bfd for tests with real neighbors.
  */
 #include "dataplane/modules/bfd/bfd_mgr.h"
@@ -14,18 +14,14 @@
 
 #include <memory>
 
-#include "lib/api/tags.h"
-#include "lib/gossip/engine/preload.h"
-#include "lib/gossip/node/core.h"
+#include "lib/base/plane_table.h"
 #include "ports/modules/bfd/bfd.h"
 #include "tests/dpdk/eal_environment.h"
 #include "tests/dpdk/test_node.h"
 
 namespace
 {
-/*
- * The node is 10.0.0.1. The state of 10.0.0.2 comes from BFD packets, that of 10.0.0.9 from gossip.
- */
+/* The node is 10.0.0.1, with static sessions to 10.0.0.2 and 10.0.0.9. */
 class BfdMgr : public testing::Test
 {
   protected:
@@ -40,7 +36,6 @@ class BfdMgr : public testing::Test
         options.bfd.interval_ns = 50000000;
         options.bfd.multiplier = 3;
         add(options.bfd.peers, "10.0.0.2 10.0.0.9");
-        add(options.bfd.by_gossip, "10.0.0.8/30");
         EXPECT_EQ(sl_bfd_mgr_open(&mgr, &options, &wake), 0);
         mgr.interfaces.expires_ns = UINT64_MAX; /* ignore the host's addresses */
         ports = std::make_unique<CrossedPorts>(pool.get(), 1);
@@ -57,32 +52,10 @@ class BfdMgr : public testing::Test
         urcu_qsbr_unregister_thread();
     }
 
-    static void add(sl_prefixes &list, const char *text)
+    static void add(sl_bfd_addresses &list, const char *text)
     {
         char errbuf[256];
-        EXPECT_EQ(sl_prefixes_parse(text, &list, errbuf, sizeof(errbuf)), 0) << errbuf;
-    }
-
-    /* A member at 10.0.0.HOST. */
-    void add_member(uint8_t host, sl_status status)
-    {
-        const uint8_t address[4] = {10, 0, 0, host};
-        std::string name = "m" + std::to_string(host);
-        sl_identity identity = {};
-        identity.v4 = sl_endpoint_v4(address, 7947);
-        identity.name = name.c_str();
-        identity.name_bytes = (uint8_t)name.size();
-        sl_preload_member m = {};
-        m.id = host;
-        m.word = sl_word(1700000000, 1, status);
-        m.identity = &identity;
-        ASSERT_EQ(sl_engine_preload(node->runtime.loop.engine, &m, 1), 0);
-    }
-    void set_status(uint8_t host, sl_status status)
-    {
-        auto *view = const_cast<sl_view *>(sl_engine_view(node->runtime.loop.engine));
-        uint32_t slot = sl_view_find(view, host, nullptr);
-        sl_view_advance_word(view, slot, sl_word(1700000000, 1, status));
+        EXPECT_EQ(sl_bfd_addresses_parse(text, &list, errbuf, sizeof(errbuf)), 0) << errbuf;
     }
 
     /* The session with that neighbor, as clients see it. */
@@ -100,21 +73,6 @@ class BfdMgr : public testing::Test
         return {};
     }
 
-    /* The next event of a BFD session, and its cause. */
-    std::string event()
-    {
-        sl_feed_event next;
-        while (sl_command_run_next(&node->runtime.commands, node->runtime.loop.engine,
-                                   sl_clock_now(&node->runtime.clock)))
-            continue;
-        while (sl_feed_next(node->runtime.feed, &cursor, &next)) {
-            if (next.type == SL_EVENT_BFD_UP || next.type == SL_EVENT_BFD_DOWN)
-                return std::string(sl_event_name(next.type)) + " " + next.name + " " +
-                       std::to_string(next.endpoint.ip[15]) + " " + next.detail;
-        }
-        return "";
-    }
-
     /* Requests a session as bfdd does. */
     int request_session(uint8_t host, uint32_t discriminator, uint32_t interface = 0)
     {
@@ -128,126 +86,13 @@ class BfdMgr : public testing::Test
         return mgr.bfdd_ops.set(mgr.bfdd_ops.context, &config);
     }
 
-    /* Counts control loop wakeups, which deliver state changes to bfdd. */
-    sl_wake wake = {1, [](void *count) { ++*static_cast<int *>(count); }, &woken};
-    int woken = 0;
+    sl_wake wake = {};
     PacketPool pool;
     std::unique_ptr<CrossedPorts> ports;
     std::unique_ptr<TestNode> node;
     sl_options options = {};
     sl_bfd_mgr mgr = {};
-    sl_event_cursor cursor = {};
 };
-
-TEST_F(BfdMgr, SelectsBfdOrGossipAsStateSourcePerPeer)
-{
-    EXPECT_FALSE(session(2).by_gossip);
-    EXPECT_TRUE(session(9).by_gossip);
-    EXPECT_FALSE(session(9).is_bfdd);
-    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
-}
-
-TEST_F(BfdMgr, GossipBackedSessionIsUpUntilMemberIsDead)
-{
-    add_member(9, SL_ALIVE);
-    mgr.providers.gossip.search_ns = 0;
-    EXPECT_EQ(session(9).state, SL_BFD_UP);
-    set_status(9, SL_SUSPECT);
-    EXPECT_EQ(session(9).state, SL_BFD_UP) << "it may only be slow";
-    woken = 0;
-    sl_wake_arm(&wake);
-    set_status(9, SL_DEAD);
-    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
-    EXPECT_EQ(session(9).diagnostic, SL_BFD_DIAGNOSTIC_EXPIRED);
-    EXPECT_EQ(session(9).downs, 1u);
-    EXPECT_EQ(woken, 1);
-}
-
-/* The member used to list the address in its bfd tag. */
-TEST_F(BfdMgr, SessionGoesDownAfterDelayOnceNoMemberAdvertisesItsAddress)
-{
-    add_member(3, SL_ALIVE);
-    EXPECT_TRUE(session(9).has_no_member);
-    sl_bfd_gossip &gossip = mgr.providers.gossip;
-    sl_bfd_gossip_session &follow = gossip.all[gossip.order[0]];
-    follow.member_id = 3;
-    follow.claimed_ns = sl_clock_now(&node->runtime.clock);
-    gossip.search_ns = 0;
-    EXPECT_EQ(session(9).state, SL_BFD_UP) << "after a restart, tags come later";
-    follow.claimed_ns -= SL_BFD_UNCLAIMED_NS;
-    gossip.search_ns = 0;
-    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
-    EXPECT_TRUE(session(9).has_no_member);
-}
-
-/* This node's tag names the other's address, perhaps by mistake. */
-TEST_F(BfdMgr, MemberWithPeerAddressTakesPrecedenceOverMemberWithBfdTag)
-{
-    sl_engine *engine = node->runtime.loop.engine;
-    uint64_t now_ns = sl_clock_now(&node->runtime.clock);
-    ASSERT_EQ(sl_tags_replace(engine, now_ns, "bfd=10.0.0.9", 12), 0);
-    add_member(9, SL_ALIVE);
-    mgr.providers.gossip.search_ns = 0;
-    EXPECT_EQ(session(9).state, SL_BFD_UP);
-    EXPECT_EQ(event(), "bfd-up m9 9 ");
-    set_status(9, SL_DEAD);
-    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
-    EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
-    mgr.providers.gossip.search_ns = 0;
-    EXPECT_EQ(session(9).state, SL_BFD_DOWN) << "a tag must not override a dead member";
-    EXPECT_EQ(event(), "");
-    auto *view = const_cast<sl_view *>(sl_engine_view(engine));
-    sl_view_mark_removed(view, sl_view_find(view, 9, nullptr), sl_word(1700000000, 1, SL_LEFT));
-    mgr.providers.gossip.search_ns = 0;
-    EXPECT_EQ(session(9).state, SL_BFD_UP) << "an operator removed the dead one";
-    EXPECT_EQ(event(), "bfd-up keeper 9 ");
-}
-
-TEST_F(BfdMgr, GossipBackedSessionStaysDownUntilJoined)
-{
-    const uint64_t now_ns = sl_clock_now(&node->runtime.clock);
-    ASSERT_EQ(sl_tags_replace(node->runtime.loop.engine, now_ns, "bfd=10.0.0.9", 12), 0);
-    mgr.providers.gossip.search_ns = 0;
-    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
-    add_member(10, SL_ALIVE); /* this also makes the node a member */
-    EXPECT_EQ(session(9).state, SL_BFD_UP);
-}
-
-TEST_F(BfdMgr, GossipStateChangeProducesEvent)
-{
-    add_member(9, SL_ALIVE);
-    mgr.providers.gossip.search_ns = 0;
-    EXPECT_EQ(session(9).state, SL_BFD_UP);
-    EXPECT_EQ(event(), "bfd-up m9 9 ");
-    EXPECT_EQ(session(9).state, SL_BFD_UP);
-    EXPECT_EQ(event(), "") << "the state has not changed";
-    set_status(9, SL_DEAD);
-    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
-    EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
-}
-
-TEST_F(BfdMgr, FailedHealthCheckIsNotAnAdministrativeShutdown)
-{
-    add_member(9, SL_ALIVE);
-    mgr.providers.gossip.search_ns = 0;
-    EXPECT_EQ(session(9).state, SL_BFD_UP);
-    EXPECT_EQ(event(), "bfd-up m9 9 ");
-    sl_engine *engine = node->runtime.loop.engine;
-    engine->services[sl_view_find(engine->view, 9, nullptr)] = SL_SERVICE_UNHEALTHY;
-    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
-    EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
-}
-
-TEST_F(BfdMgr, RemovedSessionReportsAdminDown)
-{
-    add_member(10, SL_ALIVE);
-    ASSERT_EQ(request_session(10, 77), 0);
-    EXPECT_EQ(session(10).state, SL_BFD_UP);
-    EXPECT_EQ(event(), "bfd-up m10 10 ");
-    mgr.bfdd_ops.remove(mgr.bfdd_ops.context, 77);
-    sl_bfd_mgr_poll(&mgr);
-    EXPECT_EQ(event(), "bfd-down m10 10 admin-down");
-}
 
 TEST_F(BfdMgr, ReloadPreservesRetainedSessions)
 {
@@ -256,7 +101,6 @@ TEST_F(BfdMgr, ReloadPreservesRetainedSessions)
     uint32_t kept = session(9).discriminator;
     ASSERT_EQ(request_session(3, 77), 0);
     add(fresh.peers, "10.0.0.4 10.0.0.9");
-    add(fresh.by_gossip, "10.0.0.3 10.0.0.4");
     fresh.interval_ns = 70000000;
     fresh.multiplier = 5;
     fresh.echo_interval_ns = 20000000;
@@ -265,30 +109,13 @@ TEST_F(BfdMgr, ReloadPreservesRetainedSessions)
     EXPECT_EQ(session(9).min_tx_us, 70000u);
     EXPECT_EQ(session(9).multiplier, 5);
     sl_bfd_config config;
-    after = 0;
-    ASSERT_TRUE(sl_bfd_providers_next_session(&mgr.providers, &after, &config));
+    ASSERT_TRUE(sl_bfd_mailbox_next_config(mgr.mailbox, 0, &config));
     EXPECT_EQ(config.echo_tx_us, 20000u);
     EXPECT_EQ(config.min_echo_rx_us, 20000u);
-    EXPECT_FALSE(session(9).by_gossip);
-    EXPECT_TRUE(session(4).by_gossip);
     EXPECT_FALSE(session(4).is_bfdd);
-    EXPECT_TRUE(session(3).by_gossip) << "the reload also applies to bfdd's sessions";
+    EXPECT_TRUE(session(3).is_bfdd);
     sl_node_bfd all[4];
-    after = 0;
     EXPECT_EQ(sl_bfd_mgr_list_sessions(&mgr, &after, all, 4), 3u) << "10.0.0.2 is gone";
-    add_member(3, SL_ALIVE);
-    mgr.providers.gossip.search_ns = 0;
-    EXPECT_EQ(session(3).state, SL_BFD_UP);
-}
-
-TEST_F(BfdMgr, LinkDownBringsGossipBackedSessionDown)
-{
-    add_member(9, SL_ALIVE);
-    mgr.providers.gossip.search_ns = 0;
-    EXPECT_EQ(session(9).state, SL_BFD_UP);
-    node->runtime.port.uses_kernel_link_state = true;
-    node->runtime.port.kernel_link = SL_LINK_DOWN;
-    EXPECT_EQ(session(9).state, SL_BFD_DOWN);
 }
 
 TEST_F(BfdMgr, RejectsOtherInterfaceOrFamily)
@@ -328,20 +155,6 @@ TEST_F(BfdMgr, BfddCannotModifyConfiguredSession)
     EXPECT_EQ(session(2).discriminator, own);
     while (mgr.bfdd_ops.next_changed(mgr.bfdd_ops.context, &changed))
         EXPECT_NE(changed, own);
-}
-
-TEST_F(BfdMgr, BfddGetsGossipStateImmediately)
-{
-    struct sl_bfd_status status;
-    uint32_t changed;
-    add_member(10, SL_ALIVE);
-    ASSERT_EQ(request_session(10, 77), 0);
-    ASSERT_TRUE(mgr.bfdd_ops.next_changed(mgr.bfdd_ops.context, &changed));
-    EXPECT_EQ(changed, 77u);
-    ASSERT_TRUE(mgr.bfdd_ops.status(mgr.bfdd_ops.context, 77, &status));
-    EXPECT_EQ(status.state, SL_BFD_UP);
-    mgr.bfdd_ops.remove(mgr.bfdd_ops.context, 77);
-    EXPECT_FALSE(mgr.bfdd_ops.status(mgr.bfdd_ops.context, 77, &status));
 }
 
 /* Planes a and b are on eth1 and eth2, and no port serves eth3. */
@@ -389,10 +202,10 @@ class BfdWithoutIfindex : public BfdMgr
     /* Requests a session for "PEER [LOCAL]", and returns its plane or the text of the alarm. */
     std::string request(const char *addresses)
     {
-        sl_prefixes list = {};
+        sl_bfd_addresses list = {};
         add(list, addresses);
-        memcpy(config.path.remote, list.all[0].ip, 16);
-        memcpy(config.path.local, list.all[1].ip, 16);
+        memcpy(config.path.remote, list.all[0], 16);
+        memcpy(config.path.local, list.all[1], 16);
         config.min_tx_us = config.min_rx_us = 50000;
         config.detect_multiplier = 3;
         mgr.bfdd_ops.remove(mgr.bfdd_ops.context, config.discriminator++);
@@ -402,10 +215,9 @@ class BfdWithoutIfindex : public BfdMgr
             return alarms->list[0].shown.text;
         }
         sl_bfd_config found = {};
-        uint64_t after = 0;
-        while (sl_bfd_providers_next_session(&mgr.providers, &after, &found) &&
-               found.discriminator != config.discriminator)
-            continue;
+        for (uint32_t slot = 0; sl_bfd_mailbox_next_config(mgr.mailbox, slot, &found) &&
+                                found.discriminator != config.discriminator;)
+            slot = found.slot + 1;
         return found.path.interface == sl_net_bfd_plane_to_interface(1) ? "b" : "a";
     }
     bool is_rejected(const char *addresses, const char *reason)
@@ -448,15 +260,6 @@ TEST_F(BfdWithoutIfindex, PeerOnUnnumberedLinksWithSameLocalAddressIsRejected)
     EXPECT_TRUE(is_rejected("10.1.0.9", "several interfaces")) << "two interfaces in one subnet";
     config.path.interface = if_nametoindex("eth2");
     EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "b");
-}
-
-TEST_F(BfdWithoutIfindex, GossipBackedSessionUsesPlaneOfItsInterface)
-{
-    add(options.bfd.by_gossip, "fe80::/64 10.2.0.0/15");
-    EXPECT_EQ(request("fe80::9 fe80::2"), "b");
-    EXPECT_EQ(request("10.2.0.9"), "b");
-    EXPECT_TRUE(is_rejected("fe80::9", "several interfaces"));
-    EXPECT_TRUE(is_rejected("10.3.0.9", "not on the interface"));
 }
 
 TEST_F(BfdWithoutIfindex, PeerOutsideAllSubnetsIsAcceptedOnlyIfHostHasOneLink)
@@ -554,47 +357,6 @@ TEST_F(BfdMultihop, LongestPrefixSelectsPlane)
 {
     options.v4.prefix_bits = 8;
     EXPECT_EQ(request("10.2.0.9 10.7.0.1"), "b");
-}
-
-TEST_F(BfdMultihop, GossipPeerUsesPacketsUnlessSubnetIdentifiesPlane)
-{
-    options.bfd.plane = SL_PLANE_SET_A;
-    const auto uses_gossip = [&](const char *addresses) {
-        EXPECT_EQ(request(addresses), "a");
-        return session(10).by_gossip;
-    };
-    EXPECT_TRUE(uses_gossip("10.0.0.10 10.1.0.1"));
-    EXPECT_FALSE(uses_gossip("10.0.0.10 10.7.0.1")) << "no subnet matches";
-    options.second.v4 = options.v4;
-    EXPECT_FALSE(uses_gossip("10.0.0.10 10.1.0.1")) << "both subnets match";
-    options.second.v4 = {};
-    options.second.port.kind = SL_PORT_UDP;
-    EXPECT_FALSE(uses_gossip("10.0.0.10 10.1.0.1")) << "plane b's subnet is unknown";
-    options.second = {};
-    EXPECT_TRUE(uses_gossip("10.0.0.10 10.7.0.1")) << "there is only one plane";
-}
-
-TEST_F(BfdMultihop, GossipPeerUsesPacketsIfAddressesAreOnDifferentPlanes)
-{
-    options.v4.address[1] = 0;
-    for (const auto kind : {SL_PORT_AF_PACKET, SL_PORT_UDP}) {
-        options.second.port.kind = kind;
-        ASSERT_EQ(request("10.0.0.10 10.0.0.1"), "a");
-        EXPECT_TRUE(session(10).by_gossip);
-        for (const char *addresses : {"10.0.0.10 10.2.0.1", "10.0.0.10 10.2.0.101"}) {
-            ASSERT_EQ(request(addresses), "a");
-            EXPECT_FALSE(session(10).by_gossip) << addresses;
-        }
-    }
-}
-
-TEST_F(BfdMultihop, GossipBackedSessionToSinglePlanePeerIsUpOnlyOnPlaneA)
-{
-    add_member(10, SL_ALIVE);
-    ASSERT_EQ(request("10.0.0.10 10.2.0.1"), "b");
-    EXPECT_EQ(session(10).state, SL_BFD_DOWN);
-    ASSERT_EQ(request("10.0.0.10 10.1.0.1"), "a");
-    EXPECT_EQ(session(10).state, SL_BFD_UP);
 }
 
 TEST_F(BfdWithoutIfindex, PeerSubnetTakesPrecedenceOverLocalAddressOfOtherPlane)

@@ -317,93 +317,6 @@ TEST_F(BfdNode, DuplicateSessionInOtherVrfStaysDown)
     EXPECT_NE(all.find("Status: down"), std::string::npos) << all;
 }
 
-TEST_F(BfdNode, GossipBackedSessionIsDownOnPlaneThatPeerLacks)
-{
-    net().bash("lab_second_plane");
-    Node node(net(), 1, "af_packet", "af_packet"), other(net(), 2);
-    node.start({"--bfd.peers=10.77.0.9,10.79.0.9", "--bfd.gossip_peers=10.0.0.0/8"});
-    other.start({"--node.tags=bfd=10.77.0.9+10.79.0.9"});
-    ASSERT_TRUE(node.await_output({"bfd", "peers"}, " up "));
-    const std::string sessions = node.run_cli({"bfd", "peers"})->out();
-    EXPECT_NE(sessions.find("10.79.0.9:3784  down "), std::string::npos) << sessions;
-}
-
-TEST_F(BfdNode, GossipBackedSessionNeverComesUpOnPathThatFailedDuringRestart)
-{
-    net().bash("lab_second_plane");
-    Node node(net(), 1, "af_packet", "af_packet"), other(net(), 2, "af_packet", "af_packet");
-    Flags flags = SLOW_PROBES;
-    flags.insert(flags.end(), {"--bfd.peers=10.77.0.2,10.79.0.2", "--bfd.gossip_peers=10.0.0.0/8"});
-    node.start(flags);
-    other.start(SLOW_PROBES);
-    ASSERT_TRUE(node.await_output({"bfd", "peers"}, "10.79.0.2:3784  up "));
-    other.process().signal(SIGTERM);
-    other.expect_clean_exit();
-    ASSERT_TRUE(node.await_event("bfd-down", "n2"));
-    net().bash("lab_plane b 2 disabled");
-    other.start(SLOW_PROBES);
-    ASSERT_TRUE(node.await_output({"bfd", "peers"}, "10.77.0.2:3784  up "));
-    ASSERT_TRUE(node.await_alarm("plane-down"));
-    const std::string events = node.run_cli({"events"})->out();
-    EXPECT_EQ(events.find("10.79.0.2:3784", events.rfind(" alive ")), std::string::npos) << events;
-    net().bash("lab_plane b 2 forwarding");
-    EXPECT_TRUE(node.await_output({"bfd", "peers"}, "10.79.0.2:3784  up "));
-}
-
-TEST_F(BfdNode, GossipBackedSessionStaysUpIfPeerChangesGossipAddress)
-{
-    net().bash("lab_second_plane");
-    Node node(net(), 1, "af_packet", "af_packet"), other(net(), 2, "udp", "udp");
-    node.start(
-        {SLOW_PROBES[0], SLOW_PROBES[1], "--bfd.peers=10.79.0.9", "--bfd.gossip_peers=10.79.0.9"});
-    other.start({SLOW_PROBES[0], SLOW_PROBES[1], "--port.b.address=", "--node.tags=bfd=10.79.0.9"});
-    becomes(node, "up");
-    net().bash("ip -n \"${LAB}2\" address add 10.79.0.22/25 dev eth1;"
-               "ip -n \"${LAB}2\" address del 10.79.0.2/24 dev eth1");
-    ASSERT_TRUE(node.await_output({"members", "--paths"}, "10.79.0.22:7947 up"));
-    EXPECT_FALSE(node.reported("bfd-down", "n2"));
-}
-
-TEST_F(BfdNode, GossipBackedMultihopSessionIsDownOnPlaneThatPeerLacks)
-{
-    net().bash("lab_second_plane");
-    Node node(net(), 1, "af_packet", "af_packet"), other(net(), 2);
-    const std::string multihop = " multihop local-address 10.9.0.1";
-    Bfdd bfdd(net(), "1", "peer 10.77.0.9" + multihop + "\n!\npeer 10.79.0.9" + multihop, true);
-    node.start({"--bfd.frr_socket=" + bfdd.data_plane(), "--bfd.gossip_peers=10.0.0.0/8"});
-    ASSERT_TRUE(node.await_output({"bfd", "peers"}, "10.79.0.9"));
-    other.start({"--node.tags=bfd=10.77.0.9+10.79.0.9"});
-    ASSERT_TRUE(node.await_output({"bfd", "peers"}, " up "));
-    const std::string sessions = node.run_cli({"bfd", "peers"})->out();
-    EXPECT_NE(sessions.find("10.79.0.9:4784  down "), std::string::npos) << sessions;
-}
-
-TEST_F(BfdNode, GossipBackedMultihopSessionNeedsPlaneOfPeerAddress)
-{
-    net().bash("lab_second_plane");
-    Node node(net(), 1, "af_packet", "af_packet"), other(net(), 2, "af_packet", "af_packet");
-    Bfdd bfdd(net(), "1", "peer 10.79.0.2 multihop local-address 10.77.0.101", true);
-    /* Neither subnet contains the peer, so the local address selects plane a. */
-    node.start({"--port.b.address=10.79.0.1/32", "--port.b.gateway=10.79.0.2",
-                "--bfd.frr_socket=" + bfdd.data_plane(), "--bfd.gossip_peers=10.79.0.2"});
-    other.start();
-    becomes(node, "up");
-    net().bash("lab_plane b 2 disabled");
-    becomes(node, "down");
-}
-
-TEST_F(BfdNode, GossipBackedSessionIsDownForAddressOnPlaneThatNodeLacks)
-{
-    net().bash("lab_second_plane");
-    Node node(net(), 1), other(net(), 2, "af_packet", "af_packet");
-    node.start({"--port.address=10.77.0.1/8", "--bfd.peers=10.77.0.2,10.79.0.2",
-                "--bfd.gossip_peers=10.0.0.0/8"});
-    other.start();
-    ASSERT_TRUE(node.await_output({"bfd", "peers"}, " up "));
-    const std::string sessions = node.run_cli({"bfd", "peers"})->out();
-    EXPECT_NE(sessions.find(" down "), std::string::npos) << sessions;
-}
-
 TEST_F(BfdNode, ReloadDefersPeersOfPortThatNeedsRestart)
 {
     net().bash("lab_second_plane");
@@ -413,14 +326,13 @@ TEST_F(BfdNode, ReloadDefersPeersOfPortThatNeedsRestart)
     becomes(node, "down");
     net().bash("sed -i '/^peers/s/77/79/' " + node.config);
     std::ofstream(node.config, std::ios::app)
-        << "multiplier = 5\ngossip_peers = 10.0.0.0/8\n"
+        << "multiplier = 5\n"
            "[port.b]\ndevice = af_packet:eth1\naddress = 10.79.0.1/24\n";
     auto reload = node.run_cli({"reload"});
     const std::string result = reload->out() + reload->err();
     EXPECT_NE(result.find("bfd.peers"), std::string::npos) << result;
     const std::string sessions = node.run_cli({"bfd", "peers"})->out();
     EXPECT_NE(sessions.find("10.77.0.2"), std::string::npos) << sessions;
-    EXPECT_NE(sessions.find("packets"), std::string::npos) << sessions;
 }
 
 TEST_F(BfdNode, ReloadDefersPeerThatMovesToOtherPlaneOnRestart)
@@ -439,24 +351,6 @@ TEST_F(BfdNode, ReloadDefersPeerThatMovesToOtherPlaneOnRestart)
     EXPECT_NE(result.find("bfd.peers"), std::string::npos) << result;
     const std::string sessions = node.run_cli({"bfd", "peers"})->out();
     EXPECT_NE(sessions.find("10.77.0.2"), std::string::npos) << sessions;
-}
-
-TEST_F(BfdNode, ReloadDefersGossipPeerUntilUdpPlaneHasConfiguredAddress)
-{
-    net().bash("lab_second_plane");
-    Node node(net(), 1);
-    net().bash("ip -n ${LAB}1 address add 10.79.0.1/24 dev eth1");
-    std::ofstream(node.config, std::ios::app)
-        << "[bfd]\npeers = 10.77.0.2\n[port.b]\ndevice = udp:eth1\n";
-    node.start();
-    becomes(node, "down");
-    net().bash("sed -i -e '/^peers/a gossip_peers = 10.77.0.2' -e '$a address = 10.79.0.1/24' " +
-               node.config);
-    auto reload = node.run_cli({"reload"});
-    const std::string result = reload->out() + reload->err();
-    EXPECT_NE(result.find("bfd.gossip_peers"), std::string::npos) << result;
-    const std::string sessions = node.run_cli({"bfd", "peers"})->out();
-    EXPECT_NE(sessions.find("packets"), std::string::npos) << sessions;
 }
 
 TEST_F(BfdNode, SessionOnBridgeComesUpWithDeviceSuggestedInLog)
@@ -681,44 +575,6 @@ TEST_F(BfdRouter, AbandonedRestartIsDetectedAndReleasesBfdd)
     EXPECT_TRUE(node->logs("the restart took too long"));
     becomes(*node, "up");
     has_routes();
-}
-
-/* No BFD packets are sent: a session is up while the peer is a live member. */
-class GossipBackedBfd : public BfdNode
-{
-  protected:
-    void SetUp() override
-    {
-        BfdNode::SetUp();
-        for (int i = 1; i <= 2 && !IsSkipped(); i++) {
-            routers.push_back(std::make_unique<Frr>(net(), i, 3 - i, true));
-            nodes.push_back(std::make_unique<Node>(net(), i));
-            start(i);
-        }
-    }
-
-    void start(int number)
-    {
-        nodes[number - 1]->start({"--bfd.frr_socket=" + routers[number - 1]->data_plane(),
-                                  "--bfd.gossip_peers=10.9.0.0/24",
-                                  "--node.tags=bfd=fd09::7+10.9.0." + std::to_string(number)});
-    }
-
-    std::vector<std::unique_ptr<Frr>> routers;
-    std::vector<std::unique_ptr<Node>> nodes;
-};
-
-TEST_F(GossipBackedBfd, RouteFollowsMemberLiveness)
-{
-    auto has_route = [&] { return routers[0]->has_route(); };
-    becomes(*nodes[0], "up");
-    ASSERT_TRUE(await("a route", has_route)) << routers[0]->show("bfd peers");
-    nodes[1]->crash();
-    becomes(*nodes[0], "down");
-    ASSERT_TRUE(await("no route", [&] { return !has_route(); })) << routers[0]->show("bfd peers");
-    start(2);
-    becomes(*nodes[0], "up");
-    ASSERT_TRUE(await("the route again", has_route));
 }
 } // namespace
 } // namespace lab

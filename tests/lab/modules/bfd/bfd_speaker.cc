@@ -248,12 +248,12 @@ size_t BfdSpeaker::handed_over()
     return states.size();
 }
 
-/* The provider callbacks run in the event loop, with the mutex held. */
+/* The callbacks run in the event loop, with the mutex held. */
 void BfdSpeaker::serve(const std::string &socket_path)
 {
     std::lock_guard<std::mutex> guard(mutex);
-    provider.context = this;
-    provider.set = [](void *context, const sl_bfd_config *config) {
+    ops.context = this;
+    ops.set = [](void *context, const sl_bfd_config *config) {
         auto *self = static_cast<BfdSpeaker *>(context);
         sl_bfd_config anywhere = *config; /* read() does not know where a packet came in */
         memset(anywhere.path.local, 0, sizeof(anywhere.path.local));
@@ -261,19 +261,19 @@ void BfdSpeaker::serve(const std::string &socket_path)
         self->states[config->discriminator]; /* down, if it is new */
         return sl_bfd_add_or_update_session(self->table, &anywhere, now());
     };
-    provider.remove = [](void *context, uint32_t discriminator) {
+    ops.remove = [](void *context, uint32_t discriminator) {
         auto *self = static_cast<BfdSpeaker *>(context);
         sl_bfd_remove_session(self->table, discriminator, now());
         self->states.erase(discriminator);
     };
-    provider.status = [](void *context, uint32_t discriminator, struct sl_bfd_status *out) {
+    ops.status = [](void *context, uint32_t discriminator, struct sl_bfd_status *out) {
         auto *self = static_cast<BfdSpeaker *>(context);
         const struct sl_bfd_status *found = sl_bfd_status(self->table, discriminator);
         if (found != nullptr)
             *out = *found;
         return found != nullptr;
     };
-    provider.next_changed = [](void *context, uint32_t *discriminator) {
+    ops.next_changed = [](void *context, uint32_t *discriminator) {
         auto *self = static_cast<BfdSpeaker *>(context);
         if (self->changed.empty())
             return false;
@@ -283,6 +283,6 @@ void BfdSpeaker::serve(const std::string &socket_path)
     };
     path = socket_path;
     sl_bfdd *bfdd = nullptr; /* the loop closes it */
-    require(sl_bfdd_open(&bfdd, &loop, path.c_str(), -1, &provider) == 0, "bfdd");
+    require(sl_bfdd_open(&bfdd, &loop, path.c_str(), -1, &ops) == 0, "bfdd");
 }
 } // namespace lab

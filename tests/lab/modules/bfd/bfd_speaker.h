@@ -12,7 +12,6 @@
 #include <thread>
 #include <vector>
 
-#include "lib/modules/bfd/provider.h"
 #include "lib/modules/bfd/sessions.h"
 #include "ports/modules/bfd/bfdd.h"
 #include "ports/os/loop.h"
@@ -77,7 +76,7 @@ class BfdSpeaker
     std::deque<uint32_t> changed;
     std::map<uint32_t, uint8_t> states;
     size_t down_count = 0;
-    sl_bfd_provider provider = {};
+    sl_bfdd_ops ops = {};
     std::string path;
     bool is_over = false;
     std::thread thread;

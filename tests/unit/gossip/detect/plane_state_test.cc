@@ -237,21 +237,6 @@ TEST_F(PlaneState, FailedPathStaysUnusableAcrossRestartUntilItIsRepaired)
     EXPECT_TRUE(cluster.run_until(is_usable, 3 * kS));
 }
 
-TEST_F(PlaneState, UntestedPathsAreProbedOnRequest)
-{
-    Form(16);
-    const uint64_t ids[] = {Id(2), Id(3), Id(kVictim)};
-    for (int number : {2, 3})
-        for (uint32_t plane : {0, 1})
-            sl_planes_mark_stale(engine()->planes, Slot(number), plane);
-    ASSERT_EQ(sl_command_test_paths(engine(), cluster.now(), ids, sizeof(ids)), 0);
-    cluster.node(1).step(nullptr);
-    cluster.run(20 * kMs);
-    for (int number : {2, 3})
-        for (uint32_t plane : {0, 1})
-            EXPECT_EQ(Path(1, number, plane), SL_PATH_UP);
-}
-
 TEST_F(PlaneState, OneRecoveredPathTriggersRetestOfOthers)
 {
     Form(8);

@@ -20,16 +20,16 @@
 
 namespace
 {
-struct FakeProvider {
+struct FakeManager {
     std::map<uint32_t, sl_bfd_config> sessions;
     std::deque<uint32_t> changed;
     std::map<uint32_t, uint8_t> states; // defaults to AdminDown (0)
     int set_error = 0, set_calls = 0;
-    sl_bfd_provider provider = {this, set, remove, status, next_changed};
+    sl_bfdd_ops ops = {this, set, remove, status, next_changed};
 
     static int set(void *context, const sl_bfd_config *config)
     {
-        auto *self = static_cast<FakeProvider *>(context);
+        auto *self = static_cast<FakeManager *>(context);
         self->set_calls++;
         if (self->set_error == 0)
             self->sessions[config->discriminator] = *config;
@@ -37,11 +37,11 @@ struct FakeProvider {
     }
     static void remove(void *context, uint32_t discriminator)
     {
-        static_cast<FakeProvider *>(context)->sessions.erase(discriminator);
+        static_cast<FakeManager *>(context)->sessions.erase(discriminator);
     }
     static bool status(void *context, uint32_t discriminator, struct sl_bfd_status *out)
     {
-        auto *self = static_cast<FakeProvider *>(context);
+        auto *self = static_cast<FakeManager *>(context);
         *out = {};
         out->discriminator = discriminator;
         out->state = self->states[discriminator];
@@ -50,7 +50,7 @@ struct FakeProvider {
     }
     static bool next_changed(void *context, uint32_t *discriminator)
     {
-        auto *self = static_cast<FakeProvider *>(context);
+        auto *self = static_cast<FakeManager *>(context);
         if (self->changed.empty())
             return false;
         *discriminator = self->changed.front();
@@ -70,9 +70,9 @@ class Bfdd : public CapturedLog
         EXPECT_EQ(sl_loop_open(&loop), 0);
         sl_broker_add_job(sl_bfdd_connect_job, path.c_str(), nullptr);
         EXPECT_EQ(sl_broker_start(getuid()), 0);
-        EXPECT_EQ(sl_bfdd_open(&bfdd, &loop, path.c_str(), sl_bfdd_connect(path.c_str()),
-                               &provider.provider),
-                  0);
+        EXPECT_EQ(
+            sl_bfdd_open(&bfdd, &loop, path.c_str(), sl_bfdd_connect(path.c_str()), &manager.ops),
+            0);
     }
     ~Bfdd() override
     {
@@ -161,7 +161,7 @@ class Bfdd : public CapturedLog
     std::string path;
     int listener = -1;
     std::vector<int> links;
-    FakeProvider provider;
+    FakeManager manager;
     struct sl_loop loop = {};
     struct sl_bfdd *bfdd = nullptr;
     std::string logged;
@@ -170,7 +170,7 @@ class Bfdd : public CapturedLog
 
 TEST_F(Bfdd, ReportsSessionStateImmediately)
 {
-    provider.states[5] = SL_BFD_UP;
+    manager.states[5] = SL_BFD_UP;
     int fd = accept_link();
     set(fd, 5);
     Bytes reply = receive_message(fd);
@@ -178,12 +178,12 @@ TEST_F(Bfdd, ReportsSessionStateImmediately)
     EXPECT_EQ(reply[0], 1) << "in bfdd's own version";
     EXPECT_EQ(reply[11], 5);
     EXPECT_EQ(reply[32], SL_BFD_UP);
-    provider.states[5] = SL_BFD_DOWN;
-    provider.changed = {5, 6};
+    manager.states[5] = SL_BFD_DOWN;
+    manager.changed = {5, 6};
     sl_wake_signal(&loop.wake);
     EXPECT_EQ(receive_message(fd)[32], SL_BFD_DOWN);
     send_message(fd, message(1, SL_BFDD_SESSION_REMOVE, 0, session(5)));
-    while (!provider.sessions.empty())
+    while (!manager.sessions.empty())
         sl_loop_run_once(&loop, 100);
 }
 
@@ -224,13 +224,13 @@ TEST_F(Bfdd, RepliesToBurstLargerThanSendBuffer)
 TEST_F(Bfdd, FailedUpdateKeepsSession)
 {
     int fd = accept_link();
-    provider.states[5] = SL_BFD_UP;
+    manager.states[5] = SL_BFD_UP;
     set(fd, 5);
     receive_message(fd);
-    provider.set_error = -ENOSPC;
+    manager.set_error = -ENOSPC;
     set(fd, 5, 2);
     EXPECT_EQ(receive_message(fd)[32], SL_BFD_UP);
-    EXPECT_EQ(provider.sessions.size(), 1u);
+    EXPECT_EQ(manager.sessions.size(), 1u);
 }
 
 TEST_F(Bfdd, ReassemblesFragmentedMessages)
@@ -245,7 +245,7 @@ TEST_F(Bfdd, ReassemblesFragmentedMessages)
         send_message(fd, {byte});
         sl_loop_run_once(&loop, 0);
     }
-    EXPECT_EQ(provider.sessions.size(), 3u);
+    EXPECT_EQ(manager.sessions.size(), 3u);
 }
 
 TEST_F(Bfdd, ReconnectsAfterProtocolError)
@@ -256,9 +256,9 @@ TEST_F(Bfdd, ReconnectsAfterProtocolError)
     send_message(fd, Bytes(100, 0xff));
     EXPECT_EQ(receive_message(fd), Bytes());
     EXPECT_NE(log().find("protocol error"), std::string::npos);
-    EXPECT_EQ(provider.sessions.count(5), 1u);
+    EXPECT_EQ(manager.sessions.count(5), 1u);
     fd = accept_link();
-    provider.states[5] = SL_BFD_UP;
+    manager.states[5] = SL_BFD_UP;
     set(fd, 5);
     EXPECT_EQ(receive_message(fd)[32], SL_BFD_UP);
 }
@@ -307,13 +307,13 @@ TEST_F(Bfdd, SessionsSurviveBfddRestart)
     links.pop_back();
     while (log().find("start it with --dplaneaddr unix:" + path) == std::string::npos)
         sl_loop_run_once(&loop, 100);
-    provider.changed = {5};
-    provider.states[5] = SL_BFD_UP;
+    manager.changed = {5};
+    manager.states[5] = SL_BFD_UP;
     start_listening();
     fd = accept_link();
     set(fd, 5);
     EXPECT_EQ(receive_message(fd)[32], SL_BFD_UP);
-    EXPECT_EQ(provider.sessions.size(), 1u);
+    EXPECT_EQ(manager.sessions.size(), 1u);
 }
 
 TEST_F(Bfdd, OpensMoreConnectionsForMoreSessions)
@@ -325,11 +325,11 @@ TEST_F(Bfdd, OpensMoreConnectionsForMoreSessions)
     set(second, 2, 2);
     receive_message(second);
     accept_link(); // carries no sessions
-    provider.changed = {1, 2};
+    manager.changed = {1, 2};
     sl_wake_signal(&loop.wake);
     EXPECT_EQ(receive_message(fd)[11], 1);
     EXPECT_EQ(receive_message(fd)[11], 2) << "any link will do";
-    EXPECT_EQ(provider.sessions.size(), 2u);
+    EXPECT_EQ(manager.sessions.size(), 2u);
 }
 
 TEST_F(Bfdd, AcceptsThousandsOfSessionsAcrossConnections)
@@ -344,7 +344,7 @@ TEST_F(Bfdd, AcceptsThousandsOfSessionsAcrossConnections)
         }
         sl_loop_run_once(&loop, 100);
     }
-    while (provider.sessions.size() < kSessions)
+    while (manager.sessions.size() < kSessions)
         sl_loop_run_once(&loop, 100);
 }
 
@@ -373,7 +373,7 @@ TEST_F(Bfdd, MissingSessionsAreLoggedOnce)
 TEST_F(Bfdd, SessionsMoveToSpareConnectionWhenFirstCloses)
 {
     int first = accept_link();
-    provider.states[1] = SL_BFD_UP;
+    manager.states[1] = SL_BFD_UP;
     set(first, 1, 1);
     receive_message(first);
     int spare = accept_link();
@@ -388,9 +388,9 @@ TEST_F(Bfdd, SessionsMoveToSpareConnectionWhenFirstCloses)
 TEST_F(Bfdd, InitialDownReportIsDelayed)
 {
     int fd = accept_link();
-    provider.states[5] = SL_BFD_DOWN;
+    manager.states[5] = SL_BFD_DOWN;
     set(fd, 5);
-    provider.changed = {5};
+    manager.changed = {5};
     uint64_t begun_ns = sl_loop_now_ns();
     sl_wake_signal(&loop.wake);
     EXPECT_EQ(receive_message(fd)[32], SL_BFD_DOWN);
@@ -400,14 +400,14 @@ TEST_F(Bfdd, InitialDownReportIsDelayed)
 TEST_F(Bfdd, ResendsStatesAfterDisconnect) // queued updates may be lost
 {
     int first = accept_link();
-    provider.states = {{1, SL_BFD_UP}, {2, SL_BFD_UP}};
+    manager.states = {{1, SL_BFD_UP}, {2, SL_BFD_UP}};
     set(first, 1, 1);
     receive_message(first);
     int second = accept_link();
     set(second, 2, 2);
     receive_message(second);
-    provider.states[2] = SL_BFD_DOWN;
-    provider.changed = {2};
+    manager.states[2] = SL_BFD_DOWN;
+    manager.changed = {2};
     sl_wake_signal(&loop.wake);
     sl_loop_run_once(&loop, 100);
     close(first);
@@ -421,7 +421,7 @@ TEST_F(Bfdd, ResendsStatesAfterDisconnect) // queued updates may be lost
 TEST_F(Bfdd, ResendsStatesPeriodically)
 {
     int fd = accept_link();
-    provider.states = {{5, SL_BFD_UP}, {6, SL_BFD_UP}};
+    manager.states = {{5, SL_BFD_UP}, {6, SL_BFD_UP}};
     set(fd, 5, 1);
     set(fd, 6, 2);
     for (int round = 0; round < 2; round++) {
@@ -438,10 +438,10 @@ TEST_F(Bfdd, RestartReplacesSessionWithNewDiscriminator)
     close(fd);
     links.pop_back();
     fd = accept_link();
-    provider.states[9] = SL_BFD_UP;
+    manager.states[9] = SL_BFD_UP;
     set(fd, 9);
     EXPECT_EQ(receive_message(fd)[11], 9);
-    EXPECT_EQ(provider.sessions.count(5), 0u) << "it is the same one";
+    EXPECT_EQ(manager.sessions.count(5), 0u) << "it is the same one";
 }
 
 TEST_F(Bfdd, BackpressureLosesNoUpdates)
@@ -450,25 +450,25 @@ TEST_F(Bfdd, BackpressureLosesNoUpdates)
     int fd = accept_link();
     set(fd, 5);
     receive_message(fd);
-    provider.changed.assign(kChanges, 5);
+    manager.changed.assign(kChanges, 5);
     sl_wake_signal(&loop.wake);
     for (int i = 0; i < 100; i++)
         sl_loop_run_once(&loop, 0);
-    EXPECT_GT(provider.changed.size(), 0u);
+    EXPECT_GT(manager.changed.size(), 0u);
     for (int i = 0; i < kChanges; i++)
         ASSERT_EQ(receive_message(fd).size(), 36u) << i;
-    EXPECT_TRUE(provider.changed.empty());
+    EXPECT_TRUE(manager.changed.empty());
 }
 
 // These errors raise an alarm, which is already logged.
-TEST_F(Bfdd, ErrorsReportedByProviderAreNotLoggedTwice)
+TEST_F(Bfdd, ErrorsReportedByManagerAreNotLoggedTwice)
 {
     int fd = accept_link();
     uint8_t neighbor = 1;
     for (int set_error : {-ENODEV, -EAFNOSUPPORT, -EINVAL}) {
-        provider.set_error = set_error;
+        manager.set_error = set_error;
         set(fd, neighbor, neighbor);
-        while (provider.set_calls < neighbor)
+        while (manager.set_calls < neighbor)
             sl_loop_run_once(&loop, 100);
         neighbor++;
     }
@@ -480,7 +480,7 @@ TEST_F(Bfdd, ErrorsReportedByProviderAreNotLoggedTwice)
 
 TEST_F(Bfdd, RejectedSessionIsLogged)
 {
-    provider.set_error = -EINVAL;
+    manager.set_error = -EINVAL;
     int fd = accept_link();
     set(fd, 5);
     while (log().find("rejected the session with 10.9.0.1") == std::string::npos)

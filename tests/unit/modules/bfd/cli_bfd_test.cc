@@ -32,15 +32,15 @@ TEST_F(CliBfd, PrintsPeerTable)
     fake_.bfd = {session(9), session(10)};
     fake_.bfd[1].state = 1;
     fake_.bfd[1].diagnostic = 1;
-    fake_.bfd[1].is_bfdd = fake_.bfd[1].by_gossip = true;
+    fake_.bfd[1].is_bfdd = true;
     serve();
     ASSERT_EQ(run({"bfd", "peers"}), 0) << err_;
     EXPECT_EQ(out_,
-              "PEER             STATE  UPTIME  DIAG            DETECT TIME  UPS  DOWNS  PROVIDER  "
+              "PEER             STATE  UPTIME  DIAG            DETECT TIME  UPS  DOWNS  MODE   "
               "CLIENT\n"
-              "192.0.2.9:3784   up     2.00 s  none              300.00 ms    2      1  packets   "
+              "192.0.2.9:3784   up     2.00 s  none              300.00 ms    2      1  async  "
               "configuration\n"
-              "192.0.2.10:3784  down   2.00 s  control-expiry    300.00 ms    2      1  gossip    "
+              "192.0.2.10:3784  down   2.00 s  control-expiry    300.00 ms    2      1  async  "
               "bfdd\n");
 }
 
@@ -50,24 +50,13 @@ TEST_F(CliBfd, ShowsEchoDetectionTime)
     fake_.bfd[0].echo_us = 20000;
     serve();
     ASSERT_EQ(run({"bfd", "peers"}), 0) << err_;
-    EXPECT_NE(out_.find("none     60.00 ms    2      1  echo      configuration"),
-              std::string::npos)
+    EXPECT_NE(out_.find("none     60.00 ms    2      1  echo  configuration"), std::string::npos)
         << out_;
     ASSERT_EQ(run({"bfd", "--json"}), 0) << err_;
     Json reply = parse(out_);
     const json_t *peer = json_array_get(json_object_get(reply.get(), "peers"), 0);
     EXPECT_EQ(json_integer_value(json_object_get(peer, "echo_us")), 20000);
     EXPECT_EQ(json_integer_value(json_object_get(peer, "detection_us")), 60000);
-}
-
-TEST_F(CliBfd, ReportsPeerAddressWithoutMember)
-{
-    fake_.bfd = {session(9)};
-    fake_.bfd[0].state = 1;
-    fake_.bfd[0].by_gossip = fake_.bfd[0].has_no_member = true;
-    serve();
-    ASSERT_EQ(run({"bfd", "peers"}), 0) << err_;
-    EXPECT_NE(out_.find("down   2.00 s  no member has this address"), std::string::npos) << out_;
 }
 
 TEST_F(CliBfd, MergesAllPages)
