@@ -193,6 +193,17 @@ TEST(Agent, SeedWaitsForDnsBeforeBootstrapping)
     EXPECT_GE(std::chrono::steady_clock::now() - began, std::chrono::seconds(1));
 }
 
+TEST(Agent, JoinsMemberThatContactsItWhileItsSeedsAreUnresolved)
+{
+    Agent a("a"), b("b");
+    ASSERT_EQ(a.Start("no..name"), 0) << a.errbuf;
+    ASSERT_EQ(b.Start(), 0) << b.errbuf;
+    const std::string seed = a.At("127.0.0.1");
+    const char *seeds[] = {seed.c_str(), nullptr};
+    ASSERT_EQ(sl_agent_join(b.agent, seeds, b.errbuf), 0) << b.errbuf;
+    EXPECT_TRUE(a.WaitForEvent(SL_EVENT_SELF_JOINED));
+}
+
 TEST(Agent, RejectsNonzeroReservedBytes)
 {
     Agent a("a");
