@@ -49,14 +49,6 @@ static uint64_t answer_wait_ns(const struct sl_lease *lease)
     return SL_MIN(lease->duration_ns / 20, INTERVAL_NS / 4);
 }
 
-/* Return true if a contender could be serving without this node learning it from lease records. */
-static bool may_have_unseen_owner(const struct sl_group *group,
-                                  const struct sl_contention *contention)
-{
-    return group->config->quorum == SL_QUORUM_OPTIONAL && contention->has_lost_contact &&
-           contention->owner_id == 0;
-}
-
 static void publish_other_mac(struct sl_group *group, uint64_t mac)
 {
     __atomic_store_n(&group->report.other_mac, mac, __ATOMIC_RELAXED);
@@ -91,12 +83,11 @@ static void handle_answer(struct sl_group *group)
         publish_other_mac(group, p->answer.mac);
 }
 
-static void handle_miss(struct sl_engine *e, struct sl_group *group,
-                        const struct sl_contention *contention)
+static void handle_miss(struct sl_engine *e, struct sl_group *group)
 {
     struct sl_address_probe *p = &group->probe;
     /* The other owner has stopped, but clients may still have its MAC address. */
-    if (p->answers > 0 && p->misses == 0 && may_have_unseen_owner(group, contention))
+    if (p->answers > 0 && p->misses == 0 && p->may_have_unseen_owner)
         sl_group_announce(e, group);
     if (++p->misses < MISSES_TO_FREE)
         return;
@@ -112,6 +103,8 @@ void sl_address_probe_collect(struct sl_engine *e, struct sl_group *group,
     const struct sl_lease *lease = e->lease;
     struct sl_address_probe *p = &group->probe;
     p->accepted_faults &= group->blockers;
+    p->may_have_unseen_owner = group->config->quorum == SL_QUORUM_OPTIONAL &&
+                               contention->has_lost_contact && contention->owner_id == 0;
     if (p->state != SL_ADDRESS_PROBE_SENT || lease->now_ns < p->collect_ns)
         return;
     if (!p->prober.collect(p->prober.context, sl_lease_group_index(lease, group), &p->answer)) {
@@ -122,7 +115,7 @@ void sl_address_probe_collect(struct sl_engine *e, struct sl_group *group,
     if (p->answer.mac != 0)
         handle_answer(group);
     else
-        handle_miss(e, group, contention);
+        handle_miss(e, group);
 }
 
 /*
@@ -140,13 +133,13 @@ static uint64_t start_ns(const struct sl_lease *lease, const struct sl_group *gr
     return SL_MAX(owned_until_ns, lease->listen_ns) - MISSES_TO_FREE * answer_wait_ns(lease);
 }
 
-static uint64_t interval_ns(const struct sl_group *group, const struct sl_contention *contention)
+static uint64_t interval_ns(const struct sl_group *group)
 {
     const struct sl_address_probe *p = &group->probe;
     if (p->answers > 0)
         return INTERVAL_NS;
     if (group->state == SL_GROUP_OWNER)
-        return may_have_unseen_owner(group, contention) ? INTERVAL_NS : IDLE_INTERVAL_NS;
+        return p->may_have_unseen_owner ? INTERVAL_NS : IDLE_INTERVAL_NS;
     return p->misses < MISSES_TO_FREE ? 0 : INTERVAL_NS;
 }
 
@@ -164,7 +157,7 @@ uint64_t sl_address_probe_send(const struct sl_lease *lease, struct sl_group *gr
     if (p->state == SL_ADDRESS_PROBE_SENT)
         return p->collect_ns;
     const bool is_first = p->state == SL_ADDRESS_PROBE_OFF;
-    const uint64_t next_ns = p->sent_ns + interval_ns(group, contention);
+    const uint64_t next_ns = p->sent_ns + interval_ns(group);
     if (!is_first && lease->now_ns < next_ns)
         return next_ns;
     p->prober.send(p->prober.context, sl_lease_group_index(lease, group), is_first);
@@ -174,28 +167,18 @@ uint64_t sl_address_probe_send(const struct sl_lease *lease, struct sl_group *gr
     return p->collect_ns;
 }
 
-static bool has_lost_conflict(const struct sl_lease *lease, const struct sl_group *group)
+bool sl_address_probe_must_stop(const struct sl_lease *lease, const struct sl_group *group)
 {
     const struct sl_address_probe *p = &group->probe;
     const bool is_new = lease->now_ns - group->report.since_ns < NEW_OWNER_NS;
     const uint32_t limit = (is_new ? ANSWERS_TO_STOP_NEW : ANSWERS_TO_STOP_ESTABLISHED) +
                            (p->answer.own_mac < p->answer.mac ? ANSWERS_FOR_LOWER_MAC : 0);
-    return p->answer.mac != 0 && p->answers >= limit;
-}
-
-/*
- * An impaired owner still answers ARP, which would keep a working standby waiting. It makes way
- * only for a fault that arose while it served, so that a shared fault moves the group at most once.
- */
-static bool should_make_way(const struct sl_group *group)
-{
-    return group->probe.answer.is_awaited &&
-           (group->blockers & OWN_FAULTS & ~group->probe.accepted_faults) != 0;
-}
-
-bool sl_address_probe_must_stop(const struct sl_lease *lease, const struct sl_group *group,
-                                const struct sl_contention *contention)
-{
-    return may_have_unseen_owner(group, contention) &&
-           (has_lost_conflict(lease, group) || should_make_way(group));
+    const bool has_lost_conflict = p->answer.mac != 0 && p->answers >= limit;
+    /*
+     * An impaired owner still answers ARP, which would keep a working standby waiting. It makes way
+     * only for a fault that arose while it served, so that a shared fault moves the group once.
+     */
+    const bool has_new_fault = (group->blockers & OWN_FAULTS & ~p->accepted_faults) != 0;
+    return p->may_have_unseen_owner &&
+           (has_lost_conflict || (has_new_fault && p->answer.is_awaited));
 }

@@ -567,7 +567,7 @@ static void run_owner(struct sl_engine *e, struct sl_group *group, const struct 
         release_and_back_off(e, group, 0);
         return;
     }
-    if (is_unelected && sl_address_probe_must_stop(lease, group, contention)) {
+    if (is_unelected && sl_address_probe_must_stop(lease, group)) {
         release_and_back_off(e, group, SL_ADDRESS_PROBE_TAKEOVER_NS);
         return;
     }

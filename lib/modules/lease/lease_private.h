@@ -142,6 +142,7 @@ struct sl_address_probe {
     uint32_t answers;                /* answered probes since the addresses were last free */
     uint32_t misses;                 /* consecutive unanswered probes */
     uint64_t free_until_ns;          /* no other host is assumed to have the addresses until then */
+    bool may_have_unseen_owner;      /* a contender could serve without lease records showing it */
     uint32_t accepted_faults; /* the blockers that this node has had ever since it began to serve */
 };
 
@@ -471,8 +472,7 @@ uint64_t sl_address_probe_send(const struct sl_lease *lease, struct sl_group *gr
 /* Return true if no other host answers for the group's addresses, or there is nothing to probe. */
 bool sl_address_probe_is_free(const struct sl_lease *lease, const struct sl_group *group);
 /* Return true if an owner without a majority must leave the addresses to another host. */
-bool sl_address_probe_must_stop(const struct sl_lease *lease, const struct sl_group *group,
-                                const struct sl_contention *contention);
+bool sl_address_probe_must_stop(const struct sl_lease *lease, const struct sl_group *group);
 
 /* candidate.c */
 void sl_candidate_send_vote_request(struct sl_engine *e);

@@ -529,7 +529,7 @@ TEST_F(VipFailover, AddressesOnSeveralInterfacesMoveAndAreFencedTogether)
     on(1, "ip address add 10.79.0.100/24 dev eth1");
     EXPECT_EQ(on(1, "sh -c 'ping -c 1 -W 0.2 10.79.0.4 >/dev/null || echo fenced'"), "fenced\n");
     on(3, "ip address add 10.79.0.100/24 dev eth1");
-    EXPECT_TRUE(cluster[1]->await_output({"--json", "info"}, "another host on eth1"));
+    EXPECT_TRUE(cluster[1]->await_output({"--json", "info"}, "another host, 02:53:4c:03:00:03,"));
 }
 
 TEST_F(VipFailover, OwnerHandsOverIfPlaneOfVipFails)
