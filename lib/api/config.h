@@ -127,9 +127,6 @@ struct sl_config {
     /* Optional fast probing (fast_neighbors.h). Must outlive the engine and not change. */
     const struct sl_fastprobe_config *fastprobe;
 
-    /* If has_watch is set, changes to keys with the prefix `watch` generate events. */
-    bool has_watch;
-    char watch[SL_KEY_BYTES_MAX + 1];
     /* Optional failover groups and voters (ownership.h). Must outlive the engine and not change. */
     const struct sl_ownership_config *ownership;
 

@@ -64,7 +64,6 @@
     X(MEMBER_UP, "up", "A member became eligible to receive traffic.")                             \
     X(MEMBER_DOWN, "down", "A member is no longer eligible to receive traffic.")                   \
     X(MESSAGE, "message", "A member sent a direct message to this node.")                          \
-    X(VALUE, "value", "A watched key was set or deleted (embedded nodes only).")                   \
     X(LOG, "log", "The node logged a message (embedded nodes only).")
 
 #define SL_EVENT_PLUS_ONE(name, text, description) +1

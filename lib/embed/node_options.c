@@ -138,9 +138,6 @@ static int build_config(const struct sl_node_options *options, struct sl_config 
     if (problem != NULL)
         return sl_node_fail_einval(errbuf, problem);
     config->fastprobe = fastprobe->name_count > 0 || fastprobe->tag[0] != '\0' ? fastprobe : NULL;
-    config->has_watch = options->watch != NULL;
-    if (config->has_watch && !copy_string(config->watch, sizeof(config->watch), options->watch))
-        return sl_node_fail_einval(errbuf, "options.watch is longer than 63 bytes");
     config->unsigned_for_ns = options->unsigned_for_ns;
     config->ownership = options->ownership;
     if (options->ownership != NULL && options->ownership->read_clock == NULL)

@@ -163,7 +163,8 @@ struct sl_subscription;
  * @param node
  *   Node handle.
  * @param prefix
- *   Report only the names that start with these bytes. May be NULL if the length is 0.
+ *   Report only the names that start with these bytes, such as "tag/" for tags. May be NULL if the
+ *   length is 0.
  * @param prefix_bytes
  *   Length of the prefix, up to #SL_VALUE_NAME_BYTES_MAX bytes.
  * @param queue_bytes

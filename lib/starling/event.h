@@ -121,11 +121,6 @@ enum sl_event_type {
     SL_EVENT_MEMBER_DOWN,
     /** A member sent `payload` to this node with sl_node_send(). */
     SL_EVENT_MESSAGE,
-    /**
-     * A watched value was set or deleted. `payload` is its name, and so is `detail` if text. These
-     * events have their own queue and the lowest priority. For high rates, see burst.h.
-     */
-    SL_EVENT_VALUE,
     /** `payload` is a log message, and `detail` is "error", "warning", or "notice". */
     SL_EVENT_LOG,
 };

@@ -207,12 +207,6 @@ struct sl_node_options {
                       const struct sl_endpoint *to, unsigned index);
 
     /**
-     * Report #SL_EVENT_VALUE for values whose names have this prefix. Use "tag/" for tags, an empty
-     * string for all values, or NULL for none.
-     */
-    const char *watch;
-
-    /**
      * NULL-terminated array of `NAME=VALUE` strings, such as "protocol.bandwidth_limit=1MB", or
      * NULL.
      *

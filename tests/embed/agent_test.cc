@@ -527,7 +527,6 @@ TEST(Agent, WaitForChangesEndsOnRemoteWriteAndOnStop)
 TEST(Agent, ConcurrentCallsAndStopsAreSafe)
 {
     Agent a("a"), b("b");
-    a.node.watch = "";
     ASSERT_EQ(a.Start(), 0);
     std::vector<std::thread> threads;
     ASSERT_EQ(b.Start(a.At()), 0);

@@ -157,20 +157,4 @@ TEST_F(Burst, SubscriptionsAreLimitedAndMayOutliveTheirNode)
     }
 }
 
-TEST_F(Burst, FloodOfValueEventsCostsNoMembershipEvent)
-{
-    Host c(network, "c", 3);
-    c.options.event = nullptr;
-    c.options.watch = "";
-    c.Start({&a});
-    ASSERT_TRUE(network.Until([&] { return c.Sees(a) && c.Sees(b); }));
-    for (int i = 0; i < 20000; i++)
-        ASSERT_EQ(sl_node_set_number(c.node, network.now_ns, "n", i, 0), 0);
-    std::map<uint32_t, unsigned> counts;
-    for (auto event = Sized<sl_node_event>(); sl_node_next_event(c.node, &event) == 0;)
-        counts[event.type] += !event.is_self || event.type == SL_EVENT_VALUE;
-    EXPECT_EQ(counts[SL_EVENT_MEMBER_UP], 2u);
-    EXPECT_GT(counts[SL_EVENT_VALUE], 1000u);
-}
-
 } // namespace

@@ -5,6 +5,7 @@
 
 #include "lib/api/histogram.h"
 #include "lib/api/kv_state.h"
+#include "tests/embed/mirror.h"
 #include "tests/embed/network.h"
 
 static const uint64_t DAY_NS = 86400 * 1000000000ull;
@@ -147,44 +148,43 @@ TEST(EmbeddedState, UserEventSizeLimitsAreEnforced)
     EXPECT_EQ(0, sl_node_send_event(node, network.now_ns, "empty", nullptr, 0));
 }
 
-TEST(EmbeddedState, WatchReportsSetAndExpiry)
+TEST(EmbeddedState, SubscriptionReportsSetAndExpiryOfTag)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
     sl_value_name keys[1];
-    a.options.watch = "tag/";
     a.Start();
     b.Start({&a});
+    Mirror tags(a.node, "tag/");
+    tags.ReadAll();
     network.Run(1000);
     const uint64_t id = sl_node_member_id(a.node, "b");
     ASSERT_EQ(0, sl_node_set(b.node, network.now_ns, "load", "1", 1, 0));
-    ASSERT_EQ(0, sl_node_set(b.node, network.now_ns, "tag/role", "x", 1, 2000000000));
+    ASSERT_EQ(0, sl_node_set(b.node, network.now_ns, "tag/rack", "7", 1, 2000000000));
     network.Run(1000);
-    EXPECT_EQ(1u, a.Count(SL_EVENT_VALUE, "b"));
     EXPECT_EQ(2u, sl_node_list_values(a.node, id, keys, 1));
     network.Run(5000);
-    EXPECT_EQ(2u, a.Count(SL_EVENT_VALUE, "b"));
-    EXPECT_EQ(0u, b.Count(SL_EVENT_VALUE, "b"));
+    tags.ReadAll();
+    EXPECT_EQ("begin end tag/rack=7 -tag/rack ", tags.log);
     ASSERT_EQ(1u, sl_node_list_values(a.node, id, keys, 1));
     EXPECT_STREQ("load", keys[0].bytes);
 }
 
-TEST(EmbeddedState, BinaryNameIsReplicatedListedWatchedAndDeleted)
+TEST(EmbeddedState, BinaryNameIsReplicatedListedReportedAndDeleted)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
-    a.options.watch = "";
     a.Start();
+    Mirror mirror(a.node, "");
     b.Start({&a});
     network.Run(1000);
     const uint64_t id = sl_node_member_id(a.node, "b");
     const std::string name("k\0\xff\n", 4);
     const auto get = [&] { return sl_node_getn(a.node, id, name.data(), name.size(), nullptr, 0); };
-    ASSERT_EQ(0, sl_node_setn(b.node, network.now_ns, name.data(), name.size(), "abc", 3, 0));
-    ASSERT_TRUE(network.Until([&] { return a.Count(SL_EVENT_VALUE, "b") == 1; }));
-    EXPECT_EQ(name, a.events.back().payload);
-    EXPECT_EQ("", a.events.back().detail);
-    EXPECT_EQ(3, get());
+    ASSERT_EQ(0, sl_node_setn(b.node, network.now_ns, name.data(), name.size(), "123", 3, 0));
+    ASSERT_TRUE(network.Until([&] { return get() == 3; }));
+    mirror.ReadAll();
+    EXPECT_EQ("123", mirror.values[name]);
     EXPECT_EQ("none", Get(a, b, "k"));
     sl_value_name listed;
     ASSERT_EQ(1u, sl_node_list_values(a.node, id, &listed, 1));

@@ -30,13 +30,10 @@ _Static_assert((8 + sizeof(struct packed)) * 4096 <= 8ull << SL_FEED_BITS, "rais
 _Static_assert(sizeof(struct packed) <= SL_BROADCAST_MESSAGE_BYTES_MAX,
                "an event must fit in the ring");
 
-/* Log2 of the size of the ring of value events in 64-bit words: 256 KB, or about 1,500 events. */
-#define VALUE_BITS 15
-
 size_t sl_feed_bytes(unsigned event_bits, unsigned message_bits)
 {
     return sizeof(struct sl_feed) + sl_broadcast_bytes(event_bits) +
-           sl_broadcast_bytes(message_bits) + sl_broadcast_bytes(VALUE_BITS);
+           sl_broadcast_bytes(message_bits);
 }
 
 struct sl_feed *sl_feed_init(void *memory, unsigned event_bits, unsigned message_bits,
@@ -47,7 +44,6 @@ struct sl_feed *sl_feed_init(void *memory, unsigned event_bits, unsigned message
     *feed = (struct sl_feed){
         .events = sl_broadcast_init(events, event_bits, NULL),
         .messages = sl_broadcast_init(messages, message_bits, NULL),
-        .values = sl_broadcast_init(messages + sl_broadcast_bytes(message_bits), VALUE_BITS, NULL),
         .wake = wake,
     };
     return feed;
@@ -188,10 +184,6 @@ void sl_feed_add(struct sl_feed *feed, const struct sl_event *event, uint64_t ti
     size_t bytes = offsetof(struct packed, text) + entry.name_bytes + entry.accuser_bytes;
     bytes += pack_user_data(&entry, &event->user);
 
-    if (event->type == SL_EVENT_VALUE) {
-        sl_broadcast_add(feed->values, &entry, (uint32_t)bytes);
-        return;
-    }
     const bool is_message = event->type == SL_EVENT_MESSAGE;
     sl_broadcast_add(is_message ? feed->messages : feed->events, &entry, (uint32_t)bytes);
     if (!is_message)
@@ -294,9 +286,8 @@ static bool read_message(struct sl_feed *feed, struct sl_event_cursor *cursor,
 bool sl_feed_read(struct sl_feed *feed, struct sl_feed_reader *reader, struct sl_feed_event *out)
 {
     if (!sl_feed_read_ring(feed->events, &reader->events, out) &&
-        !read_message(feed, &reader->messages, out) &&
-        !sl_feed_read_ring(feed->values, &reader->values, out))
+        !read_message(feed, &reader->messages, out))
         return false;
-    out->sequence = reader->events.sequence + reader->messages.sequence + reader->values.sequence;
+    out->sequence = reader->events.sequence + reader->messages.sequence;
     return true;
 }

@@ -2,8 +2,8 @@
 #pragma once
 /*
  * Feed of recent events for the log, control socket clients, and embedding programs. The engine
- * thread writes, and any thread may read (broadcast.h). User messages and value events have
- * separate rings, so that a flood of them cannot overwrite other events.
+ * thread writes, and any thread may read (broadcast.h). User messages have a separate ring, so
+ * that a flood of them cannot overwrite other events.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -35,11 +35,10 @@ struct sl_feed_consumer {
 
 struct sl_feed {
     struct sl_broadcast *events, *messages;
-    struct sl_broadcast *values; /* SL_EVENT_VALUE, which only sl_feed_read() reports */
-    struct sl_wake *wake;        /* signaled after each entry; may be NULL */
-    uint64_t sequence;           /* number of the newest entry; any thread may read it */
-    uint64_t last_event;         /* sequence number of the newest entry of `events`; engine only */
-    uint64_t unread; /* messages lost, summed over all subscribers; any thread adds to it */
+    struct sl_wake *wake; /* signaled after each entry; may be NULL */
+    uint64_t sequence;    /* number of the newest entry; any thread may read it */
+    uint64_t last_event;  /* sequence number of the newest entry of `events`; engine only */
+    uint64_t unread;      /* messages lost, summed over all subscribers; any thread adds to it */
     struct sl_feed_consumer consumers[SL_FEED_CONSUMERS_MAX];
 };
 
@@ -88,11 +87,11 @@ bool sl_feed_read_ring(const struct sl_broadcast *ring, struct sl_event_cursor *
 
 /** Position of a reader that gives events priority over user messages. Initially all zero. */
 struct sl_feed_reader {
-    struct sl_event_cursor events, messages, values;
+    struct sl_event_cursor events, messages;
 };
 
 /**
- * Read the oldest unread event. Messages have a lower priority, and value events the lowest.
+ * Read the oldest unread event. Messages have a lower priority.
  *
  * Events are numbered in the order of delivery. The numbers have a gap if any were overwritten.
  * Overwritten messages are counted as unread.

@@ -48,27 +48,6 @@ static void notify_watches(const struct sl_engine *e, const struct sl_items_chan
                               change->cold->text + change->cold->key_bytes);
 }
 
-static void emit_value_event(struct sl_engine *e, const struct sl_items_cold *cold)
-{
-    const size_t prefix_bytes = strlen(e->config.watch);
-    struct sl_event event = {
-        .type = SL_EVENT_VALUE,
-        .id = cold->originator_id,
-        .user = {.name = cold->text,
-                 .payload = (const uint8_t *)cold->text,
-                 .payload_bytes = cold->key_bytes},
-    };
-    const uint32_t slot = sl_view_find(e->view, cold->originator_id, &event.word);
-    if (slot == SL_SLOT_NONE || cold->key_bytes == 0 || cold->key_bytes < prefix_bytes ||
-        memcmp(cold->text, e->config.watch, prefix_bytes) != 0)
-        return;
-    /* The name becomes a C string, in which a binary key could be mistaken for a shorter one. */
-    if (sl_name_is_valid(cold->text, cold->key_bytes))
-        event.user.name_bytes = cold->key_bytes;
-    event.cold = sl_view_cold_record(e->view, slot);
-    e->host.event(e->host.context, &event);
-}
-
 static enum sl_key_class classify_key(const char *key, uint32_t key_bytes)
 {
     if (sl_key_has_prefix(key, key_bytes, SL_TAG_PREFIX))
@@ -97,8 +76,6 @@ static void handle_item_change(struct sl_engine *e, struct sl_items *items,
     }
     if (!change->is_same && !sl_watches_is_empty(&e->watches))
         notify_watches(e, change);
-    if (e->config.has_watch && !is_reserved)
-        emit_value_event(e, cold);
 }
 
 /* ---- Store configuration ---- */

@@ -134,7 +134,7 @@ type Change struct {
 
 // SubscriptionConfig configures [Node.Subscribe]. The zero value selects all values.
 type SubscriptionConfig struct {
-	Prefix string // report only the names that start with these bytes
+	Prefix string // report only the names that start with these bytes, such as "tag/" for tags
 	// QueueBytes is the size of the queue, up to 1 GiB. The default is 2 MiB. A change takes about 64
 	// bytes plus its name and value.
 	QueueBytes int

@@ -39,6 +39,18 @@ func next(t *testing.T, s *Subscription) []Change {
 	return changes
 }
 
+// awaitChange returns the next change of the given type, and discards the rest of its batch.
+func awaitChange(t *testing.T, s *Subscription, want ChangeType) Change {
+	t.Helper()
+	for {
+		for _, change := range next(t, s) {
+			if change.Type == want {
+				return change
+			}
+		}
+	}
+}
+
 func readSnapshot(t *testing.T, s *Subscription) (values map[string]string) {
 	t.Helper()
 	for {
@@ -86,6 +98,26 @@ func TestSubscriptionReportsTTLAndDeletion(t *testing.T) {
 	wantEqual(t, changes[0].TTL.Round(time.Hour), time.Hour)
 	write(t, a, Write{Name: "absent", Delete: true}, Write{Name: "x", Delete: true})
 	wantEqual(t, next(t, s), []Change{{Type: ChangeDelete, Member: "a", Name: "x"}})
+}
+
+func TestSubscriptionReportsExpiry(t *testing.T) {
+	t.Parallel()
+	a := start(t, Config{Name: "a"})
+	s := subscribe(t, a, SubscriptionConfig{})
+	readSnapshot(t, s)
+	wantErr(t, a.SetWithTTL("session", nil, 100*time.Millisecond), nil)
+	wantEqual(t, awaitChange(t, s, ChangeDelete).Name, "session")
+	wantEqual(t, a.ValueNames("a"), nil)
+}
+
+func TestSubscriptionFollowsRemoteTags(t *testing.T) {
+	t.Parallel()
+	a := start(t, Config{Name: "a"})
+	s := subscribe(t, a, SubscriptionConfig{Prefix: "tag/"})
+	b := start(t, Config{Name: "b", Tags: map[string]string{"role": "cache"}}, a)
+	wantEqual(t, awaitChange(t, s, ChangeSet), Change{Type: ChangeSet, Member: "b", Name: "tag/role", Value: []byte("cache")})
+	wantErr(t, b.Delete("tag/role"), nil)
+	wantEqual(t, awaitChange(t, s, ChangeDelete), Change{Type: ChangeDelete, Member: "b", Name: "tag/role"})
 }
 
 func TestBatchStopsAtFirstFailingWrite(t *testing.T) {

@@ -63,8 +63,6 @@ type Config struct {
 	// "on_stale", "stale_after", and "grace_period".
 	Settings map[string]string
 
-	// Watch limits EventValue to values whose names have this prefix, which cannot contain a NUL.
-	Watch string
 	// Log receives log messages, including alarms, with the level "error", "warning", or "notice".
 	// It delays events and closing while it runs, and must not call Node.Close or Node.Leave. If it
 	// is nil, the messages are discarded.
@@ -82,7 +80,6 @@ var fieldNames = strings.NewReplacer(
 	"options.certificate", "Config.Certificate",
 	"options.profile", "Config.Profile",
 	"options.max_members", "Config.MaxMembers",
-	"options.watch", "Config.Watch",
 	"options.v4 or v6", "Config.Listen or Config.Advertise",
 	" (use v4 for IPv4 and v6 for IPv6)", "",
 	", or set options.random", "",
@@ -95,9 +92,6 @@ const tagSeparators = ", \t"
 func (c *Config) validate() error {
 	if c.MaxPause < 0 {
 		return newError("start", ErrInvalid, "Config.MaxPause is %v; it must not be negative", c.MaxPause)
-	}
-	if strings.Contains(c.Watch, "\x00") {
-		return newError("start", ErrInvalid, "Config.Watch contains a NUL; use a shorter prefix than %q", c.Watch)
 	}
 	for name, value := range c.Tags {
 		if name == "" || strings.Contains(name, "=") || strings.ContainsAny(name+value, tagSeparators) {
@@ -133,7 +127,6 @@ func (c *Config) options(a *arena) *C.struct_sl_agent_options {
 		name:          a.optional([]byte(c.Name)),
 		zone:          a.optional([]byte(c.Zone)),
 		profile:       a.optional([]byte(c.Profile)),
-		watch:         a.text([]byte(c.Watch)),
 		keys:          a.optional(c.Keys),
 		node_key:      a.optional(c.NodeKey),
 		authority_key: a.optional(c.AuthorityKey),

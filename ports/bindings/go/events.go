@@ -20,9 +20,6 @@ const (
 	MaxEventSize = C.SL_USER_EVENT_BYTES_MAX
 
 	queueSize = 4096
-	// eventSlots holds queueSize value events, queueSize other events, and an EventLost before and
-	// after each of the latter. The last slot reports an overflow.
-	eventSlots = 3*queueSize + 2
 )
 
 // EventType is an event's name, as starling-alarms(7) lists it. Ignore types that you do not know.
@@ -38,9 +35,8 @@ const (
 	EventDead    EventType = "dead"    // the member was declared dead
 	EventLeft    EventType = "left"    // the member left gracefully
 	EventJoined  EventType = "joined"  // this node joined through Addr, or Detail is "bootstrapped"
-	EventValue   EventType = "value"   // the member's value named Detail was set, deleted, or expired
 	EventUser    EventType = "user"    // the member called SendEvent with the name Detail
-	EventLost    EventType = "lost"    // events were dropped; reread the members and values
+	EventLost    EventType = "lost"    // events were dropped; reread the members
 )
 
 // Event reports a change in the cluster. Fields that do not apply to its type are zero.
@@ -65,9 +61,8 @@ type Message struct {
 }
 
 // Events returns the event channel, which is closed with the node. A slow or absent reader never
-// blocks the node: [EventLost] replaces the events that do not fit. An [EventValue] fits only while fewer
-// than 4,096 events are queued, which always leaves space for 4,096 of the other types. To follow values
-// that change often, use [Node.Subscribe].
+// blocks the node: once 4,096 events are queued, [EventLost] replaces the following ones. To follow values
+// and tags, use [Node.Subscribe].
 func (n *Node) Events() <-chan Event { return n.events }
 
 // Messages returns the channel of incoming messages, which is closed with the node. While 4,096 are
@@ -110,24 +105,9 @@ func (n *Node) queueEvent(event Event) {
 	if n.overflowing && len(n.events) > cap(n.events)/2 {
 		return
 	}
-	queued := len(n.events)
-	if event.Type == EventValue && queued >= queueSize {
-		event = Event{Type: EventLost, Time: event.Time}
-	}
-	if event.Type == EventLost && n.lostDepth > 0 && n.lostDepth <= queued {
-		return // the unread EventLost covers this loss too
-	}
-	n.overflowing = queued == cap(n.events)-1
+	n.overflowing = len(n.events) == cap(n.events)-1
 	if n.overflowing {
 		event = Event{Type: EventLost, Time: event.Time}
-	}
-	switch {
-	case event.Type == EventLost:
-		n.lostDepth = 1
-	case event.Type == EventValue && n.lostDepth > 0:
-		n.lostDepth++
-	default: // a later loss can make this event outdated, so it needs its own EventLost
-		n.lostDepth = 0
 	}
 	n.events <- event
 }
@@ -166,9 +146,6 @@ func goEvent(e *C.struct_sl_node_event) Event {
 	}
 	if e.payload_bytes > 0 {
 		event.Payload = C.GoBytes(unsafe.Pointer(&e.payload), C.int(e.payload_bytes))
-	}
-	if event.Type == EventValue { // only the payload can hold a binary name
-		event.Detail, event.Payload = string(event.Payload), nil
 	}
 	return event
 }

@@ -41,3 +41,29 @@ func ExampleNode_Send() {
 	node.Close()
 	// Output: job 42 from node1
 }
+
+func ExampleNode_Subscribe() {
+	node, err := starling.Start(starling.Config{Cluster: "jobs", Name: "node1", Listen: "127.0.0.1:0", Insecure: true,
+		Tags: map[string]string{"role": "cache"}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer node.Close()
+	tags, err := node.Subscribe(starling.SubscriptionConfig{Prefix: "tag/"})
+	if err != nil {
+		log.Fatal(err)
+	}
+	for {
+		changes, err := tags.Next(context.Background())
+		if err != nil {
+			log.Fatal(err)
+		}
+		for _, change := range changes {
+			if change.Type == starling.ChangeSet {
+				fmt.Printf("%s has %s=%s\n", change.Member, change.Name, change.Value)
+				return
+			}
+		}
+	}
+	// Output: node1 has tag/role=cache
+}

@@ -38,9 +38,6 @@ type Node struct {
 	droppedMessages atomic.Uint64
 	readerStalled   bool // the reader of messages has timed out; used only by queueMessage
 	overflowing     bool // the newest queued event is EventLost; used only by queueEvent
-	// lostDepth counts the newest EventLost and the value events after it, or is 0 if another type has
-	// followed. Only queueEvent uses it.
-	lostDepth int
 
 	leaveOnce  sync.Once
 	stopping   chan struct{} // closed once the agent has stopped
@@ -75,7 +72,7 @@ func Start(config Config) (*Node, error) {
 	n := &Node{
 		name:       config.Name,
 		hasKeyFile: config.KeyFile != "",
-		events:     make(chan Event, eventSlots),
+		events:     make(chan Event, queueSize+1), // the last slot is for EventLost
 		messages:   make(chan Message, queueSize),
 		stopping:   make(chan struct{}),
 		eventsDone: make(chan struct{}),

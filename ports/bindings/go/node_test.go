@@ -196,25 +196,23 @@ func TestInvalidConfigIsExplainedInGoTerms(t *testing.T) {
 		manyTags[string(name)] = ""
 	}
 	for want, change := range map[string]func(*Config){
-		"Config.Cluster":        func(c *Config) { c.Cluster = "" },
-		"Config.Watch contains": func(c *Config) { c.Watch = "a\x00" },
-		"Config.Name":           func(c *Config) { c.Name = "a\x00b" },
-		"Config.Zone":           func(c *Config) { c.Zone = long },
-		"Config.Watch":          func(c *Config) { c.Watch = long },
-		"Config.Profile":        func(c *Config) { c.Profile = "moon" },
-		"Config.Advertise":      func(c *Config) { c.Advertise = "224.0.0.1" },
-		"Config.Keys":           func(c *Config) { c.Keys = junk },
-		"Config.NodeKey":        func(c *Config) { c.NodeKey = junk },
-		"Config.AuthorityKey":   func(c *Config) { c.AuthorityKey = junk },
-		"Config.Certificate":    func(c *Config) { c.Certificate = junk },
-		"Config.MaxPause":       func(c *Config) { c.MaxPause = -1 },
-		"cn=x,role=admin":       func(c *Config) { c.Tags = map[string]string{"subject": "cn=x,role=admin"} },
-		"x role=admin":          func(c *Config) { c.Tags = map[string]string{"subject": "x role=admin"} },
-		"role=admin":            func(c *Config) { c.Tags = map[string]string{"role=admin": ""} },
-		"13 tags":               func(c *Config) { c.Tags = manyTags },
-		"bandwidth_limit=lots":  func(c *Config) { c.Settings = map[string]string{"bandwidth_limit": "lots"} },
-		"max_pause":             func(c *Config) { c.MaxPause = 1000 * time.Hour },
-		"starling keygen":       func(c *Config) { c.Keys = nil },
+		"Config.Cluster":       func(c *Config) { c.Cluster = "" },
+		"Config.Name":          func(c *Config) { c.Name = "a\x00b" },
+		"Config.Zone":          func(c *Config) { c.Zone = long },
+		"Config.Profile":       func(c *Config) { c.Profile = "moon" },
+		"Config.Advertise":     func(c *Config) { c.Advertise = "224.0.0.1" },
+		"Config.Keys":          func(c *Config) { c.Keys = junk },
+		"Config.NodeKey":       func(c *Config) { c.NodeKey = junk },
+		"Config.AuthorityKey":  func(c *Config) { c.AuthorityKey = junk },
+		"Config.Certificate":   func(c *Config) { c.Certificate = junk },
+		"Config.MaxPause":      func(c *Config) { c.MaxPause = -1 },
+		"cn=x,role=admin":      func(c *Config) { c.Tags = map[string]string{"subject": "cn=x,role=admin"} },
+		"x role=admin":         func(c *Config) { c.Tags = map[string]string{"subject": "x role=admin"} },
+		"role=admin":           func(c *Config) { c.Tags = map[string]string{"role=admin": ""} },
+		"13 tags":              func(c *Config) { c.Tags = manyTags },
+		"bandwidth_limit=lots": func(c *Config) { c.Settings = map[string]string{"bandwidth_limit": "lots"} },
+		"max_pause":            func(c *Config) { c.MaxPause = 1000 * time.Hour },
+		"starling keygen":      func(c *Config) { c.Keys = nil },
 	} {
 		config := Config{Cluster: "test", Name: "a", Listen: "127.0.0.1:0", Keys: keys("1")}
 		change(&config)
@@ -290,7 +288,7 @@ func TestCloseIsSafeDuringOtherCalls(t *testing.T) {
 			a.Close()
 		}()
 	}
-	await(a, EventValue, "a")
+	awaitChange(t, subscribe(t, a, SubscriptionConfig{Prefix: "x"}), ChangeSet)
 	wantErr(t, a.Leave(ctx), nil)
 	callers.Wait()
 	for _, err := range []error{a.WaitJoined(ctx), a.Join(ctx, "seed"), a.SetKeys(ctx, keys("1")), a.SetCertificate(nil)} {

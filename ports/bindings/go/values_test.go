@@ -13,7 +13,7 @@ func TestBinaryNameIsPreserved(t *testing.T) {
 	a := start(t, Config{Name: "a"})
 	b := start(t, Config{Name: "b"}, a)
 	wantErr(t, b.Set(name, []byte("v")), nil)
-	wantEqual(t, await(a, EventValue, "b").Detail, name)
+	wantEqual(t, awaitChange(t, subscribe(t, a, SubscriptionConfig{}), ChangeSet).Name, name)
 	wantEqual(t, a.ValueNames("b"), []string{name})
 	value, _ := a.Get("b", name)
 	wantEqual(t, string(value), "v")

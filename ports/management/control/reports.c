@@ -375,10 +375,6 @@ static void add_event_details(json_t *line, const struct sl_feed_event *e)
     const char *name = event_detail_field_name(e->type);
     if (name != NULL || e->detail[0] != '\0')
         json_object_set_new(line, name != NULL ? name : "detail", sl_json_from_text(e->detail));
-    if (e->type == SL_EVENT_VALUE)
-        json_object_set_new(
-            line, "detail",
-            json_string(sl_key_to_text((const char *)e->payload, e->payload_bytes).text));
     if (e->type == SL_EVENT_USER)
         json_object_set_new(line, "lamport_time", json_integer((json_int_t)e->lamport_time));
     if (e->type == SL_EVENT_USER || e->type == SL_EVENT_MESSAGE)

@@ -184,7 +184,6 @@ static bool is_reported_elsewhere(enum sl_event_type type)
     case SL_EVENT_POLICY_FRESH:
     case SL_EVENT_ISOLATED:
     case SL_EVENT_RECONNECTED:
-    case SL_EVENT_VALUE:
     case SL_EVENT_LOG:
         return true;
     default:

@@ -4,7 +4,6 @@
 
 #include <inttypes.h>
 
-#include "ports/programs/cli/item.h"
 #include "ports/programs/cli/text.h"
 
 /* Write a label and a field's value. Returns false and writes nothing if the value is empty. */
@@ -60,8 +59,6 @@ void sl_event_write(FILE *out, const json_t *event)
         write_user_event(out, event);
     else if (sl_json_has_field(event, "duration_ns"))
         write_bfd_event(out, event);
-    else if (sl_json_field_equals(event, "type", "value"))
-        fprintf(out, "  %s", sl_item_sanitize_key(sl_json_get_text(event, "detail")).text);
     else if (write_field(out, "", event, "group"))
         write_field(out, "", event, "cause");
     else if (!write_field(out, "plane ", event, "plane") &&
