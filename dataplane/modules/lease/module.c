@@ -117,8 +117,20 @@ static bool can_reload(const struct sl_reload *reload, const struct sl_option *o
            strcmp(option->key, "lease_duration") != 0;
 }
 
-static const char *voter_change_advice(int refusal)
+/* Return true if the running groups, unlike those in the file, need more than the new voters. */
+static bool lacks_voters_for_running_groups(const struct sl_reload *reload)
 {
+    struct sl_ownership_config next = reload->options->ownership;
+    char errbuf[SL_ERRBUF_SIZE];
+    next.voters = reload->fresh->ownership.voters;
+    return sl_ownership_check(&next, UINT32_MAX, errbuf, sizeof(errbuf)) != 0;
+}
+
+static const char *voter_change_advice(const struct sl_reload *reload, int refusal)
+{
+    if (refusal == -EINVAL && lacks_voters_for_running_groups(reload))
+        return "a running group requires a quorum, which needs 3 voters; first set require_quorum "
+               "= no and restart each node, then remove the voter";
     if (refusal == -EINVAL)
         return "add or remove only one voter at a time, and raise voters_version by 1; you must "
                "restart a node that has skipped a version";
@@ -143,7 +155,7 @@ static void on_voters_applied(void *context, uint64_t token, int result)
         sl_reload_append_option(reload->result.applied, "failover", "voters");
     } else {
         snprintf(reload->result.error, sizeof(reload->result.error),
-                 "the new voter list was not applied: %s", voter_change_advice(result));
+                 "the new voter list was not applied: %s", voter_change_advice(reload, result));
         SL_LOG(SL_LOG_WARNING, "reload: %s", reload->result.error);
     }
     sl_reload_continue(reload);
