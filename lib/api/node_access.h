@@ -151,7 +151,8 @@ struct sl_node_info {
     char second_port[64]; /* device of [port.b], or empty with a single plane */
     char second_link[8];  /* link state of second_port, with the same values as `link` */
     char security[80];    /* cipher suite, library, and key ID, or "off" */
-    char waits_for[80];   /* what blocks readiness, or empty if nothing does */
+    char waits_for[112];  /* what blocks readiness, or empty if nothing does */
+    char depends_on[112]; /* like waits_for, but only other nodes can end the wait */
     char needed_for[80];  /* what blocked the latest drain; empty if unknown */
     char revocation_reason[SL_NODE_REASON_BYTES]; /* may be truncated or empty */
     struct sl_alarm alarms[SL_NODE_ALARMS_MAX];   /* oldest first */

@@ -64,7 +64,7 @@ enum sl_owner_reason {
     SL_OWNER_WAITING = 4,
     /** Too few voters respond. */
     SL_OWNER_NO_QUORUM = 5,
-    /** The voters reject this node's voter list. */
+    /** Voters reject this node's voter list, or do not list it as a candidate. */
     SL_OWNER_VOTER_MISMATCH = 6,
     /** This node is not a candidate for the group. */
     SL_OWNER_NO_CANDIDATE = 7,

@@ -155,16 +155,41 @@ TEST_F(VipContention, OwnerKeepsVipAfterNetworkOutageIfQuorumIsOptional)
     ExpectOwnerSurvivesOutages();
 }
 
-TEST_F(VipContention, ConflictingPrioritiesDoNotPreemptForever)
+TEST_F(VipContention, CandidatesWithConflictingPrioritiesDoNotPreempt)
 {
     d.group.preempt_delay_ns = e.group.preempt_delay_ns = 20 * MS;
     e.group.candidates[1].priority = 300;
     Start();
-    Run(19000);
-    const unsigned acquisitions = d.Count(SL_EVENT_VIP_ACQUIRED, "d");
-    EXPECT_GT(acquisitions, 1u);
-    EXPECT_EQ(Run(19000), 0u);
-    EXPECT_EQ(d.Count(SL_EVENT_VIP_ACQUIRED, "d"), acquisitions);
+    Until([&] { return d.Serves() || e.Serves(); });
+    EXPECT_EQ(Run(3000), 0u);
+}
+
+TEST_F(VipContention, SuccessfulPreemptionDoesNotDelayNextOne)
+{
+    d.group.preempt_delay_ns = 500 * MS;
+    Form();
+    for (int round = 0; round < 6; round++) {
+        if (round % 2 == 0)
+            ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+        else
+            SetBlocker(d, SL_OWNER_CHECK_FAILED, true);
+        Until([&] { return e.Serves(); });
+        SetBlocker(d, SL_OWNER_CHECK_FAILED, false);
+        ASSERT_TRUE(network.Until([&] { return d.Serves(); }, 900)) << round;
+        Run(50);
+    }
+}
+
+TEST_F(VipContention, CandidateThatCannotAddAddressDoesNotKeepPreempting)
+{
+    d.group.preempt_delay_ns = 100 * MS;
+    Form();
+    SetBlocker(d, SL_OWNER_NO_FENCE, true);
+    Until([&] { return e.Serves(); });
+    SetBlocker(d, SL_OWNER_NO_FENCE, false);
+    EXPECT_EQ(Run(5000), 0u);
+    e.Kill();
+    EXPECT_LT(Until([&] { return d.Serves(); }), 100u);
 }
 
 TEST_F(VipContention, GatewayFailureMovesVipOnlyToHealthyCandidate)
@@ -271,6 +296,21 @@ TEST_F(VipPair, WinnerOfConflictRepeatsAcquiredEventOnce)
     network.Run(1000);
     EXPECT_EQ(d.Count(SL_EVENT_VIP_ACQUIRED, "d"), 2u);
     EXPECT_EQ(d.Count(SL_EVENT_VIP_RELEASED, "d"), 0u);
+}
+
+TEST_F(VipPair, RestartedSurvivorCanReplaceDeadVoter)
+{
+    e.Kill();
+    d.Kill();
+    Run(300);
+    d.Start({&a});
+    f.config.voters = List(2, "def");
+    f.group.quorum = SL_QUORUM_OPTIONAL;
+    f.Start({&a});
+    Run(5000);
+    EXPECT_EQ(Reload(d, List(2, "def")), 0);
+    EXPECT_EQ(Run(5000), 0u);
+    EXPECT_EQ(Reload(d, List(3, "df")), 0);
 }
 
 TEST_F(VipContention, OperatorCanMoveVipBetweenImpairedCandidates)

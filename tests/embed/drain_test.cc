@@ -278,6 +278,78 @@ TEST_F(Drain, NonCandidateDrainsImmediately)
     EXPECT_EQ(Request(a), 0);
 }
 
+/* Commands that would give d's VIP to e while e could not take it. */
+class RefusedCommand : public Drain
+{
+  protected:
+    void ExpectNoInterruptionAfterRestartOf(Member &member, uint64_t first_ms = 20)
+    {
+        for (uint64_t delay_ms : std::vector<uint64_t>{first_ms, 200, 400, 1300, 3900, 4100}) {
+            for (bool is_move : {false, true}) {
+                member.Kill();
+                member.Start({&d});
+                gap_ms = Run(delay_ms);
+                if (is_move)
+                    sl_owner_hand_over(d.node, network.now_ns, 0, "e");
+                else
+                    Complete(d);
+                EXPECT_LE(gap_ms + Run(400), 20u) << delay_ms << " ms, move: " << is_move;
+                ReturnVip();
+            }
+        }
+    }
+
+    void ReturnVip()
+    {
+        ASSERT_EQ(sl_node_drain(d.node, network.now_ns, false), 0);
+        Run(4500);
+        sl_owner_hand_over(d.node, network.now_ns, 0, "d");
+        Run(400);
+        ASSERT_TRUE(d.Serves());
+    }
+};
+
+TEST_F(RefusedCommand, InterruptsNothingAfterStandbyOfPairRestarts)
+{
+    ConfigurePair();
+    Form();
+    ExpectNoInterruptionAfterRestartOf(e);
+}
+
+TEST_F(RefusedCommand, InterruptsNothingWhileRestartedStandbyAwaitsDeadCandidate)
+{
+    for (Member *member : all)
+        member->group.candidates[member->group.candidate_count++] = {"c", 50};
+    Form();
+    c.Kill();
+    ExpectNoInterruptionAfterRestartOf(e);
+}
+
+TEST_F(RefusedCommand, InterruptsNothingWhileRestartedThirdCandidateWithholdsConsent)
+{
+    for (Member *member : all) {
+        member->group.quorum = SL_QUORUM_OPTIONAL;
+        member->group.candidates[member->group.candidate_count++] = {"c", 50};
+    }
+    c.group.blockers = 1u << SL_OWNER_CHECK_FAILED;
+    Form();
+    ExpectNoInterruptionAfterRestartOf(c, 100); /* once e has queried c again */
+}
+
+TEST_F(RefusedCommand, InterruptsNothingIfVotersDoNotListStandby)
+{
+    a.group.candidate_count = b.group.candidate_count = 1;
+    e.group.preempt_delay_ns = 100 * MS;
+    d.group.candidates[1].priority = e.group.candidates[1].priority = 300;
+    Start();
+    Until([&] { return d.Serves(); });
+    gap_ms = Run(1000);
+    EXPECT_EQ(e.Reason(), "voter-mismatch");
+    EXPECT_EQ(Complete(d), -EBUSY);
+    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+    EXPECT_EQ(gap_ms + Run(1000), 0u);
+}
+
 class VoterMaintenance : public Drain
 {
   protected:

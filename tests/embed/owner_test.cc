@@ -505,7 +505,6 @@ TEST_F(VipLease, MismatchedVoterListDoesNotCreateSecondOwner)
             member->Start({&a});
         }
         EXPECT_FALSE(network.Until([&] { return e.Serves() || !d.Serves(); }, 6000)) << version;
-        EXPECT_EQ(e.Reason(), "voter-mismatch");
     }
     d.Kill();
     Until([&] { return e.Serves(); });
@@ -520,6 +519,29 @@ TEST_F(VipLease, OneMisconfiguredVoterDoesNotDelayFailover)
     EXPECT_EQ(Run(1000), 0u);
     d.Kill();
     EXPECT_LT(Until([&] { return e.Serves(); }), 100u);
+    d.Start({&a});
+    EXPECT_EQ(Run(1000), 0u);
+    e.Kill();
+    EXPECT_LT(Until([&] { return d.Serves(); }), 100u) << "c has never accepted d's list";
+}
+
+TEST_F(VipLease, NewStandbyIsNotElectableIfMisconfiguredVoterLeavesNoSpareVote)
+{
+    const auto is_electable = [](Member &m) {
+        return sl_ownership_is_electable(m.node->engine, 0);
+    };
+    for (Member *member : all)
+        member->config.voters = List(1, "cde");
+    c.config.voters = List(1, "ace");
+    Form();
+    EXPECT_TRUE(is_electable(d));
+    EXPECT_FALSE(is_electable(e));
+    EXPECT_EQ(e.Reason(), "voter-mismatch");
+    c.Kill();
+    EXPECT_EQ(Until([&] { return is_electable(e); }), 0u);
+    c.Start({&a});
+    Run(1000);
+    EXPECT_TRUE(is_electable(e)) << "one voter must not take running candidates out of service";
 }
 
 TEST_F(VipLease, SnapshotRestoreSuspendsVotingAndEndsLease)

@@ -54,23 +54,14 @@ void sl_aliases_add_to_ask(const struct sl_lease *lease, struct sl_ask *ask)
     }
 }
 
-static struct sl_holder *find_holder(struct sl_grant *grant, uint32_t position)
-{
-    for (uint32_t i = 0; i < grant->holder_count; i++) {
-        if (sl_group_bits_test(&grant->holders[i].groups, position))
-            return &grant->holders[i];
-    }
-    return NULL;
-}
-
 static void merge_position(struct sl_grant *grant, uint32_t group, uint32_t alias)
 {
-    struct sl_holder *holder = find_holder(grant, alias);
+    const uint8_t holder = sl_grant_find_holder(grant, alias);
     const struct sl_standing standing = grant->standings[alias];
     if (!sl_group_bits_test(&grant->granted, alias))
         sl_group_bits_remove(&grant->granted, group);
-    if (holder != NULL && find_holder(grant, group) == NULL)
-        sl_group_bits_add(&holder->groups, group);
+    if (holder != 0 && sl_grant_find_holder(grant, group) == 0)
+        sl_group_bits_add(&grant->holders[holder - 1].groups, group);
     /* A standby for just one of the addresses cannot take over the group. */
     if (standing.role >= SL_ROLE_WANTS && standing.role > grant->standings[group].role)
         grant->standings[group] = standing;

@@ -164,10 +164,7 @@ static void record_votes(struct sl_lease *lease, struct sl_voter *voter)
 {
     for (uint32_t i = 0; i < lease->config->group_count; i++) {
         const struct sl_group *group = &lease->groups[i];
-        uint8_t holder = voter->grant.holder_count;
-        while (holder > 0 && !sl_group_bits_test(&voter->grant.holders[holder - 1].groups, i))
-            holder--;
-        voter->holders[i] = holder;
+        voter->holders[i] = sl_grant_find_holder(&voter->grant, i);
         if (sl_group_is_wanted(group) &&
             !sl_lease_is_number_newer(group->first_number, voter->grant.number) &&
             sl_group_bits_test(&voter->grant.granted, i))
@@ -185,7 +182,6 @@ static void handle_voter_grant(struct sl_lease *lease, struct sl_voter *voter,
         return;
     voter->version = grant->version;
     voter->refuses_list = (grant->flags & SL_GRANT_OTHER_LIST) != 0;
-    voter->has_agreed |= !voter->refuses_list && grant->version == lease->version;
     voter->last_reply_ns = lease->now_ns;
     if (voter->has_list_ns == 0 && grant->version >= lease->version + voter->refuses_list)
         voter->has_list_ns = lease->now_ns;
@@ -231,26 +227,21 @@ void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, struct sl_grant
  * Hold-down of a group without preempt_delay. It only orders working candidates, so that one whose
  * service keeps crashing goes last.
  */
-#define HOLD_DOWN_NS  (10 * SL_SECOND_NS)
+#define HOLD_DOWN_NS              (10 * SL_SECOND_NS)
 /*
- * Preemption fails if the candidate cannot serve, or if nodes disagree about priorities. Each
- * attempt multiplies the hold-down that follows it by 2^BACKOFF_SHIFT, up to BACKOFFS_MAX times.
+ * Hold-down of an owner that could not set up its addresses. It finds that out only by taking the
+ * group, so each further preemption would interrupt a working owner.
  */
-#define BACKOFF_SHIFT 4
-#define BACKOFFS_MAX  3
-/* Keeps the longest hold-down from overflowing. This is 13 days. */
-#define DELAY_NS_MAX  (1ull << 50)
+#define FAILED_SETUP_HOLD_DOWN_NS (300 * SL_SECOND_NS)
+#define SETUP_FAULTS              (1u << SL_OWNER_NO_FENCE | 1u << SL_OWNER_NOT_ASSIGNED)
+/* Keeps the end of a hold-down from overflowing. This is 13 days. */
+#define DELAY_NS_MAX              (1ull << 50)
 
-static uint64_t hold_down_duration_ns(const struct sl_group *group, uint32_t backoffs)
+static void hold_down(const struct sl_lease *lease, struct sl_group *group)
 {
     const uint64_t delay_ns = SL_MIN(group->config->preempt_delay_ns, DELAY_NS_MAX);
-    return (delay_ns != 0 ? delay_ns : HOLD_DOWN_NS) << BACKOFF_SHIFT * backoffs;
-}
-
-static void hold_down(const struct sl_lease *lease, struct sl_group *group, uint32_t backoffs)
-{
     group->hold_down_ns =
-        SL_MAX(group->hold_down_ns, lease->now_ns + hold_down_duration_ns(group, backoffs));
+        SL_MAX(group->hold_down_ns, lease->now_ns + (delay_ns != 0 ? delay_ns : HOLD_DOWN_NS));
 }
 
 static enum sl_fitness local_fitness(const struct sl_lease *lease, const struct sl_group *group)
@@ -271,12 +262,12 @@ static void update_fitness(struct sl_engine *e, struct sl_group *group)
     const enum sl_fitness before = group->fitness;
     const bool had_fault = group->state == SL_GROUP_INELIGIBLE || before > SL_FITNESS_HELD_DOWN;
     if (had_fault || sl_lease_is_isolated(lease) || e->services[e->self_slot] != SL_SERVICE_SERVING)
-        hold_down(lease, group, 0);
+        hold_down(lease, group);
     group->fitness = local_fitness(lease, group);
     if (group->state != SL_GROUP_OWNER)
         return;
-    if (lease->now_ns >= group->hold_down_ns + hold_down_duration_ns(group, group->preempt_count))
-        group->preempt_count = 0;
+    if ((group->blockers & SETUP_FAULTS) && lease->now_ns - group->report.since_ns < HOLD_DOWN_NS)
+        group->hold_down_ns = lease->now_ns + FAILED_SETUP_HOLD_DOWN_NS;
     /* The standbys may share the new fault, so query them again before inviting one. */
     if (group->fitness > before) {
         group->fresh_ns = lease->now_ns;
@@ -359,26 +350,13 @@ void sl_handover_send(struct sl_engine *e)
 }
 
 /*
- * Return true if this node has just started and needs its own vote, which it still withholds. It
- * cannot serve without a majority yet, either.
- */
-static bool awaits_own_vote(const struct sl_engine *e, const struct sl_group *group)
-{
-    const struct sl_lease *lease = e->lease;
-    return lease->is_voter && lease->now_ns < lease->vote_table.ready_ns &&
-           sl_voters_tally(e, sl_lease_group_index(lease, group)).replies <=
-               sl_lease_majority(lease);
-}
-
-/*
  * Request the group from its owner. Decline if this node cannot get the votes that it needs,
  * because the group would be left without an owner.
  */
-static void accept_handover_invitation(struct sl_engine *e, struct sl_group *group)
+static void accept_handover_invitation(struct sl_lease *lease, struct sl_group *group)
 {
-    struct sl_lease *lease = e->lease;
     const bool lacks_quorum = sl_lease_lacks_quorum_for_duration(lease, lease->step_ns);
-    if (!sl_group_is_wanted(group) && !awaits_own_vote(e, group) &&
+    if (!sl_group_is_wanted(group) && group->could_take_over &&
         (!lacks_quorum || group->config->quorum == SL_QUORUM_OPTIONAL))
         queue_handover(lease, group, SL_HANDOVER_REQUEST, SL_LEASE_NO_CANDIDATE);
 }
@@ -397,10 +375,12 @@ static void handle_step_as_owner(struct sl_engine *e, struct sl_group *group, ui
                                  uint8_t step)
 {
     struct sl_lease *lease = e->lease;
-    if (step == SL_HANDOVER_REQUEST) {
+    /* Nodes that disagree about their priorities would otherwise preempt each other forever. */
+    if (step == SL_HANDOVER_REQUEST ||
+        (step == SL_HANDOVER_PREEMPT && sl_group_candidate_outranks(group, from, group->self))) {
         sl_group_release(e, group, impairment_or(group, SL_OWNER_MOVED));
         group->due_ns = lease->now_ns + HOLDOFF_STEPS * lease->step_ns;
-        hold_down(lease, group, 0);
+        hold_down(lease, group);
         queue_handover(lease, group, SL_HANDOVER_YOURS, from);
     } else if (step == SL_HANDOVER_YIELDED && lease->now_ns >= group->due_ns) {
         group->due_ns = lease->now_ns + lease->duration_ns / 2; /* skips the retransmissions */
@@ -415,7 +395,7 @@ static void handle_handover_step(struct sl_engine *e, struct sl_group *group, ui
     const bool is_candidate = from != SL_LEASE_NO_CANDIDATE;
     if (step == SL_HANDOVER_INVITE) {
         if (is_candidate || sl_voters_find(e->lease, id) != NULL)
-            accept_handover_invitation(e, group);
+            accept_handover_invitation(e->lease, group);
         return;
     }
     if (!is_candidate) {
@@ -430,10 +410,8 @@ static void handle_handover_step(struct sl_engine *e, struct sl_group *group, ui
         handle_step_as_owner(e, group, from, step);
     } else if (step == SL_HANDOVER_YOURS && group->state != SL_GROUP_ACQUIRING) {
         group->handover_sends = 0;
-        if (should_preempt(group, from)) {
-            group->preempt_count += group->preempt_count < BACKOFFS_MAX;
-            hold_down(e->lease, group, group->preempt_count);
-        }
+        if (should_preempt(group, from)) /* in case the attempt fails */
+            hold_down(e->lease, group);
         sl_group_start_acquire(e->lease, group);
     } else if (step == SL_HANDOVER_FREE && group->state == SL_GROUP_STANDBY) {
         group->last_owner_id = id;
@@ -479,7 +457,7 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
      */
     const int result = id == group->report.owner_id ? -EALREADY : 0;
     if (to == group->self)
-        accept_handover_invitation(e, group);
+        accept_handover_invitation(lease, group);
     else
         queue_handover(lease, group, SL_HANDOVER_INVITE, to);
     sl_lease_update(e);
@@ -581,6 +559,34 @@ static void run_owner(struct sl_engine *e, struct sl_group *group, const struct 
 
 /* ---- Standby ---- */
 
+/* Return true if this node could begin to serve even without `spare` of the willing voters. */
+static bool has_enough_voters(const struct sl_lease *lease, const struct sl_group *group,
+                              const struct sl_votes *votes, uint32_t spare)
+{
+    if (group->config->quorum == SL_QUORUM_REQUIRED)
+        return votes->willing >= sl_lease_majority(lease) + spare && !sl_lease_is_isolated(lease);
+    return votes->willing >= sl_lease_majority(lease) + spare ||
+           (lease->now_ns >= lease->listen_ns && (votes->willing > spare || votes->replies == 0));
+}
+
+/* Predict whether an attempt would succeed, so that no owner gives way to a node that must wait. */
+static void update_prospects(struct sl_lease *lease, struct sl_group *group,
+                             const struct sl_votes *votes, const struct sl_contention *contention)
+{
+    group->could_take_over =
+        has_enough_voters(lease, group, votes, 0) && !contention->awaits_consent;
+    /*
+     * If a voter refuses a new standby, it must be able to win without the owner's vote, because a
+     * rolling restart stops the owner next.
+     */
+    const bool is_new =
+        !group->is_electable || lease->now_ns < lease->listen_ns + lease->duration_ns;
+    const uint32_t spare = is_new && sl_voters_find(lease, votes->contender_id) != NULL;
+    const bool is_rejected = votes->is_refused && !has_enough_voters(lease, group, votes, spare);
+    const bool is_electable = !is_rejected && (group->is_electable || group->could_take_over);
+    __atomic_store_n(&group->is_electable, is_electable, __ATOMIC_RELAXED);
+}
+
 /*
  * Update the reported owner and return why this node is not serving. Keep the previous owner while
  * missing replies could still give it a majority.
@@ -613,7 +619,7 @@ static enum sl_owner_reason update_observed_owner(struct sl_engine *e, struct sl
     if (group->report.other_mac != 0)
         return SL_OWNER_ADDRESS_IN_USE;
     if (lacks_quorum)
-        return votes->is_list_rejected ? SL_OWNER_VOTER_MISMATCH : SL_OWNER_NO_QUORUM;
+        return SL_OWNER_NO_QUORUM;
     return votes->replies - votes->free >= majority ? SL_OWNER_WAITING : SL_OWNER_REQUESTING;
 }
 
@@ -644,9 +650,9 @@ static void run_standby(struct sl_engine *e, struct sl_group *group, const struc
         sl_group_schedule_attempt(e, group);
     if (group->state == SL_GROUP_SCHEDULED && group->due_ns <= lease->now_ns)
         sl_group_start_acquire(lease, group);
-    else if (lease->quorum_lost_ns == 0 && !awaits_own_vote(e, group) &&
+    else if (lease->quorum_lost_ns == 0 && group->could_take_over &&
              should_preempt(group, (uint32_t)group->report.owner))
-        propose_handover(lease, group, SL_HANDOVER_REQUEST, (uint32_t)group->report.owner);
+        propose_handover(lease, group, SL_HANDOVER_PREEMPT, (uint32_t)group->report.owner);
 }
 
 static void withdraw_candidacy(struct sl_engine *e, struct sl_group *group,
@@ -659,7 +665,8 @@ static void withdraw_candidacy(struct sl_engine *e, struct sl_group *group,
     if (group->state == SL_GROUP_OWNER ||
         (sl_group_is_wanted(group) && sl_drain_is_pending(e->lease)))
         queue_handover(e->lease, group, SL_HANDOVER_FREE, SL_LEASE_NO_CANDIDATE);
-    else if (group->handover_step == SL_HANDOVER_REQUEST)
+    else if (group->handover_step == SL_HANDOVER_REQUEST ||
+             group->handover_step == SL_HANDOVER_PREEMPT)
         group->handover_sends = 0;
     if (sl_group_is_wanted(group))
         sl_group_release(e, group, blocker);
@@ -724,6 +731,7 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
     }
     const struct sl_contention contention = sl_contenders_evaluate(e, group);
     __atomic_store_n(&group->report.standbys, contention.standbys, __ATOMIC_RELAXED);
+    update_prospects(lease, group, &votes, &contention);
     sl_address_probe_collect(e, group, &contention);
     if (group->state == SL_GROUP_OWNER)
         run_owner(e, group, &votes, &contention);
@@ -732,7 +740,9 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
     if (group->state == SL_GROUP_OWNER) {
         sl_lease_publish_owner(e, group, e->self_id, votes.own, group->until_ns);
     } else {
-        const enum sl_owner_reason reason = update_observed_owner(e, group, &votes, &contention);
+        enum sl_owner_reason reason = update_observed_owner(e, group, &votes, &contention);
+        if (votes.is_refused && !group->is_electable)
+            reason = SL_OWNER_VOTER_MISMATCH;
         sl_lease_publish_owner_reason(group, is_eligible ? impairment_or(group, reason) : blocker);
     }
     if (group->state == SL_GROUP_STANDBY || group->state == SL_GROUP_SCHEDULED)

@@ -22,9 +22,8 @@ static enum sl_role local_role(const struct sl_engine *e, const struct sl_group 
      */
     if (sl_group_is_wanted(group) || lease->now_ns - lease->started_ns < lease->duration_ns)
         return SL_ROLE_WANTS;
-    const bool can_serve =
-        sl_group_find_blocker(e, group) == SL_LEASE_ELIGIBLE && !sl_drain_is_pending(lease) &&
-        (group->config->quorum == SL_QUORUM_OPTIONAL || !sl_lease_is_isolated(lease));
+    const bool can_serve = sl_group_find_blocker(e, group) == SL_LEASE_ELIGIBLE &&
+                           !sl_drain_is_pending(lease) && group->could_take_over;
     return can_serve ? SL_ROLE_STANDBY : SL_ROLE_NONE;
 }
 
@@ -200,6 +199,7 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
 {
     const struct sl_lease *lease = e->lease;
     struct sl_contention out = {.may_begin = true};
+    bool is_wanted = false;
     for (uint32_t i = 0; i < group->config->candidate_count; i++) {
         const struct sl_contender *contender = group->contenders[i];
         const enum sl_role role = contender_role(lease, contender, group);
@@ -215,8 +215,13 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
         out.is_contested = true;
         out.may_begin &= has_declined_group(lease, contender, group);
         out.is_silent |= is_silent_for(lease, contender, lease->duration_ns / 4);
+        out.awaits_consent |=
+            out.is_silent || contender->ask_sent_ns == 0 || contender->lacks_groups;
+        is_wanted |= role == SL_ROLE_WANTS;
         out.round_trip_ns = SL_MAX(out.round_trip_ns, contender->round_trip_ns);
     }
+    /* Without an owner, a contender that wants the group merely competes for it. */
+    out.awaits_consent |= is_wanted && out.owner_id != 0;
     /* Also check the other voters, whose own configuration may list them as candidates. */
     SL_FOR_EACH_VOTER (voter, lease) {
         if (sl_group_candidate_index(group, voter->id) == SL_LEASE_NO_CANDIDATE)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/modules/lease/frames.h"
-
+/*
+ * Sends and receives lease frames on the engine thread. Timers bound their rate, so they are exempt
+ * from the bandwidth limit, except for GRANTs to unvalidated addresses.
+ */
 #include "lib/gossip/member/replay.h"
 #include "lib/modules/lease/lease_private.h"
 

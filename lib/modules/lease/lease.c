@@ -97,6 +97,11 @@ uint32_t sl_ownership_voters(const struct sl_engine *e,
     return count;
 }
 
+bool sl_ownership_is_electable(const struct sl_engine *e, uint32_t group)
+{
+    return __atomic_load_n(&e->lease->groups[group].is_electable, __ATOMIC_RELAXED);
+}
+
 const uint64_t *sl_ownership_deadline(const struct sl_engine *e, uint32_t group)
 {
     SL_ASSERT(e->lease != NULL && group < e->lease->config->group_count);
@@ -204,9 +209,6 @@ enum sl_owner_reason sl_group_find_blocker(const struct sl_engine *e, const stru
         return SL_OWNER_NOT_SERVING;
     if ((group->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
         return (enum sl_owner_reason)__builtin_ctz(group->blockers & ~SL_LEASE_IMPAIRMENTS);
-    if (group->state != SL_GROUP_OWNER && group->config->quorum == SL_QUORUM_REQUIRED &&
-        sl_voters_have_list_conflict(e->lease, sl_lease_group_index(e->lease, group)))
-        return SL_OWNER_VOTER_MISMATCH;
     return SL_LEASE_ELIGIBLE;
 }
 

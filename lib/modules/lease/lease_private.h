@@ -7,7 +7,6 @@
 #include "lib/api/macros.h"
 #include "lib/gossip/node/core.h"
 #include "lib/modules/lease/address_probe.h"
-#include "lib/modules/lease/frames.h"
 #include "lib/modules/lease/lease_record.h"
 #include "lib/modules/lease/ownership.h"
 
@@ -97,8 +96,6 @@ struct sl_voter {
     uint64_t id;
     struct sl_contender as_contender;
     bool refuses_list;
-    /* The voter has accepted our voter list, or sl_ownership_set_voters() verified that list. */
-    bool has_agreed;
     uint64_t last_reply_ns; /* time of its latest reply of any kind */
     struct sl_grant grant;  /* the voter's latest reply that reported its votes */
     uint64_t ask_sent_ns;   /* send time of the ASK that returned `grant`, or 0 */
@@ -166,11 +163,12 @@ struct sl_group {
     uint64_t until_ns;  /* serve until this time, or 0 if not serving; read by any thread */
     uint64_t last_owner_id;
 
+    bool could_take_over; /* if it were eligible, and the owner released the group now */
+    bool is_electable;    /* see sl_ownership_is_electable(); read by any thread */
     enum sl_fitness fitness;
-    uint64_t hold_down_ns;  /* when the hold-down ends */
-    uint32_t preempt_count; /* consecutive preemptions after which this node did not stay owner */
-    uint64_t fresh_ns;      /* only a reply to an ASK sent from this time on starts a handover */
-    bool needs_successor;   /* this node could own the group when the pending drain began */
+    uint64_t hold_down_ns; /* when the hold-down ends */
+    uint64_t fresh_ns;     /* only a reply to an ASK sent from this time on starts a handover */
+    bool needs_successor;  /* this node could own the group when the pending drain began */
     enum sl_fitness successor_fitness; /* the worst that the pending drain accepts */
 
     /* Type (enum sl_handover_step) and remaining transmissions of the queued HANDOVER. */
@@ -271,6 +269,7 @@ struct sl_contention {
     bool is_contested;      /* other candidates must consent before this node serves */
     bool has_lost_contact;  /* some contender has not replied for a lease duration */
     bool is_silent;         /* a contender whose consent is needed is unresponsive */
+    bool awaits_consent;    /* such a contender would delay a takeover from the owner */
     uint64_t round_trip_ns; /* longest RTT of the contenders whose consent is needed */
     uint32_t standbys;
     uint32_t best_standby; /* index of the most preferred standby, if there is any */
@@ -280,11 +279,12 @@ struct sl_contention {
 
 /* Tally of the voters for one group. */
 struct sl_votes {
-    uint32_t own;          /* valid votes for this node */
-    uint64_t own_ns;       /* when this node stops holding a majority of the votes */
-    bool is_list_rejected; /* a voter rejects this node's voter list */
-    uint32_t replies;      /* responsive voters; only they count in the fields below */
-    uint32_t free;         /* voters whose vote is free or granted to this node */
+    uint32_t own;     /* valid votes for this node */
+    uint64_t own_ns;  /* when this node stops holding a majority of the votes */
+    uint32_t willing; /* voters that have recently shown that they would vote for this node */
+    bool is_refused;  /* a voter rejects this node's voter list or candidacy */
+    uint32_t replies; /* responsive voters; only they count in the fields below */
+    uint32_t free;    /* voters whose vote is free or granted to this node */
     /* When a majority of the votes will be free, or SL_LEASE_NEVER if too few voters respond. */
     uint64_t free_ns;
     uint64_t contender_id; /* the other member with the most votes, or 0 */
@@ -404,6 +404,21 @@ void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *group, uint64_
 void sl_lease_publish_owner_reason(struct sl_group *group, enum sl_owner_reason reason);
 void sl_lease_publish_voters(struct sl_lease *lease);
 
+/* frames.c */
+/*
+ * Handle an input with one lease record, or drop it if failover is not configured. Return true if
+ * it was an ASK for this node that passed the sender and CPU budget checks.
+ */
+bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input);
+/*
+ * Send a record to member `id` on both planes, if there are two. A lease could otherwise expire
+ * before probing detects a failed path.
+ */
+void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
+                   const struct sl_endpoint *to);
+/* Refresh *endpoint from the view if the member is known. Return true if *endpoint is usable. */
+bool sl_lease_find_endpoint(const struct sl_engine *e, uint64_t id, struct sl_endpoint *endpoint);
+
 /* voter.c */
 void sl_voter_start(struct sl_lease *lease);
 /*
@@ -435,11 +450,6 @@ void sl_proposal_handle_grant(struct sl_lease *lease, uint64_t id, const struct 
 /* Update step_ns and quorum_lost_ns from the voters' replies. */
 void sl_voters_update_reachability(struct sl_engine *e);
 struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group);
-/*
- * Return true if a voter that has never accepted this node's voter list has recently rejected it or
- * voted for another holder. A majority of a different list may then grant the group.
- */
-bool sl_voters_have_list_conflict(const struct sl_lease *lease, uint32_t group);
 
 /* contenders.c */
 void sl_contenders_add(struct sl_lease *lease, struct sl_group *group);

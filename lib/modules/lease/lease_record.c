@@ -132,7 +132,7 @@ bool sl_handover_read(const uint8_t *at, uint32_t bytes, struct sl_handover *out
     const uint32_t step = sl_be32_load(at + 12);
     out->candidate_id = sl_be64_load(at + 4);
     out->step = (uint8_t)step;
-    return step >= SL_HANDOVER_INVITE && step <= SL_HANDOVER_YIELDED &&
+    return step >= SL_HANDOVER_INVITE && step <= SL_HANDOVER_PREEMPT &&
            read_ids(at + SL_HANDOVER_BYTES, bytes - SL_HANDOVER_BYTES, &out->groups);
 }
 

@@ -117,6 +117,18 @@ struct sl_grant {
     struct sl_standing standings[SL_OWNER_GROUPS_MAX]; /* in the order of the requester's groups */
 };
 
+/* Return the index plus 1 of a group's holder, or 0. Prefer a member to a refusal (ID 0). */
+static inline uint8_t sl_grant_find_holder(const struct sl_grant *grant, uint32_t position)
+{
+    uint8_t found = 0;
+    for (uint8_t h = 0; h < grant->holder_count; h++) {
+        if (sl_group_bits_test(&grant->holders[h].groups, position) &&
+            (found == 0 || grant->holders[h].id != 0))
+            found = h + 1;
+    }
+    return found;
+}
+
 enum sl_handover_step {
     SL_HANDOVER_INVITE = 1, /* tells a candidate to request these groups from their owner */
     SL_HANDOVER_REQUEST,    /* asks the owner to release these groups to the sender */
@@ -124,6 +136,8 @@ enum sl_handover_step {
     SL_HANDOVER_FREE, /* tells the other candidates to acquire these groups in order of preference
                        */
     SL_HANDOVER_YIELDED, /* tells the owner that the sender also served, and has stopped */
+    SL_HANDOVER_PREEMPT, /* like REQUEST, if the owner agrees that the sender has a higher priority
+                          */
 };
 
 struct sl_handover {

@@ -129,6 +129,12 @@ const struct sl_owner_group *sl_ownership_drain_blocker(const struct sl_engine *
 /* Return true if this node has just started, and a plane of the group is still being tested. */
 bool sl_ownership_awaits_plane(const struct sl_engine *engine, uint32_t group);
 
+/*
+ * Return true if this candidate could win a vote for the group. Once it could, voters that fall
+ * silent do not change the result, because that affects every candidate alike.
+ */
+bool sl_ownership_is_electable(const struct sl_engine *engine, uint32_t group);
+
 /* Return a pointer to the time until which this node may serve the group. Use an acquire load. */
 const uint64_t *sl_ownership_deadline(const struct sl_engine *engine, uint32_t group);
 

@@ -250,12 +250,13 @@ static void grant_votes(struct sl_lease *lease, struct sl_requester *requester,
     for (uint32_t position = 0; position < requester->count; position++) {
         const uint32_t index = requester->vote_indexes[position];
         const struct sl_requester *contender = sl_voter_find_vote_holder(lease, index, requester);
-        if (contender != NULL) {
+        const bool is_allowed = is_allowed_candidate(lease, index, requester->id);
+        if (contender != NULL)
             add_holder_to_grant(grant, position, contender->id,
                                 contender->until_ns - lease->now_ns);
-        } else if (!is_allowed_candidate(lease, index, requester->id)) {
+        if (!is_allowed) {
             add_holder_to_grant(grant, position, 0, duration_ns);
-        } else if (sl_group_bits_test(&ask->wanted, position)) {
+        } else if (contender == NULL && sl_group_bits_test(&ask->wanted, position)) {
             lease->vote_table.all[index].holder = encode_holder(&lease->vote_table, requester);
             sl_group_bits_add(&grant->granted, position);
         }
@@ -433,8 +434,9 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list)
 }
 
 /*
- * Return true once all votes under the previous list have expired. A node that is not a candidate
- * does not track the voters, so it waits a fixed time.
+ * Return true once all votes under the previous list have expired. Only a candidate for a group
+ * that requires a quorum depends on proof of that. Any other node waits a fixed time, so that the
+ * survivor of a pair can replace its peer.
  */
 static bool is_voter_list_settled(const struct sl_lease *lease)
 {
@@ -444,13 +446,30 @@ static bool is_voter_list_settled(const struct sl_lease *lease)
     SL_FOR_EACH_VOTER (voter, lease)
         settled +=
             voter->has_list_ns != 0 && lease->now_ns - voter->has_list_ns >= SL_LEASE_WAIT_NS;
-    return lease->is_candidate ? settled >= sl_lease_majority(lease)
-                               : lease->now_ns - lease->list_ns >= SL_LEASE_WAIT_NS;
+    SL_FOR_EACH_GROUP (group, lease) {
+        if (group->self != SL_LEASE_NO_CANDIDATE && group->config->quorum == SL_QUORUM_REQUIRED)
+            return settled >= sl_lease_majority(lease);
+    }
+    return lease->now_ns - lease->list_ns >= SL_LEASE_WAIT_NS;
 }
 
 static bool has_voted_recently(const struct sl_lease *lease, const struct sl_voter *voter)
 {
     return voter->ask_sent_ns != 0 && lease->now_ns - voter->grant_rx_ns <= 2 * lease->duration_ns;
+}
+
+/*
+ * Return true if the GRANT's sender withholds its vote, because it has just started or does not
+ * list this candidate. It shows this with holder ID 0. Skip the last possible entry, where ID 0 can
+ * stand for the holders that did not fit.
+ */
+static bool withholds_vote(const struct sl_grant *grant, uint32_t group)
+{
+    for (uint32_t h = 0; h < grant->holder_count && h < SL_HOLDERS_MAX - 1; h++) {
+        if (grant->holders[h].id == 0 && sl_group_bits_test(&grant->holders[h].groups, group))
+            return true;
+    }
+    return false;
 }
 
 /* Return true if the GRANT's sender would vote under the next version of the list. */
@@ -466,17 +485,9 @@ static bool would_vote_under_next_list(const struct sl_lease *lease, const struc
     if (grant->version < lease->version ||
         (lease->is_candidate && (grant->flags & SL_GRANT_SEND_GROUPS)))
         return false;
-    /*
-     * Do not count a voter that withholds a vote because it has just started or does not know this
-     * candidate. It shows this with holder ID 0. Skip the last possible entry, where ID 0 can stand
-     * for the holders that did not fit.
-     */
-    for (uint32_t h = 0; h < grant->holder_count && h < SL_HOLDERS_MAX - 1; h++) {
-        for (uint32_t i = 0; grant->holders[h].id == 0 && i < lease->config->group_count; i++) {
-            if (lease->groups[i].self != SL_LEASE_NO_CANDIDATE &&
-                sl_group_bits_test(&grant->holders[h].groups, i))
-                return false;
-        }
+    for (uint32_t i = 0; i < lease->config->group_count; i++) {
+        if (lease->groups[i].self != SL_LEASE_NO_CANDIDATE && withholds_vote(grant, i))
+            return false;
     }
     return true;
 }
@@ -558,8 +569,6 @@ int sl_ownership_set_voters(struct sl_engine *e, uint64_t now_ns, const void *ar
         return -EHOSTUNREACH;
     lease->proposal.expires_ns = 0;
     sl_voters_set(e, list);
-    for (uint32_t i = 0; i < lease->voter_count; i++)
-        lease->voters[i].has_agreed = true;
     sl_lease_update(e);
     return 0;
 }
@@ -600,24 +609,6 @@ void sl_voters_update_reachability(struct sl_engine *e)
     __atomic_store_n(&e->stats.vip_voters_reachable, reachable_count, __ATOMIC_RELAXED);
 }
 
-/*
- * A starting node cannot tell how its voter list differs from a voter's, so one voter that
- * disagrees keeps it from acquiring the group. A voter that has agreed once loses this veto, so
- * that a later misconfiguration cannot block failover.
- */
-bool sl_voters_have_list_conflict(const struct sl_lease *lease, uint32_t group)
-{
-    SL_FOR_EACH_VOTER (voter, lease) {
-        if (voter->has_agreed ||
-            lease->now_ns - voter->last_reply_ns > SL_LEASE_WAIT_NS + 2 * lease->duration_ns)
-            continue;
-        if (voter->refuses_list ||
-            (voter->holders[group] != 0 && voter->grant.holders[voter->holders[group] - 1].id != 0))
-            return true;
-    }
-    return false;
-}
-
 static void insert_sorted(uint64_t *values, uint32_t count, uint64_t value)
 {
     for (; count > 0 && values[count - 1] > value; count--)
@@ -634,7 +625,10 @@ struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
     SL_FOR_EACH_VOTER (voter, lease) {
         insert_sorted(valid_ns, (uint32_t)(voter - lease->voters), voter->valid_ns[group]);
         votes.own += voter->valid_ns[group] > lease->now_ns;
-        votes.is_list_rejected |= voter->refuses_list;
+        const bool declines = voter->refuses_list || withholds_vote(&voter->grant, group);
+        votes.willing += !declines && has_voted_recently(lease, voter);
+        if (declines && lease->now_ns - voter->last_reply_ns <= 2 * lease->duration_ns)
+            votes.is_refused |= voter->refuses_list || !(voter->grant.flags & SL_GRANT_AWAY);
         if (!is_responsive(lease, voter))
             continue;
         const struct sl_holder *h =

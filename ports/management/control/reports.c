@@ -257,8 +257,9 @@ json_t *sl_info_to_json(const struct sl_node_info *info)
         "members", members_json(info), "security", sl_json_from_text(info->security), "revocation",
         revocation_json(info), "alarms", alarms_json(info));
     json_object_set_new(rest, "sequence", json_integer((json_int_t)info->last_event));
-    if (info->waits_for[0] != '\0')
-        json_object_set_new(rest, "waiting_for", sl_json_from_text(info->waits_for));
+    const char *waiting_for = info->waits_for[0] != '\0' ? info->waits_for : info->depends_on;
+    if (waiting_for[0] != '\0')
+        json_object_set_new(rest, "waiting_for", sl_json_from_text(waiting_for));
     if (info->second_port[0] != '\0') {
         json_object_set_new(rest, "port_b", sl_json_from_text(info->second_port));
         json_object_set_new(rest, "link_b", sl_json_from_text(info->second_link));

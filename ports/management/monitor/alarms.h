@@ -90,8 +90,7 @@ __BEGIN_DECLS
       "The node cannot assign a VIP or install the fence that guards the VIP.")                    \
     X(NOT_ELIGIBLE, "not-eligible", WARNING,                                                       \
       "This node cannot own a VIP because a health check, link, or tracked address failed.")       \
-    X(NO_QUORUM, "no-quorum", ERROR,                                                               \
-      "This node cannot get a majority of votes for a VIP group that has no known owner.")         \
+    X(NO_QUORUM, "no-quorum", ERROR, "This node cannot get a majority of votes for a VIP group.")  \
     X(VOTER_UNREACHABLE, "voter-unreachable", WARNING,                                             \
       "A failover voter is not responding to this node.")                                          \
     X(UNKNOWN_MEMBER, "unknown-member", WARNING,                                                   \

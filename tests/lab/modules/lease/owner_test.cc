@@ -593,8 +593,42 @@ TEST_F(VipFailover, VoterIsNotReadyUntilItCanVote)
     EXPECT_GE(cluster[1]->uptime_ns(), 4000000000);
 }
 
+TEST_F(VipFailover, CandidateIsNotReadyIfItCouldNotWinVote)
+{
+    add_node("udp", "interface = eth0\n");
+    group = std::regex_replace(GROUP, std::regex("candidates = n1, n2"), "candidates = n2");
+    for (int i = 0; i < 2; i++)
+        add_node("udp", "interface = eth0\n");
+    ASSERT_TRUE(cluster[1]->await_output({"health", "--check"}, "serving"));
+    ASSERT_TRUE(cluster[0]->await_output({"vip"}, "voter-mismatch"));
+    const auto check = cluster[0]->run_cli({"health", "--check"});
+    EXPECT_EQ(check->wait_exit(), 1);
+    EXPECT_NE(check->err().find("could not win a vote for group 'vip'"), std::string::npos);
+
+    cluster[0]->crash();
+    cluster[2]->crash();
+    ASSERT_TRUE(cluster[1]->await_output({"vip"}, "no-quorum"));
+    EXPECT_EQ(cluster[1]->run_cli({"health", "--check"})->wait_exit(), 0)
+        << "a lost quorum must not take every candidate out of a load balancer";
+}
+
+TEST_F(VipFailover, ReloadThatShrinksTrioToPairNamesRequireQuorum)
+{
+    add_node("udp", "interface = eth0\n");
+    ASSERT_TRUE(cluster[0]->await_output({"vip"}, "CANDIDATES"));
+    net().bash("sed -i -e 's/^voters = .*/voters = n1, n2\\nvoters_version = 2/' -e "
+               "'s/^candidates.*/&\\nrequire_quorum = no/' " +
+               cluster[0]->config);
+    const auto reload = cluster[0]->run_cli({"reload"});
+    EXPECT_NE(reload->wait_exit(), 0);
+    EXPECT_NE(reload->err().find("first set require_quorum = no"), std::string::npos)
+        << reload->err();
+}
+
 TEST_F(VipFailover, CandidateIsNotReadyUntilFirstCheckResult)
 {
+    group = "[failover]\nvoters = n1\n[vip vip]\nrequire_quorum = no\ncandidates = n1\n"
+            "address = 10.77.0.100/24\n";
     add_node("udp", "interface = eth0\n" + CHECK + "sleep 12; exit 1\ntimeout = 20s\n");
     EXPECT_TRUE(await("n1 is ready", [&] {
         return cluster[0]->run_cli({"health", "--check"})->wait_exit() == 0;
