@@ -170,6 +170,19 @@ TEST_P(ProbingPair, NodeWithWrongKeyServesOnlyAfterOwnerDies)
     Until([&] { return e.Serves(); });
 }
 
+TEST_P(ProbingPair, OwnerThatNeverJoinedKeepsVipAndReportsSeedWithWrongKey)
+{
+    const std::string other_key = "AES-128-GCM " + std::string(64, '2') + "\n";
+    d.options.keys = KEYS;
+    e.options.keys = other_key.c_str();
+    d.Start({&e});
+    Until([&] { return d.Serves(); });
+    network.Run(160000); /* longer than a member counts as new */
+    e.Start({&d, &e});
+    EXPECT_EQ(Run(6000), 0u);
+    EXPECT_TRUE(d.node->engine->has_key_mismatch);
+}
+
 TEST_P(ProbingPair, SimultaneousStartWithoutGossipSoonHasOneOwner)
 {
     Isolate(e);

@@ -235,14 +235,6 @@ static bool has_group_without_quorum(const struct sl_config *config)
     return false;
 }
 
-bool sl_join_may_serve(const struct sl_engine *e)
-{
-    if (e->join_state != SL_JOIN_DISCOVER)
-        return e->join_state == SL_JOIN_MEMBER;
-    return has_group_without_quorum(&e->config) && !e->config.is_bootstrap_forbidden &&
-           !e->has_key_mismatch;
-}
-
 /*
  * A group that needs no quorum can have two owners until its candidates know each other, so a node
  * with such a group hardly backs off (scenario owner_joins_after_partition).

@@ -29,9 +29,6 @@ bool sl_join_may_complete(const struct sl_engine *e);
  */
 bool sl_join_select_peer(struct sl_engine *e, struct sl_sync *sync);
 
-/* Return true if a new node may serve: it has joined, or it can own a group without joining. */
-bool sl_join_may_serve(const struct sl_engine *e);
-
 /* Enter the joining phase, if necessary, and query all contacts again without backoff. */
 void sl_join_restart(struct sl_engine *e);
 

@@ -44,7 +44,7 @@ static uint64_t lifetime_ns(const struct sl_config *config)
 static bool update_probation(struct sl_engine *e)
 {
     struct sl_key_mismatch *m = &e->sync->key_mismatch;
-    if (!sl_join_may_serve(e)) {
+    if (e->join_state != SL_JOIN_MEMBER) {
         m->probation_until_ns = 0;
         return false;
     }

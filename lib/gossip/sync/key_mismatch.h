@@ -24,7 +24,7 @@ struct sl_engine;
 struct sl_key_mismatch {
     uint64_t packets; /* the lanes' seed_key_unknown at the last poll */
     uint64_t expires_ns;
-    uint64_t probation_until_ns; /* when this node stops counting as new; 0 until it serves */
+    uint64_t probation_until_ns; /* when this node stops counting as new; 0 until it joins */
     bool is_ruled_out;
 };
 
