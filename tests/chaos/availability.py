@@ -56,6 +56,6 @@ class Period:
 
     def failover_deadline_s(self):
         """A lease does not reveal a broken link to the client, so the tracker's time adds to it."""
-        if not TOPOLOGY.require_quorum and not self.model.linked(*self.candidates, self.window_s):
+        if not TOPOLOGY.require_quorum and not self.model.hear_each_other(*self.candidates, self.window_s):
             return FAILOVER_S + ANNOUNCE_S  # in a split brain, neither owner knows which one the client uses
         return FAILOVER_S + (0 if all(map(self.reaches_client, self.candidates)) else TRACKER_S)

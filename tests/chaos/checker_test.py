@@ -30,8 +30,8 @@ def watch(change, **fields):
     return record("watch", change=change, member="n3", key="k", **fields)
 
 
-def fault(name, nodes=(), links=(), fault_id=1):
-    return record("fault", id=fault_id, name=name, nodes=nodes, links=links)
+def fault(name, nodes=(), links=(), fault_id=1, **fields):
+    return record("fault", id=fault_id, name=name, nodes=nodes, links=links, **fields)
 
 
 def soak(data_kb=(1000, 1000, 1000), rss_kb=(100, 100, 100), fds=(10, 10, 10)):
@@ -95,6 +95,8 @@ DEFECTS = {
     "vip_stays_up": failed_requests(1),
     "ineligible_owner_releases": [fault("crash_service", ["n3"]), LATER],
     "split_brain_ends": [record("vip", vip="vipa", owners=["n1", "n3"]), LATER],
+    "arp_prevents_split_brain": [fault("firewall", links=links_between(["n1"], ["n3"]), spares_arp=True),
+                                 record("vip", vip="vipa", owners=["n1", "n3"]), record("tick", 101)],
     "vip_fails_over": [fault("kill", ["n3"]), VIP_LOST, LATER],
     "bfd_stays_up": [event("bfd-down")],
     "no_false_alarm": [record("alarms", alarms={"auth-failed": "text"})],
@@ -168,6 +170,10 @@ class CheckerTest(unittest.TestCase):
 
     def test_lost_quorum_excuses_outage(self):
         self.assertFalse(failed_rules([fault("kill", ["n1", "n5"]), *failed_requests(20)]))
+
+    def test_partition_of_clients_network_excuses_split_brain(self):
+        partition = fault("partition", links=links_between(["n1"], ["n3"]))
+        self.assertEqual(failed_rules([partition, *DEFECTS["split_brain_ends"]]), {"one_owner"})
 
     def test_unrelated_link_does_not_excuse_late_detection(self):
         link = fault("block_pair", links=links_between(["n5"], ["n6"], ["b"]))

@@ -126,10 +126,10 @@ class Injector:
 
     # Network
 
-    def drop(self, name, seconds, links, match=""):
+    def drop(self, name, seconds, links, match="", **fields):
         table = f"bridge fault{next(serial_numbers)}"
         ports = ", ".join(f'"{plane}{source}" . "{plane}{target}"' for plane, source, target in links)
-        with self.declared(name, links=links):
+        with self.declared(name, links=links, **fields):
             shell(f"nft 'add table {table}; add chain {table} faults {{ type filter hook forward priority 0; }}; "
                   f"add rule {table} faults iifname . oifname {{ {ports} }} {match} drop'", SWITCH)
             time.sleep(seconds)
@@ -186,8 +186,31 @@ class Injector:
     def remove_address(self, seconds, node, plane):
         target = f"{address(node, plane)}/24 dev eth{plane}"
         # A node refuses to start without its address, so this excludes faults of the process.
-        with self.locks["process", node], self.declared("remove_address", links=cable_links(node, plane)):
+        with self.locks["process", node], self.declared("remove_address", links=cable_links(node, plane), spares_arp=True):
             shell(f"ip address del {target}; sleep {seconds}; ip address add {target}", node)
+
+    # Faults that cut only gossip, and leave the clients' network working
+
+    @fault(NODES, ["in", "out", "both"], when=not TOPOLOGY.require_quorum)
+    def firewall(self, seconds, node, direction):
+        links = {"in": one_way_links(NODES, [node]), "out": one_way_links([node], NODES), "both": links_between([node], NODES)}
+        self.drop("firewall", seconds, links[direction], "meta l4proto udp", spares_arp=True)
+
+    @fault(DAEMONS, when=not TOPOLOGY.require_quorum)
+    def wrong_key(self, seconds, node):
+        """Restart the daemon with another cluster key, and later with the right one."""
+        daemon, links = self.nodes[node], links_between([node], NODES)
+        other_key = RUN / f"key{next(serial_numbers)}"
+        self.lab.cli(f"keygen {other_key}")
+
+        def restart_with(key_file):
+            with self.stopped("stop", node, graceful=True):
+                shell(f"cp -p {key_file} {daemon.directory}/keys")
+
+        with self.locks["keyring"], self.declared("wrong_key", links=links, spares_arp=True):
+            restart_with(other_key)
+            time.sleep(seconds)
+            restart_with(RUN / "keys")
 
     # Operator actions
 

@@ -91,6 +91,11 @@ class Model:
             usable -= {plane for plane, *ends in fault["links"] if set(ends) == {host, peer}}
         return bool(usable)
 
+    def hear_each_other(self, host, peer, window_s):
+        """Return whether ARP worked between the hosts throughout the window, even if gossip did not."""
+        return not any(set(ends) == {host, peer} for fault in self.recent_faults(window_s) if not fault.get("spares_arp")
+                       for _plane, *ends in fault["links"])
+
     def is_served(self, vip):
         return bool(self.vips.get(vip, {}).get("owners") and self.servers.get(vip, True))
 

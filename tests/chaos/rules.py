@@ -238,6 +238,15 @@ def split_brain_ends(model, _tick):
             yield f"{record['owners']} can reach each other, but all serve {name}"
 
 
+@rule("tick", timing=True)
+def arp_prevents_split_brain(model, _tick):
+    """Candidates that hear each other's ARP replies do not both serve, whatever has happened to gossip."""
+    for name, record in model.vips.items():
+        if model.now - record["t"] > HANDOVER_S and any(model.hear_each_other(*pair, GRACE_S)
+                                                        for pair in itertools.combinations(record["owners"], 2)):
+            yield f"{record['owners']} share a working network, but all serve {name} since {record['t']}"
+
+
 @rule("event", timing=True)
 def bfd_stays_up(model, event):
     if event["type"] == "bfd-down" and model.connected(event["node"], ROUTER, planes=["a"]):
