@@ -98,7 +98,7 @@ static struct sl_tag_info add_tag(struct emulator *emu, uint32_t member)
     sl_entry_put(emu->engine, log, &position, &tag);
     sl_replica_settle(emu->engine, log);
     return (struct sl_tag_info){sl_items_coarse_timestamp(tag.word),
-                                soft->originators[member].digest,
+                                soft->extras[member].digest,
                                 1,
                                 {(uint32_t)(tag.id >> 32)}};
 }

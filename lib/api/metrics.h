@@ -77,6 +77,8 @@
       "1 once this node has fetched the keys that existed when it joined")                         \
     X(state_retransmissions, "state.retransmissions", COUNTER, "",                                 \
       "times that this node resent part of its change log to a peer")                              \
+    X(state_ranges_not_relayed, "state.ranges_not_relayed", COUNTER, "",                           \
+      "ranges of updates that this node could not pass on")                                        \
     X(state_rescans, "state.rescans", COUNTER, "",                                                 \
       "times that this node reread a member's change log to correct its copy")                     \
     X(state_keys_adopted, "state.keys_adopted", COUNTER, "",                                       \
@@ -88,7 +90,7 @@
     X(state_propagation_ns, "state.propagation_ns", GAUGE, "ns",                                   \
       "estimated time for an update to reach 99% of the members")                                  \
     X(state_throttle_delay_ns, "state.throttle_delay_ns", GAUGE, "ns",                             \
-      "longest delay that the bandwidth limit imposes on an update")                               \
+      "longest time for which an update has waited to be sent")                                    \
     X(policies, "policy.records", GAUGE, "", "policy records stored on this node")                 \
     X(policy_revision, "policy.revision", GAUGE, "",                                               \
       "highest revision among the stored policy records")                                          \

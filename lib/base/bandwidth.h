@@ -6,8 +6,7 @@
  * The limit includes received traffic, which a node cannot control. When thousands of members
  * gossip at once, some receive over three times the mean (with Poisson arrivals at 15 frames/s, 49
  * frames arrive once in 10^11 seconds). Half of the limit is therefore headroom for probes,
- * replies, and such peaks. Heavy kv traffic may borrow some of it. Without that, updates are too
- * slow for state_borrows_headroom.scenario.
+ * replies, and such peaks.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,44 +16,41 @@ struct sl_traffic_rule {
     uint8_t share;    /* maximum for this kind */
     uint8_t load;     /* stop while total RX and TX traffic exceeds this */
     uint8_t reserved; /* amount that may be sent regardless of load */
-    uint8_t borrows;  /* added to `load` while kv traffic borrows headroom */
     uint8_t rounds;   /* burst size, in gossip rounds */
     bool preempts_kv; /* kv traffic, up to its share, does not count toward `load` */
 };
 
 /* clang-format off */
 #define SL_TRAFFIC_RULES(X)                                                                       \
-    /* The engine: share, load, reserved, borrows, rounds, preempts_kv */                         \
-    X(RUMORS,             4,  8, 2, 2, 1, true)  /* membership updates, also on PINGs */          \
-    X(MEMBERS,            0,  8, 0, 2, 0, true)  /* membership sync requests */                   \
-    X(STATE,              0,  8, 0, 2, 0, false) /* kv and event sync requests */                 \
-    X(KV,                 4,  9, 0, 3, 2, false) /* gossip of kv items and user events */         \
-    X(KV_REQUESTED,       0,  9, 0, 3, 0, false) /* items that this node requests */              \
-    X(KV_PRIORITY,        5, 10, 0, 3, 2, false) /* first sends, item replies, rare events */     \
-    X(POLICY,             2, 12, 0, 2, 2, false) /* policy gossip and sync requests */            \
-    X(MESSAGES,           3,  7, 0, 0, 0, false) /* probes of message recipients */               \
-    X(ACCUSERS,           0, 11, 0, 2, 0, false) /* requested signed accusations */               \
-    X(PINGS,              4, 12, 2, 2, 0, false) /* direct probes */                              \
-    X(HELPERS,            0, 12, 0, 3, 0, false) /* indirect probe requests */                    \
-    X(REPLIES,            0, 13, 3, 0, 0, false) /* to validated members, per traffic class */    \
+    /* The engine: share, load, reserved, rounds, preempts_kv */                                  \
+    X(RUMORS,             4,  8, 2, 1, true)  /* membership updates, also on PINGs */             \
+    X(MEMBERS,            0,  8, 0, 0, true)  /* membership sync requests */                      \
+    X(STATE,              0,  8, 0, 0, false) /* kv and event sync requests */                    \
+    X(KV,                 4,  9, 0, 2, false) /* gossip of kv items and user events */            \
+    X(KV_REQUESTED,       0,  9, 0, 0, false) /* items that this node requests */                 \
+    X(KV_PRIORITY,        5, 10, 0, 2, false) /* first sends, item replies, rare events */        \
+    X(POLICY,             2, 12, 0, 2, false) /* policy gossip and sync requests */               \
+    X(MESSAGES,           3,  7, 0, 0, false) /* probes of message recipients */                  \
+    X(ACCUSERS,           0, 11, 0, 0, false) /* requested signed accusations */                  \
+    X(PINGS,              4, 12, 2, 0, false) /* direct probes */                                 \
+    X(HELPERS,            0, 12, 0, 0, false) /* indirect probe requests */                       \
+    X(REPLIES,            0, 13, 3, 0, false) /* to validated members, per traffic class */       \
     /* The workers */                                                                             \
-    X(LOW_LOAD,           0,  4, 0, 0, 0, false) /* frames that skip the sender lookup */         \
-    X(PIGGYBACK,          1,  8, 0, 0, 0, false) /* rumors on replies */                          \
-    X(ACKS,               0,  0, 3, 0, 0, false) /* to validated members */                       \
-    X(UNVALIDATED_ACKS,   2,  0, 0, 0, 0, false) /* applies only above LOW_LOAD */                \
-    X(RELAYS,             0, 10, 0, 0, 0, false) /* indirect probes for other members */          \
-    X(SYNC_REPLIES,       0,  6, 0, 0, 0, false) /* membership, to validated members */           \
-    X(UNVALIDATED_SYNCS,  3,  5, 0, 0, 0, false) /* membership, to other senders */               \
-    X(STATE_REPLIES,      0,  6, 0, 0, 0, false) /* kv and event sync replies */                  \
-    X(POLICY_REPLIES,     0, 12, 0, 0, 0, false) /* policy sync replies */                        \
-    X(ONE_SENDER,        12,  0, 0, 0, 0, false) /* received from one member, except probes */
+    X(LOW_LOAD,           0,  4, 0, 0, false) /* frames that skip the sender lookup */            \
+    X(PIGGYBACK,          1,  8, 0, 0, false) /* rumors on replies */                             \
+    X(ACKS,               0,  0, 3, 0, false) /* to validated members */                          \
+    X(UNVALIDATED_ACKS,   2,  0, 0, 0, false) /* applies only above LOW_LOAD */                   \
+    X(RELAYS,             0, 10, 0, 0, false) /* indirect probes for other members */             \
+    X(SYNC_REPLIES,       0,  6, 0, 0, false) /* membership, to validated members */              \
+    X(UNVALIDATED_SYNCS,  3,  5, 0, 0, false) /* membership, to other senders */                  \
+    X(STATE_REPLIES,      0,  6, 0, 0, false) /* kv and event sync replies */                     \
+    X(POLICY_REPLIES,     0, 12, 0, 0, false) /* policy sync replies */                           \
+    X(ONE_SENDER,        12,  0, 0, 0, false) /* received from one member, except probes */
 /* clang-format on */
 
 /*
  * Reasons for the engine's values:
  * - RUMORS: Refutations have a reserve, because delaying one could get a live member declared dead.
- * - STATE: Anti-entropy also borrows, or continuous writes would starve it. It borrows less than
- *   gossip so that it does not delay new updates.
  * - KV: Bursts are allowed, because the newest updates are sent first, so one that misses its round
  *   may wait for a long time.
  * - POLICY: Policy records are rare, and must get through when the kv budget is exhausted.
@@ -115,6 +111,9 @@ static const struct sl_traffic_rule sl_traffic_rules[] = {SL_TRAFFIC_RULES(SL_TR
 #define SL_KV_SIXTEENTHS_MAX 7
 #define SL_KV_SIXTEENTHS_MIN 2 /* nothing is excluded while this node sends less */
 
-/* Borrowing needs kv gossip of at least 1/N of the limit, and rumors of less than 1/N. */
-#define SL_HEAVY_KV_DIVISOR    16
-#define SL_RUMOR_STORM_DIVISOR 8
+/*
+ * If the change logs share the limit, they use what the other traffic leaves of SL_LOG_LOAD
+ * sixteenths. They give way to it, so they count toward its load only beyond SL_LOG_YIELD_LOAD.
+ */
+#define SL_LOG_LOAD       11
+#define SL_LOG_YIELD_LOAD 12

@@ -31,12 +31,27 @@ bool sl_cpu_has_credit(struct sl_cpu_account account, uint64_t now_ns)
 
 bool sl_cpu_has_reserve(struct sl_cpu_account account, uint64_t now_ns, uint64_t reserve_ns)
 {
+    return sl_cpu_wait_ns(account, now_ns, reserve_ns) == 0;
+}
+
+/* Return how long it takes until the debt is below `max_debt_ns`. */
+static uint64_t wait_ns(const struct sl_rate_limiter *limiter, uint64_t now_ns,
+                        uint64_t max_debt_ns)
+{
+    const uint64_t debt_ns = sl_rate_debt_ns(limiter, now_ns);
+    return debt_ns >= max_debt_ns ? debt_ns - max_debt_ns + 1 : 0;
+}
+
+uint64_t sl_cpu_wait_ns(struct sl_cpu_account account, uint64_t now_ns, uint64_t reserve_ns)
+{
     const struct sl_cpu_budget *budget = account.budget;
-    if (sl_rate_debt_ns(&budget->total, now_ns) + reserve_ns >= BURST_NS)
-        return false;
     const uint32_t i = find_sender_entry(budget, account.sender);
-    return budget->senders[i] != account.sender ||
-           sl_rate_debt_ns(&budget->sender_limiters[i], now_ns) + reserve_ns < SENDER_BURST_NS;
+    const uint64_t total_ns = wait_ns(&budget->total, now_ns, BURST_NS - reserve_ns);
+    if (budget->senders[i] != account.sender)
+        return total_ns;
+    const uint64_t own_ns =
+        wait_ns(&budget->sender_limiters[i], now_ns, SENDER_BURST_NS - reserve_ns);
+    return SL_MAX(total_ns, own_ns);
 }
 
 void sl_cpu_charge(struct sl_cpu_account account, uint64_t now_ns, uint64_t cost_ns)

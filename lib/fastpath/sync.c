@@ -174,6 +174,16 @@ static enum sl_verdict build_sync_reply(struct sl_frame_ctx *ctx, const struct s
                               records_at + bytes, SL_CLASS_BULK);
 }
 
+/*
+ * Raise a load threshold by what the change logs receive, because they give way to a sync. They
+ * send about as much again, which a worker's meter does not include.
+ */
+static uint32_t discount_logs(const struct sl_frame_ctx *ctx, uint32_t sixteenths)
+{
+    const uint32_t each_way = __atomic_load_n(&ctx->fast->log_sixteenths, __ATOMIC_RELAXED) / 2;
+    return SL_MAX(sixteenths, SL_MIN(sixteenths + each_way, SL_LOG_YIELD_LOAD - each_way));
+}
+
 enum sl_verdict sl_frame_ctx_reply_sync(struct sl_frame_ctx *ctx)
 {
     if ((ctx->body.sync.max_reply_bytes & SL_SYNC_SKIP_STANDALONE) != 0 &&
@@ -186,7 +196,7 @@ enum sl_verdict sl_frame_ctx_reply_sync(struct sl_frame_ctx *ctx)
         validated ? SL_TRAFFIC(SYNC_REPLIES).load : SL_TRAFFIC(UNVALIDATED_SYNCS).load;
     uint32_t served = validated ? unvalidated_load_bytes(ctx) : 0;
     sixteenths += __atomic_load_n(&ctx->fast->kv_sixteenths, __ATOMIC_RELAXED);
-    if (!sl_frame_ctx_has_bandwidth(ctx, limit + served, sixteenths))
+    if (!sl_frame_ctx_has_bandwidth(ctx, limit + served, discount_logs(ctx, sixteenths)))
         return sl_frame_ctx_drop(ctx, SL_DROP_BANDWIDTH_LIMIT);
     if (!validated && !sl_frame_ctx_charge_unvalidated(ctx, limit, SL_CLASS_BULK))
         return SL_VERDICT_DROP;
@@ -208,7 +218,8 @@ enum sl_verdict sl_frame_ctx_reply_state(struct sl_frame_ctx *ctx)
     uint32_t limit = reply_size_limit(ctx);
     uint32_t sixteenths = kind == SL_STORE_POLICIES ? SL_TRAFFIC(POLICY_REPLIES).load
                                                     : SL_TRAFFIC(STATE_REPLIES).load;
-    if (!sl_frame_ctx_has_bandwidth(ctx, limit + unvalidated_load_bytes(ctx), sixteenths))
+    if (!sl_frame_ctx_has_bandwidth(ctx, limit + unvalidated_load_bytes(ctx),
+                                    discount_logs(ctx, sixteenths)))
         return sl_frame_ctx_drop(ctx, SL_DROP_STATE_REQUEST_REJECTED);
     return build_sync_reply(ctx, sl_store_compared(store),
                             limit - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES, true);

@@ -144,6 +144,15 @@ struct sl_key_info sl_identity_key_info(const struct sl_identity *identity)
     return info;
 }
 
+uint8_t sl_fields_write_flag(char *out, uint8_t type, bool is_set)
+{
+    if (!is_set)
+        return 0;
+    out[0] = (char)type;
+    out[1] = 0;
+    return 2;
+}
+
 uint8_t sl_fields_write_key_info(char *out, const struct sl_key_info *info)
 {
     if (info->count < 2)

@@ -63,6 +63,8 @@ struct sl_signed {
 #define SL_FIELD_EXPIRED     9
 /* IDs of the tags whose health checks fail (struct sl_failed_tags), 4 bytes each. */
 #define SL_FIELD_FAILED_TAGS 10
+/* Empty field: the member stores no key-value state, so it cannot relay or serve any. */
+#define SL_FIELD_NO_STORE    11
 
 /* The tags that a receiver must have before it reports the member as up. */
 struct sl_tag_info {
@@ -113,6 +115,9 @@ uint8_t sl_fields_write_second_endpoint(char out[SL_FIELDS_BYTES_MAX],
 struct sl_key_info sl_identity_key_info(const struct sl_identity *identity);
 /* Encode the cluster key fingerprints if there are at least two. Returns the bytes written. */
 uint8_t sl_fields_write_key_info(char *out, const struct sl_key_info *info);
+
+/* Encode an empty field if `is_set`, and return its length. */
+uint8_t sl_fields_write_flag(char *out, uint8_t type, bool is_set);
 
 /* Decode the tag info of a valid identity. The count is 0 if the field is absent. */
 struct sl_tag_info sl_identity_tag_info(const struct sl_identity *identity);

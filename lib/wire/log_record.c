@@ -5,7 +5,7 @@
 
 #include "lib/base/bytes.h"
 
-/* Layout of RANGE and AUDIT. RANGE_REQUEST and RANGE_ACK share the fields before AT_DIGEST. */
+/* Layout of RANGE and AUDIT. RANGE_REQUEST and RELAY share the fields before AT_DIGEST. */
 enum {
     AT_FLAGS = 1,
     AT_WRITER = 4,
@@ -18,7 +18,9 @@ enum {
     AT_AFTER = 36,
     AT_THROUGH = 44,
 };
-enum { AT_POSITION = 16, AT_GAP = 24, AT_FRAMES = 25, AT_FRAME_BYTES = 26 };
+enum { AT_POSITION = 16, AT_FRAMES = 24, AT_FRAME_BYTES = 26 };
+enum { RELAY_AT_AFTER = 16, RELAY_AT_END = 24, RELAY_AT_HOPS = 32, RELAY_AT_OPTIONS = 33 };
+enum { AT_RECEIVED = 4, AT_PAUSE = 12 };
 enum { AT_CURSOR = 4, AT_IDS = 8 };
 enum { ENTRY_AT_DIGEST = 8, ENTRY_AT_FLAGS = 12, ENTRY_AT_VALUE_BYTES = 13 };
 
@@ -27,8 +29,12 @@ enum { ENTRY_AT_DIGEST = 8, ENTRY_AT_FLAGS = 12, ENTRY_AT_VALUE_BYTES = 13 };
 #define ENTRY_IGNORES_TAIL (1ull << 62)
 
 #define DEPARTED_REPLY 0x02
+#define ACK_DECLINING  0x02
+#define ROUTE_FLAGS    (SL_ROUTE_ZONES | SL_ROUTE_VIA | SL_ROUTE_DIRECT)
 
-_Static_assert(SL_RANGE_HEAD_BYTES + SL_ENTRY_HEAD_BYTES <=
+_Static_assert(SL_LOG_HEAD_BYTES_MAX == SL_STREAM_BYTES + RELAY_AT_OPTIONS + 16,
+               "a RELAY with all options");
+_Static_assert(SL_LOG_HEAD_BYTES_MAX + SL_ENTRY_HEAD_BYTES <=
                    SL_SYNC_BODY_BYTES + SL_STATE_HEAD_BYTES + SL_STATE_STAMP_BYTES,
                "an entry that fits in a STATE frame also fits in a LOG frame");
 
@@ -124,6 +130,21 @@ uint64_t sl_log_entry_hash(const struct sl_cluster *cluster, const struct sl_sta
                            (size_t)AT_VALUE + entry->value_bytes);
 }
 
+/* Count the entries, and return the version of the last one, or UINT64_MAX if any is malformed. */
+static uint64_t validate_entries(struct sl_range *range)
+{
+    struct sl_range rest = *range;
+    struct sl_state_record entry;
+    uint64_t version = range->after;
+    for (; sl_range_next_entry(&rest, &entry); range->entry_count++) {
+        if (!sl_state_record_is_valid(&entry) || entry.run == 0 ||
+            sl_item_version(entry.word) <= version)
+            return UINT64_MAX;
+        version = sl_item_version(entry.word);
+    }
+    return rest.entries.at == rest.entries.end ? version : UINT64_MAX;
+}
+
 /* ---- RANGE ---- */
 
 bool sl_range_read(const uint8_t *record, uint32_t length_bytes, struct sl_range *out)
@@ -138,17 +159,8 @@ bool sl_range_read(const uint8_t *record, uint32_t length_bytes, struct sl_range
         .flags = record[AT_FLAGS],
         .entries = {record + SL_RANGE_HEAD_BYTES, record + length_bytes},
     };
-    struct sl_range rest = *out;
-    struct sl_state_record entry;
-    uint64_t version = out->after;
-    for (; sl_range_next_entry(&rest, &entry); out->entry_count++) {
-        if (!sl_state_record_is_valid(&entry) || entry.run == 0 ||
-            sl_item_version(entry.word) <= version)
-            return false;
-        version = sl_item_version(entry.word);
-    }
-    return rest.entries.at == rest.entries.end && version <= out->through &&
-           out->verified <= out->head.newest;
+    const uint64_t last = validate_entries(out);
+    return last != UINT64_MAX && last <= out->through && out->verified <= out->head.newest;
 }
 
 void sl_range_write_head(uint8_t *out, uint32_t length_bytes, const struct sl_range *range)
@@ -160,7 +172,87 @@ void sl_range_write_head(uint8_t *out, uint32_t length_bytes, const struct sl_ra
     sl_be64_store(out + AT_THROUGH, range->through);
 }
 
-/* ---- RANGE_REQUEST and RANGE_ACK ---- */
+/* ---- RELAY ---- */
+
+uint32_t sl_relay_head_bytes(const struct sl_route *route)
+{
+    return RELAY_AT_OPTIONS + (route->flags & SL_ROUTE_ZONES ? 8u : 0) +
+           (route->flags & SL_ROUTE_VIA ? 8u : 0);
+}
+
+bool sl_relay_read(const uint8_t *record, uint32_t length_bytes, struct sl_range *range,
+                   struct sl_route *route)
+{
+    *route = (struct sl_route){.flags = record[AT_FLAGS] & ROUTE_FLAGS};
+    const uint32_t head_bytes = sl_relay_head_bytes(route);
+    if (length_bytes <= head_bytes)
+        return false;
+    route->subtree.end_id = sl_be64_load(record + RELAY_AT_END);
+    route->hops = record[RELAY_AT_HOPS];
+    if (route->flags & SL_ROUTE_ZONES)
+        route->subtree.end_zone_id = sl_be64_load(record + RELAY_AT_OPTIONS);
+    if (route->flags & SL_ROUTE_VIA)
+        route->root_id = sl_be64_load(record + head_bytes - 8);
+    *range = (struct sl_range){
+        .head = {.writer_id = sl_be64_load(record + AT_WRITER),
+                 .run = sl_be32_load(record + AT_RUN)},
+        .after = sl_be64_load(record + RELAY_AT_AFTER),
+        .entries = {record + head_bytes, record + length_bytes},
+    };
+    range->through = validate_entries(range);
+    return range->through != UINT64_MAX;
+}
+
+void sl_relay_write_head(uint8_t *out, uint32_t length_bytes, const struct sl_range *range,
+                         const struct sl_route *route)
+{
+    write_record_header(out, SL_RECORD_RELAY, route->flags, length_bytes);
+    sl_be64_store(out + AT_WRITER, range->head.writer_id);
+    sl_be32_store(out + AT_RUN, range->head.run);
+    sl_be64_store(out + RELAY_AT_AFTER, range->after);
+    sl_be64_store(out + RELAY_AT_END, route->subtree.end_id);
+    out[RELAY_AT_HOPS] = route->hops;
+    if (route->flags & SL_ROUTE_ZONES)
+        sl_be64_store(out + RELAY_AT_OPTIONS, route->subtree.end_zone_id);
+    if (route->flags & SL_ROUTE_VIA)
+        sl_be64_store(out + sl_relay_head_bytes(route) - 8, route->root_id);
+}
+
+bool sl_log_record_read_entries(const uint8_t *record, uint32_t length_bytes, struct sl_range *out)
+{
+    struct sl_route route;
+    if (*record == SL_RECORD_RELAY)
+        return sl_relay_read(record, length_bytes, out, &route);
+    return *record == SL_RECORD_RANGE && sl_range_read(record, length_bytes, out);
+}
+
+/* ---- STREAM and STREAM_ACK ---- */
+
+uint32_t sl_stream_write(uint8_t *out, uint8_t flags, uint32_t length_bytes)
+{
+    memset(out, 0, length_bytes);
+    return write_record_header(out, SL_RECORD_STREAM, flags, length_bytes);
+}
+
+bool sl_stream_ack_read(const uint8_t *record, uint32_t length_bytes, struct sl_stream_ack *out)
+{
+    if (length_bytes < SL_STREAM_ACK_BYTES)
+        return false;
+    *out =
+        (struct sl_stream_ack){sl_be64_load(record + AT_RECEIVED), sl_be32_load(record + AT_PAUSE),
+                               (record[AT_FLAGS] & ACK_DECLINING) != 0};
+    return true;
+}
+
+uint32_t sl_stream_ack_write(uint8_t *out, const struct sl_stream_ack *ack)
+{
+    sl_be64_store(out + AT_RECEIVED, ack->received);
+    sl_be32_store(out + AT_PAUSE, ack->pause_us);
+    return write_record_header(out, SL_RECORD_STREAM_ACK, ack->is_declining ? ACK_DECLINING : 0,
+                               SL_STREAM_ACK_BYTES);
+}
+
+/* ---- RANGE_REQUEST ---- */
 
 bool sl_position_read(const uint8_t *record, uint32_t length_bytes, struct sl_position *out)
 {
@@ -170,24 +262,22 @@ bool sl_position_read(const uint8_t *record, uint32_t length_bytes, struct sl_po
         .writer_id = sl_be64_load(record + AT_WRITER),
         .run = sl_be32_load(record + AT_RUN),
         .version = sl_be64_load(record + AT_POSITION),
-        .has_gap = record[AT_GAP] != 0,
-        .frames = record[AT_FRAMES],
+        .frames = sl_be16_load(record + AT_FRAMES),
         .frame_bytes = sl_be16_load(record + AT_FRAME_BYTES),
         .wants_previous = (record[AT_FLAGS] & SL_RANGE_PREVIOUS) != 0,
     };
     return true;
 }
 
-uint32_t sl_position_write(uint8_t *out, uint8_t type, const struct sl_position *position)
+uint32_t sl_position_write(uint8_t *out, const struct sl_position *position)
 {
     sl_be64_store(out + AT_WRITER, position->writer_id);
     sl_be32_store(out + AT_RUN, position->run);
     sl_be64_store(out + AT_POSITION, position->version);
-    out[AT_GAP] = position->has_gap;
-    out[AT_FRAMES] = position->frames;
+    sl_be16_store(out + AT_FRAMES, position->frames);
     sl_be16_store(out + AT_FRAME_BYTES, position->frame_bytes);
-    return write_record_header(out, type, position->wants_previous ? SL_RANGE_PREVIOUS : 0,
-                               SL_POSITION_BYTES);
+    return write_record_header(out, SL_RECORD_RANGE_REQUEST,
+                               position->wants_previous ? SL_RANGE_PREVIOUS : 0, SL_POSITION_BYTES);
 }
 
 /* ---- AUDIT ---- */

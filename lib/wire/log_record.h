@@ -9,12 +9,16 @@
 
 __BEGIN_DECLS
 
-#define SL_RANGE_HEAD_BYTES 52
-#define SL_ENTRY_HEAD_BYTES 15
-#define SL_POSITION_BYTES   28
-#define SL_AUDIT_BYTES      52
-#define SL_DEPARTED_IDS_MAX 8
-#define SL_DEPARTED_BYTES   (8 + 8 * SL_DEPARTED_IDS_MAX)
+#define SL_RANGE_HEAD_BYTES   52
+#define SL_ENTRY_HEAD_BYTES   15
+#define SL_POSITION_BYTES     28
+#define SL_AUDIT_BYTES        52
+/* The most that precedes the first entry in a frame's records. */
+#define SL_LOG_HEAD_BYTES_MAX 53
+#define SL_STREAM_BYTES       4
+#define SL_STREAM_ACK_BYTES   16
+#define SL_DEPARTED_IDS_MAX   8
+#define SL_DEPARTED_BYTES     (8 + 8 * SL_DEPARTED_IDS_MAX)
 
 /* The sender's copy of a log. All fields but writer_id are 0 if it has no entries. */
 struct sl_log_head {
@@ -25,10 +29,31 @@ struct sl_log_head {
 };
 
 enum sl_range_flag {
-    SL_RANGE_PUSHED = 0x02,   /* sent by the writer without a request */
-    SL_RANGE_LAST = 0x04,     /* ends a reply or, if pushed, asks for an acknowledgment */
-    SL_RANGE_RELAY = 0x08,    /* the writer does not reach every member, so gossip the entries */
+    SL_RANGE_LAST = 0x04,     /* ends a reply */
     SL_RANGE_PREVIOUS = 0x10, /* answers a request for the entries of previous runs */
+};
+
+/*
+ * The members that the root of a subtree must serve. Both ends are exclusive, and wrap around. An
+ * end_id that is the root's own ID therefore means its whole zone.
+ */
+struct sl_subtree {
+    uint64_t end_id;      /* the members of the root's zone, from the root up to this ID */
+    uint64_t end_zone_id; /* with SL_ROUTE_ZONES: the zones from the root's up to this one */
+};
+
+enum sl_route_flag {
+    SL_ROUTE_ZONES = 0x02,  /* the subtree includes other zones */
+    SL_ROUTE_VIA = 0x04,    /* the receiver is not the root, and passes the range on toward it */
+    SL_ROUTE_DIRECT = 0x08, /* with SL_ROUTE_VIA: it must send directly to the root */
+};
+
+/* Where the entries of a RELAY go next. Fields that the flags do not call for are 0. */
+struct sl_route {
+    struct sl_subtree subtree;
+    uint64_t root_id; /* with SL_ROUTE_VIA */
+    uint8_t flags;    /* enum sl_route_flag */
+    uint8_t hops;     /* the relays that the entries have passed */
 };
 
 /* The sender's entries with versions in (after, through]. */
@@ -37,7 +62,7 @@ struct sl_range {
     uint64_t verified; /* up to this version, the range has exactly the entries that are current */
     uint64_t after, through;
     uint8_t flags;        /* enum sl_range_flag */
-    uint32_t entry_count; /* this field and the next are set only by sl_range_read() */
+    uint32_t entry_count; /* this field and the next are set only by readers */
     struct sl_record_cursor entries;
 };
 
@@ -46,6 +71,22 @@ bool sl_range_read(const uint8_t *record, uint32_t length_bytes, struct sl_range
 
 /* Complete a RANGE of length_bytes, whose entries are already at out + SL_RANGE_HEAD_BYTES. */
 void sl_range_write_head(uint8_t *out, uint32_t length_bytes, const struct sl_range *range);
+
+/*
+ * Parse a RELAY, and validate all of its entries. It says nothing about the sender's copy, so the
+ * range ends at its last entry, and has only a writer and a run in its head.
+ */
+bool sl_relay_read(const uint8_t *record, uint32_t length_bytes, struct sl_range *range,
+                   struct sl_route *route);
+
+uint32_t sl_relay_head_bytes(const struct sl_route *route);
+
+/* Complete a RELAY of length_bytes, whose entries are already at out + sl_relay_head_bytes(). */
+void sl_relay_write_head(uint8_t *out, uint32_t length_bytes, const struct sl_range *range,
+                         const struct sl_route *route);
+
+/* Parse a record of any type that has entries. Return false for other types too. */
+bool sl_log_record_read_entries(const uint8_t *record, uint32_t length_bytes, struct sl_range *out);
 
 /* Consume the range's next entry, or return false at the end. The entry's ID is left 0. */
 bool sl_range_next_entry(struct sl_range *range, struct sl_state_record *out);
@@ -65,19 +106,54 @@ void sl_log_entry_ignore_signature(uint8_t *entry);
 /* Return an entry's contribution to the digest of its log, which is 0 for a tombstone. */
 uint64_t sl_log_entry_hash(const struct sl_cluster *cluster, const struct sl_state_record *entry);
 
-/* A RANGE_REQUEST or a RANGE_ACK: how far the sender has read a log. */
+/* A RANGE_REQUEST: how far the sender has read a log. */
 struct sl_position {
     uint64_t writer_id;
     uint32_t run;
     uint64_t version;
-    bool has_gap;         /* RANGE_ACK: the acknowledged range ends beyond `version` */
-    uint8_t frames;       /* RANGE_REQUEST: maximum number of frames in the reply */
-    uint16_t frame_bytes; /* RANGE_REQUEST: maximum size of each frame */
-    bool wants_previous;  /* RANGE_REQUEST: send the entries of runs other than `run` */
+    uint16_t frames;      /* maximum number of frames in the reply */
+    uint16_t frame_bytes; /* maximum size of each frame */
+    bool wants_previous;  /* send the entries of runs other than `run` */
 };
 
 bool sl_position_read(const uint8_t *record, uint32_t length_bytes, struct sl_position *out);
-uint32_t sl_position_write(uint8_t *out, uint8_t type, const struct sl_position *position);
+uint32_t sl_position_write(uint8_t *out, const struct sl_position *position);
+
+enum sl_stream_flag {
+    SL_STREAM_WANTS_ACK = 0x02,
+    SL_STREAM_IS_POLL = 0x04, /* the frame is empty, and repeats the number of the previous one */
+};
+
+/* Encode a STREAM, padded to length_bytes. */
+uint32_t sl_stream_write(uint8_t *out, uint8_t flags, uint32_t length_bytes);
+
+/* The probe number of a stream's frame has a random nonce, and a counter that wraps around. */
+#define SL_STREAM_NONCE_MAX 0x7fff
+
+static inline uint32_t sl_stream_probe(uint16_t nonce, uint16_t counter)
+{
+    return (uint32_t)nonce << 16 | counter;
+}
+
+static inline uint16_t sl_stream_nonce(uint32_t probe)
+{
+    return (uint16_t)(probe >> 16);
+}
+
+static inline uint8_t sl_stream_read_flags(const uint8_t *record)
+{
+    return record[1];
+}
+
+/* A STREAM_ACK, whose frame echoes the number of the one that it answers. */
+struct sl_stream_ack {
+    uint64_t received; /* bit i is set if the frame i before that one has arrived */
+    uint32_t pause_us; /* how long the stream must send no entries */
+    bool is_declining; /* the receiver cannot store what it gets, and so cannot relay it */
+};
+
+bool sl_stream_ack_read(const uint8_t *record, uint32_t length_bytes, struct sl_stream_ack *out);
+uint32_t sl_stream_ack_write(uint8_t *out, const struct sl_stream_ack *ack);
 
 /* A salted hash of the sender's entries with versions in (after, through]. */
 struct sl_audit {

@@ -326,18 +326,20 @@ class RecordCost : public CpuBudget
         return record;
     }
 
-    /* A full frame of new keys that node e pushes. */
-    Bytes PushedRange(const uint8_t *tail = nullptr)
+    /* A full frame of new keys in a stream from node e. */
+    Bytes RelayedRange(const uint8_t *tail = nullptr)
     {
         Bytes record(SL_FRAME_BYTES - SL_HEADER_BYTES);
-        sl_range range = {{}, 0, head.newest, 0, SL_RANGE_PUSHED | SL_RANGE_LAST, 0, {}};
+        sl_range range = {{}, 0, head.newest, 0, 0, 0, {}};
+        const sl_route route = {{engine->self_id, 0}, 0, 0, 0};
         sl_state_record entry = {};
         uint8_t key[2];
         entry.text = (const char *)key;
         entry.key_bytes = sizeof(key);
         entry.tail = tail;
         head.writer_id = IdOf("e");
-        uint32_t length = SL_RANGE_HEAD_BYTES;
+        uint32_t length = sl_stream_write(record.data(), SL_STREAM_WANTS_ACK, SL_STREAM_BYTES) +
+                          sl_relay_head_bytes(&route);
         while (length + sl_log_entry_bytes(&entry) <= record.size()) {
             sl_be16_store(key, (uint16_t)++head.newest);
             entry.id = sl_item_id(&engine->cluster, head.writer_id, entry.text, entry.key_bytes);
@@ -346,8 +348,7 @@ class RecordCost : public CpuBudget
             length += sl_log_entry_write(&record[length], &entry);
         }
         range.head = head;
-        range.verified = range.through = head.newest;
-        sl_range_write_head(record.data(), length, &range);
+        sl_relay_write_head(&record[SL_STREAM_BYTES], length - SL_STREAM_BYTES, &range, &route);
         record.resize(length);
         return record;
     }
@@ -396,7 +397,7 @@ TEST_F(RecordCost, PrintsCpuTimePerFrameOfSignedRecords)
     Measure("STATE", [&](uint32_t n) { return Item(SL_RECORD_STATE, IdOf("b"), n, tail.data()); });
     Measure("EVENT", [&](uint32_t n) { return Item(SL_RECORD_EVENT, IdOf("b"), n, tail.data()); });
     Measure(
-        "RANGE", [&](uint32_t) { return PushedRange(tail.data()); }, SL_FRAME_LOG);
+        "RELAY", [&](uint32_t) { return RelayedRange(tail.data()); }, SL_FRAME_LOG);
     Measure("POLICY", [&](uint32_t n) {
         return Item(SL_RECORD_POLICY, sl_authority_id(&engine->cluster), n, tail.data());
     });
@@ -476,7 +477,7 @@ TEST_F(RecordCost, PrintsCpuTimePerFrameOfChangeLogRecords)
 {
     Populate();
     for (int i = 0; i < SL_WINDOW_FRAMES_MAX; i++)
-        Inject(IdOf("e"), e.endpoint, PushedRange(), SL_FRAME_LOG);
+        Inject(IdOf("e"), e.endpoint, RelayedRange(), SL_FRAME_LOG);
     const auto measure = [&](const char *name, const Bytes &record) {
         Measure(
             name, [&](uint32_t) { return record; }, SL_FRAME_LOG);
@@ -485,11 +486,11 @@ TEST_F(RecordCost, PrintsCpuTimePerFrameOfChangeLogRecords)
     const sl_audit audit = {head, 0, 0, 0, head.newest};
     sl_audit_write(record.data(), &audit);
     measure("AUDIT", record);
-    const sl_position start = {head.writer_id, 0, 0, false, UINT8_MAX, SL_FRAME_BYTES, false};
-    record.resize(sl_position_write(record.data(), SL_RECORD_RANGE_REQUEST, &start));
+    const sl_position start = {head.writer_id, 0, 0, UINT8_MAX, SL_FRAME_BYTES, false};
+    record.resize(sl_position_write(record.data(), &start));
     measure("RANGE_REQUEST", record);
     Measure(
-        "RANGE", [&](uint32_t) { return PushedRange(); }, SL_FRAME_LOG);
+        "RELAY", [&](uint32_t) { return RelayedRange(); }, SL_FRAME_LOG);
 }
 
 TEST_F(RecordCost, PrintsCpuTimePerFrameOfLeaseRecords)

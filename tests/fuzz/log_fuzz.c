@@ -16,7 +16,7 @@
 #include "lib/api/kv_state.h"
 #include "lib/api/profile.h"
 #include "lib/fastpath/lane.h"
-#include "lib/gossip/log/transmit.h"
+#include "lib/gossip/log/stream.h"
 #include "lib/wire/input.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/log_invariants.h"
@@ -34,7 +34,7 @@
 
 enum mode {
     TINY_STORE = 1 << 0,
-    SHARED_LIMIT = 1 << 1, /* no streams, and no state_bandwidth_limit */
+    SHARED_LIMIT = 1 << 1, /* no state_bandwidth_limit */
     ADVERSARY = 1 << 2,
 };
 
@@ -117,8 +117,9 @@ static void check_sent_ranges(const uint8_t *frame, uint32_t length_bytes)
     struct sl_range range;
     for (uint32_t at = SL_HEADER_BYTES, bytes; at < length_bytes; at += bytes) {
         bytes = sl_record_skippable_bytes(frame + at, length_bytes - at);
+        const bool has_entries = frame[at] == SL_RECORD_RANGE || frame[at] == SL_RECORD_RELAY;
         SL_ASSERT(bytes != 0 &&
-                  (frame[at] != SL_RECORD_RANGE || sl_range_read(frame + at, bytes, &range)));
+                  (!has_entries || sl_log_record_read_entries(frame + at, bytes, &range)));
     }
 }
 
@@ -289,17 +290,17 @@ static struct sl_state_record consume_entry(const struct sl_engine *e, struct sl
     return entry;
 }
 
-static uint32_t forge_range(const struct sl_engine *e, const struct sl_log *log, uint8_t *out)
+/* Forges a RELAY if there is a route, and a RANGE otherwise. */
+static uint32_t forge_range(const struct sl_engine *e, const struct sl_log *log,
+                            const struct sl_route *route, uint8_t *out)
 {
     const uint64_t choice = consume(1);
     struct sl_range range = {
         .head = log->head, .flags = choice % 16, .after = consume_version(e, log)};
-    uint32_t length = SL_RANGE_HEAD_BYTES;
+    uint32_t length = route != NULL ? sl_relay_head_bytes(route) : SL_RANGE_HEAD_BYTES;
     char text[64] = "";
     if (e->logs->recovery.peers_left > 0)
         range.flags |= SL_RANGE_PREVIOUS;
-    else if (log->pull.state == SL_PULL_IDLE) /* a reply would be ignored */
-        range.flags |= SL_RANGE_PUSHED;
     range.through = range.after;
     for (uint64_t count = choice / 16 % 8; count > 0; count--) {
         const uint64_t version = consume_version(e, log);
@@ -313,15 +314,32 @@ static uint32_t forge_range(const struct sl_engine *e, const struct sl_log *log,
         range.head.newest = consume_version(e, log);
         range.verified = consume_version(e, log);
     }
-    sl_range_write_head(out, length, &range);
+    if (route != NULL)
+        sl_relay_write_head(out, length, &range, route);
+    else
+        sl_range_write_head(out, length, &range);
     return length;
+}
+
+static uint32_t forge_stream(const struct sl_engine *e, const struct sl_log *log, uint8_t *out)
+{
+    const uint64_t choice = consume(1), ids = consume(1);
+    const struct sl_route route = {
+        .subtree = {id_of(ids) + ids / 64, e->overlay.zone_id + ids / 128},
+        .root_id = id_of(ids / 4) + ids / 32 % 2,
+        .flags = choice % 16,
+        .hops = (uint8_t)(choice & 128)};
+    const uint32_t length = sl_stream_write(out, choice / 16 % 8, SL_STREAM_BYTES);
+    return length + forge_range(e, log, &route, out + length);
 }
 
 static uint32_t forge_record(const struct sl_engine *e, struct sl_log log, uint8_t type,
                              uint8_t *out)
 {
-    if (type == SL_RECORD_RANGE)
-        return forge_range(e, &log, out);
+    if (type == SL_RECORD_RANGE && log.pull.state != SL_PULL_IDLE)
+        return forge_range(e, &log, NULL, out);
+    if (type == SL_RECORD_RANGE || type == SL_RECORD_STREAM)
+        return forge_stream(e, &log, out);
     const uint64_t version = consume_version(e, &log), choice = consume(1);
     if (type == SL_RECORD_STATE) {
         char text[64] = "";
@@ -340,27 +358,28 @@ static uint32_t forge_record(const struct sl_engine *e, struct sl_log log, uint8
                                        (uint32_t)choice / 8,
                                        choice / 2 % 4,
                                        {log.head.writer_id, id_of(choice), version}});
+    if (type == SL_RECORD_STREAM_ACK)
+        return sl_stream_ack_write(out,
+                                   &(struct sl_stream_ack){choice & 1 ? UINT64_MAX : choice / 4,
+                                                           (uint32_t)version, choice & 2});
     const struct sl_position position = {
-        log.head.writer_id, log.head.run,           version,        choice & 1,
-        (uint8_t)choice,    (uint16_t)(choice * 8), choice % 4 == 3};
-    return sl_position_write(out, type, &position);
+        log.head.writer_id, log.head.run,           version,
+        (uint16_t)choice,   (uint16_t)(choice * 8), choice % 4 == 3};
+    return sl_position_write(out, &position);
 }
 
 static uint32_t expected_number(const struct sl_engine *e, uint32_t peer_slot, uint8_t type)
 {
-    const struct sl_streams *streams = &e->logs->streams;
-    for (uint32_t i = 0; type == SL_RECORD_RANGE_ACK && i < streams->count; i++) {
-        if (streams->all[i].peer_slot == peer_slot)
-            return (uint32_t)streams->all[i].nonce << 16 |
-                   (uint16_t)(streams->all[i].sent_number - consume(1) % 4);
-    }
-    return sl_log_tx_request(e, peer_slot).number;
+    const struct sl_stream *stream = sl_stream_find(e, peer_slot);
+    if (type == SL_RECORD_STREAM_ACK && stream != NULL)
+        return sl_stream_probe(stream->nonce, (uint16_t)(stream->sent_number - consume(1) % 4));
+    return type == SL_RECORD_STREAM ? (uint32_t)consume(1) : sl_log_tx_request(e, peer_slot).number;
 }
 
 static void send_forgery(uint32_t to, uint64_t choice)
 {
-    static const uint8_t types[] = {SL_RECORD_RANGE, SL_RECORD_RANGE,         SL_RECORD_RANGE,
-                                    SL_RECORD_STATE, SL_RECORD_RANGE_REQUEST, SL_RECORD_RANGE_ACK,
+    static const uint8_t types[] = {SL_RECORD_RANGE, SL_RECORD_RANGE,         SL_RECORD_STREAM,
+                                    SL_RECORD_STATE, SL_RECORD_RANGE_REQUEST, SL_RECORD_STREAM_ACK,
                                     SL_RECORD_AUDIT, SL_RECORD_DEPARTED};
     struct sl_engine *e = run.nodes[to].engine;
     struct frame f = {.from = (to + 1 + (uint32_t)choice % 2) % NODES, .to = to};

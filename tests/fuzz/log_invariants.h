@@ -79,7 +79,7 @@ static inline uint32_t check_writer(const struct sl_engine *e, uint32_t writer_s
     SL_ASSERT(memcmp(&totals, &originator->account, sizeof(totals)) == 0);
     check_quota(logs, &totals);
     SL_ASSERT(tombstones == count_tombstones(logs, SL_TOMBSTONES_OF_WRITER,
-                                             logs->writers[writer_slot].oldest_tombstone));
+                                             logs->oldest_tombstones[writer_slot]));
     return tombstones;
 }
 

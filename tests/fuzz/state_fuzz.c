@@ -47,10 +47,14 @@ static void check_range(const uint8_t *bytes, uint32_t length_bytes)
     struct sl_range range;
     struct sl_state_record entry;
     uint8_t again[SL_STATE_BYTES_MAX];
-    if (!sl_range_read(bytes, length_bytes, &range))
+    struct sl_route route;
+    if (*bytes == SL_RECORD_RELAY && sl_relay_read(bytes, length_bytes, &range, &route))
+        sl_relay_write_head(again, length_bytes, &range, &route);
+    else if (sl_range_read(bytes, length_bytes, &range))
+        sl_range_write_head(again, length_bytes, &range);
+    else
         return;
-    sl_range_write_head(again, length_bytes, &range);
-    SL_ASSERT(memcmp(again + 4, bytes + 4, SL_RANGE_HEAD_BYTES - 4) == 0);
+    SL_ASSERT(memcmp(again + 4, bytes + 4, (size_t)(range.entries.at - bytes) - 4) == 0);
     for (const uint8_t *at = range.entries.at; sl_range_next_entry(&range, &entry);
          at = range.entries.at) {
         /* The first byte differs if the signature is marked as ignored. */
@@ -69,15 +73,18 @@ static void check_other_log_records(const uint8_t *bytes, uint32_t length_bytes)
     struct sl_position position, same;
     struct sl_audit audit;
     struct sl_departed departed;
+    struct sl_stream_ack ack;
     uint8_t again[SL_DEPARTED_BYTES];
+    if (sl_stream_ack_read(bytes, length_bytes, &ack))
+        SL_ASSERT(memcmp(again + 4, bytes + 4, sl_stream_ack_write(again, &ack) - 4) == 0);
     if (sl_audit_read(bytes, length_bytes, &audit))
         SL_ASSERT(memcmp(again + 4, bytes + 4, sl_audit_write(again, &audit) - 4) == 0);
     if (sl_departed_read(bytes, length_bytes, &departed))
         SL_ASSERT(memcmp(again + 4, bytes + 4, sl_departed_write(again, &departed) - 4) == 0);
     if (!sl_position_read(bytes, length_bytes, &position))
         return;
-    SL_ASSERT(sl_position_read(again, sl_position_write(again, *bytes, &position), &same));
-    SL_ASSERT(same.version == position.version && same.has_gap == position.has_gap);
+    SL_ASSERT(sl_position_read(again, sl_position_write(again, &position), &same));
+    SL_ASSERT(same.version == position.version && same.frames == position.frames);
 }
 
 static void check_summary(const uint8_t *from, const uint8_t *end)

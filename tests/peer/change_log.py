@@ -5,11 +5,13 @@ import struct
 import wire
 from wire import Domain, Record
 
-PUSHED, LAST = 0x02, 0x04  # flags of a RANGE
+LAST = 0x04  # flag of a RANGE
+ZONES, VIA = 0x02, 0x04  # flags of a RELAY
+WANTS_ACK = 0x02  # flag of a STREAM
 REPLY = 0x02  # flag of a DEPARTED
 SIGNED, TAIL_BYTES = 1 << 63, 4 + wire.SIGNATURE_BYTES
 HEAD = struct.Struct(">QIIQ")  # writer, run, sum, newest version
-POSITION = struct.Struct(">QIQ?BH")  # writer, run, position, gap, ranges, frame size
+POSITION = struct.Struct(">QIQHH")  # writer, run, position, ranges, frame size
 ENTRY = struct.Struct(">QIBH")  # word, digest, flags and key length, value length
 RANGE_HEAD_BYTES = 52
 
@@ -95,10 +97,14 @@ class Log:
         return self.newest() >= newest
 
     def request(self, position, ranges=1):
-        return wire.record(Record.RANGE_REQUEST, POSITION.pack(self.writer, self.run, position, False, ranges, wire.FRAME_BYTES))
+        return wire.record(Record.RANGE_REQUEST, POSITION.pack(self.writer, self.run, position, ranges, wire.FRAME_BYTES))
 
-    def ack(self, position, has_gap=False):
-        return wire.record(Record.RANGE_ACK, POSITION.pack(self.writer, self.run, position, has_gap, 0, 0))
+    def relay(self, after, end, hops=0, end_zone=None, root=None):
+        """Encodes all entries after a version, for the subtree that ends at the member ID `end`."""
+        flags = (ZONES if end_zone is not None else 0) | (VIA if root is not None else 0)
+        head = struct.pack(">QIQQB", self.writer, self.run, after, end, hops)
+        options = b"".join(struct.pack(">Q", value) for value in (end_zone, root) if value is not None)
+        return wire.record(Record.RELAY, head + options + b"".join(entry.in_range() for entry in self.after(after)), flags)
 
     def audit(self, salt):
         """Encodes an AUDIT of the whole log."""
@@ -110,6 +116,14 @@ class Log:
             for factor in 0xff51afd7ed558ccd, 0xc4ceb9fe1a85ec53, 1:
                 x = (x ^ x >> 33) * factor & wire.ALL_BITS
         return wire.record(Record.AUDIT, self.head() + struct.pack(">IIQQ", salt, x & 0xffffffff, 0, self.newest()))
+
+
+def stream(flags=0):
+    return wire.record(Record.STREAM, b"", flags)
+
+
+def stream_ack(received, pause_us=0):
+    return wire.record(Record.STREAM_ACK, struct.pack(">QI", received, pause_us))
 
 
 def departed(cursor, writers=(), flags=0):

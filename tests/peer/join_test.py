@@ -140,8 +140,8 @@ class Member(unittest.TestCase):
 
         position = peer.log.newest()
         peer.write(b"pushed", b"value", 600000)
-        ack = peer.request_log(n1, peer.log.range(position, change_log.PUSHED | change_log.LAST))
-        self.assertEqual(ack, peer.log.ack(peer.log.newest()))
+        ack = peer.request_log(n1, change_log.stream(change_log.WANTS_ACK) + peer.log.relay(position, n1))
+        self.assertEqual(ack, change_log.stream_ack(1))
         wait_for("n2 gets the change from n1", lambda: peer.read_log(n2, peer.id).head() == peer.log.head())
         for entry in peer.read_log(n2, peer.id).after(0):
             wire.verify_record(peer.cluster, peer.node_key.public, entry.record)

@@ -118,10 +118,10 @@ class Limits(unittest.TestCase):
         def pushed(key, value, ttl_ms=0):
             log = change_log.Log(self.peer.cluster, self.peer.id, self.peer.log.run)
             log.store(self.item(key, value, ttl_ms))
-            return log.range(log.newest() - 1, change_log.PUSHED)
-        short_records = (record(kind, bytes(23)) for kind in range(Record.RANGE, Record.DEPARTED + 1))
+            return change_log.stream() + log.relay(log.newest() - 1, self.n1)
+        short_records = (record(kind, bytes(11)) for kind in range(Record.RANGE, Record.DEPARTED + 1))
         for text in (pushed(b"", b"v"), pushed(b"", None), pushed(b"refused", b"", 24 * DAY_MS + 1),
-                     pushed(b"refused", b"") + wire.pad(4), change_log.departed(0, range(9)), *short_records):
+                     change_log.departed(0, range(9)), *short_records):
             self.assert_rejected(text, Type.LOG, self.n1)
         self.assertNotIn('"refused', self.output("watch"))
 

@@ -267,7 +267,7 @@ class Peer:
         for record in frame.records():
             if record[0] != Record.RANGE_REQUEST:
                 continue
-            writer, run, position, _, _, frame_bytes = change_log.POSITION.unpack_from(record, 4)
+            writer, run, position, _, frame_bytes = change_log.POSITION.unpack_from(record, 4)
             if writer == self.id:
                 reply = self.log.range(position if run == self.log.run else 0, change_log.LAST, frame_bytes)
                 self.send(source, self.frame(Type.LOG, reply, probe=frame.probe), frame.sender if frame.is_of_pair else None)

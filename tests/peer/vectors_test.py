@@ -105,8 +105,9 @@ def log_with_load():
 def log_records():
     log = log_with_load()
     log.store(log.change(b"old", VERSION + 1, None))
-    return {"range": log.range(0, change_log.PUSHED | change_log.LAST), "range-request": log.request(VERSION, 4),
-            "range-ack": log.ack(VERSION, has_gap=True), "audit": log.audit(SALT & 0xffffffff),
+    return {"range": log.range(0, change_log.LAST), "range-request": log.request(VERSION, 4),
+            "relay": change_log.stream(change_log.WANTS_ACK) + log.relay(VERSION, HOBBY, 2, 0x0102030405060708, MERLIN),
+            "stream-ack": change_log.stream_ack(0b1101, 2500), "audit": log.audit(SALT & 0xffffffff),
             "departed": change_log.departed(9, (HOBBY, MERLIN), change_log.REPLY)}
 
 

@@ -73,7 +73,7 @@ class Dissector(unittest.TestCase):
         self.assertEqual(removed, [[["3"]]])
 
     def test_range_shows_each_entry(self):
-        ranges = decode(GOLDEN[0], "starling.log.run", "starling.item.key", "starling.item.number", only="starling.log.pushed == 1")
+        ranges = decode(GOLDEN[0], "starling.log.run", "starling.item.key", "starling.item.number", only="starling.log.last == 1")
         self.assertEqual(ranges, [[["0xa1b2c3d4"], ["load", "old"], ["-300"]]])
 
     def test_claim_shows_departure_mark_and_outdated_flag(self):

@@ -236,14 +236,12 @@ static bool is_valid_target(const struct sim_world *world, const struct sim_atta
 
 static void send_unsolicited_log_frame(struct sim_forgery *forgery)
 {
-    static const uint8_t types[] = {SL_RECORD_RANGE, SL_RECORD_RANGE_REQUEST, SL_RECORD_AUDIT,
+    static const uint8_t types[] = {SL_RECORD_STREAM, SL_RECORD_RANGE_REQUEST, SL_RECORD_AUDIT,
                                     SL_RECORD_DEPARTED};
     const uint8_t type = types[sim_forgery_pick_bit(forgery, forgery->attack->frame_types >> 16,
                                                     SL_COUNT_OF(types))];
     write_header(forgery, SL_FRAME_LOG, sim_forgery_rand_below(forgery, UINT32_MAX));
-    sim_forgery_add_log_record(
-        forgery, type == SL_RECORD_RANGE ? forgery->sender : sim_forgery_pick_member(forgery),
-        type);
+    sim_forgery_add_log_record(forgery, sim_forgery_pick_member(forgery), type);
     send_forgery(forgery);
 }
 
@@ -280,16 +278,17 @@ static void add_log_reply(struct sim_forgery *forgery, const struct sim_tapped *
                           bool is_decrypted)
 {
     const uint8_t *record = captured->bytes + SL_HEADER_BYTES;
-    const uint32_t type =
-        is_decrypted ? *record : SL_RECORD_RANGE + sim_forgery_rand_below(forgery, 2);
+    const uint32_t guess =
+        sim_forgery_chance(forgery, 50) ? SL_RECORD_STREAM : SL_RECORD_RANGE_REQUEST;
+    const uint32_t type = is_decrypted ? *record : guess;
     struct sl_position request = {.writer_id = 0};
     if (is_decrypted && type == SL_RECORD_RANGE_REQUEST)
         (void)sl_position_read(record, captured->length_bytes - SL_HEADER_BYTES, &request);
     uint32_t writer = sim_directory_find(&forgery->world->directory, request.writer_id);
     if (writer == SIM_NODE_NONE || sim_forgery_should_fuzz(forgery))
         writer = sim_forgery_pick_member(forgery);
-    if (type == SL_RECORD_RANGE)
-        sim_forgery_add_log_record(forgery, forgery->to, SL_RECORD_RANGE_ACK);
+    if (type == SL_RECORD_STREAM)
+        sim_forgery_add_log_record(forgery, forgery->to, SL_RECORD_STREAM_ACK);
     else if (type == SL_RECORD_RANGE_REQUEST)
         sim_forgery_add_range(forgery, writer, request.version,
                               sim_forgery_chance(forgery, 70) ? SL_RANGE_LAST : 0);

@@ -75,19 +75,47 @@ static void append_forged_entry(struct sim_forgery *forgery, struct sl_range *ra
     append_state_record(forgery, range, record, scratch.length_bytes);
 }
 
-void sim_forgery_add_range(struct sim_forgery *forgery, uint32_t writer, uint64_t after,
-                           uint8_t flags)
+static void append_entries(struct sim_forgery *forgery, struct sl_range *range, uint64_t after)
 {
     static void (*const kinds[])(struct sim_forgery * forgery, struct sl_range * range) = {
         append_stored_entry, append_captured_entry, append_forged_entry};
+    range->after = range->through = fuzz_version(forgery, after);
+    for (uint32_t left = sim_forgery_rand_below(forgery, ENTRIES_MAX); left > 0; left--)
+        kinds[sim_forgery_rand_below(forgery, SL_COUNT_OF(kinds))](forgery, range);
+}
+
+static uint64_t pick_member_id(struct sim_forgery *forgery)
+{
+    const uint64_t id = sim_forgery_log_head(forgery, sim_forgery_pick_member(forgery)).writer_id;
+    return sim_forgery_fuzz_value(forgery, id, UINT64_MAX);
+}
+
+/* Begin a stream's frame, and ask its receiver to pass a range on to arbitrary members. */
+static void add_relay(struct sim_forgery *forgery, uint32_t writer, uint64_t after, uint32_t random)
+{
+    const struct sl_route route = {{pick_member_id(forgery), pick_member_id(forgery)},
+                                   pick_member_id(forgery),
+                                   (uint8_t)random &
+                                       (SL_ROUTE_ZONES | SL_ROUTE_VIA | SL_ROUTE_DIRECT),
+                                   (uint8_t)sim_forgery_fuzz_value(forgery, 0, UINT8_MAX)};
+    struct sl_range range = {.head = fuzz_head(forgery, writer)};
+    forgery->length_bytes += sl_stream_write(sim_forgery_tail(forgery),
+                                             (random >> 8) & SL_STREAM_WANTS_ACK, SL_STREAM_BYTES);
+    uint8_t *record = sim_forgery_tail(forgery);
+    forgery->length_bytes += sl_relay_head_bytes(&route);
+    append_entries(forgery, &range, after);
+    sl_relay_write_head(record, (uint32_t)(sim_forgery_tail(forgery) - record), &range, &route);
+}
+
+void sim_forgery_add_range(struct sim_forgery *forgery, uint32_t writer, uint64_t after,
+                           uint8_t flags)
+{
     struct sl_range range = {.head = fuzz_head(forgery, writer), .flags = flags};
     uint8_t *record = sim_forgery_tail(forgery);
     if (sim_forgery_tailroom(forgery) < SL_RANGE_HEAD_BYTES)
         return;
     forgery->length_bytes += SL_RANGE_HEAD_BYTES;
-    range.after = range.through = fuzz_version(forgery, after);
-    for (uint32_t left = sim_forgery_rand_below(forgery, ENTRIES_MAX); left > 0; left--)
-        kinds[sim_forgery_rand_below(forgery, SL_COUNT_OF(kinds))](forgery, &range);
+    append_entries(forgery, &range, after);
     range.head.newest = SL_MAX(range.head.newest, range.through);
     range.through =
         fuzz_version(forgery, sim_forgery_chance(forgery, 50) ? range.through : range.head.newest);
@@ -103,9 +131,13 @@ void sim_forgery_add_log_record(struct sim_forgery *forgery, uint32_t writer, ui
     uint8_t *out = sim_forgery_tail(forgery);
     if (sim_forgery_tailroom(forgery) < SL_DEPARTED_BYTES)
         return;
-    if (type == SL_RECORD_RANGE) {
-        sim_forgery_add_range(forgery, writer, version,
-                              SL_RANGE_PUSHED | (random & (SL_RANGE_LAST | SL_RANGE_RELAY)));
+    if (type == SL_RECORD_STREAM) {
+        add_relay(forgery, writer, version, random);
+    } else if (type == SL_RECORD_STREAM_ACK) {
+        const struct sl_stream_ack ack = {random & 1 ? UINT64_MAX : random,
+                                          (uint32_t)sim_forgery_fuzz_value(forgery, 0, UINT32_MAX),
+                                          random % 8 == 7};
+        forgery->length_bytes += sl_stream_ack_write(out, &ack);
     } else if (type == SL_RECORD_AUDIT) {
         forgery->length_bytes +=
             sl_audit_write(out, &(struct sl_audit){head, random, 0, 0, version});
@@ -118,8 +150,8 @@ void sim_forgery_add_log_record(struct sim_forgery *forgery, uint32_t writer, ui
         forgery->length_bytes += sl_departed_write(out, &departed);
     } else {
         const struct sl_position position = {
-            head.writer_id,           head.run,       version, random & 1, (uint8_t)(random >> 8),
+            head.writer_id,           head.run,       version, (uint8_t)(random >> 8),
             (uint16_t)(random >> 16), random % 8 == 7};
-        forgery->length_bytes += sl_position_write(out, type, &position);
+        forgery->length_bytes += sl_position_write(out, &position);
     }
 }

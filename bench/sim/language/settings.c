@@ -232,6 +232,7 @@ static void make_config(const struct sim_scenario *scenario, uint32_t node, uint
     config->kv_max_bytes = UINT32_MAX; /* costs no memory, because nodes share the values */
     static const struct sl_credentials any;
     config->credentials = scenario->signs_claims ? &any : NULL;
+    config->keys.count = scenario->is_sealed; /* with signing, this makes members use pair keys */
     if (!sends_events(scenario))
         config->max_events = 0; /* saves the memory of the event store */
     config->authority = scenario->has_policy_store ? &sim_authority_keys : NULL;

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "bench/sim/language/settings.h"
+
 _Static_assert(SIM_NODES_MAX < 1 << 16, "the node index must fit in two address bytes");
 
 struct sl_endpoint sim_make_endpoint(uint32_t node, uint8_t moves)
@@ -57,14 +59,24 @@ static bool alloc_tables(struct sim_directory *directory)
            directory->colds != NULL;
 }
 
+/* Encode the optional fields with which the node starts, and return their length. */
+static uint8_t write_fields(const struct sim_scenario *scenario, uint32_t node, char *out)
+{
+    const struct sl_endpoint second = sim_make_plane_b_endpoint(node, 0);
+    const bool has_planes = sim_selector_has_node(&scenario->planes, node);
+    const uint8_t bytes = has_planes ? sl_fields_write_second_endpoint(out, &second) : 0;
+    struct sl_config config;
+    sim_build_node_config(scenario, node, &config);
+    return bytes + sl_fields_write_flag(out + bytes, SL_FIELD_NO_STORE, config.kv_max_keys == 0);
+}
+
 /*
  * Add a node to the directory. Its name is derived from the index `named`, which differs from
  * `node` if it duplicates another node's name.
  */
-static void add_entry(struct sim_directory *directory, uint32_t node, uint32_t named,
-                      const char *zone, bool has_planes, uint8_t **at)
+static void add_entry(struct sim_directory *directory, const struct sim_scenario *scenario,
+                      uint32_t node, uint32_t named, const char *zone, uint8_t **at)
 {
-    const struct sl_endpoint second = sim_make_plane_b_endpoint(node, 0);
     char fields[SL_FIELDS_BYTES_MAX];
     char name[SL_NAME_BYTES_MAX + 1];
     struct sim_entry *entry = &directory->entries[node];
@@ -75,7 +87,7 @@ static void add_entry(struct sim_directory *directory, uint32_t node, uint32_t n
         .name_bytes = (uint8_t)snprintf(name, sizeof(name), "n%u", named + 1),
         .zone_bytes = (uint8_t)strlen(zone),
         .fields = fields,
-        .fields_bytes = has_planes ? sl_fields_write_second_endpoint(fields, &second) : 0,
+        .fields_bytes = write_fields(scenario, node, fields),
     };
     entry->id = sl_member_id(&directory->cluster, name, identity.name_bytes);
     entry->cold = (void *)*at;
@@ -114,8 +126,8 @@ bool sim_directory_create(struct sim_directory *directory, const struct sim_scen
     for (uint32_t z = 0; z < scenario->zone_count; z++) {
         const struct sim_zone *zone = &scenario->zones[z];
         for (uint32_t node = zone->first; node < zone->first + zone->count; node++) {
-            add_entry(directory, node, link_duplicate_name(directory, scenario, node), zone->name,
-                      sim_selector_has_node(&scenario->planes, node), &at);
+            add_entry(directory, scenario, node, link_duplicate_name(directory, scenario, node),
+                      zone->name, &at);
             directory->entries[node].zone = z;
             directory->by_id[node] = node;
         }

@@ -39,7 +39,7 @@ static uint32_t next_record(struct sl_record_cursor *cursor)
 static bool read_signed_range(const struct sl_credentials *credentials, const uint8_t *record,
                               uint32_t length, struct sl_range *out)
 {
-    return credentials != NULL && *record == SL_RECORD_RANGE && sl_range_read(record, length, out);
+    return credentials != NULL && sl_log_record_read_entries(record, length, out);
 }
 
 uint32_t sl_sign_count_signatures(const struct sl_input *input,
@@ -270,7 +270,7 @@ void sl_sign_check_input(struct sl_sign_check *verifier, uint64_t wall_us, struc
         uint32_t kept = keep_unsigned ? length : 0;
         struct sl_range range;
         if (read_signed_range(verifier->credentials, record, length, &range))
-            verify_range(verifier, wall_us, record + SL_RANGE_HEAD_BYTES, &range);
+            verify_range(verifier, wall_us, record + (range.entries.at - record), &range);
         if (is_checked)
             kept = filter_record(verifier, wall_us, record, length);
         input->refused_count = (uint16_t)(input->refused_count + (is_checked && kept == 0));

@@ -67,6 +67,18 @@ static bool has_used_pair_key(const struct sl_engine *e, uint32_t slot)
            sl_word_is_live(sl_view_slot_word(e->view, slot));
 }
 
+bool sl_reply_auth_is_paired(const struct sl_engine *e, uint32_t slot)
+{
+    return e->detect->reply_auth.members != NULL && has_used_pair_key(e, slot);
+}
+
+bool sl_reply_auth_can_pair(const struct sl_engine *e, uint32_t slot)
+{
+    return e->detect->reply_auth.members != NULL && e->config.keys.count > 0 &&
+           !has_used_pair_key(e, slot) &&
+           sl_cold_public_key(sl_view_cold_record(e->view, slot)) != NULL;
+}
+
 bool sl_reply_auth_needs_pairing(const struct sl_engine *e, uint32_t slot)
 {
     return e->evidence.is_signed && e->config.keys.count > 0 && !has_used_pair_key(e, slot);

@@ -54,6 +54,12 @@ uint32_t sl_reply_auth_request_number(const struct sl_engine *e, const struct sl
  */
 uint32_t sl_reply_auth_key_flag(const struct sl_engine *e, uint32_t slot);
 
+/* Return true if the member has replied under a pair key since it started. */
+bool sl_reply_auth_is_paired(const struct sl_engine *e, uint32_t slot);
+
+/* Return true if it has not, although both sides have the keys for that. */
+bool sl_reply_auth_can_pair(const struct sl_engine *e, uint32_t slot);
+
 /* Return true if pair keys are required and the member has not replied under one yet. */
 bool sl_reply_auth_needs_pairing(const struct sl_engine *e, uint32_t slot);
 

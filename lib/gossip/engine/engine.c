@@ -57,14 +57,8 @@ static bool has_signed_records(const struct sl_engine *e)
  */
 #define COST_SKIPPED_NS 2000
 
-/* The part of a CPU budget's burst that gossip of keys and events cannot use. Otherwise a high
- * write rate would displace suspicions, refutations, and revocations. */
-#define RESERVED_BURST_NS (50 * SL_MILLISECOND_NS)
-
 static bool is_state_gossip(const struct sl_input *input)
 {
-    if (input->header.type == SL_FRAME_LOG)
-        return true;
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     const uint32_t length = sl_record_next_transitive(&cursor);
     const uint8_t *record = cursor.at - length;
@@ -74,17 +68,16 @@ static bool is_state_gossip(const struct sl_input *input)
 
 /*
  * Hand the input to the host for signature verification. Charge the worst-case CPU cost in advance,
- * so that the host's queue cannot hold more work than the budget allows. Sync replies to a joining
- * node are exempt, because it serves nobody yet and paces its own requests.
+ * so that the host's queue cannot hold more work than the budget allows.
  */
 static void submit_verification(struct sl_engine *e, const struct sl_input *input,
                                 uint32_t signatures)
 {
     const bool is_reply = is_solicited(e, input);
     const struct sl_cpu_account account = sl_work_select_cpu_account(e, input, is_reply);
-    if (is_state_gossip(input) && !sl_cpu_has_reserve(account, e->now_ns, RESERVED_BURST_NS))
+    if (is_state_gossip(input) && !sl_cpu_has_reserve(account, e->now_ns, SL_VERIFY_RESERVE_NS))
         sl_engine_count_drop(e, SL_DROP_CPU_BUDGET);
-    else if ((is_reply && e->phase == SL_PHASE_JOINING) ||
+    else if (sl_work_is_exempt(e, is_reply) ||
              sl_work_try_charge_cpu(e, account, signatures * SL_COST_VERIFY_NS))
         e->host.check(e->host.context, input);
 }
@@ -156,6 +149,9 @@ static void handle_input(struct sl_engine *e, const struct sl_input *input)
         if (input->header.type != SL_FRAME_LOG && m->consume_frame(e, input))
             return;
     }
+    if (input->header.type == SL_FRAME_LOG && !input->is_checked &&
+        !sl_replication_admit_frame(e, input))
+        return;
     if (input->has_transitives && !input->is_checked)
         sl_events_request_unknown_originator(e, input);
     if (has_signed_records(e) && handle_signed_input(e, input))

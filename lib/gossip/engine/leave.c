@@ -113,7 +113,7 @@ int sl_command_leave(struct sl_engine *e, uint64_t now_ns, const void *none, uin
 
 static bool is_flushed(const struct sl_engine *e)
 {
-    return !has_unsent_events(e) && (e->logs == NULL || sl_streams_are_flushed(e));
+    return !has_unsent_events(e) && (e->logs == NULL || sl_relay_is_flushed(e));
 }
 
 /* A leave goes on for longer only while it delivers keys or events. */

@@ -21,12 +21,18 @@ void (*const sl_items_validate_peer)(struct sl_engine *e,
 
 static uint64_t pair_key_id(const struct sl_engine *e, uint32_t slot)
 {
-    return e->evidence.is_signed && !sl_reply_auth_needs_pairing(e, slot)
-               ? sl_view_slot_id(e->view, slot)
-               : 0;
+    return sl_reply_auth_is_paired(e, slot) ? sl_view_slot_id(e->view, slot) : 0;
 }
 
 uint64_t (*const sl_log_pair_key_id)(const struct sl_engine *e, uint32_t slot) = pair_key_id;
+
+static void greet_peer(struct sl_engine *e, uint32_t slot)
+{
+    if (!sl_view_is_validated(e->view, slot) || sl_reply_auth_can_pair(e, slot))
+        (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
+}
+
+void (*const sl_log_greet_peer)(struct sl_engine *e, uint32_t slot) = greet_peer;
 
 static void notify_modules(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {

@@ -18,7 +18,6 @@ static void send_wanted_items(struct sl_engine *e, struct sl_items *items,
     struct sl_buffer buffer;
     uint32_t length, limit = sl_engine_max_reply_bytes(e, input, sl_items_traffic_class(items));
     const bool has_budget = limit > 0 && reply_budget(e, items) > 0;
-    items->pace.was_throttled |= !has_budget;
     if (!has_budget || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
     for (uint32_t i = 0; i < haves->count; i++) {

@@ -65,8 +65,11 @@ static void count_usage(const struct sl_engine *e, struct sl_items *items,
         return;
     sl_account_add(&originator->account, sl_items_classify(items, cold->text, cold->key_bytes),
                    sl_items_is_tombstone(cold), bytes, sign);
-    if (items->config.compute_digest != NULL && sl_items_is_present(word))
-        originator->digest += (uint32_t)sign * items->config.compute_digest(e, cold);
+    if (items->config.compute_digest == NULL || !sl_items_is_present(word))
+        return;
+    const uint32_t digest = items->config.compute_digest(e, cold);
+    if (digest != 0)
+        items->extras[originator - items->originators].digest += (uint32_t)sign * digest;
 }
 
 /* Return NULL if the item is on the list of reaped members' items (originators.h). */
@@ -102,8 +105,9 @@ static void unlink_item(struct sl_items *items, struct sl_originator *originator
         items->previous_by_originator[next - 1] = previous;
     if (originator == NULL)
         return;
-    if (originator->tags_from == slot + 1)
-        __atomic_store_n(&originator->tags_from, next, __ATOMIC_RELEASE);
+    uint32_t *tags_from = &items->extras[originator - items->originators].tags_from;
+    if (*tags_from == slot + 1)
+        __atomic_store_n(tags_from, next, __ATOMIC_RELEASE);
     if (next == 0)
         originator->last = previous;
 }
@@ -128,7 +132,7 @@ static enum sl_items_result insert_item(struct sl_engine *e, struct sl_items *it
     sl_store_add(&items->store, &reservation, record->id, local_word(record));
     link_to_originator(items, &items->originators[ref->originator_slot], reservation.slot);
     if (sl_items_classify(items, record->text, record->key_bytes) == SL_KEY_TAG)
-        __atomic_store_n(&items->originators[ref->originator_slot].tags_from, reservation.slot + 1,
+        __atomic_store_n(&items->extras[ref->originator_slot].tags_from, reservation.slot + 1,
                          __ATOMIC_RELEASE);
     ref->slot = reservation.slot;
     return SL_ITEMS_STORED;

@@ -178,6 +178,7 @@ bool sl_items_create(struct sl_engine *e, struct sl_arena *arena,
         sl_arena_alloc(arena, store_config.max_items, sizeof(*items->next_to_expire));
     items->previous_to_expire = sl_arena_alloc(arena, store_config.max_items, sizeof(uint32_t));
     items->originators = sl_arena_alloc(arena, originator_count, sizeof(*items->originators));
+    items->extras = sl_arena_alloc(arena, originator_count, sizeof(*items->extras));
     items->previous_by_originator = sl_arena_alloc(arena, store_config.max_items, sizeof(uint32_t));
     sl_rumors_create(&items->rumors, arena, config->max_rumors);
     ok &= items->rumors.all != NULL;
@@ -229,6 +230,23 @@ void sl_items_schedule_sweep(struct sl_engine *e, struct sl_items *items)
 }
 
 /* ---- the byte budget ---- */
+
+/* Sending three copies of each record fills the budget at 1/BUSY_SHARE of the bandwidth limit. */
+#define BUSY_SHARE           10
+/* An update costs this much for announcements and headers, and 1.25 copies of its record. */
+#define RUMOR_OVERHEAD_BYTES 40
+
+bool sl_items_is_busy(const struct sl_engine *e, struct sl_items *items)
+{
+    return !sl_items_is_policy(items) &&
+           sl_meter_sum(&items->rumor_cost, e->now_ns) > e->config.bandwidth_limit / BUSY_SHARE;
+}
+
+void sl_items_count_rumor(const struct sl_engine *e, struct sl_items *items, uint32_t text_bytes)
+{
+    const uint32_t bytes = sl_items_record_bytes(items, text_bytes);
+    sl_meter_add(&items->rumor_cost, e->now_ns, bytes + bytes / 4 + RUMOR_OVERHEAD_BYTES);
+}
 
 /* User events share the kv budget, but have priority as long as their rate is low. */
 static bool has_budget_priority(const struct sl_engine *e, struct sl_items *items)

@@ -19,7 +19,6 @@
 #include "lib/base/timers.h"
 #include "lib/gossip/items/cold.h"
 #include "lib/gossip/items/delays.h"
-#include "lib/gossip/items/pace.h"
 #include "lib/gossip/items/ring.h"
 #include "lib/gossip/items/wants_state.h"
 #include "lib/gossip/rumor/rumors.h"
@@ -141,15 +140,21 @@ struct sl_originator {
      */
     uint32_t first, last;
     struct sl_account account;
-    uint32_t digest;  /* sum of config.compute_digest() over the live items */
-    uint32_t refused; /* rejected records; any thread may read this */
     /*
      * `second` is the engine time, in seconds, at which one of this originator's items was last
      * queued for gossip. `changes` counts the items queued in that second.
      */
     uint16_t second, changes;
-    /* Slot + 1 of the item at which a search for tags starts, or 0. The list is ordered newest
-     * first, so this skips all keys that were added after the last tag. Any thread reads it. */
+};
+
+/* Per-originator state that usually stays 0, so that its pages do not become resident. */
+struct sl_originator_extras {
+    uint32_t digest;  /* sum of config.compute_digest() over the live items */
+    uint32_t refused; /* rejected records; any thread may read this */
+    /*
+     * Slot + 1 of the item at which a search for tags starts, or 0. The list is ordered newest
+     * first, so this skips all keys that were added after the last tag. Any thread reads it.
+     */
     uint32_t tags_from;
 };
 
@@ -165,7 +170,8 @@ struct sl_items {
     uint32_t *next_by_originator;
     uint32_t *previous_by_originator; /* engine thread only */
     struct sl_originator *originators;
-    uint32_t originator_count; /* size of `originators` */
+    struct sl_originator_extras *extras;
+    uint32_t originator_count; /* size of `originators` and `extras` */
     uint32_t detached_head;    /* reaped members' items to erase: slot + 1, or 0 */
 
     /* Timer wheel for TTL expiry. */
@@ -184,7 +190,7 @@ struct sl_items {
     uint32_t leftover;      /* slot + 1 of a record that did not fit in the last frame, or 0 */
     bool has_local_updates; /* a local update was queued since the last round */
     struct sl_rate_limiter initial_burst_limiter; /* for the first send of local updates */
-    struct sl_pace pace;
+    struct sl_meter rumor_cost; /* estimated bytes to forward the last second's rumors */
     struct sl_ring ring;
     uint64_t text_bytes;         /* bytes of all keys and values */
     struct sl_histogram *age_ns; /* age of gossiped values on arrival; may be NULL */
@@ -233,13 +239,13 @@ static inline enum sl_class sl_items_traffic_class(const struct sl_items *items)
 }
 
 /*
- * Return true if the update rate is so high that gossip should send fewer copies (pace.h). This is
- * never true for the policy store.
+ * Return true if the update rate is so high that gossip should send fewer copies. This is never
+ * true for the policy store.
  */
-static inline bool sl_items_is_busy(const struct sl_engine *e, struct sl_items *items)
-{
-    return !sl_items_is_policy(items) && sl_pace_is_busy(e, &items->pace);
-}
+bool sl_items_is_busy(const struct sl_engine *e, struct sl_items *items);
+
+/* Count an update with this many bytes of key and value toward that rate. */
+void sl_items_count_rumor(const struct sl_engine *e, struct sl_items *items, uint32_t text_bytes);
 
 /* Return true if a policy record or an urgent key is waiting for its first transmission. */
 static inline bool sl_items_has_urgent_updates(const struct sl_items *items)

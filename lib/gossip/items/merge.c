@@ -94,15 +94,9 @@ static bool is_probably_disseminated(const struct sl_engine *e, struct sl_items 
  */
 #define TTL_TOLERANCE_NS SL_SECOND_NS
 
-/*
- * While pacing is active, skip items found by anti-entropy, because forwarding them would bypass
- * the originator's pacing delay.
- */
 void sl_items_forward(struct sl_engine *e, struct sl_items *items, const struct sl_item_ref *ref,
                       const struct sl_state_record *record, enum sl_via via)
 {
-    if (via == SL_VIA_SYNC && items->pace.gap_ns != 0)
-        return;
     /*
      * After a local stall, this copy's TTL may be too long, so leave gossip to nodes that kept
      * running.
@@ -117,9 +111,7 @@ void sl_items_forward(struct sl_engine *e, struct sl_items *items, const struct 
         is_probably_disseminated(e, items, record))
         return;
     if (via != SL_VIA_SYNC)
-        sl_pace_add_update(
-            e, &items->pace,
-            sl_items_record_bytes(items, (uint32_t)record->key_bytes + record->value_bytes));
+        sl_items_count_rumor(e, items, (uint32_t)record->key_bytes + record->value_bytes);
     /*
      * A HAVE announcement encodes the version timestamp in units of 65 ms, so it cannot distinguish
      * writes that are closer together.
@@ -146,7 +138,7 @@ void sl_items_count_result(struct sl_engine *e, struct sl_items *items, uint32_t
                            enum sl_items_result result)
 {
     if (result != SL_ITEMS_STORED) {
-        uint32_t *refused = &items->originators[originator_slot].refused;
+        uint32_t *refused = &items->extras[originator_slot].refused;
         __atomic_store_n(refused, *refused + 1, __ATOMIC_RELAXED);
         sl_engine_count_drop(e, result_to_drop_reason(result));
         e->refused[items->config.kind]++;

@@ -13,7 +13,7 @@ uint32_t sl_engine_rejected_item_count(const struct sl_engine *e, uint64_t origi
         uint32_t slot =
             items == NULL ? SL_SLOT_NONE : sl_items_find_originator(items, originator_id);
         if (slot != SL_SLOT_NONE)
-            refused += __atomic_load_n(&items->originators[slot].refused, __ATOMIC_RELAXED);
+            refused += __atomic_load_n(&items->extras[slot].refused, __ATOMIC_RELAXED);
     }
     return refused;
 }
@@ -21,7 +21,8 @@ uint32_t sl_engine_rejected_item_count(const struct sl_engine *e, uint64_t origi
 static void detach_items(struct sl_engine *e, struct sl_items *items, uint32_t originator_slot)
 {
     struct sl_originator *originator = &items->originators[originator_slot];
-    __atomic_store_n(&originator->refused, 0, __ATOMIC_RELAXED);
+    struct sl_originator_extras *extras = &items->extras[originator_slot];
+    __atomic_store_n(&extras->refused, 0, __ATOMIC_RELAXED);
     if (originator->first == 0)
         return;
     __atomic_store_n(&items->next_by_originator[originator->last - 1], items->detached_head,
@@ -30,8 +31,8 @@ static void detach_items(struct sl_engine *e, struct sl_items *items, uint32_t o
         items->previous_by_originator[items->detached_head - 1] = originator->last;
     items->detached_head = originator->first;
     __atomic_store_n(&originator->first, 0, __ATOMIC_RELAXED);
-    __atomic_store_n(&originator->tags_from, 0, __ATOMIC_RELAXED);
-    originator->last = originator->digest = 0;
+    __atomic_store_n(&extras->tags_from, 0, __ATOMIC_RELAXED);
+    originator->last = extras->digest = 0;
     originator->account = (struct sl_account){0};
     sl_items_schedule_sweep(e, items);
 }

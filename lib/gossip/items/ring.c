@@ -13,8 +13,11 @@
  */
 #define VALID_ROUNDS 4
 
-static bool is_eligible_successor(const struct sl_engine *e, const struct sl_item *member)
+static bool is_eligible_successor(const struct sl_engine *e, enum sl_store_kind kind,
+                                  const struct sl_item *member)
 {
+    if (kind == SL_STORE_KV && sl_member_has_field(e, member->slot, SL_FIELD_NO_STORE))
+        return false;
     if (sl_word_status(member->word) != SL_ALIVE ||
         !sl_zones_is_responsive(&e->zones, member->slot) || sl_engine_id_is_revoked(e, member->id))
         return false;
@@ -34,14 +37,14 @@ static void validate_successor(struct sl_engine *e, struct sl_ring *ring, uint32
     sl_items_validate_peer(e, slot);
 }
 
-static uint32_t find_first_in_range(struct sl_engine *e, struct sl_ring *ring, uint64_t first_id,
-                                    uint64_t last_id)
+static uint32_t find_first_in_range(struct sl_engine *e, struct sl_ring *ring,
+                                    enum sl_store_kind kind, uint64_t first_id, uint64_t last_id)
 {
     struct sl_store_range range;
     struct sl_item member;
     sl_store_range_begin(&range, sl_view_get_store(e->view), first_id, last_id);
     for (uint32_t i = 0; i < SEARCHED_MAX && sl_store_range_next(&range, &member); i++) {
-        if (member.id == e->self_id || !is_eligible_successor(e, &member))
+        if (member.id == e->self_id || !is_eligible_successor(e, kind, &member))
             continue;
         if (sl_view_is_validated(e->view, member.slot))
             return member.slot;
@@ -50,25 +53,26 @@ static uint32_t find_first_in_range(struct sl_engine *e, struct sl_ring *ring, u
     return SL_SLOT_NONE;
 }
 
-static uint32_t get_successor(struct sl_engine *e, struct sl_ring *ring)
+static uint32_t get_successor(struct sl_engine *e, struct sl_ring *ring, enum sl_store_kind kind)
 {
     if (ring->generation == e->generation && !e->has_changed && e->now_ns < ring->until_ns)
         return ring->next_slot;
     ring->generation = e->generation;
     ring->until_ns = e->now_ns + VALID_ROUNDS * e->config.gossip_interval_ns;
-    ring->next_slot = find_first_in_range(e, ring, e->self_id, UINT64_MAX);
+    ring->next_slot = find_first_in_range(e, ring, kind, e->self_id, UINT64_MAX);
     if (ring->next_slot == SL_SLOT_NONE)
-        ring->next_slot = find_first_in_range(e, ring, 0, e->self_id);
+        ring->next_slot = find_first_in_range(e, ring, kind, 0, e->self_id);
     return ring->next_slot;
 }
 
-void sl_ring_add_successor_to_peers(struct sl_engine *e, struct sl_ring *ring, uint32_t fanout,
+void sl_ring_add_successor_to_peers(struct sl_engine *e, struct sl_ring *ring,
+                                    enum sl_store_kind kind, uint32_t fanout,
                                     struct sl_gossip_peers *peers)
 {
     /* Keep at least one random peer. The ring by itself would take one round per member. */
     if (fanout < 2 || peers->count == 0)
         return;
-    const uint32_t slot = get_successor(e, ring);
+    const uint32_t slot = get_successor(e, ring, kind);
     if (slot == SL_SLOT_NONE)
         return;
     const struct sl_endpoint next = sl_engine_member_endpoint(e, slot);

@@ -7,6 +7,8 @@
  */
 #include <stdint.h>
 
+#include "lib/store/table/kind.h"
+
 __BEGIN_DECLS
 
 struct sl_engine;
@@ -27,7 +29,8 @@ extern void (*const sl_items_validate_peer)(struct sl_engine *e, uint32_t slot);
  * nothing if `fanout` is below 2, `peers` is empty or contains the successor, or no successor is
  * eligible.
  */
-void sl_ring_add_successor_to_peers(struct sl_engine *e, struct sl_ring *ring, uint32_t fanout,
+void sl_ring_add_successor_to_peers(struct sl_engine *e, struct sl_ring *ring,
+                                    enum sl_store_kind kind, uint32_t fanout,
                                     struct sl_gossip_peers *peers);
 
 __END_DECLS

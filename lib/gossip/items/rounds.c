@@ -16,9 +16,6 @@
 #define INITIAL_BURSTS_MAX   3
 #define INITIAL_BURST_ROUNDS 4
 
-/* Assumed propagation time of a released update at full load, in dissemination times. */
-#define BUSY_DISSEMINATIONS 2
-
 static uint32_t write_summary(struct sl_engine *e, struct sl_items *items, uint8_t *out)
 {
     const struct sl_summary summary = {
@@ -58,7 +55,7 @@ static void send_initial_burst(struct sl_engine *e, struct sl_items *items)
     sl_packer_add_local_updates(e, items, &own, sizeof(records));
     if (own.length_bytes == 0 || sl_budget_kv_priority_bytes(e) == 0)
         return;
-    sl_gossip_pick_peers(e, count, &peers);
+    sl_gossip_pick_peers(e, items->config.kind, count, &peers);
     if (peers.count == 0 || !alloc_frame(e, items, &buffer, &head))
         return;
     memcpy(buffer.bytes + head.length_bytes, records, own.length_bytes);
@@ -105,9 +102,8 @@ static bool send_round(struct sl_engine *e, struct sl_items *items, bool has_upd
     const uint32_t budget = sl_items_round_budget(e, items);
     const uint32_t fanout = has_updates ? update_fanout(e, items, is_busy) : 1;
     struct sl_gossip_peers peers;
-    sl_gossip_pick_peers(e, fanout, &peers);
-    sl_ring_add_successor_to_peers(e, &items->ring, fanout, &peers);
-    items->pace.was_throttled |= has_updates && budget < SL_SMALL_FRAME_BYTES;
+    sl_gossip_pick_peers(e, items->config.kind, fanout, &peers);
+    sl_ring_add_successor_to_peers(e, &items->ring, items->config.kind, fanout, &peers);
     bool is_full = false;
     if (peers.count > 0 && budget > 0)
         is_full = send_frame(e, items, &peers, budget);
@@ -134,24 +130,11 @@ void sl_rounds_run_extra(struct sl_engine *e, struct sl_items *items)
     sl_rounds_schedule_extra(e, items);
 }
 
-/*
- * Estimate the propagation time of a typical update, which waits for half of the pause between two
- * batches (pace.h). The measured 99th percentile includes the whole pause.
- */
-static uint64_t estimate_propagation_ns(const struct sl_engine *e, const struct sl_items *items)
-{
-    const uint64_t measured_ns = sl_delays_p99_ns(&items->delays);
-    const uint64_t wait_ns = items->pace.gap_ns / 2;
-    const uint64_t min_ns =
-        wait_ns == 0 ? 0 : wait_ns + BUSY_DISSEMINATIONS * e->config.dissemination_ns;
-    return measured_ns > min_ns + wait_ns ? measured_ns - wait_ns : min_ns;
-}
-
 static void publish_stats(struct sl_engine *e, const struct sl_items *items)
 {
     __atomic_store_n(&e->stats.state_keys, items->store.totals.live_count, __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.state_bytes, items->text_bytes, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->stats.state_propagation_ns, estimate_propagation_ns(e, items),
+    __atomic_store_n(&e->stats.state_propagation_ns, sl_delays_p99_ns(&items->delays),
                      __ATOMIC_RELAXED);
 }
 
@@ -159,12 +142,8 @@ void sl_rounds_run(struct sl_engine *e, struct sl_items *items)
 {
     const bool has_updates = sl_rumors_count(&items->rumors) > 0;
     items->last_round_ns = e->now_ns;
-    if (items->config.kind == SL_STORE_KV) {
-        const uint32_t count = items->store.totals.item_count;
-        const uint64_t head_bytes = sl_items_record_bytes(items, 0);
-        sl_pace_drain(e, &items->pace, count, count * head_bytes + items->text_bytes);
+    if (items->config.kind == SL_STORE_KV)
         publish_stats(e, items);
-    }
     if (e->phase >= SL_PHASE_LEFT)
         return;
     if (items->has_local_updates)
@@ -172,7 +151,7 @@ void sl_rounds_run(struct sl_engine *e, struct sl_items *items)
     items->has_local_updates = false;
     const bool has_open_wants = sl_wants_retry(e, items);
     const bool is_empty = items->store.totals.item_count == 0;
-    if (is_empty && !has_open_wants && items->pace.gap_ns == 0)
+    if (is_empty && !has_open_wants)
         return;
     if (!is_empty && send_round(e, items, has_updates))
         sl_rounds_schedule_extra(e, items);

@@ -70,7 +70,7 @@ void sl_rounds_postpone_extra(struct sl_engine *e, struct sl_items *items)
 /* A new local update is first sent to at most 1/INITIAL_FANOUT_DIVISOR of the members at once. */
 #define INITIAL_FANOUT_DIVISOR 16
 
-/* Policy records and urgent keys are sent first and are never paced. */
+/* Policy records and urgent keys are sent first. */
 static bool is_urgent(const struct sl_items *items, uint32_t slot)
 {
     const struct sl_items_cold *cold = sl_items_slot_cold(items, slot);
@@ -213,5 +213,6 @@ void sl_updates_queue_local(struct sl_engine *e, struct sl_items *items,
 {
     (void)queue_rumor(e, items, ref, classify_update(e, items, ref), 0);
     items->has_local_updates = true;
-    items->pace.batch_bytes += sl_pace_add_update(e, &items->pace, record_bytes(items, ref->slot));
+    const struct sl_items_cold *cold = sl_items_slot_cold(items, ref->slot);
+    sl_items_count_rumor(e, items, (uint32_t)cold->key_bytes + cold->value_bytes);
 }

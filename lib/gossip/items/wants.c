@@ -190,10 +190,7 @@ static uint32_t write_wants(struct sl_engine *e, struct sl_items *items, struct 
                             struct sl_haves *haves, uint32_t *affordable)
 {
     uint32_t length;
-    if (haves->count > *affordable) {
-        haves->count = (uint8_t)*affordable;
-        items->pace.was_throttled = true;
-    }
+    haves->count = (uint8_t)SL_MIN(haves->count, *affordable);
     if (haves->count == 0 || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, buffer, &length))
         return 0;
     *affordable -= haves->count;

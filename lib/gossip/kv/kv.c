@@ -454,9 +454,9 @@ void sl_kv_for_each(const struct sl_kv *kv, uint64_t originator_id, enum sl_kv_s
     struct sl_kv_item item;
     if (slot == SL_SLOT_NONE)
         return;
-    const struct sl_originator *originator = &items->originators[slot];
-    uint32_t next = __atomic_load_n(
-        scope == SL_KV_TAGS ? &originator->tags_from : &originator->first, __ATOMIC_ACQUIRE);
+    uint32_t next = __atomic_load_n(scope == SL_KV_TAGS ? &items->extras[slot].tags_from
+                                                        : &items->originators[slot].first,
+                                    __ATOMIC_ACQUIRE);
     for (; next != 0;
          next = __atomic_load_n(&items->next_by_originator[next - 1], __ATOMIC_ACQUIRE)) {
         if (sl_kv_get_by_id(kv, sl_store_slot_id(&items->store, next - 1), now_ns, &item) &&

@@ -44,9 +44,9 @@ uint32_t sl_pending_tag_digest(const struct sl_engine *e, const struct sl_items_
 static struct sl_tag_info build_tag_info(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_items *items = sl_items_get_store(e, SL_STORE_KV);
-    struct sl_tag_info info = {.since = UINT32_MAX, .digest = items->originators[slot].digest};
+    struct sl_tag_info info = {.since = UINT32_MAX, .digest = items->extras[slot].digest};
     uint32_t found = 0;
-    for (uint32_t next = items->originators[slot].tags_from; next != 0;
+    for (uint32_t next = items->extras[slot].tags_from; next != 0;
          next = items->next_by_originator[next - 1]) {
         const uint64_t id = sl_store_slot_id(&items->store, next - 1);
         const uint64_t word = sl_store_slot_word(&items->store, next - 1);
@@ -66,8 +66,7 @@ static struct sl_tag_info build_tag_info(const struct sl_engine *e, uint32_t slo
  */
 static bool advertise_tags(struct sl_engine *e)
 {
-    if (sl_items_get_store(e, SL_STORE_KV)->originators[e->self_slot].digest ==
-        e->member->tags.digest)
+    if (sl_items_get_store(e, SL_STORE_KV)->extras[e->self_slot].digest == e->member->tags.digest)
         return true;
     const struct sl_tag_info info = build_tag_info(e, e->self_slot);
     e->pending.claim_ns = e->now_ns + (e->phase < SL_PHASE_MEMBER ? 0 : CLAIM_INTERVAL_NS);
@@ -137,7 +136,7 @@ static bool has_digest_mismatch(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_identity identity = sl_cold_identity(sl_view_cold_record(e->view, slot));
     return e->pending.states[slot] != SL_PENDING_OVERDUE &&
-           sl_items_get_store(e, SL_STORE_KV)->originators[slot].digest !=
+           sl_items_get_store(e, SL_STORE_KV)->extras[slot].digest !=
                sl_identity_tag_info(&identity).digest;
 }
 
@@ -292,7 +291,7 @@ static void request_missing_tags(struct sl_engine *e)
 {
     struct sl_gossip_peers peers;
     uint32_t members_left = e->pending.count;
-    sl_gossip_pick_peers(e, REQUEST_PEERS, &peers);
+    sl_gossip_pick_peers(e, SL_STORE_KV, REQUEST_PEERS, &peers);
     for (uint32_t i = 0; i < peers.count && members_left > 0; i++) {
         struct sl_haves missing = {.kind = SL_STORE_KV};
         collect_missing_items(e, &missing, &members_left);

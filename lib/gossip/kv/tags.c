@@ -120,7 +120,7 @@ static int delete_obsolete_tags(struct sl_engine *e, struct sl_items *items, str
                                 const struct lines *before, struct sl_items_plan *plan)
 {
     int error = 0;
-    uint32_t next = items->originators[e->self_slot].tags_from; /* slot + 1 */
+    uint32_t next = items->extras[e->self_slot].tags_from; /* slot + 1 */
     for (; next != 0 && error == 0; next = items->next_by_originator[next - 1]) {
         uint64_t id = sl_store_slot_id(&items->store, next - 1);
         uint64_t word = sl_store_slot_word(&items->store, next - 1);

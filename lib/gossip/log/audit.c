@@ -9,7 +9,7 @@
 #define ENTRIES_MAX     2048
 #define SEARCHED_MAX    1024
 /* Modeled CPU time per entry, most of which is cache misses. */
-#define COST_ENTRY_NS   100ull
+#define COST_ENTRY_NS   400ull
 
 /*
  * Hash the entries after audit->after, up to *through or the limit, and set *through to the last
@@ -109,32 +109,19 @@ static bool has_conflict(struct sl_engine *e, const struct sl_input *input,
            through == audit->through;
 }
 
-/* While writers are paced, most copies differ, and pulling them would take bandwidth from gossip.
- */
-static bool is_behind_by_pacing(const struct sl_engine *e, const struct sl_log *log,
-                                const struct sl_audit *audit)
-{
-    return e->logs->items->pace.gap_ns != 0 && audit->head.newest > log->head.newest &&
-           sl_log_is_writer_live(e, log);
-}
-
 void sl_audit_handle(struct sl_engine *e, const struct sl_input *input, uint32_t peer_slot,
                      const struct sl_audit *audit)
 {
     struct sl_log *log = sl_replica_open(e, audit->head.writer_id);
     if (log == NULL || log == e->logs->own)
         return;
-    if (is_behind_by_pacing(e, log, audit)) {
-        sl_log_close_if_idle(e, log);
-        return;
-    }
     const bool is_level = audit->head.newest == log->head.newest;
     if (audit->head.newest > log->head.newest || (is_level && audit->head.run > log->head.run)) {
-        /* Give gossip time to deliver what the peer has. */
+        /* Give the tree time to deliver what the peer has. */
         log->target = audit->head.newest + is_level;
         sl_pull_start(e, log, peer_slot, e->config.dissemination_ns);
     } else if (is_level && !sl_log_is_complete(log) && audit->head.digest != log->head.digest) {
-        sl_pull_start(e, log, peer_slot, 0);
+        sl_pull_start(e, log, peer_slot, sl_pull_delay_ns(e));
     } else if (is_level && audit->through != 0 && has_conflict(e, input, log, audit)) {
         sl_replica_dispute(e, log, sl_log_may_be_spoofed(e, input) ? SL_SLOT_NONE : peer_slot,
                            audit->head.digest);

@@ -49,8 +49,7 @@ static void list_tombstone(struct sl_engine *e, const struct sl_log *log, uint32
 {
     struct sl_logs *logs = e->logs;
     append_to_list(logs, SL_TOMBSTONES_ALL, &logs->oldest_tombstone, slot);
-    append_to_list(logs, SL_TOMBSTONES_OF_WRITER, &logs->writers[log->writer_slot].oldest_tombstone,
-                   slot);
+    append_to_list(logs, SL_TOMBSTONES_OF_WRITER, &logs->oldest_tombstones[log->writer_slot], slot);
     sl_logs_schedule(e, SL_LOG_TIMER_COLLECT, COLLECT_INTERVAL_NS);
 }
 
@@ -60,7 +59,7 @@ static void unlist_tombstone(struct sl_logs *logs, const struct sl_log *log, uin
     uint32_t none = 0;
     remove_from_list(logs, SL_TOMBSTONES_ALL, &logs->oldest_tombstone, slot);
     remove_from_list(logs, SL_TOMBSTONES_OF_WRITER,
-                     log != NULL ? &logs->writers[log->writer_slot].oldest_tombstone : &none, slot);
+                     log != NULL ? &logs->oldest_tombstones[log->writer_slot] : &none, slot);
 }
 
 static bool is_tombstone(const struct sl_logs *logs, uint32_t slot)
@@ -328,7 +327,7 @@ static void limit_tombstones(struct sl_engine *e, struct sl_log *log)
     const struct sl_logs *logs = e->logs;
     if (logs->items->originators[log->writer_slot].account.items < sl_entries_max_count(logs))
         return;
-    const uint32_t slot = logs->writers[log->writer_slot].oldest_tombstone - 1;
+    const uint32_t slot = logs->oldest_tombstones[log->writer_slot] - 1;
     if (slot != SL_SLOT_NONE)
         erase_entry(e, log, slot);
     else

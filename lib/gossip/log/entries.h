@@ -16,6 +16,15 @@ static inline enum sl_entry_place sl_entry_place(const struct sl_logs *logs, uin
     return (enum sl_entry_place)logs->order.nodes[slot].label;
 }
 
+/* Return true for an entry that is gossiped at once, so that it overtakes bulk state. */
+static inline bool sl_entry_is_gossiped(const struct sl_items *items,
+                                        const struct sl_state_record *entry)
+{
+    const enum sl_key_class key_class = sl_items_classify(items, entry->text, entry->key_bytes);
+    return key_class == SL_KEY_TAG ||
+           (key_class == SL_KEY_RESERVED && items->config.is_urgent(entry->text, entry->key_bytes));
+}
+
 /*
  * Return how many entries a writer can have, including tombstones. At its quota, it still has an
  * eighth more for those, or it would collect them before its replicas have seen them.

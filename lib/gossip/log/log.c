@@ -100,8 +100,11 @@ bool sl_logs_create(struct sl_engine *e, struct sl_arena *arena, struct sl_items
     logs->early = sl_arena_alloc(arena, SL_WINDOW_FRAMES_MAX, sizeof(*logs->early));
     logs->open = sl_arena_alloc(arena, members, sizeof(*logs->open));
     logs->streams.all = sl_arena_alloc(arena, SL_STREAMS_MAX, sizeof(*logs->streams.all));
+    logs->inbound = sl_arena_alloc(arena, SL_STREAMS_MAX, sizeof(*logs->inbound));
+    sl_segments_create(&logs->segments, arena, members);
     logs->order.nodes = sl_arena_alloc(arena, slots, sizeof(*logs->order.nodes));
     logs->tombstones = sl_arena_alloc(arena, slots, sizeof(*logs->tombstones));
+    logs->oldest_tombstones = sl_arena_alloc(arena, members, sizeof(*logs->oldest_tombstones));
     sl_timers_create(&logs->ready_pulls, arena, members);
     config.index = &logs->heads;
     /* An exhausted arena keeps failing, so this also covers the allocations above. */
@@ -145,7 +148,6 @@ struct sl_log *sl_log_open(struct sl_engine *e, uint32_t writer_slot)
     *log = (struct sl_log){
         .writer_slot = writer_slot,
         .head.writer_id = sl_view_slot_id(e->view, writer_slot),
-        .via = SL_VIA_SYNC,
         .timer = {.kind = timer_kind, .index = SL_LOG_TIMERS + 2 * index},
         .pull.timer = {.kind = timer_kind, .index = SL_LOG_TIMERS + 2 * index + 1},
     };
@@ -157,7 +159,7 @@ struct sl_log *sl_log_open(struct sl_engine *e, uint32_t writer_slot)
     log->head.run = newest->run;
     log->head.digest = log->expected_digest = newest->digest;
     log->head.newest = sl_order_version(&logs->order, slot);
-    log->highest = log->verified = log->floor = log->position = log->announced = log->head.newest;
+    log->highest = log->verified = log->floor = log->position = log->relayed = log->head.newest;
     return log;
 }
 
@@ -186,7 +188,7 @@ void sl_log_destroy(struct sl_engine *e, struct sl_log *log)
     const uint32_t head_slot = sl_store_find(&logs->heads, log->head.writer_id, NULL);
     if (head_slot != SL_SLOT_NONE)
         sl_store_erase(&logs->heads, head_slot);
-    writer->entries.root = writer->oldest_tombstone = 0;
+    writer->entries.root = logs->oldest_tombstones[log->writer_slot] = 0;
     __atomic_store_n(&writer->entries.last, 0, __ATOMIC_RELAXED);
     writer->is_evicted = writer->is_offered = false;
     sl_timer_cancel(&e->timers, &log->timer);

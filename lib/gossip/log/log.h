@@ -10,6 +10,7 @@
 #include "lib/base/rate_limiter.h"
 #include "lib/gossip/items/items_state.h"
 #include "lib/gossip/log/order.h"
+#include "lib/gossip/log/queue.h"
 #include "lib/gossip/log/window.h"
 #include "lib/wire/log_record.h"
 
@@ -45,9 +46,10 @@ struct sl_pull {
     bool is_source_chosen; /* this node chose the source, which did not offer itself */
     uint32_t failures;     /* consecutive requests without progress */
     uint8_t strikes;       /* consecutive incomplete replies from this source */
-    uint8_t frames, received_frames;
+    uint16_t frames, received_frames;
     uint8_t requests; /* sent to this source */
     struct sl_window window;
+    uint64_t latest_ns; /* a stream can postpone the first request until then; later 0 */
     uint64_t sent_ns;
     uint64_t requested_after;
     uint64_t reply_end; /* where the reply ends, or UINT64_MAX until its last frame arrives */
@@ -59,12 +61,12 @@ struct sl_log {
     uint32_t expected_digest; /* the digest in the newest entry */
 
     /* Versions. */
-    uint64_t highest;   /* the highest ever seen, which a new run must exceed */
-    uint64_t verified;  /* the last at which the digests matched */
-    uint64_t floor;     /* an unknown key up to here may be one whose tombstone is gone */
-    uint64_t position;  /* how far the current pass has read without a gap */
-    uint64_t target;    /* what peers claim to have, or SL_LOG_TARGET_UNKNOWN */
-    uint64_t announced; /* entries up to here need no more gossip */
+    uint64_t highest;  /* the highest ever seen, which a new run must exceed */
+    uint64_t verified; /* the last at which the digests matched */
+    uint64_t floor;    /* an unknown key up to here may be one whose tombstone is gone */
+    uint64_t position; /* how far the current pass has read without a gap */
+    uint64_t target;   /* what peers claim to have, or SL_LOG_TARGET_UNKNOWN */
+    uint64_t relayed;  /* the end of the last range that was relayed to this node */
 
     /* Passes over the log (replica.c). */
     bool is_pass_unreliable; /* a source with an incomplete copy has advanced `position` */
@@ -75,11 +77,7 @@ struct sl_log {
     uint8_t rewinds;         /* passes since the log was last complete */
     uint64_t rewind_ns;      /* earliest start of the next pass */
 
-    uint64_t streamed_until_ns; /* until then, the writer's stream makes a pull unnecessary */
-    bool is_awaited;            /* counted in sl_catchup.awaited_count */
-    bool must_relay;            /* announce the log when `timer` expires */
-    uint8_t hops;               /* these two describe the record that revealed the latest changes */
-    enum sl_via via;
+    bool is_awaited; /* counted in sl_catchup.awaited_count */
 
     struct sl_order_tree absent, previous;
     uint64_t previous_verified; /* `previous` lacks nothing up to this version */
@@ -94,49 +92,78 @@ struct sl_log {
 /* Permanent state of a log, indexed by member slot. */
 struct sl_log_writer {
     struct sl_order_tree entries;
-    uint32_t oldest_tombstone; /* slot + 1, or 0 */
-    uint32_t open_index : 30;  /* index + 1 in sl_logs.open, or 0 if the log is closed */
-    uint32_t is_evicted : 1;   /* ignore the log until its writer is live again */
-    uint32_t is_offered : 1;   /* this node saw the writer depart, and offers its log to joiners */
+    uint32_t open_index : 30; /* index + 1 in sl_logs.open, or 0 if the log is closed */
+    uint32_t is_evicted : 1;  /* ignore the log until its writer is live again */
+    uint32_t is_offered : 1;  /* this node saw the writer depart, and offers its log to joiners */
 };
 
-/* A writer pushes its log to up to this many peers. Its bandwidth is divided among them. */
-#define SL_STREAMS_MAX 31
+/* Streams in each direction: to and from the neighbors, and around broken links. */
+#define SL_STREAMS_MAX 96
 
-/* The transfer of this node's log to one peer (stream.h). Frame numbers wrap around. */
+/* What a stream's peer is fit for, from best to worst. */
+enum sl_stream_state {
+    SL_STREAM_RELAYING,
+    SL_STREAM_SLOW,   /* it gets only what it needs itself */
+    SL_STREAM_SILENT, /* it gets that through another member */
+};
+
+/* The frames that this node sends to one peer (stream.h). Frame numbers wrap around. */
 struct sl_stream {
     uint64_t peer_id;
-    uint32_t peer_slot;
+    uint32_t peer_slot; /* SL_SLOT_NONE if the struct is free */
+    enum sl_stream_state state;
+    struct sl_queue queued, in_flight;
+    struct sl_window window;
+    uint64_t unacked; /* bit i stands for frame sent_number - i */
+    uint64_t turn;    /* sl_streams.turns when it last sent */
+
     uint16_t nonce; /* an acknowledgment must echo it */
     uint16_t sent_number, acked_number;
-    uint16_t flagged_number; /* the last frame that asked for an acknowledgment */
-    uint16_t rewound_number; /* the last frame before the latest retransmission */
-    uint16_t timed_number;   /* the frame that measures the RTT, if timed_ns is not 0 */
-    uint8_t timeouts;        /* since the last acknowledgment without a gap */
-    uint8_t losses;          /* retransmissions from the same position */
-    bool was_full;           /* the window was full during this round trip */
-    uint64_t sent, acked;    /* versions */
-    uint64_t sent_bytes;     /* the part of sl_logs.written_bytes that is no longer pending */
-    struct sl_window window;
-    uint64_t timed_ns;
-    uint64_t timeout_ns;                    /* when the frames in flight count as lost */
-    uint64_t gap_ns;                        /* when the gap after `acked` counts as a loss, or 0 */
-    struct sl_rate_limiter partial_limiter; /* for frames that are not full */
-    struct sl_rate_limiter verify_limiter;  /* for signatures */
-    uint64_t small_until_ns;                /* use the minimum frame size until then */
+    uint16_t flagged_number;  /* the last frame that asked for an acknowledgment */
+    uint16_t timed_number;    /* the frame that measures the RTT, if timed_ns is not 0 */
+    uint16_t gap_number;      /* the frames up to here count as lost at gap_ns, if that is not 0 */
+    uint16_t recovery_number; /* the last frame before the window was last reduced */
+    uint8_t timeouts;         /* since the last acknowledgment */
+    uint8_t losses;           /* round trips in a row in which no frame arrived */
+    bool was_full;            /* the window was full during this round trip */
+    bool is_declining;        /* as in struct sl_stream_ack */
+
+    uint64_t sent_ns, flagged_ns, timed_ns, gap_ns;
+    uint64_t timeout_ns;     /* when to poll for an acknowledgment */
+    uint64_t resume_ns;      /* the end of a pause */
+    uint64_t blocked_ns;     /* since when the peer has held the stream up, or 0 */
+    uint64_t greeted_ns;     /* since when it has waited for the peer's address or pair key, or 0 */
+    uint64_t small_until_ns; /* use the minimum frame size until then */
 };
 
 struct sl_streams {
-    uint32_t count;
-    uint32_t next;            /* round-robin position */
-    uint64_t view_generation; /* sl_engine.generation when the peers were selected */
-    uint64_t start;           /* the version after which a new stream begins */
-    uint64_t confirmed;       /* the highest version that any peer has acknowledged */
-    uint64_t confirmed_ns;
-    uint64_t throttled_ns; /* since when the limit has kept every stream behind, or 0 */
-    uint64_t wake_bytes;   /* the value of sl_logs.written_bytes at which to send */
     struct sl_stream *all;
+    uint32_t count; /* high-water mark */
+    uint64_t turns;
+    struct sl_rate_limiter partial_limiter; /* for frames that are not full */
+    uint64_t measure_ns;                    /* when to measure the delay in the queues again */
+    struct sl_queue unrouted;               /* segments whose children have not been chosen yet */
+
+    /* Versions of this node's log. */
+    uint64_t published; /* the newest that anti-entropy knows */
+    uint64_t needed;    /* the newest that is not gossiped, and so must enter the tree */
+    uint64_t routed;    /* the newest that has entered it */
+    uint64_t confirmed; /* the newest that any peer has acknowledged */
+    uint64_t confirmed_ns;
+    uint64_t unrouted_bytes; /* size of the entries after `routed` */
 };
+
+/* The frames that one peer's stream has delivered (inbound.h). */
+struct sl_inbound {
+    uint32_t peer_slot;
+    uint32_t number;   /* the highest probe number */
+    uint64_t received; /* bit i stands for the frame i before that one */
+    uint64_t seen_ns;
+    uint32_t unacked_bytes;
+    uint16_t acked_number;
+};
+
+enum sl_log_direction { SL_LOG_TX, SL_LOG_RX, SL_LOG_DIRECTIONS };
 
 enum sl_catchup_state {
     SL_CATCHUP_NOT_STARTED, /* no anti-entropy run has ended yet */
@@ -181,7 +208,6 @@ struct sl_audit_cursor {
 
 enum sl_log_timer {
     SL_LOG_TIMER_STREAMS,
-    SL_LOG_TIMER_ANNOUNCE,
     SL_LOG_TIMER_PULLS,
     SL_LOG_TIMER_REPUBLISH,
     SL_LOG_TIMER_COLLECT,
@@ -207,30 +233,36 @@ struct sl_logs {
     struct sl_log_writer *writers;
     struct sl_tombstone_link (*tombstones)[SL_TOMBSTONE_LISTS]; /* indexed by slot */
     uint32_t oldest_tombstone;                                  /* slot + 1, or 0 */
+    uint32_t *oldest_tombstones;                                /* the same for each writer */
     struct sl_log *open;
     uint32_t open_end, first_free; /* high-water mark of `open`; index + 1 of a free one, or 0 */
     struct sl_timer timers[SL_LOG_TIMERS];
 
     /* This node's log, which is always open. */
     struct sl_log *own;
-    uint64_t written_bytes;               /* total size of all entries ever appended */
     uint64_t republish_below;             /* keys with lower versions must be written again */
     uint64_t adopted_id, adopted_version; /* progress of an adoption */
     uint64_t adopting_until_ns;           /* when it counts as abandoned by its caller */
     struct sl_recovery recovery;
-    struct sl_streams streams;
 
-    struct sl_timers ready_pulls; /* pulls that wait for bandwidth, oldest first */
-    uint32_t pulled_frames;       /* frames that pulls have in flight */
-    uint32_t good_source_slot;    /* the last peer that served a pull, or SL_SLOT_NONE */
+    struct sl_streams streams;
+    struct sl_segments segments;
+    struct sl_inbound *inbound; /* SL_STREAMS_MAX elements */
+    uint32_t inbound_count;
+    uint64_t relayed_ns;         /* when a stream last delivered entries */
+    uint64_t declining_until_ns; /* see sl_inbound_decline() */
+
+    struct sl_timers ready_pulls;        /* pulls that wait for bandwidth, oldest first */
+    uint32_t pulled_frames;              /* frames that pulls have in flight */
+    struct sl_rate_limiter pull_limiter; /* the share of pulls while RX is congested */
+    uint32_t good_source_slot;           /* the last peer that served a pull, or SL_SLOT_NONE */
     struct sl_hash_key cookie_key;
     struct sl_early_range *early; /* SL_WINDOW_FRAMES_MAX elements */
     uint32_t early_count;
 
-    struct sl_rate_limiter limiter; /* for state_bandwidth_limit */
-    struct sl_cpu_budget served;    /* the part of that limit that each peer may request */
-    struct sl_rate_limiter gap_request_limiter; /* see admit_request() in pull.c */
-    struct sl_rate_limiter dispute_limiter;     /* for rescans that a peer's report causes */
+    struct sl_rate_limiter limiters[SL_LOG_DIRECTIONS]; /* for entries (limit.h) */
+    struct sl_cpu_budget served;            /* the share of the TX limit that each peer may use */
+    struct sl_rate_limiter dispute_limiter; /* for rescans that a peer's report causes */
 
     uint32_t eviction_slot, eviction_left, evicted_count; /* progress of the eviction scan */
     uint64_t eviction_ns;                                 /* earliest start of the next one */

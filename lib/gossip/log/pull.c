@@ -2,6 +2,7 @@
 #include "lib/gossip/log/pull.h"
 
 #include "lib/gossip/log/entries.h"
+#include "lib/gossip/log/inbound.h"
 
 /* Incomplete replies before another source is tried. The first may only validate this node. */
 #define STRIKES_MAX                2
@@ -14,19 +15,18 @@
  */
 #define LIVE_BACKOFF_SHIFT_MAX     4
 #define DEPARTED_BACKOFF_SHIFT_MAX 10
-/* Frames in flight with signing, whose verification must fit in a burst of the CPU budget. */
-#define SIGNED_FRAMES_MAX          8
-#define SIGNED_RESERVE_NS          (150 * SL_MILLISECOND_NS)
+#define INITIAL_WINDOW_FRAMES      4
+/* The replies to all pulls may take this long at the rate limit, which bounds their burst. */
+#define IN_FLIGHT_NS               (400 * SL_MILLISECOND_NS)
 /* Time per member over which requests to the writer itself are spread, so as not to flood it. */
 #define WRITER_SPACING_NS          (10 * SL_MILLISECOND_NS)
-/* Mean time between rationed requests, and the number that may be early. */
-#define GAP_SPACING_DISSEMINATIONS 2
-#define GAP_BURST                  2
 /*
- * Replies may use this percentage of state_bandwidth_limit, and one peer a quarter of that. The
- * rest is reserved for this node's own changes.
+ * A stream postpones a pull only while it delivers the log at 1/POSTPONING_SHARE of the rate limit
+ * or more, and for at most POSTPONED_REPAIRS times repair_delay. A relay thus cannot prevent a
+ * repair.
  */
-#define SERVED_PERCENT             80
+#define POSTPONING_SHARE           8
+#define POSTPONED_REPAIRS          3
 
 /* ---- States ---- */
 
@@ -41,6 +41,8 @@ static void set_state(struct sl_engine *e, struct sl_pull *pull, enum sl_pull_st
         sl_logs_schedule(e, SL_LOG_TIMER_PULLS, 0);
 
     pull->state = state;
+    if (state == SL_PULL_READY)
+        pull->latest_ns = 0;
     if (state == SL_PULL_IN_FLIGHT)
         logs->pulled_frames += pull->frames;
     if (state != SL_PULL_IDLE)
@@ -53,13 +55,12 @@ static void schedule_request(struct sl_engine *e, struct sl_pull *pull, uint64_t
     set_state(e, pull, delay_ns == 0 ? SL_PULL_READY : SL_PULL_WAITING, delay_ns);
 }
 
-static void set_source(const struct sl_engine *e, struct sl_pull *pull, uint32_t slot)
+static void set_source(struct sl_pull *pull, uint32_t slot)
 {
     pull->source_slot = slot;
     pull->is_source_chosen = false;
     pull->strikes = pull->requests = 0;
-    /* The size of the reply is unknown, and a shared limit has little to reserve for it. */
-    pull->window = sl_window_initial(sl_log_has_own_limit(e) ? 4 : 1);
+    pull->window = sl_window_initial(INITIAL_WINDOW_FRAMES);
 }
 
 /*
@@ -86,20 +87,44 @@ bool sl_pull_has_substitute(const struct sl_engine *e, const struct sl_log *log)
     return log->pull.is_source_chosen && needs_writer(e, log) && !may_be_disputer;
 }
 
+uint64_t sl_pull_delay_ns(const struct sl_engine *e)
+{
+    const uint64_t relayed_ns = e->logs->relayed_ns, delay_ns = e->config.dissemination_ns;
+    return relayed_ns != 0 && e->now_ns - relayed_ns < delay_ns ? delay_ns : 0;
+}
+
+static bool has_begun(const struct sl_pull *pull)
+{
+    return pull->state != SL_PULL_IDLE && (pull->state != SL_PULL_WAITING || pull->latest_ns == 0);
+}
+
 void sl_pull_start(struct sl_engine *e, struct sl_log *log, uint32_t source_slot, uint64_t delay_ns)
 {
     struct sl_pull *pull = &log->pull;
     if (pull->state == SL_PULL_IDLE) {
         pull->failures = 0;
-
+        pull->latest_ns = e->now_ns + POSTPONED_REPAIRS * e->config.repair_delay_ns;
     } else if (pull->state != SL_PULL_WAITING || needs_writer(e, log) ||
                pull->timer.deadline_ns <= e->now_ns + delay_ns) {
         return;
     }
     const bool must_choose =
         needs_writer(e, log) && (e->evidence.is_signed || is_writer_available(e, log));
-    set_source(e, pull, must_choose ? SL_SLOT_NONE : source_slot);
+    if (!has_begun(pull))
+        set_source(pull, must_choose ? SL_SLOT_NONE : source_slot);
     schedule_request(e, pull, delay_ns);
+}
+
+void sl_pull_postpone(struct sl_engine *e, struct sl_log *log, uint32_t bytes)
+{
+    struct sl_pull *pull = &log->pull;
+    if (pull->state != SL_PULL_WAITING || has_begun(pull))
+        return;
+    const uint64_t earned_ns =
+        pull->timer.deadline_ns + POSTPONING_SHARE * sl_log_cost_ns(e, bytes);
+    const uint64_t max_ns = SL_MIN(pull->latest_ns, e->now_ns + e->config.dissemination_ns);
+    if (pull->timer.deadline_ns < max_ns)
+        sl_timer_set(&e->timers, &pull->timer, SL_MIN(earned_ns, max_ns));
 }
 
 void sl_pull_stop(struct sl_engine *e, struct sl_log *log)
@@ -223,7 +248,7 @@ static bool update_source(struct sl_engine *e, struct sl_log *log)
 {
     struct sl_pull *pull = &log->pull;
     if (pull->strikes >= STRIKES_MAX || !sl_log_is_peer(e, pull->source_slot)) {
-        set_source(e, pull, choose_source(e, log));
+        set_source(pull, choose_source(e, log));
         pull->is_source_chosen = true;
         /* Do not carry over a position that only the last source has claimed. */
         log->position = SL_MIN(log->position, log->highest);
@@ -234,38 +259,40 @@ static bool update_source(struct sl_engine *e, struct sl_log *log)
 /* Return how many more frames this node can afford to receive. */
 static uint32_t count_affordable_frames(struct sl_engine *e)
 {
-    uint32_t max = e->evidence.keeps_signatures ? SIGNED_FRAMES_MAX : SL_WINDOW_FRAMES_MAX;
-    if (!sl_log_has_own_limit(e)) {
-        /* Leave half of the budget for serving the peers' requests. */
-        const uint32_t frames =
-            (sl_budget_kv_request_bytes(e) / 2 + e->config.frame_bytes - 1) / e->config.frame_bytes;
-        e->logs->items->pace.was_throttled |= frames == 0;
-        max = SL_MIN(max, frames);
-    }
+    const uint64_t by_rate = IN_FLIGHT_NS / (sl_log_cost_ns(e, e->config.frame_bytes) + 1) + 1;
+    const uint32_t window =
+        e->evidence.keeps_signatures ? SL_SIGNED_FRAMES_MAX : SL_WINDOW_FRAMES_MAX;
+    const uint32_t max = (uint32_t)SL_MIN(by_rate, window);
     return max > e->logs->pulled_frames ? max - e->logs->pulled_frames : 0;
 }
 
-static bool can_verify_reply(struct sl_engine *e, uint32_t source_slot)
+/* While RX is congested, pulls get the same share as each stream. */
+void sl_pull_charge_reply(struct sl_engine *e, uint32_t bytes)
 {
-    const struct sl_cpu_account account = {&e->work[SL_WORK_AUTHENTICATED], SL_CPU_PERCENT_MEMBERS,
-                                           sl_view_slot_id(e->view, source_slot)};
-    return !e->evidence.keeps_signatures ||
-           sl_cpu_has_reserve(account, e->now_ns, SIGNED_RESERVE_NS);
+    struct sl_rate_limiter *limiter = &e->logs->pull_limiter;
+    sl_log_charge(e, SL_LOG_RX, bytes);
+    if (sl_log_wait_ns(e, SL_LOG_RX, SL_CREDIT_REQUEST) > 0)
+        sl_rate_charge(limiter, e->now_ns, sl_inbound_fair_cost_ns(e, bytes));
+    else
+        *limiter = (struct sl_rate_limiter){0};
 }
 
-/*
- * While rumors compete for a shared limit, they leave many gaps, which peers have too and later
- * rumors fill. Ration the requests for those, but not the ones of a transfer in progress.
- */
-static bool admit_request(struct sl_engine *e, const struct sl_log *log)
+static uint64_t request_wait_ns(struct sl_engine *e)
 {
-    const bool is_congested = !sl_log_has_own_limit(e) && sl_items_is_busy(e, e->logs->items);
-    const bool is_progressing = log->pull.requests > 0 && log->pull.strikes == 0;
-    if (!is_congested || is_progressing || log->via == SL_VIA_SYNC || log->is_awaited)
+    const uint64_t wait_ns = sl_log_wait_ns(e, SL_LOG_RX, SL_CREDIT_REQUEST);
+    return SL_MIN(wait_ns, sl_rate_debt_ns(&e->logs->pull_limiter, e->now_ns));
+}
+
+static bool can_verify_reply(struct sl_engine *e, const struct sl_log *log)
+{
+    struct sl_cpu_account account = {&e->work[SL_WORK_AUTHENTICATED], SL_CPU_PERCENT_MEMBERS,
+                                     log->head.writer_id};
+    if (!e->evidence.keeps_signatures)
         return true;
-    const uint64_t spacing_ns = GAP_SPACING_DISSEMINATIONS * e->config.dissemination_ns;
-    return sl_rate_admit(&e->logs->gap_request_limiter, e->now_ns, spacing_ns,
-                         GAP_BURST * spacing_ns);
+    if (!sl_cpu_has_reserve(account, e->now_ns, SL_VERIFY_PAUSE_RESERVE_NS))
+        return false;
+    account.sender = sl_view_slot_id(e->view, log->pull.source_slot);
+    return sl_cpu_has_reserve(account, e->now_ns, SL_VERIFY_RESERVE_NS);
 }
 
 static void send_request(struct sl_engine *e, struct sl_log_tx *tx, struct sl_log *log,
@@ -274,6 +301,9 @@ static void send_request(struct sl_engine *e, struct sl_log_tx *tx, struct sl_lo
     struct sl_pull *pull = &log->pull;
     if (tx->peer_slot != pull->source_slot) {
         sl_log_tx_flush(e, tx);
+        /* The source refuses the cluster key if it has already paired with this node. */
+        if (e->evidence.is_signed)
+            sl_log_greet_peer(e, pull->source_slot);
         *tx = sl_log_tx_request(e, pull->source_slot);
     }
     const uint32_t pmtu_bytes = sl_pmtu_bytes(e, sl_pmtu_zone_index(e, pull->source_slot));
@@ -281,12 +311,12 @@ static void send_request(struct sl_engine *e, struct sl_log_tx *tx, struct sl_lo
         .writer_id = log->head.writer_id,
         .run = log->head.run,
         .version = log->position,
-        .frames = (uint8_t)SL_MIN(pull->window.frames, max_frames),
+        .frames = (uint16_t)SL_MIN(pull->window.frames, max_frames),
         .frame_bytes = (uint16_t)pmtu_bytes,
     };
     uint8_t *out = sl_log_tx_reserve(e, tx, SL_POSITION_BYTES);
     if (out != NULL)
-        tx->length_bytes += sl_position_write(out, SL_RECORD_RANGE_REQUEST, &request);
+        tx->length_bytes += sl_position_write(out, &request);
     pull->frames = request.frames;
     pull->received_frames = 0;
     pull->requested_after = log->position;
@@ -303,10 +333,8 @@ static void request_or_postpone(struct sl_engine *e, struct sl_log_tx *tx, struc
         sl_log_tx_flush(e, tx); /* validating the writer needs the buffer */
     if (sl_engine_slot_is_cert_expired(e, log->writer_slot) || !update_source(e, log))
         record_failure(e, log);
-    else if (log->cleanup != SL_CLEANUP_NONE || !can_verify_reply(e, log->pull.source_slot))
+    else if (log->cleanup != SL_CLEANUP_NONE || !can_verify_reply(e, log))
         schedule_request(e, &log->pull, retry_ns);
-    else if (!admit_request(e, log))
-        schedule_request(e, &log->pull, sl_engine_jitter(e, e->config.dissemination_ns));
     else /* leave half of the frames to other logs, in case this source stalls */
         send_request(e, tx, log, (frames + 1) / 2);
 }
@@ -316,8 +344,13 @@ void sl_pull_send_requests(struct sl_engine *e)
     struct sl_logs *logs = e->logs;
     struct sl_log_tx tx = {.peer_slot = SL_SLOT_NONE};
     const uint64_t retry_ns = e->config.gossip_interval_ns / 4;
+    const uint64_t wait_ns = request_wait_ns(e);
     if (e->phase >= SL_PHASE_LEAVING)
         return;
+    if (wait_ns > 0) {
+        sl_logs_schedule(e, SL_LOG_TIMER_PULLS, wait_ns);
+        return;
+    }
     for (uint32_t i = 0; i < SL_LOG_STEP_ENTRIES && logs->ready_pulls.count > 0; i++) {
         struct sl_log *log =
             &logs->open[(logs->ready_pulls.heap[0].timer->index - SL_LOG_TIMERS) / 2];
@@ -332,27 +365,6 @@ void sl_pull_send_requests(struct sl_engine *e)
 }
 
 /* ---- Serving ---- */
-
-static struct sl_cpu_account served_account(struct sl_engine *e, const struct sl_log_tx *tx)
-{
-    return (struct sl_cpu_account){&e->logs->served, SERVED_PERCENT,
-                                   sl_view_slot_id(e->view, tx->peer_slot)};
-}
-
-static bool may_serve(struct sl_engine *e, const struct sl_log_tx *tx)
-{
-    if (sl_log_has_own_limit(e))
-        return sl_cpu_has_credit(served_account(e, tx), e->now_ns);
-    /*
-     * The replies to this node's own pulls will count too. Also leave something for gossip, or one
-     * long log would delay the updates of all other members.
-     */
-    const uint32_t expected_bytes = e->logs->pulled_frames * e->config.frame_bytes;
-    const bool has_budget =
-        sl_budget_kv_reply_bytes(e) > expected_bytes && sl_budget_kv_bytes(e) > SL_FRAME_BYTES_MIN;
-    e->logs->items->pace.was_throttled |= !has_budget;
-    return has_budget;
-}
 
 /* Describe the part of the log that a request asks for, and return its tree. */
 static const struct sl_order_tree *find_requested_range(const struct sl_logs *logs,
@@ -384,17 +396,18 @@ static uint32_t send_ranges(struct sl_engine *e, struct sl_log_tx *tx, const str
     const struct sl_order_tree *tree = find_requested_range(e->logs, log, request, &rest);
     for (uint32_t count = 1;; count++) {
         struct sl_range range = rest;
-        uint8_t *record = sl_log_tx_begin_range(e, tx, tree, &range, range.head.newest);
+        uint8_t *record = sl_log_tx_begin_range(e, tx, tree, &range);
         if (record == NULL)
             return count;
-        const bool is_last =
-            count >= max_frames || range.through >= range.head.newest || !may_serve(e, tx);
+        const uint32_t bytes = (uint32_t)(tx->buffer.bytes + tx->length_bytes - record) +
+                               (record == tx->buffer.bytes + SL_HEADER_BYTES ? SL_HEADER_BYTES : 0);
+        sl_log_charge(e, SL_LOG_TX, bytes);
+        sl_log_charge_peer(e, tx->peer_slot, bytes);
+        const bool is_last = count >= max_frames || range.through >= range.head.newest ||
+                             !sl_log_may_serve(e, tx->peer_slot);
         range.flags |= is_last ? SL_RANGE_LAST : 0;
-        const uint32_t bytes = SL_HEADER_BYTES + sl_log_tx_end_range(tx, record, &range);
-        /* Charge at least the CPU time, which is the only limit if the bandwidth is unlimited. */
-        if (sl_log_has_own_limit(e))
-            sl_cpu_charge(served_account(e, tx), e->now_ns,
-                          SL_MAX(sl_state_cost_ns(&e->fast, bytes), SL_COST_REPLY_NS));
+        sl_range_write_head(record, (uint32_t)(tx->buffer.bytes + tx->length_bytes - record),
+                            &range);
         if (is_last)
             return count;
         rest.after = range.through;
@@ -405,7 +418,7 @@ void sl_pull_serve(struct sl_engine *e, struct sl_log_tx *tx, const struct sl_po
                    uint32_t *frames_left)
 {
     const uint32_t writer_slot = sl_items_find_originator(e->logs->items, request->writer_id);
-    if (writer_slot == SL_SLOT_NONE || *frames_left == 0 || !may_serve(e, tx))
+    if (writer_slot == SL_SLOT_NONE || *frames_left == 0 || !sl_log_may_serve(e, tx->peer_slot))
         return;
     const uint32_t frame_bytes = SL_MAX(request->frame_bytes, (uint32_t)SL_FRAME_BYTES_MIN);
     tx->frame_bytes = SL_MIN(tx->frame_bytes, frame_bytes);

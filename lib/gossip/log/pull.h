@@ -12,12 +12,18 @@ __BEGIN_DECLS
 /* A pull that has failed this many times in a row is unlikely to succeed soon. */
 #define SL_PULL_FAILURES_MANY 4
 
+/* Return how long to wait before pulling entries that a stream may be about to deliver. */
+uint64_t sl_pull_delay_ns(const struct sl_engine *e);
+
 /*
  * Pull the log after delay_ns, unless a pull is about to do that anyway. source_slot is a peer that
- * probably has the log, or SL_SLOT_NONE.
+ * probably has the log, or SL_SLOT_NONE. It never replaces the source of a pull that has begun.
  */
 void sl_pull_start(struct sl_engine *e, struct sl_log *log, uint32_t source_slot,
                    uint64_t delay_ns);
+
+/* Postpone a pull that has not begun, because a stream has delivered this many bytes of the log. */
+void sl_pull_postpone(struct sl_engine *e, struct sl_log *log, uint32_t bytes);
 
 void sl_pull_stop(struct sl_engine *e, struct sl_log *log);
 
@@ -38,6 +44,9 @@ void sl_pull_handle_range(struct sl_engine *e, struct sl_log *log, uint32_t peer
 
 /* Handle the expiry of log->pull.timer. */
 void sl_pull_handle_timer(struct sl_engine *e, struct sl_log *log);
+
+/* Charge a frame that replies to a pull. */
+void sl_pull_charge_reply(struct sl_engine *e, uint32_t bytes);
 
 /* Send the requests that the budgets allow. Handles SL_LOG_TIMER_PULLS. */
 void sl_pull_send_requests(struct sl_engine *e);

@@ -60,7 +60,7 @@ static void send_request(struct sl_engine *e, const struct sl_log *log)
     struct sl_log_tx tx = sl_log_tx_request(e, current_peer(recovery));
     uint8_t *out = sl_log_tx_reserve(e, &tx, SL_POSITION_BYTES);
     if (out != NULL)
-        tx.length_bytes += sl_position_write(out, SL_RECORD_RANGE_REQUEST, &request);
+        tx.length_bytes += sl_position_write(out, &request);
     sl_log_tx_flush(e, &tx);
     recovery->tries++;
     recovery->retry_ns = e->now_ns + SL_MAX(e->config.probe_try_interval_ns, RETRY_NS_MIN);
@@ -69,7 +69,7 @@ static void send_request(struct sl_engine *e, const struct sl_log *log)
 static void send_due_request(struct sl_engine *e, const struct sl_log *log)
 {
     struct sl_recovery *recovery = &e->logs->recovery;
-    const bool has_budget = sl_log_has_own_limit(e) || sl_budget_kv_request_bytes(e) > 0;
+    const bool has_budget = sl_log_wait_ns(e, SL_LOG_RX, SL_CREDIT_REQUEST) == 0;
     while (recovery->peers_left > 0 && e->now_ns >= recovery->retry_ns && has_budget) {
         if (recovery->tries < TRIES_MAX && sl_log_is_peer(e, current_peer(recovery)))
             send_request(e, log);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/log/replica.h"
 
-#include "lib/gossip/log/announce.h"
 #include "lib/gossip/log/writer.h"
 #include "lib/wire/input.h"
 
@@ -17,18 +16,21 @@
 #define DISPUTE_COST_NS       (3 * SL_SECOND_NS)
 #define DISPUTE_ENTRY_COST_NS SL_MILLISECOND_NS
 #define DISPUTE_BURST_NS      (15 * SL_SECOND_NS)
-/* Gossip intervals of silence after which a writer's stream counts as interrupted. */
-#define STREAM_SILENCE_ROUNDS 2
 
 /* What the source of an entry may change. */
 struct source {
     enum sl_via via;
     /* The source has exactly the current entries up to this version, or 0 if it is not trusted. */
     uint64_t exact_through;
-    bool is_forwarded; /* gossip the entry even if the log is incomplete */
-    bool is_unproven;  /* only its signed entries count, and not the position that it claims */
-    bool may_add;      /* it may add entries that this node would take for deleted or overwritten */
+    uint8_t hops;
+    bool may_add; /* it may add entries that this node would take for deleted or overwritten */
     bool may_roll_back; /* it may also replace an entry up to that version with an older one */
+};
+
+/* What the entries of a range have caused. */
+struct outcome {
+    uint32_t stored_count;
+    bool lacks_space;
 };
 
 /* ---- Position ---- */
@@ -41,19 +43,33 @@ void sl_replica_drop_early_ranges(struct sl_logs *logs, const struct sl_log *log
     }
 }
 
-/* Record that a range has arrived. Return true if it closed a gap. */
-static bool advance_position(struct sl_engine *e, struct sl_log *log, const struct sl_range *range)
+/* Remember a range beyond a gap. It joins those that it touches, so one gap needs one element. */
+static void add_early_range(struct sl_engine *e, struct sl_early_range range)
+{
+    struct sl_logs *logs = e->logs;
+    for (uint32_t i = logs->early_count; i-- > 0;) {
+        const struct sl_early_range early = logs->early[i];
+        if (early.writer_slot != range.writer_slot || early.after > range.through ||
+            range.after > early.through)
+            continue;
+        range.after = SL_MIN(range.after, early.after);
+        range.through = SL_MAX(range.through, early.through);
+        logs->early[i] = logs->early[--logs->early_count];
+    }
+    const uint32_t i = logs->early_count < SL_WINDOW_FRAMES_MAX
+                           ? logs->early_count++
+                           : sl_random_below(&e->random, SL_WINDOW_FRAMES_MAX);
+    logs->early[i] = range;
+}
+
+static void advance_position(struct sl_engine *e, struct sl_log *log, const struct sl_range *range)
 {
     struct sl_logs *logs = e->logs;
     if (range->after > log->position) {
-        const uint32_t i = logs->early_count < SL_WINDOW_FRAMES_MAX
-                               ? logs->early_count++
-                               : sl_random_below(&e->random, SL_WINDOW_FRAMES_MAX);
-        logs->early[i] = (struct sl_early_range){log->writer_slot, range->after, range->through};
-        return false;
+        add_early_range(e, (struct sl_early_range){log->writer_slot, range->after, range->through});
+        return;
     }
     log->position = SL_MAX(log->position, range->through);
-    const uint32_t count_before = logs->early_count;
     for (uint32_t i = logs->early_count; i-- > 0;) {
         const struct sl_early_range early = logs->early[i];
         if (early.writer_slot != log->writer_slot || early.after > log->position)
@@ -62,7 +78,6 @@ static bool advance_position(struct sl_engine *e, struct sl_log *log, const stru
         logs->early[i] = logs->early[--logs->early_count];
         i = logs->early_count;
     }
-    return logs->early_count < count_before;
 }
 
 static void start_pass(struct sl_engine *e, struct sl_log *log, bool is_rescan)
@@ -95,7 +110,9 @@ static void rewind_log(struct sl_engine *e, struct sl_log *log, uint32_t peer_sl
         log->rewinds++;
     if (log->rewinds >= IMMEDIATE_REWINDS)
         log->rewind_ns = e->now_ns + (e->config.gossip_interval_ns << log->rewinds);
-    sl_pull_rewind(e, log, log->rewinds == 1 ? peer_slot : SL_SLOT_NONE);
+    /* Complete copies may be rare, so stay with one, unless it has appointed itself again. */
+    const bool keeps_source = log->rewinds == 1 || (log->pull.is_source_chosen && !is_transient);
+    sl_pull_rewind(e, log, keeps_source ? peer_slot : SL_SLOT_NONE);
 }
 
 void sl_replica_dispute(struct sl_engine *e, struct sl_log *log, uint32_t peer_slot,
@@ -239,7 +256,7 @@ static bool enter_run(struct sl_engine *e, struct sl_log *log, const struct sl_s
             log->previous_verified = log->verified;
         log->head.run = entry->run;
         log->highest = log->target = version;
-        log->verified = log->floor = log->rewind_ns = log->rewinds = 0;
+        log->verified = log->floor = log->relayed = log->rewind_ns = log->rewinds = 0;
         log->is_disputed = false;
         start_pass(e, log, false);
         log->pull.requested_after = 0;
@@ -288,10 +305,9 @@ static enum action choose_action(const struct sl_logs *logs, const struct sl_log
     return rolls_back || wins_tie ? STORE : IGNORE;
 }
 
-/* Merge an entry of the log's run. Return the result of storing it, or SL_ITEMS_STORED if known. */
-static enum sl_items_result merge_entry(struct sl_engine *e, struct sl_log *log,
-                                        struct sl_state_record *entry, uint32_t slot_hint,
-                                        const struct source *source)
+/* Merge an entry of the log's run. */
+static void merge_entry(struct sl_engine *e, struct sl_log *log, struct sl_state_record *entry,
+                        uint32_t slot_hint, const struct source *source, struct outcome *outcome)
 {
     struct sl_items *items = e->logs->items;
     struct sl_item_ref ref = sl_items_find(items, entry->id, log->writer_slot, slot_hint);
@@ -299,17 +315,19 @@ static enum sl_items_result merge_entry(struct sl_engine *e, struct sl_log *log,
     if (action == RESTORE)
         sl_entry_restore(e, log, ref.slot);
     if (action != STORE)
-        return SL_ITEMS_STORED;
+        return;
 
     if (entry->has_ttl && entry->left_ms == 0)
         entry->local_status = SL_ITEM_DELETED;
     const enum sl_items_result result = sl_entry_put(e, log, &ref, entry);
     sl_items_count_result(e, items, log->writer_slot, entry, source->via, result);
-    log->lacks_space |= result != SL_ITEMS_STORED;
-    if (result == SL_ITEMS_STORED &&
-        (source->is_forwarded || sl_announce_is_control_entry(items, entry)))
+    if (result != SL_ITEMS_STORED) {
+        log->lacks_space = outcome->lacks_space = true;
+        return;
+    }
+    outcome->stored_count++;
+    if (sl_entry_is_gossiped(items, entry))
         sl_items_forward(e, items, &ref, entry, source->via);
-    return result;
 }
 
 struct sl_log *sl_replica_open(struct sl_engine *e, uint64_t writer_id)
@@ -322,32 +340,18 @@ struct sl_log *sl_replica_open(struct sl_engine *e, uint64_t writer_id)
     return sl_log_open(e, slot);
 }
 
-/*
- * Under a shared limit, rumors wait in queues and overtake each other. A gap in a log is then no
- * reason to hold a rumor back, or to pull at once.
- */
-static bool is_paced_rumor(const struct sl_engine *e, enum sl_via via)
-{
-    return via != SL_VIA_SYNC && !sl_log_has_own_limit(e);
-}
-
 /* Handle an entry that has advanced the log, or that could not be stored although it would have. */
-static void handle_new_entry(struct sl_engine *e, struct sl_log *log,
-                             const struct sl_state_record *entry, enum sl_via via,
+static void handle_new_entry(struct sl_engine *e, struct sl_log *log, enum sl_via via,
                              uint64_t sender_id)
 {
-    log->via = via;
-    log->hops = entry->hops;
-    e->learned[SL_STORE_KV] += via == SL_VIA_SYNC;
+    /* A recent entry is probably on its way, and no reason to prolong anti-entropy. */
+    const bool is_overdue = log->highest + e->config.dissemination_ns / 1000 < sl_engine_wall_us(e);
+    e->learned[SL_STORE_KV] += via == SL_VIA_SYNC && is_overdue;
     check_digest(e, log);
-    if (sl_log_is_complete(log) || e->now_ns < log->streamed_until_ns)
-        return;
-    /* A control entry overtakes the others, so its sender may not have them yet. */
-    const bool is_early = via != SL_VIA_SYNC && sl_announce_is_control_entry(e->logs->items, entry);
-    uint64_t delay_ns = is_early ? e->config.gossip_interval_ns : 0;
-    if (is_paced_rumor(e, via))
-        delay_ns = e->config.dissemination_ns;
-    sl_pull_start(e, log, sl_view_find(e->view, sender_id, NULL), delay_ns);
+    /* A rumor overtakes the other entries, so its sender may not have them yet. */
+    if (!sl_log_is_complete(log))
+        sl_pull_start(e, log, sl_view_find(e->view, sender_id, NULL),
+                      via == SL_VIA_SYNC ? sl_pull_delay_ns(e) : e->config.dissemination_ns);
 }
 
 static void dispute_conflicting_entry(struct sl_engine *e, struct sl_log *log,
@@ -371,21 +375,17 @@ void sl_replica_merge_entry(struct sl_engine *e, struct sl_item_ref *ref,
     if (log == NULL)
         return;
     const uint64_t version = sl_item_version(entry->word), highest = log->highest;
-    const struct source source = {.via = via, .is_forwarded = is_paced_rumor(e, via)};
+    const struct source source = {.via = via};
+    struct outcome outcome = {0};
     if (enter_run(e, log, entry)) {
         dispute_conflicting_entry(e, log, entry, sender_id);
         entry->hash = sl_log_entry_hash(&e->cluster, entry);
-        /* Earlier entries may free the space that this one needs. */
-        if (merge_entry(e, log, entry, ref->slot, &source) != SL_ITEMS_STORED)
-            raise_target(log, version);
+        merge_entry(e, log, entry, ref->slot, &source, &outcome);
     }
+    if (outcome.lacks_space) /* earlier entries may free the space that this one needs */
+        raise_target(log, version);
     if (log->highest > highest)
-        handle_new_entry(e, log, entry, via, sender_id);
-    check_digest(e, log);
-    if (source.is_forwarded)
-        log->announced = log->head.newest;
-    else if (sl_log_is_complete(log))
-        sl_announce_log(e, log);
+        handle_new_entry(e, log, via, sender_id);
     sl_replica_settle(e, log);
 }
 
@@ -436,21 +436,20 @@ static bool read_batch(const struct sl_engine *e, struct sl_range *rest, struct 
     return batch->count > 0;
 }
 
-/*
- * Merge the entries of a range of the log's run, and lower range->through if that takes too long.
- * Return false if there was no space for one of them.
+/* Merge the entries of a range of the log's run, and lower range->through if that takes too long.
  */
-static bool merge_entries(struct sl_engine *e, struct sl_log *log, struct sl_range *range,
-                          const struct source *source)
+static struct outcome merge_entries(struct sl_engine *e, struct sl_log *log, struct sl_range *range,
+                                    const struct source *source)
 {
     uint64_t compared = SL_MAX(range->after, log->position);
     uint32_t work_left = ABSENT_PER_RANGE_MAX;
-    bool has_space = true;
+    struct outcome outcome = {0};
     struct batch batch;
     while (read_batch(e, range, &batch)) {
         for (uint32_t i = 0; i < batch.count && !is_being_emptied(log); i++) {
             struct sl_state_record *entry = &batch.entries[i];
             const uint64_t version = sl_item_version(entry->word);
+            entry->hops = source->hops;
             if (!sl_items_admit(e, e->logs->items, entry)) {
                 log->is_pass_unreliable = true;
                 compared = SL_MAX(compared, version);
@@ -459,12 +458,12 @@ static bool merge_entries(struct sl_engine *e, struct sl_log *log, struct sl_ran
             if (!mark_absent(e, log, &compared, SL_MIN(version, source->exact_through), entry->id,
                              &work_left)) {
                 range->through = compared;
-                return has_space;
+                return outcome;
             }
-            has_space &= merge_entry(e, log, entry, batch.slots[i], source) == SL_ITEMS_STORED;
+            merge_entry(e, log, entry, batch.slots[i], source, &outcome);
         }
     }
-    return has_space;
+    return outcome;
 }
 
 /* Return true if the range is of the log's run. Only an entry can prove that a new one began. */
@@ -475,108 +474,93 @@ static bool enter_range_run(struct sl_engine *e, struct sl_log *log, struct sl_r
         if (sl_items_admit(e, e->logs->items, &entry))
             (void)enter_run(e, log, &entry);
     }
-    return range.head.run == log->head.run;
+    return range.head.run != 0 && range.head.run == log->head.run && !is_being_emptied(log);
+}
+
+struct sl_relayed sl_replica_merge_relayed(struct sl_engine *e, uint32_t peer_slot,
+                                           const struct sl_range *range, uint8_t hops)
+{
+    struct sl_relayed result = {.writer_slot = SL_SLOT_NONE};
+    struct sl_log *log = sl_replica_open(e, range->head.writer_id);
+    if (log == NULL)
+        return result;
+    if (log == e->logs->own) { /* a detour around a broken link may lead through the writer */
+        result.writer_slot = range->head.run == log->head.run ? log->writer_slot : SL_SLOT_NONE;
+        return result;
+    }
+    if (!enter_range_run(e, log, *range)) {
+        sl_replica_settle(e, log);
+        return result;
+    }
+    const struct source source = {.via = SL_VIA_GOSSIP, .hops = hops};
+    const uint64_t position = log->position;
+    struct sl_range rest = *range;
+    result.is_appended = range->after >= log->head.newest;
+    const struct outcome outcome = merge_entries(e, log, &rest, &source);
+    /* Only a stored entry proves that the writer has reached the end of the range. */
+    rest.through = SL_MIN(rest.through, log->highest);
+    result.writer_slot = log->writer_slot;
+    result.stored_count = outcome.stored_count;
+    result.lacks_space = outcome.lacks_space;
+    result.is_new = outcome.stored_count > 0 || rest.through > log->relayed;
+    log->relayed = SL_MAX(log->relayed, rest.through);
+    if (rest.through > SL_MAX(rest.after, position)) {
+        log->is_pass_unreliable = true;
+        advance_position(e, log, &rest);
+    }
+    if (outcome.lacks_space)
+        raise_target(log, range->through);
+    check_digest(e, log);
+    if (log->position > position)
+        sl_pull_postpone(e, log, (uint32_t)(range->entries.end - range->entries.at));
+    /* A gap is usually a frame that is about to be retransmitted. */
+    if (needs_pull(e, log) && log->pull.state == SL_PULL_IDLE)
+        sl_pull_start(e, log, peer_slot, e->config.dissemination_ns);
+    sl_replica_settle(e, log);
+    return result;
 }
 
 static struct source evaluate_source(const struct sl_engine *e, const struct sl_log *log,
                                      const struct sl_input *input, uint32_t peer_slot,
                                      const struct sl_range *range)
 {
-    const bool is_pushed = (range->flags & SL_RANGE_PUSHED) != 0;
     const bool is_authentic = !sl_log_may_be_spoofed(e, input);
-    const bool is_substitute = is_authentic && !is_pushed && sl_pull_has_substitute(e, log);
-    struct source source = {.via = is_pushed ? SL_VIA_GOSSIP : log->via,
+    struct source source = {.via = SL_VIA_SYNC,
                             .may_roll_back = !e->evidence.is_signed ||
                                              (is_authentic && peer_slot == log->writer_slot)};
-    source.is_unproven = is_pushed && sl_log_avoids_pair_key(e, input, peer_slot);
     source.may_add = source.may_roll_back || log->is_disputed;
-    const bool is_trusted = source.may_roll_back || is_substitute;
+    const bool is_trusted =
+        source.may_roll_back || (is_authentic && sl_pull_has_substitute(e, log));
     if (is_trusted && range->verified >= log->floor)
         source.exact_through = range->verified;
     return source;
 }
 
-/* Return true if the range closed a gap. */
-static bool apply_range(struct sl_engine *e, struct sl_log *log, uint32_t peer_slot,
-                        struct sl_range range, const struct source *source)
+static void apply_range(struct sl_engine *e, struct sl_log *log, const struct sl_input *input,
+                        uint32_t peer_slot, struct sl_range range)
 {
-    const bool has_space = merge_entries(e, log, &range, source);
+    const struct source source = evaluate_source(e, log, input, peer_slot, &range);
+    const struct outcome outcome = merge_entries(e, log, &range, &source);
+    sl_log_charge_writer(e, input, true, log->head.writer_id, outcome.stored_count);
     if (is_being_emptied(log))
-        return false;
+        return;
     log->is_pass_unreliable |= range.through > log->position && range.verified < range.through;
     check_digest(e, log);
-    if (source->is_unproven)
-        return false;
-    const bool closes_gap = advance_position(e, log, &range);
+    advance_position(e, log, &range);
     raise_target(log, range.head.newest);
     if (log->position >= range.head.newest)
-        finish_pass(e, log, peer_slot, &range, source);
-    else if (!has_space && range.flags & SL_RANGE_PUSHED)
-        rewind_log(e, log, peer_slot, &range); /* a stream that lags never ends its pass */
-    return closes_gap;
+        finish_pass(e, log, peer_slot, &range, &source);
 }
 
-static void send_ack(struct sl_engine *e, const struct sl_log *log, const struct sl_input *input,
-                     bool has_gap)
-{
-    const struct sl_position ack = {.writer_id = log->head.writer_id,
-                                    .run = log->head.run,
-                                    .version = log->position,
-                                    .has_gap = has_gap};
-    struct sl_log_tx tx = sl_log_tx_reply(e, log->writer_slot, input);
-    if (!sl_log_has_own_limit(e) && !sl_budget_allows_reply(e, SL_CLASS_BULK))
-        return;
-    uint8_t *out = sl_log_tx_reserve(e, &tx, SL_POSITION_BYTES);
-    if (out != NULL)
-        tx.length_bytes += sl_position_write(out, SL_RECORD_RANGE_ACK, &ack);
-    if (!sl_log_has_own_limit(e))
-        sl_meter_add(&e->reply_meters[SL_CLASS_BULK], e->now_ns, tx.length_bytes);
-    sl_log_tx_flush(e, &tx);
-    sl_items_validate_peer(e, log->writer_slot);
-}
-
-/* The writer retransmits what is missing, so pull only if its stream stops. */
-static void follow_stream(struct sl_engine *e, struct sl_log *log, const struct sl_range *range)
-{
-    const uint64_t silence_ns = STREAM_SILENCE_ROUNDS * e->config.gossip_interval_ns;
-    log->streamed_until_ns = e->now_ns + silence_ns;
-    sl_pull_stop(e, log);
-    if (needs_pull(e, log))
-        sl_pull_start(e, log, SL_SLOT_NONE, silence_ns);
-    log->via = SL_VIA_GOSSIP;
-    log->hops = 1;
-    if (range->flags & SL_RANGE_RELAY) {
-        log->must_relay = true;
-        sl_logs_expedite(e, &log->timer, e->now_ns + e->config.gossip_interval_ns / 2);
-    } else if (!log->must_relay) {
-        log->announced = log->head.newest;
-    }
-}
-
-/*
- * If the highest version seen is not stored and the writer has not reached it in that run, it was
- * forged. A pushed range of another run proves nothing, because it may be a replay.
- */
+/* If the highest version seen is not stored and the writer has not reached it, it was forged. */
 static void forget_forged_version(struct sl_log *log, const struct sl_range *from_writer)
 {
-    const bool is_same_run = from_writer->head.run == log->head.run;
-    const bool is_fresh = !(from_writer->flags & SL_RANGE_PUSHED) || is_same_run;
-    const bool is_reached = is_same_run && from_writer->head.newest >= log->highest;
-    if (!is_fresh || is_reached || log->head.newest >= log->highest || is_being_emptied(log))
+    const bool is_reached =
+        from_writer->head.run == log->head.run && from_writer->head.newest >= log->highest;
+    if (is_reached || log->head.newest >= log->highest || is_being_emptied(log))
         return;
     log->highest = log->head.newest;
     log->floor = SL_MIN(log->floor, log->highest);
-}
-
-static void finish_pushed_range(struct sl_engine *e, struct sl_log *log,
-                                const struct sl_input *input, const struct sl_range *range,
-                                uint64_t old_position, bool closes_gap)
-{
-    const bool has_gap = range->head.run != log->head.run || log->position < range->through;
-    if (log->position != old_position && !sl_log_may_be_spoofed(e, input))
-        follow_stream(e, log, range);
-    if (range->flags & SL_RANGE_LAST || closes_gap || log->position < old_position)
-        send_ack(e, log, input, has_gap);
 }
 
 void sl_replica_merge_range(struct sl_engine *e, const struct sl_input *input, uint32_t peer_slot,
@@ -585,27 +569,14 @@ void sl_replica_merge_range(struct sl_engine *e, const struct sl_input *input, u
     struct sl_log *log = sl_replica_open(e, range->head.writer_id);
     if (log == NULL)
         return;
-    if (!(range->flags & SL_RANGE_PUSHED) && !sl_pull_is_source(log, peer_slot)) {
+    if (!sl_pull_is_source(log, peer_slot)) {
         sl_log_close_if_idle(e, log);
         return;
     }
     if (peer_slot == log->writer_slot && !sl_log_may_be_spoofed(e, input))
         forget_forged_version(log, range);
-
-    const uint64_t position = log->position;
-    bool closes_gap = false;
-    if (range->head.run != 0 && enter_range_run(e, log, *range) &&
-        log->cleanup == SL_CLEANUP_NONE) {
-        const struct source source = evaluate_source(e, log, input, peer_slot, range);
-        closes_gap = apply_range(e, log, peer_slot, *range, &source);
-    }
-
-    if (range->flags & SL_RANGE_PUSHED) {
-        finish_pushed_range(e, log, input, range, position, closes_gap);
-    } else {
-        if (log->position >= range->head.newest && !is_being_emptied(log))
-            sl_announce_log(e, log);
-        sl_pull_handle_range(e, log, peer_slot, range);
-    }
+    if (enter_range_run(e, log, *range) && log->cleanup == SL_CLEANUP_NONE)
+        apply_range(e, log, input, peer_slot, *range);
+    sl_pull_handle_range(e, log, peer_slot, range);
     sl_replica_settle(e, log);
 }

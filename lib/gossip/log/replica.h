@@ -22,7 +22,20 @@ void sl_replica_settle(struct sl_engine *e, struct sl_log *log);
 void sl_replica_merge_entry(struct sl_engine *e, struct sl_item_ref *ref,
                             struct sl_state_record *entry, enum sl_via via, uint64_t sender_id);
 
-/* Merge a range that its writer pushed or that this node requested. */
+/* The outcome of merging a RELAY. */
+struct sl_relayed {
+    uint32_t writer_slot; /* SL_SLOT_NONE if this node does not store the range's run */
+    uint32_t stored_count;
+    bool is_new;      /* the tree has not brought this node the range before */
+    bool is_appended; /* the log had no entries in the range or after it */
+    bool lacks_space;
+};
+
+/* Merge a range that a peer has relayed. It only adds entries, and leaves all repair to pulls. */
+struct sl_relayed sl_replica_merge_relayed(struct sl_engine *e, uint32_t peer_slot,
+                                           const struct sl_range *range, uint8_t hops);
+
+/* Merge a range that this node has requested. */
 void sl_replica_merge_range(struct sl_engine *e, const struct sl_input *input, uint32_t peer_slot,
                             const struct sl_range *range);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/log/replication.h"
 
-#include "lib/gossip/log/announce.h"
 #include "lib/gossip/log/audit.h"
+#include "lib/gossip/log/inbound.h"
 #include "lib/gossip/member/merge.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record_prefix.h"
@@ -29,10 +29,8 @@ void sl_replication_start(struct sl_engine *e)
     logs->order.secret = sl_random_next(&random);
     logs->live_audit.writer_slot = logs->departed_audit.writer_slot =
         (uint32_t)sl_random_next(&random);
-    logs->streams.view_generation = UINT64_MAX;
     logs->own = sl_log_open(e, e->self_slot);
     logs->own->head.run = 1 + sl_random_below(&random, UINT32_MAX);
-    logs->own->via = SL_VIA_GOSSIP;
 }
 
 /* ---- Frames ---- */
@@ -45,6 +43,11 @@ struct frame {
     uint32_t frames_left; /* frames that the reply may still have */
     uint32_t audit_count;
 };
+
+static bool is_stream_frame(const struct sl_input *input)
+{
+    return input->records_bytes > 0 && input->records[0] == SL_RECORD_STREAM;
+}
 
 static bool accept_reply(struct sl_engine *e, const struct sl_input *input)
 {
@@ -62,7 +65,8 @@ static bool accept_reply(struct sl_engine *e, const struct sl_input *input)
 /* Replies are larger than requests, so they go only to the validated address of a live member. */
 static bool accept_request(struct sl_engine *e, const struct frame *frame)
 {
-    if (!sl_log_is_peer(e, frame->peer_slot) || sl_engine_is_draining_backlog(e))
+    if (!sl_log_is_peer(e, frame->peer_slot) || sl_engine_is_draining_backlog(e) ||
+        sl_log_avoids_pair_key(e, frame->input, frame->peer_slot))
         return false;
     if (sl_engine_is_source_validated(e, frame->input))
         return sl_work_try_charge_cpu(e, sl_work_select_cpu_account(e, frame->input, false),
@@ -78,30 +82,44 @@ static bool handle_range(struct sl_engine *e, struct frame *frame, const uint8_t
     struct sl_range range;
     if (!sl_range_read(record, length, &range))
         return false;
-    const bool is_pushed = (range.flags & SL_RANGE_PUSHED) != 0;
-    /* A pushed range fills its frame, so that one frame draws at most one acknowledgment. */
-    if (is_pushed &&
-        (range.head.writer_id != input->header.sender_id || length != input->records_bytes))
-        return false;
-    if (!is_pushed && !accept_reply(e, input))
+    if (!accept_reply(e, input))
         return true;
-    if (!is_pushed && range.flags & SL_RANGE_PREVIOUS)
+    if (range.flags & SL_RANGE_PREVIOUS)
         sl_recovery_handle_range(e, frame->peer_slot, range);
     else
         sl_replica_merge_range(e, input, frame->peer_slot, &range);
     return true;
 }
 
-static bool handle_position(struct sl_engine *e, struct frame *frame, const uint8_t *record,
-                            uint32_t length)
+static bool handle_relay(struct sl_engine *e, struct frame *frame, const uint8_t *record,
+                         uint32_t length)
+{
+    struct sl_range range;
+    struct sl_route route;
+    if (!is_stream_frame(frame->input) || !sl_relay_read(record, length, &range, &route))
+        return false;
+    sl_relay_handle_range(e, frame->input, frame->peer_slot, &range, route);
+    return true;
+}
+
+static bool handle_ack(struct sl_engine *e, struct frame *frame, const uint8_t *record,
+                       uint32_t length)
+{
+    struct sl_stream_ack ack;
+    if (!sl_stream_ack_read(record, length, &ack))
+        return false;
+    if (!sl_log_may_be_spoofed(e, frame->input))
+        sl_stream_handle_ack(e, frame->peer_slot, frame->input->header.probe, &ack);
+    return true;
+}
+
+static bool handle_request(struct sl_engine *e, struct frame *frame, const uint8_t *record,
+                           uint32_t length)
 {
     struct sl_position position;
     if (!sl_position_read(record, length, &position))
         return false;
-    if (*record == SL_RECORD_RANGE_ACK &&
-        !sl_log_avoids_pair_key(e, frame->input, frame->peer_slot))
-        sl_streams_handle_ack(e, frame->peer_slot, frame->input->header.probe, &position);
-    else if (*record == SL_RECORD_RANGE_REQUEST && accept_request(e, frame))
+    if (accept_request(e, frame))
         sl_pull_serve(e, &frame->reply, &position, &frame->frames_left);
     return true;
 }
@@ -112,7 +130,8 @@ static bool handle_audit(struct sl_engine *e, struct frame *frame, const uint8_t
     struct sl_audit audit;
     if (!sl_audit_read(record, length, &audit))
         return false;
-    if (++frame->audit_count <= AUDITS_MAX)
+    if (++frame->audit_count <= AUDITS_MAX &&
+        !sl_log_avoids_pair_key(e, frame->input, frame->peer_slot))
         sl_audit_handle(e, frame->input, frame->peer_slot, &audit);
     return true;
 }
@@ -125,8 +144,7 @@ static bool handle_departed(struct sl_engine *e, struct frame *frame, const uint
         return false;
     if (departed.is_reply && accept_reply(e, frame->input))
         sl_catchup_handle_reply(e, frame->input, frame->peer_slot, &departed);
-    if (!departed.is_reply && accept_request(e, frame) &&
-        (sl_log_has_own_limit(e) || sl_budget_kv_reply_bytes(e) > 0))
+    if (!departed.is_reply && accept_request(e, frame) && sl_log_may_serve(e, frame->peer_slot))
         sl_catchup_serve(e, &frame->reply, &departed);
     return true;
 }
@@ -141,8 +159,11 @@ static bool handle_record(struct sl_engine *e, struct frame *frame, const uint8_
     case SL_RECORD_RANGE:
         return handle_range(e, frame, record, length);
     case SL_RECORD_RANGE_REQUEST:
-    case SL_RECORD_RANGE_ACK:
-        return handle_position(e, frame, record, length);
+        return handle_request(e, frame, record, length);
+    case SL_RECORD_RELAY:
+        return handle_relay(e, frame, record, length);
+    case SL_RECORD_STREAM_ACK:
+        return handle_ack(e, frame, record, length);
     case SL_RECORD_AUDIT:
         return handle_audit(e, frame, record, length);
     case SL_RECORD_DEPARTED:
@@ -152,10 +173,33 @@ static bool handle_record(struct sl_engine *e, struct frame *frame, const uint8_
     }
 }
 
-void sl_replication_handle_frame(struct sl_engine *e, const struct sl_input *input)
+/* Return the sender's slot, or SL_SLOT_NONE if its LOG frames are ignored. */
+static uint32_t find_sender(const struct sl_engine *e, const struct sl_input *input)
 {
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    if (e->logs == NULL || slot == SL_SLOT_NONE || slot == e->self_slot)
+    return e->logs != NULL && slot != e->self_slot ? slot : SL_SLOT_NONE;
+}
+
+bool sl_replication_admit_frame(struct sl_engine *e, const struct sl_input *input)
+{
+    const uint32_t slot = find_sender(e, input);
+    if (slot == SL_SLOT_NONE)
+        return false;
+    if (is_stream_frame(input))
+        return sl_inbound_admit_frame(e, input, slot);
+    const bool is_reply = sl_log_is_reply(e, input);
+    if (is_reply && input->records_bytes > 0 && input->records[0] == SL_RECORD_RANGE)
+        sl_pull_charge_reply(e, SL_HEADER_BYTES + input->records_bytes);
+    if (sl_log_verify_wait_ns(e, input, is_reply, SL_VERIFY_RESERVE_NS) == 0)
+        return true;
+    sl_engine_count_drop(e, SL_DROP_CPU_BUDGET);
+    return false;
+}
+
+void sl_replication_handle_frame(struct sl_engine *e, const struct sl_input *input)
+{
+    const uint32_t slot = find_sender(e, input);
+    if (slot == SL_SLOT_NONE)
         return;
     struct frame frame = {input, slot, sl_log_tx_reply(e, slot, input), SL_WINDOW_FRAMES_MAX, 0};
     if (sl_log_may_be_spoofed(e, input))
@@ -174,19 +218,10 @@ void sl_replication_handle_frame(struct sl_engine *e, const struct sl_input *inp
 
 /* ---- Timers ---- */
 
-static void handle_log_timer(struct sl_engine *e, struct sl_log *log)
-{
-    if (log->must_relay && log->cleanup == SL_CLEANUP_NONE)
-        sl_announce_log(e, log);
-    log->must_relay = false;
-    sl_entries_clean_up(e, log);
-}
-
 void sl_replication_handle_timer(struct sl_engine *e, uint32_t index)
 {
     static void (*const handlers[SL_LOG_TIMERS])(struct sl_engine *) = {
-        [SL_LOG_TIMER_STREAMS] = sl_streams_run,
-        [SL_LOG_TIMER_ANNOUNCE] = sl_announce_own_log,
+        [SL_LOG_TIMER_STREAMS] = sl_relay_run,
         [SL_LOG_TIMER_PULLS] = sl_pull_send_requests,
         [SL_LOG_TIMER_REPUBLISH] = sl_writer_continue_republishing,
         [SL_LOG_TIMER_COLLECT] = sl_entries_collect,
@@ -199,7 +234,7 @@ void sl_replication_handle_timer(struct sl_engine *e, uint32_t index)
     }
     struct sl_log *log = &e->logs->open[(index - SL_LOG_TIMERS) / 2];
     if (index == log->timer.index)
-        handle_log_timer(e, log);
+        sl_entries_clean_up(e, log);
     else
         sl_pull_handle_timer(e, log);
     sl_replica_settle(e, log);
@@ -207,9 +242,23 @@ void sl_replication_handle_timer(struct sl_engine *e, uint32_t index)
 
 /* ---- Members ---- */
 
+/* Gossip the newest entry of a writer that has departed, so that all survivors fetch its log. */
+static void announce_departure(struct sl_engine *e, const struct sl_log *log)
+{
+    const struct sl_item_ref ref = {log->writer_slot, sl_order_last(sl_log_entries(e->logs, log)),
+                                    0};
+    if (ref.slot != SL_SLOT_NONE && !sl_engine_slot_is_cert_expired(e, log->writer_slot))
+        sl_updates_forward(e, e->logs->items, &ref, 1, true);
+}
+
 void sl_replication_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
-    if (e->logs == NULL || previous == 0 || slot == e->self_slot)
+    if (e->logs == NULL || slot == e->self_slot)
+        return;
+    const struct sl_streams *streams = &e->logs->streams;
+    if (streams->confirmed < streams->needed || sl_stream_find(e, slot) != NULL)
+        sl_logs_schedule(e, SL_LOG_TIMER_STREAMS, 0);
+    if (previous == 0)
         return;
     struct sl_log_writer *writer = &e->logs->writers[slot];
     if (sl_order_is_empty(&writer->entries) && writer->open_index == 0 && !writer->is_evicted &&
@@ -230,7 +279,7 @@ void sl_replication_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
         if (log->cleanup == SL_CLEANUP_EVICT)
             log->cleanup = SL_CLEANUP_NONE;
     } else if (!is_live) {
-        sl_announce_departure(e, log);
+        announce_departure(e, log);
     }
     sl_replica_settle(e, log);
 }

@@ -3,7 +3,7 @@
 /* The engine's entry points to the change logs: frames, timers, and member changes. */
 #include "lib/gossip/log/catchup.h"
 #include "lib/gossip/log/recovery.h"
-#include "lib/gossip/log/stream.h"
+#include "lib/gossip/log/relay.h"
 #include "lib/gossip/log/writer.h"
 
 __BEGIN_DECLS
@@ -13,6 +13,10 @@ uint32_t sl_replication_timer_count(const struct sl_config *config);
 
 /* Start this node's run, once it has its member slot and its timers are initialized. */
 void sl_replication_start(struct sl_engine *e);
+
+/* Handle the arrival of a LOG frame, before its signatures are verified. Return false to drop it.
+ */
+bool sl_replication_admit_frame(struct sl_engine *e, const struct sl_input *input);
 
 void sl_replication_handle_frame(struct sl_engine *e, const struct sl_input *input);
 

@@ -5,409 +5,489 @@
 /* Acknowledgments requested per window. More would cost bandwidth, and fewer make it bursty. */
 #define ACKS_PER_WINDOW       4
 #define FRAMES_PER_ACK_MIN    4
-/* Frames per call of sl_streams_run(), which bounds its latency. */
+/* A frame asks for one in any case after this long, which is less than the shortest timeout. */
+#define ACK_INTERVAL_NS       (5 * SL_MILLISECOND_NS)
+/* Frames per call of sl_streams_send(), which bounds its latency. */
 #define STEP_FRAMES_MAX       32
 /*
- * Mean time between frames that are not full, over all streams. After a burst of PARTIAL_BURST per
- * stream, changes wait for it or for a full frame, which batches them only under load.
+ * Mean time between frames that are not full, over all streams. It is at least the time that
+ * PARTIAL_BYTES take at the rate limit. After a burst of PARTIAL_BURST, changes wait for it or for
+ * a full frame, which batches them only under load.
  */
-#define PARTIAL_INTERVAL_NS   (250 * SL_MICROSECOND_NS)
-#define PARTIAL_BURST         4
-/* Burst allowances, as time at state_bandwidth_limit and at a peer's rate of verification. */
-#define BURST_NS              (10 * SL_MILLISECOND_NS)
-#define VERIFY_BURST_NS       (100 * SL_MILLISECOND_NS)
-/* Time per signature at nine tenths of the CPU budget that a peer has for one sender. */
-#define VERIFY_SPACING_NS     (SL_COST_VERIFY_NS * SL_CPU_SENDER_PARTS * 111 / SL_CPU_PERCENT_MEMBERS)
-/* Timeouts until a peer must get the log from others, and until probing stops. */
-#define STALLED_TIMEOUTS      3
+#define PARTIAL_INTERVAL_NS   (400 * SL_MICROSECOND_NS)
+#define PARTIAL_BYTES         400
+#define PARTIAL_BURST         8
+/* A peer stops relaying if it holds its stream up for a gossip interval and this many RTTs. */
+#define BLOCKED_ROUND_TRIPS   4
+/* Timeouts until such a peer counts as silent, and until an idle stream stops polling. */
+#define SILENT_TIMEOUTS       2
 #define ABANDONED_TIMEOUTS    10
-/* Losses at one position that suggest a PMTU black hole and start a period of small frames. */
+/* Losses in a row that suggest a PMTU black hole and start a period of small frames. */
 #define BLACK_HOLE_LOSSES     3
 #define SMALL_FRAMES_NS       (5 * SL_SECOND_NS)
-/* The backlog of a stream that has been set back, until it reaches the end of the log again. */
-#define UNKNOWN_BACKLOG_BYTES (1ull << 62)
+/* The shortest wait for a new peer's address or pair key. It grows with the time already spent. */
+#define GREETING_WAIT_NS      (250 * SL_MICROSECOND_NS)
 
-#define NONCE_BITS 15
+/* ---- The table of streams ---- */
 
-/* ---- Selecting peers ---- */
-
-/* With a shared limit, more streams than gossip_fanout would cost the writer more than gossip. */
-static bool reaches_all_peers(const struct sl_engine *e)
+struct sl_stream *sl_stream_find(const struct sl_engine *e, uint32_t peer_slot)
 {
-    const uint32_t max = sl_log_has_own_limit(e) ? SL_STREAMS_MAX : e->config.gossip_fanout;
-    return e->phase >= SL_PHASE_MEMBER && e->peers.count <= max;
-}
-
-static struct sl_stream *find_stream(const struct sl_streams *streams, uint32_t peer_slot)
-{
-    for (uint32_t i = 0; i < streams->count; i++) {
-        if (streams->all[i].peer_slot == peer_slot)
-            return &streams->all[i];
+    const struct sl_streams *streams = &e->logs->streams;
+    for (struct sl_stream *at = streams->all; at < streams->all + streams->count; at++) {
+        if (at->peer_slot == peer_slot)
+            return at;
     }
     return NULL;
 }
 
-static void add_stream(struct sl_engine *e, uint32_t peer_slot)
+/* Return a free entry, or the idle stream that has sent least recently, or NULL. */
+static struct sl_stream *alloc_stream(struct sl_streams *streams, bool is_essential)
 {
-    struct sl_streams *streams = &e->logs->streams;
-    if (streams->count == SL_STREAMS_MAX || !sl_log_is_peer(e, peer_slot) ||
-        find_stream(streams, peer_slot) != NULL)
-        return;
-    streams->all[streams->count++] = (struct sl_stream){
+    struct sl_stream *oldest = NULL;
+    uint32_t busy_count = 0;
+    for (struct sl_stream *at = streams->all; at < streams->all + streams->count; at++) {
+        if (!sl_stream_is_idle(at))
+            busy_count++;
+        else if (oldest == NULL || at->sent_ns < oldest->sent_ns)
+            oldest = at;
+    }
+    if (!is_essential && busy_count >= SL_STREAMS_MAX / 2)
+        return NULL;
+    const bool is_free = oldest != NULL && oldest->peer_slot == SL_SLOT_NONE;
+    return is_free || streams->count == SL_STREAMS_MAX ? oldest : &streams->all[streams->count++];
+}
+
+struct sl_stream *sl_stream_open(struct sl_engine *e, uint32_t peer_slot, bool is_essential)
+{
+    struct sl_stream *stream = sl_stream_find(e, peer_slot);
+    if (stream != NULL || (stream = alloc_stream(&e->logs->streams, is_essential)) == NULL)
+        return stream;
+    *stream = (struct sl_stream){
         .peer_id = sl_view_slot_id(e->view, peer_slot),
         .peer_slot = peer_slot,
-        .nonce = (uint16_t)sl_random_below(&e->random, 1u << NONCE_BITS),
-        .sent = streams->start,
-        .sent_bytes = e->logs->written_bytes - UNKNOWN_BACKLOG_BYTES,
+        .nonce = (uint16_t)(1 + sl_random_below(&e->random, SL_STREAM_NONCE_MAX)),
         .window = sl_window_initial(INITIAL_WINDOW_FRAMES),
+        .sent_ns = e->now_ns,
     };
+    return stream;
 }
 
-static void select_peers(struct sl_engine *e)
-{
-    struct sl_streams *streams = &e->logs->streams;
-    const bool is_direct = reaches_all_peers(e), is_leaving = e->phase == SL_PHASE_LEAVING;
-    if (streams->view_generation == e->generation && !e->has_changed && !is_leaving)
-        return;
-    streams->view_generation = e->generation;
-    if (!is_direct && !is_leaving)
-        streams->count = 0;
-    for (uint32_t i = streams->count; i-- > 0;) {
-        struct sl_stream *stream = &streams->all[i];
-        if (sl_view_slot_id(e->view, stream->peer_slot) != stream->peer_id ||
-            !sl_log_is_peer(e, stream->peer_slot))
-            *stream = streams->all[--streams->count];
-    }
-    for (uint32_t i = 0; is_direct && i < e->peers.count; i++)
-        add_stream(e, sl_peers_get_slot(&e->peers, i));
-    for (uint32_t i = streams->count; is_leaving && i < e->config.gossip_fanout; i++)
-        add_stream(e, sl_log_pick_peer(e, SL_SLOT_NONE));
-}
-
-static bool is_stalled(const struct sl_engine *e, const struct sl_stream *stream)
-{
-    return stream->timeouts >= STALLED_TIMEOUTS ||
-           !sl_view_is_validated(e->view, stream->peer_slot);
-}
-
-static bool needs_relays(const struct sl_engine *e)
-{
-    const struct sl_streams *streams = &e->logs->streams;
-    for (uint32_t i = 0; i < streams->count; i++) {
-        if (is_stalled(e, &streams->all[i]))
-            return true;
-    }
-    return streams->count < e->peers.count;
-}
-
-/* ---- Losses ---- */
-
-static uint16_t frames_in_flight(const struct sl_stream *stream)
-{
-    return (uint16_t)(stream->sent_number - stream->acked_number);
-}
+/* ---- Acknowledgments and losses ---- */
 
 static bool is_number_after(uint16_t a, uint16_t b)
 {
     return (int16_t)(a - b) > 0;
 }
 
-/* Return true if a frame that asked for an acknowledgment has not had one. */
-static bool expects_ack(const struct sl_stream *stream)
+/* Return the unacknowledged frames up to this number, as a bitmap like stream->unacked. */
+static uint64_t unacked_through(const struct sl_stream *stream, uint16_t number)
 {
-    return is_number_after(stream->flagged_number, stream->acked_number);
+    const uint16_t age = (uint16_t)(stream->sent_number - number);
+    return age < SL_WINDOW_FRAMES_MAX ? stream->unacked >> age << age : 0;
 }
 
-static void retransmit(struct sl_engine *e, struct sl_stream *stream)
+static void arm_timeout(const struct sl_engine *e, struct sl_stream *stream)
 {
-    stream->gap_ns = 0;
-    stream->sent = stream->acked;
-    stream->sent_bytes = e->logs->written_bytes - UNKNOWN_BACKLOG_BYTES;
-    stream->rewound_number = stream->sent_number;
-    sl_window_record_loss(&stream->window);
-    SL_STAT(e, state_retransmissions);
-    stream->losses = (uint8_t)SL_MIN(stream->losses + 1, UINT8_MAX);
-    if (stream->losses >= BLACK_HOLE_LOSSES) {
-        stream->small_until_ns = e->now_ns + SMALL_FRAMES_NS;
-        sl_pmtu_request_test(e, sl_pmtu_zone_index(e, stream->peer_slot));
-    }
-}
-
-/* Allow for reordering, like RACK (RFC 8985), and back off if retransmitting does not help. */
-static void schedule_retransmission(const struct sl_engine *e, struct sl_stream *stream)
-{
-    if (stream->gap_ns != 0)
-        return;
-    uint64_t delay_ns = stream->window.rtt_ns / 2;
-    if (stream->losses > BLACK_HOLE_LOSSES)
-        delay_ns =
-            sl_window_timeout_ns(&stream->window, &e->config, stream->losses - BLACK_HOLE_LOSSES);
-    stream->gap_ns = e->now_ns + delay_ns;
-}
-
-/* Return true if the peer has acknowledged the whole log. */
-static bool is_idle(const struct sl_engine *e, const struct sl_stream *stream)
-{
-    return stream->acked >= e->logs->own->head.newest;
-}
-
-static void sample_round_trip(struct sl_engine *e, struct sl_stream *stream, uint16_t number,
-                              bool has_gap)
-{
-    if (stream->timed_ns == 0 || is_number_after(stream->timed_number, number))
-        return;
-    sl_window_record_round_trip(&stream->window, &e->config, e->now_ns - stream->timed_ns,
-                                stream->was_full && !has_gap);
-    stream->timed_ns = 0;
-    stream->was_full = false;
-}
-
-void sl_streams_handle_ack(struct sl_engine *e, uint32_t peer_slot, uint32_t probe,
-                           const struct sl_position *ack)
-{
-    struct sl_streams *streams = &e->logs->streams;
-    const struct sl_log_head *head = &e->logs->own->head;
-    struct sl_stream *stream = find_stream(streams, peer_slot);
-    const uint16_t number = (uint16_t)probe;
-    if (stream == NULL || probe >> 16 != stream->nonce ||
-        is_number_after(number, stream->sent_number))
-        return;
-    sample_round_trip(e, stream, number, ack->has_gap);
-
-    const uint64_t position = ack->run == head->run ? SL_MIN(ack->version, head->newest) : 0;
-    const bool is_latest = is_number_after(number, stream->acked_number);
-    if (position > stream->acked)
-        stream->gap_ns = stream->losses = 0;
-    if (position > stream->acked || is_latest) /* a peer may also go back, to read the log again */
-        stream->acked = position;
-    if (is_latest) {
-        stream->acked_number = number;
-        stream->timeouts = 0;
-        stream->timeout_ns = e->now_ns + sl_window_timeout_ns(&stream->window, &e->config, 0);
-    }
-    stream->sent = SL_MAX(stream->sent, stream->acked);
-    if (is_latest && ack->has_gap && is_number_after(number, stream->rewound_number))
-        schedule_retransmission(e, stream);
-    if (is_number_after(stream->acked_number, stream->rewound_number))
-        stream->rewound_number = stream->acked_number;
-    if (position > streams->confirmed) {
-        streams->confirmed = position;
-        streams->confirmed_ns = e->now_ns;
-    }
-    sl_logs_schedule(e, SL_LOG_TIMER_STREAMS, 0);
-}
-
-/* ---- Sending ---- */
-
-static uint32_t max_frame_bytes(const struct sl_engine *e, const struct sl_stream *stream)
-{
-    return e->now_ns < stream->small_until_ns
-               ? SL_FRAME_BYTES_MIN
-               : sl_pmtu_bytes(e, sl_pmtu_zone_index(e, stream->peer_slot));
-}
-
-/* Return how many more bytes must be written to fill the stream's next frame. */
-static uint64_t bytes_until_full(const struct sl_engine *e, const struct sl_stream *stream)
-{
-    const uint64_t capacity = max_frame_bytes(e, stream) - SL_HEADER_BYTES - SL_RANGE_HEAD_BYTES;
-    const uint64_t backlog = e->logs->written_bytes - stream->sent_bytes;
-    return backlog > capacity ? 0 : capacity + 1 - backlog;
-}
-
-static uint64_t partial_interval_ns(const struct sl_engine *e)
-{
-    return PARTIAL_INTERVAL_NS * e->logs->streams.count;
-}
-
-/* Send the entries up to version `end`. A frame that cannot be sent counts as lost. */
-static void send_frame(struct sl_engine *e, struct sl_stream *stream, uint64_t end, uint8_t flags)
-{
-    struct sl_logs *logs = e->logs;
-    struct sl_range range = {.head = logs->own->head,
-                             .verified = logs->own->head.newest,
-                             .after = stream->sent,
-                             .flags = flags};
-    if (!expects_ack(stream))
-        stream->timeout_ns = e->now_ns + sl_window_timeout_ns(&stream->window, &e->config, 0);
-    struct sl_log_tx tx =
-        sl_log_tx_push(e, stream->peer_slot, (uint32_t)stream->nonce << 16 | ++stream->sent_number);
-    tx.frame_bytes = max_frame_bytes(e, stream);
-    if (!sl_engine_is_address_validated(e, stream->peer_slot, &tx.to)) {
-        sl_items_validate_peer(e, stream->peer_slot);
-        return;
-    }
-    uint8_t *record = sl_log_tx_begin_range(e, &tx, sl_log_entries(logs, logs->own), &range, end);
-    if (record == NULL)
-        return;
-
-    const bool is_full = frames_in_flight(stream) >= stream->window.frames;
-    const uint16_t unflagged = (uint16_t)(stream->sent_number - stream->flagged_number);
-    if (range.through >= end || is_full ||
-        unflagged >= SL_MAX(stream->window.frames / ACKS_PER_WINDOW, FRAMES_PER_ACK_MIN)) {
-        range.flags |= SL_RANGE_LAST;
-        stream->flagged_number = stream->sent_number;
-        if (stream->timed_ns == 0) {
-            stream->timed_ns = e->now_ns;
-            stream->timed_number = stream->sent_number;
-        }
-    }
-    const uint64_t bytes = sl_log_tx_end_range(&tx, record, &range) - SL_RANGE_HEAD_BYTES;
-    sl_log_tx_flush(e, &tx);
-
-    stream->was_full |= is_full;
-    stream->sent = range.through;
-    stream->sent_bytes += SL_MIN(bytes, logs->written_bytes - stream->sent_bytes);
-    if (stream->sent == range.head.newest) {
-        logs->streams.throttled_ns = 0;
-        stream->sent_bytes = logs->written_bytes;
-        sl_rate_charge_capped(&stream->partial_limiter, e->now_ns, partial_interval_ns(e),
-                              PARTIAL_BURST * partial_interval_ns(e));
-    }
-    if (e->evidence.keeps_signatures)
-        sl_rate_charge(&stream->verify_limiter, e->now_ns, range.entry_count * VERIFY_SPACING_NS);
-}
-
-/* Ask for the peer's position with an empty range, which costs little if the peer is dead. */
-static void send_probe(struct sl_engine *e, struct sl_stream *stream, uint8_t flags)
-{
-    stream->timeouts = (uint8_t)SL_MIN(stream->timeouts + 1, UINT8_MAX);
-    stream->timed_ns = 0;
-    send_frame(e, stream, stream->sent, flags);
-    stream->acked_number = stream->rewound_number =
-        (uint16_t)(stream->sent_number -
-                   SL_MIN(frames_in_flight(stream), 2 * SL_WINDOW_FRAMES_MAX));
     stream->timeout_ns =
         e->now_ns + sl_window_timeout_ns(&stream->window, &e->config, stream->timeouts);
 }
 
-static bool may_send_entries(const struct sl_stream *stream)
-{
-    return stream->timeouts == 0 && stream->gap_ns == 0 &&
-           frames_in_flight(stream) < stream->window.frames;
-}
-
-/* Return when the stream may send its next entries, or UINT64_MAX if that depends on the peer. */
-static uint64_t next_frame_ns(const struct sl_engine *e, const struct sl_stream *stream)
-{
-    if (!may_send_entries(stream) || stream->sent >= e->logs->own->head.newest)
-        return UINT64_MAX;
-    const uint64_t verify_ns = sl_rate_ready_ns(&stream->verify_limiter, VERIFY_BURST_NS);
-    const uint64_t partial_ns =
-        sl_rate_ready_ns(&stream->partial_limiter, PARTIAL_BURST * partial_interval_ns(e));
-    return bytes_until_full(e, stream) == 0 ? verify_ns : SL_MAX(verify_ns, partial_ns);
-}
-
-/* Return when the stream must recover from a loss, or UINT64_MAX. */
-static uint64_t next_recovery_ns(const struct sl_engine *e, const struct sl_stream *stream)
-{
-    if (stream->gap_ns != 0)
-        return stream->gap_ns;
-    const bool awaits_ack = expects_ack(stream) || !may_send_entries(stream) ||
-                            stream->sent >= e->logs->own->head.newest;
-    return awaits_ack && !is_idle(e, stream) ? stream->timeout_ns : UINT64_MAX;
-}
-
-/* Return when the bandwidth limit allows another frame. */
-static uint64_t next_budget_ns(struct sl_engine *e)
-{
-    if (sl_log_has_own_limit(e))
-        return sl_rate_ready_ns(&e->logs->limiter, BURST_NS);
-    return sl_budget_kv_priority_bytes(e) >= SL_SMALL_FRAME_BYTES
-               ? 0
-               : e->now_ns + e->config.gossip_interval_ns / 4;
-}
-
-static void report_throttling(struct sl_engine *e)
+static void record_confirmation(struct sl_engine *e, const struct sl_segment *segment)
 {
     struct sl_streams *streams = &e->logs->streams;
-    if (streams->throttled_ns == 0)
-        streams->throttled_ns = e->now_ns;
-    e->logs->items->pace.stream_delay_ns = e->now_ns - streams->throttled_ns;
+    if (segment->writer_slot != e->self_slot || segment->through <= streams->confirmed)
+        return;
+    streams->confirmed = segment->through;
+    streams->confirmed_ns = e->now_ns;
 }
 
-/* Give the streams one frame each in turn, so that they share the bandwidth equally. */
-static void send_frames(struct sl_engine *e, uint8_t flags)
+/* Release the segments in flight up to the first frame that is neither acknowledged nor `lost`. */
+static void release_segments(struct sl_engine *e, struct sl_stream *stream, uint64_t lost)
 {
-    struct sl_streams *streams = &e->logs->streams;
-    uint32_t frames = 0;
-    for (uint32_t skipped = 0; skipped < streams->count && frames < STEP_FRAMES_MAX;
-         streams->next++) {
-        struct sl_stream *stream = &streams->all[streams->next % streams->count];
-        if (next_frame_ns(e, stream) > e->now_ns) {
-            skipped++;
-            continue;
-        }
-        if (next_budget_ns(e) > e->now_ns) {
-            report_throttling(e);
+    struct sl_segments *pool = &e->logs->segments;
+    stream->unacked &= ~lost;
+    for (const struct sl_segment *first;
+         (first = sl_queue_peek(pool, &stream->in_flight)) != NULL;) {
+        const uint16_t age = (uint16_t)(stream->sent_number - first->frame_number);
+        if (unacked_through(stream, first->frame_number) != 0)
             return;
-        }
-        send_frame(e, stream, e->logs->own->head.newest, flags);
-        frames++;
-        skipped = 0;
+        const struct sl_segment segment = sl_queue_pop(pool, &stream->in_flight);
+        if (age < SL_WINDOW_FRAMES_MAX && lost >> age & 1)
+            (void)sl_queue_add_essential(pool, &stream->queued, segment);
+        else
+            record_confirmation(e, &segment);
     }
 }
 
-/* Arm the timer, and tell the writer how much it may append before it must run the streams. */
-static void schedule_next_run(struct sl_engine *e)
+void sl_stream_recall(struct sl_engine *e, struct sl_stream *stream)
+{
+    release_segments(e, stream, stream->unacked);
+    stream->gap_ns = 0;
+}
+
+/* A frame that a later one has overtaken counts as lost after a delay, as in RACK (RFC 8985). */
+static void watch_gaps(const struct sl_engine *e, struct sl_stream *stream)
+{
+    if (stream->gap_ns != 0 && unacked_through(stream, stream->gap_number) != 0)
+        return;
+    const bool has_gap = unacked_through(stream, stream->acked_number) != 0;
+    stream->gap_ns = has_gap ? e->now_ns + stream->window.rtt_ns / 2 : 0;
+    stream->gap_number = stream->acked_number;
+}
+
+static void sample_round_trip(struct sl_engine *e, struct sl_stream *stream, uint16_t number)
+{
+    if (stream->timed_ns == 0 || is_number_after(stream->timed_number, number))
+        return;
+    sl_window_record_round_trip(&stream->window, &e->config, e->now_ns - stream->timed_ns,
+                                stream->was_full);
+    stream->timed_ns = 0;
+    stream->was_full = false;
+}
+
+void sl_stream_handle_ack(struct sl_engine *e, uint32_t peer_slot, uint32_t probe,
+                          const struct sl_stream_ack *ack)
+{
+    struct sl_stream *stream = sl_stream_find(e, peer_slot);
+    const uint16_t number = (uint16_t)probe;
+    if (stream == NULL || sl_stream_nonce(probe) != stream->nonce)
+        return;
+    const uint16_t age = (uint16_t)(stream->sent_number - number);
+    if (age >= SL_WINDOW_FRAMES_MAX)
+        return;
+    sample_round_trip(e, stream, number);
+    /* A peer that asks for a pause may have refused the missing frames. */
+    if ((stream->unacked & ack->received << age) != 0 || ack->pause_us != 0)
+        stream->losses = 0;
+    stream->unacked &= ~(ack->received << age);
+    release_segments(e, stream, 0);
+    if (!is_number_after(stream->acked_number, number)) {
+        const uint64_t pause_ns =
+            SL_MIN(ack->pause_us * SL_MICROSECOND_NS, e->config.repair_delay_ns);
+        stream->acked_number = number;
+        stream->timeouts = 0;
+        stream->is_declining = ack->is_declining;
+        stream->resume_ns = SL_MAX(stream->resume_ns, e->now_ns) + pause_ns;
+        stream->resume_ns = SL_MIN(stream->resume_ns, e->now_ns + e->config.repair_delay_ns);
+        arm_timeout(e, stream);
+    }
+    watch_gaps(e, stream);
+    sl_logs_schedule(e, SL_LOG_TIMER_STREAMS, 0);
+}
+
+static void retransmit(struct sl_engine *e, struct sl_stream *stream)
+{
+    /* The losses of one round trip count as one. */
+    if (is_number_after(stream->gap_number, stream->recovery_number)) {
+        sl_window_record_loss(&stream->window);
+        stream->recovery_number = stream->sent_number;
+        stream->losses = (uint8_t)SL_MIN(stream->losses + 1, UINT8_MAX);
+    }
+    if (stream->losses >= BLACK_HOLE_LOSSES) {
+        stream->small_until_ns = e->now_ns + SMALL_FRAMES_NS;
+        sl_pmtu_request_test(e, sl_pmtu_zone_index(e, stream->peer_slot));
+    }
+    SL_STAT(e, state_retransmissions);
+    release_segments(e, stream, unacked_through(stream, stream->gap_number));
+    watch_gaps(e, stream);
+}
+
+static struct sl_log_tx start_frame(const struct sl_engine *e, const struct sl_stream *stream,
+                                    uint16_t number)
+{
+    struct sl_log_tx tx =
+        sl_log_tx_push(e, stream->peer_slot, sl_stream_probe(stream->nonce, number));
+    if (e->now_ns < stream->small_until_ns)
+        tx.frame_bytes = SL_FRAME_BYTES_MIN;
+    return tx;
+}
+
+/* Ask which frames have arrived. That costs little if the peer is dead, and duplicates nothing. */
+static void send_poll(struct sl_engine *e, struct sl_stream *stream)
+{
+    struct sl_log_tx tx = start_frame(e, stream, stream->sent_number);
+    stream->timeouts = (uint8_t)SL_MIN(stream->timeouts + 1, UINT8_MAX);
+    stream->timed_ns = 0;
+    arm_timeout(e, stream);
+    sl_log_greet_peer(e, stream->peer_slot);
+    if (!sl_log_tx_may_push(e, &tx))
+        return;
+    uint8_t *out = sl_log_tx_reserve(e, &tx, SL_STREAM_ACK_BYTES);
+    if (out != NULL)
+        tx.length_bytes +=
+            sl_stream_write(out, SL_STREAM_WANTS_ACK | SL_STREAM_IS_POLL, SL_STREAM_ACK_BYTES);
+    sl_log_tx_flush(e, &tx);
+}
+
+void sl_stream_keep_polling(struct sl_stream *stream)
+{
+    stream->timeouts = SL_MIN(stream->timeouts, ABANDONED_TIMEOUTS - 1);
+}
+
+/* Return when the stream must poll its peer, or UINT64_MAX. */
+static uint64_t next_poll_ns(const struct sl_stream *stream)
+{
+    const bool is_unanswered =
+        stream->timeouts > 0 && (stream->timeouts < ABANDONED_TIMEOUTS || stream->queued.count > 0);
+    return stream->unacked != 0 || stream->greeted_ns != 0 || is_unanswered ? stream->timeout_ns
+                                                                            : UINT64_MAX;
+}
+
+/* ---- The peer's state ---- */
+
+static bool is_window_open(const struct sl_engine *e, const struct sl_stream *stream)
+{
+    const int max_frames =
+        e->evidence.keeps_signatures ? SL_SIGNED_FRAMES_MAX : SL_WINDOW_FRAMES_MAX;
+    return stream->timeouts == 0 && stream->unacked >> (SL_WINDOW_FRAMES_MAX - 1) == 0 &&
+           __builtin_popcountll(stream->unacked) < SL_MIN(stream->window.frames, max_frames);
+}
+
+static void record_blocking(const struct sl_engine *e, struct sl_stream *stream)
+{
+    const bool is_held_up = !is_window_open(e, stream) || e->now_ns < stream->resume_ns;
+    if (stream->timeouts == 0 && !(is_held_up && stream->queued.count > 0))
+        stream->blocked_ns = 0;
+    else if (stream->blocked_ns == 0)
+        stream->blocked_ns = e->now_ns;
+}
+
+/* Return when the peer will have held the stream up for too long, or UINT64_MAX. */
+static uint64_t demotion_ns(const struct sl_engine *e, const struct sl_stream *stream)
+{
+    if (stream->blocked_ns == 0)
+        return UINT64_MAX;
+    return stream->blocked_ns + e->config.gossip_interval_ns +
+           BLOCKED_ROUND_TRIPS * stream->window.min_rtt_ns;
+}
+
+void sl_stream_update(struct sl_engine *e, struct sl_stream *stream)
+{
+    if (stream->gap_ns != 0 && stream->gap_ns <= e->now_ns)
+        retransmit(e, stream);
+    if (next_poll_ns(stream) <= e->now_ns) {
+        stream->greeted_ns = 0;
+        send_poll(e, stream);
+    }
+    if (demotion_ns(e, stream) > e->now_ns)
+        stream->state = stream->is_declining ? SL_STREAM_SLOW : SL_STREAM_RELAYING;
+    else
+        stream->state = stream->timeouts >= SILENT_TIMEOUTS ? SL_STREAM_SILENT : SL_STREAM_SLOW;
+}
+
+/* ---- Building frames ---- */
+
+/* Append the beginning of a segment to the frame. Return the version up to which it is done. */
+static uint64_t append_segment(struct sl_engine *e, struct sl_stream *stream, struct sl_log_tx *tx,
+                               const struct sl_segment *segment)
+{
+    const uint32_t start = tx->length_bytes, head_bytes = sl_relay_head_bytes(&segment->route);
+    struct sl_range range = {
+        .head = {.writer_id = sl_view_slot_id(e->view, segment->writer_slot), .run = segment->run},
+        .after = segment->after};
+    tx->length_bytes += head_bytes;
+    const bool is_done = sl_log_tx_append_entries(
+        e, tx, &e->logs->writers[segment->writer_slot].entries, &range, segment->through);
+    if (range.entry_count == 0) {
+        tx->length_bytes = start;
+        return is_done ? segment->through : range.through;
+    }
+    sl_relay_write_head(tx->buffer.bytes + start, tx->length_bytes - start, &range,
+                        &segment->route);
+
+    struct sl_segment sent = *segment;
+    sent.through = is_done ? segment->through : range.through;
+    sent.bytes = tx->length_bytes - start - head_bytes;
+    sent.frame_number = (uint16_t)tx->number;
+    (void)sl_queue_append(&e->logs->segments, &stream->in_flight, sent);
+    return sent.through;
+}
+
+/* The logs take turns, so that a busy writer does not delay the others. */
+static void fill_frame(struct sl_engine *e, struct sl_stream *stream, struct sl_log_tx *tx)
+{
+    struct sl_segments *pool = &e->logs->segments;
+    for (uint32_t i = 0; i < SL_LOG_STEP_ENTRIES && stream->queued.count > 0; i++) {
+        const uint32_t start = tx->length_bytes;
+        const struct sl_segment *first = sl_queue_peek(pool, &stream->queued);
+        const uint64_t through = append_segment(e, stream, tx, first);
+        if (through == first->after)
+            return;
+        struct sl_segment rest = sl_queue_pop(pool, &stream->queued);
+        if (through == rest.through)
+            continue;
+        rest.after = through;
+        rest.bytes -= SL_MIN(rest.bytes, tx->length_bytes - start);
+        rest.bytes += sl_relay_head_bytes(&rest.route);
+        (void)sl_queue_add_essential(pool, &stream->queued, rest);
+        return;
+    }
+}
+
+static bool should_request_ack(const struct sl_engine *e, const struct sl_stream *stream)
+{
+    const uint16_t unflagged = (uint16_t)(stream->sent_number - stream->flagged_number);
+    /* Signatures take so long to verify that the peer must be able to pause after any frame. */
+    return stream->queued.count == 0 || !is_window_open(e, stream) ||
+           e->evidence.keeps_signatures ||
+           unflagged >= SL_MAX(stream->window.frames / ACKS_PER_WINDOW, FRAMES_PER_ACK_MIN) ||
+           e->now_ns - stream->flagged_ns >= ACK_INTERVAL_NS;
+}
+
+/* Count a frame as sent, and return its enum sl_stream_flag. */
+static uint8_t number_frame(const struct sl_engine *e, struct sl_stream *stream)
+{
+    stream->sent_number++;
+    stream->unacked = stream->unacked << 1 | 1;
+    stream->sent_ns = e->now_ns;
+    stream->was_full |= !is_window_open(e, stream);
+    arm_timeout(e, stream);
+    if (!should_request_ack(e, stream))
+        return 0;
+    stream->flagged_number = stream->sent_number;
+    stream->flagged_ns = e->now_ns;
+    if (stream->timed_ns == 0) {
+        stream->timed_ns = e->now_ns;
+        stream->timed_number = stream->sent_number;
+    }
+    return SL_STREAM_WANTS_ACK;
+}
+
+/* The first PING may only make the peer derive the pair key, so it is repeated. */
+static void await_greeting(struct sl_engine *e, struct sl_stream *stream)
+{
+    if (stream->greeted_ns == 0) {
+        stream->greeted_ns = e->now_ns;
+        arm_timeout(e, stream);
+    }
+    sl_log_greet_peer(e, stream->peer_slot);
+    stream->resume_ns = e->now_ns + GREETING_WAIT_NS + (e->now_ns - stream->greeted_ns) / 2;
+}
+
+static uint64_t partial_interval_ns(struct sl_engine *e)
+{
+    const uint64_t cost_ns = sl_log_cost_ns(e, PARTIAL_BYTES);
+    return SL_MAX(PARTIAL_INTERVAL_NS, cost_ns);
+}
+
+static void send_frame(struct sl_engine *e, struct sl_stream *stream)
 {
     struct sl_streams *streams = &e->logs->streams;
-    const uint64_t budget_ns = streams->count > 0 ? next_budget_ns(e) : 0;
-    uint64_t deadline_ns = UINT64_MAX, bytes = UINT32_MAX;
-    for (const struct sl_stream *stream = streams->all; stream < streams->all + streams->count;
-         stream++) {
-        const uint64_t frame_ns = next_frame_ns(e, stream),
-                       recovery_ns = next_recovery_ns(e, stream);
-        deadline_ns = SL_MIN(deadline_ns, SL_MAX(frame_ns, budget_ns));
-        if (stream->timeouts < ABANDONED_TIMEOUTS)
-            deadline_ns = SL_MIN(deadline_ns, recovery_ns);
-        if (frame_ns == UINT64_MAX && may_send_entries(stream))
-            bytes = 0;
-        else if (frame_ns != UINT64_MAX && bytes_until_full(e, stream) > 0)
-            bytes = SL_MIN(bytes, bytes_until_full(e, stream));
+    struct sl_log_tx tx = start_frame(e, stream, (uint16_t)(stream->sent_number + 1));
+    if (!sl_log_tx_may_push(e, &tx)) {
+        await_greeting(e, stream);
+        return;
     }
-    streams->wake_bytes = e->logs->written_bytes + (deadline_ns != UINT64_MAX ? bytes : 0);
+    stream->greeted_ns = 0;
+    uint8_t *record = sl_log_tx_reserve(e, &tx, SL_STREAM_BYTES);
+    if (record == NULL) {
+        stream->resume_ns = e->now_ns + SL_MILLISECOND_NS;
+        return;
+    }
+    tx.length_bytes += SL_STREAM_BYTES;
+    fill_frame(e, stream, &tx);
+    /* If all entries were overwritten, pad the frame to the size of its acknowledgment. */
+    const bool is_empty = tx.length_bytes == SL_HEADER_BYTES + SL_STREAM_BYTES;
+    const uint32_t bytes = is_empty ? SL_STREAM_ACK_BYTES : SL_STREAM_BYTES;
+    tx.length_bytes += sl_stream_write(record, number_frame(e, stream), bytes) - SL_STREAM_BYTES;
+    if (stream->queued.count == 0)
+        sl_rate_charge(&streams->partial_limiter, e->now_ns, partial_interval_ns(e));
+    sl_log_charge(e, SL_LOG_TX, tx.length_bytes);
+    sl_log_tx_flush(e, &tx);
+}
+
+/* ---- Scheduling ---- */
+
+/* Return when the stream may send its next frame, or UINT64_MAX if that depends on the peer. */
+static uint64_t next_frame_ns(struct sl_engine *e, const struct sl_stream *stream)
+{
+    if (stream->queued.count == 0 || !is_window_open(e, stream))
+        return UINT64_MAX;
+    const struct sl_rate_limiter *limiter = &e->logs->streams.partial_limiter;
+    const bool is_full = SL_HEADER_BYTES + stream->queued.bytes >= e->config.frame_bytes;
+    if (is_full || sl_rate_debt_ns(limiter, e->now_ns) == 0)
+        return stream->resume_ns;
+    const uint64_t burst_ns = PARTIAL_BURST * partial_interval_ns(e);
+    return SL_MAX(stream->resume_ns, sl_rate_ready_ns(limiter, burst_ns));
+}
+
+/* Return the ready stream whose turn it is, or NULL. */
+static struct sl_stream *pick_stream(struct sl_engine *e)
+{
+    const struct sl_streams *streams = &e->logs->streams;
+    struct sl_stream *next = NULL;
+    for (struct sl_stream *at = streams->all; at < streams->all + streams->count; at++) {
+        if ((next == NULL || at->turn < next->turn) && next_frame_ns(e, at) <= e->now_ns)
+            next = at;
+    }
+    return next;
+}
+
+static uint64_t next_deadline_ns(struct sl_engine *e, const struct sl_stream *stream,
+                                 uint64_t budget_ns)
+{
+    const uint64_t frame_ns = next_frame_ns(e, stream), poll_ns = next_poll_ns(stream);
+    uint64_t deadline_ns = SL_MIN(SL_MAX(frame_ns, budget_ns), poll_ns);
+    if (stream->gap_ns != 0)
+        deadline_ns = SL_MIN(deadline_ns, stream->gap_ns);
+    if (demotion_ns(e, stream) > e->now_ns)
+        deadline_ns = SL_MIN(deadline_ns, demotion_ns(e, stream));
+    return deadline_ns;
+}
+
+/* Versions are times, so they tell how much older a segment's first entry is than its last. */
+static uint64_t segment_age_ms(const struct sl_segment *segment, uint32_t now_ms)
+{
+    const uint64_t span_ms = (segment->through - segment->after) / 1000;
+    return SL_MIN(now_ms - segment->extended_ms + span_ms, now_ms - segment->created_ms);
+}
+
+/* Publish the longest wait of a queued entry. Waits below a gossip interval are only batching. */
+static void publish_delay(struct sl_engine *e)
+{
+    struct sl_streams *streams = &e->logs->streams;
+    const struct sl_segments *pool = &e->logs->segments;
+    if (e->now_ns < streams->measure_ns && e->stats.state_throttle_delay_ns == 0)
+        return;
+    uint64_t max_ms = 0;
+    for (struct sl_stream *at = streams->all; at < streams->all + streams->count; at++) {
+        if (at->state == SL_STREAM_SILENT || at->queued.count == 0)
+            continue;
+        if (e->now_ns < streams->measure_ns)
+            return;
+        for (const struct sl_segment *segment = sl_queue_peek(pool, &at->queued); segment != NULL;
+             segment = sl_queue_next(pool, segment)) {
+            const uint64_t age_ms = segment_age_ms(segment, sl_items_time_ms(e->now_ns));
+            max_ms = SL_MAX(max_ms, age_ms);
+        }
+    }
+    const uint64_t max_ns = max_ms * SL_MILLISECOND_NS, interval_ns = e->config.gossip_interval_ns;
+    __atomic_store_n(&e->stats.state_throttle_delay_ns, max_ns > interval_ns ? max_ns : 0,
+                     __ATOMIC_RELAXED);
+    streams->measure_ns = e->now_ns + interval_ns;
+}
+
+void sl_streams_send(struct sl_engine *e)
+{
+    struct sl_streams *streams = &e->logs->streams;
+    uint64_t wait_ns, deadline_ns = UINT64_MAX;
+    for (uint32_t i = 0; (wait_ns = sl_log_wait_ns(e, SL_LOG_TX, SL_CREDIT_STREAM)) == 0; i++) {
+        struct sl_stream *stream = pick_stream(e);
+        if (stream == NULL || i == STEP_FRAMES_MAX)
+            break;
+        stream->turn = ++streams->turns;
+        send_frame(e, stream);
+    }
+    for (struct sl_stream *at = streams->all; at < streams->all + streams->count; at++) {
+        const bool was_blocked = at->blocked_ns != 0;
+        record_blocking(e, at);
+        if (was_blocked && at->blocked_ns == 0)
+            sl_stream_update(e, at);
+        deadline_ns = SL_MIN(deadline_ns, next_deadline_ns(e, at, e->now_ns + wait_ns));
+    }
+    publish_delay(e);
     /* A deadline in the future lets the host receive frames first. */
     if (deadline_ns != UINT64_MAX)
         sl_logs_expedite(e, &e->logs->timers[SL_LOG_TIMER_STREAMS],
                          SL_MAX(deadline_ns, e->now_ns + 1));
-}
-
-void sl_streams_run(struct sl_engine *e)
-{
-    struct sl_logs *logs = e->logs;
-    struct sl_streams *streams = &logs->streams;
-    if (e->phase == SL_PHASE_LEFT || logs->own->head.newest == 0)
-        return;
-    select_peers(e);
-    const bool is_relayed = needs_relays(e);
-    const uint8_t flags = SL_RANGE_PUSHED | (is_relayed ? SL_RANGE_RELAY : 0);
-    for (struct sl_stream *stream = streams->all; stream < streams->all + streams->count;
-         stream++) {
-        if (next_recovery_ns(e, stream) > e->now_ns)
-            continue;
-        if (stream->gap_ns != 0)
-            retransmit(e, stream);
-        else
-            send_probe(e, stream, flags);
-    }
-    send_frames(e, flags);
-    schedule_next_run(e);
-
-    if (streams->start != logs->own->head.newest)
-        sl_log_publish_head(e, logs->own);
-    streams->start = logs->own->head.newest;
-    if (!is_relayed && streams->count > 0)
-        logs->own->announced = logs->own->head.newest;
-    else if (!sl_timer_is_set(&logs->timers[SL_LOG_TIMER_ANNOUNCE]))
-        sl_logs_schedule(e, SL_LOG_TIMER_ANNOUNCE, 0);
-}
-
-bool sl_streams_are_flushed(const struct sl_engine *e)
-{
-    const struct sl_streams *streams = &e->logs->streams;
-    for (uint32_t i = 0; i < streams->count; i++) {
-        if (!is_idle(e, &streams->all[i]) && !is_stalled(e, &streams->all[i]))
-            return false;
-    }
-    return streams->confirmed >= e->logs->own->head.newest;
 }

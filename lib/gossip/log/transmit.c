@@ -15,11 +15,10 @@ bool sl_log_may_be_spoofed(const struct sl_engine *e, const struct sl_input *inp
 
 bool sl_log_is_peer(const struct sl_engine *e, uint32_t slot)
 {
-    if (slot == SL_SLOT_NONE || slot == e->self_slot ||
-        !sl_word_is_live(sl_view_slot_word(e->view, slot)))
+    if (!sl_member_is_replica(e, slot))
         return false;
     const struct sl_endpoint to = sl_engine_member_endpoint(e, slot);
-    return sl_endpoint_is_set(&to) && !sl_engine_slot_is_revoked(e, slot);
+    return sl_endpoint_is_set(&to);
 }
 
 uint32_t sl_log_pick_peer(struct sl_engine *e, uint32_t except)
@@ -29,9 +28,10 @@ uint32_t sl_log_pick_peer(struct sl_engine *e, uint32_t except)
     if (count == 0)
         return SL_SLOT_NONE;
     uint32_t slot = slots[0] != except ? slots[0] : slots[count - 1];
-    if (sl_select_replace_unvalidated(e, SL_SLOT_NONE, &slot, 1) == 0 || !sl_log_is_peer(e, slot))
+    if (sl_select_replace_unvalidated(e, SL_SLOT_NONE, &slot, 1) == 0)
         return SL_SLOT_NONE;
-    return slot;
+    slot = sl_overlay_substitute_replica(e, slot);
+    return sl_log_is_peer(e, slot) ? slot : SL_SLOT_NONE;
 }
 
 static uint32_t make_cookie(const struct sl_engine *e, uint64_t peer_id,
@@ -76,10 +76,19 @@ struct sl_log_tx sl_log_tx_reply(const struct sl_engine *e, uint32_t peer_slot,
                                  const struct sl_input *input)
 {
     struct sl_log_tx tx = sl_log_tx_push(e, peer_slot, input->header.probe);
-    tx.to = input->from;
+    /* A spoofed request must not direct the reply to another service on the member's host. */
+    if (!sl_log_may_be_spoofed(e, input))
+        tx.to = input->from;
     if (input->header.lane & SL_LANE_PAIR)
         tx.to_id = input->header.sender_id;
     return tx;
+}
+
+bool sl_log_tx_may_push(const struct sl_engine *e, const struct sl_log_tx *tx)
+{
+    const bool needs_pair_key = e->evidence.is_signed && e->config.keys.count > 0;
+    return sl_engine_is_address_validated(e, tx->peer_slot, &tx->to) &&
+           (tx->to_id != 0 || !needs_pair_key);
 }
 
 void sl_log_tx_flush(struct sl_engine *e, struct sl_log_tx *tx)
@@ -90,15 +99,10 @@ void sl_log_tx_flush(struct sl_engine *e, struct sl_log_tx *tx)
     tx->length_bytes = 0;
     if (!sl_engine_is_address_validated(e, tx->peer_slot, &tx->to))
         sl_meter_add(&e->unvalidated_meter, e->now_ns, length);
-    if (sl_log_has_own_limit(e)) {
-        /* Acknowledgments are free, or a peer could starve this node's streams by drawing them. */
-        if (tx->buffer.bytes[SL_HEADER_BYTES] == SL_RECORD_RANGE)
-            sl_rate_charge(&e->logs->limiter, e->now_ns, sl_state_cost_ns(&e->fast, length));
-        sl_engine_send_unmetered(e, &tx->buffer, length, SL_CLASS_BULK, &tx->to, tx->to_id);
-    } else {
-        sl_budget_charge_kv(e, length);
+    if (sl_budget_is_log_shared(e))
         sl_engine_send_to_member(e, &tx->buffer, length, SL_CLASS_BULK, &tx->to, tx->to_id);
-    }
+    else
+        sl_engine_send_unmetered(e, &tx->buffer, length, SL_CLASS_BULK, &tx->to, tx->to_id);
 }
 
 uint8_t *sl_log_tx_reserve(struct sl_engine *e, struct sl_log_tx *tx, uint32_t bytes)
@@ -119,7 +123,7 @@ uint8_t *sl_log_tx_reserve(struct sl_engine *e, struct sl_log_tx *tx, uint32_t b
 
 static uint32_t max_entry_bytes(const struct sl_log_tx *tx)
 {
-    return tx->frame_bytes - SL_HEADER_BYTES - SL_RANGE_HEAD_BYTES;
+    return tx->frame_bytes - SL_HEADER_BYTES - SL_LOG_HEAD_BYTES_MAX;
 }
 
 /* Return false if the entry belongs in the next range. */
@@ -131,7 +135,7 @@ static bool append_entry(struct sl_log_tx *tx, struct sl_range *range,
     if (bytes > max_entry_bytes(tx) || version == range->through) {
         /* An entry that cannot be sent must neither block the others nor appear to be deleted. */
         range->verified = SL_MIN(range->verified, range->through);
-    } else if (tx->length_bytes + bytes <= tx->frame_bytes && entry->run == range->head.run) {
+    } else if (tx->length_bytes + bytes <= tx->frame_bytes) {
         tx->length_bytes += sl_log_entry_write(tx->buffer.bytes + tx->length_bytes, entry);
         range->entry_count++;
     } else {
@@ -141,13 +145,35 @@ static bool append_entry(struct sl_log_tx *tx, struct sl_range *range,
     return true;
 }
 
-uint8_t *sl_log_tx_begin_range(struct sl_engine *e, struct sl_log_tx *tx,
-                               const struct sl_order_tree *tree, struct sl_range *range,
-                               uint64_t end)
+static bool append_from_slot(const struct sl_engine *e, struct sl_log_tx *tx, uint32_t slot,
+                             struct sl_range *range, uint64_t end)
 {
     const struct sl_logs *logs = e->logs;
-    uint32_t slot =
-        range->after < end ? sl_order_seek(&logs->order, tree, range->after) : SL_SLOT_NONE;
+    range->through = range->after;
+    range->entry_count = 0;
+    for (uint32_t left = tx->frame_bytes / SL_ENTRY_HEAD_BYTES; slot != SL_SLOT_NONE; left--) {
+        const struct sl_state_record entry = sl_items_slot_record(e, logs->items, slot);
+        if (sl_item_version(entry.word) > end || entry.run != range->head.run)
+            return true;
+        if (left == 0 || !append_entry(tx, range, &entry))
+            return false;
+        slot = sl_order_next(&logs->order, slot);
+    }
+    return true;
+}
+
+bool sl_log_tx_append_entries(const struct sl_engine *e, struct sl_log_tx *tx,
+                              const struct sl_order_tree *tree, struct sl_range *range,
+                              uint64_t end)
+{
+    return append_from_slot(e, tx, sl_order_seek(&e->logs->order, tree, range->after), range, end);
+}
+
+uint8_t *sl_log_tx_begin_range(struct sl_engine *e, struct sl_log_tx *tx,
+                               const struct sl_order_tree *tree, struct sl_range *range)
+{
+    const struct sl_logs *logs = e->logs;
+    const uint32_t slot = sl_order_seek(&logs->order, tree, range->after);
     uint32_t first_bytes = 0;
     if (slot != SL_SLOT_NONE) {
         const struct sl_state_record first = sl_items_slot_record(e, logs->items, slot);
@@ -157,24 +183,7 @@ uint8_t *sl_log_tx_begin_range(struct sl_engine *e, struct sl_log_tx *tx,
     uint8_t *record = sl_log_tx_reserve(e, tx, SL_RANGE_HEAD_BYTES + first_bytes);
     if (record == NULL)
         return NULL;
-
     tx->length_bytes += SL_RANGE_HEAD_BYTES;
-    range->through = range->after;
-    range->entry_count = 0;
-    for (uint32_t left = tx->frame_bytes / SL_ENTRY_HEAD_BYTES; slot != SL_SLOT_NONE && left > 0;
-         left--) {
-        const struct sl_state_record entry = sl_items_slot_record(e, logs->items, slot);
-        if (!append_entry(tx, range, &entry) || range->through >= end)
-            break;
-        slot = sl_order_next(&logs->order, slot);
-    }
+    (void)append_from_slot(e, tx, slot, range, range->head.newest);
     return record;
-}
-
-uint32_t sl_log_tx_end_range(const struct sl_log_tx *tx, uint8_t *record,
-                             const struct sl_range *range)
-{
-    const uint32_t length = (uint32_t)(tx->buffer.bytes + tx->length_bytes - record);
-    sl_range_write_head(record, length, range);
-    return length;
 }

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Builds LOG frames, and sends them within the bandwidth limits. Engine thread only. */
-#include "lib/gossip/log/log.h"
+/* Builds and sends LOG frames. Engine thread only. */
+#include "lib/gossip/log/limit.h"
 
 __BEGIN_DECLS
 
 /* Return the member's ID if frames to it can use a pair key, or else 0. Defined in upcalls.c. */
 extern uint64_t (*const sl_log_pair_key_id)(const struct sl_engine *e, uint32_t slot);
+
+/* PING a member whose address or pair key is unconfirmed. Defined in upcalls.c. */
+extern void (*const sl_log_greet_peer)(struct sl_engine *e, uint32_t slot);
 
 /* A series of frames to one member. The host lends one buffer at a time, so never nest two. */
 struct sl_log_tx {
@@ -19,11 +22,6 @@ struct sl_log_tx {
     struct sl_buffer buffer;
 };
 
-static inline bool sl_log_has_own_limit(const struct sl_engine *e)
-{
-    return e->config.state_bandwidth_limit != 0;
-}
-
 /* Return true if signing is enforced, but any holder of the cluster key could be the sender. */
 bool sl_log_may_be_spoofed(const struct sl_engine *e, const struct sl_input *input);
 
@@ -34,7 +32,7 @@ static inline bool sl_log_avoids_pair_key(const struct sl_engine *e, const struc
     return sl_log_may_be_spoofed(e, input) && sl_log_pair_key_id(e, peer_slot) != 0;
 }
 
-/* Return true if the slot has another member that is live and may be contacted. */
+/* Return true if the slot has a replica that this node can address. */
 bool sl_log_is_peer(const struct sl_engine *e, uint32_t slot);
 
 /* Return a random validated peer other than `except`, or SL_SLOT_NONE if none was found. */
@@ -45,6 +43,9 @@ struct sl_log_tx sl_log_tx_request(const struct sl_engine *e, uint32_t peer_slot
 struct sl_log_tx sl_log_tx_reply(const struct sl_engine *e, uint32_t peer_slot,
                                  const struct sl_input *input);
 struct sl_log_tx sl_log_tx_push(const struct sl_engine *e, uint32_t peer_slot, uint32_t number);
+
+/* Return true if the peer's address is validated, and it will accept the frames of a stream. */
+bool sl_log_tx_may_push(const struct sl_engine *e, const struct sl_log_tx *tx);
 
 /* Return true for a LOG frame whose sender has recently received a request from this node. */
 bool sl_log_is_reply(const struct sl_engine *e, const struct sl_input *input);
@@ -60,16 +61,18 @@ uint8_t *sl_log_tx_reserve(struct sl_engine *e, struct sl_log_tx *tx, uint32_t b
 void sl_log_tx_flush(struct sl_engine *e, struct sl_log_tx *tx);
 
 /*
- * Append the entries of `tree` after range->after that fit in one frame, up to version `end`, and
- * set range->through and range->entry_count. Return NULL like sl_log_tx_reserve(), or else the
- * record, which the caller completes with sl_log_tx_end_range().
+ * Append the entries of `tree` after range->after, up to version `end`, as far as they fit in the
+ * current frame, and set range->through and range->entry_count. Return true if none is left.
+ */
+bool sl_log_tx_append_entries(const struct sl_engine *e, struct sl_log_tx *tx,
+                              const struct sl_order_tree *tree, struct sl_range *range,
+                              uint64_t end);
+
+/*
+ * Append a RANGE with the entries after range->after that fit in one frame. Return NULL like
+ * sl_log_tx_reserve(), or else the record, which the caller completes with sl_range_write_head().
  */
 uint8_t *sl_log_tx_begin_range(struct sl_engine *e, struct sl_log_tx *tx,
-                               const struct sl_order_tree *tree, struct sl_range *range,
-                               uint64_t end);
-
-/* Return the length of the record. */
-uint32_t sl_log_tx_end_range(const struct sl_log_tx *tx, uint8_t *record,
-                             const struct sl_range *range);
+                               const struct sl_order_tree *tree, struct sl_range *range);
 
 __END_DECLS

@@ -3,8 +3,6 @@
 
 #include <errno.h>
 
-#include "lib/gossip/log/announce.h"
-
 int sl_writer_append(struct sl_engine *e, struct sl_state_record *change)
 {
     struct sl_logs *logs = e->logs;
@@ -31,11 +29,12 @@ int sl_writer_append(struct sl_engine *e, struct sl_state_record *change)
     if (result != SL_ITEMS_STORED)
         return sl_items_result_to_errno(result);
     log->verified = log->head.newest;
-    if (sl_announce_is_control_entry(items, &entry))
+    if (sl_entry_is_gossiped(items, &entry))
         sl_updates_queue_local(e, items, &ref);
-    logs->written_bytes += sl_log_entry_bytes(&entry);
-    if (logs->written_bytes >= logs->streams.wake_bytes)
-        sl_logs_schedule(e, SL_LOG_TIMER_STREAMS, 0);
+    else
+        logs->streams.needed = log->head.newest;
+    logs->streams.unrouted_bytes += sl_log_entry_bytes(&entry);
+    sl_logs_schedule(e, SL_LOG_TIMER_STREAMS, 0);
     return 0;
 }
 

@@ -51,15 +51,6 @@ void sl_member_emit_event(struct sl_engine *e, enum sl_event_type type, uint32_t
     e->host.event(e->host.context, &event);
 }
 
-bool sl_member_has_field(const struct sl_engine *e, uint32_t slot, uint8_t type)
-{
-    const struct sl_cold *cold = sl_view_cold_record(e->view, slot);
-    if (cold == NULL || cold->fields_bytes == 0)
-        return false;
-    const struct sl_identity identity = sl_cold_identity(cold);
-    return sl_identity_has_field(&identity, type);
-}
-
 static bool is_gone(uint64_t word)
 {
     return word != 0 && !sl_word_is_live(word);

@@ -92,7 +92,4 @@ void sl_member_emit_event(struct sl_engine *e, enum sl_event_type type, uint32_t
  */
 void sl_member_validate_address(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from);
 
-/* Return true if the member's ALIVE record has an optional field of this type. */
-bool sl_member_has_field(const struct sl_engine *e, uint32_t slot, uint8_t type);
-
 __END_DECLS

@@ -34,17 +34,11 @@ static uint8_t write_extension_fields(struct sl_engine *e, uint8_t service_field
         memcpy(fields + bytes, abilities, sizeof(abilities));
         bytes += sizeof(abilities);
     }
-    if (e->member->is_unreachable) {
-        fields[bytes++] = SL_FIELD_UNREACHABLE;
-        fields[bytes++] = 0;
-    }
-    if (e->member->cert_expiry.is_advertised) {
-        fields[bytes++] = SL_FIELD_EXPIRED;
-        fields[bytes++] = 0;
-    }
-    fields[bytes] = (char)service_field;
-    fields[bytes + 1] = 0;
-    return (uint8_t)(bytes + (service_field != 0 ? 2 : 0));
+    bytes += sl_fields_write_flag(fields + bytes, SL_FIELD_NO_STORE, e->config.kv_max_keys == 0);
+    bytes += sl_fields_write_flag(fields + bytes, SL_FIELD_UNREACHABLE, e->member->is_unreachable);
+    bytes += sl_fields_write_flag(fields + bytes, SL_FIELD_EXPIRED,
+                                  e->member->cert_expiry.is_advertised);
+    return bytes + sl_fields_write_flag(fields + bytes, service_field, service_field != 0);
 }
 
 static void build_identity(struct sl_engine *e)

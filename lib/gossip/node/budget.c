@@ -55,35 +55,10 @@ static uint32_t kv_traffic_share(struct sl_engine *e)
 void sl_budget_publish(struct sl_engine *e)
 {
     __atomic_store_n(&e->fast.kv_sixteenths, kv_traffic_share(e), __ATOMIC_RELAXED);
+    const uint64_t log_share =
+        sl_meter_sum(&e->log_meter, e->now_ns) * 16 / sl_budget_current_limit(e);
+    __atomic_store_n(&e->fast.log_sixteenths, (uint32_t)SL_MIN(log_share, 16u), __ATOMIC_RELAXED);
     __atomic_store_n(&e->fast.bandwidth_limit, sl_budget_current_limit(e), __ATOMIC_RELAXED);
-}
-
-/* More recent view changes than this may indicate the start of a membership update storm. */
-#define LOW_CHURN_CHANGES_MAX 8
-
-/*
- * Return the extra sixteenths of the bandwidth limit that this kind of traffic may use under heavy
- * kv load. Return 0 during a storm of membership updates.
- */
-static uint8_t borrowable_headroom(struct sl_engine *e, enum sl_traffic kind)
-{
-    const bool is_storm = sl_view_summary(e->view)->unsettled > LOW_CHURN_CHANGES_MAX ||
-                          sl_meter_sum(&e->rumor_meter, e->now_ns) >=
-                              e->config.bandwidth_limit / SL_RUMOR_STORM_DIVISOR;
-    return is_storm ? 0 : sl_traffic_rules[kind].borrows;
-}
-
-/*
- * Return the extra bandwidth, in sixteenths of the limit, that this kind of traffic currently
- * borrows from the headroom. Borrowing happens only under heavy kv traffic, and includes the other
- * kinds so that they keep their priority. New nodes do not borrow, because they all send to the
- * same few validated members.
- */
-static uint8_t borrowed_headroom(struct sl_engine *e, enum sl_traffic kind)
-{
-    const bool is_kv_heavy =
-        sl_meter_sum(&e->kv_meter, e->now_ns) >= e->config.bandwidth_limit / SL_HEAVY_KV_DIVISOR;
-    return is_kv_heavy && !is_in_join_grace(e) ? borrowable_headroom(e, kind) : 0;
 }
 
 /*
@@ -92,8 +67,7 @@ static uint8_t borrowed_headroom(struct sl_engine *e, enum sl_traffic kind)
  */
 static uint64_t available_bytes_under_limit(struct sl_engine *e, enum sl_traffic kind, uint64_t cap)
 {
-    uint64_t limit = share_to_bytes(cap, sl_traffic_rules[kind].load) +
-                     share_to_bytes(cap, borrowed_headroom(e, kind));
+    uint64_t limit = share_to_bytes(cap, sl_traffic_rules[kind].load);
     uint64_t max = sl_budget_current_limit(e) / SL_SERVED_SHARE;
     uint64_t served = sl_meter_sum(&e->served_meter, e->now_ns);
     uint64_t sum = sl_meter_sum(&e->meter, e->now_ns) + SL_MIN(served, max);
@@ -103,6 +77,8 @@ static uint64_t available_bytes_under_limit(struct sl_engine *e, enum sl_traffic
         max = share_to_bytes(e->config.bandwidth_limit, SL_TRAFFIC(KV).share);
         limit += SL_MIN(kv_bytes, max);
     }
+    max = SL_MAX(limit, share_to_bytes(cap, SL_LOG_YIELD_LOAD));
+    limit = SL_MIN(limit + sl_meter_sum(&e->log_meter, e->now_ns), max);
     return sum < limit ? limit - sum : 0;
 }
 
@@ -147,8 +123,6 @@ static uint32_t round_budget(struct sl_engine *e, enum sl_traffic kind, uint64_t
 {
     uint64_t share = share_to_bytes(e->config.bandwidth_limit, sl_traffic_rules[kind].share),
              available = available_bytes(e, kind);
-    if (kind == SL_TRAFFIC_KV || kind == SL_TRAFFIC_KV_PRIORITY)
-        share += share_to_bytes(e->config.bandwidth_limit, borrowed_headroom(e, kind));
     uint64_t left = used < share ? share - used : 0;
     uint64_t round = share * e->config.gossip_interval_ns / SL_SECOND_NS;
     round = sl_traffic_rules[kind].rounds * SL_MAX(round, SL_FRAME_BYTES_MIN);
@@ -198,21 +172,44 @@ uint64_t sl_budget_kv_reply_bytes(struct sl_engine *e)
     return available_bytes(e, SL_TRAFFIC_KV_PRIORITY);
 }
 
-/*
- * The factor 5/12 leaves half of the budget for received kv traffic and a sixth for variance. PINGs
- * and rumors count three times, to cover replies and other nodes' frames. The join limit is ignored
- * so that all nodes compute similar rates for pacing (gossip/items/pace.h).
- */
-uint32_t sl_budget_kv_sustainable_rate(struct sl_engine *e)
+/* ---- Change logs ---- */
+
+bool sl_budget_is_log_shared(const struct sl_engine *e)
 {
-    const uint64_t cap = e->config.bandwidth_limit, min = share_to_bytes(cap, 1);
-    const uint64_t limit =
-        share_to_bytes(cap, SL_TRAFFIC(KV).load + borrowable_headroom(e, SL_TRAFFIC_KV));
-    const uint64_t others =
-        3 * (sl_meter_sum(&e->rumor_meter, e->now_ns) + sl_meter_sum(&e->ping_meter, e->now_ns));
-    const uint64_t rate = others < limit ? (limit - others) * 5 / 12 : 0;
-    return (uint32_t)SL_MAX(rate, min);
+    return e->config.state_bandwidth_limit == 0;
 }
+
+/* The join limit does not apply, because the peers do not have it. */
+uint64_t sl_budget_log_rate(struct sl_engine *e)
+{
+    if (!sl_budget_is_log_shared(e))
+        return e->config.state_bandwidth_limit;
+    const uint64_t limit = e->config.bandwidth_limit;
+    const uint64_t join_bytes = sl_budget_current_limit(e) - steady_bandwidth_limit(e);
+    const uint64_t ignored = sl_meter_sum(&e->log_meter, e->now_ns) + join_bytes / 2;
+    const uint64_t total = sl_meter_sum(&e->meter, e->now_ns);
+    const uint64_t others = total - SL_MIN(total, ignored);
+    const uint64_t max = share_to_bytes(limit, SL_LOG_LOAD), min = share_to_bytes(limit, 1);
+    return (max - SL_MIN(others, max - min)) / 2;
+}
+
+void sl_budget_charge_log(struct sl_engine *e, uint32_t bytes)
+{
+    if (sl_budget_is_log_shared(e))
+        sl_meter_add(&e->log_meter, e->now_ns, bytes);
+}
+
+bool sl_budget_admit_log_ack(struct sl_engine *e, uint32_t bytes)
+{
+    if (!sl_budget_is_log_shared(e))
+        return true;
+    if (!sl_budget_allows_reply(e, SL_CLASS_BULK))
+        return false;
+    sl_meter_add(&e->reply_meters[SL_CLASS_BULK], e->now_ns, bytes);
+    return true;
+}
+
+/* ---- Other traffic ---- */
 
 void sl_budget_charge_repair(struct sl_engine *e, uint64_t bytes)
 {

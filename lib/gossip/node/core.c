@@ -238,6 +238,15 @@ bool sl_engine_is_address_validated(const struct sl_engine *e, uint32_t slot,
            sl_view_is_validated_in_plane(e->view, slot, at->plane);
 }
 
+bool sl_member_has_field(const struct sl_engine *e, uint32_t slot, uint8_t type)
+{
+    const struct sl_cold *cold = sl_view_cold_record(e->view, slot);
+    if (cold == NULL || cold->fields_bytes == 0)
+        return false;
+    const struct sl_identity identity = sl_cold_identity(cold);
+    return sl_identity_has_field(&identity, type);
+}
+
 uint64_t sl_engine_zone_id(const struct sl_engine *e, const char *zone, size_t zone_bytes)
 {
     static const char unnamed[] = "default";
@@ -257,16 +266,19 @@ void sl_engine_add_peer(struct sl_engine *e, uint32_t slot)
         return;
     const struct sl_cold *cold = sl_view_cold_record(e->view, slot);
     uint32_t zone = sl_engine_intern_zone(e, cold->text + cold->name_bytes, cold->zone_bytes);
+    const uint32_t old_count = e->peers.count;
     sl_peers_add(&e->peers, slot, &e->random);
     if (!sl_view_is_validated(e->view, slot))
         e->validated_ns = e->now_ns + 2 * e->peers.count * e->config.probe_period_ns;
     sl_zones_assign_member(&e->zones, slot, zone);
+    sl_overlay_observe(e, slot, e->peers.count != old_count ? SL_MEMBER_JOINED : SL_MEMBER_UPDATED);
 }
 
 void sl_engine_remove_peer(struct sl_engine *e, uint32_t slot)
 {
     sl_peers_remove(&e->peers, slot);
     sl_zones_remove_member(&e->zones, slot);
+    sl_overlay_observe(e, slot, SL_MEMBER_DEPARTED);
     for (uint32_t plane = 0; e->planes != NULL && plane < SL_PLANES; plane++)
         sl_planes_reset_path(e, slot, plane);
 }

@@ -25,6 +25,7 @@
 #include "lib/gossip/node/health.h"
 #include "lib/gossip/node/join_state.h"
 #include "lib/gossip/node/module.h"
+#include "lib/gossip/node/overlay.h"
 #include "lib/gossip/node/peer_select.h"
 #include "lib/gossip/node/peers.h"
 #include "lib/gossip/node/pending_state.h"
@@ -126,6 +127,7 @@ struct sl_engine {
     struct sl_meter served_meter;  /* unvalidated worker traffic; not in `meter` */
     struct sl_meter rumor_meter;   /* part of `meter`: gossiped and piggybacked rumors */
     struct sl_meter kv_meter;      /* part of `meter`: kv and event gossip */
+    struct sl_meter log_meter;     /* part of `meter`: entries of change logs, sent and received */
     struct sl_meter policy_meter;  /* part of `meter`: policy gossip */
     struct sl_meter repair_meter;  /* part of `meter`: item store sync requests */
     struct sl_meter message_meter; /* part of `meter`: probes of message recipients */
@@ -141,6 +143,7 @@ struct sl_engine {
     struct sl_counters counters;
     struct sl_engine_stats stats;
     struct sl_cpu_budget work[SL_WORK_CLASSES];
+    struct sl_overlay overlay;
 };
 
 /*
@@ -228,6 +231,8 @@ bool sl_engine_member_has_address(const struct sl_engine *e, uint32_t slot,
 /* Return true if this is the member's address and a reply has validated it. */
 bool sl_engine_is_address_validated(const struct sl_engine *e, uint32_t slot,
                                     const struct sl_endpoint *at);
+/* Return true if the member's ALIVE record has an extension field of this type. */
+bool sl_member_has_field(const struct sl_engine *e, uint32_t slot, uint8_t type);
 /* Hash a zone name to its ID. The default zone has ID 0. Safe on any thread. */
 uint64_t sl_engine_zone_id(const struct sl_engine *e, const char *zone, size_t zone_bytes);
 /* Add a live member to the peer list and its zone, or update its zone. Ignore revoked members. */

@@ -16,6 +16,11 @@ struct sl_cpu_account sl_work_select_cpu_account(struct sl_engine *e, const stru
                                    sl_cpu_sender_from_address(&input->from)};
 }
 
+bool sl_work_is_exempt(const struct sl_engine *e, bool is_reply)
+{
+    return is_reply && e->phase == SL_PHASE_JOINING;
+}
+
 bool sl_work_try_charge_cpu(struct sl_engine *e, struct sl_cpu_account account, uint64_t cost_ns)
 {
     if (!sl_cpu_has_credit(account, e->now_ns)) {

@@ -313,13 +313,16 @@ void sl_gossip_count_sends(struct sl_engine *e, const struct sl_payload *payload
  * Replace unvalidated members, whose addresses may be a third party's, with recent responders.
  * Return the number of distinct peers left.
  */
-static uint32_t replace_unvalidated_peers(struct sl_engine *e, uint32_t *slots, uint32_t count)
+static uint32_t replace_unfit_peers(struct sl_engine *e, enum sl_store_kind kind, uint32_t *slots,
+                                    uint32_t count)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = slots[i];
         if (!sl_view_is_validated(e->view, slot))
             slot = sl_select_responder(e);
+        if (kind == SL_STORE_KV)
+            slot = sl_overlay_substitute_replica(e, slot);
         bool is_new = slot != SL_SLOT_NONE;
         for (uint32_t k = 0; k < kept; k++)
             is_new &= slots[k] != slot;
@@ -329,7 +332,8 @@ static uint32_t replace_unvalidated_peers(struct sl_engine *e, uint32_t *slots, 
     return kept;
 }
 
-static uint32_t pick_peer_slots(struct sl_engine *e, uint32_t *slots, uint32_t fanout)
+static uint32_t pick_peer_slots(struct sl_engine *e, enum sl_store_kind kind, uint32_t *slots,
+                                uint32_t fanout)
 {
     /*
      * Pick no peers until the join has fetched the view, because simultaneous joiners know the same
@@ -337,13 +341,14 @@ static uint32_t pick_peer_slots(struct sl_engine *e, uint32_t *slots, uint32_t f
      */
     if (sl_join_awaits_view(e->join_state))
         return 0;
-    return replace_unvalidated_peers(e, slots, sl_select_gossip_peers(e, slots, fanout));
+    return replace_unfit_peers(e, kind, slots, sl_select_gossip_peers(e, slots, fanout));
 }
 
-void sl_gossip_pick_peers(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers *out)
+void sl_gossip_pick_peers(struct sl_engine *e, enum sl_store_kind kind, uint32_t fanout,
+                          struct sl_gossip_peers *out)
 {
     uint32_t slots[SL_FANOUT_MAX];
-    const uint32_t picked = pick_peer_slots(e, slots, fanout);
+    const uint32_t picked = pick_peer_slots(e, kind, slots, fanout);
     out->pmtu_bytes = e->config.frame_bytes;
     out->count = 0;
     for (uint32_t i = 0; i < picked; i++) {
@@ -389,7 +394,7 @@ static bool send_frame(struct sl_engine *e, struct round *round, enum sl_frame_t
     struct sl_gossip_peers peers;
     struct sl_buffer buffer;
     uint32_t length;
-    sl_gossip_pick_peers(e, fanout, &peers);
+    sl_gossip_pick_peers(e, SL_STORE_MEMBERS, fanout, &peers);
     round->pmtu_bytes = peers.pmtu_bytes;
     uint32_t count = peers.count;
     if (round->budget < SL_HEADER_BYTES + SL_RECORD_ACCUSATION_BYTES) {
@@ -436,7 +441,7 @@ static void send_authenticated_piggybacks(struct sl_engine *e, uint32_t fanout)
     const uint32_t length = write_piggybacks(e, frame, SL_HEADER_BYTES);
     if (length == SL_HEADER_BYTES)
         return;
-    const uint32_t count = pick_peer_slots(e, slots, fanout);
+    const uint32_t count = pick_peer_slots(e, SL_STORE_MEMBERS, slots, fanout);
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_endpoint to = sl_engine_member_endpoint(e, slots[i]);
         struct sl_buffer buffer;

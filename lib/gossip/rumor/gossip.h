@@ -29,7 +29,8 @@ void sl_gossip_disseminate(struct sl_engine *e, uint32_t item, uint8_t record_ty
                            enum sl_class traffic, uint64_t accuser_id);
 void sl_gossip_run_round(struct sl_engine *e);
 /* Select validated peers for a round. A joiner gets none until it has the view. */
-void sl_gossip_pick_peers(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers *out);
+void sl_gossip_pick_peers(struct sl_engine *e, enum sl_store_kind kind, uint32_t fanout,
+                          struct sl_gossip_peers *out);
 /*
  * Append rumors to a frame, within limit_bytes and the budget, and return its new length. After
  * sending it, pass *payload to sl_gossip_count_sends().

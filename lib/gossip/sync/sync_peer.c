@@ -94,6 +94,9 @@ bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t
     uint32_t count = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, 4);
     uint32_t slot = SL_SLOT_NONE;
     for (uint32_t i = 0; i < count; i++) {
+        if (sync->subject->kind == SL_STORE_KV &&
+            (slots[i] = sl_overlay_substitute_replica(e, slots[i])) == SL_SLOT_NONE)
+            continue;
         const struct sl_endpoint endpoint = sl_engine_member_endpoint(e, slots[i]);
         if (!sl_endpoint_is_set(&endpoint))
             continue;

@@ -63,6 +63,7 @@ struct sl_fast {
      * decide whether there is bandwidth to serve a sync request. Load relaxed.
      */
     uint32_t kv_sixteenths;
+    uint32_t log_sixteenths; /* the same for the change logs; see SL_LOG_YIELD_LOAD */
     /* For each zone index, the zone's ID if it is unreachable, or else 0. Load relaxed. */
     uint64_t *unreachable_zones;
     uint32_t unreachable_end;     /* high-water mark of unreachable_zones; load relaxed */

@@ -46,7 +46,7 @@ __BEGIN_DECLS
     X(MESSAGES_DROPPED, "messages-dropped", WARNING,                                               \
       "Incoming messages exceed the message bandwidth limit or are read too slowly.")              \
     X(STATE_THROTTLED, "state-throttled", WARNING,                                                 \
-      "Members are updating keys faster than the bandwidth limit allows.")                         \
+      "Members are updating keys faster than this node can pass them on.")                         \
     X(STATE_FULL, "state-full", WARNING,                                                           \
       "Keys, events, or policy records are rejected because a limit was reached.")                 \
     X(OVERLOAD, "overload", WARNING, "The node is dropping packets because it cannot keep up.")    \

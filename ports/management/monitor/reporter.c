@@ -270,9 +270,10 @@ static void check_state_throttling(struct sl_reporter *reporter, uint64_t gap_ns
     if (reporter->throttled_polls >= THROTTLE_POLLS)
         sl_alarms_raise(
             &reporter->alarms, SL_ALARM_STATE_THROTTLED, "", THROTTLE_ALARM_TTL_NS,
-            "update keys less often, or raise protocol.state_bandwidth_limit and "
-            "protocol.bandwidth_limit on every node with a rolling restart",
-            "key updates are delayed because members write faster than the bandwidth limit allows");
+            "update keys less often, or raise protocol.state_bandwidth_limit on every node with a "
+            "rolling restart",
+            "key updates are delayed because members write faster than the bandwidth limit, the "
+            "network, or signature verification allows");
 }
 
 void sl_reporter_report_missing_tags(struct sl_reporter *reporter, const char *names)

@@ -125,13 +125,20 @@ field("log.newest", "uint64", "Newest version")
 field("log.verified", "uint64", "Verified version")
 field("log.after", "uint64", "After version")
 field("log.through", "uint64", "Through version")
-field("log.pushed", "bool", "Pushed", 8, nil, 0x02)
 field("log.last", "bool", "Last", 8, nil, 0x04)
-field("log.relay", "bool", "Relay", 8, nil, 0x08)
 field("log.previous", "bool", "Previous runs", 8, nil, 0x10)
 field("log.position", "uint64", "Position")
-field("log.gap", "bool", "Gap")
-field("log.ranges_max", "uint8", "Maximum ranges")
+field("log.ranges_max", "uint16", "Maximum ranges")
+field("relay.end", "uint64", "End of the subtree", base.HEX)
+field("relay.hops", "uint8", "Hops")
+field("relay.end_zone", "uint64", "End of the subtree's zones", base.HEX)
+field("relay.root", "uint64", "Root of the subtree", base.HEX)
+field("relay.direct", "bool", "Direct", 8, nil, 0x08)
+field("stream.wants_ack", "bool", "Wants acknowledgment", 8, nil, 0x02)
+field("stream.poll", "bool", "Poll", 8, nil, 0x04)
+field("stream.declining", "bool", "Declining", 8, nil, 0x02)
+field("stream.received", "uint64", "Received frames", base.HEX)
+field("stream.pause", "uint32", "Pause (us)")
 field("log.salt", "uint32", "Salt", base.HEX)
 field("log.hash", "uint32", "Hash", base.HEX)
 field("log.reply", "bool", "Reply", 8, nil, 0x02)
@@ -522,10 +529,41 @@ local function dissect_entry(r)
     dissect_key_and_value(r, form % 64, value_bytes, form >= 128)
 end
 
-local function dissect_range(r)
-    for _, flag in ipairs({ "log.pushed", "log.last", "log.relay", "log.previous" }) do
+local function dissect_flags(r, ...)
+    for _, flag in ipairs({ ... }) do
         r.tree:add(f[flag], r.range(1, 1))
     end
+end
+
+local function dissect_relay(r)
+    local flags = r.range(1, 1):uint()
+    dissect_flags(r, "relay.direct")
+    local writer = r:add_member_id("log.writer")
+    r:add("log.run", 4)
+    r:add("log.after", 8)
+    r:add("relay.end", 8)
+    r:add("relay.hops", 1)
+    r:add("relay.end_zone", flags % 4 >= 2 and 8 or 0)
+    r:add("relay.root", flags % 8 >= 4 and 8 or 0)
+    while r:remaining_bytes() > 0 do
+        dissect_entry(r)
+    end
+    return writer
+end
+
+local function dissect_stream(r)
+    dissect_flags(r, "stream.wants_ack", "stream.poll")
+    r:add("reserved", r:remaining_bytes())
+end
+
+local function dissect_stream_ack(r)
+    dissect_flags(r, "stream.declining")
+    r:add("stream.received", 8)
+    r:add("stream.pause", 4)
+end
+
+local function dissect_range(r)
+    dissect_flags(r, "log.last", "log.previous")
     local writer = dissect_log_head(r)
     r:add("log.verified", 8)
     r:add("log.after", 8)
@@ -540,8 +578,7 @@ local function dissect_position(r)
     local writer = r:add_member_id("log.writer")
     r:add("log.run", 4)
     r:add("log.position", 8)
-    r:add("log.gap", 1)
-    r:add("log.ranges_max", 1)
+    r:add("log.ranges_max", 2)
     r:add("response_max", 2)
     return writer
 end
@@ -618,10 +655,12 @@ local RECORDS = {
     [142] = { "MESSAGE", dissect_message },
     [143] = { "RANGE", dissect_range },
     [144] = { "RANGE_REQUEST", dissect_position },
-    [145] = { "RANGE_ACK", dissect_position },
+    [145] = { "STREAM_ACK", dissect_stream_ack },
     [146] = { "AUDIT", dissect_audit },
     [147] = { "DEPARTED", dissect_departed },
     [148] = { "WANT_ACCUSERS", dissect_want_accusers },
+    [149] = { "STREAM", dissect_stream },
+    [150] = { "RELAY", dissect_relay },
     [192] = { "POLICY", dissect_policy },
     [224] = { "STATE", dissect_state },
     [225] = { "EVENT", dissect_event },

@@ -330,7 +330,7 @@ TEST_F(Cli, InfoAndStatsShowPropagationDelay)
     fake_.add_member("me", SL_ALIVE);
     fake_.next_stats.engine.state_propagation_ns = 9000000000;
     fake_.next_stats.engine.state_throttle_delay_ns = 8000000000;
-    const std::string text = "updates reach 99% of members in about 9.00 s; the bandwidth limit "
+    const std::string text = "updates reach 99% of members in about 9.00 s; a backlog "
                              "delays updates by up to 8.00 s";
     serve();
     ASSERT_EQ(run({"info"}), 0) << err_;

@@ -279,20 +279,26 @@ TEST_F(WireSpec, ChangeLogRecordsMatchVectors)
     old.key_bytes = 3;
     old.digest = load.digest;
     const sl_log_head head = {kestrel, KESTREL_RUN, load.digest, VERSION + 1};
-    const sl_range range = {head, head.newest, 0, head.newest, SL_RANGE_PUSHED | SL_RANGE_LAST,
-                            0,    {}};
+    const sl_range range = {head, head.newest, 0, head.newest, SL_RANGE_LAST, 0, {}};
     uint32_t length = SL_RANGE_HEAD_BYTES;
     for (const sl_state_record &entry : {load, old})
         length += sl_log_entry_write(&out[length], &entry);
     sl_range_write_head(out.data(), length, &range);
     EXPECT_EQ(written(length), read_spec_vector("range"));
 
-    const sl_position request = {kestrel, KESTREL_RUN, VERSION, false, 4, 1232, false};
-    EXPECT_EQ(written(sl_position_write(out.data(), SL_RECORD_RANGE_REQUEST, &request)),
-              read_spec_vector("range-request"));
-    const sl_position ack = {kestrel, KESTREL_RUN, VERSION, true, 0, 0, false};
-    EXPECT_EQ(written(sl_position_write(out.data(), SL_RECORD_RANGE_ACK, &ack)),
-              read_spec_vector("range-ack"));
+    const sl_position request = {kestrel, KESTREL_RUN, VERSION, 4, 1232, false};
+    EXPECT_EQ(written(sl_position_write(out.data(), &request)), read_spec_vector("range-request"));
+
+    const sl_route route = {{hobby, 0x0102030405060708}, merlin, SL_ROUTE_ZONES | SL_ROUTE_VIA, 2};
+    const sl_range rest = {head, 0, VERSION, 0, 0, 0, {}};
+    uint8_t *relay = &out[sl_stream_write(out.data(), SL_STREAM_WANTS_ACK, SL_STREAM_BYTES)];
+    length = sl_relay_head_bytes(&route);
+    length += sl_log_entry_write(relay + length, &old);
+    sl_relay_write_head(relay, length, &rest, &route);
+    EXPECT_EQ(written(SL_STREAM_BYTES + length), read_spec_vector("relay"));
+    const sl_stream_ack ack = {0b1101, 2500, false};
+    EXPECT_EQ(written(sl_stream_ack_write(out.data(), &ack)), read_spec_vector("stream-ack"));
+
     sl_audit audit = {head, 0x55667788, 0, 0, head.newest};
     audit.hash = (uint32_t)sl_hash_mix(audit.salt, sl_log_entry_hash(&cluster, &load));
     EXPECT_EQ(written(sl_audit_write(out.data(), &audit)), read_spec_vector("audit"));

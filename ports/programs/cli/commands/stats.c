@@ -294,8 +294,7 @@ bool sl_stats_format_propagation(char out[SL_STATS_LINE_BYTES],
     sl_text_format_duration(propagation, sizeof(propagation), propagation_ns);
     sl_text_format_duration(gap, sizeof(gap), gap_ns);
     snprintf(out, SL_STATS_LINE_BYTES, "updates reach 99%% of members in about %s%s%s", propagation,
-             gap_ns == 0 ? "" : "; the bandwidth limit delays updates by up to ",
-             gap_ns == 0 ? "" : gap);
+             gap_ns == 0 ? "" : "; a backlog delays updates by up to ", gap_ns == 0 ? "" : gap);
     return propagation_ns > 0;
 }
 

@@ -12,7 +12,6 @@
 class KvRate : public KvCluster
 {
   protected:
-    // With a shared limit, updates are gossiped in all but the smallest clusters.
     KvRate()
     {
         cluster.configure = [](sl_config &c) { c.state_bandwidth_limit = 0; };
@@ -61,9 +60,7 @@ class KvRate : public KvCluster
         sl_engine *e = cluster.node(originator).engine;
         sl_streams &streams = e->logs->streams;
         sl_timer_cancel(&e->timers, &e->logs->timers[SL_LOG_TIMER_STREAMS]);
-        streams.start = e->logs->own->announced = e->logs->own->head.newest;
-        for (uint32_t i = 0; i < streams.count; i++)
-            streams.all[i].sent = streams.all[i].acked = streams.start;
+        streams.routed = streams.confirmed = e->logs->own->head.newest;
         sl_log_publish_head(e, e->logs->own);
     }
     // Sends node `to` a HAVE from node `from` that lists nonexistent items.

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Pacing and dissemination of key-value updates at high write rates.
+// Gossip of key-value updates.
 #include "tests/unit/gossip/kv/kv_rate_fixture.h"
 
 namespace
 {
-TEST_F(KvRate, EveryUpdateIsSentToNextMemberInIdRing)
+TEST_F(KvRate, EveryTagIsSentToNextMemberInIdRing)
 {
     form_validated(12);
     for (int originator = 1; originator <= 12; originator++) {
@@ -14,13 +14,13 @@ TEST_F(KvRate, EveryUpdateIsSentToNextMemberInIdRing)
             is_sent |= is_between(p, originator, successor(originator)) && has_text(p, value) &&
                        begins_with(p, SL_RECORD_SUMMARY);
         };
-        set(originator, "load", value);
+        set(originator, "tag/load", value);
         cluster.run(200 * kMs);
         EXPECT_TRUE(is_sent) << originator;
     }
 }
 
-TEST_F(KvRate, SmallClusterGossipsUpdateAtOnceAndChargesKvBudget)
+TEST_F(KvRate, SmallClusterGossipsTagAtOnceAndChargesKvBudget)
 {
     form_validated(12);
     uint32_t frames = 0, bytes = 0;
@@ -28,7 +28,7 @@ TEST_F(KvRate, SmallClusterGossipsUpdateAtOnceAndChargesKvBudget)
         frames += has_text(p, "load17");
         bytes += has_text(p, "load17") ? (uint32_t)p.bytes.size() : 0;
     };
-    set(1, "load", "17");
+    set(1, "tag/load", "17");
     sl_engine *e = cluster.node(1).engine;
     EXPECT_EQ(sl_updates_initial_fanout(e, kv_items(1)), 0u);
     EXPECT_EQ(frames, e->config.gossip_fanout);
@@ -39,7 +39,7 @@ TEST_F(KvRate, SmallClusterGossipsUpdateAtOnceAndChargesKvBudget)
 TEST_F(KvRate, LocalUpdateIsAlwaysGossipedWithItsValue)
 {
     form_validated(2);
-    set_silently(1, "load", "17");
+    set_silently(1, "tag/load", "17");
     sl_engine *e = cluster.node(1).engine;
     sl_items *o = kv_items(1);
     const sl_item_ref position = {e->self_slot, o->originators[e->self_slot].first - 1, 0};
@@ -61,12 +61,12 @@ TEST_F(KvRate, RingSuccessorWithUnvalidatedAddressGetsPingInsteadOfUpdates)
         pings += is_between(p, 1, next) && p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING;
         rounds += is_between(p, 1, next) && begins_with(p, SL_RECORD_SUMMARY);
     };
-    set(1, "load", "1");
+    set(1, "tag/load", "1");
     EXPECT_EQ(pings, 1);
     EXPECT_EQ(rounds, 0);
     cluster.run(kS);
     rounds = 0;
-    set(1, "load", "2");
+    set(1, "tag/load", "2");
     cluster.run(200 * kMs);
     EXPECT_GT(rounds, 0) << "its answer has validated it";
 }
@@ -97,99 +97,14 @@ TEST_F(KvRate, LastUpdateOfCrashedMemberReachesAllSurvivors)
     }
 }
 
-TEST_F(KvRate, LeavingMemberFlushesThrottledUpdates)
-{
-    form_validated(6);
-    fill(2);
-    set(1, "load", "1");
-    cluster.run(kS);
-    kv_items(1)->pace.backlog_bytes = 10 * cluster.node(1).config.bandwidth_limit;
-    kv_items(1)->pace.batch_bytes = cluster.node(1).config.bandwidth_limit;
-    sl_rounds_run(cluster.node(1).engine, kv_items(1));
-    set(1, "load", "2");
-    cluster.run(200 * kMs);
-    const sl_log *log = cluster.node(1).engine->logs->own;
-    ASSERT_LT(log->announced, log->head.newest);
-    bool is_sent = false;
-    cluster.tap = [&](const ClusterPacket &p) {
-        is_sent |= begins_with(p, SL_RECORD_SUMMARY) && has_text(p, "load2");
-    };
-    sl_engine_leave(cluster.node(1).engine, cluster.now());
-    cluster.node(1).step(nullptr);
-    cluster.run(2 * kS);
-    EXPECT_TRUE(is_sent);
-}
-
-TEST_F(KvRate, InfrequentWriterIsNotThrottledByClusterBacklog)
-{
-    form_validated(6);
-    fill(2);
-    for (const char *value : {"1", "2", "3"}) {
-        kv_items(1)->pace.backlog_bytes = 10 * cluster.node(1).config.bandwidth_limit;
-        set(1, "load", value);
-        cluster.run(300 * kMs);
-        EXPECT_TRUE(all_read(1, "load", value));
-    }
-    EXPECT_GT(cluster.node(1).stats().state_throttle_delay_ns, kS);
-}
-
-TEST_F(KvRate, WriteDelayIsBoundedByTimeToTransferWholeStore)
-{
-    form_validated(6);
-    fill(2);
-    sl_engine *e = cluster.node(1).engine;
-    kv_items(1)->pace.backlog_bytes = 100 * e->config.bandwidth_limit;
-    set(1, "load", "1");
-    cluster.run(100 * kMs);
-    const double transfer_ns = 1.25 * 100 * 1350 * 1e9 / sl_budget_kv_sustainable_rate(e);
-    EXPECT_NEAR((double)cluster.node(1).stats().state_throttle_delay_ns, transfer_ns,
-                transfer_ns / 8);
-    cluster.run(3 * kS);
-    EXPECT_EQ(cluster.node(1).stats().state_throttle_delay_ns, 0u);
-}
-
-TEST_F(KvRate, PropagationEstimateIncludesHalfOfThrottleDelay)
-{
-    form_validated(6);
-    fill(2);
-    auto estimate_beside = [&](uint64_t delay_us) {
-        kv_items(1)->delays = {};
-        sl_delays_add_sample(&kv_items(1)->delays, cluster.now(), delay_us);
-        kv_items(1)->pace.backlog_bytes = 100 * cluster.node(1).config.bandwidth_limit;
-        set(1, "load", "1");
-        cluster.run(100 * kMs);
-        return cluster.node(1).stats().state_propagation_ns;
-    };
-    const uint64_t of_quick_ns = estimate_beside(1000);
-    EXPECT_EQ(of_quick_ns,
-              kv_items(1)->pace.gap_ns / 2 + 2 * cluster.node(1).config.dissemination_ns);
-    const uint64_t of_slow_ns = estimate_beside(30000000);
-    EXPECT_EQ(of_slow_ns, sl_delays_p99_ns(&kv_items(1)->delays) - kv_items(1)->pace.gap_ns / 2);
-}
-
-TEST_F(KvRate, WriteDelayLimitAssumesAtLeastOneKeyPerMember)
-{
-    form_validated(12);
-    sl_engine *e = cluster.node(1).engine;
-    auto gap_with = [&](uint32_t item_count) {
-        sl_pace pace = {};
-        pace.drained_ns = e->now_ns;
-        pace.backlog_bytes = 100 * e->config.bandwidth_limit;
-        sl_pace_drain(e, &pace, item_count, item_count * 1000);
-        return pace.gap_ns;
-    };
-    EXPECT_EQ(gap_with(2), gap_with(12));
-    EXPECT_LT(gap_with(12), gap_with(13));
-}
-
-TEST_F(KvRate, HigherBandwidthLimitDuringJoinDoesNotInflateSustainableRate)
+TEST_F(KvRate, HigherBandwidthLimitDuringJoinDoesNotInflateLogRate)
 {
     form_validated(3);
     sl_engine *e = cluster.node(1).engine;
     ASSERT_GT(sl_budget_current_limit(e), e->config.bandwidth_limit);
-    const double while_young = sl_budget_kv_sustainable_rate(e);
+    const double while_young = (double)sl_budget_log_rate(e);
     cluster.run(e->config.join_grace_ns);
-    EXPECT_NEAR(sl_budget_kv_sustainable_rate(e), while_young, while_young / 20);
+    EXPECT_NEAR((double)sl_budget_log_rate(e), while_young, while_young / 20);
 }
 
 TEST(PropagationDelays, EstimatesP99OfRecentSamples)
@@ -202,25 +117,6 @@ TEST(PropagationDelays, EstimatesP99OfRecentSamples)
     for (uint64_t i = 0; i < 12000; i++)
         sl_delays_add_sample(&delays, kS + i * 10 * kMs, 100000);
     EXPECT_NEAR((double)sl_delays_p99_ns(&delays), 100e6, 10e6);
-}
-
-TEST_F(KvRate, BacklogDrainsQuicklyInSmallBurstsIfBandwidthIsUnlimited)
-{
-    cluster.configure = [](sl_config &c) {
-        c.bandwidth_limit = SL_BANDWIDTH_UNLIMITED;
-        c.max_rumors = 4096;
-    };
-    form_validated(2);
-    std::map<uint64_t, int> frames_by_time;
-    cluster.tap = [&](const ClusterPacket &p) {
-        frames_by_time[cluster.now()] += is_between(p, 1, 2) && begins_with(p, SL_RECORD_SUMMARY);
-    };
-    for (int i = 0; i < 2000; i++)
-        ASSERT_EQ(set(1, "key" + std::to_string(i), std::string(32, 'v')), 0);
-    cluster.run(50 * kMs);
-    EXPECT_TRUE(stores_are_equal());
-    for (const auto &[time_ns, frames] : frames_by_time)
-        EXPECT_LE(frames, 5) << time_ns;
 }
 
 TEST_F(KvRate, LargeValuesAreFetchedInOneRoundTripIfBandwidthIsUnlimited)

@@ -155,7 +155,7 @@ TEST_F(Kv, MemberInMaintenanceIsNotAccusedUntilItEnds)
 }
 
 // Most members already have an item that arrives by repair, unless it was just written.
-TEST_F(Kv, ValueLearnedBySyncIsGossipedOnlyIfRecentlyWritten)
+TEST_F(Kv, TagLearnedBySyncIsGossipedOnlyIfRecentlyWritten)
 {
     form(cluster, 2);
     cluster.reachable = [](int, int) { return false; };
@@ -178,8 +178,8 @@ TEST_F(Kv, ValueLearnedBySyncIsGossipedOnlyIfRecentlyWritten)
         sl_rumors_remove(&lacks->rumors, sl_rumor_item(&lacks->rumors, entry));
         return sends;
     };
-    EXPECT_EQ(sends_after("fresh", 100 * kMs), 0u);
-    EXPECT_GT(sends_after("old", 2 * kS), 0u);
+    EXPECT_EQ(sends_after("tag/fresh", 100 * kMs), 0u);
+    EXPECT_GT(sends_after("tag/old", 2 * kS), 0u);
 }
 
 } // namespace

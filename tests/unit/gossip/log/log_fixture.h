@@ -68,6 +68,16 @@ class LogCluster : public SignedCluster
     {
         return packet.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_LOG;
     }
+    static bool has_relay(const ClusterPacket &packet)
+    {
+        const size_t at = SL_HEADER_BYTES + SL_STREAM_BYTES;
+        return is_log_frame(packet) && packet.bytes[SL_HEADER_BYTES] == SL_RECORD_STREAM &&
+               packet.bytes[at] == SL_RECORD_RELAY;
+    }
+    static int number_at(const sl_endpoint &endpoint)
+    {
+        return endpoint.ip[15];
+    }
     // Returns the writer's current entry for a key, which points into its store.
     sl_state_record entry_of(int writer, const std::string &name)
     {
@@ -76,7 +86,7 @@ class LogCluster : public SignedCluster
                                     sl_store_find(&kv_items(writer)->store, id, nullptr));
     }
     // Returns a range of the whole log that claims to be exact.
-    sl_range whole_log(int writer, uint8_t flags)
+    sl_range whole_log(int writer, uint8_t flags = 0)
     {
         sl_range range = {};
         range.head = engine(writer)->logs->own->head;
@@ -93,6 +103,20 @@ class LogCluster : public SignedCluster
         sl_range_write_head(record.data(), length, &range);
         record.resize(length);
         return record;
+    }
+    // Returns the records of a stream's frame that relays entries. The subtree is empty by default.
+    Bytes encode_relayed(int to, const sl_range &range, const std::vector<sl_state_record> &entries,
+                         uint64_t end_id = 0)
+    {
+        const sl_route route = {{end_id != 0 ? end_id : engine(to)->self_id + 1, 0}, 0, 0, 0};
+        Bytes records(SL_FRAME_BYTES);
+        uint8_t *relay = &records[sl_stream_write(records.data(), 0, SL_STREAM_BYTES)];
+        uint32_t length = sl_relay_head_bytes(&route);
+        for (const sl_state_record &entry : entries)
+            length += sl_log_entry_write(relay + length, &entry);
+        sl_relay_write_head(relay, length, &range, &route);
+        records.resize(SL_STREAM_BYTES + length);
+        return records;
     }
     // Delivers a record in the name of node `from`, in a frame that passes for a reply.
     void inject(int from, int to, const Bytes &record, sl_frame_type type = SL_FRAME_LOG)

@@ -91,7 +91,7 @@ TEST_P(LogRepair, ReplayedValueDoesNotResurrectCollectedKey)
     start(3, GetParam());
     ASSERT_EQ(set(1, "gone", "x"), 0);
     const Bytes rumor = encode(entry_of(1, "gone"));
-    const Bytes range = encode(whole_log(1, SL_RANGE_PUSHED), {entry_of(1, "gone")});
+    const Bytes range = encode_relayed(2, whole_log(1), {entry_of(1, "gone")});
     ASSERT_EQ(del(1, "gone"), 0);
     ASSERT_EQ(set(1, "other", "x"), 0);
     ASSERT_TRUE(converges(kS));

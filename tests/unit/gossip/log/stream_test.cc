@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Direct delivery from a writer to its peers.
+// The streams between neighbors, and their limits.
 #include <utility>
 
 #include "lib/api/service.h"
@@ -31,12 +31,12 @@ class LogStream : public LogCluster
     int written_ = 0;
 };
 
-TEST_F(LogStream, IdleWriterReachesAllPeersInOneNetworkDelay)
+TEST_F(LogStream, IdleWriterReachesAllPeersInOneNetworkDelayPerHop)
 {
     start(8);
     for (const char *value : {"1", "2", "3"}) {
         ASSERT_EQ(set(1, "load", value), 0);
-        cluster.run(cluster.delay_ns * 3 / 2);
+        cluster.run(cluster.delay_ns * 7 / 2);
         EXPECT_TRUE(all_read(1, "load", value));
         cluster.run(10 * kMs);
     }
@@ -96,15 +96,10 @@ TEST_F(LogStream, PeerThatAcknowledgesFalselyAffectsNoOtherPeer)
     for (int i = 0; i < 200; i++) {
         write_for(1, 10);
         for (const ClusterPacket &packet : std::exchange(cluster.node(3).backlog, {})) {
-            const sl_position ack = {engine(1)->self_id,
-                                     engine(1)->logs->own->head.run,
-                                     i % 2 == 0 ? UINT64_MAX : 0,
-                                     true,
-                                     0,
-                                     0,
-                                     false};
-            sl_streams_handle_ack(engine(1), slot, sl_be32_load(&packet.bytes[SL_HEADER_PROBE_AT]),
-                                  &ack);
+            const sl_stream_ack ack = {i % 2 == 0 ? UINT64_MAX : 0, i % 3 == 0 ? UINT32_MAX : 0,
+                                       false};
+            sl_stream_handle_ack(engine(1), slot, sl_be32_load(&packet.bytes[SL_HEADER_PROBE_AT]),
+                                 &ack);
         }
     }
     cluster.run(5 * kMs);
@@ -119,17 +114,6 @@ TEST_F(LogStream, LostLastFrameIsResent)
     ASSERT_EQ(set(1, "last", "x"), 0);
     cluster.loss_percent = 0;
     EXPECT_TRUE(reads_within(30 * kMs, 2, 1, "last", "x"));
-}
-
-TEST_F(LogStream, UpdatesGetAroundBrokenLink)
-{
-    start(4);
-    cluster.reachable = [](int a, int b) { return a * b != 3; };
-    write_for(1000, 2);
-    EXPECT_TRUE(converges(kS / 2));
-    cluster.run(20 * kS);
-    ASSERT_EQ(set(1, "later", "x"), 0);
-    EXPECT_TRUE(reads_within(200 * kMs, 3, 1, "later", "x"));
 }
 
 TEST_F(LogStream, ValueTooLargeForPathBlocksNoOtherKey)
@@ -178,15 +162,6 @@ TEST_F(LogStream, SignedWriterStaysWithinPeersCpuBudget)
     EXPECT_EQ(drops(2, SL_DROP_CPU_BUDGET), 0u);
 }
 
-TEST_F(LogStream, LargeClusterRelaysBurstAtBoundedCostToWriter)
-{
-    start(SL_STREAMS_MAX + 9);
-    const uint64_t before = cluster.node(1).sent_bytes;
-    set_many(1, "key", 1000);
-    EXPECT_TRUE(converges(kS));
-    EXPECT_LT(cluster.node(1).sent_bytes - before, 10 * 1000 * sl_state_record_bytes(6, 32, false));
-}
-
 TEST_F(LogStream, LeaveDeliversBacklog)
 {
     start(4);
@@ -197,7 +172,7 @@ TEST_F(LogStream, LeaveDeliversBacklog)
     EXPECT_EQ(cluster.node(1).stats().leave_unconfirmed_changes, 0u);
 }
 
-TEST_F(LogStream, LeaveHandsBacklogToRelaysIfPeersAreNotStreamedTo)
+TEST_F(LogStream, LeaveHandsBacklogToRelaysUnderSharedLimit)
 {
     cluster.configure = [](sl_config &c) { c.state_bandwidth_limit = 0; };
     start(10);

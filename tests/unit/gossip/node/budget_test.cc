@@ -192,32 +192,20 @@ TEST_F(SingleEngine, AntiEntropyUsesAtMostHalfOfBandwidth)
     EXPECT_FALSE(sl_budget_allows_member_sync(e, 1));
 }
 
-TEST_F(SingleEngine, KvTrafficUsesSpareBandwidthUntilMembershipUpdatesNeedIt)
+TEST_F(SingleEngine, ChangeLogsYieldToOtherTrafficUnderSharedLimit)
 {
+    config.state_bandwidth_limit = 0;
+    config.join_bandwidth_limit = config.seed_bandwidth_limit = config.bandwidth_limit;
     start();
     run(2 * kS);
-    sl_budget_charge_kv(e, config.bandwidth_limit / 4);
-    sl_engine_charge_traffic(e, now,
-                             config.bandwidth_limit * 11 / 16 - sl_meter_sum(&e->meter, now), 0);
+    const uint64_t idle_rate = sl_budget_log_rate(e);
+    sl_budget_charge_log(e, config.bandwidth_limit * 10 / 16);
+    sl_engine_charge_traffic(e, now, config.bandwidth_limit * 10 / 16, 0);
+    EXPECT_EQ(sl_budget_log_rate(e), idle_rate);
     EXPECT_GT(sl_budget_kv_bytes(e), 0u);
-    sl_engine_charge_traffic(e, now, config.bandwidth_limit / 16, 0);
-    EXPECT_EQ(sl_budget_kv_bytes(e), 0u);
-    EXPECT_GT(sl_budget_kv_priority_bytes(e), 0u);
-    EXPECT_GT(sl_budget_policy_bytes(e), 0u);
-    EXPECT_GT(sl_budget_rumor_bytes(e, false), 0u);
-    receive_updates(1, 40);
-    EXPECT_EQ(sl_budget_kv_priority_bytes(e), 0u);
-}
-
-TEST_F(SingleEngine, KvSyncMayExceedHalfOfBandwidthLimitUnderKvLoad)
-{
-    start();
-    run(2 * kS);
-    sl_engine_charge_traffic(e, now, config.bandwidth_limit * 9 / 16 - sl_meter_sum(&e->meter, now),
-                             0);
-    EXPECT_FALSE(sl_budget_allows_state_sync(e, 1, false));
-    sl_budget_charge_kv(e, config.bandwidth_limit / 4);
-    EXPECT_TRUE(sl_budget_allows_state_sync(e, config.bandwidth_limit / 32, false));
+    EXPECT_TRUE(sl_budget_allows_member_sync(e, SL_FRAME_BYTES));
+    sl_engine_charge_traffic(e, now, config.bandwidth_limit / 4, 0);
+    EXPECT_EQ(sl_budget_log_rate(e), idle_rate - config.bandwidth_limit / 8);
 }
 
 TEST_F(SingleEngine, KvBandwidthShareIsPublishedToWorkers)

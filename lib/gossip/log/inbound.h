@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * The receiving end of streams (stream.h). It acknowledges frames, and tells a sender to pause when
+ * this node is short of bandwidth or of time for signatures. Engine thread only.
+ */
+#include "lib/gossip/log/log.h"
+
+__BEGIN_DECLS
+
+/*
+ * Handle the arrival of a frame that begins with a STREAM, before its signatures are verified.
+ * Return false if it is refused, which its sender will see as a loss.
+ */
+bool sl_inbound_admit_frame(struct sl_engine *e, const struct sl_input *input, uint32_t peer_slot);
+
+/* Return the time that these bytes take at an equal share of the limit among all active senders. */
+uint64_t sl_inbound_fair_cost_ns(struct sl_engine *e, uint32_t bytes);
+
+/* Tell the senders for a while that this node cannot relay, because it had to reject entries. */
+void sl_inbound_decline(struct sl_engine *e);
+
+__END_DECLS

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/log/limit.h"
+
+#include "lib/wire/input.h"
+
+/* The unit of enum sl_log_credit. Under a low limit, it is half a frame instead. */
+#define BURST_NS       (5 * SL_MILLISECOND_NS)
+/*
+ * The percentage of the limit that replies get even while streams have a backlog, of which one peer
+ * gets a quarter. A higher one would let pulls displace the streams that make them unnecessary.
+ */
+#define SERVED_PERCENT 40
+
+uint64_t sl_log_cost_ns(struct sl_engine *e, uint64_t bytes)
+{
+    return bytes * SL_SECOND_NS / sl_budget_log_rate(e);
+}
+
+static uint64_t credit_ns(struct sl_engine *e, enum sl_log_credit credit)
+{
+    const uint64_t half_frame_ns = sl_log_cost_ns(e, e->config.frame_bytes / 2);
+    return credit * SL_MAX(BURST_NS, half_frame_ns);
+}
+
+/* The debt is capped, because a peer that ignores its pauses could run it up without bound. */
+void sl_log_charge(struct sl_engine *e, enum sl_log_direction direction, uint32_t bytes)
+{
+    sl_rate_charge_capped(&e->logs->limiters[direction], e->now_ns, sl_log_cost_ns(e, bytes),
+                          credit_ns(e, SL_CREDIT_MAX));
+    sl_budget_charge_log(e, bytes);
+}
+
+uint64_t sl_log_wait_ns(struct sl_engine *e, enum sl_log_direction direction,
+                        enum sl_log_credit credit)
+{
+    const uint64_t debt_ns = sl_rate_debt_ns(&e->logs->limiters[direction], e->now_ns);
+    if (debt_ns <= credit * BURST_NS)
+        return 0;
+    const uint64_t allowed_ns = credit_ns(e, credit);
+    return debt_ns > allowed_ns ? debt_ns - allowed_ns : 0;
+}
+
+/* ---- The peers' shares ---- */
+
+static struct sl_cpu_account peer_account(struct sl_engine *e, uint32_t peer_slot)
+{
+    return (struct sl_cpu_account){&e->logs->served, SERVED_PERCENT,
+                                   sl_view_slot_id(e->view, peer_slot)};
+}
+
+bool sl_log_has_share(struct sl_engine *e, uint32_t peer_slot)
+{
+    return sl_cpu_has_credit(peer_account(e, peer_slot), e->now_ns);
+}
+
+bool sl_log_may_serve(struct sl_engine *e, uint32_t peer_slot)
+{
+    const bool has_share = sl_log_has_share(e, peer_slot);
+    return sl_log_wait_ns(e, SL_LOG_TX, has_share ? SL_CREDIT_REPLY : SL_CREDIT_EXTRA_REPLY) == 0;
+}
+
+void sl_log_charge_peer(struct sl_engine *e, uint32_t peer_slot, uint32_t bytes)
+{
+    if (sl_log_has_share(e, peer_slot))
+        sl_cpu_charge(peer_account(e, peer_slot), e->now_ns, sl_log_cost_ns(e, bytes));
+}
+
+/* ---- Signatures ---- */
+
+uint64_t sl_log_verify_wait_ns(struct sl_engine *e, const struct sl_input *input, bool is_reply,
+                               uint64_t reserve_ns)
+{
+    if (!e->evidence.keeps_signatures)
+        return 0;
+    const struct sl_cpu_account sender = sl_work_select_cpu_account(e, input, is_reply);
+    const uint8_t *end = input->records + input->records_bytes;
+    uint64_t wait_ns = 0;
+    uint32_t length;
+    for (const uint8_t *at = input->records;
+         (length = sl_record_skippable_bytes(at, (size_t)(end - at))) != 0; at += length) {
+        struct sl_range range;
+        if (!sl_log_record_read_entries(at, length, &range) || range.entry_count == 0)
+            continue;
+        const struct sl_cpu_account writer = {sender.budget, sender.percent, range.head.writer_id};
+        const uint64_t writer_ns = sl_cpu_wait_ns(writer, e->now_ns, reserve_ns);
+        const uint64_t sender_ns = sl_cpu_wait_ns(sender, e->now_ns, reserve_ns);
+        wait_ns = SL_MAX(wait_ns, SL_MAX(writer_ns, sender_ns));
+    }
+    return wait_ns;
+}
+
+void sl_log_charge_writer(struct sl_engine *e, const struct sl_input *input, bool is_reply,
+                          uint64_t writer_id, uint32_t entry_count)
+{
+    if (!input->is_checked || sl_work_is_exempt(e, is_reply))
+        return;
+    struct sl_cpu_account account = sl_work_select_cpu_account(e, input, is_reply);
+    sl_cpu_refund(account, entry_count * SL_COST_VERIFY_NS);
+    account.sender = writer_id;
+    sl_cpu_charge(account, e->now_ns, entry_count * SL_COST_VERIFY_NS);
+}

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The trees along which members relay a writer's changes.
+#include <set>
+
+#include "tests/unit/gossip/log/log_fixture.h"
+
+class LogRelay : public LogCluster
+{
+  protected:
+    using Link = std::pair<int, int>;
+
+    // Returns the links over which the writer's next change travels.
+    std::multiset<Link> trace_tree(int writer)
+    {
+        std::multiset<Link> links;
+        cluster.tap = [&](const ClusterPacket &p) {
+            if (has_relay(p))
+                links.emplace(number_at(p.from), number_at(p.to));
+        };
+        EXPECT_EQ(set(writer, "trace", std::to_string(cluster.now())), 0);
+        cluster.run(50 * kMs);
+        cluster.tap = [](const ClusterPacket &) {};
+        return links;
+    }
+    // Returns a child of the writer that has children of its own.
+    int find_relay(int writer)
+    {
+        const std::multiset<Link> links = trace_tree(writer);
+        for (const auto &[from, to] : links) {
+            const auto below = links.lower_bound({to, 0});
+            if (from == writer && below != links.end() && below->first == to)
+                return to;
+        }
+        ADD_FAILURE() << "the tree is flat";
+        return writer;
+    }
+    // Makes a node acknowledge what it gets, and pass nothing on.
+    void swallow_at(int liar)
+    {
+        cluster.tap = [this](const ClusterPacket &p) { is_relayed_ = has_relay(p); };
+        cluster.reachable = [this, liar](int from, int) { return from != liar || !is_relayed_; };
+    }
+    bool others_read_within(uint64_t limit_ns, int except, const std::string &value)
+    {
+        return cluster.run_until(
+            [&] {
+                return std::all_of(cluster.nodes.begin(), cluster.nodes.end(), [&](auto &node) {
+                    return node.first == except || get(node.first, 1, "load") == value;
+                });
+            },
+            limit_ns);
+    }
+    static int number_in(const sl_config &config)
+    {
+        return atoi(config.name + 1);
+    }
+
+  private:
+    bool is_relayed_ = false;
+};
+
+TEST_F(LogRelay, EachMemberReceivesEachChangeOnceFromAnyWriter)
+{
+    start(40);
+    for (int writer : {1, 17, 40}) {
+        std::multiset<int> receivers;
+        for (const auto &[from, to] : trace_tree(writer))
+            receivers.insert(to);
+        for (int number = 1; number <= 40; number++)
+            EXPECT_EQ(receivers.count(number), number == writer ? 0u : 1u) << number;
+    }
+}
+
+TEST_F(LogRelay, NodeHasLogarithmicallyManyStreamsIfAllWrite)
+{
+    start(64);
+    for (int writer = 1; writer <= 64; writer++)
+        ASSERT_EQ(set(writer, "load", "1"), 0);
+    cluster.run(50 * kMs);
+    EXPECT_TRUE(stores_are_equal());
+    for (int number = 1; number <= 64; number++)
+        EXPECT_LE(engine(number)->logs->streams.count, 6u) << number;
+}
+
+TEST_F(LogRelay, ChangeEntersEachRemoteZoneOnce)
+{
+    const auto zone_of = [](int number) { return number < 20 ? 0 : 1 + number % 4; };
+    cluster.configure = [&](sl_config &c) {
+        snprintf(c.zone, sizeof(c.zone), "z%d", zone_of(number_in(c)));
+    };
+    start(30);
+    for (int writer : {1, 7, 30}) {
+        std::multiset<int> entered;
+        for (const auto &[from, to] : trace_tree(writer)) {
+            if (zone_of(from) != zone_of(to))
+                entered.insert(zone_of(to));
+        }
+        for (int zone = 0; zone <= 4; zone++)
+            EXPECT_EQ(entered.count(zone), zone == zone_of(writer) ? 0u : 1u) << zone;
+        EXPECT_TRUE(stores_are_equal());
+    }
+}
+
+TEST_F(LogRelay, MembersWithoutStoreAreLeftOut)
+{
+    cluster.configure = [](sl_config &c) { c.kv_max_keys *= number_in(c) % 10 == 1; };
+    start(31);
+    const std::multiset<Link> links = trace_tree(1);
+    EXPECT_EQ(links.size(), 3u);
+    for (const auto &[from, to] : links)
+        EXPECT_EQ(to % 10, 1) << to;
+}
+
+TEST_F(LogRelay, TreeFollowsMembersThatJoinDieAndReturn)
+{
+    start(12);
+    for (int round = 0; round < 2; round++) {
+        const int relay = find_relay(1);
+        cluster.kill(relay);
+        ASSERT_TRUE(cluster.run_until(
+            [&] { return all_peers_see(cluster, key("n", relay), SL_DEAD); }, 30 * kS));
+        EXPECT_EQ(trace_tree(1).size(), cluster.nodes.size() - 1);
+        join(relay, 1);
+        join(13 + round, 1);
+        cluster.run(10 * kS);
+        EXPECT_EQ(trace_tree(1).size(), cluster.nodes.size() - 1);
+        EXPECT_TRUE(stores_are_equal());
+    }
+}
+
+TEST_F(LogRelay, StalledRelayIsBypassedBeforeItIsSuspectedAndUsedAgainAfterward)
+{
+    start(16);
+    const int relay = find_relay(1);
+    const std::multiset<Link> tree = trace_tree(1);
+    for (const char *value : {"1", "2"}) {
+        cluster.pause(relay);
+        ASSERT_EQ(set(1, "load", value), 0);
+        EXPECT_TRUE(others_read_within(150 * kMs, relay, value));
+        cluster.resume(relay);
+        cluster.run(3 * kS);
+        EXPECT_EQ(trace_tree(1), tree);
+    }
+}
+
+TEST_F(LogRelay, ChangesTakeDetourAroundBrokenLink)
+{
+    start(16);
+    const int relay = find_relay(1);
+    cluster.reachable = [&](int a, int b) { return a * b != relay || (a != 1 && b != 1); };
+    ASSERT_EQ(set(1, "load", "first"), 0);
+    EXPECT_TRUE(others_read_within(200 * kMs, 0, "first"));
+    cluster.run(20 * kS);
+    ASSERT_EQ(set(1, "load", "later"), 0);
+    EXPECT_TRUE(others_read_within(10 * kMs, 0, "later"));
+}
+
+TEST_F(LogRelay, RelayThatPassesNothingOnOnlyDelaysItsSubtree)
+{
+    start(16);
+    swallow_at(find_relay(1));
+    for (const char *value : {"1", "2", "3"}) {
+        ASSERT_EQ(set(1, "load", value), 0);
+        EXPECT_TRUE(others_read_within(5 * kS, 0, value));
+    }
+}
+
+TEST_F(LogRelay, RelayThatTricklesEntriesCannotPostponeRepair)
+{
+    start(3);
+    cluster.tap = [this](const ClusterPacket &p) {
+        cluster.loss_percent = has_relay(p) && number_at(p.to) == 2 ? 100 : 0;
+    };
+    set_many(1, "key", 1000);
+    sl_range range = whole_log(1);
+    int sent = 0;
+    for (; sent < 1000 && key_count(2) < 1000; sent++) {
+        const sl_state_record entry = entry_of(1, key("key", sent));
+        inject(3, 2, encode_relayed(2, range, {entry}));
+        range.after = sl_item_version(entry.word);
+        cluster.run(10 * kMs);
+    }
+    EXPECT_LT(sent, 300);
+}
+
+TEST_F(LogRelay, RelayThatNamesWholeLogCausesNoRetransmissionOfIt)
+{
+    start(8);
+    set_many(1, "key", 1000);
+    ASSERT_TRUE(converges(kS));
+    Bytes records = encode_relayed(2, whole_log(1), {entry_of(1, "key999")}, engine(2)->self_id);
+    int relayed = 0;
+    cluster.tap = [&](const ClusterPacket &p) { relayed += has_relay(p); };
+    inject(3, 2, records);
+    cluster.run(kS);
+    EXPECT_EQ(relayed, 0);
+}
+
+TEST_F(LogRelay, BusyWriterDoesNotDelayQuietOne)
+{
+    cluster.configure = [](sl_config &c) { c.state_bandwidth_limit = 100000; };
+    start(8);
+    set_many(2, "bulk", 10000);
+    cluster.run(kS);
+    ASSERT_EQ(set(1, "load", "1"), 0);
+    EXPECT_TRUE(others_read_within(300 * kMs, 0, "1"));
+    EXPECT_LT(key_count(1), 5000u);
+}
+
+TEST_F(LogRelay, SignedWriterDoesNotUseUpItsRelaysVerificationBudget)
+{
+    start(4, true);
+    set_many(2, "bulk", 3000);
+    cluster.run(kS);
+    ASSERT_EQ(set(1, "load", "1"), 0);
+    EXPECT_TRUE(others_read_within(300 * kMs, 0, "1"));
+    EXPECT_LT(key_count(1), 3000u);
+    EXPECT_GT(cluster.node(2).stats().state_throttle_delay_ns, 0u);
+}
