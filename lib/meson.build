@@ -213,7 +213,7 @@ other_sources = files(
   'modules/lease/contenders.c',
   'modules/lease/planes.c',
   'modules/lease/voter.c',
-  'options/protocol_options.c',
+  'options/shared_options.c',
   'options/value.c',
 )
 dep_libm = cc.find_library('m')

@@ -8,12 +8,8 @@
 #include "dataplane/config/config_module.h"
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
-#include "lib/options/protocol_options.h"
 #include "ports/os/files/key_file.h"
 #include "ports/os/plain_text.h"
-
-#define PROTOCOL_OPTION(type, name, field, choices, help) \
-    SL_OPTION("protocol", #name, type, config.field, 0, UINT64_MAX, choices, NULL, NULL, help),
 
 static const struct sl_option core_options[] = {
     SL_OPTION(
@@ -32,10 +28,7 @@ static const struct sl_option core_options[] = {
         "node", "tags", TAGS, tags, 0, SL_TAGS_BYTES_MAX, NULL, "", NULL,
         "Up to 12 comma-separated key=value pairs, published in the key-value store under tag/. "
         "Other members do not report this node as `up` until they have received its tags."),
-    SL_OPTION("node", "start_drained", CHOICE, start_drained, 0, 0, "no|yes", "no", NULL,
-              "Start in the draining state until you run `starling resume`. Applies only if the "
-              "node has no saved state, as on its first start. After a restart, the node restores "
-              "the state that it last announced."),
+    SL_NODE_OPTIONS(SL_OPTION_SHARED),
     SL_OPTION("port", "device", PORT, port, 0, 0, NULL, "udp", NULL,
               "Packet I/O backend and device. `udp` uses unprivileged kernel sockets on the host's "
               "address, and `udp:IF` uses the address of interface IF. The poll-mode devices are "
@@ -64,9 +57,7 @@ static const struct sl_option core_options[] = {
               "IP MTU of the link, in bytes. Use 0 for the device's MTU."),
     SL_OPTION("port", "vlan", NUMBER, vlan, 0, 4094, NULL, "0", NULL,
               "802.1Q VLAN ID, or 0 for untagged traffic."),
-    SL_OPTION("port", "dscp", NUMBER, dscp, 0, SL_DSCP_MAX, NULL, SL_DSCP_DEFAULT, NULL,
-              "DSCP value of outgoing packets. Also applies to the second network, [port.b]. The "
-              "default is CS6 (network control)."),
+    SL_PORT_OPTIONS(SL_OPTION_SHARED),
     SL_OPTION("port", "udp_port", NUMBER, udp_port, 1, 65535, NULL, "7947", NULL,
               "First UDP port for gossip, on both [port] and [port.b]. The node uses one UDP port "
               "per worker, or up to 8 per worker if the NIC reports its RSS configuration."),
@@ -111,10 +102,7 @@ static const struct sl_option core_options[] = {
               "Members to contact when joining. Each entry is an IP address or DNS name with an "
               "optional UDP port, as in name:7947 or [2001:db8::1]:7947. The port defaults to "
               "this node's udp_port. Use the same list on all nodes; a node skips its own entry."),
-    SL_OPTION("join", "bootstrap", CHOICE, config.is_bootstrap_forbidden, 0, 0, "yes|no", "yes",
-              NULL,
-              "Whether this node may start a new cluster. With `no`, it waits for a running "
-              "member or, if it has had peers, for any other node of its cluster."),
+    SL_JOIN_OPTIONS(SL_OPTION_SHARED),
     SL_OPTION("security", "encryption", CHOICE, security, 0, 0, "on|off", "on", NULL,
               "Encrypt and authenticate packets. If this is off, anyone who can reach the UDP port "
               "can modify the cluster. Must be the same on all nodes."),
@@ -204,7 +192,7 @@ static const struct sl_option core_options[] = {
               "Log format. `json` and `rfc5424` (syslog) are structured formats that include event "
               "IDs and fields; see starlingd(8)."),
 
-    SL_PROTOCOL_OPTIONS(PROTOCOL_OPTION)};
+    SL_PROTOCOL_OPTIONS(SL_OPTION_SHARED)};
 
 #define CORE_COUNT ((uint32_t)(SL_COUNT_OF(core_options)))
 

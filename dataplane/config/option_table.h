@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "dataplane/config/options.h"
-#include "lib/options/value.h"
+#include "lib/options/shared_options.h"
 
 __BEGIN_DECLS
 
@@ -67,6 +67,9 @@ struct sl_option {
         section, key, SL_OPTION_LIST, offsetof(struct sl_options, field), 0, 0, NULL, fallback, \
             example, help, &list                                                                \
     }
+/* Expand an entry of a list in shared_options.h. */
+#define SL_OPTION_SHARED(section, type, name, field, choices, help) \
+    SL_OPTION(section, #name, type, config.field, 0, UINT64_MAX, choices, NULL, NULL, help)
 
 /* Enumerate the core options, followed by those of the modules. */
 uint32_t sl_option_count(void);

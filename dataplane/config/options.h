@@ -179,7 +179,6 @@ struct sl_options {
     struct sl_config config; /* validated engine configuration, including the endpoints */
     char profile[8];
     char tags[SL_TAGS_BYTES_MAX + 1]; /* initial tags; see tags.h */
-    uint32_t start_drained;
     struct sl_port_spec port;
     struct sl_options_family v4, v6; /* at least one is set, unless lacks_address is true */
     /*
@@ -187,9 +186,8 @@ struct sl_options {
      * omitted.
      */
     struct sl_endpoint advertise_v4, advertise_v6;
-    uint32_t mtu;  /* 0 selects the device's MTU */
-    uint32_t vlan; /* 0 = untagged */
-    uint32_t dscp;
+    uint32_t mtu;      /* 0 selects the device's MTU */
+    uint32_t vlan;     /* 0 = untagged */
     uint32_t udp_port; /* first UDP port of the node's range; see struct sl_net */
     uint32_t ecmp_ports;
     uint32_t rx_descriptors, tx_descriptors;

@@ -434,10 +434,6 @@ static int check_tags(const struct sl_option_check *c)
             "%u tags exceed the limit of %u; add more at runtime with `starling "
             "kv set tag/KEY VALUE`",
             count, SL_TAGS_NAMED_MAX);
-    if (o->start_drained && o->config.kv_max_keys == 0)
-        return sl_option_report_invalid(
-            c, "node", "start_drained",
-            "draining requires the key-value store; set protocol.kv_max_keys above 0");
     if (o->tags[0] == '\0' || o->config.kv_max_keys != 0)
         return 0;
     return sl_option_report_invalid(

@@ -17,11 +17,12 @@
 #include "lib/api/profile.h"
 #include "lib/base/errorf.h"
 #include "lib/base/version.h"
-#include "lib/options/protocol_options.h"
+#include "lib/options/shared_options.h"
 #include "ports/management/control/socket_path.h"
 
 /* ---- the example and the help ---- */
 
+/* This is true of exactly the options in shared_options.h. */
 static bool has_profile_default(const struct sl_option *option)
 {
     return option->fallback == NULL && option->example == NULL;
@@ -444,18 +445,26 @@ static int parse_option(struct loader *loader, uint32_t row)
     return reject_value(loader, option, text, reason);
 }
 
-static int apply_protocol_options(struct loader *loader)
+/* Return the row of a shared option, or -1 if only the libraries have it. */
+static int find_shared_option(enum sl_shared_option option)
 {
-    const char *values[SL_PROTOCOL_OPTION_COUNT];
-    enum sl_protocol_option failed;
+    return sl_option_find(sl_shared_option_section(option), sl_shared_option_name(option));
+}
+
+static int apply_shared_options(struct loader *loader)
+{
+    const char *values[SL_SHARED_OPTION_COUNT];
+    enum sl_shared_option failed;
     char reason[256];
-    for (enum sl_protocol_option i = 0; i < SL_PROTOCOL_OPTION_COUNT; i++)
-        values[i] = loader->text[sl_option_find("protocol", sl_protocol_option_name(i))];
-    if (sl_protocol_options_apply(&loader->options->config, values, &failed, reason,
-                                  sizeof(reason)) == 0)
+    for (enum sl_shared_option i = 0; i < SL_SHARED_OPTION_COUNT; i++) {
+        const int row = find_shared_option(i);
+        values[i] = row >= 0 ? loader->text[row] : NULL;
+    }
+    if (sl_shared_options_apply(&loader->options->config, values, &failed, reason,
+                                sizeof(reason)) == 0)
         return 0;
-    const int row = sl_option_find("protocol", sl_protocol_option_name(failed));
-    return reject_value(loader, sl_option_by_index((uint32_t)row), values[failed], reason);
+    return reject_value(loader, sl_option_by_index((uint32_t)find_shared_option(failed)),
+                        values[failed], reason);
 }
 
 /* Number of members, with signing enabled, whose tables and state fit in 1 MiB. */
@@ -468,9 +477,9 @@ static int parse_all_options(struct loader *loader)
     if (error == 0)
         error = sl_profile_load(config, loader->options->profile);
     if (error == 0)
-        error = apply_protocol_options(loader);
+        error = apply_shared_options(loader);
     for (uint32_t row = 0; error == 0 && row < sl_option_count(); row++) {
-        if (strcmp(sl_option_by_index(row)->section, "protocol") != 0)
+        if (!has_profile_default(sl_option_by_index(row)))
             error = parse_option(loader, row);
     }
     if (loader->text[sl_option_find("eal", "memory")] == NULL &&

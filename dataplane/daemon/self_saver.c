@@ -469,7 +469,8 @@ int sl_self_saver_open(struct sl_self_saver *saver, const struct sl_options *opt
                                .disk = {.job = write_state_file, .context = saver, .wake = wake}};
     build_state_file_path(saver, options);
     saver->fd = sl_saved_file_open(saver->path);
-    read_state_file(saver, options->start_drained ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING);
+    read_state_file(saver,
+                    options->config.start_drained ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING);
     int error = restore_members(saver);
     if (error == 0)
         error = restore_service_state(saver);

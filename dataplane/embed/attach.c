@@ -606,7 +606,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
     int rc = setup_planes(planes, o, config, errbuf);
     if (rc != 0)
         return rc;
-    planes[0].net.dscp = b->net.dscp = (uint8_t)d->node.settings.dscp;
+    planes[0].net.dscp = b->net.dscp = (uint8_t)d->config.dscp;
     snprintf(name, sizeof(name), "sl%p", (void *)d);
     struct sl_runtime_config runtime = {
         .name = name,
@@ -704,7 +704,7 @@ static int configure_node(struct sl_dpdk *d, struct attachment *a)
 {
     d->node.fastprobe.lanes = a->options.workers;
     int rc = sl_node_configure(a->options.node, &a->node, &d->config, &d->node.fastprobe,
-                               &d->node.ownership, &d->node.settings, a->errbuf);
+                               &d->node.ownership, a->errbuf);
     a->node.allocate = NULL;
     a->node.release = NULL;
     d->has_rcu = a->options.has_rcu;
@@ -752,7 +752,7 @@ int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
     rc = configure_node(a.dpdk, &a);
     if (rc == 0)
         rc = build_node_with_signals_blocked(&a);
-    if (rc == 0 && a.dpdk->node.settings.start_drained)
+    if (rc == 0 && a.dpdk->config.start_drained)
         rc = run_command(&a.dpdk->node, sl_node_start_drained, NULL, 0);
     if (rc == -ENOTRECOVERABLE)
         (void)sl_node_fail_einval(errbuf, a.dpdk->failure_reason);

@@ -290,7 +290,7 @@ static struct sl_port_config make_port_config(const struct sl_platform *platform
     memcpy(config.v6.ip, o->v6.address, sizeof(config.v6.ip));
     config.v4.set = o->v4.set;
     config.v6.set = o->v6.set;
-    config.dscp = (uint8_t)o->dscp;
+    config.dscp = (uint8_t)o->config.dscp;
     _Static_assert(SL_PORT_VIPS_MAX >= SL_FAMILY_VIPS, "the port must hold all IPv6 VIPs");
     for (uint32_t i = 0; i < o->ownership.group_count && o->plane == 0; i++) {
         const struct sl_options_group *g = &o->groups[i];
@@ -318,7 +318,7 @@ static void init_net(struct sl_platform *platform, const struct sl_options *o)
         .v4 = make_net_family(&o->v4),
         .v6 = make_net_family(&o->v6),
         .vlan_id = (uint16_t)o->vlan,
-        .dscp = (uint8_t)o->dscp,
+        .dscp = (uint8_t)o->config.dscp,
         .hop_limit = 64,
         .udp_port = (uint16_t)o->udp_port,
         .udp_ports = (uint16_t)SL_MAX(platform->port.rss.known ? platform->port.rss.ports : 0u,

@@ -180,4 +180,9 @@ struct sl_config {
      * starts. At least dissemination_ns.
      */
     uint64_t repair_delay_ns;
+
+    /* Options that the host acts on. The engine only stores them. */
+    uint32_t dscp;
+    uint32_t start_drained;
+    uint32_t has_companion; /* an embedded node starts the process that sends its crash notice */
 };

@@ -314,7 +314,7 @@ static int init_node(void *argument)
         return rc;
     node->own->trust = c->trust;
     rc = start_engine(node, &arena, &c->config, c->now_ns);
-    if (rc == 0 && node->settings.start_drained)
+    if (rc == 0 && c->config.start_drained)
         rc = sl_node_start_drained(node->engine, c->now_ns, NULL, 0);
     return rc;
 }
@@ -342,11 +342,11 @@ int sl_node_create_for_host(const struct sl_node_options *options, bool is_agent
     if (node == NULL)
         return sl_node_fail_nomem(errbuf);
     int rc = sl_node_configure(options, &node->options, &c.config, &node->fastprobe,
-                               &node->ownership, &node->settings, errbuf);
+                               &node->ownership, errbuf);
     node->guard = (struct sl_guard){false, node->options.failed, node->options.context};
     if (rc == 0)
         rc = check_callbacks(&node->options, errbuf);
-    if (rc == 0 && node->settings.crash_notice && !is_agent)
+    if (rc == 0 && c.config.has_companion && !is_agent)
         rc = sl_node_fail_einval(errbuf, "invalid setting crash_notice=yes: this node performs no "
                                          "I/O; use sl_agent_start() or sl_dpdk_attach()");
     if (rc == 0)

@@ -128,8 +128,7 @@ static const char *copy_identity(const struct sl_node_options *options, struct s
 }
 
 static int build_config(const struct sl_node_options *options, struct sl_config *config,
-                        const struct sl_fastprobe_config *fastprobe, struct sl_host_settings *host,
-                        char *errbuf)
+                        const struct sl_fastprobe_config *fastprobe, char *errbuf)
 {
     const char *profile = options->profile != NULL ? options->profile : "lan";
     if (sl_profile_load(config, profile) != 0)
@@ -146,7 +145,7 @@ static int build_config(const struct sl_node_options *options, struct sl_config 
                                    "that reads CLOCK_BOOTTIME");
     char scratch[SL_ERRBUF_SIZE];
     char *message = errbuf != NULL ? errbuf : scratch;
-    int rc = sl_node_apply_settings(options, config, host, message);
+    int rc = sl_node_apply_settings(options, config, message);
     if (rc == 0)
         rc = sl_config_check(config, message, SL_ERRBUF_SIZE);
     return rc != 0 ? rc : check_identity(config, errbuf);
@@ -201,8 +200,7 @@ static int copy_ownership(struct sl_node_options *options, struct sl_ownership_c
 
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
                       struct sl_config *config, struct sl_fastprobe_config *fastprobe,
-                      struct sl_ownership_copy *ownership, struct sl_host_settings *host,
-                      char *errbuf)
+                      struct sl_ownership_copy *ownership, char *errbuf)
 {
     if (sl_node_copy_options(options, copy, errbuf) != 0)
         return -EINVAL;
@@ -215,7 +213,7 @@ int sl_node_configure(const struct sl_node_options *options, struct sl_node_opti
         return sl_node_fail_einval(
             errbuf, "getrandom() failed; allow the system call, or set options.random");
     const int rc = configure_fastprobe(copy, fastprobe, errbuf);
-    return rc != 0 ? rc : build_config(copy, config, fastprobe, host, errbuf);
+    return rc != 0 ? rc : build_config(copy, config, fastprobe, errbuf);
 }
 
 void *sl_node_alloc_memory(const struct sl_node_options *options, size_t bytes)

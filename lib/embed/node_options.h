@@ -21,8 +21,7 @@ struct sl_ownership_copy {
  */
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
                       struct sl_config *config, struct sl_fastprobe_config *fastprobe,
-                      struct sl_ownership_copy *ownership, struct sl_host_settings *host,
-                      char *errbuf);
+                      struct sl_ownership_copy *ownership, char *errbuf);
 /* Copy the options, zeroing fields that the application's headers lack. Return 0 or -EINVAL. */
 int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_options *copy,
                          char *errbuf);

@@ -83,7 +83,6 @@ struct sl_node {
     uint64_t peer_changes;
     struct sl_fastprobe_config fastprobe;
     struct sl_ownership_copy ownership;
-    struct sl_host_settings settings;
     struct sl_node_monitor *monitor; /* set by ports/bindings/c/node_monitor.h, or NULL */
     /*
      * Number of load-balancing pools that have too many members for their Maglev table. Threads

@@ -4,16 +4,9 @@
 #include "lib/api/engine.h"
 #include "lib/starling/node.h"
 
-/** The settings that are not part of the engine's configuration. */
-struct sl_host_settings {
-    uint32_t dscp;
-    uint32_t start_drained;
-    uint32_t crash_notice;
-};
-
 /** Apply the settings to a freshly loaded profile. Return 0, or -EINVAL with a message. */
 int sl_node_apply_settings(const struct sl_node_options *options, struct sl_config *config,
-                           struct sl_host_settings *host, char errbuf[SL_ERRBUF_SIZE]);
+                           char errbuf[SL_ERRBUF_SIZE]);
 
 /** Engine command without arguments: drain a node that has not joined yet. */
 int sl_node_start_drained(struct sl_engine *engine, uint64_t now_ns, const void *none,

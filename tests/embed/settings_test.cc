@@ -5,7 +5,7 @@
 
 #include "lib/embed/embedded.h"
 #include "lib/gossip/node/core.h"
-#include "lib/options/protocol_options.h"
+#include "lib/options/shared_options.h"
 #include "tests/embed/network.h"
 
 namespace
@@ -71,10 +71,10 @@ TEST(Settings, IntervalsMustSuitProfileAndBandwidthLimit)
               "bytes per second; raise either value");
 }
 
-TEST(Settings, EveryProtocolOptionIsParsed)
+TEST(Settings, EverySharedOptionIsParsed)
 {
-    for (int i = 0; i < SL_PROTOCOL_OPTION_COUNT; i++) {
-        const auto setting = std::string(sl_protocol_option_name((sl_protocol_option)i)) + "=x";
+    for (int i = 0; i < SL_SHARED_OPTION_COUNT; i++) {
+        const auto setting = std::string(sl_shared_option_name((sl_shared_option)i)) + "=x";
         EXPECT_EQ(ErrorOf(setting.c_str()).find("invalid setting " + setting), 0u) << setting;
     }
 }
@@ -82,7 +82,7 @@ TEST(Settings, EveryProtocolOptionIsParsed)
 TEST(Settings, ErrorsNameTheSetting)
 {
     EXPECT_EQ(ErrorOf("gossip_fanout=0"), "gossip_fanout is 0, must be between 1 and 16");
-    EXPECT_EQ(ErrorOf("port.dscp=64"), "invalid setting dscp=64: must be between 0 and 63");
+    EXPECT_EQ(ErrorOf("port.dscp=64"), "dscp is 64, must be between 0 and 63");
     EXPECT_EQ(ErrorOf("dscp=1", "port.dscp=2"),
               "duplicate setting 'port.dscp=2'; specify each setting only once");
     EXPECT_EQ(ErrorOf("kv_max_keys=9", "kv_max_member_keys=10")

@@ -33,20 +33,7 @@ static const struct sl_option options[] = {
               "Action to take when this node is revoked. `drain` keeps the node drained until the "
               "revocation is lifted. `exit` drains the node and then exits with status 5 after 10 "
               "seconds, or after 1 minute if the node has just started."),
-    SL_OPTION(
-        "authority", "on_stale", CHOICE, config.on_stale, 0, 0, "grace|drain|serve", "serve", NULL,
-        "Action to take when no member has reached the policy store for the time set in "
-        "stale_after. `serve` only raises an alarm. `grace` drains when grace_period ends, and "
-        "`drain` drains immediately, so with either, a store outage drains every node. Known "
-        "revocations are always enforced."),
-    SL_OPTION("authority", "stale_after", DURATION, config.stale_ns, 0, UINT64_MAX, NULL, "60s",
-              NULL,
-              "How long the policy store can be unreachable before the policy is considered stale "
-              "and the node takes the on_stale action."),
-    SL_OPTION("authority", "grace_period", DURATION, config.grace_ns, 0, UINT64_MAX, NULL, "5m",
-              NULL,
-              "How long the policy store can be unreachable before the node drains. Applies only "
-              "if on_stale is set to `grace`."),
+    SL_AUTHORITY_OPTIONS(SL_OPTION_SHARED),
 };
 
 static int check_options(const struct sl_option_check *c)

@@ -48,6 +48,7 @@ static void load_common_defaults(struct sl_config *config)
     config->join_retry_max_ns = 10 * SL_SECOND_NS;
     config->dead_retention_ns = 3600 * SL_SECOND_NS;
     config->left_retention_ns = 3600 * SL_SECOND_NS;
+    config->dscp = 48; /* CS6, network control (RFC 4594) */
 }
 
 /*
@@ -261,6 +262,7 @@ static int check_sizes(const struct sl_config *config, char *errbuf, size_t errb
         {"max_suspicions", config->max_suspicions, 4, TABLE_ENTRIES_MAX, COUNT, NULL},
         {"max_udp_payload", config->frame_bytes, SL_FRAME_BYTES_MIN, SL_FRAME_BYTES_MAX, COUNT,
          NULL},
+        {"dscp", config->dscp, 0, 63, COUNT, NULL},
         {"max_events", config->max_events, 0, SL_KEYS_MAX, COUNT, NULL},
         {"max_policy_records", config->max_policy_records, 1, SL_POLICIES_MAX, COUNT, NULL},
         {"kv_max_keys", config->kv_max_keys, 0, SL_KEYS_MAX, COUNT, NULL},

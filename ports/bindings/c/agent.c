@@ -331,7 +331,7 @@ static int create_node(struct sl_agent *agent, const struct sl_agent_options *op
     explicit_bzero(keys, sizeof(keys));
     if (rc == 0)
         rc = sl_udp_set_ip_options(agent->socket.fd, !sl_endpoint_is_v4(&node.bound),
-                                   agent->node->settings.dscp);
+                                   agent->node->engine->config.dscp);
     if (rc == 0)
         rc = sl_node_monitor_create(agent->node, &agent->joiner);
     if (rc == 0)

@@ -88,7 +88,7 @@ void sl_agent_udp_move(struct sl_agent *agent, struct sl_endpoint to)
     const int fd = open_socket(&to);
     if (fd < 0)
         return;
-    if (sl_udp_set_ip_options(fd, !sl_endpoint_is_v4(&to), agent->node->settings.dscp) != 0) {
+    if (sl_udp_set_ip_options(fd, !sl_endpoint_is_v4(&to), agent->node->engine->config.dscp) != 0) {
         close(fd);
         return;
     }

@@ -11,6 +11,7 @@
 
 #include "lib/base/errorf.h"
 #include "lib/embed/node_state.h"
+#include "lib/gossip/node/core.h"
 #include "ports/programs/notice/program.h"
 #include "ports/programs/notice/shared.h"
 
@@ -122,7 +123,7 @@ static int start_process(struct sl_companion *c, int fd, char *errbuf)
 int sl_companion_open(struct sl_companion *c, const struct sl_node *node, struct sl_lane *lane,
                       char *errbuf)
 {
-    if (!node->settings.crash_notice)
+    if (!node->engine->config.has_companion)
         return 0;
     const int fd = memfd_create(SL_NOTICE_PROGRAM, MFD_CLOEXEC);
     int rc = fd >= 0 ? map_shared_memory(c, fd) : -errno;
@@ -140,7 +141,7 @@ int sl_companion_open(struct sl_companion *c, const struct sl_node *node, struct
     if (rc != 0)
         return rc;
     c->lane = lane;
-    c->shared->dscp = node->settings.dscp;
+    c->shared->dscp = node->engine->config.dscp;
     sl_engine_enable_crash_notice(node->engine, store_notice, c);
     return 0;
 }

@@ -25,7 +25,7 @@ TEST_F(Options, MinimalFileGetsDefaults)
     EXPECT_EQ(o_->config.v4.port, 7947);
     EXPECT_EQ(o_->config.v6.port, 0);
     EXPECT_EQ(o_->v4.prefix_bits, 24);
-    EXPECT_EQ(o_->dscp, 48u);
+    EXPECT_EQ(o_->config.dscp, 48u);
     EXPECT_EQ(o_->workers, 1u);
     EXPECT_EQ(o_->huge, (uint32_t)SL_HUGE_AUTO);
     EXPECT_EQ(o_->idle, (uint32_t)SL_IDLE_ADAPTIVE);

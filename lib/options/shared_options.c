@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/options/protocol_options.h"
+#include "lib/options/shared_options.h"
 
 #include <errno.h>
 
@@ -8,16 +8,26 @@
 #include "lib/base/bounds.h"
 #include "lib/base/errorf.h"
 
-#define OPTION(type, name, field, choices, help) \
-    {#name, offsetof(struct sl_config, field), {SL_SYNTAX_##type, 0, UINT64_MAX, choices}},
+#define OPTION(section, type, name, field, choices, help)  \
+    {                                                      \
+        section, #name, offsetof(struct sl_config, field), \
+        {                                                  \
+            SL_SYNTAX_##type, 0, UINT64_MAX, choices       \
+        }                                                  \
+    }
 
 static const struct {
-    const char *name;
+    const char *section, *name;
     size_t offset;
     struct sl_value_syntax syntax;
-} options[] = {SL_PROTOCOL_OPTIONS(OPTION)};
+} options[] = {SL_SHARED_OPTIONS(OPTION)};
 
-const char *sl_protocol_option_name(enum sl_protocol_option option)
+const char *sl_shared_option_section(enum sl_shared_option option)
+{
+    return options[option].section;
+}
+
+const char *sl_shared_option_name(enum sl_shared_option option)
 {
     return options[option].name;
 }
@@ -31,22 +41,22 @@ static uint32_t default_member_bytes(const struct sl_config *config)
 }
 
 /* Update the defaults that depend on an option, once its value is final. */
-static void derive_defaults(struct sl_config *config, enum sl_protocol_option option)
+static void derive_defaults(struct sl_config *config, enum sl_shared_option option)
 {
     switch (option) {
-    case SL_PROTOCOL_max_members:
+    case SL_SHARED_max_members:
         sl_config_scale(config);
         break;
-    case SL_PROTOCOL_kv_max_keys:
+    case SL_SHARED_kv_max_keys:
         sl_config_derive_kv_quotas(config);
         break;
-    case SL_PROTOCOL_kv_max_bytes:
+    case SL_SHARED_kv_max_bytes:
         config->kv_max_member_bytes = default_member_bytes(config);
         break;
-    case SL_PROTOCOL_max_pause:
+    case SL_SHARED_max_pause:
         sl_config_derive(config);
         break;
-    case SL_PROTOCOL_bandwidth_limit:
+    case SL_SHARED_bandwidth_limit:
         if (config->state_bandwidth_limit != 0)
             config->state_bandwidth_limit =
                 SL_MAX(config->state_bandwidth_limit, config->bandwidth_limit);
@@ -82,14 +92,14 @@ static int check_interval(uint64_t value_ns, uint64_t min_ns, uint64_t max_ns, c
 }
 
 static int check_intervals(const struct sl_config *config, uint64_t default_period_ns,
-                           enum sl_protocol_option *failed, char *errbuf, size_t errbuf_size)
+                           enum sl_shared_option *failed, char *errbuf, size_t errbuf_size)
 {
     const uint64_t try_ns = config->probe_try_interval_ns, period_ns = config->probe_period_ns;
-    *failed = SL_PROTOCOL_gossip_interval;
+    *failed = SL_SHARED_gossip_interval;
     if (check_interval(config->gossip_interval_ns, try_ns / ROUNDS_PER_TRY_MAX,
                        GOSSIP_INTERVAL_NS_MAX, errbuf, errbuf_size) != 0)
         return -EINVAL;
-    *failed = SL_PROTOCOL_probe_interval;
+    *failed = SL_SHARED_probe_interval;
     if (check_interval(period_ns, try_ns / PROBES_PER_TRY_MAX, try_ns * TRIES_PER_PROBE_MAX, errbuf,
                        errbuf_size) != 0)
         return -EINVAL;
@@ -101,12 +111,12 @@ static int check_intervals(const struct sl_config *config, uint64_t default_peri
                      needed);
 }
 
-int sl_protocol_options_apply(struct sl_config *config,
-                              const char *const values[SL_PROTOCOL_OPTION_COUNT],
-                              enum sl_protocol_option *failed, char *errbuf, size_t errbuf_size)
+int sl_shared_options_apply(struct sl_config *config,
+                            const char *const values[SL_SHARED_OPTION_COUNT],
+                            enum sl_shared_option *failed, char *errbuf, size_t errbuf_size)
 {
     const uint64_t default_period_ns = config->probe_period_ns;
-    for (enum sl_protocol_option i = 0; i < SL_PROTOCOL_OPTION_COUNT; i++) {
+    for (enum sl_shared_option i = 0; i < SL_SHARED_OPTION_COUNT; i++) {
         void *field = (char *)config + options[i].offset;
         *failed = i;
         if (values[i] != NULL &&
@@ -117,11 +127,16 @@ int sl_protocol_options_apply(struct sl_config *config,
     if (check_intervals(config, default_period_ns, failed, errbuf, errbuf_size) != 0)
         return -EINVAL;
     if (config->kv_max_keys != 0 && config->kv_max_member_keys > config->kv_max_keys) {
-        *failed = SL_PROTOCOL_kv_max_member_keys;
+        *failed = SL_SHARED_kv_max_member_keys;
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "exceeds kv_max_keys (%u), the cluster-wide limit; lower this value or "
                          "raise that limit",
                          config->kv_max_keys);
+    }
+    if (config->start_drained && config->kv_max_keys == 0) {
+        *failed = SL_SHARED_start_drained;
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
+                         "draining requires the key-value store; set protocol.kv_max_keys above 0");
     }
     /* Remember departed members as long as dead ones: a healed partition could revive either. */
     config->left_retention_ns = config->dead_retention_ns;
