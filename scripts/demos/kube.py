@@ -3,6 +3,7 @@
 import concurrent.futures
 import contextlib
 import ctypes
+import functools
 import itertools
 import json
 import os
@@ -18,23 +19,16 @@ import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+from lib import launcher
 from lib.plot_colors import color_of
 
 SCRIPTS = pathlib.Path(__file__).resolve().parents[1]
 SERVICE, PODS = ("10.96.0.8", 80), 6  # as in lib/kube/web.yaml
 SLICES = "/apis/discovery.k8s.io/v1/endpointslices?watch=1&resourceVersion=0&labelSelector=kubernetes.io/service-name=web"
 LAB = os.environ["LAB"] = f"sl{os.getpid()}-"
-TIMEOUT_S = 300
+wait_for = functools.partial(launcher.wait_for, timeout_s=300, interval_s=0.5)
 # Never reuse a source port: conntrack would send it to the same dead pod, even in the next measurement.
 source_ports = itertools.count(11000)
-
-
-def wait_for(what, condition):
-    end = time.monotonic() + TIMEOUT_S
-    while not (found := condition()):
-        assert time.monotonic() < end, f"timed out after {TIMEOUT_S} s waiting until {what}"
-        time.sleep(0.5)
-    return found
 
 
 def lab(*words, **options):

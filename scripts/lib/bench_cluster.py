@@ -9,48 +9,36 @@ import signal
 import statistics
 import subprocess
 import sys
-import tempfile
 import time
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "ports/bindings/python"))
-import starling_client  # noqa: E402
+from .launcher import TIMEOUT_S, Launcher, wait_until
 
+ROOT = Path(__file__).resolve().parents[2]
 MEMBERLIST = "bench/cluster/memberlist-node"
 EMBEDDED = "bench/cluster/embedded-node"
 SEEDS = 3
-TIMEOUT_S = 120
+POLL_S = 0.5  # polling more often would take CPU time from the nodes
 
 
 def program_of(system):
     return {"starling": "starlingd", "embedded": EMBEDDED, "memberlist": MEMBERLIST}[system.split("-")[0]]
 
 
-class Namespace:
-    """A private network namespace and a temporary directory. Closing `stack` kills the processes and removes both."""
+class Namespace(Launcher):
+    """A launcher with a private network namespace. Closing `stack` kills the processes."""
 
-    def __init__(self, stack):
-        self.stack = stack
-        self.directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="starling-bench.")))
-        self.holder = self.spawn(["unshare", "--net", "sh", "-c", "echo; exec sleep infinity"], stdout=subprocess.PIPE)
+    def __init__(self, stack, build):
+        super().__init__(build, signal.SIGKILL)
+        stack.push(self)
+        self.holder = self.start("holder", "unshare", "--net", "sh", "-c", "echo; exec sleep infinity", stdout=subprocess.PIPE)
         if not self.holder.stdout.readline():
             sys.exit("cannot create a network namespace; run as root")
         self.enter = ["nsenter", f"--target={self.holder.pid}", "--net"]
         self.run("ip", "link", "set", "lo", "mtu", "1500", "up")
 
-    def spawn(self, command, **streams):
-        # With autogroup scheduling, a session per node gives each the CPU share of a separate service.
-        process = self.stack.enter_context(subprocess.Popen(["setpriv", "--pdeathsig=KILL", *command], stdin=subprocess.DEVNULL,
-                                                            start_new_session=True, **streams))
-        self.stack.callback(process.kill)
-        return process
-
     def run(self, *command, stdin=""):
         subprocess.run([*self.enter, *command], input=stdin, text=True, check=True, stdout=subprocess.DEVNULL)
-
-    def socket(self, i):
-        return f"{self.directory}/{i}.sock"
 
 
 class Cluster(Namespace):
@@ -58,17 +46,15 @@ class Cluster(Namespace):
 
     def __init__(self, stack, build, name, size, tuning):
         """`tuning` lists configuration file lines for starlingd, or command-line flags for memberlist. An embedded node knows "signed"."""
-        super().__init__(stack)
-        self.build, self.name, self.size, self.tuning = build, name, size, tuning
+        super().__init__(stack, build)
+        self.name, self.size, self.tuning = name, size, tuning
         self.program = program_of(name)
         self.is_starling = self.program != MEMBERLIST
         self.failed = set()  # indexes of the nodes that cannot reply
         self.cursors = [0] * size
         self.addresses = [f"10.77.{i // 250}.{i % 250 + 1}" for i in range(size)]
         self.run("ip", "-batch", "-", stdin="".join(f"address add {a}/32 dev lo\n" for a in self.addresses))
-        if self.is_starling:
-            self.run(build / "starling", "keygen", self.directory / "keys")
-            (self.directory / "node.conf").write_text("".join(line + "\n" for line in tuning))
+        (self.directory / "node.conf").write_text("".join(line + "\n" for line in tuning))
         self.nodes = [self.start_node(i, tuning) for i in range(size)]
         if not self.wait_converged(TIMEOUT_S):
             sys.exit(f"{name}: the cluster did not form in {TIMEOUT_S} s; try fewer --nodes")
@@ -76,18 +62,18 @@ class Cluster(Namespace):
 
     def start_node(self, i, tuning):
         seeds = self.addresses[:SEEDS]
+        # With autogroup scheduling, a session per node gives each the CPU share of a separate service.
+        if self.program == "starlingd":
+            return self.start_daemon(i, f"--config={self.directory}/node.conf", "--cluster.name=bench", f"--node.name=n{i}",
+                                     f"--port.address={self.addresses[i]}/32", "--join.seeds=" + ",".join(seeds),
+                                     wrapper=self.enter, start_new_session=True)
         if self.program == EMBEDDED:
             signing = ["env", f"NODE_KEY={self.node_key(i)}"] if "signed" in tuning else []
-            command = [*signing, self.build / EMBEDDED, f"n{i}", f"{self.addresses[i]}:7947", self.directory / "keys", self.socket(i), *seeds]
-        elif self.is_starling:
-            command = [self.build / "starlingd", f"--config={self.directory}/node.conf", "--cluster.name=bench", f"--node.name=n{i}",
-                       f"--port.address={self.addresses[i]}/32", "--join.seeds=" + ",".join(seeds), "--eal.hugepages=no",
-                       f"--security.key_file={self.directory}/keys", f"--control.socket={self.socket(i)}"]
+            command = [*signing, self.build / EMBEDDED, f"n{i}", f"{self.addresses[i]}:7947", self.key_file(), self.socket(i), *seeds]
         else:
             command = [self.build / MEMBERLIST, f"-name=n{i}", f"-address={self.addresses[i]}", f"-nodes={self.size}",
                        f"-socket={self.socket(i)}", *tuning, *seeds]
-        with open(self.directory / f"{i}.log", "wb") as log:
-            return self.spawn(self.enter + command, stdout=log, stderr=log)
+        return self.start(i, *self.enter, *command, start_new_session=True)
 
     def node_key(self, i):
         if not (path := self.directory / f"{i}.key").exists():
@@ -117,20 +103,15 @@ class Cluster(Namespace):
             Path(self.socket(i)).unlink(missing_ok=True)
             self.nodes[i], self.cursors[i] = self.start_node(i, self.tuning), 0
 
-    def ask(self, i, request, **fields):
-        client = starling_client.Client(self.socket(i), TIMEOUT_S)
-        with client.stream:
-            return client.ask(request, **fields)[:-1]
-
     def sees_all(self, i):
         if self.nodes[i].poll() is not None:
-            sys.exit(f"{self.name}: node n{i} exited:\n" + (self.directory / f"{i}.log").read_text()[-2000:])
+            sys.exit(f"{self.name}: node n{i} exited:\n" + self.read_log(i)[-2000:])
         with contextlib.suppress(OSError):  # the node is still starting
             return len(self.ask(i, "members", up=True)) == self.size
         return False
 
     def wait_converged(self, timeout_s):
-        return wait_for(lambda: all(map(self.sees_all, range(self.size))), timeout_s)
+        return wait_until(lambda: all(map(self.sees_all, range(self.size))), timeout_s, POLL_S)
 
     def warm_up(self, seconds):
         time.sleep(max(0, self.formed_at + seconds - time.monotonic()))
@@ -167,15 +148,6 @@ class Cluster(Namespace):
         cpu_ns = self.sum_proc("task/*/schedstat", r"(\d+)")
         sent = re.search(r"lo: *(\d+)", Path(f"/proc/{self.holder.pid}/net/dev").read_text())[1]
         return time.monotonic(), cpu_ns / 1e9, int(sent)
-
-
-def wait_for(condition, timeout_s):
-    deadline = time.monotonic() + timeout_s
-    while not condition():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(0.5)
-    return True
 
 
 def positive(text):

@@ -21,9 +21,9 @@ import signal
 import statistics
 import subprocess
 import sys
-import time
 
 sys.dont_write_bytecode = True
+import launcher
 from reserved_port import reserve_port
 
 WAIT_SECONDS = 20
@@ -31,12 +31,7 @@ POLL_SECONDS = 0.03
 
 
 def wait_until(what, condition):
-    end = time.monotonic() + WAIT_SECONDS
-    while not (result := condition()):
-        if time.monotonic() > end:
-            sys.exit(f"demo: timed out after {WAIT_SECONDS} s waiting until {what}")
-        time.sleep(POLL_SECONDS)
-    return result
+    return launcher.wait_until(condition, WAIT_SECONDS, POLL_SECONDS) or sys.exit(f"demo: timed out after {WAIT_SECONDS} s waiting until {what}")
 
 
 def members(starling, socket):

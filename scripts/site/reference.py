@@ -10,12 +10,11 @@ import os
 import re
 import subprocess
 import sys
-import tempfile
-import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from lib.launcher import TIMEOUT_S, Launcher
 from lib.reserved_port import reserve_port
 from roff import convert_line, escape_markdown
 
@@ -25,7 +24,6 @@ PROGRAMS = ("starlingd", "starling", "starling-web")
 # The pages are committed, so they must not depend on the caller's locale or settings.
 ENVIRONMENT = {name: os.environ[name] for name in ("PATH", "LD_LIBRARY_PATH") if name in os.environ}
 GENERATED = re.compile(r"^(<!-- generated: (.+?) -->)$.*?^(<!-- end generated -->)$", re.M | re.S)
-START_TIMEOUT_S = 60
 TABLE_HEADERS = {"ALARMS": "ports/management/monitor/alarms.h", "EVENTS": "lib/api/event_types.h"}
 
 
@@ -61,27 +59,19 @@ def commands():
 
 def scrape():
     """Returns /metrics of a temporary node on loopback, because only the exporter knows the final names and labels."""
+    def fetch():
+        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_S)
+        with contextlib.suppress(http.client.HTTPException), contextlib.closing(connection):
+            connection.request("GET", "/metrics/all")
+            text = connection.getresponse().read().decode()
+            return "starling_vip_owned" in text and text  # appears last, once the node has loaded its groups
+
     port = reserve_port()
-    with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
-        control = f"{directory}/control"
-        daemon = [BUILD / "starlingd", "--config", Path(__file__).with_name("node.conf"), f"--control.socket={control}",
-                  f"--port.udp_port={reserve_port()}"]
-        exporter = [BUILD / "starling-web", "--socket", control, "--listen", f"127.0.0.1:{port}"]
-        environment = {**ENVIRONMENT, "RUNTIME_DIRECTORY": directory, "STATE_DIRECTORY": directory}
-        processes = []
-        for command in (daemon, exporter):
-            processes.append(stack.enter_context(subprocess.Popen(command, env=environment)))
-            stack.callback(processes[-1].terminate)
-        deadline = time.monotonic() + START_TIMEOUT_S
-        while time.monotonic() < deadline and all(process.poll() is None for process in processes):
-            connection = http.client.HTTPConnection("127.0.0.1", port, timeout=START_TIMEOUT_S)
-            with contextlib.suppress(ConnectionError, http.client.HTTPException), contextlib.closing(connection):
-                connection.request("GET", "/metrics/all")
-                text = connection.getresponse().read().decode()
-                if "starling_vip_owned" in text:  # appears last, once the node has loaded its groups
-                    return text
-            time.sleep(0.1)
-    raise RuntimeError("cannot read the metrics of a node with scripts/site/node.conf: see its log above")
+    with Launcher(BUILD) as nodes:
+        environment = {**ENVIRONMENT, "RUNTIME_DIRECTORY": nodes.directory, "STATE_DIRECTORY": nodes.directory}
+        nodes.start_daemon("node1", "--config", Path(__file__).with_name("node.conf"), f"--port.udp_port={reserve_port()}", env=environment)
+        nodes.start("web", BUILD / "starling-web", "--socket", nodes.socket("node1"), "--listen", f"127.0.0.1:{port}", env=environment, stderr=None)
+        return nodes.wait_for("node1", "the node of scripts/site/node.conf has metrics", fetch)
 
 
 def metrics():

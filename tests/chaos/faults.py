@@ -57,7 +57,7 @@ class Injector:
         self.history.record("heal", id=fault_id)
 
     def retry(self, node, action, attempt):
-        if not wait_until(attempt):
+        if not wait_until(attempt, interval_s=0.5):
             self.history.record("timeout", node=node, action=action)
 
     # Processes

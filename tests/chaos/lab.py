@@ -7,14 +7,15 @@ import shutil
 import subprocess
 import sys
 import threading
-import time
 from pathlib import Path
 
 from topology import BFD_ADDRESS, CLUSTER, NODES, PLANES, ROUTER, SWITCH, TOPOLOGY, address, host_number
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
+from lib.launcher import TIMEOUT_S, Client, spawn, wait_until  # noqa: E402, F401 (the other modules import these from here)
+
 RUN = Path("/run/chaos")
 STORE = ",".join(f"http://{address(ROUTER, plane)}:2379" for plane in PLANES)
-TIMEOUT_S = 120  # detects hangs only, so it must outlast any load and any overlapping fault
 PROGRAMS = ["ip", "nft", "nsenter", "unshare", "etcd", "/usr/lib/frr/zebra", "/usr/lib/frr/bfdd"]
 UNSHARE = ["unshare", "--mount", "--net", "--pid", "--fork", "--mount-proc", "--kill-child"]
 
@@ -48,16 +49,6 @@ def start_thread(function, *args):
 def run_parallel(function, items):
     for thread in [start_thread(function, item) for item in items]:
         thread.join()
-
-
-def wait_until(condition, timeout_s=TIMEOUT_S, interval_s=0.5):
-    """Return whether the condition became true in time."""
-    deadline = time.monotonic() + timeout_s
-    while not condition():
-        if time.monotonic() >= deadline:
-            return False
-        time.sleep(interval_s)
-    return True
 
 
 def on_host(host):
@@ -99,9 +90,8 @@ class Lab:
             self.start_frr()
 
     def spawn(self, host, log_name, command, **options):
-        with open(self.log_directory / f"{log_name}.log", "a") as log:
-            options = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, **options}
-            return subprocess.Popen([*on_host(host), *command], **options)
+        """The PID namespace ends the process. A Launcher would end it with the thread that started it."""
+        return spawn([*on_host(host), *command], self.log_directory / f"{log_name}.log", **options)
 
     def cli(self, arguments, host=None, check=True):
         return shell(f"{shlex.quote(str(self.build / 'starling'))} {arguments}", host, check)

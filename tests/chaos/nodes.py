@@ -6,7 +6,6 @@ import os
 import queue
 import re
 import signal
-import socket
 import subprocess
 import sys
 import threading
@@ -14,7 +13,7 @@ import time
 from pathlib import Path
 
 from config import daemon_config, hook_script
-from lab import RUN, TIMEOUT_S, shell, start_thread, wait_until
+from lab import RUN, TIMEOUT_S, Client, shell, start_thread, wait_until
 from topology import CLUSTER, SEEDS, SOAK_NODE, address, host_number
 
 STREAM_FIELDS = ["type", "name", "sequence", "payload", "status", "accuser_name", "group", "cause", "plane",
@@ -62,7 +61,7 @@ class Node:
         self.record("start")
         self.process = self.spawn(**options)
         self.readers = self.start_readers()
-        if not wait_until(lambda: self.has_exited() or self.exchange("hello"), interval_s=0.05):
+        if not wait_until(lambda: self.has_exited() or self.exchange("hello")):
             self.record("timeout", action="start")
         self.accepts_requests = True
 
@@ -177,17 +176,8 @@ class Daemon(Node):
 
     def reply_lines(self, request, timeout_s, **fields):
         """Yield the lines of a reply until it is complete or the connection fails."""
-        with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX) as connection:
-            connection.connect(str(self.directory / "sock"))
-            connection.settimeout(timeout_s)
-            connection.sendall(json.dumps({"request": request, **fields}).encode() + b"\n")
-            for text in connection.makefile():
-                if not text.endswith("\n"):
-                    return
-                line = json.loads(text)
-                yield line
-                if "ok" in line:
-                    return
+        with contextlib.suppress(OSError), (client := Client(str(self.directory / "sock"), timeout_s)).stream:
+            yield from client.exchange(request, **fields)
 
     def exchange(self, request, **fields):
         lines = list(self.reply_lines(request, TIMEOUT_S, **fields))

@@ -6,19 +6,14 @@ import json
 import os
 import re
 import shutil
-import socket
-import subprocess
 import sys
-import tempfile
-import time
-from pathlib import Path
 
 from features import HERE
 
 sys.path.insert(0, str(HERE.parents[1] / "scripts"))
+from lib.launcher import TIMEOUT_S, Client, Launcher
 from lib.reserved_port import reserve_port
 
-TIMEOUT_S = 60  # detects hangs only
 JSON_TYPES = {bool: "boolean", int: "integer", float: "number", str: "string", list: "array", dict: "object"}
 # The contents of these fields depend on the load and configuration of the host.
 VOLATILE_FIELDS = {"alarms", "problems", "title"}
@@ -37,8 +32,8 @@ def value_fields(path, value):
 
 class Node:
     def __init__(self, build, stack, *options, saved_state=None):
-        self.build, self.stack = build, stack
-        self.directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        self.launcher = stack.enter_context(Launcher(build))
+        self.directory = self.launcher.directory
         self.socket = f"{self.directory}/control"
         for file in (HERE / "files").iterdir():
             shutil.copyfile(file, self.directory / file.name).chmod(0o600)
@@ -53,30 +48,16 @@ class Node:
 
     def spawn(self, program, *arguments):
         environment = dict(os.environ, RUNTIME_DIRECTORY=self.directory, STATE_DIRECTORY=self.directory)
-        process = self.stack.enter_context(subprocess.Popen([self.build / program, *arguments], env=environment))
-        self.stack.callback(process.terminate)
-        return process
+        return self.launcher.start(program, self.launcher.build / program, *arguments, env=environment)
 
     def wait_for(self, what, condition):
-        deadline = time.monotonic() + TIMEOUT_S
-        while self.daemon.poll() is None and time.monotonic() < deadline:
-            with contextlib.suppress(ConnectionError, FileNotFoundError):
-                if result := condition():
-                    return result
-            time.sleep(0.05)
-        raise AssertionError(f"the node that started from tests/compat/files did not report {what}: see its log above")
+        return self.launcher.wait_for("starlingd", f"the node that started from tests/compat/files reports {what}", condition)
 
     def exchange(self, request):
         """Return the lines of the reply. A watch never ends, so return only its first line."""
-        with socket.socket(socket.AF_UNIX) as connection:
-            connection.connect(self.socket)
-            connection.settimeout(TIMEOUT_S)
-            connection.sendall(json.dumps(request).encode() + b"\n")
-            with connection.makefile() as stream:
-                lines = [json.loads(stream.readline())]
-                while "ok" not in lines[-1] and request["request"] != "watch":
-                    lines.append(json.loads(stream.readline()))
-        return lines
+        with (client := Client(self.socket, TIMEOUT_S)).stream:
+            lines = client.exchange(**request)
+            return [next(lines)] if request["request"] == "watch" else list(lines)
 
     def items(self, name):
         return self.exchange({"request": name})[:-1]

@@ -9,15 +9,15 @@ import json
 import os
 import pathlib
 import signal
+import signal
 import socket
 import struct
 import subprocess
 import sys
-import tempfile
 import unittest
 
 sys.dont_write_bytecode = True
-from web_cluster import AWAIT_SECONDS, enter_namespace, run, wait_for  # noqa: E402
+from web_cluster import TIMEOUT_S, Launcher, enter_namespace, run, wait_for  # noqa: E402
 
 BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
 STARLINGD = os.environ.get("STARLINGD", BUILD / "starlingd")
@@ -37,7 +37,7 @@ def run_memif_client(path, messages, meanwhile=lambda: True, queue=0):
                      *((struct.pack("<HHHHIB", add_ring, direction, queue, 0, direction * ring_bytes, 6), [bell.fileno()]) for direction in (0, 1)),
                      (struct.pack("<H", connect), [])]
         link.connect(str(path))
-        link.settimeout(AWAIT_SECONDS)
+        link.settimeout(TIMEOUT_S)
         try:
             for message, descriptors in handshake[:messages]:
                 link.recv(128)
@@ -49,33 +49,26 @@ def run_memif_client(path, messages, meanwhile=lambda: True, queue=0):
 
 class Appliance(unittest.TestCase):
     def setUp(self):
-        self.path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="starling-appliance-")))
-        run(BUILD / "starling", "keygen", self.path / "keys")
+        self.nodes = self.enterContext(Launcher(BUILD, signal.SIGKILL))
+        self.path = self.nodes.directory
 
     def spawn(self, number, port, *options, cpus=CPUS, wrapper=(), subnet="10.77.0"):
-        with open(self.path / f"{number}.log", "wb") as log:
-            node = subprocess.Popen(
-                [*wrapper, STARLINGD, "--cluster.name=lab", f"--node.name=n{number}", f"--port.device={port}",
-                 f"--port.address={subnet}.{number}/24", f"--security.key_file={self.path}/keys", "--eal.hugepages=no",
-                 f"--control.socket={self.path}/{number}.sock", "--eal.memory=128MiB", *options],
-                stdout=subprocess.DEVNULL, stderr=log, env={**os.environ, "RUNTIME_DIRECTORY": str(self.path)},
-                preexec_fn=lambda: os.sched_setaffinity(0, cpus))
-        self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
-        return node
+        return self.nodes.start_daemon(
+            number, "--cluster.name=lab", f"--node.name=n{number}", f"--port.device={port}", f"--port.address={subnet}.{number}/24",
+            "--eal.memory=128MiB", *options, wrapper=wrapper, program=STARLINGD, stdout=subprocess.DEVNULL,
+            env={**os.environ, "RUNTIME_DIRECTORY": str(self.path)}, preexec_fn=lambda: os.sched_setaffinity(0, cpus))
 
     def start(self, number, *arguments, **options):
         node = self.spawn(number, *arguments, **options)
-        wait_for("the node answers", lambda: node.poll() is not None or self.query(number, "info"))
-        self.assertIsNone(node.poll(), self.log(number))
+        self.nodes.wait_for(number, "it answers", lambda: self.query(number, "info"))
         return node
 
     def stop(self, node):
         node.terminate()
-        self.assertEqual(node.wait(AWAIT_SECONDS), 0)
+        self.assertEqual(node.wait(TIMEOUT_S), 0)
 
     def log(self, number):
-        return (self.path / f"{number}.log").read_text()
+        return self.nodes.read_log(number)
 
     def query(self, number, *words):
         done = subprocess.run([BUILD / "starling", "--socket", self.path / f"{number}.sock", "--json", *words],
@@ -102,11 +95,11 @@ class Appliance(unittest.TestCase):
         self.stop(self.start(1, "udp", subnet="127.0.0", wrapper=("unshare", "--mount", "sh", "-c", hide, self.path)))
 
     def test_unavailable_cpu_is_reported(self):
-        self.assertEqual(self.spawn(1, "af_packet:eth1", "--workers.cpus=1023").wait(AWAIT_SECONDS), 1)
+        self.assertEqual(self.spawn(1, "af_packet:eth1", "--workers.cpus=1023").wait(TIMEOUT_S), 1)
         self.assertIn("may not use CPU 1023", self.log(1))
 
     def refusal(self, port, *options):
-        self.assertGreater(self.spawn(1, port, *options).wait(AWAIT_SECONDS), 0)
+        self.assertGreater(self.spawn(1, port, *options).wait(TIMEOUT_S), 0)
         return self.log(1)
 
     def test_eal_arguments_override_those_of_the_daemon(self):
@@ -133,7 +126,7 @@ class Appliance(unittest.TestCase):
         for option in "-a ", "-a", "--allow=", "--allow ":
             node = self.spawn(1, "vdev:net_bonding0,mode=1", f"--eal.args={option}3b:00.0 {option}3b:00.1,key=value",
                               wrapper=("unshare", "--mount", "sh", "-c", fake_nic))
-            self.assertGreater(node.wait(AWAIT_SECONDS), 0)
+            self.assertGreater(node.wait(TIMEOUT_S), 0)
             self.assertIn("the kernel has 10.78.0.1", self.log(1))
 
     def test_root_rejects_eal_arguments_and_vdevs_in_a_file_that_others_can_change(self):
@@ -235,7 +228,7 @@ class Appliance(unittest.TestCase):
             nodes = [self.start(1, f"memif:{self.path}/memif,role=server"), self.start(2, f"memif:{self.path}/memif", "--security.user=root")]
             for node in nodes:
                 node.terminate()
-            self.assertEqual([node.wait(AWAIT_SECONDS) for node in nodes], [0, 0])
+            self.assertEqual([node.wait(TIMEOUT_S) for node in nodes], [0, 0])
 
     def test_rejected_memif_client_logs_possible_causes(self):
         self.start(1, f"memif:{self.path}/memif,role=server")
@@ -244,7 +237,7 @@ class Appliance(unittest.TestCase):
         self.assertNotIn("server was recreated", self.log(2))
 
     def test_memif_client_reports_missing_server(self):
-        self.assertEqual(self.spawn(1, f"memif:{self.path}/memif").wait(AWAIT_SECONDS), 1)
+        self.assertEqual(self.spawn(1, f"memif:{self.path}/memif").wait(TIMEOUT_S), 1)
         self.assertIn("cannot reach a server", self.log(1))
 
     def test_a_memif_server_refuses_an_abstract_socket(self):

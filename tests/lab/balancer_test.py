@@ -13,12 +13,11 @@ import signal
 import socket
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 
 sys.dont_write_bytecode = True
-from web_cluster import AWAIT_SECONDS, CLONE_NEWNET, PR_SET_PDEATHSIG, libc, run, skip, wait_for  # noqa: E402
+from web_cluster import CLONE_NEWNET, TIMEOUT_S, Launcher, libc, run, skip, wait_for  # noqa: E402
 
 BALANCER = pathlib.Path(sys.argv.pop(1)).resolve()
 CONNECTIONS = 1000
@@ -31,9 +30,10 @@ CPUS = ",".join(map(str, os.sched_getaffinity(0)))
 
 class Balancer(unittest.TestCase):
     def setUp(self):
-        self.path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="starling-balancer-")))
+        self.launcher = self.enterContext(Launcher(BALANCER.parent, signal.SIGKILL))
+        self.path, self.processes = self.launcher.directory, self.launcher.processes
         (self.path / "keys").write_text(f"AES-128-GCM {os.urandom(32).hex()}\n")
-        self.namespaces, self.processes, self.listeners, self.connections = {}, {}, [], []
+        self.namespaces, self.listeners, self.connections = {}, [], []
         self.create_namespace("switch")
         run("ip", "link", "add", "br0", "up", "type", "bridge")
         for host in [*INSTANCES, *BACKENDS, CLIENT]:
@@ -63,20 +63,17 @@ class Balancer(unittest.TestCase):
     def start(self, name, *options):
         """The priority stands in for dedicated cores: other processes must not hold up replication for 100 ms."""
         self.enter(name)
-        with open(self.path / name, "wb") as log:
-            self.processes[name] = subprocess.Popen(
-                ["nice", "-n", "-39", BALANCER, "--no-huge", "--no-pci", "--no-shconf", "--no-telemetry", "-m", "256",
-                 f"--lcores=(0,1)@({CPUS})", "--log-level=error", "--vdev=net_af_packet0,iface=eth0,qpairs=2,framecnt=4096",
-                 "--", *options, name, *INSTANCES[name], VIP, self.path / "keys", *BACKENDS],
-                stdout=log, stderr=log, preexec_fn=lambda: libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL))
-        self.addCleanup(self.kill, name)
+        self.launcher.start(
+            name, "nice", "-n", "-39", BALANCER, "--no-huge", "--no-pci", "--no-shconf", "--no-telemetry", "-m", "256",
+            f"--lcores=(0,1)@({CPUS})", "--log-level=error", "--vdev=net_af_packet0,iface=eth0,qpairs=2,framecnt=4096",
+            "--", *options, name, *INSTANCES[name], VIP, self.path / "keys", *BACKENDS)
 
     def kill(self, name):
         self.processes[name].kill()
         self.processes[name].wait()
 
     def log(self, name):
-        return (self.path / name).read_text().splitlines()
+        return self.launcher.read_log(name).splitlines()
 
     @contextlib.contextmanager
     def logs_on_failure(self):
@@ -107,11 +104,11 @@ class Balancer(unittest.TestCase):
             for client in clients:
                 client.setblocking(False)
                 client.connect_ex((VIP, 80))
-                client.settimeout(AWAIT_SECONDS)
+                client.settimeout(TIMEOUT_S)
             for number, client in enumerate(clients):
                 client.sendall(b"%d" % number)
             for _ in clients:
-                ready = select.select(self.listeners, [], [], AWAIT_SECONDS)[0]
+                ready = select.select(self.listeners, [], [], TIMEOUT_S)[0]
                 self.assertTrue(ready, "a connection reached no backend")
                 server = self.enterContext(ready[0].accept()[0])
                 self.connections.append((clients[int(server.recv(16))], server))
@@ -139,7 +136,7 @@ class Balancer(unittest.TestCase):
         self.start("primary")
         self.await_line("primary", "active")
         self.processes["backup"].terminate()
-        self.assertEqual(self.processes["backup"].wait(AWAIT_SECONDS), 0, self.log("backup"))
+        self.assertEqual(self.processes["backup"].wait(TIMEOUT_S), 0, self.log("backup"))
         self.connect(100)  # must not get the ports of the recovered flows
         self.assert_connections_work("after the failback")
 
@@ -185,5 +182,5 @@ if __name__ == "__main__":
     if len(sys.argv) == 1:
         sys.exit(run_cases_concurrently())
     resource.setrlimit(resource.RLIMIT_NOFILE, (4 * CONNECTIONS, 4 * CONNECTIONS))
-    socket.setdefaulttimeout(AWAIT_SECONDS)
+    socket.setdefaulttimeout(TIMEOUT_S)
     unittest.main()

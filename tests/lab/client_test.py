@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Tests ports/bindings/python/starling_client.py against real nodes. Arguments: starlingd, starling."""
+"""Tests ports/bindings/python/starling_client.py against real nodes. Argument: the build directory."""
 import errno
 import json
 import pathlib
@@ -10,7 +10,7 @@ import sys
 import time
 import unittest
 
-from web_cluster import Cluster, run, wait_for
+from web_cluster import Cluster, wait_for
 
 PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "ports/bindings/python/starling_client.py"
 sys.path.insert(0, str(PROGRAM.parent))
@@ -22,19 +22,14 @@ class Nodes(Cluster):
     profile = "wan"  # with the fast profile, even a short scheduling delay makes a member suspect
 
     def form(self):
-        run(self.programs["starling"], "keygen", self.path / "keys")
         for number in (1, 2):
             self.start_node(number)
         self.client(2).join("10.77.0.1")
         wait_for("both nodes are members", lambda: self.statuses() == self.statuses(2) == {"n1": "alive", "n2": "alive"})
 
     def client(self, number):
-        def connect():
-            try:
-                return starling_client.Client(str(self.path / f"n{number}.sock"))
-            except (ConnectionError, FileNotFoundError):
-                return None
-        return wait_for(f"n{number} answers", connect)
+        name = f"n{number}"
+        return self.wait_for(name, "it answers", lambda: starling_client.Client(self.socket(name)))
 
     def statuses(self, number=1):
         return {one["name"]: one["status"] for one in self.client(number).members()}
@@ -117,7 +112,7 @@ class Client(unittest.TestCase):
 
     def test_command_prints_json_or_one_line_error(self):
         def command(*words):
-            return subprocess.run([sys.executable, PROGRAM, "--socket", nodes.path / "n1.sock", *words], capture_output=True, text=True, check=False)
+            return subprocess.run([sys.executable, PROGRAM, "--socket", nodes.socket("n1"), *words], capture_output=True, text=True, check=False)
         self.assertEqual(command("set", "motto", "fly together").stderr, "")
         self.assertEqual(json.loads(command("get", "motto").stdout)["value"], "fly together")
         self.assertEqual({json.loads(line)["name"] for line in command("members").stdout.splitlines()}, {"n1", "n2"})
@@ -127,6 +122,6 @@ class Client(unittest.TestCase):
             self.assertIn(reason, failed.stderr)
 
 
-with Nodes(*sys.argv[1:3], None) as nodes:
+with Nodes(sys.argv[1]) as nodes:
     result = unittest.main(argv=sys.argv[:1], exit=False).result
 sys.exit(0 if result.wasSuccessful() else 1)

@@ -84,14 +84,15 @@ test('balancer', find_program('python3'), args: [files('balancer_test.py'), bala
   is_parallel: false, priority: 1)
 
 # A client in another language.
-test('python-client', find_program('python3'), args: [files('client_test.py'), starlingd, starling_cli], suite: 'lab', timeout: 300,
-  is_parallel: false, priority: 1)
+test('python-client', find_program('python3'), args: [files('client_test.py'), meson.project_build_root()],
+  depends: [starlingd, starling_cli], suite: 'lab', timeout: 300, is_parallel: false, priority: 1)
 
 # HTTP API clients.
-test('web-answers', find_program('python3'), args: [files('web_test.py'), starlingd, starling_cli, starling_web],
-  suite: 'lab', timeout: 300, is_parallel: false, priority: 1)
-test('prometheus', find_program('python3'), args: [files('prometheus_test.py'), starlingd, starling_cli, starling_web,
-    meson.project_source_root() / 'scripts/packaging/prometheus'], suite: ['lab', 'tools'], timeout: 300, is_parallel: false, priority: 1)
+test('web-answers', find_program('python3'), args: [files('web_test.py'), meson.project_build_root()],
+  depends: [starlingd, starling_cli, starling_web], suite: 'lab', timeout: 300, is_parallel: false, priority: 1)
+test('prometheus', find_program('python3'), args: [files('prometheus_test.py'), meson.project_build_root(),
+    meson.project_source_root() / 'scripts/packaging/prometheus'],
+  depends: [starlingd, starling_cli, starling_web], suite: ['lab', 'tools'], timeout: 300, is_parallel: false, priority: 1)
 
 test('appliance', find_program('python3'), args: [files('appliance_test.py'), meson.project_build_root()],
   depends: [starlingd, starling_cli], suite: ['lab', 'slow'], timeout: 600, is_parallel: false, priority: 1)

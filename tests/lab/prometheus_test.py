@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Tests starling-web with a real Prometheus. Arguments: starlingd, starling, starling-web, scripts/packaging/prometheus."""
+"""Tests starling-web with a real Prometheus. Arguments: the build directory, scripts/packaging/prometheus."""
 import json
 import pathlib
 import re
@@ -13,7 +13,7 @@ import urllib.parse
 from web_cluster import Cluster, get, skip, wait_for
 
 PROMETHEUS = "127.0.0.1:9090"
-DIRECTORY = pathlib.Path(sys.argv[4])
+DIRECTORY = pathlib.Path(sys.argv[2])
 CONFIG = """
 global: {scrape_interval: 1s, evaluation_interval: 1s}
 rule_files: [%s]
@@ -70,14 +70,14 @@ class Prometheus(unittest.TestCase):
 
 if shutil.which("prometheus") is None or shutil.which("promtool") is None:
     skip("prometheus is not installed")
-with Cluster(*sys.argv[1:4]) as cluster:
+with Cluster(sys.argv[1]) as cluster:
     # The rules and panels cover every module, and a node exports only those that it uses.
-    with open(cluster.path / "groups.conf", "a", encoding="utf-8") as node_config:
+    with open(cluster.directory / "groups.conf", "a", encoding="utf-8") as node_config:
         node_config.write("[check always]\ncommand = true\n")
     cluster.starling("reload")
-    config = cluster.path / "prometheus.yml"
+    config = cluster.directory / "prometheus.yml"
     config.write_text(CONFIG % (DIRECTORY / "alerts.yml"), encoding="utf-8")
-    cluster.start("prometheus", f"--config.file={config}", f"--storage.tsdb.path={cluster.path}/data",
+    cluster.start("prometheus", "prometheus", f"--config.file={config}", f"--storage.tsdb.path={cluster.directory}/data",
                   f"--web.listen-address={PROMETHEUS}")
     result = unittest.main(argv=sys.argv[:1], exit=False).result
 sys.exit(0 if result.wasSuccessful() else 1)

@@ -12,12 +12,11 @@ import socket
 import struct
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 
 sys.dont_write_bytecode = True
-from web_cluster import enter_namespace, run, wait_for  # noqa: E402
+from web_cluster import Launcher, enter_namespace, run, wait_for  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
@@ -34,22 +33,20 @@ def read_log(path):
 
 class Rate(unittest.TestCase):
     def setUp(self):
-        self.path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="starling-rate-")))
-        run(BUILD / "starling", "keygen", self.path / "keys")
+        self.nodes = self.enterContext(Launcher(BUILD))
+        self.path = self.nodes.directory
+        self.nodes.key_file()
 
     def start(self, name="dut", port=f"device = af_packet:eth1\naddress = {NODE}/24", more="", keys=None):
         keys = keys or f"key_file = {self.path}/keys"
         (self.path / f"{name}.conf").write_text(
             f"[cluster]\nname = lab\n[node]\nname = {name}\n[port]\n{port}\n[security]\n{keys}\n"
             f"[control]\nsocket = {self.path}/{name}.sock\n[eal]\nhugepages = no\nmemory = 96MiB\n{more}\n")
-        node = self.node = subprocess.Popen([BUILD / "starlingd", "--config", self.path / f"{name}.conf"], stderr=subprocess.DEVNULL)
-        self.addCleanup(node.wait)
-        self.addCleanup(node.terminate)
-        info_command = [BUILD / "starling", "--socket", self.path / f"{name}.sock", "info"]
-        wait_for(f"{name} runs", lambda: subprocess.run(info_command, capture_output=True, check=False).returncode == 0)
+        self.node = self.nodes.start(name, BUILD / "starlingd", "--config", self.path / f"{name}.conf")
+        self.nodes.wait_for(name, "it answers", lambda: self.nodes.ask(name, "hello") == [])
 
     def query(self, *words):
-        return json.loads(run(BUILD / "starling", "--socket", self.path / "dut.sock", "--json", *words))
+        return json.loads(self.nodes.run_cli("dut", "--json", *words))
 
     def stats(self):
         return self.query("stats", "--interval", "1ms")

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Validates starling-web's responses against its OpenAPI schema. Arguments: starlingd, starling, starling-web."""
+"""Validates starling-web's responses against its OpenAPI schema. Argument: the build directory."""
 import http.client
 import json
 import os
@@ -8,7 +8,7 @@ import signal
 import sys
 import unittest
 
-from web_cluster import AWAIT_SECONDS, WEB, Cluster, get, skip, wait_for
+from web_cluster import TIMEOUT_S, WEB, Cluster, get, skip, wait_for
 
 try:
     import jsonschema
@@ -40,8 +40,8 @@ class Web(unittest.TestCase):
     def test_every_response_matches_schema(self):
         cluster.starling("kv", "set", "load", "750")
         cluster.starling("kv", "set", "motto", "fly together")
-        cluster.starling("policy", "set", "region", "north", "--authority", str(cluster.path / "authority"),
-                         "--store", f"file:{cluster.path}/facts.json")
+        cluster.starling("policy", "set", "region", "north", "--authority", str(cluster.directory / "authority"),
+                         "--store", f"file:{cluster.directory}/facts.json")
         wait_for("the policy record is listed", lambda: json.loads(get("/v1/policy")[2]).get("records"))
         wait_for("the node is ready", lambda: get("/v1/ready")[0] == 200)
         for path, methods in self.description["paths"].items():
@@ -59,7 +59,7 @@ class Web(unittest.TestCase):
         self.check("Error", json.loads(body))
 
     def test_killed_node_appears_in_event_stream(self):
-        events = http.client.HTTPConnection(WEB, timeout=AWAIT_SECONDS)
+        events = http.client.HTTPConnection(WEB, timeout=TIMEOUT_S)
         events.request("GET", "/v1/events")
         response = events.getresponse()
         os.kill(cluster.processes["n2"].pid, signal.SIGKILL)
@@ -94,6 +94,6 @@ class Web(unittest.TestCase):
         self.assertEqual(fields["X-Content-Type-Options"], "nosniff")
 
 
-with Cluster(*sys.argv[1:4]) as cluster:
+with Cluster(sys.argv[1]) as cluster:
     result = unittest.main(argv=sys.argv[:1], exit=False).result
 sys.exit(0 if result.wasSuccessful() else 1)

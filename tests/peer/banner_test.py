@@ -22,11 +22,11 @@ class Banner(unittest.TestCase):
                         ["meson", "setup", "build", "--buildtype=plain", "-Dtests=false"],
                         ["ninja", "-C", "build", "-j2", "starlingd", "starling"]):
             subprocess.run(command, cwd=copy, check=True)
-        join_test.PROGRAMS = copy / "build/starlingd", copy / "build/starling"
+        join_test.BUILD = copy / "build"
         nodes = self.enterContext(Nodes("AES-128-GCM", signs=False))
 
         def starling(name, *words):
-            return run(copy / "build/starling", "--socket", nodes.path / f"{name}.sock", *words)
+            return run(copy / "build/starling", "--socket", nodes.socket(name), *words)
 
         starling("n1", "banner", "closed today")
         wait_for("n2 has the banner", lambda: starling("n2", "banner") == "closed today\n")

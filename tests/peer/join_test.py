@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""peer.py as a member among real nodes, in a network namespace that ends with this process. Arguments: starlingd, starling."""
+"""peer.py as a member among real nodes, in a network namespace that ends with this process. Argument: the build directory."""
 import json
 import os
 import pathlib
@@ -31,47 +31,46 @@ class Nodes(Cluster):
     """Two UDP nodes, with 10.77.0.9 reserved for a peer. With `signs`, an authority certifies all three."""
 
     def __init__(self, suite, signs):
-        super().__init__(*PROGRAMS, None)
+        super().__init__(BUILD)
         self.suite, self.signs = suite, signs
 
     def form(self):
         for number in (*NUMBERS, 9):
             run("ip", "address", "add", f"10.77.0.{number}/24", "dev", "eth1")
-        (self.path / "keys").write_text(f"# made by the test\n{self.suite} {os.urandom(32).hex()}\n")
-        (self.path / "keys").chmod(0o600)
-        run(self.programs["starling"], "cert", "init-authority", self.path / "ca")
+        (self.directory / "keys").write_text(f"# made by the test\n{self.suite} {os.urandom(32).hex()}\n")
+        (self.directory / "keys").chmod(0o600)
+        run(self.build / "starling", "cert", "init-authority", self.directory / "ca")
         for number in NUMBERS:
             name = f"n{number}"
-            self.start("starlingd", f"--node.name={name}", f"--cluster.name={NAME}", "--cluster.profile=lan",
-                       "--protocol.max_pause=2s", "--port.device=udp:eth1", f"--port.address=10.77.0.{number}/24",
-                       "--join.seeds=10.77.0.1", f"--security.key_file={self.path}/keys", f"--control.socket={self.path}/{name}.sock",
-                       f"--authority.cache_file={self.path}/{name}.facts", "--eal.hugepages=no", "--eal.memory=64MiB",
-                       *(self.certify(name) if self.signs else ()), name=name)
+            self.start_daemon(name, f"--node.name={name}", f"--cluster.name={NAME}", "--cluster.profile=lan",
+                              "--protocol.max_pause=2s", "--port.device=udp:eth1", f"--port.address=10.77.0.{number}/24",
+                              "--join.seeds=10.77.0.1", f"--authority.cache_file={self.directory}/{name}.facts", "--eal.memory=64MiB",
+                              *(self.certify(name) if self.signs else ()))
         wait_for("both nodes are members", lambda: self.statuses("n1") == self.statuses("n2") == ["alive", "alive"])
 
     def certify(self, name):
         """Issues a certificate and returns the daemon options that use it."""
-        key, certificate = self.path / f"{name}.key", self.path / f"{name}.cert"
-        public = json.loads(run(self.programs["starling"], "cert", "keygen", key, "--json"))["key"]
-        run(self.programs["starling"], "cert", "sign", certificate, "--authority", self.path / "ca", "--cluster", NAME,
+        key, certificate = self.directory / f"{name}.key", self.directory / f"{name}.cert"
+        public = json.loads(run(self.build / "starling", "cert", "keygen", key, "--json"))["key"]
+        run(self.build / "starling", "cert", "sign", certificate, "--authority", self.directory / "ca", "--cluster", NAME,
             "--name", name, "--key", public)
         return ("--security.signing=on", f"--security.node_key_file={key}", f"--security.cert_file={certificate}",
-                f"--security.authority_key_file={self.path}/ca.pub")
+                f"--security.authority_key_file={self.directory}/ca.pub")
 
     def authority(self):
-        return wire.SigningKey(bytes.fromhex(wire.read_credential((self.path / "ca").read_text())["private"]))
+        return wire.SigningKey(bytes.fromhex(wire.read_credential((self.directory / "ca").read_text())["private"]))
 
     def peer(self, **more):
         if self.signs:
             key, now_s = wire.SigningKey(os.urandom(32)), int(time.time())
             certificate = wire.certify(wire.Cluster(NAME), self.authority(), key.public, "python", "", now_s - 60, now_s + 3600)
             more |= {"node_key": key, "certificate": certificate, "authorities": [self.authority().public]}
-        return Peer(NAME, "python", address(9), wire.read_keys((self.path / "keys").read_text()), **more)
+        return Peer(NAME, "python", address(9), wire.read_keys((self.directory / "keys").read_text()), **more)
 
     def query(self, number, *words):
         """Runs a CLI command and returns its JSON output, or None on failure."""
         try:
-            return json.loads(run(self.programs["starling"], "--socket", self.path / f"n{number}.sock", "--json", *words))
+            return json.loads(self.run_cli(f"n{number}", "--json", *words))
         except subprocess.CalledProcessError:
             return None
 
@@ -126,7 +125,7 @@ class Member(unittest.TestCase):
         self.expect_to_stay(nodes, peer)
         peer.send(address(1), notice)
         wait_for("both nodes report the death", lambda: all(
-            "its own crash notice" in (nodes.path / f"n{number}.log").read_text() for number in NUMBERS))
+            "its own crash notice" in nodes.read_log(f"n{number}") for number in NUMBERS))
 
     def test_nodes_pull_acknowledge_relay_and_audit_the_log_of_the_peer(self):
         nodes, peer = self.join("AES-128-GCM", signs=True)
@@ -180,5 +179,5 @@ class Member(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv[1:3]
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+    BUILD = sys.argv[1]
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:])

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """A certified member sends each field of variable length at its limit, one above, and at the most that the wire allows.
-The nodes run a hook, and clients follow their events and keys. Arguments: starlingd, starling."""
+The nodes run a hook, and clients follow their events and keys. Argument: the build directory."""
 import itertools
 import os
 import struct
@@ -25,7 +25,7 @@ class ReadNodes(Nodes):
     def form(self):
         super().form()
         for name, command in {"events": ("events", "--follow"), "watch": ("kv", "watch")}.items():
-            self.start("starling", "--socket", self.path / "n2.sock", "--json", *command, name=name)
+            self.start(name, self.build / "starling", "--socket", self.socket("n2"), "--json", *command)
 
 
 class Limits(unittest.TestCase):
@@ -50,7 +50,7 @@ class Limits(unittest.TestCase):
         self.peer.ping(self.n1)
 
     def output(self, reader):
-        return (self.nodes.path / f"{reader}.log").read_text()
+        return self.nodes.read_log(reader)
 
     def assert_forwarded(self, text, reader, shown):
         """Checks that n1 forwards the record, so that a client of n2 sees it."""
@@ -160,5 +160,5 @@ class Limits(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    join_test.PROGRAMS = sys.argv[1:3]
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+    join_test.BUILD = sys.argv[1]
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:])

@@ -46,11 +46,10 @@ class Replicate(unittest.TestCase):
     def test_latency_excludes_the_offset_of_the_writers_clock(self):
         if not Path("/proc/self/ns/time").exists():
             self.skipTest("the kernel has no time namespaces")
-        hosts = Namespace(self.enterContext(ExitStack()))
-        hosts.run(BUILD / "starling", "keygen", hosts.directory / "keys")
-        flags = ["--port=udp", f"--key-file={hosts.directory}/keys"]
-        hosts.spawn([*hosts.enter, "unshare", "--time", "--monotonic=86400", "--kill-child", *REPLICATE, *flags,
-                     "--role=writer", "--address=127.0.0.2", "--peer=127.0.0.1"])
+        hosts = Namespace(self.enterContext(ExitStack()), BUILD)
+        flags = ["--port=udp", f"--key-file={hosts.key_file()}"]
+        hosts.start("writer", *hosts.enter, "unshare", "--time", "--monotonic=86400", "--kill-child", *REPLICATE, *flags,
+                     "--role=writer", "--address=127.0.0.2", "--peer=127.0.0.1")
         load, = self.measure(*flags, "--role=reader", "--address=127.0.0.1", "--loads=peak", prefix=hosts.enter)
         self.assertGreater(load["clock_error_ns"], 0)
 

@@ -91,13 +91,13 @@ class NodeInEmulatedCluster(unittest.TestCase):
                 run.wait(lambda: re.search("STATUS=.*joining; " + progress, systemd.recv(999).decode()))
                 run.logged(rf"(?s)(joining: {progress}.*){{6}}")
                 run.wait(lambda: re.search(progress, run.starling("info")))
-                self.assertNotRegex(run.log.read_text(), "seed|bandwidth-limited")
+                self.assertNotRegex(run.read_log("real"), "seed|bandwidth-limited")
 
 
 def query(run, request, **fields):
     """Sends a control request and returns the response's items and final line."""
     with socket.socket(socket.AF_UNIX) as node, node.makefile() as lines:
-        node.connect(f"{run.directory}/socket")
+        node.connect(run.socket("real"))
         node.sendall(json.dumps({"request": request, **fields}).encode() + b"\n")
         items = []
         while "ok" not in (line := json.loads(next(lines))):
@@ -151,7 +151,7 @@ class Consumers(unittest.TestCase):
         (directory / "backends").write_text("old\n")
         with Crowd(BUILD, 10000, node_flags=["--join_bandwidth_limit=50KB"]) as run:
             run.logged("joining: fetched")
-            with unittest.mock.patch.dict(os.environ, PATH=f"{BUILD}:{os.defpath}", STARLING_SOCKET=f"{run.directory}/socket"):
+            with unittest.mock.patch.dict(os.environ, PATH=f"{BUILD}:{os.defpath}", STARLING_SOCKET=run.socket("real")):
                 self.assertIn("not joined", subprocess.run(directory / "hook", capture_output=True, text=True).stderr)
         self.assertEqual((directory / "backends").read_text(), "old\n")
 
@@ -165,7 +165,7 @@ class Consumers(unittest.TestCase):
         with Crowd(BUILD, 10000) as run:
             run.wait(lambda: run.logged("joined") and run.info()["sequence"] > 20000)
             self.assertLess(len(run.starling("events", "--recent").splitlines()), 5000)
-            run.start("starling", "--socket", f"{run.directory}/socket", "events", "--follow", "--members", "--exec", directory / "hook")
+            run.start("follower", run.build / "starling", "--socket", run.socket("real"), "events", "--follow", "--members", "--exec", directory / "hook")
             run.wait(lambda: journal.exists() and up_count() == 10001)
             run.order("crash 5")
             run.wait(lambda: up_count() == 9996)

@@ -27,15 +27,18 @@ class Client:
             self.stream = connection.makefile("rwb")  # keeps the socket open after the with block
         self.instance_id = self.ask("hello")[-1]["instance_id"]
 
-    def responses(self, request, **fields):
-        """Sends a request and yields each response line as it arrives. The last line contains "ok"."""
+    def exchange(self, request, **fields):
+        """Sends a request and yields each response line as it arrives. The last line contains "ok", which can be false."""
         self.stream.write(json.dumps({"request": request, **fields}).encode() + b"\n")
         self.stream.flush()
         line = {}
         while "ok" not in line:
             if not (text := self.stream.readline()).endswith(b"\n"):
                 raise ConnectionResetError("the daemon closed the connection; see its log, or try again")
-            line = json.loads(text)
+            yield (line := json.loads(text))
+
+    def responses(self, request, **fields):
+        for line in self.exchange(request, **fields):
             if line.get("ok") is False:
                 raise OSError(getattr(errno, line["error"], errno.EIO), f"the node refuses this: {line['text']}")
             yield line
