@@ -28,7 +28,8 @@ class Demo(unittest.TestCase):
     def setUp(self):
         self.clone = Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, self.clone)
-        shutil.copytree(ROOT / "scripts", self.clone / "scripts")
+        for directory in ("scripts", "ports/bindings/python"):
+            shutil.copytree(ROOT / directory, self.clone / directory)
         for directory in ("prebuilt", "stubs"):
             (self.clone / directory).mkdir()
         for program in ("starlingd", "starling", "starling-web", "starling-bench", "starling-demo"):
