@@ -198,6 +198,7 @@ TEST_F(SingleEngine, ChangeLogsYieldToOtherTrafficUnderSharedLimit)
     config.join_bandwidth_limit = config.seed_bandwidth_limit = config.bandwidth_limit;
     start();
     run(2 * kS);
+    e->now_ns = now;
     const uint64_t idle_rate = sl_budget_log_rate(e);
     sl_budget_charge_log(e, config.bandwidth_limit * 10 / 16);
     sl_engine_charge_traffic(e, now, config.bandwidth_limit * 10 / 16, 0);
