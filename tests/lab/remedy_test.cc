@@ -262,22 +262,23 @@ TEST_F(Remedy, LoweringMaxUdpPayloadClearsPmtuReduced)
 
 TEST_F(Remedy, RaisingBandwidthLimitStopsThrottling)
 {
-    const auto capped = [](const std::string &cap) {
-        return Flags{"--protocol.bandwidth_limit=" + cap, "--protocol.join_bandwidth_limit=" + cap};
+    const auto capped = [](const std::string &cap, const std::string &state_cap) {
+        return Flags{"--protocol.bandwidth_limit=" + cap, "--protocol.join_bandwidth_limit=" + cap,
+                     "--protocol.state_bandwidth_limit=" + state_cap};
     };
     first->crash();
-    first->start(capped("20000"));
-    node->start(capped("20000"));
+    first->start(capped("20000", "shared"));
+    node->start(capped("20000", "shared"));
     ASSERT_TRUE(joins());
     EXPECT_TRUE(await("the cap is reached", [&] {
-        set_values(*node, 10, "tag/t"); // in a small cluster, only tags count toward this limit
+        set_values(*node, 10, "tag/t"); // unlike other keys, tags are gossiped
         return node->alarm("bandwidth-limited") != "";
     }));
     EXPECT_TRUE(await("changes wait", [&] {
-        set_values(*node, 10, "tag/t");
+        set_values(*node, 25);
         return node->alarm("state-throttled") != "";
     }));
-    restart({first.get(), node.get()}, capped("1MB"));
+    restart({first.get(), node.get()}, capped("1MB", "1MB"));
     EXPECT_TRUE(joins());
     set_values(*node, 30);
     EXPECT_TRUE(first->await_output({"kv", "list"}, "k29"));
@@ -308,20 +309,24 @@ TEST_F(Remedy, HigherMessageLimitStopsDrops)
     EXPECT_EQ(node->dropped("MESSAGE_RATE"), 0);
 }
 
-TEST_F(Remedy, RaisingKeyLimitClearsTagsMissing)
+/* n2 learns of n3 through n1, which stores no tags. */
+TEST_F(Remedy, RestoringPathToMemberClearsTagsMissing)
 {
     first->crash();
-    first->start({"--node.tags=role=web,rack=7"});
-    node->start({"--protocol.kv_max_member_keys=1"});
+    first->start({"--protocol.kv_max_keys=0"});
+    Node tagged(net(), 3);
+    tagged.start({"--node.tags=role=web,rack=7"});
+    ASSERT_TRUE(joins("n3"));
+    net().bash("lab_loss 2 3 100 && lab_loss 3 2 100");
+    node->start({});
     ASSERT_TRUE(node->await_alarm("tags-missing"));
-    EXPECT_NE(node->alarm("tags-missing").find("not arrived: n1;"), std::string::npos);
+    EXPECT_NE(node->alarm("tags-missing").find("not arrived: n3;"), std::string::npos);
     EXPECT_TRUE(await("it is ready", [&] { return node->phase() == "member"; }));
-    EXPECT_EQ(node->status_of("n1"), "pending");
+    EXPECT_EQ(node->status_of("n3"), "pending");
     EXPECT_EQ(node->process().err().find("no seed is responding"), std::string::npos);
-    restart({node.get()}, {});
-    EXPECT_TRUE(await("it is ready", [&] { return node->phase() == "member"; }));
-    EXPECT_EQ(node->status_of("n1"), "alive");
-    EXPECT_EQ(node->alarm("tags-missing"), "");
+    net().bash("lab_loss 2 3 0 && lab_loss 3 2 0");
+    EXPECT_TRUE(node->await_alarm_cleared("tags-missing"));
+    EXPECT_TRUE(await("n3 is up", [&] { return node->status_of("n3") == "alive"; }));
 }
 
 TEST_F(Remedy, RaisingEventAndKeyLimitsClearsStateFull)
