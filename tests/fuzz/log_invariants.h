@@ -22,6 +22,9 @@ static inline uint32_t check_tree(const struct sl_engine *e, const struct sl_ord
         SL_ASSERT(last == SL_SLOT_NONE ||
                   sl_order_version(&logs->order, last) + (place == SL_ENTRY_CURRENT) <=
                       sl_item_version(entry.word));
+        if (last == SL_SLOT_NONE ||
+            sl_order_version(&logs->order, last) < sl_item_version(entry.word))
+            SL_ASSERT(sl_order_seek(&logs->order, tree, sl_item_version(entry.word) - 1) == slot);
         sum += (uint32_t)cold->hash;
         sl_account_add(totals, sl_items_classify(logs->items, entry.text, entry.key_bytes),
                        cold->is_tombstone, (uint32_t)entry.key_bytes + entry.value_bytes, 1);

@@ -4,9 +4,12 @@
 #include "lib/api/macros.h"
 #include "lib/base/mix.h"
 
-enum side { OLDER, NEWER };
+enum side { OLDER, NEWER }; /* the indexes of a node's `neighbors` and `children` */
 
 #define PARENT_MASK ((1u << 30) - 1)
+
+/* One in this many slots is in the treap. A higher value makes writes cheaper, and seeks longer. */
+#define SLOTS_PER_INDEXED 8
 
 _Static_assert(SL_SLOT_NONE + 1 == 0, "link 0 converts to SL_SLOT_NONE");
 
@@ -15,9 +18,17 @@ static struct sl_order_node *get_node(const struct sl_order *order, uint32_t lin
     return &order->nodes[link - 1];
 }
 
+/* ---- The treap ---- */
+
 static uint64_t priority(const struct sl_order *order, uint32_t link)
 {
     return sl_hash_mix(order->secret, link);
+}
+
+static bool is_indexed(const struct sl_order *order, const struct sl_order_tree *tree,
+                       uint32_t link)
+{
+    return link == tree->root || get_node(order, link)->parent != 0;
 }
 
 /* Store `child`, which may be 0, in `*edge`, which is a root or belongs to `parent`. */
@@ -49,70 +60,36 @@ static void rotate_up(struct sl_order *order, struct sl_order_tree *tree, uint32
     attach(order, &node->children[!side], link, parent);
 }
 
-static uint32_t step(const struct sl_order *order, uint32_t link, enum side side)
+/* Add a node to the treap. `older` is its predecessor in the list, or 0. */
+static void add_to_index(struct sl_order *order, struct sl_order_tree *tree, uint32_t link,
+                         uint32_t older)
 {
-    uint32_t next = get_node(order, link)->children[side];
-    if (next != 0) {
-        while (get_node(order, next)->children[!side] != 0)
-            next = get_node(order, next)->children[!side];
-        return next;
+    /* Become the leaf that follows the nearest older node of the treap. */
+    uint32_t parent = older;
+    while (parent != 0 && !is_indexed(order, tree, parent))
+        parent = get_node(order, parent)->neighbors[OLDER];
+    uint32_t *edge = parent != 0 ? &get_node(order, parent)->children[NEWER] : &tree->root;
+    while (*edge != 0) {
+        parent = *edge;
+        edge = &get_node(order, parent)->children[OLDER];
     }
-    while ((next = get_node(order, link)->parent) != 0 &&
-           get_node(order, next)->children[side] == link)
-        link = next;
-    return next;
-}
-
-/* Climb from the last node to a subtree that has all versions above this one. */
-static uint32_t climb_to_version(const struct sl_order *order, const struct sl_order_tree *tree,
-                                 uint64_t version)
-{
-    uint32_t link = tree->last;
-    while (link != tree->root && sl_order_version(order, link - 1) > version)
-        link = get_node(order, link)->parent;
-    return link;
-}
-
-void sl_order_insert(struct sl_order *order, struct sl_order_tree *tree, uint32_t slot,
-                     unsigned label)
-{
-    const uint64_t version = sl_order_version(order, slot);
-    struct sl_order_node *node = &order->nodes[slot];
-    uint32_t parent = 0, *edge = &tree->root;
-    bool is_last = true;
-    for (uint32_t link = climb_to_version(order, tree, version); link != 0; link = *edge) {
-        const enum side side = version >= sl_order_version(order, link - 1);
-        is_last &= side == NEWER;
-        parent = link;
-        edge = &get_node(order, link)->children[side];
+    if (parent == 0) {
+        tree->root = link; /* without touching the node, as in sl_order_insert() */
+        return;
     }
-    *edge = slot + 1;
-    /* Most writers in a large cluster have one entry, whose node then never becomes resident. */
-    if (parent != 0 || label != 0)
-        *node = (struct sl_order_node){.parent = parent & PARENT_MASK, .label = label & 3};
-    const uint64_t own_priority = priority(order, slot + 1);
-    for (; parent != 0 && own_priority > priority(order, parent); parent = node->parent)
-        rotate_up(order, tree, slot + 1);
-    if (is_last)
-        __atomic_store_n(&tree->last, slot + 1, __ATOMIC_RELEASE);
+    attach(order, edge, parent, link);
+
+    const uint64_t own_priority = priority(order, link);
+    for (; parent != 0 && own_priority > priority(order, parent);
+         parent = get_node(order, link)->parent)
+        rotate_up(order, tree, link);
 }
 
-void sl_order_prefetch_neighbors(const struct sl_order *order, uint32_t slot)
+/* Replace a node with its two subtrees, joined along their facing edges. */
+static void remove_from_index(struct sl_order *order, struct sl_order_tree *tree, uint32_t link)
 {
-    const struct sl_order_node *node = &order->nodes[slot];
-    __builtin_prefetch(get_node(order, SL_MAX((uint32_t)node->parent, 1u)));
-    __builtin_prefetch(get_node(order, SL_MAX(node->children[OLDER], 1u)));
-    __builtin_prefetch(get_node(order, SL_MAX(node->children[NEWER], 1u)));
-}
-
-void sl_order_remove(struct sl_order *order, struct sl_order_tree *tree, uint32_t slot)
-{
-    struct sl_order_node *node = &order->nodes[slot];
-    if (tree->last == slot + 1)
-        __atomic_store_n(&tree->last, step(order, slot + 1, OLDER), __ATOMIC_RELEASE);
-
-    /* Join the two subtrees along their facing edges. */
-    uint32_t *edge = incoming_edge(order, tree, slot + 1), parent = node->parent;
+    const struct sl_order_node *node = get_node(order, link);
+    uint32_t *edge = incoming_edge(order, tree, link), parent = node->parent;
     uint32_t rest[] = {node->children[OLDER], node->children[NEWER]};
     while (rest[OLDER] != 0 && rest[NEWER] != 0) {
         const enum side side = priority(order, rest[NEWER]) > priority(order, rest[OLDER]);
@@ -122,29 +99,88 @@ void sl_order_remove(struct sl_order *order, struct sl_order_tree *tree, uint32_
         rest[side] = *edge;
     }
     attach(order, edge, parent, rest[OLDER] | rest[NEWER]);
-    if (tree->root != 0 || node->label != 0)
-        *node = (struct sl_order_node){.parent = 0};
 }
 
-uint32_t sl_order_seek(const struct sl_order *order, const struct sl_order_tree *tree,
-                       uint64_t after)
+/*
+ * Return the treap's oldest node with a version above `after`. The search starts at the treap's
+ * `newest` node, which must have such a version, and climbs only as far as necessary.
+ */
+static uint32_t search_index(const struct sl_order *order, const struct sl_order_tree *tree,
+                             uint32_t newest, uint64_t after)
 {
-    uint32_t found = 0;
-    for (uint32_t link = climb_to_version(order, tree, after); link != 0;) {
+    uint32_t link = newest, found = newest;
+    while (link != tree->root && sl_order_version(order, link - 1) > after)
+        link = get_node(order, link)->parent;
+    while (link != 0) {
         const enum side side = sl_order_version(order, link - 1) <= after;
         if (side == OLDER)
             found = link;
         link = get_node(order, link)->children[side];
     }
+    return found;
+}
+
+/* ---- The list ---- */
+
+/* Make two nodes adjacent. Either may be 0, for that end of the list. */
+static void join_nodes(struct sl_order *order, struct sl_order_tree *tree, uint32_t older,
+                       uint32_t newer)
+{
+    if (older != 0)
+        get_node(order, older)->neighbors[NEWER] = newer;
+    if (newer != 0)
+        get_node(order, newer)->neighbors[OLDER] = older;
+    else
+        __atomic_store_n(&tree->last, older, __ATOMIC_RELEASE);
+}
+
+uint32_t sl_order_seek(const struct sl_order *order, const struct sl_order_tree *tree,
+                       uint64_t after)
+{
+    /* Walk back from the end, and skip ahead through the treap at the first node that is in it. */
+    uint32_t found = 0;
+    for (uint32_t link = tree->last; link != 0 && sl_order_version(order, link - 1) > after;
+         link = get_node(order, found)->neighbors[OLDER])
+        found = is_indexed(order, tree, link) ? search_index(order, tree, link, after) : link;
     return found - 1;
 }
 
-uint32_t sl_order_next(const struct sl_order *order, uint32_t slot)
+void sl_order_insert(struct sl_order *order, struct sl_order_tree *tree, uint32_t slot,
+                     unsigned label)
 {
-    return step(order, slot + 1, NEWER) - 1;
+    const uint32_t link = slot + 1;
+    const uint32_t newer = sl_order_seek(order, tree, sl_order_version(order, slot)) + 1;
+    const uint32_t older = newer != 0 ? get_node(order, newer)->neighbors[OLDER] : tree->last;
+    /* Most writers in a large cluster have one entry, whose node then never becomes resident. */
+    if (sl_order_is_empty(tree) && label == 0) {
+        __atomic_store_n(&tree->last, link, __ATOMIC_RELEASE);
+    } else {
+        order->nodes[slot] = (struct sl_order_node){.label = label & 3};
+        join_nodes(order, tree, older, link);
+        join_nodes(order, tree, link, newer);
+    }
+    if (priority(order, link) % SLOTS_PER_INDEXED == 0)
+        add_to_index(order, tree, link, older);
 }
 
-uint32_t sl_order_previous(const struct sl_order *order, uint32_t slot)
+void sl_order_remove(struct sl_order *order, struct sl_order_tree *tree, uint32_t slot)
 {
-    return step(order, slot + 1, OLDER) - 1;
+    struct sl_order_node *node = &order->nodes[slot];
+    if (is_indexed(order, tree, slot + 1))
+        remove_from_index(order, tree, slot + 1);
+    join_nodes(order, tree, node->neighbors[OLDER], node->neighbors[NEWER]);
+    if (!sl_order_is_empty(tree) || node->label != 0)
+        *node = (struct sl_order_node){.parent = 0};
+}
+
+void sl_order_prefetch_neighbors(const struct sl_order *order, uint32_t slot)
+{
+    const struct sl_order_node *node = &order->nodes[slot];
+    __builtin_prefetch(get_node(order, SL_MAX(node->neighbors[OLDER], 1u)));
+    __builtin_prefetch(get_node(order, SL_MAX(node->neighbors[NEWER], 1u)));
+    if (node->parent == 0)
+        return;
+    __builtin_prefetch(get_node(order, node->parent));
+    __builtin_prefetch(get_node(order, SL_MAX(node->children[OLDER], 1u)));
+    __builtin_prefetch(get_node(order, SL_MAX(node->children[NEWER], 1u)));
 }

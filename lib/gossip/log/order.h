@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Orders the items of a store by version, in treaps (Aragon and Seidel, 1989). Appending, removing,
- * and stepping take constant expected time, as in a linked list, but a treap can also seek to a
- * position and insert a late entry in logarithmic time.
+ * Orders the items of a store by version. A tree is a linked list, in which appending, removing,
+ * and stepping take constant time. A secret eighth of the slots is also indexed by a treap (Aragon
+ * and Seidel, 1989), so seeking a position or inserting a late entry takes logarithmic expected
+ * time.
  *
  * Functions that return a slot return SL_SLOT_NONE if there is none. Engine thread only, except for
  * sl_order_last().
@@ -15,14 +16,15 @@ __BEGIN_DECLS
 
 /* Each link is a slot + 1, or 0. A node that is in no tree is zeroed. */
 struct sl_order_node {
-    uint32_t children[2]; /* older and newer */
+    uint32_t neighbors[2]; /* in the list: older and newer */
+    uint32_t children[2];  /* in the treap: older and newer */
     uint32_t parent : 30;
     uint32_t label : 2; /* chosen by the caller, to tell which tree has the slot */
 };
 
 /* A zeroed tree is empty. */
 struct sl_order_tree {
-    uint32_t root;
+    uint32_t root; /* of the treap, which can be empty even if the list is not */
     uint32_t last; /* the engine writes it, and any thread may read it */
 };
 
@@ -40,7 +42,7 @@ static inline uint64_t sl_order_version(const struct sl_order *order, uint32_t s
 
 static inline bool sl_order_is_empty(const struct sl_order_tree *tree)
 {
-    return tree->root == 0;
+    return tree->last == 0;
 }
 
 /* Return the slot with the highest version. */
@@ -49,6 +51,7 @@ static inline uint32_t sl_order_last(const struct sl_order_tree *tree)
     return __atomic_load_n(&tree->last, __ATOMIC_ACQUIRE) - 1;
 }
 
+/* Insert a slot after all those with the same or a lower version. */
 void sl_order_insert(struct sl_order *order, struct sl_order_tree *tree, uint32_t slot,
                      unsigned label);
 
@@ -59,8 +62,15 @@ void sl_order_remove(struct sl_order *order, struct sl_order_tree *tree, uint32_
 uint32_t sl_order_seek(const struct sl_order *order, const struct sl_order_tree *tree,
                        uint64_t after);
 
-uint32_t sl_order_next(const struct sl_order *order, uint32_t slot);
-uint32_t sl_order_previous(const struct sl_order *order, uint32_t slot);
+static inline uint32_t sl_order_next(const struct sl_order *order, uint32_t slot)
+{
+    return order->nodes[slot].neighbors[1] - 1;
+}
+
+static inline uint32_t sl_order_previous(const struct sl_order *order, uint32_t slot)
+{
+    return order->nodes[slot].neighbors[0] - 1;
+}
 
 /* Prefetch the nodes that sl_order_remove() changes first. */
 void sl_order_prefetch_neighbors(const struct sl_order *order, uint32_t slot);
