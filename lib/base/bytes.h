@@ -47,19 +47,29 @@ static inline void sl_be64_store(uint8_t *at, uint64_t value)
 
 /*
  * memcpy() for short lengths. GCC compiles a memcpy() whose length is variable but known to be
- * below 256 into a byte-by-byte loop.
+ * below 256 into a byte-by-byte loop. _FORTIFY_SOURCE=3 would turn a memcpy() of each piece into a
+ * library call, so this uses the builtin, and checks the size of the destination once.
  */
-static inline void sl_copy_short(void *out, const void *from, size_t bytes)
+static inline __attribute__((always_inline)) void sl_copy_short(void *out, const void *from,
+                                                                size_t bytes)
 {
     uint8_t *to = (uint8_t *)out;
     const uint8_t *at = (const uint8_t *)from;
-    if (bytes >= 8) {
-        for (size_t done = 0; done < bytes - 8; done += 8)
-            memcpy(to + done, at + done, 8);
-        memcpy(to + bytes - 8, at + bytes - 8, 8); /* last 8 bytes; may overlap the loop's copies */
+    if (bytes > __builtin_dynamic_object_size(out, 0))
+        __builtin_trap();
+    /* In each case, the last piece may overlap the others. */
+    if (bytes >= 16) {
+        for (size_t done = 0; done < bytes - 16; done += 16) {
+            __builtin_memcpy(to + done, at + done, 16);
+            __asm__(""); /* keeps the compiler from replacing the loop with a call */
+        }
+        __builtin_memcpy(to + bytes - 16, at + bytes - 16, 16);
+    } else if (bytes >= 8) {
+        __builtin_memcpy(to, at, 8);
+        __builtin_memcpy(to + bytes - 8, at + bytes - 8, 8);
     } else if (bytes >= 4) {
-        memcpy(to, at, 4);
-        memcpy(to + bytes - 4, at + bytes - 4, 4);
+        __builtin_memcpy(to, at, 4);
+        __builtin_memcpy(to + bytes - 4, at + bytes - 4, 4);
     } else if (bytes > 0) {
         to[0] = at[0];
         to[bytes / 2] = at[bytes / 2];
