@@ -68,7 +68,7 @@ bench_paths = declare_dependency(compile_args: ['-DSL_BENCH_PROGRAM="@0@"'.forma
   '-DSL_BENCH_HAS_MEMBERLIST=@0@'.format(bench_memberlist.length())])
 test('bench', executable('bench-tests', 'bench_test.cc', '../../bench/rate/sums.c', dependencies: [gtest, bench_paths],
     include_directories: root_inc, kwargs: test_program),
-  depends: [starling_bench, bench_memberlist], protocol: 'gtest', suite: ['dpdk', 'tools'], timeout: 300)
+  depends: [starling_bench, bench_memberlist], protocol: 'gtest', suite: ['bench', 'tools'], timeout: 300)
 
 test('bench-search', executable('bench-search-tests', 'bench_search_test.cc', '../../bench/rate/report.c', '../../bench/output.c',
-    dependencies: [dep_ports, dep_cli, gtest], kwargs: dpdk_test_program), protocol: 'gtest', suite: ['dpdk', 'tools'])
+    dependencies: [dep_ports, dep_cli, gtest], kwargs: dpdk_test_program), protocol: 'gtest', suite: ['bench', 'tools'])

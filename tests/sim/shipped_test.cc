@@ -27,9 +27,10 @@ TEST(SimNewcomers, DetectCrashAsFastAsExistingMembers)
     EXPECT_TRUE(ScenarioRun(read_scenario("newcomers"), 1).meets_expectations());
 }
 
-// Scenarios that only `scripts/test --long` runs, because each needs about 10 s or more, or 5 GB.
+// Scenarios that only `scripts/test --long` runs, because each needs about 5 s or more, or 5 GB.
 // Scenarios that the documentation cites run here if possible.
 const std::set<std::string> kSlow = {"bfd_2000",
+                                     "check_fails_1000",
                                      "cold_2000",
                                      "crash_wan",
                                      "dissemination_wan",
@@ -37,13 +38,21 @@ const std::set<std::string> kSlow = {"bfd_2000",
                                      "events_storm",
                                      "join_1000",
                                      "log_1000_signed",
+                                     "loss_20",
                                      "owner_power_100",
+                                     "owner_power_fast",
+                                     "plane_down_fast",
+                                     "plane_pairs_fast",
+                                     "rapid_loss",
+                                     "remove",
                                      "revoked_partition",
+                                     "revoked_restored",
                                      "rotation_1000",
                                      "rounds_push_10000",
                                      "rounds_push_pull_10000",
                                      "sick_few_fast",
                                      "sick_few_lan",
+                                     "state_churn",
                                      "state_fast_10000_a_second",
                                      "state_partition",
                                      "state_partition_busy",

@@ -125,9 +125,9 @@ TEST_P(SimSwarmRandom, ClusterRecoversInTimeFromOperatorActions)
     EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << text;
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmRandom, testing::Range<uint64_t>(1, 31),
+INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmRandom, testing::Range<uint64_t>(1, 11),
                          testing::PrintToStringParamName());
-INSTANTIATE_TEST_SUITE_P(MoreSeeds, SimSwarmRandom, testing::Range<uint64_t>(31, 101),
+INSTANTIATE_TEST_SUITE_P(MoreSeeds, SimSwarmRandom, testing::Range<uint64_t>(11, 101),
                          testing::PrintToStringParamName());
 
 TEST(SimSwarm, VerySlowNetworkViolatesTheMergeInvariants)
