@@ -544,6 +544,20 @@ TEST_F(VipLease, NewStandbyIsNotElectableIfMisconfiguredVoterLeavesNoSpareVote)
     EXPECT_TRUE(is_electable(e)) << "one voter must not take running candidates out of service";
 }
 
+TEST_F(VipLease, VoterThatStartedDuringPartitionVotesSoonAfterItHeals)
+{
+    Form();
+    c.Kill();
+    for (uint64_t partition_ms : {8000, 11000, 14000}) {
+        b.Kill();
+        Isolate(b);
+        b.Start({&a});
+        network.Run(partition_ms);
+        network.blocked_links.clear();
+        EXPECT_LT(Until([&] { return d.Serves() || e.Serves(); }), 2000u) << partition_ms;
+    }
+}
+
 TEST_F(VipLease, SnapshotRestoreSuspendsVotingAndEndsLease)
 {
     Form();

@@ -8,7 +8,6 @@
 #include "lib/gossip/log/catchup.h"
 #include "lib/gossip/member/restart_grace.h"
 #include "lib/gossip/sync/sync_state.h"
-#include "lib/starling/owner.h"
 
 /* ---- when a node may start a new cluster ---- */
 
@@ -226,23 +225,13 @@ static void query_next_batch(struct sl_engine *e, bool in_session)
     join->query_count += count;
 }
 
-static bool has_group_without_quorum(const struct sl_config *config)
-{
-    for (uint32_t i = 0; config->ownership != NULL && i < config->ownership->group_count; i++) {
-        if (config->ownership->groups[i].quorum == SL_QUORUM_OPTIONAL)
-            return true;
-    }
-    return false;
-}
-
 /*
- * A group that needs no quorum can have two owners until its candidates know each other, so a node
- * with such a group hardly backs off (scenario owner_joins_after_partition).
+ * A candidate or voter hardly backs off. Until it has joined, a group may lack its vote, or have
+ * two owners if it needs no quorum (scenario owner_joins_after_partition).
  */
 static uint64_t max_retry_ns(const struct sl_config *config)
 {
-    return has_group_without_quorum(config) ? 2 * config->join_retry_min_ns
-                                            : config->join_retry_max_ns;
+    return config->ownership != NULL ? 2 * config->join_retry_min_ns : config->join_retry_max_ns;
 }
 
 /* Continue the sweep, and return the pause before the next step. */
