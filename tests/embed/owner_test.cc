@@ -544,6 +544,16 @@ TEST_F(VipLease, NewStandbyIsNotElectableIfMisconfiguredVoterLeavesNoSpareVote)
     EXPECT_TRUE(is_electable(e)) << "one voter must not take running candidates out of service";
 }
 
+TEST_F(VipLease, NewCandidateIsElectableIfOnlyOwnerDoesNotListIt)
+{
+    for (Member *member : all)
+        member->config.voters = List(1, "ade");
+    d.group.candidate_count = 1;
+    Form();
+    Run(1000);
+    EXPECT_TRUE(sl_ownership_is_electable(e.node->engine, 0));
+}
+
 TEST_F(VipLease, VoterThatStartedDuringPartitionVotesSoonAfterItHeals)
 {
     Form();

@@ -581,7 +581,9 @@ static void update_prospects(struct sl_lease *lease, struct sl_group *group,
      */
     const bool is_new =
         !group->is_electable || lease->now_ns < lease->listen_ns + lease->duration_ns;
-    const uint32_t spare = is_new && sl_voters_find(lease, votes->contender_id) != NULL;
+    const struct sl_voter *owner = sl_voters_find(lease, votes->contender_id);
+    const uint32_t spare = is_new && owner != NULL &&
+                           sl_voter_is_willing(lease, owner, sl_lease_group_index(lease, group));
     const bool is_rejected = votes->is_refused && !has_enough_voters(lease, group, votes, spare);
     const bool is_electable = !is_rejected && (group->is_electable || group->could_take_over);
     __atomic_store_n(&group->is_electable, is_electable, __ATOMIC_RELAXED);
