@@ -461,6 +461,7 @@ TEST_F(VipLease, AddingMisconfiguredVoterDoesNotPreventAcquiringVip)
 {
     d.config.voters.version = 5;
     Start();
+    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_NO_FENCE, true), 0);
     Until([&] { return e.Serves(); });
     Run(500);
     const sl_owner_voters next = List(2, "abcd");
@@ -552,6 +553,16 @@ TEST_F(VipLease, NewCandidateIsElectableIfOnlyOwnerDoesNotListIt)
     Form();
     Run(1000);
     EXPECT_TRUE(sl_ownership_is_electable(e.node->engine, 0));
+}
+
+TEST_F(VipLease, VoterWithOutdatedListKeepsVoting)
+{
+    for (Member *member : all)
+        member->config.voters = member == &c ? List(1, "ace") : List(3, "abc");
+    Form();
+    a.Kill();
+    EXPECT_EQ(Run(3000), 0u);
+    EXPECT_TRUE(d.Serves());
 }
 
 TEST_F(VipLease, VoterThatStartedDuringPartitionVotesSoonAfterItHeals)

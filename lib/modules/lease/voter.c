@@ -288,9 +288,9 @@ static bool requests_any_group(const struct sl_ask *ask)
 }
 
 /*
- * Return true if the vote request (ASK) uses the vote table's voter list, or a list one version
- * newer. Each ASK that uses the table's list keeps that list in effect for two lease durations.
- * Once that time has passed, the table adopts this node's current voter list.
+ * Return true if the vote request (ASK) uses the vote table's voter list, or a newer version. Each
+ * ASK that uses the table's list keeps that list in effect for two lease durations. Once that time
+ * has passed, the table adopts this node's current voter list.
  */
 static bool accept_voter_list(struct sl_lease *lease, const struct sl_ask *ask)
 {
@@ -300,7 +300,7 @@ static bool accept_voter_list(struct sl_lease *lease, const struct sl_ask *ask)
         table->voters_hash = lease->voters_hash;
     }
     if (ask->version != table->version || ask->voters_hash != table->voters_hash)
-        return ask->version == table->version + 1;
+        return ask->version > table->version;
     table->in_use_ns =
         SL_MAX(table->in_use_ns, lease->now_ns + 2 * ask->lease_duration_ms * SL_MILLISECOND_NS);
     return true;
