@@ -102,6 +102,7 @@ int sl_hook_init(struct sl_hook *hook, const struct sl_options *options, enum sl
                   .handle_exit = kill_hook_program,
                   .context = hook,
                   .capabilities = SL_ALL_CAPABILITIES,
+                  .cleans_up = true,
                   .restart_delay_s_max = RESTART_DELAY_S_MAX,
                   .status_bytes = sizeof(struct sl_follower)},
     };

@@ -63,8 +63,11 @@ static void init_reply(struct reply *reply, int result)
                                      .msg_controllen = result > 0 ? sizeof(reply->control) : 0};
 }
 
-/* Send `result`. A positive value is a descriptor, which is attached to the message. */
-static void send_result(int peer, int result, int flags)
+/*
+ * Send `result`. A positive value is a descriptor, which is attached to the message. Never block,
+ * because the peer may not be reading.
+ */
+static void send_result(int peer, int result)
 {
     struct reply reply;
     init_reply(&reply, result);
@@ -74,13 +77,13 @@ static void send_result(int peer, int result, int flags)
             .cmsg_len = CMSG_LEN(sizeof(int)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
         memcpy(CMSG_DATA(header), &result, sizeof(int));
     }
-    (void)sendmsg(peer, &reply.message, MSG_NOSIGNAL | flags);
+    (void)sendmsg(peer, &reply.message, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
 /* ---- Broker side ---- */
 
 /*
- * Serve requests until the daemon closes its socket. A request is a one-byte number, or a
+ * Serve requests until the daemon exits or closes its socket. A request is a one-byte number, or a
  * descriptor to keep open. Return true if there were any such descriptors.
  */
 static bool serve_requests(int node)
@@ -103,7 +106,7 @@ static bool serve_requests(int node)
         if (bytes != 1 || i >= broker.count)
             return has_descriptors;
         const int result = broker.jobs[i].run(broker.jobs[i].path, broker.jobs[i].context);
-        send_result(node, result, 0);
+        send_result(node, result);
         if (result > 0)
             close(result);
     }
@@ -118,8 +121,8 @@ static void wait_until_deleted(int fd, unsigned timeout_ms)
 }
 
 /*
- * Run jobs until the daemon closes its socket, `node`. Termination signals stay blocked. CAP_CHOWN
- * is kept for setting the control socket's group.
+ * Run the jobs that the daemon requests on the socket `node`. Termination signals stay blocked.
+ * CAP_CHOWN is kept for setting the control socket's group.
  */
 static _Noreturn void broker_main(int node)
 {
@@ -128,6 +131,7 @@ static _Noreturn void broker_main(int node)
     prctl(PR_SET_DUMPABLE, 0);
     sl_children_attach(node, SL_CAP_BIT(DAC_OVERRIDE) | SL_CAP_BIT(CHOWN));
     const bool has_descriptors = serve_requests(node);
+    sl_children_stop();
     /* Close the standard descriptors now, so that programs reading the daemon's log see EOF. */
     close_range(STDIN_FILENO, STDERR_FILENO, 0);
     if (has_descriptors) {
@@ -265,7 +269,7 @@ bool sl_broker_is_privileged_side(void)
 void sl_broker_keep_open(int fd)
 {
     if (broker.socket >= 0)
-        send_result(broker.socket, fd, MSG_DONTWAIT);
+        send_result(broker.socket, fd);
 }
 
 int sl_broker_open_readonly(const char *path)

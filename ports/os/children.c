@@ -5,8 +5,10 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/param.h>
+#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -19,7 +21,8 @@
 
 static struct sl_child *children[CHILDREN_MAX];
 static uint8_t child_count;
-static int exits_fd; /* signalfd for SIGCHLD */
+static int exits_fd;  /* signalfd for SIGCHLD */
+static int daemon_fd; /* pidfd of the daemon, or -1 */
 
 int sl_children_add(struct sl_child *child)
 {
@@ -69,6 +72,7 @@ void sl_children_attach(int socket, uint64_t broker_capabilities)
     uint64_t reserve = 0;
     sigset_t exits;
     close_unused_fds(NULL, socket);
+    daemon_fd = pidfd_open(getppid(), 0);
     for (uint8_t i = 0; i < child_count; i++)
         reserve |= children[i]->capabilities;
     /* An unrestricted child may leave processes of any user for handle_exit() to kill. */
@@ -145,7 +149,7 @@ static uint64_t poll_child(struct sl_child *child)
 
 void sl_children_supervise(int socket)
 {
-    struct pollfd fds[] = {{socket, POLLIN, 0}, {exits_fd, POLLIN, 0}};
+    struct pollfd fds[] = {{socket, POLLIN, 0}, {exits_fd, POLLIN, 0}, {daemon_fd, POLLIN, 0}};
     struct signalfd_siginfo info;
     while (fds[0].revents == 0) {
         uint64_t wait_ns = UINT64_MAX;
@@ -155,6 +159,17 @@ void sl_children_supervise(int socket)
             const uint64_t child_ns = poll_child(children[i]);
             wait_ns = SL_MIN(wait_ns, child_ns);
         }
-        poll(fds, 2, wait_ns == UINT64_MAX ? -1 : (int)howmany(wait_ns, 1000000));
+        poll(fds, SL_COUNT_OF(fds), wait_ns == UINT64_MAX ? -1 : (int)howmany(wait_ns, 1000000));
+        /* The daemon may have passed its end of the socket on. Queued requests stay readable. */
+        if (fds[2].revents != 0)
+            shutdown(socket, SHUT_RD);
+    }
+}
+
+void sl_children_stop(void)
+{
+    for (uint8_t i = 0; i < child_count; i++) {
+        if (children[i]->pid > 0)
+            kill(children[i]->pid, children[i]->cleans_up ? SIGTERM : SIGKILL);
     }
 }

@@ -26,6 +26,7 @@ struct sl_child {
     /* The loader writes the inputs of the other children, and is restarted only if it fails. */
     bool is_loader;
     bool is_replaceable;              /* the daemon may have the child killed if it hangs */
+    bool cleans_up;                   /* the child is stopped with SIGTERM instead of SIGKILL */
     size_t status_bytes, input_bytes; /* input_bytes is 0 if the child has no input */
 
     /* Set by sl_children_add(): */
@@ -58,7 +59,10 @@ bool sl_children_request(unsigned index);
 /* Kill a child so that it restarts. Return false if there is no such replaceable child. */
 bool sl_children_replace(unsigned index);
 
-/* Start, reap, and restart children until `socket` is readable. */
+/* Start, reap, and restart children until `socket` is readable or the daemon has exited. */
 void sl_children_supervise(int socket);
+
+/* End the children. Their doorbells do not hang up if a compromised daemon has passed them on. */
+void sl_children_stop(void);
 
 __END_DECLS

@@ -78,6 +78,19 @@ class Sandbox : public LabTest
         return reply->out() + reply->err();
     }
 
+    /* Return a listening socket that never accepts. */
+    static int listen_as_manager(const Inside &inside, mode_t mode)
+    {
+        sockaddr_un address = {};
+        address.sun_family = AF_UNIX;
+        strcpy(address.sun_path, (inside.directory + "/manager").c_str());
+        const int manager = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        EXPECT_EQ(bind(manager, reinterpret_cast<sockaddr *>(&address), sizeof(address)), 0);
+        EXPECT_EQ(listen(manager, 1), 0);
+        chmod(address.sun_path, mode);
+        return manager;
+    }
+
     void expect_all_refused(const std::string &unless = "none")
     {
         ASSERT_TRUE(node->logs("inside: done"));
@@ -128,13 +141,7 @@ TEST_F(Sandbox, FailedUserSwitchIsFatalOnlyIfUserIsConfigured)
 TEST_F(Sandbox, InjectedCodeCannotAccessRootFilesOrSockets)
 {
     Inside inside;
-    sockaddr_un address = {};
-    address.sun_family = AF_UNIX;
-    strcpy(address.sun_path, (inside.directory + "/manager").c_str());
-    const int manager = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    ASSERT_EQ(bind(manager, reinterpret_cast<sockaddr *>(&address), sizeof(address)), 0);
-    ASSERT_EQ(listen(manager, 1), 0);
-    chmod(address.sun_path, 0770);
+    const int manager = listen_as_manager(inside, 0770);
     run({"install", "-m", "660", "/dev/null", inside.directory + "/secret"});
     ASSERT_TRUE(starts({}, inside.wrapper));
     inside.attack("files");
@@ -168,6 +175,26 @@ TEST_F(Sandbox, InjectedCodeCannotMakeHookProcessKillOtherProcesses)
                       [&] { return net().bash("ip netns pids \"${LAB}1\"").empty(); }));
     victim.signal(SIGTERM);
     EXPECT_EQ(victim.wait_exit(), 128 + SIGTERM);
+}
+
+TEST_F(Sandbox, InjectedCodeCannotMakePrivilegedProcessesOutliveDaemon)
+{
+    Inside inside;
+    const int manager = listen_as_manager(inside, 0777);
+    configure(
+        "[hook]\nprogram = /bin/true\n[check web]\ncommand = true\n"
+        "[failover]\nvoters = n1\n[vip web]\ncandidates = n1\nrequire_quorum = no\nstate_file = " +
+        root_only_dir + "/vip\n");
+    ASSERT_TRUE(starts({}, inside.wrapper));
+    ASSERT_TRUE(await("the hook and the checks run", [&] {
+        Process pgrep({"pgrep", "-c", "-P", std::to_string(child("starling-broker"))});
+        return pgrep.wait_exit() == 0 && pgrep.out() == "2\n";
+    }));
+    ASSERT_GT(child("starling-vip"), 0);
+    inside.attack("descriptors");
+    EXPECT_TRUE(await("all processes have ended",
+                      [&] { return net().bash("ip netns pids \"${LAB}1\"").empty(); }));
+    close(manager);
 }
 
 TEST_F(Sandbox, DaemonHasOnlyReadAccessToItsChildrensStatus)

@@ -105,13 +105,14 @@ static void wait_for_event_or_deadline(const struct sl_vip_proc_child *proc, str
 
 /*
  * Apply the leases until the daemon exits. Check for its exit at the start of each iteration,
- * because a restarted daemon may already have installed a new fence.
+ * because a restarted daemon may already have installed a new fence. The socket stays open if a
+ * compromised daemon has passed it on, so check the parent too.
  */
 static void run_main_loop(struct sl_vip_proc_child *proc)
 {
     struct pollfd fds[2 + SL_VIP_PROC_CHECKS_MAX] = {{proc->node.socket, POLLIN, 0},
                                                      {proc->events, POLLIN, 0}};
-    while (sl_vip_proc_drain_wakeups(&proc->node)) {
+    while (sl_vip_proc_drain_wakeups(&proc->node) && getppid() == proc->daemon_pid) {
         start_iteration(proc);
         sl_vip_proc_links_read_events(proc);
         sl_vip_proc_links_poll(proc);
@@ -158,6 +159,7 @@ void sl_vip_proc_run(const struct sl_vip_proc *node, const struct sl_options *op
                      int deadlines)
 {
     static struct sl_vip_proc_child proc; /* too large for the stack */
+    proc.daemon_pid = getppid();
     proc.node = *node;
     proc.options = options;
     proc.fence.mark = sl_vip_proc_fence_mark(options);

@@ -75,6 +75,7 @@ struct sl_vip_proc_group {
 };
 
 struct sl_vip_proc_child {
+    pid_t daemon_pid;
     struct sl_vip_proc node;
     const struct sl_options *options;
     struct sl_fence fence;
