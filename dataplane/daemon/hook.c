@@ -72,7 +72,7 @@ static void exec_follower(const struct sl_child *child)
         return;
     __atomic_store_n(&follower->pid, getpid(), __ATOMIC_RELAXED);
     execlp(path, COMMAND, "--socket", hook->control_socket, "events", "--follow", "--exec",
-           hook->program, event_filter_flag(hook->events), (char *)NULL);
+           hook->program, event_filter_flag(hook->events), hook->queries, (char *)NULL);
 }
 
 /*
@@ -96,6 +96,7 @@ int sl_hook_init(struct sl_hook *hook, const struct sl_options *options, enum sl
     *hook = (struct sl_hook){
         .program = options->hook_program,
         .events = events,
+        .queries = events == SL_HOOK_QUERIES ? options->hook_queries : NULL,
         .control_socket = options->control_socket,
         .child = {.name = COMMAND,
                   .run = exec_follower,

@@ -14,6 +14,7 @@ __BEGIN_DECLS
 struct sl_hook {
     const char *program; /* empty if no hook is configured */
     enum sl_hook_events events;
+    const char *queries; /* NULL unless `events` is SL_HOOK_QUERIES */
     const char *control_socket;
     struct sl_child child;
     const struct sl_follower *follower; /* the child's status, or NULL if no hook is configured */

@@ -5,6 +5,7 @@
  * most once (lib/wire/WIRE.md, "Queries"). Engine thread only, unless noted.
  */
 #include <stdbool.h>
+#include <string.h>
 
 #include "lib/api/limits.h"
 #include "lib/api/wake.h"
@@ -66,6 +67,18 @@ struct sl_query_job {
     char sender[SL_NAME_BYTES_MAX + 1];
     struct sl_query_message message; /* the request, and later the reply */
 };
+
+/* Return true if `name` is one of the comma-separated `names`. */
+static inline bool sl_query_is_listed(const char *names, const char *name)
+{
+    for (const char *at = names; *at != '\0';) {
+        const size_t bytes = strcspn(at, ", ");
+        if (bytes > 0 && bytes == strlen(name) && memcmp(at, name, bytes) == 0)
+            return true;
+        at += bytes + strspn(at + bytes, ", ");
+    }
+    return false;
+}
 
 /*
  * Enable asking and handling queries, before the engine runs. Otherwise, a node only replies that

@@ -85,18 +85,6 @@ static void send_empty_reply(struct sl_engine *e, const struct sl_query_message 
                  &(struct sl_query_message){request->member_id, request->id, ticket, .type = type});
 }
 
-static bool has_handler(const struct sl_queries *queries, const char *name)
-{
-    const char *at = queries != NULL ? queries->names : "";
-    while (*at != '\0') {
-        const size_t bytes = strcspn(at, ", ");
-        if (bytes > 0 && bytes == strlen(name) && memcmp(at, name, bytes) == 0)
-            return true;
-        at += bytes + strspn(at + bytes, ", ");
-    }
-    return false;
-}
-
 /* Return the request's entry, or else a free one, or else NULL. */
 static struct entry *find_entry(const struct sl_engine *e, const struct sl_query_message *request)
 {
@@ -115,7 +103,7 @@ static struct entry *find_entry(const struct sl_engine *e, const struct sl_query
 static void handle_request(struct sl_engine *e, uint32_t slot, const struct sl_query_message *m)
 {
     struct sl_queries *queries = e->messages->queries;
-    if (!has_handler(queries, m->name))
+    if (queries == NULL || !sl_query_is_listed(queries->names, m->name))
         return send_empty_reply(e, m, SL_QUERY_NO_HANDLER, 0);
     const uint64_t clock_ns = queries->clock_origin + e->now_ns, left_ns = m->ticket - clock_ns;
     if (m->ticket == 0)

@@ -19,6 +19,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/api/query.h"
+#include "lib/wire/identity.h"
 #include "ports/os/clocks.h"
 #include "ports/programs/cli/fail.h"
 #include "ports/programs/cli/text.h"
@@ -110,6 +111,21 @@ static const char *query_member_up(const struct sl_cli *cli, const json_t *event
     return sl_member_status_from_name(sl_json_get_text(member, "status")) <= SL_STATUS_SUSPECT
                ? ""
                : "no";
+}
+
+/*
+ * Return true unless a field for the handler's environment has control characters or is too long.
+ * The handler can have more privileges than the daemon, so it must not rely on the daemon's checks.
+ */
+static bool has_valid_names(const json_t *event)
+{
+    static const char *const fields[] = {"type", "name", "status", "group", "plane"};
+    for (size_t i = 0; i < SL_COUNT_OF(fields); i++) {
+        const char *text = sl_json_get_text(event, fields[i]);
+        if (text[0] != '\0' && !sl_name_is_valid(text, strlen(text)))
+            return false;
+    }
+    return true;
 }
 
 static void set_handler_environment(const struct sl_cli *cli, const json_t *event, uint64_t missed)
@@ -260,6 +276,12 @@ int sl_handler_run_event(const struct sl_cli *cli, const char *program, const js
                          uint64_t missed, bool *has_failed)
 {
     pid_t pid;
+    if (!has_valid_names(event) || sl_json_field_equals(event, "type", "query") ||
+        sl_json_has_field(event, "query")) {
+        *has_failed = true;
+        fprintf(stderr, "starling events: skipped an invalid event; the node may be compromised\n");
+        return SL_CLI_OK;
+    }
     int status, input = create_event_memfd(event);
     if (input < 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
@@ -343,15 +365,24 @@ static int run_query_handler(const char *program, const json_t *query, struct ou
     return WIFSIGNALED(status) ? STATUS_SIGNALED + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
-static int answer_next_query(struct sl_cli *cli, const char *program)
+static bool is_permitted_query(const json_t *query, const char *names)
+{
+    return sl_json_field_equals(query, "type", "query") && has_valid_names(query) &&
+           sl_query_is_listed(names, sl_json_get_text(query, "query"));
+}
+
+static int answer_next_query(struct sl_cli *cli, const char *program, const char *names)
 {
     json_auto_t *query = NULL;
     struct output out = {.fd = -1};
     const int code = sl_cli_request(cli, "take-query", NULL, &query);
     if (code != SL_CLI_OK)
         return code;
-    set_handler_environment(cli, query, 0);
-    const int status = run_query_handler(program, query, &out);
+    int status = STATUS_NOT_STARTED;
+    if (is_permitted_query(query, names)) {
+        set_handler_environment(cli, query, 0);
+        status = run_query_handler(program, query, &out);
+    }
     json_t *answer = json_pack("{s:O, s:i, s:b}", "number", json_object_get(query, "number"),
                                "exit_status", status, "truncated", out.bytes > SL_QUERY_BYTES_MAX);
     out.data[SL_QUERY_BYTES_MAX] = '\0';
@@ -359,7 +390,7 @@ static int answer_next_query(struct sl_cli *cli, const char *program)
     return sl_cli_request(cli, "answer-query", answer, NULL);
 }
 
-int sl_handler_answer_queries(struct sl_cli *cli, const char *program)
+int sl_handler_answer_queries(struct sl_cli *cli, const char *program, const char *names)
 {
     for (;; usleep(RECONNECT_US)) {
         /* There is no timeout, because take-query blocks until a query arrives. */
@@ -368,7 +399,7 @@ int sl_handler_answer_queries(struct sl_cli *cli, const char *program)
         __atomic_store_n(&follower->is_gone, 0, __ATOMIC_RELAXED);
         int code = SL_CLI_OK;
         while (code == SL_CLI_OK)
-            code = answer_next_query(cli, program);
+            code = answer_next_query(cli, program, names);
         if (code != SL_CLI_UNREACHABLE)
             return code;
     }

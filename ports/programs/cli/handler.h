@@ -31,5 +31,8 @@ int sl_handler_run_event(const struct sl_cli *cli, const char *program, const js
  * connection, and returns like sl_handler_run_event(). */
 int sl_handler_run_resync(const struct sl_cli *cli, const char *program, bool *has_failed);
 
-/* Run the program for each query, across restarts of the daemon. Returns only on an error. */
-int sl_handler_answer_queries(struct sl_cli *cli, const char *program);
+/*
+ * Run the program for each query that is listed in `names`, across restarts of the daemon. Returns
+ * only on an error.
+ */
+int sl_handler_answer_queries(struct sl_cli *cli, const char *program, const char *names);

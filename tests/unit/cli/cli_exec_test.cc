@@ -48,6 +48,34 @@ TEST_F(CliExec, HookReceivesEventInEnvironmentAndStdin)
     EXPECT_EQ(err_, "");
 }
 
+TEST_F(CliExec, CompromisedDaemonCannotPassQueryOrControlCharactersAsEvent)
+{
+    const std::string hook = write_hook("echo \"$STARLING_EVENT,$STARLING_QUERY,$STARLING_NAME\"");
+    const std::string replies = R"({"sequence": 1, "type": "query", "query": "reboot"}
+{"sequence": 2, "type": "dead", "query": "reboot", "name": "n2"}
+{"sequence": 3, "type": "dead", "name": "n2\nn3"}
+{"sequence": 4, "type": "dead", "name": "n4"}
+{"ok": true}
+)";
+    ASSERT_EQ(run_scripted({"events", "--exec", hook}, replies), 0) << err_;
+    EXPECT_EQ(out_, "dead,,n4\n");
+}
+
+TEST_F(CliExec, CompromisedDaemonCannotRunHookForUnlistedQueryOrEvent)
+{
+    const std::string hook = write_hook("echo \"$STARLING_EVENT,$STARLING_QUERY\" >&2");
+    std::string replies;
+    for (const char *fields : {R"("type": "query", "query": "reboot", "name": "n2")",
+                               R"("type": "vip-acquired", "query": "load", "name": "n2")",
+                               R"("type": "query", "query": "load", "name": "n2\nn3")",
+                               R"("type": "query", "query": "uptime", "name": "n2")"})
+        replies += std::string(R"({"ok": true, "number": 1, )") + fields + "}\n{\"ok\": true}\n";
+    replies += R"({"ok": false, "error": "EINVAL", "text": "end"})"
+               "\n";
+    run_scripted({"events", "--exec", hook, "--queries", "load,uptime"}, replies);
+    EXPECT_EQ(err_.substr(0, err_.find("starling")), "query,uptime\n");
+}
+
 TEST_F(CliExec, UpVariableReflectsMemberStatus)
 {
     fake_.add_member("well", SL_ALIVE, 1);

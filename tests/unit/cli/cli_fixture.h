@@ -5,6 +5,8 @@
 #include <gtest/gtest.h>
 #include <jansson.h>
 #include <spawn.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 
 #include <algorithm>
@@ -92,6 +94,32 @@ class Cli : public ::testing::Test
         arguments.insert(arguments.begin(), {"--socket", path_});
         start(arguments);
         return finish();
+    }
+    // Runs the program against a daemon that sends these lines, whatever the requests are.
+    int run_scripted(std::vector<std::string> arguments, const std::string &replies)
+    {
+        struct sockaddr_un address = {};
+        address.sun_family = AF_UNIX;
+        memcpy(address.sun_path, path_.c_str(), path_.size());
+        unlink(path_.c_str());
+        int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        EXPECT_EQ(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
+        EXPECT_EQ(listen(listener, 1), 0);
+        arguments.insert(arguments.begin(), {"--socket", path_});
+        start(arguments);
+        int fd = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
+        const std::string all = "{\"ok\": true}\n" + replies;
+        for (size_t sent = 0; sent < all.size();) {
+            ssize_t n = send(fd, all.data() + sent, all.size() - sent, MSG_NOSIGNAL);
+            if (n <= 0)
+                break; // The client has closed the connection.
+            sent += (size_t)n;
+        }
+        shutdown(fd, SHUT_WR);
+        int code = finish();
+        close(fd);
+        close(listener);
+        return code;
     }
     void expect_one_line_of_error()
     {

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The node's statistics in `starling stats`.
-#include <sys/socket.h>
-#include <sys/un.h>
-
 #include <fstream>
 #include <sstream>
 
@@ -168,29 +165,8 @@ class ScriptedDaemon : public Cli
 
     int run_with_replies(std::vector<std::string> arguments)
     {
-        struct sockaddr_un address = {};
-        address.sun_family = AF_UNIX;
-        memcpy(address.sun_path, path_.c_str(), path_.size());
-        unlink(path_.c_str());
-        int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-        EXPECT_EQ(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
-        EXPECT_EQ(listen(listener, 1), 0);
         arguments.insert(arguments.begin(), command_.begin(), command_.end());
-        arguments.insert(arguments.begin(), {"--socket", path_});
-        start(arguments);
-        int fd = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
-        const std::string all = "{\"ok\": true}\n" + replies_;
-        for (size_t sent = 0; sent < all.size();) {
-            ssize_t n = send(fd, all.data() + sent, all.size() - sent, MSG_NOSIGNAL);
-            if (n <= 0)
-                break; // The client has closed the connection.
-            sent += (size_t)n;
-        }
-        shutdown(fd, SHUT_WR);
-        int code = finish();
-        close(fd);
-        close(listener);
-        return code;
+        return run_scripted(arguments, replies_);
     }
 
     std::string replies_;

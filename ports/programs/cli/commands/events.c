@@ -479,13 +479,14 @@ static const struct option options[] = {{"follow", no_argument, NULL, 'f'},
                                         {"exec", required_argument, NULL, 'x'},
                                         {"recent", no_argument, NULL, 'r'},
                                         {"verbose", no_argument, NULL, 'v'},
-                                        {"queries", no_argument, NULL, 'q'},
+                                        {"queries", required_argument, NULL, 'q'},
                                         SL_CLI_OPTIONS};
 
 static int run_events(struct sl_cli *cli, int argc, char **argv)
 {
     struct events events = {.cli = cli};
-    bool is_recent = false, answers_queries = false;
+    const char *queries = NULL;
+    bool is_recent = false;
     int opt;
     while ((opt = sl_cli_next_option(cli, argc, argv)) != -1) {
         events.following |= opt == 'f' || opt == 'n';
@@ -495,7 +496,8 @@ static int run_events(struct sl_cli *cli, int argc, char **argv)
         events.only_up_set |= opt == 'T';
         events.is_verbose |= opt == 'v';
         is_recent |= opt == 'r';
-        answers_queries |= opt == 'q';
+        if (opt == 'q')
+            queries = optarg;
         if (opt == 'w')
             events.wait_ns = sl_cli_parse_duration(cli, "--reorder", optarg, WAIT_NS_MAX);
         if (opt == 'x')
@@ -506,7 +508,7 @@ static int run_events(struct sl_cli *cli, int argc, char **argv)
             cli, "--members, --up-set, and --user (implied by --reorder) are mutually exclusive");
     if (events.program != NULL && (events.wait_ns != 0 || is_recent))
         sl_cli_usage(cli, "--exec cannot be combined with --reorder or --recent");
-    if (answers_queries && events.program == NULL)
+    if (queries != NULL && events.program == NULL)
         sl_cli_usage(cli, "--queries requires --exec");
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
@@ -515,10 +517,12 @@ static int run_events(struct sl_cli *cli, int argc, char **argv)
     setvbuf(stdout, NULL, _IOLBF, 0); /* line-buffer output to pipes too */
     if (events.program != NULL)
         events.follower = sl_handler_prepare(cli);
-    if (answers_queries)
-        return sl_handler_answer_queries(cli, events.program);
-    if (events.program != NULL && events.following && !events.only_users)
+    if (queries != NULL)
+        return sl_handler_answer_queries(cli, events.program, queries);
+    if (events.program != NULL && events.following && !events.only_users) {
         events.messages = json_array();
+        events.sender_counts = json_object();
+    }
     const int code = events.program != NULL && events.following
                          ? follow_with_reconnect(&events)
                          : receive_history_and_follow(&events);
@@ -556,8 +560,8 @@ const struct sl_cli_command sl_cli_events = {
             "                       sort them by Lamport time.\n"
             "  --exec PROGRAM       Run a program for each event, one at a time, instead of\n"
             "                       printing it.\n"
-            "  --queries            With --exec, answer queries instead of handling events.\n"
-            "                       The daemon runs this itself for hook.queries.\n",
+            "  --queries NAMES      With --exec, answer these queries instead of handling\n"
+            "                       events. The daemon runs this itself for hook.queries.\n",
     .examples = "  starling events --follow\n"
                 "  starling events --follow --up-set --exec /usr/local/bin/next-hops\n",
     .options = options,
