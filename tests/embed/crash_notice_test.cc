@@ -111,8 +111,17 @@ TEST_F(CrashNotice, IsReplacedBeforeNewIncarnationIsVisible)
     };
     ASSERT_EQ(sl_engine_announce(c.node->engine, network.now_ns), 0);
     network.Run(200);
+    EXPECT_TRUE(Deliver(notice));
+}
+
+TEST_F(CrashNotice, OnlyCausesProbeIfReceiverMissedItsClaim)
+{
+    AwaitNotice();
     ASSERT_EQ(sl_engine_announce(c.node->engine, network.now_ns), 0);
-    EXPECT_TRUE(Deliver(notice)) << "although a has missed the last claim";
+    c.Kill();
+    const uint64_t probes = a.node->engine->stats.probes;
+    EXPECT_FALSE(Deliver(notice));
+    EXPECT_EQ(a.node->engine->stats.probes, probes + 1);
 }
 
 TEST_F(CrashNotice, FollowsKeyRotation)
@@ -122,6 +131,7 @@ TEST_F(CrashNotice, FollowsKeyRotation)
         for (Host *host : {&a, &b, &c})
             ASSERT_EQ(sl_node_set_keys(host->node, keys.c_str(), nullptr), 0);
     }
+    network.Run(200);
     EXPECT_TRUE(Deliver(notice));
 }
 

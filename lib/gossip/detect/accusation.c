@@ -292,15 +292,18 @@ static void verify_rejected_dead(struct sl_engine *e, const struct sl_member_sou
 }
 
 /*
- * A member's DEAD record about itself is trusted like its LEFT, so it takes effect immediately,
- * even if this node has missed the ALIVE record of that incarnation.
+ * A member's DEAD record about itself is trusted like its LEFT, so it takes effect immediately.
+ * With signing, this node must have the claim of that incarnation. The notice may be a replay from
+ * an earlier run, and only that claim could convince the member of it (sl_refute_admit_word()).
  */
 static void handle_crash_notice(struct sl_engine *e, const struct sl_member_source *source,
                                 uint32_t slot, const struct sl_record *record)
 {
-    if (!sl_word_is_live(sl_view_slot_word(e->view, slot)))
+    const uint64_t stored = sl_view_slot_word(e->view, slot);
+    if (!sl_word_is_live(stored))
         return;
-    if (e->evidence.is_signed && record->signature == NULL) {
+    if ((e->evidence.is_signed && record->signature == NULL) ||
+        sl_signing_is_future_incarnation(e, stored, record->word)) {
         verify_rejected_dead(e, source, record);
         return;
     }

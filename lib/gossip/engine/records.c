@@ -69,13 +69,27 @@ static void merge_record_about_self(struct sl_engine *e, const struct sl_member_
 {
     if (!sl_work_admit_refutation(e, source->input, record->word))
         return;
-    if (sl_record_is_accusation(record->type) && !sl_refute_admit_word(e, record->word))
+    if (sl_record_is_accusation(record->type) && !sl_refute_admit_word(e, record->word)) {
+        /* The sender may have a claim that proves the incarnation; see merge_own_tombstone(). */
+        if (sl_engine_is_source_validated(e, source->input))
+            sl_admission_request_claim(e, source->input, e->self_id);
         return;
+    }
     if (record->type == SL_RECORD_DEAD || record->type == SL_RECORD_REMOVED)
         sl_self_handle_dead(e, record->word);
     if (record->type == SL_RECORD_ALIVE)
         merge_alive_about_self(e, source, record);
     else
+        sl_refute(e, record->word);
+}
+
+/* A signed claim proves that an earlier run had its incarnation, however high that is. */
+static void merge_own_tombstone(struct sl_engine *e, const struct sl_member_source *source,
+                                const struct sl_record *record)
+{
+    if (record->signature != NULL && record->word > e->self_word &&
+        sl_signing_accepts_key(e, e->self_slot, record) &&
+        sl_work_admit_refutation(e, source->input, record->word))
         sl_refute(e, record->word);
 }
 
@@ -163,7 +177,10 @@ static inline void dispatch_record(struct sl_engine *e, const struct sl_member_s
     const bool is_claim = record->type == SL_RECORD_ALIVE;
     const bool is_outdated =
         is_claim && prefix->at[SL_RECORD_AT_HAS_LEFT] & SL_RECORD_MARK_OUTDATED;
-    if (is_claim && !sl_word_is_live(record->word))
+    const bool is_tombstone = is_claim && !sl_word_is_live(record->word);
+    if (is_tombstone && record->id == e->self_id)
+        merge_own_tombstone(e, source, record);
+    else if (is_tombstone)
         sl_merge_tombstone(e, source, record, is_outdated);
     else if (record->id == e->self_id)
         merge_record_about_self(e, source, record);

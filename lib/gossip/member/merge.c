@@ -339,7 +339,7 @@ void sl_merge_tombstone(struct sl_engine *e, const struct sl_member_source *sour
 {
     uint64_t stored;
     const uint32_t slot = sl_view_find(e->view, record->id, &stored);
-    if (sl_word_is_live(stored) || slot == e->self_slot ||
+    if (sl_word_is_live(stored) ||
         (record->word > stored && record->word > sl_self_max_accusation_word(e)) ||
         !sl_merge_id_matches_name(e, record, slot))
         return;

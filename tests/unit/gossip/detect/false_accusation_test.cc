@@ -25,6 +25,22 @@ class FalseAccusation : public SignedCluster
         cluster.run(kS);
     }
 
+    Bytes crash_notice_of_n2(uint64_t word)
+    {
+        const uint8_t none[SL_SIGNATURE_BYTES] = {};
+        Bytes record(SL_RECORD_SIGNED_ACCUSATION_BYTES);
+        sl_record_write_signed_accusation(record.data(), (uint32_t)record.size(), id_of("n2"),
+                                          sl_word_with_status(word, SL_DEAD), id_of("n2"), none);
+        return sign(record, 2);
+    }
+
+    // Uses up n2's one new generation, after which it treats higher incarnations as forged.
+    uint64_t raise_generation_of_n2()
+    {
+        suspect_n2(generation() + 1, 0);
+        return cluster.node(2).word();
+    }
+
     uint64_t generation()
     {
         return sl_word_generation(cluster.node(2).word());
@@ -95,6 +111,29 @@ TEST_F(FalseAccusation, MemberRefutesAccusationsBeforeAndAfterRestart)
     suspect_n2(restarted + 2, 0);
     ASSERT_GT(generation(), restarted);
     EXPECT_TRUE(is_up("n2"));
+}
+
+TEST_F(FalseAccusation, CrashNoticeOfRunWithHigherIncarnationIsNotApplied)
+{
+    const uint64_t word = raise_generation_of_n2();
+    for (uint64_t old : {sl_word_refute(word), sl_word(generation() + 1000, 0, SL_ALIVE)}) {
+        adversary.gossip(cluster.node(1), {crash_notice_of_n2(old)});
+        cluster.run(kS);
+        EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD, "n2"), 0u);
+    }
+}
+
+TEST_F(FalseAccusation, MemberRefutesDeathOfRunWithHigherIncarnation)
+{
+    raise_generation_of_n2();
+    for (uint64_t generations : {0, 1000}) {
+        const uint64_t old = sl_word(generation() + generations, 50, SL_ALIVE);
+        for (int n : {1, 3, 4, 5})
+            adversary.gossip(cluster.node(n), {claim("n2", old, 2, 2), crash_notice_of_n2(old)});
+        ASSERT_TRUE(cluster.run_until([&] { return !is_up("n2"); }, kS));
+        EXPECT_TRUE(cluster.run_until([&] { return is_up("n2"); }, 3 * kS));
+        cluster.run(3 * kS);
+    }
 }
 
 TEST_F(FalseAccusation, ReplayedOldAddressDoesNotEvictMember)
