@@ -176,7 +176,8 @@ static uint64_t cached_realtime_ns(struct sl_engine_host *host)
 
 void sl_engine_host_emit_event(struct sl_engine_host *host, const struct sl_event *event)
 {
-    sl_feed_add(host->feed, event, cached_realtime_ns(host));
+    if (sl_feed_admit(host->feed, event, host->now_ns))
+        sl_feed_add(host->feed, event, cached_realtime_ns(host));
 }
 
 static void host_emit_event(void *context, const struct sl_event *event)
@@ -228,10 +229,10 @@ static void host_sign_message(void *context, const uint8_t *message, size_t byte
     sl_ed25519_sign(host->node_key, message, bytes, signature);
 }
 
-static uint64_t host_message_space(void *context)
+static uint64_t host_message_space(void *context, uint64_t sender_id)
 {
     const struct sl_engine_host *host = context;
-    return sl_feed_message_space(host->feed, host->now_ns);
+    return sl_feed_message_space(host->feed, sender_id, host->now_ns);
 }
 
 /* The PING that accompanies the request resolves an unknown next hop. */

@@ -58,13 +58,14 @@ static void host_queue_event(void *context, const struct sl_event *event)
 {
     struct sl_node *node = context;
     struct sl_node_local *local = node->own;
-    sl_feed_add(node->feed, event, local->zero_ns + local->now_ns);
+    if (sl_feed_admit(node->feed, event, local->now_ns))
+        sl_feed_add(node->feed, event, local->zero_ns + local->now_ns);
 }
 
-static uint64_t host_message_space(void *context)
+static uint64_t host_message_space(void *context, uint64_t sender_id)
 {
     const struct sl_node *node = context;
-    return sl_feed_message_space(node->feed, node->own->now_ns);
+    return sl_feed_message_space(node->feed, sender_id, node->own->now_ns);
 }
 
 void sl_node_retire(const struct sl_node *node, struct sl_retire_ticket *ticket)

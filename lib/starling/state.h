@@ -312,7 +312,7 @@ int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains);
  *
  * A message is sent once, so it can be lost or reordered. Under load, it waits up to 0.25 ms to
  * share a packet with others. The setting protocol.message_bandwidth_limit limits the rate, by
- * default to 10 MB/s with the "lan" profile, and so does another member that reads its events more
+ * default to 10 MB/s with the "lan" profile, and so does a recipient that reads its events more
  * slowly.
  *
  * @warning The sender is verified, and the payload hidden from other members, only if the cluster

@@ -328,6 +328,37 @@ TEST_F(MessageFlood, SlowReaderLosesNothingAndIsKeptBusy)
     EXPECT_EQ(received, accepted);
 }
 
+TEST_F(MessageFlood, SenderThatIgnoresCreditLeavesOthersTheirShare)
+{
+    Host &flooder = *senders[0], &honest = *senders[1];
+    unsigned honest_count = 0;
+    const auto read = [&](unsigned count) {
+        for (auto event = Sized<sl_node_event>();
+             count > 0 && sl_node_next_event(reader.node, &event) == 0; count--)
+            honest_count += event.type == SL_EVENT_MESSAGE && event.name == honest.name;
+    };
+    ASSERT_TRUE(network.Until([&] { return Send(honest, IdOf(reader), 0) == 0; }));
+    for (int ms = 0; ms < 2000; ms += 5, network.Run(5)) {
+        for (int i = 0; i < 30; i++)
+            Forge(flooder, reader, IdOf(reader), 520);
+        ASSERT_EQ(Send(honest, IdOf(reader), 500), 0) << ms;
+        read(10);
+    }
+    read(100000);
+    EXPECT_EQ(honest_count, 401u);
+    EXPECT_GT(sl_feed_unread(reader.node->feed), 0u);
+}
+
+TEST_F(MessageFlood, MessagesToSelfWaitForReader)
+{
+    size_t accepted = 0;
+    while (accepted < 10000 && Send(reader, IdOf(reader), 512) == 0)
+        accepted++;
+    Read(100000);
+    EXPECT_EQ(received, accepted);
+    EXPECT_EQ(Send(reader, IdOf(reader), 512), 0);
+}
+
 TEST_F(MessageFlood, PauseEarnsSenderNoCredit)
 {
     size_t accepted = 0;

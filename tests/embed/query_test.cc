@@ -163,7 +163,7 @@ TEST_F(Query, HandlerDoesNotStartAfterSenderIsRevoked)
 
 TEST_F(Query, IsNotBlockedBySlowConsumerOfMessages)
 {
-    b.node->engine->host.message_space = [](void *) { return uint64_t{0}; };
+    b.node->engine->host.message_space = [](void *, uint64_t) { return uint64_t{0}; };
     const auto send = [&] { return sl_node_send(a.node, 0, b.node->engine->self_id, "", 0, 0); };
     ASSERT_TRUE(network.Until([&] { return send() == -EAGAIN; }));
     EXPECT_EQ(Finish(*Make(50)), SL_QUERY_DONE);

@@ -3,8 +3,8 @@
  * Unreliable unicast messages between applications. Engine thread only.
  *
  * Flow control is credit-based, like MAX_DATA in QUIC (RFC 9000, section 4.1), but the receiver
- * keeps no state: it grants credit beyond whatever offset a request names. Lost frames thus leak no
- * credit.
+ * tracks no offsets: it grants credit beyond whatever offset a request names. Lost frames thus leak
+ * no credit. The event feed limits senders that ignore their credit (sl_feed_admit()).
  */
 #include "lib/api/message.h"
 
@@ -279,6 +279,12 @@ static bool acquire_credit(struct sl_engine *e, struct sl_message_flow *flow)
 
 /* ---- Receiving ---- */
 
+static uint64_t queue_space_bytes(const struct sl_engine *e, uint64_t sender_id)
+{
+    return e->host.message_space != NULL ? e->host.message_space(e->host.context, sender_id)
+                                         : UINT64_MAX;
+}
+
 /* The reply is no larger than the request, whose sender the worker has rate-limited. */
 static void grant_credit(struct sl_engine *e, const struct sl_input *input, uint32_t slot,
                          uint64_t offset)
@@ -290,8 +296,7 @@ static void grant_credit(struct sl_engine *e, const struct sl_input *input, uint
             return;
         sl_meter_add(&e->unvalidated_meter, e->now_ns, frame_bytes);
     }
-    const uint64_t space_bytes =
-        e->host.message_space != NULL ? e->host.message_space(e->host.context) : UINT64_MAX;
+    const uint64_t space_bytes = queue_space_bytes(e, input->header.sender_id);
     uint8_t grant[CREDIT_RECORD_BYTES];
     write_credit(grant, CREDIT_GRANT, input->header.sender_id, offset,
                  (uint32_t)SL_MIN(space_bytes / SPACE_SHARE, CREDIT_BYTES_MAX));
@@ -468,6 +473,8 @@ int sl_message_send(struct sl_engine *e, uint64_t now_ns, const void *message, u
     if (error != 0)
         return error;
     if (to.slot == e->self_slot) {
+        if (queue_space_bytes(e, e->self_id) == 0)
+            return -EAGAIN;
         deliver_message(e, to.slot, m->payload, m->payload_bytes);
         return 0;
     }

@@ -98,9 +98,15 @@ void sl_feed_report_progress(struct sl_feed *feed, const void *owner, uint64_t p
 }
 
 /* Half of the ring is kept for the credit that senders already have. */
-uint64_t sl_feed_message_space(struct sl_feed *feed, uint64_t now_ns)
+static uint64_t max_backlog_words(const struct sl_feed *feed)
 {
-    const uint64_t end = feed->messages->next, max_words = (feed->messages->mask + 1) / 2;
+    return (feed->messages->mask + 1) / 2;
+}
+
+/* Return how far the slowest consumer is behind. */
+static uint64_t measure_backlog_words(struct sl_feed *feed, uint64_t now_ns)
+{
+    const uint64_t end = feed->messages->next, max_words = max_backlog_words(feed);
     uint64_t backlog_words = 0;
     for (uint32_t i = 0; i < SL_FEED_CONSUMERS_MAX; i++) {
         struct sl_feed_consumer *consumer = &feed->consumers[i];
@@ -114,7 +120,75 @@ uint64_t sl_feed_message_space(struct sl_feed *feed, uint64_t now_ns)
         if (now_ns - consumer->seen_ns < CONSUMER_TIMEOUT_NS)
             backlog_words = SL_MAX(backlog_words, end - position);
     }
-    return (max_words - SL_MIN(backlog_words, max_words)) * sizeof(uint64_t);
+    return backlog_words;
+}
+
+static uint64_t sender_words(const struct sl_feed_sender *sender)
+{
+    return sender->older.words + sender->newer.words;
+}
+
+/* Return the sender's entry. A sender without one takes over that of the lightest sender. */
+static struct sl_feed_sender *get_sender(struct sl_feed *feed, uint64_t id)
+{
+    struct sl_feed_sender *lightest = feed->senders;
+    for (uint32_t i = 0; i < SL_FEED_SENDERS_MAX; i++) {
+        if (feed->senders[i].id == id)
+            return &feed->senders[i];
+        if (sender_words(&feed->senders[i]) < sender_words(lightest))
+            lightest = &feed->senders[i];
+    }
+    *lightest = (struct sl_feed_sender){.id = id};
+    return lightest;
+}
+
+/* Discount the batches that have been read. Return the sender's part of the backlog. */
+static uint64_t update_senders(struct sl_feed *feed, uint64_t id, uint64_t backlog_words)
+{
+    const uint64_t read_end = feed->messages->next - backlog_words;
+    for (uint32_t i = 0; i < SL_FEED_SENDERS_MAX; i++) {
+        struct sl_feed_sender *sender = &feed->senders[i];
+        if (sender->older.end > read_end)
+            continue;
+        if (sender->newer.end <= read_end)
+            sender->newer.words = 0;
+        sender->older = sender->newer;
+        sender->newer.words = 0;
+    }
+    const uint64_t words = sender_words(get_sender(feed, id));
+    return SL_MIN(words, backlog_words);
+}
+
+/*
+ * A sender may queue only as much as is still free, so it stops at half of the backlog limit
+ * (dynamic queue length thresholds; Choudhury and Hahne, 1998).
+ */
+uint64_t sl_feed_message_space(struct sl_feed *feed, uint64_t sender_id, uint64_t now_ns)
+{
+    const uint64_t backlog_words = measure_backlog_words(feed, now_ns);
+    const uint64_t used_words = backlog_words + update_senders(feed, sender_id, backlog_words);
+    const uint64_t max_words = max_backlog_words(feed);
+    return (max_words - SL_MIN(used_words, max_words)) * sizeof(uint64_t);
+}
+
+/* The limit is that half, plus a margin for the credit that a sender starts with. */
+bool sl_feed_admit(struct sl_feed *feed, const struct sl_event *event, uint64_t now_ns)
+{
+    const uint64_t max_words = max_backlog_words(feed) * 5 / 8;
+    if (event->type != SL_EVENT_MESSAGE || sender_words(get_sender(feed, event->id)) < max_words ||
+        update_senders(feed, event->id, measure_backlog_words(feed, now_ns)) < max_words)
+        return true;
+    sl_feed_count_unread(feed, 1);
+    return false;
+}
+
+static void add_message(struct sl_feed *feed, const struct packed *entry, uint32_t bytes)
+{
+    struct sl_feed_sender *sender = get_sender(feed, entry->id);
+    const uint64_t start = feed->messages->next;
+    sl_broadcast_add(feed->messages, entry, bytes);
+    sender->newer.end = feed->messages->next;
+    sender->newer.words += sender->newer.end - start;
 }
 
 /* ---- Writing and reading ---- */
@@ -184,10 +258,12 @@ void sl_feed_add(struct sl_feed *feed, const struct sl_event *event, uint64_t ti
     size_t bytes = offsetof(struct packed, text) + entry.name_bytes + entry.accuser_bytes;
     bytes += pack_user_data(&entry, &event->user);
 
-    const bool is_message = event->type == SL_EVENT_MESSAGE;
-    sl_broadcast_add(is_message ? feed->messages : feed->events, &entry, (uint32_t)bytes);
-    if (!is_message)
+    if (event->type == SL_EVENT_MESSAGE) {
+        add_message(feed, &entry, (uint32_t)bytes);
+    } else {
+        sl_broadcast_add(feed->events, &entry, (uint32_t)bytes);
         feed->last_event = entry.sequence;
+    }
     __atomic_store_n(&feed->sequence, entry.sequence, __ATOMIC_RELEASE);
     sl_wake_signal(feed->wake);
 }

@@ -33,6 +33,20 @@ struct sl_feed_consumer {
     uint64_t seen_position, seen_ns;
 };
 
+/* Senders whose unread messages are counted: those that have the most. */
+#define SL_FEED_SENDERS_MAX 8
+
+/*
+ * An upper bound on one sender's unread messages, in words of the ring. They are counted in two
+ * batches, and the older one is dropped from the count once all consumers have read it.
+ */
+struct sl_feed_sender {
+    uint64_t id;
+    struct {
+        uint64_t words, end; /* `end` is the ring position after the batch's last message */
+    } older, newer;
+};
+
 struct sl_feed {
     struct sl_broadcast *events, *messages;
     struct sl_wake *wake; /* signaled after each entry; may be NULL */
@@ -40,6 +54,7 @@ struct sl_feed {
     uint64_t last_event;  /* sequence number of the newest entry of `events`; engine only */
     uint64_t unread;      /* messages lost, summed over all subscribers; any thread adds to it */
     struct sl_feed_consumer consumers[SL_FEED_CONSUMERS_MAX];
+    struct sl_feed_sender senders[SL_FEED_SENDERS_MAX]; /* engine only */
 };
 
 /** Return the size of a feed whose rings have 2^event_bits and 2^message_bits words. */
@@ -64,8 +79,14 @@ uint64_t sl_feed_unread(const struct sl_feed *feed);
  */
 void sl_feed_report_progress(struct sl_feed *feed, const void *owner, uint64_t position);
 
-/* Return how many more bytes of messages the slowest consumer can take. Engine thread only. */
-uint64_t sl_feed_message_space(struct sl_feed *feed, uint64_t now_ns);
+/* Return how many more bytes of messages this sender may queue. Engine thread only. */
+uint64_t sl_feed_message_space(struct sl_feed *feed, uint64_t sender_id, uint64_t now_ns);
+
+/*
+ * Return true unless the event is a message whose sender has ignored flow control and exceeded its
+ * share of the ring. Count such a message as unread. Engine thread only.
+ */
+bool sl_feed_admit(struct sl_feed *feed, const struct sl_event *event, uint64_t now_ns);
 
 /* Append an event with a CLOCK_REALTIME timestamp. Engine thread only. */
 void sl_feed_add(struct sl_feed *feed, const struct sl_event *event, uint64_t time_ns);

@@ -194,6 +194,24 @@ TEST_F(CliExec, MessagesDroppedFromHookQueueAreCountedAsUnread)
     EXPECT_EQ(fake_.unread, 300u);
 }
 
+TEST_F(CliExec, FloodFromOneMemberDropsNoMessageOfAnother)
+{
+    const std::string log = dir_.file("log");
+    fake_.add_event(SL_EVENT_MESSAGE, "n2");
+    for (int i = 0; i < 3000; i++)
+        fake_.add_event(SL_EVENT_MESSAGE, "n3");
+    serve();
+    start({"--socket", path_, "events", "--follow", "--exec",
+           write_hook("[ $STARLING_EVENT = message ] || exit 0; echo $STARLING_NAME >" + log +
+                      "; echo ran >" + log + ".ran; sleep 1000")});
+    await_lines(log + ".ran", "ran\n");
+    kill(pid_, SIGTERM);
+    finish();
+    std::string first;
+    std::ifstream(log) >> first;
+    EXPECT_EQ(first, "n2");
+}
+
 TEST_F(CliExec, LostMessagesAreCountedOnlyIfHookReceivesMessages)
 {
     // The fake node reports 41 as its newest event, so 42 to 49 are lost during the request.

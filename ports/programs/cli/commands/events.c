@@ -140,8 +140,12 @@ static void reorder_buffer_free(struct reorder_buffer *buffer)
 #define BACKLOG_MAX   4096
 #define BACKLOG_EVERY 64
 
-/* Maximum number of messages queued for the handler. On overflow, the oldest is dropped. */
-#define MESSAGES_MAX 1024
+/*
+ * Maximum number of messages queued for the handler, from one sender and in total. On overflow, the
+ * oldest is dropped.
+ */
+#define SENDER_MESSAGES_MAX 1024
+#define MESSAGES_MAX        (2 * SENDER_MESSAGES_MAX)
 
 /* During a flood, report dropped messages in batches, so that the requests do not delay events. */
 #define DROPS_PER_REPORT 256
@@ -162,6 +166,7 @@ struct events {
     struct reorder_buffer order;
     json_t *up_set_event;      /* undelivered "up-set-changed" event, or NULL */
     json_t *messages;          /* array of deferred messages; NULL if messages are not deferred */
+    json_t *sender_counts;     /* object with the number of deferred messages of each sender */
     uint32_t unreported_drops; /* messages dropped from that array since the last report */
 };
 
@@ -315,14 +320,39 @@ static void count_dropped_message(struct events *ctx)
         report_dropped_messages(ctx);
 }
 
+/* Add to the number of deferred messages from this message's sender, and return the new number. */
+static json_int_t count_for_sender(struct events *ctx, const json_t *message, int change)
+{
+    const char *sender = sl_json_get_text(message, "name");
+    const json_int_t count =
+        json_integer_value(json_object_get(ctx->sender_counts, sender)) + change;
+    if (count > 0)
+        json_object_set_new(ctx->sender_counts, sender, json_integer(count));
+    else
+        json_object_del(ctx->sender_counts, sender);
+    return count;
+}
+
+static void remove_message(struct events *ctx, size_t index)
+{
+    count_for_sender(ctx, json_array_get(ctx->messages, index), -1);
+    json_array_remove(ctx->messages, index);
+}
+
 static void defer_message(struct events *ctx, json_t *message)
 {
-    if (json_array_size(ctx->messages) == MESSAGES_MAX) {
-        json_array_remove(ctx->messages, 0);
-        count_dropped_message(ctx);
-    }
     if (json_array_append(ctx->messages, message) != 0)
-        count_dropped_message(ctx);
+        return count_dropped_message(ctx);
+    const bool exceeds_share = count_for_sender(ctx, message, 1) > SENDER_MESSAGES_MAX;
+    if (!exceeds_share && json_array_size(ctx->messages) <= MESSAGES_MAX)
+        return;
+    const char *sender = sl_json_get_text(message, "name");
+    size_t oldest = 0;
+    while (exceeds_share &&
+           !sl_json_field_equals(json_array_get(ctx->messages, oldest), "name", sender))
+        oldest++;
+    remove_message(ctx, oldest);
+    count_dropped_message(ctx);
 }
 
 /*
@@ -335,7 +365,7 @@ static void deliver_deferred_messages(struct events *ctx)
            fetch_newest_sequence(ctx->cli) <= ctx->last) {
         report_dropped_messages(ctx);
         run_handler(ctx, json_array_get(ctx->messages, 0));
-        json_array_remove(ctx->messages, 0);
+        remove_message(ctx, 0);
     }
 }
 
@@ -528,6 +558,7 @@ static int run_events(struct sl_cli *cli, int argc, char **argv)
                          : receive_history_and_follow(&events);
     json_decref(events.up_set_event);
     json_decref(events.messages);
+    json_decref(events.sender_counts);
     reorder_buffer_free(&events.order);
     return code;
 }
