@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "lib/embed/embedded.h"
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/network.h"
@@ -146,6 +147,15 @@ TEST_P(ReplacedSigningKey, NodeServesOnceThePeersThatRejectedItAreGone)
     a.Kill();
     b.Kill();
     EXPECT_TRUE(network.Until([&] { return c.Sees(c); }, 60000));
+}
+
+TEST_P(ReplacedSigningKey, NodeDoesNotAccuseThePeersThatRejectIt)
+{
+    RestartWithNewKey();
+    network.FastForward(70000); /* longer than the grace period for pair keys */
+    for (const Host *peer : {&a, &b})
+        EXPECT_EQ(sl_engine_stats(peer->node->engine)->refutations, 0u) << peer->name;
+    EXPECT_FALSE(c.Sees(c));
 }
 
 INSTANTIATE_TEST_SUITE_P(Downtime, ReplacedSigningKey, testing::Values(1000, 10000));

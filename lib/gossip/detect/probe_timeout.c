@@ -209,13 +209,15 @@ static bool is_target_unchanged(const struct sl_engine *e, const struct sl_probe
 }
 
 /*
- * Return true if the failure is evidence against the target, rather than a sign of a zone outage or
- * local isolation. For final probes, sl_suspicion_handle_final_probe() checks for isolation.
+ * Return true if the failure is evidence against the target, rather than a sign of a zone outage,
+ * a rejected signing key, or local isolation. For final probes, sl_suspicion_handle_final_probe()
+ * checks for isolation.
  */
 static bool should_accuse(struct sl_engine *e, const struct sl_probe *probe)
 {
     bool final = probe->purpose == SL_PROBE_FINAL;
-    if (probe->is_lightweight || !is_target_unchanged(e, probe))
+    if (probe->is_lightweight || !is_target_unchanged(e, probe) ||
+        sl_reachability_is_key_rejected(e))
         return false;
     if (!sl_zone_admit_accusation(e, probe->slot, probe->word, probe->started_ns, final))
         return false;

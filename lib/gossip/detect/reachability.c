@@ -110,6 +110,11 @@ static bool may_have_changed_key(const struct sl_engine *e)
            !was_probed(e);
 }
 
+bool sl_reachability_is_key_rejected(const struct sl_engine *e)
+{
+    return e->rejection != SL_REJECTION_NONE && may_have_changed_key(e);
+}
+
 /*
  * Count the packets from peers that are running but have not accepted this node, or return 0 if
  * one has. Peers that remember an earlier signing key use a pair key that this node cannot derive.

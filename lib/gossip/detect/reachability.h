@@ -49,6 +49,9 @@ void sl_reachability_poll(struct sl_engine *e);
 /* Member observer that tracks SL_FIELD_UNREACHABLE in other members' ALIVE records. */
 void sl_reachability_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 
+/* Return true if peers appear to hold another signing key for this node's name. */
+bool sl_reachability_is_key_rejected(const struct sl_engine *e);
+
 /* Return true if the member reported recently that it is unreachable, and must not be accused. */
 bool sl_reachability_is_exempt(const struct sl_engine *e, uint32_t slot);
 

@@ -51,13 +51,14 @@ void sl_reply_auth_handle_dead(struct sl_engine *e, uint32_t slot)
 /*
  * Return true if the member is in the grace period for replies under the cluster key. A DEAD or
  * LEFT member always is, since it may have reaped this node and lost the pair key. That is safe
- * because only a signed ALIVE record can revive the member. The period also lasts while this node
- * awaits admission, because members that reject it cannot derive a pair key.
+ * because only a signed ALIVE record can revive the member. The period also lasts while members
+ * reject this node, because they cannot derive its pair key.
  */
 static bool is_in_grace_period(const struct sl_engine *e, uint32_t slot)
 {
     const uint32_t entry = e->detect->reply_auth.members[slot];
     return !sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_awaits_admission(e) ||
+           sl_reachability_is_key_rejected(e) ||
            ((entry & IS_REPORTED_DEAD) == 0 && uptime_s(e) - (entry & SECONDS_MASK) < GRACE_S);
 }
 
