@@ -160,6 +160,32 @@ TEST_P(ReplacedSigningKey, NodeDoesNotAccuseThePeersThatRejectIt)
 
 INSTANTIATE_TEST_SUITE_P(Downtime, ReplacedSigningKey, testing::Values(1000, 10000));
 
+TEST_F(NodeAlarms, PausedMemberKeepsItsNameAgainstReplacementWithRejectedKey)
+{
+    Host duplicate(network, "b", 4);
+    const std::string cluster_key = "AES-128-GCM " + std::string(64, '1') + "\n";
+    std::deque<Credentials> keys;
+    for (Host *host : {&a, &b, &c, &duplicate}) {
+        keys.emplace_back(host->name, host->endpoint.ip[15], kNowS);
+        host->options.node_key = keys.back().texts[0].c_str();
+        host->options.keys = cluster_key.c_str();
+        host->options.is_insecure = false;
+    }
+    for (Host *host : {&a, &b, &c})
+        host->Start({&a});
+    network.FastForward(3000);
+    network.blocked_links = {{&a, &b}, {&b, &a}, {&c, &b}, {&b, &c}};
+    network.FastForward(8000);
+    duplicate.Start({&a});
+    network.FastForward(5000);
+    network.blocked_links.clear();
+    network.FastForward(20000);
+    EXPECT_TRUE(std::none_of(b.events.begin(), b.events.end(), [](const RecordedEvent &event) {
+        return event.type == SL_EVENT_NAME_IN_USE;
+    }));
+    EXPECT_TRUE(a.Sees(b) && b.Sees(b));
+}
+
 TEST_F(NodeAlarms, BootstrappedNodeStaysUpIfOneJoinerRejectsIt)
 {
     const Credentials of_b("b", 2, kNowS);

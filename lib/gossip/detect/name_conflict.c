@@ -92,6 +92,8 @@ static void supersede_stale_claim(struct sl_engine *e, uint64_t word)
 #define HOLDER_PROBE_NS      SL_SECOND_NS
 #define HOLDER_SLOW_PROBE_NS (5 * SL_SECOND_NS)
 #define HOLDER_TIMEOUT_NS    (8 * HOLDER_PROBE_NS)
+/* Lifetime of a member's confirmation. It is requested with each probe, so two may be lost. */
+#define CONFIRMATION_NS      (3 * HOLDER_SLOW_PROBE_NS + HOLDER_PROBE_NS)
 
 void sl_name_conflict_handle_timeout(struct sl_engine *e, const struct sl_endpoint *endpoint,
                                      uint64_t word)
@@ -125,10 +127,17 @@ static struct sl_endpoint usable_second_endpoint(const struct sl_engine *e,
     return can_probe ? second : (struct sl_endpoint){.port = 0};
 }
 
-void sl_name_conflict_handle_claim(struct sl_engine *e, const struct sl_record *claim)
+void sl_name_conflict_handle_claim(struct sl_engine *e, const struct sl_record *claim,
+                                   const struct sl_endpoint *requested_from)
 {
     if (e->phase >= SL_PHASE_LEAVING)
         return;
+    if (requested_from != NULL) {
+        e->detect->name_check.peer = *requested_from;
+        e->detect->name_holder.confirmed_ns = e->now_ns;
+    } else if (e->evidence.is_signed && e->phase == SL_PHASE_JOINING) {
+        return; /* the probe would delay the join, and the claim may be a replay */
+    }
     const struct sl_identity *other = &claim->identity;
     bool has_v4 = sl_endpoint_is_set(&e->config.v4) && sl_endpoint_is_set(&other->v4);
     bool has_v6 = sl_endpoint_is_set(&e->config.v6) && sl_endpoint_is_set(&other->v6);
@@ -184,15 +193,24 @@ void sl_name_conflict_start_checks(struct sl_engine *e)
     e->detect->name_check.since_ns = e->now_ns;
 }
 
+static bool request_own_record(struct sl_engine *e)
+{
+    const struct sl_endpoint *peer = &e->detect->name_check.peer;
+    return sl_endpoint_is_set(peer) &&
+           sl_request_range(e, peer, e->self_id, e->self_id,
+                            sl_admission_request_cookie(e, e->self_id, peer), false,
+                            SL_CLAIM_REQUEST_BYTES);
+}
+
 void sl_name_conflict_check(struct sl_engine *e, const struct sl_endpoint *member)
 {
     struct sl_name_check *check = &e->detect->name_check;
+    check->peer = *member;
     if (e->phase != SL_PHASE_MEMBER || check->since_ns == 0)
         return;
     uint64_t every_ns = (e->now_ns - check->since_ns) / CHECKS_PER_AGE;
     every_ns = SL_MIN(every_ns, CHECK_EVERY_MAX_NS);
-    if (e->now_ns - check->requested_ns >= every_ns &&
-        sl_request_range(e, member, e->self_id, e->self_id, 0, false, SL_CLAIM_REQUEST_BYTES))
+    if (e->now_ns - check->requested_ns >= every_ns && request_own_record(e))
         check->requested_ns = e->now_ns;
 }
 
@@ -202,8 +220,11 @@ void sl_name_conflict_check(struct sl_engine *e, const struct sl_endpoint *membe
  */
 #define NEWCOMER_PERIOD_NS (30 * SL_SECOND_NS)
 
-bool sl_name_conflict_is_newcomer(const struct sl_engine *e)
+/* A reply under a pair key proves that its sender holds this node's key. */
+bool sl_name_conflict_is_key_in_doubt(const struct sl_engine *e)
 {
+    if (e->detect->reply_auth.has_paired)
+        return false;
     return e->phase == SL_PHASE_JOINING ||
            sl_detect_is_recent(e, e->detect->name_check.since_ns, NEWCOMER_PERIOD_NS);
 }
@@ -229,31 +250,43 @@ static uint32_t count_name_holder_reply(struct sl_engine *e, const struct sl_end
     return other->replies;
 }
 
-/*
- * Return true if an attacker may be faking the name conflict. An attacker can replay a signed ALIVE
- * record with this node's previous address and reply from there. A genuine holder of the name would
- * see the current record in the PING and sign a greater state word.
- */
-static bool may_be_replayed(const struct sl_engine *e, const struct sl_probe *probe)
+static bool is_holder_confirmed(const struct sl_engine *e)
 {
-    return e->evidence.is_signed && !sl_name_conflict_is_newcomer(e) && probe->word < e->self_word;
+    return !e->evidence.is_signed ||
+           sl_detect_is_recent(e, e->detect->name_holder.confirmed_ns, CONFIRMATION_NS);
+}
+
+/* Handle a reply from a node that takes precedence. Return true if this node yields now. */
+static bool defer_to_holder(struct sl_engine *e, const struct sl_probe *probe)
+{
+    const uint32_t replies = count_name_holder_reply(e, &probe->endpoint);
+    if (replies >= REPLIES_TO_YIELD && !is_holder_confirmed(e)) {
+        /* A node that has already yielded asks its seeds, in case only the confirmation was lost.
+         */
+        if (e->join_state != SL_JOIN_NAME_IN_USE)
+            e->detect->name_holder.replies = 0;
+        sl_name_conflict_handle_timeout(e, &probe->endpoint, probe->word);
+        return false;
+    }
+    if (replies >= REPLIES_TO_YIELD && sl_join_transition(e, SL_JOIN_ON_NAME_LOST))
+        sl_rumors_remove(&e->gossip->rumors, e->gossip->own_item);
+    if (e->evidence.is_signed)
+        (void)request_own_record(e);
+    sl_probe_start_name_conflict_check(e, &probe->endpoint, probe->word,
+                                       replies < REPLIES_TO_YIELD ? HOLDER_PROBE_NS
+                                                                  : HOLDER_SLOW_PROBE_NS);
+    return replies == REPLIES_TO_YIELD;
 }
 
 void sl_name_conflict_handle_ack(struct sl_engine *e, const struct sl_probe *probe,
                                  const struct sl_input *input)
 {
-    uint64_t other_initial_word = input->body.probe.target_word;
-    uint32_t replies = 0;
-    if (should_yield_name(e, other_initial_word, &probe->endpoint) && !may_be_replayed(e, probe)) {
-        replies = count_name_holder_reply(e, &probe->endpoint);
-        if (replies >= REPLIES_TO_YIELD && sl_join_transition(e, SL_JOIN_ON_NAME_LOST))
-            sl_rumors_remove(&e->gossip->rumors, e->gossip->own_item);
-        sl_probe_start_name_conflict_check(e, &probe->endpoint, probe->word,
-                                           replies < REPLIES_TO_YIELD ? HOLDER_PROBE_NS
-                                                                      : HOLDER_SLOW_PROBE_NS);
-    } else {
+    const uint64_t other_initial_word = input->body.probe.target_word;
+    bool has_yielded = false;
+    if (should_yield_name(e, other_initial_word, &probe->endpoint))
+        has_yielded = defer_to_holder(e, probe);
+    else
         sl_refute_alive_from_other_run(e, probe->word);
-    }
-    notify_conflict(e, replies == REPLIES_TO_YIELD ? SL_EVENT_NAME_IN_USE : SL_EVENT_NAME_CONFLICT,
+    notify_conflict(e, has_yielded ? SL_EVENT_NAME_IN_USE : SL_EVENT_NAME_CONFLICT,
                     &probe->endpoint, other_initial_word);
 }

@@ -50,14 +50,18 @@ static void merge_alive_about_self(struct sl_engine *e, const struct sl_member_s
             sl_refute_alive_from_other_run(e, record->word);
         return;
     }
+    /* Anybody can make a node send other requests to an address of their choice. */
+    const bool is_requested =
+        sl_sync_is_reply(e, source->input) || sl_admission_has_cookie(e, source->input, e->self_id);
     /*
-     * Ignore ALIVE records that have this node's name but an unacceptable signing key, except
-     * around the join, when they reveal that the name is in use.
+     * Ignore ALIVE records that have this node's name but an unacceptable signing key, unless they
+     * show that members have pinned that key instead of this node's.
      */
-    if (!sl_name_conflict_is_newcomer(e) && !sl_signing_accepts_key(e, e->self_slot, record))
+    if (!(is_requested && sl_name_conflict_is_key_in_doubt(e)) &&
+        !sl_signing_accepts_key(e, e->self_slot, record))
         return;
     if (!has_own_address(e, &record->identity))
-        sl_name_conflict_handle_claim(e, record);
+        sl_name_conflict_handle_claim(e, record, is_requested ? &source->input->from : NULL);
     else if (!is_own_identity(e, record))
         sl_refute_alive_from_other_run(e, record->word);
     else

@@ -148,6 +148,77 @@ TEST_F(FalseAccusation, ReplayedOldAddressDoesNotEvictMember)
     EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_NAME_IN_USE), 0u);
 }
 
+// The attacker has recorded a claim of an earlier run, and replies from that run's address.
+class ReplayedName : public FalseAccusation
+{
+  protected:
+    ReplayedName()
+    {
+        impostor.word = sl_word(1, 0, SL_ALIVE);
+        impostor.acks = true;
+    }
+
+    void replay_for(uint64_t duration_ns, const Bytes &record)
+    {
+        for (uint64_t ns = 0; ns < duration_ns; ns += 100 * kMs, cluster.run(100 * kMs))
+            adversary.gossip(cluster.node(2), {record});
+    }
+
+    bool is_n2_member()
+    {
+        return cluster.node(2).stats().phase == SL_PHASE_MEMBER;
+    }
+
+    Puppet impostor{cluster, 9, "n2"};
+};
+
+TEST_F(ReplayedName, DoesNotBlockRestart)
+{
+    const Bytes old = claim("n2", sl_word(generation() - 1, 0, SL_ALIVE), 9, 2);
+    cluster.kill(2);
+    cluster.wall_s += 100;
+    cluster.start(2, {1});
+    replay_for(10 * kS, old);
+    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_NAME_IN_USE), 0u);
+    EXPECT_TRUE(is_n2_member());
+}
+
+TEST_F(ReplayedName, WithHigherGenerationDoesNotStopMember)
+{
+    cluster.run(31 * kS);
+    replay_for(10 * kS, claim("n2", sl_word(generation() + 1000, 0, SL_ALIVE), 9, 2));
+    EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_NAME_IN_USE), 0u);
+    EXPECT_TRUE(is_up("n2"));
+}
+
+TEST_F(ReplayedName, WithAnotherKeyDoesNotAffectNewMember)
+{
+    const uint64_t word = cluster.node(2).word();
+    replay_for(10 * kS, claim("n2", sl_word(generation() + 1000, 0, SL_ALIVE), 9, 9));
+    EXPECT_TRUE(is_n2_member());
+    EXPECT_EQ(cluster.node(2).word(), word);
+}
+
+TEST_F(FalseAccusation, JoinerWaitsForItsNameOnlyWhileMembersConsiderHolderAlive)
+{
+    cluster.keys = [this](int number) { return &keys_of(number == 9 ? 2 : number); };
+    cluster.wall_s += 100;
+    const ClusterNode &joiner = cluster.start(9, {1, 3}, "n2");
+    const uint64_t holder_word = cluster.node(2).word();
+    cluster.run(60 * kS);
+    EXPECT_EQ(joiner.count_events(SL_EVENT_NAME_IN_USE), 1u);
+    for (int lost_seed : {1, 3}) {
+        cluster.reachable = [=](int a, int b) { return a != 9 || b != lost_seed; };
+        cluster.run(40 * kS);
+    }
+    EXPECT_EQ(cluster.node(2).word(), holder_word);
+    ASSERT_EQ(joiner.stats().phase, (uint64_t)SL_PHASE_JOINING);
+    // Like an impostor without pair keys, the holder can now convince only the joiner.
+    cluster.reachable = [](int a, int b) { return (a != 2 && b != 2) || a == 9 || b == 9; };
+    EXPECT_TRUE(
+        cluster.run_until([&] { return joiner.stats().phase == SL_PHASE_MEMBER; }, 40 * kS));
+}
+
 // The second node is a clone with the same key, started on the other side of a partition.
 TEST_F(FalseAccusation, RealDuplicateNameIsStillDetected)
 {
