@@ -20,6 +20,12 @@ static bool zone_matches(const struct sl_view_item *member, const char *zone)
            memcmp(identity.zone, zone, identity.zone_bytes) == 0;
 }
 
+static bool is_live_and_trusted(const struct sl_engine *engine, const struct sl_view_item *member)
+{
+    return sl_word_is_live(member->word) && !sl_engine_is_cert_expired(engine, member->slot) &&
+           !sl_engine_is_revoked(engine, member->id);
+}
+
 /* Read the items in one batch, so that their cache misses overlap. */
 static void add_values(const struct sl_kv *kv, const uint64_t *item_ids, uint32_t count,
                        uint64_t now_ns, struct sl_aggregate *aggregate)
@@ -48,8 +54,7 @@ bool sl_aggregate_scan_page(const struct sl_engine *engine, uint64_t now_ns,
     sl_view_range_begin(&range, sl_engine_view(engine), aggregate->next_id, UINT64_MAX);
     bool has_member = sl_view_range_next(&range, &member);
     for (uint32_t scanned = 0; has_member && scanned < SL_AGGREGATE_PAGE_MEMBERS; scanned++) {
-        if (sl_word_is_live(member.word) && !sl_engine_is_cert_expired(engine, member.slot) &&
-            zone_matches(&member, aggregate->zone))
+        if (is_live_and_trusted(engine, &member) && zone_matches(&member, aggregate->zone))
             item_ids[count++] = sl_kv_item_id(kv, member.id, aggregate->key, aggregate->key_bytes);
         if (count == SL_KV_BATCH_MAX) {
             add_values(kv, item_ids, count, now_ns, aggregate);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "lib/gossip/log/replication.h"
+#include "tests/unit/modules/aggregate/scan.h"
 #include "tests/unit/modules/authority/policies_fixture.h"
 
 namespace
@@ -214,6 +215,21 @@ TEST_F(Revocations, RevokedMemberCanBeRemovedAndAllowedAgain)
     EXPECT_TRUE(all_have_it_removed());
     EXPECT_EQ(allow(2, "n4", 8), 0);
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 120 * kS));
+}
+
+TEST_F(Revocations, KeysLeaveAggregatesAtOnceAndAreOrphanedOnRemoval)
+{
+    form(cluster, 4);
+    ClusterNode &node = cluster.node(1);
+    ASSERT_EQ(set(4, "load", "100"), 0);
+    ASSERT_TRUE(cluster.run_until([&] { return all_read(4, "load", "100"); }, 2 * kS));
+    EXPECT_EQ(revoke(1, "n4", 7), 0);
+    ASSERT_TRUE(cluster.run_until([&] { return all_deny("n4"); }, 2 * kS));
+    EXPECT_EQ(scan_aggregate(node.engine, cluster.now(), "load").members, 3u);
+    EXPECT_EQ(get(2, 4, "load"), "100") << "a revocation can be lifted";
+    EXPECT_EQ(sl_engine_remove_member(node.engine, cluster.now(), "n4", 2), 0);
+    node.step(nullptr);
+    EXPECT_TRUE(cluster.run_until([&] { return get(2, 4, "load") == "100 (orphan)"; }, 5 * kS));
 }
 
 // An operator may have revoked the member by name, by ID, or both.
