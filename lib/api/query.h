@@ -17,7 +17,7 @@ struct sl_queries;
 
 #define SL_QUERY_BYTES_MAX      480 /* a payload or an output; with the header, it fits a message */
 #define SL_QUERY_TIMEOUT_MS_MAX 60000 /* bounds how long a query occupies a responder's cache */
-#define SL_QUERY_CACHE_MAX      256   /* unexpired queries that a responder remembers */
+#define SL_QUERY_CACHE_MAX      512   /* unexpired queries that a responder remembers */
 #define SL_QUERY_TARGETS_MAX    4096  /* bounds the engine's work in one poll */
 #define SL_QUERY_BATCH          64    /* requests sent and replies returned by one poll */
 
@@ -104,7 +104,7 @@ struct sl_query_target *sl_query_find_target(struct sl_query *query, uint64_t me
 /* Advance a struct sl_query. Return 0 once it is complete or has timed out, and -EAGAIN before. */
 int sl_query_poll(struct sl_engine *e, uint64_t now_ns, const void *pointer, uint32_t bytes);
 
-/* Fill in the oldest waiting struct sl_query_job, or return -EAGAIN. An unfinished job is
+/* Fill in the next waiting struct sl_query_job, or return -EAGAIN. An unfinished job is
  * interrupted. */
 int sl_query_take_job(struct sl_engine *e, uint64_t now_ns, const void *pointer, uint32_t bytes);
 

@@ -110,12 +110,50 @@ TEST_F(Query, FullCacheRefusesNewQueriesInsteadOfForgetting)
 {
     auto first = Make(10000);
     ASSERT_EQ(Finish(*first), SL_QUERY_DONE);
-    while (runs < SL_QUERY_CACHE_MAX)
+    while (runs < SL_QUERY_CACHE_MAX / 2)
         ASSERT_EQ(Finish(*Make(10000)), SL_QUERY_DONE);
     EXPECT_EQ(Finish(*Make(500)), SL_QUERY_BUSY);
     EXPECT_EQ(Replay(*first), SL_QUERY_DONE);
-    EXPECT_EQ(runs, unsigned{SL_QUERY_CACHE_MAX});
+    EXPECT_EQ(runs, SL_QUERY_CACHE_MAX / 2u);
     EXPECT_EQ(Finish(*Make(15000)), SL_QUERY_DONE) << "it is retried until an entry expires";
+}
+
+TEST_F(Query, BusyMemberLeavesOthersHalfOfCacheAndEveryOtherTurn)
+{
+    Host greedy(network, "greedy", 3);
+    greedy.Start({&a});
+    Attach(greedy, "");
+    network.Run(2000);
+    for (int i = 0; i < SL_QUERY_CACHE_MAX; i++) {
+        const auto q = Make(10000);
+        for (int ms = 0; ms < 4; ms++, network.Run(1))
+            Command(greedy, sl_query_poll, q.get());
+    }
+    is_handling = false;
+    const auto own = Make(10000);
+    for (int ms = 0; ms < 10; ms++, network.Run(1))
+        Command(a, sl_query_poll, own.get());
+    for (const char *sender : {"greedy", "a", "greedy"}) {
+        ASSERT_EQ(Command(b, sl_query_take_job, &job), 0);
+        EXPECT_STREQ(job.sender, sender);
+    }
+}
+
+TEST_F(Query, FloodOfRepliesDoesNotDisplaceOthers)
+{
+    Host greedy(network, "greedy", 3);
+    greedy.Start({&a});
+    network.Run(2000);
+    sl_engine *e = a.node->engine;
+    const uint32_t slot = sl_view_find(e->view, greedy.node->engine->self_id, nullptr);
+    const uint8_t reply[24] = {SL_QUERY_DONE};
+    const auto q = Make(1000, "unlisted");
+    while (Command(a, sl_query_poll, q.get()) != 0) {
+        network.Run(5);
+        for (int i = 0; i < 500; i++)
+            sl_query_receive(e, slot, "", 0, reply, sizeof(reply));
+    }
+    EXPECT_EQ(q->targets[0].last_reply, SL_QUERY_NO_HANDLER);
 }
 
 TEST_F(Query, RetryDoesNotRunHandlerAfterNodeRestart)

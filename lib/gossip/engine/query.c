@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "lib/base/cpu_budget.h"
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/gossip/feed/broadcast.h"
 
@@ -21,6 +22,15 @@ enum { AT_TYPE, AT_STATUS, AT_FLAGS, AT_TIMEOUT = 4, AT_ID = 8, AT_TICKET = 16, 
 #define RETRY_NS (100 * SL_MILLISECOND_NS) /* allows 50 tries within the default timeout */
 #define INBOX_BITS \
     15 /* 256 KB, or about 400 replies. Retries recover those that are overwritten. */
+
+/* One member may have this many entries in the cache. */
+#define MEMBER_ENTRIES_MAX (SL_QUERY_CACHE_MAX / 2)
+
+/*
+ * The cost of a reply in `inbox_budget`. It limits one member to 6,250 replies per second, about
+ * half of what a query reads from the inbox.
+ */
+#define REPLY_COST_NS (40 * SL_MICROSECOND_NS)
 
 struct entry {
     enum { WAITING, RUNNING, FINISHED } state;
@@ -33,6 +43,8 @@ struct sl_queries {
     struct sl_wake *wake;
     bool may_have_job; /* also read by other threads */
     uint64_t clock_origin, job_count;
+    uint64_t served_id; /* the member whose job started last */
+    struct sl_cpu_budget inbox_budget;
     struct sl_broadcast
         *inbox; /* replies, so that the engine needs no list of this node's queries */
     struct entry cache[SL_QUERY_CACHE_MAX];
@@ -85,19 +97,22 @@ static void send_empty_reply(struct sl_engine *e, const struct sl_query_message 
                  &(struct sl_query_message){request->member_id, request->id, ticket, .type = type});
 }
 
-/* Return the request's entry, or else a free one, or else NULL. */
+/* Return the request's entry, or else a free one if its sender may have another, or else NULL. */
 static struct entry *find_entry(const struct sl_engine *e, const struct sl_query_message *request)
 {
     struct entry *unused = NULL;
+    uint32_t own_count = 0;
     for (uint32_t i = 0; i < SL_QUERY_CACHE_MAX; i++) {
         struct entry *entry = &e->messages->queries->cache[i];
-        if (entry->deadline_ns <= e->now_ns)
+        if (entry->deadline_ns <= e->now_ns) {
             unused = entry;
-        else if (entry->job.message.id == request->id &&
-                 entry->job.message.member_id == request->member_id)
-            return entry;
+        } else if (entry->job.message.member_id == request->member_id) {
+            if (entry->job.message.id == request->id)
+                return entry;
+            own_count++;
+        }
     }
-    return unused;
+    return own_count < MEMBER_ENTRIES_MAX ? unused : NULL;
 }
 
 static void handle_request(struct sl_engine *e, uint32_t slot, const struct sl_query_message *m)
@@ -145,24 +160,36 @@ static bool is_trusted(const struct sl_engine *e, uint64_t member_id)
     return !sl_engine_id_is_revoked(e, member_id) && !sl_engine_id_is_cert_expired(e, member_id);
 }
 
+/* Jobs run in order, except that a member does not get two turns in a row while others wait. */
+static bool runs_before(const struct sl_queries *queries, const struct sl_query_job *a,
+                        const struct sl_query_job *b)
+{
+    const bool had_turn = a->message.member_id == queries->served_id;
+    if (had_turn != (b->message.member_id == queries->served_id))
+        return !had_turn;
+    return a->number < b->number;
+}
+
 int sl_query_take_job(struct sl_engine *e, uint64_t now_ns, const void *pointer, uint32_t bytes)
 {
     struct sl_query_job *job = begin_command(e, now_ns, pointer, bytes);
-    struct entry *oldest = NULL;
+    struct sl_queries *queries = e->messages->queries;
+    struct entry *next = NULL;
     for (uint32_t i = 0; i < SL_QUERY_CACHE_MAX; i++) {
-        struct entry *entry = &e->messages->queries->cache[i];
+        struct entry *entry = &queries->cache[i];
         if (entry->deadline_ns <= now_ns || entry->state == FINISHED)
             continue;
         if (entry->state == RUNNING || !is_trusted(e, entry->job.message.member_id))
             finish_entry(e, entry, (struct sl_query_message){.type = SL_QUERY_INTERRUPTED});
-        else if (oldest == NULL || entry->job.number < oldest->job.number)
-            oldest = entry;
+        else if (next == NULL || runs_before(queries, &entry->job, &next->job))
+            next = entry;
     }
-    __atomic_store_n(&e->messages->queries->may_have_job, oldest != NULL, __ATOMIC_RELAXED);
-    if (oldest == NULL)
+    __atomic_store_n(&queries->may_have_job, next != NULL, __ATOMIC_RELAXED);
+    if (next == NULL)
         return -EAGAIN;
-    oldest->state = RUNNING;
-    *job = oldest->job;
+    next->state = RUNNING;
+    queries->served_id = next->job.message.member_id;
+    *job = next->job;
     return 0;
 }
 
@@ -176,6 +203,14 @@ int sl_query_finish_job(struct sl_engine *e, uint64_t now_ns, const void *pointe
             finish_entry(e, entry, job->message);
     }
     return 0;
+}
+
+static void add_to_inbox(struct sl_engine *e, const struct sl_query_message *reply)
+{
+    struct sl_queries *queries = e->messages->queries;
+    const struct sl_cpu_account account = {&queries->inbox_budget, 100, reply->member_id};
+    if (sl_work_try_charge_cpu(e, account, REPLY_COST_NS))
+        sl_broadcast_add(queries->inbox, reply, sizeof(*reply));
 }
 
 void sl_query_receive(struct sl_engine *e, uint32_t slot, const void *name, uint32_t name_bytes,
@@ -199,7 +234,7 @@ void sl_query_receive(struct sl_engine *e, uint32_t slot, const void *name, uint
     if (m.type == SL_QUERY_REQUEST)
         handle_request(e, slot, &m);
     else if (e->messages->queries != NULL)
-        sl_broadcast_add(e->messages->queries->inbox, &m, sizeof(m));
+        add_to_inbox(e, &m);
 }
 
 /* ---- Requester ---- */
