@@ -168,7 +168,7 @@
     X(unvalidated_bytes, "bandwidth.unvalidated_bytes", COUNTER, "bytes",                      \
       "bytes exchanged with unvalidated senders, outside the bandwidth limit")                 \
     X(served_bytes, "bandwidth.served_bytes", COUNTER, "bytes",                                \
-      "bytes of replies to unvalidated senders and of gossip from them")                       \
+      "bytes served to unvalidated senders, or beyond one member's share")                     \
     X(gossip_stale, "records.gossip_stale", COUNTER, "",                                       \
       "gossip packets that contained no new records")
 

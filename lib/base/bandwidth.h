@@ -45,6 +45,7 @@ struct sl_traffic_rule {
     X(UNVALIDATED_SYNCS,  3,  5, 0, 0, false) /* membership, to other senders */                  \
     X(STATE_REPLIES,      0,  6, 0, 0, false) /* kv and event sync replies */                     \
     X(POLICY_REPLIES,     0, 12, 0, 0, false) /* policy sync replies */                           \
+    X(SENDER_LOAD,        3,  0, 0, 0, false) /* counted against others, per member */            \
     X(ONE_SENDER,        12,  0, 0, 0, false) /* received from one member, except probes */
 /* clang-format on */
 
@@ -75,6 +76,8 @@ struct sl_traffic_rule {
  * - STATE_REPLIES: All nodes request state at once after a partition, and the key list in one reply
  *   can trigger six frames of records.
  * - POLICY_REPLIES: Revocations must propagate even while an adversary floods other sync requests.
+ * - SENDER_LOAD: It is below every load threshold, so that one member cannot stop any kind of
+ *   traffic. The excess counts in full only against the senders that have one.
  */
 
 #define SL_TRAFFIC_NAME(name, ...) SL_TRAFFIC_##name,
@@ -90,6 +93,12 @@ static const struct sl_traffic_rule sl_traffic_rules[] = {SL_TRAFFIC_RULES(SL_TR
  * 1/8 of that limit. The engine's replies to such senders are also capped at 1/8.
  */
 #define SL_SERVED_SHARE 8
+
+/*
+ * The last sixteenth of UNVALIDATED_SYNCS is kept for addresses that have requested at most 1/N of
+ * the limit, so that one host cannot block joins.
+ */
+#define SL_LIGHT_JOINER_DIVISOR 32
 
 /*
  * While ACKs use at most 1/N of the bandwidth limit, acknowledge an indirect probe through every

@@ -215,7 +215,8 @@ static void fill_engine_input(struct sl_frame_ctx *ctx)
     input->is_checked = input->used_cluster_key = false;
     if (ctx->lane->seal != NULL)
         sl_sealed_mark_key_type(ctx->lane->seal, input);
-    input->uncharged_bytes = counts_against_bandwidth_limit(ctx) ? 0 : ctx->received_bytes;
+    const bool is_charged = counts_against_bandwidth_limit(ctx) && !ctx->is_excess;
+    input->uncharged_bytes = is_charged ? 0 : ctx->received_bytes;
     input->reply_credit_bytes =
         ctx->received_bytes > ctx->sent_bytes ? ctx->received_bytes - ctx->sent_bytes : 0;
     input->record_count = ctx->new_count;
@@ -313,6 +314,38 @@ static inline bool is_member_gossip(struct sl_frame_ctx *ctx)
            sl_frame_ctx_sender(ctx)->trust == SL_SENDER_KNOWN;
 }
 
+/*
+ * How long a lane tracks each member's load after the total was last high. Before it starts, one
+ * member can exceed its share for a second.
+ */
+#define BUSY_NS (8 * SL_SECOND_NS)
+
+static inline bool is_lane_busy(const struct sl_frame_ctx *ctx)
+{
+    return __builtin_expect(ctx->now_ns < ctx->lane->busy_end_ns, 0);
+}
+
+/* Add to the load of a validated sender, and return true if that exceeds its share. */
+static __attribute__((noinline)) bool add_sender_load(struct sl_frame_ctx *ctx, uint32_t bytes)
+{
+    if (!sl_frame_ctx_sender_is_validated(ctx))
+        return false;
+    const uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);
+    const uint64_t sum =
+        sl_sender_quota_add(&ctx->lane->loads, ctx->frame->header.sender_id, ctx->now_ns, bytes);
+    return sum * ctx->lane->lane_count * 16 > cap * SL_TRAFFIC(SENDER_LOAD).share;
+}
+
+static inline void assess_load(struct sl_frame_ctx *ctx)
+{
+    if (is_lane_busy(ctx))
+        ctx->is_excess = add_sender_load(ctx, ctx->received_bytes);
+    ctx->is_load_low = sl_frame_ctx_has_bandwidth(ctx, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES,
+                                                  SL_TRAFFIC(LOW_LOAD).load);
+    if (__builtin_expect(!ctx->is_load_low, 0))
+        ctx->lane->busy_end_ns = ctx->now_ns + BUSY_NS;
+}
+
 static inline void charge_bandwidth(struct sl_frame_ctx *ctx)
 {
     struct sl_lane *lane = ctx->lane;
@@ -321,6 +354,11 @@ static inline void charge_bandwidth(struct sl_frame_ctx *ctx)
         sl_counter_add(&lane->counters->unvalidated_bytes, bytes);
         sl_counter_add(&lane->counters->served_bytes,
                        is_member_gossip(ctx) ? bytes : ctx->sent_bytes);
+        return;
+    }
+    if (is_lane_busy(ctx) && add_sender_load(ctx, ctx->sent_bytes)) {
+        sl_meter_add(&lane->excess, ctx->now_ns, bytes);
+        sl_counter_add(&lane->counters->served_bytes, bytes);
         return;
     }
     sl_meter_add(&lane->meter, ctx->now_ns, bytes);
@@ -440,8 +478,7 @@ static inline enum sl_verdict process_frame(struct sl_frame_ctx *ctx)
         ctx->fast->state_bandwidth_limit != 0)
         return handle_unmetered_log_frame(ctx);
     sl_backlog_detect(ctx->lane, ctx->now_ns);
-    ctx->is_load_low = sl_frame_ctx_has_bandwidth(ctx, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES,
-                                                  SL_TRAFFIC(LOW_LOAD).load);
+    assess_load(ctx);
     if (!ctx->is_load_low && exceeds_sender_quota(ctx))
         return sl_frame_ctx_drop(ctx, SL_DROP_SENDER_RATE_LIMIT);
     enum sl_verdict verdict = dispatch_frame(ctx);
@@ -473,7 +510,7 @@ void sl_fast_act_on_frame(const struct sl_fast *fast, struct sl_lane *lane, uint
     ctx.now_ns = now_ns;
     ctx.own = fast->summary;
     ctx.self_word = __atomic_load_n(&ctx.own->self_word, __ATOMIC_RELAXED);
-    ctx.is_load_low = ctx.to_engine = ctx.urgent = false;
+    ctx.is_load_low = ctx.to_engine = ctx.is_excess = ctx.urgent = false;
     ctx.has_transitives = ctx.has_prefetched = false;
     ctx.new_count = ctx.new_bytes = ctx.digest_bytes = 0;
     ctx.stale_count = ctx.over_count = ctx.unknown_count = ctx.ahead_count = ctx.confirmed_count =

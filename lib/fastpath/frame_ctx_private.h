@@ -38,6 +38,7 @@ struct sl_frame_ctx {
     bool is_load_low;
     /* The fields from here to confirmed_count are adjacent so that a few stores can zero them. */
     bool to_engine;
+    bool is_excess; /* the sender is a member that has exceeded SENDER_LOAD */
     bool urgent;
     bool has_transitives; /* the copied records include item or transitive records */
     bool has_prefetched;  /* table entries for the remaining records were prefetched */
@@ -190,5 +191,7 @@ static inline bool sl_frame_ctx_has_bandwidth(struct sl_frame_ctx *ctx, uint32_t
     struct sl_lane *lane = ctx->lane;
     uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);
     uint64_t sum = sl_meter_sum(&lane->meter, ctx->now_ns) + ctx->received_bytes + bytes;
+    if (__builtin_expect(ctx->is_excess, 0))
+        sum += sl_meter_sum(&lane->excess, ctx->now_ns);
     return sum * lane->lane_count * 16 <= cap * sixteenths;
 }

@@ -41,11 +41,13 @@ struct sl_lane {
     uint64_t counter;     /* TX counter for unencrypted frames */
     /* Until this time, received frames may have been queued while this node was stalled. */
     uint64_t backlog_end_ns;
+    uint64_t busy_end_ns;                /* until this time, `loads` tracks the members' traffic */
     struct sl_meter meter;               /* RX and reply bytes charged to the bandwidth limit */
     struct sl_meter acks[SL_PING_RANKS]; /* bytes of ACKs sent to validated members under load */
     struct sl_meter
         unvalidated_acks; /* bytes of ACKs and relays for unvalidated senders under load */
     struct sl_meter unvalidated_syncs;
+    struct sl_meter excess; /* bytes that members caused beyond SENDER_LOAD, which `meter` omits */
     struct sl_meter piggybacked; /* bytes of gossip updates piggybacked on replies */
     uint8_t id;
     uint8_t lane_count;            /* number of lanes, which share the bandwidth limit equally */
@@ -61,6 +63,8 @@ struct sl_lane {
     uint64_t acked[SL_LANE_ACKED];       /* hash of the probe, with an ACK count in the low byte */
     struct sl_sender_quotas shares;      /* per-sender bytes, tracked only under load */
     struct sl_sender_quotas ping_shares; /* per-sender bytes of PINGs that use a pair key */
+    /* RX and reply bytes per member, and sync reply bytes per unvalidated address. */
+    struct sl_sender_quotas loads;
     /* One sampled source per drop reason. Only sl_frame_drop() records samples. */
     struct sl_drop_sample refused[SL_DROP_COUNT];
     struct sl_cpu_budget comparisons, unvalidated_comparisons;

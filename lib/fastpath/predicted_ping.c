@@ -96,8 +96,8 @@ void sl_predicted_begin_burst(struct sl_predicted *predictor, const struct sl_fa
     sl_backlog_detect(lane, now_ns);
     const uint64_t budget_bytes = remaining_budget(predictor, SL_TRAFFIC(LOW_LOAD).load);
     const bool is_rejoin_disabled = __atomic_load_n(&fast->is_rejoin_disabled, __ATOMIC_RELAXED);
-    predictor->budget_bytes =
-        is_rejoin_disabled || sl_backlog_is_draining(lane, now_ns) ? 0 : budget_bytes;
+    const bool needs_sender = now_ns < lane->busy_end_ns || sl_backlog_is_draining(lane, now_ns);
+    predictor->budget_bytes = is_rejoin_disabled || needs_sender ? 0 : budget_bytes;
     refresh_templates(predictor);
     load_rumor_block(predictor);
 }

@@ -25,6 +25,16 @@ uint32_t sl_frame_ctx_max_reply_bytes(struct sl_frame_ctx *ctx)
                : limit;
 }
 
+/* Count a sync request for its source address, and return the sixteenths that it may use. */
+static uint64_t unvalidated_sync_share(struct sl_frame_ctx *ctx, uint32_t bytes, uint64_t cap)
+{
+    struct sl_lane *lane = ctx->lane;
+    const uint64_t sum = sl_sender_quota_add(
+        &lane->loads, sl_cpu_sender_from_address(&ctx->io->from), ctx->now_ns, bytes);
+    const bool is_light = sum * lane->lane_count * SL_LIGHT_JOINER_DIVISOR <= cap;
+    return SL_TRAFFIC(UNVALIDATED_SYNCS).share - (is_light ? 0u : 1u);
+}
+
 bool sl_frame_ctx_charge_unvalidated(struct sl_frame_ctx *ctx, uint32_t bytes,
                                      enum sl_class traffic)
 {
@@ -33,9 +43,9 @@ bool sl_frame_ctx_charge_unvalidated(struct sl_frame_ctx *ctx, uint32_t bytes,
     if (is_ack && ctx->is_load_low)
         return true;
     struct sl_meter *meter = is_ack ? &lane->unvalidated_acks : &lane->unvalidated_syncs;
-    uint64_t share =
-        is_ack ? SL_TRAFFIC(UNVALIDATED_ACKS).share : SL_TRAFFIC(UNVALIDATED_SYNCS).share;
     uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);
+    uint64_t share =
+        is_ack ? SL_TRAFFIC(UNVALIDATED_ACKS).share : unvalidated_sync_share(ctx, bytes, cap);
     uint64_t sum = sl_meter_sum(meter, ctx->now_ns) + bytes;
     if (sum * lane->lane_count * 16 > cap * share) {
         sl_counter_add(&lane->counters->drops[SL_DROP_UNVALIDATED_LIMIT], 1);

@@ -51,6 +51,10 @@ static inline struct sl_sender_quota *sl_sender_quota_bucket(struct sl_sender_qu
     return &shares->buckets[id % SL_SENDER_QUOTA_BUCKETS];
 }
 
+/* Count bytes for the sender. Return its bytes in this second, or 0 if it is not tracked. */
+uint32_t sl_sender_quota_add(struct sl_sender_quotas *shares, uint64_t id, uint64_t now_ns,
+                             uint32_t bytes);
+
 /* Charge an authenticated frame to its sender. Return true if the quota is exceeded. */
 bool sl_sender_quota_charge(struct sl_sender_quotas *shares, uint64_t id, uint64_t now_ns,
                             uint32_t bytes, uint64_t bandwidth_limit);

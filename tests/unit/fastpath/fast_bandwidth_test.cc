@@ -108,7 +108,7 @@ TEST_F(FastPath, LanesShareBandwidthLimitEvenly)
 TEST_F(FastPath, AcksOmitRumorsAboveHalfOfBandwidthLimit)
 {
     fast.bandwidth_limit = 20000;
-    for (int i = 0; sl_meter_sum(&lane.meter, now) < 11000; i++) {
+    for (int i = 0; sl_meter_sum(&lane.meter, now) + sl_meter_sum(&lane.excess, now) < 11000; i++) {
         publish({accuse(B, word(2, SL_SUSPECT), A)});
         Bytes f = ping();
         f[SL_HEADER_PROBE_AT + 3] = (uint8_t)i; /* the low byte of the probe number */

@@ -84,8 +84,8 @@ TEST_F(UnvalidatedSenders, PingFloodDoesNotBlockJoiners)
 TEST_F(UnvalidatedSenders, SyncRepliesAreLimitedToShareOfBandwidth)
 {
     uint32_t bytes = 0;
-    from = v4(200);
-    for (int i = 0; i < 500; i++) {
+    for (uint32_t i = 0; i < 500; i++) {
+        from = v4(200 + i % 50);
         Bytes request = sync(SL_FRAME_SYNC_REQUEST, NON_MEMBER, 0, UINT64_MAX, 0) + pad(472);
         /* A reply can be as large as its request. */
         bytes += run(request) == SL_VERDICT_REPLY ? (uint32_t)request.size() : 0;
