@@ -5,6 +5,7 @@ embed_sources = files('burst_test.cc', 'calls_test.cc', 'clock_test.cc', 'counte
     'pool_test.cc', 'query_test.cc', 'replicas_test.cc', 'contenders_test.cc', 'snapshot_test.cc', 'state_test.cc', 'trust_test.cc', 'unix_time_test.cc',
     'clock_skew_test.cc',
     'crash_notice_test.cc',
+    'shares_test.cc',
     'action_replay_test.cc',
     'stale_policy_test.cc',
     'mass_expiry_test.cc',

@@ -65,7 +65,9 @@ void sl_deferred_relays_handle_request(struct sl_engine *e, const struct sl_inpu
     if (sl_addr_limiter_is_contested(&e->addr_limiter, &at, e->now_ns))
         return;
     relays->all[relays->next++ % SL_DEFERRED_RELAYS_MAX] = make_relay(e, input);
-    (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
+    /* The requester chooses the targets, so keep half of the table for this node's own probes. */
+    if (__builtin_popcountll(e->detect->probes_used) < SL_PROBES_MAX / 2)
+        (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
 }
 
 void sl_deferred_relays_flush(struct sl_engine *e, uint64_t member_id, const struct sl_endpoint *at)

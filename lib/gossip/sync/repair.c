@@ -54,8 +54,10 @@ static bool record_mismatch(struct sl_engine *e, struct sl_mismatch *mismatch, u
                             bool settled, uint64_t delay_ns)
 {
     bool lapsed = e->now_ns - mismatch->seen_ns > 4 * e->config.repair_delay_ns;
-    if (lapsed)
+    if (lapsed) {
         mismatch->runs_without_progress = 0;
+        mismatch->last_peer_id = 0;
+    }
     if (mismatch->peer_id == 0 || lapsed) {
         mismatch->since_ns = e->now_ns;
         mismatch->wait_ns = sl_engine_jitter(e, delay_ns << mismatch->runs_without_progress);
@@ -65,6 +67,23 @@ static bool record_mismatch(struct sl_engine *e, struct sl_mismatch *mismatch, u
     /* Give gossip more time during churn, but not indefinitely. */
     uint64_t wait_ns = settled ? mismatch->wait_ns : 2 * mismatch->wait_ns;
     return e->now_ns - mismatch->since_ns >= wait_ns;
+}
+
+/*
+ * Start a run with a member whose hash differs. If the last run began with it too, use a random
+ * member, or one that keeps reporting false hashes would prevent every repair.
+ */
+static void start_repair(struct sl_engine *e, struct sl_sync *sync, const struct sl_endpoint *from,
+                         uint32_t slot)
+{
+    struct sl_sync_peer peer = {*from, sl_pmtu_zone_index(e, slot)};
+    const uint64_t id = sl_view_slot_id(e->view, slot);
+    const bool is_repeated = id == sync->mismatch.last_peer_id;
+    sync->mismatch.last_peer_id = is_repeated ? 0 : id;
+    sync->unequal_count = 0;
+    if (is_repeated)
+        (void)sl_sync_pick_peer(e, sync, 0, &peer.endpoint, &peer.zone);
+    sl_sync_start_run(e, sync, &peer.endpoint, peer.zone, false);
 }
 
 /* ---- members ---- */
@@ -88,7 +107,7 @@ void sl_sync_check_view_hash(struct sl_engine *e, const struct sl_input *input)
         !record_mismatch(e, &sync->mismatch, theirs->sender_id, settled, e->config.repair_delay_ns))
         return;
     if (sl_engine_is_source_validated(e, input))
-        sl_sync_start(e, &input->from, slot, false);
+        start_repair(e, sync, &input->from, slot);
     else
         sl_probe_validate_address(e, slot); /* once validated, its next frame can start the sync */
 }
@@ -140,7 +159,7 @@ void sl_sync_check_store_hash(struct sl_engine *e, enum sl_store_kind kind, uint
         sync->unequal[sync->unequal_count++ % SL_SYNC_UNEQUAL] =
             (struct sl_sync_peer){*from, sl_pmtu_zone_index(e, slot)};
     else if (is_validated)
-        sl_sync_start_run(e, sync, from, sl_pmtu_zone_index(e, slot), false);
+        start_repair(e, sync, from, slot);
     else
         sl_probe_validate_address(e, slot);
 }

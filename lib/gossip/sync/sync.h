@@ -71,7 +71,8 @@ struct sl_sync_subject {
 };
 
 struct sl_mismatch {
-    uint64_t peer_id; /* last member with a different hash, or 0 */
+    uint64_t peer_id;      /* last member with a different hash, or 0 */
+    uint64_t last_peer_id; /* member with which the last run began, if it was chosen for its hash */
     uint64_t since_ns;
     uint64_t wait_ns; /* delay before a sync run; jittered so that nodes do not start together */
     uint64_t seen_ns;

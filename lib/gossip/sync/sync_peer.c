@@ -67,8 +67,9 @@ static bool pick_mismatched_peer(struct sl_engine *e, const struct sl_sync *sync
     uint32_t count = sync->unequal_count;
     /*
      * A node that lacks most items can fetch them from any member, so it needs no particular peer.
+     * Every other session uses a random one, so that false hashes cannot attract them all.
      */
-    if (count == 0 || sync->spans.is_behind)
+    if (count == 0 || sync->spans.is_behind || sync->sessions % 2 == 0)
         return false;
     const struct sl_sync_peer *peer =
         &sync->unequal[sl_random_below(&e->random, SL_MIN(count, SL_SYNC_UNEQUAL))];

@@ -175,6 +175,20 @@ TEST_F(ReplyAuth, EachPairDerivesDistinctSharedSecret)
     EXPECT_TRUE(one.secret(id_of("n1")).empty()) << "none with itself";
 }
 
+TEST_F(ReplyAuth, RequestsForOtherPairSecretsCostOneDerivationAndBlockNone)
+{
+    form(cluster, 3);
+    PairSecrets one(cluster.node(1), keys_of(1));
+    unsigned derivations = 0;
+    for (uint32_t i = 0; i < engine()->config.max_members; i++) {
+        one.secret(id_of("n2"));
+        one.secret(id_of("n3") + SL_PAIRS_WANTED); // overwrites any request for n3
+        derivations += sl_pairing_derive_next(&one.pairing, true);
+    }
+    EXPECT_FALSE(one.secret(id_of("n3")).empty());
+    EXPECT_EQ(derivations, 2u);
+}
+
 TEST_F(ReplyAuth, PairSecretIsDerivedOnDemandAndOnlyOnce)
 {
     form(cluster, 3);
