@@ -103,6 +103,7 @@ unit_sources = files(
   'gossip/log/account_test.cc',
   'gossip/log/departed_test.cc',
   'gossip/log/forged_log_test.cc',
+  'gossip/log/log_shares_test.cc',
   'gossip/log/order_test.cc',
   'gossip/log/queue_test.cc',
   'gossip/log/random_history_test.cc',

@@ -40,19 +40,22 @@ struct sl_stream *sl_stream_find(const struct sl_engine *e, uint32_t peer_slot)
     return NULL;
 }
 
+static bool is_half_busy(const struct sl_streams *streams)
+{
+    uint32_t busy_count = 0;
+    for (const struct sl_stream *at = streams->all; at < streams->all + streams->count; at++)
+        busy_count += !sl_stream_is_idle(at);
+    return busy_count >= SL_STREAMS_MAX / 2;
+}
+
 /* Return a free entry, or the idle stream that has sent least recently, or NULL. */
-static struct sl_stream *alloc_stream(struct sl_streams *streams, bool is_essential)
+static struct sl_stream *alloc_stream(struct sl_streams *streams)
 {
     struct sl_stream *oldest = NULL;
-    uint32_t busy_count = 0;
     for (struct sl_stream *at = streams->all; at < streams->all + streams->count; at++) {
-        if (!sl_stream_is_idle(at))
-            busy_count++;
-        else if (oldest == NULL || at->sent_ns < oldest->sent_ns)
+        if (sl_stream_is_idle(at) && (oldest == NULL || at->sent_ns < oldest->sent_ns))
             oldest = at;
     }
-    if (!is_essential && busy_count >= SL_STREAMS_MAX / 2)
-        return NULL;
     const bool is_free = oldest != NULL && oldest->peer_slot == SL_SLOT_NONE;
     return is_free || streams->count == SL_STREAMS_MAX ? oldest : &streams->all[streams->count++];
 }
@@ -60,7 +63,10 @@ static struct sl_stream *alloc_stream(struct sl_streams *streams, bool is_essent
 struct sl_stream *sl_stream_open(struct sl_engine *e, uint32_t peer_slot, bool is_essential)
 {
     struct sl_stream *stream = sl_stream_find(e, peer_slot);
-    if (stream != NULL || (stream = alloc_stream(&e->logs->streams, is_essential)) == NULL)
+    const bool is_busy = stream != NULL && !sl_stream_is_idle(stream);
+    if (!is_essential && !is_busy && is_half_busy(&e->logs->streams))
+        return NULL;
+    if (stream != NULL || (stream = alloc_stream(&e->logs->streams)) == NULL)
         return stream;
     *stream = (struct sl_stream){
         .peer_id = sl_view_slot_id(e->view, peer_slot),

@@ -109,6 +109,11 @@ class LogCluster : public SignedCluster
                          uint64_t end_id = 0)
     {
         const sl_route route = {{end_id != 0 ? end_id : engine(to)->self_id + 1, 0}, 0, 0, 0};
+        return encode_relayed(range, entries, route);
+    }
+    static Bytes encode_relayed(const sl_range &range, const std::vector<sl_state_record> &entries,
+                                const sl_route &route)
+    {
         Bytes records(SL_FRAME_BYTES);
         uint8_t *relay = &records[sl_stream_write(records.data(), 0, SL_STREAM_BYTES)];
         uint32_t length = sl_relay_head_bytes(&route);
