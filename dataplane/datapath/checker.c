@@ -33,6 +33,7 @@ static void return_input_to_engine(struct sl_checker *checker, struct sl_input *
         }
         sleep_rcu_offline();
     }
+    sl_wake_signal(checker->wake_engine);
 }
 
 static int checker_loop(void *argument)

@@ -11,6 +11,7 @@
 #include <stdbool.h>
 
 #include "dataplane/datapath/handoff.h"
+#include "lib/api/wake.h"
 #include "lib/base/guard.h"
 #include "lib/crypto/sign/check.h"
 #include "lib/crypto/sign/pairing.h"
@@ -23,7 +24,8 @@ struct sl_checker {
     struct sl_sign_check check;
     struct sl_pairing pairing;
     struct sl_handoff *handoff;
-    struct sl_guard *guard; /* if NULL, a failed assertion aborts the process */
+    struct sl_wake *wake_engine; /* signals a checked input; NULL if the engine polls */
+    struct sl_guard *guard;      /* if NULL, a failed assertion aborts the process */
     pthread_t thread;
     bool is_running; /* accessed only by the control thread */
     bool stop;       /* written by the control thread */

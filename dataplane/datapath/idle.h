@@ -21,8 +21,8 @@ __BEGIN_DECLS
 #define SL_IDLE_SLEEP_MAX_NS 1000000 /* bounds the latency added to the first packet */
 
 /*
- * Timeout range for blocking on the port's socket (doorbell_fds). A timeout is needed because the
- * signature checker, BFD, and leases do not wake the worker. The timeout doubles while the worker
+ * Timeout range for blocking on the port's socket (doorbell_fds). A timeout is needed because
+ * key agreement, BFD, and leases do not wake the worker. The timeout doubles while the worker
  * is idle, because each wakeup costs about 50 us in a VM.
  */
 #define SL_IDLE_WAIT_MIN_NS 5000000
@@ -34,7 +34,7 @@ __BEGIN_DECLS
  */
 #define SL_IDLE_WAIT_LONG_NS 250000000
 
-/* An eventfd with which the control thread wakes a worker that is blocked waiting for packets. */
+/* An eventfd with which other threads wake a worker that is blocked waiting for packets. */
 struct sl_idle_wakeup {
     struct sl_wake wake;
     int fd;         /* 0 if not open */

@@ -421,8 +421,8 @@ static void init_worker(struct sl_runtime *r, unsigned index, const struct sl_ru
 #define FREQUENT_LINK_CHECK_NS (SL_SECOND_NS / 20)
 
 /*
- * Worker 0 must keep polling if work can arrive without a wakeup (from other workers, the checker,
- * BFD, leases, or a second link), or if the profile needs frequent link checks.
+ * Worker 0 must keep polling if work can arrive without a wakeup (from other workers, key
+ * agreement, BFD, leases, or a second link), or if the profile needs frequent link checks.
  */
 static int init_engine_wakeup(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
@@ -430,6 +430,7 @@ static int init_engine_wakeup(struct sl_runtime *r, const struct sl_runtime_conf
         return 0;
     r->workers[0]->bell = &r->bell;
     r->commands.wake_engine = &r->bell.wake;
+    r->checker.wake_engine = &r->bell.wake;
     const int rc = sl_idle_wakeup_open(&r->bell);
     r->bell.must_poll = c->workers > 1 || needs_signature_checker(c->config) || c->bfd != NULL ||
                         c->config->ownership != NULL || c->second.net != NULL ||

@@ -103,6 +103,18 @@ TEST_F(SignatureChecker, ReturnsValidClaimsAndCountsInvalidOnes)
     EXPECT_EQ(bad.refused_count, 1);
 }
 
+TEST_F(SignatureChecker, CheckedInputWakesTheEngine)
+{
+    unsigned wakeups = 0;
+    sl_wake wake = {1, [](void *count) { ++*static_cast<unsigned *>(count); }, &wakeups};
+    checker.wake_engine = &wake;
+    ASSERT_EQ(sl_checker_start(&checker), 0);
+    enqueue(1, 1);
+    dequeue();
+    sl_checker_stop(&checker);
+    EXPECT_EQ(wakeups, 1u);
+}
+
 TEST_F(SignatureChecker, QueueOverflowIsCounted)
 {
     for (uint32_t i = 0; i < RING_SIZE + 3; i++)
