@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* `starling-bench replicate`: options, the local writer process, and reporting. */
+/* `starling-bench replicate`: options, the local peer processes, and reporting. */
 #include <err.h>
 #include <inttypes.h>
 #include <signal.h>
@@ -20,6 +20,11 @@
 
 #define LOADS_MAX      16
 #define RATE_MAX       100000000
+/* Defaults of --keys and --window. Each signed update takes over a millisecond. */
+#define KEYS           100000
+#define SIGNED_KEYS    2000
+#define WINDOW         2048
+#define SIGNED_WINDOW  128
 /* Default addresses on a poll-mode port, from the range for benchmarks (RFC 2544). */
 #define READER_ADDRESS "198.18.0.1"
 #define WRITER_ADDRESS "198.18.0.2"
@@ -31,13 +36,13 @@ static const char *const role_names[] = {"both", "reader", "writer", NULL};
 
 static struct {
     const char *port, *address, *peer, *key_file, *loads;
-    uint32_t role, keys, window, trial_ms, repetitions;
+    uint32_t role, nodes, writers, peer_number, keys, window, trial_ms, repetitions;
     struct bench_files files;
-    bool churn, write_queue, json, no_huge;
+    bool churn, sign, default_limits, write_queue, json, no_huge;
 } options = {.port = "memif",
              .loads = "peak,90%,50%,10%,1000",
-             .keys = 100000,
-             .window = 2048,
+             .nodes = 2,
+             .writers = 1,
              .trial_ms = 1000,
              .repetitions = 3};
 
@@ -45,8 +50,16 @@ static const struct bench_option option_table[] = {
     {"port", BENCH_OPTION_TEXT, &options.port, 0, 0, NULL,
      "memif (default) or udp; with --role, udp or a poll-mode port.device such as "
      "pci:0000:3b:00.0"},
+    {"nodes", BENCH_OPTION_NUMBER, &options.nodes, 2, BENCH_PEERS_MAX + 1, NULL,
+     "processes on this host, including the reader; more than 2 require --port udp"},
+    {"writers", BENCH_OPTION_NUMBER, &options.writers, 1, BENCH_PEERS_MAX, NULL,
+     "nodes that share the keys and the load; default 1, and at most all but the reader"},
+    {"sign", BENCH_OPTION_FLAG, &options.sign, 0, 0, NULL,
+     "sign and verify each update; the same on all nodes"},
+    {"default-limits", BENCH_OPTION_FLAG, &options.default_limits, 0, 0, NULL,
+     "keep the bandwidth limits of the lan profile; the same on all nodes"},
     {"keys", BENCH_OPTION_NUMBER, &options.keys, 1000, 4000000, NULL,
-     "number of keys, the same on both nodes; default 100000"},
+     "keys in total, the same on all nodes; default 100000, or 2000 with --sign"},
     {"loads", BENCH_OPTION_TEXT, &options.loads, 0, 0, NULL,
      "list of peak, percentages of the peak, and writes per second (peak,90%,50%,10%,1000)"},
     {"churn", BENCH_OPTION_FLAG, &options.churn, 0, 0, NULL,
@@ -54,7 +67,7 @@ static const struct bench_option option_table[] = {
     {"write-queue", BENCH_OPTION_FLAG, &options.write_queue, 0, 0, NULL,
      "write from another core than worker 0's; requires a poll-mode port"},
     {"window", BENCH_OPTION_NUMBER, &options.window, 128, 1000000, NULL,
-     "updates in flight at the peak; default 2048"},
+     "updates in flight at the peak; default 2048, or 128 with --sign"},
     {"trial-time", BENCH_OPTION_DURATION, &options.trial_ms, 20, 3600000, NULL,
      "duration of each trial"},
     {"repetitions", BENCH_OPTION_NUMBER, &options.repetitions, 1, BENCH_TRIALS_MAX, NULL,
@@ -68,6 +81,8 @@ static const struct bench_option option_table[] = {
      " and the writer to " WRITER_ADDRESS},
     {"peer", BENCH_OPTION_TEXT, &options.peer, 0, 0, NULL,
      "for the writer: the reader's IP[:PORT]"},
+    {"peer-number", BENCH_OPTION_NUMBER, &options.peer_number, 0, BENCH_PEERS_MAX - 1, NULL,
+     "set by --nodes for the processes that it starts"},
     {"hdr", BENCH_OPTION_TEXT, &options.files.hdr, 0, 0, NULL,
      "write the latency in HdrHistogram format: NAME.hlog for all loads, or NAME.hgrm for the "
      "first"},
@@ -115,6 +130,16 @@ static uint32_t parse_loads(struct load loads[LOADS_MAX])
          "--loads %s: expected up to %d loads, such as peak,50%%,1000; percentages require that "
          "peak is first",
          options.loads, LOADS_MAX);
+}
+
+static void check_node_counts(void)
+{
+    if (options.writers >= options.nodes)
+        errx(2,
+             "--writers %u: expected at most %u, because the reader does not write; raise --nodes",
+             options.writers, options.nodes - 1);
+    if (options.nodes > 2 && (options.role == ROLE_READER || strcmp(options.port, "udp") != 0))
+        errx(2, "--nodes %u requires --port udp, without --role", options.nodes);
 }
 
 static void parse_port(struct sl_port_spec *spec)
@@ -187,32 +212,46 @@ static void load_cluster_keys(char text[SL_KEY_FILE_BYTES])
     sl_key_file_print(&ring, text);
 }
 
-/* ---- the local writer ---- */
+/* ---- the local peers ---- */
 
-/* Run this program again as the writer. It inherits the cluster key in an anonymous file. */
-static pid_t spawn_writer(const struct bench_replica *reader)
+/* Replace this process with a peer. It inherits the cluster key in the anonymous file `key_fd`. */
+static void exec_peer(const struct bench_replica *reader, uint32_t peer, int key_fd, pid_t parent)
 {
-    char port[128] = "udp", key_file[32], keys[16], peer[64];
-    const int fd = memfd_create("keys", 0);
-    if (fd < 0 || fchmod(fd, 0600) != 0 || dprintf(fd, "%s", reader->cluster_keys) < 0)
-        err(1, "cannot pass the key to the writer");
+    char port[128] = "udp", seed[64], key_file[32], keys[32], nodes[32], number[32];
     if (reader->dpdk != NULL)
-        snprintf(port, sizeof(port), LOCAL_MEMIF, getpid(), "client");
-    snprintf(key_file, sizeof(key_file), "/proc/self/fd/%d", fd);
-    snprintf(keys, sizeof(keys), "%u", reader->keys);
-    snprintf(peer, sizeof(peer), "%s", sl_endpoint_text(&reader->address).text);
-    const pid_t pid = fork();
+        snprintf(port, sizeof(port), LOCAL_MEMIF, parent, "client");
+    snprintf(seed, sizeof(seed), "%s", sl_endpoint_text(&reader->address).text);
+    snprintf(key_file, sizeof(key_file), "/proc/self/fd/%d", key_fd);
+    snprintf(keys, sizeof(keys), "--keys=%u", reader->keys);
+    snprintf(nodes, sizeof(nodes), "--nodes=%u", reader->nodes);
+    snprintf(number, sizeof(number), "--peer-number=%u", peer);
+    const char *flags[3] = {NULL}, **flag = flags;
+    if (!reader->hugepages)
+        *flag++ = "--no-huge";
+    if (reader->signs)
+        *flag++ = "--sign";
+    if (reader->has_default_limits)
+        *flag++ = "--default-limits";
+    execl("/proc/self/exe", "starling-bench", "replicate", "--role=writer", "--port", port,
+          "--peer", seed, "--key-file", key_file, keys, nodes, number, flags[0], flags[1], flags[2],
+          NULL);
+}
+
+static pid_t spawn_peer(const struct bench_replica *reader, uint32_t peer)
+{
+    const int key_fd = memfd_create("keys", 0);
+    if (key_fd < 0 || fchmod(key_fd, 0600) != 0 || dprintf(key_fd, "%s", reader->cluster_keys) < 0)
+        err(1, "cannot pass the key to peer %u", peer);
+    const pid_t parent = getpid(), pid = fork();
     if (pid < 0)
-        err(1, "cannot start the writer");
+        err(1, "cannot start peer %u", peer);
     if (pid == 0) {
         prctl(PR_SET_PDEATHSIG, SIGKILL);
         sched_setaffinity(0, sizeof(reader->cpus), &reader->cpus);
-        execl("/proc/self/exe", "starling-bench", "replicate", "--role=writer", "--port", port,
-              "--peer", peer, "--key-file", key_file, "--keys", keys,
-              reader->hugepages ? NULL : "--no-huge", NULL);
+        exec_peer(reader, peer, key_fd, parent);
         _exit(1);
     }
-    close(fd);
+    close(key_fd);
     return pid;
 }
 
@@ -225,9 +264,9 @@ static void add_trial(struct bench_delivery *sum, const struct bench_delivery *t
     sum->delivered += trial->delivered;
     sum->elapsed_ns += trial->elapsed_ns;
     sum->clock_error_ns = SL_MAX(sum->clock_error_ns, trial->clock_error_ns);
-    sum->writer.cpu_ns += trial->writer.cpu_ns;
+    sum->peers.cpu_ns += trial->peers.cpu_ns;
     sum->reader.cpu_ns += trial->reader.cpu_ns;
-    sum->writer.sent_bytes += trial->writer.sent_bytes;
+    sum->peers.sent_bytes += trial->peers.sent_bytes;
     sum->reader.sent_bytes += trial->reader.sent_bytes;
 }
 
@@ -260,6 +299,19 @@ static double per_update(const struct load *load, uint64_t total)
     return (double)total / (double)load->sum.delivered;
 }
 
+/* Return the mean over the nodes other than the reader. */
+static double peer_cpu_ns(const struct load *load)
+{
+    return per_update(load, load->sum.peers.cpu_ns) / (options.nodes - 1);
+}
+
+/* Return the bytes that all nodes sent, per update and node that receives it. */
+static double wire_bytes(const struct load *load)
+{
+    return per_update(load, load->sum.peers.sent_bytes + load->sum.reader.sent_bytes) /
+           (options.nodes - 1);
+}
+
 static double latency_ns(const struct load *load, double percentile)
 {
     return (double)sl_histogram_percentile(load->latency_ns, percentile);
@@ -279,44 +331,47 @@ static json_t *load_json(const struct load *load)
                                "rejected", (json_int_t)sum->rejected, "delivered",
                                (json_int_t)sum->delivered, "delivered_per_s", load->per_s.median,
                                "delivered_min", load->per_s.min, "delivered_max", load->per_s.max);
-    json_t *costs = json_pack("{s:f, s:f, s:f, s:I, s:{s:f, s:f, s:f, s:f}}", "writer_cpu_ns",
-                              per_update(load, sum->writer.cpu_ns), "reader_cpu_ns",
-                              per_update(load, sum->reader.cpu_ns), "wire_bytes",
-                              per_update(load, sum->writer.sent_bytes + sum->reader.sent_bytes),
-                              "clock_error_ns", (json_int_t)sum->clock_error_ns, "latency_ns",
-                              "p50", latency_ns(load, 50), "p99", latency_ns(load, 99), "p99.9",
-                              latency_ns(load, 99.9), "max", latency_ns(load, 100));
+    json_t *costs =
+        json_pack("{s:f, s:f, s:f, s:I, s:{s:f, s:f, s:f, s:f}}", "writer_cpu_ns",
+                  peer_cpu_ns(load), "reader_cpu_ns", per_update(load, sum->reader.cpu_ns),
+                  "wire_bytes", wire_bytes(load), "clock_error_ns", (json_int_t)sum->clock_error_ns,
+                  "latency_ns", "p50", latency_ns(load, 50), "p99", latency_ns(load, 99), "p99.9",
+                  latency_ns(load, 99.9), "max", latency_ns(load, 100));
     json_object_update_new(result, costs);
     return result;
 }
 
 static void print_json(const struct bench_replica *replica, const struct load *loads,
-                       uint32_t count)
+                       uint32_t count, uint64_t compared_keys)
 {
     json_t *rows = json_array();
     for (uint32_t i = 0; i < count; i++)
         json_array_append_new(rows, load_json(&loads[i]));
-    bench_json_print(json_pack("{s:s, s:s%, s:i, s:i, s:b, s:b, s:b, s:b, s:i, s:i, s:o}", "kind",
-                               "replicate", "port", options.port, strcspn(options.port, ":"),
-                               "keys", options.keys, "window", options.window, "churn",
-                               options.churn, "write_queue", options.write_queue, "hugepages",
-                               replica->hugepages, "shares_cpus", shares_cpus(replica), "trials",
-                               options.repetitions, "trial_ms", options.trial_ms, "loads", rows));
+    json_t *result =
+        json_pack("{s:s, s:s%, s:i, s:i, s:b, s:b}", "kind", "replicate", "port", options.port,
+                  strcspn(options.port, ":"), "nodes", options.nodes, "writers", options.writers,
+                  "signed", options.sign, "default_limits", options.default_limits);
+    json_t *trials = json_pack(
+        "{s:i, s:i, s:b, s:b, s:b, s:b, s:i, s:i, s:I, s:o}", "keys", options.keys, "window",
+        options.window, "churn", options.churn, "write_queue", options.write_queue, "hugepages",
+        replica->hugepages, "shares_cpus", shares_cpus(replica), "trials", options.repetitions,
+        "trial_ms", options.trial_ms, "compared_keys", (json_int_t)compared_keys, "loads", rows);
+    json_object_update_new(result, trials);
+    bench_json_print(result);
 }
 
 static void print_row(const struct load *load)
 {
     const struct bench_delivery *sum = &load->sum;
     printf("  %-9s %11.0f %9.0f %9.0f %6.1f %9.1f %9.1f %9.1f %9.2f %9" PRIu64 "\n", load->name,
-           load->per_s.median, per_update(load, sum->writer.cpu_ns),
-           per_update(load, sum->reader.cpu_ns),
-           per_update(load, sum->writer.sent_bytes + sum->reader.sent_bytes),
-           latency_ns(load, 50) / 1e3, latency_ns(load, 99) / 1e3, latency_ns(load, 99.9) / 1e3,
-           100 - 100 / per_update(load, sum->accepted), sum->rejected);
+           load->per_s.median, peer_cpu_ns(load), per_update(load, sum->reader.cpu_ns),
+           wire_bytes(load), latency_ns(load, 50) / 1e3, latency_ns(load, 99) / 1e3,
+           latency_ns(load, 99.9) / 1e3, 100 - 100 / per_update(load, sum->accepted),
+           sum->rejected);
 }
 
 static void print_text(const struct bench_replica *replica, const struct load *loads,
-                       uint32_t count)
+                       uint32_t count, uint64_t compared_keys)
 {
     uint64_t clock_error_ns = 0;
     printf("%s %u keys%s over %.*s: encrypted, %s hugepages, %u trials of %u ms\n",
@@ -324,6 +379,9 @@ static void print_text(const struct bench_replica *replica, const struct load *l
            options.write_queue ? " through a write queue" : "", (int)strcspn(options.port, ":"),
            options.port, replica->hugepages ? "with" : "without", options.repetitions,
            options.trial_ms);
+    printf("  %u nodes, of which %u write%s, %s, %s bandwidth limits\n", options.nodes,
+           options.writers, options.writers == 1 ? "s" : "", options.sign ? "signed" : "unsigned",
+           options.default_limits ? "with the default" : "without");
     printf("  %-9s %11s %9s %9s %6s %9s %9s %9s %9s %9s\n", "load", "delivered/s", "writer ns",
            "reader ns", "bytes", "p50 us", "p99 us", "p99.9 us", "skipped %", "rejected");
     for (uint32_t i = 0; i < count; i++) {
@@ -332,6 +390,9 @@ static void print_text(const struct bench_replica *replica, const struct load *l
     }
     printf("  CPU time%s and wire bytes are per delivered update.\n",
            replica->dpdk != NULL ? " (without empty polls)" : "");
+    if (options.nodes > 2)
+        puts("  \"writer ns\" and \"bytes\" are divided by the number of the reader's peers.");
+    printf("  At the end, all nodes had the same %" PRIu64 " keys and values.\n", compared_keys);
     if (options.role != ROLE_BOTH)
         printf("  The writer's clock is estimated, so latencies can be off by %.1f us.\n",
                (double)clock_error_ns / 1e3);
@@ -352,23 +413,32 @@ static int save_histograms(const struct load *loads, uint32_t count)
     return bench_report_files_write(&options.files, &report);
 }
 
-static void run_reader(struct bench_replica *replica, struct load *loads, uint32_t count)
+/* Return the number of keys that the nodes had in the end. */
+static uint64_t run_reader(struct bench_replica *replica, struct load *loads, uint32_t count)
 {
     const bool is_local = options.role == ROLE_BOTH;
-    struct bench_reader reader = {
-        .replica = replica, .shares_clock = is_local, .window = options.window};
-    const pid_t writer = is_local ? spawn_writer(replica) : 0;
-    bench_progress("waiting for the writer and its keys");
+    const uint32_t local_peers = is_local ? options.nodes - 1 : 0;
+    struct bench_reader reader = {.replica = replica,
+                                  .shares_clock = is_local,
+                                  .writers = options.writers,
+                                  .window = options.window};
+    pid_t pids[BENCH_PEERS_MAX];
+    for (uint32_t peer = 0; peer < local_peers; peer++)
+        pids[peer] = spawn_peer(replica, peer);
+    bench_progress("waiting for the other nodes and their keys");
     bench_reader_prepare(&reader);
     for (uint32_t i = 0; i < count; i++)
         measure_load(&reader, &loads[i], loads[0].per_s.median);
+    bench_progress("comparing the copies");
+    const uint64_t compared_keys = bench_reader_compare_copies(&reader);
     bench_progress_end();
-    if (is_local) {
-        kill(writer, SIGKILL);
-        waitpid(writer, NULL, 0);
-    } else {
+    if (!is_local)
         bench_reader_finish(&reader);
+    for (uint32_t peer = 0; peer < local_peers; peer++) {
+        kill(pids[peer], SIGKILL);
+        waitpid(pids[peer], NULL, 0);
     }
+    return compared_keys;
 }
 
 static int run_replicate(char **argv)
@@ -376,10 +446,19 @@ static int run_replicate(char **argv)
     static struct bench_replica replica;
     static struct load loads[LOADS_MAX];
     const uint32_t count = parse_loads(loads);
+    check_node_counts();
+    if (options.keys == 0)
+        options.keys = options.sign ? SIGNED_KEYS : KEYS;
+    if (options.window == 0)
+        options.window = options.sign ? SIGNED_WINDOW : WINDOW;
     replica = (struct bench_replica){
         .role = options.role == ROLE_WRITER ? BENCH_THREAD_WRITER : BENCH_THREAD_READER,
         .keys = options.keys,
+        .nodes = options.nodes,
+        .peer = options.peer_number,
         .hugepages = !options.no_huge,
+        .signs = options.sign,
+        .has_default_limits = options.default_limits,
         .argv = argv,
     };
     parse_port(&replica.spec);
@@ -392,11 +471,11 @@ static int run_replicate(char **argv)
         bench_writer_run(&replica);
         return 0;
     }
-    run_reader(&replica, loads, count);
-    (options.json ? print_json : print_text)(&replica, loads, count);
+    const uint64_t compared_keys = run_reader(&replica, loads, count);
+    (options.json ? print_json : print_text)(&replica, loads, count, compared_keys);
     return save_histograms(loads, count) == 0 ? 0 : 1;
 }
 
 const struct bench_command bench_replicate = {
-    "replicate", "key updates from one embedded node to a consumer on another", option_table,
+    "replicate", "key updates from embedded nodes to a consumer on another", option_table,
     run_replicate};

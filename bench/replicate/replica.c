@@ -4,7 +4,10 @@
 #include <err.h>
 #include <signal.h>
 #include <stdio.h>
+#include <unistd.h>
 
+#include "lib/base/mix.h"
+#include "lib/crypto/sign/credential.h"
 #include "lib/starling/state.h"
 
 static volatile sig_atomic_t caught_signal;
@@ -28,6 +31,8 @@ static void defer_signals(void)
 
 void bench_replica_pin(const struct bench_replica *replica, enum bench_thread thread)
 {
+    if (replica->nodes > 2)
+        return;
     int skip = (int)thread % CPU_COUNT(&replica->cpus);
     size_t cpu = CPU_SETSIZE - 1;
     while (!CPU_ISSET(cpu, &replica->cpus) || skip-- > 0)
@@ -43,23 +48,38 @@ bool bench_replica_shares_cpu(const struct bench_replica *replica, enum bench_th
                               bool uses_queue)
 {
     const int cpus = CPU_COUNT(&replica->cpus);
+    if (replica->nodes > 2)
+        return (int)replica->nodes > cpus;
     return (int)thread % cpus + cpus <= (uses_queue ? BENCH_THREAD_PRODUCER : BENCH_THREAD_WRITER);
+}
+
+static void generate_node_key(char text[SL_CREDENTIAL_BYTES])
+{
+    struct sl_credential credential = {.kind = SL_CREDENTIAL_NODE_KEY};
+    if (getentropy(credential.seed, sizeof(credential.seed)) != 0 ||
+        sl_credential_print(&credential, text, SL_CREDENTIAL_BYTES) == 0)
+        errx(1, "cannot generate a signing key");
 }
 
 static void create_node(struct bench_replica *replica)
 {
-    char max_keys[48], max_member_keys[48];
+    char max_keys[48], max_member_keys[48], name[16] = "reader", node_key[SL_CREDENTIAL_BYTES];
     const uint32_t capacity = replica->keys * 100 / BENCH_STORE_PERCENT;
     snprintf(max_keys, sizeof(max_keys), "kv_max_keys=%u", capacity);
     snprintf(max_member_keys, sizeof(max_member_keys), "kv_max_member_keys=%u", capacity);
-    const char *const settings[] = {max_keys, max_member_keys, "bandwidth_limit=none",
-                                    "state_bandwidth_limit=none", NULL};
+    const char *const settings[] = {"bandwidth_limit=none", "state_bandwidth_limit=none", max_keys,
+                                    max_member_keys, NULL};
+    if (replica->role != BENCH_THREAD_READER)
+        snprintf(name, sizeof(name), "peer%u", replica->peer);
+    if (replica->signs)
+        generate_node_key(node_key);
     struct sl_node_options options = {
         .size_bytes = sizeof(options),
         .cluster = "starling-bench",
-        .name = replica->role == BENCH_THREAD_READER ? "reader" : "writer",
+        .name = name,
+        .node_key = replica->signs ? node_key : NULL,
         .keys = replica->cluster_keys,
-        .settings = settings,
+        .settings = replica->has_default_limits ? &settings[2] : settings,
     };
     *(sl_endpoint_is_v4(&replica->address) ? &options.v4 : &options.v6) = replica->address;
     if (replica->spec.kind == SL_PORT_UDP)
@@ -71,7 +91,7 @@ static void create_node(struct bench_replica *replica)
 void bench_replica_open(struct bench_replica *replica)
 {
     const bool is_reader = replica->role == BENCH_THREAD_READER;
-    const char *prefix = is_reader ? BENCH_WRITER_PREFIX : BENCH_READER_PREFIX;
+    const char *prefix = is_reader ? BENCH_PREFIX : BENCH_CONTROL_PREFIX;
     if (sched_getaffinity(0, sizeof(replica->cpus), &replica->cpus) != 0)
         err(1, "cannot read the CPU affinity");
     defer_signals();
@@ -92,7 +112,7 @@ void bench_replica_poll(struct bench_replica *replica, uint64_t wake_ns, bench_c
     struct sl_change changes[BENCH_REPLICA_BURST];
     bool had_work = wake_ns == 0;
     if (caught_signal != 0)
-        errx(1, caught_signal == SIGCHLD ? "the writer has exited" : "interrupted");
+        errx(1, caught_signal == SIGCHLD ? "another node has exited" : "interrupted");
     if (replica->dpdk != NULL)
         had_work |= bench_replica_dpdk_poll(replica);
     else
@@ -122,6 +142,54 @@ bool bench_change_read(const struct sl_change *change, const char *name, void *v
         return false;
     memcpy(value, change->value, bytes);
     return true;
+}
+
+void bench_replica_read_reply(struct bench_replica *replica, const struct sl_change *change)
+{
+    struct bench_reply reply;
+    if (bench_change_read(change, BENCH_REPLY_KEY, &reply, sizeof(reply)) &&
+        reply.peer < BENCH_PEERS_MAX)
+        replica->replies[reply.peer] = reply;
+}
+
+bool bench_replica_has_replies(const struct bench_replica *replica, uint32_t peers, uint32_t number)
+{
+    for (uint32_t peer = 0; peer < peers; peer++) {
+        if (replica->replies[peer].number < number)
+            return false;
+    }
+    return true;
+}
+
+static uint64_t hash_bytes(uint64_t hash, const uint8_t *bytes, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        hash = sl_hash_mix(hash, bytes[i]);
+    return hash;
+}
+
+struct bench_digest bench_replica_digest(struct bench_replica *replica, bench_changes_fn handle,
+                                         void *context)
+{
+    struct bench_digest digest = {0};
+    struct sl_subscription *snapshot;
+    struct sl_change change = {0};
+    int rc = sl_subscription_create(replica->node, BENCH_UPDATE_PREFIX, strlen(BENCH_UPDATE_PREFIX),
+                                    0, &snapshot);
+    while (rc >= 0 && change.type != SL_CHANGE_SNAPSHOT_END) {
+        rc = sl_subscription_read_burst(snapshot, &change, 1);
+        if (rc == 1 && change.type == SL_CHANGE_SET) {
+            const uint64_t name_hash = hash_bytes(change.member_id, change.name, change.name_bytes);
+            digest.hash += hash_bytes(name_hash, change.value, change.value_bytes);
+            digest.keys++;
+        }
+        if (rc == 0 || digest.keys % BENCH_REPLICA_BURST == 0)
+            bench_replica_poll(replica, 0, handle, context);
+    }
+    if (rc < 0)
+        errx(1, "cannot read the local copy: %s", strerror(-rc));
+    sl_subscription_destroy(snapshot);
+    return digest;
 }
 
 struct bench_usage bench_replica_usage_start(struct bench_replica *replica, bool uses_queue)

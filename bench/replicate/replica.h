@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * One of the two nodes of `starling-bench replicate`, driven through the public API. A process has
+ * A node of `starling-bench replicate`, driven through the public API. A process has
  * only one. On failure, these functions print an error and exit.
  */
 #include <sched.h>
@@ -14,7 +14,7 @@
 
 /* Packets, writes, or changes per call. */
 #define BENCH_REPLICA_BURST  32
-/* Time to wait for the other node. It is long enough to start that node by hand. */
+/* Time to wait for another node. It is long enough to start that node by hand. */
 #define BENCH_PEER_TIMEOUT_S 60
 /* Share of the store's capacity that the keys occupy. */
 #define BENCH_STORE_PERCENT  70
@@ -28,14 +28,17 @@ struct bench_replica {
     struct sl_port_spec spec;
     struct sl_endpoint address, seed;
     char cluster_keys[SL_KEY_FILE_BYTES];
-    uint32_t keys;
-    bool hugepages;
+    uint32_t keys; /* of all writers together */
+    uint32_t nodes;
+    uint32_t peer; /* this node's number, unless it is the reader */
+    bool hugepages, signs, has_default_limits;
     char **argv;
 
     cpu_set_t cpus; /* the affinity with which the process started */
     struct sl_node *node;
     struct sl_subscription *subscription;
     uint64_t sent_bytes;
+    struct bench_reply replies[BENCH_PEERS_MAX]; /* the latest one of each peer */
 
     int socket; /* libstarling only */
 
@@ -44,10 +47,10 @@ struct bench_replica {
     struct bench_busy_meter meter;
 };
 
-/* Start the node, and subscribe to the other node's keys. `replica` is used until exit. */
+/* Start the node, and subscribe to the keys of its role. `replica` is used until exit. */
 void bench_replica_open(struct bench_replica *replica);
 
-/* Pin the calling thread. */
+/* Pin the calling thread. With more than two nodes, the scheduler places it instead. */
 void bench_replica_pin(const struct bench_replica *replica, enum bench_thread thread);
 
 /* Return whether `thread` shares its CPU with another one if all of them run on this host. */
@@ -57,7 +60,7 @@ bool bench_replica_shares_cpu(const struct bench_replica *replica, enum bench_th
 typedef void (*bench_changes_fn)(void *context, const struct sl_change *changes, unsigned count);
 
 /*
- * Run the node once, and pass all of the other node's changes to `handle`. A node on a socket can
+ * Run the node once, and pass all changes of its subscription to `handle`. A node on a socket can
  * sleep until `wake_ns`. Pass 0 if the caller has done work since the previous call.
  */
 void bench_replica_poll(struct bench_replica *replica, uint64_t wake_ns, bench_changes_fn handle,
@@ -69,6 +72,17 @@ bool bench_replica_publish(struct bench_replica *replica, const char *name, cons
 
 /* If `change` sets the control key `name`, copy its value and return true. */
 bool bench_change_read(const struct sl_change *change, const char *name, void *value, size_t bytes);
+
+/* If `change` is a peer's reply, store it in `replies`. */
+void bench_replica_read_reply(struct bench_replica *replica, const struct sl_change *change);
+
+/* Return true if the first `peers` peers have replied to the request `number` or a later one. */
+bool bench_replica_has_replies(const struct bench_replica *replica, uint32_t peers,
+                               uint32_t number);
+
+/* Summarize the local copy of all writers' keys. Meanwhile, poll with `handle` and `context`. */
+struct bench_digest bench_replica_digest(struct bench_replica *replica, bench_changes_fn handle,
+                                         void *context);
 
 /* Start measuring. Pass the result to bench_replica_usage_since(). */
 struct bench_usage bench_replica_usage_start(struct bench_replica *replica, bool uses_queue);

@@ -5,6 +5,7 @@
 #include <pthread.h>
 
 #include "bench/prng.h"
+#include "lib/starling/members.h"
 
 /* Time after the end of a trial at which a writer that is behind schedule gives up. */
 #define OVERTIME_NS SL_SECOND_NS
@@ -12,7 +13,8 @@
 /* State of the thread that writes: worker 0, or a producer with a write queue. */
 struct load {
     struct bench_request request;
-    uint32_t keys;
+    uint32_t peer;
+    uint32_t keys; /* this writer's share */
     uint64_t start_ns, end_ns;
     uint64_t planned, attempted, rejected; /* writes of this request */
     uint64_t first_serial;                 /* accepted writes of earlier requests */
@@ -35,9 +37,12 @@ static void handle_changes(void *context, const struct sl_change *changes, unsig
 {
     struct writer *writer = context;
     for (const struct sl_change *change = changes; change < changes + count; change++) {
-        uint64_t serial;
-        if (bench_change_read(change, BENCH_PROGRESS_KEY, &serial, sizeof(serial)))
-            __atomic_store_n(&writer->consumed_serial, serial, __ATOMIC_RELAXED);
+        uint64_t serials[BENCH_PEERS_MAX] = {0};
+        if (bench_change_read(change, BENCH_PROGRESS_KEY, serials,
+                              writer->request.writers * sizeof(serials[0])))
+            __atomic_store_n(&writer->consumed_serial, serials[writer->replica->peer],
+                             __ATOMIC_RELAXED);
+        bench_replica_read_reply(writer->replica, change);
         bench_change_read(change, BENCH_REQUEST_KEY, &writer->request, sizeof(writer->request));
     }
 }
@@ -47,10 +52,18 @@ static uint64_t last_serial(const struct load *load)
     return load->first_serial + load->attempted - load->rejected;
 }
 
-/* Return when a write of an open loop is due. */
+/* Return this peer's part of `total` things that are dealt to the writers in turn. */
+static uint64_t share_of(const struct load *load, uint64_t total)
+{
+    const uint32_t writers = load->request.writers;
+    return load->peer < writers ? total / writers + (load->peer < total % writers) : 0;
+}
+
+/* Return when a write of an open loop is due. The writers take turns on one schedule. */
 static uint64_t scheduled_ns(const struct load *load, uint64_t write)
 {
-    return load->start_ns + (uint64_t)((double)write * (1e9 / load->request.rate));
+    const uint64_t position = write * load->request.writers + load->peer;
+    return load->start_ns + (uint64_t)((double)position * (1e9 / load->request.rate));
 }
 
 /* A trial has at least one write, even if the thread was preempted for all of its duration. */
@@ -66,7 +79,7 @@ static unsigned count_due_writes(const struct writer *writer, uint64_t now_ns)
         (unsigned)SL_MIN(load->planned - load->attempted, (uint64_t)BENCH_REPLICA_BURST);
     if (load->request.rate == 0) {
         const uint64_t consumed = __atomic_load_n(&writer->consumed_serial, __ATOMIC_RELAXED);
-        return last_serial(load) < consumed + load->request.window ? limit : 0;
+        return last_serial(load) < consumed + share_of(load, load->request.window) ? limit : 0;
     }
     unsigned count = 0;
     while (count < limit && scheduled_ns(load, load->attempted + count) <= now_ns)
@@ -115,7 +128,8 @@ static bool write_burst(struct writer *writer, uint64_t now_ns)
         values[i] = (struct bench_update){
             .due_ns = load->request.rate == 0 ? now_ns : scheduled_ns(load, write),
             .serial = last_serial(load) + i + 1,
-            .request = load->request.number};
+            .request = load->request.number,
+            .writer = load->peer};
         writes[i] = (struct sl_write){.name = &keys[i],
                                       .name_bytes = sizeof(keys[i]),
                                       .value = &values[i],
@@ -185,33 +199,81 @@ static void write_from_producer(struct writer *writer)
     pthread_join(thread, NULL);
 }
 
-static void plan_load(struct load *load, const struct bench_request *request)
+static void plan_load(struct load *load, const struct bench_request *request, uint32_t keys)
 {
     load->first_serial = last_serial(load);
     load->churned += load->request.type == BENCH_REQUEST_CHURN ? load->attempted : 0;
     load->attempted = load->rejected = load->producer_idle_ns = 0;
     load->request = *request;
+    load->keys = (uint32_t)share_of(load, keys);
     load->start_ns = bench_now_ns();
     load->end_ns = load->start_ns + request->trial_ms * (SL_SECOND_NS / 1000);
-    load->planned = request->type == BENCH_REQUEST_FILL ? load->keys : UINT64_MAX;
+    load->planned = share_of(load, request->type == BENCH_REQUEST_FILL ? keys : UINT64_MAX);
     if (request->rate != 0) {
-        load->planned = ((uint64_t)request->rate * request->trial_ms + 999) / 1000;
+        load->planned = share_of(load, ((uint64_t)request->rate * request->trial_ms + 999) / 1000);
         load->end_ns += OVERTIME_NS;
     }
 }
 
+static bool sees_all_members(const struct writer *writer)
+{
+    struct sl_member members[BENCH_PEERS_MAX + 1] = {{.size_bytes = sizeof(members[0])}};
+    return sl_node_members(writer->replica->node, 0, members, SL_COUNT_OF(members)) >
+           (int)writer->request.peers;
+}
+
+/* Each writer's reply to the previous request marks the end of its updates. */
+static bool has_all_updates(const struct writer *writer)
+{
+    return bench_replica_has_replies(writer->replica, writer->request.writers,
+                                     writer->request.number - 1);
+}
+
+static void poll_until(struct writer *writer, bool (*condition)(const struct writer *),
+                       const char *awaited)
+{
+    const uint64_t end_ns = bench_now_ns() + BENCH_PEER_TIMEOUT_S * SL_SECOND_NS;
+    while (!condition(writer)) {
+        if (bench_now_ns() >= end_ns)
+            errx(1, "peer %u still lacks %s after %d s; lower --nodes or --loads",
+                 writer->replica->peer, awaited, BENCH_PEER_TIMEOUT_S);
+        bench_replica_poll(writer->replica, end_ns, handle_changes, writer);
+    }
+}
+
+static void run_load(struct writer *writer)
+{
+    const bool uses_queue = writer->request.uses_queue;
+    writer->usage_start = bench_replica_usage_start(writer->replica, uses_queue);
+    plan_load(&writer->load, &writer->request, writer->replica->keys);
+    (uses_queue ? write_from_producer : write_from_worker)(writer);
+}
+
 static struct bench_reply serve_request(struct writer *writer)
 {
-    struct load *load = &writer->load;
-    struct bench_reply reply = {.number = writer->request.number, .keys = load->keys};
-    if (writer->request.type == BENCH_REQUEST_USAGE) {
-        reply.usage = bench_replica_usage_since(writer->replica, writer->usage_start);
+    struct bench_replica *replica = writer->replica;
+    const struct load *load = &writer->load;
+    struct bench_reply reply = {
+        .number = writer->request.number, .peer = replica->peer, .keys = replica->keys};
+    switch (writer->request.type) {
+    case BENCH_REQUEST_FILL:
+        poll_until(writer, sees_all_members, "members");
+        run_load(writer);
+        break;
+    case BENCH_REQUEST_OVERWRITE:
+    case BENCH_REQUEST_CHURN:
+        run_load(writer);
+        break;
+    case BENCH_REQUEST_USAGE:
+        poll_until(writer, has_all_updates, "updates");
+        reply.usage = bench_replica_usage_since(replica, writer->usage_start);
         reply.usage.cpu_ns -= load->producer_idle_ns;
-    } else if (writer->request.type != BENCH_REQUEST_TIME) {
-        const bool uses_queue = writer->request.uses_queue;
-        writer->usage_start = bench_replica_usage_start(writer->replica, uses_queue);
-        plan_load(load, &writer->request);
-        (uses_queue ? write_from_producer : write_from_worker)(writer);
+        break;
+    case BENCH_REQUEST_DIGEST:
+        reply.digest = bench_replica_digest(replica, handle_changes, writer);
+        break;
+    default:
+        break;
     }
     reply.accepted = load->attempted - load->rejected;
     reply.rejected = load->rejected;
@@ -219,10 +281,11 @@ static struct bench_reply serve_request(struct writer *writer)
     return reply;
 }
 
-/* Publish `reply`, and wait for the next request. */
+/* Publish `reply`, and wait for the next request. Other peers may still be in a trial. */
 static void await_request(struct writer *writer, const struct bench_reply *reply)
 {
-    const uint64_t end_ns = bench_now_ns() + BENCH_PEER_TIMEOUT_S * SL_SECOND_NS;
+    const uint64_t end_ns =
+        SL_MAX(bench_now_ns(), writer->load.end_ns) + BENCH_PEER_TIMEOUT_S * SL_SECOND_NS;
     for (bool is_sent = false; writer->request.number == reply->number;) {
         if (bench_now_ns() >= end_ns)
             errx(1, "no request from the reader for %d s; check the link, --peer, and --key-file",
@@ -235,8 +298,8 @@ static void await_request(struct writer *writer, const struct bench_reply *reply
 
 void bench_writer_run(struct bench_replica *replica)
 {
-    struct writer writer = {.replica = replica, .load.keys = replica->keys};
-    await_request(&writer, &(struct bench_reply){0});
+    struct writer writer = {.replica = replica, .load.peer = replica->peer};
+    await_request(&writer, &(struct bench_reply){.peer = replica->peer});
     while (writer.request.type != BENCH_REQUEST_EXIT) {
         const struct bench_reply reply = serve_request(&writer);
         await_request(&writer, &reply);

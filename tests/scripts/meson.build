@@ -9,7 +9,7 @@ test('bench-figures', find_program('python3'), args: files('bench_figures_test.p
 test('bench-cluster', find_program('python3'), args: [files('bench_cluster_test.py'), meson.project_build_root()], suite: 'tools',
   depends: [starlingd, starling_cli, starling_bench, bench_embedded_node, bench_memberlist_node], timeout: 300)
 test('bench-replicate', find_program('python3'), args: [files('replicate_test.py'), meson.project_build_root()], suite: 'tools',
-  depends: [starling_cli, starling_bench], timeout: 300)
+  depends: [starling_cli, starling_bench, starling_sim], timeout: 300)
 test('hooks', find_program('python3'), args: files('hooks_test.py'), suite: 'tools')
 test('guards', find_program('python3'), args: files('guards_test.py'), suite: ['tools', 'compiles'], timeout: 120)
 test('pages', find_program('python3'), args: files('pages_test.py'), suite: 'scripts')

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Smoke tests of `starling-bench replicate` and scripts/bench/replicate. Usage: replicate_test.py BUILD_DIRECTORY"""
+"""Smoke tests of `starling-bench replicate` and its scripts. Usage: replicate_test.py BUILD_DIRECTORY"""
 import json
 import os
 import shutil
@@ -42,6 +42,15 @@ class Replicate(unittest.TestCase):
         load, = self.measure("--churn", "--write-queue", "--loads=500")
         self.assertEqual((load["delivered"], load["rejected"]), (load["accepted"], 0))
 
+    def test_writers_share_the_load_and_all_nodes_end_with_all_keys(self):
+        flags = ["--port=udp", "--nodes=5", "--writers=3", "--window=128", "--loads=peak,1000", "--default-limits"]
+        run = json.loads(subprocess.check_output([*REPLICATE, *flags]))
+        self.assertEqual((run["compared_keys"], run["loads"][1]["accepted"]), (1000, 100))
+
+    def test_each_signed_update_carries_a_signature(self):
+        load, = self.measure("--port=udp", "--sign", "--loads=peak")
+        self.assertGreater(load["wire_bytes"], 16 + 32 + 64)
+
     @requires_root
     def test_latency_excludes_the_offset_of_the_writers_clock(self):
         if not Path("/proc/self/ns/time").exists():
@@ -54,7 +63,8 @@ class Replicate(unittest.TestCase):
         self.assertGreater(load["clock_error_ns"], 0)
 
     def test_invalid_options_are_usage_errors(self):
-        for flags in ("--loads=50%", "--loads=peak,", "--port=ring", "--port=udp --write-queue", "--role=reader --port=udp"):
+        for flags in ("--loads=50%", "--loads=peak,", "--port=ring", "--port=udp --write-queue", "--role=reader --port=udp",
+                      "--nodes=3", "--port=udp --writers=2"):
             self.assertEqual(subprocess.run([*REPLICATE, *flags.split()], capture_output=True, check=False).returncode, 2, flags)
 
     @requires_root
@@ -65,6 +75,14 @@ class Replicate(unittest.TestCase):
                         "--trial-time=100ms", "--loads=peak", "--cases", "udp", "redis"], check=True)
         subprocess.run([SCRIPTS / "bench/performance-page", f"--results={directory}", "--steps=render"], check=True)
         self.assertRegex((directory / "tables.md").read_text(), r"UDP over Redis \| \d")
+
+    @unittest.skipUnless(shutil.which("gnuplot"), "gnuplot is missing")
+    def test_rate_and_latency_are_plotted_against_cluster_size(self):
+        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        subprocess.run([SCRIPTS / "bench/cluster-size", f"--build={BUILD}", f"--out={directory}", "--trial-time=100ms",
+                        "--deadline=20ms", "--sizes=3", "simulated"], check=True)
+        for metric in ("rate", "latency"):
+            self.assertIn("all write", (directory / f"simulated-{metric}.svg").read_text())
 
 
 if __name__ == "__main__":
