@@ -559,14 +559,15 @@ static void run_owner(struct sl_engine *e, struct sl_group *group, const struct 
 
 /* ---- Standby ---- */
 
-/* Return true if this node could begin to serve even without `spare` of the willing voters. */
+/* Return true if this node could begin to serve with the votes in the bitmap `willing`. */
 static bool has_enough_voters(const struct sl_lease *lease, const struct sl_group *group,
-                              const struct sl_votes *votes, uint32_t spare)
+                              const struct sl_votes *votes, uint32_t willing)
 {
+    const bool is_majority = (uint32_t)__builtin_popcount(willing) >= sl_lease_majority(lease);
     if (group->config->quorum == SL_QUORUM_REQUIRED)
-        return votes->willing >= sl_lease_majority(lease) + spare && !sl_lease_is_isolated(lease);
-    return votes->willing >= sl_lease_majority(lease) + spare ||
-           (lease->now_ns >= lease->listen_ns && (votes->willing > spare || votes->replies == 0));
+        return is_majority && !sl_lease_is_isolated(lease);
+    return is_majority ||
+           (lease->now_ns >= lease->listen_ns && (willing != 0 || votes->replies == 0));
 }
 
 /* Predict whether an attempt would succeed, so that no owner gives way to a node that must wait. */
@@ -574,17 +575,16 @@ static void update_prospects(struct sl_lease *lease, struct sl_group *group,
                              const struct sl_votes *votes, const struct sl_contention *contention)
 {
     group->could_take_over =
-        has_enough_voters(lease, group, votes, 0) && !contention->awaits_consent;
+        has_enough_voters(lease, group, votes, votes->willing) && !contention->awaits_consent;
     /*
      * If a voter refuses a new standby, it must be able to win without the owner's vote, because a
      * rolling restart stops the owner next.
      */
     const bool is_new =
         !group->is_electable || lease->now_ns < lease->listen_ns + lease->duration_ns;
-    const struct sl_voter *owner = sl_voters_find(lease, votes->contender_id);
-    const uint32_t spare = is_new && owner != NULL &&
-                           sl_voter_is_willing(lease, owner, sl_lease_group_index(lease, group));
-    const bool is_rejected = votes->is_refused && !has_enough_voters(lease, group, votes, spare);
+    const struct sl_voter *owner = is_new ? sl_voters_find(lease, votes->contender_id) : NULL;
+    const uint32_t willing = votes->willing & ~(owner != NULL ? 1u << (owner - lease->voters) : 0);
+    const bool is_rejected = votes->is_refused && !has_enough_voters(lease, group, votes, willing);
     const bool is_electable = !is_rejected && (group->is_electable || group->could_take_over);
     __atomic_store_n(&group->is_electable, is_electable, __ATOMIC_RELAXED);
 }

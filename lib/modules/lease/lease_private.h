@@ -281,7 +281,7 @@ struct sl_contention {
 struct sl_votes {
     uint32_t own;     /* valid votes for this node */
     uint64_t own_ns;  /* when this node stops holding a majority of the votes */
-    uint32_t willing; /* see sl_voter_is_willing() */
+    uint32_t willing; /* bitmap of the voters that were recently willing to vote for this node */
     bool is_refused;  /* a voter rejects this node's voter list or candidacy */
     uint32_t replies; /* responsive voters; only they count in the fields below */
     uint32_t free;    /* voters whose vote is free or granted to this node */
@@ -450,9 +450,6 @@ void sl_proposal_handle_grant(struct sl_lease *lease, uint64_t id, const struct 
 /* Update step_ns and quorum_lost_ns from the voters' replies. */
 void sl_voters_update_reachability(struct sl_engine *e);
 struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group);
-/* Return true if the voter has recently shown that it would vote for this node. */
-bool sl_voter_is_willing(const struct sl_lease *lease, const struct sl_voter *voter,
-                         uint32_t group);
 
 /* contenders.c */
 void sl_contenders_add(struct sl_lease *lease, struct sl_group *group);

@@ -616,16 +616,6 @@ static void insert_sorted(uint64_t *values, uint32_t count, uint64_t value)
     values[count] = value;
 }
 
-static bool declines_to_vote(const struct sl_voter *voter, uint32_t group)
-{
-    return voter->refuses_list || withholds_vote(&voter->grant, group);
-}
-
-bool sl_voter_is_willing(const struct sl_lease *lease, const struct sl_voter *voter, uint32_t group)
-{
-    return !declines_to_vote(voter, group) && has_voted_recently(lease, voter);
-}
-
 struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
 {
     const struct sl_lease *lease = e->lease;
@@ -633,11 +623,12 @@ struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
     uint64_t ends_ns[SL_OWNER_VOTERS_MAX], ids[SL_OWNER_VOTERS_MAX];
     uint64_t valid_ns[SL_OWNER_VOTERS_MAX] = {0};
     SL_FOR_EACH_VOTER (voter, lease) {
-        insert_sorted(valid_ns, (uint32_t)(voter - lease->voters), voter->valid_ns[group]);
+        const uint32_t index = (uint32_t)(voter - lease->voters);
+        insert_sorted(valid_ns, index, voter->valid_ns[group]);
         votes.own += voter->valid_ns[group] > lease->now_ns;
-        votes.willing += sl_voter_is_willing(lease, voter, group);
-        if (declines_to_vote(voter, group) &&
-            lease->now_ns - voter->last_reply_ns <= 2 * lease->duration_ns)
+        const bool declines = voter->refuses_list || withholds_vote(&voter->grant, group);
+        votes.willing |= (uint32_t)(!declines && has_voted_recently(lease, voter)) << index;
+        if (declines && lease->now_ns - voter->last_reply_ns <= 2 * lease->duration_ns)
             votes.is_refused |= voter->refuses_list || !(voter->grant.flags & SL_GRANT_AWAY);
         if (!is_responsive(lease, voter))
             continue;
