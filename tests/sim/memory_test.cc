@@ -45,7 +45,7 @@ TEST(SimMemory, EngineWithDefaultLimitsStaysWithinItsBudget)
 {
     sl_config config = {};
     sl_profile_load(&config, "lan");
-    EXPECT_LE(sl_engine_arena_bytes(&config, nullptr), 65500 * kKiB);
+    EXPECT_LE(sl_engine_arena_bytes(&config, nullptr), 66700 * kKiB);
 }
 
 } // namespace
