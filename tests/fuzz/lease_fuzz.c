@@ -3,27 +3,14 @@
  * Fuzzes a node that is both candidate and voter with lease frames (through the fast path),
  * commands and clock advances.
  */
-#include <stdlib.h>
-#include <string.h>
-
-#include "lib/api/engine.h"
-#include "lib/api/fast.h"
-#include "lib/api/macros.h"
-#include "lib/api/profile.h"
-#include "lib/base/assert.h"
-#include "lib/base/hash.h"
-#include "lib/fastpath/lane.h"
-#include "lib/gossip/engine/preload.h"
+#include "lib/api/service.h"
+#include "lib/modules/lease/address_probe.h"
+#include "lib/modules/lease/aliases.h"
 #include "lib/modules/lease/lease_record.h"
-#include "lib/wire/input.h"
-#include "tests/fuzz/fuzz.h"
+#include "tests/fuzz/driver.h"
 
-#define MEMBERS           4
-#define STEPS_MAX         100 /* consecutive steps that report more work */
 #define LEASE_DURATION_NS 100000000ull
-#define GENERATION        1735689600
 
-static const char *const names[MEMBERS] = {"merlin", "kestrel", "hobby", "saker"};
 static const struct sl_owner_group groups[] = {
     {.name = "one",
      .preempt_delay_ns = LEASE_DURATION_NS,
@@ -39,43 +26,12 @@ static const struct sl_owner_group groups[] = {
 };
 
 struct run {
-    const uint8_t *at, *end;
-    struct sl_engine *engine;
-    struct sl_cluster cluster;
-    struct sl_counters counters;
-    struct sl_lane lane;
+    struct driver driver;
     struct sl_ask last_vote_request; /* the node's last ASK */
-    uint64_t now_ns;
-    uint8_t lent[SL_FRAME_BYTES];
+    uint8_t host_state;              /* what the host reports about the groups' addresses */
 };
 
-static uint64_t consume(struct run *r, size_t bytes)
-{
-    uint64_t value = 0;
-    for (; bytes > 0 && r->at < r->end; bytes--)
-        value = value << 8 | *r->at++;
-    return value;
-}
-
-static uint64_t id_of(const struct run *r, const char *name)
-{
-    return sl_member_id(&r->cluster, name, strlen(name));
-}
-
-static struct sl_endpoint address_of(uint64_t number)
-{
-    const uint8_t v4[4] = {192, 0, 2, (uint8_t)(1 + number)};
-    return sl_endpoint_v4(v4, SL_UDP_PORT);
-}
-
 /* ---- the host ---- */
-
-static bool alloc_buffer(void *context, struct sl_buffer *buffer)
-{
-    struct run *r = context;
-    *buffer = (struct sl_buffer){r->lent, sizeof(r->lent), NULL, 0};
-    return true;
-}
 
 static void on_send(void *context, struct sl_buffer *buffer, uint32_t length, enum sl_class traffic,
                     const struct sl_endpoint *to, uint32_t count, uint64_t to_id)
@@ -94,21 +50,30 @@ static void on_send(void *context, struct sl_buffer *buffer, uint32_t length, en
               sl_grant_record_read(at, bytes, &grant) || sl_handover_read(at, bytes, &handover));
 }
 
-static void on_event(void *context, const struct sl_event *event)
-{
-    (void)context;
-    SL_ASSERT(event->type < SL_EVENT_COUNT);
-}
-
-static void retire(void *context, struct sl_retire_ticket *ticket)
-{
-    (void)context;
-    sl_retire_done(ticket);
-}
-
 static uint64_t read_clock(void *context)
 {
-    return ((const struct run *)context)->now_ns;
+    return ((const struct driver *)context)->now_ns;
+}
+
+static bool is_confirmed(void *context, uint32_t group)
+{
+    return (((const struct run *)context)->host_state >> group & 1) == 0;
+}
+
+static void send_address_probe(void *context, uint32_t group, bool is_first)
+{
+    (void)context;
+    (void)is_first;
+    SL_ASSERT(group < 2);
+}
+
+static bool collect_address_answer(void *context, uint32_t group, struct sl_address_answer *out)
+{
+    const uint8_t state = ((const struct run *)context)->host_state;
+    (void)group;
+    *out =
+        (struct sl_address_answer){.mac = state >> 2 & 3, .own_mac = 2, .is_awaited = state & 16};
+    return (state & 32) == 0;
 }
 
 /* No reply from the voters may extend the deadline beyond 80% of the lease duration. */
@@ -120,74 +85,91 @@ static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
 
 /* ---- input actions ---- */
 
-static void step(struct run *r, const struct sl_input *input)
+/* The records are well formed, because a fuzzer cannot guess their IDs, hashes, and lengths. */
+static void consume_group_ids(struct driver *d, struct sl_group_ids *ids)
 {
-    struct sl_step done = sl_engine_step(r->engine, r->now_ns, input);
-    for (int i = 0; done.more; i++) {
-        SL_ASSERT(i < STEPS_MAX);
-        done = sl_engine_step(r->engine, r->now_ns, NULL);
+    ids->count = (uint32_t)consume(d, 1) % 4;
+    for (uint32_t i = 0; i < ids->count; i++) {
+        const uint32_t which = (uint32_t)consume(d, 1);
+        ids->all[i] = sl_group_id_from_config(&d->cluster, &groups[which % SL_COUNT_OF(groups)]);
+        ids->all[i].name += which / 128; /* another name for the same addresses */
     }
 }
 
-/*
- * Fills in the fields that a fuzzer cannot guess: the receiver, instance ID, request number, voter
- * list hash and group ID.
- */
-static void fix_up_record(struct run *r, uint8_t *record, uint32_t bytes)
+static uint32_t write_ask(struct run *r, uint8_t *record)
 {
-    if (record[0] == SL_RECORD_GRANT && bytes >= SL_GRANT_BYTES) {
-        sl_be64_store(record + 4, r->last_vote_request.instance_id);
-        sl_be32_store(record + 12, r->last_vote_request.number - record[15]);
-        for (uint32_t at = SL_GRANT_BYTES; at + 8 <= bytes; at += SL_HOLDER_BYTES)
-            sl_be64_store(record + at, id_of(r, names[record[at] % MEMBERS]));
-    } else if (record[0] == SL_RECORD_ASK && bytes >= SL_ASK_BYTES) {
-        sl_be64_store(record + 28, r->last_vote_request.voters_hash);
-    }
-    if (record[0] != SL_RECORD_GRANT && bytes >= 12)
-        sl_be64_store(record + 4, id_of(r, names[0]));
-    if (record[0] == SL_RECORD_GRANT || bytes <= SL_GROUP_ID_BYTES)
-        return;
-    const uint8_t last = record[bytes - 1];
-    const struct sl_group_id id = sl_group_id_from_config(&r->cluster, &groups[last % 3]);
-    sl_be32_store(record + bytes - 12, id.name + last / 64); /* or another name for its addresses */
-    sl_be32_store(record + bytes - 8, id.v4);
-    sl_be32_store(record + bytes - 4, id.v6);
+    struct driver *d = &r->driver;
+    const uint32_t how = (uint32_t)consume(d, 1);
+    struct sl_ask ask = r->last_vote_request;
+    ask.voter_id = id_of(d, names[0]);
+    ask.instance_id = 1 + how % 8;
+    ask.version = (uint16_t)(ask.version + how / 64 % 3);
+    ask.number = (uint32_t)consume(d, 1);
+    ask.lease_duration_ms = (uint16_t)(LEASE_DURATION_NS / SL_MILLISECOND_NS << how / 8 % 4);
+    ask.wanted.bytes[0] = (uint8_t)consume(d, 1);
+    consume_group_ids(d, &ask.groups);
+    return sl_ask_record_write(record, &ask);
 }
 
-/* The frame has the exact size, so that AddressSanitizer sees every byte read past its end. */
-static void receive(struct run *r, uint64_t how)
+static uint32_t write_grant(struct run *r, uint8_t *record)
 {
-    const uint64_t sender = how % MEMBERS, wanted = 4 + consume(r, 2) % 1000;
-    const uint32_t length = SL_HEADER_BYTES + (uint32_t)wanted;
-    uint8_t *frame = calloc(1, length), *record = frame + SL_HEADER_BYTES;
-    struct sl_input *input = malloc(sl_input_bytes(SL_FRAME_BYTES));
-    const struct sl_header header = {.type = SL_FRAME_GOSSIP,
-                                     .cluster_id = r->cluster.id,
-                                     .sender_id = id_of(r, names[sender]),
-                                     .counter = 1};
-    SL_ASSERT(frame != NULL && input != NULL);
-    sl_header_write(frame, &header);
-    for (uint32_t i = 0; i < wanted; i++)
-        record[i] = (uint8_t)consume(r, 1);
-    if (how / MEMBERS % 4 != 0) {
-        sl_be16_store(record + 2, (uint16_t)wanted);
-        fix_up_record(r, record, (uint32_t)wanted);
+    struct driver *d = &r->driver;
+    const uint32_t how = (uint32_t)consume(d, 1);
+    struct sl_grant grant = {.instance_id = r->last_vote_request.instance_id,
+                             .number = r->last_vote_request.number - how % 4,
+                             .version = (uint16_t)(r->last_vote_request.version + how / 128),
+                             .holder_count = how / 4 % 4,
+                             .role_count = how / 16 % 4};
+    grant.flags = (uint8_t)consume(d, 1) & (SL_GRANT_NO_VOTE | SL_GRANT_SAME_LIST | SL_GRANT_AWAY);
+    grant.granted.bytes[0] = (uint8_t)consume(d, 1);
+    for (uint32_t i = 0; i < grant.role_count; i++) {
+        const uint32_t bits = (uint32_t)consume(d, 1);
+        grant.standings[i] = (struct sl_standing){bits & 7, bits >> 4 & 7, bits >> 7 & 1};
     }
-    struct sl_frame_io io = {.bytes = frame,
-                             .length_bytes = length,
-                             .capacity_bytes = length,
-                             .from = address_of(sender)};
-    (void)sl_fast_process_frame(sl_engine_fast_path_state(r->engine), &r->lane, r->now_ns, &io,
-                                input);
-    step(r, io.to_engine ? input : NULL);
-    free(input);
-    free(frame);
+    for (uint32_t i = 0; i < grant.holder_count; i++) {
+        const uint64_t member = consume(d, 1) % (MEMBERS + 1);
+        grant.holders[i].id = member < MEMBERS ? id_of(d, names[member]) : 0;
+        grant.holders[i].left_ms = (uint16_t)consume(d, 1);
+        grant.holders[i].groups.bytes[0] = (uint8_t)consume(d, 1);
+    }
+    return sl_grant_record_write(record, &grant);
+}
+
+static uint32_t write_handover(struct run *r, uint8_t *record)
+{
+    struct driver *d = &r->driver;
+    struct sl_handover handover = {.candidate_id = id_of(d, names[0]), .step = consume(d, 1) % 8};
+    consume_group_ids(d, &handover.groups);
+    return sl_handover_write(record, &handover);
+}
+
+/* Receive a record, on request with one byte damaged or another length. */
+static void receive_record(struct run *r, uint64_t how)
+{
+    static uint32_t (*const writers[])(struct run *, uint8_t *) = {write_ask, write_grant,
+                                                                   write_grant, write_handover};
+    struct driver *d = &r->driver;
+    uint8_t record[SL_FRAME_BYTES] = {0};
+    uint32_t bytes = writers[how / MEMBERS % SL_COUNT_OF(writers)](r, record);
+    if (how >= 240) {
+        bytes = 4 + (uint32_t)consume(d, 2) % 1000;
+        sl_be16_store(record + 2, (uint16_t)bytes);
+    }
+    if (how >= 208) {
+        const uint64_t at = consume(d, 1) % bytes;
+        record[at] = (uint8_t)consume(d, 1);
+    }
+    receive(d, how % MEMBERS, record, bytes);
 }
 
 static void command(struct run *r, uint64_t which)
 {
-    const uint32_t number = (uint32_t)consume(r, 1);
+    struct driver *d = &r->driver;
+    const uint32_t number = (uint32_t)consume(d, 1);
     const struct sl_owner_blocker blocker = {number % 4, number / 8, number / 4 % 2};
+    const struct sl_service_command service = {.service = number % 2 ? SL_SERVICE_DRAINING
+                                                                     : SL_SERVICE_SERVING,
+                                               .is_guarded = number / 2 % 2};
     struct sl_owner_move move = {.group = number % 4};
     struct sl_owner_voters list = {.version = r->last_vote_request.version + 1u};
     strcpy(move.to, names[number / 4 % MEMBERS]);
@@ -195,58 +177,41 @@ static void command(struct run *r, uint64_t which)
         if (number >> i & 1)
             strcpy(list.names[list.count++], names[(i + number / 16) % MEMBERS]);
     }
-    if (which < 64)
-        (void)sl_ownership_set_blocker(r->engine, r->now_ns, &blocker, sizeof(blocker));
+    if (which < 48)
+        (void)sl_ownership_set_blocker(d->engine, d->now_ns, &blocker, sizeof(blocker));
+    else if (which < 96)
+        (void)sl_ownership_move(d->engine, d->now_ns, &move, sizeof(move));
     else if (which < 128)
-        (void)sl_ownership_move(r->engine, r->now_ns, &move, sizeof(move));
+        r->host_state = (uint8_t)number;
+    else if (which < 176)
+        (void)sl_service_announce(d->engine, d->now_ns, &service, sizeof(service));
+    else if (which < 208)
+        (void)sl_ownership_propose_voters(d->engine, d->now_ns, &list, sizeof(list));
     else if (which < 240)
-        (void)sl_ownership_set_voters(r->engine, r->now_ns, &list, sizeof(list));
+        (void)sl_ownership_set_voters(d->engine, d->now_ns, &list, sizeof(list));
     else if (which < 250)
-        (void)sl_ownership_report_snapshot(r->engine, r->now_ns, NULL, 0);
+        (void)sl_ownership_report_snapshot(d->engine, d->now_ns, NULL, 0);
     else
-        (void)sl_engine_leave(r->engine, r->now_ns);
-    step(r, NULL);
+        (void)sl_engine_leave(d->engine, d->now_ns);
 }
 
-static void *create(struct run *r, const struct sl_ownership_config *ownership)
+/* Enable the features that depend on the host. */
+static void configure(struct run *r, uint64_t features)
 {
-    const struct sl_host host = {.context = r,
-                                 .alloc_buffer = alloc_buffer,
-                                 .send = on_send,
-                                 .event = on_event,
-                                 .retire = retire};
-    struct sl_config config;
-    SL_ASSERT(sl_profile_load(&config, "lan") == 0);
-    strcpy(config.cluster_name, "murmuration");
-    strcpy(config.name, names[0]);
-    config.v4 = address_of(0);
-    config.max_members = config.max_rumors = config.max_suspicions = 16;
-    config.kv_max_keys = config.max_events = 0;
-    config.ownership = ownership;
-    struct sl_arena arena = {.size_bytes = sl_engine_arena_bytes(&config, NULL)};
-    arena.base = aligned_alloc(SL_CACHE_LINE, arena.size_bytes);
-    SL_ASSERT(arena.base != NULL);
-    memset(arena.base, 0, arena.size_bytes);
-    r->cluster = sl_cluster_from_name(config.cluster_name);
-    r->engine = sl_engine_create(&arena, &config, NULL, &host, (struct sl_hash_key){1, 0},
-                                 GENERATION, r->now_ns);
-    SL_ASSERT(r->engine != NULL);
-    sl_lane_init(&r->lane, 0, 1, &r->counters);
-    for (uint32_t i = 0; i < MEMBERS; i++) {
-        const struct sl_identity identity = {.v4 = address_of(i),
-                                             .name = names[i],
-                                             .zone = "",
-                                             .name_bytes = (uint8_t)strlen(names[i])};
-        const struct sl_preload_member member = {id_of(r, names[i]), sl_engine_self_word(r->engine),
-                                                 &identity};
-        SL_ASSERT(sl_engine_preload(r->engine, &member, 1) == 0);
-    }
-    return arena.base;
+    struct sl_engine *engine = r->driver.engine;
+    const struct sl_address_prober prober = {r, send_address_probe, collect_address_answer};
+    if (features & 1)
+        sl_ownership_require_confirmation(engine, is_confirmed);
+    if (features & 2)
+        sl_ownership_set_prober(engine, 1, prober);
+    if (features & 4)
+        SL_ASSERT(sl_ownership_add_alias(engine, 0, (const uint8_t[]){192, 0, 2, 101}, NULL) == 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct run r = {.at = data, .end = data + size, .now_ns = SL_SECOND_NS};
+    struct run r = {.driver = {.at = data, .end = data + size}};
+    struct driver *d = &r.driver;
     const struct sl_ownership_config ownership = {.lease_duration_ns = LEASE_DURATION_NS,
                                                   .voters = {1, 3, {"merlin", "kestrel", "hobby"}},
                                                   .groups = groups,
@@ -254,21 +219,21 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                   .context = &r,
                                                   .read_clock = read_clock,
                                                   .set_deadline = set_deadline};
-    void *memory = create(&r, &ownership);
-    step(&r, NULL);
-    r.now_ns += SL_OWNER_LEASE_NS_MAX;
-    step(&r, NULL);
-    while (r.at < r.end) {
-        const uint64_t what = consume(&r, 1) % 4, how = consume(&r, 1);
-        if (what == 0) {
+    create(d, on_send, &ownership);
+    configure(&r, consume(d, 1));
+    step(d, NULL);
+    d->now_ns += SL_OWNER_LEASE_NS_MAX;
+    step(d, NULL);
+    while (d->at < d->end) {
+        const uint64_t what = consume(d, 1) % 4, how = consume(d, 1);
+        if (what == 0)
             command(&r, how);
-        } else if (what == 1) {
-            r.now_ns += how << consume(&r, 1) % 26;
-            step(&r, NULL);
-        } else {
-            receive(&r, how);
-        }
+        else if (what == 1)
+            d->now_ns += how << consume(d, 1) % 26;
+        else
+            receive_record(&r, how);
+        step(d, NULL);
     }
-    free(memory);
+    free(d->memory);
     return 0;
 }

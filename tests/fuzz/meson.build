@@ -10,6 +10,7 @@ fuzz_targets = [
   ['engine', 'engine', [dep_starling]],
   ['cluster', 'cluster', [dep_embed]],
   ['lease', 'lease', [dep_starling]],
+  ['query', 'query', [dep_starling]],
   ['state', 'state', [dep_starling]],
   ['log', 'log', [dep_starling]],
   ['policy', 'policy', [dep_starling]],
