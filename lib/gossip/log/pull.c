@@ -373,10 +373,10 @@ static const struct sl_order_tree *find_requested_range(const struct sl_logs *lo
                                                         struct sl_range *out)
 {
     const bool is_same_run = request->run == log->head.run;
-    *out =
-        (struct sl_range){.head = log->head, .verified = log->verified, .after = request->version};
+    const uint64_t after = SL_MIN(request->version, SL_ITEM_VERSION_MAX);
+    *out = (struct sl_range){.head = log->head, .verified = log->verified, .after = after};
     if (!request->wants_previous) {
-        out->after = is_same_run ? request->version : 0;
+        out->after = is_same_run ? after : 0;
         return sl_log_entries(logs, log);
     }
     /* This node may not have seen the requester's run begin. */
