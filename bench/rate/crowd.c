@@ -286,16 +286,6 @@ static void run_fast_path(struct emulator *emu, uint32_t member, uint8_t *frame,
         merge_alive_records(emu, (void *)input);
 }
 
-/* Each log has one entry, which anti-entropy delivers, so the node asks only for departed writers.
- */
-static void list_no_departed_writers(struct emulator *emu, uint32_t member, uint32_t probe)
-{
-    _Alignas(8) uint8_t frame[SL_HEADER_BYTES + SL_DEPARTED_BYTES];
-    uint32_t bytes = write_header(emu, frame, member, SL_FRAME_LOG, probe);
-    bytes += sl_departed_write(frame + bytes, &(struct sl_departed){.is_reply = true});
-    send_from_member(emu, member, frame, bytes);
-}
-
 /*
  * Emulate the member's engine. Reply to a PING_REQ with only a NACK: there is no loss, so the
  * target of an indirect probe must have crashed.
@@ -311,8 +301,6 @@ static void handle_frame(struct emulator *emu, uint32_t member, uint8_t *frame, 
         emu->member_state[member].has_validated = true;
     else if (header.type == SL_FRAME_PING_REQ)
         send_probe(emu, member, SL_FRAME_NACK, header.probe, &body);
-    else if (header.type == SL_FRAME_LOG && frame[SL_HEADER_BYTES] == SL_RECORD_DEPARTED)
-        list_no_departed_writers(emu, member, header.probe);
     else if (header.type == SL_FRAME_STATE_REQUEST && !emu->member_state[member].has_validated &&
              emu->node_slot != SL_SLOT_NONE)
         ping_node(emu, member);

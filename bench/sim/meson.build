@@ -51,6 +51,7 @@ sim_sources = files(
   'truth/picking.c',
   'truth/repairs.c',
   'truth/oracle.c',
+  'truth/sessions.c',
   'truth/tally.c',
   'world/sampler.c',
   'world/main_loop.c',

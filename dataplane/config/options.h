@@ -81,7 +81,7 @@ struct sl_options_plane_b {
     uint32_t mtu, vlan;
 };
 
-#define SL_GROUP_KEYS    15 /* number of options in a [vip NAME] section */
+#define SL_GROUP_KEYS    18 /* number of options in a [vip NAME] section */
 #define SL_GROUP_UPLINKS 4
 
 struct sl_options_uplinks {

@@ -510,7 +510,7 @@ static int run_command(struct sl_node *node, sl_command_run_fn command, const vo
                        uint32_t bytes)
 {
     struct sl_dpdk *d = (struct sl_dpdk *)(void *)node;
-    const struct sl_write_queues *queues = &d->write_queues;
+    struct sl_write_queues *queues = &d->write_queues;
     if (command == sl_command_leave)
         return sl_command_channel_run_sync(&d->command_channel, sl_write_queues_flush_and_leave,
                                            &queues, sizeof(queues));
@@ -569,6 +569,7 @@ static void init_node_handle(struct sl_dpdk *d, const struct sl_node_options *o)
         sl_key_epoch_check_clock_jump(&node->sealing->node, zero_us);
     sl_command_channel_init(&d->command_channel, d->runtime.workers[0], &node->guard);
     d->runtime.checker.guard = &node->guard;
+    sl_engine_set_write_queues(node->engine, sl_write_queues_flush, &d->write_queues);
 }
 
 static int set_error(int error, char *errbuf, const char *message)

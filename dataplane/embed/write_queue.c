@@ -11,6 +11,7 @@
 #include <errno.h>
 
 #include "dataplane/embed/state.h"
+#include "lib/api/tables.h"
 #include "lib/base/assert.h"
 #include "lib/embed/batches.h"
 
@@ -23,10 +24,18 @@
  */
 #define BLOCKED_NS_MAX   SL_SECOND_NS
 
+/* The writes whose acknowledgment the producer is waiting for. */
+struct checkpoint {
+    uint32_t term;
+    uint64_t position, count;
+    uint64_t version; /* one that includes them, or 0 until all have been applied */
+};
+
 struct sl_write_queue {
     /* Constant. */
     struct sl_write_queue *next;
     const struct sl_guard *guard;
+    const struct sl_engine *engine;
     sl_write_rejected_fn rejected;
     void *context;
     uint64_t size_bytes;
@@ -36,6 +45,8 @@ struct sl_write_queue {
     _Alignas(SL_CACHE_LINE) uint64_t queued;
     uint64_t reported, reported_errors;
     bool is_reporting;
+    uint64_t accepted_count, acknowledged_count;
+    struct checkpoint checkpoint;
 
     /* Written by worker 0. */
     _Alignas(SL_CACHE_LINE) uint64_t applied;
@@ -85,6 +96,7 @@ int sl_write_queue_create(struct sl_dpdk *d, size_t queue_bytes, sl_write_reject
         return -ENOMEM;
     memset(q, 0, allocated_bytes(size_bytes)); /* keep page faults out of the packet path */
     q->guard = &d->node.guard;
+    q->engine = sl_node_engine(sl_dpdk_node(d));
     q->rejected = rejected;
     q->context = context;
     q->size_bytes = size_bytes;
@@ -174,7 +186,28 @@ unsigned sl_write_queue_enqueue_burst(struct sl_write_queue *q, const struct sl_
             report_rejection(q, &writes[done], error);
     }
     __atomic_store_n(&q->queued, queued, __ATOMIC_RELEASE);
+    q->accepted_count += done;
     return done;
+}
+
+uint64_t sl_write_queue_acknowledged(struct sl_write_queue *q, uint32_t term)
+{
+    if (!is_usable(q))
+        return 0;
+    const struct sl_table *table = sl_engine_table(q->engine, term % SL_TABLES_MAX);
+    struct checkpoint *checkpoint = &q->checkpoint;
+    if (checkpoint->term != term || checkpoint->count == q->acknowledged_count)
+        *checkpoint = (struct checkpoint){term, q->queued, q->accepted_count, 0};
+    release_consumed_writes(q);
+    if (table == NULL || term == 0 || q->reported < checkpoint->position)
+        return q->acknowledged_count;
+    struct sl_table_status status;
+    sl_table_read_status(table, &status);
+    if (checkpoint->version == 0)
+        checkpoint->version = status.version;
+    if (status.term == term && status.acknowledged >= checkpoint->version)
+        q->acknowledged_count = checkpoint->count;
+    return q->acknowledged_count;
 }
 
 /* ---- Worker 0 ---- */
@@ -245,16 +278,24 @@ bool sl_write_queues_serve(struct sl_write_queues *queues, struct sl_engine_loop
     return sl_engine_loop_run_command(loop, run_batch, &q, sizeof(q)) != 0;
 }
 
-int sl_write_queues_flush_and_leave(struct sl_engine *engine, uint64_t now_ns, const void *queues,
-                                    uint32_t bytes)
+bool sl_write_queues_flush(void *queues, struct sl_engine *engine, uint64_t now_ns)
 {
-    const struct sl_write_queues *all;
-    SL_ASSERT(bytes == sizeof(all));
-    memcpy(&all, queues, sizeof(all));
-    for (struct sl_write_queue *q = first_queue(all); q != NULL; q = q->next) {
+    bool is_done = true;
+    for (struct sl_write_queue *q = first_queue(queues); q != NULL; q = q->next) {
         const uint64_t end = q->applied + pending_bytes(q);
         while (q->applied < end && consume_batch(q, engine, now_ns))
             continue;
+        is_done &= q->applied >= end;
     }
+    return is_done;
+}
+
+int sl_write_queues_flush_and_leave(struct sl_engine *engine, uint64_t now_ns, const void *queues,
+                                    uint32_t bytes)
+{
+    struct sl_write_queues *all;
+    SL_ASSERT(bytes == sizeof(all));
+    memcpy(&all, queues, sizeof(all));
+    (void)sl_write_queues_flush(all, engine, now_ns);
     return sl_engine_leave(engine, now_ns);
 }

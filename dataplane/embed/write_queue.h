@@ -23,6 +23,9 @@ bool sl_write_queues_have_work(const struct sl_write_queues *queues);
 /* Apply one batch from the next queue that has writes. Return false if none was consumed. */
 bool sl_write_queues_serve(struct sl_write_queues *queues, struct sl_engine_loop *loop);
 
+/* The sl_flush_writes_fn of a struct sl_write_queues. */
+bool sl_write_queues_flush(void *queues, struct sl_engine *engine, uint64_t now_ns);
+
 /*
  * Engine command: apply the writes that are queued, and then leave. The argument is a pointer to
  * the struct sl_write_queues.

@@ -27,7 +27,7 @@ static int get_kv_item(void *context, uint64_t originator_id, const char *key, s
 {
     struct sl_inspection *inspection = context;
     const struct sl_engine *engine = inspection->runtime->loop.engine;
-    const struct sl_kv *kv_store = sl_engine_kv_store(engine);
+    const struct sl_kv *kv_store = sl_engine_find_kv(engine, originator_id);
     if (kv_store == NULL)
         return -EOPNOTSUPP;
     if (originator_id == 0)
@@ -45,7 +45,8 @@ static int list_kv_items(void *context, const struct sl_kv_query *query, struct 
                          uint32_t count)
 {
     struct sl_inspection *inspection = context;
-    const struct sl_kv *kv_store = sl_engine_kv_store(inspection->runtime->loop.engine);
+    const struct sl_kv *kv_store =
+        sl_engine_find_kv(inspection->runtime->loop.engine, query->originator_id);
     if (kv_store == NULL)
         return -EOPNOTSUPP;
     urcu_qsbr_thread_online();
@@ -55,6 +56,12 @@ static int list_kv_items(void *context, const struct sl_kv_query *query, struct 
         fill_originator_name(inspection, &out[i]);
     urcu_qsbr_thread_offline();
     return (int)found;
+}
+
+static int list_tables(void *context, struct sl_node_table out[SL_TABLES_MAX])
+{
+    const struct sl_inspection *inspection = context;
+    return (int)sl_engine_list_tables(inspection->runtime->loop.engine, out);
 }
 
 struct sl_node_watch {
@@ -103,6 +110,7 @@ void sl_inspection_add_kv_state_ops(struct sl_node_access *access)
 {
     access->get = get_kv_item;
     access->state = list_kv_items;
+    access->tables = list_tables;
     access->watch = open_watch;
     access->watched = next_kv_change;
     access->unwatch = close_watch;

@@ -30,9 +30,10 @@ enum sl_value_type {
 
 /* Argument of sl_kv_set() and sl_kv_delete(). `bytes` holds the key and then the value. */
 struct sl_kv_write {
-    uint64_t ttl_ns;      /* rounded up to ms, at most SL_KV_TTL_NS_MAX; 0 never expires */
-    int64_t number;       /* the value, if `type` is SL_VALUE_NUMBER */
-    uint8_t type;         /* enum sl_value_type */
+    uint64_t ttl_ns; /* rounded up to ms, at most SL_KV_TTL_NS_MAX; 0 never expires */
+    int64_t number;  /* the value, if `type` is SL_VALUE_NUMBER */
+    uint32_t term;   /* of a table (lib/api/tables.h), or 0 for this node's keys; only in batches */
+    uint8_t type;    /* enum sl_value_type */
     uint8_t key_bytes;    /* 1..SL_KEY_BYTES_MAX; any bytes, except that tags are text */
     uint16_t value_bytes; /* at most SL_VALUE_BYTES_MAX; 0 for SL_VALUE_NUMBER */
     char bytes[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
@@ -65,22 +66,14 @@ static inline uint32_t sl_kv_write_bytes(const struct sl_kv_write *write)
 /*
  * Engine command: apply consecutive writes that have passed sl_kv_validate_write(). It stops at the
  * first failure, and also bounds its own latency. Deleting a missing key succeeds. Return the
- * number of writes applied or, if the first one fails, an error of sl_kv_set().
+ * number of writes applied or, if the first one fails, an error of sl_kv_set(), or -ESTALE if its
+ * term has ended.
  */
 int sl_kv_write_batch(struct sl_engine *engine, uint64_t now_ns, const void *writes,
                       uint32_t bytes);
 
 /* The most writes that sl_kv_write_batch() applies. */
 #define SL_KV_BATCH_MAX 32
-/*
- * Engine command: copy the keys of a member that is dead or has left, and those of any member's
- * previous run, into this node's log. Tags, and keys that this node has, are skipped. The argument
- * is the member's uint64_t ID, which may be this node's. Return 0, an error of sl_kv_set(), or:
- * - -EINPROGRESS: Some keys were copied. Repeat the command within a second to continue.
- * - -EAGAIN: The keys are still arriving, or another adoption is running.
- * - -ENOENT: This node has no keys of an ended run of the member.
- */
-int sl_kv_adopt(struct sl_engine *engine, uint64_t now_ns, const void *member_id, uint32_t bytes);
 
 /* Validate a write without an engine. Return 0, -EINVAL, or -EPERM. */
 int sl_kv_validate_write(const struct sl_kv_write *write, uint32_t bytes);
@@ -98,7 +91,8 @@ struct sl_kv_item {
     uint8_t type;      /* enum sl_value_type */
     uint8_t is_orphan; /* the member that wrote the value is dead or has left */
     uint8_t key_bytes;
-    uint8_t reserved[2];
+    uint8_t is_own_write; /* in a change of a table: this node's application made it */
+    uint8_t is_in_table;
     char key[SL_KEY_BYTES_MAX + 1]; /* NUL-terminated, but may also contain NULs */
     /* Name of the member that wrote the value, if known. Only the control socket fills it in. */
     char originator_name[SL_NAME_BYTES_MAX + 1];
@@ -113,6 +107,9 @@ const struct sl_kv *sl_engine_kv_store(const struct sl_engine *engine);
  * disabled. Clock skew affects the ages.
  */
 const struct sl_histogram *sl_engine_kv_age_histogram(const struct sl_engine *engine);
+
+/* Return a live member whose keys this node has been fetching for long since it joined, or 0. */
+uint64_t sl_engine_awaited_writer(const struct sl_engine *engine);
 
 /* Return the subscriber table, for use with lib/gossip/feed/watch.h. */
 struct sl_watches *sl_engine_watches(struct sl_engine *engine);

@@ -81,8 +81,6 @@
       "ranges of updates that this node could not pass on")                                        \
     X(state_rescans, "state.rescans", COUNTER, "",                                                 \
       "times that this node reread a member's change log to correct its copy")                     \
-    X(state_keys_adopted, "state.keys_adopted", COUNTER, "",                                       \
-      "keys copied from departed members and previous runs")                                       \
     X(state_hops, "state.hops", COUNTER, "",                                                       \
       "sum of the hop counts of key-value updates received through gossip")                        \
     X(state_future_timestamps, "state.future_timestamps", COUNTER, "",                             \
@@ -122,6 +120,16 @@
     X(vip_vote_replies, "vip.vote_replies", COUNTER, "", "replies sent by this node as a voter")   \
     X(vip_rx_bytes, "vip.rx_bytes", COUNTER, "bytes", "lease protocol bytes received")             \
     X(vip_tx_bytes, "vip.tx_bytes", COUNTER, "bytes", "lease protocol bytes sent")                 \
+    X(table_keys, "tables.keys", GAUGE, "", "keys in this node's copies of group tables")          \
+    X(table_updates, "tables.updates", COUNTER, "", "changes that this node has stored in tables") \
+    X(table_lag_ns, "tables.lag_ns", GAUGE, "ns",                                                  \
+      "how long the slowest standby has lacked a change of a table")                               \
+    X(table_copies_unverified, "tables.copies_unverified", GAUGE, "",                              \
+      "standbys' copies that are behind, incomplete, full, or out of reach")                       \
+    X(table_unverified_terms, "tables.unverified_takeovers", COUNTER, "",                          \
+      "times that this node took a table over without a verified copy")                            \
+    X(table_diverged_keys, "tables.diverged_keys", COUNTER, "",                                    \
+      "keys that this node dropped or rolled back to follow a new owner")                          \
     X(leave_incomplete, "leave_incomplete", GAUGE, "",                                             \
       "1 if this node left the cluster before all user events were sent")                          \
     X(leave_unconfirmed_changes, "leave_unconfirmed_changes", GAUGE, "",                           \

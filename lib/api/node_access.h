@@ -23,6 +23,7 @@
 #include "lib/api/planes.h"
 #include "lib/api/service.h"
 #include "lib/api/slices.h"
+#include "lib/api/tables.h"
 #include "lib/api/word.h"
 
 /*
@@ -243,7 +244,7 @@ enum sl_node_change_type {
     SL_NODE_CHANGE_SET,     /* `item` is the new value */
     SL_NODE_CHANGE_DELETED, /* deleted by its originator; `item` has no value */
     SL_NODE_CHANGE_EXPIRED,
-    SL_NODE_CHANGE_REAPED, /* evicted, or its originator was reaped or no longer lists it */
+    SL_NODE_CHANGE_REAPED, /* evicted, or its originator was reaped or has restarted */
 };
 
 /* A change to key-value state. */
@@ -344,6 +345,8 @@ struct sl_node_access {
                struct sl_kv_item *out);
     int (*state)(void *context, const struct sl_kv_query *query, struct sl_kv_item *out,
                  uint32_t count);
+    /* Like sl_engine_list_tables(). `get`, `state`, and `watch` accept their IDs as originators. */
+    int (*tables)(void *context, struct sl_node_table out[SL_TABLES_MAX]);
     /*
      * Start queuing changes that match the query, ignoring its after_id. The queue is bounded.
      * Return -EMFILE if there are too many watches.

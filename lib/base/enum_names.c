@@ -2,7 +2,7 @@
 /* Names of the public enumerators. The daemon's logs and control protocol use them too. */
 #include "lib/api/event_types.h"
 #include "lib/api/macros.h"
-#include "lib/starling/owner.h"
+#include "lib/starling/table.h"
 
 static const char *find_enum_name(const char *const *names, size_t count, uint64_t value)
 {
@@ -28,6 +28,16 @@ const char *sl_liveness_name(uint32_t status)
         [SL_MEMBER_LEFT] = "left",
     };
     return find_enum_name(names, SL_COUNT_OF(names), status);
+}
+
+const char *sl_copy_state_name(uint64_t state)
+{
+    static const char *const names[] = {
+        [SL_COPY_UNKNOWN] = "unknown",   [SL_COPY_INCOMPLETE] = "incomplete",
+        [SL_COPY_NO_SPACE] = "no-space", [SL_COPY_BEHIND] = "behind",
+        [SL_COPY_VERIFIED] = "verified",
+    };
+    return state < SL_COUNT_OF(names) ? names[state] : "unknown";
 }
 
 const char *sl_owner_reason_name(uint64_t reason)
@@ -58,6 +68,7 @@ const char *sl_owner_reason_name(uint64_t reason)
         [SL_OWNER_DEGRADED] = "degraded",
         [SL_OWNER_NO_OWN_ADDRESS] = "no-own-address",
         [SL_OWNER_ADDRESS_IN_USE] = "address-in-use",
+        [SL_OWNER_FETCHING] = "fetching-table",
     };
     return find_enum_name(names, SL_COUNT_OF(names), reason);
 }

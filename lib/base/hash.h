@@ -31,6 +31,7 @@ enum sl_hash_domain {
     SL_HASH_CLAIM_CONTENT = 6,
     SL_HASH_ITEM_CONTENT = 7,
     SL_HASH_TAG = 8,
+    SL_HASH_TABLE_ID = 9,
     SL_HASH_GROUP_NAME = 10,
     SL_HASH_GROUP_PREFIX = 11,
 };

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "lib/api/macros.h"
+#include "lib/api/tables.h"
 #include "lib/base/bytes.h"
 #include "lib/embed/embedded.h"
 #include "lib/gossip/kv/kv.h"
@@ -38,13 +39,15 @@ static bool is_valid_name(const void *name, uint32_t bytes)
 int sl_write_pack(const struct sl_write *write, struct sl_kv_write *out)
 {
     const uint32_t value_bytes = write->type == SL_WRITE_SET ? write->value_bytes : 0;
-    if (write->type > SL_WRITE_DELETE || write->reserved != 0 ||
-        !is_valid_name(write->name, write->name_bytes))
+    if (write->type > SL_WRITE_DELETE || !is_valid_name(write->name, write->name_bytes))
         return -EINVAL;
     if (value_bytes > SL_VALUE_BYTES_MAX || (write->value == NULL && value_bytes > 0))
         return -EINVAL;
+    if (write->is_in_table != (write->term != 0))
+        return write->is_in_table ? -ESTALE : -EINVAL;
     out->ttl_ns = write->ttl_ns;
     out->number = write->number;
+    out->term = write->term;
     out->type = (uint8_t)write->type;
     out->key_bytes = (uint8_t)write->name_bytes;
     out->value_bytes = (uint16_t)value_bytes;
@@ -63,6 +66,8 @@ struct sl_write sl_write_unpack(const struct sl_kv_write *packed)
         .name_bytes = packed->key_bytes,
         .value_bytes = packed->value_bytes,
         .type = packed->type,
+        .term = packed->term,
+        .is_in_table = packed->term != 0,
     };
 }
 
@@ -160,8 +165,12 @@ int sl_node_lookup_burst(const struct sl_node *node, struct sl_lookup *lookups, 
         return -EINVAL;
     const uint64_t now_ns = sl_node_now_ns(node);
     int found = 0;
-    for (unsigned at = 0; at < count; at += SL_KV_BATCH_MAX)
-        found += read_batch(sl_engine_kv_store(engine), now_ns, lookups + at,
-                            SL_MIN(count - at, SL_KV_BATCH_MAX));
+    for (unsigned at = 0, end = 0; at < count; at = end) {
+        const struct sl_kv *kv = sl_engine_find_kv(engine, lookups[at].member_id);
+        while (end < count && end - at < SL_KV_BATCH_MAX &&
+               sl_engine_find_kv(engine, lookups[end].member_id) == kv)
+            end++;
+        found += read_batch(kv, now_ns, lookups + at, end - at);
+    }
     return found;
 }

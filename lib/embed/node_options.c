@@ -190,7 +190,7 @@ static int copy_ownership(struct sl_node_options *options, struct sl_ownership_c
     if (config->groups == NULL || config->group_count > SL_OWNER_GROUPS_MAX)
         return 0; /* skip the copy; sl_ownership_check() validates the groups later */
     for (uint32_t i = 0; i < config->group_count; i++) {
-        if (!SL_SIZED_LOAD(&copy->groups[i], config->groups, i, address6))
+        if (!SL_SIZED_LOAD(&copy->groups[i], config->groups, i, table_max_bytes))
             return sl_node_fail_einval(
                 errbuf, SL_SIZE_ERROR("options.ownership->groups[0].", "sl_owner_group"));
     }

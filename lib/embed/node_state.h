@@ -17,6 +17,7 @@
 #include "lib/gossip/feed/feed.h"
 #include "lib/gossip/rumor/gossip.h"
 #include "lib/starling/node.h"
+#include "lib/starling/table.h"
 #include "lib/wire/input.h"
 
 __BEGIN_DECLS
@@ -24,9 +25,9 @@ __BEGIN_DECLS
 /* Size of the event feed, as log2 of its 8-byte words: 256 KB, or at least 256 events. */
 #define SL_EMBED_FEED_BITS 15
 
-/* Maximum RCU grace periods that an engine tracks: one per store, one for the heads of the change
- * logs, and one per rumor block. */
-#define SL_EMBED_TICKETS (SL_STORE_KINDS + 1 + SL_RUMOR_BLOCKS)
+/* Maximum RCU grace periods that an engine tracks: one per store and table, one for the heads of
+ * the change logs, and one per rumor block. */
+#define SL_EMBED_TICKETS (SL_STORE_KINDS + SL_TABLES_MAX + 1 + SL_RUMOR_BLOCKS)
 
 /* State that a node has only if its engine runs in the caller's thread. */
 struct sl_node_local {

@@ -7,6 +7,7 @@
 #include "lib/api/kv_state.h"
 #include "lib/api/macros.h"
 #include "lib/api/message.h"
+#include "lib/api/tables.h"
 #include "lib/api/user_event.h"
 #include "lib/embed/batches.h"
 #include "lib/embed/embedded.h"
@@ -96,7 +97,7 @@ static int read_item(const struct sl_node *node, uint64_t member_id, const void 
     const struct sl_engine *engine = sl_node_engine(node);
     if (engine == NULL || key == NULL)
         return engine == NULL ? -EBADF : -EINVAL;
-    const struct sl_kv *kv = sl_engine_kv_store(engine);
+    const struct sl_kv *kv = sl_engine_find_kv(engine, member_id);
     const bool is_found =
         kv != NULL && sl_kv_get(kv, member_id, key, key_bytes, sl_node_now_ns(node), item);
     return is_found ? 0 : -ENOENT;
@@ -163,8 +164,8 @@ unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
     const struct sl_engine *engine = sl_node_engine(node);
     struct name_list list = {.names = keys, .capacity = keys != NULL ? count : 0};
     if (engine != NULL && member_id != 0)
-        sl_kv_for_each(sl_engine_kv_store(engine), member_id, SL_KV_ALL_KEYS, sl_node_now_ns(node),
-                       add_name, &list);
+        sl_kv_for_each(sl_engine_find_kv(engine, member_id), member_id, SL_KV_ALL_KEYS,
+                       sl_node_now_ns(node), add_name, &list);
     return list.total;
 }
 
@@ -173,11 +174,6 @@ bool sl_node_is_synchronized(const struct sl_node *node)
     SL_NODE_LOCK(node);
     const struct sl_engine *engine = sl_node_engine(node);
     return engine != NULL && __atomic_load_n(&engine->stats.state_synchronized, __ATOMIC_ACQUIRE);
-}
-
-int sl_node_adopt(struct sl_node *node, uint64_t now_ns, uint64_t member_id)
-{
-    return sl_node_run_command(node, now_ns, sl_kv_adopt, &member_id, sizeof(member_id));
 }
 
 int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains)

@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/api/tables.h"
 #include "lib/embed/batches.h"
 #include "lib/embed/embedded.h"
 #include "lib/gossip/feed/watch.h"
@@ -28,6 +29,7 @@ struct sl_subscription {
     struct sl_node_options allocator; /* the node's, which the subscription may outlive */
     struct sl_watch watch;
     enum snapshot_state state;
+    uint32_t scanned_tables; /* the members' keys come after the tables */
     uint64_t scanned_id;
     _Alignas(struct sl_watch_entry) uint8_t entries[BURST_BYTES];
     uint64_t ring[];
@@ -114,7 +116,7 @@ int sl_subscription_destroy(struct sl_subscription *s)
 /* One call of sl_subscription_read_burst(). */
 struct burst {
     struct sl_subscription *subscription;
-    const struct sl_kv *kv;
+    const struct sl_engine *engine;
     struct sl_change *changes;
     unsigned count, capacity;
     uint32_t entries_bytes;
@@ -140,8 +142,11 @@ static void add_change(struct burst *b, uint32_t entry_bytes)
         return;
     struct sl_change *change = &b->changes[b->count++];
     b->entries_bytes += (entry_bytes + 7) & ~7u;
-    *change = (struct sl_change){
-        .member_id = entry->originator_id, .name = entry->text, .name_bytes = entry->key_bytes};
+    *change = (struct sl_change){.member_id = entry->originator_id,
+                                 .name = entry->text,
+                                 .name_bytes = entry->key_bytes,
+                                 .is_own_write = entry->is_own_write &&
+                                                 b->subscription->state == SNAPSHOT_DONE};
     if (entry->change != SL_NODE_CHANGE_SET) {
         change->type = entry->change == SL_NODE_CHANGE_REAPED ? SL_CHANGE_DROP : SL_CHANGE_DELETE;
         return;
@@ -166,8 +171,8 @@ static void add_marker(struct burst *b, enum sl_change_type type, enum snapshot_
 static bool is_current(const struct burst *b, const struct sl_watch_entry *entry)
 {
     struct sl_kv_item item;
-    const bool exists =
-        sl_kv_get_by_id(b->kv, entry->id, sl_node_now_ns(b->subscription->node), &item);
+    const bool exists = sl_kv_get_by_id(sl_engine_find_kv(b->engine, entry->originator_id),
+                                        entry->id, sl_node_now_ns(b->subscription->node), &item);
     if (entry->change != SL_NODE_CHANGE_SET)
         return !exists;
     if (!exists || item.type != entry->type || item.value_bytes != entry->value_bytes)
@@ -195,7 +200,7 @@ static void begin_snapshot(struct burst *b)
 {
     struct sl_subscription *s = b->subscription;
     sl_broadcast_skip_all(s->watch.ring, &s->watch.cursor);
-    s->scanned_id = 0;
+    s->scanned_id = s->scanned_tables = 0;
     add_marker(b, SL_CHANGE_SNAPSHOT_BEGIN, SNAPSHOT_SCANNING);
 }
 
@@ -204,13 +209,18 @@ static void scan_items(struct burst *b)
     struct sl_subscription *s = b->subscription;
     const uint64_t now_ns = sl_node_now_ns(s->node);
     uint64_t ids[SL_KV_BATCH_MAX];
-    const uint32_t count = sl_kv_scan_ids(b->kv, s->scanned_id, ids, SL_KV_BATCH_MAX);
-    if (count == 0)
-        s->state = SNAPSHOT_SCANNED;
+    const struct sl_table *table = sl_engine_table(b->engine, s->scanned_tables);
+    const struct sl_kv *kv = table != NULL ? sl_table_kv(table) : sl_engine_kv_store(b->engine);
+    const uint32_t count = sl_kv_scan_ids(kv, s->scanned_id, ids, SL_KV_BATCH_MAX);
+    if (count == 0) {
+        s->scanned_tables++;
+        s->scanned_id = 0;
+        s->state = table != NULL ? SNAPSHOT_SCANNING : SNAPSHOT_SCANNED;
+    }
     for (uint32_t i = 0; i < count && !is_full(b); i++, b->work++) {
         struct sl_kv_item item;
         s->scanned_id = ids[i];
-        if (sl_kv_get_by_id(b->kv, ids[i], now_ns, &item) &&
+        if (sl_kv_get_by_id(kv, ids[i], now_ns, &item) &&
             sl_kv_query_matches(&s->watch.query, item.originator_id, item.key, item.key_bytes))
             add_change(
                 b, sl_watch_pack_entry(next_entry(b), SL_NODE_CHANGE_SET, 0, &item, item.value));
@@ -229,7 +239,7 @@ int sl_subscription_read_burst(struct sl_subscription *s, struct sl_change *chan
     if (changes == NULL && capacity > 0)
         return -EINVAL;
 
-    struct burst b = {s, sl_engine_kv_store(engine), changes, .capacity = capacity};
+    struct burst b = {s, engine, changes, .capacity = capacity};
     while (!is_full(&b)) {
         if (s->state == SNAPSHOT_NEEDED)
             begin_snapshot(&b);

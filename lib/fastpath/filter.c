@@ -115,7 +115,7 @@ static const uint8_t *filter_item_run(struct sl_frame_ctx *ctx, const uint8_t *a
             break;
         uint64_t id = sl_be64_load(at + SL_RECORD_AT_ID);
         uint64_t word = sl_be64_load(at + SL_RECORD_AT_WORD);
-        const uint64_t stored = store != NULL ? sl_table_word(&store->table, id) : 0;
+        const uint64_t stored = store != NULL ? sl_hashtable_word(&store->table, id) : 0;
         if (store == NULL ||
             (word <= stored && !(checks_content && is_conflicting_item(store, at, length))))
             stale_count++;

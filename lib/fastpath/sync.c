@@ -13,7 +13,7 @@ void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame)
     struct sl_sync_body body;
     sl_sync_body_read(frame, &body);
     sl_store_prefetch_item(store, sl_be64_load(frame + SL_HEADER_SENDER_AT));
-    sl_table_prefetch_range(&store->table, body.first_id, body.last_id);
+    sl_hashtable_prefetch_range(&store->table, body.first_id, body.last_id);
 }
 
 static uint32_t reply_size_limit(struct sl_frame_ctx *ctx)

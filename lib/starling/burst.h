@@ -30,7 +30,7 @@ enum sl_write_type {
     SL_WRITE_DELETE,
 };
 
-/** A change to one of this node's values. */
+/** A change to one of this node's values, or to a table that it owns. */
 struct sl_write {
     /** Name of the value, which can contain any bytes. */
     const void *name;
@@ -46,8 +46,10 @@ struct sl_write {
     uint32_t value_bytes;
     /** A value of #sl_write_type. */
     uint32_t type;
-    /** Padding. */
-    uint32_t reserved;
+    /** The result of sl_table_term(), which selects the table. Must be 0 for this node's values. */
+    uint32_t term;
+    /** The write is to a table, so it fails with -ESTALE if `term` is 0 or has ended. */
+    bool is_in_table;
 };
 
 /**
@@ -66,14 +68,15 @@ struct sl_write {
  *   Number of writes.
  * @return
  *   The number of writes that were applied, or an error of sl_node_set() if the first one failed.
- *   After a short count, pass the remaining writes again to get the error.
+ *   The error is -ESTALE if its term has ended. After a short count, pass the remaining writes
+ *   again to get the error.
  */
 int sl_node_write_burst(struct sl_node *node, uint64_t now_ns, const struct sl_write *writes,
                         unsigned count);
 
 /** A request for one member's value. */
 struct sl_lookup {
-    /** ID of the member that wrote the value. */
+    /** ID of the member that wrote the value, or of its table. */
     uint64_t member_id;
     /** Name of the value. */
     const void *name;
@@ -111,10 +114,7 @@ enum sl_change_type {
     SL_CHANGE_SET_NUMBER,
     /** Its writer deleted the value, or it expired. */
     SL_CHANGE_DELETE,
-    /**
-     * This node dropped the value for another reason: its writer restarted or was reaped, or a
-     * repair found it missing. After a restart, sl_node_adopt() can still recover it.
-     */
+    /** The member that wrote the value has restarted or departed. Tables never report this. */
     SL_CHANGE_DROP,
     /**
      * All values follow, mixed with new changes, because the subscription is new or its queue has
@@ -128,7 +128,7 @@ enum sl_change_type {
 
 /** A change to a member's value. Fields that do not apply to its type are zero. */
 struct sl_change {
-    /** ID of the member that wrote the value, which can be this node. */
+    /** ID of the member that wrote the value, which can be this node, or of its table. */
     uint64_t member_id;
     /** Name of the value. Not NUL-terminated or aligned. */
     const void *name;
@@ -144,19 +144,20 @@ struct sl_change {
     uint32_t value_bytes;
     /** A value of #sl_change_type. */
     uint32_t type;
-    /** Padding. */
-    uint32_t reserved;
+    /** Nonzero if this node's application made this change to a table. Never set in a snapshot. */
+    uint32_t is_own_write;
 };
 
 /** Opaque handle of a queue of changes. One thread at a time may use it. */
 struct sl_subscription;
 
 /**
- * Subscribe to the values of all members, starting with a snapshot of the current ones.
+ * Subscribe to the values of all members and tables, starting with a snapshot of the current ones.
  *
- * A subscription has its own queue, so a slow consumer delays nobody and costs no event. It never
- * reports an older value after a newer one, but can skip values that have been overwritten, repeat
- * a value, and report the deletion of one that it has skipped. Reserved names are omitted.
+ * A subscription has its own queue, so a slow consumer delays nobody and costs no event. It can
+ * skip values that have been overwritten, repeat a value, and report the deletion of one that it
+ * has skipped. It reports an older value after a newer one only if a table's new owner lacks the
+ * newer one. Reserved names are omitted.
  *
  * The threading rules of sl_node_set() apply.
  *

@@ -50,6 +50,7 @@
  */
 #include <starling/burst.h>
 #include <starling/node.h>
+#include <starling/table.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -478,6 +479,22 @@ unsigned sl_write_queue_enqueue_burst(struct sl_write_queue *queue, const struct
  *   True if every queued write has been applied or reported as rejected.
  */
 bool sl_write_queue_poll(struct sl_write_queue *queue);
+
+/**
+ * Find out which writes to a table are safe, without blocking. Like sl_write_queue_poll(), this
+ * reports rejected writes.
+ *
+ * The count advances only while you call this function repeatedly. Use it for one table per queue.
+ *
+ * @param queue
+ *   Queue handle.
+ * @param term
+ *   The table's current term; see table.h.
+ * @return
+ *   A count N. Of the first N writes that the queue has accepted, all those of this term have been
+ *   either rejected, or acknowledged as in sl_table_status::acknowledged.
+ */
+uint64_t sl_write_queue_acknowledged(struct sl_write_queue *queue, uint32_t term);
 
 #ifdef __cplusplus
 }

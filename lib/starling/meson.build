@@ -15,6 +15,7 @@ starling_headers = files(
   'socket.h',
   'state.h',
   'status.h',
+  'table.h',
   'version.h',
 )
 install_headers(starling_headers, subdir: 'starling')

@@ -102,6 +102,8 @@ enum sl_owner_reason {
     SL_OWNER_NO_OWN_ADDRESS = 23,
     /** This node has no majority, and another host answers for an address of the group. */
     SL_OWNER_ADDRESS_IN_USE = 32,
+    /** No owner is known, and this node is fetching a better copy of the group's table. */
+    SL_OWNER_FETCHING = 33,
 };
 
 /**
@@ -165,6 +167,15 @@ struct sl_owner_group {
     uint8_t address4[4];
     /** The group's IPv6 address, in network byte order, or all zeros for none. */
     uint8_t address6[16];
+    /**
+     * Name of the group's table (table.h), or empty for none. It must be the same on all
+     * candidates, and stays valid if you rename the group.
+     */
+    char table[SL_NAME_BYTES_MAX + 1];
+    /** The table's quota of keys, up to 16,777,216. Defaults to 65,536 if 0. */
+    uint32_t table_max_keys;
+    /** Its quota for the size of all keys and values, up to 2 GiB. Defaults to 128 per key if 0. */
+    uint64_t table_max_bytes;
 };
 
 /** The voter list, which all groups share. This layout will never change. */
@@ -332,6 +343,7 @@ int sl_owner_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, 
  *   - -EINVAL: The group does not exist.
  *   - -ENOENT: The target is not a candidate.
  *   - -EHOSTUNREACH: The target is not alive.
+ *   - -ENODATA: The target has no verified copy of the group's table.
  *   - -EPERM: This node is neither a candidate nor a voter.
  */
 int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, const char *to);

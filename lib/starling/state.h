@@ -248,11 +248,14 @@ unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
                              struct sl_value_name *names, unsigned capacity);
 
 /**
- * Check whether this node has fetched the values that existed when it joined, including those of
- * dead members. Until then, a value that is missing locally may exist in the cluster.
+ * Check whether this node has fetched the values that live members had when it joined. Until then,
+ * a value that is missing locally may exist in the cluster. Tables have their own status.
  *
- * A node that starts a new cluster is synchronized at once. If it later finds other members, the
- * result is false again while it fetches their values.
+ * A node that starts a new cluster is synchronized at once. If it later finds other members, or one
+ * that died during the transfer returns, the result is false again while it fetches their values.
+ *
+ * One member delays the result for at most 30 seconds, plus a second for each 250 of its values
+ * that have arrived. From the tenth second until all have, the `state-incomplete` alarm names it.
  *
  * @param node
  *   Node handle.
@@ -260,31 +263,6 @@ unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
  *   true if the node is synchronized; false otherwise, or if it is NULL or destroyed.
  */
 bool sl_node_is_synchronized(const struct sl_node *node);
-
-/**
- * Copy the values of a departed member, or of a previous run, and publish them as this node's.
- *
- * The values of a member that is dead or has left are available until it is reaped, and those of
- * a previous run for one minute after the restart. A full store drops both earlier. Copies keep
- * their remaining TTL. Tags, and names that this node already has, are skipped. Nothing prevents
- * several members from adopting the same values.
- *
- * Each call copies one batch. Values that were copied before an error remain.
- *
- * @param node
- *   Node handle.
- * @param now_ns
- *   Current time on the node's clock, in nanoseconds.
- * @param member_id
- *   Member ID. Pass this node's ID to recover its values after a restart.
- * @return
- *   0 once all values are copied, an error of sl_node_set(), or:
- *   - -EINPROGRESS: Repeat the call to continue. After a pause of a second, it starts over.
- *   - -EAGAIN: Keep the node running, and retry in a few milliseconds. The node is joining, the
- *     values are still arriving, or another member's values are being adopted.
- *   - -ENOENT: This node has no values of an ended run of the member.
- */
-int sl_node_adopt(struct sl_node *node, uint64_t now_ns, uint64_t member_id);
 
 /**
  * Start or stop draining. A draining node stays a member, but is not up and is in no pool.

@@ -21,16 +21,14 @@ enum {
 enum { AT_POSITION = 16, AT_FRAMES = 24, AT_FRAME_BYTES = 26 };
 enum { RELAY_AT_AFTER = 16, RELAY_AT_END = 24, RELAY_AT_HOPS = 32, RELAY_AT_OPTIONS = 33 };
 enum { AT_RECEIVED = 4, AT_PAUSE = 12 };
-enum { AT_CURSOR = 4, AT_IDS = 8 };
 enum { ENTRY_AT_DIGEST = 8, ENTRY_AT_FLAGS = 12, ENTRY_AT_VALUE_BYTES = 13 };
 
 /* Flags in the two bits that precede an entry's state word. */
 #define ENTRY_HAS_TAIL     (1ull << 63)
 #define ENTRY_IGNORES_TAIL (1ull << 62)
 
-#define DEPARTED_REPLY 0x02
-#define ACK_DECLINING  0x02
-#define ROUTE_FLAGS    (SL_ROUTE_ZONES | SL_ROUTE_VIA | SL_ROUTE_DIRECT)
+#define ACK_DECLINING 0x02
+#define ROUTE_FLAGS   (SL_ROUTE_ZONES | SL_ROUTE_VIA | SL_ROUTE_DIRECT)
 
 _Static_assert(SL_LOG_HEAD_BYTES_MAX == SL_STREAM_BYTES + RELAY_AT_OPTIONS + 16,
                "a RELAY with all options");
@@ -38,7 +36,7 @@ _Static_assert(SL_LOG_HEAD_BYTES_MAX + SL_ENTRY_HEAD_BYTES <=
                    SL_SYNC_BODY_BYTES + SL_STATE_HEAD_BYTES + SL_STATE_STAMP_BYTES,
                "an entry that fits in a STATE frame also fits in a LOG frame");
 
-static uint32_t write_record_header(uint8_t *out, uint8_t type, uint8_t flags, uint32_t length)
+uint32_t sl_log_record_write_header(uint8_t *out, uint8_t type, uint8_t flags, uint32_t length)
 {
     sl_be32_store(out, (uint32_t)type << 24 | (uint32_t)flags << 16 | length);
     return length;
@@ -130,8 +128,7 @@ uint64_t sl_log_entry_hash(const struct sl_cluster *cluster, const struct sl_sta
                            (size_t)AT_VALUE + entry->value_bytes);
 }
 
-/* Count the entries, and return the version of the last one, or UINT64_MAX if any is malformed. */
-static uint64_t validate_entries(struct sl_range *range)
+uint64_t sl_range_validate_entries(struct sl_range *range)
 {
     struct sl_range rest = *range;
     struct sl_state_record entry;
@@ -159,13 +156,13 @@ bool sl_range_read(const uint8_t *record, uint32_t length_bytes, struct sl_range
         .flags = record[AT_FLAGS],
         .entries = {record + SL_RANGE_HEAD_BYTES, record + length_bytes},
     };
-    const uint64_t last = validate_entries(out);
+    const uint64_t last = sl_range_validate_entries(out);
     return last != UINT64_MAX && last <= out->through && out->verified <= out->head.newest;
 }
 
 void sl_range_write_head(uint8_t *out, uint32_t length_bytes, const struct sl_range *range)
 {
-    write_record_header(out, SL_RECORD_RANGE, range->flags, length_bytes);
+    sl_log_record_write_header(out, SL_RECORD_RANGE, range->flags, length_bytes);
     write_log_head(out, &range->head);
     sl_be64_store(out + AT_VERIFIED, range->verified);
     sl_be64_store(out + AT_AFTER, range->after);
@@ -199,14 +196,14 @@ bool sl_relay_read(const uint8_t *record, uint32_t length_bytes, struct sl_range
         .after = sl_be64_load(record + RELAY_AT_AFTER),
         .entries = {record + head_bytes, record + length_bytes},
     };
-    range->through = validate_entries(range);
+    range->through = sl_range_validate_entries(range);
     return range->through != UINT64_MAX;
 }
 
 void sl_relay_write_head(uint8_t *out, uint32_t length_bytes, const struct sl_range *range,
                          const struct sl_route *route)
 {
-    write_record_header(out, SL_RECORD_RELAY, route->flags, length_bytes);
+    sl_log_record_write_header(out, SL_RECORD_RELAY, route->flags, length_bytes);
     sl_be64_store(out + AT_WRITER, range->head.writer_id);
     sl_be32_store(out + AT_RUN, range->head.run);
     sl_be64_store(out + RELAY_AT_AFTER, range->after);
@@ -231,7 +228,7 @@ bool sl_log_record_read_entries(const uint8_t *record, uint32_t length_bytes, st
 uint32_t sl_stream_write(uint8_t *out, uint8_t flags, uint32_t length_bytes)
 {
     memset(out, 0, length_bytes);
-    return write_record_header(out, SL_RECORD_STREAM, flags, length_bytes);
+    return sl_log_record_write_header(out, SL_RECORD_STREAM, flags, length_bytes);
 }
 
 bool sl_stream_ack_read(const uint8_t *record, uint32_t length_bytes, struct sl_stream_ack *out)
@@ -248,8 +245,8 @@ uint32_t sl_stream_ack_write(uint8_t *out, const struct sl_stream_ack *ack)
 {
     sl_be64_store(out + AT_RECEIVED, ack->received);
     sl_be32_store(out + AT_PAUSE, ack->pause_us);
-    return write_record_header(out, SL_RECORD_STREAM_ACK, ack->is_declining ? ACK_DECLINING : 0,
-                               SL_STREAM_ACK_BYTES);
+    return sl_log_record_write_header(out, SL_RECORD_STREAM_ACK,
+                                      ack->is_declining ? ACK_DECLINING : 0, SL_STREAM_ACK_BYTES);
 }
 
 /* ---- RANGE_REQUEST ---- */
@@ -264,7 +261,6 @@ bool sl_position_read(const uint8_t *record, uint32_t length_bytes, struct sl_po
         .version = sl_be64_load(record + AT_POSITION),
         .frames = sl_be16_load(record + AT_FRAMES),
         .frame_bytes = sl_be16_load(record + AT_FRAME_BYTES),
-        .wants_previous = (record[AT_FLAGS] & SL_RANGE_PREVIOUS) != 0,
     };
     return true;
 }
@@ -276,8 +272,7 @@ uint32_t sl_position_write(uint8_t *out, const struct sl_position *position)
     sl_be64_store(out + AT_POSITION, position->version);
     sl_be16_store(out + AT_FRAMES, position->frames);
     sl_be16_store(out + AT_FRAME_BYTES, position->frame_bytes);
-    return write_record_header(out, SL_RECORD_RANGE_REQUEST,
-                               position->wants_previous ? SL_RANGE_PREVIOUS : 0, SL_POSITION_BYTES);
+    return sl_log_record_write_header(out, SL_RECORD_RANGE_REQUEST, 0, SL_POSITION_BYTES);
 }
 
 /* ---- AUDIT ---- */
@@ -303,28 +298,5 @@ uint32_t sl_audit_write(uint8_t *out, const struct sl_audit *audit)
     sl_be32_store(out + AT_HASH, audit->hash);
     sl_be64_store(out + AT_AFTER, audit->after);
     sl_be64_store(out + AT_THROUGH, audit->through);
-    return write_record_header(out, SL_RECORD_AUDIT, 0, SL_AUDIT_BYTES);
-}
-
-/* ---- DEPARTED ---- */
-
-bool sl_departed_read(const uint8_t *record, uint32_t length_bytes, struct sl_departed *out)
-{
-    if (length_bytes < AT_IDS || length_bytes > SL_DEPARTED_BYTES || length_bytes % 8 != 0)
-        return false;
-    out->is_reply = (record[AT_FLAGS] & DEPARTED_REPLY) != 0;
-    out->cursor = sl_be32_load(record + AT_CURSOR);
-    out->count = (length_bytes - AT_IDS) / 8;
-    for (size_t i = 0; i < out->count; i++)
-        out->ids[i] = sl_be64_load(record + AT_IDS + 8 * i);
-    return true;
-}
-
-uint32_t sl_departed_write(uint8_t *out, const struct sl_departed *departed)
-{
-    sl_be32_store(out + AT_CURSOR, departed->cursor);
-    for (size_t i = 0; i < departed->count; i++)
-        sl_be64_store(out + AT_IDS + 8 * i, departed->ids[i]);
-    return write_record_header(out, SL_RECORD_DEPARTED, departed->is_reply ? DEPARTED_REPLY : 0,
-                               AT_IDS + 8 * departed->count);
+    return sl_log_record_write_header(out, SL_RECORD_AUDIT, 0, SL_AUDIT_BYTES);
 }

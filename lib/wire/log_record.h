@@ -17,8 +17,6 @@ __BEGIN_DECLS
 #define SL_LOG_HEAD_BYTES_MAX 53
 #define SL_STREAM_BYTES       4
 #define SL_STREAM_ACK_BYTES   16
-#define SL_DEPARTED_IDS_MAX   8
-#define SL_DEPARTED_BYTES     (8 + 8 * SL_DEPARTED_IDS_MAX)
 
 /* The sender's copy of a log. All fields but writer_id are 0 if it has no entries. */
 struct sl_log_head {
@@ -29,8 +27,7 @@ struct sl_log_head {
 };
 
 enum sl_range_flag {
-    SL_RANGE_LAST = 0x04,     /* ends a reply */
-    SL_RANGE_PREVIOUS = 0x10, /* answers a request for the entries of previous runs */
+    SL_RANGE_LAST = 0x04, /* ends a reply */
 };
 
 /*
@@ -65,6 +62,12 @@ struct sl_range {
     uint32_t entry_count; /* this field and the next are set only by readers */
     struct sl_record_cursor entries;
 };
+
+/* Write the first four bytes of a record, and return its length. */
+uint32_t sl_log_record_write_header(uint8_t *out, uint8_t type, uint8_t flags, uint32_t length);
+
+/* Count the entries, and return the last version, or UINT64_MAX if any entry is malformed. */
+uint64_t sl_range_validate_entries(struct sl_range *range);
 
 /* Parse a RANGE, and validate all of its entries. */
 bool sl_range_read(const uint8_t *record, uint32_t length_bytes, struct sl_range *out);
@@ -113,7 +116,6 @@ struct sl_position {
     uint64_t version;
     uint16_t frames;      /* maximum number of frames in the reply */
     uint16_t frame_bytes; /* maximum size of each frame */
-    bool wants_previous;  /* send the entries of runs other than `run` */
 };
 
 bool sl_position_read(const uint8_t *record, uint32_t length_bytes, struct sl_position *out);
@@ -122,6 +124,7 @@ uint32_t sl_position_write(uint8_t *out, const struct sl_position *position);
 enum sl_stream_flag {
     SL_STREAM_WANTS_ACK = 0x02,
     SL_STREAM_IS_POLL = 0x04, /* the frame is empty, and repeats the number of the previous one */
+    SL_STREAM_HAS_TABLES = 0x08, /* the frame belongs to the stream for tables */
 };
 
 /* Encode a STREAM, padded to length_bytes. */
@@ -164,19 +167,5 @@ struct sl_audit {
 
 bool sl_audit_read(const uint8_t *record, uint32_t length_bytes, struct sl_audit *out);
 uint32_t sl_audit_write(uint8_t *out, const struct sl_audit *audit);
-
-/* A request for a page of the list of departed writers, or that page. */
-struct sl_departed {
-    bool is_reply;
-    /*
-     * Request: the page, starting with 0. Reply: the next page, or 0 after the last.
-     */
-    uint32_t cursor;
-    uint32_t count;
-    uint64_t ids[SL_DEPARTED_IDS_MAX];
-};
-
-bool sl_departed_read(const uint8_t *record, uint32_t length_bytes, struct sl_departed *out);
-uint32_t sl_departed_write(uint8_t *out, const struct sl_departed *departed);
 
 __END_DECLS

@@ -46,10 +46,11 @@
     X(144, RANGE_REQUEST) /* requests the entries after a position */       \
     X(145, STREAM_ACK)    /* acknowledges the frames of a stream */         \
     X(146, AUDIT)         /* salted hash of part of a change log */         \
-    X(147, DEPARTED)      /* lists the logs of members that have stopped */ \
     X(148, WANT_ACCUSERS) /* requests signatures: accusers_record.h */      \
     X(149, STREAM)        /* begins each frame of a stream */               \
-    X(150, RELAY)         /* entries of a change log, and the members that need them */
+    X(150, RELAY)         /* entries of a change log, and who needs them */ \
+    X(151, TABLE_RANGE)   /* entries of a table: table_record.h */          \
+    X(152, FOLLOW)        /* requests and acknowledges a table's log */
 
 /*
  * Transitive records (lib/gossip/rumor/transitives.h), which are forwarded even if their type is

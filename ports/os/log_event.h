@@ -96,6 +96,7 @@ __BEGIN_DECLS
     X(ALARM_MESSAGES_DROPPED, 277, "alarm-messages-dropped")                           \
     X(ALARM_STATE_THROTTLED, 270, "alarm-state-throttled")                             \
     X(ALARM_STATE_FULL, 271, "alarm-state-full")                                       \
+    X(ALARM_STATE_INCOMPLETE, 273, "alarm-state-incomplete")                           \
     X(ALARM_OVERLOAD, 213, "alarm-overload")                                           \
     X(ALARM_LOGS_DROPPED, 214, "alarm-logs-dropped")                                   \
     X(ALARM_ISOLATED, 215, "alarm-isolated")                                           \
@@ -125,6 +126,8 @@ __BEGIN_DECLS
     X(ALARM_NO_OWNER, 255, "alarm-no-owner")                                           \
     X(ALARM_DUPLICATE_VIP, 256, "alarm-duplicate-vip")                                 \
     X(ALARM_FAILOVER_MISMATCH, 257, "alarm-failover-mismatch")                         \
+    X(ALARM_TABLE_BEHIND, 258, "alarm-table-behind")                                   \
+    X(ALARM_TABLE_KEYS_LOST, 259, "alarm-table-keys-lost")                             \
     X(ALARM_POLICY_STALE, 230, "alarm-policy-stale")                                   \
     X(ALARM_REVOKED, 231, "alarm-revoked")                                             \
     X(ALARM_TAGS_MISSING, 275, "alarm-tags-missing")                                   \

@@ -112,7 +112,10 @@ TEST_P(ProbingPair, ProbesDoNotDelayTakeoverFromHungOwner)
 TEST_P(ProbingPair, ProbesDoNotDelayHandoverWithoutMajority)
 {
     d.config.voters = e.config.voters = List(1, "abd");
-    FormPair();
+    d.Start({&d, &e});
+    Until([&] { return d.Serves(); });
+    e.Start({&d, &e});
+    Run(7000);
     ASSERT_EQ(d.Reason(), "unopposed");
     ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
     EXPECT_LT(Until([&] { return e.Serves(); }), 30u);

@@ -486,7 +486,7 @@ TEST_F(RecordCost, PrintsCpuTimePerFrameOfChangeLogRecords)
     const sl_audit audit = {head, 0, 0, 0, head.newest};
     sl_audit_write(record.data(), &audit);
     measure("AUDIT", record);
-    const sl_position start = {head.writer_id, 0, 0, UINT8_MAX, SL_FRAME_BYTES, false};
+    const sl_position start = {head.writer_id, 0, 0, UINT8_MAX, SL_FRAME_BYTES};
     record.resize(sl_position_write(record.data(), &start));
     measure("RANGE_REQUEST", record);
     Measure(

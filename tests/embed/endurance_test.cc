@@ -16,8 +16,18 @@ class Endurance : public LanCluster
     /* The three nodes and the VIP of the guides, with the default certificate lifetime. */
     void SetUp() override
     {
-        group = {
-            sizeof(group), "web", SL_QUORUM_REQUIRED, 0, 0, 2, {{"n1", 200}, {"n2", 100}}, {}, {}};
+        group = {sizeof(group),
+                 "web",
+                 SL_QUORUM_REQUIRED,
+                 0,
+                 0,
+                 2,
+                 {{"n1", 200}, {"n2", 100}},
+                 {},
+                 {},
+                 "",
+                 0,
+                 0};
         ownership = {sizeof(ownership), 0,      {1, 3, {"n1", "n2", "n3"}}, &group, 1, &network,
                      nullptr,           nullptr};
         ownership.read_clock = [](void *context) {

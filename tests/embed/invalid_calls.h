@@ -28,10 +28,10 @@ inline void ExpectAllRefused(struct sl_node *node, struct sl_pool *pool)
           sl_node_set_keys(node, "", nullptr), sl_node_set(node, 0, "k", "v", 1, 0),
           sl_node_set_number(node, 0, "k", 1, 0), sl_node_unset(node, 0, "k"),
           sl_node_write_burst(node, 0, nullptr, 0), sl_node_lookup_burst(node, nullptr, 0),
-          sl_node_adopt(node, 0, 1), sl_node_get(node, 1, "k", frame, 1),
-          sl_node_get_number(node, 1, "k", &number), sl_node_send_event(node, 0, "e", "", 0),
-          sl_pool_create(node, nullptr, &made), sl_pool_refresh(pool),
-          sl_node_next_event(node, &event), sl_pool_restore(pool, nullptr, 0)})
+          sl_node_get(node, 1, "k", frame, 1), sl_node_get_number(node, 1, "k", &number),
+          sl_node_send_event(node, 0, "e", "", 0), sl_pool_create(node, nullptr, &made),
+          sl_pool_refresh(pool), sl_node_next_event(node, &event),
+          sl_pool_restore(pool, nullptr, 0)})
         EXPECT_EQ(-EBADF, rc);
     EXPECT_EQ(UINT64_MAX, sl_node_poll(node, 0) & sl_node_deadline(node));
     EXPECT_FALSE(sl_node_is_up(node, 1) || sl_node_is_revoked(node, 1) ||

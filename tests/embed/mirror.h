@@ -17,12 +17,13 @@ inline sl_write SetWrite(std::string_view name, std::string_view value)
             (uint32_t)name.size(),
             (uint32_t)value.size(),
             SL_WRITE_SET,
-            0};
+            0,
+            false};
 }
 
 inline sl_write DeleteWrite(std::string_view name)
 {
-    return {name.data(), nullptr, 0, 0, (uint32_t)name.size(), 0, SL_WRITE_DELETE, 0};
+    return {name.data(), nullptr, 0, 0, (uint32_t)name.size(), 0, SL_WRITE_DELETE, 0, false};
 }
 
 /* Keeps a copy of one writer's values, which must be numbers, and expects none to decrease. */

@@ -35,7 +35,7 @@ inline sl_owner_voters List(uint32_t version, const std::string &letters)
 inline sl_owner_group Group(const std::string &name, uint8_t v4 = 0, uint8_t v6 = 0)
 {
     sl_owner_group group = {
-        sizeof(group), "", SL_QUORUM_REQUIRED, 0, 0, 2, {{"d", 200}, {"e", 100}}, {}, {}};
+        sizeof(group), "", SL_QUORUM_REQUIRED, 0, 0, 2, {{"d", 200}, {"e", 100}}, {}, {}, "", 0, 0};
     name.copy(group.name, SL_NAME_BYTES_MAX);
     group.address4[3] = v4;
     group.address6[15] = v6;

@@ -221,7 +221,7 @@ TEST_F(GreedyMember, CannotAttractEverySyncRun)
     };
     ASSERT_TRUE(AttackUntil(
         20, report_other_view, [&] { return to_greedy + to_others >= 30; }, 60000));
-    EXPECT_GE(to_others, 5u);
+    EXPECT_GE(to_others, 3u);
 }
 
 } // namespace

@@ -201,63 +201,6 @@ TEST(EmbeddedState, TagNameMustBeText)
     EXPECT_EQ(-EINVAL, sl_node_set(hosts[0]->node, network.now_ns, "tag/\xff", "", 0, 0));
 }
 
-/* Host "b" has written several batches of values and crashed. */
-class EmbeddedAdoption : public testing::Test
-{
-  protected:
-    void SetUp() override
-    {
-        for (unsigned i = 0; i < kValues; i++)
-            ASSERT_EQ(0, sl_node_setn_number(b.node, network.now_ns, &i, sizeof(i), i, 0));
-        ASSERT_TRUE(network.Until([&] { return CountValues(a, "b") == kValues; }));
-        b.Kill();
-    }
-    static unsigned CountValues(const Host &host, const char *member)
-    {
-        return sl_node_list_values(host.node, sl_node_member_id(host.node, member), nullptr, 0);
-    }
-    int Adopt(Host &host)
-    {
-        int rc = 0;
-        network.Until([&] {
-            rc = sl_node_adopt(host.node, network.now_ns, sl_node_member_id(host.node, "b"));
-            return rc != -EINPROGRESS && rc != -EAGAIN;
-        });
-        return rc;
-    }
-
-    static constexpr unsigned kValues = 1000;
-    Network network;
-    std::vector<std::unique_ptr<Host>> hosts = Cluster(network, 3);
-    Host &a = *hosts[0], &b = *hosts[1];
-};
-
-TEST_F(EmbeddedAdoption, SurvivorAdoptsOnlyOnceWriterIsDead)
-{
-    EXPECT_EQ(-ENOENT, Adopt(a));
-    ASSERT_TRUE(network.Until([&] { return !a.Sees(b); }));
-    ASSERT_EQ(0, Adopt(a));
-    EXPECT_TRUE(network.Until([&] { return CountValues(*hosts[2], "a") == kValues; }));
-}
-
-TEST_F(EmbeddedAdoption, RestartedWriterRecoversItsValues)
-{
-    b.Start({&a});
-    ASSERT_EQ(0, Adopt(b));
-    EXPECT_EQ(kValues, CountValues(b, "b"));
-    network.Run(5000);
-    EXPECT_EQ(kValues, CountValues(a, "b"));
-}
-
-TEST_F(EmbeddedAdoption, JoinerIsSynchronizedOnceItHasValuesOfDeadMember)
-{
-    ASSERT_TRUE(network.Until([&] { return !a.Sees(b); }));
-    Host joiner(network, "d", 4);
-    joiner.Start({&a});
-    ASSERT_TRUE(network.Until([&] { return sl_node_is_synchronized(joiner.node); }));
-    EXPECT_EQ(kValues, CountValues(joiner, "b"));
-}
-
 TEST(EmbeddedState, FirstNodeIsSynchronized)
 {
     Network network;

@@ -123,7 +123,7 @@ TEST_F(VipLease, DelayedVoteFromBeforeReleaseIsIgnored)
         ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_NO_FENCE, is_present),
                   0);
     ASSERT_EQ(lease->groups[0].state, SL_GROUP_ACQUIRING);
-    sl_grant late = {lease->instance_id, number, 1, 0, 0, {}, {}, 0, {}};
+    sl_grant late = {lease->instance_id, number, 1, 0, 0, {}, {}, 0, {}, 0, {}};
     uint8_t record[SL_FRAME_BYTES];
     sl_group_bits_add(&late.granted, 0);
     for (const Member *voter : {&a, &b})
@@ -300,7 +300,7 @@ class VipLeaseAdversary : public VipLease, public testing::WithParamInterface<bo
     void Vote(const Member &from, bool is_forged)
     {
         const sl_lease *lease = e.node->engine->lease;
-        sl_grant grant = {lease->instance_id, lease->number, 1, 0, 0, {}, {}, 0, {}};
+        sl_grant grant = {lease->instance_id, lease->number, 1, 0, 0, {}, {}, 0, {}, 0, {}};
         uint8_t record[SL_FRAME_BYTES];
         sl_group_bits_add(&grant.granted, 0);
         InjectRecord(e, from, record, sl_grant_record_write(record, &grant), is_forged);

@@ -132,8 +132,6 @@ static uint32_t forge_range(const struct sl_engine *e, const struct sl_log *log,
         .head = log->head, .flags = choice % 16, .after = consume_version(e, log)};
     uint32_t length = route != NULL ? sl_relay_head_bytes(route) : SL_RANGE_HEAD_BYTES;
     struct forged_entry forged;
-    if (e->logs->recovery.peers_left > 0)
-        range.flags |= SL_RANGE_PREVIOUS;
     range.through = range.after;
     for (uint64_t count = choice / 16 % 8; count > 0; count--) {
         if (!consume_entry(e, log, &range.head, range.through, &forged) ||
@@ -187,19 +185,12 @@ static uint32_t forge_record(const struct sl_engine *e, struct sl_log log, uint8
         return sl_audit_write(
             out, &(struct sl_audit){.head = log.head, .through = choice & 2 ? version : 0});
     }
-    if (type == SL_RECORD_DEPARTED)
-        return sl_departed_write(
-            out, &(struct sl_departed){choice & 1,
-                                       (uint32_t)choice / 8,
-                                       choice / 2 % 4,
-                                       {log.head.writer_id, id_of(choice), version}});
     if (type == SL_RECORD_STREAM_ACK)
         return sl_stream_ack_write(out,
                                    &(struct sl_stream_ack){choice & 1 ? UINT64_MAX : choice / 4,
                                                            (uint32_t)version, choice & 2});
-    const struct sl_position position = {
-        log.head.writer_id, log.head.run,           version,
-        (uint16_t)choice,   (uint16_t)(choice * 8), choice % 4 == 3};
+    const struct sl_position position = {log.head.writer_id, log.head.run, version,
+                                         (uint16_t)choice, (uint16_t)(choice * 8)};
     return sl_position_write(out, &position);
 }
 
@@ -268,7 +259,7 @@ static void send_forgery(uint32_t to, uint64_t choice)
 {
     static const uint8_t types[] = {SL_RECORD_RANGE, SL_RECORD_RANGE,         SL_RECORD_STREAM,
                                     SL_RECORD_STATE, SL_RECORD_RANGE_REQUEST, SL_RECORD_STREAM_ACK,
-                                    SL_RECORD_AUDIT, SL_RECORD_DEPARTED};
+                                    SL_RECORD_AUDIT, SL_RECORD_STREAM};
     const uint32_t from = choice & 1 ? HOSTILE : (uint32_t)consume(1) % NODES;
     const uint8_t first = types[choice / 2 % 8];
     if (from == to)

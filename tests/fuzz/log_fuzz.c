@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Fuzzes the change logs of four engines. The first byte selects the features (enum mode). The rest
- * write, delete and adopt keys, cut links, restart nodes, forge records, and fill the store.
+ * write and delete keys, cut links, restart nodes, forge records, and fill the store.
  *
  * The logs must stay consistent and within their quotas. Within two minutes of the last fault,
  * every honest node must have every honest writer's keys, or a new tag if the store is too small
@@ -99,7 +99,7 @@ static void change_keys(struct node *node, uint64_t choice)
 
 static void run_action(void)
 {
-    const uint64_t what = consume(1), choice = consume(1), action = what % 16, id = id_of(choice);
+    const uint64_t what = consume(1), choice = consume(1), action = what % 16;
     const uint32_t number = (uint32_t)what / 16 % NODES;
     struct node *node = &run.nodes[number];
     if (action <= 2)
@@ -114,8 +114,6 @@ static void run_action(void)
         restart(number, choice & 1 ? choice : 0);
     else if (action == 6 && choice >= 240)
         (void)sl_engine_leave(node->engine, run.now_ns);
-    else if (action == 6)
-        (void)sl_kv_adopt(node->engine, run.now_ns, &id, sizeof(id));
     else if (action <= 9 || !(run.mode & ADVERSARY))
         change_keys(node, choice);
     else if (action == 10)

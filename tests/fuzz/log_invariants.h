@@ -97,11 +97,11 @@ static inline void check_logs(const struct sl_engine *e)
         if (log == NULL)
             continue;
         SL_ASSERT((log->pull.state != SL_PULL_IDLE) == sl_timer_is_set(&log->pull.timer));
-        awaited += log->is_awaited;
+        awaited += log->wait.is_blocking;
         ready += log->pull.state == SL_PULL_READY;
         frames += log->pull.state == SL_PULL_IN_FLIGHT ? log->pull.frames : 0u;
     }
-    SL_ASSERT(awaited == logs->catchup.awaited_count);
+    SL_ASSERT(awaited == logs->catchup.blocking_count);
     SL_ASSERT(ready == logs->ready_pulls.count && frames == logs->pulled_frames);
     /* The entries of reaped writers are in no tree while they are being erased. */
     if (logs->items->detached_head == 0)

@@ -8,6 +8,7 @@
 #include "lib/wire/log_record.h"
 #include "lib/wire/record.h"
 #include "lib/wire/state_record.h"
+#include "lib/wire/table_record.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check_haves(const uint8_t *from, const uint8_t *end)
@@ -72,15 +73,20 @@ static void check_other_log_records(const uint8_t *bytes, uint32_t length_bytes)
 {
     struct sl_position position, same;
     struct sl_audit audit;
-    struct sl_departed departed;
     struct sl_stream_ack ack;
-    uint8_t again[SL_DEPARTED_BYTES];
+    struct sl_follow follow;
+    struct sl_table_range range;
+    uint8_t again[SL_TABLE_RANGE_HEAD_BYTES];
     if (sl_stream_ack_read(bytes, length_bytes, &ack))
         SL_ASSERT(memcmp(again + 4, bytes + 4, sl_stream_ack_write(again, &ack) - 4) == 0);
     if (sl_audit_read(bytes, length_bytes, &audit))
         SL_ASSERT(memcmp(again + 4, bytes + 4, sl_audit_write(again, &audit) - 4) == 0);
-    if (sl_departed_read(bytes, length_bytes, &departed))
-        SL_ASSERT(memcmp(again + 4, bytes + 4, sl_departed_write(again, &departed) - 4) == 0);
+    if (sl_follow_read(bytes, length_bytes, &follow))
+        SL_ASSERT(memcmp(again + 4, bytes + 4, sl_follow_write(again, &follow) - 4) == 0);
+    if (sl_table_range_read(bytes, length_bytes, &range)) {
+        sl_table_range_write_head(again, length_bytes, &range);
+        SL_ASSERT(memcmp(again + 4, bytes + 4, SL_TABLE_RANGE_HEAD_BYTES - 4) == 0);
+    }
     if (!sl_position_read(bytes, length_bytes, &position))
         return;
     SL_ASSERT(sl_position_read(again, sl_position_write(again, &position), &same));

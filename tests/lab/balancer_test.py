@@ -21,11 +21,19 @@ from web_cluster import CLONE_NEWNET, TIMEOUT_S, Launcher, libc, run, skip, wait
 
 BALANCER = pathlib.Path(sys.argv.pop(1)).resolve()
 CONNECTIONS = 1000
+CHURN_CONNECTIONS = 500
+FAILOVERS = int(os.environ.get("FAILOVERS", 2))
 VIP = "10.77.0.100"
 INSTANCES = {"primary": ["10.77.0.1", "10.77.0.2"], "backup": ["10.77.0.2", "10.77.0.1"]}
 BACKENDS = ["10.77.0.3", "10.77.0.4"]
 CLIENT = "10.77.0.5"
 CPUS = ",".join(map(str, os.sched_getaffinity(0)))
+
+
+def await_replication():
+    """Waits for the 100 ms that the guide allows, in steps, so that a pause of the whole machine does not count."""
+    for _ in range(10):
+        time.sleep(0.01)
 
 
 class Balancer(unittest.TestCase):
@@ -112,8 +120,7 @@ class Balancer(unittest.TestCase):
                 self.assertTrue(ready, "a connection reached no backend")
                 server = self.enterContext(ready[0].accept()[0])
                 self.connections.append((clients[int(server.recv(16))], server))
-        for _ in range(10):  # in steps, so that a pause of the whole machine does not count
-            time.sleep(0.01)
+        await_replication()
 
     def assert_connections_work(self, when):
         """The backends send first, so an instance cannot have learned a flow from its client."""
@@ -130,7 +137,6 @@ class Balancer(unittest.TestCase):
         self.kill("primary")
         self.assert_connections_work("after the failover")
         self.assertEqual({server.getsockname()[0] for _, server in self.connections}, set(BACKENDS))
-        self.await_line("backup", "adopted the flows of primary")
 
         self.connect(100)
         self.start("primary")
@@ -148,10 +154,44 @@ class Balancer(unittest.TestCase):
         self.start("primary")
         self.await_line("primary", "joining")
         self.processes["backup"].send_signal(signal.SIGCONT)
-        self.await_line("primary", "adopted the flows of primary")
+        self.await_line("primary", "ready")
         self.kill("backup")
         self.await_line("primary", "active")
         self.assert_connections_work("after the restart")
+
+    def churn(self):
+        """Opens and closes connections, as a batch so that a few thousand close per second."""
+        kept, self.connections = self.connections, []
+        self.connect(CHURN_CONNECTIONS)
+        ends = [end for connection in self.connections for end in connection]
+        with self.logs_on_failure():
+            for end in ends:
+                end.shutdown(socket.SHUT_WR)
+            for end in ends:
+                self.assertEqual(end.recv(1), b"")
+                end.close()
+        self.connections = kept
+        await_replication()
+
+    def await_flow_count(self, name, count):
+        def last_report():
+            return [line for line in self.log(name) if line.endswith(" flows")][-1:]
+        with self.logs_on_failure():
+            wait_for(f"{name} has {count} flows", lambda: last_report() == [f"{count} flows"])
+
+    def test_closed_flows_stay_closed_through_repeated_failovers(self):
+        self.start_and_connect()
+        for _ in range(FAILOVERS):
+            self.churn()
+            self.kill("primary")
+            self.churn()
+            self.start("primary")
+            while "active" not in self.log("primary"):
+                self.churn()
+            self.churn()
+        for name in INSTANCES:
+            self.await_flow_count(name, CONNECTIONS)
+        self.assert_connections_work(f"after {FAILOVERS} failovers and failbacks under churn")
 
     def test_failover_without_replication_breaks_connections(self):
         self.start_and_connect("--no-replication")

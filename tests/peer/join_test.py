@@ -144,7 +144,6 @@ class Member(unittest.TestCase):
         wait_for("n2 gets the change from n1", lambda: peer.read_log(n2, peer.id).head() == peer.log.head())
         for entry in peer.read_log(n2, peer.id).after(0):
             wire.verify_record(peer.cluster, peer.node_key.public, entry.record)
-        self.assertEqual(peer.request_log(n1, change_log.departed(0)), change_log.departed(0, [], change_log.REPLY))
 
         seen = []
         peer.watch = lambda frame, _: seen.extend(frame.records())

@@ -119,9 +119,8 @@ class Limits(unittest.TestCase):
             log = change_log.Log(self.peer.cluster, self.peer.id, self.peer.log.run)
             log.store(self.item(key, value, ttl_ms))
             return change_log.stream() + log.relay(log.newest() - 1, self.n1)
-        short_records = (record(kind, bytes(11)) for kind in range(Record.RANGE, Record.DEPARTED + 1))
-        for text in (pushed(b"", b"v"), pushed(b"", None), pushed(b"refused", b"", 24 * DAY_MS + 1),
-                     change_log.departed(0, range(9)), *short_records):
+        short_records = (record(kind, bytes(11)) for kind in range(Record.RANGE, Record.AUDIT + 1))
+        for text in (pushed(b"", b"v"), pushed(b"", None), pushed(b"refused", b"", 24 * DAY_MS + 1), *short_records):
             self.assert_rejected(text, Type.LOG, self.n1)
         self.assertNotIn('"refused', self.output("watch"))
 

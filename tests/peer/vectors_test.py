@@ -108,7 +108,9 @@ def log_records():
     return {"range": log.range(0, change_log.LAST), "range-request": log.request(VERSION, 4),
             "relay": change_log.stream(change_log.WANTS_ACK) + log.relay(VERSION, HOBBY, 2, 0x0102030405060708, MERLIN),
             "stream-ack": change_log.stream_ack(0b1101, 2500), "audit": log.audit(SALT & 0xffffffff),
-            "departed": change_log.departed(9, (HOBBY, MERLIN), change_log.REPLY)}
+            "follow": change_log.follow(0x1122334455667788, 9, RUN, VERSION, VERSION, VERSION - 1, change_log.SEND),
+            "table-range": change_log.stream(change_log.TABLES) + change_log.table_range(
+                9, log, VERSION, (VERSION - 1, 5, VERSION + 1), 0x0102030405060708)}
 
 
 def lease_records():

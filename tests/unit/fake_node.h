@@ -286,8 +286,6 @@ class FakeNode
     std::vector<int64_t> aggregate_values;
     std::vector<std::string> aggregated;
     std::atomic<int> submit_status{0}; // if nonzero, every command fails with this error
-    std::vector<int> adopt_results;    // indexed by `submitted`
-    uint64_t adopted_id = 0;
     std::atomic<bool> holds_results{false};
     std::atomic<uint32_t> submitted{0};
     // member page requests: maximum size and count
@@ -351,9 +349,6 @@ class FakeNode
             else
                 kv.deleted.emplace_back(write.bytes, write.key_bytes);
             result = kv.write_status;
-        } else if (command.run == sl_kv_adopt) {
-            memcpy(&adopted_id, arguments, sizeof(adopted_id));
-            result = adopt_results.at(submitted);
         } else if (command.run == sl_user_event_send) {
             struct sl_user_event event = {};
             memcpy(&event, arguments, command.bytes);

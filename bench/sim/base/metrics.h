@@ -60,7 +60,6 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(state_written, COUNT, "kv writes and deletions")                                          \
     X(state_refused, COUNT, "local and received kv writes that were rejected")                  \
     X(state_lost, COUNT, "keys that are out of date on some node when the run ends")            \
-    X(state_split, COUNT, "keys of stopped nodes that have diverged at the end")                \
     X(state_age_p50, NS, "time for a write to reach 99% of the nodes")                          \
     X(state_age_p99, NS, "time for a write to reach 99% of the nodes")                          \
     X(state_age_max, NS, "time for a write to reach 99% of the nodes")                          \
@@ -113,6 +112,12 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(groups_unserved, COUNT, "at the end: groups without an owner")                            \
     X(groups_doubled, COUNT, "at the end: groups with two owners")                              \
     X(groups_at_best, COUNT, "groups owned by their first candidate when the run ends")         \
+    X(table_written, COUNT, "writes and deletions in tables")                                   \
+    X(table_acknowledged, COUNT, "table writes that all live standbys acknowledged")            \
+    X(table_ack_p99, NS, "time from a table write to its acknowledgment")                       \
+    X(table_lost, COUNT, "keys whose last write a new owner lacked")                            \
+    X(table_lost_acknowledged, COUNT, "keys whose last acknowledged write a new owner lacked")  \
+    X(table_copies_wrong, COUNT, "at the end: copies of tables that differ from the owner's")   \
     X(events_sent, COUNT, "user events sent")                                                   \
     X(event_age_p50, NS, "time for a user event to reach 99% of the nodes")                     \
     X(event_age_p99, NS, "time for a user event to reach 99% of the nodes")                     \
@@ -127,37 +132,40 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
  * When runs with several seeds are combined, these metrics are summed. For the others, the worst
  * run is used.
  */
-#define SIM_METRICS_ADDED(X) \
-    X(events)                \
-    X(frames_sent)           \
-    X(frames_lost)           \
-    X(replayed)              \
-    X(resurrection_chances)  \
-    X(dead_seen)             \
-    X(false_dead)            \
-    X(false_declared)        \
-    X(partition_dead)        \
-    X(forged_dead)           \
-    X(forgeries_sent)        \
-    X(removed_seen)          \
-    X(removed_living)        \
-    X(forged_held)           \
-    X(state_written)         \
-    X(state_refused)         \
-    X(state_lost)            \
-    X(state_split)           \
-    X(state_sent)            \
-    X(policies_committed)    \
-    X(policies_refused)      \
-    X(policies_stale)        \
-    X(unrevoked)             \
-    X(neighbors_false_down)  \
-    X(neighbors_degraded)    \
-    X(sessions_false_down)   \
-    X(failovers)             \
-    X(leases_expired)        \
-    X(events_missed)         \
-    X(events_twice)          \
+#define SIM_METRICS_ADDED(X)   \
+    X(events)                  \
+    X(frames_sent)             \
+    X(frames_lost)             \
+    X(replayed)                \
+    X(resurrection_chances)    \
+    X(dead_seen)               \
+    X(false_dead)              \
+    X(false_declared)          \
+    X(partition_dead)          \
+    X(forged_dead)             \
+    X(forgeries_sent)          \
+    X(removed_seen)            \
+    X(removed_living)          \
+    X(forged_held)             \
+    X(state_written)           \
+    X(state_refused)           \
+    X(state_lost)              \
+    X(state_sent)              \
+    X(policies_committed)      \
+    X(policies_refused)        \
+    X(policies_stale)          \
+    X(unrevoked)               \
+    X(neighbors_false_down)    \
+    X(neighbors_degraded)      \
+    X(sessions_false_down)     \
+    X(failovers)               \
+    X(leases_expired)          \
+    X(table_written)           \
+    X(table_acknowledged)      \
+    X(table_lost)              \
+    X(table_lost_acknowledged) \
+    X(events_missed)           \
+    X(events_twice)            \
     X(violations)
 
 enum sim_metric {

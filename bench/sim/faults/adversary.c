@@ -236,8 +236,7 @@ static bool is_valid_target(const struct sim_world *world, const struct sim_atta
 
 static void send_unsolicited_log_frame(struct sim_forgery *forgery)
 {
-    static const uint8_t types[] = {SL_RECORD_STREAM, SL_RECORD_RANGE_REQUEST, SL_RECORD_AUDIT,
-                                    SL_RECORD_DEPARTED};
+    static const uint8_t types[] = {SL_RECORD_STREAM, SL_RECORD_RANGE_REQUEST, SL_RECORD_AUDIT};
     const uint8_t type = types[sim_forgery_pick_bit(forgery, forgery->attack->frame_types >> 16,
                                                     SL_COUNT_OF(types))];
     write_header(forgery, SL_FRAME_LOG, sim_forgery_rand_below(forgery, UINT32_MAX));
@@ -293,8 +292,7 @@ static void add_log_reply(struct sim_forgery *forgery, const struct sim_tapped *
         sim_forgery_add_range(forgery, writer, request.version,
                               sim_forgery_chance(forgery, 70) ? SL_RANGE_LAST : 0);
     else /* a false audit provokes further requests */
-        sim_forgery_add_log_record(
-            forgery, writer, type == SL_RECORD_DEPARTED ? SL_RECORD_DEPARTED : SL_RECORD_AUDIT);
+        sim_forgery_add_log_record(forgery, writer, SL_RECORD_AUDIT);
 }
 
 /*

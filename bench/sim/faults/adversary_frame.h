@@ -68,7 +68,7 @@ void sim_forgery_add_state_record(struct sim_forgery *forgery);
  */
 void sim_forgery_add_range(struct sim_forgery *forgery, uint32_t writer, uint64_t after,
                            uint8_t flags);
-/* Append a RANGE_REQUEST, STREAM_ACK, AUDIT or DEPARTED about the writer's log, or a RANGE that it
+/* Append a RANGE_REQUEST, STREAM_ACK, or AUDIT about the writer's log, or a RANGE that it
  * seems to push. */
 void sim_forgery_add_log_record(struct sim_forgery *forgery, uint32_t writer, uint8_t type);
 /* Return the head of the writer's own log, as far as it is known if the writer is down. */

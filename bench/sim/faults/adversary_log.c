@@ -129,7 +129,7 @@ void sim_forgery_add_log_record(struct sim_forgery *forgery, uint32_t writer, ui
     const uint64_t version = sim_forgery_chance(forgery, 50) ? head.newest : 0;
     const uint32_t random = sim_forgery_rand_below(forgery, UINT32_MAX);
     uint8_t *out = sim_forgery_tail(forgery);
-    if (sim_forgery_tailroom(forgery) < SL_DEPARTED_BYTES)
+    if (sim_forgery_tailroom(forgery) < SL_AUDIT_BYTES)
         return;
     if (type == SL_RECORD_STREAM) {
         add_relay(forgery, writer, version, random);
@@ -141,17 +141,9 @@ void sim_forgery_add_log_record(struct sim_forgery *forgery, uint32_t writer, ui
     } else if (type == SL_RECORD_AUDIT) {
         forgery->length_bytes +=
             sl_audit_write(out, &(struct sl_audit){head, random, 0, 0, version});
-    } else if (type == SL_RECORD_DEPARTED) {
-        const struct sl_departed departed = {
-            random % 4 != 0,
-            (uint32_t)sim_forgery_fuzz_value(forgery, 0, UINT32_MAX),
-            random % 3,
-            {head.writer_id, version}};
-        forgery->length_bytes += sl_departed_write(out, &departed);
     } else {
-        const struct sl_position position = {
-            head.writer_id,           head.run,       version, (uint8_t)(random >> 8),
-            (uint16_t)(random >> 16), random % 8 == 7};
+        const struct sl_position position = {head.writer_id, head.run, version,
+                                             (uint8_t)(random >> 8), (uint16_t)(random >> 16)};
         forgery->length_bytes += sl_position_write(out, &position);
     }
 }

@@ -230,6 +230,13 @@ struct sim_bfd {
     uint32_t multiplier;
 };
 
+/* What the owner of a group writes to its table. */
+struct sim_workload {
+    uint32_t rate; /* writes per second */
+    uint32_t value_bytes;
+    uint64_t ttl_ns;
+};
+
 /* The `voters` and `group` statements. Nodes are stored both by name and by index. */
 struct sim_owners {
     uint64_t lease_duration_ns;
@@ -238,6 +245,7 @@ struct sim_owners {
     uint32_t voters[SIM_LISTS_MAX][SL_OWNER_VOTERS_MAX];
     struct sl_owner_group groups[SL_OWNER_GROUPS_MAX];
     uint32_t candidates[SL_OWNER_GROUPS_MAX][SL_OWNER_CANDIDATES_MAX];
+    struct sim_workload workloads[SL_OWNER_GROUPS_MAX];
     bool is_changing[SL_OWNER_GROUPS_MAX]; /* the group's name and VIPs vary between nodes */
     uint32_t planes[SL_OWNER_GROUPS_MAX];  /* the set of planes on which the group depends */
 };

@@ -321,6 +321,9 @@ uint32_t sim_scenario_count_keys(const struct sim_scenario *scenario)
             keys += (uint64_t)count_originators(scenario, &action->selector) *
                     (action->keys == 0 ? 1 : action->keys);
     }
+    for (uint32_t i = 0; i < scenario->owners.group_count;
+         i++) /* a table needs the logs' streams */
+        keys += scenario->owners.groups[i].table[0] != '\0';
     keys += keys == 0 ? 0 : scenario->node_count;
     keys += scenario->has_policy_store ? RELAY_STATUS_KEYS : 0;
     return (uint32_t)SL_MIN(keys, SL_KEYS_MAX);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "bench/sim/language/scenario_lines.h"
+#include "lib/api/tables.h"
 #include "lib/base/plane_table.h"
 
 /* ---- fastprobe ---- */
@@ -177,9 +178,30 @@ static bool add_groups(struct sim_parser *parser, struct sim_owners *owners, con
         *added = *group;
         snprintf(added->name, sizeof(added->name), name[length] != '\0' ? "%.*s%u" : "%.*s", length,
                  name, i);
+        if (group->table_max_keys != 0)
+            strcpy(added->table, added->name);
         memcpy(owners->candidates[owners->group_count], nodes, sizeof(owners->candidates[0]));
     }
     return true;
+}
+
+/* Parse `N keys N writes [of N bytes] [for TIME]`. */
+static bool parse_table(struct sim_parser *parser, struct sl_owner_group *group,
+                        struct sim_workload *workload)
+{
+    workload->value_bytes = sizeof(uint64_t);
+    if (!sim_parse_u32(parser, "a number of keys", SL_TABLE_KEYS_MAX, &group->table_max_keys) ||
+        !sim_require_keyword(parser, "keys") ||
+        !sim_parse_u32(parser, "the writes per second", 10 * SIM_MILLION, &workload->rate) ||
+        !sim_require_keyword(parser, "writes"))
+        return false;
+    if (sim_accept_keyword(parser, "of") &&
+        !(sim_parse_u32(parser, "a number of bytes", SL_VALUE_BYTES_MAX, &workload->value_bytes) &&
+          sim_require_keyword(parser, "bytes")))
+        return false;
+    if (group->table_max_keys == 0 || workload->value_bytes < sizeof(uint64_t))
+        return sim_parse_error(parser, "a table needs at least 1 key, and values of 8 bytes");
+    return !sim_accept_keyword(parser, "for") || sim_parse_duration(parser, &workload->ttl_ns);
 }
 
 bool sim_parse_group(struct sim_parser *parser, struct sim_scenario *scenario)
@@ -202,13 +224,17 @@ bool sim_parse_group(struct sim_parser *parser, struct sim_scenario *scenario)
     const bool is_changing = sim_accept_keyword(parser, "changing");
     uint32_t planes = sim_accept_keyword(parser, "plane_a") ? SL_PLANE_SET_A : 0;
     planes |= sim_accept_keyword(parser, "plane_b") ? SL_PLANE_SET_B : 0;
+    struct sim_workload workload = {0};
+    if (group.candidate_count == 0 ||
+        (sim_accept_keyword(parser, "preempt_delay") &&
+         !sim_parse_duration(parser, &group.preempt_delay_ns)) ||
+        (sim_accept_keyword(parser, "table") && !parse_table(parser, &group, &workload)))
+        return false;
     for (uint32_t i = scenario->owners.group_count; i < SL_OWNER_GROUPS_MAX; i++) {
         scenario->owners.is_changing[i] = is_changing;
         scenario->owners.planes[i] = planes;
+        scenario->owners.workloads[i] = workload;
     }
-    return group.candidate_count > 0 &&
-           (!sim_accept_keyword(parser, "preempt_delay") ||
-            sim_parse_duration(parser, &group.preempt_delay_ns)) &&
-           add_groups(parser, &scenario->owners, name, &group, nodes) &&
+    return add_groups(parser, &scenario->owners, name, &group, nodes) &&
            check_failover_config(parser, scenario);
 }

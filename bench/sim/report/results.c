@@ -118,11 +118,11 @@ void sim_world_finish(struct sim_world *world)
     sim_planes_set_metrics(world);
     sim_bfd_set_metrics(world);
     sim_vip_compute_ownership_metrics(world);
+    sim_tables_compute_metrics(world);
     set_metric(world, SIM_METRIC_state_age_p50, kv_latency_percentile(world, &all, 50));
     set_metric(world, SIM_METRIC_state_age_p99, kv_latency_percentile(world, &all, 99));
     set_metric(world, SIM_METRIC_state_age_max, kv_latency_percentile(world, &all, 100));
     set_metric(world, SIM_METRIC_state_lost, sim_count_lost_keys(world));
-    set_metric(world, SIM_METRIC_state_split, sim_count_diverged_keys(world));
     sim_estimates_set_metrics(world);
     sim_overhead_set_metrics(world);
     set_metric(world, SIM_METRIC_event_age_p50, sim_event_latency_percentile(world, 50));

@@ -59,7 +59,7 @@ struct sim_draft {
     /* RTT between zones i and j, for i < j. If it is 0, rtt_us applies. */
     uint64_t far_rtt_us[SIM_DRAFT_ZONES_MAX][SIM_DRAFT_ZONES_MAX];
     uint32_t knob_count, line_count, event_count;
-    char lines[SIM_DRAFT_LINES_MAX][48]; /* additional topology statements */
+    char lines[SIM_DRAFT_LINES_MAX][96]; /* additional topology statements */
     char knobs[SIM_DRAFT_KNOBS_MAX][48];
     struct sim_draft_event events[SIM_DRAFT_EVENTS_MAX];
     uint64_t faults_ms; /* how long the faults last */
@@ -75,6 +75,8 @@ void sim_draft_generate_operations(struct sim_draft *draft, uint64_t seed);
 void sim_draft_add_action(struct sim_draft *draft, const struct sim_draft_event *event);
 
 uint32_t sim_draft_node_count(const struct sim_draft *draft);
+/* Return the `table` clause of a group, which may be empty. It draws no random number. */
+const char *sim_draft_table(const struct sim_draft *draft, uint32_t group);
 /* Format a generated scenario as text. Return false if the text is too long or does not parse. */
 bool sim_draft_format_scenario(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYTES]);
 

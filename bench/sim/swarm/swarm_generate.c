@@ -492,7 +492,10 @@ static void gen_failover_groups(struct generator *gen)
     const uint64_t count = random_between(gen, 1, 20);
     add_statement(gen, "group a*%" PRIu64 " n4,n1-n2%s%s", count, count % 2 ? " changing" : "",
                   preempts ? " preempt_delay 1s" : "");
-    add_statement(gen, "group b n2-n3%s", random_chance(gen, 50) ? " any" : "");
+    add_statement(gen, "group b n2-n3%s%s", random_chance(gen, 50) ? " any" : "",
+                  sim_draft_table(gen->draft, 0));
+    if (count % 3 == 0)
+        add_statement(gen, "group c n4,n1-n2%s", sim_draft_table(gen->draft, 1));
     run_generators(gen, kinds, SL_COUNT_OF(kinds));
 }
 

@@ -161,8 +161,11 @@ static void generate_failover_groups(struct generator *gen)
         {"voters n2-n4 lease_duration 300ms", "group a n1-n3", "group b n2,n1 any"},
     };
     const uint32_t setup = random_between(gen, 0, SL_COUNT_OF(setups) - 1);
-    for (size_t i = 0; i < SL_COUNT_OF(setups[0]); i++)
-        add_statement(gen->draft, setups[setup][i]);
+    struct sim_draft *draft = gen->draft;
+    add_statement(draft, setups[setup][0]);
+    for (uint32_t i = 1; i < SL_COUNT_OF(setups[0]); i++)
+        snprintf(draft->lines[draft->line_count++], sizeof(draft->lines[0]), "%s%s",
+                 setups[setup][i], sim_draft_table(draft, i));
     disturb_candidates(gen);
 }
 

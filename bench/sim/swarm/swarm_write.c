@@ -9,6 +9,7 @@
 #include "bench/sim/language/settings.h"
 #include "bench/sim/swarm/swarm.h"
 #include "lib/api/macros.h"
+#include "lib/base/mix.h"
 
 struct textbuf {
     char *text;
@@ -211,6 +212,21 @@ static void write_adversary_expectations(struct textbuf *buf, const struct sim_d
         append_text(buf, "expect dead n5 at 100%% max within %ums\n", ADVERSARY_DETECTS_MS);
 }
 
+const char *sim_draft_table(const struct sim_draft *draft, uint32_t group)
+{
+    static const char *const clauses[] = {
+        "",
+        " table 20 keys 20 writes",
+        " table 300 keys 100 writes",
+        " table 300 keys 50 writes for 5s",
+        " table 100 keys 10 writes of 500 bytes",
+    };
+    const bool has_bandwidth =
+        strcmp(draft->profile, "lan") == 0 || strcmp(draft->profile, "fast") == 0;
+    return clauses[sl_hash_mix(draft->seed, group + 1) %
+                   (has_bandwidth ? SL_COUNT_OF(clauses) : 2)];
+}
+
 /*
  * Expect each failover group to have exactly one owner at the end. The seed nodes are running by
  * then, and include the voters and a candidate of each group. Skip the check after a voter change,
@@ -222,7 +238,8 @@ static void write_failover_expectations(struct textbuf *buf, const struct sim_dr
     for (uint32_t i = 0; i < draft->line_count; i++)
         has_groups |= strncmp(draft->lines[i], "group", strlen("group")) == 0;
     if (has_groups && draft->settles && !has_action(draft, "propose_voters"))
-        append_text(buf, "expect groups_unserved == 0\nexpect groups_doubled == 0\n");
+        append_text(buf, "expect groups_unserved == 0\nexpect groups_doubled == 0\n"
+                         "expect table_copies_wrong == 0\n");
 }
 
 /*

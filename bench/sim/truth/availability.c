@@ -81,6 +81,13 @@ static bool are_connected(const struct sim_node *a, const struct sim_node *b)
            round_trip_ns(a, b) <= sim_lease_duration_ns(world) / 4;
 }
 
+bool sim_nodes_work_together(const struct sim_node *a, const struct sim_node *b)
+{
+    const uint64_t now_ns = a->world->now_ns;
+    return is_running_normally(a) && is_running_normally(b) && now_ns >= a->clog_until_ns &&
+           now_ns >= b->clog_until_ns && are_connected(a, b);
+}
+
 static bool reaches_quorum(const struct sim_node *node)
 {
     const struct sim_owners *owners = &node->world->scenario->owners;

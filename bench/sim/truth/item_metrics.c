@@ -85,7 +85,7 @@ static bool has_stale_version(const struct sim_node *node, const struct sim_item
                               uint64_t latest, bool is_gone)
 {
     const struct sl_store *store = sl_engine_fast_path_state(node->engine)->stores[SL_STORE_KV];
-    uint64_t held = sl_table_word(&store->table, item->id);
+    uint64_t held = sl_hashtable_word(&store->table, item->id);
     if (is_gone)
         return held != 0 && !(held & SL_ITEM_DELETED);
     return sl_item_version(held) < sl_item_version(latest);
@@ -115,33 +115,6 @@ uint64_t sim_count_lost_keys(const struct sim_world *world)
     for (uint32_t i = 0; i < world->items.count; i++)
         lost += !world->items.all[i].is_event && is_item_lost(world, &world->items.all[i]);
     return lost;
-}
-
-static bool has_diverged(const struct sim_world *world, const struct sim_item *item)
-{
-    const struct sim_version *latest = &world->items.versions[item->latest];
-    uint64_t min = UINT64_MAX, max = 0;
-    if (item->is_event || world->nodes[item->originator].state != SIM_NODE_DOWN ||
-        is_expiring_or_deleted(world, latest))
-        return false;
-    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
-        const struct sim_node *node = &world->nodes[i];
-        if (node->state == SIM_NODE_DOWN || node->joined_ns > world->start_ns + latest->at_ns)
-            continue;
-        const struct sl_store *store = sl_engine_fast_path_state(node->engine)->stores[SL_STORE_KV];
-        const uint64_t version = sl_item_version(sl_table_word(&store->table, item->id));
-        min = SL_MIN(version, min);
-        max = SL_MAX(version, max);
-    }
-    return min < max;
-}
-
-uint64_t sim_count_diverged_keys(const struct sim_world *world)
-{
-    uint64_t split = 0;
-    for (uint32_t i = 0; i < world->items.count; i++)
-        split += has_diverged(world, &world->items.all[i]);
-    return split;
 }
 
 /*

@@ -207,7 +207,7 @@ static void invalidate_earlier_runs(struct sim_items *items, struct sim_node *or
          item++) {
         if (item->originator == originator->number && !item->is_event &&
             item->voided_by == SIM_VERSION_NONE &&
-            !sl_items_is_present(sl_table_word(
+            !sl_items_is_present(sl_hashtable_word(
                 &sl_engine_fast_path_state(originator->engine)->stores[SL_STORE_KV]->table,
                 item->id)) &&
             item->latest != write)

@@ -122,11 +122,6 @@ uint64_t sim_event_latency_percentile(const struct sim_world *world, uint32_t pe
  * with a TTL and keys of stopped originators are not counted.
  */
 uint64_t sim_count_lost_keys(const struct sim_world *world);
-/*
- * Count the keys of stopped originators on whose version the surviving nodes disagree. Deleted keys
- * and keys with a TTL are not counted.
- */
-uint64_t sim_count_diverged_keys(const struct sim_world *world);
 /* Return true if the node did not report the event although it was running and reachable. */
 bool sim_event_is_missed(const struct sim_world *world, const struct sim_item *event,
                          const struct sim_node *node);

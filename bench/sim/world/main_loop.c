@@ -113,7 +113,9 @@ int sim_world_create(struct sim_world *world, const struct sim_scenario *scenari
     world->start_ns = world->now_ns = sim_tick_to_ns(SIM_START_TICK);
     struct sl_config largest = scenario->options.config;
     largest.fastprobe = scenario->fastprobe_count > 0 ? &scenario->fastprobe[0].config : NULL;
-    const struct sl_ownership_config ownership = sim_scenario_ownership_config(scenario, 0);
+    struct sl_owner_group groups[SL_OWNER_GROUPS_MAX];
+    const struct sl_ownership_config ownership =
+        sim_leases_largest_config(scenario, groups, largest.name);
     largest.ownership = scenario->owners.list_count > 0 ? &ownership : NULL;
     if (scenario->planes.count > 0)
         largest.second = sim_make_plane_b_endpoint(0, 0);
@@ -135,6 +137,7 @@ int sim_world_create(struct sim_world *world, const struct sim_scenario *scenari
     if (!sim_memory_create(&world->memory, scenario->node_count, own_bytes, arrays.used_bytes))
         return -ENOMEM;
     sim_items_create(world);
+    sim_tables_create(world);
     sim_authority_create(world);
     if (!sim_bfd_create(world))
         return -ENOMEM;
@@ -164,6 +167,7 @@ void sim_world_destroy(struct sim_world *world)
     sim_planes_destroy(&world->planes);
     sim_bfd_destroy(world);
     sim_times_destroy(&world->fences.gaps);
+    sim_tables_destroy(&world->tables);
     sim_items_destroy(&world->items);
     sim_authority_destroy(&world->authority);
     sim_measurements_destroy(&world->watch);
@@ -225,6 +229,8 @@ void sim_world_run(struct sim_world *world, uint64_t until_ns)
             sim_adversaries_run(world);
         if (world->now_ns >= world->authority.next_ns)
             sim_authority_run(world, sim_node_run_engine);
+        if (world->now_ns >= world->tables.next_ns)
+            sim_tables_run(world, sim_node_run_engine);
         sim_world_replay_due_packets(world);
         prefetch_upcoming(world);
         while ((timer = sim_wheel_pop_expired(&world->wheel)) != NULL)

@@ -26,6 +26,7 @@
 #include "bench/sim/truth/item_versions.h"
 #include "bench/sim/truth/oracle.h"
 #include "bench/sim/truth/repairs.h"
+#include "bench/sim/truth/sessions.h"
 #include "bench/sim/truth/tally.h"
 
 __BEGIN_DECLS
@@ -96,6 +97,7 @@ struct sim_world {
     uint32_t flow; /* ECMP flow of the frame that is being sent */
     struct sim_sessions sessions;
     struct sim_fences fences;
+    struct sim_tables tables;
     struct sim_items items;
     struct sim_overhead overhead;
     struct sim_estimates estimates;

@@ -17,18 +17,18 @@
 /*
  * Number of 32-bit values per row of settings. In a group's row, the first is a hash of its name.
  */
-#define CELLS        6
+#define CELLS        7
 /*
  * Rows of settings per key-value item, limited so that an item fits in the smallest allowed frame.
  */
-#define PAGE_ROWS    12
+#define PAGE_ROWS    10
 #define PAGES        ((1 + SL_OWNER_GROUPS_MAX) / PAGE_ROWS + 1)
 #define NODES_MAX    4 /* mismatch alarms at a time, to leave space for other alarms */
 #define ALARM_TTL_NS (2500 * SL_MILLISECOND_NS)
 
 static const char *const FAILOVER_KEYS[CELLS] = {NULL, "voters", "voters_version"};
 static const char *const GROUP_KEYS[CELLS] = {
-    NULL, "candidates", "require_quorum", "preempt_delay", "address", "address6"};
+    NULL, "candidates", "require_quorum", "preempt_delay", "address", "address6", "table"};
 
 struct settings {
     uint32_t count;
@@ -71,6 +71,7 @@ static void hash_local_settings(struct comparison *c)
             row[1] ^= hash_setting(c, one->name, strlen(one->name), one->priority);
         row[2] = htobe32(g->quorum);
         row[3] = htobe32((uint32_t)(g->preempt_delay_ns / SL_MILLISECOND_NS));
+        row[6] = g->table[0] != '\0' ? hash_setting(c, g->table, strlen(g->table), 0) : 0;
         for (uint32_t n = 0; n < o->groups[i].vips.count; n++) {
             const struct sl_options_vip *vip = &o->groups[i].vips.all[n];
             row[4 + vip->is_v6] ^=

@@ -222,6 +222,14 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
     SL_OPTION_OF_LIST("vip", "checks", checks, groups[0].checks, "", NULL,
                       "Names of [check NAME] sections. If any of these checks fails, the node "
                       "releases the group, even if no other candidate can take it."),
+    SL_OPTION("vip", "table", STRING, leases[0].table, 0, SL_NAME_BYTES_MAX, NULL, "", NULL,
+              "Name of a table of keys, such as sessions, that only the group's owner writes and "
+              "that its other candidates replicate. Use the same name on all candidates."),
+    SL_OPTION("vip", "table_max_keys", NUMBER, leases[0].table_max_keys, 1, SL_TABLE_KEYS_MAX, NULL,
+              "65536", NULL, "Maximum number of keys in the table."),
+    SL_OPTION("vip", "table_max_bytes", SIZE, leases[0].table_max_bytes, 0, SL_TABLE_BYTES_MAX,
+              NULL, "0", NULL,
+              "Maximum total size of the table's keys and values. Use 0 for 128 bytes per key."),
 };
 
 /* Return the option's index in group_keys, or -1. */
@@ -580,7 +588,9 @@ static int check_options(const struct sl_option_check *all)
         const struct sl_owner_group *lease = &o->leases[c.group];
         snprintf(where, sizeof(where), "group '%.*s'", (int)sizeof(lease->name), lease->name);
         if (strncmp(message, where, strlen(where)) == 0)
-            return report_group_error(&c, "candidates", "%s", message);
+            return report_group_error(
+                &c, strstr(message + strlen(where), "table") != NULL ? "table" : "candidates", "%s",
+                message);
     }
     const char *key = strncmp(message, "lease_duration", strlen("lease_duration")) == 0
                           ? "lease_duration"

@@ -5,6 +5,7 @@
 #include "lib/api/message.h"
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/gossip/engine/records.h"
+#include "lib/gossip/tables/table.h"
 
 static void consume_ack(struct sl_engine *e, const struct sl_input *input)
 {
@@ -150,7 +151,7 @@ static void handle_input(struct sl_engine *e, const struct sl_input *input)
             return;
     }
     if (input->header.type == SL_FRAME_LOG && !input->is_checked &&
-        !sl_replication_admit_frame(e, input))
+        (sl_tables_handle_frame(e, input) || !sl_replication_admit_frame(e, input)))
         return;
     if (input->has_transitives && !input->is_checked)
         sl_events_request_unknown_originator(e, input);
@@ -188,6 +189,8 @@ static bool reclaim_stores(struct sl_engine *e)
                 sl_items_reclaim(e, (enum sl_store_kind)kind);
     if (e->logs != NULL && sl_items_needs_reclaim(&e->logs->heads))
         more |= sl_store_reclaim(&e->logs->heads, SL_STEP_RECLAIM_MAX);
+    if (e->tables != NULL)
+        more |= sl_tables_reclaim(e);
     return more;
 }
 

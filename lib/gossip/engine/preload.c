@@ -10,7 +10,7 @@ static void enter_member_phase(struct sl_engine *e)
     e->up.slots_left = 0; /* emit no initial `up` events */
     sl_catchup_handle_bootstrap(e);
     if (e->logs != NULL)
-        e->logs->catchup.state = SL_CATCHUP_DONE;
+        e->logs->catchup.has_started = true;
 }
 
 int sl_engine_preload(struct sl_engine *e, const struct sl_preload_member *members, uint32_t count)

@@ -7,6 +7,7 @@
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/member/restart_grace.h"
+#include "lib/gossip/tables/table.h"
 
 /* The maximum acceptable state word grows with the clock, so republish it every round. */
 static void run_gossip_round(struct sl_engine *e)
@@ -45,7 +46,7 @@ static const struct {
 };
 
 /* Timer kinds with several instances. They are numbered after the single timers. */
-enum { PROBE, SESSION, PULL, SUSPICION, ROUND, SWEEP, EXTRA_ROUND, LOG };
+enum { PROBE, SESSION, PULL, SUSPICION, ROUND, SWEEP, EXTRA_ROUND, LOG, TABLE };
 
 static void run_item_round(struct sl_engine *e, uint32_t kind)
 {
@@ -71,6 +72,7 @@ static void (*const indexed[])(struct sl_engine *e, uint32_t index) = {
     [SWEEP] = run_item_sweep,
     [EXTRA_ROUND] = run_extra_item_round,
     [LOG] = sl_replication_handle_timer,
+    [TABLE] = sl_table_handle_timer,
 };
 
 uint32_t sl_engine_timer_count(const struct sl_engine *e)
@@ -105,6 +107,8 @@ void sl_engine_init_timers(struct sl_engine *e)
         init_timer(&e->detect->suspicions[i].timer, SUSPICION, i);
     for (uint32_t i = 0; e->logs != NULL && i < SL_LOG_TIMERS; i++)
         init_timer(&e->logs->timers[i], LOG, i);
+    for (uint32_t i = 0; e->tables != NULL && i < e->tables->count; i++)
+        init_timer(&e->tables->all[i].timer, TABLE, i);
     for (uint32_t kind = SL_STORE_KV; kind < SL_STORE_KINDS; kind++) {
         struct sl_items *items = sl_items_get_store(e, (enum sl_store_kind)kind);
         if (items == NULL)

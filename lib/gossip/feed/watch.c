@@ -47,6 +47,7 @@ bool sl_watch_next(struct sl_watch *watch, struct sl_node_change *out)
         .number = entry.number,
         .type = entry.type,
         .is_orphan = entry.is_orphan,
+        .is_in_table = entry.is_in_table,
         .key_bytes = entry.key_bytes,
         .value_bytes = entry.value_bytes,
     };
@@ -76,6 +77,8 @@ uint32_t sl_watch_pack_entry(struct sl_watch_entry *entry, enum sl_node_change_t
     entry->change = (uint8_t)type;
     entry->type = item->type;
     entry->is_orphan = item->is_orphan;
+    entry->is_in_table = item->is_in_table;
+    entry->is_own_write = item->is_own_write;
     entry->key_bytes = item->key_bytes;
     sl_copy_short(entry->text, item->key, item->key_bytes);
     sl_copy_short(entry->text + item->key_bytes, value, item->value_bytes);

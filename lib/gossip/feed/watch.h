@@ -30,7 +30,7 @@ struct sl_watch_entry {
     uint64_t time_ns, id, originator_id, version, left_ns;
     int64_t number;
     uint16_t value_bytes;
-    uint8_t change, type, is_orphan, key_bytes;
+    uint8_t change, type, is_orphan, is_in_table, is_own_write, key_bytes;
     char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
 };
 

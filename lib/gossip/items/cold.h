@@ -32,7 +32,8 @@ struct sl_items_cold {
     uint8_t key_bytes : 6;
     uint8_t has_ttl : 1;
     uint8_t is_number : 1;
-    uint16_t value_bytes : 14;
+    uint16_t value_bytes : 13;
+    uint16_t is_in_table : 1;  /* readable past its TTL, until the owner deletes it */
     uint16_t is_tombstone : 1; /* the originator deleted the item */
     uint16_t is_signed : 1;
     char text[]; /* key, value; then SL_STATE_TAIL_BYTES if it is signed */
@@ -55,6 +56,18 @@ static inline size_t sl_items_cold_record_bytes(const struct sl_items_cold *cold
 {
     return sizeof(struct sl_items_cold) + cold->key_bytes + cold->value_bytes +
            (cold->is_signed ? SL_STATE_TAIL_BYTES : 0);
+}
+
+/*
+ * Return true if two records have the same key and value, and neither has a TTL. Rewriting a key
+ * with a TTL counts as a change, because its expiry time moves.
+ */
+static inline bool sl_items_have_same_value(const struct sl_items_cold *a,
+                                            const struct sl_items_cold *b)
+{
+    return !a->has_ttl && !b->has_ttl && a->is_number == b->is_number &&
+           a->key_bytes == b->key_bytes && a->value_bytes == b->value_bytes &&
+           memcmp(a->text, b->text, (size_t)a->key_bytes + a->value_bytes) == 0;
 }
 
 __END_DECLS

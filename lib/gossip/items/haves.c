@@ -21,7 +21,7 @@ static void send_wanted_items(struct sl_engine *e, struct sl_items *items,
     if (!has_budget || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
     for (uint32_t i = 0; i < haves->count; i++) {
-        struct sl_table_item item;
+        struct sl_hashtable_item item;
         if (sl_have_find_item(&items->store, haves->all[i], &item))
             length +=
                 sl_items_encode_slot(e, items, item.slot, buffer.bytes + length, limit - length);

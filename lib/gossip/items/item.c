@@ -21,7 +21,8 @@ void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record
     cold->key_bytes = (unsigned)record->key_bytes & SL_KEY_BYTES_MAX;
     cold->has_ttl = record->has_ttl;
     cold->is_number = record->is_number;
-    cold->value_bytes = (unsigned)record->value_bytes & 0x3fffu;
+    cold->value_bytes = (unsigned)record->value_bytes & 0x1fffu;
+    cold->is_in_table = false;
     cold->is_tombstone = (record->word & SL_ITEM_DELETED) != 0;
     cold->is_signed = record->tail != NULL;
     size_t text_bytes = (size_t)record->key_bytes + record->value_bytes;
@@ -155,17 +156,6 @@ static enum sl_items_result replace_item(struct sl_engine *e, struct sl_items *i
     return SL_ITEMS_STORED;
 }
 
-/*
- * Return true if two records have the same key and value, and neither has a TTL. Rewriting a key
- * with a TTL counts as a change, because its expiry time moves.
- */
-static bool has_same_value(const struct sl_items_cold *a, const struct sl_items_cold *b)
-{
-    return !a->has_ttl && !b->has_ttl && a->is_number == b->is_number &&
-           a->key_bytes == b->key_bytes && a->value_bytes == b->value_bytes &&
-           memcmp(a->text, b->text, (size_t)a->key_bytes + a->value_bytes) == 0;
-}
-
 /* Invoke the change callback. `before` is NULL for a new item. */
 static void notify_write(struct sl_engine *e, struct sl_items *items, const struct sl_item_ref *ref,
                          uint64_t word, const struct sl_items_cold *before,
@@ -173,13 +163,13 @@ static void notify_write(struct sl_engine *e, struct sl_items *items, const stru
 {
     const bool was_live = sl_items_is_present(ref->stored_word);
     if (!(word & SL_ITEM_DELETED))
-        notify_change(
-            e, items,
-            (struct sl_items_change){.type = SL_ITEMS_SET,
-                                     after,
-                                     word,
-                                     .is_new = before == NULL,
-                                     .is_same = was_live && has_same_value(before, after)});
+        notify_change(e, items,
+                      (struct sl_items_change){.type = SL_ITEMS_SET,
+                                               after,
+                                               word,
+                                               .is_new = before == NULL,
+                                               .is_same = was_live &&
+                                                          sl_items_have_same_value(before, after)});
     else if (was_live)
         notify_change(
             e, items,
@@ -261,7 +251,8 @@ void sl_items_expire(struct sl_engine *e, struct sl_items *items, uint32_t slot)
         shrink_tombstone(e, items, slot, sl_store_slot_word(&items->store, slot));
 }
 
-void sl_items_erase(struct sl_engine *e, struct sl_items *items, uint32_t slot)
+void sl_items_erase(struct sl_engine *e, struct sl_items *items, uint32_t slot,
+                    enum sl_items_change_type type)
 {
     uint64_t id = sl_store_slot_id(&items->store, slot),
              word = sl_store_slot_word(&items->store, slot);
@@ -273,7 +264,7 @@ void sl_items_erase(struct sl_engine *e, struct sl_items *items, uint32_t slot)
     if (!(word & SL_ITEM_DELETED)) {
         /* A subscriber that sees the change must no longer find the item. */
         sl_store_set_local_status(&items->store, slot, word | SL_ITEM_DELETED);
-        notify_change(e, items, (struct sl_items_change){.type = SL_ITEMS_ERASE, cold, word});
+        notify_change(e, items, (struct sl_items_change){.type = type, cold, word});
     }
     sl_rumors_remove(&items->rumors, slot);
     sl_store_erase(&items->store, slot);

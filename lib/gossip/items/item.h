@@ -79,7 +79,8 @@ void sl_items_hide(struct sl_engine *e, struct sl_items *items, uint32_t slot);
 
 /* Report an item as expired, and hide it from readers. */
 void sl_items_expire(struct sl_engine *e, struct sl_items *items, uint32_t slot);
-/* Remove an item from the store. */
-void sl_items_erase(struct sl_engine *e, struct sl_items *items, uint32_t slot);
+/* Remove an item from the store. If it is present, report that as a change of this type. */
+void sl_items_erase(struct sl_engine *e, struct sl_items *items, uint32_t slot,
+                    enum sl_items_change_type type);
 
 __END_DECLS

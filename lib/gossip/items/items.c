@@ -59,16 +59,19 @@ bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record
  * The cold record and the state word are not updated atomically, so retry until their versions
  * match.
  */
-const struct sl_items_cold *sl_items_find_cold_record(const struct sl_items *items, uint64_t id,
+const struct sl_items_cold *sl_items_find_cold_record(const struct sl_store *store, uint64_t id,
                                                       uint64_t *word)
 {
     /* Prefetch the hash cell and the slot together, so that their cache misses overlap. */
-    sl_store_prefetch_item(&items->store, id);
+    sl_store_prefetch_item(store, id);
     for (;;) {
-        uint32_t slot = sl_store_find(&items->store, id, word);
+        uint32_t slot = sl_store_find(store, id, word);
         if (slot == SL_SLOT_NONE || *word & SL_ITEM_DELETED)
             return NULL;
-        const struct sl_items_cold *cold = sl_items_cold(items, slot, id, *word);
+        /* Only a simulated item store lacks cold records. */
+        const struct sl_items_cold *cold =
+            store->cold != NULL ? sl_store_cold_record(store, slot)
+                                : sl_items_cold((const void *)store, slot, id, *word);
         if (cold != NULL && cold->version_low == (uint32_t)sl_item_version(*word))
             return cold;
     }
@@ -196,22 +199,22 @@ struct sl_items *sl_items_get_store(const struct sl_engine *e, enum sl_store_kin
  * While writes keep coming, they reuse retired records, which costs fewer cache misses than freeing
  * them. Half of the spare memory must be untouched, so that no write fails for this.
  */
-static bool should_keep_retired_records(const struct sl_engine *e, const struct sl_items *items)
+bool sl_items_reclaim_store(struct sl_store *store, uint64_t idle_ns)
 {
-    const struct sl_cold_pool *pool = &items->store.pool;
+    const struct sl_cold_pool *pool = &store->pool;
     const uint64_t unused_bytes =
         (uint64_t)(pool->unit_count - pool->unused_from) * SL_COLD_UNIT_BYTES;
-    return items->config.kind == SL_STORE_KV && e->now_ns - items->clock_ns < REUSE_NS &&
-           unused_bytes > items->config.spare_bytes / 2;
+    const bool keeps_records =
+        idle_ns < REUSE_NS && unused_bytes > store->config.cold_bytes_spare / 2;
+    return sl_store_reclaim(store, keeps_records ? 0 : SL_STEP_RECLAIM_MAX) && !keeps_records;
 }
 
 bool sl_items_reclaim(const struct sl_engine *e, enum sl_store_kind kind)
 {
     struct sl_items *items = sl_items_get_store(e, kind);
-    if (items == NULL)
-        return false;
-    const uint32_t max_records = should_keep_retired_records(e, items) ? 0 : SL_STEP_RECLAIM_MAX;
-    return sl_store_reclaim(&items->store, max_records) && max_records > 0;
+    return items != NULL &&
+           sl_items_reclaim_store(&items->store,
+                                  kind == SL_STORE_KV ? e->now_ns - items->clock_ns : UINT64_MAX);
 }
 
 const struct sl_items_cold *sl_items_cold(const struct sl_items *items, uint32_t slot, uint64_t id,

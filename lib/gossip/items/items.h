@@ -267,6 +267,7 @@ struct sl_items *sl_items_get_store(const struct sl_engine *e, enum sl_store_kin
 
 /* Reclaim the store's retired memory. Return true if work remains. */
 bool sl_items_reclaim(const struct sl_engine *e, enum sl_store_kind kind);
+bool sl_items_reclaim_store(struct sl_store *store, uint64_t idle_ns); /* since its last write */
 static inline bool sl_items_needs_reclaim(const struct sl_store *store)
 {
     return store != NULL && store->retired.has_work;
@@ -346,10 +347,8 @@ struct sl_item_ref {
 static inline struct sl_item_ref sl_items_find(const struct sl_items *items, uint64_t id,
                                                uint32_t originator_slot, uint32_t slot_hint)
 {
-    struct sl_item_ref ref = {originator_slot, slot_hint, 0};
-    if (slot_hint == SL_SLOT_NONE ||
-        !sl_store_slot_has_id(&items->store, slot_hint, id, &ref.stored_word))
-        ref.slot = sl_store_find(&items->store, id, &ref.stored_word);
+    struct sl_item_ref ref = {originator_slot, SL_SLOT_NONE, 0};
+    ref.slot = sl_store_find_near(&items->store, id, slot_hint, &ref.stored_word);
     return ref;
 }
 
@@ -379,7 +378,7 @@ bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record
  * unknown or deleted; the TTL is not checked. Safe on any thread inside an RCU read-side critical
  * section.
  */
-const struct sl_items_cold *sl_items_find_cold_record(const struct sl_items *items, uint64_t id,
+const struct sl_items_cold *sl_items_find_cold_record(const struct sl_store *store, uint64_t id,
                                                       uint64_t *word);
 
 /* Encode the item in `slot`. Return the length, or 0 if it does not fit. */

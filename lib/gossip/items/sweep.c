@@ -24,7 +24,7 @@ static uint32_t check_item_expiry(struct sl_engine *e, struct sl_items *items, u
         return sl_items_publish_cost(e);
     }
     if (sl_items_is_past_retention(items, cold, word, e->now_ns)) {
-        sl_items_erase(e, items, slot);
+        sl_items_erase(e, items, slot, SL_ITEMS_ERASE);
         return 1;
     }
     if (sl_items_is_present(word))
@@ -59,7 +59,7 @@ static bool sweep_detached_items(struct sl_engine *e, struct sl_items *items, ui
     for (; items->detached_head != 0 && *work_left > 0; --*work_left) {
         if (items->config.forget != NULL)
             items->config.forget(e, items->detached_head - 1);
-        sl_items_erase(e, items, items->detached_head - 1);
+        sl_items_erase(e, items, items->detached_head - 1, SL_ITEMS_ERASE);
     }
     return items->detached_head != 0;
 }

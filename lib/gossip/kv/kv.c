@@ -8,28 +8,24 @@
 #include "lib/api/macros.h"
 #include "lib/api/tags.h"
 #include "lib/gossip/feed/watch.h"
+#include "lib/gossip/items/convert.h"
 #include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/log/writer.h"
+#include "lib/gossip/tables/append.h"
 
 /* ---- reporting changes ---- */
 
 /* Fill in everything except the value bytes. Safe on any thread. */
-static void copy_metadata(const struct sl_items *items, const struct sl_items_cold *cold,
+static void copy_metadata(const struct sl_store *store, const struct sl_items_cold *cold,
                           uint64_t word, uint64_t now_ns, struct sl_kv_item *out)
 {
-    out->id = cold->id;
-    out->originator_id = cold->originator_id;
-    out->version = sl_item_version(word);
-    out->left_ns = cold->has_ttl ? sl_items_ttl_left_ms(cold, now_ns) * SL_MILLISECOND_NS : 0;
-    out->type = cold->is_number ? SL_VALUE_NUMBER : SL_VALUE_BYTES;
-    out->is_orphan = !sl_word_is_live(sl_table_word(&items->members->table, cold->originator_id));
-    out->key_bytes = cold->key_bytes;
-    sl_copy_short(out->key, cold->text, cold->key_bytes);
-    out->key[cold->key_bytes] = '\0';
-    const uint8_t *value = (const uint8_t *)cold->text + cold->key_bytes;
-    out->number = cold->is_number ? sl_number_read(value, cold->value_bytes) : 0;
-    out->value_bytes = cold->is_number ? 0 : cold->value_bytes;
+    sl_items_copy_metadata(cold, word, now_ns, out);
+    if (cold->is_in_table)
+        return;
+    const struct sl_items *items = (const void *)store;
+    out->is_orphan =
+        !sl_word_is_live(sl_hashtable_word(&items->members->table, cold->originator_id));
 }
 
 static void notify_watches(const struct sl_engine *e, const struct sl_items_change *change)
@@ -41,7 +37,7 @@ static void notify_watches(const struct sl_engine *e, const struct sl_items_chan
         [SL_ITEMS_ERASE] = SL_NODE_CHANGE_REAPED,
     };
     struct sl_kv_item item;
-    copy_metadata(e->logs->items, change->cold, change->word, e->now_ns, &item);
+    copy_metadata(&e->logs->items->store, change->cold, change->word, e->now_ns, &item);
     if (change->type != SL_ITEMS_SET)
         item.value_bytes = 0;
     sl_watches_publish_change(&e->watches, types[change->type], sl_engine_wall_us(e) * 1000, &item,
@@ -218,28 +214,14 @@ static uint64_t own_item_id(const struct sl_engine *e, const struct sl_kv_write 
 
 static int set_item(struct sl_engine *e, uint64_t id, const struct sl_kv_write *write)
 {
-    char text[SL_KEY_BYTES_MAX + 8];
-    struct sl_state_record record = {
-        .id = id,
-        .left_ms = (uint32_t)((write->ttl_ns + SL_MILLISECOND_NS - 1) / SL_MILLISECOND_NS),
-        .key_bytes = write->key_bytes,
-        .value_bytes = write->value_bytes,
-        .has_ttl = write->ttl_ns != 0,
-        .is_number = write->type == SL_VALUE_NUMBER,
-        .text = write->bytes,
-    };
-    if (record.is_number) {
-        memcpy(text, write->bytes, write->key_bytes);
-        record.value_bytes =
-            (uint16_t)sl_number_write((uint8_t *)text + write->key_bytes, write->number);
-        record.text = text;
-    }
+    char text[SL_NUMBER_TEXT_BYTES];
+    struct sl_state_record record = sl_kv_write_to_record(write, id, text);
     return sl_writer_append(e, &record);
 }
 
 static int delete_item(struct sl_engine *e, uint64_t id, const struct sl_kv_write *write)
 {
-    if (!sl_items_is_present(sl_table_word(&e->logs->items->store.table, id)))
+    if (!sl_items_is_present(sl_hashtable_word(&e->logs->items->store.table, id)))
         return -ENOENT;
     struct sl_state_record record = {
         .id = id, .word = SL_ITEM_DELETED, .key_bytes = write->key_bytes, .text = write->bytes};
@@ -268,20 +250,21 @@ int sl_kv_write_batch(struct sl_engine *e, uint64_t now_ns, const void *batch, u
 {
     const struct sl_kv_write *writes[SL_KV_BATCH_MAX];
     uint64_t ids[SL_KV_BATCH_MAX];
-    uint32_t slots[SL_KV_BATCH_MAX], count = 0;
+    uint32_t slots[SL_KV_BATCH_MAX];
     int error = begin_command(e, now_ns);
+    /* A term outlasts the beginning of a leave. */
+    if (bytes != 0 && ((const struct sl_kv_write *)batch)->term != 0)
+        return sl_table_write_batch(e, batch, bytes);
     if (error != 0 || bytes == 0)
         return error;
 
-    const uint32_t max_count = SL_KV_BATCH_MAX / sl_items_publish_cost(e);
-    uint32_t at = 0;
-    do {
-        writes[count] = (const void *)((const uint8_t *)batch + at);
-        ids[count] = own_item_id(e, writes[count]);
-        sl_store_prefetch_item(&e->logs->items->store, ids[count]);
-        at += sl_kv_write_bytes(writes[count++]);
-    } while (at < bytes && count < max_count);
-    sl_entries_prefetch(e->logs, ids, count, slots);
+    const uint32_t count =
+        sl_kv_split_batch(batch, bytes, writes, SL_KV_BATCH_MAX / sl_items_publish_cost(e));
+    for (uint32_t i = 0; i < count; i++) {
+        ids[i] = own_item_id(e, writes[i]);
+        sl_store_prefetch_item(&e->logs->items->store, ids[i]);
+    }
+    sl_entries_prefetch(&e->logs->order, ids, count, slots);
 
     for (uint32_t i = 0; i < count; i++) {
         error = writes[i]->type == SL_VALUE_NONE ? delete_item(e, ids[i], writes[i])
@@ -294,9 +277,21 @@ int sl_kv_write_batch(struct sl_engine *e, uint64_t now_ns, const void *batch, u
 
 /* ---- Lock-free reads, safe on any thread ---- */
 
+static const struct sl_store *get_store(const struct sl_kv *kv)
+{
+    return (const struct sl_store *)(const void *)kv;
+}
+
+/* `kv` must have the members' keys, not a table. */
 static const struct sl_items *get_item_store(const struct sl_kv *kv)
 {
     return (const struct sl_items *)(const void *)kv;
+}
+
+/* The members' store is compared through the heads of its logs. */
+static bool is_table(const struct sl_kv *kv)
+{
+    return sl_store_compared(get_store(kv)) == get_store(kv);
 }
 
 const struct sl_kv *sl_engine_kv_store(const struct sl_engine *e)
@@ -311,16 +306,16 @@ struct sl_watches *sl_engine_watches(struct sl_engine *e)
 
 static bool is_expired(const struct sl_items_cold *cold, uint64_t now_ns)
 {
-    return cold->has_ttl && sl_items_ttl_left_ms(cold, now_ns) == 0;
+    return cold->has_ttl && !cold->is_in_table && sl_items_ttl_left_ms(cold, now_ns) == 0;
 }
 
 /* Return false if the item has expired. */
-static bool copy_item(const struct sl_items *items, const struct sl_items_cold *cold, uint64_t word,
+static bool copy_item(const struct sl_store *store, const struct sl_items_cold *cold, uint64_t word,
                       uint64_t now_ns, struct sl_kv_item *out)
 {
     if (is_expired(cold, now_ns))
         return false;
-    copy_metadata(items, cold, word, now_ns, out);
+    copy_metadata(store, cold, word, now_ns, out);
     sl_copy_short(out->value, cold->text + cold->key_bytes, out->value_bytes);
     return true;
 }
@@ -328,14 +323,14 @@ static bool copy_item(const struct sl_items *items, const struct sl_items_cold *
 uint64_t sl_kv_item_id(const struct sl_kv *kv, uint64_t originator_id, const char *key,
                        size_t key_bytes)
 {
-    return sl_item_id(&get_item_store(kv)->store.config.cluster, originator_id, key, key_bytes);
+    return sl_item_id(&get_store(kv)->config.cluster, originator_id, key, key_bytes);
 }
 
 bool sl_kv_get_by_id(const struct sl_kv *kv, uint64_t id, uint64_t now_ns, struct sl_kv_item *out)
 {
     uint64_t word;
-    const struct sl_items_cold *cold = sl_items_find_cold_record(get_item_store(kv), id, &word);
-    return cold != NULL && copy_item(get_item_store(kv), cold, word, now_ns, out);
+    const struct sl_items_cold *cold = sl_items_find_cold_record(get_store(kv), id, &word);
+    return cold != NULL && copy_item(get_store(kv), cold, word, now_ns, out);
 }
 
 bool sl_kv_get_current_or_previous(const struct sl_kv *kv, uint64_t id, uint64_t now_ns,
@@ -349,7 +344,7 @@ bool sl_kv_get_current_or_previous(const struct sl_kv *kv, uint64_t id, uint64_t
             return false;
         const struct sl_items_cold *cold = sl_items_cold(items, slot, id, word);
         if (cold != NULL && cold->version_low == (uint32_t)sl_item_version(word))
-            return copy_item(items, cold, word, now_ns, out);
+            return copy_item(get_store(kv), cold, word, now_ns, out);
     }
 }
 
@@ -362,7 +357,7 @@ bool sl_kv_get(const struct sl_kv *kv, uint64_t originator_id, const char *key, 
 
 void sl_kv_prefetch(const struct sl_kv *kv, const uint64_t *ids, uint32_t count)
 {
-    const struct sl_store *store = &get_item_store(kv)->store;
+    const struct sl_store *store = get_store(kv);
     uint32_t slots[SL_KV_BATCH_MAX];
     for (uint32_t i = 0; i < count; i++)
         sl_store_prefetch_item(store, ids[i]);
@@ -384,7 +379,7 @@ uint32_t sl_kv_scan_ids(const struct sl_kv *kv, uint64_t after_id, uint64_t *ids
     uint32_t found = 0;
     if (after_id == UINT64_MAX)
         return 0;
-    sl_store_range_begin(&range, &get_item_store(kv)->store, after_id + 1, UINT64_MAX);
+    sl_store_range_begin(&range, get_store(kv), after_id + 1, UINT64_MAX);
     while (found < count && sl_store_range_next(&range, &item))
         ids[found++] = item.id;
     return found;
@@ -419,7 +414,7 @@ static uint32_t collect_originator_ids(const struct sl_items *items,
          next = __atomic_load_n(&items->next_by_originator[next - 1], __ATOMIC_ACQUIRE)) {
         uint64_t word, id = sl_store_slot_id(&items->store, next - 1);
         const struct sl_items_cold *cold =
-            id > query->after_id ? sl_items_find_cold_record(items, id, &word) : NULL;
+            id > query->after_id ? sl_items_find_cold_record(&items->store, id, &word) : NULL;
         if (cold != NULL && !is_expired(cold, now_ns) &&
             sl_kv_query_matches(query, cold->originator_id, cold->text, cold->key_bytes))
             found = insert_sorted(out, found, count, id);
@@ -444,10 +439,27 @@ static uint32_t list_by_originator(const struct sl_kv *kv, const struct sl_kv_qu
     return copied;
 }
 
+static void visit_table(const struct sl_kv *kv, uint64_t now_ns,
+                        void (*visit)(void *context, const struct sl_kv_item *item), void *context)
+{
+    struct sl_store_range range;
+    struct sl_item stored;
+    struct sl_kv_item item;
+    sl_store_range_begin(&range, get_store(kv), 0, UINT64_MAX);
+    while (sl_store_range_next(&range, &stored)) {
+        if (sl_kv_get_by_id(kv, stored.id, now_ns, &item))
+            visit(context, &item);
+    }
+}
+
 void sl_kv_for_each(const struct sl_kv *kv, uint64_t originator_id, enum sl_kv_scope scope,
                     uint64_t now_ns, void (*visit)(void *context, const struct sl_kv_item *item),
                     void *context)
 {
+    if (kv != NULL && is_table(kv)) {
+        visit_table(kv, now_ns, visit, context);
+        return;
+    }
     const struct sl_items *items = get_item_store(kv);
     const uint32_t slot =
         items != NULL ? sl_store_find(items->members, originator_id, NULL) : SL_SLOT_NONE;
@@ -468,21 +480,20 @@ void sl_kv_for_each(const struct sl_kv *kv, uint64_t originator_id, enum sl_kv_s
 uint32_t sl_kv_list(const struct sl_kv *kv, const struct sl_kv_query *query, uint64_t now_ns,
                     struct sl_kv_item *out, uint32_t count)
 {
-    const struct sl_items *items = get_item_store(kv);
     struct sl_store_range range;
     struct sl_item item;
     uint32_t found = 0;
     if (query->after_id == UINT64_MAX || count == 0)
         return 0;
-    if (query->originator_id != 0)
+    if (query->originator_id != 0 && !is_table(kv))
         return list_by_originator(kv, query, now_ns, out, count);
-    sl_store_range_begin(&range, &items->store, query->after_id + 1, UINT64_MAX);
+    sl_store_range_begin(&range, get_store(kv), query->after_id + 1, UINT64_MAX);
     while (found < count && sl_store_range_next(&range, &item)) {
         uint64_t word;
-        const struct sl_items_cold *cold = sl_items_find_cold_record(items, item.id, &word);
+        const struct sl_items_cold *cold = sl_items_find_cold_record(get_store(kv), item.id, &word);
         if (cold != NULL &&
             sl_kv_query_matches(query, cold->originator_id, cold->text, cold->key_bytes))
-            found += copy_item(items, cold, word, now_ns, &out[found]);
+            found += copy_item(get_store(kv), cold, word, now_ns, &out[found]);
     }
     return found;
 }

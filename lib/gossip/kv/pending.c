@@ -94,7 +94,7 @@ static void add_item_if_missing(const struct sl_items *items, uint32_t id_high, 
                                 struct sl_haves *missing)
 {
     const struct sl_have have = {.id_high = id_high};
-    struct sl_table_item stored;
+    struct sl_hashtable_item stored;
     if (!sl_have_find_item(&items->store, have, &stored) || stored.word & SL_ITEM_HIDDEN ||
         sl_items_coarse_timestamp(stored.word) < since)
         missing->all[missing->count++] = have;

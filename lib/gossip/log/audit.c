@@ -31,33 +31,33 @@ static uint32_t hash_entries(const struct sl_logs *logs, const struct sl_log *lo
     return (uint32_t)hash;
 }
 
-static bool is_auditable(const struct sl_engine *e, uint32_t slot, bool is_live)
+static bool is_auditable(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_log_writer *writer = &e->logs->writers[slot];
-    return !sl_order_is_empty(&writer->entries) && !writer->is_evicted &&
-           sl_items_is_originator_live(e->logs->items, slot) == is_live &&
+    return !sl_order_is_empty(&writer->entries) &&
+           sl_items_is_originator_live(e->logs->items, slot) &&
            !sl_engine_slot_is_cert_expired(e, slot);
 }
 
 /* Move the cursor to a log, unless it is in the middle of one. Return false if none was found. */
-static bool find_log(const struct sl_engine *e, struct sl_audit_cursor *cursor, bool is_live)
+static bool find_log(const struct sl_engine *e, struct sl_audit_cursor *cursor)
 {
     const uint32_t slots = e->logs->items->members->used_slots;
-    if (cursor->after != 0 && is_auditable(e, cursor->writer_slot, is_live))
+    if (cursor->after != 0 && is_auditable(e, cursor->writer_slot))
         return true;
     cursor->after = 0;
     for (uint32_t i = 0; i < SL_MIN(slots, SEARCHED_MAX); i++) {
         cursor->writer_slot = (cursor->writer_slot + 1) % slots;
-        if (is_auditable(e, cursor->writer_slot, is_live))
+        if (is_auditable(e, cursor->writer_slot))
             return true;
     }
     return false;
 }
 
-static void append_audit(struct sl_engine *e, struct sl_log_tx *tx, struct sl_audit_cursor *cursor,
-                         bool is_live)
+static void append_audit(struct sl_engine *e, struct sl_log_tx *tx)
 {
-    uint8_t *out = find_log(e, cursor, is_live) ? sl_log_tx_reserve(e, tx, SL_AUDIT_BYTES) : NULL;
+    struct sl_audit_cursor *cursor = &e->logs->audit;
+    uint8_t *out = find_log(e, cursor) ? sl_log_tx_reserve(e, tx, SL_AUDIT_BYTES) : NULL;
     if (out == NULL)
         return;
     struct sl_log *log = sl_log_open(e, cursor->writer_slot);
@@ -86,9 +86,7 @@ void sl_audit_send(struct sl_engine *e)
     if (e->phase != SL_PHASE_MEMBER || peer_slot == SL_SLOT_NONE)
         return;
     struct sl_log_tx tx = sl_log_tx_push(e, peer_slot, 0);
-    append_audit(e, &tx, &logs->live_audit, true);
-    if (logs->heads.totals.live_count < logs->heads.totals.item_count)
-        append_audit(e, &tx, &logs->departed_audit, false);
+    append_audit(e, &tx);
     sl_log_tx_flush(e, &tx);
 }
 
@@ -112,7 +110,9 @@ static bool has_conflict(struct sl_engine *e, const struct sl_input *input,
 void sl_audit_handle(struct sl_engine *e, const struct sl_input *input, uint32_t peer_slot,
                      const struct sl_audit *audit)
 {
-    struct sl_log *log = sl_replica_open(e, audit->head.writer_id);
+    const uint64_t writer_id = audit->head.writer_id;
+    struct sl_log *log =
+        sl_word_is_live(sl_view_word(e->view, writer_id)) ? sl_replica_open(e, writer_id) : NULL;
     if (log == NULL || log == e->logs->own)
         return;
     const bool is_level = audit->head.newest == log->head.newest;
@@ -123,8 +123,7 @@ void sl_audit_handle(struct sl_engine *e, const struct sl_input *input, uint32_t
     } else if (is_level && !sl_log_is_complete(log) && audit->head.digest != log->head.digest) {
         sl_pull_start(e, log, peer_slot, sl_pull_delay_ns(e));
     } else if (is_level && audit->through != 0 && has_conflict(e, input, log, audit)) {
-        sl_replica_dispute(e, log, sl_log_may_be_spoofed(e, input) ? SL_SLOT_NONE : peer_slot,
-                           audit->head.digest);
+        sl_replica_dispute(e, log, sl_log_may_be_spoofed(e, input) ? SL_SLOT_NONE : peer_slot);
     }
     sl_replica_settle(e, log);
 }

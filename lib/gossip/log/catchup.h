@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Completes a new node's replica. Anti-entropy tells it about the logs of live members. It then
- * asks a few peers for those of departed members, and reports that it
- * is synchronized once all have arrived. Engine thread only.
+ * Decides when a new node is synchronized. Its first anti-entropy run tells it how far the log of
+ * each live writer goes, and it then awaits those versions. Engine thread only.
  */
-#include "lib/gossip/log/replica.h"
+#include "lib/gossip/log/log.h"
 
 __BEGIN_DECLS
 
@@ -18,19 +17,16 @@ void sl_catchup_handle_bootstrap(struct sl_engine *e);
 /* Return true while logs that were found during the catch-up are still being fetched. */
 static inline bool sl_catchup_is_fetching(const struct sl_engine *e)
 {
-    return e->logs != NULL && e->logs->catchup.awaited_count > 0;
+    return e->logs != NULL && e->logs->catchup.blocking_count > 0;
 }
+
+/* Call this after each change to a log or to its writer's status. */
+void sl_catchup_update(struct sl_engine *e, struct sl_log *log);
+
+/* Stop awaiting a log that is being destroyed. */
+void sl_catchup_forget(struct sl_engine *e, struct sl_log *log);
 
 /* Handle SL_LOG_TIMER_CATCHUP. */
 void sl_catchup_handle_timer(struct sl_engine *e);
-
-/* Return true if the log of a writer that is departing has keys that a later joiner may need. */
-bool sl_catchup_should_offer(const struct sl_engine *e, const struct sl_log *log);
-
-/* Reply to a validated peer's DEPARTED request. */
-void sl_catchup_serve(struct sl_engine *e, struct sl_log_tx *tx, const struct sl_departed *request);
-
-void sl_catchup_handle_reply(struct sl_engine *e, const struct sl_input *input, uint32_t peer_slot,
-                             const struct sl_departed *reply);
 
 __END_DECLS

@@ -10,9 +10,6 @@
 #define TOMBSTONE_MS        600000
 #define COLLECT_INTERVAL_NS (60 * SL_SECOND_NS)
 
-/* Outlasts the pauses that loss and rate limits cause between an adopter's requests. */
-#define ADOPTION_HOLD_NS (20 * SL_SECOND_NS)
-
 /* An eviction scan ends once it has marked 1/EVICTED_SHARE of the store for removal. */
 #define EVICTED_SHARE         16
 #define EVICTION_INTERVAL_NS  SL_SECOND_NS
@@ -138,10 +135,12 @@ static void move_entry(struct sl_engine *e, struct sl_log *log, uint32_t slot,
 static void erase_entry(struct sl_engine *e, struct sl_log *log, uint32_t slot)
 {
     struct sl_logs *logs = e->logs;
-    if (sl_entry_place(logs, slot) != SL_ENTRY_PREVIOUS && log->cleanup != SL_CLEANUP_EVICT)
+    const enum sl_entry_place place = sl_entry_place(logs, slot);
+    const bool was_deleted = place == SL_ENTRY_ABSENT && log->cleanup == SL_CLEANUP_DROP_ABSENT;
+    if (place != SL_ENTRY_PREVIOUS && !sl_log_is_being_emptied(log))
         log->floor = SL_MAX(log->floor, sl_order_version(&logs->order, slot));
     unlink_entry(logs, log, slot, sl_items_slot_cold(logs->items, slot)->hash);
-    sl_items_erase(e, logs->items, slot);
+    sl_items_erase(e, logs->items, slot, was_deleted ? SL_ITEMS_DELETE : SL_ITEMS_ERASE);
 }
 
 void sl_entry_mark_absent(struct sl_engine *e, struct sl_log *log, uint32_t slot)
@@ -173,6 +172,13 @@ static uint32_t next_to_clean_up(const struct sl_logs *logs, const struct sl_log
     return sl_order_seek(&logs->order, sl_log_entries(logs, log), 0);
 }
 
+static bool is_live_tag(const struct sl_logs *logs, uint32_t slot)
+{
+    const struct sl_items_cold *cold = sl_items_slot_cold(logs->items, slot);
+    return !cold->is_tombstone &&
+           sl_items_classify(logs->items, cold->text, cold->key_bytes) == SL_KEY_TAG;
+}
+
 /* Return false if nothing was left to do. */
 static bool clean_up_entry(struct sl_engine *e, struct sl_log *log)
 {
@@ -183,19 +189,13 @@ static bool clean_up_entry(struct sl_engine *e, struct sl_log *log)
             return false;
         slot = sl_order_last(&log->previous);
     }
-    if (log->cleanup == SL_CLEANUP_END_RUN) {
+    if (log->cleanup == SL_CLEANUP_END_RUN && is_live_tag(e->logs, slot)) {
         move_entry(e, log, slot, SL_ENTRY_PREVIOUS);
         sl_items_hide(e, e->logs->items, slot);
     } else {
         erase_entry(e, log, slot);
     }
     return true;
-}
-
-void sl_entries_hold_previous(const struct sl_engine *e, struct sl_log *log)
-{
-    if (e->now_ns < log->previous_until_ns) /* never interrupt an eviction */
-        log->previous_until_ns = SL_MAX(log->previous_until_ns, e->now_ns + ADOPTION_HOLD_NS);
 }
 
 void sl_entries_clean_up(struct sl_engine *e, struct sl_log *log)
@@ -237,45 +237,19 @@ static bool collect_tombstone(struct sl_engine *e, int32_t min_age_ms)
     return true;
 }
 
-/* Stop replicating the log of a departed writer. */
-static void abandon_log(struct sl_logs *logs, struct sl_log *log, enum sl_log_cleanup cleanup)
-{
-    logs->writers[log->writer_slot].is_evicted = true;
-    log->verified = log->floor = log->position = 0;
-    log->cleanup = cleanup;
-}
-
-int sl_entries_free_adopted(struct sl_engine *e, struct sl_log *log)
-{
-    struct sl_logs *logs = e->logs;
-    /* Only hidden entries can go one at a time, because no digest covers them. */
-    if (!sl_log_is_writer_live(e, log) && !logs->writers[log->writer_slot].is_evicted) {
-        abandon_log(logs, log, SL_CLEANUP_END_RUN);
-        sl_logs_expedite(e, &log->timer, e->now_ns);
-        return -EAGAIN;
-    }
-    const uint32_t slot = sl_order_seek(&logs->order, &log->previous, 0);
-    if (slot == SL_SLOT_NONE || sl_order_version(&logs->order, slot) > logs->adopted_version)
-        return -ENOSPC;
-    erase_entry(e, log, slot);
-    return 0;
-}
-
 /* Schedule the removal of the entries that a member's ended runs have left behind. */
 static void evict_ended_runs(struct sl_engine *e, uint32_t writer_slot)
 {
     struct sl_logs *logs = e->logs;
     struct sl_log *log = sl_log_find(logs, writer_slot);
     const uint32_t item_count = logs->items->originators[writer_slot].account.items;
-    if (log != NULL && log->cleanup == SL_CLEANUP_END_RUN)
-        return;
-    const bool is_being_adopted = e->now_ns < logs->adopting_until_ns &&
-                                  sl_view_slot_id(e->view, writer_slot) == logs->adopted_id;
-    if (item_count == 0 || is_being_adopted)
+    if (item_count == 0 || (log != NULL && log->cleanup == SL_CLEANUP_END_RUN))
         return;
     if (writer_slot != e->self_slot && !sl_items_is_originator_live(logs->items, writer_slot)) {
         log = sl_log_open(e, writer_slot);
-        abandon_log(logs, log, SL_CLEANUP_EVICT);
+        logs->writers[writer_slot].is_evicted = true;
+        log->verified = log->floor = log->position = 0;
+        log->cleanup = SL_CLEANUP_EVICT;
     } else if (log == NULL || sl_order_is_empty(&log->previous)) {
         return;
     }
@@ -372,23 +346,39 @@ static void prefetch_record(const struct sl_store *store, uint32_t slot)
         __builtin_prefetch(record + line * SL_CACHE_LINE);
 }
 
-void sl_entries_prefetch(const struct sl_logs *logs, const uint64_t *ids, uint32_t count,
+void sl_entries_prefetch(const struct sl_order *order, const uint64_t *ids, uint32_t count,
                          uint32_t *slots)
 {
-    const struct sl_store *store = &logs->items->store;
+    const struct sl_store *store = order->store;
     for (uint32_t i = 0; i < count; i++) {
         slots[i] = sl_store_find(store, ids[i], NULL);
         if (slots[i] == SL_SLOT_NONE)
             continue;
         sl_store_prefetch_slot(store, slots[i]);
-        __builtin_prefetch(&logs->order.nodes[slots[i]]);
+        __builtin_prefetch(&order->nodes[slots[i]]);
     }
     for (uint32_t i = 0; i < count; i++) {
         if (slots[i] == SL_SLOT_NONE)
             continue;
         prefetch_record(store, slots[i]);
-        sl_order_prefetch_neighbors(&logs->order, slots[i]);
+        sl_order_prefetch_neighbors(order, slots[i]);
     }
+}
+
+bool sl_entries_read_batch(const struct sl_engine *e, const struct sl_order *order,
+                           struct sl_range *rest, struct sl_entry_batch *batch)
+{
+    struct sl_state_record *entry = batch->entries;
+    for (batch->count = 0; batch->count < SL_ENTRY_BATCH_MAX && sl_range_next_entry(rest, entry);
+         batch->count++, entry++) {
+        entry->id = sl_item_id(&e->cluster, entry->originator_id, entry->text, entry->key_bytes);
+        batch->ids[batch->count] = entry->id;
+        sl_store_prefetch_item(order->store, entry->id);
+    }
+    sl_entries_prefetch(order, batch->ids, batch->count, batch->slots);
+    for (uint32_t i = 0; i < batch->count; i++)
+        batch->entries[i].hash = sl_log_entry_hash(&e->cluster, &batch->entries[i]);
+    return batch->count > 0;
 }
 
 static enum sl_items_result try_put(struct sl_engine *e, struct sl_log *log,
@@ -414,8 +404,7 @@ static enum sl_items_result try_put(struct sl_engine *e, struct sl_log *log,
         return result;
     if (ref->stored_word != 0)
         unlink_entry(logs, log, ref->slot, replaced_hash);
-    link_entry(e, log, ref->slot,
-               entry->local_status & SL_ITEM_HIDDEN ? SL_ENTRY_PREVIOUS : SL_ENTRY_CURRENT);
+    link_entry(e, log, ref->slot, SL_ENTRY_CURRENT);
     return SL_ITEMS_STORED;
 }
 

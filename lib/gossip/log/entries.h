@@ -8,7 +8,7 @@
 
 __BEGIN_DECLS
 
-/* How long the keys of a member's previous run can be adopted, unless their space is needed. */
+/* How long the tags of a member's previous run are kept, unless their space is needed. */
 #define SL_PREVIOUS_RUN_NS (60 * SL_SECOND_NS)
 
 static inline enum sl_entry_place sl_entry_place(const struct sl_logs *logs, uint32_t slot)
@@ -35,10 +35,7 @@ static inline uint32_t sl_entries_max_count(const struct sl_logs *logs)
     return quota + quota / 8 + (SL_ALLOWANCES + 1) * SL_ALLOWANCE_ITEMS;
 }
 
-/*
- * Store an entry, whose `hash` must be set, in place of any other version of its key. It belongs to
- * a previous run if its local status includes SL_ITEM_HIDDEN.
- */
+/* Store an entry, whose `hash` must be set, in place of any other version of its key. */
 enum sl_items_result sl_entry_put(struct sl_engine *e, struct sl_log *log, struct sl_item_ref *ref,
                                   const struct sl_state_record *entry);
 
@@ -57,9 +54,6 @@ void sl_entry_forget(struct sl_engine *e, uint32_t slot);
  */
 bool sl_entries_make_space(struct sl_engine *e, struct sl_log *log, enum sl_items_result *result);
 
-/* Postpone the expiry of the log's previous run, because an adoption is reading it. */
-void sl_entries_hold_previous(const struct sl_engine *e, struct sl_log *log);
-
 /* Do a bounded part of the log's cleanup, and arm its timer if work remains. */
 void sl_entries_clean_up(struct sl_engine *e, struct sl_log *log);
 
@@ -67,16 +61,24 @@ void sl_entries_clean_up(struct sl_engine *e, struct sl_log *log);
 void sl_entries_collect(struct sl_engine *e);
 
 /*
- * Erase one entry that the adoption of this log has already copied. Return 0, -EAGAIN while the
- * log's entries are being hidden, or -ENOSPC if there is none.
- */
-int sl_entries_free_adopted(struct sl_engine *e, struct sl_log *log);
-
-/*
  * Look up a batch of items that are about to be written, and prefetch in stages so that their cache
  * misses overlap. Call sl_store_prefetch_item() for each ID first.
  */
-void sl_entries_prefetch(const struct sl_logs *logs, const uint64_t *ids, uint32_t count,
+void sl_entries_prefetch(const struct sl_order *order, const uint64_t *ids, uint32_t count,
                          uint32_t *slots);
+
+/* A frame of the default size holds about 17 entries with short values. */
+#define SL_ENTRY_BATCH_MAX 24
+
+struct sl_entry_batch {
+    uint32_t count;
+    struct sl_state_record entries[SL_ENTRY_BATCH_MAX]; /* with their IDs and hashes */
+    uint64_t ids[SL_ENTRY_BATCH_MAX];
+    uint32_t slots[SL_ENTRY_BATCH_MAX];
+};
+
+/* Consume and prefetch the next entries of a range. Return false if there are none. */
+bool sl_entries_read_batch(const struct sl_engine *e, const struct sl_order *order,
+                           struct sl_range *rest, struct sl_entry_batch *batch);
 
 __END_DECLS

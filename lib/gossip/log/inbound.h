@@ -8,6 +8,9 @@
 
 __BEGIN_DECLS
 
+/* Return the kind of stream to which a LOG frame belongs, or SL_STREAM_KINDS if there is none. */
+enum sl_stream_kind sl_inbound_frame_kind(const struct sl_input *input);
+
 /*
  * Handle the arrival of a frame that begins with a STREAM, before its signatures are verified.
  * Return false if it is refused, which its sender will see as a loss.

@@ -42,7 +42,7 @@ void sl_log_charge_peer(struct sl_engine *e, uint32_t peer_slot, uint32_t bytes)
 #define SL_SIGNED_FRAMES_MAX 6
 
 /* Transfers pause at this reserve of a CPU budget, well before SL_VERIFY_RESERVE_NS. */
-#define SL_VERIFY_PAUSE_RESERVE_NS (150 * SL_MILLISECOND_NS)
+#define SL_VERIFY_PAUSE_RESERVE_NS (170 * SL_MILLISECOND_NS)
 
 /* Return how long the CPU budgets of a frame's sender and writers need to regain a reserve. */
 uint64_t sl_log_verify_wait_ns(struct sl_engine *e, const struct sl_input *input, bool is_reply,

@@ -97,7 +97,7 @@ bool sl_logs_create(struct sl_engine *e, struct sl_arena *arena, struct sl_items
     struct sl_logs *logs = allocated != NULL ? allocated : &dry;
     (void)sl_store_create(&logs->heads, arena, &heads);
     logs->writers = sl_arena_alloc(arena, members, sizeof(*logs->writers));
-    logs->early = sl_arena_alloc(arena, SL_WINDOW_FRAMES_MAX, sizeof(*logs->early));
+    logs->early = sl_arena_alloc(arena, 1, sizeof(*logs->early));
     logs->open = sl_arena_alloc(arena, members, sizeof(*logs->open));
     logs->streams.all = sl_arena_alloc(arena, SL_STREAMS_MAX, sizeof(*logs->streams.all));
     logs->inbound = sl_arena_alloc(arena, SL_STREAMS_MAX, sizeof(*logs->inbound));
@@ -166,17 +166,17 @@ struct sl_log *sl_log_open(struct sl_engine *e, uint32_t writer_slot)
 static void close_log(struct sl_engine *e, struct sl_log *log)
 {
     struct sl_logs *logs = e->logs;
-    sl_log_set_awaited(e, log, false);
     logs->writers[log->writer_slot].open_index = 0;
     log->head.writer_id = 0;
     log->writer_slot = logs->first_free;
     logs->first_free = (uint32_t)(log - logs->open) + 1;
 }
 
-/* An incomplete log has a pull, and one with absent or previous entries also has its timer. */
+/* A log with previous entries, or in the middle of a cleanup, has its timer. */
 void sl_log_close_if_idle(struct sl_engine *e, struct sl_log *log)
 {
-    const bool is_busy = log->pull.state != SL_PULL_IDLE || sl_timer_is_set(&log->timer);
+    const bool is_busy = log->pull.state != SL_PULL_IDLE || sl_timer_is_set(&log->timer) ||
+                         log->wait.is_blocking || sl_log_lacks_entries(e->logs, log);
     if (log != e->logs->own && !is_busy)
         close_log(e, log);
 }
@@ -190,22 +190,7 @@ void sl_log_destroy(struct sl_engine *e, struct sl_log *log)
         sl_store_erase(&logs->heads, head_slot);
     writer->entries.root = logs->oldest_tombstones[log->writer_slot] = 0;
     __atomic_store_n(&writer->entries.last, 0, __ATOMIC_RELAXED);
-    writer->is_evicted = writer->is_offered = false;
+    writer->is_evicted = false;
     sl_timer_cancel(&e->timers, &log->timer);
     close_log(e, log);
-}
-
-void sl_log_set_awaited(struct sl_engine *e, struct sl_log *log, bool is_awaited)
-{
-    struct sl_catchup *catchup = &e->logs->catchup;
-    if (log->is_awaited == is_awaited)
-        return;
-    log->is_awaited = is_awaited;
-    catchup->awaited_count += is_awaited ? 1 : UINT32_MAX;
-    if (catchup->awaited_count > 0)
-        return;
-    if (catchup->state == SL_CATCHUP_FETCHING)
-        sl_logs_schedule(e, SL_LOG_TIMER_CATCHUP, 0);
-    if (e->join_state == SL_JOIN_SYNC_STATE) /* the join waits for the logs */
-        sl_timer_set(&e->timers, &e->join_timer, e->now_ns);
 }

@@ -9,6 +9,7 @@
 #include "lib/api/macros.h"
 #include "lib/base/rate_limiter.h"
 #include "lib/gossip/items/items_state.h"
+#include "lib/gossip/log/early.h"
 #include "lib/gossip/log/order.h"
 #include "lib/gossip/log/queue.h"
 #include "lib/gossip/log/window.h"
@@ -20,14 +21,14 @@ __BEGIN_DECLS
 enum sl_entry_place {
     SL_ENTRY_CURRENT,  /* part of the log and its digest */
     SL_ENTRY_ABSENT,   /* missing from a peer's log, but readable until that is confirmed */
-    SL_ENTRY_PREVIOUS, /* from an earlier run; hidden, and kept for adoption */
+    SL_ENTRY_PREVIOUS, /* a tag of an earlier run; hidden, and kept for a planned restart */
 };
 
 /* Incremental work on a log's entries. */
 enum sl_log_cleanup {
     SL_CLEANUP_NONE,
     SL_CLEANUP_DROP_ABSENT,
-    SL_CLEANUP_END_RUN, /* all entries become SL_ENTRY_PREVIOUS */
+    SL_CLEANUP_END_RUN, /* the tags become SL_ENTRY_PREVIOUS, and other entries are erased */
     SL_CLEANUP_EVICT,
 };
 
@@ -55,6 +56,21 @@ struct sl_pull {
     uint64_t reply_end; /* where the reply ends, or UINT64_MAX until its last frame arrives */
 };
 
+/* What the current pass over a log is for (replica.c). */
+enum sl_pass_kind {
+    SL_PASS_CATCH_UP, /* it continues from the verified version */
+    SL_PASS_RESCAN,   /* it started at version 0, to find absent entries */
+    SL_PASS_DISPUTE, /* a rescan because a peer's copy differs, so matching digests prove nothing */
+};
+
+/* A new node's wait for a log (catchup.h). */
+struct sl_log_wait {
+    uint64_t version; /* 0 if the log is not awaited */
+    uint32_t duration_s;
+    bool has_timed_out;
+    bool is_blocking; /* counted in sl_catchup.blocking_count */
+};
+
 struct sl_log {
     uint32_t writer_slot; /* while the struct is free: index + 1 of the next free one, or 0 */
     struct sl_log_head head;
@@ -65,40 +81,49 @@ struct sl_log {
     uint64_t verified; /* the last at which the digests matched */
     uint64_t floor;    /* an unknown key up to here may be one whose tombstone is gone */
     uint64_t position; /* how far the current pass has read without a gap */
-    uint64_t target;   /* what peers claim to have, or SL_LOG_TARGET_UNKNOWN */
+    uint64_t target;   /* what peers claim to have */
     uint64_t relayed;  /* the end of the last range that was relayed to this node */
 
     /* Passes over the log (replica.c). */
+    enum sl_pass_kind pass;
     bool is_pass_unreliable; /* a source with an incomplete copy has advanced `position` */
-    bool is_rescanning;      /* the pass started at version 0, to find absent entries */
-    bool is_disputed;        /* a peer's copy differs, so matching digests prove nothing */
     bool lacks_space;        /* this pass had to reject an entry */
-    uint32_t disputer_slot;  /* the peer that caused is_disputed, or SL_SLOT_NONE if unproven */
+    uint32_t disputer_slot;  /* the peer that caused SL_PASS_DISPUTE, or SL_SLOT_NONE if unproven */
+    uint32_t rival_run;      /* one that may be newer, which only the writer can tell, or 0 */
     uint8_t rewinds;         /* passes since the log was last complete */
     uint64_t rewind_ns;      /* earliest start of the next pass */
 
-    bool is_awaited; /* counted in sl_catchup.awaited_count */
+    struct sl_log_wait wait;
 
     struct sl_order_tree absent, previous;
-    uint64_t previous_verified; /* `previous` lacks nothing up to this version */
     uint64_t previous_until_ns;
     enum sl_log_cleanup cleanup;
     struct sl_timer timer;
     struct sl_pull pull;
 };
 
-#define SL_LOG_TARGET_UNKNOWN UINT64_MAX
-
 /* Permanent state of a log, indexed by member slot. */
 struct sl_log_writer {
     struct sl_order_tree entries;
     uint32_t open_index : 30; /* index + 1 in sl_logs.open, or 0 if the log is closed */
     uint32_t is_evicted : 1;  /* ignore the log until its writer is live again */
-    uint32_t is_offered : 1;  /* this node saw the writer depart, and offers its log to joiners */
+    uint32_t run_seen_s;      /* Unix time at which this node stored the first entry of the run */
 };
 
 /* Streams in each direction: to and from the neighbors, and around broken links. */
 #define SL_STREAMS_MAX 96
+
+/* Tables have streams of their own, so that no member's changes or signatures can hold them up. */
+enum sl_stream_kind { SL_STREAM_OF_LOGS, SL_STREAM_OF_TABLES, SL_STREAM_KINDS };
+
+struct sl_log_tx;
+
+/*
+ * Append the beginning of a segment to a frame, and set *through to the version up to which the
+ * segment is done. Return false if nothing more fits.
+ */
+typedef bool (*sl_segment_writer_fn)(struct sl_engine *e, struct sl_log_tx *tx,
+                                     const struct sl_segment *segment, uint64_t *through);
 
 /* What a stream's peer is fit for, from best to worst. */
 enum sl_stream_state {
@@ -111,13 +136,14 @@ enum sl_stream_state {
 struct sl_stream {
     uint64_t peer_id;
     uint32_t peer_slot; /* SL_SLOT_NONE if the struct is free */
+    enum sl_stream_kind kind;
     enum sl_stream_state state;
     struct sl_queue queued, in_flight;
     struct sl_window window;
     uint64_t unacked; /* bit i stands for frame sent_number - i */
     uint64_t turn;    /* sl_streams.turns when it last sent */
 
-    uint16_t nonce; /* an acknowledgment must echo it */
+    uint16_t nonce; /* an acknowledgment must echo it; its remainder tells the kind */
     uint16_t sent_number, acked_number;
     uint16_t flagged_number;  /* the last frame that asked for an acknowledgment */
     uint16_t timed_number;    /* the frame that measures the RTT, if timed_ns is not 0 */
@@ -139,23 +165,25 @@ struct sl_stream {
 struct sl_streams {
     struct sl_stream *all;
     uint32_t count; /* high-water mark */
+    sl_segment_writer_fn writers[SL_STREAM_KINDS];
     uint64_t turns;
     struct sl_rate_limiter partial_limiter; /* for frames that are not full */
     uint64_t measure_ns;                    /* when to measure the delay in the queues again */
     struct sl_queue unrouted;               /* segments whose children have not been chosen yet */
 
     /* Versions of this node's log. */
-    uint64_t published; /* the newest that anti-entropy knows */
-    uint64_t needed;    /* the newest that is not gossiped, and so must enter the tree */
-    uint64_t routed;    /* the newest that has entered it */
-    uint64_t confirmed; /* the newest that any peer has acknowledged */
-    uint64_t confirmed_ns;
+    uint64_t published;      /* the newest that anti-entropy knows */
+    uint64_t needed;         /* the newest that is not gossiped, and so must enter the tree */
+    uint64_t routed;         /* the newest that has entered it */
+    uint64_t confirmed;      /* the newest that any peer has acknowledged */
+    uint64_t confirmed_ns;   /* when a peer last acknowledged more of it, or of a table */
     uint64_t unrouted_bytes; /* size of the entries after `routed` */
 };
 
 /* The frames that one peer's stream has delivered (inbound.h). */
 struct sl_inbound {
     uint32_t peer_slot;
+    enum sl_stream_kind kind;
     uint32_t number;   /* the highest probe number */
     uint64_t received; /* bit i stands for the frame i before that one */
     uint64_t seen_ns;
@@ -165,39 +193,10 @@ struct sl_inbound {
 
 enum sl_log_direction { SL_LOG_TX, SL_LOG_RX, SL_LOG_DIRECTIONS };
 
-enum sl_catchup_state {
-    SL_CATCHUP_NOT_STARTED, /* no anti-entropy run has ended yet */
-    SL_CATCHUP_LISTING,     /* asking peers for the logs of departed writers */
-    SL_CATCHUP_FETCHING,
-    SL_CATCHUP_DONE,
-};
-
-/* Peers to ask, since one may have started too recently to know all departed writers. */
-#define SL_CATCHUP_PEERS 3
-
 struct sl_catchup {
-    enum sl_catchup_state state;
-    uint32_t awaited_count;
-    uint32_t peer_slots[SL_CATCHUP_PEERS];
-    uint32_t peer_slot, cursor; /* the page that is being requested */
-    uint8_t peers_left, tries;
-    uint64_t peer_until_ns;
-};
-
-/* The fetching of a previous run for an adoption (recovery.h). */
-struct sl_recovery {
-    uint32_t peer_slots[SL_CATCHUP_PEERS];
-    uint8_t peers_left, tries;
-    bool has_progressed; /* since the last poll */
-    uint64_t verified;   /* no peer needs to be asked for entries up to this version */
-    uint64_t position;   /* how far the current peer's copy has been read */
-    uint64_t retry_ns;
-};
-
-/* A range that arrived before its predecessor. */
-struct sl_early_range {
-    uint32_t writer_slot;
-    uint64_t after, through;
+    bool has_started; /* an anti-entropy run has ended */
+    uint32_t blocking_count;
+    uint64_t slowest_id; /* the writer to report, or 0; any thread may load it */
 };
 
 /* The next part of a log to audit. */
@@ -240,10 +239,7 @@ struct sl_logs {
 
     /* This node's log, which is always open. */
     struct sl_log *own;
-    uint64_t republish_below;             /* keys with lower versions must be written again */
-    uint64_t adopted_id, adopted_version; /* progress of an adoption */
-    uint64_t adopting_until_ns;           /* when it counts as abandoned by its caller */
-    struct sl_recovery recovery;
+    uint64_t republish_below; /* keys with lower versions must be written again */
 
     struct sl_streams streams;
     struct sl_segments segments;
@@ -257,8 +253,7 @@ struct sl_logs {
     struct sl_rate_limiter pull_limiter; /* the share of pulls while RX is congested */
     uint32_t good_source_slot;           /* the last peer that served a pull, or SL_SLOT_NONE */
     struct sl_hash_key cookie_key;
-    struct sl_early_range *early; /* SL_WINDOW_FRAMES_MAX elements */
-    uint32_t early_count;
+    struct sl_early_ranges *early;
 
     struct sl_rate_limiter limiters[SL_LOG_DIRECTIONS]; /* for entries (limit.h) */
     struct sl_cpu_budget served;            /* the share of the TX limit that each peer may use */
@@ -266,7 +261,7 @@ struct sl_logs {
 
     uint32_t eviction_slot, eviction_left, evicted_count; /* progress of the eviction scan */
     uint64_t eviction_ns;                                 /* earliest start of the next one */
-    struct sl_audit_cursor live_audit, departed_audit;
+    struct sl_audit_cursor audit;
     struct sl_catchup catchup;
 };
 
@@ -318,6 +313,21 @@ static inline bool sl_log_is_complete(const struct sl_log *log)
     return log->head.newest != 0 && log->verified == log->head.newest;
 }
 
+static inline bool sl_log_is_being_emptied(const struct sl_log *log)
+{
+    return log->cleanup == SL_CLEANUP_END_RUN || log->cleanup == SL_CLEANUP_EVICT;
+}
+
+/* Return true if the log must be read further before it can be closed. */
+static inline bool sl_log_lacks_entries(const struct sl_logs *logs, const struct sl_log *log)
+{
+    if (log == logs->own || logs->writers[log->writer_slot].is_evicted)
+        return false;
+    const bool is_empty = log->head.newest == 0 && sl_order_is_empty(&log->absent);
+    return log->head.newest < SL_MAX(log->target, log->highest) || log->rival_run != 0 ||
+           !(is_empty || sl_log_is_complete(log));
+}
+
 static inline bool sl_log_is_writer_live(const struct sl_engine *e, const struct sl_log *log)
 {
     return sl_items_is_originator_live(e->logs->items, log->writer_slot);
@@ -325,8 +335,5 @@ static inline bool sl_log_is_writer_live(const struct sl_engine *e, const struct
 
 /* Make the log's newest version visible to anti-entropy. */
 void sl_log_publish_head(struct sl_engine *e, const struct sl_log *log);
-
-/* Set whether the log must arrive before this node's replica counts as synchronized. */
-void sl_log_set_awaited(struct sl_engine *e, struct sl_log *log, bool is_awaited);
 
 __END_DECLS

@@ -1,32 +1,27 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/log/pull.h"
 
-#include "lib/gossip/log/entries.h"
 #include "lib/gossip/log/inbound.h"
 
 /* Incomplete replies before another source is tried. The first may only validate this node. */
-#define STRIKES_MAX                2
+#define STRIKES_MAX           2
 /* Requests to one source in a row, so that it cannot hold a log back by feigning progress. */
-#define REQUESTS_MAX               32
-#define WRITER_TRIES               8
-/*
- * Maximum doublings of the retry delay. If a writer dies before it has sent some entries, its log
- * never becomes complete, so those retries must become rare.
- */
-#define LIVE_BACKOFF_SHIFT_MAX     4
-#define DEPARTED_BACKOFF_SHIFT_MAX 10
-#define INITIAL_WINDOW_FRAMES      4
+#define REQUESTS_MAX          32
+#define WRITER_TRIES          8
+/* Maximum doublings of the retry delay. */
+#define BACKOFF_SHIFT_MAX     4
+#define INITIAL_WINDOW_FRAMES 4
 /* The replies to all pulls may take this long at the rate limit, which bounds their burst. */
-#define IN_FLIGHT_NS               (400 * SL_MILLISECOND_NS)
+#define IN_FLIGHT_NS          (400 * SL_MILLISECOND_NS)
 /* Time per member over which requests to the writer itself are spread, so as not to flood it. */
-#define WRITER_SPACING_NS          (10 * SL_MILLISECOND_NS)
+#define WRITER_SPACING_NS     (10 * SL_MILLISECOND_NS)
 /*
  * A stream postpones a pull only while it delivers the log at 1/POSTPONING_SHARE of the rate limit
  * or more, and for at most POSTPONED_REPAIRS times repair_delay. A relay thus cannot prevent a
  * repair.
  */
-#define POSTPONING_SHARE           8
-#define POSTPONED_REPAIRS          3
+#define POSTPONING_SHARE      8
+#define POSTPONED_REPAIRS     3
 
 /* ---- States ---- */
 
@@ -64,14 +59,15 @@ static void set_source(struct sl_pull *pull, uint32_t slot)
 }
 
 /*
- * Only the writer can settle a dispute, or tell that an entry which no peer has was forged. With
- * signing, it is also the only one that is trusted to tell which of its keys are gone.
+ * Only the writer can settle a dispute, tell which run is current, or tell that an entry which no
+ * peer has was forged. With signing, it alone is also trusted to tell which of its keys are gone.
  */
 static bool needs_writer(const struct sl_engine *e, const struct sl_log *log)
 {
     if (log->head.newest < log->highest && log->pull.failures >= SL_PULL_FAILURES_MANY)
         return true;
-    return log->is_rescanning && (e->evidence.is_signed || log->is_disputed);
+    return log->rival_run != 0 || log->pass == SL_PASS_DISPUTE ||
+           (log->pass == SL_PASS_RESCAN && e->evidence.is_signed);
 }
 
 /* If the writer does not reply, it takes turns with other peers. */
@@ -82,8 +78,9 @@ static bool is_writer_available(const struct sl_engine *e, const struct sl_log *
 
 bool sl_pull_has_substitute(const struct sl_engine *e, const struct sl_log *log)
 {
-    const bool may_be_disputer = log->is_disputed && (log->disputer_slot == log->pull.source_slot ||
-                                                      log->disputer_slot == SL_SLOT_NONE);
+    const bool may_be_disputer =
+        log->pass == SL_PASS_DISPUTE &&
+        (log->disputer_slot == log->pull.source_slot || log->disputer_slot == SL_SLOT_NONE);
     return log->pull.is_source_chosen && needs_writer(e, log) && !may_be_disputer;
 }
 
@@ -148,9 +145,8 @@ void sl_pull_rewind(struct sl_engine *e, struct sl_log *log, uint32_t source_slo
 static void record_failure(struct sl_engine *e, struct sl_log *log)
 {
     struct sl_pull *pull = &log->pull;
-    const uint32_t max_shift =
-        sl_log_is_writer_live(e, log) ? LIVE_BACKOFF_SHIFT_MAX : DEPARTED_BACKOFF_SHIFT_MAX;
-    const uint64_t delay_ns = e->config.gossip_interval_ns / 2 << SL_MIN(pull->failures, max_shift);
+    const uint64_t delay_ns = e->config.gossip_interval_ns / 2
+                              << SL_MIN(pull->failures, BACKOFF_SHIFT_MAX);
     pull->failures++;
     schedule_request(e, pull, sl_engine_jitter(e, delay_ns));
 }
@@ -194,6 +190,7 @@ void sl_pull_handle_range(struct sl_engine *e, struct sl_log *log, uint32_t peer
         pull->received_frames++;
     }
     const uint64_t elapsed_ns = e->now_ns - pull->sent_ns;
+    sl_window_record_delay(&pull->window, elapsed_ns);
     if (range->flags & SL_RANGE_LAST) {
         pull->reply_end = range->through;
         /* Frames that the last one has overtaken arrive soon, if at all. */
@@ -366,34 +363,14 @@ void sl_pull_send_requests(struct sl_engine *e)
 
 /* ---- Serving ---- */
 
-/* Describe the part of the log that a request asks for, and return its tree. */
-static const struct sl_order_tree *find_requested_range(const struct sl_logs *logs,
-                                                        const struct sl_log *log,
-                                                        const struct sl_position *request,
-                                                        struct sl_range *out)
-{
-    const bool is_same_run = request->run == log->head.run;
-    const uint64_t after = SL_MIN(request->version, SL_ITEM_VERSION_MAX);
-    *out = (struct sl_range){.head = log->head, .verified = log->verified, .after = after};
-    if (!request->wants_previous) {
-        out->after = is_same_run ? after : 0;
-        return sl_log_entries(logs, log);
-    }
-    /* This node may not have seen the requester's run begin. */
-    const struct sl_order_tree *tree = is_same_run ? &log->previous : sl_log_entries(logs, log);
-    out->head.newest =
-        sl_order_is_empty(tree) ? 0 : sl_order_version(&logs->order, sl_order_last(tree));
-    out->verified = SL_MIN(is_same_run ? log->previous_verified : log->verified, out->head.newest);
-    out->flags = SL_RANGE_PREVIOUS;
-    return tree;
-}
-
 /* Return the number of ranges sent. */
 static uint32_t send_ranges(struct sl_engine *e, struct sl_log_tx *tx, const struct sl_log *log,
                             const struct sl_position *request, uint32_t max_frames)
 {
-    struct sl_range rest;
-    const struct sl_order_tree *tree = find_requested_range(e->logs, log, request, &rest);
+    const struct sl_order_tree *tree = sl_log_entries(e->logs, log);
+    const uint64_t after = request->run == log->head.run ? request->version : 0;
+    struct sl_range rest = {
+        .head = log->head, .verified = log->verified, .after = SL_MIN(after, SL_ITEM_VERSION_MAX)};
     for (uint32_t count = 1;; count++) {
         struct sl_range range = rest;
         uint8_t *record = sl_log_tx_begin_range(e, tx, tree, &range);
@@ -423,8 +400,6 @@ void sl_pull_serve(struct sl_engine *e, struct sl_log_tx *tx, const struct sl_po
     const uint32_t frame_bytes = SL_MAX(request->frame_bytes, (uint32_t)SL_FRAME_BYTES_MIN);
     tx->frame_bytes = SL_MIN(tx->frame_bytes, frame_bytes);
     struct sl_log *log = sl_log_open(e, writer_slot);
-    if (request->wants_previous)
-        sl_entries_hold_previous(e, log);
     if (log->cleanup != SL_CLEANUP_END_RUN)
         *frames_left -= send_ranges(e, tx, log, request, SL_MIN(request->frames, *frames_left));
     sl_log_close_if_idle(e, log);

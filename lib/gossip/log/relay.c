@@ -8,6 +8,25 @@
 #define HOPS_MAX 128
 #define NO_INDEX UINT32_MAX
 
+bool sl_relay_write_segment(struct sl_engine *e, struct sl_log_tx *tx,
+                            const struct sl_segment *segment, uint64_t *through)
+{
+    const uint32_t start = tx->length_bytes;
+    struct sl_range range = {
+        .head = {.writer_id = sl_view_slot_id(e->view, segment->writer_slot), .run = segment->run},
+        .after = segment->after};
+    tx->length_bytes += sl_relay_head_bytes(&segment->route);
+    const bool is_done = sl_log_tx_append_entries(
+        e, tx, &e->logs->writers[segment->writer_slot].entries, &range, segment->through);
+    *through = is_done ? segment->through : range.through;
+    if (range.entry_count == 0)
+        tx->length_bytes = start;
+    else
+        sl_relay_write_head(tx->buffer.bytes + start, tx->length_bytes - start, &range,
+                            &segment->route);
+    return is_done || *through != segment->after;
+}
+
 /* ---- Queueing for one member ---- */
 
 static void add_to_queue(struct sl_engine *e, struct sl_queue *queue,
@@ -24,13 +43,13 @@ static void add_to_queue(struct sl_engine *e, struct sl_queue *queue,
 static void queue_for_peer(struct sl_engine *e, uint32_t slot, const struct sl_segment *segment,
                            bool is_neighbor)
 {
-    struct sl_stream *stream = sl_stream_open(e, slot, is_neighbor);
+    struct sl_stream *stream = sl_stream_open(e, slot, SL_STREAM_OF_LOGS, is_neighbor);
     add_to_queue(e, stream != NULL ? &stream->queued : NULL, segment);
 }
 
 static bool can_relay(const struct sl_engine *e, uint32_t slot)
 {
-    const struct sl_stream *stream = sl_stream_find(e, slot);
+    const struct sl_stream *stream = sl_stream_find(e, slot, SL_STREAM_OF_LOGS);
     return stream == NULL || stream->state == SL_STREAM_RELAYING;
 }
 
@@ -52,7 +71,7 @@ static uint32_t find_helper(const struct sl_engine *e, const struct sl_route *ro
 static void queue_for_root(struct sl_engine *e, uint32_t slot, struct sl_segment segment,
                            bool is_neighbor)
 {
-    struct sl_stream *stream = sl_stream_find(e, slot);
+    struct sl_stream *stream = sl_stream_find(e, slot, SL_STREAM_OF_LOGS);
     const bool is_silent = stream != NULL && stream->state == SL_STREAM_SILENT;
     const uint32_t helper_slot = is_silent ? find_helper(e, &segment.route) : SL_SLOT_NONE;
     segment.route.root_id = 0;
@@ -108,7 +127,7 @@ static void assign_subtree(struct sl_engine *e, const struct sl_segment *segment
     const struct sl_overlay_ring *ring = &e->overlay.rings[kind];
     uint32_t root = first;
     for (; is_before(ring, root, end) && !can_relay(e, ring->all[root].slot); root++)
-        sl_stream_keep_polling(sl_stream_find(e, ring->all[root].slot));
+        sl_stream_keep_polling(sl_stream_find(e, ring->all[root].slot, SL_STREAM_OF_LOGS));
     if (!is_before(ring, root, end))
         root = first;
     for (uint32_t i = first; i <= root; i++) {
@@ -333,12 +352,13 @@ static void update_stream(struct sl_engine *e, struct sl_stream *stream)
                               !sl_word_is_live(sl_view_slot_word(e->view, stream->peer_slot)) ||
                               sl_engine_slot_is_revoked(e, stream->peer_slot);
     if (has_departed) {
-        reroute(e, stream, true);
-        *stream = (struct sl_stream){.peer_slot = SL_SLOT_NONE};
+        if (stream->kind == SL_STREAM_OF_LOGS)
+            reroute(e, stream, true);
+        sl_stream_close(e, stream);
         return;
     }
     sl_stream_update(e, stream);
-    if (stream->state > old_state)
+    if (stream->state > old_state && stream->kind == SL_STREAM_OF_LOGS)
         reroute(e, stream, false);
 }
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/log/replica.h"
 
+#include "lib/api/clock_skew.h"
+#include "lib/gossip/log/catchup.h"
 #include "lib/gossip/log/writer.h"
 #include "lib/wire/input.h"
 
-/* Entries per prefetch batch. A frame of the default size holds about 17 with short values. */
-#define BATCH_SIZE            24
 /* Stored entries that one range can mark as absent, which bounds its latency. */
 #define ABSENT_PER_RANGE_MAX  1024
 /* Passes that start at once: one from the verified version, and one rescan. */
@@ -35,58 +35,19 @@ struct outcome {
 
 /* ---- Position ---- */
 
-void sl_replica_drop_early_ranges(struct sl_logs *logs, const struct sl_log *log)
-{
-    for (uint32_t i = logs->early_count; i-- > 0;) {
-        if (logs->early[i].writer_slot == log->writer_slot)
-            logs->early[i] = logs->early[--logs->early_count];
-    }
-}
-
-/* Remember a range beyond a gap. It joins those that it touches, so one gap needs one element. */
-static void add_early_range(struct sl_engine *e, struct sl_early_range range)
-{
-    struct sl_logs *logs = e->logs;
-    for (uint32_t i = logs->early_count; i-- > 0;) {
-        const struct sl_early_range early = logs->early[i];
-        if (early.writer_slot != range.writer_slot || early.after > range.through ||
-            range.after > early.through)
-            continue;
-        range.after = SL_MIN(range.after, early.after);
-        range.through = SL_MAX(range.through, early.through);
-        logs->early[i] = logs->early[--logs->early_count];
-    }
-    const uint32_t i = logs->early_count < SL_WINDOW_FRAMES_MAX
-                           ? logs->early_count++
-                           : sl_random_below(&e->random, SL_WINDOW_FRAMES_MAX);
-    logs->early[i] = range;
-}
-
 static void advance_position(struct sl_engine *e, struct sl_log *log, const struct sl_range *range)
 {
-    struct sl_logs *logs = e->logs;
-    if (range->after > log->position) {
-        add_early_range(e, (struct sl_early_range){log->writer_slot, range->after, range->through});
-        return;
-    }
-    log->position = SL_MAX(log->position, range->through);
-    for (uint32_t i = logs->early_count; i-- > 0;) {
-        const struct sl_early_range early = logs->early[i];
-        if (early.writer_slot != log->writer_slot || early.after > log->position)
-            continue;
-        log->position = SL_MAX(log->position, early.through);
-        logs->early[i] = logs->early[--logs->early_count];
-        i = logs->early_count;
-    }
+    log->position =
+        sl_early_ranges_advance(e->logs->early, &e->random, log->writer_slot, log->position, range);
 }
 
-static void start_pass(struct sl_engine *e, struct sl_log *log, bool is_rescan)
+static void start_pass(struct sl_engine *e, struct sl_log *log, enum sl_pass_kind kind)
 {
-    log->position = is_rescan ? 0 : log->verified;
-    log->is_rescanning = is_rescan;
+    log->position = kind == SL_PASS_CATCH_UP ? log->verified : 0;
+    log->pass = kind;
     log->is_pass_unreliable = log->lacks_space = false;
-    sl_replica_drop_early_ranges(e->logs, log);
-    if (is_rescan)
+    sl_early_ranges_drop(e->logs->early, log->writer_slot);
+    if (kind != SL_PASS_CATCH_UP)
         SL_STAT(e, state_rescans);
 }
 
@@ -100,11 +61,11 @@ static void rewind_log(struct sl_engine *e, struct sl_log *log, uint32_t peer_sl
     if (e->now_ns < log->rewind_ns)
         return;
     /* Differing from an incomplete copy is normal while the writer's changes are on their way. */
-    const bool is_transient =
-        range->verified < range->head.newest && !log->lacks_space && sl_log_is_writer_live(e, log);
+    const bool is_transient = range->verified < range->head.newest && !log->lacks_space;
     const bool may_have_skipped = log->is_pass_unreliable && log->rewinds == 0;
-    start_pass(e, log,
-               !may_have_skipped && !sl_log_is_complete(log) && range->verified > log->verified);
+    const bool needs_rescan =
+        !may_have_skipped && !sl_log_is_complete(log) && range->verified > log->verified;
+    start_pass(e, log, needs_rescan ? SL_PASS_RESCAN : SL_PASS_CATCH_UP);
     const uint32_t max_rewinds = is_transient ? IMMEDIATE_REWINDS : REWIND_SHIFT_MAX;
     if (log->rewinds < max_rewinds)
         log->rewinds++;
@@ -115,22 +76,17 @@ static void rewind_log(struct sl_engine *e, struct sl_log *log, uint32_t peer_sl
     sl_pull_rewind(e, log, keeps_source ? peer_slot : SL_SLOT_NONE);
 }
 
-void sl_replica_dispute(struct sl_engine *e, struct sl_log *log, uint32_t peer_slot,
-                        uint32_t digest)
+void sl_replica_dispute(struct sl_engine *e, struct sl_log *log, uint32_t peer_slot)
 {
-    /* Without the writer, nobody knows which copy is right, so the greater digest wins. */
-    if (!sl_log_is_writer_live(e, log) && (digest < log->head.digest || peer_slot == SL_SLOT_NONE))
-        return;
     const uint64_t cost_ns =
         DISPUTE_COST_NS +
         e->logs->items->originators[log->writer_slot].account.items * DISPUTE_ENTRY_COST_NS;
-    if (!sl_log_is_complete(log) ||
+    if (!sl_log_is_complete(log) || !sl_log_is_writer_live(e, log) ||
         !sl_rate_admit(&e->logs->dispute_limiter, e->now_ns, cost_ns, DISPUTE_BURST_NS))
         return;
-    log->is_disputed = true;
     log->disputer_slot = peer_slot;
     log->verified = 0;
-    start_pass(e, log, true);
+    start_pass(e, log, SL_PASS_DISPUTE);
     sl_pull_rewind(e, log, peer_slot);
 }
 
@@ -140,16 +96,11 @@ static void mark_verified(struct sl_engine *e, struct sl_log *log, uint64_t vers
 {
     log->verified = SL_MAX(log->verified, version);
     log->floor = SL_MAX(log->floor, version);
-    log->is_rescanning = false;
+    log->pass = SL_PASS_CATCH_UP;
     if (!sl_order_is_empty(&log->absent)) {
         log->cleanup = SL_CLEANUP_DROP_ABSENT;
         sl_entries_clean_up(e, log);
     }
-}
-
-static bool is_being_emptied(const struct sl_log *log)
-{
-    return log->cleanup == SL_CLEANUP_END_RUN || log->cleanup == SL_CLEANUP_EVICT;
 }
 
 /* Compare the sum of the stored entries with the sum that the writer put in the newest one. */
@@ -161,7 +112,7 @@ static void check_digest(struct sl_engine *e, struct sl_log *log)
             log->verified = 0;
         return;
     }
-    if (log->is_disputed || is_being_emptied(log))
+    if (log->pass == SL_PASS_DISPUTE || sl_log_is_being_emptied(log))
         return;
     if (log->verified != newest) {
         log->position = newest;
@@ -171,44 +122,23 @@ static void check_digest(struct sl_engine *e, struct sl_log *log)
     mark_verified(e, log, newest);
 }
 
-/*
- * If the writer died with unsent entries, no copy is complete. An equal copy then settles the part
- * that it has verified. It says nothing about absent entries beyond that, which it may just lack.
- */
-static bool is_final_copy(const struct sl_engine *e, const struct sl_log *log,
-                          const struct source *source)
-{
-    const uint32_t slot = sl_order_last(&log->absent);
-    if (sl_log_is_writer_live(e, log) || !source->may_roll_back || source->exact_through == 0 ||
-        source->exact_through >= log->head.newest)
-        return false;
-    return slot == SL_SLOT_NONE || sl_order_version(&e->logs->order, slot) <= source->exact_through;
-}
-
 /* Compare the log with a peer's copy, all of which this pass has read. */
 static void finish_pass(struct sl_engine *e, struct sl_log *log, uint32_t peer_slot,
-                        const struct sl_range *range, const struct source *source)
+                        const struct sl_range *range)
 {
     if (range->head.newest < log->highest)
         return;
-    log->is_disputed = false;
+    if (log->pass == SL_PASS_DISPUTE)
+        log->pass = SL_PASS_RESCAN;
     check_digest(e, log);
-    if (range->head.newest != log->head.newest || range->head.digest != log->head.digest) {
+    if (range->head.newest != log->head.newest || range->head.digest != log->head.digest)
         rewind_log(e, log, peer_slot, range);
-        return;
-    }
-    if (is_final_copy(e, log, source))
-        mark_verified(e, log, source->exact_through);
-    sl_log_set_awaited(e, log, false);
 }
 
+/* The keys of a member end with its run, so those of a departed one are not repaired. */
 static bool needs_pull(const struct sl_engine *e, const struct sl_log *log)
 {
-    if (log == e->logs->own || e->logs->writers[log->writer_slot].is_evicted)
-        return false;
-    const bool is_empty = log->head.newest == 0 && sl_order_is_empty(&log->absent);
-    return log->head.newest < SL_MAX(log->target, log->highest) ||
-           !(is_empty || sl_log_is_complete(log));
+    return sl_log_lacks_entries(e->logs, log) && sl_log_is_writer_live(e, log);
 }
 
 void sl_replica_settle(struct sl_engine *e, struct sl_log *log)
@@ -218,53 +148,89 @@ void sl_replica_settle(struct sl_engine *e, struct sl_log *log)
         sl_log_publish_head(e, log);
     }
     /* Forget a peer's unproven claim to have more, unless the entries came and were rejected. */
-    const bool is_failing =
-        log->pull.state != SL_PULL_IDLE && log->pull.failures >= SL_PULL_FAILURES_MANY;
-    if (is_failing && !log->lacks_space)
+    if (log->pull.state != SL_PULL_IDLE && log->pull.failures >= SL_PULL_FAILURES_MANY &&
+        !log->lacks_space)
         log->target = 0;
-    const bool is_unobtainable =
-        is_failing &&
-        (!sl_log_is_writer_live(e, log) || sl_engine_slot_is_cert_expired(e, log->writer_slot));
-
     if (!needs_pull(e, log))
         sl_pull_stop(e, log);
     else if (log->pull.state == SL_PULL_IDLE)
         sl_pull_start(e, log, SL_SLOT_NONE, e->config.gossip_interval_ns);
-    if (log->pull.state == SL_PULL_IDLE || is_unobtainable)
-        sl_log_set_awaited(e, log, false);
-    else if (e->logs->catchup.state == SL_CATCHUP_NOT_STARTED)
-        sl_log_set_awaited(e, log, true);
+    sl_catchup_update(e, log);
     sl_log_close_if_idle(e, log);
 }
 
 static void raise_target(struct sl_log *log, uint64_t version)
 {
-    if (log->target == SL_LOG_TARGET_UNKNOWN || version > log->target)
-        log->target = version;
+    log->target = SL_MAX(log->target, version);
+}
+
+/* ---- Runs ---- */
+
+/* What shows that an entry of another run, with a higher version, is really of a later one. */
+enum run_evidence {
+    RUN_HEARSAY, /* nothing: a peer has it, and the writer's clock may have been set back since */
+    RUN_PUSHED,  /* it is being disseminated */
+    RUN_CONFIRMED,
+};
+
+/* Return true if the entry was written after this node learned of the stored run, by its clock. */
+static bool is_recent(const struct sl_engine *e, const struct sl_log *log, uint64_t version)
+{
+    const uint64_t written_s = version / SL_SECOND_US;
+    return written_s > e->logs->writers[log->writer_slot].run_seen_s &&
+           written_s <= sl_engine_wall_us(e) / SL_SECOND_US + SL_CLOCK_SKEW_ALARM_S;
+}
+
+/* If the entry is of an earlier run, it makes the writer raise its versions above that run's. */
+static void question_writer(struct sl_engine *e, struct sl_log *log,
+                            const struct sl_state_record *entry)
+{
+    struct sl_buffer buffer;
+    uint32_t length;
+    if (log->rival_run != 0 || !sl_log_is_peer(e, log->writer_slot))
+        return;
+    log->rival_run = entry->run;
+    sl_pull_rewind(e, log, SL_SLOT_NONE);
+    if (sl_budget_kv_priority_bytes(e) == 0 ||
+        !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+        return;
+    const struct sl_endpoint to = sl_engine_member_endpoint(e, log->writer_slot);
+    length += sl_state_record_write(buffer.bytes + length, e->config.frame_bytes - length,
+                                    SL_RECORD_STATE, entry);
+    sl_engine_send(e, &buffer, length, SL_CLASS_STATE, &to, 1);
+}
+
+static void begin_run(struct sl_engine *e, struct sl_log *log, const struct sl_state_record *entry)
+{
+    e->logs->writers[log->writer_slot].run_seen_s = sl_engine_timestamp_s(e);
+    log->head.run = entry->run;
+    log->highest = log->target = sl_item_version(entry->word);
+    log->verified = log->floor = log->relayed = log->rewind_ns = log->rewinds = 0;
+    log->rival_run = 0;
+    start_pass(e, log, SL_PASS_CATCH_UP);
+    log->pull.requested_after = 0;
+    log->cleanup = SL_CLEANUP_END_RUN;
+    sl_entries_clean_up(e, log);
+}
+
+/* Switch to the entry's run if that is newer. Return true if the entry can be stored now. */
+static bool enter_run(struct sl_engine *e, struct sl_log *log, const struct sl_state_record *entry,
+                      enum run_evidence evidence)
+{
+    const uint64_t version = sl_item_version(entry->word);
+    const bool is_higher =
+        version > log->highest || (version == log->highest && entry->run > log->head.run);
+    if (entry->run != log->head.run && is_higher && !sl_log_is_being_emptied(log)) {
+        if (log->head.run == 0 || evidence == RUN_CONFIRMED ||
+            (evidence == RUN_PUSHED && is_recent(e, log, version)))
+            begin_run(e, log, entry);
+        else
+            question_writer(e, log, entry);
+    }
+    return entry->run == log->head.run && !sl_log_is_being_emptied(log);
 }
 
 /* ---- Entries ---- */
-
-/* Switch to the entry's run if that is newer. Return true if the entry can be stored now. */
-static bool enter_run(struct sl_engine *e, struct sl_log *log, const struct sl_state_record *entry)
-{
-    const uint64_t version = sl_item_version(entry->word);
-    const bool is_newer =
-        version > log->highest || (version == log->highest && entry->run > log->head.run);
-    if (entry->run != log->head.run && is_newer && !is_being_emptied(log)) {
-        if (sl_order_is_empty(&log->previous))
-            log->previous_verified = log->verified;
-        log->head.run = entry->run;
-        log->highest = log->target = version;
-        log->verified = log->floor = log->relayed = log->rewind_ns = log->rewinds = 0;
-        log->is_disputed = false;
-        start_pass(e, log, false);
-        log->pull.requested_after = 0;
-        log->cleanup = SL_CLEANUP_END_RUN;
-        sl_entries_clean_up(e, log);
-    }
-    return entry->run == log->head.run && !is_being_emptied(log);
-}
 
 /* Return true if another current entry has this version, which only a forgery can cause. */
 static bool is_version_taken(const struct sl_logs *logs, const struct sl_log *log, uint64_t version,
@@ -361,7 +327,15 @@ static void dispute_conflicting_entry(struct sl_engine *e, struct sl_log *log,
         return;
     const uint32_t peer_slot =
         e->evidence.is_signed ? SL_SLOT_NONE : sl_view_find(e->view, sender_id, NULL);
-    sl_replica_dispute(e, log, peer_slot, entry->digest);
+    sl_replica_dispute(e, log, peer_slot);
+}
+
+static enum run_evidence evaluate_sender(const struct sl_log *log, enum sl_via via,
+                                         uint64_t sender_id)
+{
+    if (sender_id == log->head.writer_id)
+        return RUN_CONFIRMED;
+    return via == SL_VIA_SYNC ? RUN_HEARSAY : RUN_PUSHED;
 }
 
 void sl_replica_merge_entry(struct sl_engine *e, struct sl_item_ref *ref,
@@ -377,7 +351,7 @@ void sl_replica_merge_entry(struct sl_engine *e, struct sl_item_ref *ref,
     const uint64_t version = sl_item_version(entry->word), highest = log->highest;
     const struct source source = {.via = via};
     struct outcome outcome = {0};
-    if (enter_run(e, log, entry)) {
+    if (enter_run(e, log, entry, evaluate_sender(log, via, sender_id))) {
         dispute_conflicting_entry(e, log, entry, sender_id);
         entry->hash = sl_log_entry_hash(&e->cluster, entry);
         merge_entry(e, log, entry, ref->slot, &source, &outcome);
@@ -412,30 +386,6 @@ static bool mark_absent(struct sl_engine *e, struct sl_log *log, uint64_t *after
     return true;
 }
 
-struct batch {
-    uint32_t count;
-    struct sl_state_record entries[BATCH_SIZE];
-    uint64_t ids[BATCH_SIZE];
-    uint32_t slots[BATCH_SIZE];
-};
-
-/* Parse the next entries, and prefetch in stages so that their cache misses overlap. */
-static bool read_batch(const struct sl_engine *e, struct sl_range *rest, struct batch *batch)
-{
-    const struct sl_store *store = &e->logs->items->store;
-    struct sl_state_record *entry = batch->entries;
-    for (batch->count = 0; batch->count < BATCH_SIZE && sl_range_next_entry(rest, entry);
-         batch->count++, entry++) {
-        entry->id = sl_item_id(&e->cluster, entry->originator_id, entry->text, entry->key_bytes);
-        batch->ids[batch->count] = entry->id;
-        sl_store_prefetch_item(store, entry->id);
-    }
-    sl_entries_prefetch(e->logs, batch->ids, batch->count, batch->slots);
-    for (uint32_t i = 0; i < batch->count; i++)
-        batch->entries[i].hash = sl_log_entry_hash(&e->cluster, &batch->entries[i]);
-    return batch->count > 0;
-}
-
 /* Merge the entries of a range of the log's run, and lower range->through if that takes too long.
  */
 static struct outcome merge_entries(struct sl_engine *e, struct sl_log *log, struct sl_range *range,
@@ -444,9 +394,9 @@ static struct outcome merge_entries(struct sl_engine *e, struct sl_log *log, str
     uint64_t compared = SL_MAX(range->after, log->position);
     uint32_t work_left = ABSENT_PER_RANGE_MAX;
     struct outcome outcome = {0};
-    struct batch batch;
-    while (read_batch(e, range, &batch)) {
-        for (uint32_t i = 0; i < batch.count && !is_being_emptied(log); i++) {
+    struct sl_entry_batch batch;
+    while (sl_entries_read_batch(e, &e->logs->order, range, &batch)) {
+        for (uint32_t i = 0; i < batch.count && !sl_log_is_being_emptied(log); i++) {
             struct sl_state_record *entry = &batch.entries[i];
             const uint64_t version = sl_item_version(entry->word);
             entry->hops = source->hops;
@@ -467,14 +417,15 @@ static struct outcome merge_entries(struct sl_engine *e, struct sl_log *log, str
 }
 
 /* Return true if the range is of the log's run. Only an entry can prove that a new one began. */
-static bool enter_range_run(struct sl_engine *e, struct sl_log *log, struct sl_range range)
+static bool enter_range_run(struct sl_engine *e, struct sl_log *log, struct sl_range range,
+                            enum run_evidence evidence)
 {
     struct sl_state_record entry;
     while (range.head.run != log->head.run && sl_range_next_entry(&range, &entry)) {
         if (sl_items_admit(e, e->logs->items, &entry))
-            (void)enter_run(e, log, &entry);
+            (void)enter_run(e, log, &entry, evidence);
     }
-    return range.head.run != 0 && range.head.run == log->head.run && !is_being_emptied(log);
+    return range.head.run != 0 && range.head.run == log->head.run && !sl_log_is_being_emptied(log);
 }
 
 struct sl_relayed sl_replica_merge_relayed(struct sl_engine *e, uint32_t peer_slot,
@@ -488,7 +439,8 @@ struct sl_relayed sl_replica_merge_relayed(struct sl_engine *e, uint32_t peer_sl
         result.writer_slot = range->head.run == log->head.run ? log->writer_slot : SL_SLOT_NONE;
         return result;
     }
-    if (!enter_range_run(e, log, *range)) {
+    if (!enter_range_run(e, log, *range,
+                         peer_slot == log->writer_slot ? RUN_CONFIRMED : RUN_PUSHED)) {
         sl_replica_settle(e, log);
         return result;
     }
@@ -528,7 +480,7 @@ static struct source evaluate_source(const struct sl_engine *e, const struct sl_
     struct source source = {.via = SL_VIA_SYNC,
                             .may_roll_back = !e->evidence.is_signed ||
                                              (is_authentic && peer_slot == log->writer_slot)};
-    source.may_add = source.may_roll_back || log->is_disputed;
+    source.may_add = source.may_roll_back || log->pass == SL_PASS_DISPUTE;
     const bool is_trusted =
         source.may_roll_back || (is_authentic && sl_pull_has_substitute(e, log));
     if (is_trusted && range->verified >= log->floor)
@@ -542,14 +494,16 @@ static void apply_range(struct sl_engine *e, struct sl_log *log, const struct sl
     const struct source source = evaluate_source(e, log, input, peer_slot, &range);
     const struct outcome outcome = merge_entries(e, log, &range, &source);
     sl_log_charge_writer(e, input, true, log->head.writer_id, outcome.stored_count);
-    if (is_being_emptied(log))
+    if (sl_log_is_being_emptied(log))
         return;
     log->is_pass_unreliable |= range.through > log->position && range.verified < range.through;
     check_digest(e, log);
     advance_position(e, log, &range);
     raise_target(log, range.head.newest);
     if (log->position >= range.head.newest)
-        finish_pass(e, log, peer_slot, &range, &source);
+        finish_pass(e, log, peer_slot, &range);
+    else if (outcome.lacks_space && log->pass == SL_PASS_CATCH_UP)
+        rewind_log(e, log, peer_slot, &range); /* keys whose tombstones are gone may fill it */
 }
 
 /* If the highest version seen is not stored and the writer has not reached it, it was forged. */
@@ -557,7 +511,7 @@ static void forget_forged_version(struct sl_log *log, const struct sl_range *fro
 {
     const bool is_reached =
         from_writer->head.run == log->head.run && from_writer->head.newest >= log->highest;
-    if (is_reached || log->head.newest >= log->highest || is_being_emptied(log))
+    if (is_reached || log->head.newest >= log->highest || sl_log_is_being_emptied(log))
         return;
     log->highest = log->head.newest;
     log->floor = SL_MIN(log->floor, log->highest);
@@ -575,7 +529,11 @@ void sl_replica_merge_range(struct sl_engine *e, const struct sl_input *input, u
     }
     if (peer_slot == log->writer_slot && !sl_log_may_be_spoofed(e, input))
         forget_forged_version(log, range);
-    if (enter_range_run(e, log, *range) && log->cleanup == SL_CLEANUP_NONE)
+    const bool knows_run = peer_slot == log->writer_slot || sl_pull_has_substitute(e, log);
+    if (knows_run)
+        log->rival_run = 0;
+    if (enter_range_run(e, log, *range, knows_run ? RUN_CONFIRMED : RUN_HEARSAY) &&
+        log->cleanup == SL_CLEANUP_NONE)
         apply_range(e, log, input, peer_slot, *range);
     sl_pull_handle_range(e, log, peer_slot, range);
     sl_replica_settle(e, log);

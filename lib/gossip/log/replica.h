@@ -39,11 +39,7 @@ struct sl_relayed sl_replica_merge_relayed(struct sl_engine *e, uint32_t peer_sl
 void sl_replica_merge_range(struct sl_engine *e, const struct sl_input *input, uint32_t peer_slot,
                             const struct sl_range *range);
 
-/* Read a complete log again, because a peer has other entries, with this digest, at its version. */
-void sl_replica_dispute(struct sl_engine *e, struct sl_log *log, uint32_t peer_slot,
-                        uint32_t digest);
-
-/* Forget the ranges of this log that arrived out of order. */
-void sl_replica_drop_early_ranges(struct sl_logs *logs, const struct sl_log *log);
+/* Read a complete log again, because a peer has other entries at its version. */
+void sl_replica_dispute(struct sl_engine *e, struct sl_log *log, uint32_t peer_slot);
 
 __END_DECLS

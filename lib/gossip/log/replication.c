@@ -9,8 +9,6 @@
 
 /* Frames in reply to a request without a pair key, which limits amplification. */
 #define SPOOFABLE_FRAMES_MAX 4
-/* Audits per frame, which bounds its latency: one of a live and one of a departed writer. */
-#define AUDITS_MAX           2
 
 uint32_t sl_replication_timer_count(const struct sl_config *config)
 {
@@ -27,8 +25,8 @@ void sl_replication_start(struct sl_engine *e)
         .key = {e->random.key.k1, sl_hash(&e->random.key, "log", 3) + sl_engine_wall_us(e)}};
     logs->cookie_key = sl_random_key(&random);
     logs->order.secret = sl_random_next(&random);
-    logs->live_audit.writer_slot = logs->departed_audit.writer_slot =
-        (uint32_t)sl_random_next(&random);
+    logs->audit.writer_slot = (uint32_t)sl_random_next(&random);
+    logs->streams.writers[SL_STREAM_OF_LOGS] = sl_relay_write_segment;
     logs->own = sl_log_open(e, e->self_slot);
     logs->own->head.run = 1 + sl_random_below(&random, UINT32_MAX);
 }
@@ -41,13 +39,8 @@ struct frame {
     uint32_t peer_slot;
     struct sl_log_tx reply;
     uint32_t frames_left; /* frames that the reply may still have */
-    uint32_t audit_count;
+    bool has_audit;       /* only the first counts, which bounds the latency */
 };
-
-static bool is_stream_frame(const struct sl_input *input)
-{
-    return input->records_bytes > 0 && input->records[0] == SL_RECORD_STREAM;
-}
 
 static bool accept_reply(struct sl_engine *e, const struct sl_input *input)
 {
@@ -82,11 +75,7 @@ static bool handle_range(struct sl_engine *e, struct frame *frame, const uint8_t
     struct sl_range range;
     if (!sl_range_read(record, length, &range))
         return false;
-    if (!accept_reply(e, input))
-        return true;
-    if (range.flags & SL_RANGE_PREVIOUS)
-        sl_recovery_handle_range(e, frame->peer_slot, range);
-    else
+    if (accept_reply(e, input))
         sl_replica_merge_range(e, input, frame->peer_slot, &range);
     return true;
 }
@@ -96,7 +85,8 @@ static bool handle_relay(struct sl_engine *e, struct frame *frame, const uint8_t
 {
     struct sl_range range;
     struct sl_route route;
-    if (!is_stream_frame(frame->input) || !sl_relay_read(record, length, &range, &route))
+    if (sl_inbound_frame_kind(frame->input) != SL_STREAM_OF_LOGS ||
+        !sl_relay_read(record, length, &range, &route))
         return false;
     sl_relay_handle_range(e, frame->input, frame->peer_slot, &range, route);
     return true;
@@ -130,22 +120,9 @@ static bool handle_audit(struct sl_engine *e, struct frame *frame, const uint8_t
     struct sl_audit audit;
     if (!sl_audit_read(record, length, &audit))
         return false;
-    if (++frame->audit_count <= AUDITS_MAX &&
-        !sl_log_avoids_pair_key(e, frame->input, frame->peer_slot))
+    if (!frame->has_audit && !sl_log_avoids_pair_key(e, frame->input, frame->peer_slot))
         sl_audit_handle(e, frame->input, frame->peer_slot, &audit);
-    return true;
-}
-
-static bool handle_departed(struct sl_engine *e, struct frame *frame, const uint8_t *record,
-                            uint32_t length)
-{
-    struct sl_departed departed;
-    if (length != frame->input->records_bytes || !sl_departed_read(record, length, &departed))
-        return false;
-    if (departed.is_reply && accept_reply(e, frame->input))
-        sl_catchup_handle_reply(e, frame->input, frame->peer_slot, &departed);
-    if (!departed.is_reply && accept_request(e, frame) && sl_log_may_serve(e, frame->peer_slot))
-        sl_catchup_serve(e, &frame->reply, &departed);
+    frame->has_audit = true;
     return true;
 }
 
@@ -166,8 +143,6 @@ static bool handle_record(struct sl_engine *e, struct frame *frame, const uint8_
         return handle_ack(e, frame, record, length);
     case SL_RECORD_AUDIT:
         return handle_audit(e, frame, record, length);
-    case SL_RECORD_DEPARTED:
-        return handle_departed(e, frame, record, length);
     default:
         return true;
     }
@@ -185,7 +160,7 @@ bool sl_replication_admit_frame(struct sl_engine *e, const struct sl_input *inpu
     const uint32_t slot = find_sender(e, input);
     if (slot == SL_SLOT_NONE)
         return false;
-    if (is_stream_frame(input))
+    if (sl_inbound_frame_kind(input) == SL_STREAM_OF_LOGS)
         return sl_inbound_admit_frame(e, input, slot);
     const bool is_reply = sl_log_is_reply(e, input);
     if (is_reply && input->records_bytes > 0 && input->records[0] == SL_RECORD_RANGE)
@@ -201,7 +176,8 @@ void sl_replication_handle_frame(struct sl_engine *e, const struct sl_input *inp
     const uint32_t slot = find_sender(e, input);
     if (slot == SL_SLOT_NONE)
         return;
-    struct frame frame = {input, slot, sl_log_tx_reply(e, slot, input), SL_WINDOW_FRAMES_MAX, 0};
+    struct frame frame = {input, slot, sl_log_tx_reply(e, slot, input), SL_WINDOW_FRAMES_MAX,
+                          false};
     if (sl_log_may_be_spoofed(e, input))
         frame.frames_left = SPOOFABLE_FRAMES_MAX;
     const uint8_t *end = input->records + input->records_bytes;
@@ -242,21 +218,14 @@ void sl_replication_handle_timer(struct sl_engine *e, uint32_t index)
 
 /* ---- Members ---- */
 
-/* Gossip the newest entry of a writer that has departed, so that all survivors fetch its log. */
-static void announce_departure(struct sl_engine *e, const struct sl_log *log)
-{
-    const struct sl_item_ref ref = {log->writer_slot, sl_order_last(sl_log_entries(e->logs, log)),
-                                    0};
-    if (ref.slot != SL_SLOT_NONE && !sl_engine_slot_is_cert_expired(e, log->writer_slot))
-        sl_updates_forward(e, e->logs->items, &ref, 1, true);
-}
-
 void sl_replication_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     if (e->logs == NULL || slot == e->self_slot)
         return;
     const struct sl_streams *streams = &e->logs->streams;
-    if (streams->confirmed < streams->needed || sl_stream_find(e, slot) != NULL)
+    if (streams->confirmed < streams->needed ||
+        sl_stream_find(e, slot, SL_STREAM_OF_LOGS) != NULL ||
+        sl_stream_find(e, slot, SL_STREAM_OF_TABLES) != NULL)
         sl_logs_schedule(e, SL_LOG_TIMER_STREAMS, 0);
     if (previous == 0)
         return;
@@ -267,19 +236,16 @@ void sl_replication_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
     struct sl_log *log = sl_log_open(e, slot);
     sl_pull_stop(e, log); /* a new pull starts without backoff */
     if (word == 0) {
-        sl_replica_drop_early_ranges(e->logs, log);
+        sl_early_ranges_drop(e->logs->early, log->writer_slot);
+        sl_catchup_forget(e, log);
         sl_log_destroy(e, log);
         return;
     }
-    const bool is_live = sl_word_is_live(word);
-    writer->is_offered = !is_live && sl_catchup_should_offer(e, log);
-    if (is_live && writer->is_evicted) {
+    if (sl_word_is_live(word) && writer->is_evicted) {
         writer->is_evicted = false;
         log->highest = log->head.newest;
         if (log->cleanup == SL_CLEANUP_EVICT)
             log->cleanup = SL_CLEANUP_NONE;
-    } else if (!is_live) {
-        announce_departure(e, log);
     }
     sl_replica_settle(e, log);
 }

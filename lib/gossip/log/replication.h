@@ -2,8 +2,8 @@
 #pragma once
 /* The engine's entry points to the change logs: frames, timers, and member changes. */
 #include "lib/gossip/log/catchup.h"
-#include "lib/gossip/log/recovery.h"
 #include "lib/gossip/log/relay.h"
+#include "lib/gossip/log/replica.h"
 #include "lib/gossip/log/writer.h"
 
 __BEGIN_DECLS

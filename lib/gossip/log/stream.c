@@ -30,11 +30,12 @@
 
 /* ---- The table of streams ---- */
 
-struct sl_stream *sl_stream_find(const struct sl_engine *e, uint32_t peer_slot)
+struct sl_stream *sl_stream_find(const struct sl_engine *e, uint32_t peer_slot,
+                                 enum sl_stream_kind kind)
 {
     const struct sl_streams *streams = &e->logs->streams;
     for (struct sl_stream *at = streams->all; at < streams->all + streams->count; at++) {
-        if (at->peer_slot == peer_slot)
+        if (at->peer_slot == peer_slot && at->kind == kind)
             return at;
     }
     return NULL;
@@ -60,9 +61,10 @@ static struct sl_stream *alloc_stream(struct sl_streams *streams)
     return is_free || streams->count == SL_STREAMS_MAX ? oldest : &streams->all[streams->count++];
 }
 
-struct sl_stream *sl_stream_open(struct sl_engine *e, uint32_t peer_slot, bool is_essential)
+struct sl_stream *sl_stream_open(struct sl_engine *e, uint32_t peer_slot, enum sl_stream_kind kind,
+                                 bool is_essential)
 {
-    struct sl_stream *stream = sl_stream_find(e, peer_slot);
+    struct sl_stream *stream = sl_stream_find(e, peer_slot, kind);
     const bool is_busy = stream != NULL && !sl_stream_is_idle(stream);
     if (!is_essential && !is_busy && is_half_busy(&e->logs->streams))
         return NULL;
@@ -71,7 +73,11 @@ struct sl_stream *sl_stream_open(struct sl_engine *e, uint32_t peer_slot, bool i
     *stream = (struct sl_stream){
         .peer_id = sl_view_slot_id(e->view, peer_slot),
         .peer_slot = peer_slot,
-        .nonce = (uint16_t)(1 + sl_random_below(&e->random, SL_STREAM_NONCE_MAX)),
+        .kind = kind,
+        .nonce =
+            (uint16_t)(SL_STREAM_KINDS * (1 + sl_random_below(&e->random, SL_STREAM_NONCE_MAX /
+                                                                              SL_STREAM_KINDS)) +
+                       kind),
         .window = sl_window_initial(INITIAL_WINDOW_FRAMES),
         .sent_ns = e->now_ns,
     };
@@ -98,13 +104,16 @@ static void arm_timeout(const struct sl_engine *e, struct sl_stream *stream)
         e->now_ns + sl_window_timeout_ns(&stream->window, &e->config, stream->timeouts);
 }
 
-static void record_confirmation(struct sl_engine *e, const struct sl_segment *segment)
+static void record_confirmation(struct sl_engine *e, const struct sl_stream *stream,
+                                const struct sl_segment *segment)
 {
     struct sl_streams *streams = &e->logs->streams;
-    if (segment->writer_slot != e->self_slot || segment->through <= streams->confirmed)
-        return;
-    streams->confirmed = segment->through;
-    streams->confirmed_ns = e->now_ns;
+    if (stream->kind == SL_STREAM_OF_TABLES) {
+        streams->confirmed_ns = e->now_ns;
+    } else if (segment->writer_slot == e->self_slot && segment->through > streams->confirmed) {
+        streams->confirmed = segment->through;
+        streams->confirmed_ns = e->now_ns;
+    }
 }
 
 /* Release the segments in flight up to the first frame that is neither acknowledged nor `lost`. */
@@ -121,7 +130,7 @@ static void release_segments(struct sl_engine *e, struct sl_stream *stream, uint
         if (age < SL_WINDOW_FRAMES_MAX && lost >> age & 1)
             (void)sl_queue_add_essential(pool, &stream->queued, segment);
         else
-            record_confirmation(e, &segment);
+            record_confirmation(e, stream, &segment);
     }
 }
 
@@ -129,6 +138,14 @@ void sl_stream_recall(struct sl_engine *e, struct sl_stream *stream)
 {
     release_segments(e, stream, stream->unacked);
     stream->gap_ns = 0;
+}
+
+void sl_stream_close(struct sl_engine *e, struct sl_stream *stream)
+{
+    sl_stream_recall(e, stream);
+    while (stream->queued.count > 0)
+        (void)sl_queue_pop(&e->logs->segments, &stream->queued);
+    *stream = (struct sl_stream){.peer_slot = SL_SLOT_NONE};
 }
 
 /* A frame that a later one has overtaken counts as lost after a delay, as in RACK (RFC 8985). */
@@ -154,7 +171,8 @@ static void sample_round_trip(struct sl_engine *e, struct sl_stream *stream, uin
 void sl_stream_handle_ack(struct sl_engine *e, uint32_t peer_slot, uint32_t probe,
                           const struct sl_stream_ack *ack)
 {
-    struct sl_stream *stream = sl_stream_find(e, peer_slot);
+    struct sl_stream *stream =
+        sl_stream_find(e, peer_slot, sl_stream_nonce(probe) % SL_STREAM_KINDS);
     const uint16_t number = (uint16_t)probe;
     if (stream == NULL || sl_stream_nonce(probe) != stream->nonce)
         return;
@@ -198,6 +216,13 @@ static void retransmit(struct sl_engine *e, struct sl_stream *stream)
     watch_gaps(e, stream);
 }
 
+static uint32_t write_stream_record(const struct sl_stream *stream, uint8_t *out, uint8_t flags,
+                                    uint32_t bytes)
+{
+    const uint8_t kind_flag = stream->kind == SL_STREAM_OF_TABLES ? SL_STREAM_HAS_TABLES : 0;
+    return sl_stream_write(out, flags | kind_flag, bytes);
+}
+
 static struct sl_log_tx start_frame(const struct sl_engine *e, const struct sl_stream *stream,
                                     uint16_t number)
 {
@@ -220,8 +245,8 @@ static void send_poll(struct sl_engine *e, struct sl_stream *stream)
         return;
     uint8_t *out = sl_log_tx_reserve(e, &tx, SL_STREAM_ACK_BYTES);
     if (out != NULL)
-        tx.length_bytes +=
-            sl_stream_write(out, SL_STREAM_WANTS_ACK | SL_STREAM_IS_POLL, SL_STREAM_ACK_BYTES);
+        tx.length_bytes += write_stream_record(stream, out, SL_STREAM_WANTS_ACK | SL_STREAM_IS_POLL,
+                                               SL_STREAM_ACK_BYTES);
     sl_log_tx_flush(e, &tx);
 }
 
@@ -241,10 +266,14 @@ static uint64_t next_poll_ns(const struct sl_stream *stream)
 
 /* ---- The peer's state ---- */
 
+static bool has_signatures(const struct sl_engine *e, const struct sl_stream *stream)
+{
+    return e->evidence.keeps_signatures && stream->kind == SL_STREAM_OF_LOGS;
+}
+
 static bool is_window_open(const struct sl_engine *e, const struct sl_stream *stream)
 {
-    const int max_frames =
-        e->evidence.keeps_signatures ? SL_SIGNED_FRAMES_MAX : SL_WINDOW_FRAMES_MAX;
+    const int max_frames = has_signatures(e, stream) ? SL_SIGNED_FRAMES_MAX : SL_WINDOW_FRAMES_MAX;
     return stream->timeouts == 0 && stream->unacked >> (SL_WINDOW_FRAMES_MAX - 1) == 0 &&
            __builtin_popcountll(stream->unacked) < SL_MIN(stream->window.frames, max_frames);
 }
@@ -283,48 +312,26 @@ void sl_stream_update(struct sl_engine *e, struct sl_stream *stream)
 
 /* ---- Building frames ---- */
 
-/* Append the beginning of a segment to the frame. Return the version up to which it is done. */
-static uint64_t append_segment(struct sl_engine *e, struct sl_stream *stream, struct sl_log_tx *tx,
-                               const struct sl_segment *segment)
-{
-    const uint32_t start = tx->length_bytes, head_bytes = sl_relay_head_bytes(&segment->route);
-    struct sl_range range = {
-        .head = {.writer_id = sl_view_slot_id(e->view, segment->writer_slot), .run = segment->run},
-        .after = segment->after};
-    tx->length_bytes += head_bytes;
-    const bool is_done = sl_log_tx_append_entries(
-        e, tx, &e->logs->writers[segment->writer_slot].entries, &range, segment->through);
-    if (range.entry_count == 0) {
-        tx->length_bytes = start;
-        return is_done ? segment->through : range.through;
-    }
-    sl_relay_write_head(tx->buffer.bytes + start, tx->length_bytes - start, &range,
-                        &segment->route);
-
-    struct sl_segment sent = *segment;
-    sent.through = is_done ? segment->through : range.through;
-    sent.bytes = tx->length_bytes - start - head_bytes;
-    sent.frame_number = (uint16_t)tx->number;
-    (void)sl_queue_append(&e->logs->segments, &stream->in_flight, sent);
-    return sent.through;
-}
-
 /* The logs take turns, so that a busy writer does not delay the others. */
 static void fill_frame(struct sl_engine *e, struct sl_stream *stream, struct sl_log_tx *tx)
 {
     struct sl_segments *pool = &e->logs->segments;
+    const sl_segment_writer_fn write = e->logs->streams.writers[stream->kind];
     for (uint32_t i = 0; i < SL_LOG_STEP_ENTRIES && stream->queued.count > 0; i++) {
         const uint32_t start = tx->length_bytes;
-        const struct sl_segment *first = sl_queue_peek(pool, &stream->queued);
-        const uint64_t through = append_segment(e, stream, tx, first);
-        if (through == first->after)
+        uint64_t through;
+        if (!write(e, tx, sl_queue_peek(pool, &stream->queued), &through))
             return;
-        struct sl_segment rest = sl_queue_pop(pool, &stream->queued);
-        if (through == rest.through)
+        struct sl_segment rest = sl_queue_pop(pool, &stream->queued), sent = rest;
+        const uint32_t record_bytes = tx->length_bytes - start;
+        sent.through = rest.after = through;
+        sent.bytes = record_bytes - SL_MIN(record_bytes, sl_relay_head_bytes(&sent.route));
+        sent.frame_number = (uint16_t)tx->number;
+        if (record_bytes > 0)
+            (void)sl_queue_append(pool, &stream->in_flight, sent);
+        if (rest.after == rest.through)
             continue;
-        rest.after = through;
-        rest.bytes -= SL_MIN(rest.bytes, tx->length_bytes - start);
-        rest.bytes += sl_relay_head_bytes(&rest.route);
+        rest.bytes -= SL_MIN(rest.bytes, sent.bytes);
         (void)sl_queue_add_essential(pool, &stream->queued, rest);
         return;
     }
@@ -334,8 +341,7 @@ static bool should_request_ack(const struct sl_engine *e, const struct sl_stream
 {
     const uint16_t unflagged = (uint16_t)(stream->sent_number - stream->flagged_number);
     /* Signatures take so long to verify that the peer must be able to pause after any frame. */
-    return stream->queued.count == 0 || !is_window_open(e, stream) ||
-           e->evidence.keeps_signatures ||
+    return stream->queued.count == 0 || !is_window_open(e, stream) || has_signatures(e, stream) ||
            unflagged >= SL_MAX(stream->window.frames / ACKS_PER_WINDOW, FRAMES_PER_ACK_MIN) ||
            e->now_ns - stream->flagged_ns >= ACK_INTERVAL_NS;
 }
@@ -395,7 +401,8 @@ static void send_frame(struct sl_engine *e, struct sl_stream *stream)
     /* If all entries were overwritten, pad the frame to the size of its acknowledgment. */
     const bool is_empty = tx.length_bytes == SL_HEADER_BYTES + SL_STREAM_BYTES;
     const uint32_t bytes = is_empty ? SL_STREAM_ACK_BYTES : SL_STREAM_BYTES;
-    tx.length_bytes += sl_stream_write(record, number_frame(e, stream), bytes) - SL_STREAM_BYTES;
+    tx.length_bytes +=
+        write_stream_record(stream, record, number_frame(e, stream), bytes) - SL_STREAM_BYTES;
     if (stream->queued.count == 0)
         sl_rate_charge(&streams->partial_limiter, e->now_ns, partial_interval_ns(e));
     sl_log_charge(e, SL_LOG_TX, tx.length_bytes);

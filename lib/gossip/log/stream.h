@@ -10,13 +10,15 @@
 __BEGIN_DECLS
 
 /* Return the stream to a peer, or NULL if there is none. */
-struct sl_stream *sl_stream_find(const struct sl_engine *e, uint32_t peer_slot);
+struct sl_stream *sl_stream_find(const struct sl_engine *e, uint32_t peer_slot,
+                                 enum sl_stream_kind kind);
 
 /*
  * Find or add a stream, or return NULL if too many are busy. Streams that are not essential leave
  * half of the table to those that are.
  */
-struct sl_stream *sl_stream_open(struct sl_engine *e, uint32_t peer_slot, bool is_essential);
+struct sl_stream *sl_stream_open(struct sl_engine *e, uint32_t peer_slot, enum sl_stream_kind kind,
+                                 bool is_essential);
 
 static inline bool sl_stream_is_idle(const struct sl_stream *stream)
 {
@@ -28,6 +30,9 @@ void sl_stream_keep_polling(struct sl_stream *stream);
 
 /* Queue the segments in flight again, without waiting for their acknowledgment. */
 void sl_stream_recall(struct sl_engine *e, struct sl_stream *stream);
+
+/* Free a stream, and discard its segments. */
+void sl_stream_close(struct sl_engine *e, struct sl_stream *stream);
 
 void sl_stream_handle_ack(struct sl_engine *e, uint32_t peer_slot, uint32_t number,
                           const struct sl_stream_ack *ack);

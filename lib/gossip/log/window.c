@@ -5,6 +5,8 @@
 
 /* Transfers may delay a PING by this fraction of the time until it is repeated. */
 #define QUEUE_DELAY_SHARE 10
+/* Round trips with a single frame in which the minimum RTT may rise by that delay. */
+#define RISE_ROUND_TRIPS  16
 /* Each sample has a weight of 1/SMOOTHING in the smoothed RTT. */
 #define SMOOTHING         4
 /* The timeout doubles up to this many times. */
@@ -20,12 +22,22 @@ void sl_window_record_loss(struct sl_window *window)
     window->frames = window->threshold = (uint16_t)((window->frames + 1) / 2);
 }
 
+void sl_window_record_delay(struct sl_window *window, uint64_t rtt_ns)
+{
+    if (window->min_rtt_ns == 0 || rtt_ns < window->min_rtt_ns)
+        window->min_rtt_ns = rtt_ns;
+}
+
 void sl_window_record_round_trip(struct sl_window *window, const struct sl_config *config,
                                  uint64_t rtt_ns, bool was_full)
 {
-    /* A single frame builds no queue, so a higher RTT then means that the path has changed. */
-    if (window->min_rtt_ns == 0 || rtt_ns < window->min_rtt_ns || window->frames == 1)
-        window->min_rtt_ns = rtt_ns;
+    /*
+     * A single frame builds no queue, so a higher RTT then means that the path has changed, or that
+     * other transfers have built one. Follow it slowly, or each would add its own on top.
+     */
+    if (window->frames == 1 && window->min_rtt_ns != 0)
+        window->min_rtt_ns += max_queue_delay_ns(config) / RISE_ROUND_TRIPS;
+    sl_window_record_delay(window, rtt_ns);
     if (window->rtt_ns == 0)
         window->rtt_ns = rtt_ns;
     window->rtt_ns += rtt_ns / SMOOTHING - window->rtt_ns / SMOOTHING;

@@ -34,6 +34,9 @@ void sl_window_record_round_trip(struct sl_window *window, const struct sl_confi
 
 void sl_window_record_loss(struct sl_window *window);
 
+/* Record the RTT of the first frame of a burst, which has not queued behind the others. */
+void sl_window_record_delay(struct sl_window *window, uint64_t rtt_ns);
+
 /* Return how long to wait for a reply after this many consecutive timeouts. */
 uint64_t sl_window_timeout_ns(const struct sl_window *window, const struct sl_config *config,
                               uint32_t timeouts);

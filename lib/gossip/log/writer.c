@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#include "lib/gossip/items/convert.h"
+
 int sl_writer_append(struct sl_engine *e, struct sl_state_record *change)
 {
     struct sl_logs *logs = e->logs;
@@ -38,28 +40,13 @@ int sl_writer_append(struct sl_engine *e, struct sl_state_record *change)
     return 0;
 }
 
-/* The stored record may be freed during the write, so this works on a copy of its text. */
 static int append_from_slot(struct sl_engine *e, uint32_t slot, bool is_expiry)
 {
-    const struct sl_state_record stored = sl_items_slot_record(e, e->logs->items, slot);
     char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
-    struct sl_state_record change = {.word = SL_ITEM_DELETED,
-                                     .key_bytes = stored.key_bytes,
-                                     .has_ttl = stored.has_ttl,
-                                     .text = text};
-    if (!is_expiry) {
-        change.word = stored.word & SL_ITEM_DELETED;
-        change.value_bytes = stored.value_bytes;
-        change.is_number = stored.is_number;
-        change.left_ms = stored.left_ms;
-    }
-    sl_copy_short(text, stored.text, (size_t)change.key_bytes + change.value_bytes);
+    struct sl_state_record change = sl_items_derive_change(sl_items_slot_cold(e->logs->items, slot),
+                                                           e->now_ns, is_expiry, text);
+    change.id = 0;
     return sl_writer_append(e, &change);
-}
-
-int sl_writer_append_copy(struct sl_engine *e, uint32_t slot)
-{
-    return append_from_slot(e, slot, false);
 }
 
 bool sl_writer_delete_expired(struct sl_engine *e, uint32_t slot)
@@ -80,7 +67,7 @@ void sl_writer_continue_republishing(struct sl_engine *e)
         const uint32_t slot = sl_order_seek(&logs->order, sl_log_entries(logs, logs->own), 0);
         if (slot == SL_SLOT_NONE || sl_order_version(&logs->order, slot) >= logs->republish_below)
             return;
-        if (sl_writer_append_copy(e, slot) != 0) {
+        if (append_from_slot(e, slot, false) != 0) {
             sl_logs_schedule(e, SL_LOG_TIMER_REPUBLISH, e->config.gossip_interval_ns);
             return;
         }

@@ -15,9 +15,6 @@ __BEGIN_DECLS
  */
 int sl_writer_append(struct sl_engine *e, struct sl_state_record *change);
 
-/* Append a copy of a stored entry of any member, with its remaining TTL. */
-int sl_writer_append_copy(struct sl_engine *e, uint32_t slot);
-
 /* The `delete_expired` callback of struct sl_items_config. */
 bool sl_writer_delete_expired(struct sl_engine *e, uint32_t slot);
 

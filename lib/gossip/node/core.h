@@ -67,7 +67,8 @@ struct sl_engine {
     struct sl_member_state *member;
     struct sl_detect_state *detect;
     struct sl_sync_state *sync;
-    struct sl_logs *logs; /* NULL if key-value state is disabled */
+    struct sl_logs *logs;     /* NULL if key-value state is disabled */
+    struct sl_tables *tables; /* NULL if this node is no candidate of a group with a table */
     struct sl_messages *messages;
     struct sl_leave *leave;
     struct sl_signing_change *signing_change;

@@ -112,7 +112,7 @@ int sl_policies_put(struct sl_engine *e, uint64_t now_ns, const void *record, ui
         return -EINVAL;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    bool is_new = item.word > sl_table_word(&items->store.table, item.id);
+    bool is_new = item.word > sl_hashtable_word(&items->store.table, item.id);
     error = sl_items_inject(e, items, &item);
     if (error == 0 && is_new)
         sl_revocations_notify_member(e, sl_policy_member_id(&policy, &e->cluster), record, bytes);
@@ -174,7 +174,7 @@ bool sl_policies_is_relay(const struct sl_engine *e)
 static bool copy_policy(const struct sl_items *items, uint64_t id, struct sl_policy *out)
 {
     uint64_t word;
-    const struct sl_items_cold *cold = sl_items_find_cold_record(items, id, &word);
+    const struct sl_items_cold *cold = sl_items_find_cold_record(&items->store, id, &word);
     if (cold == NULL)
         return false;
     const struct sl_state_record record = sl_items_to_record(cold, word, 0);

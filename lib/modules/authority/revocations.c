@@ -92,7 +92,7 @@ static void emit_revocation_event(struct sl_engine *e, uint64_t id, uint32_t pol
     static const char prefix[] = "member/";
     const struct sl_items *items = sl_items_get_store(e, SL_STORE_POLICIES);
     uint64_t policy_id = sl_store_slot_id(&items->store, policy_slot), word;
-    const struct sl_items_cold *policy = sl_items_find_cold_record(items, policy_id, &word);
+    const struct sl_items_cold *policy = sl_items_find_cold_record(&items->store, policy_id, &word);
     char name[SL_KEY_BYTES_MAX + 1] = "";
     uint32_t slot = sl_view_find(e->view, id, &word);
     if (memcmp(policy->text, prefix, sizeof(prefix) - 1) == 0)

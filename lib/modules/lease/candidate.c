@@ -209,6 +209,8 @@ void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, struct sl_grant
     sl_aliases_merge_grant(lease, grant);
     if (contender != NULL)
         sl_contender_handle_grant(lease, contender, grant);
+    if (contender != NULL && contender->number == grant->number)
+        sl_copies_handle_grant(lease, id, grant);
     /*
      * Record the votes only if this node is a candidate. Other nodes send ASKs only to check a
      * proposed voter list, so their record of the votes would go stale.
@@ -250,6 +252,8 @@ static enum sl_fitness local_fitness(const struct sl_lease *lease, const struct 
         return SL_FITNESS_NO_ADDRESS;
     if (group->blockers & SL_LEASE_PATH_FAULTS)
         return SL_FITNESS_NO_PATH;
+    if (!sl_copies_is_current(group, group->self))
+        return SL_FITNESS_NO_COPY;
     if (group->blockers & 1u << SL_OWNER_DEGRADED)
         return SL_FITNESS_DEGRADED;
     return lease->now_ns < group->hold_down_ns ? SL_FITNESS_HELD_DOWN : SL_FITNESS_FULL;
@@ -260,7 +264,10 @@ static void update_fitness(struct sl_engine *e, struct sl_group *group)
 {
     struct sl_lease *lease = e->lease;
     const enum sl_fitness before = group->fitness;
-    const bool had_fault = group->state == SL_GROUP_INELIGIBLE || before > SL_FITNESS_HELD_DOWN;
+    /* Every standby lacks the table for a moment when the owner changes. */
+    const bool was_only_fetching = before == SL_FITNESS_NO_COPY && group->blockers == 0;
+    const bool had_fault = group->state == SL_GROUP_INELIGIBLE ||
+                           (before > SL_FITNESS_HELD_DOWN && !was_only_fetching);
     if (had_fault || sl_lease_is_isolated(lease) || e->services[e->self_slot] != SL_SERVICE_SERVING)
         hold_down(lease, group);
     group->fitness = local_fitness(lease, group);
@@ -376,8 +383,11 @@ static void handle_step_as_owner(struct sl_engine *e, struct sl_group *group, ui
 {
     struct sl_lease *lease = e->lease;
     /* Nodes that disagree about their priorities would otherwise preempt each other forever. */
-    if (step == SL_HANDOVER_REQUEST ||
-        (step == SL_HANDOVER_PREEMPT && sl_group_candidate_outranks(group, from, group->self))) {
+    const bool is_requested =
+        step == SL_HANDOVER_REQUEST ||
+        (step == SL_HANDOVER_PREEMPT && sl_group_candidate_outranks(group, from, group->self));
+    if (is_requested &&
+        (sl_copies_is_current(group, from) || group->fitness > SL_FITNESS_NO_COPY)) {
         sl_group_release(e, group, impairment_or(group, SL_OWNER_MOVED));
         group->due_ns = lease->now_ns + HOLDOFF_STEPS * lease->step_ns;
         hold_down(lease, group);
@@ -451,6 +461,8 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
         return -EALREADY;
     if (sl_lease_has_member_failed(e, id))
         return -EHOSTUNREACH;
+    if (!sl_copies_is_current(group, to))
+        return -ENODATA;
     /*
      * Send the invitation even if the target seems to be the owner, because another node may have
      * moved the group since the report was updated.
@@ -523,6 +535,10 @@ static void run_acquiring(struct sl_engine *e, struct sl_group *group, const str
         SL_MIN(lease->now_ns - group->report.since_ns, lease->duration_ns / 4) / 8;
     /* Allow two RTTs for the other candidates to reply. */
     group->due_ns = SL_MAX(group->due_ns, group->wanted_ns + 2 * contention->round_trip_ns);
+    /* The rest of a table is usually only a moment away, so keep the votes for that long. */
+    if (contention->copy_wait != SL_COPY_WAIT_NONE)
+        group->due_ns = SL_MAX(group->due_ns, SL_MIN(lease->now_ns + lease->step_ns,
+                                                     group->wanted_ns + lease->duration_ns / 4));
     if (contention->may_begin && votes->own_ns > lease->now_ns)
         sl_group_open_fence(e, group, votes->own_ns, SL_OWNER_MAJORITY);
     else if (lease->now_ns < group->due_ns)
@@ -618,6 +634,8 @@ static enum sl_owner_reason update_observed_owner(struct sl_engine *e, struct sl
     if (!lacks_quorum && known_id != 0 && possible >= majority)
         return SL_OWNER_STANDBY;
     sl_lease_publish_owner(e, group, 0, 0, 0);
+    if (contention->copy_wait == SL_COPY_WAIT_FETCH)
+        return SL_OWNER_FETCHING;
     if (group->report.other_mac != 0)
         return SL_OWNER_ADDRESS_IN_USE;
     if (lacks_quorum)
@@ -645,7 +663,8 @@ static void run_standby(struct sl_engine *e, struct sl_group *group, const struc
         sl_lease_lacks_quorum_for_duration(lease, lease->duration_ns / 4) &&
         group->last_owner_id != 0 && group->last_owner_id != e->self_id)
         group->due_ns = lease->now_ns + lease->duration_ns / 2;
-    if (contention->owner_id != 0 || contention->is_silent)
+    if (contention->owner_id != 0 || contention->is_silent ||
+        contention->copy_wait == SL_COPY_WAIT_FETCH)
         group->state = SL_GROUP_STANDBY;
     else if (group->state == SL_GROUP_STANDBY &&
              (is_free || may_serve_without_majority(lease, group, votes)))
@@ -689,11 +708,15 @@ static void update_deadlines(const struct sl_lease *lease, const struct sl_group
     const uint64_t soonest_ns = sl_lease_last_vote_request_ns(lease) + lease->step_ns;
     /*
      * Query the other candidates again before their replies expire, if those replies rather than
-     * the votes are what prevents two owners.
+     * the votes are what prevents two owners, or if they name the source of a table.
      */
-    if (contention->is_contested ||
+    if (contention->is_contested || (group->copies != NULL && contention->owner_id != 0) ||
         (contention->owner_id != 0 && votes->contender_id != contention->owner_id))
         due->ask_ns = SL_MIN(due->ask_ns, lease->renew_ns);
+    if (contention->copy_wait == SL_COPY_WAIT_FETCH) {
+        due->ask_ns = SL_MIN(due->ask_ns, lease->renew_ns);
+        due->update_ns = SL_MIN(due->update_ns, lease->now_ns + lease->step_ns);
+    }
     if (contention->owner_id != 0)
         due->update_ns = SL_MIN(due->update_ns, contention->owner_ns);
     if (group->state == SL_GROUP_OWNER) {
@@ -731,7 +754,9 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
         sl_group_close_fence(e, group, SL_OWNER_EXPIRED);
         sl_group_start_acquire(lease, group);
     }
-    const struct sl_contention contention = sl_contenders_evaluate(e, group);
+    struct sl_contention contention = sl_contenders_evaluate(e, group);
+    contention.copy_wait = sl_copies_update(e, group, contention.owner_id);
+    contention.may_begin &= contention.copy_wait == SL_COPY_WAIT_NONE;
     __atomic_store_n(&group->report.standbys, contention.standbys, __ATOMIC_RELAXED);
     update_prospects(lease, group, &votes, &contention);
     sl_address_probe_collect(e, group, &contention);

@@ -99,6 +99,50 @@ static int check_group(const struct sl_ownership_config *config, uint32_t index,
     return check_candidates(group, errbuf, errbuf_size);
 }
 
+static int check_table(const struct sl_ownership_config *config, uint32_t index, char *errbuf,
+                       size_t errbuf_size)
+{
+    const struct sl_owner_group *group = &config->groups[index];
+    if (!is_valid_name(group->table))
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "group '%s' has an invalid table name",
+                         group->name);
+    for (uint32_t k = 0; k < index; k++) {
+        if (strcmp(group->table, config->groups[k].table) == 0)
+            return sl_errorf(EINVAL, errbuf, errbuf_size,
+                             "group '%s' has the same table as '%s': give each its own",
+                             group->name, config->groups[k].name);
+    }
+    if (group->table_max_keys > SL_TABLE_KEYS_MAX || group->table_max_bytes > SL_TABLE_BYTES_MAX)
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
+                         "the quota of table '%s' is too large; expected at most %u keys and 2 GiB",
+                         group->table, SL_TABLE_KEYS_MAX);
+    return 0;
+}
+
+static int check_tables(const struct sl_ownership_config *config, uint32_t frame_bytes,
+                        char *errbuf, size_t errbuf_size)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < config->group_count; i++) {
+        if (config->groups[i].table[0] == '\0')
+            continue;
+        const int error = check_table(config, i, errbuf, errbuf_size);
+        if (error != 0)
+            return error;
+        count++;
+    }
+    const uint32_t grant_bytes =
+        SL_HEADER_BYTES + SL_GRANT_BYTES_FOR(count) + SL_FRAME_RESERVE_BYTES;
+    if (count > SL_TABLES_MAX)
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "%u groups have a table; expected at most %d",
+                         count, SL_TABLES_MAX);
+    if (grant_bytes > frame_bytes)
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
+                         "max_udp_payload is %u, must be at least %u for %u tables", frame_bytes,
+                         grant_bytes, count);
+    return 0;
+}
+
 uint32_t sl_ask_frame_bytes(uint32_t id_count)
 {
     return SL_HEADER_BYTES + SL_ASK_BYTES + SL_GROUP_ID_BYTES * id_count + SL_FRAME_RESERVE_BYTES;
@@ -126,5 +170,5 @@ int sl_ownership_check(const struct sl_ownership_config *config, uint32_t frame_
     int error = check_voters(&config->voters, errbuf, errbuf_size);
     for (uint32_t i = 0; error == 0 && i < config->group_count; i++)
         error = check_group(config, i, errbuf, errbuf_size);
-    return error;
+    return error != 0 ? error : check_tables(config, frame_bytes, errbuf, errbuf_size);
 }

@@ -125,10 +125,23 @@ void sl_contenders_handle_vote_request(struct sl_lease *lease, uint64_t id,
 
 /* ---- Evaluation ---- */
 
-static bool is_silent_for(const struct sl_lease *lease, const struct sl_contender *contender,
-                          uint64_t duration_ns)
+bool sl_contender_is_silent_for(const struct sl_lease *lease, const struct sl_contender *contender,
+                                uint64_t duration_ns)
 {
     return contender->silent_ns != 0 && lease->now_ns - contender->silent_ns >= duration_ns;
+}
+
+bool sl_contender_has_replied(const struct sl_lease *lease, const struct sl_contender *contender)
+{
+    return contender != NULL && contender->ask_sent_ns != 0 &&
+           lease->now_ns < contender->ask_sent_ns + sl_lease_validity_ns(lease);
+}
+
+bool sl_contender_has_replied_to_attempt(const struct sl_contender *contender,
+                                         const struct sl_group *group)
+{
+    return contender->ask_sent_ns != 0 && contender->ask_sent_ns >= group->wanted_ns &&
+           sl_lease_is_number_newer(contender->number, group->wanted_number);
 }
 
 /*
@@ -139,9 +152,9 @@ static enum sl_role contender_role(const struct sl_lease *lease,
                                    const struct sl_contender *contender,
                                    const struct sl_group *group)
 {
-    const bool is_current = contender != NULL && contender->ask_sent_ns != 0 &&
-                            lease->now_ns < contender->ask_sent_ns + sl_lease_validity_ns(lease);
-    return is_current ? contender->standings[group - lease->groups].role : SL_ROLE_NONE;
+    return sl_contender_has_replied(lease, contender)
+               ? contender->standings[group - lease->groups].role
+               : SL_ROLE_NONE;
 }
 
 /*
@@ -159,7 +172,7 @@ static bool may_compete_for_group(const struct sl_lease *lease,
     if (contender->same_list_ns != 0 && lease->now_ns >= contender->same_list_ns)
         return group->config->quorum == SL_QUORUM_OPTIONAL &&
                lease->now_ns < contender->ask_sent_ns + sl_lease_validity_ns(lease);
-    return !is_silent_for(lease, contender, lease->duration_ns) ||
+    return !sl_contender_is_silent_for(lease, contender, lease->duration_ns) ||
            lease->now_ns < lease->started_ns + SL_LEASE_WAIT_NS;
 }
 
@@ -171,15 +184,28 @@ static bool may_compete_for_group(const struct sl_lease *lease,
 static bool has_declined_group(const struct sl_lease *lease, const struct sl_contender *contender,
                                const struct sl_group *group)
 {
-    return contender->ask_sent_ns != 0 && contender->ask_sent_ns >= group->wanted_ns &&
-           sl_lease_is_number_newer(contender->number, group->wanted_number) &&
+    return sl_contender_has_replied_to_attempt(contender, group) &&
            contender->standings[group - lease->groups].role < SL_ROLE_WANTS;
 }
 
 /*
- * If the contender serves the group, record it as the owner and decide whether this node must stop.
- * The higher role wins. Ties go to the lower ID, because the two nodes may be configured with
- * different priorities.
+ * Return true if another owner wins against this one. One with a majority does, then the one with
+ * more sets in its table, then the higher role. Ties go to the lower ID, because the two nodes may
+ * be configured with different priorities.
+ */
+static bool loses_to(const struct sl_engine *e, const struct sl_group *group, uint64_t rival_id,
+                     enum sl_role role)
+{
+    const enum sl_role own = local_role(e, group);
+    const enum sl_precedence precedence = SL_MAX(own, role) == SL_ROLE_ELECTED
+                                              ? SL_PRECEDENCE_EQUAL
+                                              : sl_copies_compare_rival(e, group, rival_id);
+    if (precedence != SL_PRECEDENCE_EQUAL)
+        return precedence == SL_PRECEDENCE_RIVAL;
+    return role != own ? role > own : rival_id < e->self_id;
+}
+
+/* If the contender serves the group, record it as the owner and decide whether this node must stop.
  */
 static void check_competing_owner(const struct sl_engine *e, const struct sl_contender *contender,
                                   const struct sl_group *group, struct sl_contention *out)
@@ -187,12 +213,11 @@ static void check_competing_owner(const struct sl_engine *e, const struct sl_con
     const enum sl_role role = contender_role(e->lease, contender, group);
     if (role < SL_ROLE_SERVES)
         return;
-    const enum sl_role own = local_role(e, group);
     out->owner_id = contender->id;
     out->owner_ns = contender->ask_sent_ns + sl_lease_validity_ns(e->lease);
     out->may_begin = false;
-    out->must_stop |= contender->ask_sent_ns > group->wanted_ns &&
-                      (role != own ? role > own : contender->id < e->self_id);
+    out->must_stop |=
+        contender->ask_sent_ns > group->wanted_ns && loses_to(e, group, contender->id, role);
 }
 
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const struct sl_group *group)
@@ -209,12 +234,12 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
         out.responsive |= (uint32_t)(role != SL_ROLE_NONE) << i;
         check_competing_owner(e, contender, group, &out);
         out.has_lost_contact |=
-            contender != NULL && is_silent_for(lease, contender, lease->duration_ns);
+            contender != NULL && sl_contender_is_silent_for(lease, contender, lease->duration_ns);
         if (!may_compete_for_group(lease, contender, group))
             continue;
         out.is_contested = true;
         out.may_begin &= has_declined_group(lease, contender, group);
-        out.is_silent |= is_silent_for(lease, contender, lease->duration_ns / 4);
+        out.is_silent |= sl_contender_is_silent_for(lease, contender, lease->duration_ns / 4);
         out.awaits_consent |=
             out.is_silent || contender->ask_sent_ns == 0 || contender->lacks_groups;
         is_wanted |= role == SL_ROLE_WANTS;

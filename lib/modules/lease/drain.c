@@ -53,8 +53,8 @@ static enum coverage contender_coverage(const struct sl_engine *e,
     if (!is_fresh)
         return sl_lease_has_member_failed(e, contender->id) ? COVERAGE_NONE : COVERAGE_UNKNOWN;
     const struct sl_standing standing = contender->standings[group];
-    if (standing.fitness > lease->groups[group].successor_fitness)
-        return COVERAGE_NONE;
+    if (standing.fitness > lease->groups[group].successor_fitness) /* a copy may soon be complete */
+        return standing.fitness == SL_FITNESS_NO_COPY ? COVERAGE_UNKNOWN : COVERAGE_NONE;
     switch (standing.role) {
     case SL_ROLE_NONE:
         return COVERAGE_NONE;

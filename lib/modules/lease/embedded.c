@@ -32,6 +32,30 @@ int sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, unsig
     return (int)groups;
 }
 
+uint32_t sl_table_term(const struct sl_node *node, uint32_t group)
+{
+    const struct sl_engine *engine = sl_node_engine(node);
+    const struct sl_table *table = engine != NULL ? sl_ownership_table(engine, group) : NULL;
+    return table != NULL ? sl_table_read_term(table) : 0;
+}
+
+int sl_table_get_status(const struct sl_node *node, uint32_t group, struct sl_table_status *out)
+{
+    const struct sl_engine *engine = sl_node_engine(node);
+    if (engine == NULL)
+        return -EBADF;
+    const struct sl_table *table = sl_ownership_table(engine, group);
+    const size_t size = out != NULL ? SL_SIZE_OF(out, copies) : 0;
+    if (size == 0)
+        return -EINVAL;
+    if (table == NULL)
+        return -ENOENT;
+    struct sl_table_status status;
+    sl_table_read_status(table, &status);
+    sl_sized_store(out, size, 0, &status);
+    return 0;
+}
+
 int sl_owner_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t reason,
                          bool is_present)
 {

@@ -65,9 +65,11 @@ static void reply_to_vote_request(struct sl_engine *e, const struct sl_input *in
     if (!sl_voter_handle_vote_request(e, id, ask, &grant))
         return;
     if (sl_engine_is_source_validated(e, input)) {
+        sl_copies_write_reports(e->lease, &grant);
         send_record(e, record, sl_grant_record_write(record, &grant), id, &input->from);
     } else {
         sl_voter_merge_holders(&grant);
+        grant.flags |= e->tables != NULL ? SL_GRANT_COPIES_WITHHELD : 0;
         send_limited_reply(e, input, record, sl_grant_record_write(record, &grant));
     }
 }

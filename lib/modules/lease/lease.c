@@ -234,6 +234,8 @@ static void set_deadline(struct sl_lease *lease, struct sl_group *group, uint64_
 void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t until_ns,
                          enum sl_owner_reason reason)
 {
+    if (group->state != SL_GROUP_OWNER) /* whoever sees the deadline must also see the term */
+        sl_copies_begin_term(e, group);
     if (until_ns > group->until_ns)
         set_deadline(e->lease, group, until_ns);
     sl_lease_publish_owner_reason(group, reason);
@@ -261,6 +263,7 @@ void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_o
     if (group->state != SL_GROUP_OWNER)
         return;
     set_deadline(e->lease, group, 0);
+    sl_copies_end_term(e, group);
     sl_address_probe_reset(group);
     __atomic_store_n(&e->stats.vip_groups_owned, e->stats.vip_groups_owned - 1, __ATOMIC_RELAXED);
     sl_counter_add(&e->stats.vip_leases_expired, reason == SL_OWNER_EXPIRED);
@@ -321,6 +324,7 @@ static void start_module(struct sl_engine *e)
         lease->is_candidate |= lease->groups[i].self != SL_LEASE_NO_CANDIDATE;
     }
     sl_voter_start(lease);
+    sl_copies_start(e);
     e->stats.vip_groups = config->group_count;
     sl_timer_set(&e->timers, &lease->timer, e->now_ns);
 }
@@ -487,12 +491,19 @@ static int check_config(const struct sl_config *config, char *errbuf, size_t err
     if (config->ownership == NULL)
         return 0;
     const int rc = sl_ownership_check(config->ownership, config->frame_bytes, errbuf, errbuf_size);
+    for (uint32_t i = 0; rc == 0 && i < config->ownership->group_count; i++) {
+        const struct sl_owner_group *group = &config->ownership->groups[i];
+        if (group->table[0] != '\0' && config->kv_max_keys == 0)
+            return sl_errorf(EINVAL, errbuf, errbuf_size,
+                             "group '%s' has a table, but kv_max_keys is 0: set it to at least 1",
+                             group->name);
+    }
     return rc != 0 ? rc : check_hash_collisions(config, errbuf, errbuf_size);
 }
 
 static uint32_t count_timers(const struct sl_config *config)
 {
-    return config->ownership != NULL;
+    return config->ownership != NULL ? 1 + SL_TABLES_MAX : 0;
 }
 
 static bool create_module(struct sl_engine *e, struct sl_arena *arena,
@@ -502,7 +513,7 @@ static bool create_module(struct sl_engine *e, struct sl_arena *arena,
     if (e->config.ownership == NULL)
         return true;
     e->lease = sl_arena_alloc(arena, 1, sizeof(*e->lease));
-    return e->lease != NULL;
+    return sl_copies_create(e, arena) && e->lease != NULL;
 }
 
 static void on_timer(struct sl_engine *e, uint32_t index)
@@ -535,10 +546,11 @@ static void on_eligibility_changed(struct sl_engine *e)
     sl_lease_update(e);
 }
 
-/* Return true if a vote release or a HANDOVER still has to be sent or retransmitted. */
+/* Return true if a vote release, a HANDOVER, or a table's changes have yet to be delivered. */
 static bool delays_leave(const struct sl_engine *e)
 {
-    return e->lease != NULL && (e->lease->repeats > 0 || e->lease->handover_ns != 0);
+    return e->lease != NULL &&
+           (e->lease->repeats > 0 || e->lease->handover_ns != 0 || sl_copies_delay_leave(e));
 }
 
 const struct sl_module sl_lease_module = {

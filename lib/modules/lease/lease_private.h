@@ -143,6 +143,25 @@ struct sl_address_probe {
     uint32_t accepted_faults; /* the blockers that this node has had ever since it began to serve */
 };
 
+/* What this node knows about the copies of a group's table (copies.c). */
+struct sl_copies {
+    struct sl_table *table;
+    /* By candidate. The table ID is 0 for one that has no such table. */
+    struct sl_copy_report reports[SL_OWNER_CANDIDATES_MAX];
+    /* Times on the engine's clock, or 0: since when it has waited for a copy or seen another owner.
+     */
+    uint64_t waiting_ns, rivalry_ns;
+    uint64_t frozen_offset;
+    bool is_ready; /* see sl_ownership_has_copy(); read by any thread */
+};
+
+/* What a candidate needs before it may serve from its copy. */
+enum sl_copy_wait {
+    SL_COPY_WAIT_NONE,
+    SL_COPY_WAIT_REPORT, /* the rank of a candidate that probably runs */
+    SL_COPY_WAIT_FETCH,  /* a better copy */
+};
+
 struct sl_group {
     const struct sl_owner_group *config;
     struct sl_group_id id;
@@ -175,6 +194,7 @@ struct sl_group {
     uint8_t handover_step, handover_sends;
     uint8_t handover_to; /* recipients, as a bitmask of candidate indexes */
 
+    struct sl_copies *copies; /* NULL if this node has no table for the group */
     struct sl_group_planes planes;
     struct sl_address_probe probe;
     struct sl_owner_report report;
@@ -235,6 +255,7 @@ struct sl_lease {
     struct sl_owner_voter_report reports[SL_OWNER_VOTERS_MAX];
 
     struct sl_group groups[SL_OWNER_GROUPS_MAX];
+    struct sl_copies copies[SL_TABLES_MAX];
     struct sl_group_ids aliases;
     bool is_candidate, is_voter;
 
@@ -266,6 +287,7 @@ struct sl_contention {
     /* Another node that reports serving the group, and when that report expires. Both 0 if none. */
     uint64_t owner_id, owner_ns;
     bool may_begin, must_stop;
+    enum sl_copy_wait copy_wait;
     bool is_contested;      /* other candidates must consent before this node serves */
     bool has_lost_contact;  /* some contender has not replied for a lease duration */
     bool is_silent;         /* a contender whose consent is needed is unresponsive */
@@ -463,6 +485,31 @@ void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender
                                const struct sl_grant *grant);
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e,
                                             const struct sl_group *group);
+
+/* Return true if the contender's last reply is still valid. It may be NULL. */
+bool sl_contender_has_replied(const struct sl_lease *lease, const struct sl_contender *contender);
+/* Return true if it has replied to an ASK that was sent since this node last began an attempt. */
+bool sl_contender_has_replied_to_attempt(const struct sl_contender *contender,
+                                         const struct sl_group *group);
+bool sl_contender_is_silent_for(const struct sl_lease *lease, const struct sl_contender *contender,
+                                uint64_t duration_ns);
+
+/* copies.c; the functions do nothing for a group without a table */
+bool sl_copies_create(struct sl_engine *e, struct sl_arena *arena);
+void sl_copies_start(struct sl_engine *e);
+void sl_copies_write_reports(const struct sl_lease *lease, struct sl_grant *grant);
+void sl_copies_handle_grant(struct sl_lease *lease, uint64_t id, const struct sl_grant *grant);
+/* Choose whom the table follows. `owner_id` is another node that reports serving, or 0. */
+enum sl_copy_wait sl_copies_update(struct sl_engine *e, struct sl_group *group, uint64_t owner_id);
+void sl_copies_begin_term(struct sl_engine *e, struct sl_group *group);
+void sl_copies_end_term(struct sl_engine *e, struct sl_group *group);
+/* Return false if this node knows that the candidate would have to fetch the table first. */
+bool sl_copies_is_current(const struct sl_group *group, uint32_t candidate);
+enum sl_precedence { SL_PRECEDENCE_OWN, SL_PRECEDENCE_EQUAL, SL_PRECEDENCE_RIVAL };
+/* Decide between two owners by which has had more to do with clients. */
+enum sl_precedence sl_copies_compare_rival(const struct sl_engine *e, const struct sl_group *group,
+                                           uint64_t rival_id);
+bool sl_copies_delay_leave(const struct sl_engine *e);
 
 /* address_probe.c */
 /* Time that a standby needs to notice through its probes that the owner has stopped, and take over.

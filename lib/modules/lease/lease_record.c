@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/lease/lease_record.h"
 
-#define HAS_ROLES 0x10 /* GRANT flag: a role count and the roles precede the holders */
+#define HAS_ROLES  0x10 /* GRANT flag: a role count and the roles precede the holders */
+#define HAS_COPIES 0x40
 
 _Static_assert(SL_OWNER_GROUPS_MAX <= 8 * sizeof(struct sl_group_bits), "a bit for each group");
 _Static_assert(sizeof(struct sl_group_id) == SL_GROUP_ID_BYTES, "callers size records by it");
@@ -71,22 +72,61 @@ uint32_t sl_ask_record_write(uint8_t *out, const struct sl_ask *ask)
                       SL_ASK_BYTES + write_ids(out + SL_ASK_BYTES, &ask->groups));
 }
 
+/* Return the offset of what follows the copies, which may be beyond the record. */
+static uint32_t read_copies(const uint8_t *at, uint32_t bytes, struct sl_grant *out)
+{
+    if (!(at[1] & HAS_COPIES))
+        return SL_GRANT_BYTES;
+    const uint32_t count = bytes > SL_GRANT_BYTES ? at[SL_GRANT_BYTES] : 0;
+    const uint32_t end = SL_GRANT_BYTES + 1 + count * SL_COPY_REPORT_BYTES;
+    if (count > SL_TABLES_MAX || end > bytes)
+        return bytes + 1;
+    for (const uint8_t *from = at + SL_GRANT_BYTES + 1; from < at + end;
+         from += SL_COPY_REPORT_BYTES)
+        out->copies[out->copy_count++] = (struct sl_copy_report){
+            sl_be64_load(from),
+            {sl_be64_load(from + 8), sl_be64_load(from + 16), sl_be64_load(from + 24)},
+            sl_be64_load(from + 32)};
+    return end;
+}
+
+static uint32_t write_copies(uint8_t *out, const struct sl_grant *grant)
+{
+    if (grant->copy_count == 0)
+        return 0;
+    *out = grant->copy_count;
+    for (uint32_t i = 0; i < grant->copy_count; i++) {
+        const struct sl_copy_report *copy = &grant->copies[i];
+        uint8_t *to = out + 1 + i * SL_COPY_REPORT_BYTES;
+        sl_be64_store(to, copy->table_id);
+        sl_be64_store(to + 8, copy->rank.epoch);
+        sl_be64_store(to + 16, copy->rank.offset);
+        sl_be64_store(to + 24, copy->rank.version);
+        sl_be64_store(to + 32, copy->pending_epoch);
+    }
+    return 1u + grant->copy_count * SL_COPY_REPORT_BYTES;
+}
+
 bool sl_grant_record_read(const uint8_t *at, uint32_t bytes, struct sl_grant *out)
 {
-    if (bytes < SL_GRANT_BYTES || at[0] != SL_RECORD_GRANT ||
-        (at[1] & HAS_ROLES && bytes == SL_GRANT_BYTES))
+    if (bytes < SL_GRANT_BYTES || at[0] != SL_RECORD_GRANT)
         return false;
-    *out = (struct sl_grant){.role_count = at[1] & HAS_ROLES ? at[SL_GRANT_BYTES] : 0};
-    const uint32_t holders_at = SL_GRANT_BYTES + (at[1] & HAS_ROLES ? 1u + out->role_count : 0);
+    *out = (struct sl_grant){0};
+    const uint32_t roles_at = read_copies(at, bytes, out);
+    if (at[1] & HAS_ROLES && bytes <= roles_at)
+        return false;
+    out->role_count = at[1] & HAS_ROLES ? at[roles_at] : 0;
+    const uint32_t holders_at = roles_at + (at[1] & HAS_ROLES ? 1u + out->role_count : 0);
     if (out->role_count > SL_OWNER_GROUPS_MAX || bytes < holders_at ||
         (bytes - holders_at) % SL_HOLDER_BYTES != 0 ||
         bytes > holders_at + SL_HOLDERS_MAX * SL_HOLDER_BYTES)
         return false;
     for (uint32_t i = 0; i < out->role_count; i++) {
-        const uint32_t role = at[SL_GRANT_BYTES + 1 + i];
+        const uint32_t role = at[roles_at + 1 + i];
         out->standings[i] = (struct sl_standing){role & 0xf, role >> 4 & 7, role >> 7 & 1};
     }
-    out->flags = at[1] & (SL_GRANT_NO_VOTE | SL_GRANT_SAME_LIST | SL_GRANT_AWAY);
+    out->flags =
+        at[1] & (SL_GRANT_NO_VOTE | SL_GRANT_SAME_LIST | SL_GRANT_AWAY | SL_GRANT_COPIES_WITHHELD);
     out->instance_id = sl_be64_load(at + 4);
     out->number = sl_be32_load(at + 12);
     out->version = sl_be16_load(at + 16);
@@ -104,7 +144,7 @@ bool sl_grant_record_read(const uint8_t *at, uint32_t bytes, struct sl_grant *ou
 
 uint32_t sl_grant_record_write(uint8_t *out, const struct sl_grant *grant)
 {
-    uint32_t bytes = SL_GRANT_BYTES;
+    uint32_t bytes = SL_GRANT_BYTES + write_copies(out + SL_GRANT_BYTES, grant);
     sl_be64_store(out + 4, grant->instance_id);
     sl_be32_store(out + 12, grant->number);
     sl_be16_store(out + 16, grant->version);
@@ -121,8 +161,9 @@ uint32_t sl_grant_record_write(uint8_t *out, const struct sl_grant *grant)
         sl_be16_store(out + bytes + 8, holder->left_ms);
         memcpy(out + bytes + 10, &holder->groups, sizeof(holder->groups));
     }
-    return write_head(out, SL_RECORD_GRANT, grant->flags | (grant->role_count > 0 ? HAS_ROLES : 0),
-                      bytes);
+    const uint8_t parts =
+        (grant->role_count > 0 ? HAS_ROLES : 0) | (grant->copy_count > 0 ? HAS_COPIES : 0);
+    return write_head(out, SL_RECORD_GRANT, grant->flags | parts, bytes);
 }
 
 bool sl_handover_read(const uint8_t *at, uint32_t bytes, struct sl_handover *out)

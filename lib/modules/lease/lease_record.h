@@ -13,6 +13,7 @@
 #include "lib/modules/lease/group_id.h"
 #include "lib/modules/lease/ownership.h"
 #include "lib/wire/record.h"
+#include "lib/wire/table_record.h"
 
 __BEGIN_DECLS
 
@@ -20,13 +21,16 @@ __BEGIN_DECLS
  * Size of an ASK without group IDs. It is as large as a GRANT with one holder, so that such a reply
  * causes no amplification.
  */
-#define SL_ASK_BYTES    52
-#define SL_GRANT_BYTES  30 /* without roles and holders */
-#define SL_HOLDER_BYTES 22
-#define SL_HOLDERS_MAX  16
-#define SL_GRANT_BYTES_MAX \
-    (SL_GRANT_BYTES + 1 + SL_OWNER_GROUPS_MAX + SL_HOLDERS_MAX * SL_HOLDER_BYTES)
-#define SL_HANDOVER_BYTES 16 /* without group IDs */
+#define SL_ASK_BYTES         52
+#define SL_GRANT_BYTES       30 /* without copies, roles, and holders */
+#define SL_COPY_REPORT_BYTES 40
+#define SL_HOLDER_BYTES      22
+#define SL_HOLDERS_MAX       16
+#define SL_GRANT_BYTES_FOR(tables)                                                    \
+    (SL_GRANT_BYTES + 1 + SL_COPY_REPORT_BYTES * (tables) + 1 + SL_OWNER_GROUPS_MAX + \
+     SL_HOLDERS_MAX * SL_HOLDER_BYTES)
+#define SL_GRANT_BYTES_MAX SL_GRANT_BYTES_FOR(SL_TABLES_MAX)
+#define SL_HANDOVER_BYTES  16 /* without group IDs */
 
 /* Bitmap indexed by position in the candidate's group list. */
 struct sl_group_bits {
@@ -65,11 +69,12 @@ struct sl_ask {
     struct sl_group_ids groups; /* sent only when the voter requests them */
 };
 
-#define SL_GRANT_SEND_GROUPS 0x02 /* the voter needs this instance's group IDs */
-#define SL_GRANT_OTHER_LIST  0x04 /* the voter rejects the requester's voter list */
-#define SL_GRANT_SAME_LIST   0x08 /* the sender is configured with the same voter list */
-#define SL_GRANT_AWAY        0x20 /* the sender cannot vote yet, or is about to stop */
-#define SL_GRANT_NO_VOTE     (SL_GRANT_SEND_GROUPS | SL_GRANT_OTHER_LIST)
+#define SL_GRANT_SEND_GROUPS     0x02 /* the voter needs this instance's group IDs */
+#define SL_GRANT_OTHER_LIST      0x04 /* the voter rejects the requester's voter list */
+#define SL_GRANT_SAME_LIST       0x08 /* the sender is configured with the same voter list */
+#define SL_GRANT_AWAY            0x20 /* the sender cannot vote yet, or is about to stop */
+#define SL_GRANT_COPIES_WITHHELD 0x80 /* the sender has tables, but must keep its reply short */
+#define SL_GRANT_NO_VOTE         (SL_GRANT_SEND_GROUPS | SL_GRANT_OTHER_LIST)
 
 /* The role of a GRANT's sender in a group. If two nodes serve, the higher role wins. */
 enum sl_role {
@@ -86,6 +91,7 @@ enum sl_fitness {
     SL_FITNESS_FULL,
     SL_FITNESS_HELD_DOWN,  /* it works, but has recently recovered or given up the group */
     SL_FITNESS_DEGRADED,   /* a check with on_failure = impair is failing */
+    SL_FITNESS_NO_COPY,    /* it would have to fetch the group's table first */
     SL_FITNESS_NO_PATH,    /* its gateway or plane is down, or probes do not reach it */
     SL_FITNESS_NO_ADDRESS, /* another program has failed to assign the address */
 };
@@ -105,6 +111,16 @@ struct sl_holder {
     struct sl_group_bits groups;
 };
 
+/* The version in a rank that is about to change, or is withheld. */
+#define SL_RANK_PENDING UINT64_MAX
+
+/* What the sender of a GRANT reports about its copy of one table. */
+struct sl_copy_report {
+    uint64_t table_id;
+    struct sl_rank rank;
+    uint64_t pending_epoch; /* that of its latest takeover, which a standby may have verified */
+};
+
 struct sl_grant {
     uint64_t instance_id;
     uint32_t number;
@@ -115,6 +131,8 @@ struct sl_grant {
     struct sl_holder holders[SL_HOLDERS_MAX];
     uint8_t role_count; /* roles that are encoded; the rest are SL_ROLE_NONE */
     struct sl_standing standings[SL_OWNER_GROUPS_MAX]; /* in the order of the requester's groups */
+    uint8_t copy_count;
+    struct sl_copy_report copies[SL_TABLES_MAX];
 };
 
 /* Return the index plus 1 of a group's holder, or 0. Prefer a member to a refusal (ID 0). */

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "lib/api/limits.h"
+#include "lib/api/tables.h"
 #include "lib/starling/owner.h"
 
 __BEGIN_DECLS
@@ -79,6 +80,7 @@ struct sl_owner_move {
  * - -EINVAL: The group does not exist.
  * - -ENOENT: The target is not a candidate.
  * - -EHOSTUNREACH: The target is not alive.
+ * - -ENODATA: The target has no verified copy of the group's table.
  * - -EPERM: This node is neither a candidate nor a voter.
  */
 int sl_ownership_move(struct sl_engine *engine, uint64_t now_ns, const void *move, uint32_t bytes);
@@ -134,6 +136,13 @@ bool sl_ownership_awaits_plane(const struct sl_engine *engine, uint32_t group);
  * silent do not change the result, because that affects every candidate alike.
  */
 bool sl_ownership_is_electable(const struct sl_engine *engine, uint32_t group);
+
+/* Return the group's table, or NULL if it has none or this node is not a candidate. */
+const struct sl_table *sl_ownership_table(const struct sl_engine *engine, uint32_t group);
+
+/* Return false until this node has first verified its copy of the group's table, if there is one.
+ */
+bool sl_ownership_has_copy(const struct sl_engine *engine, uint32_t group);
 
 /* Return a pointer to the time until which this node may serve the group. Use an acquire load. */
 const uint64_t *sl_ownership_deadline(const struct sl_engine *engine, uint32_t group);

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/store/diff/have_filter.h"
 
-bool sl_have_find_item(const struct sl_store *store, struct sl_have have, struct sl_table_item *out)
+bool sl_have_find_item(const struct sl_store *store, struct sl_have have,
+                       struct sl_hashtable_item *out)
 {
-    struct sl_table_item items[SL_TABLE_READ_MAX];
+    struct sl_hashtable_item items[SL_HASHTABLE_READ_MAX];
     uint64_t first_id = (uint64_t)have.id_high << 32;
-    uint32_t count = sl_table_read_range(&store->table, first_id == 0 ? 1 : first_id,
-                                         first_id | UINT32_MAX, items);
+    uint32_t count = sl_hashtable_read_range(&store->table, first_id == 0 ? 1 : first_id,
+                                             first_id | UINT32_MAX, items);
     if (count > 0)
         *out = items[0];
     return count > 0;
@@ -29,7 +30,7 @@ void sl_haves_filter_missing(const struct sl_store *store, struct sl_haves *have
 {
     uint8_t kept = 0;
     for (uint32_t i = 0; i < haves->count; i++) {
-        struct sl_table_item item;
+        struct sl_hashtable_item item;
         if (!sl_have_find_item(store, haves->all[i], &item) || may_be_newer(haves, i, item.word))
             haves->all[kept++] = haves->all[i];
     }

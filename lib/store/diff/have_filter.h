@@ -14,7 +14,7 @@ __BEGIN_DECLS
  * of the ID. Collisions are rare, and anti-entropy repairs any update that they hide.
  */
 bool sl_have_find_item(const struct sl_store *store, struct sl_have have,
-                       struct sl_table_item *out);
+                       struct sl_hashtable_item *out);
 
 /* Keep only the entries for items that are missing from the store or may be outdated. */
 void sl_haves_filter_missing(const struct sl_store *store, struct sl_haves *haves);

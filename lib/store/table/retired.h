@@ -10,8 +10,8 @@
 
 #include "lib/api/grace_period.h"
 #include "lib/store/table/cold_pool.h"
+#include "lib/store/table/hashtable.h"
 #include "lib/store/table/kind.h"
-#include "lib/store/table/table.h"
 
 __BEGIN_DECLS
 
@@ -28,7 +28,7 @@ struct sl_retired_batch {
 };
 
 struct sl_retired {
-    struct sl_table *table;
+    struct sl_hashtable *table;
     struct sl_cold_pool *pool;
     const struct sl_kind *kind;
     sl_retire_fn retire;

@@ -35,7 +35,7 @@ bool sl_store_create(struct sl_store *store, struct sl_arena *arena,
     SL_ASSERT(config->retire != NULL);
     memset(store, 0, sizeof(*store));
     store->config = *config;
-    bool ok = sl_table_create(&store->table, arena, config->max_items, config->load_percent);
+    bool ok = sl_hashtable_create(&store->table, arena, config->max_items, config->load_percent);
     if (config->index == NULL)
         ok &= sl_hash_tree_create(&store->tree, arena, config->max_items);
     if (config->has_external_content ||
@@ -57,7 +57,7 @@ void sl_store_finish_clone(struct sl_store *store, const struct sl_store *from)
 {
     SL_ASSERT(store->cold == NULL && from->cold == NULL);
     SL_ASSERT(store->config.max_items == from->config.max_items);
-    sl_table_finish_clone(&store->table, &from->table);
+    sl_hashtable_finish_clone(&store->table, &from->table);
     store->used_slots = from->used_slots;
     store->totals = from->totals;
 }
@@ -169,10 +169,10 @@ static bool alloc_slot(struct sl_store *store, uint32_t *slot)
 int sl_store_reserve(struct sl_store *store, uint64_t id, size_t cold_bytes,
                      struct sl_store_reservation *reservation)
 {
-    SL_ASSERT(id != 0 && sl_table_word(&store->table, id) == 0);
+    SL_ASSERT(id != 0 && sl_hashtable_word(&store->table, id) == 0);
     if (store->totals.item_count == store->config.max_items)
         return -ENOSPC;
-    if (!sl_table_is_valid_id(id))
+    if (!sl_hashtable_is_valid_id(id))
         return -EINVAL;
     if (!alloc_slot(store, &reservation->slot))
         return -ENOBUFS;
@@ -191,7 +191,7 @@ void sl_store_add(struct sl_store *store, const struct sl_store_reservation *res
     if (store->cold != NULL)
         __atomic_store_n(&store->cold[reservation->slot], reservation->cold, __ATOMIC_RELEASE);
     (void)update_content_hash(store, reservation->slot);
-    sl_table_insert(&store->table, id, word, reservation->slot);
+    sl_hashtable_insert(&store->table, id, word, reservation->slot);
     account_word_change(store, reservation->slot, id, 0, word);
     store->totals.item_count++;
 }
@@ -200,13 +200,13 @@ static void set_word(struct sl_store *store, uint32_t slot, const struct sl_cell
                      uint64_t word)
 {
     uint64_t id = cell->id, old_word = cell->word;
-    sl_table_set_word(&store->table, slot, word);
+    sl_hashtable_set_word(&store->table, slot, word);
     account_word_change(store, slot, id, old_word, word);
 }
 
 void sl_store_advance_word(struct sl_store *store, uint32_t slot, uint64_t word)
 {
-    const struct sl_cell *cell = sl_table_cell(&store->table, slot);
+    const struct sl_cell *cell = sl_hashtable_cell(&store->table, slot);
     SL_ASSERT(cell != NULL && word > cell->word);
     set_word(store, slot, cell, word);
 }
@@ -214,7 +214,7 @@ void sl_store_advance_word(struct sl_store *store, uint32_t slot, uint64_t word)
 void sl_store_set_local_status(struct sl_store *store, uint32_t slot, uint64_t word)
 {
     const struct sl_kind *kind = store->config.kind;
-    const struct sl_cell *cell = sl_table_cell(&store->table, slot);
+    const struct sl_cell *cell = sl_hashtable_cell(&store->table, slot);
     SL_ASSERT(cell != NULL && word != 0);
     SL_ASSERT(sl_kind_version(kind, word) == sl_kind_version(kind, cell->word));
     set_word(store, slot, cell, word);
@@ -222,21 +222,21 @@ void sl_store_set_local_status(struct sl_store *store, uint32_t slot, uint64_t w
 
 void sl_store_overwrite(struct sl_store *store, uint32_t slot, uint64_t word, uint64_t content_hash)
 {
-    const struct sl_cell *cell = sl_table_cell(&store->table, slot);
+    const struct sl_cell *cell = sl_hashtable_cell(&store->table, slot);
     SL_ASSERT(cell != NULL && word != 0);
     account_word_change(store, slot, cell->id, cell->word, 0);
     if (store->config.has_external_content)
         __atomic_store_n(&store->content_hashes[slot], content_hash, __ATOMIC_RELAXED);
-    sl_table_set_word(&store->table, slot, word);
+    sl_hashtable_set_word(&store->table, slot, word);
     account_word_change(store, slot, cell->id, 0, word);
 }
 
 void sl_store_erase(struct sl_store *store, uint32_t slot)
 {
-    const struct sl_cell *cell = sl_table_cell(&store->table, slot);
+    const struct sl_cell *cell = sl_hashtable_cell(&store->table, slot);
     SL_ASSERT(cell != NULL);
     account_word_change(store, slot, cell->id, cell->word, 0);
-    sl_table_erase(&store->table, slot);
+    sl_hashtable_erase(&store->table, slot);
     sl_retired_add_slot(&store->retired, slot);
     if (store->cold != NULL)
         sl_store_cold_replace(store, slot, 0);
@@ -272,8 +272,8 @@ bool sl_store_range_read(struct sl_store_range *range)
     range->at = range->count = 0;
     if (range->is_done)
         return false;
-    range->count = (uint8_t)sl_table_read_range(&range->store->table, range->next_id,
-                                                range->last_id, range->batch);
+    range->count = (uint8_t)sl_hashtable_read_range(&range->store->table, range->next_id,
+                                                    range->last_id, range->batch);
     range->is_done = range->count == 0;
     if (range->is_done)
         return false;
@@ -312,7 +312,7 @@ uint64_t sl_store_range_hash(const struct sl_store *store, uint64_t first_id, ui
     if (first_id > last_id)
         return 0;
     struct range_sum sum = {store, sl_overflow_sum(&store->table.overflow, first_id, last_id)};
-    sl_table_visit(&store->table, first_id, last_id, range_sum_add, &sum);
+    sl_hashtable_visit(&store->table, first_id, last_id, range_sum_add, &sum);
     return sum.hash;
 }
 
@@ -344,6 +344,6 @@ void sl_store_bucket_sums(const struct sl_store *store, uint32_t depth, uint32_t
         sums[i] = sl_overflow_sum(&store->table.overflow, sl_bucket_first_id(depth + bits, part),
                                   sl_bucket_last_id(depth + bits, part));
     struct sub_bucket_sums ctx = {store, sums, depth + bits, count - 1};
-    sl_table_visit(&store->table, sl_bucket_first_id(depth, bucket),
-                   sl_bucket_last_id(depth, bucket), sub_bucket_sums_add, &ctx);
+    sl_hashtable_visit(&store->table, sl_bucket_first_id(depth, bucket),
+                       sl_bucket_last_id(depth, bucket), sub_bucket_sums_add, &ctx);
 }

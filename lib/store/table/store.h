@@ -3,9 +3,9 @@
 /*
  * Generic store for a node's replica of one kind of cluster state.
  *
- * The hot part (table.h) maps an ID to its state word and its slot, a dense index that is stable
- * while the item exists. The cold part (cold_pool.h) holds an immutable record per slot. Freed
- * cells, slots, and records are reclaimed in one batch per RCU grace period (retired.h).
+ * The hot part (hashtable.h) maps an ID to its state word and its slot, a dense index that is
+ * stable while the item exists. The cold part (cold_pool.h) holds an immutable record per slot.
+ * Freed cells, slots, and records are reclaimed in one batch per RCU grace period (retired.h).
  *
  * An item needs 20 * 100 / load_percent bytes for cells and 4 for its slot; a cold record adds its
  * size plus 12. Another 68 bytes are reserved for overflow, but are touched only if the probe limit
@@ -23,9 +23,9 @@
 #include "lib/base/hash.h"
 #include "lib/store/table/cold_pool.h"
 #include "lib/store/table/hash_tree.h"
+#include "lib/store/table/hashtable.h"
 #include "lib/store/table/kind.h"
 #include "lib/store/table/retired.h"
-#include "lib/store/table/table.h"
 
 __BEGIN_DECLS
 
@@ -66,7 +66,7 @@ struct sl_store_totals {
 };
 
 struct sl_store {
-    struct sl_table table; /* must be first, because sl_view_word() relies on it */
+    struct sl_hashtable table; /* must be first, because sl_view_word() relies on it */
 
     /*
      * Shared with readers. `cold` maps each slot to its record's reference, or to 0. It is NULL if
@@ -113,8 +113,8 @@ static inline const struct sl_store *sl_store_compared(const struct sl_store *st
  */
 static inline void sl_store_prefetch_item(const struct sl_store *store, uint64_t id)
 {
-    const struct sl_table *table = &store->table;
-    const struct sl_cell *home = table->cells + sl_table_home_index(table, id);
+    const struct sl_hashtable *table = &store->table;
+    const struct sl_cell *home = table->cells + sl_hashtable_home_index(table, id);
     __builtin_prefetch(home);
     __builtin_prefetch(&table->slots[home - table->cells]);
 }
@@ -179,11 +179,11 @@ static inline void sl_store_prefetch_cold(const struct sl_store *store, uint32_t
 /* Return an item's slot, or SL_SLOT_NONE. If `word` is not NULL, also return the state word. */
 static inline uint32_t sl_store_find(const struct sl_store *store, uint64_t id, uint64_t *word)
 {
-    const struct sl_cell *cell = sl_table_find(&store->table, id);
+    const struct sl_cell *cell = sl_hashtable_find(&store->table, id);
     uint64_t stored = cell == NULL ? 0 : __atomic_load_n(&cell->word, __ATOMIC_ACQUIRE);
     if (word != NULL)
         *word = stored;
-    return stored == 0 ? SL_SLOT_NONE : sl_table_slot(&store->table, cell);
+    return stored == 0 ? SL_SLOT_NONE : sl_hashtable_slot(&store->table, cell);
 }
 
 /*
@@ -196,7 +196,7 @@ struct sl_store_range {
     uint64_t next_id, last_id; /* remaining range */
     bool is_done;
     uint8_t at, count; /* position in the batch, and its length */
-    struct sl_table_item batch[SL_TABLE_READ_MAX];
+    struct sl_hashtable_item batch[SL_HASHTABLE_READ_MAX];
 };
 
 void sl_store_range_begin(struct sl_store_range *range, const struct sl_store *store,
@@ -209,7 +209,7 @@ static inline bool sl_store_range_next(struct sl_store_range *range, struct sl_i
 {
     do {
         while (range->at < range->count) {
-            const struct sl_table_item *item = &range->batch[range->at++];
+            const struct sl_hashtable_item *item = &range->batch[range->at++];
             out->id = item->id;
             out->word = item->word;
             out->slot = item->slot;
@@ -285,22 +285,31 @@ void sl_store_erase(struct sl_store *store, uint32_t slot);
 static inline bool sl_store_slot_has_id(const struct sl_store *store, uint32_t slot, uint64_t id,
                                         uint64_t *word)
 {
-    const struct sl_cell *cell = sl_table_cell(&store->table, slot);
+    const struct sl_cell *cell = sl_hashtable_cell(&store->table, slot);
     if (cell == NULL || cell->id != id)
         return false;
     *word = cell->word;
     return *word != 0;
 }
 
+/* Like sl_store_find(). `slot_hint` is the result of an earlier lookup, or SL_SLOT_NONE. */
+static inline uint32_t sl_store_find_near(const struct sl_store *store, uint64_t id,
+                                          uint32_t slot_hint, uint64_t *word)
+{
+    if (slot_hint != SL_SLOT_NONE && sl_store_slot_has_id(store, slot_hint, id, word))
+        return slot_hint;
+    return sl_store_find(store, id, word);
+}
+
 /* Return the state word or the ID in a slot (below max_items), or 0 if the slot is free. */
 static inline uint64_t sl_store_slot_word(const struct sl_store *store, uint32_t slot)
 {
-    const struct sl_cell *cell = sl_table_cell(&store->table, slot);
+    const struct sl_cell *cell = sl_hashtable_cell(&store->table, slot);
     return cell == NULL ? 0 : __atomic_load_n(&cell->word, __ATOMIC_ACQUIRE);
 }
 static inline uint64_t sl_store_slot_id(const struct sl_store *store, uint32_t slot)
 {
-    const struct sl_cell *cell = sl_table_cell(&store->table, slot);
+    const struct sl_cell *cell = sl_hashtable_cell(&store->table, slot);
     return cell == NULL ? 0 : __atomic_load_n(&cell->id, __ATOMIC_ACQUIRE);
 }
 

@@ -363,7 +363,7 @@ int sl_view_add(struct sl_view *view, uint64_t id, uint64_t word,
 
 static uint64_t get_state_word(const struct sl_view *view, uint32_t slot)
 {
-    const struct sl_cell *cell = sl_table_cell(&view->store.table, slot);
+    const struct sl_cell *cell = sl_hashtable_cell(&view->store.table, slot);
     SL_ASSERT(cell != NULL);
     return cell->word;
 }

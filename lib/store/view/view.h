@@ -88,13 +88,13 @@ static inline const struct sl_store *sl_view_get_store(const struct sl_view *vie
 /* Return a member's state word, or 0 if the member is unknown. */
 static inline uint64_t sl_view_word(const struct sl_view *view, uint64_t id)
 {
-    return sl_table_word(&sl_view_get_store(view)->table, id);
+    return sl_hashtable_word(&sl_view_get_store(view)->table, id);
 }
 
 /* Return whether the table is large enough for prefetching to pay off. The result is constant. */
 static inline bool sl_view_exceeds_cache(const struct sl_view *view)
 {
-    return sl_table_exceeds_cache(&sl_view_get_store(view)->table);
+    return sl_hashtable_exceeds_cache(&sl_view_get_store(view)->table);
 }
 
 /*
@@ -103,17 +103,17 @@ static inline bool sl_view_exceeds_cache(const struct sl_view *view)
  */
 static inline bool sl_view_word_or_prefetch(const struct sl_view *view, uint64_t id, uint64_t *word)
 {
-    const struct sl_table *table = &sl_view_get_store(view)->table;
-    if (__builtin_expect(sl_table_lookup_fast(table, id, word), 1))
+    const struct sl_hashtable *table = &sl_view_get_store(view)->table;
+    if (__builtin_expect(sl_hashtable_lookup_fast(table, id, word), 1))
         return true;
-    sl_table_prefetch_next_line(table, id);
+    sl_hashtable_prefetch_next_line(table, id);
     return false;
 }
 
 /* Prefetch a member's hash table entry, for bulk lookups. */
 static inline void sl_view_prefetch(const struct sl_view *view, uint64_t id)
 {
-    sl_table_prefetch(&sl_view_get_store(view)->table, id);
+    sl_hashtable_prefetch(&sl_view_get_store(view)->table, id);
 }
 
 /* Prefetch the view's table descriptor, totals, and summary. */

@@ -104,8 +104,7 @@ type ChangeType string
 const (
 	ChangeSet    ChangeType = "set"    // the value is now Value
 	ChangeDelete ChangeType = "delete" // its writer deleted the value, or it expired
-	// ChangeDrop means that this node dropped the value for another reason: its writer restarted or was
-	// reaped, or a repair found it missing. After a restart, Node.Adopt can still recover it.
+	// ChangeDrop means that the member that wrote the value has restarted or departed.
 	ChangeDrop ChangeType = "drop"
 	// ChangeSnapshotBegin means that all values follow, mixed with new changes, because the subscription
 	// is new or has overflowed. Mark your copies as stale. Another overflow repeats it before the end.

@@ -86,8 +86,8 @@ func (n *Node) ValueNames(member string) []string {
 	return names
 }
 
-// WaitSynchronized waits until this node has fetched the values that existed when it joined, including
-// those of dead members. Until then, a value that [Node.Get] does not find may exist in the cluster.
+// WaitSynchronized waits until this node has fetched the values that live members had when it joined.
+// Until then, a value that [Node.Get] does not find may exist in the cluster.
 func (n *Node) WaitSynchronized(ctx context.Context) error {
 	const op = "wait for values"
 	return retry(ctx, op, func() error {
@@ -100,29 +100,6 @@ func (n *Node) WaitSynchronized(ctx context.Context) error {
 			}
 			return 0
 		})
-	})
-}
-
-// Adopt copies the values of a member that is dead or has left, and publishes them as this node's. For
-// one minute after a member restarts, Adopt copies the values of its previous run. Pass this node's
-// name to recover its own. Tags, and names that this node already has, are skipped.
-//
-// Adopt waits for values that are still arriving. It returns [ErrNoValue] if there are none, or an
-// error of [Node.Set]. Values that were copied before an error remain.
-func (n *Node) Adopt(ctx context.Context, member string) error {
-	op := "adopt the values of " + strconv.Quote(member)
-	var result C.int
-	copyBatch := func(*C.char) C.int {
-		result = C.sl_node_adopt(n.node, 0, n.memberID(member))
-		return result
-	}
-	return retry(ctx, op, func() error {
-		for {
-			err := n.call(op, copyBatch)
-			if syscall.Errno(-result) != syscall.EINPROGRESS || ctx.Err() != nil {
-				return err
-			}
-		}
 	})
 }
 

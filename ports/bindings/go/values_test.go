@@ -21,7 +21,7 @@ func TestBinaryNameIsPreserved(t *testing.T) {
 	wantErr(t, b.Delete(name), nil)
 }
 
-func TestSurvivorAdoptsAllValuesOfLeftMember(t *testing.T) {
+func TestSynchronizedJoinerHasAllValues(t *testing.T) {
 	t.Parallel()
 	const count = 1000
 	a := start(t, Config{Name: "a"})
@@ -31,12 +31,8 @@ func TestSurvivorAdoptsAllValuesOfLeftMember(t *testing.T) {
 	b := start(t, Config{Name: "b"}, a)
 	wantErr(t, b.WaitSynchronized(ctx), nil)
 	wantEqual(t, len(b.ValueNames("a")), count)
-	wantErr(t, b.Adopt(ctx, "unknown"), ErrNoValue)
 	wantErr(t, a.Leave(ctx), nil)
 	wantErr(t, a.WaitSynchronized(ctx), ErrClosed)
-	await(b, EventLeft, "a")
-	wantErr(t, b.Adopt(ctx, "a"), nil)
-	wantEqual(t, len(b.ValueNames("b")), count)
 }
 
 func TestLeaveReportsUndeliveredValues(t *testing.T) {

@@ -96,12 +96,14 @@ static const char *default_error_text(int error)
         {EAGAIN, "the node is busy or its queue is full; try again"},
         {EALREADY, "the node is already leaving"},
         {EBUSY, "the resource is still in use"},
-        {EDQUOT, "this node has reached its per-member quota ([protocol] kv_max_member_keys, "
-                 "kv_max_member_bytes, max_events)"},
+        {EDQUOT,
+         "the quota is used up: for this node, [protocol] kv_max_member_keys, kv_max_member_bytes, "
+         "or max_events; for a table, table_max_keys or table_max_bytes"},
         {EHOSTUNREACH, "that member is not alive"},
         {EILSEQ, "invalid name: expected UTF-8 without control characters"},
         {EINPROGRESS, "the previous change is still in progress; try again later"},
         {EMSGSIZE, "the data does not fit in one packet"},
+        {ENODATA, "that member has no verified copy of the group's table yet; see `starling vip`"},
         {ENOENT, "name not found"},
         {ENOLINK, "the node is neither a candidate nor a voter of the group"},
         {ENOSPC, "this node's key-value table is full ([protocol] kv_max_keys, max_events)"},
@@ -113,6 +115,7 @@ static const char *default_error_text(int error)
         {EPERM, "the key is reserved for internal use"},
         {ESHUTDOWN, "the node is leaving"},
         {ESRCH, "unknown group"},
+        {ESTALE, "this node does not own the table's group; `starling vip` shows the owner"},
     };
     for (size_t i = 0; i < SL_COUNT_OF(refusals); i++) {
         if (refusals[i].error == error)

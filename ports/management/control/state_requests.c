@@ -34,6 +34,84 @@ static int parse_name(const struct sl_call *call, const char *field, char out[SL
     return (int)bytes;
 }
 
+/* ---- Tables ---- */
+
+static int list_tables(const struct sl_call *call, struct sl_node_table out[SL_TABLES_MAX])
+{
+    return call->node->tables != NULL ? call->node->tables(call->node->context, out) : 0;
+}
+
+/* Find the table that the argument "table" names. Return 0 or -errno. */
+static int find_table(struct sl_call *call, struct sl_node_table *out)
+{
+    struct sl_node_table all[SL_TABLES_MAX];
+    const char *name;
+    if (sl_call_unpack_arguments(call, "{s:s}", "table", &name) != 0)
+        return -EBADMSG;
+    for (int i = list_tables(call, all) - 1; i >= 0; i--) {
+        *out = all[i];
+        if (strcmp(out->group->table, name) == 0)
+            return 0;
+    }
+    return sl_call_fail(call, ENXIO,
+                        "this node has no such table; only the candidates of a group store its "
+                        "table, and `starling vip` lists them");
+}
+
+static bool names_table(const struct sl_call *call)
+{
+    return json_object_get(call->arguments, "table") != NULL;
+}
+
+/* Get the term for a write, which is 0 for this node's own keys. Return 0 or -errno. */
+static int parse_term(struct sl_call *call, uint32_t *term)
+{
+    struct sl_node_table table;
+    *term = 0;
+    if (!names_table(call))
+        return 0;
+    const int error = find_table(call, &table);
+    if (error != 0)
+        return error;
+    *term = (uint32_t)table.status.term;
+    return *term != 0 ? 0 : -ESTALE;
+}
+
+static json_t *table_to_json(const struct sl_node_table *table)
+{
+    const struct sl_table_status *status = &table->status;
+    const struct sl_owner_group *group = table->group;
+    json_t *standbys = json_array();
+    for (uint32_t i = 0; i < group->candidate_count; i++) {
+        const struct sl_table_copy *copy = &status->copies[i];
+        if (sl_node_table_has_standby(table, i))
+            json_array_append_new(standbys,
+                                  json_pack("{s:o, s:s, s:I, s:I}", "member",
+                                            sl_json_from_text(group->candidates[i].name), "state",
+                                            sl_copy_state_name(copy->state), "acknowledged",
+                                            (json_int_t)copy->acknowledged, "lag_ns",
+                                            (json_int_t)copy->lag_ns));
+    }
+    const char *owner =
+        table->owner < group->candidate_count ? group->candidates[table->owner].name : "";
+    return json_pack("{s:o, s:o, s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "table",
+                     sl_json_from_text(group->table), "group", sl_json_from_text(group->name),
+                     "owner", sl_json_from_text_or_null(owner), "term", (json_int_t)status->term,
+                     "version", (json_int_t)status->version, "acknowledged",
+                     (json_int_t)status->acknowledged, "keys", (json_int_t)status->keys, "max_keys",
+                     (json_int_t)status->max_keys, "bytes", (json_int_t)status->bytes, "max_bytes",
+                     (json_int_t)status->max_bytes, "standbys", standbys);
+}
+
+static int handle_tables(struct sl_call *call)
+{
+    struct sl_node_table all[SL_TABLES_MAX];
+    const int count = list_tables(call, all);
+    for (int i = 0; i < count; i++)
+        sl_call_send_item(call, table_to_json(&all[i]));
+    return SL_MIN(count, 0);
+}
+
 /* ---- Reading ---- */
 
 static bool find_member(const struct sl_node_access *node, uint64_t id,
@@ -42,7 +120,16 @@ static bool find_member(const struct sl_node_access *node, uint64_t id,
     return node->members(node->context, id - 1, member, 1) == 1 && member->id == id;
 }
 
-/* Sets call->query from the arguments "member" and "prefix". */
+static int query_table(struct sl_call *call)
+{
+    struct sl_node_table table;
+    const int error = find_table(call, &table);
+    if (error == 0)
+        call->query.originator_id = table.status.id;
+    return error;
+}
+
+/* Sets call->query from the arguments "member" or "table", and "prefix". */
 static int parse_query(struct sl_call *call)
 {
     const char *name = "", *prefix = "";
@@ -56,7 +143,10 @@ static int parse_query(struct sl_call *call)
         return bytes;
     call->query.prefix_bytes = (uint8_t)bytes;
     if (name[0] == '\0')
-        return 0;
+        return names_table(call) ? query_table(call) : 0;
+    if (names_table(call))
+        return sl_call_fail(call, EBADMSG,
+                            "a key belongs to a member or to a table; name only one");
     const int error = call->node->info(call->node->context, &info);
     if (error != 0)
         return error;
@@ -67,9 +157,11 @@ static int parse_query(struct sl_call *call)
     return find_member(call->node, call->query.originator_id, &member) ? 0 : -ENXIO;
 }
 
-static json_t *item_json(struct sl_kv_item *item)
+static json_t *item_json(const struct sl_call *call, struct sl_kv_item *item)
 {
     item->value[item->value_bytes] = '\0';
+    if (names_table(call))
+        SL_JSON_COPY(item->originator_name, call->arguments, "table");
     return sl_item_to_json(item);
 }
 
@@ -90,7 +182,7 @@ static int handle_get(struct sl_call *call)
     if (error == 0)
         error = call->node->get(call->node->context, call->query.originator_id, key,
                                 (size_t)key_bytes, &item);
-    return error != 0 ? error : sl_call_set_result(call, item_json(&item));
+    return error != 0 ? error : sl_call_set_result(call, item_json(call, &item));
 }
 
 /*
@@ -160,7 +252,7 @@ static int send_item_page(struct sl_call *call)
     for (int i = 0; i < count; i++) {
         if (call->watch != NULL && record_listed_item_version(call, &items[i]) != 0)
             return -ENOMEM;
-        json_t *item = item_json(&items[i]);
+        json_t *item = item_json(call, &items[i]);
         call->query.after_id = items[i].id;
         if (call->watch != NULL)
             send_change(call, "present", items[i].version * 1000, item);
@@ -203,8 +295,9 @@ static int send_changes(struct sl_call *call)
             send_change(call, "lost", change.time_ns, NULL);
             return start_watch(call);
         }
-        if (!skip_change_older_than_listing(call->memory, &change.item))
-            send_change(call, types[change.type], change.time_ns, item_json(&change.item));
+        if (change.item.is_in_table ? names_table(call)
+                                    : !skip_change_older_than_listing(call->memory, &change.item))
+            send_change(call, types[change.type], change.time_ns, item_json(call, &change.item));
     }
     return SL_CALL_MORE;
 }
@@ -264,19 +357,36 @@ static int parse_set(struct sl_call *call, const json_t *object, struct sl_kv_wr
     return 0;
 }
 
+static int write_to_table(struct sl_engine *engine, uint64_t now_ns, const void *write,
+                          uint32_t bytes)
+{
+    const int result = sl_kv_write_batch(engine, now_ns, write, bytes);
+    return SL_MIN(result, 0);
+}
+
+/* `run` applies the write if it is to one of this node's own keys. */
+static int submit_write(struct sl_call *call, sl_command_run_fn run, struct sl_kv_write *write)
+{
+    int error = parse_term(call, &write->term);
+    if (error == 0 && write->term != 0) {
+        error = sl_kv_validate_write(write, sizeof(*write));
+        run = write_to_table;
+    }
+    return error != 0 ? error : sl_call_submit(call, run, write, sl_kv_write_bytes(write));
+}
+
 static int handle_set(struct sl_call *call)
 {
     struct sl_kv_write write = {0};
     const int error = parse_set(call, call->arguments, &write);
-    return error != 0 ? error : sl_call_submit(call, sl_kv_set, &write, sl_kv_write_bytes(&write));
+    return error != 0 ? error : submit_write(call, sl_kv_set, &write);
 }
 
 static int handle_del(struct sl_call *call)
 {
-    struct sl_kv_write write = {0};
+    struct sl_kv_write write = {.type = SL_VALUE_NONE};
     const int error = parse_written_key(call, call->arguments, &write);
-    return error != 0 ? error
-                      : sl_call_submit(call, sl_kv_delete, &write, sl_kv_write_bytes(&write));
+    return error != 0 ? error : submit_write(call, sl_kv_delete, &write);
 }
 
 /* Parse an element of a `write` request. Return 0 or -errno. */
@@ -287,6 +397,7 @@ static int parse_write(struct sl_call *call, const json_t *object, struct sl_kv_
         return sl_call_fail(call, EBADMSG, "invalid delete: expected true or false");
     memset(write, 0, offsetof(struct sl_kv_write, bytes));
     write->type = SL_VALUE_NONE;
+    write->term = call->term;
     const int error = json_is_true(deletes) ? parse_written_key(call, object, write)
                                             : parse_set(call, object, write);
     return error != 0 ? error : sl_kv_validate_write(write, sizeof(*write));
@@ -315,6 +426,8 @@ static int handle_write(struct sl_call *call)
     if (!json_is_array(writes))
         return sl_call_fail(call, EBADMSG, "invalid writes: expected an array of objects");
     int error = call->is_first ? sl_call_set_result(call, json_pack("{s:i}", "applied", 0)) : 0;
+    if (error == 0 && call->is_first)
+        error = parse_term(call, &call->term);
     for (size_t i = call->after; error == 0 && i < json_array_size(writes); i++) {
         struct sl_kv_write *write = (void *)(batch + command.bytes);
         error = parse_write(call, json_array_get(writes, i), write);
@@ -325,40 +438,6 @@ static int handle_write(struct sl_call *call)
     if (command.bytes == 0)
         return error;
     call->errbuf[0] = '\0'; /* an invalid write is reported once it is the first of a batch */
-    error = call->node->submit(call->node->context, &command);
-    return error != 0 ? error : SL_CALL_PENDING;
-}
-
-/* How often and how long an adoption waits for keys. The total is below the CLI's timeout. */
-#define ADOPT_POLL_NS   (SL_SECOND_NS / 100)
-#define ADOPT_POLLS_MAX 300
-
-/* Run the next batch, or end the call. call->after counts the polls since the last progress. */
-static void continue_adoption(void *context, uint64_t token, int status)
-{
-    struct sl_call *call = context;
-    call->after = status == -EAGAIN ? call->after + 1 : 0;
-    if (status == -EINPROGRESS || (status == -EAGAIN && call->after < ADOPT_POLLS_MAX)) {
-        sl_call_schedule_retry(call, status == -EAGAIN ? ADOPT_POLL_NS : 0);
-        return;
-    }
-    sl_call_complete(call, token, status);
-}
-
-static int handle_adopt(struct sl_call *call)
-{
-    int error = call->is_first ? parse_query(call) : 0;
-    if (error != 0)
-        return error;
-    if (call->query.originator_id == 0)
-        return -ENXIO;
-    snprintf(call->text, sizeof(call->text), "adopt %s",
-             sl_json_get_text(call->arguments, "member"));
-    const struct sl_command command = {.run = sl_kv_adopt,
-                                       .arguments = &call->query.originator_id,
-                                       .bytes = sizeof(call->query.originator_id),
-                                       .done = continue_adoption,
-                                       .context = call};
     error = call->node->submit(call->node->context, &command);
     return error != 0 ? error : SL_CALL_PENDING;
 }
@@ -435,11 +514,11 @@ const struct sl_request sl_state_requests[] = {
     {"get", .run = handle_get},
     {"list", .run = handle_list},
     {"watch", .run = handle_watch},
+    {"tables", .run = handle_tables},
     {"replace-tags", .needs_admin = true, .run = handle_replace_tags},
     {"set", .needs_admin = true, .run = handle_set, .can_pipeline = true},
     {"del", .needs_admin = true, .run = handle_del, .can_pipeline = true},
     {"write", .needs_admin = true, .run = handle_write, .is_frequent = true},
-    {"adopt", .needs_admin = true, .run = handle_adopt},
     {"send-event", .needs_admin = true, .run = handle_send_event, .can_pipeline = true},
     {"send", .needs_admin = true, .run = send_message, .can_pipeline = true},
     {.name = NULL},

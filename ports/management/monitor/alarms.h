@@ -47,6 +47,8 @@ __BEGIN_DECLS
       "Incoming messages exceed the message bandwidth limit or are read too slowly.")              \
     X(STATE_THROTTLED, "state-throttled", WARNING,                                                 \
       "Members are updating keys faster than this node can pass them on.")                         \
+    X(STATE_INCOMPLETE, "state-incomplete", WARNING,                                               \
+      "This node still lacks keys that a member had when this node joined.")                       \
     X(STATE_FULL, "state-full", WARNING,                                                           \
       "Keys, events, or policy records are rejected because a limit was reached.")                 \
     X(OVERLOAD, "overload", WARNING, "The node is dropping packets because it cannot keep up.")    \
@@ -100,6 +102,10 @@ __BEGIN_DECLS
       "Another host is also using a VIP that this node owns.")                                     \
     X(FAILOVER_MISMATCH, "failover-mismatch", WARNING,                                             \
       "The failover settings of a candidate or voter differ from this node's.")                    \
+    X(TABLE_BEHIND, "table-behind", WARNING,                                                       \
+      "A standby's copy of a table is behind, incomplete, full, or out of reach.")                 \
+    X(TABLE_KEYS_LOST, "table-keys-lost", WARNING,                                                 \
+      "A change of a table's owner may have lost keys.")                                           \
     X(POLICY_STALE, "policy-stale", WARNING,                                                       \
       "No member has reached the policy store recently, so revocations may be missing.")           \
     X(REVOKED, "revoked", ERROR, "The authority has revoked this node.")

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "ports/management/monitor/monitor.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "lib/api/clock_skew.h"
@@ -12,6 +13,18 @@
  * ms.
  */
 #define MODULE_INTERVAL_NS (SL_SECOND_NS / 5)
+
+bool sl_monitor_find_member(const struct sl_engine_reader *reader, uint64_t id, char *name)
+{
+    const struct sl_view *view = sl_engine_view(reader->engine);
+    reader->rcu_online();
+    const uint32_t slot = sl_view_find(view, id, NULL);
+    const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold_record(view, slot) : NULL;
+    if (cold != NULL && name != NULL)
+        snprintf(name, SL_NAME_BYTES_MAX + 1, "%.*s", cold->name_bytes, cold->text);
+    reader->rcu_offline();
+    return cold != NULL;
+}
 
 static void check_seeds(struct sl_monitor *m, uint64_t now_ns)
 {
@@ -72,6 +85,20 @@ static void check_clock_skew(const struct sl_engine_reader *reader, struct sl_al
                         : "replay protection is weakened");
 }
 
+static void check_synchronization(const struct sl_engine_reader *reader, struct sl_alarms *alarms)
+{
+    const uint64_t writer_id = sl_engine_awaited_writer(reader->engine);
+    char name[SL_NAME_BYTES_MAX + 1];
+    if (writer_id == 0 || !sl_monitor_find_member(reader, writer_id, name))
+        sl_alarms_clear(alarms, SL_ALARM_STATE_INCOMPLETE, "");
+    else
+        sl_alarms_raise(alarms, SL_ALARM_STATE_INCOMPLETE, "", 0,
+                        "wait if the member has many keys; otherwise, check both nodes for the "
+                        "state-throttled, state-full, and pmtu-reduced alarms",
+                        "this node still lacks keys that member '%s' had when this node joined",
+                        name);
+}
+
 /*
  * Return true and advance *due_ns if the deadline has passed. Deadlines are whole intervals after
  * startup, so that a late poll does not delay the next one.
@@ -104,6 +131,7 @@ void sl_monitor_poll(struct sl_monitor *m, uint64_t now_ns, uint64_t unix_time_n
         return;
     sl_certificate_watch_poll(alarms, sl_engine_certificate_status(m->reader.engine));
     check_clock_skew(&m->reader, alarms);
+    check_synchronization(&m->reader, alarms);
     sl_signing_mgr_poll(&m->signing, &m->reader, alarms);
     /*
      * Use the scheduled time instead of now_ns, so that poll jitter cannot extend the seed timeout

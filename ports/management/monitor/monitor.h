@@ -18,10 +18,17 @@ struct sl_tracked_value {
     uint64_t value, since_ns;
 };
 
+struct sl_table_watch {
+    struct sl_tracked_value lags;             /**< Whether a standby lacks a verified copy. */
+    uint64_t unverified_terms, diverged_keys; /**< The counts that have been reported. */
+    uint64_t recently_diverged_keys, diverged_ns;
+};
+
 struct sl_lease_watch {
     const struct sl_owner_voters *voters; /**< Current voters, or NULL to use the config. */
     struct sl_tracked_value is_requesting, is_stuck;
     struct sl_tracked_value replies[SL_OWNER_VOTERS_MAX], owners[SL_OWNER_GROUPS_MAX];
+    struct sl_table_watch tables[SL_TABLES_MAX];
 };
 
 /** The caller sets the fields up to and including `seeds.network`, and zeroes the rest. */
@@ -44,6 +51,9 @@ SL_MONITOR_MODULES(SL_MONITOR_MODULE_DECLARE)
 
 /** Log new events, and update the alarms. Call it at least once per second. */
 void sl_monitor_poll(struct sl_monitor *monitor, uint64_t now_ns, uint64_t unix_time_ns);
+
+/** Return true if the member is known, and copy its name unless @p name is NULL. */
+bool sl_monitor_find_member(const struct sl_engine_reader *reader, uint64_t id, char *name);
 
 /** Raise the `key-file-invalid` alarm, or clear it if @p error is NULL. */
 void sl_monitor_report_key_file(struct sl_alarms *alarms, const char *error);

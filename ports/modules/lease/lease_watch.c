@@ -21,6 +21,10 @@
 #define OUTAGE_NS   (3 * SL_SECOND_NS)
 /* Maximum no-owner alarms, so that the alarm table has space for the alarm about their cause. */
 #define OUTAGES_MAX 3
+/* How long a standby may lack a verified copy. It briefly does whenever the owner changes. */
+#define LAG_NS      (2 * SL_SECOND_NS)
+/* How long the loss of keys stays visible. */
+#define LOSS_NS     (300 * SL_SECOND_NS)
 
 struct snapshot {
     struct sl_monitor *monitor;
@@ -50,17 +54,9 @@ static uint64_t member_id_from_name(const struct snapshot *snapshot, const char 
     return sl_member_id(&snapshot->cluster, name, strlen(name));
 }
 
-static bool find_member(const struct snapshot *snapshot, uint64_t id, struct name *name)
+static bool is_member(const struct snapshot *snapshot, uint64_t id)
 {
-    const struct sl_engine_reader *reader = &snapshot->monitor->reader;
-    const struct sl_view *view = sl_engine_view(reader->engine);
-    reader->rcu_online();
-    const uint32_t slot = sl_view_find(view, id, NULL);
-    const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold_record(view, slot) : NULL;
-    if (cold != NULL && name != NULL)
-        snprintf(name->text, sizeof(name->text), "%.*s", cold->name_bytes, cold->text);
-    reader->rcu_offline();
-    return cold != NULL;
+    return sl_monitor_find_member(&snapshot->monitor->reader, id, NULL);
 }
 
 /*
@@ -71,7 +67,7 @@ static struct name voter_name(const struct snapshot *snapshot, uint64_t id)
 {
     const struct sl_owner_voters *list = snapshot->monitor->lease.voters;
     struct name name;
-    if (find_member(snapshot, id, &name))
+    if (sl_monitor_find_member(&snapshot->monitor->reader, id, name.text))
         return name;
     if (list == NULL)
         list = &snapshot->config->voters;
@@ -223,7 +219,7 @@ static void report_unknown_members(const struct snapshot *snapshot)
     static const char advice[] = "compare the configured name with the output of `starling "
                                  "members`, or start the missing member";
     for (uint32_t i = 0; i < snapshot->voter_count; i++) {
-        if (find_member(snapshot, snapshot->voters[i].id, NULL))
+        if (is_member(snapshot, snapshot->voters[i].id))
             continue;
         sl_alarms_raise(snapshot->alarms, SL_ALARM_UNKNOWN_MEMBER, "", 0, advice,
                         "failover.voters lists '%s', but no member has this name",
@@ -233,7 +229,7 @@ static void report_unknown_members(const struct snapshot *snapshot)
     for (uint32_t group = 0; group < snapshot->group_count; group++) {
         const struct sl_owner_group *g = &snapshot->config->groups[group];
         for (uint32_t i = 0; i < g->candidate_count; i++) {
-            if (find_member(snapshot, member_id_from_name(snapshot, g->candidates[i].name), NULL))
+            if (is_member(snapshot, member_id_from_name(snapshot, g->candidates[i].name)))
                 continue;
             sl_alarms_raise(
                 snapshot->alarms, SL_ALARM_UNKNOWN_MEMBER, "", 0, advice,
@@ -243,6 +239,90 @@ static void report_unknown_members(const struct snapshot *snapshot)
         }
     }
     sl_alarms_clear(snapshot->alarms, SL_ALARM_UNKNOWN_MEMBER, "");
+}
+
+/* ---- Tables ---- */
+
+/* Return the first standby without a verified copy, or the number of candidates. */
+static uint32_t find_lagging_standby(const struct sl_node_table *table)
+{
+    const uint32_t count = table->group->candidate_count;
+    for (uint32_t i = 0; i < count && table->owner < count; i++) {
+        if (sl_node_table_has_standby(table, i) &&
+            table->status.copies[i].state != SL_COPY_VERIFIED)
+            return i;
+    }
+    return count;
+}
+
+static void report_lagging_standby(const struct snapshot *snapshot,
+                                   const struct sl_node_table *table, struct sl_table_watch *watch)
+{
+    static const struct {
+        const char *problem, *advice;
+    } states[] = {
+        [SL_COPY_UNKNOWN] =
+            {"gets nothing from the owner",
+             "check that both nodes run, reach each other, and list the same candidates and table"},
+        [SL_COPY_INCOMPLETE] =
+            {"is incomplete",
+             "wait for the transfer; if it does not end, write less often, raise "
+             "protocol.state_bandwidth_limit, or check for the pmtu-reduced alarm"},
+        [SL_COPY_NO_SPACE] = {"has no space for all keys",
+                              "give all candidates the same table_max_keys and table_max_bytes"},
+        [SL_COPY_BEHIND] =
+            {"is more than a second behind",
+             "write less often, or raise protocol.state_bandwidth_limit on the candidates"},
+    };
+    const struct sl_owner_group *group = table->group;
+    const uint32_t standby = find_lagging_standby(table);
+    const bool lags = standby < group->candidate_count;
+    if (track_time_since_change_ns(snapshot, &watch->lags, lags) < LAG_NS || !lags) {
+        sl_alarms_clear(snapshot->alarms, SL_ALARM_TABLE_BEHIND, group->table);
+        return;
+    }
+    const uint64_t state = table->status.copies[standby].state;
+    sl_alarms_raise(snapshot->alarms, SL_ALARM_TABLE_BEHIND, group->table, 0, states[state].advice,
+                    "the copy of table '%s' on '%s' %s", group->table,
+                    group->candidates[standby].name, states[state].problem);
+}
+
+static void report_lost_keys(const struct snapshot *snapshot, const struct sl_node_table *table,
+                             struct sl_table_watch *watch)
+{
+    const struct sl_table_status *status = &table->status;
+    const char *name = table->group->table;
+    if (status->diverged_keys != watch->diverged_keys) {
+        if (snapshot->alarms->now_ns - watch->diverged_ns >= LOSS_NS)
+            watch->recently_diverged_keys = 0;
+        watch->recently_diverged_keys += status->diverged_keys - watch->diverged_keys;
+        watch->diverged_ns = snapshot->alarms->now_ns;
+        sl_alarms_raise(snapshot->alarms, SL_ALARM_TABLE_KEYS_LOST, name, LOSS_NS,
+                        "expect those sessions to fail; they were written by an owner that was cut "
+                        "off or that stalled, so check the network and the load",
+                        "this node dropped or rolled back %" PRIu64
+                        " keys of table '%s' to follow its new owner",
+                        watch->recently_diverged_keys, name);
+    }
+    if (status->unverified_terms != watch->unverified_terms)
+        sl_alarms_raise(snapshot->alarms, SL_ALARM_TABLE_KEYS_LOST, name, LOSS_NS,
+                        "expect missing sessions to fail; to avoid this, restart one candidate at "
+                        "a time, and wait for `starling health --check` in between",
+                        "this node took over table '%s' with %" PRIu64
+                        " keys but without a verified copy, so others may be missing",
+                        name, status->unverified_keys);
+    watch->diverged_keys = status->diverged_keys;
+    watch->unverified_terms = status->unverified_terms;
+}
+
+static void report_tables(const struct snapshot *snapshot)
+{
+    struct sl_node_table tables[SL_TABLES_MAX];
+    const uint32_t count = sl_engine_list_tables(snapshot->monitor->reader.engine, tables);
+    for (uint32_t i = 0; i < count; i++) {
+        report_lagging_standby(snapshot, &tables[i], &snapshot->monitor->lease.tables[i]);
+        report_lost_keys(snapshot, &tables[i], &snapshot->monitor->lease.tables[i]);
+    }
 }
 
 void sl_lease_watch_poll(struct sl_monitor *m)
@@ -263,6 +343,7 @@ void sl_lease_watch_poll(struct sl_monitor *m)
     report_blocked_takeover(&snapshot);
     report_no_quorum(&snapshot);
     report_unreachable_voter(&snapshot);
+    report_tables(&snapshot);
     if (!is_starting)
         report_unknown_members(&snapshot);
 }

@@ -7,34 +7,37 @@
  * KEYS is the path of the key file. All addresses are in one /24. The program needs two lcores, and
  * a port with two queue pairs. */
 #include <arpa/inet.h>
+#include <inttypes.h>
 #include <rte_arp.h>
 #include <rte_eal.h>
 #include <rte_ethdev.h>
 #include <rte_hash.h>
 #include <rte_ip.h>
+#include <rte_random.h>
 #include <rte_tcp.h>
 #include <signal.h>
 #include <starling/dpdk.h>
 #include <starling/members.h>
 #include <starling/owner.h>
-#include <starling/state.h>
+#include <starling/table.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
-#define SERVICE_PORT  80
-#define NAT_PORT_MIN  1024
-#define PORTS         65536
-#define PORT_TRIES    256 /* bounds the work per SYN when the table is nearly full */
-#define BACKENDS_MAX  16
-#define BURST         32
-#define SECOND_NS     1000000000ull
-#define OPEN_TTL_NS   (1800 * SECOND_NS) /* traffic renews a flow after half of its TTL */
-#define CLOSED_TTL_NS (10 * SECOND_NS)   /* covers retransmissions of the last segments */
-#define IDLE_SLEEP_US 500                /* lets the example share its cores */
-#define FLOW_PREFIX   "f/"
+#define SERVICE_PORT   80
+#define NAT_PORT_MIN   1024
+#define PORTS          65536
+#define PORT_TRIES     256 /* bounds the work per SYN when the table is nearly full */
+#define BACKENDS_MAX   16
+#define BURST          32
+#define SECOND_NS      1000000000ull
+#define OPEN_IDLE_NS   (1800 * SECOND_NS)
+#define CLOSED_IDLE_NS (2 * SECOND_NS) /* covers retransmissions of the last segments */
+#define SCAN_PORTS     128             /* checked for a timeout in each iteration */
+#define IDLE_SLEEP_US  500             /* lets the example share its cores */
+#define FLOW_PREFIX    "f/"
 
 /* Worker indexes, which are also their TX queues. */
 enum { ENGINE, FORWARDER, WORKERS };
@@ -45,14 +48,13 @@ struct client {
     rte_be16_t port;
 } __attribute__((packed));
 
-/* A flow is replicated as this name and value. Both instances must have the same byte order. */
+/* A flow is stored as this name and value. Both instances must have the same byte order. */
 struct flow_name {
     char prefix[sizeof(FLOW_PREFIX) - 1];
     uint16_t nat_port;
 };
 
 struct flow_value {
-    uint64_t version; /* a Lamport timestamp, which orders the two instances' copies */
     rte_be32_t backend;
     struct client client;
     uint8_t fins;
@@ -60,8 +62,10 @@ struct flow_value {
 
 struct flow {
     struct flow_value value;
+    bool exists;
     bool is_in_backlog;
-    uint64_t renew_ns, expiry_ns;
+    bool is_stale; /* the current snapshot has not reported it yet */
+    uint64_t used_ns;
 };
 
 static const char *const NAMES[] = {"primary", "backup"};
@@ -74,19 +78,20 @@ static struct rte_ether_addr own_mac;
 static struct rte_mempool *mbufs;
 static struct sl_dpdk *dpdk;
 static struct sl_node *node;
+static uint64_t table_id;
 
 /* Used only by the forwarder. */
 static struct flow flows[PORTS]; /* indexed by NAT port */
 static struct rte_hash *flows_by_client;
 static struct sl_write_queue *write_queue;
+static struct sl_subscription *subscription;
 static uint16_t backlog[PORTS], backlog_head, backlog_tail; /* a ring of flows to publish */
-static uint64_t last_version, now_ns;
+static uint32_t term;                                       /* the last in which it served */
+static bool is_owner, is_in_snapshot;
+static uint64_t term_ns, now_ns;
 
-static struct sl_subscription *_Atomic subscription; /* from the engine to the forwarder */
-static _Atomic bool has_left;                        /* from the engine to the forwarder */
-static _Atomic bool has_snapshot;                    /* from the forwarder to the engine */
-static _Atomic int write_error;                      /* from the forwarder to the engine */
-static _Atomic bool should_leave;                    /* from the signal handler to the engine */
+static _Atomic bool has_left;     /* from the engine to the forwarder */
+static _Atomic bool should_leave; /* from the signal handler to the engine */
 
 static uint64_t read_clock(void *context __rte_unused)
 {
@@ -120,12 +125,7 @@ static void sleep_briefly(uint16_t worker)
     sl_dpdk_resume(dpdk);
 }
 
-/* The flow table. An expired flow stays in it until its port or its client is reused. */
-
-static bool is_live(const struct flow *flow)
-{
-    return flow != NULL && now_ns < flow->expiry_ns;
-}
+/* The forwarder's own flow table. */
 
 static struct flow *find_flow(const struct client *client)
 {
@@ -133,26 +133,27 @@ static struct flow *find_flow(const struct client *client)
     return rte_hash_lookup_data(flows_by_client, client, &flow) >= 0 ? flow : NULL;
 }
 
+static void remove_flow(struct flow *flow)
+{
+    if (flow->exists && find_flow(&flow->value.client) == flow)
+        rte_hash_del_key(flows_by_client, &flow->value.client);
+    flow->exists = flow->is_stale = false;
+}
+
 static void store_flow(struct flow *flow, const struct flow_value *value)
 {
-    struct flow *replaced = find_flow(&value->client);
-    if (replaced != NULL)
-        replaced->expiry_ns = 0;
-    if (find_flow(&flow->value.client) == flow)
-        rte_hash_del_key(flows_by_client, &flow->value.client);
+    remove_flow(flow);
     flow->value = *value;
-    flow->renew_ns = 0;
+    flow->exists = true;
     rte_hash_add_key_data(flows_by_client, &value->client, flow); /* has space for every port */
 }
 
-/* The primary allocates even ports and the backup odd ones, in case both are active. */
 static struct flow *create_flow(struct client client)
 {
-    static unsigned next_port = NAT_PORT_MIN, next_backend;
+    static unsigned next_backend;
     for (unsigned i = 0; i < PORT_TRIES; i++) {
-        struct flow *flow = &flows[next_port + self];
-        next_port = next_port + 2 < PORTS ? next_port + 2 : NAT_PORT_MIN;
-        if (!is_live(flow)) {
+        struct flow *flow = &flows[NAT_PORT_MIN + rte_rand_max(PORTS - NAT_PORT_MIN)];
+        if (!flow->exists) {
             const rte_be32_t backend = backends[next_backend++ % backend_count];
             store_flow(flow, &(struct flow_value){.backend = backend, .client = client});
             return flow;
@@ -161,23 +162,10 @@ static struct flow *create_flow(struct client client)
     return NULL;
 }
 
-/* Replication. */
+/* Replication: the owner writes its flows to the group's table, and a standby mirrors that. */
 
-static uint64_t full_ttl_ns(const struct flow *flow)
+static void mark_changed(struct flow *flow)
 {
-    return flow->value.fins == CLOSED ? CLOSED_TTL_NS : OPEN_TTL_NS;
-}
-
-static void set_expiry(struct flow *flow, uint64_t ttl_ns)
-{
-    flow->expiry_ns = now_ns + ttl_ns;
-    flow->renew_ns = flow->expiry_ns - RTE_MIN(ttl_ns, full_ttl_ns(flow) / 2);
-}
-
-static void renew_flow(struct flow *flow)
-{
-    flow->value.version = ++last_version;
-    set_expiry(flow, full_ttl_ns(flow));
     if (replicates && !flow->is_in_backlog) {
         flow->is_in_backlog = true;
         backlog[backlog_tail++] = (uint16_t)(flow - flows);
@@ -191,19 +179,18 @@ static unsigned publish_flows(void)
     struct sl_write writes[BURST];
     unsigned count = 0;
     for (uint16_t i = backlog_head; i != backlog_tail && count < BURST; i++, count++) {
+        const struct flow *flow = &flows[backlog[i]];
         names[count].nat_port = backlog[i];
         memcpy(names[count].prefix, FLOW_PREFIX, sizeof(names[count].prefix));
-        writes[count] = (struct sl_write){.type = SL_WRITE_SET,
+        writes[count] = (struct sl_write){.type = flow->exists ? SL_WRITE_SET : SL_WRITE_DELETE,
+                                          .is_in_table = true,
+                                          .term = term,
                                           .name = &names[count],
                                           .name_bytes = sizeof(struct flow_name),
-                                          .value = &flows[backlog[i]].value,
-                                          .value_bytes = sizeof(struct flow_value),
-                                          .ttl_ns = full_ttl_ns(&flows[backlog[i]])};
+                                          .value = &flow->value,
+                                          .value_bytes = sizeof(flow->value)};
     }
-    if (count == 0)
-        sl_write_queue_poll(write_queue);
-    else
-        count = sl_write_queue_enqueue_burst(write_queue, writes, count);
+    count = sl_write_queue_enqueue_burst(write_queue, writes, count);
     for (unsigned i = 0; i < count; i++)
         flows[backlog[backlog_head++]].is_in_backlog = false;
     return count;
@@ -216,45 +203,84 @@ static struct flow *flow_by_name(const void *unaligned_name)
     return &flows[name.nat_port];
 }
 
-static void handle_rejected(void *context __rte_unused, const struct sl_write *write, int error)
+/* `value` is NULL if the table has no such flow. */
+static void import_flow(struct flow *flow, const struct flow_value *value)
 {
-    flow_by_name(write->name)->renew_ns = 0; /* its next packet publishes it again */
-    write_error = error;
-}
-
-static bool supersedes(const struct flow_value *value, const struct flow *flow)
-{
-    return !is_live(flow) || value->version > flow->value.version;
-}
-
-static void merge_flow(const struct sl_change *change)
-{
-    if (change->name_bytes != sizeof(struct flow_name) ||
-        change->value_bytes != sizeof(struct flow_value))
+    if (value == NULL) {
+        remove_flow(flow);
         return;
-    const struct flow_value *value = change->value;
-    struct flow *flow = flow_by_name(change->name);
-    last_version = RTE_MAX(last_version, value->version);
-    if (supersedes(value, flow) && supersedes(value, find_flow(&value->client))) {
-        store_flow(flow, value);
-        set_expiry(flow, change->ttl_ns);
-        resolve(value->client.ip, &(struct rte_ether_addr){0}); /* ahead of a takeover */
+    }
+    store_flow(flow, value);
+    resolve(value->client.ip, &(struct rte_ether_addr){0}); /* ahead of a takeover */
+}
+
+/* The table has space for every port, so the write came after the end of its term. Undo it. */
+static void handle_rejected(void *context __rte_unused, const struct sl_write *write,
+                            int error __rte_unused)
+{
+    struct flow_value value;
+    struct sl_lookup lookup = {.member_id = table_id,
+                               .name = write->name,
+                               .name_bytes = write->name_bytes,
+                               .value = &value,
+                               .capacity_bytes = sizeof(value)};
+    import_flow(flow_by_name(write->name),
+                sl_node_lookup_burst(node, &lookup, 1) == 1 ? &value : NULL);
+}
+
+static void handle_snapshot(bool begins)
+{
+    is_in_snapshot = begins;
+    for (struct flow *flow = flows; flow < flows + PORTS; flow++) {
+        if (flow->is_stale && !begins && !is_owner)
+            remove_flow(flow);
+        flow->is_stale = begins && flow->exists;
     }
 }
 
-/* Flows end only by their TTL, so deletions need no handling. In particular, a flow must outlive
- * the SL_CHANGE_DROP that its writer's restart causes. */
-static unsigned import_flows(void)
+/* The owner's flows are ahead of the table, so it only notes what a snapshot has. */
+static void apply_change(const struct sl_change *change)
+{
+    if (change->type == SL_CHANGE_SNAPSHOT_BEGIN || change->type == SL_CHANGE_SNAPSHOT_END)
+        handle_snapshot(change->type == SL_CHANGE_SNAPSHOT_BEGIN);
+    if (change->member_id != table_id || change->name_bytes != sizeof(struct flow_name))
+        return;
+    struct flow *flow = flow_by_name(change->name);
+    flow->is_stale = false;
+    if (!is_owner)
+        import_flow(flow, change->value_bytes == sizeof(struct flow_value) ? change->value : NULL);
+}
+
+/* Applies the table's changes, and becomes the owner once none is left from before a new term. */
+static unsigned follow_table(void)
 {
     struct sl_change changes[BURST];
-    const int count = subscription ? sl_subscription_read_burst(subscription, changes, BURST) : 0;
-    for (int i = 0; i < count; i++) {
-        if (changes[i].type == SL_CHANGE_SET)
-            merge_flow(&changes[i]);
-        else if (changes[i].type == SL_CHANGE_SNAPSHOT_END)
-            has_snapshot = true;
+    const uint32_t current_term = sl_table_term(node, 0);
+    is_owner &= current_term == term;
+    const bool has_published = sl_write_queue_poll(write_queue) && backlog_head == backlog_tail;
+    const int count = sl_subscription_read_burst(subscription, changes, BURST);
+    for (int i = 0; i < count; i++)
+        apply_change(&changes[i]);
+    if (!is_owner && current_term != 0 && has_published && count == 0 && !is_in_snapshot) {
+        is_owner = true;
+        term = current_term;
+        term_ns = now_ns;
     }
     return count > 0 ? (unsigned)count : 0;
+}
+
+/* Only the owner sees traffic, so a takeover restarts all timeouts. */
+static void expire_flows(void)
+{
+    static uint16_t next_port;
+    for (unsigned i = 0; i < SCAN_PORTS; i++) {
+        struct flow *flow = &flows[next_port++];
+        const uint64_t idle_ns = flow->value.fins == CLOSED ? CLOSED_IDLE_NS : OPEN_IDLE_NS;
+        if (flow->exists && now_ns > RTE_MAX(flow->used_ns, term_ns) + idle_ns) {
+            remove_flow(flow);
+            mark_changed(flow);
+        }
+    }
 }
 
 /* Forwarding. */
@@ -266,7 +292,7 @@ static struct flow *track_connection(rte_be32_t source, const struct rte_tcp_hdr
     const bool opens = is_from_client && tcp->tcp_flags & RTE_TCP_SYN_FLAG;
     const struct client client = {source, tcp->src_port};
     struct flow *flow = is_from_client ? find_flow(&client) : &flows[ntohs(tcp->dst_port)];
-    if (!is_live(flow))
+    if (flow == NULL || !flow->exists)
         flow = opens ? create_flow(client) : NULL;
     if (flow == NULL || (!is_from_client && source != flow->value.backend))
         return NULL;
@@ -276,10 +302,10 @@ static struct flow *track_connection(rte_be32_t source, const struct rte_tcp_hdr
         fins |= is_from_client ? CLIENT_FIN : BACKEND_FIN;
     if (tcp->tcp_flags & RTE_TCP_RST_FLAG)
         fins = CLOSED;
-    if (fins != flow->value.fins || now_ns >= flow->renew_ns) {
-        flow->value.fins = fins;
-        renew_flow(flow);
-    }
+    if (opens || fins != flow->value.fins)
+        mark_changed(flow);
+    flow->value.fins = fins;
+    flow->used_ns = now_ns;
     return flow;
 }
 
@@ -380,8 +406,11 @@ static unsigned forward_burst(uint16_t rx_queue, const uint64_t *lease)
     const uint16_t received = rte_eth_rx_burst(0, rx_queue, packets, BURST);
     const uint16_t count = sl_dpdk_rx(dpdk, FORWARDER, packets, received);
     now_ns = read_clock(NULL);
-    const bool is_active = sl_owner_may_serve(lease, now_ns);
+    const bool is_active =
+        sl_owner_may_serve(lease, now_ns) && is_owner && sl_table_term(node, 0) == term;
     announce_vip(is_active);
+    if (is_active)
+        expire_flows();
     uint16_t ready = 0;
     for (uint16_t i = 0; i < count; i++) {
         if (is_active && handle_packet(packets[i]))
@@ -389,6 +418,8 @@ static unsigned forward_burst(uint16_t rx_queue, const uint64_t *lease)
         else
             rte_pktmbuf_free(packets[i]);
     }
+    while (publish_flows() > 0) /* before the lease can end */
+        continue;
     const uint16_t sent = ready > 0 ? rte_eth_tx_burst(0, FORWARDER, packets, ready) : 0;
     rte_pktmbuf_free_bulk(packets + sent, ready - sent);
     return received;
@@ -399,11 +430,9 @@ static int run_forwarder(void *argument __rte_unused)
     check(sl_dpdk_begin(dpdk, FORWARDER), "start the forwarder");
     const uint64_t *lease = sl_owner_deadline(node, 0);
     while (!has_left) {
-        unsigned work = 0;
+        unsigned work = follow_table();
         for (uint16_t queue = 0; queue < WORKERS; queue++)
             work += forward_burst(queue, lease);
-        work += publish_flows();
-        work += import_flows();
         resolve_backends();
         if (!sl_dpdk_poll(dpdk, FORWARDER) && work == 0)
             sleep_briefly(FORWARDER);
@@ -412,72 +441,46 @@ static int run_forwarder(void *argument __rte_unused)
     return 0;
 }
 
-/* Failover, on the engine's lcore. */
+/* The engine's lcore, which only reports what happens. */
 
-/* Adopts a batch of an instance's flows. Returns true once no more remain. */
-static bool adopt_flows(const char *name)
+static struct sl_table_status read_table_status(void)
 {
-    const int result = sl_node_adopt(node, 0, sl_node_member_id(node, name));
-    if (result == -EINPROGRESS || result == -EAGAIN)
-        return false;
-    if (result == 0)
-        printf("adopted the flows of %s\n", name);
-    else if (result != -ENOENT)
-        printf("cannot adopt the flows of %s: %s\n", name, strerror(-result));
-    return true;
+    struct sl_table_status status = {.size_bytes = sizeof(status)};
+    check(sl_table_get_status(node, 0, &status), "read the table's status");
+    return status;
 }
 
-static void handle_events(bool should_adopt[2])
+static void report_table(void)
 {
-    struct sl_node_event event = {.size_bytes = sizeof(event)};
-    while (sl_node_next_event(node, &event) == 0) {
-        if (event.type == SL_EVENT_MEMBER_DEAD || event.type == SL_EVENT_MEMBER_LEFT)
-            should_adopt[!self] = true;
-        else if (event.type == SL_EVENT_MEMBER_UP) /* it may have been unreachable at startup */
-            should_adopt[self] = true;
-        else if (event.type == SL_EVENT_VIP_ACQUIRED || event.type == SL_EVENT_VIP_RELEASED)
-            puts(event.type == SL_EVENT_VIP_ACQUIRED ? "active" : "standby");
-        else if (event.type == SL_EVENT_SELF_LEFT)
-            has_left = true;
+    static uint64_t due_ns, keys;
+    static bool is_ready;
+    const struct sl_table_status status = read_table_status();
+    if (!is_ready && status.copies[self].state == SL_COPY_VERIFIED) {
+        is_ready = true;
+        puts("ready");
     }
-}
-
-/* Loads the flow table, and only then makes this instance eligible. Returns true when done. */
-static bool load_flows(void)
-{
-    if (subscription == NULL) {
-        struct sl_subscription *created;
-        check(sl_subscription_create(node, FLOW_PREFIX, strlen(FLOW_PREFIX), 0, &created),
-              "subscribe");
-        subscription = created;
+    if (status.keys != keys && read_clock(NULL) >= due_ns) {
+        keys = status.keys;
+        due_ns = read_clock(NULL) + SECOND_NS;
+        printf("%" PRIu64 " flows\n", keys);
     }
-    if (!has_snapshot)
-        return false;
-    check(sl_owner_set_blocker(node, 0, 0, SL_OWNER_CHECK_FAILED, false), "become eligible");
-    puts("ready");
-    return true;
 }
 
 static void run_engine(void)
 {
-    bool should_adopt[2] = {self == 0, self == 1}, is_ready = false;
-    int reported_error = 0;
+    struct sl_node_event event = {.size_bytes = sizeof(event)};
     while (!has_left) {
-        handle_events(should_adopt);
-        for (unsigned i = 0; i < 2; i++) {
-            if (should_adopt[i] && sl_node_is_synchronized(node))
-                should_adopt[i] = !adopt_flows(NAMES[i]);
-        }
-        if (!is_ready && !should_adopt[self])
-            is_ready = load_flows();
-        if (reported_error != write_error) {
-            reported_error = write_error;
-            printf("cannot replicate a flow: %s\n", strerror(-reported_error));
+        while (sl_node_next_event(node, &event) == 0) {
+            if (event.type == SL_EVENT_VIP_ACQUIRED || event.type == SL_EVENT_VIP_RELEASED)
+                puts(event.type == SL_EVENT_VIP_ACQUIRED ? "active" : "standby");
+            has_left |= event.type == SL_EVENT_SELF_LEFT;
         }
         if (should_leave)
             sl_node_leave(node, 0);
-        if (!sl_dpdk_poll(dpdk, ENGINE))
-            sleep_briefly(ENGINE);
+        if (sl_dpdk_poll(dpdk, ENGINE))
+            continue;
+        report_table();
+        sleep_briefly(ENGINE);
     }
 }
 
@@ -518,10 +521,11 @@ static void attach_node(struct sl_endpoint address, const char *key_path)
     struct sl_owner_group group = {.size_bytes = sizeof(group),
                                    .name = "vip",
                                    .quorum = SL_QUORUM_OPTIONAL,
-                                   .blockers = 1u << SL_OWNER_CHECK_FAILED,
                                    .preempt_delay_ns = SECOND_NS,
                                    .candidate_count = 2,
-                                   .candidates = {{"primary", 2}, {"backup", 1}}};
+                                   .candidates = {{"primary", 2}, {"backup", 1}},
+                                   .table = "flows",
+                                   .table_max_keys = PORTS};
     memcpy(group.address4, &vip, sizeof(vip)); /* the node probes it before a takeover */
     const struct sl_ownership_config ownership = {
         .size_bytes = sizeof(ownership),
@@ -545,6 +549,7 @@ static void attach_node(struct sl_endpoint address, const char *key_path)
     if (sl_dpdk_attach(&options, &dpdk, errbuf) != 0)
         rte_exit(1, "%s\n", errbuf);
     node = sl_dpdk_node(dpdk);
+    table_id = read_table_status().id;
 }
 
 static rte_be32_t parse_ip(const char *text)
@@ -590,6 +595,8 @@ int main(int argc, char **argv)
     attach_node(seeds[0], argv[4]);
     check(sl_write_queue_create(dpdk, 0, handle_rejected, NULL, &write_queue), "create a queue");
     check(sl_dpdk_begin(dpdk, ENGINE), "start the engine");
+    check(sl_subscription_create(node, FLOW_PREFIX, strlen(FLOW_PREFIX), 0, &subscription),
+          "subscribe");
     check(sl_node_join(node, 0, seeds, RTE_DIM(seeds)), "join");
     signal(SIGINT, handle_signal);
     signal(SIGTERM, handle_signal);

@@ -126,7 +126,6 @@ field("log.verified", "uint64", "Verified version")
 field("log.after", "uint64", "After version")
 field("log.through", "uint64", "Through version")
 field("log.last", "bool", "Last", 8, nil, 0x04)
-field("log.previous", "bool", "Previous runs", 8, nil, 0x10)
 field("log.position", "uint64", "Position")
 field("log.ranges_max", "uint16", "Maximum ranges")
 field("relay.end", "uint64", "End of the subtree", base.HEX)
@@ -141,8 +140,16 @@ field("stream.received", "uint64", "Received frames", base.HEX)
 field("stream.pause", "uint32", "Pause (us)")
 field("log.salt", "uint32", "Salt", base.HEX)
 field("log.hash", "uint32", "Hash", base.HEX)
-field("log.reply", "bool", "Reply", 8, nil, 0x02)
-field("log.cursor", "uint32", "Cursor")
+field("stream.tables", "bool", "Tables", 8, nil, 0x08)
+field("table.id", "uint64", "Table", base.HEX)
+field("table.pass", "uint32", "Pass", base.HEX)
+field("table.epoch", "uint64", "Epoch")
+field("table.offset", "uint64", "Offset")
+field("table.sum", "uint64", "Sum of entry hashes", base.HEX)
+field("table.owner", "bool", "From the owner", 8, nil, 0x02)
+field("follow.send", "bool", "Send", 8, nil, 0x02)
+field("follow.incomplete", "bool", "Incomplete", 8, nil, 0x04)
+field("follow.no_space", "bool", "No space", 8, nil, 0x08)
 field("event.time", "uint64", "Lamport time")
 field("event.version", "bytes", "Version suffix")
 field("event.name_bytes", "uint8", "Name length")
@@ -175,6 +182,8 @@ field("lease.groups", "bytes", "Group bitmap")
 field("lease.group", "uint32", "Group name hash", base.HEX)
 field("lease.address", "ipv4", "IPv4 address")
 field("lease.address6", "uint32", "IPv6 address hash", base.HEX)
+field("lease.count", "uint8", "Count")
+field("lease.roles", "bytes", "Roles")
 field("lease.holder", "uint64", "Holder", base.HEX)
 field("lease.remaining", "uint16", "Free in (ms)")
 field("lease.step", "uint32", "Step", base.DEC, { "INVITE", "REQUEST", "YOURS", "FREE", "YIELDED", "PREEMPT" })
@@ -432,9 +441,22 @@ local function dissect_ask(r)
     dissect_group_ids(r)
 end
 
+local function dissect_rank(r)
+    r:add("table.epoch", 8)
+    r:add("table.offset", 8)
+    r:add("log.newest", 8)
+end
+
 local function dissect_grant(r)
+    local flags = r.range(1, 1):uint()
     dissect_lease_header(r)
     r:add("lease.groups", 12)
+    for _ = 1, flags % 128 >= 64 and r:add_uint("lease.count", 1) or 0 do
+        r:add("table.id", 8)
+        dissect_rank(r)
+        r:add("table.epoch", 8)
+    end
+    r:add("lease.roles", flags % 32 >= 16 and r:add_uint("lease.count", 1) or 0)
     while r:remaining_bytes() > 0 do
         r:add_member_id("lease.holder")
         r:add("lease.remaining", 2)
@@ -552,7 +574,7 @@ local function dissect_relay(r)
 end
 
 local function dissect_stream(r)
-    dissect_flags(r, "stream.wants_ack", "stream.poll")
+    dissect_flags(r, "stream.wants_ack", "stream.poll", "stream.tables")
     r:add("reserved", r:remaining_bytes())
 end
 
@@ -563,7 +585,7 @@ local function dissect_stream_ack(r)
 end
 
 local function dissect_range(r)
-    dissect_flags(r, "log.last", "log.previous")
+    dissect_flags(r, "log.last")
     local writer = dissect_log_head(r)
     r:add("log.verified", 8)
     r:add("log.after", 8)
@@ -592,12 +614,27 @@ local function dissect_audit(r)
     return writer
 end
 
-local function dissect_departed(r)
-    r.tree:add(f["log.reply"], r.range(1, 1))
-    r:add("log.cursor", 4)
+local function dissect_table_range(r)
+    dissect_flags(r, "table.owner")
+    r:add("table.pass", 4)
+    r:add("log.run", 4)
+    r:add("log.after", 8)
+    r:add("log.through", 8)
+    dissect_rank(r)
+    r:add("table.sum", 8)
     while r:remaining_bytes() > 0 do
-        r:add_member_id("log.writer")
+        dissect_entry(r)
     end
+end
+
+local function dissect_follow(r)
+    dissect_flags(r, "follow.send", "follow.incomplete", "follow.no_space")
+    r:add("table.id", 8)
+    r:add("table.pass", 4)
+    r:add("log.run", 4)
+    r:add("log.position", 8)
+    r:add("log.verified", 8)
+    r:add("table.epoch", 8)
 end
 
 local function dissect_event(r)
@@ -657,10 +694,11 @@ local RECORDS = {
     [144] = { "RANGE_REQUEST", dissect_position },
     [145] = { "STREAM_ACK", dissect_stream_ack },
     [146] = { "AUDIT", dissect_audit },
-    [147] = { "DEPARTED", dissect_departed },
     [148] = { "WANT_ACCUSERS", dissect_want_accusers },
     [149] = { "STREAM", dissect_stream },
     [150] = { "RELAY", dissect_relay },
+    [151] = { "TABLE_RANGE", dissect_table_range },
+    [152] = { "FOLLOW", dissect_follow },
     [192] = { "POLICY", dissect_policy },
     [224] = { "STATE", dissect_state },
     [225] = { "EVENT", dissect_event },

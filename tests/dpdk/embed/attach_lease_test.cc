@@ -63,7 +63,7 @@ class DpdkAttachLease : public DpdkAttach, public testing::WithParamInterface<st
 
     uint64_t clock_offset_ns = 0;
     sl_owner_group group = {
-        sizeof(group), "vip", SL_QUORUM_OPTIONAL, 0, 0, 2, {{"a", 2}, {"b", 1}}, {}, {}};
+        sizeof(group), "vip", SL_QUORUM_OPTIONAL, 0, 0, 2, {{"a", 2}, {"b", 1}}, {}, {}, "", 0, 0};
     sl_ownership_config ownership = {sizeof(ownership), 0,      {1, 2, {"a", "b"}}, &group, 1, this,
                                      read_clock,        nullptr};
 };

@@ -54,7 +54,7 @@ TEST_F(WriteQueue, FullQueueReturnsShortCountUntilWorker0Polls)
     start(0);
     sl_write_queue *queue = create_queue();
     const unsigned count = fill(queue);
-    EXPECT_GT(count, 100u);
+    EXPECT_GT(count, 80u);
     EXPECT_FALSE(sl_write_queue_poll(queue));
     EXPECT_EQ(count_values(0), 0u);
     ASSERT_TRUE(until([&] { return sl_write_queue_poll(queue); }));

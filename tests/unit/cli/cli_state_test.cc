@@ -463,20 +463,6 @@ TEST_F(CliKv, BinaryKeyIsShownAsItIsEntered)
     EXPECT_NE(err_.find("must not start with tag/"), std::string::npos) << err_;
 }
 
-TEST_F(CliKv, AdoptContinuesUntilAllKeysAreCopied)
-{
-    fake_.adopt_results = {-EAGAIN, -EINPROGRESS, -EINPROGRESS, 0, -ENOENT};
-    serve();
-    ASSERT_EQ(run({"kv", "adopt", "other"}), 0) << err_;
-    EXPECT_EQ(out_, "Adopted the keys of 'other'.\n");
-    EXPECT_EQ(fake_.submitted, 4u);
-    EXPECT_EQ(fake_.adopted_id, FakeKv::owner_id("other"));
-    EXPECT_NE(run({"kv", "adopt", "me"}), 0);
-    EXPECT_NE(err_.find("no keys to adopt"), std::string::npos) << err_;
-    EXPECT_NE(run({"kv", "adopt", "unknown"}), 0);
-    EXPECT_NE(err_.find("no such member"), std::string::npos) << err_;
-}
-
 TEST_F(CliKv, InfoReportsIncompleteSynchronization)
 {
     fake_.next_stats.engine.state_synchronized = 0;

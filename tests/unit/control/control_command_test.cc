@@ -144,7 +144,7 @@ TEST_F(Control, FullKvStoreIsNotLoggedAsFullDisk)
 {
     const std::pair<int, std::string> refusals[] = {
         {-ENOSPC, "this node's key-value table is full ([protocol] kv_max_keys"},
-        {-EDQUOT, "reached its per-member quota ([protocol] kv_max_member_keys"},
+        {-EDQUOT, "the quota is used up: for this node, [protocol] kv_max_member_keys"},
     };
     for (const auto &[status, text] : refusals) {
         fake_.kv.write_status = status;

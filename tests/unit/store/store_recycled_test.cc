@@ -93,15 +93,15 @@ TEST(StoreCellReuse, CellIsReusedOnlyAfterRcuGracePeriod)
 {
     Host host;
     Blobs blobs(8, 95, view_test::retire, &host);
-    const sl_table &table = blobs.store.table;
+    const sl_hashtable &table = blobs.store.table;
     ASSERT_EQ(blobs.add(7, 1), 0);
     uint32_t slot = sl_store_find(&blobs.store, 7, nullptr);
-    const sl_cell *cell = sl_table_cell(&table, slot);
+    const sl_cell *cell = sl_hashtable_cell(&table, slot);
     sl_store_reclaim(&blobs.store, 8); /* nothing to wait for */
     sl_store_erase(&blobs.store, slot);
     auto add_at_same_home = [&](uint64_t id) {
         EXPECT_EQ(blobs.add(id, 1), 0);
-        return sl_table_find(&table, id);
+        return sl_hashtable_find(&table, id);
     };
     EXPECT_NE(add_at_same_home(8), cell) << "a reader may just load its word";
     sl_store_reclaim(&blobs.store, 8);

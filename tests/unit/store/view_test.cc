@@ -232,12 +232,12 @@ TEST(View, RangeScanSkipsEmptyBlocks)
     for (uint64_t i = 0; i < 3; i++)
         ASSERT_EQ(view.add((i + 1) << 62, alive(5), &slots[i]), 0);
     sl_view_erase(view.v, slots[1]);
-    sl_table *table = reinterpret_cast<sl_table *>(view.v);
+    sl_hashtable *table = reinterpret_cast<sl_hashtable *>(view.v);
     for (uint64_t number = 1; number < 1000; number++) {
-        uint64_t id = number << 54, at = sl_table_home_index(table, id);
+        uint64_t id = number << 54, at = sl_hashtable_home_index(table, id);
         uint64_t apart = at / SL_BLOCK_CELLS;
-        if (apart == sl_table_home_index(table, 1ull << 62) / SL_BLOCK_CELLS ||
-            apart == sl_table_home_index(table, 3ull << 62) / SL_BLOCK_CELLS)
+        if (apart == sl_hashtable_home_index(table, 1ull << 62) / SL_BLOCK_CELLS ||
+            apart == sl_hashtable_home_index(table, 3ull << 62) / SL_BLOCK_CELLS)
             continue;
         table->cells[at] = {id, alive(9)};
     }

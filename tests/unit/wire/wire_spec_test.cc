@@ -13,6 +13,7 @@
 #include "lib/store/view/view.h"
 #include "lib/wire/buckets.h"
 #include "lib/wire/log_record.h"
+#include "lib/wire/table_record.h"
 #include "tests/unit/crypto/seal_fixture.h"
 #include "tests/unit/wire/wire_spec.h"
 #include "tests/unit/wire/wire_vectors.h"
@@ -286,7 +287,7 @@ TEST_F(WireSpec, ChangeLogRecordsMatchVectors)
     sl_range_write_head(out.data(), length, &range);
     EXPECT_EQ(written(length), read_spec_vector("range"));
 
-    const sl_position request = {kestrel, KESTREL_RUN, VERSION, 4, 1232, false};
+    const sl_position request = {kestrel, KESTREL_RUN, VERSION, 4, 1232};
     EXPECT_EQ(written(sl_position_write(out.data(), &request)), read_spec_vector("range-request"));
 
     const sl_route route = {{hobby, 0x0102030405060708}, merlin, SL_ROUTE_ZONES | SL_ROUTE_VIA, 2};
@@ -302,8 +303,20 @@ TEST_F(WireSpec, ChangeLogRecordsMatchVectors)
     sl_audit audit = {head, 0x55667788, 0, 0, head.newest};
     audit.hash = (uint32_t)sl_hash_mix(audit.salt, sl_log_entry_hash(&cluster, &load));
     EXPECT_EQ(written(sl_audit_write(out.data(), &audit)), read_spec_vector("audit"));
-    const sl_departed departed = {true, 9, 2, {hobby, merlin}};
-    EXPECT_EQ(written(sl_departed_write(out.data(), &departed)), read_spec_vector("departed"));
+
+    const sl_follow follow = {0x1122334455667788, 9, KESTREL_RUN, VERSION, VERSION, VERSION - 1,
+                              SL_FOLLOW_SEND};
+    EXPECT_EQ(written(sl_follow_write(out.data(), &follow)), read_spec_vector("follow"));
+    const sl_table_range reply = {9,
+                                  true,
+                                  {VERSION - 1, 5, VERSION + 1},
+                                  0x0102030405060708,
+                                  {head, 0, VERSION, VERSION + 1, 0, 0, {}}};
+    uint8_t *record = &out[sl_stream_write(out.data(), SL_STREAM_HAS_TABLES, SL_STREAM_BYTES)];
+    length =
+        SL_TABLE_RANGE_HEAD_BYTES + sl_log_entry_write(record + SL_TABLE_RANGE_HEAD_BYTES, &old);
+    sl_table_range_write_head(record, length, &reply);
+    EXPECT_EQ(written(SL_STREAM_BYTES + length), read_spec_vector("table-range"));
 }
 
 TEST_F(WireSpec, PolicyRecordMatchesVector)
@@ -332,7 +345,7 @@ TEST_F(WireSpec, LeaseRecordsMatchVectors)
     sl_group_bits_add(&first, 0);
     const sl_ask ask = {merlin, 0x1122334455667788, 3, 2, 1000, merlin + hobby, first, groups};
     EXPECT_EQ(written(sl_ask_record_write(out.data(), &ask)), read_spec_vector("ask"));
-    const sl_grant grant = {ask.instance_id, 3, 2, 0, 1, {}, {{hobby, 400, first}}, 0, {}};
+    const sl_grant grant = {ask.instance_id, 3, 2, 0, 1, {}, {{hobby, 400, first}}, 0, {}, 0, {}};
     EXPECT_EQ(written(sl_grant_record_write(out.data(), &grant)), read_spec_vector("grant"));
     const sl_handover handover = {hobby, SL_HANDOVER_REQUEST, groups};
     EXPECT_EQ(written(sl_handover_write(out.data(), &handover)), read_spec_vector("handover"));

@@ -368,6 +368,19 @@ const struct sl_ownership_config *sim_leases_build_config(struct sim_node *node)
     return c;
 }
 
+struct sl_ownership_config sim_leases_largest_config(const struct sim_scenario *scenario,
+                                                     struct sl_owner_group *groups,
+                                                     const char *name)
+{
+    struct sl_ownership_config config = sim_scenario_ownership_config(scenario, 0);
+    for (uint32_t i = 0; i < config.group_count; i++) {
+        groups[i] = config.groups[i];
+        strcpy(groups[i].candidates[0].name, name);
+    }
+    config.groups = groups;
+    return config;
+}
+
 bool sim_is_lease_frame(const uint8_t *frame, uint32_t length_bytes)
 {
     return length_bytes > SL_HEADER_BYTES && frame[SL_HEADER_TYPE_AT] == SL_FRAME_GOSSIP &&

@@ -17,6 +17,7 @@ __BEGIN_DECLS
 
 struct sim_node;
 struct sim_ownership;
+struct sim_scenario;
 struct sim_world;
 
 /* After carrier returns, unicast traffic waits this long for the next ARP request, as on Linux. */
@@ -50,6 +51,10 @@ struct sim_leases {
 
 /* Build the failover configuration for a starting node. Return NULL if it needs none. */
 const struct sl_ownership_config *sim_leases_build_config(struct sim_node *node);
+/* For sizing memory, return a configuration in which `name` is a candidate of all `groups`. */
+struct sl_ownership_config sim_leases_largest_config(const struct sim_scenario *scenario,
+                                                     struct sl_owner_group *groups,
+                                                     const char *name);
 /* Connect a new engine to the simulated host. */
 void sim_leases_start(struct sim_node *node);
 /* If this plaintext frame carries lease records, count its bytes and return true. */

@@ -67,16 +67,46 @@ static void add_row(struct sl_cli_table *table, const json_t *group)
     add_list(table, json_object_get(group, "candidates"));
 }
 
+static void add_table_row(struct sl_cli_table *out, const json_t *table)
+{
+    const json_t *standbys = json_object_get(table, "standbys");
+    char text[SL_NODE_CANDIDATES_BYTES * 2] = "-", lag[32];
+    bool are_verified = true;
+    for (size_t i = 0, at = 0; at < sizeof(text) && i < json_array_size(standbys); i++) {
+        const json_t *standby = json_array_get(standbys, i);
+        sl_text_format_duration(lag, sizeof(lag), sl_json_get_u64(standby, "lag_ns"));
+        are_verified &= sl_json_field_equals(standby, "state", "verified");
+        at += (size_t)snprintf(text + at, sizeof(text) - at, "%s%s: %s, lag %s", i > 0 ? "; " : "",
+                               sl_json_get_text(standby, "member"),
+                               sl_json_get_text(standby, "state"), lag);
+    }
+    sl_cli_table_add_field(out, table, "table");
+    sl_cli_table_add_field(out, table, "group");
+    sl_cli_table_add(out, NULL, "%" PRIu64 "/%" PRIu64, sl_json_get_u64(table, "keys"),
+                     sl_json_get_u64(table, "max_keys"));
+    sl_cli_table_add(out, sl_text_ansi_color(are_verified ? SL_TEXT_GREEN : SL_TEXT_RED), "%s",
+                     text);
+}
+
 static int show_groups(struct sl_cli *cli)
 {
     static const char *const headings[] = {"GROUP", "ADDRESS",   "OWNER",      "UPTIME", "LEASE",
                                            "VOTES", "THIS NODE", "CANDIDATES", NULL};
-    json_auto_t *groups = NULL;
-    const int code = sl_cli_request_list(cli, "vip", NULL, &groups);
+    static const char *const table_headings[] = {"TABLE", "GROUP", "KEYS", "STANDBYS", NULL};
+    json_auto_t *groups = NULL, *tables = NULL;
+    int code = sl_cli_request_list(cli, "vip", NULL, &groups);
+    if (code == SL_CLI_OK)
+        code = sl_cli_request_list(cli, "tables", NULL, &tables);
     if (code != SL_CLI_OK)
         return code;
-    return cli->json ? sl_cli_print_list(cli, "groups", groups)
-                     : sl_cli_print_table(cli, headings, 0x38, groups, add_row);
+    if (cli->json)
+        return sl_cli_print_json(cli, json_pack("{s:O, s:O}", "groups", groups, "tables", tables),
+                                 JSON_INDENT(2));
+    code = sl_cli_print_table(cli, headings, 0x38, groups, add_row);
+    if (code != SL_CLI_OK || json_array_size(tables) == 0)
+        return code;
+    putchar('\n');
+    return sl_cli_print_table(cli, table_headings, 0x4, tables, add_table_row);
 }
 
 /* ---- Moving a VIP ---- */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The `starling kv` commands: get, set, del, list, and watch. */
+/* The `starling kv` commands: get, set, del, sync, list, and watch. */
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -12,12 +12,27 @@
 
 #include "lib/api/kv_state.h"
 #include "ports/management/control/key_text.h"
+#include "ports/os/clocks.h"
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/fail.h"
 #include "ports/programs/cli/item.h"
 #include "ports/programs/cli/payload.h"
 #include "ports/programs/cli/table.h"
 #include "ports/programs/cli/text.h"
+
+#define TABLE_OPTION                          \
+    {                                         \
+        "table", required_argument, NULL, 'b' \
+    }
+#define TABLE_HELP "  --table NAME         Use the table of a failover group.\n"
+
+/* Direct a request to a table, unless that is NULL. */
+static json_t *with_table(json_t *request, const char *table)
+{
+    if (table != NULL)
+        json_object_set_new(request, "table", sl_json_from_text(table));
+    return request;
+}
 
 /* ---- get ---- */
 
@@ -76,14 +91,15 @@ static int print_value(const struct sl_cli *cli, const struct value *value)
     return SL_CLI_OK;
 }
 
-static const struct option get_options[] = {{"file", required_argument, NULL, 'f'}, SL_CLI_OPTIONS};
+static const struct option get_options[] = {
+    {"file", required_argument, NULL, 'f'}, TABLE_OPTION, SL_CLI_OPTIONS};
 
 static int run_get(struct sl_cli *cli, int argc, char **argv)
 {
-    const char *path = NULL;
+    const char *path = NULL, *table = NULL;
     json_auto_t *item = NULL;
-    while (sl_cli_next_option(cli, argc, argv) != -1)
-        path = optarg;
+    for (int opt; (opt = sl_cli_next_option(cli, argc, argv)) != -1;)
+        *(opt == 'b' ? &table : &path) = optarg;
     if (optind == argc)
         sl_cli_usage(cli, "missing key");
     if (argc - optind > 2)
@@ -91,7 +107,7 @@ static int run_get(struct sl_cli *cli, int argc, char **argv)
     sl_item_check_key(cli, argv[argc - 1]);
     json_t *wanted = sl_item_build_filter(cli, argc - optind == 2 ? argv[optind] : NULL, "");
     json_object_set_new(wanted, "key", json_string(argv[argc - 1]));
-    int code = sl_cli_request(cli, "get", wanted, &item);
+    int code = sl_cli_request(cli, "get", with_table(wanted, table), &item);
     if (code != SL_CLI_OK)
         return code;
     const struct value value = decode_value(item);
@@ -116,7 +132,7 @@ const struct sl_cli_command sl_cli_kv_get = {
             "\n"
             "Options:\n"
             "  --file PATH          Write the raw value to a file, or to standard output if\n"
-            "                       PATH is -.\n",
+            "                       PATH is -.\n" TABLE_HELP,
     .examples = "  starling kv get node2 load\n",
     .options = get_options,
     .members = "any",
@@ -126,7 +142,7 @@ const struct sl_cli_command sl_cli_kv_get = {
 /* ---- set ---- */
 
 struct set_args {
-    const char *key, *value;
+    const char *key, *value, *table;
     const char *path; /* the file with the value, if `value` is NULL */
     uint64_t ttl_ns;
     bool is_text;
@@ -158,6 +174,7 @@ static const struct option set_options[] = {{"ttl", required_argument, NULL, 'l'
                                             {"text", no_argument, NULL, 'x'},
                                             {"stdin", no_argument, NULL, 'i'},
                                             {"file", required_argument, NULL, 'f'},
+                                            TABLE_OPTION,
                                             SL_CLI_OPTIONS};
 
 static void parse_set_options(struct sl_cli *cli, int argc, char **argv, struct set_args *set_args)
@@ -168,6 +185,8 @@ static void parse_set_options(struct sl_cli *cli, int argc, char **argv, struct 
             set_args->ttl_ns = sl_cli_parse_duration(cli, "--ttl", optarg, SL_KV_TTL_NS_MAX);
         else if (opt == 'f')
             set_args->path = optarg;
+        else if (opt == 'b')
+            set_args->table = optarg;
         else if (opt == 'i')
             set_args->from_stdin = true;
         else
@@ -207,7 +226,7 @@ static json_t *build_set_request(const struct set_args *set_args, const char *ke
         json_object_set_new(write, "value", json_integer(number));
     else
         sl_json_set_bytes(write, "value", value, bytes);
-    return write;
+    return with_table(write, set_args->table);
 }
 
 /*
@@ -337,21 +356,22 @@ const struct sl_cli_command sl_cli_kv_set = {
     .group = SL_CLI_GROUP_DATA,
     .arguments = "KEY VALUE",
     .summary = "Set a key on this node and publish it to all members",
-    .help = "Keys are limited to 63 bytes and values to 1,024 bytes. Setting a key replaces its\n"
-            "value and TTL. A restart discards all keys; see `starling kv adopt`.\n"
-            "\n"
-            "In a key, \\xHH stands for any byte, and \\\\ for a backslash.\n"
-            "\n"
-            "An integer such as 42 or -7 is stored as a number and can be aggregated.\n"
-            "Everything else is stored as text, including 0.75, +1, 007, and values read from a\n"
-            "file.\n"
-            "\n"
-            "Options:\n"
-            "  --ttl DURATION       Expire the key after this time unless it is set again.\n"
-            "  --text               Store an integer as text.\n"
-            "  --file PATH          Read the value from a file, or from standard input if PATH\n"
-            "                       is -.\n"
-            "  --stdin              Read one KEY VALUE pair per line from standard input.\n",
+    .help =
+        "Keys are limited to 63 bytes and values to 1,024 bytes. Setting a key replaces its\n"
+        "value and TTL. A restart discards this node's keys, but not those in a table.\n"
+        "\n"
+        "In a key, \\xHH stands for any byte, and \\\\ for a backslash.\n"
+        "\n"
+        "An integer such as 42 or -7 is stored as a number and can be aggregated.\n"
+        "Everything else is stored as text, including 0.75, +1, 007, and values read from a\n"
+        "file.\n"
+        "\n"
+        "Options:\n"
+        "  --ttl DURATION       Expire the key after this time unless it is set again.\n"
+        "  --text               Store an integer as text.\n"
+        "  --file PATH          Read the value from a file, or from standard input if PATH\n"
+        "                       is -.\n"
+        "  --stdin              Read one KEY VALUE pair per line from standard input.\n" TABLE_HELP,
     .examples = "  starling kv set load 75 --ttl 30s\n",
     .refusal = sl_item_explain_refusal,
     .options = set_options,
@@ -360,17 +380,21 @@ const struct sl_cli_command sl_cli_kv_set = {
 
 /* ---- del ---- */
 
+static const struct option table_options[] = {TABLE_OPTION, SL_CLI_OPTIONS};
+
 static int run_del(struct sl_cli *cli, int argc, char **argv)
 {
+    const char *table = NULL;
     while (sl_cli_next_option(cli, argc, argv) != -1)
-        continue;
+        table = optarg;
     if (optind == argc)
         sl_cli_usage(cli, "missing key");
     if (argc - optind > 1)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
     const char *key = argv[optind];
     sl_item_check_key(cli, key);
-    const int code = sl_cli_request(cli, "del", json_pack("{s:s}", "key", key), NULL);
+    const int code =
+        sl_cli_request(cli, "del", with_table(json_pack("{s:s}", "key", key), table), NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
@@ -384,56 +408,90 @@ const struct sl_cli_command sl_cli_kv_del = {
     .group = SL_CLI_GROUP_DATA,
     .arguments = "KEY",
     .summary = "Delete one of this node's keys",
-    .help = "",
+    .help = "Options:\n" TABLE_HELP,
     .examples = "  starling kv del load\n",
     .refusal = sl_item_explain_refusal,
+    .options = table_options,
     .run = run_del,
 };
 
-/* ---- adopt ---- */
+/* ---- sync ---- */
 
-static int run_adopt(struct sl_cli *cli, int argc, char **argv)
+#define SYNC_POLL_MS 5
+
+/* Get the state of a table that this node owns. Return an exit code. */
+static int fetch_owned_table(struct sl_cli *cli, const char *name, json_t **out)
 {
+    json_auto_t *tables = NULL;
+    const int code = sl_cli_request_list(cli, "tables", NULL, &tables);
+    if (code != SL_CLI_OK)
+        return code;
+    for (size_t i = 0; i < json_array_size(tables); i++) {
+        json_t *table = json_array_get(tables, i);
+        if (sl_json_field_equals(table, "table", name) && sl_json_get_u64(table, "term") != 0) {
+            *out = json_incref(table);
+            return SL_CLI_OK;
+        }
+    }
+    return sl_cli_fail(cli, SL_CLI_REFUSED,
+                       "this node does not own a table '%s'; `starling vip` shows the owners",
+                       name);
+}
+
+static int await_acknowledgment(struct sl_cli *cli, const char *name, const json_t *first)
+{
+    const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + cli->timeout_ms * SL_MILLISECOND_NS;
+    for (; sl_time_ns(CLOCK_MONOTONIC) < end_ns; poll(NULL, 0, SYNC_POLL_MS)) {
+        json_auto_t *table = NULL;
+        const int code = fetch_owned_table(cli, name, &table);
+        if (code != SL_CLI_OK)
+            return code;
+        if (sl_json_get_u64(table, "term") != sl_json_get_u64(first, "term"))
+            return sl_cli_fail(cli, SL_CLI_REFUSED,
+                               "the owner has changed meanwhile; read the keys again");
+        if (sl_json_get_u64(table, "acknowledged") >= sl_json_get_u64(first, "version"))
+            return SL_CLI_OK;
+    }
+    return sl_cli_fail(cli, SL_CLI_REFUSED,
+                       "the standbys have not acknowledged all changes of '%s'; `starling vip` "
+                       "shows their state",
+                       name);
+}
+
+static int run_sync(struct sl_cli *cli, int argc, char **argv)
+{
+    const char *name = NULL;
+    json_auto_t *table = NULL;
     while (sl_cli_next_option(cli, argc, argv) != -1)
-        continue;
-    if (optind == argc)
-        sl_cli_usage(cli, "missing member name");
-    if (argc - optind > 1)
-        sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
-    const char *member = argv[optind];
-    const int code = sl_cli_request(cli, "adopt", sl_item_build_filter(cli, member, ""), NULL);
+        name = optarg;
+    if (optind < argc)
+        sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
+    if (name == NULL)
+        sl_cli_usage(cli, "missing --table NAME");
+    int code = fetch_owned_table(cli, name, &table);
+    if (code == SL_CLI_OK)
+        code = await_acknowledgment(cli, name, table);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
-        return sl_cli_print_json(cli, json_pack("{s:s}", "adopted", member), 0);
-    printf("Adopted the keys of '%s'.\n", sl_text_sanitized(member).text);
+        return sl_cli_print_json(
+            cli, json_pack("{s:O}", "acknowledged", json_object_get(table, "version")), 0);
+    printf("The standbys have all changes of '%s'.\n", name);
     return SL_CLI_OK;
 }
 
-static const char *explain_adopt_refusal(int error)
-{
-    if (error == ENOENT)
-        return "no keys to adopt: the member must be dead, have left, or have restarted within the "
-               "last minute";
-    if (error == EAGAIN)
-        return "the node is still joining, fetching keys, or adopting other keys; try again";
-    return NULL;
-}
-
-const struct sl_cli_command sl_cli_kv_adopt = {
-    .name = "kv adopt",
+const struct sl_cli_command sl_cli_kv_sync = {
+    .name = "kv sync",
     .group = SL_CLI_GROUP_DATA,
-    .arguments = "MEMBER",
-    .summary = "Copy the keys of a departed or restarted member to this node",
-    .help = "MEMBER must be dead, have left, or have restarted within the last minute. Name\n"
-            "this node to recover its own keys after a restart.\n"
+    .arguments = "",
+    .summary = "Wait until the standbys have all changes of a table",
+    .help = "Run it on the owner of the table's group. It succeeds once all other live\n"
+            "candidates, and at least one, have acknowledged the changes made so far.\n"
             "\n"
-            "Tags, and keys that this node already has, are skipped. If the command fails or\n"
-            "times out, run it again to copy the remaining keys.\n",
-    .examples = "  starling kv adopt node2\n",
-    .refusal = explain_adopt_refusal,
-    .members = "any",
-    .run = run_adopt,
+            "Options:\n" TABLE_HELP,
+    .examples = "  starling kv sync --table sessions\n",
+    .options = table_options,
+    .run = run_sync,
 };
 
 /* ---- list ---- */
@@ -493,15 +551,18 @@ static int print_table(const struct sl_cli *cli, const json_t *items)
 static const struct option list_options[] = {{"member", required_argument, NULL, 'o'},
                                              {"prefix", required_argument, NULL, 'p'},
                                              {"all", no_argument, NULL, 'a'},
+                                             TABLE_OPTION,
                                              SL_CLI_OPTIONS};
 
 static json_t *parse_list_filter(struct sl_cli *cli, int argc, char **argv, bool *all)
 {
-    const char *member = NULL, *prefix = NULL;
+    const char *member = NULL, *prefix = NULL, *table = NULL;
     int opt;
     while ((opt = sl_cli_next_option(cli, argc, argv)) != -1) {
         if (opt == 'a')
             *all = true;
+        else if (opt == 'b')
+            table = optarg;
         else
             *(opt == 'o' ? &member : &prefix) = optarg;
     }
@@ -510,7 +571,7 @@ static json_t *parse_list_filter(struct sl_cli *cli, int argc, char **argv, bool
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
     *all |= prefix != NULL && sl_item_is_internal(prefix);
-    return sl_item_build_filter(cli, member, prefix != NULL ? prefix : "");
+    return with_table(sl_item_build_filter(cli, member, prefix != NULL ? prefix : ""), table);
 }
 
 static int run_list(struct sl_cli *cli, int argc, char **argv)
@@ -534,12 +595,13 @@ const struct sl_cli_command sl_cli_kv_list = {
     .group = SL_CLI_GROUP_DATA,
     .arguments = "[PREFIX]",
     .summary = "List the keys and values of all members",
-    .help = "Members that are dead or have left are marked as 'gone'. Long values are\n"
-            "truncated; use `starling kv get` or --json to see them in full.\n\n"
-            "Options:\n"
-            "  --prefix PREFIX      Filter by key prefix (same as the PREFIX argument).\n"
-            "  --member NAME        Filter by member.\n"
-            "  --all                Include internal keys, which start with starling/.\n",
+    .help =
+        "Members that are dead or have left are marked as 'gone'. Long values are\n"
+        "truncated; use `starling kv get` or --json to see them in full.\n\n"
+        "Options:\n"
+        "  --prefix PREFIX      Filter by key prefix (same as the PREFIX argument).\n"
+        "  --member NAME        Filter by member.\n"
+        "  --all                Include internal keys, which start with starling/.\n" TABLE_HELP,
     .examples = "  starling kv list --member node2 tag/\n",
     .options = list_options,
     .run = run_list,
@@ -595,23 +657,27 @@ static int stream_changes(struct sl_cli *cli, bool all)
     return code;
 }
 
-static const struct option watch_options[] = {
-    {"member", required_argument, NULL, 'o'}, {"all", no_argument, NULL, 'a'}, SL_CLI_OPTIONS};
+static const struct option watch_options[] = {{"member", required_argument, NULL, 'o'},
+                                              {"all", no_argument, NULL, 'a'},
+                                              TABLE_OPTION,
+                                              SL_CLI_OPTIONS};
 
 static int run_watch(struct sl_cli *cli, int argc, char **argv)
 {
-    const char *member = NULL;
+    const char *member = NULL, *table = NULL;
     bool all = false;
     int opt;
     while ((opt = sl_cli_next_option(cli, argc, argv)) != -1) {
         all |= opt == 'a';
         member = opt == 'o' ? optarg : member;
+        table = opt == 'b' ? optarg : table;
     }
     if (argc - optind > 1)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
     const char *prefix = optind < argc ? argv[optind] : "";
     setvbuf(stdout, NULL, _IOLBF, 0); /* line-buffer output to pipes too */
-    const int code = sl_cli_send(cli, "watch", sl_item_build_filter(cli, member, prefix));
+    const int code =
+        sl_cli_send(cli, "watch", with_table(sl_item_build_filter(cli, member, prefix), table));
     return code != SL_CLI_OK ? code : stream_changes(cli, all || sl_item_is_internal(prefix));
 }
 
@@ -620,11 +686,12 @@ const struct sl_cli_command sl_cli_kv_watch = {
     .group = SL_CLI_GROUP_DATA,
     .arguments = "[PREFIX]",
     .summary = "List keys, then print changes as they occur",
-    .help = "The command runs until interrupted. If it cannot keep up with the changes, it\n"
-            "prints a warning and lists all keys again.\n\n"
-            "Options:\n"
-            "  --member NAME        Filter by member.\n"
-            "  --all                Include internal keys, which start with starling/.\n",
+    .help =
+        "The command runs until interrupted. If it cannot keep up with the changes, it\n"
+        "prints a warning and lists all keys again.\n\n"
+        "Options:\n"
+        "  --member NAME        Filter by member.\n"
+        "  --all                Include internal keys, which start with starling/.\n" TABLE_HELP,
     .examples = "  starling kv watch tag/\n",
     .options = watch_options,
     .run = run_watch,

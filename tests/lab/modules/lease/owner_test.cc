@@ -783,5 +783,29 @@ TEST_F(VipFailover, VipIsNotSelectedAsNodeAddress)
     ASSERT_TRUE(cluster[0]->await_output({"members"}, "10.77.0.1"));
     EXPECT_EQ(cluster[0]->run_cli({"--json", "members"})->out().find(V6), std::string::npos);
 }
+
+TEST_F(VipFailover, TableKeepsSynchronizedKeysThroughCrashAndRestart)
+{
+    const auto succeeds = [&](size_t node, const Process::Command &command) {
+        return cluster[node]->run_cli(command)->wait_exit() == 0;
+    };
+    start("udp", "interface = eth0\ntable = t\n");
+    ASSERT_TRUE(succeeds(0, {"kv", "set", "--table", "t", "kept", "backend3"}));
+    ASSERT_TRUE(succeeds(0, {"kv", "set", "--table", "t", "closed", "1"}));
+    ASSERT_TRUE(succeeds(0, {"kv", "del", "--table", "t", "closed"}));
+    ASSERT_TRUE(succeeds(0, {"kv", "sync", "--table", "t"}));
+    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "1/65536  n2: verified"));
+    EXPECT_FALSE(succeeds(1, {"kv", "set", "--table", "t", "kept", "1"})) << "a standby";
+    EXPECT_FALSE(succeeds(2, {"kv", "list", "--table", "t"})) << "not a candidate";
+
+    cluster[0]->crash();
+    ASSERT_TRUE(serves(2));
+    ASSERT_TRUE(succeeds(1, {"kv", "set", "--table", "t", "later", "2"}));
+    cluster[0]->start();
+    ASSERT_TRUE(await("n1 is ready", [&] { return succeeds(0, {"health", "--check"}); }));
+    EXPECT_TRUE(succeeds(0, {"kv", "get", "--table", "t", "later"}));
+    EXPECT_FALSE(succeeds(0, {"kv", "get", "--table", "t", "closed"}));
+    EXPECT_TRUE(cluster[0]->await_output({"kv", "list", "--table", "t"}, "backend3"));
+}
 } // namespace
 } // namespace lab

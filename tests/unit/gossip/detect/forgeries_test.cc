@@ -87,8 +87,8 @@ TEST_F(Forgeries, ValueOlderThanCompleteLogIsIgnored)
     newest.word += 1ull << SL_ITEM_STATUS_BITS;
     merge(1, newest);
     merge(1, value);
-    EXPECT_EQ(sl_table_word(&kv_items(1)->store.table, newest.id), newest.word);
-    EXPECT_EQ(sl_table_word(&kv_items(1)->store.table, value.id), 0u);
+    EXPECT_EQ(sl_hashtable_word(&kv_items(1)->store.table, newest.id), newest.word);
+    EXPECT_EQ(sl_hashtable_word(&kv_items(1)->store.table, value.id), 0u);
 }
 
 TEST_F(Forgeries, DeletionThatNamesUnknownKeyIsStoredAsTombstone)

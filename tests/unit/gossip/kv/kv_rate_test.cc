@@ -71,32 +71,6 @@ TEST_F(KvRate, RingSuccessorWithUnvalidatedAddressGetsPingInsteadOfUpdates)
     EXPECT_GT(rounds, 0) << "its answer has validated it";
 }
 
-TEST_F(KvRate, LastUpdateOfCrashedMemberReachesAllSurvivors)
-{
-    form_validated(8);
-    set_silently(1, "load", "17");
-    uint8_t record[SL_FRAME_BYTES];
-    const uint32_t slot = kv_items(1)->originators[cluster.node(1).engine->self_slot].first - 1;
-    const uint32_t bytes =
-        sl_items_encode_slot(cluster.node(1).engine, kv_items(1), slot, record, sizeof(record));
-    const uint64_t owner_id = id_of(1);
-    cluster.kill(1);
-    ASSERT_TRUE(
-        cluster.run_until([&] { return all_peers_see(cluster, "n1", SL_SUSPECT); }, 10 * kS));
-    sl_items_merge(cluster.node(2).engine, record, bytes,
-                   {false, false, 0, sl_replica_merge_entry});
-    sl_rumors_remove_class(&kv_items(2)->rumors, SL_CLASS_STATE);
-    sl_timer_set(&cluster.node(2).engine->timers, &kv_items(2)->round_timer,
-                 cluster.now() + 5 * kS);
-    cluster.run(15 * kS);
-    for (auto &[number, node] : cluster.nodes) {
-        sl_kv_item item;
-        EXPECT_TRUE(
-            sl_kv_get(sl_engine_kv_store(node->engine), owner_id, "load", 4, cluster.now(), &item))
-            << number;
-    }
-}
-
 TEST_F(KvRate, HigherBandwidthLimitDuringJoinDoesNotInflateLogRate)
 {
     form_validated(3);

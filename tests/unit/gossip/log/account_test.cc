@@ -94,6 +94,33 @@ TEST_F(WriterAccount, WriterAtQuotaCanReplaceEveryKeyTwice)
     EXPECT_TRUE(converges(5 * kS));
 }
 
+TEST_F(WriterAccount, ReaderAtQuotaThatMissedDeletionsTakesNewKeys)
+{
+    // Each request brings a few large entries, so it takes many to read the whole log.
+    cluster.configure = [](sl_config &c) {
+        c.kv_max_keys = 4 * kQuotaKeys;
+        sl_config_derive_kv_quotas(&c);
+        c.kv_max_member_bytes = 2 * kQuotaKeys * 900;
+        c.kv_max_bytes = 2 * c.kv_max_member_bytes;
+        c.state_bandwidth_limit = 50000;
+    };
+    start(2);
+    set_many(1, "old", 2 * kQuotaKeys, 1);
+    ASSERT_TRUE(converges(10 * kS));
+    cluster.reachable = [](int, int) { return false; };
+    delete_many(1, "old", 2 * kQuotaKeys);
+    cluster.run(kS);
+    set_many(1, "brief", 2 * kQuotaKeys, 1); // whose tombstones displace those of the old keys
+    cluster.run(kS);
+    delete_many(1, "brief", 2 * kQuotaKeys);
+    cluster.run(kS);
+    set_many(1, "new", 2 * kQuotaKeys, 800);
+    ASSERT_TRUE(sees_death(1, 2));
+    cluster.run(5 * kS);
+    cluster.reachable = [](int, int) { return true; };
+    EXPECT_TRUE(converges(200 * kS));
+}
+
 TEST_F(WriterAccount, FullStoreAcceptsTagsAndDrainOfEveryMember)
 {
     start(2);

@@ -46,7 +46,7 @@ class ForgedLog : public LogCluster
     }
     Bytes encode_request()
     {
-        const sl_position request = {engine(1)->self_id, 0, 0, 8, SL_FRAME_BYTES, false};
+        const sl_position request = {engine(1)->self_id, 0, 0, 8, SL_FRAME_BYTES};
         Bytes record(SL_POSITION_BYTES);
         sl_position_write(record.data(), &request);
         return record;
@@ -133,7 +133,7 @@ TEST_F(ForgedLog, ForgedRunThatWriterNeverSeesIsForgotten)
     sl_state_record entry = entry_of(1, "c");
     entry.run++;
     entry.word += 1000000000000ull << SL_ITEM_STATUS_BITS;
-    inject(3, 2, encode(entry), SL_FRAME_GOSSIP);
+    inject(1, 2, encode(entry), SL_FRAME_GOSSIP);
     ASSERT_EQ(get(2, 1, "key0"), "-");
     EXPECT_TRUE(converges(10 * kS));
 }
@@ -152,38 +152,6 @@ TEST_F(ForgedLog, WithdrawnFutureVersionDoesNotBlockRepair)
     write("b");
     heal();
     EXPECT_TRUE(converges(10 * kS));
-}
-
-TEST_F(ForgedLog, ConflictThatOutlivesWriterIsResolved)
-{
-    start(8);
-    write("a");
-    cluster.pause(1);
-    cluster.run(30 * kS);
-    replace_log(2, forge("afake"));
-    replace_log(3, forge("aevil"));
-    ASSERT_NE(get(2, 1, "a"), get(3, 1, "a"));
-    cluster.run(60 * kS);
-    for (int number = 3; number <= 8; number++)
-        EXPECT_EQ(get(number, 1, "a"), get(2, 1, "a")) << number;
-}
-
-TEST_F(ForgedLog, InconsistentValuesForgedAfterWriterDiesConverge)
-{
-    start(8);
-    write("a");
-    cluster.pause(1);
-    cluster.run(30 * kS);
-    for (int number : {2, 3}) {
-        const std::string text = key("a", number);
-        sl_state_record entry = forge(text);
-        entry.word += 1u << SL_ITEM_STATUS_BITS;
-        inject(4, number, encode(entry), SL_FRAME_GOSSIP);
-    }
-    ASSERT_NE(get(2, 1, "a"), get(3, 1, "a"));
-    cluster.run(60 * kS);
-    for (int number = 3; number <= 8; number++)
-        EXPECT_EQ(get(number, 1, "a"), get(2, 1, "a")) << number;
 }
 
 TEST_F(ForgedLog, SignedRelayCannotAlterRollBackOrResurrectKeys)

@@ -98,7 +98,7 @@ TEST_F(LogShares, RequestFloodLeavesStreamsMostOfTxLimit)
     start(3);
     set_many(2, "old", 100, 900);
     ASSERT_TRUE(converges(5 * kS));
-    const sl_position position = {engine(2)->self_id, 0, 0, UINT16_MAX, SL_FRAME_BYTES, false};
+    const sl_position position = {engine(2)->self_id, 0, 0, UINT16_MAX, SL_FRAME_BYTES};
     Bytes request(SL_POSITION_BYTES);
     sl_position_write(request.data(), &position);
     size_t served_bytes = 0, relayed_bytes = 0;

@@ -55,7 +55,7 @@ TEST_P(LogRepair, ReplicaBehindCollectionDropsOnlyDeletedKeys)
     ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 30 * kS));
     ASSERT_TRUE(converges(5 * kS));
     EXPECT_EQ(key_count(2), 100u);
-    EXPECT_EQ(changes(), (Counts{{SL_NODE_CHANGE_SET, 30}, {SL_NODE_CHANGE_REAPED, 100}}));
+    EXPECT_EQ(changes(), (Counts{{SL_NODE_CHANGE_SET, 30}, {SL_NODE_CHANGE_DELETED, 100}}));
 }
 
 TEST_P(LogRepair, ChurnInNearlyFullStoreRejectsNoWriteDespiteDeadPeer)

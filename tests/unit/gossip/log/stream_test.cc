@@ -34,9 +34,10 @@ class LogStream : public LogCluster
 TEST_F(LogStream, IdleWriterReachesAllPeersInOneNetworkDelayPerHop)
 {
     start(8);
+    const uint64_t max_delay_ns = cluster.delay_ns * 3 / 2;
     for (const char *value : {"1", "2", "3"}) {
         ASSERT_EQ(set(1, "load", value), 0);
-        cluster.run(cluster.delay_ns * 7 / 2);
+        cluster.run(3 * max_delay_ns);
         EXPECT_TRUE(all_read(1, "load", value));
         cluster.run(10 * kMs);
     }
@@ -139,6 +140,28 @@ TEST_F(LogStream, SaturatedLossyBottleneckCausesNoSuspicion)
         EXPECT_EQ(sl_word_incarnation(node->word()),
                   sl_word_incarnation(node->engine->fast.initial_word))
             << number;
+}
+
+TEST_F(LogStream, TransfersThatShareSlowLinksKeepTheirQueuesShort)
+{
+    start(3);
+    cluster.uplink_bytes_per_s = 250000;
+    uint64_t free_ns[4] = {}, max_queue_ns = 0;
+    cluster.tap = [&](const ClusterPacket &p) {
+        uint64_t &link_ns = free_ns[number_at(p.from)];
+        link_ns = std::max(link_ns, cluster.now()) + p.bytes.size() * kS / 250000;
+        max_queue_ns = std::max(max_queue_ns, link_ns - cluster.now());
+    };
+    for (int round = 0; round < 200; round++) {
+        if (round == 20) /* after slow start */
+            max_queue_ns = 0;
+        for (int i = 0; i < 3 * 100; i++)
+            ASSERT_EQ(
+                set(1 + i % 3, key("k", (round * 300 + i) % 1500), std::string(1000, (char)round)),
+                0);
+        cluster.run(100 * kMs);
+    }
+    EXPECT_LT(max_queue_ns, 90 * kMs);
 }
 
 TEST_F(LogStream, TagsAndHealthOvertakeBacklog)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/store/table/table.h"
+#include "lib/store/table/hashtable.h"
 
 #include <string.h>
 
@@ -14,7 +14,7 @@
 #define EPOCHS          16
 
 _Static_assert(SL_ID_VACANT + EPOCHS == 0, "every ID from SL_ID_VACANT on encodes a grace period");
-_Static_assert(SL_LINE_CELLS == 4, "sl_table_lookup_fast() compares four cells");
+_Static_assert(SL_LINE_CELLS == 4, "sl_hashtable_lookup_fast() compares four cells");
 
 static uint64_t load_id(const struct sl_cell *cell)
 {
@@ -26,13 +26,13 @@ static uint64_t load_word(const struct sl_cell *cell)
     return __atomic_load_n(&cell->word, __ATOMIC_ACQUIRE);
 }
 
-static uint64_t home_line(const struct sl_table *table, uint64_t id)
+static uint64_t home_line(const struct sl_hashtable *table, uint64_t id)
 {
-    return sl_table_home_index(table, id) / SL_LINE_CELLS;
+    return sl_hashtable_home_index(table, id) / SL_LINE_CELLS;
 }
 
 /* Return the index just past the last cell that can hold an item that hashes to `line`. */
-static uint64_t probe_range_end(const struct sl_table *table, uint64_t line)
+static uint64_t probe_range_end(const struct sl_hashtable *table, uint64_t line)
 {
     return (line + 1 + __atomic_load_n(&table->reach[line], __ATOMIC_ACQUIRE)) * SL_LINE_CELLS;
 }
@@ -52,8 +52,8 @@ static uint32_t probe_limit(uint32_t load_percent)
     return SL_MIN(lines, PROBE_LINES_MAX) * (uint32_t)SL_LINE_CELLS;
 }
 
-bool sl_table_create(struct sl_table *table, struct sl_arena *arena, uint32_t max_items,
-                     uint32_t load_percent)
+bool sl_hashtable_create(struct sl_hashtable *table, struct sl_arena *arena, uint32_t max_items,
+                         uint32_t load_percent)
 {
     SL_ASSERT(load_percent >= SL_LOAD_PERCENT_MIN && load_percent <= 95);
     SL_ASSERT(max_items >= 1 && max_items <= SL_MEMBERS_MAX);
@@ -76,7 +76,7 @@ bool sl_table_create(struct sl_table *table, struct sl_arena *arena, uint32_t ma
     return sl_occupancy_create(&table->occupancy, arena, table->cell_count) && is_allocated;
 }
 
-void sl_table_finish_clone(struct sl_table *table, const struct sl_table *from)
+void sl_hashtable_finish_clone(struct sl_hashtable *table, const struct sl_hashtable *from)
 {
     SL_ASSERT(table->cell_count == from->cell_count);
     table->overflow.root = from->overflow.root;
@@ -85,7 +85,7 @@ void sl_table_finish_clone(struct sl_table *table, const struct sl_table *from)
 /* ---- lookups ---- */
 
 /* Returns the overflow cell with the lowest ID in the range, or NULL if there is none. */
-static const struct sl_cell *find_first_overflow_cell(const struct sl_table *table,
+static const struct sl_cell *find_first_overflow_cell(const struct sl_hashtable *table,
                                                       uint64_t first_id, uint64_t last_id)
 {
     uint32_t slot;
@@ -93,14 +93,14 @@ static const struct sl_cell *find_first_overflow_cell(const struct sl_table *tab
     return is_found ? &table->cells[table->cell_count + slot] : NULL;
 }
 
-const struct sl_cell *sl_table_find(const struct sl_table *table, uint64_t id)
+const struct sl_cell *sl_hashtable_find(const struct sl_hashtable *table, uint64_t id)
 {
-    if (!sl_table_is_valid_id(id))
+    if (!sl_hashtable_is_valid_id(id))
         return NULL;
     /*
      * Search the home cache line first. Most items are there, which avoids a cache miss on reach[].
      */
-    const struct sl_cell *cell = table->cells + sl_table_home_index(table, id);
+    const struct sl_cell *cell = table->cells + sl_hashtable_home_index(table, id);
     for (uint32_t i = 0; i < SL_LINE_CELLS; i++, cell++) {
         const uint64_t cell_id = load_id(cell);
         if (cell_id == id)
@@ -116,9 +116,9 @@ const struct sl_cell *sl_table_find(const struct sl_table *table, uint64_t id)
     return find_first_overflow_cell(table, id, id);
 }
 
-uint64_t sl_table_lookup_slow(const struct sl_table *table, uint64_t id)
+uint64_t sl_hashtable_lookup_slow(const struct sl_hashtable *table, uint64_t id)
 {
-    const struct sl_cell *cell = sl_table_find(table, id);
+    const struct sl_cell *cell = sl_hashtable_find(table, id);
     return cell == NULL ? 0 : load_word(cell);
 }
 
@@ -129,7 +129,7 @@ uint64_t sl_table_lookup_slow(const struct sl_table *table, uint64_t id)
  * erased. Grace periods are counted modulo EPOCHS, so an old cell can look recent, which only
  * delays its reuse.
  */
-static bool is_cell_free(const struct sl_table *table, uint64_t id)
+static bool is_cell_free(const struct sl_hashtable *table, uint64_t id)
 {
     if (id < SL_ID_VACANT)
         return id == 0;
@@ -138,7 +138,7 @@ static bool is_cell_free(const struct sl_table *table, uint64_t id)
 }
 
 /* Stores the ID last, so that a reader that sees it also sees the word and the slot. */
-static void publish_cell(struct sl_table *table, uint64_t cell, uint64_t id, uint64_t word,
+static void publish_cell(struct sl_hashtable *table, uint64_t cell, uint64_t id, uint64_t word,
                          uint32_t slot)
 {
     __atomic_store_n(&table->slots[cell], slot, __ATOMIC_RELAXED);
@@ -147,10 +147,10 @@ static void publish_cell(struct sl_table *table, uint64_t cell, uint64_t id, uin
     table->slot_to_cell[slot] = SL_SLOT_IN_USE | (uint32_t)cell;
 }
 
-void sl_table_insert(struct sl_table *table, uint64_t id, uint64_t word, uint32_t slot)
+void sl_hashtable_insert(struct sl_hashtable *table, uint64_t id, uint64_t word, uint32_t slot)
 {
-    SL_ASSERT(sl_table_is_valid_id(id));
-    const uint64_t home = sl_table_home_index(table, id);
+    SL_ASSERT(sl_hashtable_is_valid_id(id));
+    const uint64_t home = sl_hashtable_home_index(table, id);
     for (uint64_t cell = home; cell < home + table->probe_limit; cell++) {
         if (!is_cell_free(table, table->cells[cell].id))
             continue;
@@ -166,14 +166,14 @@ void sl_table_insert(struct sl_table *table, uint64_t id, uint64_t word, uint32_
     sl_overflow_insert(&table->overflow, id, slot);
 }
 
-void sl_table_set_word(struct sl_table *table, uint32_t slot, uint64_t word)
+void sl_hashtable_set_word(struct sl_hashtable *table, uint32_t slot, uint64_t word)
 {
-    struct sl_cell *cell = sl_table_cell(table, slot);
+    struct sl_cell *cell = sl_hashtable_cell(table, slot);
     SL_ASSERT(cell != NULL);
     __atomic_store_n(&cell->word, word, __ATOMIC_RELEASE);
 }
 
-static bool line_has_displaced_item(const struct sl_table *table, uint64_t line, uint64_t home)
+static bool line_has_displaced_item(const struct sl_hashtable *table, uint64_t line, uint64_t home)
 {
     const struct sl_cell *cell = &table->cells[line * SL_LINE_CELLS];
     for (uint32_t i = 0; i < SL_LINE_CELLS; i++) {
@@ -183,7 +183,7 @@ static bool line_has_displaced_item(const struct sl_table *table, uint64_t line,
     return false;
 }
 
-static void shrink_probe_range(struct sl_table *table, uint64_t home)
+static void shrink_probe_range(struct sl_hashtable *table, uint64_t home)
 {
     uint8_t reach = table->reach[home];
     while (reach > 0 && !line_has_displaced_item(table, home + reach, home))
@@ -192,7 +192,7 @@ static void shrink_probe_range(struct sl_table *table, uint64_t home)
         __atomic_store_n(&table->reach[home], reach, __ATOMIC_RELEASE);
 }
 
-static bool is_block_empty(const struct sl_table *table, uint64_t cell)
+static bool is_block_empty(const struct sl_hashtable *table, uint64_t cell)
 {
     const uint64_t first = cell / SL_BLOCK_CELLS * SL_BLOCK_CELLS;
     for (uint64_t i = first; i < first + SL_BLOCK_CELLS && i < table->cell_count; i++) {
@@ -202,9 +202,9 @@ static bool is_block_empty(const struct sl_table *table, uint64_t cell)
     return true;
 }
 
-void sl_table_erase(struct sl_table *table, uint32_t slot)
+void sl_hashtable_erase(struct sl_hashtable *table, uint32_t slot)
 {
-    struct sl_cell *cell = sl_table_cell(table, slot);
+    struct sl_cell *cell = sl_hashtable_cell(table, slot);
     SL_ASSERT(cell != NULL);
     const uint64_t id = cell->id, index = (uint64_t)(cell - table->cells);
     __atomic_store_n(&cell->word, 0, __ATOMIC_RELEASE);
@@ -223,14 +223,14 @@ void sl_table_erase(struct sl_table *table, uint32_t slot)
 /* Iterates over the cells of an ID range in table order, which is only roughly the order of IDs.
  * It excludes the overflow area. */
 struct scan {
-    const struct sl_table *table;
+    const struct sl_hashtable *table;
     uint64_t first_id, last_id;
     uint64_t cell, end; /* the cells that remain to be read */
 };
 
 static void scan_set_last_id(struct scan *scan, uint64_t last_id)
 {
-    const struct sl_table *table = scan->table;
+    const struct sl_hashtable *table = scan->table;
     const uint64_t first_line = home_line(table, scan->first_id);
     uint64_t line = home_line(table, last_id), end = probe_range_end(table, line);
     /*
@@ -246,12 +246,12 @@ static void scan_set_last_id(struct scan *scan, uint64_t last_id)
     scan->end = end;
 }
 
-static struct scan scan_begin(const struct sl_table *table, uint64_t first_id, uint64_t last_id)
+static struct scan scan_begin(const struct sl_hashtable *table, uint64_t first_id, uint64_t last_id)
 {
     struct scan scan = {
         .table = table,
         .first_id = first_id == 0 ? 1 : first_id,
-        .cell = sl_occupancy_next(&table->occupancy, sl_table_home_index(table, first_id)),
+        .cell = sl_occupancy_next(&table->occupancy, sl_hashtable_home_index(table, first_id)),
     };
     scan_set_last_id(&scan, last_id);
     return scan;
@@ -274,59 +274,61 @@ static inline const struct sl_cell *scan_next(struct scan *scan, uint64_t *id)
 
 /* Adds a cell's item to a sorted batch, dropping the highest ID if the batch is full, and returns
  * the new count. Insertion sort suits the nearly sorted input. */
-static inline uint32_t insert_sorted(const struct sl_table *table, const struct sl_cell *cell,
-                                     uint64_t id, struct sl_table_item *items, uint32_t count)
+static inline uint32_t insert_sorted(const struct sl_hashtable *table, const struct sl_cell *cell,
+                                     uint64_t id, struct sl_hashtable_item *items, uint32_t count)
 {
-    const struct sl_table_item item = {id, load_word(cell), sl_table_slot(table, cell)};
+    const struct sl_hashtable_item item = {id, load_word(cell), sl_hashtable_slot(table, cell)};
     uint32_t at = count;
     while (at > 0 && items[at - 1].id > id)
         at--;
     /* An ID appears twice if it was erased and added again during the scan. */
-    if (item.word == 0 || at == SL_TABLE_READ_MAX || (at > 0 && items[at - 1].id == id))
+    if (item.word == 0 || at == SL_HASHTABLE_READ_MAX || (at > 0 && items[at - 1].id == id))
         return count;
-    count += count < SL_TABLE_READ_MAX;
+    count += count < SL_HASHTABLE_READ_MAX;
     for (uint32_t i = count - 1; i > at; i--)
         items[i] = items[i - 1];
     items[at] = item;
     return count;
 }
 
-uint32_t sl_table_read_range(const struct sl_table *table, uint64_t first_id, uint64_t last_id,
-                             struct sl_table_item *items)
+uint32_t sl_hashtable_read_range(const struct sl_hashtable *table, uint64_t first_id,
+                                 uint64_t last_id, struct sl_hashtable_item *items)
 {
     struct scan scan = scan_begin(table, first_id, last_id);
     const struct sl_cell *cell;
     uint32_t count = 0;
     uint64_t id;
     while ((cell = scan_next(&scan, &id)) != NULL) {
-        const bool was_full = count == SL_TABLE_READ_MAX;
+        const bool was_full = count == SL_HASHTABLE_READ_MAX;
         count = insert_sorted(table, cell, id, items, count);
-        if (!was_full && count == SL_TABLE_READ_MAX)
+        if (!was_full && count == SL_HASHTABLE_READ_MAX)
             scan_set_last_id(&scan, items[count - 1].id);
     }
     while ((cell = find_first_overflow_cell(table, first_id, last_id)) != NULL) {
         id = load_id(cell);
         count = insert_sorted(table, cell, id, items, count);
-        if (count == SL_TABLE_READ_MAX)
+        if (count == SL_HASHTABLE_READ_MAX)
             last_id = items[count - 1].id;
         first_id = id + 1;
     }
     return count;
 }
 
-void sl_table_prefetch_range(const struct sl_table *table, uint64_t first_id, uint64_t last_id)
+void sl_hashtable_prefetch_range(const struct sl_hashtable *table, uint64_t first_id,
+                                 uint64_t last_id)
 {
-    uint64_t at = sl_table_home_index(table, first_id), last = sl_table_home_index(table, last_id);
-    /* Prefetch enough cells to hold SL_TABLE_READ_MAX items if the table is half full. */
-    const uint64_t end = at + 2 * SL_TABLE_READ_MAX;
+    uint64_t at = sl_hashtable_home_index(table, first_id),
+             last = sl_hashtable_home_index(table, last_id);
+    /* Prefetch enough cells to hold SL_HASHTABLE_READ_MAX items if the table is half full. */
+    const uint64_t end = at + 2 * SL_HASHTABLE_READ_MAX;
     for (; at < end && at <= last; at += SL_LINE_CELLS) {
         __builtin_prefetch(&table->cells[at]);
         __builtin_prefetch(&table->slots[at]);
     }
 }
 
-void sl_table_visit(const struct sl_table *table, uint64_t first_id, uint64_t last_id,
-                    void (*visit)(void *context, uint64_t id, uint64_t word), void *context)
+void sl_hashtable_visit(const struct sl_hashtable *table, uint64_t first_id, uint64_t last_id,
+                        void (*visit)(void *context, uint64_t id, uint64_t word), void *context)
 {
     struct scan scan = scan_begin(table, first_id, last_id);
     const struct sl_cell *cell;

@@ -17,7 +17,7 @@
  * overflow area (overflow.h), in the cell at cell_count + its slot.
  *
  * Only the store's writer may modify the table. Any RCU reader may call the other functions,
- * except sl_table_cell().
+ * except sl_hashtable_cell().
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -46,7 +46,7 @@ struct sl_cell {
 
 #define SL_LINE_CELLS (SL_CACHE_LINE / sizeof(struct sl_cell))
 
-struct sl_table {
+struct sl_hashtable {
     /* Shared with readers. */
     struct sl_cell *cells;
     uint64_t line_count;  /* number of cache lines that IDs hash to */
@@ -68,7 +68,7 @@ struct sl_table {
 };
 
 /* IDs that mark unused and vacant cells cannot be stored. */
-static inline bool sl_table_is_valid_id(uint64_t id)
+static inline bool sl_hashtable_is_valid_id(uint64_t id)
 {
     return id != 0 && id < SL_ID_VACANT;
 }
@@ -77,31 +77,32 @@ static inline bool sl_table_is_valid_id(uint64_t id)
  * Returns false during a sizing dry run or if the arena is too small. `load_percent` must be 5 to
  * 95.
  */
-bool sl_table_create(struct sl_table *table, struct sl_arena *arena, uint32_t max_items,
-                     uint32_t load_percent);
+bool sl_hashtable_create(struct sl_hashtable *table, struct sl_arena *arena, uint32_t max_items,
+                         uint32_t load_percent);
 
-static inline uint64_t sl_table_home_index(const struct sl_table *table, uint64_t id)
+static inline uint64_t sl_hashtable_home_index(const struct sl_hashtable *table, uint64_t id)
 {
     return (uint64_t)(((unsigned __int128)id * table->line_count) >> 64) * SL_LINE_CELLS;
 }
 
 /* Return the cell of an ID, or NULL if it is not in the table. Safe for RCU readers. */
-const struct sl_cell *sl_table_find(const struct sl_table *table, uint64_t id);
+const struct sl_cell *sl_hashtable_find(const struct sl_hashtable *table, uint64_t id);
 
 /*
- * Slow path of sl_table_word(): return the state word, or 0 if the ID is absent. Safe for RCU
+ * Slow path of sl_hashtable_word(): return the state word, or 0 if the ID is absent. Safe for RCU
  * readers.
  */
-uint64_t sl_table_lookup_slow(const struct sl_table *table, uint64_t id);
+uint64_t sl_hashtable_lookup_slow(const struct sl_hashtable *table, uint64_t id);
 
 /*
  * Search only the cache line that the ID hashes to, selecting among its four cells without
  * branches. Returns false if the caller must do a full lookup. For a reserved ID, a match sets
  * *word to 0, because the cell is a free one that the writer may be filling. Safe for RCU readers.
  */
-static inline bool sl_table_lookup_fast(const struct sl_table *table, uint64_t id, uint64_t *word)
+static inline bool sl_hashtable_lookup_fast(const struct sl_hashtable *table, uint64_t id,
+                                            uint64_t *word)
 {
-    const struct sl_cell *cell = table->cells + sl_table_home_index(table, id);
+    const struct sl_cell *cell = table->cells + sl_hashtable_home_index(table, id);
     uint64_t at = __atomic_load_n(&cell[1].id, __ATOMIC_ACQUIRE) == id;
     at += 2 * (uint64_t)(__atomic_load_n(&cell[2].id, __ATOMIC_ACQUIRE) == id);
     at += 3 * (uint64_t)(__atomic_load_n(&cell[3].id, __ATOMIC_ACQUIRE) == id);
@@ -109,100 +110,102 @@ static inline bool sl_table_lookup_fast(const struct sl_table *table, uint64_t i
     if (__builtin_expect(__atomic_load_n(&cell->id, __ATOMIC_ACQUIRE) != id, 0))
         return false;
     uint64_t stored = __atomic_load_n(&cell->word, __ATOMIC_ACQUIRE);
-    *word = sl_table_is_valid_id(id) ? stored : 0;
+    *word = sl_hashtable_is_valid_id(id) ? stored : 0;
     return true;
 }
 
-static inline uint64_t sl_table_word(const struct sl_table *table, uint64_t id)
+static inline uint64_t sl_hashtable_word(const struct sl_hashtable *table, uint64_t id)
 {
     uint64_t word;
-    return sl_table_lookup_fast(table, id, &word) ? word : sl_table_lookup_slow(table, id);
+    return sl_hashtable_lookup_fast(table, id, &word) ? word : sl_hashtable_lookup_slow(table, id);
 }
 
 /* Prefetch the cache line that the ID hashes to. Safe for RCU readers. */
-static inline void sl_table_prefetch(const struct sl_table *table, uint64_t id)
+static inline void sl_hashtable_prefetch(const struct sl_hashtable *table, uint64_t id)
 {
-    __builtin_prefetch(table->cells + sl_table_home_index(table, id));
+    __builtin_prefetch(table->cells + sl_hashtable_home_index(table, id));
 }
 
 /*
  * Prefetch the cache line after the one that the ID hashes to, because linear probing puts most
  * displaced items there. Safe for RCU readers.
  */
-static inline void sl_table_prefetch_next_line(const struct sl_table *table, uint64_t id)
+static inline void sl_hashtable_prefetch_next_line(const struct sl_hashtable *table, uint64_t id)
 {
-    __builtin_prefetch(table->cells + sl_table_home_index(table, id) + SL_LINE_CELLS);
+    __builtin_prefetch(table->cells + sl_hashtable_home_index(table, id) + SL_LINE_CELLS);
 }
 
 /* Amount of a server core's L2 cache that is assumed to be available for the table. */
-#define SL_TABLE_CACHED_BYTES (1u << 20)
+#define SL_HASHTABLE_CACHED_BYTES (1u << 20)
 
 /* Return whether the table is large enough for prefetching to pay off. */
-static inline bool sl_table_exceeds_cache(const struct sl_table *table)
+static inline bool sl_hashtable_exceeds_cache(const struct sl_hashtable *table)
 {
-    return table->cell_count > SL_TABLE_CACHED_BYTES / sizeof(struct sl_cell);
+    return table->cell_count > SL_HASHTABLE_CACHED_BYTES / sizeof(struct sl_cell);
 }
 
 /* Return the slot of a cell. Safe for RCU readers. */
-static inline uint32_t sl_table_slot(const struct sl_table *table, const struct sl_cell *cell)
+static inline uint32_t sl_hashtable_slot(const struct sl_hashtable *table,
+                                         const struct sl_cell *cell)
 {
     return __atomic_load_n(&table->slots[cell - table->cells], __ATOMIC_RELAXED);
 }
 
 /* Return the cell of a slot, or NULL if the slot is free. Writer thread only. */
-static inline struct sl_cell *sl_table_cell(const struct sl_table *table, uint32_t slot)
+static inline struct sl_cell *sl_hashtable_cell(const struct sl_hashtable *table, uint32_t slot)
 {
     uint32_t entry = table->slot_to_cell[slot];
     return entry & SL_SLOT_IN_USE ? table->cells + (entry & ~SL_SLOT_IN_USE) : NULL;
 }
 
-struct sl_table_item {
+struct sl_hashtable_item {
     uint64_t id, word;
     uint32_t slot;
 };
 
 /*
- * Read the first SL_TABLE_READ_MAX items (about one frame's worth) of first_id..last_id in ID
+ * Read the first SL_HASHTABLE_READ_MAX items (about one frame's worth) of first_id..last_id in ID
  * order, and return their number. `first_id` must not be 0. Safe for RCU readers.
  */
-#define SL_TABLE_READ_MAX 48
-uint32_t sl_table_read_range(const struct sl_table *table, uint64_t first_id, uint64_t last_id,
-                             struct sl_table_item *items);
+#define SL_HASHTABLE_READ_MAX 48
+uint32_t sl_hashtable_read_range(const struct sl_hashtable *table, uint64_t first_id,
+                                 uint64_t last_id, struct sl_hashtable_item *items);
 
-/* Prefetches what sl_table_read_range() reads first. Safe for RCU readers. */
-void sl_table_prefetch_range(const struct sl_table *table, uint64_t first_id, uint64_t last_id);
+/* Prefetches what sl_hashtable_read_range() reads first. Safe for RCU readers. */
+void sl_hashtable_prefetch_range(const struct sl_hashtable *table, uint64_t first_id,
+                                 uint64_t last_id);
 
 /*
  * Call `visit` for each item in first_id..last_id, in unspecified order. Items in the overflow area
  * are skipped. Safe for RCU readers.
  */
-void sl_table_visit(const struct sl_table *table, uint64_t first_id, uint64_t last_id,
-                    void (*visit)(void *context, uint64_t id, uint64_t word), void *context);
+void sl_hashtable_visit(const struct sl_hashtable *table, uint64_t first_id, uint64_t last_id,
+                        void (*visit)(void *context, uint64_t id, uint64_t word), void *context);
 
 /* Finish cloning `from`, which has the same parameters, after the caller has copied its arrays. */
-void sl_table_finish_clone(struct sl_table *table, const struct sl_table *from);
+void sl_hashtable_finish_clone(struct sl_hashtable *table, const struct sl_hashtable *from);
 
 /* Inserts a valid ID that is not in the table. Writer thread only. */
-void sl_table_insert(struct sl_table *table, uint64_t id, uint64_t word, uint32_t slot);
+void sl_hashtable_insert(struct sl_hashtable *table, uint64_t id, uint64_t word, uint32_t slot);
 
 /* Set the state word of the item in a slot. Writer thread only. */
-void sl_table_set_word(struct sl_table *table, uint32_t slot, uint64_t word);
+void sl_hashtable_set_word(struct sl_hashtable *table, uint32_t slot, uint64_t word);
 
 /*
  * Erase the item in a slot. The caller may then overwrite slot_to_cell[slot]. Writer thread only.
  */
-void sl_table_erase(struct sl_table *table, uint32_t slot);
+void sl_hashtable_erase(struct sl_hashtable *table, uint32_t slot);
 
 /*
  * Begin or end the grace period for the cells erased so far. Periods must not overlap. Writer
  * thread only.
  */
-static inline void sl_table_begin_grace_period(struct sl_table *table)
+static inline void sl_hashtable_begin_grace_period(struct sl_hashtable *table)
 {
     table->epoch++;
     table->in_grace_period = true;
 }
-static inline void sl_table_end_grace_period(struct sl_table *table)
+static inline void sl_hashtable_end_grace_period(struct sl_hashtable *table)
 {
     table->in_grace_period = false;
 }

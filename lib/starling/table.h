@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/**
+ * @file
+ * Tables: values that belong to a failover group, such as the sessions of a load balancer.
+ *
+ * Only the group's owner writes its table, and only its candidates store it. The next owner
+ * continues from the best copy that it can reach. Enable one with sl_owner_group::table. The
+ * functions of burst.h do the rest: write with the table's term, and look values up or follow them
+ * with its ID in place of a member ID. The functions of state.h that read values accept it too.
+ *
+ * @par Thread safety
+ * Any thread can call these functions. They do not block.
+ */
+#include <starling/owner.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/** Maximum number of a node's groups that have a table. */
+#define SL_TABLES_MAX 16
+
+/**
+ * Get the current term: the period for which this node has owned the group without interruption.
+ *
+ * A write names its term, and fails with -ESTALE in any other, so a thread that has stalled cannot
+ * undo what another owner has done meanwhile. When a term begins, the changes of the previous
+ * owners are already queued for every subscription. Writes that are in a write queue when it ends
+ * are still applied.
+ *
+ * @param node
+ *   Node handle.
+ * @param group
+ *   Group index.
+ * @return
+ *   The value for sl_write::term, or 0 if this node does not own the group or has no such table.
+ */
+uint32_t sl_table_term(const struct sl_node *node, uint32_t group);
+
+/** The state of one candidate's copy of a table. Later versions may add values. */
+enum sl_copy_state {
+    /** Nothing recent is known about the copy, or it gets nothing from the owner. */
+    SL_COPY_UNKNOWN,
+    /** The copy is being transferred or repaired. */
+    SL_COPY_INCOMPLETE,
+    /** The candidate has no space for all keys. */
+    SL_COPY_NO_SPACE,
+    /** The copy was verified, but has lacked changes for more than a second. */
+    SL_COPY_BEHIND,
+    /** The copy has recently matched the owner's, or is the owner's. */
+    SL_COPY_VERIFIED,
+};
+
+/**
+ * Get the name of a copy's state.
+ *
+ * @param state
+ *   A value of #sl_copy_state.
+ * @return
+ *   A static string such as "behind", or "unknown" if @p state is not recognized.
+ */
+const char *sl_copy_state_name(uint64_t state);
+
+/** One candidate's copy of a table. This layout will never change. */
+struct sl_table_copy {
+    /** A value of #sl_copy_state. */
+    uint64_t state;
+    /** The copy has the effect of all writes up to this version. */
+    uint64_t acknowledged;
+    /** How long the copy has lacked a change, in nanoseconds. It can be low by half. */
+    uint64_t lag_ns;
+};
+
+/** The state of a table. The fields are not read atomically as a whole. */
+struct sl_table_status {
+    /** Set to `sizeof(struct sl_table_status)`; see version.h. */
+    size_t size_bytes;
+    /** The table's ID, which stands in for a member ID in lookups and changes. It is constant. */
+    uint64_t id;
+    /** The result of sl_table_term(), to which `version` and `acknowledged` belong. */
+    uint64_t term;
+    /** The version of the latest change that this node has. Versions increase during a term. */
+    uint64_t version;
+    /**
+     * On the owner, the version that all other live candidates have acknowledged. It does not
+     * advance while there is none. To know that a write is safe, read `version` after it has been
+     * applied, and wait until this field reaches that value in the same term.
+     */
+    uint64_t acknowledged;
+    /** Number of keys. */
+    uint64_t keys;
+    /** The quota of keys. */
+    uint64_t max_keys;
+    /** Total size of the keys and values, in bytes. */
+    uint64_t bytes;
+    /** The quota of bytes. */
+    uint64_t max_bytes;
+    /** Number of terms that this node began without a verified copy, so that keys may be lost. */
+    uint64_t unverified_terms;
+    /** Number of keys that it had when the last of those began. */
+    uint64_t unverified_keys;
+    /** Total number of keys that this node dropped or rolled back to follow a new owner. */
+    uint64_t diverged_keys;
+    /** The copies, in the order of the candidates. A standby knows only its own. */
+    struct sl_table_copy copies[SL_OWNER_CANDIDATES_MAX];
+};
+
+/**
+ * Get the state of a group's table.
+ *
+ * @param node
+ *   Node handle.
+ * @param group
+ *   Group index.
+ * @param[in,out] status
+ *   Receives the state. Set its `size_bytes` first.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -ENOENT: The group has no table, or this node is not one of its candidates.
+ *   - -EINVAL: `size_bytes` is invalid.
+ */
+int sl_table_get_status(const struct sl_node *node, uint32_t group, struct sl_table_status *status);
+
+#ifdef __cplusplus
+}
+#endif

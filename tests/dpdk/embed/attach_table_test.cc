@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Write queues that feed a group's table. */
+#include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/embed/mirror.h"
+
+namespace attach_test
+{
+/* Nodes a and b are a pair, of which a is the owner. */
+class TableQueue : public DpdkAttach
+{
+  protected:
+    void SetUp() override
+    {
+        node[0].ownership = node[1].ownership = &ownership;
+        form_cluster();
+        clock_offset_ns = SL_OWNER_LEASE_NS_MAX; /* skip the wait after startup */
+        ASSERT_TRUE(until([&] { return status(0).term != 0 || status(1).term != 0; }));
+        ASSERT_TRUE(until([&] {
+            return sl_owner_hand_over(sl_dpdk_node(dpdk[0]), 0, 0, "a") == -EALREADY &&
+                   status(0).copies[1].state == SL_COPY_VERIFIED;
+        }));
+        term = sl_table_term(sl_dpdk_node(dpdk[0]), 0);
+        const auto record = [](void *context, const sl_write *, int error) {
+            static_cast<std::vector<int> *>(context)->push_back(error);
+        };
+        ASSERT_EQ(sl_write_queue_create(dpdk[0], 0, record, &errors, &queue), 0);
+    }
+
+    static uint64_t read_clock(void *self)
+    {
+        const auto now = std::chrono::steady_clock::now().time_since_epoch();
+        return (uint64_t)std::chrono::nanoseconds(now).count() +
+               static_cast<TableQueue *>(self)->clock_offset_ns;
+    }
+
+    sl_table_status status(int i)
+    {
+        auto out = Sized<sl_table_status>();
+        EXPECT_EQ(sl_table_get_status(sl_dpdk_node(dpdk[i]), 0, &out), 0);
+        return out;
+    }
+
+    void enqueue(unsigned count)
+    {
+        for (unsigned i = 0; i < count; i++) {
+            const std::string name = "k" + std::to_string(next_key++);
+            sl_write write = SetWrite(name, "1");
+            write.is_in_table = true;
+            write.term = term;
+            ASSERT_EQ(sl_write_queue_enqueue_burst(queue, &write, 1), 1u);
+        }
+    }
+
+    uint64_t clock_offset_ns = 0;
+    sl_owner_group group = {
+        sizeof(group), "vip", SL_QUORUM_OPTIONAL, 0, 0, 2, {{"a", 2}, {"b", 1}}, {}, {}, "sessions",
+        10000,         0};
+    sl_ownership_config ownership = {sizeof(ownership),
+                                     SL_OWNER_LEASE_NS_MAX,
+                                     {1, 2, {"a", "b"}},
+                                     &group,
+                                     1,
+                                     this,
+                                     read_clock,
+                                     nullptr};
+    sl_write_queue *queue = nullptr;
+    uint32_t term = 0;
+    unsigned next_key = 0;
+    std::vector<int> errors;
+};
+
+TEST_F(TableQueue, WritesAreAcknowledgedOnlyOnceStandbyHasThem)
+{
+    for (const uint64_t total : {100u, 200u}) {
+        is_paused[1] = true;
+        enqueue(100);
+        ASSERT_TRUE(until([&] { return sl_write_queue_poll(queue); }));
+        EXPECT_EQ(sl_write_queue_acknowledged(queue, term), total - 100);
+        is_paused[1] = false;
+        ASSERT_TRUE(until([&] { return sl_write_queue_acknowledged(queue, term) == total; }));
+        EXPECT_EQ(status(1).keys, total);
+    }
+}
+
+TEST_F(TableQueue, HandoverIncludesQueuedWritesAndRejectsLaterOnes)
+{
+    ASSERT_TRUE(until([&] { return sl_node_drain(sl_dpdk_node(dpdk[0]), 0, true) == 0; }));
+    ASSERT_TRUE(until([&] {
+        if (status(0).term != 0)
+            enqueue(10);
+        return status(1).term != 0;
+    }));
+    EXPECT_EQ(status(1).keys, next_key);
+    enqueue(1);
+    ASSERT_TRUE(until([&] { return sl_write_queue_poll(queue); }));
+    EXPECT_EQ(errors, std::vector<int>{-ESTALE});
+}
+} // namespace attach_test
