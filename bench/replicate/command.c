@@ -38,7 +38,7 @@ static struct {
     const char *port, *address, *peer, *key_file, *loads;
     uint32_t role, nodes, writers, peer_number, keys, window, trial_ms, repetitions;
     struct bench_files files;
-    bool churn, sign, default_limits, write_queue, json, no_huge;
+    bool churn, sign, table, default_limits, write_queue, json, no_huge;
 } options = {.port = "memif",
              .loads = "peak,90%,50%,10%,1000",
              .nodes = 2,
@@ -55,7 +55,9 @@ static const struct bench_option option_table[] = {
     {"writers", BENCH_OPTION_NUMBER, &options.writers, 1, BENCH_PEERS_MAX, NULL,
      "nodes that share the keys and the load; default 1, and at most all but the reader"},
     {"sign", BENCH_OPTION_FLAG, &options.sign, 0, 0, NULL,
-     "sign and verify each update; the same on all nodes"},
+     "enable signing, which covers each update outside of a table; the same on all nodes"},
+    {"table", BENCH_OPTION_FLAG, &options.table, 0, 0, NULL,
+     "write to the table of a failover group of two nodes; the same on both"},
     {"default-limits", BENCH_OPTION_FLAG, &options.default_limits, 0, 0, NULL,
      "keep the bandwidth limits of the lan profile; the same on all nodes"},
     {"keys", BENCH_OPTION_NUMBER, &options.keys, 1000, 4000000, NULL,
@@ -140,6 +142,8 @@ static void check_node_counts(void)
              options.writers, options.nodes - 1);
     if (options.nodes > 2 && (options.role == ROLE_READER || strcmp(options.port, "udp") != 0))
         errx(2, "--nodes %u requires --port udp, without --role", options.nodes);
+    if (options.nodes > 2 && options.table)
+        errx(2, "--table requires --nodes 2");
 }
 
 static void parse_port(struct sl_port_spec *spec)
@@ -225,16 +229,18 @@ static void exec_peer(const struct bench_replica *reader, uint32_t peer, int key
     snprintf(keys, sizeof(keys), "--keys=%u", reader->keys);
     snprintf(nodes, sizeof(nodes), "--nodes=%u", reader->nodes);
     snprintf(number, sizeof(number), "--peer-number=%u", peer);
-    const char *flags[3] = {NULL}, **flag = flags;
+    const char *flags[4] = {NULL}, **flag = flags;
     if (!reader->hugepages)
         *flag++ = "--no-huge";
     if (reader->signs)
         *flag++ = "--sign";
+    if (reader->has_table)
+        *flag++ = "--table";
     if (reader->has_default_limits)
         *flag++ = "--default-limits";
     execl("/proc/self/exe", "starling-bench", "replicate", "--role=writer", "--port", port,
           "--peer", seed, "--key-file", key_file, keys, nodes, number, flags[0], flags[1], flags[2],
-          NULL);
+          flags[3], NULL);
 }
 
 static pid_t spawn_peer(const struct bench_replica *reader, uint32_t peer)
@@ -347,10 +353,10 @@ static void print_json(const struct bench_replica *replica, const struct load *l
     json_t *rows = json_array();
     for (uint32_t i = 0; i < count; i++)
         json_array_append_new(rows, load_json(&loads[i]));
-    json_t *result =
-        json_pack("{s:s, s:s%, s:i, s:i, s:b, s:b}", "kind", "replicate", "port", options.port,
-                  strcspn(options.port, ":"), "nodes", options.nodes, "writers", options.writers,
-                  "signed", options.sign, "default_limits", options.default_limits);
+    json_t *result = json_pack("{s:s, s:s%, s:i, s:i, s:b, s:b, s:b}", "kind", "replicate", "port",
+                               options.port, strcspn(options.port, ":"), "nodes", options.nodes,
+                               "writers", options.writers, "signed", options.sign, "table",
+                               options.table, "default_limits", options.default_limits);
     json_t *trials = json_pack(
         "{s:i, s:i, s:b, s:b, s:b, s:b, s:i, s:i, s:I, s:o}", "keys", options.keys, "window",
         options.window, "churn", options.churn, "write_queue", options.write_queue, "hugepages",
@@ -374,11 +380,11 @@ static void print_text(const struct bench_replica *replica, const struct load *l
                        uint32_t count, uint64_t compared_keys)
 {
     uint64_t clock_error_ns = 0;
-    printf("%s %u keys%s over %.*s: encrypted, %s hugepages, %u trials of %u ms\n",
+    printf("%s %u keys%s%s over %.*s: encrypted, %s hugepages, %u trials of %u ms\n",
            options.churn ? "Creating and deleting" : "Overwriting", options.keys,
-           options.write_queue ? " through a write queue" : "", (int)strcspn(options.port, ":"),
-           options.port, replica->hugepages ? "with" : "without", options.repetitions,
-           options.trial_ms);
+           options.table ? " of a table" : "", options.write_queue ? " through a write queue" : "",
+           (int)strcspn(options.port, ":"), options.port, replica->hugepages ? "with" : "without",
+           options.repetitions, options.trial_ms);
     printf("  %u nodes, of which %u write%s, %s, %s bandwidth limits\n", options.nodes,
            options.writers, options.writers == 1 ? "s" : "", options.sign ? "signed" : "unsigned",
            options.default_limits ? "with the default" : "without");
@@ -447,10 +453,11 @@ static int run_replicate(char **argv)
     static struct load loads[LOADS_MAX];
     const uint32_t count = parse_loads(loads);
     check_node_counts();
+    const bool signs_updates = options.sign && !options.table;
     if (options.keys == 0)
-        options.keys = options.sign ? SIGNED_KEYS : KEYS;
+        options.keys = signs_updates ? SIGNED_KEYS : KEYS;
     if (options.window == 0)
-        options.window = options.sign ? SIGNED_WINDOW : WINDOW;
+        options.window = signs_updates ? SIGNED_WINDOW : WINDOW;
     replica = (struct bench_replica){
         .role = options.role == ROLE_WRITER ? BENCH_THREAD_WRITER : BENCH_THREAD_READER,
         .keys = options.keys,
@@ -458,6 +465,7 @@ static int run_replicate(char **argv)
         .peer = options.peer_number,
         .hugepages = !options.no_huge,
         .signs = options.sign,
+        .has_table = options.table,
         .has_default_limits = options.default_limits,
         .argv = argv,
     };

@@ -61,6 +61,33 @@ static void generate_node_key(char text[SL_CREDENTIAL_BYTES])
         errx(1, "cannot generate a signing key");
 }
 
+static uint64_t read_clock(void *context)
+{
+    (void)context;
+    return bench_now_ns();
+}
+
+/* The writer takes the group from a reader that has started first. */
+static const struct sl_ownership_config *configure_group(uint32_t max_keys)
+{
+    static struct sl_owner_group group = {.size_bytes = sizeof(group),
+                                          .name = "bench",
+                                          .quorum = SL_QUORUM_OPTIONAL,
+                                          .preempt_delay_ns = SL_MILLISECOND_NS,
+                                          .candidate_count = 2,
+                                          .candidates = {{"peer0", 2}, {"reader", 1}},
+                                          .table = "bench"};
+    static const struct sl_ownership_config ownership = {
+        .size_bytes = sizeof(ownership),
+        .lease_duration_ns = SL_OWNER_LEASE_NS_MAX,
+        .voters = {.version = 1, .count = 2, .names = {"peer0", "reader"}},
+        .groups = &group,
+        .group_count = 1,
+        .read_clock = read_clock};
+    group.table_max_keys = max_keys;
+    return &ownership;
+}
+
 static void create_node(struct bench_replica *replica)
 {
     char max_keys[48], max_member_keys[48], name[16] = "reader", node_key[SL_CREDENTIAL_BYTES];
@@ -80,6 +107,7 @@ static void create_node(struct bench_replica *replica)
         .node_key = replica->signs ? node_key : NULL,
         .keys = replica->cluster_keys,
         .settings = replica->has_default_limits ? &settings[2] : settings,
+        .ownership = replica->has_table ? configure_group(capacity) : NULL,
     };
     *(sl_endpoint_is_v4(&replica->address) ? &options.v4 : &options.v6) = replica->address;
     if (replica->spec.kind == SL_PORT_UDP)

@@ -31,7 +31,7 @@ struct bench_replica {
     uint32_t keys; /* of all writers together */
     uint32_t nodes;
     uint32_t peer; /* this node's number, unless it is the reader */
-    bool hugepages, signs, has_default_limits;
+    bool hugepages, signs, has_table, has_default_limits;
     char **argv;
 
     cpu_set_t cpus; /* the affinity with which the process started */

@@ -15,6 +15,7 @@ struct load {
     struct bench_request request;
     uint32_t peer;
     uint32_t keys; /* this writer's share */
+    uint32_t term; /* 0 without a table */
     uint64_t start_ns, end_ns;
     uint64_t planned, attempted, rejected; /* writes of this request */
     uint64_t first_serial;                 /* accepted writes of earlier requests */
@@ -134,6 +135,8 @@ static bool write_burst(struct writer *writer, uint64_t now_ns)
                                       .name_bytes = sizeof(keys[i]),
                                       .value = &values[i],
                                       .value_bytes = sizeof(values[i]),
+                                      .term = load->term,
+                                      .is_in_table = load->term != 0,
                                       .type = choose_write(load, write, &keys[i].index)};
     }
     const unsigned consumed = submit_writes(writer, writes, count, now_ns);
@@ -229,6 +232,19 @@ static bool has_all_updates(const struct writer *writer)
                                      writer->request.number - 1);
 }
 
+static bool can_write(const struct writer *writer)
+{
+    return !writer->replica->has_table || sl_table_term(writer->replica->node, 0) != 0;
+}
+
+/* A table has a stream of its own, which the reply could overtake. */
+static bool is_table_acknowledged(const struct writer *writer)
+{
+    struct sl_table_status status = {.size_bytes = sizeof(status)};
+    return sl_table_get_status(writer->replica->node, 0, &status) != 0 ||
+           status.acknowledged >= status.version;
+}
+
 static void poll_until(struct writer *writer, bool (*condition)(const struct writer *),
                        const char *awaited)
 {
@@ -244,9 +260,12 @@ static void poll_until(struct writer *writer, bool (*condition)(const struct wri
 static void run_load(struct writer *writer)
 {
     const bool uses_queue = writer->request.uses_queue;
+    poll_until(writer, can_write, "the lease");
+    writer->load.term = sl_table_term(writer->replica->node, 0);
     writer->usage_start = bench_replica_usage_start(writer->replica, uses_queue);
     plan_load(&writer->load, &writer->request, writer->replica->keys);
     (uses_queue ? write_from_producer : write_from_worker)(writer);
+    poll_until(writer, is_table_acknowledged, "an acknowledgment");
 }
 
 static struct bench_reply serve_request(struct writer *writer)

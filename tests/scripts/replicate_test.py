@@ -51,6 +51,10 @@ class Replicate(unittest.TestCase):
         load, = self.measure("--port=udp", "--sign", "--loads=peak")
         self.assertGreater(load["wire_bytes"], 16 + 32 + 64)
 
+    def test_updates_of_a_signed_table_carry_no_signature(self):
+        load, = self.measure("--port=udp", "--sign", "--table", "--loads=peak")
+        self.assertLess(load["wire_bytes"], 16 + 32 + 64)
+
     @requires_root
     def test_latency_excludes_the_offset_of_the_writers_clock(self):
         if not Path("/proc/self/ns/time").exists():
