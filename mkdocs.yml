@@ -94,5 +94,6 @@ nav:
       - Wire protocol: source/lib/wire/WIRE.md
       - Control protocol: source/ports/management/control/PROTOCOL.md
       - Benchmarks: source/bench/README.md
+      - Benchmark results: source/bench/RESULTS.md
       - Simulator: source/bench/sim/README.md
       - Contributing: source/CONTRIBUTING.md

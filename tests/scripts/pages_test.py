@@ -1,13 +1,16 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Tests scripts/dev/pages.py."""
+"""Tests scripts/dev/pages.py, and the tables of the performance page."""
+import re
+import runpy
 import subprocess
 import sys
 import tempfile
 import unittest
 from pathlib import Path
 
-CHECK = Path(__file__).resolve().parents[2] / "scripts/dev/pages.py"
+ROOT = Path(__file__).resolve().parents[2]
+CHECK = ROOT / "scripts/dev/pages.py"
 
 
 def run_check(task="", more=()):
@@ -19,6 +22,10 @@ def run_check(task="", more=()):
         run = subprocess.run([sys.executable, CHECK, directory], capture_output=True, text=True, check=False)
     assert (run.returncode != 0) == bool(run.stderr), run
     return run.stderr
+
+
+def generated_tables(page):
+    return dict(re.findall(r"(?s)<!-- table (\w+) -->\n\n(.*?)\n\n<!-- end table -->", (ROOT / page).read_text(encoding="utf-8")))
 
 
 class Pages(unittest.TestCase):
@@ -35,6 +42,12 @@ class Pages(unittest.TestCase):
 
     def test_refuses_a_page_that_is_not_in_the_navigation(self):
         self.assertIn("docs/more.md is not in the navigation", run_check(more=[("docs/more.md", "")]))
+
+    def test_performance_page_has_excerpts_of_the_complete_results(self):
+        generator = runpy.run_path(str(ROOT / "scripts/bench/performance-page"))
+        complete, shown = generated_tables("bench/RESULTS.md"), generated_tables("docs/performance.md")
+        for name, (source, columns, rows) in generator["EXCERPTS"].items():
+            self.assertEqual(shown[name], generator["excerpt"](complete[source], columns, rows))
 
 
 if __name__ == "__main__":
