@@ -23,8 +23,10 @@ nav:
   - Getting started:
       - Overview: index.md
       - Quickstart: quickstart.md
-      - Installation: installation.md
-      - Configuration: configuration.md
+      - DPDK tutorial: dpdk.md
+      - Embedding: embedding.md
+      - Session replication: session-replication.md
+      - Known limitations: limitations.md
   - Concepts:
       - How gossip works: how-gossip-works.md
       - Cluster membership: membership.md
@@ -32,11 +34,12 @@ nav:
       - Network partitions and split brain: partitions.md
       - When a node stops serving: availability.md
       - Security overview: security.md
-      - Multipath networks: multipath.md
       - Scaling: scaling.md
       - Performance: performance.md
   - How-to guides:
       - Operate:
+          - Installation: installation.md
+          - Configuration: configuration.md
           - Routine operations: operations.md
           - Upgrades: upgrades.md
           - Monitoring: monitoring.md
@@ -52,21 +55,14 @@ nav:
           - Migrate from keepalived: from-keepalived.md
           - BFD and fast probes: bfd.md
           - Dual-plane networks: dual-plane.md
-          - DPDK tutorial: dpdk.md
-          - Dedicated NICs: nics.md
       - Integrate:
           - State and events: state-and-events.md
           - Hooks: hooks.md
           - Health checks: health-checks.md
-          - Embedding: embedding.md
           - DPDK l3fwd: l3fwd.md
-          - Session replication: session-replication.md
           - Migrate from memberlist: from-memberlist.md
           - Migrate from Serf: from-serf.md
-  - Troubleshooting:
-      - Troubleshooting: troubleshooting.md
-      - FAQ: faq.md
-      - Known limitations: limitations.md
+  - Troubleshooting: troubleshooting.md
   - Reference:
       - Options: reference/options.md
       - Commands: reference/commands.md
@@ -74,6 +70,7 @@ nav:
       - Events: reference/events.md
       - Alarms: reference/alarms.md
       - C API: reference/api.md
+      - Poll-mode devices: devices.md
       - Membership details: reference/membership-details.md
       - State and message details: reference/state-details.md
       - Compatibility: compatibility.md
