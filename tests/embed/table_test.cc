@@ -3,6 +3,8 @@
 #include <starling/state.h>
 #include <starling/table.h>
 
+#include "lib/embed/node_state.h"
+#include "lib/gossip/node/core.h"
 #include "lib/wire/table_record.h"
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/mirror.h"
@@ -86,6 +88,14 @@ class Table : public VipLease
         member.Kill();
         member.fence_ns = 0;
         member.Start({&a});
+    }
+
+    uint64_t CountLostAtLeave(Member &member)
+    {
+        const auto &stats = member.node->engine->stats;
+        EXPECT_EQ(sl_node_leave(member.node, network.now_ns), 0);
+        Until([&] { return stats.phase == SL_PHASE_LEFT; });
+        return stats.leave_unconfirmed_changes;
     }
 
     bool AwaitAlarm(Member &member, const std::string &name, const std::string &text)
@@ -300,9 +310,19 @@ TEST_F(Table, LeaveDeliversBacklog)
     d.options.settings = e.options.settings = settings;
     FormPair();
     Fill(d, 0, 1000, std::string(50, 'v'));
-    ASSERT_EQ(sl_node_leave(d.node, network.now_ns), 0);
+    EXPECT_EQ(CountLostAtLeave(d), 0u);
     Until([&] { return e.Serves(); });
     EXPECT_EQ(Status(e).keys, 1000u);
+}
+
+TEST_F(Table, LeaveReportsChangesThatNoStandbyHas)
+{
+    FormPair();
+    Fill(d, 0, 1);
+    Sync(d);
+    e.Kill();
+    Fill(d, 1, 4);
+    EXPECT_EQ(CountLostAtLeave(d), 3u);
 }
 
 TEST_F(Table, FullStandbyRaisesAlarmOnBothNodesUntilQuotaIsRaised)

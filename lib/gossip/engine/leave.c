@@ -9,6 +9,7 @@
 #include "lib/api/macros.h"
 #include "lib/api/message.h"
 #include "lib/gossip/member/restart_grace.h"
+#include "lib/gossip/tables/table.h"
 
 /* Time without progress after which a leaving node stops anyway. */
 #define LEAVE_IDLE_NS SL_SECOND_NS
@@ -54,8 +55,9 @@ static void finish_leaving(struct sl_engine *e)
                      __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.leave_incomplete, has_readers && has_unsent_events(e),
                      __ATOMIC_RELAXED);
-    __atomic_store_n(&e->stats.leave_unconfirmed_changes,
-                     has_readers ? sl_replication_count_unconfirmed(e) : 0, __ATOMIC_RELAXED);
+    const uint64_t unconfirmed =
+        has_readers ? sl_replication_count_unconfirmed(e) + sl_tables_count_unconfirmed(e) : 0;
+    __atomic_store_n(&e->stats.leave_unconfirmed_changes, unconfirmed, __ATOMIC_RELAXED);
     sl_join_transition(e, SL_JOIN_ON_LEAVE_DONE);
     sl_member_emit_event(e, SL_EVENT_SELF_LEFT, SL_SLOT_NONE, e->self_word, 0, 0);
 }

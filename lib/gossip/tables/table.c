@@ -245,6 +245,19 @@ bool sl_table_has_undelivered_changes(const struct sl_engine *e, const struct sl
             sl_source_min_acknowledged(e, table) < table->rank.version);
 }
 
+uint64_t sl_tables_count_unconfirmed(const struct sl_engine *e)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; e->tables != NULL && i < e->tables->count; i++) {
+        const struct sl_table *table = &e->tables->all[i];
+        const struct sl_order *order = &table->contents.order;
+        uint32_t slot = sl_order_seek(order, &table->contents.log, table->status.acknowledged);
+        for (; table->role >= SL_TABLE_SEALING && slot != SL_SLOT_NONE; count++)
+            slot = sl_order_next(order, slot);
+    }
+    return count;
+}
+
 /* ---- Dispatch ---- */
 
 void sl_table_handle_timer(struct sl_engine *e, uint32_t index)
