@@ -234,8 +234,10 @@ static void set_deadline(struct sl_lease *lease, struct sl_group *group, uint64_
 void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t until_ns,
                          enum sl_owner_reason reason)
 {
-    if (group->state != SL_GROUP_OWNER) /* whoever sees the deadline must also see the term */
+    if (group->state != SL_GROUP_OWNER) { /* whoever sees the deadline must also see these */
         sl_copies_begin_term(e, group);
+        sl_lease_publish_owner(e, group, e->self_id, 0, until_ns);
+    }
     if (until_ns > group->until_ns)
         set_deadline(e->lease, group, until_ns);
     sl_lease_publish_owner_reason(group, reason);
@@ -246,7 +248,6 @@ void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t u
     sl_address_probe_reset(group);
     SL_STAT(e, vip_acquisitions);
     SL_STAT(e, vip_groups_owned);
-    sl_lease_publish_owner(e, group, e->self_id, 0, until_ns);
     report_event(e, group, SL_EVENT_VIP_ACQUIRED, e->self_id, reason);
 }
 
