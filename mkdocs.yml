@@ -60,6 +60,7 @@ nav:
           - Hooks: hooks.md
           - Health checks: health-checks.md
           - DPDK l3fwd: l3fwd.md
+          - Go: go.md
           - Migrate from memberlist: from-memberlist.md
           - Migrate from Serf: from-serf.md
   - Troubleshooting: troubleshooting.md

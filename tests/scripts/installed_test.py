@@ -124,6 +124,11 @@ class Installed(unittest.TestCase):
         latecomer = self.start(program, "node3", "127.74.5.3:7947", self.keys, "127.74.5.2")
         self.await_line(latecomer, "stored .*100000 bytes")
 
+    def test_go_guide_quotes_its_example(self):
+        example = (ROOT / "scripts/examples/go/failover/main.go").read_text()
+        for block in re.findall(r"```go\n(.*?)```", (ROOT / "docs/go.md").read_text(), re.S):
+            self.assertIn(" ".join(block.split()), " ".join(example.split()))
+
     def test_a_program_in_cpp_lists_the_members(self):
         members = self.compile("members.cc", ["g++", "-std=c++17"], *self.flags("--libs"))
         first = self.start(members, "first", "127.74.2.1")

@@ -51,9 +51,12 @@ func (w *Write) validate() error {
 // applied. If that is less than len(writes), the error is that of the next write, as from [Node.Set].
 //
 // A batch is not a transaction: readers can see a part of it.
-func (n *Node) WriteBatch(writes []Write) (int, error) {
+func (n *Node) WriteBatch(writes []Write) (int, error) { return n.writeBatch(writes, 0) }
+
+// writeBatch writes to the table that a term selects, or to this node's values if term is 0.
+func (n *Node) writeBatch(writes []Write, term C.uint32_t) (int, error) {
 	for done := 0; done < len(writes); {
-		count, err := n.writeBurst(writes[done:])
+		count, err := n.writeBurst(writes[done:], term)
 		if err != nil {
 			return done, err
 		}
@@ -63,7 +66,7 @@ func (n *Node) WriteBatch(writes []Write) (int, error) {
 }
 
 // writeBurst applies some of the leading writes, or returns the error of the first.
-func (n *Node) writeBurst(writes []Write) (int, error) {
+func (n *Node) writeBurst(writes []Write, term C.uint32_t) (int, error) {
 	count, size := 0, 1 // the extra byte gives an empty last value an address
 	for ; count < len(writes) && count < burstSize && writes[count].validate() == nil; count++ {
 		size += len(writes[count].Name) + len(writes[count].Value)
@@ -82,6 +85,8 @@ func (n *Node) writeBurst(writes []Write) (int, error) {
 			value:       unsafe.Pointer(&free[len(w.Name)]),
 			value_bytes: C.uint32_t(len(w.Value)),
 			ttl_ns:      C.uint64_t(w.TTL),
+			term:        term,
+			is_in_table: term != 0,
 		}
 		if w.Delete {
 			burst[i]._type = C.SL_WRITE_DELETE
@@ -122,13 +127,15 @@ var changeTypes = [...]ChangeType{
 	C.SL_CHANGE_SNAPSHOT_END:   ChangeSnapshotEnd,
 }
 
-// Change is a change to a member's value. Fields that do not apply to its type are zero.
+// Change is a change to a value of a member or table. Fields that do not apply to its type are zero.
 type Change struct {
 	Type   ChangeType
-	Member string // the value's writer, which can be this node
+	Member string // the value's writer, which can be this node; empty for a table
 	Name   string
 	Value  []byte        // a numeric value is in decimal, as from Node.Get
 	TTL    time.Duration // what remained when the change was queued, or zero if the value does not expire
+	// OwnWrite reports that this node made the change to a table. It is never set in a snapshot.
+	OwnWrite bool
 }
 
 // SubscriptionConfig configures [Node.Subscribe]. The zero value selects all values.
@@ -145,7 +152,8 @@ type SubscriptionConfig struct {
 // It never reports an older value after a newer one, but can skip values that have been overwritten,
 // repeat a value, and report the deletion of one that it has skipped.
 type Subscription struct {
-	node *Node
+	node    *Node
+	tableID C.uint64_t // 0 to follow the members' values
 
 	mu     sync.Mutex                // guards the fields below; lock it before node.mu
 	handle *C.struct_sl_subscription // nil once closed; until then, the node keeps its agent
@@ -156,12 +164,16 @@ type Subscription struct {
 // Subscribe creates a subscription, which starts with a snapshot of the current values and lasts until
 // it or the node is closed. It returns [ErrQuota] if the node already has 16.
 func (n *Node) Subscribe(config SubscriptionConfig) (*Subscription, error) {
+	return n.subscribe(config, 0)
+}
+
+func (n *Node) subscribe(config SubscriptionConfig, tableID C.uint64_t) (*Subscription, error) {
 	const op = "subscribe"
 	if len(config.Prefix) > C.SL_VALUE_NAME_BYTES_MAX || config.QueueBytes < 0 || config.QueueBytes > 1<<30 {
 		return nil, newError(op, ErrInvalid, "invalid %+v: expected a Prefix of up to %d bytes, and QueueBytes up to 1 GiB",
 			config, C.SL_VALUE_NAME_BYTES_MAX)
 	}
-	s := &Subscription{node: n, burst: make([]C.struct_sl_change, burstSize), names: map[C.uint64_t]string{}}
+	s := &Subscription{node: n, tableID: tableID, burst: make([]C.struct_sl_change, burstSize), names: map[C.uint64_t]string{}}
 	err := n.call(op, func(*C.char) C.int {
 		if n.subscriptions == nil {
 			return -C.ESHUTDOWN
@@ -185,7 +197,7 @@ func (n *Node) Subscribe(config SubscriptionConfig) (*Subscription, error) {
 func (s *Subscription) Next(ctx context.Context) ([]Change, error) {
 	const op = "read changes"
 	for ctx.Err() == nil {
-		changes, err := s.read(op)
+		changes, err := s.read(op, waitMillis)
 		if len(changes) > 0 || (err != nil && !errors.Is(err, ErrBusy)) {
 			return changes, err
 		}
@@ -193,13 +205,26 @@ func (s *Subscription) Next(ctx context.Context) ([]Change, error) {
 	return nil, fmt.Errorf("starling: %s: %w", op, ctx.Err())
 }
 
-func (s *Subscription) read(op string) ([]Change, error) {
+// Poll is like [Subscription.Next], but returns no changes instead of waiting if all have been read.
+func (s *Subscription) Poll() ([]Change, error) {
+	for {
+		changes, err := s.read("poll changes", 0)
+		if errors.Is(err, ErrBusy) {
+			return nil, nil
+		}
+		if len(changes) > 0 || err != nil {
+			return changes, err
+		}
+	}
+}
+
+func (s *Subscription) read(op string, timeoutMillis C.int) ([]Change, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.handle == nil {
 		return nil, newError(op, ErrClosed, "the subscription or its node is closed")
 	}
-	result := C.sl_agent_wait_changes(s.node.agent, s.handle, waitMillis)
+	result := C.sl_agent_wait_changes(s.node.agent, s.handle, timeoutMillis)
 	if result == 0 {
 		result = C.sl_subscription_read_burst(s.handle, &s.burst[0], burstSize)
 	}
@@ -219,10 +244,11 @@ func (s *Subscription) read(op string) ([]Change, error) {
 
 func goChange(c *C.struct_sl_change, member string) Change {
 	change := Change{
-		Type:   changeTypes[c._type],
-		Member: member,
-		Name:   C.GoStringN((*C.char)(c.name), C.int(c.name_bytes)),
-		TTL:    time.Duration(c.ttl_ns),
+		Type:     changeTypes[c._type],
+		Member:   member,
+		Name:     C.GoStringN((*C.char)(c.name), C.int(c.name_bytes)),
+		TTL:      time.Duration(c.ttl_ns),
+		OwnWrite: c.is_own_write != 0,
 	}
 	switch c._type {
 	case C.SL_CHANGE_SET:
@@ -233,7 +259,11 @@ func goChange(c *C.struct_sl_change, member string) Change {
 	return change
 }
 
+// memberName returns false if the writer's changes are not to be reported.
 func (s *Subscription) memberName(id C.uint64_t) (string, bool) {
+	if s.tableID != 0 {
+		return "", id == s.tableID || id == 0
+	}
 	if name, ok := s.names[id]; ok || id == 0 {
 		return name, true
 	}

@@ -63,6 +63,16 @@ type Config struct {
 	// "on_stale", "stale_after", and "grace_period".
 	Settings map[string]string
 
+	// Voters names up to 7 members that grant the leases of all Groups. Set the same list on each voter
+	// and candidate. A voter needs no Groups.
+	Voters []string
+	// VotersVersion starts at 1, the default. Each later version must add or remove exactly one voter.
+	VotersVersion uint16
+	// LeaseDuration is about how long a failover takes: 100 ms to 4 s. The default is twice MaxPause.
+	LeaseDuration time.Duration
+	// Groups lists up to 90 failover groups; see Node.Group.
+	Groups []GroupConfig
+
 	// Log receives log messages, including alarms, with the level "error", "warning", or "notice".
 	// It delays events and closing while it runs, and must not call Node.Close or Node.Leave. If it
 	// is nil, the messages are discarded.
@@ -80,6 +90,8 @@ var fieldNames = strings.NewReplacer(
 	"options.certificate", "Config.Certificate",
 	"options.profile", "Config.Profile",
 	"options.max_members", "Config.MaxMembers",
+	"lease_duration", "Config.LeaseDuration",
+	"require_quorum = no", "GroupConfig.QuorumOptional",
 	"options.v4 or v6", "Config.Listen or Config.Advertise",
 	" (use v4 for IPv4 and v6 for IPv6)", "",
 	", or set options.random", "",
@@ -92,6 +104,11 @@ const tagSeparators = ", \t"
 func (c *Config) validate() error {
 	if c.MaxPause < 0 {
 		return newError("start", ErrInvalid, "Config.MaxPause is %v; it must not be negative", c.MaxPause)
+	}
+	for _, group := range c.Groups {
+		if group.PreemptDelay < 0 {
+			return newError("start", ErrInvalid, "GroupConfig.PreemptDelay is %v; it must not be negative", group.PreemptDelay)
+		}
 	}
 	for name, value := range c.Tags {
 		if name == "" || strings.Contains(name, "=") || strings.ContainsAny(name+value, tagSeparators) {
@@ -134,6 +151,7 @@ func (c *Config) options(a *arena) *C.struct_sl_agent_options {
 		max_members:   C.uint32_t(c.MaxMembers),
 		max_pause_ns:  C.uint64_t(c.MaxPause),
 		settings:      a.strings(settings),
+		ownership:     c.ownership(a),
 	}
 	return &C.struct_sl_agent_options{
 		size_bytes:  C.sizeof_struct_sl_agent_options,

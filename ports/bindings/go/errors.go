@@ -32,6 +32,9 @@ var (
 	ErrTooLarge = errors.New("payload is too large")
 	ErrQuota    = errors.New("quota exceeded")
 
+	ErrTermEnded = errors.New("this node's term as the group's owner has ended")
+	ErrNoStandby = errors.New("no other candidate can serve one of this node's groups")
+
 	// ErrUndelivered means that the node has left, but its latest values or events may be lost.
 	ErrUndelivered = errors.New("changes were not delivered")
 )
@@ -57,7 +60,10 @@ var causes = map[syscall.Errno]struct {
 	syscall.ENXIO:           {kind: ErrNoMember},
 	syscall.ENOENT:          {kind: ErrNoValue},
 	syscall.EMSGSIZE:        {ErrTooLarge, "the name and payload together do not fit in one packet"},
-	syscall.EDQUOT:          {ErrQuota, "this node has too many values or recent events; see Config.Settings"},
+	syscall.EDQUOT:          {ErrQuota, "this node or the table has too many values or recent events; see Config.Settings and GroupConfig"},
+	syscall.ESTALE:          {kind: ErrTermEnded},
+	syscall.EBUSY:           {kind: ErrNoStandby},
+	syscall.ENODATA:         {kind: ErrBusy},
 	syscall.EMFILE:          {ErrQuota, "this node already has 16 subscriptions; close one"},
 	syscall.ENOSPC:          {ErrQuota, "the cluster has too many values or recent events; see Config.Settings"},
 }

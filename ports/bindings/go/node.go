@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 // Package starling makes a program a member of a Starling cluster. It tracks which members are up,
-// publishes small values, sends messages, and shards work with consistent hashing.
+// publishes small values, sends messages, and shards work with consistent hashing. A failover [Group]
+// selects one active node, and replicates its table to the standbys.
 //
 // Call [Start] and [Node.WaitJoined] at startup, and [Node.Close] at shutdown. All methods are safe
 // for concurrent use. The protocol runs on its own threads, so garbage collection does not delay it.
@@ -32,6 +33,7 @@ const (
 type Node struct {
 	name       string
 	hasKeyFile bool
+	groups     map[string]*Group // constant after Start
 
 	events          chan Event
 	messages        chan Message
@@ -72,6 +74,7 @@ func Start(config Config) (*Node, error) {
 	n := &Node{
 		name:       config.Name,
 		hasKeyFile: config.KeyFile != "",
+		groups:     map[string]*Group{},
 		events:     make(chan Event, queueSize+1), // the last slot is for EventLost
 		messages:   make(chan Message, queueSize),
 		stopping:   make(chan struct{}),
@@ -83,6 +86,7 @@ func Start(config Config) (*Node, error) {
 
 		subscriptions: map[*Subscription]bool{},
 	}
+	n.startGroups(config.Groups)
 	go n.readEvents(config.Log)
 	return n, nil
 }
@@ -173,8 +177,13 @@ func (n *Node) SetCertificate(certificate []byte) error {
 }
 
 // Drain removes this node from the pools of all members. It stays a member, but is no longer up.
-func (n *Node) Drain() error {
-	return n.call("drain", func(*C.char) C.int { return C.sl_node_drain(n.node, 0, true) })
+//
+// An eligible candidate first waits until others own its groups. If they cannot, it keeps serving and
+// returns [ErrNoStandby].
+func (n *Node) Drain(ctx context.Context) error {
+	return retry(ctx, "drain", func() error {
+		return n.call("drain", func(*C.char) C.int { return C.sl_node_drain(n.node, 0, true) })
+	})
 }
 
 // Resume undoes [Node.Drain] or Config.StartDrained.
@@ -182,9 +191,9 @@ func (n *Node) Resume() error {
 	return n.call("resume", func(*C.char) C.int { return C.sl_node_drain(n.node, 0, false) })
 }
 
-// Leave announces that the node is leaving and delivers its latest values and events, which typically
-// takes a few hundred milliseconds, and at most about 4 seconds. It then closes the node and its
-// pools and subscriptions. It is safe to call more than once.
+// Leave releases the node's groups, announces that it is leaving, and delivers its latest writes and
+// events, which typically takes a few hundred milliseconds, and at most about 4 seconds. It then closes
+// the node and its pools and subscriptions. It is safe to call more than once.
 //
 // If ctx is done first, Leave closes the node immediately and returns an error that wraps ctx.Err().
 // The other members may then declare the node dead. Otherwise, Leave returns nil or [ErrUndelivered],
@@ -232,6 +241,7 @@ func (n *Node) shutDown() {
 	C.sl_agent_stop(n.agent, -1)
 	close(n.stopping)
 	<-n.eventsDone
+	n.closeGroups()
 	n.closeSubscriptions()
 	n.leaveErr = deliveryError(n.Counters())
 	self := n.LocalMember()

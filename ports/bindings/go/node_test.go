@@ -116,7 +116,7 @@ func TestJoinReportsSigningMismatch(t *testing.T) {
 func TestDisabledFeatureIsInvalid(t *testing.T) {
 	t.Parallel()
 	a := start(t, Config{Name: "a", Settings: map[string]string{"kv_max_keys": "0", "max_events": "0"}})
-	wantErr(t, a.Drain(), ErrInvalid)
+	wantErr(t, a.Drain(ctx), ErrInvalid)
 	wantErr(t, a.SendEvent("deploy", nil), ErrInvalid)
 }
 

@@ -39,7 +39,7 @@ func TestDrainedNodeIsMemberButNotPicked(t *testing.T) {
 	wantEqual(t, pool.PickN(1, 1), nil)
 	wantErr(t, a.Resume(), nil)
 	eventually(func() bool { return len(pool.PickN(1, 1)) == 1 })
-	wantErr(t, a.Drain(), nil)
+	wantErr(t, a.Drain(ctx), nil)
 	eventually(func() bool { return len(pool.PickN(1, 1)) == 0 })
 }
 

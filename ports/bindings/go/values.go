@@ -59,10 +59,18 @@ func (n *Node) Delete(name string) error {
 
 // Get reads a member's value from the local view. Numeric values, which the daemon and C programs can
 // set, are returned in decimal. Except for tags, values can arrive after the member's [EventUp].
-func (n *Node) Get(member, name string) ([]byte, bool) {
+func (n *Node) Get(member, name string) ([]byte, bool) { return n.get(n.writerID(member), name) }
+
+func (n *Node) writerID(member string) C.uint64_t {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	id, cName, nameSize := n.memberID(member), cBytes([]byte(name)), C.size_t(len(name))
+	return n.memberID(member)
+}
+
+func (n *Node) get(id C.uint64_t, name string) ([]byte, bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	cName, nameSize := cBytes([]byte(name)), C.size_t(len(name))
 	buffer := unsafe.Pointer(new([MaxValueSize]byte))
 	if size := C.sl_node_getn(n.node, id, cName, nameSize, buffer, MaxValueSize); size >= 0 {
 		return C.GoBytes(buffer, size), true
@@ -71,11 +79,13 @@ func (n *Node) Get(member, name string) ([]byte, bool) {
 }
 
 // ValueNames returns the sorted names of a member's values, including its tags.
-func (n *Node) ValueNames(member string) []string {
+func (n *Node) ValueNames(member string) []string { return n.valueNames(n.writerID(member)) }
+
+func (n *Node) valueNames(id C.uint64_t) []string {
 	type cName = C.struct_sl_value_name
 	n.mu.Lock()
 	list := readAll(cName{}, 16, func(array *cName, capacity C.uint) int {
-		return int(C.sl_node_list_values(n.node, n.memberID(member), array, capacity))
+		return int(C.sl_node_list_values(n.node, id, array, capacity))
 	})
 	n.mu.Unlock()
 	var names []string

@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: BSD-3-Clause
+
+package starling
+
+/*
+#include <errno.h>
+#include <time.h>
+#include <starling/table.h>
+
+static uint64_t read_clock(void *context)
+{
+	struct timespec now;
+	clock_gettime(CLOCK_BOOTTIME, &now);
+	return now.tv_sec * 1000000000ull + now.tv_nsec;
+}
+
+static void set_clock(struct sl_ownership_config *config) { config->read_clock = read_clock; }
+
+struct lease {
+	int64_t left_ns;
+	uint32_t table_term;
+	struct sl_owner_report report;
+};
+
+// Read the deadline first, so that the term and the report are at least as new.
+static struct lease read_lease(const struct sl_node *node, uint32_t group)
+{
+	const uint64_t until_ns = __atomic_load_n(sl_owner_deadline(node, group), __ATOMIC_ACQUIRE);
+	struct sl_owner_report reports[group + 1];
+	reports[0].size_bytes = sizeof(*reports);
+	if (sl_owner_list(node, reports, group + 1) <= 0)
+		return (struct lease){.report = {.reason = SL_OWNER_LEAVING, .owner = SL_OWNER_CANDIDATES_MAX}};
+	return (struct lease){until_ns - read_clock(NULL), sl_table_term(node, group), reports[group]};
+}
+*/
+import "C"
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+	"unsafe"
+)
+
+const (
+	// recheckInterval bounds the delay of a term's start or end if its event is late or lost.
+	recheckInterval = 100 * time.Millisecond
+	// inviteInterval is how long HandOver waits before it invites the target again.
+	inviteInterval = time.Second
+)
+
+// GroupConfig defines a failover group: a role that one node at a time owns, under a lease from
+// Config.Voters. It must be the same on all candidates.
+type GroupConfig struct {
+	Name string
+	// Candidates names up to 8 members that can own the group, with the most preferred first.
+	Candidates []string
+	// QuorumOptional lets a candidate serve without a majority of the voters, so that each side of a
+	// partition can have an owner. It is required if there are fewer than three voters.
+	QuorumOptional bool
+	// PreemptDelay is how long a candidate must be eligible before it takes the group from a less
+	// preferred owner. If it is zero, it never does.
+	PreemptDelay time.Duration
+	// StartIneligible keeps this node from owning the group until you call Group.SetEligible.
+	StartIneligible bool
+
+	// Table is the name of the group's table, or empty for none. Only the owner writes a table, only
+	// the candidates store it, and the next owner continues it. A node can have 16.
+	Table string
+	// TableMaxKeys and TableMaxBytes are its quota. The defaults are 65,536 keys, and 128 bytes per key.
+	TableMaxKeys  uint32
+	TableMaxBytes uint64
+}
+
+// nameArray converts a name. One that is too long gets no terminator, so the library rejects it.
+func nameArray(name string) (array [C.SL_NAME_BYTES_MAX + 1]C.char) {
+	copy(array[:], unsafe.Slice(cString(name), len(name)))
+	return array
+}
+
+func (c *GroupConfig) options() C.struct_sl_owner_group {
+	group := C.struct_sl_owner_group{
+		size_bytes:       C.sizeof_struct_sl_owner_group,
+		name:             nameArray(c.Name),
+		preempt_delay_ns: C.uint64_t(c.PreemptDelay),
+		candidate_count:  C.uint32_t(len(c.Candidates)),
+		table:            nameArray(c.Table),
+		table_max_keys:   C.uint32_t(c.TableMaxKeys),
+		table_max_bytes:  C.uint64_t(c.TableMaxBytes),
+	}
+	if c.QuorumOptional {
+		group.quorum = C.SL_QUORUM_OPTIONAL
+	}
+	if c.StartIneligible {
+		group.blockers = 1 << C.SL_OWNER_CHECK_FAILED
+	}
+	for i := 0; i < len(c.Candidates) && i < len(group.candidates); i++ {
+		group.candidates[i] = C.struct_sl_owner_candidate{nameArray(c.Candidates[i]), C.uint32_t(len(c.Candidates) - i)}
+	}
+	return group
+}
+
+// ownership returns nil if the node is neither a voter nor a candidate.
+func (c *Config) ownership(a *arena) *C.struct_sl_ownership_config {
+	if len(c.Voters)+len(c.Groups) == 0 {
+		return nil
+	}
+	config := (*C.struct_sl_ownership_config)(a.alloc(C.sizeof_struct_sl_ownership_config))
+	*config = C.struct_sl_ownership_config{
+		size_bytes:        C.sizeof_struct_sl_ownership_config,
+		lease_duration_ns: C.uint64_t(c.LeaseDuration),
+		voters:            C.struct_sl_owner_voters{version: C.uint32_t(c.VotersVersion), count: C.uint32_t(len(c.Voters))},
+		groups:            (*C.struct_sl_owner_group)(a.alloc((len(c.Groups) + 1) * C.sizeof_struct_sl_owner_group)),
+		group_count:       C.uint32_t(len(c.Groups)),
+	}
+	C.set_clock(config)
+	if c.VotersVersion == 0 {
+		config.voters.version = 1
+	}
+	for i := 0; i < len(c.Voters) && i < len(config.voters.names); i++ {
+		config.voters.names[i] = nameArray(c.Voters[i])
+	}
+	for i := range c.Groups {
+		unsafe.Slice(config.groups, len(c.Groups))[i] = c.Groups[i].options()
+	}
+	return config
+}
+
+// Group is one of Config.Groups. Its methods are safe for concurrent use.
+type Group struct {
+	node       *Node
+	name       string
+	index      C.uint32_t
+	candidates []string
+	tableID    C.uint64_t // 0 if this node has no copy
+
+	mu     sync.RWMutex      // keeps the lease's deadline from being freed during a read
+	handle *C.struct_sl_node // guarded by mu; nil once the agent has stopped
+
+	changed chan struct{} // wakes watch
+	terms   chan *Term    // yields the current term, and is closed after the last one has ended
+}
+
+func (n *Node) startGroups(configs []GroupConfig) {
+	for i, config := range configs {
+		g := &Group{node: n, name: config.Name, index: C.uint32_t(i), candidates: append([]string{}, config.Candidates...),
+			handle: n.node, changed: make(chan struct{}, 1), terms: make(chan *Term)}
+		g.tableID = g.tableStatus().id
+		n.groups[g.name] = g
+		go g.watch()
+	}
+}
+
+// Group returns a group by name, or [ErrInvalid] if Config.Groups lacks it.
+func (n *Node) Group(name string) (*Group, error) {
+	if g := n.groups[name]; g != nil {
+		return g, nil
+	}
+	return nil, newError("find group", ErrInvalid, "%q is not in Config.Groups", name)
+}
+
+func (g *Group) op(verb string) string { return fmt.Sprintf("group %q: %s", g.name, verb) }
+
+func (g *Group) lease() C.struct_lease {
+	g.mu.RLock()
+	defer g.mu.RUnlock()
+	return C.read_lease(g.handle, g.index)
+}
+
+// wakeGroup handles an event about a group's owner.
+func (n *Node) wakeGroup(name string) {
+	if g := n.groups[name]; g != nil && len(g.changed) == 0 {
+		g.changed <- struct{}{}
+	}
+}
+
+// closeGroups returns once all terms have ended, and no group can use the agent.
+func (n *Node) closeGroups() {
+	for _, g := range n.groups {
+		g.mu.Lock()
+		g.handle = nil
+		g.mu.Unlock()
+		close(g.changed)
+		for range g.terms {
+		}
+	}
+}
+
+// watch begins and ends the group's terms until the group is closed.
+func (g *Group) watch() {
+	defer close(g.terms)
+	var term *Term
+	for open := true; ; {
+		lease, delay := g.lease(), recheckInterval
+		if term != nil && !term.check(lease) {
+			term = nil
+		}
+		if !open {
+			return
+		}
+		var offer chan *Term
+		if left := time.Duration(lease.left_ns); left > 0 {
+			if term == nil {
+				term = &Term{group: g, changes: lease.report.changes, tableTerm: lease.table_term}
+				term.ctx, term.cancel = context.WithCancel(context.Background())
+			}
+			if offer = g.terms; left < delay {
+				delay = left
+			}
+		}
+		select {
+		case offer <- term:
+		case _, open = <-g.changed:
+		case <-time.After(delay):
+		}
+	}
+}
+
+// WaitOwned waits until this node owns the group, and returns the current term. A voter abstains for
+// 4 seconds after it starts, so a new cluster has no owner until then.
+func (g *Group) WaitOwned(ctx context.Context) (*Term, error) {
+	for ctx.Err() == nil {
+		select {
+		case term, ok := <-g.terms:
+			if !ok {
+				return nil, newError(g.op("wait"), ErrClosed, "%v", ErrClosed)
+			}
+			if term.MayServe() {
+				return term, nil
+			}
+		case <-ctx.Done():
+		}
+	}
+	return nil, fmt.Errorf("starling: %s: %w", g.op("wait"), ctx.Err())
+}
+
+// SetEligible says whether this node can serve the group. If it cannot, it releases the group at once,
+// even without a successor, and does not request it. It still keeps its copy of the table.
+func (g *Group) SetEligible(eligible bool) error {
+	return g.node.call(g.op("set eligibility"), func(*C.char) C.int {
+		return C.sl_owner_set_blocker(g.node.node, 0, g.index, C.SL_OWNER_CHECK_FAILED, C.bool(!eligible))
+	})
+}
+
+// HandOver moves the group to a candidate, and waits until that is the owner or ctx is done. The owner
+// keeps serving until the target is eligible and has the table, so no write is lost.
+//
+// Any candidate or voter can call it. It returns [ErrUnreachable] if the target is not alive.
+func (g *Group) HandOver(ctx context.Context, to string) error {
+	op := g.op("hand over to " + to)
+	var invited time.Time
+	return retry(ctx, op, func() error {
+		if time.Since(invited) >= inviteInterval {
+			var result C.int
+			err := g.node.call(op, func(*C.char) C.int {
+				result = C.sl_owner_hand_over(g.node.node, 0, g.index, cString(to))
+				return result
+			})
+			if result == -C.ENOENT || result == -C.EPERM {
+				return newError(op, ErrInvalid, "the target must be one of %q, and this node a candidate or voter", g.candidates)
+			}
+			if err != nil && result != -C.EALREADY {
+				return err
+			}
+			invited = time.Now()
+		}
+		if g.Status().Owner != to {
+			return ErrBusy
+		}
+		return nil
+	})
+}
+
+// Term is one uninterrupted period for which this node owns a group. Once it has ended, it never
+// resumes, even if the node gets the group back. Its methods are safe for concurrent use.
+type Term struct {
+	group     *Group
+	changes   C.uint64_t // the group's number of owner changes, which identifies a term without a table
+	tableTerm C.uint32_t
+	ctx       context.Context
+	cancel    context.CancelFunc
+}
+
+// Context returns a context that is canceled when the term has ended or the node is closed. That
+// happens slightly late, so check [Term.MayServe] before each action that only the owner may take.
+func (t *Term) Context() context.Context { return t.ctx }
+
+// MayServe reports whether the term lasts. It compares the lease with the clock, so it is also right
+// immediately after the process or the host was suspended.
+func (t *Term) MayServe() bool { return t.check(t.group.lease()) }
+
+// check ends the term unless the lease belongs to it, and reports whether the term lasts.
+func (t *Term) check(lease C.struct_lease) bool {
+	if lease.left_ns <= 0 || lease.report.changes != t.changes || lease.table_term != t.tableTerm {
+		t.cancel()
+	}
+	return t.ctx.Err() == nil
+}

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: BSD-3-Clause
+
+package starling
+
+// #include <starling/table.h>
+import "C"
+
+import (
+	"context"
+	"time"
+)
+
+// GroupStatus is this node's view of a group. The fields from Keys on are zero without a table.
+type GroupStatus struct {
+	Owner  string // the owner's name, or empty if none is known
+	Reason string // why this node serves or does not, such as "majority", "standby", or "no-quorum"
+
+	Keys, MaxKeys   uint64
+	Bytes, MaxBytes uint64
+	// UnverifiedTerms counts the terms that this node began with a copy that may have lacked keys.
+	UnverifiedTerms uint64
+	// Copies has each candidate's copy of the table, by name. A standby knows only its own.
+	Copies map[string]Copy
+}
+
+// Copy is the state of a candidate's copy of a table.
+type Copy struct {
+	State string        // "verified", "behind", "incomplete", "no-space", or "unknown"
+	Lag   time.Duration // how long the copy has lacked a change
+}
+
+// tableStatus returns zeros if the node is closed or has no copy of the table.
+func (g *Group) tableStatus() C.struct_sl_table_status {
+	status := C.struct_sl_table_status{size_bytes: C.sizeof_struct_sl_table_status}
+	g.mu.RLock()
+	defer g.mu.RUnlock()
+	C.sl_table_get_status(g.handle, g.index, &status)
+	return status
+}
+
+// Status returns the state of the group and its table. To decide whether to serve, use a [Term].
+func (g *Group) Status() GroupStatus {
+	report, table := g.lease().report, g.tableStatus()
+	status := GroupStatus{
+		Reason:          C.GoString(C.sl_owner_reason_name(report.reason)),
+		Keys:            uint64(table.keys),
+		MaxKeys:         uint64(table.max_keys),
+		Bytes:           uint64(table.bytes),
+		MaxBytes:        uint64(table.max_bytes),
+		UnverifiedTerms: uint64(table.unverified_terms),
+		Copies:          map[string]Copy{},
+	}
+	for i, name := range g.candidates {
+		if int(report.owner) == i {
+			status.Owner = name
+		}
+		if c := table.copies[i]; table.id != 0 {
+			status.Copies[name] = Copy{C.GoString(C.sl_copy_state_name(c.state)), time.Duration(c.lag_ns)}
+		}
+	}
+	return status
+}
+
+// Get reads a value from this node's copy of the table, which on a standby can lag behind.
+func (g *Group) Get(name string) ([]byte, bool) { return g.node.get(g.tableID, name) }
+
+// ValueNames returns the sorted names in this node's copy of the table.
+func (g *Group) ValueNames() []string { return g.node.valueNames(g.tableID) }
+
+// Subscribe is like [Node.Subscribe], but follows the table. It can report an older value after a newer
+// one if a new owner lacks the newer one.
+//
+// When a term begins, the changes of earlier owners are already queued. If you keep your own copy, call
+// [Subscription.Poll] until it returns none before you serve.
+func (g *Group) Subscribe(config SubscriptionConfig) (*Subscription, error) {
+	if err := g.checkTable("subscribe"); err != nil {
+		return nil, err
+	}
+	return g.node.subscribe(config, g.tableID)
+}
+
+func (g *Group) checkTable(verb string) error {
+	if g.tableID == 0 {
+		return newError(g.op(verb), ErrInvalid, "this node has no table; set GroupConfig.Table, and list it as a candidate")
+	}
+	return nil
+}
+
+func (t *Term) checkTable(verb string) error {
+	if !t.MayServe() {
+		return newError(t.group.op(verb), ErrTermEnded, "%v", ErrTermEnded)
+	}
+	return t.group.checkTable(verb)
+}
+
+// Set stores a value in the table. It does not wait for the standbys; see [Term.Sync]. The errors are
+// [ErrTermEnded] and those of [Node.Set].
+func (t *Term) Set(name string, value []byte) error {
+	_, err := t.WriteBatch([]Write{{Name: name, Value: value}})
+	return err
+}
+
+// Delete deletes a value from the table, if it exists.
+func (t *Term) Delete(name string) error {
+	_, err := t.WriteBatch([]Write{{Name: name, Delete: true}})
+	return err
+}
+
+// WriteBatch is like [Node.WriteBatch], but writes to the table. Only the owner expires values.
+func (t *Term) WriteBatch(writes []Write) (int, error) {
+	if err := t.checkTable("write"); err != nil {
+		return 0, err
+	}
+	return t.group.node.writeBatch(writes, t.tableTerm)
+}
+
+// Sync waits until all other live candidates have acknowledged the writes so far, which then survive a
+// crash of this node. While there is no such candidate, it waits until ctx is done.
+//
+// After an error, such as [ErrTermEnded], the next owner may or may not have the writes.
+func (t *Term) Sync(ctx context.Context) error {
+	version := t.group.tableStatus().version
+	return retry(ctx, t.group.op("sync"), func() error {
+		status := t.group.tableStatus()
+		if err := t.checkTable("sync"); err != nil || status.acknowledged >= version {
+			return err
+		}
+		return ErrBusy
+	})
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// An active and a standby that share a table of sessions. The active one adds ten per second.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"starling.invalid/starling"
+)
+
+func addSession(term *starling.Term, name string) error {
+	if _, err := term.WriteBatch([]starling.Write{{Name: name, Value: []byte("open"), TTL: time.Hour}}); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	return term.Sync(ctx)
+}
+
+func serve(term *starling.Term) {
+	for ; term.MayServe(); time.Sleep(100 * time.Millisecond) {
+		name := fmt.Sprint("session/", time.Now().UnixMilli())
+		switch err := addSession(term, name); {
+		case err == nil:
+			log.Println("acknowledged", name)
+		case errors.Is(err, context.DeadlineExceeded):
+			log.Println("no standby has", name)
+		default:
+			log.Println(err)
+		}
+	}
+}
+
+func must[T any](result T, err error) T {
+	if err != nil {
+		log.Fatal(err)
+	}
+	return result
+}
+
+func main() {
+	if len(os.Args) < 4 {
+		log.Fatal("usage: failover node1|node2 HOST:PORT KEYFILE [SEED...]")
+	}
+	pair := []string{"node1", "node2"}
+	node := must(starling.Start(starling.Config{
+		Cluster: "failover", Name: os.Args[1], Listen: os.Args[2], KeyFile: os.Args[3], Seeds: os.Args[4:],
+		Voters: pair,
+		Groups: []starling.GroupConfig{{Name: "gateway", Candidates: pair, QuorumOptional: true, Table: "sessions"}},
+	}))
+	group := must(node.Group("gateway"))
+	go func() {
+		for {
+			term, err := group.WaitOwned(context.Background())
+			if err != nil {
+				return // the node is closed
+			}
+			log.Println("active with", group.Status().Keys, "sessions")
+			serve(term)
+		}
+	}()
+	stop, _ := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	<-stop.Done()
+	if err := node.Close(); err != nil { // hands the group over, with all writes
+		log.Fatal(err)
+	}
+}
