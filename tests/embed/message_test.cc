@@ -22,7 +22,7 @@ int Send(Host &from, uint64_t to_id, size_t bytes)
     return sl_node_send(from.node, 0, to_id, std::string(bytes, 'p').data(), bytes, 0);
 }
 
-/* Sends a record of this length with the group key, bypassing the sender's validation. */
+/* Sends a record of this length with the cluster key, bypassing the sender's validation. */
 void Forge(Host &from, const Host &to, uint64_t named_id, uint32_t length, uint16_t flags = 0,
            uint8_t topic_bytes = 0, uint64_t generations_ago = 0)
 {
@@ -169,7 +169,7 @@ TEST(DirectMessage, SigningNodeAcceptsMessagesOnlyWithPairKey)
 
     /* Let the next message reach the engine's input, where this test can inspect it. */
     a.node->engine->fast.requires_pair_key = false;
-    /* Simulate eviction of the pairwise secret, which forces a fallback to the group key. */
+    /* Simulate eviction of the pairwise secret, which forces a fallback to the cluster key. */
     sl_pairs_wipe(b.node->sealing->node.pairs);
     sl_pair_keys_invalidate(&b.node->sealing->seal.pair_keys);
     ASSERT_EQ(Send(b, IdOf(a), 8), 0);

@@ -43,7 +43,7 @@ KESTREL_WORD, MERLIN_SUSPECT, MERLIN_ALIVE = wire.word(START_S), wire.word(START
 HASHES = [CLUSTER.item_hash(dual_stack_claim(name, word), word)
           for name, word in (("kestrel", KESTREL_WORD), ("merlin", MERLIN_ALIVE))]
 VIEW_HASH = sum(HASHES) & wire.ALL_BITS
-KEYS = [wire.GroupKey(suite, counting(0x00)) for suite in wire.SUITES]
+KEYS = [wire.ClusterKey(suite, counting(0x00)) for suite in wire.SUITES]
 KESTREL_KEY, MERLIN_KEY, AUTHORITY = (wire.SigningKey(counting(first)) for first in (0x40, 0x60, 0x80))
 PING = wire.Frame(Type.PING, CLUSTER.id, KESTREL, 0x0102030405060708, 7, wire.PROBE_BODY.pack(MERLIN, KESTREL, MERLIN_SUSPECT),
                   lane=2, probe=42, revision=9, unsettled=3, view_hash=VIEW_HASH)

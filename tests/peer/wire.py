@@ -135,7 +135,7 @@ def derive(secret, info, length):
     return HKDFExpand(hashes.SHA256(), length, info).derive(secret)
 
 
-class GroupKey:
+class ClusterKey:
     def __init__(self, suite, secret):
         self.suite, self.secret = suite, secret
         self.c0, c1, self.fingerprint = struct.unpack(">QQI", derive(secret, b"starling 1 group" + bytes([suite]), 20))
@@ -157,7 +157,7 @@ def read_keys(text):
     """Parses a key file. The first key is used for encryption."""
     numbers = {name.lower(): number for number, (name, _, _) in SUITES.items()}
     lines = (line.split() for line in text.splitlines())
-    return [GroupKey(numbers[words[0].lower()], bytes.fromhex(words[1])) for words in lines if words and words[0][0] != "#"]
+    return [ClusterKey(numbers[words[0].lower()], bytes.fromhex(words[1])) for words in lines if words and words[0][0] != "#"]
 
 
 def read_credential(text):
@@ -216,7 +216,7 @@ class Frame:
     HEAD = struct.Struct(">BBBBIQQQHHI")
 
     def write(self, key=None, pair_secret=None):
-        """Encodes the frame: unencrypted, with the group key, or with a pair key."""
+        """Encodes the frame: unencrypted, with the cluster key, or with a pair key."""
         lane_counter = (self.lane | (LANE_PAIR if pair_secret else 0)) << 56 | self.counter
         suite, key_id, check = (key.suite, key.id, key.check(self.sender, lane_counter)) if key else (0, 0, 0)
         head = self.HEAD.pack(1, self.type, self.flags, self.suite or suite, self.cluster, self.sender, self.salt,

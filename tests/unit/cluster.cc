@@ -273,7 +273,7 @@ void ClusterNode::receive(const ClusterPacket &packet)
         send_to(packet.from, io.bytes, io.length_bytes);
     if (verdict == SL_VERDICT_RELAY)
         send_to(io.to, io.bytes, io.length_bytes);
-    input->used_cluster_key = rx_group_key;
+    input->used_cluster_key = rx_cluster_key;
     if (io.to_engine)
         step(input);
 }

@@ -171,8 +171,8 @@ class ClusterNode
     uint64_t deadline_ns = 0;
     bool paused = false;
     bool has_buffers = true; // clear to make TX buffer allocation fail
-    // Treat received frames as sealed with the group key, so the sender is not authenticated.
-    bool rx_group_key = false;
+    // Treat received frames as sealed with the cluster key, so the sender is not authenticated.
+    bool rx_cluster_key = false;
     std::vector<ClusterPacket> backlog; // arrived while paused
     std::vector<SeenEvent> events;
     uint64_t sent_bytes = 0;

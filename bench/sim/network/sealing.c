@@ -74,7 +74,7 @@ static const struct sl_aead aeads[SL_SUITE_COUNT] = {
 
 /* ---- nodes ---- */
 
-static struct sl_cluster_key make_group_key(uint32_t number)
+static struct sl_cluster_key make_cluster_key(uint32_t number)
 {
     uint8_t secret[SL_SECRET_BYTES] = {(uint8_t)number};
     return sl_cluster_key_from_secret(SL_SUITE_AES_128_GCM, secret);
@@ -82,7 +82,7 @@ static struct sl_cluster_key make_group_key(uint32_t number)
 
 static void install_initial_key(struct sl_key_ring *ring)
 {
-    const struct sl_cluster_key first = make_group_key(1);
+    const struct sl_cluster_key first = make_cluster_key(1);
     if (ring->count == 0)
         (void)sl_key_ring_install(ring, &first);
 }
@@ -160,7 +160,7 @@ void sim_sealing_derive_pair_keys(struct sim_node *node, bool is_idle)
 
 void sim_sealing_change_key(struct sim_node *node, enum sim_key_change change, uint32_t number)
 {
-    const struct sl_cluster_key key = make_group_key(number);
+    const struct sl_cluster_key key = make_cluster_key(number);
     struct sl_key_ring *ring = &node->sealing.ring;
     install_initial_key(ring);
     if (change == SIM_KEY_INSTALL)

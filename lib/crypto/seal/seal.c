@@ -237,7 +237,7 @@ bool sl_seal_peer_has_pair_key(const struct sl_seal *seal, uint64_t member_id, u
 /* A frame that has passed the header checks. */
 struct candidate {
     struct sl_sealed *frame;
-    const struct sl_cluster_key *group;
+    const struct sl_cluster_key *cluster_key;
     struct sl_associations *sas;        /* security associations for the frame's key type */
     struct sl_association *association; /* NULL if the sender's lane or key epoch is new */
 };
@@ -300,9 +300,10 @@ static bool derive_trial_key(struct sl_seal *seal, const struct candidate *candi
     uint8_t secret[SL_SECRET_BYTES];
     if (is_pair && !sl_pairs_read_or_request_secret(seal->node->pairs, header->sender_id, secret))
         return false;
-    sl_envelope_derive_key(candidate->group, is_pair ? secret : NULL, candidate->frame->frame,
+    sl_envelope_derive_key(candidate->cluster_key, is_pair ? secret : NULL, candidate->frame->frame,
                            sl_key_number_from_counter(header->counter), seal->trial_raw);
-    sl_aead_key_set(&seal->node->aeads[candidate->group->suite], seal->trial_key, seal->trial_raw);
+    sl_aead_key_set(&seal->node->aeads[candidate->cluster_key->suite], seal->trial_key,
+                    seal->trial_raw);
     explicit_bzero(secret, sizeof(secret));
     return true;
 }
@@ -323,14 +324,14 @@ static void cache_trial_key(struct sl_seal *seal, const struct candidate *candid
     if (sl_key_number_from_counter(header->counter) <
         sl_key_number_from_counter(sa->accepted.newest))
         return;
-    sa->key_id = candidate->group->id;
+    sa->key_id = candidate->cluster_key->id;
     memcpy(sl_association_key(candidate->sas, sa), seal->trial_key, candidate->sas->key_bytes);
     record_pair_key_use(seal, candidate->frame);
     struct sl_derived_key *derived = sl_association_derived_key(candidate->sas, sa);
     if (derived != NULL) {
         memcpy(derived->raw, seal->trial_raw, sizeof(derived->raw));
         derived->epoch = candidate->sas->key_epoch;
-        derived->key_id = candidate->group->id;
+        derived->key_id = candidate->cluster_key->id;
     }
 }
 
@@ -343,7 +344,7 @@ static const struct sl_derived_key *find_derived_key(const struct candidate *can
         return NULL;
     const struct sl_derived_key *key = sl_association_derived_key(candidate->sas, sa);
     return key != NULL && key->epoch == candidate->sas->key_epoch &&
-                   key->key_id == candidate->group->id
+                   key->key_id == candidate->cluster_key->id
                ? key
                : NULL;
 }
@@ -357,14 +358,14 @@ static __attribute__((noinline)) enum sl_drop
 decrypt_with_derived_key(struct sl_seal *seal, const struct candidate *candidate,
                          const struct sl_derived_key *key)
 {
-    const struct sl_aead *aead = &seal->node->aeads[candidate->group->suite];
+    const struct sl_aead *aead = &seal->node->aeads[candidate->cluster_key->suite];
     struct sl_association *sa = candidate->association;
     sl_aead_key_set(aead, seal->trial_key, key->raw);
     if (!try_decrypt(aead, seal->trial_key, candidate->frame))
         return SL_DROP_AUTH_FAILED;
     if (!sl_replay_is_beyond_window(sa->accepted, candidate->frame->header->counter)) {
         sl_associations_assign_slot(candidate->sas, sa);
-        sa->key_id = candidate->group->id;
+        sa->key_id = candidate->cluster_key->id;
         memcpy(sl_association_key(candidate->sas, sa), seal->trial_key, candidate->sas->key_bytes);
     }
     record_pair_key_use(seal, candidate->frame);
@@ -419,7 +420,7 @@ static __attribute__((noinline)) enum sl_drop open_with_new_key(struct sl_seal *
         return SL_DROP_OLD_KEY_EPOCH;
     if (!derive_trial_key(seal, candidate))
         return SL_DROP_PAIR_KEY_UNKNOWN;
-    if (!try_decrypt(&seal->node->aeads[candidate->group->suite], seal->trial_key,
+    if (!try_decrypt(&seal->node->aeads[candidate->cluster_key->suite], seal->trial_key,
                      candidate->frame))
         return SL_DROP_AUTH_FAILED;
     if (is_old) {
@@ -443,7 +444,8 @@ static __attribute__((noinline)) enum sl_drop open_replayed(struct sl_seal *seal
     candidate->frame->newest = 0;
     if (charge_old_counter_budget(seal, candidate->frame->header) &&
         derive_trial_key(seal, candidate) &&
-        try_decrypt(&seal->node->aeads[candidate->group->suite], seal->trial_key, candidate->frame))
+        try_decrypt(&seal->node->aeads[candidate->cluster_key->suite], seal->trial_key,
+                    candidate->frame))
         candidate->frame->newest =
             sl_associations_max_counter(candidate->sas, candidate->frame->header);
     return replay_drop_reason(candidate->association, candidate->frame);
@@ -489,7 +491,7 @@ static void decrypt_batch(struct sl_seal *seal, struct batch *batch)
 static inline const struct sl_aead_key *find_rx_key(const struct candidate *candidate)
 {
     const struct sl_association *sa = candidate->association;
-    return sa != NULL && sa->key_id == candidate->group->id &&
+    return sa != NULL && sa->key_id == candidate->cluster_key->id &&
                    sl_key_number_from_counter(sa->accepted.newest) ==
                        sl_key_number_from_counter(candidate->frame->header->counter)
                ? sl_association_key(candidate->sas, sa)
@@ -514,7 +516,7 @@ decrypt_candidate(struct sl_seal *seal, struct candidate *candidate, struct batc
      * Decrypt the pending batch first: a batch has one cipher suite, and a cache miss may evict
      * keys that it uses.
      */
-    if (__builtin_expect(is_cache_miss || batch->suite != candidate->group->suite, 0))
+    if (__builtin_expect(is_cache_miss || batch->suite != candidate->cluster_key->suite, 0))
         decrypt_batch(seal, batch);
     if (__builtin_expect(is_cache_miss, 0)) {
         const struct sl_derived_key *derived = find_derived_key(candidate);
@@ -524,7 +526,7 @@ decrypt_candidate(struct sl_seal *seal, struct candidate *candidate, struct batc
                                             : open_with_new_key(seal, candidate);
         return;
     }
-    batch->suite = candidate->group->suite;
+    batch->suite = candidate->cluster_key->suite;
     sl_envelope_init_op(&batch->ops[batch->count], key, candidate->frame->frame,
                         candidate->frame->length_bytes);
     batch->candidates[batch->count++] = candidate;
@@ -555,7 +557,7 @@ collect_decrypt_candidates(struct sl_seal *seal, const struct sl_key_ring *ring,
     uint32_t found = 0;
     for (uint32_t i = 0; i < count; i++) {
         struct candidate *candidate = &candidates[found];
-        frames[i].drop_reason = check_header(seal, ring, &frames[i], &candidate->group);
+        frames[i].drop_reason = check_header(seal, ring, &frames[i], &candidate->cluster_key);
         if (__builtin_expect(frames[i].drop_reason != SL_DROP_COUNT, 0))
             continue;
         candidate->frame = &frames[i];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * An attacker with the group key impersonates a member, using counters that the member cannot have
- * reached.
+ * An attacker with the cluster key impersonates a member, using counters that the member cannot
+ * have reached.
  */
 #include "lib/api/word.h"
 #include "lib/crypto/seal/key_epoch.h"

@@ -31,7 +31,7 @@ struct PairKeys : ::testing::Test {
         return from.send(Bytes(24, 0xab), id);
     }
 
-    /* A frame forged in A's name by somebody who has the group key and knows A's header. */
+    /* A frame forged in A's name by somebody who has the cluster key and knows A's header. */
     static Bytes forged(uint8_t lane, uint64_t counter)
     {
         Node adversary(A);
@@ -100,7 +100,7 @@ TEST_F(PairKeys, LateFramesDecryptAfterRekey)
 /* One thread publishes new key rings while another encrypts frames. */
 TEST_F(PairKeys, FramesStayDecryptableWhileKeyRingIsSwappedConcurrently)
 {
-    const struct sl_cluster_key other = group_key(2, SL_SUITE_CHACHA20_POLY1305);
+    const struct sl_cluster_key other = make_cluster_key(2, SL_SUITE_CHACHA20_POLY1305);
     for (PairNode *n : {&a, &b})
         ASSERT_EQ(sl_key_ring_install(&n->ring, &other), 0);
     sl_key_ring next = a.ring;
@@ -189,7 +189,7 @@ TEST_F(PairKeys, NewEpochReusesSecretAndInvalidatesOldEpoch)
 
 TEST_F(PairKeys, NewClusterKeyChangesAllPairKeys)
 {
-    const struct sl_cluster_key key = group_key(2);
+    const struct sl_cluster_key key = make_cluster_key(2);
     ASSERT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     for (PairNode *n : {&a, &b}) {
         ASSERT_EQ(sl_key_ring_install(&n->ring, &key), 0);
@@ -200,7 +200,7 @@ TEST_F(PairKeys, NewClusterKeyChangesAllPairKeys)
     EXPECT_EQ(a.receive(seal_for(b, A)), SL_DROP_COUNT) << "still under the old one";
     EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     a.ring = {};
-    const struct sl_cluster_key stolen = group_key(3);
+    const struct sl_cluster_key stolen = make_cluster_key(3);
     ASSERT_EQ(sl_key_ring_install(&a.ring, &stolen), 0);
     a.ring.number = 99;
     EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_KEY_UNKNOWN)

@@ -41,7 +41,7 @@ inline const sl_aead *suites()
     return aeads;
 }
 
-inline sl_cluster_key group_key(uint8_t secret, sl_suite suite = SL_SUITE_AES_128_GCM)
+inline sl_cluster_key make_cluster_key(uint8_t secret, sl_suite suite = SL_SUITE_AES_128_GCM)
 {
     uint8_t bytes[SL_SECRET_BYTES];
     memset(bytes, secret, sizeof(bytes));
@@ -63,7 +63,7 @@ struct Node {
         : id(id_), salt(salt_), memory(members > MEMBERS ? 96u << 20 : 4u << 20)
     {
         shared.pairs = pairs;
-        const struct sl_cluster_key key = group_key(1);
+        const struct sl_cluster_key key = make_cluster_key(1);
         shared.aeads = suites();
         shared.ring = &ring;
         shared.epoch.count_from = (uint32_t)born_s;
@@ -83,7 +83,7 @@ struct Node {
         return h;
     }
 
-    /* Seal a frame for `member_id`, or with the group key if it is 0. */
+    /* Seal a frame for `member_id`, or with the cluster key if it is 0. */
     Bytes send(const Bytes &text = Bytes(24, 0xab), uint64_t member_id = 0)
     {
         Bytes frame(SL_HEADER_BYTES);

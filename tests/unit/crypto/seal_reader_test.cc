@@ -15,7 +15,7 @@ struct CaptureDecryption : ::testing::Test {
     void SetUp() override
     {
         sl_seal_reader_init(&reader, memory.bytes.get());
-        install_key(group_key(1));
+        install_key(make_cluster_key(1));
     }
     void TearDown() override
     {
@@ -54,7 +54,7 @@ TEST_F(CaptureDecryption, OpensFramesOfAllSuites)
 {
     for (sl_suite suite : {SL_SUITE_AES_256_GCM, SL_SUITE_CHACHA20_POLY1305}) {
         Node other(0x5678);
-        const sl_cluster_key key = group_key((uint8_t)(10 + suite), suite);
+        const sl_cluster_key key = make_cluster_key((uint8_t)(10 + suite), suite);
         other.ring = {};
         other.ring.number = 99;
         ASSERT_EQ(sl_key_ring_install(&other.ring, &key), 0);

@@ -25,7 +25,7 @@ TEST(FrameEncryption, SupportsEverySuite)
 {
     for (int suite = 1; suite < SL_SUITE_COUNT; suite++) {
         Node a(10), b(11);
-        const struct sl_cluster_key key = group_key(9, (sl_suite)suite);
+        const struct sl_cluster_key key = make_cluster_key(9, (sl_suite)suite);
         for (Node *n : {&a, &b}) {
             ASSERT_EQ(sl_key_ring_install(&n->ring, &key), 0);
             ASSERT_EQ(sl_key_ring_set_primary(&n->ring, key.id), 0);
@@ -50,9 +50,9 @@ TEST(FrameEncryption, DerivesUnrelatedKeysForTwoSuitesFromOneSecret)
     const Bytes frame = Node(10).send();
     Bytes keys[2] = {Bytes(16), Bytes(16)};
     for (sl_suite suite : {SL_SUITE_AES_128_GCM, SL_SUITE_AES_256_GCM}) {
-        const struct sl_cluster_key group = group_key(9, suite);
+        const struct sl_cluster_key key = make_cluster_key(9, suite);
         aeads[suite].library = &raw;
-        sl_envelope_prepare_key(aeads, &group, nullptr, frame.data(), 1,
+        sl_envelope_prepare_key(aeads, &key, nullptr, frame.data(), 1,
                                 (sl_aead_key *)keys[suite - 1].data());
     }
     EXPECT_NE(keys[0], keys[1]);
@@ -105,7 +105,7 @@ TEST(FrameEncryption, RejectsFramesWithUnknownClusterKey)
 {
     Node a(10), b(11);
     a.ring = {};
-    const struct sl_cluster_key other = group_key(2);
+    const struct sl_cluster_key other = make_cluster_key(2);
     ASSERT_EQ(sl_key_ring_install(&a.ring, &other), 0);
     EXPECT_EQ(b.receive(a.send()), SL_DROP_KEY_UNKNOWN);
 }
@@ -233,7 +233,7 @@ TEST(FrameEncryption, DerivesSenderKeyOnlyForFirstFrame)
 TEST(FrameEncryption, OpensFramesOfTwoSuitesThatArriveTogether)
 {
     Node a(10), c(12), b(11);
-    const struct sl_cluster_key key = group_key(9, SL_SUITE_AES_256_GCM);
+    const struct sl_cluster_key key = make_cluster_key(9, SL_SUITE_AES_256_GCM);
     for (Node *n : {&a, &b, &c})
         ASSERT_EQ(sl_key_ring_install(&n->ring, &key), 0);
     ASSERT_EQ(sl_key_ring_set_primary(&c.ring, key.id), 0);
@@ -295,7 +295,7 @@ TEST(FrameEncryption, ReportsNewestCounterAfterSenderClockRollback)
 TEST(FrameEncryption, ChangesKeysWithoutLosingAFrame)
 {
     Node a(10), b(11);
-    const struct sl_cluster_key key = group_key(2, SL_SUITE_AES_256_GCM);
+    const struct sl_cluster_key key = make_cluster_key(2, SL_SUITE_AES_256_GCM);
     const uint16_t old_id = a.ring.keys[0].id;
     const Bytes before = a.send(), late = a.send();
     ASSERT_EQ(b.receive(before), SL_DROP_COUNT);
@@ -324,7 +324,7 @@ void replace_key(Node &node, const sl_cluster_key &key)
 TEST(FrameEncryption, NewKeyWithSameIdReplacesOldKey)
 {
     Node a(10), b(11), thief(12);
-    sl_cluster_key key = group_key(2);
+    sl_cluster_key key = make_cluster_key(2);
     key.id = a.ring.keys[0].id;
     memcpy(key.check, a.ring.keys[0].check, sizeof(key.check)); /* The check is guessable. */
     ASSERT_EQ(b.receive(a.send()), SL_DROP_COUNT);
@@ -341,8 +341,8 @@ TEST(FrameEncryption, ReinstalledKeyAllowsNoReplay)
     const Bytes first = a.send();
     ASSERT_EQ(b.receive(first), SL_DROP_COUNT);
     for (uint8_t secret : {2, 1}) {
-        replace_key(a, group_key(secret));
-        replace_key(b, group_key(secret));
+        replace_key(a, make_cluster_key(secret));
+        replace_key(b, make_cluster_key(secret));
         EXPECT_EQ(b.receive(a.send()), SL_DROP_COUNT);
     }
     EXPECT_EQ(b.receive(first), SL_DROP_REPLAYED);
@@ -404,7 +404,7 @@ TEST(FrameEncryption, AcceptsNoneOfAMillionHostileFrames)
     static uint64_t seed = 1;
     std::mt19937_64 random(seed++);
     Node a(10), other_group(10), earlier(10, BORN - 60, 2), b(11);
-    const struct sl_cluster_key other = group_key(2);
+    const struct sl_cluster_key other = make_cluster_key(2);
     other_group.ring = {};
     ASSERT_EQ(sl_key_ring_install(&other_group.ring, &other), 0);
     std::vector<Bytes> delivered, fresh, foreign, old;
@@ -447,7 +447,8 @@ TEST(FrameEncryption, AcceptsNoneOfAMillionHostileFrames)
 TEST(KeyRing, InstallsUsesAndRetiresKeys)
 {
     sl_key_ring ring{};
-    const struct sl_cluster_key keys[] = {group_key(1), group_key(2), group_key(3)};
+    const struct sl_cluster_key keys[] = {make_cluster_key(1), make_cluster_key(2),
+                                          make_cluster_key(3)};
     for (const auto &key : keys)
         ASSERT_EQ(sl_key_ring_install(&ring, &key), 0);
     EXPECT_EQ(sl_key_ring_install(&ring, &keys[1]), -EALREADY);
@@ -466,15 +467,15 @@ TEST(KeyRing, InstallsUsesAndRetiresKeys)
 TEST(KeyRing, RejectsTooManyKeysAndDuplicateIds)
 {
     sl_key_ring ring{};
-    struct sl_cluster_key key = group_key(1);
+    struct sl_cluster_key key = make_cluster_key(1);
     ASSERT_EQ(sl_key_ring_install(&ring, &key), 0);
     key.secret[0] ^= 1;
     EXPECT_EQ(sl_key_ring_install(&ring, &key), -EEXIST);
     for (uint8_t i = 2; i <= SL_RING_KEYS_MAX; i++) {
-        key = group_key(i);
+        key = make_cluster_key(i);
         ASSERT_EQ(sl_key_ring_install(&ring, &key), 0);
     }
-    key = group_key(99);
+    key = make_cluster_key(99);
     EXPECT_EQ(sl_key_ring_install(&ring, &key), -ENOSPC);
 }
 

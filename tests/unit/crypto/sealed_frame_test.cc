@@ -64,14 +64,14 @@ Bytes pair_secret()
 
 Bytes derive_frame_key(const Bytes &frame, uint8_t lane, uint64_t counter)
 {
-    const Bytes group = secret();
+    const Bytes cluster_secret = secret();
     Bytes info = text("starling 1 frame");
     info.insert(info.end(), frame.begin() + 3, frame.begin() + 24);
     for (int shift = 48; shift >= 24; shift -= 8)
         info.push_back((uint8_t)(counter >> shift));
     if (lane < SL_LANE_PAIR)
         return derive(info, 16);
-    info.insert(info.end(), group.begin(), group.end());
+    info.insert(info.end(), cluster_secret.begin(), cluster_secret.end());
     return derive(info, 16, pair_secret());
 }
 
@@ -115,7 +115,7 @@ struct SealedFrame : ::testing::Test {
         sl_pairs_put_secret(&node.all, Vectors{}.merlin, 1, pair_secret().data());
     }
 
-    /* Seal a frame for `member_id`, or with the group key if it is 0. */
+    /* Seal a frame for `member_id`, or with the cluster key if it is 0. */
     Bytes seal(Bytes frame, uint64_t member_id = 0)
     {
         sl_seal_encrypt(&node.seal, frame.data(), (uint32_t)frame.size(), member_id, 0);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* When a worker seals its reply with the pair key, and when with the group key. */
+/* When a worker seals its reply with the pair key, and when with the cluster key. */
 #include "tests/unit/crypto/seal_fixture.h"
 #include "tests/unit/fastpath/fast_fixture.h"
 
@@ -67,8 +67,8 @@ TEST_F(FastPathPairKeys, PingWithHasPairKeyFlagGetsPairKeyAck)
 }
 
 /*
- * An attacker with the group key impersonates A to obtain a pairwise ACK, which it could replay to
- * A later.
+ * An attacker with the cluster key impersonates A to obtain a pairwise ACK, which it could replay
+ * to A later.
  */
 TEST_F(FastPathPairKeys, ClusterKeyProbeCannotObtainPairKeyReply)
 {
@@ -146,7 +146,7 @@ TEST_F(FastPathPairKeys, ReplayedGossipGetsOldCounterReply)
 }
 
 /*
- * The flood names fake probers and A. It is either forged in A's name with the group key, or sent
+ * The flood names fake probers and A. It is either forged in A's name with the cluster key, or sent
  * by member B.
  */
 TEST_F(FastPathPairKeys, PingFloodDoesNotStarveOtherMembers)
@@ -170,7 +170,7 @@ TEST_F(FastPathPairKeys, PingFloodDoesNotStarveOtherMembers)
     }
 }
 
-/* Any holder of the group key can make A advance its counter this far. */
+/* Any holder of the cluster key can make A advance its counter this far. */
 TEST_F(FastPathPairKeys, AcceptsCounterAdvancedToMaximumClockSkew)
 {
     const uint64_t now_s = SL_GENERATION_EPOCH_S + 1000;

@@ -77,7 +77,7 @@ TEST_F(FastPathEncrypted, DropsPlaintextFrame)
 TEST_F(FastPathEncrypted, DropsFrameThatFailsToDecrypt)
 {
     seal_test::Node stranger{A, GENERATION, 2, 0};
-    stranger.ring.keys[0] = seal_test::group_key(2);
+    stranger.ring.keys[0] = seal_test::make_cluster_key(2);
     Bytes request = sync(SL_FRAME_SYNC_REQUEST, A, 1, 2, 0);
     request.resize(500);
     for (const Bytes &frame : {ping(), request}) {
@@ -93,7 +93,7 @@ TEST_F(FastPathEncrypted, DropsFrameThatFailsToDecrypt)
 TEST_F(FastPathEncrypted, FloodWithUnknownKeyDoesNotSuppressRepliesToStaleCounters)
 {
     seal_test::Node stranger{B, GENERATION, 2, 0};
-    stranger.ring.keys[0] = seal_test::group_key(2);
+    stranger.ring.keys[0] = seal_test::make_cluster_key(2);
     Bytes request = sync(SL_FRAME_SYNC_REQUEST, B, 1, 2, 0);
     request.resize(500);
     const Bytes old = sealed_by(peer, ping());
@@ -299,8 +299,8 @@ TEST_F(FastPathEncrypted, OldCounterReplyAdvancesOwnCounter)
 }
 
 /*
- * An attacker with the group key pushes this node's counter into the far future, and then forges an
- * even later key epoch in its name.
+ * An attacker with the cluster key pushes this node's counter into the far future, and then forges
+ * an even later key epoch in its name.
  */
 TEST_F(FastPathEncrypted, TxCounterResetsToCurrentTimeIfPeerReportsCounterNearLimit)
 {
@@ -343,7 +343,7 @@ TEST_F(FastPathEncrypted, RecognizesOwnFramesAcrossKeyEpochs)
     EXPECT_EQ(counters.drops[SL_DROP_FROM_SELF], 2u);
 }
 
-/* A frame sealed with the group key can be redirected to any member. */
+/* A frame sealed with the cluster key can be redirected to any member. */
 TEST_F(FastPathEncrypted, IgnoresOldCounterReplyForAnotherMember)
 {
     fast.word_max = sl_word(GENERATION + 1000, 0, SL_ALIVE);

@@ -71,7 +71,7 @@ struct WireSpec : ::testing::Test, Vectors {
         sl_ed25519_key_from_seed(&authority, counting(0x80).data());
     }
 
-    static struct sl_cluster_key group(int suite)
+    static struct sl_cluster_key make_cluster_key(int suite)
     {
         return sl_cluster_key_from_secret((sl_suite)suite, counting(0).data());
     }
@@ -79,7 +79,7 @@ struct WireSpec : ::testing::Test, Vectors {
     Bytes sealed(int suite, Bytes frame) const
     {
         seal_test::Node node(kestrel, START_S, 0, 2);
-        node.ring.keys[0] = group(suite);
+        node.ring.keys[0] = make_cluster_key(suite);
         sl_seal_encrypt(&node.seal, frame.data(), (uint32_t)frame.size(), 0, 0);
         return frame;
     }
@@ -136,7 +136,7 @@ TEST_F(WireSpec, ClusterKeyDerivationMatchesVectors)
         nullptr,
         nullptr};
     for (int suite = SL_SUITE_NONE + 1; suite < SL_SUITE_COUNT; suite++) {
-        const struct sl_cluster_key key = group(suite);
+        const struct sl_cluster_key key = make_cluster_key(suite);
         const std::string number = std::to_string(suite);
         Bytes derived(20), frame_key(sl_suite_key_bytes((sl_suite)suite));
         sl_be64_store(&derived[0], key.check[0]);
@@ -214,7 +214,8 @@ TEST_F(WireSpec, SignedClaimsMatchVectors)
     char fields[SL_FIELDS_BYTES_MAX];
     const uint8_t ip[4] = {198, 51, 100, 1};
     const sl_endpoint second = sl_endpoint_v4(ip, 7947);
-    const struct sl_key_info info = {2, {group(1).fingerprint, group(2).fingerprint}};
+    const struct sl_key_info info = {
+        2, {make_cluster_key(1).fingerprint, make_cluster_key(2).fingerprint}};
     sl_identity claim = identity();
     claim.v6 = {};
     claim.zone_bytes = 0;

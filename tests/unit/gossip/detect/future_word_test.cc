@@ -114,7 +114,7 @@ TEST_P(FutureIncarnation, ForgedFarFutureIncarnationDelaysRejoinByUnderFiveSecon
 TEST_P(FutureIncarnation, UnsignedAccusationsForceAtMostOneNewGeneration)
 {
     if (!GetParam())
-        return; // without signing, any holder of the group key can forge a generation
+        return; // without signing, any holder of the cluster key can forge a generation
     Puppet adversary(cluster, 9, "liar");
     const uint64_t first_generation = sl_word_generation(cluster.node(2).word());
     for (uint32_t i = 0; i < 10; i++) {

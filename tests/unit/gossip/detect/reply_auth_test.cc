@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// With pair keys, when a reply sealed with the group key is accepted. Any holder of that key
+// With pair keys, when a reply sealed with the cluster key is accepted. Any holder of that key
 // can forge such a reply.
 #include "lib/crypto/sign/pairing.h"
 #include "tests/unit/crypto/signed_fixture.h"
@@ -42,7 +42,7 @@ TEST_F(ReplyAuth, AcksWithoutPairKeyPreventSuspicionOnlyForOneMinute)
 {
     form(cluster, 5);
     const uint64_t began = cluster.node(1).stats().suspicions_raised;
-    cluster.node(1).rx_group_key = true;
+    cluster.node(1).rx_cluster_key = true;
     cluster.run(50 * kS);
     EXPECT_EQ(cluster.node(1).stats().suspicions_raised, began);
     cluster.run(30 * kS);
@@ -125,10 +125,10 @@ TEST_F(ReplyAuth, AccusationInClusterKeyPingIsIgnored)
     Puppet adversary(cluster, 9, "n9");
     const uint64_t word = cluster.node(1).word();
     const sl_probe_body body = {id_of("n1"), id_of("n2"), sl_word_with_status(word, SL_DEAD)};
-    cluster.node(1).rx_group_key = true;
+    cluster.node(1).rx_cluster_key = true;
     adversary.probe_frame(cluster.node(1), SL_FRAME_PING, 7, body);
     EXPECT_EQ(cluster.node(1).word(), word);
-    cluster.node(1).rx_group_key = false;
+    cluster.node(1).rx_cluster_key = false;
     adversary.probe_frame(cluster.node(1), SL_FRAME_PING, 7, body);
     EXPECT_GT(cluster.node(1).word(), word);
 }

@@ -107,7 +107,7 @@ TEST_F(ZoneReachability, UnreachableZoneReportMakesReceiverProbeTheZone)
     EXPECT_EQ(cluster.node(101).stats().zone_suspicions, 1u);
 }
 
-// A report is attributed to the frame's sender, which any holder of the group key can forge.
+// A report is attributed to the frame's sender, which any holder of the cluster key can forge.
 TEST_F(ZoneReachability, ZoneReportWithoutPairKeyIsIgnoredIfPairKeysAreInUse)
 {
     passive = 101;
@@ -115,9 +115,9 @@ TEST_F(ZoneReachability, ZoneReportWithoutPairKeyIsIgnoredIfPairKeysAreInUse)
     partition("a");
     Puppet sender(cluster, 99, "n102");
     for (int i = 0; i < 40; i++) {
-        cluster.node(101).rx_group_key = true;
+        cluster.node(101).rx_cluster_key = true;
         sender.gossip(cluster.node(101), {zone_report_of("a")});
-        cluster.node(101).rx_group_key = false;
+        cluster.node(101).rx_cluster_key = false;
         cluster.run(10 * kMs);
     }
     sl_engine *e = cluster.node(101).engine;

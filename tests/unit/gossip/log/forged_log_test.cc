@@ -233,13 +233,13 @@ TEST_F(ForgedLog, RequestsAndStreamsUnderClusterKeyAreIgnoredOncePaired)
     sl_reply_auth_handle_late_ack(engine(1), &paired_ack);
     int replies = 0;
     cluster.tap = [&](const ClusterPacket &p) { replies += is_log_frame(p); };
-    cluster.node(1).rx_group_key = true;
+    cluster.node(1).rx_cluster_key = true;
     inject(2, 1, encode_request());
     Bytes poll(SL_STREAM_ACK_BYTES);
     sl_stream_write(poll.data(), SL_STREAM_WANTS_ACK | SL_STREAM_IS_POLL, SL_STREAM_ACK_BYTES);
     inject(2, 1, poll);
     EXPECT_EQ(replies, 0);
-    cluster.node(1).rx_group_key = false;
+    cluster.node(1).rx_cluster_key = false;
     inject(2, 1, encode_request());
     inject(2, 1, poll);
     EXPECT_EQ(replies, 2);
