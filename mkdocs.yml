@@ -89,6 +89,7 @@ nav:
   - Internals:
       - Architecture: architecture.md
       - Security model: source/SECURITY.md
+      - Cryptography: reference/cryptography.md
       - Wire protocol: source/lib/wire/WIRE.md
       - Control protocol: source/ports/management/control/PROTOCOL.md
       - Benchmarks: source/bench/README.md

@@ -8,7 +8,7 @@ import re
 import sys
 from pathlib import Path
 
-TOP_LEVEL_PAGES = ("README.md", "CHANGELOG.md")
+TOP_LEVEL_PAGES = ("README.md", "CHANGELOG.md", "SECURITY.md")
 # scripts/dev/test-docs runs sh blocks and would silently skip a block with a misspelled language.
 LANGUAGES = ("sh", "console", "ini", "text", "c", "go", "yaml")
 

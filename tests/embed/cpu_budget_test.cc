@@ -264,7 +264,7 @@ TEST_F(CpuBudget, VoteRequestWithOverlappingVipGroupsGetsNoReply)
     EXPECT_EQ(a.grants, before + 1);
 }
 
-/* ---- worst-case frames; prints the table in SECURITY.md, and never fails on time ---- */
+/* ---- worst-case frames; prints the table in node/README.md, and never fails on time ---- */
 
 class RecordCost : public CpuBudget
 {

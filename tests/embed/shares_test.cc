@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* One member at its worst must leave the others their share (SECURITY.md, "Shared resources"). */
+/* One member at its worst must leave the others their share (lib/gossip/node/README.md). */
 #include <gtest/gtest.h>
 #include <starling/state.h>
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks that the tests named in CASES.md, REMEDIES.md, SECURITY.md, and the failure detector's rule table exist, and
-that REMEDIES.md covers every alarm. Arguments: the test executables."""
+"""Checks that the tests named in CASES.md, REMEDIES.md, the security pages, and the failure detector's rule table exist,
+and that REMEDIES.md covers every alarm. Arguments: the test executables."""
 import configparser
 import fnmatch
 import re
@@ -13,6 +13,7 @@ from pathlib import Path
 TESTS = Path(__file__).resolve().parent.parent
 PAGE = TESTS / "CASES.md"
 REMEDIES = TESTS / "REMEDIES.md"
+SECURITY = (TESTS / "GUARANTEES.md", TESTS.parent / "lib/gossip/node/README.md")
 ALARMS = TESTS.parent / "ports/management/monitor/alarms.h"
 DETECTOR = TESTS.parent / "lib/gossip/detect/README.md"
 SCENARIOS = TESTS.parent / "bench/sim/scenarios"
@@ -67,7 +68,7 @@ class Cases(unittest.TestCase):
 
     def test_remedies_and_security_guarantees_name_existing_tests(self):
         tests = declared_tests()
-        security = (TESTS.parent / "SECURITY.md").read_text()
+        security = "".join(page.read_text() for page in SECURITY)
         named = {name for _, name in names_on(REMEDIES.read_text() + security)}
         self.assertEqual({name for name in named if not fnmatch.filter(tests, name)}, set())
         scripts = "".join(path.read_text() for path in TESTS.rglob("*_test.py"))

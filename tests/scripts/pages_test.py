@@ -17,7 +17,8 @@ def run_check(task="", more=()):
     """Checks a temporary project and returns the error output, which is empty on success."""
     with tempfile.TemporaryDirectory() as directory:
         (Path(directory) / "docs").mkdir()
-        for name, text in (("README.md", ""), ("mkdocs.yml", "nav:\n  - task.md"), ("CHANGELOG.md", ""), ("docs/task.md", task), *more):
+        for name, text in (("README.md", ""), ("mkdocs.yml", "nav:\n  - task.md"), ("CHANGELOG.md", ""),
+                           ("SECURITY.md", ""), ("docs/task.md", task), *more):
             (Path(directory) / name).write_text(text, encoding="utf-8")
         run = subprocess.run([sys.executable, CHECK, directory], capture_output=True, text=True, check=False)
     assert (run.returncode != 0) == bool(run.stderr), run

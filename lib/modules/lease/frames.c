@@ -74,7 +74,7 @@ static void reply_to_vote_request(struct sl_engine *e, const struct sl_input *in
     }
 }
 
-/* Modeled CPU times; see the table in SECURITY.md. */
+/* Modeled CPU times; see the table in lib/gossip/node/README.md. */
 #define COST_FRAME_NS      (3 * SL_MICROSECOND_NS)
 #define COST_COMPARISON_NS 2ull /* comparing two group IDs */
 
