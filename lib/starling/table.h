@@ -83,9 +83,9 @@ struct sl_table_status {
     /** The version of the latest change that this node has. Versions increase during a term. */
     uint64_t version;
     /**
-     * On the owner, the version that all other live candidates have acknowledged. It does not
-     * advance while there is none. To know that a write is safe, read `version` after it has been
-     * applied, and wait until this field reaches that value in the same term.
+     * On the owner, the version that every live standby with a verified copy has, or else the best
+     * one. It falls to 0 if the only one restarts or dies. To know that a write is safe, read
+     * `version` after it is applied, and wait until this field reaches that value in the same term.
      */
     uint64_t acknowledged;
     /** Number of keys. */

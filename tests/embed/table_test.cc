@@ -364,6 +364,70 @@ TEST_F(Table, NothingIsAcknowledgedWithoutStandby)
     Sync(d);
 }
 
+TEST_F(Table, AcknowledgmentIsWithdrawnWhileNoStandbyHasTheWrite)
+{
+    Form();
+    Fill(d, 0, 1000);
+    for (const bool restarts_at_once : {false, true}) {
+        Sync(d);
+        e.Kill();
+        e.group.table_max_keys = 100;
+        if (restarts_at_once)
+            e.Start({&a});
+        EXPECT_TRUE(network.Until([&] { return Status(d).acknowledged == 0; }));
+        if (restarts_at_once)
+            e.Kill();
+        e.group.table_max_keys = 1000;
+        e.Start({&a});
+    }
+    Sync(d);
+}
+
+TEST_F(Table, UnreachableThirdCandidateDoesNotStopAcknowledgments)
+{
+    for (Member *member : all)
+        member->group.candidates[member->group.candidate_count++] = {"c", 1};
+    Form();
+    network.blocked_links = {{&c, &d}, {&d, &c}};
+    for (unsigned round = 0; round < 2; round++) {
+        Fill(d, 10 * round, 10 * round + 10);
+        Sync(d);
+        EXPECT_EQ(Status(e).keys, 10 * round + 10);
+    }
+    d.Kill();
+    ASSERT_TRUE(network.Until([&] { return e.Serves(); }));
+    EXPECT_TRUE(network.Until([&] { return Status(c).keys == 20; }));
+}
+
+TEST_F(Table, RestartedCandidateIsNotReadyWhileItCannotReachOwner)
+{
+    for (Member *member : all)
+        member->config.voters = List(1, "ade");
+    Form();
+    Fill(d, 0, 10);
+    network.blocked_links = {{&d, &e}, {&e, &d}};
+    Reboot(e);
+    Run(15000);
+    EXPECT_FALSE(sl_ownership_has_copy(e.node->engine, 0));
+    network.blocked_links.clear();
+    Until([&] { return sl_ownership_has_copy(e.node->engine, 0); });
+    EXPECT_EQ(Status(e).keys, 10u);
+}
+
+TEST_F(Table, TakeoverRaisesAlarmIfTableWasNeverDelivered)
+{
+    Form();
+    Fill(d, 0, 10);
+    network.filter = [](const sl_endpoint &, const std::vector<uint8_t> &frame) {
+        return frame[SL_HEADER_TYPE_AT] != SL_FRAME_LOG;
+    };
+    Reboot(e);
+    Run(5000);
+    d.group.blockers = 1u << SL_OWNER_CHECK_FAILED;
+    Reboot(d);
+    EXPECT_TRUE(AwaitAlarm(e, "table-keys-lost", "with 0 keys but without a verified copy"));
+}
+
 TEST_F(Table, RollingRestartThatWaitsForVerifiedCopiesLosesNothing)
 {
     FormPair();

@@ -110,7 +110,7 @@ static void drop_frame(void *context, const void *frame, size_t bytes, const str
 static struct sl_node *create_candidate(void)
 {
     const struct sl_owner_group groups[2] = {
-        {sizeof(groups[0]), "ours", .candidate_count = 1, .candidates = {{"c"}}},
+        {sizeof(groups[0]), "ours", .candidate_count = 1, .candidates = {{"c"}}, .table = "t"},
         {sizeof(groups[0]), "theirs", .candidate_count = 1, .candidates = {{"a"}}},
     };
     const struct sl_ownership_config ownership = {.size_bytes = sizeof(ownership),
@@ -132,6 +132,9 @@ static void test_node(const struct sl_pool_member saved[2])
     struct sl_node *node = create_candidate();
     struct sl_owner_report reports[2] = {{.size_bytes = sizeof(reports[0])}};
     assert(sl_owner_list(node, reports, 2) == 2 && reports[1].reason == SL_OWNER_NO_CANDIDATE);
+    struct sl_table_status table = {.size_bytes = sizeof(table)};
+    check(sl_table_get_status(node, 0, &table));
+    assert(table.max_keys != 0);
 
     struct sl_pool *pool;
     struct sl_pool_member picked[2] = {{.size_bytes = sizeof(picked[0])}};

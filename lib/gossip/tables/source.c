@@ -181,29 +181,44 @@ void sl_source_stop(struct sl_table *table)
     table->pending_epoch = 0;
 }
 
-uint64_t sl_source_min_acknowledged(const struct sl_engine *e, const struct sl_table *table)
+static enum sl_copy_state classify_follower(const struct sl_engine *e, const struct sl_table *table,
+                                            const struct sl_follower *follower)
 {
-    uint64_t min = UINT64_MAX;
+    return is_following(e, table, follower)
+               ? sl_copy_classify(follower->flags, sl_lag_ns(&follower->lag, e->now_ns))
+               : SL_COPY_UNKNOWN;
+}
+
+/*
+ * As with Kafka's in-sync replicas, a standby that lags or restarts does not hold up the others. If
+ * it takes over, it fetches their copy first.
+ */
+uint64_t sl_source_acknowledged(const struct sl_engine *e, const struct sl_table *table)
+{
+    uint64_t by_all_verified = UINT64_MAX, by_any = 0;
+    bool has_standby = false;
     FOR_EACH_FOLLOWER(follower, table)
     {
-        if (find_live_slot(e, follower) != SL_SLOT_NONE)
-            min = SL_MIN(min, follower->acknowledged);
+        if (find_live_slot(e, follower) == SL_SLOT_NONE)
+            continue;
+        has_standby = true;
+        const enum sl_copy_state state = classify_follower(e, table, follower);
+        if (state == SL_COPY_VERIFIED)
+            by_all_verified = SL_MIN(by_all_verified, follower->acknowledged);
+        else if (state != SL_COPY_UNKNOWN)
+            by_any = SL_MAX(by_any, follower->acknowledged);
     }
-    return min;
+    return has_standby && by_all_verified == UINT64_MAX ? by_any : by_all_verified;
 }
 
 void sl_source_publish(const struct sl_engine *e, struct sl_table *table)
 {
     FOR_EACH_FOLLOWER(follower, table)
     {
-        const uint64_t lag_ns = sl_lag_ns(&follower->lag, e->now_ns);
-        const enum sl_copy_state state = is_following(e, table, follower)
-                                             ? sl_copy_classify(follower->flags, lag_ns)
-                                             : SL_COPY_UNKNOWN;
-        sl_table_publish_copy(&table->status.copies[follower - table->followers], state,
-                              follower->acknowledged, lag_ns);
+        sl_table_publish_copy(&table->status.copies[follower - table->followers],
+                              classify_follower(e, table, follower), follower->acknowledged,
+                              sl_lag_ns(&follower->lag, e->now_ns));
     }
-    const uint64_t acknowledged = sl_source_min_acknowledged(e, table);
-    if (acknowledged != UINT64_MAX && acknowledged > table->status.acknowledged)
-        sl_table_publish(&table->status.acknowledged, acknowledged);
+    const uint64_t acknowledged = sl_source_acknowledged(e, table);
+    sl_table_publish(&table->status.acknowledged, acknowledged != UINT64_MAX ? acknowledged : 0);
 }

@@ -14,8 +14,8 @@ void sl_source_send(struct sl_engine *e, struct sl_table *table);
 /* Forget the followers, because the log is about to change in other ways than by growing. */
 void sl_source_stop(struct sl_table *table);
 
-/* Return the version that all other live candidates have, or UINT64_MAX if there is none. */
-uint64_t sl_source_min_acknowledged(const struct sl_engine *e, const struct sl_table *table);
+/* Return sl_table_status::acknowledged, or UINT64_MAX if no other candidate is live. */
+uint64_t sl_source_acknowledged(const struct sl_engine *e, const struct sl_table *table);
 
 /* Publish what is known about the followers. */
 void sl_source_publish(const struct sl_engine *e, struct sl_table *table);

@@ -173,7 +173,8 @@ static bool may_lack_keys(const struct sl_table *table, enum sl_takeover takeove
 {
     if (takeover == SL_TAKEOVER_INFERIOR)
         return true;
-    const bool is_pristine = takeover == SL_TAKEOVER_BEST && table->rank.version == 0;
+    const bool is_pristine =
+        takeover == SL_TAKEOVER_BEST && table->rank.version == 0 && table->pass.source_id == 0;
     return table->state != SL_COPY_VERIFIED && !is_pristine;
 }
 
@@ -242,7 +243,7 @@ bool sl_table_has_undelivered_changes(const struct sl_engine *e, const struct sl
 {
     return table->term_state != SL_TERM_CLOSED ||
            (table->role >= SL_TABLE_SEALING &&
-            sl_source_min_acknowledged(e, table) < table->rank.version);
+            sl_source_acknowledged(e, table) < table->rank.version);
 }
 
 uint64_t sl_tables_count_unconfirmed(const struct sl_engine *e)

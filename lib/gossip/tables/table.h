@@ -45,7 +45,7 @@ static inline bool sl_table_is_current(const struct sl_table *table)
     return table->role != SL_TABLE_FOLLOWING || table->state == SL_COPY_VERIFIED;
 }
 
-/* Return true if this node has changes that another live candidate has not acknowledged. */
+/* Return true if this node has changes that are not acknowledged, and a live standby. */
 bool sl_table_has_undelivered_changes(const struct sl_engine *e, const struct sl_table *table);
 
 /* ---- For the engine ---- */

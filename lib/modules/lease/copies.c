@@ -182,6 +182,17 @@ static uint64_t choose_source(const struct sl_group *group, uint64_t owner_id, u
     return better_id == 0 && is_out_of_reach ? group->report.owner_id : better_id;
 }
 
+static bool have_all_replied(const struct sl_lease *lease, const struct sl_group *group)
+{
+    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
+        if (i != group->self && (!sl_contender_has_replied(lease, group->contenders[i]) ||
+                                 is_pending(&group->copies->reports[i])))
+            return false;
+    }
+    return true;
+}
+
+/* A silent candidate may be an owner that this node cannot reach. */
 static void update_readiness(const struct sl_lease *lease, const struct sl_group *group,
                              uint64_t owner_id)
 {
@@ -189,7 +200,7 @@ static void update_readiness(const struct sl_lease *lease, const struct sl_group
     const bool has_nothing_to_fetch =
         copies->table->role != SL_TABLE_FOLLOWING && lease->now_ns >= lease->listen_ns &&
         (owner_id != 0 ? sl_group_candidate_index(group, owner_id) != SL_LEASE_NO_CANDIDATE
-                       : group->report.owner_id == 0);
+                       : have_all_replied(lease, group));
     __atomic_store_n(&copies->is_ready, copies->table->was_verified || has_nothing_to_fetch,
                      __ATOMIC_RELAXED);
 }

@@ -168,10 +168,11 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
         reason = "this key is reserved for internal use; choose another key name";
         break;
     case EDQUOT:
-        reason = "this node has reached its key-value quota; delete keys with `starling kv del`, "
-                 "use shorter values, or raise protocol.kv_max_keys (or kv_max_member_keys and "
-                 "kv_max_member_bytes, if set) "
-                 "on every node";
+        reason =
+            "this node or the table has reached its quota; delete keys with `starling kv del`, "
+            "use shorter values, or raise protocol.kv_max_keys (or kv_max_member_keys and "
+            "kv_max_member_bytes, if set) "
+            "on every node; for a table, raise table_max_keys or table_max_bytes";
         break;
     case ENOSPC:
         reason = "the key-value store is full; raise protocol.kv_max_keys on "

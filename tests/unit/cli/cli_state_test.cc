@@ -199,7 +199,7 @@ TEST_F(CliKvStdin, ReportsFirstRefusedLine)
 {
     fake_.kv.write_status = -EDQUOT;
     EXPECT_EQ(set_from("a 1\nb 2\n"), 1);
-    EXPECT_NE(err_.find("line 1: this node has reached its key-value quota"), std::string::npos)
+    EXPECT_NE(err_.find("line 1: this node or the table has reached its quota"), std::string::npos)
         << err_;
 }
 
@@ -274,7 +274,7 @@ TEST_F(CliKv, WriteErrorsSuggestFix)
 {
     const std::pair<int, std::string> refusals[] = {
         {-ENOENT, "no such key; run `starling kv list`"},
-        {-EDQUOT, "reached its key-value quota; delete keys"},
+        {-EDQUOT, "reached its quota; delete keys"},
         {-ENOSPC, "store is full; raise protocol.kv_max_keys"},
         {-EMSGSIZE, "do not fit in one packet; use a shorter value"},
         {-EAGAIN, "try again, or raise protocol.kv_max_bytes"},

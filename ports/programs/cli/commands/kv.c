@@ -485,8 +485,8 @@ const struct sl_cli_command sl_cli_kv_sync = {
     .group = SL_CLI_GROUP_DATA,
     .arguments = "",
     .summary = "Wait until the standbys have all changes of a table",
-    .help = "Run it on the owner of the table's group. It succeeds once all other live\n"
-            "candidates, and at least one, have acknowledged the changes made so far.\n"
+    .help = "Run it on the owner of the table's group. It succeeds once every standby with\n"
+            "a verified copy, and at least one, has the changes made so far.\n"
             "\n"
             "Options:\n" TABLE_HELP,
     .examples = "  starling kv sync --table sessions\n",
