@@ -517,6 +517,12 @@ static int run_command(struct sl_node *node, sl_command_run_fn command, const vo
     return sl_command_channel_run_sync(&d->command_channel, command, arguments, bytes);
 }
 
+static void settle(struct sl_node *node)
+{
+    (void)node;
+    urcu_qsbr_barrier();
+}
+
 static uint64_t read_clock(const struct sl_node *node)
 {
     const struct sl_dpdk *d = (const struct sl_dpdk *)(const void *)node;
@@ -560,7 +566,7 @@ static void init_node_handle(struct sl_dpdk *d, const struct sl_node_options *o)
     node->sealing = d->sealing;
     node->copy_alarms = sl_dpdk_control_copy_alarms;
     node->run = run_command;
-    node->settle = urcu_qsbr_barrier;
+    node->settle = settle;
     node->is_peer_up = d->peers.count > 0 ? is_peer_up : NULL;
     /* Give the engine the precise wall-clock time; it was created with whole seconds only. */
     const uint64_t zero_us = sl_node_wall_offset_us(read_clock(node), o->unix_time_ns);

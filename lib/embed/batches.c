@@ -157,13 +157,13 @@ static int read_batch(const struct sl_kv *kv, uint64_t now_ns, struct sl_lookup 
 
 int sl_node_lookup_burst(const struct sl_node *node, struct sl_lookup *lookups, unsigned count)
 {
-    SL_NODE_LOCK(node);
+    SL_NODE_READ(node);
     const struct sl_engine *engine = sl_node_engine(node);
     if (engine == NULL)
         return -EBADF;
     if (lookups == NULL && count > 0)
         return -EINVAL;
-    const uint64_t now_ns = sl_node_now_ns(node);
+    const uint64_t now_ns = sl_node_lookup_time_ns(node);
     int found = 0;
     for (unsigned at = 0, end = 0; at < count; at = end) {
         const struct sl_kv *kv = sl_engine_find_kv(engine, lookups[at].member_id);

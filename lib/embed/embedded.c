@@ -168,7 +168,7 @@ void sl_node_read_stats(const struct sl_node *node, const struct sl_engine *engi
 
 int sl_node_counters(const struct sl_node *node, struct sl_counter *out, unsigned count)
 {
-    SL_NODE_LOCK(node);
+    SL_NODE_READ(node);
     struct sl_node_stats stats;
     struct listing to = {.out = out, .capacity = out != NULL ? count : 0};
     const struct sl_engine *engine = sl_node_engine(node);
@@ -371,6 +371,10 @@ int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struc
 
 static void free_running_node(struct sl_node *node)
 {
+    /* Reads of an agent may still be in progress. Later ones find no engine. */
+    __atomic_store_n(&node->engine, NULL, __ATOMIC_RELAXED);
+    if (node->settle != NULL)
+        node->settle(node);
     free_node(node, node->own->trust);
 }
 
@@ -419,6 +423,15 @@ uint64_t sl_node_now_ns(const struct sl_node *node)
 {
     return node->read_clock == NULL ? __atomic_load_n(&node->own->now_ns, __ATOMIC_RELAXED)
                                     : node->read_clock(node);
+}
+
+uint64_t sl_node_lookup_time_ns(const struct sl_node *node)
+{
+    if (node->read_coarse_clock == NULL)
+        return sl_node_now_ns(node);
+    const uint64_t engine_ns = __atomic_load_n(&node->own->now_ns, __ATOMIC_RELAXED);
+    const uint64_t coarse_ns = node->read_coarse_clock();
+    return SL_MAX(engine_ns, coarse_ns);
 }
 
 static void step_engine(struct sl_node *node, const struct sl_input *input)
@@ -582,6 +595,8 @@ int sl_node_set_keys(struct sl_node *node, const char *keys, char errbuf[SL_ERRB
     if (sealing == NULL)
         return sl_node_fail_einval(errbuf,
                                    "cannot set keys on a node that was created without keys");
+    if (node->readers != NULL && sl_retire_is_pending(&sealing->ticket))
+        node->settle(node);
     if (sl_retire_is_pending(&sealing->ticket))
         return -EAGAIN;
     int rc = sl_node_sealing_set_keys(sealing, keys, sl_node_now_ns(node), errbuf);

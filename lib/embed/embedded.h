@@ -16,6 +16,9 @@ void sl_node_read_stats(const struct sl_node *node, const struct sl_engine *engi
 /* Return the engine's time. Thread-safe. */
 uint64_t sl_node_now_ns(const struct sl_node *node);
 
+/* Return the time against which lookups check TTLs. Thread-safe. */
+uint64_t sl_node_lookup_time_ns(const struct sl_node *node);
+
 /*
  * Start an RCU grace period through the application's `retire` callback. If there is no callback,
  * complete the ticket immediately.

@@ -17,26 +17,31 @@ uint64_t sl_node_member_id(const struct sl_node *node, const char *name)
     return sl_member_id(&node->cluster, name, strlen(name));
 }
 
-bool sl_node_is_up(const struct sl_node *node, uint64_t id)
+static bool is_up(const struct sl_node *node, const struct sl_engine *engine, uint64_t id)
 {
-    SL_NODE_LOCK(node);
-    const struct sl_engine *engine = sl_node_engine(node);
-    if (engine == NULL)
-        return false;
     if (__builtin_expect(node->is_peer_up != NULL, 0) && node->is_peer_up(node, id))
         return true;
     return sl_engine_member_is_up(engine, id);
 }
 
+bool sl_node_is_up(const struct sl_node *node, uint64_t id)
+{
+    SL_NODE_READ(node);
+    const struct sl_engine *engine = sl_node_engine(node);
+    return engine != NULL && is_up(node, engine, id);
+}
+
 bool sl_node_is_up_in_plane(const struct sl_node *node, uint64_t id, unsigned plane)
 {
-    SL_NODE_LOCK(node);
-    return sl_node_is_up(node, id) && sl_engine_has_usable_path(sl_node_engine(node), id, plane);
+    SL_NODE_READ(node);
+    const struct sl_engine *engine = sl_node_engine(node);
+    return engine != NULL && is_up(node, engine, id) &&
+           sl_engine_has_usable_path(engine, id, plane);
 }
 
 bool sl_node_is_revoked(const struct sl_node *node, uint64_t id)
 {
-    SL_NODE_LOCK(node);
+    SL_NODE_READ(node);
     const struct sl_engine *engine = sl_node_engine(node);
     return engine != NULL && sl_engine_is_revoked(engine, id);
 }
@@ -81,7 +86,7 @@ static void fill_member(const struct sl_engine *engine, uint64_t id, uint64_t wo
 
 bool sl_node_member(const struct sl_node *node, uint64_t id, struct sl_member *out)
 {
-    SL_NODE_LOCK(node);
+    SL_NODE_READ(node);
     const struct sl_engine *engine = sl_node_engine(node);
     const size_t size = SL_SIZE_OF(out, is_up_in);
     if (engine == NULL || size == 0)
@@ -101,7 +106,7 @@ bool sl_node_member(const struct sl_node *node, uint64_t id, struct sl_member *o
 int sl_node_members(const struct sl_node *node, uint64_t after_id, struct sl_member *out,
                     unsigned count)
 {
-    SL_NODE_LOCK(node);
+    SL_NODE_READ(node);
     struct sl_view_range range;
     struct sl_view_item item;
     unsigned found = 0;
@@ -122,6 +127,7 @@ int sl_node_members(const struct sl_node *node, uint64_t after_id, struct sl_mem
 
 uint64_t sl_node_view_version(const struct sl_node *node)
 {
+    SL_NODE_READ(node);
     const struct sl_engine *engine = sl_node_engine(node);
     if (engine == NULL)
         return 0;

@@ -9,6 +9,7 @@
 #include "lib/api/engine.h"
 #include "lib/base/guard.h"
 #include "lib/embed/node_options.h"
+#include "lib/embed/readers.h"
 #include "lib/embed/sealing.h"
 #include "lib/embed/sized.h"
 #include "lib/embed/trust.h"
@@ -67,9 +68,12 @@ struct sl_node {
     struct sl_node_local *own;    /* NULL if the engine runs on another thread */
     /* An agent's recursive lock, called with options.context. NULL for other nodes. */
     void (*lock)(void *context, bool acquire);
+    struct sl_readers *readers; /* tracks the reads of an agent; NULL for other nodes */
+    /* An agent's clock for lookups. It lags by milliseconds, but is much cheaper to read. */
+    uint64_t (*read_coarse_clock)(void);
     /*
      * The following callbacks are set if the engine runs on another thread. An agent also sets
-     * read_clock and run.
+     * read_clock, run, and settle.
      */
     uint64_t (*read_clock)(const struct sl_node *node);
     void (*add_counters)(const struct sl_node *node,
@@ -77,7 +81,7 @@ struct sl_node {
     int (*run)(struct sl_node *node, sl_command_run_fn run, const void *arguments, uint32_t bytes);
     /* Copies the active alarms. Returns their number, or -errno. */
     int (*copy_alarms)(struct sl_node *node, struct sl_alarm *out);
-    void (*settle)(void); /* waits for all pending grace periods */
+    void (*settle)(struct sl_node *node); /* waits for all pending grace periods */
     /* Optional. Returns whether a BFD peer that is not a cluster member is up. Thread-safe. */
     bool (*is_peer_up)(const struct sl_node *node, uint64_t id);
     /* Counts changes in the results of is_peer_up. Written by the engine thread; any may read. */
@@ -92,11 +96,11 @@ struct sl_node {
     uint32_t outgrown_pools;
     /*
      * Registers a new load-balancing pool with the agent, which then refreshes it. NULL for other
-     * nodes. The agent's lock protects `pools` and `are_pools_closed`.
+     * nodes. The agent's lock protects `pools`.
      */
     void (*adopt_pool)(void *context, struct sl_pool *pool);
     struct sl_pool *pools;
-    bool are_pools_closed; /* the agent has stopped, so its pools read as empty */
+    bool are_pools_closed; /* the agent has stopped, so its pools read as empty; atomic */
 };
 
 /* Return the engine, or NULL if `node` is NULL or destroyed. */
@@ -123,6 +127,19 @@ static inline void sl_node_unlock(const struct sl_node *const *locked)
 #define SL_NODE_LOCK(node)                                                           \
     const struct sl_node *locked_ __attribute__((cleanup(sl_node_unlock), unused)) = \
         sl_node_lock(node)
+
+static inline uint64_t *sl_node_begin_read(const struct sl_node *node)
+{
+    struct sl_readers *readers = node != NULL ? node->readers : NULL;
+    return readers != NULL ? sl_readers_enter(readers) : NULL;
+}
+
+/*
+ * Makes the rest of the block an RCU read, if the node belongs to an agent. The block must not take
+ * the node's lock. For other nodes, the application tracks its readers.
+ */
+#define SL_NODE_READ(node) \
+    uint64_t *reader_ __attribute__((cleanup(sl_readers_exit), unused)) = sl_node_begin_read(node)
 
 /*
  * Return the Unix time in microseconds at which the node's clock was 0. The result wraps if that

@@ -92,10 +92,10 @@ struct sl_pool_work {
 
 struct sl_pool {
     /*
-     * The pool's current snapshot, for lock-free readers. It is NULL if the pool is destroyed or if
-     * readers must take an agent's lock, so the fast path needs only one check.
+     * The pool's current snapshot, for readers that the application tracks. It is NULL if the pool
+     * is destroyed or belongs to an agent, so the fast path needs only one check.
      */
-    const struct sl_pool_view *lock_free;
+    const struct sl_pool_view *direct;
     const struct sl_pool_view *now; /* published view, or NULL once destroyed */
     bool is_held; /* unresponsive members are being retained; any thread may read this */
     struct sl_node *node;
@@ -169,7 +169,7 @@ static void publish_view(struct sl_pool *pool, const struct sl_pool_view *view)
 {
     __atomic_store_n(&pool->now, view, __ATOMIC_RELEASE);
     if (!pool->is_managed)
-        __atomic_store_n(&pool->lock_free, view, __ATOMIC_RELEASE);
+        __atomic_store_n(&pool->direct, view, __ATOMIC_RELEASE);
     set_table_outgrown(pool, view->list->count > pool->table_size / MIN_SLOTS_PER_MEMBER);
 }
 
@@ -268,20 +268,18 @@ static void unlink_pool(struct sl_pool *pool)
     while (*link != pool)
         link = &(*link)->next;
     *link = pool->next;
+    __atomic_store_n(&pool->now, NULL, __ATOMIC_RELAXED);
 }
 
 int sl_pool_destroy(struct sl_pool *pool)
 {
     if (get_published_view(pool) == NULL)
         return pool == NULL ? 0 : -EBADF;
-    /*
-     * Unlinking first is safe: an agent ends RCU grace periods immediately, so the -EBUSY return
-     * below cannot happen for its pools.
-     */
     if (pool->is_managed)
         unlink_pool(pool);
-    if (pool->node->settle != NULL && sl_retire_is_pending(&pool->ticket))
-        pool->node->settle();
+    /* For an agent, this also waits for reads in progress, and -EBUSY is then impossible. */
+    if (pool->node->settle != NULL && (pool->is_managed || sl_retire_is_pending(&pool->ticket)))
+        pool->node->settle(pool->node);
     if (sl_retire_is_pending(&pool->ticket))
         return -EBUSY;
     set_table_outgrown(pool, false);
@@ -349,8 +347,14 @@ int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, 
 
 /* ---- readers ---- */
 
+static const struct sl_node *get_pool_node(const struct sl_pool *pool)
+{
+    return pool != NULL ? pool->node : NULL;
+}
+
 bool sl_pool_is_held(const struct sl_pool *pool)
 {
+    SL_NODE_READ(get_pool_node(pool));
     return get_published_view(pool) != NULL &&
            (__atomic_load_n(&pool->is_held, __ATOMIC_RELAXED) ||
             sl_guard_is_tripped(&pool->node->guard) || sl_node_engine(pool->node) == NULL);
@@ -361,29 +365,26 @@ bool sl_pool_is_outgrown(const struct sl_pool *pool)
     return pool != NULL && __atomic_load_n(&pool->is_outgrown, __ATOMIC_RELAXED);
 }
 
-static const struct sl_node *get_pool_node(const struct sl_pool *pool)
+static const struct sl_pool_view *get_direct_view(const struct sl_pool *pool)
 {
-    return pool != NULL ? pool->node : NULL;
-}
-
-static const struct sl_pool_view *get_lock_free_view(const struct sl_pool *pool)
-{
-    return pool != NULL ? __atomic_load_n(&pool->lock_free, __ATOMIC_ACQUIRE) : NULL;
+    return pool != NULL ? __atomic_load_n(&pool->direct, __ATOMIC_ACQUIRE) : NULL;
 }
 
 /*
  * Return the published view, or NULL if the pool is destroyed or its agent has stopped. The caller
- * holds the node's lock, if it has one.
+ * is inside SL_NODE_READ().
  */
-static const struct sl_pool_view *get_view_under_lock(const struct sl_pool *pool)
+static const struct sl_pool_view *get_readable_view(const struct sl_pool *pool)
 {
     const struct sl_pool_view *view = get_published_view(pool);
-    return view != NULL && !pool->node->are_pools_closed ? view : NULL;
+    if (view == NULL || __atomic_load_n(&pool->node->are_pools_closed, __ATOMIC_RELAXED))
+        return NULL;
+    return view;
 }
 
 /*
  * Return a thread-local copy of `member`, because an agent can overwrite the original as soon as
- * its lock is released.
+ * the read ends.
  */
 static const struct sl_pool_member *copy_member_to_thread_local(const struct sl_pool_member *member)
 {
@@ -422,11 +423,11 @@ static inline const struct sl_pool_member *find_by_address(const struct sl_pool_
 const struct sl_pool_member *sl_pool_find(const struct sl_pool *pool,
                                           const struct sl_endpoint *address)
 {
-    const struct sl_pool_view *view = get_lock_free_view(pool);
+    const struct sl_pool_view *view = get_direct_view(pool);
     if (view != NULL)
         return find_by_address(view, address);
-    SL_NODE_LOCK(get_pool_node(pool));
-    return copy_member_to_thread_local(find_by_address(get_view_under_lock(pool), address));
+    SL_NODE_READ(get_pool_node(pool));
+    return copy_member_to_thread_local(find_by_address(get_readable_view(pool), address));
 }
 
 static inline const struct sl_pool_member *pick_by_hash(const struct sl_pool_view *view,
@@ -438,24 +439,24 @@ static inline const struct sl_pool_member *pick_by_hash(const struct sl_pool_vie
     return &view->list->members[view->slots[(uint32_t)(((mixed >> 32) * view->slot_count) >> 32)]];
 }
 
-/* Not inlined, so that the lock-free path needs no stack frame. */
+/* Not inlined, so that the direct path needs no stack frame. */
 static __attribute__((noinline)) const struct sl_pool_member *
-pick_member_under_lock(const struct sl_pool *pool, uint64_t hash)
+pick_and_copy_member(const struct sl_pool *pool, uint64_t hash)
 {
-    SL_NODE_LOCK(get_pool_node(pool));
-    return copy_member_to_thread_local(pick_by_hash(get_view_under_lock(pool), hash));
+    SL_NODE_READ(get_pool_node(pool));
+    return copy_member_to_thread_local(pick_by_hash(get_readable_view(pool), hash));
 }
 
 const struct sl_pool_member *sl_pool_pick(const struct sl_pool *pool, uint64_t hash)
 {
-    const struct sl_pool_view *view = get_lock_free_view(pool);
-    return view != NULL ? pick_by_hash(view, hash) : pick_member_under_lock(pool, hash);
+    const struct sl_pool_view *view = get_direct_view(pool);
+    return view != NULL ? pick_by_hash(view, hash) : pick_and_copy_member(pool, hash);
 }
 
 uint64_t sl_pool_pick_id(const struct sl_pool *pool, uint64_t hash)
 {
-    SL_NODE_LOCK(get_pool_node(pool));
-    const struct sl_pool_member *member = pick_by_hash(get_view_under_lock(pool), hash);
+    SL_NODE_READ(get_pool_node(pool));
+    const struct sl_pool_member *member = pick_by_hash(get_readable_view(pool), hash);
     return member != NULL ? member->id : 0;
 }
 
@@ -496,8 +497,8 @@ static unsigned rank_members(const struct sl_pool_list *list, uint64_t hash, str
 int sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash, struct sl_pool_member *out,
                       unsigned count)
 {
-    SL_NODE_LOCK(get_pool_node(pool));
-    const struct sl_pool_view *view = get_view_under_lock(pool);
+    SL_NODE_READ(get_pool_node(pool));
+    const struct sl_pool_view *view = get_readable_view(pool);
     const struct sl_pool_member *first = pick_by_hash(view, hash);
     const size_t size = count > 0 ? SL_SIZE_OF(out, is_self) : 0;
     if (count > 0 && size == 0)
@@ -518,8 +519,8 @@ int sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash, struct sl_pool_
 
 int sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *out, unsigned capacity)
 {
-    SL_NODE_LOCK(get_pool_node(pool));
-    const struct sl_pool_view *view = get_view_under_lock(pool);
+    SL_NODE_READ(get_pool_node(pool));
+    const struct sl_pool_view *view = get_readable_view(pool);
     if (view == NULL)
         return 0;
     if (out == NULL || capacity == 0)

@@ -93,13 +93,13 @@ int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key)
 static int read_item(const struct sl_node *node, uint64_t member_id, const void *key,
                      size_t key_bytes, struct sl_kv_item *item)
 {
-    SL_NODE_LOCK(node);
+    SL_NODE_READ(node);
     const struct sl_engine *engine = sl_node_engine(node);
     if (engine == NULL || key == NULL)
         return engine == NULL ? -EBADF : -EINVAL;
     const struct sl_kv *kv = sl_engine_find_kv(engine, member_id);
     const bool is_found =
-        kv != NULL && sl_kv_get(kv, member_id, key, key_bytes, sl_node_now_ns(node), item);
+        kv != NULL && sl_kv_get(kv, member_id, key, key_bytes, sl_node_lookup_time_ns(node), item);
     return is_found ? 0 : -ENOENT;
 }
 
@@ -160,18 +160,18 @@ static void add_name(void *context, const struct sl_kv_item *item)
 unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
                              struct sl_value_name *keys, unsigned count)
 {
-    SL_NODE_LOCK(node);
+    SL_NODE_READ(node);
     const struct sl_engine *engine = sl_node_engine(node);
     struct name_list list = {.names = keys, .capacity = keys != NULL ? count : 0};
     if (engine != NULL && member_id != 0)
         sl_kv_for_each(sl_engine_find_kv(engine, member_id), member_id, SL_KV_ALL_KEYS,
-                       sl_node_now_ns(node), add_name, &list);
+                       sl_node_lookup_time_ns(node), add_name, &list);
     return list.total;
 }
 
 bool sl_node_is_synchronized(const struct sl_node *node)
 {
-    SL_NODE_LOCK(node);
+    SL_NODE_READ(node);
     const struct sl_engine *engine = sl_node_engine(node);
     return engine != NULL && __atomic_load_n(&engine->stats.state_synchronized, __ATOMIC_ACQUIRE);
 }

@@ -102,7 +102,7 @@ int sl_subscription_destroy(struct sl_subscription *s)
         sl_watch_close(sl_engine_watches(engine), &s->watch);
         const int rc = wait_for_engine(s->node);
         if (rc == -ENOTRECOVERABLE) /* worker 0 runs no commands, but may not have stopped yet */
-            s->node->settle();
+            s->node->settle(s->node);
         else if (rc != 0)
             return rc;
     }
@@ -232,7 +232,7 @@ int sl_subscription_read_burst(struct sl_subscription *s, struct sl_change *chan
 {
     if (s == NULL)
         return -EBADF;
-    SL_NODE_LOCK(s->node);
+    SL_NODE_READ(s->node);
     const struct sl_engine *engine = sl_node_engine(s->node);
     if (engine == NULL)
         return -EBADF;

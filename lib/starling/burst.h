@@ -11,8 +11,8 @@
  * The structures in this file have no size field, and their layout will never change.
  *
  * @par Thread safety
- * Any reader thread (see node.h) can look values up and read a subscription. Except in an agent,
- * this takes no lock, makes no system call, and allocates no memory.
+ * Any reader thread (see node.h) can look values up and read a subscription. This takes no lock,
+ * makes no system call, and allocates no memory.
  */
 #include <starling/node.h>
 

@@ -5,8 +5,8 @@
  * The local node's view of the cluster's members.
  *
  * @par Thread safety
- * Any reader thread (see node.h) can call these functions. They return copies, and are lock-free
- * unless the node belongs to an agent. They return 0 or false if an argument is invalid.
+ * Any reader thread (see node.h) can call these functions. They return copies, and are lock-free.
+ * They return 0 or false if an argument is invalid.
  */
 #include <starling/node.h>
 

@@ -19,7 +19,7 @@
  *
  * @par Thread safety
  * Any reader thread (see node.h) can call the functions that take a const pool. One reader at a
- * time may refresh a pool. All of these calls are lock-free, unless the node belongs to an agent.
+ * time may refresh a pool. All of these calls are lock-free.
  *
  * @par Agents
  * An agent refreshes the pools of its node in the background, and any thread can use them. They are

@@ -10,13 +10,16 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include <algorithm>
 #include <atomic>
 #include <filesystem>
 #include <fstream>
 #include <future>
 #include <thread>
+#include <utility>
 
 #include "lib/embed/embedded.h"
+#include "ports/os/clocks.h"
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/mirror.h"
@@ -556,6 +559,127 @@ TEST(Agent, ConcurrentCallsAndStopsAreSafe)
     sl_agent_stop(a.agent, kTimeoutMs);
     for (std::thread &thread : threads)
         thread.join();
+}
+
+/* A group with a table, of which the agent "a" is the only candidate and voter. */
+struct SoleOwner : Agent {
+    SoleOwner() : Agent("a")
+    {
+        strcpy(group.name, "pair");
+        strcpy(group.table, "sessions");
+        strcpy(group.candidates[0].name, "a");
+        group.candidate_count = 1;
+        group.quorum = SL_QUORUM_OPTIONAL;
+        group.table_max_keys = 64;
+        ownership.voters = {1, 1, {"a"}};
+        ownership.groups = &group;
+        ownership.group_count = 1;
+        ownership.read_clock = [](void *) { return sl_time_ns(CLOCK_BOOTTIME) + skipped_ns; };
+        node.ownership = &ownership;
+    }
+    /* Skips the 4 s for which a voter that has just started grants nothing. */
+    bool Acquire()
+    {
+        skipped_ns += SL_OWNER_LEASE_NS_MAX;
+        for (int ms = 0; sl_table_term(Node(), 0) == 0 && ms < kTimeoutMs; ms++)
+            poll(nullptr, 0, 1);
+        return sl_table_term(Node(), 0) != 0;
+    }
+    /* Sets "k" among the member's own keys and in the table. */
+    int Write(const std::string &value)
+    {
+        sl_write writes[2] = {};
+        for (sl_write &write : writes) {
+            write.name = "k";
+            write.name_bytes = 1;
+            write.value = value.data();
+            write.value_bytes = (uint32_t)value.size();
+        }
+        writes[1].is_in_table = true;
+        writes[1].term = sl_table_term(Node(), 0);
+        return sl_node_write_burst(Node(), 0, writes, 2);
+    }
+    uint64_t TableId() const
+    {
+        auto status = Sized<sl_table_status>();
+        sl_table_get_status(Node(), 0, &status);
+        return status.id;
+    }
+
+    static inline std::atomic<uint64_t> skipped_ns;
+    sl_owner_group group = Sized<sl_owner_group>();
+    sl_ownership_config ownership = Sized<sl_ownership_config>();
+};
+
+TEST(Agent, ReadsDoNotWaitForItsLock)
+{
+    SoleOwner a;
+    ASSERT_EQ(a.Start(), 0) << a.errbuf;
+    ASSERT_TRUE(a.Acquire());
+    ASSERT_EQ(a.Write("v"), 2);
+    const sl_pool *pool = a.Pool();
+    std::future<void> reads;
+    SL_NODE_LOCK(a.Node());
+    reads = std::async(std::launch::async, [&] {
+        auto member = Sized<sl_member>();
+        EXPECT_TRUE(sl_node_is_up_in_plane(a.Node(), a.Id(), 0));
+        EXPECT_EQ(sl_node_members(a.Node(), 0, &member, 1), 1);
+        EXPECT_EQ(sl_pool_pick(pool, 1)->id, a.Id());
+        EXPECT_EQ(sl_pool_members(pool, nullptr, 0), 1);
+        EXPECT_EQ(sl_node_get(a.Node(), a.Id(), "k", nullptr, 0), 1);
+        EXPECT_EQ(sl_node_get(a.Node(), a.TableId(), "k", nullptr, 0), 1);
+        EXPECT_EQ(sl_node_list_values(a.Node(), a.Id(), nullptr, 0), 1u);
+        EXPECT_EQ(sl_owner_list(a.Node(), nullptr, 0), 1);
+        EXPECT_GT(sl_node_counters(a.Node(), nullptr, 0), 0);
+    });
+    EXPECT_EQ(reads.wait_for(std::chrono::milliseconds(kTimeoutMs)), std::future_status::ready);
+}
+
+TEST(Agent, ReadersSeeWholeValuesWhileMemoryIsReused)
+{
+    SoleOwner a;
+    ASSERT_EQ(a.Start(), 0) << a.errbuf;
+    ASSERT_TRUE(a.Acquire());
+    ASSERT_EQ(a.Write("v"), 2);
+    const sl_pool *pool = a.Pool();
+    std::atomic<bool> is_done{false};
+    const auto read = [&](uint64_t writer_id) {
+        auto self = Sized<sl_member>();
+        while (!is_done.load(std::memory_order_relaxed)) {
+            char value[SL_VALUE_BYTES_MAX];
+            const int bytes = sl_node_get(a.Node(), writer_id, "k", value, sizeof(value));
+            ASSERT_GT(bytes, 0);
+            ASSERT_EQ(std::count(value, value + bytes, value[0]), bytes);
+            ASSERT_TRUE(sl_node_member(a.Node(), a.Id(), &self));
+            const sl_pool_member *picked = sl_pool_pick(pool, 1);
+            ASSERT_TRUE(picked == nullptr || picked->id == self.id || !picked->is_self);
+        }
+    };
+    std::thread of_member(read, a.Id()), of_table(read, a.TableId());
+    for (int i = 0; i < 5000; i++)
+        EXPECT_EQ(a.Write(std::string(500 + i % 3, (char)i)), 2) << i;
+    for (int i = 0; i < 2; i++) {
+        Agent b("b");
+        EXPECT_EQ(b.Start(a.At()), 0);
+        EXPECT_TRUE(a.WaitForEvent(SL_EVENT_MEMBER_UP, "b"));
+        EXPECT_EQ(b.Wait(), 0);
+        sl_agent_stop(b.agent, kTimeoutMs);
+    }
+    is_done = true;
+    of_member.join();
+    of_table.join();
+}
+
+TEST(Agent, StalledReaderDelaysDestroyButNotWrites)
+{
+    Agent a("a");
+    ASSERT_EQ(a.Start(), 0);
+    std::future<void> destruction;
+    SL_NODE_READ(a.Node());
+    for (int64_t i = 0; i < 100; i++)
+        ASSERT_EQ(sl_node_set_number(a.Node(), 0, "k", i, 0), 0);
+    destruction = std::async(std::launch::async, sl_agent_destroy, std::exchange(a.agent, nullptr));
+    EXPECT_EQ(destruction.wait_for(std::chrono::milliseconds(50)), std::future_status::timeout);
 }
 
 TEST(Agent, DestroyInForkedChildDoesNotAffectParent)

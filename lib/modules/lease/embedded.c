@@ -18,7 +18,7 @@ const uint64_t *sl_owner_deadline(const struct sl_node *node, uint32_t group)
 
 int sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, unsigned count)
 {
-    SL_NODE_LOCK(node);
+    SL_NODE_READ(node);
     struct sl_owner_report all[SL_OWNER_GROUPS_MAX];
     const struct sl_engine *engine = sl_node_engine(node);
     const unsigned groups = engine != NULL ? sl_ownership_list(engine, all) : 0;
@@ -34,6 +34,7 @@ int sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, unsig
 
 uint32_t sl_table_term(const struct sl_node *node, uint32_t group)
 {
+    SL_NODE_READ(node);
     const struct sl_engine *engine = sl_node_engine(node);
     const struct sl_table *table = engine != NULL ? sl_ownership_table(engine, group) : NULL;
     return table != NULL ? sl_table_read_term(table) : 0;
@@ -41,6 +42,7 @@ uint32_t sl_table_term(const struct sl_node *node, uint32_t group)
 
 int sl_table_get_status(const struct sl_node *node, uint32_t group, struct sl_table_status *out)
 {
+    SL_NODE_READ(node);
     const struct sl_engine *engine = sl_node_engine(node);
     if (engine == NULL)
         return -EBADF;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The agent (lib/starling/agent.h): a node with its own thread for packets and timers. One mutex
- * protects the node. API calls run on the application's threads with the mutex held; application
- * callbacks always run without it.
+ * serializes changes to the node, which API calls make on the application's threads. Reads use RCU
+ * instead. Application callbacks always run without the mutex.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -27,6 +27,9 @@
  */
 #define POOL_STEPS 512
 
+/* Retired memory first waits for the previous batch's grace period, and then for its own. */
+#define GRACE_PERIODS_MAX 2
+
 /* ---- Node callbacks ---- */
 
 static void lock_or_unlock(void *context, bool acquire)
@@ -39,6 +42,11 @@ static uint64_t read_clock(const struct sl_node *node)
 {
     (void)node;
     return sl_loop_now_ns();
+}
+
+static uint64_t read_coarse_clock(void)
+{
+    return sl_time_ns(CLOCK_MONOTONIC_COARSE);
 }
 
 static void wake_event_readers(struct sl_agent *agent)
@@ -84,15 +92,17 @@ static bool refresh_pools(struct sl_agent *agent)
 {
     bool is_busy =
         agent->node->engine->phase != SL_PHASE_STANDALONE && agent->join_error != -EKEYREJECTED;
+    bool awaits_readers = false;
     for (int steps = 0; is_busy && steps < POOL_STEPS;) {
         const int before = steps;
         for (struct sl_pool *pool = agent->node->pools; pool != NULL; pool = sl_pool_next(pool)) {
             const int rc = sl_pool_refresh_step(pool);
             steps += rc == -EINPROGRESS || rc == 1;
+            awaits_readers |= rc == -EAGAIN;
         }
         is_busy = steps > before;
     }
-    return is_busy;
+    return is_busy || awaits_readers;
 }
 
 static int get_join_status(const struct sl_agent *agent)
@@ -130,19 +140,37 @@ static void wake_subscribers(struct sl_agent *agent)
         pthread_cond_broadcast(&agent->changed);
 }
 
-static int run_command(struct sl_node *node, sl_command_run_fn run, const void *arguments,
-                       uint32_t bytes)
+static int try_command(struct sl_agent *agent, const struct sl_command *command,
+                       bool *awaits_readers)
 {
-    struct sl_agent *agent = node->options.context;
+    struct sl_node *node = agent->node;
     SL_NODE_LOCK(node);
     if (agent->must_stop)
         return -ESHUTDOWN;
+    const bool had_tickets = agent->retired != 0;
     const uint64_t deadline_ns = sl_node_deadline(node);
-    const int rc = sl_node_run_inline(node, sl_loop_now_ns(), run, arguments, bytes);
+    sl_agent_reclaim(agent);
+    const int rc = sl_node_run_inline(node, sl_loop_now_ns(), command->run, command->arguments,
+                                      command->bytes);
+    *awaits_readers = rc == -EAGAIN && (had_tickets || agent->retired != 0);
     wake_subscribers(agent);
     if (refresh_pools(agent) || sl_node_deadline(node) < deadline_ns)
         sl_wake_signal(&agent->loop.wake);
     return rc;
+}
+
+/* If readers may hold the memory that a command needs, wait for them without the mutex. */
+static int run_command(struct sl_node *node, sl_command_run_fn run, const void *arguments,
+                       uint32_t bytes)
+{
+    const struct sl_command command = {.run = run, .arguments = arguments, .bytes = bytes};
+    for (int waits = 0;; waits++) {
+        bool awaits_readers = false;
+        const int rc = try_command(node->options.context, &command, &awaits_readers);
+        if (!awaits_readers || waits == GRACE_PERIODS_MAX)
+            return rc;
+        sl_agent_settle(node);
+    }
 }
 
 /* ---- Threads ---- */
@@ -164,6 +192,7 @@ static void poll_node(struct sl_source *source, short ready)
 {
     struct sl_agent *agent = source->context;
     SL_NODE_LOCK(agent->node);
+    sl_agent_reclaim(agent);
     /* Verify pending signatures before the other work, because verification releases the mutex. */
     sl_node_verify_next(agent->node);
     if (agent->join_request != NULL)
@@ -227,8 +256,10 @@ static void free_agent(struct sl_agent *agent)
     sl_loop_close(&agent->loop);
     while (agent->node != NULL && agent->node->pools != NULL)
         sl_pool_destroy(agent->node->pools);
-    if (agent->node != NULL)
+    if (agent->node != NULL) {
+        sl_agent_settle(agent->node);
         agent->node->lock = NULL; /* detach the node from the agent so that it can be destroyed */
+    }
     sl_node_destroy(agent->node);
     sl_companion_close(&agent->companion);
     if (agent->socket.fd >= 0)
@@ -279,7 +310,7 @@ static int copy_node_options(struct sl_agent *agent, const struct sl_agent_optio
     node_options->random = NULL;
     node_options->alloc_frame = NULL;
     node_options->free_frame = node_options->release = NULL;
-    node_options->retire = NULL;
+    node_options->retire = sl_agent_retire;
     node_options->allocate = NULL;
     node_options->send_ecmp = NULL;
     return 0;
@@ -342,6 +373,9 @@ static int create_node(struct sl_agent *agent, const struct sl_agent_options *op
     agent->node->run = run_command;
     agent->node->adopt_pool = adopt_pool;
     agent->node->read_clock = read_clock;
+    agent->node->read_coarse_clock = read_coarse_clock;
+    agent->node->readers = sl_agent_readers();
+    agent->node->settle = sl_agent_settle;
     if (sl_node_defer_verification(agent->node) != 0)
         return sl_node_fail_nomem(errbuf);
     SL_LOG(SL_LOG_NOTICE, "'%s' is listening on %s", node.name, sl_endpoint_text(&node.bound).text);
@@ -402,7 +436,7 @@ int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **out
     *out = NULL;
     if (!SL_SIZED_LOAD_PADDED(&copy, options, 0, is_insecure))
         return sl_node_fail_einval(errbuf, SL_PADDED_ERROR("options.", "sl_agent_options"));
-    if (sl_secret_memory_alloc(&memory, sizeof(**out)) != 0)
+    if (sl_agent_readers() == NULL || sl_secret_memory_alloc(&memory, sizeof(**out)) != 0)
         return sl_node_fail_nomem(errbuf);
     struct sl_agent *agent = *out = memory.addr;
     const struct sl_log_sink sink = {add_log_line, agent},
@@ -580,7 +614,7 @@ void sl_agent_stop(struct sl_agent *agent, int leave_ms)
         continue;
     (void)run_command(agent->node, sl_message_flush, NULL, 0);
     agent->must_stop = true;
-    agent->node->are_pools_closed = true;
+    __atomic_store_n(&agent->node->are_pools_closed, true, __ATOMIC_RELAXED);
     sl_wake_signal(&agent->loop.wake);
     while (!agent->is_stopped)
         pthread_cond_wait(&agent->changed, &agent->mutex);

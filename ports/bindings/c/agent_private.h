@@ -74,6 +74,7 @@ struct sl_agent {
      * changed, and when the agent stops.
      */
     pthread_cond_t changed;
+    uint64_t retired; /* address of the newest pending RCU ticket, which links to the others */
     unsigned waiting_subscribers; /* threads in sl_agent_wait_changes() */
     struct sl_feed_reader cursor;
     bool is_readable; /* event_fd has been signaled */
@@ -101,6 +102,17 @@ int sl_agent_parse_addresses(struct sl_agent *agent, const struct sl_agent_optio
  * node should move to agent->address.candidate. The caller must hold the mutex.
  */
 bool sl_agent_reselect_address(struct sl_agent *agent);
+
+/* ---- Reclaim.c ---- */
+
+/* Return the process's table of readers, or NULL if out of memory. Call it before the others. */
+struct sl_readers *sl_agent_readers(void);
+/* Implements sl_node_options.retire. The caller must hold the mutex. */
+void sl_agent_retire(void *agent, struct sl_retire_ticket *ticket);
+/* Return the tickets whose readers have finished, without waiting. The caller holds the mutex. */
+void sl_agent_reclaim(struct sl_agent *agent);
+/* Wait for the reads that are in progress, and return all tickets that were pending. */
+void sl_agent_settle(struct sl_node *node);
 
 /* ---- Udp.c ---- */
 

@@ -1,4 +1,4 @@
-libsl_agent = static_library('sl_agent', files('addresses.c', 'agent.c', 'node_monitor.c', 'seed_check.c', 'udp.c', 'watch.c'),
+libsl_agent = static_library('sl_agent', files('addresses.c', 'agent.c', 'node_monitor.c', 'reclaim.c', 'seed_check.c', 'udp.c', 'watch.c'),
   objects: libsl_companion.extract_all_objects(recursive: false), include_directories: root_inc, dependencies: [dep_embed, dep_threads])
 # Code shared by the agent and the daemon. It depends only on libc, so it adds no dependency to libstarling.
 libsl_ports_base = static_library('sl_ports_base', files(
