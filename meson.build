@@ -54,6 +54,8 @@ root_inc = include_directories('.', 'lib')
 
 dep_threads = dependency('threads')
 dep_sodium = dependency('libsodium')
+dep_jansson = dependency('jansson', version: '>=2.13')
+dep_acl = dependency('libacl')
 # Treat DPDK's headers as system headers, because they fail -Wconversion. A parent project may not need DPDK at all.
 dep_dpdk = dependency('libdpdk', version: '>=22.11', include_type: 'system', required: not meson.is_subproject())
 
@@ -65,9 +67,7 @@ if not dep_dpdk.found()
   subdir_done()
 endif
 dep_urcu = dependency('liburcu-qsbr')
-dep_jansson = dependency('jansson', version: '>=2.13')
 dep_mnl = dependency('libmnl')
-dep_acl = dependency('libacl')
 if not meson.is_subproject()
   dep_zlib = dependency('zlib')
   dep_ncurses = dependency('ncursesw')

@@ -215,6 +215,7 @@ other_sources = files(
   'modules/lease/drain.c',
   'modules/lease/frames.c',
   'modules/lease/lease.c',
+  'modules/lease/node_owners.c',
   'modules/lease/contenders.c',
   'modules/lease/planes.c',
   'modules/lease/copies.c',

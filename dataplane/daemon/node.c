@@ -133,11 +133,10 @@ static int reload_config(void *context, sl_node_reloaded_fn done, void *done_con
 
 struct sl_node_access sl_node_context_init(struct sl_node_context *context)
 {
-    context->inspection = (struct sl_inspection){.runtime = context->runtime,
-                                                 .config = &context->options->config,
-                                                 .alarms = context->alarms,
-                                                 .started_ns = context->started_ns};
-    struct sl_node_access access = sl_inspection_accessors(&context->inspection);
+    context->inspection =
+        (struct sl_inspection){.alarms = context->alarms, .started_ns = context->started_ns};
+    struct sl_node_access access = sl_inspection_attach_runtime(
+        &context->inspection, context->runtime, &context->options->config);
     access.info = get_node_info;
     access.stats = get_node_stats;
     access.join = join_seeds;

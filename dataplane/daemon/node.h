@@ -9,7 +9,7 @@
 #include "dataplane/daemon/self_saver.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/keys/key_mgr.h"
-#include "dataplane/monitor/inspection.h"
+#include "dataplane/monitor/inspection_runtime.h"
 #include "lib/api/node_access.h"
 #include "ports/management/monitor/alarms.h"
 #include "ports/os/dns/joiner.h"

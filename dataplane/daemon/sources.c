@@ -7,11 +7,11 @@
 #include "dataplane/daemon/loader.h"
 #include "dataplane/daemon/signals.h"
 #include "dataplane/monitor/seed_routes.h"
-#include "dataplane/monitor/up_set_event.h"
 #include "dataplane/platform/host_info.h"
 #include "lib/api/macros.h"
 #include "lib/api/query.h"
 #include "lib/base/assert.h"
+#include "ports/management/monitor/up_set_event.h"
 #include "ports/management/telemetry/telemetry.h"
 #include "ports/os/log.h"
 
@@ -194,7 +194,7 @@ static void close_queries(struct sl_daemon *d)
 
 static int open_monitor(struct sl_daemon *d)
 {
-    d->monitor.reader = sl_inspection_engine_reader(&d->context.inspection);
+    d->monitor.reader = d->context.inspection.reader;
     d->monitor.reporter = &d->reporter;
     d->monitor.census = &d->context.inspection.census;
     d->monitor.joiner = &d->joiner;

@@ -10,10 +10,10 @@
 
 #include "dataplane/embed/attach.h"
 #include "dataplane/embed/state.h"
-#include "dataplane/monitor/up_set_event.h"
 #include "lib/api/planes.h"
 #include "lib/crypto/seal/key_epoch.h"
 #include "ports/management/control/server.h"
+#include "ports/management/monitor/up_set_event.h"
 #include "ports/management/telemetry/telemetry.h"
 #include "ports/os/clocks.h"
 #include "ports/packet_io/device/control_thread.h"
@@ -118,7 +118,8 @@ static void on_tick(struct sl_source *source, short ready)
     if (__atomic_load_n(&control->dpdk->has_failed, __ATOMIC_ACQUIRE))
         sl_monitor_report_failure(&control->reporter.alarms, control->dpdk->failure_reason);
     else
-        sl_up_set_event_poll(&control->inspection, post_command, &control->dpdk->command_channel);
+        sl_up_set_event_poll(&control->embedded.inspection, post_command,
+                             &control->dpdk->command_channel);
     pthread_mutex_lock(&control->published.lock);
     control->published.count = sl_alarms_copy(&control->reporter.alarms, control->published.alarms);
     pthread_mutex_unlock(&control->published.lock);
@@ -207,15 +208,16 @@ int sl_dpdk_control_create(struct sl_dpdk_control **out, const struct sl_dpdk_op
 
 static int open_event_sources(struct sl_dpdk_control *control, const struct sl_dpdk_options *o)
 {
-    const struct sl_control_socket_config socket_config = {control->path, control->group, 0660, ""};
     struct sl_control_server *server = NULL;
     control->tick =
         (struct sl_source){.fd = -1, .run_on_wakeup = true, .run = on_tick, .context = control};
     int rc = sl_loop_add(&control->loop, &control->tick);
     if (rc == 0 && o->control_socket != NULL)
-        rc = sl_control_server_create(&server, &control->loop, &socket_config,
-                                      SL_CONTROL_DEFAULT_TIMEOUTS, &control->node);
-    return rc == 0 && o->has_telemetry ? sl_telemetry_open(&control->loop, &control->node) : rc;
+        rc = sl_embedded_access_listen(&control->embedded, &control->loop, control->path,
+                                       control->group, &server);
+    return rc == 0 && o->has_telemetry
+               ? sl_telemetry_open(&control->loop, &control->embedded.access)
+               : rc;
 }
 
 static void format_port_name(char *out, size_t out_bytes, uint16_t port_id)
@@ -231,25 +233,18 @@ int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, co
     struct sl_dpdk_control *control = d->control;
     char unused_errbuf[SL_ERRBUF_SIZE];
     control->dpdk = d;
-    control->inspection = (struct sl_inspection){.runtime = &d->runtime,
-                                                 .config = &d->config,
-                                                 .alarms = &control->reporter.alarms,
-                                                 .started_ns = sl_loop_now_ns(),
-                                                 .shares_port = true};
-    control->node = sl_dpdk_control_accessors(control);
+    sl_dpdk_control_init_accessors(control, profile);
     control->monitor = (struct sl_monitor){
-        .reader = sl_inspection_engine_reader(&control->inspection),
+        .reader = control->embedded.inspection.reader,
         .reporter = &control->reporter,
-        .census = &control->inspection.census,
+        .census = &control->embedded.inspection.census,
         .seeds.network.config = &d->config,
     };
-    (void)copy_string(control->profile, sizeof(control->profile),
-                      profile != NULL ? profile : "lan");
     format_port_name(control->port, sizeof(control->port), o->port_id);
     if (o->second != NULL)
         format_port_name(control->second_port, sizeof(control->second_port), o->second->port_id);
-    sl_reporter_open(&control->reporter, &control->node, &d->config, control->inspection.started_ns,
-                     sl_time_ns(CLOCK_REALTIME));
+    sl_reporter_open(&control->reporter, &control->embedded.access, &d->config,
+                     control->embedded.inspection.started_ns, sl_time_ns(CLOCK_REALTIME));
     const struct sl_log_sink *before = sl_log_set_thread_sink(&control->sink);
     control->errbuf = errbuf != NULL ? errbuf : unused_errbuf;
     const int rc = open_event_sources(control, o);
@@ -293,6 +288,6 @@ void sl_dpdk_control_stop(struct sl_dpdk_control *control)
 void sl_dpdk_control_destroy(struct sl_dpdk_control *control)
 {
     if (control != NULL)
-        free(control->inspection.accusations);
+        free(control->embedded.inspection.accusations);
     free(control);
 }

@@ -6,22 +6,18 @@
  */
 #include <pthread.h>
 
-#include "dataplane/monitor/inspection.h"
+#include "dataplane/monitor/inspection_runtime.h"
 #include "lib/base/guard.h"
 #include "lib/starling/dpdk.h"
+#include "ports/bindings/c/embedded_access.h"
 #include "ports/management/monitor/monitor.h"
 #include "ports/os/loop.h"
 
 __BEGIN_DECLS
 
 struct sl_dpdk_control {
-    /*
-     * Must be the first field, because the accessors in `node` use one context pointer for both
-     * structs.
-     */
-    struct sl_inspection inspection;
+    struct sl_embedded_access embedded; /* first, because it is the context of the accessors */
     struct sl_dpdk *dpdk;
-    struct sl_node_access node;
     struct sl_loop loop;
     struct sl_source tick;
     struct sl_reporter reporter;
@@ -51,7 +47,7 @@ struct sl_dpdk_control {
     uint64_t sent_wall_offset_us; /* wall-clock offset last sent to the engine */
     bool must_stop;               /* set atomically by any thread */
     unsigned wait_ms;
-    char path[256], group[64], profile[8], port[64], second_port[64];
+    char path[256], group[64], port[64], second_port[64];
 };
 
 /*
@@ -83,7 +79,7 @@ int sl_dpdk_control_copy_alarms(struct sl_node *node, struct sl_alarm *out);
 /* Free the control state. Does nothing if `control` is NULL. */
 void sl_dpdk_control_destroy(struct sl_dpdk_control *control);
 
-/* Return the accessors through which the control socket and telemetry query the node. */
-struct sl_node_access sl_dpdk_control_accessors(struct sl_dpdk_control *control);
+/* Set up `embedded`, through which the control socket and telemetry query the node. */
+void sl_dpdk_control_init_accessors(struct sl_dpdk_control *control, const char *profile);
 
 __END_DECLS

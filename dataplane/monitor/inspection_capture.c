@@ -9,7 +9,7 @@
 static int start_capture(void *context, struct sl_capture **out)
 {
     const struct sl_inspection *inspection = context;
-    struct sl_runtime *r = inspection->runtime;
+    struct sl_runtime *r = inspection->host;
     if (r->capture != NULL)
         return -EBUSY;
     const uint64_t zero_ns = sl_time_ns(CLOCK_REALTIME) - sl_clock_now(&r->clock);
@@ -36,8 +36,8 @@ static const struct sl_node_packet *next_captured_packet(void *context, struct s
 
 static void stop_capture(void *context, struct sl_capture *capture)
 {
-    const struct sl_inspection *inspection = context;
-    __atomic_store_n(&inspection->runtime->capture, NULL, __ATOMIC_RELEASE);
+    struct sl_runtime *r = ((const struct sl_inspection *)context)->host;
+    __atomic_store_n(&r->capture, NULL, __ATOMIC_RELEASE);
     sl_capture_close(capture);
 }
 

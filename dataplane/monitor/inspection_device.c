@@ -75,7 +75,7 @@ static void visit_xstats(struct sl_xstats *xstats, uint32_t plane, sl_metric_fn 
 
 static void foreach_device_metric(void *inspection, sl_metric_fn visit, void *context)
 {
-    const struct sl_runtime *r = ((const struct sl_inspection *)inspection)->runtime;
+    const struct sl_runtime *r = ((const struct sl_inspection *)inspection)->host;
     for (unsigned queue = 0; queue < r->worker_count; queue++)
         visit_queue(r, queue, visit, context);
     for (uint32_t plane = 0; plane < r->host.port_count; plane++) {

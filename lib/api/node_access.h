@@ -33,7 +33,7 @@
 
 /*
  * Member flags. Each becomes a field of struct sl_member_info and a JSON boolean. They are set in
- * dataplane/monitor/inspection.c.
+ * ports/management/monitor/inspection.c.
  */
 #define SL_MEMBER_FLAGS(X)                                                                   \
     X(up, "the member can receive traffic; if false, see its status")                        \

@@ -21,7 +21,7 @@
  *
  * @par Forking
  * The agent does not run in a child process. Calls there behave as if the agent were NULL, so most
- * return -EBADF. The inherited socket keeps the UDP port bound until the child calls exec or exits.
+ * return -EBADF. The inherited sockets stay bound until the child calls exec or exits.
  */
 #include <starling/alarm.h>
 #include <starling/burst.h>
@@ -96,6 +96,13 @@ struct sl_agent_options {
     /** Up to 12 initial tags, such as `role=cache,rack=7`, or NULL for none. */
     const char *tags;
 
+    /**
+     * Path of a control socket for `starling --socket` and starling-web, or NULL for none. It gets
+     * mode 0660 and the process's group, and replaces the socket of a process that has crashed. A
+     * dedicated thread serves it, and also reports #SL_EVENT_UP_SET_CHANGED.
+     */
+    const char *control_socket;
+
     /** Disable encryption and authentication. */
     bool is_insecure;
     /** Padding. */
@@ -117,7 +124,7 @@ struct sl_agent_options {
  * @return
  *   0 on success, or a negative errno value, including:
  *   - -EINVAL: An argument or option is invalid.
- *   - -EADDRINUSE: The listen address is already in use.
+ *   - -EADDRINUSE: The listen address or the control socket is already in use.
  *   - -EADDRNOTAVAIL: `listen` or `advertise` cannot be resolved, or `listen` is not local.
  *   - -ENOMEM: Out of memory.
  */
@@ -254,7 +261,7 @@ int sl_agent_fd(const struct sl_agent *agent);
  * Leave the cluster gracefully and stop the agent.
  *
  * This function blocks while the node leaves, typically for a few hundred milliseconds. It then
- * closes the socket and wakes all blocked callers. A node that has not joined skips the leave.
+ * closes its sockets and wakes all blocked callers. A node that has not joined skips the leave.
  *
  * The node's state remains readable afterward, but calls that modify it return -ESHUTDOWN. Calling
  * this function more than once is safe.

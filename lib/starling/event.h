@@ -19,7 +19,7 @@ extern "C" {
 /**
  * Event types. Later versions may append more, so ignore those that you do not know.
  *
- * Link, address conflict, and BFD events, and #SL_EVENT_UP_SET_CHANGED, require libstarling-dpdk.
+ * Link, address conflict, and BFD events require libstarling-dpdk.
  */
 enum sl_event_type {
     /** A member was discovered, came back, or refuted a suspicion. */

@@ -24,7 +24,7 @@ starling_notice = executable('starling-notice', kwargs: notice_program, install:
   install_dir: get_option('libdir') / notice_subdir, install_tag: 'library')
 meson.add_devenv({'STARLING_NOTICE': starling_notice.full_path()})
 # A DNS lookup thread may outlive its agent, so dlclose() must not unmap the library.
-libstarling = shared_library('starling', link_whole: [libsl_embed, libsl_agent], link_with: libsl_ports_base, dependencies: dep_lib,
+libstarling = shared_library('starling', link_whole: [libsl_embed, libsl_agent], link_with: libsl_ports_base, dependencies: [dep_lib, dep_acl, dep_jansson],
   link_args: '-Wl,-z,nodelete,--version-script=' + meson.current_source_dir() / 'exported.map', link_depends: [exported, starling_notice],
   version: library_version, install: true, install_tag: 'library')
 make_archive = [files('archive.sh'), find_program('ld'), find_program('objcopy'), find_program('ar')]
@@ -36,7 +36,7 @@ libstarling_static = custom_target('libstarling.a', input: [exported, libsl_embe
 dep_libstarling = declare_dependency(link_with: libstarling, include_directories: include_directories('..'))
 # Used when Starling is a Meson subproject.
 meson.override_dependency('starling', get_option('default_library') != 'static' ? dep_libstarling :
-  declare_dependency(link_with: libstarling_static, dependencies: dep_lib, include_directories: include_directories('..')))
+  declare_dependency(link_with: libstarling_static, dependencies: [dep_lib, dep_acl, dep_jansson], include_directories: include_directories('..')))
 # `pkg-config --static` only adds flags, so it still names the shared library. A separate package puts that library after
 # the archive, where --as-needed drops it. cgo rejects --push-state.
 pkgconfig = import('pkgconfig')
@@ -45,6 +45,6 @@ pkgconfig.generate(name: 'starling-shared', description: 'Internal to starling.p
   libraries: '-L${libdir} -lstarling')
 pkgconfig.generate(name: 'starling', description: 'Cluster membership and failure detection inside a program',
   version: library_version,
-  requires: 'starling-shared', requires_private: ['libsodium', 'nettle'],
+  requires: 'starling-shared', requires_private: ['jansson', 'libacl', 'libsodium', 'nettle'],
   libraries_private: ['-L${libdir}', '-l:libstarling.a', '-Wl,--as-needed', '-pthread', '-lm'] +
     (dep_ipsec_mb.found() ? ['-lIPSec_MB'] : []))

@@ -215,7 +215,7 @@ struct sl_ownership_config {
     /**
      * Read the lease clock, in nanoseconds. Required. This clock can differ from the node's, and
      * must advance while the host is suspended, as CLOCK_BOOTTIME does. Do not return a cached
-     * time.
+     * time. The thread of a control socket also calls this function.
      */
     uint64_t (*read_clock)(void *context);
     /**

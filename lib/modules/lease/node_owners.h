@@ -29,6 +29,14 @@ struct sl_node_owner {
     char candidates[SL_NODE_CANDIDATES_BYTES]; /* space-separated names */
 };
 
+/*
+ * Describe all groups, except for their addresses, and return how many. `now_ns` is from the lease
+ * clock. Any thread.
+ */
+uint32_t sl_ownership_describe_groups(const struct sl_engine *engine, uint64_t now_ns,
+                                      uint64_t uptime_ns,
+                                      struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
+
 struct sl_node_move {
     char group[SL_NAME_BYTES_MAX + 1];
     char to[SL_NAME_BYTES_MAX + 1]; /* name of the candidate that should take over */

@@ -211,15 +211,7 @@ static void poll_node(struct sl_source *source, short ready)
         source->due_ns = sl_loop_now_ns() + SL_MILLISECOND_NS;
     if (sl_node_has_unverified_input(agent->node))
         source->due_ns = 0;
-    if (!agent->must_stop)
-        return;
-    sl_reporter_finish(&agent->node->monitor->reporter, sl_loop_now_ns(),
-                       sl_time_ns(CLOCK_REALTIME));
-    agent->tick.due_ns = UINT64_MAX;
-    close(source->fd);
-    source->fd = -1;
-    agent->is_stopped = true;
-    wake_event_readers(agent);
+    agent->is_loop_done = agent->must_stop;
 }
 
 static void run_housekeeping(struct sl_source *source, short ready)
@@ -227,6 +219,8 @@ static void run_housekeeping(struct sl_source *source, short ready)
     struct sl_agent *agent = source->context;
     (void)ready;
     SL_NODE_LOCK(agent->node);
+    if (agent->is_loop_done)
+        return;
     const uint64_t now_ns = sl_loop_now_ns();
     source->due_ns = now_ns + SL_KEY_FILE_POLL_MS * SL_MILLISECOND_NS;
     (void)sl_node_set_unix_time(agent->node, now_ns, sl_time_ns(CLOCK_REALTIME));
@@ -241,9 +235,17 @@ static void *node_thread_main(void *context)
     struct sl_agent *agent = context;
     const struct sl_log_sink sink = {add_log_line, agent};
     sl_log_set_thread_sink(&sink);
-    /* Read is_stopped without the mutex, because only this thread writes it. */
-    while (!agent->is_stopped)
+    while (!agent->is_loop_done)
         sl_loop_run_once(&agent->loop, -1);
+    sl_agent_control_stop(agent->control);
+
+    SL_NODE_LOCK(agent->node);
+    sl_reporter_finish(&agent->node->monitor->reporter, sl_loop_now_ns(),
+                       sl_time_ns(CLOCK_REALTIME));
+    close(agent->socket.fd);
+    agent->socket.fd = -1;
+    agent->is_stopped = true;
+    wake_event_readers(agent);
     return NULL;
 }
 
@@ -251,6 +253,7 @@ static void free_agent(struct sl_agent *agent)
 {
     if (agent->has_thread)
         pthread_join(agent->thread, NULL);
+    sl_agent_control_destroy(agent->control);
     if (agent->has_disk_thread)
         sl_disk_thread_close(&agent->disk);
     sl_loop_close(&agent->loop);
@@ -384,7 +387,8 @@ static int create_node(struct sl_agent *agent, const struct sl_agent_options *op
 }
 
 /* The new threads block on the mutex until this function has finished initializing. */
-static int start_threads(struct sl_agent *agent)
+static int start_threads(struct sl_agent *agent, const struct sl_agent_options *options,
+                         char *errbuf)
 {
     const struct sl_joiner_options seeds = {&agent->node->engine->config, agent->seeds,
                                             &agent->seed_count, agent->seed_port};
@@ -395,6 +399,9 @@ static int start_threads(struct sl_agent *agent)
     int rc = sl_joiner_open(&agent->joiner, &agent->loop, &agent->access, seeds);
     if (rc == 0)
         rc = sl_joiner_update_seeds(&agent->joiner, NULL, 0);
+    if (rc == 0 && options->control_socket != NULL)
+        rc = sl_agent_control_start(agent, options->control_socket, agent->node->options.profile,
+                                    (struct sl_log_sink){add_log_line, agent}, errbuf);
     if (rc == 0)
         rc = -pthread_create(&agent->thread, NULL, node_thread_main, agent);
     agent->has_thread = rc == 0;
@@ -422,7 +429,7 @@ static int init_agent(struct sl_agent *agent, const struct sl_agent_options *opt
         rc = -errno;
     if (rc == 0)
         rc = create_node(agent, options, errbuf);
-    return rc != 0 ? rc : start_threads(agent);
+    return rc != 0 ? rc : start_threads(agent, options, errbuf);
 }
 
 int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **out,

@@ -39,6 +39,7 @@ struct sl_agent {
     /* The mapping that holds this struct. It is wiped on fork, so a child sees only zeros. */
     struct sl_secret_memory memory;
     struct sl_companion companion;
+    struct sl_agent_control *control; /* NULL without a control socket */
     int event_fd;
     pthread_t thread, event_thread;
     bool has_thread, has_event_thread, has_disk_thread;
@@ -63,6 +64,7 @@ struct sl_agent {
     struct sl_key_ring file_keys;
     char key_file_errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     bool must_retry_keys; /* the last attempt to apply file_keys failed */
+    bool is_loop_done;    /* the last iteration has seen must_stop */
 
     /* The event callback called sl_agent_destroy(). Used only by the event thread. */
     bool is_abandoned;
@@ -103,6 +105,19 @@ int sl_agent_parse_addresses(struct sl_agent *agent, const struct sl_agent_optio
  */
 bool sl_agent_reselect_address(struct sl_agent *agent);
 
+/* ---- Control.c ---- */
+
+/*
+ * Open the control socket and start its thread, which logs to `sink`. Returns 0 or -errno, usually
+ * with a message in `errbuf`. Even after a failure, agent->control must be destroyed.
+ */
+int sl_agent_control_start(struct sl_agent *agent, const char *path, const char *profile,
+                           struct sl_log_sink sink, char *errbuf);
+/* Disconnect the clients and remove the socket. Do not hold the mutex. NULL is allowed. */
+void sl_agent_control_stop(struct sl_agent_control *control);
+/* Free the control state once nothing else uses the node. NULL is allowed. */
+void sl_agent_control_destroy(struct sl_agent_control *control);
+
 /* ---- Reclaim.c ---- */
 
 /* Return the process's table of readers, or NULL if out of memory. Call it before the others. */
@@ -131,6 +146,11 @@ void sl_agent_udp_count_drops(struct sl_agent *agent);
 
 /* ---- Watch.c ---- */
 
+/*
+ * Make a path absolute, in case of a later chdir(). Keep symlinks, which may be replaced. Returns 0
+ * or -ENAMETOOLONG.
+ */
+int sl_agent_make_absolute(const char *path, char out[PATH_MAX]);
 /*
  * Read the key file into `keys` and start the thread that reloads it. Returns 0, or a negative
  * errno value with a message in `errbuf`.

@@ -23,15 +23,19 @@ static int poll_key_file(void *context)
                                     agent->key_file_errbuf);
 }
 
+int sl_agent_make_absolute(const char *path, char out[PATH_MAX])
+{
+    char cwd[PATH_MAX];
+    const bool is_relative = path[0] != '/' && getcwd(cwd, sizeof(cwd)) != NULL;
+    const int length =
+        snprintf(out, PATH_MAX, "%s%s%s", is_relative ? cwd : "", is_relative ? "/" : "", path);
+    return length < PATH_MAX ? 0 : -ENAMETOOLONG;
+}
+
 int sl_agent_watch_keys(struct sl_agent *agent, const char *path, char keys[SL_KEY_FILE_BYTES],
                         char *errbuf)
 {
-    /* Make the path absolute in case of a later chdir(). Keep symlinks, which may be replaced. */
-    char cwd[PATH_MAX];
-    const bool is_relative = path[0] != '/' && getcwd(cwd, sizeof(cwd)) != NULL;
-    const int length = snprintf(agent->key_path, PATH_MAX, "%s%s%s", is_relative ? cwd : "",
-                                is_relative ? "/" : "", path);
-    if (length >= PATH_MAX)
+    if (sl_agent_make_absolute(path, agent->key_path) != 0)
         return -ENAMETOOLONG;
     agent->key_file = (struct sl_key_file_watcher){.open = open_file,
                                                    .context = agent->key_path,

@@ -58,6 +58,9 @@ type Config struct {
 	// CrashNotice starts the companion process starling-notice, which tells the other members at once
 	// if this process ends, or closes the node, without leaving. It is installed with libstarling.
 	CrashNotice bool
+	// ControlSocket is the path of a socket for "starling --socket" and starling-web, with mode 0660.
+	// The default is none.
+	ControlSocket string
 	// Settings sets "dscp", "bootstrap", and any protocol option of starlingd by name, for example
 	// {"bandwidth_limit": "1MB"}. It overrides MaxMembers and MaxPause. It also accepts
 	// "on_stale", "stale_after", and "grace_period".
@@ -162,5 +165,7 @@ func (c *Config) options(a *arena) *C.struct_sl_agent_options {
 		key_file:    a.optional([]byte(c.KeyFile)),
 		tags:        a.optional([]byte(strings.Join(formatPairs(c.Tags), ","))),
 		is_insecure: C.bool(c.Insecure),
+
+		control_socket: a.optional([]byte(c.ControlSocket)),
 	}
 }

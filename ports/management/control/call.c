@@ -7,7 +7,6 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -230,18 +229,6 @@ void sl_call_schedule_retry(struct sl_call *call, uint64_t delay_ns)
 }
 
 /* ---- Handler API ---- */
-
-/*
- * Identify this process by a random number. The PID and start time are not unique, because
- * containers reuse PIDs and the clock can be set back.
- */
-uint32_t sl_control_instance_id(void)
-{
-    static uint32_t instance_id;
-    if (instance_id == 0 && getrandom(&instance_id, sizeof(instance_id), 0) == sizeof(instance_id))
-        instance_id |= 1;
-    return instance_id;
-}
 
 int sl_call_fail(struct sl_call *call, int error, const char *format, ...)
 {

@@ -141,9 +141,6 @@ static inline bool sl_call_node_is_embedded(const struct sl_call *call)
     return call->node->join == NULL;
 }
 
-/* Return this process's random instance ID. Event sequence numbers start at 1 in each instance. */
-uint32_t sl_control_instance_id(void);
-
 /* ---- Interface to server.c ---- */
 
 enum sl_control_end {
@@ -163,6 +160,7 @@ struct sl_control_session {
     struct sl_source source;
     struct sl_control_readers *readers;
     const struct sl_node_access *node;
+    uint32_t instance_id; /* identifies the server; event sequence numbers restart in each one */
     uint32_t uid, pid;    /* peer credentials */
     bool is_admin;        /* false for a read-only client */
     bool has_request;     /* at least one complete request has arrived */

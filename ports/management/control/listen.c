@@ -85,6 +85,21 @@ static int log_group_failure(const struct sl_control_socket_config *config, int 
     return -error;
 }
 
+/* Like getgrnam(), whose static result the other threads of an application may be using. */
+static bool look_up_group(const char *name, gid_t *id)
+{
+    struct group entry, *found = NULL;
+    int error = ERANGE;
+    for (size_t bytes = 4096; error == ERANGE; bytes *= 2) {
+        char *buffer = malloc(bytes);
+        error = buffer != NULL ? getgrnam_r(name, &entry, buffer, bytes, &found) : ENOMEM;
+        free(buffer);
+    }
+    if (found != NULL)
+        *id = entry.gr_gid;
+    return found != NULL;
+}
+
 /* Resolve `name`, the value of option `key`, to a GID. An empty name yields -1. */
 static int find_group(const char *path, const char *key, const char *name, gid_t *group)
 {
@@ -92,10 +107,8 @@ static int find_group(const char *path, const char *key, const char *name, gid_t
     *group = (gid_t)-1;
     if (*name == '\0')
         return 0;
-    const struct group *named = getgrnam(name);
-    unsigned long number = strtoul(name, &end, 10);
-    *group = named != NULL ? named->gr_gid : (gid_t)number;
-    if (named != NULL || (*end == '\0' && isdigit((unsigned char)name[0])))
+    *group = (gid_t)strtoul(name, &end, 10);
+    if (look_up_group(name, group) || (*end == '\0' && isdigit((unsigned char)name[0])))
         return 0;
     SL_LOG(SL_LOG_ERROR,
            "control socket %s: no group '%s' on this host; create it (groupadd), or change "
@@ -133,13 +146,13 @@ static void add_read_group_acl(const struct sl_control_socket_config *config, co
 {
     static const char *const permissions[] = {"---", "--x", "-w-", "-wx",
                                               "r--", "r-x", "rw-", "rwx"};
-    const struct group *readers = getgrnam(READ_GROUP);
+    gid_t readers;
     const char *group = permissions[config->mode >> 3 & 7];
     char text[64];
-    if (readers == NULL)
+    if (!look_up_group(READ_GROUP, &readers))
         return;
     snprintf(text, sizeof(text), "u::%s,g::%s,g:%u:%s,m::%s,o::%s",
-             permissions[config->mode >> 6 & 7], group, readers->gr_gid, group, group,
+             permissions[config->mode >> 6 & 7], group, readers, group, group,
              permissions[config->mode & 7]);
     acl_t acl = acl_from_text(text);
     if (acl == NULL || acl_set_file(name, ACL_TYPE_ACCESS, acl) != 0)

@@ -30,7 +30,7 @@ static int handle_hello(struct sl_call *call)
 {
     return sl_call_set_result(call, json_pack("{s:s, s:i, s:I}", "version", sl_build_version, "pid",
                                               getpid(), "instance_id",
-                                              (json_int_t)sl_control_instance_id()));
+                                              (json_int_t)call->session->instance_id));
 }
 
 static int handle_info(struct sl_call *call)
@@ -338,7 +338,7 @@ static int start_member_listing(struct sl_call *call, const struct filter *filte
             json_array_append_new(listed, json_integer(i));
     }
     return sl_call_set_result(call, json_pack("{s:I, s:I, s:I, s:o*}", "instance_id",
-                                              (json_int_t)sl_control_instance_id(), "sequence",
+                                              (json_int_t)call->session->instance_id, "sequence",
                                               (json_int_t)node.last_event, "revision",
                                               (json_int_t)revision, "slices", listed));
 }
@@ -618,7 +618,7 @@ static int handle_events(struct sl_call *call)
             continue;
         if (counts_unread)
             count_unread_messages(call, event.sequence);
-        json_t *line = sl_event_to_json(&event, sl_control_instance_id());
+        json_t *line = sl_event_to_json(&event, call->session->instance_id);
         if (!call->is_admin)
             sl_event_json_redact(line);
         sl_call_send_item(call, line);
@@ -645,6 +645,8 @@ static int handle_count_unread(struct sl_call *call)
 static int handle_capture(struct sl_call *call)
 {
     const struct sl_node_access *node = call->node;
+    if (node->capture == NULL)
+        return sl_call_fail(call, EOPNOTSUPP, "an agent cannot capture packets; use tcpdump");
     if (call->is_first) {
         struct sl_capture *started;
         int error = node->capture(node->context, &started);

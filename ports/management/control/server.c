@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/random.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -50,6 +51,11 @@ struct sl_control_server {
     const struct sl_node_access *node;
     struct sl_control_socket_config config;
     struct sl_control_listener listener;
+    /*
+     * A random number. The PID and start time are not unique, because containers reuse PIDs, the
+     * clock can be set back, and a process can restart an embedded node.
+     */
+    uint32_t instance_id;
     uint64_t restore_ns; /* earliest time to recreate the socket file */
     struct sl_control_timeouts timeouts;
     /* Slots for admin clients, followed by slots for read-only clients. A free slot is NULL. */
@@ -200,6 +206,7 @@ static void accept_client(struct sl_control_server *server, int fd)
     client->number = server->counts.accepted++;
     client->active_ns = sl_loop_now_ns();
     struct sl_control_session *session = &client->session;
+    session->instance_id = server->instance_id;
     session->uid = peer.uid;
     session->pid = (uint32_t)peer.pid;
     session->is_admin = rank != RANK_READER;
@@ -271,6 +278,8 @@ int sl_control_server_create(struct sl_control_server **out, struct sl_loop *loo
     server->node = node;
     server->config = *config;
     server->timeouts = timeouts;
+    if (getrandom(&server->instance_id, sizeof(server->instance_id), 0) > 0)
+        server->instance_id |= 1;
     int error = sl_control_listen(&server->listener, config);
     if (error == 0) {
         server->source = (struct sl_source){.fd = server->listener.fd,

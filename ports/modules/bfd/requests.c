@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The request `bfd` of the control socket. */
+#include <errno.h>
+
 #include "lib/modules/bfd/node_bfd.h"
 #include "lib/modules/bfd/packet.h"
 #include "ports/management/control/call.h"
@@ -49,8 +51,10 @@ static json_t *session_to_json(const struct sl_node_bfd *session)
 static int handle_bfd(struct sl_call *call)
 {
     struct sl_node_bfd page[SL_CALL_ITEMS] = {0};
-    const int count = SL_NODE_MODULE(call->node, bfd)
-                          ->sessions(call->node->context, &call->after, page, SL_CALL_ITEMS);
+    const struct sl_bfd_access *bfd = SL_NODE_MODULE(call->node, bfd);
+    if (bfd == NULL)
+        return -EOPNOTSUPP;
+    const int count = bfd->sessions(call->node->context, &call->after, page, SL_CALL_ITEMS);
     for (int i = 0; i < count; i++)
         sl_call_send_item(call, session_to_json(&page[i]));
     return sl_call_page_status(count);

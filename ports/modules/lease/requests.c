@@ -38,7 +38,7 @@ static int handle_vip(struct sl_call *call)
     struct sl_node_owner all[SL_OWNER_GROUPS_MAX] = {0};
     const struct sl_lease_access *lease = SL_NODE_MODULE(call->node, lease);
     if (lease == NULL)
-        return sl_call_node_is_embedded(call) ? -ENOSYS : -EOPNOTSUPP;
+        return -EOPNOTSUPP;
     const int count = lease->owners(call->node->context, all);
     for (int i = 0; i < count; i++)
         sl_call_send_item(call, group_to_json(&all[i]));
@@ -58,7 +58,7 @@ static int handle_move_vip(struct sl_call *call)
     struct sl_node_move request = {.group = ""};
     const struct sl_lease_access *lease = SL_NODE_MODULE(call->node, lease);
     if (lease == NULL)
-        return sl_call_node_is_embedded(call) ? -ENOSYS : -EOPNOTSUPP;
+        return -EOPNOTSUPP;
     if (!sl_name_is_valid(group, strlen(group)) || !sl_name_is_valid(to, strlen(to)))
         return -EILSEQ;
     strcpy(request.group, group);

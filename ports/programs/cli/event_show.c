@@ -46,6 +46,7 @@ bool sl_event_is_derived(const json_t *event)
 {
     return sl_json_field_equals(event, "type", "up") ||
            sl_json_field_equals(event, "type", "down") ||
+           sl_json_field_equals(event, "type", "log") ||
            sl_json_field_equals(event, "type", "up-set-changed");
 }
 

@@ -5,7 +5,7 @@
 
 #include "ports/programs/cli/cli.h"
 
-/* Return true if the event only reports how another change affects the set of up members. */
+/* Return true for a log line, or an event that only reports how another one affects the up set. */
 bool sl_event_is_derived(const json_t *event);
 
 /* Write an event as sanitized text, without a timestamp or newline. */

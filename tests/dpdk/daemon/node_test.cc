@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Node info, member lists, and statistics as reported through struct sl_node_access. */
-#include "dataplane/monitor/up_set_event.h"
+#include "ports/management/monitor/up_set_event.h"
 #include "tests/dpdk/daemon/node_fixture.h"
 
 namespace node_test
@@ -162,8 +162,7 @@ TEST_F(UpSetChanges, MemberThatDiesAndReturnsBetweenPollsStillProducesEvent)
     for (sl_status status : {SL_DEAD, SL_ALIVE}) { // a program may list the members in between
         raise(0, status);
         context.inspection.census.due_ns = 0;
-        const sl_engine_reader reader = sl_inspection_engine_reader(&context.inspection);
-        sl_census_update(&context.inspection.census, &reader);
+        sl_census_update(&context.inspection.census, &context.inspection.reader);
     }
     EXPECT_EQ(poll_events(), 1u);
     EXPECT_EQ(poll_events(), 0u);

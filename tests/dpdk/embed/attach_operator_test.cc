@@ -106,9 +106,9 @@ TEST_P(DpdkAttachControlSocket, ServesInfoAndTagsButRejectsDaemonOnlyRequests)
     as_operator([&] {
         ASSERT_EQ(send_request("replace-tags", json_pack("{s:s}", "tags_text", "role=edge\n")), 0);
         ASSERT_EQ(query_info(), 0);
-        for (const char *request :
-             {"reload", "join", "seeds", "leave", "policy", "authority", "vip", "move-vip"})
+        for (const char *request : {"reload", "join", "seeds", "leave", "policy", "authority"})
             EXPECT_EQ(send_request(request), ENOSYS) << request;
+        EXPECT_EQ(send_request("vip"), EOPNOTSUPP) << "the node has no groups";
     });
     EXPECT_STREQ(info.self.name, "a");
     EXPECT_NE(strstr(info.self.tags, "role=edge"), nullptr);
@@ -222,7 +222,7 @@ TEST_P(DpdkAttachControlSocket, CapturesOnlyThePacketsOfTheNode)
     const Bytes theirs = datagram(from_peer("10.0.0.9"), 1, 80, {2});
     form_cluster();
     sl_capture *capture;
-    const sl_node_access &access = dpdk[0]->control->node;
+    const sl_node_access &access = dpdk[0]->control->embedded.access;
     ASSERT_EQ(access.capture(access.context, &capture), 0);
     rte_mbuf *m = pool.allocate(theirs);
     rte_pktmbuf_free_bulk(&m, sl_dpdk_rx(dpdk[0], 0, &m, 1));

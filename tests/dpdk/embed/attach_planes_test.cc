@@ -61,7 +61,7 @@ class DpdkAttachPlanes : public SecondPorts, public DpdkAttach
     /* Returns node 0's link states as `starling info` shows them. */
     std::string links()
     {
-        const sl_node_access &access = dpdk[0]->control->node;
+        const sl_node_access &access = dpdk[0]->control->embedded.access;
         EXPECT_EQ(access.info(access.context, &info), 0);
         urcu_qsbr_thread_online();
         return std::string(info.link) + " " + info.second_link;

@@ -2,30 +2,30 @@
 /* Control-plane accessor for the state of fast-probe neighbors. */
 #include <errno.h>
 #include <string.h>
-#include <urcu/urcu-qsbr.h>
 
-#include "dataplane/monitor/inspection_private.h"
 #include "lib/modules/fastprobe/fast_neighbors.h"
+#include "ports/management/monitor/inspection_private.h"
 
 static int list_neighbors(void *context, struct sl_node_neighbor out[SL_FASTPROBE_MAX])
 {
     const struct sl_inspection *inspection = context;
-    const struct sl_engine *engine = inspection->runtime->loop.engine;
+    const struct sl_engine *engine = inspection->reader.engine;
     const struct sl_view *view = sl_engine_view(engine);
     struct sl_fastprobe_stats figures[SL_FASTPROBE_MAX];
-    if (inspection->config->fastprobe == NULL)
+    if (inspection->reader.config->fastprobe == NULL)
         return -EOPNOTSUPP;
-    urcu_qsbr_thread_online();
+    inspection->reader.rcu_online();
     uint32_t count = sl_fastprobe_list(engine, figures);
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = sl_view_find(view, figures[i].id, NULL);
         const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold_record(view, slot) : NULL;
-        out[i] = (struct sl_node_neighbor){
-            .figures = figures[i], .interval_ns = inspection->config->fastprobe->interval_ns};
+        out[i] = (struct sl_node_neighbor){.figures = figures[i],
+                                           .interval_ns =
+                                               inspection->reader.config->fastprobe->interval_ns};
         if (cold != NULL)
             memcpy(out[i].name, cold->text, cold->name_bytes);
     }
-    urcu_qsbr_thread_offline();
+    inspection->reader.rcu_offline();
     return (int)count;
 }
 

@@ -4,19 +4,31 @@
  * The parts of lib/api/node_access.h that starlingd and embedded nodes share. Runs on the control
  * thread, which is RCU-online only during a call.
  */
-#include "dataplane/datapath/runtime.h"
 #include "lib/api/node_access.h"
+#include "lib/api/watches.h"
+#include "lib/gossip/feed/feed.h"
 #include "ports/management/monitor/alarms.h"
 #include "ports/management/monitor/census.h"
 
 __BEGIN_DECLS
 
+struct sl_seal_node;
+
 struct sl_inspection {
-    struct sl_runtime *runtime;
-    const struct sl_config *config;
+    /* Set by the program that runs the engine. */
+    void *host; /* for its own accessors and callbacks */
+    struct sl_engine_reader reader;
+    struct sl_feed *feed;
+    struct sl_watches *watches;
+    uint64_t (*read_clock)(const struct sl_inspection *inspection); /* the engine's clock */
+    /* Return once the engine has finished the change that it may be making. */
+    void (*wait_for_engine)(const struct sl_inspection *inspection);
+    const uint32_t *link_up_count; /* link recoveries, written by the engine thread; may be NULL */
     const struct sl_alarms *alarms;
     uint64_t started_ns; /* node start time, by CLOCK_MONOTONIC */
     bool shares_port;    /* the port also carries the application's traffic */
+
+    /* Initially zero. */
     struct sl_census census;
     uint32_t link_ups;       /* link recoveries as of the last up-set-changed event */
     uint64_t traffic_due_ns; /* earliest time of the next up-set-changed event */
@@ -33,21 +45,17 @@ struct sl_inspection {
 };
 
 /*
- * Return the accessors for members, events, key-value state, captures, and engine-only modules.
+ * Return the accessors for members, events, key-value state, and engine-only modules.
  * Their context is `inspection`, so a caller that adds accessors must embed it as the first field
  * of its own context.
  */
 struct sl_node_access sl_inspection_accessors(struct sl_inspection *inspection);
-
-/** Return access to the engine for the control thread. The runtime must be open. */
-struct sl_engine_reader sl_inspection_engine_reader(const struct sl_inspection *inspection);
 
 /*
  * Fill in the fields that the engine and alarms provide. The caller adds the ports, link states,
  * worker count, profile, security summary, and module fields.
  */
 void sl_inspection_fill_node_info(struct sl_inspection *inspection, struct sl_node_info *info);
-void sl_inspection_fill_stats(const struct sl_inspection *inspection, struct sl_node_stats *stats);
 
 /* Implements `keys` of struct sl_node_access. `sealing` is NULL if encryption is off. */
 void sl_inspection_survey_keys(const struct sl_inspection *inspection,

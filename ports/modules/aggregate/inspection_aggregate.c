@@ -1,21 +1,20 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Control-plane accessor for the cluster-wide aggregate of a key. */
 #include <errno.h>
-#include <urcu/urcu-qsbr.h>
 
-#include "dataplane/monitor/inspection_private.h"
 #include "lib/modules/aggregate/aggregate.h"
+#include "ports/management/monitor/inspection_private.h"
 
 static int scan_page(void *context, struct sl_aggregate *aggregate)
 {
     struct sl_inspection *inspection = context;
-    const struct sl_engine *engine = inspection->runtime->loop.engine;
+    const struct sl_engine *engine = inspection->reader.engine;
     if (sl_engine_kv_store(engine) == NULL)
         return -EOPNOTSUPP;
-    urcu_qsbr_thread_online();
+    inspection->reader.rcu_online();
     const bool has_more =
-        sl_aggregate_scan_page(engine, sl_clock_now(&inspection->runtime->clock), aggregate);
-    urcu_qsbr_thread_offline();
+        sl_aggregate_scan_page(engine, inspection->read_clock(inspection), aggregate);
+    inspection->reader.rcu_offline();
     return has_more;
 }
 

@@ -6,7 +6,7 @@
  * client may have listed the members in between. So does the recovery of this node's link, because
  * the kernel deletes next hops and routes when a link goes down. Runs on the control thread.
  */
-#include "dataplane/monitor/inspection.h"
+#include "ports/management/monitor/inspection.h"
 
 __BEGIN_DECLS
 

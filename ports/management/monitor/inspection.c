@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/monitor/inspection.h"
+#include "ports/management/monitor/inspection.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <urcu/urcu-qsbr.h>
-
-#include "dataplane/monitor/inspection_private.h"
 #include "lib/api/macros.h"
 #include "lib/api/service.h"
 #include "lib/api/tags.h"
@@ -15,7 +12,7 @@
 #include "lib/base/version.h"
 #include "lib/gossip/detect/indirect.h"
 #include "lib/store/view/rtt.h"
-#include "ports/management/control/times.h"
+#include "ports/management/monitor/inspection_private.h"
 #include "ports/os/clocks.h"
 
 #define DUAL_STACK_CACHE_NS SL_SECOND_NS
@@ -38,12 +35,12 @@ static bool has_dual_stack_member(struct sl_inspection *inspection)
 {
     struct sl_view_range range;
     struct sl_view_item item;
-    uint64_t now_ns = sl_clock_now(&inspection->runtime->clock);
+    uint64_t now_ns = inspection->read_clock(inspection);
     if (now_ns < inspection->dual_stack_due_ns)
         return inspection->has_dual_stack;
     inspection->dual_stack_due_ns = now_ns + DUAL_STACK_CACHE_NS;
     inspection->has_dual_stack = false;
-    sl_view_range_begin(&range, sl_engine_view(inspection->runtime->loop.engine), 0, UINT64_MAX);
+    sl_view_range_begin(&range, sl_engine_view(inspection->reader.engine), 0, UINT64_MAX);
     while (!inspection->has_dual_stack && sl_view_range_next(&range, &item)) {
         struct sl_identity identity = sl_cold_identity(item.cold);
         inspection->has_dual_stack = sl_word_is_live(item.word) && is_dual_stack(&identity);
@@ -55,7 +52,7 @@ static bool has_dual_stack_member(struct sl_inspection *inspection)
 static bool lacks_common_family(const struct sl_inspection *inspection,
                                 const struct sl_member_info *m)
 {
-    const struct sl_config *c = inspection->config;
+    const struct sl_config *c = inspection->reader.config;
     bool shares = (sl_endpoint_is_set(&c->v4) && sl_endpoint_is_set(&m->v4)) ||
                   (sl_endpoint_is_set(&c->v6) && sl_endpoint_is_set(&m->v6)) ||
                   m->paths[1] != SL_PATH_NONE;
@@ -76,15 +73,15 @@ static void fill_version(struct sl_member_info *m, const struct sl_identity *ide
  */
 static bool index_accusations(struct sl_inspection *inspection)
 {
-    const struct sl_view *view = sl_engine_view(inspection->runtime->loop.engine);
+    const struct sl_view *view = sl_engine_view(inspection->reader.engine);
     struct sl_feed_event event;
     if (inspection->accusations == NULL)
         inspection->accusations =
-            calloc(inspection->config->max_members, sizeof(*inspection->accusations));
+            calloc(inspection->reader.config->max_members, sizeof(*inspection->accusations));
     if (inspection->accusations == NULL)
         return false;
     for (uint64_t at = inspection->indexed.position;
-         sl_feed_read_ring(inspection->runtime->feed->events, &inspection->indexed, &event);
+         sl_feed_read_ring(inspection->feed->events, &inspection->indexed, &event);
          at = inspection->indexed.position) {
         const uint32_t slot =
             event.accuser_id != 0 ? sl_view_find(view, event.id, NULL) : SL_SLOT_NONE;
@@ -105,8 +102,8 @@ static void fill_accuser(struct sl_inspection *inspection, struct sl_member_info
         return;
     struct sl_event_cursor cursor = {.position = inspection->accusations[slot]};
     struct sl_feed_event event;
-    if (sl_feed_read_ring(inspection->runtime->feed->events, &cursor, &event) &&
-        event.id == m->id && event.word == m->word) {
+    if (sl_feed_read_ring(inspection->feed->events, &cursor, &event) && event.id == m->id &&
+        event.word == m->word) {
         m->accuser_id = event.accuser_id;
         strcpy(m->accuser, event.accuser);
     }
@@ -116,12 +113,12 @@ static void fill_accuser(struct sl_inspection *inspection, struct sl_member_info
 static void fill_member_info(struct sl_inspection *inspection, struct sl_member_info *m,
                              const struct sl_view_item *item)
 {
-    const struct sl_engine *engine = inspection->runtime->loop.engine;
+    const struct sl_engine *engine = inspection->reader.engine;
     struct sl_identity identity = sl_cold_identity(item->cold);
     sl_census_describe_member(engine, item, m);
     fill_version(m, &identity);
     m->tags_truncated =
-        !sl_member_read_tags(engine, m->id, sl_clock_now(&inspection->runtime->clock), m->tags);
+        !sl_member_read_tags(engine, m->id, inspection->read_clock(inspection), m->tags);
     if (identity.zone_bytes > 0)
         copy_text(m->zone, sizeof(m->zone), identity.zone, identity.zone_bytes);
     else
@@ -130,7 +127,7 @@ static void fill_member_info(struct sl_inspection *inspection, struct sl_member_
     m->indirect = (lacks_common_family(inspection, m) && has_dual_stack_member(inspection)) ||
                   (sl_word_is_live(m->word) && sl_indirect_is_only_path(engine, m->id));
     m->service = (uint8_t)sl_service_get_state(engine, m->id);
-    sl_service_get_failed_checks(engine, m->id, sl_clock_now(&inspection->runtime->clock),
+    sl_service_get_failed_checks(engine, m->id, inspection->read_clock(inspection),
                                  m->failed_checks);
     m->rtt_ns = sl_view_rtt_ns(sl_engine_view(engine), m->id);
     m->refused = sl_engine_rejected_item_count(engine, m->id);
@@ -143,25 +140,25 @@ static bool can_skip_slice(const struct sl_inspection *inspection, const struct 
     if (q->slices != NULL && !q->slices[slice])
         return true;
     return q->only_with_problems && !inspection->census.slices[slice].has_problem &&
-           !sl_slice_has_changed(&inspection->runtime->slices, slice,
-                                 inspection->census.generation);
+           !sl_slice_has_changed(inspection->reader.slices, slice, inspection->census.generation);
 }
 
 static int search_members(void *context, const struct sl_member_query *q,
                           struct sl_member_info *out, uint32_t count)
 {
     struct sl_inspection *inspection = context;
-    const struct sl_engine *engine = inspection->runtime->loop.engine;
+    const struct sl_engine *engine = inspection->reader.engine;
     struct sl_view_range range;
     struct sl_view_item item;
     uint64_t after_id = q->after_id, last_id = UINT64_MAX;
     uint32_t found = 0;
     if (q->name != NULL) {
-        const struct sl_cluster cluster = sl_cluster_from_name(inspection->config->cluster_name);
+        const struct sl_cluster cluster =
+            sl_cluster_from_name(inspection->reader.config->cluster_name);
         last_id = sl_member_id(&cluster, q->name, strlen(q->name));
         after_id = SL_MAX(after_id, last_id - 1);
     }
-    urcu_qsbr_thread_online();
+    inspection->reader.rcu_online();
     for (uint64_t end_id; after_id < last_id && found < count; after_id = end_id) {
         end_id = SL_MIN(last_id, (after_id + 1) | (SL_SLICE_IDS - 1));
         if (can_skip_slice(inspection, q, (uint32_t)(end_id / SL_SLICE_IDS)))
@@ -174,7 +171,7 @@ static int search_members(void *context, const struct sl_member_query *q,
                 fill_member_info(inspection, &out[found++], &item);
         }
     }
-    urcu_qsbr_thread_offline();
+    inspection->reader.rcu_offline();
     return (int)found;
 }
 
@@ -186,24 +183,24 @@ static int list_members(void *context, uint64_t after_id, struct sl_member_info 
 
 static uint64_t get_changed_slices(void *context, uint64_t since, bool slices[SL_SLICES])
 {
-    const struct sl_runtime *r = ((struct sl_inspection *)context)->runtime;
-    const uint64_t generation = sl_engine_view_version(r->loop.engine);
+    const struct sl_engine_reader *reader = &((struct sl_inspection *)context)->reader;
+    const uint64_t generation = sl_engine_view_version(reader->engine);
     for (uint32_t i = 0; i < SL_SLICES; i++)
-        slices[i] = sl_slice_has_changed(&r->slices, i, since);
+        slices[i] = sl_slice_has_changed(reader->slices, i, since);
     return generation;
 }
 
 static void fill_self_info(struct sl_inspection *inspection, struct sl_member_info *self)
 {
-    const struct sl_engine *engine = inspection->runtime->loop.engine;
+    const struct sl_engine *engine = inspection->reader.engine;
     struct sl_view_item item = {.id = sl_engine_self_id(engine)};
-    urcu_qsbr_thread_online();
+    inspection->reader.rcu_online();
     item.slot = sl_view_find(sl_engine_view(engine), item.id, &item.word);
     if (item.slot != SL_SLOT_NONE)
         item.cold = sl_view_cold_record(sl_engine_view(engine), item.slot);
     if (item.cold != NULL)
         fill_member_info(inspection, self, &item);
-    urcu_qsbr_thread_offline();
+    inspection->reader.rcu_offline();
 }
 
 static void describe_join_progress(const struct sl_engine *engine, struct sl_node_info *info)
@@ -220,91 +217,42 @@ static void describe_join_progress(const struct sl_engine *engine, struct sl_nod
                  fetched - pending, fetched);
 }
 
-struct sl_engine_reader sl_inspection_engine_reader(const struct sl_inspection *inspection)
-{
-    return (struct sl_engine_reader){inspection->runtime->loop.engine, inspection->config,
-                                     &inspection->runtime->slices, urcu_qsbr_thread_online,
-                                     urcu_qsbr_thread_offline};
-}
-
 void sl_inspection_fill_node_info(struct sl_inspection *inspection, struct sl_node_info *info)
 {
-    const struct sl_engine *engine = inspection->runtime->loop.engine;
+    const struct sl_engine *engine = inspection->reader.engine;
     const struct sl_view_summary *summary = sl_view_summary(sl_engine_view(engine));
-    const struct sl_engine_reader reader = sl_inspection_engine_reader(inspection);
     memset(info, 0, sizeof(*info));
     fill_self_info(inspection, &info->self);
-    sl_census_update(&inspection->census, &reader);
+    sl_census_update(&inspection->census, &inspection->reader);
     memcpy(info->members_by_status, inspection->census.by_status, sizeof(info->members_by_status));
-    copy_text(info->cluster, sizeof(info->cluster), inspection->config->cluster_name,
-              strlen(inspection->config->cluster_name));
+    copy_text(info->cluster, sizeof(info->cluster), inspection->reader.config->cluster_name,
+              strlen(inspection->reader.config->cluster_name));
     copy_text(info->version, sizeof(info->version), sl_build_version, strlen(sl_build_version));
     info->uptime_ns = sl_time_ns(CLOCK_MONOTONIC) - inspection->started_ns;
     info->phase = (uint32_t)inspection->census.phase;
     if (info->phase == SL_PHASE_JOINING)
         describe_join_progress(engine, info);
-    info->max_members = inspection->config->max_members;
+    info->max_members = inspection->reader.config->max_members;
     info->alarm_count = sl_alarms_copy(inspection->alarms, info->alarms);
-    info->last_event = sl_feed_sequence(inspection->runtime->feed);
+    info->last_event = sl_feed_sequence(inspection->feed);
     info->view_hash = __atomic_load_n(&summary->view_hash, __ATOMIC_RELAXED);
 }
 
-static void add_histogram(const struct sl_runtime *r, enum sl_node_histogram which,
-                          struct sl_histogram *into)
-{
-    const struct sl_histogram *engine_histogram = sl_metrics_histogram(r->loop.engine, which);
-    if (engine_histogram != NULL)
-        sl_histogram_merge(into, engine_histogram);
-    for (unsigned i = 0; which == SL_HISTOGRAM_PACKET_LATENCY && i < r->worker_count; i++)
-        sl_histogram_merge(into, r->workers[i]->latency_ns);
-}
-
-static void get_node_histogram(void *context, enum sl_node_histogram which,
-                               struct sl_histogram *into)
-{
-    add_histogram(((const struct sl_inspection *)context)->runtime, which, into);
-}
-
-void sl_inspection_fill_stats(const struct sl_inspection *inspection, struct sl_node_stats *stats)
-{
-    const struct sl_runtime *r = inspection->runtime;
-    sl_metrics_read(r->loop.engine, stats);
-    stats->time_ns = sl_clock_now(&r->clock);
-    for (unsigned i = 0; i < r->worker_count; i++) {
-        sl_metrics_add(&stats->counters, &r->workers[i]->counters, sizeof(stats->counters));
-        sl_metrics_add(&stats->workers[i], &r->workers[i]->load, sizeof(stats->workers[i]));
-    }
-    stats->worker_count = r->worker_count;
-    struct sl_histogram *latency_ns = sl_latency_histogram_alloc();
-    if (latency_ns != NULL) {
-        add_histogram(r, SL_HISTOGRAM_PACKET_LATENCY, latency_ns);
-        stats->times[SL_HISTOGRAM_PACKET_LATENCY] = sl_metrics_summarize_histogram(latency_ns);
-    }
-    free(latency_ns);
-    stats->counters.drops[SL_DROP_MESSAGE_UNREAD] = sl_feed_unread(r->feed);
-    for (uint32_t i = 0; i < r->host.port_count; i++)
-        stats->counters.drops[SL_DROP_NEIGHBOR_UNRESOLVED] +=
-            sl_neighbors_unresolved_drops(r->host.ports[i].neighbors);
-}
-
-static int get_drop_source(void *context, enum sl_drop reason, struct sl_endpoint *from,
-                           uint16_t *key_id)
+static void get_histogram(void *context, enum sl_node_histogram which, struct sl_histogram *into)
 {
     const struct sl_inspection *inspection = context;
-    int found = 0;
-    for (unsigned i = 0; i < inspection->runtime->worker_count; i++)
-        found |= sl_drop_sample_consume(&inspection->runtime->workers[i]->lane.refused[reason],
-                                        from, key_id);
-    return found;
+    const struct sl_histogram *histogram = sl_metrics_histogram(inspection->reader.engine, which);
+    if (histogram != NULL)
+        sl_histogram_merge(into, histogram);
 }
 
 static int next_event(void *context, struct sl_event_cursor *cursor, struct sl_feed_event *out)
 {
     struct sl_inspection *inspection = context;
-    const char *self_name = inspection->config->name;
-    if (!sl_feed_next(inspection->runtime->feed, cursor, out))
+    const char *self_name = inspection->reader.config->name;
+    if (!sl_feed_next(inspection->feed, cursor, out))
         return 0;
-    if (out->id == sl_engine_self_id(inspection->runtime->loop.engine) && out->name[0] == '\0')
+    if (out->id == sl_engine_self_id(inspection->reader.engine) && out->name[0] == '\0')
         copy_text(out->name, sizeof(out->name), self_name, strlen(self_name));
     return 1;
 }
@@ -312,21 +260,20 @@ static int next_event(void *context, struct sl_event_cursor *cursor, struct sl_f
 static void count_unread(void *context, uint64_t messages)
 {
     const struct sl_inspection *inspection = context;
-    sl_feed_count_unread(inspection->runtime->feed, messages);
+    sl_feed_count_unread(inspection->feed, messages);
 }
 
 static void report_progress(void *context, const void *subscriber, uint64_t position)
 {
     const struct sl_inspection *inspection = context;
-    sl_feed_report_progress(inspection->runtime->feed, subscriber, position);
+    sl_feed_report_progress(inspection->feed, subscriber, position);
 }
 
 struct sl_node_access sl_inspection_accessors(struct sl_inspection *inspection)
 {
     struct sl_node_access access = {
         .context = inspection,
-        .histogram = get_node_histogram,
-        .refused = get_drop_source,
+        .histogram = get_histogram,
         .members = list_members,
         .search = search_members,
         .changes = get_changed_slices,
@@ -335,8 +282,6 @@ struct sl_node_access sl_inspection_accessors(struct sl_inspection *inspection)
         .report_progress = report_progress,
     };
     sl_inspection_add_kv_state_ops(&access);
-    sl_inspection_add_capture_ops(&access);
-    sl_inspection_add_device_ops(&access);
     sl_inspection_add_aggregate_ops(&access);
     sl_inspection_add_neighbor_ops(&access);
     return access;

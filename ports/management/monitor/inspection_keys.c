@@ -2,10 +2,10 @@
 /* Compares this node's key ring with the key fingerprints that the members advertise. */
 #include <stdio.h>
 #include <string.h>
-#include <urcu/urcu-qsbr.h>
 
-#include "dataplane/monitor/inspection.h"
 #include "lib/api/macros.h"
+#include "lib/crypto/seal/seal.h"
+#include "ports/management/monitor/inspection.h"
 
 _Static_assert(SL_NODE_KEYS_MAX == SL_RING_KEYS_MAX, "the report must hold a full ring");
 
@@ -19,7 +19,7 @@ _Static_assert(SL_NODE_KEYS_MAX == SL_RING_KEYS_MAX, "the report must hold a ful
 #define SKIPPED_STAGE_REPORT_NS (10 * SL_SECOND_NS)
 
 struct survey {
-    const struct sl_engine *engine;
+    const struct sl_engine_reader *reader;
     struct sl_key_info own;
     struct sl_node_keys *out;
 };
@@ -85,7 +85,7 @@ static void add_out_of_sync_member(struct sl_node_keys *out, const struct sl_vie
  */
 static void tally_member_keys(const struct survey *survey, const struct sl_view_item *member)
 {
-    const enum sl_member_status status = sl_census_member_status(survey->engine, member);
+    const enum sl_member_status status = sl_census_member_status(survey->reader->engine, member);
     if (status == SL_STATUS_REVOKED || status == SL_STATUS_REMOVED)
         return;
     if (status == SL_STATUS_LEFT) {
@@ -105,21 +105,23 @@ static bool survey_member_batch(const struct survey *survey, uint64_t *after_id)
     struct sl_view_range range;
     struct sl_view_item member;
     uint32_t count = 0;
-    urcu_qsbr_thread_online();
-    sl_view_range_begin(&range, sl_engine_view(survey->engine), *after_id + 1, UINT64_MAX);
+    survey->reader->rcu_online();
+    sl_view_range_begin(&range, sl_engine_view(survey->reader->engine), *after_id + 1, UINT64_MAX);
     for (; count < MEMBER_BATCH && sl_view_range_next(&range, &member); count++) {
         *after_id = member.id;
         tally_member_keys(survey, &member);
     }
-    urcu_qsbr_thread_offline();
+    survey->reader->rcu_offline();
     return count == MEMBER_BATCH && *after_id != UINT64_MAX;
 }
 
 /* Add the local key ring to `out`, and return its fingerprints. */
-static struct sl_key_info describe_local_key_ring(const struct sl_seal_node *sealing,
-                                                  uint64_t now_ns, struct sl_node_keys *out)
+static struct sl_key_info describe_local_key_ring(const struct sl_inspection *inspection,
+                                                  const struct sl_seal_node *sealing,
+                                                  struct sl_node_keys *out)
 {
-    urcu_qsbr_thread_online();
+    const uint64_t now_ns = inspection->read_clock(inspection);
+    inspection->reader.rcu_online();
     const struct sl_key_ring *ring = __atomic_load_n(&sealing->ring, __ATOMIC_ACQUIRE);
     const struct sl_key_info info = sl_key_ring_fingerprints(ring);
     out->count = ring->count;
@@ -130,20 +132,20 @@ static struct sl_key_info describe_local_key_ring(const struct sl_seal_node *sea
     }
     if (ring->skipped_ns != 0 && now_ns < ring->skipped_ns + SKIPPED_STAGE_REPORT_NS)
         out->blocker = SL_KEYS_STEP_SKIPPED;
-    urcu_qsbr_thread_offline();
+    inspection->reader.rcu_offline();
     return info;
 }
 
 void sl_inspection_survey_keys(const struct sl_inspection *inspection,
                                const struct sl_seal_node *sealing, struct sl_node_keys *out)
 {
-    struct survey survey = {.engine = inspection->runtime->loop.engine, .out = out};
+    struct survey survey = {.reader = &inspection->reader, .out = out};
     uint64_t after_id = 0;
     memset(out, 0, sizeof(*out));
     if (sealing == NULL)
         return;
-    survey.own = describe_local_key_ring(sealing, sl_clock_now(&inspection->runtime->clock), out);
-    if (__atomic_load_n(&sl_engine_stats(survey.engine)->phase, __ATOMIC_RELAXED) !=
+    survey.own = describe_local_key_ring(inspection, sealing, out);
+    if (__atomic_load_n(&sl_engine_stats(inspection->reader.engine)->phase, __ATOMIC_RELAXED) !=
         SL_PHASE_MEMBER)
         out->blocker = SL_KEYS_NOT_JOINED;
     while (survey_member_batch(&survey, &after_id))

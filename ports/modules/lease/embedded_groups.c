@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Control-plane accessors for the failover groups of an embedded node. */
+#include <arpa/inet.h>
+#include <errno.h>
+
+#include "lib/modules/lease/node_owners.h"
+#include "ports/bindings/c/embedded_access_private.h"
+
+/* Append an address to a space-separated list, unless it is all zeros. */
+static void append_address(char *list, int family, const uint8_t *address, size_t bytes)
+{
+    char text[INET6_ADDRSTRLEN];
+    if (memcmp(address, &in6addr_any, bytes) != 0)
+        strcat(strcat(list, list[0] != '\0' ? " " : ""),
+               inet_ntop(family, address, text, sizeof(text)));
+}
+
+static int list_groups(void *context, struct sl_node_owner out[SL_OWNER_GROUPS_MAX])
+{
+    const struct sl_inspection *inspection = context;
+    const struct sl_ownership_config *config = inspection->reader.config->ownership;
+    const uint32_t count =
+        sl_ownership_describe_groups(inspection->reader.engine, config->read_clock(config->context),
+                                     sl_loop_now_ns() - inspection->started_ns, out);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sl_owner_group *group = &config->groups[i];
+        append_address(out[i].addresses, AF_INET, group->address4, sizeof(group->address4));
+        append_address(out[i].addresses, AF_INET6, group->address6, sizeof(group->address6));
+    }
+    return (int)count;
+}
+
+static int move_group(void *context, const struct sl_node_move *move, sl_command_done_fn done,
+                      void *done_context)
+{
+    const struct sl_embedded_access *e = context;
+    const struct sl_ownership_config *config = e->inspection.reader.config->ownership;
+    for (uint32_t i = 0; i < config->group_count; i++) {
+        if (strcmp(config->groups[i].name, move->group) == 0) {
+            done(done_context, 0, sl_owner_hand_over(e->node, 0, i, move->to));
+            return 0;
+        }
+    }
+    return -ESRCH;
+}
+
+void sl_embedded_access_add_groups(struct sl_embedded_access *e)
+{
+    const struct sl_ownership_config *ownership = e->inspection.reader.config->ownership;
+    if (ownership != NULL && ownership->group_count > 0)
+        SL_NODE_EXPOSE(&e->access, lease, .owners = list_groups, .move = move_group);
+}
