@@ -40,10 +40,16 @@ static void notify_modules(struct sl_engine *e, uint32_t slot, uint64_t word, ui
         m->member_changed(e, slot, word, previous);
 }
 
-const sl_member_observer_fn sl_member_observers[] = {sl_cert_expiry_observe,  sl_up_events_observe,
-                                                     sl_reply_auth_observe,   sl_suspicion_observe,
-                                                     sl_join_observe,         notify_modules,
-                                                     sl_service_observe,      sl_pending_observe,
-                                                     sl_reachability_observe, NULL};
+const sl_member_observer_fn sl_member_observers[] = {sl_cert_expiry_observe,
+                                                     sl_up_events_observe,
+                                                     sl_reply_auth_observe,
+                                                     sl_suspicion_observe,
+                                                     sl_join_observe,
+                                                     notify_modules,
+                                                     sl_service_observe,
+                                                     sl_pending_observe,
+                                                     sl_reachability_observe,
+                                                     sl_replication_observe_store,
+                                                     NULL};
 const sl_member_observer_fn sl_member_liveness_observers[] = {sl_replication_observe,
                                                               sl_originators_observe, NULL};

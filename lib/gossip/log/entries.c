@@ -237,6 +237,13 @@ static bool collect_tombstone(struct sl_engine *e, int32_t min_age_ms)
     return true;
 }
 
+void sl_entries_evict(struct sl_engine *e, struct sl_log *log)
+{
+    log->verified = log->floor = log->position = log->previous_until_ns = 0;
+    log->cleanup = SL_CLEANUP_EVICT;
+    sl_logs_expedite(e, &log->timer, e->now_ns);
+}
+
 /* Schedule the removal of the entries that a member's ended runs have left behind. */
 static void evict_ended_runs(struct sl_engine *e, uint32_t writer_slot)
 {
@@ -246,16 +253,15 @@ static void evict_ended_runs(struct sl_engine *e, uint32_t writer_slot)
     if (item_count == 0 || (log != NULL && log->cleanup == SL_CLEANUP_END_RUN))
         return;
     if (writer_slot != e->self_slot && !sl_items_is_originator_live(logs->items, writer_slot)) {
-        log = sl_log_open(e, writer_slot);
         logs->writers[writer_slot].is_evicted = true;
-        log->verified = log->floor = log->position = 0;
-        log->cleanup = SL_CLEANUP_EVICT;
-    } else if (log == NULL || sl_order_is_empty(&log->previous)) {
+        sl_entries_evict(e, sl_log_open(e, writer_slot));
+    } else if (log != NULL && !sl_order_is_empty(&log->previous)) {
+        log->previous_until_ns = 0;
+        sl_logs_expedite(e, &log->timer, e->now_ns);
+    } else {
         return;
     }
     logs->evicted_count += item_count;
-    log->previous_until_ns = 0;
-    sl_logs_expedite(e, &log->timer, e->now_ns);
 }
 
 static void continue_eviction(struct sl_engine *e)

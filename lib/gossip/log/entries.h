@@ -54,6 +54,9 @@ void sl_entry_forget(struct sl_engine *e, uint32_t slot);
  */
 bool sl_entries_make_space(struct sl_engine *e, struct sl_log *log, enum sl_items_result *result);
 
+/* Schedule the removal of all of a log's entries. */
+void sl_entries_evict(struct sl_engine *e, struct sl_log *log);
+
 /* Do a bounded part of the log's cleanup, and arm its timer if work remains. */
 void sl_entries_clean_up(struct sl_engine *e, struct sl_log *log);
 

@@ -301,6 +301,7 @@ struct sl_log *sl_replica_open(struct sl_engine *e, uint64_t writer_id)
     const struct sl_logs *logs = e->logs;
     const uint32_t slot = sl_items_find_originator(logs->items, writer_id);
     if (slot == SL_SLOT_NONE || logs->writers[slot].is_evicted ||
+        sl_member_has_field(e, slot, SL_FIELD_NO_STORE) ||
         sl_originators_may_have_detached_items(logs->items, slot))
         return NULL;
     return sl_log_open(e, slot);

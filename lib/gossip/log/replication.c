@@ -250,6 +250,20 @@ void sl_replication_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
     sl_replica_settle(e, log);
 }
 
+/* A run without a store has no entry that would end the previous run's log. */
+void sl_replication_observe_store(struct sl_engine *e, uint32_t slot, uint64_t word,
+                                  uint64_t previous)
+{
+    (void)previous;
+    if (e->logs == NULL || slot == e->self_slot || word == 0 ||
+        e->logs->items->originators[slot].account.items == 0 ||
+        !sl_member_has_field(e, slot, SL_FIELD_NO_STORE))
+        return;
+    struct sl_log *log = sl_log_open(e, slot);
+    log->highest = log->target = log->rival_run = 0;
+    sl_entries_evict(e, log);
+}
+
 uint32_t sl_replication_count_unconfirmed(const struct sl_engine *e)
 {
     const struct sl_logs *logs = e->logs;

@@ -23,8 +23,12 @@ void sl_replication_handle_frame(struct sl_engine *e, const struct sl_input *inp
 /* `index` is an enum sl_log_timer. */
 void sl_replication_handle_timer(struct sl_engine *e, uint32_t index);
 
-/* Liveness observer that hands a departed writer's log over to the survivors. */
+/* Liveness observer that repairs the streams, and resumes or forgets a writer's log. */
 void sl_replication_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
+
+/* Observer that removes the keys of a member that has restarted without a store. */
+void sl_replication_observe_store(struct sl_engine *e, uint32_t slot, uint64_t word,
+                                  uint64_t previous);
 
 /* Return the number of this node's changes that no peer has acknowledged. This visits each one. */
 uint32_t sl_replication_count_unconfirmed(const struct sl_engine *e);

@@ -111,6 +111,25 @@ TEST_F(LogRelay, MembersWithoutStoreAreLeftOut)
         EXPECT_EQ(to % 10, 1) << to;
 }
 
+TEST_F(LogRelay, KeysOfMemberEndWhenItRestartsWithoutStore)
+{
+    bool has_store = true;
+    cluster.configure = [&](sl_config &c) { c.kv_max_keys *= has_store || number_in(c) != 2; };
+    start(4);
+    for (int round = 0; round < 2; round++) {
+        set_many(2, "key", 300);
+        ASSERT_EQ(set(2, "tag/role", "cache"), 0);
+        ASSERT_TRUE(cluster.run_until([&] { return key_count(4) == 301; }, 10 * kS));
+        for (const bool restarts_with_store : {false, true}) {
+            has_store = restarts_with_store;
+            cluster.kill(2);
+            join(2, 1);
+            cluster.run(10 * kS);
+            EXPECT_EQ(key_count(1) + key_count(3) + key_count(4), 0u);
+        }
+    }
+}
+
 TEST_F(LogRelay, TreeFollowsMembersThatJoinDieAndReturn)
 {
     start(12);
