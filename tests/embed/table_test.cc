@@ -3,6 +3,7 @@
 #include <starling/state.h>
 #include <starling/table.h>
 
+#include "lib/embed/embedded.h"
 #include "lib/embed/node_state.h"
 #include "lib/gossip/node/core.h"
 #include "lib/wire/table_record.h"
@@ -199,6 +200,56 @@ TEST_F(Table, DeletionWhoseTombstoneIsGoneReachesSubscriberAsDeletion)
     EXPECT_NE(mirror.log.find("-k0 "), std::string::npos);
     EXPECT_EQ(mirror.log.find('~'), std::string::npos);
     EXPECT_EQ(Status(e).diverged_keys, 0u);
+}
+
+TEST_F(Table, FullStandbyThatMissedDeletionsMakesSpaceForNewKeys)
+{
+    Form();
+    Fill(d, 0, 1000);
+    for (unsigned first = 0; first < 6000; first += 3000) {
+        Sync(d);
+        Isolate(e);
+        for (unsigned i = first; i < first + 3000; i += 1000) {
+            Fill(d, i, i + 1000, "");
+            Fill(d, i + 1000, i + 2000);
+            Run(1000);
+        }
+        network.blocked_links.clear();
+    }
+    Sync(d);
+    EXPECT_EQ(Status(e).keys, 1000u);
+}
+
+TEST_F(Table, CopyThatWasOutOfTouchIsNotVerified)
+{
+    Form();
+    for (Member *standby : {&e, &d}) {
+        Member &owner = standby == &e ? d : e;
+        Until([&] { return IsVerified(*standby); });
+        Isolate(*standby);
+        Fill(owner, 0, 10, owner.name);
+        Run(10000);
+        EXPECT_FALSE(IsVerified(*standby));
+        owner.Kill();
+        network.blocked_links.clear();
+        EXPECT_TRUE(AwaitAlarm(*standby, "table-keys-lost", "without a verified copy"));
+        Reboot(owner);
+    }
+}
+
+TEST_F(Table, CopiesStayVerifiedWhileNoCandidateIsEligible)
+{
+    Form();
+    Fill(d, 0, 10);
+    Sync(d);
+    for (Member *first : {&e, &d}) {
+        for (Member *member : {first, first == &e ? &d : &e})
+            sl_owner_set_blocker(member->node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, true);
+        Run(10000);
+        sl_owner_set_blocker(first->node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, false);
+        Until([&] { return first->Serves(); });
+        EXPECT_EQ(Status(*first).unverified_terms, 0u);
+    }
 }
 
 TEST_F(Table, OnlyOwnerExpiresKeys)
@@ -482,6 +533,33 @@ TEST_F(Table, SignedClusterTakesEntriesWithoutSignaturesButOnlyUnderPairKey)
         EXPECT_EQ(Status(d).copies[1].state,
                   uses_cluster_key ? SL_COPY_VERIFIED : SL_COPY_NO_SPACE);
     }
+}
+
+TEST_F(Table, EntriesAreNeverSentUnderClusterKey)
+{
+    for (Member *member : all) {
+        member->options.keys = KEYS;
+        member->options.is_insecure = false;
+        member->credentials.ApplyTo(member->options);
+    }
+    Form();
+    /* Simulate the eviction of the pair secret, which forces a fallback to the cluster key. */
+    sl_pairs_wipe(d.node->sealing->node.pairs);
+    sl_pair_keys_invalidate(&d.node->sealing->seal.pair_keys);
+    unsigned fallbacks = 0;
+    network.filter = [&](const sl_endpoint &, std::vector<uint8_t> frame) {
+        if (frame[SL_HEADER_TYPE_AT] != SL_FRAME_LOG || frame[SL_HEADER_LANE_AT] & SL_LANE_PAIR)
+            return true;
+        /* Another member decrypts it in place. */
+        sl_node_receive(a.node, network.now_ns, frame.data(), frame.size(), frame.size(),
+                        &d.endpoint);
+        EXPECT_EQ(memmem(frame.data(), frame.size(), "secret", 6), nullptr);
+        fallbacks++;
+        return true;
+    };
+    Fill(d, 0, 1, "secret");
+    EXPECT_TRUE(network.Until([&] { return Get(e, "k0") == "secret"; }));
+    EXPECT_GT(fallbacks, 0u);
 }
 
 TEST_F(Table, TwoGroupsHaveIndependentTables)

@@ -131,18 +131,20 @@ prepare_pair_key(struct sl_seal *seal, const struct sl_cluster_key *cluster_key,
 }
 
 /*
- * Erase private messages (marked with SL_LANE_PAIR) rather than send them under the cluster key.
- * One empty record replaces them, so the receiver counts the loss.
+ * Erase messages and table entries (marked with SL_LANE_PAIR) rather than send them under the
+ * cluster key. One empty record replaces them, so the receiver counts the loss.
  */
-static void wipe_private_message_body(const struct sl_sealed *frame)
+static void wipe_private_body(const struct sl_sealed *frame)
 {
     const uint32_t at = SL_HEADER_BYTES + SL_RECORD_HEAD_BYTES;
-    if (frame->frame[SL_HEADER_TYPE_AT] == SL_FRAME_GOSSIP &&
-        (frame->frame[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0 && frame->length_bytes > at &&
-        frame->frame[SL_HEADER_BYTES] == SL_RECORD_MESSAGE) {
+    const uint8_t type = frame->frame[SL_HEADER_TYPE_AT];
+    if ((frame->frame[SL_HEADER_LANE_AT] & SL_LANE_PAIR) == 0 || frame->length_bytes <= at)
+        return;
+    const uint32_t record = frame->frame[SL_HEADER_BYTES];
+    if (type == SL_FRAME_LOG || (type == SL_FRAME_GOSSIP && record == SL_RECORD_MESSAGE)) {
         memset(frame->frame + at, 0, frame->length_bytes - at);
         sl_be32_store(frame->frame + SL_HEADER_BYTES,
-                      (uint32_t)SL_RECORD_MESSAGE << 24 | (frame->length_bytes - SL_HEADER_BYTES));
+                      record << 24 | (frame->length_bytes - SL_HEADER_BYTES));
     }
 }
 
@@ -176,7 +178,7 @@ static uint32_t prepare_pair_key_tx_ops(struct sl_seal *seal,
             sealed = i;
             pair = prepare_pair_key(seal, cluster_key, frame);
             if (pair == NULL)
-                wipe_private_message_body(frame);
+                wipe_private_body(frame);
         }
         pair = apply_pair_key_flag(frame->frame, pair);
         sl_envelope_init_op(&ops[i], pair != NULL ? pair : seal->tx_key, frame->frame,

@@ -177,7 +177,7 @@ static bool exceeds_quota(const struct sl_contents *contents, uint32_t old_bytes
             (old_bytes == 0 && contents->store.totals.live_count >= contents->max_keys));
 }
 
-/* Erase tombstones, and then absent keys, until an entry for `slot` fits. */
+/* Erase tombstones, and then the oldest absent keys, until an entry for `slot` fits. */
 static int make_space(struct sl_engine *e, struct sl_contents *contents, uint32_t slot,
                       uint32_t added_bytes)
 {
@@ -186,9 +186,9 @@ static int make_space(struct sl_engine *e, struct sl_contents *contents, uint32_
             slot == SL_SLOT_NONE && contents->store.totals.item_count >= max_entries(contents);
         if (!lacks_slot && contents->bytes + added_bytes <= max_bytes_with_headroom(contents))
             return 0;
-        uint32_t absent = sl_order_last(&contents->absent);
+        uint32_t absent = sl_order_seek(&contents->order, &contents->absent, 0);
         if (absent != SL_SLOT_NONE && absent == slot)
-            absent = sl_order_previous(&contents->order, absent);
+            absent = sl_order_next(&contents->order, absent);
         if (lacks_slot && contents->tombstone_count > 0)
             collect_tombstone(e, contents);
         else if (absent != SL_SLOT_NONE)

@@ -119,6 +119,8 @@ bool sl_source_write_segment(struct sl_engine *e, struct sl_log_tx *tx,
         tx->length_bytes = start;
         return false;
     }
+    if (e->evidence.is_signed && e->config.keys.count > 0) /* never fall back to the cluster key */
+        tx->buffer.bytes[SL_HEADER_LANE_AT] = SL_LANE_PAIR;
     sl_table_range_write_head(tx->buffer.bytes + start, tx->length_bytes - start, &out);
     *through = out.range.through;
     return true;

@@ -161,9 +161,10 @@ static void rescan(struct sl_engine *e, struct sl_table *table)
 static void verify(struct sl_engine *e, struct sl_table *table)
 {
     const struct sl_pass *pass = &table->pass;
-    if (pass->run == 0 || pass->position < pass->rank.version)
+    if (pass->run == 0 || (pass->position < pass->rank.version && !pass->lacks_space))
         return;
-    if (table->contents.digest != pass->digest)
+    /* Keys whose tombstones are gone may fill the copy, and only absent ones can be displaced. */
+    if (pass->position < pass->rank.version || table->contents.digest != pass->digest)
         rescan(e, table);
     else if (drop_absent_entries(e, table))
         mark_verified(e, table);
@@ -171,14 +172,13 @@ static void verify(struct sl_engine *e, struct sl_table *table)
         sl_table_schedule(e, table, SL_LOG_PAUSE_NS);
 }
 
-/* A detached copy keeps the state that it had when it last heard from its source. */
 static void update_state(struct sl_engine *e, struct sl_table *table)
 {
     const struct sl_pass *pass = &table->pass;
     enum sl_copy_state state = table->state;
     if (table->heard_ns == e->now_ns)
         state = sl_copy_classify(follow_flags(pass), sl_lag_ns(&table->lag, e->now_ns));
-    else if (table->role == SL_TABLE_FOLLOWING && e->now_ns - table->heard_ns >= table->silence_ns)
+    else if (sl_table_is_out_of_touch(e, table))
         state = pass->lacks_space ? SL_COPY_NO_SPACE : SL_COPY_UNKNOWN;
     if (state != table->state)
         e->tables->copy_changed(e);

@@ -169,19 +169,20 @@ const struct sl_kv *sl_engine_find_kv(const struct sl_engine *e, uint64_t writer
 /* ---- Terms ---- */
 
 /* If no candidate has anything, as when all have just started, nothing can be missing either. */
-static bool may_lack_keys(const struct sl_table *table, enum sl_takeover takeover)
+static bool may_lack_keys(const struct sl_engine *e, const struct sl_table *table,
+                          enum sl_takeover takeover)
 {
     if (takeover == SL_TAKEOVER_INFERIOR)
         return true;
     const bool is_pristine =
         takeover == SL_TAKEOVER_BEST && table->rank.version == 0 && table->pass.source_id == 0;
-    return table->state != SL_COPY_VERIFIED && !is_pristine;
+    return (table->state != SL_COPY_VERIFIED || sl_table_is_out_of_touch(e, table)) && !is_pristine;
 }
 
 void sl_table_open(struct sl_engine *e, struct sl_table *table, enum sl_takeover takeover)
 {
     struct sl_table_status *status = &table->status;
-    if (may_lack_keys(table, takeover)) {
+    if (may_lack_keys(e, table, takeover)) {
         sl_table_publish(&status->unverified_keys, table->contents.store.totals.live_count);
         sl_table_publish(&status->unverified_terms, status->unverified_terms + 1);
     }
@@ -191,7 +192,7 @@ void sl_table_open(struct sl_engine *e, struct sl_table *table, enum sl_takeover
     table->state = SL_COPY_VERIFIED;
     table->was_verified = true;
     table->term_state = SL_TERM_OPEN;
-    table->term_ns = e->now_ns;
+    table->term_ns = table->heard_ns = e->now_ns;
     do
         table->term += SL_TABLES_MAX;
     while (table->term == 0);
@@ -237,6 +238,12 @@ void sl_table_follow(struct sl_engine *e, struct sl_table *table, uint64_t sourc
     }
     sl_standby_attach(e, table, source_id);
     sl_table_schedule(e, table, TICK_NS);
+}
+
+void sl_table_confirm(const struct sl_engine *e, struct sl_table *table)
+{
+    if (table->role != SL_TABLE_FOLLOWING && !sl_table_is_out_of_touch(e, table))
+        table->heard_ns = e->now_ns;
 }
 
 bool sl_table_has_undelivered_changes(const struct sl_engine *e, const struct sl_table *table)

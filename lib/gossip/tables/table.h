@@ -39,6 +39,9 @@ void sl_table_close(struct sl_engine *e, struct sl_table *table);
 /* Follow a candidate, or nobody if the ID is 0. This has no effect during a term. */
 void sl_table_follow(struct sl_engine *e, struct sl_table *table, uint64_t source_id);
 
+/* Record that no other candidate serves or has a better copy, so that this one stays verified. */
+void sl_table_confirm(const struct sl_engine *e, struct sl_table *table);
+
 /* Return true if this node could serve without first waiting for its source. */
 static inline bool sl_table_is_current(const struct sl_table *table)
 {

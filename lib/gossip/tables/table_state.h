@@ -89,7 +89,7 @@ struct sl_table {
     uint32_t verified_run; /* the run that the copy last matched */
     uint32_t mismatches;   /* passes in a row that ended with another digest */
     uint64_t rescan_ns;    /* the earliest time for the next of those */
-    uint64_t heard_ns;
+    uint64_t heard_ns;     /* when the copy's state was last known */
     struct sl_lag lag;
     uint64_t acknowledged_ns, acknowledge_ns; /* the last FOLLOW, and the next one or 0 */
     bool was_verified;                        /* at any time since this node started */
@@ -120,6 +120,12 @@ struct sl_tables {
 static inline bool sl_table_is_plausible_version(const struct sl_engine *e, uint64_t version)
 {
     return version <= sl_engine_wall_us(e) + 4 * SL_ITEM_AHEAD_US;
+}
+
+/* Return true if another node may have changed the table unnoticed. */
+static inline bool sl_table_is_out_of_touch(const struct sl_engine *e, const struct sl_table *table)
+{
+    return e->now_ns - table->heard_ns >= table->silence_ns;
 }
 
 static inline void sl_table_schedule(struct sl_engine *e, struct sl_table *table, uint64_t delay_ns)

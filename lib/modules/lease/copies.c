@@ -224,6 +224,8 @@ enum sl_copy_wait sl_copies_update(struct sl_engine *e, struct sl_group *group, 
     track_rivalry(e, copies, is_owner && owner_id != 0);
     sl_table_follow(e, copies->table, choose_source(group, owner_id, better_id));
     update_readiness(e->lease, group, owner_id);
+    if (is_owner || (owner_id == 0 && better_id == 0 && have_all_replied(e->lease, group)))
+        sl_table_confirm(e, copies->table);
 
     enum sl_copy_wait wait = better_id != 0 ? SL_COPY_WAIT_FETCH : SL_COPY_WAIT_NONE;
     for (uint32_t i = 0; wait == SL_COPY_WAIT_NONE && i < group->config->candidate_count; i++)

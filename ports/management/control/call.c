@@ -109,7 +109,7 @@ static const char *default_error_text(int error)
         {ENOSYS,
          "the node runs inside another program, and only that program can perform this operation"},
         {ENOTCONN, "the node has not joined yet"},
-        {ENXIO, "unknown member"},
+        {ENXIO, "no such member; run `starling members` to list members"},
         {EOPNOTSUPP, "the feature is not enabled on this node"},
         {EPERM, "the key is reserved for internal use"},
         {ESHUTDOWN, "the node is leaving"},

@@ -155,8 +155,6 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "no such key; run `starling kv list` to list all keys");
     case ENXIO:
-        return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "no such member; run `starling members` to list members");
     case EINVAL:
     case ENOTCONN: /* the daemon's message is self-explanatory */
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", cli->client.errbuf);
