@@ -70,6 +70,9 @@
     X(join_members, "join_members", GAUGE, "",                                                     \
       "size of the member list that this node fetches while joining")                              \
     X(state_keys, "state.keys", GAUGE, "", "key-value entries stored on this node")                \
+    X(state_max_keys, "state.max_keys", GAUGE, "", "capacity of the key-value store")              \
+    X(state_updates, "state.updates", COUNTER, "",                                                 \
+      "changes of members' keys that this node has stored, including its own")                     \
     X(state_bytes, "state.bytes", GAUGE, "bytes", "total size of the stored keys and values")      \
     X(state_updates_received, "state.updates_received", COUNTER, "",                               \
       "key-value updates received through gossip")                                                 \
@@ -206,7 +209,7 @@
     X(PROBE_RTT, "probe_rtt", "round-trip time of direct probes")                                 \
     X(CONVERGENCE, "convergence_lag",                                                             \
       "time from a membership change until another member's view matches")                        \
-    X(STATE_AGE, "state_age", "age of key-value updates on arrival")
+    X(STATE_AGE, "state_age", "age of key-value and table updates on arrival")
 
 #define SL_HISTOGRAM_CONSTANT(constant, name, help) SL_HISTOGRAM_##constant,
 enum sl_node_histogram {

@@ -5,6 +5,7 @@
 
 #include "lib/api/histogram.h"
 #include "lib/api/kv_state.h"
+#include "lib/embed/node_state.h"
 #include "tests/embed/mirror.h"
 #include "tests/embed/network.h"
 
@@ -47,6 +48,21 @@ TEST(EmbeddedState, UpdateAgeIsAccurateToOnePercent)
     const uint64_t age_ns = sl_histogram_percentile(ages, 50);
     ASSERT_GE(age_ns, 1000000u);
     EXPECT_LT(age_ns % 1000000, age_ns / 100) << "the network's clock advances in steps of 1 ms";
+}
+
+TEST(EmbeddedState, WriterAndReaderCountUpdatesAndReportCapacity)
+{
+    Network network;
+    auto hosts = Cluster(network, 2);
+    network.Run(1000);
+    for (const auto &host : hosts) {
+        const auto *stats = sl_engine_stats(host->node->engine);
+        const uint64_t updates = stats->state_updates;
+        ASSERT_EQ(0, sl_node_set_number(hosts[0]->node, network.now_ns, "load", updates, 0));
+        network.Run(1000);
+        EXPECT_EQ(stats->state_updates, updates + 1);
+        EXPECT_GT(stats->state_max_keys, stats->state_keys);
+    }
 }
 
 TEST(EmbeddedState, ValueIsRemovedByTtlOrUnset)

@@ -404,6 +404,24 @@ TEST_F(Table, OverloadRaisesAlarmOnBothNodesUntilWritesSlowDown)
         EXPECT_TRUE(AwaitNoAlarm(*member, "table-behind"));
 }
 
+TEST_F(Table, UpdatesCountInRateAndAgeButTransferHasNoAge)
+{
+    const auto stats = [](const Member &m) { return *sl_engine_stats(m.node->engine); };
+    const auto ages = [&] { return sl_engine_kv_age_histogram(e.node->engine); };
+    Form();
+    network.Run(1000);
+    const uint64_t samples = sl_histogram_total(ages());
+    Fill(d, 0, 500);
+    Sync(d);
+    EXPECT_EQ(stats(d).table_updates, 500u);
+    EXPECT_EQ(stats(e).table_updates, 500u);
+    EXPECT_EQ(sl_histogram_total(ages()), samples + 500);
+    Reboot(e);
+    Until([&] { return IsVerified(e); });
+    EXPECT_EQ(stats(e).table_updates, 500u);
+    EXPECT_LT(sl_histogram_total(ages()), 500u);
+}
+
 TEST_F(Table, NothingIsAcknowledgedWithoutStandby)
 {
     Form();

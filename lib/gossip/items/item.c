@@ -195,6 +195,8 @@ enum sl_items_result sl_items_insert_or_replace(struct sl_engine *e, struct sl_i
         count_usage(e, items, originator, after, local_word(record), 1);
     }
     sl_meter_add(&items->changes, e->now_ns, 1);
+    if (items->config.kind == SL_STORE_KV)
+        SL_STAT(e, state_updates);
     __atomic_store_n(&items->clock_ns, e->now_ns, __ATOMIC_RELAXED);
     notify_simulator(items, record->id, ref->stored_word, local_word(record));
     notify_write(e, items, ref, local_word(record), before, after);

@@ -42,22 +42,13 @@ static enum sl_drop result_to_drop_reason(enum sl_items_result result)
     return result == SL_ITEMS_ID_CONFLICT ? SL_DROP_RECORD_MALFORMED : SL_DROP_STATE_FULL;
 }
 
-/*
- * Record the age and hop count of a gossiped update. A timestamp in the future is counted
- * separately, as a sign of clock skew.
- */
-static void record_update_age(struct sl_engine *e, struct sl_items *items,
-                              const struct sl_state_record *record)
+void sl_items_record_age(struct sl_engine *e, struct sl_items *items, uint64_t written_us)
 {
-    uint64_t now_us = sl_engine_wall_us(e), written_us = sl_item_version(record->word);
-    if (items->age_ns == NULL)
-        return;
-    SL_STAT(e, state_updates_received);
-    sl_counter_add(&e->stats.state_hops, record->hops);
-    if (written_us <= now_us)
-        sl_histogram_record(items->age_ns, (now_us - written_us) * 1000);
-    else
+    const uint64_t now_us = sl_engine_wall_us(e);
+    if (written_us > now_us)
         SL_STAT(e, state_future_timestamps);
+    else if (items->age_ns != NULL)
+        sl_histogram_record(items->age_ns, (now_us - written_us) * 1000);
 }
 
 /*
@@ -144,8 +135,11 @@ void sl_items_count_result(struct sl_engine *e, struct sl_items *items, uint32_t
         e->refused[items->config.kind]++;
         return;
     }
-    if (via != SL_VIA_SYNC)
-        record_update_age(e, items, record);
+    if (via != SL_VIA_SYNC && items->age_ns != NULL) {
+        SL_STAT(e, state_updates_received);
+        sl_counter_add(&e->stats.state_hops, record->hops);
+        sl_items_record_age(e, items, sl_item_version(record->word));
+    }
     record_propagation_delay(e, items, record);
 }
 

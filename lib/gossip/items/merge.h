@@ -35,6 +35,9 @@ void sl_items_merge(struct sl_engine *e, const uint8_t *records, uint32_t bytes,
 bool sl_items_admit(struct sl_engine *e, const struct sl_items *items,
                     struct sl_state_record *record);
 
+/* Record the age of a received update, or count a timestamp in the future as clock skew. */
+void sl_items_record_age(struct sl_engine *e, struct sl_items *items, uint64_t written_us);
+
 /* Update the statistics after an attempt to store a received record. */
 void sl_items_count_result(struct sl_engine *e, struct sl_items *items, uint32_t originator_slot,
                            const struct sl_state_record *record, enum sl_via via,

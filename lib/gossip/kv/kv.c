@@ -166,6 +166,7 @@ bool sl_kv_create(struct sl_engine *e, struct sl_arena *arena, const struct sl_i
         .ignores_cert_expiry = is_heartbeat_key,
         .shared = shared,
     };
+    e->stats.state_max_keys = config.max_items;
     e->services = sl_arena_alloc(arena, node_config->max_members, sizeof(*e->services));
     if (node_config->kv_max_keys != 0)
         e->pending.states =

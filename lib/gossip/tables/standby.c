@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "lib/gossip/items/merge.h"
 #include "lib/gossip/log/entries.h"
 
 /* The wait before the source is asked to send again. It doubles while that brings no progress. */
@@ -205,6 +206,9 @@ static int merge_entry(struct sl_engine *e, struct sl_table *table, struct sl_st
     const int error = sl_contents_put(e, contents, slot, entry, SL_CAUSE_LOG);
     if (error == 0 && version < sl_item_version(word))
         count_diverged_key(table);
+    /* Until the copy has matched, entries are old because of a transfer, and not of a delay. */
+    if (error == 0 && table->pass.has_matched)
+        sl_items_record_age(e, sl_items_get_store(e, SL_STORE_KV), version);
     return error;
 }
 
