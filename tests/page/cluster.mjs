@@ -43,6 +43,7 @@ export class Cluster {
   verdict = null; // overrides the v1/problems response
   events = [];
   state = [];
+  tables = [];
   #isOffline = false;
   #followers = new Set();
   #streams = new EventEmitter(); // "change" when one begins or ends
@@ -56,7 +57,7 @@ export class Cluster {
     "v1/problems": () => this.verdict ?? this.#problems(),
     "v1/stats": () => this.#stats(),
     "v1/neighbors": () => ({ schema: 1, neighbors: this.#neighbors() }),
-    "v1/vip": () => ({ schema: 1, groups: [{ ...GROUP, owner: this.members[1].name }] }),
+    "v1/vip": () => ({ schema: 1, groups: [{ ...GROUP, owner: this.members[1].name }], tables: this.tables }),
     "v1/kv": () => ({ schema: 1, items: this.state }),
   };
 
@@ -188,10 +189,14 @@ export class Cluster {
     return {
       ...{ schema: 1, interval_s: 1, classes, drops, workers, neighbors, view: { mismatch_ratio: 0.004 * (1 + wave) } },
       vip: { groups: 1 },
+      state: { keys: 50_049, max_keys: 131_072, bytes: 2_400_000, updates_per_second: 1200 },
+      tables: { updates_per_second: 34_000 * this.tables.length },
       ...{
         packet_latency_ns: percentiles(1_503),
         probe_rtt_ns: percentiles(71_679),
         convergence_lag_ns: percentiles(11_862_015),
+        state_age_ns: percentiles(200_000),
+        state_age_buckets: buckets(100_000),
         probe_rtt_buckets: buckets(25_000),
         convergence_lag_buckets: buckets(2_500_000),
       },

@@ -30,8 +30,30 @@ test("reports a healthy cluster", () =>
     await shows(page, "#title", /^All 10 members are alive\.$/);
     await shows(page, "#found", /^10 of 10 members$/);
     await shows(page, "#curves", /received/);
+    assert.ok(await page.$('::-p-aria(This node[role="region"])'), "a heading names its section");
     await shows(page, "#neighbors", /node-2, up10 ms72 µs71 µs0.02 %1node-3, down10 ms–/);
     await shows(page, "#owners", /^vipnode-2192.0.2.100\/242 of 3standby1$/);
+  }));
+
+test("shows keys against capacity, the update rate, and the delay", () =>
+  visit(new Cluster(3), async (page) => {
+    await shows(page, "#stores", /^Members' keys50,049 of 131,0722.4 MB$/);
+    await shows(page, "#updates", /members' keys1,200tables0Delay.*p50500 µsp992.4 ms/);
+    await shows(page, "#times", /Update delay200 µs400 µs600 µs1 ms/);
+  }));
+
+test("shows each table's owner and standbys, through a lag and a takeover", () =>
+  visit(new Cluster(3), async (page, cluster) => {
+    const size = { keys: 1000, max_keys: 65_536, bytes: 64_000, max_bytes: 8e6 };
+    const table = (name, owner, member, state, lag_ns) => ({ table: name, owner, ...size, standbys: [{ member, state, lag_ns }] });
+    cluster.tables = [table("east", "node-1", "node-2", "verified", 0), table("<b>", "node-2", "node-1", "behind", 2.5e9)];
+    await shows(page, "#stores", /Table east1,000 of 65,53664 KB of 8 MBnode-1node-2: verifiedTable <b>/);
+    await shows(page, "#stores", /node-2node-1: behind, lag 2.5 s$/);
+    await shows(page, "#updates", /tables68,000/);
+    cluster.tables = [table("east", null, "node-1", "verified", 0)];
+    await shows(page, "#stores", /MBunknownnode-1: verified$/);
+    cluster.tables = [table("east", "node-1", "node-2", "unknown", 0)];
+    await shows(page, "#stores", /MBnode-1node-2: not replicating$/);
   }));
 
 test("shows a death and its accuser when the event arrives", () =>

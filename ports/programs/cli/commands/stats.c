@@ -217,7 +217,7 @@ static void add_metric(json_t *object, const struct sl_stats_interval *view,
     if (is_item)
         child = get_or_append_labeled_object(child, metric);
     json_object_set_new(child, key, json_integer((json_int_t)metric->value));
-    if (is_item && !metric->is_gauge)
+    if ((is_item && !metric->is_gauge) || strcmp(key, "updates") == 0)
         add_rate(child, view, metric, key);
     if (strcmp(metric->name, "workers.polls") == 0)
         json_object_set_new(child, "load", ratio_json(worker_load(view, metric->item)));

@@ -11,7 +11,23 @@ const SPAN_S = 120; // minimum time range, so that the first few points are not 
 const percent = (value) => `${Number(value.toFixed(1))} %`;
 const clock = "{HH}:{mm}:{ss}";
 
-const PANELS = [
+export const UPDATE_PANELS = [
+  {
+    title: "Updates per second",
+    labels: ["members' keys", "tables"],
+    value: figure,
+    data: (f) => f.columns("key_updates", "table_updates"),
+  },
+  {
+    title: "Delay of received updates",
+    labels: ["p50", "p99"],
+    value: duration,
+    isLogarithmic: true,
+    data: (f) => f.columns("delay_half", "delay_p99"),
+  },
+];
+
+export const NODE_PANELS = [
   {
     title: "Packets per second",
     labels: ["received", "sent", "dropped"],
@@ -98,7 +114,7 @@ function xAxis({ isCdf }) {
 
 function yAxis({ isLogarithmic, value, range }) {
   const scale = isLogarithmic ? { distr: 3 } : { range: range ?? ((_, low, high) => [0, Math.max(1, high * 1.15)]) };
-  return { scale, axis: axis(isLogarithmic, { size: 50, space: 30, values: labeled(value) }) };
+  return { scale, axis: axis(isLogarithmic, { size: 62, space: 30, values: labeled(value) }) };
 }
 
 function plot(root, panel, data, labels) {
@@ -119,15 +135,15 @@ function plot(root, panel, data, labels) {
 export class Curves {
   #plots = [];
 
-  constructor(root) {
-    this.root = root;
+  constructor(root, panels) {
+    Object.assign(this, { root, panels });
   }
 
   /** detections lists the suspect-to-dead times in ms. */
   draw(figures, detections) {
     if (figures.times.length < 2) return; // uPlot stretches a single point over a day
     if (this.#plots.length === 0) this.#createPlots(figures, detections);
-    PANELS.forEach((panel, i) => {
+    this.panels.forEach((panel, i) => {
       const data = panel.data(figures, detections);
       this.#plots[i].setData(data);
       // Without a pointer, the legend shows the newest values.
@@ -141,9 +157,9 @@ export class Curves {
   }
 
   #createPlots(figures, detections) {
-    const containers = PANELS.map((panel) => element("figure", {}, element("figcaption", {}, panel.title)));
+    const containers = this.panels.map((panel) => element("figure", {}, element("figcaption", {}, panel.title)));
     this.root.append(...containers); // all at once, because each one's width depends on the others
-    this.#plots = PANELS.map((panel, i) => {
+    this.#plots = this.panels.map((panel, i) => {
       const labels = typeof panel.labels === "function" ? panel.labels(figures) : panel.labels;
       return plot(containers[i], panel, panel.data(figures, detections), labels);
     });

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Entry point of the web UI. API responses update the data models, which are redrawn at most once per frame.
 
-import { Curves } from "./curves.js";
+import { Curves, NODE_PANELS, UPDATE_PANELS } from "./curves.js";
 import { Details } from "./details.js";
 import { Figures } from "./figures.js";
 import { Filters } from "./filters.js";
@@ -12,8 +12,9 @@ import { Members } from "./members.js";
 import { showNeighbors } from "./neighbors.js";
 import { Node } from "./node.js";
 import { drawDrops, drawTimes } from "./numbers.js";
-import { showOwners } from "./owners.js";
-import { List, poll } from "./source.js";
+import { drawOwners } from "./owners.js";
+import { List, poll, read } from "./source.js";
+import { drawStores } from "./stores.js";
 import { follow } from "./stream.js";
 import { Suspicions } from "./suspicions.js";
 import { Table } from "./table.js";
@@ -22,6 +23,7 @@ import { latencyRows } from "./times.js";
 import { Alarms } from "./alarms.js";
 
 const EVENTS_MAX = 5000;
+const NO_FAILOVER = { groups: [], tables: [] };
 const VERDICT_PAUSE_MS = 50;
 const VERDICT_SIZE_MAX = 2000; // caps the size-dependent polling delay, so that the title stays current
 
@@ -35,6 +37,7 @@ const list = new List(() => `members/changes?since=${members.revision}`);
 const problems = new List(() => "problems", VERDICT_PAUSE_MS, () => Math.min(members.byId.size, VERDICT_SIZE_MAX));
 let isFollowing = false;
 let verdict = null;
+let failover = NO_FAILOVER; // the latest v1/vip response
 
 const details = new Details(byDomId("details"));
 const open = (member) => details.open(member, events);
@@ -42,7 +45,7 @@ const announce = (text) => (byDomId("said").textContent = text);
 const map = new MemberMap({ cells: byDomId("cells"), marks: byDomId("marks"), hint: byDomId("hint"), open, announce });
 const node = new Node({ self: byDomId("self"), seen: byDomId("seen"), lost: byDomId("lost"), properties: byDomId("node") });
 const alarms = new Alarms({ title: byDomId("title"), list: byDomId("alarms"), open });
-const curves = new Curves(byDomId("curves"));
+const curves = [new Curves(byDomId("curves"), NODE_PANELS), new Curves(byDomId("updates"), UPDATE_PANELS)];
 const frames = new Frames(drawUrgent, [drawTable, drawLegend, drawIncidents, drawDetails]);
 const filters = new Filters(byDomId("filters"), () => {
   map.invalidate();
@@ -100,19 +103,26 @@ function handleInfo(info) {
   frames.request();
 }
 
+async function showGroups(stats) {
+  // After a failure, keep the last response, like the rest of the page.
+  failover = stats.vip.groups > 0 ? await read("vip").catch(() => failover) : NO_FAILOVER;
+  drawOwners({ section: byDomId("groups"), body: byDomId("owners") }, failover.groups);
+  drawStores(byDomId("stores"), stats.state, failover.tables);
+}
+
 function handleStats(stats) {
   const detections = suspicions.detections();
   figures.add(stats);
-  curves.draw(figures, detections);
+  for (const one of curves) one.draw(figures, detections);
   drawTimes(byDomId("times"), latencyRows(stats, detections));
   drawDrops({ body: byDomId("drops"), none: byDomId("no-drops") }, stats.drops);
   showNeighbors({ section: byDomId("near"), body: byDomId("neighbors") }, stats);
-  showOwners({ section: byDomId("groups"), body: byDomId("owners") }, stats);
+  showGroups(stats);
 }
 
 function refit() {
   map.invalidate();
-  curves.fit();
+  for (const one of curves) one.fit();
   frames.request();
 }
 

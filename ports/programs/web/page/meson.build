@@ -8,7 +8,7 @@ if has_live_page
       uplot / 'dist/uPlot.iife.min.js', 'main.js'),
     depend_files: files('curves.js', 'details.js', 'figures.js', 'filters.js', 'frames.js', 'layout.js', 'legend.js',
       'map.js', 'members.js', 'neighbors.js', 'node.js', 'numbers.js', 'owners.js',
-      'paint.js', 'source.js', 'status.js', 'stream.js', 'suspicions.js',
+      'paint.js', 'source.js', 'status.js', 'stores.js', 'stream.js', 'suspicions.js',
       'table.js', 'text.js', 'timeline.js', 'times.js', 'alarms.js'))
 else
   message('The live page is left out, because uPlot is not installed: run scripts/install-deps --pictures, which gets it from npm.')

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The table of VIP groups, which is hidden if there are none.
 
-import { read } from "./source.js";
 import { mark } from "./status.js";
 import { element, fill, name } from "./text.js";
 
@@ -21,11 +20,8 @@ function formatCells(entry) {
   return [entry.group, entry.owner, addresses, `${entry.votes} of ${entry.voters}`, localState, String(entry.changes)];
 }
 
-/** Fetches and shows the groups if the v1/stats response reports any. */
-export async function showOwners({ section, body }, stats) {
-  section.hidden = !stats.vip?.groups;
-  if (section.hidden) return;
-  const { groups } = await read("vip").catch(() => ({ groups: [] }));
+export function drawOwners({ section, body }, groups) {
+  section.hidden = groups.length === 0;
   const rows = groups.map(formatCells).map((cells) => [JSON.stringify(cells), () => row(cells)]);
   fill(body, rows);
 }

@@ -31,6 +31,7 @@ export function latencyRows(stats, detections) {
   return [
     of("Packet processing", stats.packet_latency_ns),
     of("Probe RTT", stats.probe_rtt_ns),
+    of("Update delay", stats.state_age_ns),
     of("View convergence", stats.convergence_lag_ns),
     { text: "Suspect to dead", ...found },
   ];
