@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "lib/api/macros.h"
+#include "ports/management/control/json.h"
 #include "ports/os/plain_text.h"
 
 /* Writes a character unchanged, or as an escape that is harmless to a terminal. */
@@ -180,6 +181,25 @@ void sl_text_format_duration(char *out, size_t out_bytes, uint64_t ns)
         snprintf(out, out_bytes, "%.2f ms", value / 1e6);
     else
         snprintf(out, out_bytes, "%.2f s", value / 1e9);
+}
+
+bool sl_text_format_standbys(char *out, size_t out_bytes, const json_t *table)
+{
+    const json_t *standbys = json_object_get(table, "standbys");
+    bool are_verified = true;
+    snprintf(out, out_bytes, "no standby");
+    for (size_t i = 0, at = 0; at < out_bytes && i < json_array_size(standbys); i++) {
+        const json_t *standby = json_array_get(standbys, i);
+        const uint64_t lag_ns = sl_json_get_u64(standby, "lag_ns");
+        char lag[32] = "";
+        if (lag_ns > 0)
+            sl_text_format_duration(lag, sizeof(lag), lag_ns);
+        are_verified &= sl_json_field_equals(standby, "state", "verified");
+        at += (size_t)snprintf(out + at, out_bytes - at, "%s%s: %s%s%s", i > 0 ? "; " : "",
+                               sl_json_get_text(standby, "member"),
+                               sl_json_get_text(standby, "state"), lag_ns > 0 ? ", lag " : "", lag);
+    }
+    return are_verified;
 }
 
 const char *sl_text_ansi_color(enum sl_text_color color)

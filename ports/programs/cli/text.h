@@ -59,6 +59,9 @@ void sl_text_format_time(char out[SL_TIME_TEXT_BYTES], uint64_t time_ns);
 /* Format a duration with a suitable unit, such as "1.25 ms". */
 void sl_text_format_duration(char *out, size_t out_bytes, uint64_t ns);
 
+/* Describe the standbys in an item of the `tables` reply. Returns true if all are verified. */
+bool sl_text_format_standbys(char *out, size_t out_bytes, const json_t *table);
+
 enum sl_text_color { SL_TEXT_GREEN, SL_TEXT_YELLOW, SL_TEXT_RED, SL_TEXT_FAINT };
 
 /* Return the ANSI sequence for a color, or NULL if stdout is not a terminal or NO_COLOR is set. */

@@ -39,7 +39,8 @@ class Top : public testing::Test
     {
         for (const sl_top_slice &slice : node_->roster.slices)
             free(slice.entries);
-        json_decref(node_->neighbors);
+        for (json_t *list : node_->lists)
+            json_decref(list);
     }
 
     void read(std::vector<sl_member_info> members, uint64_t now_ns, size_t slice = 0)
@@ -261,6 +262,38 @@ TEST_F(TopSummary, LatencyShowsMedianAndP99)
     EXPECT_EQ(line("latency"), "RTT 200.00 us (p99 3.00 ms); convergence 40.00 ms (p99 2.00 s)");
 }
 
+TEST_F(TopSummary, KeysShowCapacityRatesAndDelay)
+{
+    node_->after.time_ns = 2 * SECOND;
+    add(node_->before, "state.updates", "", 10);
+    add(node_->after, "state.updates", "", 30);
+    add(node_->after, "state.keys", "", 5);
+    add(node_->after, "state.max_keys", "", 100);
+    EXPECT_EQ(line("keys"), "5/100; updates 10/s");
+    node_->lists[SL_TOP_TABLES] = json_pack("[{}]");
+    add(node_->after, "tables.updates", "", 50000);
+    add(node_->after, "state_age_ns.count", "", 1);
+    add(node_->after, "state_age_ns.p50", "", 200000);
+    add(node_->after, "state_age_ns.p99", "", 3000000);
+    EXPECT_EQ(line("keys"), "5/100; updates 10/s, tables 25.0 k/s; delay 200.00 us (p99 3.00 ms)");
+}
+
+TEST_F(TopSummary, TableIsHealthyOnlyWithOwnerAndVerifiedStandbys)
+{
+    char text[SL_TOP_LINE_BYTES];
+    json_auto_t *table = json_loads(R"({"table": "t", "keys": 5, "max_keys": 9, "owner": "a",
+        "standbys": [{"member": "b", "state": "behind", "lag_ns": 2000000000},
+                     {"member": "c", "state": "verified", "lag_ns": 0}]})",
+                                    0, nullptr);
+    EXPECT_FALSE(sl_top_format_table(table, text));
+    EXPECT_STREQ(text, "t: 5/9 keys; owner a; b: behind, lag 2.00 s; c: verified");
+    json_array_remove(json_object_get(table, "standbys"), 0);
+    EXPECT_TRUE(sl_top_format_table(table, text));
+    json_object_set_new(table, "owner", json_null());
+    EXPECT_FALSE(sl_top_format_table(table, text));
+    EXPECT_STREQ(text, "t: 5/9 keys; owner unknown; c: verified");
+}
+
 TEST_F(TopSummary, TimestampsOlderThanOneDayShowDate)
 {
     const uint64_t now_ns = 1800000000 * SECOND, day_ns = 86400 * SECOND;
@@ -276,16 +309,17 @@ TEST_F(TopSummary, TimestampsOlderThanOneDayShowDate)
 TEST_F(TopSummary, DownNeighborsAreListedFirst)
 {
     EXPECT_EQ(line("fast"), "-");
-    node_->neighbors = json_pack("[{s:s, s:s, s:i}, {s:s, s:s}]", "name", "n1", "state", "up",
-                                 "rtt_ns", 120000, "name", "n2", "state", "down");
+    node_->lists[SL_TOP_NEIGHBORS] =
+        json_pack("[{s:s, s:s, s:i}, {s:s, s:s}]", "name", "n1", "state", "up", "rtt_ns", 120000,
+                  "name", "n2", "state", "down");
     EXPECT_EQ(line("fast"), "n2 down, n1 up 0.12 ms");
 }
 
 TEST_F(TopSummary, LongLineIsTruncated)
 {
-    node_->neighbors = json_array();
+    node_->lists[SL_TOP_NEIGHBORS] = json_array();
     for (size_t i = 0; i < 200; i++)
-        json_array_append_new(node_->neighbors,
+        json_array_append_new(node_->lists[SL_TOP_NEIGHBORS],
                               json_pack("{s:s}", "name", "neighbor-with-long-name"));
     EXPECT_LT(line("fast").size(), (size_t)SL_TOP_LINE_BYTES);
 }

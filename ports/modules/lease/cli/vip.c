@@ -69,17 +69,8 @@ static void add_row(struct sl_cli_table *table, const json_t *group)
 
 static void add_table_row(struct sl_cli_table *out, const json_t *table)
 {
-    const json_t *standbys = json_object_get(table, "standbys");
-    char text[SL_NODE_CANDIDATES_BYTES * 2] = "-", lag[32];
-    bool are_verified = true;
-    for (size_t i = 0, at = 0; at < sizeof(text) && i < json_array_size(standbys); i++) {
-        const json_t *standby = json_array_get(standbys, i);
-        sl_text_format_duration(lag, sizeof(lag), sl_json_get_u64(standby, "lag_ns"));
-        are_verified &= sl_json_field_equals(standby, "state", "verified");
-        at += (size_t)snprintf(text + at, sizeof(text) - at, "%s%s: %s, lag %s", i > 0 ? "; " : "",
-                               sl_json_get_text(standby, "member"),
-                               sl_json_get_text(standby, "state"), lag);
-    }
+    char text[SL_NODE_CANDIDATES_BYTES * 2];
+    const bool are_verified = sl_text_format_standbys(text, sizeof(text), table);
     sl_cli_table_add_field(out, table, "table");
     sl_cli_table_add_field(out, table, "group");
     sl_cli_table_add(out, NULL, "%" PRIu64 "/%" PRIu64, sl_json_get_u64(table, "keys"),

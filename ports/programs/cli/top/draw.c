@@ -64,20 +64,38 @@ static int draw_node(const struct sl_node_info *info, int row)
     return 1;
 }
 
+static void draw_labeled_line(int row, const char *label, enum sl_style style, const char *text)
+{
+    sl_screen_draw_text(row, 0, LABEL_COLUMNS, SL_STYLE_BOLD, label);
+    sl_screen_draw_text(row, LABEL_COLUMNS, sl_screen_columns() - LABEL_COLUMNS, style, text);
+}
+
 static int draw_metrics(const struct sl_top_node *node, int row)
 {
     int used = 0;
     for (size_t i = 0; i < SL_TOP_SUMMARY_LINES; i++) {
         char text[SL_TOP_LINE_BYTES];
         const char *label = sl_top_format_summary(node, i, text);
-        if (label == NULL)
-            continue;
-        sl_screen_draw_text(row + used, 0, LABEL_COLUMNS, SL_STYLE_BOLD, label);
-        sl_screen_draw_text(row + used, LABEL_COLUMNS, sl_screen_columns() - LABEL_COLUMNS,
-                            SL_STYLE_PLAIN, text);
-        used++;
+        if (label != NULL)
+            draw_labeled_line(row + used++, label, SL_STYLE_PLAIN, text);
     }
     return used;
+}
+
+/* Draw the tables in at most `rows` rows. Returns the number of rows used. */
+static int draw_tables(const json_t *tables, int row, int rows)
+{
+    char text[SL_TOP_LINE_BYTES];
+    const int count = (int)json_array_size(tables);
+    for (int i = 0; i < count && i < rows; i++) {
+        const bool is_healthy = sl_top_format_table(json_array_get(tables, (size_t)i), text);
+        draw_labeled_line(row + i, "table", is_healthy ? SL_STYLE_PLAIN : SL_STYLE_ERROR, text);
+    }
+    if (count <= rows)
+        return count;
+    snprintf(text, sizeof(text), "%d more are hidden; `starling vip` lists all", count - rows + 1);
+    draw_labeled_line(row + rows - 1, "table", SL_STYLE_BOLD, text);
+    return rows;
 }
 
 /* ---- Members ---- */
@@ -267,6 +285,7 @@ void sl_top_draw(const struct sl_top_node *node, struct sl_top_view *view)
         if (node->read_ns != 0) {
             row += draw_node(&node->info, row);
             row += draw_metrics(node, row);
+            row += draw_tables(node->lists[SL_TOP_TABLES], row, SL_MAX(rows / 6, 1));
             draw_members(node, view, row, rows - row - events - 1);
             if (events > 0)
                 draw_events(&node->events, rows - events - 1, events);

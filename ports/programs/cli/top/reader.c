@@ -24,7 +24,7 @@ struct poller {
     struct sl_stats_snapshot stats;
     struct sl_member_list members;
     struct sl_top_events events;
-    json_t *problems, *neighbors, *sessions;
+    json_t *problems, *lists[SL_TOP_LISTS];
 };
 
 static int fetch_events(struct poller *poller)
@@ -61,15 +61,18 @@ static int fetch_problems(struct poller *poller)
     return sl_cli_request(&poller->cli, "problems", NULL, &poller->problems);
 }
 
-/* Fetch fast-probe neighbors and BFD sessions. The daemon may reject either if it has none. */
-static int fetch_neighbors_and_bfd(struct poller *poller)
+/* The node may reject each of these requests if it does not use that feature. */
+static int fetch_lists(struct poller *poller)
 {
-    json_decref(poller->neighbors);
-    json_decref(poller->sessions);
-    poller->sessions = NULL;
-    const int code = sl_cli_try_request(&poller->cli, "neighbors", NULL, &poller->neighbors);
-    return code == SL_CLI_OK ? sl_cli_try_request(&poller->cli, "bfd", NULL, &poller->sessions)
-                             : code;
+    static const char *const requests[SL_TOP_LISTS] = {[SL_TOP_NEIGHBORS] = "neighbors",
+                                                       [SL_TOP_BFD_SESSIONS] = "bfd",
+                                                       [SL_TOP_TABLES] = "tables"};
+    int code = SL_CLI_OK;
+    for (int i = 0; code == SL_CLI_OK && i < SL_TOP_LISTS; i++) {
+        json_decref(poller->lists[i]);
+        code = sl_cli_try_request(&poller->cli, requests[i], NULL, &poller->lists[i]);
+    }
+    return code;
 }
 
 /*
@@ -104,7 +107,7 @@ static int fetch_node_snapshot(struct poller *poller)
                                     &poller->members);
     if (code == SL_CLI_OK)
         code = fetch_problems(poller);
-    return code == SL_CLI_OK ? fetch_neighbors_and_bfd(poller) : code;
+    return code == SL_CLI_OK ? fetch_lists(poller) : code;
 }
 
 static int publish_snapshot(struct poller *poller, bool is_same_process)
@@ -120,11 +123,11 @@ static int publish_snapshot(struct poller *poller, bool is_same_process)
         node->before.count = 0;
     node->after = poller->stats;
     node->events = poller->events;
-    json_t *neighbors = node->neighbors, *sessions = node->sessions;
-    node->neighbors = poller->neighbors;
-    poller->neighbors = neighbors;
-    node->sessions = poller->sessions;
-    poller->sessions = sessions;
+    for (int i = 0; i < SL_TOP_LISTS; i++) {
+        json_t *previous = node->lists[i];
+        node->lists[i] = poller->lists[i];
+        poller->lists[i] = previous;
+    }
     if (poller->problems != NULL) {
         json_decref(node->problems);
         node->problems = poller->problems;

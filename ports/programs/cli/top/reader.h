@@ -9,6 +9,8 @@
 #include "ports/programs/cli/commands/stats.h"
 #include "ports/programs/cli/top/roster.h"
 
+enum sl_top_list { SL_TOP_NEIGHBORS, SL_TOP_BFD_SESSIONS, SL_TOP_TABLES, SL_TOP_LISTS };
+
 /* Latest data from the daemon, written by the reader thread. Protected by sl_top_reader.lock. */
 struct sl_top_node {
     char failure[SL_CLI_FAILURE_BYTES]; /* error of the last poll; empty on success */
@@ -17,8 +19,8 @@ struct sl_top_node {
     struct sl_stats_snapshot before, after; /* `before` is empty until the second poll */
     struct sl_top_roster roster;
     struct sl_top_events events;
-    json_t *problems;             /* reply to the "problems" request */
-    json_t *neighbors, *sessions; /* arrays of fast-probe neighbors and BFD sessions */
+    json_t *problems;            /* reply to the "problems" request */
+    json_t *lists[SL_TOP_LISTS]; /* arrays */
 };
 
 struct sl_top_reader {

@@ -2,6 +2,7 @@
 /* Metric summary lines of `starling top`. */
 #include "ports/programs/cli/top/summary.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -97,24 +98,37 @@ static void write_workers(FILE *out, const struct sl_top_node *node,
     }
 }
 
+static void write_percentiles(FILE *out, const struct sl_stats_snapshot *stats, const char *label,
+                              const char *p50_metric, const char *p99_metric)
+{
+    char p50[32], p99[32];
+    sl_text_format_duration(p50, sizeof(p50), sl_stats_get_value(stats, p50_metric, ""));
+    sl_text_format_duration(p99, sizeof(p99), sl_stats_get_value(stats, p99_metric, ""));
+    fprintf(out, "%s %s (p99 %s)", label, p50, p99);
+}
+
 static void write_latency(FILE *out, const struct sl_top_node *node,
                           const struct sl_stats_interval *interval)
 {
-    static const struct {
-        const char *label, *p50, *p99;
-    } times[] = {
-        {"RTT", "probe_rtt_ns.p50", "probe_rtt_ns.p99"},
-        {"; convergence", "convergence_lag_ns.p50", "convergence_lag_ns.p99"},
-    };
     (void)node;
-    for (size_t i = 0; i < SL_COUNT_OF(times); i++) {
-        char p50[32], p99[32];
-        sl_text_format_duration(p50, sizeof(p50),
-                                sl_stats_get_value(interval->after, times[i].p50, ""));
-        sl_text_format_duration(p99, sizeof(p99),
-                                sl_stats_get_value(interval->after, times[i].p99, ""));
-        fprintf(out, "%s %s (p99 %s)", times[i].label, p50, p99);
+    write_percentiles(out, interval->after, "RTT", "probe_rtt_ns.p50", "probe_rtt_ns.p99");
+    write_percentiles(out, interval->after, "; convergence", "convergence_lag_ns.p50",
+                      "convergence_lag_ns.p99");
+}
+
+static void write_keys(FILE *out, const struct sl_top_node *node,
+                       const struct sl_stats_interval *interval)
+{
+    const struct sl_stats_snapshot *stats = interval->after;
+    fprintf(out, "%" PRIu64 "/%" PRIu64 "; updates ", sl_stats_get_value(stats, "state.keys", ""),
+            sl_stats_get_value(stats, "state.max_keys", ""));
+    write_rate(out, sl_stats_rate(interval, "state.updates", ""), "");
+    if (json_array_size(node->lists[SL_TOP_TABLES]) > 0) {
+        fputs(", tables ", out);
+        write_rate(out, sl_stats_rate(interval, "tables.updates", ""), "");
     }
+    if (sl_stats_get_value(stats, "state_age_ns.count", "") > 0)
+        write_percentiles(out, stats, "; delay", "state_age_ns.p50", "state_age_ns.p99");
 }
 
 /* Write a comma-separated list, starting with the entries that are not up. */
@@ -143,7 +157,7 @@ static void write_neighbors(FILE *out, const struct sl_top_node *node,
                             const struct sl_stats_interval *interval)
 {
     (void)interval;
-    write_list(out, node->neighbors, write_neighbor);
+    write_list(out, node->lists[SL_TOP_NEIGHBORS], write_neighbor);
 }
 
 static void write_bfd_session(FILE *out, const json_t *s)
@@ -159,7 +173,7 @@ static void write_bfd_sessions(FILE *out, const struct sl_top_node *node,
                                const struct sl_stats_interval *interval)
 {
     (void)interval;
-    write_list(out, node->sessions, write_bfd_session);
+    write_list(out, node->lists[SL_TOP_BFD_SESSIONS], write_bfd_session);
 }
 
 static const struct {
@@ -170,6 +184,7 @@ static const struct {
     {"traffic", true, write_traffic}, {"drops", true, write_drops},
     {"workers", true, write_workers}, {"latency", false, write_latency},
     {"fast", false, write_neighbors}, {"BFD", false, write_bfd_sessions},
+    {"keys", true, write_keys},
 };
 
 const char *sl_top_format_summary(const struct sl_top_node *node, size_t number,
@@ -191,6 +206,17 @@ const char *sl_top_format_summary(const struct sl_top_node *node, size_t number,
     summaries[number].write(out, node, &view);
     fclose(out);
     return text[0] != '\0' ? summaries[number].label : NULL;
+}
+
+bool sl_top_format_table(const json_t *table, char text[SL_TOP_LINE_BYTES])
+{
+    const bool has_owner = sl_json_has_field(table, "owner");
+    snprintf(text, SL_TOP_LINE_BYTES, "%s: %" PRIu64 "/%" PRIu64 " keys; owner %s; ",
+             sl_json_get_text(table, "table"), sl_json_get_u64(table, "keys"),
+             sl_json_get_u64(table, "max_keys"),
+             has_owner ? sl_json_get_text(table, "owner") : "unknown");
+    const size_t at = strlen(text);
+    return sl_text_format_standbys(text + at, SL_TOP_LINE_BYTES - at, table) && has_owner;
 }
 
 void sl_top_format_timestamp(char out[16], uint64_t time_ns, uint64_t now_ns)
