@@ -67,6 +67,14 @@ class Prometheus(unittest.TestCase):
             expression = expression.replace("$__rate_interval", "1m").replace("$instance", ".+")
             wait_for(expression, lambda promql=expression: query(promql))
 
+    def test_table_series_name_owner_and_standby(self):
+        wait_for("n1 owns the table", lambda: query('starling_table_has_owner{table="sessions", owner="n1"} == 1'))
+        wait_for("n2 has a copy", lambda: query('starling_table_standby_verified{table="sessions", standby="n2"} == 1'))
+        cluster.starling("kv", "set", "--table", "sessions", "client", "backend")
+        wait_for("the key counts", lambda: query("starling_table_keys / starling_table_max_keys == 0.01"))
+        cluster.processes["n2"].kill()
+        wait_for("the alert is pending", lambda: query('ALERTS{alertname="StarlingStandbyBehind", standby="n2"}'))
+
 
 if shutil.which("prometheus") is None or shutil.which("promtool") is None:
     skip("prometheus is not installed")

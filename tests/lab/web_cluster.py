@@ -55,10 +55,12 @@ class Cluster(Launcher):
     def form(self):
         key = self.directory / "authority"
         run(self.build / "starling", "cert", "init-authority", key)
-        (self.directory / "groups.conf").write_text("[failover]\nvoters = n1\n[vip vip]\ncandidates = n1\nrequire_quorum = no\n")
+        (self.directory / "groups.conf").write_text(
+            "[failover]\nvoters = n1\n[vip vip]\ncandidates = n1, n2\nrequire_quorum = no\ntable = sessions\ntable_max_keys = 100\n")
         self.start_node(1, f"--security.authority_key_file={key}.pub", f"--authority.store=file:{self.directory}/facts.json",
                         "--fast_probe.members=n2", "--bfd.peers=10.77.0.9", f"--config={self.directory}/groups.conf")
-        self.start_node(2, f"--security.authority_key_file={key}.pub", "--join.seeds=10.77.0.1")
+        self.start_node(2, f"--security.authority_key_file={key}.pub", "--join.seeds=10.77.0.1",
+                        f"--config={self.directory}/groups.conf")
         self.start("web", self.build / "starling-web", "--socket", self.socket("n1"), "--allowed-host", "node.example")
         wait_for("both nodes are members", lambda: self.status_of("n2") == "alive")
 

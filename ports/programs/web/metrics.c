@@ -356,13 +356,92 @@ static void print_vip_ownership(struct output *out, const json_t *owners)
     }
 }
 
+/* ---- Tables ---- */
+
+/* Print a sample up to the end of its first label, which names the table. */
+static void start_table_sample(struct output *out, const char *family, const char *unit,
+                               const char *help, const json_t *table)
+{
+    print_family_header(out, family, "gauge", unit, help);
+    fputs(family, stdout);
+    print_label("{", "table", sl_json_get_text(table, "table"));
+}
+
+static void print_table_sizes(struct output *out, const json_t *tables)
+{
+    static const struct {
+        const char *family, *field, *unit, *help;
+    } sizes[] = {
+        {"starling_table_keys", "keys", "", "keys in this node's copy of the table"},
+        {"starling_table_max_keys", "max_keys", "", "the table's quota of keys"},
+        {"starling_table_bytes", "bytes", "bytes", "total size of the table's keys and values"},
+        {"starling_table_max_bytes", "max_bytes", "bytes", "the table's quota of bytes"},
+    };
+    size_t i;
+    const json_t *table;
+    for (size_t size = 0; size < SL_COUNT_OF(sizes); size++) {
+        json_array_foreach(tables, i, table)
+        {
+            start_table_sample(out, sizes[size].family, sizes[size].unit, sizes[size].help, table);
+            printf("} %" PRIu64 "\n", sl_json_get_u64(table, sizes[size].field));
+        }
+    }
+}
+
+static void print_standby_verified(struct output *out, const json_t *table, const json_t *standby)
+{
+    start_table_sample(out, "starling_table_standby_verified", "",
+                       "0 if the standby's copy is behind, incomplete, full, or out of reach",
+                       table);
+    print_label(",", "standby", sl_json_get_text(standby, "member"));
+    printf("} %d\n", sl_json_field_equals(standby, "state", "verified"));
+}
+
+static void print_standby_lag(struct output *out, const json_t *table, const json_t *standby)
+{
+    start_table_sample(out, "starling_table_standby_lag_seconds", "seconds",
+                       "how long the standby's copy has lacked a change", table);
+    print_label(",", "standby", sl_json_get_text(standby, "member"));
+    putchar('}');
+    print_value(sl_json_get_u64(standby, "lag_ns"), 1e-9);
+}
+
+static void print_standbys(struct output *out, const json_t *tables,
+                           void (*print)(struct output *out, const json_t *table,
+                                         const json_t *standby))
+{
+    size_t i, j;
+    const json_t *table, *standby;
+    json_array_foreach(tables, i, table)
+    {
+        json_array_foreach(json_object_get(table, "standbys"), j, standby)
+            print(out, table, standby);
+    }
+}
+
+static void print_tables(struct output *out, const json_t *tables)
+{
+    size_t i;
+    const json_t *table;
+    json_array_foreach(tables, i, table)
+    {
+        start_table_sample(out, "starling_table_has_owner", "",
+                           "1 if this node knows the table's owner, which the label names", table);
+        print_label(",", "owner", sl_json_get_text(table, "owner"));
+        printf("} %d\n", sl_json_has_field(table, "owner"));
+    }
+    print_table_sizes(out, tables);
+    print_standbys(out, tables, print_standby_verified);
+    print_standbys(out, tables, print_standby_lag);
+}
+
 /* ---- Command ---- */
 
 static int run_metrics(struct sl_cli *cli, int argc, char **argv)
 {
     static struct sl_stats_snapshot stats; /* too large for the stack */
     struct sl_node_info info;
-    json_auto_t *owners = NULL;
+    json_auto_t *owners = NULL, *tables = NULL;
     struct output out = {.is_openmetrics = argc > 1 && strcmp(argv[1], "openmetrics") == 0};
     const bool wants_all = argc > 2 && strcmp(argv[2], "all") == 0;
     int code = sl_cli_fetch_info(cli, &info);
@@ -370,12 +449,15 @@ static int run_metrics(struct sl_cli *cli, int argc, char **argv)
         code = sl_stats_fetch(cli, &stats);
     if (code == SL_CLI_OK && sl_stats_get_value(&stats, "vip.groups", "") > 0)
         code = sl_cli_try_request(cli, "vip", NULL, &owners);
+    if (code == SL_CLI_OK && owners != NULL)
+        code = sl_cli_try_request(cli, "tables", NULL, &tables);
     if (code == SL_CLI_OK && !wants_all)
         code = omit_unused_modules(cli, &info, &stats);
     if (code != SL_CLI_OK)
         return code;
     print_node_info(&out, &info);
     print_vip_ownership(&out, owners);
+    print_tables(&out, tables);
     print_metrics(&out, &stats);
     if (out.is_openmetrics)
         puts("# EOF");

@@ -62,6 +62,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports a VIP group with no owner"
           description: "Find the group with starling vip, then run starling doctor on its candidates."
+      - alert: StarlingStandbyBehind
+        # The owner and the standby both report the copy, and either may be the one that notices.
+        expr: min by (cluster, table, standby) (starling_table_standby_verified * on (job, instance) group_left (cluster) starling_node_info) < 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The copy of table {{ $labels.table }} on {{ $labels.standby }} is behind, incomplete, or out of reach"
+          description: "A failover would lose changes. Run starling doctor on the table's owner for the cause and the remedy."
       - alert: StarlingMemberFailed
         # Isolated nodes count only if no connected node is scraped, as when one of two servers dies.
         expr: (max by (cluster) ((starling_members{status="dead"} unless on (job, instance) starling_alarms{kind="isolated"} > 0) * on (job, instance) group_left (cluster) starling_node_info) or min by (cluster) (starling_members{status="dead"} * on (job, instance) group_left (cluster) starling_node_info)) > 0

@@ -60,6 +60,23 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS{alertstate="firing", severity="critical"})', eval_time: 1m, exp_samples: [{labels: '{}', value: 1}]}
   - interval: 1m
+    name: a standby that stays behind is one alert, whichever nodes report it, and a short transfer is none
+    input_series:
+      - {series: 'starling_table_standby_verified{instance="n1", table="both", standby="n2"}', values: '1 0 0 1'}
+      - {series: 'starling_table_standby_verified{instance="n2", table="both", standby="n2"}', values: '1 0 0 1'}
+      - {series: 'starling_table_standby_verified{instance="n1", table="one", standby="n2"}', values: '1 0 0 1'}
+      - {series: 'starling_table_standby_verified{instance="n2", table="one", standby="n2"}', values: '1 1 1 1'}
+      - {series: 'starling_table_standby_verified{instance="n1", table="short", standby="n2"}', values: '1 1 0 1'}
+      - {series: 'starling_node_info{instance="n1", cluster="c", name="n1"}', values: '1x3'}
+      - {series: 'starling_node_info{instance="n2", cluster="c", name="n2"}', values: '1x3'}
+    promql_expr_test:
+      - expr: 'count by (alertname, cluster, table, standby) (ALERTS{alertstate="firing"})'
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="StarlingStandbyBehind", cluster="c", table="both", standby="n2"}', value: 1}
+          - {labels: '{alertname="StarlingStandbyBehind", cluster="c", table="one", standby="n2"}', value: 1}
+      - {expr: 'count(ALERTS)', eval_time: 3m, exp_samples: []}
+  - interval: 1m
     name: each alarm raises its alert
     input_series:
       - {series: 'up{job="starling", instance="n1"}', values: '0x30'}
