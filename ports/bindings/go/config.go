@@ -44,6 +44,9 @@ type Config struct {
 	// NodeKey, AuthorityKey, and Certificate are the contents of the files from "starling cert", for
 	// clusters whose members sign. AuthorityKey is the authority's public key.
 	NodeKey, AuthorityKey, Certificate []byte
+	// PermissiveFor is how long after Start a node with NodeKey still accepts members that do not sign.
+	// Use it to enable signing in a running cluster.
+	PermissiveFor time.Duration
 
 	// Profile is "lan" (the default), "wan", "fast", or "metered". Use the same on all members.
 	Profile string
@@ -53,6 +56,10 @@ type Config struct {
 	// profile. Use the same value on all members. While its host answers ICMP echo, a member can also
 	// stall for as long as the setting max_stall allows.
 	MaxPause time.Duration
+	// FastProbeMembers and FastProbeTag, such as "role=hop", select up to 256 members to probe every
+	// 10 ms. One that misses three probes is down on this node. Raise "bandwidth_limit" to allow for them.
+	FastProbeMembers []string
+	FastProbeTag     string
 	// StartDrained keeps the node out of all pools until you call Node.Resume.
 	StartDrained bool
 	// CrashNotice starts the companion process starling-notice, which tells the other members at once
@@ -95,6 +102,8 @@ var fieldNames = strings.NewReplacer(
 	"options.max_members", "Config.MaxMembers",
 	"lease_duration", "Config.LeaseDuration",
 	"require_quorum = no", "GroupConfig.QuorumOptional",
+	"options.fast_probe_members", "Config.FastProbeMembers",
+	"options.fast_probe_tag", "Config.FastProbeTag",
 	"options.v4 or v6", "Config.Listen or Config.Advertise",
 	" (use v4 for IPv4 and v6 for IPv6)", "",
 	", or set options.random", "",
@@ -105,12 +114,13 @@ const tagSeparators = ", \t"
 
 // validate rejects values that would change meaning when converted to C. The library checks the rest.
 func (c *Config) validate() error {
-	if c.MaxPause < 0 {
-		return newError("start", ErrInvalid, "Config.MaxPause is %v; it must not be negative", c.MaxPause)
-	}
+	durations := map[string]time.Duration{"Config.MaxPause": c.MaxPause, "Config.PermissiveFor": c.PermissiveFor}
 	for _, group := range c.Groups {
-		if group.PreemptDelay < 0 {
-			return newError("start", ErrInvalid, "GroupConfig.PreemptDelay is %v; it must not be negative", group.PreemptDelay)
+		durations["PreemptDelay of group "+group.Name] = group.PreemptDelay
+	}
+	for name, duration := range durations {
+		if duration < 0 {
+			return newError("start", ErrInvalid, "%s is %v; it must not be negative", name, duration)
 		}
 	}
 	for name, value := range c.Tags {
@@ -155,6 +165,10 @@ func (c *Config) options(a *arena) *C.struct_sl_agent_options {
 		max_pause_ns:  C.uint64_t(c.MaxPause),
 		settings:      a.strings(settings),
 		ownership:     c.ownership(a),
+
+		unsigned_for_ns:    C.uint64_t(c.PermissiveFor),
+		fast_probe_members: a.strings(c.FastProbeMembers),
+		fast_probe_tag:     a.optional([]byte(c.FastProbeTag)),
 	}
 	return &C.struct_sl_agent_options{
 		size_bytes:  C.sizeof_struct_sl_agent_options,

@@ -154,16 +154,16 @@ func TestAcknowledgedWritesSurviveCrashAndReachSubscriber(t *testing.T) {
 }
 
 func TestClosingOwnersDeliverTheirBacklog(t *testing.T) {
-	limit := func(c *Config) { c.Settings = map[string]string{"state_bandwidth_limit": "500KB"} }
+	limit := func(c *Config) { c.Settings = map[string]string{"state_bandwidth_limit": "100KB"} }
 	from, to, voter := startFailover(t, "t", limit)
 	for round := 1; round <= 2; round++ {
 		term := own(t, from)
 		wantErr(t, term.Sync(ctx), nil)
-		fill(t, term, 10000*round)
+		fill(t, term, 1000*round)
 		wantErr(t, from.node.Close(), nil)
 		wantEnded(t, term)
 		own(t, to)
-		wantEqual(t, to.Status().Keys, uint64(10000*round))
+		wantEqual(t, to.Status().Keys, uint64(1000*round))
 		wantEqual(t, to.Status().UnverifiedTerms, 0)
 
 		config := failover(from.node.name, "t")

@@ -113,6 +113,26 @@ func TestJoinReportsSigningMismatch(t *testing.T) {
 	}
 }
 
+func TestPermissiveSignerJoinsUnsignedCluster(t *testing.T) {
+	t.Parallel()
+	nodeKey := []byte("starling node key 1\nprivate " + strings.Repeat("1", 64) + "\n")
+	signer := start(t, Config{Name: "b", NodeKey: nodeKey, PermissiveFor: time.Hour})
+	wantErr(t, signer.Join(ctx, address(start(t, Config{Name: "a"}))), nil)
+}
+
+func TestFastProbesReportStoppedMembers(t *testing.T) {
+	t.Parallel()
+	for _, config := range []Config{{Name: "a", FastProbeMembers: []string{"b"}}, {Name: "c", FastProbeTag: "role=hop"}} {
+		config.Settings = map[string]string{"bandwidth_limit": "1MB"}
+		prober := start(t, config)
+		target := start(t, Config{Name: "b", Tags: map[string]string{"role": "hop"}}, prober)
+		await(prober, "neighbor-up", "b")
+		target.Leave(canceled())
+		await(prober, "neighbor-down", "b")
+		prober.Leave(canceled())
+	}
+}
+
 func TestDisabledFeatureIsInvalid(t *testing.T) {
 	t.Parallel()
 	a := start(t, Config{Name: "a", Settings: map[string]string{"kv_max_keys": "0", "max_events": "0"}})

@@ -114,8 +114,8 @@ func (t *Term) WriteBatch(writes []Write) (int, error) {
 	return t.group.node.writeBatch(writes, t.tableTerm)
 }
 
-// Sync waits until all other live candidates have acknowledged the writes so far, which then survive a
-// crash of this node. While there is no such candidate, it waits until ctx is done.
+// Sync waits until the standbys that keep up have the writes so far, which then survive a crash of this
+// node. While there is no standby, it waits until ctx is done.
 //
 // After an error, such as [ErrTermEnded], the next owner may or may not have the writes.
 func (t *Term) Sync(ctx context.Context) error {

@@ -50,6 +50,13 @@ func (n *Node) set(name string, value []byte, ttl time.Duration) error {
 	})
 }
 
+// SetNumber is like [Node.Set], but publishes a number, which "starling kv aggregate" can summarize.
+func (n *Node) SetNumber(name string, value int64) error {
+	return n.call("set "+strconv.Quote(name), func(*C.char) C.int {
+		return C.sl_node_setn_number(n.node, 0, cBytes([]byte(name)), C.size_t(len(name)), C.int64_t(value), 0)
+	})
+}
+
 // Delete deletes a value of this node, or returns [ErrNoValue].
 func (n *Node) Delete(name string) error {
 	return n.call("delete "+strconv.Quote(name), func(*C.char) C.int {
@@ -57,8 +64,8 @@ func (n *Node) Delete(name string) error {
 	})
 }
 
-// Get reads a member's value from the local view. Numeric values, which the daemon and C programs can
-// set, are returned in decimal. Except for tags, values can arrive after the member's [EventUp].
+// Get reads a member's value from the local view. Numbers are returned in decimal.
+// Except for tags, values can arrive after the member's [EventUp].
 func (n *Node) Get(member, name string) ([]byte, bool) { return n.get(n.writerID(member), name) }
 
 func (n *Node) writerID(member string) C.uint64_t {

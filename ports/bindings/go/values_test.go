@@ -45,3 +45,11 @@ func TestLeaveReportsUndeliveredValues(t *testing.T) {
 	wantErr(t, b.Set("k", nil), nil)
 	wantErr(t, b.Leave(ctx), ErrUndelivered)
 }
+
+func TestNumberIsReadInDecimal(t *testing.T) {
+	t.Parallel()
+	a := start(t, Config{Name: "a"})
+	wantErr(t, a.SetNumber("load", -7), nil)
+	value, _ := a.Get("a", "load")
+	wantEqual(t, string(value), "-7")
+}
