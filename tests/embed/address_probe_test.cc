@@ -197,9 +197,26 @@ TEST_P(ProbingPair, SimultaneousStartWithoutGossipSoonHasOneOwner)
     EXPECT_EQ(lower.Count(SL_EVENT_VIP_ACQUIRED, lower.name), 2u);
 }
 
-TEST_P(ProbingPair, OwnerWithHigherMacStopsAndOtherAnnouncesAgain)
+TEST_P(ProbingPair, OwnerThatWasNeverElectedStopsAndOtherAnnouncesAgain)
 {
     HealPartitionExceptGossip();
+    EXPECT_TRUE(network.Until([&] { return !e.Serves(); }, 2800));
+    EXPECT_EQ(Run(5000), 0u);
+    EXPECT_EQ(d.Count(SL_EVENT_VIP_ACQUIRED, "d"), 2u);
+    EXPECT_EQ(d.Count(SL_EVENT_VIP_RELEASED, "d"), 0u);
+}
+
+TEST_P(ProbingPair, OwnerWithHigherMacStopsAndOtherAnnouncesAgain)
+{
+    d.config.voters = e.config.voters = List(1, "abd");
+    d.Start({&d, &e});
+    Until([&] { return d.Serves(); });
+    Isolate(e);
+    e.is_unplugged = true;
+    e.Start({&d, &e});
+    network.Run(7000);
+    ASSERT_TRUE(d.Serves() && e.Serves());
+    e.is_unplugged = false;
     EXPECT_TRUE(network.Until([&] { return !higher.Serves(); }, 2000));
     EXPECT_EQ(Run(5000), 0u);
     EXPECT_EQ(lower.Count(SL_EVENT_VIP_ACQUIRED, lower.name), 2u);
@@ -237,6 +254,30 @@ TEST_P(ProbingPair, ForeignHostCannotStopOrBlockCandidateWithMajority)
     EXPECT_EQ(d.Report().other_mac, a.mac);
     SetBlocker(d, SL_OWNER_CHECK_FAILED, true);
     EXPECT_LT(Until([&] { return e.Serves(); }), 30u);
+}
+
+TEST_P(ProbingPair, ForeignHostDoesNotStopOwnerWhoseStandbyLeavesOrCrashes)
+{
+    AddForeignHost();
+    FormPair();
+    ASSERT_EQ(sl_node_leave(e.node, network.now_ns), 0);
+    EXPECT_EQ(Run(6000), 0u);
+    e.Kill();
+    e.Start({&d, &e});
+    EXPECT_EQ(Run(6000), 0u);
+    e.Kill();
+    EXPECT_EQ(Run(6000), 0u);
+    EXPECT_EQ(d.Report().other_mac, a.mac);
+}
+
+TEST_P(ProbingPair, ForeignHostDoesNotStopSuccessorOfOwnerThatLeft)
+{
+    AddForeignHost();
+    FormPair();
+    Run(3000);
+    ASSERT_EQ(sl_node_leave(d.node, network.now_ns), 0);
+    Until([&] { return e.Serves(); });
+    EXPECT_EQ(Run(6000), 0u);
 }
 
 TEST_P(ProbingPair, ImpairedOwnerMakesWayForStandbyThatItOnlyHears)

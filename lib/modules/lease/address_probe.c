@@ -173,7 +173,12 @@ bool sl_address_probe_must_stop(const struct sl_lease *lease, const struct sl_gr
     const bool is_new = lease->now_ns - group->report.since_ns < NEW_OWNER_NS;
     const uint32_t limit = (is_new ? ANSWERS_TO_STOP_NEW : ANSWERS_TO_STOP_ESTABLISHED) +
                            (p->answer.own_mac < p->answer.mac ? ANSWERS_FOR_LOWER_MAC : 0);
-    const bool has_lost_conflict = p->answer.mac != 0 && p->answers >= limit;
+    /*
+     * An elected owner that is one of two voters has kept its own vote ever since. Whoever answers
+     * is therefore either not a candidate, or one that was not elected and will stop.
+     */
+    const bool has_precedence = group->was_elected && lease->is_voter && lease->voter_count == 2;
+    const bool has_lost_conflict = !has_precedence && p->answer.mac != 0 && p->answers >= limit;
     /*
      * An impaired owner still answers ARP, which would keep a working standby waiting. It makes way
      * only for a fault that arose while it served, so that a shared fault moves the group once.
