@@ -100,6 +100,18 @@ TEST_P(ProbingPair, BlockedStandbyTakesOverOnceOwnerStopsAnswering)
     EXPECT_LT(Until([&] { return e.Serves(); }), 800u);
 }
 
+TEST_P(ProbingPair, BlockedStandbyToleratesSeveralLostProbes)
+{
+    CutGossip();
+    for (int i = 0; i < 2; i++) {
+        e.probes = 0;
+        e.is_unplugged = true;
+        Until([&] { return e.probes == 5; });
+        e.is_unplugged = false;
+        EXPECT_EQ(Run(1000), 0u);
+    }
+}
+
 TEST_P(ProbingPair, ProbesDoNotDelayTakeoverFromHungOwner)
 {
     FormPair();

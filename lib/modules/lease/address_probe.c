@@ -13,6 +13,8 @@
 #define IDLE_INTERVAL_NS  (4 * SL_SECOND_NS)
 /* Consecutive unanswered probes after which the addresses are free (RFC 5227's PROBE_NUM). */
 #define MISSES_TO_FREE    3
+/* The same once a host has answered, so that packet loss does not displace a working owner. */
+#define MISSES_TO_FORGET  6
 /* Answers after which a host is reported. The first may be a late packet of the previous owner. */
 #define ANSWERS_TO_REPORT 2
 
@@ -89,7 +91,7 @@ static void handle_miss(struct sl_engine *e, struct sl_group *group)
     /* The other owner has stopped, but clients may still have its MAC address. */
     if (p->answers > 0 && p->misses == 0 && p->may_have_unseen_owner)
         sl_group_announce(e, group);
-    if (++p->misses < MISSES_TO_FREE)
+    if (++p->misses < (p->answers > 0 ? MISSES_TO_FORGET : MISSES_TO_FREE))
         return;
     p->answers = 0;
     publish_other_mac(group, 0);
@@ -137,7 +139,7 @@ static uint64_t interval_ns(const struct sl_group *group)
 {
     const struct sl_address_probe *p = &group->probe;
     if (p->answers > 0)
-        return INTERVAL_NS;
+        return p->misses > 0 ? INTERVAL_NS / 2 : INTERVAL_NS;
     if (group->state == SL_GROUP_OWNER)
         return p->may_have_unseen_owner ? INTERVAL_NS : IDLE_INTERVAL_NS;
     return p->misses < MISSES_TO_FREE ? 0 : INTERVAL_NS;
