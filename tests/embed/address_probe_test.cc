@@ -185,6 +185,15 @@ TEST_P(ProbingPair, NodeWithWrongKeyServesOnlyAfterOwnerDies)
     Until([&] { return e.Serves(); });
 }
 
+TEST_P(ProbingPair, NodeThatHasNotJoinedReportsSilentVoterInsteadOfItself)
+{
+    const char *settings[] = {"join.bootstrap=no", nullptr};
+    d.options.settings = settings;
+    d.Start({&d, &e});
+    Until([&] { return AlarmText(d.node, "voter-unreachable") != ""; });
+    EXPECT_EQ(AlarmText(d.node, "voter-unreachable"), "voter 'e' is not responding");
+}
+
 TEST_P(ProbingPair, OwnerThatNeverJoinedKeepsVipAndReportsSeedWithWrongKey)
 {
     const std::string other_key = "AES-128-GCM " + std::string(64, '2') + "\n";

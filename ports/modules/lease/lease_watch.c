@@ -106,6 +106,8 @@ static void report_no_quorum(const struct snapshot *snapshot)
 static void report_unreachable_voter(const struct snapshot *snapshot)
 {
     struct sl_lease_watch *watch = &snapshot->monitor->lease;
+    /* A node does not vote until it has joined, which has its own alarm. */
+    const uint64_t self_id = sl_engine_self_id(snapshot->monitor->reader.engine);
     uint64_t silent_id = 0;
     bool is_requesting = false;
     for (uint32_t i = 0; i < snapshot->group_count; i++)
@@ -113,7 +115,8 @@ static void report_unreachable_voter(const struct snapshot *snapshot)
                          snapshot->groups[i].reason == SL_OWNER_ADDRESS_IN_USE;
     for (uint32_t i = snapshot->voter_count; i-- > 0;) {
         if (track_time_since_change_ns(snapshot, &watch->replies[i],
-                                       snapshot->voters[i].last_reply_ns) >= TIMEOUT_NS)
+                                       snapshot->voters[i].last_reply_ns) >= TIMEOUT_NS &&
+            snapshot->voters[i].id != self_id)
             silent_id = snapshot->voters[i].id;
     }
     if (track_time_since_change_ns(snapshot, &watch->is_requesting, is_requesting) < TIMEOUT_NS ||
@@ -121,8 +124,8 @@ static void report_unreachable_voter(const struct snapshot *snapshot)
         sl_alarms_clear(snapshot->alarms, SL_ALARM_VOTER_UNREACHABLE, "");
     else
         sl_alarms_raise(snapshot->alarms, SL_ALARM_VOTER_UNREACHABLE, "", 0,
-                        "check that the voter is running and has failover.voters set; a VIP group "
-                        "has an owner only while a majority of the voters respond",
+                        "check that the voter is running and has failover.voters set; a group that "
+                        "requires a quorum has an owner only while most voters respond",
                         "voter '%s' is not responding", voter_name(snapshot, silent_id).text);
 }
 
