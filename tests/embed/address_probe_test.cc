@@ -185,6 +185,21 @@ TEST_P(ProbingPair, NodeWithWrongKeyServesOnlyAfterOwnerDies)
     Until([&] { return e.Serves(); });
 }
 
+TEST_P(ProbingPair, LoneNodeWithExpiredCertificateServesWithoutJoining)
+{
+    const char *settings[] = {"join.bootstrap=no", nullptr};
+    for (Member *member : {&d, &e}) {
+        member->credentials = Credentials(member->name, (uint8_t)member->name[0], 1799990000, 20);
+        member->credentials.ApplyTo(member->options);
+        member->options.keys = KEYS;
+    }
+    d.options.settings = settings;
+    d.Start({&d, &e});
+    EXPECT_LT(Until([&] { return d.Serves(); }), 4500u);
+    e.Start({&e});
+    EXPECT_EQ(Until([&] { return d.Sees(e) && e.Sees(d) && d.Reason() == "majority"; }), 0u);
+}
+
 TEST_P(ProbingPair, NodeThatHasNotJoinedReportsSilentVoterInsteadOfItself)
 {
     const char *settings[] = {"join.bootstrap=no", nullptr};

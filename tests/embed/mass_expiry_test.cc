@@ -108,6 +108,18 @@ TEST_P(MassExpiry, NodeThatStartsWithOnlyExpiredCertificateIsNeverUp)
     EXPECT_EQ(At(3).Count(SL_EVENT_MEMBER_UP, "n3"), 0u);
 }
 
+TEST_P(MassExpiry, ExpiredNodeThatStartsIsolatedIsExcludedOnceItJoins)
+{
+    Certify(3, 1);
+    Form(2, {1});
+    for (int number : {1, 2})
+        network.blocked_links.insert({&At(3), &At(number)});
+    Restart(3);
+    network.blocked_links.clear();
+    network.Run(15000);
+    ExpectUp("12");
+}
+
 TEST_P(MassExpiry, ClusterStartsBeforeItsClocksAreSet)
 {
     for (int number : {1, 2, 3}) {

@@ -24,6 +24,9 @@
  */
 #define STARTUP_S 600
 
+/* Seconds that a starting node waits for any reply. It cannot serve a VIP sooner in any case. */
+#define FIRST_REPLY_S 3
+
 static uint64_t wall_s(const struct sl_engine *e)
 {
     return sl_engine_wall_us(e) / SL_SECOND_US;
@@ -192,13 +195,24 @@ static bool is_excluded_by_peers(const struct sl_cert_expiry *expiry)
            (expiry->history == SL_CERT_HISTORY_NONE && expiry->has_witness);
 }
 
+/*
+ * Return true if this node must wait for its join to learn whether it is excluded. One that no
+ * member answers may be the only survivor, so it stays in service until it learns otherwise.
+ */
+static bool awaits_own_history(const struct sl_engine *e)
+{
+    const bool is_alone = (e->join_state == SL_JOIN_IDLE || e->join_state == SL_JOIN_DISCOVER) &&
+                          wall_s(e) >= e->member->wall_s + FIRST_REPLY_S;
+    return e->phase < SL_PHASE_MEMBER && e->is_expired[e->self_slot] && !is_alone;
+}
+
 /* Reconstruct whether a member is in service, if its certificate expired before this node started.
  */
 static bool was_kept_in_service(const struct sl_engine *e, uint32_t slot,
                                 const struct sl_certificate *certificate)
 {
     const struct sl_cert_expiry *expiry = &e->member->cert_expiry;
-    if (slot == e->self_slot && (e->phase < SL_PHASE_MEMBER || is_excluded_by_peers(expiry)))
+    if (slot == e->self_slot && (awaits_own_history(e) || is_excluded_by_peers(expiry)))
         return false;
     return expiry->status.is_mass_expiry && !predates_mass_expiry(expiry, certificate) &&
            !sl_member_has_field(e, slot, SL_FIELD_EXPIRED);
