@@ -68,9 +68,12 @@ class Prometheus(unittest.TestCase):
             wait_for(expression, lambda promql=expression: query(promql))
 
     def test_table_series_name_owner_and_standby(self):
-        wait_for("n1 owns the table", lambda: query('starling_table_has_owner{table="sessions", owner="n1"} == 1'))
-        wait_for("n2 has a copy", lambda: query('starling_table_standby_verified{table="sessions", standby="n2"} == 1'))
-        cluster.starling("kv", "set", "--table", "sessions", "client", "backend")
+        def write_on_owner():
+            owners = query('starling_table_has_owner{table="sessions"} == 1')
+            return owners and cluster.ask(owners[0]["metric"]["owner"], "set", table="sessions", key="client", value="backend") == []
+
+        cluster.wait_for("n1", "the owner accepts a key", write_on_owner)
+        wait_for("the standby has a copy", lambda: query('starling_table_standby_verified{table="sessions"} == 1'))
         wait_for("the key counts", lambda: query("starling_table_keys / starling_table_max_keys == 0.01"))
         cluster.processes["n2"].kill()
         wait_for("the alert is pending", lambda: query('ALERTS{alertname="StarlingStandbyBehind", standby="n2"}'))
