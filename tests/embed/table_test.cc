@@ -366,6 +366,24 @@ TEST_F(Table, LeaveDeliversBacklog)
     EXPECT_EQ(Status(e).keys, 1000u);
 }
 
+/* A standby that is behind and already has the votes takes over in the step that verifies it. */
+TEST_F(Table, SuccessorAcknowledgesBacklogBeforeItTakesOver)
+{
+    const char *const settings[] = {"state_bandwidth_limit=50KB", nullptr};
+    d.options.settings = e.options.settings = settings;
+    d.config.lease_duration_ns = e.config.lease_duration_ns = SL_OWNER_LEASE_NS_MAX;
+    Form();
+    Until([&] { return IsVerified(e); });
+    Run(750); /* the standby then learns of the backlog only after it has requested the votes */
+    Fill(d, 0, 1000, std::string(45, 'v'));
+    Run(750);
+    network.filter = [&](const sl_endpoint &, const std::vector<uint8_t> &frame) {
+        network.now_ns += frame.size() > 200 ? 6 * MS : 0; /* make the lease's timer overdue */
+        return true;
+    };
+    EXPECT_EQ(CountLostAtLeave(d), 0u);
+}
+
 TEST_F(Table, LeaveReportsChangesThatNoStandbyHas)
 {
     FormPair();

@@ -93,6 +93,12 @@ static void send_follow(struct sl_engine *e, struct sl_table *table, uint8_t fla
     sl_log_tx_flush(e, &tx);
 }
 
+void sl_standby_flush_ack(struct sl_engine *e, struct sl_table *table)
+{
+    if (table->acknowledge_ns != 0)
+        send_follow(e, table, 0);
+}
+
 static void send_request(struct sl_engine *e, struct sl_table *table)
 {
     struct sl_pass *pass = &table->pass;

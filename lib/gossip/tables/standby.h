@@ -13,6 +13,9 @@ void sl_standby_attach(struct sl_engine *e, struct sl_table *table, uint64_t sou
 void sl_standby_handle_range(struct sl_engine *e, struct sl_table *table,
                              const struct sl_table_range *range);
 
+/* Send a delayed acknowledgment now. A source that is leaving waits for it. */
+void sl_standby_flush_ack(struct sl_engine *e, struct sl_table *table);
+
 /* Do the work that is due, and arm the table's timer for more. */
 void sl_standby_run(struct sl_engine *e, struct sl_table *table);
 

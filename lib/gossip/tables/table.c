@@ -186,6 +186,7 @@ void sl_table_open(struct sl_engine *e, struct sl_table *table, enum sl_takeover
         sl_table_publish(&status->unverified_keys, table->contents.store.totals.live_count);
         sl_table_publish(&status->unverified_terms, status->unverified_terms + 1);
     }
+    sl_standby_flush_ack(e, table);
     sl_table_seal(e, table);
     table->rank.version = SL_MAX(table->rank.version, table->rank.epoch);
     table->pending_epoch = sl_table_next_version(e, table);
@@ -259,7 +260,10 @@ uint64_t sl_tables_count_unconfirmed(const struct sl_engine *e)
     for (uint32_t i = 0; e->tables != NULL && i < e->tables->count; i++) {
         const struct sl_table *table = &e->tables->all[i];
         const struct sl_order *order = &table->contents.order;
-        uint32_t slot = sl_order_seek(order, &table->contents.log, table->status.acknowledged);
+        uint64_t acknowledged = 0;
+        for (uint32_t k = 0; k < table->candidate_count; k++)
+            acknowledged = SL_MAX(acknowledged, table->followers[k].acknowledged);
+        uint32_t slot = sl_order_seek(order, &table->contents.log, acknowledged);
         for (; table->role >= SL_TABLE_SEALING && slot != SL_SLOT_NONE; count++)
             slot = sl_order_next(order, slot);
     }

@@ -58,7 +58,7 @@ void sl_table_handle_timer(struct sl_engine *e, uint32_t index);
 /* Return false if the LOG frame is not about tables. */
 bool sl_tables_handle_frame(struct sl_engine *e, const struct sl_input *input);
 
-/* Count the entries that this node is the source of, and that a standby has not acknowledged. */
+/* Count the entries that this node is the source of, and that no standby has acknowledged. */
 uint64_t sl_tables_count_unconfirmed(const struct sl_engine *e);
 
 /* Return true if more remains to be reclaimed. */
