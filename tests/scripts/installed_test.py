@@ -10,6 +10,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -58,10 +59,10 @@ class Installed(unittest.TestCase):
         run(*compiler, *WARNINGS, *self.flags("--cflags"), EXAMPLES / name, "-o", out, *libraries)
         return out
 
-    def start(self, program, name, address, *seed):
-        process = subprocess.Popen(["stdbuf", "-oL", program, name, address, *seed], text=True,
+    def start(self, program, *arguments, **variables):
+        process = subprocess.Popen(["stdbuf", "-oL", program, *arguments], text=True,
                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                                   env=dict(os.environ, LD_LIBRARY_PATH=str(self.libraries)))
+                                   env=dict(os.environ, LD_LIBRARY_PATH=str(self.libraries), **variables))
         self.addCleanup(process.stdin.close)
         self.addCleanup(process.stdout.close)
         self.addCleanup(process.wait)
@@ -71,7 +72,7 @@ class Installed(unittest.TestCase):
     def await_line(self, process, pattern):
         for line in process.stdout:
             if re.search(pattern, line):
-                return
+                return line
         self.fail(f"it ended without a line like {pattern}")
 
     def test_udp_members_detect_join_and_failure(self):
@@ -123,6 +124,32 @@ class Installed(unittest.TestCase):
         writer.wait()
         latecomer = self.start(program, "node3", "127.74.5.3:7947", self.keys, "127.74.5.2")
         self.await_line(latecomer, "stored .*100000 bytes")
+
+    def await_table(self, web, condition):
+        """Polls starling-web for the first table, as the page does."""
+        deadline = time.monotonic() + 60
+        while time.monotonic() < deadline:
+            reply = subprocess.run(["curl", "-sf", "--unix-socket", web, "http://localhost/v1/vip"], capture_output=True, check=False)
+            if reply.returncode == 0 and condition(json.loads(reply.stdout)["tables"][0]):
+                return
+            time.sleep(0.1)
+        self.fail(f"unexpected reply: {reply}")
+
+    def test_go_standby_continues_with_every_acknowledged_key_and_the_web_ui_shows_it(self):
+        program, control, web = self.top / "failover", self.top / "node2.sock", self.top / "web.sock"
+        self.with_go("scripts/examples/go", "go", "build", "-o", program, "./failover")
+        active = self.start(program, "node1", "127.74.6.1:7947", self.keys, STARLING_SOCKET="")
+        self.await_line(active, "active with 0")
+        standby = self.start(program, "node2", "127.74.6.2:7947", self.keys, "127.74.6.1", STARLING_SOCKET=control)
+        self.start(f"{BUILD}/starling-web", "--socket", control, "--listen", web)
+        output = "".join(self.await_line(active, "acknowledged") for _ in range(5))
+        self.await_table(web, lambda table: (table["owner"], table["standbys"][0]["state"]) == ("node1", "verified"))
+        active.kill()
+        acknowledged = set(re.findall(r"acknowledged (\S+)", output + active.stdout.read()))
+        self.await_line(standby, "active with")
+        self.await_table(web, lambda table: table["owner"] == "node2" and table["keys"] > len(acknowledged))
+        listed = run(f"{BUILD}/starling", "--socket", control, "kv", "list", "--table", "sessions")
+        self.assertEqual(set(), acknowledged - set(listed.split()))
 
     def test_go_guide_quotes_its_example(self):
         example = (ROOT / "scripts/examples/go/failover/main.go").read_text()

@@ -35,7 +35,7 @@ test('standard-files', find_program('python3'),
 test('dissector', find_program('python3'), args: files('dissector_test.py'), suite: 'tools', timeout: 120)
 test('examples', find_program('python3'), args: files('examples_test.py'), suite: 'scripts')
 test('installed', find_program('python3'), args: [files('installed_test.py'), meson.project_build_root()], suite: ['tools', 'compiles'],
-  depends: libraries, timeout: 400)
+  depends: [libraries, starling_cli, starling_web], timeout: 400)
 test('subproject', find_program('python3'), args: files('subproject_test.py'), suite: ['tools', 'compiles'])
 test('abi-growth', find_program('python3'), args: [files('abi_growth_test.py'), meson.project_build_root()], suite: ['tools', 'compiles'],
   depends: libraries, timeout: 300)

@@ -52,6 +52,8 @@ func main() {
 	pair := []string{"node1", "node2"}
 	node := must(starling.Start(starling.Config{
 		Cluster: "failover", Name: os.Args[1], Listen: os.Args[2], KeyFile: os.Args[3], Seeds: os.Args[4:],
+		ControlSocket: os.Getenv("STARLING_SOCKET"), // for starling and starling-web
+
 		Voters: pair,
 		Groups: []starling.GroupConfig{{Name: "gateway", Candidates: pair, QuorumOptional: true, Table: "sessions"}},
 	}))
