@@ -153,9 +153,12 @@ func TestAcknowledgedWritesSurviveCrashAndReachSubscriber(t *testing.T) {
 	wantErr(t, term.Sync(short), context.DeadlineExceeded)
 }
 
-func TestClosingOwnersDeliverTheirBacklog(t *testing.T) {
-	limit := func(c *Config) { c.Settings = map[string]string{"state_bandwidth_limit": "100KB"} }
-	from, to, voter := startFailover(t, "t", limit)
+func TestClosingOwnersDeliverTheirBacklogWithSigning(t *testing.T) {
+	configure := func(c *Config) {
+		c.Settings = map[string]string{"state_bandwidth_limit": "100KB"}
+		c.NodeKey = []byte("starling node key 1\nprivate " + strings.Repeat(c.Name, 64) + "\n")
+	}
+	from, to, voter := startFailover(t, "t", configure)
 	for round := 1; round <= 2; round++ {
 		term := own(t, from)
 		wantErr(t, term.Sync(ctx), nil)
@@ -167,7 +170,7 @@ func TestClosingOwnersDeliverTheirBacklog(t *testing.T) {
 		wantEqual(t, to.Status().UnverifiedTerms, 0)
 
 		config := failover(from.node.name, "t")
-		limit(&config)
+		configure(&config)
 		restarted := start(t, config, voter.node)
 		await(restarted, EventUp, to.node.name)
 		from, to = to, group(t, restarted)
