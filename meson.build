@@ -115,6 +115,7 @@ web_service = configure_file(input: 'scripts/packaging/systemd/starling-web.serv
 bind_service = configure_file(input: 'scripts/packaging/systemd/starling-bind@.service.in', output: 'starling-bind@.service',
   configuration: {'libexecdir': get_option('prefix') / get_option('libexecdir')},
   install_dir: get_option('prefix') / 'lib' / 'systemd' / 'system')
+install_data('scripts/packaging/systemd/starling.sysusers', rename: 'starling.conf', install_dir: get_option('prefix') / 'lib' / 'sysusers.d')
 install_data('scripts/packaging/systemd/starling-bind', install_dir: get_option('libexecdir') / 'starling', install_mode: 'rwxr-xr-x')
 install_data('scripts/packaging/prometheus/alerts.yml', 'scripts/packaging/prometheus/dashboard.json',
   install_dir: get_option('datadir') / 'starling' / 'prometheus')

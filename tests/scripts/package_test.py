@@ -211,6 +211,13 @@ class Package(unittest.TestCase):
         self.commit("7.0.0")
         self.assertIn("placeholder addresses remain in docs/new.md;", self.refusal())
 
+    @unittest.skipUnless(shutil.which("systemd-sysusers") and os.geteuid() == 0, "needs systemd-sysusers and root")
+    def test_sysusers_file_creates_daemon_user_and_read_group(self):
+        (self.out / "etc").mkdir()
+        self.output("systemd-sysusers", f"--root={self.out}", ROOT / "scripts/packaging/systemd/starling.sysusers")
+        self.assertRegex((self.out / "etc/passwd").read_text(), r"(?m)^starling:.*/nologin$")
+        self.assertRegex((self.out / "etc/group").read_text(), r"(?m)^starling-read:x:\d+:$")
+
     def test_workflows_pin_actions_by_commit(self):
         for workflow in (ROOT / ".github/workflows").glob("*.yml"):
             self.assertNotRegex(workflow.read_text(), r"uses: \S+@(?![0-9a-f]{40}\b)")
@@ -235,12 +242,14 @@ class Upgrade(unittest.TestCase):
         (root / "old/starlingd").symlink_to("/bin/cat")
         (root / "starlingd").write_text(f"#!/bin/sh\n{check}\n")
         (root / "starlingd").chmod(0o755)
+        (root / "systemd-sysusers").write_text(f'#!/bin/sh\necho "$@" >{root}/accounts\n')
+        (root / "systemd-sysusers").chmod(0o755)
         (root / "unit").write_text(f"ExecStart=/usr/sbin/starlingd -c default\n# drop-in\nExecStart=\nExecStart={command}\n")
         script = (ROOT / "scripts/packaging/debian/starling.postinst").read_text().replace("/run/systemd/system", f"{root}/units")
         script = script.replace("#DEBHELPER#", "echo restart")
         with subprocess.Popen([root / "old/starlingd", "-", "forged"], stdin=subprocess.PIPE, stderr=subprocess.DEVNULL) as daemon:
             pid = daemon.pid if is_running else 0
-            fakes = f"PATH={root}:$PATH; getent() {{ :; }}; groupadd() {{ :; }};\n"
+            fakes = f"PATH={root}:$PATH\n"
             fakes += f"systemctl() {{ if [ $1 = cat ]; then cat {root}/unit; else echo {pid}; fi; }}\n"
             result = subprocess.run(["sh", "-c", fakes + script, "postinst", action, "1.0.0-1"], text=True,
                                     capture_output=True, env=env)
@@ -254,6 +263,9 @@ class Upgrade(unittest.TestCase):
         result = self.run_postinst(check='printf "<%s>" "$@" >&2; exit 2')
         self.assertEqual(1, result.returncode)
         self.assertIn("<--check><-c><my file>", result.stderr)
+
+    def test_accounts_are_created_before_configuration_is_checked(self):
+        self.assertEqual("starling.conf\nrestart\n", self.run_postinst(check='cat "${0%/*}/accounts"').stdout)
 
     def test_arguments_of_running_daemon_are_ignored(self):
         self.assertNotIn("forged", self.run_postinst(check='echo "$@"').stdout)
