@@ -122,6 +122,8 @@ install_data('scripts/packaging/prometheus/alerts.yml', 'scripts/packaging/prome
 install_data('ports/programs/cli/starling.yang', install_dir: get_option('datadir') / 'yang' / 'modules' / 'starling')
 install_data('scripts/packaging/wireshark/starling.lua', install_dir: get_option('datadir') / 'starling')
 install_data('scripts/packaging/starlingd.conf.example', install_dir: get_option('datadir') / 'doc' / 'starling')
+summary({'web_ui': has_live_page, 'xdp': dump_xdp != ['true'], 'ipsec_mb': dep_ipsec_mb.found(), 'memberlist': go.found()},
+  section: 'Optional features', bool_yn: true)
 if get_option('tests')
   subdir('tests')
 endif
