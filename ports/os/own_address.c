@@ -83,8 +83,7 @@ struct sl_address_list sl_own_address_list(bool is_v6)
     return listing.list;
 }
 
-/* Return false for an unspecified, loopback, or link-local address. */
-static bool is_routable(const struct sl_own_address *a, bool is_v6)
+bool sl_own_address_is_routable(const struct sl_own_address *a, bool is_v6)
 {
     static const uint8_t loopback[16] = {[15] = 1}, none[16];
     if (!is_v6)
@@ -158,7 +157,7 @@ static struct sl_own_address query_route_source(const char *interface, bool is_v
     if (connect(fd, &to.any, to_bytes) == 0 && getsockname(fd, &own.any, &bytes) == 0)
         found = address_from_sockaddr(&own.any);
     close(fd);
-    found.set = found.set && is_routable(&found, is_v6);
+    found.set = found.set && sl_own_address_is_routable(&found, is_v6);
     return found;
 }
 
@@ -249,8 +248,8 @@ static struct sl_own_address find_nth_address(const char *interface, bool is_v6,
             (interface[0] != '\0' && strcmp(entry->ifr_name, interface) != 0))
             continue;
         found = list.all[i].address;
-        found.set =
-            is_routable(&found, is_v6) && can_bind(interface, is_v6, found.ip) && skipped-- == 0;
+        found.set = sl_own_address_is_routable(&found, is_v6) &&
+                    can_bind(interface, is_v6, found.ip) && skipped-- == 0;
     }
     free(list.all);
     if (is_v6 && found.set)

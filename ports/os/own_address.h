@@ -64,6 +64,9 @@ enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const 
  */
 bool sl_own_address_find_interface(const char *wanted, bool is_v6, const uint8_t *ip, char *name);
 
+/* Return false for an unspecified, loopback, or link-local address. */
+bool sl_own_address_is_routable(const struct sl_own_address *a, bool is_v6);
+
 struct sl_listed_address {
     struct sl_own_address address;
     struct ifaddrmsg about;

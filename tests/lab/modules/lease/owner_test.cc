@@ -488,6 +488,26 @@ TEST_F(VipFailover, OwnerThatLosesItsOwnAddressReleasesVip)
     EXPECT_TRUE(serves(1));
 }
 
+TEST_F(VipFailover, AddressOnVipInterfaceKeepsNodeEligibleWithoutGossipAddress)
+{
+    on(1, "ip link add clients up type veth peer name switch");
+    on(1, "ip link set switch up");
+    on(1, "ip address add 10.78.0.1/24 dev clients");
+    group = "[failover]\nvoters = n1\n[vip plain]\nrequire_quorum = no\ncandidates = n1\n"
+            "[vip vip]\nrequire_quorum = no\ncandidates = n1\naddress = 10.78.0.100/32\n";
+    add_node("udp", "interface = clients\n");
+    Node &node = *cluster[0];
+    ASSERT_TRUE(node.await_output({"vip"}, "active"));
+    on(1, "ip address flush dev eth0 scope global");
+    ASSERT_TRUE(node.await_output({"vip"}, "no-own-address")) << "group 'plain' has no interface";
+    EXPECT_TRUE(node.await_output({"vip"}, "active"));
+    on(1, "ip address add 169.254.0.1/16 dev clients");
+    on(1, "ip address del 10.78.0.1/24 dev clients");
+    EXPECT_TRUE(await("the node releases the VIP", [&] { return !has_address(1); }));
+    on(1, "ip address add 10.78.0.1/24 dev clients");
+    EXPECT_TRUE(await("the node takes the VIP", [&] { return has_address(1); }));
+}
+
 TEST_F(VipFailover, OwnerHandsOverIfUnmanagedVipIsRemoved)
 {
     for (int host : {1, 2}) {
