@@ -484,8 +484,10 @@ TEST_F(VipFailover, OwnerThatLosesItsOwnAddressReleasesVip)
     ASSERT_TRUE(serves(1));
     on(1, "ip address flush dev eth0 scope global");
     EXPECT_TRUE(cluster[0]->await_output({"vip"}, "no-own-address"));
+    EXPECT_EQ(cluster[0]->run_cli({"health", "--check"})->wait_exit(), 1);
     on(1, "ip address add 10.77.0.1/24 dev eth0");
     EXPECT_TRUE(serves(1));
+    EXPECT_TRUE(cluster[0]->await_output({"health", "--check"}, "serving"));
 }
 
 TEST_F(VipFailover, AddressOnVipInterfaceKeepsNodeEligibleWithoutGossipAddress)
