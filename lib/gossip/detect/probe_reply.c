@@ -107,6 +107,8 @@ static void update_path_estimates(struct sl_engine *e, const struct sl_probe *pr
     }
     sl_round_trip_update_loss(trip, lost, 0);
     sl_engine_publish_path_stats(e);
+    if (acked_try == 0)
+        sl_pmtu_verify_path(e, sl_pmtu_zone_index(e, probe->slot));
     if (probe->first_bytes > SL_FRAME_BYTES_MIN)
         update_pmtu(e, probe, acked_try);
 }

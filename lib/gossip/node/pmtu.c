@@ -24,6 +24,11 @@ static bool is_black_hole_confirmed(const struct sl_pmtu *pmtu)
     return pmtu->confirmations == CONFIRMATIONS_MIN;
 }
 
+static bool awaits_confirmation(const struct sl_pmtu *pmtu)
+{
+    return pmtu->is_path_verified && !is_black_hole_confirmed(pmtu);
+}
+
 static void set_zone_pmtu(struct sl_engine *e, uint32_t zone, uint32_t bytes)
 {
     uint32_t min = e->config.frame_bytes;
@@ -83,6 +88,11 @@ void sl_pmtu_record_delivery(struct sl_engine *e, uint32_t zone, uint32_t bytes)
     pmtu->needs_test = false;
 }
 
+void sl_pmtu_verify_path(struct sl_engine *e, uint32_t zone)
+{
+    e->pmtu[zone].is_path_verified = true;
+}
+
 void sl_pmtu_request_test(struct sl_engine *e, uint32_t zone)
 {
     struct sl_pmtu *pmtu = &e->pmtu[zone];
@@ -98,6 +108,7 @@ void sl_pmtu_record_large_loss(struct sl_engine *e, uint32_t zone)
         return;
     pmtu->long_lost = 0;
     pmtu->needs_test = false;
+    pmtu->is_path_verified = false;
     pmtu->search_max_bytes = pmtu->bytes;
     pmtu->test_ns = e->now_ns + sl_engine_jitter(e, TEST_NS_MIN);
     set_zone_pmtu(e, zone, SL_FRAME_BYTES_MIN);
@@ -107,7 +118,7 @@ void sl_pmtu_record_large_loss(struct sl_engine *e, uint32_t zone)
 void sl_pmtu_confirm_black_hole(struct sl_engine *e, uint32_t zone, uint32_t bytes)
 {
     struct sl_pmtu *pmtu = &e->pmtu[zone];
-    if (bytes <= pmtu->bytes || is_black_hole_confirmed(pmtu))
+    if (bytes <= pmtu->bytes || !awaits_confirmation(pmtu))
         return;
     pmtu->confirmations++;
     if (is_black_hole_confirmed(pmtu))
@@ -118,7 +129,7 @@ uint32_t sl_pmtu_test_bytes(struct sl_engine *e, uint32_t zone)
 {
     struct sl_pmtu *pmtu = &e->pmtu[zone];
     if (e->now_ns < pmtu->test_ns)
-        return pmtu->bytes < e->config.frame_bytes && !is_black_hole_confirmed(pmtu)
+        return pmtu->bytes < e->config.frame_bytes && awaits_confirmation(pmtu)
                    ? e->config.frame_bytes
                    : 0;
     if (pmtu->bytes == e->config.frame_bytes)

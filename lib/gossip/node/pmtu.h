@@ -22,6 +22,7 @@ struct sl_pmtu {
     uint32_t search_max_bytes; /* upper bound of the search: the smallest size that was lost */
     uint32_t long_lost;        /* consecutive probes in which only the large PING was lost */
     bool needs_test;           /* a full-size test PING is needed */
+    bool is_path_verified;     /* a probe's first PING has been acknowledged since the fallback */
     uint8_t
         confirmations; /* test PINGs lost since the fallback; see sl_pmtu_confirm_black_hole() */
     uint64_t test_ns;  /* earliest time of the next padded PING */
@@ -36,6 +37,12 @@ uint32_t sl_pmtu_bytes(const struct sl_engine *e, uint32_t zone);
 uint32_t sl_pmtu_min_bytes(const struct sl_engine *e);
 /* Record that a frame of this size was delivered. */
 void sl_pmtu_record_delivery(struct sl_engine *e, uint32_t zone, uint32_t bytes);
+/*
+ * Record that a probe's first PING was acknowledged. Until then, a lost test proves nothing about
+ * its size: retries also use ECMP ports, and so pass a firewall or link that drops every first
+ * PING.
+ */
+void sl_pmtu_verify_path(struct sl_engine *e, uint32_t zone);
 /* Record that a member missed a large PING but replied to a later, small one. */
 void sl_pmtu_record_large_loss(struct sl_engine *e, uint32_t zone);
 /** Record that a test PING of `bytes` was lost although the very next, short PING got a reply. */

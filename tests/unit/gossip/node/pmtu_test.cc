@@ -26,6 +26,7 @@ class Pmtu : public ProbeFixture
         for (int i = 0; i < times; i++)
             sl_pmtu_record_large_loss(&engine(), zone);
         // Confirm the black hole, if this has caused a fallback.
+        sl_pmtu_verify_path(&engine(), zone);
         for (int i = 0; i < 16; i++)
             sl_pmtu_confirm_black_hole(&engine(), zone, MAX_BYTES);
     }
@@ -212,6 +213,27 @@ uint8_t type_of(const ClusterPacket &packet)
     sl_header header = {};
     sl_header_read(packet.bytes.data(), (uint32_t)packet.bytes.size(), &header);
     return header.type;
+}
+
+// If a firewall blocks the main port, only the replies to the ECMP copies of retries arrive.
+TEST(PmtuCluster, LossOfEveryFirstPingIsNotReportedAsBlackHole)
+{
+    Cluster cluster;
+    for (int i = 1; i <= 2; i++)
+        cluster.start(i, {1});
+    ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 30 * kS));
+    bool is_first_ping = false;
+    cluster.tap = [&](const ClusterPacket &packet) {
+        sl_header header = {};
+        sl_header_read(packet.bytes.data(), (uint32_t)packet.bytes.size(), &header);
+        is_first_ping = header.type == SL_FRAME_PING && header.probe % SL_TRIES_MAX == 0;
+    };
+    cluster.reachable = [&](int, int) { return !is_first_ping; };
+    ClusterNode &node = cluster.node(1);
+    sl_pmtu_request_test(node.engine, sl_pmtu_zone_index(node.engine, SL_SLOT_NONE));
+    cluster.run(60 * kS);
+    ASSERT_GT(node.stats().pmtu_black_holes, 0u);
+    EXPECT_EQ(node.count_events(SL_EVENT_PMTU_REDUCED), 0u);
 }
 
 // Nodes 1 to 10 in the east, 11 to 20 in the west, and between the two a path of 900 bytes.
