@@ -39,6 +39,17 @@
 static const uint32_t ANNOUNCE_MS[] = {2, 10, 100, 1000, 4000};
 #define ANNOUNCE_PAUSES SL_COUNT_OF(ANNOUNCE_MS)
 
+/* Return the index in g->links of a VIP's interface. */
+static uint8_t vip_link_index(const struct sl_vip_proc_group *g, uint32_t vip)
+{
+    return (uint8_t)(1 + g->options->uplinks.count + vip);
+}
+
+static bool adds_ipv6_vip(const struct sl_vip_proc_group *g, uint32_t vip)
+{
+    return g->options->assign && g->options->vips.all[vip].is_v6;
+}
+
 /* ---- Startup ---- */
 
 /* Reject a VIP that the host already uses, because the fence would block it. */
@@ -85,6 +96,8 @@ static void init_group(struct sl_vip_proc_child *proc, struct sl_vip_proc_group 
     for (uint32_t i = 0; i < sl_group_link_count(o); i++)
         g->links[g->link_count++] =
             sl_vip_proc_links_add(proc, sl_group_link_name(o, i), sl_group_is_fenced(o));
+    for (uint32_t i = 0; i < sl_vip_proc_vip_count(g); i++)
+        g->links[vip_link_index(g, i)]->needs_ipv6 |= adds_ipv6_vip(g, i);
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
         const struct sl_options_family *family = is_v6 ? &o->track_v6 : &o->track_v4;
         const struct sl_endpoint gateway = sl_options_make_endpoint(family->gateway, is_v6);
@@ -175,7 +188,7 @@ static bool add_or_remove_vips(const struct sl_vip_proc_child *proc, struct sl_v
             (g->serves ? sl_address_add : sl_address_remove)(proc->netlink, &addresses[i]);
         record_error(proc, g, SL_VIP_PROC_ADDRESS_REFUSED, result);
         if (result < 0)
-            g->failed_link = (uint8_t)(1 + g->options->uplinks.count + i);
+            g->failed_link = vip_link_index(g, i);
         is_added |= result > 0;
     }
     g->renew_ns = proc->now_ns + (g->options->assign ? RENEW_NS : ASSIGN_POLL_NS);
@@ -356,6 +369,13 @@ union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *
         state.problem = (uint8_t)g->links[i]->problem;
         state.error = (uint16_t)g->links[i]->error;
         state.link = (uint8_t)i;
+    }
+    for (uint32_t i = 0; i < sl_vip_proc_vip_count(g); i++) {
+        if (!adds_ipv6_vip(g, i) || !g->links[vip_link_index(g, i)]->lacks_ipv6)
+            continue;
+        state.problem = SL_VIP_PROC_IPV6_DISABLED;
+        state.error = 0;
+        state.link = vip_link_index(g, i);
     }
     if (state.problem > SL_VIP_PROC_FENCE_NOT_FIRST)
         state.blockers |= 1u << SL_OWNER_NO_FENCE;

@@ -13,7 +13,7 @@
 
 /*
  * Interval between checks of each interface. Netlink reports most changes immediately, but not BPF
- * programs attached to the tcx hook.
+ * programs attached to the tcx hook, or the disable_ipv6 sysctl.
  */
 #define POLL_INTERVAL_NS (10 * SL_VIP_PROC_TICK_NS)
 /*
@@ -109,7 +109,10 @@ static void refresh_link(struct sl_vip_proc_child *proc, struct sl_vip_proc_link
         set_link_problem(proc, link, SL_VIP_PROC_NOT_ETHERNET, 0);
     else if (may_try)
         ensure_fence_attached(proc, link);
-    link->due_ns = link->held_ns > proc->now_ns ? link->held_ns : proc->now_ns + POLL_INTERVAL_NS;
+    link->lacks_ipv6 =
+        link->needs_ipv6 && sl_address_is_ipv6_disabled(proc->netlink, link->info.index);
+    const uint64_t interval_ns = link->lacks_ipv6 ? SL_VIP_PROC_TICK_NS : POLL_INTERVAL_NS;
+    link->due_ns = link->held_ns > proc->now_ns ? link->held_ns : proc->now_ns + interval_ns;
 }
 
 static int log_link_problem(const struct sl_vip_proc_link *link)

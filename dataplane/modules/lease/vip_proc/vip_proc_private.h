@@ -23,6 +23,7 @@
 struct sl_vip_proc_link {
     struct sl_vip_link info;
     bool needs_fence, has_fence;
+    bool needs_ipv6, lacks_ipv6; /* this process adds an IPv6 VIP to it; it cannot */
     /*
      * Interface index on which this process added the clsact qdisc or enabled promote_secondaries,
      * or 0 if it did not. Used to undo the change at exit.

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include <linux/ip.h>
+#include <linux/ipv6.h>
 
 #include "lib/api/ip_address.h"
 #include "lib/base/bytes.h"
@@ -110,6 +111,27 @@ bool sl_address_promotes_secondaries(int netlink, uint32_t link)
     sl_netlink_init_request(&request, RTM_GETLINK, 0, &fixed, sizeof(fixed));
     (void)sl_netlink_transact(netlink, &request, parse_promote_secondaries, &is_enabled);
     return is_enabled;
+}
+
+static void parse_disable_ipv6(void *value, const struct nlmsghdr *message)
+{
+    const struct nlattr *families =
+        sl_netlink_find_attr(message, sizeof(struct ifinfomsg), IFLA_AF_SPEC);
+    uint32_t settings[DEVCONF_DISABLE_IPV6 + 1] = {0};
+    sl_netlink_copy_attr(
+        sl_netlink_find_nested(sl_netlink_find_nested(families, AF_INET6), IFLA_INET6_CONF),
+        settings, sizeof(settings));
+    *(bool *)value = settings[DEVCONF_DISABLE_IPV6] != 0;
+}
+
+bool sl_address_is_ipv6_disabled(int netlink, uint32_t link)
+{
+    struct sl_netlink_request request;
+    const struct ifinfomsg fixed = {.ifi_index = (int)link};
+    bool is_disabled = false;
+    sl_netlink_init_request(&request, RTM_GETLINK, 0, &fixed, sizeof(fixed));
+    (void)sl_netlink_transact(netlink, &request, parse_disable_ipv6, &is_disabled);
+    return is_disabled;
 }
 
 /* A parsed RTM_NEWADDR message. */

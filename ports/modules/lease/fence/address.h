@@ -36,6 +36,9 @@ int sl_address_set_promote_secondaries(int netlink, uint32_t link, bool enable);
 /** Return whether promote_secondaries is set on @p link; true if the query fails. */
 bool sl_address_promotes_secondaries(int netlink, uint32_t link);
 
+/** Return whether disable_ipv6 is set on @p link; false if the query fails. */
+bool sl_address_is_ipv6_disabled(int netlink, uint32_t link);
+
 /*
  * Return true if an RTM_NEWADDR message shows that another program added a secondary address in the
  * IPv4 subnet of `ours`.

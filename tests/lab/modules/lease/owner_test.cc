@@ -510,6 +510,17 @@ TEST_F(VipFailover, AddressOnVipInterfaceKeepsNodeEligibleWithoutGossipAddress)
     EXPECT_TRUE(await("the node takes the VIP", [&] { return has_address(1); }));
 }
 
+TEST_F(VipFailover, StandbyIsIneligibleWhileIpv6IsDisabled)
+{
+    on(2, "sysctl -qw net.ipv6.conf.eth0.disable_ipv6=1");
+    start("udp", "interface = eth0\n");
+    ASSERT_TRUE(cluster[1]->await_alarm("fence-failed"));
+    EXPECT_TRUE(cluster[1]->await_output({"vip"}, "no-fence"));
+    EXPECT_EQ(cluster[1]->run_cli({"health", "--check"})->wait_exit(), 1);
+    on(2, "sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0");
+    EXPECT_TRUE(moves_to(2));
+}
+
 TEST_F(VipFailover, OwnerHandsOverIfUnmanagedVipIsRemoved)
 {
     for (int host : {1, 2}) {
