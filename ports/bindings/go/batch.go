@@ -267,8 +267,6 @@ func (s *Subscription) memberName(id C.uint64_t) (string, bool) {
 	if name, ok := s.names[id]; ok || id == 0 {
 		return name, true
 	}
-	s.node.mu.Lock()
-	defer s.node.mu.Unlock()
 	name, ok := s.node.cachedName(id)
 	if ok {
 		s.names[id] = name

@@ -50,10 +50,10 @@ func goMember(m *C.struct_sl_member) Member {
 	}
 }
 
-// memberID returns the ID for a member name. The caller must hold n.mu.
+// memberID returns the ID for a member name.
 func (n *Node) memberID(name string) C.uint64_t { return C.sl_node_member_id(n.node, cString(name)) }
 
-// memberByID looks up a member. The caller must hold n.mu.
+// memberByID looks up a member.
 func (n *Node) memberByID(id C.uint64_t) (Member, bool) {
 	m := C.struct_sl_member{size_bytes: C.sizeof_struct_sl_member}
 	if !C.sl_node_member(n.node, id, &m) {
@@ -64,16 +64,12 @@ func (n *Node) memberByID(id C.uint64_t) (Member, bool) {
 
 // Member looks up a member by name. It also finds members that recently died or left.
 func (n *Node) Member(name string) (Member, bool) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
 	return n.memberByID(n.memberID(name))
 }
 
 // MemberRTT returns the smoothed round-trip time of this node's probes to a member. It reports
 // false for this node, and for a member that is not live or has not been measured yet.
 func (n *Node) MemberRTT(name string) (time.Duration, bool) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
 	m := C.struct_sl_member{size_bytes: C.sizeof_struct_sl_member}
 	C.sl_node_member(n.node, n.memberID(name), &m)
 	return time.Duration(m.rtt_ns), m.rtt_ns != 0
@@ -81,11 +77,11 @@ func (n *Node) MemberRTT(name string) (time.Duration, bool) {
 
 // LocalMember returns this node as a member, even after it is closed.
 func (n *Node) LocalMember() Member {
-	n.mu.Lock()
-	defer n.mu.Unlock()
 	if self, ok := n.memberByID(n.memberID(n.name)); ok {
 		return self
 	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
 	return n.lastSelf
 }
 
@@ -96,9 +92,7 @@ func (n *Node) Members() []Member {
 	page := [pageSize]C.struct_sl_member{{size_bytes: C.sizeof_struct_sl_member}}
 	var members []Member
 	for count := C.int(pageSize); count == pageSize; {
-		n.mu.Lock()
 		count = C.sl_node_members(n.node, page[pageSize-1].id, &page[0], pageSize)
-		n.mu.Unlock()
 		for i := range page[:count] {
 			if m := goMember(&page[i]); m.Status == StatusAlive || m.Status == StatusSuspect {
 				members = append(members, m)

@@ -14,8 +14,6 @@ import "time"
 // messages that did not fit in the channel of [Node.Messages].
 func (n *Node) Counters() map[string]uint64 {
 	first := C.struct_sl_counter{size_bytes: C.sizeof_struct_sl_counter}
-	n.mu.Lock()
-	defer n.mu.Unlock()
 	list := readAll(first, 512, func(array *C.struct_sl_counter, capacity C.uint) int {
 		return int(C.sl_node_counters(n.node, array, capacity))
 	})

@@ -5,7 +5,8 @@
 // selects one active node, and replicates its table to the standbys.
 //
 // Call [Start] and [Node.WaitJoined] at startup, and [Node.Close] at shutdown. All methods are safe
-// for concurrent use. The protocol runs on its own threads, so garbage collection does not delay it.
+// for concurrent use, and lookups of members, pools, and values take no lock. The protocol runs on its
+// own threads, so garbage collection does not delay it.
 //
 // The package requires Linux, cgo, and libstarling, which it finds through pkg-config. To link
 // libstarling statically, build with the tag starling_static.
@@ -47,11 +48,14 @@ type Node struct {
 	closed     chan struct{} // closed after the agent is destroyed
 	leaveErr   error         // valid once closed is closed
 
+	// Lookups take no lock. The library lets them overlap the agent's destruction, and the handle then
+	// stays valid but empty.
+	node  *C.struct_sl_node
+	names *[nameCacheSize]atomic.Pointer[nameEntry]
+
 	mu       sync.Mutex         // guards the fields below
 	agent    *C.struct_sl_agent // nil once closed; the library rejects nil handles
-	node     *C.struct_sl_node  // nil once closed
 	lastSelf Member             // the local member at the time of closing
-	names    map[C.uint64_t]string
 
 	subscriptions map[*Subscription]bool // nil once the node is closing
 }
@@ -82,7 +86,7 @@ func Start(config Config) (*Node, error) {
 		closed:     make(chan struct{}),
 		agent:      agent,
 		node:       C.sl_agent_node(agent),
-		names:      map[C.uint64_t]string{},
+		names:      new([nameCacheSize]atomic.Pointer[nameEntry]),
 
 		subscriptions: map[*Subscription]bool{},
 	}
@@ -250,5 +254,5 @@ func (n *Node) shutDown() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	C.sl_agent_destroy(n.agent)
-	n.agent, n.node, n.lastSelf = nil, nil, self
+	n.agent, n.lastSelf = nil, self
 }

@@ -12,8 +12,14 @@ import (
 	"unsafe"
 )
 
-// maxCachedNames is twice the size of the largest cluster, so a full cache is mostly stale.
-const maxCachedNames = 1 << 18
+// nameCacheSize is four times the default of Config.MaxMembers, so that few names share an entry.
+const nameCacheSize = 1 << 16
+
+// nameEntry is an immutable entry of a node's direct-mapped cache of member names.
+type nameEntry struct {
+	id   C.uint64_t
+	name string
+}
 
 // PoolConfig selects the members of a pool. The zero value selects all members that are up.
 type PoolConfig struct {
@@ -63,19 +69,14 @@ func (n *Node) NewPool(config PoolConfig) (*Pool, error) {
 }
 
 // Pick returns the name of the member for a hash or job number, or false if the pool is empty. It
-// takes constant time, and allocates only the first time that it returns a member.
+// takes constant time, and allocates only if the name is not cached.
 func (p *Pool) Pick(hash uint64) (name string, ok bool) {
-	p.node.mu.Lock()
-	name, ok = p.node.cachedName(C.pick(C.uintptr_t(uintptr(unsafe.Pointer(p.handle))), C.uint64_t(hash)))
-	p.node.mu.Unlock()
-	return name, ok
+	return p.node.cachedName(C.pick(C.uintptr_t(uintptr(unsafe.Pointer(p.handle))), C.uint64_t(hash)))
 }
 
 // PickN returns the names of up to count distinct members for a hash, for example to place replicas.
 // The first is the result of [Pool.Pick]. The cost grows with the size of the pool.
 func (p *Pool) PickN(hash uint64, count int) []string {
-	p.node.mu.Lock()
-	defer p.node.mu.Unlock()
 	if size := int(C.sl_pool_members(p.handle, nil, 0)); count > size {
 		count = size
 	}
@@ -101,19 +102,19 @@ func (p *Pool) Close() {
 	C.sl_pool_destroy(p.handle)
 }
 
-// cachedName returns a member's name. The caller must hold n.mu. Cache entries never need to be
-// invalidated, because an ID is a hash of the name.
+// cachedName returns a member's name. Cache entries never need to be invalidated, because an ID is a
+// hash of the name.
 func (n *Node) cachedName(id C.uint64_t) (string, bool) {
-	if name, ok := n.names[id]; ok || id == 0 {
-		return name, ok
-	}
-	member, ok := n.memberByID(id)
-	if !ok {
+	if id == 0 {
 		return "", false
 	}
-	if len(n.names) >= maxCachedNames {
-		n.names = map[C.uint64_t]string{}
+	slot := &n.names[id%nameCacheSize]
+	if entry := slot.Load(); entry != nil && entry.id == id {
+		return entry.name, true
 	}
-	n.names[id] = member.Name
-	return member.Name, true
+	member, ok := n.memberByID(id)
+	if ok {
+		slot.Store(&nameEntry{id, member.Name})
+	}
+	return member.Name, ok
 }

@@ -4,6 +4,8 @@ package starling
 
 import (
 	"math"
+	"os"
+	"path/filepath"
 	"testing"
 )
 
@@ -47,4 +49,26 @@ func TestPickDoesNotAllocate(t *testing.T) {
 	pool := newPool(t, start(t, Config{Name: "alone"}), PoolConfig{})
 	wantEqual(t, pool.PickN(1, 1), []string{"alone"})
 	wantEqual(t, testing.AllocsPerRun(1000, func() { pool.Pick(1) }), 0)
+}
+
+func TestLookupsTakeNoLockAndMayOverlapClose(t *testing.T) {
+	socket := filepath.Join(t.TempDir(), "control")
+	node := start(t, Config{Name: "alone", ControlSocket: socket})
+	pool := newPool(t, node, PoolConfig{})
+	wantErr(t, node.Set("k", []byte("v")), nil)
+	lookUp := func() bool {
+		_, isPicked := pool.Pick(1)
+		_, hasValue := node.Get("alone", "k")
+		return isPicked || hasValue || len(node.Members()) > 0
+	}
+	node.mu.Lock()
+	wantEqual(t, lookUp(), true)
+	node.mu.Unlock()
+	_, err := os.Stat(socket)
+	wantErr(t, err, nil)
+
+	go node.Close()
+	for lookUp() {
+	}
+	wantEqual(t, node.LocalMember().Status, StatusLeft)
 }

@@ -32,9 +32,7 @@ type Copy struct {
 // tableStatus returns zeros if the node is closed or has no copy of the table.
 func (g *Group) tableStatus() C.struct_sl_table_status {
 	status := C.struct_sl_table_status{size_bytes: C.sizeof_struct_sl_table_status}
-	g.mu.RLock()
-	defer g.mu.RUnlock()
-	C.sl_table_get_status(g.handle, g.index, &status)
+	C.sl_table_get_status(g.node.node, g.index, &status)
 	return status
 }
 

@@ -66,17 +66,9 @@ func (n *Node) Delete(name string) error {
 
 // Get reads a member's value from the local view. Numbers are returned in decimal.
 // Except for tags, values can arrive after the member's [EventUp].
-func (n *Node) Get(member, name string) ([]byte, bool) { return n.get(n.writerID(member), name) }
-
-func (n *Node) writerID(member string) C.uint64_t {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.memberID(member)
-}
+func (n *Node) Get(member, name string) ([]byte, bool) { return n.get(n.memberID(member), name) }
 
 func (n *Node) get(id C.uint64_t, name string) ([]byte, bool) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
 	cName, nameSize := cBytes([]byte(name)), C.size_t(len(name))
 	buffer := unsafe.Pointer(new([MaxValueSize]byte))
 	if size := C.sl_node_getn(n.node, id, cName, nameSize, buffer, MaxValueSize); size >= 0 {
@@ -86,15 +78,13 @@ func (n *Node) get(id C.uint64_t, name string) ([]byte, bool) {
 }
 
 // ValueNames returns the sorted names of a member's values, including its tags.
-func (n *Node) ValueNames(member string) []string { return n.valueNames(n.writerID(member)) }
+func (n *Node) ValueNames(member string) []string { return n.valueNames(n.memberID(member)) }
 
 func (n *Node) valueNames(id C.uint64_t) []string {
 	type cName = C.struct_sl_value_name
-	n.mu.Lock()
 	list := readAll(cName{}, 16, func(array *cName, capacity C.uint) int {
 		return int(C.sl_node_list_values(n.node, id, array, capacity))
 	})
-	n.mu.Unlock()
 	var names []string
 	for i := range list {
 		names = append(names, C.GoStringN(&list[i].bytes[0], C.int(list[i].length_bytes)))
@@ -109,7 +99,7 @@ func (n *Node) WaitSynchronized(ctx context.Context) error {
 	const op = "wait for values"
 	return retry(ctx, op, func() error {
 		return n.call(op, func(*C.char) C.int {
-			if n.node == nil {
+			if n.agent == nil {
 				return -C.int(syscall.EBADF)
 			}
 			if !C.sl_node_is_synchronized(n.node) {
