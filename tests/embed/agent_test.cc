@@ -407,8 +407,13 @@ TEST(Agent, FdPollsReadableAndEventOverflowLeavesSequenceGap)
         continue;
     const uint64_t last = e.sequence;
     EXPECT_EQ(poll(&fd, 1, 0), 0);
-    for (int i = 0; i < 2000; i++)
-        ASSERT_EQ(sl_node_send(a.Node(), 0, a.Id(), e.payload, SL_MESSAGE_BYTES_MAX, 0), 0);
+    /* Flow control refuses messages until it has found that their reader is stalled. */
+    for (int sent = 0; sent < 2000;) {
+        const int rc = sl_node_send(a.Node(), 0, a.Id(), e.payload, SL_MESSAGE_BYTES_MAX, 0);
+        ASSERT_TRUE(rc == 0 || rc == -EAGAIN) << rc;
+        sent += rc == 0;
+        poll(nullptr, 0, rc == 0 ? 0 : 10);
+    }
     EXPECT_EQ(poll(&fd, 1, 0), 1);
     ASSERT_EQ(sl_agent_next_event(a.agent, 0, &e), 0);
     EXPECT_GT(e.sequence, last + 1);
