@@ -100,11 +100,12 @@ TEST_F(AgentControl, RefusesWhatOnlyOtherNodesCanDo)
 {
     ASSERT_EQ(a.Start(), 0) << a.errbuf;
     Client client(path);
-    for (const char *request : {"reload", "join", "seeds", "leave", "policy", "authority"}) {
+    for (const char *request :
+         {"reload", "join", "seeds", "leave", "policy", "authority", "capture"}) {
         client.Request(request);
         EXPECT_EQ(client.refusal, ENOSYS) << request;
     }
-    for (const char *request : {"capture", "bfd", "neighbors", "vip", "move-vip"}) {
+    for (const char *request : {"bfd", "neighbors", "vip", "move-vip"}) {
         client.Request(request);
         EXPECT_EQ(client.refusal, EOPNOTSUPP) << request;
     }

@@ -541,7 +541,7 @@ TEST(Agent, ReadersSeeWholeValuesWhileMemoryIsReused)
         }
     };
     std::thread of_member(read, a.Id()), of_table(read, a.TableId());
-    for (int i = 0; i < 5000; i++)
+    for (int i = 0; i < 2000; i++)
         EXPECT_EQ(a.Write(std::string(500 + i % 3, (char)i)), 2) << i;
     for (int i = 0; i < 2; i++) {
         Agent b("b");

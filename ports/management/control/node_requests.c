@@ -646,7 +646,7 @@ static int handle_capture(struct sl_call *call)
 {
     const struct sl_node_access *node = call->node;
     if (node->capture == NULL)
-        return sl_call_fail(call, EOPNOTSUPP, "an agent cannot capture packets; use tcpdump");
+        return sl_call_fail(call, ENOSYS, "an agent cannot capture packets; use tcpdump");
     if (call->is_first) {
         struct sl_capture *started;
         int error = node->capture(node->context, &started);

@@ -251,7 +251,8 @@ static bool hides_derived_events(const struct events *ctx)
 
 static bool matches_filter(const struct events *ctx, json_t *event)
 {
-    if (ctx->skip_history)
+    /* The text of an agent's log lines goes only to its application. */
+    if (ctx->skip_history || sl_json_field_equals(event, "type", "log"))
         return false;
     if (ctx->only_up_set)
         return sl_json_field_equals(event, "type", "up-set-changed");
