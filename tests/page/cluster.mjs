@@ -44,6 +44,7 @@ export class Cluster {
   events = [];
   state = [];
   tables = [];
+  isAgent = false; // an agent reports no workers
   #isOffline = false;
   #followers = new Set();
   #streams = new EventEmitter(); // "change" when one begins or ends
@@ -187,7 +188,8 @@ export class Cluster {
     const neighbors = { up: 1, degraded: 0, down: 1 };
     const workers = [0, 1].map((worker) => ({ worker, load: 0.05 + 0.03 * worker + 0.02 * wave }));
     return {
-      ...{ schema: 1, interval_s: 1, classes, drops, workers, neighbors, view: { mismatch_ratio: 0.004 * (1 + wave) } },
+      ...{ schema: 1, interval_s: 1, classes, drops, neighbors, view: { mismatch_ratio: 0.004 * (1 + wave) } },
+      ...(!this.isAgent && { workers }),
       vip: { groups: 1 },
       state: { keys: 50_049, max_keys: 131_072, bytes: 2_400_000, updates_per_second: 1200 },
       tables: { updates_per_second: 34_000 * this.tables.length },

@@ -56,6 +56,12 @@ test("shows each table's owner and standbys, through a lag and a takeover", () =
     await shows(page, "#stores", /MBnode-1node-2: not replicating$/);
   }));
 
+test("shows the statistics of an agent, which has no workers", () =>
+  visit(Object.assign(new Cluster(3), { isAgent: true }), async (page) => {
+    await shows(page, "#stores", /50,049/);
+    await shows(page, "#curves", /^(?!.*Worker load).*Probe RTT/);
+  }));
+
 test("shows a death and its accuser when the event arrives", () =>
   visit(new Cluster(10), async (page, cluster) => {
     await shows(page, "#title", /All 10/);

@@ -42,6 +42,7 @@ export const NODE_PANELS = [
   },
   {
     title: "Worker load",
+    applies: (f) => f.latest.workers !== undefined, // an agent has no workers
     labels: (f) => f.latest.workers.map((worker) => `worker ${worker.worker}`),
     value: percent,
     range: () => [0, 100],
@@ -157,6 +158,7 @@ export class Curves {
   }
 
   #createPlots(figures, detections) {
+    this.panels = this.panels.filter((panel) => panel.applies?.(figures) ?? true);
     const containers = this.panels.map((panel) => element("figure", {}, element("figcaption", {}, panel.title)));
     this.root.append(...containers); // all at once, because each one's width depends on the others
     this.#plots = this.panels.map((panel, i) => {

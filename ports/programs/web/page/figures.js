@@ -24,7 +24,7 @@ function extractSample(stats) {
     delay_p99: percentileNow(stats.state_age_buckets, 0.99),
     dropped: sum(stats.drops, "per_second"),
     agreed: mismatchRatio === null ? null : 100 * (1 - mismatchRatio),
-    loads: stats.workers.map((worker) => (worker.load === null ? null : 100 * worker.load)),
+    loads: stats.workers?.map((worker) => (worker.load === null ? null : 100 * worker.load)),
   };
 }
 
@@ -50,6 +50,6 @@ export class Figures {
 
   loads() {
     const workers = this.latest?.workers ?? [];
-    return [this.times, ...workers.map((_, i) => this.points.map((point) => point.loads[i] ?? null))];
+    return [this.times, ...workers.map((_, i) => this.points.map((point) => point.loads?.[i] ?? null))];
   }
 }
