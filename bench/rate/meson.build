@@ -22,11 +22,9 @@ bench_sources = files(
 )
 
 # The memberlist peer for `starling-bench compare`. It is built offline, and only if Debian's packages are installed.
-memberlist = get_option('memberlist').require(fs.is_dir('/usr/share/gocode/src/github.com/hashicorp/memberlist'),
-  error_message: 'memberlist is not installed; run scripts/install-deps --optional')
-go = find_program('go', required: memberlist)
+go = find_program('go', required: false)
 bench_memberlist = []
-if go.found()
+if go.found() and import('fs').is_dir('/usr/share/gocode/src/github.com/hashicorp/memberlist')
   bench_memberlist += custom_target('starling-bench-memberlist', input: 'memberlist/main.go', output: 'starling-bench-memberlist',
     command: [go, 'build', '-o', '@OUTPUT@', '@INPUT@'], build_by_default: true,
     env: {'GO111MODULE': 'off', 'GOFLAGS': '', 'GOPATH': '/usr/share/gocode'})

@@ -3,24 +3,29 @@
 
 #include "lib/base/mix.h"
 
-#define ACKS_MAX 2
+#define DIRECT_ACKS_MAX  2
+/* An idle node cannot tell silence from a stall, so it still answers the usual helpers of a probe.
+ */
+#define RELAYED_ACKS_MAX 3
 
 /*
- * Count ACKs separately per sender, key type, and plane. Key types are separate so that an
- * impersonator with only the cluster key cannot use up the quota of PINGs that use a pair key.
- * Planes are separate because one may have a broken return path.
+ * Count ACKs separately per prober, key type, and plane, and for relayed PINGs. Key types and
+ * relays are separate so that no other sender can use up the quota of a prober's own PINGs. Planes
+ * are separate because one may have a broken return path.
  */
 bool sl_backlog_may_ack(struct sl_frame_ctx *ctx)
 {
     struct sl_lane *lane = ctx->lane;
     const struct sl_header *header = &ctx->frame->header;
-    if (header->sender_id != ctx->body.probe.prober_id || !sl_frame_ctx_sender_is_validated(ctx))
+    if (!sl_frame_ctx_sender_is_validated(ctx))
         return true;
-    const uint64_t sender = header->sender_id + ((header->lane & SL_LANE_PAIR) != 0);
+    const uint64_t prober_id = ctx->body.probe.prober_id;
+    const bool is_relayed = header->sender_id != prober_id;
+    const uint64_t sender = prober_id + ((header->lane & SL_LANE_PAIR) != 0) + 2u * is_relayed;
     const uint64_t key = sl_hash_mix(sender, lane->backlog_end_ns + ctx->io->from.plane) & ~255ull;
     uint64_t *entry = &lane->acked[key >> 56];
     const uint64_t acks = (*entry & ~255ull) == key ? *entry & 255 : 0;
-    if (acks == ACKS_MAX) {
+    if (acks == (is_relayed ? RELAYED_ACKS_MAX : DIRECT_ACKS_MAX)) {
         sl_counter_add(&lane->counters->drops[SL_DROP_PING_REDUNDANT], 1);
         return false;
     }

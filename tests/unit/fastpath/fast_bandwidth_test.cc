@@ -158,6 +158,19 @@ TEST_F(FastPath, RelayedAndSpoofedPingsDoNotConsumeAckQuotaAfterPause)
     EXPECT_EQ(run(ping(A)), SL_VERDICT_REPLY);
 }
 
+TEST_F(FastPath, RelayedPingsQueuedDuringPauseGetThreeAcksPerProber)
+{
+    run(ping());
+    now += 2 * SECOND;
+    uint32_t replies = 0;
+    for (uint8_t i = 0; i < 6; i++) {
+        Bytes f = probe(SL_FRAME_PING, A, SELF, B);
+        f[SL_HEADER_PROBE_AT + 3] = i;
+        replies += run(f) == SL_VERDICT_REPLY;
+    }
+    EXPECT_EQ(replies, 3u);
+}
+
 TEST_F(FastPath, PingBacklogAfterPauseBypassesPredictedPath)
 {
     sl_predicted predicted = {};
