@@ -84,16 +84,16 @@ static inline void step(struct driver *d, const struct sl_input *input)
 }
 
 /*
- * Deliver the records in a GOSSIP from a member. The frame has the exact size, so that
+ * Deliver the records in a frame from a member. The frame has the exact size, so that
  * AddressSanitizer sees every byte read past its end.
  */
-static inline void receive(struct driver *d, uint64_t sender, const uint8_t *records,
+static inline void receive(struct driver *d, uint64_t sender, uint8_t type, const uint8_t *records,
                            uint32_t bytes)
 {
     const uint32_t length = SL_HEADER_BYTES + bytes;
     uint8_t *frame = calloc(1, length);
     struct sl_input *input = malloc(sl_input_bytes(SL_FRAME_BYTES));
-    const struct sl_header header = {.type = SL_FRAME_GOSSIP,
+    const struct sl_header header = {.type = type,
                                      .cluster_id = d->cluster.id,
                                      .sender_id = id_of(d, names[sender]),
                                      .counter = 1,
@@ -141,7 +141,9 @@ static inline void create(struct driver *d, typeof(((struct sl_host *)NULL)->sen
     strcpy(config.name, names[0]);
     config.v4 = address_of(0);
     config.max_members = config.max_rumors = config.max_suspicions = 16;
-    config.kv_max_keys = config.max_events = 0;
+    config.kv_max_keys = ownership != NULL ? 64 : 0; /* tables need the store's streams */
+    config.max_events = 0;
+    sl_config_derive_kv_quotas(&config);
     config.ownership = ownership;
     struct sl_arena arena = {.size_bytes = sl_engine_arena_bytes(&config, NULL)};
     arena.base = d->memory = aligned_alloc(SL_CACHE_LINE, arena.size_bytes);

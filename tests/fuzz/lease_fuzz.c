@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Fuzzes a node that is both candidate and voter with lease frames (through the fast path),
- * commands and clock advances.
+ * Fuzzes a node that is both candidate and voter with lease and table frames (through the fast
+ * path), commands, writes, and clock advances.
  */
 #include "lib/api/service.h"
 #include "lib/modules/lease/address_probe.h"
 #include "lib/modules/lease/aliases.h"
 #include "lib/modules/lease/lease_record.h"
-#include "tests/fuzz/driver.h"
+#include "tests/fuzz/table_forgery.h"
 
 #define LEASE_DURATION_NS 100000000ull
 
@@ -21,7 +21,9 @@ static const struct sl_owner_group groups[] = {
      .quorum = SL_QUORUM_OPTIONAL,
      .candidate_count = 2,
      .candidates = {{"merlin", 1}, {"saker", 1}},
-     .address6 = {0xfd}},
+     .address6 = {0xfd},
+     .table = "sessions",
+     .table_max_keys = TABLE_KEYS},
     {.name = "theirs", .candidate_count = 1, .candidates = {{"hobby", 1}}},
 };
 
@@ -42,7 +44,12 @@ static void on_send(void *context, struct sl_buffer *buffer, uint32_t length, en
     struct sl_grant grant;
     struct sl_handover handover;
     (void)traffic;
+    struct sl_table_range range;
     (void)to;
+    if (buffer->bytes[SL_HEADER_TYPE_AT] == SL_FRAME_LOG && bytes > SL_STREAM_BYTES &&
+        at[SL_STREAM_BYTES] == SL_RECORD_TABLE_RANGE && *at == SL_RECORD_STREAM)
+        SL_ASSERT(sl_table_range_read(at + SL_STREAM_BYTES, sl_be16_load(at + SL_STREAM_BYTES + 2),
+                                      &range));
     if (buffer->bytes[SL_HEADER_TYPE_AT] != SL_FRAME_GOSSIP || !sl_is_lease_record(at, bytes))
         return;
     SL_ASSERT(count == 1 && to_id != 0);
@@ -132,6 +139,10 @@ static uint32_t write_grant(struct run *r, uint8_t *record)
         grant.holders[i].left_ms = (uint16_t)consume(d, 1);
         grant.holders[i].groups.bytes[0] = (uint8_t)consume(d, 1);
     }
+    const struct sl_table *table = sl_engine_table(d->engine, 0);
+    if (how & 64)
+        grant.copies[grant.copy_count++] =
+            (struct sl_copy_report){table->contents.id, consume_rank(d, table), table->rank.epoch};
     return sl_grant_record_write(record, &grant);
 }
 
@@ -159,7 +170,24 @@ static void receive_record(struct run *r, uint64_t how)
         const uint64_t at = consume(d, 1) % bytes;
         record[at] = (uint8_t)consume(d, 1);
     }
-    receive(d, how % MEMBERS, record, bytes);
+    receive(d, how % MEMBERS, SL_FRAME_GOSSIP, record, bytes);
+}
+
+/* Write a key, or receive a record from the table's other candidate, perhaps a damaged one. */
+static void use_table(struct driver *d, uint64_t how)
+{
+    const struct sl_table *table = sl_engine_table(d->engine, 0);
+    uint8_t records[2 * SL_FRAME_BYTES] = {0};
+    if (how % 4 == 0) {
+        write_table_key(d, table);
+        return;
+    }
+    const uint32_t bytes = (how % 4 == 1 ? write_follow : write_table_range)(d, table, records);
+    if (how >= 224) {
+        const uint64_t at = consume(d, 1) % bytes;
+        records[at] = (uint8_t)consume(d, 1);
+    }
+    receive(d, MEMBERS - 1, SL_FRAME_LOG, records, SL_MIN(bytes, SL_FRAME_BYTES - SL_HEADER_BYTES));
 }
 
 static void command(struct run *r, uint64_t which)
@@ -225,14 +253,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     d->now_ns += SL_OWNER_LEASE_NS_MAX;
     step(d, NULL);
     while (d->at < d->end) {
-        const uint64_t what = consume(d, 1) % 4, how = consume(d, 1);
+        const uint64_t what = consume(d, 1) % 8, how = consume(d, 1);
         if (what == 0)
             command(&r, how);
         else if (what == 1)
             d->now_ns += how << consume(d, 1) % 26;
-        else
+        else if (what <= 4)
             receive_record(&r, how);
+        else
+            use_table(d, how);
         step(d, NULL);
+        check_table(sl_engine_table(d->engine, 0));
     }
     free(d->memory);
     return 0;

@@ -90,7 +90,7 @@ static void receive_records(struct run *r, uint64_t how)
         const uint64_t at = consume(d, 1) % bytes;
         records[at] = (uint8_t)consume(d, 1);
     }
-    receive(d, how % MEMBERS, records, bytes);
+    receive(d, how % MEMBERS, SL_FRAME_GOSSIP, records, bytes);
 }
 
 static int run_command(struct run *r, typeof(&sl_query_poll) command, void *argument)

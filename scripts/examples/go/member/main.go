@@ -5,7 +5,6 @@ package main
 import (
 	"log"
 	"os"
-
 	"starling.invalid/starling"
 )
 
