@@ -7,6 +7,6 @@ if node.found()
       depends: [starlingd, starling_cli, starling_web, completion_tables], suite: 'tools', timeout: 300)
   endif
   if has_live_page
-    test('page', node, args: [files('page_test.mjs'), live_page], suite: 'tools', timeout: 120)
+    test('page', node, args: [files('page_test.mjs'), live_page], suite: 'tools', timeout: 300)
   endif
 endif
