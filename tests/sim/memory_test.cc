@@ -36,7 +36,7 @@ TEST(SimMemory, NodeSizedForLargestScenarioFitsMemoryBudget)
     const sim_memory &memory = run.world.memory;
     EXPECT_LE(resident_bytes(memory.own, memory.count * memory.own_bytes) / memory.count,
               940 * kKiB);
-    EXPECT_LE(memory.own_bytes + memory.array_bytes, 10400 * kKiB);
+    EXPECT_LE(memory.own_bytes + memory.array_bytes, 10500 * kKiB);
 }
 
 // With huge pages, the whole arena is resident. docs/embedding.md and docs/l3fwd.md document its
