@@ -124,5 +124,5 @@ static const struct sl_traffic_rule sl_traffic_rules[] = {SL_TRAFFIC_RULES(SL_TR
  * If the change logs share the limit, they use what the other traffic leaves of SL_LOG_LOAD
  * sixteenths. They give way to it, so they count toward its load only beyond SL_LOG_YIELD_LOAD.
  */
-#define SL_LOG_LOAD       10
-#define SL_LOG_YIELD_LOAD 12
+#define SL_LOG_LOAD       11
+#define SL_LOG_YIELD_LOAD 13
