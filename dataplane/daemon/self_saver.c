@@ -339,8 +339,8 @@ static bool update_moved_members(struct sl_self_saver *saver)
 }
 
 /*
- * Remove saved members that have left, and return true if there were any. They may be running
- * standalone by now, and a restart of this node must not pull them back into the cluster.
+ * Remove saved members that have left and been reaped, and return true if there were any. A stop is
+ * a leave too, so removing them sooner would empty the list of the last node in a shutdown.
  */
 static bool remove_departed_members(struct sl_self_saver *saver)
 {
@@ -348,8 +348,10 @@ static bool remove_departed_members(struct sl_self_saver *saver)
     saver->current.member_count = 0;
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_member_info *m = find_saved_member(saver, i);
-        if (m != NULL && sl_word_status(m->word) == SL_LEFT)
+        if (m == NULL && saver->has_member_left[i])
             continue;
+        saver->has_member_left[saver->current.member_count] =
+            m != NULL && sl_word_status(m->word) == SL_LEFT;
         saver->member_ids[saver->current.member_count] = saver->member_ids[i];
         saver->current.members[saver->current.member_count++] = saver->current.members[i];
     }
@@ -416,9 +418,6 @@ static bool refresh_saved_members(struct sl_self_saver *saver)
 {
     static struct sl_node_info info; /* too large for the stack */
     saver->node->info(saver->node->context, &info);
-    /* Nodes that shut down together see each other leave, and would all erase their lists. */
-    if (info.phase >= SL_PHASE_LEAVING)
-        return false;
     saver->has_v4 = sl_endpoint_is_set(&info.self.v4);
     saver->has_v6 = sl_endpoint_is_set(&info.self.v6);
     bool has_changed = remove_departed_members(saver);

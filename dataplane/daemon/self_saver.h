@@ -52,6 +52,7 @@ struct sl_self_saver {
      * Member ID for each entry of current.members, or 0 if the address was restored from the file.
      */
     uint64_t member_ids[SL_FORMER_PEERS_MAX];
+    bool has_member_left[SL_FORMER_PEERS_MAX]; /* as of the last time that it was in the view */
     uint64_t due_ns; /* member refreshes and write retries are postponed until this time */
     struct sl_disk_thread disk;
     struct sl_self_state writing;    /* snapshot that the disk thread is writing */

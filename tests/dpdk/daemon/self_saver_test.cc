@@ -65,7 +65,7 @@ class SavedPeerList : public testing::Test
     std::unique_ptr<sl_alarms> alarms = std::make_unique<sl_alarms>();
 };
 
-TEST_F(SavedPeerList, ReplacesDeadMembersAndRemovesThoseThatLeft)
+TEST_F(SavedPeerList, ReplacesDeadMembersAndRemovesThoseThatLeftLongAgo)
 {
     node.members[5].word = sl_word_with_status(node.members[5].word, SL_DEAD);
     node.add_member("new", SL_ALIVE, 1);
@@ -73,6 +73,9 @@ TEST_F(SavedPeerList, ReplacesDeadMembersAndRemovesThoseThatLeft)
     EXPECT_TRUE(sl_endpoint_equal(&saver.saved.members[4], &node.members.back().v4));
 
     make_all_members_leave();
+    EXPECT_EQ(saver.saved.member_count, (uint32_t)SL_FORMER_PEERS_MAX) << "this node may stop next";
+    node.members.resize(1);
+    poll_and_write();
     EXPECT_EQ(saver.saved.member_count, 0u);
     restart();
     EXPECT_TRUE(saver.current.had_peers) << "or a peer with the wrong key could make it not ready";
@@ -89,13 +92,5 @@ TEST_F(SavedPeerList, FollowsMembersThatMoveOrSwapAddresses)
     restart();
     for (int i = 0; i < SL_FORMER_PEERS_MAX; i++)
         EXPECT_TRUE(sl_endpoint_equal(&saver.saved.members[i], &node.members[i + 1].v4)) << i;
-}
-
-TEST_F(SavedPeerList, KeepsMembersThatLeaveWhileThisNodeShutsDown)
-{
-    node.phase = SL_PHASE_LEAVING;
-    make_all_members_leave();
-    restart();
-    EXPECT_EQ(saver.saved.member_count, (uint32_t)SL_FORMER_PEERS_MAX);
 }
 } // namespace
