@@ -44,9 +44,15 @@ static uint64_t live_incarnation(const struct sim_world *world, uint32_t viewer,
     return sl_word_is_live(word) ? sl_word_incarnation(word) : 0;
 }
 
+static bool lacks_carrier(const struct sim_node *node)
+{
+    return node->world->now_ns < node->leases.fault_until_ns[SIM_FAULT_CARRIER];
+}
+
 static bool are_partitioned(const struct sim_world *world, uint32_t a, uint32_t b)
 {
-    return sim_path_between_nodes(&world->network.segments, a, b)->is_partitioned ||
+    return lacks_carrier(&world->nodes[a]) || lacks_carrier(&world->nodes[b]) ||
+           sim_path_between_nodes(&world->network.segments, a, b)->is_partitioned ||
            sim_path_between_nodes(&world->network.segments, b, a)->is_partitioned;
 }
 
