@@ -129,6 +129,28 @@ TEST_F(AgentControl, ShowsGroupsAndTables)
     EXPECT_EQ(client.refusal, ESRCH);
 }
 
+TEST_F(AgentControl, CandidateIsNotReadyUntilItHasTheTable)
+{
+    SoleOwner owner;
+    owner.options.control_socket = path.c_str();
+    strcpy(owner.group.candidates[owner.group.candidate_count++].name, "b");
+    owner.group.blockers = 1u << SL_OWNER_CHECK_FAILED;
+    owner.ownership.lease_duration_ns = 100 * SL_MILLISECOND_NS;
+    ASSERT_EQ(owner.Start(), 0) << owner.errbuf;
+    ASSERT_EQ(owner.Wait(), 0);
+    Client client(path);
+    const auto awaits = [&](const char *text) {
+        for (int ms = 0; !Contains(client.Request("info"), text) && ms < kTimeoutMs; ms++)
+            poll(nullptr, 0, 1);
+        return Contains(client.Request("info"), text);
+    };
+    owner.skipped_ns += SL_OWNER_LEASE_NS_MAX;
+    EXPECT_TRUE(awaits("no verified copy of table 'sessions'"));
+    ASSERT_EQ(sl_owner_set_blocker(owner.Node(), 0, 0, SL_OWNER_CHECK_FAILED, false), 0);
+    ASSERT_TRUE(owner.Acquire());
+    EXPECT_FALSE(Contains(client.Request("info"), "verified copy"));
+}
+
 TEST_F(AgentControl, ReplacesStaleSocketButNotLiveOne)
 {
     sockaddr_un address = {AF_UNIX, ""};

@@ -64,11 +64,7 @@ int sl_owner_mgr_list_groups(const struct sl_owner_mgr *mgr,
 int sl_owner_mgr_move_group(const struct sl_owner_mgr *mgr, const struct sl_node_move *move,
                             sl_command_done_fn done, void *done_context);
 
-/*
- * Set info->needed_for if a group prevents this node from draining, and info->waits_for if the node
- * is a voter that cannot vote yet, or a candidate that has not tested a VIP's plane. Set
- * info->depends_on if it could not win a vote. The service manager does not wait for that, or the
- * first node of a cluster could not start.
+/* Like sl_ownership_fill_info(), but a fault of the host also keeps a candidate from being ready.
  */
 void sl_owner_mgr_fill_info(const struct sl_owner_mgr *mgr, struct sl_node_info *info);
 

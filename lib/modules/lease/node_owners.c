@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/lease/node_owners.h"
 
+#include <stdio.h>
 #include <string.h>
 
-#include "lib/gossip/node/core.h"
+#include "lib/api/node_access.h"
+#include "lib/modules/lease/lease_private.h"
 
 static void copy_names(const struct sl_owner_group *group, uint64_t owner,
                        struct sl_node_owner *out)
@@ -39,4 +41,42 @@ uint32_t sl_ownership_describe_groups(const struct sl_engine *engine, uint64_t n
         copy_names(group, r->owner, &out[i]);
     }
     return count;
+}
+
+static bool is_voter(const struct sl_engine *engine)
+{
+    struct sl_owner_voter_report voters[SL_OWNER_VOTERS_MAX];
+    uint32_t count = sl_ownership_voters(engine, voters);
+    while (count > 0 && voters[count - 1].id != engine->self_id)
+        count--;
+    return count > 0;
+}
+
+void sl_ownership_fill_info(const struct sl_engine *engine, uint64_t now_ns,
+                            struct sl_node_info *info)
+{
+    const struct sl_lease *lease = engine->lease;
+    if (lease == NULL)
+        return;
+    const struct sl_owner_group *blocker = sl_ownership_drain_blocker(engine);
+    if (blocker != NULL)
+        snprintf(info->needed_for, sizeof(info->needed_for), "group '%.63s'", blocker->name);
+    /* Do not overwrite info->waits_for while it describes the progress of the join. */
+    if (info->phase == SL_PHASE_JOINING)
+        return;
+    for (uint32_t i = 0; i < lease->config->group_count; i++) {
+        const struct sl_group *group = &lease->groups[i];
+        if (sl_ownership_awaits_plane(engine, i))
+            strcpy(info->waits_for, "no member has replied on the plane of a VIP yet");
+        if (group->self != SL_LEASE_NO_CANDIDATE && !sl_ownership_is_electable(engine, i))
+            snprintf(info->depends_on, sizeof(info->depends_on),
+                     "it could not win a vote for group '%.48s' (see `starling vip`)",
+                     group->config->name);
+        else if (!sl_ownership_has_copy(engine, i))
+            snprintf(info->depends_on, sizeof(info->depends_on),
+                     "it has no verified copy of table '%.48s' (see `starling vip`)",
+                     group->config->table);
+    }
+    if (is_voter(engine) && now_ns < lease->started_ns + SL_LEASE_WAIT_NS)
+        strcpy(info->waits_for, "it cannot vote until 4 s after startup");
 }

@@ -37,6 +37,17 @@ uint32_t sl_ownership_describe_groups(const struct sl_engine *engine, uint64_t n
                                       uint64_t uptime_ns,
                                       struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
 
+struct sl_node_info;
+
+/*
+ * Set info->needed_for if a group prevents this node from draining, and info->waits_for if the node
+ * is a voter that cannot vote yet, or a candidate that has not tested a VIP's plane. Set
+ * info->depends_on if it could not win a vote or lacks a table. The service manager does not wait
+ * for that, or the first node of a cluster could not start. `now_ns` is as above. Any thread.
+ */
+void sl_ownership_fill_info(const struct sl_engine *engine, uint64_t now_ns,
+                            struct sl_node_info *info);
+
 struct sl_node_move {
     char group[SL_NAME_BYTES_MAX + 1];
     char to[SL_NAME_BYTES_MAX + 1]; /* name of the candidate that should take over */

@@ -17,6 +17,7 @@ struct sl_key_stats sl_embedded_access_key_stats(const struct sl_embedded_access
 void sl_embedded_access_fill_info(struct sl_embedded_access *e, struct sl_node_info *info)
 {
     sl_inspection_fill_node_info(&e->inspection, info);
+    sl_embedded_access_fill_group_info(e, info);
     snprintf(info->profile, sizeof(info->profile), "%s", e->profile);
     if (e->node->sealing == NULL)
         snprintf(info->security, sizeof(info->security), "off");

@@ -50,3 +50,12 @@ void sl_embedded_access_add_groups(struct sl_embedded_access *e)
     if (ownership != NULL && ownership->group_count > 0)
         SL_NODE_EXPOSE(&e->access, lease, .owners = list_groups, .move = move_group);
 }
+
+void sl_embedded_access_fill_group_info(const struct sl_embedded_access *e,
+                                        struct sl_node_info *info)
+{
+    const struct sl_ownership_config *config = e->inspection.reader.config->ownership;
+    if (config != NULL)
+        sl_ownership_fill_info(e->inspection.reader.engine, config->read_clock(config->context),
+                               info);
+}
