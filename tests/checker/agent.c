@@ -157,6 +157,7 @@ static void run_write(void)
         const char *value = next_word();
         writes[count] = (struct sl_write){.type = *value == '-' ? SL_WRITE_DELETE : SL_WRITE_SET,
                                           .term = term,
+                                          .is_in_table = term != 0,
                                           .name = name,
                                           .name_bytes = (uint32_t)strlen(name),
                                           .value = value,

@@ -253,6 +253,10 @@ class PredictedFastPath : public FastPath
     {
         bool is_small = draw(20) == 0;
         now += is_small ? 2 * SECOND : 0;
+        /* Nothing is predicted for some seconds after a limit was reached, so usually skip those.
+         */
+        if (draw(4) != 0)
+            now = std::max(now, lane.busy_end_ns);
         fast.bandwidth_limit = is_small ? (uint32_t)draw(8000) : one_of({100000000u, 20000000u});
         fast.piggyback_bytes_per_second = one_of({100000u, 200u});
     }

@@ -258,11 +258,17 @@ TEST_F(VipFailover, SameVipUnderTwoGroupNamesHasOneOwner)
     add_node("udp", "interface = eth0\n");
     Node &node = *cluster[1];
     ASSERT_TRUE(node.await_alarm("unknown-member"));
-    EXPECT_EQ(node.run_cli({"vip", "move", "web", "n1"})->wait_exit(), 0);
+    /* The old owner takes the group back if the new one stalls for a few round trips. */
+    const auto move = [&](const char *to) {
+        return await("the group moves", [&] {
+            return node.run_cli({"vip", "move", "web", to})->wait_exit() == 0;
+        });
+    };
+    EXPECT_TRUE(move("n1"));
     ASSERT_TRUE(serves(1));
     EXPECT_TRUE(node.await_output({"vip"}, "standby"));
     EXPECT_FALSE(has_address(2));
-    EXPECT_EQ(node.run_cli({"vip", "move", "web", "n2"})->wait_exit(), 0);
+    EXPECT_TRUE(move("n2"));
     EXPECT_TRUE(await("machine 2 answers", [&] { return responding_host(V4) == 2; }));
 
     /* This test's namespace has no such fence. */
