@@ -39,7 +39,7 @@ bool sl_table_range_read(const uint8_t *record, uint32_t length_bytes, struct sl
         .rank = {sl_be64_load(record + RANGE_AT_EPOCH), sl_be64_load(record + RANGE_AT_OFFSET),
                  sl_be64_load(record + RANGE_AT_VERSION)},
         .digest = sl_be64_load(record + RANGE_AT_DIGEST),
-        .range = {.head = {PLACEHOLDER_ID, sl_be32_load(record + RANGE_AT_RUN)},
+        .range = {.head = {.writer_id = PLACEHOLDER_ID, .run = sl_be32_load(record + RANGE_AT_RUN)},
                   .after = sl_be64_load(record + RANGE_AT_AFTER),
                   .through = sl_be64_load(record + RANGE_AT_THROUGH),
                   .entries = {record + SL_TABLE_RANGE_HEAD_BYTES, record + length_bytes}},
