@@ -103,7 +103,7 @@ endif
 # Everything that `meson install --no-rebuild` needs, without the tests.
 alias_target('programs', programs)
 install_man('ports/programs/cli/starling.1', 'ports/programs/web/starling-web.8', 'dataplane/daemon/starlingd.8',
-  'dataplane/monitor/starling-alarms.7', 'bench/starling-bench.1',
+  'ports/management/alarms/starling-alarms.7', 'bench/starling-bench.1',
   'ports/programs/kube/starling-kube.8', 'bench/starling-sim.1')
 # systemd searches lib/systemd/system under both /usr and /usr/local.
 service = configure_file(input: 'scripts/packaging/systemd/starlingd.service.in', output: 'starlingd.service',

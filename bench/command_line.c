@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/assert.h"
+#include "lib/host/macros.h"
 #include "lib/options/value.h"
 
 #define OPTIONS_MAX 64

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "lib/embed/embedded.h"
+#include "lib/libstarling/embedded.h"
 #include "lib/starling/members.h"
 #include "lib/starling/pool.h"
 #include "lib/store/view/view.h"

@@ -14,10 +14,10 @@
 
 #include "bench/rate/commands.h"
 #include "bench/rate/sealing.h"
-#include "lib/api/fast.h"
-#include "lib/api/profile.h"
 #include "lib/fastpath/lane.h"
 #include "lib/gossip/log/replica.h"
+#include "lib/host/fast.h"
+#include "lib/host/profile.h"
 #include "ports/os/clocks.h"
 #include "ports/os/files/key_file.h"
 

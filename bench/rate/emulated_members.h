@@ -7,8 +7,8 @@
 #include <stdint.h>
 
 #include "bench/prng.h"
-#include "lib/api/word.h"
 #include "lib/base/hash.h"
+#include "lib/host/word.h"
 #include "lib/wire/identity.h"
 
 __BEGIN_DECLS

@@ -5,8 +5,8 @@
 
 #include "bench/output.h"
 #include "bench/rate/commands.h"
-#include "lib/api/macros.h"
 #include "lib/base/version.h"
+#include "lib/host/macros.h"
 #include "ports/os/process.h"
 
 static const struct bench_command *const commands[] = {

@@ -18,9 +18,9 @@
 #include <rte_cycles.h>
 #include <rte_version.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "lib/base/version.h"
+#include "lib/host/macros.h"
 #include "ports/management/control/times.h"
 
 /* ---- progress ---- */

@@ -15,8 +15,8 @@
 #include "bench/rate/report.h"
 #include "bench/rate/tested_node.h"
 #include "dataplane/platform/host_info.h"
-#include "lib/api/limits.h"
 #include "lib/base/version.h"
+#include "lib/host/limits.h"
 #include "ports/packet_io/device/spec.h"
 
 /* ---- EAL ---- */

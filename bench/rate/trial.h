@@ -13,7 +13,7 @@
  */
 #include "bench/rate/report.h"
 #include "bench/rate/tested_node.h"
-#include "lib/api/histogram.h"
+#include "lib/host/histogram.h"
 
 __BEGIN_DECLS
 

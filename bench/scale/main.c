@@ -22,11 +22,11 @@
 #include "bench/output.h"
 #include "bench/rate/emulated_members.h"
 #include "bench/scale/overlay.h"
-#include "lib/api/fast.h"
-#include "lib/api/profile.h"
 #include "lib/fastpath/lane.h"
 #include "lib/gossip/engine/preload.h"
 #include "lib/gossip/node/core.h"
+#include "lib/host/fast.h"
+#include "lib/host/profile.h"
 #include "ports/os/clocks.h"
 
 #define TICK_NS     (100 * SL_MICROSECOND_NS) /* all times are multiples of this */

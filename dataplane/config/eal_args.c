@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/errorf.h"
+#include "lib/host/macros.h"
 #include "ports/packet_io/device/host_guard.h"
 
 /*

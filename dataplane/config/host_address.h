@@ -5,7 +5,7 @@
  * thread.
  */
 #include "dataplane/config/options.h"
-#include "lib/api/engine.h"
+#include "lib/host/engine.h"
 #include "ports/os/dns/address_select.h"
 
 __BEGIN_DECLS

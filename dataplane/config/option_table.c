@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "dataplane/config/config_module.h"
-#include "lib/api/macros.h"
 #include "lib/base/assert.h"
+#include "lib/host/macros.h"
 #include "ports/os/files/key_file.h"
 #include "ports/os/plain_text.h"
 

@@ -12,8 +12,8 @@
 
 #include "dataplane/modules/bfd/bfd_options.h"
 #include "dataplane/modules/checks/check_options.h"
-#include "lib/api/config.h"
-#include "lib/api/tags.h"
+#include "lib/host/config.h"
+#include "lib/host/tags.h"
 #include "lib/modules/authority/node_authority.h"
 #include "lib/modules/fastprobe/fast_neighbors.h"
 #include "lib/modules/lease/ownership.h"

@@ -14,9 +14,9 @@
 #include "dataplane/config/eal_args.h"
 #include "dataplane/config/host_address.h"
 #include "dataplane/config/option_table.h"
-#include "lib/api/macros.h"
-#include "lib/api/profile.h"
 #include "lib/base/hash.h"
+#include "lib/host/macros.h"
+#include "lib/host/profile.h"
 #include "lib/wire/identity.h"
 #include "lib/wire/placeholder.h"
 

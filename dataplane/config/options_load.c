@@ -13,10 +13,10 @@
 #include "dataplane/config/config_module.h"
 #include "dataplane/config/option_value.h"
 #include "dataplane/config/options_check.h"
-#include "lib/api/macros.h"
-#include "lib/api/profile.h"
 #include "lib/base/errorf.h"
 #include "lib/base/version.h"
+#include "lib/host/macros.h"
+#include "lib/host/profile.h"
 #include "lib/options/shared_options.h"
 #include "ports/management/control/socket_path.h"
 

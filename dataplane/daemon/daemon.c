@@ -11,7 +11,7 @@
 
 #include "dataplane/daemon/broker_jobs.h"
 #include "dataplane/daemon/daemon_ports.h"
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "ports/management/control/service_manager.h"
 #include "ports/os/broker.h"
 #include "ports/os/files/credential_file.h"

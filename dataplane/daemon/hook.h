@@ -5,8 +5,8 @@
  * follower, `starling events --follow --exec`. Called on the control thread.
  */
 #include "dataplane/config/options.h"
+#include "ports/management/alarms/alarms.h"
 #include "ports/management/control/follower.h"
-#include "ports/management/monitor/alarms.h"
 #include "ports/os/children.h"
 
 __BEGIN_DECLS

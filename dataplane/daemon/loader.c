@@ -6,7 +6,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "ports/os/broker.h"
 #include "ports/os/children.h"
 #include "ports/os/process.h"

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "dataplane/daemon/module.h"
-#include "dataplane/monitor/seed_routes.h"
-#include "lib/api/macros.h"
+#include "dataplane/inspection/seed_routes.h"
+#include "lib/host/macros.h"
 
 static void copy_text(char *out, size_t out_bytes, const char *text)
 {

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The daemon's implementation of lib/api/node_access.h. Runs on the control thread, which is
+ * The daemon's implementation of lib/host/node_access.h. Runs on the control thread, which is
  * RCU-online only during a call.
  */
 #include "dataplane/config/options.h"
 #include "dataplane/daemon/reload.h"
 #include "dataplane/daemon/self_saver.h"
 #include "dataplane/datapath/runtime.h"
+#include "dataplane/inspection/inspection_runtime.h"
 #include "dataplane/keys/key_mgr.h"
-#include "dataplane/monitor/inspection_runtime.h"
-#include "lib/api/node_access.h"
-#include "ports/management/monitor/alarms.h"
+#include "lib/host/node_access.h"
+#include "ports/management/alarms/alarms.h"
 #include "ports/os/dns/joiner.h"
 
 __BEGIN_DECLS

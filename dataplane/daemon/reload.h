@@ -6,8 +6,8 @@
  * thread applies them.
  */
 #include "dataplane/config/options.h"
-#include "dataplane/monitor/service_report.h"
-#include "lib/api/node_access.h"
+#include "dataplane/inspection/service_report.h"
+#include "lib/host/node_access.h"
 #include "ports/os/dns/joiner.h"
 #include "ports/os/files/credential_file.h"
 

@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "dataplane/config/state_path.h"
-#include "lib/api/engine.h"
-#include "lib/api/macros.h"
-#include "lib/api/word.h"
+#include "lib/host/engine.h"
+#include "lib/host/macros.h"
+#include "lib/host/word.h"
 #include "ports/os/clocks.h"
 #include "ports/os/dns/seed.h"
 #include "ports/os/files/saved_file.h"

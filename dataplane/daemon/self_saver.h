@@ -10,11 +10,11 @@
 #include <stdint.h>
 
 #include "dataplane/config/options.h"
-#include "lib/api/command.h"
-#include "lib/api/limits.h"
-#include "lib/api/node_access.h"
-#include "lib/api/service.h"
-#include "ports/management/monitor/alarms.h"
+#include "lib/host/command.h"
+#include "lib/host/limits.h"
+#include "lib/host/node_access.h"
+#include "lib/host/service.h"
+#include "ports/management/alarms/alarms.h"
 #include "ports/os/files/disk_thread.h"
 
 __BEGIN_DECLS

@@ -11,10 +11,10 @@
 #include <stdbool.h>
 
 #include "dataplane/datapath/handoff.h"
-#include "lib/api/wake.h"
 #include "lib/base/guard.h"
 #include "lib/crypto/sign/check.h"
 #include "lib/crypto/sign/pairing.h"
+#include "lib/host/wake.h"
 
 __BEGIN_DECLS
 

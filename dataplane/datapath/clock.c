@@ -3,7 +3,7 @@
 
 #include <time.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "ports/os/clocks.h"
 
 #define SAMPLES 5

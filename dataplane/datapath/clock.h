@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "dataplane/datapath/clock_rate.h"
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "ports/os/clocks.h"
 
 __BEGIN_DECLS

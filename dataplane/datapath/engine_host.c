@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/embed/ecmp_copy.h"
 #include "lib/fastpath/lane.h"
+#include "lib/libstarling/ecmp_copy.h"
 #include "lib/wire/placeholder.h"
 #include "ports/os/clocks.h"
 #include "ports/packet_io/net/address_guard.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * DPDK implementation of the engine's host interface (lib/api/host.h). It sends frames in mbufs,
+ * DPDK implementation of the engine's host interface (lib/host/host.h). It sends frames in mbufs,
  * adds events to the feed, and frees retired memory with call_rcu. Runs on the engine core.
  */
 #include <rte_mempool.h>
@@ -11,12 +11,12 @@
 #include "dataplane/datapath/handoff.h"
 #include "dataplane/datapath/reclaim.h"
 #include "dataplane/datapath/transmitter.h"
-#include "lib/api/fast.h"
-#include "lib/api/host.h"
 #include "lib/base/icmp_log.h"
 #include "lib/crypto/sign/ed25519.h"
 #include "lib/fastpath/lane.h"
 #include "lib/gossip/feed/feed.h"
+#include "lib/host/fast.h"
+#include "lib/host/host.h"
 #include "lib/store/view/published.h"
 #include "ports/os/icmp/ping.h"
 #include "ports/packet_io/device/port.h"

@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/counters.h"
+#include "lib/host/counters.h"
 #include "lib/modules/bfd/filter.h"
 #include "lib/wire/input.h"
 #include "ports/modules/bfd/bfd.h"

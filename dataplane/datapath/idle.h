@@ -10,9 +10,9 @@
 #include <stdint.h>
 
 #include "dataplane/datapath/clock.h"
-#include "lib/api/ip_address.h"
-#include "lib/api/node_access.h"
-#include "lib/api/wake.h"
+#include "lib/host/ip_address.h"
+#include "lib/host/node_access.h"
+#include "lib/host/wake.h"
 
 __BEGIN_DECLS
 

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/engine.h"
+#include "lib/host/engine.h"
 #include "ports/os/icmp/ping.h"
 #include "ports/packet_io/device/port.h"
 #include "ports/packet_io/net/neighbor.h"

@@ -4,7 +4,7 @@
 #include <rte_mbuf.h>
 #include <stdbool.h>
 
-#include "lib/api/ip_address.h"
+#include "lib/host/ip_address.h"
 #include "ports/packet_io/net/net.h"
 
 __BEGIN_DECLS

@@ -6,7 +6,7 @@
  */
 #include <stdbool.h>
 
-#include "lib/api/grace_period.h"
+#include "lib/host/grace_period.h"
 
 __BEGIN_DECLS
 

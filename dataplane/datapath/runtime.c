@@ -11,8 +11,8 @@
 #include <rte_malloc.h>
 #include <rte_memory.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/assert.h"
+#include "lib/host/macros.h"
 #include "ports/os/log.h"
 
 /* ---- Ports ---- */

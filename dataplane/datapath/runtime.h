@@ -13,9 +13,9 @@
 
 #include "dataplane/datapath/checker.h"
 #include "dataplane/datapath/worker.h"
-#include "lib/api/config.h"
 #include "lib/base/random.h"
 #include "lib/base/secret_memory.h"
+#include "lib/host/config.h"
 #include "ports/packet_io/device/port.h"
 
 __BEGIN_DECLS

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/datapath/self_watch.h"
-#include "lib/api/macros.h"
-#include "lib/api/planes.h"
+#include "lib/host/macros.h"
+#include "lib/host/planes.h"
 #include "ports/packet_io/net/address_guard.h"
 
 #define CHECK_INTERVAL_MIN_NS (10 * SL_MILLISECOND_NS)

@@ -9,8 +9,8 @@
 #include <stdint.h>
 
 #include "dataplane/datapath/engine_host.h"
-#include "lib/api/engine.h"
-#include "lib/api/node_access.h"
+#include "lib/host/engine.h"
+#include "lib/host/node_access.h"
 #include "ports/packet_io/device/port_sampler.h"
 
 __BEGIN_DECLS

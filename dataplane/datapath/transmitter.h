@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "dataplane/datapath/packet_pool.h"
-#include "lib/api/counters.h"
+#include "lib/host/counters.h"
 
 __BEGIN_DECLS
 

@@ -12,7 +12,7 @@
 #include "dataplane/datapath/idle.h"
 #include "dataplane/datapath/receiver.h"
 #include "dataplane/datapath/transmitter.h"
-#include "lib/api/histogram.h"
+#include "lib/host/histogram.h"
 
 __BEGIN_DECLS
 

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "dataplane/doctor/checks_private.h"
-#include "ports/management/monitor/alarms.h"
+#include "ports/management/alarms/alarms.h"
 #include "ports/os/dns/resolver.h"
 #include "ports/programs/cli/text.h"
 

@@ -11,7 +11,7 @@
 #include "dataplane/config/options_load.h"
 #include "dataplane/doctor/doctor.h"
 #include "dataplane/platform/host_info.h"
-#include "lib/api/word.h"
+#include "lib/host/word.h"
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/commands/stats.h"
 #include "ports/programs/cli/fail.h"

@@ -10,7 +10,7 @@
 
 #include "dataplane/platform/sandbox.h"
 #include "lib/base/errorf.h"
-#include "ports/management/monitor/monitor.h"
+#include "ports/management/alarms/monitor.h"
 #include "ports/os/broker.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"

@@ -10,9 +10,9 @@
 
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/runtime.h"
-#include "lib/api/node_access.h"
 #include "lib/crypto/seal/key_store.h"
-#include "ports/management/monitor/alarms.h"
+#include "lib/host/node_access.h"
+#include "ports/management/alarms/alarms.h"
 #include "ports/os/files/disk_thread.h"
 #include "ports/os/files/key_file.h"
 

@@ -6,7 +6,7 @@
  */
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/engine_host.h"
-#include "ports/management/monitor/alarms.h"
+#include "ports/management/alarms/alarms.h"
 #include "ports/packet_io/device/address_lock.h"
 
 struct sl_address_mgr {

@@ -6,8 +6,8 @@
 #include <rte_common.h>
 #include <rte_log.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/assert.h"
+#include "lib/host/macros.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 #include "ports/packet_io/device/spec.h"

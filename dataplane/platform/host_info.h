@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/config.h"
+#include "lib/host/config.h"
 
 __BEGIN_DECLS
 

@@ -9,7 +9,7 @@
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/platform/platform.h"
-#include "ports/management/monitor/alarms.h"
+#include "ports/management/alarms/alarms.h"
 #include "ports/os/dns/joiner.h"
 #include "ports/packet_io/device/link_watch.h"
 #include "ports/packet_io/device/port_fault.h"

@@ -29,8 +29,8 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/config/options_check.h"
-#include "lib/api/macros.h"
 #include "lib/base/assert.h"
+#include "lib/host/macros.h"
 #include "ports/os/log.h"
 #include "ports/os/process.h"
 #include "ports/packet_io/device/interface.h"

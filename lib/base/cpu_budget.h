@@ -11,10 +11,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/ip_address.h"
 #include "lib/base/bytes.h"
 #include "lib/base/mix.h"
 #include "lib/base/rate_limiter.h"
+#include "lib/host/ip_address.h"
 
 __BEGIN_DECLS
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Log-linear histogram; see lib/api/histogram.h. */
-#include "lib/api/histogram.h"
+/* Log-linear histogram; see lib/host/histogram.h. */
+#include "lib/host/histogram.h"
 
 #include <errno.h>
 #include <math.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 
 #define DIGITS_MAX     5
 /* The range of the first bucket must fit in an int64_t. */

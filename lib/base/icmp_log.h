@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The latest ICMP echo replies and port unreachable errors, by address. Not thread-safe. */
-#include "lib/api/host.h"
-#include "lib/api/limits.h"
+#include "lib/host/host.h"
+#include "lib/host/limits.h"
 
 __BEGIN_DECLS
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/kv_state.h"
+#include "lib/host/kv_state.h"
 
 /* A metric's metadata and the offset of its value in the statistics struct. */
 struct metric_def {

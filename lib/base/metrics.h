@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Generic iteration over the metrics that lib/api/metrics.h defines, for use by exporters. */
-#include "lib/api/node_access.h"
+/* Generic iteration over the metrics that lib/host/metrics.h defines, for use by exporters. */
+#include "lib/host/node_access.h"
 
 __BEGIN_DECLS
 

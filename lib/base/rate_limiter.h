@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 
 struct sl_rate_limiter {
     uint64_t repaid_ns; /* when the debt reaches 0 if nothing more is charged */

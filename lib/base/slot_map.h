@@ -6,7 +6,7 @@
  */
 #include <stdint.h>
 
-#include "lib/api/arena.h"
+#include "lib/host/arena.h"
 
 __BEGIN_DECLS
 

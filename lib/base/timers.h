@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
+#include "lib/host/arena.h"
 
 __BEGIN_DECLS
 

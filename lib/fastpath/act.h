@@ -3,7 +3,7 @@
 /* Per-frame pipeline state, and the fast path's act stage, which handles a decrypted frame. */
 #include <stdint.h>
 
-#include "lib/api/fast.h"
+#include "lib/host/fast.h"
 #include "lib/wire/frame.h"
 
 __BEGIN_DECLS

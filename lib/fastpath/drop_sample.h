@@ -6,7 +6,7 @@
  */
 #include <stdbool.h>
 
-#include "lib/api/ip_address.h"
+#include "lib/host/ip_address.h"
 
 struct sl_drop_sample {
     bool is_full;    /* set by the worker and cleared by the reader */

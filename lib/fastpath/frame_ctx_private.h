@@ -5,11 +5,11 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "lib/api/fast.h"
 #include "lib/base/assert.h"
 #include "lib/base/meter.h"
 #include "lib/fastpath/act.h"
 #include "lib/fastpath/lane.h"
+#include "lib/host/fast.h"
 #include "lib/store/view/published.h"
 #include "lib/store/view/view.h"
 #include "lib/wire/frame.h"

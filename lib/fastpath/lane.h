@@ -4,15 +4,15 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "lib/api/counters.h"
-#include "lib/api/crash_notice.h"
-#include "lib/api/fast.h"
 #include "lib/base/cpu_budget.h"
 #include "lib/base/meter.h"
 #include "lib/base/mix.h"
 #include "lib/crypto/seal/seal.h"
 #include "lib/fastpath/drop_sample.h"
 #include "lib/fastpath/share.h"
+#include "lib/host/counters.h"
+#include "lib/host/crash_notice.h"
+#include "lib/host/fast.h"
 #include "lib/store/view/published.h"
 #include "lib/wire/frame.h"
 

@@ -3,7 +3,7 @@
 /*
  * Burst interface to the fast path: validate headers (admit), decrypt (open), process (act), and
  * encrypt (seal). Each stage skips frames that an earlier one dropped. sl_fast_process_frame() runs
- * all four on a single frame. See api/fast.h for threading.
+ * all four on a single frame. See host/fast.h for threading.
  */
 #include <stdint.h>
 

@@ -3,10 +3,10 @@
 
 #include <errno.h>
 
-#include "lib/api/macros.h"
-#include "lib/api/profile.h"
 #include "lib/base/bounds.h"
 #include "lib/base/errorf.h"
+#include "lib/host/macros.h"
+#include "lib/host/profile.h"
 
 #define OPTION(section, type, name, field, choices, help)  \
     {                                                      \

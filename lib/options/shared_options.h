@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The options that the daemon and the libraries share. */
-#include "lib/api/config.h"
+#include "lib/host/config.h"
 #include "lib/options/value.h"
 
 __BEGIN_DECLS

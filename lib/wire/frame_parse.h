@@ -4,8 +4,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/word.h"
 #include "lib/base/bytes.h"
+#include "lib/host/word.h"
 #include "lib/wire/frame.h"
 
 /* Field offsets from the start of the frame; see WIRE.md. frame.h has the others. */

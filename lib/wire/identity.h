@@ -7,12 +7,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/credentials.h"
-#include "lib/api/failed_tags.h"
-#include "lib/api/ip_address.h"
-#include "lib/api/key_info.h"
-#include "lib/api/setup_info.h"
-#include "lib/api/tags.h"
+#include "lib/host/credentials.h"
+#include "lib/host/failed_tags.h"
+#include "lib/host/ip_address.h"
+#include "lib/host/key_info.h"
+#include "lib/host/setup_info.h"
+#include "lib/host/tags.h"
 
 __BEGIN_DECLS
 

@@ -10,8 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/ip_address.h"
-#include "lib/api/limits.h"
+#include "lib/host/ip_address.h"
+#include "lib/host/limits.h"
 #include "lib/wire/frame.h"
 
 struct sl_input {

@@ -11,8 +11,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/counters.h"
 #include "lib/base/hash.h"
+#include "lib/host/counters.h"
 #include "lib/wire/frame.h"
 #include "lib/wire/identity.h"
 #include "lib/wire/record_types.h"

@@ -7,8 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/word.h"
 #include "lib/base/bytes.h"
+#include "lib/host/word.h"
 #include "lib/wire/record.h"
 
 /* Field offsets; see WIRE.md. */

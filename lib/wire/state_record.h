@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/limits.h"
 #include "lib/base/hash.h"
+#include "lib/host/limits.h"
 #include "lib/wire/record_prefix.h"
 
 __BEGIN_DECLS

@@ -12,8 +12,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/assert.h"
+#include "lib/host/macros.h"
 #include "ports/os/clocks.h"
 #include "ports/os/process.h"
 

@@ -15,8 +15,8 @@
 __BEGIN_DECLS
 
 /*
- * X(constant, ID, name). IDs from 101 are engine events (lib/api/engine_event.h), and IDs from 201
- * are alarms (ports/management/monitor/alarms.h). Never change or reuse a released ID or name.
+ * X(constant, ID, name). IDs from 101 are engine events (lib/host/engine_event.h), and IDs from 201
+ * are alarms (ports/management/alarms/alarms.h). Never change or reuse a released ID or name.
  * Retired: 211, 216, 217, 224 to 228, 242, and 243.
  */
 #define SL_LOG_EVENTS(X)                                                               \

@@ -10,7 +10,7 @@
 
 #include <linux/if_addr.h>
 
-#include "lib/api/ip_address.h"
+#include "lib/host/ip_address.h"
 
 __BEGIN_DECLS
 

@@ -10,8 +10,8 @@
 #include <string.h>
 #include <wchar.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/errorf.h"
+#include "lib/host/macros.h"
 #include "lib/wire/identity.h"
 
 /* ---- Characters ---- */

@@ -5,8 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/ip_address.h"
-#include "lib/api/tags.h"
+#include "lib/host/ip_address.h"
+#include "lib/host/tags.h"
 #include "lib/options/value.h"
 
 __BEGIN_DECLS
@@ -45,7 +45,7 @@ struct sl_endpoint_text sl_endpoint_text(const struct sl_endpoint *endpoint);
 
 /*
  * Append the key=value pairs in `text`, separated by commas, spaces, or tabs, to `tags`, one per
- * line (lib/api/tags.h). Return 0, or -EINVAL with a message in `errbuf` and `tags` unchanged.
+ * line (lib/host/tags.h). Return 0, or -EINVAL with a message in `errbuf` and `tags` unchanged.
  */
 int sl_tags_add(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *errbuf,
                 size_t errbuf_size);

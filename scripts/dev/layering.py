@@ -8,7 +8,7 @@
 - Outside modules/, only the files in MODULE_USERS include a module header.
 - A directory in bench/sim/ calls only those listed above it in the README.
 - Files in the ACYCLIC directories do not call each other in a cycle.
-- x.h declares only functions of x.c and x_*.c. api/, starling/, *_private.h, and modules are exempt.
+- x.h declares only functions of x.c and x_*.c. host/, starling/, *_private.h, and modules are exempt.
 - No directory contains or includes two headers with the same name, since editors and stack traces omit the path.
 """
 import graphlib
@@ -21,19 +21,19 @@ LAYERS = {"lib": set(), "ports": {"lib"}, "dataplane": {"lib", "ports"},
            "bench": {"lib", "ports", "dataplane"}, "tests": {"lib", "ports", "dataplane", "bench"}}
 DEFINITION = r"^(?!static)[a-z][\w *]*?\b(\w+)\([^;{]*\)\s*\n\{"  # matches a non-static function definition
 ACYCLIC = ["bench/sim", "lib/gossip/items", "lib/gossip/log", "lib/gossip/tables", "dataplane/config",
-           "dataplane/modules/lease/vip_proc", "lib/embed"]
-EVERYWHERE = {"lib": {"api", "starling"}}  # components that the whole layer may include
+           "dataplane/modules/lease/vip_proc", "lib/libstarling"]
+EVERYWHERE = {"lib": {"host", "starling"}}  # components that the whole layer may include
 # Core files that may include a module header. Do not add to this list.
 MODULE_USERS = set("""dataplane/config/options.h dataplane/datapath/engine_loop.h dataplane/datapath/handoff.h
-    dataplane/datapath/receiver.c dataplane/doctor/doctor.h dataplane/embed/control_access.c dataplane/embed/state.h
-    lib/embed/node_options.h lib/fastpath/act.c lib/gossip/engine/member_up.c
+    dataplane/datapath/receiver.c dataplane/doctor/doctor.h dataplane/libstarling-dpdk/control_access.c dataplane/libstarling-dpdk/state.h
+    lib/libstarling/node_options.h lib/fastpath/act.c lib/gossip/engine/member_up.c
     ports/programs/cli/commands/node.c ports/packet_io/net/prefilter.h ports/packet_io/net/net.c""".split())
 
 
 def read_table(directory):
     """Returns {component: its allowed dependencies} from the table in README.md."""
-    rows = re.findall(r"^\| `([\w/]+)/` \|.*\|([^|]*)\|$", (ROOT / directory / "README.md").read_text(encoding="utf-8"), re.M)
-    return {component: set(re.findall(r"[\w/]+", allowed)) for component, allowed in rows}
+    rows = re.findall(r"^\| `([\w/-]+)/` \|.*\|([^|]*)\|$", (ROOT / directory / "README.md").read_text(encoding="utf-8"), re.M)
+    return {component: set(re.findall(r"[\w/-]+", allowed)) for component, allowed in rows}
 
 
 def allowed_components(table, component):
@@ -94,7 +94,7 @@ def misplaced_declarations(directory):
         text = strip_comments(path.read_text(encoding="utf-8"))
         if path.suffix == ".c":
             pattern, names = DEFINITION, defined
-        elif path.parent.name in ("api", "starling") or path.name.endswith("_private.h"):
+        elif path.parent.name in ("host", "starling") or path.name.endswith("_private.h"):
             continue
         else:
             pattern, names = r"^(?!static|typedef)[a-z][\w *]*?\b(\w+)\([^;{]*\);", declared

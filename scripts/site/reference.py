@@ -24,7 +24,7 @@ PROGRAMS = ("starlingd", "starling", "starling-web")
 # The pages are committed, so they must not depend on the caller's locale or settings.
 ENVIRONMENT = {name: os.environ[name] for name in ("PATH", "LD_LIBRARY_PATH") if name in os.environ}
 GENERATED = re.compile(r"^(<!-- generated: (.+?) -->)$.*?^(<!-- end generated -->)$", re.M | re.S)
-TABLE_HEADERS = {"ALARMS": "ports/management/monitor/alarms.h", "EVENTS": "lib/api/event_types.h"}
+TABLE_HEADERS = {"ALARMS": "ports/management/alarms/alarms.h", "EVENTS": "lib/host/event_types.h"}
 
 
 def run(program, *arguments):
@@ -87,7 +87,7 @@ def metrics():
 
 def manual_entries(section):
     """Yields (name, severity, text) for a section of starling-alarms(7), starting with its unnamed introduction."""
-    page = (ROOT / "dataplane/monitor/starling-alarms.7").read_text(encoding="utf-8")
+    page = (ROOT / "ports/management/alarms/starling-alarms.7").read_text(encoding="utf-8")
     body = dict(re.findall(r"^\.SH ([^\n]+)\n(.*?)(?=^\.SH|\Z)", page, re.M | re.S))[section]
     for index, entry in enumerate(body.split(".TP\n")):
         lines = [convert_line(line) for line in entry.splitlines()]

@@ -54,10 +54,10 @@ class Compatibility(unittest.TestCase):
         self.check_subset("Metrics", self.start_node().metrics())
 
     def test_stable_events_are_kept(self):
-        self.check_subset("Events", {name: name for name in features.table_names("lib/api/event_types.h", "SL_EVENTS")})
+        self.check_subset("Events", {name: name for name in features.table_names("lib/host/event_types.h", "SL_EVENTS")})
 
     def test_stable_alarms_are_kept(self):
-        self.check_subset("Alarms", {name: name for name in features.table_names("ports/management/monitor/alarms.h", "SL_ALARMS")})
+        self.check_subset("Alarms", {name: name for name in features.table_names("ports/management/alarms/alarms.h", "SL_ALARMS")})
 
     def test_policy_store_file_is_readable(self):
         node = self.start_node("--authority.cache_file=", "--authority.store=file:@DIRECTORY@/policy.json")

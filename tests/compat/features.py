@@ -103,7 +103,7 @@ def table_names(header, macro):
 
 def control_names():
     """Names that have no schema, and that an idle single node never reports."""
-    yield from (f"histogram name can be {name}" for name in table_names("lib/api/metrics.h", "SL_HISTOGRAMS"))
+    yield from (f"histogram name can be {name}" for name in table_names("lib/host/metrics.h", "SL_HISTOGRAMS"))
     for prefix, file, pattern in (
             ("histogram item has", "node_requests.c", r'json_pack\([^;]*"up_to_ns"[^;]*'),
             ("watch item.change can be", "state_requests.c", r'types\[\] = [^;]*|send_change\(call, "\w+"')):

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "dataplane/datapath/runtime.h"
-#include "lib/api/profile.h"
+#include "lib/host/profile.h"
 #include "tests/dpdk/embed/crossed_ports.h"
 
 class TestNode

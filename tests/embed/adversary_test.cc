@@ -2,8 +2,8 @@
 /* A compromised member bypasses its local checks, so receivers must enforce the limits. */
 #include <gtest/gtest.h>
 
-#include "lib/embed/embedded.h"
 #include "lib/gossip/items/items_state.h"
+#include "lib/libstarling/embedded.h"
 #include "tests/embed/network.h"
 
 namespace

@@ -18,7 +18,7 @@
 #include <thread>
 #include <utility>
 
-#include "lib/embed/embedded.h"
+#include "lib/libstarling/embedded.h"
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/agent_fixture.h"
 #include "tests/embed/credentials.h"

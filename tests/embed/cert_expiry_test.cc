@@ -2,12 +2,12 @@
 /* Certificate expiry, renewal, and clock skew. Until() and Run() fail if a VIP has two owners. */
 #include <starling/state.h>
 
-#include "lib/api/certificates.h"
-#include "lib/api/message.h"
 #include "lib/gossip/detect/detect_state.h"
 #include "lib/gossip/member/admission.h"
 #include "lib/gossip/member/self.h"
 #include "lib/gossip/member/signing.h"
+#include "lib/host/certificates.h"
+#include "lib/host/message.h"
 #include "lib/modules/authority/freshness.h"
 #include "tests/embed/owner_fixture.h"
 #include "tests/embed/pools.h"

@@ -12,7 +12,7 @@
 #include <functional>
 #include <thread>
 
-#include "lib/embed/embedded.h"
+#include "lib/libstarling/embedded.h"
 #include "ports/bindings/c/agent_private.h"
 #include "ports/programs/notice/shared.h"
 #include "tests/embed/sized_struct.h"

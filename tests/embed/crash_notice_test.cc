@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <starling/state.h>
 
-#include "lib/embed/embedded.h"
+#include "lib/libstarling/embedded.h"
 #include "lib/wire/record.h"
 #include "lib/wire/record_prefix.h"
 #include "tests/embed/credentials.h"

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "lib/api/event_types.h"
+#include "lib/host/event_types.h"
 #include "tests/embed/network.h"
 
 TEST(EmbeddedEvent, UnknownTypeIsNamedUnknown)

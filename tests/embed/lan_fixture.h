@@ -5,7 +5,7 @@
 
 #include <map>
 
-#include "lib/embed/embedded.h"
+#include "lib/libstarling/embedded.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/network.h"
 #include "tests/embed/pools.h"

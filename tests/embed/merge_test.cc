@@ -2,9 +2,9 @@
 /* Nodes that can reach each other form one cluster, as long as one of them knows the other. */
 #include <numeric>
 
-#include "lib/api/service.h"
 #include "lib/gossip/node/core.h"
 #include "lib/gossip/sync/sync_state.h"
+#include "lib/host/service.h"
 #include "lib/modules/authority/policy.h"
 #include "lib/modules/authority/policy_api.h"
 #include "lib/wire/frame.h"

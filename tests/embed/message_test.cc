@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 #include <starling/state.h>
 
-#include "lib/embed/embedded.h"
 #include "lib/gossip/node/core.h"
+#include "lib/libstarling/embedded.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/network.h"
 #include "tests/embed/sized_struct.h"

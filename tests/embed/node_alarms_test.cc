@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "lib/embed/embedded.h"
+#include "lib/libstarling/embedded.h"
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/network.h"

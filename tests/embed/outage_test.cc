@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
-#include "lib/api/service.h"
-#include "lib/embed/embedded.h"
+#include "lib/host/service.h"
+#include "lib/libstarling/embedded.h"
 #include "tests/embed/network.h"
 #include "tests/embed/pools.h"
 

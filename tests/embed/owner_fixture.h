@@ -9,8 +9,8 @@
 
 #include <utility>
 
-#include "lib/api/service.h"
-#include "lib/embed/embedded.h"
+#include "lib/host/service.h"
+#include "lib/libstarling/embedded.h"
 #include "lib/modules/lease/lease_record.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/network.h"

@@ -7,9 +7,9 @@
 #include <algorithm>
 #include <map>
 
-#include "lib/api/service.h"
-#include "lib/api/tags.h"
-#include "lib/embed/embedded.h"
+#include "lib/host/service.h"
+#include "lib/host/tags.h"
+#include "lib/libstarling/embedded.h"
 #include "lib/store/view/view.h"
 #include "tests/embed/network.h"
 #include "tests/embed/pools.h"

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The query protocol, between engines that are set up like the daemon's. */
-#include "lib/api/query.h"
+#include "lib/host/query.h"
 
 #include <gtest/gtest.h>
 #include <starling/state.h>
 
 #include <utility>
 
-#include "lib/embed/embedded.h"
 #include "lib/gossip/engine/message_flow.h"
+#include "lib/libstarling/embedded.h"
 #include "tests/embed/network.h"
 
 namespace

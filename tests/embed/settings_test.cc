@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 #include <starling/state.h>
 
-#include "lib/embed/embedded.h"
 #include "lib/gossip/node/core.h"
+#include "lib/libstarling/embedded.h"
 #include "lib/options/shared_options.h"
 #include "tests/embed/network.h"
 

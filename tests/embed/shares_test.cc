@@ -3,9 +3,9 @@
 #include <gtest/gtest.h>
 #include <starling/state.h>
 
-#include "lib/embed/embedded.h"
 #include "lib/gossip/detect/detect_state.h"
 #include "lib/gossip/items/items_state.h"
+#include "lib/libstarling/embedded.h"
 #include "lib/wire/have_record.h"
 #include "tests/embed/network.h"
 

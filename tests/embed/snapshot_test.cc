@@ -6,8 +6,8 @@
 #include <cstring>
 #include <map>
 
-#include "lib/api/arena.h"
-#include "lib/embed/embedded.h"
+#include "lib/host/arena.h"
+#include "lib/libstarling/embedded.h"
 #include "tests/embed/network.h"
 
 #define KEYS "AES-128-GCM 000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n"

@@ -3,9 +3,9 @@
 
 #include <gtest/gtest.h>
 
-#include "lib/api/histogram.h"
-#include "lib/api/kv_state.h"
-#include "lib/embed/node_state.h"
+#include "lib/host/histogram.h"
+#include "lib/host/kv_state.h"
+#include "lib/libstarling/node_state.h"
 #include "tests/embed/mirror.h"
 #include "tests/embed/network.h"
 

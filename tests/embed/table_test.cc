@@ -3,9 +3,9 @@
 #include <starling/state.h>
 #include <starling/table.h>
 
-#include "lib/embed/embedded.h"
-#include "lib/embed/node_state.h"
 #include "lib/gossip/node/core.h"
+#include "lib/libstarling/embedded.h"
+#include "lib/libstarling/node_state.h"
 #include "lib/wire/table_record.h"
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/mirror.h"

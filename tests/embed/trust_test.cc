@@ -2,7 +2,7 @@
 /* Member signing, and revocation of members by the authority. */
 #include <gtest/gtest.h>
 
-#include "lib/embed/embedded.h"
+#include "lib/libstarling/embedded.h"
 #include "lib/modules/authority/policy.h"
 #include "lib/modules/authority/policy_api.h"
 #include "tests/embed/credentials.h"

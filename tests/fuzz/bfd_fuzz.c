@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "lib/base/bytes.h"
+#include "lib/host/macros.h"
 #include "lib/modules/bfd/sessions.h"
 #include "tests/fuzz/fuzz.h"
 

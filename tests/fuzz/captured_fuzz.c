@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/limits.h"
 #include "lib/base/assert.h"
+#include "lib/host/limits.h"
 #include "ports/os/packet_decryptor.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -8,8 +8,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "lib/api/word.h"
 #include "lib/base/assert.h"
+#include "lib/host/word.h"
 #include "lib/modules/aggregate/aggregate.h"
 #include "lib/modules/authority/node_authority.h"
 #include "lib/modules/bfd/node_bfd.h"

@@ -4,14 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/engine.h"
-#include "lib/api/fast.h"
-#include "lib/api/macros.h"
-#include "lib/api/profile.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "lib/fastpath/lane.h"
 #include "lib/gossip/engine/preload.h"
+#include "lib/host/engine.h"
+#include "lib/host/fast.h"
+#include "lib/host/macros.h"
+#include "lib/host/profile.h"
 #include "lib/wire/input.h"
 #include "tests/fuzz/fuzz.h"
 

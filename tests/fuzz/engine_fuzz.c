@@ -3,13 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/engine.h"
-#include "lib/api/macros.h"
-#include "lib/api/profile.h"
-#include "lib/api/tags.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "lib/gossip/node/core.h"
+#include "lib/host/engine.h"
+#include "lib/host/macros.h"
+#include "lib/host/profile.h"
+#include "lib/host/tags.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record.h"
 #include "tests/fuzz/fuzz.h"

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/word.h"
 #include "lib/base/assert.h"
+#include "lib/host/word.h"
 #include "lib/wire/buckets.h"
 #include "lib/wire/digest.h"
 #include "lib/wire/frame.h"

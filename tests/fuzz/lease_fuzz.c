@@ -3,7 +3,7 @@
  * Fuzzes a node that is both candidate and voter with lease and table frames (through the fast
  * path), commands, writes, and clock advances.
  */
-#include "lib/api/service.h"
+#include "lib/host/service.h"
 #include "lib/modules/lease/address_probe.h"
 #include "lib/modules/lease/aliases.h"
 #include "lib/modules/lease/lease_record.h"

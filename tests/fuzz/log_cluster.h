@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "bench/prng.h"
-#include "lib/api/fast.h"
-#include "lib/api/profile.h"
 #include "lib/crypto/sign/check.h"
 #include "lib/fastpath/lane.h"
 #include "lib/gossip/log/log.h"
+#include "lib/host/fast.h"
+#include "lib/host/profile.h"
 #include "lib/wire/input.h"
 
 enum {

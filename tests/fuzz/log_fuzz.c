@@ -7,7 +7,7 @@
  * every honest node must have every honest writer's keys, or a new tag if the store is too small
  * for them. With signing, no honest node may ever lose such a key, or read a forged or older value.
  */
-#include "lib/api/kv_state.h"
+#include "lib/host/kv_state.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/log_forgery.h"
 #include "tests/fuzz/log_invariants.h"

@@ -3,8 +3,8 @@
  * Fuzzes both sides of queries, and the message and credit records that share their frames, with
  * received records (through the fast path), commands, and clock advances.
  */
-#include "lib/api/message.h"
-#include "lib/api/query.h"
+#include "lib/host/message.h"
+#include "lib/host/query.h"
 #include "lib/wire/record.h"
 #include "tests/fuzz/driver.h"
 

@@ -11,9 +11,9 @@
 #include <ctime>
 #include <thread>
 
-#include "lib/api/limits.h"
-#include "lib/api/word.h"
 #include "lib/base/hash.h"
+#include "lib/host/limits.h"
+#include "lib/host/word.h"
 #include "lib/wire/frame.h"
 #include "lib/wire/record.h"
 #include "tests/lab/fixture/node.h"

@@ -109,8 +109,8 @@ test("every local link leads to an existing file and anchor", () => {
 });
 
 for (const [page, source, pattern, prefix] of [
-  ["alarms", "ports/management/monitor/alarms.h", /X\(\w+, "([\w-]+)"/g, 'id="'],
-  ["events", "lib/api/event_types.h", /X\(\w+, "([\w-]+)"/g, 'id="'],
+  ["alarms", "ports/management/alarms/alarms.h", /X\(\w+, "([\w-]+)"/g, 'id="'],
+  ["events", "lib/host/event_types.h", /X\(\w+, "([\w-]+)"/g, 'id="'],
   ["metrics", "ports/programs/web/metrics.c", /"(starling_\w+)/g, "<code>"],
   ["commands", `${SITE}/../dataplane/config/completion/tables.sh`, /'([\w -]+)'\) echo/g, '">starling '],
   ["options", "scripts/packaging/starlingd.conf.example", /^#? ?(\w+) =/gm, "."],

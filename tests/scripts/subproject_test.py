@@ -33,7 +33,7 @@ class Subproject(unittest.TestCase):
         self.run_there("meson", "setup", "build", "-Db_lto=true")
         # New warnings from a newer compiler must not break the parent's build.
         commands = json.loads((self.host / "build/compile_commands.json").read_text())
-        pool = next(command["command"] for command in commands if command["file"].endswith("embed/pool.c"))
+        pool = next(command["command"] for command in commands if command["file"].endswith("libstarling/pool.c"))
         self.assertGreater(pool.rfind(" -Wno-error "), pool.rfind(" -Werror "))
         # Linking would compile the whole library once more.
         pool = "subprojects/starling/lib/libsl_embed.a.p/embed_pool.c.o"

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "lib/api/word.h"
+#include "lib/host/word.h"
 
 namespace
 {

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "lib/api/profile.h"
+#include "lib/host/profile.h"
 #include "tests/sim/scenario_run.h"
 
 namespace

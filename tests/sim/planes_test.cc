@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 // Tests of dual-plane networks in a small cluster. The plane_* scenarios cover larger ones.
-#include "lib/api/planes.h"
+#include "lib/host/planes.h"
 #include "tests/sim/scenario_run.h"
 
 namespace

@@ -16,13 +16,13 @@
 #include <vector>
 
 #include "bench/prng.h"
-#include "lib/api/engine.h"
-#include "lib/api/fast.h"
-#include "lib/api/profile.h"
-#include "lib/api/word.h"
 #include "lib/crypto/sign/check.h"
 #include "lib/crypto/sign/ed25519.h"
 #include "lib/fastpath/lane.h"
+#include "lib/host/engine.h"
+#include "lib/host/fast.h"
+#include "lib/host/profile.h"
+#include "lib/host/word.h"
 #include "lib/store/view/published.h"
 #include "lib/store/view/view.h"
 #include "tests/unit/durations.h"

@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "lib/api/node_access.h"
 #include "lib/base/hash.h"
+#include "lib/host/node_access.h"
 
 class FakeKv
 {

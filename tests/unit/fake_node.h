@@ -14,12 +14,12 @@
 #include <string>
 #include <vector>
 
-#include "lib/api/engine.h"
-#include "lib/api/node_access.h"
-#include "lib/api/service.h"
-#include "lib/api/tags.h"
-#include "lib/api/user_event.h"
-#include "lib/api/word.h"
+#include "lib/host/engine.h"
+#include "lib/host/node_access.h"
+#include "lib/host/service.h"
+#include "lib/host/tags.h"
+#include "lib/host/user_event.h"
+#include "lib/host/word.h"
 #include "lib/modules/aggregate/aggregate.h"
 #include "lib/modules/authority/node_authority.h"
 #include "lib/modules/bfd/node_bfd.h"

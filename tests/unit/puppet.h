@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "lib/api/word.h"
+#include "lib/host/word.h"
 #include "lib/wire/record.h"
 #include "tests/unit/cluster.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-#include "lib/api/host.h"
+#include "lib/host/host.h"
 #include "lib/wire/frame.h"
 
 // Returns a host that discards all frames and events. Tests override the callbacks that they need,

@@ -12,8 +12,8 @@
 extern "C" {
 #include "lib/gossip/engine/engine_state.h"
 }
-#include "lib/api/profile.h"
 #include "lib/gossip/engine/preload.h"
+#include "lib/host/profile.h"
 #include "lib/wire/input.h"
 #include "tests/unit/arena_memory.h"
 #include "tests/unit/durations.h"

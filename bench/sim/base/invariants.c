@@ -5,8 +5,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "lib/api/limits.h"
-#include "lib/api/word.h"
+#include "lib/host/limits.h"
+#include "lib/host/word.h"
 #include "lib/wire/state_record.h"
 
 const char *sim_rule_text(enum sim_rule rule)

@@ -11,9 +11,9 @@
 #include "bench/sim/truth/availability.h"
 #include "bench/sim/truth/joins.h"
 #include "bench/sim/truth/picking.h"
-#include "lib/api/kv_state.h"
-#include "lib/api/macros.h"
-#include "lib/api/user_event.h"
+#include "lib/host/kv_state.h"
+#include "lib/host/macros.h"
+#include "lib/host/user_event.h"
 
 /* ---- operator actions: leave, update, remove, kv writes and events ---- */
 

@@ -8,8 +8,8 @@
 
 #include "bench/sim/language/scenario_lines.h"
 #include "bench/sim/language/settings.h"
-#include "lib/api/macros.h"
-#include "lib/api/profile.h"
+#include "lib/host/macros.h"
+#include "lib/host/profile.h"
 #include "lib/wire/identity.h"
 
 /* ---- duplicate node names, dual planes and ECMP ports ---- */

@@ -7,7 +7,7 @@
 #include "bench/sim/language/selector.h"
 #include "bench/sim/network/sealing.h"
 #include "dataplane/config/options.h"
-#include "lib/api/word.h"
+#include "lib/host/word.h"
 #include "lib/modules/lease/ownership.h"
 
 __BEGIN_DECLS

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "bench/sim/language/scenario_lines.h"
-#include "lib/api/tables.h"
 #include "lib/base/plane_table.h"
+#include "lib/host/tables.h"
 
 /* ---- fastprobe ---- */
 

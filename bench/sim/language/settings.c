@@ -8,8 +8,8 @@
 #include "bench/sim/modules/authority/authority.h"
 #include "dataplane/config/option_table.h"
 #include "dataplane/config/option_value.h"
-#include "lib/api/macros.h"
-#include "lib/api/profile.h"
+#include "lib/host/macros.h"
+#include "lib/host/profile.h"
 #include "ports/os/plain_text.h"
 
 #define KNOB(kind, name, field)                                                         \
@@ -21,7 +21,7 @@
 #define SIZE(name)     KNOB(SL_OPTION_SIZE, #name, name)
 #define DURATION(name) KNOB(SL_OPTION_DURATION, #name, name##_ns)
 
-/* Parameters that starlingd derives from its profile and does not expose. See lib/api/config.h. */
+/* Parameters that starlingd derives from its profile and does not expose. See lib/host/config.h. */
 static const struct sl_option knobs[] = {
     NUMBER(table_load_percent),
     SIZE(member_record_bytes),

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "bench/sim/world/world.h"
-#include "lib/api/engine.h"
 #include "lib/base/bytes.h"
 #include "lib/base/hash.h"
 #include "lib/crypto/seal/key_epoch.h"
+#include "lib/host/engine.h"
 
 /* ---- fake AEAD ---- */
 

@@ -4,8 +4,8 @@
  * Simulated signatures. Ed25519 is too slow for 10,000 nodes that each verify 10,000 claims, so a
  * keyed hash replaces it. By convention, a node calls sim_sign() only with keys that it possesses.
  */
-#include "lib/api/host.h"
 #include "lib/crypto/sign/check.h"
+#include "lib/host/host.h"
 #include "lib/wire/identity.h"
 
 __BEGIN_DECLS

@@ -7,12 +7,12 @@
 #include "bench/sim/network/packet.h"
 #include "bench/sim/network/sealing.h"
 #include "bench/sim/node/saved_state.h"
-#include "lib/api/engine.h"
-#include "lib/api/fast.h"
-#include "lib/api/service.h"
 #include "lib/fastpath/lane.h"
 #include "lib/gossip/engine/preload.h"
 #include "lib/gossip/items/items.h"
+#include "lib/host/engine.h"
+#include "lib/host/fast.h"
+#include "lib/host/service.h"
 #include "lib/store/view/published.h"
 
 __BEGIN_DECLS

@@ -2,7 +2,7 @@
 #pragma once
 /* Models starlingd's state file, which preserves member addresses and maintenance across restarts.
  */
-#include "lib/api/engine.h"
+#include "lib/host/engine.h"
 
 __BEGIN_DECLS
 

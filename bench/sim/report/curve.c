@@ -7,7 +7,7 @@
 
 #include "bench/sim/base/grow.h"
 #include "bench/sim/report/results.h"
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 
 /* The times that observing nodes needed to learn of the incidents of one kind. */
 struct pool {

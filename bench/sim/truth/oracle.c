@@ -5,7 +5,7 @@
 #include "bench/sim/network/node_host.h"
 #include "bench/sim/truth/connectivity.h"
 #include "bench/sim/world/world.h"
-#include "lib/api/planes.h"
+#include "lib/host/planes.h"
 
 /* ---- dual-plane failures ---- */
 

@@ -5,7 +5,7 @@
 #include <stdint.h>
 
 #include "bench/sim/base/measurements.h"
-#include "lib/api/engine_event.h"
+#include "lib/host/engine_event.h"
 
 __BEGIN_DECLS
 

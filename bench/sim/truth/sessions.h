@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "bench/sim/base/measurements.h"
-#include "lib/api/tables.h"
+#include "lib/host/tables.h"
 
 __BEGIN_DECLS
 

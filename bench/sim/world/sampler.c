@@ -14,10 +14,10 @@
 #include "bench/sim/network/node_host.h"
 #include "bench/sim/truth/availability.h"
 #include "bench/sim/truth/connectivity.h"
-#include "lib/api/kv_state.h"
-#include "lib/api/service.h"
 #include "lib/gossip/detect/suspicion.h"
 #include "lib/gossip/node/core.h"
+#include "lib/host/kv_state.h"
+#include "lib/host/service.h"
 
 /* ---- member status and event delivery ---- */
 

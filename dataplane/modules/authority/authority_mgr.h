@@ -7,9 +7,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/node_access.h"
 #include "lib/base/hash.h"
-#include "ports/management/monitor/alarms.h"
+#include "lib/host/node_access.h"
+#include "ports/management/alarms/alarms.h"
 #include "ports/modules/authority/source.h"
 #include "ports/os/files/disk_thread.h"
 #include "ports/os/loop.h"

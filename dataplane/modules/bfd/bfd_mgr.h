@@ -14,7 +14,7 @@
 #include "lib/modules/bfd/packet.h"
 #include "lib/modules/bfd/restart.h"
 #include "lib/modules/bfd/session.h"
-#include "ports/management/monitor/alarms.h"
+#include "ports/management/alarms/alarms.h"
 #include "ports/modules/bfd/bfdd.h"
 
 __BEGIN_DECLS

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/random.h"
-#include "lib/embed/node_options.h"
-#include "lib/embed/sized.h"
+#include "lib/host/macros.h"
+#include "lib/libstarling/node_options.h"
+#include "lib/libstarling/sized.h"
 #include "ports/modules/bfd/bfd.h"
 #include "ports/os/allocate.h"
 

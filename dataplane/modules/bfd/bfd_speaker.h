@@ -10,7 +10,7 @@
 #include <rte_mbuf.h>
 
 #include "dataplane/datapath/engine_host.h"
-#include "lib/api/node_access.h"
+#include "lib/host/node_access.h"
 #include "lib/modules/bfd/mailbox.h"
 #include "lib/modules/bfd/session.h"
 #include "lib/modules/bfd/sessions.h"

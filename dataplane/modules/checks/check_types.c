@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "ports/modules/authority/http.h"
 #include "ports/os/clocks.h"
 #include "ports/os/dns/seed.h"

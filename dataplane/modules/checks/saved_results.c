@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib/api/engine.h"
-#include "lib/api/macros.h"
 #include "lib/base/hash.h"
+#include "lib/host/engine.h"
+#include "lib/host/macros.h"
 #include "ports/os/broker.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"

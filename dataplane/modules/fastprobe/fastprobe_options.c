@@ -5,7 +5,7 @@
 #include "dataplane/config/config_module.h"
 #include "dataplane/config/option_value.h"
 #include "dataplane/config/options_check.h"
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 
 static int parse_names(const char *text, void *field, char *errbuf, size_t errbuf_size)
 {

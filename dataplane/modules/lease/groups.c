@@ -11,7 +11,7 @@
 #include "dataplane/config/named_section.h"
 #include "dataplane/config/option_value.h"
 #include "dataplane/config/options_check.h"
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "lib/modules/lease/aliases.h"
 #include "lib/wire/identity.h"
 

@@ -8,7 +8,7 @@
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/lease/vip_proc/vip_proc.h"
 #include "lib/modules/lease/node_owners.h"
-#include "ports/management/monitor/alarms.h"
+#include "ports/management/alarms/alarms.h"
 #include "ports/modules/lease/port_prober.h"
 #include "ports/modules/lease/responder.h"
 #include "ports/os/loop.h"

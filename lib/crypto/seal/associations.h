@@ -22,10 +22,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
 #include "lib/base/hash.h"
 #include "lib/crypto/aead/aead.h"
 #include "lib/crypto/seal/replay.h"
+#include "lib/host/arena.h"
 #include "lib/wire/frame.h"
 
 __BEGIN_DECLS

@@ -5,14 +5,14 @@
  * snapshot or cloned. On any evidence of this, the node starts a new key epoch, whose new boot salt
  * yields fresh keys. All functions are thread-safe.
  */
-#include "lib/api/word.h"
 #include "lib/crypto/seal/seal.h"
+#include "lib/host/word.h"
 
 __BEGIN_DECLS
 
 /*
  * Return the first key epoch of a node that starts at Unix time `wall_s`. The time is capped
- * because peers reject starts that are too far ahead (lib/api/word.h).
+ * because peers reject starts that are too far ahead (lib/host/word.h).
  */
 static inline struct sl_key_epoch sl_key_epoch_initial(uint64_t wall_s)
 {

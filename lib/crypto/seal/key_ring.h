@@ -13,8 +13,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/key_info.h"
 #include "lib/crypto/aead/aead.h"
+#include "lib/host/key_info.h"
 
 __BEGIN_DECLS
 

@@ -8,8 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
 #include "lib/crypto/aead/aead.h"
+#include "lib/host/arena.h"
 
 __BEGIN_DECLS
 

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "lib/api/limits.h"
 #include "lib/crypto/seal/envelope.h"
+#include "lib/host/limits.h"
 
 uint32_t sl_seal_reader_bytes(void)
 {

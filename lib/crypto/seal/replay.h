@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "lib/wire/frame.h"
 
 #define SL_REPLAY_WORDS  24

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "lib/api/limits.h"
 #include "lib/base/assert.h"
 #include "lib/crypto/seal/envelope.h"
+#include "lib/host/limits.h"
 #include "lib/wire/record_prefix.h"
 
 _Static_assert(SL_WORKERS_MAX <= SL_LANE_CRASH_NOTICE, "overlapping lanes would repeat nonces");

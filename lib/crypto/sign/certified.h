@@ -4,8 +4,8 @@
  * Validation of a node's private key, authority, and certificate against each other and the
  * configuration. Thread-safe.
  */
-#include "lib/api/config.h"
 #include "lib/crypto/sign/credential.h"
+#include "lib/host/config.h"
 
 __BEGIN_DECLS
 

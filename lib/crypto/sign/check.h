@@ -9,8 +9,8 @@
  *
  * Call from a single thread, inside an RCU read-side critical section.
  */
-#include "lib/api/counters.h"
 #include "lib/crypto/sign/signature.h"
+#include "lib/host/counters.h"
 
 __BEGIN_DECLS
 

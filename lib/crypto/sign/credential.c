@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/errorf.h"
 #include "lib/base/hex.h"
+#include "lib/host/macros.h"
 #include "lib/wire/identity.h"
 
 static const char *const kinds[] = {

@@ -17,8 +17,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/limits.h"
 #include "lib/crypto/sign/ed25519.h"
+#include "lib/host/limits.h"
 
 __BEGIN_DECLS
 

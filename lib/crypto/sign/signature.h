@@ -9,8 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/credentials.h"
 #include "lib/base/hash.h"
+#include "lib/host/credentials.h"
 
 __BEGIN_DECLS
 

@@ -12,10 +12,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/credentials.h"
-#include "lib/api/limits.h"
 #include "lib/base/timers.h"
 #include "lib/gossip/node/evidence.h"
+#include "lib/host/credentials.h"
+#include "lib/host/limits.h"
 
 __BEGIN_DECLS
 

@@ -3,7 +3,6 @@
 /* Private state and common includes of the failure detector. */
 #include <stdint.h>
 
-#include "lib/api/histogram.h"
 #include "lib/gossip/detect/accusation.h"
 #include "lib/gossip/detect/accusers.h"
 #include "lib/gossip/detect/deferred_relays.h"
@@ -22,6 +21,7 @@
 #include "lib/gossip/detect/zone.h"
 #include "lib/gossip/member/member_state.h"
 #include "lib/gossip/node/round_trip.h"
+#include "lib/host/histogram.h"
 
 struct sl_detect_state {
     struct sl_timer probe_timer;

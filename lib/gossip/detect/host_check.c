@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/detect/host_check.h"
 
-#include "lib/api/macros.h"
-#include "lib/api/planes.h"
 #include "lib/gossip/detect/detect_state.h"
+#include "lib/host/macros.h"
+#include "lib/host/planes.h"
 
 /* An unvalidated address may belong to a third party, so it gets no echo requests. */
 static bool find_address(const struct sl_engine *e, uint32_t slot, uint32_t plane,

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "lib/wire/placeholder.h"
 
 /* Minimum interval between conflict events, which every frame could otherwise trigger. */

@@ -4,11 +4,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/ip_address.h"
-#include "lib/api/limits.h"
 #include "lib/base/timers.h"
 #include "lib/gossip/detect/probe_plan.h"
 #include "lib/gossip/node/round_trip.h"
+#include "lib/host/ip_address.h"
+#include "lib/host/limits.h"
 
 __BEGIN_DECLS
 

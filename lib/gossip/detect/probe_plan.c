@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/detect/probe_plan.h"
 
-#include "lib/api/limits.h"
+#include "lib/host/limits.h"
 
 static uint64_t clamp_timeout(uint64_t wanted_ns, uint64_t min_ns, uint64_t configured_ns)
 {

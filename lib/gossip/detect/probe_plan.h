@@ -7,9 +7,9 @@
  */
 #include <stdbool.h>
 
-#include "lib/api/config.h"
 #include "lib/gossip/node/health.h"
 #include "lib/gossip/node/round_trip.h"
+#include "lib/host/config.h"
 
 __BEGIN_DECLS
 

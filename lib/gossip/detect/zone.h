@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/limits.h"
+#include "lib/host/limits.h"
 
 __BEGIN_DECLS
 

@@ -8,9 +8,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
-#include "lib/api/command.h"
-#include "lib/api/wake.h"
+#include "lib/host/arena.h"
+#include "lib/host/command.h"
+#include "lib/host/wake.h"
 
 __BEGIN_DECLS
 

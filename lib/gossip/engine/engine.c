@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The engine's step function: frame dispatch, timers, and background work. See lib/api/engine.h. */
-#include "lib/api/contact.h"
-#include "lib/api/macros.h"
-#include "lib/api/message.h"
+/* The engine's step function: frame dispatch, timers, and background work. See lib/host/engine.h.
+ */
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/gossip/engine/records.h"
 #include "lib/gossip/tables/table.h"
+#include "lib/host/contact.h"
+#include "lib/host/macros.h"
+#include "lib/host/message.h"
 
 static void consume_ack(struct sl_engine *e, const struct sl_input *input)
 {

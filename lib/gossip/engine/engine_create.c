@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Engine memory layout and initialization. */
-#include "lib/api/macros.h"
 #include "lib/gossip/engine/engine_state.h"
+#include "lib/host/macros.h"
 
 /* Probe round trips and convergence times: 1 us to 100 s. Two digits keep each histogram at a few
  * KiB. */

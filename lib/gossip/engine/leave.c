@@ -2,14 +2,14 @@
 /* A leaving node gossips LEFT for a bounded time and estimates how many members received it. */
 #include <errno.h>
 
-#include "lib/api/command.h"
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/gossip/engine/leave.h"
+#include "lib/host/command.h"
 
-#include "lib/api/macros.h"
-#include "lib/api/message.h"
 #include "lib/gossip/member/restart_grace.h"
 #include "lib/gossip/tables/table.h"
+#include "lib/host/macros.h"
+#include "lib/host/message.h"
 
 /* Time without progress after which a leaving node stops anyway. */
 #define LEAVE_IDLE_NS SL_SECOND_NS

@@ -2,9 +2,9 @@
 /* Decides whether a member is up, meaning that applications may send it traffic. */
 #include "lib/gossip/engine/member_up.h"
 
-#include "lib/api/service.h"
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/gossip/member/restart_grace.h"
+#include "lib/host/service.h"
 #include "lib/modules/fastprobe/fast_neighbors.h"
 #include "lib/store/view/outdated.h"
 

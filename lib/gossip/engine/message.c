@@ -6,12 +6,12 @@
  * tracks no offsets: it grants credit beyond whatever offset a request names. Lost frames thus leak
  * no credit. The event feed limits senders that ignore their credit (sl_feed_admit()).
  */
-#include "lib/api/message.h"
+#include "lib/host/message.h"
 
 #include <errno.h>
 
-#include "lib/api/query.h"
 #include "lib/gossip/engine/engine_state.h"
+#include "lib/host/query.h"
 #include "lib/wire/record_prefix.h"
 
 /* Layout after the receiver's ID (WIRE.md, "Messages"). The topic and the payload follow. */

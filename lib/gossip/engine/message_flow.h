@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* State of the sender of messages (lib/api/message.h). Engine thread only. */
-#include "lib/api/message.h"
+/* State of the sender of messages (lib/host/message.h). Engine thread only. */
 #include "lib/base/rate_limiter.h"
 #include "lib/gossip/node/core.h"
+#include "lib/host/message.h"
 
 __BEGIN_DECLS
 

@@ -4,7 +4,7 @@
  * Simulator support: start an engine as an established member without running the join. Call these
  * functions between sl_engine_create() and the first step.
  */
-#include "lib/api/engine.h"
+#include "lib/host/engine.h"
 #include "lib/wire/identity.h"
 
 __BEGIN_DECLS

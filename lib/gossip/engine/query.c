@@ -7,7 +7,7 @@
  * deadline, so a copy is either recognized or expired. The clock has a random origin, so a restart
  * invalidates all tickets.
  */
-#include "lib/api/query.h"
+#include "lib/host/query.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -3,11 +3,11 @@
 
 #include <stddef.h>
 
-#include "lib/api/macros.h"
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/member/restart_grace.h"
 #include "lib/gossip/tables/table.h"
+#include "lib/host/macros.h"
 
 /* The maximum acceptable state word grows with the clock, so republish it every round. */
 static void run_gossip_round(struct sl_engine *e)

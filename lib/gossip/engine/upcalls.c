@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Callback tables through which lower layers call higher ones without including them. */
-#include "lib/api/macros.h"
 #include "lib/gossip/engine/engine_state.h"
+#include "lib/host/macros.h"
 
 sl_item_write_fn *const sl_item_writers[SL_ITEM_KIND_COUNT] = {
     [SL_ITEM_MEMBER] = sl_accusers_write_record,

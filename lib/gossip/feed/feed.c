@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#include "lib/api/macros.h"
-#include "lib/api/message.h"
 #include "lib/base/assert.h"
 #include "lib/base/bytes.h"
+#include "lib/host/macros.h"
+#include "lib/host/message.h"
 #include "lib/store/view/cold.h"
 #include "lib/wire/placeholder.h"
 

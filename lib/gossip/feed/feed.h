@@ -8,9 +8,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/engine_event.h"
-#include "lib/api/node_access.h"
 #include "lib/gossip/feed/broadcast.h"
+#include "lib/host/engine_event.h"
+#include "lib/host/node_access.h"
 
 __BEGIN_DECLS
 

@@ -12,9 +12,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/node_access.h"
-#include "lib/api/watches.h"
 #include "lib/gossip/feed/broadcast.h"
+#include "lib/host/node_access.h"
+#include "lib/host/watches.h"
 
 __BEGIN_DECLS
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Conversions between writes, log entries, and copies of values, for members' keys and tables. */
-#include "lib/api/kv_state.h"
 #include "lib/gossip/items/items.h"
+#include "lib/host/kv_state.h"
 
 __BEGIN_DECLS
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/delays.h"
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 
 #define UNIT_US              64
 #define STEPS_BITS           3

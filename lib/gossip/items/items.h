@@ -13,7 +13,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/histogram.h"
 #include "lib/base/meter.h"
 #include "lib/base/rate_limiter.h"
 #include "lib/base/timers.h"
@@ -22,6 +21,7 @@
 #include "lib/gossip/items/ring.h"
 #include "lib/gossip/items/wants_state.h"
 #include "lib/gossip/rumor/rumors.h"
+#include "lib/host/histogram.h"
 #include "lib/store/table/store.h"
 
 __BEGIN_DECLS

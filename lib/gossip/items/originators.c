@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/originators.h"
 
-#include "lib/api/kv_state.h"
 #include "lib/gossip/items/items.h"
 #include "lib/gossip/node/core.h"
+#include "lib/host/kv_state.h"
 
 uint32_t sl_engine_rejected_item_count(const struct sl_engine *e, uint64_t originator_id)
 {

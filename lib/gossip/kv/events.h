@@ -2,13 +2,13 @@
 #pragma once
 /*
  * User events, stored as items with a TTL (lib/gossip/items/items.h). The API is in
- * lib/api/user_event.h. Engine thread only.
+ * lib/host/user_event.h. Engine thread only.
  */
 #include <stdbool.h>
 
-#include "lib/api/arena.h"
-#include "lib/api/user_event.h"
 #include "lib/gossip/items/items.h"
+#include "lib/host/arena.h"
+#include "lib/host/user_event.h"
 
 __BEGIN_DECLS
 

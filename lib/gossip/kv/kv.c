@@ -5,14 +5,14 @@
 #include <errno.h>
 #include <string.h>
 
-#include "lib/api/macros.h"
-#include "lib/api/tags.h"
 #include "lib/gossip/feed/watch.h"
 #include "lib/gossip/items/convert.h"
 #include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/log/writer.h"
 #include "lib/gossip/tables/append.h"
+#include "lib/host/macros.h"
+#include "lib/host/tags.h"
 
 /* ---- reporting changes ---- */
 

@@ -2,16 +2,16 @@
 #pragma once
 /*
  * Key-value state (kv), built on the item store
- * (lib/gossip/items/items.h). The API is in lib/api/kv_state.h. Writes run on the engine thread.
+ * (lib/gossip/items/items.h). The API is in lib/host/kv_state.h. Writes run on the engine thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 
-#include "lib/api/arena.h"
-#include "lib/api/kv_state.h"
-#include "lib/api/node_access.h"
 #include "lib/gossip/items/items.h"
+#include "lib/host/arena.h"
+#include "lib/host/kv_state.h"
+#include "lib/host/node_access.h"
 
 __BEGIN_DECLS
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Service states: serving, draining, in maintenance, or unhealthy (lib/api/service.h).
+ * Service states: serving, draining, in maintenance, or unhealthy (lib/host/service.h).
  *
  * A reserved key holds the state and its duration. That key may arrive long after the view, so the
  * member's ALIVE record also carries SL_FIELD_NOT_SERVING or SL_FIELD_UNHEALTHY. Only the member
@@ -11,8 +11,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/service.h"
 #include "lib/gossip/items/items.h"
+#include "lib/host/service.h"
 
 __BEGIN_DECLS
 

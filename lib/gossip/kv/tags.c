@@ -5,11 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/kv_state.h"
-#include "lib/api/tags.h"
 #include "lib/gossip/kv/kv.h"
 #include "lib/gossip/log/entries.h"
 #include "lib/gossip/member/restart_grace.h"
+#include "lib/host/kv_state.h"
+#include "lib/host/tags.h"
 
 struct lines {
     const char *at, *end;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/log/catchup.h"
 
-#include "lib/api/kv_state.h"
+#include "lib/host/kv_state.h"
 
 /*
  * A log that changes faster than it can be copied is never complete. It therefore blocks the node

@@ -6,13 +6,13 @@
  * Everything about a complete, idle log follows from its newest entry. A struct sl_log therefore
  * exists only while a log is *open*, which keeps the cost per member low in large clusters.
  */
-#include "lib/api/macros.h"
 #include "lib/base/rate_limiter.h"
 #include "lib/gossip/items/items_state.h"
 #include "lib/gossip/log/early.h"
 #include "lib/gossip/log/order.h"
 #include "lib/gossip/log/queue.h"
 #include "lib/gossip/log/window.h"
+#include "lib/host/macros.h"
 #include "lib/wire/log_record.h"
 
 __BEGIN_DECLS

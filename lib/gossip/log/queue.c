@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/log/queue.h"
 
-#include "lib/api/macros.h"
 #include "lib/base/assert.h"
+#include "lib/host/macros.h"
 
 /* An overloaded node has about one queued segment per writer, besides those in flight. */
 #define SEGMENTS_PER_MEMBER 4

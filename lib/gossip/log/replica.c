@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/log/replica.h"
 
-#include "lib/api/clock_skew.h"
 #include "lib/gossip/log/catchup.h"
 #include "lib/gossip/log/writer.h"
+#include "lib/host/clock_skew.h"
 #include "lib/wire/input.h"
 
 /* Stored entries that one range can mark as absent, which bounds its latency. */

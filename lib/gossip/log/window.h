@@ -7,7 +7,7 @@
  */
 #include <stdint.h>
 
-#include "lib/api/config.h"
+#include "lib/host/config.h"
 
 __BEGIN_DECLS
 

@@ -18,9 +18,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
 #include "lib/base/hash.h"
 #include "lib/base/rate_limiter.h"
+#include "lib/host/arena.h"
 
 __BEGIN_DECLS
 

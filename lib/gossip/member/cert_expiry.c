@@ -4,9 +4,9 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "lib/api/macros.h"
 #include "lib/crypto/sign/signature.h"
 #include "lib/gossip/member/member_state.h"
+#include "lib/host/macros.h"
 
 #define SLOTS_PER_STEP 256
 #define DAY_S          86400

@@ -10,8 +10,8 @@
  *
  * Engine thread only, except where noted.
  */
-#include "lib/api/arena.h"
-#include "lib/api/certificates.h"
+#include "lib/host/arena.h"
+#include "lib/host/certificates.h"
 
 __BEGIN_DECLS
 

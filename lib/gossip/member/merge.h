@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/engine_event.h"
+#include "lib/host/engine_event.h"
 
 __BEGIN_DECLS
 

@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/word.h"
+#include "lib/host/word.h"
 
 __BEGIN_DECLS
 

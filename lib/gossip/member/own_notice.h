@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Keeps this node's crash notice up to date (lib/api/crash_notice.h). Engine thread only. */
-#include "lib/api/crash_notice.h"
-#include "lib/api/credentials.h"
+/* Keeps this node's crash notice up to date (lib/host/crash_notice.h). Engine thread only. */
+#include "lib/host/crash_notice.h"
+#include "lib/host/credentials.h"
 
 __BEGIN_DECLS
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Tracks one member whose clock differs from this node's (lib/api/clock_skew.h). A replayed frame
+ * Tracks one member whose clock differs from this node's (lib/host/clock_skew.h). A replayed frame
  * looks like a slow clock, so the result serves only for an alarm.
  */
-#include "lib/api/clock_skew.h"
+#include "lib/host/clock_skew.h"
 
 __BEGIN_DECLS
 

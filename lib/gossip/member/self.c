@@ -3,9 +3,9 @@
 #include <errno.h>
 #include <string.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/bandwidth.h"
 #include "lib/gossip/member/member_state.h"
+#include "lib/host/macros.h"
 #include "lib/store/view/cold_claim.h"
 #include "lib/wire/record_prefix.h"
 

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/word.h"
+#include "lib/host/word.h"
 #include "lib/wire/identity.h"
 
 __BEGIN_DECLS

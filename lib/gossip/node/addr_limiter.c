@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/node/addr_limiter.h"
 
-#include "lib/api/macros.h"
 #include "lib/base/bytes.h"
 #include "lib/base/mix.h"
+#include "lib/host/macros.h"
 
 #define REFILL_NS   SL_SECOND_NS /* time to refill one token */
 /* Capacity of the token bucket: enough for all three PINGs of a default probe. */

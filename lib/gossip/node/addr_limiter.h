@@ -9,8 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/ip_address.h"
 #include "lib/base/rate_limiter.h"
+#include "lib/host/ip_address.h"
 
 __BEGIN_DECLS
 

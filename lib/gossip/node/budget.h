@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/counters.h"
+#include "lib/host/counters.h"
 
 __BEGIN_DECLS
 

@@ -7,13 +7,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/config.h"
-#include "lib/api/engine.h"
-#include "lib/api/host.h"
-#include "lib/api/service.h"
-#include "lib/api/slices.h"
-#include "lib/api/watches.h"
-#include "lib/api/word.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
 #include "lib/base/meter.h"
@@ -34,6 +27,13 @@
 #include "lib/gossip/node/up_events.h"
 #include "lib/gossip/node/work.h"
 #include "lib/gossip/node/zones.h"
+#include "lib/host/config.h"
+#include "lib/host/engine.h"
+#include "lib/host/host.h"
+#include "lib/host/service.h"
+#include "lib/host/slices.h"
+#include "lib/host/watches.h"
+#include "lib/host/word.h"
 #include "lib/store/view/published.h"
 #include "lib/store/view/view.h"
 #include "lib/wire/input.h"

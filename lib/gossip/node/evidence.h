@@ -8,8 +8,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/credentials.h"
-#include "lib/api/limits.h"
+#include "lib/host/credentials.h"
+#include "lib/host/limits.h"
 
 /* Accusers required to accept a DEAD record. This tolerates three compromised members. */
 #define SL_ACCUSERS_NEEDED 4

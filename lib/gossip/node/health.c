@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/node/health.h"
 
-#include "lib/api/macros.h"
 #include "lib/base/assert.h"
+#include "lib/host/macros.h"
 
 /* EWMA weight of 1/8: three consecutive failures push the failure rate above 25%. */
 #define SILENCE_SHIFT 3

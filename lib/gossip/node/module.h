@@ -10,8 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
 #include "lib/base/timers.h"
+#include "lib/host/arena.h"
 
 __BEGIN_DECLS
 

@@ -9,9 +9,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
-#include "lib/api/ip_address.h"
 #include "lib/base/random.h"
+#include "lib/host/arena.h"
+#include "lib/host/ip_address.h"
 
 __BEGIN_DECLS
 

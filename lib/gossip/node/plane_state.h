@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
-#include "lib/api/planes.h"
+#include "lib/host/arena.h"
+#include "lib/host/planes.h"
 #include "lib/store/view/paths.h"
 
 __BEGIN_DECLS

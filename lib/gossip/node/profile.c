@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Timing profiles, derived settings, and validation of struct sl_config. */
-#include "lib/api/profile.h"
+#include "lib/host/profile.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/bounds.h"
 #include "lib/base/errorf.h"
 #include "lib/base/version.h"
 #include "lib/gossip/node/module.h"
+#include "lib/host/macros.h"
 #include "lib/wire/frame.h"
 
 /* Settings that do not depend on the network. */

@@ -8,9 +8,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/ip_address.h"
-#include "lib/api/limits.h"
 #include "lib/base/timers.h"
+#include "lib/host/ip_address.h"
+#include "lib/host/limits.h"
 
 struct sl_up_events {
     uint8_t *is_up;                      /* per member slot: the last reported state */

@@ -5,8 +5,8 @@
  * Probing and timers are not charged, but signatures that a PING or ACK causes to be verified or
  * created are. Engine thread only.
  */
-#include "lib/api/macros.h"
 #include "lib/base/cpu_budget.h"
+#include "lib/host/macros.h"
 
 __BEGIN_DECLS
 

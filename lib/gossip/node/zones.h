@@ -10,8 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
-#include "lib/api/limits.h"
+#include "lib/host/arena.h"
+#include "lib/host/limits.h"
 
 __BEGIN_DECLS
 

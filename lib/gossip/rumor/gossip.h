@@ -4,10 +4,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/counters.h"
-#include "lib/api/grace_period.h"
-#include "lib/api/ip_address.h"
-#include "lib/api/limits.h"
+#include "lib/host/counters.h"
+#include "lib/host/grace_period.h"
+#include "lib/host/ip_address.h"
+#include "lib/host/limits.h"
 #include "lib/store/view/published.h"
 
 __BEGIN_DECLS

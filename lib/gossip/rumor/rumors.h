@@ -14,8 +14,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/counters.h"
 #include "lib/base/slot_map.h"
+#include "lib/host/counters.h"
 
 __BEGIN_DECLS
 

@@ -9,9 +9,9 @@
  */
 #include <stdint.h>
 
-#include "lib/api/arena.h"
-#include "lib/api/limits.h"
 #include "lib/base/meter.h"
+#include "lib/host/arena.h"
+#include "lib/host/limits.h"
 
 __BEGIN_DECLS
 

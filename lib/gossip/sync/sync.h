@@ -8,9 +8,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/ip_address.h"
 #include "lib/base/timers.h"
 #include "lib/gossip/sync/spans.h"
+#include "lib/host/ip_address.h"
 #include "lib/store/table/kind.h"
 #include "lib/wire/digest.h"
 #include "lib/wire/frame.h"

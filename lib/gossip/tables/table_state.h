@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* State of the tables; README.md explains the design. Engine thread only, except where noted. */
-#include "lib/api/kv_state.h"
-#include "lib/api/tables.h"
 #include "lib/gossip/log/stream.h"
 #include "lib/gossip/tables/contents.h"
+#include "lib/host/kv_state.h"
+#include "lib/host/tables.h"
 #include "lib/wire/table_record.h"
 
 __BEGIN_DECLS

@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#include "lib/api/certificates.h"
-#include "lib/api/engine.h"
-#include "lib/api/kv_state.h"
 #include "lib/gossip/kv/kv.h"
+#include "lib/host/certificates.h"
+#include "lib/host/engine.h"
+#include "lib/host/kv_state.h"
 #include "lib/store/view/view.h"
 
 static bool zone_matches(const struct sl_view_item *member, const char *zone)

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "lib/modules/authority/policy_api.h"
 
 __BEGIN_DECLS

@@ -9,8 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/macros.h"
 #include "lib/gossip/items/items.h"
+#include "lib/host/macros.h"
 #include "lib/wire/heartbeat_key.h"
 
 __BEGIN_DECLS

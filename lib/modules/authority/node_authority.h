@@ -3,8 +3,8 @@
 /* Report on a node's policy store configuration and policy status (policy_api.h). */
 #include <stdint.h>
 
-#include "lib/api/credentials.h"
-#include "lib/api/limits.h"
+#include "lib/host/credentials.h"
+#include "lib/host/limits.h"
 #include "lib/modules/authority/policy_api.h"
 
 #define SL_STORE_URL_BYTES    512 /* these sizes include the terminating zero */

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
+#include "lib/host/arena.h"
 #include "lib/store/view/denied.h"
 
 __BEGIN_DECLS

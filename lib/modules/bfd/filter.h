@@ -10,8 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
 #include "lib/base/hash.h"
+#include "lib/host/arena.h"
 
 __BEGIN_DECLS
 

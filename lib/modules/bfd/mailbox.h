@@ -8,8 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
-#include "lib/api/wake.h"
+#include "lib/host/arena.h"
+#include "lib/host/wake.h"
 #include "lib/modules/bfd/session.h"
 
 __BEGIN_DECLS

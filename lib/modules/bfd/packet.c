@@ -4,8 +4,8 @@
 #include <nettle/memops.h>
 #include <nettle/sha1.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/bytes.h"
+#include "lib/host/macros.h"
 
 #define DIAGNOSTIC_MASK 0x1f
 #define AUTH_HEAD_BYTES 2 /* type and length */

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/ip_address.h"
+#include "lib/host/ip_address.h"
 #include "lib/modules/bfd/packet.h"
 
 __BEGIN_DECLS

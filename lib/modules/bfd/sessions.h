@@ -17,8 +17,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
-#include "lib/api/host.h"
+#include "lib/host/arena.h"
+#include "lib/host/host.h"
 #include "lib/modules/bfd/filter.h"
 #include "lib/modules/bfd/session.h"
 

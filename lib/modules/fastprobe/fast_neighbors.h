@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/limits.h"
+#include "lib/host/limits.h"
 
 __BEGIN_DECLS
 

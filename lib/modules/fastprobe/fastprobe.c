@@ -15,10 +15,10 @@
 
 #include <string.h>
 
-#include "lib/api/macros.h"
-#include "lib/api/tags.h"
 #include "lib/base/bounds.h"
 #include "lib/gossip/kv/kv.h"
+#include "lib/host/macros.h"
+#include "lib/host/tags.h"
 #include "lib/modules/fastprobe/fastprobe_state.h"
 
 /* The low bits of a probe number encode the neighbor and its PING slot. */

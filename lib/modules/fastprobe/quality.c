@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/fastprobe/quality.h"
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 
 /*
  * A second loss within this time marks the path as lossy. With 300 PINGs in that time, a loss rate

@@ -11,8 +11,8 @@
  */
 #include <errno.h>
 
-#include "lib/api/macros.h"
-#include "lib/api/service.h"
+#include "lib/host/macros.h"
+#include "lib/host/service.h"
 #include "lib/modules/lease/lease_private.h"
 
 /* Timeout of each of the two drain phases. Together they must fit the CLI's timeout of 5 s. */

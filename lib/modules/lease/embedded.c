@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "lib/embed/embedded.h"
+#include "lib/libstarling/embedded.h"
 #include "lib/modules/lease/ownership.h"
 
 const uint64_t *sl_owner_deadline(const struct sl_node *node, uint32_t group)

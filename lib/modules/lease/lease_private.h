@@ -4,8 +4,8 @@
  * Internals of the lease module (README.md). All times are on the host's lease clock (read_clock),
  * not the engine's.
  */
-#include "lib/api/macros.h"
 #include "lib/gossip/node/core.h"
+#include "lib/host/macros.h"
 #include "lib/modules/lease/address_probe.h"
 #include "lib/modules/lease/lease_record.h"
 #include "lib/modules/lease/ownership.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/node_access.h"
+#include "lib/host/node_access.h"
 #include "lib/modules/lease/lease_private.h"
 
 static void copy_names(const struct sl_owner_group *group, uint64_t owner,

@@ -6,7 +6,7 @@
  */
 #include <stdint.h>
 
-#include "lib/api/command.h"
+#include "lib/host/command.h"
 #include "lib/modules/lease/ownership.h"
 
 #define SL_NODE_CANDIDATES_BYTES 512 /* SL_OWNER_CANDIDATES_MAX names */

@@ -5,8 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/limits.h"
-#include "lib/api/tables.h"
+#include "lib/host/limits.h"
+#include "lib/host/tables.h"
 #include "lib/starling/owner.h"
 
 __BEGIN_DECLS

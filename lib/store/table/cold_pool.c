@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/assert.h"
+#include "lib/host/macros.h"
 #include "lib/store/table/cold_block.h"
 
 _Static_assert(SL_COLD_UNITS_MAX + SL_COLD_UNITS_MIN < SL_COLD_SIZE_WORDS * 64,

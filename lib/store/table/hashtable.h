@@ -23,8 +23,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
-#include "lib/api/limits.h"
+#include "lib/host/arena.h"
+#include "lib/host/limits.h"
 #include "lib/store/table/occupancy.h"
 #include "lib/store/table/overflow.h"
 

@@ -15,7 +15,7 @@
 #include <stdint.h>
 #include <sys/cdefs.h>
 
-#include "lib/api/arena.h"
+#include "lib/host/arena.h"
 
 __BEGIN_DECLS
 

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/grace_period.h"
+#include "lib/host/grace_period.h"
 #include "lib/store/table/cold_pool.h"
 #include "lib/store/table/hashtable.h"
 #include "lib/store/table/kind.h"

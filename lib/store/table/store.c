@@ -4,8 +4,8 @@
 #include <errno.h>
 #include <string.h>
 
-#include "lib/api/limits.h"
 #include "lib/base/assert.h"
+#include "lib/host/limits.h"
 
 /*
  * Maximum number of retired records to free when an allocation fails. Each of a frame's roughly 20

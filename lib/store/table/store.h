@@ -18,9 +18,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
-#include "lib/api/grace_period.h"
 #include "lib/base/hash.h"
+#include "lib/host/arena.h"
+#include "lib/host/grace_period.h"
 #include "lib/store/table/cold_pool.h"
 #include "lib/store/table/hash_tree.h"
 #include "lib/store/table/hashtable.h"

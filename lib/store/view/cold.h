@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/limits.h"
+#include "lib/host/limits.h"
 #include "lib/store/table/cold_pool.h"
 #include "lib/wire/identity.h"
 

@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
+#include "lib/host/arena.h"
 
 __BEGIN_DECLS
 

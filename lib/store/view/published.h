@@ -3,10 +3,10 @@
 /* State other than the view that the engine publishes for the workers. */
 #include <stdint.h>
 
-#include "lib/api/ip_address.h"
-#include "lib/api/limits.h"
 #include "lib/base/bytes.h"
 #include "lib/base/mix.h"
+#include "lib/host/ip_address.h"
+#include "lib/host/limits.h"
 #include "lib/store/view/denied.h"
 #include "lib/store/view/view.h"
 

@@ -9,10 +9,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/arena.h"
-#include "lib/api/grace_period.h"
-#include "lib/api/word.h"
 #include "lib/base/hash.h"
+#include "lib/host/arena.h"
+#include "lib/host/grace_period.h"
+#include "lib/host/word.h"
 #include "lib/store/table/store.h"
 #include "lib/store/view/cold.h"
 #include "lib/wire/identity.h"

@@ -9,12 +9,12 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "lib/api/certificates.h"
-#include "lib/api/managed_pool.h"
-#include "lib/api/message.h"
-#include "lib/embed/events.h"
-#include "lib/embed/subscription.h"
 #include "lib/gossip/node/core.h"
+#include "lib/host/certificates.h"
+#include "lib/host/managed_pool.h"
+#include "lib/host/message.h"
+#include "lib/libstarling/events.h"
+#include "lib/libstarling/subscription.h"
 #include "ports/bindings/c/agent_private.h"
 #include "ports/os/clocks.h"
 #include "ports/os/signal_mask.h"

@@ -4,7 +4,7 @@
 #include <limits.h>
 
 #include "lib/base/errorf.h"
-#include "lib/embed/embedded.h"
+#include "lib/libstarling/embedded.h"
 #include "lib/starling/agent.h"
 #include "ports/bindings/c/node_monitor.h"
 #include "ports/os/dns/joiner.h"

@@ -9,8 +9,8 @@
 #include "lib/gossip/node/core.h"
 #include "ports/bindings/c/agent_private.h"
 #include "ports/bindings/c/embedded_access.h"
+#include "ports/management/alarms/up_set_event.h"
 #include "ports/management/control/server.h"
-#include "ports/management/monitor/up_set_event.h"
 
 /* Interval between checks for a change in the set of members that are up. */
 #define TICK_NS (100 * SL_MILLISECOND_NS)

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The control socket and the parts of lib/api/node_access.h that agents and DPDK nodes share. The
+ * The control socket and the parts of lib/host/node_access.h that agents and DPDK nodes share. The
  * application controls the seeds, keys, and shutdown, so operators cannot change them.
  */
-#include "lib/embed/embedded.h"
-#include "ports/management/monitor/inspection.h"
+#include "lib/libstarling/embedded.h"
+#include "ports/management/alarms/inspection.h"
 #include "ports/os/loop.h"
 
 __BEGIN_DECLS

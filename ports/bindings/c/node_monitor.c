@@ -4,8 +4,8 @@
 
 #include <errno.h>
 
-#include "lib/embed/sized.h"
 #include "lib/gossip/node/core.h"
+#include "lib/libstarling/sized.h"
 #include "lib/starling/alarm.h"
 
 static int read_members(void *context, uint64_t after_id, struct sl_member_info *out,

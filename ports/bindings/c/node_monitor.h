@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Connects the monitor to a node whose engine runs on the calling thread. */
-#include "lib/embed/embedded.h"
-#include "ports/management/monitor/monitor.h"
+#include "lib/libstarling/embedded.h"
+#include "ports/management/alarms/monitor.h"
 
 struct sl_node_monitor {
     struct sl_monitor monitor;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* RCU grace periods for the readers of agents (lib/embed/readers.h). */
+/* RCU grace periods for the readers of agents (lib/libstarling/readers.h). */
 #include <unistd.h>
 
 #include "ports/bindings/c/agent_private.h"

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "lib/api/certificates.h"
 #include "lib/gossip/node/core.h"
+#include "lib/host/certificates.h"
 #include "ports/bindings/c/agent_private.h"
 
 static int open_file(void *path)

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <sys/cdefs.h>
 
-#include "lib/api/limits.h"
+#include "lib/host/limits.h"
 
 __BEGIN_DECLS
 

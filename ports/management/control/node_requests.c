@@ -7,9 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/api/tags.h"
 #include "lib/base/device_metrics.h"
 #include "lib/base/version.h"
+#include "lib/host/tags.h"
 #include "lib/wire/identity.h"
 #include "ports/management/control/node_requests.h"
 #include "ports/management/control/problems.h"

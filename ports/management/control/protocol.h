@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Constants shared by the control socket's client and server. See PROTOCOL.md. */
-#include "lib/api/node_access.h"
+#include "lib/host/node_access.h"
 
 #define SL_CONTROL_SOCKET            "/run/starling/starling.sock"
 #define SL_CONTROL_REQUEST_BYTES_MAX 16384u  /* request line, including the newline */

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "lib/api/query.h"
+#include "lib/host/query.h"
 #include "lib/wire/identity.h"
 #include "ports/management/control/node_requests.h"
 

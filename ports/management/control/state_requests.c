@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/message.h"
-#include "lib/api/tags.h"
-#include "lib/api/user_event.h"
 #include "lib/base/hash.h"
+#include "lib/host/message.h"
+#include "lib/host/tags.h"
+#include "lib/host/user_event.h"
 #include "lib/wire/identity.h"
 #include "ports/management/control/call.h"
 #include "ports/management/control/key_text.h"

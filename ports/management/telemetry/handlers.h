@@ -7,7 +7,7 @@
  */
 #include <rte_telemetry.h>
 
-#include "lib/api/node_access.h"
+#include "lib/host/node_access.h"
 
 /*
  * Entries per reply. A page fits in DPDK's buffer even with the longest names and every character

@@ -5,7 +5,7 @@
  * threads pass each request to the control thread, which is the only one that may query the node.
  * Only one node per process can use telemetry, because the callbacks have no context argument.
  */
-#include "lib/api/node_access.h"
+#include "lib/host/node_access.h"
 #include "ports/os/loop.h"
 
 __BEGIN_DECLS

@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "lib/modules/aggregate/aggregate.h"
-#include "ports/management/monitor/inspection_private.h"
+#include "ports/management/alarms/inspection_private.h"
 
 static int scan_page(void *context, struct sl_aggregate *aggregate)
 {

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "lib/modules/authority/node_authority.h"
-#include "ports/management/monitor/monitor.h"
+#include "ports/management/alarms/monitor.h"
 
 static void raise_revoked(struct sl_alarms *alarms, const struct sl_node_info *info)
 {

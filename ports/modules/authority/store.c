@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 
 static const char FILE_SCHEME[] = "file:";
 

@@ -5,8 +5,8 @@
 #include <errno.h>
 #include <string.h>
 
-#include "lib/api/ip_address.h"
 #include "lib/base/bytes.h"
+#include "lib/host/ip_address.h"
 
 #define HEADER_BYTES   8
 #define VERSION_MAX    2

@@ -13,8 +13,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/slot_map.h"
+#include "lib/host/macros.h"
 #include "lib/modules/bfd/session.h"
 
 __BEGIN_DECLS

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "lib/modules/fastprobe/fast_neighbors.h"
-#include "ports/management/monitor/inspection_private.h"
+#include "ports/management/alarms/inspection_private.h"
 
 static int list_neighbors(void *context, struct sl_node_neighbor out[SL_FASTPROBE_MAX])
 {

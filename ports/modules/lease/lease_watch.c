@@ -9,7 +9,7 @@
 
 #include "lib/base/hash.h"
 #include "lib/modules/lease/ownership.h"
-#include "ports/management/monitor/monitor.h"
+#include "ports/management/alarms/monitor.h"
 #include "ports/modules/lease/probe_packet.h"
 
 /*

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/ip_address.h"
 #include "lib/base/bytes.h"
+#include "lib/host/ip_address.h"
 
 /* Offsets from the start of the ARP message or IPv6 header. */
 #define SL_ARP_SENDER_AT    14

@@ -9,8 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/macros.h"
-#include "lib/api/node_access.h"
+#include "lib/host/macros.h"
+#include "lib/host/node_access.h"
 #include "ports/os/dns/resolver.h"
 #include "ports/os/loop.h"
 

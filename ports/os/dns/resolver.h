@@ -9,8 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/ip_address.h"
-#include "lib/api/limits.h"
+#include "lib/host/ip_address.h"
+#include "lib/host/limits.h"
 #include "ports/os/dns/seed.h"
 
 __BEGIN_DECLS

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/limits.h"
 #include "lib/base/errorf.h"
+#include "lib/host/limits.h"
 
 #define FORMS "expected an address, [IPv6]:port, a DNS name, or name:port"
 

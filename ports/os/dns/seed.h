@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/ip_address.h"
+#include "lib/host/ip_address.h"
 
 __BEGIN_DECLS
 

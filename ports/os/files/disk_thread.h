@@ -8,8 +8,8 @@
 #include <semaphore.h>
 #include <stdbool.h>
 
-#include "lib/api/macros.h"
-#include "lib/api/wake.h"
+#include "lib/host/macros.h"
+#include "lib/host/wake.h"
 
 __BEGIN_DECLS
 

@@ -15,8 +15,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/plane_table.h"
+#include "lib/host/macros.h"
 
 /* ---- Sockets ---- */
 

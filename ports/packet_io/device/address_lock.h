@@ -11,7 +11,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "lib/api/ip_address.h"
+#include "lib/host/ip_address.h"
 #include "ports/os/process.h"
 #include "ports/packet_io/device/spec.h"
 

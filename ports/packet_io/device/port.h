@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/limits.h"
+#include "lib/host/limits.h"
 #include "ports/packet_io/device/interface_changes.h"
 #include "ports/packet_io/device/rss.h"
 #include "ports/packet_io/device/spec.h"

@@ -9,8 +9,8 @@
 #include <rte_flow.h>
 #include <rte_thash.h>
 
-#include "lib/api/limits.h"
 #include "lib/base/bytes.h"
+#include "lib/host/limits.h"
 #include "ports/os/log.h"
 
 #define RSS_UDP_TYPES (RTE_ETH_RSS_NONFRAG_IPV4_UDP | RTE_ETH_RSS_NONFRAG_IPV6_UDP)

@@ -10,8 +10,8 @@
 
 #include <rte_ethdev.h>
 
-#include "lib/api/ip_address.h"
-#include "lib/api/limits.h"
+#include "lib/host/ip_address.h"
+#include "lib/host/limits.h"
 
 __BEGIN_DECLS
 

@@ -14,8 +14,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/errorf.h"
+#include "lib/host/macros.h"
 #include "ports/os/plain_text.h"
 #include "ports/packet_io/device/interface.h"
 #include "ports/packet_io/device/memif_socket.h"

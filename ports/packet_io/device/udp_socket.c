@@ -16,8 +16,8 @@
 #include <rte_mbuf.h>
 #include <rte_udp.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/assert.h"
+#include "lib/host/macros.h"
 #include "ports/os/clocks.h"
 #include "ports/os/icmp/udp_errors.h"
 #include "ports/os/udp_options.h"

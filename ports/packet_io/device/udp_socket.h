@@ -12,7 +12,7 @@
 #include <rte_ether.h>
 #include <rte_mempool.h>
 
-#include "lib/api/ip_address.h"
+#include "lib/host/ip_address.h"
 #include "ports/os/own_address.h"
 
 __BEGIN_DECLS

@@ -12,7 +12,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "ports/os/netlink.h"
 
 /*

@@ -10,8 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/counters.h"
-#include "lib/api/ip_address.h"
+#include "lib/host/counters.h"
+#include "lib/host/ip_address.h"
 #include "ports/packet_io/device/rss.h"
 
 __BEGIN_DECLS

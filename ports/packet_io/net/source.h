@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "lib/api/ip_address.h"
+#include "lib/host/ip_address.h"
 
 static inline bool sl_net_is_valid_source_v4(rte_be32_t address)
 {

@@ -17,8 +17,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "lib/api/macros.h"
-#include "lib/api/query.h"
+#include "lib/host/macros.h"
+#include "lib/host/query.h"
 #include "lib/wire/identity.h"
 #include "ports/os/clocks.h"
 #include "ports/programs/cli/fail.h"

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/service.h"
+#include "lib/host/service.h"
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/commands/stats.h"
 #include "ports/programs/cli/member.h"

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <sys/cdefs.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 
 __BEGIN_DECLS
 

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "lib/base/errorf.h"
-#include "lib/embed/node_state.h"
 #include "lib/gossip/node/core.h"
+#include "lib/libstarling/node_state.h"
 #include "ports/programs/notice/program.h"
 #include "ports/programs/notice/shared.h"
 

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 
 /*
  * Return the directory of the shared library or executable that contains this code. Return NULL if

@@ -3,7 +3,7 @@
 /* The memory that a member shares with its companion, which gets it as standard input. */
 #include <pthread.h>
 
-#include "lib/api/crash_notice.h"
+#include "lib/host/crash_notice.h"
 
 /* Change this with the layout, because a statically linked member can meet a newer companion. */
 #define SL_NOTICE_LAYOUT 0x534c4e01u

@@ -7,7 +7,7 @@
  */
 #include <stdint.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "ports/os/loop.h"
 #include "ports/programs/web/reader.h"
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 
 static const struct {
     const char *unit, *suffix; /* the daemon's unit, and the name suffix to strip */

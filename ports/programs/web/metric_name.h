@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Derives Prometheus names from the node's metrics (lib/api/metrics.h). By convention, values are
+ * Derives Prometheus names from the node's metrics (lib/host/metrics.h). By convention, values are
  * in base units, and the unit is a suffix of the name. New metrics need no change here.
  *
  *   probes.started                 ->  starling_probes_started_total

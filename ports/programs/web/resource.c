@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "ports/programs/cli/fail.h"
 #include "ports/programs/cli/text.h"
 #include "ports/programs/web/document.h"

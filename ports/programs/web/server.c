@@ -17,7 +17,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "ports/os/local_peer.h"
 #include "ports/programs/web/cache.h"
 #include "ports/programs/web/request.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "dataplane/config/options.h"
-#include "lib/api/profile.h"
+#include "lib/host/profile.h"
 
 namespace
 {

@@ -4,7 +4,7 @@
 #define SL_TEST_LCORES "(0-1)@0"
 #include "dataplane/daemon/node.h"
 #include "dataplane/keys/key_epoch_mgr.h"
-#include "ports/management/monitor/alarms.h"
+#include "ports/management/alarms/alarms.h"
 
 #include <urcu/urcu-qsbr.h>
 

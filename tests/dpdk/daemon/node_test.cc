@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Node info, member lists, and statistics as reported through struct sl_node_access. */
-#include "ports/management/monitor/up_set_event.h"
+#include "ports/management/alarms/up_set_event.h"
 #include "tests/dpdk/daemon/node_fixture.h"
 
 namespace node_test

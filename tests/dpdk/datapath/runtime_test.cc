@@ -11,8 +11,8 @@
 #include <memory>
 #include <thread>
 
-#include "lib/api/kv_state.h"
-#include "lib/api/tags.h"
+#include "lib/host/kv_state.h"
+#include "lib/host/tags.h"
 #include "tests/dpdk/eal_environment.h"
 #include "tests/dpdk/test_node.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Extends Attach to record the fatal errors that node 0 reports. */
-#include "dataplane/embed/state.h"
+#include "dataplane/libstarling-dpdk/state.h"
 #include "ports/os/clocks.h"
 #include "tests/dpdk/embed/attach_fixture.h"
 #include "tests/embed/invalid_calls.h"

@@ -2,7 +2,7 @@
 /* The crash notice of an attached node, which its companion sends through the kernel. */
 #include <poll.h>
 
-#include "dataplane/embed/state.h"
+#include "dataplane/libstarling-dpdk/state.h"
 #include "ports/os/socket_address.h"
 #include "ports/programs/notice/shared.h"
 #include "tests/dpdk/embed/attach_fixture.h"

@@ -2,7 +2,7 @@
 /* Port capabilities, as declared by the application and as reported by the driver. */
 #include <rte_malloc.h>
 
-#include "dataplane/embed/state.h"
+#include "dataplane/libstarling-dpdk/state.h"
 #include "tests/dpdk/embed/attach_fixture.h"
 
 using namespace attach_test;

@@ -2,8 +2,8 @@
 /* Nodes inside DPDK programs that have two ports. */
 #include <utility>
 
-#include "dataplane/embed/state.h"
-#include "lib/api/planes.h"
+#include "dataplane/libstarling-dpdk/state.h"
+#include "lib/host/planes.h"
 #include "tests/dpdk/embed/attach_fixture.h"
 
 using namespace attach_test;

@@ -6,7 +6,7 @@
 #include <atomic>
 #include <thread>
 
-#include "dataplane/embed/state.h"
+#include "dataplane/libstarling-dpdk/state.h"
 #include "tests/dpdk/embed/attach_fixture.h"
 #include "tests/embed/pools.h"
 

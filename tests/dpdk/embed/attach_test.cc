@@ -2,7 +2,7 @@
 #include <starling/pool.h>
 #include <starling/state.h>
 
-#include "dataplane/embed/state.h"
+#include "dataplane/libstarling-dpdk/state.h"
 #include "tests/dpdk/embed/attach_fixture.h"
 #include "tests/dpdk/embed/graph.h"
 #include "tests/embed/credentials.h"

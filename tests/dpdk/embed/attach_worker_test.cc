@@ -3,7 +3,7 @@
 #include <atomic>
 #include <thread>
 
-#include "dataplane/embed/state.h"
+#include "dataplane/libstarling-dpdk/state.h"
 #include "ports/packet_io/device/rss.h"
 #include "tests/dpdk/embed/attach_fixture.h"
 

@@ -3,7 +3,7 @@
 #include "tests/dpdk/embed/graph.h"
 
 #define SL_GRAPH_NEXT "others"
-#include "dataplane/embed/graph.h"
+#include "dataplane/libstarling-dpdk/graph.h"
 
 static struct test_stream in, out;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "lib/api/histogram.h"
+#include "lib/host/histogram.h"
 
 #include <gtest/gtest.h>
 

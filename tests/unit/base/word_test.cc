@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "lib/api/word.h"
+#include "lib/host/word.h"
 
 #include <gtest/gtest.h>
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "lib/api/word.h"
+#include "lib/host/word.h"
 #include "ports/programs/cli/top/roster.h"
 #include "ports/programs/cli/top/summary.h"
 #include "ports/programs/cli/top/view.h"

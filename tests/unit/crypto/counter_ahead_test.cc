@@ -3,8 +3,8 @@
  * An attacker with the cluster key impersonates a member, using counters that the member cannot
  * have reached.
  */
-#include "lib/api/word.h"
 #include "lib/crypto/seal/key_epoch.h"
+#include "lib/host/word.h"
 #include "tests/unit/crypto/seal_fixture.h"
 
 namespace

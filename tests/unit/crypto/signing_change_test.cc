@@ -2,8 +2,8 @@
 // A running cluster that changes from unsigned to signed claims, node by node.
 #include <cstdlib>
 
-#include "lib/api/user_event.h"
 #include "lib/gossip/member/member_state.h"
+#include "lib/host/user_event.h"
 #include "lib/wire/record_prefix.h"
 #include "tests/unit/crypto/signed_fixture.h"
 

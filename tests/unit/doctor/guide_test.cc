@@ -9,8 +9,8 @@
 
 #include "dataplane/config/option_table.h"
 #include "dataplane/doctor/doctor.h"
-#include "lib/api/engine_event.h"
-#include "ports/management/monitor/alarms.h"
+#include "lib/host/engine_event.h"
+#include "ports/management/alarms/alarms.h"
 #include "tests/unit/test_paths.h"
 
 namespace
@@ -27,7 +27,7 @@ class AlarmsManPage : public ::testing::Test
     // Paragraphs of a section begin with: .TP, then .BR name " (level)" or .B name.
     static std::map<std::string, Paragraph> section(const std::string &name)
     {
-        std::ifstream page(SL_SOURCE_ROOT "/dataplane/monitor/starling-alarms.7");
+        std::ifstream page(SL_SOURCE_ROOT "/ports/management/alarms/starling-alarms.7");
         std::map<std::string, Paragraph> all;
         std::string line, current;
         std::smatch found;
@@ -134,7 +134,7 @@ TEST_F(AlarmsManPage, DocumentsEveryExitCode)
 
 TEST_F(AlarmsManPage, MentionsOnlyExistingOptions)
 {
-    std::ifstream page(SL_SOURCE_ROOT "/dataplane/monitor/starling-alarms.7");
+    std::ifstream page(SL_SOURCE_ROOT "/ports/management/alarms/starling-alarms.7");
     const std::regex word("([a-z]+)\\.([a-z_]+)");
     std::string line;
     int keys = 0;

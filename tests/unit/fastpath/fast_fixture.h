@@ -5,8 +5,8 @@
 #include <cstring>
 #include <memory>
 
-#include "lib/api/fast.h"
 #include "lib/fastpath/lane.h"
+#include "lib/host/fast.h"
 #include "lib/store/view/published.h"
 #include "lib/store/view/view.h"
 #include "lib/wire/input.h"

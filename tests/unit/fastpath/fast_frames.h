@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "lib/api/word.h"
+#include "lib/host/word.h"
 #include "lib/wire/frame.h"
 #include "lib/wire/record.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "ports/management/monitor/certificate_watch.h"
+#include "ports/management/alarms/certificate_watch.h"
 
 #include "tests/unit/captured_log.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Alarms for frames that fail decryption or signature checks.
 
-#include "ports/management/monitor/drop_watch.h"
+#include "ports/management/alarms/drop_watch.h"
 #include "tests/unit/captured_log.h"
 
 namespace

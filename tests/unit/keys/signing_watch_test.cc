@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The advice that a node gives while a cluster changes to signed claims.
-#include "ports/management/monitor/signing_watch.h"
+#include "ports/management/alarms/signing_watch.h"
 
 #include <cstring>
 

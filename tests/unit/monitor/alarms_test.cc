@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "ports/management/monitor/alarms.h"
+#include "ports/management/alarms/alarms.h"
 
 #include "tests/unit/captured_log.h"
 

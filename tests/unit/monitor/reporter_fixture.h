@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Fixture that runs a reporter against a fake node and captures its log.
 #pragma once
-#include "ports/management/monitor/reporter.h"
+#include "ports/management/alarms/reporter.h"
 
 #include "tests/unit/captured_log.h"
 #include "tests/unit/fake_node.h"

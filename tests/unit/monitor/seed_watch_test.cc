@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Alarms that explain why a node cannot join.
-#include "ports/management/monitor/seed_watch.h"
+#include "ports/management/alarms/seed_watch.h"
 
 #include <netdb.h>
 
 #include <memory>
 
-#include "dataplane/monitor/seed_routes.h"
+#include "dataplane/inspection/seed_routes.h"
 #include "tests/unit/captured_log.h"
 
 namespace

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The messages that the service manager receives about a node's state.
-#include "dataplane/monitor/service_report.h"
+#include "dataplane/inspection/service_report.h"
 
 #include "ports/management/control/service_manager.h"
 #include "tests/unit/captured_log.h"

@@ -5,9 +5,9 @@
 
 #include <set>
 
-#include "lib/api/profile.h"
 #include "lib/base/version.h"
-#include "ports/management/monitor/setup_watch.h"
+#include "lib/host/profile.h"
+#include "ports/management/alarms/setup_watch.h"
 
 namespace
 {

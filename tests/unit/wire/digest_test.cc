@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "lib/api/word.h"
+#include "lib/host/word.h"
 #include "lib/wire/digest.h"
 
 namespace

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "lib/api/limits.h"
+#include "lib/host/limits.h"
 #include "lib/wire/frame.h"
 #include "tests/unit/wire/wire_spec.h"
 #include "tests/unit/wire/wire_vectors.h"

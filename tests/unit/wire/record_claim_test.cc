@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The identity in an ALIVE record: names, texts and addresses.
-#include "lib/api/limits.h"
+#include "lib/host/limits.h"
 #include "lib/store/view/cold_claim.h"
 #include "lib/wire/record_body.h"
 #include "tests/unit/wire/record_fixture.h"

@@ -3,7 +3,7 @@
 #include <iterator>
 #include <random>
 
-#include "lib/api/limits.h"
+#include "lib/host/limits.h"
 #include "tests/unit/wire/record_fixture.h"
 
 namespace

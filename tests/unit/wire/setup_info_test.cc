@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The bandwidth cost of setup info. setup_watch_test.cc tests its content.
-#include "lib/api/profile.h"
+#include "lib/host/profile.h"
 #include "tests/unit/puppet.h"
 
 namespace

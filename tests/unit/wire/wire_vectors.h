@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
 // The members and frames that lib/wire/WIRE.md shows.
-#include "lib/api/word.h"
 #include "lib/base/hash.h"
+#include "lib/host/word.h"
 #include "lib/wire/digest.h"
 #include "lib/wire/frame.h"
 #include "lib/wire/record.h"

@@ -8,8 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/api/credentials.h"
 #include "lib/gossip/items/items.h"
+#include "lib/host/credentials.h"
 
 __BEGIN_DECLS
 

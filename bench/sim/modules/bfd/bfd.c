@@ -7,8 +7,8 @@
 #include "bench/sim/base/trace.h"
 #include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
-#include "lib/api/macros.h"
 #include "lib/base/assert.h"
+#include "lib/host/macros.h"
 #include "ports/os/allocate.h"
 
 /* ---- tolerances and helpers ---- */

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "bench/sim/base/measurements.h"
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 
 __BEGIN_DECLS
 

@@ -8,7 +8,7 @@
 
 #include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
-#include "lib/api/command.h"
+#include "lib/host/command.h"
 #include "lib/modules/lease/lease_record.h"
 
 #define RELOAD_TIMEOUT_NS   SL_SECOND_NS /* timeout of a configuration reload, as in starlingd */

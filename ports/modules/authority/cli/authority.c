@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/api/macros.h"
 #include "lib/base/hex.h"
+#include "lib/host/macros.h"
 #include "ports/os/files/credential_file.h"
 #include "ports/programs/cli/fail.h"
 

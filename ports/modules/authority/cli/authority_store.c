@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "ports/modules/authority/cli/authority.h"
 #include "ports/programs/cli/fail.h"
 

@@ -20,8 +20,8 @@
 #include <linux/ip.h>
 #include <linux/ipv6.h>
 
-#include "lib/api/ip_address.h"
 #include "lib/base/bytes.h"
+#include "lib/host/ip_address.h"
 #include "ports/modules/lease/probe_packet.h"
 #include "ports/os/netlink.h"
 

@@ -17,7 +17,7 @@
 #include <linux/pkt_cls.h>
 #include <linux/pkt_sched.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "ports/modules/lease/fence/address.h"
 #include "ports/os/netlink.h"
 

@@ -6,7 +6,7 @@
  */
 #include <stdint.h>
 
-#include "lib/api/limits.h"
+#include "lib/host/limits.h"
 #include "ports/packet_io/device/spec.h"
 
 __BEGIN_DECLS

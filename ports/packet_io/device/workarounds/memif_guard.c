@@ -13,8 +13,8 @@
 #include <rte_alarm.h>
 #include <rte_ethdev.h>
 
-#include "lib/api/limits.h"
 #include "lib/base/assert.h"
+#include "lib/host/limits.h"
 
 #define POLL_US 50
 #define CLOSED  UINT16_MAX /* close_device() overwrites the port ID with this when it is done */

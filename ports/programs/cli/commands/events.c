@@ -10,7 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "ports/management/control/follower.h"
 #include "ports/os/clocks.h"
 #include "ports/programs/cli/cli.h"

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/api/kv_state.h"
+#include "lib/host/kv_state.h"
 #include "ports/management/control/key_text.h"
 #include "ports/os/clocks.h"
 #include "ports/programs/cli/cli.h"

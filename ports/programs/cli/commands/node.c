@@ -8,9 +8,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "lib/api/macros.h"
-#include "lib/api/service.h"
-#include "lib/api/tags.h"
+#include "lib/host/macros.h"
+#include "lib/host/service.h"
+#include "lib/host/tags.h"
 #include "ports/modules/authority/cli/revocation.h"
 #include "ports/os/plain_text.h"
 #include "ports/programs/cli/cli.h"

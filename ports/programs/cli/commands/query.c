@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* `starling query`. */
-#include "lib/api/query.h"
+#include "lib/host/query.h"
 
 #include "ports/programs/cli/fail.h"
 #include "ports/programs/cli/member.h"

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "lib/api/macros.h"
-#include "lib/api/service.h"
+#include "lib/host/macros.h"
+#include "lib/host/service.h"
 #include "ports/os/clocks.h"
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/commands/node.h"

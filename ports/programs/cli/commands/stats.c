@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "lib/api/macros.h"
+#include "lib/host/macros.h"
 #include "ports/management/control/times.h"
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/fail.h"

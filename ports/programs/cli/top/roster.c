@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/api/macros.h"
-#include "lib/api/word.h"
+#include "lib/host/macros.h"
+#include "lib/host/word.h"
 #include "ports/programs/cli/event_show.h"
 #include "ports/programs/cli/member.h"
 #include "ports/programs/cli/text.h"

@@ -25,7 +25,7 @@ const padded = (digits) => digits.padStart(12, "0");
 const keyOf = (named) => (named.key ??= named.name.toLowerCase().replace(/\d+/g, padded));
 export const byName = (a, b) => (keyOf(a) < keyOf(b) ? -1 : +(a.key > b.key));
 
-// The first 10 bits of the id (lib/api/slices.h).
+// The first 10 bits of the id (lib/host/slices.h).
 const sliceOf = (id) => parseInt(id.slice(0, 3), 16) >> 2;
 
 const RARE = "accuser accuser_name service address4 address6 paths tags_truncated refused_records failed_checks";
@@ -38,7 +38,7 @@ function fromRow(row) {
   return { id, name, zone, address, generation: +generation, refutations: +refutations, version, tags_text, status: "alive" };
 }
 
-/** Returns a positive number if the event is newer than the member, in state word order (lib/api/word.h). */
+/** Returns a positive number if the event is newer than the member, in state word order (lib/host/word.h). */
 function compare(event, member) {
   return (
     event.generation - member.generation ||

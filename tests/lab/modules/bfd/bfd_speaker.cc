@@ -12,7 +12,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "lib/api/ip_address.h"
+#include "lib/host/ip_address.h"
 #include "tests/unit/give_up.h"
 
 namespace lab

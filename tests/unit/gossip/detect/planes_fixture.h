@@ -3,7 +3,7 @@
 // A cluster whose nodes have two planes.
 #include <gtest/gtest.h>
 
-#include "lib/api/planes.h"
+#include "lib/host/planes.h"
 #include "lib/wire/frame.h"
 #include "tests/unit/cluster.h"
 

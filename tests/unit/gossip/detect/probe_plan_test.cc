@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 
 extern "C" {
-#include "lib/api/profile.h"
 #include "lib/gossip/detect/probe_plan.h"
+#include "lib/host/profile.h"
 }
 
 constexpr uint64_t kMs = 1000000;

@@ -11,13 +11,13 @@
 #include <vector>
 
 #include "bench/prng.h"
-#include "lib/api/engine.h"
-#include "lib/api/fast.h"
-#include "lib/api/profile.h"
-#include "lib/api/word.h"
 #include "lib/base/hash.h"
 #include "lib/fastpath/lane.h"
 #include "lib/gossip/node/core.h"
+#include "lib/host/engine.h"
+#include "lib/host/fast.h"
+#include "lib/host/profile.h"
+#include "lib/host/word.h"
 #include "lib/store/view/published.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record.h"

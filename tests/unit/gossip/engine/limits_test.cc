@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Every bound of lib/api/limits.h: the bound itself is accepted; anything more is refused and
+// Every bound of lib/host/limits.h: the bound itself is accepted; anything more is refused and
 // changes nothing.
 #include <fstream>
 #include <regex>
 #include <set>
 
-#include "lib/api/kv_state.h"
-#include "lib/api/service.h"
-#include "lib/api/tags.h"
-#include "lib/api/user_event.h"
 #include "lib/gossip/feed/watch.h"
+#include "lib/host/kv_state.h"
+#include "lib/host/service.h"
+#include "lib/host/tags.h"
+#include "lib/host/user_event.h"
 #include "tests/unit/fastpath/fast_fixture.h"
 #include "tests/unit/gossip/detect/probe_fixture.h"
 
@@ -418,7 +418,7 @@ TEST(LimitsHeader, EveryDefinedLimitHasATest)
     std::set<std::string> tested = elsewhere;
     for (const Bound &b : bounds)
         tested.insert(b.name);
-    std::ifstream page(SL_SOURCE_ROOT "/lib/api/limits.h");
+    std::ifstream page(SL_SOURCE_ROOT "/lib/host/limits.h");
     ASSERT_TRUE(page.is_open());
     std::string line;
     std::smatch match;

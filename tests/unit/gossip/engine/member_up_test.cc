@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // When a member is "up", that is, eligible to receive application traffic.
-#include "lib/api/service.h"
+#include "lib/host/service.h"
 #include "tests/unit/crypto/signed_fixture.h"
 #include "tests/unit/puppet.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A planned restart of n3, as n1 sees it, with and without signing.
-#include "lib/api/service.h"
-#include "lib/api/tags.h"
+#include "lib/host/service.h"
+#include "lib/host/tags.h"
 #include "tests/unit/crypto/signed_fixture.h"
 
 namespace

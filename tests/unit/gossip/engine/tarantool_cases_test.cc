@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Behavior covered by Tarantool's SWIM tests (test/unit/swim.c), applied to this engine. See
 // tests/CASES.md for the full list.
-#include "lib/api/kv_state.h"
-#include "lib/api/tags.h"
 #include "lib/gossip/items/items_state.h"
+#include "lib/host/kv_state.h"
+#include "lib/host/tags.h"
 #include "tests/unit/puppet.h"
 
 namespace

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Traffic eligibility (member up and down) on joining nodes and after partitions.
-#include "lib/api/command.h"
-#include "lib/api/tags.h"
-#include "lib/api/user_event.h"
 #include "lib/gossip/detect/suspicion.h"
+#include "lib/host/command.h"
+#include "lib/host/tags.h"
+#include "lib/host/user_event.h"
 #include "tests/unit/crypto/signed_fixture.h"
 
 namespace

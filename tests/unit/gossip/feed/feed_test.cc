@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "lib/api/word.h"
+#include "lib/host/word.h"
 #include "lib/store/view/cold.h"
 #include "tests/unit/gossip/feed/feed_fixture.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Events of a sender that crashed before the receiver started, with and without signing.
-#include "lib/api/user_event.h"
+#include "lib/host/user_event.h"
 #include "tests/unit/crypto/signed_fixture.h"
 
 namespace

@@ -2,7 +2,7 @@
 // How store capacity and frame space are shared when they run out.
 #include <cerrno>
 
-#include "lib/api/service.h"
+#include "lib/host/service.h"
 #include "tests/unit/gossip/kv/kv_fixture.h"
 
 namespace

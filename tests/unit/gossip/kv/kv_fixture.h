@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
 // A small cluster with helpers to write and read key-value state.
-#include "lib/api/kv_state.h"
 #include "lib/gossip/items/items_state.h"
 #include "lib/gossip/log/replication.h"
+#include "lib/host/kv_state.h"
 #include "tests/unit/cluster.h"
 
 class KvCluster : public ::testing::Test

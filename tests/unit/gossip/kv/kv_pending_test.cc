@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A member is not up until its tags have arrived, and a joining node waits for the tags of all
 // members.
-#include "lib/api/service.h"
-#include "lib/api/tags.h"
 #include "lib/gossip/member/member_state.h"
+#include "lib/host/service.h"
+#include "lib/host/tags.h"
 #include "tests/unit/gossip/kv/kv_fixture.h"
 
 class PendingTags : public KvCluster

@@ -8,10 +8,10 @@
 #include <thread>
 #include <vector>
 
-#include "lib/api/engine.h"
-#include "lib/api/kv_state.h"
-#include "lib/api/profile.h"
 #include "lib/base/hash.h"
+#include "lib/host/engine.h"
+#include "lib/host/kv_state.h"
+#include "lib/host/profile.h"
 #include "tests/unit/arena_memory.h"
 #include "tests/unit/quiet_host.h"
 #include "tests/unit/rcu_race.h"

@@ -2,7 +2,7 @@
 // Basic replication of key-value state in small clusters.
 #include <cerrno>
 
-#include "lib/api/service.h"
+#include "lib/host/service.h"
 #include "tests/unit/gossip/kv/kv_fixture.h"
 
 namespace

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "lib/api/profile.h"
 #include "lib/gossip/engine/preload.h"
+#include "lib/host/profile.h"
 #include "lib/wire/record.h"
 #include "tests/unit/arena_memory.h"
 #include "tests/unit/quiet_host.h"

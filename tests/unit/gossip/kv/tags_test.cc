@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Member tags, which are stored as key-value state. */
-#include "lib/api/tags.h"
+#include "lib/host/tags.h"
 
 #include <algorithm>
 #include <cerrno>

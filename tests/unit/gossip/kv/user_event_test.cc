@@ -2,8 +2,8 @@
 // User events are delivered exactly once to every member, including after a partition.
 #include <cerrno>
 
-#include "lib/api/user_event.h"
 #include "lib/gossip/items/items_state.h"
+#include "lib/host/user_event.h"
 #include "tests/unit/cluster.h"
 
 namespace

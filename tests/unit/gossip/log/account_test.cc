@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Everything that is stored in a writer's name is charged to its account.
-#include "lib/api/service.h"
-#include "lib/api/tags.h"
 #include "lib/gossip/kv/kv.h"
+#include "lib/host/service.h"
+#include "lib/host/tags.h"
 #include "tests/unit/gossip/log/log_fixture.h"
 
 class WriterAccount : public LogCluster

@@ -2,7 +2,7 @@
 // The streams between neighbors, and their limits.
 #include <utility>
 
-#include "lib/api/service.h"
+#include "lib/host/service.h"
 #include "tests/unit/gossip/log/log_fixture.h"
 
 class LogStream : public LogCluster

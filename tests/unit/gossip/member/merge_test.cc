@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <random>
 
-#include "lib/api/counters.h"
-#include "lib/api/limits.h"
-#include "lib/api/word.h"
 #include "lib/base/hash.h"
 #include "lib/gossip/detect/detect_state.h"
+#include "lib/host/counters.h"
+#include "lib/host/limits.h"
+#include "lib/host/word.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record.h"
 #include "tests/unit/puppet.h"

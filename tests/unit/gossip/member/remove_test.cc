@@ -3,7 +3,7 @@
 // record.
 #include <cerrno>
 
-#include "lib/api/service.h"
+#include "lib/host/service.h"
 #include "tests/unit/gossip/detect/probe_fixture.h"
 
 namespace

@@ -2,8 +2,8 @@
 // The view version, by which programs notice that the set of members that are up has changed.
 #include <set>
 
-#include "lib/api/service.h"
 #include "lib/gossip/detect/zone.h"
+#include "lib/host/service.h"
 #include "lib/modules/fastprobe/fast_neighbors.h"
 #include "tests/unit/modules/authority/policies_fixture.h"
 

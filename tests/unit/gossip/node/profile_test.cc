@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Configuration validation and its error messages.
-#include "lib/api/profile.h"
+#include "lib/host/profile.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Anti-entropy resolves records that have the same version but different contents.
-#include "lib/api/service.h"
+#include "lib/host/service.h"
 #include "tests/unit/gossip/kv/kv_fixture.h"
 
 namespace

@@ -2,8 +2,8 @@
 // Joining and seed selection. Thousands of nodes may start at once with the same few seeds.
 #include <set>
 
-#include "lib/api/service.h"
 #include "lib/gossip/engine/preload.h"
+#include "lib/host/service.h"
 #include "lib/wire/frame.h"
 #include "tests/unit/cluster.h"
 #include "tests/unit/single_engine.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The scan of the local replica for an aggregate.
-#include "lib/api/kv_state.h"
 #include "lib/gossip/node/core.h"
+#include "lib/host/kv_state.h"
 #include "tests/unit/cluster.h"
 #include "tests/unit/modules/aggregate/scan.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Alarms for stale policy records and for revocation of the local node.
-#include "ports/management/monitor/monitor.h"
+#include "ports/management/alarms/monitor.h"
 
 #include <cerrno>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Freshness of policy records, selection of the relays that read the authority's store, and
 // behavior when no node can reach it.
-#include "lib/api/service.h"
+#include "lib/host/service.h"
 #include "lib/modules/authority/heartbeats.h"
 #include "tests/unit/modules/authority/policies_fixture.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // How members treat one that the authority has revoked.
-#include "lib/api/service.h"
+#include "lib/host/service.h"
 
 #include <algorithm>
 

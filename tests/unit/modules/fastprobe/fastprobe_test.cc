@@ -4,8 +4,8 @@
 #include <set>
 
 extern "C" {
-#include "lib/api/kv_state.h"
-#include "lib/api/tags.h"
+#include "lib/host/kv_state.h"
+#include "lib/host/tags.h"
 #include "lib/modules/fastprobe/fast_neighbors.h"
 }
 

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * Service state: whether a member is ready for work, as opposed to merely reachable. It is stored
+ * under a reserved key of the key-value state (kv_state.h). A member in maintenance is exempt
+ * from failure detection, so maintenance must have a deadline.
+ */
+#include <stdint.h>
+
+#include "lib/host/failed_tags.h"
+#include "lib/host/limits.h"
+
+__BEGIN_DECLS
+
+struct sl_engine;
+
+#define SL_SERVICES(X)            \
+    X(SERVING, "serving")         \
+    X(DRAINING, "draining")       \
+    X(MAINTENANCE, "maintenance") \
+    X(UNHEALTHY, "unhealthy") /* only through sl_service_set_check_results() */
+
+enum sl_service {
+#define SL_SERVICE_ENUM(name, text) SL_SERVICE_##name,
+    SL_SERVICES(SL_SERVICE_ENUM)
+#undef SL_SERVICE_ENUM
+        SL_SERVICE_COUNT
+};
+
+static inline const char *sl_service_name(enum sl_service service)
+{
+    static const char *const names[] = {
+#define SL_SERVICE_NAME(name, text) text,
+        SL_SERVICES(SL_SERVICE_NAME)
+#undef SL_SERVICE_NAME
+    };
+    return names[service];
+}
+
+struct sl_service_command {
+    /*
+     * Time until the node reverts to SERVING, at most SL_MAINTENANCE_NS_MAX. Use 0 for no limit,
+     * except with MAINTENANCE.
+     */
+    uint64_t for_ns;
+    uint32_t service;    /* enum sl_service */
+    uint32_t is_guarded; /* nonzero to fail rather than leave a failover group without an owner */
+};
+
+/*
+ * Engine command: announce this node's service state. The argument is a struct sl_service_command.
+ * Return 0, -EINVAL for an invalid state or duration, or an error of sl_kv_set(). With
+ * is_guarded, it may also return -EINPROGRESS or -EBUSY, as described for sl_node_drain(). It
+ * returns -ENOLINK for guarded maintenance of a voter that the quorum needs.
+ */
+int sl_service_announce(struct sl_engine *engine, uint64_t now_ns, const void *command,
+                        uint32_t bytes);
+
+/** Buffer size for a comma-separated list of failed health checks. */
+#define SL_FAILED_CHECKS_SIZE 128
+
+struct sl_check_results {
+    char failed_names[SL_FAILED_CHECKS_SIZE]; /* comma-separated; empty if all checks pass */
+    uint32_t is_unhealthy;                    /* a check that affects the whole node fails */
+    struct sl_failed_tags failed_tags;
+};
+
+/**
+ * Announce which of this node's health checks fail. This is a command (command.h).
+ *
+ * With is_unhealthy, the node is UNHEALTHY whenever it would otherwise be SERVING. A drain or
+ * maintenance takes precedence, and keeps its deadline.
+ *
+ * @param results
+ *   A struct sl_check_results.
+ * @return
+ *   0 on success, -EINVAL for a wrong size, or -EOPNOTSUPP if key-value state is disabled.
+ */
+int sl_service_set_check_results(struct sl_engine *engine, uint64_t now_ns, const void *results,
+                                 uint32_t bytes);
+
+/** Likewise for checks of the whole node, given their comma-separated names without a terminator.
+ */
+int sl_service_set_failed_checks(struct sl_engine *engine, uint64_t now_ns, const void *names,
+                                 uint32_t bytes);
+
+/** Return the tags whose checks fail on a member. Requires a read-side critical section. */
+struct sl_failed_tags sl_service_get_failed_tags(const struct sl_engine *engine, uint64_t id);
+
+/** Copy a member's list of failed checks. Any thread inside a read-side critical section. */
+void sl_service_get_failed_checks(const struct sl_engine *engine, uint64_t id, uint64_t now_ns,
+                                  char names[SL_FAILED_CHECKS_SIZE]);
+
+/*
+ * Return whether a member is serving, draining, in maintenance, or unhealthy. Requires an RCU
+ * read-side critical section.
+ */
+enum sl_service sl_service_get_state(const struct sl_engine *engine, uint64_t id);
+
+/* One of this node's health checks. The strings are valid until the control loop continues. */
+struct sl_node_check {
+    const char *name;
+    const char *state;  /* "passing", "failing", or "pending" */
+    const char *scope;  /* "node", "vip", or "tag" */
+    const char *tag;    /* empty unless the scope is "tag" */
+    const char *output; /* why the check fails, or empty */
+};
+
+/* See SL_NODE_EXPOSE(). Only the daemon has checks. */
+struct sl_checks_access {
+    bool (*get)(uint32_t index, struct sl_node_check *out); /* returns false after the last one */
+};
+
+__END_DECLS

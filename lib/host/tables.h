@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Internal interface to the tables of failover groups. The public types are in
+ * lib/starling/table.h. */
+#include "lib/host/kv_state.h"
+#include "lib/starling/table.h"
+
+__BEGIN_DECLS
+
+struct sl_table;
+
+/* The quota of a table whose group sets none. */
+#define SL_TABLE_DEFAULT_KEYS          65536
+#define SL_TABLE_DEFAULT_BYTES_PER_KEY 128
+
+/* The largest quota. */
+#define SL_TABLE_KEYS_MAX  (1u << 24)
+#define SL_TABLE_BYTES_MAX (2ull << 30)
+
+/*
+ * Apply the writes that other threads have queued so far, with sl_kv_write_batch(). Return false to
+ * be called again, because some must wait for memory.
+ */
+typedef bool (*sl_flush_writes_fn)(void *context, struct sl_engine *engine, uint64_t now_ns);
+
+/* Make each term end only after the host's queues are flushed. Call it before the first step. */
+void sl_engine_set_write_queues(struct sl_engine *engine, sl_flush_writes_fn flush, void *context);
+
+/* ---- Any thread ---- */
+
+/* A table, for the control socket and the alarms. The pointers are valid as long as the engine. */
+struct sl_node_table {
+    struct sl_table_status status;
+    const struct sl_owner_group *group;
+    uint32_t self, owner; /* indexes of candidates; `owner` is out of range if none is known */
+};
+
+/* Describe the tables that this node stores, and return their number. */
+uint32_t sl_engine_list_tables(const struct sl_engine *engine,
+                               struct sl_node_table out[SL_TABLES_MAX]);
+
+/* Return true if this node knows the state of that candidate's copy, which is not the owner's. */
+static inline bool sl_node_table_has_standby(const struct sl_node_table *table, uint32_t candidate)
+{
+    return table->status.term != 0 ? candidate != table->self : candidate == table->self;
+}
+
+/* Return a table, or NULL after the last one. A term modulo SL_TABLES_MAX is its table's index. */
+const struct sl_table *sl_engine_table(const struct sl_engine *engine, uint32_t index);
+
+/* Return the store that has the keys of a table or a member, or NULL if that store is disabled. */
+const struct sl_kv *sl_engine_find_kv(const struct sl_engine *engine, uint64_t writer_id);
+
+const struct sl_kv *sl_table_kv(const struct sl_table *table);
+uint32_t sl_table_read_term(const struct sl_table *table);
+void sl_table_read_status(const struct sl_table *table, struct sl_table_status *out);
+
+__END_DECLS

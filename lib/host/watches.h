@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* The table of key-value subscribers, managed by lib/gossip/feed/watch.h. */
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "lib/host/limits.h"
+
+struct sl_watch;
+
+struct sl_watches {
+    /* Free entries are NULL. Written by the subscribers' threads and read by the engine. */
+    struct sl_watch *all[SL_WATCHES_MAX];
+    uint32_t open_mask; /* a bit for each entry in use */
+};
+
+static inline bool sl_watches_is_empty(const struct sl_watches *watches)
+{
+    return __atomic_load_n(&watches->open_mask, __ATOMIC_RELAXED) == 0;
+}

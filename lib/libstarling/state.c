@@ -1,0 +1,214 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/starling/state.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "lib/gossip/kv/kv.h"
+#include "lib/gossip/node/core.h"
+#include "lib/host/kv_state.h"
+#include "lib/host/macros.h"
+#include "lib/host/message.h"
+#include "lib/host/tables.h"
+#include "lib/host/user_event.h"
+#include "lib/libstarling/batches.h"
+#include "lib/libstarling/embedded.h"
+
+/* Like memcpy(), but allows NULL with a length of 0, which applications may pass. */
+static void copy_bytes(void *to, const void *from, size_t bytes)
+{
+    if (bytes > 0)
+        memcpy(to, from, bytes);
+}
+
+/* Return 0 for NULL, which the functions that take a length then reject. */
+static size_t key_length(const char *key)
+{
+    return key != NULL ? strnlen(key, SL_KEY_BYTES_MAX + 1) : 0;
+}
+
+/* Limit a length to one that is still invalid, so that it survives the conversion. */
+static uint32_t narrow_length(size_t bytes)
+{
+    return (uint32_t)SL_MIN(bytes, UINT32_MAX);
+}
+
+/* Validate first, so that the caller sees the error even if the command runs asynchronously. */
+static int submit_write(struct sl_node *node, uint64_t now_ns, const struct sl_write *write)
+{
+    const sl_command_run_fn command = write->type == SL_WRITE_DELETE ? sl_kv_delete : sl_kv_set;
+    struct sl_kv_write packed;
+    const int rc = sl_write_pack(write, &packed);
+    return rc != 0
+               ? rc
+               : sl_node_run_command(node, now_ns, command, &packed, sl_kv_write_bytes(&packed));
+}
+
+int sl_node_setn(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
+                 const void *value, size_t value_bytes, uint64_t ttl_ns)
+{
+    const struct sl_write write = {.name = key,
+                                   .value = value,
+                                   .ttl_ns = ttl_ns,
+                                   .name_bytes = narrow_length(key_bytes),
+                                   .value_bytes = narrow_length(value_bytes)};
+    return submit_write(node, now_ns, &write);
+}
+
+int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const void *value,
+                size_t value_bytes, uint64_t ttl_ns)
+{
+    return sl_node_setn(node, now_ns, key, key_length(key), value, value_bytes, ttl_ns);
+}
+
+int sl_node_setn_number(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
+                        int64_t value, uint64_t ttl_ns)
+{
+    const struct sl_write write = {.name = key,
+                                   .number = value,
+                                   .ttl_ns = ttl_ns,
+                                   .name_bytes = narrow_length(key_bytes),
+                                   .type = SL_WRITE_SET_NUMBER};
+    return submit_write(node, now_ns, &write);
+}
+
+int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *key, int64_t value,
+                       uint64_t ttl_ns)
+{
+    return sl_node_setn_number(node, now_ns, key, key_length(key), value, ttl_ns);
+}
+
+int sl_node_unsetn(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes)
+{
+    const struct sl_write write = {
+        .name = key, .name_bytes = narrow_length(key_bytes), .type = SL_WRITE_DELETE};
+    return submit_write(node, now_ns, &write);
+}
+
+int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key)
+{
+    return sl_node_unsetn(node, now_ns, key, key_length(key));
+}
+
+static int read_item(const struct sl_node *node, uint64_t member_id, const void *key,
+                     size_t key_bytes, struct sl_kv_item *item)
+{
+    SL_NODE_READ(node);
+    const struct sl_engine *engine = sl_node_engine(node);
+    if (engine == NULL || key == NULL)
+        return engine == NULL ? -EBADF : -EINVAL;
+    const struct sl_kv *kv = sl_engine_find_kv(engine, member_id);
+    const bool is_found =
+        kv != NULL && sl_kv_get(kv, member_id, key, key_bytes, sl_node_lookup_time_ns(node), item);
+    return is_found ? 0 : -ENOENT;
+}
+
+int sl_node_getn(const struct sl_node *node, uint64_t member_id, const void *key, size_t key_bytes,
+                 void *value, size_t capacity_bytes)
+{
+    struct sl_kv_item item;
+    if (value == NULL && capacity_bytes > 0)
+        return -EINVAL;
+    const int rc = read_item(node, member_id, key, key_bytes, &item);
+    return rc != 0 ? rc : sl_value_copy(&item, value, capacity_bytes);
+}
+
+int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key, void *value,
+                size_t capacity_bytes)
+{
+    return sl_node_getn(node, member_id, key, key_length(key), value, capacity_bytes);
+}
+
+int sl_node_getn_number(const struct sl_node *node, uint64_t member_id, const void *key,
+                        size_t key_bytes, int64_t *value)
+{
+    struct sl_kv_item item;
+    if (value == NULL)
+        return -EINVAL;
+    const int rc = read_item(node, member_id, key, key_bytes, &item);
+    if (rc != 0)
+        return rc;
+    if (item.type != SL_VALUE_NUMBER)
+        return -ENOENT;
+    *value = item.number;
+    return 0;
+}
+
+int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const char *key,
+                       int64_t *value)
+{
+    return sl_node_getn_number(node, member_id, key, key_length(key), value);
+}
+
+struct name_list {
+    struct sl_value_name *names;
+    unsigned capacity, total;
+};
+
+static void add_name(void *context, const struct sl_kv_item *item)
+{
+    struct name_list *list = context;
+    if (sl_key_has_prefix(item->key, item->key_bytes, SL_RESERVED_PREFIX))
+        return;
+    if (list->total < list->capacity) {
+        list->names[list->total].length_bytes = item->key_bytes;
+        memcpy(list->names[list->total].bytes, item->key, item->key_bytes + 1u);
+    }
+    list->total++;
+}
+
+unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
+                             struct sl_value_name *keys, unsigned count)
+{
+    SL_NODE_READ(node);
+    const struct sl_engine *engine = sl_node_engine(node);
+    struct name_list list = {.names = keys, .capacity = keys != NULL ? count : 0};
+    if (engine != NULL && member_id != 0)
+        sl_kv_for_each(sl_engine_find_kv(engine, member_id), member_id, SL_KV_ALL_KEYS,
+                       sl_node_lookup_time_ns(node), add_name, &list);
+    return list.total;
+}
+
+bool sl_node_is_synchronized(const struct sl_node *node)
+{
+    SL_NODE_READ(node);
+    const struct sl_engine *engine = sl_node_engine(node);
+    return engine != NULL && __atomic_load_n(&engine->stats.state_synchronized, __ATOMIC_ACQUIRE);
+}
+
+int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains)
+{
+    const struct sl_service_command c = {
+        .service = drains ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING, .is_guarded = true};
+    return sl_node_run_command(node, now_ns, sl_service_announce, &c, sizeof(c));
+}
+
+int sl_node_send(struct sl_node *node, uint64_t now_ns, uint64_t member_id, const void *payload,
+                 size_t payload_bytes, uint32_t flags)
+{
+    struct sl_user_message message = {.to_id = member_id, .payload_bytes = (uint16_t)payload_bytes};
+    if (flags != 0 || (payload == NULL && payload_bytes > 0))
+        return -EINVAL;
+    if (payload_bytes > SL_MESSAGE_BYTES_MAX)
+        return -EMSGSIZE;
+    copy_bytes(message.payload, payload, payload_bytes);
+    return sl_node_run_command(node, now_ns, sl_message_send, &message, sizeof(message));
+}
+
+int sl_node_send_event(struct sl_node *node, uint64_t now_ns, const char *name, const void *payload,
+                       size_t payload_bytes)
+{
+    struct sl_user_event event;
+    if (name == NULL || (payload == NULL && payload_bytes > 0))
+        return -EINVAL;
+    const size_t name_bytes = strnlen(name, SL_NAME_BYTES_MAX + 1);
+    if (name_bytes > SL_NAME_BYTES_MAX || payload_bytes > SL_USER_EVENT_BYTES_MAX)
+        return -EINVAL;
+    event.name_bytes = (uint8_t)name_bytes;
+    event.payload_bytes = (uint16_t)payload_bytes;
+    memcpy(event.bytes, name, name_bytes);
+    copy_bytes(event.bytes + name_bytes, payload, payload_bytes);
+    int rc = sl_user_event_check(&event, sizeof(event));
+    return rc != 0 ? rc
+                   : sl_node_run_command(node, now_ns, sl_user_event_send, &event, sizeof(event));
+}
