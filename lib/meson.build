@@ -93,6 +93,7 @@ other_sources = files(
   'gossip/detect/indirect.c',
   'gossip/detect/isolation.c',
   'gossip/detect/name_conflict.c',
+  'gossip/detect/namesake.c',
   'gossip/detect/path_tests.c',
   'gossip/detect/probe.c',
   'gossip/detect/probe_plan.c',

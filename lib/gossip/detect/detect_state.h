@@ -11,6 +11,7 @@
 #include "lib/gossip/detect/indirect.h"
 #include "lib/gossip/detect/isolation.h"
 #include "lib/gossip/detect/name_conflict.h"
+#include "lib/gossip/detect/namesake.h"
 #include "lib/gossip/detect/path_tests.h"
 #include "lib/gossip/detect/probe.h"
 #include "lib/gossip/detect/reachability.h"

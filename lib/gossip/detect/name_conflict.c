@@ -1,75 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Name conflicts: decides which of two nodes keeps their name, and notifies users. */
+/* Name conflicts: decides which of two nodes keeps their name. */
 #include "lib/gossip/detect/detect_state.h"
 
 #include <string.h>
 
 #include "lib/host/macros.h"
 #include "lib/wire/placeholder.h"
-
-/* Minimum interval between conflict events, which every frame could otherwise trigger. */
-#define NOTIFY_INTERVAL_NS (10 * SL_SECOND_NS)
-
-static void notify_conflict(struct sl_engine *e, enum sl_event_type type,
-                            const struct sl_endpoint *endpoint, uint64_t other_initial_word)
-{
-    if (type == SL_EVENT_NAME_CONFLICT &&
-        sl_detect_is_recent(e, e->detect->name_conflict_notified_ns, NOTIFY_INTERVAL_NS))
-        return;
-    e->detect->name_conflict_notified_ns = e->now_ns;
-    struct sl_event event = {
-        .type = type,
-        .id = e->self_id,
-        .word = e->self_word,
-        .previous_word = other_initial_word,
-        .endpoint = *endpoint,
-    };
-    e->host.event(e->host.context, &event);
-}
-
-/*
- * Maximum consecutive times that this node supersedes an ALIVE record that another run issued under
- * its name. One or two are normal if a previous run had a faster clock. A live duplicate would
- * respond each time and flood the cluster with rumors.
- */
-#define SUPERSEDE_MAX       2
-#define SUPERSEDE_WINDOW_NS (60 * SL_SECOND_NS)
-
-/* Return true if a conflict probe of this address failed recently. */
-static bool failed_conflict_probe_recently(const struct sl_engine *e,
-                                           const struct sl_endpoint *address)
-{
-    return sl_endpoint_equal(address, &e->detect->silent_holder) &&
-           e->now_ns - e->detect->silent_since_ns < e->config.join_retry_max_ns;
-}
-
-/*
- * Guess the address of the other node that uses this node's name. Return the address that recently
- * failed a conflict probe, or else this node's own.
- */
-static const struct sl_endpoint *conflicting_node_endpoint(const struct sl_engine *e)
-{
-    const struct sl_endpoint *holder = &e->detect->silent_holder;
-    if (sl_endpoint_is_set(holder) && failed_conflict_probe_recently(e, holder))
-        return holder;
-    return sl_endpoint_is_set(&e->config.v4) ? &e->config.v4 : &e->config.v6;
-}
-
-bool sl_name_conflict_detect_duplicate(struct sl_engine *e, uint64_t word)
-{
-    struct sl_duplicate_node *duplicate = &e->detect->duplicate;
-    if (sl_word_status(word) != SL_ALIVE || e->phase != SL_PHASE_MEMBER)
-        return false;
-    if (e->now_ns - duplicate->since_ns >= SUPERSEDE_WINDOW_NS)
-        duplicate->superseded = 0;
-    if (duplicate->superseded > SUPERSEDE_MAX)
-        return true;
-    duplicate->since_ns = e->now_ns;
-    if (++duplicate->superseded <= SUPERSEDE_MAX)
-        return false;
-    notify_conflict(e, SL_EVENT_NAME_CONFLICT, conflicting_node_endpoint(e), word);
-    return true;
-}
 
 /*
  * Supersede the ALIVE record of an unresponsive node with the same name. Limit the attempts, in
@@ -79,7 +15,7 @@ bool sl_name_conflict_detect_duplicate(struct sl_engine *e, uint64_t word)
 static void supersede_stale_claim(struct sl_engine *e, uint64_t word)
 {
     bool is_counted = sl_word_generation(word) > sl_word_generation(e->self_word);
-    if (word >= e->self_word && !is_counted && sl_name_conflict_detect_duplicate(e, word))
+    if (word >= e->self_word && !is_counted && sl_namesake_detect_duplicate(e, word))
         return;
     sl_refute_alive_from_other_run(e, word);
 }
@@ -155,7 +91,7 @@ void sl_name_conflict_handle_claim(struct sl_engine *e, const struct sl_record *
     if (!has_first_plane && sl_endpoint_is_set(&second))
         address = &second;
     e->detect->conflict_second = second;
-    if (failed_conflict_probe_recently(e, address))
+    if (sl_namesake_is_silent(e, address))
         supersede_stale_claim(e, claim->word);
     else if (shares_family || address == &second)
         sl_probe_start_name_conflict_check(e, address, claim->word, 0);
@@ -235,7 +171,7 @@ void sl_name_conflict_handle_frame(struct sl_engine *e, const struct sl_input *i
      * A joining node does not report the conflict yet, but waits for the result of its own probe.
      */
     if (e->phase == SL_PHASE_MEMBER)
-        notify_conflict(e, SL_EVENT_NAME_CONFLICT, &input->from, 0);
+        sl_namesake_notify(e, SL_EVENT_NAME_CONFLICT, &input->from, 0);
 }
 
 /* Count a reply from the name's holder, and return the number of consecutive replies. */
@@ -287,6 +223,6 @@ void sl_name_conflict_handle_ack(struct sl_engine *e, const struct sl_probe *pro
         has_yielded = defer_to_holder(e, probe);
     else
         sl_refute_alive_from_other_run(e, probe->word);
-    notify_conflict(e, has_yielded ? SL_EVENT_NAME_IN_USE : SL_EVENT_NAME_CONFLICT,
-                    &probe->endpoint, other_initial_word);
+    sl_namesake_notify(e, has_yielded ? SL_EVENT_NAME_IN_USE : SL_EVENT_NAME_CONFLICT,
+                       &probe->endpoint, other_initial_word);
 }

@@ -32,15 +32,6 @@ struct sl_name_holder {
 };
 
 /*
- * Detects a duplicate node that cannot be probed, usually because it also has this node's address.
- * The duplicate reveals itself by repeatedly superseding this node's ALIVE record.
- */
-struct sl_duplicate_node {
-    uint32_t superseded; /* ALIVE records with this node's name that it superseded recently */
-    uint64_t since_ns;   /* when `superseded` was last incremented */
-};
-
-/*
  * Two nodes that start in the same second can have the same state word, so gossip does not reveal
  * the conflict. Each node therefore periodically fetches the ALIVE record that peers hold for its
  * name.
@@ -76,11 +67,5 @@ void sl_name_conflict_handle_ack(struct sl_engine *e, const struct sl_probe *pro
  */
 void sl_name_conflict_handle_timeout(struct sl_engine *e, const struct sl_endpoint *endpoint,
                                      uint64_t word);
-/*
- * Count an ALIVE record that has this node's name but was not issued by this run. Return true if
- * such records are so frequent that a live duplicate must exist; the caller must then not supersede
- * the record. Return false if `word` is not ALIVE.
- */
-bool sl_name_conflict_detect_duplicate(struct sl_engine *e, uint64_t word);
 
 __END_DECLS

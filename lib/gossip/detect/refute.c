@@ -72,7 +72,7 @@ static void supersede_state_word(struct sl_engine *e, uint64_t word)
     bool is_jump = needs_generation_jump(e, word);
     bool is_new_generation =
         (is_jump || generation > sl_word_generation(previous)) && generation < SL_GENERATION_MAX;
-    if (is_new_generation && sl_name_conflict_detect_duplicate(e, word))
+    if (is_new_generation && sl_namesake_detect_duplicate(e, word))
         return;
     /*
      * A generation that was forced by needs_generation_jump() starts its refutation counter at 1,
