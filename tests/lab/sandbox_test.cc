@@ -200,9 +200,16 @@ TEST_F(Sandbox, InjectedCodeCannotMakePrivilegedProcessesOutliveDaemon)
 TEST_F(Sandbox, DaemonHasOnlyReadAccessToItsChildrensStatus)
 {
     ASSERT_TRUE(starts({"--hook.program=/bin/true"}));
-    EXPECT_EQ(run({"find", "/proc/" + std::to_string(node->process().pid()) + "/fd", "-lname",
-                   "/memfd:mailbox*", "-printf", "%m,"}),
-              "500,500,500,");
+    std::vector<mode_t> modes;
+    for (const auto &fd : std::filesystem::directory_iterator(
+             "/proc/" + std::to_string(node->process().pid()) + "/fd")) {
+        std::error_code closed; /* the daemon also opens files briefly */
+        struct stat link;
+        if (std::filesystem::read_symlink(fd, closed).string().rfind("/memfd:mailbox", 0) == 0 &&
+            lstat(fd.path().c_str(), &link) == 0)
+            modes.push_back(link.st_mode & 0777);
+    }
+    EXPECT_EQ(modes, std::vector<mode_t>(3, 0500));
 }
 
 TEST_F(Sandbox, KeyFileInRootOnlyDirectoryIsReloaded)
