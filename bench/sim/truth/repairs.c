@@ -12,6 +12,8 @@
 /* Time that a session may spend waiting for bandwidth. */
 #define BANDWIDTH_WAIT_NS    (60 * SL_SECOND_NS)
 #define UNVALIDATED_RETRY_NS SL_SECOND_NS
+/* With more loss, the probes and pushes that follow a session are likely to fail. */
+#define LOSS_MAX_PPM         750000
 
 static uint64_t request_timeout_ns(const struct sl_config *config)
 {
@@ -155,11 +157,12 @@ static uint64_t sync_effect_deadline_ns(const struct sl_config *config)
            2 * unvalidated_ns;
 }
 
-/* Return true if the path MTU is smaller than the largest frame. */
-static bool loses_long_frames(const struct sim_world *world, uint32_t from, uint32_t to)
+/* Return true if the path loses most frames, or all that have the maximum length. */
+static bool is_path_impaired(const struct sim_world *world, uint32_t from, uint32_t to)
 {
-    uint32_t mtu = sim_path_between_nodes(&world->network.segments, from, to)->mtu_bytes;
-    return mtu != 0 && mtu < world->scenario->options.config.frame_bytes;
+    const struct sim_path *path = sim_path_between_nodes(&world->network.segments, from, to);
+    return path->loss > LOSS_MAX_PPM ||
+           (path->mtu_bytes != 0 && path->mtu_bytes < world->scenario->options.config.frame_bytes);
 }
 
 /*
@@ -173,14 +176,14 @@ static bool may_reject_new_members(const struct sim_node *node)
 
 /*
  * Return true if the session may be unable to repair the views, because a node rejects new members
- * or the path MTU drops long frames.
+ * or the path is impaired.
  */
 static bool is_capacity_limited(const struct sim_world *world, const struct sim_repair *repair)
 {
     return may_reject_new_members(&world->nodes[repair->node]) ||
            may_reject_new_members(&world->nodes[repair->peer]) ||
-           loses_long_frames(world, repair->node, repair->peer) ||
-           loses_long_frames(world, repair->peer, repair->node);
+           is_path_impaired(world, repair->node, repair->peer) ||
+           is_path_impaired(world, repair->peer, repair->node);
 }
 
 /*
