@@ -3,7 +3,7 @@
 /*
  * A rate limit on CPU time, in total and per sender (rate_limiter.h).
  * Callers charge the modeled cost of their work rather than a measured time, so the protocol stays
- * deterministic and preemption is not blamed on a sender. SECURITY.md lists the budgets and costs.
+ * deterministic and preemption is not blamed on a sender. The costs are in gossip/node/work.h.
  *
  * One sender gets a quarter of the rate and half of the burst. A zeroed budget is full. Not
  * thread-safe.

@@ -13,7 +13,7 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_input;
 
-/* Modeled CPU times; see the table in SECURITY.md. */
+/* Modeled CPU times. */
 #define SL_COST_VERIFY_NS (60 * SL_MICROSECOND_NS)
 #define SL_COST_SIGN_NS   (25 * SL_MICROSECOND_NS)
 #define SL_COST_REPLY_NS  (5 * SL_MICROSECOND_NS) /* build, seal, and send one frame */
