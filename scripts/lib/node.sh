@@ -14,6 +14,7 @@ NODE_START_SECONDS=15   # how long a node may take to open its control socket
 RUN=            # directory for configurations, sockets, logs, and events; managed by the caller
 declare -A NODE_PID=() FOLLOWER_PID=()
 NODE_OPTIONS=() # options of all nodes
+NODE_SECTIONS=  # more configuration for all nodes
 NODE_LOOPBACK_PORTS=() # UDP port of each node on 127.0.0.1; empty if the nodes run in namespaces
 NODE_SECOND_PORT= # port type for eth1 (lab_second_plane) at 10.79.0.N; empty for a single plane
 
@@ -67,6 +68,7 @@ hugepages = $huge
 memory = ${NODE_MEMORY_MB}MiB
 [protocol]
 max_pause = $NODE_MAX_PAUSE
+$NODE_SECTIONS
 END
     [[ -n $NODE_SECOND_PORT ]] || return 0
     [[ $NODE_SECOND_PORT != udp ]] || ip -n "$LAB$node" address replace "10.79.0.$node/24" dev eth1

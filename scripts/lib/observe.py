@@ -12,15 +12,18 @@
                                                    times as one JSON object of minimum, median, maximum
   observe.py bench                                 print the benchmark's JSON object, read from stdin, as text
   observe.py replication                           the same for `starling-bench replicate`
+  observe.py conditions                            compare that run's host with the one of the published results
   observe.py ports COUNT                           print COUNT ports, and reserve them until the pipe is closed
 """
 import json
 import os
+import re
 import select
 import signal
 import statistics
 import subprocess
 import sys
+from pathlib import Path
 
 sys.dont_write_bytecode = True
 import launcher
@@ -28,6 +31,7 @@ from reserved_port import reserve_port
 
 WAIT_SECONDS = 20
 POLL_SECONDS = 0.03
+RESULTS = Path(__file__).resolve().parents[2] / "bench/RESULTS.md"
 
 
 def wait_until(what, condition):
@@ -109,19 +113,37 @@ def slowest(types):
     print(json.dumps({kind + "_ms": summarize(worst, kind) for kind in types.split(",")}))
 
 
+def published(pattern):
+    return re.search(pattern, RESULTS.read_text(encoding="utf-8"), re.S)[1]
+
+
 def bench():
     run = json.load(sys.stdin)
     latency = ", ".join(f"{name} {value:.0f}" for name, value in run["latency_ns"].items())
     print(f"    encrypted: {run['mpps']:.2f} Mpps, {run['cycles_per_packet']:.0f} cycles/packet; "
           f"cipher only: {run['baseline_mpps']:.2f}; unencrypted: {run['clear_mpps']:.2f}")
     print(f"    latency at half that rate, in ns: {latency}")
+    print("    published, encrypted:", published(r"table core -->.*?\| Starling \| (\S+)"), "Mpps")
 
 
 def replication():
-    for load in json.load(sys.stdin)["loads"]:
+    run = json.load(sys.stdin)
+    limits = "default limits" if run["default_limits"] else "no limits"
+    for load in run["loads"]:
         latency = ", ".join(f"{name} {load['latency_ns'][name] / 1e3:,.0f} us" for name in ("p50", "p99"))
-        print(f"    {load['load']} load: {load['delivered_per_s']:,.0f} updates/s delivered; {latency}")
+        print(f"    {limits}, {load['load']} load: {load['delivered_per_s']:,.0f} updates/s delivered; {latency}")
+    if not run["default_limits"]:
+        print("    published, no limits, peak load:", published(r"\| Starling, memif \| (\S+)"), "updates/s")
+
+
+def conditions():
+    run = json.load(sys.stdin)
+    hosts = [("this run", re.search(r"ran on ([^;]+)", run["machine"])[1], run["hugepages"]),
+             ("published", published(r"ran on ([^;]+)"), published(r"Hugepages: in (\d+)") != "0")]
+    for name, machine, has_hugepages in hosts:
+        print(f"    {name}: {machine}; {'with' if has_hugepages else 'without'} hugepages")
 
 
 {"formed": formed, "incarnation": incarnation, "times": times, "table": table, "spread": spread,
- "slowest": slowest, "bench": bench, "replication": replication, "ports": ports}[sys.argv[1]](*sys.argv[2:])
+ "slowest": slowest, "bench": bench, "replication": replication, "conditions": conditions,
+ "ports": ports}[sys.argv[1]](*sys.argv[2:])

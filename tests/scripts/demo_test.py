@@ -30,8 +30,9 @@ class Demo(unittest.TestCase):
         self.addCleanup(shutil.rmtree, self.clone)
         for directory in ("scripts", "ports/bindings/python"):
             shutil.copytree(ROOT / directory, self.clone / directory)
-        for directory in ("prebuilt", "stubs"):
+        for directory in ("bench", "prebuilt", "stubs"):
             (self.clone / directory).mkdir()
+        shutil.copy(ROOT / "bench/RESULTS.md", self.clone / "bench")
         for program in ("starlingd", "starling", "starling-web", "starling-bench", "starling-demo"):
             shutil.copy(BUILD / program, self.clone / "prebuilt")
         for name, script in STUBS.items():
@@ -53,6 +54,7 @@ class Demo(unittest.TestCase):
     def test_unprivileged_user_gets_loopback_demo_and_working_suggestions(self):
         output = self.output_of("scripts/demo", AS_USER)
         self.assertRegex(output, r"(?s)requires root.*loopback UDP.*profile = fast.*SIGKILL.*rejoined.*gracefully.*Mpps.*updates/s")
+        self.assertRegex(output, r"(?s)default limits.*this run: .*published: .*hugepages.*with 1000 of 1000 sessions")
         self.assertNotIn("build output", output)
         self.assertEqual(len(re.findall(r"^NAME +STATUS", output, re.M)), 1, output)
         interactive, *others = output.partition("Try next:\n")[2].splitlines()
