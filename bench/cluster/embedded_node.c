@@ -47,8 +47,8 @@ static void *write_keys(void *node)
     for (;;) {
         for (unsigned i = 0; i < FLOOD_BURST; i++) {
             keys[i] = value[0]++ % FLOOD_KEYS;
-            writes[i] = (struct sl_write){.name = &keys[i],
-                                          .name_bytes = sizeof(keys[i]),
+            writes[i] = (struct sl_write){.key = &keys[i],
+                                          .key_bytes = sizeof(keys[i]),
                                           .value = value,
                                           .value_bytes = sizeof(value)};
         }

@@ -59,7 +59,7 @@ static void handle_changes(void *context, const struct sl_change *changes, unsig
     const uint64_t now_ns = bench_now_ns();
     const uint64_t writer_now_ns = now_ns + (uint64_t)predict_offset_ns(reader, now_ns);
     for (const struct sl_change *change = changes; change < changes + count; change++) {
-        if (change->name_bytes == sizeof(struct bench_update_key))
+        if (change->key_bytes == sizeof(struct bench_update_key))
             consume_update(reader, change, writer_now_ns);
         else if (change->type == SL_CHANGE_SNAPSHOT_BEGIN && reader->latency_ns != NULL)
             errx(1, "the subscription overflowed, so updates would count twice; lower --loads");

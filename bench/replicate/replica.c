@@ -165,8 +165,8 @@ bool bench_replica_publish(struct bench_replica *replica, const char *name, cons
 
 bool bench_change_read(const struct sl_change *change, const char *name, void *value, size_t bytes)
 {
-    if (change->value_bytes != bytes || change->name_bytes != strlen(name) ||
-        memcmp(change->name, name, change->name_bytes) != 0)
+    if (change->value_bytes != bytes || change->key_bytes != strlen(name) ||
+        memcmp(change->key, name, change->key_bytes) != 0)
         return false;
     memcpy(value, change->value, bytes);
     return true;
@@ -207,7 +207,7 @@ struct bench_digest bench_replica_digest(struct bench_replica *replica, bench_ch
     while (rc >= 0 && change.type != SL_CHANGE_SNAPSHOT_END) {
         rc = sl_subscription_read_burst(snapshot, &change, 1);
         if (rc == 1 && change.type == SL_CHANGE_SET) {
-            const uint64_t name_hash = hash_bytes(change.member_id, change.name, change.name_bytes);
+            const uint64_t name_hash = hash_bytes(change.member_id, change.key, change.key_bytes);
             digest.hash += hash_bytes(name_hash, change.value, change.value_bytes);
             digest.keys++;
         }

@@ -131,8 +131,8 @@ static bool write_burst(struct writer *writer, uint64_t now_ns)
             .serial = last_serial(load) + i + 1,
             .request = load->request.number,
             .writer = load->peer};
-        writes[i] = (struct sl_write){.name = &keys[i],
-                                      .name_bytes = sizeof(keys[i]),
+        writes[i] = (struct sl_write){.key = &keys[i],
+                                      .key_bytes = sizeof(keys[i]),
                                       .value = &values[i],
                                       .value_bytes = sizeof(values[i]),
                                       .term = load->term,

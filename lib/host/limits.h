@@ -8,8 +8,6 @@
 #include "lib/host/macros.h"
 #include "lib/starling/sizes.h"
 
-#define SL_KEY_BYTES_MAX SL_VALUE_NAME_BYTES_MAX
-
 #define SL_TAGS_BYTES_MAX          256   /* all tags as key=value lines (tags.h) */
 #define SL_MEMBERS_DEFAULT         16384 /* default max_members */
 #define SL_MEMBERS_MAX             (1u << 24)

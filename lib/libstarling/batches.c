@@ -29,9 +29,9 @@ unsigned sl_queue_size_bits(size_t bytes)
     return bits;
 }
 
-static bool is_valid_name(const void *name, uint32_t bytes)
+static bool is_valid_key(const void *key, uint32_t bytes)
 {
-    return name != NULL && bytes > 0 && bytes <= SL_KEY_BYTES_MAX;
+    return key != NULL && bytes > 0 && bytes <= SL_KEY_BYTES_MAX;
 }
 
 /* ---- Writes ---- */
@@ -39,7 +39,7 @@ static bool is_valid_name(const void *name, uint32_t bytes)
 int sl_write_pack(const struct sl_write *write, struct sl_kv_write *out)
 {
     const uint32_t value_bytes = write->type == SL_WRITE_SET ? write->value_bytes : 0;
-    if (write->type > SL_WRITE_DELETE || !is_valid_name(write->name, write->name_bytes))
+    if (write->type > SL_WRITE_DELETE || !is_valid_key(write->key, write->key_bytes))
         return -EINVAL;
     if (value_bytes > SL_VALUE_BYTES_MAX || (write->value == NULL && value_bytes > 0))
         return -EINVAL;
@@ -49,21 +49,21 @@ int sl_write_pack(const struct sl_write *write, struct sl_kv_write *out)
     out->number = write->number;
     out->term = write->term;
     out->type = (uint8_t)write->type;
-    out->key_bytes = (uint8_t)write->name_bytes;
+    out->key_bytes = (uint8_t)write->key_bytes;
     out->value_bytes = (uint16_t)value_bytes;
-    sl_copy_short(out->bytes, write->name, write->name_bytes);
-    sl_copy_short(out->bytes + write->name_bytes, write->value, value_bytes);
+    sl_copy_short(out->bytes, write->key, write->key_bytes);
+    sl_copy_short(out->bytes + write->key_bytes, write->value, value_bytes);
     return sl_kv_validate_write(out, sizeof(*out));
 }
 
 struct sl_write sl_write_unpack(const struct sl_kv_write *packed)
 {
     return (struct sl_write){
-        .name = packed->bytes,
+        .key = packed->bytes,
         .value = packed->bytes + packed->key_bytes,
         .number = packed->number,
         .ttl_ns = packed->ttl_ns,
-        .name_bytes = packed->key_bytes,
+        .key_bytes = packed->key_bytes,
         .value_bytes = packed->value_bytes,
         .type = packed->type,
         .term = packed->term,
@@ -123,7 +123,7 @@ int sl_value_copy(const struct sl_kv_item *item, void *value, size_t capacity_by
 
 static bool is_valid_lookup(const struct sl_lookup *lookup)
 {
-    return is_valid_name(lookup->name, lookup->name_bytes) && lookup->reserved == 0 &&
+    return is_valid_key(lookup->key, lookup->key_bytes) && lookup->reserved == 0 &&
            (lookup->value != NULL || lookup->capacity_bytes == 0);
 }
 
@@ -138,7 +138,7 @@ static int read_batch(const struct sl_kv *kv, uint64_t now_ns, struct sl_lookup 
         lookup->result = is_valid_lookup(lookup) ? -ENOENT : -EINVAL;
         if (lookup->result == -EINVAL || kv == NULL)
             continue;
-        ids[valid_count] = sl_kv_item_id(kv, lookup->member_id, lookup->name, lookup->name_bytes);
+        ids[valid_count] = sl_kv_item_id(kv, lookup->member_id, lookup->key, lookup->key_bytes);
         valid[valid_count++] = lookup;
     }
     if (valid_count > 0)

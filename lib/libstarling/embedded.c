@@ -579,7 +579,7 @@ int sl_node_leave(struct sl_node *node, uint64_t now_ns)
     return sl_node_run_command(node, now_ns, sl_command_leave, NULL, 0);
 }
 
-int sl_node_set_keys(struct sl_node *node, const char *keys, char errbuf[SL_ERRBUF_SIZE])
+int sl_node_set_cluster_keys(struct sl_node *node, const char *keys, char errbuf[SL_ERRBUF_SIZE])
 {
     SL_NODE_LOCK(node);
     if (sl_node_engine(node) == NULL)

@@ -47,10 +47,10 @@ static int submit_write(struct sl_node *node, uint64_t now_ns, const struct sl_w
 int sl_node_setn(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
                  const void *value, size_t value_bytes, uint64_t ttl_ns)
 {
-    const struct sl_write write = {.name = key,
+    const struct sl_write write = {.key = key,
                                    .value = value,
                                    .ttl_ns = ttl_ns,
-                                   .name_bytes = narrow_length(key_bytes),
+                                   .key_bytes = narrow_length(key_bytes),
                                    .value_bytes = narrow_length(value_bytes)};
     return submit_write(node, now_ns, &write);
 }
@@ -64,10 +64,10 @@ int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const vo
 int sl_node_setn_number(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
                         int64_t value, uint64_t ttl_ns)
 {
-    const struct sl_write write = {.name = key,
+    const struct sl_write write = {.key = key,
                                    .number = value,
                                    .ttl_ns = ttl_ns,
-                                   .name_bytes = narrow_length(key_bytes),
+                                   .key_bytes = narrow_length(key_bytes),
                                    .type = SL_WRITE_SET_NUMBER};
     return submit_write(node, now_ns, &write);
 }
@@ -81,7 +81,7 @@ int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *key, i
 int sl_node_unsetn(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes)
 {
     const struct sl_write write = {
-        .name = key, .name_bytes = narrow_length(key_bytes), .type = SL_WRITE_DELETE};
+        .key = key, .key_bytes = narrow_length(key_bytes), .type = SL_WRITE_DELETE};
     return submit_write(node, now_ns, &write);
 }
 
@@ -140,32 +140,32 @@ int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const cha
     return sl_node_getn_number(node, member_id, key, key_length(key), value);
 }
 
-struct name_list {
-    struct sl_value_name *names;
+struct key_list {
+    struct sl_key *keys;
     unsigned capacity, total;
 };
 
-static void add_name(void *context, const struct sl_kv_item *item)
+static void add_key(void *context, const struct sl_kv_item *item)
 {
-    struct name_list *list = context;
+    struct key_list *list = context;
     if (sl_key_has_prefix(item->key, item->key_bytes, SL_RESERVED_PREFIX))
         return;
     if (list->total < list->capacity) {
-        list->names[list->total].length_bytes = item->key_bytes;
-        memcpy(list->names[list->total].bytes, item->key, item->key_bytes + 1u);
+        list->keys[list->total].length_bytes = item->key_bytes;
+        memcpy(list->keys[list->total].bytes, item->key, item->key_bytes + 1u);
     }
     list->total++;
 }
 
-unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
-                             struct sl_value_name *keys, unsigned count)
+unsigned sl_node_list_keys(const struct sl_node *node, uint64_t member_id, struct sl_key *keys,
+                           unsigned count)
 {
     SL_NODE_READ(node);
     const struct sl_engine *engine = sl_node_engine(node);
-    struct name_list list = {.names = keys, .capacity = keys != NULL ? count : 0};
+    struct key_list list = {.keys = keys, .capacity = keys != NULL ? count : 0};
     if (engine != NULL && member_id != 0)
         sl_kv_for_each(sl_engine_find_kv(engine, member_id), member_id, SL_KV_ALL_KEYS,
-                       sl_node_lookup_time_ns(node), add_name, &list);
+                       sl_node_lookup_time_ns(node), add_key, &list);
     return list.total;
 }
 

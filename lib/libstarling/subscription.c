@@ -17,7 +17,7 @@
 #include "lib/libstarling/batches.h"
 #include "lib/libstarling/embedded.h"
 
-/* Space for the names and contents of one burst: about 250 short values, or 29 of the longest. */
+/* Space for the keys and values of one burst: about 250 short values, or 29 of the longest. */
 #define BURST_BYTES 32768
 /* Changes and items that one call may examine, which bounds its latency. */
 #define WORK_MAX    256
@@ -31,7 +31,7 @@ struct sl_subscription {
     enum snapshot_state state;
     uint32_t scanned_tables; /* the members' keys come after the tables */
     uint64_t scanned_id;
-    _Alignas(struct sl_watch_entry) uint8_t entries[BURST_BYTES];
+    _Alignas(struct sl_queued_change) uint8_t staged[BURST_BYTES];
     uint64_t ring[];
 };
 
@@ -119,45 +119,45 @@ struct burst {
     const struct sl_engine *engine;
     struct sl_change *changes;
     unsigned count, capacity;
-    uint32_t entries_bytes;
+    uint32_t staged_bytes;
     unsigned work;
 };
 
 static bool is_full(const struct burst *b)
 {
     return b->count == b->capacity || b->work >= WORK_MAX ||
-           b->entries_bytes + sizeof(struct sl_watch_entry) > BURST_BYTES;
+           b->staged_bytes + sizeof(struct sl_queued_change) > BURST_BYTES;
 }
 
-static struct sl_watch_entry *next_entry(const struct burst *b)
+static struct sl_queued_change *next_queued(const struct burst *b)
 {
-    return (void *)(b->subscription->entries + b->entries_bytes);
+    return (void *)(b->subscription->staged + b->staged_bytes);
 }
 
-/* Report the entry that has been written to next_entry(). */
-static void add_change(struct burst *b, uint32_t entry_bytes)
+/* Report the change that has been written to next_queued(). */
+static void add_change(struct burst *b, uint32_t queued_bytes)
 {
-    const struct sl_watch_entry *entry = next_entry(b);
-    if (sl_key_has_prefix(entry->text, entry->key_bytes, SL_RESERVED_PREFIX))
+    const struct sl_queued_change *queued = next_queued(b);
+    if (sl_key_has_prefix(queued->text, queued->key_bytes, SL_RESERVED_PREFIX))
         return;
     struct sl_change *change = &b->changes[b->count++];
-    b->entries_bytes += (entry_bytes + 7) & ~7u;
-    *change = (struct sl_change){.member_id = entry->originator_id,
-                                 .name = entry->text,
-                                 .name_bytes = entry->key_bytes,
-                                 .is_own_write = entry->is_own_write &&
+    b->staged_bytes += (queued_bytes + 7) & ~7u;
+    *change = (struct sl_change){.member_id = queued->originator_id,
+                                 .key = queued->text,
+                                 .key_bytes = queued->key_bytes,
+                                 .is_own_write = queued->is_own_write &&
                                                  b->subscription->state == SNAPSHOT_DONE};
-    if (entry->change != SL_NODE_CHANGE_SET) {
-        change->type = entry->change == SL_NODE_CHANGE_REAPED ? SL_CHANGE_DROP : SL_CHANGE_DELETE;
+    if (queued->change != SL_NODE_CHANGE_SET) {
+        change->type = queued->change == SL_NODE_CHANGE_REAPED ? SL_CHANGE_DROP : SL_CHANGE_DELETE;
         return;
     }
-    change->ttl_ns = entry->left_ns;
-    if (entry->type == SL_VALUE_NUMBER) {
+    change->ttl_ns = queued->left_ns;
+    if (queued->type == SL_VALUE_NUMBER) {
         change->type = SL_CHANGE_SET_NUMBER;
-        change->number = entry->number;
+        change->number = queued->number;
     } else {
-        change->value = entry->text + entry->key_bytes;
-        change->value_bytes = entry->value_bytes;
+        change->value = queued->text + queued->key_bytes;
+        change->value_bytes = queued->value_bytes;
     }
 }
 
@@ -167,31 +167,31 @@ static void add_marker(struct burst *b, enum sl_change_type type, enum snapshot_
     b->subscription->state = next_state;
 }
 
-/* Compare contents, because writing the same value again changes the version without an entry. */
-static bool is_current(const struct burst *b, const struct sl_watch_entry *entry)
+/* Compare contents, because writing the same value again changes the version without a change. */
+static bool is_current(const struct burst *b, const struct sl_queued_change *queued)
 {
     struct sl_kv_item item;
-    const bool exists = sl_kv_get_by_id(sl_engine_find_kv(b->engine, entry->originator_id),
-                                        entry->id, sl_node_now_ns(b->subscription->node), &item);
-    if (entry->change != SL_NODE_CHANGE_SET)
+    const bool exists = sl_kv_get_by_id(sl_engine_find_kv(b->engine, queued->originator_id),
+                                        queued->id, sl_node_now_ns(b->subscription->node), &item);
+    if (queued->change != SL_NODE_CHANGE_SET)
         return !exists;
-    if (!exists || item.type != entry->type || item.value_bytes != entry->value_bytes)
+    if (!exists || item.type != queued->type || item.value_bytes != queued->value_bytes)
         return false;
-    return item.number == entry->number &&
-           memcmp(item.value, entry->text + entry->key_bytes, item.value_bytes) == 0;
+    return item.number == queued->number &&
+           memcmp(item.value, queued->text + queued->key_bytes, item.value_bytes) == 0;
 }
 
 /* Return false if the queue is empty. */
 static bool dequeue_change(struct burst *b)
 {
     struct sl_subscription *s = b->subscription;
-    const uint32_t bytes = sl_broadcast_read(s->watch.ring, &s->watch.cursor, next_entry(b));
+    const uint32_t bytes = sl_broadcast_read(s->watch.ring, &s->watch.cursor, next_queued(b));
     if (bytes == 0)
         return false;
     b->work++;
     if (s->watch.cursor.lost > 0)
         s->state = SNAPSHOT_NEEDED;
-    else if (s->state == SNAPSHOT_DONE || is_current(b, next_entry(b)))
+    else if (s->state == SNAPSHOT_DONE || is_current(b, next_queued(b)))
         add_change(b, bytes);
     return true;
 }
@@ -223,7 +223,7 @@ static void scan_items(struct burst *b)
         if (sl_kv_get_by_id(kv, ids[i], now_ns, &item) &&
             sl_kv_query_matches(&s->watch.query, item.originator_id, item.key, item.key_bytes))
             add_change(
-                b, sl_watch_pack_entry(next_entry(b), SL_NODE_CHANGE_SET, 0, &item, item.value));
+                b, sl_watch_pack_change(next_queued(b), SL_NODE_CHANGE_SET, 0, &item, item.value));
     }
 }
 

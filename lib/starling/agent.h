@@ -201,7 +201,7 @@ int sl_agent_wait_joined(struct sl_agent *agent, int timeout_ms, char errbuf[SL_
  * Get the agent's node.
  *
  * Any thread can pass the node to the functions in members.h, pool.h, state.h, burst.h, owner.h,
- * and table.h, and to sl_node_alarms(), sl_node_counters(), sl_node_set_keys(),
+ * and table.h, and to sl_node_alarms(), sl_node_counters(), sl_node_set_cluster_keys(),
  * sl_node_set_certificate(), sl_node_join(), and sl_node_leave(). These functions ignore any
  * `now_ns` argument. Do not call other node.h functions on this node.
  *
@@ -210,7 +210,7 @@ int sl_agent_wait_joined(struct sl_agent *agent, int timeout_ms, char errbuf[SL_
  * overlaps sl_agent_destroy() or sl_pool_destroy() is safe, and may find nothing. Other calls
  * acquire the agent's lock.
  *
- * @note If `key_file` is set, its contents override keys installed with sl_node_set_keys().
+ * @note If `key_file` is set, its contents override keys installed with sl_node_set_cluster_keys().
  *
  * @param agent
  *   Agent handle.

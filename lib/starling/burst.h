@@ -2,16 +2,16 @@
 #pragma once
 /**
  * @file
- * Writing, reading, and following values in bursts, for state that changes at packet rates.
+ * Writing, reading, and following keys in bursts, for state that changes at packet rates.
  *
- * The values are those of state.h. A burst shares the cost of the call, and overlaps its cache
+ * The keys are those of state.h. A burst shares the cost of the call, and overlaps its cache
  * misses; 32 elements get most of the gain. DPDK applications also have a write queue for each
  * lcore; see sl_write_queue_create().
  *
  * The structures in this file have no size field, and their layout will never change.
  *
  * @par Thread safety
- * Any reader thread (see node.h) can look values up and read a subscription. This takes no lock,
+ * Any reader thread (see node.h) can look keys up and read a subscription. This takes no lock,
  * makes no system call, and allocates no memory.
  */
 #include <starling/node.h>
@@ -26,27 +26,27 @@ enum sl_write_type {
     SL_WRITE_SET,
     /** Publish `number`. */
     SL_WRITE_SET_NUMBER,
-    /** Delete the value. This also succeeds if it does not exist, because it may have expired. */
+    /** Delete the key. This also succeeds if it does not exist, because it may have expired. */
     SL_WRITE_DELETE,
 };
 
-/** A change to one of this node's values, or to a table that it owns. */
+/** A write to one of this node's keys, or to a table that it owns. */
 struct sl_write {
-    /** Name of the value, which can contain any bytes. */
-    const void *name;
-    /** Contents, for #SL_WRITE_SET. May be NULL if the length is 0. */
+    /** The key, which can contain any bytes. */
+    const void *key;
+    /** The value, for #SL_WRITE_SET. May be NULL if the length is 0. */
     const void *value;
-    /** Contents, for #SL_WRITE_SET_NUMBER. */
+    /** The value, for #SL_WRITE_SET_NUMBER. */
     int64_t number;
-    /** Time until the value expires, in nanoseconds, up to 24 days. If 0, it does not expire. */
+    /** Time until the key expires, in nanoseconds, up to 24 days. If 0, it does not expire. */
     uint64_t ttl_ns;
-    /** Length of the name: 1 to #SL_VALUE_NAME_BYTES_MAX bytes. */
-    uint32_t name_bytes;
+    /** Length of the key: 1 to #SL_KEY_BYTES_MAX bytes. */
+    uint32_t key_bytes;
     /** Length of `value`, up to #SL_VALUE_BYTES_MAX bytes. */
     uint32_t value_bytes;
     /** A value of #sl_write_type. */
     uint32_t type;
-    /** The result of sl_table_term(), which selects the table. Must be 0 for this node's values. */
+    /** The result of sl_table_term(), which selects the table. Must be 0 for this node's keys. */
     uint32_t term;
     /** The write is to a table, so it fails with -ESTALE if `term` is 0 or has ended. */
     bool is_in_table;
@@ -63,7 +63,7 @@ struct sl_write {
  * @param now_ns
  *   Current time on the node's clock, in nanoseconds.
  * @param writes
- *   The writes. Names and contents are copied.
+ *   The writes. Keys and values are copied.
  * @param count
  *   Number of writes.
  * @return
@@ -76,14 +76,14 @@ int sl_node_write_burst(struct sl_node *node, uint64_t now_ns, const struct sl_w
 
 /** A request for one member's value. */
 struct sl_lookup {
-    /** ID of the member that wrote the value, or of its table. */
+    /** ID of the member that wrote the key, or of its table. */
     uint64_t member_id;
-    /** Name of the value. */
-    const void *name;
-    /** Receives the contents, truncated to fit. May be NULL if the capacity is 0. */
+    /** The key. */
+    const void *key;
+    /** Receives the value, truncated to fit. May be NULL if the capacity is 0. */
     void *value;
-    /** Length of the name, in bytes. */
-    uint32_t name_bytes;
+    /** Length of the key, in bytes. */
+    uint32_t key_bytes;
     /** Size of the buffer `value`, in bytes. */
     uint32_t capacity_bytes;
     /** Receives the result of sl_node_getn(): the full length of the value, -ENOENT, or -EINVAL. */
@@ -102,7 +102,7 @@ struct sl_lookup {
  * @param count
  *   Number of requests.
  * @return
- *   The number of values that were found, or a negative errno value.
+ *   The number of keys that were found, or a negative errno value.
  */
 int sl_node_lookup_burst(const struct sl_node *node, struct sl_lookup *lookups, unsigned count);
 
@@ -112,34 +112,34 @@ enum sl_change_type {
     SL_CHANGE_SET,
     /** The value is now `number`. */
     SL_CHANGE_SET_NUMBER,
-    /** Its writer deleted the value, or it expired. */
+    /** Its writer deleted the key, or it expired. */
     SL_CHANGE_DELETE,
-    /** The member that wrote the value has restarted or departed. Tables never report this. */
+    /** The member that wrote the key has restarted or departed. Tables never report this. */
     SL_CHANGE_DROP,
     /**
-     * All values follow, mixed with new changes, because the subscription is new or its queue has
+     * All keys follow, mixed with new changes, because the subscription is new or its queue has
      * overflowed. Mark your copies as stale. Changes go first, so the snapshot advances only while
      * you read faster than they arrive. Another overflow starts it again.
      */
     SL_CHANGE_SNAPSHOT_BEGIN,
-    /** All values have been reported. Delete the copies that are still marked as stale. */
+    /** All keys have been reported. Delete the copies that are still marked as stale. */
     SL_CHANGE_SNAPSHOT_END,
 };
 
-/** A change to a member's value. Fields that do not apply to its type are zero. */
+/** A change to a member's key. Fields that do not apply to its type are zero. */
 struct sl_change {
-    /** ID of the member that wrote the value, which can be this node, or of its table. */
+    /** ID of the member that wrote the key, which can be this node, or of its table. */
     uint64_t member_id;
-    /** Name of the value. Not NUL-terminated or aligned. */
-    const void *name;
-    /** Contents, for #SL_CHANGE_SET. Not NUL-terminated or aligned. */
+    /** The key. Not NUL-terminated or aligned. */
+    const void *key;
+    /** The value, for #SL_CHANGE_SET. Not NUL-terminated or aligned. */
     const void *value;
-    /** Contents, for #SL_CHANGE_SET_NUMBER. */
+    /** The value, for #SL_CHANGE_SET_NUMBER. */
     int64_t number;
     /** TTL that remained when the change was queued, in nanoseconds, or 0 if it has none. */
     uint64_t ttl_ns;
-    /** Length of the name, in bytes. */
-    uint32_t name_bytes;
+    /** Length of the key, in bytes. */
+    uint32_t key_bytes;
     /** Length of `value`, in bytes. */
     uint32_t value_bytes;
     /** A value of #sl_change_type. */
@@ -152,25 +152,25 @@ struct sl_change {
 struct sl_subscription;
 
 /**
- * Subscribe to the values of all members and tables, starting with a snapshot of the current ones.
+ * Subscribe to the keys of all members and tables, starting with a snapshot of the current ones.
  *
  * A subscription has its own queue, so a slow consumer delays nobody and costs no event. It can
  * skip values that have been overwritten, repeat a value, and report the deletion of one that it
  * has skipped. It reports an older value after a newer one only if a table's new owner lacks the
- * newer one. Reserved names are omitted.
+ * newer one. Reserved keys are omitted.
  *
  * The threading rules of sl_node_set() apply.
  *
  * @param node
  *   Node handle.
  * @param prefix
- *   Report only the names that start with these bytes, such as "tag/" for tags. May be NULL if the
+ *   Report only the keys that start with these bytes, such as "tag/" for tags. May be NULL if the
  *   length is 0.
  * @param prefix_bytes
- *   Length of the prefix, up to #SL_VALUE_NAME_BYTES_MAX bytes.
+ *   Length of the prefix, up to #SL_KEY_BYTES_MAX bytes.
  * @param queue_bytes
  *   Size of the queue, up to 1 GiB, which is rounded up to a power of two. Defaults to 2 MiB if 0.
- *   A change takes about 64 bytes plus its name and contents.
+ *   A change takes about 64 bytes plus its key and value.
  * @param[out] subscription
  *   Receives the handle, or NULL on failure. Free it with sl_subscription_destroy().
  * @return
@@ -178,7 +178,7 @@ struct sl_subscription;
  *   - -EINVAL: The prefix or the queue is too long.
  *   - -ENOMEM: Out of memory.
  *   - -EMFILE: The node has 16 subscriptions, including those of `starling kv watch`.
- *   - -EOPNOTSUPP: Values are disabled, because protocol.kv_max_keys is 0.
+ *   - -EOPNOTSUPP: Keys are disabled, because protocol.kv_max_keys is 0.
  */
 int sl_subscription_create(struct sl_node *node, const void *prefix, size_t prefix_bytes,
                            size_t queue_bytes, struct sl_subscription **subscription);
@@ -189,7 +189,7 @@ int sl_subscription_create(struct sl_node *node, const void *prefix, size_t pref
  * @param subscription
  *   Subscription handle.
  * @param[out] changes
- *   Receives the changes. Their names and contents are valid until the next call for this
+ *   Receives the changes. Their keys and values are valid until the next call for this
  *   subscription.
  * @param capacity
  *   Number of elements in the output array.

@@ -275,8 +275,9 @@ int sl_dpdk_control(struct sl_dpdk *dpdk, unsigned wait_ms);
  * second it returns -ETIMEDOUT, but it can still take effect. To publish values without blocking,
  * see sl_write_queue_create().
  *
- * Only one thread at a time may call sl_node_set_keys() or sl_node_next_event(). sl_node_receive(),
- * sl_node_poll(), sl_node_deadline(), and sl_node_destroy() have no effect on this node.
+ * Only one thread at a time may call sl_node_set_cluster_keys() or sl_node_next_event().
+ * sl_node_receive(), sl_node_poll(), sl_node_deadline(), and sl_node_destroy() have no effect on
+ * this node.
  *
  * @param dpdk
  *   Handle from sl_dpdk_attach().
@@ -433,14 +434,14 @@ typedef void (*sl_write_rejected_fn)(void *context, const struct sl_write *write
  * neither a worker nor registered with RCU. Any thread can call this function.
  *
  * Worker 0 applies each queue's writes in order, in sl_dpdk_poll() and before the node leaves. Only
- * then do lookups see them. Queues are not ordered among each other, so send all writes of a name
+ * then do lookups see them. Queues are not ordered among each other, so send all writes of a key
  * through the same one.
  *
  * @param dpdk
  *   Handle from sl_dpdk_attach().
  * @param queue_bytes
  *   Size of the queue, up to 1 GiB, which is rounded up to a power of two. Defaults to 256 KiB if
- *   0. A write takes about 24 bytes plus its name and contents.
+ *   0. A write takes about 24 bytes plus its key and value.
  * @param rejected
  *   Called once for each rejected write; see also sl_dpdk_detach(). Must not be NULL.
  * @param context

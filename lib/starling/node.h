@@ -383,12 +383,13 @@ int sl_node_set_unix_time(struct sl_node *node, uint64_t now_ns, uint64_t unix_t
  *   - -EAGAIN: Retry later. The previous call's retire ticket is pending, or the node cannot yet
  *     announce which keys it has.
  */
-int sl_node_set_keys(struct sl_node *node, const char *keys, char errbuf[SL_ERRBUF_SIZE]);
+int sl_node_set_cluster_keys(struct sl_node *node, const char *keys, char errbuf[SL_ERRBUF_SIZE]);
 
 /**
  * Renew the node's certificate without a restart, before or after the current one expires.
  *
- * The threading rules of sl_node_set_keys() apply. Passing the current certificate has no effect.
+ * The threading rules of sl_node_set_cluster_keys() apply. Passing the current certificate has no
+ * effect.
  *
  * @param node
  *   A node that was created with a certificate.

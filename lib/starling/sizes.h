@@ -19,8 +19,8 @@
 #define SL_FRAME_BYTES_MAX      8952
 /** Maximum number of seed addresses, after name resolution. */
 #define SL_SEEDS_MAX            64
-/** Maximum length of a value's name. */
-#define SL_VALUE_NAME_BYTES_MAX 63
+/** Maximum length of the key of a value. */
+#define SL_KEY_BYTES_MAX        63
 /** Maximum length of a value. A value must also fit in one frame. */
 #define SL_VALUE_BYTES_MAX      1024
 /** Maximum payload of sl_node_send(). */

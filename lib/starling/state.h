@@ -2,16 +2,15 @@
 #pragma once
 /**
  * @file
- * Named values, draining, messages, and user events.
+ * Keys and their values, draining, messages, and user events.
  *
- * Each member publishes its own values, and all members can read them. Values are eventually
- * consistent: the latest write wins, and a member's values are deleted with the member. A value
- * named `tag/NAME` is a tag. The `starling` command calls a value's name its key; in this API, a
- * key is always cryptographic.
+ * Each member publishes its own keys, and all members can read them. Values are eventually
+ * consistent: the latest write wins, and a member's keys are deleted with the member. The key
+ * `tag/NAME` is a tag.
  *
- * A name can contain any bytes, such as a 5-tuple, except that a tag's name must be UTF-8 without
- * control characters. sl_node_setn() and the other functions with an `n` take the name's length.
- * Start binary names with a fixed byte, so that they never begin with `tag/` or `starling/`.
+ * A key can contain any bytes, such as a 5-tuple, except that a tag's key must be UTF-8 without
+ * control characters. sl_node_setn() and the other functions with an `n` take the key's length.
+ * Start binary keys with a fixed byte, so that they never begin with `tag/` or `starling/`.
  *
  * @par Thread safety
  * Any reader thread can call the functions that take a const node. The others must be called from
@@ -30,26 +29,26 @@ extern "C" {
  *   Node handle.
  * @param now_ns
  *   Current time on the node's clock, in nanoseconds.
- * @param name
- *   Name of the value: a string of 1 to #SL_VALUE_NAME_BYTES_MAX bytes.
+ * @param key
+ *   The key: a string of 1 to #SL_KEY_BYTES_MAX bytes.
  * @param value
- *   Contents, which are copied. May be NULL if the length is 0.
+ *   The value, which is copied. May be NULL if the length is 0.
  * @param value_bytes
- *   Length of the contents, up to #SL_VALUE_BYTES_MAX bytes.
+ *   Length of the value, up to #SL_VALUE_BYTES_MAX bytes.
  * @param ttl_ns
- *   Time until the value expires, in nanoseconds, up to 24 days. If 0, it does not expire.
+ *   Time until the key expires, in nanoseconds, up to 24 days. If 0, it does not expire.
  * @return
  *   0 on success, or a negative errno value:
- *   - -EINVAL: The name is malformed, or the value or TTL is too long.
- *   - -EPERM: The name starts with the reserved prefix `starling/`.
- *   - -EDQUOT: This node has reached its quota of values.
- *   - -ENOSPC: The table of all members' values is full.
+ *   - -EINVAL: The key is malformed, or the value or TTL is too long.
+ *   - -EPERM: The key starts with the reserved prefix `starling/`.
+ *   - -EDQUOT: This node has reached its quota of keys.
+ *   - -ENOSPC: The table of all members' keys is full.
  *   - -EMSGSIZE: The value does not fit in a frame.
  *   - -EAGAIN: There is temporarily no space.
- *   - -EOPNOTSUPP: Values are disabled, because protocol.kv_max_keys is 0.
+ *   - -EOPNOTSUPP: Keys are disabled, because protocol.kv_max_keys is 0.
  *   - -ESHUTDOWN: The node is leaving.
  */
-int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *name, const void *value,
+int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const void *value,
                 size_t value_bytes, uint64_t ttl_ns);
 
 /**
@@ -59,31 +58,31 @@ int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *name, const v
  *   Node handle.
  * @param now_ns
  *   Current time on the node's clock, in nanoseconds.
- * @param name
- *   Name of the value, as for sl_node_set().
+ * @param key
+ *   The key, as for sl_node_set().
  * @param value
  *   Number to publish.
  * @param ttl_ns
- *   Time until the value expires, as for sl_node_set().
+ *   Time until the key expires, as for sl_node_set().
  * @return
  *   0 on success, or an error of sl_node_set().
  */
-int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *name, int64_t value,
+int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *key, int64_t value,
                        uint64_t ttl_ns);
 
 /**
- * Delete one of this node's values.
+ * Delete one of this node's keys.
  *
  * @param node
  *   Node handle.
  * @param now_ns
  *   Current time on the node's clock, in nanoseconds.
- * @param name
- *   Name of the value.
+ * @param key
+ *   The key.
  * @return
- *   0 on success, -ENOENT if the value does not exist, or an error of sl_node_set().
+ *   0 on success, -ENOENT if the key does not exist, or an error of sl_node_set().
  */
-int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *name);
+int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key);
 
 /**
  * Read a member's value from the local view. A numeric value is returned as decimal text.
@@ -92,17 +91,17 @@ int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *name);
  *   Node handle.
  * @param member_id
  *   Member ID.
- * @param name
- *   Name of the value.
+ * @param key
+ *   The key.
  * @param[out] value
- *   Receives the contents, truncated to fit and not NUL-terminated. May be NULL if the capacity is
+ *   Receives the value, truncated to fit and not NUL-terminated. May be NULL if the capacity is
  *   0.
  * @param capacity_bytes
  *   Size of the buffer, in bytes.
  * @return
  *   The full length of the value, in bytes, or -ENOENT if it does not exist.
  */
-int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *name, void *value,
+int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key, void *value,
                 size_t capacity_bytes);
 
 /**
@@ -112,149 +111,149 @@ int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *name
  *   Node handle.
  * @param member_id
  *   Member ID.
- * @param name
- *   Name of the value.
+ * @param key
+ *   The key.
  * @param[out] value
  *   Receives the number.
  * @return
- *   0 on success, or -ENOENT if the value does not exist or is not numeric.
+ *   0 on success, or -ENOENT if the key does not exist or is not numeric.
  */
-int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const char *name,
+int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const char *key,
                        int64_t *value);
 
 /**
- * Publish a value under a binary name.
+ * Publish a value under a binary key.
  *
  * @param node
  *   Node handle.
  * @param now_ns
  *   Current time on the node's clock, in nanoseconds.
- * @param name
- *   Name of the value, which can contain any bytes.
- * @param name_bytes
- *   Length of the name: 1 to #SL_VALUE_NAME_BYTES_MAX bytes.
+ * @param key
+ *   The key, which can contain any bytes.
+ * @param key_bytes
+ *   Length of the key: 1 to #SL_KEY_BYTES_MAX bytes.
  * @param value
- *   Contents, which are copied. May be NULL if the length is 0.
+ *   The value, which is copied. May be NULL if the length is 0.
  * @param value_bytes
- *   Length of the contents, up to #SL_VALUE_BYTES_MAX bytes.
+ *   Length of the value, up to #SL_VALUE_BYTES_MAX bytes.
  * @param ttl_ns
- *   Time until the value expires, as for sl_node_set().
+ *   Time until the key expires, as for sl_node_set().
  * @return
  *   The same as sl_node_set().
  */
-int sl_node_setn(struct sl_node *node, uint64_t now_ns, const void *name, size_t name_bytes,
+int sl_node_setn(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
                  const void *value, size_t value_bytes, uint64_t ttl_ns);
 
 /**
- * Publish a numeric value under a binary name.
+ * Publish a numeric value under a binary key.
  *
  * @param node
  *   Node handle.
  * @param now_ns
  *   Current time on the node's clock, in nanoseconds.
- * @param name
- *   Name of the value, which can contain any bytes.
- * @param name_bytes
- *   Length of the name: 1 to #SL_VALUE_NAME_BYTES_MAX bytes.
+ * @param key
+ *   The key, which can contain any bytes.
+ * @param key_bytes
+ *   Length of the key: 1 to #SL_KEY_BYTES_MAX bytes.
  * @param value
  *   Number to publish.
  * @param ttl_ns
- *   Time until the value expires, as for sl_node_set().
+ *   Time until the key expires, as for sl_node_set().
  * @return
  *   The same as sl_node_set_number().
  */
-int sl_node_setn_number(struct sl_node *node, uint64_t now_ns, const void *name, size_t name_bytes,
+int sl_node_setn_number(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
                         int64_t value, uint64_t ttl_ns);
 
 /**
- * Delete one of this node's values by its binary name.
+ * Delete one of this node's binary keys.
  *
  * @param node
  *   Node handle.
  * @param now_ns
  *   Current time on the node's clock, in nanoseconds.
- * @param name
- *   Name of the value, which can contain any bytes.
- * @param name_bytes
- *   Length of the name: 1 to #SL_VALUE_NAME_BYTES_MAX bytes.
+ * @param key
+ *   The key, which can contain any bytes.
+ * @param key_bytes
+ *   Length of the key: 1 to #SL_KEY_BYTES_MAX bytes.
  * @return
  *   The same as sl_node_unset().
  */
-int sl_node_unsetn(struct sl_node *node, uint64_t now_ns, const void *name, size_t name_bytes);
+int sl_node_unsetn(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes);
 
 /**
- * Read a member's value by its binary name.
+ * Read a member's value by its binary key.
  *
  * @param node
  *   Node handle.
  * @param member_id
  *   Member ID.
- * @param name
- *   Name of the value, which can contain any bytes.
- * @param name_bytes
- *   Length of the name: 1 to #SL_VALUE_NAME_BYTES_MAX bytes.
+ * @param key
+ *   The key, which can contain any bytes.
+ * @param key_bytes
+ *   Length of the key: 1 to #SL_KEY_BYTES_MAX bytes.
  * @param[out] value
- *   Receives the contents, as for sl_node_get().
+ *   Receives the value, as for sl_node_get().
  * @param capacity_bytes
  *   Size of the buffer, in bytes.
  * @return
  *   The same as sl_node_get().
  */
-int sl_node_getn(const struct sl_node *node, uint64_t member_id, const void *name,
-                 size_t name_bytes, void *value, size_t capacity_bytes);
+int sl_node_getn(const struct sl_node *node, uint64_t member_id, const void *key, size_t key_bytes,
+                 void *value, size_t capacity_bytes);
 
 /**
- * Read a member's numeric value by its binary name.
+ * Read a member's numeric value by its binary key.
  *
  * @param node
  *   Node handle.
  * @param member_id
  *   Member ID.
- * @param name
- *   Name of the value, which can contain any bytes.
- * @param name_bytes
- *   Length of the name: 1 to #SL_VALUE_NAME_BYTES_MAX bytes.
+ * @param key
+ *   The key, which can contain any bytes.
+ * @param key_bytes
+ *   Length of the key: 1 to #SL_KEY_BYTES_MAX bytes.
  * @param[out] value
  *   Receives the number.
  * @return
  *   The same as sl_node_get_number().
  */
-int sl_node_getn_number(const struct sl_node *node, uint64_t member_id, const void *name,
-                        size_t name_bytes, int64_t *value);
+int sl_node_getn_number(const struct sl_node *node, uint64_t member_id, const void *key,
+                        size_t key_bytes, int64_t *value);
 
-/** The name of a value. */
-struct sl_value_name {
-    /** Length of the name, in bytes. */
+/** A key. */
+struct sl_key {
+    /** Length of the key, in bytes. */
     uint8_t length_bytes;
-    /** The name, followed by a NUL so that text can be used as a string. */
-    char bytes[SL_VALUE_NAME_BYTES_MAX + 1];
+    /** The key, followed by a NUL so that text can be used as a string. */
+    char bytes[SL_KEY_BYTES_MAX + 1];
 };
 
 /**
- * List the names of a member's values, in no particular order. Reserved names are omitted.
+ * List a member's keys, in no particular order. Reserved keys are omitted.
  *
  * @param node
  *   Node handle.
  * @param member_id
  *   Member ID.
- * @param[out] names
- *   Receives the names. Use NULL to get only the count.
+ * @param[out] keys
+ *   Receives the keys. Use NULL to get only the count.
  * @param capacity
  *   Number of elements in the output array.
  * @return
- *   The number of values, which can exceed @p capacity.
+ *   The number of keys, which can exceed @p capacity.
  */
-unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
-                             struct sl_value_name *names, unsigned capacity);
+unsigned sl_node_list_keys(const struct sl_node *node, uint64_t member_id, struct sl_key *keys,
+                           unsigned capacity);
 
 /**
- * Check whether this node has fetched the values that live members had when it joined. Until then,
- * a value that is missing locally may exist in the cluster. Tables have their own status.
+ * Check whether this node has fetched the keys that live members had when it joined. Until then,
+ * a key that is missing locally may exist in the cluster. Tables have their own status.
  *
  * A node that starts a new cluster is synchronized at once. If it later finds other members, or one
- * that died during the transfer returns, the result is false again while it fetches their values.
+ * that died during the transfer returns, the result is false again while it fetches their keys.
  *
- * One member delays the result for at most 30 seconds, plus a second for each 250 of its values
+ * One member delays the result for at most 30 seconds, plus a second for each 250 of its keys
  * that have arrived. From the tenth second until all have, the `state-incomplete` alarm names it.
  *
  * @param node

@@ -2,11 +2,11 @@
 #pragma once
 /**
  * @file
- * Tables: values that belong to a failover group, such as the sessions of a load balancer.
+ * Tables: keys that belong to a failover group, such as the sessions of a load balancer.
  *
  * Only the group's owner writes its table, and only its candidates store it. The next owner
  * continues from the best copy that it can reach. Enable one with sl_owner_group::table. The
- * functions of burst.h do the rest: write with the table's term, and look values up or follow them
+ * functions of burst.h do the rest: write with the table's term, and look keys up or follow them
  * with its ID in place of a member ID. The functions of state.h that read values accept it too.
  *
  * @par Thread safety

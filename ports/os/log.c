@@ -74,15 +74,16 @@ void sl_log_set_output_format(enum sl_log_form chosen)
 static size_t format_line(char line[SL_LOG_BUFFER_SIZE], enum sl_log_level level,
                           const struct sl_log_event *event, const char *text)
 {
-    struct sl_log_entry entry = {.form = form,
-                                 .level = level,
-                                 .is_for_journal = __atomic_load_n(&is_journal, __ATOMIC_RELAXED),
-                                 .event = event,
-                                 .host = host,
-                                 .pid = getpid(),
-                                 .text = text};
-    clock_gettime(CLOCK_REALTIME, &entry.when);
-    return sl_log_entry_format(line, &entry);
+    struct sl_log_message message = {.form = form,
+                                     .level = level,
+                                     .is_for_journal =
+                                         __atomic_load_n(&is_journal, __ATOMIC_RELAXED),
+                                     .event = event,
+                                     .host = host,
+                                     .pid = getpid(),
+                                     .text = text};
+    clock_gettime(CLOCK_REALTIME, &message.when);
+    return sl_log_message_format(line, &message);
 }
 
 /*
@@ -252,51 +253,51 @@ static void append_json_fields(struct line *line, const struct sl_log_event *eve
     }
 }
 
-static void format_json(struct line *line, const struct sl_log_entry *e)
+static void format_json(struct line *line, const struct sl_log_message *m)
 {
     char time[64];
-    format_time(time, &e->when);
+    format_time(time, &m->when);
     append_format(line, "{\"time\":\"%s\",\"level\":\"%s\",\"id\":%d,\"event\":\"%s\",\"text\":\"",
-                  time, sl_log_level_name(e->level), (int)e->event->id,
-                  sl_log_event_name(e->event->id));
-    append_escaped(line, e->text, "\"\\");
+                  time, sl_log_level_name(m->level), (int)m->event->id,
+                  sl_log_event_name(m->event->id));
+    append_escaped(line, m->text, "\"\\");
     append_format(line, "\"");
-    append_json_fields(line, e->event);
+    append_json_fields(line, m->event);
     append_format(line, "}");
 }
 
-static void format_rfc5424(struct line *line, const struct sl_log_entry *e)
+static void format_rfc5424(struct line *line, const struct sl_log_message *m)
 {
     char time[64];
-    const char *value, *end = e->event->fields + e->event->bytes;
-    format_time(time, &e->when);
+    const char *value, *end = m->event->fields + m->event->bytes;
+    format_time(time, &m->when);
     append_format(line, "<%d>1 %s %.255s starlingd %d %s [" DATA_ID " id=\"%d\"",
-                  FACILITY_DAEMON * 8 + syslog_severity(e->level), time, e->host, e->pid,
-                  sl_log_event_name(e->event->id), (int)e->event->id);
-    for (const char *name = e->event->fields; name < end; name = value + strlen(value) + 1) {
+                  FACILITY_DAEMON * 8 + syslog_severity(m->level), time, m->host, m->pid,
+                  sl_log_event_name(m->event->id), (int)m->event->id);
+    for (const char *name = m->event->fields; name < end; name = value + strlen(value) + 1) {
         value = name + strlen(name) + 1;
         append_format(line, " %s=\"", name + (name[0] == '#'));
         append_escaped(line, value, "\"\\]");
         append_format(line, "\"");
     }
     append_format(line, "] ");
-    append_escaped(line, e->text, "");
+    append_escaped(line, m->text, "");
 }
 
-size_t sl_log_entry_format(char out[SL_LOG_BUFFER_SIZE], const struct sl_log_entry *e)
+size_t sl_log_message_format(char out[SL_LOG_BUFFER_SIZE], const struct sl_log_message *m)
 {
     _Static_assert(2 * (SL_LOG_LINE_BYTES_MAX + SL_LOG_FIELDS_BYTES) + 1024 < SL_LOG_BUFFER_SIZE,
                    "the longest line fits, with a backslash before every byte");
     struct line line = {.out = out};
-    if (e->form == SL_LOG_TEXT)
-        return sl_log_format(out, SL_LOG_LINE_BYTES_MAX + 64, e->level,
-                             e->is_for_journal ? NULL : &e->when, e->text);
-    if (e->is_for_journal)
-        append_format(&line, "<%d>", syslog_severity(e->level));
-    if (e->form == SL_LOG_JSON)
-        format_json(&line, e);
+    if (m->form == SL_LOG_TEXT)
+        return sl_log_format(out, SL_LOG_LINE_BYTES_MAX + 64, m->level,
+                             m->is_for_journal ? NULL : &m->when, m->text);
+    if (m->is_for_journal)
+        append_format(&line, "<%d>", syslog_severity(m->level));
+    if (m->form == SL_LOG_JSON)
+        format_json(&line, m);
     else
-        format_rfc5424(&line, e);
+        format_rfc5424(&line, m);
     append_format(&line, "\n");
     return line.used;
 }

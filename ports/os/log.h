@@ -87,7 +87,7 @@ void sl_log_event_line(enum sl_log_level level, const struct sl_log_event *event
 /* Fits the longest line with its newline. Equals PIPE_BUF, so writes to a pipe are atomic. */
 #define SL_LOG_BUFFER_SIZE 4096
 
-struct sl_log_entry {
+struct sl_log_message {
     enum sl_log_form form;
     enum sl_log_level level;
     bool is_for_journal; /* add a priority prefix; the text format also omits time and level */
@@ -98,7 +98,7 @@ struct sl_log_entry {
     const char *text;
 };
 
-/* Format an entry as one newline-terminated line, and return its length. */
-size_t sl_log_entry_format(char out[SL_LOG_BUFFER_SIZE], const struct sl_log_entry *entry);
+/* Format a message as one newline-terminated line, and return its length. */
+size_t sl_log_message_format(char out[SL_LOG_BUFFER_SIZE], const struct sl_log_message *message);
 
 __END_DECLS

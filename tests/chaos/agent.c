@@ -54,9 +54,9 @@ static void handle_event(void *context, const struct sl_node_event *event)
 
 static void write_keys(const struct sl_node *node, const struct sl_member *member)
 {
-    struct sl_value_name keys[MAX_KEYS];
+    struct sl_key keys[MAX_KEYS];
     char value[MAX_VALUE_BYTES];
-    const unsigned count = sl_node_list_values(node, member->id, keys, MAX_KEYS);
+    const unsigned count = sl_node_list_keys(node, member->id, keys, MAX_KEYS);
     for (unsigned i = 0; i < count && i < MAX_KEYS; i++) {
         const int length = sl_node_get(node, member->id, keys[i].bytes, value, sizeof(value));
         if (length >= 0)

@@ -122,7 +122,7 @@ static void *consume(void *subscription)
         const int count = sl_subscription_read_burst(subscription, changes, BURST);
         for (const struct sl_change *change = changes; change < changes + count; change++)
             fprintf(history, "%f %s %" PRIu64 " %.*s %.*s\n", now(), kinds[change->type],
-                    change->member_id, (int)change->name_bytes, (const char *)change->name,
+                    change->member_id, (int)change->key_bytes, (const char *)change->key,
                     (int)change->value_bytes, (const char *)change->value);
     }
     return NULL;
@@ -158,8 +158,8 @@ static void run_write(void)
         writes[count] = (struct sl_write){.type = *value == '-' ? SL_WRITE_DELETE : SL_WRITE_SET,
                                           .term = term,
                                           .is_in_table = term != 0,
-                                          .name = name,
-                                          .name_bytes = (uint32_t)strlen(name),
+                                          .key = name,
+                                          .key_bytes = (uint32_t)strlen(name),
                                           .value = value,
                                           .value_bytes = (uint32_t)strlen(value),
                                           .ttl_ns = next_number() * 1000000};
@@ -174,9 +174,9 @@ static void run_write(void)
 /* dump ID: prints the keys of a member or table. */
 static void run_dump(void)
 {
-    static struct sl_value_name names[KEYS_MAX];
+    static struct sl_key names[KEYS_MAX];
     const uint64_t id = next_number();
-    const unsigned count = sl_node_list_values(node, id, names, KEYS_MAX);
+    const unsigned count = sl_node_list_keys(node, id, names, KEYS_MAX);
     for (unsigned i = 0; i < count && i < KEYS_MAX; i++) {
         char value[SL_VALUE_BYTES_MAX];
         const int bytes = sl_node_get(node, id, names[i].bytes, value, sizeof(value));

@@ -111,8 +111,8 @@ struct SoleOwner : Agent {
     {
         sl_write writes[2] = {};
         for (sl_write &write : writes) {
-            write.name = "k";
-            write.name_bytes = 1;
+            write.key = "k";
+            write.key_bytes = 1;
             write.value = value.data();
             write.value_bytes = (uint32_t)value.size();
         }

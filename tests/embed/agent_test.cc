@@ -477,7 +477,7 @@ TEST(Agent, ConcurrentCallsAndStopsAreSafe)
                 sl_node_set_number(b.Node(), 0, "n", n, 0);
                 sl_node_send(a.Node(), 0, sl_pool_pick_id(pool, (uint64_t)n), "job", 3, 0);
                 sl_node_get(a.Node(), b.Id(), "n", nullptr, 0);
-                sl_node_list_values(a.Node(), b.Id(), nullptr, 0);
+                sl_node_list_keys(a.Node(), b.Id(), nullptr, 0);
                 sl_node_members(a.Node(), 0, members, 2);
                 sl_node_is_up(a.Node(), b.Id());
                 sl_node_counters(a.Node(), nullptr, 0);
@@ -513,7 +513,7 @@ TEST(Agent, ReadsDoNotWaitForItsLock)
         EXPECT_EQ(sl_pool_members(pool, nullptr, 0), 1);
         EXPECT_EQ(sl_node_get(a.Node(), a.Id(), "k", nullptr, 0), 1);
         EXPECT_EQ(sl_node_get(a.Node(), a.TableId(), "k", nullptr, 0), 1);
-        EXPECT_EQ(sl_node_list_values(a.Node(), a.Id(), nullptr, 0), 1u);
+        EXPECT_EQ(sl_node_list_keys(a.Node(), a.Id(), nullptr, 0), 1u);
         EXPECT_EQ(sl_owner_list(a.Node(), nullptr, 0), 1);
         EXPECT_GT(sl_node_counters(a.Node(), nullptr, 0), 0);
     });

@@ -61,7 +61,7 @@ TEST(EmbeddedCalls, RejectsCallsFromSendCallback)
         calls++;
         sl_node_poll(node, 0);
         EXPECT_EQ(-EDEADLK, sl_node_leave(node, 0));
-        EXPECT_EQ(-EDEADLK, sl_node_set_keys(node, "", nullptr));
+        EXPECT_EQ(-EDEADLK, sl_node_set_cluster_keys(node, "", nullptr));
         EXPECT_EQ(-EDEADLK, sl_node_destroy(node));
     };
     ASSERT_EQ(0, sl_node_create(&a.options, network.now_ns, &a.node, nullptr));

@@ -129,7 +129,7 @@ TEST_F(CrashNotice, FollowsKeyRotation)
     AwaitNotice();
     for (const std::string &keys : {kOldKey + kNewKey, kNewKey + kOldKey, kNewKey}) {
         for (Host *host : {&a, &b, &c})
-            ASSERT_EQ(sl_node_set_keys(host->node, keys.c_str(), nullptr), 0);
+            ASSERT_EQ(sl_node_set_cluster_keys(host->node, keys.c_str(), nullptr), 0);
     }
     network.Run(200);
     EXPECT_TRUE(Deliver(notice));

@@ -25,7 +25,7 @@ inline void ExpectAllRefused(struct sl_node *node, struct sl_pool *pool)
     sl_node_receive(node, 0, frame, 100, sizeof(frame), &at);
     for (int rc :
          {sl_node_join(node, 0, &at, 1), sl_node_leave(node, 0), sl_node_set_unix_time(node, 0, 0),
-          sl_node_set_keys(node, "", nullptr), sl_node_set(node, 0, "k", "v", 1, 0),
+          sl_node_set_cluster_keys(node, "", nullptr), sl_node_set(node, 0, "k", "v", 1, 0),
           sl_node_set_number(node, 0, "k", 1, 0), sl_node_unset(node, 0, "k"),
           sl_node_write_burst(node, 0, nullptr, 0), sl_node_lookup_burst(node, nullptr, 0),
           sl_node_get(node, 1, "k", frame, 1), sl_node_get_number(node, 1, "k", &number),
@@ -54,7 +54,7 @@ inline void ExpectNullRefused(struct sl_node *node, struct sl_pool *pool, uint64
     sl_node_receive(node, 0, nullptr, 100, sizeof(frame), &at);
     sl_node_receive(node, 0, frame, 100, sizeof(frame), nullptr);
     for (int rc :
-         {sl_node_join(node, 0, nullptr, 1), sl_node_set_keys(node, nullptr, nullptr),
+         {sl_node_join(node, 0, nullptr, 1), sl_node_set_cluster_keys(node, nullptr, nullptr),
           sl_node_set_certificate(node, nullptr, nullptr),
           sl_node_set_certificate(node, "", nullptr), sl_node_set(node, 0, nullptr, "v", 1, 0),
           sl_node_set(node, 0, "k", nullptr, 1, 0), sl_node_set_number(node, 0, nullptr, 1, 0),

@@ -22,7 +22,7 @@ TEST(EmbeddedKeys, RotationCausesNoSuspicion)
     ASSERT_TRUE(network.Until([&] { return a.Sees(b) && b.Sees(a) && a.Sees(old); }));
     for (const char *keys : {OLD_KEY NEW_KEY, NEW_KEY OLD_KEY, NEW_KEY}) {
         for (Host *host : {&a, &b}) {
-            ASSERT_EQ(0, sl_node_set_keys(host->node, keys, nullptr));
+            ASSERT_EQ(0, sl_node_set_cluster_keys(host->node, keys, nullptr));
             network.Run(500);
         }
     }
@@ -41,9 +41,10 @@ TEST(EmbeddedKeys, InvalidUpdateKeepsCurrentKeys)
     b.Start({&a});
     clear.Start();
     ASSERT_TRUE(network.Until([&] { return a.Sees(b) && b.Sees(a); }));
-    EXPECT_EQ(-EINVAL, sl_node_set_keys(a.node, NEW_KEY "secret", errbuf));
+    EXPECT_EQ(-EINVAL, sl_node_set_cluster_keys(a.node, NEW_KEY "secret", errbuf));
     EXPECT_EQ(0, strncmp("keys: line 2", errbuf, 12)) << errbuf;
-    EXPECT_EQ(-EINVAL, sl_node_set_keys(clear.node, OLD_KEY, errbuf)) << "others could not read it";
+    EXPECT_EQ(-EINVAL, sl_node_set_cluster_keys(clear.node, OLD_KEY, errbuf))
+        << "others could not read it";
     network.Run(2000);
     EXPECT_TRUE(a.Sees(b) && b.Sees(a));
 }
@@ -56,11 +57,11 @@ TEST(EmbeddedKeys, SecondKeyUpdateReturnsEagainUntilRcuGracePeriodEnds)
     a.HoldMemory();
     a.Start();
     a.ReleaseMemory();
-    EXPECT_EQ(0, sl_node_set_keys(a.node, NEW_KEY, nullptr));
-    EXPECT_EQ(-EAGAIN, sl_node_set_keys(a.node, OLD_KEY, nullptr));
+    EXPECT_EQ(0, sl_node_set_cluster_keys(a.node, NEW_KEY, nullptr));
+    EXPECT_EQ(-EAGAIN, sl_node_set_cluster_keys(a.node, OLD_KEY, nullptr));
     EXPECT_EQ(-EBUSY, sl_node_destroy(a.node));
     a.ReleaseMemory();
-    EXPECT_EQ(0, sl_node_set_keys(a.node, OLD_KEY, nullptr));
+    EXPECT_EQ(0, sl_node_set_cluster_keys(a.node, OLD_KEY, nullptr));
 }
 
 /* Secrets that must not be in memory that a node frees, and how often they were found there. */

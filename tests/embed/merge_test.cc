@@ -300,7 +300,7 @@ TEST_P(ClusterMerge, SeedWithWrongClusterKeyHasEmptyPoolUntilKeyIsFixed)
         ASSERT_EQ(PoolSize(1), 2u);
         network.Run(1000);
     }
-    ASSERT_EQ(0, sl_node_set_keys(At(3).node, key.c_str(), nullptr));
+    ASSERT_EQ(0, sl_node_set_cluster_keys(At(3).node, key.c_str(), nullptr));
     EXPECT_TRUE(MergesWithin(2000));
 }
 

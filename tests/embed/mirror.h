@@ -87,7 +87,7 @@ class Mirror
             return BeginSnapshot();
         if (change.type == SL_CHANGE_SNAPSHOT_END)
             return EndSnapshot();
-        const std::string name((const char *)change.name, change.name_bytes);
+        const std::string name((const char *)change.key, change.key_bytes);
         stale_.erase(name);
         if (change.type == SL_CHANGE_DELETE || change.type == SL_CHANGE_DROP) {
             values.erase(name);

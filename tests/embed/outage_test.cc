@@ -277,7 +277,7 @@ TEST_P(Outage, FatalErrorStopsNodeAndFreezesMemberPool)
     ASSERT_EQ(1u, reasons.size());
     EXPECT_NE(std::string::npos, reasons[0].find("assertion failed")) << reasons[0];
     EXPECT_EQ(-ENOTRECOVERABLE, sl_pool_refresh(pool));
-    EXPECT_EQ(-ENOTRECOVERABLE, sl_node_set_keys(balancer.node, "", nullptr));
+    EXPECT_EQ(-ENOTRECOVERABLE, sl_node_set_cluster_keys(balancer.node, "", nullptr));
     balancer.Kill();
     EXPECT_EQ(2u, CountOf(pool));
     EXPECT_TRUE(sl_pool_is_held(pool)) << "a node that has ended knows nothing of them";

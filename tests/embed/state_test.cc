@@ -99,7 +99,7 @@ TEST(EmbeddedState, AcceptsMaximumAndEmptyValues)
     auto hosts = Cluster(network, 2);
     struct sl_node *node = hosts[0]->node;
     /* The default frame size leaves 1,074 bytes for the key and the value. */
-    const std::string key(SL_VALUE_NAME_BYTES_MAX, 'k'), value(1074 - SL_VALUE_NAME_BYTES_MAX, 'v');
+    const std::string key(SL_KEY_BYTES_MAX, 'k'), value(1074 - SL_KEY_BYTES_MAX, 'v');
     EXPECT_EQ(-EMSGSIZE,
               sl_node_set(node, network.now_ns, key.c_str(), value.c_str(), value.size() + 1, 0));
     EXPECT_EQ(0, sl_node_set(node, network.now_ns, key.c_str(), value.data(), value.size(), 0));
@@ -113,8 +113,7 @@ TEST(EmbeddedState, RefusesMalformedKeys)
     Network network;
     auto hosts = Cluster(network, 1);
     struct sl_node *node = hosts[0]->node;
-    const std::string long_key(SL_VALUE_NAME_BYTES_MAX + 1, 'k'),
-        long_value(SL_VALUE_BYTES_MAX + 1, 'v');
+    const std::string long_key(SL_KEY_BYTES_MAX + 1, 'k'), long_value(SL_VALUE_BYTES_MAX + 1, 'v');
     EXPECT_EQ(-EINVAL, sl_node_set(node, network.now_ns, "", "x", 1, 0));
     EXPECT_EQ(-EINVAL, sl_node_set(node, network.now_ns, long_key.c_str(), "x", 1, 0));
     EXPECT_EQ(-EINVAL,
@@ -168,7 +167,7 @@ TEST(EmbeddedState, SubscriptionReportsSetAndExpiryOfTag)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
-    sl_value_name keys[1];
+    sl_key keys[1];
     a.Start();
     b.Start({&a});
     Mirror tags(a.node, "tag/");
@@ -178,11 +177,11 @@ TEST(EmbeddedState, SubscriptionReportsSetAndExpiryOfTag)
     ASSERT_EQ(0, sl_node_set(b.node, network.now_ns, "load", "1", 1, 0));
     ASSERT_EQ(0, sl_node_set(b.node, network.now_ns, "tag/rack", "7", 1, 2000000000));
     network.Run(1000);
-    EXPECT_EQ(2u, sl_node_list_values(a.node, id, keys, 1));
+    EXPECT_EQ(2u, sl_node_list_keys(a.node, id, keys, 1));
     network.Run(5000);
     tags.ReadAll();
     EXPECT_EQ("begin end tag/rack=7 -tag/rack ", tags.log);
-    ASSERT_EQ(1u, sl_node_list_values(a.node, id, keys, 1));
+    ASSERT_EQ(1u, sl_node_list_keys(a.node, id, keys, 1));
     EXPECT_STREQ("load", keys[0].bytes);
 }
 
@@ -202,8 +201,8 @@ TEST(EmbeddedState, BinaryNameIsReplicatedListedReportedAndDeleted)
     mirror.ReadAll();
     EXPECT_EQ("123", mirror.values[name]);
     EXPECT_EQ("none", Get(a, b, "k"));
-    sl_value_name listed;
-    ASSERT_EQ(1u, sl_node_list_values(a.node, id, &listed, 1));
+    sl_key listed;
+    ASSERT_EQ(1u, sl_node_list_keys(a.node, id, &listed, 1));
     EXPECT_EQ(name, std::string(listed.bytes, listed.length_bytes));
     ASSERT_EQ(0, sl_node_unsetn(b.node, network.now_ns, name.data(), name.size()));
     EXPECT_TRUE(network.Until([&] { return get() == -ENOENT; }));

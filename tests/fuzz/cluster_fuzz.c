@@ -716,7 +716,7 @@ static void make_mistake(struct host *h, uint64_t choice)
     if ((run.mode & ADVERSARY) == 0)
         return;
     if (choice % 4 == 0)
-        sl_node_set_keys(h->node, key_files[choice / 4 % SL_COUNT_OF(key_files)], NULL);
+        sl_node_set_cluster_keys(h->node, key_files[choice / 4 % SL_COUNT_OF(key_files)], NULL);
     else if (choice % 4 == 1)
         sl_node_set_unix_time(h->node, run.now_ns,
                               UNIX_S * 1000ull * MS + (consume(4) << choice / 8));

@@ -170,7 +170,7 @@ class Embedded
     void set_keys(const std::string &keys)
     {
         const std::lock_guard<std::mutex> hold(lock);
-        EXPECT_EQ(sl_node_set_keys(node, keys.c_str(), nullptr), 0);
+        EXPECT_EQ(sl_node_set_cluster_keys(node, keys.c_str(), nullptr), 0);
     }
 
     const std::string name;

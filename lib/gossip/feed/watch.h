@@ -26,7 +26,7 @@ __BEGIN_DECLS
 #define SL_WATCH_BITS 18
 
 /* Ring encoding of a change. Only the used part of `text` is stored. */
-struct sl_watch_entry {
+struct sl_queued_change {
     uint64_t time_ns, id, originator_id, version, left_ns;
     int64_t number;
     uint16_t value_bytes;
@@ -35,8 +35,8 @@ struct sl_watch_entry {
 };
 
 /* Encode a change, and return its length. The data is read from `value`, not from item->value. */
-uint32_t sl_watch_pack_entry(struct sl_watch_entry *entry, enum sl_node_change_type type,
-                             uint64_t time_ns, const struct sl_kv_item *item, const void *value);
+uint32_t sl_watch_pack_change(struct sl_queued_change *queued, enum sl_node_change_type type,
+                              uint64_t time_ns, const struct sl_kv_item *item, const void *value);
 
 struct sl_watch {
     struct sl_kv_query query;      /* constant while the watch is open */

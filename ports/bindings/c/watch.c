@@ -59,7 +59,7 @@ static void reload_keys(struct sl_agent *agent)
     if (rc == 0 && (agent->must_retry_keys ||
                     !sl_key_ring_equal(&agent->file_keys, agent->node->sealing->node.ring))) {
         sl_key_file_print(&agent->file_keys, keys);
-        rc = sl_node_set_keys(agent->node, keys, agent->key_file_errbuf);
+        rc = sl_node_set_cluster_keys(agent->node, keys, agent->key_file_errbuf);
         explicit_bzero(keys, sizeof(keys));
         agent->must_retry_keys = rc != 0;
         if (rc == 0)

@@ -27,18 +27,18 @@ const (
 
 // Write is an element of [Node.WriteBatch].
 type Write struct {
-	Name   string
+	Key    string
 	Value  []byte
 	TTL    time.Duration // if zero, the value does not expire
 	Delete bool          // delete the value if it exists; leave Value and TTL zero
 }
 
-func (w *Write) op() string { return "write " + strconv.Quote(w.Name) }
+func (w *Write) op() string { return "write " + strconv.Quote(w.Key) }
 
 func (w *Write) validate() error {
 	switch {
-	case len(w.Name) > C.SL_VALUE_NAME_BYTES_MAX:
-		return newError(w.op(), ErrInvalid, "the name must be 1 to %d bytes", C.SL_VALUE_NAME_BYTES_MAX)
+	case len(w.Key) > C.SL_KEY_BYTES_MAX:
+		return newError(w.op(), ErrInvalid, "the key must be 1 to %d bytes", C.SL_KEY_BYTES_MAX)
 	case len(w.Value) > MaxValueSize:
 		return checkSize(w.op(), w.Value, MaxValueSize)
 	case w.TTL < 0 || w.TTL > MaxTTL:
@@ -69,7 +69,7 @@ func (n *Node) writeBatch(writes []Write, term C.uint32_t) (int, error) {
 func (n *Node) writeBurst(writes []Write, term C.uint32_t) (int, error) {
 	count, size := 0, 1 // the extra byte gives an empty last value an address
 	for ; count < len(writes) && count < burstSize && writes[count].validate() == nil; count++ {
-		size += len(writes[count].Name) + len(writes[count].Value)
+		size += len(writes[count].Key) + len(writes[count].Value)
 	}
 	if count == 0 {
 		return 0, writes[0].validate()
@@ -80,9 +80,9 @@ func (n *Node) writeBurst(writes []Write, term C.uint32_t) (int, error) {
 	for i, w := range writes[:count] {
 		burst[i] = C.struct_sl_write{
 			_type:       C.SL_WRITE_SET,
-			name:        unsafe.Pointer(&free[0]),
-			name_bytes:  C.uint32_t(len(w.Name)),
-			value:       unsafe.Pointer(&free[len(w.Name)]),
+			key:         unsafe.Pointer(&free[0]),
+			key_bytes:   C.uint32_t(len(w.Key)),
+			value:       unsafe.Pointer(&free[len(w.Key)]),
 			value_bytes: C.uint32_t(len(w.Value)),
 			ttl_ns:      C.uint64_t(w.TTL),
 			term:        term,
@@ -91,7 +91,7 @@ func (n *Node) writeBurst(writes []Write, term C.uint32_t) (int, error) {
 		if w.Delete {
 			burst[i]._type = C.SL_WRITE_DELETE
 		}
-		free = free[copy(free, w.Name):]
+		free = free[copy(free, w.Key):]
 		free = free[copy(free, w.Value):]
 	}
 	var applied C.int
@@ -131,7 +131,7 @@ var changeTypes = [...]ChangeType{
 type Change struct {
 	Type   ChangeType
 	Member string // the value's writer, which can be this node; empty for a table
-	Name   string
+	Key    string
 	Value  []byte        // a numeric value is in decimal, as from Node.Get
 	TTL    time.Duration // what remained when the change was queued, or zero if the value does not expire
 	// OwnWrite reports that this node made the change to a table. It is never set in a snapshot.
@@ -140,9 +140,9 @@ type Change struct {
 
 // SubscriptionConfig configures [Node.Subscribe]. The zero value selects all values.
 type SubscriptionConfig struct {
-	Prefix string // report only the names that start with these bytes, such as "tag/" for tags
+	Prefix string // report only the keys that start with these bytes, such as "tag/" for tags
 	// QueueBytes is the size of the queue, up to 1 GiB. The default is 2 MiB. A change takes about 64
-	// bytes plus its name and value.
+	// bytes plus its key and value.
 	QueueBytes int
 }
 
@@ -169,9 +169,9 @@ func (n *Node) Subscribe(config SubscriptionConfig) (*Subscription, error) {
 
 func (n *Node) subscribe(config SubscriptionConfig, tableID C.uint64_t) (*Subscription, error) {
 	const op = "subscribe"
-	if len(config.Prefix) > C.SL_VALUE_NAME_BYTES_MAX || config.QueueBytes < 0 || config.QueueBytes > 1<<30 {
+	if len(config.Prefix) > C.SL_KEY_BYTES_MAX || config.QueueBytes < 0 || config.QueueBytes > 1<<30 {
 		return nil, newError(op, ErrInvalid, "invalid %+v: expected a Prefix of up to %d bytes, and QueueBytes up to 1 GiB",
-			config, C.SL_VALUE_NAME_BYTES_MAX)
+			config, C.SL_KEY_BYTES_MAX)
 	}
 	s := &Subscription{node: n, tableID: tableID, burst: make([]C.struct_sl_change, burstSize), names: map[C.uint64_t]string{}}
 	err := n.call(op, func(*C.char) C.int {
@@ -246,7 +246,7 @@ func goChange(c *C.struct_sl_change, member string) Change {
 	change := Change{
 		Type:     changeTypes[c._type],
 		Member:   member,
-		Name:     C.GoStringN((*C.char)(c.name), C.int(c.name_bytes)),
+		Key:      C.GoStringN((*C.char)(c.key), C.int(c.key_bytes)),
 		TTL:      time.Duration(c.ttl_ns),
 		OwnWrite: c.is_own_write != 0,
 	}

@@ -13,7 +13,7 @@ import (
 func numberedWrites(count int) []Write {
 	writes := make([]Write, count)
 	for i := range writes {
-		writes[i] = Write{Name: fmt.Sprint("f\x00", i), Value: []byte(fmt.Sprint(i))}
+		writes[i] = Write{Key: fmt.Sprint("f\x00", i), Value: []byte(fmt.Sprint(i))}
 	}
 	return writes
 }
@@ -61,7 +61,7 @@ func readSnapshot(t *testing.T, s *Subscription) (values map[string]string) {
 			case change.Type == ChangeSnapshotEnd:
 				return values
 			case change.Type == ChangeSet && values != nil:
-				values[change.Name] = string(change.Value)
+				values[change.Key] = string(change.Value)
 			}
 		}
 	}
@@ -74,16 +74,16 @@ func TestBatchReachesRemoteSubscriberWithValues(t *testing.T) {
 	s := subscribe(t, a, SubscriptionConfig{Prefix: "f\x00"})
 	readSnapshot(t, s)
 	writes := numberedWrites(2*burstSize + 1)
-	write(t, b, Write{Name: "filtered"})
+	write(t, b, Write{Key: "filtered"})
 	write(t, b, writes...)
 	got := map[string]Change{}
 	for len(got) < len(writes) {
 		for _, change := range next(t, s) {
-			got[change.Name] = change
+			got[change.Key] = change
 		}
 	}
 	for _, w := range writes {
-		wantEqual(t, got[w.Name], Change{Type: ChangeSet, Member: "b", Name: w.Name, Value: w.Value})
+		wantEqual(t, got[w.Key], Change{Type: ChangeSet, Member: "b", Key: w.Key, Value: w.Value})
 	}
 }
 
@@ -92,12 +92,12 @@ func TestSubscriptionReportsTTLAndDeletion(t *testing.T) {
 	a := start(t, Config{Name: "a"})
 	s := subscribe(t, a, SubscriptionConfig{})
 	readSnapshot(t, s)
-	write(t, a, Write{Name: "x", TTL: time.Hour}, Write{Name: "y"})
+	write(t, a, Write{Key: "x", TTL: time.Hour}, Write{Key: "y"})
 	changes := next(t, s)
 	wantEqual(t, len(changes), 2)
 	wantEqual(t, changes[0].TTL.Round(time.Hour), time.Hour)
-	write(t, a, Write{Name: "absent", Delete: true}, Write{Name: "x", Delete: true})
-	wantEqual(t, next(t, s), []Change{{Type: ChangeDelete, Member: "a", Name: "x"}})
+	write(t, a, Write{Key: "absent", Delete: true}, Write{Key: "x", Delete: true})
+	wantEqual(t, next(t, s), []Change{{Type: ChangeDelete, Member: "a", Key: "x"}})
 }
 
 func TestSubscriptionReportsExpiry(t *testing.T) {
@@ -106,8 +106,8 @@ func TestSubscriptionReportsExpiry(t *testing.T) {
 	s := subscribe(t, a, SubscriptionConfig{})
 	readSnapshot(t, s)
 	wantErr(t, a.SetWithTTL("session", nil, 100*time.Millisecond), nil)
-	wantEqual(t, awaitChange(t, s, ChangeDelete).Name, "session")
-	wantEqual(t, a.ValueNames("a"), nil)
+	wantEqual(t, awaitChange(t, s, ChangeDelete).Key, "session")
+	wantEqual(t, a.Keys("a"), nil)
 }
 
 func TestSubscriptionFollowsRemoteTags(t *testing.T) {
@@ -115,9 +115,9 @@ func TestSubscriptionFollowsRemoteTags(t *testing.T) {
 	a := start(t, Config{Name: "a"})
 	s := subscribe(t, a, SubscriptionConfig{Prefix: "tag/"})
 	b := start(t, Config{Name: "b", Tags: map[string]string{"role": "cache"}}, a)
-	wantEqual(t, awaitChange(t, s, ChangeSet), Change{Type: ChangeSet, Member: "b", Name: "tag/role", Value: []byte("cache")})
+	wantEqual(t, awaitChange(t, s, ChangeSet), Change{Type: ChangeSet, Member: "b", Key: "tag/role", Value: []byte("cache")})
 	wantErr(t, b.Delete("tag/role"), nil)
-	wantEqual(t, awaitChange(t, s, ChangeDelete), Change{Type: ChangeDelete, Member: "b", Name: "tag/role"})
+	wantEqual(t, awaitChange(t, s, ChangeDelete), Change{Type: ChangeDelete, Member: "b", Key: "tag/role"})
 }
 
 func TestBatchStopsAtFirstFailingWrite(t *testing.T) {
@@ -125,31 +125,31 @@ func TestBatchStopsAtFirstFailingWrite(t *testing.T) {
 	a := start(t, Config{Name: "a"})
 	write(t, a)
 	for bad, want := range map[*Write]error{
-		{}:                              ErrInvalid,
-		{Name: "starling/x"}:            ErrInvalid,
-		{Name: strings.Repeat("x", 64)}: ErrInvalid,
-		{Name: "x", TTL: -1}:            ErrInvalid,
-		{Name: "x", Value: make([]byte, MaxValueSize+1)}: ErrTooLarge,
+		{}:                             ErrInvalid,
+		{Key: "starling/x"}:            ErrInvalid,
+		{Key: strings.Repeat("x", 64)}: ErrInvalid,
+		{Key: "x", TTL: -1}:            ErrInvalid,
+		{Key: "x", Value: make([]byte, MaxValueSize+1)}: ErrTooLarge,
 	} {
-		count, err := a.WriteBatch([]Write{{Name: "before"}, *bad, {Name: "after"}})
+		count, err := a.WriteBatch([]Write{{Key: "before"}, *bad, {Key: "after"}})
 		wantErr(t, err, want)
 		wantEqual(t, strings.Contains(err.Error(), bad.op()), true)
 		wantEqual(t, count, 1)
-		wantEqual(t, a.ValueNames("a"), []string{"before"})
+		wantEqual(t, a.Keys("a"), []string{"before"})
 	}
 }
 
 func TestOverflowedSubscriptionGetsNewSnapshot(t *testing.T) {
 	t.Parallel()
 	a := start(t, Config{Name: "a"})
-	write(t, a, Write{Name: "old", Value: []byte("1")})
+	write(t, a, Write{Key: "old", Value: []byte("1")})
 	s := subscribe(t, a, SubscriptionConfig{QueueBytes: 1})
 	wantEqual(t, readSnapshot(t, s), map[string]string{"old": "1"})
 	writes, want := numberedWrites(5000), map[string]string{}
 	for _, w := range writes {
-		want[w.Name] = string(w.Value)
+		want[w.Key] = string(w.Value)
 	}
-	write(t, a, append(writes, Write{Name: "old", Delete: true})...)
+	write(t, a, append(writes, Write{Key: "old", Delete: true})...)
 	wantEqual(t, readSnapshot(t, s), want)
 }
 

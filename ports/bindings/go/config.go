@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Config configures a node. Set Cluster, Name, and exactly one of KeyFile, Keys, and Insecure.
+// Config configures a node. Set Cluster, Name, and exactly one of KeyFile, ClusterKeys, and Insecure.
 type Config struct {
 	// Cluster is the cluster's name, which must be the same on all members.
 	Cluster string
@@ -36,9 +36,9 @@ type Config struct {
 
 	// KeyFile is the path of a file from "starling keygen". The node reloads it when it changes.
 	KeyFile string
-	// Keys is the contents of a key file: one line per key, such as "AES-128-GCM", a space, and 32
-	// random bytes in hexadecimal. Rotate them with Node.SetKeys.
-	Keys []byte
+	// ClusterKeys is the contents of a key file: one line per key, such as "AES-128-GCM", a space, and 32
+	// random bytes in hexadecimal. Rotate them with Node.SetClusterKeys.
+	ClusterKeys []byte
 	// Insecure disables encryption and authentication.
 	Insecure bool
 	// NodeKey, AuthorityKey, and Certificate are the contents of the files from "starling cert", for
@@ -94,7 +94,7 @@ var fieldNames = strings.NewReplacer(
 	"options.cluster", "Config.Cluster",
 	"options.name", "Config.Name",
 	"options.zone", "Config.Zone",
-	"options.keys", "Config.Keys",
+	"options.keys", "Config.ClusterKeys",
 	"options.node_key", "Config.NodeKey",
 	"options.authority_key", "Config.AuthorityKey",
 	"options.certificate", "Config.Certificate",
@@ -157,7 +157,7 @@ func (c *Config) options(a *arena) *C.struct_sl_agent_options {
 		name:          a.optional([]byte(c.Name)),
 		zone:          a.optional([]byte(c.Zone)),
 		profile:       a.optional([]byte(c.Profile)),
-		keys:          a.optional(c.Keys),
+		keys:          a.optional(c.ClusterKeys),
 		node_key:      a.optional(c.NodeKey),
 		authority_key: a.optional(c.AuthorityKey),
 		certificate:   a.optional(c.Certificate),

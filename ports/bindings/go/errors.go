@@ -45,8 +45,8 @@ var causes = map[syscall.Errno]struct {
 	kind    error
 	message string
 }{
-	syscall.EINVAL:          {ErrInvalid, "the name must be 1 to 63 bytes, and for a tag or event, UTF-8 without control characters"},
-	syscall.EPERM:           {ErrInvalid, `names that start with "starling/" are reserved`},
+	syscall.EINVAL:          {ErrInvalid, "a key or an event name must be 1 to 63 bytes, and for a tag or event, UTF-8 without control characters"},
+	syscall.EPERM:           {ErrInvalid, `keys that start with "starling/" are reserved`},
 	syscall.ENOTSUP:         {ErrInvalid, "kv_max_keys or max_events is 0 in Config.Settings, which disables this call"},
 	syscall.EBADF:           {kind: ErrClosed},
 	syscall.ESHUTDOWN:       {kind: ErrClosed},
@@ -59,7 +59,7 @@ var causes = map[syscall.Errno]struct {
 	syscall.EEXIST:          {kind: ErrNameTaken},
 	syscall.ENXIO:           {kind: ErrNoMember},
 	syscall.ENOENT:          {kind: ErrNoValue},
-	syscall.EMSGSIZE:        {ErrTooLarge, "the name and payload together do not fit in one packet"},
+	syscall.EMSGSIZE:        {ErrTooLarge, "the key or name and its contents do not fit in one packet"},
 	syscall.EDQUOT:          {ErrQuota, "this node or the table has too many values or recent events; see Config.Settings and GroupConfig"},
 	syscall.ESTALE:          {kind: ErrTermEnded},
 	syscall.EBUSY:           {kind: ErrNoStandby},

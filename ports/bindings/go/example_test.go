@@ -60,7 +60,7 @@ func ExampleNode_Subscribe() {
 		}
 		for _, change := range changes {
 			if change.Type == starling.ChangeSet {
-				fmt.Printf("%s has %s=%s\n", change.Member, change.Name, change.Value)
+				fmt.Printf("%s has %s=%s\n", change.Member, change.Key, change.Value)
 				return
 			}
 		}

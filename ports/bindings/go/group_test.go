@@ -82,7 +82,7 @@ func TestTableFollowsHandoversAndOldTermsStayEnded(t *testing.T) {
 		wantErr(t, term.Delete(fmt.Sprint(round-1)), nil)
 		wantErr(t, []*Group{from, to, from, voter}[round].HandOver(ctx, to.node.name), nil)
 		own(t, to)
-		wantEqual(t, to.ValueNames(), []string{fmt.Sprint(round)})
+		wantEqual(t, to.Keys(), []string{fmt.Sprint(round)})
 		ended = append(ended, term)
 		for _, term := range ended {
 			wantEnded(t, term)
@@ -93,7 +93,7 @@ func TestTableFollowsHandoversAndOldTermsStayEnded(t *testing.T) {
 	wantErr(t, from.HandOver(ctx, "c"), ErrInvalid)
 	_, err := voter.Subscribe(SubscriptionConfig{})
 	wantErr(t, err, ErrInvalid)
-	wantEqual(t, len(voter.ValueNames())+len(voter.Status().Copies), 0)
+	wantEqual(t, len(voter.Keys())+len(voter.Status().Copies), 0)
 }
 
 func TestIneligibleOwnerEndsItsTermWithoutTable(t *testing.T) {
@@ -139,13 +139,13 @@ func TestAcknowledgedWritesSurviveCrashAndReachSubscriber(t *testing.T) {
 	names := map[string]bool{}
 	for changes := next(t, s); len(changes) > 0; changes, _ = s.Poll() {
 		for _, change := range changes {
-			names[change.Name] = true
+			names[change.Key] = true
 		}
 	}
 	wantEqual(t, len(names), 3000)
 	wantEqual(t, readSnapshot(t, all), map[string]string{"not in the table": ""})
 	wantErr(t, term.Set("k", []byte("v")), nil)
-	wantEqual(t, next(t, s), []Change{{Type: ChangeSet, Name: "k", Value: []byte("v"), OwnWrite: true}})
+	wantEqual(t, next(t, s), []Change{{Type: ChangeSet, Key: "k", Value: []byte("v"), OwnWrite: true}})
 	value, _ := b.Get("f\x002999")
 	wantEqual(t, string(value), "2999")
 	short, cancel := context.WithTimeout(ctx, 100*time.Millisecond)

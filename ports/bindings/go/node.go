@@ -152,12 +152,12 @@ func (n *Node) Join(ctx context.Context, seeds ...string) error {
 
 func (n *Node) rejectedClaims() uint64 { return n.Counters()["drops.count/CLAIM_UNSIGNED"] }
 
-// SetKeys replaces Config.Keys. The node encrypts with the first key and accepts all of them.
+// SetClusterKeys replaces Config.ClusterKeys. The node encrypts with the first key and accepts all of them.
 //
 // To rotate a key without losing packets, complete each step on all members before the next: append
-// the new key, move it to the front, and remove the old key. SetKeys returns [ErrInvalid] if the keys
-// are malformed, or if the node was not started with Config.Keys.
-func (n *Node) SetKeys(ctx context.Context, keys []byte) error {
+// the new key, move it to the front, and remove the old key. SetClusterKeys returns [ErrInvalid] if the keys
+// are malformed, or if the node was not started with Config.ClusterKeys.
+func (n *Node) SetClusterKeys(ctx context.Context, keys []byte) error {
 	const op = "set keys"
 	if n.hasKeyFile {
 		return newError(op, ErrInvalid, "the node follows Config.KeyFile; change that file instead")
@@ -166,7 +166,7 @@ func (n *Node) SetKeys(ctx context.Context, keys []byte) error {
 	defer memory.free()
 	text := memory.text(keys)
 	return retry(ctx, op, func() error {
-		return n.call(op, func(message *C.char) C.int { return C.sl_node_set_keys(n.node, text, message) })
+		return n.call(op, func(message *C.char) C.int { return C.sl_node_set_cluster_keys(n.node, text, message) })
 	})
 }
 

@@ -52,8 +52,8 @@ func address(n *Node) string { return n.LocalMember().Addr.String() }
 func start(t *testing.T, config Config, seeds ...*Node) *Node {
 	t.Helper()
 	config.Cluster, config.Listen = t.Name(), "127.0.0.1:0"
-	if config.Keys == nil && config.KeyFile == "" {
-		config.Keys = keys("1")
+	if config.ClusterKeys == nil && config.KeyFile == "" {
+		config.ClusterKeys = keys("1")
 	}
 	for _, seed := range seeds {
 		config.Seeds = append(config.Seeds, address(seed))
@@ -95,7 +95,7 @@ func TestJoinAfterStartWaitsForSeed(t *testing.T) {
 func TestJoinFailsIfOnlyEarlierSeedsReply(t *testing.T) {
 	t.Parallel()
 	b := start(t, Config{Name: "b"}, start(t, Config{Name: "a"}))
-	stranger := start(t, Config{Name: "c", Keys: keys("2")})
+	stranger := start(t, Config{Name: "c", ClusterKeys: keys("2")})
 	wantErr(t, b.Join(ctx, address(b), address(stranger)), ErrUnreachable)
 }
 
@@ -144,7 +144,7 @@ func TestFailedJoinIsReportedAndNewSeedRecovers(t *testing.T) {
 	t.Parallel()
 	var log strings.Builder
 	record := func(level, message string) { log.WriteString(level + ": " + message + "\n") }
-	b := start(t, Config{Name: "b", Log: record}, start(t, Config{Name: "a", Keys: keys("2")}))
+	b := start(t, Config{Name: "b", Log: record}, start(t, Config{Name: "a", ClusterKeys: keys("2")}))
 	wantErr(t, b.WaitJoined(canceled()), context.Canceled)
 	wantErr(t, b.WaitJoined(ctx), ErrUnreachable)
 	alarms := map[string]Alarm{}
@@ -165,15 +165,15 @@ func TestFailedJoinIsReportedAndNewSeedRecovers(t *testing.T) {
 func TestRotatedKeyAdmitsNewMember(t *testing.T) {
 	t.Parallel()
 	a := start(t, Config{Name: "a"})
-	wantErr(t, a.SetKeys(ctx, nil), ErrInvalid)
+	wantErr(t, a.SetClusterKeys(ctx, nil), ErrInvalid)
 	for _, step := range []string{"12", "21", "2"} {
-		wantErr(t, a.SetKeys(ctx, keys(step)), nil)
+		wantErr(t, a.SetClusterKeys(ctx, keys(step)), nil)
 	}
 	path := t.TempDir() + "/keys"
 	wantErr(t, os.WriteFile(path, keys("2"), 0o600), nil)
 	b := start(t, Config{Name: "b", KeyFile: path}, a)
 	await(a, EventUp, "b")
-	wantErr(t, b.SetKeys(ctx, keys("3")), ErrInvalid)
+	wantErr(t, b.SetClusterKeys(ctx, keys("3")), ErrInvalid)
 }
 
 func TestMembersOmitsDepartedAndDead(t *testing.T) {
@@ -221,7 +221,7 @@ func TestInvalidConfigIsExplainedInGoTerms(t *testing.T) {
 		"Config.Zone":          func(c *Config) { c.Zone = long },
 		"Config.Profile":       func(c *Config) { c.Profile = "moon" },
 		"Config.Advertise":     func(c *Config) { c.Advertise = "224.0.0.1" },
-		"Config.Keys":          func(c *Config) { c.Keys = junk },
+		"Config.ClusterKeys":   func(c *Config) { c.ClusterKeys = junk },
 		"Config.NodeKey":       func(c *Config) { c.NodeKey = junk },
 		"Config.AuthorityKey":  func(c *Config) { c.AuthorityKey = junk },
 		"Config.Certificate":   func(c *Config) { c.Certificate = junk },
@@ -232,9 +232,9 @@ func TestInvalidConfigIsExplainedInGoTerms(t *testing.T) {
 		"13 tags":              func(c *Config) { c.Tags = manyTags },
 		"bandwidth_limit=lots": func(c *Config) { c.Settings = map[string]string{"bandwidth_limit": "lots"} },
 		"max_pause":            func(c *Config) { c.MaxPause = 1000 * time.Hour },
-		"starling keygen":      func(c *Config) { c.Keys = nil },
+		"starling keygen":      func(c *Config) { c.ClusterKeys = nil },
 	} {
-		config := Config{Cluster: "test", Name: "a", Listen: "127.0.0.1:0", Keys: keys("1")}
+		config := Config{Cluster: "test", Name: "a", Listen: "127.0.0.1:0", ClusterKeys: keys("1")}
 		change(&config)
 		_, err := Start(config)
 		if !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "options.") {
@@ -311,10 +311,10 @@ func TestCloseIsSafeDuringOtherCalls(t *testing.T) {
 	awaitChange(t, subscribe(t, a, SubscriptionConfig{Prefix: "x"}), ChangeSet)
 	wantErr(t, a.Leave(ctx), nil)
 	callers.Wait()
-	for _, err := range []error{a.WaitJoined(ctx), a.Join(ctx, "seed"), a.SetKeys(ctx, keys("1")), a.SetCertificate(nil)} {
+	for _, err := range []error{a.WaitJoined(ctx), a.Join(ctx, "seed"), a.SetClusterKeys(ctx, keys("1")), a.SetCertificate(nil)} {
 		wantErr(t, err, ErrClosed)
 	}
-	if _, ok := pool.Pick(1); ok || a.Members() != nil || a.ValueNames("a") != nil || a.Alarms() != nil {
+	if _, ok := pool.Pick(1); ok || a.Members() != nil || a.Keys("a") != nil || a.Alarms() != nil {
 		t.Error("a closed node still returns data")
 	}
 	pool.Close()

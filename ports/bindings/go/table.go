@@ -60,10 +60,10 @@ func (g *Group) Status() GroupStatus {
 }
 
 // Get reads a value from this node's copy of the table, which on a standby can lag behind.
-func (g *Group) Get(name string) ([]byte, bool) { return g.node.get(g.tableID, name) }
+func (g *Group) Get(key string) ([]byte, bool) { return g.node.get(g.tableID, key) }
 
-// ValueNames returns the sorted names in this node's copy of the table.
-func (g *Group) ValueNames() []string { return g.node.valueNames(g.tableID) }
+// Keys returns the sorted keys in this node's copy of the table.
+func (g *Group) Keys() []string { return g.node.listKeys(g.tableID) }
 
 // Subscribe is like [Node.Subscribe], but follows the table. It can report an older value after a newer
 // one if a new owner lacks the newer one.
@@ -93,14 +93,14 @@ func (t *Term) checkTable(verb string) error {
 
 // Set stores a value in the table. It does not wait for the standbys; see [Term.Sync]. The errors are
 // [ErrTermEnded] and those of [Node.Set].
-func (t *Term) Set(name string, value []byte) error {
-	_, err := t.WriteBatch([]Write{{Name: name, Value: value}})
+func (t *Term) Set(key string, value []byte) error {
+	_, err := t.WriteBatch([]Write{{Key: key, Value: value}})
 	return err
 }
 
 // Delete deletes a value from the table, if it exists.
-func (t *Term) Delete(name string) error {
-	_, err := t.WriteBatch([]Write{{Name: name, Delete: true}})
+func (t *Term) Delete(key string) error {
+	_, err := t.WriteBatch([]Write{{Key: key, Delete: true}})
 	return err
 }
 

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// MaxValueSize is the maximum length of a value: 1,024 bytes. A value and its name must also fit
+	// MaxValueSize is the maximum length of a value: 1,024 bytes. A value and its key must also fit
 	// in one packet.
 	MaxValueSize = C.SL_VALUE_BYTES_MAX
 	// MaxTTL is the longest TTL that Node.SetWithTTL accepts.
@@ -28,69 +28,69 @@ const (
 // Set publishes a value of this node, which all members can eventually read. The value is lost when
 // this node restarts. Errors include [ErrTooLarge], [ErrQuota], and [ErrBusy].
 //
-// The name has 1 to 63 bytes, which need not be text unless it starts with [TagPrefix].
-func (n *Node) Set(name string, value []byte) error { return n.set(name, value, 0) }
+// The key has 1 to 63 bytes, which need not be text unless it starts with [TagPrefix].
+func (n *Node) Set(key string, value []byte) error { return n.set(key, value, 0) }
 
 // SetWithTTL is like [Node.Set], but the value expires after ttl unless you set it again.
-func (n *Node) SetWithTTL(name string, value []byte, ttl time.Duration) error {
+func (n *Node) SetWithTTL(key string, value []byte, ttl time.Duration) error {
 	if ttl <= 0 || ttl > MaxTTL {
-		return newError("set "+strconv.Quote(name), ErrInvalid, "TTL %v must be positive and at most %v", ttl, MaxTTL)
+		return newError("set "+strconv.Quote(key), ErrInvalid, "TTL %v must be positive and at most %v", ttl, MaxTTL)
 	}
-	return n.set(name, value, ttl)
+	return n.set(key, value, ttl)
 }
 
-func (n *Node) set(name string, value []byte, ttl time.Duration) error {
-	op := "set " + strconv.Quote(name)
+func (n *Node) set(key string, value []byte, ttl time.Duration) error {
+	op := "set " + strconv.Quote(key)
 	if err := checkSize(op, value, MaxValueSize); err != nil {
 		return err
 	}
 	return n.call(op, func(*C.char) C.int {
-		return C.sl_node_setn(n.node, 0, cBytes([]byte(name)), C.size_t(len(name)),
+		return C.sl_node_setn(n.node, 0, cBytes([]byte(key)), C.size_t(len(key)),
 			cBytes(value), C.size_t(len(value)), C.uint64_t(ttl))
 	})
 }
 
 // SetNumber is like [Node.Set], but publishes a number, which "starling kv aggregate" can summarize.
-func (n *Node) SetNumber(name string, value int64) error {
-	return n.call("set "+strconv.Quote(name), func(*C.char) C.int {
-		return C.sl_node_setn_number(n.node, 0, cBytes([]byte(name)), C.size_t(len(name)), C.int64_t(value), 0)
+func (n *Node) SetNumber(key string, value int64) error {
+	return n.call("set "+strconv.Quote(key), func(*C.char) C.int {
+		return C.sl_node_setn_number(n.node, 0, cBytes([]byte(key)), C.size_t(len(key)), C.int64_t(value), 0)
 	})
 }
 
 // Delete deletes a value of this node, or returns [ErrNoValue].
-func (n *Node) Delete(name string) error {
-	return n.call("delete "+strconv.Quote(name), func(*C.char) C.int {
-		return C.sl_node_unsetn(n.node, 0, cBytes([]byte(name)), C.size_t(len(name)))
+func (n *Node) Delete(key string) error {
+	return n.call("delete "+strconv.Quote(key), func(*C.char) C.int {
+		return C.sl_node_unsetn(n.node, 0, cBytes([]byte(key)), C.size_t(len(key)))
 	})
 }
 
 // Get reads a member's value from the local view. Numbers are returned in decimal.
 // Except for tags, values can arrive after the member's [EventUp].
-func (n *Node) Get(member, name string) ([]byte, bool) { return n.get(n.memberID(member), name) }
+func (n *Node) Get(member, key string) ([]byte, bool) { return n.get(n.memberID(member), key) }
 
-func (n *Node) get(id C.uint64_t, name string) ([]byte, bool) {
-	cName, nameSize := cBytes([]byte(name)), C.size_t(len(name))
+func (n *Node) get(id C.uint64_t, key string) ([]byte, bool) {
+	cKey, keySize := cBytes([]byte(key)), C.size_t(len(key))
 	buffer := unsafe.Pointer(new([MaxValueSize]byte))
-	if size := C.sl_node_getn(n.node, id, cName, nameSize, buffer, MaxValueSize); size >= 0 {
+	if size := C.sl_node_getn(n.node, id, cKey, keySize, buffer, MaxValueSize); size >= 0 {
 		return C.GoBytes(buffer, size), true
 	}
 	return nil, false
 }
 
-// ValueNames returns the sorted names of a member's values, including its tags.
-func (n *Node) ValueNames(member string) []string { return n.valueNames(n.memberID(member)) }
+// Keys returns the sorted keys of a member, including those of its tags.
+func (n *Node) Keys(member string) []string { return n.listKeys(n.memberID(member)) }
 
-func (n *Node) valueNames(id C.uint64_t) []string {
-	type cName = C.struct_sl_value_name
-	list := readAll(cName{}, 16, func(array *cName, capacity C.uint) int {
-		return int(C.sl_node_list_values(n.node, id, array, capacity))
+func (n *Node) listKeys(id C.uint64_t) []string {
+	type element = C.struct_sl_key
+	list := readAll(element{}, 16, func(array *element, capacity C.uint) int {
+		return int(C.sl_node_list_keys(n.node, id, array, capacity))
 	})
-	var names []string
+	var keys []string
 	for i := range list {
-		names = append(names, C.GoStringN(&list[i].bytes[0], C.int(list[i].length_bytes)))
+		keys = append(keys, C.GoStringN(&list[i].bytes[0], C.int(list[i].length_bytes)))
 	}
-	sort.Strings(names)
-	return names
+	sort.Strings(keys)
+	return keys
 }
 
 // WaitSynchronized waits until this node has fetched the values that live members had when it joined.
@@ -114,12 +114,12 @@ func (n *Node) WaitSynchronized(ctx context.Context) error {
 // read a single tag, use [Node.Get] with [TagPrefix].
 func (n *Node) Tags(member string) map[string]string {
 	tags := map[string]string{}
-	for _, name := range n.ValueNames(member) {
-		if !strings.HasPrefix(name, TagPrefix) {
+	for _, key := range n.Keys(member) {
+		if !strings.HasPrefix(key, TagPrefix) {
 			continue
 		}
-		if value, ok := n.Get(member, name); ok {
-			tags[strings.TrimPrefix(name, TagPrefix)] = string(value)
+		if value, ok := n.Get(member, key); ok {
+			tags[strings.TrimPrefix(key, TagPrefix)] = string(value)
 		}
 	}
 	return tags

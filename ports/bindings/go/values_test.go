@@ -13,8 +13,8 @@ func TestBinaryNameIsPreserved(t *testing.T) {
 	a := start(t, Config{Name: "a"})
 	b := start(t, Config{Name: "b"}, a)
 	wantErr(t, b.Set(name, []byte("v")), nil)
-	wantEqual(t, awaitChange(t, subscribe(t, a, SubscriptionConfig{}), ChangeSet).Name, name)
-	wantEqual(t, a.ValueNames("b"), []string{name})
+	wantEqual(t, awaitChange(t, subscribe(t, a, SubscriptionConfig{}), ChangeSet).Key, name)
+	wantEqual(t, a.Keys("b"), []string{name})
 	value, _ := a.Get("b", name)
 	wantEqual(t, string(value), "v")
 	wantErr(t, b.Delete("f"), ErrNoValue)
@@ -30,7 +30,7 @@ func TestSynchronizedJoinerHasAllValues(t *testing.T) {
 	}
 	b := start(t, Config{Name: "b"}, a)
 	wantErr(t, b.WaitSynchronized(ctx), nil)
-	wantEqual(t, len(b.ValueNames("a")), count)
+	wantEqual(t, len(b.Keys("a")), count)
 	wantErr(t, a.Leave(ctx), nil)
 	wantErr(t, a.WaitSynchronized(ctx), ErrClosed)
 }

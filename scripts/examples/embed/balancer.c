@@ -48,8 +48,8 @@ struct client {
     rte_be16_t port;
 } __attribute__((packed));
 
-/* A flow is stored as this name and value. Both instances must have the same byte order. */
-struct flow_name {
+/* A flow is stored as this key and value. Both instances must have the same byte order. */
+struct flow_key {
     char prefix[sizeof(FLOW_PREFIX) - 1];
     uint16_t nat_port;
 };
@@ -175,18 +175,18 @@ static void mark_changed(struct flow *flow)
 /* The flows that do not fit in the write queue stay in the backlog. */
 static unsigned publish_flows(void)
 {
-    struct flow_name names[BURST];
+    struct flow_key keys[BURST];
     struct sl_write writes[BURST];
     unsigned count = 0;
     for (uint16_t i = backlog_head; i != backlog_tail && count < BURST; i++, count++) {
         const struct flow *flow = &flows[backlog[i]];
-        names[count].nat_port = backlog[i];
-        memcpy(names[count].prefix, FLOW_PREFIX, sizeof(names[count].prefix));
+        keys[count].nat_port = backlog[i];
+        memcpy(keys[count].prefix, FLOW_PREFIX, sizeof(keys[count].prefix));
         writes[count] = (struct sl_write){.type = flow->exists ? SL_WRITE_SET : SL_WRITE_DELETE,
                                           .is_in_table = true,
                                           .term = term,
-                                          .name = &names[count],
-                                          .name_bytes = sizeof(struct flow_name),
+                                          .key = &keys[count],
+                                          .key_bytes = sizeof(struct flow_key),
                                           .value = &flow->value,
                                           .value_bytes = sizeof(flow->value)};
     }
@@ -196,11 +196,11 @@ static unsigned publish_flows(void)
     return count;
 }
 
-static struct flow *flow_by_name(const void *unaligned_name)
+static struct flow *flow_by_key(const void *unaligned_key)
 {
-    struct flow_name name;
-    memcpy(&name, unaligned_name, sizeof(name));
-    return &flows[name.nat_port];
+    struct flow_key key;
+    memcpy(&key, unaligned_key, sizeof(key));
+    return &flows[key.nat_port];
 }
 
 /* `value` is NULL if the table has no such flow. */
@@ -220,11 +220,11 @@ static void handle_rejected(void *context __rte_unused, const struct sl_write *w
 {
     struct flow_value value;
     struct sl_lookup lookup = {.member_id = table_id,
-                               .name = write->name,
-                               .name_bytes = write->name_bytes,
+                               .key = write->key,
+                               .key_bytes = write->key_bytes,
                                .value = &value,
                                .capacity_bytes = sizeof(value)};
-    import_flow(flow_by_name(write->name),
+    import_flow(flow_by_key(write->key),
                 sl_node_lookup_burst(node, &lookup, 1) == 1 ? &value : NULL);
 }
 
@@ -243,9 +243,9 @@ static void apply_change(const struct sl_change *change)
 {
     if (change->type == SL_CHANGE_SNAPSHOT_BEGIN || change->type == SL_CHANGE_SNAPSHOT_END)
         handle_snapshot(change->type == SL_CHANGE_SNAPSHOT_BEGIN);
-    if (change->member_id != table_id || change->name_bytes != sizeof(struct flow_name))
+    if (change->member_id != table_id || change->key_bytes != sizeof(struct flow_key))
         return;
-    struct flow *flow = flow_by_name(change->name);
+    struct flow *flow = flow_by_key(change->key);
     flow->is_stale = false;
     if (!is_owner)
         import_flow(flow, change->value_bytes == sizeof(struct flow_value) ? change->value : NULL);

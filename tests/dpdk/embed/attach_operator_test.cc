@@ -95,7 +95,7 @@ TEST_P(DpdkAttachControlSocket, KeyringListsMemberWithoutNewKey)
     EXPECT_STREQ(
         sl_json_get_text(json_array_get(json_object_get(keys, "out_of_sync_members"), 0), "name"),
         "b");
-    ASSERT_EQ(sl_node_set_keys(sl_dpdk_node(dpdk[1]), both.c_str(), nullptr), 0);
+    ASSERT_EQ(sl_node_set_cluster_keys(sl_dpdk_node(dpdk[1]), both.c_str(), nullptr), 0);
     wait_for_key_holders(2);
     EXPECT_EQ(sl_json_get_u64(keys, "out_of_sync"), 0u);
 }

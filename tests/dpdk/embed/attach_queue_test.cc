@@ -18,7 +18,7 @@ class WriteQueue : public DpdkAttachApi
     {
         const auto record = [](void *context, const sl_write *write, int error) {
             static_cast<Rejections *>(context)->emplace_back(
-                std::string((const char *)write->name, write->name_bytes), error);
+                std::string((const char *)write->key, write->key_bytes), error);
         };
         sl_write_queue *queue = nullptr;
         EXPECT_EQ(sl_write_queue_create(dpdk[0], 4096, record, &rejected, &queue), 0);
@@ -42,7 +42,7 @@ class WriteQueue : public DpdkAttachApi
     unsigned count_values(int reader)
     {
         const sl_node *of = sl_dpdk_node(dpdk[reader]);
-        return sl_node_list_values(of, sl_node_member_id(of, "a"), nullptr, 0);
+        return sl_node_list_keys(of, sl_node_member_id(of, "a"), nullptr, 0);
     }
 
     using Rejections = std::vector<std::pair<std::string, int>>;

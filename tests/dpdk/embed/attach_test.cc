@@ -83,8 +83,9 @@ TEST_F(DpdkAttach, SupportsKeyRotationAndCounters)
     };
     for (const char *keys : {OLD_KEY NEW_KEY, NEW_KEY OLD_KEY, NEW_KEY}) {
         for (sl_dpdk *one : dpdk)
-            ASSERT_TRUE(until(
-                [&] { return sl_node_set_keys(sl_dpdk_node(one), keys, nullptr) != -EAGAIN; }));
+            ASSERT_TRUE(until([&] {
+                return sl_node_set_cluster_keys(sl_dpdk_node(one), keys, nullptr) != -EAGAIN;
+            }));
     }
     EXPECT_EQ(counter("keys.installed"), 1u);
     const uint64_t ack_count = counter("records.pings_answered");

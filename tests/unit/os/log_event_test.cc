@@ -19,9 +19,9 @@ std::string format_line(enum sl_log_form form, const struct sl_log_event &event,
                         bool is_for_journal = false)
 {
     char out[SL_LOG_BUFFER_SIZE];
-    const struct sl_log_entry entry = {
+    const struct sl_log_message message = {
         form, SL_LOG_WARNING, is_for_journal, WHEN, &event, "edge-7", 42, text};
-    size_t bytes = sl_log_entry_format(out, &entry);
+    size_t bytes = sl_log_message_format(out, &message);
     EXPECT_EQ(bytes, strlen(out));
     return out;
 }

@@ -16,7 +16,7 @@ import (
 )
 
 func addSession(term *starling.Term, name string) error {
-	if _, err := term.WriteBatch([]starling.Write{{Name: name, Value: []byte("open"), TTL: time.Hour}}); err != nil {
+	if _, err := term.WriteBatch([]starling.Write{{Key: name, Value: []byte("open"), TTL: time.Hour}}); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
