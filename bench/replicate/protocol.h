@@ -62,13 +62,14 @@ struct bench_digest {
     uint64_t hash; /* of their writers, names, and values, in any order */
 };
 
-/* Follows the request's writes in the change log, so it also marks the end of a trial. */
+/* Follows the request's writes in the change log, but a repair can deliver it ahead of them. */
 struct bench_reply {
     uint32_t number;
     uint32_t peer;
     uint64_t keys;   /* the peer's --keys */
     uint64_t now_ns; /* the peer's clock */
     uint64_t accepted, rejected;
+    uint64_t last_serial; /* of the trial's last update, or 0 if it may be deleted or rejected */
     struct bench_usage usage;
     struct bench_digest digest;
 };

@@ -132,6 +132,19 @@ static void poll_for(struct bench_reader *reader, uint64_t duration_ns)
         bench_replica_poll(reader->replica, end_ns, handle_changes, reader);
 }
 
+static void await_last_updates(struct bench_reader *reader)
+{
+    const uint64_t end_ns = bench_now_ns() + BENCH_PEER_TIMEOUT_S * SL_SECOND_NS;
+    for (uint32_t writer = 0; writer < reader->writers; writer++) {
+        while (reader->serials[writer] < reader->replica->replies[writer].last_serial) {
+            if (bench_now_ns() >= end_ns)
+                errx(1, "the last update of writer %u is missing after %d s; lower --loads", writer,
+                     BENCH_PEER_TIMEOUT_S);
+            bench_replica_poll(reader->replica, end_ns, handle_changes, reader);
+        }
+    }
+}
+
 /* Cristian's algorithm: the writer read its clock at some time during the round trip. */
 static struct bench_clock_sample sample_clock(struct bench_reader *reader)
 {
@@ -191,6 +204,7 @@ struct bench_delivery bench_reader_run_trial(struct bench_reader *reader,
     reader->trial_number = reader->request_number + 1;
     reader->latency_ns = latency_ns;
     run_request(reader, request);
+    await_last_updates(reader);
     run_request(reader, (struct bench_request){.type = BENCH_REQUEST_USAGE});
     reader->latency_ns = NULL;
     const struct bench_reply sum = sum_replies(reader);

@@ -296,6 +296,9 @@ static struct bench_reply serve_request(struct writer *writer)
     }
     reply.accepted = load->attempted - load->rejected;
     reply.rejected = load->rejected;
+    reply.last_serial = load->request.type == BENCH_REQUEST_OVERWRITE && load->rejected == 0
+                            ? last_serial(load)
+                            : 0;
     reply.now_ns = bench_now_ns();
     return reply;
 }
