@@ -524,16 +524,27 @@ static void on_timer(struct sl_engine *e, uint32_t index)
 }
 
 /*
- * Consume a lease frame, or return false for any other frame. Validate the address of an ASK's
- * sender immediately, because GRANTs to unvalidated addresses are shortened and rate-limited.
+ * GRANTs to an unvalidated address are shortened and rate-limited, and a dead member cannot fetch a
+ * table. A PING ends either condition sooner than routine probes would.
  */
+static void probe_requester(struct sl_engine *e, uint64_t id)
+{
+    uint64_t word;
+    const uint32_t slot = sl_view_find(e->view, id, &word);
+    if (slot == SL_SLOT_NONE)
+        return;
+    sl_probe_validate_address(e, slot);
+    if (sl_word_status(word) == SL_DEAD && e->tables != NULL)
+        (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, word);
+}
+
+/* Consume a lease frame, or return false for any other frame. */
 static bool handle_frame(struct sl_engine *e, const struct sl_input *input)
 {
     if (!sl_is_lease_record(input->records, input->records_bytes))
         return false;
-    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    if (sl_lease_handle_input(e, input) && slot != SL_SLOT_NONE)
-        sl_probe_validate_address(e, slot);
+    if (sl_lease_handle_input(e, input))
+        probe_requester(e, input->header.sender_id);
     return true;
 }
 
