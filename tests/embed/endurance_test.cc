@@ -60,7 +60,8 @@ class Endurance : public LanCluster
     sl_ownership_config ownership;
 };
 
-INSTANTIATE_TEST_SUITE_P(Certificates, Endurance, testing::Bool());
+INSTANTIATE_TEST_SUITE_P(Certificates, Endurance, testing::Values(true));
+INSTANTIATE_TEST_SUITE_P(MoreSeeds, Endurance, testing::Values(false));
 
 TEST_P(Endurance, ClusterStaysUpWithoutAlarmForTwoDays)
 {

@@ -36,11 +36,14 @@ const std::set<std::string> kSlow = {"bfd_2000",
                                      "dissemination_wan",
                                      "dissemination_wan_lossy",
                                      "events_storm",
+                                     "half_dead_wan",
                                      "join_1000",
                                      "log_1000_signed",
                                      "loss_20",
+                                     "owner_chaos",
                                      "owner_power_100",
                                      "owner_power_fast",
+                                     "owner_power_lan",
                                      "plane_down_fast",
                                      "plane_pairs_fast",
                                      "rapid_loss",
@@ -59,7 +62,8 @@ const std::set<std::string> kSlow = {"bfd_2000",
                                      "state_partition_many_keys",
                                      "state_wan",
                                      "steady_10000",
-                                     "zone_death"};
+                                     "zone_death",
+                                     "zone_partition"};
 
 std::vector<std::string> list_quick_scenarios()
 {
