@@ -126,3 +126,10 @@ static const struct sl_traffic_rule sl_traffic_rules[] = {SL_TRAFFIC_RULES(SL_TR
  */
 #define SL_LOG_LOAD       11
 #define SL_LOG_YIELD_LOAD 13
+
+/*
+ * While the change logs use more than SL_LOG_BUSY_LOAD sixteenths, the requests of kv anti-entropy
+ * get only 1/N of the limit.
+ */
+#define SL_LOG_BUSY_LOAD       4
+#define SL_BUSY_REPAIR_DIVISOR 256

@@ -64,12 +64,15 @@ static uint32_t slide_to(struct sl_inbound *inbound, uint32_t number)
     return 0;
 }
 
-/* Each sender keeps its equal share, even if another one ignores its pauses. */
+/*
+ * Each sender keeps its equal share, even if another one ignores its pauses. The pause grows with
+ * the congestion, because one stream normally carries half of the traffic.
+ */
 static uint64_t compute_pause_ns(struct sl_engine *e, const struct sl_inbound *inbound,
                                  const struct sl_input *input)
 {
-    const bool is_congested = sl_log_wait_ns(e, SL_LOG_RX, SL_CREDIT_INBOUND) > 0;
-    const uint64_t pause_ns = is_congested ? sl_inbound_fair_cost_ns(e, inbound->unacked_bytes) : 0;
+    const uint64_t pause_ns =
+        sl_inbound_fair_cost_ns(e, inbound->unacked_bytes) * sl_log_congestion_percent(e) / 100;
     const uint64_t verify_ns = sl_log_verify_wait_ns(e, input, false, SL_VERIFY_PAUSE_RESERVE_NS);
     return SL_MAX(pause_ns, verify_ns);
 }

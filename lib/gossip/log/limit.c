@@ -40,6 +40,15 @@ uint64_t sl_log_wait_ns(struct sl_engine *e, enum sl_log_direction direction,
     return debt_ns > allowed_ns ? debt_ns - allowed_ns : 0;
 }
 
+uint32_t sl_log_congestion_percent(struct sl_engine *e)
+{
+    const uint64_t excess_ns = sl_log_wait_ns(e, SL_LOG_RX, SL_CREDIT_INBOUND);
+    if (excess_ns == 0)
+        return 0;
+    const uint64_t max_ns = credit_ns(e, SL_CREDIT_MAX) - credit_ns(e, SL_CREDIT_INBOUND);
+    return (uint32_t)SL_MIN(100 * excess_ns / max_ns, 100u);
+}
+
 /* ---- The peers' shares ---- */
 
 static struct sl_cpu_account peer_account(struct sl_engine *e, uint32_t peer_slot)

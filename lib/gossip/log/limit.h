@@ -29,6 +29,9 @@ void sl_log_charge(struct sl_engine *e, enum sl_log_direction direction, uint32_
 uint64_t sl_log_wait_ns(struct sl_engine *e, enum sl_log_direction direction,
                         enum sl_log_credit credit);
 
+/* Return how far RX is from SL_CREDIT_INBOUND (0) to SL_CREDIT_MAX (100). */
+uint32_t sl_log_congestion_percent(struct sl_engine *e);
+
 /* Return true if the peer has not used up the share of the limit that it may cause to be sent. */
 bool sl_log_has_share(struct sl_engine *e, uint32_t peer_slot);
 

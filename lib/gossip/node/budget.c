@@ -98,9 +98,22 @@ bool sl_budget_allows_member_sync(struct sl_engine *e, uint64_t bytes)
  */
 #define GRACE_MARGIN_NS (2 * SL_SECOND_NS)
 
-bool sl_budget_allows_state_sync(struct sl_engine *e, uint64_t bytes, bool is_policy)
+/*
+ * While the streams have a backlog, anti-entropy finds mostly changes that are on their way. Its
+ * traffic would slow the streams down, and so cause more of itself.
+ */
+static bool must_yield_to_logs(struct sl_engine *e, uint64_t limit)
 {
+    return sl_meter_sum(&e->log_meter, e->now_ns) > share_to_bytes(limit, SL_LOG_BUSY_LOAD) &&
+           sl_meter_sum(&e->repair_meter, e->now_ns) > limit / SL_BUSY_REPAIR_DIVISOR;
+}
+
+bool sl_budget_allows_state_sync(struct sl_engine *e, uint64_t bytes, enum sl_store_kind kind)
+{
+    const bool is_policy = kind == SL_STORE_POLICIES;
     uint64_t cap = sl_budget_current_limit(e), age_ns = e->now_ns - e->started_ns;
+    if (kind == SL_STORE_KV && must_yield_to_logs(e, cap))
+        return false;
     if (cap > steady_bandwidth_limit(e) && !e->is_seed &&
         age_ns + GRACE_MARGIN_NS >= e->config.join_grace_ns)
         cap = steady_bandwidth_limit(e);

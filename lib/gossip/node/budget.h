@@ -7,6 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/store/table/kind.h"
+
 #include "lib/host/counters.h"
 
 __BEGIN_DECLS
@@ -21,7 +23,7 @@ void sl_budget_publish(struct sl_engine *e);
 /* Return true if the budget allows a membership sync exchange of this total size. */
 bool sl_budget_allows_member_sync(struct sl_engine *e, uint64_t bytes);
 /* Return true if the budget allows a kv, event, or policy sync exchange of this total size. */
-bool sl_budget_allows_state_sync(struct sl_engine *e, uint64_t bytes, bool is_policy);
+bool sl_budget_allows_state_sync(struct sl_engine *e, uint64_t bytes, enum sl_store_kind kind);
 /* Charge a reply to one of this node's requests, even if its sender is unvalidated. */
 void sl_budget_charge_reply(struct sl_engine *e, const struct sl_input *input);
 /* Return the bytes available for rumors. Urgent rumors can use a reserve under any load. */

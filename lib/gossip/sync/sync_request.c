@@ -138,9 +138,8 @@ static bool has_budget(struct sl_engine *e, const struct sl_sync *sync,
             frames += is_membership ? 4 : 1;
     }
     uint64_t bytes = frames * e->config.frame_bytes;
-    return is_membership
-               ? sl_budget_allows_member_sync(e, bytes)
-               : sl_budget_allows_state_sync(e, bytes, sync->subject->kind == SL_STORE_POLICIES);
+    return is_membership ? sl_budget_allows_member_sync(e, bytes)
+                         : sl_budget_allows_state_sync(e, bytes, sync->subject->kind);
 }
 
 /*
