@@ -225,7 +225,7 @@ static bool send_ping(struct sl_engine *e, const struct sl_path_test *test)
     buffer.flow = test->pings_left +
                   (is_retest(test->kind) ? e->detect->tests.retests[test->at.plane].count : 0);
     sl_engine_send_to_member(e, &buffer, length, SL_CLASS_PROBE, &test->at, test->id);
-    sl_meter_add(&e->ping_meter, e->now_ns, length);
+    sl_budget_charge_ping(e, length, true);
     SL_STAT(e, path_tests);
     return true;
 }

@@ -185,7 +185,7 @@ static uint32_t send_ping_to(struct sl_engine *e, const struct sl_probe *probe,
     buffer.flow = number % SL_TRIES_MAX;
     sl_engine_send_to_member(e, &buffer, length, SL_CLASS_PROBE, to,
                              probe->slot != SL_SLOT_NONE ? probe->target_id : 0);
-    sl_meter_add(&e->ping_meter, e->now_ns, length);
+    sl_budget_charge_ping(e, length, probe->purpose == SL_PROBE_ROUND);
     sl_gossip_count_sends(e, &payload, 1);
     return length;
 }
@@ -195,7 +195,7 @@ bool sl_probe_may_ping_path(struct sl_engine *e, uint32_t slot, const struct sl_
     if (e->is_revoked || e->phase >= SL_PHASE_LEAVING || !sl_endpoint_is_set(at))
         return false;
     if (sl_paths_state(&e->planes->paths, at->plane) == SL_PLANE_NO_LINK ||
-        !sl_budget_allows_ping(e))
+        !sl_budget_allows_ping(e, true))
         return false;
     if (slot == SL_SLOT_NONE || sl_engine_is_address_validated(e, slot, at))
         return true;
@@ -242,7 +242,8 @@ static bool send_ping(struct sl_engine *e, struct sl_probe *probe)
      * accuses nobody.
      */
     bool is_suppressed = e->is_revoked && !probe->is_lightweight;
-    if (is_suppressed || !sl_budget_allows_ping(e) || !admit_ping(e, probe))
+    const bool is_routine = probe->purpose == SL_PROBE_ROUND;
+    if (is_suppressed || !sl_budget_allows_ping(e, is_routine) || !admit_ping(e, probe))
         return false;
     /*
      * Only the first PING may be large, in case of a path MTU black hole. Unvalidated addresses get

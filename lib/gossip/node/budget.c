@@ -269,13 +269,28 @@ static uint64_t expected_ack_bytes(struct sl_engine *e)
     return bytes * SL_SMALL_FRAME_BYTES / (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES);
 }
 
-bool sl_budget_allows_ping(struct sl_engine *e)
+/* Only routine PINGs are paced. The others can come in bursts, so their ACKs must fit as well. */
+static bool fits_ping_reserve(struct sl_engine *e, bool is_routine)
 {
-    uint64_t cap = sl_budget_current_limit(e);
+    const uint64_t ack_bytes = is_routine ? 0 : sl_meter_sum(&e->unpaced_ack_meter, e->now_ns);
+    const uint64_t used = SL_MAX(sl_meter_sum(&e->ping_meter, e->now_ns), ack_bytes);
+    return used + SL_SMALL_FRAME_BYTES <=
+           share_to_bytes(sl_budget_current_limit(e), SL_TRAFFIC(PINGS).reserved);
+}
+
+bool sl_budget_allows_ping(struct sl_engine *e, bool is_routine)
+{
     uint64_t needed = sl_meter_sum(&e->ping_meter, e->now_ns) + SL_SMALL_FRAME_BYTES;
-    return needed <= share_to_bytes(cap, SL_TRAFFIC(PINGS).reserved) ||
-           (needed <= share_to_bytes(cap, SL_TRAFFIC(PINGS).share) &&
+    return fits_ping_reserve(e, is_routine) ||
+           (needed <= share_to_bytes(sl_budget_current_limit(e), SL_TRAFFIC(PINGS).share) &&
             available_bytes(e, SL_TRAFFIC_PINGS) > expected_ack_bytes(e));
+}
+
+void sl_budget_charge_ping(struct sl_engine *e, uint32_t bytes, bool is_routine)
+{
+    sl_meter_add(&e->ping_meter, e->now_ns, bytes);
+    if (!is_routine)
+        sl_meter_add(&e->unpaced_ack_meter, e->now_ns, SL_SMALL_FRAME_BYTES);
 }
 
 bool sl_budget_allows_reply(struct sl_engine *e, enum sl_class traffic)

@@ -59,8 +59,9 @@ void sl_budget_charge_policy(struct sl_engine *e, uint64_t bytes);
 uint64_t sl_budget_accuser_bytes(struct sl_engine *e);
 /** Return whether this node may spend @p bytes to validate the recipient of a message. */
 bool sl_budget_allows_message_probe(struct sl_engine *e, uint64_t bytes);
-/* Return true if the budget allows originating a PING. */
-bool sl_budget_allows_ping(struct sl_engine *e);
+/* Return true if the budget allows originating a PING. Routine ones are paced by the rounds. */
+bool sl_budget_allows_ping(struct sl_engine *e, bool is_routine);
+void sl_budget_charge_ping(struct sl_engine *e, uint32_t bytes, bool is_routine);
 /* Return true if the budget allows replying to a validated member. */
 bool sl_budget_allows_reply(struct sl_engine *e, enum sl_class traffic);
 /* Return wanted_bytes if the budget for replies to unvalidated addresses covers them, or else 0. */

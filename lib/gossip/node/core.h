@@ -133,6 +133,7 @@ struct sl_engine {
     struct sl_meter repair_meter;  /* part of `meter`: item store sync requests */
     struct sl_meter message_meter; /* part of `meter`: probes of message recipients */
     struct sl_meter ping_meter;    /* part of `meter`: own PINGs */
+    struct sl_meter unpaced_ack_meter; /* estimate of the ACKs to PINGs that are not routine */
     struct sl_meter
         reply_meters[SL_CLASS_COUNT];  /* part of `meter`: replies to validated members */
     struct sl_meter unvalidated_meter; /* part of `meter`: replies to unvalidated senders */

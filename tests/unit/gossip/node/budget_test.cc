@@ -150,16 +150,28 @@ TEST_F(SingleEngine, EighthOfBandwidthIsReservedForPings)
     auto can_ping_at = [&](uint64_t bytes) {
         sl_meter_add(&e->ping_meter, now,
                      bytes - SL_SMALL_FRAME_BYTES - sl_meter_sum(&e->ping_meter, now));
-        return sl_budget_allows_ping(e);
+        return sl_budget_allows_ping(e, true);
     };
     const uint64_t eighth = config.bandwidth_limit / 8;
     EXPECT_TRUE(can_ping_at(eighth + 1)) << "in quiet times";
     sl_engine_charge_traffic(e, now, config.bandwidth_limit * 3 / 4, 0);
-    EXPECT_FALSE(sl_budget_allows_ping(e));
+    EXPECT_FALSE(sl_budget_allows_ping(e, true));
     run(1100 * kMs);
     sl_engine_charge_traffic(e, now, config.bandwidth_limit * 3 / 4, 0);
     EXPECT_TRUE(can_ping_at(eighth));
     EXPECT_FALSE(can_ping_at(eighth + 1));
+}
+
+TEST_F(SingleEngine, UnpacedPingsFitTheirAcksInTheReserve)
+{
+    start();
+    run(2 * kS);
+    sl_engine_charge_traffic(e, now, config.bandwidth_limit, 0);
+    uint32_t pings = 0;
+    for (; sl_budget_allows_ping(e, false); pings++)
+        sl_budget_charge_ping(e, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, false);
+    EXPECT_EQ(pings, config.bandwidth_limit / 8 / SL_SMALL_FRAME_BYTES);
+    EXPECT_TRUE(sl_budget_allows_ping(e, true));
 }
 
 TEST_F(SingleEngine, BurstOfPingsLeavesRoomForAcks)
@@ -170,14 +182,14 @@ TEST_F(SingleEngine, BurstOfPingsLeavesRoomForAcks)
     sl_engine_charge_traffic(e, now, config.bandwidth_limit / 2, 0);
     e->now_ns = now += 200 * kMs;
     uint32_t pings = 0;
-    for (; sl_budget_allows_ping(e); pings++)
+    for (; sl_budget_allows_ping(e, true); pings++)
         sl_meter_add(&e->ping_meter, now, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES);
     EXPECT_GT(pings, 0u);
     EXPECT_LE(pings * SL_SMALL_FRAME_BYTES, config.bandwidth_limit / 4 + SL_SMALL_FRAME_BYTES);
     e->now_ns = now += 100 * kMs;
-    EXPECT_FALSE(sl_budget_allows_ping(e));
+    EXPECT_FALSE(sl_budget_allows_ping(e, true));
     e->now_ns = now += 100 * kMs;
-    EXPECT_TRUE(sl_budget_allows_ping(e)) << "ACKs that never came no longer count";
+    EXPECT_TRUE(sl_budget_allows_ping(e, true)) << "ACKs that never came no longer count";
 }
 
 TEST_F(SingleEngine, AntiEntropyUsesAtMostHalfOfBandwidth)
