@@ -114,7 +114,11 @@ enum sl_change_type {
     SL_CHANGE_SET_NUMBER,
     /** Its writer deleted the key, or it expired. */
     SL_CHANGE_DELETE,
-    /** The member that wrote the key has restarted or departed. Tables never report this. */
+    /**
+     * The member that wrote the key has restarted or departed, or this node's copy is outdated and
+     * at that member's quota. In the latter case, a key that still exists returns when the copy has
+     * caught up. Tables never report this.
+     */
     SL_CHANGE_DROP,
     /**
      * All keys follow, mixed with new changes, because the subscription is new or its queue has

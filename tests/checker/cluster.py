@@ -17,13 +17,14 @@ from lib.launcher import TIMEOUT_S, Launcher, wait_until  # noqa: E402, F401 (th
 
 CLONE_NEWNET = 0x40000000
 DAY_S = 86400
+CHURN_MEMBER_KEYS = 400
+CHURN_TABLE_KEYS = 256
 MODES = {
     "default": [],
-    "churn": ["kv_max_keys=2048", "kv_max_member_keys=400"],
+    "churn": ["kv_max_keys=2048", f"kv_max_member_keys={CHURN_MEMBER_KEYS}"],
     "backlog": ["kv_max_keys=8192", "state_bandwidth_limit=100KB"],
     "gossip": ["kv_max_keys=8192", "state_bandwidth_limit=shared", "gossip_fanout=2", "bandwidth_limit=1MB"],
 }
-CHURN_TABLE_KEYS = 256
 
 Status = collections.namedtuple("Status", "id is_synchronized table_id term version acknowledged copies")
 Record = collections.namedtuple("Record", "time kind writer_id key value")

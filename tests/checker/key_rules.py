@@ -3,6 +3,7 @@
 import bisect
 import collections
 
+from cluster import CHURN_MEMBER_KEYS
 from workload import Write
 
 TTL_ROUNDING_S = 0.02
@@ -92,14 +93,22 @@ def name_violation(steps, position, change):
     return "older-value" if position % 2 == 0 and steps[position // 2].value else "resurrection"
 
 
+def is_displaced(cluster, change, held_keys):
+    """A copy that has missed deletions can reach the quota. Expired keys count toward that, too, but are not in `held_keys`."""
+    return change.kind == "drop" and cluster.mode == "churn" and len(held_keys) >= 0.9 * CHURN_MEMBER_KEYS
+
+
 def check_member_changes(cluster, report):
     """A subscriber sees a subsequence of the steps of each key, and never returns to an earlier run of the writer."""
     for member in cluster.members.values():
         steps_by_key = collect_steps([run for run in cluster.runs if run.name == member.name])
         for reader in cluster.runs:
-            positions, latest_run = collections.Counter(), 0
+            positions, latest_run, held_keys = collections.Counter(), 0, set()
             for change in (record for record in reader.history() if record.writer_id == str(member.id)):
                 report.totals["changes"] += 1
+                (held_keys.add if change.kind == "set" else held_keys.discard)(change.key)
+                if is_displaced(cluster, change, held_keys):
+                    continue
                 steps = steps_by_key[change.key]
                 text = f"{reader.label} saw {change.kind} {change.key}={change.value} of {member.name}"
                 if (position := find_position(steps, positions[change.key], change)) is None:
