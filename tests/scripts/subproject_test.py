@@ -36,7 +36,7 @@ class Subproject(unittest.TestCase):
         pool = next(command["command"] for command in commands if command["file"].endswith("libstarling/pool.c"))
         self.assertGreater(pool.rfind(" -Wno-error "), pool.rfind(" -Werror "))
         # Linking would compile the whole library once more.
-        pool = "subprojects/starling/lib/libsl_embed.a.p/embed_pool.c.o"
+        pool = "subprojects/starling/lib/libsl_embed.a.p/libstarling_pool.c.o"
         self.run_there("ninja", "-C", "build", "member.p/member.c.o", "forwarder.p/forwarder.c.o", pool)
         # The static libraries are prelinked with `ld -r`, which needs machine code instead of LTO bytecode.
         self.assertIn("sl_pool_create", self.run_there("objdump", "--syms", f"build/{pool}"))
