@@ -104,7 +104,11 @@ def check_member_changes(cluster, report):
         steps_by_key = collect_steps([run for run in cluster.runs if run.name == member.name])
         for reader in cluster.runs:
             positions, latest_run, held_keys = collections.Counter(), 0, set()
-            for change in (record for record in reader.history() if record.writer_id == str(member.id)):
+            for change in reader.history():
+                if change.kind == "begin":
+                    held_keys.clear()
+                if change.writer_id != str(member.id):
+                    continue
                 report.totals["changes"] += 1
                 (held_keys.add if change.kind == "set" else held_keys.discard)(change.key)
                 if is_displaced(cluster, change, held_keys):
