@@ -115,12 +115,15 @@ web_service = configure_file(input: 'scripts/packaging/systemd/starling-web.serv
 bind_service = configure_file(input: 'scripts/packaging/systemd/starling-bind@.service.in', output: 'starling-bind@.service',
   configuration: {'libexecdir': get_option('prefix') / get_option('libexecdir')},
   install_dir: get_option('prefix') / 'lib' / 'systemd' / 'system')
+install_data('scripts/packaging/systemd/starling.sysusers', rename: 'starling.conf', install_dir: get_option('prefix') / 'lib' / 'sysusers.d')
 install_data('scripts/packaging/systemd/starling-bind', install_dir: get_option('libexecdir') / 'starling', install_mode: 'rwxr-xr-x')
 install_data('scripts/packaging/prometheus/alerts.yml', 'scripts/packaging/prometheus/dashboard.json',
   install_dir: get_option('datadir') / 'starling' / 'prometheus')
 install_data('ports/programs/cli/starling.yang', install_dir: get_option('datadir') / 'yang' / 'modules' / 'starling')
 install_data('scripts/packaging/wireshark/starling.lua', install_dir: get_option('datadir') / 'starling')
 install_data('scripts/packaging/starlingd.conf.example', install_dir: get_option('datadir') / 'doc' / 'starling')
+summary({'web_ui': has_live_page, 'xdp': dump_xdp != ['true'], 'ipsec_mb': dep_ipsec_mb.found(), 'memberlist': go.found()},
+  section: 'Optional features', bool_yn: true)
 if get_option('tests')
   subdir('tests')
 endif

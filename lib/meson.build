@@ -226,7 +226,7 @@ other_sources = files(
 )
 dep_libm = cc.find_library('m')
 # intel-ipsec-mb is much faster than nettle, but supports only x86.
-dep_ipsec_mb = cc.find_library('IPSec_MB', has_headers: 'intel-ipsec-mb.h', required: false)
+dep_ipsec_mb = cc.find_library('IPSec_MB', has_headers: 'intel-ipsec-mb.h', required: get_option('ipsec_mb'))
 if dep_ipsec_mb.found()
   packet_sources += files('crypto/aead/ipsec_mb.c')
   dep_ipsec_mb = declare_dependency(dependencies: dep_ipsec_mb, compile_args: '-DSL_IPSEC_MB')

@@ -20,8 +20,8 @@ jobs:
       - uses: actions/checkout@34e114876b0b11c390a56381ad16ebd13914f8d5 # v4.3.1
         with: { fetch-depth: 0, persist-credentials: false }
       - run: git config --global --add safe.directory '*'
-      # Three of the largest simulations fit into the runner's 16 GB of memory.
-      - run: scripts/test --long ${{ matrix.part }} --jobs 3
+      # The runner has 16 GB of memory. A simulation of 6,000 nodes needs about 5 GiB, and one of 10,000 up to 19 GiB.
+      - run: scripts/test --long ${{ matrix.part }} --jobs 2 --max-nodes 6000
       - if: ${{ !cancelled() }}
         run: sed 's/^/    /' build/long/results.txt >>"$GITHUB_STEP_SUMMARY"
       - if: failure()

@@ -66,3 +66,9 @@ jobs:
         run: |
           find packages/release -maxdepth 1 -type f -exec gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" \
             --prerelease="$PRERELEASE" --title "Starling ${GITHUB_REF_NAME#v}" --notes-file packages/release/NOTES.md {} +
+      # A module in a subdirectory needs its own tag. It comes last, because Go's proxy never forgets a version.
+      - name: Tag the Go module
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          gh api "repos/$GITHUB_REPOSITORY/git/refs" -f ref="refs/tags/ports/bindings/go/$GITHUB_REF_NAME" -f sha="$(git rev-parse HEAD)"

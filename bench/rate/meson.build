@@ -22,9 +22,11 @@ bench_sources = files(
 )
 
 # The memberlist peer for `starling-bench compare`. It is built offline, and only if Debian's packages are installed.
-go = find_program('go', required: false)
+memberlist = get_option('memberlist').require(fs.is_dir('/usr/share/gocode/src/github.com/hashicorp/memberlist'),
+  error_message: 'memberlist is not installed; run scripts/install-deps --optional')
+go = find_program('go', required: memberlist)
 bench_memberlist = []
-if go.found() and import('fs').is_dir('/usr/share/gocode/src/github.com/hashicorp/memberlist')
+if go.found()
   bench_memberlist += custom_target('starling-bench-memberlist', input: 'memberlist/main.go', output: 'starling-bench-memberlist',
     command: [go, 'build', '-o', '@OUTPUT@', '@INPUT@'], build_by_default: true,
     env: {'GO111MODULE': 'off', 'GOFLAGS': '', 'GOPATH': '/usr/share/gocode'})

@@ -18,7 +18,7 @@ apt_with_fake_systemd() {
     unit_calls=$(grep -E '\b(start|restart|stop) .*starling' "$FRESH/root/unit_calls" || true)
 }
 
-# Lists all files, except for the records of apt, dpkg and systemd's helpers, and useradd's lock and backups.
+# Lists all files, except for the records of apt, dpkg and systemd's helpers, and the account files' lock and backups.
 list_chroot_files() {
     find "$FRESH" -regextype egrep -regex "$FRESH/(proc|sys|dev|run|tmp|root|var/(cache|log|lib/(apt|dpkg|systemd))|etc/(ld.so.cache|.pwd.lock|[a-z]+-))" -prune -o -printf '/%P\n' | sort
 }

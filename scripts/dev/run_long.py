@@ -37,6 +37,7 @@ class Scenario:
         self.title = first.lstrip("# ").strip() if first.startswith("#") else path.stem
         seeds = re.search(r"^#\s*seeds\s+(\d+)\s*$", text, re.MULTILINE)
         self.seeds = int(seeds.group(1)) if seeds else 1
+        self.nodes = count_nodes(text)
         self.size = node_seconds(text)
         self.is_plotted = self.size <= PLOTTED_NODE_SECONDS
 
@@ -44,11 +45,14 @@ class Scenario:
         return [*range(1, self.seeds + 1), *([None] if self.is_plotted else [])]
 
 
+def count_nodes(text):
+    return sum(int(count) for count in re.findall(r"^(?:nodes|zone\s+\S+)\s+(\d+)", text, re.MULTILINE))
+
+
 def node_seconds(text):
     """Returns nodes times simulated seconds, which is used to estimate the run time."""
-    nodes = sum(int(count) for count in re.findall(r"^(?:nodes|zone\s+\S+)\s+(\d+)", text, re.MULTILINE))
     run = re.search(r"^run\s+(\d+)(us|ms|s|m|h)\b", text, re.MULTILINE)
-    return max(nodes, 1) * (int(run.group(1)) * SECONDS[run.group(2)] if run else 60)
+    return max(count_nodes(text), 1) * (int(run.group(1)) * SECONDS[run.group(2)] if run else 60)
 
 
 def find_scenarios(directory, only):
@@ -208,6 +212,7 @@ def main():
     parser = argparse.ArgumentParser(prog="scripts/test --long scenarios", description=__doc__.splitlines()[0])
     parser.add_argument("--jobs", type=int, default=1, help="parallel runs (default: 1); a run with 10,000 nodes needs up to 20 GB")
     parser.add_argument("--only", nargs="+", default=[], metavar="NAME", help="scenarios to run (default: all)")
+    parser.add_argument("--max-nodes", type=int, default=sys.maxsize, metavar="N", help="leave out scenarios with more nodes")
     parser.add_argument("--once", action="store_true", help="run each scenario only with seed 1, and make no plots")
     parser.add_argument("--out", type=Path, default=ROOT / "build" / "long", help="output directory (default: build/long)")
     parser.add_argument("--scenarios", type=Path, default=ROOT / "bench" / "sim" / "scenarios", help=argparse.SUPPRESS)
@@ -215,7 +220,7 @@ def main():
     options = parser.parse_args()
     if options.jobs < 1:
         parser.error("--jobs: at least 1")
-    scenarios = find_scenarios(options.scenarios, options.only)
+    scenarios = [scenario for scenario in find_scenarios(options.scenarios, options.only) if scenario.nodes <= options.max_nodes]
     state = hash_program(options.program)
     options.out.mkdir(parents=True, exist_ok=True)
     works = [Work(scenario, seed, state, options.out)

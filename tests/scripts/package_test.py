@@ -14,6 +14,11 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOOLS = {"dpkg-query": "", "lintian": "", "dpkg-buildpackage": 'find . -type f >"$OUT/files"; cat debian/changelog >"$OUT/changelog"; touch ../starling.deb ../starling.changes ../starling.buildinfo'}
 
 
+def addresses_at(domain):
+    return {"MAINTAINER": f"O'Neil & Co <team@{domain}>", "SECURITY_CONTACT": f"security@{domain}", "APT_URL": f"https://{domain}/apt",
+            "IMAGE": f"{domain}/starling", "GO_MODULE": f"{domain}/starling/ports/bindings/go"}
+
+
 class Package(unittest.TestCase):
     def setUp(self):
         directory = tempfile.TemporaryDirectory(prefix="with blank ")
@@ -147,14 +152,71 @@ class Package(unittest.TestCase):
         (self.root / "forgotten.c").touch()
         self.assertIn("clean clone", self.refusal())
 
-    def test_placeholder_contact_stops_final_release_but_not_candidate(self):
-        for version, contact, warns, stops in (("7.0.0-rc1", "a@b.invalid", True, False), ("7.0.0", "a@b.invalid", True, True),
-                                               ("7.0.0", "a@b.org", False, False)):
-            (self.root / "CHANGELOG.md").write_text("## 7.0.0\nNotes\n")
-            (self.root / "scripts/packaging/addresses.conf").write_text(f"SECURITY_CONTACT={contact}\n")
-            self.commit(version)
-            lines = self.refusal().splitlines()
-            self.assertEqual((warns, stops), ("placeholder" in lines[0], "placeholder" in lines[-1]), lines)
+    def commit_files_with_addresses(self, release):
+        for name in ("ports/bindings/go", "tests/go"):
+            shutil.copytree(ROOT / name, self.root / name)
+        (self.root / "docs").mkdir()
+        for name in ("SECURITY.md", "docs/kubernetes.md"):
+            shutil.copy(ROOT / name, self.root / name)
+        (self.root / "CHANGELOG.md").write_text("## 7.0.0\nNotes\n")
+        self.commit(release)
+
+    def set_addresses(self, addresses):
+        self.output("scripts/set-addresses", *(f"{name}={value}" for name, value in addresses.items()))
+
+    def test_addresses_can_be_changed_and_changed_back(self):
+        self.commit_files_with_addresses("7.0.0")
+        self.set_addresses(addresses_at("first.org"))
+        self.commit("7.0.0")
+        self.set_addresses(addresses_at("second.org"))
+        self.assertEqual(1, subprocess.run(["git", "grep", "-F", "first.org"], cwd=self.root, check=False).returncode)
+        for name, text in (("ports/bindings/go/go.mod", "module second.org/starling/ports/bindings/go\n"),
+                           ("scripts/packaging/chart/values.yaml", "repository: second.org/starling\n"),
+                           ("SECURITY.md", "security@second.org")):
+            self.assertIn(text, (self.root / name).read_text())
+        self.assertEqual(addresses_at("second.org")["MAINTAINER"],
+                         self.output("bash", "-c", '. scripts/packaging/addresses.conf; echo "$MAINTAINER"'))
+        self.set_addresses(addresses_at("first.org"))
+        self.assertEqual("", self.output("git", "status", "--porcelain"))
+
+    def test_new_image_name_leaves_go_module_with_same_prefix_unchanged(self):
+        self.commit_files_with_addresses("7.0.0")
+        self.set_addresses(addresses_at("first.org"))
+        self.commit("7.0.0")
+        self.set_addresses({"IMAGE": "second.org:5000/starling"})
+        self.assertEqual(["docs/kubernetes.md", "scripts/packaging/addresses.conf", "scripts/packaging/chart/values.yaml"],
+                         self.output("git", "diff", "--name-only").splitlines())
+
+    def test_invalid_address_changes_nothing(self):
+        self.commit_files_with_addresses("7.0.0")
+        for mistake in ({"GO_MODULE": "first.org/starling"}, {"IMAGE": "first.org/starling:1"}, {"WEBSITE": "first.org"}):
+            with self.assertRaises(subprocess.CalledProcessError):
+                self.set_addresses(addresses_at("first.org") | mistake)
+            self.assertEqual("", self.output("git", "status", "--porcelain"))
+
+    def test_any_placeholder_stops_final_release_but_not_candidate(self):
+        self.commit_files_with_addresses("7.0.0")
+        for name, placeholder in addresses_at("project.invalid").items():
+            self.set_addresses(addresses_at("first.org") | {name: placeholder})
+            self.commit("7.0.0")
+            self.assertIn(f"placeholder addresses remain in {name};", self.refusal().splitlines()[-1])
+        self.commit("7.0.0-rc1")
+        lines = self.refusal().splitlines()
+        self.assertEqual((True, False), ("placeholder" in lines[0], "placeholder" in lines[-1]), lines)
+        self.set_addresses(addresses_at("first.org"))
+        self.commit("7.0.0")
+        self.assertNotIn("placeholder", self.refusal())
+        # The name is split, so that this file does not contain a placeholder.
+        (self.root / "docs/new.md").write_text("security@starling" + ".invalid")
+        self.commit("7.0.0")
+        self.assertIn("placeholder addresses remain in docs/new.md;", self.refusal())
+
+    @unittest.skipUnless(shutil.which("systemd-sysusers") and os.geteuid() == 0, "needs systemd-sysusers and root")
+    def test_sysusers_file_creates_daemon_user_and_read_group(self):
+        (self.out / "etc").mkdir()
+        self.output("systemd-sysusers", f"--root={self.out}", ROOT / "scripts/packaging/systemd/starling.sysusers")
+        self.assertRegex((self.out / "etc/passwd").read_text(), r"(?m)^starling:.*/nologin$")
+        self.assertRegex((self.out / "etc/group").read_text(), r"(?m)^starling-read:x:\d+:$")
 
     def test_workflows_pin_actions_by_commit(self):
         for workflow in (ROOT / ".github/workflows").glob("*.yml"):
@@ -180,12 +242,14 @@ class Upgrade(unittest.TestCase):
         (root / "old/starlingd").symlink_to("/bin/cat")
         (root / "starlingd").write_text(f"#!/bin/sh\n{check}\n")
         (root / "starlingd").chmod(0o755)
+        (root / "systemd-sysusers").write_text(f'#!/bin/sh\necho "$@" >{root}/accounts\n')
+        (root / "systemd-sysusers").chmod(0o755)
         (root / "unit").write_text(f"ExecStart=/usr/sbin/starlingd -c default\n# drop-in\nExecStart=\nExecStart={command}\n")
         script = (ROOT / "scripts/packaging/debian/starling.postinst").read_text().replace("/run/systemd/system", f"{root}/units")
         script = script.replace("#DEBHELPER#", "echo restart")
         with subprocess.Popen([root / "old/starlingd", "-", "forged"], stdin=subprocess.PIPE, stderr=subprocess.DEVNULL) as daemon:
             pid = daemon.pid if is_running else 0
-            fakes = f"PATH={root}:$PATH; getent() {{ :; }}; groupadd() {{ :; }};\n"
+            fakes = f"PATH={root}:$PATH\n"
             fakes += f"systemctl() {{ if [ $1 = cat ]; then cat {root}/unit; else echo {pid}; fi; }}\n"
             result = subprocess.run(["sh", "-c", fakes + script, "postinst", action, "1.0.0-1"], text=True,
                                     capture_output=True, env=env)
@@ -199,6 +263,9 @@ class Upgrade(unittest.TestCase):
         result = self.run_postinst(check='printf "<%s>" "$@" >&2; exit 2')
         self.assertEqual(1, result.returncode)
         self.assertIn("<--check><-c><my file>", result.stderr)
+
+    def test_accounts_are_created_before_configuration_is_checked(self):
+        self.assertEqual("starling.conf\nrestart\n", self.run_postinst(check='cat "${0%/*}/accounts"').stdout)
 
     def test_arguments_of_running_daemon_are_ignored(self):
         self.assertNotIn("forged", self.run_postinst(check='echo "$@"').stdout)

@@ -127,6 +127,11 @@ class RunLong(unittest.TestCase):
         self.assertEqual(code, 1)
         self.assertIn("--only: no scenario fast; there are: fine slow", output)
 
+    def test_scenarios_above_max_nodes_are_left_out(self):
+        self.scenario("fine", 1)
+        (self.directory / "scenarios" / "vast.scenario").write_text("# Vast.\nzone a 10\nzone b 21\n", encoding="utf-8")
+        self.assertEqual((self.run_it("--once", "--max-nodes", "30")[0], self.calls()), (0, ["run fine.scenario 1"]))
+
     def test_scenario_settings_are_parsed(self):
         self.scenario("fine", 50)
         scenario = run_long.find_scenarios(self.directory / "scenarios", [])[0]

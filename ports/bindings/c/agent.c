@@ -124,6 +124,8 @@ static void adopt_pool(void *context, struct sl_pool *pool)
 {
     struct sl_agent *agent = context;
     for (int rc = -EINPROGRESS; rc == -EINPROGRESS;) {
+        /* SL_NODE_LOCK() accepts NULL, so GCC 14 would warn that get_join_status() does not. */
+        SL_ASSERT(agent->node != NULL);
         SL_NODE_LOCK(agent->node);
         rc = get_join_status(agent) == 0 ? sl_pool_refresh_step(pool) : 0;
     }
@@ -515,8 +517,9 @@ int sl_agent_join(struct sl_agent *agent, const char *const *seeds, char errbuf[
      */
     agent->join_request = &request;
     sl_wake_signal(&agent->loop.wake);
-    while (agent->join_request == &request)
+    do {
         pthread_cond_wait(&agent->changed, &agent->mutex);
+    } while (agent->join_request == &request);
     return request.result;
 }
 

@@ -5,7 +5,7 @@
 
 #include "tests/unit/doctor/doctor_fixture.h"
 
-#if __has_include(<intel-ipsec-mb.h>)
+#ifdef SL_IPSEC_MB
 #include <intel-ipsec-mb.h>
 #endif
 
@@ -126,7 +126,7 @@ TEST_F(Doctor, ReportsOldCipherLibraryWithWorkers)
     configure("af_packet:eth1", "", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("cipher-library"), "");
     configure("af_packet:eth1", "[workers]\ncount = 2\n", SL_HAS_NO_NODE);
-#if __has_include(<intel-ipsec-mb.h>) && IMB_VERSION_NUM < 0x10400
+#if defined(SL_IPSEC_MB) && IMB_VERSION_NUM < 0x10400
     expect("cipher-library", "notice: intel-ipsec-mb is older than 1.4");
 #else
     EXPECT_EQ(findings("cipher-library"), "");

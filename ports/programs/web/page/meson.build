@@ -1,6 +1,7 @@
 # Bundles the web UI into one file. It needs uPlot, which `scripts/install-deps --pictures` fetches from npm.
 uplot = 'node_modules/uplot'
-has_live_page = fs.exists(uplot / 'package.json')
+uplot_advice = 'uPlot is not installed; run scripts/install-deps --pictures, which gets it from npm'
+has_live_page = get_option('web_ui').require(fs.exists(uplot / 'package.json'), error_message: uplot_advice).allowed()
 if has_live_page
   live_page = custom_target('page', output: 'page.html',
     command: [find_program('python3'), files('join.py'), '@OUTPUT@', '@INPUT@'],
@@ -10,6 +11,6 @@ if has_live_page
       'map.js', 'members.js', 'neighbors.js', 'node.js', 'numbers.js', 'owners.js',
       'paint.js', 'source.js', 'status.js', 'stores.js', 'stream.js', 'suspicions.js',
       'table.js', 'text.js', 'timeline.js', 'times.js', 'alarms.js'))
-else
-  message('The live page is left out, because uPlot is not installed: run scripts/install-deps --pictures, which gets it from npm.')
+elif get_option('web_ui').auto()
+  message('The web UI is left out: ' + uplot_advice)
 endif

@@ -5,6 +5,7 @@ package main
 import (
 	"log"
 	"os"
+
 	"starling.invalid/starling"
 )
 
