@@ -60,6 +60,23 @@ TEST_F(VipContention, CandidatesWithDisjointVoterListsStillElectOneOwner)
     Until([&] { return other.Serves(); });
 }
 
+TEST_F(VipContention, NewCandidateTakesOverAtOnceIfOwnerThatDoesNotListItLeaves)
+{
+    d.group.candidates[1].name[0] = 'z';
+    Form();
+    for (unsigned i = 0; i < 3; i++) {
+        Run(6000 + 37 * i);
+        ASSERT_TRUE(d.Serves());
+        ASSERT_EQ(sl_node_leave(d.node, network.now_ns), 0);
+        EXPECT_LE(Until([&] { return e.Serves(); }), 20u) << i;
+        d.Kill();
+        d.Start({&a});
+        e.Kill();
+        Until([&] { return d.Serves(); });
+        e.Start({&a});
+    }
+}
+
 TEST_F(VipContention, OneOfTwoOwnersYieldsAfterPartition)
 {
     StartWithDisjointVoters();

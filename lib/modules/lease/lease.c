@@ -548,6 +548,20 @@ static bool handle_frame(struct sl_engine *e, const struct sl_input *input)
     return true;
 }
 
+/* An owner sends FREE only to the candidates that it lists, so poll the voters when it leaves. */
+static void on_member_changed(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+{
+    if (e->lease == NULL || word == previous || word == 0 || sl_word_status(word) != SL_LEFT)
+        return;
+    SL_FOR_EACH_GROUP (group, e->lease) {
+        if (group->state != SL_GROUP_STANDBY ||
+            group->report.owner_id != sl_view_slot_id(e->view, slot))
+            continue;
+        e->lease->repeats = SL_LEASE_SENDS;
+        sl_timer_set(&e->timers, &e->lease->timer, e->now_ns);
+    }
+}
+
 /* Update the SL_OWNER_UNREACHABLE blocker, and reevaluate which groups this node may own. */
 static void on_eligibility_changed(struct sl_engine *e)
 {
@@ -572,6 +586,7 @@ const struct sl_module sl_lease_module = {
     .start = start_module,
     .fire = on_timer,
     .consume_frame = handle_frame,
+    .member_changed = on_member_changed,
     .traffic_changed = on_eligibility_changed,
     .prepare_service = sl_drain_prepare_service,
     .delays_leave = delays_leave,

@@ -270,7 +270,7 @@ struct sl_lease {
     uint64_t quorum_lost_ns; /* when a majority stopped replying, or 0 while it replies */
     uint64_t listen_ns;      /* silence proves nothing until then, after a start or a link outage */
     uint32_t retries;        /* backoff exponent for unsuccessful ASKs */
-    uint32_t repeats;        /* ASKs still to be sent to announce that votes were released */
+    uint32_t repeats;        /* ASKs still to be sent in quick succession, after a release */
     bool must_send_ask;
     uint64_t handover_ns; /* when to send queued HANDOVERs, or 0 */
 
