@@ -327,7 +327,8 @@ int sl_owner_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, 
                          bool is_present);
 
 /**
- * Start moving a group. The owner keeps serving until the target confirms that it is eligible.
+ * Start moving a group. The owner keeps serving until the target confirms that it is eligible, and
+ * has caught up with the group's table. The move is abandoned if that takes more than 4 s.
  *
  * @param node
  *   Node handle.

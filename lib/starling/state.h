@@ -280,7 +280,8 @@ bool sl_node_is_synchronized(const struct sl_node *node);
  *   0 on success, an error of sl_node_set(), or, on candidates only:
  *   - -EINPROGRESS: The handover is in progress. Keep the node running and repeat the call; a
  *     request that is not repeated within 4 s is canceled.
- *   - -EBUSY: No other candidate can serve one of the groups. The node keeps serving.
+ *   - -EBUSY: No other candidate can serve one of the groups, or catch up with its table within
+ *     2 s. The node keeps serving.
  */
 int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains);
 

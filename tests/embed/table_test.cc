@@ -366,6 +366,74 @@ TEST_F(Table, LeaveDeliversBacklog)
     EXPECT_EQ(Status(e).keys, 1000u);
 }
 
+/* A pair whose standby needs about a second for each 50 KB of changes. */
+class TableBacklog : public Table
+{
+  protected:
+    void SetUp() override
+    {
+        d.options.settings = e.options.settings = settings;
+        FormPair();
+    }
+
+    /* Rewrite all keys, and return with none of the changes delivered. */
+    void BuildBacklog(Member &owner, size_t value_bytes)
+    {
+        Run(3000);
+        Fill(owner, 0, 1000, std::string(value_bytes, owner.name[0]));
+    }
+
+    /* Return the result of the drain, and set gap_ms to the time without an owner. */
+    int Drain(Member &member)
+    {
+        int result;
+        gap_ms = Until([&] {
+            result = sl_node_drain(member.node, network.now_ns, true);
+            return result != -EINPROGRESS;
+        });
+        return result;
+    }
+
+    const char *const settings[2] = {"state_bandwidth_limit=50KB", nullptr};
+    unsigned gap_ms = 0;
+};
+
+TEST_F(TableBacklog, OwnerServesUntilTargetOfMoveHasCaughtUp)
+{
+    for (const size_t value_bytes : {10, 100}) {
+        for (const auto &[from, to] : {std::pair{&d, &e}, std::pair{&e, &d}}) {
+            BuildBacklog(*from, value_bytes);
+            ASSERT_EQ(sl_owner_hand_over(from->node, network.now_ns, 0, to->name.c_str()), 0);
+            EXPECT_LE(Run(4000), 10u);
+            ASSERT_TRUE(to->Serves());
+            EXPECT_EQ(Get(*to, "k999"), std::string(value_bytes, from->name[0]));
+        }
+    }
+}
+
+TEST_F(TableBacklog, MoveIsAbandonedIfTargetDoesNotCatchUp)
+{
+    BuildBacklog(d, 100);
+    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+    for (const char *value : {"a", "b", "c", "d", "e", "f", "g", "h"}) {
+        Fill(d, 0, 1000, std::string(100, *value));
+        EXPECT_EQ(Run(1000), 0u);
+    }
+    EXPECT_EQ(Run(10000), 0u);
+    EXPECT_TRUE(d.Serves() && IsVerified(e));
+}
+
+TEST_F(TableBacklog, DrainWaitsForStandbyOrIsRefusedWithoutInterruption)
+{
+    BuildBacklog(d, 120);
+    EXPECT_EQ(Drain(d), -EBUSY);
+    EXPECT_EQ(gap_ms + Run(1000), 0u);
+    BuildBacklog(d, 10);
+    EXPECT_EQ(Drain(d), 0);
+    EXPECT_LE(gap_ms, 10u);
+    EXPECT_EQ(Get(e, "k999"), std::string(10, 'd'));
+}
+
 /* A standby that is behind and already has the votes takes over in the step that verifies it. */
 TEST_F(Table, SuccessorAcknowledgesBacklogBeforeItTakesOver)
 {

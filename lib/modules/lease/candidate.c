@@ -301,6 +301,8 @@ _Static_assert(SL_OWNER_CANDIDATES_MAX <= 8, "handover_to has a bit for each can
 
 /* Time that a former owner waits after a handover before it competes again, in units of step_ns. */
 #define HOLDOFF_STEPS 8
+/* Time that an owner waits for its successor to catch up. It must fit the CLI's timeout of 5 s. */
+#define CATCH_UP_NS   (4 * SL_SECOND_NS)
 
 /*
  * Queue a HANDOVER, to be sent SL_LEASE_SENDS times. `to` is a candidate index, or
@@ -378,6 +380,23 @@ static void propose_handover(struct sl_lease *lease, struct sl_group *group,
     queue_handover(lease, group, step, to);
 }
 
+static bool has_successor(const struct sl_lease *lease, const struct sl_group *group)
+{
+    return lease->now_ns < group->successor_ns;
+}
+
+/* Release the group to the candidate that has requested it, once that one can serve at once. */
+static void continue_handover(struct sl_engine *e, struct sl_group *group)
+{
+    struct sl_lease *lease = e->lease;
+    if (!has_successor(lease, group) || !sl_copies_has_passed_barrier(group, group->successor))
+        return;
+    sl_group_release(e, group, impairment_or(group, SL_OWNER_MOVED));
+    group->due_ns = lease->now_ns + HOLDOFF_STEPS * lease->step_ns;
+    hold_down(lease, group);
+    queue_handover(lease, group, SL_HANDOVER_YOURS, group->successor);
+}
+
 static void handle_step_as_owner(struct sl_engine *e, struct sl_group *group, uint32_t from,
                                  uint8_t step)
 {
@@ -388,10 +407,11 @@ static void handle_step_as_owner(struct sl_engine *e, struct sl_group *group, ui
         (step == SL_HANDOVER_PREEMPT && sl_group_candidate_outranks(group, from, group->self));
     if (is_requested &&
         (sl_copies_is_current(group, from) || group->fitness > SL_FITNESS_NO_COPY)) {
-        sl_group_release(e, group, impairment_or(group, SL_OWNER_MOVED));
-        group->due_ns = lease->now_ns + HOLDOFF_STEPS * lease->step_ns;
-        hold_down(lease, group);
-        queue_handover(lease, group, SL_HANDOVER_YOURS, from);
+        if (!has_successor(lease, group))
+            sl_copies_set_barrier(group);
+        group->successor = from;
+        group->successor_ns = lease->now_ns + CATCH_UP_NS;
+        continue_handover(e, group);
     } else if (step == SL_HANDOVER_YIELDED && lease->now_ns >= group->due_ns) {
         group->due_ns = lease->now_ns + lease->duration_ns / 2; /* skips the retransmissions */
         sl_group_announce(e, group);
@@ -571,6 +591,7 @@ static void run_owner(struct sl_engine *e, struct sl_group *group, const struct 
     if (group->fitness > SL_FITNESS_HELD_DOWN && contention->standbys > 0 &&
         sl_group_fitness(lease, group, contention->best_standby) < group->fitness)
         propose_handover(lease, group, SL_HANDOVER_INVITE, contention->best_standby);
+    continue_handover(e, group);
 }
 
 /* ---- Standby ---- */
@@ -717,6 +738,8 @@ static void update_deadlines(const struct sl_lease *lease, const struct sl_group
         due->ask_ns = SL_MIN(due->ask_ns, lease->renew_ns);
         due->update_ns = SL_MIN(due->update_ns, lease->now_ns + lease->step_ns);
     }
+    if (has_successor(lease, group))
+        due->update_ns = SL_MIN(due->update_ns, lease->now_ns + lease->step_ns);
     if (contention->owner_id != 0)
         due->update_ns = SL_MIN(due->update_ns, contention->owner_ns);
     if (group->state == SL_GROUP_OWNER) {

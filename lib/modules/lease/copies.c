@@ -274,6 +274,22 @@ bool sl_copies_is_current(const struct sl_group *group, uint32_t candidate)
            copies->table->status.copies[candidate].state == SL_COPY_VERIFIED;
 }
 
+void sl_copies_set_barrier(struct sl_group *group)
+{
+    if (group->copies != NULL)
+        group->copies->barrier = group->copies->table->rank.version;
+}
+
+/* A standby acknowledges only when it has caught up, so little is left beyond the barrier. */
+bool sl_copies_has_passed_barrier(const struct sl_group *group, uint32_t candidate)
+{
+    const struct sl_copies *copies = group->copies;
+    if (copies == NULL || group->state != SL_GROUP_OWNER || group->fitness > SL_FITNESS_NO_COPY)
+        return true;
+    return copies->reports[candidate].table_id == 0 ||
+           copies->table->status.copies[candidate].acknowledged >= copies->barrier;
+}
+
 enum sl_precedence sl_copies_compare_rival(const struct sl_engine *e, const struct sl_group *group,
                                            uint64_t rival_id)
 {

@@ -82,7 +82,9 @@ static enum coverage evaluate_successor_coverage(struct sl_engine *e)
             continue;
         enum coverage best = COVERAGE_NONE;
         for (uint32_t i = 0; i < lease_group->config->candidate_count; i++) {
-            const enum coverage coverage = contender_coverage(e, lease_group->contenders[i], group);
+            enum coverage coverage = contender_coverage(e, lease_group->contenders[i], group);
+            if (coverage == COVERAGE_STANDBY && !sl_copies_has_passed_barrier(lease_group, i))
+                coverage = COVERAGE_UNKNOWN;
             best = SL_MAX(coverage, best);
         }
         if (best < worst) {
@@ -167,6 +169,7 @@ static bool start_drain(struct sl_engine *e, bool withdraws_vote)
                                  sl_group_find_blocker(e, group) == SL_LEASE_ELIGIBLE;
         /* Accept an equally impaired successor, or a shared fault would prevent every drain. */
         group->successor_fitness = SL_MAX(group->fitness, SL_FITNESS_HELD_DOWN);
+        sl_copies_set_barrier(group);
         is_needed |= group->needs_successor;
     }
     if (is_needed)

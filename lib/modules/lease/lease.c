@@ -264,6 +264,7 @@ void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_o
     if (group->state != SL_GROUP_OWNER)
         return;
     set_deadline(e->lease, group, 0);
+    group->successor_ns = 0;
     sl_copies_end_term(e, group);
     sl_address_probe_reset(group);
     __atomic_store_n(&e->stats.vip_groups_owned, e->stats.vip_groups_owned - 1, __ATOMIC_RELAXED);

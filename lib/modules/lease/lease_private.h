@@ -152,7 +152,8 @@ struct sl_copies {
      */
     uint64_t waiting_ns, rivalry_ns;
     uint64_t frozen_offset;
-    bool is_ready; /* see sl_ownership_has_copy(); read by any thread */
+    uint64_t barrier; /* the table's version when a planned handover began */
+    bool is_ready;    /* see sl_ownership_has_copy(); read by any thread */
 };
 
 /* What a candidate needs before it may serve from its copy. */
@@ -189,6 +190,9 @@ struct sl_group {
     uint64_t fresh_ns;     /* only a reply to an ASK sent from this time on starts a handover */
     bool needs_successor;  /* this node could own the group when the pending drain began */
     enum sl_fitness successor_fitness; /* the worst that the pending drain accepts */
+    /* The candidate that has requested the group, and until when the owner waits for its copy. */
+    uint32_t successor;
+    uint64_t successor_ns;
 
     /* Type (enum sl_handover_step) and remaining transmissions of the queued HANDOVER. */
     uint8_t handover_step, handover_sends;
@@ -505,6 +509,10 @@ void sl_copies_begin_term(struct sl_engine *e, struct sl_group *group);
 void sl_copies_end_term(struct sl_engine *e, struct sl_group *group);
 /* Return false if this node knows that the candidate would have to fetch the table first. */
 bool sl_copies_is_current(const struct sl_group *group, uint32_t candidate);
+/* Begin a planned handover, which waits until a successor has the changes so far. */
+void sl_copies_set_barrier(struct sl_group *group);
+/* Return false if the owner should keep serving, because the candidate would have to fetch them. */
+bool sl_copies_has_passed_barrier(const struct sl_group *group, uint32_t candidate);
 enum sl_precedence { SL_PRECEDENCE_OWN, SL_PRECEDENCE_EQUAL, SL_PRECEDENCE_RIVAL };
 /* Decide between two owners by which has had more to do with clients. */
 enum sl_precedence sl_copies_compare_rival(const struct sl_engine *e, const struct sl_group *group,
