@@ -220,6 +220,26 @@ TEST_F(Table, FullStandbyThatMissedDeletionsMakesSpaceForNewKeys)
     EXPECT_EQ(Status(e).keys, 1000u);
 }
 
+TEST_F(Table, TakeoverRightAfterRescanReportsNoLoss)
+{
+    FormPair();
+    Fill(d, 0, 1000);
+    Sync(d);
+    for (unsigned i = 0; i < 3000; i += 1000) {
+        Fill(d, i, i + 1000, "");
+        network.filter = [&](const sl_endpoint &, const std::vector<uint8_t> &frame) {
+            return frame[SL_HEADER_TYPE_AT] != SL_FRAME_LOG;
+        };
+        Fill(d, i + 1000, i + (i < 2000 ? 2000 : 1001));
+        Run(100);
+    }
+    network.filter = nullptr;
+    EXPECT_EQ(CountLostAtLeave(d), 0u);
+    Until([&] { return e.Serves(); });
+    EXPECT_EQ(Status(e).keys, 1u);
+    EXPECT_EQ(Status(e).unverified_terms, 0u);
+}
+
 TEST_F(Table, CopyThatWasOutOfTouchIsNotVerified)
 {
     Form();

@@ -149,6 +149,9 @@ static void mark_verified(struct sl_engine *e, struct sl_table *table)
     table->verified_run = pass->run;
     table->mismatches = 0;
     table->was_verified = pass->has_matched = true;
+    /* Dropping the absent entries may have outlasted the source's last range. */
+    table->lag = (struct sl_lag){0};
+    table->heard_ns = e->now_ns;
     schedule_ack(e, table, ACK_INTERVAL_NS);
 }
 
