@@ -62,6 +62,7 @@ void sl_address_probe_reset(struct sl_group *group)
     p->state = SL_ADDRESS_PROBE_OFF;
     p->answer = (struct sl_address_answer){.mac = 0};
     p->answers = p->misses = 0;
+    p->has_heard_rival = false;
     p->accepted_faults = group->blockers;
     publish_other_mac(group, 0);
 }
@@ -81,6 +82,7 @@ static void handle_answer(struct sl_group *group)
     struct sl_address_probe *p = &group->probe;
     p->misses = 0;
     p->free_until_ns = 0;
+    p->has_heard_rival |= p->may_have_unseen_owner;
     if (++p->answers >= ANSWERS_TO_REPORT)
         publish_other_mac(group, p->answer.mac);
 }
@@ -89,7 +91,7 @@ static void handle_miss(struct sl_engine *e, struct sl_group *group)
 {
     struct sl_address_probe *p = &group->probe;
     /* The other owner has stopped, but clients may still have its MAC address. */
-    if (p->answers > 0 && p->misses == 0 && p->may_have_unseen_owner)
+    if (p->has_heard_rival)
         sl_group_announce(e, group);
     if (++p->misses < (p->answers > 0 ? MISSES_TO_FORGET : MISSES_TO_FREE))
         return;

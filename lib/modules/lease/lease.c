@@ -255,6 +255,7 @@ void sl_group_announce(struct sl_engine *e, struct sl_group *group)
 {
     if (group->state != SL_GROUP_OWNER)
         return;
+    group->probe.has_heard_rival = false;
     set_deadline(e->lease, group, group->until_ns);
     report_event(e, group, SL_EVENT_VIP_ACQUIRED, e->self_id, (uint32_t)group->report.reason);
 }

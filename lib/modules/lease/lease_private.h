@@ -140,6 +140,7 @@ struct sl_address_probe {
     uint32_t misses;                 /* consecutive unanswered probes */
     uint64_t free_until_ns;          /* no other host is assumed to have the addresses until then */
     bool may_have_unseen_owner;      /* a contender could serve without lease records showing it */
+    bool has_heard_rival;            /* one has answered since this node last announced */
     uint32_t accepted_faults; /* the blockers that this node has had ever since it began to serve */
 };
 
