@@ -88,7 +88,7 @@ bool sl_log_tx_may_push(const struct sl_engine *e, const struct sl_log_tx *tx)
 {
     const bool needs_pair_key = e->evidence.is_signed && e->config.keys.count > 0;
     return sl_engine_is_address_validated(e, tx->peer_slot, &tx->to) &&
-           (tx->to_id != 0 || !needs_pair_key);
+           (tx->to_id != 0 || !needs_pair_key) && !sl_engine_is_restricted_by_revocation(e);
 }
 
 void sl_log_tx_flush(struct sl_engine *e, struct sl_log_tx *tx)

@@ -73,6 +73,18 @@ TEST_F(LogStream, BacklogAtLimitIsReportedAsThrottling)
     EXPECT_EQ(cluster.node(1).stats().state_throttle_delay_ns, 0u);
 }
 
+TEST_F(LogStream, RevokedWriterReportsNoThrottlingAndResumesOnceReinstated)
+{
+    start(3);
+    for (int round = 0; round < 2; round++) {
+        engine(1)->is_revoked = true;
+        write_for(1200, 1);
+        EXPECT_EQ(cluster.node(1).stats().state_throttle_delay_ns, 0u);
+        engine(1)->is_revoked = false;
+        EXPECT_TRUE(converges(5 * kS));
+    }
+}
+
 TEST_F(LogStream, StalledPeerDelaysNobodyAndGetsLittleTraffic)
 {
     start(3);
