@@ -169,8 +169,9 @@ check_dependency_count() {
 test_library() {
     local packages
     mapfile -t packages < <(cd "$FRESH" && printf '/%s\n' root/libstarling{[0-9]*,-dev}_*.deb)
+    chroot_apt install gcc libc6-dev pkgconf
     check_dependency_count libstarling-dev 15 "${packages[@]}"
-    chroot_apt install "${packages[@]}" gcc libc6-dev pkgconf
+    chroot_apt install "${packages[@]}"
     cp -r "$ROOT/scripts/examples/embed" "$FRESH/root/"
     fresh_run sh -ec 'cd /root/embed && gcc -fsyntax-only /usr/include/starling/*.h -w
         gcc member.c $(pkg-config --cflags --libs starling)
