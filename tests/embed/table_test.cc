@@ -375,6 +375,64 @@ TEST_F(Table, BranchWithMoreSetsWinsWhenPairHeals)
     }
 }
 
+TEST_F(Table, IdleOwnerWithoutMajorityYieldsToCopyOfOwnerThatHasDied)
+{
+    for (Member *member : all) {
+        member->group.candidates[member->group.candidate_count++] = {"c", 1};
+        member->group.quorum = SL_QUORUM_OPTIONAL;
+        member->config.voters = List(1, "cde");
+    }
+    Form();
+    Fill(d, 0, 100);
+    Sync(d);
+    unsigned keys = 100;
+    /* The first has lost its majority, and the second never had one. */
+    for (bool is_owner_cut_off : {true, false}) {
+        Member &idle = d.Serves() == is_owner_cut_off ? d : e, &busy = &idle == &d ? e : d;
+        Isolate(idle);
+        ASSERT_TRUE(network.Until([&] { return idle.Serves() && busy.Serves(); }));
+        Fill(busy, keys, keys + 100);
+        keys += 100;
+        ASSERT_TRUE(network.Until([&] { return Status(c).keys == keys; }));
+        network.Run(100);
+        Reboot(busy);
+        network.blocked_links.clear();
+        network.Run(15000);
+        for (const Member *member : {&c, &d, &e})
+            ASSERT_EQ(Status(*member).keys, keys) << member->name;
+        if (c.Serves()) {
+            ASSERT_EQ(sl_owner_hand_over(c.node, network.now_ns, 0, "d"), 0);
+            Until([&] { return d.Serves(); });
+            Run(1000);
+        }
+    }
+}
+
+TEST_F(Table, OwnerDoesNotStopForFormerOwnerThatIsCatchingUp)
+{
+    FormPair();
+    Fill(d, 0, 1);
+    Sync(d);
+    Isolate(d);
+    ASSERT_TRUE(network.Until([&] { return d.Serves() && e.Serves(); }));
+    network.Run(10);
+    Fill(d, 0, 50);
+    Fill(e, 0, 10, "e");
+    const uint32_t term = sl_table_term(e.node, 0);
+    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, true), 0);
+    /* Without its vote, e has no majority. */
+    ASSERT_EQ(sl_owner_report_snapshot(d.node, network.now_ns), 0);
+    network.filter = [](const sl_endpoint &, const std::vector<uint8_t> &frame) {
+        return frame[SL_HEADER_TYPE_AT] != SL_FRAME_LOG;
+    };
+    network.blocked_links.clear();
+    EXPECT_EQ(Run(2000), 0u);
+    network.filter = nullptr;
+    Sync(e);
+    EXPECT_EQ(sl_table_term(e.node, 0), term);
+    EXPECT_EQ(Get(d, "k9"), "e");
+}
+
 TEST_F(Table, LeaveDeliversBacklog)
 {
     const char *const settings[] = {"state_bandwidth_limit=50KB", nullptr};

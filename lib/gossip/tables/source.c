@@ -180,7 +180,6 @@ void sl_source_stop(struct sl_table *table)
         struct sl_table_copy *copy = &table->status.copies[follower - table->followers];
         sl_table_publish_copy(copy, SL_COPY_UNKNOWN, 0, 0);
     }
-    table->pending_epoch = 0;
 }
 
 static enum sl_copy_state classify_follower(const struct sl_engine *e, const struct sl_table *table,

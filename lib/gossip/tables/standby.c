@@ -145,6 +145,7 @@ static void mark_verified(struct sl_engine *e, struct sl_table *table)
     if (pass->has_matched && !sl_rank_exceeds(&pass->rank, &table->rank))
         return;
     table->rank = pass->rank;
+    table->pending_epoch = 0;
     table->base = pass->rank.version;
     table->verified_run = pass->run;
     table->mismatches = 0;

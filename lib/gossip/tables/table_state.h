@@ -72,8 +72,8 @@ struct sl_table {
     /* As the owner. */
     enum sl_term_state term_state;
     uint32_t term;
-    uint64_t term_ns; /* when the term entered its state */
-    uint64_t pending_epoch;
+    uint64_t term_ns;       /* when the term entered its state */
+    uint64_t pending_epoch; /* of its takeover; 0 once the copy has matched another source */
     uint64_t written_ns;
     uint32_t sweep_slot; /* progress of the search for expired keys */
     uint64_t sweep_ns;

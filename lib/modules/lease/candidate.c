@@ -576,7 +576,7 @@ static void run_owner(struct sl_engine *e, struct sl_group *group, const struct 
     struct sl_lease *lease = e->lease;
     const bool is_optional = group->config->quorum == SL_QUORUM_OPTIONAL;
     const bool is_unelected = is_optional && votes->own_ns <= lease->now_ns;
-    if (contention->must_stop ||
+    if (contention->must_stop || sl_copies_is_superseded(e, group) ||
         (is_unelected && must_yield_group(lease, group, votes, contention))) {
         release_and_back_off(e, group, 0);
         return;

@@ -76,19 +76,23 @@ static uint64_t claimed_offset(const struct sl_copies *copies)
     return copies->rivalry_ns != 0 ? copies->frozen_offset : copies->table->rank.offset;
 }
 
+static struct sl_copy_report own_report(const struct sl_copies *copies)
+{
+    const struct sl_table *table = copies->table;
+    const bool is_closing = table->term_state == SL_TERM_CLOSING;
+    return (struct sl_copy_report){
+        table->contents.id,
+        {table->rank.epoch, claimed_offset(copies),
+         is_closing ? SL_RANK_PENDING : table->rank.version},
+        table->pending_epoch,
+    };
+}
+
 void sl_copies_write_reports(const struct sl_lease *lease, struct sl_grant *grant)
 {
     SL_FOR_EACH_GROUP (group, lease) {
-        if (group->copies == NULL)
-            continue;
-        const struct sl_table *table = group->copies->table;
-        const bool is_closing = table->term_state == SL_TERM_CLOSING;
-        grant->copies[grant->copy_count++] = (struct sl_copy_report){
-            table->contents.id,
-            {table->rank.epoch, claimed_offset(group->copies),
-             is_closing ? SL_RANK_PENDING : table->rank.version},
-            table->pending_epoch,
-        };
+        if (group->copies != NULL)
+            grant->copies[grant->copy_count++] = own_report(group->copies);
     }
 }
 
@@ -121,6 +125,13 @@ static bool is_pending(const struct sl_copy_report *report)
     return report->rank.version == SL_RANK_PENDING;
 }
 
+static bool has_usable_report(const struct sl_engine *e, const struct sl_group *group, uint32_t i)
+{
+    return sl_contender_has_replied(e->lease, group->contenders[i]) &&
+           !is_pending(&group->copies->reports[i]) &&
+           !sl_engine_id_is_cert_expired(e, group->candidates[i]);
+}
+
 /* Return the candidate with the best copy if that is better than this node's, or else 0. */
 static uint64_t find_better_copy(const struct sl_engine *e, const struct sl_group *group)
 {
@@ -130,8 +141,7 @@ static uint64_t find_better_copy(const struct sl_engine *e, const struct sl_grou
     for (uint32_t i = 0; i < group->config->candidate_count; i++) {
         const struct sl_copy_report *report = &group->copies->reports[i];
         const uint64_t id = group->candidates[i];
-        if (!sl_contender_has_replied(e->lease, group->contenders[i]) || is_pending(report) ||
-            sl_engine_id_is_cert_expired(e, id))
+        if (!has_usable_report(e, group, i))
             continue;
         struct sl_rank rank = report->rank;
         if (report->pending_epoch == table->rank.epoch) /* this node has verified that epoch */
@@ -168,15 +178,54 @@ static bool has_given_up(const struct sl_engine *e, const struct sl_copies *copi
     return e->now_ns - progress_ns >= STALL_NS || e->now_ns - copies->waiting_ns >= FETCH_NS_MAX;
 }
 
+/*
+ * Return true if a standby's copy comes from a second owner, which wrote after this owner's
+ * takeover and set more keys. That one would have won, but may have died before the two met.
+ */
+static bool supersedes(const struct sl_copy_report *standby, const struct sl_copy_report *owner)
+{
+    return standby->pending_epoch == 0 && standby->rank.version > owner->pending_epoch &&
+           standby->rank.offset > owner->rank.offset && standby->rank.epoch >= owner->rank.epoch;
+}
+
+/* A visible rival is compared directly, and a fetch that has failed once is not worth an outage. */
+bool sl_copies_is_superseded(const struct sl_engine *e, const struct sl_group *group)
+{
+    const struct sl_copies *copies = group->copies;
+    if (copies == NULL || group->report.reason == SL_OWNER_MAJORITY || copies->rivalry_ns != 0 ||
+        copies->takeover == SL_TAKEOVER_INFERIOR)
+        return false;
+    const struct sl_copy_report own = own_report(copies);
+    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
+        if (has_usable_report(e, group, i) && supersedes(&copies->reports[i], &own))
+            return true;
+    }
+    return false;
+}
+
+/* Keep a copy that the owner will stop for. One from that owner is merely ahead of its report. */
+static bool may_follow_owner(const struct sl_lease *lease, const struct sl_group *group,
+                             uint32_t owner)
+{
+    const struct sl_copies *copies = group->copies;
+    if (owner == SL_LEASE_NO_CANDIDATE || copies->reports[owner].table_id == 0)
+        return false;
+    const struct sl_copy_report own = own_report(copies);
+    const struct sl_standing *standings = group->contenders[owner]->standings;
+    return standings[sl_lease_group_index(lease, group)].role == SL_ROLE_ELECTED ||
+           copies->table->pass.source_id == group->candidates[owner] ||
+           !supersedes(&own, &copies->reports[owner]);
+}
+
 /* Only a reply of its own shows that a candidate serves. One that has votes may still be fetching.
  */
-static uint64_t choose_source(const struct sl_group *group, uint64_t owner_id, uint64_t better_id)
+static uint64_t choose_source(const struct sl_lease *lease, const struct sl_group *group,
+                              uint64_t owner_id, uint64_t better_id)
 {
     const struct sl_copies *copies = group->copies;
     const uint32_t owner = sl_group_candidate_index(group, owner_id);
     if (owner_id != 0)
-        return owner != SL_LEASE_NO_CANDIDATE && copies->reports[owner].table_id != 0 ? owner_id
-                                                                                      : 0;
+        return may_follow_owner(lease, group, owner) ? owner_id : 0;
     const bool is_out_of_reach = group->report.owner_id == copies->table->pass.source_id &&
                                  copies->table->role == SL_TABLE_FOLLOWING;
     return better_id == 0 && is_out_of_reach ? group->report.owner_id : better_id;
@@ -222,7 +271,7 @@ enum sl_copy_wait sl_copies_update(struct sl_engine *e, struct sl_group *group, 
     const bool is_owner = group->state == SL_GROUP_OWNER;
     const uint64_t better_id = is_owner || owner_id != 0 ? 0 : find_better_copy(e, group);
     track_rivalry(e, copies, is_owner && owner_id != 0);
-    sl_table_follow(e, copies->table, choose_source(group, owner_id, better_id));
+    sl_table_follow(e, copies->table, choose_source(e->lease, group, owner_id, better_id));
     update_readiness(e->lease, group, owner_id);
     if (is_owner || (owner_id == 0 && better_id == 0 && have_all_replied(e->lease, group)))
         sl_table_confirm(e, copies->table);
@@ -251,6 +300,7 @@ void sl_copies_begin_term(struct sl_engine *e, struct sl_group *group)
     enum sl_takeover takeover = has_all_reports ? SL_TAKEOVER_BEST : SL_TAKEOVER_BEST_KNOWN;
     if (find_better_copy(e, group) != 0)
         takeover = SL_TAKEOVER_INFERIOR;
+    group->copies->takeover = takeover;
     sl_table_open(e, group->copies->table, takeover);
     __atomic_store_n(&group->copies->is_ready, true, __ATOMIC_RELAXED);
 }

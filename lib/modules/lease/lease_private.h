@@ -154,6 +154,7 @@ struct sl_copies {
     uint64_t waiting_ns, rivalry_ns;
     uint64_t frozen_offset;
     uint64_t barrier; /* the table's version when a planned handover began */
+    uint8_t takeover; /* enum sl_takeover, of the latest term */
     bool is_ready;    /* see sl_ownership_has_copy(); read by any thread */
 };
 
@@ -518,6 +519,8 @@ enum sl_precedence { SL_PRECEDENCE_OWN, SL_PRECEDENCE_EQUAL, SL_PRECEDENCE_RIVAL
 /* Decide between two owners by which has had more to do with clients. */
 enum sl_precedence sl_copies_compare_rival(const struct sl_engine *e, const struct sl_group *group,
                                            uint64_t rival_id);
+/* Return true if this owner, which lacks a majority, must stop for a standby's copy. */
+bool sl_copies_is_superseded(const struct sl_engine *e, const struct sl_group *group);
 bool sl_copies_delay_leave(const struct sl_engine *e);
 
 /* address_probe.c */
