@@ -193,7 +193,7 @@ bool sl_copies_is_superseded(const struct sl_engine *e, const struct sl_group *g
 {
     const struct sl_copies *copies = group->copies;
     if (copies == NULL || group->report.reason == SL_OWNER_MAJORITY || copies->rivalry_ns != 0 ||
-        copies->takeover == SL_TAKEOVER_INFERIOR)
+        copies->is_inferior)
         return false;
     const struct sl_copy_report own = own_report(copies);
     for (uint32_t i = 0; i < group->config->candidate_count; i++) {
@@ -300,7 +300,7 @@ void sl_copies_begin_term(struct sl_engine *e, struct sl_group *group)
     enum sl_takeover takeover = has_all_reports ? SL_TAKEOVER_BEST : SL_TAKEOVER_BEST_KNOWN;
     if (find_better_copy(e, group) != 0)
         takeover = SL_TAKEOVER_INFERIOR;
-    group->copies->takeover = takeover;
+    group->copies->is_inferior = takeover == SL_TAKEOVER_INFERIOR;
     sl_table_open(e, group->copies->table, takeover);
     __atomic_store_n(&group->copies->is_ready, true, __ATOMIC_RELAXED);
 }

@@ -154,7 +154,7 @@ struct sl_copies {
     uint64_t waiting_ns, rivalry_ns;
     uint64_t frozen_offset;
     uint64_t barrier; /* the table's version when a planned handover began */
-    uint8_t takeover; /* enum sl_takeover, of the latest term */
+    bool is_inferior; /* the latest term began without a better copy that was in sight */
     bool is_ready;    /* see sl_ownership_has_copy(); read by any thread */
 };
 
