@@ -8,7 +8,8 @@ from time import monotonic
 LASTING_NAMES = 150  # keys that are overwritten and deleted again and again
 SESSIONS = 140  # keys that are written once, and deleted oldest first
 BURST = 600
-HOUR_MS = 3600000
+# Clocks can be two hours apart, and a node drops a signed key that seems older than twice its TTL.
+LONG_TTL_MS = 2 * 3600000
 
 # The value None deletes the key. Every other value is unique. The time is just before the write.
 Write = collections.namedtuple("Write", "time key value ttl_ms")
@@ -57,7 +58,7 @@ class Workload:
                     yield Write(time, sessions.popleft(), None, 0)
             else:
                 key = f"k{int(LASTING_NAMES * self.random.random() ** 2)}"
-                yield self.random.choices([Write(time, key, value, 0), Write(time, key, None, 0), Write(time, key, value, HOUR_MS),
+                yield self.random.choices([Write(time, key, value, 0), Write(time, key, None, 0), Write(time, key, value, LONG_TTL_MS),
                                            Write(time, key, f"t{value}", self.random.randint(200, 2500))], [9, 5, 3, 3])[0]
 
     def write(self, writer, count):
