@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/datapath/checker.h"
 
+#include <poll.h>
+#include <sys/eventfd.h>
 #include <time.h>
 #include <urcu/urcu-qsbr.h>
 
@@ -12,11 +14,14 @@ static bool must_stop(const struct sl_checker *checker)
 }
 
 /* Go RCU-offline while sleeping, so that this thread does not delay grace periods. */
-static void sleep_rcu_offline(void)
+static void sleep_rcu_offline(struct sl_checker *checker)
 {
-    struct timespec t = {0, SL_CHECKER_SLEEP_NS};
+    const struct timespec t = {0, SL_CHECKER_SLEEP_NS};
+    struct pollfd bell = {.fd = checker->bell.fd != 0 ? checker->bell.fd : -1, .events = POLLIN};
+    eventfd_t wakeup_count;
     urcu_qsbr_thread_offline();
-    nanosleep(&t, NULL);
+    if (ppoll(&bell, 1, &t, NULL) > 0 && eventfd_read(bell.fd, &wakeup_count) == 0)
+        sl_wake_arm(&checker->bell.wake);
     urcu_qsbr_thread_online();
 }
 
@@ -31,7 +36,7 @@ static void return_input_to_engine(struct sl_checker *checker, struct sl_input *
             sl_handoff_free_input(checker->handoff, input);
             return;
         }
-        sleep_rcu_offline();
+        sleep_rcu_offline(checker);
     }
     sl_wake_signal(checker->wake_engine);
 }
@@ -43,7 +48,7 @@ static int checker_loop(void *argument)
         struct sl_input *input = sl_handoff_dequeue_for_verification(checker->handoff);
         bool has_worked = sl_pairing_derive_next(&checker->pairing, input == NULL);
         if (input == NULL && !has_worked)
-            sleep_rcu_offline();
+            sleep_rcu_offline(checker);
         urcu_qsbr_quiescent_state();
         if (input == NULL)
             continue;

@@ -11,6 +11,7 @@
 #include <stdbool.h>
 
 #include "dataplane/datapath/handoff.h"
+#include "dataplane/datapath/idle.h"
 #include "lib/base/guard.h"
 #include "lib/crypto/sign/check.h"
 #include "lib/crypto/sign/pairing.h"
@@ -25,6 +26,7 @@ struct sl_checker {
     struct sl_pairing pairing;
     struct sl_handoff *handoff;
     struct sl_wake *wake_engine; /* signals a checked input; NULL if the engine polls */
+    struct sl_idle_wakeup bell;  /* ends a sleep early, if it is open */
     struct sl_guard *guard;      /* if NULL, a failed assertion aborts the process */
     pthread_t thread;
     bool is_running; /* accessed only by the control thread */

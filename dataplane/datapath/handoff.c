@@ -203,6 +203,7 @@ void sl_handoff_enqueue_for_verification(struct sl_handoff *h, const struct sl_i
     memcpy(copy, input, sizeof(*input) + input->records_bytes);
     if (rte_ring_enqueue(h->unchecked, copy) == 0) {
         (*bucket)++;
+        sl_wake_signal(h->wake_checker);
         return;
     }
     sl_counter_add(&counters->drops[SL_DROP_VERIFY_QUEUE_FULL], 1);

@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "lib/host/counters.h"
+#include "lib/host/wake.h"
 #include "lib/modules/bfd/filter.h"
 #include "lib/wire/input.h"
 #include "ports/modules/bfd/bfd.h"
@@ -34,7 +35,8 @@ struct sl_handoff {
     struct rte_ring *packets;
     struct rte_ring *bfd;                   /* struct sl_net_bfd_rx elements, or NULL without BFD */
     const struct sl_bfd_filter *bfd_filter; /* constant while workers run */
-    struct rte_ring *unchecked; /* inputs for the signature checker, or NULL without one */
+    struct rte_ring *unchecked;   /* inputs for the signature checker, or NULL without one */
+    struct sl_wake *wake_checker; /* NULL if the engine core must not make system calls */
     /*
      * Packets of known BFD sessions dropped because the ring was full. All workers write this, so
      * it does not share a cache line with the read-only pointers above.

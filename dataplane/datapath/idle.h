@@ -34,7 +34,7 @@ __BEGIN_DECLS
  */
 #define SL_IDLE_WAIT_LONG_NS 250000000
 
-/* An eventfd with which other threads wake a worker that is blocked waiting for packets. */
+/* An eventfd with which other threads wake a thread that is blocked waiting for work. */
 struct sl_idle_wakeup {
     struct sl_wake wake;
     int fd;         /* 0 if not open */

@@ -438,6 +438,15 @@ static int init_engine_wakeup(struct sl_runtime *r, const struct sl_runtime_conf
     return rc;
 }
 
+/* Only an engine core that may sleep can afford the system call that wakes the checker. */
+static int init_checker_wakeup(struct sl_runtime *r, const struct sl_runtime_config *c)
+{
+    if (c->first_lcore == LCORE_ID_ANY || c->busy || !needs_signature_checker(c->config))
+        return 0;
+    r->handoff.wake_checker = &r->checker.bell.wake;
+    return sl_idle_wakeup_open(&r->checker.bell);
+}
+
 static int create_handoff(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     /*
@@ -494,6 +503,8 @@ static int create_runtime_components(struct sl_runtime *r, const struct sl_runti
     init_engine_loop(r);
     init_local_fault_detection(r, c);
     rc = init_engine_wakeup(r, c);
+    if (rc == 0)
+        rc = init_checker_wakeup(r, c);
     for (unsigned i = 0; i < c->workers && rc == 0; i++) {
         init_worker(r, i, c);
         if (c->sealing != NULL)
@@ -572,6 +583,8 @@ void sl_runtime_close(struct sl_runtime *r)
         rte_free(r->arena);
     if (r->bell.fd != 0)
         close(r->bell.fd);
+    if (r->checker.bell.fd != 0)
+        close(r->checker.bell.fd);
     rte_free(r->feed);
     memset(r, 0, sizeof(*r));
 }

@@ -115,6 +115,22 @@ TEST_F(SignatureChecker, CheckedInputWakesTheEngine)
     EXPECT_EQ(wakeups, 1u);
 }
 
+TEST_F(SignatureChecker, QueuedInputWakesTheCheckerEachTime)
+{
+    ASSERT_EQ(sl_idle_wakeup_open(&checker.bell), 0);
+    handoff.wake_checker = &checker.bell.wake;
+    for (uint32_t i = 0; i < 2; i++) {
+        enqueue(i, 1);
+        ASSERT_FALSE(checker.bell.wake.armed);
+        ASSERT_EQ(sl_checker_start(&checker), 0);
+        dequeue();
+        while (!__atomic_load_n(&checker.bell.wake.armed, __ATOMIC_ACQUIRE))
+            sched_yield();
+        sl_checker_stop(&checker);
+    }
+    close(checker.bell.fd);
+}
+
 TEST_F(SignatureChecker, QueueOverflowIsCounted)
 {
     for (uint32_t i = 0; i < RING_SIZE + 3; i++)
