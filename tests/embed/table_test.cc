@@ -408,6 +408,34 @@ TEST_F(Table, IdleOwnerWithoutMajorityYieldsToCopyOfOwnerThatHasDied)
     }
 }
 
+TEST_F(Table, OwnerStopsOnlyOnceForCopyThatItCannotFetch)
+{
+    for (Member *member : all) {
+        member->group.candidates[member->group.candidate_count++] = {"c", 1};
+        member->group.quorum = SL_QUORUM_OPTIONAL;
+    }
+    /* With a slow clock, even the second takeover of d seems older than the copy. */
+    d.options.unix_time_ns -= 60000 * MS;
+    Form();
+    Isolate(d);
+    ASSERT_TRUE(network.Until([&] { return d.Serves() && e.Serves(); }));
+    Fill(e, 0, 100);
+    Sync(e);
+    network.Run(100);
+    for (Member *member : {&a, &b, &e})
+        member->Kill();
+    ASSERT_EQ(sl_owner_set_blocker(c.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, true), 0);
+    network.filter = [](const sl_endpoint &, const std::vector<uint8_t> &frame) {
+        return frame[SL_HEADER_TYPE_AT] != SL_FRAME_LOG;
+    };
+    network.blocked_links.clear();
+    ASSERT_TRUE(network.Until([&] { return !d.Serves(); }));
+    ASSERT_TRUE(network.Until([&] { return d.Serves(); }));
+    const uint32_t term = sl_table_term(d.node, 0);
+    network.Run(10000);
+    EXPECT_EQ(sl_table_term(d.node, 0), term);
+}
+
 TEST_F(Table, OwnerDoesNotStopForFormerOwnerThatIsCatchingUp)
 {
     FormPair();
