@@ -33,7 +33,8 @@ struct member {
     /*
      * The member's rate limiters, which are copied into the shared fast-path state for each frame.
      */
-    struct sl_meter meter, unvalidated_syncs;
+    struct sl_meter meter, excess, unvalidated_syncs;
+    struct sl_cpu_budget comparisons, unvalidated_comparisons;
     bool has_validated; /* the real node has sent an ACK to this member */
 };
 
@@ -275,13 +276,19 @@ static void run_fast_path(struct emulator *emu, uint32_t member, uint8_t *frame,
      */
     io.from.ip[15] ^= !m->has_validated;
     emu->lane.meter = m->meter;
+    emu->lane.excess = m->excess;
     emu->lane.unvalidated_syncs = m->unvalidated_syncs;
+    emu->lane.comparisons = m->comparisons;
+    emu->lane.unvalidated_comparisons = m->unvalidated_comparisons;
     sl_sender_quota_bucket(&emu->lane.shares, sl_be64_load(frame + SL_HEADER_SENDER_AT))->bytes = 0;
     if (sl_fast_process_frame(&fast, &emu->lane, emu->now_ns, &io, (void *)input) ==
         SL_VERDICT_REPLY)
         send_from_member(emu, member, frame, io.length_bytes);
     m->meter = emu->lane.meter;
+    m->excess = emu->lane.excess;
     m->unvalidated_syncs = emu->lane.unvalidated_syncs;
+    m->comparisons = emu->lane.comparisons;
+    m->unvalidated_comparisons = emu->lane.unvalidated_comparisons;
     if (io.to_engine)
         merge_alive_records(emu, (void *)input);
 }
