@@ -301,8 +301,8 @@ static void report_lost_keys(const struct snapshot *snapshot, const struct sl_no
         watch->recently_diverged_keys += status->diverged_keys - watch->diverged_keys;
         watch->diverged_ns = snapshot->alarms->now_ns;
         sl_alarms_raise(snapshot->alarms, SL_ALARM_TABLE_KEYS_LOST, name, LOSS_NS,
-                        "expect those sessions to fail; they were written by an owner that was cut "
-                        "off or that stalled, so check the network and the load",
+                        "expect those sessions to fail; the new owner was cut off from their "
+                        "writer, or one of them stalled, so check the network and the load",
                         "this node dropped or rolled back %" PRIu64
                         " keys of table '%s' to follow its new owner",
                         watch->recently_diverged_keys, name);
