@@ -132,7 +132,9 @@ def replication():
     for load in run["loads"]:
         latency = ", ".join(f"{name} {load['latency_ns'][name] / 1e3:,.0f} us" for name in ("p50", "p99"))
         print(f"    {limits}, {load['load']} load: {load['delivered_per_s']:,.0f} updates/s delivered; {latency}")
-    if not run["default_limits"]:
+    if run["default_limits"]:
+        print("    published, default limits, over UDP:", published(r"\| UDP, default limits \| (\S+)"), "updates/s")
+    else:
         print("    published, no limits, peak load:", published(r"\| Starling, memif \| (\S+)"), "updates/s")
 
 

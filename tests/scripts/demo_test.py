@@ -54,7 +54,7 @@ class Demo(unittest.TestCase):
     def test_unprivileged_user_gets_loopback_demo_and_working_suggestions(self):
         output = self.output_of("scripts/demo", AS_USER)
         self.assertRegex(output, r"(?s)requires root.*loopback UDP.*profile = fast.*SIGKILL.*rejoined.*gracefully.*Mpps.*updates/s")
-        self.assertRegex(output, r"(?s)default limits.*this run: .*published: .*hugepages.*with 1000 of 1000 sessions")
+        self.assertRegex(output, r"(?s)default limits.*published, default limits.*this run: .*published: .*hugepages.*with 1000 of 1000 sessions")
         self.assertNotIn("build output", output)
         self.assertEqual(len(re.findall(r"^NAME +STATUS", output, re.M)), 1, output)
         interactive, *others = output.partition("Try next:\n")[2].splitlines()
