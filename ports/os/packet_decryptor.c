@@ -105,7 +105,7 @@ int sl_packet_decryptor_init(struct sl_packet_decryptor *decryptor, const char *
     void *memory = aligned_alloc(64, bytes);
     if (memory == NULL)
         return sl_errorf(ENOMEM, errbuf, SL_KEY_FILE_ERRBUF_SIZE,
-                         "out of memory while loading the encryption keys");
+                         "out of memory while loading the cluster keys");
     *decryptor = (struct sl_packet_decryptor){.key_file = key_file};
     sl_seal_reader_init(&decryptor->reader, memory);
     int error = sl_key_file_load(key_file, NULL, &decryptor->reader.ring, errbuf);

@@ -29,7 +29,7 @@ struct sl_reporter {
     uint64_t log_lost; /* dropped log lines as of the last counter poll */
     struct sl_drop_watch drops;
     uint32_t throttled_polls; /* consecutive polls in which key updates were throttled */
-    uint16_t key_id;          /* ID of the active encryption key, or 0 */
+    uint16_t key_id;          /* ID of the active cluster key, or 0 */
     bool all_peers_dead;      /* all other members are dead in this node's view */
     bool has_no_peers;        /* the view has no other live member */
     bool lacks_signature;     /* other members have a signature or certificate, unlike this node */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * `starling keygen` and `starling keyring`: manage encryption keys. Without an action, `keyring`
+ * `starling keygen` and `starling keyring`: manage cluster keys. Without an action, `keyring`
  * queries the daemon for the keys of all members. The actions only edit a key file.
  */
 #include <errno.h>
@@ -79,7 +79,7 @@ const struct sl_cli_command sl_cli_keygen = {
     .name = "keygen",
     .group = SL_CLI_GROUP_SECURITY,
     .arguments = "[FILE]",
-    .summary = "Generate a cluster encryption key",
+    .summary = "Generate a cluster key",
     .help = "FILE defaults to the key file of --config, or " SL_KEY_FILE ".\n"
             "\n"
             "Options:\n"
@@ -312,7 +312,7 @@ const struct sl_cli_command sl_cli_keyring = {
     .name = "keyring",
     .group = SL_CLI_GROUP_SECURITY,
     .arguments = "[ACTION]",
-    .summary = "Check or rotate the cluster's encryption keys",
+    .summary = "Check or rotate the cluster keys",
     .help = "Without an action, the command succeeds if all members respond and have the same\n"
             "keys as this node. It is then safe to continue a key rotation. The actions below\n"
             "only edit a key file and do not contact the daemon.\n\n"
