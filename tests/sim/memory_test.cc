@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "lib/host/arena.h"
 #include "lib/host/profile.h"
 #include "tests/sim/scenario_run.h"
 
@@ -25,8 +26,8 @@ size_t resident_bytes(uint8_t *start, size_t bytes)
 
 TEST(SimMemory, NodeSizedForLargestScenarioFitsMemoryBudget)
 {
-    if ((size_t)getpagesize() != kPageBytes)
-        GTEST_SKIP() << "the budget assumes 4 KiB pages";
+    if ((size_t)getpagesize() != kPageBytes || SL_ARENA_RED_ZONE_BYTES != 0)
+        GTEST_SKIP() << "the budget assumes 4 KiB pages, and no red zones";
     // The settings of long/revoked_partition_10000, and enough keys to touch the whole hash table.
     ScenarioRun run("nodes 20\nprofile wan\nset max_members 10000\nset table_load_percent 85\n"
                     "set max_policy_records 64\nset max_rumors 512\nset max_suspicions 64\nset "
