@@ -435,9 +435,10 @@ void sl_bfd_speaker_input(struct sl_bfd_speaker *speaker, const struct sl_net_bf
                    "the BFD drop counters must match enum sl_bfd_drop");
     advance_time(speaker, now_ns);
     enum sl_bfd_drop drop = receive_packet(speaker, rx);
-    if (drop != SL_BFD_ACCEPTED)
-        sl_counter_add(
-            &speaker->host->counters->drops[SL_DROP_BFD_VERSION + drop - SL_BFD_DROP_VERSION], 1);
+    if (drop == SL_BFD_ACCEPTED)
+        return;
+    const unsigned offset = drop - SL_BFD_DROP_VERSION;
+    sl_counter_add(&speaker->host->counters->drops[SL_DROP_BFD_VERSION + offset], 1);
 }
 
 static bool run_timers(struct sl_bfd_speaker *speaker, bool is_behind)
