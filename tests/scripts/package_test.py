@@ -189,7 +189,8 @@ class Package(unittest.TestCase):
 
     def test_invalid_address_changes_nothing(self):
         self.commit_files_with_addresses("7.0.0")
-        for mistake in ({"GO_MODULE": "first.org/starling"}, {"IMAGE": "first.org/starling:1"}, {"WEBSITE": "first.org"}):
+        for mistake in ({"GO_MODULE": "first.org/starling"}, {"IMAGE": "first.org/starling:1"}, {"WEBSITE": "first.org"},
+                        {"GO_MODULE": "first.org/../ports/bindings/go"}, {"IMAGE": "first.org/.."}):
             with self.assertRaises(subprocess.CalledProcessError):
                 self.set_addresses(addresses_at("first.org") | mistake)
             self.assertEqual("", self.output("git", "status", "--porcelain"))
