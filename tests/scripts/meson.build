@@ -25,7 +25,7 @@ foreach name, unit : {'service': service, 'web-service': web_service, 'bind-serv
   test(name, find_program('python3'), args: [files('service_test.py'), unit], suite: 'scripts')
 endforeach
 test('starling-demo', find_program('python3'), args: [files('starling_demo_test.py'), starling_demo, starlingd, starling_cli, starling_web],
-  suite: 'scripts', timeout: 180)
+  suite: 'scripts', timeout: 180, priority: 1)
 test('demo', find_program('python3'), args: [files('demo_test.py'), meson.project_build_root()],
   depends: [starlingd, starling_cli, starling_web, starling_bench], suite: 'tools', timeout: 300, is_parallel: false)
 test('bind', find_program('python3'), args: files('bind_test.py'), suite: 'scripts')
