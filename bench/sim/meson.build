@@ -40,6 +40,7 @@ sim_sources = files(
   'report/report.c',
   'swarm/swarm.c',
   'swarm/swarm_generate.c',
+  'swarm/swarm_load.c',
   'swarm/swarm_operations.c',
   'swarm/swarm_write.c',
   'truth/availability.c',

@@ -97,6 +97,37 @@ TEST_F(Network, DelayIsHalfRttPlusJitter)
     EXPECT_GT(max, 23900000u);
 }
 
+TEST_F(Network, HostsOfTwoZonesShareOneQueueInEachDirection)
+{
+    sim_action link = {};
+    link.verb = SIM_LINK;
+    link.b.kind = SIM_PICK_RANGES;
+    link.number = 1000000;
+    link.duration_ns = 50000000;
+    sim_network_apply_action(&network, &link, nodes_in_zone(0).data(), nodes_in_zone(2).data(), 0);
+    const uint32_t bytes = 1000 - SIM_IP_UDP_BYTES; // which take 1 ms
+    for (uint32_t i = 0; i <= 50; i++)
+        ASSERT_EQ(plan_delivery(0, 2, bytes, 0, i % 2).delay_ns[0] / 1000000, i + 1);
+    EXPECT_EQ(plan_delivery(0, 2, bytes).copies, 0u);
+    EXPECT_EQ(plan_delivery(2, 0, bytes).delay_ns[0] / 1000000, 1u);
+    EXPECT_EQ(plan_delivery(0, 0, bytes).delay_ns[0] / 1000000, 0u);
+    EXPECT_EQ(plan_delivery(0, 2, bytes, 41000000).delay_ns[0] / 1000000, 11u);
+}
+
+TEST_F(Network, HostLinkLimitsWhatTheHostSendsAndReceives)
+{
+    apply_node_fault(SIM_LINK, 0, {1, 0, 0, 0, 0, 0}, nodes_in_zone(kAny), false, 0, 1000000);
+    uint32_t sent = 0, received = 0, others = 0;
+    for (uint32_t i = 0; i < 100; i++) {
+        sent += is_delivered(0, 1 + i % 5, 1000 - SIM_IP_UDP_BYTES);
+        received += is_delivered(1 + i % 5, 0, 1000 - SIM_IP_UDP_BYTES);
+        others += is_delivered(1, 2, 1000 - SIM_IP_UDP_BYTES);
+    }
+    EXPECT_EQ(sent, 13u); // the shortest queue, and the packet on the wire
+    EXPECT_EQ(received, 13u);
+    EXPECT_EQ(others, 100u);
+}
+
 TEST_F(Network, LossMatchesConfiguredRate)
 {
     apply_zone_fault(SIM_LOSS, 200000);

@@ -51,4 +51,41 @@ TEST(Rate, ThroughputScalesWithBandwidthLimit)
     }
 }
 
+const std::string kSteadyLoad = "zone a 2\nzone b 2\nrtt a b 20ms\nstart formed\nrun 14s\n"
+                                "at 0s every 10ms set n1 k*1000\n";
+
+TEST(Rate, RecoveryIsMeasuredFromTheEndOfTheLastFault)
+{
+    const auto recovery_ns = [](const std::string &faults) {
+        return ScenarioRun(kSteadyLoad + faults, 1).metric(SIM_METRIC_state_recovery);
+    };
+    EXPECT_EQ(recovery_ns(""), 0u);
+    EXPECT_EQ(recovery_ns("at 4s rtt a b 30ms\n"), 0u);
+    EXPECT_EQ(recovery_ns("at 4s rtt a b 60ms\n"), SIM_NEVER);
+    // The burst takes 2 s on this link.
+    const uint64_t drained_ns =
+        recovery_ns("link 200KB a b\nat 4s set n2 burst*400 of 1000 bytes 400 times\n");
+    EXPECT_GE(drained_ns, 2 * SL_SECOND_NS);
+    EXPECT_LE(drained_ns, 8 * SL_SECOND_NS);
+}
+
+TEST(Rate, ZoneCopiesCountOnlyBytesBetweenZones)
+{
+    ScenarioRun run("zone a 4\nzone b 4\nstart formed\nrun 2s\n"
+                    "at 1s set n1 k*100 of 600 bytes 100 times\n",
+                    1);
+    EXPECT_GT(run.metric(SIM_METRIC_state_zone_copies), 1000000u);
+    EXPECT_LT(run.metric(SIM_METRIC_state_zone_copies), 1300000u);
+}
+
+TEST(Rate, EachNodeHasItsOwnLimit)
+{
+    const std::string text = "nodes 2\nset state_bandwidth_limit 50KB\nstart formed\nrun 5s\n"
+                             "at 1s set n1 k*100 of 1000 bytes 100 times\n";
+    ScenarioRun slow(text, 1), fast(text + "set state_bandwidth_limit 1MB for n1-n2\n", 1);
+    EXPECT_GT(slow.metric(SIM_METRIC_state_age_max), SL_SECOND_NS);
+    EXPECT_LT(fast.metric(SIM_METRIC_state_age_max), SL_SECOND_NS / 4);
+    EXPECT_EQ(fast.metric(SIM_METRIC_violations), 0u);
+}
+
 } // namespace

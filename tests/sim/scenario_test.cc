@@ -282,7 +282,7 @@ TEST_F(Scenario, ErrorsGiveLineTokenAndExpectedInput)
         "reorder, replay, corrupt, key, rewind, freeze, unhealthy, healthy, handover, "
         "propose_voters, block, unblock, "
         "unplug, plug, flows, edit, fail_check, drain, maintain, misadvertise, "
-        "disconnect, lose_gateway, stop_service, firewall, kill, stall, expect or a topology "
+        "disconnect, lose_gateway, stop_service, firewall, kill, stall, link, expect or a topology "
         "line");
     EXPECT_EQ(parse_error("nodes 3\npartition mars"),
               "f:2: invalid node selector 'mars'; expected nodes: n7, n3-n10, n1,n5-n9, zone NAME, "
@@ -366,8 +366,8 @@ TEST_F(Scenario, ValidatesPerNodeSettings)
         parse_error("nodes 9\nstart formed\nset max_pause 1s for n3\nset dead_retention 400s\n"
                     "set gossip_fanout 99 for n4\n"),
         "f:5: set gossip_fanout 99: gossip_fanout is 99, must be between 1 and 16");
-    EXPECT_EQ(parse_error("nodes 9\nset bandwidth_limit 9KB for n1"),
-              "f:2: bandwidth_limit must be the same on all nodes; remove the 'for' clause");
+    EXPECT_EQ(parse_error("nodes 9\nset max_rumors 99 for n1"),
+              "f:2: max_rumors must be the same on all nodes; remove the 'for' clause");
     EXPECT_EQ(parse_error("set probe_tries 2 for n1\nnodes 9"),
               "f:1: 'for' must come after a 'nodes' or 'zone' statement");
 }

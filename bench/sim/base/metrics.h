@@ -67,6 +67,8 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(state_estimate_p50, NS, "write propagation time as estimated by the nodes")               \
     X(state_estimate_p99, NS, "write propagation time as estimated by the nodes")               \
     X(state_copies, SHARE, "kv bytes received, relative to the bytes of new records")           \
+    X(state_zone_copies, SHARE, "kv bytes that enter a zone, relative to the bytes written")    \
+    X(state_recovery, NS, "time from the last fault until writes are as fast as before")        \
     X(state_busiest, SHARE, "kv bytes sent by the busiest node, relative to the mean")          \
     X(state_sent, COUNT, "kv and user event packets sent")                                      \
     X(state_bytes_mean, BYTES, "kv and user event bytes per node and second")                   \

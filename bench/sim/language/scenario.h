@@ -96,6 +96,7 @@ enum sim_verb {
     SIM_UNPLUG,
     SIM_PLUG,
     SIM_FLOWS,
+    SIM_LINK,
 };
 
 /* Return true if the action stops a node abruptly, with or without its host. */
@@ -132,13 +133,14 @@ struct sim_action {
     struct sim_selector a, b;
     /*
      * How long the action lasts. For `clock` and `restore` it is the offset, for `set` the TTL (0
-     * for none), and for `rtt` and `delay` the one-way delay.
+     * for none), for `rtt` and `delay` the one-way delay, and for `link` the length of the queue.
      */
     uint64_t duration_ns;
     uint64_t jitter_ns; /* used by `rtt` and `delay` */
     /*
      * Argument that depends on the verb:
      * - ring, mtu: the size in packets or bytes
+     * - link: the rate in bytes per second
      * - set: the value length, or the maximum numeric value
      * - pick, key: the index of the name or key
      * - block, unblock, plug, unplug: the plane

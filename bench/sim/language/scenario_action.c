@@ -76,6 +76,22 @@ static bool parse_mtu(struct sim_parser *parser, struct sim_scenario *scenario,
            parse_heal(parser, scenario, action);
 }
 
+#define LINK_QUEUE_NS (50 * SL_MILLISECOND_NS)
+
+static bool parse_link(struct sim_parser *parser, struct sim_scenario *scenario,
+                       struct sim_action *action)
+{
+    uint64_t rate;
+    action->duration_ns = LINK_QUEUE_NS;
+    if (!sim_parse_size(parser, &rate) ||
+        (sim_accept_keyword(parser, "queue") && !sim_parse_duration(parser, &action->duration_ns)))
+        return false;
+    if (rate > UINT32_MAX)
+        return sim_parse_error(parser, "the rate is too high, expected at most 4000MB, or 0");
+    action->number = (uint32_t)rate;
+    return sim_parse_fault_sides(parser, scenario, action);
+}
+
 /* ---- faults of one plane ---- */
 
 static bool parse_plane(struct sim_parser *parser, const struct sim_scenario *scenario,
@@ -398,14 +414,14 @@ static bool parse_store_rollback(struct sim_parser *parser, struct sim_scenario 
 
 #define DRIFT_MAX 100000u /* maximum clock drift, in ppm */
 
-#define VERBS                                                                                   \
-    "at, crash, restart, pause, leave, remove, join, update, move, clock, drift, clog, "        \
-    "starve, ring, attack, set, delete, event, revoke, allow, "                                 \
-    "outage, restore, forge, pick, partition, heal, loss, burst, mtu, rtt, delay, duplicate, "  \
-    "reorder, replay, corrupt, key, rewind, freeze, unhealthy, healthy, handover, "             \
-    "propose_voters, block, unblock, unplug, plug, flows, edit, fail_check, drain, maintain, "  \
-    "misadvertise, disconnect, lose_gateway, stop_service, firewall, kill, stall, expect or a " \
-    "topology line"
+#define VERBS                                                                                  \
+    "at, crash, restart, pause, leave, remove, join, update, move, clock, drift, clog, "       \
+    "starve, ring, attack, set, delete, event, revoke, allow, "                                \
+    "outage, restore, forge, pick, partition, heal, loss, burst, mtu, rtt, delay, duplicate, " \
+    "reorder, replay, corrupt, key, rewind, freeze, unhealthy, healthy, handover, "            \
+    "propose_voters, block, unblock, unplug, plug, flows, edit, fail_check, drain, maintain, " \
+    "misadvertise, disconnect, lose_gateway, stop_service, firewall, kill, stall, link, "      \
+    "expect or a topology line"
 
 typedef bool (*parse_fn)(struct sim_parser *parser, struct sim_scenario *scenario,
                          struct sim_action *action);
@@ -642,6 +658,7 @@ static const struct {
     {"unplug", SIM_UNPLUG, parse_link_state_action},
     {"plug", SIM_PLUG, parse_link_state_action},
     {"flows", SIM_FLOWS, parse_loss},
+    {"link", SIM_LINK, parse_link},
 };
 
 bool sim_action_can_be_staggered(enum sim_verb verb)

@@ -178,8 +178,17 @@ static bool parse_policies_equal(struct sim_parser *parser, struct sim_expect *e
            sim_require_keyword(parser, "within") && sim_parse_duration(parser, &expect->within_ns);
 }
 
+/* Unlike a probability, a ratio can exceed 100%. */
 static bool parse_percentage(struct sim_parser *parser, uint64_t *value)
 {
+    const char *rest;
+    if (!sim_parser_at_line_end(parser) &&
+        sim_parse_digits(parser->words[parser->next], value, &rest) && strcmp(rest, "%") == 0 &&
+        *value <= UINT32_MAX) {
+        *value *= SIM_MILLION / 100;
+        parser->next++;
+        return true;
+    }
     uint32_t millionths = 0;
     bool ok = sim_parse_percentage(parser, &millionths);
     *value = millionths;

@@ -90,16 +90,15 @@ static bool reject_duplicate_setting(struct sim_parser *parser, const struct sim
 }
 
 /*
- * Return true if the option may differ between nodes. The memory layout and the invariants require
- * equal table sizes and bandwidth limits on all nodes.
+ * Return true if the option may differ between nodes. The memory layout requires equal table
+ * sizes on all nodes.
  */
 static bool is_per_node_option(const char *key)
 {
     static const char *const same[] = {
-        "max_members",     "table_load_percent",   "member_record_bytes",  "max_rumors",
-        "max_suspicions",  "max_udp_payload",      "max_events",           "max_policy_records",
-        "kv_max_keys",     "kv_max_member_keys",   "kv_max_bytes",         "kv_max_member_bytes",
-        "bandwidth_limit", "join_bandwidth_limit", "seed_bandwidth_limit", "state_bandwidth_limit"};
+        "max_members",    "table_load_percent", "member_record_bytes", "max_rumors",
+        "max_suspicions", "max_udp_payload",    "max_events",          "max_policy_records",
+        "kv_max_keys",    "kv_max_member_keys", "kv_max_bytes",        "kv_max_member_bytes"};
     for (size_t i = 0; i < SL_COUNT_OF(same); i++) {
         if (strcmp(key, same[i]) == 0)
             return false;

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/host/macros.h"
+
 /* ---- segments: sets of nodes with identical network conditions ---- */
 
 bool sim_segments_create(struct sim_segments *segments, const uint32_t *zone_of_node,
@@ -179,6 +181,71 @@ void sim_segments_merge(struct sim_segments *segments)
     }
 }
 
+/* ---- links of limited rate ---- */
+
+/* Even a slow link buffers this many bytes, which is eight full packets. */
+#define QUEUE_BYTES_MIN 12000
+
+static void set_link(struct sim_link *link, const struct sim_action *action)
+{
+    link->rate = action->number;
+    if (link->rate != 0)
+        link->queue_ns = SL_MAX(action->duration_ns, QUEUE_BYTES_MIN * SL_SECOND_NS / link->rate);
+}
+
+/* With one side, the action sets the links of its hosts, and with two, those between their zones.
+ */
+static void update_links(struct sim_network *network, const struct sim_action *action,
+                         const uint8_t *set_a, const uint8_t *set_b)
+{
+    const struct sim_segments *segments = &network->segments;
+    for (uint32_t a = 0; a < segments->node_count; a++) {
+        if (set_a[a] != 0 && action->b.kind == SIM_PICK_ALL) {
+            set_link(&network->host_links[a].tx, action);
+            if (!action->one_way)
+                set_link(&network->host_links[a].rx, action);
+            continue;
+        }
+        for (uint32_t b = 0; set_a[a] != 0 && b < segments->node_count; b++) {
+            const uint32_t from = sim_segments_zone_of(segments, a),
+                           to = sim_segments_zone_of(segments, b);
+            if (set_b[b] == 0 || from == to)
+                continue;
+            set_link(&network->zone_links[from][to], action);
+            if (!action->one_way)
+                set_link(&network->zone_links[to][from], action);
+        }
+    }
+}
+
+/*
+ * Queue a packet on the links of its path, and return how long the slowest one delays it, or
+ * UINT64_MAX if a queue is full. It enters all queues at once, so that one that waits for its
+ * host's link does not hold up other hosts' packets on the next.
+ */
+static uint64_t enqueue_packet(struct sim_network *network, const struct sim_packet_info *info)
+{
+    const struct sim_segments *segments = &network->segments;
+    struct sim_link *const links[] = {
+        &network->host_links[info->from].tx,
+        &network->zone_links[sim_segments_zone_of(segments, info->from)]
+                            [sim_segments_zone_of(segments, info->to)],
+        &network->host_links[info->to].rx,
+    };
+    uint64_t delay_ns = 0;
+    for (size_t i = 0; i < SL_COUNT_OF(links); i++) {
+        struct sim_link *link = links[i];
+        if (link->rate == 0)
+            continue;
+        if (link->idle_ns > info->now_ns + link->queue_ns)
+            return UINT64_MAX;
+        link->idle_ns = SL_MAX(link->idle_ns, info->now_ns) +
+                        (info->length_bytes + SIM_IP_UDP_BYTES) * SL_SECOND_NS / link->rate;
+        delay_ns = SL_MAX(delay_ns, link->idle_ns - info->now_ns);
+    }
+    return delay_ns;
+}
+
 /* ---- packet delivery and network actions ---- */
 
 int sim_network_create(struct sim_network *network, const struct sim_scenario *scenario,
@@ -189,7 +256,10 @@ int sim_network_create(struct sim_network *network, const struct sim_scenario *s
     memset(network, 0, sizeof(*network));
     network->prng.state = seed;
     network->burst_salt = sl_prng_next(&network->prng);
-    bool made = zones != NULL && a != NULL && b != NULL;
+    network->host_links = calloc(scenario->node_count, sizeof(*network->host_links));
+    network->zone_links = calloc(SIM_ZONES_MAX, sizeof(*network->zone_links));
+    bool made = zones != NULL && a != NULL && b != NULL && network->host_links != NULL &&
+                network->zone_links != NULL;
     for (uint32_t zone = 0; made && zone < scenario->zone_count; zone++) {
         for (uint32_t i = 0; i < scenario->zones[zone].count; i++)
             zones[scenario->zones[zone].first + i] = zone;
@@ -212,6 +282,8 @@ int sim_network_create(struct sim_network *network, const struct sim_scenario *s
 void sim_network_destroy(struct sim_network *network)
 {
     sim_segments_destroy(&network->segments);
+    free(network->host_links);
+    free(network->zone_links);
 }
 
 static bool random_chance(struct sim_network *network, uint32_t millionths)
@@ -275,10 +347,13 @@ struct sim_delivery sim_network_plan_delivery(struct sim_network *network,
     if (path->is_partitioned || (path->blocked >> info->plane & 1) != 0 ||
         is_flow_blackholed(network, path, info))
         return delivery;
+    const uint64_t queued_ns = enqueue_packet(network, info);
+    if (queued_ns == UINT64_MAX)
+        return delivery;
     if (!should_drop_packet(network, path, info))
-        delivery.delay_ns[delivery.copies++] = random_path_delay(network, path);
+        delivery.delay_ns[delivery.copies++] = queued_ns + random_path_delay(network, path);
     if (random_chance(network, network->duplicate))
-        delivery.delay_ns[delivery.copies++] = random_path_delay(network, path);
+        delivery.delay_ns[delivery.copies++] = queued_ns + random_path_delay(network, path);
     delivery.is_replayed = random_chance(network, network->replay);
     if (delivery.is_replayed)
         delivery.replay_delay_ns = network->replay_ns + random_path_delay(network, path);
@@ -395,6 +470,9 @@ void sim_network_apply_action(struct sim_network *network, const struct sim_acti
     case SIM_REPLAY:
         network->replay = action->millionths;
         network->replay_ns = action->duration_ns;
+        return;
+    case SIM_LINK:
+        update_links(network, action, set_a, set_b);
         return;
     default:
         update_paths(network, action, set_a, set_b, now_ns);

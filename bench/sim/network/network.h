@@ -6,6 +6,9 @@
  * Nodes with identical network conditions form a segment. Each zone starts as one segment and is
  * split when a fault affects only some of its nodes. Conditions are stored per pair of segments, so
  * the cost per packet does not depend on the number of faults.
+ *
+ * A link of limited rate is a tail-drop queue. All traffic between two zones shares one in each
+ * direction, and so does all traffic of a host.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,6 +19,7 @@
 __BEGIN_DECLS
 
 #define SIM_SEGMENTS_MAX 1024
+#define SIM_IP_UDP_BYTES 28 /* IPv4 and UDP headers */
 
 /* Conditions on the one-way path between two segments, or within one. */
 struct sim_path {
@@ -55,14 +59,31 @@ static inline struct sim_path *sim_segment_path(const struct sim_segments *segme
     return &segments->paths[from * segments->capacity + to];
 }
 
+static inline uint32_t sim_segments_zone_of(const struct sim_segments *segments, uint32_t node)
+{
+    return segments->zones[segments->of_node[node]];
+}
+
 static inline struct sim_path *sim_path_between_nodes(const struct sim_segments *segments,
                                                       uint32_t from_node, uint32_t to_node)
 {
     return sim_segment_path(segments, segments->of_node[from_node], segments->of_node[to_node]);
 }
 
+struct sim_link {
+    uint32_t rate;     /* bytes per second, including IP and UDP headers; 0 disables the limit */
+    uint64_t queue_ns; /* a packet that would wait longer is dropped */
+    uint64_t idle_ns;  /* when the queue will be empty */
+};
+
+struct sim_host_links {
+    struct sim_link tx, rx;
+};
+
 struct sim_network {
     struct sim_segments segments;
+    struct sim_host_links *host_links;            /* indexed by node */
+    struct sim_link (*zone_links)[SIM_ZONES_MAX]; /* indexed by source and destination zone */
     uint64_t burst_salt;
     uint32_t duplicate, reorder, replay, corrupt; /* probability per packet, in ppm */
     uint64_t reorder_ns, replay_ns;

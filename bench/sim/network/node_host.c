@@ -119,20 +119,17 @@ void sim_node_mark_joined(struct sim_node *node)
 
 static uint64_t current_bandwidth_limit(const struct sim_node *node)
 {
-    const struct sl_config *config = &node->world->scenario->options.config;
+    const struct sim_limits *limits = &node->limits;
     if (node->is_seed)
-        return SL_MAX(config->bandwidth_limit, SIM_SEED_CAP_BYTES);
-    return node->world->now_ns < node->join_limit_until_ns &&
-                   config->bandwidth_limit != SL_BANDWIDTH_UNLIMITED
-               ? config->join_bandwidth_limit
-               : config->bandwidth_limit;
+        return SL_MAX(limits->usual, SIM_SEED_CAP_BYTES);
+    const bool is_joining = node->world->now_ns < node->join_limit_until_ns;
+    return is_joining && limits->usual != SL_BANDWIDTH_UNLIMITED ? limits->join : limits->usual;
 }
 
 static void check_mean_bandwidth(struct sim_node *node, uint32_t bytes)
 {
     struct sim_world *world = node->world;
-    const uint64_t usual = world->scenario->options.config.bandwidth_limit,
-                   cap = current_bandwidth_limit(node);
+    const uint64_t usual = node->limits.usual, cap = current_bandwidth_limit(node);
     const uint32_t counted = cap > usual ? (uint32_t)(bytes * usual / cap) : bytes;
     const uint64_t sum =
         sim_byte_window_add(&node->mean, world->now_ns / SIM_MEAN_SECONDS, counted);
@@ -157,10 +154,9 @@ void sim_node_count_bytes(struct sim_node *node, uint32_t bytes, bool is_exempt)
         check_mean_bandwidth(node, bytes);
 }
 
-bool sim_has_state_limit(const struct sim_world *world, const uint8_t *frame)
+bool sim_has_state_limit(const struct sim_node *node, const uint8_t *frame)
 {
-    return frame[SL_HEADER_TYPE_AT] == SL_FRAME_LOG &&
-           world->scenario->options.config.state_bandwidth_limit != 0;
+    return frame[SL_HEADER_TYPE_AT] == SL_FRAME_LOG && node->limits.state != 0;
 }
 
 void sim_node_count_log_bytes(struct sim_node *node, uint32_t bytes)
@@ -168,7 +164,7 @@ void sim_node_count_log_bytes(struct sim_node *node, uint32_t bytes)
     struct sim_world *world = node->world;
     sim_check_peak_bandwidth(&world->invariants, sim_world_elapsed_ns(world), node->number,
                              sim_byte_window_add(&node->log_meter, world->now_ns, bytes),
-                             world->scenario->options.config.state_bandwidth_limit);
+                             node->limits.state);
 }
 
 void sim_node_count_bytes_while_down(struct sim_node *node, uint32_t bytes)

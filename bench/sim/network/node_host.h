@@ -31,7 +31,7 @@ void sim_node_extend_join_bandwidth_limit(struct sim_node *node, uint64_t until_
 void sim_node_count_bytes(struct sim_node *node, uint32_t bytes, bool is_exempt);
 
 /* Return true if state_bandwidth_limit applies to the frame, in place of bandwidth_limit. */
-bool sim_has_state_limit(const struct sim_world *world, const uint8_t *frame);
+bool sim_has_state_limit(const struct sim_node *node, const uint8_t *frame);
 
 /* Check a frame that the node sends against state_bandwidth_limit. */
 void sim_node_count_log_bytes(struct sim_node *node, uint32_t bytes);

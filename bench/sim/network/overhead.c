@@ -17,15 +17,23 @@ static bool is_measured_frame(const struct sim_world *world, const uint8_t *fram
     return type == SL_FRAME_STATE_REQUEST || type == SL_FRAME_STATE || type == SL_FRAME_LOG;
 }
 
-void sim_overhead_start_window(struct sim_world *world)
+void sim_overhead_count_write(struct sim_world *world, uint32_t entry_bytes)
 {
+    world->overhead.written_bytes += entry_bytes;
     world->overhead.window_end_ns = world->now_ns + SL_SECOND_NS;
 }
 
-void sim_overhead_count_tx(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes)
+void sim_overhead_count_tx(struct sim_node *node, uint32_t to, const uint8_t *frame,
+                           uint32_t length_bytes)
 {
-    if (is_measured_frame(node->world, frame, length_bytes))
-        node->state_sent_bytes += length_bytes;
+    struct sim_world *world = node->world;
+    const struct sim_segments *segments = &world->network.segments;
+    if (!is_measured_frame(world, frame, length_bytes))
+        return;
+    node->state_sent_bytes += length_bytes;
+    if (to != SIM_NODE_NONE &&
+        sim_segments_zone_of(segments, to) != sim_segments_zone_of(segments, node->number))
+        world->overhead.crossing_bytes += length_bytes;
 }
 
 void sim_overhead_count_rx(struct sim_world *world, const uint8_t *frame, uint32_t length_bytes)
@@ -56,5 +64,8 @@ void sim_overhead_set_metrics(struct sim_world *world)
     }
     world->metrics.values[SIM_METRIC_state_copies] =
         ratio_ppm(world->overhead.received_bytes, world->overhead.new_bytes);
+    world->metrics.values[SIM_METRIC_state_zone_copies] =
+        ratio_ppm(world->overhead.crossing_bytes,
+                  world->overhead.written_bytes * (world->scenario->zone_count - 1));
     world->metrics.values[SIM_METRIC_state_busiest] = ratio_ppm(max * senders, sum);
 }

@@ -85,13 +85,13 @@ static struct sim_delivery plan_delivery(struct sim_world *world, uint32_t from,
 void sim_world_send(struct sim_world *world, uint32_t from, const struct sl_endpoint *endpoint,
                     const uint8_t *bytes, uint32_t length_bytes)
 {
-    const bool has_state_limit = sim_has_state_limit(world, bytes);
+    const bool has_state_limit = sim_has_state_limit(&world->nodes[from], bytes);
     sim_node_count_bytes(&world->nodes[from], length_bytes, has_state_limit);
     if (has_state_limit)
         sim_node_count_log_bytes(&world->nodes[from], length_bytes);
-    sim_overhead_count_tx(&world->nodes[from], bytes, length_bytes);
-    sim_tap_capture_frame(&world->adversaries.tap, from, sim_find_node_by_address(world, endpoint),
-                          bytes, length_bytes);
+    const uint32_t to = sim_find_node_by_address(world, endpoint);
+    sim_overhead_count_tx(&world->nodes[from], to, bytes, length_bytes);
+    sim_tap_capture_frame(&world->adversaries.tap, from, to, bytes, length_bytes);
     sim_world_send_unmetered(world, from, endpoint, bytes, length_bytes);
 }
 
@@ -166,7 +166,6 @@ void sim_world_replay_due_packets(struct sim_world *world)
 
 #define PCAP_MAGIC_NS 0xa1b23c4du
 #define PCAP_RAW_IP   101
-#define HEADERS_BYTES 28 /* IPv4 and UDP headers */
 
 struct pcap_header {
     uint32_t magic;
@@ -182,10 +181,10 @@ static void write_packet(struct sim_capture *capture, uint64_t at_ns,
                          const struct sl_endpoint *from, const struct sl_endpoint *to,
                          const uint8_t *bytes, uint32_t length_bytes)
 {
-    const uint32_t all = HEADERS_BYTES + length_bytes;
+    const uint32_t all = SIM_IP_UDP_BYTES + length_bytes;
     struct pcap_packet packet = {(uint32_t)(at_ns / SL_SECOND_NS), (uint32_t)(at_ns % SL_SECOND_NS),
                                  all, all};
-    uint8_t headers[HEADERS_BYTES] = {0x45, [8] = 64, [9] = IPPROTO_UDP};
+    uint8_t headers[SIM_IP_UDP_BYTES] = {0x45, [8] = 64, [9] = IPPROTO_UDP};
     sl_be16_store(headers + 2, (uint16_t)all);
     memcpy(headers + 12, from->ip + 12, 4);
     memcpy(headers + 16, to->ip + 12, 4);

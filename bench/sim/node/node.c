@@ -546,9 +546,9 @@ static bool accept_packet(struct sim_node *node, struct sim_packet *packet)
     return verdict != SL_VERDICT_DROP;
 }
 
-static bool is_exempt_from_limit(const struct sim_world *world, const struct sim_packet *packet)
+static bool is_exempt_from_limit(const struct sim_node *node, const struct sim_packet *packet)
 {
-    return world->scenario->has_adversary || sim_has_state_limit(world, packet->bytes);
+    return node->world->scenario->has_adversary || sim_has_state_limit(node, packet->bytes);
 }
 
 /* Pass a received packet to BFD or the fast path, and free it. */
@@ -563,8 +563,7 @@ static void process_packet(struct sim_node *node, struct sim_packet *packet)
             is_accepted && sim_leases_count_frame(node, packet->bytes, length_bytes, true);
         if (!packet->is_metered)
             sim_node_count_bytes(node, length_bytes,
-                                 !is_accepted || is_lease ||
-                                     is_exempt_from_limit(node->world, packet));
+                                 !is_accepted || is_lease || is_exempt_from_limit(node, packet));
     }
     sim_packet_free(&node->world->pool, packet);
 }
@@ -638,7 +637,7 @@ void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
         packet->is_metered = node->state == SIM_NODE_PAUSED;
         if (packet->is_metered && packet->side == SIM_SIDE_NONE)
             sim_node_count_bytes(node, packet->length_bytes,
-                                 is_lease || is_exempt_from_limit(world, packet));
+                                 is_lease || is_exempt_from_limit(node, packet));
         if (node->backlog.count == 0)
             skip_idle_polls(node);
         enqueue_rx(node, packet);

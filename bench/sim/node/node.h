@@ -36,6 +36,11 @@ struct sim_out_of_service {
     uint64_t word, until_ns;
 };
 
+/* A node's configured bandwidth limits, in bytes per second. They also apply while it is down. */
+struct sim_limits {
+    uint32_t usual, join, state;
+};
+
 /* The fields before item_hash are used for every event, and the event loop prefetches them. */
 struct sim_node {
     struct sim_timer wake; /* timer for the engine's next deadline */
@@ -49,6 +54,7 @@ struct sim_node {
     uint64_t started_ns;
     uint64_t join_limit_until_ns; /* end of the join bandwidth limit; SIM_NEVER while joining */
     struct sim_byte_window meter; /* TX and RX bytes; also counts RX while the node is down */
+    struct sim_limits limits;
     /* The node left or lost a name conflict, and is stopped when the engine step returns. */
     bool has_left;
     bool is_starved;

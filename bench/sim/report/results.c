@@ -122,6 +122,7 @@ void sim_world_finish(struct sim_world *world)
     set_metric(world, SIM_METRIC_state_age_p50, kv_latency_percentile(world, &all, 50));
     set_metric(world, SIM_METRIC_state_age_p99, kv_latency_percentile(world, &all, 99));
     set_metric(world, SIM_METRIC_state_age_max, kv_latency_percentile(world, &all, 100));
+    set_metric(world, SIM_METRIC_state_recovery, sim_state_recovery_ns(world));
     set_metric(world, SIM_METRIC_state_lost, sim_count_lost_keys(world));
     sim_estimates_set_metrics(world);
     sim_overhead_set_metrics(world);

@@ -319,7 +319,8 @@ static bool shrink_initial_delay(struct minimizer *minimizer)
     for (uint32_t i = 0; i < draft.event_count; i++) {
         first_ms = SL_MIN(first_ms, draft.events[i].at_ms);
     }
-    if (first_ms <= 1000 || first_ms >= draft.faults_ms)
+    /* The time before the first fault is the reference for a recovery. */
+    if (first_ms <= 1000 || first_ms >= draft.faults_ms || draft.recovery_ms != 0)
         return false;
     uint64_t by_ms = first_ms - 1000; /* keep one second of warm-up */
     for (uint32_t i = 0; i < draft.event_count; i++) {
@@ -455,7 +456,7 @@ static void report_json(struct sim_swarm *swarm, FILE *out)
 
 static const char usage[] =
     "usage: starling-sim swarm --duration TIME | --seeds N [--seed N]\n"
-    "                          [--adversary KIND | --operations] [--out DIR] [--json]\n"
+    "                          [--adversary KIND | --operations | --load] [--out DIR] [--json]\n"
     "\n  Generates and runs a random scenario for each seed. After the faults end, all views must\n"
     "  converge. Failing scenarios are saved in DIR, and the first of each kind is minimized.\n"
     "  Exits with 0 if all passed, 1 if any failed, and 2 for a usage error. Ctrl-C stops the\n"
@@ -465,7 +466,8 @@ static const char usage[] =
     "  without the forgeries, to compare times.\n"
     "\n  Each seed has a second scenario of operations: restarts, stalls and operator mistakes in "
     "a\n"
-    "  small cluster, with a deadline for each recovery.\n";
+    "  small cluster, with a deadline for each recovery. Its third one has a steady load on\n"
+    "  links of limited rate, and the delay of writes must return to normal after the faults.\n";
 
 /* Time limit for minimizing one failure. */
 #define SHRINK_MS 60000
@@ -476,7 +478,7 @@ struct request {
     const char *out_dir;
     enum sim_draft_adversary adversary;
     bool json;
-    bool only_operations;
+    bool only_operations, only_load;
 };
 
 static volatile sig_atomic_t stopped;
@@ -501,6 +503,7 @@ static void parse_options(int argc, char **argv, struct request *request)
          .help = "the kind of adversary"},
         {"operations", BENCH_OPTION_FLAG, &request->only_operations,
          .help = "run only the operations scenarios"},
+        {"load", BENCH_OPTION_FLAG, &request->only_load, .help = "run only the load scenarios"},
         {"out", BENCH_OPTION_TEXT, &request->out_dir, .help = "directory for failed scenarios"},
         {"json", BENCH_OPTION_FLAG, &request->json, .help = "print the result as JSON"},
         {.name = NULL},
@@ -508,8 +511,8 @@ static void parse_options(int argc, char **argv, struct request *request)
     *request = (struct request){.seed.value = 1, .out_dir = "."};
     bench_options_read(argc, argv, options, usage, 0);
     request->adversary = (enum sim_draft_adversary)adversary;
-    if (request->only_operations && request->adversary != SIM_ADVERSARY_NONE)
-        errx(2, "--operations and --adversary cannot be combined");
+    if (request->only_operations + request->only_load + (adversary != SIM_ADVERSARY_NONE) > 1)
+        errx(2, "--operations, --load and --adversary cannot be combined");
     if ((request->duration_ms == 0) == (request->seeds == 0))
         errx(2, "expected either --duration TIME or --seeds N");
 }
@@ -605,6 +608,20 @@ static struct sim_verdict run_generated_scenario(const struct sim_draft *draft)
     return verdict;
 }
 
+/* Run another scenario of a seed and add its result to *verdict, unless one has failed. */
+static void run_next_scenario(void (*generate)(struct sim_draft *, uint64_t), uint64_t seed,
+                              struct sim_draft *draft, struct sim_verdict *verdict)
+{
+    const struct sim_verdict earlier = *verdict;
+    if (earlier.what[0] != '\0')
+        return;
+    generate(draft, seed);
+    *verdict = run_generated_scenario(draft);
+    verdict->events += earlier.events;
+    verdict->verbs |= earlier.verbs;
+    verdict->settled_ns = earlier.settled_ns;
+}
+
 /* Generate and run the scenarios for one random seed, stopping at the first failure. */
 static void run_seed_scenarios(struct sim_swarm *swarm, const struct request *request,
                                uint64_t seed)
@@ -615,16 +632,12 @@ static void run_seed_scenarios(struct sim_swarm *swarm, const struct request *re
         sim_draft_generate_adversary(&draft, seed, request->adversary);
     else
         sim_draft_generate(&draft, seed);
-    if (!request->only_operations)
+    if (!request->only_operations && !request->only_load)
         verdict = run_generated_scenario(&draft);
-    if (request->adversary == SIM_ADVERSARY_NONE && verdict.what[0] == '\0') {
-        const struct sim_verdict first = verdict;
-        sim_draft_generate_operations(&draft, seed);
-        verdict = run_generated_scenario(&draft);
-        verdict.events += first.events;
-        verdict.verbs |= first.verbs;
-        verdict.settled_ns = first.settled_ns;
-    }
+    if (request->adversary == SIM_ADVERSARY_NONE && !request->only_load)
+        run_next_scenario(sim_draft_generate_operations, seed, &draft, &verdict);
+    if (request->only_load)
+        run_next_scenario(sim_draft_generate_load, seed, &draft, &verdict);
     if (verdict.interrupted)
         return;
     record_result(swarm, &verdict);

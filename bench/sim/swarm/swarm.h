@@ -58,6 +58,7 @@ struct sim_draft {
     uint64_t rtt_us, jitter_us;
     /* RTT between zones i and j, for i < j. If it is 0, rtt_us applies. */
     uint64_t far_rtt_us[SIM_DRAFT_ZONES_MAX][SIM_DRAFT_ZONES_MAX];
+    uint32_t link_rate, link_queue_ms; /* of each link between zones; a rate of 0 is unlimited */
     uint32_t knob_count, line_count, event_count;
     char lines[SIM_DRAFT_LINES_MAX][96]; /* additional topology statements */
     char knobs[SIM_DRAFT_KNOBS_MAX][48];
@@ -65,6 +66,8 @@ struct sim_draft {
     uint64_t faults_ms; /* how long the faults last */
     bool is_mild;       /* faults are within the profile's limits, so false deaths are errors */
     bool settles;       /* heal all faults at the end and require the views to converge */
+    /* If nonzero, `settles` instead requires the delay of writes to recover within this time. */
+    uint64_t recovery_ms;
 };
 
 /* Generate a random scenario. The same seed gives the same scenario. */
@@ -72,6 +75,7 @@ void sim_draft_generate(struct sim_draft *draft, uint64_t seed);
 void sim_draft_generate_adversary(struct sim_draft *draft, uint64_t seed,
                                   enum sim_draft_adversary adversary);
 void sim_draft_generate_operations(struct sim_draft *draft, uint64_t seed);
+void sim_draft_generate_load(struct sim_draft *draft, uint64_t seed);
 void sim_draft_add_action(struct sim_draft *draft, const struct sim_draft_event *event);
 
 uint32_t sim_draft_node_count(const struct sim_draft *draft);

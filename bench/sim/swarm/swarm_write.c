@@ -38,8 +38,9 @@ uint32_t sim_draft_node_count(const struct sim_draft *draft)
     return nodes;
 }
 
-/* Write the path delays. `when` is a prefix for each line, such as "at 5s ", and may be empty. */
-static void write_path_delays(struct textbuf *buf, const struct sim_draft *draft, const char *when)
+/* Write the delays and rates. `when` is a prefix for each line, such as "at 5s ", and may be empty.
+ */
+static void write_paths(struct textbuf *buf, const struct sim_draft *draft, const char *when)
 {
     append_text(buf, "%srtt %" PRIu64 "us jitter %" PRIu64 "us\n", when, draft->rtt_us,
                 draft->jitter_us);
@@ -49,6 +50,9 @@ static void write_path_delays(struct textbuf *buf, const struct sim_draft *draft
             if (rtt_us != 0)
                 append_text(buf, "%srtt z%u z%u %" PRIu64 "us jitter %" PRIu64 "us\n", when, i + 1,
                             j + 1, rtt_us, rtt_us / 10);
+            if (draft->link_rate != 0)
+                append_text(buf, "%slink %u queue %ums z%u z%u\n", when, draft->link_rate,
+                            draft->link_queue_ms, i + 1, j + 1);
         }
     }
 }
@@ -67,7 +71,7 @@ static void write_topology(struct textbuf *buf, const struct sim_draft *draft)
     uint32_t nodes = sim_draft_node_count(draft) - draft->unused;
     for (uint32_t i = 0; i < draft->zone_count; i++)
         append_text(buf, "zone z%u %u\n", i + 1, draft->zone_nodes[i]);
-    write_path_delays(buf, draft, "");
+    write_paths(buf, draft, "");
     append_text(buf, "profile %s\n", draft->profile);
     if (draft->live_seeds != 0)
         write_seeds(buf, draft);
@@ -173,8 +177,8 @@ static void write_recovery_actions(struct textbuf *buf, const struct sim_draft *
     }
     char when[32];
     snprintf(when, sizeof(when), "at %" PRIu64 "ms ", draft->faults_ms);
-    if (has_action(draft, "rtt") || has_action(draft, "delay"))
-        write_path_delays(buf, draft, when);
+    if (has_action(draft, "rtt") || has_action(draft, "delay") || has_action(draft, "link"))
+        write_paths(buf, draft, when);
     if (!has_action(draft, "crash") && has_action(draft, "leave"))
         append_text(buf, "at %" PRIu64 "ms restart n1-n3\n", draft->faults_ms);
     if (has_action(draft, "replay"))
@@ -242,6 +246,19 @@ static void write_failover_expectations(struct textbuf *buf, const struct sim_dr
                          "expect table_copies_wrong == 0\n");
 }
 
+/* The writes continue this long after the deadline, to show that the recovery lasts. */
+#define RECOVERED_MS 5000
+
+static void write_load_timeline(struct textbuf *buf, const struct sim_draft *draft)
+{
+    append_text(buf, "run %" PRIu64 "ms\n", draft->faults_ms + draft->recovery_ms + RECOVERED_MS);
+    write_timeline(buf, draft);
+    write_recovery_actions(buf, draft);
+    append_text(buf, "expect state_recovery <= %" PRIu64 "ms\n", draft->recovery_ms);
+    if (draft->is_mild)
+        append_text(buf, "expect suspicions == 0\n");
+}
+
 /*
  * Parse the scenario to compute its convergence deadline, which depends on its settings. Return
  * false if parsing fails.
@@ -273,6 +290,10 @@ bool sim_draft_format_scenario(const struct sim_draft *draft, char text[SIM_DRAF
     if (draft->adversary == SIM_ADVERSARY_KEY || has_action(draft, "attack n4 about counters"))
         wait_ms += SIM_FORGERY_AFTERMATH_NS / SL_MILLISECOND_NS;
     append_text(&textbuf, "seed %" PRIu64 "\n", draft->run_seed);
+    if (draft->settles && draft->recovery_ms != 0) {
+        write_load_timeline(&textbuf, draft);
+        return !textbuf.full && get_convergence_deadline(text, &wait_ms);
+    }
     append_text(&textbuf, "run %" PRIu64 "ms\n",
                 draft->settles ? last_replay_ms(draft) + wait_ms + 1000 : draft->faults_ms);
     write_timeline(&textbuf, draft);

@@ -23,14 +23,16 @@ static uint32_t find_threshold_index(const struct sim_items *items, uint32_t mil
     return share;
 }
 
-uint64_t *sim_state_latencies(const struct sim_world *world, const struct sim_selector *selector,
-                              uint32_t millionths, uint32_t *count)
+/* Like sim_state_latencies(), for the versions with an index in [first, end). */
+static uint64_t *collect_latencies(const struct sim_world *world,
+                                   const struct sim_selector *selector, uint32_t millionths,
+                                   uint32_t first, uint32_t end, uint32_t *count)
 {
     const struct sim_items *items = &world->items;
     uint32_t share = find_threshold_index(items, millionths);
-    uint64_t *values = sim_check_alloc(malloc((items->version_count + 1) * sizeof(*values)));
+    uint64_t *values = sim_check_alloc(malloc((end - first + 1) * sizeof(*values)));
     *count = 0;
-    for (uint32_t i = 0; i < items->version_count; i++) {
+    for (uint32_t i = first; i < end; i++) {
         const struct sim_version *ver = &items->versions[i];
         const struct sim_item *item = &items->all[ver->item];
         uint64_t took_ns = items->reached_ns[(size_t)i * items->share_count + share];
@@ -42,6 +44,12 @@ uint64_t *sim_state_latencies(const struct sim_world *world, const struct sim_se
         values[(*count)++] = took_ns;
     }
     return values;
+}
+
+uint64_t *sim_state_latencies(const struct sim_world *world, const struct sim_selector *selector,
+                              uint32_t millionths, uint32_t *count)
+{
+    return collect_latencies(world, selector, millionths, 0, world->items.version_count, count);
 }
 
 uint64_t sim_event_latency_percentile(const struct sim_world *world, uint32_t percentile)
@@ -57,6 +65,66 @@ uint64_t sim_event_latency_percentile(const struct sim_world *world, uint32_t pe
     const uint64_t age_ns = count == 0 ? 0 : sim_percentile(values, count, percentile);
     free(values);
     return age_ns;
+}
+
+/* ---- recovery ---- */
+
+/* The writes of this long are evaluated together. */
+#define PERIOD_NS SL_SECOND_NS
+
+/* Return the index of the first version that was written at or after this time. */
+static uint32_t find_version_at(const struct sim_items *items, uint64_t at_ns)
+{
+    uint32_t i = 0;
+    while (i < items->version_count && items->versions[i].at_ns < at_ns)
+        i++;
+    return i;
+}
+
+/* Return the p99 latency of the writes in [from_ns, until_ns), or 0 if there were none. */
+static uint64_t latency_between(const struct sim_world *world, uint64_t from_ns, uint64_t until_ns)
+{
+    const struct sim_selector all = {.kind = SIM_PICK_ALL};
+    uint32_t count;
+    uint64_t *values = collect_latencies(world, &all, SIM_DEFAULT_COVERAGE_PPM,
+                                         find_version_at(&world->items, from_ns),
+                                         find_version_at(&world->items, until_ns), &count);
+    const uint64_t latency_ns = count == 0 ? 0 : sim_percentile(values, count, 99);
+    free(values);
+    return latency_ns;
+}
+
+/* Actions at time 0 set up the network, and writes that repeat until the end are the load. */
+static bool is_fault(const struct sim_action *action)
+{
+    const bool is_endless = action->every_ns != 0 && action->until_ns == UINT64_MAX;
+    return action->at_ns != 0 && !is_endless;
+}
+
+uint64_t sim_state_recovery_ns(const struct sim_world *world)
+{
+    const struct sim_scenario *scenario = world->scenario;
+    uint64_t first_ns = SIM_NEVER, last_ns = 0, recovery_ns = 0;
+    for (uint32_t i = 0; i < scenario->action_count; i++) {
+        const struct sim_action *action = &scenario->actions[i];
+        if (!is_fault(action))
+            continue;
+        const uint64_t at_ns = action->every_ns != 0 ? action->until_ns : action->at_ns;
+        first_ns = SL_MIN(first_ns, action->at_ns);
+        last_ns = SL_MAX(last_ns, at_ns + (action->verb < SIM_PARTITION ? action->duration_ns : 0));
+    }
+    if (first_ns == SIM_NEVER)
+        return 0;
+    /* A fault, or the end of the run, also affects the writes of the period before it. */
+    const uint64_t before_ns = first_ns - SL_MIN(first_ns, PERIOD_NS);
+    const uint64_t usual_ns = latency_between(world, before_ns / 2, before_ns);
+    bool is_slow = false;
+    for (uint64_t at_ns = last_ns; at_ns + 2 * PERIOD_NS <= scenario->run_ns; at_ns += PERIOD_NS) {
+        is_slow = latency_between(world, at_ns, at_ns + PERIOD_NS) / 2 > usual_ns;
+        if (is_slow)
+            recovery_ns = at_ns + PERIOD_NS - last_ns;
+    }
+    return is_slow || usual_ns == SIM_NEVER ? SIM_NEVER : recovery_ns;
 }
 
 /* ---- missing items ---- */

@@ -235,7 +235,9 @@ static void on_item_written(void *host, enum sl_store_kind kind, uint64_t word,
         .cold = clone_record(cold),
         .item = (uint32_t)(item - items->all),
     };
-    sim_overhead_start_window(world);
+    sim_overhead_count_write(world, (uint32_t)SL_ENTRY_HEAD_BYTES + cold->key_bytes +
+                                        cold->value_bytes +
+                                        (cold->is_signed ? SL_STATE_TAIL_BYTES : 0u));
     sim_estimates_sample(world);
     update_tx_backlog(world, &items->versions[number]);
     for (uint32_t i = 0; i < items->share_count; i++)

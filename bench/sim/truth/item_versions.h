@@ -115,6 +115,11 @@ void sim_estimates_set_metrics(struct sim_world *world);
  */
 uint64_t *sim_state_latencies(const struct sim_world *world, const struct sim_selector *selector,
                               uint32_t millionths, uint32_t *count);
+/*
+ * Return the time from the end of the last fault until the p99 latency of each second's writes
+ * stays within twice its value before the first fault, or SIM_NEVER.
+ */
+uint64_t sim_state_recovery_ns(const struct sim_world *world);
 /* Return a percentile of the time that user events needed to reach 99% of the nodes. */
 uint64_t sim_event_latency_percentile(const struct sim_world *world, uint32_t percentile);
 /*

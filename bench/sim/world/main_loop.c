@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "bench/sim/faults/timeline.h"
+#include "bench/sim/language/settings.h"
 #include "bench/sim/world/sampler.h"
 #include "lib/fastpath/lane.h"
 #include "lib/wire/frame.h"
@@ -91,6 +92,10 @@ static int create_nodes(struct sim_world *world)
     memset(world->nodes, 0, scenario->node_count * sizeof(*world->nodes));
     for (uint32_t i = 0; i < scenario->node_count; i++) {
         struct sim_node *node = &world->nodes[i];
+        struct sl_config config;
+        sim_build_node_config(scenario, i, &config);
+        node->limits = (struct sim_limits){config.bandwidth_limit, config.join_bandwidth_limit,
+                                           config.state_bandwidth_limit};
         node->world = world;
         node->number = i;
         node->items = sim_items_callbacks(scenario, node);
