@@ -6,6 +6,7 @@ embed_sources = files('burst_test.cc', 'calls_test.cc', 'clock_test.cc', 'counte
     'clock_skew_test.cc',
     'crash_notice_test.cc',
     'shares_test.cc',
+    'recurring_fault_test.cc',
     'action_replay_test.cc',
     'stale_policy_test.cc',
     'mass_expiry_test.cc',

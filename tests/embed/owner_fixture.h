@@ -59,6 +59,7 @@ struct Member : Host {
     /* Start the node, with address probes if it has neighbors. */
     void Start(const std::vector<Host *> &seeds = {})
     {
+        inherited_fence_ns = fence_ns;
         Host::Start(seeds);
         if (!neighbors.empty())
             sl_ownership_set_prober(node->engine, 0, {this, SendProbe, CollectAnswer});
@@ -121,7 +122,7 @@ struct Member : Host {
         sl_ask ask;
         if (options.keys == nullptr && sl_is_lease_record(record, length)) {
             EXPECT_FALSE(sl_ask_record_read(record, length, &ask) && Serves() &&
-                         !sl_group_bits_test(&ask.wanted, 0))
+                         fence_ns != inherited_fence_ns && !sl_group_bits_test(&ask.wanted, 0))
                 << "the fence must be closed before an ASK gives the group up";
             grants += sl_grant_record_read(record, length, &grant);
             lease_frames.push_back({*to, {record - SL_HEADER_BYTES, record + length}});
@@ -134,6 +135,7 @@ struct Member : Host {
     sl_owner_group group;
     sl_ownership_config config;
     uint64_t fence_ns = 0;
+    uint64_t inherited_fence_ns = 0; /* the deadline that the previous process left behind */
     /* The clients' network, which blocked links do not affect. */
     std::vector<Member *> neighbors;
     uint64_t mac = (uint64_t)name[0];

@@ -134,7 +134,7 @@ static uint64_t start_ns(const struct sl_lease *lease, const struct sl_group *gr
     if (group->state == SL_GROUP_INELIGIBLE || group->config->quorum == SL_QUORUM_REQUIRED)
         return SL_LEASE_NEVER;
     const uint64_t owned_until_ns = SL_MAX(votes->contender_ns, contention->owner_ns);
-    return SL_MAX(owned_until_ns, lease->listen_ns) - MISSES_TO_FREE * answer_wait_ns(lease);
+    return SL_MAX(owned_until_ns, group->listen_ns) - MISSES_TO_FREE * answer_wait_ns(lease);
 }
 
 static uint64_t interval_ns(const struct sl_group *group)

@@ -63,7 +63,7 @@ static void merge_position(struct sl_grant *grant, uint32_t group, uint32_t alia
     if (holder != 0 && sl_grant_find_holder(grant, group) == 0)
         sl_group_bits_add(&grant->holders[holder - 1].groups, group);
     /* A standby for just one of the addresses cannot take over the group. */
-    if (standing.role >= SL_ROLE_WANTS && standing.role > grant->standings[group].role)
+    if (standing.role > SL_ROLE_STANDBY && standing.role > grant->standings[group].role)
         grant->standings[group] = standing;
 }
 

@@ -116,11 +116,11 @@ void sl_candidate_send_vote_request(struct sl_engine *e)
     lease->renew_ns = lease->now_ns + lease->duration_ns / 4 -
                       sl_random_next(&e->random) % (lease->duration_ns / 100);
     build_vote_request(lease, &ask);
+    sl_contenders_await_replies(lease);
     for (uint32_t i = 0; i < lease->voter_count; i++)
         send_vote_request(e, &lease->voters[i].as_contender, &ask);
     for (struct sl_contender *contender = lease->contenders;
          contender < lease->contenders + lease->contender_count; contender++) {
-        contender->silent_ns = contender->silent_ns != 0 ? contender->silent_ns : lease->now_ns;
         if (sl_voters_find(lease, contender->id) == NULL)
             send_vote_request(e, contender, &ask);
     }
@@ -209,8 +209,10 @@ void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, struct sl_grant
     sl_aliases_merge_grant(lease, grant);
     if (contender != NULL)
         sl_contender_handle_grant(lease, contender, grant);
-    if (contender != NULL && contender->number == grant->number)
+    if (contender != NULL && contender->number == grant->number) {
+        sl_contenders_handle_roles(lease, contender);
         sl_copies_handle_grant(lease, id, grant);
+    }
     /*
      * Record the votes only if this node is a candidate. Other nodes send ASKs only to check a
      * proposed voter list, so their record of the votes would go stale.
@@ -502,7 +504,7 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
 static bool may_serve_without_majority(const struct sl_lease *lease, const struct sl_group *group,
                                        const struct sl_votes *votes)
 {
-    if (group->config->quorum != SL_QUORUM_OPTIONAL || lease->now_ns < lease->listen_ns ||
+    if (group->config->quorum != SL_QUORUM_OPTIONAL || lease->now_ns < group->listen_ns ||
         !sl_address_probe_is_free(lease, group))
         return false;
     if (votes->replies == 0)
@@ -604,7 +606,7 @@ static bool has_enough_voters(const struct sl_lease *lease, const struct sl_grou
     if (group->config->quorum == SL_QUORUM_REQUIRED)
         return is_majority && !sl_lease_is_isolated(lease);
     return is_majority ||
-           (lease->now_ns >= lease->listen_ns && (willing != 0 || votes->replies == 0));
+           (lease->now_ns >= group->listen_ns && (willing != 0 || votes->replies == 0));
 }
 
 /* Predict whether an attempt would succeed, so that no owner gives way to a node that must wait. */
@@ -618,7 +620,7 @@ static void update_prospects(struct sl_lease *lease, struct sl_group *group,
      * rolling restart stops the owner next.
      */
     const bool is_new =
-        !group->is_electable || lease->now_ns < lease->listen_ns + lease->duration_ns;
+        !group->is_electable || lease->now_ns < group->listen_ns + lease->duration_ns;
     const struct sl_voter *owner = is_new ? sl_voters_find(lease, votes->contender_id) : NULL;
     const uint32_t willing = votes->willing & ~(owner != NULL ? 1u << (owner - lease->voters) : 0);
     const bool is_rejected = votes->is_refused && !has_enough_voters(lease, group, votes, willing);

@@ -16,12 +16,10 @@ static enum sl_role local_role(const struct sl_engine *e, const struct sl_group 
         return SL_ROLE_ELECTED;
     if (group->until_ns > lease->now_ns)
         return group->was_elected ? SL_ROLE_SERVES_AFTER_QUORUM_LOSS : SL_ROLE_SERVES;
-    /*
-     * Just after startup, report the group as wanted, because this host may still be serving it
-     * under the lease of a process that crashed.
-     */
-    if (sl_group_is_wanted(group) || lease->now_ns - lease->started_ns < lease->duration_ns)
+    if (sl_group_is_wanted(group))
         return SL_ROLE_WANTS;
+    if (lease->now_ns - lease->started_ns < lease->duration_ns)
+        return SL_ROLE_STARTING;
     const bool can_serve = sl_group_find_blocker(e, group) == SL_LEASE_ELIGIBLE &&
                            !sl_drain_is_pending(lease) && group->could_take_over;
     return can_serve ? SL_ROLE_STANDBY : SL_ROLE_NONE;
@@ -88,6 +86,30 @@ static void record_voter_list_match(const struct sl_lease *lease, struct sl_cont
         contender->same_list_ns = lease->now_ns + lease->duration_ns;
 }
 
+void sl_contenders_await_replies(struct sl_lease *lease)
+{
+    for (uint32_t i = 0; i < lease->contender_count; i++) {
+        if (lease->contenders[i].silent_ns == 0)
+            lease->contenders[i].silent_ns = lease->now_ns;
+    }
+    SL_FOR_EACH_GROUP (group, lease) {
+        for (uint32_t i = 0; i < group->config->candidate_count; i++) {
+            if (group->unreported_ns[i] == 0)
+                group->unreported_ns[i] = lease->now_ns;
+        }
+    }
+}
+
+void sl_contenders_handle_roles(struct sl_lease *lease, const struct sl_contender *contender)
+{
+    SL_FOR_EACH_GROUP (group, lease) {
+        const uint32_t i = sl_group_candidate_index(group, contender->id);
+        if (i != SL_LEASE_NO_CANDIDATE &&
+            contender->standings[group - lease->groups].role != SL_ROLE_STARTING)
+            group->unreported_ns[i] = 0;
+    }
+}
+
 void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender *contender,
                                const struct sl_grant *grant)
 {
@@ -110,7 +132,7 @@ void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender
 
 /*
  * If the vote request (ASK) shows that its sender has restarted, check again which voter list it
- * uses.
+ * uses. If it was silent, query its roles at once, because its consent is needed again.
  */
 void sl_contenders_handle_vote_request(struct sl_lease *lease, uint64_t id,
                                        const struct sl_ask *ask)
@@ -119,7 +141,9 @@ void sl_contenders_handle_vote_request(struct sl_lease *lease, uint64_t id,
     if (contender == NULL || contender->instance_id == ask->instance_id)
         return;
     contender->instance_id = ask->instance_id;
+    lease->must_send_ask |= sl_contender_is_silent_for(lease, contender, lease->duration_ns / 4);
     contender->silent_ns = 0;
+    contender->lacks_groups = true;
     record_voter_list_match(lease, contender, ask->voters_hash == lease->voters_hash);
 }
 
@@ -157,23 +181,50 @@ static enum sl_role contender_role(const struct sl_lease *lease,
                : SL_ROLE_NONE;
 }
 
+static bool has_same_list(const struct sl_lease *lease, const struct sl_contender *contender)
+{
+    return contender->same_list_ns != 0 && lease->now_ns >= contender->same_list_ns;
+}
+
+/*
+ * Return true if the lease that the candidate may have had when it last reported a role has ended.
+ * A restart delays the takeover no longer than silence does, or a candidate that keeps crashing
+ * would block it. With the same list, the wait ends when that report, one renewal older, expires.
+ */
+static bool has_last_lease_ended(const struct sl_lease *lease, const struct sl_group *group,
+                                 uint32_t i)
+{
+    const uint64_t wait_ns = has_same_list(lease, group->contenders[i])
+                                 ? sl_lease_validity_ns(lease) - lease->duration_ns / 4
+                                 : lease->duration_ns;
+    return group->unreported_ns[i] != 0 && lease->now_ns - group->unreported_ns[i] >= wait_ns &&
+           lease->now_ns >= lease->started_ns + SL_LEASE_WAIT_NS;
+}
+
 /*
  * Return true if this node needs another candidate's consent to acquire the group, because votes
  * alone cannot exclude that candidate. With the same voter list, that is so only if the quorum is
- * optional and the candidate has replied recently. With a different or unknown list, it is so until
- * the candidate has been silent for a lease duration, and always just after this node starts.
+ * optional and the candidate has replied recently. With a different or unknown list, it is so while
+ * the candidate replies or may still have a lease.
  */
-static bool may_compete_for_group(const struct sl_lease *lease,
-                                  const struct sl_contender *contender,
-                                  const struct sl_group *group)
+static bool may_compete_for_group(const struct sl_lease *lease, const struct sl_group *group,
+                                  uint32_t i)
 {
+    const struct sl_contender *contender = group->contenders[i];
     if (contender == NULL)
         return false;
-    if (contender->same_list_ns != 0 && lease->now_ns >= contender->same_list_ns)
+    if (has_same_list(lease, contender))
         return group->config->quorum == SL_QUORUM_OPTIONAL &&
                lease->now_ns < contender->ask_sent_ns + sl_lease_validity_ns(lease);
-    return !sl_contender_is_silent_for(lease, contender, lease->duration_ns) ||
-           lease->now_ns < lease->started_ns + SL_LEASE_WAIT_NS;
+    return sl_contender_has_replied(lease, contender) || !has_last_lease_ended(lease, group, i);
+}
+
+static bool withholds_consent(const struct sl_lease *lease, const struct sl_group *group,
+                              uint32_t i)
+{
+    const enum sl_role role = group->contenders[i]->standings[group - lease->groups].role;
+    return role == SL_ROLE_STARTING ? !has_last_lease_ended(lease, group, i)
+                                    : role >= SL_ROLE_WANTS;
 }
 
 /*
@@ -181,11 +232,11 @@ static bool may_compete_for_group(const struct sl_lease *lease,
  * group. Each candidate declares its intent before querying the other, so at least one of them sees
  * a conflict (as in Dekker's algorithm).
  */
-static bool has_declined_group(const struct sl_lease *lease, const struct sl_contender *contender,
-                               const struct sl_group *group)
+static bool has_declined_group(const struct sl_lease *lease, const struct sl_group *group,
+                               uint32_t i)
 {
-    return sl_contender_has_replied_to_attempt(contender, group) &&
-           contender->standings[group - lease->groups].role < SL_ROLE_WANTS;
+    return sl_contender_has_replied_to_attempt(group->contenders[i], group) &&
+           !withholds_consent(lease, group, i);
 }
 
 /*
@@ -235,14 +286,14 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
         check_competing_owner(e, contender, group, &out);
         out.has_lost_contact |=
             contender != NULL && sl_contender_is_silent_for(lease, contender, lease->duration_ns);
-        if (!may_compete_for_group(lease, contender, group))
+        if (!may_compete_for_group(lease, group, i))
             continue;
         out.is_contested = true;
-        out.may_begin &= has_declined_group(lease, contender, group);
+        out.may_begin &= has_declined_group(lease, group, i);
         out.is_silent |= sl_contender_is_silent_for(lease, contender, lease->duration_ns / 4);
         out.awaits_consent |=
             out.is_silent || contender->ask_sent_ns == 0 || contender->lacks_groups;
-        is_wanted |= role == SL_ROLE_WANTS;
+        is_wanted |= role == SL_ROLE_STARTING || role == SL_ROLE_WANTS;
         out.round_trip_ns = SL_MAX(out.round_trip_ns, contender->round_trip_ns);
     }
     /* Without an owner, a contender that wants the group merely competes for it. */

@@ -247,7 +247,7 @@ static void update_readiness(const struct sl_lease *lease, const struct sl_group
 {
     struct sl_copies *copies = group->copies;
     const bool has_nothing_to_fetch =
-        copies->table->role != SL_TABLE_FOLLOWING && lease->now_ns >= lease->listen_ns &&
+        copies->table->role != SL_TABLE_FOLLOWING && lease->now_ns >= group->listen_ns &&
         (owner_id != 0 ? sl_group_candidate_index(group, owner_id) != SL_LEASE_NO_CANDIDATE
                        : have_all_replied(lease, group));
     __atomic_store_n(&copies->is_ready, copies->table->was_verified || has_nothing_to_fetch,

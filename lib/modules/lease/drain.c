@@ -60,7 +60,8 @@ static enum coverage contender_coverage(const struct sl_engine *e,
         return COVERAGE_NONE;
     case SL_ROLE_STANDBY:
         return COVERAGE_STANDBY;
-    case SL_ROLE_WANTS: /* also the role of any node that has just started, eligible or not */
+    case SL_ROLE_STARTING:
+    case SL_ROLE_WANTS:
         return COVERAGE_UNKNOWN;
     default:
         return standing.is_unconfirmed ? COVERAGE_LEASED : COVERAGE_SERVED;

@@ -192,11 +192,11 @@ bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input)
         return false;
     }
     /*
-     * A candidate skips sl_lease_update() after another node's vote request (ASK). The ASK affects
-     * only its status reports, which it refreshes within a lease duration anyway.
+     * A candidate skips sl_lease_update() after another node's vote request (ASK). The ASK usually
+     * affects only its status reports, which it refreshes within a lease duration anyway.
      */
     const bool is_ask = input->records[0] == SL_RECORD_ASK;
-    if (!is_ask || !e->lease->is_candidate)
+    if (!is_ask || !e->lease->is_candidate || e->lease->must_send_ask)
         sl_lease_update(e);
     return is_ask;
 }

@@ -304,7 +304,9 @@ static void start_instance(struct sl_engine *e)
     sl_random_reseed(&e->random, lease->now_ns ^ e->wall_us);
     lease->instance_id = sl_random_next(&e->random);
     lease->started_ns = lease->now_ns;
-    lease->vote_table.ready_ns = lease->listen_ns = lease->now_ns + SL_LEASE_WAIT_NS;
+    lease->vote_table.ready_ns = lease->now_ns + SL_LEASE_WAIT_NS;
+    SL_FOR_EACH_GROUP (group, lease)
+        group->listen_ns = lease->vote_table.ready_ns;
     lease->must_send_ask = true;
 }
 
@@ -410,12 +412,12 @@ bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns)
  */
 #define LINK_SETTLE_NS (1500 * SL_MILLISECOND_NS)
 
-static void set_blocker(struct sl_lease *lease, struct sl_group *group, uint32_t reason,
+static void set_blocker(const struct sl_lease *lease, struct sl_group *group, uint32_t reason,
                         bool is_set)
 {
     if (reason == SL_OWNER_NO_CARRIER && !is_set && (group->blockers >> reason & 1))
-        lease->listen_ns =
-            SL_MAX(lease->listen_ns, lease->now_ns + LINK_SETTLE_NS + lease->duration_ns);
+        group->listen_ns =
+            SL_MAX(group->listen_ns, lease->now_ns + LINK_SETTLE_NS + lease->duration_ns);
     group->blockers = (group->blockers & ~(1u << reason)) | (uint32_t)is_set << reason;
 }
 

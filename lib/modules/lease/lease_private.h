@@ -174,6 +174,13 @@ struct sl_group {
     uint32_t blockers; /* bitmask of enum sl_owner_reason */
     struct sl_contender *contenders[SL_OWNER_CANDIDATES_MAX]; /* by candidate; NULL for this node */
 
+    /*
+     * By candidate: the send time of the first ASK since it last reported a role other than
+     * SL_ROLE_STARTING, or 0.
+     */
+    uint64_t unreported_ns[SL_OWNER_CANDIDATES_MAX];
+    uint64_t listen_ns; /* silence proves nothing until then, after a start or a link outage */
+
     enum sl_group_state state;
     uint64_t due_ns; /* the timer of the current state */
     /* Sequence number of the first ASK that requested the group. Earlier votes do not count. */
@@ -274,7 +281,6 @@ struct sl_lease {
      */
     uint64_t step_ns;
     uint64_t quorum_lost_ns; /* when a majority stopped replying, or 0 while it replies */
-    uint64_t listen_ns;      /* silence proves nothing until then, after a start or a link outage */
     uint32_t retries;        /* backoff exponent for unsuccessful ASKs */
     uint32_t repeats;        /* ASKs still to be sent in quick succession, after a release */
     bool must_send_ask;
@@ -487,6 +493,9 @@ void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_reques
                                struct sl_grant *grant);
 void sl_contenders_handle_vote_request(struct sl_lease *lease, uint64_t id,
                                        const struct sl_ask *ask);
+/* Start to wait for the replies to the ASK that is being sent. */
+void sl_contenders_await_replies(struct sl_lease *lease);
+void sl_contenders_handle_roles(struct sl_lease *lease, const struct sl_contender *contender);
 void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender *contender,
                                const struct sl_grant *grant);
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e,

@@ -80,6 +80,7 @@ struct sl_ask {
 enum sl_role {
     SL_ROLE_NONE, /* not a candidate, or unable to serve */
     SL_ROLE_STANDBY,
+    SL_ROLE_STARTING, /* its host may still serve under the lease of a process that crashed */
     SL_ROLE_WANTS,
     SL_ROLE_SERVES,                   /* serving, and never had a majority */
     SL_ROLE_SERVES_AFTER_QUORUM_LOSS, /* still serving after losing its majority */
