@@ -37,20 +37,27 @@ static inline const char *sl_service_name(enum sl_service service)
     return names[service];
 }
 
+/* Whether a command first checks that no failover group depends on this node. */
+enum sl_service_guard {
+    SL_GUARD_OFF,
+    SL_GUARD_ON,
+    SL_GUARD_ONLY, /* return the result of the check, and change nothing */
+};
+
 struct sl_service_command {
     /*
      * Time until the node reverts to SERVING, at most SL_MAINTENANCE_NS_MAX. Use 0 for no limit,
      * except with MAINTENANCE.
      */
     uint64_t for_ns;
-    uint32_t service;    /* enum sl_service */
-    uint32_t is_guarded; /* nonzero to fail rather than leave a failover group without an owner */
+    uint32_t service; /* enum sl_service */
+    uint32_t guard;   /* enum sl_service_guard */
 };
 
 /*
  * Engine command: announce this node's service state. The argument is a struct sl_service_command.
  * Return 0, -EINVAL for an invalid state or duration, or an error of sl_kv_set(). With
- * is_guarded, it may also return -EINPROGRESS or -EBUSY, as described for sl_node_drain(). It
+ * a guard, it may also return -EINPROGRESS or -EBUSY, as described for sl_node_drain(). It
  * returns -ENOLINK for guarded maintenance of a voter that the quorum needs.
  */
 int sl_service_announce(struct sl_engine *engine, uint64_t now_ns, const void *command,

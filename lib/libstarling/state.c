@@ -179,7 +179,7 @@ bool sl_node_is_synchronized(const struct sl_node *node)
 int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains)
 {
     const struct sl_service_command c = {
-        .service = drains ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING, .is_guarded = true};
+        .service = drains ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING, .guard = SL_GUARD_ON};
     return sl_node_run_command(node, now_ns, sl_service_announce, &c, sizeof(c));
 }
 

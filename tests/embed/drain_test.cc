@@ -2,6 +2,8 @@
 /* A drain never leaves a group without an owner. */
 #include <starling/state.h>
 
+#include "lib/modules/lease/aliases.h"
+#include "tests/embed/active_alarms.h"
 #include "tests/embed/owner_fixture.h"
 
 using namespace owner_test;
@@ -30,6 +32,14 @@ class Drain : public VipLease
         if (result == -EINPROGRESS)
             result = Request(member);
         return result != -EINPROGRESS;
+    }
+
+    int Announce(Member &member, const sl_service_command &command)
+    {
+        const int result =
+            sl_service_announce(member.node->engine, network.now_ns, &command, sizeof(command));
+        sl_node_poll(member.node, network.now_ns);
+        return result;
     }
 
     static bool IsDraining(const Member &member)
@@ -278,6 +288,65 @@ TEST_F(Drain, NonCandidateDrainsImmediately)
     EXPECT_EQ(Request(a), 0);
 }
 
+TEST_F(Drain, OwnerKeepsVipIfStandbyLacksOneOfItsAddresses)
+{
+    e.group.preempt_delay_ns = 100 * MS;
+    Form();
+    for (const sl_owner_group &other : {Group("vip", 9, 1), Group("vip", 1), Group("new", 0, 1)}) {
+        e.Kill();
+        e.group = other;
+        e.Start({&a});
+        Run(5000);
+        EXPECT_EQ(Complete(d), -EBUSY);
+        EXPECT_EQ(gap_ms + Run(500), 0u);
+        ASSERT_TRUE(d.Serves());
+        EXPECT_EQ(Complete(e), 0) << "the standby serves nothing, so it may stop to be corrected";
+    }
+}
+
+TEST_F(Drain, OwnerKeepsVipIfStandbyLacksItsSecondAddress)
+{
+    const uint8_t second[4] = {0, 0, 0, 2};
+    Start();
+    ASSERT_EQ(sl_ownership_add_alias(d.node->engine, 0, second, nullptr), 0);
+    Run(6000);
+    ASSERT_TRUE(d.Serves());
+    EXPECT_EQ(Complete(d), -EBUSY);
+    EXPECT_EQ(gap_ms, 0u);
+}
+
+TEST_F(Drain, StandbyWithAdditionalAddressTakesOver)
+{
+    d.group = Group("vip", 1);
+    Form();
+    EXPECT_EQ(Complete(d), 0);
+}
+
+TEST_F(Drain, OwnerKeepsVipIfStandbyWithOtherAddressCouldWinTheElection)
+{
+    for (Member *member : all)
+        member->group.candidates[member->group.candidate_count++] = {"c", 50};
+    Form();
+    e.Kill();
+    e.group.address4[3] = 9;
+    e.Start({&a});
+    Run(5000);
+    EXPECT_EQ(Complete(d), -EBUSY);
+    EXPECT_TRUE(d.Serves());
+}
+
+TEST_F(VipLease, StandbyWithOtherAddressNeitherPreemptsNorRelievesImpairedOwner)
+{
+    e.group.address4[3] = 9;
+    e.group.preempt_delay_ns = 2000 * MS;
+    d.group.candidates[1].priority = e.group.candidates[1].priority = 300;
+    e.group.blockers = 1u << SL_OWNER_CHECK_FAILED;
+    Form();
+    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, false), 0);
+    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_NO_GATEWAY, true), 0);
+    EXPECT_FALSE(network.Until([&] { return e.Serves(); }, 4000));
+}
+
 /* Commands that would give d's VIP to e while e could not take it. */
 class RefusedCommand : public Drain
 {
@@ -356,10 +425,7 @@ class VoterMaintenance : public Drain
     int Request(Member &member) override
     {
         const sl_service_command command = {60000 * MS, SL_SERVICE_MAINTENANCE, true};
-        const int result =
-            sl_service_announce(member.node->engine, network.now_ns, &command, sizeof(command));
-        sl_node_poll(member.node, network.now_ns);
-        return result;
+        return Announce(member, command);
     }
 };
 
@@ -406,6 +472,113 @@ TEST_F(VoterMaintenance, IsAllowedIfNoGroupRequiresQuorum)
     }
     Form();
     EXPECT_EQ(Complete(d), 0);
+}
+
+TEST_F(VoterMaintenance, IsRefusedIfCandidateNeedsThisVoteBecauseAnotherVoterDoesNotListIt)
+{
+    for (Member *member : all)
+        member->config.voters = List(1, "abd");
+    b.group.candidate_count = 1;
+    Form();
+    Run(1000);
+    EXPECT_EQ(Complete(d), -ENOLINK) << "the standby needs the owner's vote";
+    EXPECT_EQ(gap_ms, 0u);
+    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+    Run(500);
+    ASSERT_TRUE(e.Serves());
+    EXPECT_EQ(Complete(a), -ENOLINK) << "the owner needs the vote of a node that only votes";
+    EXPECT_EQ(Complete(b), 0);
+}
+
+/* `starling maintenance --check` */
+class StopCheck : public Drain
+{
+  protected:
+    int Request(Member &member) override
+    {
+        const sl_service_command command = {MS, SL_SERVICE_MAINTENANCE, SL_GUARD_ONLY};
+        return Announce(member, command);
+    }
+};
+
+TEST_F(StopCheck, PassesWithoutChangingAnything)
+{
+    Form();
+    for (Member *member : all) {
+        EXPECT_EQ(Complete(*member), 0);
+        EXPECT_TRUE(member->Sees(*member));
+    }
+    EXPECT_EQ(gap_ms + Run(500), 0u);
+    EXPECT_EQ(d.Count(SL_EVENT_VIP_RELEASED, "d"), 0u);
+}
+
+TEST_F(StopCheck, FailsOnOwnerAfterStandbyRestartsUnderAnotherName)
+{
+    Form();
+    ASSERT_EQ(Complete(e), 0);
+    e.Kill();
+    e.options.name = "site1-e";
+    e.Start({&a});
+    Run(5000);
+    EXPECT_EQ(Complete(d), -EBUSY);
+}
+
+TEST_F(StopCheck, DoesNotDisturbDrainInProgress)
+{
+    Form();
+    int result = -EINPROGRESS;
+    gap_ms = Until([&] {
+        result = Drain::Request(d);
+        return result != -EINPROGRESS || Request(d) != -EINPROGRESS;
+    });
+    EXPECT_EQ(result, 0);
+    EXPECT_LE(gap_ms, 4u);
+}
+
+class UnservedVip : public VipLease
+{
+  protected:
+    bool RaisesAlarm(Member &member)
+    {
+        return network.Until([&] { return AlarmText(member.node, "no-owner") != ""; }, 10000);
+    }
+};
+
+TEST_F(UnservedVip, RaisesAlarmIfOwnerHasOtherAddress)
+{
+    Form();
+    e.Kill();
+    e.group.address4[3] = 9;
+    e.Start({&a});
+    EXPECT_FALSE(RaisesAlarm(d));
+    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+    EXPECT_TRUE(RaisesAlarm(d));
+}
+
+TEST_F(UnservedVip, RaisesAlarmIfOwnerHasNotAddedAddress)
+{
+    Form();
+    sl_ownership_require_confirmation(d.node->engine, [](void *, uint32_t) { return false; });
+    EXPECT_TRUE(RaisesAlarm(d));
+    EXPECT_TRUE(RaisesAlarm(e));
+}
+
+TEST_F(UnservedVip, RaisesAlarmIfNoCandidateHasAddressOfItsOwn)
+{
+    d.group.blockers = e.group.blockers = 1u << SL_OWNER_NO_OWN_ADDRESS;
+    Start();
+    EXPECT_TRUE(RaisesAlarm(d));
+}
+
+TEST_F(UnservedVip, RaisesAlarmOnFormerCandidateOnceAllHaveOtherNames)
+{
+    e.options.name = "site1-e";
+    Form();
+    EXPECT_FALSE(RaisesAlarm(e));
+    d.Kill();
+    d.options.name = "site1-d";
+    d.Start({&a});
+    EXPECT_TRUE(RaisesAlarm(e));
 }
 
 } // namespace

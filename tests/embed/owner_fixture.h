@@ -217,8 +217,15 @@ class VipLease : public testing::Test
     bool InjectVoteRequest(const Member &from, uint64_t instance, uint32_t number, bool is_wanted,
                            const sl_owner_group &group = Group("other"), bool is_by_group = false)
     {
-        sl_ask ask = {
-            sl_node_member_id(a.node, "a"), instance, number, 1, 300, 0, {}, {1, {Id(group)}}};
+        sl_ask ask = {sl_node_member_id(a.node, "a"),
+                      instance,
+                      number,
+                      1,
+                      300,
+                      0,
+                      {},
+                      {1, {Id(group)}},
+                      false};
         uint8_t record[SL_FRAME_BYTES];
         for (const char *voter : {"a", "b", "c"})
             ask.voters_hash += sl_node_member_id(a.node, voter);

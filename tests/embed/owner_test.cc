@@ -526,7 +526,7 @@ TEST_F(VipLease, OneMisconfiguredVoterDoesNotDelayFailover)
     EXPECT_LT(Until([&] { return d.Serves(); }), 100u) << "c has never accepted d's list";
 }
 
-TEST_F(VipLease, NewStandbyIsNotElectableIfMisconfiguredVoterLeavesNoSpareVote)
+TEST_F(VipLease, StandbyIsNotElectableWhileMisconfiguredVoterLeavesNoSpareVote)
 {
     const auto is_electable = [](Member &m) {
         return sl_ownership_is_electable(m.node->engine, 0);
@@ -542,7 +542,8 @@ TEST_F(VipLease, NewStandbyIsNotElectableIfMisconfiguredVoterLeavesNoSpareVote)
     EXPECT_EQ(Until([&] { return is_electable(e); }), 0u);
     c.Start({&a});
     Run(1000);
-    EXPECT_TRUE(is_electable(e)) << "one voter must not take running candidates out of service";
+    EXPECT_FALSE(is_electable(e));
+    EXPECT_TRUE(is_electable(d)) << "one voter must not take the owner out of service";
 }
 
 TEST_F(VipLease, NewCandidateIsElectableIfOnlyOwnerDoesNotListIt)

@@ -195,9 +195,8 @@ static void command(struct run *r, uint64_t which)
     struct driver *d = &r->driver;
     const uint32_t number = (uint32_t)consume(d, 1);
     const struct sl_owner_blocker blocker = {number % 4, number / 8, number / 4 % 2};
-    const struct sl_service_command service = {.service = number % 2 ? SL_SERVICE_DRAINING
-                                                                     : SL_SERVICE_SERVING,
-                                               .is_guarded = number / 2 % 2};
+    const struct sl_service_command service = {
+        .service = number % 2 ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING, .guard = number / 2 % 3};
     struct sl_owner_move move = {.group = number % 4};
     struct sl_owner_voters list = {.version = r->last_vote_request.version + 1u};
     strcpy(move.to, names[number / 4 % MEMBERS]);

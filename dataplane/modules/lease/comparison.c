@@ -40,6 +40,8 @@ struct comparison {
     const struct sl_node_access *node;
     struct sl_cluster cluster;
     struct settings own;
+    struct sl_owner_report reports[SL_OWNER_GROUPS_MAX];
+    const struct sl_owner_group *unlike_owner; /* the result of sl_failover_compare_settings() */
     uint32_t seen_count, differing;
     uint64_t seen[SL_OWNER_VOTERS_MAX + SL_OWNER_GROUPS_MAX * SL_OWNER_CANDIDATES_MAX];
 };
@@ -156,6 +158,11 @@ static const uint32_t *find_group_row(const struct settings *settings, uint32_t 
     return NULL;
 }
 
+static bool have_same_addresses(const uint32_t *a, const uint32_t *b)
+{
+    return a[4] == b[4] && a[5] == b[5];
+}
+
 /* A missing [vip NAME] section is a mismatch only if the member is a candidate for that group. */
 static void compare_with_member(struct comparison *c, const char *name)
 {
@@ -177,6 +184,10 @@ static void compare_with_member(struct comparison *c, const char *name)
             append_differing_options(&alarm, g->name, c->own.rows[i], row);
         else if (sl_vip_group_has_candidate(g, name))
             append_option_name(&alarm, g->name, "(missing on that member)");
+        if (row != NULL && c->reports[i - 1].owner_id == id &&
+            sl_vip_proc_is_candidate(c->mgr->options, i - 1) &&
+            !have_same_addresses(c->own.rows[i], row))
+            c->unlike_owner = g;
     }
     if (alarm.text[0] != '\0' && c->differing++ < NODES_MAX)
         sl_alarms_raise(
@@ -186,13 +197,15 @@ static void compare_with_member(struct comparison *c, const char *name)
             "member '%s' differs from this node in %s", name, alarm.text);
 }
 
-void sl_failover_compare_settings(const struct sl_owner_mgr *mgr, const struct sl_node_access *node)
+const struct sl_owner_group *sl_failover_compare_settings(const struct sl_owner_mgr *mgr,
+                                                          const struct sl_node_access *node)
 {
     const struct sl_options *o = mgr->options;
     if (o->config.ownership == NULL || o->config.kv_max_keys == 0)
-        return;
+        return NULL;
     struct comparison c = {
         .mgr = mgr, .node = node, .cluster = sl_cluster_from_name(o->config.cluster_name)};
+    sl_ownership_list(mgr->runtime->loop.engine, c.reports);
     hash_local_settings(&c);
     publish_settings(&c);
     for (uint32_t i = 0; i < mgr->voters.count; i++)
@@ -201,4 +214,5 @@ void sl_failover_compare_settings(const struct sl_owner_mgr *mgr, const struct s
         for (uint32_t i = 0; i < o->leases[group].candidate_count; i++)
             compare_with_member(&c, o->leases[group].candidates[i].name);
     }
+    return c.unlike_owner;
 }

@@ -6,9 +6,10 @@ __BEGIN_DECLS
 
 /*
  * Publish this node's failover settings, and raise an alarm for voters and candidates whose
- * settings differ. Call once per second on the control thread.
+ * settings differ. Call once per second on the control thread. Return a group that this node is a
+ * candidate for and whose owner has other addresses, or NULL.
  */
-void sl_failover_compare_settings(const struct sl_owner_mgr *mgr,
-                                  const struct sl_node_access *node);
+const struct sl_owner_group *sl_failover_compare_settings(const struct sl_owner_mgr *mgr,
+                                                          const struct sl_node_access *node);
 
 __END_DECLS

@@ -86,9 +86,11 @@ static void check_vip_proc(struct sl_daemon *d)
         sl_daemon_handle_child_exit(d, "vip");
 }
 
+static const struct sl_owner_group *group_unlike_owner;
+
 static void compare_settings(struct sl_daemon *d)
 {
-    sl_failover_compare_settings(&mgr, &d->node);
+    group_unlike_owner = sl_failover_compare_settings(&mgr, &d->node);
 }
 
 static const struct sl_task tasks[] = {
@@ -104,6 +106,10 @@ static void add_node_info(const struct sl_node_context *node, struct sl_node_inf
 {
     (void)node;
     sl_owner_mgr_fill_info(&mgr, info);
+    if (group_unlike_owner != NULL)
+        snprintf(info->depends_on, sizeof(info->depends_on),
+                 "the owner of group '%.48s' has other addresses (see `starling info`)",
+                 group_unlike_owner->name);
 }
 
 static bool has_voters(const struct sl_reload *reload)

@@ -247,7 +247,7 @@ int sl_service_announce(struct sl_engine *e, uint64_t now_ns, const void *argume
         if (error != 0)
             return error;
     }
-    return sl_service_publish_state(e, now_ns, command);
+    return command->guard == SL_GUARD_ONLY ? 0 : sl_service_publish_state(e, now_ns, command);
 }
 
 enum sl_service sl_service_get_state(const struct sl_engine *e, uint64_t id)

@@ -42,6 +42,18 @@ bool sl_group_overlaps(const struct sl_lease *lease, const struct sl_group *grou
     return overlaps;
 }
 
+bool sl_group_covers(const struct sl_lease *lease, const struct sl_group *group,
+                     const struct sl_group_id *id)
+{
+    bool has_v4 = id->v4 == 0 || id->v4 == group->id.v4;
+    bool has_v6 = id->v6 == 0 || id->v6 == group->id.v6;
+    SL_FOR_EACH_ALIAS (alias, group) {
+        has_v4 |= id->v4 == lease->aliases.all[alias].v4;
+        has_v6 |= id->v6 == lease->aliases.all[alias].v6;
+    }
+    return has_v4 && has_v6;
+}
+
 void sl_aliases_add_to_ask(const struct sl_lease *lease, struct sl_ask *ask)
 {
     SL_FOR_EACH_GROUP (group, lease) {
@@ -58,6 +70,9 @@ static void merge_position(struct sl_grant *grant, uint32_t group, uint32_t alia
 {
     const uint8_t holder = sl_grant_find_holder(grant, alias);
     const struct sl_standing standing = grant->standings[alias];
+    const bool lacks_address = standing.role == SL_ROLE_NONE ||
+                               standing.fitness == SL_FITNESS_OTHER_ADDRESS ||
+                               grant->standings[group].fitness == SL_FITNESS_OTHER_ADDRESS;
     if (!sl_group_bits_test(&grant->granted, alias))
         sl_group_bits_remove(&grant->granted, group);
     if (holder != 0 && sl_grant_find_holder(grant, group) == 0)
@@ -65,6 +80,8 @@ static void merge_position(struct sl_grant *grant, uint32_t group, uint32_t alia
     /* A standby for just one of the addresses cannot take over the group. */
     if (standing.role > SL_ROLE_STANDBY && standing.role > grant->standings[group].role)
         grant->standings[group] = standing;
+    if (lacks_address)
+        grant->standings[group].fitness = SL_FITNESS_OTHER_ADDRESS;
 }
 
 void sl_aliases_merge_grant(const struct sl_lease *lease, struct sl_grant *grant)

@@ -68,12 +68,27 @@ static bool did_last_vote_request_succeed(const struct sl_lease *lease)
     return has_majority_replied(lease, 0);
 }
 
+/* Return true if some group would lose its majority for this node if member `id` stopped voting. */
+static bool needs_vote_of(struct sl_lease *lease, uint64_t id)
+{
+    const struct sl_voter *voter = sl_voters_find(lease, id);
+    SL_FOR_EACH_GROUP (group, lease) {
+        if (voter != NULL && group->config->quorum == SL_QUORUM_REQUIRED &&
+            group->state != SL_GROUP_INELIGIBLE &&
+            (group->willing >> (voter - lease->voters) & 1) &&
+            (uint32_t)__builtin_popcount(group->willing) == sl_lease_majority(lease))
+            return true;
+    }
+    return false;
+}
+
 static void send_vote_request(struct sl_engine *e, struct sl_contender *to, struct sl_ask *ask)
 {
     struct sl_grant grant;
     uint8_t record[SL_ASK_BYTES + sizeof(ask->groups.all)];
     const bool is_self = to->id == e->self_id;
     ask->voter_id = to->id;
+    ask->needs_vote = needs_vote_of(e->lease, to->id);
     ask->groups.count = is_self || to->lacks_groups ? sl_lease_id_count(e->lease) : 0;
     to->lacks_groups = false;
     if (is_self && sl_voter_handle_vote_request(e, to->id, ask, &grant))
@@ -404,9 +419,10 @@ static void handle_step_as_owner(struct sl_engine *e, struct sl_group *group, ui
 {
     struct sl_lease *lease = e->lease;
     /* Nodes that disagree about their priorities would otherwise preempt each other forever. */
+    const bool may_preempt = sl_group_candidate_outranks(group, from, group->self) &&
+                             sl_group_fitness(lease, group, from) != SL_FITNESS_OTHER_ADDRESS;
     const bool is_requested =
-        step == SL_HANDOVER_REQUEST ||
-        (step == SL_HANDOVER_PREEMPT && sl_group_candidate_outranks(group, from, group->self));
+        step == SL_HANDOVER_REQUEST || (step == SL_HANDOVER_PREEMPT && may_preempt);
     if (is_requested &&
         (sl_copies_is_current(group, from) || group->fitness > SL_FITNESS_NO_COPY)) {
         if (!has_successor(lease, group))
@@ -615,13 +631,9 @@ static void update_prospects(struct sl_lease *lease, struct sl_group *group,
 {
     group->could_take_over =
         has_enough_voters(lease, group, votes, votes->willing) && !contention->awaits_consent;
-    /*
-     * If a voter refuses a new standby, it must be able to win without the owner's vote, because a
-     * rolling restart stops the owner next.
-     */
-    const bool is_new =
-        !group->is_electable || lease->now_ns < group->listen_ns + lease->duration_ns;
-    const struct sl_voter *owner = is_new ? sl_voters_find(lease, votes->contender_id) : NULL;
+    group->willing = votes->willing;
+    /* If a voter refuses a standby, it must be able to win without the vote of a failed owner. */
+    const struct sl_voter *owner = sl_voters_find(lease, votes->contender_id);
     const uint32_t willing = votes->willing & ~(owner != NULL ? 1u << (owner - lease->voters) : 0);
     const bool is_rejected = votes->is_refused && !has_enough_voters(lease, group, votes, willing);
     const bool is_electable = !is_rejected && (group->is_electable || group->could_take_over);

@@ -25,6 +25,12 @@ static enum sl_role local_role(const struct sl_engine *e, const struct sl_group 
     return can_serve ? SL_ROLE_STANDBY : SL_ROLE_NONE;
 }
 
+static bool is_confirmed(const struct sl_lease *lease, const struct sl_group *group)
+{
+    return lease->is_confirmed == NULL ||
+           lease->is_confirmed(lease->config->context, sl_lease_group_index(lease, group));
+}
+
 void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_requester *requester,
                                struct sl_grant *grant)
 {
@@ -32,18 +38,18 @@ void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_reques
     SL_FOR_EACH_GROUP (group, lease) {
         const enum sl_role role =
             group->self == SL_LEASE_NO_CANDIDATE ? SL_ROLE_NONE : local_role(e, group);
-        const bool is_unconfirmed =
-            role >= SL_ROLE_SERVES && lease->is_confirmed != NULL &&
-            !lease->is_confirmed(lease->config->context, sl_lease_group_index(lease, group));
+        const bool is_unconfirmed = role >= SL_ROLE_SERVES && !is_confirmed(lease, group);
         for (uint32_t position = 0; role != SL_ROLE_NONE && position < requester->count;
              position++) {
-            if (!sl_group_overlaps(
-                    lease, group,
-                    &lease->vote_table.all[requester->vote_indexes[position]].group_id))
+            const struct sl_group_id *id =
+                &lease->vote_table.all[requester->vote_indexes[position]].group_id;
+            if (!sl_group_overlaps(lease, group, id))
                 continue;
+            const enum sl_fitness fitness =
+                sl_group_covers(lease, group, id) ? group->fitness : SL_FITNESS_OTHER_ADDRESS;
             if (role > grant->standings[position].role)
                 grant->standings[position] =
-                    (struct sl_standing){role & 0xf, group->fitness & 7, is_unconfirmed};
+                    (struct sl_standing){role & 0xf, fitness & 7, is_unconfirmed};
             grant->role_count = (uint8_t)SL_MAX(grant->role_count, position + 1);
         }
     }
@@ -138,7 +144,10 @@ void sl_contenders_handle_vote_request(struct sl_lease *lease, uint64_t id,
                                        const struct sl_ask *ask)
 {
     struct sl_contender *contender = sl_contenders_find(lease, id);
-    if (contender == NULL || contender->instance_id == ask->instance_id)
+    if (contender == NULL)
+        return;
+    contender->needs_vote = ask->needs_vote;
+    if (contender->instance_id == ask->instance_id)
         return;
     contender->instance_id = ask->instance_id;
     lease->must_send_ask |= sl_contender_is_silent_for(lease, contender, lease->duration_ns / 4);
@@ -269,6 +278,19 @@ static void check_competing_owner(const struct sl_engine *e, const struct sl_con
     out->may_begin = false;
     out->must_stop |=
         contender->ask_sent_ns > group->wanted_ns && loses_to(e, group, contender->id, role);
+}
+
+bool sl_contenders_is_served(const struct sl_lease *lease, const struct sl_group *group)
+{
+    if (group->state == SL_GROUP_OWNER)
+        return is_confirmed(lease, group) && group->fitness < SL_FITNESS_NO_ADDRESS;
+    const struct sl_contender *owner = group->report.owner == SL_LEASE_NO_CANDIDATE
+                                           ? NULL
+                                           : group->contenders[group->report.owner];
+    if (contender_role(lease, owner, group) < SL_ROLE_SERVES)
+        return group->report.owner_id != 0;
+    const struct sl_standing standing = owner->standings[group - lease->groups];
+    return !standing.is_unconfirmed && standing.fitness < SL_FITNESS_NO_ADDRESS;
 }
 
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const struct sl_group *group)

@@ -2,7 +2,8 @@
 /*
  * Guarded drain: a candidate announces draining or maintenance only after other candidates have
  * confirmed that they serve its groups. A voter announces maintenance, after which it is usually
- * stopped, only if the other voters form a quorum.
+ * stopped, only if the other voters form a quorum. check_guard() lists the conditions, which an
+ * operator can also check without draining.
  *
  * The node stops offering itself as a standby before it queries the others, and counts only replies
  * to later ASKs. Of two candidates that drain at once, at least one therefore sees that the other
@@ -40,32 +41,56 @@ enum coverage {
     COVERAGE_SERVED,
 };
 
-static enum coverage contender_coverage(const struct sl_engine *e,
-                                        const struct sl_contender *contender, uint32_t group)
+/* ---- The guard ---- */
+
+static bool has_replied_in_phase(const struct sl_lease *lease, const struct sl_contender *contender)
 {
-    const struct sl_lease *lease = e->lease;
-    if (contender == NULL)
-        return COVERAGE_NONE;
-    const bool is_fresh =
-        contender->ask_sent_ns != 0 &&
-        lease->now_ns < contender->ask_sent_ns + sl_lease_validity_ns(lease) &&
-        sl_lease_is_number_newer(contender->number, lease->drain.last_stale_number);
-    if (!is_fresh)
+    return sl_contender_has_replied(lease, contender) &&
+           sl_lease_is_number_newer(contender->number, lease->drain.last_stale_number);
+}
+
+static enum coverage candidate_coverage(const struct sl_engine *e, const struct sl_group *group,
+                                        uint32_t i)
+{
+    const struct sl_contender *contender = group->contenders[i];
+    if (!has_replied_in_phase(e->lease, contender))
         return sl_lease_has_member_failed(e, contender->id) ? COVERAGE_NONE : COVERAGE_UNKNOWN;
-    const struct sl_standing standing = contender->standings[group];
-    if (standing.fitness > lease->groups[group].successor_fitness) /* a copy may soon be complete */
+    const struct sl_standing standing = contender->standings[group - e->lease->groups];
+    if (standing.fitness > group->successor_fitness) /* a copy may soon be complete */
         return standing.fitness == SL_FITNESS_NO_COPY ? COVERAGE_UNKNOWN : COVERAGE_NONE;
     switch (standing.role) {
     case SL_ROLE_NONE:
         return COVERAGE_NONE;
     case SL_ROLE_STANDBY:
-        return COVERAGE_STANDBY;
+        return sl_copies_has_passed_barrier(group, i) ? COVERAGE_STANDBY : COVERAGE_UNKNOWN;
     case SL_ROLE_STARTING:
     case SL_ROLE_WANTS:
         return COVERAGE_UNKNOWN;
     default:
         return standing.is_unconfirmed ? COVERAGE_LEASED : COVERAGE_SERVED;
     }
+}
+
+/* Return true if the group must have another candidate before this node stops. */
+static bool needs_successor(const struct sl_group *group)
+{
+    return group->needs_successor && (group->blockers & ~SL_LEASE_IMPAIRMENTS) == 0;
+}
+
+/* A candidate that lacks an address does not know that, and could win the election. */
+static enum coverage group_coverage(const struct sl_engine *e, const struct sl_group *group)
+{
+    enum coverage best = COVERAGE_NONE;
+    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
+        if (i == group->self)
+            continue;
+        if (group->state == SL_GROUP_OWNER &&
+            sl_contender_has_replied(e->lease, group->contenders[i]) &&
+            sl_group_fitness(e->lease, group, i) == SL_FITNESS_OTHER_ADDRESS)
+            return COVERAGE_NONE;
+        best = SL_MAX(best, candidate_coverage(e, group, i));
+    }
+    return best;
 }
 
 /*
@@ -75,26 +100,68 @@ static enum coverage contender_coverage(const struct sl_engine *e,
  */
 static enum coverage evaluate_successor_coverage(struct sl_engine *e)
 {
-    struct sl_lease *lease = e->lease;
     enum coverage worst = COVERAGE_SERVED;
-    for (uint32_t group = 0; group < lease->config->group_count; group++) {
-        const struct sl_group *lease_group = &lease->groups[group];
-        if (!lease_group->needs_successor || (lease_group->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
-            continue;
-        enum coverage best = COVERAGE_NONE;
-        for (uint32_t i = 0; i < lease_group->config->candidate_count; i++) {
-            enum coverage coverage = contender_coverage(e, lease_group->contenders[i], group);
-            if (coverage == COVERAGE_STANDBY && !sl_copies_has_passed_barrier(lease_group, i))
-                coverage = COVERAGE_UNKNOWN;
-            best = SL_MAX(coverage, best);
-        }
-        if (best < worst) {
-            worst = best;
-            __atomic_store_n(&lease->drain.blocker, lease_group->config, __ATOMIC_RELAXED);
+    SL_FOR_EACH_GROUP (group, e->lease) {
+        const enum coverage coverage =
+            needs_successor(group) ? group_coverage(e, group) : COVERAGE_SERVED;
+        if (coverage < worst) {
+            worst = coverage;
+            __atomic_store_n(&e->lease->drain.blocker, group->config, __ATOMIC_RELAXED);
         }
     }
     return worst;
 }
+
+static bool has_successor_without_vote(const struct sl_engine *e, const struct sl_group *group)
+{
+    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
+        if (i != group->self && !group->contenders[i]->needs_vote &&
+            candidate_coverage(e, group, i) >= COVERAGE_STANDBY)
+            return true;
+    }
+    return false;
+}
+
+/* Return true if a successor or another owner has reported that it needs this node's vote. */
+static bool is_vote_needed(const struct sl_engine *e)
+{
+    const struct sl_lease *lease = e->lease;
+    SL_FOR_EACH_GROUP (group, lease) {
+        if (needs_successor(group) && !has_successor_without_vote(e, group))
+            return true;
+    }
+    const uint32_t group_count = lease->config->group_count;
+    for (uint32_t i = 0; i < (group_count != 0 ? group_count : lease->vote_table.count); i++) {
+        const struct sl_requester *owner = sl_voter_find_vote_holder(lease, i, NULL);
+        if (owner != NULL && owner->id != e->self_id && owner->needs_vote)
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Decide whether this node may give up its groups and, if it withdraws its vote, stop. Return 0, or
+ * the error for the first of these conditions that does not hold at present:
+ *
+ * 1. -ENOLINK: A majority of the voters stays.
+ * 2. -EBUSY: Each group that this node could serve has another candidate that could take it at
+ *    once. That candidate is at least as fit, has every address, and has the table's changes.
+ * 3. -ENOLINK: That candidate, and the owner of any other group, has a majority without this node.
+ */
+static int check_guard(const struct sl_engine *e, enum coverage coverage)
+{
+    const struct sl_drain *drain = &e->lease->drain;
+    if (drain->withdraws_vote &&
+        (uint32_t)__builtin_popcount(drain->staying) < sl_lease_majority(e->lease))
+        return -ENOLINK;
+    if (coverage < COVERAGE_STANDBY)
+        return -EBUSY;
+    if (drain->withdraws_vote && is_vote_needed(e))
+        return -ENOLINK;
+    return 0;
+}
+
+/* ---- Draining ---- */
 
 bool sl_drain_is_voter_away(const struct sl_engine *e)
 {
@@ -114,6 +181,14 @@ static void enter_drain_phase(struct sl_lease *lease, enum sl_drain_phase phase,
     lease->must_send_ask = true;
 }
 
+static bool is_complete(const struct sl_engine *e, enum coverage coverage)
+{
+    const struct sl_drain *drain = &e->lease->drain;
+    return check_guard(e, coverage) == 0 &&
+           (drain->is_check_only ||
+            (drain->phase == SL_DRAIN_RELEASED && coverage == COVERAGE_SERVED));
+}
+
 void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
 {
     struct sl_lease *lease = e->lease;
@@ -126,12 +201,9 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
     const uint64_t deadline_ns = coverage == COVERAGE_LEASED
                                      ? lease->drain.started_ns + CONFIRM_TIMEOUT_NS
                                      : lease->drain.deadline_ns;
-    const bool keeps_quorum =
-        !lease->drain.withdraws_vote ||
-        (uint32_t)__builtin_popcount(lease->drain.staying) >= sl_lease_majority(lease);
-    const bool is_overdue =
-        (coverage != COVERAGE_SERVED || !keeps_quorum) && lease->now_ns >= deadline_ns;
-    if (lease->drain.phase == SL_DRAIN_CHECKING && coverage >= COVERAGE_STANDBY && keeps_quorum) {
+    const int refusal = check_guard(e, coverage);
+    const bool is_overdue = lease->now_ns >= deadline_ns && !is_complete(e, coverage);
+    if (lease->drain.phase == SL_DRAIN_CHECKING && refusal == 0 && !lease->drain.is_check_only) {
         /*
          * Release the groups, and wait up to two lease durations for successors. Even a standby
          * that misses the HANDOVER finds the group free within one.
@@ -140,7 +212,7 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
                           SL_MIN(2 * lease->duration_ns, PHASE_TIMEOUT_NS));
     } else if (coverage == COVERAGE_NONE || is_overdue) {
         lease->drain.phase = SL_DRAIN_REFUSED;
-        lease->drain.refusal = keeps_quorum || coverage == COVERAGE_NONE ? -EBUSY : -ENOLINK;
+        lease->drain.refusal = refusal == 0 || coverage == COVERAGE_NONE ? -EBUSY : refusal;
         return;
     }
     const uint64_t interval_ns = SL_MAX(lease->duration_ns / ASKS_PER_LEASE, ASK_INTERVAL_NS_MIN);
@@ -157,6 +229,21 @@ static bool votes_for_quorum(const struct sl_lease *lease)
     return lease->is_voter && is_required;
 }
 
+/*
+ * Return the worst fitness that a successor may have. Accept an equally impaired one, or a shared
+ * fault would prevent every drain. If the owner has other addresses, this node serves none of its
+ * own, and must be able to stop so that its configuration can be corrected.
+ */
+static enum sl_fitness worst_successor_fitness(const struct sl_lease *lease,
+                                               const struct sl_group *group)
+{
+    const uint32_t owner = (uint32_t)group->report.owner;
+    if (group->needs_successor && owner != SL_LEASE_NO_CANDIDATE &&
+        sl_group_fitness(lease, group, owner) == SL_FITNESS_OTHER_ADDRESS)
+        return SL_FITNESS_OTHER_ADDRESS;
+    return SL_MAX(group->fitness, SL_FITNESS_HELD_DOWN);
+}
+
 /* Start a drain. Return false if none is needed, because no group depends on this node. */
 static bool start_drain(struct sl_engine *e, bool withdraws_vote)
 {
@@ -168,8 +255,7 @@ static bool start_drain(struct sl_engine *e, bool withdraws_vote)
     SL_FOR_EACH_GROUP (group, lease) {
         group->needs_successor = group->self != SL_LEASE_NO_CANDIDATE &&
                                  sl_group_find_blocker(e, group) == SL_LEASE_ELIGIBLE;
-        /* Accept an equally impaired successor, or a shared fault would prevent every drain. */
-        group->successor_fitness = SL_MAX(group->fitness, SL_FITNESS_HELD_DOWN);
+        group->successor_fitness = worst_successor_fitness(lease, group);
         sl_copies_set_barrier(group);
         is_needed |= group->needs_successor;
     }
@@ -178,23 +264,26 @@ static bool start_drain(struct sl_engine *e, bool withdraws_vote)
     return is_needed;
 }
 
-static int poll_drain(struct sl_engine *e, enum sl_service service)
+static int poll_drain(struct sl_engine *e, const struct sl_service_command *command)
 {
     struct sl_lease *lease = e->lease;
-    const bool withdraws_vote = service == SL_SERVICE_MAINTENANCE && votes_for_quorum(lease);
-    const bool is_new = lease->drain.phase == SL_DRAIN_IDLE ||
-                        (withdraws_vote && !lease->drain.withdraws_vote) ||
-                        lease->now_ns >= lease->drain.requested_ns + REQUEST_TIMEOUT_NS;
+    const bool withdraws_vote =
+        command->service == SL_SERVICE_MAINTENANCE && votes_for_quorum(lease);
+    const bool is_check_only = command->guard == SL_GUARD_ONLY;
+    const bool is_idle = lease->drain.phase == SL_DRAIN_IDLE ||
+                         lease->now_ns >= lease->drain.requested_ns + REQUEST_TIMEOUT_NS;
+    if (!is_idle && is_check_only && !lease->drain.is_check_only)
+        return -EINPROGRESS; /* the check runs once the drain has ended */
+    const bool is_new = is_idle || is_check_only != lease->drain.is_check_only ||
+                        (withdraws_vote && !lease->drain.withdraws_vote);
+    lease->drain.is_check_only = is_check_only;
     if (is_new && !start_drain(e, withdraws_vote))
         return 0;
     lease->drain.requested_ns = lease->now_ns;
     sl_lease_update(e);
     if (lease->drain.phase == SL_DRAIN_REFUSED)
         return lease->drain.refusal;
-    if (lease->drain.phase == SL_DRAIN_RELEASED &&
-        evaluate_successor_coverage(e) == COVERAGE_SERVED)
-        return 0;
-    return -EINPROGRESS;
+    return is_complete(e, evaluate_successor_coverage(e)) ? 0 : -EINPROGRESS;
 }
 
 int sl_drain_prepare_service(struct sl_engine *e, uint64_t now_ns,
@@ -203,8 +292,9 @@ int sl_drain_prepare_service(struct sl_engine *e, uint64_t now_ns,
     if (e->phase >= SL_PHASE_LEAVING || !sl_lease_begin_command(e, now_ns))
         return 0;
     struct sl_lease *lease = e->lease;
-    const bool is_guarded = command->is_guarded && command->service != SL_SERVICE_SERVING;
-    const int result = is_guarded ? poll_drain(e, command->service) : 0;
+    const bool is_guarded =
+        command->guard != SL_GUARD_OFF && command->service != SL_SERVICE_SERVING;
+    const int result = is_guarded ? poll_drain(e, command) : 0;
     if (result != -EINPROGRESS && lease->drain.phase != SL_DRAIN_IDLE) {
         lease->drain.phase = SL_DRAIN_IDLE;
         /*

@@ -102,6 +102,11 @@ bool sl_ownership_is_electable(const struct sl_engine *e, uint32_t group)
     return __atomic_load_n(&e->lease->groups[group].is_electable, __ATOMIC_RELAXED);
 }
 
+bool sl_ownership_is_served(const struct sl_engine *e, uint32_t group)
+{
+    return __atomic_load_n(&e->lease->groups[group].is_served, __ATOMIC_RELAXED);
+}
+
 const uint64_t *sl_ownership_deadline(const struct sl_engine *e, uint32_t group)
 {
     SL_ASSERT(e->lease != NULL && group < e->lease->config->group_count);
@@ -355,6 +360,16 @@ static void observe_group(struct sl_engine *e, struct sl_group *group, struct sl
     }
 }
 
+/* Keep querying an owner that lacks an address, so that its report does not expire or go stale. */
+static void publish_service(const struct sl_lease *lease, struct sl_group *group,
+                            struct sl_lease_due *due)
+{
+    const bool is_served = sl_contenders_is_served(lease, group);
+    __atomic_store_n(&group->is_served, is_served, __ATOMIC_RELAXED);
+    if (!is_served && group->report.owner_id != 0)
+        due->ask_ns = SL_MIN(due->ask_ns, lease->renew_ns);
+}
+
 static struct sl_lease_due update_groups(struct sl_engine *e)
 {
     struct sl_lease *lease = e->lease;
@@ -367,6 +382,7 @@ static struct sl_lease_due update_groups(struct sl_engine *e)
             observe_group(e, group, &due);
         else
             sl_candidate_update_group(e, group, &due);
+        publish_service(lease, group, &due);
     }
     if (lease->is_candidate)
         due.ask_ns = SL_MIN(due.ask_ns, sl_candidate_next_vote_request_ns(lease));

@@ -32,6 +32,7 @@ struct sl_requester {
     uint64_t instance_id;
     uint64_t until_ns; /* expiry of all votes granted to this requester */
     uint32_t number;   /* sequence number of its newest ASK */
+    bool needs_vote;   /* from its newest ASK */
     uint32_t count;
     uint16_t vote_indexes[SL_OWNER_GROUPS_MAX]; /* vote table index for each of its groups */
 };
@@ -78,6 +79,7 @@ struct sl_contender {
     uint64_t id, instance_id;
     struct sl_endpoint endpoint; /* last known address; kept if the member is reaped */
     bool lacks_groups;
+    bool needs_vote; /* from its latest ASK */
     /*
      * Time from which this contender is trusted to use our voter list, or 0 if its list is
      * different or unknown.
@@ -194,6 +196,8 @@ struct sl_group {
 
     bool could_take_over; /* if it were eligible, and the owner released the group now */
     bool is_electable;    /* see sl_ownership_is_electable(); read by any thread */
+    bool is_served;       /* see sl_ownership_is_served(); read by any thread */
+    uint32_t willing;     /* see struct sl_votes */
     enum sl_fitness fitness;
     uint64_t hold_down_ns; /* when the hold-down ends */
     uint64_t fresh_ns;     /* only a reply to an ASK sent from this time on starts a handover */
@@ -231,6 +235,7 @@ struct sl_drain {
     uint64_t deadline_ns;  /* when the current phase times out */
     uint64_t started_ns;   /* when the drain was first requested */
     uint64_t requested_ns; /* when the request was last repeated */
+    bool is_check_only;    /* see SL_GUARD_ONLY; the drain stays in SL_DRAIN_CHECKING */
     bool withdraws_vote; /* this voter is entering maintenance, so the others must form a quorum */
     uint32_t staying;    /* bit i is set if voter i has replied that it can vote and is not away */
     int refusal;         /* the result in SL_DRAIN_REFUSED */
@@ -501,6 +506,9 @@ void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e,
                                             const struct sl_group *group);
 
+/* Return true if the group's owner is known, and not known to lack one of its addresses. */
+bool sl_contenders_is_served(const struct sl_lease *lease, const struct sl_group *group);
+
 /* Return true if the contender's last reply is still valid. It may be NULL. */
 bool sl_contender_has_replied(const struct sl_lease *lease, const struct sl_contender *contender);
 /* Return true if it has replied to an ASK that was sent since this node last began an attempt. */
@@ -589,7 +597,7 @@ bool sl_drain_is_voter_away(const struct sl_engine *e);
 void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due);
 /*
  * Hook that runs before this node announces a service state. For a drain or maintenance with
- * is_guarded set, return -EINPROGRESS until other candidates serve this node's groups, or -EBUSY if
+ * a guard, return -EINPROGRESS until other candidates serve this node's groups, or -EBUSY if
  * they cannot. Return -ENOLINK for maintenance of a voter that the quorum needs. Return 0 if the
  * announcement may proceed.
  */
@@ -609,6 +617,10 @@ static inline uint32_t sl_lease_id_count(const struct sl_lease *lease)
 /* Return true if `id` shares the group's name or any of its addresses. */
 bool sl_group_overlaps(const struct sl_lease *lease, const struct sl_group *group,
                        const struct sl_group_id *id);
+
+/* Return true if the group has every address of `id`. */
+bool sl_group_covers(const struct sl_lease *lease, const struct sl_group *group,
+                     const struct sl_group_id *id);
 
 void sl_aliases_add_to_ask(const struct sl_lease *lease, struct sl_ask *ask);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/lease/lease_record.h"
 
+#define NEEDS_VOTE 0x02 /* ASK flag */
 #define HAS_ROLES  0x10 /* GRANT flag: a role count and the roles precede the holders */
 #define HAS_COPIES 0x40
 
@@ -46,6 +47,7 @@ bool sl_ask_record_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
 {
     if (bytes < SL_ASK_BYTES || at[0] != SL_RECORD_ASK)
         return false;
+    out->needs_vote = (at[1] & NEEDS_VOTE) != 0;
     out->voter_id = sl_be64_load(at + 4);
     out->instance_id = sl_be64_load(at + 12);
     out->number = sl_be32_load(at + 20);
@@ -68,7 +70,7 @@ uint32_t sl_ask_record_write(uint8_t *out, const struct sl_ask *ask)
     sl_be64_store(out + 28, ask->voters_hash);
     memcpy(out + 36, &ask->wanted, sizeof(ask->wanted));
     sl_be32_store(out + 48, 0);
-    return write_head(out, SL_RECORD_ASK, 0,
+    return write_head(out, SL_RECORD_ASK, ask->needs_vote ? NEEDS_VOTE : 0,
                       SL_ASK_BYTES + write_ids(out + SL_ASK_BYTES, &ask->groups));
 }
 

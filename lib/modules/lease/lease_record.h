@@ -67,6 +67,7 @@ struct sl_ask {
     uint64_t voters_hash;
     struct sl_group_bits wanted;
     struct sl_group_ids groups; /* sent only when the voter requests them */
+    bool needs_vote; /* without this voter, too few would vote for the sender in some group */
 };
 
 #define SL_GRANT_SEND_GROUPS     0x02 /* the voter needs this instance's group IDs */
@@ -90,11 +91,12 @@ enum sl_role {
 /* How well an eligible candidate can serve a group, from best to worst. */
 enum sl_fitness {
     SL_FITNESS_FULL,
-    SL_FITNESS_HELD_DOWN,  /* it works, but has recently recovered or given up the group */
-    SL_FITNESS_DEGRADED,   /* a check with on_failure = impair is failing */
-    SL_FITNESS_NO_COPY,    /* it would have to fetch the group's table first */
-    SL_FITNESS_NO_PATH,    /* its gateway or plane is down, or probes do not reach it */
-    SL_FITNESS_NO_ADDRESS, /* another program has failed to assign the address */
+    SL_FITNESS_HELD_DOWN,     /* it works, but has recently recovered or given up the group */
+    SL_FITNESS_DEGRADED,      /* a check with on_failure = impair is failing */
+    SL_FITNESS_NO_COPY,       /* it would have to fetch the group's table first */
+    SL_FITNESS_NO_PATH,       /* its gateway or plane is down, or probes do not reach it */
+    SL_FITNESS_NO_ADDRESS,    /* another program has failed to assign the address */
+    SL_FITNESS_OTHER_ADDRESS, /* it is not configured with all of the requester's addresses */
 };
 
 /* What the sender of a GRANT reports about itself for one group. */

@@ -52,6 +52,16 @@ static bool is_voter(const struct sl_engine *engine)
     return count > 0;
 }
 
+static bool has_no_owner_alarm(const struct sl_node_info *info, const char *group)
+{
+    for (uint32_t i = 0; i < info->alarm_count; i++) {
+        if (strcmp(info->alarms[i].kind, "no-owner") == 0 &&
+            strcmp(info->alarms[i].subject, group) == 0)
+            return true;
+    }
+    return false;
+}
+
 void sl_ownership_fill_info(const struct sl_engine *engine, uint64_t now_ns,
                             struct sl_node_info *info)
 {
@@ -76,6 +86,10 @@ void sl_ownership_fill_info(const struct sl_engine *engine, uint64_t now_ns,
             snprintf(info->depends_on, sizeof(info->depends_on),
                      "it has no verified copy of table '%.48s' (see `starling vip`)",
                      group->config->table);
+        else if (group->self != SL_LEASE_NO_CANDIDATE &&
+                 has_no_owner_alarm(info, group->config->name))
+            snprintf(info->depends_on, sizeof(info->depends_on),
+                     "nobody serves its group '%.48s' (see `starling vip`)", group->config->name);
     }
     if (is_voter(engine) && now_ns < lease->started_ns + SL_LEASE_WAIT_NS)
         strcpy(info->waits_for, "it cannot vote until 4 s after startup");

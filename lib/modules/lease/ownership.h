@@ -132,10 +132,14 @@ const struct sl_owner_group *sl_ownership_drain_blocker(const struct sl_engine *
 bool sl_ownership_awaits_plane(const struct sl_engine *engine, uint32_t group);
 
 /*
- * Return true if this candidate could win a vote for the group. Once it could, voters that fall
- * silent do not change the result, because that affects every candidate alike.
+ * Return true if this candidate could win a vote for the group, even after its owner has failed.
+ * Voters that fall silent do not change the result, because that affects every candidate alike.
  */
 bool sl_ownership_is_electable(const struct sl_engine *engine, uint32_t group);
+
+/* Return true if the group has an owner, and that owner is not known to lack one of its addresses.
+ */
+bool sl_ownership_is_served(const struct sl_engine *engine, uint32_t group);
 
 /* Return the group's table, or NULL if it has none or this node is not a candidate. */
 const struct sl_table *sl_ownership_table(const struct sl_engine *engine, uint32_t group);

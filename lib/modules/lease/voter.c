@@ -268,6 +268,7 @@ static void grant_votes(struct sl_lease *lease, struct sl_requester *requester,
     if (requester->until_ns <= lease->now_ns || ask->number != requester->number)
         requester->until_ns = SL_MAX(requester->until_ns, lease->now_ns + duration_ns);
     requester->number = ask->number;
+    requester->needs_vote = ask->needs_vote;
 }
 
 /*

@@ -105,13 +105,13 @@ static void complete_set_service(void *context, uint64_t token, int status)
         struct sl_node_info node = {.needed_for = ""};
         (void)call->node->info(call->node->context, &node);
         sl_call_fail(call, EBUSY,
-                     "no other node can take over %s; make another candidate available first, or "
-                     "add --force",
+                     "no other node can take over %s; make another candidate available first, with "
+                     "the same addresses, or add --force",
                      node.needed_for[0] != '\0' ? node.needed_for : "one of this node's groups");
     } else if (status == -ENOLINK) {
         status = sl_call_fail(call, EBUSY,
                               "the VIPs would have no quorum without this voter; start or resume "
-                              "the other voters first, or add --force");
+                              "the other voters first, with the same candidates, or add --force");
     }
     sl_call_complete(call, token, status);
 }
@@ -125,13 +125,25 @@ static int handle_set_service(struct sl_call *call)
                                  "force", &force) != 0)
         return -EBADMSG;
     const struct sl_service_command service = {(uint64_t)for_ns, sl_service_from_name(name),
-                                               !force};
+                                               force ? SL_GUARD_OFF : SL_GUARD_ON};
     if (service.service >= SL_SERVICE_UNHEALTHY || service.for_ns > SL_MAINTENANCE_NS_MAX ||
         (service.service == SL_SERVICE_MAINTENANCE && for_ns == 0))
         return sl_call_fail(call, EINVAL,
                             "the service state is invalid, or duration_ns is missing or too large");
     const int error =
         call->node->announce(call->node->context, &service, complete_set_service, call);
+    return error != 0 ? error : SL_CALL_PENDING;
+}
+
+static int handle_may_stop(struct sl_call *call)
+{
+    const struct sl_service_command service = {SL_SECOND_NS, SL_SERVICE_MAINTENANCE, SL_GUARD_ONLY};
+    const struct sl_command command = {.run = sl_service_announce,
+                                       .arguments = &service,
+                                       .bytes = sizeof(service),
+                                       .done = complete_set_service,
+                                       .context = call};
+    const int error = call->node->submit(call->node->context, &command);
     return error != 0 ? error : SL_CALL_PENDING;
 }
 
@@ -681,6 +693,7 @@ const struct sl_request sl_node_requests[] = {
     {"events", .run = handle_events},
     {"count-unread", .run = handle_count_unread},
     {"set-service", .needs_admin = true, .run = handle_set_service},
+    {"may-stop", .needs_admin = true, .run = handle_may_stop},
     {"reload", .needs_admin = true, .run = handle_reload},
     {"join", .needs_admin = true, .run = handle_join},
     {"leave", .needs_admin = true, .run = handle_leave},

@@ -145,14 +145,30 @@ static bool is_voter_or_candidate(const struct snapshot *snapshot,
     return found;
 }
 
-/*
- * A host that answers for the address is probably an owner that gossip does not reach. A node
- * without an address or a name of its own cannot tell, and has another alarm for that.
- */
-static bool may_have_owner(const struct sl_owner_report *report)
+static bool has_candidate_up(const struct snapshot *snapshot, const struct sl_owner_group *group)
 {
-    return report->owner_id != 0 || report->other_mac != 0 ||
-           report->reason == SL_OWNER_NO_OWN_ADDRESS || report->reason == SL_OWNER_NAME_CONFLICT;
+    const struct sl_engine_reader *reader = &snapshot->monitor->reader;
+    bool found = false;
+    reader->rcu_online();
+    for (uint32_t i = 0; i < group->candidate_count; i++)
+        found |= sl_engine_member_is_up(reader->engine,
+                                        member_id_from_name(snapshot, group->candidates[i].name));
+    reader->rcu_offline();
+    return found;
+}
+
+/*
+ * A host that answers for the address is probably an owner that gossip does not reach. A node whose
+ * name is in use cannot tell, and leaves the alarm to the member that has the name.
+ */
+static bool may_be_served(const struct snapshot *snapshot, uint32_t i)
+{
+    const struct sl_owner_group *group = &snapshot->config->groups[i];
+    const struct sl_owner_report *report = &snapshot->groups[i];
+    if (!is_voter_or_candidate(snapshot, group))
+        return has_candidate_up(snapshot, group);
+    return sl_ownership_is_served(snapshot->monitor->reader.engine, i) || report->other_mac != 0 ||
+           report->reason == SL_OWNER_NAME_CONFLICT;
 }
 
 static void report_ownerless_groups(const struct snapshot *snapshot, bool is_starting)
@@ -160,16 +176,17 @@ static void report_ownerless_groups(const struct snapshot *snapshot, bool is_sta
     uint32_t count = 0;
     for (uint32_t i = 0; i < snapshot->group_count; i++) {
         const struct sl_owner_group *group = &snapshot->config->groups[i];
-        const bool is_owned = may_have_owner(&snapshot->groups[i]);
+        const bool is_owned = may_be_served(snapshot, i);
         const bool is_ownerless =
             track_time_since_change_ns(snapshot, &snapshot->monitor->lease.owners[i], is_owned) >=
                 OUTAGE_NS &&
             !is_owned;
-        if (is_ownerless && !is_starting && is_voter_or_candidate(snapshot, group) &&
-            count++ < OUTAGES_MAX)
+        if (is_ownerless && !is_starting && count++ < OUTAGES_MAX)
             sl_alarms_raise(snapshot->alarms, SL_ALARM_NO_OWNER, group->name, 0,
                             "run `starling vip` on each candidate to see why it is not serving",
-                            "group '%s' has no owner", group->name);
+                            "group '%s' has no owner%s", group->name,
+                            snapshot->groups[i].owner_id != 0 ? " that has all of its addresses"
+                                                              : "");
         else
             sl_alarms_clear(snapshot->alarms, SL_ALARM_NO_OWNER, group->name);
     }
@@ -310,7 +327,7 @@ static void report_lost_keys(const struct snapshot *snapshot, const struct sl_no
     if (status->unverified_terms != watch->unverified_terms)
         sl_alarms_raise(snapshot->alarms, SL_ALARM_TABLE_KEYS_LOST, name, LOSS_NS,
                         "expect missing sessions to fail; to avoid this, restart one candidate at "
-                        "a time, and wait for `starling health --check` in between",
+                        "a time, and run `starling maintenance --check` before each",
                         "this node took over table '%s' with %" PRIu64
                         " keys but without a verified copy, so others may be missing",
                         name, status->unverified_keys);

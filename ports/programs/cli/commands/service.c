@@ -112,20 +112,35 @@ static int run_health(struct sl_cli *cli, int argc, char **argv)
                                        : code;
 }
 
+static int check_stop(struct sl_cli *cli)
+{
+    const int code = sl_cli_request(cli, "may-stop", NULL, NULL);
+    if (code != SL_CLI_OK)
+        return code;
+    if (cli->json)
+        return sl_cli_print_json(cli, json_pack("{s:b}", "may_stop", true), 0);
+    puts("No VIP depends on this node.");
+    return SL_CLI_OK;
+}
+
 static int set_service_state(struct sl_cli *cli, int argc, char **argv, enum sl_service service)
 {
     const char *name = sl_service_name(service);
     uint64_t duration_ns = service == SL_SERVICE_MAINTENANCE ? DEFAULT_MAINTENANCE_NS : 0;
     struct sl_node_info info;
-    bool force = false;
+    bool force = false, check = false;
     for (int option; (option = sl_cli_next_option(cli, argc, argv)) != -1;) {
         if (option == 'F')
             force = true;
+        else if (option == 'C')
+            check = true;
         else
             duration_ns = sl_cli_parse_duration(cli, "--for", optarg, SL_MAINTENANCE_NS_MAX);
     }
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
+    if (check)
+        return force ? SL_CLI_OK : check_stop(cli);
     int code = sl_cli_check_revocation(cli, &info);
     if (code == SL_CLI_OK)
         code = sl_cli_request(cli, "set-service",
@@ -161,6 +176,11 @@ static const struct option health_options[] = {{"check", no_argument, NULL, 'C'}
 
 static const struct option drain_options[] = {
     {"for", required_argument, NULL, 'f'}, {"force", no_argument, NULL, 'F'}, SL_CLI_OPTIONS};
+
+static const struct option maintenance_options[] = {{"check", no_argument, NULL, 'C'},
+                                                    {"for", required_argument, NULL, 'f'},
+                                                    {"force", no_argument, NULL, 'F'},
+                                                    SL_CLI_OPTIONS};
 
 const struct sl_cli_command sl_cli_health = {
     .name = "health",
@@ -204,13 +224,15 @@ const struct sl_cli_command sl_cli_maintenance = {
     .help = "Other members do not declare the node dead during maintenance. The maintenance\n"
             "state persists across restarts.\n\n"
             "Options:\n"
+            "  --check              Change nothing, and fail if stopping this node would\n"
+            "                       interrupt a VIP. Run it before each planned restart.\n"
             "  --for DURATION       Resume automatically after this time, up to 24h (default:\n"
             "                       30m).\n"
             "  --force              Proceed even if no other candidate can take over a VIP,\n"
             "                       or the quorum needs this voter.\n",
     .examples = "  starling maintenance --for 2h\n",
     .refusal = sl_item_explain_refusal,
-    .options = drain_options,
+    .options = maintenance_options,
     .run = run_maintenance,
 };
 

@@ -414,6 +414,8 @@ TEST_F(VipFailover, GroupWithoutOwnerRaisesAlarmOnAllNodes)
     net().bash("touch \"$RUN\"/n{1,2}.sick");
     for (auto &node : cluster)
         EXPECT_TRUE(node->await_alarm("no-owner"));
+    EXPECT_EQ(cluster[0]->run_cli({"health", "--check"})->wait_exit(), 1);
+    EXPECT_EQ(cluster[2]->run_cli({"health", "--check"})->wait_exit(), 0) << "it only votes";
     const auto outage = cluster[2]->run_cli({"doctor"});
     EXPECT_EQ(outage->wait_exit(), 1);
     EXPECT_NE(outage->out().find("group 'vip' has no owner"), std::string::npos);
@@ -668,7 +670,7 @@ TEST_F(VipFailover, CandidateIsNotReadyUntilFirstCheckResult)
 {
     group = "[failover]\nvoters = n1\n[vip vip]\nrequire_quorum = no\ncandidates = n1\n"
             "address = 10.77.0.100/24\n";
-    add_node("udp", "interface = eth0\n" + CHECK + "sleep 12; exit 1\ntimeout = 20s\n");
+    add_node("udp", "interface = eth0\n" + CHECK + "sleep 12\ntimeout = 20s\n");
     EXPECT_TRUE(await("n1 is ready", [&] {
         return cluster[0]->run_cli({"health", "--check"})->wait_exit() == 0;
     }));
@@ -782,6 +784,22 @@ TEST_F(VipFailover, MismatchAlarmListsDifferingOptions)
     cluster[2]->start();
     ASSERT_TRUE(cluster[2]->logs("is up on"));
     EXPECT_TRUE(cluster[0]->await_alarm_cleared("failover-mismatch"));
+}
+
+TEST_F(VipFailover, StandbyThatLacksAnAddressIsNotReadyAndOwnerMayNotStop)
+{
+    const Process::Command check = {"maintenance", "--check"};
+    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
+    ASSERT_TRUE(await("n1 may stop", [&] { return cluster[0]->run_cli(check)->wait_exit() == 0; }));
+    cluster[1]->process().signal(SIGTERM);
+    cluster[1]->expect_clean_exit();
+    net().bash("sed -i /^address6/d " + cluster[1]->config);
+    cluster[1]->start();
+    EXPECT_TRUE(cluster[1]->await_output({"--json", "info"}, "'vip' has other addresses"));
+    EXPECT_TRUE(await("n2 may stop", [&] { return cluster[1]->run_cli(check)->wait_exit() == 0; }));
+    EXPECT_EQ(cluster[0]->run_cli(check)->wait_exit(), 1);
+    EXPECT_EQ(cluster[0]->run_cli({"health", "--check"})->wait_exit(), 0);
+    EXPECT_TRUE(serves(1));
 }
 
 TEST_F(VipFailover, AddressInDifferentGroupsOnTwoNodesHasOneOwner)
