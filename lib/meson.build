@@ -47,6 +47,7 @@ packet_sources = files(
   'modules/bfd/sessions_echo.c',
   'modules/lease/lane.c',
   'modules/lease/lease_record.c',
+  'modules/lease/name_keys.c',
   'store/diff/compare.c',
   'store/diff/compare_buckets.c',
   'store/diff/have_filter.c',

@@ -345,7 +345,7 @@ int sl_owner_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, 
  *   - -ENOENT: The target is not a candidate.
  *   - -EHOSTUNREACH: The target is not alive.
  *   - -ENODATA: The target has no verified copy of the group's table.
- *   - -EPERM: This node is neither a candidate nor a voter.
+ *   - -EPERM: This node is not a candidate.
  */
 int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, const char *to);
 

@@ -270,8 +270,7 @@ TEST_F(VipContention, LastCandidateKeepsLeaseWhileItsAddressIsUnassigned)
 
 TEST_F(VipContention, StableCandidateIsPreferredToOneThatJustRecovered)
 {
-    for (Member *member : all)
-        member->group.candidates[member->group.candidate_count++] = {"c", 50};
+    MakeCandidate("c");
     Form();
     Run(11000);
     for (bool is_present : {true, false})
@@ -336,7 +335,7 @@ TEST_F(VipContention, OperatorCanMoveVipBetweenImpairedCandidates)
     Form();
     SetBlocker(e, SL_OWNER_NO_PLANE, true);
     SetBlocker(d, SL_OWNER_NO_PLANE, true);
-    for (Member *requester : {&d, &d, &a}) {
+    for (Member *requester : {&d, &d, &e}) {
         Member &to = d.Serves() ? e : d;
         ASSERT_EQ(sl_owner_hand_over(requester->node, network.now_ns, 0, to.name.c_str()), 0);
         EXPECT_LT(Run(1000), 10u);

@@ -197,8 +197,7 @@ TEST_F(Drain, ConcurrentDrainsNeverBothSucceed)
 
 TEST_F(Drain, ThirdCandidateTakesOverFromTwoConcurrentDrains)
 {
-    for (Member *member : all)
-        member->group.candidates[member->group.candidate_count++] = {"c", 50};
+    MakeCandidate("c");
     Form();
     for (uint64_t offset_ms = 0; offset_ms <= 12; offset_ms++) {
         SCOPED_TRACE(offset_ms);
@@ -324,8 +323,7 @@ TEST_F(Drain, StandbyWithAdditionalAddressTakesOver)
 
 TEST_F(Drain, OwnerKeepsVipIfStandbyWithOtherAddressCouldWinTheElection)
 {
-    for (Member *member : all)
-        member->group.candidates[member->group.candidate_count++] = {"c", 50};
+    MakeCandidate("c");
     Form();
     e.Kill();
     e.group.address4[3] = 9;
@@ -387,8 +385,7 @@ TEST_F(RefusedCommand, InterruptsNothingAfterStandbyOfPairRestarts)
 
 TEST_F(RefusedCommand, InterruptsNothingWhileRestartedStandbyAwaitsDeadCandidate)
 {
-    for (Member *member : all)
-        member->group.candidates[member->group.candidate_count++] = {"c", 50};
+    MakeCandidate("c");
     Form();
     c.Kill();
     ExpectNoInterruptionAfterRestartOf(e);

@@ -207,6 +207,13 @@ class VipLease : public testing::Test
         e.neighbors = {&d};
     }
 
+    /* Add a third candidate with the lowest priority. */
+    void MakeCandidate(const std::string &name)
+    {
+        for (Member *member : all)
+            member->group.candidates[member->group.candidate_count++] = {{name[0]}, 50};
+    }
+
     void Isolate(Member &member)
     {
         for (Member *other : all)

@@ -109,7 +109,7 @@ TEST_F(VipLease, LeaseExpiresDuringHostSuspend)
 TEST_F(VipLease, VipHandoverTakesOneAndAHalfRoundTrips)
 {
     Form();
-    ASSERT_EQ(sl_owner_hand_over(b.node, network.now_ns, 0, "e"), 0);
+    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
     EXPECT_LE(Until([&] { return e.Serves(); }), 3u);
     EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip moved");
     EXPECT_EQ(Run(1000), 0u);

@@ -4,6 +4,8 @@
 
 #include "tests/embed/owner_fixture.h"
 
+#include "lib/gossip/member/retention.h"
+
 namespace owner_test
 {
 TEST_F(VipLease, VoterGrantsLeaseToOneProcessAndIgnoresStaleRequests)
@@ -159,6 +161,7 @@ TEST_F(VipLease, KeepsLeaseWithRxFailureInOnePlane)
 /* Each voter has its own replay window, which misses frames captured en route to another. */
 TEST_F(VipLease, FramesReplayedToOtherMemberAreIgnored)
 {
+    MakeCandidate("a");
     Form();
     ASSERT_EQ(sl_owner_hand_over(a.node, network.now_ns, 0, "e"), 0);
     Until([&] { return e.Serves(); });
@@ -185,6 +188,7 @@ TEST_F(VipLease, HandoverWorksDespiteClockSkewButCannotBeReplayed)
 {
     a.options.unix_time_ns += 6000 * MS; /* so that the replay looks current by e's own clock */
     d.options.unix_time_ns -= 3600000 * MS;
+    MakeCandidate("a");
     Form();
     for (Member *owner : {&e, &d}) {
         ASSERT_EQ(sl_owner_hand_over(a.node, network.now_ns, 0, owner->name.c_str()), 0);
@@ -345,6 +349,28 @@ TEST_P(VipLeaseAdversary, IgnoresVoteFromNonVoterAndHandoverRequestFromNonCandid
     EXPECT_TRUE(d.Serves());
 }
 
+TEST_P(VipLeaseAdversary, VoterThatIsNoCandidateCannotMoveGroup)
+{
+    InjectHandover(e, a, SL_HANDOVER_INVITE, false);
+    EXPECT_FALSE(network.Until([&] { return e.Serves(); }, 500));
+    EXPECT_EQ(sl_owner_hand_over(a.node, network.now_ns, 0, "e"), -EPERM);
+}
+
+TEST_P(VipLeaseAdversary, VoterThatClaimsToServeNeitherStopsOwnerNorBlocksFailover)
+{
+    const auto claim_to_serve = [&](Member &to) {
+        const sl_lease *lease = to.node->engine->lease;
+        const sl_grant grant = {
+            lease->instance_id, lease->number, 1, 0, 0, {}, {}, 1, {{15, 0, 0}}, 0, {}};
+        uint8_t record[SL_FRAME_BYTES];
+        InjectRecord(to, c, record, sl_grant_record_write(record, &grant));
+    };
+    network.blocked_links = {{&c, &d}, {&c, &e}};
+    ASSERT_FALSE(network.Until([&] { return claim_to_serve(d), !d.Serves(); }, 500));
+    d.Kill();
+    EXPECT_TRUE(network.Until([&] { return claim_to_serve(e), e.Serves(); }, 500));
+}
+
 TEST_P(VipLeaseAdversary, MaliciousVoterCausesTwoOwnersOnlyIfHonestVotersDisagree)
 {
     const auto forgery = [&] { InjectHandover(e, d, SL_HANDOVER_YOURS, false), Vote(c, false); };
@@ -352,6 +378,56 @@ TEST_P(VipLeaseAdversary, MaliciousVoterCausesTwoOwnersOnlyIfHonestVotersDisagre
     EXPECT_FALSE(MakesTwoOwners(forgery));
     network.blocked_links.insert({&d, &b});
     EXPECT_TRUE(MakesTwoOwners(forgery));
+}
+
+/* Signing without an authority. After e has left, a host with another key joins under its name. */
+class ConfiguredName : public VipLease
+{
+  protected:
+    void SetUp() override
+    {
+        for (Member *member : all) {
+            member->options.keys = KEYS;
+            member->options.node_key = member->credentials.texts[0].c_str();
+        }
+        Form();
+        ASSERT_EQ(sl_node_leave(e.node, network.now_ns), 0);
+        Run(1000);
+        e.Kill();
+        all.pop_back();
+        /* This is how both a full member table and the end of the retention remove a member. */
+        for (Member *member : all) {
+            sl_engine *engine = member->node->engine;
+            sl_retention_reap_member(
+                engine, sl_view_find(engine->view, sl_node_member_id(member->node, "e"), nullptr));
+        }
+    }
+
+    bool JoinsWithKeyOf(const Credentials &credentials)
+    {
+        e.Kill();
+        e.options.node_key = credentials.texts[0].c_str();
+        e.options.unix_time_ns = a.options.unix_time_ns + network.now_ns - 1000 * MS;
+        e.Start({&a, &d});
+        return network.Until([&] { return a.Sees(e) || d.Sees(e); }, 5000);
+    }
+
+    const Credentials other{"e", 1, 1800000000};
+};
+
+TEST_F(ConfiguredName, KeepsItsKeyAfterMemberIsReaped)
+{
+    EXPECT_FALSE(JoinsWithKeyOf(other));
+    EXPECT_TRUE(JoinsWithKeyOf(e.credentials));
+}
+
+TEST_F(ConfiguredName, AcceptsNewKeyAfterOperatorRemovesIt)
+{
+    for (Member *member : all) {
+        EXPECT_EQ(sl_engine_remove_member(member->node->engine, network.now_ns, "e", 1), 0);
+        EXPECT_EQ(sl_engine_remove_member(member->node->engine, network.now_ns, "e", 1), -ENOENT);
+    }
+    EXPECT_TRUE(JoinsWithKeyOf(other));
 }
 
 TEST(VipLeaseRecords, VoteRequestMatchesWireFormat)

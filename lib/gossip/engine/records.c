@@ -165,7 +165,7 @@ static void strip_signature(struct sl_record *record)
 
 static bool is_rejected_by_module(const struct sl_engine *e, const struct sl_record *record)
 {
-    if (record->type != SL_RECORD_ALIVE || !e->evidence.is_certified)
+    if (record->type != SL_RECORD_ALIVE || !e->evidence.keeps_signatures)
         return false;
     SL_MODULES_WITH (sl_modules, rejects_claim, m) {
         if (m->rejects_claim(e, record))
@@ -215,7 +215,8 @@ static bool merge_record(struct sl_engine *e, const struct sl_member_source *sou
     if (!sl_record_next(&cursor, &record, &error))
         return false;
     if (is_rejected_by_module(e, &record)) {
-        sl_engine_count_drop(e, SL_DROP_DENIED);
+        sl_engine_count_drop(e, e->evidence.is_certified ? SL_DROP_DENIED
+                                                         : SL_DROP_SIGNING_KEY_MISMATCH);
         return true;
     }
     if (has_stronger_credentials(e, &record))

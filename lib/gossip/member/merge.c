@@ -452,10 +452,14 @@ int sl_engine_remove_member(struct sl_engine *e, uint64_t now_ns, const char *na
         return -ESHUTDOWN;
     if (id == e->self_id)
         return -EINVAL;
-    if (slot == SL_SLOT_NONE)
-        return -ENOENT;
-    if (sl_word_is_live(stored) && !sl_engine_is_exempt_from_suspicion(e, slot))
+    if (slot != SL_SLOT_NONE && sl_word_is_live(stored) &&
+        !sl_engine_is_exempt_from_suspicion(e, slot))
         return -EBUSY;
+    bool was_remembered = false;
+    SL_MODULES_WITH (sl_modules, forget_name, m)
+        was_remembered |= m->forget_name(e, id);
+    if (slot == SL_SLOT_NONE)
+        return was_remembered ? 0 : -ENOENT;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
     SL_STAT(e, removals_issued);

@@ -55,6 +55,8 @@ struct sl_module {
     bool (*consume_ack)(struct sl_engine *e, const struct sl_input *input);
     /* Return true to drop an ALIVE record whose signature and certificate are correct. */
     bool (*rejects_claim)(const struct sl_engine *e, const struct sl_record *claim);
+    /* This node's operator removes a member. Return true if the module had state for its name. */
+    bool (*forget_name)(struct sl_engine *e, uint64_t id);
     /* Called after the engine has processed a frame. */
     void (*after_frame)(struct sl_engine *e, const struct sl_input *input);
 

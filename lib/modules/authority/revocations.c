@@ -44,7 +44,7 @@ static uint32_t certificate_from_s(const struct sl_identity *identity)
 
 bool sl_revocations_reject_claim(const struct sl_engine *e, const struct sl_record *claim)
 {
-    if (e->policies == NULL)
+    if (e->policies == NULL || !e->evidence.is_certified)
         return false;
     const struct sl_revocation *all = e->policies->revocations.all;
     const uint32_t from_s = certificate_from_s(&claim->identity);

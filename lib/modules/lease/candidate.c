@@ -440,14 +440,12 @@ static void handle_handover_step(struct sl_engine *e, struct sl_group *group, ui
                                  uint8_t step)
 {
     const uint32_t from = sl_group_candidate_index(group, id);
-    const bool is_candidate = from != SL_LEASE_NO_CANDIDATE;
-    if (step == SL_HANDOVER_INVITE) {
-        if (is_candidate || sl_voters_find(e->lease, id) != NULL)
-            accept_handover_invitation(e->lease, group);
+    if (from == SL_LEASE_NO_CANDIDATE) {
+        sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
         return;
     }
-    if (!is_candidate) {
-        sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
+    if (step == SL_HANDOVER_INVITE) {
+        accept_handover_invitation(e->lease, group);
         return;
     }
     if (step == SL_HANDOVER_YOURS || step == SL_HANDOVER_FREE) { /* the sender has released it */
@@ -493,7 +491,7 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
     const uint32_t to = sl_group_candidate_index(group, id);
     if (to == SL_LEASE_NO_CANDIDATE)
         return -ENOENT;
-    if (group->self == SL_LEASE_NO_CANDIDATE && !lease->is_voter)
+    if (group->self == SL_LEASE_NO_CANDIDATE)
         return -EPERM;
     if (to == group->self && group->state == SL_GROUP_OWNER)
         return -EALREADY;

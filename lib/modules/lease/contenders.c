@@ -320,10 +320,5 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
     }
     /* Without an owner, a contender that wants the group merely competes for it. */
     out.awaits_consent |= is_wanted && out.owner_id != 0;
-    /* Also check the other voters, whose own configuration may list them as candidates. */
-    SL_FOR_EACH_VOTER (voter, lease) {
-        if (sl_group_candidate_index(group, voter->id) == SL_LEASE_NO_CANDIDATE)
-            check_competing_owner(e, &voter->as_contender, group, &out);
-    }
     return out;
 }

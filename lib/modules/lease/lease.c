@@ -568,11 +568,14 @@ static bool handle_frame(struct sl_engine *e, const struct sl_input *input)
     return true;
 }
 
-/* An owner sends FREE only to the candidates that it lists, so poll the voters when it leaves. */
 static void on_member_changed(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
-    if (e->lease == NULL || word == previous || word == 0 || sl_word_status(word) != SL_LEFT)
+    if (e->lease == NULL || word == 0)
         return;
+    sl_name_keys_record(e, sl_view_slot_id(e->view, slot));
+    if (word == previous || sl_word_status(word) != SL_LEFT)
+        return;
+    /* An owner sends FREE only to the candidates that it lists, so poll the voters. */
     SL_FOR_EACH_GROUP (group, e->lease) {
         if (group->state != SL_GROUP_STANDBY ||
             group->report.owner_id != sl_view_slot_id(e->view, slot))
@@ -606,6 +609,8 @@ const struct sl_module sl_lease_module = {
     .start = start_module,
     .fire = on_timer,
     .consume_frame = handle_frame,
+    .rejects_claim = sl_name_keys_reject_claim,
+    .forget_name = sl_name_keys_forget,
     .member_changed = on_member_changed,
     .traffic_changed = on_eligibility_changed,
     .prepare_service = sl_drain_prepare_service,

@@ -93,9 +93,16 @@ struct sl_contender {
     struct sl_standing standings[SL_OWNER_GROUPS_MAX]; /* by group */
 };
 
+/* The first signing key that this node saw for a configured name (name_keys.c). */
+struct sl_name_key {
+    bool is_set;
+    uint8_t bytes[SL_PUBLIC_KEY_BYTES];
+};
+
 /* A candidate's view of one voter. */
 struct sl_voter {
     uint64_t id;
+    struct sl_name_key name_key;
     struct sl_contender as_contender;
     bool refuses_list;
     uint64_t last_reply_ns; /* time of its latest reply of any kind */
@@ -172,6 +179,7 @@ struct sl_group {
     struct sl_group_id id;
     uint32_t first_alias, alias_count;            /* its range in sl_lease.aliases */
     uint64_t candidates[SL_OWNER_CANDIDATES_MAX]; /* ids, in the configuration's order */
+    struct sl_name_key name_keys[SL_OWNER_CANDIDATES_MAX];
     uint32_t self;     /* this node's index in `candidates`, or SL_LEASE_NO_CANDIDATE */
     uint32_t blockers; /* bitmask of enum sl_owner_reason */
     struct sl_contender *contenders[SL_OWNER_CANDIDATES_MAX]; /* by candidate; NULL for this node */
@@ -582,6 +590,13 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
 
 void sl_handover_send(struct sl_engine *e);
 void sl_lease_handle_handover(struct sl_engine *e, uint64_t id, const struct sl_handover *handover);
+
+/* name_keys.c */
+/* Remember the key of a live member that is a configured candidate or voter. */
+void sl_name_keys_record(struct sl_engine *e, uint64_t id);
+/* The module's rejects_claim and forget_name hooks. */
+bool sl_name_keys_reject_claim(const struct sl_engine *e, const struct sl_record *claim);
+bool sl_name_keys_forget(struct sl_engine *e, uint64_t id);
 
 /* planes.c */
 /* Update the group's SL_OWNER_NO_PLANE blocker. Call it before updating the group. */

@@ -81,7 +81,7 @@ struct sl_owner_move {
  * - -ENOENT: The target is not a candidate.
  * - -EHOSTUNREACH: The target is not alive.
  * - -ENODATA: The target has no verified copy of the group's table.
- * - -EPERM: This node is neither a candidate nor a voter.
+ * - -EPERM: This node is not a candidate.
  */
 int sl_ownership_move(struct sl_engine *engine, uint64_t now_ns, const void *move, uint32_t bytes);
 

@@ -570,6 +570,7 @@ int sl_ownership_set_voters(struct sl_engine *e, uint64_t now_ns, const void *ar
         return -EHOSTUNREACH;
     lease->proposal.expires_ns = 0;
     sl_voters_set(e, list);
+    sl_name_keys_record(e, lease->newcomer.id);
     sl_lease_update(e);
     return 0;
 }

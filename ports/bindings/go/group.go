@@ -246,7 +246,7 @@ func (g *Group) SetEligible(eligible bool) error {
 // HandOver moves the group to a candidate, and waits until that is the owner or ctx is done. The owner
 // keeps serving until the target is eligible and has the table, so no write is lost.
 //
-// Any candidate or voter can call it. It returns [ErrUnreachable] if the target is not alive.
+// Any candidate can call it. It returns [ErrUnreachable] if the target is not alive.
 func (g *Group) HandOver(ctx context.Context, to string) error {
 	op := g.op("hand over to " + to)
 	var invited time.Time
@@ -258,7 +258,7 @@ func (g *Group) HandOver(ctx context.Context, to string) error {
 				return result
 			})
 			if result == -C.ENOENT || result == -C.EPERM {
-				return newError(op, ErrInvalid, "the target must be one of %q, and this node a candidate or voter", g.candidates)
+				return newError(op, ErrInvalid, "the target must be one of %q, and so must this node", g.candidates)
 			}
 			if err != nil && result != -C.EALREADY {
 				return err

@@ -80,7 +80,7 @@ func TestTableFollowsHandoversAndOldTermsStayEnded(t *testing.T) {
 		wantEqual(t, own(t, from) == term, true)
 		wantErr(t, term.Set(fmt.Sprint(round), []byte("v")), nil)
 		wantErr(t, term.Delete(fmt.Sprint(round-1)), nil)
-		wantErr(t, []*Group{from, to, from, voter}[round].HandOver(ctx, to.node.name), nil)
+		wantErr(t, []*Group{from, to, from, to}[round].HandOver(ctx, to.node.name), nil)
 		own(t, to)
 		wantEqual(t, to.Keys(), []string{fmt.Sprint(round)})
 		ended = append(ended, term)

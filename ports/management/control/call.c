@@ -104,7 +104,7 @@ static const char *default_error_text(int error)
         {EMSGSIZE, "the data does not fit in one packet"},
         {ENODATA, "that member has no verified copy of the group's table yet; see `starling vip`"},
         {ENOENT, "name not found"},
-        {ENOLINK, "the node is neither a candidate nor a voter of the group"},
+        {ENOLINK, "the node is not a candidate of the group; use one that is"},
         {ENOSPC, "this node's key-value table is full ([protocol] kv_max_keys, max_events)"},
         {ENOSYS,
          "the node runs inside another program, and only that program can perform this operation"},

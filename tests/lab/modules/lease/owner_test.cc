@@ -86,8 +86,9 @@ class VipFailover : public LabTest
     testing::AssertionResult moves_to(int host)
     {
         const Process::Command move = {"vip", "move", "vip", "n" + std::to_string(host)};
-        auto moved =
-            await("the group moves", [&] { return cluster[2]->run_cli(move)->wait_exit() == 0; });
+        auto moved = await("the group moves", [&] {
+            return cluster[(size_t)host - 1]->run_cli(move)->wait_exit() == 0;
+        });
         return moved ? serves(host) : moved;
     }
 
