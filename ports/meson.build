@@ -10,6 +10,8 @@ ports_plain_sources = files(
   'modules/bfd/restart_file.c',
   'modules/lease/fence/address.c',
   'modules/lease/fence/fence.c',
+  'modules/lease/probe_packet.c',
+  'modules/lease/probe_table.c',
   'os/files/credential_file.c',
   'os/files/saved_file.c',
   'os/packet_decryptor.c',

@@ -81,7 +81,7 @@ struct sl_options_plane_b {
     uint32_t mtu, vlan;
 };
 
-#define SL_GROUP_KEYS    18 /* number of options in a [vip NAME] section */
+#define SL_GROUP_KEYS    17 /* number of options in a [vip NAME] section */
 #define SL_GROUP_UPLINKS 4
 
 struct sl_options_uplinks {
@@ -111,7 +111,6 @@ struct sl_options_group {
     char interface[16]; /* empty if the VIPs are served on the node's own port */
     struct sl_options_uplinks uplinks;
     uint32_t assign; /* 0 if another program adds the VIPs to the interface */
-    uint32_t probe;  /* 0 if the VIPs are not probed with ARP or ND */
     char file[108];  /* optional state file */
     struct sl_check_list checks;
     uint64_t track_interval_ns;

@@ -100,7 +100,7 @@ enum sl_owner_reason {
     SL_OWNER_DEGRADED = 22,
     /** Blocker: the host has lost the address with which this node gossips. */
     SL_OWNER_NO_OWN_ADDRESS = 23,
-    /** This node has no majority, and another host answers for an address of the group. */
+    /** This node has no majority, and every address of the group answers its pings. */
     SL_OWNER_ADDRESS_IN_USE = 32,
     /** No owner is known, and this node is fetching a better copy of the group's table. */
     SL_OWNER_FETCHING = 33,
@@ -122,8 +122,8 @@ enum sl_owner_quorum {
     SL_QUORUM_REQUIRED,
     /**
      * A candidate serves anyway, so each side of a partition can have an owner. A DPDK node first
-     * checks with ARP or ND that no other host answers for the group's addresses, if one of them is
-     * in the subnet of one of its ports. Answer such requests only while you may serve the group.
+     * pings the group's addresses, if one of them is in the subnet of one of its ports, and waits
+     * while all of them reply. Answer ARP, ND, and pings while you may serve, and only then.
      */
     SL_QUORUM_OPTIONAL,
 };
@@ -305,7 +305,9 @@ int sl_owner_list(const struct sl_node *node, struct sl_owner_report *reports, u
  *
  * Some blockers can affect all candidates at once, so they only impair this node: the group moves
  * only to a candidate that is better off. From mildest to worst, they are #SL_OWNER_DEGRADED,
- * #SL_OWNER_NO_GATEWAY or #SL_OWNER_NO_PLANE, and #SL_OWNER_NOT_ASSIGNED.
+ * #SL_OWNER_NO_GATEWAY or #SL_OWNER_NO_PLANE, and #SL_OWNER_NOT_ASSIGNED. A node without a
+ * majority does not serve with #SL_OWNER_NO_GATEWAY, unless a candidate has replied since you set
+ * it.
  *
  * Another candidate's sl_node_drain() completes as soon as this node has the lease. Keep a blocker
  * set whenever you could not serve immediately, or that drain leaves the group unserved.

@@ -240,7 +240,7 @@ def split_brain_ends(model, _tick):
 
 @rule("tick", timing=True)
 def arp_prevents_split_brain(model, _tick):
-    """Candidates that hear each other's ARP replies do not both serve, whatever has happened to gossip."""
+    """Candidates that can ping each other do not both serve, whatever has happened to gossip."""
     for name, record in model.vips.items():
         if model.now - record["t"] > HANDOVER_S and any(model.hear_each_other(*pair, GRACE_S)
                                                         for pair in itertools.combinations(record["owners"], 2)):

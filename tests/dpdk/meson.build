@@ -1,6 +1,6 @@
 # These are separate executables because EAL can be initialized only once per process.
 test('dpdk-net', executable('net-tests',
-    custom_target(output: 'net.cc', kwargs: unity, input: files('net/icmp_test.cc', 'net/checksum_test.cc', 'net/prefilter_test.cc', 'net/net_rx_test.cc', 'net/net_tx_test.cc', 'net/next_hop_test.cc')),
+    custom_target(output: 'net.cc', kwargs: unity, input: files('net/icmp_test.cc', 'net/checksum_test.cc', 'net/prefilter_test.cc', 'net/net_rx_test.cc', 'net/net_tx_test.cc', 'net/next_hop_test.cc', 'net/probe_table_test.cc')),
     dependencies: [dep_ports, gtest], kwargs: dpdk_test_program),
   protocol: 'gtest', suite: 'dpdk')
 

@@ -115,10 +115,8 @@ TEST_P(ProbingPair, BlockedStandbyToleratesSeveralLostProbes)
 TEST_P(ProbingPair, ProbesDoNotDelayTakeoverFromHungOwner)
 {
     FormPair();
-    e.probes = 0;
     d.Kill(); /* its fence stays open until the lease ends */
     EXPECT_LT(Until([&] { return e.Serves(); }), 250u);
-    EXPECT_EQ(e.probes, 3u);
 }
 
 TEST_P(ProbingPair, ProbesDoNotDelayHandoverWithoutMajority)
@@ -147,7 +145,7 @@ TEST_P(ProbingPair, HealthyPairProbesOnlyRarely)
     d.probes = e.probes = 0;
     Run(8000);
     EXPECT_EQ(d.probes, 2u);
-    EXPECT_EQ(e.probes, 0u);
+    EXPECT_EQ(e.probes, 2u);
 }
 
 TEST_P(ProbingPair, StalledStandbyLeavesAddressToOwner)
@@ -233,13 +231,94 @@ TEST_P(ProbingPair, SimultaneousStartWithoutGossipSoonHasOneOwner)
     EXPECT_EQ(lower.Count(SL_EVENT_VIP_ACQUIRED, lower.name), 2u);
 }
 
-TEST_P(ProbingPair, OwnerThatWasNeverElectedStopsAndOtherAnnouncesAgain)
+TEST_P(ProbingPair, ElectedOwnerThatDropsAllIpStopsForItsSuccessor)
 {
-    HealPartitionExceptGossip();
-    EXPECT_TRUE(network.Until([&] { return !e.Serves(); }, 2800));
+    FormPair();
+    Isolate(d);
+    d.drops_pings = true;
+    ASSERT_TRUE(network.Until([&] { return e.Serves(); }, 1100));
+    EXPECT_TRUE(network.Until([&] { return !d.Serves(); }, 3000));
     EXPECT_EQ(Run(5000), 0u);
-    EXPECT_EQ(d.Count(SL_EVENT_VIP_ACQUIRED, "d"), 2u);
-    EXPECT_EQ(d.Count(SL_EVENT_VIP_RELEASED, "d"), 0u);
+    EXPECT_EQ(e.Count(SL_EVENT_VIP_ACQUIRED, "e"), 2u);
+}
+
+TEST_P(ProbingPair, TwoOwnersThatDropPingsKeepQuietUntilOneStops)
+{
+    FormPair();
+    Isolate(e);
+    d.drops_pings = e.drops_pings = true;
+    network.Run(10000);
+    for (Member *owner : {&d, &e}) {
+        EXPECT_TRUE(owner->Serves());
+        EXPECT_TRUE(owner->keeps_quiet);
+        EXPECT_EQ(owner->announcements, 0u);
+        EXPECT_NE(AlarmText(owner->node, "duplicate-vip"), "");
+    }
+    e.is_unplugged = true;
+    EXPECT_TRUE(network.Until([&] { return d.announcements == 1; }, 500));
+    network.Run(5000);
+    EXPECT_FALSE(d.keeps_quiet);
+}
+
+TEST_P(ProbingPair, OwnerIsAlreadyQuietWhenLostStandbyTakesOver)
+{
+    FormPair();
+    Isolate(e);
+    d.drops_pings = true;
+    ASSERT_TRUE(network.Until([&] { return e.Serves(); }));
+    EXPECT_TRUE(d.keeps_quiet);
+}
+
+TEST_P(ProbingPair, OwnerKeepsAnnouncingAgainstDeafRivalWithoutRepeatingEvent)
+{
+    FormPair();
+    network.blocked_links.insert({&d, &e});
+    d.drops_pings = e.drops_pings = true;
+    ASSERT_TRUE(network.Until([&] { return e.Serves(); }));
+    EXPECT_TRUE(network.Until([&] { return d.announcements == 1; }, 500));
+    network.Run(5100);
+    EXPECT_EQ(d.announcements, 6u);
+    EXPECT_EQ(e.announcements, 0u);
+    EXPECT_EQ(d.Count(SL_EVENT_VIP_ACQUIRED, "d"), 1u);
+}
+
+TEST_P(ProbingPair, StandbyWarnsWhileHealthyOwnerDropsPings)
+{
+    FormPair();
+    Run(10000);
+    EXPECT_EQ(AlarmText(e.node, "vip-unanswered"), "");
+    d.drops_pings = true;
+    EXPECT_EQ(Run(10000), 0u);
+    EXPECT_NE(AlarmText(e.node, "vip-unanswered").find("group 'vip'"), std::string::npos);
+    d.drops_pings = false;
+    Run(5000);
+    EXPECT_EQ(AlarmText(e.node, "vip-unanswered"), "");
+}
+
+TEST_P(ProbingPair, ProbesSlowDownWhilePeerStaysDown)
+{
+    FormPair();
+    e.Kill();
+    network.Run(20000);
+    d.probes = 0;
+    Run(10000);
+    EXPECT_EQ(d.probes, 10u);
+}
+
+TEST_P(ProbingPair, SlowProbesEndConflictWithSameWinnerInEveryPhase)
+{
+    FormPair();
+    Isolate(e);
+    for (unsigned phase_ms = 0; phase_ms < 1000; phase_ms += 50) {
+        e.is_unplugged = true;
+        network.Run(25000 + phase_ms);
+        ASSERT_TRUE(d.Serves() && e.Serves());
+        e.is_unplugged = false;
+        lower.announcements = 0;
+        ASSERT_TRUE(network.Until([&] { return !higher.Serves(); }, 2500));
+        ASSERT_EQ(Run(2000), 0u);
+        EXPECT_EQ(lower.announcements, 1u);
+    }
 }
 
 TEST_P(ProbingPair, OwnerWithHigherMacStopsAndOtherAnnouncesAgain)
@@ -288,13 +367,15 @@ TEST_P(ProbingPair, ForeignHostCannotStopOrBlockCandidateWithMajority)
     FormPair();
     EXPECT_EQ(Run(5000), 0u);
     EXPECT_EQ(d.Report().other_mac, a.mac);
+    EXPECT_FALSE(d.keeps_quiet);
     SetBlocker(d, SL_OWNER_CHECK_FAILED, true);
     EXPECT_LT(Until([&] { return e.Serves(); }), 30u);
 }
 
-TEST_P(ProbingPair, ForeignHostDoesNotStopOwnerWhoseStandbyLeavesOrCrashes)
+TEST_P(ProbingPair, ArpAloneDoesNotStopOwnerWhoseStandbyLeavesOrCrashes)
 {
     AddForeignHost();
+    a.drops_pings = true;
     FormPair();
     ASSERT_EQ(sl_node_leave(e.node, network.now_ns), 0);
     EXPECT_EQ(Run(6000), 0u);
@@ -306,43 +387,58 @@ TEST_P(ProbingPair, ForeignHostDoesNotStopOwnerWhoseStandbyLeavesOrCrashes)
     EXPECT_EQ(d.Report().other_mac, a.mac);
 }
 
-TEST_P(ProbingPair, ForeignHostDoesNotStopSuccessorOfOwnerThatLeft)
+TEST_P(ProbingPair, ArpAloneDoesNotBlockTakeover)
 {
     AddForeignHost();
+    a.drops_pings = true;
     FormPair();
-    Run(3000);
-    ASSERT_EQ(sl_node_leave(d.node, network.now_ns), 0);
-    Until([&] { return e.Serves(); });
+    d.Kill();
+    EXPECT_LT(Until([&] { return e.Serves(); }), 250u);
     EXPECT_EQ(Run(6000), 0u);
 }
 
-TEST_P(ProbingPair, ImpairedOwnerMakesWayForStandbyThatItOnlyHears)
+TEST_P(ProbingPair, DeafOwnerStopsOnceItLosesTrackedAddress)
 {
-    CutGossip();
+    FormPair();
+    network.blocked_links.insert({&e, &d});
+    d.is_unplugged = true;
+    ASSERT_EQ(Run(3000), 0u);
     SetBlocker(d, SL_OWNER_NO_GATEWAY, true);
-    EXPECT_LT(Until([&] { return e.Serves(); }), 800u);
-    SetBlocker(d, SL_OWNER_NO_GATEWAY, false);
-    EXPECT_EQ(Run(3000), 0u);
-    SetBlocker(e, SL_OWNER_NO_GATEWAY, true);
-    EXPECT_LT(Until([&] { return d.Serves(); }), 800u);
-}
-
-TEST_P(ProbingPair, SharedImpairmentWithoutGossipMovesAddressOnlyOnce)
-{
-    CutGossip();
-    SetBlocker(e, SL_OWNER_NO_GATEWAY, true);
-    SetBlocker(d, SL_OWNER_NO_GATEWAY, true);
-    Until([&] { return e.Serves(); });
-    EXPECT_EQ(Run(10000), 0u);
-}
-
-TEST_P(ProbingPair, ImpairedOwnerKeepsServingIfNobodyWaits)
-{
-    CutGossip();
-    e.Kill();
-    Run(1000);
-    SetBlocker(d, SL_OWNER_NO_GATEWAY, true);
+    EXPECT_LT(Until([&] { return e.Serves(); }), 100u);
     EXPECT_EQ(Run(5000), 0u);
+    EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip no-gateway");
+}
+
+TEST_P(ProbingPair, DeafStandbyWithoutTrackedAddressWaitsUntilItReturns)
+{
+    FormPair();
+    network.blocked_links.insert({&d, &e});
+    e.is_unplugged = true;
+    SetBlocker(e, SL_OWNER_NO_GATEWAY, true);
+    EXPECT_EQ(Run(5000), 0u);
+    d.Kill();
+    SetBlocker(e, SL_OWNER_NO_GATEWAY, false);
+    EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 2000));
+}
+
+TEST_P(ProbingPair, SurvivorServesIfTrackedAddressFellSilentBeforePeer)
+{
+    FormPair();
+    SetBlocker(e, SL_OWNER_NO_GATEWAY, true);
+    SetBlocker(d, SL_OWNER_NO_GATEWAY, true);
+    EXPECT_EQ(Run(2000), 0u);
+    d.Kill();
+    EXPECT_LT(Until([&] { return e.Serves(); }), 250u);
+    EXPECT_EQ(Run(5000), 0u);
+}
+
+TEST_P(ProbingPair, OnlyCandidateServesWithoutMajorityOrTrackedAddress)
+{
+    d.group.candidate_count = 1;
+    d.Start({&d, &e});
+    Until([&] { return d.Serves(); });
+    SetBlocker(d, SL_OWNER_NO_GATEWAY, true);
+    EXPECT_EQ(Run(3000), 0u);
 }
 
 TEST_P(ProbingPair, OwnerWithoutOwnAddressLeavesGroupToStandby)

@@ -51,7 +51,10 @@ struct Member : Host {
         config = {sizeof(config), 0, List(1, "abc"), &group, 1, this, nullptr, nullptr};
         config.read_clock = [](void *self) { return static_cast<Member *>(self)->network.now_ns; };
         config.set_deadline = [](void *self, uint32_t, uint64_t until_ns) {
-            static_cast<Member *>(self)->fence_ns = until_ns;
+            Member *member = static_cast<Member *>(self);
+            member->announcements += until_ns == std::exchange(member->fence_ns, until_ns);
+            member->keeps_quiet =
+                member->node != nullptr && sl_ownership_should_keep_quiet(member->node->engine, 0);
         };
         options.ownership = &config;
     }
@@ -73,11 +76,11 @@ struct Member : Host {
             self->answer = {};
         self->answer.own_mac = self->mac;
         for (Member *other : self->neighbors) {
-            if (self->is_unplugged || other->is_unplugged)
+            if (self->is_unplugged || other->is_unplugged || !other->Serves())
                 continue;
-            other->answer.is_awaited = true;
-            if (other->Serves())
-                self->answer.mac = other->mac;
+            self->answer.mac = other->mac;
+            if (!other->drops_pings)
+                self->answer.echo = SL_ADDRESS_ECHO_COMPLETE;
         }
     }
 
@@ -139,8 +142,9 @@ struct Member : Host {
     /* The clients' network, which blocked links do not affect. */
     std::vector<Member *> neighbors;
     uint64_t mac = (uint64_t)name[0];
-    bool is_unplugged = false, is_prober_hung = false;
-    unsigned probes = 0;
+    bool is_unplugged = false, is_prober_hung = false, drops_pings = false;
+    bool keeps_quiet = false; /* as of the last renewal, like in starlingd */
+    unsigned probes = 0, announcements = 0;
     sl_address_answer answer = {};
     sl_grant grant = {}; /* last GRANT sent */
     unsigned grants = 0;

@@ -78,8 +78,10 @@ static bool collect_address_answer(void *context, uint32_t group, struct sl_addr
 {
     const uint8_t state = ((const struct run *)context)->host_state;
     (void)group;
-    *out =
-        (struct sl_address_answer){.mac = state >> 2 & 3, .own_mac = 2, .is_awaited = state & 16};
+    *out = (struct sl_address_answer){.mac = state >> 2 & 3,
+                                      .own_mac = 2,
+                                      .echo = state & 16 ? SL_ADDRESS_ECHO_COMPLETE
+                                                         : SL_ADDRESS_ECHO_MISSING};
     return (state & 32) == 0;
 }
 

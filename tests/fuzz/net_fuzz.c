@@ -12,6 +12,7 @@
 
 #include "lib/base/assert.h"
 #include "ports/modules/bfd/bfd.h"
+#include "ports/modules/lease/probe_packet.h"
 #include "ports/packet_io/net/arp.h"
 #include "ports/packet_io/net/icmp.h"
 #include "ports/packet_io/net/nd.h"
@@ -152,6 +153,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     uint16_t bytes = (uint16_t)(size - 1);
     /* Parse without tailroom to detect overreads, then again with tailroom for the reply. */
     struct rte_mbuf *m = receive(data + 1, bytes, 0, flags);
+    const uint8_t *frame = m->buf_addr;
+    if (bytes >= ETH_HLEN)
+        (void)sl_probe_packet_parse(sl_be16_load(frame + 2 * ETH_ALEN), frame + ETH_HLEN,
+                                    bytes - ETH_HLEN);
     enum sl_net_kind kind = sl_net_classify(&net, m, &rx);
     SL_ASSERT(kind != SL_NET_DROP || rx.drop < SL_DROP_COUNT);
     if (kind == SL_NET_GOSSIP)

@@ -282,7 +282,8 @@ TEST_F(Scenario, ErrorsGiveLineTokenAndExpectedInput)
         "reorder, replay, corrupt, key, rewind, freeze, unhealthy, healthy, handover, "
         "propose_voters, block, unblock, "
         "unplug, plug, flows, edit, fail_check, drain, maintain, misadvertise, "
-        "disconnect, lose_gateway, stop_service, firewall, kill, stall, link, expect or a topology "
+        "disconnect, lose_gateway, stop_service, firewall, drop_ip, kill, stall, link, expect or a "
+        "topology "
         "line");
     EXPECT_EQ(parse_error("nodes 3\npartition mars"),
               "f:2: invalid node selector 'mars'; expected nodes: n7, n3-n10, n1,n5-n9, zone NAME, "

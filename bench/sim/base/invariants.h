@@ -49,7 +49,7 @@ __BEGIN_DECLS
     X(BACK_OFF, "a flapping fast neighbor is held down for longer after each flap")          \
     X(VIP_SERVED, "a VIP is served soon whenever a candidate is able to serve it")           \
     X(VIP_STEADY, "a working owner is interrupted only by a requested move or preemption")   \
-    X(VIP_UNIQUE, "of two owners that hear each other's ARP packets, one soon stops")        \
+    X(VIP_UNIQUE, "of two owners that can ping each other, one soon stops")                  \
     X(TABLE_KEPT, "a new owner has the acknowledged writes of a copy that it can reach")     \
     X(ONE_OWNER, "a group that requires a quorum never has two owners")
 

@@ -411,9 +411,10 @@ static void start_host_fault(struct sim_node *node, const struct sim_action *act
     (void)rank;
     const struct sim_world *world = node->world;
     const uint64_t until_ns = world->now_ns + action->duration_ns;
-    node->leases.fault_until_ns[action->verb - SIM_DISCONNECT] = until_ns;
-    if (action->verb == SIM_DISCONNECT || action->verb == SIM_FIREWALL) {
-        const uint64_t *ends_ns = node->leases.fault_until_ns;
+    uint64_t *ends_ns = node->leases.fault_until_ns;
+    ends_ns[action->verb - SIM_DISCONNECT] = until_ns;
+    ends_ns[SIM_FAULT_FIREWALL] = SL_MAX(ends_ns[SIM_FAULT_FIREWALL], ends_ns[SIM_FAULT_IP]);
+    if (action->verb != SIM_LOSE_GATEWAY && action->verb != SIM_STOP_SERVICE) {
         node->clog_from_ns = world->now_ns;
         node->clog_until_ns =
             SL_MAX(ends_ns[SIM_FAULT_CARRIER] + SIM_ARP_RETRY_NS, ends_ns[SIM_FAULT_FIREWALL]);
@@ -459,6 +460,7 @@ static void apply_node_action(struct sim_node *node, const struct sim_action *ac
         [SIM_LOSE_GATEWAY] = start_host_fault,
         [SIM_STOP_SERVICE] = start_host_fault,
         [SIM_FIREWALL] = start_host_fault,
+        [SIM_DROP_IP] = start_host_fault,
         [SIM_HANDOVER] = run_failover_action,
         [SIM_PROPOSE_VOTERS] = run_failover_action,
         [SIM_EDIT] = run_failover_action,

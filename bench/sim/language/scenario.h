@@ -73,6 +73,7 @@ enum sim_verb {
     SIM_LOSE_GATEWAY,
     SIM_STOP_SERVICE,
     SIM_FIREWALL,
+    SIM_DROP_IP,
     SIM_HANDOVER,
     SIM_PROPOSE_VOTERS,
     SIM_EDIT,

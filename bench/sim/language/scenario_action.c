@@ -414,13 +414,13 @@ static bool parse_store_rollback(struct sim_parser *parser, struct sim_scenario 
 
 #define DRIFT_MAX 100000u /* maximum clock drift, in ppm */
 
-#define VERBS                                                                                  \
-    "at, crash, restart, pause, leave, remove, join, update, move, clock, drift, clog, "       \
-    "starve, ring, attack, set, delete, event, revoke, allow, "                                \
-    "outage, restore, forge, pick, partition, heal, loss, burst, mtu, rtt, delay, duplicate, " \
-    "reorder, replay, corrupt, key, rewind, freeze, unhealthy, healthy, handover, "            \
-    "propose_voters, block, unblock, unplug, plug, flows, edit, fail_check, drain, maintain, " \
-    "misadvertise, disconnect, lose_gateway, stop_service, firewall, kill, stall, link, "      \
+#define VERBS                                                                                      \
+    "at, crash, restart, pause, leave, remove, join, update, move, clock, drift, clog, "           \
+    "starve, ring, attack, set, delete, event, revoke, allow, "                                    \
+    "outage, restore, forge, pick, partition, heal, loss, burst, mtu, rtt, delay, duplicate, "     \
+    "reorder, replay, corrupt, key, rewind, freeze, unhealthy, healthy, handover, "                \
+    "propose_voters, block, unblock, unplug, plug, flows, edit, fail_check, drain, maintain, "     \
+    "misadvertise, disconnect, lose_gateway, stop_service, firewall, drop_ip, kill, stall, link, " \
     "expect or a topology line"
 
 typedef bool (*parse_fn)(struct sim_parser *parser, struct sim_scenario *scenario,
@@ -635,6 +635,7 @@ static const struct {
     {"lose_gateway", SIM_LOSE_GATEWAY, parse_nodes_and_duration},
     {"stop_service", SIM_STOP_SERVICE, parse_nodes_and_duration},
     {"firewall", SIM_FIREWALL, parse_nodes_and_duration},
+    {"drop_ip", SIM_DROP_IP, parse_nodes_and_duration},
     {"handover", SIM_HANDOVER, parse_failover_action},
     {"propose_voters", SIM_PROPOSE_VOTERS, parse_failover_action},
     {"edit", SIM_EDIT, parse_failover_action},

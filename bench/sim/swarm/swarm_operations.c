@@ -139,7 +139,7 @@ static void disturb_candidates(struct generator *gen)
 {
     static const char *const faults[] = {"disconnect",   "lose_gateway", "stop_service",
                                          "stop_service", "pause",        "drain",
-                                         "firewall",     "firewall"};
+                                         "firewall",     "firewall",     "drop_ip"};
     for (uint32_t left = random_between(gen, 4, 20); left > 0; left--) {
         const uint32_t node = random_between(gen, 1, 3), delay_ms = random_between(gen, 1, 6000);
         const uint32_t duration_ms =

@@ -10,7 +10,7 @@
 
 /* Time allowed for address probes to find that an owner has stopped, and to end a conflict. */
 #define PROBE_TAKEOVER_NS (1000 * SL_MILLISECOND_NS)
-#define PROBE_CONFLICT_NS (3000 * SL_MILLISECOND_NS)
+#define PROBE_CONFLICT_NS (4000 * SL_MILLISECOND_NS)
 
 /* One group at the current time. */
 struct group {
@@ -99,6 +99,11 @@ static bool reaches_quorum(const struct sim_node *node)
     return count > owners->lists[0].count / 2;
 }
 
+static bool drops_ip(const struct sim_node *node)
+{
+    return node->world->now_ns < node->leases.fault_until_ns[SIM_FAULT_IP];
+}
+
 static bool hear_each_others_arp(const struct sim_node *a, const struct sim_node *b)
 {
     return sim_hosts_exchange_arp(a, b) &&
@@ -112,6 +117,9 @@ static bool may_split_brain(const struct group *g, const struct sim_node *node, 
     if (rival->frozen_at_ns != 0)
         return true;
     if (g->config->quorum == SL_QUORUM_REQUIRED || rival->state != SIM_NODE_UP)
+        return false;
+    /* A host that drops all IP serves nobody, so it must not keep another from serving. */
+    if (drops_ip(rival) && hear_each_others_arp(node, rival))
         return false;
     /* Behind a firewall, a standby still hears the owner, so only an owner is excused. */
     if (g->world->now_ns < rival->leases.fault_until_ns[SIM_FAULT_FIREWALL] &&
@@ -160,6 +168,16 @@ static bool may_be_moved(const struct group *g, uint32_t owner)
     return g->config->preempt_delay_ns != 0 && owner != 0;
 }
 
+/* Return true if an owner drops all IP. Should it recover before it stops, either owner may win. */
+static bool has_unreachable_owner(const struct group *g)
+{
+    for (uint32_t i = 0; i < g->config->candidate_count; i++) {
+        if (drops_ip(candidate(g, i)) && sim_fences_is_serving(g->world, g->index, i))
+            return true;
+    }
+    return false;
+}
+
 static void check_candidate(const struct group *g, uint32_t i, bool serves_client)
 {
     struct sim_world *world = g->world;
@@ -181,7 +199,8 @@ static void check_candidate(const struct group *g, uint32_t i, bool serves_clien
     if (SL_MAX(client->unable_ns[i], client->served_ns) < overdue_ns)
         sim_record_vip_violation(&world->invariants, SIM_RULE_VIP_SERVED,
                                  sim_world_elapsed_ns(world), g->config->name, node->number);
-    const bool is_exempt = may_be_moved(g, i) || world->replayed_ns > overdue_ns;
+    const bool is_exempt =
+        may_be_moved(g, i) || has_unreachable_owner(g) || world->replayed_ns > overdue_ns;
     const bool is_steady = serves_client && !client->was_interrupted;
     if (!is_steady && !is_exempt && client->unsteady_ns[i] < overdue_ns)
         sim_record_vip_violation(&world->invariants, SIM_RULE_VIP_STEADY,
@@ -201,7 +220,8 @@ static bool has_audible_conflict(const struct group *g)
     for (uint32_t i = 0; i < g->config->candidate_count; i++) {
         for (uint32_t k = 0; k < i; k++) {
             if (is_running_owner(g, i) && is_running_owner(g, k) &&
-                hear_each_others_arp(candidate(g, i), candidate(g, k)))
+                hear_each_others_arp(candidate(g, i), candidate(g, k)) &&
+                !(drops_ip(candidate(g, i)) && drops_ip(candidate(g, k))))
                 return true;
         }
     }

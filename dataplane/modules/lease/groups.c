@@ -205,16 +205,13 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
               "Add and remove the addresses on the interface. Disable this if another program, "
               "such as keepalived, manages them. The fence (a tc filter) still blocks the "
               "addresses while this node is not the owner."),
-    SL_OPTION("vip", "probe_address", CHOICE, groups[0].probe, 0, 0, "no|yes", "yes", NULL,
-              "Check with ARP or neighbor discovery that no other host has the addresses, and do "
-              "not serve without a majority if one does. Disable this if a router or switch "
-              "answers on behalf of other hosts (proxy ARP or ARP suppression)."),
     SL_OPTION("vip", "state_file", STRING, groups[0].file, 0, 107, NULL, "", NULL,
               "File to write the ownership state to: 1 while this node is the owner, and 0 "
               "otherwise. Suitable for keepalived's track_file."),
     SL_OPTION("vip", "track_ip", GATEWAY4, groups[0].track_v4, 0, 0, NULL, "", NULL,
               "IPv4 address to ping, typically a gateway. If the owner stops receiving replies, "
-              "the group moves to a candidate whose pings still succeed."),
+              "the group moves to a candidate whose pings still succeed. With require_quorum = no, "
+              "a node that loses this address and its peer together does not serve."),
     SL_OPTION("vip", "track_ip6", GATEWAY6, groups[0].track_v6, 0, 0, NULL, "", NULL,
               "IPv6 address to ping; see track_ip."),
     SL_OPTION("vip", "track_interval", DURATION, groups[0].track_interval_ns, 0, UINT64_MAX, NULL,

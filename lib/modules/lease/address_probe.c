@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Address conflict detection (after RFC 5227) for groups that need no quorum. Gossip can be silent
- * for many reasons, but a working owner answers ARP and ND, and its fence stops those answers when
- * its lease ends. Anybody can forge an answer, so it never restrains a candidate with a majority.
- * Engine thread only.
+ * Decides when to probe a group's addresses, and what the answers mean (README.md, "Address
+ * probes"). Only echo replies show that a host serves, because a kernel or a switch can answer ARP
+ * for one that does not. Any host on the link can reply, so that never restrains a candidate with a
+ * majority. Engine thread only.
  */
 #include "lib/modules/lease/lease_private.h"
 
-/* Probes are broadcasts, so only a node that cannot reach a contender sends them this often. */
+/* Probes can be broadcasts, so only a node that cannot reach a contender sends them this often. */
 #define INTERVAL_NS       (200 * SL_MILLISECOND_NS)
-/* Interval between the probes of any other owner, which serve only the duplicate-vip alarm. */
+/* Interval between the probes that serve only the duplicate-vip and vip-unanswered alarms. */
 #define IDLE_INTERVAL_NS  (4 * SL_SECOND_NS)
 /* Consecutive unanswered probes after which the addresses are free (RFC 5227's PROBE_NUM). */
 #define MISSES_TO_FREE    3
@@ -25,21 +25,43 @@
  * they should settle the conflict.
  */
 #define ANSWERS_TO_STOP_NEW         2u
-#define ANSWERS_TO_STOP_ESTABLISHED 9u
+#define ANSWERS_TO_STOP_ESTABLISHED 7u
 #define NEW_OWNER_NS                (1500 * SL_MILLISECOND_NS)
 /*
  * Additional answers for the owner with the lower MAC address. It too must stop eventually, because
- * the other never will if it has a majority.
+ * the other never will if it has a majority. They take longer than SLOW_INTERVAL_NS, by which the
+ * two may notice the conflict apart, or both could stop at once.
  */
-#define ANSWERS_FOR_LOWER_MAC       4u
+#define ANSWERS_FOR_LOWER_MAC       6u
 
-/* The impairments that a lack of gossip cannot explain. */
-#define OWN_FAULTS \
-    (1u << SL_OWNER_NO_GATEWAY | 1u << SL_OWNER_NOT_ASSIGNED | 1u << SL_OWNER_DEGRADED)
+/*
+ * While a contender shows no sign of life, an owner's interval is this fraction of the silence, up
+ * to SLOW_INTERVAL_NS. That limit lets it notice an established rival before the rival stops.
+ */
+#define SLOWDOWN_DIVISOR 16
+#define SLOW_INTERVAL_NS SL_SECOND_NS
+
+/* Minimum time between announcements in response to a rival. Each is a burst that lasts as long. */
+#define ANNOUNCE_INTERVAL_NS SL_SECOND_NS
+/* A standby repeats an unanswered idle probe after this time, until it raises the alarm. */
+#define RETRY_INTERVAL_NS    SL_SECOND_NS
 
 void sl_ownership_set_prober(struct sl_engine *e, uint32_t group, struct sl_address_prober prober)
 {
     e->lease->groups[group].probe.prober = prober;
+}
+
+/* An owner that has only just lost a contender is quiet too, because that one may be taking over.
+ */
+bool sl_ownership_should_keep_quiet(const struct sl_engine *e, uint32_t group)
+{
+    const struct sl_address_probe *p = &e->lease->groups[group].probe;
+    return p->may_have_unseen_owner && e->lease->now_ns < p->silent_since_ns + IDLE_INTERVAL_NS;
+}
+
+bool sl_ownership_is_unanswered(const struct sl_engine *e, uint32_t group)
+{
+    return __atomic_load_n(&e->lease->groups[group].probe.is_unanswered, __ATOMIC_RELAXED);
 }
 
 /*
@@ -51,20 +73,15 @@ static uint64_t answer_wait_ns(const struct sl_lease *lease)
     return SL_MIN(lease->duration_ns / 20, INTERVAL_NS / 4);
 }
 
-static void publish_other_mac(struct sl_group *group, uint64_t mac)
-{
-    __atomic_store_n(&group->report.other_mac, mac, __ATOMIC_RELAXED);
-}
-
 void sl_address_probe_reset(struct sl_group *group)
 {
     struct sl_address_probe *p = &group->probe;
     p->state = SL_ADDRESS_PROBE_OFF;
     p->answer = (struct sl_address_answer){.mac = 0};
-    p->answers = p->misses = 0;
+    p->claims = p->replies = (struct sl_probe_tally){.hits = 0};
     p->has_heard_rival = false;
-    p->accepted_faults = group->blockers;
-    publish_other_mac(group, 0);
+    __atomic_store_n(&p->is_unanswered, false, __ATOMIC_RELAXED);
+    __atomic_store_n(&group->report.other_mac, 0, __ATOMIC_RELAXED);
 }
 
 void sl_address_probe_assume_free(const struct sl_lease *lease, struct sl_group *group)
@@ -77,28 +94,56 @@ bool sl_address_probe_is_free(const struct sl_lease *lease, const struct sl_grou
     return group->probe.prober.send == NULL || lease->now_ns < group->probe.free_until_ns;
 }
 
-static void handle_answer(struct sl_group *group)
+/* ---- Answers ---- */
+
+static void count_result(struct sl_probe_tally *tally, bool is_hit)
 {
-    struct sl_address_probe *p = &group->probe;
-    p->misses = 0;
-    p->free_until_ns = 0;
-    p->has_heard_rival |= p->may_have_unseen_owner;
-    if (++p->answers >= ANSWERS_TO_REPORT)
-        publish_other_mac(group, p->answer.mac);
+    tally->misses = is_hit ? 0 : tally->misses + (tally->misses < MISSES_TO_FORGET);
+    tally->hits = tally->misses == MISSES_TO_FORGET ? 0 : tally->hits + is_hit;
 }
 
-static void handle_miss(struct sl_engine *e, struct sl_group *group)
+static void report_other_host(struct sl_group *group, const struct sl_probe_tally *tally)
+{
+    const uint64_t mac = group->probe.answer.mac;
+    if (tally->hits == 0 || (tally->hits >= ANSWERS_TO_REPORT && mac != 0))
+        __atomic_store_n(&group->report.other_mac, tally->hits == 0 ? 0 : mac, __ATOMIC_RELAXED);
+}
+
+static void handle_answer_as_standby(struct sl_address_probe *p, bool has_owner)
+{
+    if (!has_owner || p->answer.echo == SL_ADDRESS_ECHO_SKIPPED)
+        p->replies.misses = 0;
+    __atomic_store_n(&p->is_unanswered, p->replies.misses == MISSES_TO_FORGET, __ATOMIC_RELAXED);
+}
+
+static void handle_answer_as_successor(const struct sl_lease *lease, struct sl_group *group)
 {
     struct sl_address_probe *p = &group->probe;
-    /* The other owner has stopped, but clients may still have its MAC address. */
-    if (p->has_heard_rival)
-        sl_group_announce(e, group);
-    if (++p->misses < (p->answers > 0 ? MISSES_TO_FORGET : MISSES_TO_FREE))
+    report_other_host(group, &p->replies);
+    if (p->replies.hits == 0 && p->replies.misses >= MISSES_TO_FREE)
+        sl_address_probe_assume_free(lease, group);
+}
+
+/*
+ * Win back the clients that a rival may have drawn, once it has stopped. Do not wait for a deaf
+ * one, which serves nobody and never learns that it should stop. It keeps drawing clients, so that
+ * case emits no event.
+ */
+static void handle_answer_as_owner(struct sl_engine *e, struct sl_group *group, bool is_rival_deaf)
+{
+    struct sl_address_probe *p = &group->probe;
+    report_other_host(group, &p->claims);
+    p->has_heard_rival |= p->may_have_unseen_owner && p->answer.mac != 0;
+    const bool has_rival_stopped = p->claims.misses >= MISSES_TO_FREE;
+    const bool is_rival_useless = is_rival_deaf && p->replies.hits == 0;
+    if (!p->has_heard_rival || !(has_rival_stopped || is_rival_useless) ||
+        e->lease->now_ns < p->next_announcement_ns)
         return;
-    p->answers = 0;
-    publish_other_mac(group, 0);
-    if (group->state != SL_GROUP_OWNER)
-        sl_address_probe_assume_free(e->lease, group);
+    p->next_announcement_ns = e->lease->now_ns + ANNOUNCE_INTERVAL_NS;
+    if (is_rival_deaf)
+        sl_group_announce(e, group);
+    else
+        sl_group_reemit_acquired(e, group);
 }
 
 void sl_address_probe_collect(struct sl_engine *e, struct sl_group *group,
@@ -106,9 +151,10 @@ void sl_address_probe_collect(struct sl_engine *e, struct sl_group *group,
 {
     const struct sl_lease *lease = e->lease;
     struct sl_address_probe *p = &group->probe;
-    p->accepted_faults &= group->blockers;
     p->may_have_unseen_owner = group->config->quorum == SL_QUORUM_OPTIONAL &&
                                contention->has_lost_contact && contention->owner_id == 0;
+    if (p->goal != SL_GOAL_FIND_RIVAL || !p->may_have_unseen_owner || p->claims.hits > 0)
+        p->silent_since_ns = lease->now_ns;
     if (p->state != SL_ADDRESS_PROBE_SENT || lease->now_ns < p->collect_ns)
         return;
     if (!p->prober.collect(p->prober.context, sl_lease_group_index(lease, group), &p->answer)) {
@@ -116,52 +162,63 @@ void sl_address_probe_collect(struct sl_engine *e, struct sl_group *group,
         return;
     }
     p->state = SL_ADDRESS_PROBE_COLLECTED;
-    if (p->answer.mac != 0)
-        handle_answer(group);
+    count_result(&p->claims, p->answer.mac != 0);
+    count_result(&p->replies, p->answer.echo == SL_ADDRESS_ECHO_COMPLETE);
+    if (p->goal != SL_GOAL_WATCH_OWNER && p->replies.misses == 0)
+        p->free_until_ns = 0;
+    if (p->goal == SL_GOAL_FIND_RIVAL)
+        handle_answer_as_owner(e, group, contention->has_deaf_contender);
+    else if (p->goal == SL_GOAL_TAKE_OVER)
+        handle_answer_as_successor(lease, group);
     else
-        handle_miss(e, group);
+        handle_answer_as_standby(p, contention->owner_id != 0);
 }
 
-/*
- * Return when this node should begin to probe. A standby needs the result just when the owner that
- * it knows from lease records expires. An owner lets one that started with it add the addresses.
- */
-static uint64_t start_ns(const struct sl_lease *lease, const struct sl_group *group,
-                         const struct sl_votes *votes, const struct sl_contention *contention)
-{
-    if (group->state == SL_GROUP_OWNER)
-        return group->report.since_ns + answer_wait_ns(lease);
-    if (group->state == SL_GROUP_INELIGIBLE || group->config->quorum == SL_QUORUM_REQUIRED)
-        return SL_LEASE_NEVER;
-    const uint64_t owned_until_ns = SL_MAX(votes->contender_ns, contention->owner_ns);
-    return SL_MAX(owned_until_ns, group->listen_ns) - MISSES_TO_FREE * answer_wait_ns(lease);
-}
-
-static uint64_t interval_ns(const struct sl_group *group)
+bool sl_address_probe_must_stop(const struct sl_lease *lease, const struct sl_group *group)
 {
     const struct sl_address_probe *p = &group->probe;
-    if (p->answers > 0)
-        return p->misses > 0 ? INTERVAL_NS / 2 : INTERVAL_NS;
-    if (group->state == SL_GROUP_OWNER)
-        return p->may_have_unseen_owner ? INTERVAL_NS : IDLE_INTERVAL_NS;
-    return p->misses < MISSES_TO_FREE ? 0 : INTERVAL_NS;
+    const bool is_new = lease->now_ns - group->report.since_ns < NEW_OWNER_NS;
+    const uint32_t limit = (is_new ? ANSWERS_TO_STOP_NEW : ANSWERS_TO_STOP_ESTABLISHED) +
+                           (p->answer.own_mac < p->answer.mac ? ANSWERS_FOR_LOWER_MAC : 0);
+    return p->may_have_unseen_owner && p->answer.mac != 0 && p->replies.misses == 0 &&
+           p->replies.hits >= limit;
 }
 
-uint64_t sl_address_probe_send(const struct sl_lease *lease, struct sl_group *group,
-                               const struct sl_votes *votes, const struct sl_contention *contention)
+/* ---- Schedule ---- */
+
+static uint64_t interval_after_hit_ns(const struct sl_probe_tally *tally)
+{
+    return tally->misses > 0 ? INTERVAL_NS / 2 : INTERVAL_NS;
+}
+
+static uint64_t interval_ns(const struct sl_address_probe *p)
+{
+    if (p->goal == SL_GOAL_WATCH_OWNER)
+        return p->replies.misses > 0 && !p->is_unanswered ? RETRY_INTERVAL_NS : IDLE_INTERVAL_NS;
+    if (p->goal == SL_GOAL_TAKE_OVER && p->replies.hits > 0)
+        return interval_after_hit_ns(&p->replies);
+    if (p->goal == SL_GOAL_TAKE_OVER)
+        return p->replies.misses < MISSES_TO_FREE ? 0 : INTERVAL_NS;
+    if (p->claims.hits > 0)
+        return interval_after_hit_ns(&p->claims);
+    if (!p->may_have_unseen_owner)
+        return IDLE_INTERVAL_NS;
+    const uint64_t silence_ns = p->sent_ns - SL_MIN(p->silent_since_ns, p->sent_ns);
+    return SL_MIN(SL_MAX(silence_ns / SLOWDOWN_DIVISOR, INTERVAL_NS), SLOW_INTERVAL_NS);
+}
+
+/* Send a probe if one is due, and return when the next step is. */
+static uint64_t probe_for_goal(const struct sl_lease *lease, struct sl_group *group,
+                               enum sl_address_probe_goal goal)
 {
     struct sl_address_probe *p = &group->probe;
-    if (p->prober.send == NULL)
-        return SL_LEASE_NEVER;
-    const uint64_t first_ns = start_ns(lease, group, votes, contention);
-    if (lease->now_ns < first_ns) {
+    if (goal != p->goal)
         sl_address_probe_reset(group);
-        return first_ns;
-    }
+    p->goal = goal;
     if (p->state == SL_ADDRESS_PROBE_SENT)
         return p->collect_ns;
     const bool is_first = p->state == SL_ADDRESS_PROBE_OFF;
-    const uint64_t next_ns = p->sent_ns + interval_ns(group);
+    const uint64_t next_ns = p->sent_ns + interval_ns(p);
     if (!is_first && lease->now_ns < next_ns)
         return next_ns;
     p->prober.send(p->prober.context, sl_lease_group_index(lease, group), is_first);
@@ -171,23 +228,27 @@ uint64_t sl_address_probe_send(const struct sl_lease *lease, struct sl_group *gr
     return p->collect_ns;
 }
 
-bool sl_address_probe_must_stop(const struct sl_lease *lease, const struct sl_group *group)
+uint64_t sl_address_probe_send(const struct sl_lease *lease, struct sl_group *group,
+                               const struct sl_votes *votes, const struct sl_contention *contention)
 {
-    const struct sl_address_probe *p = &group->probe;
-    const bool is_new = lease->now_ns - group->report.since_ns < NEW_OWNER_NS;
-    const uint32_t limit = (is_new ? ANSWERS_TO_STOP_NEW : ANSWERS_TO_STOP_ESTABLISHED) +
-                           (p->answer.own_mac < p->answer.mac ? ANSWERS_FOR_LOWER_MAC : 0);
-    /*
-     * An elected owner that is one of two voters has kept its own vote ever since. Whoever answers
-     * is therefore either not a candidate, or one that was not elected and will stop.
-     */
-    const bool has_precedence = group->was_elected && lease->is_voter && lease->voter_count == 2;
-    const bool has_lost_conflict = !has_precedence && p->answer.mac != 0 && p->answers >= limit;
-    /*
-     * An impaired owner still answers ARP, which would keep a working standby waiting. It makes way
-     * only for a fault that arose while it served, so that a shared fault moves the group once.
-     */
-    const bool has_new_fault = (group->blockers & OWN_FAULTS & ~p->accepted_faults) != 0;
-    return p->may_have_unseen_owner &&
-           (has_lost_conflict || (has_new_fault && p->answer.is_awaited));
+    if (group->probe.prober.send == NULL)
+        return SL_LEASE_NEVER;
+    if (group->state == SL_GROUP_OWNER) {
+        /* Let an owner that started at the same time add the addresses. */
+        const uint64_t first_ns = group->report.since_ns + answer_wait_ns(lease);
+        return lease->now_ns < first_ns ? first_ns
+                                        : probe_for_goal(lease, group, SL_GOAL_FIND_RIVAL);
+    }
+    if (group->state == SL_GROUP_INELIGIBLE || group->config->quorum == SL_QUORUM_REQUIRED) {
+        sl_address_probe_reset(group);
+        return SL_LEASE_NEVER;
+    }
+    /* A standby needs the result just when the owner that it knows from lease records expires. */
+    const uint64_t owned_until_ns = SL_MAX(votes->contender_ns, contention->owner_ns);
+    const uint64_t takeover_ns =
+        SL_MAX(owned_until_ns, group->listen_ns) - MISSES_TO_FREE * answer_wait_ns(lease);
+    if (lease->now_ns >= takeover_ns)
+        return probe_for_goal(lease, group, SL_GOAL_TAKE_OVER);
+    const uint64_t next_ns = probe_for_goal(lease, group, SL_GOAL_WATCH_OWNER);
+    return SL_MIN(next_ns, takeover_ns);
 }

@@ -432,7 +432,7 @@ static void handle_step_as_owner(struct sl_engine *e, struct sl_group *group, ui
         continue_handover(e, group);
     } else if (step == SL_HANDOVER_YIELDED && lease->now_ns >= group->due_ns) {
         group->due_ns = lease->now_ns + lease->duration_ns / 2; /* skips the retransmissions */
-        sl_group_announce(e, group);
+        sl_group_reemit_acquired(e, group);
     }
 }
 
@@ -592,13 +592,10 @@ static void run_owner(struct sl_engine *e, struct sl_group *group, const struct 
     struct sl_lease *lease = e->lease;
     const bool is_optional = group->config->quorum == SL_QUORUM_OPTIONAL;
     const bool is_unelected = is_optional && votes->own_ns <= lease->now_ns;
-    if (contention->must_stop || sl_copies_is_superseded(e, group) ||
-        (is_unelected && must_yield_group(lease, group, votes, contention))) {
+    const bool must_yield = is_unelected && (must_yield_group(lease, group, votes, contention) ||
+                                             sl_address_probe_must_stop(lease, group));
+    if (contention->must_stop || sl_copies_is_superseded(e, group) || must_yield) {
         release_and_back_off(e, group, 0);
-        return;
-    }
-    if (is_unelected && sl_address_probe_must_stop(lease, group)) {
-        release_and_back_off(e, group, SL_ADDRESS_PROBE_TAKEOVER_NS);
         return;
     }
     sl_group_open_fence(e, group, is_optional ? renewed_expiry_ns(lease) : votes->own_ns,

@@ -147,6 +147,7 @@ void sl_contenders_handle_vote_request(struct sl_lease *lease, uint64_t id,
     if (contender == NULL)
         return;
     contender->needs_vote = ask->needs_vote;
+    contender->ask_rx_ns = lease->now_ns;
     if (contender->instance_id == ask->instance_id)
         return;
     contender->instance_id = ask->instance_id;
@@ -306,8 +307,11 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
             out.best_standby = i;
         out.responsive |= (uint32_t)(role != SL_ROLE_NONE) << i;
         check_competing_owner(e, contender, group, &out);
-        out.has_lost_contact |=
-            contender != NULL && sl_contender_is_silent_for(lease, contender, lease->duration_ns);
+        if (contender != NULL &&
+            sl_contender_is_silent_for(lease, contender, lease->duration_ns / 2)) {
+            out.has_lost_contact = true;
+            out.has_deaf_contender |= lease->now_ns < contender->ask_rx_ns + lease->duration_ns / 2;
+        }
         if (!may_compete_for_group(lease, group, i))
             continue;
         out.is_contested = true;

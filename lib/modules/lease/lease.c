@@ -197,6 +197,25 @@ void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group)
                    SL_MAX(lease->now_ns, group->due_ns) + rank * lease->step_ns);
 }
 
+/*
+ * Return true if this node reaches neither a majority, nor its tracked address, nor a contender. It
+ * may then be unable to receive, and would only draw the clients away from another owner. If a
+ * contender has replied since the tracked address was lost, that address is at fault instead.
+ */
+static bool may_be_deaf(const struct sl_lease *lease, const struct sl_group *group)
+{
+    if (group->config->quorum != SL_QUORUM_OPTIONAL || group->config->candidate_count == 1 ||
+        !(group->blockers & 1u << SL_OWNER_NO_GATEWAY) || lease->quorum_lost_ns == 0)
+        return false;
+    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
+        const struct sl_contender *contender = group->contenders[i];
+        if (sl_contender_has_replied(lease, contender) ||
+            (contender != NULL && contender->ask_sent_ns > group->no_gateway_ns))
+            return false;
+    }
+    return true;
+}
+
 enum sl_owner_reason sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group)
 {
     if (e->phase >= SL_PHASE_LEAVING)
@@ -214,7 +233,7 @@ enum sl_owner_reason sl_group_find_blocker(const struct sl_engine *e, const stru
         return SL_OWNER_NOT_SERVING;
     if ((group->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
         return (enum sl_owner_reason)__builtin_ctz(group->blockers & ~SL_LEASE_IMPAIRMENTS);
-    return SL_LEASE_ELIGIBLE;
+    return may_be_deaf(e->lease, group) ? SL_OWNER_NO_GATEWAY : SL_LEASE_ELIGIBLE;
 }
 
 void sl_group_start_acquire(struct sl_lease *lease, struct sl_group *group)
@@ -258,10 +277,15 @@ void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t u
 
 void sl_group_announce(struct sl_engine *e, struct sl_group *group)
 {
-    if (group->state != SL_GROUP_OWNER)
-        return;
     group->probe.has_heard_rival = false;
     set_deadline(e->lease, group, group->until_ns);
+}
+
+void sl_group_reemit_acquired(struct sl_engine *e, struct sl_group *group)
+{
+    if (group->state != SL_GROUP_OWNER)
+        return;
+    sl_group_announce(e, group);
     report_event(e, group, SL_EVENT_VIP_ACQUIRED, e->self_id, (uint32_t)group->report.reason);
 }
 
@@ -434,6 +458,8 @@ static void set_blocker(const struct sl_lease *lease, struct sl_group *group, ui
     if (reason == SL_OWNER_NO_CARRIER && !is_set && (group->blockers >> reason & 1))
         group->listen_ns =
             SL_MAX(group->listen_ns, lease->now_ns + LINK_SETTLE_NS + lease->duration_ns);
+    if (reason == SL_OWNER_NO_GATEWAY && is_set && !(group->blockers >> reason & 1))
+        group->no_gateway_ns = lease->now_ns;
     group->blockers = (group->blockers & ~(1u << reason)) | (uint32_t)is_set << reason;
 }
 
@@ -463,7 +489,7 @@ int sl_ownership_reemit_acquired(struct sl_engine *e, uint64_t now_ns, const voi
     if (!sl_lease_begin_command(e, now_ns))
         return -ENOTSUP;
     SL_ASSERT(bytes == sizeof(*index) && *index < e->lease->config->group_count);
-    sl_group_announce(e, &e->lease->groups[*index]);
+    sl_group_reemit_acquired(e, &e->lease->groups[*index]);
     return 0;
 }
 

@@ -86,6 +86,7 @@ struct sl_contender {
      */
     uint64_t same_list_ns;
     uint64_t silent_ns;   /* send time of the first ASK since its last reply, or 0 */
+    uint64_t ask_rx_ns;   /* arrival time of its latest ASK, or 0 */
     uint64_t ask_sent_ns; /* send time of the ASK that returned `standings`, or 0 */
     uint32_t number;      /* sequence number of the ASK that returned `standings` */
     uint32_t timestamp_s; /* the contender's clock when it replied to that ASK */
@@ -139,18 +140,32 @@ enum sl_address_probe_state {
     SL_ADDRESS_PROBE_COLLECTED,
 };
 
-/* The ARP and ND probes for a group's addresses (address_probe.c). */
+enum sl_address_probe_goal {
+    SL_GOAL_WATCH_OWNER, /* a standby checks that the owner answers, in case gossip fails later */
+    SL_GOAL_TAKE_OVER,   /* a standby has lost the owner */
+    SL_GOAL_FIND_RIVAL,  /* this node is the owner */
+};
+
+struct sl_probe_tally {
+    uint32_t hits;   /* successful probes since the last long series of misses */
+    uint32_t misses; /* consecutive unsuccessful probes, up to the length of such a series */
+};
+
+/* The probes for a group's addresses (address_probe.c). */
 struct sl_address_probe {
     struct sl_address_prober prober; /* all zeros if there is nothing to probe */
     enum sl_address_probe_state state;
+    enum sl_address_probe_goal goal;
     uint64_t sent_ns, collect_ns;
     struct sl_address_answer answer; /* to the latest probe that was collected */
-    uint32_t answers;                /* answered probes since the addresses were last free */
-    uint32_t misses;                 /* consecutive unanswered probes */
+    struct sl_probe_tally claims;    /* another host answered ARP or ND for any address */
+    struct sl_probe_tally replies;   /* every address answered a ping */
     uint64_t free_until_ns;          /* no other host is assumed to have the addresses until then */
+    uint64_t silent_since_ns;        /* when an owner last heard its contenders, or a claim */
+    uint64_t next_announcement_ns;   /* the earliest time for one in response to a rival */
     bool may_have_unseen_owner;      /* a contender could serve without lease records showing it */
-    bool has_heard_rival;            /* one has answered since this node last announced */
-    uint32_t accepted_faults; /* the blockers that this node has had ever since it began to serve */
+    bool has_heard_rival;            /* one has claimed an address since this node last announced */
+    bool is_unanswered;              /* see sl_ownership_is_unanswered(); read by any thread */
 };
 
 /* What this node knows about the copies of a group's table (copies.c). */
@@ -180,8 +195,9 @@ struct sl_group {
     uint32_t first_alias, alias_count;            /* its range in sl_lease.aliases */
     uint64_t candidates[SL_OWNER_CANDIDATES_MAX]; /* ids, in the configuration's order */
     struct sl_name_key name_keys[SL_OWNER_CANDIDATES_MAX];
-    uint32_t self;     /* this node's index in `candidates`, or SL_LEASE_NO_CANDIDATE */
-    uint32_t blockers; /* bitmask of enum sl_owner_reason */
+    uint32_t self;          /* this node's index in `candidates`, or SL_LEASE_NO_CANDIDATE */
+    uint32_t blockers;      /* bitmask of enum sl_owner_reason */
+    uint64_t no_gateway_ns; /* when SL_OWNER_NO_GATEWAY was last set, or 0 */
     struct sl_contender *contenders[SL_OWNER_CANDIDATES_MAX]; /* by candidate; NULL for this node */
 
     /*
@@ -313,11 +329,12 @@ struct sl_contention {
     uint64_t owner_id, owner_ns;
     bool may_begin, must_stop;
     enum sl_copy_wait copy_wait;
-    bool is_contested;      /* other candidates must consent before this node serves */
-    bool has_lost_contact;  /* some contender has not replied for a lease duration */
-    bool is_silent;         /* a contender whose consent is needed is unresponsive */
-    bool awaits_consent;    /* such a contender would delay a takeover from the owner */
-    uint64_t round_trip_ns; /* longest RTT of the contenders whose consent is needed */
+    bool is_contested;       /* other candidates must consent before this node serves */
+    bool has_lost_contact;   /* some contender has not replied for half a lease duration */
+    bool has_deaf_contender; /* the ASKs of such a contender still arrive */
+    bool is_silent;          /* a contender whose consent is needed is unresponsive */
+    bool awaits_consent;     /* such a contender would delay a takeover from the owner */
+    uint64_t round_trip_ns;  /* longest RTT of the contenders whose consent is needed */
     uint32_t standbys;
     uint32_t best_standby; /* index of the most preferred standby, if there is any */
     /* Bit i is set if candidate i has recently reported a role other than SL_ROLE_NONE. */
@@ -439,8 +456,10 @@ void sl_group_start_acquire(struct sl_lease *lease, struct sl_group *group);
 /* Let the host serve the group until `until_ns`. An existing deadline is never shortened. */
 void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t until_ns,
                          enum sl_owner_reason reason);
-/* Make the host announce a group that it serves again, and repeat VIP_ACQUIRED. */
+/* Make the host announce a group that it serves again. */
 void sl_group_announce(struct sl_engine *e, struct sl_group *group);
+/* If the host serves the group, make it announce the group again, and repeat VIP_ACQUIRED. */
+void sl_group_reemit_acquired(struct sl_engine *e, struct sl_group *group);
 /* If the host serves the group, make it stop, and emit VIP_RELEASED. The caller sets the state. */
 void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_owner_reason reason);
 /* Become a standby, and schedule the ASKs that release its votes. */
@@ -549,9 +568,6 @@ bool sl_copies_is_superseded(const struct sl_engine *e, const struct sl_group *g
 bool sl_copies_delay_leave(const struct sl_engine *e);
 
 /* address_probe.c */
-/* Time that a standby needs to notice through its probes that the owner has stopped, and take over.
- */
-#define SL_ADDRESS_PROBE_TAKEOVER_NS (1500 * SL_MILLISECOND_NS)
 /* Forget the answers so far. Call it when this node begins or ceases to serve. */
 void sl_address_probe_reset(struct sl_group *group);
 /* Treat the addresses as free for a moment, unless a probe is answered. */
@@ -563,7 +579,7 @@ void sl_address_probe_collect(struct sl_engine *e, struct sl_group *group,
 uint64_t sl_address_probe_send(const struct sl_lease *lease, struct sl_group *group,
                                const struct sl_votes *votes,
                                const struct sl_contention *contention);
-/* Return true if no other host answers for the group's addresses, or there is nothing to probe. */
+/* Return true if some address of the group answers no pings, or there is nothing to probe. */
 bool sl_address_probe_is_free(const struct sl_lease *lease, const struct sl_group *group);
 /* Return true if an owner without a majority must leave the addresses to another host. */
 bool sl_address_probe_must_stop(const struct sl_lease *lease, const struct sl_group *group);

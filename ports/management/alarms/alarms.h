@@ -100,6 +100,8 @@ __BEGIN_DECLS
     X(NO_OWNER, "no-owner", ERROR, "No node is serving a VIP group.")                              \
     X(DUPLICATE_VIP, "duplicate-vip", ERROR,                                                       \
       "Another host is also using a VIP that this node owns.")                                     \
+    X(VIP_UNANSWERED, "vip-unanswered", WARNING,                                                   \
+      "A VIP that needs no quorum does not answer this standby's pings.")                          \
     X(FAILOVER_MISMATCH, "failover-mismatch", WARNING,                                             \
       "The failover settings of a candidate or voter differ from this node's.")                    \
     X(TABLE_BEHIND, "table-behind", WARNING,                                                       \

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "lib/base/hash.h"
+#include "lib/modules/lease/address_probe.h"
 #include "lib/modules/lease/ownership.h"
 #include "ports/management/alarms/monitor.h"
 #include "ports/modules/lease/probe_packet.h"
@@ -212,7 +213,7 @@ static void report_duplicate_vip(const struct snapshot *snapshot)
         sl_alarms_raise(
             snapshot->alarms, SL_ALARM_DUPLICATE_VIP, "", 0,
             "locate the other host by its MAC address and remove the VIP from it; if it "
-            "is a router that proxies ARP, set probe_address = no",
+            "is a router, turn off proxy ARP",
             "another host, %s, responds for a VIP of group '%s'",
             sl_mac_number_text(snapshot->groups[group].other_mac).text,
             snapshot->config->groups[group].name);
@@ -225,13 +226,30 @@ static void report_blocked_takeover(const struct snapshot *snapshot)
     if (group == snapshot->group_count)
         sl_alarms_clear(snapshot->alarms, SL_ALARM_NOT_ELIGIBLE, subject);
     else
-        sl_alarms_raise(snapshot->alarms, SL_ALARM_NOT_ELIGIBLE, subject, 0,
-                        "if that host is the owner, restore gossip with it; if it is a router that "
-                        "proxies ARP, set probe_address = no",
-                        "this node does not take over group '%s', because it has no majority and "
-                        "%s responds for a VIP",
-                        snapshot->config->groups[group].name,
-                        sl_mac_number_text(snapshot->groups[group].other_mac).text);
+        sl_alarms_raise(
+            snapshot->alarms, SL_ALARM_NOT_ELIGIBLE, subject, 0,
+            "if that host is the owner, restore gossip with it; otherwise, remove the VIP from it",
+            "this node does not take over group '%s', because it has no majority and "
+            "%s responds for a VIP",
+            snapshot->config->groups[group].name,
+            sl_mac_number_text(snapshot->groups[group].other_mac).text);
+}
+
+static void report_unanswered_vip(const struct snapshot *snapshot)
+{
+    uint32_t group = 0;
+    while (group < snapshot->group_count &&
+           !sl_ownership_is_unanswered(snapshot->monitor->reader.engine, group))
+        group++;
+    if (group == snapshot->group_count)
+        sl_alarms_clear(snapshot->alarms, SL_ALARM_VIP_UNANSWERED, "");
+    else
+        sl_alarms_raise(snapshot->alarms, SL_ALARM_VIP_UNANSWERED, "", 0,
+                        "allow pings between the candidates, and give each an address of its own "
+                        "on the VIP's link",
+                        "a VIP of group '%s' does not answer this standby's pings, so both nodes "
+                        "will serve it if gossip fails",
+                        snapshot->config->groups[group].name);
 }
 
 static void report_unknown_members(const struct snapshot *snapshot)
@@ -361,6 +379,7 @@ void sl_lease_watch_poll(struct sl_monitor *m)
     report_ownerless_groups(&snapshot, is_starting);
     report_duplicate_vip(&snapshot);
     report_blocked_takeover(&snapshot);
+    report_unanswered_vip(&snapshot);
     report_no_quorum(&snapshot);
     report_unreachable_voter(&snapshot);
     report_tables(&snapshot);

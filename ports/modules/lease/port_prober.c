@@ -1,49 +1,50 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "ports/modules/lease/port_prober.h"
 
-#include "lib/modules/lease/address_probe.h"
 #include "lib/modules/lease/group_id.h"
-#include "ports/modules/lease/probe_packet.h"
-#include "ports/packet_io/net/arp.h"
 #include "ports/packet_io/net/next_hop.h"
 #include "ports/packet_io/net/prefilter.h"
 
-static void build_probe(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *at)
+#define PORT_LINK 1 /* the port is the table's only link */
+
+static void transmit(void *context, uint32_t link, const struct sl_probe_packet *packet)
 {
-    struct sl_net source = *net;
-    if (sl_endpoint_is_v4(at)) {
-        memcpy(source.v4.address, at->ip + sizeof(SL_V4_PREFIX), 4);
-        sl_arp_build_probe(&source, m);
+    const struct sl_port_prober *prober = context;
+    const uint16_t l3_at = sl_link_header_bytes(prober->net);
+    struct rte_mbuf *m = prober->host.allocate(prober->host.context);
+    struct rte_ether_addr to;
+    (void)link;
+    if (m == NULL)
         return;
+    /* Include the zeros behind a short packet, because not every driver pads a frame. */
+    const uint16_t l3_bytes = (uint16_t)RTE_MAX(packet->length_bytes, ETHERMIN);
+    sl_mac_number_store(to.addr_bytes, packet->to_mac);
+    sl_link_write_ether_header(prober->net, rte_pktmbuf_mtod(m, uint8_t *), &to,
+                               packet->ether_type);
+    memcpy(rte_pktmbuf_mtod_offset(m, uint8_t *, l3_at), packet->l3, l3_bytes);
+    sl_link_set_length(m, l3_at + l3_bytes);
+    prober->host.transmit(prober->host.context, m);
+}
+
+/* Read the port's addresses every time, because they can change when it is reopened. */
+static void send_probes(void *context, uint32_t group, bool is_first)
+{
+    struct sl_port_prober *prober = context;
+    const struct sl_net *net = prober->net;
+    for (uint32_t i = 0; i < prober->table.groups[group].count; i++) {
+        struct sl_probed_address *address = &prober->table.groups[group].addresses[i];
+        const struct sl_net_family *own = sl_endpoint_is_v4(&address->at) ? &net->v4 : &net->v6;
+        sl_probed_address_set_link(address, PORT_LINK, sl_mac_number(net->mac.addr_bytes),
+                                   own->set ? own->address : NULL);
     }
-    sl_probe_packet_source(source.link_local, net->mac.addr_bytes);
-    memcpy(source.v6.address, source.link_local, sizeof(source.link_local));
-    sl_nd_build_solicitation(&source, m, at->ip, NULL);
+    sl_probe_table_send(&prober->table, group, is_first);
 }
 
 static bool collect_answer(void *context, uint32_t group, struct sl_address_answer *out)
 {
     struct sl_port_prober *prober = context;
-    out->mac = __atomic_exchange_n(&prober->macs[group], 0, __ATOMIC_RELAXED);
-    out->own_mac = sl_mac_number(prober->net->mac.addr_bytes);
-    out->is_awaited = __atomic_exchange_n(&prober->is_awaited[group], false, __ATOMIC_RELAXED);
+    *out = sl_probe_table_collect(&prober->table, group);
     return true;
-}
-
-static void send_probes(void *context, uint32_t group, bool is_first)
-{
-    struct sl_port_prober *prober = context;
-    const struct sl_neighbor_host *host = &prober->host;
-    struct sl_address_answer stale;
-    if (is_first)
-        collect_answer(prober, group, &stale);
-    for (uint32_t i = 0; i < prober->count; i++) {
-        struct rte_mbuf *m = prober->all[i].group == group ? host->allocate(host->context) : NULL;
-        if (m == NULL)
-            continue;
-        build_probe(prober->net, m, &prober->all[i].at);
-        host->transmit(host->context, m);
-    }
 }
 
 void sl_port_prober_init(struct sl_port_prober *prober, struct sl_net *net,
@@ -51,13 +52,14 @@ void sl_port_prober_init(struct sl_port_prober *prober, struct sl_net *net,
 {
     prober->net = net;
     prober->host = host;
+    sl_probe_table_init(&prober->table, transmit, prober);
 }
 
 void sl_port_prober_add(struct sl_port_prober *prober, struct sl_engine *engine, uint32_t group,
                         struct sl_endpoint at)
 {
     prober->net->prober = prober;
-    prober->all[prober->count++] = (struct sl_probed_address){at, group};
+    sl_probe_table_add(&prober->table, group, at);
     sl_ownership_set_prober(engine, group,
                             (struct sl_address_prober){prober, send_probes, collect_answer});
 }
@@ -97,38 +99,28 @@ void sl_port_probers_add_groups(struct sl_port_prober *probers, uint32_t count,
     }
 }
 
-static enum sl_probe_packet_kind parse_frame(const struct sl_net *net, const struct rte_mbuf *m,
-                                             struct sl_endpoint *address)
+static bool is_addressed_to_port(const struct sl_net *net, const struct rte_ether_hdr *ether)
 {
-    const struct rte_ether_hdr *ether = rte_pktmbuf_mtod(m, const struct rte_ether_hdr *);
-    const struct rte_vlan_hdr *tag = NULL;
-    size_t at = sizeof(*ether);
-    if (m->data_len < sizeof(*ether) + sizeof(*tag))
-        return SL_PROBE_PACKET_OTHER;
-    if (ether->ether_type == RTE_BE16(RTE_ETHER_TYPE_VLAN)) {
-        tag = (const struct rte_vlan_hdr *)(ether + 1);
-        at += sizeof(*tag);
-    }
-    if (!sl_net_is_in_my_vlan(net, m, tag) || rte_is_same_ether_addr(&ether->src_addr, &net->mac))
-        return SL_PROBE_PACKET_OTHER;
-    const uint8_t *l3 = (const uint8_t *)ether + at;
-    return sl_probe_packet_parse(rte_be_to_cpu_16(sl_net_read_ether_type(l3)),
-                                 ether->src_addr.addr_bytes, l3, m->data_len - at, address);
+    return rte_is_same_ether_addr(&ether->dst_addr, &net->mac) ||
+           rte_is_multicast_ether_addr(&ether->dst_addr);
 }
 
 void sl_port_prober_inspect(struct sl_port_prober *prober, const struct rte_mbuf *m)
 {
     const struct rte_ether_hdr *ether = rte_pktmbuf_mtod(m, const struct rte_ether_hdr *);
-    struct sl_endpoint address;
-    const enum sl_probe_packet_kind kind = parse_frame(prober->net, m, &address);
-    for (uint32_t i = 0; kind != SL_PROBE_PACKET_OTHER && i < prober->count; i++) {
-        const uint32_t group = prober->all[i].group;
-        if (!sl_ip_equal(&prober->all[i].at, &address))
-            continue;
-        if (kind == SL_PROBE_PACKET_PROBE)
-            __atomic_store_n(&prober->is_awaited[group], true, __ATOMIC_RELAXED);
-        else
-            __atomic_store_n(&prober->macs[group], sl_mac_number(ether->src_addr.addr_bytes),
-                             __ATOMIC_RELAXED);
+    const struct rte_vlan_hdr *tag = NULL;
+    size_t at = sizeof(*ether);
+    if (m->data_len < sizeof(*ether) + sizeof(*tag))
+        return;
+    if (ether->ether_type == RTE_BE16(RTE_ETHER_TYPE_VLAN)) {
+        tag = (const struct rte_vlan_hdr *)(ether + 1);
+        at += sizeof(*tag);
     }
+    if (!sl_net_is_in_my_vlan(prober->net, m, tag) || !is_addressed_to_port(prober->net, ether))
+        return;
+    const uint8_t *l3 = (const uint8_t *)ether + at;
+    const struct sl_probe_reply reply =
+        sl_probe_packet_parse(rte_be_to_cpu_16(sl_net_read_ether_type(l3)), l3, m->data_len - at);
+    sl_probe_table_receive(&prober->table, PORT_LINK, sl_mac_number(ether->src_addr.addr_bytes),
+                           &reply);
 }

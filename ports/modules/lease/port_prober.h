@@ -2,22 +2,16 @@
 #pragma once
 /* Address probes (lib/modules/lease/address_probe.h) on a DPDK port. */
 #include "lib/modules/lease/ownership.h"
+#include "ports/modules/lease/probe_table.h"
 #include "ports/packet_io/net/neighbor.h"
 
 __BEGIN_DECLS
 
-/* The addresses are added before the workers start, and are then read-only. */
+/* The addresses are added before the workers start. */
 struct sl_port_prober {
     struct sl_net *net;
     struct sl_neighbor_host host;
-    uint32_t count;
-    struct sl_probed_address {
-        struct sl_endpoint at; /* the UDP port is ignored */
-        uint32_t group;
-    } all[2 * SL_OWNER_GROUPS_MAX];
-    /* By group, as in struct sl_address_answer. Set by workers, and cleared by the engine. */
-    uint64_t macs[SL_OWNER_GROUPS_MAX];
-    bool is_awaited[SL_OWNER_GROUPS_MAX];
+    struct sl_probe_table table;
 };
 
 /* Bind a zeroed prober to a port. `host` sends from the engine's thread. */

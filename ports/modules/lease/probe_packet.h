@@ -1,34 +1,40 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The ARP and ND packets of address probes, as seen by kernel interfaces and DPDK ports alike. */
+/*
+ * The ARP, ND, and ICMP echo packets of address probes, for kernel interfaces and DPDK ports alike.
+ * MAC addresses are 48-bit numbers, and the UDP port of each struct sl_endpoint is ignored.
+ */
 #include <net/ethernet.h>
-#include <netinet/icmp6.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "lib/base/bytes.h"
 #include "lib/host/ip_address.h"
 
-/* Offsets from the start of the ARP message or IPv6 header. */
-#define SL_ARP_SENDER_AT    14
-#define SL_ARP_TARGET_AT    24
-#define SL_IPV6_PROTOCOL_AT 6
-#define SL_IPV6_SOURCE_AT   8
-#define SL_ND_TYPE_AT       40
-#define SL_ND_TARGET_AT     48
+__BEGIN_DECLS
 
-/* The most bytes that sl_probe_packet_parse() reads. */
-#define SL_PROBE_PACKET_BYTES (SL_ND_TARGET_AT + 16)
+/* Offsets from the start of the ARP message or IP header. */
+#define SL_ARP_SENDER_AT     14
+#define SL_IPV4_PROTOCOL_AT  9
+#define SL_IPV4_PAYLOAD_AT   20
+#define SL_IPV6_PROTOCOL_AT  6
+#define SL_IPV6_HOP_LIMIT_AT 7
+#define SL_IPV6_PAYLOAD_AT   40
+/* Offsets from the start of the ICMP message. */
+#define SL_ECHO_ID_AT        4
+#define SL_ND_TARGET_AT      8
 
-enum sl_probe_packet_kind {
-    SL_PROBE_PACKET_OTHER,
-    SL_PROBE_PACKET_PROBE,  /* the sender wants to know whether anybody has the address */
-    SL_PROBE_PACKET_ANSWER, /* the sender has the address */
-};
+/* Room for any packet that a probe sends, and for an advertisement with several options. */
+#define SL_PROBE_PACKET_BYTES 128
 
 static inline uint64_t sl_mac_number(const uint8_t mac[ETH_ALEN])
 {
     return (uint64_t)sl_be16_load(mac) << 32 | sl_be32_load(mac + 2);
+}
+
+static inline void sl_mac_number_store(uint8_t out[ETH_ALEN], uint64_t mac)
+{
+    sl_be16_store(out, (uint16_t)(mac >> 32));
+    sl_be32_store(out + 2, (uint32_t)mac);
 }
 
 struct sl_mac_number_text {
@@ -38,51 +44,54 @@ struct sl_mac_number_text {
 static inline struct sl_mac_number_text sl_mac_number_text(uint64_t mac)
 {
     struct sl_mac_number_text out;
-    uint8_t b[8];
-    sl_be64_store(b, mac);
-    snprintf(out.text, sizeof(out.text), "%02x:%02x:%02x:%02x:%02x:%02x", b[2], b[3], b[4], b[5],
-             b[6], b[7]);
+    uint8_t b[ETH_ALEN];
+    sl_mac_number_store(b, mac);
+    snprintf(out.text, sizeof(out.text), "%02x:%02x:%02x:%02x:%02x:%02x", b[0], b[1], b[2], b[3],
+             b[4], b[5]);
     return out;
 }
 
-/*
- * Write the source address of an IPv6 probe. It is link-local, because a reply to the unspecified
- * address is multicast and would redirect all hosts to the responder. It differs from the host's
- * own address, so that an owner can tell a probe from a client's solicitation.
- */
-static inline void sl_probe_packet_source(uint8_t out[16], const uint8_t mac[ETH_ALEN])
-{
-    memset(out, 0, 16);
-    sl_be16_store(out, 0xfe80);
-    memcpy(out + 16 - ETH_ALEN, mac, ETH_ALEN);
-}
+/* The payload of an Ethernet frame to send. */
+struct sl_probe_packet {
+    uint64_t to_mac;
+    uint16_t ether_type, length_bytes;
+    uint8_t l3[SL_PROBE_PACKET_BYTES];
+};
 
-/* An ARP probe has an all-zero sender IP address (RFC 5227, 2.1.1). */
-static inline enum sl_probe_packet_kind sl_probe_packet_parse_arp(const uint8_t *arp,
-                                                                  struct sl_endpoint *address)
-{
-    const bool is_probe = sl_be32_load(arp + SL_ARP_SENDER_AT) == 0;
-    *address = sl_endpoint_v4(arp + (is_probe ? SL_ARP_TARGET_AT : SL_ARP_SENDER_AT), 0);
-    return is_probe ? SL_PROBE_PACKET_PROBE : SL_PROBE_PACKET_ANSWER;
-}
+/* What an echo reply returns: the ICMP identifier and sequence number, and the data. */
+struct sl_echo_token {
+    uint32_t id;
+    uint64_t data;
+};
 
-/* Classify the payload of an Ethernet frame from `mac`, and store the address that it is about. */
-static inline enum sl_probe_packet_kind sl_probe_packet_parse(uint16_t ether_type,
-                                                              const uint8_t mac[ETH_ALEN],
-                                                              const uint8_t *l3, size_t bytes,
-                                                              struct sl_endpoint *address)
-{
-    uint8_t source[16];
-    if (ether_type == ETHERTYPE_ARP && bytes >= SL_ARP_TARGET_AT + 4)
-        return sl_probe_packet_parse_arp(l3, address);
-    if (ether_type != ETHERTYPE_IPV6 || bytes < SL_PROBE_PACKET_BYTES ||
-        l3[SL_IPV6_PROTOCOL_AT] != IPPROTO_ICMPV6)
-        return SL_PROBE_PACKET_OTHER;
-    *address = sl_endpoint_v6(l3 + SL_ND_TARGET_AT, 0);
-    if (l3[SL_ND_TYPE_AT] == ND_NEIGHBOR_ADVERT)
-        return SL_PROBE_PACKET_ANSWER;
-    sl_probe_packet_source(source, mac);
-    const bool is_probe = l3[SL_ND_TYPE_AT] == ND_NEIGHBOR_SOLICIT &&
-                          memcmp(l3 + SL_IPV6_SOURCE_AT, source, sizeof(source)) == 0;
-    return is_probe ? SL_PROBE_PACKET_PROBE : SL_PROBE_PACKET_OTHER;
-}
+/* Build a broadcast ARP request or a multicast neighbor solicitation. */
+struct sl_probe_packet sl_probe_packet_build_solicitation(uint64_t own_mac,
+                                                          const struct sl_endpoint *from,
+                                                          const struct sl_endpoint *target);
+
+/* Build a gratuitous ARP request (RFC 5227, 3) or neighbor advertisement (RFC 4861, 7.2.6). */
+struct sl_probe_packet
+sl_probe_packet_build_announcement(uint64_t own_mac, const struct sl_endpoint *at, bool is_router);
+
+/* Build an echo request that no router forwards, so that its token stays on the link. */
+struct sl_probe_packet sl_probe_packet_build_echo(const struct sl_endpoint *from,
+                                                  const struct sl_endpoint *to,
+                                                  struct sl_echo_token token);
+
+enum sl_probe_reply_kind {
+    SL_PROBE_REPLY_NONE,
+    SL_PROBE_REPLY_CLAIM, /* an ARP reply, gratuitous ARP, or neighbor advertisement */
+    SL_PROBE_REPLY_ECHO,
+};
+
+struct sl_probe_reply {
+    enum sl_probe_reply_kind kind;
+    struct sl_endpoint address; /* the one that is claimed, or that replies */
+    struct sl_endpoint to;      /* only in an echo reply, like `token` */
+    struct sl_echo_token token;
+};
+
+/* Parse the payload of an Ethernet frame. One that an IP stack would discard has the kind NONE. */
+struct sl_probe_reply sl_probe_packet_parse(uint16_t ether_type, const uint8_t *l3, size_t bytes);
+
+__END_DECLS

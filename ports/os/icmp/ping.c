@@ -15,32 +15,55 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <linux/filter.h>
+
 #include "lib/base/plane_table.h"
 #include "lib/host/macros.h"
 
 /* ---- Sockets ---- */
 
 /*
+ * Make a raw socket pass only the messages with this echo identifier. It gets all ICMP of the host,
+ * so a flood would otherwise keep its reader busy and displace the replies.
+ */
+static void filter_by_id(int fd, int family, uint16_t id)
+{
+    /* Only an IPv4 socket gets the IP header, whose length BPF_MSH computes. */
+    struct sock_filter code[] = {
+        BPF_STMT(family == AF_INET ? BPF_LDX | BPF_B | BPF_MSH : BPF_LDX | BPF_IMM, 0),
+        BPF_STMT(BPF_LD | BPF_H | BPF_IND, offsetof(struct icmp6_hdr, icmp6_id)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, id, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, UINT32_MAX),
+        BPF_STMT(BPF_RET | BPF_K, 0),
+    };
+    const struct sock_fprog filter = {SL_COUNT_OF(code), code};
+    (void)setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter));
+}
+
+/*
  * Open an unprivileged ICMP socket or, if that fails, a raw one. The former requires the process's
  * group to be in net.ipv4.ping_group_range.
  */
-static int open_socket(int family, int protocol, bool *is_raw)
+static int open_socket(int family, int protocol, uint16_t id, bool *is_raw)
 {
     const int flags = SOCK_CLOEXEC | SOCK_NONBLOCK;
     int fd = socket(family, SOCK_DGRAM | flags, protocol);
     *is_raw = fd < 0;
-    return fd >= 0 ? fd : socket(family, SOCK_RAW | flags, protocol);
+    if (*is_raw && (fd = socket(family, SOCK_RAW | flags, protocol)) >= 0)
+        filter_by_id(fd, family, id);
+    return fd;
 }
 
 void sl_ping_open(struct sl_ping *ping)
 {
     bool is_raw;
-    *ping = (struct sl_ping){.v4_fd = open_socket(AF_INET, IPPROTO_ICMP, &is_raw)};
-    ping->v4_is_raw = is_raw;
-    ping->v6_fd = open_socket(AF_INET6, IPPROTO_ICMPV6, &is_raw);
+    *ping = (struct sl_ping){.token = 0};
     /* Randomize the echo payload, so that replies to other processes are not mistaken for ours. */
     if (getrandom(&ping->token, sizeof(ping->token), 0) != (ssize_t)sizeof(ping->token))
         ping->token = (uint64_t)getpid() << 32;
+    ping->id = (uint16_t)(ping->token >> 32);
+    ping->v4_fd = open_socket(AF_INET, IPPROTO_ICMP, ping->id, &ping->v4_is_raw);
+    ping->v6_fd = open_socket(AF_INET6, IPPROTO_ICMPV6, ping->id, &is_raw);
 }
 
 static void close_socket(int *fd)
@@ -77,10 +100,11 @@ static uint16_t checksum(const struct echo *echo)
     return (uint16_t) ~(sum + (sum >> 16));
 }
 
-static struct echo build_echo_request(const struct sl_ping_host *host, uint8_t type)
+static struct echo build_echo_request(const struct sl_ping *ping, const struct sl_ping_host *host,
+                                      uint8_t type)
 {
     struct echo echo = {
-        .type = type, .id = htons((uint16_t)getpid()), .sequence = htons((uint16_t)host->token)};
+        .type = type, .id = htons(ping->id), .sequence = htons((uint16_t)host->token)};
     memcpy(echo.token, &host->token, sizeof(echo.token));
     echo.checksum = checksum(&echo);
     return echo;
@@ -88,7 +112,7 @@ static struct echo build_echo_request(const struct sl_ping_host *host, uint8_t t
 
 static void send_echo_v4(const struct sl_ping *ping, const struct sl_ping_host *host)
 {
-    const struct echo echo = build_echo_request(host, ICMP_ECHO);
+    const struct echo echo = build_echo_request(ping, host, ICMP_ECHO);
     struct sockaddr_in to = {.sin_family = AF_INET};
     memcpy(&to.sin_addr, host->at.ip + sizeof(SL_V4_PREFIX), sizeof(to.sin_addr));
     if (ping->v4_fd >= 0)
@@ -97,7 +121,7 @@ static void send_echo_v4(const struct sl_ping *ping, const struct sl_ping_host *
 
 static void send_echo_v6(const struct sl_ping *ping, const struct sl_ping_host *host)
 {
-    const struct echo echo = build_echo_request(host, ICMP6_ECHO_REQUEST);
+    const struct echo echo = build_echo_request(ping, host, ICMP6_ECHO_REQUEST);
     struct sockaddr_in6 to = {.sin6_family = AF_INET6};
     memcpy(&to.sin6_addr, host->at.ip, sizeof(to.sin6_addr));
     if (sl_ip_is_link_local(host->at.ip))
@@ -146,7 +170,7 @@ static void receive_replies_v4(struct sl_ping *ping, uint64_t now_ns)
             recvfrom(ping->v4_fd, packet, sizeof(packet), 0, (struct sockaddr *)&from, &bytes);
         if (got <= 0)
             return;
-        /* A raw socket also gets the IP header, and all other ICMP messages. */
+        /* A raw socket also gets the IP header, and ICMP messages of other types. */
         const size_t at = ping->v4_is_raw ? (packet[0] & 15u) * 4u : 0;
         const struct sl_endpoint sender = sl_endpoint_v4((const uint8_t *)&from.sin_addr, 0);
         bytes = sizeof(from);

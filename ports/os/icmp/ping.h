@@ -26,6 +26,7 @@ struct sl_ping_host {
 struct sl_ping {
     int v4_fd, v6_fd; /* -1 if the socket could not be opened */
     bool v4_is_raw;
+    uint16_t id;    /* the random echo identifier of a raw socket */
     uint64_t token; /* incremented for each request, from a random start */
     uint32_t link;  /* ifindex used as the scope of link-local addresses */
     uint32_t next;

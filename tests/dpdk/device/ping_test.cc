@@ -74,6 +74,18 @@ TEST_P(Ping, IgnoresReplyToEarlierRequest)
     EXPECT_FALSE(sl_ping_has_reply(&ping, &local, 3));
 }
 
+TEST_P(Ping, RepliesToOtherProgramDoNotWakeReader)
+{
+    const sl_endpoint local = endpoint(GetParam());
+    sl_ping other;
+    sl_ping_open(&other);
+    ping.id = (uint16_t)~other.id; /* the two random IDs could be equal */
+    sl_ping_send(&ping, &local, 1);
+    pollfd ready[2] = {{other.v4_fd, POLLIN, 0}, {other.v6_fd, POLLIN, 0}};
+    EXPECT_EQ(poll(ready, 2, 0), 0);
+    sl_ping_close(&other);
+}
+
 /* The raw socket fallback, which also receives echo replies meant for other programs. */
 class PingRaw : public Ping
 {

@@ -35,12 +35,30 @@ class DpdkAttachLease : public DpdkAttach, public testing::WithParamInterface<st
                             arp(2, PEER_MAC, GetParam(), port_mac(0), "0.0.0.0"));
         Ip ip = from_peer("fe80::1", 58);
         ip.from = GetParam();
+        ip.hop_limit = 255;
         return ethernet(port_mac(0), PEER_MAC, 0x86dd,
                         packet(ip, nd(ip, 136, 0x60, GetParam(), 2, PEER_MAC)));
     }
 
+    /* Return the reply to an echo request, or nothing if the frame is none. */
+    Bytes build_echo_reply(const Bytes &frame) const
+    {
+        const bool is_v4 = address(GetParam()).size() == 4;
+        const size_t icmp_at = is_v4 ? 34 : 54;
+        if (frame[13] == 0x06 || frame[icmp_at] != (is_v4 ? 8 : 128))
+            return {};
+        char source[INET6_ADDRSTRLEN];
+        inet_ntop(is_v4 ? AF_INET : AF_INET6, &frame[is_v4 ? 26 : 22], source, sizeof(source));
+        const Ip ip = {GetParam(), source, is_v4 ? 1u : 58u};
+        Bytes icmp = Bytes{is_v4 ? uint8_t{0} : uint8_t{129}, 0, 0, 0} +
+                     Bytes(&frame[icmp_at + 4], &frame[icmp_at] + 16);
+        set16(icmp, 2, checksum(icmp));
+        return ethernet(port_mac(0), PEER_MAC, ether_type(ip),
+                        packet(ip, is_v4 ? icmp : summed(ip, icmp, 2)));
+    }
+
     /* Answer each packet that mentions the VIP. */
-    void answer_probes()
+    void answer_probes(bool answers_pings)
     {
         const Bytes vip = address(GetParam());
         rte_mbuf *m;
@@ -49,7 +67,8 @@ class DpdkAttachLease : public DpdkAttach, public testing::WithParamInterface<st
             rte_pktmbuf_free(m);
             if (std::search(frame.begin(), frame.end(), vip.begin(), vip.end()) == frame.end())
                 continue;
-            m = pool.allocate(build_answer());
+            const Bytes echo = answers_pings ? build_echo_reply(frame) : Bytes{};
+            m = pool.allocate(echo.empty() ? build_answer() : echo);
             ASSERT_EQ(rte_eth_tx_burst(options[1].port_id, 0, &m, 1), 1);
         }
     }
@@ -70,15 +89,18 @@ class DpdkAttachLease : public DpdkAttach, public testing::WithParamInterface<st
 
 INSTANTIATE_TEST_SUITE_P(Families, DpdkAttachLease, testing::Values("10.0.0.100", "fd00::100"));
 
-TEST_P(DpdkAttachLease, ServesWithoutMajorityOnlyOnceNobodyAnswers)
+TEST_P(DpdkAttachLease, ServesWithoutMajorityOnlyOnceNobodyAnswersPings)
 {
     ASSERT_TRUE(until([&] {
-        answer_probes();
+        answer_probes(true);
         return report().other_mac != 0;
     }));
     EXPECT_EQ(report().reason, SL_OWNER_ADDRESS_IN_USE);
     EXPECT_EQ(report().changes, 0u);
-    EXPECT_EQ(app_packets[0].back(), build_answer()) << "the application still gets the packet";
-    EXPECT_TRUE(until([&] { return report().reason == SL_OWNER_UNOPPOSED; }));
+    EXPECT_EQ(app_packets[0].front(), build_answer()) << "the application still gets the packet";
+    EXPECT_TRUE(until([&] {
+        answer_probes(false);
+        return report().reason == SL_OWNER_UNOPPOSED;
+    }));
 }
 } // namespace attach_test

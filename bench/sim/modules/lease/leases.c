@@ -13,6 +13,7 @@
 
 #define RELOAD_TIMEOUT_NS   SL_SECOND_NS /* timeout of a configuration reload, as in starlingd */
 #define REANNOUNCE_NS       (4 * SL_SECOND_NS) /* interval of gratuitous ARP, as in starlingd */
+#define PINGS_PER_CLAIM     3                  /* as in starlingd */
 /* Time allowed for a node to rely on a link after carrier returns. */
 #define CARRIER_RECOVERY_NS (3 * SL_SECOND_NS / 2)
 
@@ -119,7 +120,8 @@ static void check_single_owner(struct sim_world *world, uint32_t group, uint32_t
 
 static bool reaches_client(const struct sim_node *node)
 {
-    return !has_fault(node, SIM_FAULT_CARRIER) && !has_fault(node, SIM_FAULT_GATEWAY);
+    return !has_fault(node, SIM_FAULT_CARRIER) && !has_fault(node, SIM_FAULT_GATEWAY) &&
+           !has_fault(node, SIM_FAULT_IP);
 }
 
 static void announce_vip(struct sim_world *world, uint32_t group, uint32_t candidate)
@@ -136,8 +138,12 @@ bool sim_vip_client_send_request(struct sim_world *world, uint32_t group)
 {
     struct sim_vip_client *client = &world->fences.groups[group].client;
     for (uint32_t i = 0; i < count_candidates(world, group); i++) {
-        if (sim_fences_is_serving(world, group, i) &&
-            world->now_ns >= client->announced_ns[i] + REANNOUNCE_NS)
+        if (!sim_fences_is_serving(world, group, i) ||
+            world->now_ns < client->announced_ns[i] + REANNOUNCE_NS)
+            continue;
+        if (world->fences.groups[group].fences[i].keeps_quiet)
+            client->announced_ns[i] = world->now_ns;
+        else
             announce_vip(world, group, i);
     }
     const struct sim_node *node = candidate_node(world, group, client->target);
@@ -157,7 +163,8 @@ void sim_fences_set_deadline(struct sim_node *node, uint32_t group, uint64_t unt
     const bool was_open = sim_fences_is_serving(world, group, self);
     if (was_open && until_ns == ownership->fences[self].until_ns)
         announce_vip(world, group, self);
-    ownership->fences[self] = (struct sim_fence){.until_ns = until_ns};
+    ownership->fences[self] = (struct sim_fence){
+        .until_ns = until_ns, .keeps_quiet = sl_ownership_should_keep_quiet(node->engine, group)};
     check_single_owner(world, group, self);
     if (was_open || !sim_fences_is_serving(world, group, self))
         return;
@@ -179,7 +186,8 @@ void sim_fences_on_node_stop(struct sim_node *node)
         for (uint32_t i = 0; i < count_candidates(world, group); i++) {
             struct sim_fence *fence = &world->fences.groups[group].fences[i];
             if (candidate_node(world, group, i) == node)
-                *fence = (struct sim_fence){node->frozen_at_ns != 0 ? 0 : fence->until_ns, true};
+                *fence =
+                    (struct sim_fence){node->frozen_at_ns != 0 ? 0 : fence->until_ns, true, false};
         }
     }
 }
@@ -247,22 +255,32 @@ static uint64_t mac_address(const struct sim_node *node, uint32_t group)
     return 1 + (node->number ^ group % 4);
 }
 
+static bool is_round_trip_delivered(const struct sim_node *from, const struct sim_node *to)
+{
+    return is_arp_delivered(from, to) && is_arp_delivered(to, from);
+}
+
+/* Like the real prober, ping only the hosts that claimed the VIP before, so a new one takes two. */
 static void send_probe(void *context, uint32_t group, bool is_first)
 {
     const struct sim_node *node = context;
     struct sim_world *world = node->world;
-    struct sl_address_answer *answers = world->fences.groups[group].answers;
-    struct sl_address_answer *own = &answers[candidate_index(node, group)];
+    struct sim_prober *prober = &world->fences.groups[group].probers[candidate_index(node, group)];
     if (is_first)
-        *own = (struct sl_address_answer){.mac = 0};
-    own->own_mac = mac_address(node, group);
+        prober->answer = (struct sl_address_answer){.mac = 0};
+    prober->answer.own_mac = mac_address(node, group);
     for (uint32_t i = 0; i < count_candidates(world, group); i++) {
         const struct sim_node *other = candidate_node(world, group, i);
-        if (other == node || !is_arp_delivered(node, other))
+        const bool is_pinged = prober->pings_left[i] > 0;
+        prober->pings_left[i] -= is_pinged;
+        if (other == node || !sim_fences_is_serving(world, group, i))
             continue;
-        answers[i].is_awaited = true;
-        if (sim_fences_is_serving(world, group, i) && is_arp_delivered(other, node))
-            own->mac = mac_address(other, group);
+        if (is_pinged && !has_fault(other, SIM_FAULT_IP) && is_round_trip_delivered(node, other))
+            prober->answer.echo = SL_ADDRESS_ECHO_COMPLETE;
+        if (is_round_trip_delivered(node, other)) {
+            prober->answer.mac = mac_address(other, group);
+            prober->pings_left[i] = PINGS_PER_CLAIM;
+        }
     }
 }
 
@@ -270,7 +288,7 @@ static bool collect_answer(void *context, uint32_t group, struct sl_address_answ
 {
     const struct sim_node *node = context;
     struct sl_address_answer *own =
-        &node->world->fences.groups[group].answers[candidate_index(node, group)];
+        &node->world->fences.groups[group].probers[candidate_index(node, group)].answer;
     *out = *own;
     *own = (struct sl_address_answer){.mac = 0};
     return true;

@@ -29,6 +29,7 @@ enum sim_host_fault {
     SIM_FAULT_GATEWAY,
     SIM_FAULT_SERVICE,
     SIM_FAULT_FIREWALL,
+    SIM_FAULT_IP, /* implies SIM_FAULT_FIREWALL */
     SIM_FAULT_COUNT
 };
 
@@ -98,6 +99,7 @@ struct sim_fence {
      * for two owners (SIGKILL), but stops at once when measuring downtime (power loss).
      */
     bool is_crashed;
+    bool keeps_quiet; /* the host skips its periodic announcements */
 };
 
 /* A client that sends its requests to the candidate that last announced the VIP. */
@@ -110,13 +112,18 @@ struct sim_vip_client {
     /* When each candidate was last unable to serve, and when it was last not the steady owner. */
     uint64_t unable_ns[SL_OWNER_CANDIDATES_MAX], unsteady_ns[SL_OWNER_CANDIDATES_MAX];
     uint64_t serving_ns[SL_OWNER_CANDIDATES_MAX]; /* when each candidate last served */
-    uint64_t undisputed_ns; /* when no two owners could last hear each other's ARP packets */
+    uint64_t undisputed_ns; /* when no two owners could last ping each other */
+};
+
+struct sim_prober {
+    struct sl_address_answer answer;             /* not yet collected */
+    uint8_t pings_left[SL_OWNER_CANDIDATES_MAX]; /* for each candidate that has answered ARP */
 };
 
 struct sim_group_ownership {
     struct sim_vip_client client;
     struct sim_fence fences[SL_OWNER_CANDIDATES_MAX];
-    struct sl_address_answer answers[SL_OWNER_CANDIDATES_MAX]; /* not yet collected */
+    struct sim_prober probers[SL_OWNER_CANDIDATES_MAX];
     uint64_t seen_ns;   /* simulator time of the last update to the fields below */
     uint64_t served_ns; /* last time at which the group had an owner, or 0 */
     uint64_t twice_ns;  /* how long the group has continuously had two owners */

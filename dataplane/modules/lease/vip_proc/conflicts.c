@@ -1,136 +1,143 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Address probes (lib/modules/lease/address_probe.h) on kernel interfaces. The sockets are read
+ * Address probes (ports/modules/lease/probe_table.h) on kernel interfaces. The sockets are read
  * only before and after a probe, so that packets from the network never wake this privileged
- * process.
+ * process. Their filters pass nothing that a host on another link could send.
  */
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
 #include <errno.h>
-#include <net/if.h>
+#include <netinet/icmp6.h>
 #include <netpacket/packet.h>
-#include <string.h>
+#include <stdlib.h>
 
 #include <linux/filter.h>
 
-#include "ports/modules/lease/probe_packet.h"
+#include "lib/base/plane_table.h"
 #include "ports/os/clocks.h"
+#include "ports/os/own_address.h"
 
-/* Maximum packets read from a socket at a time. This is more than its receive buffer can hold. */
-#define PACKETS_MAX 1024
+/* Maximum packets read from a socket in one iteration, which takes about a millisecond. */
+#define PACKETS_MAX  1024
+/* Size of a socket's buffer. It holds the answers and announcements for all addresses at once. */
+#define BUFFER_BYTES (384 * 1024)
 /* Time to wait for answers. One that takes longer counts for the next probe. */
-#define WAIT_NS     (10 * SL_MILLISECOND_NS)
+#define WAIT_NS      (10 * SL_MILLISECOND_NS)
+
+/* ---- Sockets ---- */
 
 #define LOAD(size, at)           BPF_STMT(BPF_LD | BPF_ABS | (size), at)
 #define IF_EQUAL(value, yes, no) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, yes, no)
 #define RETURN(bytes)            BPF_STMT(BPF_RET | BPF_K, bytes)
 
-/* The start of each socket filter loads the last 32 bits of the address that a packet is about. */
-static const struct sock_filter ARP_PROLOGUE[] = {
-    LOAD(BPF_W, SL_ARP_SENDER_AT),
-    IF_EQUAL(0, 0, 1),
-    LOAD(BPF_W, SL_ARP_TARGET_AT),
-};
-static const struct sock_filter ND_PROLOGUE[] = {
-    LOAD(BPF_B, SL_IPV6_PROTOCOL_AT),    IF_EQUAL(IPPROTO_ICMPV6, 0, 3),
-    LOAD(BPF_B, SL_ND_TYPE_AT),          IF_EQUAL(ND_NEIGHBOR_ADVERT, 2, 0),
-    IF_EQUAL(ND_NEIGHBOR_SOLICIT, 1, 0), RETURN(0),
-    LOAD(BPF_W, SL_ND_TARGET_AT + 12),
-};
-#define FILTER_LENGTH_MAX (SL_COUNT_OF(ND_PROLOGUE) + 2 * SL_FAMILY_VIPS + 1)
-
-/* Build a filter for this node's fenced VIPs of one family. Return its length, or 0 if it has none.
+/*
+ * A socket passes a packet if the listed bytes match, and the 32 bits at `key_at` are the end of a
+ * VIP or, in an echo reply, this process's random ID.
  */
-static uint16_t build_filter(const struct sl_options *o, bool is_v6, struct sock_filter *code)
+static const struct listener {
+    uint16_t ether_type, key_at;
+    bool is_echo;
+    uint32_t match_count;
+    struct {
+        uint8_t at, value;
+    } matches[3];
+} LISTENERS[SL_VIP_PROC_LISTENERS] = {
+    {ETH_P_ARP, SL_ARP_SENDER_AT, false, 0, {{0, 0}}},
+    {ETH_P_IP, SL_IPV4_PAYLOAD_AT + SL_ECHO_ID_AT, true, 1, {{SL_IPV4_PROTOCOL_AT, IPPROTO_ICMP}}},
+    {ETH_P_IPV6,
+     SL_IPV6_PAYLOAD_AT + SL_ND_TARGET_AT + 12,
+     false,
+     3,
+     {{SL_IPV6_PROTOCOL_AT, IPPROTO_ICMPV6},
+      {SL_IPV6_PAYLOAD_AT, ND_NEIGHBOR_ADVERT},
+      {SL_IPV6_HOP_LIMIT_AT, UINT8_MAX}}},
+    {ETH_P_IPV6,
+     SL_IPV6_PAYLOAD_AT + SL_ECHO_ID_AT,
+     true,
+     1,
+     {{SL_IPV6_PROTOCOL_AT, IPPROTO_ICMPV6}}},
+};
+#define FILTER_LENGTH_MAX (3 * SL_COUNT_OF(LISTENERS[0].matches) + 2 * SL_FAMILY_VIPS + 2)
+
+/*
+ * Return true if the socket is needed for the address. Every IP packet of the host passes through
+ * the filter for echo replies, so avoid that one if all groups require a quorum.
+ */
+static bool needs_listener(const struct sl_vip_proc_child *proc, const struct listener *listener,
+                           const struct sl_probed_address *address)
 {
-    const uint16_t start = is_v6 ? SL_COUNT_OF(ND_PROLOGUE) : SL_COUNT_OF(ARP_PROLOGUE);
-    uint16_t length = start;
-    memcpy(code, is_v6 ? ND_PROLOGUE : ARP_PROLOGUE, start * sizeof(*code));
-    for (uint32_t i = 0; i < o->ownership.group_count; i++) {
-        const struct sl_options_group *g = &o->groups[i];
-        if (!g->probe || !sl_group_is_fenced(g) || !sl_vip_proc_is_candidate(o, i))
+    return sl_endpoint_is_v4(&address->at) == (listener->ether_type != ETH_P_IPV6) &&
+           (!listener->is_echo ||
+            proc->options->leases[address->group].quorum == SL_QUORUM_OPTIONAL);
+}
+
+/* Return the length of the filter, or 0 if no address needs the socket. */
+static uint16_t build_filter(const struct sl_vip_proc_child *proc, const struct listener *listener,
+                             struct sock_filter *code)
+{
+    const struct sl_probe_table *table = &proc->probes;
+    uint16_t length = 0;
+    for (uint32_t i = 0; i < listener->match_count; i++) {
+        code[length++] = (struct sock_filter)LOAD(BPF_B, listener->matches[i].at);
+        code[length++] = (struct sock_filter)IF_EQUAL(listener->matches[i].value, 1, 0);
+        code[length++] = (struct sock_filter)RETURN(0);
+    }
+    code[length++] = (struct sock_filter)LOAD(BPF_W, listener->key_at);
+    const uint16_t start = length;
+    for (uint32_t i = 0; i < table->count; i++) {
+        if (!needs_listener(proc, listener, &table->all[i]))
             continue;
-        const uint8_t *ip;
-        for (uint32_t n = 0; (ip = sl_vip_group_address(g, is_v6, n)) != NULL; n++) {
-            code[length++] =
-                (struct sock_filter)IF_EQUAL(sl_be32_load(ip + (is_v6 ? 12 : 0)), 0, 1);
-            code[length++] = (struct sock_filter)RETURN(SL_PROBE_PACKET_BYTES);
-        }
+        const uint32_t key =
+            listener->is_echo ? table->echo_id : sl_be32_load(table->all[i].at.ip + 12);
+        code[length++] = (struct sock_filter)IF_EQUAL(key, 0, 1);
+        code[length++] = (struct sock_filter)RETURN(SL_PROBE_PACKET_BYTES);
     }
     code[length] = (struct sock_filter)RETURN(0);
     return length > start ? length + 1 : 0;
 }
 
-int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *proc)
+static int open_listener(struct sl_vip_proc_child *proc, uint32_t index)
 {
-    for (int is_v6 = 0; is_v6 < 2; is_v6++) {
-        struct sock_filter code[FILTER_LENGTH_MAX];
-        const struct sock_fprog filter = {build_filter(proc->options, is_v6, code), code};
-        proc->listeners[is_v6] = -1;
-        if (filter.len == 0)
-            continue;
-        const int fd =
-            socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, htons(is_v6 ? ETH_P_IPV6 : ETH_P_ARP));
-        if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) != 0)
-            return -errno;
-        proc->listeners[is_v6] = fd;
-    }
+    static const int buffer_bytes = BUFFER_BYTES;
+    struct sock_filter code[FILTER_LENGTH_MAX];
+    const struct sock_fprog filter = {build_filter(proc, &LISTENERS[index], code), code};
+    proc->listeners[index] = -1;
+    if (filter.len == 0)
+        return 0;
+    const int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, htons(LISTENERS[index].ether_type));
+    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) != 0)
+        return -errno;
+    /* This fails in a user namespace, where the default size must do. */
+    (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &buffer_bytes, sizeof(buffer_bytes));
+    proc->listeners[index] = fd;
     return 0;
 }
 
-/* Linux replies to ARP on every interface attached to the same switch, so ignore local MACs. */
-static bool is_local_mac(const struct sl_vip_proc_child *proc, const uint8_t *mac)
+static void transmit(void *context, uint32_t link, const struct sl_probe_packet *packet)
 {
-    struct if_nameindex *all = if_nameindex();
-    bool found = false;
-    for (const struct if_nameindex *one = all; one != NULL && one->if_index != 0; one++) {
-        struct sl_vip_link link = {.index = 0};
-        strncpy(link.name, one->if_name, sizeof(link.name) - 1);
-        sl_vip_link_refresh(&link, proc->netlink);
-        found |= memcmp(link.mac, mac, ETH_ALEN) == 0;
-    }
-    if (all != NULL)
-        if_freenameindex(all);
-    return found;
+    const struct sl_vip_proc_child *proc = context;
+    sl_vip_link_send(link, proc->announcer, packet);
 }
 
-static void record_packet(struct sl_vip_proc_probe *probe, const struct sl_vip_link *link,
-                          enum sl_probe_packet_kind kind, const struct sl_endpoint *address,
-                          const uint8_t *mac)
+int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *proc)
 {
-    if (kind == SL_PROBE_PACKET_PROBE) {
-        probe->answer.is_awaited = true;
-    } else if (probe->answer.mac == 0 ||
-               memcmp(address->ip, probe->answered.ip, sizeof(address->ip)) <= 0) {
-        probe->answer.mac = sl_mac_number(mac);
-        probe->answer.own_mac = sl_mac_number(link->mac);
-        probe->answered = *address;
-    }
-}
-
-static void handle_packet(struct sl_vip_proc_child *proc, const struct sockaddr_ll *from,
-                          const uint8_t *packet, size_t bytes)
-{
-    struct sl_endpoint address;
-    const enum sl_probe_packet_kind kind =
-        sl_probe_packet_parse(ntohs(from->sll_protocol), from->sll_addr, packet, bytes, &address);
-    if (kind == SL_PROBE_PACKET_OTHER)
-        return;
-    for (struct sl_vip_proc_group *g = proc->groups; g < proc->groups + SL_OWNER_GROUPS_MAX; g++) {
-        struct sl_link_address vips[SL_GROUP_VIPS];
-        const uint32_t count = sl_vip_proc_group_addresses(g, vips);
-        for (uint32_t i = 0; i < count; i++) {
-            if ((int)vips[i].link == from->sll_ifindex &&
-                memcmp(vips[i].ip, address.ip, sizeof(address.ip)) == 0)
-                record_packet(&g->probe, sl_vip_proc_vip_link(g, i), kind, &address,
-                              from->sll_addr);
+    sl_probe_table_init(&proc->probes, transmit, proc);
+    for (uint32_t group = 0; group < proc->options->ownership.group_count; group++) {
+        const struct sl_vip_proc_group *g = &proc->groups[group];
+        for (uint32_t i = 0; i < sl_vip_proc_vip_count(g); i++) {
+            const struct sl_options_vip *vip = &g->options->vips.all[i];
+            sl_probe_table_add(&proc->probes, group,
+                               sl_options_make_endpoint(vip->address, vip->is_v6));
         }
     }
+    int error = 0;
+    for (uint32_t i = 0; i < SL_VIP_PROC_LISTENERS && error == 0; i++)
+        error = open_listener(proc, i);
+    return error;
 }
 
 static void read_packets(struct sl_vip_proc_child *proc, int listener)
 {
-    uint64_t remote_mac = 0; /* saves the system calls of is_local_mac() for most packets */
     for (int i = 0; listener >= 0 && i < PACKETS_MAX; i++) {
         uint8_t packet[SL_PROBE_PACKET_BYTES];
         struct sockaddr_ll from;
@@ -139,57 +146,123 @@ static void read_packets(struct sl_vip_proc_child *proc, int listener)
                                        (struct sockaddr *)&from, &from_bytes);
         if (bytes < 0)
             return;
-        if (from.sll_halen != ETH_ALEN ||
-            (sl_mac_number(from.sll_addr) != remote_mac && is_local_mac(proc, from.sll_addr)))
+        if (from.sll_halen != ETH_ALEN || from.sll_pkttype == PACKET_OTHERHOST)
             continue;
-        remote_mac = sl_mac_number(from.sll_addr);
-        handle_packet(proc, &from, packet, (size_t)bytes);
+        const struct sl_probe_reply reply =
+            sl_probe_packet_parse(ntohs(from.sll_protocol), packet, (size_t)bytes);
+        sl_probe_table_receive(&proc->probes, (uint32_t)from.sll_ifindex,
+                               sl_mac_number(from.sll_addr), &reply);
     }
 }
 
-static void send_probes(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g,
-                        uint32_t request)
+/* ---- Source addresses ---- */
+
+static bool is_vip(const struct sl_probe_table *table, const struct sl_endpoint *at)
 {
-    if (request & SL_VIP_PROC_FIRST_PROBE)
-        g->probe.answer = (struct sl_address_answer){.mac = 0};
-    for (uint32_t i = 0; i < sl_vip_proc_vip_count(g); i++) {
-        const struct sl_options_vip *vip = &g->options->vips.all[i];
-        const struct sl_vip_link *link = sl_vip_proc_vip_link(g, i);
-        if (link->is_ethernet)
-            sl_vip_link_probe_duplicate(link, proc->announcer, vip->is_v6, vip->address);
+    bool found = false;
+    for (uint32_t i = 0; i < table->count && !found; i++)
+        found = sl_ip_equal(&table->all[i].at, at);
+    return found;
+}
+
+enum source_rank { SOURCE_UNSUITABLE, SOURCE_ON_OTHER_LINK, SOURCE_ON_LINK, SOURCE_IN_SUBNET };
+
+/*
+ * An IPv4 source on another link gets no echo reply. It is still better than none: Linux ignores
+ * ARP requests from its own addresses, so this host's other interfaces on the switch do not claim
+ * the VIP. IPv6 falls back to a link-local source instead.
+ */
+static enum source_rank rank_source(const struct sl_listed_address *source,
+                                    const struct sl_endpoint *vip, uint32_t link)
+{
+    const bool is_v6 = !sl_endpoint_is_v4(vip), is_on_link = source->about.ifa_index == link;
+    const struct sl_prefix subnet =
+        sl_prefix_make(source->address.ip, source->about.ifa_prefixlen, is_v6);
+    if (is_on_link && sl_prefix_contains(&subnet, vip->ip))
+        return SOURCE_IN_SUBNET;
+    if (is_v6 || !sl_own_address_is_routable(&source->address, false))
+        return SOURCE_UNSUITABLE;
+    return is_on_link ? SOURCE_ON_LINK : SOURCE_ON_OTHER_LINK;
+}
+
+/* Return the address in `list` from which to probe a VIP of the same family, or NULL. */
+static const uint8_t *choose_source(const struct sl_probe_table *table,
+                                    const struct sl_address_list *list,
+                                    const struct sl_endpoint *vip, uint32_t link)
+{
+    const uint8_t *best = NULL;
+    enum source_rank best_rank = SOURCE_UNSUITABLE;
+    for (uint32_t i = 0; i < list->count; i++) {
+        const uint8_t *ip = list->all[i].address.ip;
+        const struct sl_endpoint at = sl_options_make_endpoint(ip, !sl_endpoint_is_v4(vip));
+        const enum source_rank rank = rank_source(&list->all[i], vip, link);
+        if (rank > best_rank && !is_vip(table, &at)) {
+            best = ip;
+            best_rank = rank;
+        }
     }
-    g->probe.request = request;
-    g->probe.due_ns = sl_time_ns(CLOCK_BOOTTIME) + WAIT_NS;
+    return best;
 }
 
-static void publish_answer(struct sl_vip_proc_mailbox *mailbox, uint32_t group,
-                           struct sl_vip_proc_probe *probe)
+void sl_vip_proc_conflicts_update_links(struct sl_vip_proc_child *proc)
 {
-    mailbox->answers[group] = probe->answer;
-    __atomic_store_n(&mailbox->completed_probes[group], probe->request, __ATOMIC_RELEASE);
-    *probe = (struct sl_vip_proc_probe){.request = probe->request};
+    const struct sl_address_list v4 = sl_own_address_list(false), v6 = sl_own_address_list(true);
+    for (uint32_t group = 0; group < proc->options->ownership.group_count; group++) {
+        for (uint32_t i = 0; i < proc->probes.groups[group].count; i++) {
+            struct sl_probed_address *address = &proc->probes.groups[group].addresses[i];
+            const struct sl_vip_link *link = sl_vip_proc_vip_link(&proc->groups[group], i);
+            const struct sl_address_list *list = sl_endpoint_is_v4(&address->at) ? &v4 : &v6;
+            sl_probed_address_set_link(
+                address, link->uses_arp ? link->index : 0, sl_mac_number(link->mac),
+                choose_source(&proc->probes, list, &address->at, link->index));
+        }
+    }
+    free(v4.all);
+    free(v6.all);
 }
 
-static void poll_probe(struct sl_vip_proc_child *proc, uint32_t group)
+/* ---- Requests from the daemon ---- */
+
+static uint32_t read_request(const struct sl_vip_proc_child *proc, uint32_t group)
 {
+    return __atomic_load_n(&proc->node.mailbox->probe_requests[group], __ATOMIC_ACQUIRE);
+}
+
+static bool is_probe_due(const struct sl_vip_proc_child *proc, uint32_t group)
+{
+    const struct sl_vip_proc_probe *probe = &proc->groups[group].probe;
+    return probe->due_ns != 0 ? proc->now_ns >= probe->due_ns
+                              : read_request(proc, group) != probe->request;
+}
+
+/* Send the probe that the daemon has requested, or else publish the answer to the latest one. */
+static void advance_probe(struct sl_vip_proc_child *proc, uint32_t group)
+{
+    struct sl_vip_proc_mailbox *mailbox = proc->node.mailbox;
     struct sl_vip_proc_probe *probe = &proc->groups[group].probe;
-    const uint32_t request =
-        __atomic_load_n(&proc->node.mailbox->probe_requests[group], __ATOMIC_ACQUIRE);
-    if (proc->now_ns < probe->due_ns || (probe->due_ns == 0 && request == probe->request))
+    const uint32_t request = read_request(proc, group);
+    if (request != probe->request) {
+        sl_probe_table_send(&proc->probes, group, (request & SL_VIP_PROC_FIRST_PROBE) != 0);
+        probe->request = request;
+        probe->due_ns = sl_time_ns(CLOCK_BOOTTIME) + WAIT_NS;
         return;
-    read_packets(proc, proc->listeners[0]);
-    read_packets(proc, proc->listeners[1]);
-    if (request != probe->request)
-        send_probes(proc, &proc->groups[group], request);
-    else
-        publish_answer(proc->node.mailbox, group, probe);
+    }
+    mailbox->answers[group] = sl_probe_table_collect(&proc->probes, group);
+    __atomic_store_n(&mailbox->completed_probes[group], request, __ATOMIC_RELEASE);
+    probe->due_ns = 0;
 }
 
 void sl_vip_proc_conflicts_poll(struct sl_vip_proc_child *proc)
 {
-    for (uint32_t i = 0; i < proc->options->ownership.group_count; i++) {
-        poll_probe(proc, i);
-        if (proc->groups[i].probe.due_ns != 0)
-            sl_vip_proc_schedule_wakeup(proc, proc->groups[i].probe.due_ns);
+    bool has_read = false;
+    for (uint32_t group = 0; group < proc->options->ownership.group_count; group++) {
+        if (is_probe_due(proc, group)) {
+            for (uint32_t i = 0; i < SL_VIP_PROC_LISTENERS && !has_read; i++)
+                read_packets(proc, proc->listeners[i]);
+            has_read = true;
+            advance_probe(proc, group);
+        }
+        if (proc->groups[group].probe.due_ns != 0)
+            sl_vip_proc_schedule_wakeup(proc, proc->groups[group].probe.due_ns);
     }
 }

@@ -222,11 +222,15 @@ static void check_external_addresses(const struct sl_vip_proc_child *proc,
 static void announce_vips(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g)
 {
     struct sl_link_address addresses[SL_GROUP_VIPS];
+    const bool is_periodic = g->announcements == ANNOUNCE_PAUSES;
+    const bool is_skipped =
+        is_periodic &&
+        __atomic_load_n(&proc->node.mailbox->keeps_quiet[g - proc->groups], __ATOMIC_RELAXED);
     const uint32_t count = g->options->assign ? sl_vip_proc_group_addresses(g, addresses) : 0;
-    for (uint32_t i = 0; i < count; i++)
+    for (uint32_t i = 0; i < count && !is_skipped; i++)
         sl_vip_link_announce(sl_vip_proc_vip_link(g, i), proc->announcer, addresses[i].ip);
-    g->announce_ns = proc->now_ns + ANNOUNCE_MS[g->announcements] * SL_MILLISECOND_NS;
-    g->announcements += g->announcements + 1 < ANNOUNCE_PAUSES;
+    g->announcements += !is_periodic;
+    g->announce_ns = proc->now_ns + ANNOUNCE_MS[g->announcements - 1] * SL_MILLISECOND_NS;
 }
 
 /*

@@ -148,6 +148,7 @@ int sl_vip_proc_links_start(struct sl_vip_proc_child *proc)
         if (link->has_fence)
             fenced[count++] = link->info.index;
     }
+    sl_vip_proc_conflicts_update_links(proc);
     int result = sl_vip_proc_needs_fence(proc->options)
                      ? sl_fence_remove_vips_and_filters(fenced, count)
                      : 0;
@@ -214,13 +215,17 @@ static void handle_netlink_event(void *context, const struct nlmsghdr *message)
     const struct ifaddrmsg *fixed = mnl_nlmsg_get_payload(message);
     if (message->nlmsg_type == RTM_NEWADDR && sl_vip_proc_needs_fence(proc->options))
         handle_new_address(event_batch, message);
-    if (message->nlmsg_type == RTM_NEWADDR || mnl_nlmsg_get_payload_len(message) < sizeof(*fixed))
+    if (mnl_nlmsg_get_payload_len(message) < sizeof(*fixed))
         return;
+    const bool is_address =
+        message->nlmsg_type == RTM_NEWADDR || message->nlmsg_type == RTM_DELADDR;
+    /* Such an address can be the source of probes. */
+    const bool needs_refresh = !is_address || sl_address_is_foreign_ipv4(message);
     for (struct sl_vip_proc_link *link = proc->links; link < proc->links + proc->link_count;
          link++) {
         if (message->nlmsg_type == RTM_DELADDR && link->info.index == fixed->ifa_index)
             schedule_vip_renewal(proc, RESTORE_AFTER_NS);
-        else if (link->info.index == fixed->ifa_index || link->info.index == 0)
+        if (needs_refresh && (link->info.index == fixed->ifa_index || link->info.index == 0))
             link->due_ns = 0;
     }
 }
@@ -244,10 +249,15 @@ void sl_vip_proc_links_read_events(struct sl_vip_proc_child *proc)
 
 void sl_vip_proc_links_poll(struct sl_vip_proc_child *proc)
 {
+    bool may_have_changed = false;
     for (struct sl_vip_proc_link *link = proc->links; link < proc->links + proc->link_count;
          link++) {
-        if (proc->now_ns >= link->due_ns)
+        if (proc->now_ns >= link->due_ns) {
             refresh_link(proc, link);
+            may_have_changed = true;
+        }
         sl_vip_proc_schedule_wakeup(proc, link->due_ns);
     }
+    if (may_have_changed)
+        sl_vip_proc_conflicts_update_links(proc);
 }

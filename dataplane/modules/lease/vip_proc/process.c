@@ -83,14 +83,16 @@ static bool publish_state(const struct sl_vip_proc_child *proc)
 static int init_process(struct sl_vip_proc_child *proc, int deadlines)
 {
     int error = open_descriptors(proc, deadlines);
-    if (error == 0)
-        error = sl_vip_proc_conflicts_open(proc);
     if (error != 0)
         return sl_vip_proc_log_fence_error(error);
     start_iteration(proc);
     error = sl_vip_proc_groups_open(proc);
-    if (error == 0)
-        error = sl_vip_proc_links_start(proc);
+    if (error != 0)
+        return error;
+    error = sl_vip_proc_conflicts_open(proc);
+    if (error != 0)
+        return sl_vip_proc_log_fence_error(error);
+    error = sl_vip_proc_links_start(proc);
     return error != 0 ? error : sl_vip_proc_groups_start(proc);
 }
 

@@ -68,6 +68,7 @@ struct sl_vip_proc_mailbox {
     uint64_t is_ending; /* nonzero once the daemon is shutting down gracefully */
     uint64_t acquisitions[SL_OWNER_GROUPS_MAX]; /* times that each lease was acquired */
     uint32_t probe_requests[SL_OWNER_GROUPS_MAX];
+    bool keeps_quiet[SL_OWNER_GROUPS_MAX]; /* see sl_ownership_should_keep_quiet() */
 };
 
 struct sl_vip_proc {

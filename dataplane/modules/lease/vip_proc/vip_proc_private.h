@@ -12,11 +12,13 @@
 #include "dataplane/modules/lease/vip_proc/vip_proc.h"
 #include "ports/modules/lease/fence/address.h"
 #include "ports/modules/lease/fence/fence.h"
+#include "ports/modules/lease/probe_table.h"
 #include "ports/os/icmp/ping.h"
 #include "ports/os/process.h"
 
 #define SL_VIP_PROC_GROUP_LINKS  (1 + SL_GROUP_UPLINKS + SL_GROUP_VIPS)
 #define SL_VIP_PROC_GROUP_CHECKS 2 /* one tracked address per family */
+#define SL_VIP_PROC_LISTENERS    4 /* for claims and for echo replies, in each family */
 #define SL_VIP_PROC_LINKS_MAX    (SL_OWNER_GROUPS_MAX * (1 + SL_GROUP_UPLINKS) + 2 * SL_FAMILY_VIPS)
 #define SL_VIP_PROC_CHECKS_MAX   (SL_OWNER_GROUPS_MAX * SL_VIP_PROC_GROUP_CHECKS)
 
@@ -48,10 +50,8 @@ struct sl_vip_proc_check {
 
 /* A group's address probe. */
 struct sl_vip_proc_probe {
-    uint32_t request;                /* the latest one that was sent */
-    uint64_t due_ns;                 /* when to publish its answer, or 0 if that has been done */
-    struct sl_address_answer answer; /* what has been heard since the last one was published */
-    struct sl_endpoint answered;     /* the VIP that answer.mac has */
+    uint32_t request; /* the latest one that was sent */
+    uint64_t due_ns;  /* when to publish its answer, or 0 if that has been done */
 };
 
 struct sl_vip_proc_group {
@@ -62,7 +62,7 @@ struct sl_vip_proc_group {
     struct sl_vip_proc_check *checks[SL_VIP_PROC_GROUP_CHECKS];
     bool serves;
     uint64_t acquisitions;  /* lease acquisition count last read from the mailbox */
-    uint32_t announcements; /* index into ANNOUNCE_MS */
+    uint32_t announcements; /* number sent in the current burst */
     uint64_t renew_ns, announce_ns;
     struct sl_vip_proc_probe probe;
     /* The next three fields apply only if another program adds the VIPs (manage_address = no). */
@@ -82,8 +82,9 @@ struct sl_vip_proc_child {
     struct sl_fence fence;
     int netlink, events, announcer;
     uint64_t now_ns;
-    uint64_t next_ns; /* earliest wakeup requested during this iteration */
-    int listeners[2]; /* sockets for ARP and ND packets about the VIPs, or -1 */
+    uint64_t next_ns;                     /* earliest wakeup requested during this iteration */
+    int listeners[SL_VIP_PROC_LISTENERS]; /* sockets for the answers to probes, or -1 */
+    struct sl_probe_table probes;
     uint32_t link_count, check_count;
     struct sl_vip_proc_link links[SL_VIP_PROC_LINKS_MAX];
     struct sl_vip_proc_check checks[SL_VIP_PROC_CHECKS_MAX];
@@ -142,7 +143,10 @@ void sl_vip_proc_poll_tracked_ips(struct sl_vip_proc_child *proc);
 bool sl_vip_proc_is_tracked_ip_down(const struct sl_vip_proc_check *check, bool is_owner);
 
 /* conflicts.c */
-int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *proc); /* 0 or -errno */
+/* Call this after sl_vip_proc_groups_open(). Return 0 or -errno. */
+int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *proc);
+/* Take over the current state of the interfaces, and of this host's addresses. */
+void sl_vip_proc_conflicts_update_links(struct sl_vip_proc_child *proc);
 void sl_vip_proc_conflicts_poll(struct sl_vip_proc_child *proc);
 
 /* groups.c */

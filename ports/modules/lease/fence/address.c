@@ -6,9 +6,8 @@
 #include <fcntl.h>
 #include <libmnl/libmnl.h>
 #include <net/if.h>
-#include <netinet/icmp6.h>
-#include <netinet/if_ether.h>
-#include <netinet/ip6.h>
+#include <net/if_arp.h>
+#include <netinet/in.h>
 #include <netpacket/packet.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -22,7 +21,6 @@
 
 #include "lib/base/bytes.h"
 #include "lib/host/ip_address.h"
-#include "ports/modules/lease/probe_packet.h"
 #include "ports/os/netlink.h"
 
 #define OUR_PROTOCOL 83 /* IFA_PROTO value that marks Starling's addresses; the kernel uses 0-3 */
@@ -215,6 +213,12 @@ static int dump_addresses(int netlink, struct search *search)
                                                   &search->count);
 }
 
+bool sl_address_is_foreign_ipv4(const struct nlmsghdr *message)
+{
+    struct kernel_address entry;
+    return parse_address(message, &entry) && entry.is_v4 && !entry.is_short_lived;
+}
+
 bool sl_address_is_foreign_secondary(const struct nlmsghdr *message,
                                      const struct sl_link_address *ours)
 {
@@ -264,9 +268,11 @@ void sl_vip_link_refresh(struct sl_vip_link *link, int fd)
     memset(&request, 0, sizeof(request));
     memcpy(request.ifr_name, link->name, sizeof(link->name));
     link->index = ioctl(fd, SIOCGIFINDEX, &request) == 0 ? (uint32_t)request.ifr_ifindex : 0;
-    link->has_carrier = ioctl(fd, SIOCGIFFLAGS, &request) == 0 && (request.ifr_flags & IFF_RUNNING);
+    const int flags = ioctl(fd, SIOCGIFFLAGS, &request) == 0 ? request.ifr_flags : 0;
+    link->has_carrier = (flags & IFF_RUNNING) != 0;
     const bool has_kind = ioctl(fd, SIOCGIFHWADDR, &request) == 0;
     link->is_ethernet = has_kind && request.ifr_hwaddr.sa_family == ARPHRD_ETHER;
+    link->uses_arp = link->is_ethernet && !(flags & IFF_NOARP);
     link->is_loopback = has_kind && request.ifr_hwaddr.sa_family == ARPHRD_LOOPBACK;
     memcpy(link->mac, request.ifr_hwaddr.sa_data, sizeof(link->mac));
 }
@@ -278,27 +284,15 @@ int sl_vip_link_open_announce_socket(void)
     return fd >= 0 ? fd : -errno;
 }
 
-static void send_frame(const struct sl_vip_link *link, int fd, uint16_t protocol,
-                       const uint8_t mac[ETH_ALEN], const void *packet, size_t bytes)
+void sl_vip_link_send(uint32_t link, int packet_fd, const struct sl_probe_packet *packet)
 {
     struct sockaddr_ll to = {.sll_family = AF_PACKET,
-                             .sll_protocol = htons(protocol),
-                             .sll_ifindex = (int)link->index,
+                             .sll_protocol = htons(packet->ether_type),
+                             .sll_ifindex = (int)link,
                              .sll_halen = ETH_ALEN};
-    memcpy(to.sll_addr, mac, ETH_ALEN);
-    (void)sendto(fd, packet, bytes, 0, (const struct sockaddr *)&to, sizeof(to));
-}
-
-static void send_arp(const struct sl_vip_link *link, int fd, const uint8_t from[4],
-                     const uint8_t ip[4])
-{
-    static const uint8_t broadcast[ETH_ALEN] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
-    struct ether_arp arp = {
-        .ea_hdr = {htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN, 4, htons(ARPOP_REQUEST)}};
-    memcpy(arp.arp_sha, link->mac, ETH_ALEN);
-    memcpy(arp.arp_spa, from, 4);
-    memcpy(arp.arp_tpa, ip, 4);
-    send_frame(link, fd, ETH_P_ARP, broadcast, &arp, sizeof(arp));
+    sl_mac_number_store(to.sll_addr, packet->to_mac);
+    (void)sendto(packet_fd, packet->l3, packet->length_bytes, 0, (const struct sockaddr *)&to,
+                 sizeof(to));
 }
 
 /*
@@ -317,71 +311,12 @@ static bool is_router(const struct sl_vip_link *link)
     return is_read && value != '0';
 }
 
-struct advertisement {
-    struct ip6_hdr ip;
-    struct nd_neighbor_advert message;
-    struct nd_opt_hdr option;
-    uint8_t mac[ETH_ALEN];
-};
-
-/* RFC 4443, 2.3: the sum covers both addresses, the length, the protocol and the message. */
-static uint16_t icmpv6_checksum(const struct advertisement *a)
-{
-    const uint8_t *bytes = (const uint8_t *)a;
-    uint32_t sum = ntohs(a->ip.ip6_plen) + (uint32_t)IPPROTO_ICMPV6;
-    for (size_t at = offsetof(struct ip6_hdr, ip6_src); at < sizeof(*a); at += 2)
-        sum += (uint32_t)bytes[at] << 8 | bytes[at + 1];
-    sum = (sum >> 16) + (sum & 0xffff);
-    return htons((uint16_t) ~(sum + (sum >> 16)));
-}
-
-/* Send a neighbor solicitation or advertisement (same layout) to the multicast address `to`. */
-static void send_nd_message(const struct sl_vip_link *link, int fd, uint8_t type,
-                            const uint8_t from[16], const uint8_t to[16], const uint8_t ip[16])
-{
-    const uint8_t to_mac[ETH_ALEN] = {0x33, 0x33, to[12], to[13], to[14], to[15]};
-    const bool is_solicitation = type == ND_NEIGHBOR_SOLICIT;
-    struct advertisement a = {
-        .option = {is_solicitation ? ND_OPT_SOURCE_LINKADDR : ND_OPT_TARGET_LINKADDR, 1}};
-    a.ip.ip6_flow = htonl(6u << 28);
-    a.ip.ip6_plen = htons(sizeof(a) - sizeof(a.ip));
-    a.ip.ip6_nxt = IPPROTO_ICMPV6;
-    a.ip.ip6_hlim = 255;
-    memcpy(&a.ip.ip6_src, from, 16);
-    memcpy(&a.ip.ip6_dst, to, 16);
-    a.message.nd_na_type = type;
-    if (!is_solicitation)
-        a.message.nd_na_flags_reserved =
-            ND_NA_FLAG_OVERRIDE | (is_router(link) ? ND_NA_FLAG_ROUTER : 0);
-    memcpy(&a.message.nd_na_target, ip, 16);
-    memcpy(a.mac, link->mac, ETH_ALEN);
-    a.message.nd_na_cksum = icmpv6_checksum(&a);
-    send_frame(link, fd, ETH_P_IPV6, to_mac, &a, sizeof(a));
-}
-
 void sl_vip_link_announce(const struct sl_vip_link *link, int packet_fd, const uint8_t ip[16])
 {
-    static const uint8_t all_nodes[16] = {0xff, 0x02, [15] = 1};
     const struct sl_endpoint at = sl_endpoint_v6(ip, 0);
     if (!link->is_ethernet)
         return;
-    if (sl_endpoint_is_v4(&at))
-        send_arp(link, packet_fd, ip + sizeof(SL_V4_PREFIX), ip + sizeof(SL_V4_PREFIX));
-    else
-        send_nd_message(link, packet_fd, ND_NEIGHBOR_ADVERT, ip, all_nodes, ip);
-}
-
-void sl_vip_link_probe_duplicate(const struct sl_vip_link *link, int packet_fd, bool is_v6,
-                                 const uint8_t *ip)
-{
-    /* An ARP probe has an all-zero sender IP address (RFC 5227, 2.1.1). */
-    static const uint8_t unspecified[4] = {0};
-    if (!is_v6) {
-        send_arp(link, packet_fd, unspecified, ip);
-        return;
-    }
-    const uint8_t solicited[16] = {0xff, 0x02, [11] = 1, 0xff, ip[13], ip[14], ip[15]};
-    uint8_t from[16];
-    sl_probe_packet_source(from, link->mac);
-    send_nd_message(link, packet_fd, ND_NEIGHBOR_SOLICIT, from, solicited, ip);
+    const struct sl_probe_packet packet = sl_probe_packet_build_announcement(
+        sl_mac_number(link->mac), &at, !sl_endpoint_is_v4(&at) && is_router(link));
+    sl_vip_link_send(link->index, packet_fd, &packet);
 }

@@ -11,6 +11,8 @@
 
 #include <linux/netlink.h>
 
+#include "ports/modules/lease/probe_packet.h"
+
 __BEGIN_DECLS
 
 #define SL_ADDRESS_LIFETIME_S 6u
@@ -38,6 +40,9 @@ bool sl_address_promotes_secondaries(int netlink, uint32_t link);
 
 /** Return whether disable_ipv6 is set on @p link; false if the query fails. */
 bool sl_address_is_ipv6_disabled(int netlink, uint32_t link);
+
+/* Return true if an RTM_NEWADDR or RTM_DELADDR message is about another program's IPv4 address. */
+bool sl_address_is_foreign_ipv4(const struct nlmsghdr *message);
 
 /*
  * Return true if an RTM_NEWADDR message shows that another program added a secondary address in the
@@ -74,6 +79,7 @@ struct sl_vip_link {
     uint8_t mac[6];
     bool has_carrier;
     bool is_ethernet, is_loopback; /* the only link types that the fence can parse */
+    bool uses_arp;                 /* and ND; a dummy interface does not */
 };
 
 /* Refresh the state of the interface link->name. `fd` can be any socket. */
@@ -88,8 +94,7 @@ int sl_vip_link_open_announce_socket(void);
  */
 void sl_vip_link_announce(const struct sl_vip_link *link, int packet_fd, const uint8_t ip[16]);
 
-/* Probe for another host that uses `ip` (4 or 16 bytes). Any reply is unicast to this interface. */
-void sl_vip_link_probe_duplicate(const struct sl_vip_link *link, int packet_fd, bool is_v6,
-                                 const uint8_t *ip);
+/* Send a packet on the interface with index `link`, and ignore any error. */
+void sl_vip_link_send(uint32_t link, int packet_fd, const struct sl_probe_packet *packet);
 
 __END_DECLS

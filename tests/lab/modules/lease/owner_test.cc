@@ -440,49 +440,133 @@ TEST_F(VipFailover, DuplicateVipAlarmNamesOtherHost)
     EXPECT_TRUE(cluster[0]->await_alarm_cleared("duplicate-vip"));
 }
 
-/* A pair whose nodes cannot gossip with each other. The parameter is the port's driver. */
-class PairWithoutGossip : public VipFailover, public testing::WithParamInterface<const char *>
+TEST_F(VipFailover, OwnersSecondInterfaceOnSwitchIsNoDuplicate)
+{
+    on(1, "ip link add second link eth0 up type macvlan mode bridge");
+    on(1, "ip link add clients link eth0 up type macvlan mode bridge");
+    group = "[failover]\nvoters = n1\n[vip quiet]\nrequire_quorum = no\ncandidates = n1\n"
+            "address = 10.77.0.100/32\ninterface = clients\n"
+            "[vip used]\nrequire_quorum = no\ncandidates = n1\naddress = 10.77.0.101/32\n";
+    on(CLIENT, "ip address add 10.77.0.101/24 dev eth0");
+    add_node("udp", "interface = eth0\n");
+    ASSERT_TRUE(cluster[0]->await_output({"info"}, "responds for a VIP of group 'used'"));
+    on(CLIENT, "ip address del 10.77.0.101/24 dev eth0");
+    EXPECT_TRUE(cluster[0]->await_alarm_cleared("duplicate-vip"));
+}
+
+/* A pair that needs no quorum. The parameter is the port's driver. */
+class VipPair : public VipFailover, public testing::WithParamInterface<const char *>
 {
   protected:
-    void add_candidate(const std::string &addresses, const std::string &options = "")
+    /* The first kernel pings from its own IPv6 address, and all others from a link-local one. */
+    void prepare() override
+    {
+        VipFailover::prepare();
+        for (const int host : {1, CLIENT})
+            on(host, "ip address add fe80::" + std::to_string(host) + "/64 dev eth0 nodad");
+        on(1, "ip address add fd77::1/64 dev eth0 nodad");
+    }
+
+    void add_candidate(const std::string &addresses, const Flags &flags = {})
     {
         const bool is_kernel = std::string(GetParam()) == "udp";
         group = "[failover]\nvoters = n1, n2\nlease_duration = 1s\n"
                 "[vip vip]\ncandidates = n1, n2\nrequire_quorum = no\n" +
                 addresses;
-        add_node(GetParam(), (is_kernel ? "interface = eth0\n" : "") + options,
-                 {"--cluster.name=c" + std::to_string(cluster.size())});
+        add_node(GetParam(), is_kernel ? "interface = eth0\n" : "", flags);
     }
+
+    void add_candidate_without_gossip(const std::string &addresses)
+    {
+        add_candidate(addresses, {"--cluster.name=c" + std::to_string(cluster.size())});
+    }
+
+    /* Run an nft command on the switch, which has the chain `bridge pair f`. */
+    void on_switch(const std::string &command)
+    {
+        net().bash("ip netns exec \"${LAB}sw\" nft 'add table bridge pair; add chain bridge pair f "
+                   "{ type filter hook forward priority 0; }; " +
+                   command + "'");
+    }
+
+    /* Return how many packets have matched a named counter on the switch. */
+    int count_on_switch(const std::string &counter)
+    {
+        return std::stoi(net().bash("ip netns exec \"${LAB}sw\" nft list counter bridge pair " +
+                                    counter + " | grep -oP 'packets \\K[0-9]+'"));
+    }
+
+    const std::string BOTH_FAMILIES = "address = 10.77.0.100/24\naddress6 = fd77::100/64\n";
 };
 
-INSTANTIATE_TEST_SUITE_P(Ports, PairWithoutGossip, testing::Values("udp", "af_packet"));
+INSTANTIATE_TEST_SUITE_P(Ports, VipPair, testing::Values("udp", "af_packet"));
 
-TEST_P(PairWithoutGossip, StandbyWaitsWhileAnyAddressIsAnswered)
+TEST_P(VipPair, StandbyWithoutGossipWaitsOnlyWhileEveryAddressAnswersPings)
 {
     const std::string addresses =
         "address = 10.77.0.100/24, 10.77.0.101/24\naddress6 = fd77::100/64\n";
-    add_candidate(addresses);
+    add_candidate_without_gossip(addresses);
     ASSERT_TRUE(serves(1));
-    add_candidate(addresses);
+    add_candidate_without_gossip(addresses);
     ASSERT_TRUE(cluster[1]->await_output({"vip"}, "address-in-use (02:53:4c:00:00:01 answers)"));
     EXPECT_TRUE(cluster[1]->await_output({"info"}, "02:53:4c:00:00:01 responds"));
     on(CLIENT, "ip address add 10.77.0.101/24 dev eth0");
     cluster[0]->process().signal(SIGSTOP);
-    ASSERT_TRUE(cluster[1]->await_output({"vip"}, "address-in-use (02:53:4c:00:00:04 answers)"));
-    on(CLIENT, "ip address del 10.77.0.101/24 dev eth0");
     EXPECT_TRUE(serves(2));
+    on(CLIENT, "ip address del 10.77.0.101/24 dev eth0");
     cluster[0]->process().signal(SIGCONT);
     EXPECT_TRUE(cluster[0]->await_output({"vip"}, "address-in-use (02:53:4c:00:00:02 answers)"));
 }
 
-TEST_P(PairWithoutGossip, NeighborAdvertisementBlocksTakeoverUnlessProbesAreDisabled)
+TEST_P(VipPair, HostThatAnswersOnlyArpAndNdDoesNotBlockTakeover)
 {
+    on(CLIENT, "ip address add 10.77.0.100/24 dev eth0");
     on(CLIENT, "ip address add fd77::100/64 dev eth0 nodad");
-    add_candidate("address6 = fd77::100/64\n");
-    add_candidate("address6 = fd77::100/64\n", "probe_address = no\n");
-    EXPECT_TRUE(cluster[1]->await_output({"vip"}, "active: unopposed"));
-    on(CLIENT, "ip address del fd77::100/64 dev eth0");
-    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "address-in-use (02:53:4c:00:00:02 answers)"));
+    add_candidate(BOTH_FAMILIES);
+    ASSERT_TRUE(cluster[0]->await_output({"vip"}, "address-in-use (02:53:4c:00:00:04 answers)"));
+    on_switch("add rule bridge pair f icmpv6 type echo-request drop");
+    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "active: unopposed"));
+}
+
+TEST_P(VipPair, BackendWithVipOnLoopbackDoesNotBlockTakeover)
+{
+    on(CLIENT, "sysctl -qw net.ipv4.conf.all.arp_ignore=1");
+    on(CLIENT, "ip address add 10.77.0.100/32 dev lo");
+    add_candidate("address = 10.77.0.100/24\n");
+    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "active: unopposed"));
+}
+
+TEST_P(VipPair, StandbyWarnsUntilPingsAreAllowed)
+{
+    on_switch("add rule bridge pair f icmp type echo-request drop");
+    add_candidate(BOTH_FAMILIES);
+    ASSERT_TRUE(cluster[0]->await_output({"vip"}, "active"));
+    add_candidate(BOTH_FAMILIES);
+    Node &standby = *cluster[1];
+    ASSERT_TRUE(standby.await_alarm("vip-unanswered"));
+    on_switch("flush chain bridge pair f");
+    EXPECT_TRUE(standby.await_alarm_cleared("vip-unanswered"));
+}
+
+TEST_P(VipPair, TwoOwnersThatDropPingsKeepQuietAndOneStopsOncePingsPass)
+{
+    on_switch("add counter bridge pair announced; add counter bridge pair pinged; "
+              "add rule bridge pair f icmp type echo-request counter name pinged drop; "
+              "add rule bridge pair f arp saddr ip 10.77.0.100 arp daddr ip 10.77.0.100 "
+              "counter name announced");
+    add_candidate_without_gossip(BOTH_FAMILIES);
+    add_candidate_without_gossip(BOTH_FAMILIES);
+    for (auto &node : cluster)
+        ASSERT_TRUE(node->await_alarm("duplicate-vip"));
+    /* Together, the owners send ten pings per second. The first announcements take 1.1 s. */
+    ASSERT_TRUE(
+        await("the first announcements end", [&] { return count_on_switch("pinged") >= 20; }));
+    const int announced = count_on_switch("announced");
+    ASSERT_TRUE(await("more are due", [&] { return count_on_switch("pinged") >= 65; }));
+    EXPECT_EQ(count_on_switch("announced"), announced);
+    on_switch("flush chain bridge pair f");
+    EXPECT_TRUE(cluster[1]->await_output({"vip"}, "address-in-use"));
+    EXPECT_TRUE(serves(1));
 }
 
 TEST_F(VipFailover, OwnerThatLosesItsOwnAddressReleasesVip)
