@@ -209,6 +209,45 @@ static void exclude_vips(const struct sl_options *o, bool is_v6, struct sl_own_a
     }
 }
 
+/* An address on a loopback interface says nothing about the host's network, so it does not count.
+ */
+static bool is_own_address_on_link(const struct sl_options *o, const struct sl_listed_address *one,
+                                   bool is_v6, uint32_t link)
+{
+    for (uint32_t i = 0; i < o->ownership.group_count; i++) {
+        if (sl_group_find_vip(&o->groups[i], is_v6, one->address.ip) != NULL)
+            return false;
+    }
+    return one->about.ifa_index == link && !(one->interface.ifr_flags & IFF_LOOPBACK) &&
+           sl_own_address_is_routable(&one->address, is_v6);
+}
+
+bool sl_host_address_is_beside_vip(const struct sl_options *o, const struct sl_options_group *g)
+{
+    bool found = false;
+    for (uint32_t i = 0; i < g->vips.count && sl_group_is_fenced(g) && !found; i++) {
+        const struct sl_options_vip *vip = &g->vips.all[i];
+        const uint32_t link = if_nametoindex(vip->interface);
+        const struct sl_address_list list = sl_own_address_list(vip->is_v6);
+        for (uint32_t k = 0; k < list.count && !found; k++)
+            found = is_own_address_on_link(o, &list.all[k], vip->is_v6, link);
+        free(list.all);
+    }
+    return found;
+}
+
+bool sl_host_address_is_optional(const struct sl_options *o)
+{
+    for (uint32_t i = 0; i < o->ownership.group_count; i++) {
+        bool is_candidate = false;
+        for (uint32_t k = 0; k < o->leases[i].candidate_count; k++)
+            is_candidate |= strcmp(o->leases[i].candidates[k].name, o->config.name) == 0;
+        if (is_candidate && sl_host_address_is_beside_vip(o, &o->groups[i]))
+            return true;
+    }
+    return false;
+}
+
 static struct sl_prefix find_subnet(bool is_v6, const uint8_t *ip)
 {
     struct sl_address_list list = sl_own_address_list(is_v6);

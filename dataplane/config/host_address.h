@@ -54,6 +54,16 @@ bool sl_host_address_try_next_candidate(struct sl_options *options,
 bool sl_host_address_exists(const struct sl_options *options);
 
 /*
+ * Return true if the interface of one of the group's VIPs has an address of the same family that is
+ * not a VIP. The node can then serve clients even if a separate gossip link has lost its address.
+ */
+bool sl_host_address_is_beside_vip(const struct sl_options *options,
+                                   const struct sl_options_group *group);
+
+/* Return true if this node could serve one of its groups, and so must start without its address. */
+bool sl_host_address_is_optional(const struct sl_options *options);
+
+/*
  * Return true if the interface with the node's address has carrier, or if packets for that address
  * can arrive on another interface. Return false while options->lacks_address is set.
  */

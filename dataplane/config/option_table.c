@@ -148,7 +148,7 @@ static const struct sl_option core_options[] = {
     SL_OPTION("control", "admin_group", STRING, control_admin_group, 0, 63, NULL, "", NULL,
               "Group that can make changes, such as joining, leaving, removing members, setting "
               "keys and tags, and sending events. Root and the user who started the daemon can "
-              "always make changes. Defaults to the socket's group. The control.group and "
+              "always make changes. Defaults to control.group, if set. The control.group and "
               "control.mode options must also allow this group to connect."),
     SL_OPTION("hook", "program", STRING, hook_program, 0, 255, NULL, "", NULL,
               "Program to run for each event, such as a member failure; see `starling events "

@@ -231,11 +231,12 @@ struct sl_options {
     struct sl_ownership_config ownership; /* used by `config` if failover.voters is set */
     struct sl_owner_group leases[SL_OWNER_GROUPS_MAX];
     struct sl_options_group groups[SL_OWNER_GROUPS_MAX]; /* in the order of `leases` */
-    bool lacks_name;          /* node.name is unset and the hostname is still a placeholder */
-    bool auto_address;        /* no address is configured, so one of the host's is selected */
-    bool lacks_address;       /* the node's address is currently missing from the host */
-    bool had_route;           /* a route lookup has produced a source address at least once */
-    char address_reason[160]; /* reason for the selected address, logged after "because" */
+    bool lacks_name;             /* node.name is unset and the hostname is still a placeholder */
+    bool auto_address;           /* no address is configured, so one of the host's is selected */
+    bool starts_without_address; /* the ports open once the host has their addresses */
+    bool lacks_address;          /* the node's address is currently missing from the host */
+    bool had_route;              /* a route lookup has produced a source address at least once */
+    char address_reason[160];    /* reason for the selected address, logged after "because" */
 
     /* Source of each option's value, for error messages. */
     char file[PATH_MAX];

@@ -57,8 +57,9 @@ static bool all_planes_lack_address(const struct sl_options *first)
 }
 
 /*
- * Load the configuration, retrying until the host has a name and an address. Return the result of
- * sl_options_load(), or SL_OPTIONS_EXIT on a shutdown signal.
+ * Load the configuration, retrying until the host has a name and, unless the node can serve a VIP
+ * without one, an address. Return the result of sl_options_load(), or SL_OPTIONS_EXIT on a shutdown
+ * signal.
  */
 static int load_options(struct sl_options *options, int signals, int argc, char *argv[],
                         char *errbuf)
@@ -69,7 +70,9 @@ static int load_options(struct sl_options *options, int signals, int argc, char 
             return result;
         sl_log_set_level((enum sl_log_level)options->log_level);
         sl_log_set_output_format((enum sl_log_form)options->log_form);
-        const bool lacks_address = all_planes_lack_address(options);
+        const bool has_none = all_planes_lack_address(options);
+        options->starts_without_address = has_none && sl_host_address_is_optional(options);
+        const bool lacks_address = has_none && !options->starts_without_address;
         if (!options->lacks_name && !lacks_address)
             return result;
         if (!wait_for_hostname_or_address(options, lacks_address, signals))
@@ -87,7 +90,7 @@ static enum sl_exit check_config(struct sl_options *options)
     printf("%s: the configuration is valid%s\n",
            options->file[0] != '\0' ? options->file : "starlingd",
            status == SL_EXIT_DONE ? "" : ", but the node would not start on this host");
-    if (all_planes_lack_address(options)) {
+    if (all_planes_lack_address(options) && !sl_host_address_is_optional(options)) {
         sl_host_address_describe_missing(options, missing, sizeof(missing));
         printf("The node would wait until this host has %s.\n", missing);
     }

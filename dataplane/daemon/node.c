@@ -105,8 +105,8 @@ static int get_key_status(void *context, struct sl_node_keys *out)
 {
     const struct sl_node_context *node = context;
     sl_inspection_survey_keys(&node->inspection, sl_key_mgr_get_encryption_state(node->keys), out);
-    if (out->member_count == 1 && has_other_seed(node))
-        out->blocker = SL_KEYS_NOT_JOINED;
+    if (out->member_count == 1 && out->blocker != SL_KEYS_NOT_JOINED && has_other_seed(node))
+        out->blocker = SL_KEYS_SEEDS_ABSENT;
     if (out->count > 0 && !sl_key_mgr_matches_file(node->keys))
         out->blocker = SL_KEYS_FILE_DIFFERS;
     return 0;

@@ -25,7 +25,8 @@
 #define ALL_LEFT   "members none"
 #define SELF_LEFT  "left"
 
-static void parse_service_line(struct sl_self_state *stored, const char *line)
+/* Return true if the line is a valid service line. */
+static bool parse_service_line(struct sl_self_state *stored, const char *line)
 {
     char name[16];
     uint64_t for_s = 0, until_s = 0;
@@ -37,7 +38,9 @@ static void parse_service_line(struct sl_self_state *stored, const char *line)
         stored->service = s;
         stored->for_s = for_s;
         stored->until_s = until_s;
+        return true;
     }
+    return false;
 }
 
 static void parse_member_line(struct sl_self_state *stored, const char *line)
@@ -57,25 +60,24 @@ static void parse_member_line(struct sl_self_state *stored, const char *line)
 
 /*
  * Parse the file, skipping unknown lines. A crash may leave parts of older contents, so the last
- * service line wins and an unterminated line is ignored. `default_service` is the default service
- * state.
+ * service line wins and an unterminated line is ignored. Return false if there is no service line,
+ * which every version of the file has.
  */
-static struct sl_self_state parse_state(const char *text, size_t bytes,
-                                        enum sl_service default_service)
+static bool parse_state(const char *text, size_t bytes, struct sl_self_state *stored)
 {
-    struct sl_self_state stored = {.service = default_service};
+    bool has_service = false;
     const char *end;
     for (const char *at = text; (end = memchr(at, '\n', bytes - (size_t)(at - text))) != NULL;
          at = end + 1) {
         char line[LINE_BYTES];
         if (snprintf(line, sizeof(line), "%.*s", (int)(end - at), at) >= (int)sizeof(line))
             continue;
-        parse_service_line(&stored, line);
-        parse_member_line(&stored, line);
-        stored.had_peers |= stored.member_count > 0 || strcmp(line, ALL_LEFT) == 0;
-        stored.has_left |= strcmp(line, SELF_LEFT) == 0;
+        has_service |= parse_service_line(stored, line);
+        parse_member_line(stored, line);
+        stored->had_peers |= stored->member_count > 0 || strcmp(line, ALL_LEFT) == 0;
+        stored->has_left |= strcmp(line, SELF_LEFT) == 0;
     }
-    return stored;
+    return has_service;
 }
 
 /* Format the contents of the state file into `out`, and return their length. */
@@ -180,12 +182,17 @@ static void read_state_file(struct sl_self_saver *saver, enum sl_service default
      * followed by the new.
      */
     char text[2 * SL_SELF_TEXT_BYTES + 2];
-    ssize_t bytes = saver->fd < 0 ? -1 : pread(saver->fd, text, sizeof(text), 0);
-    if (saver->fd < 0 && access(saver->path, F_OK) == 0)
+    const ssize_t bytes = saver->fd < 0 ? -1 : pread(saver->fd, text, sizeof(text), 0);
+    const char *problem = NULL;
+    saver->saved = (struct sl_self_state){.service = default_service};
+    if (bytes < 0)
+        problem = sl_saved_file_strerror(saver->fd < 0 ? saver->fd : -errno);
+    else if (bytes > 0 && !parse_state(text, (size_t)bytes, &saver->saved))
+        problem = "the file is damaged";
+    if (problem != NULL && access(saver->path, F_OK) == 0)
         SL_LOG(SL_LOG_WARNING, "%s: %s; if this node was draining, run `starling drain`",
-               saver->path, sl_saved_file_strerror(saver->fd));
-    saver->current = saver->saved =
-        parse_state(text, bytes > 0 ? (size_t)bytes : 0, default_service);
+               saver->path, problem);
+    saver->current = saver->saved;
 }
 
 /* ---- Service state changes (drain, maintenance, resume) ---- */

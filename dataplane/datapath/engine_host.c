@@ -73,7 +73,8 @@ static bool host_alloc_frame(void *context, struct sl_buffer *buffer)
          * Fail before the frame is built, so that it uses no bandwidth budget or rumor
          * retransmissions.
          */
-        sl_counter_add(&host->counters->drops[SL_DROP_TX_FULL], 1);
+        const bool is_down = host->port_count == 1 && sl_port_is_lost(host->ports[0].port);
+        sl_counter_add(&host->counters->drops[is_down ? SL_DROP_PLANE_DOWN : SL_DROP_TX_FULL], 1);
         return false;
     }
     struct rte_mbuf *m = port_alloc_mbuf(p);

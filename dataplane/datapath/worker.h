@@ -63,7 +63,7 @@ static inline void sl_worker_record_rx(struct sl_worker *w, unsigned count, uint
 static inline unsigned sl_worker_poll(struct sl_worker *w, uint64_t now_ns)
 {
     unsigned first = 0, second = 0;
-    if (likely(!w->has_planes || !w->is_lost[0]))
+    if (likely(!w->is_lost[0]))
         first = sl_receiver_poll(&w->receiver, now_ns);
     if (unlikely(w->has_planes && !w->is_lost[1]))
         second = sl_receiver_poll(&w->second_receiver, now_ns);

@@ -109,12 +109,12 @@ static int platform_check_device(const struct sl_options *o)
                  "port %s: the port's IP address is not configured on this host", o->port.text);
     sl_options_format_source(o, "port", "device", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR, "%s: %s", where, errbuf);
-    return is_missing && sl_options_has_plane_b(o) ? -EAGAIN : rc;
+    return is_missing && (sl_options_has_plane_b(o) || o->starts_without_address) ? -EAGAIN : rc;
 }
 
 /*
  * Check the port and clean up after a killed node. Return 0, or log the error and return -errno.
- * -EAGAIN means that the device or address is missing but the node has another plane.
+ * -EAGAIN means that the device or address is missing but the node can start without it.
  */
 static int check_and_prepare_port(const struct sl_options *o)
 {
@@ -215,7 +215,8 @@ static int start_eal(struct sl_platform *platforms, uint32_t count)
         eal.specs[i] = &platforms[i].options->port;
         eal.is_missing[i] = platforms[i].port.is_lost = rc != 0;
     }
-    return eal.is_missing[0] && eal.is_missing[1] ? -ENODEV : sl_eal_start(&eal);
+    const bool lacks_all_ports = eal.is_missing[0] && eal.is_missing[1];
+    return lacks_all_ports && !o->starts_without_address ? -ENODEV : sl_eal_start(&eal);
 }
 
 static bool is_first_user_of_pool(const struct sl_platform *platform, unsigned worker)

@@ -30,6 +30,7 @@ enum sl_keys_blocker {
     SL_KEYS_FILE_DIFFERS, /* the loaded keys differ from the key file */
     SL_KEYS_NOT_JOINED,   /* the node does not know all members yet */
     SL_KEYS_STEP_SKIPPED, /* the node has just removed its previous primary key */
+    SL_KEYS_SEEDS_ABSENT, /* the node is alone, but has other seeds, which may have other keys */
 };
 
 struct sl_node_keys {

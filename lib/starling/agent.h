@@ -98,8 +98,9 @@ struct sl_agent_options {
 
     /**
      * Path of a control socket for `starling --socket` and starling-web, or NULL for none. It gets
-     * mode 0660 and the process's group, and replaces the socket of a process that has crashed. A
-     * dedicated thread serves it, and also reports #SL_EVENT_UP_SET_CHANGED.
+     * mode 0660 and the process's group, whose other users have read-only access. It replaces the
+     * socket of a process that has crashed. A dedicated thread serves it, and also reports
+     * #SL_EVENT_UP_SET_CHANGED.
      */
     const char *control_socket;
 

@@ -190,7 +190,8 @@ struct sl_dpdk_options {
 
     /** Path of the socket for `starling --socket`, which gets mode 0660, or NULL for none. */
     const char *control_socket;
-    /** Group that owns the socket. Defaults to that of the process if NULL. */
+    /** Group that may change the node through the socket. If NULL, that of the process may only
+     * read. */
     const char *control_group;
     /**
      * Log a message that starlingd would log. `level` ranges from LOG_ERR to LOG_NOTICE of

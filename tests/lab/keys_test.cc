@@ -422,6 +422,21 @@ TEST_F(EncryptionKeys, AppearNeitherInJsonNorInTheLog)
         EXPECT_EQ(output.find(key.substr(0, 16)), std::string::npos);
 }
 
+TEST_F(EncryptionKeys, SurvivorOfPairCanRotateAfterFollowingAdvice)
+{
+    ASSERT_NO_FATAL_FAILURE(start(2, 2));
+    n(1).crash();
+    ASSERT_TRUE(await("n1 is removed", [&] {
+        return n(2).run_cli({"remove", "n1"})->wait_exit() == 0;
+    }));
+    const auto refusal = n(2).run_cli({"keyring", "--expect", old_key.id});
+    EXPECT_EQ(refusal->wait_exit(), 1);
+    EXPECT_NE(refusal->out().find("from join.seeds and run"), std::string::npos) << refusal->out();
+    net().bash("sed -i 's/^seeds.*/seeds = 10.77.0.2/' " + n(2).config);
+    ASSERT_EQ(n(2).run_cli({"reload"})->wait_exit(), 0);
+    EXPECT_TRUE(gets_safe(n(2), old_key.id));
+}
+
 TEST_F(EncryptionKeys, MemberThatMissedRotationRejoinsWithNewKeyFile)
 {
     ASSERT_NO_FATAL_FAILURE(start(3, 3));

@@ -29,7 +29,7 @@ bool sl_control_user_is_admin(const struct sl_control_rights *rights, uid_t user
 {
     bool is_admin = false;
     for (size_t i = 0; i < count; i++)
-        is_admin |= groups[i] == rights->admins;
+        is_admin |= groups[i] == rights->admins && rights->admins != (gid_t)-1;
     return user == 0 || user == rights->owner || is_admin;
 }
 
@@ -220,8 +220,9 @@ static int bind_and_listen(struct sl_control_listener *listener,
         unlink(listener->path);
     listener->device = file.st_dev;
     listener->inode = file.st_ino;
-    listener->rights = (struct sl_control_rights){
-        .owner = geteuid(), .admins = admins != (gid_t)-1 ? admins : file.st_gid};
+    /* Only a group that was named gets write access: other users may share the primary group. */
+    listener->rights = (struct sl_control_rights){.owner = geteuid(),
+                                                  .admins = admins != (gid_t)-1 ? admins : group};
     return error;
 }
 

@@ -14,7 +14,7 @@ __BEGIN_DECLS
 /* Determines which clients have write access. All others are read-only. */
 struct sl_control_rights {
     uid_t owner;  /* the user who started the node */
-    gid_t admins; /* members of this group may change the node */
+    gid_t admins; /* members of this group may change the node; -1 for no group */
 };
 
 /* Returns whether a user in these groups may change the node: root, the owner, or an admin. */
@@ -29,7 +29,7 @@ struct sl_control_socket_config {
     const char *path;
     const char *group;       /* name or GID; empty for the process's group */
     uint32_t mode;           /* permission bits, typically 0660 */
-    const char *admin_group; /* group with write access; empty for the file's group */
+    const char *admin_group; /* group with write access; empty for `group`, if that is set */
 };
 
 /*

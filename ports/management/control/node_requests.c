@@ -483,12 +483,15 @@ static const char *check_rotation_safety(const struct sl_node_keys *keys, const 
     if (keys->blocker == SL_KEYS_STEP_SKIPPED)
         return "this node's active key was just removed, so members may no longer respond; try "
                "again in 10 s";
+    if (keys->blocker == SL_KEYS_SEEDS_ABSENT)
+        return "no other seed is a member; start them, or delete those that are permanently down "
+               "from join.seeds and run `starling reload`";
     if (keys->blocker != SL_KEYS_NO_BLOCKER)
         return "this node has not reached its cluster; run `starling info` for the reason";
     if (keys->behind_count > 0)
         return "some members have different keys or are not responding; install the same key file "
                "on each member and start it, or run `starling remove NAME` for a member that is "
-               "permanently down";
+               "permanently down, and delete it from join.seeds";
     return NULL;
 }
 

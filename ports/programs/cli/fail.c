@@ -160,7 +160,7 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", cli->client.errbuf);
     case EACCES:
         reason = "permission denied: you have read-only access; run as root or as a member of "
-                 "control.admin_group (by default, the socket's group)";
+                 "control.admin_group (by default, control.group)";
         break;
     case EPERM:
         reason = "this key is reserved for internal use; choose another key name";

@@ -7,12 +7,13 @@
 #include <memory>
 #include <thread>
 
+#include "tests/unit/captured_log.h"
 #include "tests/unit/fake_node.h"
 #include "tests/unit/temp_dir.h"
 
 namespace
 {
-class SavedPeerList : public testing::Test
+class SavedPeerList : public CapturedLog
 {
   protected:
     void SetUp() override
@@ -79,6 +80,17 @@ TEST_F(SavedPeerList, ReplacesDeadMembersAndRemovesThoseThatLeftLongAgo)
     EXPECT_EQ(saver.saved.member_count, 0u);
     restart();
     EXPECT_TRUE(saver.current.had_peers) << "or a peer with the wrong key could make it not ready";
+}
+
+TEST_F(SavedPeerList, DamagedFileIsLogged)
+{
+    restart();
+    EXPECT_TRUE(lines().empty());
+    dir.write("..saved", std::string(100, '\0'));
+    restart();
+    const std::vector<std::string> logged = lines();
+    ASSERT_EQ(logged.size(), 1u);
+    EXPECT_NE(logged[0].find("..saved: the file is damaged"), std::string::npos) << logged[0];
 }
 
 TEST_F(SavedPeerList, FollowsMembersThatMoveOrSwapAddresses)

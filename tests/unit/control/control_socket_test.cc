@@ -303,6 +303,18 @@ TEST(ControlSocket, StarlingReadGroupAlwaysHasReadAccess)
         .join();
 }
 
+TEST(ControlRights, PrimaryGroupOfProcessIsReadOnly)
+{
+    if (geteuid() != 0)
+        GTEST_SKIP() << "only root can connect as another user";
+    TempDir dir;
+    const std::string path = dir.file("sock");
+    ASSERT_EQ(chmod(dir.path().c_str(), 0755), 0);
+    FakeNode fake;
+    ServerThread server({path.c_str(), "", 0660, ""}, fake);
+    EXPECT_EQ(status_of_leave(path, 4711, getegid(), {}), EACCES);
+}
+
 TEST(ControlRights, OnlyRootDaemonUserAndAdminGroupAreAdmins)
 {
     const struct sl_control_rights rights = {100, ADMINS};

@@ -569,6 +569,20 @@ TEST_P(VipPair, TwoOwnersThatDropPingsKeepQuietAndOneStopsOncePingsPass)
     EXPECT_TRUE(serves(1));
 }
 
+TEST_F(VipFailover, SurvivorServesWithoutItsGossipAddressAndJoinsOnceItReturns)
+{
+    group = "[failover]\nvoters = n1, n2\n[vip vip]\nrequire_quorum = no\ncandidates = n1, n2\n"
+            "address = 10.77.0.100/24\ninterface = eth0\n";
+    add_node("udp", "", {"--port.address=10.77.0.51/24"});
+    EXPECT_TRUE(await("n1 serves", [&] { return responding_host(V4) == 1; }));
+    EXPECT_EQ(cluster[0]->process().err().find("DPDK"), std::string::npos)
+        << "it polls no closed port";
+    on(1, "ip address add 10.77.0.51/24 dev eth0");
+    add_node("udp", "", {"--join.seeds=10.77.0.51"});
+    EXPECT_TRUE(cluster[0]->await_output({"vip"}, " 2/2 "));
+    on(1, "ip address del 10.77.0.51/24 dev eth0");
+}
+
 TEST_F(VipFailover, OwnerThatLosesItsOwnAddressReleasesVip)
 {
     group = "[failover]\nvoters = n1\n[vip vip]\nrequire_quorum = no\ncandidates = n1\naddress = "
