@@ -226,7 +226,7 @@ TEST_P(ProbingPair, SimultaneousStartWithoutGossipSoonHasOneOwner)
     d.Start({&d, &e});
     e.Start({&d, &e});
     ASSERT_TRUE(network.Until([&] { return d.Serves() && e.Serves(); }));
-    EXPECT_TRUE(network.Until([&] { return !higher.Serves(); }, 350));
+    EXPECT_TRUE(network.Until([&] { return !higher.Serves(); }, 550));
     EXPECT_EQ(Run(5000), 0u);
     EXPECT_EQ(lower.Count(SL_EVENT_VIP_ACQUIRED, lower.name), 2u);
 }
@@ -282,6 +282,16 @@ TEST_P(ProbingPair, OwnerKeepsAnnouncingAgainstDeafRivalWithoutRepeatingEvent)
     EXPECT_EQ(d.Count(SL_EVENT_VIP_ACQUIRED, "d"), 1u);
 }
 
+TEST_P(ProbingPair, MuteOwnerDoesNotAnnounceAgainstRivalThatAnswersPings)
+{
+    FormPair();
+    network.blocked_links.insert({&d, &e});
+    d.drops_pings = true;
+    ASSERT_TRUE(network.Until([&] { return e.Serves(); }));
+    ASSERT_TRUE(network.Until([&] { return !d.Serves(); }, 3000));
+    EXPECT_EQ(d.announcements, 0u);
+}
+
 TEST_P(ProbingPair, StandbyWarnsWhileHealthyOwnerDropsPings)
 {
     FormPair();
@@ -311,8 +321,13 @@ TEST_P(ProbingPair, SlowProbesEndConflictWithSameWinnerInEveryPhase)
     Isolate(e);
     for (unsigned phase_ms = 0; phase_ms < 1000; phase_ms += 50) {
         e.is_unplugged = true;
-        network.Run(25000 + phase_ms);
+        network.Run(25000);
         ASSERT_TRUE(d.Serves() && e.Serves());
+        /* The higher MAC address has just probed, and the lower one will after phase_ms. */
+        higher.probes = 0;
+        ASSERT_TRUE(network.Until([&] { return higher.probes > 0; }));
+        lower.node->engine->lease->groups[0].probe.sent_ns =
+            network.now_ns - (1000 - phase_ms) * MS;
         e.is_unplugged = false;
         lower.announcements = 0;
         ASSERT_TRUE(network.Until([&] { return !higher.Serves(); }, 2500));

@@ -68,6 +68,7 @@ struct Member : Host {
             sl_ownership_set_prober(node->engine, 0, {this, SendProbe, CollectAnswer});
     }
 
+    /* Like the real prober, ping only if some host has recently claimed the address. */
     static void SendProbe(void *context, uint32_t, bool is_first)
     {
         Member *self = static_cast<Member *>(context);
@@ -75,11 +76,14 @@ struct Member : Host {
         if (is_first)
             self->answer = {};
         self->answer.own_mac = self->mac;
+        const bool sends_ping = self->pings_left > 0;
+        self->pings_left -= sends_ping;
         for (Member *other : self->neighbors) {
             if (self->is_unplugged || other->is_unplugged || !other->Serves())
                 continue;
             self->answer.mac = other->mac;
-            if (!other->drops_pings)
+            self->pings_left = 6;
+            if (sends_ping && !other->drops_pings)
                 self->answer.echo = SL_ADDRESS_ECHO_COMPLETE;
         }
     }
@@ -144,7 +148,7 @@ struct Member : Host {
     uint64_t mac = (uint64_t)name[0];
     bool is_unplugged = false, is_prober_hung = false, drops_pings = false;
     bool keeps_quiet = false; /* as of the last renewal, like in starlingd */
-    unsigned probes = 0, announcements = 0;
+    unsigned probes = 0, pings_left = 0, announcements = 0;
     sl_address_answer answer = {};
     sl_grant grant = {}; /* last GRANT sent */
     unsigned grants = 0;

@@ -133,9 +133,10 @@ static void handle_answer_as_owner(struct sl_engine *e, struct sl_group *group, 
 {
     struct sl_address_probe *p = &group->probe;
     report_other_host(group, &p->claims);
+    /* A host is pinged only by the probe after its first claim. */
+    const bool is_rival_useless = is_rival_deaf && p->has_heard_rival && p->replies.hits == 0;
     p->has_heard_rival |= p->may_have_unseen_owner && p->answer.mac != 0;
     const bool has_rival_stopped = p->claims.misses >= MISSES_TO_FREE;
-    const bool is_rival_useless = is_rival_deaf && p->replies.hits == 0;
     if (!p->has_heard_rival || !(has_rival_stopped || is_rival_useless) ||
         e->lease->now_ns < p->next_announcement_ns)
         return;

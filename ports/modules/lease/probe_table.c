@@ -7,8 +7,8 @@
 #include "lib/base/assert.h"
 #include "lib/host/macros.h"
 
-/* Probes that ping a host after its claim, so that a lost solicitation costs no answer. */
-#define PINGS_PER_CLAIM 3
+/* Probes that ping a host after its claim. They outlast the losses that a standby tolerates. */
+#define PINGS_PER_CLAIM 6
 #define ONE_PING        (1ull << 48) /* the unit of the count in an entry of `claimants` */
 #define MAC_MASK        (ONE_PING - 1)
 #define MULTICAST_BIT   (1ull << 40)

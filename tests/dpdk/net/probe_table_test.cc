@@ -118,7 +118,7 @@ TEST_P(ProbeTable, PingsOnlyRecentClaimantsAndNeverBeyondRouter)
     probe();
     EXPECT_EQ(sent.size(), 1u) << "only the solicitation";
     claim(vip);
-    for (int i = 0; i < 3; i++) {
+    for (int i = 0; i < 6; i++) {
         probe();
         ASSERT_EQ(sent.size(), 2u);
         EXPECT_EQ(sent[1].to_mac, PEER);

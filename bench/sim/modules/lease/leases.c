@@ -13,7 +13,7 @@
 
 #define RELOAD_TIMEOUT_NS   SL_SECOND_NS /* timeout of a configuration reload, as in starlingd */
 #define REANNOUNCE_NS       (4 * SL_SECOND_NS) /* interval of gratuitous ARP, as in starlingd */
-#define PINGS_PER_CLAIM     3                  /* as in starlingd */
+#define PINGS_PER_CLAIM     6                  /* as in starlingd */
 /* Time allowed for a node to rely on a link after carrier returns. */
 #define CARRIER_RECOVERY_NS (3 * SL_SECOND_NS / 2)
 

@@ -454,6 +454,31 @@ TEST_F(VipFailover, OwnersSecondInterfaceOnSwitchIsNoDuplicate)
     EXPECT_TRUE(cluster[0]->await_alarm_cleared("duplicate-vip"));
 }
 
+TEST_F(VipFailover, ArpFloodDoesNotStopOwnerWithManyInterfaces)
+{
+    on(1, "sh -c 'for i in $(seq 400); do echo link add a$i type veth peer name b$i; done | ip "
+          "-batch -'");
+    group = "[failover]\nvoters = n1\nlease_duration = 4s\n[vip vip]\nrequire_quorum = no\n"
+            "candidates = n1\naddress = 10.77.0.100/24\naddress6 = fd77::100/64\n";
+    add_node("udp", "interface = eth0\n");
+    ASSERT_TRUE(serves(1));
+    /* The flood outlasts an idle probe interval and the timeout of the VIP process. */
+    Process flood(net().inside("4", {"python3", "-c", R"(
+import socket, time
+vip = socket.inet_aton("10.77.0.100")
+raw = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
+raw.bind(("eth0", 0))
+for n in range(20000):
+    mac = bytes([2, 0, 0, 0, 0, 1 + n % 250])
+    raw.send(bytes.fromhex("02534c000001") + mac + bytes.fromhex("08060001080006040002") + mac + vip + bytes(6) + vip)
+    time.sleep(0.01 * (n % 20 == 0))
+)"}));
+    ASSERT_EQ(flood.wait_exit(), 0);
+    EXPECT_TRUE(cluster[0]->logs("duplicate-vip"));
+    EXPECT_EQ(cluster[0]->process().err().find("fence-failed"), std::string::npos);
+    EXPECT_TRUE(serves(1));
+}
+
 /* A pair that needs no quorum. The parameter is the port's driver. */
 class VipPair : public VipFailover, public testing::WithParamInterface<const char *>
 {
