@@ -110,6 +110,14 @@ static bool hear_each_others_arp(const struct sim_node *a, const struct sim_node
            sim_path_is_healthy(&a->world->network, a->number, b->number);
 }
 
+static bool has_two_owners(const struct group *g)
+{
+    uint32_t owners = 0;
+    for (uint32_t i = 0; i < g->config->candidate_count; i++)
+        owners += sim_fences_is_serving(g->world, g->index, i);
+    return owners > 1;
+}
+
 /* Return true if candidate `i` may serve without being able to coordinate with `node`. */
 static bool may_split_brain(const struct group *g, const struct sim_node *node, uint32_t i)
 {
@@ -118,9 +126,9 @@ static bool may_split_brain(const struct group *g, const struct sim_node *node, 
         return true;
     if (g->config->quorum == SL_QUORUM_REQUIRED || rival->state != SIM_NODE_UP)
         return false;
-    /* A host that drops all IP serves nobody, so it must not keep another from serving. */
+    /* A host that drops all IP must not keep another from starting. VIP_UNIQUE limits the rest. */
     if (drops_ip(rival) && hear_each_others_arp(node, rival))
-        return false;
+        return has_two_owners(g);
     /* Behind a firewall, a standby still hears the owner, so only an owner is excused. */
     if (g->world->now_ns < rival->leases.fault_until_ns[SIM_FAULT_FIREWALL] &&
         hear_each_others_arp(node, rival))
@@ -168,16 +176,6 @@ static bool may_be_moved(const struct group *g, uint32_t owner)
     return g->config->preempt_delay_ns != 0 && owner != 0;
 }
 
-/* Return true if an owner drops all IP. Should it recover before it stops, either owner may win. */
-static bool has_unreachable_owner(const struct group *g)
-{
-    for (uint32_t i = 0; i < g->config->candidate_count; i++) {
-        if (drops_ip(candidate(g, i)) && sim_fences_is_serving(g->world, g->index, i))
-            return true;
-    }
-    return false;
-}
-
 static void check_candidate(const struct group *g, uint32_t i, bool serves_client)
 {
     struct sim_world *world = g->world;
@@ -199,8 +197,7 @@ static void check_candidate(const struct group *g, uint32_t i, bool serves_clien
     if (SL_MAX(client->unable_ns[i], client->served_ns) < overdue_ns)
         sim_record_vip_violation(&world->invariants, SIM_RULE_VIP_SERVED,
                                  sim_world_elapsed_ns(world), g->config->name, node->number);
-    const bool is_exempt =
-        may_be_moved(g, i) || has_unreachable_owner(g) || world->replayed_ns > overdue_ns;
+    const bool is_exempt = may_be_moved(g, i) || world->replayed_ns > overdue_ns;
     const bool is_steady = serves_client && !client->was_interrupted;
     if (!is_steady && !is_exempt && client->unsteady_ns[i] < overdue_ns)
         sim_record_vip_violation(&world->invariants, SIM_RULE_VIP_STEADY,

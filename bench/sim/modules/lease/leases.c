@@ -124,6 +124,47 @@ static bool reaches_client(const struct sim_node *node)
            !has_fault(node, SIM_FAULT_IP);
 }
 
+/* A firewall spares ARP, and so does the wait for an ARP retry after carrier has returned. */
+static bool passes_arp(const struct sim_node *node)
+{
+    const uint64_t now_ns = node->world->now_ns, *until_ns = node->leases.fault_until_ns;
+    const bool is_clogged = now_ns >= node->clog_from_ns && now_ns < node->clog_until_ns;
+    const bool is_only_gossip_cut =
+        node->clog_until_ns == until_ns[SIM_FAULT_FIREWALL] ||
+        node->clog_until_ns == until_ns[SIM_FAULT_CARRIER] + SIM_ARP_RETRY_NS;
+    return !has_fault(node, SIM_FAULT_CARRIER) && (!is_clogged || is_only_gossip_cut);
+}
+
+bool sim_hosts_exchange_arp(const struct sim_node *a, const struct sim_node *b)
+{
+    return passes_arp(a) && passes_arp(b);
+}
+
+/* The clients' network shares partitions and loss with gossip, but not the failure of a plane. */
+static bool is_arp_delivered(const struct sim_node *from, const struct sim_node *to)
+{
+    struct sim_world *world = from->world;
+    const struct sim_path *path =
+        sim_path_between_nodes(&world->network.segments, from->number, to->number);
+    return sim_hosts_exchange_arp(from, to) && !path->is_partitioned &&
+           (path->loss == 0 || sl_prng_below(&world->prng, SIM_MILLION) >= path->loss);
+}
+
+/* Order the MAC addresses differently in each group, so that they favor no candidate. */
+static uint64_t mac_address(const struct sim_node *node, uint32_t group)
+{
+    return 1 + (node->number ^ group % 4);
+}
+
+/* Make the prober of `node` hear that candidate `i` claims the VIP. */
+static void hear_claim(const struct sim_node *node, uint32_t group, uint32_t i)
+{
+    struct sim_prober *prober =
+        &node->world->fences.groups[group].probers[candidate_index(node, group)];
+    prober->answer.mac = mac_address(candidate_node(node->world, group, i), group);
+    prober->pings_left[i] = PINGS_PER_CLAIM;
+}
+
 static void announce_vip(struct sim_world *world, uint32_t group, uint32_t candidate)
 {
     struct sim_vip_client *client = &world->fences.groups[group].client;
@@ -132,6 +173,11 @@ static void announce_vip(struct sim_world *world, uint32_t group, uint32_t candi
         return;
     client->was_interrupted |= client->target != candidate;
     client->target = candidate;
+    for (uint32_t i = 0; i < count_candidates(world, group); i++) {
+        const struct sim_node *other = candidate_node(world, group, i);
+        if (i != candidate && is_arp_delivered(candidate_node(world, group, candidate), other))
+            hear_claim(other, group, candidate);
+    }
 }
 
 bool sim_vip_client_send_request(struct sim_world *world, uint32_t group)
@@ -223,38 +269,6 @@ void sim_vip_compute_ownership_metrics(struct sim_world *world)
 
 /* ---- address probes ---- */
 
-/* A firewall spares ARP, and so does the wait for an ARP retry after carrier has returned. */
-static bool passes_arp(const struct sim_node *node)
-{
-    const uint64_t now_ns = node->world->now_ns, *until_ns = node->leases.fault_until_ns;
-    const bool is_clogged = now_ns >= node->clog_from_ns && now_ns < node->clog_until_ns;
-    const bool is_only_gossip_cut =
-        node->clog_until_ns == until_ns[SIM_FAULT_FIREWALL] ||
-        node->clog_until_ns == until_ns[SIM_FAULT_CARRIER] + SIM_ARP_RETRY_NS;
-    return !has_fault(node, SIM_FAULT_CARRIER) && (!is_clogged || is_only_gossip_cut);
-}
-
-bool sim_hosts_exchange_arp(const struct sim_node *a, const struct sim_node *b)
-{
-    return passes_arp(a) && passes_arp(b);
-}
-
-/* The clients' network shares partitions and loss with gossip, but not the failure of a plane. */
-static bool is_arp_delivered(const struct sim_node *from, const struct sim_node *to)
-{
-    struct sim_world *world = from->world;
-    const struct sim_path *path =
-        sim_path_between_nodes(&world->network.segments, from->number, to->number);
-    return sim_hosts_exchange_arp(from, to) && !path->is_partitioned &&
-           (path->loss == 0 || sl_prng_below(&world->prng, SIM_MILLION) >= path->loss);
-}
-
-/* Order the MAC addresses differently in each group, so that they favor no candidate. */
-static uint64_t mac_address(const struct sim_node *node, uint32_t group)
-{
-    return 1 + (node->number ^ group % 4);
-}
-
 static bool is_round_trip_delivered(const struct sim_node *from, const struct sim_node *to)
 {
     return is_arp_delivered(from, to) && is_arp_delivered(to, from);
@@ -277,10 +291,8 @@ static void send_probe(void *context, uint32_t group, bool is_first)
             continue;
         if (is_pinged && !has_fault(other, SIM_FAULT_IP) && is_round_trip_delivered(node, other))
             prober->answer.echo = SL_ADDRESS_ECHO_COMPLETE;
-        if (is_round_trip_delivered(node, other)) {
-            prober->answer.mac = mac_address(other, group);
-            prober->pings_left[i] = PINGS_PER_CLAIM;
-        }
+        if (is_round_trip_delivered(node, other))
+            hear_claim(node, group, i);
     }
 }
 
