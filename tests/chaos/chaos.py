@@ -16,7 +16,7 @@ from pathlib import Path
 from checker import Checker
 from faults import SABOTAGE_VIOLATIONS, Injector
 from history import History
-from lab import TIMEOUT_S, Lab, enter_namespaces, missing_prerequisite, run_parallel, wait_until
+from lab import PROGRAMS, TIMEOUT_S, Lab, enter_namespaces, missing_prerequisite, run_parallel, wait_until
 from nodes import Agent, Daemon
 from observers import start_observers
 from plan import FIXED_PLAN, Step, format_round, parse_plan, random_plan, soak_plan
@@ -137,7 +137,7 @@ def abort(error):
 
 def prepare_process(out, strict):
     """Enter private namespaces, and return the directory for the history and logs."""
-    if missing := missing_prerequisite():
+    if missing := missing_prerequisite(PROGRAMS):
         print(f"the chaos test needs {missing}")
         sys.exit(EXIT_SKIPPED)
     enter_namespaces()

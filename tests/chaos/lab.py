@@ -16,15 +16,15 @@ from lib.launcher import TIMEOUT_S, Client, spawn, wait_until  # noqa: E402, F40
 
 RUN = Path("/run/chaos")
 STORE = ",".join(f"http://{address(ROUTER, plane)}:2379" for plane in PLANES)
-PROGRAMS = ["ip", "nft", "nsenter", "unshare", "etcd", "/usr/lib/frr/zebra", "/usr/lib/frr/bfdd"]
+PROGRAMS = ["etcd", "/usr/lib/frr/zebra", "/usr/lib/frr/bfdd"]
 UNSHARE = ["unshare", "--mount", "--net", "--pid", "--fork", "--mount-proc", "--kill-child"]
 
 serial_numbers = itertools.count(1)
 
 
-def missing_prerequisite():
-    """Return what this machine lacks to run the lab, or None."""
-    for program in PROGRAMS:
+def missing_prerequisite(programs):
+    """Return what this machine lacks to run a lab with these programs, or None."""
+    for program in ["ip", "nft", "nsenter", "unshare", *programs]:
         if not shutil.which(program):
             return program
     if subprocess.run([*UNSHARE, "true"], capture_output=True).returncode != 0:
@@ -62,17 +62,17 @@ def shell(script, host=None, check=True):
     return result
 
 
-def create_network():
-    """Connect each host's etha and ethb to one bridge per plane. The switch port of n1 on plane a is an1."""
-    shell(f"ip netns add {SWITCH}")
-    for plane in PLANES:
+def create_network(addresses):
+    """Connect etha and ethb to one bridge per plane, given {host: {plane: address}}. The switch port of n1 on plane a is an1."""
+    shell(f"mount -t tmpfs -o mode=755 none /run; mkdir {RUN}; ip netns add {SWITCH}")
+    for plane in sorted(set().union(*addresses.values())):
         shell(f"ip link add name br{plane} up type bridge", SWITCH)
-    for host in NODES + [ROUTER]:
+    for host, planes in addresses.items():
         shell(f"ip netns add {host}; ip -n {host} link set lo up")
-        for plane in PLANES:
+        for plane, host_address in planes.items():
             shell(f"ip link add name {plane}{host} up master br{plane} type veth peer name eth{plane} "
                   f"address 02:00:00:00:0{plane}:{host_number(host):02x} netns {host}", SWITCH)
-            shell(f"ip address add {address(host, plane)}/24 dev eth{plane}; ip link set eth{plane} up", host)
+            shell(f"ip address add {host_address} dev eth{plane}; ip link set eth{plane} up", host)
 
 
 class Lab:
@@ -81,8 +81,7 @@ class Lab:
         self.build = build
         self.clock_library = build / "tests/chaos/libclock_step.so"
         self.log_directory = log_directory
-        shell(f"mount -t tmpfs -o mode=755 none /run; mkdir {RUN}")
-        create_network()
+        create_network({host: {plane: f"{address(host, plane)}/24" for plane in PLANES} for host in NODES + [ROUTER]})
         self.cli(f"keygen {RUN}/keys")
         self.cli(f"cert init-authority {RUN}/ca.key")
         if TOPOLOGY.has_integrations:
