@@ -145,6 +145,7 @@ other_sources = files(
   'gossip/log/early.c',
   'gossip/log/catchup.c',
   'gossip/log/entries.c',
+  'gossip/log/gateway.c',
   'gossip/log/inbound.c',
   'gossip/log/limit.c',
   'gossip/log/log.c',

@@ -108,8 +108,20 @@ const struct sl_kv *sl_engine_kv_store(const struct sl_engine *engine);
  */
 const struct sl_histogram *sl_engine_kv_age_histogram(const struct sl_engine *engine);
 
-/* Return a live member whose keys this node has been fetching for long since it joined, or 0. */
-uint64_t sl_engine_awaited_writer(const struct sl_engine *engine);
+/* Why this node lacks a member's changes, as far as it can tell. */
+enum sl_lag_cause {
+    SL_LAG_STORE_FULL,
+    SL_LAG_SIGNATURES, /* the CPU budget for verifying them */
+    SL_LAG_OWN_LIMIT,  /* this node's bandwidth limit */
+    SL_LAG_OTHER_ZONE, /* none of these, and the member is in another zone */
+    SL_LAG_SAME_ZONE,
+};
+
+/* Return a live member whose changes this node has lacked for long and set *cause, or return 0. */
+uint64_t sl_engine_awaited_writer(const struct sl_engine *engine, enum sl_lag_cause *cause);
+
+/* Return true if this node's backlog waits for a peer or the network, and not for its own limit. */
+bool sl_engine_is_backlog_blocked(const struct sl_engine *engine);
 
 /* Return the subscriber table, for use with lib/gossip/feed/watch.h. */
 struct sl_watches *sl_engine_watches(struct sl_engine *engine);

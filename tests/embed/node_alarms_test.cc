@@ -235,6 +235,116 @@ TEST_F(NodeAlarms, DroppedMessagesRaiseAlarmUntilSendersSlowDown)
     EXPECT_TRUE(Becomes(a, "messages-dropped", false));
 }
 
+/* Host a writes, and host b falls behind. */
+class StaleAlarm : public NodeAlarms
+{
+  protected:
+    static constexpr int kKeys = 3000;
+
+    void Start()
+    {
+        a.Start();
+        b.Start({&a});
+        ASSERT_TRUE(network.Until([&] { return a.Sees(b) && sl_node_is_synchronized(b.node); }));
+        network.Run(3000);
+    }
+
+    void Write(int count = kKeys, size_t value_bytes = 400)
+    {
+        const std::string value(value_bytes, 'v');
+        for (int i = 0; i < count; i++)
+            ASSERT_EQ(sl_node_set(a.node, network.now_ns, std::to_string(i).c_str(), value.data(),
+                                  value.size(), 0),
+                      0);
+    }
+
+    void ExpectAlarm(Host &host, const char *name, const char *reason)
+    {
+        ASSERT_TRUE(Becomes(host, name, true));
+        const std::string text = AlarmText(host.node, name);
+        EXPECT_NE(text.find(reason), std::string::npos) << text;
+    }
+};
+
+TEST_F(StaleAlarm, NamesOwnLimitUntilItIsRaised)
+{
+    const char *limit[] = {"state_bandwidth_limit=50KB", nullptr};
+    b.options.settings = limit;
+    Start();
+    Write();
+    ExpectAlarm(b, "state-incomplete", "member 'a' are stale or missing, because it is at its");
+    ExpectAlarm(a, "state-throttled", "the network or a peer");
+    b.Kill();
+    b.options.settings = nullptr;
+    b.Start({&a});
+    EXPECT_TRUE(network.Until([&] { return sl_node_is_synchronized(b.node); }, 5000));
+    EXPECT_EQ(AlarmText(b.node, "state-incomplete"), "");
+}
+
+TEST_F(StaleAlarm, PointsToPeersIfWriterIsAtItsLimit)
+{
+    const char *limit[] = {"state_bandwidth_limit=50KB", nullptr};
+    a.options.settings = limit;
+    Start();
+    Write();
+    ExpectAlarm(b, "state-incomplete", "its peers deliver them slowly");
+    ExpectAlarm(a, "state-throttled", "the bandwidth limit");
+    EXPECT_TRUE(Becomes(b, "state-incomplete", false));
+}
+
+TEST_F(StaleAlarm, NamesLinkBetweenZonesUntilItHasCapacity)
+{
+    b.options.zone = "west";
+    Start();
+    uint64_t free_ns = 0;
+    network.filter = [&](const sl_endpoint &, const std::vector<uint8_t> &frame) {
+        if (frame.size() < 400)
+            return true;
+        if (free_ns > network.now_ns + 200000000)
+            return false;
+        free_ns = std::max(free_ns, network.now_ns) + frame.size() * 20000; /* 50 KB/s */
+        return true;
+    };
+    Write();
+    ExpectAlarm(b, "state-incomplete", "from another zone");
+    ExpectAlarm(a, "state-throttled", "the network or a peer");
+    network.filter = nullptr;
+    network.Run(5000);
+    EXPECT_EQ(AlarmText(b.node, "state-incomplete"), "");
+}
+
+TEST_F(StaleAlarm, NamesFullStoreUntilKeysAreDeleted)
+{
+    const char *small[] = {"kv_max_keys=1000", nullptr};
+    b.options.settings = small;
+    Start();
+    Write(kKeys, 8);
+    ExpectAlarm(b, "state-incomplete", "do not fit its store");
+    for (int i = 10; i < kKeys; i++)
+        ASSERT_EQ(sl_node_unset(a.node, network.now_ns, std::to_string(i).c_str()), 0);
+    EXPECT_TRUE(Becomes(b, "state-incomplete", false));
+}
+
+TEST_F(StaleAlarm, NamesSignatures)
+{
+    const Credentials first("a", 1, kNowS, 90 * 86400), second("b", 2, kNowS, 90 * 86400);
+    first.ApplyTo(a.options);
+    second.ApplyTo(b.options);
+    Start();
+    Write(2 * kKeys, 8);
+    ExpectAlarm(b, "state-incomplete", "cannot verify their signatures");
+}
+
+TEST_F(StaleAlarm, IsNotRaisedByWritesThatFit)
+{
+    Start();
+    for (int i = 0; i < 100; i++) {
+        Write(100, 100 + i % 2);
+        network.Run(100);
+        ASSERT_EQ(sl_node_alarms(b.node, nullptr, 0), 0);
+    }
+}
+
 TEST_F(NodeAlarms, UnreadMessagesRaiseAlarmUntilReaderKeepsUp)
 {
     const char payload[400] = {};

@@ -138,6 +138,22 @@ INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmRandom, testing::Range<uint64_t>(1, 11),
 INSTANTIATE_TEST_SUITE_P(MoreSeeds, SimSwarmRandom, testing::Range<uint64_t>(11, 101),
                          testing::PrintToStringParamName());
 
+class SimSwarmLoad : public testing::TestWithParam<uint64_t>
+{
+};
+
+TEST_P(SimSwarmLoad, DelayOfWritesRecovers)
+{
+    const std::string text = load_scenario_text(GetParam());
+    const sim_verdict verdict = run_scenario(text);
+    EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << text;
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmLoad, testing::Values<uint64_t>(5, 26),
+                         testing::PrintToStringParamName());
+INSTANTIATE_TEST_SUITE_P(MoreSeeds, SimSwarmLoad, testing::Range<uint64_t>(27, 101),
+                         testing::PrintToStringParamName());
+
 TEST(SimSwarm, VerySlowNetworkViolatesTheMergeInvariants)
 {
     const std::string text = "nodes 2\nrtt 30s\nstart formed n1\nrun 12s\nat 1s join n2\n";

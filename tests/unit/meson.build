@@ -110,6 +110,7 @@ unit_sources = files(
   'gossip/log/relay_test.cc',
   'gossip/log/repair_test.cc',
   'gossip/log/stream_test.cc',
+  'gossip/log/zones_test.cc',
     'gossip/kv/kv_pending_test.cc',
     'gossip/kv/kv_wants_test.cc',
   'gossip/kv/kv_rate_test.cc',

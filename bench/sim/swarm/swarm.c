@@ -636,7 +636,7 @@ static void run_seed_scenarios(struct sim_swarm *swarm, const struct request *re
         verdict = run_generated_scenario(&draft);
     if (request->adversary == SIM_ADVERSARY_NONE && !request->only_load)
         run_next_scenario(sim_draft_generate_operations, seed, &draft, &verdict);
-    if (request->only_load)
+    if (request->adversary == SIM_ADVERSARY_NONE && !request->only_operations)
         run_next_scenario(sim_draft_generate_load, seed, &draft, &verdict);
     if (verdict.interrupted)
         return;

@@ -34,6 +34,13 @@ static void greet_peer(struct sl_engine *e, uint32_t slot)
 
 void (*const sl_log_greet_peer)(struct sl_engine *e, uint32_t slot) = greet_peer;
 
+static uint64_t zone_rtt_ns(struct sl_engine *e, uint32_t slot)
+{
+    return sl_probe_zone_rtt_estimator(e, slot)->smoothed_ns;
+}
+
+uint64_t (*const sl_log_zone_rtt_ns)(struct sl_engine *e, uint32_t slot) = zone_rtt_ns;
+
 static void notify_modules(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     SL_MODULES_WITH (sl_modules, member_changed, m)

@@ -2,7 +2,8 @@
 #pragma once
 /*
  * Decides when a new node is synchronized. Its first anti-entropy run tells it how far the log of
- * each live writer goes, and it then awaits those versions. Engine thread only.
+ * each live writer goes, and it then awaits those versions. Also finds the log that this node is
+ * furthest behind with, at any time, and the cause. Engine thread only.
  */
 #include "lib/gossip/log/log.h"
 

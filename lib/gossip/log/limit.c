@@ -76,6 +76,13 @@ void sl_log_charge_peer(struct sl_engine *e, uint32_t peer_slot, uint32_t bytes)
 
 /* ---- Signatures ---- */
 
+bool sl_log_can_verify(struct sl_engine *e, uint64_t member_id, uint64_t reserve_ns)
+{
+    const struct sl_cpu_account account = {&e->work[SL_WORK_AUTHENTICATED], SL_CPU_PERCENT_MEMBERS,
+                                           member_id};
+    return !e->evidence.keeps_signatures || sl_cpu_has_reserve(account, e->now_ns, reserve_ns);
+}
+
 uint64_t sl_log_verify_wait_ns(struct sl_engine *e, const struct sl_input *input, bool is_reply,
                                uint64_t reserve_ns)
 {

@@ -47,6 +47,12 @@ void sl_log_charge_peer(struct sl_engine *e, uint32_t peer_slot, uint32_t bytes)
 /* Transfers pause at this reserve of a CPU budget, well before SL_VERIFY_RESERVE_NS. */
 #define SL_VERIFY_PAUSE_RESERVE_NS (170 * SL_MILLISECOND_NS)
 
+/* A budget that makes transfers pause does not regain this reserve in between. */
+#define SL_VERIFY_BUSY_RESERVE_NS (185 * SL_MILLISECOND_NS)
+
+/* Return true if a member's CPU budget has this reserve, or if signatures are not verified. */
+bool sl_log_can_verify(struct sl_engine *e, uint64_t member_id, uint64_t reserve_ns);
+
 /* Return how long the CPU budgets of a frame's sender and writers need to regain a reserve. */
 uint64_t sl_log_verify_wait_ns(struct sl_engine *e, const struct sl_input *input, bool is_reply,
                                uint64_t reserve_ns);

@@ -12,6 +12,7 @@
 #include "lib/gossip/log/order.h"
 #include "lib/gossip/log/queue.h"
 #include "lib/gossip/log/window.h"
+#include "lib/host/kv_state.h"
 #include "lib/host/macros.h"
 #include "lib/wire/log_record.h"
 
@@ -39,18 +40,28 @@ enum sl_pull_state {
     SL_PULL_IN_FLIGHT, /* the timer ends the wait for the reply */
 };
 
+/* How a pull came by its source. */
+enum sl_source_origin {
+    SL_SOURCE_OFFERED, /* the peer showed that it has the log, and so could appoint itself */
+    SL_SOURCE_ROUTED,  /* it follows from the members' IDs (gateway.h) */
+    SL_SOURCE_CHOSEN,  /* at random, unless it is the writer */
+};
+
 /* The transfer of one log from a peer, at this node's request (pull.h). */
 struct sl_pull {
     struct sl_timer timer;
     enum sl_pull_state state;
-    uint32_t source_slot;  /* SL_SLOT_NONE to choose one for the next request */
-    bool is_source_chosen; /* this node chose the source, which did not offer itself */
-    uint32_t failures;     /* consecutive requests without progress */
-    uint8_t strikes;       /* consecutive incomplete replies from this source */
+    uint32_t source_slot; /* SL_SLOT_NONE to choose one for the next request */
+    enum sl_source_origin origin;
+    uint32_t failures; /* consecutive requests without progress */
+    uint8_t strikes;   /* consecutive incomplete replies from this source */
     uint16_t frames, received_frames;
     uint8_t requests; /* sent to this source */
     struct sl_window window;
     uint64_t latest_ns; /* a stream can postpone the first request until then; later 0 */
+    /* Until these times, the tree and this zone's members count as supplying the log (gateway.h).
+     */
+    uint64_t tree_until_ns, zone_until_ns;
     uint64_t sent_ns;
     uint64_t requested_after;
     uint64_t reply_end; /* where the reply ends, or UINT64_MAX until its last frame arrives */
@@ -69,6 +80,13 @@ struct sl_log_wait {
     uint32_t duration_s;
     bool has_timed_out;
     bool is_blocking; /* counted in sl_catchup.blocking_count */
+};
+
+/* How long an incomplete log takes to reach a version that peers had. It needs no common clock. */
+struct sl_log_lag {
+    uint64_t version, since_ns; /* the version that is being timed, or 0, and when it was known */
+    uint64_t last_ns;           /* how long the one before it took */
+    bool lacks_space;           /* an entry was rejected meanwhile */
 };
 
 struct sl_log {
@@ -94,6 +112,7 @@ struct sl_log {
     uint64_t rewind_ns;      /* earliest start of the next pass */
 
     struct sl_log_wait wait;
+    struct sl_log_lag lag;
 
     struct sl_order_tree absent, previous;
     uint64_t previous_until_ns;
@@ -170,7 +189,8 @@ struct sl_streams {
     uint64_t turns;
     struct sl_rate_limiter partial_limiter; /* for frames that are not full */
     uint64_t measure_ns;                    /* when to measure the delay in the queues again */
-    struct sl_queue unrouted;               /* segments whose children have not been chosen yet */
+    bool is_blocked; /* a peer holds up the longest of these delays; any thread may load it */
+    struct sl_queue unrouted; /* segments whose children have not been chosen yet */
 
     /* Versions of this node's log. */
     uint64_t published;      /* the newest that anti-entropy knows */
@@ -197,7 +217,8 @@ enum sl_log_direction { SL_LOG_TX, SL_LOG_RX, SL_LOG_DIRECTIONS };
 struct sl_catchup {
     bool has_started; /* an anti-entropy run has ended */
     uint32_t blocking_count;
-    uint64_t slowest_id; /* the writer to report, or 0; any thread may load it */
+    uint64_t slowest_id;     /* the writer to report, or 0; any thread may load it */
+    enum sl_lag_cause cause; /* of its lag; any thread may load it */
 };
 
 /* The next part of a log to audit. */
@@ -246,7 +267,8 @@ struct sl_logs {
     struct sl_segments segments;
     struct sl_inbound *inbound; /* SL_STREAMS_MAX elements */
     uint32_t inbound_count;
-    uint64_t relayed_ns;         /* when a stream last delivered entries */
+    uint64_t relayed_ns;    /* when a stream last delivered entries */
+    uint64_t late_until_ns; /* until then, the trees from other zones have a backlog (gateway.h) */
     uint64_t declining_until_ns; /* see sl_inbound_decline() */
 
     struct sl_timers ready_pulls;        /* pulls that wait for bandwidth, oldest first */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/log/pull.h"
 
+#include "lib/gossip/log/gateway.h"
 #include "lib/gossip/log/inbound.h"
 
 /* Incomplete replies before another source is tried. The first may only validate this node. */
@@ -10,6 +11,8 @@
 #define WRITER_TRIES          8
 /* Maximum doublings of the retry delay. */
 #define BACKOFF_SHIFT_MAX     4
+/* The same for a log of another zone, which passes from pull to pull, and must not miss a turn. */
+#define REMOTE_SHIFT_MAX      2
 #define INITIAL_WINDOW_FRAMES 4
 /* The replies to all pulls may take this long at the rate limit, which bounds their burst. */
 #define IN_FLIGHT_NS          (400 * SL_MILLISECOND_NS)
@@ -50,12 +53,14 @@ static void schedule_request(struct sl_engine *e, struct sl_pull *pull, uint64_t
     set_state(e, pull, delay_ns == 0 ? SL_PULL_READY : SL_PULL_WAITING, delay_ns);
 }
 
-static void set_source(struct sl_pull *pull, uint32_t slot)
+static void set_source(struct sl_engine *e, struct sl_pull *pull, uint32_t slot)
 {
+    /* The pulls of many logs and members may start across one link at the same time. */
+    const uint16_t frames = sl_member_is_remote(e, slot) ? 1 : INITIAL_WINDOW_FRAMES;
     pull->source_slot = slot;
-    pull->is_source_chosen = false;
+    pull->origin = SL_SOURCE_OFFERED;
     pull->strikes = pull->requests = 0;
-    pull->window = sl_window_initial(INITIAL_WINDOW_FRAMES);
+    pull->window = sl_log_initial_window(e, slot, frames);
 }
 
 /*
@@ -81,7 +86,7 @@ bool sl_pull_has_substitute(const struct sl_engine *e, const struct sl_log *log)
     const bool may_be_disputer =
         log->pass == SL_PASS_DISPUTE &&
         (log->disputer_slot == log->pull.source_slot || log->disputer_slot == SL_SLOT_NONE);
-    return log->pull.is_source_chosen && needs_writer(e, log) && !may_be_disputer;
+    return log->pull.origin == SL_SOURCE_CHOSEN && needs_writer(e, log) && !may_be_disputer;
 }
 
 uint64_t sl_pull_delay_ns(const struct sl_engine *e)
@@ -100,6 +105,9 @@ void sl_pull_start(struct sl_engine *e, struct sl_log *log, uint32_t source_slot
     struct sl_pull *pull = &log->pull;
     if (pull->state == SL_PULL_IDLE) {
         pull->failures = 0;
+        /* The other copies in this zone have probably missed what made this one rewind. */
+        if (log->rewinds == 0)
+            sl_gateway_await_zone(e, log);
         pull->latest_ns = e->now_ns + POSTPONED_REPAIRS * e->config.repair_delay_ns;
     } else if (pull->state != SL_PULL_WAITING || needs_writer(e, log) ||
                pull->timer.deadline_ns <= e->now_ns + delay_ns) {
@@ -108,7 +116,7 @@ void sl_pull_start(struct sl_engine *e, struct sl_log *log, uint32_t source_slot
     const bool must_choose =
         needs_writer(e, log) && (e->evidence.is_signed || is_writer_available(e, log));
     if (!has_begun(pull))
-        set_source(pull, must_choose ? SL_SLOT_NONE : source_slot);
+        set_source(e, pull, must_choose ? SL_SLOT_NONE : source_slot);
     schedule_request(e, pull, delay_ns);
 }
 
@@ -145,8 +153,9 @@ void sl_pull_rewind(struct sl_engine *e, struct sl_log *log, uint32_t source_slo
 static void record_failure(struct sl_engine *e, struct sl_log *log)
 {
     struct sl_pull *pull = &log->pull;
-    const uint64_t delay_ns = e->config.gossip_interval_ns / 2
-                              << SL_MIN(pull->failures, BACKOFF_SHIFT_MAX);
+    const uint32_t max_shift =
+        sl_member_is_remote(e, log->writer_slot) ? REMOTE_SHIFT_MAX : BACKOFF_SHIFT_MAX;
+    const uint64_t delay_ns = e->config.gossip_interval_ns / 2 << SL_MIN(pull->failures, max_shift);
     pull->failures++;
     schedule_request(e, pull, sl_engine_jitter(e, delay_ns));
 }
@@ -176,7 +185,8 @@ static void finish_request(struct sl_engine *e, struct sl_log *log, bool is_sour
         return;
     }
     pull->failures = 0;
-    schedule_request(e, pull, is_source_exhausted ? e->config.gossip_interval_ns : 0);
+    schedule_request(e, pull,
+                     is_source_exhausted ? e->config.gossip_interval_ns : pull->window.pause_ns);
 }
 
 void sl_pull_handle_range(struct sl_engine *e, struct sl_log *log, uint32_t peer_slot,
@@ -189,7 +199,10 @@ void sl_pull_handle_range(struct sl_engine *e, struct sl_log *log, uint32_t peer
         e->logs->good_source_slot = peer_slot;
         pull->received_frames++;
     }
-    const uint64_t elapsed_ns = e->now_ns - pull->sent_ns;
+    /* A range that may reply to an earlier request must not lower the minimum RTT (Karn's rule). */
+    const bool is_ambiguous = pull->strikes > 0 || range->after < pull->requested_after;
+    const uint64_t elapsed_ns =
+        SL_MAX(e->now_ns - pull->sent_ns, is_ambiguous ? pull->window.min_rtt_ns : 0);
     sl_window_record_delay(&pull->window, elapsed_ns);
     if (range->flags & SL_RANGE_LAST) {
         pull->reply_end = range->through;
@@ -244,9 +257,14 @@ static uint32_t choose_source(struct sl_engine *e, const struct sl_log *log)
 static bool update_source(struct sl_engine *e, struct sl_log *log)
 {
     struct sl_pull *pull = &log->pull;
-    if (pull->strikes >= STRIKES_MAX || !sl_log_is_peer(e, pull->source_slot)) {
-        set_source(pull, choose_source(e, log));
-        pull->is_source_chosen = true;
+    const bool is_spent = pull->strikes >= STRIKES_MAX || !sl_log_is_peer(e, pull->source_slot);
+    const uint32_t wanted = is_spent ? choose_source(e, log) : pull->source_slot;
+    const uint32_t slot = needs_writer(e, log)
+                              ? wanted
+                              : sl_gateway_redirect(e, log, wanted, is_spent || pull->failures > 0);
+    if (is_spent || slot != pull->source_slot) {
+        set_source(e, pull, slot);
+        pull->origin = slot == wanted ? SL_SOURCE_CHOSEN : SL_SOURCE_ROUTED;
         /* Do not carry over a position that only the last source has claimed. */
         log->position = SL_MIN(log->position, log->highest);
     }
@@ -282,14 +300,9 @@ static uint64_t request_wait_ns(struct sl_engine *e)
 
 static bool can_verify_reply(struct sl_engine *e, const struct sl_log *log)
 {
-    struct sl_cpu_account account = {&e->work[SL_WORK_AUTHENTICATED], SL_CPU_PERCENT_MEMBERS,
-                                     log->head.writer_id};
-    if (!e->evidence.keeps_signatures)
-        return true;
-    if (!sl_cpu_has_reserve(account, e->now_ns, SL_VERIFY_PAUSE_RESERVE_NS))
-        return false;
-    account.sender = sl_view_slot_id(e->view, log->pull.source_slot);
-    return sl_cpu_has_reserve(account, e->now_ns, SL_VERIFY_RESERVE_NS);
+    const uint64_t source_id = sl_view_slot_id(e->view, log->pull.source_slot);
+    return sl_log_can_verify(e, log->head.writer_id, SL_VERIFY_PAUSE_RESERVE_NS) &&
+           sl_log_can_verify(e, source_id, SL_VERIFY_RESERVE_NS);
 }
 
 static void send_request(struct sl_engine *e, struct sl_log_tx *tx, struct sl_log *log,
@@ -341,9 +354,9 @@ void sl_pull_send_requests(struct sl_engine *e)
     struct sl_logs *logs = e->logs;
     struct sl_log_tx tx = {.peer_slot = SL_SLOT_NONE};
     const uint64_t retry_ns = e->config.gossip_interval_ns / 4;
-    const uint64_t wait_ns = request_wait_ns(e);
     if (e->phase >= SL_PHASE_LEAVING)
         return;
+    const uint64_t wait_ns = sl_overlay_update(e) ? request_wait_ns(e) : SL_LOG_PAUSE_NS;
     if (wait_ns > 0) {
         sl_logs_schedule(e, SL_LOG_TIMER_PULLS, wait_ns);
         return;
@@ -369,19 +382,21 @@ static uint32_t send_ranges(struct sl_engine *e, struct sl_log_tx *tx, const str
 {
     const struct sl_order_tree *tree = sl_log_entries(e->logs, log);
     const uint64_t after = request->run == log->head.run ? request->version : 0;
+    /* Entries beyond a gap would make the peer read past that gap, and then start over. */
+    const uint64_t end = SL_MIN(SL_MAX(log->verified, log->position), log->head.newest);
     struct sl_range rest = {
         .head = log->head, .verified = log->verified, .after = SL_MIN(after, SL_ITEM_VERSION_MAX)};
     for (uint32_t count = 1;; count++) {
         struct sl_range range = rest;
-        uint8_t *record = sl_log_tx_begin_range(e, tx, tree, &range);
+        uint8_t *record = sl_log_tx_begin_range(e, tx, tree, &range, end);
         if (record == NULL)
             return count;
         const uint32_t bytes = (uint32_t)(tx->buffer.bytes + tx->length_bytes - record) +
                                (record == tx->buffer.bytes + SL_HEADER_BYTES ? SL_HEADER_BYTES : 0);
         sl_log_charge(e, SL_LOG_TX, bytes);
         sl_log_charge_peer(e, tx->peer_slot, bytes);
-        const bool is_last = count >= max_frames || range.through >= range.head.newest ||
-                             !sl_log_may_serve(e, tx->peer_slot);
+        const bool is_last = count >= max_frames || range.through >= end ||
+                             range.through == range.after || !sl_log_may_serve(e, tx->peer_slot);
         range.flags |= is_last ? SL_RANGE_LAST : 0;
         sl_range_write_head(record, (uint32_t)(tx->buffer.bytes + tx->length_bytes - record),
                             &range);

@@ -2,6 +2,7 @@
 #include "lib/gossip/log/replica.h"
 
 #include "lib/gossip/log/catchup.h"
+#include "lib/gossip/log/gateway.h"
 #include "lib/gossip/log/writer.h"
 #include "lib/host/clock_skew.h"
 #include "lib/wire/input.h"
@@ -72,7 +73,8 @@ static void rewind_log(struct sl_engine *e, struct sl_log *log, uint32_t peer_sl
     if (log->rewinds >= IMMEDIATE_REWINDS)
         log->rewind_ns = e->now_ns + (e->config.gossip_interval_ns << log->rewinds);
     /* Complete copies may be rare, so stay with one, unless it has appointed itself again. */
-    const bool keeps_source = log->rewinds == 1 || (log->pull.is_source_chosen && !is_transient);
+    const bool keeps_source =
+        log->rewinds == 1 || (log->pull.origin != SL_SOURCE_OFFERED && !is_transient);
     sl_pull_rewind(e, log, keeps_source ? peer_slot : SL_SLOT_NONE);
 }
 
@@ -288,7 +290,7 @@ static void merge_entry(struct sl_engine *e, struct sl_log *log, struct sl_state
     const enum sl_items_result result = sl_entry_put(e, log, &ref, entry);
     sl_items_count_result(e, items, log->writer_slot, entry, source->via, result);
     if (result != SL_ITEMS_STORED) {
-        log->lacks_space = outcome->lacks_space = true;
+        log->lacks_space = log->lag.lacks_space = outcome->lacks_space = true;
         return;
     }
     outcome->stored_count++;
@@ -464,6 +466,9 @@ struct sl_relayed sl_replica_merge_relayed(struct sl_engine *e, uint32_t peer_sl
     if (outcome.lacks_space)
         raise_target(log, range->through);
     check_digest(e, log);
+    /* A range after a gap shows that the tree has passed that gap, and may never fill it. */
+    if (range->after <= position)
+        sl_gateway_await_tree(e, log, range->through);
     if (log->position > position)
         sl_pull_postpone(e, log, (uint32_t)(range->entries.end - range->entries.at));
     /* A gap is usually a frame that is about to be retransmitted. */
@@ -497,6 +502,8 @@ static void apply_range(struct sl_engine *e, struct sl_log *log, const struct sl
     sl_log_charge_writer(e, input, true, log->head.writer_id, outcome.stored_count);
     if (sl_log_is_being_emptied(log))
         return;
+    if (outcome.stored_count > 0 && !sl_member_is_remote(e, peer_slot))
+        sl_gateway_await_zone(e, log);
     log->is_pass_unreliable |= range.through > log->position && range.verified < range.through;
     check_digest(e, log);
     advance_position(e, log, &range);

@@ -78,7 +78,7 @@ struct sl_stream *sl_stream_open(struct sl_engine *e, uint32_t peer_slot, enum s
             (uint16_t)(SL_STREAM_KINDS * (1 + sl_random_below(&e->random, SL_STREAM_NONCE_MAX /
                                                                               SL_STREAM_KINDS)) +
                        kind),
-        .window = sl_window_initial(INITIAL_WINDOW_FRAMES),
+        .window = sl_log_initial_window(e, peer_slot, INITIAL_WINDOW_FRAMES),
         .sent_ns = e->now_ns,
     };
     return stream;
@@ -148,13 +148,18 @@ void sl_stream_close(struct sl_engine *e, struct sl_stream *stream)
     *stream = (struct sl_stream){.peer_slot = SL_SLOT_NONE};
 }
 
-/* A frame that a later one has overtaken counts as lost after a delay, as in RACK (RFC 8985). */
+/*
+ * A frame that a later one has overtaken counts as lost after a delay, as in RACK (RFC 8985). The
+ * delay is half of the minimum RTT, plus what jitter adds to it on average.
+ */
 static void watch_gaps(const struct sl_engine *e, struct sl_stream *stream)
 {
     if (stream->gap_ns != 0 && unacked_through(stream, stream->gap_number) != 0)
         return;
     const bool has_gap = unacked_through(stream, stream->acked_number) != 0;
-    stream->gap_ns = has_gap ? e->now_ns + stream->window.rtt_ns / 2 : 0;
+    const struct sl_window *window = &stream->window;
+    const uint64_t delay_ns = window->rtt_ns - SL_MIN(window->rtt_ns, window->min_rtt_ns) / 2;
+    stream->gap_ns = has_gap ? e->now_ns + delay_ns : 0;
     stream->gap_number = stream->acked_number;
 }
 
@@ -164,6 +169,7 @@ static void sample_round_trip(struct sl_engine *e, struct sl_stream *stream, uin
         return;
     sl_window_record_round_trip(&stream->window, &e->config, e->now_ns - stream->timed_ns,
                                 stream->was_full);
+    stream->resume_ns = SL_MAX(stream->resume_ns, e->now_ns + stream->window.pause_ns);
     stream->timed_ns = 0;
     stream->was_full = false;
 }
@@ -463,6 +469,7 @@ static void publish_delay(struct sl_engine *e)
     if (e->now_ns < streams->measure_ns && e->stats.state_throttle_delay_ns == 0)
         return;
     uint64_t max_ms = 0;
+    bool is_blocked = false;
     for (struct sl_stream *at = streams->all; at < streams->all + streams->count; at++) {
         if (at->state == SL_STREAM_SILENT || at->queued.count == 0)
             continue;
@@ -471,13 +478,20 @@ static void publish_delay(struct sl_engine *e)
         for (const struct sl_segment *segment = sl_queue_peek(pool, &at->queued); segment != NULL;
              segment = sl_queue_next(pool, segment)) {
             const uint64_t age_ms = segment_age_ms(segment, sl_items_time_ms(e->now_ns));
+            is_blocked = age_ms > max_ms ? at->blocked_ns != 0 : is_blocked;
             max_ms = SL_MAX(max_ms, age_ms);
         }
     }
     const uint64_t max_ns = max_ms * SL_MILLISECOND_NS, interval_ns = e->config.gossip_interval_ns;
     __atomic_store_n(&e->stats.state_throttle_delay_ns, max_ns > interval_ns ? max_ns : 0,
                      __ATOMIC_RELAXED);
+    __atomic_store_n(&streams->is_blocked, is_blocked, __ATOMIC_RELAXED);
     streams->measure_ns = e->now_ns + interval_ns;
+}
+
+bool sl_engine_is_backlog_blocked(const struct sl_engine *e)
+{
+    return e->logs != NULL && __atomic_load_n(&e->logs->streams.is_blocked, __ATOMIC_RELAXED);
 }
 
 void sl_streams_send(struct sl_engine *e)

@@ -34,6 +34,22 @@ uint32_t sl_log_pick_peer(struct sl_engine *e, uint32_t except)
     return sl_log_is_peer(e, slot) ? slot : SL_SLOT_NONE;
 }
 
+/*
+ * A transfer that starts on a full link would take the queue for a part of the path, and add its
+ * own on top. The probes to another zone have measured that link before. Their RTT also bounds the
+ * jitter, so that the bursts of other transfers on a short path do not pass for it.
+ */
+struct sl_window sl_log_initial_window(struct sl_engine *e, uint32_t slot, uint16_t frames)
+{
+    struct sl_window window = sl_window_initial(frames);
+    const uint64_t rtt_ns = sl_log_zone_rtt_ns(e, slot);
+    if (rtt_ns != 0)
+        window.max_jitter_us = (uint32_t)SL_MIN(rtt_ns / SL_MICROSECOND_NS, UINT32_MAX);
+    if (sl_member_is_remote(e, slot))
+        window.min_rtt_ns = rtt_ns;
+    return window;
+}
+
 static uint32_t make_cookie(const struct sl_engine *e, uint64_t peer_id,
                             const struct sl_endpoint *at, uint64_t age)
 {
@@ -170,7 +186,8 @@ bool sl_log_tx_append_entries(const struct sl_engine *e, struct sl_log_tx *tx,
 }
 
 uint8_t *sl_log_tx_begin_range(struct sl_engine *e, struct sl_log_tx *tx,
-                               const struct sl_order_tree *tree, struct sl_range *range)
+                               const struct sl_order_tree *tree, struct sl_range *range,
+                               uint64_t end)
 {
     const struct sl_logs *logs = e->logs;
     const uint32_t slot = sl_order_seek(&logs->order, tree, range->after);
@@ -184,6 +201,6 @@ uint8_t *sl_log_tx_begin_range(struct sl_engine *e, struct sl_log_tx *tx,
     if (record == NULL)
         return NULL;
     tx->length_bytes += SL_RANGE_HEAD_BYTES;
-    (void)append_from_slot(e, tx, slot, range, range->head.newest);
+    (void)append_from_slot(e, tx, slot, range, end);
     return record;
 }

@@ -11,6 +11,9 @@ extern uint64_t (*const sl_log_pair_key_id)(const struct sl_engine *e, uint32_t 
 /* PING a member whose address or pair key is unconfirmed. Defined in upcalls.c. */
 extern void (*const sl_log_greet_peer)(struct sl_engine *e, uint32_t slot);
 
+/* Return the smoothed RTT of the probes to a member's zone, or 0. Defined in upcalls.c. */
+extern uint64_t (*const sl_log_zone_rtt_ns)(struct sl_engine *e, uint32_t slot);
+
 /* A series of frames to one member. The host lends one buffer at a time, so never nest two. */
 struct sl_log_tx {
     uint32_t peer_slot;
@@ -37,6 +40,9 @@ bool sl_log_is_peer(const struct sl_engine *e, uint32_t slot);
 
 /* Return a random validated peer other than `except`, or SL_SLOT_NONE if none was found. */
 uint32_t sl_log_pick_peer(struct sl_engine *e, uint32_t except);
+
+/* Return the window for a new transfer to or from a peer. */
+struct sl_window sl_log_initial_window(struct sl_engine *e, uint32_t slot, uint16_t frames);
 
 /* Start a series with a number that sl_log_is_reply() recognizes. */
 struct sl_log_tx sl_log_tx_request(const struct sl_engine *e, uint32_t peer_slot);
@@ -69,10 +75,12 @@ bool sl_log_tx_append_entries(const struct sl_engine *e, struct sl_log_tx *tx,
                               uint64_t end);
 
 /*
- * Append a RANGE with the entries after range->after that fit in one frame. Return NULL like
- * sl_log_tx_reserve(), or else the record, which the caller completes with sl_range_write_head().
+ * Append a RANGE with the entries after range->after, up to `end`, that fit in one frame. Return
+ * NULL like sl_log_tx_reserve(), or else the record, which the caller completes with
+ * sl_range_write_head().
  */
 uint8_t *sl_log_tx_begin_range(struct sl_engine *e, struct sl_log_tx *tx,
-                               const struct sl_order_tree *tree, struct sl_range *range);
+                               const struct sl_order_tree *tree, struct sl_range *range,
+                               uint64_t end);
 
 __END_DECLS

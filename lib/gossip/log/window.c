@@ -5,10 +5,16 @@
 
 /* Transfers may delay a PING by this fraction of the time until it is repeated. */
 #define QUEUE_DELAY_SHARE 10
-/* Round trips with a single frame in which the minimum RTT may rise by that delay. */
-#define RISE_ROUND_TRIPS  16
-/* Each sample has a weight of 1/SMOOTHING in the smoothed RTT. */
+/* Jitter may add this many deviations to that delay, up to JITTER_DELAYS_MAX times the delay. */
+#define JITTER_DEVIATIONS 4
+#define JITTER_DELAYS_MAX 2
+/* Each sample has a weight of 1/SMOOTHING in the smoothed RTT, and less in the jitter. */
 #define SMOOTHING         4
+#define JITTER_SMOOTHING  32
+/* Random loss rarely hits a window this small. Many transfers that overflow one queue do. */
+#define CROWDED_FRAMES    4
+/* The longest pause, in RTTs. A longer one lets more transfers share a link, but recovers later. */
+#define PAUSE_RTTS_MAX    8
 /* The timeout doubles up to this many times. */
 #define BACKOFF_SHIFT_MAX 6
 
@@ -17,9 +23,17 @@ static uint64_t max_queue_delay_ns(const struct sl_config *config)
     return config->probe_try_interval_ns / QUEUE_DELAY_SHARE;
 }
 
-void sl_window_record_loss(struct sl_window *window)
+static void halve(struct sl_window *window)
 {
     window->frames = window->threshold = (uint16_t)((window->frames + 1) / 2);
+}
+
+/* A queue that overflows also makes the RTT vary, which must not pass for jitter. */
+void sl_window_record_loss(struct sl_window *window)
+{
+    if (window->frames <= CROWDED_FRAMES)
+        window->jitter_ns = 0;
+    halve(window);
 }
 
 void sl_window_record_delay(struct sl_window *window, uint64_t rtt_ns)
@@ -28,22 +42,44 @@ void sl_window_record_delay(struct sl_window *window, uint64_t rtt_ns)
         window->min_rtt_ns = rtt_ns;
 }
 
-void sl_window_record_round_trip(struct sl_window *window, const struct sl_config *config,
-                                 uint64_t rtt_ns, bool was_full)
+static void update_estimates(struct sl_window *window, uint64_t rtt_ns)
 {
-    /*
-     * A single frame builds no queue, so a higher RTT then means that the path has changed, or that
-     * other transfers have built one. Follow it slowly, or each would add its own on top.
-     */
-    if (window->frames == 1 && window->min_rtt_ns != 0)
-        window->min_rtt_ns += max_queue_delay_ns(config) / RISE_ROUND_TRIPS;
     sl_window_record_delay(window, rtt_ns);
     if (window->rtt_ns == 0)
         window->rtt_ns = rtt_ns;
+    /*
+     * A delay that outlasts the longest pause means that the path has changed, or that traffic
+     * which does not yield has built a queue. Accept it, or this transfer would starve.
+     */
+    if (window->pause_ns >= PAUSE_RTTS_MAX * window->rtt_ns)
+        window->min_rtt_ns = SL_MIN(rtt_ns, window->rtt_ns);
+    const uint64_t deviation_ns = SL_MAX(rtt_ns, window->rtt_ns) - SL_MIN(rtt_ns, window->rtt_ns);
+    window->jitter_ns += deviation_ns / JITTER_SMOOTHING - window->jitter_ns / JITTER_SMOOTHING;
     window->rtt_ns += rtt_ns / SMOOTHING - window->rtt_ns / SMOOTHING;
+}
 
-    if (rtt_ns > window->min_rtt_ns + max_queue_delay_ns(config)) {
-        sl_window_record_loss(window);
+static bool has_queue(const struct sl_window *window, const struct sl_config *config,
+                      uint64_t rtt_ns)
+{
+    const uint64_t allowed_ns = max_queue_delay_ns(config);
+    const uint64_t max_jitter_ns =
+        SL_MIN(window->max_jitter_us * SL_MICROSECOND_NS, JITTER_DELAYS_MAX * allowed_ns);
+    const uint64_t jitter_ns = SL_MIN(JITTER_DEVIATIONS * window->jitter_ns, max_jitter_ns);
+    return rtt_ns > window->min_rtt_ns + allowed_ns + jitter_ns;
+}
+
+void sl_window_record_round_trip(struct sl_window *window, const struct sl_config *config,
+                                 uint64_t rtt_ns, bool was_full)
+{
+    update_estimates(window, rtt_ns);
+    if (has_queue(window, config, rtt_ns)) {
+        if (window->frames == 1)
+            window->pause_ns =
+                SL_MIN(2 * window->pause_ns + window->rtt_ns / 2, PAUSE_RTTS_MAX * window->rtt_ns);
+        halve(window);
+    } else if (window->pause_ns > 0) {
+        /* Shorten the time from one frame to the next by a quarter. */
+        window->pause_ns -= SL_MIN(window->pause_ns, (window->pause_ns + window->rtt_ns) / 4);
     } else if (was_full) {
         const int frames =
             window->frames < window->threshold ? 2 * window->frames : window->frames + 1;

@@ -3,7 +3,8 @@
 /*
  * Congestion window for log transfers: slow start and AIMD (RFC 5681). It also shrinks when the
  * round-trip time rises, as in LEDBAT (RFC 6817), because probes and leases share the queue at a
- * bottleneck. Not thread-safe.
+ * bottleneck. Below one frame, it pauses between frames, so that many transfers can share a slow
+ * link. Not thread-safe.
  */
 #include <stdint.h>
 
@@ -20,12 +21,15 @@ __BEGIN_DECLS
 struct sl_window {
     uint16_t frames;
     uint16_t threshold;          /* slow start ends at this size */
-    uint64_t rtt_ns, min_rtt_ns; /* smoothed and lowest; 0 before the first sample */
+    uint32_t max_jitter_us;      /* more variation than this counts as a queue */
+    uint64_t rtt_ns, min_rtt_ns; /* smoothed and lowest; 0 if unknown */
+    uint64_t jitter_ns;          /* smoothed deviation of the samples from rtt_ns */
+    uint64_t pause_ns;           /* how long the sender must wait after each round trip */
 };
 
 static inline struct sl_window sl_window_initial(uint16_t frames)
 {
-    return (struct sl_window){frames, SL_WINDOW_FRAMES_MAX, 0, 0};
+    return (struct sl_window){frames, SL_WINDOW_FRAMES_MAX, UINT32_MAX, 0, 0, 0, 0};
 }
 
 /* Adapt the window to one round trip. It grows only if it was full. */

@@ -30,6 +30,12 @@ uint64_t sl_member_zone_id(const struct sl_engine *e, uint32_t slot)
     return sl_engine_zone_id(e, cold->text + cold->name_bytes, cold->zone_bytes);
 }
 
+bool sl_member_is_remote(const struct sl_engine *e, uint32_t slot)
+{
+    return slot != SL_SLOT_NONE && sl_word_is_live(sl_view_slot_word(e->view, slot)) &&
+           sl_member_zone_id(e, slot) != sl_member_zone_id(e, e->self_slot);
+}
+
 static uint64_t id_distance(const struct sl_engine *e, uint32_t slot)
 {
     return sl_view_slot_id(e->view, slot) - e->self_id;

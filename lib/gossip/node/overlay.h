@@ -50,6 +50,9 @@ bool sl_member_is_replica(const struct sl_engine *e, uint32_t slot);
 /* Return the ID of a live member's zone. */
 uint64_t sl_member_zone_id(const struct sl_engine *e, uint32_t slot);
 
+/* Return true for a live member in another zone than this node. */
+bool sl_member_is_remote(const struct sl_engine *e, uint32_t slot);
+
 enum sl_member_change { SL_MEMBER_JOINED, SL_MEMBER_UPDATED, SL_MEMBER_DEPARTED };
 
 void sl_overlay_observe(struct sl_engine *e, uint32_t slot, enum sl_member_change change);

@@ -48,7 +48,7 @@ __BEGIN_DECLS
     X(STATE_THROTTLED, "state-throttled", WARNING,                                                 \
       "Members are updating keys faster than this node can pass them on.")                         \
     X(STATE_INCOMPLETE, "state-incomplete", WARNING,                                               \
-      "This node still lacks keys that a member had when this node joined.")                       \
+      "This node's copies of a member's keys are stale or missing.")                               \
     X(STATE_FULL, "state-full", WARNING,                                                           \
       "Keys, events, or policy records are rejected because a limit was reached.")                 \
     X(OVERLOAD, "overload", WARNING, "The node is dropping packets because it cannot keep up.")    \

@@ -87,16 +87,33 @@ static void check_clock_skew(const struct sl_engine_reader *reader, struct sl_al
 
 static void check_synchronization(const struct sl_engine_reader *reader, struct sl_alarms *alarms)
 {
-    const uint64_t writer_id = sl_engine_awaited_writer(reader->engine);
+    static const struct {
+        const char *reason, *advice;
+    } causes[] = {
+        [SL_LAG_STORE_FULL] = {"they do not fit its store",
+                               "delete keys, or raise protocol.kv_max_keys on every node"},
+        [SL_LAG_SIGNATURES] = {"it cannot verify their signatures fast enough",
+                               "update keys less often; a higher bandwidth limit does not help"},
+        [SL_LAG_OWN_LIMIT] = {"it is at its bandwidth limit",
+                              "update keys less often, or raise protocol.state_bandwidth_limit on "
+                              "this node"},
+        [SL_LAG_OTHER_ZONE] = {"they arrive slowly from another zone",
+                               "check the link between the zones for congestion, loss, and a small "
+                               "MTU; update keys less often, or add capacity"},
+        [SL_LAG_SAME_ZONE] = {"its peers deliver them slowly",
+                              "check the other nodes for the state-throttled and pmtu-reduced "
+                              "alarms, and the network for loss"},
+    };
+    enum sl_lag_cause cause;
+    const uint64_t writer_id = sl_engine_awaited_writer(reader->engine, &cause);
     char name[SL_NAME_BYTES_MAX + 1];
     if (writer_id == 0 || !sl_monitor_find_member(reader, writer_id, name))
         sl_alarms_clear(alarms, SL_ALARM_STATE_INCOMPLETE, "");
     else
-        sl_alarms_raise(alarms, SL_ALARM_STATE_INCOMPLETE, "", 0,
-                        "wait if the member has many keys; otherwise, check both nodes for the "
-                        "state-throttled, state-full, and pmtu-reduced alarms",
-                        "this node still lacks keys that member '%s' had when this node joined",
-                        name);
+        sl_alarms_raise(alarms, SL_ALARM_STATE_INCOMPLETE, "", 0, causes[cause].advice,
+                        "this node's copies of the keys of member '%s' are stale or missing, "
+                        "because %s",
+                        name, causes[cause].reason);
 }
 
 /*
@@ -120,6 +137,7 @@ void sl_monitor_poll(struct sl_monitor *m, uint64_t now_ns, uint64_t unix_time_n
     sl_census_update(m->census, &m->reader);
     m->reporter->lacks_signature = sl_engine_is_unsigned_among_signers(m->reader.engine);
     m->reporter->is_rejected = sl_engine_is_rejected(m->reader.engine);
+    m->reporter->is_backlog_blocked = sl_engine_is_backlog_blocked(m->reader.engine);
     sl_reporter_poll(m->reporter, now_ns, unix_time_ns);
     sl_reporter_report_missing_tags(m->reporter, m->census->overdue);
     sl_setup_watch_report(&m->census->setup, alarms);

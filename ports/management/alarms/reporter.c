@@ -267,13 +267,21 @@ static void report_reachability(struct sl_reporter *reporter, const struct sl_no
 static void check_state_throttling(struct sl_reporter *reporter, uint64_t gap_ns)
 {
     reporter->throttled_polls = gap_ns >= THROTTLE_DELAY_NS ? reporter->throttled_polls + 1 : 0;
-    if (reporter->throttled_polls >= THROTTLE_POLLS)
+    if (reporter->throttled_polls < THROTTLE_POLLS)
+        return;
+    if (reporter->is_backlog_blocked)
+        sl_alarms_raise(
+            &reporter->alarms, SL_ALARM_STATE_THROTTLED, "", THROTTLE_ALARM_TTL_NS,
+            "update keys less often, or follow the state-incomplete alarm on the nodes that have "
+            "it",
+            "key updates are delayed because members write faster than the network or a peer "
+            "allows");
+    else
         sl_alarms_raise(
             &reporter->alarms, SL_ALARM_STATE_THROTTLED, "", THROTTLE_ALARM_TTL_NS,
             "update keys less often, or raise protocol.state_bandwidth_limit on every node with a "
             "rolling restart",
-            "key updates are delayed because members write faster than the bandwidth limit, the "
-            "network, or signature verification allows");
+            "key updates are delayed because members write faster than the bandwidth limit allows");
 }
 
 void sl_reporter_report_missing_tags(struct sl_reporter *reporter, const char *names)

@@ -34,6 +34,7 @@ struct sl_reporter {
     bool has_no_peers;        /* the view has no other live member */
     bool lacks_signature;     /* other members have a signature or certificate, unlike this node */
     bool is_rejected;         /* see sl_engine_is_rejected() */
+    bool is_backlog_blocked;  /* see sl_engine_is_backlog_blocked() */
     struct sl_log_rate events[SL_EVENT_COUNT];
     uint64_t held_ids[SL_EVENT_COUNT]; /* the member that each deferred message refers to */
     uint64_t held_sequences[SL_EVENT_COUNT];

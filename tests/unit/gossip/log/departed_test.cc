@@ -73,10 +73,11 @@ TEST_F(DepartedWriter, WriterAboveBandwidthLimitIsNamedAndDelaysJoinerForBounded
     }
     EXPECT_GE(seconds, 30u);
     EXPECT_LE(seconds, 36u);
-    EXPECT_EQ(sl_engine_awaited_writer(engine(2)), engine(1)->self_id);
+    sl_lag_cause cause;
+    EXPECT_EQ(sl_engine_awaited_writer(engine(2), &cause), engine(1)->self_id);
     ASSERT_TRUE(converges(20 * kS));
     cluster.run(2 * kS);
-    EXPECT_EQ(sl_engine_awaited_writer(engine(2)), 0u);
+    EXPECT_EQ(sl_engine_awaited_writer(engine(2), &cause), 0u);
 }
 
 TEST_F(DepartedWriter, ReaderDoesNotReturnToRunWithHigherVersions)
