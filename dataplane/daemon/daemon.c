@@ -12,6 +12,7 @@
 #include "dataplane/daemon/broker_jobs.h"
 #include "dataplane/daemon/daemon_ports.h"
 #include "lib/host/macros.h"
+#include "lib/host/tables.h"
 #include "ports/management/control/service_manager.h"
 #include "ports/os/broker.h"
 #include "ports/os/files/credential_file.h"
@@ -226,10 +227,22 @@ static bool prepare_modules_for_exit(void)
     return is_ready;
 }
 
+/* A leave continues for as long as it delivers a table, so the service manager must wait too. */
+static void extend_leave(struct sl_daemon *d)
+{
+    const uint64_t progress_ns = sl_engine_table_progress_ns(d->runtime.loop.engine);
+    if (d->leave_until_ns == 0 || progress_ns - d->table_progress_ns < SL_SECOND_NS)
+        return;
+    d->table_progress_ns = progress_ns;
+    d->leave_until_ns = sl_loop_now_ns() + SL_DAEMON_LEAVE_MS * SL_MILLISECOND_NS;
+    sl_service_manager_notify(SL_SERVICE_EXTEND_TIMEOUT);
+}
+
 void sl_daemon_check_shutdown(struct sl_daemon *d)
 {
     if (sl_broker_has_exited())
         sl_daemon_handle_child_exit(d, "broker");
+    extend_leave(d);
     bool timed_out = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
     const bool has_left = sl_node_phase(&d->runtime) == SL_PHASE_LEFT;
     handle_explicit_leave(d);

@@ -31,6 +31,7 @@ struct sl_daemon {
     int signals;
     unsigned stop_signal_count;   /* number of shutdown signals received */
     uint64_t sent_wall_offset_us; /* wall-clock offset last sent to the engine */
+    uint64_t table_progress_ns;   /* the progress that last extended the leave */
     uint64_t leave_until_ns;      /* leave deadline, or 0 until sl_daemon_leave() is called */
     struct sl_reload reload;
     struct sl_key_mgr keys;

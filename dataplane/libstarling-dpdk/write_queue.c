@@ -19,8 +19,8 @@
 /* No two writes start within one unit, so each has its own element of `errors`. */
 #define ERROR_UNIT_BYTES 16
 /*
- * How long writes wait for memory before they are rejected. An RCU grace period takes milliseconds.
- * Waiting forever could hold back the deletions that would free the memory.
+ * How long a write waits for memory or for a table's standbys before it is rejected. Either takes
+ * milliseconds. Waiting forever could hold back the deletions that would free the memory.
  */
 #define BLOCKED_NS_MAX   SL_SECOND_NS
 

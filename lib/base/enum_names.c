@@ -35,7 +35,7 @@ const char *sl_copy_state_name(uint64_t state)
     static const char *const names[] = {
         [SL_COPY_UNKNOWN] = "unknown",   [SL_COPY_INCOMPLETE] = "incomplete",
         [SL_COPY_NO_SPACE] = "no-space", [SL_COPY_BEHIND] = "behind",
-        [SL_COPY_VERIFIED] = "verified",
+        [SL_COPY_VERIFIED] = "verified", [SL_COPY_SMALL_MTU] = "small-mtu",
     };
     return state < SL_COUNT_OF(names) ? names[state] : "unknown";
 }

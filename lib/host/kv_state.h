@@ -18,7 +18,14 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_histogram; /* lib/host/histogram.h */
 struct sl_watches;   /* lib/host/watches.h */
-struct sl_kv;        /* opaque local replica */
+struct sl_contents;
+struct sl_items;
+
+/* A handle for reading keys. Exactly one of the two is set. */
+struct sl_kv {
+    const struct sl_items *items;       /* the keys of all members */
+    const struct sl_contents *contents; /* those of one table */
+};
 
 enum sl_value_type {
     SL_VALUE_BYTES,
@@ -48,7 +55,7 @@ struct sl_kv_write {
  * - -EDQUOT: The per-member key or byte limit is reached.
  * - -ENOSPC: The table is full.
  * - -EMSGSIZE: The entry does not fit in a frame.
- * - -EAGAIN: No space is available until an RCU grace period ends.
+ * - -EAGAIN: No space is available until an RCU grace period ends, or no standby can keep up.
  * - -EOPNOTSUPP: Key-value state is disabled.
  * - -ESHUTDOWN: The node is leaving or has left.
  */

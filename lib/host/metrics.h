@@ -131,8 +131,18 @@
       "standbys' copies that are behind, incomplete, full, or out of reach")                       \
     X(table_unverified_terms, "tables.unverified_takeovers", COUNTER, "",                          \
       "times that this node took a table over without a verified copy")                            \
-    X(table_diverged_keys, "tables.diverged_keys", COUNTER, "",                                    \
-      "keys that this node dropped or rolled back to follow a new owner")                          \
+    X(table_merged_keys, "tables.merged_keys", COUNTER, "",                                        \
+      "keys that this node, as an owner, has added from a copy that returned")                     \
+    X(table_dropped_keys, "tables.dropped_keys", COUNTER, "",                                      \
+      "keys of a returning copy that did not fit in this node's table")                            \
+    X(table_rejected_writes, "tables.rejected_writes", COUNTER, "",                                \
+      "writes that failed because a table was full")                                               \
+    X(table_throttled_writes, "tables.throttled_writes", COUNTER, "",                              \
+      "times that writes began to wait or fail because no standby kept up")                        \
+    X(table_sweeps, "tables.sweeps", COUNTER, "",                                                  \
+      "times that this node began to fetch a whole table")                                         \
+    X(table_audit_failures, "tables.audit_failures", COUNTER, "",                                  \
+      "times that a copy differed from its source, and was fetched again")                         \
     X(leave_incomplete, "leave_incomplete", GAUGE, "",                                             \
       "1 if this node left the cluster before all user events were sent")                          \
     X(leave_unconfirmed_changes, "leave_unconfirmed_changes", GAUGE, "",                           \

@@ -58,7 +58,8 @@ struct sl_service_command {
  * Engine command: announce this node's service state. The argument is a struct sl_service_command.
  * Return 0, -EINVAL for an invalid state or duration, or an error of sl_kv_set(). With
  * a guard, it may also return -EINPROGRESS or -EBUSY, as described for sl_node_drain(). It
- * returns -ENOLINK for guarded maintenance of a voter that the quorum needs.
+ * refuses guarded maintenance with -ENOLINK if the quorum needs this voter, and with -ENODATA if
+ * this node has the only current copy of a table.
  */
 int sl_service_announce(struct sl_engine *engine, uint64_t now_ns, const void *command,
                         uint32_t bytes);

@@ -28,11 +28,17 @@ void sl_engine_set_write_queues(struct sl_engine *engine, sl_flush_writes_fn flu
 
 /* ---- Any thread ---- */
 
+/* A candidate's quota, or zeros if it is this node or is out of reach. */
+struct sl_table_quota {
+    uint64_t max_keys, max_bytes;
+};
+
 /* A table, for the control socket and the alarms. The pointers are valid as long as the engine. */
 struct sl_node_table {
     struct sl_table_status status;
     const struct sl_owner_group *group;
     uint32_t self, owner; /* indexes of candidates; `owner` is out of range if none is known */
+    struct sl_table_quota quotas[SL_OWNER_CANDIDATES_MAX];
 };
 
 /* Describe the tables that this node stores, and return their number. */
@@ -44,6 +50,9 @@ static inline bool sl_node_table_has_standby(const struct sl_node_table *table, 
 {
     return table->status.term != 0 ? candidate != table->self : candidate == table->self;
 }
+
+/* Return when another candidate last stored a part of one of this node's tables, or 0. */
+uint64_t sl_engine_table_progress_ns(const struct sl_engine *engine);
 
 /* Return a table, or NULL after the last one. A term modulo SL_TABLES_MAX is its table's index. */
 const struct sl_table *sl_engine_table(const struct sl_engine *engine, uint32_t index);

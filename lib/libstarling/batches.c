@@ -147,7 +147,8 @@ static int read_batch(const struct sl_kv *kv, uint64_t now_ns, struct sl_lookup 
     int found = 0;
     for (uint32_t i = 0; i < valid_count; i++) {
         struct sl_kv_item item;
-        if (!sl_kv_get_by_id(kv, ids[i], now_ns, &item))
+        if (!sl_kv_get_by_id(kv, ids[i], now_ns, &item) ||
+            !sl_kv_item_has_key(&item, valid[i]->key, valid[i]->key_bytes))
             continue;
         valid[i]->result = sl_value_copy(&item, valid[i]->value, valid[i]->capacity_bytes);
         found++;

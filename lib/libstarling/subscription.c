@@ -211,19 +211,24 @@ static void scan_items(struct burst *b)
     uint64_t ids[SL_KV_BATCH_MAX];
     const struct sl_table *table = sl_engine_table(b->engine, s->scanned_tables);
     const struct sl_kv *kv = table != NULL ? sl_table_kv(table) : sl_engine_kv_store(b->engine);
-    const uint32_t count = sl_kv_scan_ids(kv, s->scanned_id, ids, SL_KV_BATCH_MAX);
-    if (count == 0) {
-        s->scanned_tables++;
-        s->scanned_id = 0;
-        s->state = table != NULL ? SNAPSHOT_SCANNING : SNAPSHOT_SCANNED;
-    }
-    for (uint32_t i = 0; i < count && !is_full(b); i++, b->work++) {
+    uint64_t end_id = s->scanned_id;
+    const uint32_t count = sl_kv_scan_ids(kv, &end_id, ids);
+    b->work += count == 0 ? SL_KV_BATCH_MAX : 0;
+    for (uint32_t i = 0; i < count; i++, b->work++) {
+        if (is_full(b))
+            return;
         struct sl_kv_item item;
         s->scanned_id = ids[i];
         if (sl_kv_get_by_id(kv, ids[i], now_ns, &item) &&
             sl_kv_query_matches(&s->watch.query, item.originator_id, item.key, item.key_bytes))
             add_change(
                 b, sl_watch_pack_change(next_queued(b), SL_NODE_CHANGE_SET, 0, &item, item.value));
+    }
+    s->scanned_id = end_id;
+    if (end_id == UINT64_MAX) {
+        s->scanned_tables++;
+        s->scanned_id = 0;
+        s->state = table != NULL ? SNAPSHOT_SCANNING : SNAPSHOT_SCANNED;
     }
 }
 

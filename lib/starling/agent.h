@@ -272,7 +272,7 @@ int sl_agent_fd(const struct sl_agent *agent);
  * @param leave_timeout_ms
  *   Maximum time to wait for the leave, in milliseconds, or -1 to wait indefinitely. If 0, the node
  *   stops without leaving, and the other members declare it dead. Allow 5 seconds, so that the
- *   node can deliver its latest values; see sl_node_leave().
+ *   node can deliver its latest values, or pass -1 if it has a table; see sl_node_leave().
  */
 void sl_agent_stop(struct sl_agent *agent, int leave_timeout_ms);
 

@@ -68,8 +68,8 @@ struct sl_write {
  *   Number of writes.
  * @return
  *   The number of writes that were applied, or an error of sl_node_set() if the first one failed.
- *   The error is -ESTALE if its term has ended. After a short count, pass the remaining writes
- *   again to get the error.
+ *   For a table, the error is -ESTALE if the term has ended, and -EAGAIN while no standby can keep
+ *   up. After a short count, pass the remaining writes again to get the error.
  */
 int sl_node_write_burst(struct sl_node *node, uint64_t now_ns, const struct sl_write *writes,
                         unsigned count);

@@ -412,6 +412,8 @@ int sl_node_set_certificate(struct sl_node *node, const char *certificate,
  *
  * The node spends up to 4 seconds delivering its latest values and user events. If that fails, it
  * logs a warning, and sl_node_counters() reports `leave_unconfirmed_changes` or `leave_incomplete`.
+ * If it has the only current copy of a table, it continues for as long as a candidate receives
+ * that.
  *
  * @param node
  *   Node handle.

@@ -5,7 +5,8 @@
  * Tables: keys that belong to a failover group, such as the sessions of a load balancer.
  *
  * Only the group's owner writes its table, and only its candidates store it. The next owner
- * continues from the best copy that it can reach. Enable one with sl_owner_group::table. The
+ * continues from the best copy that it can reach, and adds what other copies have as they return.
+ * Enable one with sl_owner_group::table. The
  * functions of burst.h do the rest: write with the table's term, and look keys up or follow them
  * with its ID in place of a member ID. The functions of state.h that read values accept it too.
  *
@@ -40,16 +41,18 @@ uint32_t sl_table_term(const struct sl_node *node, uint32_t group);
 
 /** The state of one candidate's copy of a table. Later versions may add values. */
 enum sl_copy_state {
-    /** Nothing recent is known about the copy, or it gets nothing from the owner. */
+    /** Nothing recent is known about the copy, or it has no contact with the owner. */
     SL_COPY_UNKNOWN,
-    /** The copy is being transferred or repaired. */
+    /** The copy is being transferred, or lacks keys that another candidate has. */
     SL_COPY_INCOMPLETE,
     /** The candidate has no space for all keys. */
     SL_COPY_NO_SPACE,
-    /** The copy was verified, but has lacked changes for more than a second. */
+    /** The copy lacks a change that is more than a second old. */
     SL_COPY_BEHIND,
-    /** The copy has recently matched the owner's, or is the owner's. */
+    /** The copy is less than a second behind the owner's, or no candidate has anything more. */
     SL_COPY_VERIFIED,
+    /** The path from the owner drops packets of 1,280 bytes, so the copy makes no progress. */
+    SL_COPY_SMALL_MTU,
 };
 
 /**
@@ -68,7 +71,7 @@ struct sl_table_copy {
     uint64_t state;
     /** The copy has the effect of all writes up to this version. */
     uint64_t acknowledged;
-    /** How long the copy has lacked a change, in nanoseconds. It can be low by half. */
+    /** The age of the oldest change that the copy is waiting for, in nanoseconds. */
     uint64_t lag_ns;
 };
 
@@ -83,9 +86,9 @@ struct sl_table_status {
     /** The version of the latest change that this node has. Versions increase during a term. */
     uint64_t version;
     /**
-     * On the owner, the version that every live standby with a verified copy has, or else the best
-     * one. It falls to 0 if the only one restarts or dies. To know that a write is safe, read
-     * `version` after it is applied, and wait until this field reaches that value in the same term.
+     * On the owner, the version up to which at least one standby has all changes. It falls to 0
+     * while none has a whole copy. To know that a write is safe, read `version` after it is
+     * applied, and wait until this field reaches that value in the same term.
      */
     uint64_t acknowledged;
     /** Number of keys. */
@@ -100,8 +103,14 @@ struct sl_table_status {
     uint64_t unverified_terms;
     /** Number of keys that it had when the last of those began. */
     uint64_t unverified_keys;
-    /** Total number of keys that this node dropped or rolled back to follow a new owner. */
-    uint64_t diverged_keys;
+    /** Number of keys that this node, as the owner, has added from copies that returned. */
+    uint64_t merged_keys;
+    /** Number of such keys that were lost instead, because the table was full. */
+    uint64_t dropped_keys;
+    /** Number of writes that failed with -EDQUOT. */
+    uint64_t rejected_writes;
+    /** Number of times that writes began to wait or to get -EAGAIN, because no standby kept up. */
+    uint64_t throttled_writes;
     /** The copies, in the order of the candidates. A standby knows only its own. */
     struct sl_table_copy copies[SL_OWNER_CANDIDATES_MAX];
 };

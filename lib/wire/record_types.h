@@ -27,30 +27,30 @@
  * skipped. Columns: number, name.
  */
 #define SL_RECORD_SKIPPABLE 128
-#define SL_FRAME_RECORDS(X)                                                  \
-    X(128, PAD)           /* padding */                                      \
-    X(129, ZONE_REPORT)   /* the sender cannot reach a zone */               \
-    X(130, DIGESTS)       /* anti-entropy (digest.h): sub-bucket digests */  \
-    X(131, ITEMS)         /* digests of all members in a bucket */           \
-    X(132, WANT)          /* requests members by digest */                   \
-    X(133, DIFFERS)       /* bitmap of differing sub-buckets */              \
-    X(134, SUMMARY)       /* hash of one store: state_record.h */            \
-    X(135, HAVE)          /* advertises items: have_record.h */              \
-    X(136, WANT_ITEMS)    /* requests advertised items */                    \
-    X(138, BUCKETS)       /* anti-entropy for items: buckets.h */            \
-    X(139, ASK)           /* lease request: lease_record.h */                \
-    X(140, GRANT)         /* a voter's reply to an ASK */                    \
-    X(141, HANDOVER)      /* planned transfer of a lease */                  \
-    X(142, MESSAGE)       /* unicast application data: lib/host/message.h */ \
-    X(143, RANGE)         /* entries of a change log: log_record.h */        \
-    X(144, RANGE_REQUEST) /* requests the entries after a position */        \
-    X(145, STREAM_ACK)    /* acknowledges the frames of a stream */          \
-    X(146, AUDIT)         /* salted hash of part of a change log */          \
-    X(148, WANT_ACCUSERS) /* requests signatures: accusers_record.h */       \
-    X(149, STREAM)        /* begins each frame of a stream */                \
-    X(150, RELAY)         /* entries of a change log, and who needs them */  \
-    X(151, TABLE_RANGE)   /* entries of a table: table_record.h */           \
-    X(152, FOLLOW)        /* requests and acknowledges a table's log */
+#define SL_FRAME_RECORDS(X)                                                    \
+    X(128, PAD)           /* padding */                                        \
+    X(129, ZONE_REPORT)   /* the sender cannot reach a zone */                 \
+    X(130, DIGESTS)       /* anti-entropy (digest.h): sub-bucket digests */    \
+    X(131, ITEMS)         /* digests of all members in a bucket */             \
+    X(132, WANT)          /* requests members by digest */                     \
+    X(133, DIFFERS)       /* bitmap of differing sub-buckets */                \
+    X(134, SUMMARY)       /* hash of one store: state_record.h */              \
+    X(135, HAVE)          /* advertises items: have_record.h */                \
+    X(136, WANT_ITEMS)    /* requests advertised items */                      \
+    X(138, BUCKETS)       /* anti-entropy for items: buckets.h */              \
+    X(139, ASK)           /* lease request: lease_record.h */                  \
+    X(140, GRANT)         /* a voter's reply to an ASK */                      \
+    X(141, HANDOVER)      /* planned transfer of a lease */                    \
+    X(142, MESSAGE)       /* unicast application data: lib/host/message.h */   \
+    X(143, RANGE)         /* entries of a change log: log_record.h */          \
+    X(144, RANGE_REQUEST) /* requests the entries after a position */          \
+    X(145, STREAM_ACK)    /* acknowledges the frames of a stream */            \
+    X(146, AUDIT)         /* salted hash of part of a change log */            \
+    X(148, WANT_ACCUSERS) /* requests signatures: accusers_record.h */         \
+    X(149, STREAM)        /* begins each frame of a stream */                  \
+    X(150, RELAY)         /* entries of a change log, and who needs them */    \
+    X(151, TABLE_DATA)    /* changes and entries of a table: table_record.h */ \
+    X(152, TABLE_REPORT)  /* describes a copy, and requests and acknowledges one */
 
 /*
  * Transitive records (lib/gossip/rumor/transitives.h), which are forwarded even if their type is

@@ -3,90 +3,296 @@
 
 #include "lib/base/bytes.h"
 
-#define RANGE_FROM_OWNER 0x02
-/* A valid entry has a writer, but only the receiver knows the table to which a pass belongs. */
-#define PLACEHOLDER_ID   1
+/* ---- TABLE_REPORT ---- */
 
 enum {
-    RANGE_AT_FLAGS = 1,
-    RANGE_AT_PASS = 4,
-    RANGE_AT_RUN = 8,
-    RANGE_AT_AFTER = 12,
-    RANGE_AT_THROUGH = 20,
-    RANGE_AT_EPOCH = 28,
-    RANGE_AT_OFFSET = 36,
-    RANGE_AT_VERSION = 44,
-    RANGE_AT_DIGEST = 52,
+    REPORT_AT_FLAGS = 1,
+    REPORT_AT_TABLE = 4,
+    REPORT_AT_RUN = 12,
+    REPORT_AT_TIME = 16,
+    REPORT_AT_ECHOED_RUN = 24,
+    REPORT_AT_ECHOED_TIME = 28,
+    REPORT_AT_MAX_KEYS = 36,
+    REPORT_AT_MAX_BYTES = 40,
+    REPORT_AT_INBOUND = 44,
+    REPORT_AT_NEXT_FRAME = 48,
+    REPORT_AT_OUTBOUND = 52,
+    REPORT_AT_LAG = 56,
+    REPORT_AT_STATE = 60,
+    REPORT_AT_DOT_COUNT = 61,
+    REPORT_AT_ORIGIN = 62,
 };
 
-enum {
-    FOLLOW_AT_FLAGS = 1,
-    FOLLOW_AT_TABLE = 4,
-    FOLLOW_AT_PASS = 12,
-    FOLLOW_AT_RUN = 16,
-    FOLLOW_AT_POSITION = 20,
-    FOLLOW_AT_VERIFIED = 28,
-    FOLLOW_AT_EPOCH = 36,
+_Static_assert(SL_HEADER_BYTES + SL_TABLE_REPORT_BYTES_MAX <= SL_FRAME_BYTES_MIN,
+               "reports must pass a path that drops data, so that both ends can raise an alarm");
+
+static struct sl_dot load_dot(const uint8_t *at)
+{
+    return (struct sl_dot){sl_be64_load(at), sl_be32_load(at + 8)};
+}
+
+static uint8_t *store_dot(uint8_t *at, struct sl_dot dot)
+{
+    sl_be64_store(at, dot.version);
+    sl_be32_store(at + 8, dot.run);
+    return at + SL_DOT_BYTES;
+}
+
+bool sl_table_report_read(const uint8_t *record, uint32_t length_bytes, struct sl_table_report *out)
+{
+    if (length_bytes < SL_TABLE_REPORT_HEAD_BYTES)
+        return false;
+    const uint32_t dot_count = record[REPORT_AT_DOT_COUNT];
+    const uint32_t buffered_at = SL_TABLE_REPORT_HEAD_BYTES + dot_count * SL_DOT_BYTES;
+    if (dot_count > SL_HISTORY_RUNS_MAX || length_bytes < buffered_at ||
+        length_bytes - buffered_at > sizeof(out->buffered))
+        return false;
+    *out = (struct sl_table_report){
+        .table_id = sl_be64_load(record + REPORT_AT_TABLE),
+        .flags = record[REPORT_AT_FLAGS],
+        .run = sl_be32_load(record + REPORT_AT_RUN),
+        .time_ns = sl_be64_load(record + REPORT_AT_TIME),
+        .echoed_run = sl_be32_load(record + REPORT_AT_ECHOED_RUN),
+        .echoed_ns = sl_be64_load(record + REPORT_AT_ECHOED_TIME),
+        .max_keys = sl_be32_load(record + REPORT_AT_MAX_KEYS),
+        .max_bytes = sl_be32_load(record + REPORT_AT_MAX_BYTES),
+        .history = {.count = dot_count, .origin = load_dot(record + REPORT_AT_ORIGIN)},
+        .inbound_id = sl_be32_load(record + REPORT_AT_INBOUND),
+        .next_frame = sl_be32_load(record + REPORT_AT_NEXT_FRAME),
+        .buffered_bytes = length_bytes - buffered_at,
+        .outbound_id = sl_be32_load(record + REPORT_AT_OUTBOUND),
+        .state = record[REPORT_AT_STATE],
+        .lag_ms = sl_be32_load(record + REPORT_AT_LAG),
+    };
+    for (uint32_t i = 0; i < dot_count; i++)
+        out->history.dots[i] = load_dot(record + SL_TABLE_REPORT_HEAD_BYTES + i * SL_DOT_BYTES);
+    memcpy(out->buffered, record + buffered_at, out->buffered_bytes);
+    return out->run != 0;
+}
+
+uint32_t sl_table_report_write(uint8_t *out, const struct sl_table_report *report)
+{
+    sl_be64_store(out + REPORT_AT_TABLE, report->table_id);
+    sl_be32_store(out + REPORT_AT_RUN, report->run);
+    sl_be64_store(out + REPORT_AT_TIME, report->time_ns);
+    sl_be32_store(out + REPORT_AT_ECHOED_RUN, report->echoed_run);
+    sl_be64_store(out + REPORT_AT_ECHOED_TIME, report->echoed_ns);
+    sl_be32_store(out + REPORT_AT_MAX_KEYS, report->max_keys);
+    sl_be32_store(out + REPORT_AT_MAX_BYTES, report->max_bytes);
+    sl_be32_store(out + REPORT_AT_INBOUND, report->inbound_id);
+    sl_be32_store(out + REPORT_AT_NEXT_FRAME, report->next_frame);
+    sl_be32_store(out + REPORT_AT_OUTBOUND, report->outbound_id);
+    sl_be32_store(out + REPORT_AT_LAG, report->lag_ms);
+    out[REPORT_AT_STATE] = report->state;
+    out[REPORT_AT_DOT_COUNT] = (uint8_t)report->history.count;
+    uint8_t *at = store_dot(out + REPORT_AT_ORIGIN, report->history.origin);
+    for (uint32_t i = 0; i < report->history.count; i++)
+        at = store_dot(at, report->history.dots[i]);
+    memcpy(at, report->buffered, report->buffered_bytes);
+    return sl_log_record_write_header(out, SL_RECORD_TABLE_REPORT, report->flags,
+                                      (uint32_t)(at - out) + report->buffered_bytes);
+}
+
+/* ---- TABLE_DATA ---- */
+
+enum { DATA_AT_FLAGS = 1, DATA_AT_TRANSFER = 4, DATA_AT_NUMBER = 8 };
+
+#define DATA_WANTS_REPORT 0x02
+
+bool sl_table_data_read(const uint8_t *record, uint32_t length_bytes, struct sl_table_data *out)
+{
+    if (length_bytes <= SL_TABLE_DATA_HEAD_BYTES ||
+        length_bytes > SL_TABLE_DATA_HEAD_BYTES + SL_TABLE_DATA_BYTES_MAX)
+        return false;
+    *out = (struct sl_table_data){
+        .transfer_id = sl_be32_load(record + DATA_AT_TRANSFER),
+        .number = sl_be32_load(record + DATA_AT_NUMBER),
+        .ops = record + SL_TABLE_DATA_HEAD_BYTES,
+        .ops_bytes = length_bytes - SL_TABLE_DATA_HEAD_BYTES,
+        .wants_report = (record[DATA_AT_FLAGS] & DATA_WANTS_REPORT) != 0,
+    };
+    return out->transfer_id != 0;
+}
+
+uint32_t sl_table_data_write(uint8_t *out, const struct sl_table_data *data)
+{
+    sl_be32_store(out + DATA_AT_TRANSFER, data->transfer_id);
+    sl_be32_store(out + DATA_AT_NUMBER, data->number);
+    memcpy(out + SL_TABLE_DATA_HEAD_BYTES, data->ops, data->ops_bytes);
+    return sl_log_record_write_header(out, SL_RECORD_TABLE_DATA,
+                                      data->wants_report ? DATA_WANTS_REPORT : 0,
+                                      SL_TABLE_DATA_HEAD_BYTES + data->ops_bytes);
+}
+
+/* ---- Operations ---- */
+
+/* The fields that follow an operation's type, in this order. */
+enum { HAS_POSITION = 1, HAS_DOT = 2, HAS_ID = 4, HAS_ENTRY = 8 };
+
+static const uint8_t fields_by_type[SL_OP_TYPE_END] = {
+    [SL_OP_SET] = HAS_POSITION | HAS_ENTRY,
+    [SL_OP_ADD] = HAS_POSITION | HAS_DOT | HAS_ENTRY,
+    [SL_OP_DELETE] = HAS_POSITION | HAS_ID,
+    [SL_OP_EXPIRE] = HAS_POSITION | HAS_ID,
+    [SL_OP_LEARN] = HAS_POSITION | HAS_DOT,
+    [SL_OP_SKIP] = HAS_POSITION,
+    [SL_OP_BEGIN] = HAS_DOT,
+    [SL_OP_COVER] = HAS_DOT,
+    [SL_OP_ENTRY] = HAS_DOT | HAS_ENTRY,
+    [SL_OP_BOUND] = HAS_ID,
+    [SL_OP_AUDIT] = HAS_ID,
 };
 
-bool sl_table_range_read(const uint8_t *record, uint32_t length_bytes, struct sl_table_range *out)
+/* An entry's first byte has its key length, and these flags. */
+#define ENTRY_KEY_BYTES_MASK 0x3f
+#define ENTRY_HAS_TTL        0x40
+#define ENTRY_IS_NUMBER      0x80
+
+#define VARINT_BYTES_MAX  9 /* enough for 63 bits */
+/* The type, two dots, the key length, the value length, and the TTL. */
+#define OP_HEAD_BYTES_MAX (1 + 2 * (VARINT_BYTES_MAX + 4) + 1 + 2 + 4)
+
+_Static_assert(OP_HEAD_BYTES_MAX + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX + SL_FRAME_RESERVE_BYTES <=
+                   SL_TABLE_DATA_BYTES_MAX,
+               "the largest entry must fit in one frame");
+
+/* Unsigned LEB128. */
+static inline uint8_t *write_varint(uint8_t *at, uint64_t value)
 {
-    if (length_bytes < SL_TABLE_RANGE_HEAD_BYTES)
+    for (; value > 0x7f; value >>= 7)
+        *at++ = (uint8_t)(value | 0x80);
+    *at = (uint8_t)value;
+    return at + 1;
+}
+
+static inline bool read_varint(struct sl_op_reader *reader, uint64_t *out)
+{
+    *out = 0;
+    for (uint32_t shift = 0; shift < 7 * VARINT_BYTES_MAX && reader->at < reader->end; shift += 7) {
+        const uint8_t byte = *reader->at++;
+        *out |= (uint64_t)(byte & 0x7f) << shift;
+        if (byte <= 0x7f)
+            return true;
+    }
+    return false;
+}
+
+/* Return the next bytes, or NULL if there are too few. */
+static inline const uint8_t *read_bytes(struct sl_op_reader *reader, size_t bytes)
+{
+    if ((size_t)(reader->end - reader->at) < bytes)
+        return NULL;
+    reader->at += bytes;
+    return reader->at - bytes;
+}
+
+/* A dot is the distance from the previous version, with these flags below it. */
+enum { DOT_HAS_RUN = 1, DOT_IS_OLDER = 2, DOT_FLAG_BITS = 2 };
+
+static inline uint8_t *write_dot(uint8_t *at, struct sl_dot *previous, struct sl_dot dot)
+{
+    const bool is_older = dot.version < previous->version, has_run = dot.run != previous->run;
+    const uint64_t distance =
+        is_older ? previous->version - dot.version : dot.version - previous->version;
+    at = write_varint(at, distance << DOT_FLAG_BITS | (is_older ? DOT_IS_OLDER : 0) |
+                              (has_run ? DOT_HAS_RUN : 0));
+    *previous = dot;
+    if (!has_run)
+        return at;
+    sl_be32_store(at, dot.run);
+    return at + sizeof(dot.run);
+}
+
+static inline bool read_dot(struct sl_op_reader *reader, struct sl_dot *out)
+{
+    uint64_t code;
+    if (!read_varint(reader, &code))
         return false;
-    *out = (struct sl_table_range){
-        .pass = sl_be32_load(record + RANGE_AT_PASS),
-        .is_from_owner = (record[RANGE_AT_FLAGS] & RANGE_FROM_OWNER) != 0,
-        .rank = {sl_be64_load(record + RANGE_AT_EPOCH), sl_be64_load(record + RANGE_AT_OFFSET),
-                 sl_be64_load(record + RANGE_AT_VERSION)},
-        .digest = sl_be64_load(record + RANGE_AT_DIGEST),
-        .range = {.head = {.writer_id = PLACEHOLDER_ID, .run = sl_be32_load(record + RANGE_AT_RUN)},
-                  .after = sl_be64_load(record + RANGE_AT_AFTER),
-                  .through = sl_be64_load(record + RANGE_AT_THROUGH),
-                  .entries = {record + SL_TABLE_RANGE_HEAD_BYTES, record + length_bytes}},
-    };
-    return out->range.head.run != 0 && out->range.through <= out->rank.version &&
-           out->rank.version <= SL_ITEM_VERSION_MAX &&
-           sl_range_validate_entries(&out->range) <= out->range.through;
+    const uint64_t distance = code >> DOT_FLAG_BITS;
+    reader->previous.version += code & DOT_IS_OLDER ? -distance : distance;
+    if (code & DOT_HAS_RUN) {
+        const uint8_t *run = read_bytes(reader, sizeof(out->run));
+        if (run == NULL)
+            return false;
+        reader->previous.run = sl_be32_load(run);
+    }
+    *out = reader->previous;
+    return out->version <= SL_ITEM_VERSION_MAX;
 }
 
-void sl_table_range_write_head(uint8_t *out, uint32_t length_bytes,
-                               const struct sl_table_range *range)
+static inline uint8_t *write_entry_head(uint8_t *at, const struct sl_table_op *op)
 {
-    (void)sl_log_record_write_header(out, SL_RECORD_TABLE_RANGE,
-                                     range->is_from_owner ? RANGE_FROM_OWNER : 0, length_bytes);
-    sl_be32_store(out + RANGE_AT_PASS, range->pass);
-    sl_be32_store(out + RANGE_AT_RUN, range->range.head.run);
-    sl_be64_store(out + RANGE_AT_AFTER, range->range.after);
-    sl_be64_store(out + RANGE_AT_THROUGH, range->range.through);
-    sl_be64_store(out + RANGE_AT_EPOCH, range->rank.epoch);
-    sl_be64_store(out + RANGE_AT_OFFSET, range->rank.offset);
-    sl_be64_store(out + RANGE_AT_VERSION, range->rank.version);
-    sl_be64_store(out + RANGE_AT_DIGEST, range->digest);
+    *at = (uint8_t)(op->key_bytes | (op->has_ttl ? ENTRY_HAS_TTL : 0) |
+                    (op->is_number ? ENTRY_IS_NUMBER : 0));
+    at = write_varint(at + 1, op->value_bytes);
+    if (!op->has_ttl)
+        return at;
+    sl_be32_store(at, op->ttl_ms);
+    return at + sizeof(op->ttl_ms);
 }
 
-bool sl_follow_read(const uint8_t *record, uint32_t length_bytes, struct sl_follow *out)
+static inline bool read_entry(struct sl_op_reader *reader, struct sl_table_op *out)
 {
-    if (length_bytes < SL_FOLLOW_BYTES)
+    const uint8_t *first = read_bytes(reader, 1);
+    uint64_t value_bytes;
+    if (first == NULL || !read_varint(reader, &value_bytes))
         return false;
-    *out = (struct sl_follow){
-        .table_id = sl_be64_load(record + FOLLOW_AT_TABLE),
-        .pass = sl_be32_load(record + FOLLOW_AT_PASS),
-        .run = sl_be32_load(record + FOLLOW_AT_RUN),
-        .position = sl_be64_load(record + FOLLOW_AT_POSITION),
-        .verified = sl_be64_load(record + FOLLOW_AT_VERIFIED),
-        .epoch = sl_be64_load(record + FOLLOW_AT_EPOCH),
-        .flags = record[FOLLOW_AT_FLAGS],
-    };
-    return out->pass != 0;
+    out->key_bytes = *first & ENTRY_KEY_BYTES_MASK;
+    out->has_ttl = *first & ENTRY_HAS_TTL;
+    out->is_number = *first & ENTRY_IS_NUMBER;
+    out->value_bytes = (uint16_t)value_bytes;
+    if (out->has_ttl) {
+        const uint8_t *ttl = read_bytes(reader, sizeof(out->ttl_ms));
+        if (ttl == NULL)
+            return false;
+        out->ttl_ms = sl_be32_load(ttl);
+    }
+    out->text = (const char *)read_bytes(reader, (size_t)out->key_bytes + out->value_bytes);
+    return out->text != NULL && out->key_bytes != 0 && out->ttl_ms <= INT32_MAX &&
+           value_bytes <= (out->is_number ? sizeof(int64_t) : SL_VALUE_BYTES_MAX);
 }
 
-uint32_t sl_follow_write(uint8_t *out, const struct sl_follow *follow)
+bool sl_table_op_read(struct sl_op_reader *reader, struct sl_table_op *out)
 {
-    sl_be64_store(out + FOLLOW_AT_TABLE, follow->table_id);
-    sl_be32_store(out + FOLLOW_AT_PASS, follow->pass);
-    sl_be32_store(out + FOLLOW_AT_RUN, follow->run);
-    sl_be64_store(out + FOLLOW_AT_POSITION, follow->position);
-    sl_be64_store(out + FOLLOW_AT_VERIFIED, follow->verified);
-    sl_be64_store(out + FOLLOW_AT_EPOCH, follow->epoch);
-    return sl_log_record_write_header(out, SL_RECORD_FOLLOW, follow->flags, SL_FOLLOW_BYTES);
+    *out = (struct sl_table_op){.type = *reader->at++};
+    const uint8_t fields = out->type < SL_OP_TYPE_END ? fields_by_type[out->type] : 0;
+    if (fields == 0 || (fields & HAS_POSITION && !read_dot(reader, &out->position)))
+        return false;
+    out->dot = out->position;
+    if ((fields & HAS_DOT && !read_dot(reader, &out->dot)) ||
+        (fields & HAS_ENTRY && !read_entry(reader, out)))
+        return false;
+    if (!(fields & HAS_ID))
+        return out->dot.version != 0 || out->type == SL_OP_BEGIN;
+    const uint8_t *id = read_bytes(reader, sizeof(out->id));
+    out->id = id != NULL ? sl_be64_load(id) : 0;
+    return id != NULL;
+}
+
+bool sl_table_op_write(struct sl_op_writer *writer, const struct sl_table_op *op)
+{
+    const uint8_t fields = fields_by_type[op->type];
+    struct sl_dot previous = writer->previous;
+    uint8_t head[OP_HEAD_BYTES_MAX], *at = head;
+    *at++ = op->type;
+    if (fields & HAS_POSITION)
+        at = write_dot(at, &previous, op->position);
+    if (fields & HAS_DOT)
+        at = write_dot(at, &previous, op->dot);
+    if (fields & HAS_ID) {
+        sl_be64_store(at, op->id);
+        at += sizeof(op->id);
+    }
+    if (fields & HAS_ENTRY)
+        at = write_entry_head(at, op);
+
+    const size_t head_bytes = (size_t)(at - head);
+    const size_t text_bytes = fields & HAS_ENTRY ? (size_t)op->key_bytes + op->value_bytes : 0;
+    if (head_bytes + text_bytes > (size_t)(writer->end - writer->at))
+        return false;
+    sl_copy_short(writer->at, head, head_bytes);
+    sl_copy_short(writer->at + head_bytes, op->text, text_bytes);
+    writer->at += head_bytes + text_bytes;
+    writer->previous = previous;
+    return true;
 }

@@ -1,67 +1,153 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Codec for the records that replicate a group's table (WIRE.md, "Tables"). Readers take one whole
- * record, and return false if it is malformed. All functions are pure.
+ * Codec for the records that replicate a group's table (WIRE.md, "Tables"). Readers return false if
+ * their input is malformed. All functions are pure.
  */
+#include "lib/starling/sizes.h"
 #include "lib/wire/frame.h"
 #include "lib/wire/log_record.h"
 
 __BEGIN_DECLS
 
-#define SL_TABLE_RANGE_HEAD_BYTES 60
-#define SL_FOLLOW_BYTES           44
-/* What a frame has before its first entry. */
-#define SL_TABLE_FRAME_HEAD_BYTES (SL_HEADER_BYTES + SL_STREAM_BYTES + SL_TABLE_RANGE_HEAD_BYTES)
+/* ---- Histories ---- */
 
-/* Orders the copies of a table. The fields are compared in turn, and the higher copy is better. */
-struct sl_rank {
-    uint64_t epoch;   /* the version at which a takeover that some standby has verified began */
-    uint64_t offset;  /* the sets in the copy's history; deletions are no sign of serving clients */
-    uint64_t version; /* that of the latest change */
+/* Names one step in the life of a table (Preguica et al., "Dotted Version Vectors", 2010). */
+struct sl_dot {
+    uint64_t version; /* 0 if the dot names nothing */
+    uint32_t run;     /* the random number of the process that took the step */
 };
 
-static inline bool sl_rank_exceeds(const struct sl_rank *a, const struct sl_rank *b)
+/* Runs that a history remembers. With more, a TABLE_REPORT would exceed the smallest frame. */
+#define SL_HISTORY_RUNS_MAX 32
+
+/* The steps that a copy reflects: a version vector, with the latest dot of each run. */
+struct sl_history {
+    uint32_t count;
+    /* The first is the newest, which is the copy's position. The last is space for an insertion. */
+    struct sl_dot dots[SL_HISTORY_RUNS_MAX + 1];
+    struct sl_dot origin; /* the position of its source, while a sweep has replaced only a part */
+};
+
+/* ---- TABLE_REPORT ---- */
+
+/* Frames of a transfer that may be unapplied. That sustains 39 MB/s at an RTT of 30 ms. */
+#define SL_TRANSFER_FRAMES_MAX 1024
+
+#define SL_TABLE_REPORT_HEAD_BYTES 74
+#define SL_DOT_BYTES               12
+#define SL_TABLE_REPORT_BYTES_MAX \
+    (SL_TABLE_REPORT_HEAD_BYTES + SL_HISTORY_RUNS_MAX * SL_DOT_BYTES + SL_TRANSFER_FRAMES_MAX / 8)
+
+enum sl_table_report_flag {
+    SL_REPORT_OWNER = 0x02,   /* the sender may write */
+    SL_REPORT_LEAVING = 0x04, /* its copy is about to end */
+    SL_REPORT_WANTS_REPLY = 0x08,
+    SL_REPORT_MERGES = 0x10, /* `inbound_id` requests a merge instead of a copy */
+    SL_REPORT_NO_SPACE = 0x20,
+    SL_REPORT_ENDED = 0x40, /* it sends no more of `outbound_id` */
+};
+
+/* What one candidate tells another about its copy, and about the transfers between the two. */
+struct sl_table_report {
+    uint64_t table_id;
+    uint8_t flags; /* enum sl_table_report_flag */
+    uint32_t run;
+    uint64_t time_ns; /* on the sender's clock; it increases with each report */
+    /* The same two fields of the latest report that the sender has received from the recipient. */
+    uint32_t echoed_run;
+    uint64_t echoed_ns;
+    uint32_t max_keys, max_bytes;
+    struct sl_history history;
+
+    uint32_t inbound_id; /* the transfer that it requests from the recipient, or 0 */
+    uint32_t next_frame; /* the first frame of that transfer that it has not applied */
+    /* Bit i % 8 of byte i / 8 is set if it has buffered frame next_frame + i. */
+    uint32_t buffered_bytes;
+    uint8_t buffered[SL_TRANSFER_FRAMES_MAX / 8];
+
+    uint32_t outbound_id; /* the latest of the recipient's requests that it has accepted, or 0 */
+    uint8_t state;        /* of the recipient's copy (enum sl_copy_state) */
+    uint32_t lag_ms;      /* of that copy */
+};
+
+bool sl_table_report_read(const uint8_t *record, uint32_t length_bytes,
+                          struct sl_table_report *out);
+/* Write at most SL_TABLE_REPORT_BYTES_MAX bytes, and return their number. */
+uint32_t sl_table_report_write(uint8_t *out, const struct sl_table_report *report);
+
+/* ---- TABLE_DATA ---- */
+
+/* A receiver reports without delay after this many frames. */
+#define SL_FRAMES_PER_REPORT 16
+
+#define SL_TABLE_DATA_HEAD_BYTES 12
+/* Space for the operations of one frame. Tables need the default frame size, and use no larger. */
+#define SL_TABLE_DATA_BYTES_MAX  (SL_FRAME_BYTES - SL_HEADER_BYTES - SL_TABLE_DATA_HEAD_BYTES)
+
+/* One frame of a transfer. */
+struct sl_table_data {
+    uint32_t transfer_id, number;
+    const uint8_t *ops;
+    uint32_t ops_bytes;
+    bool wants_report; /* the sender cannot continue without one */
+};
+
+bool sl_table_data_read(const uint8_t *record, uint32_t length_bytes, struct sl_table_data *out);
+uint32_t sl_table_data_write(uint8_t *out, const struct sl_table_data *data);
+
+/* The comments list the fields of struct sl_table_op that each type has. */
+enum sl_table_op_type {
+    /* Changes, each of which moves a copy to `position`. */
+    SL_OP_SET = 1, /* an entry, whose dot is the position */
+    SL_OP_ADD,     /* an entry that an owner has merged, and its `dot` */
+    SL_OP_DELETE,  /* `id` */
+    SL_OP_EXPIRE,  /* `id` */
+    SL_OP_LEARN,   /* a `dot` that joins the history */
+    SL_OP_SKIP,    /* nothing else */
+    /* The parts of a sweep or a merge. */
+    SL_OP_BEGIN, /* the source's origin, as `dot` */
+    SL_OP_COVER, /* a `dot` of the source's history */
+    SL_OP_ENTRY, /* the next entry in ID order, and its `dot` */
+    SL_OP_BOUND, /* the `id` up to which there are no more entries; the highest ends the sweep */
+    SL_OP_AUDIT, /* the `digest` of the source's entries */
+    SL_OP_TYPE_END,
+};
+
+struct sl_table_op {
+    struct sl_dot position, dot;
+    union {
+        uint64_t id; /* that of an entry follows from its key, and is not encoded */
+        uint64_t digest;
+    };
+    const char *text; /* an entry's key, and then its value */
+    uint32_t ttl_ms;  /* what remains of it, if has_ttl */
+    uint16_t value_bytes;
+    uint8_t key_bytes; /* 0 if there is no entry */
+    uint8_t type;      /* enum sl_table_op_type */
+    bool has_ttl, is_number;
+};
+
+static inline bool sl_table_op_is_change(const struct sl_table_op *op)
 {
-    if (a->epoch != b->epoch)
-        return a->epoch > b->epoch;
-    return a->offset != b->offset ? a->offset > b->offset : a->version > b->version;
+    return op->type <= SL_OP_SKIP;
 }
 
-/* A source's entries with versions in (after, through], and the state of its whole log. */
-struct sl_table_range {
-    uint32_t pass; /* from the FOLLOW that it answers */
-    bool is_from_owner;
-    struct sl_rank rank;
-    uint64_t digest;
-    struct sl_range range; /* of its head, only the run is used */
+/* Each dot in a frame is encoded relative to the previous one, which is zero at first. */
+struct sl_op_reader {
+    const uint8_t *at, *end;
+    struct sl_dot previous;
 };
 
-/* Parse a TABLE_RANGE, and validate all of its entries. */
-bool sl_table_range_read(const uint8_t *record, uint32_t length_bytes, struct sl_table_range *out);
-
-/* Complete a TABLE_RANGE of length_bytes, whose entries are already in place. */
-void sl_table_range_write_head(uint8_t *out, uint32_t length_bytes,
-                               const struct sl_table_range *range);
-
-enum sl_follow_flag {
-    SL_FOLLOW_SEND = 0x02,       /* send everything after `position`, even if there is nothing */
-    SL_FOLLOW_INCOMPLETE = 0x04, /* the copy has not matched the source's in this pass */
-    SL_FOLLOW_NO_SPACE = 0x08,
+struct sl_op_writer {
+    uint8_t *at, *end;
+    struct sl_dot previous;
 };
 
-/* A standby's request for a table's log, which also acknowledges it. */
-struct sl_follow {
-    uint64_t table_id;
-    uint32_t pass;     /* random, and never 0 */
-    uint32_t run;      /* the one to which `verified` refers */
-    uint64_t position; /* how far this pass has read without a gap */
-    uint64_t verified; /* the last version at which the digests matched, or 0 */
-    uint64_t epoch;    /* that of the standby's rank */
-    uint8_t flags;     /* enum sl_follow_flag */
-};
+/* Parse the next operation. There must be at least one more byte. */
+bool sl_table_op_read(struct sl_op_reader *reader, struct sl_table_op *out);
 
-bool sl_follow_read(const uint8_t *record, uint32_t length_bytes, struct sl_follow *out);
-uint32_t sl_follow_write(uint8_t *out, const struct sl_follow *follow);
+/* Append an operation, or return false if it does not fit. Any one fits in an empty frame. */
+bool sl_table_op_write(struct sl_op_writer *writer, const struct sl_table_op *op);
 
 __END_DECLS

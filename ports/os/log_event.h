@@ -129,6 +129,9 @@ __BEGIN_DECLS
     X(ALARM_FAILOVER_MISMATCH, 257, "alarm-failover-mismatch")                         \
     X(ALARM_TABLE_BEHIND, 258, "alarm-table-behind")                                   \
     X(ALARM_TABLE_KEYS_LOST, 259, "alarm-table-keys-lost")                             \
+    X(ALARM_TABLE_FULL, 310, "alarm-table-full")                                       \
+    X(ALARM_TABLE_OVERLOADED, 311, "alarm-table-overloaded")                           \
+    X(ALARM_TABLE_MISMATCH, 312, "alarm-table-mismatch")                               \
     X(ALARM_POLICY_STALE, 230, "alarm-policy-stale")                                   \
     X(ALARM_REVOKED, 231, "alarm-revoked")                                             \
     X(ALARM_TAGS_MISSING, 275, "alarm-tags-missing")                                   \

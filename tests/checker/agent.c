@@ -190,9 +190,9 @@ static void run_status(void)
 {
     struct sl_table_status table = {.size_bytes = sizeof(table)};
     (void)sl_table_get_status(node, 0, &table);
-    printf("%" PRIu64 " %d %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64,
+    printf("%" PRIu64 " %d %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64,
            sl_node_member_id(node, getenv("NAME")), sl_node_is_synchronized(node), table.id,
-           table.term, table.version, table.acknowledged);
+           table.term, table.version, table.acknowledged, table.dropped_keys);
     for (unsigned i = 0; i < SL_OWNER_CANDIDATES_MAX; i++)
         printf(" %" PRIu64, table.copies[i].acknowledged);
 }

@@ -16,6 +16,7 @@ from time import monotonic, sleep
 from cluster import MODES, TIMEOUT_S, Cluster, Crash, wait_until
 from faults import FAULTS, Faults
 from key_rules import check_member_changes, check_table_changes, find_unsettled
+from table_rules import TableOracle
 from takeover_rules import CALM_S, check_takeovers
 from workload import Workload
 
@@ -76,11 +77,14 @@ def play(cluster, report, options):
         cluster.start_member(name)
     workload = Workload(cluster, report)
     faults = Faults(cluster, workload, report)
+    oracle = TableOracle(cluster, workload, report)
     settle(cluster, workload, report, options.timeout)
     for _ in range(options.rounds):
         if not report.violations:
             play_round(workload, faults, options)
             settle(cluster, workload, report, options.timeout)
+        if not report.violations:
+            oracle.check()
     check_member_changes(cluster, report)
     check_table_changes(cluster, workload, report)
     check_takeovers(cluster, workload, faults.disturbances, report)

@@ -26,7 +26,7 @@ MODES = {
     "gossip": ["kv_max_keys=8192", "state_bandwidth_limit=shared", "gossip_fanout=2", "bandwidth_limit=1MB"],
 }
 
-Status = collections.namedtuple("Status", "id is_synchronized table_id term version acknowledged copies")
+Status = collections.namedtuple("Status", "id is_synchronized table_id term version acknowledged dropped_keys copies")
 Record = collections.namedtuple("Record", "time kind writer_id key value")
 
 
@@ -73,7 +73,7 @@ class Process:
 
     def status(self):
         fields = list(map(int, self.call("status")))
-        return Status(*fields[:6], dict(zip(self.cluster.candidates, fields[6:])))
+        return Status(*fields[:7], dict(zip(self.cluster.candidates, fields[7:])))
 
     def dump(self, writer_id):
         return dict(pair.split("=") for pair in self.call("dump", writer_id))
@@ -101,6 +101,7 @@ class Cluster(Launcher):
         self.names = "abcde"[:self.random.randint(3, 5)]
         self.candidates = self.names[:self.random.randint(2, 3)]
         self.runs = []  # every Process, in the order of their starts
+        self.has_stepped_clocks = False
         self.members = {}  # the latest Process of each name
         if ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
             raise OSError("cannot create a network namespace")

@@ -106,6 +106,7 @@ class Faults:
         offset_s = self.random.choice([0, 0, -3600, -20, 20, 3600])
         self.begin(f"offset the clock of {member.name} by {offset_s} s")
         self.cluster.set_clock(member.name, offset_s)
+        self.cluster.has_stepped_clocks |= offset_s != 0
 
     def consumer(self, member, seconds):
         self.begin(f"stall the consumer of {member.label}", seconds)

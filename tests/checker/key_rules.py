@@ -4,7 +4,7 @@ import bisect
 import collections
 
 from cluster import CHURN_MEMBER_KEYS
-from workload import Write
+from workload import Write, expires_soon
 
 TTL_ROUNDING_S = 0.02
 
@@ -39,11 +39,13 @@ def find_unsettled(cluster, workload):
         yield "table-owner", f"the table has {len(owners)} owners"
         return
     for reader in cluster.members.values():
-        expected = {member.id: (member.label, member.writer) for member in cluster.members.values()}
+        expected = {member.id: (member.label, member.writer.lasting_keys() if member.writer else {})
+                    for member in cluster.members.values()}
         if reader.name in cluster.candidates:
-            expected[workload.table_id] = "the table", owners[0]
-        for writer_id, (label, writer) in expected.items():
-            if (actual := reader.dump(writer_id)) != (keys := writer.lasting_keys() if writer else {}):
+            table = owners[0].process.dump(workload.table_id)
+            expected[workload.table_id] = "the table", {key: value for key, value in table.items() if not expires_soon(value)}
+        for writer_id, (label, keys) in expected.items():
+            if (actual := reader.dump(writer_id)) != keys:
                 rule = "table-convergence" if writer_id == workload.table_id else "convergence"
                 yield rule, f"{reader.label}'s copy of {label} has {describe_difference(actual, keys)}"
         if not reader.status().is_synchronized:

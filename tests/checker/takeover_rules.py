@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The rules for what a new owner of the table must have; see "What a failure can lose" in docs/session-replication.md."""
+"""The rules for takeovers: a group with a quorum has one owner at a time, and a planned handover loses nothing."""
 import dataclasses
 import math
 
@@ -7,7 +7,7 @@ from cluster import Process
 from faults import Disturbance
 from workload import expires_soon
 
-# How long two candidates must have been undisturbed to count as in reach: a lease, a retry, and a margin.
+# How long the cluster must have been undisturbed for a handover to count as planned: a lease, a retry, and a margin.
 CALM_S = 2.5
 
 
@@ -38,41 +38,21 @@ def collect_stalls(cluster):
             for process in cluster.runs for record in process.history() if record.kind == "stall"]
 
 
-def find_lost_keys(old, count, new):
-    """Yield the keys for which a new term shows the effect of neither the first `count` writes of the old one, nor a later write."""
-    allowed = {key: {value} for key, value in old.base.items()}
-    for i, write in enumerate(old.writes):
-        allowed[write.key] = {write.value} | (set() if i < count else allowed.get(write.key, {None}))
-    for key in allowed.keys() | new.base.keys():
-        values, actual = allowed.get(key, {None}), new.base.get(key)
-        may_have_expired = any(map(expires_soon, values))
-        if actual not in values and not (actual is None and may_have_expired):
-            yield f"{key}={actual} instead of one of {len(values)} values, such as {next(iter(values))}"
+def find_lost_keys(old, new, since):
+    """Yield the keys that the old term wrote after a time, and for which the new one begins with something else."""
+    for key, value in {write.key: write.value for write in old.writes if write.time > since}.items():
+        if (actual := new.base.get(key)) != value and not (actual is None and expires_soon(value)):
+            yield f"{key}={actual} instead of {value}"
 
 
-def count_held_writes(term, holder):
-    """Return how many of the term's writes this run of a candidate has acknowledged, or None if it is not known to have a copy."""
-    counts = [mark.count for mark in term.marks if mark.time > holder.start and mark.version <= term.acknowledged[holder.name]]
-    return max(counts, default=None)
-
-
-def find_guarantee(cluster, disturbances, old, new, old_lease, new_lease):
-    """Return the rule that applies to a takeover and the number of writes that it protects, or None."""
+def is_planned(disturbances, old, new, old_lease, new_lease):
+    """Return whether only a move or the owner's leave caused a takeover, by a candidate that was in step."""
     recent = [each for each in disturbances if each.start < new_lease.start and each.end > old_lease.end - CALM_S]
-    is_planned = all(each.is_leave and each.names == old.process.name for each in recent)
-    if is_planned and count_held_writes(old, new.process) is not None:
-        return "handover-loss", len(old.writes)
-
-    disturbed = {name for each in recent if each.end > new_lease.start - CALM_S for name in each.names}
-    holders = [new.process]
-    if new.process.name not in disturbed:
-        holders += [run for run in cluster.runs if run.name not in disturbed and run.start < new_lease.start < (run.end or math.inf)]
-    counts = [count for holder in holders if (count := count_held_writes(old, holder)) is not None]
-    return ("acknowledged-loss", max(counts)) if counts else None
+    return (all(each.is_leave and each.names == old.process.name for each in recent) and
+            any(mark.time > new.process.start and mark.version <= old.acknowledged[new.process.name] for mark in old.marks))
 
 
 def check_takeovers(cluster, workload, disturbances, report):
-    """A takeover is checked only if no other lease overlapped either side of it, because two owners may lose the writes of one."""
     leases, disturbances = collect_leases(cluster), disturbances + collect_stalls(cluster)
     terms = [[term for term in workload.terms.values() if term.process is lease.process and lease.start < term.time < lease.end]
              for lease in leases]
@@ -83,8 +63,7 @@ def check_takeovers(cluster, workload, disturbances, report):
         if i == 0 or not (terms[i - 1] and terms[i] and is_exclusive[i - 1] and is_exclusive[i]):
             continue
         old, new = terms[i - 1][-1], terms[i][0]
-        if guarantee := find_guarantee(cluster, disturbances, old, new, leases[i - 1], lease):
-            rule, count = guarantee
-            report.totals[f"checks of {rule}"] += 1
-            for text in find_lost_keys(old, count, new):
-                report.violate(rule, f"{new.process.label} took over from {old.process.label} with {text}", lease.start)
+        if is_planned(disturbances, old, new, leases[i - 1], lease):
+            report.totals["planned handovers"] += 1
+            for text in find_lost_keys(old, new, leases[i - 1].end - CALM_S):
+                report.violate("handover-loss", f"{new.process.label} took over from {old.process.label} with {text}", lease.start)

@@ -45,6 +45,8 @@ class Workload:
         self.cluster, self.report, self.random = cluster, report, cluster.random
         self.serials = itertools.count(1)
         self.terms = {}  # by process and term, in the order in which they were seen
+        self.table_writes = []  # pairs of a process and its write, in their order
+        self.dropped_keys = collections.Counter()  # that each process has reported as not fitting in a merge
         self.table_id = cluster.members[cluster.candidates[0]].status().table_id
 
     def generate(self, writer, count):
@@ -67,6 +69,7 @@ class Workload:
         for write, error in zip(writes, map(int, errors), strict=True):
             if error == 0:
                 writer.apply(write)
+                self.table_writes += [(writer.process, write)] if writer.term else []
                 self.report.totals["table writes" if writer.term else "writes"] += 1
             elif error != errno.EAGAIN and not (writer.term and error in (errno.ESTALE, errno.EDQUOT)):
                 self.report.violate("rejected", f"{writer.process.label} cannot write {write.key}: {errno.errorcode[error]}")
@@ -76,6 +79,7 @@ class Workload:
     def poll_term(self, process):
         """Return the Writer of the term that the process is in, or None."""
         status = process.status()
+        self.dropped_keys[process] = status.dropped_keys
         if status.term and (process, status.term) not in self.terms:
             base = process.dump(self.table_id)
             if process.status().term != status.term:

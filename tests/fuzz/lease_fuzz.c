@@ -19,8 +19,8 @@ static const struct sl_owner_group groups[] = {
      .address4 = {192, 0, 2, 100}},
     {.name = "any",
      .quorum = SL_QUORUM_OPTIONAL,
-     .candidate_count = 2,
-     .candidates = {{"merlin", 1}, {"saker", 1}},
+     .candidate_count = 3,
+     .candidates = {{"merlin", 1}, {"saker", 1}, {"hobby", 1}},
      .address6 = {0xfd},
      .table = "sessions",
      .table_max_keys = TABLE_KEYS},
@@ -44,12 +44,9 @@ static void on_send(void *context, struct sl_buffer *buffer, uint32_t length, en
     struct sl_grant grant;
     struct sl_handover handover;
     (void)traffic;
-    struct sl_table_range range;
     (void)to;
-    if (buffer->bytes[SL_HEADER_TYPE_AT] == SL_FRAME_LOG && bytes > SL_STREAM_BYTES &&
-        at[SL_STREAM_BYTES] == SL_RECORD_TABLE_RANGE && *at == SL_RECORD_STREAM)
-        SL_ASSERT(sl_table_range_read(at + SL_STREAM_BYTES, sl_be16_load(at + SL_STREAM_BYTES + 2),
-                                      &range));
+    if (buffer->bytes[SL_HEADER_TYPE_AT] == SL_FRAME_LOG)
+        check_table_record(at, bytes);
     if (buffer->bytes[SL_HEADER_TYPE_AT] != SL_FRAME_GOSSIP || !sl_is_lease_record(at, bytes))
         return;
     SL_ASSERT(count == 1 && to_id != 0);
@@ -144,7 +141,7 @@ static uint32_t write_grant(struct run *r, uint8_t *record)
     const struct sl_table *table = sl_engine_table(d->engine, 0);
     if (how & 64)
         grant.copies[grant.copy_count++] =
-            (struct sl_copy_report){table->contents.id, consume_rank(d, table), table->rank.epoch};
+            (struct sl_copy_report){table->contents.id, consume_dot(d, table), consume(d, 1)};
     return sl_grant_record_write(record, &grant);
 }
 
@@ -175,21 +172,23 @@ static void receive_record(struct run *r, uint64_t how)
     receive(d, how % MEMBERS, SL_FRAME_GOSSIP, record, bytes);
 }
 
-/* Write a key, or receive a record from the table's other candidate, perhaps a damaged one. */
+/* Write a key, or receive a record from another candidate of the table, perhaps a damaged one. */
 static void use_table(struct driver *d, uint64_t how)
 {
     const struct sl_table *table = sl_engine_table(d->engine, 0);
-    uint8_t records[2 * SL_FRAME_BYTES] = {0};
+    const uint32_t candidate = how & 4 ? 1 : 2;
+    uint8_t record[SL_FRAME_BYTES] = {0};
     if (how % 4 == 0) {
         write_table_key(d, table);
         return;
     }
-    const uint32_t bytes = (how % 4 == 1 ? write_follow : write_table_range)(d, table, records);
+    const uint32_t bytes = how % 4 == 1 ? write_report(d, table, &table->peers[candidate], record)
+                                        : write_data(d, table, record);
     if (how >= 224) {
         const uint64_t at = consume(d, 1) % bytes;
-        records[at] = (uint8_t)consume(d, 1);
+        record[at] = (uint8_t)consume(d, 1);
     }
-    receive(d, MEMBERS - 1, SL_FRAME_LOG, records, SL_MIN(bytes, SL_FRAME_BYTES - SL_HEADER_BYTES));
+    receive(d, MEMBERS - candidate, SL_FRAME_LOG, record, bytes);
 }
 
 static void command(struct run *r, uint64_t which)

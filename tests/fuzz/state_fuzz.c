@@ -69,24 +69,38 @@ static void check_range(const uint8_t *bytes, uint32_t length_bytes)
     SL_ASSERT(range.entry_count == 0 && range.entries.at == bytes + length_bytes);
 }
 
+/* A dot has several encodings, so compare the operations instead of their bytes. */
+static void check_table_data(const uint8_t *bytes, uint32_t length_bytes)
+{
+    struct sl_table_data data;
+    struct sl_table_op op, same;
+    if (!sl_table_data_read(bytes, length_bytes, &data))
+        return;
+    struct sl_op_reader reader = {.at = data.ops, .end = data.ops + data.ops_bytes};
+    while (reader.at < reader.end && sl_table_op_read(&reader, &op)) {
+        uint8_t again[SL_TABLE_DATA_BYTES_MAX];
+        struct sl_op_writer writer = {.at = again, .end = again + sizeof(again)};
+        SL_ASSERT(sl_table_op_write(&writer, &op));
+        SL_ASSERT(sl_table_op_read(&(struct sl_op_reader){.at = again, .end = writer.at}, &same));
+        SL_ASSERT(same.dot.version == op.dot.version && same.dot.run == op.dot.run);
+        SL_ASSERT(same.id == op.id && same.ttl_ms == op.ttl_ms &&
+                  same.value_bytes == op.value_bytes);
+    }
+}
+
 static void check_other_log_records(const uint8_t *bytes, uint32_t length_bytes)
 {
     struct sl_position position, same;
     struct sl_audit audit;
     struct sl_stream_ack ack;
-    struct sl_follow follow;
-    struct sl_table_range range;
-    uint8_t again[SL_TABLE_RANGE_HEAD_BYTES];
+    struct sl_table_report report;
+    uint8_t again[SL_TABLE_REPORT_BYTES_MAX];
     if (sl_stream_ack_read(bytes, length_bytes, &ack))
         SL_ASSERT(memcmp(again + 4, bytes + 4, sl_stream_ack_write(again, &ack) - 4) == 0);
     if (sl_audit_read(bytes, length_bytes, &audit))
         SL_ASSERT(memcmp(again + 4, bytes + 4, sl_audit_write(again, &audit) - 4) == 0);
-    if (sl_follow_read(bytes, length_bytes, &follow))
-        SL_ASSERT(memcmp(again + 4, bytes + 4, sl_follow_write(again, &follow) - 4) == 0);
-    if (sl_table_range_read(bytes, length_bytes, &range)) {
-        sl_table_range_write_head(again, length_bytes, &range);
-        SL_ASSERT(memcmp(again + 4, bytes + 4, SL_TABLE_RANGE_HEAD_BYTES - 4) == 0);
-    }
+    if (sl_table_report_read(bytes, length_bytes, &report))
+        SL_ASSERT(memcmp(again + 4, bytes + 4, sl_table_report_write(again, &report) - 4) == 0);
     if (!sl_position_read(bytes, length_bytes, &position))
         return;
     SL_ASSERT(sl_position_read(again, sl_position_write(again, &position), &same));
@@ -113,5 +127,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_state(data, (uint32_t)size);
     check_range(data, (uint32_t)size);
     check_other_log_records(data, (uint32_t)size);
+    check_table_data(data, (uint32_t)size);
     return 0;
 }

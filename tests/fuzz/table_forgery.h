@@ -6,86 +6,123 @@
 
 enum {
     TABLE_KEYS = 16, /* the quota */
+    KEY_SPACE = 4 * TABLE_KEYS,
 };
 
-/* Return one of the versions at which the table's behavior changes, or a neighbor. */
-static uint64_t consume_version(struct driver *d, const struct sl_table *table)
+/* Return one of the dots at which the table's behavior changes, or a neighbor. */
+static struct sl_dot consume_dot(struct driver *d, const struct sl_table *table)
 {
     const uint64_t choice = consume(d, 1), now_us = sl_engine_wall_us(d->engine);
-    const uint64_t versions[] = {table->pass.position,
-                                 table->rank.version,
-                                 table->rank.epoch,
-                                 0,
-                                 table->pending_epoch,
-                                 table->base,
-                                 now_us,
-                                 now_us + 4 * SL_ITEM_AHEAD_US};
-    return versions[choice % 8] + (choice & 128 ? choice / 8 % 16 - 8 : 0);
+    const struct sl_dot dots[] = {
+        sl_history_position(&table->history),
+        sl_history_position(&table->receiver.delivered.history),
+        table->backlog.block_positions[0],
+        table->history.origin,
+        {table->newest_version + 1, 1},
+        {now_us, 1},
+        {now_us, 2 + (uint32_t)choice / 8},
+        {now_us + 4 * SL_ITEM_AHEAD_US, 1},
+    };
+    struct sl_dot dot = dots[choice % 8];
+    dot.version += choice & 128 && dot.version != 0 ? choice / 8 % 16 - 8 : 0;
+    return dot;
 }
 
-static struct sl_rank consume_rank(struct driver *d, const struct sl_table *table)
+static void consume_history(struct driver *d, const struct sl_table *table, struct sl_history *out)
 {
-    struct sl_rank rank = {.epoch = consume_version(d, table)};
-    rank.offset = table->rank.offset + consume(d, 1) % 3 - 1;
-    rank.version = consume_version(d, table);
-    return rank;
-}
-
-/* Append an entry to a range, and update the digest that the receiver will then have. */
-static uint32_t append_entry(struct driver *d, const struct sl_table *table,
-                             struct sl_table_range *out, uint8_t *at)
-{
-    const uint64_t choice = consume(d, 1);
-    const char text[64] = {(char)(consume(d, 1) % (4 * TABLE_KEYS))};
-    out->range.through += 1 + choice / 64;
-    struct sl_state_record entry = {.word = out->range.through << SL_ITEM_STATUS_BITS |
-                                            (choice & SL_ITEM_DELETED),
-                                    .id = sl_item_id(&d->cluster, table->contents.id, text, 1),
-                                    .originator_id = table->contents.id,
-                                    .run = out->range.head.run,
-                                    .key_bytes = 1,
-                                    .text = text};
-    if (!(choice & SL_ITEM_DELETED)) {
-        entry.value_bytes = choice % 64;
-        entry.has_ttl = choice & 1;
-        entry.left_ms = entry.has_ttl ? (uint32_t)choice : 0;
+    const uint64_t how = consume(d, 1);
+    if (how & 1)
+        *out = table->history;
+    if (how & 2)
+        out->origin = consume_dot(d, table);
+    for (uint64_t count = how / 4 % 4; count > 0 && out->count < SL_HISTORY_RUNS_MAX; count--) {
+        const struct sl_dot dot = consume_dot(d, table);
+        if (dot.version != 0)
+            sl_history_add(out, dot);
     }
-    const uint32_t slot = sl_store_find(&table->contents.store, entry.id, NULL);
-    if (slot != SL_SLOT_NONE && !sl_contents_is_absent(&table->contents, slot))
-        out->digest -= sl_contents_cold(&table->contents, slot)->hash;
-    out->digest += sl_log_entry_hash(&d->cluster, &entry);
-    return sl_log_entry_write(at, &entry);
 }
 
-static uint32_t write_table_range(struct driver *d, const struct sl_table *table, uint8_t *frame)
+/* An input of zeros confirms this node's last report, and acknowledges all that it has sent. */
+static uint32_t write_report(struct driver *d, const struct sl_table *table,
+                             const struct sl_table_peer *peer, uint8_t *record)
 {
-    const uint64_t how = consume(d, 1);
-    uint8_t *record = frame + sl_stream_write(frame, SL_STREAM_HAS_TABLES, SL_STREAM_BYTES);
-    struct sl_table_range out = {.pass = table->pass.number,
-                                 .is_from_owner = !(how & 1),
-                                 .digest = table->contents.digest + (how & 2),
-                                 .range.head.run = how & 4 ? table->pass.run + 1 : 1};
-    uint32_t bytes = SL_TABLE_RANGE_HEAD_BYTES;
-    out.rank = consume_rank(d, table);
-    out.range.through = out.range.after = consume_version(d, table);
-    for (uint64_t count = how / 16; count > 0; count--)
-        bytes += append_entry(d, table, &out, record + bytes);
-    out.rank.version = SL_MAX(how & 8 ? out.rank.version : 0, out.range.through);
-    sl_table_range_write_head(record, bytes, &out);
-    return SL_STREAM_BYTES + bytes;
+    const uint64_t how = consume(d, 1), arrived = consume(d, 1);
+    const struct sl_sender *sender = &peer->sender;
+    const bool is_new_request = how & 2 || sender->id == 0;
+    struct sl_table_report report = {
+        .table_id = table->contents.id,
+        .flags = (uint8_t)consume(d, 1),
+        .run = SL_MAX(peer->report.run, 1u) + (how & 1),
+        .time_ns = peer->report.time_ns + !(how & 4),
+        .echoed_run = table->run,
+        .echoed_ns = d->now_ns,
+        .inbound_id = how & 8 ? 0 : sender->id + is_new_request,
+        .next_frame = is_new_request ? 0
+                      : how & 16     ? sender->buffer.base
+                                     : sender->buffer.next,
+        .buffered_bytes = arrived != 0,
+        .buffered = {(uint8_t)arrived},
+        .outbound_id = table->receiver.id,
+        .state = (uint8_t)(how / 32),
+    };
+    consume_history(d, table, &report.history);
+    return sl_table_report_write(record, &report);
 }
 
-static uint32_t write_follow(struct driver *d, const struct sl_table *table, uint8_t *record)
+/* Return the key with the lowest ID after `id`, or any key if there is none. */
+static char find_next_key(const struct sl_table *table, uint64_t id)
+{
+    uint64_t least = UINT64_MAX;
+    char found = 0;
+    for (char key = 0; key < KEY_SPACE; key++) {
+        const uint64_t key_id = sl_contents_key_id(&table->contents, &key, 1);
+        if (key_id > id && key_id < least) {
+            least = key_id;
+            found = key;
+        }
+    }
+    return found;
+}
+
+/* Append an operation, which usually continues after `last`, and update that. */
+static void append_op(struct driver *d, const struct sl_table *table, struct sl_op_writer *writer,
+                      struct sl_table_op *last)
 {
     const uint64_t how = consume(d, 1);
-    struct sl_follow follow = {.table_id = table->contents.id,
-                               .pass = 1 + (uint32_t)how / 128,
-                               .run = table->run + (how & 1),
-                               .flags = how % 16 & ~1u};
-    follow.position = consume_version(d, table);
-    follow.verified = consume_version(d, table);
-    follow.epoch = consume_version(d, table);
-    return sl_follow_write(record, &follow);
+    char text[256] = {how & 16 ? (char)(consume(d, 1) % KEY_SPACE)
+                               : find_next_key(table, last->id)};
+    struct sl_table_op op = {
+        .type = (uint8_t)(SL_OP_SET + how % 16 % (SL_OP_TYPE_END - SL_OP_SET)),
+        .position = {last->position.version + 1, 1},
+        .id = sl_contents_key_id(&table->contents, text, 1),
+        .text = text,
+        .key_bytes = 1,
+        .value_bytes = how & 32 ? 200 : 1,
+        .has_ttl = how & 64,
+        .ttl_ms = how & 64 ? (uint32_t)consume(d, 1) : 0,
+    };
+    op.dot = how & 128 ? consume_dot(d, table) : last->position;
+    if (op.type == SL_OP_AUDIT)
+        op.digest = table->contents.digest + (how & 32);
+    else if (op.type == SL_OP_BOUND && how & 32)
+        op.id = UINT64_MAX;
+    (void)sl_table_op_write(writer, &op);
+    *last = op;
+}
+
+static uint32_t write_data(struct driver *d, const struct sl_table *table, uint8_t *record)
+{
+    const uint64_t how = consume(d, 1);
+    const struct sl_receiver *receiver = &table->receiver;
+    uint8_t ops[SL_TABLE_DATA_BYTES_MAX];
+    struct sl_op_writer writer = {.at = ops, .end = ops + sizeof(ops)};
+    struct sl_table_op last = {.position = {SL_MAX(table->newest_version, 1ull), 1},
+                               .id = receiver->delivered.swept_id};
+    for (uint64_t count = 1 + how % 32; count > 0; count--)
+        append_op(d, table, &writer, &last);
+    const struct sl_table_data data = {receiver->id, receiver->next + (uint32_t)how / 64 % 3, ops,
+                                       (uint32_t)(writer.at - ops), how & 32};
+    return sl_table_data_write(record, &data);
 }
 
 static void write_table_key(struct driver *d, const struct sl_table *table)
@@ -95,26 +132,42 @@ static void write_table_key(struct driver *d, const struct sl_table *table)
                                 .type = how & 1 ? SL_VALUE_NONE : SL_VALUE_BYTES,
                                 .ttl_ns = how & 2 ? how * SL_MILLISECOND_NS : 0,
                                 .key_bytes = 1,
-                                .value_bytes = how & 1 ? 0 : (uint16_t)how,
-                                .bytes = {(char)(consume(d, 1) % (4 * TABLE_KEYS))}};
+                                .value_bytes = how & 1 ? 0 : (uint16_t)(how * 4),
+                                .bytes = {(char)(consume(d, 1) % KEY_SPACE)}};
     (void)sl_kv_write_batch(d->engine, d->now_ns, &write, sl_kv_write_bytes(&write));
+}
+
+/* Whatever it has received, the engine must send only records that others can parse. */
+static void check_table_record(const uint8_t *record, uint32_t bytes)
+{
+    struct sl_table_report report;
+    struct sl_table_data data;
+    struct sl_table_op op;
+    if (*record == SL_RECORD_TABLE_REPORT)
+        SL_ASSERT(sl_table_report_read(record, bytes, &report));
+    if (*record != SL_RECORD_TABLE_DATA)
+        return;
+    SL_ASSERT(sl_table_data_read(record, bytes, &data));
+    struct sl_op_reader reader = {.at = data.ops, .end = data.ops + data.ops_bytes};
+    while (reader.at < reader.end)
+        SL_ASSERT(sl_table_op_read(&reader, &op));
 }
 
 /* Recompute what the table maintains incrementally. */
 static void check_table(const struct sl_table *table)
 {
     const struct sl_contents *contents = &table->contents;
-    const struct sl_order *order = &contents->order;
-    uint64_t digest = 0, bytes = 0, count = 0;
-    for (int is_absent = 0; is_absent < 2; is_absent++) {
-        uint32_t slot = sl_order_seek(order, is_absent ? &contents->absent : &contents->log, 0);
-        for (; slot != SL_SLOT_NONE; slot = sl_order_next(order, slot), count++) {
-            const struct sl_items_cold *cold = sl_contents_cold(contents, slot);
-            SL_ASSERT(sl_contents_is_absent(contents, slot) == is_absent);
-            digest += is_absent ? 0 : cold->hash;
-            bytes += cold->is_tombstone ? 0 : (uint32_t)cold->key_bytes + cold->value_bytes;
-        }
+    uint64_t digest = 0, bytes = 0, count = 0, expiring_count = 0;
+    for (uint64_t after_id = 0; after_id != UINT64_MAX;) {
+        const struct sl_table_entry *entry;
+        if (sl_contents_scan(contents, &after_id, UINT64_MAX, &entry, 1) == 0)
+            continue;
+        SL_ASSERT(sl_contents_find(contents, entry->id) == entry);
+        digest += entry->hash;
+        bytes += (uint32_t)entry->key_bytes + entry->value_bytes;
+        expiring_count += entry->has_ttl;
+        count++;
     }
     SL_ASSERT(digest == contents->digest && bytes == contents->bytes);
-    SL_ASSERT(count == contents->store.totals.item_count);
+    SL_ASSERT(count == contents->key_count && expiring_count == contents->expiring_count);
 }

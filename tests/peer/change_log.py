@@ -7,8 +7,7 @@ from wire import Domain, Record
 
 LAST = 0x04  # flag of a RANGE
 ZONES, VIA = 0x02, 0x04  # flags of a RELAY
-WANTS_ACK, TABLES = 0x02, 0x08  # flags of a STREAM
-SEND, OWNER = 0x02, 0x02  # flags of a FOLLOW and of a TABLE_RANGE
+WANTS_ACK = 0x02  # flag of a STREAM
 SIGNED, TAIL_BYTES = 1 << 63, 4 + wire.SIGNATURE_BYTES
 HEAD = struct.Struct(">QIIQ")  # writer, run, sum, newest version
 POSITION = struct.Struct(">QIQHH")  # writer, run, position, ranges, frame size
@@ -124,12 +123,3 @@ def stream(flags=0):
 
 def stream_ack(received, pause_us=0):
     return wire.record(Record.STREAM_ACK, struct.pack(">QI", received, pause_us))
-
-
-def follow(table, pass_number, run, position, verified, epoch, flags=0):
-    return wire.record(Record.FOLLOW, struct.pack(">QIIQQQ", table, pass_number, run, position, verified, epoch), flags)
-
-
-def table_range(pass_number, log, after, rank, digest):
-    head = struct.pack(">II6Q", pass_number, log.run, after, log.newest(), *rank, digest)
-    return wire.record(Record.TABLE_RANGE, head + b"".join(entry.in_range() for entry in log.after(after)), OWNER)

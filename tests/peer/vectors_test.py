@@ -11,6 +11,7 @@ import unittest
 
 try:
     import change_log
+    import tables
     import wire
 except ModuleNotFoundError as error:
     print(f"{error}; install python3-cryptography")
@@ -107,10 +108,15 @@ def log_records():
     log.store(log.change(b"old", VERSION + 1, None))
     return {"range": log.range(0, change_log.LAST), "range-request": log.request(VERSION, 4),
             "relay": change_log.stream(change_log.WANTS_ACK) + log.relay(VERSION, HOBBY, 2, 0x0102030405060708, MERLIN),
-            "stream-ack": change_log.stream_ack(0b1101, 2500), "audit": log.audit(SALT & 0xffffffff),
-            "follow": change_log.follow(0x1122334455667788, 9, RUN, VERSION, VERSION, VERSION - 1, change_log.SEND),
-            "table-range": change_log.stream(change_log.TABLES) + change_log.table_range(
-                9, log, VERSION, (VERSION - 1, 5, VERSION + 1), 0x0102030405060708)}
+            "stream-ack": change_log.stream_ack(0b1101, 2500), "audit": log.audit(SALT & 0xffffffff)}
+
+
+def table_records():
+    operations = [(tables.SET, [(VERSION + 1, RUN)], tables.entry(b"k", b"v", 60000)),
+                  (tables.DELETE, [(VERSION + 201, RUN)], bytes(range(1, 9))),
+                  (tables.ADD, [(VERSION + 202, RUN), (VERSION, 7)], tables.entry(b"n", b"\5", is_number=True))]
+    return {"table-report": tables.report(0x1122334455667788, (7, 2000), (RUN, 1000), [(VERSION, RUN)], 9, 3, b"\2"),
+            "table-data": tables.data(9, 3, operations)}
 
 
 def lease_records():
@@ -120,7 +126,7 @@ def lease_records():
 
 
 def blocks():
-    return plain_frames() | sealed_frames() | signed_records() | log_records() | lease_records()
+    return plain_frames() | sealed_frames() | signed_records() | log_records() | table_records() | lease_records()
 
 
 def rows():

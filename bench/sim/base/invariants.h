@@ -50,7 +50,8 @@ __BEGIN_DECLS
     X(VIP_SERVED, "a VIP is served soon whenever a candidate is able to serve it")           \
     X(VIP_STEADY, "a working owner is interrupted only by a requested move or preemption")   \
     X(VIP_UNIQUE, "of two owners that can ping each other, one soon stops")                  \
-    X(TABLE_KEPT, "a new owner has the acknowledged writes of a copy that it can reach")     \
+    X(TABLE_KEPT, "a table has every set that a running candidate has had")                  \
+    X(TABLE_ACKNOWLEDGED, "a set is acknowledged only once a second process has it")         \
     X(ONE_OWNER, "a group that requires a quorum never has two owners")
 
 enum sim_rule {

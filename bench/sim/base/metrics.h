@@ -115,10 +115,12 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(groups_doubled, COUNT, "at the end: groups with two owners")                              \
     X(groups_at_best, COUNT, "groups owned by their first candidate when the run ends")         \
     X(table_written, COUNT, "writes and deletions in tables")                                   \
-    X(table_acknowledged, COUNT, "table writes that all live standbys acknowledged")            \
+    X(table_acknowledged, COUNT, "table writes that a standby acknowledged")                    \
     X(table_ack_p99, NS, "time from a table write to its acknowledgment")                       \
-    X(table_lost, COUNT, "keys whose last write a new owner lacked")                            \
-    X(table_lost_acknowledged, COUNT, "keys whose last acknowledged write a new owner lacked")  \
+    X(table_lost, COUNT, "keys whose last write was lost for good")                             \
+    X(table_lost_acknowledged, COUNT, "keys whose last acknowledged set was lost for good")     \
+    X(table_revived, COUNT, "values that returned after an acknowledged deletion")              \
+    X(table_throttled, COUNT, "table writes that failed because no standby could keep up")      \
     X(table_copies_wrong, COUNT, "at the end: copies of tables that differ from the owner's")   \
     X(events_sent, COUNT, "user events sent")                                                   \
     X(event_age_p50, NS, "time for a user event to reach 99% of the nodes")                     \
@@ -166,6 +168,8 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(table_acknowledged)      \
     X(table_lost)              \
     X(table_lost_acknowledged) \
+    X(table_revived)           \
+    X(table_throttled)         \
     X(events_missed)           \
     X(events_twice)            \
     X(violations)

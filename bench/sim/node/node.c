@@ -458,7 +458,7 @@ void sim_node_run_engine(struct sim_node *node, const struct sl_input *input)
         record_state_word(node, word);
     if (node == world->planes.pair.from)
         sim_planes_track_path_failover(world);
-    sim_tables_check_takeovers(node);
+    sim_tables_observe(node);
     if (node->has_left)
         sim_node_stop(node);
 }

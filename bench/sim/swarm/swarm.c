@@ -456,7 +456,8 @@ static void report_json(struct sim_swarm *swarm, FILE *out)
 
 static const char usage[] =
     "usage: starling-sim swarm --duration TIME | --seeds N [--seed N]\n"
-    "                          [--adversary KIND | --operations | --load] [--out DIR] [--json]\n"
+    "                          [--adversary KIND | --operations | --load | --tables]\n"
+    "                          [--out DIR] [--json]\n"
     "\n  Generates and runs a random scenario for each seed. After the faults end, all views must\n"
     "  converge. Failing scenarios are saved in DIR, and the first of each kind is minimized.\n"
     "  Exits with 0 if all passed, 1 if any failed, and 2 for a usage error. Ctrl-C stops the\n"
@@ -478,7 +479,7 @@ struct request {
     const char *out_dir;
     enum sim_draft_adversary adversary;
     bool json;
-    bool only_operations, only_load;
+    bool only_operations, only_load, only_tables;
 };
 
 static volatile sig_atomic_t stopped;
@@ -504,6 +505,8 @@ static void parse_options(int argc, char **argv, struct request *request)
         {"operations", BENCH_OPTION_FLAG, &request->only_operations,
          .help = "run only the operations scenarios"},
         {"load", BENCH_OPTION_FLAG, &request->only_load, .help = "run only the load scenarios"},
+        {"tables", BENCH_OPTION_FLAG, &request->only_tables,
+         .help = "run scenarios of large tables under recurring faults instead"},
         {"out", BENCH_OPTION_TEXT, &request->out_dir, .help = "directory for failed scenarios"},
         {"json", BENCH_OPTION_FLAG, &request->json, .help = "print the result as JSON"},
         {.name = NULL},
@@ -511,8 +514,10 @@ static void parse_options(int argc, char **argv, struct request *request)
     *request = (struct request){.seed.value = 1, .out_dir = "."};
     bench_options_read(argc, argv, options, usage, 0);
     request->adversary = (enum sim_draft_adversary)adversary;
-    if (request->only_operations + request->only_load + (adversary != SIM_ADVERSARY_NONE) > 1)
-        errx(2, "--operations, --load and --adversary cannot be combined");
+    if (request->only_operations + request->only_load + request->only_tables +
+            (adversary != SIM_ADVERSARY_NONE) >
+        1)
+        errx(2, "--operations, --load, --tables and --adversary cannot be combined");
     if ((request->duration_ms == 0) == (request->seeds == 0))
         errx(2, "expected either --duration TIME or --seeds N");
 }
@@ -630,11 +635,13 @@ static void run_seed_scenarios(struct sim_swarm *swarm, const struct request *re
     struct sim_verdict verdict = {.settled_ns = SIM_NEVER};
     if (request->adversary != SIM_ADVERSARY_NONE)
         sim_draft_generate_adversary(&draft, seed, request->adversary);
+    else if (request->only_tables)
+        sim_draft_generate_tables(&draft, seed);
     else
         sim_draft_generate(&draft, seed);
     if (!request->only_operations && !request->only_load)
         verdict = run_generated_scenario(&draft);
-    if (request->adversary == SIM_ADVERSARY_NONE && !request->only_load)
+    if (request->adversary == SIM_ADVERSARY_NONE && !request->only_load && !request->only_tables)
         run_next_scenario(sim_draft_generate_operations, seed, &draft, &verdict);
     if (request->adversary == SIM_ADVERSARY_NONE && !request->only_operations)
         run_next_scenario(sim_draft_generate_load, seed, &draft, &verdict);

@@ -76,7 +76,11 @@ void sim_draft_generate_adversary(struct sim_draft *draft, uint64_t seed,
                                   enum sim_draft_adversary adversary);
 void sim_draft_generate_operations(struct sim_draft *draft, uint64_t seed);
 void sim_draft_generate_load(struct sim_draft *draft, uint64_t seed);
+void sim_draft_generate_tables(struct sim_draft *draft, uint64_t seed);
 void sim_draft_add_action(struct sim_draft *draft, const struct sim_draft_event *event);
+
+#define SIM_DRAFT_ADD_STATEMENT(draft, ...) \
+    snprintf((draft)->lines[(draft)->line_count++], sizeof((draft)->lines[0]), __VA_ARGS__)
 
 uint32_t sim_draft_node_count(const struct sim_draft *draft);
 /* Return the `table` clause of a group, which may be empty. It draws no random number. */

@@ -44,9 +44,6 @@ add_action(struct generator *gen, uint32_t at_ms, const char *format, ...)
     sim_draft_add_action(gen->draft, &event);
 }
 
-#define ADD_STATEMENT(draft, ...) \
-    snprintf((draft)->lines[(draft)->line_count++], sizeof((draft)->lines[0]), __VA_ARGS__)
-
 static uint32_t entry_bytes(const struct generator *gen)
 {
     return SL_ENTRY_HEAD_BYTES + KEY_BYTES + gen->value_bytes;
@@ -79,8 +76,8 @@ static void generate_load(struct generator *gen)
     gen->load_rate = times * unit_rate;
     gen->store_bytes = writers * keys * entry_bytes(gen);
     gen->draft->link_rate = SL_MAX(gen->draft->link_rate, 2 * gen->load_rate);
-    ADD_STATEMENT(gen->draft, "at 1s every %ums set n1-n%u load*%u of %u bytes %u times",
-                  INTERVAL_MS, writers, keys, gen->value_bytes, times);
+    SIM_DRAFT_ADD_STATEMENT(gen->draft, "at 1s every %ums set n1-n%u load*%u of %u bytes %u times",
+                            INTERVAL_MS, writers, keys, gen->value_bytes, times);
 }
 
 /* Give single nodes a slower link or other settings, which still carry the load. */
@@ -90,13 +87,14 @@ static void generate_unequal_nodes(struct generator *gen)
                                            "gossip_interval 200ms", "max_pause 2s"};
     const uint32_t rate = CHILDREN_MAX * gen->draft->link_rate;
     if (random_between(gen, 0, 1) == 0)
-        ADD_STATEMENT(gen->draft, "link %u n%u", rate, random_between(gen, 1, 4));
+        SIM_DRAFT_ADD_STATEMENT(gen->draft, "link %u n%u", rate, random_between(gen, 1, 4));
     if (random_between(gen, 0, 1) == 0)
-        ADD_STATEMENT(gen->draft, "set state_bandwidth_limit %u for n%u", rate,
-                      random_between(gen, 1, 4));
+        SIM_DRAFT_ADD_STATEMENT(gen->draft, "set state_bandwidth_limit %u for n%u", rate,
+                                random_between(gen, 1, 4));
     const uint32_t index = random_between(gen, 0, 2 * SL_COUNT_OF(settings) - 1);
     if (index < SL_COUNT_OF(settings))
-        ADD_STATEMENT(gen->draft, "set %s for n%u", settings[index], random_between(gen, 1, 4));
+        SIM_DRAFT_ADD_STATEMENT(gen->draft, "set %s for n%u", settings[index],
+                                random_between(gen, 1, 4));
 }
 
 /* Write what a link carries in up to three seconds, all at once. */

@@ -225,6 +225,12 @@ const char *sim_draft_table(const struct sim_draft *draft, uint32_t group)
         " table 300 keys 50 writes for 5s",
         " table 100 keys 10 writes of 500 bytes",
     };
+    for (uint32_t i = 0; i < draft->knob_count; i++) {
+        unsigned frame_bytes;
+        if (sscanf(draft->knobs[i], "max_udp_payload %u", &frame_bytes) == 1 &&
+            frame_bytes < SL_FRAME_BYTES)
+            return "";
+    }
     const bool has_bandwidth =
         strcmp(draft->profile, "lan") == 0 || strcmp(draft->profile, "fast") == 0;
     return clauses[sl_hash_mix(draft->seed, group + 1) %

@@ -191,7 +191,7 @@ static bool reclaim_stores(struct sl_engine *e)
     if (e->logs != NULL && sl_items_needs_reclaim(&e->logs->heads))
         more |= sl_store_reclaim(&e->logs->heads, SL_STEP_RECLAIM_MAX);
     if (e->tables != NULL)
-        more |= sl_tables_reclaim(e);
+        sl_tables_reclaim(e);
     return more;
 }
 

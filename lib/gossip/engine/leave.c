@@ -84,6 +84,7 @@ static int leave_with_word(struct sl_engine *e, uint64_t now_ns, uint64_t word)
     if (sl_word_is_acceptable(e->self_word))
         sl_gossip_disseminate(e, e->self_slot, SL_RECORD_LEFT, SL_CLASS_REFUTATION, 0);
     ping_random_peer(e);
+    sl_tables_announce_leave(e);
     if (e->logs != NULL)
         sl_logs_schedule(e, SL_LOG_TIMER_STREAMS, 0);
     sl_timer_set(&e->timers, &e->leave->timer, now_ns);
@@ -118,10 +119,15 @@ static bool is_flushed(const struct sl_engine *e)
     return !has_unsent_events(e) && (e->logs == NULL || sl_relay_is_flushed(e));
 }
 
-/* A leave goes on for longer only while it delivers keys or events. */
+/*
+ * A leave goes on for longer only while it delivers keys or events. For a table, which outlives
+ * this node and has a bounded size, there is no other limit.
+ */
 static bool has_timed_out(const struct sl_engine *e)
 {
     uint64_t progress_ns = e->leave->started_ns;
+    if (sl_tables_delay_leave(e) && sl_tables_are_delivering(e))
+        return false;
     if (has_unsent_events(e))
         progress_ns = e->now_ns;
     else if (!is_flushed(e))
@@ -135,6 +141,7 @@ void sl_leave_handle_timer(struct sl_engine *e)
     bool is_disseminated =
         sl_rumors_item_traffic_class(&e->gossip->rumors, e->self_slot) == SL_CLASS_COUNT;
     bool is_done = (is_disseminated && is_flushed(e)) || e->peers.count == 0;
+    is_done &= !sl_tables_delay_leave(e);
     SL_MODULES_WITH (sl_modules, delays_leave, m)
         is_done &= !m->delays_leave(e);
     if (is_done || has_timed_out(e)) {

@@ -63,6 +63,12 @@ static void run_item_sweep(struct sl_engine *e, uint32_t kind)
     sl_items_sweep(e, sl_items_get_store(e, (enum sl_store_kind)kind));
 }
 
+static void run_tables(struct sl_engine *e, uint32_t index)
+{
+    (void)index;
+    sl_tables_handle_timer(e);
+}
+
 static void (*const indexed[])(struct sl_engine *e, uint32_t index) = {
     [PROBE] = sl_probe_handle_timer,
     [SESSION] = sl_sync_handle_session_timer,
@@ -72,7 +78,7 @@ static void (*const indexed[])(struct sl_engine *e, uint32_t index) = {
     [SWEEP] = run_item_sweep,
     [EXTRA_ROUND] = run_extra_item_round,
     [LOG] = sl_replication_handle_timer,
-    [TABLE] = sl_table_handle_timer,
+    [TABLE] = run_tables,
 };
 
 uint32_t sl_engine_timer_count(const struct sl_engine *e)
@@ -107,8 +113,8 @@ void sl_engine_init_timers(struct sl_engine *e)
         init_timer(&e->detect->suspicions[i].timer, SUSPICION, i);
     for (uint32_t i = 0; e->logs != NULL && i < SL_LOG_TIMERS; i++)
         init_timer(&e->logs->timers[i], LOG, i);
-    for (uint32_t i = 0; e->tables != NULL && i < e->tables->count; i++)
-        init_timer(&e->tables->all[i].timer, TABLE, i);
+    if (e->tables != NULL)
+        init_timer(&e->tables->timer, TABLE, 0);
     for (uint32_t kind = SL_STORE_KV; kind < SL_STORE_KINDS; kind++) {
         struct sl_items *items = sl_items_get_store(e, (enum sl_store_kind)kind);
         if (items == NULL)

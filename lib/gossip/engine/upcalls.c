@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Callback tables through which lower layers call higher ones without including them. */
 #include "lib/gossip/engine/engine_state.h"
+#include "lib/gossip/tables/table.h"
 #include "lib/host/macros.h"
 
 sl_item_write_fn *const sl_item_writers[SL_ITEM_KIND_COUNT] = {
@@ -47,16 +48,10 @@ static void notify_modules(struct sl_engine *e, uint32_t slot, uint64_t word, ui
         m->member_changed(e, slot, word, previous);
 }
 
-const sl_member_observer_fn sl_member_observers[] = {sl_cert_expiry_observe,
-                                                     sl_up_events_observe,
-                                                     sl_reply_auth_observe,
-                                                     sl_suspicion_observe,
-                                                     sl_join_observe,
-                                                     notify_modules,
-                                                     sl_service_observe,
-                                                     sl_pending_observe,
-                                                     sl_reachability_observe,
-                                                     sl_replication_observe_store,
-                                                     NULL};
+const sl_member_observer_fn sl_member_observers[] = {
+    sl_cert_expiry_observe,       sl_up_events_observe, sl_reply_auth_observe,
+    sl_suspicion_observe,         sl_join_observe,      notify_modules,
+    sl_service_observe,           sl_pending_observe,   sl_reachability_observe,
+    sl_replication_observe_store, sl_tables_observe,    NULL};
 const sl_member_observer_fn sl_member_liveness_observers[] = {sl_replication_observe,
                                                               sl_originators_observe, NULL};

@@ -33,7 +33,6 @@ struct sl_items_cold {
     uint8_t has_ttl : 1;
     uint8_t is_number : 1;
     uint16_t value_bytes : 13;
-    uint16_t is_in_table : 1;  /* readable past its TTL, until the owner deletes it */
     uint16_t is_tombstone : 1; /* the originator deleted the item */
     uint16_t is_signed : 1;
     char text[]; /* key, value; then SL_STATE_TAIL_BYTES if it is signed */

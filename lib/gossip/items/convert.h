@@ -85,8 +85,7 @@ static inline void sl_items_copy_metadata(const struct sl_items_cold *cold, uint
     out->version = sl_item_version(word);
     out->left_ns = (left_ms + (cold->has_ttl && left_ms == 0)) * SL_MILLISECOND_NS;
     out->type = cold->is_number ? SL_VALUE_NUMBER : SL_VALUE_BYTES;
-    out->is_orphan = out->is_own_write = false;
-    out->is_in_table = cold->is_in_table;
+    out->is_orphan = out->is_own_write = out->is_in_table = false;
     out->key_bytes = cold->key_bytes;
     sl_copy_short(out->key, cold->text, cold->key_bytes);
     out->key[cold->key_bytes] = '\0';

@@ -22,7 +22,6 @@ void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record
     cold->has_ttl = record->has_ttl;
     cold->is_number = record->is_number;
     cold->value_bytes = (unsigned)record->value_bytes & 0x1fffu;
-    cold->is_in_table = false;
     cold->is_tombstone = (record->word & SL_ITEM_DELETED) != 0;
     cold->is_signed = record->tail != NULL;
     size_t text_bytes = (size_t)record->key_bytes + record->value_bytes;

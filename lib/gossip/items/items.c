@@ -199,7 +199,7 @@ struct sl_items *sl_items_get_store(const struct sl_engine *e, enum sl_store_kin
  * While writes keep coming, they reuse retired records, which costs fewer cache misses than freeing
  * them. Half of the spare memory must be untouched, so that no write fails for this.
  */
-bool sl_items_reclaim_store(struct sl_store *store, uint64_t idle_ns)
+static bool reclaim_store(struct sl_store *store, uint64_t idle_ns)
 {
     const struct sl_cold_pool *pool = &store->pool;
     const uint64_t unused_bytes =
@@ -213,8 +213,8 @@ bool sl_items_reclaim(const struct sl_engine *e, enum sl_store_kind kind)
 {
     struct sl_items *items = sl_items_get_store(e, kind);
     return items != NULL &&
-           sl_items_reclaim_store(&items->store,
-                                  kind == SL_STORE_KV ? e->now_ns - items->clock_ns : UINT64_MAX);
+           reclaim_store(&items->store,
+                         kind == SL_STORE_KV ? e->now_ns - items->clock_ns : UINT64_MAX);
 }
 
 const struct sl_items_cold *sl_items_cold(const struct sl_items *items, uint32_t slot, uint64_t id,

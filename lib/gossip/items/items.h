@@ -267,7 +267,6 @@ struct sl_items *sl_items_get_store(const struct sl_engine *e, enum sl_store_kin
 
 /* Reclaim the store's retired memory. Return true if work remains. */
 bool sl_items_reclaim(const struct sl_engine *e, enum sl_store_kind kind);
-bool sl_items_reclaim_store(struct sl_store *store, uint64_t idle_ns); /* since its last write */
 static inline bool sl_items_needs_reclaim(const struct sl_store *store)
 {
     return store != NULL && store->retired.has_work;

@@ -10,20 +10,17 @@
 #include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/log/writer.h"
-#include "lib/gossip/tables/append.h"
+#include "lib/gossip/tables/owner.h"
 #include "lib/host/macros.h"
 #include "lib/host/tags.h"
 
 /* ---- reporting changes ---- */
 
 /* Fill in everything except the value bytes. Safe on any thread. */
-static void copy_metadata(const struct sl_store *store, const struct sl_items_cold *cold,
+static void copy_metadata(const struct sl_items *items, const struct sl_items_cold *cold,
                           uint64_t word, uint64_t now_ns, struct sl_kv_item *out)
 {
     sl_items_copy_metadata(cold, word, now_ns, out);
-    if (cold->is_in_table)
-        return;
-    const struct sl_items *items = (const void *)store;
     out->is_orphan =
         !sl_word_is_live(sl_hashtable_word(&items->members->table, cold->originator_id));
 }
@@ -37,7 +34,7 @@ static void notify_watches(const struct sl_engine *e, const struct sl_items_chan
         [SL_ITEMS_ERASE] = SL_NODE_CHANGE_REAPED,
     };
     struct sl_kv_item item;
-    copy_metadata(&e->logs->items->store, change->cold, change->word, e->now_ns, &item);
+    copy_metadata(e->logs->items, change->cold, change->word, e->now_ns, &item);
     if (change->type != SL_ITEMS_SET)
         item.value_bytes = 0;
     sl_watches_publish_change(&e->watches, types[change->type], sl_engine_wall_us(e) * 1000, &item,
@@ -172,6 +169,7 @@ bool sl_kv_create(struct sl_engine *e, struct sl_arena *arena, const struct sl_i
         e->pending.states =
             sl_arena_alloc(arena, node_config->max_members, sizeof(*e->pending.states));
     bool ok = config.max_items == 0 || sl_logs_create(e, arena, config);
+    e->kv.items = ok && config.max_items != 0 ? e->logs->items : NULL;
     if (config.max_items != 0 && shared == NULL) {
         struct sl_histogram *ages = sl_histogram_create(arena, &age_histogram);
         if (ok)
@@ -278,26 +276,9 @@ int sl_kv_write_batch(struct sl_engine *e, uint64_t now_ns, const void *batch, u
 
 /* ---- Lock-free reads, safe on any thread ---- */
 
-static const struct sl_store *get_store(const struct sl_kv *kv)
-{
-    return (const struct sl_store *)(const void *)kv;
-}
-
-/* `kv` must have the members' keys, not a table. */
-static const struct sl_items *get_item_store(const struct sl_kv *kv)
-{
-    return (const struct sl_items *)(const void *)kv;
-}
-
-/* The members' store is compared through the heads of its logs. */
-static bool is_table(const struct sl_kv *kv)
-{
-    return sl_store_compared(get_store(kv)) == get_store(kv);
-}
-
 const struct sl_kv *sl_engine_kv_store(const struct sl_engine *e)
 {
-    return (const struct sl_kv *)(const void *)e->stores[SL_STORE_KV];
+    return e->kv.items != NULL ? &e->kv : NULL;
 }
 
 struct sl_watches *sl_engine_watches(struct sl_engine *e)
@@ -307,37 +288,53 @@ struct sl_watches *sl_engine_watches(struct sl_engine *e)
 
 static bool is_expired(const struct sl_items_cold *cold, uint64_t now_ns)
 {
-    return cold->has_ttl && !cold->is_in_table && sl_items_ttl_left_ms(cold, now_ns) == 0;
+    return cold->has_ttl && sl_items_ttl_left_ms(cold, now_ns) == 0;
 }
 
 /* Return false if the item has expired. */
-static bool copy_item(const struct sl_store *store, const struct sl_items_cold *cold, uint64_t word,
+static bool copy_item(const struct sl_items *items, const struct sl_items_cold *cold, uint64_t word,
                       uint64_t now_ns, struct sl_kv_item *out)
 {
     if (is_expired(cold, now_ns))
         return false;
-    copy_metadata(store, cold, word, now_ns, out);
+    copy_metadata(items, cold, word, now_ns, out);
     sl_copy_short(out->value, cold->text + cold->key_bytes, out->value_bytes);
+    return true;
+}
+
+static bool copy_table_entry(const struct sl_contents *contents, uint64_t id, uint64_t now_ns,
+                             struct sl_kv_item *out)
+{
+    const struct sl_table_entry *entry = sl_contents_find(contents, id);
+    if (entry == NULL)
+        return false;
+    const struct sl_table_op op = sl_table_entry_to_op(entry, sl_items_time_ms(now_ns));
+    sl_table_op_to_item(&op, contents->id, out);
+    sl_copy_short(out->value, op.text + op.key_bytes, out->value_bytes);
     return true;
 }
 
 uint64_t sl_kv_item_id(const struct sl_kv *kv, uint64_t originator_id, const char *key,
                        size_t key_bytes)
 {
-    return sl_item_id(&get_store(kv)->config.cluster, originator_id, key, key_bytes);
+    const struct sl_cluster *cluster =
+        kv->contents != NULL ? &kv->contents->cluster : &kv->items->store.config.cluster;
+    return sl_item_id(cluster, originator_id, key, key_bytes);
 }
 
 bool sl_kv_get_by_id(const struct sl_kv *kv, uint64_t id, uint64_t now_ns, struct sl_kv_item *out)
 {
+    if (kv->contents != NULL)
+        return copy_table_entry(kv->contents, id, now_ns, out);
     uint64_t word;
-    const struct sl_items_cold *cold = sl_items_find_cold_record(get_store(kv), id, &word);
-    return cold != NULL && copy_item(get_store(kv), cold, word, now_ns, out);
+    const struct sl_items_cold *cold = sl_items_find_cold_record(&kv->items->store, id, &word);
+    return cold != NULL && copy_item(kv->items, cold, word, now_ns, out);
 }
 
 bool sl_kv_get_current_or_previous(const struct sl_kv *kv, uint64_t id, uint64_t now_ns,
                                    struct sl_kv_item *out)
 {
-    const struct sl_items *items = get_item_store(kv);
+    const struct sl_items *items = kv->items;
     for (;;) { /* retry if the item is replaced meanwhile */
         uint64_t word;
         const uint32_t slot = sl_store_find(&items->store, id, &word);
@@ -345,7 +342,7 @@ bool sl_kv_get_current_or_previous(const struct sl_kv *kv, uint64_t id, uint64_t
             return false;
         const struct sl_items_cold *cold = sl_items_cold(items, slot, id, word);
         if (cold != NULL && cold->version_low == (uint32_t)sl_item_version(word))
-            return copy_item(get_store(kv), cold, word, now_ns, out);
+            return copy_item(items, cold, word, now_ns, out);
     }
 }
 
@@ -353,12 +350,17 @@ bool sl_kv_get(const struct sl_kv *kv, uint64_t originator_id, const char *key, 
                uint64_t now_ns, struct sl_kv_item *out)
 {
     return key_bytes > 0 && key_bytes <= SL_KEY_BYTES_MAX &&
-           sl_kv_get_by_id(kv, sl_kv_item_id(kv, originator_id, key, key_bytes), now_ns, out);
+           sl_kv_get_by_id(kv, sl_kv_item_id(kv, originator_id, key, key_bytes), now_ns, out) &&
+           sl_kv_item_has_key(out, key, key_bytes);
 }
 
 void sl_kv_prefetch(const struct sl_kv *kv, const uint64_t *ids, uint32_t count)
 {
-    const struct sl_store *store = get_store(kv);
+    if (kv->contents != NULL) {
+        sl_contents_prefetch(kv->contents, ids, count);
+        return;
+    }
+    const struct sl_store *store = &kv->items->store;
     uint32_t slots[SL_KV_BATCH_MAX];
     for (uint32_t i = 0; i < count; i++)
         sl_store_prefetch_item(store, ids[i]);
@@ -373,16 +375,29 @@ void sl_kv_prefetch(const struct sl_kv *kv, const uint64_t *ids, uint32_t count)
 
 /* ---- lists ---- */
 
-uint32_t sl_kv_scan_ids(const struct sl_kv *kv, uint64_t after_id, uint64_t *ids, uint32_t count)
+static uint32_t scan_table(const struct sl_contents *contents, uint64_t *after_id,
+                           uint64_t ids[SL_KV_BATCH_MAX])
+{
+    const struct sl_table_entry *entries[SL_KV_BATCH_MAX];
+    const uint32_t found =
+        sl_contents_scan(contents, after_id, UINT64_MAX, entries, SL_KV_BATCH_MAX);
+    for (uint32_t i = 0; i < found; i++)
+        ids[i] = entries[i]->id;
+    return found;
+}
+
+uint32_t sl_kv_scan_ids(const struct sl_kv *kv, uint64_t *after_id, uint64_t ids[SL_KV_BATCH_MAX])
 {
     struct sl_store_range range;
     struct sl_item item;
     uint32_t found = 0;
-    if (after_id == UINT64_MAX)
-        return 0;
-    sl_store_range_begin(&range, get_store(kv), after_id + 1, UINT64_MAX);
-    while (found < count && sl_store_range_next(&range, &item))
+    SL_ASSERT(*after_id != UINT64_MAX);
+    if (kv->contents != NULL)
+        return scan_table(kv->contents, after_id, ids);
+    sl_store_range_begin(&range, &kv->items->store, *after_id + 1, UINT64_MAX);
+    while (found < SL_KV_BATCH_MAX && sl_store_range_next(&range, &item))
         ids[found++] = item.id;
+    *after_id = found == SL_KV_BATCH_MAX ? item.id : UINT64_MAX;
     return found;
 }
 
@@ -430,8 +445,8 @@ static uint32_t list_by_originator(const struct sl_kv *kv, const struct sl_kv_qu
     uint32_t copied = 0, end = count;
     /* A short page signals the end of the list, so refill it if items were deleted concurrently. */
     while (copied < count && end == count) {
-        end = copied + collect_originator_ids(get_item_store(kv), &rest, now_ns, out + copied,
-                                              count - copied);
+        end =
+            copied + collect_originator_ids(kv->items, &rest, now_ns, out + copied, count - copied);
         for (uint32_t i = copied; i < end; i++) {
             rest.after_id = out[i].id;
             copied += sl_kv_get_by_id(kv, rest.after_id, now_ns, &out[copied]);
@@ -443,13 +458,14 @@ static uint32_t list_by_originator(const struct sl_kv *kv, const struct sl_kv_qu
 static void visit_table(const struct sl_kv *kv, uint64_t now_ns,
                         void (*visit)(void *context, const struct sl_kv_item *item), void *context)
 {
-    struct sl_store_range range;
-    struct sl_item stored;
+    uint64_t ids[SL_KV_BATCH_MAX];
     struct sl_kv_item item;
-    sl_store_range_begin(&range, get_store(kv), 0, UINT64_MAX);
-    while (sl_store_range_next(&range, &stored)) {
-        if (sl_kv_get_by_id(kv, stored.id, now_ns, &item))
-            visit(context, &item);
+    for (uint64_t after_id = 0; after_id != UINT64_MAX;) {
+        const uint32_t count = sl_kv_scan_ids(kv, &after_id, ids);
+        for (uint32_t i = 0; i < count; i++) {
+            if (sl_kv_get_by_id(kv, ids[i], now_ns, &item))
+                visit(context, &item);
+        }
     }
 }
 
@@ -457,11 +473,11 @@ void sl_kv_for_each(const struct sl_kv *kv, uint64_t originator_id, enum sl_kv_s
                     uint64_t now_ns, void (*visit)(void *context, const struct sl_kv_item *item),
                     void *context)
 {
-    if (kv != NULL && is_table(kv)) {
+    if (kv != NULL && kv->contents != NULL) {
         visit_table(kv, now_ns, visit, context);
         return;
     }
-    const struct sl_items *items = get_item_store(kv);
+    const struct sl_items *items = kv != NULL ? kv->items : NULL;
     const uint32_t slot =
         items != NULL ? sl_store_find(items->members, originator_id, NULL) : SL_SLOT_NONE;
     struct sl_kv_item item;
@@ -481,20 +497,17 @@ void sl_kv_for_each(const struct sl_kv *kv, uint64_t originator_id, enum sl_kv_s
 uint32_t sl_kv_list(const struct sl_kv *kv, const struct sl_kv_query *query, uint64_t now_ns,
                     struct sl_kv_item *out, uint32_t count)
 {
-    struct sl_store_range range;
-    struct sl_item item;
+    uint64_t ids[SL_KV_BATCH_MAX];
     uint32_t found = 0;
-    if (query->after_id == UINT64_MAX || count == 0)
-        return 0;
-    if (query->originator_id != 0 && !is_table(kv))
+    if (query->originator_id != 0 && kv->items != NULL && count > 0)
         return list_by_originator(kv, query, now_ns, out, count);
-    sl_store_range_begin(&range, get_store(kv), query->after_id + 1, UINT64_MAX);
-    while (found < count && sl_store_range_next(&range, &item)) {
-        uint64_t word;
-        const struct sl_items_cold *cold = sl_items_find_cold_record(get_store(kv), item.id, &word);
-        if (cold != NULL &&
-            sl_kv_query_matches(query, cold->originator_id, cold->text, cold->key_bytes))
-            found += copy_item(get_store(kv), cold, word, now_ns, &out[found]);
+    for (uint64_t after_id = query->after_id; found < count && after_id != UINT64_MAX;) {
+        const uint32_t id_count = sl_kv_scan_ids(kv, &after_id, ids);
+        for (uint32_t i = 0; i < id_count && found < count; i++) {
+            struct sl_kv_item *item = &out[found];
+            found += sl_kv_get_by_id(kv, ids[i], now_ns, item) &&
+                     sl_kv_query_matches(query, item->originator_id, item->key, item->key_bytes);
+        }
     }
     return found;
 }

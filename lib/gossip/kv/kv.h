@@ -32,9 +32,17 @@ void sl_kv_prefetch(const struct sl_kv *kv, const uint64_t *ids, uint32_t count)
 
 /*
  * List the next item IDs in ascending order, including those of deleted keys, and return how many.
- * Unlike sl_kv_list(), this does a bounded amount of work. Any reader thread.
+ * Advance *after_id, which is UINT64_MAX at the end. Unlike sl_kv_list(), this does a bounded
+ * amount of work. Any reader thread.
  */
-uint32_t sl_kv_scan_ids(const struct sl_kv *kv, uint64_t after_id, uint64_t *ids, uint32_t count);
+uint32_t sl_kv_scan_ids(const struct sl_kv *kv, uint64_t *after_id, uint64_t ids[SL_KV_BATCH_MAX]);
+
+/* Two keys can have the same ID. */
+static inline bool sl_kv_item_has_key(const struct sl_kv_item *item, const void *key,
+                                      size_t key_bytes)
+{
+    return item->key_bytes == key_bytes && memcmp(item->key, key, key_bytes) == 0;
+}
 
 enum sl_kv_scope {
     SL_KV_ALL_KEYS,

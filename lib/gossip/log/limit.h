@@ -13,6 +13,7 @@ __BEGIN_DECLS
 enum sl_log_credit {
     SL_CREDIT_REQUEST = 1,     /* RX: below the server's, so that a lone pull is never refused */
     SL_CREDIT_EXTRA_REPLY = 3, /* TX: replies to a peer that has used its share */
+    SL_CREDIT_TABLE = 3,       /* TX: tables that have used their share */
     SL_CREDIT_STREAM = 4,      /* TX */
     SL_CREDIT_REPLY = 5,       /* TX: replies within the peer's share */
     SL_CREDIT_INBOUND = 5,     /* RX: above the sender's, so that a lone stream never pauses */
@@ -28,6 +29,14 @@ void sl_log_charge(struct sl_engine *e, enum sl_log_direction direction, uint32_
 /* Return how long a transfer must wait for the rate limit, or 0. */
 uint64_t sl_log_wait_ns(struct sl_engine *e, enum sl_log_direction direction,
                         enum sl_log_credit credit);
+
+/* Like the two above, for tables. They always get half of the limit, and the rest if it is idle. */
+void sl_log_charge_table(struct sl_engine *e, enum sl_log_direction direction, uint32_t bytes);
+uint64_t sl_log_table_wait_ns(struct sl_engine *e, enum sl_log_direction direction);
+
+/* Charge a frame that is not full, and return when the next one may be sent. */
+void sl_log_charge_partial(struct sl_engine *e, struct sl_rate_limiter *limiter);
+uint64_t sl_log_partial_ready_ns(struct sl_engine *e, const struct sl_rate_limiter *limiter);
 
 /* Return how far RX is from SL_CREDIT_INBOUND (0) to SL_CREDIT_MAX (100). */
 uint32_t sl_log_congestion_percent(struct sl_engine *e);

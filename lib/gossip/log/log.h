@@ -278,7 +278,8 @@ struct sl_logs {
     struct sl_hash_key cookie_key;
     struct sl_early_ranges *early;
 
-    struct sl_rate_limiter limiters[SL_LOG_DIRECTIONS]; /* for entries (limit.h) */
+    struct sl_rate_limiter limiters[SL_LOG_DIRECTIONS];       /* for entries (limit.h) */
+    struct sl_rate_limiter table_limiters[SL_LOG_DIRECTIONS]; /* the tables' share of those */
     struct sl_cpu_budget served;            /* the share of the TX limit that each peer may use */
     struct sl_rate_limiter dispute_limiter; /* for rescans that a peer's report causes */
 

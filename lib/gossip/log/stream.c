@@ -9,14 +9,6 @@
 #define ACK_INTERVAL_NS       (5 * SL_MILLISECOND_NS)
 /* Frames per call of sl_streams_send(), which bounds its latency. */
 #define STEP_FRAMES_MAX       32
-/*
- * Mean time between frames that are not full, over all streams. It is at least the time that
- * PARTIAL_BYTES take at the rate limit. After a burst of PARTIAL_BURST, changes wait for it or for
- * a full frame, which batches them only under load.
- */
-#define PARTIAL_INTERVAL_NS   (400 * SL_MICROSECOND_NS)
-#define PARTIAL_BYTES         400
-#define PARTIAL_BURST         8
 /* A peer stops relaying if it holds its stream up for a gossip interval and this many RTTs. */
 #define BLOCKED_ROUND_TRIPS   4
 /* Timeouts until such a peer counts as silent, and until an idle stream stops polling. */
@@ -382,12 +374,6 @@ static void await_greeting(struct sl_engine *e, struct sl_stream *stream)
     stream->resume_ns = e->now_ns + GREETING_WAIT_NS + (e->now_ns - stream->greeted_ns) / 2;
 }
 
-static uint64_t partial_interval_ns(struct sl_engine *e)
-{
-    const uint64_t cost_ns = sl_log_cost_ns(e, PARTIAL_BYTES);
-    return SL_MAX(PARTIAL_INTERVAL_NS, cost_ns);
-}
-
 static void send_frame(struct sl_engine *e, struct sl_stream *stream)
 {
     struct sl_streams *streams = &e->logs->streams;
@@ -410,7 +396,7 @@ static void send_frame(struct sl_engine *e, struct sl_stream *stream)
     tx.length_bytes +=
         write_stream_record(stream, record, number_frame(e, stream), bytes) - SL_STREAM_BYTES;
     if (stream->queued.count == 0)
-        sl_rate_charge(&streams->partial_limiter, e->now_ns, partial_interval_ns(e));
+        sl_log_charge_partial(e, &streams->partial_limiter);
     sl_log_charge(e, SL_LOG_TX, tx.length_bytes);
     sl_log_tx_flush(e, &tx);
 }
@@ -422,12 +408,10 @@ static uint64_t next_frame_ns(struct sl_engine *e, const struct sl_stream *strea
 {
     if (stream->queued.count == 0 || !is_window_open(e, stream))
         return UINT64_MAX;
-    const struct sl_rate_limiter *limiter = &e->logs->streams.partial_limiter;
     const bool is_full = SL_HEADER_BYTES + stream->queued.bytes >= e->config.frame_bytes;
-    if (is_full || sl_rate_debt_ns(limiter, e->now_ns) == 0)
-        return stream->resume_ns;
-    const uint64_t burst_ns = PARTIAL_BURST * partial_interval_ns(e);
-    return SL_MAX(stream->resume_ns, sl_rate_ready_ns(limiter, burst_ns));
+    const uint64_t ready_ns =
+        is_full ? 0 : sl_log_partial_ready_ns(e, &e->logs->streams.partial_limiter);
+    return SL_MAX(stream->resume_ns, ready_ns);
 }
 
 /* Return the ready stream whose turn it is, or NULL. */

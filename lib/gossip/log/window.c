@@ -15,6 +15,8 @@
 #define CROWDED_FRAMES    4
 /* The longest pause, in RTTs. A longer one lets more transfers share a link, but recovers later. */
 #define PAUSE_RTTS_MAX    8
+/* A window above SL_WINDOW_FRAMES_MAX grows by 1/GROWTH_SHARE per round trip. */
+#define GROWTH_SHARE      8
 /* The timeout doubles up to this many times. */
 #define BACKOFF_SHIFT_MAX 6
 
@@ -40,6 +42,14 @@ void sl_window_record_delay(struct sl_window *window, uint64_t rtt_ns)
 {
     if (window->min_rtt_ns == 0 || rtt_ns < window->min_rtt_ns)
         window->min_rtt_ns = rtt_ns;
+}
+
+/* A large window grows in proportion, as in Scalable TCP, or one loss would cost it seconds. */
+static int growth_frames(const struct sl_window *window)
+{
+    if (window->frames < window->threshold)
+        return window->frames;
+    return window->frames < SL_WINDOW_FRAMES_MAX ? 1 : window->frames / GROWTH_SHARE;
 }
 
 static void update_estimates(struct sl_window *window, uint64_t rtt_ns)
@@ -81,9 +91,8 @@ void sl_window_record_round_trip(struct sl_window *window, const struct sl_confi
         /* Shorten the time from one frame to the next by a quarter. */
         window->pause_ns -= SL_MIN(window->pause_ns, (window->pause_ns + window->rtt_ns) / 4);
     } else if (was_full) {
-        const int frames =
-            window->frames < window->threshold ? 2 * window->frames : window->frames + 1;
-        window->frames = (uint16_t)SL_MIN(frames, SL_WINDOW_FRAMES_MAX);
+        const int frames = window->frames + growth_frames(window);
+        window->frames = (uint16_t)SL_MIN(frames, window->max_frames);
     }
 }
 

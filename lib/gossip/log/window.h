@@ -19,7 +19,7 @@ __BEGIN_DECLS
 #define SL_WINDOW_FRAMES_MAX 64
 
 struct sl_window {
-    uint16_t frames;
+    uint16_t frames, max_frames;
     uint16_t threshold;          /* slow start ends at this size */
     uint32_t max_jitter_us;      /* more variation than this counts as a queue */
     uint64_t rtt_ns, min_rtt_ns; /* smoothed and lowest; 0 if unknown */
@@ -29,7 +29,8 @@ struct sl_window {
 
 static inline struct sl_window sl_window_initial(uint16_t frames)
 {
-    return (struct sl_window){frames, SL_WINDOW_FRAMES_MAX, UINT32_MAX, 0, 0, 0, 0};
+    return (struct sl_window){
+        frames, SL_WINDOW_FRAMES_MAX, SL_WINDOW_FRAMES_MAX, UINT32_MAX, 0, 0, 0, 0};
 }
 
 /* Adapt the window to one round trip. It grows only if it was full. */

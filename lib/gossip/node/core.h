@@ -30,6 +30,7 @@
 #include "lib/host/config.h"
 #include "lib/host/engine.h"
 #include "lib/host/host.h"
+#include "lib/host/kv_state.h"
 #include "lib/host/service.h"
 #include "lib/host/slices.h"
 #include "lib/host/watches.h"
@@ -90,6 +91,7 @@ struct sl_engine {
     uint8_t *services; /* enum sl_service per member slot; other threads load it relaxed */
     bool *is_expired;  /* per slot: certificate is invalid; NULL without certificates */
     struct sl_pending pending;
+    struct sl_kv kv;           /* zeros if key-value state is disabled */
     struct sl_watches watches; /* kv subscriptions */
 #define SL_MODULE_STATE(name, state) struct sl_##state *state;
     SL_MODULES(SL_MODULE_STATE)

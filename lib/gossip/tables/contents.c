@@ -3,257 +3,362 @@
 
 #include <errno.h>
 
-#include "lib/gossip/feed/watch.h"
-#include "lib/gossip/items/convert.h"
-#include "lib/gossip/items/item.h"
-#include "lib/gossip/node/core.h"
+#include "lib/base/assert.h"
 
-/*
- * Tombstones per key of the quota. A standby that misses one must read the whole log again. With
- * half as many as keys, none is displaced during a transfer that can keep up with the writes.
- */
-#define KEYS_PER_TOMBSTONE 2
-#define TOMBSTONES_MIN     256
-/* A compacted log can have a key before the deletion that made space for it. */
-#define HEADROOM_SHARE     4
-/* Slots and bytes for entries that await an RCU grace period: a few milliseconds at full speed. */
-#define SPARE_SLOTS        8192
+/* For the entries of a small table that await an RCU grace period: 10 ms at full speed. */
 #define SPARE_BYTES        (1u << 20)
-#define LOAD_PERCENT       60
-/* Entries that one write may erase to make space, which bounds its latency. */
-#define DISPLACED_MAX      64
+/* Retired entries that one allocation may free, which bounds its latency. */
+#define RECLAIMED_MAX      64
+/*
+ * Chance alone makes no chain this long. Clients can choose keys, such as their addresses and
+ * ports, so without a limit they could slow every operation down.
+ */
+#define CHAIN_ENTRIES_MAX  32
+/* Chains that one scan may examine, which bounds its latency. */
+#define SCANNED_CHAINS_MAX 1024
+/* How many chains ahead a scan prefetches the first entry. It takes the second at half of that. */
+#define PREFETCH_CHAINS    24
 
-static size_t cold_bytes(const void *cold)
+/* ---- Setup ---- */
+
+static size_t text_bytes(const struct sl_table_entry *entry)
 {
-    return sl_items_cold_record_bytes(cold);
+    return entry != NULL ? (size_t)entry->key_bytes + entry->value_bytes : 0;
 }
 
-static const struct sl_kind entry_kind = {
-    .tombstone_bits = SL_ITEM_STATUS,
-    .status_bits = SL_ITEM_STATUS_BITS,
-    .cold_bytes = cold_bytes,
-};
-
-static uint32_t max_entries(const struct sl_contents *contents)
+static size_t entry_bytes(const void *entry)
 {
-    return contents->max_keys + contents->tombstones_max;
+    return sizeof(struct sl_table_entry) + text_bytes(entry);
 }
 
-static uint64_t max_bytes_with_headroom(const struct sl_contents *contents)
+static const struct sl_kind entry_kind = {.cold_bytes = entry_bytes};
+
+bool sl_contents_create(struct sl_contents *contents, struct sl_arena *arena, sl_retire_fn retire,
+                        void *retire_host)
 {
-    return contents->max_bytes + contents->max_bytes / HEADROOM_SHARE;
+    const uint64_t quota_bytes =
+        contents->max_bytes + (uint64_t)contents->max_keys * sizeof(struct sl_table_entry);
+    contents->retired = (struct sl_retired){
+        .pool = &contents->pool, .kind = &entry_kind, .retire = retire, .retire_host = retire_host};
+    contents->chains = sl_arena_alloc(arena, contents->max_keys, sizeof(*contents->chains));
+    const bool ok =
+        sl_cold_pool_create(&contents->pool, arena, SL_CONTENTS_QUOTAS * quota_bytes + SPARE_BYTES,
+                            sizeof(struct sl_table_entry) + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX);
+    contents->region = contents->pool.region;
+    return ok;
 }
 
-bool sl_contents_create(struct sl_engine *e, struct sl_contents *contents, struct sl_arena *arena)
+/* ---- Reading ---- */
+
+uint64_t sl_contents_key_id(const struct sl_contents *contents, const char *key, size_t key_bytes)
 {
-    contents->tombstones_max = SL_MAX(contents->max_keys / KEYS_PER_TOMBSTONE, TOMBSTONES_MIN);
-    const uint32_t slots = max_entries(contents) + SPARE_SLOTS;
-    const uint64_t text_bytes =
-        max_bytes_with_headroom(contents) + (uint64_t)contents->tombstones_max * SL_KEY_BYTES_MAX;
-    const struct sl_store_config config = {
-        .kind = &entry_kind,
-        .cluster = e->cluster,
-        .max_items = slots,
-        .load_percent = LOAD_PERCENT,
-        .cold_bytes_mean =
-            (uint32_t)(text_bytes / slots + sizeof(struct sl_items_cold) + SL_COLD_UNIT_BYTES),
-        .cold_bytes_max = SL_ITEMS_COLD_BYTES_MAX,
-        .cold_bytes_spare = SPARE_BYTES,
-        .index = &contents->store, /* anti-entropy never compares it, so it needs no hash sums */
-        .retire = e->host.retire,
-        .retire_host = e->host.context,
-    };
-    (void)sl_store_create(&contents->store, arena, &config);
-    contents->order.store = &contents->store;
-    contents->order.nodes = sl_arena_alloc(arena, slots, sizeof(*contents->order.nodes));
-    contents->tombstones =
-        sl_arena_alloc(arena, contents->tombstones_max, sizeof(*contents->tombstones));
-    contents->expires_ms = sl_arena_alloc(arena, slots, sizeof(*contents->expires_ms));
-    return contents->expires_ms != NULL;
+    return sl_item_id(&contents->cluster, contents->id, key, key_bytes);
 }
 
-/* ---- Accounting ---- */
-
-static uint32_t text_bytes(const struct sl_items_cold *cold)
+static uint32_t chain_index(const struct sl_contents *contents, uint64_t id)
 {
-    return cold == NULL || cold->is_tombstone ? 0 : (uint32_t)cold->key_bytes + cold->value_bytes;
+    return (uint32_t)((unsigned __int128)id * contents->max_keys >> 64);
 }
 
-static void link_entry(struct sl_contents *contents, uint32_t slot, bool is_absent)
+static uint64_t last_id_of_chain(const struct sl_contents *contents, uint32_t chain)
 {
-    sl_order_insert(&contents->order, is_absent ? &contents->absent : &contents->log, slot,
-                    is_absent);
-    contents->digest += is_absent ? 0 : sl_contents_cold(contents, slot)->hash;
+    return (uint64_t)((((unsigned __int128)(chain + 1) << 64) - 1) / contents->max_keys);
 }
 
-/* `cold` is the record that was linked, which may already have been replaced. */
-static void unlink_entry(struct sl_contents *contents, uint32_t slot,
-                         const struct sl_items_cold *cold)
+static const struct sl_table_entry *follow_link(const struct sl_contents *contents,
+                                                const uint32_t *link)
 {
-    const bool is_absent = sl_contents_is_absent(contents, slot);
-    sl_order_remove(&contents->order, is_absent ? &contents->absent : &contents->log, slot);
-    contents->digest -= is_absent ? 0 : cold->hash;
+    const uint32_t reference = __atomic_load_n(link, __ATOMIC_ACQUIRE);
+    return reference != 0 ? (const void *)(contents->region + reference) : NULL;
 }
 
-void sl_contents_set_absent(struct sl_contents *contents, uint32_t slot, bool is_absent)
+static const struct sl_table_entry *first_entry(const struct sl_contents *contents, uint32_t chain)
 {
-    unlink_entry(contents, slot, sl_contents_cold(contents, slot));
-    link_entry(contents, slot, is_absent);
+    return follow_link(contents, &contents->chains[chain].first);
 }
 
-/* Account for a slot's change from one record to another. Either may be NULL. */
-static void count_change(struct sl_contents *contents, uint32_t slot,
-                         const struct sl_items_cold *before, const struct sl_items_cold *after)
+const struct sl_table_entry *sl_contents_find(const struct sl_contents *contents, uint64_t id)
 {
-    __atomic_store_n(&contents->bytes, contents->bytes - text_bytes(before) + text_bytes(after),
-                     __ATOMIC_RELAXED);
-    const bool did_expire = text_bytes(before) != 0 && before->has_ttl;
-    const bool expires = text_bytes(after) != 0 && after->has_ttl;
-    contents->expiring_count += (uint32_t)expires - did_expire;
-    if (expires || did_expire)
-        contents->expires_ms[slot] = expires ? after->expires_ms | 1 : 0;
+    const struct sl_table_entry *entry = first_entry(contents, chain_index(contents, id));
+    while (entry != NULL && entry->id < id)
+        entry = follow_link(contents, &entry->next);
+    return entry != NULL && entry->id == id ? entry : NULL;
 }
 
-/* Tell the subscribers about a change of a key's value. Either record may be NULL. */
-static void report_change(struct sl_engine *e, const struct sl_items_cold *before,
-                          const struct sl_items_cold *after, uint64_t word,
-                          enum sl_change_cause cause)
+/* The fixed part of an entry may straddle two cache lines. */
+static void prefetch_entry(const struct sl_table_entry *entry)
 {
-    const bool existed = text_bytes(before) != 0, exists = text_bytes(after) != 0;
-    if (sl_watches_is_empty(&e->watches) || (!existed && !exists) ||
-        (existed && exists && sl_items_have_same_value(before, after)))
+    if (entry == NULL)
         return;
-    enum sl_node_change_type type = SL_NODE_CHANGE_SET;
-    if (!exists)
-        type = after != NULL && after->has_ttl ? SL_NODE_CHANGE_EXPIRED : SL_NODE_CHANGE_DELETED;
-    const struct sl_items_cold *cold = exists ? after : before;
-    struct sl_kv_item item;
-    sl_items_copy_metadata(cold, word, e->now_ns, &item);
-    item.value_bytes = exists ? item.value_bytes : 0;
-    item.is_own_write = cause == SL_CAUSE_WRITE;
-    sl_watches_publish_change(&e->watches, type, sl_engine_wall_us(e) * 1000, &item,
-                              cold->text + cold->key_bytes);
+    __builtin_prefetch(entry);
+    __builtin_prefetch((const char *)entry + SL_CACHE_LINE - SL_COLD_UNIT_BYTES);
 }
 
-/* ---- Erasing ---- */
-
-void sl_contents_erase(struct sl_engine *e, struct sl_contents *contents, uint32_t slot)
+void sl_contents_prefetch(const struct sl_contents *contents, const uint64_t *ids, uint32_t count)
 {
-    const struct sl_items_cold *cold = sl_contents_cold(contents, slot);
-    const uint64_t word = sl_store_slot_word(&contents->store, slot);
-    unlink_entry(contents, slot, cold);
-    count_change(contents, slot, cold, NULL);
-    /* A subscriber that sees the change must no longer find the key. */
-    sl_store_overwrite(&contents->store, slot, word | SL_ITEM_DELETED, 0);
-    report_change(e, cold, NULL, word, SL_CAUSE_LOG);
-    sl_store_erase(&contents->store, slot);
-}
-
-static void collect_tombstone(struct sl_engine *e, struct sl_contents *contents)
-{
-    const struct sl_tombstone_ref oldest = contents->tombstones[contents->first_tombstone];
-    const uint64_t word = sl_store_slot_word(&contents->store, oldest.slot);
-    contents->first_tombstone = (contents->first_tombstone + 1) % contents->tombstones_max;
-    contents->tombstone_count--;
-    if (word & SL_ITEM_DELETED && (uint32_t)sl_item_version(word) == oldest.version_low)
-        sl_contents_erase(e, contents, oldest.slot);
-}
-
-static void add_tombstone(struct sl_engine *e, struct sl_contents *contents, uint32_t slot)
-{
-    const struct sl_tombstone_ref added = {slot, sl_contents_cold(contents, slot)->version_low};
-    if (contents->tombstone_count == contents->tombstones_max)
-        collect_tombstone(e, contents);
-    const uint32_t end = contents->first_tombstone + contents->tombstone_count++;
-    contents->tombstones[end % contents->tombstones_max] = added;
-}
-
-/* ---- Storing ---- */
-
-static bool exceeds_quota(const struct sl_contents *contents, uint32_t old_bytes, uint32_t bytes)
-{
-    return bytes > old_bytes &&
-           (contents->bytes + bytes - old_bytes > contents->max_bytes ||
-            (old_bytes == 0 && contents->store.totals.live_count >= contents->max_keys));
-}
-
-/* Erase tombstones, and then the oldest absent keys, until an entry for `slot` fits. */
-static int make_space(struct sl_engine *e, struct sl_contents *contents, uint32_t slot,
-                      uint32_t added_bytes)
-{
-    for (uint32_t i = 0; i < DISPLACED_MAX; i++) {
-        const bool lacks_slot =
-            slot == SL_SLOT_NONE && contents->store.totals.item_count >= max_entries(contents);
-        if (!lacks_slot && contents->bytes + added_bytes <= max_bytes_with_headroom(contents))
-            return 0;
-        uint32_t absent = sl_order_seek(&contents->order, &contents->absent, 0);
-        if (absent != SL_SLOT_NONE && absent == slot)
-            absent = sl_order_next(&contents->order, absent);
-        if (lacks_slot && contents->tombstone_count > 0)
-            collect_tombstone(e, contents);
-        else if (absent != SL_SLOT_NONE)
-            sl_contents_erase(e, contents, absent);
-        else
-            return -EDQUOT;
+    for (uint32_t i = 0; i < count; i++)
+        __builtin_prefetch(&contents->chains[chain_index(contents, ids[i])]);
+    for (uint32_t i = 0; i < count; i++)
+        prefetch_entry(first_entry(contents, chain_index(contents, ids[i])));
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sl_table_entry *first = first_entry(contents, chain_index(contents, ids[i]));
+        if (first != NULL && first->id != ids[i])
+            prefetch_entry(follow_link(contents, &first->next));
     }
-    return -EAGAIN;
 }
 
-static void init_record(const struct sl_engine *e, const struct sl_contents *contents,
-                        uint32_t reference, const struct sl_state_record *entry)
+static void prefetch_ahead(const struct sl_contents *contents, uint32_t chain)
 {
-    struct sl_items_cold *cold = sl_cold_pool_ptr(&contents->store.pool, reference);
-    sl_items_init_cold(cold, entry, e->now_ns);
-    cold->is_in_table = true;
+    if (chain + PREFETCH_CHAINS >= contents->max_keys)
+        return;
+    prefetch_entry(first_entry(contents, chain + PREFETCH_CHAINS));
+    const struct sl_table_entry *nearer = first_entry(contents, chain + PREFETCH_CHAINS / 2);
+    if (nearer != NULL)
+        prefetch_entry(follow_link(contents, &nearer->next));
 }
 
-/* Publish an entry in a slot, or in a new one. Return that slot, or SL_SLOT_NONE. */
-static uint32_t publish_entry(const struct sl_engine *e, struct sl_contents *contents,
-                              uint32_t slot, const struct sl_state_record *entry)
+uint32_t sl_contents_scan(const struct sl_contents *contents, uint64_t *after_id, uint64_t last_id,
+                          const struct sl_table_entry **out, uint32_t count)
 {
-    struct sl_store *store = &contents->store;
-    const size_t bytes = sl_items_cold_bytes_needed(entry);
-    if (slot == SL_SLOT_NONE) {
-        struct sl_store_reservation reservation;
-        if (sl_store_reserve(store, entry->id, bytes, &reservation) != 0)
-            return SL_SLOT_NONE;
-        init_record(e, contents, reservation.cold, entry);
-        sl_store_add(store, &reservation, entry->id, entry->word);
-        return reservation.slot;
+    const uint32_t first_chain = chain_index(contents, *after_id);
+    const uint32_t final_chain = chain_index(contents, last_id);
+    const uint32_t last_chain = SL_MIN(final_chain, first_chain + SCANNED_CHAINS_MAX);
+    uint32_t found = 0;
+    for (uint32_t chain = first_chain; chain <= last_chain; chain++) {
+        prefetch_ahead(contents, chain);
+        for (const struct sl_table_entry *entry = first_entry(contents, chain);
+             entry != NULL && entry->id <= last_id; entry = follow_link(contents, &entry->next)) {
+            if (entry->id <= *after_id)
+                continue;
+            *after_id = entry->id;
+            out[found++] = entry;
+            if (found == count)
+                return found;
+        }
     }
-    const uint32_t reference = sl_store_cold_alloc(store, bytes);
+    *after_id = last_chain == final_chain ? last_id : last_id_of_chain(contents, last_chain);
+    return found;
+}
+
+struct sl_table_op sl_table_entry_to_op(const struct sl_table_entry *entry, uint32_t now_ms)
+{
+    return (struct sl_table_op){
+        .type = SL_OP_ENTRY,
+        .dot = sl_table_entry_dot(entry),
+        .id = entry->id,
+        .text = entry->text,
+        .ttl_ms = entry->has_ttl ? sl_time_left_ms(entry->expires_ms, now_ms) : 0,
+        .value_bytes = entry->value_bytes,
+        .key_bytes = entry->key_bytes,
+        .has_ttl = entry->has_ttl,
+        .is_number = entry->is_number,
+    };
+}
+
+/* An expired entry stays readable until its owner deletes it. */
+void sl_table_op_to_item(const struct sl_table_op *op, uint64_t table_id, struct sl_kv_item *out)
+{
+    const uint8_t *value = (const uint8_t *)op->text + op->key_bytes;
+    out->id = op->id;
+    out->originator_id = table_id;
+    out->version = op->dot.version;
+    out->left_ns = op->has_ttl ? SL_MAX(op->ttl_ms, 1u) * SL_MILLISECOND_NS : 0;
+    out->type = op->is_number ? SL_VALUE_NUMBER : SL_VALUE_BYTES;
+    out->is_orphan = out->is_own_write = false;
+    out->is_in_table = true;
+    out->key_bytes = op->key_bytes;
+    sl_copy_short(out->key, op->text, op->key_bytes);
+    out->key[op->key_bytes] = '\0';
+    out->number = op->is_number ? sl_number_read(value, op->value_bytes) : 0;
+    out->value_bytes = op->is_number ? 0 : op->value_bytes;
+}
+
+/* ---- Space ---- */
+
+static bool fits_quotas(const struct sl_contents *contents, const struct sl_table_entry *old,
+                        const struct sl_table_op *op, uint64_t quotas)
+{
+    const size_t bytes = (size_t)op->key_bytes + op->value_bytes;
+    if (old == NULL && contents->key_count >= quotas * contents->max_keys)
+        return false;
+    return bytes <= text_bytes(old) ||
+           contents->bytes + bytes - text_bytes(old) <= quotas * contents->max_bytes;
+}
+
+static bool is_chain_full(const struct sl_contents *contents, uint64_t id)
+{
+    const struct sl_table_entry *entry = first_entry(contents, chain_index(contents, id));
+    uint32_t count = 0;
+    for (; entry != NULL && count < CHAIN_ENTRIES_MAX; entry = follow_link(contents, &entry->next))
+        count++;
+    return count >= CHAIN_ENTRIES_MAX;
+}
+
+bool sl_contents_admits(const struct sl_contents *contents, const struct sl_table_entry *old,
+                        const struct sl_table_op *op)
+{
+    return fits_quotas(contents, old, op, 1) &&
+           (old != NULL ? sl_table_entry_has_key(old, op->text, op->key_bytes)
+                        : !is_chain_full(contents, op->id));
+}
+
+/* Retired entries are freed only as they are needed, because most can be reused as they are. */
+static uint32_t alloc_entry(struct sl_contents *contents, size_t bytes)
+{
+    uint32_t reference = sl_retired_reuse_record(&contents->retired, bytes);
+    if (reference != 0)
+        return reference;
+    (void)sl_retired_free_records(&contents->retired, 2);
+    reference = sl_cold_pool_alloc(&contents->pool, bytes);
+    if (reference != 0)
+        return reference;
+    sl_retired_poll(&contents->retired);
+    (void)sl_retired_free_records(&contents->retired, RECLAIMED_MAX);
+    return sl_cold_pool_alloc(&contents->pool, bytes);
+}
+
+void sl_contents_reclaim(struct sl_contents *contents)
+{
+    sl_retired_poll(&contents->retired);
+}
+
+/* ---- Writing ---- */
+
+/* Return the link to the entry with this ID, or to the one before which it belongs. */
+static uint32_t *find_link(const struct sl_contents *contents, uint64_t id)
+{
+    uint32_t *link = &contents->chains[chain_index(contents, id)].first;
+    while (*link != 0) {
+        struct sl_table_entry *entry = sl_cold_pool_ptr(&contents->pool, *link);
+        if (entry->id >= id)
+            break;
+        link = &entry->next;
+    }
+    return link;
+}
+
+static const struct sl_table_entry *find_at(const struct sl_contents *contents,
+                                            const uint32_t *link, uint64_t id)
+{
+    const struct sl_table_entry *entry = follow_link(contents, link);
+    return entry != NULL && entry->id == id ? entry : NULL;
+}
+
+/* Add an entry to the totals if `sign` is 1, or remove it if that is -1. */
+static void count_entry(struct sl_contents *contents, const struct sl_table_entry *entry, int sign)
+{
+    __atomic_store_n(&contents->key_count, contents->key_count + (uint64_t)sign, __ATOMIC_RELAXED);
+    __atomic_store_n(&contents->bytes, contents->bytes + (uint64_t)sign * text_bytes(entry),
+                     __ATOMIC_RELAXED);
+    contents->digest += (uint64_t)sign * entry->hash;
+    contents->expiring_count += (uint32_t)sign * entry->has_ttl;
+}
+
+/* Make a link skip `old`, unless that is NULL, and lead to `reference`. */
+static void relink(struct sl_contents *contents, uint32_t *link, const struct sl_table_entry *old,
+                   uint32_t reference)
+{
+    const uint32_t old_reference = *link;
+    __atomic_store_n(link, reference, __ATOMIC_RELEASE);
+    if (old == NULL)
+        return;
+    count_entry(contents, old, -1);
+    sl_retired_add_cold(&contents->retired, old_reference);
+}
+
+static void expect_expiry(struct sl_chain *chain, uint32_t expires_ms)
+{
+    if (chain->due_ms == 0 || (int32_t)(expires_ms - chain->due_ms) < 0)
+        chain->due_ms = expires_ms != 0 ? expires_ms : 1;
+}
+
+static void init_entry(struct sl_table_entry *entry, const struct sl_table_op *op, uint32_t now_ms)
+{
+    const struct sl_hash_key key = {op->id + op->dot.run, 2 * op->dot.version + op->is_number};
+    *entry = (struct sl_table_entry){
+        .id = op->id,
+        .version = op->dot.version,
+        .run = op->dot.run,
+        .hash = (uint32_t)sl_hash(&key, op->text + op->key_bytes, op->value_bytes),
+        .expires_ms = now_ms + op->ttl_ms,
+        .value_bytes = op->value_bytes,
+        .key_bytes = op->key_bytes,
+        .has_ttl = op->has_ttl,
+        .is_number = op->is_number,
+    };
+    sl_copy_short(entry->text, op->text, text_bytes(entry));
+}
+
+int sl_contents_put(struct sl_contents *contents, const struct sl_table_op *op, uint32_t now_ms,
+                    const struct sl_table_entry **old)
+{
+    SL_ASSERT(op->id != 0 && op->key_bytes != 0);
+    uint32_t *link = find_link(contents, op->id);
+    *old = find_at(contents, link, op->id);
+    if (!fits_quotas(contents, *old, op, SL_CONTENTS_QUOTAS))
+        return -ENOSPC;
+    const uint32_t reference =
+        alloc_entry(contents, sizeof(struct sl_table_entry) + op->key_bytes + op->value_bytes);
     if (reference == 0)
-        return SL_SLOT_NONE;
-    init_record(e, contents, reference, entry);
-    sl_store_cold_replace(store, slot, reference);
-    sl_store_overwrite(store, slot, entry->word, 0);
-    return slot;
-}
-
-int sl_contents_put(struct sl_engine *e, struct sl_contents *contents, uint32_t slot,
-                    const struct sl_state_record *entry, enum sl_change_cause cause)
-{
-    const struct sl_items_cold *before = sl_contents_cold(contents, slot);
-    const bool is_deletion = (entry->word & SL_ITEM_DELETED) != 0;
-    const uint32_t old_bytes = text_bytes(before);
-    const uint32_t bytes = is_deletion ? 0 : (uint32_t)entry->key_bytes + entry->value_bytes;
-    if (cause == SL_CAUSE_WRITE && exceeds_quota(contents, old_bytes, bytes))
-        return -EDQUOT;
-    const int error = make_space(e, contents, slot, bytes - SL_MIN(bytes, old_bytes));
-    if (error != 0)
-        return error;
-    slot = publish_entry(e, contents, slot, entry);
-    if (slot == SL_SLOT_NONE)
         return -EAGAIN;
 
-    const struct sl_items_cold *after = sl_contents_cold(contents, slot);
-    if (before != NULL)
-        unlink_entry(contents, slot, before);
-    link_entry(contents, slot, false);
-    count_change(contents, slot, before, after);
-    report_change(e, before, after, entry->word, cause);
-    if (is_deletion)
-        add_tombstone(e, contents, slot);
-    SL_STAT(e, table_updates);
+    struct sl_table_entry *entry = sl_cold_pool_ptr(&contents->pool, reference);
+    init_entry(entry, op, now_ms);
+    entry->next = *old != NULL ? (*old)->next : *link;
+    relink(contents, link, *old, reference);
+    count_entry(contents, entry, 1);
+    if (entry->has_ttl)
+        expect_expiry(&contents->chains[chain_index(contents, op->id)], entry->expires_ms);
     return 0;
+}
+
+const struct sl_table_entry *sl_contents_erase(struct sl_contents *contents, uint64_t id)
+{
+    uint32_t *link = find_link(contents, id);
+    const struct sl_table_entry *old = find_at(contents, link, id);
+    if (old != NULL)
+        relink(contents, link, old, old->next);
+    return old;
+}
+
+/* ---- Expiry ---- */
+
+/* List a chain's expired entries after ids[*found]. Return false if there are too many. */
+static bool list_expired_in_chain(struct sl_contents *contents, uint32_t index, uint32_t now_ms,
+                                  uint64_t *ids, uint32_t *found, uint32_t count)
+{
+    struct sl_chain rest = {0};
+    for (const struct sl_table_entry *entry = first_entry(contents, index); entry != NULL;
+         entry = follow_link(contents, &entry->next)) {
+        if (!entry->has_ttl)
+            continue;
+        if (sl_time_left_ms(entry->expires_ms, now_ms) > 0)
+            expect_expiry(&rest, entry->expires_ms);
+        else if (*found < count)
+            ids[(*found)++] = entry->id;
+        else
+            return false;
+    }
+    contents->chains[index].due_ms = rest.due_ms;
+    return true;
+}
+
+uint32_t sl_contents_list_expired(struct sl_contents *contents, uint32_t *chain, uint32_t end_chain,
+                                  uint32_t now_ms, uint64_t *ids, uint32_t count)
+{
+    uint32_t due[PREFETCH_CHAINS], due_count = 0, found = 0;
+    for (; *chain < end_chain && due_count < SL_COUNT_OF(due); ++*chain) {
+        const uint32_t due_ms = contents->chains[*chain].due_ms;
+        if (due_ms == 0 || sl_time_left_ms(due_ms, now_ms) > 0)
+            continue;
+        prefetch_entry(first_entry(contents, *chain));
+        due[due_count++] = *chain;
+    }
+    for (uint32_t i = 0; i < due_count; i++) {
+        if (!list_expired_in_chain(contents, due[i], now_ms, ids, &found, count)) {
+            *chain = due[i];
+            break;
+        }
+    }
+    return found;
 }

@@ -1,23 +1,22 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/tables/table.h"
 
-#include <errno.h>
-
-#include "lib/gossip/log/inbound.h"
-#include "lib/gossip/tables/append.h"
-#include "lib/gossip/tables/source.h"
-#include "lib/gossip/tables/standby.h"
+#include "lib/gossip/tables/owner.h"
+#include "lib/gossip/tables/peers.h"
+#include "lib/gossip/tables/receiver.h"
+#include "lib/gossip/tables/sender.h"
+#include "lib/host/service.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record_prefix.h"
 
-/* How often the status is brought up to date, even if nothing happens. */
-#define TICK_NS    (100 * SL_MILLISECOND_NS)
 /* Time for another thread to enqueue a write after it has last seen the lease. */
-#define CLOSING_NS (5 * SL_MILLISECOND_NS)
-
-#define FOR_EACH_TABLE(table, e)                                                                   \
-    for (struct sl_table *table = (e)->tables->all; table < (e)->tables->all + (e)->tables->count; \
-         table++)
+#define CLOSING_NS        (5 * SL_MILLISECOND_NS)
+/* A transfer that delivers nothing for this long no longer delays a leave. */
+#define DELIVERY_IDLE_NS  (2 * SL_SECOND_NS)
+/* The backlog holds 1/N of a full table. A standby that lacks more is not much slower to sweep. */
+#define BACKLOG_SHARE     4
+/* It also holds the allowed lag and a window of frames, which a new owner may have to replay. */
+#define BACKLOG_BYTES_MIN (3 * SL_TABLE_LAG_BYTES_MAX)
 
 /* ---- Setup ---- */
 
@@ -25,18 +24,29 @@ static bool create_table(struct sl_engine *e, struct sl_table *table, struct sl_
                          const struct sl_owner_group *group)
 {
     struct sl_contents *contents = &table->contents;
-    const uint64_t hash =
-        sl_cluster_hash(&e->cluster, SL_HASH_TABLE_ID, group->table, strlen(group->table));
-    contents->id = hash != 0 ? hash : 1;
+    contents->cluster = e->cluster;
+    contents->id = sl_derive_id(&e->cluster, SL_HASH_TABLE_ID, group->table, strlen(group->table));
     contents->max_keys = group->table_max_keys != 0 ? group->table_max_keys : SL_TABLE_DEFAULT_KEYS;
     contents->max_bytes = group->table_max_bytes != 0
                               ? group->table_max_bytes
                               : (uint64_t)contents->max_keys * SL_TABLE_DEFAULT_BYTES_PER_KEY;
+    table->kv.contents = contents;
     table->group = group;
     table->candidate_count = group->candidate_count;
     table->status = (struct sl_table_status){
         .id = contents->id, .max_keys = contents->max_keys, .max_bytes = contents->max_bytes};
-    return sl_contents_create(e, contents, arena);
+
+    table->self = 0;
+    while (strcmp(group->candidates[table->self].name, e->config.name) != 0)
+        table->self++;
+    SL_FOR_EACH_PEER (peer, table)
+        peer->sender.buffer.ring = sl_arena_alloc(arena, 1, sizeof(struct sl_sent_frames));
+    table->receiver.ring = sl_arena_alloc(arena, 1, sizeof(*table->receiver.ring));
+    const uint64_t backlog_bytes =
+        (contents->max_bytes + (uint64_t)contents->max_keys * SL_BACKLOG_HEAD_BYTES) /
+        BACKLOG_SHARE;
+    (void)sl_backlog_create(&table->backlog, arena, SL_MAX(backlog_bytes, BACKLOG_BYTES_MIN));
+    return sl_contents_create(contents, arena, e->host.retire, e->host.context);
 }
 
 bool sl_tables_create(struct sl_engine *e, struct sl_arena *arena,
@@ -56,20 +66,28 @@ bool sl_tables_create(struct sl_engine *e, struct sl_arena *arena,
     return true;
 }
 
+void sl_table_renew_run(struct sl_engine *e, struct sl_table *table)
+{
+    table->run = 1 + sl_random_below(&e->random, UINT32_MAX);
+    sl_receiver_restart(e, table, NULL);
+    SL_FOR_EACH_PEER (peer, table) {
+        sl_sender_end(&peer->sender);
+        peer->confirmed_ns = 0;
+    }
+    sl_peers_announce(e, table);
+}
+
 void sl_table_start(struct sl_engine *e, struct sl_table *table, const uint64_t *candidate_ids,
                     const struct sl_owner_report *report, uint64_t lease_duration_ns)
 {
-    table->report = report;
-    e->logs->streams.writers[SL_STREAM_OF_TABLES] = sl_source_write_segment;
-    table->index = table->term = (uint32_t)(table - e->tables->all);
-    table->contents.order.secret = sl_random_next(&e->random);
-    /* A dead owner is silent for a lease before anyone knows that it is gone. */
-    table->silence_ns = 2 * SL_TABLE_IDLE_NS + 2 * lease_duration_ns;
-    for (uint32_t i = 0; i < table->candidate_count; i++) {
-        table->followers[i].id = candidate_ids[i];
-        if (candidate_ids[i] == e->self_id)
-            table->self = i;
-    }
+    table->group_report = report;
+    table->due_ns = UINT64_MAX;
+    table->lease_duration_ns = lease_duration_ns;
+    table->term = (uint32_t)(table - e->tables->all);
+    for (uint32_t i = 0; i < table->candidate_count; i++)
+        table->peers[i].id = candidate_ids[i];
+    sl_table_renew_run(e, table);
+    sl_table_schedule(e, table, e->now_ns);
 }
 
 void sl_engine_set_write_queues(struct sl_engine *e, sl_flush_writes_fn flush, void *context)
@@ -80,306 +98,336 @@ void sl_engine_set_write_queues(struct sl_engine *e, sl_flush_writes_fn flush, v
     e->tables->flush_context = context;
 }
 
-/* ---- Status ---- */
-
-static void publish_status(const struct sl_engine *e, struct sl_table *table)
-{
-    struct sl_table_status *status = &table->status;
-    const bool is_source = table->role >= SL_TABLE_SEALING;
-    sl_table_publish(&status->version,
-                     SL_MAX(table->rank.version, is_source ? 0 : table->pass.position));
-    sl_table_publish_copy(&status->copies[table->self], table->state, table->rank.version,
-                          table->role == SL_TABLE_FOLLOWING ? sl_lag_ns(&table->lag, e->now_ns)
-                                                            : 0);
-    if (is_source)
-        sl_source_publish(e, table);
-}
-
-static void publish_stats(struct sl_engine *e)
-{
-    uint64_t keys = 0, lag_ns = 0, unverified_copies = 0, unverified_terms = 0, diverged_keys = 0;
-    FOR_EACH_TABLE(table, e)
-    {
-        const struct sl_table_status *status = &table->status;
-        keys += table->contents.store.totals.live_count;
-        unverified_terms += status->unverified_terms;
-        diverged_keys += status->diverged_keys;
-        for (uint32_t i = 0; i < table->candidate_count; i++) {
-            if (status->term == 0 && i != table->self)
-                continue;
-            lag_ns = SL_MAX(lag_ns, status->copies[i].lag_ns);
-            unverified_copies += status->copies[i].state != SL_COPY_VERIFIED;
-        }
-    }
-    sl_table_publish(&e->stats.table_keys, keys);
-    sl_table_publish(&e->stats.table_lag_ns, lag_ns);
-    sl_table_publish(&e->stats.table_copies_unverified, unverified_copies);
-    sl_table_publish(&e->stats.table_unverified_terms, unverified_terms);
-    sl_table_publish(&e->stats.table_diverged_keys, diverged_keys);
-    e->tables->stats_ns = e->now_ns + TICK_NS / 2;
-}
-
-void sl_table_read_status(const struct sl_table *table, struct sl_table_status *out)
-{
-    const uint64_t *fields = (const uint64_t *)(const void *)&table->status;
-    do {
-        for (size_t i = 0; i < sizeof(*out) / sizeof(*fields); i++)
-            ((uint64_t *)(void *)out)[i] = __atomic_load_n(&fields[i], __ATOMIC_ACQUIRE);
-    } while (out->term != sl_table_read_term(table));
-    out->keys = __atomic_load_n(&table->contents.store.totals.live_count, __ATOMIC_RELAXED);
-    out->bytes = __atomic_load_n(&table->contents.bytes, __ATOMIC_RELAXED);
-}
-
-uint32_t sl_table_read_term(const struct sl_table *table)
-{
-    return (uint32_t)__atomic_load_n(&table->status.term, __ATOMIC_ACQUIRE);
-}
-
-const struct sl_table *sl_engine_table(const struct sl_engine *e, uint32_t index)
-{
-    return e->tables != NULL && index < e->tables->count ? &e->tables->all[index] : NULL;
-}
-
-uint32_t sl_engine_list_tables(const struct sl_engine *e, struct sl_node_table out[SL_TABLES_MAX])
-{
-    uint32_t count = 0;
-    for (const struct sl_table *table; (table = sl_engine_table(e, count)) != NULL; count++) {
-        out[count].group = table->group;
-        out[count].self = table->self;
-        out[count].owner = (uint32_t)__atomic_load_n(&table->report->owner, __ATOMIC_RELAXED);
-        sl_table_read_status(table, &out[count].status);
-    }
-    return count;
-}
-
-const struct sl_kv *sl_table_kv(const struct sl_table *table)
-{
-    return (const struct sl_kv *)(const void *)&table->contents.store;
-}
-
-const struct sl_kv *sl_engine_find_kv(const struct sl_engine *e, uint64_t writer_id)
-{
-    for (uint32_t i = 0; e->tables != NULL && i < e->tables->count; i++) {
-        if (e->tables->all[i].contents.id == writer_id)
-            return sl_table_kv(&e->tables->all[i]);
-    }
-    return (const struct sl_kv *)(const void *)e->stores[SL_STORE_KV];
-}
-
 /* ---- Terms ---- */
 
-/* If no candidate has anything, as when all have just started, nothing can be missing either. */
-static bool may_lack_keys(const struct sl_engine *e, const struct sl_table *table,
-                          enum sl_takeover takeover)
+static void enter_term_state(struct sl_engine *e, struct sl_table *table, enum sl_term_state state)
 {
-    if (takeover == SL_TAKEOVER_INFERIOR)
-        return true;
-    const bool is_pristine =
-        takeover == SL_TAKEOVER_BEST && table->rank.version == 0 && table->pass.source_id == 0;
-    return (table->state != SL_COPY_VERIFIED || sl_table_is_out_of_touch(e, table)) && !is_pristine;
+    table->term_state = state;
+    table->term_ns = e->now_ns;
+    sl_receiver_restart(e, table, NULL);
+    sl_peers_announce(e, table);
+    sl_table_schedule(e, table, e->now_ns);
 }
 
-void sl_table_open(struct sl_engine *e, struct sl_table *table, enum sl_takeover takeover)
+void sl_table_open(struct sl_engine *e, struct sl_table *table)
 {
-    struct sl_table_status *status = &table->status;
-    if (may_lack_keys(e, table, takeover)) {
-        sl_table_publish(&status->unverified_keys, table->contents.store.totals.live_count);
-        sl_table_publish(&status->unverified_terms, status->unverified_terms + 1);
+    if (sl_table_may_lack_keys(e, table)) {
+        sl_table_publish(&table->status.unverified_keys, table->contents.key_count);
+        SL_TABLE_COUNT(e, table, unverified_terms);
     }
-    sl_standby_flush_ack(e, table);
-    sl_table_seal(e, table);
-    table->rank.version = SL_MAX(table->rank.version, table->rank.epoch);
-    table->pending_epoch = sl_table_next_version(e, table);
-    table->state = SL_COPY_VERIFIED;
-    table->was_verified = true;
-    table->term_state = SL_TERM_OPEN;
-    table->term_ns = table->heard_ns = e->now_ns;
+    enter_term_state(e, table, SL_TERM_OPEN);
+    table->missed = (struct sl_dot){0};
+    table->lacks_space = false;
+    sl_owner_adopt_copy(e, table);
     do
         table->term += SL_TABLES_MAX;
     while (table->term == 0);
-    sl_table_publish(&status->acknowledged, 0);
-    publish_status(e, table);
-    sl_table_publish(&status->term, table->term);
-    sl_table_schedule(e, table, 0);
+    sl_senders_update(e, table);
+    sl_table_update_status(e, table);
+    sl_table_publish(&table->status.term, table->term);
 }
 
 void sl_table_close(struct sl_engine *e, struct sl_table *table)
 {
     sl_table_publish(&table->status.term, 0);
-    table->term_state = e->tables->flush_writes != NULL ? SL_TERM_CLOSING : SL_TERM_CLOSED;
-    table->term_ns = e->now_ns;
-    sl_table_schedule(e, table, 0);
+    table->verified_ns = e->now_ns;
+    enter_term_state(e, table, e->tables->flush_writes != NULL ? SL_TERM_CLOSING : SL_TERM_CLOSED);
 }
 
 static void continue_closing(struct sl_engine *e, struct sl_table *table)
 {
     const struct sl_tables *tables = e->tables;
     if (e->now_ns < table->term_ns + CLOSING_NS) {
-        sl_logs_expedite(e, &table->timer, table->term_ns + CLOSING_NS);
+        sl_table_schedule(e, table, table->term_ns + CLOSING_NS);
     } else if (!tables->flush_writes(tables->flush_context, e, e->now_ns)) {
-        sl_table_schedule(e, table, SL_MILLISECOND_NS);
+        sl_table_schedule(e, table, e->now_ns + SL_MILLISECOND_NS);
     } else {
-        table->term_state = SL_TERM_CLOSED;
+        enter_term_state(e, table, SL_TERM_CLOSED);
         tables->copy_changed(e);
     }
 }
 
-void sl_table_follow(struct sl_engine *e, struct sl_table *table, uint64_t source_id)
+/* ---- Other copies ---- */
+
+bool sl_table_can_catch_up(struct sl_engine *e, struct sl_table *table, uint32_t candidate,
+                           struct sl_dot position)
 {
-    if (table->term_state != SL_TERM_CLOSED)
-        return;
-    if (source_id == 0) {
-        if (table->role == SL_TABLE_FOLLOWING)
-            table->role = SL_TABLE_DETACHED;
-        return;
+    struct sl_table_peer *peer = &table->peers[candidate];
+    if (sl_history_covers(&table->history, position))
+        return false;
+    if (sl_peer_is_active(e, table, peer) && sl_history_covers(&peer->report.history, position))
+        return sl_peer_is_ahead(table, peer);
+    if (peer->confirmed_ns >= peer->news_ns) /* only its next report can tell */
+        sl_peer_announce(e, table, peer);
+    return true;
+}
+
+static bool will_keep_copy(const struct sl_engine *e, const struct sl_table *table,
+                           const struct sl_table_peer *peer)
+{
+    return sl_peer_is_present(e, table, peer) && !(peer->report.flags & SL_REPORT_LEAVING);
+}
+
+/* Return true if another candidate has seen all of this copy, and is not about to stop. */
+static bool is_delivered(const struct sl_engine *e, const struct sl_table *table)
+{
+    bool is_seen = table->history.count == 0;
+    SL_FOR_EACH_PEER (peer, table) {
+        is_seen |= will_keep_copy(e, table, peer) &&
+                   sl_history_has_seen(&peer->report.history, &table->history);
     }
-    if (table->role >= SL_TABLE_SEALING) {
-        sl_source_stop(table);
-        table->verified_run = 0;
+    return is_seen;
+}
+
+/* Under load, a report is outdated as it arrives, so the transfers count as well. */
+static bool has_current_copy(const struct sl_engine *e, const struct sl_table *table,
+                             const struct sl_table_peer *peer)
+{
+    const bool is_source = peer == table->receiver.source && table->receiver.next != 0 &&
+                           table->receiver.kind != SL_TRANSFER_MERGE;
+    return is_source || sl_history_has_seen(&peer->report.history, &table->history) ||
+           sl_sender_classify(e, table, peer) == SL_COPY_VERIFIED;
+}
+
+bool sl_table_has_only_copy(const struct sl_engine *e, const struct sl_table *table)
+{
+    bool has_other = table->history.count == 0;
+    SL_FOR_EACH_PEER (peer, table) {
+        const uint32_t slot = sl_view_find(e->view, peer->id, NULL);
+        has_other |= sl_peer_is_running(e, table, peer) && has_current_copy(e, table, peer) &&
+                     e->services[slot] != SL_SERVICE_MAINTENANCE;
     }
-    sl_standby_attach(e, table, source_id);
-    sl_table_schedule(e, table, TICK_NS);
+    return !has_other;
 }
 
-void sl_table_confirm(const struct sl_engine *e, struct sl_table *table)
+/* A candidate that has just started is a member before its first report arrives. */
+static bool has_taker(const struct sl_engine *e, const struct sl_table *table)
 {
-    if (table->role != SL_TABLE_FOLLOWING && !sl_table_is_out_of_touch(e, table))
-        table->heard_ns = e->now_ns;
+    bool is_found = false;
+    SL_FOR_EACH_PEER (peer, table) {
+        is_found |= will_keep_copy(e, table, peer) ||
+                    sl_member_is_replica(e, sl_view_find(e->view, peer->id, NULL));
+    }
+    return is_found;
 }
 
-bool sl_table_has_undelivered_changes(const struct sl_engine *e, const struct sl_table *table)
+bool sl_tables_delay_leave(const struct sl_engine *e)
 {
-    return table->term_state != SL_TERM_CLOSED ||
-           (table->role >= SL_TABLE_SEALING &&
-            sl_source_acknowledged(e, table) < table->rank.version);
-}
-
-uint64_t sl_tables_count_unconfirmed(const struct sl_engine *e)
-{
-    uint64_t count = 0;
     for (uint32_t i = 0; e->tables != NULL && i < e->tables->count; i++) {
         const struct sl_table *table = &e->tables->all[i];
-        const struct sl_order *order = &table->contents.order;
-        uint64_t acknowledged = 0;
-        for (uint32_t k = 0; k < table->candidate_count; k++)
-            acknowledged = SL_MAX(acknowledged, table->followers[k].acknowledged);
-        uint32_t slot = sl_order_seek(order, &table->contents.log, acknowledged);
-        for (; table->role >= SL_TABLE_SEALING && slot != SL_SLOT_NONE; count++)
-            slot = sl_order_next(order, slot);
-    }
-    return count;
-}
-
-/* ---- Dispatch ---- */
-
-void sl_table_handle_timer(struct sl_engine *e, uint32_t index)
-{
-    struct sl_table *table = &e->tables->all[index];
-    if (e->phase == SL_PHASE_LEFT)
-        return;
-    if (table->term_state == SL_TERM_CLOSING)
-        continue_closing(e, table);
-    if (table->role == SL_TABLE_SEALING)
-        sl_table_continue_sealing(e, table);
-    if (table->role == SL_TABLE_SOURCE && table->term_state == SL_TERM_OPEN)
-        sl_table_sweep(e, table);
-    if (table->role == SL_TABLE_SOURCE)
-        sl_source_send(e, table);
-    else if (table->role != SL_TABLE_SEALING)
-        sl_standby_run(e, table);
-    publish_status(e, table);
-    if (e->now_ns >= e->tables->stats_ns)
-        publish_stats(e);
-    sl_table_schedule(e, table, TICK_NS);
-}
-
-static bool handle_range(struct sl_engine *e, uint64_t sender_id, const uint8_t *record,
-                         uint32_t length)
-{
-    struct sl_table_range range;
-    if (!sl_table_range_read(record, length, &range) ||
-        !sl_table_is_plausible_version(e, SL_MAX(range.rank.version, range.rank.epoch)))
-        return false;
-    FOR_EACH_TABLE(table, e)
-    {
-        if (table->pass.source_id == sender_id && table->pass.number == range.pass &&
-            range.pass != 0)
-            sl_standby_handle_range(e, table, &range);
-    }
-    return true;
-}
-
-static bool handle_follow(struct sl_engine *e, uint64_t sender_id, const uint8_t *record,
-                          uint32_t length)
-{
-    struct sl_follow follow;
-    if (!sl_follow_read(record, length, &follow))
-        return false;
-    FOR_EACH_TABLE(table, e)
-    {
-        if (table->contents.id == follow.table_id)
-            sl_source_handle_follow(e, table, sender_id, &follow);
-    }
-    return true;
-}
-
-static void handle_records(struct sl_engine *e, const struct sl_input *input)
-{
-    const uint64_t sender_id = input->header.sender_id;
-    const uint8_t *end = input->records + input->records_bytes;
-    for (const uint8_t *at = input->records; at < end;) {
-        const uint32_t length = sl_record_skippable_bytes(at, (size_t)(end - at));
-        if (length == 0 ||
-            (*at == SL_RECORD_TABLE_RANGE && !handle_range(e, sender_id, at, length)) ||
-            (*at == SL_RECORD_FOLLOW && !handle_follow(e, sender_id, at, length))) {
-            sl_engine_count_drop(e, SL_DROP_RECORD_MALFORMED);
-            return;
-        }
-        at += length;
-    }
-}
-
-static bool is_from_candidate(const struct sl_engine *e, uint64_t sender_id)
-{
-    FOR_EACH_TABLE(table, e)
-    {
-        for (uint32_t i = 0; i < table->candidate_count; i++) {
-            if (i != table->self && table->followers[i].id == sender_id)
-                return true;
-        }
+        if (table->term_state != SL_TERM_CLOSED || (!is_delivered(e, table) && has_taker(e, table)))
+            return true;
     }
     return false;
 }
 
-/* Entries have no signatures, so the pair key is all that authenticates them. */
-static bool is_authorized(const struct sl_engine *e, const struct sl_input *input, uint32_t slot)
+bool sl_tables_are_delivering(const struct sl_engine *e)
 {
-    return e->tables != NULL && slot != SL_SLOT_NONE &&
-           is_from_candidate(e, input->header.sender_id) && !sl_log_may_be_spoofed(e, input) &&
+    return e->tables->progress_ns != 0 && e->now_ns - e->tables->progress_ns < DELIVERY_IDLE_NS;
+}
+
+void sl_tables_announce_leave(struct sl_engine *e)
+{
+    for (uint32_t i = 0; e->tables != NULL && i < e->tables->count; i++)
+        sl_peers_announce(e, &e->tables->all[i]);
+}
+
+/* Without a position in the backlog, all keys count. */
+static uint64_t count_lacking(const struct sl_table *table, const struct sl_table_peer *peer)
+{
+    const struct sl_backlog *backlog = &table->backlog;
+    uint64_t offset, count = 0;
+    if (sl_history_has_seen(&peer->report.history, &table->history))
+        return 0;
+    if (!sl_backlog_find(backlog, sl_history_position(&peer->report.history), &offset))
+        return table->contents.key_count;
+    for (struct sl_table_op change; offset < backlog->head; count++)
+        offset = sl_backlog_read(backlog, offset, 0, &change);
+    return count;
+}
+
+uint64_t sl_tables_count_unconfirmed(const struct sl_engine *e)
+{
+    uint64_t total = 0;
+    for (uint32_t i = 0; e->tables != NULL && i < e->tables->count; i++) {
+        const struct sl_table *table = &e->tables->all[i];
+        uint64_t least = UINT64_MAX;
+        SL_FOR_EACH_PEER (peer, table) {
+            const uint64_t count = count_lacking(table, peer);
+            least = SL_MIN(least, count);
+        }
+        total += least != UINT64_MAX ? least : table->contents.key_count;
+    }
+    return total;
+}
+
+/* ---- Timers ---- */
+
+static void send_report(struct sl_engine *e, struct sl_table *table, struct sl_table_peer *peer)
+{
+    const uint64_t lag_ms = sl_sender_lag_ns(e, table, &peer->sender) / SL_MILLISECOND_NS;
+    peer->reported_state = sl_table_copy_state(e, table, (uint32_t)(peer - table->peers));
+    struct sl_table_report report = {
+        .flags = peer->sender.kind == SL_TRANSFER_NONE ? SL_REPORT_ENDED : 0,
+        .outbound_id = peer->sender.id,
+        .state = (uint8_t)peer->reported_state,
+        .lag_ms = (uint32_t)lag_ms,
+    };
+    if (peer == table->receiver.source)
+        sl_receiver_fill_report(&table->receiver, &report);
+    sl_peer_send_report(e, table, peer, &report);
+}
+
+static void check_invariants(const struct sl_table *table)
+{
+    const struct sl_receiver *receiver = &table->receiver;
+    const struct sl_dot position = sl_history_position(&table->history);
+    const bool is_owner = table->term_state != SL_TERM_CLOSED;
+    SL_ASSERT(sl_dot_equals(position, table->backlog.position));
+    SL_ASSERT(position.version <= table->newest_version);
+    SL_ASSERT(table->history.count <= SL_HISTORY_RUNS_MAX);
+    SL_ASSERT(table->contents.key_count <= (uint64_t)SL_CONTENTS_QUOTAS * table->contents.max_keys);
+    SL_ASSERT(!is_owner || !sl_history_is_partial(&table->history));
+    SL_ASSERT((receiver->source == NULL) == (receiver->kind == SL_TRANSFER_NONE));
+    SL_ASSERT(receiver->source == NULL || is_owner == (receiver->kind == SL_TRANSFER_MERGE));
+    SL_ASSERT(receiver->kind != SL_TRANSFER_SWEEP || position.run == table->run);
+    SL_FOR_EACH_PEER (peer, table) {
+        const struct sl_send_buffer *buffer = &peer->sender.buffer;
+        SL_ASSERT(buffer->next - buffer->base <= SL_TRANSFER_FRAMES_MAX);
+        SL_ASSERT(buffer->in_flight_count + buffer->lost_count <= buffer->next - buffer->base);
+    }
+}
+
+static void run_table(struct sl_engine *e, struct sl_table *table)
+{
+    table->due_ns = UINT64_MAX;
+    if (table->term_state == SL_TERM_CLOSING)
+        continue_closing(e, table);
+    struct sl_table_peer *source = sl_peers_choose_source(e, table);
+    if (source != table->receiver.source)
+        sl_receiver_restart(e, table, source);
+    sl_receiver_run(e, table);
+    if (table->term_state == SL_TERM_OPEN)
+        sl_owner_expire_keys(e, table);
+    sl_senders_update(e, table);
+    sl_table_update_status(e, table);
+    SL_FOR_EACH_PEER (peer, table) {
+        if (e->now_ns >= peer->report_due_ns)
+            send_report(e, table, peer);
+        sl_table_schedule(e, table, peer->report_due_ns);
+    }
+    check_invariants(table);
+}
+
+void sl_tables_handle_timer(struct sl_engine *e)
+{
+    struct sl_tables *tables = e->tables;
+    if (e->phase == SL_PHASE_LEFT)
+        return;
+    tables->first_index = (tables->first_index + 1) % tables->count;
+    for (uint32_t i = 0; i < tables->count; i++) {
+        struct sl_table *table = &tables->all[(tables->first_index + i) % tables->count];
+        if (e->now_ns >= table->due_ns)
+            run_table(e, table);
+    }
+    uint64_t due_ns = sl_senders_send(e);
+    sl_tables_update_gauges(e);
+    SL_FOR_EACH_TABLE (table, e)
+        due_ns = SL_MIN(due_ns, table->due_ns);
+    /* A deadline in the future lets the host receive frames first. */
+    if (due_ns != UINT64_MAX)
+        sl_timer_set(&e->timers, &tables->timer, SL_MAX(due_ns, e->now_ns + 1));
+    else
+        sl_timer_cancel(&e->timers, &tables->timer);
+}
+
+void sl_tables_reclaim(struct sl_engine *e)
+{
+    SL_FOR_EACH_TABLE (table, e)
+        sl_contents_reclaim(&table->contents);
+}
+
+/* ---- Frames ---- */
+
+static struct sl_table_peer *find_peer(struct sl_table *table, uint64_t id)
+{
+    SL_FOR_EACH_PEER (peer, table) {
+        if (peer->id == id)
+            return peer;
+    }
+    return NULL;
+}
+
+void sl_tables_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+{
+    if (e->tables == NULL || word == 0 || word == previous)
+        return;
+    SL_FOR_EACH_TABLE (table, e) {
+        struct sl_table_peer *peer = find_peer(table, sl_view_slot_id(e->view, slot));
+        if (peer != NULL)
+            sl_peer_announce(e, table, peer);
+    }
+}
+
+static void handle_report(struct sl_engine *e, struct sl_table *table, struct sl_table_peer *peer,
+                          const struct sl_table_report *report)
+{
+    const bool is_new_run = report->run != peer->report.run;
+    if (!sl_peer_record_report(e, table, peer, report))
+        return;
+    if (is_new_run)
+        sl_sender_end(&peer->sender);
+    sl_sender_handle_report(e, table, peer);
+    const bool has_ended =
+        report->flags & SL_REPORT_ENDED && report->outbound_id == table->receiver.id;
+    if (peer == table->receiver.source && (is_new_run || has_ended))
+        sl_receiver_restart(e, table, is_new_run ? NULL : peer);
+    sl_table_schedule(e, table, e->now_ns);
+}
+
+/* Return why the record was dropped, or SL_DROP_COUNT. */
+static enum sl_drop handle_record(struct sl_engine *e, uint64_t sender_id, const uint8_t *record,
+                                  uint32_t length)
+{
+    struct sl_table_report report;
+    struct sl_table_data data;
+    const bool is_report = *record == SL_RECORD_TABLE_REPORT;
+    if (is_report ? !sl_table_report_read(record, length, &report)
+                  : !sl_table_data_read(record, length, &data))
+        return SL_DROP_RECORD_MALFORMED;
+    enum sl_drop reason = SL_DROP_LEASE_REJECTED;
+    SL_FOR_EACH_TABLE (table, e) {
+        struct sl_table_peer *peer = find_peer(table, sender_id);
+        if (peer == NULL)
+            continue;
+        reason = SL_DROP_COUNT;
+        if (is_report && report.table_id == table->contents.id)
+            handle_report(e, table, peer, &report);
+        else if (!is_report && peer == table->receiver.source &&
+                 data.transfer_id == table->receiver.id)
+            sl_receiver_handle_data(e, table, &data);
+    }
+    return reason;
+}
+
+/* Entries have no signatures, so the pair key is all that authenticates them. */
+static bool is_authorized(const struct sl_engine *e, const struct sl_input *input)
+{
+    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    return e->tables != NULL && slot != SL_SLOT_NONE && !sl_log_may_be_spoofed(e, input) &&
            !sl_engine_slot_is_revoked(e, slot) && !sl_engine_slot_is_cert_expired(e, slot);
 }
 
 bool sl_tables_handle_frame(struct sl_engine *e, const struct sl_input *input)
 {
-    const bool is_stream = sl_inbound_frame_kind(input) == SL_STREAM_OF_TABLES;
-    if (!is_stream && (input->records_bytes == 0 || input->records[0] != SL_RECORD_FOLLOW))
+    const uint8_t *record = input->records;
+    const uint32_t length = sl_record_skippable_bytes(record, input->records_bytes);
+    if (length == 0 || (*record != SL_RECORD_TABLE_REPORT && *record != SL_RECORD_TABLE_DATA))
         return false;
-    const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    if (!is_authorized(e, input, slot))
-        sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
-    else if (!is_stream || sl_inbound_admit_frame(e, input, slot))
-        handle_records(e, input);
+    const enum sl_drop reason = is_authorized(e, input)
+                                    ? handle_record(e, input->header.sender_id, record, length)
+                                    : SL_DROP_LEASE_REJECTED;
+    if (reason != SL_DROP_COUNT)
+        sl_engine_count_drop(e, reason);
     return true;
-}
-
-bool sl_tables_reclaim(struct sl_engine *e)
-{
-    bool more = false;
-    FOR_EACH_TABLE(table, e)
-    {
-        struct sl_store *store = &table->contents.store;
-        if (sl_items_needs_reclaim(store))
-            more |= sl_items_reclaim_store(store, e->now_ns - table->written_ns);
-    }
-    return more;
 }

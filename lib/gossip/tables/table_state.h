@@ -1,21 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* State of the tables; README.md explains the design. Engine thread only, except where noted. */
-#include "lib/gossip/log/stream.h"
+#include "lib/gossip/log/limit.h"
+#include "lib/gossip/tables/backlog.h"
 #include "lib/gossip/tables/contents.h"
-#include "lib/host/kv_state.h"
+#include "lib/gossip/tables/history.h"
+#include "lib/gossip/tables/send_buffer.h"
 #include "lib/host/tables.h"
-#include "lib/wire/table_record.h"
 
 __BEGIN_DECLS
-
-/* What happens to this node's copy. */
-enum sl_table_role {
-    SL_TABLE_DETACHED,  /* it has no source, but still accepts ranges from the last one */
-    SL_TABLE_FOLLOWING, /* it requests the log of pass.source_id */
-    SL_TABLE_SEALING,   /* it appends its absent entries, in order to become a source */
-    SL_TABLE_SOURCE,    /* its log only grows, so others can follow it */
-};
 
 enum sl_term_state {
     SL_TERM_CLOSED,
@@ -23,150 +16,176 @@ enum sl_term_state {
     SL_TERM_CLOSING, /* the lease has ended, but writes may still be on their way to the engine */
 };
 
-/* Measures how long a copy lacks changes, by timing one version at a time. */
-struct sl_lag {
-    uint64_t version; /* 0 if the copy lacks nothing */
-    uint64_t since_ns;
+/* What a transfer carries at present. */
+enum sl_transfer_kind {
+    SL_TRANSFER_NONE,
+    SL_TRANSFER_REPLAY, /* the source's changes, from exactly the receiver's position */
+    SL_TRANSFER_SWEEP,  /* its entries in ID order, and its changes behind them; then a replay */
+    SL_TRANSFER_MERGE,  /* the entries that an owner has not seen, in ID order */
 };
 
-/* A source's view of another candidate (source.h). */
-struct sl_follower {
+/* The transfer from this node to one candidate (sender.h). */
+struct sl_sender {
+    enum sl_transfer_kind kind;
+    uint32_t id; /* chosen by the receiver; it is kept after the end, and never accepted again */
+    struct sl_send_buffer buffer;
+    uint64_t first_version; /* of the copy when the transfer began */
+    uint64_t cursor;        /* the backlog offset of the next change */
+    uint64_t swept_id;      /* the entries up to this ID have been sent */
+    uint32_t sweep_frames;  /* the frames that the sweep took, or 0 once all of them are applied */
+    uint32_t misses;   /* times in a row that the first unapplied frame was lost, but no report */
+    uint64_t audited;  /* the cursor at the last audit */
+    uint64_t audit_ns; /* the earliest time for the next one */
+    uint64_t write_limit; /* the backlog offset up to which the receiver can keep up */
+    uint64_t progress_ns; /* when the receiver last applied a frame, or had none to apply */
+    uint64_t turn;        /* virtual finish time of its last frame, in sl_tables.turn's unit */
+    struct sl_rate_limiter partial_limiter; /* for frames that are not full */
+};
+
+/* Another candidate (peers.h). */
+struct sl_table_peer {
     uint64_t id;
-    uint32_t pass;   /* 0 if it does not follow this node */
-    uint8_t flags;   /* enum sl_follow_flag */
-    uint64_t queued; /* the version up to which its stream has the log */
-    uint64_t acknowledged;
-    uint64_t heard_ns;
-    struct sl_lag lag;
+    struct sl_table_report report; /* its latest, or zeros */
+    uint64_t generation;           /* that of its member when the report arrived */
+    uint64_t met_ns;               /* when the first report of its run arrived */
+    uint64_t heard_ns;             /* when its latest report or data arrived */
+    uint64_t confirmed_ns;         /* it has this node's report of this time, or 0 */
+    uint64_t news_ns;              /* when this node last had something that it must learn */
+    uint64_t reported_ns;          /* when this node sent its last report */
+    uint64_t report_due_ns;
+    enum sl_copy_state reported_state; /* of its copy, in that report */
+    uint64_t shared_sets; /* sl_table.set_count when it last reported that it was no owner */
+    struct sl_sender sender;
 };
 
-/* One reading of a source's log (standby.h). */
-struct sl_pass {
-    uint64_t source_id;
-    uint32_t number; /* 0 while the entries after `position` are being marked as absent */
-    uint32_t run;    /* the source's, or 0 until its first range arrives */
-    uint64_t position;
-    struct sl_rank rank; /* the source's latest, and its digest at that version */
-    uint64_t digest;
-    struct sl_early_ranges early;
-    bool has_matched, lacks_space;
-    uint32_t stalls;      /* requests since `position` last advanced */
-    uint64_t request_ns;  /* when to ask the source to send again */
-    uint64_t progress_ns; /* when `position` last advanced */
+/* The frames of a transfer that wait for their turn, by number modulo the ring's size. */
+struct sl_received_frames {
+    uint16_t ops_bytes[SL_TRANSFER_FRAMES_MAX]; /* 0 if the frame has not arrived */
+    uint8_t ops[SL_TRANSFER_FRAMES_MAX][SL_TABLE_DATA_BYTES_MAX];
 };
+
+/* What a transfer has delivered: the part of its source's history up to an ID. */
+struct sl_note {
+    struct sl_history history;
+    uint64_t swept_id;
+};
+
+/* The transfer to this node (receiver.h). A copy reads one source at a time. */
+struct sl_receiver {
+    enum sl_transfer_kind kind;
+    struct sl_table_peer *source; /* NULL if the kind is SL_TRANSFER_NONE */
+    uint32_t id;
+    struct sl_received_frames *ring;
+    uint32_t next, end;   /* the first frame that is not applied, and after the last buffered */
+    uint32_t applied_ops; /* of the first */
+    uint32_t unreported_count; /* frames that have arrived or been applied since the last report */
+    struct sl_note delivered;  /* by the sweep or the merge */
+    uint64_t evicted_id;       /* up to here, unswept entries have made way for the sweep */
+    uint64_t progress_ns;      /* when the transfer began, or last applied something */
+    uint64_t resume_ns;        /* after a lack of space, when to begin again, or else 0 */
+};
+
+/* Unfinished transfers that a copy remembers. Forgetting one can only revive deleted keys. */
+#define SL_TABLE_NOTES_MAX 4
 
 struct sl_table {
-    struct sl_contents contents; /* must be first */
-    uint32_t index;              /* in sl_tables.all */
-    uint32_t self, candidate_count;
+    struct sl_contents contents;
+    struct sl_kv kv;
     const struct sl_owner_group *group;
-    const struct sl_owner_report *report; /* the group's, which the lease module maintains */
-    uint64_t silence_ns; /* a peer that says nothing for this long counts as absent */
-    struct sl_timer timer;
+    const struct sl_owner_report *group_report; /* which the lease module maintains */
+    uint32_t self, candidate_count;
+    uint64_t lease_duration_ns;
+    uint64_t due_ns; /* when it next has work */
 
-    enum sl_table_role role;
-    /* That of the source when the digests last matched, or of this node's own log. */
-    struct sl_rank rank;
-    uint64_t base; /* the log is known to be intact up to this version */
+    /* This node's copy (copy.h). */
+    uint32_t run;
+    uint64_t newest_version; /* of all dots that it has come across */
+    struct sl_history history;
+    struct sl_backlog backlog;
+    struct sl_note notes[SL_TABLE_NOTES_MAX]; /* the newest is first */
+    bool lacks_space;                         /* its source's table has not fit */
 
-    /* As the owner. */
+    struct sl_table_peer peers[SL_OWNER_CANDIDATES_MAX]; /* by candidate; this node's is unused */
+    struct sl_receiver receiver;
+
+    /* As the owner (owner.h). */
     enum sl_term_state term_state;
     uint32_t term;
-    uint64_t term_ns;       /* when the term entered its state */
-    uint64_t pending_epoch; /* of its takeover; 0 once the copy has matched another source */
-    uint64_t written_ns;
-    uint32_t sweep_slot; /* progress of the search for expired keys */
-    uint64_t sweep_ns;
+    uint64_t term_ns;         /* when the term entered its state */
+    uint64_t set_count;       /* by this node's application, in all terms */
+    uint64_t write_limit;     /* writes wait while the backlog's head is at or beyond this offset */
+    uint64_t throttled_head;  /* the head when they last had to */
+    int64_t background_bytes; /* what merges and expiry may add beyond that limit */
+    uint32_t expiry_chain;    /* progress of the search for expired keys */
+    uint64_t expiry_ns;
 
-    /* As a source. */
-    uint32_t run;
-    uint64_t unqueued_bytes;
-    struct sl_follower followers[SL_OWNER_CANDIDATES_MAX]; /* by candidate */
+    /* Evidence for the status (status.h). */
+    struct sl_dot missed; /* an owner's position while this copy was not verified */
+    uint64_t verified_ns; /* when it was last known to lack nothing, or 0 */
 
-    /* As a standby. */
-    struct sl_pass pass;
-    enum sl_copy_state state;
-    uint32_t verified_run; /* the run that the copy last matched */
-    uint32_t mismatches;   /* passes in a row that ended with another digest */
-    uint64_t rescan_ns;    /* the earliest time for the next of those */
-    uint64_t heard_ns;     /* when the copy's state was last known */
-    struct sl_lag lag;
-    uint64_t acknowledged_ns, acknowledge_ns; /* the last FOLLOW, and the next one or 0 */
-    bool was_verified;                        /* at any time since this node started */
-
-    struct sl_table_status status; /* any thread may load its fields */
+    /* Any thread may load the fields of these two. */
+    struct sl_table_status status;
+    struct sl_table_quota quotas[SL_OWNER_CANDIDATES_MAX];
 };
 
 struct sl_tables {
     uint32_t count;
     struct sl_table *all;
-    /* Called when a copy's state changes. It must only arm a timer. */
+    struct sl_timer timer;
+    /* Called when the state of a copy changes. It must only arm a timer. */
     void (*copy_changed)(struct sl_engine *e);
     sl_flush_writes_fn flush_writes; /* may be NULL */
     void *flush_context;
-    uint64_t stats_ns; /* when to update the engine's metrics again */
+
+    uint32_t first_index; /* the table that runs first, which rotates */
+    uint64_t turn;        /* the virtual time of the senders' weighted fair queuing */
+    uint64_t progress_ns; /* when another candidate last applied a frame; any thread may load it */
 };
 
-/* Entries per part of a long task, which pauses for SL_LOG_PAUSE_NS between parts. */
-#define SL_TABLE_STEP_ENTRIES 128u
+#define SL_FOR_EACH_TABLE(table, e)                                                                \
+    for (struct sl_table *table = (e)->tables->all; table < (e)->tables->all + (e)->tables->count; \
+         table++)
 
-/* A copy that has lacked a change for this long is behind. */
-#define SL_TABLE_BEHIND_NS SL_SECOND_NS
+#define SL_FOR_EACH_PEER(peer, table)                                                             \
+    for (__auto_type peer = (table)->peers + 0; peer < (table)->peers + (table)->candidate_count; \
+         peer++)                                                                                  \
+        if (peer != &(table)->peers[(table)->self])
 
-/* How often a standby and its source exchange a record if nothing changes. */
-#define SL_TABLE_IDLE_NS (500 * SL_MILLISECOND_NS)
+/*
+ * The most that the backlog may hold for the best standby before writes wait: about 0.1 s at the
+ * default rate limit. A higher one absorbs longer bursts, but a crash then loses more.
+ */
+#define SL_TABLE_LAG_BYTES_MAX (2u << 20)
 
-/* A version far beyond any clock would leave no higher ones for later owners. */
-static inline bool sl_table_is_plausible_version(const struct sl_engine *e, uint64_t version)
+/* Run the table no later than this. */
+static inline void sl_table_schedule(struct sl_engine *e, struct sl_table *table, uint64_t due_ns)
 {
-    return version <= sl_engine_wall_us(e) + 4 * SL_ITEM_AHEAD_US;
+    if (due_ns >= table->due_ns)
+        return;
+    table->due_ns = due_ns;
+    sl_logs_expedite(e, &e->tables->timer, due_ns);
 }
 
-/* Return true if another node may have changed the table unnoticed. */
-static inline bool sl_table_is_out_of_touch(const struct sl_engine *e, const struct sl_table *table)
+/* Continue a long task in a later step, so that the host can receive frames first. */
+static inline void sl_table_yield(struct sl_engine *e, struct sl_table *table)
 {
-    return e->now_ns - table->heard_ns >= table->silence_ns;
+    sl_table_schedule(e, table, e->now_ns + 1);
 }
 
-static inline void sl_table_schedule(struct sl_engine *e, struct sl_table *table, uint64_t delay_ns)
+static inline uint32_t sl_table_now_ms(const struct sl_engine *e)
 {
-    sl_logs_expedite(e, &table->timer, e->now_ns + delay_ns);
+    return sl_items_time_ms(e->now_ns);
 }
 
-static inline void sl_table_publish(uint64_t *status_field, uint64_t value)
+/* Store a field that other threads may load. */
+static inline void sl_table_publish(uint64_t *field, uint64_t value)
 {
-    __atomic_store_n(status_field, value, __ATOMIC_RELEASE);
+    __atomic_store_n(field, value, __ATOMIC_RELEASE);
 }
 
-static inline void sl_table_publish_copy(struct sl_table_copy *copy, enum sl_copy_state state,
-                                         uint64_t acknowledged, uint64_t lag_ns)
-{
-    sl_table_publish(&copy->state, state);
-    sl_table_publish(&copy->acknowledged, acknowledged);
-    sl_table_publish(&copy->lag_ns, lag_ns);
-}
-
-/* Record that a copy has the log up to one version, and that the log has reached another. */
-static inline void sl_lag_update(struct sl_lag *lag, uint64_t now_ns, uint64_t acknowledged,
-                                 uint64_t newest)
-{
-    if (acknowledged >= lag->version)
-        *lag = (struct sl_lag){acknowledged < newest ? newest : 0, now_ns};
-}
-
-static inline uint64_t sl_lag_ns(const struct sl_lag *lag, uint64_t now_ns)
-{
-    return lag->version != 0 ? now_ns - lag->since_ns : 0;
-}
-
-/* Return the state of a copy about which something recent is known. */
-static inline enum sl_copy_state sl_copy_classify(uint8_t follow_flags, uint64_t lag_ns)
-{
-    if (follow_flags & SL_FOLLOW_NO_SPACE)
-        return SL_COPY_NO_SPACE;
-    if (follow_flags & SL_FOLLOW_INCOMPLETE)
-        return SL_COPY_INCOMPLETE;
-    return lag_ns > SL_TABLE_BEHIND_NS ? SL_COPY_BEHIND : SL_COPY_VERIFIED;
-}
+/* Increment a counter of the table's status, and the engine's metric that sums it over all tables.
+ */
+#define SL_TABLE_COUNT(e, table, name) \
+    (sl_counter_add(&(table)->status.name, 1), SL_STAT(e, table_##name))
 
 __END_DECLS

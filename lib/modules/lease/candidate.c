@@ -594,7 +594,7 @@ static void run_owner(struct sl_engine *e, struct sl_group *group, const struct 
     const bool is_unelected = is_optional && votes->own_ns <= lease->now_ns;
     const bool must_yield = is_unelected && (must_yield_group(lease, group, votes, contention) ||
                                              sl_address_probe_must_stop(lease, group));
-    if (contention->must_stop || sl_copies_is_superseded(e, group) || must_yield) {
+    if (contention->must_stop || must_yield) {
         release_and_back_off(e, group, 0);
         return;
     }

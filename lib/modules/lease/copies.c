@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Ties a group's table (gossip/tables/README.md) to its lease. Each GRANT reports the ranks of its
- * sender's copies. A candidate fetches the best copy before it serves, and otherwise follows the
- * owner. The election itself is unchanged.
+ * Ties a group's table (gossip/tables/README.md) to its lease. Each GRANT reports the positions of
+ * its sender's copies, and a candidate catches up with them before it serves. That only saves a
+ * merge and a sweep: no entry depends on it, or on which of two owners continues.
  */
 #include "lib/gossip/tables/table.h"
 #include "lib/modules/lease/lease_private.h"
 
-/* A source is given up on if it delivers nothing for this long, which outlasts a drain's timeout.
- */
-#define STALL_NS     (3 * SL_SECOND_NS)
+/* A candidate serves without a copy that delivers nothing for this long, or for a lease. */
+#define STALL_NS     SL_SECOND_NS
 /* Enough for 4 million keys at the default limit. A slower source costs more than it saves. */
 #define FETCH_NS_MAX (30 * SL_SECOND_NS)
+/* How long two owners wait for each other's number of sets. */
+#define RIVALRY_NS   (3 * SL_SECOND_NS)
 
 /* ---- Setup ---- */
 
@@ -68,38 +69,43 @@ bool sl_ownership_has_copy(const struct sl_engine *e, uint32_t group)
     return copies == NULL || __atomic_load_n(&copies->is_ready, __ATOMIC_RELAXED);
 }
 
+void sl_copies_renew_runs(struct sl_engine *e)
+{
+    SL_FOR_EACH_GROUP (group, e->lease) {
+        if (group->copies != NULL)
+            sl_table_renew_run(e, group->copies->table);
+    }
+}
+
 /* ---- Reports ---- */
 
-/* Two owners keep writing, so each compares the offset that it had when it first saw the other. */
-static uint64_t claimed_offset(const struct sl_copies *copies)
+/* Two owners keep writing, so each compares the number that it had when it first saw the other. */
+static uint64_t count_unshared_sets(const struct sl_copies *copies, uint32_t rival)
 {
-    return copies->rivalry_ns != 0 ? copies->frozen_offset : copies->table->rank.offset;
+    return copies->rivalry_ns != 0 ? copies->frozen_sets[rival]
+                                   : sl_table_unshared_sets(copies->table, rival);
 }
 
-static struct sl_copy_report own_report(const struct sl_copies *copies)
-{
-    const struct sl_table *table = copies->table;
-    const bool is_closing = table->term_state == SL_TERM_CLOSING;
-    return (struct sl_copy_report){
-        table->contents.id,
-        {table->rank.epoch, claimed_offset(copies),
-         is_closing ? SL_RANK_PENDING : table->rank.version},
-        table->pending_epoch,
-    };
-}
-
-void sl_copies_write_reports(const struct sl_lease *lease, struct sl_grant *grant)
+void sl_copies_write_reports(const struct sl_lease *lease, uint64_t requester_id,
+                             struct sl_grant *grant)
 {
     SL_FOR_EACH_GROUP (group, lease) {
-        if (group->copies != NULL)
-            grant->copies[grant->copy_count++] = own_report(group->copies);
+        const uint32_t requester = sl_group_candidate_index(group, requester_id);
+        if (group->copies == NULL || requester == SL_LEASE_NO_CANDIDATE)
+            continue;
+        const struct sl_table *table = group->copies->table;
+        struct sl_copy_report *report = &grant->copies[grant->copy_count++];
+        *report = (struct sl_copy_report){table->contents.id, sl_table_position(table),
+                                          count_unshared_sets(group->copies, requester)};
+        if (sl_table_is_closing(table))
+            report->position.version = SL_POSITION_PENDING;
     }
 }
 
 static struct sl_copy_report find_report(const struct sl_grant *grant, uint64_t table_id)
 {
     if (grant->flags & SL_GRANT_COPIES_WITHHELD)
-        return (struct sl_copy_report){table_id, .rank.version = SL_RANK_PENDING};
+        return (struct sl_copy_report){table_id, .position.version = SL_POSITION_PENDING};
     for (uint32_t i = 0; i < grant->copy_count; i++) {
         if (grant->copies[i].table_id == table_id)
             return grant->copies[i];
@@ -118,11 +124,11 @@ void sl_copies_handle_grant(struct sl_lease *lease, uint64_t id, const struct sl
     }
 }
 
-/* ---- Choosing a source ---- */
+/* ---- Catching up before serving ---- */
 
 static bool is_pending(const struct sl_copy_report *report)
 {
-    return report->rank.version == SL_RANK_PENDING;
+    return report->position.version == SL_POSITION_PENDING;
 }
 
 static bool has_usable_report(const struct sl_engine *e, const struct sl_group *group, uint32_t i)
@@ -132,131 +138,81 @@ static bool has_usable_report(const struct sl_engine *e, const struct sl_group *
            !sl_engine_id_is_cert_expired(e, group->candidates[i]);
 }
 
-/* Return the candidate with the best copy if that is better than this node's, or else 0. */
-static uint64_t find_better_copy(const struct sl_engine *e, const struct sl_group *group)
-{
-    const struct sl_table *table = group->copies->table;
-    struct sl_rank best = table->rank;
-    uint64_t best_id = 0;
-    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
-        const struct sl_copy_report *report = &group->copies->reports[i];
-        const uint64_t id = group->candidates[i];
-        if (!has_usable_report(e, group, i))
-            continue;
-        struct sl_rank rank = report->rank;
-        if (report->pending_epoch == table->rank.epoch) /* this node has verified that epoch */
-            rank.epoch = SL_MAX(rank.epoch, report->pending_epoch);
-        const bool keeps_source =
-            best_id != 0 && id == table->pass.source_id && !sl_rank_exceeds(&best, &rank);
-        if (keeps_source || sl_rank_exceeds(&rank, &best)) {
-            best = rank;
-            best_id = id;
-        }
-    }
-    return best_id;
-}
-
-/* Return true if the candidate has reported its final rank during this node's current attempt. */
-static bool has_reported(const struct sl_group *group, uint32_t i)
-{
-    return i == group->self || (sl_contender_has_replied_to_attempt(group->contenders[i], group) &&
-                                !is_pending(&group->copies->reports[i]));
-}
-
 /* Waiting for an owner whose lease has expired would delay every failover. */
 static bool awaits_report(const struct sl_lease *lease, const struct sl_group *group, uint32_t i)
 {
     const struct sl_contender *contender = group->contenders[i];
-    return !has_reported(group, i) &&
-           contender->standings[sl_lease_group_index(lease, group)].role < SL_ROLE_SERVES &&
+    if (i == group->self || (sl_contender_has_replied_to_attempt(contender, group) &&
+                             !is_pending(&group->copies->reports[i])))
+        return false;
+    return contender->standings[sl_lease_group_index(lease, group)].role < SL_ROLE_SERVES &&
            !sl_contender_is_silent_for(lease, contender, lease->duration_ns / 4);
+}
+
+static enum sl_copy_wait find_wait(struct sl_engine *e, const struct sl_group *group)
+{
+    const struct sl_copies *copies = group->copies;
+    enum sl_copy_wait wait = SL_COPY_WAIT_NONE;
+    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
+        if (has_usable_report(e, group, i) &&
+            sl_table_can_catch_up(e, copies->table, i, copies->reports[i].position))
+            return SL_COPY_WAIT_FETCH;
+        wait = awaits_report(e->lease, group, i) ? SL_COPY_WAIT_REPORT : wait;
+    }
+    return wait;
 }
 
 static bool has_given_up(const struct sl_engine *e, const struct sl_copies *copies)
 {
-    const uint64_t progress_ns = SL_MAX(copies->waiting_ns, copies->table->pass.progress_ns);
-    return e->now_ns - progress_ns >= STALL_NS || e->now_ns - copies->waiting_ns >= FETCH_NS_MAX;
+    const uint64_t progress_ns = SL_MAX(copies->waiting_ns, sl_table_progress_ns(copies->table));
+    return e->now_ns - progress_ns >= SL_MAX(STALL_NS, e->lease->duration_ns) ||
+           e->now_ns - copies->waiting_ns >= FETCH_NS_MAX;
 }
 
-/*
- * Return true if a standby's copy comes from a second owner, which wrote after this owner's
- * takeover and set more keys. That one would have won, but may have died before the two met.
- */
-static bool supersedes(const struct sl_copy_report *standby, const struct sl_copy_report *owner)
+/* ---- The state of this node's copy ---- */
+
+static enum sl_copy_state published_state(const struct sl_group *group, uint32_t candidate)
 {
-    return standby->pending_epoch == 0 && standby->rank.version > owner->pending_epoch &&
-           standby->rank.offset > owner->rank.offset && standby->rank.epoch >= owner->rank.epoch;
+    return (enum sl_copy_state)group->copies->table->status.copies[candidate].state;
 }
 
-/* A visible rival is compared directly, and a fetch that has failed once is not worth an outage. */
-bool sl_copies_is_superseded(const struct sl_engine *e, const struct sl_group *group)
+/* During a rolling change, a candidate may not have the table yet, or any more. */
+static bool lacks_table(const struct sl_group *group, uint32_t candidate)
 {
-    const struct sl_copies *copies = group->copies;
-    if (copies == NULL || group->report.reason == SL_OWNER_MAJORITY || copies->rivalry_ns != 0 ||
-        copies->is_inferior)
-        return false;
-    const struct sl_copy_report own = own_report(copies);
+    return group->contenders[candidate]->ask_sent_ns != 0 &&
+           group->copies->reports[candidate].table_id == 0;
+}
+
+/* Return true if this node has what the owner has or, without one, knows of nothing to fetch. */
+static bool is_own_copy_current(const struct sl_group *group)
+{
+    const enum sl_copy_state state = published_state(group, group->self);
+    const uint32_t owner = (uint32_t)group->report.owner;
+    if (group->state == SL_GROUP_OWNER)
+        return true;
+    if (owner != SL_LEASE_NO_CANDIDATE && owner != group->self && !lacks_table(group, owner))
+        return state == SL_COPY_VERIFIED && sl_table_follows(group->copies->table, owner);
+    return state == SL_COPY_VERIFIED || state == SL_COPY_UNKNOWN;
+}
+
+/* An unknown state is good enough only if every candidate that could have more lacks the table. */
+static bool is_ready(const struct sl_engine *e, const struct sl_group *group)
+{
+    if (!is_own_copy_current(group) || published_state(group, group->self) != SL_COPY_UNKNOWN)
+        return is_own_copy_current(group);
+    if (group->report.owner_id != 0)
+        return group->report.owner != SL_LEASE_NO_CANDIDATE;
     for (uint32_t i = 0; i < group->config->candidate_count; i++) {
-        if (has_usable_report(e, group, i) && supersedes(&copies->reports[i], &own))
-            return true;
-    }
-    return false;
-}
-
-/* Keep a copy that the owner will stop for. One from that owner is merely ahead of its report. */
-static bool may_follow_owner(const struct sl_lease *lease, const struct sl_group *group,
-                             uint32_t owner)
-{
-    const struct sl_copies *copies = group->copies;
-    if (owner == SL_LEASE_NO_CANDIDATE || copies->reports[owner].table_id == 0)
-        return false;
-    const struct sl_copy_report own = own_report(copies);
-    const struct sl_standing *standings = group->contenders[owner]->standings;
-    return standings[sl_lease_group_index(lease, group)].role == SL_ROLE_ELECTED ||
-           copies->table->pass.source_id == group->candidates[owner] ||
-           !supersedes(&own, &copies->reports[owner]);
-}
-
-/* Only a reply of its own shows that a candidate serves. One that has votes may still be fetching.
- */
-static uint64_t choose_source(const struct sl_lease *lease, const struct sl_group *group,
-                              uint64_t owner_id, uint64_t better_id)
-{
-    const struct sl_copies *copies = group->copies;
-    const uint32_t owner = sl_group_candidate_index(group, owner_id);
-    if (owner_id != 0)
-        return may_follow_owner(lease, group, owner) ? owner_id : 0;
-    const bool is_out_of_reach = group->report.owner_id == copies->table->pass.source_id &&
-                                 copies->table->role == SL_TABLE_FOLLOWING;
-    return better_id == 0 && is_out_of_reach ? group->report.owner_id : better_id;
-}
-
-static bool have_all_replied(const struct sl_lease *lease, const struct sl_group *group)
-{
-    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
-        if (i != group->self && (!sl_contender_has_replied(lease, group->contenders[i]) ||
-                                 is_pending(&group->copies->reports[i])))
+        if (i != group->self && !has_usable_report(e, group, i))
             return false;
     }
     return true;
 }
 
-/* A silent candidate may be an owner that this node cannot reach. */
-static void update_readiness(const struct sl_lease *lease, const struct sl_group *group,
-                             uint64_t owner_id)
-{
-    struct sl_copies *copies = group->copies;
-    const bool has_nothing_to_fetch =
-        copies->table->role != SL_TABLE_FOLLOWING && lease->now_ns >= group->listen_ns &&
-        (owner_id != 0 ? sl_group_candidate_index(group, owner_id) != SL_LEASE_NO_CANDIDATE
-                       : have_all_replied(lease, group));
-    __atomic_store_n(&copies->is_ready, copies->table->was_verified || has_nothing_to_fetch,
-                     __ATOMIC_RELAXED);
-}
-
 static void track_rivalry(const struct sl_engine *e, struct sl_copies *copies, bool has_rival)
 {
-    copies->frozen_offset = claimed_offset(copies);
+    for (uint32_t i = 0; i < copies->table->candidate_count; i++)
+        copies->frozen_sets[i] = count_unshared_sets(copies, i);
     if (!has_rival)
         copies->rivalry_ns = 0;
     else if (copies->rivalry_ns == 0)
@@ -269,22 +225,13 @@ enum sl_copy_wait sl_copies_update(struct sl_engine *e, struct sl_group *group, 
     if (copies == NULL)
         return SL_COPY_WAIT_NONE;
     const bool is_owner = group->state == SL_GROUP_OWNER;
-    const uint64_t better_id = is_owner || owner_id != 0 ? 0 : find_better_copy(e, group);
     track_rivalry(e, copies, is_owner && owner_id != 0);
-    sl_table_follow(e, copies->table, choose_source(e->lease, group, owner_id, better_id));
-    update_readiness(e->lease, group, owner_id);
-    if (is_owner || (owner_id == 0 && better_id == 0 && have_all_replied(e->lease, group)))
-        sl_table_confirm(e, copies->table);
+    __atomic_store_n(&copies->is_ready, is_ready(e, group), __ATOMIC_RELAXED);
 
-    enum sl_copy_wait wait = better_id != 0 ? SL_COPY_WAIT_FETCH : SL_COPY_WAIT_NONE;
-    for (uint32_t i = 0; wait == SL_COPY_WAIT_NONE && i < group->config->candidate_count; i++)
-        wait = awaits_report(e->lease, group, i) ? SL_COPY_WAIT_REPORT : wait;
-    if (wait == SL_COPY_WAIT_NONE || is_owner || owner_id != 0) {
-        copies->waiting_ns = 0;
-        return SL_COPY_WAIT_NONE;
-    }
-    if (copies->waiting_ns == 0)
-        copies->waiting_ns = e->now_ns;
+    const enum sl_copy_wait wait =
+        is_owner || owner_id != 0 ? SL_COPY_WAIT_NONE : find_wait(e, group);
+    if (wait == SL_COPY_WAIT_NONE || copies->waiting_ns == 0)
+        copies->waiting_ns = wait != SL_COPY_WAIT_NONE ? e->now_ns : 0;
     return has_given_up(e, copies) ? SL_COPY_WAIT_NONE : wait;
 }
 
@@ -294,14 +241,7 @@ void sl_copies_begin_term(struct sl_engine *e, struct sl_group *group)
 {
     if (group->copies == NULL)
         return;
-    bool has_all_reports = true;
-    for (uint32_t i = 0; i < group->config->candidate_count; i++)
-        has_all_reports &= has_reported(group, i);
-    enum sl_takeover takeover = has_all_reports ? SL_TAKEOVER_BEST : SL_TAKEOVER_BEST_KNOWN;
-    if (find_better_copy(e, group) != 0)
-        takeover = SL_TAKEOVER_INFERIOR;
-    group->copies->is_inferior = takeover == SL_TAKEOVER_INFERIOR;
-    sl_table_open(e, group->copies->table, takeover);
+    sl_table_open(e, group->copies->table);
     __atomic_store_n(&group->copies->is_ready, true, __ATOMIC_RELAXED);
 }
 
@@ -315,54 +255,51 @@ void sl_copies_end_term(struct sl_engine *e, struct sl_group *group)
 
 bool sl_copies_is_current(const struct sl_group *group, uint32_t candidate)
 {
-    const struct sl_copies *copies = group->copies;
-    if (copies == NULL)
+    if (group->copies == NULL)
         return true;
     if (candidate == group->self)
-        return sl_table_is_current(copies->table);
-    return group->state != SL_GROUP_OWNER || copies->reports[candidate].table_id == 0 ||
-           copies->table->status.copies[candidate].state == SL_COPY_VERIFIED;
+        return is_own_copy_current(group);
+    return group->state != SL_GROUP_OWNER || lacks_table(group, candidate) ||
+           published_state(group, candidate) == SL_COPY_VERIFIED;
+}
+
+bool sl_copies_has_only_copy(const struct sl_engine *e, const struct sl_group *group)
+{
+    return group->copies != NULL && sl_table_has_only_copy(e, group->copies->table);
 }
 
 void sl_copies_set_barrier(struct sl_group *group)
 {
     if (group->copies != NULL)
-        group->copies->barrier = group->copies->table->rank.version;
+        group->copies->barrier = sl_table_position(group->copies->table).version;
 }
 
-/* A standby acknowledges only when it has caught up, so little is left beyond the barrier. */
+/* Backpressure bounds what is left beyond the barrier, and the successor fetches that. */
 bool sl_copies_has_passed_barrier(const struct sl_group *group, uint32_t candidate)
 {
     const struct sl_copies *copies = group->copies;
     if (copies == NULL || group->state != SL_GROUP_OWNER || group->fitness > SL_FITNESS_NO_COPY)
         return true;
-    return copies->reports[candidate].table_id == 0 ||
+    return lacks_table(group, candidate) ||
            copies->table->status.copies[candidate].acknowledged >= copies->barrier;
 }
 
+/* Only sets are a sign of clients. A node without any still times its sessions out. */
 enum sl_precedence sl_copies_compare_rival(const struct sl_engine *e, const struct sl_group *group,
                                            uint64_t rival_id)
 {
     const struct sl_copies *copies = group->copies;
     const uint32_t rival = sl_group_candidate_index(group, rival_id);
-    if (copies == NULL || rival == SL_LEASE_NO_CANDIDATE || copies->reports[rival].table_id == 0)
+    if (copies == NULL || rival == SL_LEASE_NO_CANDIDATE || lacks_table(group, rival))
         return SL_PRECEDENCE_EQUAL;
     const struct sl_copy_report *report = &copies->reports[rival];
     if (is_pending(report)) {
         const bool is_overdue =
-            copies->rivalry_ns != 0 && e->now_ns - copies->rivalry_ns >= STALL_NS;
+            copies->rivalry_ns != 0 && e->now_ns - copies->rivalry_ns >= RIVALRY_NS;
         return is_overdue ? SL_PRECEDENCE_EQUAL : SL_PRECEDENCE_OWN;
     }
-    if (report->rank.offset == claimed_offset(copies))
+    const uint64_t own_sets = count_unshared_sets(copies, rival);
+    if (report->sets == own_sets)
         return SL_PRECEDENCE_EQUAL;
-    return report->rank.offset > claimed_offset(copies) ? SL_PRECEDENCE_RIVAL : SL_PRECEDENCE_OWN;
-}
-
-bool sl_copies_delay_leave(const struct sl_engine *e)
-{
-    SL_FOR_EACH_GROUP (group, e->lease) {
-        if (group->copies != NULL && sl_table_has_undelivered_changes(e, group->copies->table))
-            return true;
-    }
-    return false;
+    return report->sets > own_sets ? SL_PRECEDENCE_RIVAL : SL_PRECEDENCE_OWN;
 }

@@ -139,6 +139,18 @@ static bool is_vote_needed(const struct sl_engine *e)
     return false;
 }
 
+/* If stopping would end the only current copy of a table, publish its group and return true. */
+static bool is_copy_needed(struct sl_engine *e)
+{
+    SL_FOR_EACH_GROUP (group, e->lease) {
+        if (e->lease->drain.precedes_stop && sl_copies_has_only_copy(e, group)) {
+            __atomic_store_n(&e->lease->drain.blocker, group->config, __ATOMIC_RELAXED);
+            return true;
+        }
+    }
+    return false;
+}
+
 /*
  * Decide whether this node may give up its groups and, if it withdraws its vote, stop. Return 0, or
  * the error for the first of these conditions that does not hold at present:
@@ -147,8 +159,9 @@ static bool is_vote_needed(const struct sl_engine *e)
  * 2. -EBUSY: Each group that this node could serve has another candidate that could take it at
  *    once. That candidate is at least as fit, has every address, and has the table's changes.
  * 3. -ENOLINK: That candidate, and the owner of any other group, has a majority without this node.
+ * 4. -ENODATA: Each of its tables has a current copy on another candidate that stays.
  */
-static int check_guard(const struct sl_engine *e, enum coverage coverage)
+static int check_guard(struct sl_engine *e, enum coverage coverage)
 {
     const struct sl_drain *drain = &e->lease->drain;
     if (drain->withdraws_vote &&
@@ -158,7 +171,7 @@ static int check_guard(const struct sl_engine *e, enum coverage coverage)
         return -EBUSY;
     if (drain->withdraws_vote && is_vote_needed(e))
         return -ENOLINK;
-    return 0;
+    return is_copy_needed(e) ? -ENODATA : 0;
 }
 
 /* ---- Draining ---- */
@@ -181,7 +194,7 @@ static void enter_drain_phase(struct sl_lease *lease, enum sl_drain_phase phase,
     lease->must_send_ask = true;
 }
 
-static bool is_complete(const struct sl_engine *e, enum coverage coverage)
+static bool is_complete(struct sl_engine *e, enum coverage coverage)
 {
     const struct sl_drain *drain = &e->lease->drain;
     return check_guard(e, coverage) == 0 &&
@@ -245,10 +258,12 @@ static enum sl_fitness worst_successor_fitness(const struct sl_lease *lease,
 }
 
 /* Start a drain. Return false if none is needed, because no group depends on this node. */
-static bool start_drain(struct sl_engine *e, bool withdraws_vote)
+static bool start_drain(struct sl_engine *e, bool precedes_stop)
 {
     struct sl_lease *lease = e->lease;
-    bool is_needed = lease->drain.withdraws_vote = withdraws_vote;
+    lease->drain.precedes_stop = precedes_stop;
+    lease->drain.withdraws_vote = precedes_stop && votes_for_quorum(lease);
+    bool is_needed = lease->drain.withdraws_vote || is_copy_needed(e);
     lease->drain.staying = 0;
     lease->drain.started_ns = lease->now_ns;
     lease->drain.phase = SL_DRAIN_IDLE;
@@ -267,17 +282,16 @@ static bool start_drain(struct sl_engine *e, bool withdraws_vote)
 static int poll_drain(struct sl_engine *e, const struct sl_service_command *command)
 {
     struct sl_lease *lease = e->lease;
-    const bool withdraws_vote =
-        command->service == SL_SERVICE_MAINTENANCE && votes_for_quorum(lease);
+    const bool precedes_stop = command->service == SL_SERVICE_MAINTENANCE;
     const bool is_check_only = command->guard == SL_GUARD_ONLY;
     const bool is_idle = lease->drain.phase == SL_DRAIN_IDLE ||
                          lease->now_ns >= lease->drain.requested_ns + REQUEST_TIMEOUT_NS;
     if (!is_idle && is_check_only && !lease->drain.is_check_only)
         return -EINPROGRESS; /* the check runs once the drain has ended */
     const bool is_new = is_idle || is_check_only != lease->drain.is_check_only ||
-                        (withdraws_vote && !lease->drain.withdraws_vote);
+                        (precedes_stop && !lease->drain.precedes_stop);
     lease->drain.is_check_only = is_check_only;
-    if (is_new && !start_drain(e, withdraws_vote))
+    if (is_new && !start_drain(e, precedes_stop))
         return 0;
     lease->drain.requested_ns = lease->now_ns;
     sl_lease_update(e);

@@ -65,7 +65,7 @@ static void reply_to_vote_request(struct sl_engine *e, const struct sl_input *in
     if (!sl_voter_handle_vote_request(e, id, ask, &grant))
         return;
     if (sl_engine_is_source_validated(e, input)) {
-        sl_copies_write_reports(e->lease, &grant);
+        sl_copies_write_reports(e->lease, id, &grant);
         send_record(e, record, sl_grant_record_write(record, &grant), id, &input->from);
     } else {
         sl_voter_merge_holders(&grant);

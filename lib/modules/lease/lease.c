@@ -508,6 +508,7 @@ int sl_ownership_report_snapshot(struct sl_engine *e, uint64_t now_ns, const voi
     for (uint32_t i = 0; i < lease->voter_count; i++)
         lease->voters[i].ask_sent_ns = 0;
     start_instance(e);
+    sl_copies_renew_runs(e);
     sl_lease_update(e);
     return 0;
 }
@@ -544,13 +545,18 @@ static int check_config(const struct sl_config *config, char *errbuf, size_t err
             return sl_errorf(EINVAL, errbuf, errbuf_size,
                              "group '%s' has a table, but kv_max_keys is 0: set it to at least 1",
                              group->name);
+        if (group->table[0] != '\0' && config->frame_bytes < SL_FRAME_BYTES)
+            return sl_errorf(EINVAL, errbuf, errbuf_size,
+                             "group '%s' has a table, but max_udp_payload is %u: set it to at "
+                             "least %d, which needs an MTU of 1280",
+                             group->name, config->frame_bytes, SL_FRAME_BYTES);
     }
     return rc != 0 ? rc : check_hash_collisions(config, errbuf, errbuf_size);
 }
 
 static uint32_t count_timers(const struct sl_config *config)
 {
-    return config->ownership != NULL ? 1 + SL_TABLES_MAX : 0;
+    return config->ownership != NULL ? 2 : 0; /* the second is for the tables */
 }
 
 static bool create_module(struct sl_engine *e, struct sl_arena *arena,
@@ -621,11 +627,10 @@ static void on_eligibility_changed(struct sl_engine *e)
     sl_lease_update(e);
 }
 
-/* Return true if a vote release, a HANDOVER, or a table's changes have yet to be delivered. */
+/* Return true if a vote release or a HANDOVER has yet to be delivered. */
 static bool delays_leave(const struct sl_engine *e)
 {
-    return e->lease != NULL &&
-           (e->lease->repeats > 0 || e->lease->handover_ns != 0 || sl_copies_delay_leave(e));
+    return e->lease != NULL && (e->lease->repeats > 0 || e->lease->handover_ns != 0);
 }
 
 const struct sl_module sl_lease_module = {

@@ -176,16 +176,15 @@ struct sl_copies {
     /* Times on the engine's clock, or 0: since when it has waited for a copy or seen another owner.
      */
     uint64_t waiting_ns, rivalry_ns;
-    uint64_t frozen_offset;
+    uint64_t frozen_sets[SL_OWNER_CANDIDATES_MAX]; /* the table's at rivalry_ns */
     uint64_t barrier; /* the table's version when a planned handover began */
-    bool is_inferior; /* the latest term began without a better copy that was in sight */
     bool is_ready;    /* see sl_ownership_has_copy(); read by any thread */
 };
 
 /* What a candidate needs before it may serve from its copy. */
 enum sl_copy_wait {
     SL_COPY_WAIT_NONE,
-    SL_COPY_WAIT_REPORT, /* the rank of a candidate that probably runs */
+    SL_COPY_WAIT_REPORT, /* the position of a candidate that probably runs */
     SL_COPY_WAIT_FETCH,  /* a better copy */
 };
 
@@ -260,9 +259,10 @@ struct sl_drain {
     uint64_t started_ns;   /* when the drain was first requested */
     uint64_t requested_ns; /* when the request was last repeated */
     bool is_check_only;    /* see SL_GUARD_ONLY; the drain stays in SL_DRAIN_CHECKING */
-    bool withdraws_vote; /* this voter is entering maintenance, so the others must form a quorum */
-    uint32_t staying;    /* bit i is set if voter i has replied that it can vote and is not away */
-    int refusal;         /* the result in SL_DRAIN_REFUSED */
+    bool precedes_stop;    /* the node is entering maintenance */
+    bool withdraws_vote;   /* it is also a voter, so the others must form a quorum */
+    uint32_t staying; /* bit i is set if voter i has replied that it can vote and is not away */
+    int refusal;      /* the result in SL_DRAIN_REFUSED */
     /* The group that the drain last waited for. Written by the engine and read by any thread. */
     const struct sl_owner_group *blocker;
 };
@@ -547,14 +547,18 @@ bool sl_contender_is_silent_for(const struct sl_lease *lease, const struct sl_co
 /* copies.c; the functions do nothing for a group without a table */
 bool sl_copies_create(struct sl_engine *e, struct sl_arena *arena);
 void sl_copies_start(struct sl_engine *e);
-void sl_copies_write_reports(const struct sl_lease *lease, struct sl_grant *grant);
+void sl_copies_write_reports(const struct sl_lease *lease, uint64_t requester_id,
+                             struct sl_grant *grant);
 void sl_copies_handle_grant(struct sl_lease *lease, uint64_t id, const struct sl_grant *grant);
-/* Choose whom the table follows. `owner_id` is another node that reports serving, or 0. */
+/* Return what to wait for before serving. `owner_id` is another node that reports serving, or 0. */
 enum sl_copy_wait sl_copies_update(struct sl_engine *e, struct sl_group *group, uint64_t owner_id);
 void sl_copies_begin_term(struct sl_engine *e, struct sl_group *group);
 void sl_copies_end_term(struct sl_engine *e, struct sl_group *group);
 /* Return false if this node knows that the candidate would have to fetch the table first. */
 bool sl_copies_is_current(const struct sl_group *group, uint32_t candidate);
+/* Return true if the group has a table, and only this node has a current copy that will stay. */
+bool sl_copies_has_only_copy(const struct sl_engine *e, const struct sl_group *group);
+
 /* Begin a planned handover, which waits until a successor has the changes so far. */
 void sl_copies_set_barrier(struct sl_group *group);
 /* Return false if the owner should keep serving, because the candidate would have to fetch them. */
@@ -563,9 +567,8 @@ enum sl_precedence { SL_PRECEDENCE_OWN, SL_PRECEDENCE_EQUAL, SL_PRECEDENCE_RIVAL
 /* Decide between two owners by which has had more to do with clients. */
 enum sl_precedence sl_copies_compare_rival(const struct sl_engine *e, const struct sl_group *group,
                                            uint64_t rival_id);
-/* Return true if this owner, which lacks a majority, must stop for a standby's copy. */
-bool sl_copies_is_superseded(const struct sl_engine *e, const struct sl_group *group);
-bool sl_copies_delay_leave(const struct sl_engine *e);
+/* Call this when the process has been restored from a snapshot. */
+void sl_copies_renew_runs(struct sl_engine *e);
 
 /* address_probe.c */
 /* Forget the answers so far. Call it when this node begins or ceases to serve. */
@@ -629,7 +632,7 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due);
 /*
  * Hook that runs before this node announces a service state. For a drain or maintenance with
  * a guard, return -EINPROGRESS until other candidates serve this node's groups, or -EBUSY if
- * they cannot. Return -ENOLINK for maintenance of a voter that the quorum needs. Return 0 if the
+ * they cannot. For maintenance, also return -ENOLINK or -ENODATA (service.h). Return 0 if the
  * announcement may proceed.
  */
 int sl_drain_prepare_service(struct sl_engine *e, uint64_t now_ns,

@@ -85,10 +85,10 @@ static uint32_t read_copies(const uint8_t *at, uint32_t bytes, struct sl_grant *
         return bytes + 1;
     for (const uint8_t *from = at + SL_GRANT_BYTES + 1; from < at + end;
          from += SL_COPY_REPORT_BYTES)
-        out->copies[out->copy_count++] = (struct sl_copy_report){
-            sl_be64_load(from),
-            {sl_be64_load(from + 8), sl_be64_load(from + 16), sl_be64_load(from + 24)},
-            sl_be64_load(from + 32)};
+        out->copies[out->copy_count++] =
+            (struct sl_copy_report){sl_be64_load(from),
+                                    {sl_be64_load(from + 8), sl_be32_load(from + 16)},
+                                    sl_be64_load(from + 20)};
     return end;
 }
 
@@ -101,10 +101,9 @@ static uint32_t write_copies(uint8_t *out, const struct sl_grant *grant)
         const struct sl_copy_report *copy = &grant->copies[i];
         uint8_t *to = out + 1 + i * SL_COPY_REPORT_BYTES;
         sl_be64_store(to, copy->table_id);
-        sl_be64_store(to + 8, copy->rank.epoch);
-        sl_be64_store(to + 16, copy->rank.offset);
-        sl_be64_store(to + 24, copy->rank.version);
-        sl_be64_store(to + 32, copy->pending_epoch);
+        sl_be64_store(to + 8, copy->position.version);
+        sl_be32_store(to + 16, copy->position.run);
+        sl_be64_store(to + 20, copy->sets);
     }
     return 1u + grant->copy_count * SL_COPY_REPORT_BYTES;
 }

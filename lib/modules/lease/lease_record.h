@@ -23,7 +23,7 @@ __BEGIN_DECLS
  */
 #define SL_ASK_BYTES         52
 #define SL_GRANT_BYTES       30 /* without copies, roles, and holders */
-#define SL_COPY_REPORT_BYTES 40
+#define SL_COPY_REPORT_BYTES 28
 #define SL_HOLDER_BYTES      22
 #define SL_HOLDERS_MAX       16
 #define SL_GRANT_BYTES_FOR(tables)                                                    \
@@ -114,14 +114,14 @@ struct sl_holder {
     struct sl_group_bits groups;
 };
 
-/* The version in a rank that is about to change, or is withheld. */
-#define SL_RANK_PENDING UINT64_MAX
+/* The version of a position that is about to change, or is withheld. */
+#define SL_POSITION_PENDING UINT64_MAX
 
 /* What the sender of a GRANT reports about its copy of one table. */
 struct sl_copy_report {
     uint64_t table_id;
-    struct sl_rank rank;
-    uint64_t pending_epoch; /* that of its latest takeover, which a standby may have verified */
+    struct sl_dot position;
+    uint64_t sets; /* that it has made since it last knew that the requester was no owner */
 };
 
 struct sl_grant {

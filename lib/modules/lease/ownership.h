@@ -144,8 +144,7 @@ bool sl_ownership_is_served(const struct sl_engine *engine, uint32_t group);
 /* Return the group's table, or NULL if it has none or this node is not a candidate. */
 const struct sl_table *sl_ownership_table(const struct sl_engine *engine, uint32_t group);
 
-/* Return false until this node has first verified its copy of the group's table, if there is one.
- */
+/* Return false if the group has a table, and this node's copy may lack what the owner has. */
 bool sl_ownership_has_copy(const struct sl_engine *engine, uint32_t group);
 
 /* Return a pointer to the time until which this node may serve the group. Use an acquire load. */

@@ -55,7 +55,8 @@ static void complete_batch(struct sl_retired *retired)
 {
     splice_list(retired, &retired->free_slots, retired->waiting.slots, link_slot);
     splice_list(retired, &retired->reclaimable, retired->waiting.colds, link_cold_record);
-    sl_hashtable_end_grace_period(retired->table);
+    if (retired->table != NULL)
+        sl_hashtable_end_grace_period(retired->table);
     retired->is_waiting = false;
 }
 
@@ -68,7 +69,8 @@ void sl_retired_poll(struct sl_retired *retired)
         return;
     retired->waiting = *next;
     memset(&retired->gathering, 0, sizeof(retired->gathering));
-    sl_hashtable_begin_grace_period(retired->table);
+    if (retired->table != NULL)
+        sl_hashtable_begin_grace_period(retired->table);
     retired->is_waiting = true;
     __atomic_store_n(&retired->ticket.pending, 1, __ATOMIC_RELAXED);
     retired->retire(retired->retire_host, &retired->ticket);

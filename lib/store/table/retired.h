@@ -28,7 +28,7 @@ struct sl_retired_batch {
 };
 
 struct sl_retired {
-    struct sl_hashtable *table;
+    struct sl_hashtable *table; /* NULL if there are only cold records */
     struct sl_cold_pool *pool;
     const struct sl_kind *kind;
     sl_retire_fn retire;

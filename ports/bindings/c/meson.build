@@ -39,6 +39,7 @@ libsl_ports_base = static_library('sl_ports_base', files(
     '../../modules/fastprobe/requests.c',
     '../../modules/lease/embedded_groups.c',
     '../../modules/lease/lease_watch.c',
+    '../../modules/lease/table_watch.c',
     '../../modules/lease/requests.c',
     '../../os/broker.c',
     '../../os/children.c',

@@ -57,7 +57,9 @@ func (n *Node) WriteBatch(writes []Write) (int, error) { return n.writeBatch(wri
 func (n *Node) writeBatch(writes []Write, term C.uint32_t) (int, error) {
 	for done := 0; done < len(writes); {
 		count, err := n.writeBurst(writes[done:], term)
-		if err != nil {
+		if term != 0 && errors.Is(err, ErrBusy) {
+			time.Sleep(time.Millisecond) // the standbys set the pace
+		} else if err != nil {
 			return done, err
 		}
 		done += count

@@ -25,7 +25,7 @@ type GroupStatus struct {
 
 // Copy is the state of a candidate's copy of a table.
 type Copy struct {
-	State string        // "verified", "behind", "incomplete", "no-space", or "unknown"
+	State string        // "verified", "behind", "incomplete", "no-space", "small-mtu", or "unknown"
 	Lag   time.Duration // how long the copy has lacked a change
 }
 
@@ -91,8 +91,8 @@ func (t *Term) checkTable(verb string) error {
 	return t.group.checkTable(verb)
 }
 
-// Set stores a value in the table. It does not wait for the standbys; see [Term.Sync]. The errors are
-// [ErrTermEnded] and those of [Node.Set].
+// Set stores a value in the table. It waits only if the standbys cannot keep up with the writes, and
+// not for their acknowledgment; see [Term.Sync]. The errors are [ErrTermEnded] and those of [Node.Set].
 func (t *Term) Set(key string, value []byte) error {
 	_, err := t.WriteBatch([]Write{{Key: key, Value: value}})
 	return err
@@ -112,8 +112,8 @@ func (t *Term) WriteBatch(writes []Write) (int, error) {
 	return t.group.node.writeBatch(writes, t.tableTerm)
 }
 
-// Sync waits until the standbys that keep up have the writes so far, which then survive a crash of this
-// node. While there is no standby, it waits until ctx is done.
+// Sync waits until a standby has the writes so far, which then survive a crash of this node.
+// While there is no standby, it waits until ctx is done.
 //
 // After an error, such as [ErrTermEnded], the next owner may or may not have the writes.
 func (t *Term) Sync(ctx context.Context) error {

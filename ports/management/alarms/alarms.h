@@ -108,6 +108,11 @@ __BEGIN_DECLS
       "A standby's copy of a table is behind, incomplete, full, or out of reach.")                 \
     X(TABLE_KEYS_LOST, "table-keys-lost", WARNING,                                                 \
       "A change of a table's owner may have lost keys.")                                           \
+    X(TABLE_FULL, "table-full", WARNING,                                                           \
+      "A table has rejected writes at its quota, or is close to it.")                              \
+    X(TABLE_OVERLOADED, "table-overloaded", WARNING,                                               \
+      "Writes to a table wait or fail, because no standby can keep up.")                           \
+    X(TABLE_MISMATCH, "table-mismatch", WARNING, "The candidates give a table different quotas.")  \
     X(POLICY_STALE, "policy-stale", WARNING,                                                       \
       "No member has reached the policy store recently, so revocations may be missing.")           \
     X(REVOKED, "revoked", ERROR, "The authority has revoked this node.")

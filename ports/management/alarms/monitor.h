@@ -19,9 +19,10 @@ struct sl_tracked_value {
 };
 
 struct sl_table_watch {
-    struct sl_tracked_value lags;             /**< Whether a standby lacks a verified copy. */
-    uint64_t unverified_terms, diverged_keys; /**< The counts that have been reported. */
-    uint64_t recently_diverged_keys, diverged_ns;
+    struct sl_table_status last; /**< At the previous poll. */
+    uint64_t verified_ns;        /**< When no standby last lacked a verified copy. */
+    uint64_t rejected_until_ns;
+    uint64_t recently_dropped_keys, dropped_ns;
 };
 
 struct sl_lease_watch {

@@ -101,9 +101,15 @@ static void complete_set_service(void *context, uint64_t token, int status)
         sl_call_schedule_retry(call, DRAIN_POLL_NS);
         return;
     }
-    if (status == -EBUSY) {
-        struct sl_node_info node = {.needed_for = ""};
+    struct sl_node_info node = {.needed_for = ""};
+    if (status < 0)
         (void)call->node->info(call->node->context, &node);
+    if (status == -ENODATA) {
+        status = sl_call_fail(call, EBUSY,
+                              "this node has the only current copy of the table of %s; start or "
+                              "resume another candidate and wait for its copy, or add --force",
+                              node.needed_for);
+    } else if (status == -EBUSY) {
         sl_call_fail(call, EBUSY,
                      "no other node can take over %s; make another candidate available first, with "
                      "the same addresses, or add --force",

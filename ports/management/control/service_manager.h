@@ -9,9 +9,10 @@
 
 __BEGIN_DECLS
 
-#define SL_SERVICE_READY    "READY=1"
-#define SL_SERVICE_STOPPING "STOPPING=1"
-#define SL_SERVICE_ALIVE    "WATCHDOG=1"
+#define SL_SERVICE_READY          "READY=1"
+#define SL_SERVICE_STOPPING       "STOPPING=1"
+#define SL_SERVICE_EXTEND_TIMEOUT "EXTEND_TIMEOUT_USEC=30000000" /* the unit's TimeoutStopSec= */
+#define SL_SERVICE_ALIVE          "WATCHDOG=1"
 
 /* Return true if the process was started by a service manager. */
 bool sl_service_manager_is_present(void);

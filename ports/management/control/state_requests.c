@@ -407,6 +407,10 @@ static int parse_write(struct sl_call *call, const json_t *object, struct sl_kv_
 static void continue_writing(void *context, uint64_t token, int status)
 {
     struct sl_call *call = context;
+    if (status == -EAGAIN && call->term != 0) { /* the standbys set the pace */
+        sl_call_schedule_retry(call, SL_MILLISECOND_NS);
+        return;
+    }
     if (status < 0) {
         sl_call_complete(call, token, status);
         return;

@@ -12,6 +12,7 @@
 #include "lib/modules/lease/ownership.h"
 #include "ports/management/alarms/monitor.h"
 #include "ports/modules/lease/probe_packet.h"
+#include "ports/modules/lease/table_watch.h"
 
 /*
  * How long a problem must last to raise an alarm. This exceeds both the time for which a voter
@@ -22,10 +23,6 @@
 #define OUTAGE_NS   (3 * SL_SECOND_NS)
 /* Maximum no-owner alarms, so that the alarm table has space for the alarm about their cause. */
 #define OUTAGES_MAX 3
-/* How long a standby may lack a verified copy. It briefly does whenever the owner changes. */
-#define LAG_NS      (2 * SL_SECOND_NS)
-/* How long the loss of keys stays visible. */
-#define LOSS_NS     (300 * SL_SECOND_NS)
 
 struct snapshot {
     struct sl_monitor *monitor;
@@ -279,90 +276,6 @@ static void report_unknown_members(const struct snapshot *snapshot)
     sl_alarms_clear(snapshot->alarms, SL_ALARM_UNKNOWN_MEMBER, "");
 }
 
-/* ---- Tables ---- */
-
-/* Return the first standby without a verified copy, or the number of candidates. */
-static uint32_t find_lagging_standby(const struct sl_node_table *table)
-{
-    const uint32_t count = table->group->candidate_count;
-    for (uint32_t i = 0; i < count && table->owner < count; i++) {
-        if (sl_node_table_has_standby(table, i) &&
-            table->status.copies[i].state != SL_COPY_VERIFIED)
-            return i;
-    }
-    return count;
-}
-
-static void report_lagging_standby(const struct snapshot *snapshot,
-                                   const struct sl_node_table *table, struct sl_table_watch *watch)
-{
-    static const struct {
-        const char *problem, *advice;
-    } states[] = {
-        [SL_COPY_UNKNOWN] =
-            {"gets nothing from the owner",
-             "check that both nodes run, reach each other, and list the same candidates and table"},
-        [SL_COPY_INCOMPLETE] =
-            {"is incomplete",
-             "wait for the transfer; if it does not end, write less often, raise "
-             "protocol.state_bandwidth_limit, or check for the pmtu-reduced alarm"},
-        [SL_COPY_NO_SPACE] = {"has no space for all keys",
-                              "give all candidates the same table_max_keys and table_max_bytes"},
-        [SL_COPY_BEHIND] =
-            {"is more than a second behind",
-             "write less often, or raise protocol.state_bandwidth_limit on the candidates"},
-    };
-    const struct sl_owner_group *group = table->group;
-    const uint32_t standby = find_lagging_standby(table);
-    const bool lags = standby < group->candidate_count;
-    if (track_time_since_change_ns(snapshot, &watch->lags, lags) < LAG_NS || !lags) {
-        sl_alarms_clear(snapshot->alarms, SL_ALARM_TABLE_BEHIND, group->table);
-        return;
-    }
-    const uint64_t state = table->status.copies[standby].state;
-    sl_alarms_raise(snapshot->alarms, SL_ALARM_TABLE_BEHIND, group->table, 0, states[state].advice,
-                    "the copy of table '%s' on '%s' %s", group->table,
-                    group->candidates[standby].name, states[state].problem);
-}
-
-static void report_lost_keys(const struct snapshot *snapshot, const struct sl_node_table *table,
-                             struct sl_table_watch *watch)
-{
-    const struct sl_table_status *status = &table->status;
-    const char *name = table->group->table;
-    if (status->diverged_keys != watch->diverged_keys) {
-        if (snapshot->alarms->now_ns - watch->diverged_ns >= LOSS_NS)
-            watch->recently_diverged_keys = 0;
-        watch->recently_diverged_keys += status->diverged_keys - watch->diverged_keys;
-        watch->diverged_ns = snapshot->alarms->now_ns;
-        sl_alarms_raise(snapshot->alarms, SL_ALARM_TABLE_KEYS_LOST, name, LOSS_NS,
-                        "expect those sessions to fail; the new owner was cut off from their "
-                        "writer, or one of them stalled, so check the network and the load",
-                        "this node dropped or rolled back %" PRIu64
-                        " keys of table '%s' to follow its new owner",
-                        watch->recently_diverged_keys, name);
-    }
-    if (status->unverified_terms != watch->unverified_terms)
-        sl_alarms_raise(snapshot->alarms, SL_ALARM_TABLE_KEYS_LOST, name, LOSS_NS,
-                        "expect missing sessions to fail; to avoid this, restart one candidate at "
-                        "a time, and run `starling maintenance --check` before each",
-                        "this node took over table '%s' with %" PRIu64
-                        " keys but without a verified copy, so others may be missing",
-                        name, status->unverified_keys);
-    watch->diverged_keys = status->diverged_keys;
-    watch->unverified_terms = status->unverified_terms;
-}
-
-static void report_tables(const struct snapshot *snapshot)
-{
-    struct sl_node_table tables[SL_TABLES_MAX];
-    const uint32_t count = sl_engine_list_tables(snapshot->monitor->reader.engine, tables);
-    for (uint32_t i = 0; i < count; i++) {
-        report_lagging_standby(snapshot, &tables[i], &snapshot->monitor->lease.tables[i]);
-        report_lost_keys(snapshot, &tables[i], &snapshot->monitor->lease.tables[i]);
-    }
-}
-
 void sl_lease_watch_poll(struct sl_monitor *m)
 {
     if (m->reader.config->ownership == NULL)
@@ -382,7 +295,7 @@ void sl_lease_watch_poll(struct sl_monitor *m)
     report_unanswered_vip(&snapshot);
     report_no_quorum(&snapshot);
     report_unreachable_voter(&snapshot);
-    report_tables(&snapshot);
+    sl_table_watch_poll(m);
     if (!is_starting)
         report_unknown_members(&snapshot);
 }

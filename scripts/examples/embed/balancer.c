@@ -7,6 +7,7 @@
  * KEYS is the path of the key file. All addresses are in one /24. The program needs two lcores, and
  * a port with two queue pairs. */
 #include <arpa/inet.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <rte_arp.h>
 #include <rte_eal.h>
@@ -214,10 +215,13 @@ static void import_flow(struct flow *flow, const struct flow_value *value)
     resolve(value->client.ip, &(struct rte_ether_addr){0}); /* ahead of a takeover */
 }
 
-/* The table has space for every port, so the write came after the end of its term. Undo it. */
-static void handle_rejected(void *context __rte_unused, const struct sl_write *write,
-                            int error __rte_unused)
+/* Repeat a write that the standby had no time for. Undo one that came after the end of its term. */
+static void handle_rejected(void *context __rte_unused, const struct sl_write *write, int error)
 {
+    if (error == -EAGAIN) {
+        mark_changed(flow_by_key(write->key));
+        return;
+    }
     struct flow_value value;
     struct sl_lookup lookup = {.member_id = table_id,
                                .key = write->key,
@@ -238,7 +242,21 @@ static void handle_snapshot(bool begins)
     }
 }
 
-/* The owner's flows are ahead of the table, so it only notes what a snapshot has. */
+/*
+ * Adopt a flow that a returning instance has added to the table, unless its port or its client is
+ * in use again. Then write this instance's flow, which also overrides any write that is on its way.
+ */
+static void merge_flow(struct flow *flow, const struct flow_value *value)
+{
+    if (flow->exists && memcmp(&flow->value, value, sizeof(*value)) == 0)
+        return;
+    if (!flow->exists && find_flow(&value->client) == NULL) {
+        import_flow(flow, value);
+        flow->used_ns = now_ns;
+    }
+    mark_changed(flow);
+}
+
 static void apply_change(const struct sl_change *change)
 {
     if (change->type == SL_CHANGE_SNAPSHOT_BEGIN || change->type == SL_CHANGE_SNAPSHOT_END)
@@ -246,9 +264,12 @@ static void apply_change(const struct sl_change *change)
     if (change->member_id != table_id || change->key_bytes != sizeof(struct flow_key))
         return;
     struct flow *flow = flow_by_key(change->key);
+    const struct flow_value *value = change->value_bytes == sizeof(*value) ? change->value : NULL;
     flow->is_stale = false;
     if (!is_owner)
-        import_flow(flow, change->value_bytes == sizeof(struct flow_value) ? change->value : NULL);
+        import_flow(flow, value);
+    else if (value != NULL && !change->is_own_write)
+        merge_flow(flow, value);
 }
 
 /* Applies the table's changes, and becomes the owner once none is left from before a new term. */

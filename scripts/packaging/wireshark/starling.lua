@@ -31,6 +31,10 @@ local STATUSES = { [0] = "alive", [1] = "suspect", [2] = "dead", [3] = "left" }
 local STORES = { [1] = "key-value state", [2] = "events", [3] = "policy records" }
 local FORMS = { [0] = "sums", [1] = "items", [2] = "wanted" }
 local OPERATIONS = { [0] = "set", [1] = "revoke", [2] = "allow" }
+local COPY_STATES = { [0] = "unknown", "incomplete", "no-space", "behind", "verified", "small-mtu" }
+local TABLE_OPERATIONS = {
+    "SET", "ADD", "DELETE", "EXPIRE", "LEARN", "SKIP", "BEGIN", "COVER", "ENTRY", "BOUND", "AUDIT",
+}
 local RESPONSES = { [2] = true, [3] = true, [7] = true, [10] = true }
 local REQUESTS = { [1] = true, [4] = true, [6] = true, [9] = true }
 
@@ -140,16 +144,32 @@ field("stream.received", "uint64", "Received frames", base.HEX)
 field("stream.pause", "uint32", "Pause (us)")
 field("log.salt", "uint32", "Salt", base.HEX)
 field("log.hash", "uint32", "Hash", base.HEX)
-field("stream.tables", "bool", "Tables", 8, nil, 0x08)
 field("table.id", "uint64", "Table", base.HEX)
-field("table.pass", "uint32", "Pass", base.HEX)
-field("table.epoch", "uint64", "Epoch")
-field("table.offset", "uint64", "Offset")
-field("table.sum", "uint64", "Sum of entry hashes", base.HEX)
-field("table.owner", "bool", "From the owner", 8, nil, 0x02)
-field("follow.send", "bool", "Send", 8, nil, 0x02)
-field("follow.incomplete", "bool", "Incomplete", 8, nil, 0x04)
-field("follow.no_space", "bool", "No space", 8, nil, 0x08)
+field("table.owner", "bool", "Owner", 8, nil, 0x02)
+field("table.leaving", "bool", "Leaving", 8, nil, 0x04)
+field("table.wants_reply", "bool", "Wants a reply", 8, nil, 0x08)
+field("table.merges", "bool", "Requests a merge", 8, nil, 0x10)
+field("table.no_space", "bool", "No space", 8, nil, 0x20)
+field("table.ended", "bool", "Accepted transfer has ended", 8, nil, 0x40)
+field("table.wants_report", "bool", "Wants a report", 8, nil, 0x02)
+field("table.time", "uint64", "Time (ns)")
+field("table.echo", "bytes", "Echoed run and time")
+field("table.max_keys", "uint32", "Key quota")
+field("table.max_bytes", "uint32", "Byte quota")
+field("table.transfer", "uint32", "Transfer", base.HEX)
+field("table.frame", "uint32", "Frame")
+field("table.accepted", "uint32", "Accepted transfer", base.HEX)
+field("table.lag", "uint32", "Recipient's lag (ms)")
+field("table.state", "uint8", "Recipient's state", base.DEC, COPY_STATES)
+field("table.runs", "uint8", "Runs in the history")
+field("table.origin", "bytes", "Origin")
+field("table.version", "uint64", "Version")
+field("table.buffered", "bytes", "Buffered frames")
+field("table.sets", "uint64", "Unshared sets")
+field("table.operation", "uint8", "Operation", base.DEC, TABLE_OPERATIONS)
+field("table.distance", "uint64", "Distance from the previous version, and flags")
+field("table.value_bytes", "uint64", "Value length")
+field("table.item", "uint64", "Item ID or digest", base.HEX)
 field("event.time", "uint64", "Lamport time")
 field("event.version", "bytes", "Version suffix")
 field("event.name_bytes", "uint8", "Name length")
@@ -304,6 +324,17 @@ function Reader:add_integer(name, bytes)
     self.tree:add(f[name], slice, decode_signed_integer(slice))
 end
 
+-- Adds an unsigned LEB128 number, and returns its low 32 bits.
+function Reader:add_varint(name)
+    local first, value, byte = self.at, UInt64(0), 128
+    while byte >= 128 and self.at - first < 9 do
+        byte = self:consume(1):uint()
+        value = value + UInt64(byte % 128):lshift(7 * (self.at - first - 1))
+    end
+    self.tree:add(f[name], self.range(first, self.at - first), value)
+    return value:lower()
+end
+
 -- ---- records: each function returns the record's text for the Info column ----
 
 local function dissect_signature(r)
@@ -441,10 +472,9 @@ local function dissect_ask(r)
     dissect_group_ids(r)
 end
 
-local function dissect_rank(r)
-    r:add("table.epoch", 8)
-    r:add("table.offset", 8)
-    r:add("log.newest", 8)
+local function dissect_dot(r)
+    r:add("table.version", 8)
+    r:add("log.run", 4)
 end
 
 local function dissect_grant(r)
@@ -453,8 +483,8 @@ local function dissect_grant(r)
     r:add("lease.groups", 12)
     for _ = 1, flags % 128 >= 64 and r:add_uint("lease.count", 1) or 0 do
         r:add("table.id", 8)
-        dissect_rank(r)
-        r:add("table.epoch", 8)
+        dissect_dot(r)
+        r:add("table.sets", 8)
     end
     r:add("lease.roles", flags % 32 >= 16 and r:add_uint("lease.count", 1) or 0)
     while r:remaining_bytes() > 0 do
@@ -574,7 +604,7 @@ local function dissect_relay(r)
 end
 
 local function dissect_stream(r)
-    dissect_flags(r, "stream.wants_ack", "stream.poll", "stream.tables")
+    dissect_flags(r, "stream.wants_ack", "stream.poll")
     r:add("reserved", r:remaining_bytes())
 end
 
@@ -614,27 +644,49 @@ local function dissect_audit(r)
     return writer
 end
 
-local function dissect_table_range(r)
-    dissect_flags(r, "table.owner")
-    r:add("table.pass", 4)
-    r:add("log.run", 4)
-    r:add("log.after", 8)
-    r:add("log.through", 8)
-    dissect_rank(r)
-    r:add("table.sum", 8)
-    while r:remaining_bytes() > 0 do
-        dissect_entry(r)
+-- The fields of each operation: a dot (d), an ID (i), or an entry (e).
+local OPERATION_FIELDS = { "de", "dde", "di", "di", "dd", "d", "d", "d", "de", "i", "i" }
+
+local function dissect_operation(r)
+    local fields = OPERATION_FIELDS[r:add_uint("table.operation", 1)] or error("unknown operation")
+    for kind in fields:gmatch(".") do
+        if kind == "d" then
+            r:add("log.run", r:add_varint("table.distance") % 2 * 4)
+        elseif kind == "i" then
+            r:add("table.item", 8)
+        else
+            local form, value_bytes = r:add_uint("item.form", 1), r:add_varint("table.value_bytes")
+            r:add("item.remaining_ttl", form % 128 >= 64 and 4 or 0)
+            dissect_key_and_value(r, form % 64, value_bytes, form >= 128)
+        end
     end
 end
 
-local function dissect_follow(r)
-    dissect_flags(r, "follow.send", "follow.incomplete", "follow.no_space")
+local function dissect_table_data(r)
+    dissect_flags(r, "table.wants_report")
+    r:add("table.transfer", 4)
+    r:add("table.frame", 4)
+    while r:remaining_bytes() > 0 do
+        dissect_operation(r)
+    end
+end
+
+local function dissect_table_report(r)
+    dissect_flags(r, "table.owner", "table.leaving", "table.wants_reply", "table.merges", "table.no_space", "table.ended")
     r:add("table.id", 8)
-    r:add("table.pass", 4)
     r:add("log.run", 4)
-    r:add("log.position", 8)
-    r:add("log.verified", 8)
-    r:add("table.epoch", 8)
+    r:add("table.time", 8)
+    r:add("table.echo", 12)
+    for _, name in ipairs({ "max_keys", "max_bytes", "transfer", "frame", "accepted", "lag" }) do
+        r:add("table." .. name, 4)
+    end
+    r:add("table.state", 1)
+    local count = r:add_uint("table.runs", 1)
+    r:add("table.origin", 12)
+    for _ = 1, count do
+        dissect_dot(r)
+    end
+    r:add("table.buffered", r:remaining_bytes())
 end
 
 local function dissect_event(r)
@@ -697,8 +749,8 @@ local RECORDS = {
     [148] = { "WANT_ACCUSERS", dissect_want_accusers },
     [149] = { "STREAM", dissect_stream },
     [150] = { "RELAY", dissect_relay },
-    [151] = { "TABLE_RANGE", dissect_table_range },
-    [152] = { "FOLLOW", dissect_follow },
+    [151] = { "TABLE_DATA", dissect_table_data },
+    [152] = { "TABLE_REPORT", dissect_table_report },
     [192] = { "POLICY", dissect_policy },
     [224] = { "STATE", dissect_state },
     [225] = { "EVENT", dissect_event },

@@ -304,20 +304,36 @@ TEST_F(WireSpec, ChangeLogRecordsMatchVectors)
     sl_audit audit = {head, 0x55667788, 0, 0, head.newest};
     audit.hash = (uint32_t)sl_hash_mix(audit.salt, sl_log_entry_hash(&cluster, &load));
     EXPECT_EQ(written(sl_audit_write(out.data(), &audit)), read_spec_vector("audit"));
+}
 
-    const sl_follow follow = {0x1122334455667788, 9, KESTREL_RUN, VERSION, VERSION, VERSION - 1,
-                              SL_FOLLOW_SEND};
-    EXPECT_EQ(written(sl_follow_write(out.data(), &follow)), read_spec_vector("follow"));
-    const sl_table_range reply = {9,
-                                  true,
-                                  {VERSION - 1, 5, VERSION + 1},
-                                  0x0102030405060708,
-                                  {head, 0, VERSION, VERSION + 1, 0, 0, {}}};
-    uint8_t *record = &out[sl_stream_write(out.data(), SL_STREAM_HAS_TABLES, SL_STREAM_BYTES)];
-    length =
-        SL_TABLE_RANGE_HEAD_BYTES + sl_log_entry_write(record + SL_TABLE_RANGE_HEAD_BYTES, &old);
-    sl_table_range_write_head(record, length, &reply);
-    EXPECT_EQ(written(SL_STREAM_BYTES + length), read_spec_vector("table-range"));
+TEST_F(WireSpec, TableRecordsMatchVectors)
+{
+    sl_table_report report = {};
+    report.table_id = 0x1122334455667788;
+    report.run = 7;
+    report.time_ns = 2000;
+    report.echoed_run = KESTREL_RUN;
+    report.echoed_ns = 1000;
+    report.max_keys = 65536;
+    report.max_bytes = 65536 * 128;
+    report.history = {1, {{VERSION, KESTREL_RUN}}, {}};
+    report.inbound_id = 9;
+    report.next_frame = 3;
+    report.buffered[report.buffered_bytes++] = 0b10;
+    EXPECT_EQ(written(sl_table_report_write(out.data(), &report)),
+              read_spec_vector("table-report"));
+
+    const sl_table_op ops[] = {
+        {{VERSION + 1, KESTREL_RUN}, {}, {}, "kv", 60000, 1, 1, SL_OP_SET, true, false},
+        {{VERSION + 201, KESTREL_RUN}, {}, {0x0102030405060708}, "", 0, 0, 0, SL_OP_DELETE, 0, 0},
+        {{VERSION + 202, KESTREL_RUN}, {VERSION, 7}, {}, "n\5", 0, 1, 1, SL_OP_ADD, false, true},
+    };
+    uint8_t bytes[SL_TABLE_DATA_BYTES_MAX];
+    sl_op_writer writer = {bytes, bytes + sizeof(bytes), {}};
+    for (const sl_table_op &op : ops)
+        ASSERT_TRUE(sl_table_op_write(&writer, &op));
+    const sl_table_data data = {9, 3, bytes, (uint32_t)(writer.at - bytes), false};
+    EXPECT_EQ(written(sl_table_data_write(out.data(), &data)), read_spec_vector("table-data"));
 }
 
 TEST_F(WireSpec, PolicyRecordMatchesVector)

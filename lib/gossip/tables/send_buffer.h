@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * The frames of a transfer that its receiver has not applied yet. A lost frame is sent again with
+ * the same bytes, so the receiver can apply all of them in their original order. Losses are
+ * detected as in RACK-TLP (RFC 8985). Frame numbers wrap around. Not thread-safe.
+ */
+#include "lib/gossip/log/window.h"
+#include "lib/wire/table_record.h"
+
+__BEGIN_DECLS
+
+enum sl_sent_state { SL_SENT_IN_FLIGHT, SL_SENT_LOST, SL_SENT_BUFFERED };
+
+struct sl_sent_frame {
+    uint64_t sent_ns;
+    uint64_t order;     /* the number of transmissions up to its latest one */
+    uint32_t oldest_ms; /* when the first change in it was made */
+    uint16_t ops_bytes;
+    uint8_t state; /* enum sl_sent_state */
+    uint8_t is_resent;
+};
+
+/* The ring's memory, indexed by frame number modulo its size. */
+struct sl_sent_frames {
+    struct sl_sent_frame frames[SL_TRANSFER_FRAMES_MAX];
+    uint8_t ops[SL_TRANSFER_FRAMES_MAX][SL_TABLE_DATA_BYTES_MAX];
+};
+
+struct sl_send_buffer {
+    struct sl_sent_frames *ring;
+    struct sl_window window; /* outlasts a transfer */
+    uint32_t base, next; /* the first frame that is not applied, and the first that is not sent */
+    uint32_t in_flight_count, lost_count;
+    uint64_t order, delivered_order; /* the latest transmission, and the latest that has arrived */
+
+    /* The current round trip, which ends when a transmission after round_order arrives. */
+    uint64_t round_order;
+    uint32_t round_lost_count;
+    bool was_full;
+
+    uint64_t loss_ns;    /* when an overtaken frame counts as lost, or 0 */
+    uint64_t timeout_ns; /* when to send the oldest frame in flight again */
+    uint32_t timeouts;   /* since a frame last arrived */
+    bool may_probe;      /* one frame may exceed the window */
+};
+
+/* Forget the frames, in order to begin a new transfer. */
+void sl_send_buffer_reset(struct sl_send_buffer *buffer);
+
+static inline struct sl_sent_frame *sl_send_buffer_frame(const struct sl_send_buffer *buffer,
+                                                         uint32_t number)
+{
+    return &buffer->ring->frames[number % SL_TRANSFER_FRAMES_MAX];
+}
+
+static inline uint8_t *sl_send_buffer_ops(const struct sl_send_buffer *buffer, uint32_t number)
+{
+    return buffer->ring->ops[number % SL_TRANSFER_FRAMES_MAX];
+}
+
+static inline bool sl_send_buffer_is_empty(const struct sl_send_buffer *buffer)
+{
+    return buffer->base == buffer->next;
+}
+
+/* Return true if the windows allow a lost frame to be sent, or else a new one. */
+bool sl_send_buffer_may_send(const struct sl_send_buffer *buffer);
+
+/* Return the number of the first lost frame, or else that of the next new one. */
+uint32_t sl_send_buffer_pick(const struct sl_send_buffer *buffer);
+
+/* Record the transmission of the picked frame. A new one must have its other fields set. */
+void sl_send_buffer_record_sent(struct sl_send_buffer *buffer, const struct sl_config *config,
+                                uint32_t number, uint64_t now_ns);
+
+/* Process the receiver's report. Return false if that acknowledges frames that were never sent. */
+bool sl_send_buffer_handle_report(struct sl_send_buffer *buffer, const struct sl_config *config,
+                                  const struct sl_table_report *report, uint64_t now_ns);
+
+/* Mark the frames that count as lost by now. */
+void sl_send_buffer_detect_losses(struct sl_send_buffer *buffer, const struct sl_config *config,
+                                  uint64_t now_ns);
+
+/* Return when to call sl_send_buffer_detect_losses(), or UINT64_MAX. */
+uint64_t sl_send_buffer_deadline_ns(const struct sl_send_buffer *buffer);
+
+__END_DECLS

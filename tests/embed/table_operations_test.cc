@@ -1,0 +1,342 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Overload of a table, and stopping, moving, and reconfiguring its candidates. */
+#include "tests/embed/table_fixture.h"
+
+namespace owner_test
+{
+/* An owner whose application tries to write twice as fast as the limit of 1 MB/s allows. */
+class TableOverload : public Table
+{
+  protected:
+    void SetUp() override
+    {
+        Limit("1MB");
+        SetQuota(30000);
+    }
+
+    /* Return the number of writes that were refused. */
+    unsigned Load(unsigned ms, unsigned writes_per_ms = 20)
+    {
+        unsigned refused = 0;
+        for (unsigned i = 0; i < ms * writes_per_ms; i++) {
+            const std::string name = "k" + std::to_string(next_key++ % 20000);
+            const int result = Write(d, SetWrite(name, std::string(100, 'v')));
+            EXPECT_TRUE(result == 0 || result == -EAGAIN) << result;
+            refused += result != 0;
+            network.Run(i % writes_per_ms == 0);
+        }
+        return refused;
+    }
+
+    unsigned next_key = 0;
+};
+
+TEST_F(TableOverload, WritesAreRefusedWithAlarmWhileStandbyStaysInStep)
+{
+    Form();
+    EXPECT_GT(Load(10000), 0u);
+    EXPECT_TRUE(IsVerified(e));
+    EXPECT_EQ(Sweeps(e), 0u);
+    EXPECT_TRUE(AwaitAlarm(d, "table-overloaded", "no standby can keep up"));
+    Converge(d, e);
+    network.Run(15000);
+    EXPECT_TRUE(AwaitNoAlarm(d, "table-overloaded"));
+}
+
+TEST_F(TableOverload, SweepEndsUnderAnyLoad)
+{
+    Form();
+    Fill(d, 0, 20000, std::string(100, 'v'));
+    OverwriteBacklog(d);
+    Reboot(e);
+    for (int seconds = 0; seconds < 60 && !IsVerified(e); seconds++)
+        Load(1000, 40);
+    EXPECT_TRUE(IsVerified(e));
+    EXPECT_EQ(Sweeps(e), 1u);
+}
+
+TEST_F(TableOverload, SlowStandbyBesideGoodOneSlowsNobody)
+{
+    static const char *const slow[] = {"state_bandwidth_limit=50KB", nullptr};
+    c.options.settings = slow;
+    FormTrio();
+    EXPECT_EQ(Load(20000, 5), 0u);
+    EXPECT_TRUE(IsVerified(e));
+    EXPECT_FALSE(IsVerified(c));
+}
+
+TEST_F(TableOverload, StalledStandbyHoldsNoWritesBack)
+{
+    Form();
+    LimitTransfers(0);
+    Load(500);
+    EXPECT_EQ(Load(1000), 0u);
+}
+
+TEST_F(Table, LeaveDeliversBacklog)
+{
+    Limit("50KB");
+    FormPair();
+    Fill(d, 0, 1000, std::string(50, 'v'));
+    EXPECT_EQ(CountLostAtLeave(d), 0u);
+    Until([&] { return e.Serves(); });
+    EXPECT_EQ(Status(e).keys, 1000u);
+}
+
+TEST_F(Table, LeaveContinuesWhileItsTransferMakesProgress)
+{
+    Limit("20KB");
+    SetQuota(2000);
+    FormPair();
+    Fill(d, 0, 2000, std::string(90, 'v'));
+    const uint64_t start_ns = network.now_ns;
+    EXPECT_EQ(CountLostAtLeave(d), 0u);
+    EXPECT_GT(network.now_ns - start_ns, 2 * SL_LEAVE_NS_MAX);
+    EXPECT_EQ(Status(e).keys, 2000u);
+}
+
+TEST_F(Table, StandbyThatLeavesAcknowledgesNothing)
+{
+    Form();
+    Fill(d, 0, 1);
+    ASSERT_EQ(sl_node_leave(e.node, network.now_ns), 0);
+    for (int ms = 0; ms < 100; ms++) {
+        Run(1);
+        ASSERT_LT(Status(d).acknowledged, Status(d).version);
+    }
+}
+
+/* Neither node can serve, so only the table stands in the way of a stop. */
+class TableGuard : public Table
+{
+  protected:
+    void SetUp() override
+    {
+        Form();
+        Fill(d, 0, 100);
+        Sync(d);
+        Block(e);
+        Block(d);
+    }
+
+    int Announce(Member &member, sl_service_guard guard)
+    {
+        const sl_service_command command = {60000 * MS, SL_SERVICE_MAINTENANCE, guard};
+        int result = 0;
+        Until([&] {
+            result =
+                sl_service_announce(member.node->engine, network.now_ns, &command, sizeof(command));
+            sl_node_poll(member.node, network.now_ns);
+            return result != -EINPROGRESS;
+        });
+        return result;
+    }
+};
+
+TEST_F(TableGuard, StopIsRefusedWhileNodeHasOnlyCurrentCopy)
+{
+    EXPECT_EQ(Announce(d, SL_GUARD_ONLY), 0);
+    LimitTransfers(0);
+    e.group.blockers = 1u << SL_OWNER_CHECK_FAILED;
+    Reboot(e);
+    Run(1000);
+    EXPECT_EQ(Announce(d, SL_GUARD_ONLY), -ENODATA);
+    EXPECT_EQ(Announce(e, SL_GUARD_ONLY), 0);
+    Heal();
+    Until([&] { return Status(e).keys == 100; });
+    EXPECT_EQ(Announce(d, SL_GUARD_ONLY), 0);
+}
+
+TEST_F(TableGuard, CopyOnNodeInMaintenanceDoesNotCount)
+{
+    EXPECT_EQ(Announce(e, SL_GUARD_ON), 0);
+    Run(1000);
+    EXPECT_EQ(Announce(d, SL_GUARD_ON), -ENODATA);
+}
+
+/* A pair whose standby needs about a second for each 50 KB of changes. */
+class TableBacklog : public Table
+{
+  protected:
+    void SetUp() override
+    {
+        Limit("50KB");
+        FormPair();
+    }
+
+    /* Rewrite all keys, and return with none of the changes delivered. */
+    void BuildBacklog(Member &owner, size_t value_bytes)
+    {
+        Run(3000);
+        Fill(owner, 0, 1000, std::string(value_bytes, owner.name[0]));
+    }
+
+    /* Return the result of the drain, and set gap_ms to the time without an owner. */
+    int Drain(Member &member)
+    {
+        int result;
+        gap_ms = Until([&] {
+            result = sl_node_drain(member.node, network.now_ns, true);
+            return result != -EINPROGRESS;
+        });
+        return result;
+    }
+
+    unsigned gap_ms = 0;
+};
+
+TEST_F(TableBacklog, OwnerServesUntilTargetOfMoveHasCaughtUp)
+{
+    for (const size_t value_bytes : {10, 100}) {
+        for (const auto &[from, to] : {std::pair{&d, &e}, std::pair{&e, &d}}) {
+            BuildBacklog(*from, value_bytes);
+            ASSERT_EQ(sl_owner_hand_over(from->node, network.now_ns, 0, to->name.c_str()), 0);
+            EXPECT_LE(Run(4000), 10u);
+            ASSERT_TRUE(to->Serves());
+            EXPECT_EQ(Get(*to, "k999"), std::string(value_bytes, from->name[0]));
+        }
+    }
+}
+
+TEST_F(TableBacklog, MoveIsAbandonedIfTargetDoesNotCatchUp)
+{
+    BuildBacklog(d, 100);
+    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+    for (const char *value : {"a", "b", "c", "d", "e", "f", "g", "h"}) {
+        Fill(d, 0, 1000, std::string(100, *value));
+        EXPECT_EQ(Run(1000), 0u);
+    }
+    EXPECT_EQ(Run(10000), 0u);
+    EXPECT_TRUE(d.Serves() && IsVerified(e));
+}
+
+TEST_F(TableBacklog, DrainWaitsForStandbyOrIsRefusedWithoutInterruption)
+{
+    BuildBacklog(d, 120);
+    EXPECT_EQ(Drain(d), -EBUSY);
+    EXPECT_EQ(gap_ms + Run(1000), 0u);
+    BuildBacklog(d, 10);
+    EXPECT_EQ(Drain(d), 0);
+    EXPECT_LE(gap_ms, 10u);
+    EXPECT_EQ(Get(e, "k999"), std::string(10, 'd'));
+}
+
+/* A standby that is behind and already has the votes takes over in the step that verifies it. */
+TEST_F(Table, SuccessorAcknowledgesBacklogBeforeItTakesOver)
+{
+    Limit("50KB");
+    d.config.lease_duration_ns = e.config.lease_duration_ns = SL_OWNER_LEASE_NS_MAX;
+    Form();
+    Until([&] { return IsVerified(e); });
+    Run(750); /* the standby then learns of the backlog only after it has requested the votes */
+    Fill(d, 0, 1000, std::string(45, 'v'));
+    Run(750);
+    network.filter = [&](const sl_endpoint &, const std::vector<uint8_t> &frame) {
+        network.now_ns += frame.size() > 200 ? 6 * MS : 0; /* make the lease's timer overdue */
+        return true;
+    };
+    EXPECT_EQ(CountLostAtLeave(d), 0u);
+}
+
+TEST_F(Table, LeaveReportsChangesThatNoStandbyHas)
+{
+    FormPair();
+    Fill(d, 0, 1);
+    Sync(d);
+    e.Kill();
+    Fill(d, 1, 4);
+    EXPECT_EQ(CountLostAtLeave(d), 3u);
+}
+
+TEST_F(Table, FullStandbyRaisesAlarmOnBothNodesUntilQuotaIsRaised)
+{
+    e.group.table_max_keys = 100;
+    Form();
+    Fill(d, 0, 1000);
+    for (Member *member : {&d, &e})
+        EXPECT_TRUE(AwaitAlarm(*member, "table-behind", "on 'e' has no space"));
+    EXPECT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), -ENODATA);
+    e.Kill();
+    e.group.table_max_keys = 1000;
+    e.Start({&a});
+    EXPECT_TRUE(AwaitNoAlarm(d, "table-behind"));
+    EXPECT_EQ(Status(e).keys, 1000u);
+}
+
+TEST_F(Table, OverloadRaisesAlarmOnBothNodesUntilWritesSlowDown)
+{
+    Limit("20KB");
+    Form();
+    Fill(d, 0, 1000, std::string(100, 'v'));
+    for (Member *member : {&d, &e})
+        EXPECT_TRUE(AwaitAlarm(*member, "table-behind", "on 'e' is more than a second behind"));
+    EXPECT_GT(Status(d).copies[1].lag_ns, 1000 * MS);
+    for (Member *member : {&d, &e})
+        EXPECT_TRUE(AwaitNoAlarm(*member, "table-behind"));
+}
+
+TEST_F(Table, UnequalQuotasRaiseAlarmButRollingIncreaseLosesNothing)
+{
+    Form();
+    Fill(d, 0, 1000);
+    EXPECT_TRUE(AwaitAlarm(d, "table-full", "nearly reached its quota of 1000 keys"));
+    SetQuota(2000);
+    Reboot(e);
+    for (Member *member : {&d, &e})
+        EXPECT_TRUE(AwaitAlarm(*member, "table-mismatch", "2000"));
+    Converge(d, e);
+    MoveTo(e);
+    EXPECT_TRUE(AwaitNoAlarm(d, "table-full"));
+    Fill(e, 1000, 2000);
+    Converge(e, d);
+    Reboot(d);
+    Converge(e, d);
+    EXPECT_EQ(Status(d).keys, 2000u);
+    EXPECT_TRUE(AwaitNoAlarm(e, "table-mismatch"));
+}
+
+TEST_F(Table, PathWithSmallMtuRaisesAlarmOnBothNodes)
+{
+    FormPair();
+    network.filter = [](const sl_endpoint &, const std::vector<uint8_t> &frame) {
+        return frame.size() <= 900;
+    };
+    Fill(d, 0, 1, std::string(1000, 'v'));
+    for (Member *member : {&d, &e})
+        EXPECT_TRUE(AwaitAlarm(*member, "table-behind", "drops large packets"));
+    Heal();
+    Converge(d, e);
+}
+
+TEST_F(Table, RestartedCandidateIsNotReadyWhileItCannotReachOwner)
+{
+    for (Member *member : all)
+        member->config.voters = List(1, "ade");
+    Form();
+    Fill(d, 0, 10);
+    network.blocked_links = {{&d, &e}, {&e, &d}};
+    Reboot(e);
+    Run(15000);
+    EXPECT_FALSE(sl_ownership_has_copy(e.node->engine, 0));
+    network.blocked_links.clear();
+    Until([&] { return sl_ownership_has_copy(e.node->engine, 0); });
+    EXPECT_EQ(Status(e).keys, 10u);
+}
+
+TEST_F(Table, RollingRestartThatWaitsForVerifiedCopiesLosesNothing)
+{
+    FormPair();
+    for (unsigned round = 0; round < 4; round++) {
+        Member &owner = d.Serves() ? d : e, &standby = d.Serves() ? e : d;
+        Fill(owner, 100 * round, 100 * round + 100);
+        ASSERT_EQ(sl_node_leave(owner.node, network.now_ns), 0);
+        Until([&] { return standby.Serves(); });
+        owner.Kill();
+        owner.Start({&standby});
+        Until([&] { return IsVerified(owner); });
+        EXPECT_EQ(Status(owner).keys, 100 * round + 100);
+        EXPECT_EQ(AlarmText(standby.node, "table-keys-lost"), "");
+        Run(4000);
+    }
+}
+} // namespace owner_test
