@@ -13,6 +13,8 @@
  * Otherwise, random loss on a long path would make the owner refuse writes.
  */
 #define TOLERATED_LOSS_SHARE  32
+/* The highest RTT, which tells reordering from loss, fades by 1/N per round trip. */
+#define HIGH_RTT_DECAY        16
 /* The timeout doubles this many times. A sender stops anyway once its receiver falls silent. */
 #define BACKOFF_SHIFT_MAX     3
 
@@ -88,7 +90,7 @@ static void mark_lost(struct sl_send_buffer *buffer, struct sl_sent_frame *frame
 /* New frames are sent in order, so the search ends at the first that nothing has overtaken. */
 static void detect_overtaken(struct sl_send_buffer *buffer, uint64_t now_ns)
 {
-    const uint64_t delay_ns = buffer->window.rtt_ns + buffer->window.rtt_ns / 4;
+    const uint64_t delay_ns = SL_MAX(buffer->window.rtt_ns, buffer->high_rtt_ns) * 5 / 4;
     buffer->loss_ns = 0;
     for (uint32_t number = buffer->base; number != buffer->next; number++) {
         struct sl_sent_frame *frame = sl_send_buffer_frame(buffer, number);
@@ -128,7 +130,7 @@ uint64_t sl_send_buffer_deadline_ns(const struct sl_send_buffer *buffer)
 /* ---- Acknowledgments ---- */
 
 /* Record that a frame has arrived, and keep track of the one that was sent last. */
-static void mark_delivered(struct sl_send_buffer *buffer, uint32_t number,
+static void mark_delivered(struct sl_send_buffer *buffer, uint32_t number, uint64_t now_ns,
                            const struct sl_sent_frame **latest)
 {
     struct sl_sent_frame *frame = sl_send_buffer_frame(buffer, number);
@@ -136,12 +138,14 @@ static void mark_delivered(struct sl_send_buffer *buffer, uint32_t number,
         return;
     --*(frame->state == SL_SENT_LOST ? &buffer->lost_count : &buffer->in_flight_count);
     frame->state = SL_SENT_BUFFERED;
+    if (!frame->is_resent)
+        buffer->high_rtt_ns = SL_MAX(buffer->high_rtt_ns, now_ns - frame->sent_ns);
     if (*latest == NULL || frame->order > (*latest)->order)
         *latest = frame;
 }
 
-static void end_round_trip(struct sl_send_buffer *buffer, const struct sl_config *config,
-                           uint64_t rtt_ns)
+/* Only a standing queue raises all RTTs of a round trip, so the lowest is free of jitter. */
+static void end_round_trip(struct sl_send_buffer *buffer, const struct sl_config *config)
 {
     struct sl_window *window = &buffer->window;
     const uint64_t max_frames = SL_WINDOW_FRAMES_MAX + window->min_rtt_ns / FRAME_INTERVAL_NS;
@@ -151,8 +155,10 @@ static void end_round_trip(struct sl_send_buffer *buffer, const struct sl_config
     if (is_lossy)
         sl_window_record_loss(window);
     else
-        sl_window_record_round_trip(window, config, rtt_ns, buffer->was_full);
+        sl_window_record_round_trip(window, config, buffer->round_rtt_ns, buffer->was_full);
     buffer->round_order = buffer->order;
+    buffer->high_rtt_ns -= buffer->high_rtt_ns / HIGH_RTT_DECAY;
+    buffer->round_rtt_ns = 0;
     buffer->round_lost_count = 0;
     buffer->was_full = false;
 }
@@ -164,19 +170,20 @@ bool sl_send_buffer_handle_report(struct sl_send_buffer *buffer, const struct sl
         return false;
     const struct sl_sent_frame *latest = NULL;
     for (; buffer->base != report->next_frame; buffer->base++)
-        mark_delivered(buffer, buffer->base, &latest);
+        mark_delivered(buffer, buffer->base, now_ns, &latest);
     for (uint32_t i = 0; i < SL_MIN(8 * report->buffered_bytes, buffer->next - buffer->base); i++) {
         if (report->buffered[i / 8] >> i % 8 & 1)
-            mark_delivered(buffer, buffer->base + i, &latest);
+            mark_delivered(buffer, buffer->base + i, now_ns, &latest);
     }
     if (latest == NULL)
         return true;
 
     /* The RTT of a frame that was sent twice is ambiguous (Karn's algorithm). */
     if (!latest->is_resent) {
-        sl_window_record_delay(&buffer->window, now_ns - latest->sent_ns);
+        if (buffer->round_rtt_ns == 0 || now_ns - latest->sent_ns < buffer->round_rtt_ns)
+            buffer->round_rtt_ns = now_ns - latest->sent_ns;
         if (latest->order > buffer->round_order)
-            end_round_trip(buffer, config, now_ns - latest->sent_ns);
+            end_round_trip(buffer, config);
     }
     buffer->delivered_order = SL_MAX(buffer->delivered_order, latest->order);
     buffer->timeouts = 0;

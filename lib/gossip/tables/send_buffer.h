@@ -36,13 +36,15 @@ struct sl_send_buffer {
 
     /* The current round trip, which ends when a transmission after round_order arrives. */
     uint64_t round_order;
+    uint64_t round_rtt_ns; /* its lowest sample, or 0 */
     uint32_t round_lost_count;
     bool was_full;
 
-    uint64_t loss_ns;    /* when an overtaken frame counts as lost, or 0 */
-    uint64_t timeout_ns; /* when to send the oldest frame in flight again */
-    uint32_t timeouts;   /* since a frame last arrived */
-    bool may_probe;      /* one frame may exceed the window */
+    uint64_t high_rtt_ns; /* the highest recent sample */
+    uint64_t loss_ns;     /* when an overtaken frame counts as lost, or 0 */
+    uint64_t timeout_ns;  /* when to send the oldest frame in flight again */
+    uint32_t timeouts;    /* since a frame last arrived */
+    bool may_probe;       /* one frame may exceed the window */
 };
 
 /* Forget the frames, in order to begin a new transfer. */
