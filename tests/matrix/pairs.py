@@ -94,7 +94,9 @@ class Keepalived(Pair):
         the loser's MAC address after a partition.
         """
         interfaces = "interface ethb\ndont_track_primary\ntrack_interface {\netha\n}" if self.network.has_cable else "interface etha"
-        script = f'vrrp_script router {{\nscript "{shutil.which("ping")} -c1 -W1 {self.family.address(ROUTER)}"\ntimeout 2\nfall 3\n}}'
+        # In IPv6, the default source would be the VIP, whose replies may go to another owner.
+        ping = f"{shutil.which('ping')} -c1 -W1 -I {self.family.address(host)} {self.family.address(ROUTER)}"
+        script = f'vrrp_script router {{\nscript "{ping}"\ntimeout 2\nfall 3\n}}'
         tracking = "track_script {\nrouter\n}"
         return f"""
 global_defs {{
