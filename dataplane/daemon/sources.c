@@ -25,12 +25,6 @@ static void adjust_clock(struct sl_daemon *d)
     sl_clock_adjust(&d->runtime.clock);
 }
 
-static int open_key_epoch_mgr(struct sl_daemon *d)
-{
-    sl_key_epoch_mgr_open(&d->key_epoch, SL_VM_CLOCK_PATH);
-    return 0;
-}
-
 static void close_key_epoch_mgr(struct sl_daemon *d)
 {
     sl_key_epoch_mgr_close(&d->key_epoch);
@@ -238,6 +232,14 @@ static int open_control_socket(struct sl_daemon *d)
     return rc;
 }
 
+/* The engine starts with whole seconds, which could date the first tags before the previous run. */
+static int open_wall_clock(struct sl_daemon *d)
+{
+    sl_key_epoch_mgr_open(&d->key_epoch, SL_VM_CLOCK_PATH);
+    sync_wall_clock(d);
+    return 0;
+}
+
 static int open_telemetry(struct sl_daemon *d)
 {
     return d->options->telemetry != 0 ? sl_telemetry_open(&d->loop, &d->node) : 0;
@@ -250,7 +252,7 @@ static int open_telemetry(struct sl_daemon *d)
 static const struct sl_task first_tasks[] = {
     {.run_on_wake = true, .run = deliver_command_results},
     {.every_ms = SL_DAEMON_TICK_MS, .run = adjust_clock},
-    {.open = open_key_epoch_mgr,
+    {.open = open_wall_clock,
      .every_ms = 1000,
      .run = sync_wall_clock,
      .close = close_key_epoch_mgr},

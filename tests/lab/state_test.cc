@@ -41,6 +41,22 @@ class ReplicatedState : public LabTest
     }
 };
 
+/* Otherwise, peers could prefer the keys of a run that ended within the same second. */
+TEST_F(ReplicatedState, VersionsOfInitialTagsDoNotPredateTheStart)
+{
+    build(1);
+    Node node(net(), 1);
+    const Process::Command get = {"kv", "get", node.name, "tag/role", "--json"};
+    const std::string field = "\"version\": ";
+    timespec started;
+    clock_gettime(CLOCK_REALTIME, &started);
+    node.start({"--node.tags=role=web"});
+    ASSERT_TRUE(await_cli(node, get, field));
+    const std::string reply = cli_output(node, get);
+    EXPECT_GE(std::stoll(reply.substr(reply.find(field) + field.size())),
+              started.tv_sec * 1000000 + started.tv_nsec / 1000);
+}
+
 TEST_F(ReplicatedState, ValueOfCrashedMemberIsKeptUntilItRestarts)
 {
     Cluster cluster = start_three_nodes();
