@@ -97,9 +97,10 @@ static bool parse_link(struct sim_parser *parser, struct sim_scenario *scenario,
 static bool parse_plane(struct sim_parser *parser, const struct sim_scenario *scenario,
                         struct sim_action *action)
 {
-    if (scenario->planes.count == 0)
-        return sim_parse_error(parser, "this action requires an earlier 'planes' statement");
     action->number = sim_accept_keyword(parser, "b");
+    const bool is_about_link = action->verb == SIM_UNPLUG || action->verb == SIM_PLUG;
+    if (scenario->planes.count == 0 && (action->number != 0 || is_about_link))
+        return sim_parse_error(parser, "this action requires an earlier 'planes' statement");
     return action->number != 0 || sim_accept_keyword(parser, "a") ||
            sim_parse_error(parser, "the plane name is missing or invalid, expected 'a' or 'b'");
 }

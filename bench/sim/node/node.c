@@ -270,6 +270,12 @@ static void set_initial_tags(struct sim_node *node)
                                                   (uint32_t)bytes) == 0;
 }
 
+static void set_wall_clock(struct sim_node *node, uint64_t wall_us)
+{
+    const uint64_t now_ns = sim_node_now_ns(node), zero_us = wall_us - now_ns / 1000;
+    (void)sl_engine_set_wall_clock(node->engine, now_ns, &zero_us, sizeof(zero_us));
+}
+
 int sim_node_start(struct sim_node *node)
 {
     struct sim_world *world = node->world;
@@ -283,6 +289,8 @@ int sim_node_start(struct sim_node *node)
     int error = create_engine(node, &config, (uint64_t)wall_s);
     if (error)
         return error;
+    set_wall_clock(node, (uint64_t)wall_s * SL_SECOND_US +
+                             sim_world_elapsed_ns(world) % SL_SECOND_NS / 1000);
     set_initial_tags(node);
     if (world->scenario->has_saved_state)
         sim_saved_state_load(node);
@@ -324,9 +332,7 @@ int sim_node_start_preloaded(struct sim_node *node, const struct sim_node *model
     int error = create_engine(node, &config, SIM_WALL_S - (is_recent ? 1 : 86400));
     if (error)
         return error;
-    const uint64_t now_ns = sim_node_now_ns(node);
-    const uint64_t zero_us = (SIM_WALL_S - 1) * 1000000 - now_ns / 1000;
-    (void)sl_engine_set_wall_clock(node->engine, now_ns, &zero_us, sizeof(zero_us));
+    set_wall_clock(node, (SIM_WALL_S - 1) * SL_SECOND_US);
     node->joined_ns = node->started_ns;
     node->join_limit_until_ns = 0;
     struct sim_memory *memory = &node->world->memory;

@@ -17,6 +17,8 @@
 #define MERGE_TIMEOUT_MS 8000
 /* Fault-free time after each incident. It must exceed every recovery deadline. */
 #define RECOVERY_MS      15000
+/* Minimum time for which a fault keeps recurring. It must exceed the deadline of a failover. */
+#define RECURRENCE_MS    10000
 
 struct generator {
     struct sl_prng prng;
@@ -34,17 +36,23 @@ static bool random_chance(struct generator *gen, uint32_t percent)
     return sl_prng_below(&gen->prng, 100) < percent;
 }
 
+static void __attribute__((format(printf, 3, 0)))
+add_event(struct generator *gen, struct sim_draft_event event, const char *format,
+          va_list arguments)
+{
+    event.spares_host = (event.at_ms + gen->draft->seed) % 2 == 1;
+    vsnprintf(event.what, sizeof(event.what), format, arguments);
+    sim_draft_add_action(gen->draft, &event);
+}
+
 static void __attribute__((format(printf, 3, 4)))
 add_delayed_action(struct generator *gen, uint32_t delay_ms, const char *format, ...)
 {
     gen->now_ms += delay_ms;
-    struct sim_draft_event event = {.at_ms = gen->now_ms,
-                                    .spares_host = (gen->now_ms + gen->draft->seed) % 2 == 1};
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(event.what, sizeof(event.what), format, arguments);
+    add_event(gen, (struct sim_draft_event){.at_ms = gen->now_ms}, format, arguments);
     va_end(arguments);
-    sim_draft_add_action(gen->draft, &event);
 }
 
 static void add_statement(struct sim_draft *draft, const char *text)
@@ -133,24 +141,97 @@ static void fail_health_check(struct generator *gen)
     crash_and_restart(gen, "n3");
 }
 
-/* Unlike other incidents, these may overlap, because the VIP invariants have their own deadlines.
- */
-static void disturb_candidates(struct generator *gen)
+/* A fault of one candidate. It recurs unless `period_ms` is 0. */
+struct disturbance {
+    uint32_t node, duration_ms, period_ms, repeats;
+};
+
+static void __attribute__((format(printf, 4, 5)))
+add_step(struct generator *gen, const struct disturbance *d, uint32_t offset_ms, const char *format,
+         ...)
+{
+    struct sim_draft_event event = {.at_ms = gen->now_ms + offset_ms, .every_ms = d->period_ms};
+    event.until_ms = event.at_ms + d->repeats * d->period_ms;
+    va_list arguments;
+    va_start(arguments, format);
+    add_event(gen, event, format, arguments);
+    va_end(arguments);
+}
+
+static void add_host_fault(struct generator *gen, const struct disturbance *d)
 {
     static const char *const faults[] = {"disconnect",   "lose_gateway", "stop_service",
                                          "stop_service", "pause",        "drain",
                                          "firewall",     "firewall",     "drop_ip"};
-    for (uint32_t left = random_between(gen, 4, 20); left > 0; left--) {
-        const uint32_t node = random_between(gen, 1, 3), delay_ms = random_between(gen, 1, 6000);
-        const uint32_t duration_ms =
-            random_between(gen, 100, random_chance(gen, 50) ? 1500 : 12000);
-        const uint32_t kind = random_between(gen, 0, SL_COUNT_OF(faults));
-        if (kind == SL_COUNT_OF(faults))
-            add_delayed_action(gen, delay_ms, "handover n%u", node);
-        else
-            add_delayed_action(gen, delay_ms, "%s n%u for %ums", faults[kind], node, duration_ms);
+    add_step(gen, d, 0, "%s n%u for %ums", faults[random_between(gen, 0, SL_COUNT_OF(faults) - 1)],
+             d->node, d->duration_ms);
+}
+
+static void add_handover(struct generator *gen, const struct disturbance *d)
+{
+    add_step(gen, d, 0, "handover n%u", d->node);
+}
+
+static void add_crash(struct generator *gen, const struct disturbance *d)
+{
+    add_step(gen, d, 0, "crash n%u", d->node);
+    add_step(gen, d, d->duration_ms, "restart n%u", d->node);
+}
+
+static void add_one_way_firewall(struct generator *gen, const struct disturbance *d)
+{
+    add_step(gen, d, 0, random_chance(gen, 50) ? "block a n%u -> all" : "block a all -> n%u",
+             d->node);
+    add_step(gen, d, d->duration_ms, "unblock a n%u", d->node);
+}
+
+/* Make the node mute or deaf, which also cuts it off from the client and its tracked address. */
+static void add_one_way_link(struct generator *gen, const struct disturbance *d)
+{
+    add_step(gen, d, 0, random_chance(gen, 50) ? "partition n%u -> all" : "partition all -> n%u",
+             d->node);
+    add_step(gen, d, 0, "lose_gateway n%u for %ums", d->node, d->duration_ms);
+    add_step(gen, d, d->duration_ms, "heal n%u", d->node);
+}
+
+/* Return a time within 25% of one of the lease protocol's timers, on either side. */
+static uint32_t random_near_timer_ms(struct generator *gen, uint32_t lease_ms)
+{
+    const uint32_t timers_ms[] = {
+        lease_ms / 4,     /* renewal */
+        lease_ms / 2,     /* loss of contact */
+        lease_ms * 4 / 5, /* validity of a vote */
+        lease_ms,         /* expiry of a vote */
+        lease_ms + 1500,  /* wait after carrier returns */
+        4000,             /* wait after a start */
+        10000,            /* hold-down */
+    };
+    return timers_ms[random_between(gen, 0, SL_COUNT_OF(timers_ms) - 1)] *
+           random_between(gen, 75, 125) / 100;
+}
+
+/* Unlike other incidents, these may overlap, because the VIP invariants have their own deadlines.
+ */
+static void disturb_candidates(struct generator *gen, uint32_t lease_ms)
+{
+    static void (*const kinds[])(struct generator *, const struct disturbance *) = {
+        add_host_fault, add_host_fault, add_host_fault,       add_host_fault,   add_host_fault,
+        add_handover,   add_crash,      add_one_way_firewall, add_one_way_link,
+    };
+    uint64_t end_ms = 0;
+    for (uint32_t left = random_between(gen, 4, 14); left > 0; left--) {
+        struct disturbance d = {.node = random_between(gen, 1, 3)};
+        d.duration_ms = random_between(gen, 100, random_chance(gen, 50) ? 1500 : 12000);
+        if (random_chance(gen, 25)) {
+            d.duration_ms = random_near_timer_ms(gen, lease_ms);
+            d.period_ms = d.duration_ms + random_near_timer_ms(gen, lease_ms);
+            d.repeats = 1 + RECURRENCE_MS / d.period_ms;
+        }
+        gen->now_ms += random_between(gen, 1, 6000);
+        kinds[random_between(gen, 0, SL_COUNT_OF(kinds) - 1)](gen, &d);
+        end_ms = SL_MAX(end_ms, gen->now_ms + d.repeats * d.period_ms + d.duration_ms);
     }
-    gen->now_ms += RECOVERY_MS;
+    gen->now_ms = end_ms + RECOVERY_MS;
 }
 
 static void generate_failover_groups(struct generator *gen)
@@ -158,15 +239,18 @@ static void generate_failover_groups(struct generator *gen)
     static const char *const setups[][3] = {
         {"voters n1-n2", "group a n1-n2 any", "group b n2,n1 any preempt_delay 2s"},
         {"voters n1-n3", "group a n1-n2", "group b n3,n2,n1 preempt_delay 1s"},
-        {"voters n2-n4 lease_duration 300ms", "group a n1-n3", "group b n2,n1 any"},
+        {"voters n2-n4", "group a n1-n3", "group b n2,n1 any"},
     };
+    static const uint32_t leases_ms[] = {300, 1000, 1000, 4000};
     const uint32_t setup = random_between(gen, 0, SL_COUNT_OF(setups) - 1);
     struct sim_draft *draft = gen->draft;
-    add_statement(draft, setups[setup][0]);
+    const uint32_t lease_ms = leases_ms[random_between(gen, 0, SL_COUNT_OF(leases_ms) - 1)];
+    snprintf(draft->lines[draft->line_count++], sizeof(draft->lines[0]), "%s lease_duration %ums",
+             setups[setup][0], lease_ms);
     for (uint32_t i = 1; i < SL_COUNT_OF(setups[0]); i++)
         snprintf(draft->lines[draft->line_count++], sizeof(draft->lines[0]), "%s%s",
                  setups[setup][i], sim_draft_table(draft, i));
-    disturb_candidates(gen);
+    disturb_candidates(gen, lease_ms);
 }
 
 static void generate_cluster(struct generator *gen)

@@ -118,6 +118,46 @@ static bool has_two_owners(const struct group *g)
     return owners > 1;
 }
 
+/* Return true if no majority excludes the node, as in a pair. */
+static bool has_veto(const struct sim_node *node)
+{
+    const struct sim_owners *owners = &node->world->scenario->owners;
+    uint32_t others = 0;
+    for (uint32_t i = 0; i < owners->lists[0].count; i++)
+        others += owners->voters[0][i] != node->number;
+    return others <= owners->lists[0].count / 2;
+}
+
+/* Return true if a firewall keeps the rival from both `node` and a majority. */
+static bool is_gossip_filtered(const struct sim_node *node, const struct sim_node *rival)
+{
+    const bool is_blocked = path(node, rival)->blocked != 0 || path(rival, node)->blocked != 0;
+    return rival->world->now_ns < rival->leases.fault_until_ns[SIM_FAULT_FIREWALL] ||
+           (is_blocked && !are_connected(node, rival) && has_veto(node));
+}
+
+static bool lacks_gateway(const struct sim_node *node)
+{
+    return (node->leases.blockers & 1u << SL_OWNER_NO_GATEWAY) != 0;
+}
+
+/* Record whether candidate `i` has had contact with another since it lost its tracked address. */
+static void track_gateway_loss(const struct group *g, uint32_t i)
+{
+    bool *had_contact = &g->client->had_contact_without_gateway[i];
+    for (uint32_t k = 0; k < g->config->candidate_count; k++)
+        *had_contact |= k != i && sim_nodes_work_together(candidate(g, i), candidate(g, k));
+    *had_contact &= lacks_gateway(candidate(g, i));
+}
+
+/* Return true if candidate `i` has just started, by a clock that is 10% fast, or may be deaf. */
+static bool needs_majority(const struct group *g, uint32_t i)
+{
+    const struct sim_node *node = candidate(g, i);
+    return g->world->now_ns - node->started_ns < SL_OWNER_LEASE_NS_MAX / 11 * 10 ||
+           (lacks_gateway(node) && !g->client->had_contact_without_gateway[i]);
+}
+
 /* Return true if candidate `i` may serve without being able to coordinate with `node`. */
 static bool may_split_brain(const struct group *g, const struct sim_node *node, uint32_t i)
 {
@@ -126,18 +166,27 @@ static bool may_split_brain(const struct group *g, const struct sim_node *node, 
         return true;
     if (g->config->quorum == SL_QUORUM_REQUIRED || rival->state != SIM_NODE_UP)
         return false;
+    if (has_veto(node) && needs_majority(g, i))
+        return false;
     /* A host that drops all IP must not keep another from starting. VIP_UNIQUE limits the rest. */
     if (drops_ip(rival) && hear_each_others_arp(node, rival))
         return has_two_owners(g);
     /* Behind a firewall, a standby still hears the owner, so only an owner is excused. */
-    if (g->world->now_ns < rival->leases.fault_until_ns[SIM_FAULT_FIREWALL] &&
-        hear_each_others_arp(node, rival))
+    if (is_gossip_filtered(node, rival) && hear_each_others_arp(node, rival))
         return g->world->now_ns < g->client->serving_ns[i] + PROBE_TAKEOVER_NS;
     /* A node can see that it has lost carrier, so that outage is no excuse. */
     const uint64_t carrier_ns = rival->leases.fault_until_ns[SIM_FAULT_CARRIER];
     if (g->world->now_ns < rival->clog_until_ns)
         return rival->clog_until_ns != carrier_ns + SIM_ARP_RETRY_NS;
     return !is_running_normally(rival) || !are_connected(node, rival);
+}
+
+/* An elected owner without its tracked address can hand over only to a node that it reaches. */
+static bool cannot_hand_over(const struct group *g, uint32_t i, const struct sim_node *to)
+{
+    const struct sim_node *owner = candidate(g, i);
+    return sim_fences_is_serving(g->world, g->index, i) && lacks_gateway(owner) &&
+           reaches_quorum(owner) && !are_connected(owner, to);
 }
 
 /* Return true if the candidate is eligible and works. Hold-downs are deliberately ignored. */
@@ -150,7 +199,8 @@ static bool is_able_to_serve(const struct group *g, const struct sim_node *node)
         return false;
     for (uint32_t i = 0; i < g->config->candidate_count; i++) {
         const uint32_t planes = g->world->scenario->owners.planes[g->index];
-        if (may_split_brain(g, node, i) || (failed_planes(node, candidate(g, i)) & planes) != 0)
+        if (may_split_brain(g, node, i) || cannot_hand_over(g, i, node) ||
+            (failed_planes(node, candidate(g, i)) & planes) != 0)
             return false;
     }
     return g->config->quorum == SL_QUORUM_OPTIONAL || reaches_quorum(node);
@@ -189,12 +239,15 @@ static void check_candidate(const struct group *g, uint32_t i, bool serves_clien
     const bool is_cut_off = !is_able || !has_settled(candidate(g, client->target));
     client->awaits_announcement[i] =
         has_stale_arp && (is_cut_off || client->awaits_announcement[i]);
+    if (is_able && client->awaits_announcement[i])
+        client->awaited_ns = world->now_ns;
     if (!is_able || client->awaits_announcement[i]) {
         client->unable_ns[i] = client->unsteady_ns[i] = world->now_ns;
         return;
     }
     const uint64_t overdue_ns = world->now_ns - failover_timeout_ns(node);
-    if (SL_MAX(client->unable_ns[i], client->served_ns) < overdue_ns)
+    if (client->unable_ns[i] < overdue_ns &&
+        SL_MAX(client->served_ns, client->awaited_ns) < overdue_ns)
         sim_record_vip_violation(&world->invariants, SIM_RULE_VIP_SERVED,
                                  sim_world_elapsed_ns(world), g->config->name, node->number);
     const bool is_exempt = may_be_moved(g, i) || world->replayed_ns > overdue_ns;
@@ -248,6 +301,7 @@ void sim_availability_check(struct sim_world *world)
         for (uint32_t i = 0; i < g.config->candidate_count; i++) {
             if (sim_fences_is_serving(world, index, i))
                 g.client->serving_ns[i] = world->now_ns;
+            track_gateway_loss(&g, i);
         }
         check_conflict(&g);
         for (uint32_t i = 0; i < g.config->candidate_count; i++)

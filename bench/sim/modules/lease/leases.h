@@ -109,6 +109,8 @@ struct sim_vip_client {
     uint64_t served_ns;   /* time of the last successful request */
     uint64_t announced_ns[SL_OWNER_CANDIDATES_MAX];
     bool awaits_announcement[SL_OWNER_CANDIDATES_MAX];
+    uint64_t awaited_ns; /* when the client last awaited the announcement of a working owner */
+    bool had_contact_without_gateway[SL_OWNER_CANDIDATES_MAX];
     /* When each candidate was last unable to serve, and when it was last not the steady owner. */
     uint64_t unable_ns[SL_OWNER_CANDIDATES_MAX], unsteady_ns[SL_OWNER_CANDIDATES_MAX];
     uint64_t serving_ns[SL_OWNER_CANDIDATES_MAX]; /* when each candidate last served */
