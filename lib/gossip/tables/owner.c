@@ -18,7 +18,7 @@
 #define EXPIRY_GRACE_NS   (2 * SL_SECOND_NS)
 /* The search visits each chain once per lap. In a large table, laps take longer, to save CPU time.
  */
-#define LAP_NS_MIN        (500 * SL_MILLISECOND_NS)
+#define LAP_NS_MIN        (200 * SL_MILLISECOND_NS)
 #define CHAIN_INTERVAL_NS 100u
 /* One step covers at most this many chains, and about this many keys that have a TTL. */
 #define STEP_CHAINS_MAX   16384u
