@@ -6,8 +6,9 @@ namespace owner_test
 {
 TEST_F(Table, EmptyCandidateFetchesCopyOfIneligibleOneBeforeItServes)
 {
+    Limit("20KB");
     Form();
-    Fill(d, 0, 500);
+    Fill(d, 0, 500, std::string(100, 'v'));
     Sync(d);
     ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, true), 0);
     Reboot(d);

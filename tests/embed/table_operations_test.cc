@@ -295,6 +295,22 @@ TEST_F(Table, UnequalQuotasRaiseAlarmButRollingIncreaseLosesNothing)
     EXPECT_TRUE(AwaitNoAlarm(e, "table-mismatch"));
 }
 
+TEST_F(Table, SmallestAndLargestQuotasWork)
+{
+    for (const uint32_t keys : {1u, SL_TABLE_KEYS_MAX}) {
+        SetQuota(keys);
+        for (Member *member : {&d, &e}) {
+            member->Kill();
+            member->fence_ns = 0;
+            member->group.table_max_bytes = keys == 1 ? 3 : SL_TABLE_BYTES_MAX;
+        }
+        FormPair();
+        Fill(d, 0, 1);
+        Converge(d, e);
+        EXPECT_EQ(Write(d, SetWrite("k1", "1")), keys == 1 ? -EDQUOT : 0);
+    }
+}
+
 TEST_F(Table, PathWithSmallMtuRaisesAlarmOnBothNodes)
 {
     FormPair();

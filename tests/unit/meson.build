@@ -100,6 +100,8 @@ unit_sources = files(
   'wire/record_test.cc',
   'gossip/member/remove_test.cc',
   'gossip/node/addr_limiter_test.cc',
+  'gossip/tables/backlog_test.cc',
+  'gossip/tables/contents_test.cc',
   'gossip/log/account_test.cc',
   'gossip/log/departed_test.cc',
   'gossip/log/forged_log_test.cc',
@@ -169,7 +171,7 @@ seal_tests = executable('seal-tests',
 test('seal', seal_tests, protocol: 'gtest', suite: 'unit', timeout: 120)
 
 foreach name, folder : {'view': 'store', 'store': 'store', 'engine': 'gossip/engine', 'feed': 'gossip/feed',
-    'kv': 'gossip/kv', 'bfd': 'modules/bfd'}
+    'kv': 'gossip/kv', 'contents': 'gossip/tables', 'bfd': 'modules/bfd'}
   test(name + '-race', executable(name + '-race', files(folder / name + '_race_test.cc'),
     dependencies: [dep_starling, dep_urcu, dep_threads, gtest], kwargs: test_program), protocol: 'gtest', suite: ['race', 'slow'])
 endforeach

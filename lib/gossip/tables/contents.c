@@ -300,7 +300,7 @@ int sl_contents_put(struct sl_contents *contents, const struct sl_table_op *op, 
     const uint32_t reference =
         alloc_entry(contents, sizeof(struct sl_table_entry) + op->key_bytes + op->value_bytes);
     if (reference == 0)
-        return -EAGAIN;
+        return sl_retired_has_pending(&contents->retired) ? -EAGAIN : -ENOSPC;
 
     struct sl_table_entry *entry = sl_cold_pool_ptr(&contents->pool, reference);
     init_entry(entry, op, now_ms);

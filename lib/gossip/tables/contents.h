@@ -130,7 +130,7 @@ bool sl_contents_admits(const struct sl_contents *contents, const struct sl_tabl
 /*
  * Store the operation's entry, and set *old to the one that it replaces, or to NULL. That stays
  * valid until the next change. Return 0 or:
- * - -ENOSPC: The copy would exceed SL_CONTENTS_QUOTAS times its quota.
+ * - -ENOSPC: The copy would exceed SL_CONTENTS_QUOTAS times its quota, or is too fragmented.
  * - -EAGAIN: No memory is free until an RCU grace period ends.
  */
 int sl_contents_put(struct sl_contents *contents, const struct sl_table_op *op, uint32_t now_ms,

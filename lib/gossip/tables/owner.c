@@ -34,7 +34,8 @@ static int commit_own_change(struct sl_engine *e, struct sl_table *table,
     change->position = sl_copy_take_dot(e, table);
     if (change->type == SL_OP_SET)
         change->dot = change->position;
-    return sl_copy_commit(e, table, change, cause);
+    const int error = sl_copy_commit(e, table, change, cause);
+    return error == -ENOSPC ? -EDQUOT : error;
 }
 
 static void finish_changes(struct sl_engine *e, struct sl_table *table)
@@ -156,19 +157,18 @@ int sl_owner_merge_entry(struct sl_engine *e, struct sl_table *table, const stru
     if (sl_copy_has_seen_entry(table, op) || (op->has_ttl && op->ttl_ms == 0) ||
         (old != NULL && !sl_dot_is_later(op->dot, sl_table_entry_dot(old))))
         return 0;
-    if (!sl_contents_admits(&table->contents, old, op)) {
-        SL_TABLE_COUNT(e, table, dropped_keys);
-        return 0;
-    }
-    if (!may_change_in_background(e, table))
+    const bool fits = sl_contents_admits(&table->contents, old, op);
+    if (fits && !may_change_in_background(e, table))
         return -EAGAIN;
     struct sl_table_op change = *op;
     change.type = SL_OP_ADD;
     table->newest_version = SL_MAX(table->newest_version, op->dot.version);
-    const int error = commit_in_background(e, table, &change);
+    const int error = fits ? commit_in_background(e, table, &change) : -EDQUOT;
     if (error == 0)
         SL_TABLE_COUNT(e, table, merged_keys);
-    return error;
+    else if (error == -EDQUOT)
+        SL_TABLE_COUNT(e, table, dropped_keys);
+    return error == -EAGAIN ? error : 0;
 }
 
 /* The position comes last, because a standby that has it may let the merged copy follow. */
