@@ -21,6 +21,7 @@
 #define LOADS_MAX      16
 #define RATE_MAX       100000000
 /* Defaults of --keys and --window. Each signed update takes over a millisecond. */
+#define SESSIONS       1000000
 #define KEYS           100000
 #define SIGNED_KEYS    2000
 #define WINDOW         2048
@@ -38,7 +39,7 @@ static struct {
     const char *port, *address, *peer, *key_file, *loads;
     uint32_t role, nodes, writers, peer_number, keys, window, trial_ms, repetitions;
     struct bench_files files;
-    bool churn, sign, table, default_limits, write_queue, json, no_huge;
+    bool overwrite, sign, default_limits, write_queue, json, no_huge;
 } options = {.port = "memif",
              .loads = "peak,90%,50%,10%,1000",
              .nodes = 2,
@@ -51,25 +52,26 @@ static const struct bench_option option_table[] = {
      "memif (default) or udp; with --role, udp or a poll-mode port.device such as "
      "pci:0000:3b:00.0"},
     {"nodes", BENCH_OPTION_NUMBER, &options.nodes, 2, BENCH_PEERS_MAX + 1, NULL,
-     "processes on this host, including the reader; more than 2 require --port udp"},
+     "processes on this host, including the reader; more than 2 require --overwrite and --port "
+     "udp"},
     {"writers", BENCH_OPTION_NUMBER, &options.writers, 1, BENCH_PEERS_MAX, NULL,
      "nodes that share the keys and the load; default 1, and at most all but the reader"},
     {"sign", BENCH_OPTION_FLAG, &options.sign, 0, 0, NULL,
-     "enable signing, which covers each update outside of a table; the same on all nodes"},
-    {"table", BENCH_OPTION_FLAG, &options.table, 0, 0, NULL,
-     "write to the table of a failover group of two nodes; the same on both"},
+     "enable signing, which covers each update only with --overwrite; the same on all nodes"},
+    {"overwrite", BENCH_OPTION_FLAG, &options.overwrite, 0, 0, NULL,
+     "overwrite the writers' own keys, instead of opening and closing sessions in a table; the "
+     "same on all nodes"},
     {"default-limits", BENCH_OPTION_FLAG, &options.default_limits, 0, 0, NULL,
      "keep the bandwidth limits of the lan profile; the same on all nodes"},
     {"keys", BENCH_OPTION_NUMBER, &options.keys, 1000, 4000000, NULL,
-     "keys in total, the same on all nodes; default 100000, or 2000 with --sign"},
+     "live keys in total, the same on all nodes; default 1000000 sessions, or with --overwrite "
+     "100000 keys (2000 if signed)"},
     {"loads", BENCH_OPTION_TEXT, &options.loads, 0, 0, NULL,
      "list of peak, percentages of the peak, and writes per second (peak,90%,50%,10%,1000)"},
-    {"churn", BENCH_OPTION_FLAG, &options.churn, 0, 0, NULL,
-     "create and delete keys instead of overwriting them"},
     {"write-queue", BENCH_OPTION_FLAG, &options.write_queue, 0, 0, NULL,
      "write from another core than worker 0's; requires a poll-mode port"},
     {"window", BENCH_OPTION_NUMBER, &options.window, 128, 1000000, NULL,
-     "updates in flight at the peak; default 2048, or 128 with --sign"},
+     "updates in flight at the peak; default 2048, or 128 with --overwrite --sign"},
     {"trial-time", BENCH_OPTION_DURATION, &options.trial_ms, 20, 3600000, NULL,
      "duration of each trial"},
     {"repetitions", BENCH_OPTION_NUMBER, &options.repetitions, 1, BENCH_TRIALS_MAX, NULL,
@@ -101,6 +103,13 @@ struct load {
     struct bench_summary per_s;
     struct bench_delivery sum; /* of all trials, with the highest clock error */
     struct sl_histogram *latency_ns;
+};
+
+/* What is measured after all loads. */
+struct outcome {
+    uint64_t compared_keys;
+    struct bench_memory memory; /* the reader's */
+    uint64_t refill_ns;         /* 0 without a table */
 };
 
 /* ---- options ---- */
@@ -142,8 +151,8 @@ static void check_node_counts(void)
              options.writers, options.nodes - 1);
     if (options.nodes > 2 && (options.role == ROLE_READER || strcmp(options.port, "udp") != 0))
         errx(2, "--nodes %u requires --port udp, without --role", options.nodes);
-    if (options.nodes > 2 && options.table)
-        errx(2, "--table requires --nodes 2");
+    if (options.nodes > 2 && !options.overwrite)
+        errx(2, "--nodes %u requires --overwrite", options.nodes);
 }
 
 static void parse_port(struct sl_port_spec *spec)
@@ -234,8 +243,8 @@ static void exec_peer(const struct bench_replica *reader, uint32_t peer, int key
         *flag++ = "--no-huge";
     if (reader->signs)
         *flag++ = "--sign";
-    if (reader->has_table)
-        *flag++ = "--table";
+    if (!reader->has_table)
+        *flag++ = "--overwrite";
     if (reader->has_default_limits)
         *flag++ = "--default-limits";
     execl("/proc/self/exe", "starling-bench", "replicate", "--role=writer", "--port", port,
@@ -282,7 +291,7 @@ static void measure_load(struct bench_reader *reader, struct load *load, double 
     if (load->percent != 0)
         load->rate = (uint32_t)SL_MAX(peak_per_s * load->percent / 100, 1.0);
     const struct bench_request request = {
-        .type = options.churn ? BENCH_REQUEST_CHURN : BENCH_REQUEST_OVERWRITE,
+        .type = options.overwrite ? BENCH_REQUEST_OVERWRITE : BENCH_REQUEST_CHURN,
         .trial_ms = options.trial_ms,
         .rate = load->rate,
         .uses_queue = options.write_queue,
@@ -318,6 +327,16 @@ static double wire_bytes(const struct load *load)
            (options.nodes - 1);
 }
 
+static double per_cpu_s(const struct load *load)
+{
+    return 1e9 / per_update(load, load->sum.peers.cpu_ns + load->sum.reader.cpu_ns);
+}
+
+static double per_key(uint64_t total)
+{
+    return (double)total / options.keys;
+}
+
 static double latency_ns(const struct load *load, double percentile)
 {
     return (double)sl_histogram_percentile(load->latency_ns, percentile);
@@ -348,48 +367,56 @@ static json_t *load_json(const struct load *load)
 }
 
 static void print_json(const struct bench_replica *replica, const struct load *loads,
-                       uint32_t count, uint64_t compared_keys)
+                       uint32_t count, const struct outcome *outcome)
 {
     json_t *rows = json_array();
     for (uint32_t i = 0; i < count; i++)
         json_array_append_new(rows, load_json(&loads[i]));
     json_t *result = json_pack("{s:s, s:s%, s:i, s:i, s:b, s:b, s:b}", "kind", "replicate", "port",
                                options.port, strcspn(options.port, ":"), "nodes", options.nodes,
-                               "writers", options.writers, "signed", options.sign, "table",
-                               options.table, "default_limits", options.default_limits);
+                               "writers", options.writers, "signed", options.sign, "overwrite",
+                               options.overwrite, "default_limits", options.default_limits);
     json_t *trials = json_pack(
-        "{s:i, s:i, s:b, s:b, s:b, s:b, s:i, s:i, s:I, s:o}", "keys", options.keys, "window",
-        options.window, "churn", options.churn, "write_queue", options.write_queue, "hugepages",
-        replica->hugepages, "shares_cpus", shares_cpus(replica), "trials", options.repetitions,
-        "trial_ms", options.trial_ms, "compared_keys", (json_int_t)compared_keys, "loads", rows);
+        "{s:i, s:i, s:b, s:b, s:b, s:i, s:i, s:I, s:o}", "keys", options.keys, "window",
+        options.window, "write_queue", options.write_queue, "hugepages", replica->hugepages,
+        "shares_cpus", shares_cpus(replica), "trials", options.repetitions, "trial_ms",
+        options.trial_ms, "compared_keys", (json_int_t)outcome->compared_keys, "loads", rows);
     json_object_update_new(result, trials);
+    if (!options.overwrite)
+        json_object_update_new(result,
+                               json_pack("{s:f, s:f, s:f}", "reserved_bytes",
+                                         per_key(outcome->memory.reserved_bytes), "resident_bytes",
+                                         per_key(outcome->memory.resident_bytes), "refill_s",
+                                         (double)outcome->refill_ns / 1e9));
     bench_json_print(result);
 }
 
 static void print_row(const struct load *load)
 {
     const struct bench_delivery *sum = &load->sum;
-    printf("  %-9s %11.0f %9.0f %9.0f %6.1f %9.1f %9.1f %9.1f %9.2f %9" PRIu64 "\n", load->name,
-           load->per_s.median, peer_cpu_ns(load), per_update(load, sum->reader.cpu_ns),
-           wire_bytes(load), latency_ns(load, 50) / 1e3, latency_ns(load, 99) / 1e3,
-           latency_ns(load, 99.9) / 1e3, 100 - 100 / per_update(load, sum->accepted),
-           sum->rejected);
+    printf("  %-9s %11.0f %9.0f %9.0f %9.0f %6.1f %9.1f %9.1f %9.1f %9.2f %9" PRIu64 "\n",
+           load->name, load->per_s.median, per_cpu_s(load), peer_cpu_ns(load),
+           per_update(load, sum->reader.cpu_ns), wire_bytes(load), latency_ns(load, 50) / 1e3,
+           latency_ns(load, 99) / 1e3, latency_ns(load, 99.9) / 1e3,
+           100 - 100 / per_update(load, sum->accepted), sum->rejected);
 }
 
 static void print_text(const struct bench_replica *replica, const struct load *loads,
-                       uint32_t count, uint64_t compared_keys)
+                       uint32_t count, const struct outcome *outcome)
 {
     uint64_t clock_error_ns = 0;
-    printf("%s %u keys%s%s over %.*s: encrypted, %s hugepages, %u trials of %u ms\n",
-           options.churn ? "Creating and deleting" : "Overwriting", options.keys,
-           options.table ? " of a table" : "", options.write_queue ? " through a write queue" : "",
-           (int)strcspn(options.port, ":"), options.port, replica->hugepages ? "with" : "without",
-           options.repetitions, options.trial_ms);
+    printf("%s %u %s%s over %.*s: encrypted, %s hugepages, %u trials of %u ms\n",
+           options.overwrite ? "Overwriting" : "Opening and closing", options.keys,
+           options.overwrite ? "keys" : "live sessions in a table",
+           options.write_queue ? " through a write queue" : "", (int)strcspn(options.port, ":"),
+           options.port, replica->hugepages ? "with" : "without", options.repetitions,
+           options.trial_ms);
     printf("  %u nodes, of which %u write%s, %s, %s bandwidth limits\n", options.nodes,
            options.writers, options.writers == 1 ? "s" : "", options.sign ? "signed" : "unsigned",
            options.default_limits ? "with the default" : "without");
-    printf("  %-9s %11s %9s %9s %6s %9s %9s %9s %9s %9s\n", "load", "delivered/s", "writer ns",
-           "reader ns", "bytes", "p50 us", "p99 us", "p99.9 us", "skipped %", "rejected");
+    printf("  %-9s %11s %9s %9s %9s %6s %9s %9s %9s %9s %9s\n", "load", "delivered/s", "per CPU s",
+           "writer ns", "reader ns", "bytes", "p50 us", "p99 us", "p99.9 us", "skipped %",
+           "rejected");
     for (uint32_t i = 0; i < count; i++) {
         print_row(&loads[i]);
         clock_error_ns = SL_MAX(clock_error_ns, loads[i].sum.clock_error_ns);
@@ -398,7 +425,13 @@ static void print_text(const struct bench_replica *replica, const struct load *l
            replica->dpdk != NULL ? " (without empty polls)" : "");
     if (options.nodes > 2)
         puts("  \"writer ns\" and \"bytes\" are divided by the number of the reader's peers.");
-    printf("  At the end, all nodes had the same %" PRIu64 " keys and values.\n", compared_keys);
+    if (!options.overwrite)
+        printf("  Per session, the standby has reserved %.0f bytes, and %.0f are resident. After a "
+               "restart, it was refilled in %.2f s.\n",
+               per_key(outcome->memory.reserved_bytes), per_key(outcome->memory.resident_bytes),
+               (double)outcome->refill_ns / 1e9);
+    printf("  At the end, all nodes had the same %" PRIu64 " keys and values.\n",
+           outcome->compared_keys);
     if (options.role != ROLE_BOTH)
         printf("  The writer's clock is estimated, so latencies can be off by %.1f us.\n",
                (double)clock_error_ns / 1e3);
@@ -419,8 +452,7 @@ static int save_histograms(const struct load *loads, uint32_t count)
     return bench_report_files_write(&options.files, &report);
 }
 
-/* Return the number of keys that the nodes had in the end. */
-static uint64_t run_reader(struct bench_replica *replica, struct load *loads, uint32_t count)
+static struct outcome run_reader(struct bench_replica *replica, struct load *loads, uint32_t count)
 {
     const bool is_local = options.role == ROLE_BOTH;
     const uint32_t local_peers = is_local ? options.nodes - 1 : 0;
@@ -436,7 +468,13 @@ static uint64_t run_reader(struct bench_replica *replica, struct load *loads, ui
     for (uint32_t i = 0; i < count; i++)
         measure_load(&reader, &loads[i], loads[0].per_s.median);
     bench_progress("comparing the copies");
-    const uint64_t compared_keys = bench_reader_compare_copies(&reader);
+    struct outcome outcome = {.memory = bench_replica_memory(replica)};
+    outcome.compared_keys = bench_reader_compare_copies(&reader);
+    if (replica->has_table) {
+        bench_progress("refilling a restarted standby");
+        outcome.refill_ns = bench_reader_measure_refill(&reader);
+        outcome.compared_keys = bench_reader_compare_copies(&reader);
+    }
     bench_progress_end();
     if (!is_local)
         bench_reader_finish(&reader);
@@ -444,7 +482,7 @@ static uint64_t run_reader(struct bench_replica *replica, struct load *loads, ui
         kill(pids[peer], SIGKILL);
         waitpid(pids[peer], NULL, 0);
     }
-    return compared_keys;
+    return outcome;
 }
 
 static int run_replicate(char **argv)
@@ -453,7 +491,9 @@ static int run_replicate(char **argv)
     static struct load loads[LOADS_MAX];
     const uint32_t count = parse_loads(loads);
     check_node_counts();
-    const bool signs_updates = options.sign && !options.table;
+    const bool signs_updates = options.sign && options.overwrite;
+    if (options.keys == 0 && !options.overwrite)
+        options.keys = SESSIONS;
     if (options.keys == 0)
         options.keys = signs_updates ? SIGNED_KEYS : KEYS;
     if (options.window == 0)
@@ -465,7 +505,7 @@ static int run_replicate(char **argv)
         .peer = options.peer_number,
         .hugepages = !options.no_huge,
         .signs = options.sign,
-        .has_table = options.table,
+        .has_table = !options.overwrite,
         .has_default_limits = options.default_limits,
         .argv = argv,
     };
@@ -479,11 +519,11 @@ static int run_replicate(char **argv)
         bench_writer_run(&replica);
         return 0;
     }
-    const uint64_t compared_keys = run_reader(&replica, loads, count);
-    (options.json ? print_json : print_text)(&replica, loads, count, compared_keys);
+    const struct outcome outcome = run_reader(&replica, loads, count);
+    (options.json ? print_json : print_text)(&replica, loads, count, &outcome);
     return save_histograms(loads, count) == 0 ? 0 : 1;
 }
 
 const struct bench_command bench_replicate = {
-    "replicate", "key updates from embedded nodes to a consumer on another", option_table,
-    run_replicate};
+    "replicate", "sessions or key updates from embedded nodes to a consumer on another",
+    option_table, run_replicate};

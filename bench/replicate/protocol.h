@@ -27,7 +27,7 @@ struct bench_update_key {
 
 struct bench_update {
     uint64_t due_ns;  /* when the write was scheduled, on the writer's clock */
-    uint64_t serial;  /* number of accepted writes, including this one */
+    uint64_t serial;  /* number of writes, including this one */
     uint64_t request; /* bench_request::number of the trial */
     uint64_t writer;  /* the number of the peer */
 };
@@ -36,7 +36,7 @@ enum bench_request_type {
     BENCH_REQUEST_TIME,      /* only reply */
     BENCH_REQUEST_FILL,      /* wait for all members, and create all keys */
     BENCH_REQUEST_OVERWRITE, /* write random keys */
-    BENCH_REQUEST_CHURN,     /* alternately delete the oldest key and create a new one */
+    BENCH_REQUEST_CHURN,     /* alternately close a random session and open a new one */
     BENCH_REQUEST_USAGE,     /* wait for the last trial's updates, and report its cost */
     BENCH_REQUEST_DIGEST,    /* summarize the local copy of all writers' keys */
     BENCH_REQUEST_EXIT,
@@ -66,10 +66,10 @@ struct bench_digest {
 struct bench_reply {
     uint32_t number;
     uint32_t peer;
-    uint64_t keys;   /* the peer's --keys */
-    uint64_t now_ns; /* the peer's clock */
-    uint64_t accepted, rejected;
-    uint64_t last_serial; /* of the trial's last update, or 0 if it may be deleted or rejected */
+    uint64_t keys;               /* the peer's --keys */
+    uint64_t now_ns;             /* the peer's clock */
+    uint64_t accepted, rejected; /* a write is rejected with -EAGAIN, and then repeated */
+    uint64_t last_serial;        /* of the trial's last update */
     struct bench_usage usage;
     struct bench_digest digest;
 };

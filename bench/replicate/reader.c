@@ -183,9 +183,6 @@ void bench_reader_prepare(struct bench_reader *reader)
     }
     run_request(reader,
                 (struct bench_request){.type = BENCH_REQUEST_FILL, .trial_ms = FILL_MS_MAX});
-    if (sum_replies(reader).accepted != keys)
-        errx(1, "only %" PRIu64 " of %u keys were created; lower --keys",
-             sum_replies(reader).accepted, keys);
     bench_reader_compare_copies(reader);
     if (reader->shares_clock)
         return;
@@ -250,6 +247,27 @@ uint64_t bench_reader_compare_copies(struct bench_reader *reader)
                  own.keys, other->peer, other->digest.keys, BENCH_PEER_TIMEOUT_S);
         poll_for(reader, COMPARE_RETRY_NS);
     }
+}
+
+static bool has_whole_table(const struct bench_replica *replica)
+{
+    struct sl_table_status status = {.size_bytes = sizeof(status)};
+    return sl_table_get_status(replica->node, 0, &status) == 0 && status.keys == replica->keys &&
+           status.copies[BENCH_READER_CANDIDATE].state == SL_COPY_VERIFIED;
+}
+
+uint64_t bench_reader_measure_refill(struct bench_reader *reader)
+{
+    const uint64_t start_ns = bench_now_ns(),
+                   end_ns = start_ns + BENCH_PEER_TIMEOUT_S * SL_SECOND_NS;
+    bench_replica_restart(reader->replica);
+    while (!has_whole_table(reader->replica)) {
+        if (bench_now_ns() >= end_ns)
+            errx(1, "the restarted standby has no verified copy after %d s; lower --keys",
+                 BENCH_PEER_TIMEOUT_S);
+        bench_replica_poll(reader->replica, end_ns, handle_changes, reader);
+    }
+    return bench_now_ns() - start_ns;
 }
 
 void bench_reader_finish(struct bench_reader *reader)

@@ -50,5 +50,8 @@ struct bench_delivery bench_reader_run_trial(struct bench_reader *reader,
 /* Wait until all nodes have the same keys and values. Return the number of keys. */
 uint64_t bench_reader_compare_copies(struct bench_reader *reader);
 
+/* Restart this node. Return the time until it has a verified copy of the whole table again. */
+uint64_t bench_reader_measure_refill(struct bench_reader *reader);
+
 /* Tell the peers to exit. */
 void bench_reader_finish(struct bench_reader *reader);

@@ -2,13 +2,18 @@
 #include "bench/replicate/replica.h"
 
 #include <err.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "lib/base/mix.h"
-#include "lib/crypto/sign/credential.h"
+#include "lib/starling/members.h"
 #include "lib/starling/state.h"
+
+/* Capacities of a node with a table, whose memory is measured. Members have only control keys. */
+#define PAIR_MEMBERS 256
+#define PAIR_KEYS    1024
 
 static volatile sig_atomic_t caught_signal;
 
@@ -70,13 +75,14 @@ static uint64_t read_clock(void *context)
 /* The writer takes the group from a reader that has started first. */
 static const struct sl_ownership_config *configure_group(uint32_t max_keys)
 {
-    static struct sl_owner_group group = {.size_bytes = sizeof(group),
-                                          .name = "bench",
-                                          .quorum = SL_QUORUM_OPTIONAL,
-                                          .preempt_delay_ns = SL_MILLISECOND_NS,
-                                          .candidate_count = 2,
-                                          .candidates = {{"peer0", 2}, {"reader", 1}},
-                                          .table = "bench"};
+    static struct sl_owner_group group = {
+        .size_bytes = sizeof(group),
+        .name = "bench",
+        .quorum = SL_QUORUM_OPTIONAL,
+        .preempt_delay_ns = SL_MILLISECOND_NS,
+        .candidate_count = 2,
+        .candidates = {{"peer0", 2}, [BENCH_READER_CANDIDATE] = {"reader", 1}},
+        .table = "bench"};
     static const struct sl_ownership_config ownership = {
         .size_bytes = sizeof(ownership),
         .lease_duration_ns = SL_OWNER_LEASE_NS_MAX,
@@ -85,53 +91,104 @@ static const struct sl_ownership_config *configure_group(uint32_t max_keys)
         .group_count = 1,
         .read_clock = read_clock};
     group.table_max_keys = max_keys;
+    group.table_max_bytes =
+        max_keys * (sizeof(struct bench_update_key) + sizeof(struct bench_update));
     return &ownership;
 }
 
 static void create_node(struct bench_replica *replica)
 {
-    char max_keys[48], max_member_keys[48], name[16] = "reader", node_key[SL_CREDENTIAL_BYTES];
-    const uint32_t capacity = replica->keys * 100 / BENCH_STORE_PERCENT;
+    char max_keys[48], max_member_keys[48], name[16] = "reader";
+    const uint32_t capacity =
+        replica->has_table ? PAIR_KEYS : replica->keys * 100 / BENCH_STORE_PERCENT;
     snprintf(max_keys, sizeof(max_keys), "kv_max_keys=%u", capacity);
     snprintf(max_member_keys, sizeof(max_member_keys), "kv_max_member_keys=%u", capacity);
     const char *const settings[] = {"bandwidth_limit=none", "state_bandwidth_limit=none", max_keys,
                                     max_member_keys, NULL};
     if (replica->role != BENCH_THREAD_READER)
         snprintf(name, sizeof(name), "peer%u", replica->peer);
-    if (replica->signs)
-        generate_node_key(node_key);
     struct sl_node_options options = {
         .size_bytes = sizeof(options),
         .cluster = "starling-bench",
         .name = name,
-        .node_key = replica->signs ? node_key : NULL,
+        .node_key = replica->signs ? replica->node_key : NULL,
         .keys = replica->cluster_keys,
+        .max_members = replica->has_table ? PAIR_MEMBERS : 0,
         .settings = replica->has_default_limits ? &settings[2] : settings,
-        .ownership = replica->has_table ? configure_group(capacity) : NULL,
+        .ownership = replica->has_table ? configure_group(replica->keys) : NULL,
     };
     *(sl_endpoint_is_v4(&replica->address) ? &options.v4 : &options.v6) = replica->address;
     if (replica->spec.kind == SL_PORT_UDP)
-        bench_replica_udp_open(replica, &options);
+        bench_replica_udp_create_node(replica, &options);
     else
-        bench_replica_dpdk_open(replica, &options);
+        bench_replica_dpdk_create_node(replica, &options);
+}
+
+static void start_node(struct bench_replica *replica, unsigned seed_count)
+{
+    const char *prefix = replica->role == BENCH_THREAD_READER ? BENCH_PREFIX : BENCH_CONTROL_PREFIX;
+    create_node(replica);
+    int rc =
+        sl_subscription_create(replica->node, prefix, strlen(prefix), 0, &replica->subscription);
+    if (rc == 0)
+        rc = sl_node_join(replica->node, bench_now_ns(), &replica->seed, seed_count);
+    if (rc != 0)
+        errx(1, "cannot start the node: %s", strerror(-rc));
+}
+
+/* EAL maps its memory in advance. Hugepages are always resident, but the kernel's RSS omits them.
+ */
+static struct bench_memory read_memory(const struct bench_replica *replica)
+{
+    uint64_t mapped_pages, resident_pages;
+    FILE *file = fopen("/proc/self/statm", "re");
+    if (file == NULL || fscanf(file, "%" SCNu64 " %" SCNu64, &mapped_pages, &resident_pages) != 2)
+        err(1, "cannot read /proc/self/statm");
+    fclose(file);
+    const uint64_t page_bytes = (uint64_t)getpagesize();
+    const uint64_t reserved_bytes = replica->spec.kind == SL_PORT_UDP
+                                        ? mapped_pages * page_bytes
+                                        : bench_replica_dpdk_heap_bytes();
+    return (struct bench_memory){reserved_bytes,
+                                 replica->hugepages ? reserved_bytes : resident_pages * page_bytes};
+}
+
+struct bench_memory bench_replica_memory(const struct bench_replica *replica)
+{
+    const struct bench_memory now = read_memory(replica), base = replica->base_memory;
+    return (struct bench_memory){now.reserved_bytes - base.reserved_bytes,
+                                 now.resident_bytes - base.resident_bytes};
 }
 
 void bench_replica_open(struct bench_replica *replica)
 {
-    const bool is_reader = replica->role == BENCH_THREAD_READER;
-    const char *prefix = is_reader ? BENCH_PREFIX : BENCH_CONTROL_PREFIX;
     if (sched_getaffinity(0, sizeof(replica->cpus), &replica->cpus) != 0)
         err(1, "cannot read the CPU affinity");
     defer_signals();
-    create_node(replica);
+    if (replica->signs)
+        generate_node_key(replica->node_key);
+    if (replica->spec.kind == SL_PORT_UDP)
+        bench_replica_udp_open(replica);
+    else
+        bench_replica_dpdk_open(replica);
+    replica->base_memory = read_memory(replica);
+    start_node(replica, replica->role == BENCH_THREAD_READER ? 0 : 1);
     bench_replica_pin(replica, replica->role);
     bench_replica_usage_start(replica, false);
-    int rc =
-        sl_subscription_create(replica->node, prefix, strlen(prefix), 0, &replica->subscription);
+}
+
+void bench_replica_restart(struct bench_replica *replica)
+{
+    struct sl_member peer = {.size_bytes = sizeof(peer)};
+    if (!sl_node_member(replica->node, sl_node_member_id(replica->node, "peer0"), &peer))
+        errx(1, "the writer is no longer a member; check the link");
+    int rc = sl_subscription_destroy(replica->subscription);
     if (rc == 0)
-        rc = sl_node_join(replica->node, bench_now_ns(), &replica->seed, is_reader ? 0 : 1);
+        rc = replica->dpdk != NULL ? sl_dpdk_detach(replica->dpdk) : sl_node_destroy(replica->node);
     if (rc != 0)
-        errx(1, "cannot start the node: %s", strerror(-rc));
+        errx(1, "cannot stop the node: %s", strerror(-rc));
+    replica->seed = sl_endpoint_is_v4(&replica->address) ? peer.v4 : peer.v6;
+    start_node(replica, 1);
 }
 
 void bench_replica_poll(struct bench_replica *replica, uint64_t wake_ns, bench_changes_fn handle,

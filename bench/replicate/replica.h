@@ -8,19 +8,26 @@
 
 #include "bench/replicate/busy_meter.h"
 #include "bench/replicate/protocol.h"
+#include "lib/crypto/sign/credential.h"
 #include "lib/starling/dpdk.h"
 #include "ports/os/files/key_file.h"
 #include "ports/packet_io/device/port.h"
 
 /* Packets, writes, or changes per call. */
-#define BENCH_REPLICA_BURST  32
+#define BENCH_REPLICA_BURST    32
 /* Time to wait for another node. It is long enough to start that node by hand. */
-#define BENCH_PEER_TIMEOUT_S 60
-/* Share of the store's capacity that the keys occupy. */
-#define BENCH_STORE_PERCENT  70
+#define BENCH_PEER_TIMEOUT_S   60
+/* Share of the store's capacity that a member's own keys occupy. A table's quota fits exactly. */
+#define BENCH_STORE_PERCENT    70
+/* The reader's index among the candidates for the table. */
+#define BENCH_READER_CANDIDATE 1
 
 /* The threads get the highest available CPUs, in this order. */
 enum bench_thread { BENCH_THREAD_READER, BENCH_THREAD_WRITER, BENCH_THREAD_PRODUCER };
+
+struct bench_memory {
+    uint64_t reserved_bytes, resident_bytes;
+};
 
 struct bench_replica {
     /* Set by the caller. Opening fills in a UDP port of 0, and can clear `hugepages`. */
@@ -34,21 +41,30 @@ struct bench_replica {
     bool hugepages, signs, has_table, has_default_limits;
     char **argv;
 
-    cpu_set_t cpus; /* the affinity with which the process started */
+    cpu_set_t cpus;                     /* the affinity with which the process started */
+    char node_key[SL_CREDENTIAL_BYTES]; /* outlasts a restart, or the peer would reject it */
     struct sl_node *node;
     struct sl_subscription *subscription;
     uint64_t sent_bytes;
+    struct bench_memory base_memory;             /* of the process, before it had a node */
     struct bench_reply replies[BENCH_PEERS_MAX]; /* the latest one of each peer */
 
     int socket; /* libstarling only */
 
     struct sl_dpdk *dpdk; /* NULL with libstarling */
     struct sl_port port;
+    struct rte_mempool *packets;
     struct bench_busy_meter meter;
 };
 
 /* Start the node, and subscribe to the keys of its role. `replica` is used until exit. */
 void bench_replica_open(struct bench_replica *replica);
+
+/* Destroy the node without leaving, as in a crash. Then start an empty one, which joins peer 0. */
+void bench_replica_restart(struct bench_replica *replica);
+
+/* Return the memory of the node and its subscription. Call this before a restart. */
+struct bench_memory bench_replica_memory(const struct bench_replica *replica);
 
 /* Pin the calling thread. With more than two nodes, the scheduler places it instead. */
 void bench_replica_pin(const struct bench_replica *replica, enum bench_thread thread);
@@ -91,9 +107,14 @@ struct bench_usage bench_replica_usage_since(const struct bench_replica *replica
 
 /* ---- Transports, for replica.c ---- */
 
-void bench_replica_udp_open(struct bench_replica *replica, struct sl_node_options *options);
+void bench_replica_udp_open(struct bench_replica *replica);
+void bench_replica_udp_create_node(struct bench_replica *replica, struct sl_node_options *options);
 void bench_replica_udp_poll(struct bench_replica *replica, uint64_t wake_ns);
 
-void bench_replica_dpdk_open(struct bench_replica *replica, const struct sl_node_options *options);
+void bench_replica_dpdk_open(struct bench_replica *replica);
+void bench_replica_dpdk_create_node(struct bench_replica *replica,
+                                    const struct sl_node_options *options);
+/* Return the memory that is allocated from EAL. */
+uint64_t bench_replica_dpdk_heap_bytes(void);
 /* Return true if the node had work. */
 bool bench_replica_dpdk_poll(struct bench_replica *replica);

@@ -2,16 +2,18 @@
 /* libstarling-dpdk with one worker, which polls one queue pair. */
 #include <err.h>
 #include <rte_ethdev.h>
+#include <rte_malloc.h>
 #include <stdlib.h>
 
 #include "bench/rate/session.h"
 #include "bench/replicate/replica.h"
 #include "dataplane/datapath/packet_pool.h"
 
-#define PACKETS   8191
-/* EAL memory: for everything but the store, and for each key with its share of the free slots. */
-#define BASE_MB   96
-#define KEY_BYTES 640ull
+#define PACKETS       8191
+/* EAL memory: for everything but the store, and for each member's key, and for each session. */
+#define BASE_MB       96
+#define KEY_BYTES     640ull
+#define SESSION_BYTES 240ull
 
 static uint16_t transmit(void *context, uint16_t worker, struct rte_mbuf **packets, uint16_t count)
 {
@@ -39,17 +41,16 @@ static void start_eal(struct bench_replica *replica)
     char device[512];
     if (sl_port_spec_eal_argument(&replica->spec, 1, device, sizeof(device)) != 0)
         errx(2, "--port %s: too long; remove some options", replica->spec.text);
-    const struct bench_eal eal = {.lcores = 1,
-                                  .memory_mb =
-                                      BASE_MB + (uint32_t)(replica->keys * KEY_BYTES >> 20),
-                                  .device = device};
+    const uint64_t bytes = replica->keys * (replica->has_table ? SESSION_BYTES : KEY_BYTES);
+    const struct bench_eal eal = {
+        .lcores = 1, .memory_mb = BASE_MB + (uint32_t)(bytes >> 20), .device = device};
     if (bench_eal_start(&eal, replica->argv, &replica->hugepages) != 0)
         exit(1);
 }
 
-/* Return the port's mempool. */
-static struct rte_mempool *open_port(struct bench_replica *replica)
+void bench_replica_dpdk_open(struct bench_replica *replica)
 {
+    start_eal(replica);
     struct sl_port_config config = {
         .spec = replica->spec, .queues = 1, .udp_port = replica->address.port};
     config.v6.set = !sl_endpoint_is_v4(&replica->address);
@@ -60,20 +61,19 @@ static struct rte_mempool *open_port(struct bench_replica *replica)
     if (sl_port_open(&replica->port, &config) != 0)
         exit(1);
     on_exit(close_port, replica);
-    return config.pool[0];
+    replica->packets = config.pool[0];
 }
 
-void bench_replica_dpdk_open(struct bench_replica *replica, const struct sl_node_options *options)
+void bench_replica_dpdk_create_node(struct bench_replica *replica,
+                                    const struct sl_node_options *options)
 {
     char errbuf[SL_ERRBUF_SIZE];
-    start_eal(replica);
-    struct rte_mempool *packets = open_port(replica);
     const struct sl_dpdk_options attachment = {
         .size_bytes = sizeof(attachment),
         .node = options,
         .v4.prefix_bits = 24,
         .v6.prefix_bits = 64,
-        .packets = packets,
+        .packets = replica->packets,
         .port_id = replica->port.ethdev_id,
         .workers = 1,
         .transmit = transmit,
@@ -85,6 +85,17 @@ void bench_replica_dpdk_open(struct bench_replica *replica, const struct sl_node
     if (rc != 0)
         errx(1, "cannot start the worker: %s", strerror(-rc));
     replica->node = sl_dpdk_node(replica->dpdk);
+}
+
+uint64_t bench_replica_dpdk_heap_bytes(void)
+{
+    struct rte_malloc_socket_stats stats;
+    uint64_t bytes = 0;
+    for (unsigned i = 0; i < rte_socket_count(); i++) {
+        if (rte_malloc_get_socket_stats(rte_socket_id_by_idx(i), &stats) == 0)
+            bytes += stats.heap_allocsz_bytes;
+    }
+    return bytes;
 }
 
 bool bench_replica_dpdk_poll(struct bench_replica *replica)

@@ -22,9 +22,8 @@ static void send_frame(void *context, const void *frame, size_t bytes, const str
         replica->sent_bytes += bytes + (sl_endpoint_is_v4(to) ? HEADER_BYTES_V4 : HEADER_BYTES_V6);
 }
 
-void bench_replica_udp_open(struct bench_replica *replica, struct sl_node_options *options)
+void bench_replica_udp_open(struct bench_replica *replica)
 {
-    char errbuf[SL_ERRBUF_SIZE];
     struct sockaddr_in6 address = sl_endpoint_to_socket(&replica->address);
     socklen_t bytes = sizeof(address);
     const int fd = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -37,7 +36,11 @@ void bench_replica_udp_open(struct bench_replica *replica, struct sl_node_option
     replica->socket = fd;
     replica->address = sl_endpoint_from_socket(&address);
     replica->hugepages = false;
-    *(sl_endpoint_is_v4(&replica->address) ? &options->v4 : &options->v6) = replica->address;
+}
+
+void bench_replica_udp_create_node(struct bench_replica *replica, struct sl_node_options *options)
+{
+    char errbuf[SL_ERRBUF_SIZE];
     options->send = send_frame;
     options->context = replica;
     if (sl_node_create(options, bench_now_ns(), &replica->node, errbuf) != 0)

@@ -3,12 +3,28 @@
 
 #include <err.h>
 #include <pthread.h>
+#include <stdlib.h>
 
 #include "bench/prng.h"
 #include "lib/starling/members.h"
 
 /* Time after the end of a trial at which a writer that is behind schedule gives up. */
 #define OVERTIME_NS SL_SECOND_NS
+
+/* Writes that have been generated. Those from `next` on have not been accepted yet. */
+struct burst {
+    struct bench_update_key keys[BENCH_REPLICA_BURST];
+    struct bench_update values[BENCH_REPLICA_BURST];
+    struct sl_write writes[BENCH_REPLICA_BURST];
+    unsigned next, count;
+};
+
+/* The open sessions. No key is used twice. */
+struct sessions {
+    uint64_t *key_indexes; /* one for each of the writer's keys */
+    uint64_t opened;
+    uint32_t victims[BENCH_REPLICA_BURST]; /* positions that are chosen early, to prefetch them */
+};
 
 /* State of the thread that writes: worker 0, or a producer with a write queue. */
 struct load {
@@ -17,11 +33,12 @@ struct load {
     uint32_t keys; /* this writer's share */
     uint32_t term; /* 0 without a table */
     uint64_t start_ns, end_ns;
-    uint64_t planned, attempted, rejected; /* writes of this request */
-    uint64_t first_serial;                 /* accepted writes of earlier requests */
-    uint64_t churned;                      /* attempted writes of earlier churn requests */
+    uint64_t planned, accepted, rejected; /* writes of this request */
+    uint64_t first_serial;                /* accepted writes of earlier requests */
     uint64_t producer_idle_ns;
     struct sl_prng random;
+    struct sessions sessions;
+    struct burst burst;
 } __rte_cache_aligned;
 
 struct writer {
@@ -50,7 +67,7 @@ static void handle_changes(void *context, const struct sl_change *changes, unsig
 
 static uint64_t last_serial(const struct load *load)
 {
-    return load->first_serial + load->attempted - load->rejected;
+    return load->first_serial + load->accepted;
 }
 
 /* Return this peer's part of `total` things that are dealt to the writers in turn. */
@@ -67,81 +84,126 @@ static uint64_t scheduled_ns(const struct load *load, uint64_t write)
     return load->start_ns + (uint64_t)((double)position * (1e9 / load->request.rate));
 }
 
-/* A trial has at least one write, even if the thread was preempted for all of its duration. */
+/*
+ * A trial has at least one write, even if the thread was preempted for all of its duration. It
+ * opens as many sessions as it closes.
+ */
 static bool is_finished(const struct load *load, uint64_t now_ns)
 {
-    return load->attempted == load->planned || (load->attempted > 0 && now_ns >= load->end_ns);
+    const bool lacks_session = load->request.type == BENCH_REQUEST_CHURN && load->accepted % 2 != 0;
+    if (lacks_session || load->burst.next < load->burst.count)
+        return false;
+    return load->accepted == load->planned || (load->accepted > 0 && now_ns >= load->end_ns);
 }
 
 static unsigned count_due_writes(const struct writer *writer, uint64_t now_ns)
 {
     const struct load *load = &writer->load;
     const unsigned limit =
-        (unsigned)SL_MIN(load->planned - load->attempted, (uint64_t)BENCH_REPLICA_BURST);
+        (unsigned)SL_MIN(load->planned - load->accepted, (uint64_t)BENCH_REPLICA_BURST);
     if (load->request.rate == 0) {
         const uint64_t consumed = __atomic_load_n(&writer->consumed_serial, __ATOMIC_RELAXED);
         return last_serial(load) < consumed + share_of(load, load->request.window) ? limit : 0;
     }
     unsigned count = 0;
-    while (count < limit && scheduled_ns(load, load->attempted + count) <= now_ns)
+    while (count < limit && scheduled_ns(load, load->accepted + count) <= now_ns)
         count++;
     return count;
 }
 
+static void create_sessions(struct load *load, uint32_t count)
+{
+    struct sessions *sessions = &load->sessions;
+    sessions->key_indexes = calloc(count, sizeof(*sessions->key_indexes));
+    if (sessions->key_indexes == NULL)
+        err(1, "cannot allocate %u sessions", count);
+    for (; sessions->opened < count; sessions->opened++)
+        sessions->key_indexes[sessions->opened] = sessions->opened;
+    for (unsigned i = 0; i < SL_COUNT_OF(sessions->victims); i++)
+        sessions->victims[i] = sl_prng_below(&load->random, count);
+}
+
+/* Even writes close a session, and odd ones open another in its place. */
+static enum sl_write_type churn(struct load *load, uint64_t write, uint64_t *key_index)
+{
+    struct sessions *sessions = &load->sessions;
+    uint32_t *victim = &sessions->victims[sessions->opened % SL_COUNT_OF(sessions->victims)];
+    if (write % 2 == 0) {
+        *key_index = sessions->key_indexes[*victim];
+        return SL_WRITE_DELETE;
+    }
+    *key_index = sessions->key_indexes[*victim] = sessions->opened++;
+    *victim = sl_prng_below(&load->random, load->keys);
+    __builtin_prefetch(&sessions->key_indexes[*victim]);
+    return SL_WRITE_SET;
+}
+
 static enum sl_write_type choose_write(struct load *load, uint64_t write, uint64_t *key_index)
 {
-    if (load->request.type == BENCH_REQUEST_CHURN) {
-        const uint64_t step = load->churned + write;
-        *key_index = step / 2 + step % 2 * load->keys;
-        return step % 2 == 0 ? SL_WRITE_DELETE : SL_WRITE_SET;
-    }
+    if (load->request.type == BENCH_REQUEST_CHURN)
+        return churn(load, write, key_index);
     *key_index =
         load->request.type == BENCH_REQUEST_FILL ? write : sl_prng_below(&load->random, load->keys);
     return SL_WRITE_SET;
 }
 
-/* Return the number of writes consumed. A rejected write is counted, and is not retried. */
+static void generate_burst(struct load *load, unsigned count, uint64_t now_ns)
+{
+    struct burst *burst = &load->burst;
+    for (unsigned i = 0; i < count; i++) {
+        const uint64_t write = load->accepted + i;
+        struct bench_update_key *key = &burst->keys[i];
+        memcpy(key->prefix, BENCH_UPDATE_PREFIX, sizeof(key->prefix));
+        burst->values[i] = (struct bench_update){
+            .due_ns = load->request.rate == 0 ? now_ns : scheduled_ns(load, write),
+            .serial = last_serial(load) + i + 1,
+            .request = load->request.number,
+            .writer = load->peer};
+        burst->writes[i] = (struct sl_write){.key = key,
+                                             .key_bytes = sizeof(*key),
+                                             .value = &burst->values[i],
+                                             .value_bytes = sizeof(burst->values[i]),
+                                             .term = load->term,
+                                             .is_in_table = load->term != 0,
+                                             .type = choose_write(load, write, &key->index)};
+    }
+    burst->next = 0;
+    burst->count = count;
+}
+
+static void fail_write(void *context, const struct sl_write *write, int error)
+{
+    (void)context;
+    (void)write;
+    errx(1, "a write failed: %s; lower --loads, or use an idle host", strerror(-error));
+}
+
+/* Return the number of writes that were accepted. */
 static unsigned submit_writes(struct writer *writer, const struct sl_write *writes, unsigned count,
                               uint64_t now_ns)
 {
     if (writer->load.request.uses_queue)
         return sl_write_queue_enqueue_burst(writer->queue, writes, count);
     const int rc = sl_node_write_burst(writer->replica->node, now_ns, writes, count);
-    if (rc == (int)count)
-        return count;
-    writer->load.rejected++;
-    return (unsigned)SL_MAX(rc, 0) + 1;
+    if (rc < 0 && rc != -EAGAIN)
+        fail_write(NULL, writes, rc);
+    writer->load.rejected += rc < 0;
+    return (unsigned)SL_MAX(rc, 0);
 }
 
 /* Return true if anything was written. */
 static bool write_burst(struct writer *writer, uint64_t now_ns)
 {
-    struct load *load = &writer->load;
-    struct bench_update_key keys[BENCH_REPLICA_BURST];
-    struct bench_update values[BENCH_REPLICA_BURST];
-    struct sl_write writes[BENCH_REPLICA_BURST];
-    const unsigned count = count_due_writes(writer, now_ns);
-    if (count == 0)
+    struct burst *burst = &writer->load.burst;
+    if (burst->next == burst->count)
+        generate_burst(&writer->load, count_due_writes(writer, now_ns), now_ns);
+    if (burst->count == 0)
         return false;
-    for (unsigned i = 0; i < count; i++) {
-        const uint64_t write = load->attempted + i;
-        memcpy(keys[i].prefix, BENCH_UPDATE_PREFIX, sizeof(keys[i].prefix));
-        values[i] = (struct bench_update){
-            .due_ns = load->request.rate == 0 ? now_ns : scheduled_ns(load, write),
-            .serial = last_serial(load) + i + 1,
-            .request = load->request.number,
-            .writer = load->peer};
-        writes[i] = (struct sl_write){.key = &keys[i],
-                                      .key_bytes = sizeof(keys[i]),
-                                      .value = &values[i],
-                                      .value_bytes = sizeof(values[i]),
-                                      .term = load->term,
-                                      .is_in_table = load->term != 0,
-                                      .type = choose_write(load, write, &keys[i].index)};
-    }
-    const unsigned consumed = submit_writes(writer, writes, count, now_ns);
-    load->attempted += consumed;
-    return consumed > 0;
+    const unsigned accepted =
+        submit_writes(writer, &burst->writes[burst->next], burst->count - burst->next, now_ns);
+    burst->next += accepted;
+    writer->load.accepted += accepted;
+    return accepted > 0;
 }
 
 static void write_from_worker(struct writer *writer)
@@ -150,17 +212,9 @@ static void write_from_worker(struct writer *writer)
     for (uint64_t now_ns; !is_finished(load, now_ns = bench_now_ns());) {
         uint64_t wake_ns = 0;
         if (!write_burst(writer, now_ns))
-            wake_ns = load->request.rate == 0 ? load->end_ns : scheduled_ns(load, load->attempted);
+            wake_ns = load->request.rate == 0 ? load->end_ns : scheduled_ns(load, load->accepted);
         bench_replica_poll(writer->replica, wake_ns, handle_changes, writer);
     }
-}
-
-static void count_rejection(void *context, const struct sl_write *write, int error)
-{
-    struct load *load = context;
-    (void)write;
-    (void)error;
-    load->rejected++;
 }
 
 static void *run_producer(void *context)
@@ -190,8 +244,7 @@ static void write_from_producer(struct writer *writer)
     if (writer->replica->dpdk == NULL)
         errx(1, "the reader has --write-queue, which requires a poll-mode --port on the writer");
     if (writer->queue == NULL)
-        rc = sl_write_queue_create(writer->replica->dpdk, 0, count_rejection, &writer->load,
-                                   &writer->queue);
+        rc = sl_write_queue_create(writer->replica->dpdk, 0, fail_write, NULL, &writer->queue);
     if (rc == 0)
         rc = -pthread_create(&thread, NULL, run_producer, writer);
     if (rc != 0)
@@ -205,8 +258,7 @@ static void write_from_producer(struct writer *writer)
 static void plan_load(struct load *load, const struct bench_request *request, uint32_t keys)
 {
     load->first_serial = last_serial(load);
-    load->churned += load->request.type == BENCH_REQUEST_CHURN ? load->attempted : 0;
-    load->attempted = load->rejected = load->producer_idle_ns = 0;
+    load->accepted = load->rejected = load->producer_idle_ns = 0;
     load->request = *request;
     load->keys = (uint32_t)share_of(load, keys);
     load->start_ns = bench_now_ns();
@@ -214,6 +266,7 @@ static void plan_load(struct load *load, const struct bench_request *request, ui
     load->planned = share_of(load, request->type == BENCH_REQUEST_FILL ? keys : UINT64_MAX);
     if (request->rate != 0) {
         load->planned = share_of(load, ((uint64_t)request->rate * request->trial_ms + 999) / 1000);
+        load->planned += request->type == BENCH_REQUEST_CHURN ? load->planned % 2 : 0;
         load->end_ns += OVERTIME_NS;
     }
 }
@@ -294,11 +347,9 @@ static struct bench_reply serve_request(struct writer *writer)
     default:
         break;
     }
-    reply.accepted = load->attempted - load->rejected;
+    reply.accepted = load->accepted;
     reply.rejected = load->rejected;
-    reply.last_serial = load->request.type == BENCH_REQUEST_OVERWRITE && load->rejected == 0
-                            ? last_serial(load)
-                            : 0;
+    reply.last_serial = last_serial(load);
     reply.now_ns = bench_now_ns();
     return reply;
 }
@@ -321,9 +372,12 @@ static void await_request(struct writer *writer, const struct bench_reply *reply
 void bench_writer_run(struct bench_replica *replica)
 {
     struct writer writer = {.replica = replica, .load.peer = replica->peer};
+    if (replica->has_table)
+        create_sessions(&writer.load, replica->keys);
     await_request(&writer, &(struct bench_reply){.peer = replica->peer});
     while (writer.request.type != BENCH_REQUEST_EXIT) {
         const struct bench_reply reply = serve_request(&writer);
         await_request(&writer, &reply);
     }
+    free(writer.load.sessions.key_indexes);
 }

@@ -114,7 +114,8 @@ def slowest(types):
 
 
 def published(pattern):
-    return re.search(pattern, RESULTS.read_text(encoding="utf-8"), re.S)[1]
+    match = re.search(pattern, RESULTS.read_text(encoding="utf-8"), re.S)
+    return match[1] if match else "-"
 
 
 def bench():
@@ -132,10 +133,9 @@ def replication():
     for load in run["loads"]:
         latency = ", ".join(f"{name} {load['latency_ns'][name] / 1e3:,.0f} us" for name in ("p50", "p99"))
         print(f"    {limits}, {load['load']} load: {load['delivered_per_s']:,.0f} updates/s delivered; {latency}")
-    if run["default_limits"]:
-        print("    published, default limits, over UDP:", published(r"\| UDP, default limits \| (\S+)"), "updates/s")
-    else:
-        print("    published, no limits, peak load:", published(r"\| Starling, memif \| (\S+)"), "updates/s")
+    print(f"    {limits}: {run['reserved_bytes']:.0f} bytes reserved per session; a restarted standby was refilled in {run['refill_s']:.2f} s")
+    setup, row = ("default limits, over UDP", "UDP, default limits, signing") if run["default_limits"] else ("no limits", "memif")
+    print(f"    published, {setup}, a million sessions:", published(rf"\| Sessions, {row} \| (\S+)"), "updates/s")
 
 
 def conditions():

@@ -35,24 +35,37 @@ class Replicate(unittest.TestCase):
         return loads
 
     def test_percentage_is_relative_to_the_delivered_peak(self):
-        peak, half = self.measure("--port=udp", "--loads=peak,50%")
+        peak, half = self.measure("--overwrite", "--port=udp", "--loads=peak,50%")
         self.assertAlmostEqual(half["rate"] / peak["delivered_per_s"], 0.5, delta=0.01)
 
     def test_each_queued_creation_and_deletion_counts_once_over_memif(self):
-        load, = self.measure("--churn", "--write-queue", "--loads=500")
+        load, = self.measure("--write-queue", "--loads=510")
         self.assertEqual((load["delivered"], load["rejected"]), (load["accepted"], 0))
 
+    def test_restarted_standby_gets_all_live_sessions(self):
+        for port in ("memif", "udp"):
+            run = json.loads(subprocess.check_output([*REPLICATE, f"--port={port}", "--keys=200000", "--loads=peak,510"]))
+            self.assertEqual(run["compared_keys"], 200000)
+            self.assertGreater(run["refill_s"], 0)
+            for metric in ("resident_bytes", "reserved_bytes"):
+                self.assertTrue(16 + 32 < run[metric] < 400, run)
+
+    def test_rejected_writes_are_repeated(self):
+        flags = ["--port=udp", "--default-limits", "--window=1000000", "--loads=peak", "--trial-time=2s"]
+        run = json.loads(subprocess.check_output([*REPLICATE, *flags]))
+        self.assertEqual((run["compared_keys"], run["loads"][0]["delivered"]), (1000, run["loads"][0]["accepted"]))
+
     def test_writers_share_the_load_and_all_nodes_end_with_all_keys(self):
-        flags = ["--port=udp", "--nodes=5", "--writers=3", "--window=128", "--loads=peak,1000", "--default-limits"]
+        flags = ["--overwrite", "--port=udp", "--nodes=5", "--writers=3", "--window=128", "--loads=peak,1000", "--default-limits"]
         run = json.loads(subprocess.check_output([*REPLICATE, *flags]))
         self.assertEqual((run["compared_keys"], run["loads"][1]["accepted"]), (1000, 100))
 
     def test_each_signed_update_carries_a_signature(self):
-        load, = self.measure("--port=udp", "--sign", "--loads=peak")
+        load, = self.measure("--overwrite", "--port=udp", "--sign", "--loads=peak")
         self.assertGreater(load["wire_bytes"], 16 + 32 + 64)
 
     def test_updates_of_a_signed_table_carry_no_signature(self):
-        load, = self.measure("--port=udp", "--sign", "--table", "--loads=peak")
+        load, = self.measure("--port=udp", "--sign", "--loads=peak")
         self.assertLess(load["wire_bytes"], 16 + 32 + 64)
 
     @requires_root
@@ -68,7 +81,7 @@ class Replicate(unittest.TestCase):
 
     def test_invalid_options_are_usage_errors(self):
         for flags in ("--loads=50%", "--loads=peak,", "--port=ring", "--port=udp --write-queue", "--role=reader --port=udp",
-                      "--nodes=3", "--port=udp --writers=2"):
+                      "--overwrite --nodes=3", "--port=udp --nodes=3", "--port=udp --writers=2"):
             self.assertEqual(subprocess.run([*REPLICATE, *flags.split()], capture_output=True, check=False).returncode, 2, flags)
 
     @requires_root
@@ -76,9 +89,10 @@ class Replicate(unittest.TestCase):
     def test_comparison_with_redis_is_rendered_for_the_performance_page(self):
         directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         subprocess.run([SCRIPTS / "bench/replicate", f"--build={BUILD}", f"--json={directory}/replicate.json", "--trials=1",
-                        "--trial-time=100ms", "--loads=peak", "--cases", "udp", "redis"], check=True)
+                        "--trial-time=100ms", "--sessions=20000", "--loads=peak", "--cases", "udp", "redis", "overwrite-redis"],
+                       check=True)
         subprocess.run([SCRIPTS / "bench/performance-page", f"--results={directory}", "--steps=render"], check=True)
-        self.assertRegex((directory / "tables.md").read_text(), r"UDP over Redis \| \d")
+        self.assertRegex((directory / "tables.md").read_text(), r"(?s)Refill.*Sessions, Redis, unencrypted \| \d.*UDP over Redis \| \d")
 
     @unittest.skipUnless(shutil.which("gnuplot"), "gnuplot is missing")
     def test_rate_and_latency_are_plotted_against_cluster_size(self):
