@@ -82,6 +82,17 @@ static bool needs_vote_of(struct sl_lease *lease, uint64_t id)
     return false;
 }
 
+/*
+ * Return true if a running contender does not reply. It may not have validated this node's address,
+ * and a GRANT with roles then fits its limit only if the ASK has the group list.
+ */
+static bool may_need_longer_ask(struct sl_lease *lease, uint64_t id)
+{
+    const struct sl_contender *contender = sl_contenders_find(lease, id);
+    return contender != NULL && lease->now_ns < contender->ask_rx_ns + lease->duration_ns &&
+           sl_contender_is_silent_for(lease, contender, lease->duration_ns / 8);
+}
+
 static void send_vote_request(struct sl_engine *e, struct sl_contender *to, struct sl_ask *ask)
 {
     struct sl_grant grant;
@@ -89,7 +100,8 @@ static void send_vote_request(struct sl_engine *e, struct sl_contender *to, stru
     const bool is_self = to->id == e->self_id;
     ask->voter_id = to->id;
     ask->needs_vote = needs_vote_of(e->lease, to->id);
-    ask->groups.count = is_self || to->lacks_groups ? sl_lease_id_count(e->lease) : 0;
+    const bool has_groups = is_self || to->lacks_groups || may_need_longer_ask(e->lease, to->id);
+    ask->groups.count = has_groups ? sl_lease_id_count(e->lease) : 0;
     to->lacks_groups = false;
     if (is_self && sl_voter_handle_vote_request(e, to->id, ask, &grant))
         sl_candidate_handle_grant(e, to->id, &grant);
