@@ -152,7 +152,7 @@ static inline uint8_t sl_stream_read_flags(const uint8_t *record)
 struct sl_stream_ack {
     uint64_t received; /* bit i is set if the frame i before that one has arrived */
     uint32_t pause_us; /* how long the stream must send no entries */
-    bool is_declining; /* the receiver cannot store what it gets, and so cannot relay it */
+    bool is_declining; /* the receiver cannot store what it gets, or cannot pass it on */
 };
 
 bool sl_stream_ack_read(const uint8_t *record, uint32_t length_bytes, struct sl_stream_ack *out);

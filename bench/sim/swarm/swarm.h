@@ -68,6 +68,8 @@ struct sim_draft {
     bool settles;       /* heal all faults at the end and require the views to converge */
     /* If nonzero, `settles` instead requires the delay of writes to recover within this time. */
     uint64_t recovery_ms;
+    /* One node cannot carry the writes. They must reach all others promptly, and none be lost. */
+    bool has_weak_node;
 };
 
 /* Generate a random scenario. The same seed gives the same scenario. */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Generates scenarios in which a steady load of writes takes a part of the links between zones.
- * Faults and bursts cause a backlog, after which the delay must return to what it was.
+ * Faults and bursts cause a backlog, after which the delay must return to what it was. In other
+ * scenarios, one node cannot carry the load, and must not delay the rest.
  */
 #include <stdarg.h>
 
@@ -10,15 +11,19 @@
 #include "lib/wire/log_record.h"
 
 /* The time before the first fault, in which the usual delay is measured. */
-#define WARM_UP_MS   6000
-#define FAULTS_MS    12000
+#define WARM_UP_MS        6000
+#define FAULTS_MS         12000
+#define UNTIL_END         " until 18s" /* the sum of these two */
 /* Time for zones that have declared each other dead to meet again, as in swarm_operations.c. */
-#define REUNION_MS   8000
+#define REUNION_MS        8000
 /* Time between two writes of one writer's load. */
-#define INTERVAL_MS  10
-#define KEY_BYTES    8
+#define INTERVAL_MS       10
+#define KEY_BYTES         8
 /* A node relays each change to at most two children on each of the two rings. */
-#define CHILDREN_MAX 4
+#define CHILDREN_MAX      4
+/* An MTU, and a value that needs a larger one. */
+#define SMALL_MTU         900
+#define LARGE_VALUE_BYTES 1000
 
 struct generator {
     struct sl_prng prng;
@@ -54,7 +59,7 @@ static void generate_zones(struct generator *gen)
     struct sim_draft *draft = gen->draft;
     draft->zone_count = random_between(gen, 2, 3);
     for (uint32_t i = 0; i < draft->zone_count; i++) {
-        draft->zone_nodes[i] = random_between(gen, 2, i == 0 ? 6 : 16);
+        draft->zone_nodes[i] = random_between(gen, draft->has_weak_node ? 4 : 2, i == 0 ? 6 : 16);
         for (uint32_t j = i + 1; j < draft->zone_count; j++)
             draft->far_rtt_us[i][j] = random_between(gen, 4000, 60000);
     }
@@ -76,8 +81,9 @@ static void generate_load(struct generator *gen)
     gen->load_rate = times * unit_rate;
     gen->store_bytes = writers * keys * entry_bytes(gen);
     gen->draft->link_rate = SL_MAX(gen->draft->link_rate, 2 * gen->load_rate);
-    SIM_DRAFT_ADD_STATEMENT(gen->draft, "at 1s every %ums set n1-n%u load*%u of %u bytes %u times",
-                            INTERVAL_MS, writers, keys, gen->value_bytes, times);
+    SIM_DRAFT_ADD_STATEMENT(
+        gen->draft, "at 1s every %ums%s set n1-n%u load*%u of %u bytes %u times", INTERVAL_MS,
+        gen->draft->has_weak_node ? UNTIL_END : "", writers, keys, gen->value_bytes, times);
 }
 
 /* Give single nodes a slower link or other settings, which still carry the load. */
@@ -95,6 +101,27 @@ static void generate_unequal_nodes(struct generator *gen)
     if (index < SL_COUNT_OF(settings))
         SIM_DRAFT_ADD_STATEMENT(gen->draft, "set %s for n%u", settings[index],
                                 random_between(gen, 1, 4));
+}
+
+/* Weaken a node that does not write. A writer leaves right after its last change. */
+static void generate_weak_node(struct generator *gen)
+{
+    struct sim_draft *draft = gen->draft;
+    const uint32_t node = random_between(gen, SIM_DRAFT_NODES_MIN + 1, sim_draft_node_count(draft));
+    const uint32_t rate = gen->load_rate / 100 * random_between(gen, 50, 200);
+    switch (random_between(gen, 0, 2)) {
+    case 0:
+        SIM_DRAFT_ADD_STATEMENT(draft, "link %u n%u", rate, node);
+        break;
+    case 1:
+        SIM_DRAFT_ADD_STATEMENT(draft, "set state_bandwidth_limit %u for n%u", rate, node);
+        break;
+    default:
+        SIM_DRAFT_ADD_STATEMENT(draft, "mtu %u n%u", SMALL_MTU, node);
+    }
+    SIM_DRAFT_ADD_STATEMENT(draft, "at 1s every 200ms" UNTIL_END " set n1 large*20 of %u bytes",
+                            LARGE_VALUE_BYTES);
+    add_action(gen, (uint32_t)draft->faults_ms + 1, "leave n1");
 }
 
 /* Write what a link carries in up to three seconds, all at once. */
@@ -115,7 +142,7 @@ static void generate_fault(struct generator *gen, uint32_t at_ms)
     const char *victim = victims[random_between(gen, 0, SL_COUNT_OF(victims) - 1)];
     const uint32_t for_ms = random_between(gen, 1, (uint32_t)gen->draft->faults_ms - at_ms);
     gen->draft->is_mild = false;
-    switch (random_between(gen, 0, 4)) {
+    switch (random_between(gen, 0, 5)) {
     case 0:
         add_action(gen, at_ms, "partition %s", victim);
         add_action(gen, at_ms + for_ms, "heal");
@@ -123,6 +150,10 @@ static void generate_fault(struct generator *gen, uint32_t at_ms)
     case 1:
         add_action(gen, at_ms, "crash %s", victim);
         add_action(gen, at_ms + for_ms, "restart crashed");
+        break;
+    case 4:
+        add_action(gen, at_ms, "leave %s", victim);
+        add_action(gen, at_ms + for_ms, "restart leavers");
         break;
     case 2:
         add_action(gen, at_ms, "pause %s for %ums", victim, for_ms);
@@ -132,6 +163,15 @@ static void generate_fault(struct generator *gen, uint32_t at_ms)
         break;
     default:
         add_action(gen, at_ms, "link %u z1 z2", gen->load_rate / random_between(gen, 1, 4));
+    }
+}
+
+static void generate_faults(struct generator *gen)
+{
+    generate_unequal_nodes(gen);
+    for (uint32_t left = random_between(gen, 1, 3); left > 0; left--) {
+        const uint32_t at_ms = WARM_UP_MS + random_between(gen, 0, FAULTS_MS - 1);
+        (random_between(gen, 0, 3) == 0 ? generate_burst : generate_fault)(gen, at_ms);
     }
 }
 
@@ -147,13 +187,10 @@ void sim_draft_generate_load(struct sim_draft *draft, uint64_t seed)
         .settles = true,
         .faults_ms = WARM_UP_MS + FAULTS_MS,
     };
+    draft->has_weak_node = random_between(&gen, 0, 3) == 0;
     generate_zones(&gen);
     generate_load(&gen);
-    generate_unequal_nodes(&gen);
-    for (uint32_t left = random_between(&gen, 1, 3); left > 0; left--) {
-        const uint32_t at_ms = WARM_UP_MS + random_between(&gen, 0, FAULTS_MS - 1);
-        (random_between(&gen, 0, 3) == 0 ? generate_burst : generate_fault)(&gen, at_ms);
-    }
+    (draft->has_weak_node ? generate_weak_node : generate_faults)(&gen);
     /* The capacity that the load leaves may carry all keys twice. */
     draft->recovery_ms =
         REUNION_MS + 2000ull * gen.store_bytes / (draft->link_rate - gen.load_rate);

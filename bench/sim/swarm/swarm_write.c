@@ -255,10 +255,27 @@ static void write_failover_expectations(struct textbuf *buf, const struct sim_dr
 /* The writes continue this long after the deadline, to show that the recovery lasts. */
 #define RECOVERED_MS 5000
 
+/* Twice the longest delay between zones in a load scenario, and the time to bypass a relay. */
+#define BYPASSED_MS 250
+
+/* The share allows for one viewer, whether or not the writer that leaves still counts. */
+static void write_weak_node_expectations(struct textbuf *buf, const struct sim_draft *draft)
+{
+    const uint32_t viewers = sim_draft_node_count(draft) - 2;
+    const uint32_t percent = 100 * (viewers - 1) / viewers;
+    append_text(buf, "expect state written at %u%% p90 within %ums\n", percent, BYPASSED_MS);
+    append_text(buf, "expect state written at %u%% within %" PRIu64 "ms\n", percent,
+                draft->recovery_ms);
+}
+
 static void write_load_timeline(struct textbuf *buf, const struct sim_draft *draft)
 {
     append_text(buf, "run %" PRIu64 "ms\n", draft->faults_ms + draft->recovery_ms + RECOVERED_MS);
     write_timeline(buf, draft);
+    if (draft->has_weak_node) {
+        write_weak_node_expectations(buf, draft);
+        return;
+    }
     write_recovery_actions(buf, draft);
     append_text(buf, "expect state_recovery <= %" PRIu64 "ms\n", draft->recovery_ms);
     if (draft->is_mild)

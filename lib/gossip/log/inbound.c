@@ -7,7 +7,9 @@
 #include "lib/wire/input.h"
 
 /* A sender counts as active for this long after its last frame. */
-#define ACTIVE_NS SL_SECOND_NS
+#define ACTIVE_NS        SL_SECOND_NS
+/* Repair delays until a relay that fell behind tries again. Each failed try delays its subtree. */
+#define DECLINED_REPAIRS 8
 
 enum sl_stream_kind sl_inbound_frame_kind(const struct sl_input *input)
 {
@@ -44,7 +46,13 @@ uint64_t sl_inbound_fair_cost_ns(struct sl_engine *e, uint32_t bytes)
 
 void sl_inbound_decline(struct sl_engine *e)
 {
-    e->logs->declining_until_ns = e->now_ns + e->config.repair_delay_ns;
+    e->logs->declining_until_ns = e->now_ns + DECLINED_REPAIRS * e->config.repair_delay_ns;
+}
+
+void sl_inbound_decline_peer(struct sl_engine *e, uint32_t peer_slot)
+{
+    find_or_add(e->logs, peer_slot, SL_STREAM_OF_LOGS)->declining_until_ns =
+        e->now_ns + e->config.repair_delay_ns;
 }
 
 /* Slide the bitmap so that it covers a frame's number, and return that frame's place in it. */
@@ -81,9 +89,11 @@ static void send_ack(struct sl_engine *e, struct sl_inbound *inbound, const stru
                      uint32_t age)
 {
     const uint64_t pause_us = (compute_pause_ns(e, inbound, input) + 999) / 1000;
+    const uint64_t declining_until_ns =
+        SL_MAX(e->logs->declining_until_ns, inbound->declining_until_ns);
     const struct sl_stream_ack ack = {.received = inbound->received >> age,
                                       .pause_us = (uint32_t)SL_MIN(pause_us, UINT32_MAX),
-                                      .is_declining = e->now_ns < e->logs->declining_until_ns};
+                                      .is_declining = e->now_ns < declining_until_ns};
     if (age == 0)
         inbound->acked_number = (uint16_t)inbound->number;
     inbound->unacked_bytes = 0;

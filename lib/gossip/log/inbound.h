@@ -20,7 +20,13 @@ bool sl_inbound_admit_frame(struct sl_engine *e, const struct sl_input *input, u
 /* Return the time that these bytes take at an equal share of the limit among all active senders. */
 uint64_t sl_inbound_fair_cost_ns(struct sl_engine *e, uint32_t bytes);
 
-/* Tell the senders for a while that this node cannot relay, because it had to reject entries. */
+/* Tell all senders for a while that this node cannot relay, because it cannot pass entries on. */
 void sl_inbound_decline(struct sl_engine *e);
+
+/*
+ * Tell only one sender, whose entries this node had to reject. A writer that exceeds its quota thus
+ * cannot change the trees of others.
+ */
+void sl_inbound_decline_peer(struct sl_engine *e, uint32_t peer_slot);
 
 __END_DECLS

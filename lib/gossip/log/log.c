@@ -7,6 +7,8 @@
 #define HEADS_LOAD_PERCENT 85
 /* The head of an empty log, which is older than any other and which no peer requests. */
 #define EMPTY_HEAD_WORD    (1u << SL_ITEM_STATUS_BITS | SL_ITEM_DELETED)
+/* How long a change is repaired although its writer has left. This outlasts a brief partition. */
+#define GRACE_US           (60 * SL_SECOND_US)
 
 #define OPEN_INDEX_MASK ((1u << 30) - 1)
 
@@ -39,13 +41,22 @@ static const struct sl_kind head_kind = {
     .write = encode_head,
 };
 
-/* Nodes reap a departed member at different times, so the hash covers only live writers. */
+uint64_t sl_log_grace_ns(const struct sl_engine *e, const struct sl_log *log)
+{
+    if (sl_word_status(sl_view_slot_word(e->view, log->writer_slot)) != SL_LEFT ||
+        sl_engine_slot_is_revoked(e, log->writer_slot))
+        return 0;
+    const uint64_t end_us = log->highest + GRACE_US, now_us = sl_engine_wall_us(e);
+    return (end_us - SL_MIN(end_us, now_us)) * SL_MICROSECOND_NS;
+}
+
+/* Nodes reap a departed member at different times, so the hash leaves its log out. */
 static uint64_t head_word(const struct sl_engine *e, const struct sl_log *log)
 {
     if (log->head.newest == 0)
         return EMPTY_HEAD_WORD;
     return log->head.newest << SL_ITEM_STATUS_BITS |
-           (sl_log_is_writer_live(e, log) ? 0 : SL_ITEM_HIDDEN);
+           (sl_log_is_repaired(e, log) ? 0 : SL_ITEM_HIDDEN);
 }
 
 void sl_log_publish_head(struct sl_engine *e, const struct sl_log *log)

@@ -148,8 +148,9 @@ typedef bool (*sl_segment_writer_fn)(struct sl_engine *e, struct sl_log_tx *tx,
 /* What a stream's peer is fit for, from best to worst. */
 enum sl_stream_state {
     SL_STREAM_RELAYING,
-    SL_STREAM_SLOW,   /* it gets only what it needs itself */
-    SL_STREAM_SILENT, /* it gets that through another member */
+    SL_STREAM_DECLINING, /* it relays only if no other neighbor can */
+    SL_STREAM_SLOW,      /* it gets only what it needs itself */
+    SL_STREAM_SILENT,    /* it gets that through another member */
 };
 
 /* The frames that this node sends to one peer (stream.h). Frame numbers wrap around. */
@@ -161,6 +162,7 @@ struct sl_stream {
     struct sl_queue queued, in_flight;
     struct sl_window window;
     uint64_t unacked; /* bit i stands for frame sent_number - i */
+    uint64_t large;   /* the same for the frames that exceed the minimum frame size */
     uint64_t turn;    /* sl_streams.turns when it last sent */
 
     uint16_t nonce; /* an acknowledgment must echo it; its remainder tells the kind */
@@ -170,9 +172,9 @@ struct sl_stream {
     uint16_t gap_number;      /* the frames up to here count as lost at gap_ns, if that is not 0 */
     uint16_t recovery_number; /* the last frame before the window was last reduced */
     uint8_t timeouts;         /* since the last acknowledgment */
-    uint8_t losses;           /* round trips in a row in which no frame arrived */
-    bool was_full;            /* the window was full during this round trip */
-    bool is_declining;        /* as in struct sl_stream_ack */
+    uint8_t losses;    /* round trips in a row in which large frames were lost, and none arrived */
+    bool was_full;     /* the window was full during this round trip */
+    bool is_declining; /* as in struct sl_stream_ack */
 
     uint64_t sent_ns, flagged_ns, timed_ns, gap_ns;
     uint64_t timeout_ns;     /* when to poll for an acknowledgment */
@@ -208,6 +210,7 @@ struct sl_inbound {
     uint32_t number;   /* the highest probe number */
     uint64_t received; /* bit i stands for the frame i before that one */
     uint64_t seen_ns;
+    uint64_t declining_until_ns; /* see sl_inbound_decline_peer() */
     uint32_t unacked_bytes;
     uint16_t acked_number;
 };
@@ -355,6 +358,19 @@ static inline bool sl_log_lacks_entries(const struct sl_logs *logs, const struct
 static inline bool sl_log_is_writer_live(const struct sl_engine *e, const struct sl_log *log)
 {
     return sl_items_is_originator_live(e->logs->items, log->writer_slot);
+}
+
+/*
+ * Return for how much longer the log of a writer that has left is repaired, or 0. The time counts
+ * from its last change, so that all nodes agree on it, whenever they learn of the leave.
+ */
+uint64_t sl_log_grace_ns(const struct sl_engine *e, const struct sl_log *log);
+
+/* The keys of a member end with its run, so only the last changes of a departed one are repaired.
+ */
+static inline bool sl_log_is_repaired(const struct sl_engine *e, const struct sl_log *log)
+{
+    return sl_log_is_writer_live(e, log) || sl_log_grace_ns(e, log) > 0;
 }
 
 /* Make the log's newest version visible to anti-entropy. */

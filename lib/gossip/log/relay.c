@@ -14,10 +14,14 @@ bool sl_relay_write_segment(struct sl_engine *e, struct sl_log_tx *tx,
     const uint32_t start = tx->length_bytes;
     struct sl_range range = {
         .head = {.writer_id = sl_view_slot_id(e->view, segment->writer_slot), .run = segment->run},
+        .verified = UINT64_MAX,
         .after = segment->after};
     tx->length_bytes += sl_relay_head_bytes(&segment->route);
     const bool is_done = sl_log_tx_append_entries(
         e, tx, &e->logs->writers[segment->writer_slot].entries, &range, segment->through);
+    const bool has_skipped = range.verified != UINT64_MAX;
+    if (has_skipped && sl_pmtu_bytes(e, sl_pmtu_zone_index(e, SL_SLOT_NONE)) == tx->frame_bytes)
+        sl_inbound_decline(e); /* the entry is too large for all paths of this node */
     *through = is_done ? segment->through : range.through;
     if (range.entry_count == 0)
         tx->length_bytes = start;
@@ -47,10 +51,15 @@ static void queue_for_peer(struct sl_engine *e, uint32_t slot, const struct sl_s
     add_to_queue(e, stream != NULL ? &stream->queued : NULL, segment);
 }
 
-static bool can_relay(const struct sl_engine *e, uint32_t slot)
+static enum sl_stream_state peer_state(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_stream *stream = sl_stream_find(e, slot, SL_STREAM_OF_LOGS);
-    return stream == NULL || stream->state == SL_STREAM_RELAYING;
+    return stream != NULL ? stream->state : SL_STREAM_RELAYING;
+}
+
+static bool can_relay(const struct sl_engine *e, uint32_t slot)
+{
+    return peer_state(e, slot) == SL_STREAM_RELAYING;
 }
 
 /* Return a neighbor that may reach a silent member, preferably on that member's ring. */
@@ -118,18 +127,21 @@ static struct sl_segment with_subtree(const struct sl_engine *e, struct sl_segme
 }
 
 /*
- * Hand the part of a ring from neighbor `first` up to the distance `end` to the first neighbor in
- * it that can relay. Those before that one keep only what lies between them.
+ * Hand the part of a ring from neighbor `first` up to the distance `end` to the first of the
+ * fittest neighbors in it. Those before that one keep only what lies between them.
  */
 static void assign_subtree(struct sl_engine *e, const struct sl_segment *segment,
                            enum sl_ring_kind kind, uint32_t first, uint64_t end)
 {
     const struct sl_overlay_ring *ring = &e->overlay.rings[kind];
     uint32_t root = first;
-    for (; is_before(ring, root, end) && !can_relay(e, ring->all[root].slot); root++)
-        sl_stream_keep_polling(sl_stream_find(e, ring->all[root].slot, SL_STREAM_OF_LOGS));
-    if (!is_before(ring, root, end))
-        root = first;
+    for (uint32_t i = first; is_before(ring, i, end) && !can_relay(e, ring->all[root].slot); i++) {
+        const enum sl_stream_state state = peer_state(e, ring->all[i].slot);
+        if (state != SL_STREAM_RELAYING)
+            sl_stream_keep_polling(sl_stream_find(e, ring->all[i].slot, SL_STREAM_OF_LOGS));
+        if (state < peer_state(e, ring->all[root].slot))
+            root = i;
+    }
     for (uint32_t i = first; i <= root; i++) {
         const uint64_t own_end = i < root ? ring->all[i + 1].distance : end;
         if (own_end != ring->all[i].distance) /* otherwise, a stand-in serves the same zone */
@@ -276,7 +288,7 @@ void sl_relay_handle_range(struct sl_engine *e, const struct sl_input *input, ui
     const uint32_t bytes = (uint32_t)(range->entries.end - range->entries.at);
     sl_log_charge_writer(e, input, false, range->head.writer_id, result.stored_count);
     if (result.lacks_space)
-        sl_inbound_decline(e);
+        sl_inbound_decline_peer(e, peer_slot);
     if (result.writer_slot == SL_SLOT_NONE || route.hops >= HOPS_MAX ||
         (!result.is_appended && exceeds_range(e->logs, result.writer_slot, range)) ||
         (!result.is_new && !admit_known_range(e, peer_slot, bytes))) {
@@ -348,6 +360,7 @@ static void update_stream(struct sl_engine *e, struct sl_stream *stream)
     if (stream->peer_slot == SL_SLOT_NONE)
         return;
     const enum sl_stream_state old_state = stream->state;
+    const uint64_t small_until_ns = stream->small_until_ns;
     const bool has_departed = sl_view_slot_id(e->view, stream->peer_slot) != stream->peer_id ||
                               !sl_word_is_live(sl_view_slot_word(e->view, stream->peer_slot)) ||
                               sl_engine_slot_is_revoked(e, stream->peer_slot);
@@ -358,7 +371,9 @@ static void update_stream(struct sl_engine *e, struct sl_stream *stream)
         return;
     }
     sl_stream_update(e, stream);
-    if (stream->state > old_state && stream->kind == SL_STREAM_OF_LOGS)
+    /* Small frames would skip entries that were in flight when the peer stopped relaying. */
+    const bool is_worse = stream->state > old_state || stream->small_until_ns != small_until_ns;
+    if (is_worse && stream->kind == SL_STREAM_OF_LOGS)
         reroute(e, stream, false);
 }
 

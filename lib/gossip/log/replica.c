@@ -137,10 +137,9 @@ static void finish_pass(struct sl_engine *e, struct sl_log *log, uint32_t peer_s
         rewind_log(e, log, peer_slot, range);
 }
 
-/* The keys of a member end with its run, so those of a departed one are not repaired. */
 static bool needs_pull(const struct sl_engine *e, const struct sl_log *log)
 {
-    return sl_log_lacks_entries(e->logs, log) && sl_log_is_writer_live(e, log);
+    return sl_log_lacks_entries(e->logs, log) && sl_log_is_repaired(e, log);
 }
 
 void sl_replica_settle(struct sl_engine *e, struct sl_log *log)
@@ -149,6 +148,9 @@ void sl_replica_settle(struct sl_engine *e, struct sl_log *log)
         check_digest(e, log);
         sl_log_publish_head(e, log);
     }
+    const uint64_t grace_ns = sl_log_grace_ns(e, log);
+    if (grace_ns > 0)
+        sl_logs_expedite(e, &log->timer, e->now_ns + grace_ns);
     /* Forget a peer's unproven claim to have more, unless the entries came and were rejected. */
     if (log->pull.state != SL_PULL_IDLE && log->pull.failures >= SL_PULL_FAILURES_MANY &&
         !log->lacks_space)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/log/stream.h"
 
+#include "lib/gossip/log/inbound.h"
+
 #define INITIAL_WINDOW_FRAMES 4
 /* Acknowledgments requested per window. More would cost bandwidth, and fewer make it bursty. */
 #define ACKS_PER_WINDOW       4
@@ -19,6 +21,12 @@
 #define SMALL_FRAMES_NS       (5 * SL_SECOND_NS)
 /* The shortest wait for a new peer's address or pair key. It grows with the time already spent. */
 #define GREETING_WAIT_NS      (250 * SL_MICROSECOND_NS)
+/*
+ * This node stops relaying if its rate limit delays an entry by 1/LATE_SHARE of a gossip interval,
+ * plus the time for a few frames, which is long under a low limit even without a backlog.
+ */
+#define LATE_FRAMES           4
+#define LATE_SHARE            2
 
 /* ---- The table of streams ---- */
 
@@ -179,7 +187,7 @@ void sl_stream_handle_ack(struct sl_engine *e, uint32_t peer_slot, uint32_t prob
         return;
     sample_round_trip(e, stream, number);
     /* A peer that asks for a pause may have refused the missing frames. */
-    if ((stream->unacked & ack->received << age) != 0 || ack->pause_us != 0)
+    if ((stream->unacked & stream->large & ack->received << age) != 0 || ack->pause_us != 0)
         stream->losses = 0;
     stream->unacked &= ~(ack->received << age);
     release_segments(e, stream, 0);
@@ -199,18 +207,20 @@ void sl_stream_handle_ack(struct sl_engine *e, uint32_t peer_slot, uint32_t prob
 
 static void retransmit(struct sl_engine *e, struct sl_stream *stream)
 {
+    const uint64_t lost = unacked_through(stream, stream->gap_number);
     /* The losses of one round trip count as one. */
     if (is_number_after(stream->gap_number, stream->recovery_number)) {
         sl_window_record_loss(&stream->window);
         stream->recovery_number = stream->sent_number;
-        stream->losses = (uint8_t)SL_MIN(stream->losses + 1, UINT8_MAX);
+        stream->losses = (uint8_t)SL_MIN(stream->losses + ((lost & stream->large) != 0), UINT8_MAX);
     }
     if (stream->losses >= BLACK_HOLE_LOSSES) {
+        stream->losses = 0;
         stream->small_until_ns = e->now_ns + SMALL_FRAMES_NS;
         sl_pmtu_request_test(e, sl_pmtu_zone_index(e, stream->peer_slot));
     }
     SL_STAT(e, state_retransmissions);
-    release_segments(e, stream, unacked_through(stream, stream->gap_number));
+    release_segments(e, stream, lost);
     watch_gaps(e, stream);
 }
 
@@ -294,6 +304,18 @@ static uint64_t demotion_ns(const struct sl_engine *e, const struct sl_stream *s
            BLOCKED_ROUND_TRIPS * stream->window.min_rtt_ns;
 }
 
+/* Return true if the stream delivers late, or may have to skip large entries. */
+static bool is_failing(const struct sl_engine *e, const struct sl_stream *stream)
+{
+    return demotion_ns(e, stream) <= e->now_ns || e->now_ns < stream->small_until_ns;
+}
+
+/* If this node is behind too, the overload is general, and more streams would only add to it. */
+static bool is_excused(const struct sl_engine *e, const struct sl_stream *stream)
+{
+    return stream->is_declining && e->now_ns >= e->logs->declining_until_ns;
+}
+
 void sl_stream_update(struct sl_engine *e, struct sl_stream *stream)
 {
     if (stream->gap_ns != 0 && stream->gap_ns <= e->now_ns)
@@ -302,10 +324,12 @@ void sl_stream_update(struct sl_engine *e, struct sl_stream *stream)
         stream->greeted_ns = 0;
         send_poll(e, stream);
     }
-    if (demotion_ns(e, stream) > e->now_ns)
-        stream->state = stream->is_declining ? SL_STREAM_SLOW : SL_STREAM_RELAYING;
+    if (demotion_ns(e, stream) <= e->now_ns && stream->timeouts >= SILENT_TIMEOUTS)
+        stream->state = SL_STREAM_SILENT;
+    else if (is_failing(e, stream))
+        stream->state = SL_STREAM_SLOW;
     else
-        stream->state = stream->timeouts >= SILENT_TIMEOUTS ? SL_STREAM_SILENT : SL_STREAM_SLOW;
+        stream->state = is_excused(e, stream) ? SL_STREAM_DECLINING : SL_STREAM_RELAYING;
 }
 
 /* ---- Building frames ---- */
@@ -395,6 +419,7 @@ static void send_frame(struct sl_engine *e, struct sl_stream *stream)
     const uint32_t bytes = is_empty ? SL_STREAM_ACK_BYTES : SL_STREAM_BYTES;
     tx.length_bytes +=
         write_stream_record(stream, record, number_frame(e, stream), bytes) - SL_STREAM_BYTES;
+    stream->large = stream->large << 1 | (tx.length_bytes > SL_FRAME_BYTES_MIN);
     if (stream->queued.count == 0)
         sl_log_charge_partial(e, &streams->partial_limiter);
     sl_log_charge(e, SL_LOG_TX, tx.length_bytes);
@@ -478,6 +503,34 @@ bool sl_engine_is_backlog_blocked(const struct sl_engine *e)
     return e->logs != NULL && __atomic_load_n(&e->logs->streams.is_blocked, __ATOMIC_RELAXED);
 }
 
+/* Return true if the rate limit, which is exhausted, makes another member's changes late. */
+static bool is_limit_too_low(struct sl_engine *e)
+{
+    const struct sl_stream *next = pick_stream(e);
+    if (next == NULL)
+        return false;
+    const struct sl_segment *segment = sl_queue_peek(&e->logs->segments, &next->queued);
+    const uint64_t age_ms = segment_age_ms(segment, sl_items_time_ms(e->now_ns));
+    const uint64_t late_ns = e->config.gossip_interval_ns / LATE_SHARE +
+                             sl_log_cost_ns(e, LATE_FRAMES * e->config.frame_bytes);
+    return segment->writer_slot != e->self_slot && age_ms * SL_MILLISECOND_NS > late_ns;
+}
+
+/*
+ * Return true if most streams in use are failing, which points to this node's link. If the fault is
+ * with an only child, the parent that takes it over has other streams, and keeps relaying.
+ */
+static bool is_link_failing(const struct sl_engine *e)
+{
+    const struct sl_streams *streams = &e->logs->streams;
+    int balance = 0;
+    for (const struct sl_stream *at = streams->all; at < streams->all + streams->count; at++) {
+        if (at->state != SL_STREAM_SILENT && e->now_ns - at->sent_ns < e->config.repair_delay_ns)
+            balance += at->state == SL_STREAM_SLOW ? 1 : -1;
+    }
+    return balance > 0;
+}
+
 void sl_streams_send(struct sl_engine *e)
 {
     struct sl_streams *streams = &e->logs->streams;
@@ -497,6 +550,8 @@ void sl_streams_send(struct sl_engine *e)
         deadline_ns = SL_MIN(deadline_ns, next_deadline_ns(e, at, e->now_ns + wait_ns));
     }
     publish_delay(e);
+    if ((wait_ns > 0 && is_limit_too_low(e)) || is_link_failing(e))
+        sl_inbound_decline(e);
     /* A deadline in the future lets the host receive frames first. */
     if (deadline_ns != UINT64_MAX)
         sl_logs_expedite(e, &e->logs->timers[SL_LOG_TIMER_STREAMS],

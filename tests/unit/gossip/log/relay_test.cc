@@ -50,6 +50,24 @@ class LogRelay : public LogCluster
             },
             limit_ns);
     }
+    // Writes every 10 ms for 3 s, and returns the longest time for which a reader lacked a write.
+    uint64_t worst_delay_ns(int except, int writes, size_t value_bytes)
+    {
+        const int rounds = 300;
+        int delivered = 0, worst = 0;
+        for (int round = 0; round < rounds; round++) {
+            set_many(1, key("key", round) + "/", writes, value_bytes);
+            cluster.run(10 * kMs);
+            const auto has_next = [&](auto &node) {
+                return node.first == except ||
+                       get(node.first, 1, key("key", delivered) + "/0") != "-";
+            };
+            while (std::all_of(cluster.nodes.begin(), cluster.nodes.end(), has_next))
+                delivered++;
+            worst = std::max(worst, round + 1 - delivered);
+        }
+        return (uint64_t)worst * 10 * kMs;
+    }
     static int number_in(const sl_config &config)
     {
         return atoi(config.name + 1);
@@ -172,6 +190,70 @@ TEST_F(LogRelay, ChangesTakeDetourAroundBrokenLink)
     cluster.run(20 * kS);
     ASSERT_EQ(set(1, "load", "later"), 0);
     EXPECT_TRUE(others_read_within(10 * kMs, 0, "later"));
+}
+
+TEST_F(LogRelay, RelayWithLowerLimitIsBypassed)
+{
+    start(16);
+    const int relay = find_relay(1);
+    engine(relay)->config.state_bandwidth_limit = 200000;
+    EXPECT_LT(worst_delay_ns(relay, 16, 100), 250 * kMs);
+}
+
+TEST_F(LogRelay, RelayWithSmallerPathMtuIsBypassed)
+{
+    start(16);
+    const int relay = find_relay(1);
+    cluster.mtu = [=](int a, int b) { return a == relay || b == relay ? 1000 : UINT32_MAX; };
+    EXPECT_LT(worst_delay_ns(relay, 1, 1000), 250 * kMs);
+}
+
+TEST_F(LogRelay, RelayThatCannotSendLargeFramesIsBypassed)
+{
+    start(16);
+    const int relay = find_relay(1);
+    cluster.mtu = [=](int from, int) { return from == relay ? 1000 : UINT32_MAX; };
+    for (const char *prefix : {"first", "second"}) {
+        set_many(1, prefix, 10, 1000);
+        cluster.run(kS);
+    }
+    EXPECT_LT(worst_delay_ns(0, 1, 1000), 250 * kMs);
+}
+
+TEST_F(LogRelay, EntryOverQuotaMakesNodeDeclineOnlyToItsSender)
+{
+    start(8);
+    for (int number : {1, 2, 4, 5, 6, 7, 8})
+        kv_items(number)->config.max_items_per_originator = 100;
+    const int relay = find_relay(1);
+    ASSERT_NE(relay, 3);
+    set_many(3, "key", 400);
+    for (int i = 0; i < 400; i++)
+        inject(3, relay, encode_relayed(relay, whole_log(3), {entry_of(3, key("key", i))}));
+    ASSERT_LT(key_count(relay), 400u);
+    cluster.pause(3);
+    trace_tree(1);
+    const uint32_t slot = sl_view_find(engine(1)->view, engine(relay)->self_id, nullptr);
+    EXPECT_EQ(sl_stream_find(engine(1), slot, SL_STREAM_OF_LOGS)->state, SL_STREAM_RELAYING);
+}
+
+TEST_F(LogRelay, LastWritesOfWriterThatLeavesReachSubtreeOfRelayThatPassesNothingOn)
+{
+    start(16);
+    swallow_at(find_relay(1));
+    set_many(1, "key", 50);
+    ASSERT_EQ(sl_engine_leave(engine(1), cluster.now()), 0);
+    cluster.node(1).step(nullptr);
+    ASSERT_TRUE(
+        cluster.run_until([&] { return cluster.node(1).stats().phase == SL_PHASE_LEFT; }, 5 * kS));
+    cluster.kill(1);
+    cluster.run(10 * kS);
+    for (int reader = 2; reader <= 16; reader++)
+        EXPECT_EQ(key_count(reader), 51u) << reader;
+    cluster.run(60 * kS);
+    join(17, 2);
+    cluster.run(10 * kS);
+    EXPECT_EQ(key_count(17), 0u) << "the repair ends after a minute";
 }
 
 TEST_F(LogRelay, RelayThatPassesNothingOnOnlyDelaysItsSubtree)
