@@ -14,6 +14,7 @@ test('hooks', find_program('python3'), args: files('hooks_test.py'), suite: 'too
 test('guards', find_program('python3'), args: files('guards_test.py'), suite: ['tools', 'compiles'], timeout: 120)
 test('pages', find_program('python3'), args: files('pages_test.py'), suite: 'scripts')
 test('lease-model', find_program('python3'), args: files('lease_model_test.py'), suite: ['tools', 'compiles'], timeout: 120)
+test('table-model', find_program('python3'), args: [files('table_model_test.py'), table_model, 'Quick'], suite: 'tools', timeout: 300)
 test('cases', find_program('python3'),
   args: [files('cases_test.py'), unit_tests, control_tests, sim_tests], suite: 'scripts')
 test('manual', find_program('python3'),
