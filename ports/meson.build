@@ -109,7 +109,7 @@ module_commands = files(
   'modules/authority/cli/write_result.c',
   'modules/bfd/cli/bfd.c',
   'modules/fastprobe/cli/neighbors.c',
-  'modules/lease/cli/vip.c',
+  'modules/lease/cli/group.c',
 )
 subdir('programs/cli')
 subdir('programs/cli/top')

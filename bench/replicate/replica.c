@@ -73,9 +73,9 @@ static uint64_t read_clock(void *context)
 }
 
 /* The writer takes the group from a reader that has started first. */
-static const struct sl_ownership_config *configure_group(uint32_t max_keys)
+static const struct sl_failover_config *configure_group(uint32_t max_keys)
 {
-    static struct sl_owner_group group = {
+    static struct sl_group_config group = {
         .size_bytes = sizeof(group),
         .name = "bench",
         .quorum = SL_QUORUM_OPTIONAL,
@@ -83,9 +83,9 @@ static const struct sl_ownership_config *configure_group(uint32_t max_keys)
         .candidate_count = 2,
         .candidates = {{"peer0", 2}, [BENCH_READER_CANDIDATE] = {"reader", 1}},
         .table = "bench"};
-    static const struct sl_ownership_config ownership = {
-        .size_bytes = sizeof(ownership),
-        .lease_duration_ns = SL_OWNER_LEASE_NS_MAX,
+    static const struct sl_failover_config failover = {
+        .size_bytes = sizeof(failover),
+        .lease_duration_ns = SL_FAILOVER_LEASE_NS_MAX,
         .voters = {.version = 1, .count = 2, .names = {"peer0", "reader"}},
         .groups = &group,
         .group_count = 1,
@@ -93,7 +93,7 @@ static const struct sl_ownership_config *configure_group(uint32_t max_keys)
     group.table_max_keys = max_keys;
     group.table_max_bytes =
         max_keys * (sizeof(struct bench_update_key) + sizeof(struct bench_update));
-    return &ownership;
+    return &failover;
 }
 
 static void create_node(struct bench_replica *replica)
@@ -115,7 +115,7 @@ static void create_node(struct bench_replica *replica)
         .keys = replica->cluster_keys,
         .max_members = replica->has_table ? PAIR_MEMBERS : 0,
         .settings = replica->has_default_limits ? &settings[2] : settings,
-        .ownership = replica->has_table ? configure_group(replica->keys) : NULL,
+        .failover = replica->has_table ? configure_group(replica->keys) : NULL,
     };
     *(sl_endpoint_is_v4(&replica->address) ? &options.v4 : &options.v6) = replica->address;
     if (replica->spec.kind == SL_PORT_UDP)

@@ -27,7 +27,7 @@ struct sl_config_module {
      */
     int (*check)(const struct sl_option_check *check);
 
-    /* Callbacks for repeatable sections such as [vip NAME], which have no command-line flags. */
+    /* Callbacks for repeatable sections such as [group NAME], which have no command-line flags. */
     bool (*has_section)(const char *section);
     /* Return 0, or -EINVAL with a message in `errbuf`. The caller adds the file and line. */
     int (*parse_entry)(struct sl_options *options, const struct sl_config_entry *entry,

@@ -201,7 +201,7 @@ void sl_host_address_describe_missing(const struct sl_options *o, char *out, siz
 static void exclude_vips(const struct sl_options *o, bool is_v6, struct sl_own_address *found)
 {
     const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
-    for (uint32_t i = 0; i < o->ownership.group_count && found->set; i++) {
+    for (uint32_t i = 0; i < o->failover.group_count && found->set; i++) {
         if (sl_group_find_vip(&o->groups[i], is_v6, found->ip) == NULL)
             continue;
         found->set = current->set && get_address_state(o, is_v6) != SL_OWN_MISSING;
@@ -214,7 +214,7 @@ static void exclude_vips(const struct sl_options *o, bool is_v6, struct sl_own_a
 static bool is_own_address_on_link(const struct sl_options *o, const struct sl_listed_address *one,
                                    bool is_v6, uint32_t link)
 {
-    for (uint32_t i = 0; i < o->ownership.group_count; i++) {
+    for (uint32_t i = 0; i < o->failover.group_count; i++) {
         if (sl_group_find_vip(&o->groups[i], is_v6, one->address.ip) != NULL)
             return false;
     }
@@ -238,7 +238,7 @@ bool sl_host_address_is_beside_vip(const struct sl_options *o, const struct sl_o
 
 bool sl_host_address_is_optional(const struct sl_options *o)
 {
-    for (uint32_t i = 0; i < o->ownership.group_count; i++) {
+    for (uint32_t i = 0; i < o->failover.group_count; i++) {
         bool is_candidate = false;
         for (uint32_t k = 0; k < o->leases[i].candidate_count; k++)
             is_candidate |= strcmp(o->leases[i].candidates[k].name, o->config.name) == 0;

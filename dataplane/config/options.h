@@ -81,7 +81,7 @@ struct sl_options_plane_b {
     uint32_t mtu, vlan;
 };
 
-#define SL_GROUP_KEYS    17 /* number of options in a [vip NAME] section */
+#define SL_GROUP_KEYS    17 /* number of options in a [group NAME] section */
 #define SL_GROUP_UPLINKS 4
 
 struct sl_options_uplinks {
@@ -89,8 +89,8 @@ struct sl_options_uplinks {
     char names[SL_GROUP_UPLINKS][16];
 };
 
-#define SL_GROUP_VIPS  16                  /* maximum addresses per group */
-#define SL_FAMILY_VIPS SL_OWNER_GROUPS_MAX /* maximum VIPs of one address family in all groups */
+#define SL_GROUP_VIPS  16            /* maximum addresses per group */
+#define SL_FAMILY_VIPS SL_GROUPS_MAX /* maximum VIPs of one address family in all groups */
 
 struct sl_options_vip {
     uint8_t address[16]; /* IPv4 uses the first 4 bytes */
@@ -104,7 +104,7 @@ struct sl_options_vips {
     struct sl_options_vip all[SL_GROUP_VIPS];
 };
 
-/* Host-side options of a [vip NAME] section. The lease options are in struct sl_owner_group. */
+/* Host-side options of a [group NAME] section. The lease options are in struct sl_group_config. */
 struct sl_options_group {
     struct sl_options_vips vips;
     struct sl_options_family track_v4, track_v6; /* only the gateways are used */
@@ -228,9 +228,9 @@ struct sl_options {
     uint32_t on_revoked;     /* enum sl_on_revoked */
     struct sl_options_bfd bfd;
     struct sl_check_options checks;
-    struct sl_ownership_config ownership; /* used by `config` if failover.voters is set */
-    struct sl_owner_group leases[SL_OWNER_GROUPS_MAX];
-    struct sl_options_group groups[SL_OWNER_GROUPS_MAX]; /* in the order of `leases` */
+    struct sl_failover_config failover; /* used by `config` if failover.voters is set */
+    struct sl_group_config leases[SL_GROUPS_MAX];
+    struct sl_options_group groups[SL_GROUPS_MAX]; /* in the order of `leases` */
     bool lacks_name;             /* node.name is unset and the hostname is still a placeholder */
     bool auto_address;           /* no address is configured, so one of the host's is selected */
     bool starts_without_address; /* the ports open once the host has their addresses */

@@ -163,9 +163,9 @@ static void print_option_list(FILE *out)
         snprintf(flag, sizeof(flag), "--%s.%s", option->section, option->key);
         fprintf(out, "%-38s %s\n", flag, value[0] != '\0' ? value : "-");
     }
-    fputs(
-        "\nFor descriptions and for sections such as [vip NAME], run `starlingd --print-config`.\n",
-        out);
+    fputs("\nFor descriptions and for sections such as [group NAME], run `starlingd "
+          "--print-config`.\n",
+          out);
 }
 
 static const char help[] =

@@ -40,7 +40,7 @@ static const char *event_filter_flag(enum sl_hook_events events)
 
 /*
  * Request SIGTERM when the daemon's end of the doorbell closes. PR_SET_PDEATHSIG would not do: the
- * broker can outlive the daemon, and if it dies first, the hook must still handle vip-released.
+ * broker can outlive the daemon, and if it dies first, the hook must still handle group-released.
  */
 static bool request_sigterm_on_daemon_exit(int bell)
 {
@@ -131,7 +131,7 @@ bool sl_hook_delays_shutdown(struct sl_hook *hook, const struct sl_node_access *
         (hook->events != SL_HOOK_MEMBERS && hook->events != SL_HOOK_ALL))
         return false;
     while (node->event(node->context, &hook->cursor, &event) == 1) {
-        if (event.type == SL_EVENT_VIP_RELEASED)
+        if (event.type == SL_EVENT_GROUP_RELEASED)
             hook->last_released = hook->cursor.sequence;
     }
     if (__atomic_load_n(&hook->follower->last, __ATOMIC_RELAXED) >= hook->last_released)
@@ -140,7 +140,7 @@ bool sl_hook_delays_shutdown(struct sl_hook *hook, const struct sl_node_access *
         hook->give_up_ns = now_ns + SHUTDOWN_TIMEOUT_NS;
     if (now_ns >= hook->give_up_ns)
         SL_LOG(SL_LOG_WARNING,
-               "the program %s (hook.program) has not finished handling vip-released; check "
+               "the program %s (hook.program) has not finished handling group-released; check "
                "whether the services that it started are still running",
                hook->program);
     return now_ns < hook->give_up_ns;

@@ -19,7 +19,7 @@ struct sl_hook {
     struct sl_child child;
     const struct sl_follower *follower; /* the child's status, or NULL if no hook is configured */
     struct sl_event_cursor cursor;
-    uint64_t last_released; /* sequence number of the last vip-released event before `cursor` */
+    uint64_t last_released; /* sequence number of the last group-released event before `cursor` */
     uint64_t give_up_ns;    /* shutdown deadline for the hook, or 0 if not waiting yet */
 };
 
@@ -31,8 +31,8 @@ int sl_hook_init(struct sl_hook *hook, const struct sl_options *options,
 void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms);
 
 /*
- * Return true if shutdown must wait for the hook to finish handling a vip-released event. The wait
- * is bounded.
+ * Return true if shutdown must wait for the hook to finish handling a group-released event. The
+ * wait is bounded.
  */
 bool sl_hook_delays_shutdown(struct sl_hook *hook, const struct sl_node_access *node,
                              uint64_t now_ns);

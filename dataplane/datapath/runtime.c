@@ -433,7 +433,7 @@ static int init_engine_wakeup(struct sl_runtime *r, const struct sl_runtime_conf
     r->checker.wake_engine = &r->bell.wake;
     const int rc = sl_idle_wakeup_open(&r->bell);
     r->bell.must_poll = c->workers > 1 || needs_signature_checker(c->config) || c->bfd != NULL ||
-                        c->config->ownership != NULL || c->second.net != NULL ||
+                        c->config->failover != NULL || c->second.net != NULL ||
                         r->loop.watch.every_ns < FREQUENT_LINK_CHECK_NS;
     return rc;
 }

@@ -595,13 +595,13 @@ static void attach_ports(struct sl_dpdk *d, const struct plane_setup *planes)
         attach_tx_queues(d, plane, &planes[plane].options);
 }
 
-static void attach_probers(struct sl_dpdk *d, const struct sl_ownership_config *ownership)
+static void attach_probers(struct sl_dpdk *d, const struct sl_failover_config *failover)
 {
     struct sl_runtime *r = &d->runtime;
     for (uint32_t plane = 0; plane < r->host.port_count; plane++)
         sl_port_prober_init(&d->probers[plane], plane == 0 ? &r->net : &r->second_net,
                             sl_engine_port_neighbor_ops(&r->host.ports[plane]));
-    sl_port_probers_add_groups(d->probers, r->host.port_count, r->loop.engine, ownership);
+    sl_port_probers_add_groups(d->probers, r->host.port_count, r->loop.engine, failover);
 }
 
 static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
@@ -646,8 +646,8 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
                          "cannot allocate memory for the node: increase the EAL memory (-m), or "
                          "lower options.node->max_members or the setting kv_max_keys");
     attach_ports(d, planes);
-    if (config->ownership != NULL)
-        attach_probers(d, config->ownership);
+    if (config->failover != NULL)
+        attach_probers(d, config->failover);
     return 0;
 }
 
@@ -711,7 +711,7 @@ static int configure_node(struct sl_dpdk *d, struct attachment *a)
 {
     d->node.fastprobe.lanes = a->options.workers;
     int rc = sl_node_configure(a->options.node, &a->node, &d->config, &d->node.fastprobe,
-                               &d->node.ownership, a->errbuf);
+                               &d->node.failover, a->errbuf);
     a->node.allocate = NULL;
     a->node.release = NULL;
     d->has_rcu = a->options.has_rcu;

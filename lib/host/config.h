@@ -13,7 +13,7 @@
 #include "lib/host/setup_info.h"
 
 struct sl_fastprobe_config; /* fast_neighbors.h */
-struct sl_ownership_config; /* ownership.h */
+struct sl_failover_config;  /* ownership.h */
 
 /* What a gossip round does (Demers et al. 1987, section 1.4). */
 enum sl_gossip_mode {
@@ -128,7 +128,7 @@ struct sl_config {
     const struct sl_fastprobe_config *fastprobe;
 
     /* Optional failover groups and voters (ownership.h). Must outlive the engine and not change. */
-    const struct sl_ownership_config *ownership;
+    const struct sl_failover_config *failover;
 
     /* Dissemination. */
     uint32_t gossip_mode;        /* enum sl_gossip_mode */

@@ -111,18 +111,21 @@
     X(fastprobe_lost, "neighbors.probes_lost", COUNTER, "", "individual fast probes lost")         \
     X(fastprobe_failures, "neighbors.failures", COUNTER, "",                                       \
       "times a fast-probe neighbor went down")                                                     \
-    X(vip_groups, "vip.groups", GAUGE, "", "VIP groups configured on this node")                   \
-    X(vip_groups_owned, "vip.groups_owned", GAUGE, "", "VIP groups that this node currently owns") \
-    X(vip_acquisitions, "vip.acquisitions", COUNTER, "", "times this node acquired a VIP group")   \
-    X(vip_leases_expired, "vip.leases_expired", COUNTER, "",                                       \
+    X(group_configured, "group.configured", GAUGE, "", "VIP groups configured on this node")       \
+    X(group_leases_held, "group.leases_held", GAUGE, "",                                           \
+      "VIP groups that this node currently owns")                                                  \
+    X(group_acquisitions, "group.acquisitions", COUNTER, "",                                       \
+      "times this node acquired a VIP group")                                                      \
+    X(group_leases_expired, "group.leases_expired", COUNTER, "",                                   \
       "leases that expired before they could be renewed")                                          \
-    X(vip_voters_reachable, "vip.voters_reachable", GAUGE, "",                                     \
+    X(group_voters_reachable, "group.voters_reachable", GAUGE, "",                                 \
       "voters that respond to this candidate")                                                     \
-    X(vip_vote_requests, "vip.vote_requests", COUNTER, "",                                         \
+    X(group_vote_requests, "group.vote_requests", COUNTER, "",                                     \
       "rounds of vote requests sent by this node")                                                 \
-    X(vip_vote_replies, "vip.vote_replies", COUNTER, "", "replies sent by this node as a voter")   \
-    X(vip_rx_bytes, "vip.rx_bytes", COUNTER, "bytes", "lease protocol bytes received")             \
-    X(vip_tx_bytes, "vip.tx_bytes", COUNTER, "bytes", "lease protocol bytes sent")                 \
+    X(group_vote_replies, "group.vote_replies", COUNTER, "",                                       \
+      "replies sent by this node as a voter")                                                      \
+    X(group_rx_bytes, "group.rx_bytes", COUNTER, "bytes", "lease protocol bytes received")         \
+    X(group_tx_bytes, "group.tx_bytes", COUNTER, "bytes", "lease protocol bytes sent")             \
     X(table_keys, "tables.keys", GAUGE, "", "keys in this node's copies of group tables")          \
     X(table_updates, "tables.updates", COUNTER, "", "changes that this node has stored in tables") \
     X(table_lag_ns, "tables.lag_ns", GAUGE, "ns",                                                  \

@@ -109,7 +109,7 @@ enum sl_service sl_service_get_state(const struct sl_engine *engine, uint64_t id
 struct sl_node_check {
     const char *name;
     const char *state;  /* "passing", "failing", or "pending" */
-    const char *scope;  /* "node", "vip", or "tag" */
+    const char *scope;  /* "node", "group", or "tag" */
     const char *tag;    /* empty unless the scope is "tag" */
     const char *output; /* why the check fails, or empty */
 };

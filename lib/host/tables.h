@@ -36,9 +36,9 @@ struct sl_table_quota {
 /* A table, for the control socket and the alarms. The pointers are valid as long as the engine. */
 struct sl_node_table {
     struct sl_table_status status;
-    const struct sl_owner_group *group;
+    const struct sl_group_config *group;
     uint32_t self, owner; /* indexes of candidates; `owner` is out of range if none is known */
-    struct sl_table_quota quotas[SL_OWNER_CANDIDATES_MAX];
+    struct sl_table_quota quotas[SL_GROUP_CANDIDATES_MAX];
 };
 
 /* Describe the tables that this node stores, and return their number. */

@@ -343,7 +343,7 @@ int sl_node_create_for_host(const struct sl_node_options *options, bool is_agent
     if (node == NULL)
         return sl_node_fail_nomem(errbuf);
     int rc = sl_node_configure(options, &node->options, &c.config, &node->fastprobe,
-                               &node->ownership, errbuf);
+                               &node->failover, errbuf);
     node->guard = (struct sl_guard){false, node->options.failed, node->options.context};
     if (rc == 0)
         rc = check_callbacks(&node->options, errbuf);

@@ -138,10 +138,10 @@ static int build_config(const struct sl_node_options *options, struct sl_config 
         return sl_node_fail_einval(errbuf, problem);
     config->fastprobe = fastprobe->name_count > 0 || fastprobe->tag[0] != '\0' ? fastprobe : NULL;
     config->unsigned_for_ns = options->unsigned_for_ns;
-    config->ownership = options->ownership;
-    if (options->ownership != NULL && options->ownership->read_clock == NULL)
+    config->failover = options->failover;
+    if (options->failover != NULL && options->failover->read_clock == NULL)
         return sl_node_fail_einval(errbuf,
-                                   "options.ownership->read_clock is NULL; set it to a function "
+                                   "options.failover->read_clock is NULL; set it to a function "
                                    "that reads CLOCK_BOOTTIME");
     char scratch[SL_ERRBUF_SIZE];
     char *message = errbuf != NULL ? errbuf : scratch;
@@ -179,20 +179,20 @@ int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_o
     return 0;
 }
 
-static int copy_ownership(struct sl_node_options *options, struct sl_ownership_copy *copy,
-                          char *errbuf)
+static int copy_failover(struct sl_node_options *options, struct sl_ownership_copy *copy,
+                         char *errbuf)
 {
-    struct sl_ownership_config *config = &copy->config;
-    if (!SL_SIZED_LOAD(config, options->ownership, 0, set_deadline))
+    struct sl_failover_config *config = &copy->config;
+    if (!SL_SIZED_LOAD(config, options->failover, 0, set_deadline))
         return sl_node_fail_einval(errbuf,
-                                   SL_SIZE_ERROR("options.ownership->", "sl_ownership_config"));
-    options->ownership = config;
-    if (config->groups == NULL || config->group_count > SL_OWNER_GROUPS_MAX)
+                                   SL_SIZE_ERROR("options.failover->", "sl_failover_config"));
+    options->failover = config;
+    if (config->groups == NULL || config->group_count > SL_GROUPS_MAX)
         return 0; /* skip the copy; sl_ownership_check() validates the groups later */
     for (uint32_t i = 0; i < config->group_count; i++) {
         if (!SL_SIZED_LOAD(&copy->groups[i], config->groups, i, table_max_bytes))
             return sl_node_fail_einval(
-                errbuf, SL_SIZE_ERROR("options.ownership->groups[0].", "sl_owner_group"));
+                errbuf, SL_SIZE_ERROR("options.failover->groups[0].", "sl_group_config"));
     }
     config->groups = copy->groups;
     return 0;
@@ -200,11 +200,11 @@ static int copy_ownership(struct sl_node_options *options, struct sl_ownership_c
 
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
                       struct sl_config *config, struct sl_fastprobe_config *fastprobe,
-                      struct sl_ownership_copy *ownership, char *errbuf)
+                      struct sl_ownership_copy *failover, char *errbuf)
 {
     if (sl_node_copy_options(options, copy, errbuf) != 0)
         return -EINVAL;
-    if (copy->ownership != NULL && copy_ownership(copy, ownership, errbuf) != 0)
+    if (copy->failover != NULL && copy_failover(copy, failover, errbuf) != 0)
         return -EINVAL;
     if (copy->unix_time_ns == 0)
         copy->unix_time_ns = read_unix_time_ns();

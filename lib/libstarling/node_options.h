@@ -5,23 +5,23 @@
 #include "lib/host/config.h"
 #include "lib/libstarling/settings.h"
 #include "lib/modules/fastprobe/fast_neighbors.h"
+#include "lib/starling/group.h"
 #include "lib/starling/node.h"
-#include "lib/starling/owner.h"
 
 /* The application's failover configuration, converted to this version's layout. */
 struct sl_ownership_copy {
-    struct sl_ownership_config config;
-    struct sl_owner_group groups[SL_OWNER_GROUPS_MAX];
+    struct sl_failover_config config;
+    struct sl_group_config groups[SL_GROUPS_MAX];
 };
 
 /*
  * Copy the application's options and build the engine's `config`, which may point to `fastprobe`
- * and `ownership`. fastprobe->lanes must be set. Return 0, or -EINVAL with a message in `errbuf`,
+ * and `failover`. fastprobe->lanes must be set. Return 0, or -EINVAL with a message in `errbuf`,
  * which may be NULL.
  */
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
                       struct sl_config *config, struct sl_fastprobe_config *fastprobe,
-                      struct sl_ownership_copy *ownership, char *errbuf);
+                      struct sl_ownership_copy *failover, char *errbuf);
 /* Copy the options, zeroing fields that the application's headers lack. Return 0 or -EINVAL. */
 int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_options *copy,
                          char *errbuf);

@@ -87,7 +87,7 @@ struct sl_node {
     /* Counts changes in the results of is_peer_up. Written by the engine thread; any may read. */
     uint64_t peer_changes;
     struct sl_fastprobe_config fastprobe;
-    struct sl_ownership_copy ownership;
+    struct sl_ownership_copy failover;
     struct sl_node_monitor *monitor; /* set by ports/bindings/c/node_monitor.h, or NULL */
     /*
      * Number of load-balancing pools that have too many members for their Maglev table. Threads

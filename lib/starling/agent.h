@@ -53,7 +53,7 @@ struct sl_agent_options {
      * Node options. Only `size_bytes`, `cluster`, and `name` are required. The address fields must
      * be zero; use `listen` and `advertise` instead.
      *
-     * All callbacks except `event` and those of `ownership` are ignored. The event callback runs on
+     * All callbacks except `event` and those of `failover` are ignored. The event callback runs on
      * a dedicated thread, so a slow callback does not delay the protocol.
      */
     const struct sl_node_options *node;
@@ -201,7 +201,7 @@ int sl_agent_wait_joined(struct sl_agent *agent, int timeout_ms, char errbuf[SL_
 /**
  * Get the agent's node.
  *
- * Any thread can pass the node to the functions in members.h, pool.h, state.h, burst.h, owner.h,
+ * Any thread can pass the node to the functions in members.h, pool.h, state.h, burst.h, group.h,
  * and table.h, and to sl_node_alarms(), sl_node_counters(), sl_node_set_cluster_keys(),
  * sl_node_set_certificate(), sl_node_join(), and sl_node_leave(). These functions ignore any
  * `now_ns` argument. Do not call other node.h functions on this node.

@@ -101,12 +101,12 @@ enum sl_event_type {
     SL_EVENT_RECONNECTED,
     /** The set of members or addresses that should receive traffic has changed. */
     SL_EVENT_UP_SET_CHANGED,
-    /** This node now owns the failover group `detail`. `payload` is the reason; see owner.h. */
-    SL_EVENT_VIP_ACQUIRED,
+    /** This node now owns the failover group `detail`. `payload` is the reason; see group.h. */
+    SL_EVENT_GROUP_ACQUIRED,
     /** This node no longer owns the failover group `detail`. */
-    SL_EVENT_VIP_RELEASED,
+    SL_EVENT_GROUP_RELEASED,
     /** The member `name` now owns the failover group `detail`. */
-    SL_EVENT_VIP_MOVED,
+    SL_EVENT_GROUP_MOVED,
     /** The plane `detail` has no link, or many members do not respond in it. */
     SL_EVENT_PLANE_DOWN,
     /** The plane `detail` has recovered. */

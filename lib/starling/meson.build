@@ -8,7 +8,7 @@ starling_headers = files(
   'event.h',
   'members.h',
   'node.h',
-  'owner.h',
+  'group.h',
   'pool.h',
   'retire.h',
   'sizes.h',

@@ -48,7 +48,7 @@ extern "C" {
 
 /** Opaque node handle. */
 struct sl_node;
-struct sl_ownership_config;
+struct sl_failover_config;
 
 /**
  * Options for sl_node_create().
@@ -182,10 +182,10 @@ struct sl_node_options {
     uint64_t fast_probe_multiplier;
 
     /**
-     * Failover groups and voters (see owner.h), or NULL if this node is neither a candidate nor a
+     * Failover groups and voters (see group.h), or NULL if this node is neither a candidate nor a
      * voter.
      */
-    const struct sl_ownership_config *ownership;
+    const struct sl_failover_config *failover;
 
     /**
      * Address in a second network (plane b), if any. A member is up while it responds in either

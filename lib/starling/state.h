@@ -266,9 +266,9 @@ bool sl_node_is_synchronized(const struct sl_node *node);
 /**
  * Start or stop draining. A draining node stays a member, but is not up and is in no pool.
  *
- * An eligible candidate of a failover group (owner.h) drains only once another candidate serves
+ * An eligible candidate of a failover group (group.h) drains only once another candidate serves
  * that group. The call does not wait for this. To drain regardless, first make the node ineligible
- * with sl_owner_set_blocker().
+ * with sl_group_set_blocker().
  *
  * @param node
  *   The node.

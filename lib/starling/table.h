@@ -6,14 +6,14 @@
  *
  * Only the group's owner writes its table, and only its candidates store it. The next owner
  * continues from the best copy that it can reach, and adds what other copies have as they return.
- * Enable one with sl_owner_group::table. The
+ * Enable one with sl_group_config::table. The
  * functions of burst.h do the rest: write with the table's term, and look keys up or follow them
  * with its ID in place of a member ID. The functions of state.h that read values accept it too.
  *
  * @par Thread safety
  * Any thread can call these functions. They do not block.
  */
-#include <starling/owner.h>
+#include <starling/group.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -112,7 +112,7 @@ struct sl_table_status {
     /** Number of times that writes began to wait or to get -EAGAIN, because no standby kept up. */
     uint64_t throttled_writes;
     /** The copies, in the order of the candidates. A standby knows only its own. */
-    struct sl_table_copy copies[SL_OWNER_CANDIDATES_MAX];
+    struct sl_table_copy copies[SL_GROUP_CANDIDATES_MAX];
 };
 
 /**

@@ -76,9 +76,9 @@ __BEGIN_DECLS
     X(MESSAGE, 144, "message")                                                         \
     X(VALUE, 145, "value")                                                             \
     X(LOG, 146, "log")                                                                 \
-    X(VIP_ACQUIRED, 150, "vip-acquired")                                               \
-    X(VIP_RELEASED, 151, "vip-released")                                               \
-    X(VIP_MOVED, 152, "vip-moved")                                                     \
+    X(GROUP_ACQUIRED, 150, "group-acquired")                                           \
+    X(GROUP_RELEASED, 151, "group-released")                                           \
+    X(GROUP_MOVED, 152, "group-moved")                                                 \
     X(ALARM_NOT_JOINED, 201, "alarm-not-joined")                                       \
     X(ALARM_SEED_UNREACHABLE, 202, "alarm-seed-unreachable")                           \
     X(ALARM_NAME_CONFLICT, 203, "alarm-name-conflict")                                 \

@@ -10,7 +10,7 @@ Runs in the client's namespace, starts the nodes, and injects faults into the VI
   one-way  its frames to the other nodes are lost; the client reaches all nodes
   cut      all frames between it and the other nodes are lost; the client reaches all nodes
   starve   its processes run for 2 ms, and then wait for 50 to 700 ms, repeatedly
-  move     no fault: `starling vip move`
+  move     no fault: `starling group move`
 """
 import itertools
 import json
@@ -181,7 +181,7 @@ class Lab:
 
     def move(self, node):
         to = random.choice([other for other in NODES if other != node])
-        subprocess.run([self.programs / "starling", "--socket", self.directory / f"n{node}.sock", "vip", "move", "vip", f"n{to}"],
+        subprocess.run([self.programs / "starling", "--socket", self.directory / f"n{node}.sock", "group", "move", "vip", f"n{to}"],
                        check=True, stdout=subprocess.DEVNULL)
 
 

@@ -108,7 +108,7 @@ $(sed -n '/^\[check app-/,/^```/p' "$guide" | grep -v '^```')
 program = /bin/true
 [failover]
 voters = server1
-[vip web]
+[group web]
 candidates = server1
 require_quorum = no
 address = 192.0.2.100/24

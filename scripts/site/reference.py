@@ -64,7 +64,7 @@ def scrape():
         with contextlib.suppress(http.client.HTTPException), contextlib.closing(connection):
             connection.request("GET", "/metrics/all")
             text = connection.getresponse().read().decode()
-            return "starling_vip_owned" in text and text  # appears last, once the node has loaded its groups
+            return "starling_group_owned" in text and text  # appears last, once the node has loaded its groups
 
     port = reserve_port()
     with Launcher(BUILD) as nodes:

@@ -29,7 +29,7 @@ def failover_sections(node):
     if TOPOLOGY.lease_s:
         sections["failover"]["lease_duration"] = f"{TOPOLOGY.lease_s}s"
     for name, vip in VIPS.items():
-        group = sections[f"vip {name}"] = {"candidates": ", ".join(vip.candidates), "address": f"{vip.address}/24",
+        group = sections[f"group {name}"] = {"candidates": ", ".join(vip.candidates), "address": f"{vip.address}/24",
                                            "interface": f"eth{vip.plane}"}
         if vip.preempts:
             group["preempt_delay"] = "10s"
@@ -39,7 +39,7 @@ def failover_sections(node):
             group["checks"] = "vip"
         if not TOPOLOGY.require_quorum:
             group["require_quorum"] = "no"
-    sections["check vip"] = {"command": f"test ! -e {node.directory}/unhealthy", "scope": "vip"}
+    sections["check vip"] = {"command": f"test ! -e {node.directory}/unhealthy", "scope": "group"}
     return sections
 
 

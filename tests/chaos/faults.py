@@ -248,7 +248,7 @@ class Injector:
         with self.declared("move_vips"):
             for name, vip in VIPS.items():
                 if node in vip.candidates:
-                    self.nodes[node].execute("move-vip", group=name, to=node)
+                    self.nodes[node].execute("move-group", group=name, to=node)
 
     @fault(when=TOPOLOGY.has_integrations)
     def misadvertise(self, seconds):

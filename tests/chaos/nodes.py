@@ -218,7 +218,7 @@ class Daemon(Node):
             "alarms": self.alarms(),
             "policy": {item["key"]: [item.get("value"), item["operation"], item["revision"]] for item in self.items("policy")},
             "freshness": self.request("authority")[1].get("freshness"),
-            "owners": {item["group"]: item["owner"] for item in self.items("vip")},
+            "owners": {item["group"]: item["owner"] for item in self.items("group")},
             "bfd": [item["state"] for item in self.items("bfd")],
             "hook_up": [name for name, state in hook_states.items() if state == "up"],
         }

@@ -9,7 +9,7 @@ class Vip(NamedTuple):
     plane: str
     address: str
     candidates: list
-    has_check: bool = False  # a check with scope = vip
+    has_check: bool = False  # a check with scope = group
     tracks_router: bool = False
     preempts: bool = False
 

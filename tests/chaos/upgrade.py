@@ -102,7 +102,7 @@ class Upgrade:
         with open(self.directory / "history.jsonl") as history:
             events = [record["type"] for record in map(json.loads, history) if record["kind"] == "event"]
         self.expect("dead" not in events,
-                    ", ".join(f"{events.count(kind)} {kind} events" for kind in ("dead", "suspect", "vip-acquired")))
+                    ", ".join(f"{events.count(kind)} {kind} events" for kind in ("dead", "suspect", "group-acquired")))
 
 
 def main():

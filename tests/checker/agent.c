@@ -193,7 +193,7 @@ static void run_status(void)
     printf("%" PRIu64 " %d %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64,
            sl_node_member_id(node, getenv("NAME")), sl_node_is_synchronized(node), table.id,
            table.term, table.version, table.acknowledged, table.dropped_keys);
-    for (unsigned i = 0; i < SL_OWNER_CANDIDATES_MAX; i++)
+    for (unsigned i = 0; i < SL_GROUP_CANDIDATES_MAX; i++)
         printf(" %" PRIu64, table.copies[i].acknowledged);
 }
 
@@ -206,7 +206,7 @@ static void run_command(const char *name)
     else if (strcmp(name, "status") == 0)
         run_status();
     else if (strcmp(name, "move") == 0)
-        printf("%d", sl_owner_hand_over(node, 0, 0, next_word()));
+        printf("%d", sl_group_move(node, 0, 0, next_word()));
     else if (strcmp(name, "stall-consumer") == 0)
         consumer_stall_end = now() + atof(next_word());
     else if (strcmp(name, "delay-packets") == 0)
@@ -220,15 +220,15 @@ static void run_command(const char *name)
 /* Each letter of CANDIDATES and VOTERS is a member's name. */
 static void start_agent(const char *const *settings)
 {
-    struct sl_owner_group group = {
+    struct sl_group_config group = {
         .size_bytes = sizeof(group),
         .name = "group",
         .quorum = atoi(getenv("QUORUM")) ? SL_QUORUM_REQUIRED : SL_QUORUM_OPTIONAL,
         .table = "table",
         .table_max_keys = (uint32_t)atoi(getenv("TABLE_KEYS")),
     };
-    struct sl_ownership_config ownership = {
-        .size_bytes = sizeof(ownership),
+    struct sl_failover_config failover = {
+        .size_bytes = sizeof(failover),
         .voters.version = 1,
         .groups = &group,
         .group_count = 1,
@@ -238,7 +238,7 @@ static void start_agent(const char *const *settings)
     for (const char *name = getenv("CANDIDATES"); *name != '\0'; name++)
         group.candidates[group.candidate_count++].name[0] = *name;
     for (const char *name = getenv("VOTERS"); *name != '\0'; name++)
-        ownership.voters.names[ownership.voters.count++][0] = *name;
+        failover.voters.names[failover.voters.count++][0] = *name;
     const char *seeds[MEMBERS_MAX + 1] = {strtok(getenv("SEEDS"), " ")};
     for (unsigned i = 1; i < MEMBERS_MAX; i++)
         seeds[i] = next_word();
@@ -252,7 +252,7 @@ static void start_agent(const char *const *settings)
         .certificate = getenv("CERTIFICATE"),
         .max_members = 256,
         .event = log_event,
-        .ownership = strchr(getenv("VOTERS"), *getenv("NAME")) != NULL ? &ownership : NULL,
+        .failover = strchr(getenv("VOTERS"), *getenv("NAME")) != NULL ? &failover : NULL,
         .settings = settings,
     };
     const struct sl_agent_options options = {

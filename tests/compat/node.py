@@ -43,7 +43,7 @@ class Node:
         config.write_text(config.read_text().replace("@DIRECTORY@", str(self.directory)))
         options = [option.replace("@DIRECTORY@", str(self.directory)) for option in options]
         self.daemon = self.spawn("starlingd", "--config", config, *options, f"--port.udp_port={reserve_port()}")
-        self.wait_for("its groups", lambda: self.items("vip"))
+        self.wait_for("its groups", lambda: self.items("group"))
         self.wait_for("its two policy records", lambda: len(self.items("policy")) == 2)
 
     def spawn(self, program, *arguments):

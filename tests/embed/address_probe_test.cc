@@ -47,9 +47,9 @@ class ProbingPair : public VipLease, public testing::WithParamInterface<bool>
         e.is_unplugged = false;
     }
 
-    void SetBlocker(Member &member, sl_owner_reason reason, bool is_present)
+    void SetBlocker(Member &member, sl_group_reason reason, bool is_present)
     {
-        ASSERT_EQ(sl_owner_set_blocker(member.node, network.now_ns, 0, reason, is_present), 0);
+        ASSERT_EQ(sl_group_set_blocker(member.node, network.now_ns, 0, reason, is_present), 0);
     }
 
     /* Make a, which runs no node, answer for the address. */
@@ -78,7 +78,7 @@ TEST_P(ProbingPair, StandbyWithoutGossipLeavesAddressToOwnerEveryTime)
         EXPECT_EQ(e.Reason(), "standby");
         EXPECT_EQ(e.Report().other_mac, 0u);
     }
-    EXPECT_EQ(d.Count(SL_EVENT_VIP_ACQUIRED, "d"), 1u);
+    EXPECT_EQ(d.Count(SL_EVENT_GROUP_ACQUIRED, "d"), 1u);
 }
 
 TEST_P(ProbingPair, BlockedStandbyNamesOwnersMacInsteadOfReportingOutage)
@@ -127,7 +127,7 @@ TEST_P(ProbingPair, ProbesDoNotDelayHandoverWithoutMajority)
     e.Start({&d, &e});
     Run(7000);
     ASSERT_EQ(d.Reason(), "unopposed");
-    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+    ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
     EXPECT_LT(Until([&] { return e.Serves(); }), 30u);
 }
 
@@ -228,7 +228,7 @@ TEST_P(ProbingPair, SimultaneousStartWithoutGossipSoonHasOneOwner)
     ASSERT_TRUE(network.Until([&] { return d.Serves() && e.Serves(); }));
     EXPECT_TRUE(network.Until([&] { return !higher.Serves(); }, 550));
     EXPECT_EQ(Run(5000), 0u);
-    EXPECT_EQ(lower.Count(SL_EVENT_VIP_ACQUIRED, lower.name), 2u);
+    EXPECT_EQ(lower.Count(SL_EVENT_GROUP_ACQUIRED, lower.name), 2u);
 }
 
 TEST_P(ProbingPair, ElectedOwnerThatDropsAllIpStopsForItsSuccessor)
@@ -239,7 +239,7 @@ TEST_P(ProbingPair, ElectedOwnerThatDropsAllIpStopsForItsSuccessor)
     ASSERT_TRUE(network.Until([&] { return e.Serves(); }, 1100));
     EXPECT_TRUE(network.Until([&] { return !d.Serves(); }, 3000));
     EXPECT_EQ(Run(5000), 0u);
-    EXPECT_EQ(e.Count(SL_EVENT_VIP_ACQUIRED, "e"), 2u);
+    EXPECT_EQ(e.Count(SL_EVENT_GROUP_ACQUIRED, "e"), 2u);
 }
 
 TEST_P(ProbingPair, TwoOwnersThatDropPingsKeepQuietUntilOneStops)
@@ -279,7 +279,7 @@ TEST_P(ProbingPair, OwnerKeepsAnnouncingAgainstDeafRivalWithoutRepeatingEvent)
     network.Run(5100);
     EXPECT_EQ(d.announcements, 6u);
     EXPECT_EQ(e.announcements, 0u);
-    EXPECT_EQ(d.Count(SL_EVENT_VIP_ACQUIRED, "d"), 1u);
+    EXPECT_EQ(d.Count(SL_EVENT_GROUP_ACQUIRED, "d"), 1u);
 }
 
 TEST_P(ProbingPair, MuteOwnerDoesNotAnnounceAgainstRivalThatAnswersPings)
@@ -349,8 +349,8 @@ TEST_P(ProbingPair, OwnerWithHigherMacStopsAndOtherAnnouncesAgain)
     e.is_unplugged = false;
     EXPECT_TRUE(network.Until([&] { return !higher.Serves(); }, 2000));
     EXPECT_EQ(Run(5000), 0u);
-    EXPECT_EQ(lower.Count(SL_EVENT_VIP_ACQUIRED, lower.name), 2u);
-    EXPECT_EQ(lower.Count(SL_EVENT_VIP_RELEASED, lower.name), 0u);
+    EXPECT_EQ(lower.Count(SL_EVENT_GROUP_ACQUIRED, lower.name), 2u);
+    EXPECT_EQ(lower.Count(SL_EVENT_GROUP_RELEASED, lower.name), 0u);
 }
 
 TEST_P(ProbingPair, RolesSettleConflictIfGossipReturnsOneSecondAfterArp)
@@ -360,7 +360,7 @@ TEST_P(ProbingPair, RolesSettleConflictIfGossipReturnsOneSecondAfterArp)
     network.blocked_links.clear();
     EXPECT_TRUE(network.Until([&] { return !e.Serves(); }, 500));
     EXPECT_EQ(Run(5000), 0u);
-    EXPECT_EQ(d.Count(SL_EVENT_VIP_RELEASED, "d"), 0u);
+    EXPECT_EQ(d.Count(SL_EVENT_GROUP_RELEASED, "d"), 0u);
 }
 
 TEST_P(ProbingPair, OwnerWithoutMajorityYieldsToElectedOneThatItOnlyHears)
@@ -373,7 +373,7 @@ TEST_P(ProbingPair, OwnerWithoutMajorityYieldsToElectedOneThatItOnlyHears)
     ASSERT_TRUE(network.Until([&] { return e.Serves(); }));
     EXPECT_TRUE(network.Until([&] { return !d.Serves(); }, 3000));
     EXPECT_EQ(Run(5000), 0u);
-    EXPECT_EQ(e.Count(SL_EVENT_VIP_ACQUIRED, "e"), 2u);
+    EXPECT_EQ(e.Count(SL_EVENT_GROUP_ACQUIRED, "e"), 2u);
 }
 
 TEST_P(ProbingPair, ForeignHostCannotStopOrBlockCandidateWithMajority)
@@ -383,7 +383,7 @@ TEST_P(ProbingPair, ForeignHostCannotStopOrBlockCandidateWithMajority)
     EXPECT_EQ(Run(5000), 0u);
     EXPECT_EQ(d.Report().other_mac, a.mac);
     EXPECT_FALSE(d.keeps_quiet);
-    SetBlocker(d, SL_OWNER_CHECK_FAILED, true);
+    SetBlocker(d, SL_GROUP_BLOCKER_CHECK_FAILED, true);
     EXPECT_LT(Until([&] { return e.Serves(); }), 30u);
 }
 
@@ -418,10 +418,10 @@ TEST_P(ProbingPair, DeafOwnerStopsOnceItLosesTrackedAddress)
     network.blocked_links.insert({&e, &d});
     d.is_unplugged = true;
     ASSERT_EQ(Run(3000), 0u);
-    SetBlocker(d, SL_OWNER_NO_GATEWAY, true);
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_GATEWAY, true);
     EXPECT_LT(Until([&] { return e.Serves(); }), 100u);
     EXPECT_EQ(Run(5000), 0u);
-    EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip no-gateway");
+    EXPECT_EQ(d.Last(SL_EVENT_GROUP_RELEASED), "d vip no-gateway");
 }
 
 TEST_P(ProbingPair, DeafStandbyWithoutTrackedAddressWaitsUntilItReturns)
@@ -429,18 +429,18 @@ TEST_P(ProbingPair, DeafStandbyWithoutTrackedAddressWaitsUntilItReturns)
     FormPair();
     network.blocked_links.insert({&d, &e});
     e.is_unplugged = true;
-    SetBlocker(e, SL_OWNER_NO_GATEWAY, true);
+    SetBlocker(e, SL_GROUP_BLOCKER_NO_GATEWAY, true);
     EXPECT_EQ(Run(5000), 0u);
     d.Kill();
-    SetBlocker(e, SL_OWNER_NO_GATEWAY, false);
+    SetBlocker(e, SL_GROUP_BLOCKER_NO_GATEWAY, false);
     EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 2000));
 }
 
 TEST_P(ProbingPair, SurvivorServesIfTrackedAddressFellSilentBeforePeer)
 {
     FormPair();
-    SetBlocker(e, SL_OWNER_NO_GATEWAY, true);
-    SetBlocker(d, SL_OWNER_NO_GATEWAY, true);
+    SetBlocker(e, SL_GROUP_BLOCKER_NO_GATEWAY, true);
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_GATEWAY, true);
     EXPECT_EQ(Run(2000), 0u);
     d.Kill();
     EXPECT_LT(Until([&] { return e.Serves(); }), 250u);
@@ -452,14 +452,14 @@ TEST_P(ProbingPair, OnlyCandidateServesWithoutMajorityOrTrackedAddress)
     d.group.candidate_count = 1;
     d.Start({&d, &e});
     Until([&] { return d.Serves(); });
-    SetBlocker(d, SL_OWNER_NO_GATEWAY, true);
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_GATEWAY, true);
     EXPECT_EQ(Run(3000), 0u);
 }
 
 TEST_P(ProbingPair, OwnerWithoutOwnAddressLeavesGroupToStandby)
 {
     CutGossip();
-    SetBlocker(d, SL_OWNER_NO_OWN_ADDRESS, true);
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_OWN_ADDRESS, true);
     Until([&] { return e.Serves(); });
     EXPECT_EQ(d.Reason(), "no-own-address");
 }
@@ -475,7 +475,7 @@ TEST_P(ProbingPair, NodeWhoseNameIsInUseIsIneligible)
     EXPECT_FALSE(network.Until([&] { return b.Serves(); }, 10000));
     EXPECT_EQ(b.Reason(), "name-conflict");
     EXPECT_EQ(AlarmText(b.node, "no-owner"), "");
-    SetBlocker(e, SL_OWNER_CHECK_FAILED, true);
+    SetBlocker(e, SL_GROUP_BLOCKER_CHECK_FAILED, true);
     d.Kill();
     EXPECT_FALSE(network.Until([&] { return b.Serves(); }, 10000));
 }

@@ -105,7 +105,7 @@ TEST_F(AgentControl, RefusesWhatOnlyOtherNodesCanDo)
         client.Request(request);
         EXPECT_EQ(client.refusal, ENOSYS) << request;
     }
-    for (const char *request : {"bfd", "neighbors", "vip", "move-vip"}) {
+    for (const char *request : {"bfd", "neighbors", "group", "move-group"}) {
         client.Request(request);
         EXPECT_EQ(client.refusal, EOPNOTSUPP) << request;
     }
@@ -119,13 +119,13 @@ TEST_F(AgentControl, ShowsGroupsAndTables)
     ASSERT_EQ(owner.Start(), 0) << owner.errbuf;
     ASSERT_TRUE(owner.Acquire());
     Client client(path);
-    const std::string groups = client.Request("vip");
+    const std::string groups = client.Request("group");
     EXPECT_TRUE(Contains(groups, R"("owner": "a", "active": true)"));
     EXPECT_TRUE(Contains(groups, R"(["192.0.2.1"])"));
     EXPECT_TRUE(Contains(client.Request("tables"), "sessions"));
-    client.Request("move-vip", R"({"group": "pair", "to": "a"})");
+    client.Request("move-group", R"({"group": "pair", "to": "a"})");
     EXPECT_EQ(client.refusal, 0);
-    client.Request("move-vip", R"({"group": "other", "to": "a"})");
+    client.Request("move-group", R"({"group": "other", "to": "a"})");
     EXPECT_EQ(client.refusal, ESRCH);
 }
 
@@ -134,8 +134,8 @@ TEST_F(AgentControl, CandidateIsNotReadyUntilItHasTheTable)
     SoleOwner owner;
     owner.options.control_socket = path.c_str();
     strcpy(owner.group.candidates[owner.group.candidate_count++].name, "b");
-    owner.group.blockers = 1u << SL_OWNER_CHECK_FAILED;
-    owner.ownership.lease_duration_ns = 100 * SL_MILLISECOND_NS;
+    owner.group.blockers = 1u << SL_GROUP_BLOCKER_CHECK_FAILED;
+    owner.failover.lease_duration_ns = 100 * SL_MILLISECOND_NS;
     ASSERT_EQ(owner.Start(), 0) << owner.errbuf;
     ASSERT_EQ(owner.Wait(), 0);
     Client client(path);
@@ -144,9 +144,9 @@ TEST_F(AgentControl, CandidateIsNotReadyUntilItHasTheTable)
             poll(nullptr, 0, 1);
         return Contains(client.Request("info"), text);
     };
-    owner.skipped_ns += SL_OWNER_LEASE_NS_MAX;
+    owner.skipped_ns += SL_FAILOVER_LEASE_NS_MAX;
     EXPECT_TRUE(awaits("no verified copy of table 'sessions'"));
-    ASSERT_EQ(sl_owner_set_blocker(owner.Node(), 0, 0, SL_OWNER_CHECK_FAILED, false), 0);
+    ASSERT_EQ(sl_group_set_blocker(owner.Node(), 0, 0, SL_GROUP_BLOCKER_CHECK_FAILED, false), 0);
     ASSERT_TRUE(owner.Acquire());
     EXPECT_FALSE(Contains(client.Request("info"), "verified copy"));
 }

@@ -3,7 +3,7 @@
 /* Agents on loopback UDP sockets. */
 #include <poll.h>
 #include <starling/agent.h>
-#include <starling/owner.h>
+#include <starling/group.h>
 
 #include <atomic>
 #include <cstring>
@@ -92,16 +92,16 @@ struct SoleOwner : Agent {
         group.candidate_count = 1;
         group.quorum = SL_QUORUM_OPTIONAL;
         group.table_max_keys = 64;
-        ownership.voters = {1, 1, {"a"}};
-        ownership.groups = &group;
-        ownership.group_count = 1;
-        ownership.read_clock = [](void *) { return sl_time_ns(CLOCK_BOOTTIME) + skipped_ns; };
-        node.ownership = &ownership;
+        failover.voters = {1, 1, {"a"}};
+        failover.groups = &group;
+        failover.group_count = 1;
+        failover.read_clock = [](void *) { return sl_time_ns(CLOCK_BOOTTIME) + skipped_ns; };
+        node.failover = &failover;
     }
     /* Skips the 4 s for which a voter that has just started grants nothing. */
     bool Acquire()
     {
-        skipped_ns += SL_OWNER_LEASE_NS_MAX;
+        skipped_ns += SL_FAILOVER_LEASE_NS_MAX;
         for (int ms = 0; sl_table_term(Node(), 0) == 0 && ms < kTimeoutMs; ms++)
             poll(nullptr, 0, 1);
         return sl_table_term(Node(), 0) != 0;
@@ -128,6 +128,6 @@ struct SoleOwner : Agent {
     }
 
     static inline std::atomic<uint64_t> skipped_ns;
-    sl_owner_group group = Sized<sl_owner_group>();
-    sl_ownership_config ownership = Sized<sl_ownership_config>();
+    sl_group_config group = Sized<sl_group_config>();
+    sl_failover_config failover = Sized<sl_failover_config>();
 };

@@ -6,7 +6,7 @@
 #include <netinet/in.h>
 #include <poll.h>
 #include <starling/agent.h>
-#include <starling/owner.h>
+#include <starling/group.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -150,11 +150,11 @@ TEST(Agent, ListFunctionsRejectOutputWithoutSize)
     ASSERT_EQ(a.Start(), 0) << a.errbuf;
     sl_member member = {};
     sl_counter counter = {};
-    sl_owner_report report = {};
+    sl_group_report report = {};
     sl_pool_member picked = {};
     for (int rc :
          {sl_node_members(a.Node(), 0, &member, 1), sl_node_counters(a.Node(), &counter, 1),
-          sl_owner_list(a.Node(), &report, 1), sl_pool_members(a.Pool(), &picked, 1),
+          sl_group_list(a.Node(), &report, 1), sl_pool_members(a.Pool(), &picked, 1),
           sl_pool_pick_many(a.Pool(), 1, &picked, 1)})
         EXPECT_EQ(rc, -EINVAL);
 }
@@ -514,7 +514,7 @@ TEST(Agent, ReadsDoNotWaitForItsLock)
         EXPECT_EQ(sl_node_get(a.Node(), a.Id(), "k", nullptr, 0), 1);
         EXPECT_EQ(sl_node_get(a.Node(), a.TableId(), "k", nullptr, 0), 1);
         EXPECT_EQ(sl_node_list_keys(a.Node(), a.Id(), nullptr, 0), 1u);
-        EXPECT_EQ(sl_owner_list(a.Node(), nullptr, 0), 1);
+        EXPECT_EQ(sl_group_list(a.Node(), nullptr, 0), 1);
         EXPECT_GT(sl_node_counters(a.Node(), nullptr, 0), 0);
     });
     EXPECT_EQ(reads.wait_for(std::chrono::milliseconds(kTimeoutMs)), std::future_status::ready);

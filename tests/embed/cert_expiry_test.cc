@@ -15,7 +15,7 @@
 
 namespace owner_test
 {
-class CertificateExpiry : public VipLease, public testing::WithParamInterface<sl_owner_quorum>
+class CertificateExpiry : public VipLease, public testing::WithParamInterface<sl_group_quorum>
 {
   protected:
     static constexpr uint32_t START_S = 1800000000, SHORT_S = 7, YEAR_S = 365 * 86400;
@@ -58,7 +58,7 @@ class CertificateExpiry : public VipLease, public testing::WithParamInterface<sl
         thief.name = "c";
         thief.options.name = "c";
         thief.options.keys = KEYS;
-        thief.options.ownership = nullptr;
+        thief.options.failover = nullptr;
         thief.options.unix_time_ns = start_s * 1000 * MS;
         thief.credentials = Credentials("c", 'x', START_S, 2);
         thief.credentials.ApplyTo(thief.options);

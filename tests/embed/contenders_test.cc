@@ -12,9 +12,9 @@ namespace
 class VipContention : public VipLease
 {
   protected:
-    void SetBlocker(Member &member, sl_owner_reason reason, bool is_present)
+    void SetBlocker(Member &member, sl_group_reason reason, bool is_present)
     {
-        ASSERT_EQ(sl_owner_set_blocker(member.node, network.now_ns, 0, reason, is_present), 0);
+        ASSERT_EQ(sl_group_set_blocker(member.node, network.now_ns, 0, reason, is_present), 0);
     }
     void MakeQuorumOptional()
     {
@@ -35,7 +35,7 @@ class VipContention : public VipLease
         Form();
         for (unsigned i = 0; i < 10; i++) {
             Member &owner = i % 2 == 0 ? e : d, &other = i % 2 == 0 ? d : e;
-            sl_owner_hand_over(owner.node, network.now_ns, 0, owner.name.c_str());
+            sl_group_move(owner.node, network.now_ns, 0, owner.name.c_str());
             Run(5000 + 17 * i);
             ASSERT_TRUE(owner.Serves());
             for (Member *member : all)
@@ -132,9 +132,9 @@ TEST_F(VipContention, VoterListChangeIsRefusedIfNewListHasNoLiveQuorum)
 TEST_F(VipContention, VoterListChangeDoesNotCountRepliesToEarlierAttempt)
 {
     Form();
-    const sl_owner_voters next = List(2, "abcf");
+    const sl_failover_voters next = List(2, "abcf");
     for (Member *member : {&d, &e})
-        ASSERT_EQ(sl_owner_set_voters(member->node, network.now_ns, &next), -EHOSTUNREACH);
+        ASSERT_EQ(sl_failover_set_voters(member->node, network.now_ns, &next), -EHOSTUNREACH);
     Run(10);
     c.Kill();
     EXPECT_EQ(sl_ownership_propose_voters(d.node->engine, network.now_ns, &next, sizeof(next)),
@@ -188,11 +188,11 @@ TEST_F(VipContention, SuccessfulPreemptionDoesNotDelayNextOne)
     Form();
     for (int round = 0; round < 6; round++) {
         if (round % 2 == 0)
-            ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+            ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
         else
-            SetBlocker(d, SL_OWNER_CHECK_FAILED, true);
+            SetBlocker(d, SL_GROUP_BLOCKER_CHECK_FAILED, true);
         Until([&] { return e.Serves(); });
-        SetBlocker(d, SL_OWNER_CHECK_FAILED, false);
+        SetBlocker(d, SL_GROUP_BLOCKER_CHECK_FAILED, false);
         ASSERT_TRUE(network.Until([&] { return d.Serves(); }, 900)) << round;
         Run(50);
     }
@@ -202,9 +202,9 @@ TEST_F(VipContention, CandidateThatCannotAddAddressDoesNotKeepPreempting)
 {
     d.group.preempt_delay_ns = 100 * MS;
     Form();
-    SetBlocker(d, SL_OWNER_NO_FENCE, true);
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_FENCE, true);
     Until([&] { return e.Serves(); });
-    SetBlocker(d, SL_OWNER_NO_FENCE, false);
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_FENCE, false);
     EXPECT_EQ(Run(5000), 0u);
     e.Kill();
     EXPECT_LT(Until([&] { return d.Serves(); }), 100u);
@@ -213,11 +213,11 @@ TEST_F(VipContention, CandidateThatCannotAddAddressDoesNotKeepPreempting)
 TEST_F(VipContention, GatewayFailureMovesVipOnlyToHealthyCandidate)
 {
     Form();
-    SetBlocker(e, SL_OWNER_NO_GATEWAY, true);
-    SetBlocker(d, SL_OWNER_NO_GATEWAY, true);
+    SetBlocker(e, SL_GROUP_BLOCKER_NO_GATEWAY, true);
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_GATEWAY, true);
     EXPECT_EQ(Run(2000), 0u);
     EXPECT_TRUE(d.Serves());
-    SetBlocker(e, SL_OWNER_NO_GATEWAY, false);
+    SetBlocker(e, SL_GROUP_BLOCKER_NO_GATEWAY, false);
     EXPECT_LT(Until([&] { return e.Serves(); }), 10u);
     e.Kill();
     Until([&] { return d.Serves(); });
@@ -226,7 +226,7 @@ TEST_F(VipContention, GatewayFailureMovesVipOnlyToHealthyCandidate)
 TEST_F(VipContention, ImpairedOwnerReturnsVipToRestartedSuccessor)
 {
     Form();
-    SetBlocker(d, SL_OWNER_NO_PLANE, true);
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_PLANE, true);
     Until([&] { return e.Serves(); });
     e.Kill();
     Until([&] { return d.Serves(); });
@@ -238,8 +238,8 @@ TEST_F(VipContention, ImpairedOwnerReturnsVipToRestartedSuccessor)
 TEST_F(VipContention, ImpairedOwnerReturnsVipAsSoonAsSuccessorRecovers)
 {
     Form();
-    SetBlocker(d, SL_OWNER_NO_PLANE, true);
-    for (sl_owner_reason reason : {SL_OWNER_NOT_ASSIGNED, SL_OWNER_CHECK_FAILED}) {
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_PLANE, true);
+    for (sl_group_reason reason : {SL_GROUP_BLOCKER_NOT_ASSIGNED, SL_GROUP_BLOCKER_CHECK_FAILED}) {
         Until([&] { return e.Serves(); });
         SetBlocker(e, reason, true);
         Until([&] { return d.Serves(); });
@@ -252,11 +252,11 @@ TEST_F(VipContention, ImpairedOwnerReturnsVipAsSoonAsSuccessorRecovers)
 TEST_F(VipContention, SharedCheckFailureNeitherMovesVipNorHidesGatewayFailure)
 {
     Form();
-    SetBlocker(e, SL_OWNER_DEGRADED, true);
-    SetBlocker(d, SL_OWNER_DEGRADED, true);
+    SetBlocker(e, SL_GROUP_BLOCKER_DEGRADED, true);
+    SetBlocker(d, SL_GROUP_BLOCKER_DEGRADED, true);
     EXPECT_EQ(Run(1000), 0u);
     EXPECT_EQ(e.Reason(), "degraded");
-    SetBlocker(d, SL_OWNER_NO_GATEWAY, true);
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_GATEWAY, true);
     EXPECT_LT(Until([&] { return e.Serves(); }), 10u);
 }
 
@@ -264,7 +264,7 @@ TEST_F(VipContention, LastCandidateKeepsLeaseWhileItsAddressIsUnassigned)
 {
     Form();
     e.Kill();
-    SetBlocker(d, SL_OWNER_NOT_ASSIGNED, true);
+    SetBlocker(d, SL_GROUP_BLOCKER_NOT_ASSIGNED, true);
     EXPECT_EQ(Run(1000), 0u);
 }
 
@@ -274,7 +274,7 @@ TEST_F(VipContention, StableCandidateIsPreferredToOneThatJustRecovered)
     Form();
     Run(11000);
     for (bool is_present : {true, false})
-        SetBlocker(e, SL_OWNER_CHECK_FAILED, is_present);
+        SetBlocker(e, SL_GROUP_BLOCKER_CHECK_FAILED, is_present);
     d.Kill();
     Until([&] { return c.Serves() || e.Serves(); });
     EXPECT_TRUE(c.Serves());
@@ -285,11 +285,11 @@ TEST_F(VipContention, NodeStillAnnouncedAsUnhealthyServesButDoesNotPreempt)
     d.group.preempt_delay_ns = 100 * MS;
     Form();
     ASSERT_EQ(sl_service_set_failed_checks(d.node->engine, network.now_ns, "web", 3), 0);
-    SetBlocker(d, SL_OWNER_CHECK_FAILED, true);
+    SetBlocker(d, SL_GROUP_BLOCKER_CHECK_FAILED, true);
     Until([&] { return e.Serves(); });
-    SetBlocker(d, SL_OWNER_CHECK_FAILED, false);
+    SetBlocker(d, SL_GROUP_BLOCKER_CHECK_FAILED, false);
     EXPECT_EQ(Run(2000), 0u);
-    SetBlocker(e, SL_OWNER_CHECK_FAILED, true);
+    SetBlocker(e, SL_GROUP_BLOCKER_CHECK_FAILED, true);
     EXPECT_LT(Until([&] { return d.Serves(); }), 10u);
 }
 
@@ -311,8 +311,8 @@ TEST_F(VipPair, WinnerOfConflictRepeatsAcquiredEventOnce)
     ASSERT_TRUE(network.Until([&] { return e.Serves(); }));
     network.blocked_links.clear();
     network.Run(1000);
-    EXPECT_EQ(d.Count(SL_EVENT_VIP_ACQUIRED, "d"), 2u);
-    EXPECT_EQ(d.Count(SL_EVENT_VIP_RELEASED, "d"), 0u);
+    EXPECT_EQ(d.Count(SL_EVENT_GROUP_ACQUIRED, "d"), 2u);
+    EXPECT_EQ(d.Count(SL_EVENT_GROUP_RELEASED, "d"), 0u);
 }
 
 TEST_F(VipPair, RestartedSurvivorCanReplaceDeadVoter)
@@ -333,11 +333,11 @@ TEST_F(VipPair, RestartedSurvivorCanReplaceDeadVoter)
 TEST_F(VipContention, OperatorCanMoveVipBetweenImpairedCandidates)
 {
     Form();
-    SetBlocker(e, SL_OWNER_NO_PLANE, true);
-    SetBlocker(d, SL_OWNER_NO_PLANE, true);
+    SetBlocker(e, SL_GROUP_BLOCKER_NO_PLANE, true);
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_PLANE, true);
     for (Member *requester : {&d, &d, &e}) {
         Member &to = d.Serves() ? e : d;
-        ASSERT_EQ(sl_owner_hand_over(requester->node, network.now_ns, 0, to.name.c_str()), 0);
+        ASSERT_EQ(sl_group_move(requester->node, network.now_ns, 0, to.name.c_str()), 0);
         EXPECT_LT(Run(1000), 10u);
         EXPECT_TRUE(to.Serves());
     }
@@ -346,13 +346,13 @@ TEST_F(VipContention, OperatorCanMoveVipBetweenImpairedCandidates)
 TEST_F(VipContention, OwnerReportsEligibleStandbys)
 {
     Form();
-    for (sl_owner_reason reason : {SL_OWNER_CHECK_FAILED, SL_OWNER_NO_PLANE}) {
+    for (sl_group_reason reason : {SL_GROUP_BLOCKER_CHECK_FAILED, SL_GROUP_BLOCKER_NO_PLANE}) {
         for (bool has_failed : {true, false}) {
-            auto report = Sized<sl_owner_report>();
+            auto report = Sized<sl_group_report>();
             SetBlocker(e, reason, has_failed);
             Run(100);
-            sl_owner_list(d.node, &report, 1);
-            EXPECT_EQ(report.standbys, !has_failed || reason == SL_OWNER_NO_PLANE);
+            sl_group_list(d.node, &report, 1);
+            EXPECT_EQ(report.standbys, !has_failed || reason == SL_GROUP_BLOCKER_NO_PLANE);
         }
     }
 }
@@ -363,10 +363,10 @@ TEST(GrantRecord, ExcessiveRoleCountIsMalformed)
     uint8_t record[SL_GRANT_BYTES_MAX] = {};
     grant.role_count = 1;
     sl_grant_record_write(record, &grant);
-    for (uint32_t count : {SL_OWNER_GROUPS_MAX, SL_OWNER_GROUPS_MAX + 1, UINT8_MAX}) {
+    for (uint32_t count : {SL_GROUPS_MAX, SL_GROUPS_MAX + 1, UINT8_MAX}) {
         record[SL_GRANT_BYTES] = (uint8_t)count;
         EXPECT_EQ(sl_grant_record_read(record, SL_GRANT_BYTES + 1 + count, &grant),
-                  count == SL_OWNER_GROUPS_MAX);
+                  count == SL_GROUPS_MAX);
         EXPECT_FALSE(sl_grant_record_read(record, SL_GRANT_BYTES + count, &grant));
     }
 }

@@ -246,7 +246,7 @@ TEST_F(CpuBudget, VoteRequestFloodDoesNotBlockLeaseRenewals)
         {&d, &c}); /* The owner now needs every vote from the flooded voter. */
     const unsigned before = a.grants;
     for (uint32_t n = 0; n < 10000; n++) {
-        Inject(IdOf("j"), joiner.endpoint, VoteRequestRecord(1 + n % 4, SL_OWNER_GROUPS_MAX));
+        Inject(IdOf("j"), joiner.endpoint, VoteRequestRecord(1 + n % 4, SL_GROUPS_MAX));
         ASSERT_EQ(Run(n % 10 == 0), 0u);
     }
     EXPECT_LT(a.grants - before, 700u);
@@ -495,29 +495,29 @@ TEST_F(RecordCost, PrintsCpuTimePerFrameOfChangeLogRecords)
 
 TEST_F(RecordCost, PrintsCpuTimePerFrameOfLeaseRecords)
 {
-    std::vector<sl_owner_group> groups = {a.group};
-    while (groups.size() < SL_OWNER_GROUPS_MAX) {
+    std::vector<sl_group_config> groups = {a.group};
+    while (groups.size() < SL_GROUPS_MAX) {
         groups.push_back(Group("g" + std::to_string(groups.size())));
         sl_be32_store(groups.back().address4, 999 + (uint32_t)groups.size());
     }
     a.config.groups = groups.data();
-    a.config.group_count = SL_OWNER_GROUPS_MAX;
+    a.config.group_count = SL_GROUPS_MAX;
     FormUnlimited(false);
     for (uint32_t instance = 1; instance <= 10;
          instance++) { /* Fill the table with overlapping votes. */
         const Member *from = all[2 + instance % 3];
-        Inject(IdOf(from->name), from->endpoint, VoteRequestRecord(instance, SL_OWNER_GROUPS_MAX));
+        Inject(IdOf(from->name), from->endpoint, VoteRequestRecord(instance, SL_GROUPS_MAX));
     }
-    Measure("ASK, known", [&](uint32_t) { return VoteRequestRecord(2, SL_OWNER_GROUPS_MAX); });
+    Measure("ASK, known", [&](uint32_t) { return VoteRequestRecord(2, SL_GROUPS_MAX); });
     Measure("ASK, new", [&](uint32_t n) {
         for (sl_requester &requester : engine->lease->vote_table.requesters)
             requester.until_ns =
                 requester.id == IdOf("e") && requester.instance_id >= 8 ? 0 : requester.until_ns;
-        return VoteRequestRecord(100 + n, SL_OWNER_GROUPS_MAX);
+        return VoteRequestRecord(100 + n, SL_GROUPS_MAX);
     });
     Measure("GRANT", [&](uint32_t) { return Record(SL_RECORD_GRANT, SL_GRANT_BYTES); });
     Measure("HANDOVER", [&](uint32_t) {
-        Bytes record = Record(SL_RECORD_HANDOVER, SL_HANDOVER_BYTES + 12 * SL_OWNER_GROUPS_MAX,
+        Bytes record = Record(SL_RECORD_HANDOVER, SL_HANDOVER_BYTES + 12 * SL_GROUPS_MAX,
                               {IdOf("a"), (uint64_t)SL_HANDOVER_INVITE << 32});
         std::fill(record.begin() + SL_HANDOVER_BYTES, record.end(), 1);
         return record;

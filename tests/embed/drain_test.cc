@@ -58,7 +58,7 @@ TEST_F(Drain, OwnerDrainsOnlyOnceTheStandbyServes)
     EXPECT_TRUE(e.Serves());
     EXPECT_TRUE(IsDraining(d));
     EXPECT_LE(gap_ms, 4u);
-    EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip not-serving");
+    EXPECT_EQ(d.Last(SL_EVENT_GROUP_RELEASED), "d vip not-serving");
 }
 
 TEST_F(Drain, CompletesOnlyOnceSuccessorHasAddedVip)
@@ -77,18 +77,18 @@ TEST_F(Drain, OwnerRegainsVipIfSuccessorCannotAddIt)
     Form();
     sl_ownership_require_confirmation(e.node->engine, [](void *, uint32_t) { return false; });
     EXPECT_EQ(Complete(d), -EBUSY);
-    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_NO_FENCE, true), 0);
+    ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_FENCE, true), 0);
     EXPECT_LE(Until([&] { return d.Serves(); }), 50u);
 }
 
 TEST_F(Drain, DrainOfHealthyOwnerIsRefusedIfTheStandbyIsImpaired)
 {
     Form();
-    for (uint32_t reason : {SL_OWNER_NO_GATEWAY, SL_OWNER_NO_PLANE}) {
-        ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, reason, true), 0);
+    for (uint32_t reason : {SL_GROUP_BLOCKER_NO_GATEWAY, SL_GROUP_BLOCKER_NO_PLANE}) {
+        ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, reason, true), 0);
         EXPECT_EQ(Complete(d), -EBUSY);
         EXPECT_EQ(gap_ms + Run(500), 0u);
-        ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, reason, false), 0);
+        ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, reason, false), 0);
     }
     EXPECT_EQ(Complete(d), 0);
 }
@@ -97,7 +97,9 @@ TEST_F(Drain, ImpairedStandbyTakesOverFromImpairedOwner)
 {
     Form();
     for (Member *host : {&e, &d})
-        ASSERT_EQ(sl_owner_set_blocker(host->node, network.now_ns, 0, SL_OWNER_NO_PLANE, true), 0);
+        ASSERT_EQ(
+            sl_group_set_blocker(host->node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_PLANE, true),
+            0);
     EXPECT_EQ(Complete(d), 0);
     EXPECT_TRUE(e.Serves());
 }
@@ -105,8 +107,9 @@ TEST_F(Drain, ImpairedStandbyTakesOverFromImpairedOwner)
 TEST_F(Drain, ImpairedOwnerReturnsVipToResumedSuccessor)
 {
     const auto impair = [&](Member &member, bool is_present) {
-        ASSERT_EQ(
-            sl_owner_set_blocker(member.node, network.now_ns, 0, SL_OWNER_NO_PLANE, is_present), 0);
+        ASSERT_EQ(sl_group_set_blocker(member.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_PLANE,
+                                       is_present),
+                  0);
     };
     Form();
     impair(d, true);
@@ -124,16 +127,16 @@ TEST_F(Drain, OwnerRegainsVipIfSuccessorBecomesUnhealthyDuringHandover)
 {
     static uint32_t blocker;
     e.options.event = [](void *context, const sl_node_event *event) {
-        if (event->type == SL_EVENT_VIP_ACQUIRED)
-            sl_owner_set_blocker(static_cast<Host *>(context)->node, 0, 0, blocker, true);
+        if (event->type == SL_EVENT_GROUP_ACQUIRED)
+            sl_group_set_blocker(static_cast<Host *>(context)->node, 0, 0, blocker, true);
     };
     Form();
-    for (uint32_t reason : {SL_OWNER_NO_FENCE, SL_OWNER_NO_GATEWAY}) {
+    for (uint32_t reason : {SL_GROUP_BLOCKER_NO_FENCE, SL_GROUP_BLOCKER_NO_GATEWAY}) {
         blocker = reason;
-        ASSERT_EQ(Complete(d), -EBUSY) << sl_owner_reason_name(reason);
+        ASSERT_EQ(Complete(d), -EBUSY) << sl_group_reason_name(reason);
         Run(400);
         EXPECT_TRUE(d.Serves());
-        ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, reason, false), 0);
+        ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, reason, false), 0);
     }
 }
 
@@ -214,7 +217,7 @@ TEST_F(Drain, ThirdCandidateTakesOverFromTwoConcurrentDrains)
         for (Member *member : {&d, &e})
             ASSERT_EQ(sl_node_drain(member->node, network.now_ns, false), 0);
         Run(400);
-        ASSERT_EQ(sl_owner_hand_over(c.node, network.now_ns, 0, "d"), 0);
+        ASSERT_EQ(sl_group_move(c.node, network.now_ns, 0, "d"), 0);
         Run(400);
     }
 }
@@ -276,7 +279,8 @@ TEST_F(Drain, FailedHealthCheckReleasesVipAndCompletesPendingDrain)
     Form();
     e.Kill();
     ASSERT_EQ(Request(d), -EINPROGRESS);
-    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, true), 0);
+    ASSERT_EQ(sl_group_set_blocker(d.node, network.now_ns, 0, SL_GROUP_BLOCKER_CHECK_FAILED, true),
+              0);
     EXPECT_FALSE(d.Serves());
     EXPECT_EQ(Request(d), 0);
 }
@@ -291,7 +295,7 @@ TEST_F(Drain, OwnerKeepsVipIfStandbyLacksOneOfItsAddresses)
 {
     e.group.preempt_delay_ns = 100 * MS;
     Form();
-    for (const sl_owner_group &other : {Group("vip", 9, 1), Group("vip", 1), Group("new", 0, 1)}) {
+    for (const sl_group_config &other : {Group("vip", 9, 1), Group("vip", 1), Group("new", 0, 1)}) {
         e.Kill();
         e.group = other;
         e.Start({&a});
@@ -338,10 +342,12 @@ TEST_F(VipLease, StandbyWithOtherAddressNeitherPreemptsNorRelievesImpairedOwner)
     e.group.address4[3] = 9;
     e.group.preempt_delay_ns = 2000 * MS;
     d.group.candidates[1].priority = e.group.candidates[1].priority = 300;
-    e.group.blockers = 1u << SL_OWNER_CHECK_FAILED;
+    e.group.blockers = 1u << SL_GROUP_BLOCKER_CHECK_FAILED;
     Form();
-    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, false), 0);
-    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_NO_GATEWAY, true), 0);
+    ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_CHECK_FAILED, false),
+              0);
+    ASSERT_EQ(sl_group_set_blocker(d.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_GATEWAY, true),
+              0);
     EXPECT_FALSE(network.Until([&] { return e.Serves(); }, 4000));
 }
 
@@ -357,7 +363,7 @@ class RefusedCommand : public Drain
                 member.Start({&d});
                 gap_ms = Run(delay_ms);
                 if (is_move)
-                    sl_owner_hand_over(d.node, network.now_ns, 0, "e");
+                    sl_group_move(d.node, network.now_ns, 0, "e");
                 else
                     Complete(d);
                 EXPECT_LE(gap_ms + Run(400), 20u) << delay_ms << " ms, move: " << is_move;
@@ -370,7 +376,7 @@ class RefusedCommand : public Drain
     {
         ASSERT_EQ(sl_node_drain(d.node, network.now_ns, false), 0);
         Run(4500);
-        sl_owner_hand_over(d.node, network.now_ns, 0, "d");
+        sl_group_move(d.node, network.now_ns, 0, "d");
         Run(400);
         ASSERT_TRUE(d.Serves());
     }
@@ -397,7 +403,7 @@ TEST_F(RefusedCommand, InterruptsNothingWhileRestartedThirdCandidateWithholdsCon
         member->group.quorum = SL_QUORUM_OPTIONAL;
         member->group.candidates[member->group.candidate_count++] = {"c", 50};
     }
-    c.group.blockers = 1u << SL_OWNER_CHECK_FAILED;
+    c.group.blockers = 1u << SL_GROUP_BLOCKER_CHECK_FAILED;
     Form();
     ExpectNoInterruptionAfterRestartOf(c, 100); /* once e has queried c again */
 }
@@ -412,7 +418,7 @@ TEST_F(RefusedCommand, InterruptsNothingIfVotersDoNotListStandby)
     gap_ms = Run(1000);
     EXPECT_EQ(e.Reason(), "voter-mismatch");
     EXPECT_EQ(Complete(d), -EBUSY);
-    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+    ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
     EXPECT_EQ(gap_ms + Run(1000), 0u);
 }
 
@@ -480,7 +486,7 @@ TEST_F(VoterMaintenance, IsRefusedIfCandidateNeedsThisVoteBecauseAnotherVoterDoe
     Run(1000);
     EXPECT_EQ(Complete(d), -ENOLINK) << "the standby needs the owner's vote";
     EXPECT_EQ(gap_ms, 0u);
-    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+    ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
     Run(500);
     ASSERT_TRUE(e.Serves());
     EXPECT_EQ(Complete(a), -ENOLINK) << "the owner needs the vote of a node that only votes";
@@ -506,7 +512,7 @@ TEST_F(StopCheck, PassesWithoutChangingAnything)
         EXPECT_TRUE(member->Sees(*member));
     }
     EXPECT_EQ(gap_ms + Run(500), 0u);
-    EXPECT_EQ(d.Count(SL_EVENT_VIP_RELEASED, "d"), 0u);
+    EXPECT_EQ(d.Count(SL_EVENT_GROUP_RELEASED, "d"), 0u);
 }
 
 TEST_F(StopCheck, FailsOnOwnerAfterStandbyRestartsUnderAnotherName)
@@ -548,7 +554,7 @@ TEST_F(UnservedVip, RaisesAlarmIfOwnerHasOtherAddress)
     e.group.address4[3] = 9;
     e.Start({&a});
     EXPECT_FALSE(RaisesAlarm(d));
-    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+    ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
     EXPECT_TRUE(RaisesAlarm(d));
 }
 
@@ -562,7 +568,7 @@ TEST_F(UnservedVip, RaisesAlarmIfOwnerHasNotAddedAddress)
 
 TEST_F(UnservedVip, RaisesAlarmIfNoCandidateHasAddressOfItsOwn)
 {
-    d.group.blockers = e.group.blockers = 1u << SL_OWNER_NO_OWN_ADDRESS;
+    d.group.blockers = e.group.blockers = 1u << SL_GROUP_BLOCKER_NO_OWN_ADDRESS;
     Start();
     EXPECT_TRUE(RaisesAlarm(d));
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A healthy cluster with default timers, for longer than any of them. */
-#include <starling/owner.h>
+#include <starling/group.h>
 #include <starling/state.h>
 
 #include "tests/embed/active_alarms.h"
@@ -28,15 +28,13 @@ class Endurance : public LanCluster
                  "",
                  0,
                  0};
-        ownership = {sizeof(ownership), 0,      {1, 3, {"n1", "n2", "n3"}}, &group, 1, &network,
-                     nullptr,           nullptr};
-        ownership.read_clock = [](void *context) {
-            return static_cast<Network *>(context)->now_ns;
-        };
-        ownership.set_deadline = [](void *, uint32_t, uint64_t) {};
+        failover = {sizeof(failover), 0,      {1, 3, {"n1", "n2", "n3"}}, &group, 1, &network,
+                    nullptr,          nullptr};
+        failover.read_clock = [](void *context) { return static_cast<Network *>(context)->now_ns; };
+        failover.set_deadline = [](void *, uint32_t, uint64_t) {};
         for (uint8_t number : {1, 2, 3}) {
             Node &host = At(number);
-            host.options.ownership = &ownership;
+            host.options.failover = &failover;
             host.credentials = Credentials(host.name, number, kEpochS, 365 * kDayS);
             if (GetParam())
                 host.credentials.ApplyTo(host.options);
@@ -56,8 +54,8 @@ class Endurance : public LanCluster
         }
     }
 
-    sl_owner_group group;
-    sl_ownership_config ownership;
+    sl_group_config group;
+    sl_failover_config failover;
 };
 
 INSTANTIATE_TEST_SUITE_P(Certificates, Endurance, testing::Values(true));
@@ -74,12 +72,13 @@ TEST_P(Endurance, ClusterStaysUpWithoutAlarmForTwoDays)
             ASSERT_EQ(host.Count(SL_EVENT_USER, "n3"), hour);
             for (const RecordedEvent &event : host.events)
                 ASSERT_TRUE(event.type != SL_EVENT_MEMBER_DOWN &&
-                            event.type != SL_EVENT_VIP_RELEASED)
+                            event.type != SL_EVENT_GROUP_RELEASED)
                     << event.name;
         }
     }
     EXPECT_TRUE(MergesWithin(1));
-    EXPECT_EQ(At(1).Count(SL_EVENT_VIP_ACQUIRED, "n1") + At(2).Count(SL_EVENT_VIP_ACQUIRED, "n2"),
+    EXPECT_EQ(At(1).Count(SL_EVENT_GROUP_ACQUIRED, "n1") +
+                  At(2).Count(SL_EVENT_GROUP_ACQUIRED, "n2"),
               1u);
 }
 } // namespace

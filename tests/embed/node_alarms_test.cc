@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The daemon's alarms in a node from sl_node_create(), in simulated time. */
-#include <starling/owner.h>
+#include <starling/group.h>
 #include <starling/state.h>
 
 #include <algorithm>
@@ -390,12 +390,12 @@ TEST_F(NodeAlarms, UndersizedPoolRaisesAlarmUntilRecreatedLarger)
 
 TEST_F(NodeAlarms, MissingVotersRaiseLeaseAlarmsUntilTheyStart)
 {
-    sl_owner_group group = {};
+    sl_group_config group = {};
     group.size_bytes = sizeof(group);
     strcpy(group.name, "vip");
     strcpy(group.candidates[group.candidate_count++].name, "a");
     group.candidates[0].priority = 1;
-    sl_ownership_config config = {};
+    sl_failover_config config = {};
     config.size_bytes = sizeof(config);
     config.voters.version = 1;
     for (const char *voter : {"a", "b", "c"})
@@ -404,7 +404,7 @@ TEST_F(NodeAlarms, MissingVotersRaiseLeaseAlarmsUntilTheyStart)
     config.group_count = 1;
     config.context = &network;
     config.read_clock = [](void *context) { return static_cast<Network *>(context)->now_ns; };
-    a.options.ownership = b.options.ownership = c.options.ownership = &config;
+    a.options.failover = b.options.failover = c.options.failover = &config;
     const auto names = {"no-owner", "no-quorum", "voter-unreachable", "unknown-member"};
     ASSERT_NO_FATAL_FAILURE(a.Start());
     for (const char *name : names)

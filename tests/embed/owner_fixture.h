@@ -5,7 +5,7 @@
  * candidates for the group "vip". The lease duration is 300 ms.
  */
 #include <gtest/gtest.h>
-#include <starling/owner.h>
+#include <starling/group.h>
 
 #include <utility>
 
@@ -23,18 +23,18 @@ const uint64_t MS = 1000000;
 inline const char KEYS[] =
     "AES-128-GCM 000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n";
 
-inline sl_owner_voters List(uint32_t version, const std::string &letters)
+inline sl_failover_voters List(uint32_t version, const std::string &letters)
 {
-    sl_owner_voters list = {version, 0, {}};
+    sl_failover_voters list = {version, 0, {}};
     for (char letter : letters)
         list.names[list.count++][0] = letter;
     return list;
 }
 
 /* `v4` and `v6` are the last bytes of the group's addresses, or 0 for no address. */
-inline sl_owner_group Group(const std::string &name, uint8_t v4 = 0, uint8_t v6 = 0)
+inline sl_group_config Group(const std::string &name, uint8_t v4 = 0, uint8_t v6 = 0)
 {
-    sl_owner_group group = {
+    sl_group_config group = {
         sizeof(group), "", SL_QUORUM_REQUIRED, 0, 0, 2, {{"d", 200}, {"e", 100}}, {}, {}, "", 0, 0};
     name.copy(group.name, SL_NAME_BYTES_MAX);
     group.address4[3] = v4;
@@ -56,7 +56,7 @@ struct Member : Host {
             member->keeps_quiet =
                 member->node != nullptr && sl_ownership_should_keep_quiet(member->node->engine, 0);
         };
-        options.ownership = &config;
+        options.failover = &config;
     }
 
     /* Start the node, with address probes if it has neighbors. */
@@ -102,16 +102,16 @@ struct Member : Host {
         return network.now_ns < fence_ns;
     }
 
-    sl_owner_report Report() const
+    sl_group_report Report() const
     {
-        auto report = Sized<sl_owner_report>();
-        EXPECT_EQ(sl_owner_list(node, &report, 1), 1);
+        auto report = Sized<sl_group_report>();
+        EXPECT_EQ(sl_group_list(node, &report, 1), 1);
         return report;
     }
 
     std::string Reason() const
     {
-        return sl_owner_reason_name(Report().reason);
+        return sl_group_reason_name(Report().reason);
     }
 
     std::string Last(sl_event_type type) const
@@ -139,8 +139,8 @@ struct Member : Host {
 
     Network &network;
     Credentials credentials;
-    sl_owner_group group;
-    sl_ownership_config config;
+    sl_group_config group;
+    sl_failover_config config;
     uint64_t fence_ns = 0;
     uint64_t inherited_fence_ns = 0; /* the deadline that the previous process left behind */
     /* The clients' network, which blocked links do not affect. */
@@ -194,12 +194,12 @@ class VipLease : public testing::Test
     }
 
     /* Change the voter list as the daemon does, retrying while replies are missing. */
-    int Reload(Member &member, const sl_owner_voters &list)
+    int Reload(Member &member, const sl_failover_voters &list)
     {
-        int result = sl_owner_set_voters(member.node, network.now_ns, &list);
+        int result = sl_failover_set_voters(member.node, network.now_ns, &list);
         for (int tries = 0; result == -EHOSTUNREACH && tries < 10; tries++) {
             EXPECT_EQ(Run(10), 0u);
-            result = sl_owner_set_voters(member.node, network.now_ns, &list);
+            result = sl_failover_set_voters(member.node, network.now_ns, &list);
         }
         return result;
     }
@@ -230,7 +230,7 @@ class VipLease : public testing::Test
 
     /* Inject an ASK from `from` into voter a. Returns whether a grants its vote. */
     bool InjectVoteRequest(const Member &from, uint64_t instance, uint32_t number, bool is_wanted,
-                           const sl_owner_group &group = Group("other"), bool is_by_group = false)
+                           const sl_group_config &group = Group("other"), bool is_by_group = false)
     {
         sl_ask ask = {sl_node_member_id(a.node, "a"),
                       instance,
@@ -251,7 +251,7 @@ class VipLease : public testing::Test
         return sl_group_bits_test(&a.grant.granted, 0);
     }
 
-    sl_group_id Id(const sl_owner_group &group) const
+    sl_group_id Id(const sl_group_config &group) const
     {
         return sl_group_id_from_config(&a.node->engine->cluster, &group);
     }

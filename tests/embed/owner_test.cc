@@ -11,14 +11,14 @@ TEST_F(VipLease, BestCandidateAcquiresAfterVoterStartupDelay)
     EXPECT_EQ(d.Reason(), "voters-not-ready");
     EXPECT_LT(Until([&] { return d.Serves(); }), 120u);
     EXPECT_EQ(Run(2000), 0u);
-    EXPECT_TRUE(sl_owner_may_serve(sl_owner_deadline(d.node, 0), network.now_ns));
-    EXPECT_FALSE(sl_owner_may_serve(sl_owner_deadline(d.node, 0), network.now_ns + 240 * MS));
-    EXPECT_FALSE(sl_owner_may_serve(sl_owner_deadline(e.node, 0), network.now_ns));
-    EXPECT_FALSE(sl_owner_may_serve(sl_owner_deadline(d.node, 1), network.now_ns));
-    EXPECT_EQ(d.Last(SL_EVENT_VIP_ACQUIRED), "d vip majority");
-    EXPECT_EQ(e.Last(SL_EVENT_VIP_MOVED), "d vip standby");
-    EXPECT_EQ(a.Last(SL_EVENT_VIP_MOVED), "d vip standby");
-    EXPECT_EQ(e.Count(SL_EVENT_VIP_MOVED, "d"), 1u);
+    EXPECT_TRUE(sl_group_may_serve(sl_group_deadline(d.node, 0), network.now_ns));
+    EXPECT_FALSE(sl_group_may_serve(sl_group_deadline(d.node, 0), network.now_ns + 240 * MS));
+    EXPECT_FALSE(sl_group_may_serve(sl_group_deadline(e.node, 0), network.now_ns));
+    EXPECT_FALSE(sl_group_may_serve(sl_group_deadline(d.node, 1), network.now_ns));
+    EXPECT_EQ(d.Last(SL_EVENT_GROUP_ACQUIRED), "d vip majority");
+    EXPECT_EQ(e.Last(SL_EVENT_GROUP_MOVED), "d vip standby");
+    EXPECT_EQ(a.Last(SL_EVENT_GROUP_MOVED), "d vip standby");
+    EXPECT_EQ(e.Count(SL_EVENT_GROUP_MOVED, "d"), 1u);
     EXPECT_EQ(a.Reason() + " " + d.Reason() + " " + e.Reason(), "not-candidate majority standby");
 }
 
@@ -39,7 +39,7 @@ TEST_F(VipLease, IsolatedOwnerLosesVipAndReturnsAsStandby)
     Isolate(d);
     Until([&] { return e.Serves(); });
     Run(500);
-    EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip expired");
+    EXPECT_EQ(d.Last(SL_EVENT_GROUP_RELEASED), "d vip expired");
     EXPECT_EQ(d.Reason(), "no-quorum");
     network.blocked_links.clear();
     EXPECT_EQ(Run(3000), 0u);
@@ -52,7 +52,7 @@ TEST_F(VipLease, ToleratesOneVoterFailureButNotTwo)
     Form();
     b.Kill();
     EXPECT_EQ(Run(1000), 0u);
-    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+    ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
     EXPECT_LE(Until([&] { return e.Serves(); }), 3u);
     c.Kill();
     Run(240);
@@ -62,12 +62,13 @@ TEST_F(VipLease, ToleratesOneVoterFailureButNotTwo)
 TEST_F(VipLease, HigherPriorityPreemptsAfterDelay)
 {
     d.group.preempt_delay_ns = 1000 * MS;
-    d.group.blockers = 1u << SL_OWNER_CHECK_FAILED;
+    d.group.blockers = 1u << SL_GROUP_BLOCKER_CHECK_FAILED;
     Start();
     Until([&] { return e.Serves(); });
     Run(2000);
     EXPECT_EQ(d.Reason(), "check-failed");
-    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, false), 0);
+    ASSERT_EQ(sl_group_set_blocker(d.node, network.now_ns, 0, SL_GROUP_BLOCKER_CHECK_FAILED, false),
+              0);
     Run(600);
     EXPECT_TRUE(e.Serves());
     EXPECT_LE(Until([&] { return d.Serves(); }), 3u);
@@ -87,7 +88,7 @@ TEST_F(VipLease, RestartedCandidateRequestsNoHandoverWhileItNeedsItsOwnVote)
     Run(1000);
     d.Start({&e});
     EXPECT_EQ(Run(3000), 0u);
-    ASSERT_EQ(sl_owner_hand_over(e.node, network.now_ns, 0, "d"), 0);
+    ASSERT_EQ(sl_group_move(e.node, network.now_ns, 0, "d"), 0);
     EXPECT_EQ(Run(900), 0u);
     EXPECT_LT(Run(1000), 10u);
     EXPECT_TRUE(d.Serves());
@@ -100,50 +101,54 @@ TEST_F(VipLease, LeaseExpiresDuringHostSuspend)
     Run(1000);
     d.node = asleep;
     d.behind_ns = 1000 * MS;
-    EXPECT_FALSE(sl_owner_may_serve(sl_owner_deadline(d.node, 0), network.now_ns));
+    EXPECT_FALSE(sl_group_may_serve(sl_group_deadline(d.node, 0), network.now_ns));
     Run(500);
     EXPECT_TRUE(e.Serves());
-    EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip expired");
+    EXPECT_EQ(d.Last(SL_EVENT_GROUP_RELEASED), "d vip expired");
 }
 
 TEST_F(VipLease, VipHandoverTakesOneAndAHalfRoundTrips)
 {
     Form();
-    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+    ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
     EXPECT_LE(Until([&] { return e.Serves(); }), 3u);
-    EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip moved");
+    EXPECT_EQ(d.Last(SL_EVENT_GROUP_RELEASED), "d vip moved");
     EXPECT_EQ(Run(1000), 0u);
-    EXPECT_EQ(sl_owner_hand_over(e.node, network.now_ns, 0, "e"), -EALREADY);
-    EXPECT_EQ(sl_owner_hand_over(e.node, network.now_ns, 0, "a"), -ENOENT);
-    EXPECT_EQ(sl_owner_hand_over(e.node, network.now_ns, 1, "d"), -EINVAL);
+    EXPECT_EQ(sl_group_move(e.node, network.now_ns, 0, "e"), -EALREADY);
+    EXPECT_EQ(sl_group_move(e.node, network.now_ns, 0, "a"), -ENOENT);
+    EXPECT_EQ(sl_group_move(e.node, network.now_ns, 1, "d"), -EINVAL);
 }
 
 TEST_F(VipLease, MoveToIneligibleCandidateChangesNothing)
 {
     Form();
-    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_NO_CARRIER, true), 0);
-    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+    ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_CARRIER, true),
+              0);
+    ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
     EXPECT_EQ(Run(500), 0u);
-    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_NO_CARRIER, false), 0);
+    ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_CARRIER, false),
+              0);
     network.blocked_links = {{&e, &a}, {&e, &b}};
     Run(500);
-    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+    ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
     EXPECT_EQ(Run(500), 0u) << "it has no majority";
 }
 
 TEST_F(VipLease, HandsOverVipOnFenceFailureMaintenanceOrLeave)
 {
     Form();
-    const uint32_t groups = SL_OWNER_ALL_GROUPS;
-    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, groups, SL_OWNER_NO_FENCE, true), 0);
+    const uint32_t groups = SL_GROUP_ALL;
+    ASSERT_EQ(sl_group_set_blocker(d.node, network.now_ns, groups, SL_GROUP_BLOCKER_NO_FENCE, true),
+              0);
     EXPECT_LE(Until([&] { return e.Serves(); }), 3u);
-    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, groups, SL_OWNER_NO_FENCE, false), 0);
+    ASSERT_EQ(
+        sl_group_set_blocker(d.node, network.now_ns, groups, SL_GROUP_BLOCKER_NO_FENCE, false), 0);
     Run(100);
 
     const sl_service_command away = {100 * MS, SL_SERVICE_MAINTENANCE, 0};
     ASSERT_EQ(sl_service_announce(e.node->engine, network.now_ns, &away, sizeof(away)), 0);
     sl_node_poll(e.node, network.now_ns);
-    EXPECT_EQ(e.Last(SL_EVENT_VIP_RELEASED), "e vip not-serving");
+    EXPECT_EQ(e.Last(SL_EVENT_GROUP_RELEASED), "e vip not-serving");
     EXPECT_LE(Until([&] { return d.Serves(); }), 3u);
     Until([&] { return e.Reason() == "standby"; });
 
@@ -329,7 +334,8 @@ TEST_P(MixedPair, EnforcingNodeTakesOverIfRejectedOwnerFailsItsCheck)
     StartOwnerThenEnforceOnStandby();
     network.Run(10000);
     ASSERT_FALSE(e.Serves());
-    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, true), 0);
+    ASSERT_EQ(sl_group_set_blocker(d.node, network.now_ns, 0, SL_GROUP_BLOCKER_CHECK_FAILED, true),
+              0);
     EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 5000));
 }
 
@@ -377,9 +383,11 @@ TEST_P(MixedPair, RejectedCandidateDoesNotDisplaceOwner)
 TEST_P(MixedPair, RejectedCandidateTakesOverIfOwnerFailsItsCheck)
 {
     StartEnforcingOwner();
-    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, true), 0);
+    ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_CHECK_FAILED, true),
+              0);
     EXPECT_LT(Until([&] { return d.Serves(); }), 2000u);
-    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, false), 0);
+    ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_CHECK_FAILED, false),
+              0);
     EXPECT_FALSE(network.Until([&] { return e.Serves() || !d.Serves(); }, 30000));
 }
 
@@ -442,8 +450,8 @@ TEST_F(VipLease, VotersRejectDifferentListWithSameVersion)
     Until([&] { return e.Serves(); });
     EXPECT_EQ(d.Reason(), "voter-mismatch");
     Run(1000);
-    const sl_owner_voters next = List(2, "abce");
-    EXPECT_EQ(sl_owner_set_voters(d.node, network.now_ns, &next), -EAGAIN);
+    const sl_failover_voters next = List(2, "abce");
+    EXPECT_EQ(sl_failover_set_voters(d.node, network.now_ns, &next), -EAGAIN);
 }
 
 TEST_F(VipLease, ReportsMismatchIfDifferingVoterListPreventsQuorum)
@@ -461,14 +469,15 @@ TEST_F(VipLease, AddingMisconfiguredVoterDoesNotPreventAcquiringVip)
 {
     d.config.voters.version = 5;
     Start();
-    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_NO_FENCE, true), 0);
+    ASSERT_EQ(sl_group_set_blocker(d.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_FENCE, true), 0);
     Until([&] { return e.Serves(); });
     Run(500);
-    const sl_owner_voters next = List(2, "abcd");
+    const sl_failover_voters next = List(2, "abcd");
     ASSERT_EQ(Reload(e, next), 0);
     for (bool is_present : {true, false}) {
-        ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_NO_FENCE, is_present),
-                  0);
+        ASSERT_EQ(
+            sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_FENCE, is_present),
+            0);
         Run(400);
     }
     EXPECT_TRUE(e.Serves());
@@ -477,9 +486,9 @@ TEST_F(VipLease, AddingMisconfiguredVoterDoesNotPreventAcquiringVip)
 TEST_F(VipLease, LeaseReleaseIsSentThreeTimes)
 {
     Form();
-    const uint64_t *requests = &sl_engine_stats(d.node->engine)->vip_vote_requests,
+    const uint64_t *requests = &sl_engine_stats(d.node->engine)->group_vote_requests,
                    before = *requests;
-    ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_NO_FENCE, true), 0);
+    ASSERT_EQ(sl_group_set_blocker(d.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_FENCE, true), 0);
     Run(11);
     EXPECT_EQ(*requests - before, 3u);
 }
@@ -488,9 +497,9 @@ TEST_F(VipLease, CandidateCancelsHandoverRequestWhenItBecomesIneligible)
 {
     Form();
     network.blocked_links = {{&e, &d}};
-    ASSERT_EQ(sl_owner_hand_over(e.node, network.now_ns, 0, "e"), 0);
+    ASSERT_EQ(sl_group_move(e.node, network.now_ns, 0, "e"), 0);
     Run(2);
-    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_NO_FENCE, true), 0);
+    ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_FENCE, true), 0);
     network.blocked_links.clear();
     EXPECT_EQ(Run(100), 0u);
 }
@@ -583,12 +592,12 @@ TEST_F(VipLease, VoterThatStartedDuringPartitionVotesSoonAfterItHeals)
 TEST_F(VipLease, SnapshotRestoreSuspendsVotingAndEndsLease)
 {
     Form();
-    ASSERT_EQ(sl_owner_report_snapshot(a.node, network.now_ns), 0);
+    ASSERT_EQ(sl_failover_report_snapshot(a.node, network.now_ns), 0);
     Run(3999);
     EXPECT_FALSE(InjectVoteRequest(d, 1, 1, true));
     Run(1);
     EXPECT_TRUE(InjectVoteRequest(d, 1, 2, true));
-    ASSERT_EQ(sl_owner_report_snapshot(d.node, network.now_ns), 0);
+    ASSERT_EQ(sl_failover_report_snapshot(d.node, network.now_ns), 0);
     EXPECT_GT(Until([&] { return d.Serves() || e.Serves(); }), 200u);
 }
 
@@ -617,8 +626,8 @@ TEST_F(VipLease, OptionalQuorumAllowsTwoOwnersOnlyDuringPartition)
 
 TEST_F(VipLease, InvalidConfigErrorNamesCause)
 {
-    const sl_owner_group same_v4[] = {Group("x", 1), Group("y", 1)};
-    const sl_owner_group same_v6[] = {Group("x", 1, 1), Group("y", 2, 1)};
+    const sl_group_config same_v4[] = {Group("x", 1), Group("y", 1)};
+    const sl_group_config same_v6[] = {Group("x", 1, 1), Group("y", 2, 1)};
     const std::pair<std::function<void()>, std::string> cases[] = {
         {[&] { a.config.read_clock = nullptr; }, "CLOCK_BOOTTIME"},
         {[&] { a.config.lease_duration_ns = 99 * MS; }, "100 ms to 4 s"},
@@ -626,9 +635,9 @@ TEST_F(VipLease, InvalidConfigErrorNamesCause)
         {[&] { a.config.voters = List(1, "ab"); }, "needs at least 3 voters"},
         {[&] { a.config.voters = List(1, "aba"); }, "'a' is listed twice"},
         {[&] { a.config.voters.version = 0; }, "version"},
-        {[&] { a.config.size_bytes = 0; }, "ownership->size_bytes"},
+        {[&] { a.config.size_bytes = 0; }, "failover->size_bytes"},
         {[&] { a.group.size_bytes += 8; }, "groups[0].size_bytes"},
-        {[&] { a.group.blockers = 2u << SL_OWNER_NO_OWN_ADDRESS; }, "blocker"},
+        {[&] { a.group.blockers = 2u << SL_GROUP_BLOCKER_NO_OWN_ADDRESS; }, "blocker"},
         {[&] { a.group.candidate_count = 0; }, "0 candidates"},
         {[&] { a.group.candidates[1].name[0] = 'd'; }, "'d' twice"},
         {[&] { a.config.groups = same_v4, a.config.group_count = 2; },
@@ -651,13 +660,13 @@ TEST_F(VipLease, RollingRenameAndReaddressKeepsOneOwner)
     Form();
     Member *owner = &d, *standby = &e;
     /* Each group shares only its name or one address with the previous one. */
-    for (const sl_owner_group &next : {Group("new", 1), Group("new", 2, 2), Group("last", 0, 2)}) {
+    for (const sl_group_config &next : {Group("new", 1), Group("new", 2, 2), Group("last", 0, 2)}) {
         standby->Kill();
         standby->group = next;
         standby->Start({&a});
         EXPECT_EQ(Run(1500), 0u);
         EXPECT_EQ(standby->Reason(), "standby");
-        ASSERT_EQ(sl_owner_hand_over(owner->node, network.now_ns, 0, standby->name.c_str()), 0);
+        ASSERT_EQ(sl_group_move(owner->node, network.now_ns, 0, standby->name.c_str()), 0);
         EXPECT_LE(Until([&] { return standby->Serves(); }), 3u);
         std::swap(owner, standby);
     }
@@ -667,11 +676,11 @@ TEST_F(VipLease, LeaseRenewalIsRetriedEarlyIfTooFewVotesAreGranted)
 {
     Form();
     /* Voter c now replies without granting votes. */
-    ASSERT_EQ(sl_owner_report_snapshot(c.node, network.now_ns), 0);
+    ASSERT_EQ(sl_failover_report_snapshot(c.node, network.now_ns), 0);
     const uint64_t before_ns = d.fence_ns;
     Until([&] { return d.fence_ns != before_ns; });
     /* Only three more periodic ASKs fit before the lease expires. */
-    const uint64_t *requests = &sl_engine_stats(d.node->engine)->vip_vote_requests,
+    const uint64_t *requests = &sl_engine_stats(d.node->engine)->group_vote_requests,
                    last = *requests + 3;
     network.blocked_links = {{&b, &d}};
     EXPECT_EQ(Until([&] { return *requests >= last; }) + Run(3), 0u);

@@ -26,7 +26,7 @@ class CrashLoop : public VipLease,
         Start();
         Until([&] { return d.Serves() || e.Serves(); });
         Run(5000);
-        sl_owner_hand_over(d.node, network.now_ns, 0, "d");
+        sl_group_move(d.node, network.now_ns, 0, "d");
         Run(11000);
         ASSERT_TRUE(d.Serves());
         if (voters == Voters::DIFFERENT)
@@ -62,7 +62,7 @@ using FlappingLink = VipLease;
 TEST_F(FlappingLink, DoesNotDelayTakeoverOfOtherGroup)
 {
     ConfigurePair();
-    sl_owner_group groups[] = {d.group, Group("inner", 2)};
+    sl_group_config groups[] = {d.group, Group("inner", 2)};
     groups[1].quorum = SL_QUORUM_OPTIONAL;
     for (Member *member : {&d, &e}) {
         member->config.groups = groups;
@@ -74,10 +74,12 @@ TEST_F(FlappingLink, DoesNotDelayTakeoverOfOtherGroup)
     }
     Form();
     for (bool is_down : {true, false})
-        ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 1, SL_OWNER_NO_CARRIER, is_down), 0);
+        ASSERT_EQ(
+            sl_group_set_blocker(e.node, network.now_ns, 1, SL_GROUP_BLOCKER_NO_CARRIER, is_down),
+            0);
     d.Kill();
     EXPECT_LT(Until([&] { return e.Serves(); }), 300u);
-    EXPECT_FALSE(sl_owner_may_serve(sl_owner_deadline(e.node, 1), network.now_ns))
+    EXPECT_FALSE(sl_group_may_serve(sl_group_deadline(e.node, 1), network.now_ns))
         << "the switch port of that group may not forward yet";
 }
 

@@ -138,9 +138,9 @@ class Table : public VipLease
 
     void Block(Member &member, bool is_blocked = true)
     {
-        ASSERT_EQ(
-            sl_owner_set_blocker(member.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, is_blocked),
-            0);
+        ASSERT_EQ(sl_group_set_blocker(member.node, network.now_ns, 0,
+                                       SL_GROUP_BLOCKER_CHECK_FAILED, is_blocked),
+                  0);
     }
 
     /* Count the keys from `first` up to `end` that the member's copy has. */
@@ -178,8 +178,7 @@ class Table : public VipLease
 
     void MoveTo(Member &to)
     {
-        ASSERT_EQ(sl_owner_hand_over((&to == &d ? e : d).node, network.now_ns, 0, to.name.c_str()),
-                  0);
+        ASSERT_EQ(sl_group_move((&to == &d ? e : d).node, network.now_ns, 0, to.name.c_str()), 0);
         Until([&] { return to.Serves(); });
     }
 

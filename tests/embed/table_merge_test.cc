@@ -10,7 +10,8 @@ TEST_F(Table, EmptyCandidateFetchesCopyOfIneligibleOneBeforeItServes)
     Form();
     Fill(d, 0, 500, std::string(100, 'v'));
     Sync(d);
-    ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, true), 0);
+    ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_CHECK_FAILED, true),
+              0);
     Reboot(d);
     Until([&] { return sl_table_term(d.node, 0) != 0; });
     EXPECT_EQ(Status(d).keys, 500u);
@@ -134,7 +135,7 @@ TEST_F(TableMerge, RepeatedMergeDoesNotReviveWhatItHasDelivered)
     MergeHalf();
     const unsigned delivered = Count(e, 100, 500);
     Fill(e, 100, 500, "");
-    ASSERT_EQ(sl_owner_report_snapshot(d.node, network.now_ns), 0); /* ends the transfer */
+    ASSERT_EQ(sl_failover_report_snapshot(d.node, network.now_ns), 0); /* ends the transfer */
     Run(100);
     Heal();
     Converge(e, d);
@@ -153,7 +154,7 @@ TEST_F(TableMerge, FullOwnerCountsKeysThatItMustRefuse)
 
 TEST_F(Table, CrashAndQuickRestartLoseNothingWithLongLease)
 {
-    d.config.lease_duration_ns = e.config.lease_duration_ns = SL_OWNER_LEASE_NS_MAX;
+    d.config.lease_duration_ns = e.config.lease_duration_ns = SL_FAILOVER_LEASE_NS_MAX;
     Form();
     Fill(d, 0, 500);
     Sync(d);
@@ -252,7 +253,7 @@ TEST_F(Table, TakeoverRaisesAlarmIfTableWasNeverDelivered)
     DropTableFrames();
     Reboot(e);
     Run(5000);
-    d.group.blockers = 1u << SL_OWNER_CHECK_FAILED;
+    d.group.blockers = 1u << SL_GROUP_BLOCKER_CHECK_FAILED;
     Reboot(d);
     EXPECT_TRUE(AwaitAlarm(e, "table-keys-lost", "with 0 keys but without a verified copy"));
 }

@@ -137,7 +137,7 @@ TEST_F(TableGuard, StopIsRefusedWhileNodeHasOnlyCurrentCopy)
 {
     EXPECT_EQ(Announce(d, SL_GUARD_ONLY), 0);
     LimitTransfers(0);
-    e.group.blockers = 1u << SL_OWNER_CHECK_FAILED;
+    e.group.blockers = 1u << SL_GROUP_BLOCKER_CHECK_FAILED;
     Reboot(e);
     Run(1000);
     EXPECT_EQ(Announce(d, SL_GUARD_ONLY), -ENODATA);
@@ -190,7 +190,7 @@ TEST_F(TableBacklog, OwnerServesUntilTargetOfMoveHasCaughtUp)
     for (const size_t value_bytes : {10, 100}) {
         for (const auto &[from, to] : {std::pair{&d, &e}, std::pair{&e, &d}}) {
             BuildBacklog(*from, value_bytes);
-            ASSERT_EQ(sl_owner_hand_over(from->node, network.now_ns, 0, to->name.c_str()), 0);
+            ASSERT_EQ(sl_group_move(from->node, network.now_ns, 0, to->name.c_str()), 0);
             EXPECT_LE(Run(4000), 10u);
             ASSERT_TRUE(to->Serves());
             EXPECT_EQ(Get(*to, "k999"), std::string(value_bytes, from->name[0]));
@@ -201,7 +201,7 @@ TEST_F(TableBacklog, OwnerServesUntilTargetOfMoveHasCaughtUp)
 TEST_F(TableBacklog, MoveIsAbandonedIfTargetDoesNotCatchUp)
 {
     BuildBacklog(d, 100);
-    ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
+    ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
     for (const char *value : {"a", "b", "c", "d", "e", "f", "g", "h"}) {
         Fill(d, 0, 1000, std::string(100, *value));
         EXPECT_EQ(Run(1000), 0u);
@@ -225,7 +225,7 @@ TEST_F(TableBacklog, DrainWaitsForStandbyOrIsRefusedWithoutInterruption)
 TEST_F(Table, SuccessorAcknowledgesBacklogBeforeItTakesOver)
 {
     Limit("50KB");
-    d.config.lease_duration_ns = e.config.lease_duration_ns = SL_OWNER_LEASE_NS_MAX;
+    d.config.lease_duration_ns = e.config.lease_duration_ns = SL_FAILOVER_LEASE_NS_MAX;
     Form();
     Until([&] { return IsVerified(e); });
     Run(750); /* the standby then learns of the backlog only after it has requested the votes */
@@ -255,7 +255,7 @@ TEST_F(Table, FullStandbyRaisesAlarmOnBothNodesUntilQuotaIsRaised)
     Fill(d, 0, 1000);
     for (Member *member : {&d, &e})
         EXPECT_TRUE(AwaitAlarm(*member, "table-behind", "on 'e' has no space"));
-    EXPECT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), -ENODATA);
+    EXPECT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), -ENODATA);
     e.Kill();
     e.group.table_max_keys = 1000;
     e.Start({&a});

@@ -233,9 +233,10 @@ TEST_F(Table, CopiesStayVerifiedWhileNoCandidateIsEligible)
     Sync(d);
     for (Member *first : {&e, &d}) {
         for (Member *member : {first, first == &e ? &d : &e})
-            sl_owner_set_blocker(member->node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, true);
+            sl_group_set_blocker(member->node, network.now_ns, 0, SL_GROUP_BLOCKER_CHECK_FAILED,
+                                 true);
         Run(10000);
-        sl_owner_set_blocker(first->node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, false);
+        sl_group_set_blocker(first->node, network.now_ns, 0, SL_GROUP_BLOCKER_CHECK_FAILED, false);
         Until([&] { return first->Serves(); });
         EXPECT_EQ(Status(*first).unverified_terms, 0u);
     }
@@ -424,7 +425,7 @@ TEST_F(Table, EntriesAreNeverSentUnderClusterKey)
 
 TEST_F(Table, TwoGroupsHaveIndependentTables)
 {
-    sl_owner_group groups[] = {d.group, Group("other")};
+    sl_group_config groups[] = {d.group, Group("other")};
     strcpy(groups[1].table, "other");
     groups[1].candidates[1].priority = 250;
     for (Member *member : all) {

@@ -27,7 +27,7 @@ TEST_F(VipLease, VoterGrantsLeaseToOneProcessAndIgnoresStaleRequests)
 
 TEST_F(VipLease, VoterRejectsNonCandidatesAndLimitsInstanceIdsPerMember)
 {
-    d.options.ownership = e.options.ownership = nullptr;
+    d.options.failover = e.options.failover = nullptr;
     Start();
     Run(4100);
     EXPECT_FALSE(InjectVoteRequest(b, 1, 1, true, a.group));
@@ -41,7 +41,7 @@ TEST_F(VipLease, VoterRejectsNonCandidatesAndLimitsInstanceIdsPerMember)
 
 TEST_F(VipLease, FullVoterIgnoresNewRequestersUntilVotesExpire)
 {
-    d.options.ownership = e.options.ownership = nullptr;
+    d.options.failover = e.options.failover = nullptr;
     a.config.group_count = 0;
     Start();
     /* Returns how many fake members, each with distinct groups, get a reply. */
@@ -73,11 +73,11 @@ TEST_F(VipLease, SigningRequiresPairKeyForVoteRequests)
     }
     Form();
     const auto *stats = sl_engine_stats(a.node->engine);
-    const uint64_t before = stats->vip_vote_replies;
+    const uint64_t before = stats->group_vote_replies;
     InjectVoteRequest(d, 1, 1, true, Group("other"), true);
-    EXPECT_EQ(stats->vip_vote_replies, before);
+    EXPECT_EQ(stats->group_vote_replies, before);
     InjectVoteRequest(d, 1, 1, true, Group("other"), false);
-    EXPECT_EQ(stats->vip_vote_replies, before + 1);
+    EXPECT_EQ(stats->group_vote_replies, before + 1);
 }
 
 TEST_F(VipLease, VoterNeverGrantsSameGroupNameOrVipToTwoRequesters)
@@ -85,7 +85,7 @@ TEST_F(VipLease, VoterNeverGrantsSameGroupNameOrVipToTwoRequesters)
     Form();
     ASSERT_TRUE(InjectVoteRequest(b, 1, 1, true, Group("x", 5, 5)));
     uint64_t instance = 1;
-    for (const sl_owner_group &group : {Group("x"), Group("y", 5), Group("y", 0, 5)})
+    for (const sl_group_config &group : {Group("x"), Group("y", 5), Group("y", 0, 5)})
         EXPECT_FALSE(InjectVoteRequest(c, instance++, 1, true, group));
     EXPECT_EQ(a.grant.holders[0].id, sl_node_member_id(a.node, "b"));
     EXPECT_TRUE(InjectVoteRequest(c, instance, 1, true, Group("y", 6, 6)));
@@ -103,14 +103,14 @@ TEST_F(VipLease, ExpiredVoteCannotBeRenewedOnceGrantedToAnotherNode)
 
 TEST_F(VipLease, NonCandidateCannotGetVipUnderOtherGroupName)
 {
-    d.options.ownership = e.options.ownership = nullptr;
+    d.options.failover = e.options.failover = nullptr;
     Start();
     Run(4100);
     EXPECT_FALSE(InjectVoteRequest(b, 1, 1, true, Group("x", 1)));
     EXPECT_FALSE(InjectVoteRequest(b, 2, 1, true, Group("x", 0, 1)));
     EXPECT_TRUE(InjectVoteRequest(d, 1, 1, true, Group("x", 1, 1)));
-    auto report = Sized<sl_owner_report>();
-    sl_owner_list(a.node, &report, 1);
+    auto report = Sized<sl_group_report>();
+    sl_group_list(a.node, &report, 1);
     EXPECT_EQ(report.owner_id, sl_node_member_id(a.node, "d"));
 }
 
@@ -122,8 +122,9 @@ TEST_F(VipLease, DelayedVoteFromBeforeReleaseIsIgnored)
     network.blocked_links = {{&a, &d}, {&b, &d}, {&c, &d}};
     Until([&] { return lease->number == number; });
     for (bool is_present : {true, false})
-        ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_NO_FENCE, is_present),
-                  0);
+        ASSERT_EQ(
+            sl_group_set_blocker(d.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_FENCE, is_present),
+            0);
     ASSERT_EQ(lease->groups[0].state, SL_GROUP_ACQUIRING);
     sl_grant late = {lease->instance_id, number, 1, 0, 0, {}, {}, 0, {}, 0, {}};
     uint8_t record[SL_FRAME_BYTES];
@@ -154,7 +155,7 @@ TEST_F(VipLease, KeepsLeaseWithRxFailureInOnePlane)
     for (unsigned plane : {0, 1}) {
         network.rx_blocked = {{&d, plane}};
         EXPECT_EQ(Run(5000), 0u) << plane;
-        EXPECT_EQ(d.Count(SL_EVENT_VIP_RELEASED, "d"), 0u) << plane;
+        EXPECT_EQ(d.Count(SL_EVENT_GROUP_RELEASED, "d"), 0u) << plane;
     }
 }
 
@@ -163,7 +164,7 @@ TEST_F(VipLease, FramesReplayedToOtherMemberAreIgnored)
 {
     MakeCandidate("a");
     Form();
-    ASSERT_EQ(sl_owner_hand_over(a.node, network.now_ns, 0, "e"), 0);
+    ASSERT_EQ(sl_group_move(a.node, network.now_ns, 0, "e"), 0);
     Until([&] { return e.Serves(); });
     Run(400);
     const Member::Sent invitation =
@@ -191,7 +192,7 @@ TEST_F(VipLease, HandoverWorksDespiteClockSkewButCannotBeReplayed)
     MakeCandidate("a");
     Form();
     for (Member *owner : {&e, &d}) {
-        ASSERT_EQ(sl_owner_hand_over(a.node, network.now_ns, 0, owner->name.c_str()), 0);
+        ASSERT_EQ(sl_group_move(a.node, network.now_ns, 0, owner->name.c_str()), 0);
         Until([&] { return owner->Serves(); });
         Run(3000);
     }
@@ -222,7 +223,7 @@ class UnvalidatedRequester : public VipLease
   protected:
     void SetUp() override
     {
-        d.options.ownership = e.options.ownership = nullptr;
+        d.options.failover = e.options.failover = nullptr;
         network.blocked_links = {{&e, &a}};
         a.Start();
         b.Start({&a});
@@ -271,7 +272,7 @@ TEST_F(VipLease, VoterProbesUnvalidatedRequesterImmediately)
 {
     a.Start();
     Run(1000);
-    d.options.ownership = nullptr;
+    d.options.failover = nullptr;
     d.Start({&a});
     const sl_engine *voter = a.node->engine;
     const uint64_t id = sl_node_member_id(a.node, "d");
@@ -353,7 +354,7 @@ TEST_P(VipLeaseAdversary, VoterThatIsNoCandidateCannotMoveGroup)
 {
     InjectHandover(e, a, SL_HANDOVER_INVITE, false);
     EXPECT_FALSE(network.Until([&] { return e.Serves(); }, 500));
-    EXPECT_EQ(sl_owner_hand_over(a.node, network.now_ns, 0, "e"), -EPERM);
+    EXPECT_EQ(sl_group_move(a.node, network.now_ns, 0, "e"), -EPERM);
 }
 
 TEST_P(VipLeaseAdversary, VoterThatClaimsToServeNeitherStopsOwnerNorBlocksFailover)

@@ -25,8 +25,8 @@
 #include "lib/libstarling/embedded.h"
 #include "lib/modules/aggregate/aggregate.h"
 #include "lib/modules/authority/policy.h"
+#include "lib/starling/group.h"
 #include "lib/starling/members.h"
-#include "lib/starling/owner.h"
 #include "lib/starling/pool.h"
 #include "lib/starling/state.h"
 #include "tests/fuzz/fuzz.h"
@@ -63,7 +63,7 @@ struct host {
     struct sl_node *node;
     struct sl_pool *pool;
     struct sl_watch watch;
-    struct sl_ownership_config ownership;
+    struct sl_failover_config failover;
     uint64_t stalled_until_ns;
     uint64_t clock_percent; /* lease clock rate */
 };
@@ -86,8 +86,8 @@ static struct {
 } run;
 
 static const char *const names[NODES] = {"a", "b", "c", "d"};
-static const struct sl_owner_group groups[] = {
-    {.size_bytes = sizeof(struct sl_owner_group),
+static const struct sl_group_config groups[] = {
+    {.size_bytes = sizeof(struct sl_group_config),
      .name = "one",
      .candidate_count = 3,
      .candidates = {{"a", 3}, {"b", 2}, {"d", 1}},
@@ -277,7 +277,7 @@ static uint32_t count_owners(uint32_t group)
 {
     uint32_t count = 0;
     for (struct host *h = run.hosts; h < run.hosts + NODES; h++)
-        count += sl_owner_may_serve(sl_owner_deadline(h->node, group), read_clock(h));
+        count += sl_group_may_serve(sl_group_deadline(h->node, group), read_clock(h));
     return count;
 }
 
@@ -345,7 +345,7 @@ static struct sl_node_options make_options(struct host *h)
         .failed = on_failure,
         .fast_probe_tag = run.mode & NEIGHBORS ? "k0=v" : NULL,
         .fast_probe_interval_ns = 50 * MS,
-        .ownership = &h->ownership,
+        .failover = &h->failover,
     };
 }
 
@@ -368,14 +368,14 @@ static void start(struct host *h, uint64_t mistake)
     char errbuf[SL_ERRBUF_SIZE];
     const struct sl_endpoint seeds[] = {address_of(0, 0, false), address_of(1, 0, false),
                                         address_of(1, 0, true)};
-    h->ownership = (struct sl_ownership_config){.size_bytes = sizeof(h->ownership),
-                                                .lease_duration_ns = 300 * MS,
-                                                .voters = {1, 3, {"a", "b", "c"}},
-                                                .groups = groups,
-                                                .group_count = SL_COUNT_OF(groups),
-                                                .context = h,
-                                                .read_clock = read_clock,
-                                                .set_deadline = on_deadline};
+    h->failover = (struct sl_failover_config){.size_bytes = sizeof(h->failover),
+                                              .lease_duration_ns = 300 * MS,
+                                              .voters = {1, 3, {"a", "b", "c"}},
+                                              .groups = groups,
+                                              .group_count = SL_COUNT_OF(groups),
+                                              .context = h,
+                                              .read_clock = read_clock,
+                                              .set_deadline = on_deadline};
     o.unix_time_ns -= mistake % 32 * 8000 * MS;
     o.name = mistake & 32 ? names[0] : o.name;
     if (run.mode & (SIGNED | AUTHORITY))
@@ -595,12 +595,12 @@ static void aggregate(struct host *h, uint64_t choice)
 
 static void hand_over(struct host *h, uint64_t choice)
 {
-    sl_owner_hand_over(h->node, run.now_ns, (uint32_t)choice % 4, names[choice / 4 % NODES]);
+    sl_group_move(h->node, run.now_ns, (uint32_t)choice % 4, names[choice / 4 % NODES]);
 }
 
 static void set_blocker(struct host *h, uint64_t choice)
 {
-    sl_owner_set_blocker(h->node, run.now_ns, (uint32_t)choice % 4, SL_OWNER_NO_CARRIER,
+    sl_group_set_blocker(h->node, run.now_ns, (uint32_t)choice % 4, SL_GROUP_BLOCKER_NO_CARRIER,
                          choice & 4);
 }
 
@@ -616,7 +616,7 @@ static int inject_stall(struct sl_engine *engine, uint64_t now_ns, const void *a
 static void inject_fault(struct host *h, uint64_t choice)
 {
     if (choice % 4 == 0)
-        sl_owner_report_snapshot(h->node, run.now_ns);
+        sl_failover_report_snapshot(h->node, run.now_ns);
     else if (choice % 4 == 1)
         sl_node_set_link(h->node, run.now_ns, choice / 4 % 2, choice & 8);
     else
@@ -636,13 +636,13 @@ static void remove_member(struct host *h, uint64_t choice)
 static void read_members(struct host *h, uint64_t choice)
 {
     struct sl_member members[MEMBERS_MAX] = {{.size_bytes = sizeof(members[0])}};
-    struct sl_owner_report reports[SL_COUNT_OF(groups)] = {{.size_bytes = sizeof(reports[0])}};
+    struct sl_group_report reports[SL_COUNT_OF(groups)] = {{.size_bytes = sizeof(reports[0])}};
     struct sl_counter counters[16] = {{.size_bytes = sizeof(counters[0])}};
     struct sl_fastprobe_stats neighbors[SL_FASTPROBE_MAX];
     sl_node_members(h->node, 0, members, MEMBERS_MAX);
     sl_node_member(h->node, id_of(choice), members);
     sl_node_counters(h->node, counters, SL_COUNT_OF(counters));
-    sl_owner_list(h->node, reports, SL_COUNT_OF(reports));
+    sl_group_list(h->node, reports, SL_COUNT_OF(reports));
     sl_fastprobe_list(h->node->engine, neighbors);
     sl_engine_peer_contact_times(h->node->engine);
     sl_engine_member_path_state(h->node->engine, id_of(choice), choice / 4 % 2);
@@ -712,7 +712,7 @@ static void put_policy(struct host *h, uint64_t choice)
 /* Operator errors that can legitimately leave a group with no owner or with two. */
 static void make_mistake(struct host *h, uint64_t choice)
 {
-    const struct sl_owner_voters next = {2, 4, {"a", "b", "c", "d"}};
+    const struct sl_failover_voters next = {2, 4, {"a", "b", "c", "d"}};
     if ((run.mode & ADVERSARY) == 0)
         return;
     if (choice % 4 == 0)
@@ -721,7 +721,7 @@ static void make_mistake(struct host *h, uint64_t choice)
         sl_node_set_unix_time(h->node, run.now_ns,
                               UNIX_S * 1000ull * MS + (consume(4) << choice / 8));
     else if (choice % 4 == 2)
-        sl_owner_set_voters(h->node, run.now_ns, &next);
+        sl_failover_set_voters(h->node, run.now_ns, &next);
     else
         sl_node_leave(h->node, run.now_ns);
 }
@@ -768,7 +768,7 @@ static void heal(void)
     run.blocked_paths = run.loss_sixteenths = run.copy_sixteenths = 0;
     run.delay_ns = 0;
     for (struct host *h = run.hosts; h < run.hosts + NODES; h++) {
-        sl_owner_set_blocker(h->node, run.now_ns, SL_OWNER_ALL_GROUPS, SL_OWNER_NO_CARRIER, false);
+        sl_group_set_blocker(h->node, run.now_ns, SL_GROUP_ALL, SL_GROUP_BLOCKER_NO_CARRIER, false);
         for (uint32_t plane = 0; plane < SL_PLANES; plane++)
             sl_node_set_link(h->node, run.now_ns, plane, true);
     }

@@ -126,9 +126,9 @@ static inline void add_members(struct driver *d)
     }
 }
 
-/* `ownership` may be NULL. The caller frees d->memory. */
+/* `failover` may be NULL. The caller frees d->memory. */
 static inline void create(struct driver *d, typeof(((struct sl_host *)NULL)->send) on_send,
-                          const struct sl_ownership_config *ownership)
+                          const struct sl_failover_config *failover)
 {
     const struct sl_host host = {.context = d,
                                  .alloc_buffer = alloc_buffer,
@@ -141,10 +141,10 @@ static inline void create(struct driver *d, typeof(((struct sl_host *)NULL)->sen
     strcpy(config.name, names[0]);
     config.v4 = address_of(0);
     config.max_members = config.max_rumors = config.max_suspicions = 16;
-    config.kv_max_keys = ownership != NULL ? 64 : 0; /* tables need the store's streams */
+    config.kv_max_keys = failover != NULL ? 64 : 0; /* tables need the store's streams */
     config.max_events = 0;
     sl_config_derive_kv_quotas(&config);
-    config.ownership = ownership;
+    config.failover = failover;
     struct sl_arena arena = {.size_bytes = sl_engine_arena_bytes(&config, NULL)};
     arena.base = d->memory = aligned_alloc(SL_CACHE_LINE, arena.size_bytes);
     SL_ASSERT(arena.base != NULL);

@@ -11,7 +11,7 @@
 
 #define LEASE_DURATION_NS 100000000ull
 
-static const struct sl_owner_group groups[] = {
+static const struct sl_group_config groups[] = {
     {.name = "one",
      .preempt_delay_ns = LEASE_DURATION_NS,
      .candidate_count = 3,
@@ -199,7 +199,7 @@ static void command(struct run *r, uint64_t which)
     const struct sl_service_command service = {
         .service = number % 2 ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING, .guard = number / 2 % 3};
     struct sl_owner_move move = {.group = number % 4};
-    struct sl_owner_voters list = {.version = r->last_vote_request.version + 1u};
+    struct sl_failover_voters list = {.version = r->last_vote_request.version + 1u};
     strcpy(move.to, names[number / 4 % MEMBERS]);
     for (uint32_t i = 0; i < MEMBERS; i++) {
         if (number >> i & 1)
@@ -240,17 +240,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct run r = {.driver = {.at = data, .end = data + size}};
     struct driver *d = &r.driver;
-    const struct sl_ownership_config ownership = {.lease_duration_ns = LEASE_DURATION_NS,
-                                                  .voters = {1, 3, {"merlin", "kestrel", "hobby"}},
-                                                  .groups = groups,
-                                                  .group_count = 3,
-                                                  .context = &r,
-                                                  .read_clock = read_clock,
-                                                  .set_deadline = set_deadline};
-    create(d, on_send, &ownership);
+    const struct sl_failover_config failover = {.lease_duration_ns = LEASE_DURATION_NS,
+                                                .voters = {1, 3, {"merlin", "kestrel", "hobby"}},
+                                                .groups = groups,
+                                                .group_count = 3,
+                                                .context = &r,
+                                                .read_clock = read_clock,
+                                                .set_deadline = set_deadline};
+    create(d, on_send, &failover);
     configure(&r, consume(d, 1));
     step(d, NULL);
-    d->now_ns += SL_OWNER_LEASE_NS_MAX;
+    d->now_ns += SL_FAILOVER_LEASE_NS_MAX;
     step(d, NULL);
     while (d->at < d->end) {
         const uint64_t what = consume(d, 1) % 8, how = consume(d, 1);

@@ -38,7 +38,7 @@ class Nic : public LabTest
     static void add_vip(const Node &node, const std::string &options)
     {
         std::ofstream(node.config, std::ios::app)
-            << "[failover]\nvoters = n1\n[vip vip]\nrequire_quorum = no\ncandidates = n1\n"
+            << "[failover]\nvoters = n1\n[group vip]\nrequire_quorum = no\ncandidates = n1\n"
             << options;
     }
 
@@ -227,14 +227,15 @@ TEST_F(EmulatedNic, NicResetMovesVipToPeerInTwoNodeCluster)
     Node node(net(), 1, "af_packet", "af_packet"), peer(net(), 2, "af_packet", "af_packet");
     for (const Node *each : {&node, &peer})
         std::ofstream(each->config, std::ios::app)
-            << "[failover]\nvoters = n1, n2\n[vip vip]\nrequire_quorum = no\ncandidates = n1, n2\n"
+            << "[failover]\nvoters = n1, n2\n[group vip]\nrequire_quorum = no\ncandidates = n1, "
+               "n2\n"
                "address = 10.77.0.100/24\n";
     node.start({"--protocol.max_pause=3s"}, emulation);
     ASSERT_TRUE(node.logs("this node acquired group"));
     peer.start({"--protocol.max_pause=3s"});
     ASSERT_TRUE(await("they meet", [&] { return peer.alive({"n1", "n2"}); }));
     add_trait("reset");
-    EXPECT_TRUE(node.await_output({"vip"}, "no-carrier"));
+    EXPECT_TRUE(node.await_output({"group"}, "no-carrier"));
     EXPECT_TRUE(peer.logs("this node acquired group"));
 }
 

@@ -181,10 +181,10 @@ TEST_F(Sandbox, InjectedCodeCannotMakePrivilegedProcessesOutliveDaemon)
 {
     Inside inside;
     const int manager = listen_as_manager(inside, 0777);
-    configure(
-        "[hook]\nprogram = /bin/true\n[check web]\ncommand = true\n"
-        "[failover]\nvoters = n1\n[vip web]\ncandidates = n1\nrequire_quorum = no\nstate_file = " +
-        root_only_dir + "/vip\n");
+    configure("[hook]\nprogram = /bin/true\n[check web]\ncommand = true\n"
+              "[failover]\nvoters = n1\n[group web]\ncandidates = n1\nrequire_quorum = "
+              "no\nstate_file = " +
+              root_only_dir + "/vip\n");
     ASSERT_TRUE(starts({}, inside.wrapper));
     ASSERT_TRUE(await("the hook and the checks run", [&] {
         Process pgrep({"pgrep", "-c", "-P", std::to_string(child("starling-broker"))});

@@ -56,7 +56,7 @@ class Cluster(Launcher):
         key = self.directory / "authority"
         run(self.build / "starling", "cert", "init-authority", key)
         (self.directory / "groups.conf").write_text(
-            "[failover]\nvoters = n1\n[vip vip]\ncandidates = n1, n2\nrequire_quorum = no\ntable = sessions\ntable_max_keys = 100\n")
+            "[failover]\nvoters = n1\n[group vip]\ncandidates = n1, n2\nrequire_quorum = no\ntable = sessions\ntable_max_keys = 100\n")
         self.start_node(1, f"--security.authority_key_file={key}.pub", f"--authority.store=file:{self.directory}/facts.json",
                         "--fast_probe.members=n2", "--bfd.peers=10.77.0.9", f"--config={self.directory}/groups.conf")
         self.start_node(2, f"--security.authority_key_file={key}.pub", "--join.seeds=10.77.0.1",

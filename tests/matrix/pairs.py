@@ -63,7 +63,7 @@ socket = {RUN / host}/sock
 [failover]
 voters = n1, n2
 lease_duration = 2s
-[vip web]
+[group web]
 candidates = n1, n2
 interface = etha
 address{suffix} = {self.family.with_length(VIP)}
@@ -83,7 +83,7 @@ require_quorum = no
         self.start(STANDBY)
         client.watch_until("a node serves", client.steady_server)
         client.watch_until("both nodes are ready", lambda: all(self.cli(host, "health --check") for host in HOSTS.values()))
-        client.watch_until("n1 is the owner", lambda: client.steady_server() == OWNER or self.cli(OWNER, f"vip move web {OWNER}"))
+        client.watch_until("n1 is the owner", lambda: client.steady_server() == OWNER or self.cli(OWNER, f"group move web {OWNER}"))
 
 
 class Keepalived(Pair):

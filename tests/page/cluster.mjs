@@ -58,7 +58,7 @@ export class Cluster {
     "v1/problems": () => this.verdict ?? this.#problems(),
     "v1/stats": () => this.#stats(),
     "v1/neighbors": () => ({ schema: 1, neighbors: this.#neighbors() }),
-    "v1/vip": () => ({ schema: 1, groups: [{ ...GROUP, owner: this.members[1].name }], tables: this.tables }),
+    "v1/group": () => ({ schema: 1, groups: [{ ...GROUP, owner: this.members[1].name }], tables: this.tables }),
     "v1/kv": () => ({ schema: 1, items: this.state }),
   };
 
@@ -190,7 +190,7 @@ export class Cluster {
     return {
       ...{ schema: 1, interval_s: 1, classes, drops, neighbors, view: { mismatch_ratio: 0.004 * (1 + wave) } },
       ...(!this.isAgent && { workers }),
-      vip: { groups: 1 },
+      group: { configured: 1 },
       state: { keys: 50_049, max_keys: 131_072, bytes: 2_400_000, updates_per_second: 1200 },
       tables: { updates_per_second: 34_000 * this.tables.length },
       ...{

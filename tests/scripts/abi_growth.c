@@ -7,7 +7,7 @@
 #include <rte_ethdev.h>
 #include <starling/agent.h>
 #include <starling/dpdk.h>
-#include <starling/owner.h>
+#include <starling/group.h>
 #include <stdio.h>
 
 #define TIMEOUT_MS 60000
@@ -109,20 +109,20 @@ static void drop_frame(void *context, const void *frame, size_t bytes, const str
 /* The configuration goes out of scope, so the node must have copied it. */
 static struct sl_node *create_candidate(void)
 {
-    const struct sl_owner_group groups[2] = {
+    const struct sl_group_config groups[2] = {
         {sizeof(groups[0]), "ours", .candidate_count = 1, .candidates = {{"c"}}, .table = "t"},
         {sizeof(groups[0]), "theirs", .candidate_count = 1, .candidates = {{"a"}}},
     };
-    const struct sl_ownership_config ownership = {.size_bytes = sizeof(ownership),
-                                                  .voters = {1, 3, {"a", "b", "c"}},
-                                                  .groups = groups,
-                                                  .group_count = 2,
-                                                  .read_clock = read_clock};
+    const struct sl_failover_config failover = {.size_bytes = sizeof(failover),
+                                                .voters = {1, 3, {"a", "b", "c"}},
+                                                .groups = groups,
+                                                .group_count = 2,
+                                                .read_clock = read_clock};
     struct sl_node_options options = node_options("c");
     struct sl_node *node;
     options.v4 = address(86, 3);
     options.send = drop_frame;
-    options.ownership = &ownership;
+    options.failover = &failover;
     check(sl_node_create(&options, 1, &node, errbuf));
     return node;
 }
@@ -130,8 +130,9 @@ static struct sl_node *create_candidate(void)
 static void test_node(const struct sl_pool_member saved[2])
 {
     struct sl_node *node = create_candidate();
-    struct sl_owner_report reports[2] = {{.size_bytes = sizeof(reports[0])}};
-    assert(sl_owner_list(node, reports, 2) == 2 && reports[1].reason == SL_OWNER_NO_CANDIDATE);
+    struct sl_group_report reports[2] = {{.size_bytes = sizeof(reports[0])}};
+    assert(sl_group_list(node, reports, 2) == 2 &&
+           reports[1].reason == SL_GROUP_REASON_NO_CANDIDATE);
     struct sl_table_status table = {.size_bytes = sizeof(table)};
     check(sl_table_get_status(node, 0, &table));
     assert(table.max_keys != 0);

@@ -129,7 +129,7 @@ class Installed(unittest.TestCase):
         """Polls starling-web for the first table, as the page does."""
         deadline = time.monotonic() + 60
         while time.monotonic() < deadline:
-            reply = subprocess.run(["curl", "-sf", "--unix-socket", web, "http://localhost/v1/vip"], capture_output=True, check=False)
+            reply = subprocess.run(["curl", "-sf", "--unix-socket", web, "http://localhost/v1/group"], capture_output=True, check=False)
             if reply.returncode == 0 and condition(json.loads(reply.stdout)["tables"][0]):
                 return
             time.sleep(0.1)

@@ -23,7 +23,7 @@ PROGRAMS = sys.argv[1:]
 EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "scripts/packaging/starlingd.conf.example"
 PAGE = EXAMPLE.parents[2] / "docs/quickstart.md"
 POLLED = "--port.device=af_packet:no-such-card --port.address=192.0.2.9/24"
-OWNER = "[node]\nname = a\n[failover]\nvoters = a, b, c\n[vip vip]\ncandidates = a, b\n"
+OWNER = "[node]\nname = a\n[failover]\nvoters = a, b, c\n[group vip]\ncandidates = a, b\n"
 UID = 60000 + os.getpid() % 5000  # a concurrent run must not count this one's files as its leftovers
 LONE_NODE = ("RUNTIME_DIRECTORY=$PWD STATE_DIRECTORY=$PWD exec ./starlingd -c /dev/null --cluster.name=c --node.name=n "
              "--port.address=127.0.0.1/8 --encryption=off --control.socket=$PWD/control")

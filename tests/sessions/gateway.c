@@ -353,7 +353,7 @@ static void limit_steps(uint64_t limit)
 
 static void move_group(const char *to)
 {
-    const int rc = sl_owner_hand_over(node, 0, 0, to);
+    const int rc = sl_group_move(node, 0, 0, to);
     term.is_moving |= rc == 0;
     printf("%d", rc);
 }
@@ -405,7 +405,7 @@ static void log_event(void *context, const struct sl_node_event *event)
 static void start_agent(void)
 {
     const uint64_t quota = slot_count * 5 / 4;
-    const struct sl_owner_group group = {
+    const struct sl_group_config group = {
         .size_bytes = sizeof(group),
         .name = "gateway",
         .quorum = SL_QUORUM_OPTIONAL,
@@ -415,9 +415,9 @@ static void start_agent(void)
         .table_max_keys = (uint32_t)quota,
         .table_max_bytes = quota * (sizeof(struct key) + sizeof(struct value)),
     };
-    const struct sl_ownership_config ownership = {
-        .size_bytes = sizeof(ownership),
-        .lease_duration_ns = SL_OWNER_LEASE_NS_MAX,
+    const struct sl_failover_config failover = {
+        .size_bytes = sizeof(failover),
+        .lease_duration_ns = SL_FAILOVER_LEASE_NS_MAX,
         .voters = {.version = 1, .count = 2, .names = {"a", "b"}},
         .groups = &group,
         .group_count = 1,
@@ -428,7 +428,7 @@ static void start_agent(void)
         .cluster = "soak",
         .name = getenv("NAME"),
         .event = log_event,
-        .ownership = &ownership,
+        .failover = &failover,
         .settings = (const char *const[]){getenv("SETTING"), NULL},
     };
     const struct sl_agent_options options = {

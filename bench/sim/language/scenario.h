@@ -244,13 +244,13 @@ struct sim_workload {
 struct sim_owners {
     uint64_t lease_duration_ns;
     uint32_t list_count, group_count;
-    struct sl_owner_voters lists[SIM_LISTS_MAX];
-    uint32_t voters[SIM_LISTS_MAX][SL_OWNER_VOTERS_MAX];
-    struct sl_owner_group groups[SL_OWNER_GROUPS_MAX];
-    uint32_t candidates[SL_OWNER_GROUPS_MAX][SL_OWNER_CANDIDATES_MAX];
-    struct sim_workload workloads[SL_OWNER_GROUPS_MAX];
-    bool is_changing[SL_OWNER_GROUPS_MAX]; /* the group's name and VIPs vary between nodes */
-    uint32_t planes[SL_OWNER_GROUPS_MAX];  /* the set of planes on which the group depends */
+    struct sl_failover_voters lists[SIM_LISTS_MAX];
+    uint32_t voters[SIM_LISTS_MAX][SL_FAILOVER_VOTERS_MAX];
+    struct sl_group_config groups[SL_GROUPS_MAX];
+    uint32_t candidates[SL_GROUPS_MAX][SL_GROUP_CANDIDATES_MAX];
+    struct sim_workload workloads[SL_GROUPS_MAX];
+    bool is_changing[SL_GROUPS_MAX]; /* the group's name and VIPs vary between nodes */
+    uint32_t planes[SL_GROUPS_MAX];  /* the set of planes on which the group depends */
 };
 
 /* The name that a `pick NAME WHO` action gives to a set of nodes. */
@@ -311,8 +311,8 @@ bool sim_action_can_be_staggered(enum sim_verb verb);
 const char *sim_action_keyword(uint32_t verb);
 
 /* Build a failover configuration, without callbacks, that uses the given voter list. */
-struct sl_ownership_config sim_scenario_ownership_config(const struct sim_scenario *scenario,
-                                                         uint32_t list);
+struct sl_failover_config sim_scenario_ownership_config(const struct sim_scenario *scenario,
+                                                        uint32_t list);
 
 /* Load a scenario file. Return 0, or a negative errno value with a message in `errbuf`. */
 int sim_scenario_read(struct sim_scenario *scenario, const char *path, char *errbuf,

@@ -121,20 +121,20 @@ static uint32_t parse_node_list(struct sim_parser *parser, const struct sim_scen
     return count;
 }
 
-struct sl_ownership_config sim_scenario_ownership_config(const struct sim_scenario *scenario,
-                                                         uint32_t list)
+struct sl_failover_config sim_scenario_ownership_config(const struct sim_scenario *scenario,
+                                                        uint32_t list)
 {
     const struct sim_owners *owners = &scenario->owners;
-    return (struct sl_ownership_config){.lease_duration_ns = owners->lease_duration_ns,
-                                        .voters = owners->lists[list],
-                                        .groups = owners->groups,
-                                        .group_count = owners->group_count};
+    return (struct sl_failover_config){.lease_duration_ns = owners->lease_duration_ns,
+                                       .voters = owners->lists[list],
+                                       .groups = owners->groups,
+                                       .group_count = owners->group_count};
 }
 
 static bool check_failover_config(struct sim_parser *parser, const struct sim_scenario *scenario)
 {
     char errbuf[SIM_ERRBUF_SIZE];
-    const struct sl_ownership_config c =
+    const struct sl_failover_config c =
         sim_scenario_ownership_config(scenario, scenario->owners.list_count - 1);
     return sl_ownership_check(&c, SL_FRAME_BYTES, errbuf, sizeof(errbuf)) == 0 ||
            sim_parse_error(parser, "%s", errbuf);
@@ -145,10 +145,10 @@ bool sim_parse_voters(struct sim_parser *parser, struct sim_scenario *scenario)
     struct sim_owners *owners = &scenario->owners;
     if (owners->list_count == SIM_LISTS_MAX)
         return sim_parse_error(parser, "too many voter lists, expected at most %d", SIM_LISTS_MAX);
-    struct sl_owner_voters *list = &owners->lists[owners->list_count];
+    struct sl_failover_voters *list = &owners->lists[owners->list_count];
     uint32_t *nodes = owners->voters[owners->list_count];
     list->version = ++owners->list_count;
-    list->count = parse_node_list(parser, scenario, SL_OWNER_VOTERS_MAX, nodes);
+    list->count = parse_node_list(parser, scenario, SL_FAILOVER_VOTERS_MAX, nodes);
     for (uint32_t i = 0; i < list->count; i++)
         snprintf(list->names[i], sizeof(list->names[i]), "n%u", nodes[i] + 1);
     return list->count > 0 &&
@@ -159,7 +159,7 @@ bool sim_parse_voters(struct sim_parser *parser, struct sim_scenario *scenario)
 
 /* Add one failover group, or several for a pattern: `vip*3` adds vip0, vip1 and vip2. */
 static bool add_groups(struct sim_parser *parser, struct sim_owners *owners, const char *name,
-                       const struct sl_owner_group *group, const uint32_t *nodes)
+                       const struct sl_group_config *group, const uint32_t *nodes)
 {
     const int length = (int)strcspn(name, "*");
     const char *rest = "";
@@ -171,10 +171,10 @@ static bool add_groups(struct sim_parser *parser, struct sim_owners *owners, con
                                "invalid group name '%s', expected a short name such as 'vip', or "
                                "'vip*90' for 90 groups",
                                name);
-    if (count > SL_OWNER_GROUPS_MAX - owners->group_count)
-        return sim_parse_error(parser, "too many groups, expected at most %d", SL_OWNER_GROUPS_MAX);
+    if (count > SL_GROUPS_MAX - owners->group_count)
+        return sim_parse_error(parser, "too many groups, expected at most %d", SL_GROUPS_MAX);
     for (uint32_t i = 0; i < count; i++, owners->group_count++) {
-        struct sl_owner_group *added = &owners->groups[owners->group_count];
+        struct sl_group_config *added = &owners->groups[owners->group_count];
         *added = *group;
         snprintf(added->name, sizeof(added->name), name[length] != '\0' ? "%.*s%u" : "%.*s", length,
                  name, i);
@@ -186,7 +186,7 @@ static bool add_groups(struct sim_parser *parser, struct sim_owners *owners, con
 }
 
 /* Parse `N keys N writes [of N bytes] [for TIME]`. */
-static bool parse_table(struct sim_parser *parser, struct sl_owner_group *group,
+static bool parse_table(struct sim_parser *parser, struct sl_group_config *group,
                         struct sim_workload *workload)
 {
     workload->value_bytes = sizeof(uint64_t);
@@ -206,18 +206,18 @@ static bool parse_table(struct sim_parser *parser, struct sl_owner_group *group,
 
 bool sim_parse_group(struct sim_parser *parser, struct sim_scenario *scenario)
 {
-    struct sl_owner_group group = {.quorum = SL_QUORUM_REQUIRED};
-    uint32_t nodes[SL_OWNER_CANDIDATES_MAX] = {0};
+    struct sl_group_config group = {.quorum = SL_QUORUM_REQUIRED};
+    uint32_t nodes[SL_GROUP_CANDIDATES_MAX] = {0};
     if (scenario->owners.list_count == 0)
         return sim_parse_error(parser,
                                "the group has no voters, expected an earlier 'voters' line");
     const char *name = sim_parse_next_word(parser, "a group's name");
     if (name == NULL)
         return false;
-    group.candidate_count = parse_node_list(parser, scenario, SL_OWNER_CANDIDATES_MAX, nodes);
+    group.candidate_count = parse_node_list(parser, scenario, SL_GROUP_CANDIDATES_MAX, nodes);
     for (uint32_t i = 0; i < group.candidate_count; i++) {
         snprintf(group.candidates[i].name, sizeof(group.candidates[i].name), "n%u", nodes[i] + 1);
-        group.candidates[i].priority = SL_OWNER_CANDIDATES_MAX - i;
+        group.candidates[i].priority = SL_GROUP_CANDIDATES_MAX - i;
     }
     if (sim_accept_keyword(parser, "any"))
         group.quorum = SL_QUORUM_OPTIONAL;
@@ -230,7 +230,7 @@ bool sim_parse_group(struct sim_parser *parser, struct sim_scenario *scenario)
          !sim_parse_duration(parser, &group.preempt_delay_ns)) ||
         (sim_accept_keyword(parser, "table") && !parse_table(parser, &group, &workload)))
         return false;
-    for (uint32_t i = scenario->owners.group_count; i < SL_OWNER_GROUPS_MAX; i++) {
+    for (uint32_t i = scenario->owners.group_count; i < SL_GROUPS_MAX; i++) {
         scenario->owners.is_changing[i] = is_changing;
         scenario->owners.planes[i] = planes;
         scenario->owners.workloads[i] = workload;

@@ -313,9 +313,9 @@ static bool check_fastprobe(struct sim_parser *parser, const struct sim_scenario
 
 static bool check_failover(struct sim_parser *parser, const struct sim_scenario *scenario)
 {
-    const struct sl_ownership_config ownership = sim_scenario_ownership_config(scenario, 0);
+    const struct sl_failover_config failover = sim_scenario_ownership_config(scenario, 0);
     struct sl_config config = scenario->options.config;
-    config.ownership = scenario->owners.list_count > 0 ? &ownership : NULL;
+    config.failover = scenario->owners.list_count > 0 ? &failover : NULL;
     return check_config(parser, scenario, NO_NODE, &config);
 }
 

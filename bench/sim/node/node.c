@@ -201,14 +201,14 @@ static int create_engine(struct sim_node *node, const struct sl_config *base, ui
     node->lane = sl_arena_alloc(&arena, 1, sizeof(*node->lane));
     node->counters = sl_arena_alloc(&arena, 1, sizeof(*node->counters));
     sim_node_fill_identity(node, &config);
-    config.ownership = sim_leases_build_config(node);
+    config.failover = sim_leases_build_config(node);
     node->engine = sl_engine_create(&arena, &config, &layout, &host,
                                     (struct sl_hash_key){sl_prng_next(&world->prng), 0}, wall_s,
                                     sim_node_now_ns(node));
     if (node->engine == NULL)
         return -ENOMEM;
     SL_ASSERT(arena.used_bytes <= arena.size_bytes && arrays.used_bytes <= arrays.size_bytes);
-    if (config.ownership != NULL)
+    if (config.failover != NULL)
         sim_leases_start(node);
     sl_lane_init(node->lane, 0, 1, node->counters);
     sl_engine_add_lane(node->engine, node->counters);

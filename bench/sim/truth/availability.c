@@ -15,7 +15,7 @@
 /* One group at the current time. */
 struct group {
     struct sim_world *world;
-    const struct sl_owner_group *config;
+    const struct sl_group_config *config;
     struct sim_vip_client *client;
     uint32_t index;
 };
@@ -39,7 +39,7 @@ static bool has_settled(const struct sim_node *node)
     const uint64_t now_ns = node->world->now_ns;
     /* Allow for a clock that is 10% slow. */
     return is_running_normally(node) && now_ns >= node->clog_until_ns &&
-           now_ns - node->started_ns > SL_OWNER_LEASE_NS_MAX / 9 * 10;
+           now_ns - node->started_ns > SL_FAILOVER_LEASE_NS_MAX / 9 * 10;
 }
 
 static const struct sim_path *path(const struct sim_node *from, const struct sim_node *to)
@@ -138,7 +138,7 @@ static bool is_gossip_filtered(const struct sim_node *node, const struct sim_nod
 
 static bool lacks_gateway(const struct sim_node *node)
 {
-    return (node->leases.blockers & 1u << SL_OWNER_NO_GATEWAY) != 0;
+    return (node->leases.blockers & 1u << SL_GROUP_BLOCKER_NO_GATEWAY) != 0;
 }
 
 /* Record whether candidate `i` has had contact with another since it lost its tracked address. */
@@ -154,7 +154,7 @@ static void track_gateway_loss(const struct group *g, uint32_t i)
 static bool needs_majority(const struct group *g, uint32_t i)
 {
     const struct sim_node *node = candidate(g, i);
-    return g->world->now_ns - node->started_ns < SL_OWNER_LEASE_NS_MAX / 11 * 10 ||
+    return g->world->now_ns - node->started_ns < SL_FAILOVER_LEASE_NS_MAX / 11 * 10 ||
            (lacks_gateway(node) && !g->client->had_contact_without_gateway[i]);
 }
 

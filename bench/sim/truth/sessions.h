@@ -22,7 +22,7 @@ struct sim_writer {
 
 struct sim_table {
     struct sim_table_oracle oracle;
-    struct sim_writer writers[SL_OWNER_CANDIDATES_MAX];
+    struct sim_writer writers[SL_GROUP_CANDIDATES_MAX];
     /*
      * The keys that may still be written, of which the first filled_count have been. The others
      * keep their last write for the rest of the run, so that no later one can hide its loss.

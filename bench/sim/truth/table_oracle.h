@@ -47,7 +47,7 @@ struct sim_table_oracle {
     struct sim_world *world;
     uint32_t group, key_count, copy_count;
     struct sim_key_writes *keys;
-    struct sim_copy copies[SL_OWNER_CANDIDATES_MAX];
+    struct sim_copy copies[SL_GROUP_CANDIDATES_MAX];
     /* Keys that full owners have reported and no check has found yet, and when the last one was. */
     uint64_t dropped_keys, dropped_ns;
     int64_t min_clock_error_ns, max_clock_error_ns;

@@ -118,10 +118,10 @@ int sim_world_create(struct sim_world *world, const struct sim_scenario *scenari
     world->start_ns = world->now_ns = sim_tick_to_ns(SIM_START_TICK);
     struct sl_config largest = scenario->options.config;
     largest.fastprobe = scenario->fastprobe_count > 0 ? &scenario->fastprobe[0].config : NULL;
-    struct sl_owner_group groups[SL_OWNER_GROUPS_MAX];
-    const struct sl_ownership_config ownership =
+    struct sl_group_config groups[SL_GROUPS_MAX];
+    const struct sl_failover_config failover =
         sim_leases_largest_config(scenario, groups, largest.name);
-    largest.ownership = scenario->owners.list_count > 0 ? &ownership : NULL;
+    largest.failover = scenario->owners.list_count > 0 ? &failover : NULL;
     if (scenario->planes.count > 0)
         largest.second = sim_make_plane_b_endpoint(0, 0);
     const struct sl_config *config = &largest;

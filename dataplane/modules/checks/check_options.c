@@ -46,7 +46,7 @@ static const struct sl_option keys[SL_CHECK_KEYS] = {
     OPTION("on_failure", CHOICE, only_impairs, 0, 0, "release|impair", "release",
            "What a failure does to VIPs: release them, or move them only to a better candidate. "
            "Never use impair for a check that tests whether this node is the primary."),
-    OPTION("scope", CHOICE, is_vip_only, 0, 0, "node|vip", "node",
+    OPTION("scope", CHOICE, is_group_only, 0, 0, "node|group", "node",
            "What a failure affects: the whole node, or only the VIP groups that list the check."),
     OPTION("tag", STRING, tag, 0, SL_CHECK_TAG_SIZE - 1, NULL, "",
            "Key of one of node.tags. A failure then removes the node only from the pools and lists "
@@ -138,7 +138,7 @@ bool sl_check_is_listed(const struct sl_check_list *list, const char *name)
 
 static bool is_used_by_vip_group(const struct sl_options *o, const char *name)
 {
-    for (uint32_t group = 0; group < o->ownership.group_count; group++) {
+    for (uint32_t group = 0; group < o->failover.group_count; group++) {
         if (sl_check_is_listed(&o->groups[group].checks, name))
             return true;
     }
@@ -172,11 +172,11 @@ static int validate_check(const struct sl_options *o, const struct sl_check_conf
         return sl_option_format_error(errbuf, size, "interval: must be between 50ms and 1h");
     if (c->timeout_ns < DURATION_NS_MIN || c->timeout_ns > DURATION_NS_MAX)
         return sl_option_format_error(errbuf, size, "timeout: must be between 50ms and 1h");
-    if (c->is_vip_only && !is_used_by_vip_group(o, c->name))
-        return sl_option_format_error(
-            errbuf, size,
-            "scope = vip: no group lists this check; add it to 'checks' in a [vip NAME] section");
-    if (!c->is_vip_only && o->config.kv_max_keys == 0)
+    if (c->is_group_only && !is_used_by_vip_group(o, c->name))
+        return sl_option_format_error(errbuf, size,
+                                      "scope = group: no group lists this check; add it to "
+                                      "'checks' in a [group NAME] section");
+    if (!c->is_group_only && o->config.kv_max_keys == 0)
         return sl_option_format_error(
             errbuf, size,
             "cannot announce check results with protocol.kv_max_keys = 0; set it above 0");
@@ -214,8 +214,8 @@ static int validate_tag(const struct sl_options *o, const struct sl_check_config
 {
     if (c->tag[0] == '\0')
         return 0;
-    if (c->is_vip_only)
-        return sl_option_format_error(errbuf, size, "set only one of tag and scope = vip");
+    if (c->is_group_only)
+        return sl_option_format_error(errbuf, size, "set only one of tag and scope = group");
     if (!has_tag_key(o->tags, c->tag))
         return sl_option_format_error(
             errbuf, size, "tag = %s: expected a key from node.tags, such as 'web' for web=80",

@@ -23,7 +23,7 @@ struct sl_check_config {
     char tag[SL_CHECK_TAG_SIZE]; /* key of the only tag that a failure affects, or empty */
     uint64_t interval_ns, timeout_ns;
     uint32_t rise, fall;
-    uint32_t is_vip_only, skips_tls_verify;
+    uint32_t is_group_only, skips_tls_verify;
     uint32_t only_impairs;
 };
 

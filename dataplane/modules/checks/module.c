@@ -41,7 +41,7 @@ static struct sl_source *subscriber;
 const char *sl_checks_first_failing(const struct sl_check_list *list, bool only_impairs)
 {
     for (const struct sl_check_status *c = report.checks; c < report.checks + report.count; c++) {
-        const bool affects_node = !c->is_vip_only && c->tag[0] == '\0';
+        const bool affects_node = !c->is_group_only && c->tag[0] == '\0';
         if (c->is_passing || c->is_held_down || c->only_impairs != only_impairs)
             continue;
         if (affects_node || sl_check_is_listed(list, c->name))
@@ -179,7 +179,7 @@ static int announce_failed_checks(const struct sl_daemon *d)
 {
     struct sl_check_results results = {.failed_names = ""};
     for (const struct sl_check_status *c = report.checks; c < report.checks + report.count; c++) {
-        if (!c->is_passing && !c->is_vip_only)
+        if (!c->is_passing && !c->is_group_only)
             add_failed_check(&results, c);
     }
     for (int i = 0; i < unproven.count;) {
@@ -296,7 +296,7 @@ static bool get_check(uint32_t index, struct sl_node_check *out)
     if (c->has_result)
         out->state = c->is_passing ? "passing" : "failing";
     if (c->tag[0] == '\0')
-        out->scope = c->is_vip_only ? "vip" : "node";
+        out->scope = c->is_group_only ? "group" : "node";
     return true;
 }
 
@@ -311,7 +311,7 @@ static void register_accessors(struct sl_node_access *access)
  */
 static bool removes_check_used_by_group(const struct sl_reload *reload)
 {
-    for (uint32_t i = 0; i < reload->options->ownership.group_count; i++) {
+    for (uint32_t i = 0; i < reload->options->failover.group_count; i++) {
         if (sl_check_find_undefined(&reload->fresh->checks, &reload->options->groups[i].checks) !=
             NULL)
             return true;

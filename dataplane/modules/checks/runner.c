@@ -55,7 +55,7 @@ static struct {
 struct sl_check_status sl_check_initial_status(const struct sl_check_config *config)
 {
     struct sl_check_status status = {.fingerprint = sl_check_fingerprint(config),
-                                     .is_vip_only = config->is_vip_only,
+                                     .is_group_only = config->is_group_only,
                                      .only_impairs = config->only_impairs};
     strcpy(status.name, config->name);
     strcpy(status.tag, config->tag);

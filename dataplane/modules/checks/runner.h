@@ -19,7 +19,7 @@ struct sl_check_status {
     bool has_result;  /* false until the current configuration has completed a run */
     bool has_passed;  /* one of those runs has passed */
     char output[160]; /* output of the last failed run, or empty if none has failed */
-    bool is_passing, is_vip_only, only_impairs;
+    bool is_passing, is_group_only, only_impairs;
     bool is_held_down; /* only flap damping keeps the check from passing */
 };
 

@@ -33,8 +33,8 @@ uint64_t sl_check_fingerprint(const struct sl_check_config *c)
 {
     const char *texts[] = {c->name, c->pid_file, c->tcp,  c->http,   c->command,
                            c->user, c->tag,      c->host, c->ca_file};
-    const uint64_t numbers[] = {c->interval_ns, c->timeout_ns,       c->rise,        c->fall,
-                                c->is_vip_only, c->skips_tls_verify, c->only_impairs};
+    const uint64_t numbers[] = {c->interval_ns,   c->timeout_ns,       c->rise,        c->fall,
+                                c->is_group_only, c->skips_tls_verify, c->only_impairs};
     uint64_t hashes[1 + SL_COUNT_OF(texts)] = {hash_bytes(numbers, sizeof(numbers))};
     for (size_t i = 0; i < SL_COUNT_OF(texts); i++)
         hashes[1 + i] = hash_bytes(texts[i], strlen(texts[i]));

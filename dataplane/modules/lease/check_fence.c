@@ -13,7 +13,7 @@
 static bool needs_fence(const struct sl_options *o, const char *link)
 {
     bool needs = false;
-    for (uint32_t i = 0; i < o->ownership.group_count; i++) {
+    for (uint32_t i = 0; i < o->failover.group_count; i++) {
         const struct sl_options_group *g = &o->groups[i];
         if (!sl_group_is_fenced(g) || !sl_vip_proc_is_candidate(o, i))
             continue;
@@ -41,11 +41,12 @@ static void check_interface_fence(const struct sl_doctor *d, struct sl_findings 
             link, filter.priority, link);
     else if (!is_wanted && filter.state != SL_FILTER_MISSING &&
              !sl_address_lock_is_fence_held(&holder))
-        sl_finding_add(findings, SL_LOG_WARNING,
-                       "interface %s has the fence of a node that no longer runs, and the fence "
-                       "blocks that node's VIPs on this host; start the node, or run `starling vip "
-                       "remove-fence` if you are sure that no other host can be using these VIPs",
-                       link);
+        sl_finding_add(
+            findings, SL_LOG_WARNING,
+            "interface %s has the fence of a node that no longer runs, and the fence "
+            "blocks that node's VIPs on this host; start the node, or run `starling group "
+            "remove-fence` if you are sure that no other host can be using these VIPs",
+            link);
 }
 
 void sl_check_fence(const struct sl_doctor *d, struct sl_findings *findings)

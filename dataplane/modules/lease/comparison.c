@@ -22,7 +22,7 @@
  * Rows of settings per key-value item, limited so that an item fits in the smallest allowed frame.
  */
 #define PAGE_ROWS    10
-#define PAGES        ((1 + SL_OWNER_GROUPS_MAX) / PAGE_ROWS + 1)
+#define PAGES        ((1 + SL_GROUPS_MAX) / PAGE_ROWS + 1)
 #define NODES_MAX    4 /* mismatch alarms at a time, to leave space for other alarms */
 #define ALARM_TTL_NS (2500 * SL_MILLISECOND_NS)
 
@@ -40,10 +40,10 @@ struct comparison {
     const struct sl_node_access *node;
     struct sl_cluster cluster;
     struct settings own;
-    struct sl_owner_report reports[SL_OWNER_GROUPS_MAX];
-    const struct sl_owner_group *unlike_owner; /* the result of sl_failover_compare_settings() */
+    struct sl_group_report reports[SL_GROUPS_MAX];
+    const struct sl_group_config *unlike_owner; /* the result of sl_failover_compare_settings() */
     uint32_t seen_count, differing;
-    uint64_t seen[SL_OWNER_VOTERS_MAX + SL_OWNER_GROUPS_MAX * SL_OWNER_CANDIDATES_MAX];
+    uint64_t seen[SL_FAILOVER_VOTERS_MAX + SL_GROUPS_MAX * SL_GROUP_CANDIDATES_MAX];
 };
 
 static uint32_t hash_setting(const struct comparison *c, const void *bytes, size_t count,
@@ -59,16 +59,16 @@ static uint32_t hash_setting(const struct comparison *c, const void *bytes, size
 static void hash_local_settings(struct comparison *c)
 {
     const struct sl_options *o = c->mgr->options;
-    const struct sl_owner_voters *voters = &c->mgr->voters;
-    c->own.count = 1 + o->ownership.group_count;
+    const struct sl_failover_voters *voters = &c->mgr->voters;
+    c->own.count = 1 + o->failover.group_count;
     for (uint32_t i = 0; i < voters->count; i++)
         c->own.rows[0][1] ^= hash_setting(c, voters->names[i], strlen(voters->names[i]), 0);
     c->own.rows[0][2] = htobe32(voters->version);
-    for (uint32_t i = 0; i < o->ownership.group_count; i++) {
-        const struct sl_owner_group *g = &o->leases[i];
+    for (uint32_t i = 0; i < o->failover.group_count; i++) {
+        const struct sl_group_config *g = &o->leases[i];
         uint32_t *row = c->own.rows[1 + i];
         row[0] = hash_setting(c, g->name, strlen(g->name), 0);
-        for (const struct sl_owner_candidate *one = g->candidates;
+        for (const struct sl_group_candidate *one = g->candidates;
              one < g->candidates + g->candidate_count; one++)
             row[1] ^= hash_setting(c, one->name, strlen(one->name), one->priority);
         row[2] = htobe32(g->quorum);
@@ -136,7 +136,7 @@ static void append_option_name(struct sl_alarm *alarm, const char *group, const 
 {
     const size_t used = strlen(alarm->text);
     snprintf(alarm->text + used, sizeof(alarm->text) - used, "%s[%s%s] %s", used > 0 ? ", " : "",
-             group != NULL ? "vip " : "failover", group != NULL ? group : "", key);
+             group != NULL ? "group " : "failover", group != NULL ? group : "", key);
 }
 
 static void append_differing_options(struct sl_alarm *alarm, const char *group, const uint32_t *a,
@@ -163,7 +163,7 @@ static bool have_same_addresses(const uint32_t *a, const uint32_t *b)
     return a[4] == b[4] && a[5] == b[5];
 }
 
-/* A missing [vip NAME] section is a mismatch only if the member is a candidate for that group. */
+/* A missing [group NAME] section is a mismatch only if the member is a candidate for that group. */
 static void compare_with_member(struct comparison *c, const char *name)
 {
     const uint64_t id = sl_member_id(&c->cluster, name, strlen(name));
@@ -178,7 +178,7 @@ static void compare_with_member(struct comparison *c, const char *name)
         return;
     append_differing_options(&alarm, NULL, c->own.rows[0], other.rows[0]);
     for (uint32_t i = 1; i < c->own.count; i++) {
-        const struct sl_owner_group *g = &c->mgr->options->leases[i - 1];
+        const struct sl_group_config *g = &c->mgr->options->leases[i - 1];
         const uint32_t *row = find_group_row(&other, c->own.rows[i][0]);
         if (row != NULL)
             append_differing_options(&alarm, g->name, c->own.rows[i], row);
@@ -197,11 +197,11 @@ static void compare_with_member(struct comparison *c, const char *name)
             "member '%s' differs from this node in %s", name, alarm.text);
 }
 
-const struct sl_owner_group *sl_failover_compare_settings(const struct sl_owner_mgr *mgr,
-                                                          const struct sl_node_access *node)
+const struct sl_group_config *sl_failover_compare_settings(const struct sl_owner_mgr *mgr,
+                                                           const struct sl_node_access *node)
 {
     const struct sl_options *o = mgr->options;
-    if (o->config.ownership == NULL || o->config.kv_max_keys == 0)
+    if (o->config.failover == NULL || o->config.kv_max_keys == 0)
         return NULL;
     struct comparison c = {
         .mgr = mgr, .node = node, .cluster = sl_cluster_from_name(o->config.cluster_name)};
@@ -210,7 +210,7 @@ const struct sl_owner_group *sl_failover_compare_settings(const struct sl_owner_
     publish_settings(&c);
     for (uint32_t i = 0; i < mgr->voters.count; i++)
         compare_with_member(&c, mgr->voters.names[i]);
-    for (uint32_t group = 0; group < o->ownership.group_count; group++) {
+    for (uint32_t group = 0; group < o->failover.group_count; group++) {
         for (uint32_t i = 0; i < o->leases[group].candidate_count; i++)
             compare_with_member(&c, o->leases[group].candidates[i].name);
     }

@@ -9,7 +9,7 @@ __BEGIN_DECLS
  * settings differ. Call once per second on the control thread. Return a group that this node is a
  * candidate for and whose owner has other addresses, or NULL.
  */
-const struct sl_owner_group *sl_failover_compare_settings(const struct sl_owner_mgr *mgr,
-                                                          const struct sl_node_access *node);
+const struct sl_group_config *sl_failover_compare_settings(const struct sl_owner_mgr *mgr,
+                                                           const struct sl_node_access *node);
 
 __END_DECLS

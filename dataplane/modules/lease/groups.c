@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Parsing and validation of the [failover] and [vip NAME] sections. */
+/* Parsing and validation of the [failover] and [group NAME] sections. */
 #include "dataplane/modules/lease/groups.h"
 
 #include <arpa/inet.h>
@@ -22,23 +22,23 @@
 
 static int parse_candidates(const char *text, void *field, char *errbuf, size_t errbuf_size)
 {
-    struct sl_owner_group *g = field;
+    struct sl_group_config *g = field;
     const char *word;
     size_t length;
     int error = 0;
     while (error == 0 && (word = sl_option_next_word(&text, &length)) != NULL) {
         const char *colon = memrchr(word, ':', length), *end = colon != NULL ? colon + 1 : text;
         uint64_t priority = FIRST_PRIORITY - g->candidate_count;
-        if (g->candidate_count == SL_OWNER_CANDIDATES_MAX)
+        if (g->candidate_count == SL_GROUP_CANDIDATES_MAX)
             return sl_option_format_error(errbuf, errbuf_size,
                                           "cannot list more than %d candidates",
-                                          SL_OWNER_CANDIDATES_MAX);
+                                          SL_GROUP_CANDIDATES_MAX);
         if (colon != NULL &&
             (!sl_digits_parse(&end, &priority) || end != text || priority > PRIORITY_MAX))
             return sl_option_format_error(
                 errbuf, errbuf_size, "expected NAME or NAME:PRIORITY, with a priority of 0 to %d",
                 PRIORITY_MAX);
-        struct sl_owner_candidate *one = &g->candidates[g->candidate_count++];
+        struct sl_group_candidate *one = &g->candidates[g->candidate_count++];
         one->priority = (uint32_t)priority;
         error = sl_option_parse_name(
             one->name, word, colon != NULL ? (size_t)(colon - word) : length, errbuf, errbuf_size);
@@ -111,14 +111,14 @@ static bool are_vips_equal(const void *one, const void *other)
 
 static int parse_voters(const char *text, void *field, char *errbuf, size_t errbuf_size)
 {
-    struct sl_owner_voters *list = field;
-    return sl_option_parse_names(text, list->names, &list->count, SL_OWNER_VOTERS_MAX, errbuf,
+    struct sl_failover_voters *list = field;
+    return sl_option_parse_names(text, list->names, &list->count, SL_FAILOVER_VOTERS_MAX, errbuf,
                                  errbuf_size);
 }
 
 static bool are_candidates_equal(const void *one, const void *other)
 {
-    const struct sl_owner_group *a = one, *b = other;
+    const struct sl_group_config *a = one, *b = other;
     return memcmp(a->candidates, b->candidates, sizeof(a->candidates)) == 0;
 }
 
@@ -129,7 +129,7 @@ static bool are_uplinks_equal(const void *one, const void *other)
 
 static bool are_voters_equal(const void *one, const void *other)
 {
-    const struct sl_owner_voters *a = one, *b = other;
+    const struct sl_failover_voters *a = one, *b = other;
     return memcmp(a->names, b->names, sizeof(a->names)) == 0;
 }
 
@@ -155,76 +155,76 @@ static const struct sl_option_list voters = {parse_voters, are_voters_equal};
 /* ---- Option tables ---- */
 
 static const struct sl_option options[] = {
-    SL_OPTION_OF_LIST("failover", "voters", voters, ownership.voters, "", NULL,
-                      "Members that grant the lease of each [vip NAME] group, typically three or "
+    SL_OPTION_OF_LIST("failover", "voters", voters, failover.voters, "", NULL,
+                      "Members that grant the lease of each [group NAME] group, typically three or "
                       "five. All candidates and voters need the same list. Leave the list empty on "
                       "nodes that are neither candidates nor voters."),
-    SL_OPTION("failover", "voters_version", NUMBER, ownership.voters.version, 1, 65535, NULL, "1",
+    SL_OPTION("failover", "voters_version", NUMBER, failover.voters.version, 1, 65535, NULL, "1",
               NULL,
               "Version of the voter list. Increment it each time you add or remove one voter; see "
               "starlingd(8)."),
-    SL_OPTION("failover", "lease_duration", DURATION, ownership.lease_duration_ns, 0, UINT64_MAX,
+    SL_OPTION("failover", "lease_duration", DURATION, failover.lease_duration_ns, 0, UINT64_MAX,
               NULL, "0", NULL,
               "Lease duration, from 100ms to 4s. This is the approximate failover time. The owner "
               "can pause for up to half this time without losing the lease. Use 0 for the "
               "profile's default: 300ms for fast, 1s for lan, and 4s for wan."),
 };
 
-/* Options of a [vip NAME] section. The offsets refer to group 0. */
+/* Options of a [group NAME] section. The offsets refer to group 0. */
 static const struct sl_option group_keys[SL_GROUP_KEYS] = {
-    SL_OPTION_OF_LIST("vip", "candidates", candidates, leases[0], NULL, "node1, node2",
+    SL_OPTION_OF_LIST("group", "candidates", candidates, leases[0], NULL, "node1, node2",
                       "Members that can own the group, highest priority first. Alternatively, "
                       "write each as NAME:PRIORITY, where the highest number wins."),
-    SL_OPTION("vip", "require_quorum", CHOICE, leases[0].quorum, 0, 0, "yes|no", "yes", NULL,
+    SL_OPTION("group", "require_quorum", CHOICE, leases[0].quorum, 0, 0, "yes|no", "yes", NULL,
               "Require a majority of the voters to approve the group's owner. This prevents split "
               "brain but leaves the group without an owner if there is no quorum. If disabled, "
               "each side of a network partition elects its own owner, as in VRRP."),
-    SL_OPTION("vip", "preempt_delay", DURATION, leases[0].preempt_delay_ns, 0, UINT64_MAX, NULL,
+    SL_OPTION("group", "preempt_delay", DURATION, leases[0].preempt_delay_ns, 0, UINT64_MAX, NULL,
               "0", NULL,
               "Time that a recovered higher-priority candidate waits before taking the group from "
               "the current owner. Use 0 to disable preemption."),
-    SL_OPTION_OF_LIST("vip", "address", vips4, groups[0].vips, "", NULL,
+    SL_OPTION_OF_LIST("group", "address", vips4, groups[0].vips, "", NULL,
                       "Virtual IPv4 addresses, which move together. Write each as ADDRESS/BITS, "
                       "followed by `dev NAME` if it is not on `interface`. A group without an "
                       "address only elects an owner, and other programs can act on the result."),
-    SL_OPTION_OF_LIST("vip", "address6", vips6, groups[0].vips, "", NULL,
+    SL_OPTION_OF_LIST("group", "address6", vips6, groups[0].vips, "", NULL,
                       "Virtual IPv6 addresses; see address."),
-    SL_OPTION("vip", "interface", STRING, groups[0].interface, 0, 15, NULL, "", NULL,
+    SL_OPTION("group", "interface", STRING, groups[0].interface, 0, 15, NULL, "", NULL,
               "Kernel interface to add the addresses to. The node releases the group if this "
               "interface loses carrier. If empty, the node's poll-mode port answers ARP, neighbor "
               "discovery, and ping for the addresses."),
     SL_OPTION_OF_LIST(
-        "vip", "uplinks", uplinks, groups[0].uplinks, "", NULL,
+        "group", "uplinks", uplinks, groups[0].uplinks, "", NULL,
         "Other interfaces that receive traffic for the addresses, for example when the addresses "
         "are on lo and advertised with BGP. The fence (the tc filter that blocks the addresses on "
         "non-owners) also covers these interfaces, and at least one of them must have carrier."),
-    SL_OPTION("vip", "plane", CHOICE, groups[0].plane, 0, 0, "auto|a|b|both|none", "auto", NULL,
+    SL_OPTION("group", "plane", CHOICE, groups[0].plane, 0, 0, "auto|a|b|both|none", "auto", NULL,
               "Plane that carries the group's traffic on a dual-plane node. The group leaves an "
               "owner on which it is down. `auto` matches the interface, or else the subnet."),
-    SL_OPTION("vip", "manage_address", CHOICE, groups[0].assign, 0, 0, "no|yes", "yes", NULL,
+    SL_OPTION("group", "manage_address", CHOICE, groups[0].assign, 0, 0, "no|yes", "yes", NULL,
               "Add and remove the addresses on the interface. Disable this if another program, "
               "such as keepalived, manages them. The fence (a tc filter) still blocks the "
               "addresses while this node is not the owner."),
-    SL_OPTION("vip", "state_file", STRING, groups[0].file, 0, 107, NULL, "", NULL,
+    SL_OPTION("group", "state_file", STRING, groups[0].file, 0, 107, NULL, "", NULL,
               "File to write the ownership state to: 1 while this node is the owner, and 0 "
               "otherwise. Suitable for keepalived's track_file."),
-    SL_OPTION("vip", "track_ip", GATEWAY4, groups[0].track_v4, 0, 0, NULL, "", NULL,
+    SL_OPTION("group", "track_ip", GATEWAY4, groups[0].track_v4, 0, 0, NULL, "", NULL,
               "IPv4 address to ping, typically a gateway. If the owner stops receiving replies, "
               "the group moves to a candidate whose pings still succeed. With require_quorum = no, "
               "a node that loses this address and its peer together does not serve."),
-    SL_OPTION("vip", "track_ip6", GATEWAY6, groups[0].track_v6, 0, 0, NULL, "", NULL,
+    SL_OPTION("group", "track_ip6", GATEWAY6, groups[0].track_v6, 0, 0, NULL, "", NULL,
               "IPv6 address to ping; see track_ip."),
-    SL_OPTION("vip", "track_interval", DURATION, groups[0].track_interval_ns, 0, UINT64_MAX, NULL,
+    SL_OPTION("group", "track_interval", DURATION, groups[0].track_interval_ns, 0, UINT64_MAX, NULL,
               "1s", NULL, "Interval between pings to a tracked address, from 50ms to 1h."),
-    SL_OPTION_OF_LIST("vip", "checks", checks, groups[0].checks, "", NULL,
+    SL_OPTION_OF_LIST("group", "checks", checks, groups[0].checks, "", NULL,
                       "Names of [check NAME] sections. If any of these checks fails, the node "
                       "releases the group, even if no other candidate can take it."),
-    SL_OPTION("vip", "table", STRING, leases[0].table, 0, SL_NAME_BYTES_MAX, NULL, "", NULL,
+    SL_OPTION("group", "table", STRING, leases[0].table, 0, SL_NAME_BYTES_MAX, NULL, "", NULL,
               "Name of a table of keys, such as sessions, that only the group's owner writes and "
               "that its other candidates replicate. Use the same name on all candidates."),
-    SL_OPTION("vip", "table_max_keys", NUMBER, leases[0].table_max_keys, 1, SL_TABLE_KEYS_MAX, NULL,
-              "65536", NULL, "Maximum number of keys in the table."),
-    SL_OPTION("vip", "table_max_bytes", SIZE, leases[0].table_max_bytes, 0, SL_TABLE_BYTES_MAX,
+    SL_OPTION("group", "table_max_keys", NUMBER, leases[0].table_max_keys, 1, SL_TABLE_KEYS_MAX,
+              NULL, "65536", NULL, "Maximum number of keys in the table."),
+    SL_OPTION("group", "table_max_bytes", SIZE, leases[0].table_max_bytes, 0, SL_TABLE_BYTES_MAX,
               NULL, "0", NULL,
               "Maximum total size of the table's keys and values. Use 0 for 128 bytes per key."),
 };
@@ -245,7 +245,7 @@ static struct sl_option option_for_group(uint32_t row, uint32_t group)
     struct sl_option option = group_keys[row];
     const bool is_lease_field = option.offset < offsetof(struct sl_options, groups);
     option.offset +=
-        group * (is_lease_field ? sizeof(struct sl_owner_group) : sizeof(struct sl_options_group));
+        group * (is_lease_field ? sizeof(struct sl_group_config) : sizeof(struct sl_options_group));
     return option;
 }
 
@@ -258,14 +258,14 @@ static void print_section(FILE *out)
             "# Each failover group has one owner at a time, which serves its virtual IP (VIP). Add "
             "one section\n"
             "# per group, up to %d. These options cannot be set with flags.\n"
-            "#   [vip NAME]\n",
-            SL_OWNER_GROUPS_MAX);
+            "#   [group NAME]\n",
+            SL_GROUPS_MAX);
     sl_section_print(&group_section, out);
 }
 
 /* ---- Parsing ---- */
 
-#define SECTION_KIND "vip"
+#define SECTION_KIND "group"
 
 static bool has_section(const char *section)
 {
@@ -277,19 +277,19 @@ static int find_or_create_group(struct sl_options *o, const char *section, char 
                                 size_t errbuf_size)
 {
     const char *name = sl_section_instance_name(section, SECTION_KIND);
-    uint32_t *count = &o->ownership.group_count;
+    uint32_t *count = &o->failover.group_count;
     if (!sl_name_is_valid(name, strlen(name)) || name[strcspn(name, " \t")] != '\0')
         return sl_option_format_error(
             errbuf, errbuf_size,
-            "a group needs a name without spaces, as in [vip web]; options for "
+            "a group needs a name without spaces, as in [group web]; options for "
             "all groups belong in [failover]");
     for (uint32_t i = 0; i < *count; i++) {
         if (strcmp(o->leases[i].name, name) == 0)
             return (int)i;
     }
-    if (*count == SL_OWNER_GROUPS_MAX)
+    if (*count == SL_GROUPS_MAX)
         return sl_option_format_error(errbuf, errbuf_size, "a node can have at most %d groups",
-                                      SL_OWNER_GROUPS_MAX);
+                                      SL_GROUPS_MAX);
     strcpy(o->leases[*count].name, name);
     sl_section_set_defaults(&group_section, o, *count);
     return (int)(*count)++;
@@ -313,8 +313,8 @@ static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry
 
 bool sl_groups_are_equal(const struct sl_options *a, const struct sl_options *b)
 {
-    bool are_equal = a->ownership.group_count == b->ownership.group_count;
-    for (uint32_t group = 0; group < a->ownership.group_count && are_equal; group++) {
+    bool are_equal = a->failover.group_count == b->failover.group_count;
+    for (uint32_t group = 0; group < a->failover.group_count && are_equal; group++) {
         are_equal = strcmp(a->leases[group].name, b->leases[group].name) == 0;
         for (uint32_t i = 0; i < SL_GROUP_KEYS && are_equal; i++) {
             const struct sl_option row = option_for_group(i, group);
@@ -324,7 +324,7 @@ bool sl_groups_are_equal(const struct sl_options *a, const struct sl_options *b)
     return are_equal;
 }
 
-bool sl_vip_group_has_candidate(const struct sl_owner_group *g, const char *name)
+bool sl_vip_group_has_candidate(const struct sl_group_config *g, const char *name)
 {
     for (uint32_t i = 0; i < g->candidate_count; i++) {
         if (strcmp(g->candidates[i].name, name) == 0)
@@ -364,8 +364,8 @@ struct check {
 };
 
 /*
- * Format the error "FILE:LINE: [vip NAME] key: message". For an unset option, use the group's first
- * line. Omit the line if the section is empty.
+ * Format the error "FILE:LINE: [group NAME] key: message". For an unset option, use the group's
+ * first line. Omit the line if the section is empty.
  */
 static int __attribute__((format(printf, 3, 4)))
 report_group_error(const struct check *c, const char *key, const char *format, ...)
@@ -385,7 +385,7 @@ report_group_error(const struct check *c, const char *key, const char *format, .
     char position[16] = "";
     if (line != 0)
         snprintf(position, sizeof(position), ":%u", line);
-    return sl_option_format_error(c->errbuf, c->errbuf_size, "%s%s: [vip %s] %s: %s",
+    return sl_option_format_error(c->errbuf, c->errbuf_size, "%s%s: [group %s] %s: %s",
                                   c->options->file, position, c->options->leases[c->group].name,
                                   key, message);
 }
@@ -439,19 +439,19 @@ static int check_vip_interface(const struct check *c, const char *interface)
     return 0;
 }
 
-_Static_assert(SL_FAMILY_VIPS >= SL_OWNER_GROUPS_MAX, "the limit on IDs must also limit the VIPs");
+_Static_assert(SL_FAMILY_VIPS >= SL_GROUPS_MAX, "the limit on IDs must also limit the VIPs");
 
 /* One vote request must hold the IDs of all groups and their aliases. */
 static int check_id_count(struct check *c, const struct sl_options_group *g)
 {
     const char *key = sl_vip_group_address(g, false, 1) != NULL ? "address" : "address6";
     c->alias_count += sl_vip_group_alias_count(g);
-    const uint32_t count = c->options->ownership.group_count + c->alias_count;
+    const uint32_t count = c->options->failover.group_count + c->alias_count;
     const uint32_t bytes = sl_ask_frame_bytes(count);
-    if (count > SL_OWNER_GROUPS_MAX)
+    if (count > SL_GROUPS_MAX)
         return report_group_error(
             c, key, "a node can have at most %d groups and additional addresses in total",
-            SL_OWNER_GROUPS_MAX);
+            SL_GROUPS_MAX);
     if (c->alias_count > 0 && bytes > c->options->config.frame_bytes)
         return report_group_error(c, key,
                                   "max_udp_payload is %u, must be at least %u for these addresses",
@@ -522,7 +522,7 @@ static int check_group(struct check *c)
     if (o->leases[c->group].candidate_count == 0)
         return report_group_error(c, "candidates",
                                   "list the members that can own the group, such as node1, node2");
-    if (o->ownership.voters.count == 0)
+    if (o->failover.voters.count == 0)
         return report_group_error(
             c, "candidates",
             "a group requires voters; list three or five members in [failover] voters");
@@ -548,7 +548,7 @@ static int check_group(struct check *c)
  * Give each VIP its interface, and copy the first of each family into the lease configuration.
  * Voters need those, because two nodes might configure one VIP under different group names.
  */
-static void complete_addresses(struct sl_owner_group *lease, struct sl_options_group *g)
+static void complete_addresses(struct sl_group_config *lease, struct sl_options_group *g)
 {
     const struct sl_options_vip *v4 = sl_group_find_vip(g, false, NULL);
     const struct sl_options_vip *v6 = sl_group_find_vip(g, true, NULL);
@@ -569,20 +569,20 @@ static int check_options(const struct sl_option_check *all)
     struct check c = {.options = o, .errbuf = all->errbuf, .errbuf_size = all->errbuf_size};
     char message[256], where[PATH_MAX + 16];
     int error = 0;
-    for (; c.group < o->ownership.group_count && error == 0; c.group++) {
+    for (; c.group < o->failover.group_count && error == 0; c.group++) {
         complete_addresses(&o->leases[c.group], &o->groups[c.group]);
         error = check_group(&c);
         if (error == 0)
             error = select_planes(&c, &o->groups[c.group]);
     }
-    if (error != 0 || o->ownership.voters.count == 0)
+    if (error != 0 || o->failover.voters.count == 0)
         return error;
-    o->ownership.groups = o->leases;
-    o->config.ownership = &o->ownership;
-    if (sl_ownership_check(&o->ownership, o->config.frame_bytes, message, sizeof(message)) == 0)
+    o->failover.groups = o->leases;
+    o->config.failover = &o->failover;
+    if (sl_ownership_check(&o->failover, o->config.frame_bytes, message, sizeof(message)) == 0)
         return 0;
-    for (c.group = 0; c.group < o->ownership.group_count; c.group++) {
-        const struct sl_owner_group *lease = &o->leases[c.group];
+    for (c.group = 0; c.group < o->failover.group_count; c.group++) {
+        const struct sl_group_config *lease = &o->leases[c.group];
         snprintf(where, sizeof(where), "group '%.*s'", (int)sizeof(lease->name), lease->name);
         if (strncmp(message, where, strlen(where)) == 0)
             return report_group_error(

@@ -19,7 +19,7 @@ static struct sl_owner_mgr mgr = {.lock.fd = -1, .vip_proc.socket = -1, .vm_cloc
 static int check_interfaces(struct sl_daemon *d)
 {
     const struct sl_options *o = d->options;
-    for (uint32_t i = 0; i < o->ownership.group_count; i++) {
+    for (uint32_t i = 0; i < o->failover.group_count; i++) {
         const struct sl_options_group *g = &o->groups[i];
         if (!sl_vip_proc_is_candidate(o, i))
             continue;
@@ -27,10 +27,11 @@ static int check_interfaces(struct sl_daemon *d)
         for (uint32_t n = 0; n < g->vips.count && if_nametoindex(link) != 0; n++)
             link = g->vips.all[n].interface;
         if (link[0] != '\0' && if_nametoindex(link) == 0)
-            SL_LOG(SL_LOG_WARNING,
-                   "[vip %s]: this node cannot own the group until the host has an interface '%s'; "
-                   "see `ip link`",
-                   o->leases[i].name, link);
+            SL_LOG(
+                SL_LOG_WARNING,
+                "[group %s]: this node cannot own the group until the host has an interface '%s'; "
+                "see `ip link`",
+                o->leases[i].name, link);
     }
     return 0;
 }
@@ -40,7 +41,7 @@ static int open_owner_mgr(struct sl_daemon *d)
     return sl_owner_mgr_open(&mgr, d->options);
 }
 
-static int list_groups(void *context, struct sl_node_owner out[SL_OWNER_GROUPS_MAX])
+static int list_groups(void *context, struct sl_node_owner out[SL_GROUPS_MAX])
 {
     (void)context;
     return sl_owner_mgr_list_groups(&mgr, out);
@@ -86,7 +87,7 @@ static void check_vip_proc(struct sl_daemon *d)
         sl_daemon_handle_child_exit(d, "vip");
 }
 
-static const struct sl_owner_group *group_unlike_owner;
+static const struct sl_group_config *group_unlike_owner;
 
 static void compare_settings(struct sl_daemon *d)
 {
@@ -114,7 +115,7 @@ static void add_node_info(const struct sl_node_context *node, struct sl_node_inf
 
 static bool has_voters(const struct sl_reload *reload)
 {
-    return reload->options->config.ownership != NULL && reload->fresh->config.ownership != NULL;
+    return reload->options->config.failover != NULL && reload->fresh->config.failover != NULL;
 }
 
 static bool can_reload(const struct sl_reload *reload, const struct sl_option *option)
@@ -126,9 +127,9 @@ static bool can_reload(const struct sl_reload *reload, const struct sl_option *o
 /* Return true if the running groups, unlike those in the file, need more than the new voters. */
 static bool lacks_voters_for_running_groups(const struct sl_reload *reload)
 {
-    struct sl_ownership_config next = reload->options->ownership;
+    struct sl_failover_config next = reload->options->failover;
     char errbuf[SL_ERRBUF_SIZE];
-    next.voters = reload->fresh->ownership.voters;
+    next.voters = reload->fresh->failover.voters;
     return sl_ownership_check(&next, UINT32_MAX, errbuf, sizeof(errbuf)) != 0;
 }
 
@@ -157,7 +158,7 @@ static void on_voters_applied(void *context, uint64_t token, int result)
         return;
     }
     if (result == 0) {
-        mgr.voters = reload->fresh->ownership.voters;
+        mgr.voters = reload->fresh->failover.voters;
         sl_reload_append_option(reload->result.applied, "failover", "voters");
     } else {
         snprintf(reload->result.error, sizeof(reload->result.error),
@@ -169,7 +170,7 @@ static void on_voters_applied(void *context, uint64_t token, int result)
 
 static void submit_voters(struct sl_reload *reload, sl_command_run_fn run)
 {
-    const struct sl_owner_voters *fresh = &reload->fresh->ownership.voters;
+    const struct sl_failover_voters *fresh = &reload->fresh->failover.voters;
     const struct sl_command command = {.run = run,
                                        .arguments = fresh,
                                        .bytes = sizeof(*fresh),
@@ -183,9 +184,9 @@ static void submit_voters(struct sl_reload *reload, sl_command_run_fn run)
 
 static void reload_options(struct sl_reload *reload)
 {
-    const struct sl_owner_voters *fresh = &reload->fresh->ownership.voters;
+    const struct sl_failover_voters *fresh = &reload->fresh->failover.voters;
     if (!sl_groups_are_equal(reload->options, reload->fresh))
-        sl_reload_append_option(reload->result.waiting, "vip", "*");
+        sl_reload_append_option(reload->result.waiting, "group", "*");
     if (!has_voters(reload) || memcmp(fresh, &mgr.voters, sizeof(*fresh)) == 0) {
         sl_reload_continue(reload);
         return;

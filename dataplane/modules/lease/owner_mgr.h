@@ -25,24 +25,24 @@ struct sl_owner_mgr {
     struct sl_vip_proc vip_proc;
     bool has_vip_proc_ended;
     struct sl_source source;
-    struct sl_owner_voters voters; /* the voter list currently in effect in the engine */
+    struct sl_failover_voters voters; /* the voter list currently in effect in the engine */
     /* Per group, a bitmask of the reasons why this node cannot own it, as sent to the engine. */
-    uint32_t blockers[SL_OWNER_GROUPS_MAX];
+    uint32_t blockers[SL_GROUPS_MAX];
     uint32_t commands;   /* engine commands submitted but not yet completed */
     uint64_t started_ns; /* the manager's start time, by CLOCK_BOOTTIME */
     int vm_clock;        /* descriptor from sl_vm_clock_open(), or -errno */
     uint64_t vm_generation;
-    uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* VIP restorations already reported */
+    uint32_t restorations[SL_GROUPS_MAX]; /* VIP restorations already reported */
     struct sl_vip_responder served;
     struct sl_port_prober port_prober;
     struct { /* gratuitous ARP and ND schedule; private to the engine core */
         uint32_t left;
         uint64_t next_ns;
-    } announcements[SL_OWNER_GROUPS_MAX];
+    } announcements[SL_GROUPS_MAX];
 };
 
 /*
- * Start the VIP process and set the callbacks in options->ownership. A fence left by a previous run
+ * Start the VIP process and set the callbacks in options->failover. A fence left by a previous run
  * is replaced, or removed if no group needs it. Call before any threads or secrets exist, but after
  * forking all other children. Return 0, or log the error and return -errno; -EADDRINUSE means that
  * another node holds the fence or state files.
@@ -60,7 +60,7 @@ void sl_owner_mgr_close(struct sl_owner_mgr *mgr);
 
 /* Implementations of `owners` and `move` in struct sl_lease_access. */
 int sl_owner_mgr_list_groups(const struct sl_owner_mgr *mgr,
-                             struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
+                             struct sl_node_owner out[SL_GROUPS_MAX]);
 int sl_owner_mgr_move_group(const struct sl_owner_mgr *mgr, const struct sl_node_move *move,
                             sl_command_done_fn done, void *done_context);
 

@@ -231,7 +231,7 @@ static void query_next_batch(struct sl_engine *e, bool in_session)
  */
 static uint64_t max_retry_ns(const struct sl_config *config)
 {
-    return config->ownership != NULL ? 2 * config->join_retry_min_ns : config->join_retry_max_ns;
+    return config->failover != NULL ? 2 * config->join_retry_min_ns : config->join_retry_max_ns;
 }
 
 /* Continue the sweep, and return the pause before the next step. */

@@ -17,7 +17,7 @@ struct sl_dot sl_copy_take_dot(const struct sl_engine *e, struct sl_table *table
 static void forget_oldest_run(const struct sl_engine *e, const struct sl_table *table,
                               struct sl_history *history)
 {
-    uint32_t kept_runs[2 * SL_OWNER_CANDIDATES_MAX], kept_count = 0;
+    uint32_t kept_runs[2 * SL_GROUP_CANDIDATES_MAX], kept_count = 0;
     SL_FOR_EACH_PEER (peer, table) {
         if (!sl_peer_is_present(e, table, peer))
             continue;

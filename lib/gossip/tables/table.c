@@ -21,7 +21,7 @@
 /* ---- Setup ---- */
 
 static bool create_table(struct sl_engine *e, struct sl_table *table, struct sl_arena *arena,
-                         const struct sl_owner_group *group)
+                         const struct sl_group_config *group)
 {
     struct sl_contents *contents = &table->contents;
     contents->cluster = e->cluster;
@@ -50,7 +50,7 @@ static bool create_table(struct sl_engine *e, struct sl_table *table, struct sl_
 }
 
 bool sl_tables_create(struct sl_engine *e, struct sl_arena *arena,
-                      const struct sl_owner_group *const *groups, uint32_t count)
+                      const struct sl_group_config *const *groups, uint32_t count)
 {
     if (count == 0)
         return true;
@@ -78,7 +78,7 @@ void sl_table_renew_run(struct sl_engine *e, struct sl_table *table)
 }
 
 void sl_table_start(struct sl_engine *e, struct sl_table *table, const uint64_t *candidate_ids,
-                    const struct sl_owner_report *report, uint64_t lease_duration_ns)
+                    const struct sl_group_report *report, uint64_t lease_duration_ns)
 {
     table->group_report = report;
     table->due_ns = UINT64_MAX;

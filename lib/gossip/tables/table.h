@@ -15,11 +15,11 @@ __BEGIN_DECLS
  * false if the arena is too small or is only being sized.
  */
 bool sl_tables_create(struct sl_engine *e, struct sl_arena *arena,
-                      const struct sl_owner_group *const *groups, uint32_t count);
+                      const struct sl_group_config *const *groups, uint32_t count);
 
 /* `candidate_ids` are those of the table's group, and include this node's. */
 void sl_table_start(struct sl_engine *e, struct sl_table *table, const uint64_t *candidate_ids,
-                    const struct sl_owner_report *report, uint64_t lease_duration_ns);
+                    const struct sl_group_report *report, uint64_t lease_duration_ns);
 
 /* Begin a new run, because a restored snapshot of this process has forgotten steps of the last. */
 void sl_table_renew_run(struct sl_engine *e, struct sl_table *table);

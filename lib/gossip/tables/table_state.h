@@ -91,8 +91,8 @@ struct sl_receiver {
 struct sl_table {
     struct sl_contents contents;
     struct sl_kv kv;
-    const struct sl_owner_group *group;
-    const struct sl_owner_report *group_report; /* which the lease module maintains */
+    const struct sl_group_config *group;
+    const struct sl_group_report *group_report; /* which the lease module maintains */
     uint32_t self, candidate_count;
     uint64_t lease_duration_ns;
     uint64_t due_ns; /* when it next has work */
@@ -105,7 +105,7 @@ struct sl_table {
     struct sl_note notes[SL_TABLE_NOTES_MAX]; /* the newest is first */
     bool lacks_space;                         /* its source's table has not fit */
 
-    struct sl_table_peer peers[SL_OWNER_CANDIDATES_MAX]; /* by candidate; this node's is unused */
+    struct sl_table_peer peers[SL_GROUP_CANDIDATES_MAX]; /* by candidate; this node's is unused */
     struct sl_receiver receiver;
 
     /* As the owner (owner.h). */
@@ -125,7 +125,7 @@ struct sl_table {
 
     /* Any thread may load the fields of these two. */
     struct sl_table_status status;
-    struct sl_table_quota quotas[SL_OWNER_CANDIDATES_MAX];
+    struct sl_table_quota quotas[SL_GROUP_CANDIDATES_MAX];
 };
 
 struct sl_tables {

@@ -11,8 +11,8 @@ int sl_ownership_add_alias(struct sl_engine *e, uint32_t index, const uint8_t *a
 {
     struct sl_lease *lease = e->lease;
     struct sl_group *group = &lease->groups[index];
-    struct sl_owner_group addresses = {.name = ""};
-    SL_ASSERT(sl_lease_id_count(lease) < SL_OWNER_GROUPS_MAX);
+    struct sl_group_config addresses = {.name = ""};
+    SL_ASSERT(sl_lease_id_count(lease) < SL_GROUPS_MAX);
     if (address4 != NULL)
         memcpy(addresses.address4, address4, sizeof(addresses.address4));
     if (address6 != NULL)

@@ -151,7 +151,7 @@ void sl_candidate_send_vote_request(struct sl_engine *e)
         if (sl_voters_find(lease, contender->id) == NULL)
             send_vote_request(e, contender, &ask);
     }
-    SL_STAT(e, vip_vote_requests);
+    SL_STAT(e, group_vote_requests);
 }
 
 void sl_candidate_query_new_voter(struct sl_engine *e)
@@ -264,7 +264,7 @@ void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, struct sl_grant
  * group, so each further preemption would interrupt a working owner.
  */
 #define FAILED_SETUP_HOLD_DOWN_NS (300 * SL_SECOND_NS)
-#define SETUP_FAULTS              (1u << SL_OWNER_NO_FENCE | 1u << SL_OWNER_NOT_ASSIGNED)
+#define SETUP_FAULTS              (1u << SL_GROUP_BLOCKER_NO_FENCE | 1u << SL_GROUP_BLOCKER_NOT_ASSIGNED)
 /* Keeps the end of a hold-down from overflowing. This is 13 days. */
 #define DELAY_NS_MAX              (1ull << 50)
 
@@ -277,13 +277,13 @@ static void hold_down(const struct sl_lease *lease, struct sl_group *group)
 
 static enum sl_fitness local_fitness(const struct sl_lease *lease, const struct sl_group *group)
 {
-    if (group->blockers & 1u << SL_OWNER_NOT_ASSIGNED)
+    if (group->blockers & 1u << SL_GROUP_BLOCKER_NOT_ASSIGNED)
         return SL_FITNESS_NO_ADDRESS;
     if (group->blockers & SL_LEASE_PATH_FAULTS)
         return SL_FITNESS_NO_PATH;
     if (!sl_copies_is_current(group, group->self))
         return SL_FITNESS_NO_COPY;
-    if (group->blockers & 1u << SL_OWNER_DEGRADED)
+    if (group->blockers & 1u << SL_GROUP_BLOCKER_DEGRADED)
         return SL_FITNESS_DEGRADED;
     return lease->now_ns < group->hold_down_ns ? SL_FITNESS_HELD_DOWN : SL_FITNESS_FULL;
 }
@@ -312,21 +312,21 @@ static void update_fitness(struct sl_engine *e, struct sl_group *group)
 }
 
 /* Return the fault that impairs this eligible node, or `otherwise` if it has none. */
-static enum sl_owner_reason impairment_or(const struct sl_group *group, uint32_t otherwise)
+static enum sl_group_reason impairment_or(const struct sl_group *group, uint32_t otherwise)
 {
     return group->blockers != 0 ? (uint32_t)__builtin_ctz(group->blockers) : otherwise;
 }
 
 static bool should_preempt(const struct sl_group *group, uint32_t owner)
 {
-    const struct sl_owner_candidate *all = group->config->candidates;
+    const struct sl_group_candidate *all = group->config->candidates;
     return group->config->preempt_delay_ns != 0 && group->fitness == SL_FITNESS_FULL &&
            owner != SL_LEASE_NO_CANDIDATE && all[owner].priority < all[group->self].priority;
 }
 
 /* ---- Handover between candidates; the new owner still acquires the lease as usual ---- */
 
-_Static_assert(SL_OWNER_CANDIDATES_MAX <= 8, "handover_to has a bit for each candidate");
+_Static_assert(SL_GROUP_CANDIDATES_MAX <= 8, "handover_to has a bit for each candidate");
 
 /* Time that a former owner waits after a handover before it competes again, in units of step_ns. */
 #define HOLDOFF_STEPS 8
@@ -371,7 +371,7 @@ static void send_handover_to_member(struct sl_engine *e, uint8_t step, uint64_t 
 void sl_handover_send(struct sl_engine *e)
 {
     struct sl_lease *lease = e->lease;
-    uint8_t waiting[SL_OWNER_GROUPS_MAX];
+    uint8_t waiting[SL_GROUPS_MAX];
     lease->handover_ns = 0;
     for (uint32_t i = 0; i < lease->config->group_count; i++) {
         struct sl_group *group = &lease->groups[i];
@@ -420,7 +420,7 @@ static void continue_handover(struct sl_engine *e, struct sl_group *group)
     struct sl_lease *lease = e->lease;
     if (!has_successor(lease, group) || !sl_copies_has_passed_barrier(group, group->successor))
         return;
-    sl_group_release(e, group, impairment_or(group, SL_OWNER_MOVED));
+    sl_group_release(e, group, impairment_or(group, SL_GROUP_REASON_MOVED));
     group->due_ns = lease->now_ns + HOLDOFF_STEPS * lease->step_ns;
     hold_down(lease, group);
     queue_handover(lease, group, SL_HANDOVER_YOURS, group->successor);
@@ -566,7 +566,7 @@ static void release_and_back_off(struct sl_engine *e, struct sl_group *group, ui
     /* This node has lost a conflict, but clients may still have its MAC address. */
     if (group->state == SL_GROUP_OWNER)
         queue_handover(lease, group, SL_HANDOVER_YIELDED, SL_LEASE_NO_CANDIDATE);
-    sl_group_release(e, group, SL_OWNER_STANDBY);
+    sl_group_release(e, group, SL_GROUP_REASON_STANDBY);
     const uint64_t random =
         sl_hash(&(struct sl_hash_key){lease->instance_id, lease->number}, "", 0);
     group->due_ns = lease->now_ns + extra_ns + lease->step_ns + random % (2 * lease->step_ns);
@@ -588,12 +588,12 @@ static void run_acquiring(struct sl_engine *e, struct sl_group *group, const str
         group->due_ns = SL_MAX(group->due_ns, SL_MIN(lease->now_ns + lease->step_ns,
                                                      group->wanted_ns + lease->duration_ns / 4));
     if (contention->may_begin && votes->own_ns > lease->now_ns)
-        sl_group_open_fence(e, group, votes->own_ns, SL_OWNER_MAJORITY);
+        sl_group_open_fence(e, group, votes->own_ns, SL_GROUP_REASON_MAJORITY);
     else if (lease->now_ns < group->due_ns)
         return;
     else if (contention->may_begin && until_ns > lease->now_ns &&
              may_serve_without_majority(lease, group, votes))
-        sl_group_open_fence(e, group, until_ns, SL_OWNER_UNOPPOSED);
+        sl_group_open_fence(e, group, until_ns, SL_GROUP_REASON_UNOPPOSED);
     else
         release_and_back_off(e, group, contention->may_begin ? 0 : consent_wait_ns);
 }
@@ -611,7 +611,7 @@ static void run_owner(struct sl_engine *e, struct sl_group *group, const struct 
         return;
     }
     sl_group_open_fence(e, group, is_optional ? renewed_expiry_ns(lease) : votes->own_ns,
-                        is_unelected ? SL_OWNER_UNOPPOSED : SL_OWNER_MAJORITY);
+                        is_unelected ? SL_GROUP_REASON_UNOPPOSED : SL_GROUP_REASON_MAJORITY);
     /* An owner that is only held down works, so moving the group would gain nothing. */
     if (group->fitness > SL_FITNESS_HELD_DOWN && contention->standbys > 0 &&
         sl_group_fitness(lease, group, contention->best_standby) < group->fitness)
@@ -651,7 +651,7 @@ static void update_prospects(struct sl_lease *lease, struct sl_group *group,
  * Update the reported owner and return why this node is not serving. Keep the previous owner while
  * missing replies could still give it a majority.
  */
-static enum sl_owner_reason update_observed_owner(struct sl_engine *e, struct sl_group *group,
+static enum sl_group_reason update_observed_owner(struct sl_engine *e, struct sl_group *group,
                                                   const struct sl_votes *votes,
                                                   const struct sl_contention *contention)
 {
@@ -666,23 +666,24 @@ static enum sl_owner_reason update_observed_owner(struct sl_engine *e, struct sl
     if (votes->contender_votes >= min_votes) {
         sl_lease_publish_owner(e, group, votes->contender_id, votes->contender_votes,
                                votes->contender_ns);
-        return SL_OWNER_STANDBY;
+        return SL_GROUP_REASON_STANDBY;
     }
     if (contention->owner_id != 0) {
         sl_lease_publish_owner(e, group, contention->owner_id, votes->contender_votes,
                                contention->owner_ns);
-        return SL_OWNER_STANDBY;
+        return SL_GROUP_REASON_STANDBY;
     }
     if (!lacks_quorum && known_id != 0 && possible >= majority)
-        return SL_OWNER_STANDBY;
+        return SL_GROUP_REASON_STANDBY;
     sl_lease_publish_owner(e, group, 0, 0, 0);
     if (contention->copy_wait == SL_COPY_WAIT_FETCH)
-        return SL_OWNER_FETCHING;
+        return SL_GROUP_REASON_FETCHING;
     if (group->report.other_mac != 0)
-        return SL_OWNER_ADDRESS_IN_USE;
+        return SL_GROUP_REASON_ADDRESS_IN_USE;
     if (lacks_quorum)
-        return SL_OWNER_NO_QUORUM;
-    return votes->replies - votes->free >= majority ? SL_OWNER_WAITING : SL_OWNER_REQUESTING;
+        return SL_GROUP_REASON_NO_QUORUM;
+    return votes->replies - votes->free >= majority ? SL_GROUP_REASON_WAITING
+                                                    : SL_GROUP_REASON_REQUESTING;
 }
 
 /*
@@ -719,7 +720,7 @@ static void run_standby(struct sl_engine *e, struct sl_group *group, const struc
 }
 
 static void withdraw_candidacy(struct sl_engine *e, struct sl_group *group,
-                               enum sl_owner_reason blocker)
+                               enum sl_group_reason blocker)
 {
     /*
      * Tell the other candidates that the group is free. Do so also when draining during an attempt,
@@ -786,7 +787,7 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
 {
     struct sl_lease *lease = e->lease;
     const struct sl_votes votes = sl_voters_tally(e, sl_lease_group_index(lease, group));
-    const enum sl_owner_reason blocker = sl_group_find_blocker(e, group);
+    const enum sl_group_reason blocker = sl_group_find_blocker(e, group);
     const bool is_eligible = blocker == SL_LEASE_ELIGIBLE;
     update_fitness(e, group);
     if (!is_eligible) {
@@ -795,7 +796,7 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
         sl_group_enter(group, SL_GROUP_STANDBY, 0);
     } else if (group->state == SL_GROUP_OWNER && group->until_ns <= lease->now_ns) {
         /* Report the release even if reacquiring succeeds at once: the host has stopped serving. */
-        sl_group_close_fence(e, group, SL_OWNER_EXPIRED);
+        sl_group_close_fence(e, group, SL_GROUP_REASON_EXPIRED);
         sl_group_start_acquire(lease, group);
     }
     struct sl_contention contention = sl_contenders_evaluate(e, group);
@@ -811,9 +812,9 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
     if (group->state == SL_GROUP_OWNER) {
         sl_lease_publish_owner(e, group, e->self_id, votes.own, group->until_ns);
     } else {
-        enum sl_owner_reason reason = update_observed_owner(e, group, &votes, &contention);
+        enum sl_group_reason reason = update_observed_owner(e, group, &votes, &contention);
         if (votes.is_refused && !group->is_electable)
-            reason = SL_OWNER_VOTER_MISMATCH;
+            reason = SL_GROUP_REASON_VOTER_MISMATCH;
         sl_lease_publish_owner_reason(group, is_eligible ? impairment_or(group, reason) : blocker);
     }
     if (group->state == SL_GROUP_STANDBY || group->state == SL_GROUP_SCHEDULED)

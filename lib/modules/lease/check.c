@@ -7,7 +7,8 @@
 #include "lib/modules/lease/lease_private.h"
 
 #define QUORUM_VOTERS_MIN 3
-#define HOST_BLOCKERS     ((2u << SL_OWNER_NO_OWN_ADDRESS) - (1u << SL_OWNER_NO_CARRIER))
+#define HOST_BLOCKERS \
+    ((2u << SL_GROUP_BLOCKER_NO_OWN_ADDRESS) - (1u << SL_GROUP_BLOCKER_NO_CARRIER))
 
 /*
  * Use twice max_pause. A lease is renewed after 25% of its duration and is usable for 80%, so an
@@ -16,7 +17,7 @@
 uint64_t sl_ownership_default_lease_ns(uint64_t max_pause_ns)
 {
     const uint64_t twice_ns = 2 * max_pause_ns / SL_MILLISECOND_NS * SL_MILLISECOND_NS;
-    return SL_MIN(SL_MAX(twice_ns, 300 * SL_MILLISECOND_NS), SL_OWNER_LEASE_NS_MAX);
+    return SL_MIN(SL_MAX(twice_ns, 300 * SL_MILLISECOND_NS), SL_FAILOVER_LEASE_NS_MAX);
 }
 
 static bool is_valid_name(const char name[SL_NAME_BYTES_MAX + 1])
@@ -25,11 +26,11 @@ static bool is_valid_name(const char name[SL_NAME_BYTES_MAX + 1])
     return bytes > 0 && bytes <= SL_NAME_BYTES_MAX && sl_name_is_valid(name, bytes);
 }
 
-static int check_voters(const struct sl_owner_voters *voters, char *errbuf, size_t errbuf_size)
+static int check_voters(const struct sl_failover_voters *voters, char *errbuf, size_t errbuf_size)
 {
-    if (voters->count == 0 || voters->count > SL_OWNER_VOTERS_MAX)
+    if (voters->count == 0 || voters->count > SL_FAILOVER_VOTERS_MAX)
         return sl_errorf(EINVAL, errbuf, errbuf_size, "%u voters are configured; expected 1 to %d",
-                         voters->count, SL_OWNER_VOTERS_MAX);
+                         voters->count, SL_FAILOVER_VOTERS_MAX);
     if (voters->version == 0 || voters->version > UINT16_MAX)
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "invalid voters_version %u: expected an integer from 1 to 65535",
@@ -46,12 +47,12 @@ static int check_voters(const struct sl_owner_voters *voters, char *errbuf, size
     return 0;
 }
 
-static int check_candidates(const struct sl_owner_group *group, char *errbuf, size_t errbuf_size)
+static int check_candidates(const struct sl_group_config *group, char *errbuf, size_t errbuf_size)
 {
-    if (group->candidate_count == 0 || group->candidate_count > SL_OWNER_CANDIDATES_MAX)
+    if (group->candidate_count == 0 || group->candidate_count > SL_GROUP_CANDIDATES_MAX)
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "group '%s' has %u candidates; expected 1 to %d", group->name,
-                         group->candidate_count, SL_OWNER_CANDIDATES_MAX);
+                         group->candidate_count, SL_GROUP_CANDIDATES_MAX);
     for (uint32_t i = 0; i < group->candidate_count; i++) {
         if (!is_valid_name(group->candidates[i].name))
             return sl_errorf(EINVAL, errbuf, errbuf_size,
@@ -66,17 +67,17 @@ static int check_candidates(const struct sl_owner_group *group, char *errbuf, si
     return 0;
 }
 
-static bool have_common_address(const struct sl_owner_group *a, const struct sl_owner_group *b)
+static bool have_common_address(const struct sl_group_config *a, const struct sl_group_config *b)
 {
     return (sl_be32_load(a->address4) != 0 &&
             memcmp(a->address4, b->address4, sizeof(a->address4)) == 0) ||
            (sl_group_has_v6(a) && memcmp(a->address6, b->address6, sizeof(a->address6)) == 0);
 }
 
-static int check_group(const struct sl_ownership_config *config, uint32_t index, char *errbuf,
+static int check_group(const struct sl_failover_config *config, uint32_t index, char *errbuf,
                        size_t errbuf_size)
 {
-    const struct sl_owner_group *group = &config->groups[index];
+    const struct sl_group_config *group = &config->groups[index];
     if (!is_valid_name(group->name))
         return sl_errorf(EINVAL, errbuf, errbuf_size, "group %u has an invalid name", index + 1);
     for (uint32_t k = 0; k < index; k++) {
@@ -99,10 +100,10 @@ static int check_group(const struct sl_ownership_config *config, uint32_t index,
     return check_candidates(group, errbuf, errbuf_size);
 }
 
-static int check_table(const struct sl_ownership_config *config, uint32_t index, char *errbuf,
+static int check_table(const struct sl_failover_config *config, uint32_t index, char *errbuf,
                        size_t errbuf_size)
 {
-    const struct sl_owner_group *group = &config->groups[index];
+    const struct sl_group_config *group = &config->groups[index];
     if (!is_valid_name(group->table))
         return sl_errorf(EINVAL, errbuf, errbuf_size, "group '%s' has an invalid table name",
                          group->name);
@@ -119,8 +120,8 @@ static int check_table(const struct sl_ownership_config *config, uint32_t index,
     return 0;
 }
 
-static int check_tables(const struct sl_ownership_config *config, uint32_t frame_bytes,
-                        char *errbuf, size_t errbuf_size)
+static int check_tables(const struct sl_failover_config *config, uint32_t frame_bytes, char *errbuf,
+                        size_t errbuf_size)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < config->group_count; i++) {
@@ -148,19 +149,19 @@ uint32_t sl_ask_frame_bytes(uint32_t id_count)
     return SL_HEADER_BYTES + SL_ASK_BYTES + SL_GROUP_ID_BYTES * id_count + SL_FRAME_RESERVE_BYTES;
 }
 
-int sl_ownership_check(const struct sl_ownership_config *config, uint32_t frame_bytes, char *errbuf,
+int sl_ownership_check(const struct sl_failover_config *config, uint32_t frame_bytes, char *errbuf,
                        size_t errbuf_size)
 {
     const uint32_t ask_bytes = sl_ask_frame_bytes(config->group_count);
-    if (config->lease_duration_ns != 0 && (config->lease_duration_ns < SL_OWNER_LEASE_NS_MIN ||
-                                           config->lease_duration_ns > SL_OWNER_LEASE_NS_MAX ||
+    if (config->lease_duration_ns != 0 && (config->lease_duration_ns < SL_FAILOVER_LEASE_NS_MIN ||
+                                           config->lease_duration_ns > SL_FAILOVER_LEASE_NS_MAX ||
                                            config->lease_duration_ns % SL_MILLISECOND_NS != 0))
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "lease_duration must be 100 ms to 4 s, in whole milliseconds");
-    if (config->group_count > SL_OWNER_GROUPS_MAX)
+    if (config->group_count > SL_GROUPS_MAX)
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "%u groups are configured; expected at most %d", config->group_count,
-                         SL_OWNER_GROUPS_MAX);
+                         SL_GROUPS_MAX);
     if (config->group_count > 0 && config->groups == NULL)
         return sl_errorf(EINVAL, errbuf, errbuf_size, "the array of groups is NULL");
     if (ask_bytes > frame_bytes)

@@ -12,7 +12,7 @@
 static enum sl_role local_role(const struct sl_engine *e, const struct sl_group *group)
 {
     const struct sl_lease *lease = e->lease;
-    if (group->until_ns > lease->now_ns && group->report.reason == SL_OWNER_MAJORITY)
+    if (group->until_ns > lease->now_ns && group->report.reason == SL_GROUP_REASON_MAJORITY)
         return SL_ROLE_ELECTED;
     if (group->until_ns > lease->now_ns)
         return group->was_elected ? SL_ROLE_SERVES_AFTER_QUORUM_LOSS : SL_ROLE_SERVES;

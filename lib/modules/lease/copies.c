@@ -16,7 +16,7 @@
 
 /* ---- Setup ---- */
 
-static bool has_table(const struct sl_config *config, const struct sl_owner_group *group)
+static bool has_table(const struct sl_config *config, const struct sl_group_config *group)
 {
     bool is_candidate = false;
     for (uint32_t i = 0; i < group->candidate_count; i++)
@@ -26,8 +26,8 @@ static bool has_table(const struct sl_config *config, const struct sl_owner_grou
 
 bool sl_copies_create(struct sl_engine *e, struct sl_arena *arena)
 {
-    const struct sl_ownership_config *config = e->config.ownership;
-    const struct sl_owner_group *groups[SL_TABLES_MAX];
+    const struct sl_failover_config *config = e->config.failover;
+    const struct sl_group_config *groups[SL_TABLES_MAX];
     uint32_t count = 0;
     for (uint32_t i = 0; i < config->group_count; i++) {
         if (has_table(&e->config, &config->groups[i]))

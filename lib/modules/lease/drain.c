@@ -30,7 +30,7 @@
  * per-sender quota, which would also drop lease renewals.
  */
 #define ASKS_PER_LEASE      16
-#define ASK_INTERVAL_NS_MIN (SL_OWNER_LEASE_NS_MIN / 4)
+#define ASK_INTERVAL_NS_MIN (SL_FAILOVER_LEASE_NS_MIN / 4)
 
 /* How close the other candidates are to serving a group, from worst to best. */
 enum coverage {
@@ -325,7 +325,7 @@ void sl_ownership_require_confirmation(struct sl_engine *e, sl_owner_confirm_fn 
     e->lease->is_confirmed = is_confirmed;
 }
 
-const struct sl_owner_group *sl_ownership_drain_blocker(const struct sl_engine *e)
+const struct sl_group_config *sl_ownership_drain_blocker(const struct sl_engine *e)
 {
     return e->lease == NULL ? NULL : __atomic_load_n(&e->lease->drain.blocker, __ATOMIC_RELAXED);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/starling/owner.h"
+#include "lib/starling/group.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -7,19 +7,19 @@
 #include "lib/libstarling/embedded.h"
 #include "lib/modules/lease/ownership.h"
 
-const uint64_t *sl_owner_deadline(const struct sl_node *node, uint32_t group)
+const uint64_t *sl_group_deadline(const struct sl_node *node, uint32_t group)
 {
     static const uint64_t never = 0;
     const struct sl_engine *engine = sl_node_engine(node);
-    return engine != NULL && group < (uint32_t)sl_owner_list(node, NULL, 0)
+    return engine != NULL && group < (uint32_t)sl_group_list(node, NULL, 0)
                ? sl_ownership_deadline(engine, group)
                : &never;
 }
 
-int sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, unsigned count)
+int sl_group_list(const struct sl_node *node, struct sl_group_report *out, unsigned count)
 {
     SL_NODE_READ(node);
-    struct sl_owner_report all[SL_OWNER_GROUPS_MAX];
+    struct sl_group_report all[SL_GROUPS_MAX];
     const struct sl_engine *engine = sl_node_engine(node);
     const unsigned groups = engine != NULL ? sl_ownership_list(engine, all) : 0;
     if (out == NULL || count == 0)
@@ -58,14 +58,14 @@ int sl_table_get_status(const struct sl_node *node, uint32_t group, struct sl_ta
     return 0;
 }
 
-int sl_owner_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t reason,
+int sl_group_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t reason,
                          bool is_present)
 {
     const struct sl_owner_blocker blocker = {group, reason, is_present};
     return sl_node_run_command(node, now_ns, sl_ownership_set_blocker, &blocker, sizeof(blocker));
 }
 
-int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, const char *to)
+int sl_group_move(struct sl_node *node, uint64_t now_ns, uint32_t group, const char *to)
 {
     struct sl_owner_move move = {.group = group};
     if (to == NULL)
@@ -75,14 +75,15 @@ int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, co
     return sl_node_run_command(node, now_ns, sl_ownership_move, &move, sizeof(move));
 }
 
-int sl_owner_set_voters(struct sl_node *node, uint64_t now_ns, const struct sl_owner_voters *voters)
+int sl_failover_set_voters(struct sl_node *node, uint64_t now_ns,
+                           const struct sl_failover_voters *voters)
 {
     if (voters == NULL)
         return -EINVAL;
     return sl_node_run_command(node, now_ns, sl_ownership_set_voters, voters, sizeof(*voters));
 }
 
-int sl_owner_report_snapshot(struct sl_node *node, uint64_t now_ns)
+int sl_failover_report_snapshot(struct sl_node *node, uint64_t now_ns)
 {
     return sl_node_run_command(node, now_ns, sl_ownership_report_snapshot, NULL, 0);
 }

@@ -25,7 +25,7 @@ static void send_record(struct sl_engine *e, const uint8_t *record, uint32_t byt
     SL_ASSERT(length + bytes <= e->config.frame_bytes);
     memcpy(buffer.bytes + length, record, bytes);
     length += bytes;
-    sl_counter_add(&e->stats.vip_tx_bytes, length);
+    sl_counter_add(&e->stats.group_tx_bytes, length);
     sl_engine_send_unmetered(e, &buffer, length, SL_CLASS_MEMBERSHIP, to, id);
 }
 
@@ -52,7 +52,7 @@ static void send_limited_reply(struct sl_engine *e, const struct sl_input *input
         return;
     memcpy(buffer.bytes + length, record, bytes);
     length += bytes;
-    sl_counter_add(&e->stats.vip_tx_bytes, length);
+    sl_counter_add(&e->stats.group_tx_bytes, length);
     sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_MEMBERSHIP, input->header.sender_id);
 }
 
@@ -103,7 +103,7 @@ static struct sl_cpu_account sender_cpu_account(struct sl_lease *lease, uint64_t
 static uint64_t frame_cost_ns(const struct sl_lease *lease)
 {
     return COST_FRAME_NS + COST_COMPARISON_NS * sl_lease_id_count(lease) *
-                               (lease->vote_table.count + SL_OWNER_GROUPS_MAX);
+                               (lease->vote_table.count + SL_GROUPS_MAX);
 }
 
 /* Return the state of a member to which this node sends vote requests, or NULL. */
@@ -184,7 +184,7 @@ bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input)
     const struct sl_cpu_account account = sender_cpu_account(e->lease, input->header.sender_id);
     if (!sl_work_try_charge_cpu(e, account, frame_cost_ns(e->lease)))
         return false;
-    sl_counter_add(&e->stats.vip_rx_bytes, SL_HEADER_BYTES + input->records_bytes);
+    sl_counter_add(&e->stats.group_rx_bytes, SL_HEADER_BYTES + input->records_bytes);
     sl_lease_read_clock(e->lease);
     const enum sl_drop refused = handle_record(e, input, account);
     if (refused != SL_DROP_COUNT) {

@@ -6,7 +6,7 @@
 
 #include "lib/base/bytes.h"
 #include "lib/base/hash.h"
-#include "lib/starling/owner.h"
+#include "lib/starling/group.h"
 
 #define SL_GROUP_ID_BYTES 12
 
@@ -15,7 +15,7 @@ struct sl_group_id {
     uint32_t v4, v6; /* 0 if the group has no address of that family */
 };
 
-static inline bool sl_group_has_v6(const struct sl_owner_group *group)
+static inline bool sl_group_has_v6(const struct sl_group_config *group)
 {
     static const uint8_t none[sizeof(group->address6)] = {0};
     return memcmp(group->address6, none, sizeof(none)) != 0;
@@ -26,7 +26,7 @@ static inline bool sl_group_has_v6(const struct sl_owner_group *group)
  * that addresses in one /96 do not collide, except where a sum of 0 becomes 1.
  */
 static inline struct sl_group_id sl_group_id_from_config(const struct sl_cluster *cluster,
-                                                         const struct sl_owner_group *group)
+                                                         const struct sl_group_config *group)
 {
     const uint32_t name =
         (uint32_t)sl_cluster_hash(cluster, SL_HASH_GROUP_NAME, group->name, strlen(group->name));

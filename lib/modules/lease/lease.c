@@ -22,12 +22,12 @@ static void load_report(void *out, const void *report, size_t bytes)
 }
 
 static void report_event(struct sl_engine *e, const struct sl_group *group, enum sl_event_type type,
-                         uint64_t id, enum sl_owner_reason reason)
+                         uint64_t id, enum sl_group_reason reason)
 {
     uint64_t word = 0;
     const uint32_t slot = sl_view_find(e->view, id, &word),
                    candidate = sl_group_candidate_index(group, id);
-    const char *text = sl_owner_reason_name(reason);
+    const char *text = sl_group_reason_name(reason);
     const struct sl_event event = {
         .type = type,
         .id = id,
@@ -46,7 +46,7 @@ static void report_event(struct sl_engine *e, const struct sl_group *group, enum
 void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *group, uint64_t owner_id,
                             uint32_t votes, uint64_t until_ns)
 {
-    struct sl_owner_report *r = &group->report;
+    struct sl_group_report *r = &group->report;
     store_relaxed(&r->votes, votes);
     store_relaxed(&r->until_ns, until_ns);
     if (r->owner_id == owner_id)
@@ -58,10 +58,10 @@ void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *group, uint64_
     if (owner_id != 0)
         group->last_owner_id = owner_id;
     if (owner_id != 0 && owner_id != e->self_id)
-        report_event(e, group, SL_EVENT_VIP_MOVED, owner_id, SL_OWNER_STANDBY);
+        report_event(e, group, SL_EVENT_GROUP_MOVED, owner_id, SL_GROUP_REASON_STANDBY);
 }
 
-void sl_lease_publish_owner_reason(struct sl_group *group, enum sl_owner_reason reason)
+void sl_lease_publish_owner_reason(struct sl_group *group, enum sl_group_reason reason)
 {
     store_relaxed(&group->report.reason, reason);
 }
@@ -78,8 +78,7 @@ void sl_lease_publish_voters(struct sl_lease *lease)
     __atomic_store_n(&lease->report_count, lease->voter_count, __ATOMIC_RELEASE);
 }
 
-uint32_t sl_ownership_list(const struct sl_engine *e,
-                           struct sl_owner_report out[SL_OWNER_GROUPS_MAX])
+uint32_t sl_ownership_list(const struct sl_engine *e, struct sl_group_report out[SL_GROUPS_MAX])
 {
     const uint32_t count = e->lease == NULL ? 0 : e->lease->config->group_count;
     for (uint32_t i = 0; i < count; i++)
@@ -88,7 +87,7 @@ uint32_t sl_ownership_list(const struct sl_engine *e,
 }
 
 uint32_t sl_ownership_voters(const struct sl_engine *e,
-                             struct sl_owner_voter_report out[SL_OWNER_VOTERS_MAX])
+                             struct sl_owner_voter_report out[SL_FAILOVER_VOTERS_MAX])
 {
     const uint32_t count =
         e->lease == NULL ? 0 : __atomic_load_n(&e->lease->report_count, __ATOMIC_ACQUIRE);
@@ -116,7 +115,7 @@ const uint64_t *sl_ownership_deadline(const struct sl_engine *e, uint32_t group)
 /* ---- Group state ---- */
 
 static void init_group(struct sl_engine *e, struct sl_group *group,
-                       const struct sl_owner_group *config)
+                       const struct sl_group_config *config)
 {
     group->config = config;
     group->id = sl_group_id_from_config(&e->cluster, config);
@@ -127,8 +126,9 @@ static void init_group(struct sl_engine *e, struct sl_group *group,
     group->self = sl_group_candidate_index(group, e->self_id);
     sl_contenders_add(e->lease, group);
     group->blockers = config->blockers;
-    group->report = (struct sl_owner_report){
-        .reason = group->self == SL_LEASE_NO_CANDIDATE ? SL_OWNER_NO_CANDIDATE : SL_OWNER_WAITING,
+    group->report = (struct sl_group_report){
+        .reason = group->self == SL_LEASE_NO_CANDIDATE ? SL_GROUP_REASON_NO_CANDIDATE
+                                                       : SL_GROUP_REASON_WAITING,
         .owner = SL_LEASE_NO_CANDIDATE,
         .since_ns = e->lease->now_ns,
     };
@@ -145,8 +145,8 @@ uint32_t sl_group_candidate_index(const struct sl_group *group, uint64_t id)
 
 bool sl_group_candidate_outranks(const struct sl_group *group, uint32_t candidate, uint32_t than)
 {
-    const struct sl_owner_candidate *a = &group->config->candidates[candidate];
-    const struct sl_owner_candidate *b = &group->config->candidates[than];
+    const struct sl_group_candidate *a = &group->config->candidates[candidate];
+    const struct sl_group_candidate *b = &group->config->candidates[than];
     return a->priority != b->priority ? a->priority > b->priority : strcmp(a->name, b->name) < 0;
 }
 
@@ -205,7 +205,7 @@ void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group)
 static bool may_be_deaf(const struct sl_lease *lease, const struct sl_group *group)
 {
     if (group->config->quorum != SL_QUORUM_OPTIONAL || group->config->candidate_count == 1 ||
-        !(group->blockers & 1u << SL_OWNER_NO_GATEWAY) || lease->quorum_lost_ns == 0)
+        !(group->blockers & 1u << SL_GROUP_BLOCKER_NO_GATEWAY) || lease->quorum_lost_ns == 0)
         return false;
     for (uint32_t i = 0; i < group->config->candidate_count; i++) {
         const struct sl_contender *contender = group->contenders[i];
@@ -216,24 +216,24 @@ static bool may_be_deaf(const struct sl_lease *lease, const struct sl_group *gro
     return true;
 }
 
-enum sl_owner_reason sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group)
+enum sl_group_reason sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group)
 {
     if (e->phase >= SL_PHASE_LEAVING)
-        return SL_OWNER_LEAVING;
+        return SL_GROUP_REASON_LEAVING;
     if (e->is_revoked)
-        return SL_OWNER_REVOKED;
+        return SL_GROUP_REASON_REVOKED;
     if (sl_engine_slot_is_cert_expired(e, e->self_slot))
-        return SL_OWNER_CERT_EXPIRED;
+        return SL_GROUP_REASON_CERT_EXPIRED;
     if (e->join_state == SL_JOIN_NAME_IN_USE)
-        return SL_OWNER_NAME_CONFLICT;
+        return SL_GROUP_REASON_NAME_CONFLICT;
     /* UNHEALTHY outlasts the failure of a flapping check, so the host sets a blocker instead. */
     if (e->services[e->self_slot] == SL_SERVICE_DRAINING ||
         e->services[e->self_slot] == SL_SERVICE_MAINTENANCE ||
         e->lease->drain.phase == SL_DRAIN_RELEASED)
-        return SL_OWNER_NOT_SERVING;
+        return SL_GROUP_REASON_NOT_SERVING;
     if ((group->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
-        return (enum sl_owner_reason)__builtin_ctz(group->blockers & ~SL_LEASE_IMPAIRMENTS);
-    return may_be_deaf(e->lease, group) ? SL_OWNER_NO_GATEWAY : SL_LEASE_ELIGIBLE;
+        return (enum sl_group_reason)__builtin_ctz(group->blockers & ~SL_LEASE_IMPAIRMENTS);
+    return may_be_deaf(e->lease, group) ? SL_GROUP_BLOCKER_NO_GATEWAY : SL_LEASE_ELIGIBLE;
 }
 
 void sl_group_start_acquire(struct sl_lease *lease, struct sl_group *group)
@@ -256,7 +256,7 @@ static void set_deadline(struct sl_lease *lease, struct sl_group *group, uint64_
 }
 
 void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t until_ns,
-                         enum sl_owner_reason reason)
+                         enum sl_group_reason reason)
 {
     if (group->state != SL_GROUP_OWNER) { /* whoever sees the deadline must also see these */
         sl_copies_begin_term(e, group);
@@ -265,14 +265,14 @@ void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t u
     if (until_ns > group->until_ns)
         set_deadline(e->lease, group, until_ns);
     sl_lease_publish_owner_reason(group, reason);
-    group->was_elected |= reason == SL_OWNER_MAJORITY;
+    group->was_elected |= reason == SL_GROUP_REASON_MAJORITY;
     if (group->state == SL_GROUP_OWNER)
         return;
     sl_group_enter(group, SL_GROUP_OWNER, 0);
     sl_address_probe_reset(group);
-    SL_STAT(e, vip_acquisitions);
-    SL_STAT(e, vip_groups_owned);
-    report_event(e, group, SL_EVENT_VIP_ACQUIRED, e->self_id, reason);
+    SL_STAT(e, group_acquisitions);
+    SL_STAT(e, group_leases_held);
+    report_event(e, group, SL_EVENT_GROUP_ACQUIRED, e->self_id, reason);
 }
 
 void sl_group_announce(struct sl_engine *e, struct sl_group *group)
@@ -286,10 +286,10 @@ void sl_group_reemit_acquired(struct sl_engine *e, struct sl_group *group)
     if (group->state != SL_GROUP_OWNER)
         return;
     sl_group_announce(e, group);
-    report_event(e, group, SL_EVENT_VIP_ACQUIRED, e->self_id, (uint32_t)group->report.reason);
+    report_event(e, group, SL_EVENT_GROUP_ACQUIRED, e->self_id, (uint32_t)group->report.reason);
 }
 
-void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_owner_reason reason)
+void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_group_reason reason)
 {
     if (group->state != SL_GROUP_OWNER)
         return;
@@ -297,14 +297,14 @@ void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_o
     group->successor_ns = 0;
     sl_copies_end_term(e, group);
     sl_address_probe_reset(group);
-    __atomic_store_n(&e->stats.vip_groups_owned, e->stats.vip_groups_owned - 1, __ATOMIC_RELAXED);
-    sl_counter_add(&e->stats.vip_leases_expired, reason == SL_OWNER_EXPIRED);
-    sl_lease_publish_owner_reason(group, SL_OWNER_REQUESTING);
+    __atomic_store_n(&e->stats.group_leases_held, e->stats.group_leases_held - 1, __ATOMIC_RELAXED);
+    sl_counter_add(&e->stats.group_leases_expired, reason == SL_GROUP_REASON_EXPIRED);
+    sl_lease_publish_owner_reason(group, SL_GROUP_REASON_REQUESTING);
     sl_lease_publish_owner(e, group, 0, 0, 0);
-    report_event(e, group, SL_EVENT_VIP_RELEASED, e->self_id, reason);
+    report_event(e, group, SL_EVENT_GROUP_RELEASED, e->self_id, reason);
 }
 
-void sl_group_release(struct sl_engine *e, struct sl_group *group, enum sl_owner_reason reason)
+void sl_group_release(struct sl_engine *e, struct sl_group *group, enum sl_group_reason reason)
 {
     struct sl_lease *lease = e->lease;
     sl_group_close_fence(e, group, reason);
@@ -345,8 +345,8 @@ static void start_module(struct sl_engine *e)
     if (lease == NULL)
         return;
     sl_module_timer_init(&lease->timer, SL_MODULE_lease, 0);
-    const struct sl_ownership_config *config = lease->config = e->config.ownership;
-    SL_ASSERT(config->read_clock != NULL && config->group_count <= SL_OWNER_GROUPS_MAX);
+    const struct sl_failover_config *config = lease->config = e->config.failover;
+    SL_ASSERT(config->read_clock != NULL && config->group_count <= SL_GROUPS_MAX);
     sl_lease_read_clock(lease);
     lease->duration_ns = config->lease_duration_ns != 0
                              ? config->lease_duration_ns
@@ -359,7 +359,7 @@ static void start_module(struct sl_engine *e)
     }
     sl_voter_start(lease);
     sl_copies_start(e);
-    e->stats.vip_groups = config->group_count;
+    e->stats.group_configured = config->group_count;
     sl_timer_set(&e->timers, &lease->timer, e->now_ns);
 }
 
@@ -455,10 +455,10 @@ bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns)
 static void set_blocker(const struct sl_lease *lease, struct sl_group *group, uint32_t reason,
                         bool is_set)
 {
-    if (reason == SL_OWNER_NO_CARRIER && !is_set && (group->blockers >> reason & 1))
+    if (reason == SL_GROUP_BLOCKER_NO_CARRIER && !is_set && (group->blockers >> reason & 1))
         group->listen_ns =
             SL_MAX(group->listen_ns, lease->now_ns + LINK_SETTLE_NS + lease->duration_ns);
-    if (reason == SL_OWNER_NO_GATEWAY && is_set && !(group->blockers >> reason & 1))
+    if (reason == SL_GROUP_BLOCKER_NO_GATEWAY && is_set && !(group->blockers >> reason & 1))
         group->no_gateway_ns = lease->now_ns;
     group->blockers = (group->blockers & ~(1u << reason)) | (uint32_t)is_set << reason;
 }
@@ -470,12 +470,12 @@ int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *a
     if (!sl_lease_begin_command(e, now_ns))
         return -ENOTSUP;
     const uint32_t count = e->lease->config->group_count;
-    if (bytes != sizeof(*blocker) || blocker->reason < SL_OWNER_NO_CARRIER ||
-        blocker->reason > SL_OWNER_NO_OWN_ADDRESS ||
-        (blocker->group >= count && blocker->group != SL_OWNER_ALL_GROUPS))
+    if (bytes != sizeof(*blocker) || blocker->reason < SL_GROUP_BLOCKER_NO_CARRIER ||
+        blocker->reason > SL_GROUP_BLOCKER_NO_OWN_ADDRESS ||
+        (blocker->group >= count && blocker->group != SL_GROUP_ALL))
         return -EINVAL;
     for (uint32_t i = 0; i < count; i++) {
-        if (blocker->group == i || blocker->group == SL_OWNER_ALL_GROUPS)
+        if (blocker->group == i || blocker->group == SL_GROUP_ALL)
             set_blocker(e->lease, &e->lease->groups[i], blocker->reason, blocker->is_present);
     }
     sl_lease_update(e);
@@ -503,7 +503,7 @@ int sl_ownership_report_snapshot(struct sl_engine *e, uint64_t now_ns, const voi
     struct sl_lease *lease = e->lease;
     for (uint32_t i = 0; i < lease->config->group_count; i++) {
         if (sl_group_is_wanted(&lease->groups[i]))
-            sl_group_release(e, &lease->groups[i], SL_OWNER_EXPIRED);
+            sl_group_release(e, &lease->groups[i], SL_GROUP_REASON_EXPIRED);
     }
     for (uint32_t i = 0; i < lease->voter_count; i++)
         lease->voters[i].ask_sent_ns = 0;
@@ -519,9 +519,9 @@ int sl_ownership_report_snapshot(struct sl_engine *e, uint64_t now_ns, const voi
 static int check_hash_collisions(const struct sl_config *config, char *errbuf, size_t errbuf_size)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(config->cluster_name);
-    const struct sl_owner_group *groups = config->ownership->groups;
-    struct sl_group_id ids[SL_OWNER_GROUPS_MAX];
-    for (uint32_t i = 0; i < config->ownership->group_count; i++) {
+    const struct sl_group_config *groups = config->failover->groups;
+    struct sl_group_id ids[SL_GROUPS_MAX];
+    for (uint32_t i = 0; i < config->failover->group_count; i++) {
         ids[i] = sl_group_id_from_config(&cluster, &groups[i]);
         for (uint32_t k = 0; k < i; k++) {
             if (sl_group_ids_overlap(&ids[i], &ids[k]))
@@ -536,11 +536,11 @@ static int check_hash_collisions(const struct sl_config *config, char *errbuf, s
 
 static int check_config(const struct sl_config *config, char *errbuf, size_t errbuf_size)
 {
-    if (config->ownership == NULL)
+    if (config->failover == NULL)
         return 0;
-    const int rc = sl_ownership_check(config->ownership, config->frame_bytes, errbuf, errbuf_size);
-    for (uint32_t i = 0; rc == 0 && i < config->ownership->group_count; i++) {
-        const struct sl_owner_group *group = &config->ownership->groups[i];
+    const int rc = sl_ownership_check(config->failover, config->frame_bytes, errbuf, errbuf_size);
+    for (uint32_t i = 0; rc == 0 && i < config->failover->group_count; i++) {
+        const struct sl_group_config *group = &config->failover->groups[i];
         if (group->table[0] != '\0' && config->kv_max_keys == 0)
             return sl_errorf(EINVAL, errbuf, errbuf_size,
                              "group '%s' has a table, but kv_max_keys is 0: set it to at least 1",
@@ -556,14 +556,14 @@ static int check_config(const struct sl_config *config, char *errbuf, size_t err
 
 static uint32_t count_timers(const struct sl_config *config)
 {
-    return config->ownership != NULL ? 2 : 0; /* the second is for the tables */
+    return config->failover != NULL ? 2 : 0; /* the second is for the tables */
 }
 
 static bool create_module(struct sl_engine *e, struct sl_arena *arena,
                           const struct sl_items_shared *shared)
 {
     (void)shared;
-    if (e->config.ownership == NULL)
+    if (e->config.failover == NULL)
         return true;
     e->lease = sl_arena_alloc(arena, 1, sizeof(*e->lease));
     return sl_copies_create(e, arena) && e->lease != NULL;
@@ -617,13 +617,13 @@ static void on_member_changed(struct sl_engine *e, uint32_t slot, uint64_t word,
     }
 }
 
-/* Update the SL_OWNER_UNREACHABLE blocker, and reevaluate which groups this node may own. */
+/* Update the SL_GROUP_REASON_UNREACHABLE blocker, and reevaluate which groups this node may own. */
 static void on_eligibility_changed(struct sl_engine *e)
 {
     if (e->lease == NULL)
         return;
     SL_FOR_EACH_GROUP (group, e->lease)
-        set_blocker(e->lease, group, SL_OWNER_UNREACHABLE, e->stats.unreachable != 0);
+        set_blocker(e->lease, group, SL_GROUP_REASON_UNREACHABLE, e->stats.unreachable != 0);
     sl_lease_update(e);
 }
 

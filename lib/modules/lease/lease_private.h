@@ -18,11 +18,11 @@ __BEGIN_DECLS
  * Times that each vote release, HANDOVER, or acquisition request is sent, to survive packet loss.
  */
 #define SL_LEASE_SENDS        3
-#define SL_LEASE_NO_CANDIDATE SL_OWNER_CANDIDATES_MAX
+#define SL_LEASE_NO_CANDIDATE SL_GROUP_CANDIDATES_MAX
 /* Returned by sl_group_find_blocker() if nothing prevents this node from owning the group. */
-#define SL_LEASE_ELIGIBLE     SL_OWNER_MAJORITY
+#define SL_LEASE_ELIGIBLE     SL_GROUP_REASON_MAJORITY
 /* Time after which all votes from a previous instance or voter list have expired. */
-#define SL_LEASE_WAIT_NS      SL_OWNER_LEASE_NS_MAX
+#define SL_LEASE_WAIT_NS      SL_FAILOVER_LEASE_NS_MAX
 
 /* ---- Voter state ---- */
 
@@ -34,7 +34,7 @@ struct sl_requester {
     uint32_t number;   /* sequence number of its newest ASK */
     bool needs_vote;   /* from its newest ASK */
     uint32_t count;
-    uint16_t vote_indexes[SL_OWNER_GROUPS_MAX]; /* vote table index for each of its groups */
+    uint16_t vote_indexes[SL_GROUPS_MAX]; /* vote table index for each of its groups */
 };
 
 /*
@@ -91,7 +91,7 @@ struct sl_contender {
     uint32_t number;      /* sequence number of the ASK that returned `standings` */
     uint32_t timestamp_s; /* the contender's clock when it replied to that ASK */
     uint64_t round_trip_ns;
-    struct sl_standing standings[SL_OWNER_GROUPS_MAX]; /* by group */
+    struct sl_standing standings[SL_GROUPS_MAX]; /* by group */
 };
 
 /* The first signing key that this node saw for a configured name (name_keys.c). */
@@ -121,9 +121,9 @@ struct sl_voter {
      * For each group, who has this voter's vote: an index in grant.holders plus 1, or 0 if the vote
      * is free or granted to this node.
      */
-    uint8_t holders[SL_OWNER_GROUPS_MAX];
+    uint8_t holders[SL_GROUPS_MAX];
     /* For each group, the time until which this node may rely on this voter's vote. */
-    uint64_t valid_ns[SL_OWNER_GROUPS_MAX];
+    uint64_t valid_ns[SL_GROUPS_MAX];
 };
 
 /* The planes on which a group depends (planes.c). */
@@ -172,11 +172,11 @@ struct sl_address_probe {
 struct sl_copies {
     struct sl_table *table;
     /* By candidate. The table ID is 0 for one that has no such table. */
-    struct sl_copy_report reports[SL_OWNER_CANDIDATES_MAX];
+    struct sl_copy_report reports[SL_GROUP_CANDIDATES_MAX];
     /* Times on the engine's clock, or 0: since when it has waited for a copy or seen another owner.
      */
     uint64_t waiting_ns, rivalry_ns;
-    uint64_t frozen_sets[SL_OWNER_CANDIDATES_MAX]; /* the table's at rivalry_ns */
+    uint64_t frozen_sets[SL_GROUP_CANDIDATES_MAX]; /* the table's at rivalry_ns */
     uint64_t barrier; /* the table's version when a planned handover began */
     bool is_ready;    /* see sl_ownership_has_copy(); read by any thread */
 };
@@ -189,21 +189,21 @@ enum sl_copy_wait {
 };
 
 struct sl_group {
-    const struct sl_owner_group *config;
+    const struct sl_group_config *config;
     struct sl_group_id id;
     uint32_t first_alias, alias_count;            /* its range in sl_lease.aliases */
-    uint64_t candidates[SL_OWNER_CANDIDATES_MAX]; /* ids, in the configuration's order */
-    struct sl_name_key name_keys[SL_OWNER_CANDIDATES_MAX];
+    uint64_t candidates[SL_GROUP_CANDIDATES_MAX]; /* ids, in the configuration's order */
+    struct sl_name_key name_keys[SL_GROUP_CANDIDATES_MAX];
     uint32_t self;          /* this node's index in `candidates`, or SL_LEASE_NO_CANDIDATE */
-    uint32_t blockers;      /* bitmask of enum sl_owner_reason */
-    uint64_t no_gateway_ns; /* when SL_OWNER_NO_GATEWAY was last set, or 0 */
-    struct sl_contender *contenders[SL_OWNER_CANDIDATES_MAX]; /* by candidate; NULL for this node */
+    uint32_t blockers;      /* bitmask of enum sl_group_reason */
+    uint64_t no_gateway_ns; /* when SL_GROUP_BLOCKER_NO_GATEWAY was last set, or 0 */
+    struct sl_contender *contenders[SL_GROUP_CANDIDATES_MAX]; /* by candidate; NULL for this node */
 
     /*
      * By candidate: the send time of the first ASK since it last reported a role other than
      * SL_ROLE_STARTING, or 0.
      */
-    uint64_t unreported_ns[SL_OWNER_CANDIDATES_MAX];
+    uint64_t unreported_ns[SL_GROUP_CANDIDATES_MAX];
     uint64_t listen_ns; /* silence proves nothing until then, after a start or a link outage */
 
     enum sl_group_state state;
@@ -237,7 +237,7 @@ struct sl_group {
     struct sl_copies *copies; /* NULL if this node has no table for the group */
     struct sl_group_planes planes;
     struct sl_address_probe probe;
-    struct sl_owner_report report;
+    struct sl_group_report report;
 };
 
 enum sl_drain_phase {
@@ -264,7 +264,7 @@ struct sl_drain {
     uint32_t staying; /* bit i is set if voter i has replied that it can vote and is not away */
     int refusal;      /* the result in SL_DRAIN_REFUSED */
     /* The group that the drain last waited for. Written by the engine and read by any thread. */
-    const struct sl_owner_group *blocker;
+    const struct sl_group_config *blocker;
 };
 
 /* A check that a majority of a proposed voter list is able to vote (voter.c). */
@@ -275,12 +275,12 @@ struct sl_proposal {
     /* Sequence number of the last ASK before the proposal. Only replies to later ASKs count. */
     uint32_t last_stale_number;
     uint32_t count;
-    uint64_t ids[SL_OWNER_VOTERS_MAX];
+    uint64_t ids[SL_FAILOVER_VOTERS_MAX];
     uint32_t replied; /* bit i is set if voter ids[i] replied that it can vote */
 };
 
 struct sl_lease {
-    const struct sl_ownership_config *config;
+    const struct sl_failover_config *config;
     /* optional check that the host has set up an acquired group */
     sl_owner_confirm_fn is_confirmed;
     struct sl_timer timer;
@@ -290,13 +290,13 @@ struct sl_lease {
     uint64_t voters_hash;
     uint64_t list_ns; /* when the voter list was installed */
     uint32_t voter_count;
-    struct sl_voter voters[SL_OWNER_VOTERS_MAX];
+    struct sl_voter voters[SL_FAILOVER_VOTERS_MAX];
     struct sl_contender newcomer; /* the voter that `proposal` adds, if any */
     struct sl_proposal proposal;
     uint32_t report_count; /* number of entries in `reports`; read by any thread */
-    struct sl_owner_voter_report reports[SL_OWNER_VOTERS_MAX];
+    struct sl_owner_voter_report reports[SL_FAILOVER_VOTERS_MAX];
 
-    struct sl_group groups[SL_OWNER_GROUPS_MAX];
+    struct sl_group groups[SL_GROUPS_MAX];
     struct sl_copies copies[SL_TABLES_MAX];
     struct sl_group_ids aliases;
     bool is_candidate, is_voter;
@@ -320,7 +320,7 @@ struct sl_lease {
     struct sl_cpu_budget peer_budget;      /* for configured voters and candidates */
     struct sl_cpu_budget bystander_budget; /* for all other members */
     uint32_t contender_count;
-    struct sl_contender contenders[SL_OWNER_GROUPS_MAX * (SL_OWNER_CANDIDATES_MAX - 1)];
+    struct sl_contender contenders[SL_GROUPS_MAX * (SL_GROUP_CANDIDATES_MAX - 1)];
 };
 
 /* Summary of the roles that the other candidates (contenders) report for one group. */
@@ -451,23 +451,24 @@ bool sl_lease_has_member_failed(const struct sl_engine *e, uint64_t id);
  */
 void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group);
 /* Return what prevents this node from owning the group, or SL_LEASE_ELIGIBLE. */
-enum sl_owner_reason sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group);
+enum sl_group_reason sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group);
 void sl_group_start_acquire(struct sl_lease *lease, struct sl_group *group);
 /* Let the host serve the group until `until_ns`. An existing deadline is never shortened. */
 void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t until_ns,
-                         enum sl_owner_reason reason);
+                         enum sl_group_reason reason);
 /* Make the host announce a group that it serves again. */
 void sl_group_announce(struct sl_engine *e, struct sl_group *group);
-/* If the host serves the group, make it announce the group again, and repeat VIP_ACQUIRED. */
+/* If the host serves the group, make it announce the group again, and repeat GROUP_ACQUIRED. */
 void sl_group_reemit_acquired(struct sl_engine *e, struct sl_group *group);
-/* If the host serves the group, make it stop, and emit VIP_RELEASED. The caller sets the state. */
-void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_owner_reason reason);
+/* If the host serves the group, make it stop, and emit GROUP_RELEASED. The caller sets the state.
+ */
+void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_group_reason reason);
 /* Become a standby, and schedule the ASKs that release its votes. */
-void sl_group_release(struct sl_engine *e, struct sl_group *group, enum sl_owner_reason reason);
+void sl_group_release(struct sl_engine *e, struct sl_group *group, enum sl_group_reason reason);
 
 void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *group, uint64_t owner_id,
                             uint32_t votes, uint64_t until_ns);
-void sl_lease_publish_owner_reason(struct sl_group *group, enum sl_owner_reason reason);
+void sl_lease_publish_owner_reason(struct sl_group *group, enum sl_group_reason reason);
 void sl_lease_publish_voters(struct sl_lease *lease);
 
 /* frames.c */
@@ -508,7 +509,7 @@ void sl_voter_merge_holders(struct sl_grant *grant);
 const struct sl_requester *sl_voter_find_vote_holder(const struct sl_lease *lease, uint32_t vote,
                                                      const struct sl_requester *except);
 
-void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list);
+void sl_voters_set(struct sl_engine *e, const struct sl_failover_voters *list);
 /* Return NULL if the member is not a voter. */
 struct sl_voter *sl_voters_find(struct sl_lease *lease, uint64_t id);
 /* If the sender is in the proposed voter list and is able to vote, record that it replied. */
@@ -618,7 +619,7 @@ bool sl_name_keys_reject_claim(const struct sl_engine *e, const struct sl_record
 bool sl_name_keys_forget(struct sl_engine *e, uint64_t id);
 
 /* planes.c */
-/* Update the group's SL_OWNER_NO_PLANE blocker. Call it before updating the group. */
+/* Update the group's SL_GROUP_BLOCKER_NO_PLANE blocker. Call it before updating the group. */
 void sl_group_track_planes(struct sl_engine *e, struct sl_group *group, struct sl_lease_due *due);
 
 /* drain.c */

@@ -5,7 +5,7 @@
 #define HAS_ROLES  0x10 /* GRANT flag: a role count and the roles precede the holders */
 #define HAS_COPIES 0x40
 
-_Static_assert(SL_OWNER_GROUPS_MAX <= 8 * sizeof(struct sl_group_bits), "a bit for each group");
+_Static_assert(SL_GROUPS_MAX <= 8 * sizeof(struct sl_group_bits), "a bit for each group");
 _Static_assert(sizeof(struct sl_group_id) == SL_GROUP_ID_BYTES, "callers size records by it");
 
 _Static_assert(SL_ASK_BYTES >= SL_GRANT_BYTES + SL_HOLDER_BYTES,
@@ -22,7 +22,7 @@ static uint32_t write_head(uint8_t *out, uint8_t type, uint8_t flags, uint32_t b
 static bool read_ids(const uint8_t *at, uint32_t bytes, struct sl_group_ids *out)
 {
     out->count = bytes / SL_GROUP_ID_BYTES;
-    if (bytes % SL_GROUP_ID_BYTES != 0 || out->count > SL_OWNER_GROUPS_MAX)
+    if (bytes % SL_GROUP_ID_BYTES != 0 || out->count > SL_GROUPS_MAX)
         return false;
     for (uint32_t i = 0; i < out->count; i++, at += SL_GROUP_ID_BYTES) {
         out->all[i] =
@@ -55,8 +55,8 @@ bool sl_ask_record_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
     out->lease_duration_ms = sl_be16_load(at + 26);
     out->voters_hash = sl_be64_load(at + 28);
     memcpy(&out->wanted, at + 36, sizeof(out->wanted));
-    return out->lease_duration_ms >= SL_OWNER_LEASE_NS_MIN / SL_MILLISECOND_NS &&
-           out->lease_duration_ms <= SL_OWNER_LEASE_NS_MAX / SL_MILLISECOND_NS &&
+    return out->lease_duration_ms >= SL_FAILOVER_LEASE_NS_MIN / SL_MILLISECOND_NS &&
+           out->lease_duration_ms <= SL_FAILOVER_LEASE_NS_MAX / SL_MILLISECOND_NS &&
            read_ids(at + SL_ASK_BYTES, bytes - SL_ASK_BYTES, &out->groups);
 }
 
@@ -118,7 +118,7 @@ bool sl_grant_record_read(const uint8_t *at, uint32_t bytes, struct sl_grant *ou
         return false;
     out->role_count = at[1] & HAS_ROLES ? at[roles_at] : 0;
     const uint32_t holders_at = roles_at + (at[1] & HAS_ROLES ? 1u + out->role_count : 0);
-    if (out->role_count > SL_OWNER_GROUPS_MAX || bytes < holders_at ||
+    if (out->role_count > SL_GROUPS_MAX || bytes < holders_at ||
         (bytes - holders_at) % SL_HOLDER_BYTES != 0 ||
         bytes > holders_at + SL_HOLDERS_MAX * SL_HOLDER_BYTES)
         return false;

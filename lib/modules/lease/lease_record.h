@@ -26,8 +26,8 @@ __BEGIN_DECLS
 #define SL_COPY_REPORT_BYTES 28
 #define SL_HOLDER_BYTES      22
 #define SL_HOLDERS_MAX       16
-#define SL_GRANT_BYTES_FOR(tables)                                                    \
-    (SL_GRANT_BYTES + 1 + SL_COPY_REPORT_BYTES * (tables) + 1 + SL_OWNER_GROUPS_MAX + \
+#define SL_GRANT_BYTES_FOR(tables)                                              \
+    (SL_GRANT_BYTES + 1 + SL_COPY_REPORT_BYTES * (tables) + 1 + SL_GROUPS_MAX + \
      SL_HOLDERS_MAX * SL_HOLDER_BYTES)
 #define SL_GRANT_BYTES_MAX SL_GRANT_BYTES_FOR(SL_TABLES_MAX)
 #define SL_HANDOVER_BYTES  16 /* without group IDs */
@@ -54,7 +54,7 @@ static inline void sl_group_bits_remove(struct sl_group_bits *bits, uint32_t pos
 
 struct sl_group_ids {
     uint32_t count;
-    struct sl_group_id all[SL_OWNER_GROUPS_MAX];
+    struct sl_group_id all[SL_GROUPS_MAX];
 };
 
 struct sl_ask {
@@ -133,7 +133,7 @@ struct sl_grant {
     struct sl_group_bits granted;
     struct sl_holder holders[SL_HOLDERS_MAX];
     uint8_t role_count; /* roles that are encoded; the rest are SL_ROLE_NONE */
-    struct sl_standing standings[SL_OWNER_GROUPS_MAX]; /* in the order of the requester's groups */
+    struct sl_standing standings[SL_GROUPS_MAX]; /* in the order of the requester's groups */
     uint8_t copy_count;
     struct sl_copy_report copies[SL_TABLES_MAX];
 };

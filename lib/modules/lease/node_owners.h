@@ -9,7 +9,7 @@
 #include "lib/host/command.h"
 #include "lib/modules/lease/ownership.h"
 
-#define SL_NODE_CANDIDATES_BYTES 512 /* SL_OWNER_CANDIDATES_MAX names */
+#define SL_NODE_CANDIDATES_BYTES 512 /* SL_GROUP_CANDIDATES_MAX names */
 #define SL_NODE_ADDRESSES_BYTES  800 /* 16 IPv6 addresses with prefix lengths */
 
 /* A group, and its owner as far as this node knows. */
@@ -17,9 +17,9 @@ struct sl_node_owner {
     uint64_t for_ns;    /* time since the owner, or the lack of one, became known */
     uint64_t left_ns;   /* time until the lease, or the owner's votes, expire */
     uint64_t changes;   /* times that the owner has changed */
-    uint64_t other_mac; /* as in struct sl_owner_report */
-    uint32_t reason;    /* enum sl_owner_reason */
-    uint32_t prefer;    /* enum sl_owner_quorum */
+    uint64_t other_mac; /* as in struct sl_group_report */
+    uint32_t reason;    /* enum sl_group_reason */
+    uint32_t prefer;    /* enum sl_group_quorum */
     uint32_t votes;     /* votes held by the owner */
     uint32_t voters;    /* size of the voter list */
     uint32_t serves;    /* nonzero if this node may serve the group now */
@@ -34,8 +34,7 @@ struct sl_node_owner {
  * clock. Any thread.
  */
 uint32_t sl_ownership_describe_groups(const struct sl_engine *engine, uint64_t now_ns,
-                                      uint64_t uptime_ns,
-                                      struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
+                                      uint64_t uptime_ns, struct sl_node_owner out[SL_GROUPS_MAX]);
 
 struct sl_node_info;
 
@@ -56,7 +55,7 @@ struct sl_node_move {
 /* Accessors available through SL_NODE_MODULE(). */
 struct sl_lease_access {
     /* Copy the groups. Return how many, or -EOPNOTSUPP if the node has none. */
-    int (*owners)(void *context, struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
+    int (*owners)(void *context, struct sl_node_owner out[SL_GROUPS_MAX]);
     /*
      * Start moving a group; `done` receives the result of sl_ownership_move(). Return 0 or -errno,
      * such as -ESRCH for an unknown group.

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Internal interface to failover leases. The public types are in lib/starling/owner.h. */
+/* Internal interface to failover leases. The public types are in lib/starling/group.h. */
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "lib/host/limits.h"
 #include "lib/host/tables.h"
-#include "lib/starling/owner.h"
+#include "lib/starling/group.h"
 
 __BEGIN_DECLS
 
 struct sl_engine;
 
-/* ---- configuration: `ownership` of struct sl_config ---- */
+/* ---- configuration: `failover` of struct sl_config ---- */
 
 /*
  * Return the default lease duration, which lets an owner survive a pause of `max_pause_ns`: 300 ms
@@ -22,7 +22,7 @@ struct sl_engine;
 uint64_t sl_ownership_default_lease_ns(uint64_t max_pause_ns);
 
 /* Validate everything except the callbacks. Return 0, or -EINVAL with a message in `errbuf`. */
-int sl_ownership_check(const struct sl_ownership_config *config, uint32_t frame_bytes, char *errbuf,
+int sl_ownership_check(const struct sl_failover_config *config, uint32_t frame_bytes, char *errbuf,
                        size_t errbuf_size);
 
 /** Return true if the host has set up the group, such as its address, for the current lease. */
@@ -32,37 +32,38 @@ typedef bool (*sl_owner_confirm_fn)(void *context, uint32_t group);
  * Make the drains of other candidates wait until this host confirms each group that it acquires.
  *
  * @param engine
- *   An engine with `ownership` that no other thread is running.
+ *   An engine with `failover` that no other thread is running.
  * @param is_confirmed
- *   Called on the engine's thread with the `context` of `ownership`. It must not block.
+ *   Called on the engine's thread with the `context` of `failover`. It must not block.
  */
 void sl_ownership_require_confirmation(struct sl_engine *engine, sl_owner_confirm_fn is_confirmed);
 
 /*
- * Make the engine set a group's SL_OWNER_NO_PLANE blocker while any of `planes`, a set of planes
- * (plane_table.h), is down. Call it before the first step. A single-plane node ignores it.
+ * Make the engine set a group's SL_GROUP_BLOCKER_NO_PLANE blocker while any of `planes`, a set of
+ * planes (plane_table.h), is down. Call it before the first step. A single-plane node ignores it.
  */
 void sl_ownership_set_planes(struct sl_engine *engine, uint32_t group, uint32_t planes);
 
-/* ---- commands (command.h); each returns -ENOTSUP if the node has no `ownership` ---- */
+/* ---- commands (command.h); each returns -ENOTSUP if the node has no `failover` ---- */
 
-#define SL_LEASE_PATH_FAULTS \
-    (1u << SL_OWNER_NO_GATEWAY | 1u << SL_OWNER_NO_PLANE | 1u << SL_OWNER_UNREACHABLE)
+#define SL_LEASE_PATH_FAULTS                                               \
+    (1u << SL_GROUP_BLOCKER_NO_GATEWAY | 1u << SL_GROUP_BLOCKER_NO_PLANE | \
+     1u << SL_GROUP_REASON_UNREACHABLE)
 /*
  * Faults that make a candidate less preferred but still let it own a group. They can affect all
  * candidates at once, and an impaired owner is better than none.
  */
 #define SL_LEASE_IMPAIRMENTS \
-    (SL_LEASE_PATH_FAULTS | 1u << SL_OWNER_NOT_ASSIGNED | 1u << SL_OWNER_DEGRADED)
+    (SL_LEASE_PATH_FAULTS | 1u << SL_GROUP_BLOCKER_NOT_ASSIGNED | 1u << SL_GROUP_BLOCKER_DEGRADED)
 
 struct sl_owner_blocker {
-    uint32_t group;      /* group index, or SL_OWNER_ALL_GROUPS */
-    uint32_t reason;     /* SL_OWNER_NO_CARRIER to SL_OWNER_NO_OWN_ADDRESS */
+    uint32_t group;      /* group index, or SL_GROUP_ALL */
+    uint32_t reason;     /* SL_GROUP_BLOCKER_NO_CARRIER to SL_GROUP_BLOCKER_NO_OWN_ADDRESS */
     uint32_t is_present; /* 0 clears the blocker */
 };
 
 /*
- * Implements sl_owner_set_blocker(). The argument is a struct sl_owner_blocker. Leaving, draining,
+ * Implements sl_group_set_blocker(). The argument is a struct sl_owner_blocker. Leaving, draining,
  * and maintenance block ownership automatically.
  */
 int sl_ownership_set_blocker(struct sl_engine *engine, uint64_t now_ns, const void *blocker,
@@ -86,8 +87,8 @@ struct sl_owner_move {
 int sl_ownership_move(struct sl_engine *engine, uint64_t now_ns, const void *move, uint32_t bytes);
 
 /*
- * Implements sl_owner_set_voters(). The argument is a struct sl_owner_voters. Setting the current
- * list succeeds.
+ * Implements sl_failover_set_voters(). The argument is a struct sl_failover_voters. Setting the
+ * current list succeeds.
  */
 int sl_ownership_set_voters(struct sl_engine *engine, uint64_t now_ns, const void *voters,
                             uint32_t bytes);
@@ -103,7 +104,7 @@ int sl_ownership_propose_voters(struct sl_engine *engine, uint64_t now_ns, const
 int sl_ownership_report_snapshot(struct sl_engine *engine, uint64_t now_ns, const void *none,
                                  uint32_t bytes);
 
-/* Announce the group and emit VIP_ACQUIRED again, if this node serves it. The argument is a
+/* Announce the group and emit GROUP_ACQUIRED again, if this node serves it. The argument is a
  * uint32_t group index. */
 int sl_ownership_reemit_acquired(struct sl_engine *engine, uint64_t now_ns, const void *group,
                                  uint32_t bytes);
@@ -112,7 +113,7 @@ int sl_ownership_reemit_acquired(struct sl_engine *engine, uint64_t now_ns, cons
 
 /* Writes the reports of all configured groups, in their order, and returns how many. */
 uint32_t sl_ownership_list(const struct sl_engine *engine,
-                           struct sl_owner_report out[SL_OWNER_GROUPS_MAX]);
+                           struct sl_group_report out[SL_GROUPS_MAX]);
 
 struct sl_owner_voter_report {
     uint64_t id;
@@ -123,10 +124,10 @@ struct sl_owner_voter_report {
 
 /* Copy the voters' reports in list order and return how many. */
 uint32_t sl_ownership_voters(const struct sl_engine *engine,
-                             struct sl_owner_voter_report out[SL_OWNER_VOTERS_MAX]);
+                             struct sl_owner_voter_report out[SL_FAILOVER_VOTERS_MAX]);
 
 /** Return the group that most recently delayed a drain for lack of a successor, or NULL. */
-const struct sl_owner_group *sl_ownership_drain_blocker(const struct sl_engine *engine);
+const struct sl_group_config *sl_ownership_drain_blocker(const struct sl_engine *engine);
 
 /* Return true if this node has just started, and a plane of the group is still being tested. */
 bool sl_ownership_awaits_plane(const struct sl_engine *engine, uint32_t group);

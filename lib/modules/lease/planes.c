@@ -49,8 +49,8 @@ void sl_group_track_planes(struct sl_engine *e, struct sl_group *group, struct s
     else
         p->up_until_ns = now_ns + FAILURE_SKEW_NS;
     const bool is_down = serves ? now_ns >= p->up_until_ns : now_ns < p->down_until_ns;
-    group->blockers &= ~(1u << SL_OWNER_NO_PLANE);
-    group->blockers |= (uint32_t)(is_down || is_untested) << SL_OWNER_NO_PLANE;
+    group->blockers &= ~(1u << SL_GROUP_BLOCKER_NO_PLANE);
+    group->blockers |= (uint32_t)(is_down || is_untested) << SL_GROUP_BLOCKER_NO_PLANE;
     /* Without any reply, this is the first node, and there is no member to test the plane with. */
     __atomic_store_n(&p->awaits_reply, is_untested && silent != SL_PLANE_SET_BOTH,
                      __ATOMIC_RELAXED);

@@ -364,7 +364,7 @@ bool sl_voter_handle_vote_request(struct sl_engine *e, uint64_t id, const struct
         withhold_votes(requester, grant, BACKLOG_NS);
     else
         grant_votes(lease, requester, ask, grant);
-    SL_STAT(e, vip_vote_replies);
+    SL_STAT(e, group_vote_replies);
     return true;
 }
 
@@ -390,13 +390,13 @@ struct sl_voter *sl_voters_find(struct sl_lease *lease, uint64_t id)
     return NULL;
 }
 
-static uint64_t voter_id_at_index(const struct sl_engine *e, const struct sl_owner_voters *list,
+static uint64_t voter_id_at_index(const struct sl_engine *e, const struct sl_failover_voters *list,
                                   uint32_t i)
 {
     return sl_member_id(&e->cluster, list->names[i], strlen(list->names[i]));
 }
 
-static bool is_listed(const struct sl_engine *e, const struct sl_owner_voters *list, uint64_t id)
+static bool is_listed(const struct sl_engine *e, const struct sl_failover_voters *list, uint64_t id)
 {
     bool is_found = false;
     for (uint32_t i = 0; i < list->count; i++)
@@ -405,7 +405,7 @@ static bool is_listed(const struct sl_engine *e, const struct sl_owner_voters *l
 }
 
 /* Install a voter list. Votes from voters that remain stay valid, so an owner keeps serving. */
-void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list)
+void sl_voters_set(struct sl_engine *e, const struct sl_failover_voters *list)
 {
     struct sl_lease *lease = e->lease;
     for (uint32_t i = lease->voter_count; i-- > 0;) {
@@ -506,7 +506,7 @@ void sl_proposal_handle_grant(struct sl_lease *lease, uint64_t id, const struct 
 }
 
 /* Start checking that the proposed voters respond, unless a check of this list is running. */
-static void start_voter_list_proposal(struct sl_engine *e, const struct sl_owner_voters *list)
+static void start_voter_list_proposal(struct sl_engine *e, const struct sl_failover_voters *list)
 {
     struct sl_lease *lease = e->lease;
     struct sl_proposal next = {.expires_ns = lease->now_ns + PROPOSAL_LIFETIME_NS,
@@ -547,8 +547,8 @@ int sl_ownership_set_voters(struct sl_engine *e, uint64_t now_ns, const void *ar
     if (!sl_lease_begin_command(e, now_ns))
         return -ENOTSUP;
     struct sl_lease *lease = e->lease;
-    struct sl_ownership_config next = *lease->config;
-    const struct sl_owner_voters *list = &next.voters;
+    struct sl_failover_config next = *lease->config;
+    const struct sl_failover_voters *list = &next.voters;
     char errbuf[1];
     if (bytes != sizeof(*list))
         return -EINVAL;
@@ -608,7 +608,7 @@ void sl_voters_update_reachability(struct sl_engine *e)
         lease->quorum_lost_ns = 0;
     else if (lease->quorum_lost_ns == 0)
         lease->quorum_lost_ns = lease->now_ns;
-    __atomic_store_n(&e->stats.vip_voters_reachable, reachable_count, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.group_voters_reachable, reachable_count, __ATOMIC_RELAXED);
 }
 
 static void insert_sorted(uint64_t *values, uint32_t count, uint64_t value)
@@ -622,8 +622,8 @@ struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
 {
     const struct sl_lease *lease = e->lease;
     struct sl_votes votes = {.free_ns = SL_LEASE_NEVER};
-    uint64_t ends_ns[SL_OWNER_VOTERS_MAX], ids[SL_OWNER_VOTERS_MAX];
-    uint64_t valid_ns[SL_OWNER_VOTERS_MAX] = {0};
+    uint64_t ends_ns[SL_FAILOVER_VOTERS_MAX], ids[SL_FAILOVER_VOTERS_MAX];
+    uint64_t valid_ns[SL_FAILOVER_VOTERS_MAX] = {0};
     SL_FOR_EACH_VOTER (voter, lease) {
         const uint32_t index = (uint32_t)(voter - lease->voters);
         insert_sorted(valid_ns, index, voter->valid_ns[group]);

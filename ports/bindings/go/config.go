@@ -164,7 +164,7 @@ func (c *Config) options(a *arena) *C.struct_sl_agent_options {
 		max_members:   C.uint32_t(c.MaxMembers),
 		max_pause_ns:  C.uint64_t(c.MaxPause),
 		settings:      a.strings(settings),
-		ownership:     c.ownership(a),
+		failover:      c.failover(a),
 
 		unsigned_for_ns:    C.uint64_t(c.PermissiveFor),
 		fast_probe_members: a.strings(c.FastProbeMembers),

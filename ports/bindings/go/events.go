@@ -169,7 +169,7 @@ func (n *Node) readEvents(log func(level, message string)) {
 			if log != nil {
 				log(event.Detail, string(event.Payload))
 			}
-		case C.SL_EVENT_VIP_ACQUIRED, C.SL_EVENT_VIP_RELEASED:
+		case C.SL_EVENT_GROUP_ACQUIRED, C.SL_EVENT_GROUP_RELEASED:
 			n.wakeGroup(event.Detail)
 			fallthrough
 		default:

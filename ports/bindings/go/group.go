@@ -14,22 +14,22 @@ static uint64_t read_clock(void *context)
 	return now.tv_sec * 1000000000ull + now.tv_nsec;
 }
 
-static void set_clock(struct sl_ownership_config *config) { config->read_clock = read_clock; }
+static void set_clock(struct sl_failover_config *config) { config->read_clock = read_clock; }
 
 struct lease {
 	int64_t left_ns;
 	uint32_t table_term;
-	struct sl_owner_report report;
+	struct sl_group_report report;
 };
 
 // Read the deadline first, so that the term and the report are at least as new.
 static struct lease read_lease(const struct sl_node *node, uint32_t group)
 {
-	const uint64_t until_ns = __atomic_load_n(sl_owner_deadline(node, group), __ATOMIC_ACQUIRE);
-	struct sl_owner_report reports[group + 1];
+	const uint64_t until_ns = __atomic_load_n(sl_group_deadline(node, group), __ATOMIC_ACQUIRE);
+	struct sl_group_report reports[group + 1];
 	reports[0].size_bytes = sizeof(*reports);
-	if (sl_owner_list(node, reports, group + 1) <= 0)
-		return (struct lease){.report = {.reason = SL_OWNER_LEAVING, .owner = SL_OWNER_CANDIDATES_MAX}};
+	if (sl_group_list(node, reports, group + 1) <= 0)
+		return (struct lease){.report = {.reason = SL_GROUP_REASON_LEAVING, .owner = SL_GROUP_CANDIDATES_MAX}};
 	return (struct lease){until_ns - read_clock(NULL), sl_table_term(node, group), reports[group]};
 }
 */
@@ -46,7 +46,7 @@ import (
 const (
 	// recheckInterval bounds the delay of a term's start or end if its event is late or lost.
 	recheckInterval = 100 * time.Millisecond
-	// inviteInterval is how long HandOver waits before it invites the target again.
+	// inviteInterval is how long Move waits before it invites the target again.
 	inviteInterval = time.Second
 )
 
@@ -79,9 +79,9 @@ func nameArray(name string) (array [C.SL_NAME_BYTES_MAX + 1]C.char) {
 	return array
 }
 
-func (c *GroupConfig) options() C.struct_sl_owner_group {
-	group := C.struct_sl_owner_group{
-		size_bytes:       C.sizeof_struct_sl_owner_group,
+func (c *GroupConfig) options() C.struct_sl_group_config {
+	group := C.struct_sl_group_config{
+		size_bytes:       C.sizeof_struct_sl_group_config,
 		name:             nameArray(c.Name),
 		preempt_delay_ns: C.uint64_t(c.PreemptDelay),
 		candidate_count:  C.uint32_t(len(c.Candidates)),
@@ -93,25 +93,25 @@ func (c *GroupConfig) options() C.struct_sl_owner_group {
 		group.quorum = C.SL_QUORUM_OPTIONAL
 	}
 	if c.StartIneligible {
-		group.blockers = 1 << C.SL_OWNER_CHECK_FAILED
+		group.blockers = 1 << C.SL_GROUP_BLOCKER_CHECK_FAILED
 	}
 	for i := 0; i < len(c.Candidates) && i < len(group.candidates); i++ {
-		group.candidates[i] = C.struct_sl_owner_candidate{nameArray(c.Candidates[i]), C.uint32_t(len(c.Candidates) - i)}
+		group.candidates[i] = C.struct_sl_group_candidate{nameArray(c.Candidates[i]), C.uint32_t(len(c.Candidates) - i)}
 	}
 	return group
 }
 
-// ownership returns nil if the node is neither a voter nor a candidate.
-func (c *Config) ownership(a *arena) *C.struct_sl_ownership_config {
+// failover returns nil if the node is neither a voter nor a candidate.
+func (c *Config) failover(a *arena) *C.struct_sl_failover_config {
 	if len(c.Voters)+len(c.Groups) == 0 {
 		return nil
 	}
-	config := (*C.struct_sl_ownership_config)(a.alloc(C.sizeof_struct_sl_ownership_config))
-	*config = C.struct_sl_ownership_config{
-		size_bytes:        C.sizeof_struct_sl_ownership_config,
+	config := (*C.struct_sl_failover_config)(a.alloc(C.sizeof_struct_sl_failover_config))
+	*config = C.struct_sl_failover_config{
+		size_bytes:        C.sizeof_struct_sl_failover_config,
 		lease_duration_ns: C.uint64_t(c.LeaseDuration),
-		voters:            C.struct_sl_owner_voters{version: C.uint32_t(c.VotersVersion), count: C.uint32_t(len(c.Voters))},
-		groups:            (*C.struct_sl_owner_group)(a.alloc((len(c.Groups) + 1) * C.sizeof_struct_sl_owner_group)),
+		voters:            C.struct_sl_failover_voters{version: C.uint32_t(c.VotersVersion), count: C.uint32_t(len(c.Voters))},
+		groups:            (*C.struct_sl_group_config)(a.alloc((len(c.Groups) + 1) * C.sizeof_struct_sl_group_config)),
 		group_count:       C.uint32_t(len(c.Groups)),
 	}
 	C.set_clock(config)
@@ -239,22 +239,22 @@ func (g *Group) WaitOwned(ctx context.Context) (*Term, error) {
 // even without a successor, and does not request it. It still keeps its copy of the table.
 func (g *Group) SetEligible(eligible bool) error {
 	return g.node.call(g.op("set eligibility"), func(*C.char) C.int {
-		return C.sl_owner_set_blocker(g.node.node, 0, g.index, C.SL_OWNER_CHECK_FAILED, C.bool(!eligible))
+		return C.sl_group_set_blocker(g.node.node, 0, g.index, C.SL_GROUP_BLOCKER_CHECK_FAILED, C.bool(!eligible))
 	})
 }
 
-// HandOver moves the group to a candidate, and waits until that is the owner or ctx is done. The owner
+// Move moves the group to a candidate, and waits until that is the owner or ctx is done. The owner
 // keeps serving until the target is eligible and has the table, so no write is lost.
 //
 // Any candidate can call it. It returns [ErrUnreachable] if the target is not alive.
-func (g *Group) HandOver(ctx context.Context, to string) error {
+func (g *Group) Move(ctx context.Context, to string) error {
 	op := g.op("hand over to " + to)
 	var invited time.Time
 	return retry(ctx, op, func() error {
 		if time.Since(invited) >= inviteInterval {
 			var result C.int
 			err := g.node.call(op, func(*C.char) C.int {
-				result = C.sl_owner_hand_over(g.node.node, 0, g.index, cString(to))
+				result = C.sl_group_move(g.node.node, 0, g.index, cString(to))
 				return result
 			})
 			if result == -C.ENOENT || result == -C.EPERM {

@@ -80,7 +80,7 @@ func TestTableFollowsHandoversAndOldTermsStayEnded(t *testing.T) {
 		wantEqual(t, own(t, from) == term, true)
 		wantErr(t, term.Set(fmt.Sprint(round), []byte("v")), nil)
 		wantErr(t, term.Delete(fmt.Sprint(round-1)), nil)
-		wantErr(t, []*Group{from, to, from, to}[round].HandOver(ctx, to.node.name), nil)
+		wantErr(t, []*Group{from, to, from, to}[round].Move(ctx, to.node.name), nil)
 		own(t, to)
 		wantEqual(t, to.Keys(), []string{fmt.Sprint(round)})
 		ended = append(ended, term)
@@ -89,8 +89,8 @@ func TestTableFollowsHandoversAndOldTermsStayEnded(t *testing.T) {
 		}
 		from, to = to, from
 	}
-	wantErr(t, from.HandOver(ctx, "a"), nil)
-	wantErr(t, from.HandOver(ctx, "c"), ErrInvalid)
+	wantErr(t, from.Move(ctx, "a"), nil)
+	wantErr(t, from.Move(ctx, "c"), ErrInvalid)
 	_, err := voter.Subscribe(SubscriptionConfig{})
 	wantErr(t, err, ErrInvalid)
 	wantEqual(t, len(voter.Keys())+len(voter.Status().Copies), 0)
@@ -103,7 +103,7 @@ func TestIneligibleOwnerEndsItsTermWithoutTable(t *testing.T) {
 	wantErr(t, b.SetEligible(false), nil)
 	short, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 	defer cancel()
-	wantErr(t, a.HandOver(short, "b"), context.DeadlineExceeded)
+	wantErr(t, a.Move(short, "b"), context.DeadlineExceeded)
 	wantErr(t, a.node.Drain(ctx), ErrNoStandby)
 	for round := 0; round < 2; round++ {
 		term := own(t, a)

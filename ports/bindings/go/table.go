@@ -40,7 +40,7 @@ func (g *Group) tableStatus() C.struct_sl_table_status {
 func (g *Group) Status() GroupStatus {
 	report, table := g.lease().report, g.tableStatus()
 	status := GroupStatus{
-		Reason:          C.GoString(C.sl_owner_reason_name(report.reason)),
+		Reason:          C.GoString(C.sl_group_reason_name(report.reason)),
 		Keys:            uint64(table.keys),
 		MaxKeys:         uint64(table.max_keys),
 		Bytes:           uint64(table.bytes),

@@ -137,13 +137,13 @@ static void format_bfd_event(struct sl_event_line *line, const struct sl_feed_ev
         set_message(line, SL_LOG_WARNING, "BFD: %s is down: %s", at.text, bfd_down_reason(e));
 }
 
-static void format_vip_event(struct sl_event_line *line, const struct sl_feed_event *e)
+static void format_group_event(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     const char *reason = (const char *)e->payload;
-    if (e->type == SL_EVENT_VIP_ACQUIRED)
+    if (e->type == SL_EVENT_GROUP_ACQUIRED)
         set_message(line, SL_LOG_NOTICE, "this node acquired group '%s' (%.20s)", e->detail,
                     reason);
-    else if (e->type == SL_EVENT_VIP_RELEASED)
+    else if (e->type == SL_EVENT_GROUP_RELEASED)
         set_message(line, SL_LOG_NOTICE, "this node released group '%s' (%.20s)", e->detail,
                     reason);
     else
@@ -293,10 +293,10 @@ static bool format_neighbor_event(struct sl_event_line *line, const struct sl_fe
 static bool format_service_event(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     switch ((enum sl_event_type)e->type) {
-    case SL_EVENT_VIP_ACQUIRED:
-    case SL_EVENT_VIP_RELEASED:
-    case SL_EVENT_VIP_MOVED:
-        format_vip_event(line, e);
+    case SL_EVENT_GROUP_ACQUIRED:
+    case SL_EVENT_GROUP_RELEASED:
+    case SL_EVENT_GROUP_MOVED:
+        format_group_event(line, e);
         return true;
     case SL_EVENT_SERVICE_CHANGED:
         set_message(line, SL_LOG_NOTICE, "member '%s' changed its state to %s", e->name, e->detail);

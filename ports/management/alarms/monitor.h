@@ -5,7 +5,7 @@
  * own monitor, so an alarm added here appears in all three. Use a monitor from one thread at a
  * time.
  */
-#include "lib/starling/owner.h"
+#include "lib/starling/group.h"
 #include "ports/management/alarms/census.h"
 #include "ports/management/alarms/reporter.h"
 #include "ports/management/alarms/seed_watch.h"
@@ -26,9 +26,9 @@ struct sl_table_watch {
 };
 
 struct sl_lease_watch {
-    const struct sl_owner_voters *voters; /**< Current voters, or NULL to use the config. */
+    const struct sl_failover_voters *voters; /**< Current voters, or NULL to use the config. */
     struct sl_tracked_value is_requesting, is_stuck;
-    struct sl_tracked_value replies[SL_OWNER_VOTERS_MAX], owners[SL_OWNER_GROUPS_MAX];
+    struct sl_tracked_value replies[SL_FAILOVER_VOTERS_MAX], owners[SL_GROUPS_MAX];
     struct sl_table_watch tables[SL_TABLES_MAX];
 };
 

@@ -102,7 +102,8 @@ static const char *default_error_text(int error)
         {EILSEQ, "invalid name: expected UTF-8 without control characters"},
         {EINPROGRESS, "the previous change is still in progress; try again later"},
         {EMSGSIZE, "the data does not fit in one packet"},
-        {ENODATA, "that member has no verified copy of the group's table yet; see `starling vip`"},
+        {ENODATA,
+         "that member has no verified copy of the group's table yet; see `starling group`"},
         {ENOENT, "name not found"},
         {ENOLINK, "the node is not a candidate of the group; use one that is"},
         {ENOSPC, "this node's key-value table is full ([protocol] kv_max_keys, max_events)"},
@@ -114,7 +115,7 @@ static const char *default_error_text(int error)
         {EPERM, "the key is reserved for internal use"},
         {ESHUTDOWN, "the node is leaving"},
         {ESRCH, "unknown group"},
-        {ESTALE, "this node does not own the table's group; `starling vip` shows the owner"},
+        {ESTALE, "this node does not own the table's group; `starling group` shows the owner"},
     };
     for (size_t i = 0; i < SL_COUNT_OF(refusals); i++) {
         if (refusals[i].error == error)

@@ -364,7 +364,7 @@ static const char *event_detail_field_name(uint32_t type)
         return "cause";
     case SL_EVENT_PLANE_DOWN ... SL_EVENT_PATH_UP:
         return "plane";
-    case SL_EVENT_VIP_ACQUIRED ... SL_EVENT_VIP_MOVED:
+    case SL_EVENT_GROUP_ACQUIRED ... SL_EVENT_GROUP_MOVED:
         return "group";
     default:
         return NULL;

@@ -55,7 +55,7 @@ static int find_table(struct sl_call *call, struct sl_node_table *out)
     }
     return sl_call_fail(call, ENXIO,
                         "this node has no such table; only the candidates of a group store its "
-                        "table, and `starling vip` lists them");
+                        "table, and `starling group` lists them");
 }
 
 static bool names_table(const struct sl_call *call)
@@ -80,7 +80,7 @@ static int parse_term(struct sl_call *call, uint32_t *term)
 static json_t *table_to_json(const struct sl_node_table *table)
 {
     const struct sl_table_status *status = &table->status;
-    const struct sl_owner_group *group = table->group;
+    const struct sl_group_config *group = table->group;
     json_t *standbys = json_array();
     for (uint32_t i = 0; i < group->candidate_count; i++) {
         const struct sl_table_copy *copy = &status->copies[i];

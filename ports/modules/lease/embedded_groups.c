@@ -15,15 +15,15 @@ static void append_address(char *list, int family, const uint8_t *address, size_
                inet_ntop(family, address, text, sizeof(text)));
 }
 
-static int list_groups(void *context, struct sl_node_owner out[SL_OWNER_GROUPS_MAX])
+static int list_groups(void *context, struct sl_node_owner out[SL_GROUPS_MAX])
 {
     const struct sl_inspection *inspection = context;
-    const struct sl_ownership_config *config = inspection->reader.config->ownership;
+    const struct sl_failover_config *config = inspection->reader.config->failover;
     const uint32_t count =
         sl_ownership_describe_groups(inspection->reader.engine, config->read_clock(config->context),
                                      sl_loop_now_ns() - inspection->started_ns, out);
     for (uint32_t i = 0; i < count; i++) {
-        const struct sl_owner_group *group = &config->groups[i];
+        const struct sl_group_config *group = &config->groups[i];
         append_address(out[i].addresses, AF_INET, group->address4, sizeof(group->address4));
         append_address(out[i].addresses, AF_INET6, group->address6, sizeof(group->address6));
     }
@@ -34,10 +34,10 @@ static int move_group(void *context, const struct sl_node_move *move, sl_command
                       void *done_context)
 {
     const struct sl_embedded_access *e = context;
-    const struct sl_ownership_config *config = e->inspection.reader.config->ownership;
+    const struct sl_failover_config *config = e->inspection.reader.config->failover;
     for (uint32_t i = 0; i < config->group_count; i++) {
         if (strcmp(config->groups[i].name, move->group) == 0) {
-            done(done_context, 0, sl_owner_hand_over(e->node, 0, i, move->to));
+            done(done_context, 0, sl_group_move(e->node, 0, i, move->to));
             return 0;
         }
     }
@@ -46,15 +46,15 @@ static int move_group(void *context, const struct sl_node_move *move, sl_command
 
 void sl_embedded_access_add_groups(struct sl_embedded_access *e)
 {
-    const struct sl_ownership_config *ownership = e->inspection.reader.config->ownership;
-    if (ownership != NULL && ownership->group_count > 0)
+    const struct sl_failover_config *failover = e->inspection.reader.config->failover;
+    if (failover != NULL && failover->group_count > 0)
         SL_NODE_EXPOSE(&e->access, lease, .owners = list_groups, .move = move_group);
 }
 
 void sl_embedded_access_fill_group_info(const struct sl_embedded_access *e,
                                         struct sl_node_info *info)
 {
-    const struct sl_ownership_config *config = e->inspection.reader.config->ownership;
+    const struct sl_failover_config *config = e->inspection.reader.config->failover;
     if (config != NULL)
         sl_ownership_fill_info(e->inspection.reader.engine, config->read_clock(config->context),
                                info);

@@ -18,7 +18,7 @@
  * How long a problem must last to raise an alarm. This exceeds both the time for which a voter
  * withholds votes after startup and the interval between lease requests (ASK frames).
  */
-#define TIMEOUT_NS  (2 * SL_OWNER_LEASE_NS_MAX)
+#define TIMEOUT_NS  (2 * SL_FAILOVER_LEASE_NS_MAX)
 /* How long a VIP group must lack an owner to raise an alarm. A normal handover is shorter. */
 #define OUTAGE_NS   (3 * SL_SECOND_NS)
 /* Maximum no-owner alarms, so that the alarm table has space for the alarm about their cause. */
@@ -27,11 +27,11 @@
 struct snapshot {
     struct sl_monitor *monitor;
     struct sl_alarms *alarms;
-    const struct sl_ownership_config *config;
+    const struct sl_failover_config *config;
     struct sl_cluster cluster;
     uint32_t group_count, voter_count;
-    struct sl_owner_report groups[SL_OWNER_GROUPS_MAX];
-    struct sl_owner_voter_report voters[SL_OWNER_VOTERS_MAX];
+    struct sl_group_report groups[SL_GROUPS_MAX];
+    struct sl_owner_voter_report voters[SL_FAILOVER_VOTERS_MAX];
 };
 
 struct name {
@@ -63,7 +63,7 @@ static bool is_member(const struct snapshot *snapshot, uint64_t id)
  */
 static struct name voter_name(const struct snapshot *snapshot, uint64_t id)
 {
-    const struct sl_owner_voters *list = snapshot->monitor->lease.voters;
+    const struct sl_failover_voters *list = snapshot->monitor->lease.voters;
     struct name name;
     if (sl_monitor_find_member(&snapshot->monitor->reader, id, name.text))
         return name;
@@ -79,8 +79,8 @@ static struct name voter_name(const struct snapshot *snapshot, uint64_t id)
 
 static bool is_awaiting_quorum(uint64_t reason)
 {
-    return reason == SL_OWNER_NO_QUORUM || reason == SL_OWNER_VOTER_MISMATCH ||
-           reason == SL_OWNER_WAITING;
+    return reason == SL_GROUP_REASON_NO_QUORUM || reason == SL_GROUP_REASON_VOTER_MISMATCH ||
+           reason == SL_GROUP_REASON_WAITING;
 }
 
 static void report_no_quorum(const struct snapshot *snapshot)
@@ -98,7 +98,7 @@ static void report_no_quorum(const struct snapshot *snapshot)
                         "check that the voters are running and have the same [failover] settings",
                         "this node cannot obtain a quorum for group '%s' (%s)",
                         snapshot->config->groups[group].name,
-                        sl_owner_reason_name(snapshot->groups[group].reason));
+                        sl_group_reason_name(snapshot->groups[group].reason));
 }
 
 static void report_unreachable_voter(const struct snapshot *snapshot)
@@ -109,8 +109,8 @@ static void report_unreachable_voter(const struct snapshot *snapshot)
     uint64_t silent_id = 0;
     bool is_requesting = false;
     for (uint32_t i = 0; i < snapshot->group_count; i++)
-        is_requesting |= snapshot->groups[i].reason < SL_OWNER_NO_CANDIDATE ||
-                         snapshot->groups[i].reason == SL_OWNER_ADDRESS_IN_USE;
+        is_requesting |= snapshot->groups[i].reason < SL_GROUP_REASON_NO_CANDIDATE ||
+                         snapshot->groups[i].reason == SL_GROUP_REASON_ADDRESS_IN_USE;
     for (uint32_t i = snapshot->voter_count; i-- > 0;) {
         if (track_time_since_change_ns(snapshot, &watch->replies[i],
                                        snapshot->voters[i].last_reply_ns) >= TIMEOUT_NS &&
@@ -132,7 +132,7 @@ static void report_unreachable_voter(const struct snapshot *snapshot)
  * owns the group.
  */
 static bool is_voter_or_candidate(const struct snapshot *snapshot,
-                                  const struct sl_owner_group *group)
+                                  const struct sl_group_config *group)
 {
     const struct sl_engine_reader *reader = &snapshot->monitor->reader;
     bool found = false;
@@ -143,7 +143,7 @@ static bool is_voter_or_candidate(const struct snapshot *snapshot,
     return found;
 }
 
-static bool has_candidate_up(const struct snapshot *snapshot, const struct sl_owner_group *group)
+static bool has_candidate_up(const struct snapshot *snapshot, const struct sl_group_config *group)
 {
     const struct sl_engine_reader *reader = &snapshot->monitor->reader;
     bool found = false;
@@ -161,19 +161,19 @@ static bool has_candidate_up(const struct snapshot *snapshot, const struct sl_ow
  */
 static bool may_be_served(const struct snapshot *snapshot, uint32_t i)
 {
-    const struct sl_owner_group *group = &snapshot->config->groups[i];
-    const struct sl_owner_report *report = &snapshot->groups[i];
+    const struct sl_group_config *group = &snapshot->config->groups[i];
+    const struct sl_group_report *report = &snapshot->groups[i];
     if (!is_voter_or_candidate(snapshot, group))
         return has_candidate_up(snapshot, group);
     return sl_ownership_is_served(snapshot->monitor->reader.engine, i) || report->other_mac != 0 ||
-           report->reason == SL_OWNER_NAME_CONFLICT;
+           report->reason == SL_GROUP_REASON_NAME_CONFLICT;
 }
 
 static void report_ownerless_groups(const struct snapshot *snapshot, bool is_starting)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < snapshot->group_count; i++) {
-        const struct sl_owner_group *group = &snapshot->config->groups[i];
+        const struct sl_group_config *group = &snapshot->config->groups[i];
         const bool is_owned = may_be_served(snapshot, i);
         const bool is_ownerless =
             track_time_since_change_ns(snapshot, &snapshot->monitor->lease.owners[i], is_owned) >=
@@ -181,7 +181,7 @@ static void report_ownerless_groups(const struct snapshot *snapshot, bool is_sta
             !is_owned;
         if (is_ownerless && !is_starting && count++ < OUTAGES_MAX)
             sl_alarms_raise(snapshot->alarms, SL_ALARM_NO_OWNER, group->name, 0,
-                            "run `starling vip` on each candidate to see why it is not serving",
+                            "run `starling group` on each candidate to see why it is not serving",
                             "group '%s' has no owner%s", group->name,
                             snapshot->groups[i].owner_id != 0 ? " that has all of its addresses"
                                                               : "");
@@ -218,7 +218,7 @@ static void report_duplicate_vip(const struct snapshot *snapshot)
 
 static void report_blocked_takeover(const struct snapshot *snapshot)
 {
-    const char *subject = sl_owner_reason_name(SL_OWNER_ADDRESS_IN_USE);
+    const char *subject = sl_group_reason_name(SL_GROUP_REASON_ADDRESS_IN_USE);
     const uint32_t group = find_answered_group(snapshot, false);
     if (group == snapshot->group_count)
         sl_alarms_clear(snapshot->alarms, SL_ALARM_NOT_ELIGIBLE, subject);
@@ -262,13 +262,13 @@ static void report_unknown_members(const struct snapshot *snapshot)
         return;
     }
     for (uint32_t group = 0; group < snapshot->group_count; group++) {
-        const struct sl_owner_group *g = &snapshot->config->groups[group];
+        const struct sl_group_config *g = &snapshot->config->groups[group];
         for (uint32_t i = 0; i < g->candidate_count; i++) {
             if (is_member(snapshot, member_id_from_name(snapshot, g->candidates[i].name)))
                 continue;
             sl_alarms_raise(
                 snapshot->alarms, SL_ALARM_UNKNOWN_MEMBER, "", 0, advice,
-                "the 'candidates' option in [vip %s] lists '%s', but no member has this name",
+                "the 'candidates' option in [group %s] lists '%s', but no member has this name",
                 g->name, g->candidates[i].name);
             return;
         }
@@ -278,12 +278,12 @@ static void report_unknown_members(const struct snapshot *snapshot)
 
 void sl_lease_watch_poll(struct sl_monitor *m)
 {
-    if (m->reader.config->ownership == NULL)
+    if (m->reader.config->failover == NULL)
         return;
     struct snapshot snapshot = {
         .monitor = m,
         .alarms = &m->reporter->alarms,
-        .config = m->reader.config->ownership,
+        .config = m->reader.config->failover,
         .cluster = sl_cluster_from_name(m->reader.config->cluster_name),
     };
     const bool is_starting = snapshot.alarms->now_ns < m->reporter->started_ns + TIMEOUT_NS;

@@ -64,7 +64,7 @@ void sl_port_prober_add(struct sl_port_prober *prober, struct sl_engine *engine,
                             (struct sl_address_prober){prober, send_probes, collect_answer});
 }
 
-static uint32_t list_addresses(const struct sl_owner_group *group, struct sl_endpoint out[2])
+static uint32_t list_addresses(const struct sl_group_config *group, struct sl_endpoint out[2])
 {
     uint32_t count = 0;
     if (sl_be32_load(group->address4) != 0)
@@ -86,7 +86,7 @@ static bool has_address_on_link(const struct sl_net *net, const struct sl_endpoi
 }
 
 void sl_port_probers_add_groups(struct sl_port_prober *probers, uint32_t count,
-                                struct sl_engine *engine, const struct sl_ownership_config *config)
+                                struct sl_engine *engine, const struct sl_failover_config *config)
 {
     for (uint32_t group = 0; group < config->group_count; group++) {
         struct sl_endpoint addresses[2];

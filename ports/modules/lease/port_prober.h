@@ -24,7 +24,7 @@ void sl_port_prober_add(struct sl_port_prober *prober, struct sl_engine *engine,
 
 /* Assign each group of an embedded node to the first port whose subnet has one of its addresses. */
 void sl_port_probers_add_groups(struct sl_port_prober *probers, uint32_t count,
-                                struct sl_engine *engine, const struct sl_ownership_config *config);
+                                struct sl_engine *engine, const struct sl_failover_config *config);
 
 /* Record what a received packet says about the probed addresses. Runs on any packet core. */
 void sl_port_prober_inspect(struct sl_port_prober *prober, const struct rte_mbuf *m);

@@ -11,7 +11,7 @@
  */
 #include "lib/base/hash.h"
 #include "lib/modules/lease/address_probe.h"
-#include "lib/starling/owner.h"
+#include "lib/starling/group.h"
 #include "ports/modules/lease/probe_packet.h"
 
 __BEGIN_DECLS
@@ -50,8 +50,8 @@ struct sl_probe_table {
     uint32_t echo_id;       /* random, and the same in all requests, so that a filter can use it */
     uint64_t token_count;
     uint32_t count;
-    struct sl_probed_address all[2 * SL_OWNER_GROUPS_MAX];
-    struct sl_probed_group groups[SL_OWNER_GROUPS_MAX];
+    struct sl_probed_address all[2 * SL_GROUPS_MAX];
+    struct sl_probed_group groups[SL_GROUPS_MAX];
 };
 
 /* Initialize a zeroed table. */

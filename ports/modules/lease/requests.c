@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The requests `vip` and `move-vip` of the control socket. */
+/* The requests `group` and `move-group` of the control socket. */
 #include <errno.h>
 #include <string.h>
 
@@ -25,7 +25,7 @@ static json_t *group_to_json(const struct sl_node_owner *group)
     return json_pack(
         "{s:o, s:o, s:b, s:s, s:o, s:b, s:o, s:I, s:I, s:I, s:I, s:I, s:s?}", "group",
         sl_json_from_text(group->name), "owner", sl_json_from_text_or_null(group->owner), "active",
-        group->serves != 0, "reason", sl_owner_reason_name(group->reason), "addresses",
+        group->serves != 0, "reason", sl_group_reason_name(group->reason), "addresses",
         words_to_json(group->addresses), "require_quorum", group->prefer == SL_QUORUM_REQUIRED,
         "candidates", words_to_json(group->candidates), "votes", (json_int_t)group->votes, "voters",
         (json_int_t)group->voters, "uptime_ns", (json_int_t)group->for_ns, "lease_remaining_ns",
@@ -33,9 +33,9 @@ static json_t *group_to_json(const struct sl_node_owner *group)
         group->other_mac != 0 ? mac.text : NULL);
 }
 
-static int handle_vip(struct sl_call *call)
+static int handle_group(struct sl_call *call)
 {
-    struct sl_node_owner all[SL_OWNER_GROUPS_MAX] = {0};
+    struct sl_node_owner all[SL_GROUPS_MAX] = {0};
     const struct sl_lease_access *lease = SL_NODE_MODULE(call->node, lease);
     if (lease == NULL)
         return -EOPNOTSUPP;
@@ -51,7 +51,7 @@ static void complete_move(void *call, uint64_t token, int status)
     sl_call_complete(call, token, status == -EALREADY ? 0 : status == -EPERM ? -ENOLINK : status);
 }
 
-static int handle_move_vip(struct sl_call *call)
+static int handle_move_group(struct sl_call *call)
 {
     const char *group = sl_json_get_text(call->arguments, "group");
     const char *to = sl_json_get_text(call->arguments, "to");
@@ -63,12 +63,12 @@ static int handle_move_vip(struct sl_call *call)
         return -EILSEQ;
     strcpy(request.group, group);
     strcpy(request.to, to);
-    snprintf(call->text, sizeof(call->text), "vip move '%s' '%s'", request.group, request.to);
+    snprintf(call->text, sizeof(call->text), "group move '%s' '%s'", request.group, request.to);
     const int error = lease->move(call->node->context, &request, complete_move, call);
     return error != 0 ? error : SL_CALL_PENDING;
 }
 
 const struct sl_request sl_lease_requests[] = {
-    {"vip", .run = handle_vip},
-    {"move-vip", .needs_admin = true, .run = handle_move_vip},
+    {"group", .run = handle_group},
+    {"move-group", .needs_admin = true, .run = handle_move_group},
     {.name = NULL}};

@@ -20,7 +20,7 @@ struct sl_served_address {
 /* Filled before workers start, then read-only. */
 struct sl_vip_responder {
     uint32_t count;
-    struct sl_served_address all[2 * SL_OWNER_GROUPS_MAX];
+    struct sl_served_address all[2 * SL_GROUPS_MAX];
 };
 
 /*

@@ -49,7 +49,7 @@ static void report_lagging_standby(const struct check *check)
         [SL_COPY_SMALL_MTU] = {"is stuck, because the path from the owner drops large packets",
                                "raise the MTU between the candidates to at least 1280 bytes"},
     };
-    const struct sl_owner_group *group = check->table->group;
+    const struct sl_group_config *group = check->table->group;
     const uint32_t standby = find_lagging_standby(check->table);
     const uint64_t now_ns = check->alarms->now_ns;
     if (standby == group->candidate_count || check->watch->verified_ns == 0)

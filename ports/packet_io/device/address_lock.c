@@ -210,7 +210,7 @@ int sl_address_lock_acquire_file(struct sl_address_lock *lock, const struct sl_p
     lock->fd = -1;
     int rc = acquire_lock(lock, port, &name, &holder);
     if (rc == -EADDRINUSE)
-        SL_LOG(SL_LOG_ERROR, "%s already writes to %s; stop it, or change `state_file` in [vip]",
+        SL_LOG(SL_LOG_ERROR, "%s already writes to %s; stop it, or change `state_file` in [group]",
                holder.text, path);
     return rc;
 }

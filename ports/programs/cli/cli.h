@@ -96,7 +96,7 @@ extern const struct sl_cli_command sl_cli_members, sl_cli_info, sl_cli_stats, sl
 extern const struct sl_cli_command sl_cli_doctor;
 extern void (*const sl_cli_config_loader)(struct sl_cli *cli);
 /* Defined by modules, and declared here because starling-web serves their output. */
-extern const struct sl_cli_command sl_cli_policy, sl_cli_neighbors, sl_cli_vip, sl_cli_bfd;
+extern const struct sl_cli_command sl_cli_policy, sl_cli_neighbors, sl_cli_group, sl_cli_bfd;
 
 /* Global options, handled by sl_cli_next_option(). Every option table must end with them. */
 #define SL_CLI_OPTIONS                                                                       \

@@ -255,7 +255,7 @@ static int omit_unused_modules(struct sl_cli *cli, const struct sl_node_info *in
     omit_if_all_zero(stats, "bfd.");
     omit_if_all_zero(stats, "checks.");
     omit_if_all_zero(stats, "neighbors.");
-    omit_if_all_zero(stats, "vip.");
+    omit_if_all_zero(stats, "group.");
     if (info->second_port[0] == '\0')
         omit_if_all_zero(stats, "planes.");
     const int code = sl_cli_try_request(cli, "authority", NULL, NULL);
@@ -344,14 +344,14 @@ static void print_node_info(struct output *out, const struct sl_node_info *info)
     print_member_counts(out, info);
 }
 
-static void print_vip_ownership(struct output *out, const json_t *owners)
+static void print_group_ownership(struct output *out, const json_t *owners)
 {
     for (size_t i = 0; i < json_array_size(owners); i++) {
         const json_t *group = json_array_get(owners, i);
         print_family_header(
-            out, "starling_vip_owned", "gauge", "",
+            out, "starling_group_owned", "gauge", "",
             "1 if this node owns the VIP group; the sum over all nodes should be 1");
-        print_label("starling_vip_owned{", "group", sl_json_get_text(group, "group"));
+        print_label("starling_group_owned{", "group", sl_json_get_text(group, "group"));
         printf("} %d\n", sl_json_get_bool(group, "active"));
     }
 }
@@ -447,8 +447,8 @@ static int run_metrics(struct sl_cli *cli, int argc, char **argv)
     int code = sl_cli_fetch_info(cli, &info);
     if (code == SL_CLI_OK)
         code = sl_stats_fetch(cli, &stats);
-    if (code == SL_CLI_OK && sl_stats_get_value(&stats, "vip.groups", "") > 0)
-        code = sl_cli_try_request(cli, "vip", NULL, &owners);
+    if (code == SL_CLI_OK && sl_stats_get_value(&stats, "group.configured", "") > 0)
+        code = sl_cli_try_request(cli, "group", NULL, &owners);
     if (code == SL_CLI_OK && owners != NULL)
         code = sl_cli_try_request(cli, "tables", NULL, &tables);
     if (code == SL_CLI_OK && !wants_all)
@@ -456,7 +456,7 @@ static int run_metrics(struct sl_cli *cli, int argc, char **argv)
     if (code != SL_CLI_OK)
         return code;
     print_node_info(&out, &info);
-    print_vip_ownership(&out, owners);
+    print_group_ownership(&out, owners);
     print_tables(&out, tables);
     print_metrics(&out, &stats);
     if (out.is_openmetrics)

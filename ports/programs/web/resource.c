@@ -156,7 +156,7 @@ static const struct sl_http_resource resources[] = {
     JSON("/v1/stats", sl_cli_stats),
     JSON("/v1/policy", sl_cli_policy),
     JSON("/v1/neighbors", sl_cli_neighbors),
-    JSON("/v1/vip", sl_cli_vip),
+    JSON("/v1/group", sl_cli_group),
     JSON("/v1/bfd", sl_cli_bfd),
 };
 

@@ -18,8 +18,8 @@
 #include <rte_tcp.h>
 #include <signal.h>
 #include <starling/dpdk.h>
+#include <starling/group.h>
 #include <starling/members.h>
-#include <starling/owner.h>
 #include <starling/table.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -428,7 +428,7 @@ static unsigned forward_burst(uint16_t rx_queue, const uint64_t *lease)
     const uint16_t count = sl_dpdk_rx(dpdk, FORWARDER, packets, received);
     now_ns = read_clock(NULL);
     const bool is_active =
-        sl_owner_may_serve(lease, now_ns) && is_owner && sl_table_term(node, 0) == term;
+        sl_group_may_serve(lease, now_ns) && is_owner && sl_table_term(node, 0) == term;
     announce_vip(is_active);
     if (is_active)
         expire_flows();
@@ -449,7 +449,7 @@ static unsigned forward_burst(uint16_t rx_queue, const uint64_t *lease)
 static int run_forwarder(void *argument __rte_unused)
 {
     check(sl_dpdk_begin(dpdk, FORWARDER), "start the forwarder");
-    const uint64_t *lease = sl_owner_deadline(node, 0);
+    const uint64_t *lease = sl_group_deadline(node, 0);
     while (!has_left) {
         unsigned work = follow_table();
         for (uint16_t queue = 0; queue < WORKERS; queue++)
@@ -492,8 +492,8 @@ static void run_engine(void)
     struct sl_node_event event = {.size_bytes = sizeof(event)};
     while (!has_left) {
         while (sl_node_next_event(node, &event) == 0) {
-            if (event.type == SL_EVENT_VIP_ACQUIRED || event.type == SL_EVENT_VIP_RELEASED)
-                puts(event.type == SL_EVENT_VIP_ACQUIRED ? "active" : "standby");
+            if (event.type == SL_EVENT_GROUP_ACQUIRED || event.type == SL_EVENT_GROUP_RELEASED)
+                puts(event.type == SL_EVENT_GROUP_ACQUIRED ? "active" : "standby");
             has_left |= event.type == SL_EVENT_SELF_LEFT;
         }
         if (should_leave)
@@ -539,17 +539,17 @@ static void attach_node(struct sl_endpoint address, const char *key_path)
         rte_exit(1, "cannot open the key file '%s': %s\n", key_path, strerror(errno));
     keys[fread(keys, 1, sizeof(keys) - 1, file)] = '\0';
     fclose(file);
-    struct sl_owner_group group = {.size_bytes = sizeof(group),
-                                   .name = "vip",
-                                   .quorum = SL_QUORUM_OPTIONAL,
-                                   .preempt_delay_ns = SECOND_NS,
-                                   .candidate_count = 2,
-                                   .candidates = {{"primary", 2}, {"backup", 1}},
-                                   .table = "flows",
-                                   .table_max_keys = PORTS};
+    struct sl_group_config group = {.size_bytes = sizeof(group),
+                                    .name = "vip",
+                                    .quorum = SL_QUORUM_OPTIONAL,
+                                    .preempt_delay_ns = SECOND_NS,
+                                    .candidate_count = 2,
+                                    .candidates = {{"primary", 2}, {"backup", 1}},
+                                    .table = "flows",
+                                    .table_max_keys = PORTS};
     memcpy(group.address4, &vip, sizeof(vip)); /* the node probes it before a takeover */
-    const struct sl_ownership_config ownership = {
-        .size_bytes = sizeof(ownership),
+    const struct sl_failover_config failover = {
+        .size_bytes = sizeof(failover),
         .voters = {.version = 1, .count = 2, .names = {"primary", "backup"}},
         .groups = &group,
         .group_count = 1,
@@ -560,7 +560,7 @@ static void attach_node(struct sl_endpoint address, const char *key_path)
                                            .v4 = address,
                                            .keys = keys,
                                            .failed = handle_failure,
-                                           .ownership = &ownership};
+                                           .failover = &failover};
     const struct sl_dpdk_options options = {.size_bytes = sizeof(options),
                                             .node = &member,
                                             .v4.prefix_bits = 24,

@@ -61,7 +61,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports a VIP group with no owner"
-          description: "Find the group with starling vip, then run starling doctor on its candidates."
+          description: "Find the group with starling group, then run starling doctor on its candidates."
       - alert: StarlingStandbyBehind
         # The owner and the standby both report the copy, and either may be the one that notices.
         expr: min by (cluster, table, standby) (starling_table_standby_verified * on (job, instance) group_left (cluster) starling_node_info) < 1

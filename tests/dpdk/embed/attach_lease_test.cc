@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Address probes of an embedded DPDK node. The test plays another host on the second port. */
-#include <starling/owner.h>
+#include <starling/group.h>
 
 #include "tests/dpdk/embed/attach_fixture.h"
 
@@ -16,9 +16,9 @@ class DpdkAttachLease : public DpdkAttach, public testing::WithParamInterface<st
         std::copy(vip.begin(), vip.end(), vip.size() == 4 ? group.address4 : group.address6);
         node[0].v6 = frames::endpoint(MY_V6, SL_UDP_PORT);
         options[0].v6.prefix_bits = 64;
-        node[0].ownership = &ownership;
+        node[0].failover = &failover;
         start(0);
-        clock_offset_ns = SL_OWNER_LEASE_NS_MAX; /* skip the wait after startup */
+        clock_offset_ns = SL_FAILOVER_LEASE_NS_MAX; /* skip the wait after startup */
     }
 
     static uint64_t read_clock(void *self)
@@ -73,18 +73,18 @@ class DpdkAttachLease : public DpdkAttach, public testing::WithParamInterface<st
         }
     }
 
-    sl_owner_report report()
+    sl_group_report report()
     {
-        auto out = Sized<sl_owner_report>();
-        EXPECT_EQ(sl_owner_list(sl_dpdk_node(dpdk[0]), &out, 1), 1);
+        auto out = Sized<sl_group_report>();
+        EXPECT_EQ(sl_group_list(sl_dpdk_node(dpdk[0]), &out, 1), 1);
         return out;
     }
 
     uint64_t clock_offset_ns = 0;
-    sl_owner_group group = {
+    sl_group_config group = {
         sizeof(group), "vip", SL_QUORUM_OPTIONAL, 0, 0, 2, {{"a", 2}, {"b", 1}}, {}, {}, "", 0, 0};
-    sl_ownership_config ownership = {sizeof(ownership), 0,      {1, 2, {"a", "b"}}, &group, 1, this,
-                                     read_clock,        nullptr};
+    sl_failover_config failover = {sizeof(failover), 0,      {1, 2, {"a", "b"}}, &group, 1, this,
+                                   read_clock,       nullptr};
 };
 
 INSTANTIATE_TEST_SUITE_P(Families, DpdkAttachLease, testing::Values("10.0.0.100", "fd00::100"));
@@ -95,12 +95,12 @@ TEST_P(DpdkAttachLease, ServesWithoutMajorityOnlyOnceNobodyAnswersPings)
         answer_probes(true);
         return report().other_mac != 0;
     }));
-    EXPECT_EQ(report().reason, SL_OWNER_ADDRESS_IN_USE);
+    EXPECT_EQ(report().reason, SL_GROUP_REASON_ADDRESS_IN_USE);
     EXPECT_EQ(report().changes, 0u);
     EXPECT_EQ(app_packets[0].front(), build_answer()) << "the application still gets the packet";
     EXPECT_TRUE(until([&] {
         answer_probes(false);
-        return report().reason == SL_OWNER_UNOPPOSED;
+        return report().reason == SL_GROUP_REASON_UNOPPOSED;
     }));
 }
 } // namespace attach_test

@@ -108,7 +108,7 @@ TEST_P(DpdkAttachControlSocket, ServesInfoAndTagsButRejectsDaemonOnlyRequests)
         ASSERT_EQ(query_info(), 0);
         for (const char *request : {"reload", "join", "seeds", "leave", "policy", "authority"})
             EXPECT_EQ(send_request(request), ENOSYS) << request;
-        EXPECT_EQ(send_request("vip"), EOPNOTSUPP) << "the node has no groups";
+        EXPECT_EQ(send_request("group"), EOPNOTSUPP) << "the node has no groups";
     });
     EXPECT_STREQ(info.self.name, "a");
     EXPECT_NE(strstr(info.self.tags, "role=edge"), nullptr);

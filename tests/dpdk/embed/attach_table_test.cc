@@ -11,12 +11,12 @@ class TableQueue : public DpdkAttach
   protected:
     void SetUp() override
     {
-        node[0].ownership = node[1].ownership = &ownership;
+        node[0].failover = node[1].failover = &failover;
         form_cluster();
-        clock_offset_ns = SL_OWNER_LEASE_NS_MAX; /* skip the wait after startup */
+        clock_offset_ns = SL_FAILOVER_LEASE_NS_MAX; /* skip the wait after startup */
         ASSERT_TRUE(until([&] { return status(0).term != 0 || status(1).term != 0; }));
         ASSERT_TRUE(until([&] {
-            return sl_owner_hand_over(sl_dpdk_node(dpdk[0]), 0, 0, "a") == -EALREADY &&
+            return sl_group_move(sl_dpdk_node(dpdk[0]), 0, 0, "a") == -EALREADY &&
                    status(0).copies[1].state == SL_COPY_VERIFIED;
         }));
         term = sl_table_term(sl_dpdk_node(dpdk[0]), 0);
@@ -52,17 +52,12 @@ class TableQueue : public DpdkAttach
     }
 
     uint64_t clock_offset_ns = 0;
-    sl_owner_group group = {
+    sl_group_config group = {
         sizeof(group), "vip", SL_QUORUM_OPTIONAL, 0, 0, 2, {{"a", 2}, {"b", 1}}, {}, {}, "sessions",
         10000,         0};
-    sl_ownership_config ownership = {sizeof(ownership),
-                                     SL_OWNER_LEASE_NS_MAX,
-                                     {1, 2, {"a", "b"}},
-                                     &group,
-                                     1,
-                                     this,
-                                     read_clock,
-                                     nullptr};
+    sl_failover_config failover = {
+        sizeof(failover), SL_FAILOVER_LEASE_NS_MAX, {1, 2, {"a", "b"}}, &group, 1, this, read_clock,
+        nullptr};
     sl_write_queue *queue = nullptr;
     uint32_t term = 0;
     unsigned next_key = 0;

@@ -66,7 +66,7 @@ TEST_F(CliExec, CompromisedDaemonCannotRunHookForUnlistedQueryOrEvent)
     const std::string hook = write_hook("echo \"$STARLING_EVENT,$STARLING_QUERY\" >&2");
     std::string replies;
     for (const char *fields : {R"("type": "query", "query": "reboot", "name": "n2")",
-                               R"("type": "vip-acquired", "query": "load", "name": "n2")",
+                               R"("type": "group-acquired", "query": "load", "name": "n2")",
                                R"("type": "query", "query": "load", "name": "n2\nn3")",
                                R"("type": "query", "query": "uptime", "name": "n2")"})
         replies += std::string(R"({"ok": true, "number": 1, )") + fields + "}\n{\"ok\": true}\n";

@@ -235,8 +235,8 @@ TEST_F(ScriptedDaemon, UnknownFieldsArePreserved)
                "\n{\"ok\": true}\n";
     ASSERT_EQ(run_with_replies({"events"}), 0) << err_;
     EXPECT_NE(out_.find("moulted           n1\n"), std::string::npos) << out_;
-    replies_ += replies_; // `vip` makes two requests
-    for (const char *command : {"events", "members", "kv list", "vip"}) {
+    replies_ += replies_; // `group` makes two requests
+    for (const char *command : {"events", "members", "kv list", "group"}) {
         ASSERT_EQ(run_with_replies({command, "--json"}), 0) << err_;
         EXPECT_NE(out_.find("\"feathers\":"), std::string::npos) << out_;
     }
@@ -257,7 +257,7 @@ TEST_F(ScriptedDaemon, ControlCharactersNeverReachTerminal)
                                                                          {"kv watch"},
                                                                          {"bfd"},
                                                                          {"neighbors"},
-                                                                         {"vip"},
+                                                                         {"group"},
                                                                          {"policy", "status"},
                                                                          {"keyring"},
                                                                          {"tags"},

@@ -70,10 +70,10 @@ TEST_F(Options, EachVipGroupHasOwnOptionsAndDefaults)
 {
     const std::string groups =
         kMinimalConfig + kVoters +
-        "[vip x]\ncandidates = b, a\n"
-        "[vip y]\ncandidates = a:7\nrequire_quorum = no\naddress6 = fd77::9/64\n";
+        "[group x]\ncandidates = b, a\n"
+        "[group y]\ncandidates = a:7\nrequire_quorum = no\naddress6 = fd77::9/64\n";
     ASSERT_EQ(load(groups), 0) << last_error();
-    const sl_ownership_config *c = o_->config.ownership;
+    const sl_failover_config *c = o_->config.failover;
     ASSERT_EQ(c->group_count, 2u);
     EXPECT_GT(c->groups[0].candidates[0].priority, c->groups[0].candidates[1].priority);
     EXPECT_STREQ(c->groups[1].candidates[0].name, "a");
@@ -91,36 +91,38 @@ TEST_F(Options, EachVipGroupHasOwnOptionsAndDefaults)
 
 TEST_F(Options, EmptyVipSectionIsRejected)
 {
-    const std::string message = "FILE: [vip x] candidates: list the members";
-    EXPECT_EQ(complaint(kVoters + "[vip x]\n").substr(0, message.size()), message);
+    const std::string message = "FILE: [group x] candidates: list the members";
+    EXPECT_EQ(complaint(kVoters + "[group x]\n").substr(0, message.size()), message);
 }
 
 TEST_F(Options, VipGroupErrorGivesNameAndLine)
 {
-    const std::string group = kVoters + "[vip x]\ncandidates = a\n";
+    const std::string group = kVoters + "[group x]\ncandidates = a\n";
     const std::pair<std::string, std::string> cases[] = {
         {"addrezs = 10.0.0.9/24",
-         "FILE:12: [vip x] unknown option 'addrezs'; did you mean 'address'?"},
-        {"candidates = b", "FILE:12: [vip x] duplicate option 'candidates': line 11"},
-        {"lease_duration = 1s", "FILE:12: [vip x] 'lease_duration' belongs in [failover]"},
-        {"manage_address = no", "FILE:12: [vip x] manage_address: fencing requires an address"},
-        {"checks = web", "FILE:12: [vip x] checks: unknown check; add a section [check web]"},
-        {"track_interval = 1ms", "FILE:12: [vip x] track_interval: must be between"},
-        {"interface = lo\naddress = 10.0.0.9/24", "FILE:13: [vip x] address: an address on lo"},
-        {"interface = lo\naddress = 10.0.0.9/32", "FILE:11: [vip x] uplinks: list the"},
-        {"[vip y]\nrequire_quorum = no", "FILE:13: [vip y] candidates: list the members"},
-        {"[vip y]\ncandidates = a:b", "FILE:13: [vip y] candidates = a:b: expected NAME or"},
-        {"[vip y]\ncandidates = a, a", "FILE:13: [vip y] candidates: group 'y' lists"},
-        {"[vip]\ncandidates = a", "FILE:12: [vip] a group needs a name"},
-        {"address = 10.0.0.9/24\n[vip y]\ncandidates = a\naddress = 10.0.0.9/8",
-         "FILE:15: [vip y] address: group 'x' already uses 10.0.0.9"},
-        {"address = 10.0.0.9/24, 10.0.0.9/8", "FILE:12: [vip x] address: group 'x' already uses"},
-        {"address = 10.0.0.9/24 dev", "FILE:12: [vip x] address = 10.0.0.9/24 dev: expected an in"},
-        {"address = 10.0.0.9/24 dev eth1", "FILE:11: [vip x] interface: specify the kernel"},
+         "FILE:12: [group x] unknown option 'addrezs'; did you mean 'address'?"},
+        {"candidates = b", "FILE:12: [group x] duplicate option 'candidates': line 11"},
+        {"lease_duration = 1s", "FILE:12: [group x] 'lease_duration' belongs in [failover]"},
+        {"manage_address = no", "FILE:12: [group x] manage_address: fencing requires an address"},
+        {"checks = web", "FILE:12: [group x] checks: unknown check; add a section [check web]"},
+        {"track_interval = 1ms", "FILE:12: [group x] track_interval: must be between"},
+        {"interface = lo\naddress = 10.0.0.9/24", "FILE:13: [group x] address: an address on lo"},
+        {"interface = lo\naddress = 10.0.0.9/32", "FILE:11: [group x] uplinks: list the"},
+        {"[group y]\nrequire_quorum = no", "FILE:13: [group y] candidates: list the members"},
+        {"[group y]\ncandidates = a:b", "FILE:13: [group y] candidates = a:b: expected NAME or"},
+        {"[group y]\ncandidates = a, a", "FILE:13: [group y] candidates: group 'y' lists"},
+        {"[group]\ncandidates = a", "FILE:12: [group] a group needs a name"},
+        {"address = 10.0.0.9/24\n[group y]\ncandidates = a\naddress = 10.0.0.9/8",
+         "FILE:15: [group y] address: group 'x' already uses 10.0.0.9"},
+        {"address = 10.0.0.9/24, 10.0.0.9/8", "FILE:12: [group x] address: group 'x' already uses"},
+        {"address = 10.0.0.9/24 dev",
+         "FILE:12: [group x] address = 10.0.0.9/24 dev: expected an in"},
+        {"address = 10.0.0.9/24 dev eth1", "FILE:11: [group x] interface: specify the kernel"},
     };
     for (const auto &[keys, sentence] : cases)
         EXPECT_EQ(complaint(group + keys + "\n").substr(0, sentence.size()), sentence);
-    EXPECT_NE(complaint("[vip x]\ncandidates = a\n").find("[failover] voters"), std::string::npos);
+    EXPECT_NE(complaint("[group x]\ncandidates = a\n").find("[failover] voters"),
+              std::string::npos);
 }
 
 TEST_F(Options, AddressesThatDoNotFitInOneVoteRequestAreRefused)
@@ -128,10 +130,10 @@ TEST_F(Options, AddressesThatDoNotFitInOneVoteRequestAreRefused)
     std::string text = "[failover]\nvoters = a, b, c\n";
     for (int i = 0; i < 90; i++) {
         if (i % 15 == 0)
-            text += "\n[vip g" + std::to_string(i) + "]\ncandidates = a\naddress =";
+            text += "\n[group g" + std::to_string(i) + "]\ncandidates = a\naddress =";
         text += " 10.0.1." + std::to_string(1 + i) + "/24";
     }
-    EXPECT_NE(complaint(text + "\n[vip last]\ncandidates = a\n").find("at most 90 groups and"),
+    EXPECT_NE(complaint(text + "\n[group last]\ncandidates = a\n").find("at most 90 groups and"),
               std::string::npos);
     EXPECT_NE(complaint(text + "\n[protocol]\nmax_udp_payload = 1000\n").find("these addresses"),
               std::string::npos);
@@ -141,10 +143,10 @@ TEST_F(Options, MoreThanNinetyGroupsAreRefused)
 {
     std::string groups = kVoters;
     for (int i = 0; i < 90; i++)
-        groups += "[vip g" + std::to_string(i) + "]\ncandidates = a\n";
+        groups += "[group g" + std::to_string(i) + "]\ncandidates = a\n";
     EXPECT_EQ(load(kMinimalConfig + groups), 0) << last_error();
-    EXPECT_EQ(complaint(groups + "[vip more]\ncandidates = a\n"),
-              "FILE:190: [vip more] a node can have at most 90 groups");
+    EXPECT_EQ(complaint(groups + "[group more]\ncandidates = a\n"),
+              "FILE:190: [group more] a node can have at most 90 groups");
 }
 
 TEST_F(Options, TooManyVipsInGroupOrNodeAreRefused)
@@ -152,7 +154,7 @@ TEST_F(Options, TooManyVipsInGroupOrNodeAreRefused)
     std::string groups = kVoters;
     for (int i = 0; i < 91; i++) {
         if (i % 16 == 0)
-            groups += "\n[vip g" + std::to_string(i) + "]\ncandidates = a\naddress =";
+            groups += "\n[group g" + std::to_string(i) + "]\ncandidates = a\naddress =";
         groups += " 10.9.0." + std::to_string(i + 1) + "/24";
         if (i == 15) {
             EXPECT_NE(complaint(groups + " 10.8.0.1/24\n").find("at most 16"), std::string::npos);

@@ -79,8 +79,9 @@ TEST_F(SecondPort, VipMatchesPlaneByInterfaceOrSubnetOrRequiresOption)
         const int error =
             load("[cluster]\nname = c\n[node]\nname = a\n[port]\ndevice = "
                  "udp:eth0\n[port.b]\ndevice = " +
-                 device + "\n[failover]\nvoters = a, b, c\n[vip x]\ncandidates = a\ninterface = " +
-                 group + "\n");
+                 device +
+                 "\n[failover]\nvoters = a, b, c\n[group x]\ncandidates = a\ninterface = " + group +
+                 "\n");
         EXPECT_EQ(error, planes == SL_PLANE_SET_UNSURE ? -EINVAL : 0) << errbuf_;
         EXPECT_EQ(o_->groups[0].planes, planes);
     }

@@ -218,7 +218,7 @@ TEST_F(Control, WritesByReadOnlyClientAreDeniedAndLogged)
     testing::internal::CaptureStderr();
     for (const char *name :
          {"join", "leave", "replace-tags", "remove", "set", "del", "set-service", "send-event",
-          "capture", "reload", "move-vip", "send", "query", "take-query", "answer-query"})
+          "capture", "reload", "move-group", "send", "query", "take-query", "answer-query"})
         EXPECT_EQ(status_for_reader(fake_.node(), request(name)), EACCES) << name;
     std::string output = testing::internal::GetCapturedStderr();
     EXPECT_NE(output.find("leave by uid 12345, process 0: this user has read-only access"),

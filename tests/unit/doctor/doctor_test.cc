@@ -21,15 +21,15 @@ constexpr const char *kMemory = "MemAvailable:    4096000 kB\nHugePages_Total:  
 TEST_F(Doctor, SuggestsTrackIpForVipInSmallDualPlaneCluster)
 {
     const std::string plane = "[port.b]\ndevice = udp\naddress = 10.1.0.2/24\n";
-    const std::string group = "[failover]\nvoters = n, m, w\n[vip vip]\ncandidates = n, m\n"
+    const std::string group = "[failover]\nvoters = n, m, w\n[group vip]\ncandidates = n, m\n"
                               "address = 10.0.0.100/24\ninterface = eth0\n";
     configure("udp", plane + group, SL_HAS_NODE);
     d_->sample_count = 3;
     EXPECT_EQ(findings("vip-gateway"), "");
     d_->sample_count = 2;
-    expect("vip-gateway", "set track_ip in [vip vip]");
+    expect("vip-gateway", "set track_ip in [group vip]");
     d_->sample_count = 1;
-    expect("vip-gateway", "set track_ip in [vip vip]");
+    expect("vip-gateway", "set track_ip in [group vip]");
     configure("udp", plane + group + "track_ip = 10.0.0.1\n", SL_HAS_NODE);
     EXPECT_EQ(findings("vip-gateway"), "");
     configure("udp", group, SL_HAS_NODE);

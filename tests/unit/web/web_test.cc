@@ -462,7 +462,7 @@ TEST_F(Web, MetricsOfUnusedModulesAppearOnlyOnRequest)
     Client used(at_), all(at_);
     ASSERT_EQ(used.get("/metrics"), 200);
     ASSERT_EQ(all.get("/metrics/all"), 200);
-    for (const std::string module : {"bfd", "checks", "neighbor", "vip", "plane", "policy"}) {
+    for (const std::string module : {"bfd", "checks", "neighbor", "group", "plane", "policy"}) {
         EXPECT_EQ(used.body.find("starling_" + module), std::string::npos) << module;
         EXPECT_NE(all.body.find("starling_" + module), std::string::npos) << module;
     }

@@ -353,7 +353,7 @@ TEST_F(WireSpec, PolicyRecordMatchesVector)
 
 TEST_F(WireSpec, LeaseRecordsMatchVectors)
 {
-    sl_owner_group vip = {};
+    sl_group_config vip = {};
     strcpy(vip.name, "vip");
     inet_pton(AF_INET, "192.0.2.100", vip.address4);
     inet_pton(AF_INET6, "2001:db8::100", vip.address6);

@@ -106,7 +106,7 @@ static bool has_nonexempt_lease(const struct sim_world *world, uint32_t group, u
 
 static void check_single_owner(struct sim_world *world, uint32_t group, uint32_t candidate)
 {
-    const struct sl_owner_group *config = &world->scenario->owners.groups[group];
+    const struct sl_group_config *config = &world->scenario->owners.groups[group];
     if (config->quorum != SL_QUORUM_REQUIRED || !has_nonexempt_lease(world, group, candidate))
         return;
     for (uint32_t i = 0; i < config->candidate_count; i++) {
@@ -323,8 +323,8 @@ void sim_leases_start(struct sim_node *node)
 #define HEADERS_BYTES  42 /* Ethernet, IPv4 and UDP */
 
 struct sim_ownership {
-    struct sl_ownership_config base;
-    struct sl_owner_group groups[];
+    struct sl_failover_config base;
+    struct sl_group_config groups[];
 };
 
 static uint64_t read_clock(void *context)
@@ -358,7 +358,7 @@ static bool is_voter_or_candidate(const struct sim_owners *owners, uint32_t node
  * Turn a failover group's configuration into one of three variants. Any two variants share either
  * the name or one address.
  */
-static void vary_group_config(struct sl_owner_group *g, uint32_t index, uint32_t variant)
+static void vary_group_config(struct sl_group_config *g, uint32_t index, uint32_t variant)
 {
     if (variant == 0)
         snprintf(g->name, sizeof(g->name), "#%u", index);
@@ -368,7 +368,7 @@ static void vary_group_config(struct sl_owner_group *g, uint32_t index, uint32_t
         sl_be32_store(g->address6 + 12, 1 + index);
 }
 
-const struct sl_ownership_config *sim_leases_build_config(struct sim_node *node)
+const struct sl_failover_config *sim_leases_build_config(struct sim_node *node)
 {
     const struct sim_scenario *scenario = node->world->scenario;
     struct sim_leases *leases = &node->leases;
@@ -378,7 +378,7 @@ const struct sl_ownership_config *sim_leases_build_config(struct sim_node *node)
         sizeof(*leases->config) + scenario->owners.group_count * sizeof(*scenario->owners.groups);
     if (leases->config == NULL && (leases->config = malloc(bytes)) == NULL)
         errx(1, "out of memory for groups");
-    struct sl_ownership_config *c = &leases->config->base;
+    struct sl_failover_config *c = &leases->config->base;
     *c = sim_scenario_ownership_config(scenario, leases->list);
     c->groups = leases->config->groups;
     c->context = node;
@@ -398,11 +398,11 @@ const struct sl_ownership_config *sim_leases_build_config(struct sim_node *node)
     return c;
 }
 
-struct sl_ownership_config sim_leases_largest_config(const struct sim_scenario *scenario,
-                                                     struct sl_owner_group *groups,
-                                                     const char *name)
+struct sl_failover_config sim_leases_largest_config(const struct sim_scenario *scenario,
+                                                    struct sl_group_config *groups,
+                                                    const char *name)
 {
-    struct sl_ownership_config config = sim_scenario_ownership_config(scenario, 0);
+    struct sl_failover_config config = sim_scenario_ownership_config(scenario, 0);
     for (uint32_t i = 0; i < config.group_count; i++) {
         groups[i] = config.groups[i];
         strcpy(groups[i].candidates[0].name, name);
@@ -438,7 +438,7 @@ void sim_leases_collect_stats(struct sim_node *node)
     else if (rate > *owner_bytes && sim_fences_is_owner(node))
         *owner_bytes = rate;
     sim_metric_add(world, SIM_METRIC_leases_expired,
-                   sl_engine_stats(node->engine)->vip_leases_expired);
+                   sl_engine_stats(node->engine)->group_leases_expired);
     bytes[0] = bytes[1] = 0;
 }
 
@@ -456,9 +456,9 @@ void sim_leases_exempt_after_freeze(struct sim_node *node)
         sim_node_now_ns(node) + sim_lease_duration_ns(node->world) / 5 * 4;
 }
 
-static void report_blocker(struct sim_node *node, enum sl_owner_reason reason, bool is_present)
+static void report_blocker(struct sim_node *node, enum sl_group_reason reason, bool is_present)
 {
-    const struct sl_owner_blocker blocker = {SL_OWNER_ALL_GROUPS, reason, is_present};
+    const struct sl_owner_blocker blocker = {SL_GROUP_ALL, reason, is_present};
     if ((node->leases.blockers >> reason & 1) == is_present)
         return;
     node->leases.blockers ^= 1u << reason;
@@ -485,10 +485,10 @@ bool sim_leases_poll_host(struct sim_node *node)
         leases->check_due_ns = now_ns + service_check.interval_ns - SIM_SAMPLE_NS / 2;
         sl_check_record_result(&leases->verdict, &service_check, is_running, now_ns);
     }
-    report_blocker(node, SL_OWNER_CHECK_FAILED,
+    report_blocker(node, SL_GROUP_BLOCKER_CHECK_FAILED,
                    leases->is_unhealthy || !leases->verdict.is_working);
-    report_blocker(node, SL_OWNER_NO_GATEWAY, has_fault(node, SIM_FAULT_GATEWAY));
-    report_blocker(node, SL_OWNER_NO_CARRIER, has_fault(node, SIM_FAULT_CARRIER));
+    report_blocker(node, SL_GROUP_BLOCKER_NO_GATEWAY, has_fault(node, SIM_FAULT_GATEWAY));
+    report_blocker(node, SL_GROUP_BLOCKER_NO_CARRIER, has_fault(node, SIM_FAULT_CARRIER));
     return leases->blockers != before;
 }
 
@@ -524,7 +524,8 @@ void sim_leases_handover(struct sim_node *node, uint32_t to)
 static void submit_voter_list(struct sim_node *node, sl_command_run_fn run)
 {
     struct sim_leases *leases = &node->leases;
-    const struct sl_owner_voters *list = &node->world->scenario->owners.lists[leases->reload_list];
+    const struct sl_failover_voters *list =
+        &node->world->scenario->owners.lists[leases->reload_list];
     const int result = run(node->engine, sim_node_now_ns(node), list, sizeof(*list));
     if (result != -EHOSTUNREACH)
         leases->reload_until_ns = 0;

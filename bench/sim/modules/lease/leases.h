@@ -51,11 +51,11 @@ struct sim_leases {
 };
 
 /* Build the failover configuration for a starting node. Return NULL if it needs none. */
-const struct sl_ownership_config *sim_leases_build_config(struct sim_node *node);
+const struct sl_failover_config *sim_leases_build_config(struct sim_node *node);
 /* For sizing memory, return a configuration in which `name` is a candidate of all `groups`. */
-struct sl_ownership_config sim_leases_largest_config(const struct sim_scenario *scenario,
-                                                     struct sl_owner_group *groups,
-                                                     const char *name);
+struct sl_failover_config sim_leases_largest_config(const struct sim_scenario *scenario,
+                                                    struct sl_group_config *groups,
+                                                    const char *name);
 /* Connect a new engine to the simulated host. */
 void sim_leases_start(struct sim_node *node);
 /* If this plaintext frame carries lease records, count its bytes and return true. */
@@ -107,25 +107,25 @@ struct sim_vip_client {
     uint32_t target;      /* index of the candidate in the client's ARP cache */
     bool was_interrupted; /* the target changed or reacquired the group since the last check */
     uint64_t served_ns;   /* time of the last successful request */
-    uint64_t announced_ns[SL_OWNER_CANDIDATES_MAX];
-    bool awaits_announcement[SL_OWNER_CANDIDATES_MAX];
+    uint64_t announced_ns[SL_GROUP_CANDIDATES_MAX];
+    bool awaits_announcement[SL_GROUP_CANDIDATES_MAX];
     uint64_t awaited_ns; /* when the client last awaited the announcement of a working owner */
-    bool had_contact_without_gateway[SL_OWNER_CANDIDATES_MAX];
+    bool had_contact_without_gateway[SL_GROUP_CANDIDATES_MAX];
     /* When each candidate was last unable to serve, and when it was last not the steady owner. */
-    uint64_t unable_ns[SL_OWNER_CANDIDATES_MAX], unsteady_ns[SL_OWNER_CANDIDATES_MAX];
-    uint64_t serving_ns[SL_OWNER_CANDIDATES_MAX]; /* when each candidate last served */
+    uint64_t unable_ns[SL_GROUP_CANDIDATES_MAX], unsteady_ns[SL_GROUP_CANDIDATES_MAX];
+    uint64_t serving_ns[SL_GROUP_CANDIDATES_MAX]; /* when each candidate last served */
     uint64_t undisputed_ns; /* when no two owners could last ping each other */
 };
 
 struct sim_prober {
     struct sl_address_answer answer;             /* not yet collected */
-    uint8_t pings_left[SL_OWNER_CANDIDATES_MAX]; /* for each candidate that has answered ARP */
+    uint8_t pings_left[SL_GROUP_CANDIDATES_MAX]; /* for each candidate that has answered ARP */
 };
 
 struct sim_group_ownership {
     struct sim_vip_client client;
-    struct sim_fence fences[SL_OWNER_CANDIDATES_MAX];
-    struct sim_prober probers[SL_OWNER_CANDIDATES_MAX];
+    struct sim_fence fences[SL_GROUP_CANDIDATES_MAX];
+    struct sim_prober probers[SL_GROUP_CANDIDATES_MAX];
     uint64_t seen_ns;   /* simulator time of the last update to the fields below */
     uint64_t served_ns; /* last time at which the group had an owner, or 0 */
     uint64_t twice_ns;  /* how long the group has continuously had two owners */
@@ -133,7 +133,7 @@ struct sim_group_ownership {
 };
 
 struct sim_fences {
-    struct sim_group_ownership groups[SL_OWNER_GROUPS_MAX];
+    struct sim_group_ownership groups[SL_GROUPS_MAX];
     struct sim_times gaps;
 };
 

@@ -122,7 +122,7 @@ static void transmit(void *context, uint32_t link, const struct sl_probe_packet 
 int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *proc)
 {
     sl_probe_table_init(&proc->probes, transmit, proc);
-    for (uint32_t group = 0; group < proc->options->ownership.group_count; group++) {
+    for (uint32_t group = 0; group < proc->options->failover.group_count; group++) {
         const struct sl_vip_proc_group *g = &proc->groups[group];
         for (uint32_t i = 0; i < sl_vip_proc_vip_count(g); i++) {
             const struct sl_options_vip *vip = &g->options->vips.all[i];
@@ -207,7 +207,7 @@ static const uint8_t *choose_source(const struct sl_probe_table *table,
 void sl_vip_proc_conflicts_update_links(struct sl_vip_proc_child *proc)
 {
     const struct sl_address_list v4 = sl_own_address_list(false), v6 = sl_own_address_list(true);
-    for (uint32_t group = 0; group < proc->options->ownership.group_count; group++) {
+    for (uint32_t group = 0; group < proc->options->failover.group_count; group++) {
         for (uint32_t i = 0; i < proc->probes.groups[group].count; i++) {
             struct sl_probed_address *address = &proc->probes.groups[group].addresses[i];
             const struct sl_vip_link *link = sl_vip_proc_vip_link(&proc->groups[group], i);
@@ -255,7 +255,7 @@ static void advance_probe(struct sl_vip_proc_child *proc, uint32_t group)
 void sl_vip_proc_conflicts_poll(struct sl_vip_proc_child *proc)
 {
     bool has_read = false;
-    for (uint32_t group = 0; group < proc->options->ownership.group_count; group++) {
+    for (uint32_t group = 0; group < proc->options->failover.group_count; group++) {
         if (is_probe_due(proc, group)) {
             for (uint32_t i = 0; i < SL_VIP_PROC_LISTENERS && !has_read; i++)
                 read_packets(proc, proc->listeners[i]);

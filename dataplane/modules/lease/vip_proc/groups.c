@@ -59,15 +59,16 @@ static int reject_existing_address(const struct sl_vip_proc_child *proc, uint32_
     char name[IF_NAMESIZE] = "?";
     const int link = sl_address_find_foreign(proc->netlink, ip);
     if (link < 0)
-        SL_LOG(SL_LOG_ERROR,
-               "[vip %s]: cannot list this host's addresses: %s; restart the node when `ip monitor "
-               "address` shows that the addresses have stopped changing",
-               proc->options->leases[group].name, strerror(-link));
+        SL_LOG(
+            SL_LOG_ERROR,
+            "[group %s]: cannot list this host's addresses: %s; restart the node when `ip monitor "
+            "address` shows that the addresses have stopped changing",
+            proc->options->leases[group].name, strerror(-link));
     if (link <= 0)
         return link;
     if_indextoname((unsigned)link, name);
     SL_LOG(SL_LOG_ERROR,
-           "[vip %s]: interface %s already has the VIP, and this node did not add it; delete it "
+           "[group %s]: interface %s already has the VIP, and this node did not add it; delete it "
            "if you added it manually, choose an unused address, or set manage_address = no if "
            "another program manages it",
            proc->options->leases[group].name, name);
@@ -109,7 +110,7 @@ static void init_group(struct sl_vip_proc_child *proc, struct sl_vip_proc_group 
 int sl_vip_proc_groups_open(struct sl_vip_proc_child *proc)
 {
     int error = 0;
-    for (uint32_t i = 0; i < proc->options->ownership.group_count && error == 0; i++) {
+    for (uint32_t i = 0; i < proc->options->failover.group_count && error == 0; i++) {
         if (!sl_vip_proc_manages_group(proc->options, i))
             continue;
         proc->groups[i].options = &proc->options->groups[i];
@@ -264,13 +265,13 @@ static void set_group_serving(const struct sl_vip_proc_child *proc, struct sl_vi
 
 int sl_vip_proc_groups_start(struct sl_vip_proc_child *proc)
 {
-    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
+    for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
         struct sl_vip_proc_group *g = &proc->groups[i];
         if (g->options != NULL)
             set_group_serving(proc, g, false);
         if (g->problem != SL_VIP_PROC_FILE_REFUSED)
             continue;
-        SL_LOG(SL_LOG_ERROR, "[vip %s] state_file: cannot write %s: %s; choose a file in /run",
+        SL_LOG(SL_LOG_ERROR, "[group %s] state_file: cannot write %s: %s; choose a file in /run",
                proc->options->leases[i].name, g->options->file,
                g->error == ELOOP ? "another user controls a symbolic link in the path"
                                  : strerror(g->error));
@@ -335,7 +336,7 @@ static bool poll_group(struct sl_vip_proc_child *proc, uint32_t index, bool may_
 uint32_t sl_vip_proc_groups_poll(struct sl_vip_proc_child *proc, bool may_add)
 {
     uint32_t served = 0;
-    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
+    for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
         if (proc->groups[i].options != NULL)
             served += poll_group(proc, i, may_add);
     }
@@ -382,15 +383,15 @@ union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *
         state.link = vip_link_index(g, i);
     }
     if (state.problem > SL_VIP_PROC_FENCE_NOT_FIRST)
-        state.blockers |= 1u << SL_OWNER_NO_FENCE;
+        state.blockers |= 1u << SL_GROUP_BLOCKER_NO_FENCE;
     if (proc->now_ns < g->unassigned_ns)
-        state.blockers |= 1u << SL_OWNER_NOT_ASSIGNED;
+        state.blockers |= 1u << SL_GROUP_BLOCKER_NOT_ASSIGNED;
     if (!has_carrier(g))
-        state.blockers |= 1u << SL_OWNER_NO_CARRIER;
+        state.blockers |= 1u << SL_GROUP_BLOCKER_NO_CARRIER;
     for (uint32_t i = 0; i < g->check_count; i++) {
         const struct sl_vip_proc_check *check = g->checks[i];
         if (sl_vip_proc_is_tracked_ip_down(check, g->serves))
-            state.blockers |= 1u << SL_OWNER_NO_GATEWAY;
+            state.blockers |= 1u << SL_GROUP_BLOCKER_NO_GATEWAY;
     }
     return state;
 }

@@ -76,7 +76,7 @@ static void ensure_fence_attached(struct sl_vip_proc_child *proc, struct sl_vip_
 static void handle_link_change(struct sl_vip_proc_child *proc, struct sl_vip_proc_link *link)
 {
     bool gets_v4 = false;
-    for (struct sl_vip_proc_group *g = proc->groups; g < proc->groups + SL_OWNER_GROUPS_MAX; g++) {
+    for (struct sl_vip_proc_group *g = proc->groups; g < proc->groups + SL_GROUPS_MAX; g++) {
         for (uint32_t i = 0; i < sl_vip_proc_vip_count(g); i++) {
             if (sl_vip_proc_vip_link(g, i) != &link->info)
                 continue;
@@ -119,15 +119,15 @@ static int log_link_problem(const struct sl_vip_proc_link *link)
 {
     if (link->problem == SL_VIP_PROC_NOT_ETHERNET)
         SL_LOG(SL_LOG_ERROR,
-               "[vip]: interface %s is not Ethernet, and the VIP fence supports only Ethernet; "
+               "[group]: interface %s is not Ethernet, and the VIP fence supports only Ethernet; "
                "choose another interface",
                link->info.name);
     else
-        SL_LOG(
-            SL_LOG_ERROR,
-            "[vip]: cannot attach the fence to interface %s: %s; load the sch_ingress and cls_bpf "
-            "kernel modules, and remove any `ingress` qdisc (see `tc qdisc show dev %s`)",
-            link->info.name, strerror(link->error), link->info.name);
+        SL_LOG(SL_LOG_ERROR,
+               "[group]: cannot attach the fence to interface %s: %s; load the sch_ingress and "
+               "cls_bpf "
+               "kernel modules, and remove any `ingress` qdisc (see `tc qdisc show dev %s`)",
+               link->info.name, strerror(link->error), link->info.name);
     return -EIO;
 }
 
@@ -169,7 +169,7 @@ void sl_vip_proc_links_restore(const struct sl_vip_proc_child *proc)
 
 static void schedule_vip_renewal(struct sl_vip_proc_child *proc, uint64_t after_ns)
 {
-    for (struct sl_vip_proc_group *g = proc->groups; g < proc->groups + SL_OWNER_GROUPS_MAX; g++) {
+    for (struct sl_vip_proc_group *g = proc->groups; g < proc->groups + SL_GROUPS_MAX; g++) {
         if (g->renew_ns > proc->now_ns + after_ns)
             g->renew_ns = proc->now_ns + after_ns;
     }
@@ -192,7 +192,7 @@ struct event_batch {
 static void handle_new_address(struct event_batch *event_batch, const struct nlmsghdr *message)
 {
     struct sl_link_address *entry = event_batch->vips_to_demote; /* one for each IPv4 VIP */
-    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
+    for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
         const struct sl_vip_proc_group *g = &event_batch->process->groups[i];
         struct sl_link_address vips[SL_GROUP_VIPS];
         const uint32_t count = sl_vip_proc_group_addresses(g, vips);

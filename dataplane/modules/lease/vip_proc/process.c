@@ -34,7 +34,7 @@ static int open_descriptors(struct sl_vip_proc_child *proc, int deadlines)
 static void drop_capabilities(const struct sl_vip_proc_child *proc)
 {
     uint64_t needed = sl_vip_proc_needs_fence(proc->options) ? SL_CAP_BIT(NET_ADMIN) : 0;
-    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
+    for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
         const struct sl_options_group *o = proc->groups[i].options;
         if (o != NULL && o->file[0] != '\0')
             needed |= SL_CAP_BIT(DAC_OVERRIDE);
@@ -51,7 +51,7 @@ static void start_iteration(struct sl_vip_proc_child *proc)
 static bool is_group_ready(const struct sl_vip_proc_child *proc, const struct sl_vip_proc_group *g)
 {
     return g->serves && (g->options->assign || g->missed_ns == 0) &&
-           (sl_vip_proc_group_state(proc, g).blockers & ~(1u << SL_OWNER_NO_GATEWAY)) == 0;
+           (sl_vip_proc_group_state(proc, g).blockers & ~(1u << SL_GROUP_BLOCKER_NO_GATEWAY)) == 0;
 }
 
 /*
@@ -63,7 +63,7 @@ static bool publish_state(const struct sl_vip_proc_child *proc)
     struct sl_vip_proc_mailbox *mailbox = proc->node.mailbox;
     bool has_changed = false;
     __atomic_store_n(&mailbox->alive_ns, sl_time_ns(CLOCK_MONOTONIC), __ATOMIC_RELAXED);
-    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
+    for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
         if (proc->groups[i].options == NULL)
             continue;
         const struct sl_vip_proc_group *g = &proc->groups[i];
@@ -134,7 +134,7 @@ static void run_main_loop(struct sl_vip_proc_child *proc)
 static bool may_remove_fence(const struct sl_vip_proc_child *proc)
 {
     bool is_removable = __atomic_load_n(&proc->node.mailbox->is_ending, __ATOMIC_ACQUIRE) != 0;
-    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++)
+    for (uint32_t i = 0; i < SL_GROUPS_MAX; i++)
         is_removable &= proc->groups[i].options == NULL || proc->groups[i].options->assign;
     return is_removable && sl_vip_proc_needs_fence(proc->options);
 }

@@ -14,7 +14,7 @@
 static bool needs_vip_proc(const struct sl_options *o)
 {
     bool needed = false;
-    for (uint32_t i = 0; i < o->ownership.group_count; i++)
+    for (uint32_t i = 0; i < o->failover.group_count; i++)
         needed |= sl_vip_proc_manages_group(o, i);
     return needed;
 }
@@ -22,7 +22,7 @@ static bool needs_vip_proc(const struct sl_options *o)
 static int log_errno(const char *what)
 {
     const int error = errno;
-    SL_LOG(SL_LOG_ERROR, "[vip]: %s: %s; check the resource limits", what, strerror(error));
+    SL_LOG(SL_LOG_ERROR, "[group]: %s: %s; check the resource limits", what, strerror(error));
     return -error;
 }
 
@@ -39,7 +39,7 @@ static int check_time_namespace(void)
     if (s == 0 && ns == 0)
         return 0;
     SL_LOG(SL_LOG_ERROR,
-           "[vip]: this time namespace shifts CLOCK_BOOTTIME by %lld s, so the fence would block "
+           "[group]: this time namespace shifts CLOCK_BOOTTIME by %lld s, so the fence would block "
            "the VIP at the wrong time; start the node in the host's time namespace",
            s);
     return -EINVAL;

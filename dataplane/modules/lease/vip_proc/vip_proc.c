@@ -13,9 +13,8 @@
 
 #define STOP_MS 2000
 
-_Static_assert(SL_OWNER_GROUPS_MAX <= SL_FENCE_DEADLINES,
-               "the fence has a deadline for each group");
-_Static_assert(SL_OWNER_LEASE_NS_MAX < SL_FENCE_AHEAD_NS,
+_Static_assert(SL_GROUPS_MAX <= SL_FENCE_DEADLINES, "the fence has a deadline for each group");
+_Static_assert(SL_FAILOVER_LEASE_NS_MAX < SL_FENCE_AHEAD_NS,
                "the fence must accept every valid lease");
 
 bool sl_vip_proc_is_candidate(const struct sl_options *o, uint32_t group)
@@ -33,7 +32,7 @@ bool sl_vip_proc_manages_group(const struct sl_options *o, uint32_t group)
 bool sl_vip_proc_needs_fence(const struct sl_options *o)
 {
     bool has = false;
-    for (uint32_t i = 0; i < o->ownership.group_count; i++)
+    for (uint32_t i = 0; i < o->failover.group_count; i++)
         has |= sl_vip_proc_is_candidate(o, i) && sl_group_is_fenced(&o->groups[i]);
     return has;
 }
@@ -62,7 +61,7 @@ uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g,
 int sl_vip_proc_log_fence_error(int error)
 {
     SL_LOG(SL_LOG_ERROR,
-           "[vip]: the kernel rejected the VIP fence: %s; the fence requires Linux 5.8 or later, "
+           "[group]: the kernel rejected the VIP fence: %s; the fence requires Linux 5.8 or later, "
            "and either root or CAP_BPF, CAP_NET_ADMIN and CAP_NET_RAW",
            strerror(-error));
     return error;
@@ -139,7 +138,7 @@ void sl_vip_proc_stop(struct sl_vip_proc *proc)
     struct pollfd ended = {.fd = proc->socket, .events = POLLIN};
     if (proc->socket < 0)
         return;
-    for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++)
+    for (uint32_t i = 0; i < SL_GROUPS_MAX; i++)
         __atomic_store_n(&proc->until_ns[i], 0, __ATOMIC_SEQ_CST);
     __atomic_store_n(&proc->mailbox->is_ending, 1, __ATOMIC_RELEASE);
     shutdown(proc->socket, SHUT_WR);

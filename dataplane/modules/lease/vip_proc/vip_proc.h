@@ -20,7 +20,7 @@ __BEGIN_DECLS
 
 /*
  * Problems in order of increasing priority. All after SL_VIP_PROC_FENCE_NOT_FIRST set the
- * SL_OWNER_NO_FENCE blocker.
+ * SL_GROUP_BLOCKER_NO_FENCE blocker.
  */
 enum sl_vip_proc_problem {
     SL_VIP_PROC_OK,
@@ -50,25 +50,25 @@ union sl_vip_proc_state {
 struct sl_vip_proc_mailbox {
     /* Written by the VIP process. */
     uint64_t alive_ns; /* heartbeat, by CLOCK_MONOTONIC */
-    union sl_vip_proc_state groups[SL_OWNER_GROUPS_MAX];
+    union sl_vip_proc_state groups[SL_GROUPS_MAX];
     /*
      * Per group, the value of `acquisitions` for which the VIPs and state file are in place, or 0.
      */
-    uint64_t confirmed[SL_OWNER_GROUPS_MAX];
+    uint64_t confirmed[SL_GROUPS_MAX];
     /* Per group, the latest probe request that was completed. It publishes `answers`. */
-    uint32_t completed_probes[SL_OWNER_GROUPS_MAX];
-    struct sl_address_answer answers[SL_OWNER_GROUPS_MAX];
-    uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* times that a removed VIP was restored */
+    uint32_t completed_probes[SL_GROUPS_MAX];
+    struct sl_address_answer answers[SL_GROUPS_MAX];
+    uint32_t restorations[SL_GROUPS_MAX]; /* times that a removed VIP was restored */
     /*
      * Per group, true if a track_ip address has missed enough pings for an owner to give up the
      * VIP.
      */
-    bool lacks_gateway[SL_OWNER_GROUPS_MAX];
+    bool lacks_gateway[SL_GROUPS_MAX];
     /* Written by the daemon. */
-    uint64_t is_ending; /* nonzero once the daemon is shutting down gracefully */
-    uint64_t acquisitions[SL_OWNER_GROUPS_MAX]; /* times that each lease was acquired */
-    uint32_t probe_requests[SL_OWNER_GROUPS_MAX];
-    bool keeps_quiet[SL_OWNER_GROUPS_MAX]; /* see sl_ownership_should_keep_quiet() */
+    uint64_t is_ending;                   /* nonzero once the daemon is shutting down gracefully */
+    uint64_t acquisitions[SL_GROUPS_MAX]; /* times that each lease was acquired */
+    uint32_t probe_requests[SL_GROUPS_MAX];
+    bool keeps_quiet[SL_GROUPS_MAX]; /* see sl_ownership_should_keep_quiet() */
 };
 
 struct sl_vip_proc {

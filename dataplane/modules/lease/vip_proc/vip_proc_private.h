@@ -19,8 +19,8 @@
 #define SL_VIP_PROC_GROUP_LINKS  (1 + SL_GROUP_UPLINKS + SL_GROUP_VIPS)
 #define SL_VIP_PROC_GROUP_CHECKS 2 /* one tracked address per family */
 #define SL_VIP_PROC_LISTENERS    4 /* for claims and for echo replies, in each family */
-#define SL_VIP_PROC_LINKS_MAX    (SL_OWNER_GROUPS_MAX * (1 + SL_GROUP_UPLINKS) + 2 * SL_FAMILY_VIPS)
-#define SL_VIP_PROC_CHECKS_MAX   (SL_OWNER_GROUPS_MAX * SL_VIP_PROC_GROUP_CHECKS)
+#define SL_VIP_PROC_LINKS_MAX    (SL_GROUPS_MAX * (1 + SL_GROUP_UPLINKS) + 2 * SL_FAMILY_VIPS)
+#define SL_VIP_PROC_CHECKS_MAX   (SL_GROUPS_MAX * SL_VIP_PROC_GROUP_CHECKS)
 
 struct sl_vip_proc_link {
     struct sl_vip_link info;
@@ -88,7 +88,7 @@ struct sl_vip_proc_child {
     uint32_t link_count, check_count;
     struct sl_vip_proc_link links[SL_VIP_PROC_LINKS_MAX];
     struct sl_vip_proc_check checks[SL_VIP_PROC_CHECKS_MAX];
-    struct sl_vip_proc_group groups[SL_OWNER_GROUPS_MAX];
+    struct sl_vip_proc_group groups[SL_GROUPS_MAX];
 };
 
 static inline void sl_vip_proc_schedule_wakeup(struct sl_vip_proc_child *proc, uint64_t at_ns)

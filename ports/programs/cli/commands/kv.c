@@ -434,7 +434,7 @@ static int fetch_owned_table(struct sl_cli *cli, const char *name, json_t **out)
         }
     }
     return sl_cli_fail(cli, SL_CLI_REFUSED,
-                       "this node does not own a table '%s'; `starling vip` shows the owners",
+                       "this node does not own a table '%s'; `starling group` shows the owners",
                        name);
 }
 
@@ -453,7 +453,7 @@ static int await_acknowledgment(struct sl_cli *cli, const char *name, const json
             return SL_CLI_OK;
     }
     return sl_cli_fail(cli, SL_CLI_REFUSED,
-                       "the standbys have not acknowledged all changes of '%s'; `starling vip` "
+                       "the standbys have not acknowledged all changes of '%s'; `starling group` "
                        "shows their state",
                        name);
 }

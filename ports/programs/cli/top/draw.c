@@ -93,7 +93,8 @@ static int draw_tables(const json_t *tables, int row, int rows)
     }
     if (count <= rows)
         return count;
-    snprintf(text, sizeof(text), "%d more are hidden; `starling vip` lists all", count - rows + 1);
+    snprintf(text, sizeof(text), "%d more are hidden; `starling group` lists all",
+             count - rows + 1);
     draw_labeled_line(row + rows - 1, "table", SL_STYLE_BOLD, text);
     return rows;
 }

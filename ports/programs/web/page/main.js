@@ -37,7 +37,7 @@ const list = new List(() => `members/changes?since=${members.revision}`);
 const problems = new List(() => "problems", VERDICT_PAUSE_MS, () => Math.min(members.byId.size, VERDICT_SIZE_MAX));
 let isFollowing = false;
 let verdict = null;
-let failover = NO_FAILOVER; // the latest v1/vip response
+let failover = NO_FAILOVER; // the latest v1/group response
 
 const details = new Details(byDomId("details"));
 const open = (member) => details.open(member, events);
@@ -105,7 +105,7 @@ function handleInfo(info) {
 
 async function showGroups(stats) {
   // After a failure, keep the last response, like the rest of the page.
-  failover = stats.vip.groups > 0 ? await read("vip").catch(() => failover) : NO_FAILOVER;
+  failover = stats.group.configured > 0 ? await read("group").catch(() => failover) : NO_FAILOVER;
   drawOwners({ section: byDomId("groups"), body: byDomId("owners") }, failover.groups);
   drawStores(byDomId("stores"), stats.state, failover.tables);
 }

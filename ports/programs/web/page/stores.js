@@ -42,7 +42,7 @@ function tableRow(table) {
   );
 }
 
-/** state is part of the v1/stats response, and tables part of v1/vip. */
+/** state is part of the v1/stats response, and tables part of v1/group. */
 export function drawStores(body, state, tables) {
   const membersRow = () => row(["Members' keys"], usage(state.keys, state.max_keys, count), [bytes(state.bytes)]);
   fill(body, [

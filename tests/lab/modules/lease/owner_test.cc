@@ -15,9 +15,9 @@ namespace
 {
 const std::string V4 = "10.77.0.100", V6 = "fd77::100";
 const std::string GROUP = "[failover]\nvoters = n1, n2, n3\nlease_duration = 1s\n"
-                          "[vip vip]\ncandidates = n1, n2\n"
+                          "[group vip]\ncandidates = n1, n2\n"
                           "address = 10.77.0.100/24\naddress6 = fd77::100/64\n";
-const std::string CHECK = "checks = c\n[check c]\nscope = vip\ncommand = ";
+const std::string CHECK = "checks = c\n[check c]\nscope = group\ncommand = ";
 constexpr int CLIENT = 4;
 
 class VipFailover : public LabTest
@@ -63,7 +63,7 @@ class VipFailover : public LabTest
     {
         for (int i = 0; i < 3; i++)
             add_node(port, options);
-        ASSERT_TRUE(cluster[2]->await_output({"--json", "vip"}, "\"owner\": \"n"));
+        ASSERT_TRUE(cluster[2]->await_output({"--json", "group"}, "\"owner\": \"n"));
         ASSERT_TRUE(moves_to(1));
     }
 
@@ -85,7 +85,7 @@ class VipFailover : public LabTest
 
     testing::AssertionResult moves_to(int host)
     {
-        const Process::Command move = {"vip", "move", "vip", "n" + std::to_string(host)};
+        const Process::Command move = {"group", "move", "vip", "n" + std::to_string(host)};
         auto moved = await("the group moves", [&] {
             return cluster[(size_t)host - 1]->run_cli(move)->wait_exit() == 0;
         });
@@ -174,12 +174,12 @@ TEST_F(VipFailover, OwnerHandsOverVipWhenIneligibleAndOnShutdown)
     EXPECT_TRUE(serves(2));
     EXPECT_TRUE(
         await("the files say so", [&] { return net().bash("cat \"$RUN\"/n?.owner") == "0\n1\n"; }));
-    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "check-failed"));
+    EXPECT_TRUE(cluster[0]->await_output({"group"}, "check-failed"));
     EXPECT_FALSE(has_address(1));
     EXPECT_TRUE(cluster[0]->await_alarm("not-eligible"));
     net().bash("rm \"$RUN/n1.sick\"");
     EXPECT_TRUE(cluster[0]->await_alarm_cleared("not-eligible"));
-    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "standby"));
+    EXPECT_TRUE(cluster[0]->await_output({"group"}, "standby"));
 
     on(2, "tc qdisc del dev eth0 clsact");
     EXPECT_TRUE(cluster[1]->await_output({"events"}, "vip  no-fence"));
@@ -224,9 +224,10 @@ TEST_F(VipFailover, OwnerRestoresVipAfterInterfaceChanges)
 
     EXPECT_EQ(on(1, "sh -c 'ip -6 address flush dev eth0 scope global 2>&1; :'"), "");
     EXPECT_TRUE(cluster[0]->logs("its address was removed and has been restored"));
-    EXPECT_TRUE(await("the event vip-acquired comes again", [&] {
-        return std::regex_search(cluster[0]->run_cli({"events"})->out(),
-                                 std::regex("vip-acquired((?!vip-released)[^])*vip-acquired"));
+    EXPECT_TRUE(await("the event group-acquired comes again", [&] {
+        return std::regex_search(
+            cluster[0]->run_cli({"events"})->out(),
+            std::regex("group-acquired((?!group-released)[^])*group-acquired"));
     }));
     EXPECT_TRUE(serves(1));
 
@@ -239,7 +240,7 @@ TEST_F(VipFailover, OwnerRestoresVipAfterInterfaceChanges)
     /* Keep the client from refreshing its ARP entry, and wait out the initial announcements. */
     on(CLIENT, "sysctl -qw net.ipv4.neigh.eth0.delay_first_probe_time=3600");
     ASSERT_TRUE(await("the owner has served for 6 s", [&] {
-        return std::regex_search(cluster[0]->run_cli({"vip"})->out(),
+        return std::regex_search(cluster[0]->run_cli({"group"})->out(),
                                  std::regex(" n1 +([6-9]|[1-9][0-9])[.0-9]* s "));
     }));
     EXPECT_TRUE(corrects_the_client(1));
@@ -254,7 +255,7 @@ TEST_F(VipFailover, SameVipUnderTwoGroupNamesHasOneOwner)
 {
     add_node("udp", "interface = eth0\n");
     group = "[failover]\nvoters = n1, n2, n3\nlease_duration = 1s\n"
-            "[vip web]\ncandidates = n1, n2, N3\naddress = 10.77.0.100/24\n";
+            "[group web]\ncandidates = n1, n2, N3\naddress = 10.77.0.100/24\n";
     add_node("udp", "interface = eth0\n");
     add_node("udp", "interface = eth0\n");
     Node &node = *cluster[1];
@@ -262,12 +263,12 @@ TEST_F(VipFailover, SameVipUnderTwoGroupNamesHasOneOwner)
     /* The old owner takes the group back if the new one stalls for a few round trips. */
     const auto move = [&](const char *to) {
         return await("the group moves", [&] {
-            return node.run_cli({"vip", "move", "web", to})->wait_exit() == 0;
+            return node.run_cli({"group", "move", "web", to})->wait_exit() == 0;
         });
     };
     EXPECT_TRUE(move("n1"));
     ASSERT_TRUE(serves(1));
-    EXPECT_TRUE(node.await_output({"vip"}, "standby"));
+    EXPECT_TRUE(node.await_output({"group"}, "standby"));
     EXPECT_FALSE(has_address(2));
     EXPECT_TRUE(move("n2"));
     EXPECT_TRUE(await("machine 2 answers", [&] { return responding_host(V4) == 2; }));
@@ -286,7 +287,7 @@ TEST_F(VipFailover, DpdkPortRepliesForItsVips)
     net().bash("lab_isolate 2");
     EXPECT_TRUE(serves(1));
     ASSERT_TRUE(await("the first announcements are over", [&] {
-        return std::regex_search(cluster[0]->run_cli({"vip"})->out(),
+        return std::regex_search(cluster[0]->run_cli({"group"})->out(),
                                  std::regex(" n1 +([2-9]|[1-9][0-9])[.0-9]* s "));
     }));
     EXPECT_TRUE(corrects_the_client(1));
@@ -308,15 +309,15 @@ TEST_F(VipFailover, FenceDoesNotBlockHostAddressAndIsRemovedWithGroup)
     EXPECT_NE(weak.err().find("CAP_BPF"), std::string::npos) << weak.err();
 
     node.start();
-    ASSERT_TRUE(node.await_output({"--json", "vip"}, "\"candidates\""));
-    EXPECT_EQ(Process(net().inside("1", {SL_CLI_PROGRAM, "vip", "remove-fence"})).wait_exit(), 1);
+    ASSERT_TRUE(node.await_output({"--json", "group"}, "\"candidates\""));
+    EXPECT_EQ(Process(net().inside("1", {SL_CLI_PROGRAM, "group", "remove-fence"})).wait_exit(), 1);
     node.crash();
     EXPECT_NE(filters(1).find("starling_fence"), std::string::npos);
     on(1, "env PATH=\"$(dirname " SL_CLI_PROGRAM "):$PATH\" sh " SL_SOURCE_ROOT
           "/scripts/packaging/debian/starling.prerm remove");
     EXPECT_EQ(filters(1), "") << "removing the package removes the fence";
     node.start();
-    ASSERT_TRUE(node.await_output({"--json", "vip"}, "\"candidates\""));
+    ASSERT_TRUE(node.await_output({"--json", "group"}, "\"candidates\""));
     node.crash();
     Node other(net(), 2, "udp");
     other.start({"--port.address=10.77.0.1/24"}, {"ip", "netns", "exec", net().name_of("1")});
@@ -330,7 +331,7 @@ TEST_F(VipFailover, FenceDoesNotBlockHostAddressAndIsRemovedWithGroup)
 }
 
 const std::string GROUP_WITHOUT_ADDRESS =
-    "[failover]\nvoters = n1, n2, n3\nlease_duration = 1s\n[vip g]\ncandidates = n1\n";
+    "[failover]\nvoters = n1, n2, n3\nlease_duration = 1s\n[group g]\ncandidates = n1\n";
 
 TEST_F(VipFailover, StateFileSurvivesSecondDaemonAndIsRepaired)
 {
@@ -427,7 +428,7 @@ TEST_F(VipFailover, GroupWithoutOwnerRaisesAlarmOnAllNodes)
 
 TEST_F(VipFailover, DuplicateVipAlarmNamesOtherHost)
 {
-    group = "[failover]\nvoters = n1\n[vip vip]\nrequire_quorum = no\ncandidates = n1\naddress = "
+    group = "[failover]\nvoters = n1\n[group vip]\nrequire_quorum = no\ncandidates = n1\naddress = "
             "10.77.0.100/24\naddress6 = fd77::100/64\n";
     on(CLIENT, "ip address add 10.77.0.100/24 dev eth0");
     add_node("udp", "interface = eth0\n");
@@ -444,9 +445,9 @@ TEST_F(VipFailover, OwnersSecondInterfaceOnSwitchIsNoDuplicate)
 {
     on(1, "ip link add second link eth0 up type macvlan mode bridge");
     on(1, "ip link add clients link eth0 up type macvlan mode bridge");
-    group = "[failover]\nvoters = n1\n[vip quiet]\nrequire_quorum = no\ncandidates = n1\n"
+    group = "[failover]\nvoters = n1\n[group quiet]\nrequire_quorum = no\ncandidates = n1\n"
             "address = 10.77.0.100/32\ninterface = clients\n"
-            "[vip used]\nrequire_quorum = no\ncandidates = n1\naddress = 10.77.0.101/32\n";
+            "[group used]\nrequire_quorum = no\ncandidates = n1\naddress = 10.77.0.101/32\n";
     on(CLIENT, "ip address add 10.77.0.101/24 dev eth0");
     add_node("udp", "interface = eth0\n");
     ASSERT_TRUE(cluster[0]->await_output({"info"}, "responds for a VIP of group 'used'"));
@@ -458,7 +459,7 @@ TEST_F(VipFailover, ArpFloodDoesNotStopOwnerWithManyInterfaces)
 {
     on(1, "sh -c 'for i in $(seq 400); do echo link add a$i type veth peer name b$i; done | ip "
           "-batch -'");
-    group = "[failover]\nvoters = n1\nlease_duration = 4s\n[vip vip]\nrequire_quorum = no\n"
+    group = "[failover]\nvoters = n1\nlease_duration = 4s\n[group vip]\nrequire_quorum = no\n"
             "candidates = n1\naddress = 10.77.0.100/24\naddress6 = fd77::100/64\n";
     add_node("udp", "interface = eth0\n");
     ASSERT_TRUE(serves(1));
@@ -496,7 +497,7 @@ class VipPair : public VipFailover, public testing::WithParamInterface<const cha
     {
         const bool is_kernel = std::string(GetParam()) == "udp";
         group = "[failover]\nvoters = n1, n2\nlease_duration = 1s\n"
-                "[vip vip]\ncandidates = n1, n2\nrequire_quorum = no\n" +
+                "[group vip]\ncandidates = n1, n2\nrequire_quorum = no\n" +
                 addresses;
         add_node(GetParam(), is_kernel ? "interface = eth0\n" : "", flags);
     }
@@ -533,14 +534,14 @@ TEST_P(VipPair, StandbyWithoutGossipWaitsOnlyWhileEveryAddressAnswersPings)
     add_candidate_without_gossip(addresses);
     ASSERT_TRUE(serves(1));
     add_candidate_without_gossip(addresses);
-    ASSERT_TRUE(cluster[1]->await_output({"vip"}, "address-in-use (02:53:4c:00:00:01 answers)"));
+    ASSERT_TRUE(cluster[1]->await_output({"group"}, "address-in-use (02:53:4c:00:00:01 answers)"));
     EXPECT_TRUE(cluster[1]->await_output({"info"}, "02:53:4c:00:00:01 responds"));
     on(CLIENT, "ip address add 10.77.0.101/24 dev eth0");
     cluster[0]->process().signal(SIGSTOP);
     EXPECT_TRUE(serves(2));
     on(CLIENT, "ip address del 10.77.0.101/24 dev eth0");
     cluster[0]->process().signal(SIGCONT);
-    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "address-in-use (02:53:4c:00:00:02 answers)"));
+    EXPECT_TRUE(cluster[0]->await_output({"group"}, "address-in-use (02:53:4c:00:00:02 answers)"));
 }
 
 TEST_P(VipPair, HostThatAnswersOnlyArpAndNdDoesNotBlockTakeover)
@@ -548,9 +549,9 @@ TEST_P(VipPair, HostThatAnswersOnlyArpAndNdDoesNotBlockTakeover)
     on(CLIENT, "ip address add 10.77.0.100/24 dev eth0");
     on(CLIENT, "ip address add fd77::100/64 dev eth0 nodad");
     add_candidate(BOTH_FAMILIES);
-    ASSERT_TRUE(cluster[0]->await_output({"vip"}, "address-in-use (02:53:4c:00:00:04 answers)"));
+    ASSERT_TRUE(cluster[0]->await_output({"group"}, "address-in-use (02:53:4c:00:00:04 answers)"));
     on_switch("add rule bridge pair f icmpv6 type echo-request drop");
-    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "active: unopposed"));
+    EXPECT_TRUE(cluster[0]->await_output({"group"}, "active: unopposed"));
 }
 
 TEST_P(VipPair, BackendWithVipOnLoopbackDoesNotBlockTakeover)
@@ -558,14 +559,14 @@ TEST_P(VipPair, BackendWithVipOnLoopbackDoesNotBlockTakeover)
     on(CLIENT, "sysctl -qw net.ipv4.conf.all.arp_ignore=1");
     on(CLIENT, "ip address add 10.77.0.100/32 dev lo");
     add_candidate("address = 10.77.0.100/24\n");
-    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "active: unopposed"));
+    EXPECT_TRUE(cluster[0]->await_output({"group"}, "active: unopposed"));
 }
 
 TEST_P(VipPair, StandbyWarnsUntilPingsAreAllowed)
 {
     on_switch("add rule bridge pair f icmp type echo-request drop");
     add_candidate(BOTH_FAMILIES);
-    ASSERT_TRUE(cluster[0]->await_output({"vip"}, "active"));
+    ASSERT_TRUE(cluster[0]->await_output({"group"}, "active"));
     add_candidate(BOTH_FAMILIES);
     Node &standby = *cluster[1];
     ASSERT_TRUE(standby.await_alarm("vip-unanswered"));
@@ -590,13 +591,13 @@ TEST_P(VipPair, TwoOwnersThatDropPingsKeepQuietAndOneStopsOncePingsPass)
     ASSERT_TRUE(await("more are due", [&] { return count_on_switch("pinged") >= 65; }));
     EXPECT_EQ(count_on_switch("announced"), announced);
     on_switch("flush chain bridge pair f");
-    EXPECT_TRUE(cluster[1]->await_output({"vip"}, "address-in-use"));
+    EXPECT_TRUE(cluster[1]->await_output({"group"}, "address-in-use"));
     EXPECT_TRUE(serves(1));
 }
 
 TEST_F(VipFailover, SurvivorServesWithoutItsGossipAddressAndJoinsOnceItReturns)
 {
-    group = "[failover]\nvoters = n1, n2\n[vip vip]\nrequire_quorum = no\ncandidates = n1, n2\n"
+    group = "[failover]\nvoters = n1, n2\n[group vip]\nrequire_quorum = no\ncandidates = n1, n2\n"
             "address = 10.77.0.100/24\ninterface = eth0\n";
     add_node("udp", "", {"--port.address=10.77.0.51/24"});
     EXPECT_TRUE(await("n1 serves", [&] { return responding_host(V4) == 1; }));
@@ -604,18 +605,18 @@ TEST_F(VipFailover, SurvivorServesWithoutItsGossipAddressAndJoinsOnceItReturns)
         << "it polls no closed port";
     on(1, "ip address add 10.77.0.51/24 dev eth0");
     add_node("udp", "", {"--join.seeds=10.77.0.51"});
-    EXPECT_TRUE(cluster[0]->await_output({"vip"}, " 2/2 "));
+    EXPECT_TRUE(cluster[0]->await_output({"group"}, " 2/2 "));
     on(1, "ip address del 10.77.0.51/24 dev eth0");
 }
 
 TEST_F(VipFailover, OwnerThatLosesItsOwnAddressReleasesVip)
 {
-    group = "[failover]\nvoters = n1\n[vip vip]\nrequire_quorum = no\ncandidates = n1\naddress = "
+    group = "[failover]\nvoters = n1\n[group vip]\nrequire_quorum = no\ncandidates = n1\naddress = "
             "10.77.0.100/24\naddress6 = fd77::100/64\n";
     add_node("udp", "interface = eth0\n");
     ASSERT_TRUE(serves(1));
     on(1, "ip address flush dev eth0 scope global");
-    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "no-own-address"));
+    EXPECT_TRUE(cluster[0]->await_output({"group"}, "no-own-address"));
     EXPECT_EQ(cluster[0]->run_cli({"health", "--check"})->wait_exit(), 1);
     on(1, "ip address add 10.77.0.1/24 dev eth0");
     EXPECT_TRUE(serves(1));
@@ -627,14 +628,14 @@ TEST_F(VipFailover, AddressOnVipInterfaceKeepsNodeEligibleWithoutGossipAddress)
     on(1, "ip link add clients up type veth peer name switch");
     on(1, "ip link set switch up");
     on(1, "ip address add 10.78.0.1/24 dev clients");
-    group = "[failover]\nvoters = n1\n[vip plain]\nrequire_quorum = no\ncandidates = n1\n"
-            "[vip vip]\nrequire_quorum = no\ncandidates = n1\naddress = 10.78.0.100/32\n";
+    group = "[failover]\nvoters = n1\n[group plain]\nrequire_quorum = no\ncandidates = n1\n"
+            "[group vip]\nrequire_quorum = no\ncandidates = n1\naddress = 10.78.0.100/32\n";
     add_node("udp", "interface = clients\n");
     Node &node = *cluster[0];
-    ASSERT_TRUE(node.await_output({"vip"}, "active"));
+    ASSERT_TRUE(node.await_output({"group"}, "active"));
     on(1, "ip address flush dev eth0 scope global");
-    ASSERT_TRUE(node.await_output({"vip"}, "no-own-address")) << "group 'plain' has no interface";
-    EXPECT_TRUE(node.await_output({"vip"}, "active"));
+    ASSERT_TRUE(node.await_output({"group"}, "no-own-address")) << "group 'plain' has no interface";
+    EXPECT_TRUE(node.await_output({"group"}, "active"));
     on(1, "ip address add 169.254.0.1/16 dev clients");
     on(1, "ip address del 10.78.0.1/24 dev clients");
     EXPECT_TRUE(await("the node releases the VIP", [&] { return !has_address(1); }));
@@ -647,7 +648,7 @@ TEST_F(VipFailover, StandbyIsIneligibleWhileIpv6IsDisabled)
     on(2, "sysctl -qw net.ipv6.conf.eth0.disable_ipv6=1");
     start("udp", "interface = eth0\n");
     ASSERT_TRUE(cluster[1]->await_alarm("fence-failed"));
-    EXPECT_TRUE(cluster[1]->await_output({"vip"}, "no-fence"));
+    EXPECT_TRUE(cluster[1]->await_output({"group"}, "no-fence"));
     EXPECT_EQ(cluster[1]->run_cli({"health", "--check"})->wait_exit(), 1);
     on(2, "sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0");
     EXPECT_TRUE(moves_to(2));
@@ -662,12 +663,12 @@ TEST_F(VipFailover, OwnerHandsOverIfUnmanagedVipIsRemoved)
     for (int i = 0; i < 3; i++)
         add_node("udp", "interface = eth0\nmanage_address = no\n");
     ASSERT_TRUE(await("n1 has the group", [&] {
-        return cluster[0]->run_cli({"vip", "move", "vip", "n1"})->wait_exit() == 0;
+        return cluster[0]->run_cli({"group", "move", "vip", "n1"})->wait_exit() == 0;
     }));
     on(1, "ip address del 10.77.0.100/32 dev eth0");
     EXPECT_TRUE(cluster[0]->await_output({"events"}, "vip  not-assigned"));
     EXPECT_TRUE(serves(2));
-    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "standby"));
+    EXPECT_TRUE(cluster[0]->await_output({"group"}, "standby"));
 }
 
 TEST_F(VipFailover, AddressesOnSeveralInterfacesMoveAndAreFencedTogether)
@@ -686,7 +687,7 @@ TEST_F(VipFailover, AddressesOnSeveralInterfacesMoveAndAreFencedTogether)
     };
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
     EXPECT_TRUE(serves_all(1));
-    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "10.77.0.99/24 10.79.0.100/24 fd77::100/64"));
+    EXPECT_TRUE(cluster[0]->await_output({"group"}, "10.77.0.99/24 10.79.0.100/24 fd77::100/64"));
     net().bash("ip -n ${LAB}sw link set q1 down");
     EXPECT_TRUE(serves_all(2));
     EXPECT_TRUE(await("n1 removes the addresses", [&] { return !has_address(1); }));
@@ -704,7 +705,7 @@ TEST_F(VipFailover, OwnerHandsOverIfPlaneOfVipFails)
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
     net().bash("lab_plane a 1 disabled");
     EXPECT_TRUE(serves(2));
-    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "no-plane"));
+    EXPECT_TRUE(cluster[0]->await_output({"group"}, "no-plane"));
 }
 
 TEST_F(VipFailover, OwnerHandsOverIfFailedPlaneIsConfiguredByAddress)
@@ -729,7 +730,7 @@ TEST_F(VipFailover, StartingCandidateDoesNotPreemptOnFailedPlane)
 {
     net().bash("lab_second_plane; lab_plane a 2 disabled");
     second_port = "udp";
-    group = "[failover]\nvoters = n1\n[vip vip]\nrequire_quorum = no\npreempt_delay = 1s\n"
+    group = "[failover]\nvoters = n1\n[group vip]\nrequire_quorum = no\npreempt_delay = 1s\n"
             "candidates = n1:1, n2:2\naddress = 10.77.0.100/24\naddress6 = fd77::100/64\n";
     for (int i = 0; i < 3; i++)
         add_node("udp", "interface = eth0\n", SLOW_PROBES);
@@ -737,7 +738,7 @@ TEST_F(VipFailover, StartingCandidateDoesNotPreemptOnFailedPlane)
     ASSERT_TRUE(serves(1));
     cluster[1]->start(SLOW_PROBES);
     ASSERT_TRUE(cluster[1]->await_alarm("plane-down"));
-    EXPECT_EQ(cluster[1]->run_cli({"events"})->out().find("vip-acquired"), std::string::npos);
+    EXPECT_EQ(cluster[1]->run_cli({"events"})->out().find("group-acquired"), std::string::npos);
     net().bash("lab_plane a 2 forwarding");
     EXPECT_TRUE(serves(2));
 }
@@ -765,14 +766,14 @@ TEST_F(VipFailover, CandidateIsNotReadyIfItCouldNotWinVote)
     for (int i = 0; i < 2; i++)
         add_node("udp", "interface = eth0\n");
     ASSERT_TRUE(cluster[1]->await_output({"health", "--check"}, "serving"));
-    ASSERT_TRUE(cluster[0]->await_output({"vip"}, "voter-mismatch"));
+    ASSERT_TRUE(cluster[0]->await_output({"group"}, "voter-mismatch"));
     const auto check = cluster[0]->run_cli({"health", "--check"});
     EXPECT_EQ(check->wait_exit(), 1);
     EXPECT_NE(check->err().find("could not win a vote for group 'vip'"), std::string::npos);
 
     cluster[0]->crash();
     cluster[2]->crash();
-    ASSERT_TRUE(cluster[1]->await_output({"vip"}, "no-quorum"));
+    ASSERT_TRUE(cluster[1]->await_output({"group"}, "no-quorum"));
     EXPECT_EQ(cluster[1]->run_cli({"health", "--check"})->wait_exit(), 0)
         << "a lost quorum must not take every candidate out of a load balancer";
 }
@@ -780,7 +781,7 @@ TEST_F(VipFailover, CandidateIsNotReadyIfItCouldNotWinVote)
 TEST_F(VipFailover, ReloadThatShrinksTrioToPairNamesRequireQuorum)
 {
     add_node("udp", "interface = eth0\n");
-    ASSERT_TRUE(cluster[0]->await_output({"vip"}, "CANDIDATES"));
+    ASSERT_TRUE(cluster[0]->await_output({"group"}, "CANDIDATES"));
     net().bash("sed -i -e 's/^voters = .*/voters = n1, n2\\nvoters_version = 2/' -e "
                "'s/^candidates.*/&\\nrequire_quorum = no/' " +
                cluster[0]->config);
@@ -792,7 +793,7 @@ TEST_F(VipFailover, ReloadThatShrinksTrioToPairNamesRequireQuorum)
 
 TEST_F(VipFailover, CandidateIsNotReadyUntilFirstCheckResult)
 {
-    group = "[failover]\nvoters = n1\n[vip vip]\nrequire_quorum = no\ncandidates = n1\n"
+    group = "[failover]\nvoters = n1\n[group vip]\nrequire_quorum = no\ncandidates = n1\n"
             "address = 10.77.0.100/24\n";
     add_node("udp", "interface = eth0\n" + CHECK + "sleep 12\ntimeout = 20s\n");
     EXPECT_TRUE(await("n1 is ready", [&] {
@@ -810,7 +811,7 @@ TEST_F(VipFailover, DrainOfLastEligibleCandidateRequiresForce)
         EXPECT_NE(cluster[1]->run_cli({command})->err().find("group 'vip'"), std::string::npos);
     EXPECT_TRUE(await("n2 serves", [&] { return serves(2); }));
     EXPECT_EQ(cluster[1]->run_cli({"drain", "--force"})->wait_exit(), 0);
-    EXPECT_TRUE(cluster[1]->await_output({"vip"}, "not-serving"));
+    EXPECT_TRUE(cluster[1]->await_output({"group"}, "not-serving"));
 }
 
 TEST_F(VipFailover, DrainFailsIfTheStandbyDoesNotAddTheAddress)
@@ -826,13 +827,13 @@ TEST_F(VipFailover, DrainFailsIfTheStandbyDoesNotAddTheAddress)
 TEST_F(VipFailover, ShutdownWaitsForReleaseHook)
 {
     const std::string hook = run_dir() + "/hook";
-    std::ofstream(hook) << "#!/bin/sh\n[ $STARLING_EVENT = vip-released ] || exit 0\n"
+    std::ofstream(hook) << "#!/bin/sh\n[ $STARLING_EVENT = group-released ] || exit 0\n"
                            "until [ -e $0.go ]; do sleep 0.05; done; mv $0.go $0.done\n";
     chmod(hook.c_str(), 0755);
-    group = "[failover]\nvoters = n1\nlease_duration = 4s\n[vip g]\nrequire_quorum = "
+    group = "[failover]\nvoters = n1\nlease_duration = 4s\n[group g]\nrequire_quorum = "
             "no\ncandidates = n1\n";
     add_node("udp", "", {"--hook.program=" + hook});
-    ASSERT_TRUE(cluster[0]->await_output({"vip"}, "active"));
+    ASSERT_TRUE(cluster[0]->await_output({"group"}, "active"));
     cluster[0]->process().signal(SIGTERM);
     EXPECT_TRUE(
         await("n1 has left, and still runs", [&] { return cluster[0]->phase() == "left"; }));
@@ -846,10 +847,10 @@ TEST_F(VipFailover, VipMovesIfGroupOrNodeWideHealthCheckFails)
 {
     ASSERT_NO_FATAL_FAILURE(start("udp",
                                   "interface = eth0\nchecks = a, b\n"
-                                  "[check a]\nscope = vip\ncommand = true\n"
-                                  "[check b]\nscope = vip\ncommand = ! grep group @.sick\n"
-                                  "[check other]\nscope = vip\ncommand = false\n"
-                                  "[vip other]\ncandidates = n1, n2\nchecks = other\n"
+                                  "[check a]\nscope = group\ncommand = true\n"
+                                  "[check b]\nscope = group\ncommand = ! grep group @.sick\n"
+                                  "[check other]\nscope = group\ncommand = false\n"
+                                  "[group other]\ncandidates = n1, n2\nchecks = other\n"
                                   "[node]\ntags = t=1\n[check unlisted]\ntag = t\ncommand = false\n"
                                   "[check c]\ncommand = ! grep node @.sick\n"));
     net().bash("echo group >\"$RUN/n1.sick\"");
@@ -890,16 +891,16 @@ TEST_F(VipFailover, MismatchAlarmListsDifferingOptions)
 {
     std::string many;
     for (int i = 0; i < 88; i++)
-        many += "[vip g" + std::to_string(i) + "]\ncandidates = n1, n2\n";
+        many += "[group g" + std::to_string(i) + "]\ncandidates = n1, n2\n";
     group = "[failover]\nvoters = n1, n2, n3\n" + many;
-    add_node("udp", "[vip a]\ncandidates = n1, n2\n[vip b]\ncandidates = n1, n2\n");
-    add_node("udp", "[vip a]\ncandidates = n2, n1\nrequire_quorum = no\n");
+    add_node("udp", "[group a]\ncandidates = n1, n2\n[group b]\ncandidates = n1, n2\n");
+    add_node("udp", "[group a]\ncandidates = n2, n1\nrequire_quorum = no\n");
     group = "[failover]\nvoters = n3, n1\n";
     add_node("udp", "");
     EXPECT_TRUE(cluster[0]->await_alarm("failover-mismatch"));
     EXPECT_TRUE(cluster[0]->await_output(
-        {"--json", "info"}, "'n2' differs from this node in [vip a] candidates, "
-                            "[vip a] require_quorum, [vip b] (missing on that member)\""));
+        {"--json", "info"}, "'n2' differs from this node in [group a] candidates, "
+                            "[group a] require_quorum, [group b] (missing on that member)\""));
     EXPECT_TRUE(cluster[0]->await_output({"--json", "info"},
                                          "'n3' differs from this node in [failover] voters\""));
     cluster[1]->crash();
@@ -930,7 +931,7 @@ TEST_F(VipFailover, AddressInDifferentGroupsOnTwoNodesHasOneOwner)
 {
     const auto section = [](const std::string &name, const std::string &node,
                             const std::string &addresses) {
-        return "[vip " + name + "]\ninterface = eth0\ncandidates = " + node + "\n" + addresses +
+        return "[group " + name + "]\ninterface = eth0\ncandidates = " + node + "\n" + addresses +
                "\n";
     };
     /* Neither node is a voter or lists the other, so only the votes can exclude one of them. */
@@ -945,7 +946,7 @@ TEST_F(VipFailover, AddressInDifferentGroupsOnTwoNodesHasOneOwner)
                  section("d", "n2", optional + "address = 10.77.0.104/24, 10.77.0.105/24"),
              {"--node.start_drained=yes"});
     add_node("udp", "");
-    ASSERT_TRUE(cluster[0]->await_output({"vip"}, " 1/1 "));
+    ASSERT_TRUE(cluster[0]->await_output({"group"}, " 1/1 "));
     ASSERT_TRUE(serves(1));
     ASSERT_EQ(cluster[1]->run_cli({"resume"})->wait_exit(), 0);
     ASSERT_TRUE(await("n2 serves its unrelated group",
@@ -975,7 +976,7 @@ TEST_F(VipFailover, TableKeepsSynchronizedKeysThroughCrashAndRestart)
     ASSERT_TRUE(succeeds(0, {"kv", "set", "--table", "t", "closed", "1"}));
     ASSERT_TRUE(succeeds(0, {"kv", "del", "--table", "t", "closed"}));
     ASSERT_TRUE(succeeds(0, {"kv", "sync", "--table", "t"}));
-    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "1/65536  n2: verified"));
+    EXPECT_TRUE(cluster[0]->await_output({"group"}, "1/65536  n2: verified"));
     EXPECT_FALSE(succeeds(1, {"kv", "set", "--table", "t", "kept", "1"})) << "a standby";
     EXPECT_FALSE(succeeds(2, {"kv", "list", "--table", "t"})) << "not a candidate";
 

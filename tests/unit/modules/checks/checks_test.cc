@@ -23,7 +23,7 @@ TEST_F(Options, InvalidCheckIsRejectedWithItsName)
         {"", "FILE: [check x] set exactly one of"},
         {"http = http://", "FILE: [check x] http: expected a URL"},
         {"http = https://user@:80/health", "FILE: [check x] http: expected a URL"},
-        {"command = true\nscope = vip", "FILE: [check x] scope = vip: no group lists"},
+        {"command = true\nscope = group", "FILE: [check x] scope = group: no group lists"},
         {"pid_file = /x.pid\nuser = root", "FILE: [check x] user = root: has no effect"},
         {"command = true\ntag = web", "FILE: [check x] tag = web: expected a key from node.tags"},
         {"tcp = a:1\nhost = a", "FILE: [check x] host: has no effect"},

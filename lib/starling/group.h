@@ -8,16 +8,16 @@
  * the configured voters. With #SL_QUORUM_REQUIRED, there are never two owners, even after a
  * partition or a pause. lib/modules/lease/README.md describes the protocol and its assumptions.
  *
- * The node reports #SL_EVENT_VIP_ACQUIRED, #SL_EVENT_VIP_RELEASED, and #SL_EVENT_VIP_MOVED, with
- * the group's name in `detail` and the name of an #sl_owner_reason in `payload`. An owner
- * repeats #SL_EVENT_VIP_ACQUIRED when a second owner has yielded to it.
+ * The node reports #SL_EVENT_GROUP_ACQUIRED, #SL_EVENT_GROUP_RELEASED, and #SL_EVENT_GROUP_MOVED,
+ * with the group's name in `detail` and the name of an #sl_group_reason in `payload`. An owner
+ * repeats #SL_EVENT_GROUP_ACQUIRED when a second owner has yielded to it.
  *
- * @warning Events can arrive late. Only sl_owner_may_serve() or the `set_deadline` callback
+ * @warning Events can arrive late. Only sl_group_may_serve() or the `set_deadline` callback
  * determines whether this node may serve.
  *
  * @par Thread safety
  * Call the functions that take a non-const node from the node's thread. They return -ENOTSUP if the
- * node has no sl_node_options::ownership, and can return the common errors in node.h. The other
+ * node has no sl_node_options::failover, and can return the common errors in node.h. The other
  * functions are thread-safe.
  */
 #include <stdbool.h>
@@ -33,91 +33,91 @@ extern "C" {
 struct sl_node;
 
 /** Maximum number of groups per node. */
-#define SL_OWNER_GROUPS_MAX     90
+#define SL_GROUPS_MAX           90
 /** Maximum number of candidates per group. */
-#define SL_OWNER_CANDIDATES_MAX 8
+#define SL_GROUP_CANDIDATES_MAX 8
 /** Maximum number of voters. */
-#define SL_OWNER_VOTERS_MAX     7
-/** Selects every group in sl_owner_set_blocker(). */
-#define SL_OWNER_ALL_GROUPS     UINT32_MAX
+#define SL_FAILOVER_VOTERS_MAX  7
+/** Selects every group in sl_group_set_blocker(). */
+#define SL_GROUP_ALL            UINT32_MAX
 
 /** Minimum lease duration, in nanoseconds. */
-#define SL_OWNER_LEASE_NS_MIN 100000000ull
+#define SL_FAILOVER_LEASE_NS_MIN 100000000ull
 /** Maximum lease duration, in nanoseconds. A voter also abstains for this long after it starts. */
-#define SL_OWNER_LEASE_NS_MAX 4000000000ull
+#define SL_FAILOVER_LEASE_NS_MAX 4000000000ull
 
 /**
  * The reason that this node does or does not serve a group.
  *
  * Values 16 to 31 are reserved for blockers, which the host sets. Later versions may add values.
  */
-enum sl_owner_reason {
+enum sl_group_reason {
     /** Serving, with the votes of a majority. */
-    SL_OWNER_MAJORITY = 0,
+    SL_GROUP_REASON_MAJORITY = 0,
     /** Serving without a majority, because the quorum is optional. */
-    SL_OWNER_UNOPPOSED = 1,
+    SL_GROUP_REASON_UNOPPOSED = 1,
     /** Another candidate owns the group. */
-    SL_OWNER_STANDBY = 2,
+    SL_GROUP_REASON_STANDBY = 2,
     /** No owner is known, and this node is requesting votes. */
-    SL_OWNER_REQUESTING = 3,
+    SL_GROUP_REASON_REQUESTING = 3,
     /** Most votes are unavailable, for example because the voters have just started. */
-    SL_OWNER_WAITING = 4,
+    SL_GROUP_REASON_WAITING = 4,
     /** Too few voters respond. */
-    SL_OWNER_NO_QUORUM = 5,
+    SL_GROUP_REASON_NO_QUORUM = 5,
     /** Voters reject this node's voter list, or do not list it as a candidate. */
-    SL_OWNER_VOTER_MISMATCH = 6,
+    SL_GROUP_REASON_VOTER_MISMATCH = 6,
     /** This node is not a candidate for the group. */
-    SL_OWNER_NO_CANDIDATE = 7,
+    SL_GROUP_REASON_NO_CANDIDATE = 7,
     /** In events only: another candidate requested the group. */
-    SL_OWNER_MOVED = 8,
+    SL_GROUP_REASON_MOVED = 8,
     /** In events only: the lease was not renewed in time. */
-    SL_OWNER_EXPIRED = 9,
+    SL_GROUP_REASON_EXPIRED = 9,
     /** This node is leaving the cluster. */
-    SL_OWNER_LEAVING = 10,
+    SL_GROUP_REASON_LEAVING = 10,
     /** This node is draining or in maintenance. */
-    SL_OWNER_NOT_SERVING = 11,
+    SL_GROUP_REASON_NOT_SERVING = 11,
     /** This node is revoked. */
-    SL_OWNER_REVOKED = 12,
+    SL_GROUP_REASON_REVOKED = 12,
     /** This node's certificate has expired. */
-    SL_OWNER_CERT_EXPIRED = 13,
+    SL_GROUP_REASON_CERT_EXPIRED = 13,
     /** An older node has this node's name. */
-    SL_OWNER_NAME_CONFLICT = 14,
+    SL_GROUP_REASON_NAME_CONFLICT = 14,
     /** Other members' probes do not reach this node. */
-    SL_OWNER_UNREACHABLE = 15,
+    SL_GROUP_REASON_UNREACHABLE = 15,
     /** Blocker: the group's interface has no carrier. */
-    SL_OWNER_NO_CARRIER = 16,
+    SL_GROUP_BLOCKER_NO_CARRIER = 16,
     /** Blocker: the tracked gateway does not respond. */
-    SL_OWNER_NO_GATEWAY = 17,
+    SL_GROUP_BLOCKER_NO_GATEWAY = 17,
     /** Blocker: a health check is failing. */
-    SL_OWNER_CHECK_FAILED = 18,
+    SL_GROUP_BLOCKER_CHECK_FAILED = 18,
     /** Blocker: the plane of the group's address is down. */
-    SL_OWNER_NO_PLANE = 19,
+    SL_GROUP_BLOCKER_NO_PLANE = 19,
     /** Blocker: the program that manages the address has not assigned it. */
-    SL_OWNER_NOT_ASSIGNED = 20,
+    SL_GROUP_BLOCKER_NOT_ASSIGNED = 20,
     /** Blocker: the host cannot enforce deadlines or cannot assign the address. */
-    SL_OWNER_NO_FENCE = 21,
+    SL_GROUP_BLOCKER_NO_FENCE = 21,
     /** Blocker: a health check is failing, but this node should serve if no other is better. */
-    SL_OWNER_DEGRADED = 22,
+    SL_GROUP_BLOCKER_DEGRADED = 22,
     /** Blocker: the host has lost the address with which this node gossips. */
-    SL_OWNER_NO_OWN_ADDRESS = 23,
+    SL_GROUP_BLOCKER_NO_OWN_ADDRESS = 23,
     /** This node has no majority, and every address of the group answers its pings. */
-    SL_OWNER_ADDRESS_IN_USE = 32,
+    SL_GROUP_REASON_ADDRESS_IN_USE = 32,
     /** No owner is known, and this node is fetching a better copy of the group's table. */
-    SL_OWNER_FETCHING = 33,
+    SL_GROUP_REASON_FETCHING = 33,
 };
 
 /**
  * Get the name of a reason.
  *
  * @param reason
- *   A value of #sl_owner_reason.
+ *   A value of #sl_group_reason.
  * @return
  *   A static string such as "standby", or "unknown" if @p reason is not recognized.
  */
-const char *sl_owner_reason_name(uint64_t reason);
+const char *sl_group_reason_name(uint64_t reason);
 
 /** What a group does when no majority of the voters is reachable. */
-enum sl_owner_quorum {
+enum sl_group_quorum {
     /** The group has no owner. This mode requires at least three voters. */
     SL_QUORUM_REQUIRED,
     /**
@@ -129,7 +129,7 @@ enum sl_owner_quorum {
 };
 
 /** A node that can own a group. This layout will never change. */
-struct sl_owner_candidate {
+struct sl_group_candidate {
     /** Member name. */
     char name[SL_NAME_BYTES_MAX + 1];
     /**
@@ -145,14 +145,14 @@ struct sl_owner_candidate {
  * Groups that share a name or an address are mutually exclusive across nodes, so you can rename or
  * renumber a group one node at a time.
  */
-struct sl_owner_group {
-    /** Set to `sizeof(struct sl_owner_group)`; see version.h. */
+struct sl_group_config {
+    /** Set to `sizeof(struct sl_group_config)`; see version.h. */
     size_t size_bytes;
     /** Group name. */
     char name[SL_NAME_BYTES_MAX + 1];
-    /** A value of #sl_owner_quorum. */
+    /** A value of #sl_group_quorum. */
     uint32_t quorum;
-    /** Initial blockers, as a mask of `1 << reason`; see sl_owner_set_blocker(). */
+    /** Initial blockers, as a mask of `1 << reason`; see sl_group_set_blocker(). */
     uint32_t blockers;
     /**
      * How long a candidate must be eligible before it preempts an owner with a lower priority, in
@@ -162,7 +162,7 @@ struct sl_owner_group {
     /** Number of candidates. Must be at least 1. */
     uint32_t candidate_count;
     /** The candidates. */
-    struct sl_owner_candidate candidates[SL_OWNER_CANDIDATES_MAX];
+    struct sl_group_candidate candidates[SL_GROUP_CANDIDATES_MAX];
     /** The group's IPv4 address, in network byte order, or all zeros for none. */
     uint8_t address4[4];
     /** The group's IPv6 address, in network byte order, or all zeros for none. */
@@ -179,23 +179,23 @@ struct sl_owner_group {
 };
 
 /** The voter list, which all groups share. This layout will never change. */
-struct sl_owner_voters {
+struct sl_failover_voters {
     /** Version of the list, from 1 to 65,535. Each version adds or removes one name. */
     uint32_t version;
     /** Number of voters. Must be at least 1. */
     uint32_t count;
     /** Member names of the voters. */
-    char names[SL_OWNER_VOTERS_MAX][SL_NAME_BYTES_MAX + 1];
+    char names[SL_FAILOVER_VOTERS_MAX][SL_NAME_BYTES_MAX + 1];
 };
 
 /**
- * Failover configuration for sl_node_options::ownership. The node copies it, including the groups.
+ * Failover configuration for sl_node_options::failover. The node copies it, including the groups.
  *
  * Both candidates and voters need one. A voter needs no groups; if it has a group, it votes only
  * for that group's candidates. The callbacks run on the node's thread and must not call the node.
  */
-struct sl_ownership_config {
-    /** Set to `sizeof(struct sl_ownership_config)`; see version.h. */
+struct sl_failover_config {
+    /** Set to `sizeof(struct sl_failover_config)`; see version.h. */
     size_t size_bytes;
     /**
      * Lease duration, in nanoseconds. Must be a multiple of 1 ms. If 0, defaults to twice
@@ -204,10 +204,10 @@ struct sl_ownership_config {
      */
     uint64_t lease_duration_ns;
     /** Initial voter list. */
-    struct sl_owner_voters voters;
+    struct sl_failover_voters voters;
     /** Array of groups. The API identifies a group by its index in this array. */
-    const struct sl_owner_group *groups;
-    /** Number of groups, up to #SL_OWNER_GROUPS_MAX. */
+    const struct sl_group_config *groups;
+    /** Number of groups, up to #SL_GROUPS_MAX. */
     uint32_t group_count;
 
     /** First argument of both callbacks. */
@@ -223,7 +223,7 @@ struct sl_ownership_config {
      * renewal, and before the event for a change. If `until_ns` is 0, stop serving before you
      * return, because another candidate can acquire the group immediately. If it equals the
      * previous deadline, announce the address again, because another node may have served it too.
-     * May be NULL if you use sl_owner_may_serve().
+     * May be NULL if you use sl_group_may_serve().
      */
     void (*set_deadline)(void *context, uint32_t group, uint64_t until_ns);
 };
@@ -233,14 +233,14 @@ struct sl_ownership_config {
  *
  * A node that is only a voter reports its own vote. The fields are not read atomically as a whole.
  */
-struct sl_owner_report {
-    /** Set to `sizeof(struct sl_owner_report)`; see version.h. */
+struct sl_group_report {
+    /** Set to `sizeof(struct sl_group_report)`; see version.h. */
     size_t size_bytes;
-    /** A value of #sl_owner_reason. */
+    /** A value of #sl_group_reason. */
     uint64_t reason;
     /** Member ID of the owner, possibly this node, or 0 if no owner is known. */
     uint64_t owner_id;
-    /** Index of the owner among the candidates, or #SL_OWNER_CANDIDATES_MAX for none. */
+    /** Index of the owner among the candidates, or #SL_GROUP_CANDIDATES_MAX for none. */
     uint64_t owner;
     /** When this node learned of the current owner, or that there is none. */
     uint64_t since_ns;
@@ -257,7 +257,7 @@ struct sl_owner_report {
 };
 
 /**
- * Get the location of a group's deadline, for use with sl_owner_may_serve().
+ * Get the location of a group's deadline, for use with sl_group_may_serve().
  *
  * @param node
  *   Node handle.
@@ -267,20 +267,20 @@ struct sl_owner_report {
  *   A pointer that is valid until the node is destroyed. It is never NULL: an invalid node or group
  *   has a deadline that is always 0.
  */
-const uint64_t *sl_owner_deadline(const struct sl_node *node, uint32_t group);
+const uint64_t *sl_group_deadline(const struct sl_node *node, uint32_t group);
 
 /**
  * Check whether this node may serve a group.
  *
  * @param deadline
- *   Result of sl_owner_deadline().
+ *   Result of sl_group_deadline().
  * @param now_ns
  *   Time on the lease clock, in nanoseconds. Read it for each burst, after the packets have
  *   arrived.
  * @return
  *   True if this node holds the lease.
  */
-static inline bool sl_owner_may_serve(const uint64_t *deadline, uint64_t now_ns)
+static inline bool sl_group_may_serve(const uint64_t *deadline, uint64_t now_ns)
 {
     return now_ns < __atomic_load_n(deadline, __ATOMIC_ACQUIRE);
 }
@@ -298,16 +298,16 @@ static inline bool sl_owner_may_serve(const uint64_t *deadline, uint64_t now_ns)
  *   The number of groups, which can exceed @p capacity.
  *   The result is -EINVAL if the output array or its `size_bytes` is invalid.
  */
-int sl_owner_list(const struct sl_node *node, struct sl_owner_report *reports, unsigned capacity);
+int sl_group_list(const struct sl_node *node, struct sl_group_report *reports, unsigned capacity);
 
 /**
  * Set or clear a blocker. While a group has one, this node hands it over and does not request it.
  *
  * Some blockers can affect all candidates at once, so they only impair this node: the group moves
- * only to a candidate that is better off. From mildest to worst, they are #SL_OWNER_DEGRADED,
- * #SL_OWNER_NO_GATEWAY or #SL_OWNER_NO_PLANE, and #SL_OWNER_NOT_ASSIGNED. A node without a
- * majority does not serve with #SL_OWNER_NO_GATEWAY, unless a candidate has replied since you set
- * it.
+ * only to a candidate that is better off. From mildest to worst, they are
+ * #SL_GROUP_BLOCKER_DEGRADED, #SL_GROUP_BLOCKER_NO_GATEWAY or #SL_GROUP_BLOCKER_NO_PLANE, and
+ * #SL_GROUP_BLOCKER_NOT_ASSIGNED. A node without a majority does not serve with
+ * #SL_GROUP_BLOCKER_NO_GATEWAY, unless a candidate has replied since you set it.
  *
  * Another candidate's sl_node_drain() completes as soon as this node has the lease. Keep a blocker
  * set whenever you could not serve immediately, or that drain leaves the group unserved.
@@ -317,15 +317,15 @@ int sl_owner_list(const struct sl_node *node, struct sl_owner_report *reports, u
  * @param now_ns
  *   Current time on the node's clock, in nanoseconds.
  * @param group
- *   Group index, or #SL_OWNER_ALL_GROUPS.
+ *   Group index, or #SL_GROUP_ALL.
  * @param reason
- *   The blocker: #SL_OWNER_NO_CARRIER through #SL_OWNER_NO_OWN_ADDRESS.
+ *   The blocker: #SL_GROUP_BLOCKER_NO_CARRIER through #SL_GROUP_BLOCKER_NO_OWN_ADDRESS.
  * @param is_present
  *   True to set the blocker, or false to clear it.
  * @return
  *   0 on success, or -EINVAL if @p group or @p reason is invalid.
  */
-int sl_owner_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t reason,
+int sl_group_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t reason,
                          bool is_present);
 
 /**
@@ -349,7 +349,7 @@ int sl_owner_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, 
  *   - -ENODATA: The target has no verified copy of the group's table.
  *   - -EPERM: This node is not a candidate.
  */
-int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, const char *to);
+int sl_group_move(struct sl_node *node, uint64_t now_ns, uint32_t group, const char *to);
 
 /**
  * Install the next version of the voter list. You can update the nodes in any order.
@@ -368,8 +368,8 @@ int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, co
  *     and always returns this, so repeat it, for example every 100 ms. Replies count for 2 seconds
  *     from the first call; a later call starts over.
  */
-int sl_owner_set_voters(struct sl_node *node, uint64_t now_ns,
-                        const struct sl_owner_voters *voters);
+int sl_failover_set_voters(struct sl_node *node, uint64_t now_ns,
+                           const struct sl_failover_voters *voters);
 
 /**
  * Report that the host may have been restored from a snapshot.
@@ -383,7 +383,7 @@ int sl_owner_set_voters(struct sl_node *node, uint64_t now_ns,
  * @return
  *   0 on success, or a negative errno value.
  */
-int sl_owner_report_snapshot(struct sl_node *node, uint64_t now_ns);
+int sl_failover_report_snapshot(struct sl_node *node, uint64_t now_ns);
 
 #ifdef __cplusplus
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The `starling vip` command. */
+/* The `starling group` command. */
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
@@ -20,12 +20,12 @@ static const char *describe_error(int error)
 {
     switch (error) {
     case EOPNOTSUPP:
-        return "no failover groups are configured; add a [vip NAME] section to the configuration "
+        return "no failover groups are configured; add a [group NAME] section to the configuration "
                "file";
     case ESRCH:
-        return "no such group; run `starling vip` to list groups";
+        return "no such group; run `starling group` to list groups";
     case ENOENT:
-        return "that member is not a candidate for the group; run `starling vip` to list "
+        return "that member is not a candidate for the group; run `starling group` to list "
                "candidates";
     case EHOSTUNREACH:
         return "no live member has that name; `starling members` lists all members";
@@ -85,7 +85,7 @@ static int show_groups(struct sl_cli *cli)
                                            "VOTES", "THIS NODE", "CANDIDATES", NULL};
     static const char *const table_headings[] = {"TABLE", "GROUP", "KEYS", "STANDBYS", NULL};
     json_auto_t *groups = NULL, *tables = NULL;
-    int code = sl_cli_request_list(cli, "vip", NULL, &groups);
+    int code = sl_cli_request_list(cli, "group", NULL, &groups);
     if (code == SL_CLI_OK)
         code = sl_cli_request_list(cli, "tables", NULL, &tables);
     if (code != SL_CLI_OK)
@@ -116,14 +116,14 @@ static int await_vip_move(struct sl_cli *cli, const char *group, const char *to)
     const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + cli->timeout_ms * SL_MILLISECOND_NS;
     for (;; poll(NULL, 0, POLL_INTERVAL_MS)) {
         json_auto_t *groups = NULL;
-        const int code = sl_cli_request_list(cli, "vip", NULL, &groups);
+        const int code = sl_cli_request_list(cli, "group", NULL, &groups);
         if (code != SL_CLI_OK || has_vip_moved(groups, group, to))
             return code;
         if (sl_time_ns(CLOCK_MONOTONIC) > end_ns)
             return sl_cli_fail(
                 cli, SL_CLI_REFUSED,
-                "'%s' did not take over group '%s'; run `starling vip` on that node to see why", to,
-                group);
+                "'%s' did not take over group '%s'; run `starling group` on that node to see why",
+                to, group);
     }
 }
 
@@ -132,7 +132,7 @@ static int move_group(struct sl_cli *cli, const char *group, const char *to)
     if (strlen(group) > SL_NAME_BYTES_MAX || strlen(to) > SL_NAME_BYTES_MAX)
         sl_cli_usage(cli, "group and member names are limited to %d bytes", SL_NAME_BYTES_MAX);
     int code = sl_cli_request(
-        cli, "move-vip",
+        cli, "move-group",
         json_pack("{s:o, s:o}", "group", sl_json_from_text(group), "to", sl_json_from_text(to)),
         NULL);
     if (code == SL_CLI_OK)
@@ -167,7 +167,7 @@ static int remove_fence(const struct sl_cli *cli)
     return SL_CLI_OK;
 }
 
-static int run_vip(struct sl_cli *cli, int argc, char **argv)
+static int run_group(struct sl_cli *cli, int argc, char **argv)
 {
     while (sl_cli_next_option(cli, argc, argv) != -1)
         continue;
@@ -177,7 +177,7 @@ static int run_vip(struct sl_cli *cli, int argc, char **argv)
     if (count == 1 && strcmp(argv[optind], "remove-fence") == 0)
         return remove_fence(cli);
     if (count > 0)
-        sl_cli_usage(cli, "expected `vip`, `vip move GROUP MEMBER` or `vip remove-fence`");
+        sl_cli_usage(cli, "expected `group`, `group move GROUP MEMBER` or `group remove-fence`");
     return show_groups(cli);
 }
 
@@ -187,8 +187,8 @@ static const char *action_name_by_index(size_t number)
     return words[number];
 }
 
-const struct sl_cli_command sl_cli_vip = {
-    .name = "vip",
+const struct sl_cli_command sl_cli_group = {
+    .name = "group",
     .group = SL_CLI_GROUP_FAILOVER,
     .arguments = "[ACTION]",
     .summary = "Show failover groups, or move a VIP",
@@ -197,11 +197,11 @@ const struct sl_cli_command sl_cli_vip = {
             "                       over.\n"
             "  remove-fence         Remove the fence and VIPs that a stopped daemon left on\n"
             "                       this host.\n",
-    .examples = "  starling vip\n"
-                "  starling vip move web node2\n",
+    .examples = "  starling group\n"
+                "  starling group move web node2\n",
     .refusal = describe_error,
     .complete = action_name_by_index,
-    .run = run_vip,
+    .run = run_group,
 };
 
-const struct sl_cli_command *const sl_lease_commands[] = {&sl_cli_vip, NULL};
+const struct sl_cli_command *const sl_lease_commands[] = {&sl_cli_group, NULL};
