@@ -228,6 +228,7 @@ other_sources = files(
   'modules/lease/node_owners.c',
   'modules/lease/contenders.c',
   'modules/lease/planes.c',
+  'modules/lease/terms.c',
   'modules/lease/copies.c',
   'modules/lease/voter.c',
   'options/shared_options.c',

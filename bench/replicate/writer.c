@@ -30,8 +30,8 @@ struct sessions {
 struct load {
     struct bench_request request;
     uint32_t peer;
-    uint32_t keys; /* this writer's share */
-    uint32_t term; /* 0 without a table */
+    uint32_t keys;           /* this writer's share */
+    uint64_t table_id, term; /* 0 without a table */
     uint64_t start_ns, end_ns;
     uint64_t planned, accepted, rejected; /* writes of this request */
     uint64_t first_serial;                /* accepted writes of earlier requests */
@@ -164,7 +164,7 @@ static void generate_burst(struct load *load, unsigned count, uint64_t now_ns)
                                              .value = &burst->values[i],
                                              .value_bytes = sizeof(burst->values[i]),
                                              .term = load->term,
-                                             .is_in_table = load->term != 0,
+                                             .table_id = load->table_id,
                                              .type = choose_write(load, write, &key->index)};
     }
     burst->next = 0;
@@ -287,7 +287,7 @@ static bool has_all_updates(const struct writer *writer)
 
 static bool can_write(const struct writer *writer)
 {
-    return !writer->replica->has_table || sl_table_term(writer->replica->node, 0) != 0;
+    return !writer->replica->has_table || sl_group_term(writer->replica->node, 0) != 0;
 }
 
 /* A table has a stream of its own, which the reply could overtake. */
@@ -314,7 +314,10 @@ static void run_load(struct writer *writer)
 {
     const bool uses_queue = writer->request.uses_queue;
     poll_until(writer, can_write, "the lease");
-    writer->load.term = sl_table_term(writer->replica->node, 0);
+    struct sl_table_status table = {.size_bytes = sizeof(table)};
+    (void)sl_table_get_status(writer->replica->node, 0, &table);
+    writer->load.table_id = table.id;
+    writer->load.term = table.term;
     writer->usage_start = bench_replica_usage_start(writer->replica, uses_queue);
     plan_load(&writer->load, &writer->request, writer->replica->keys);
     (uses_queue ? write_from_producer : write_from_worker)(writer);

@@ -26,7 +26,7 @@
 
 /* The writes whose acknowledgment the producer is waiting for. */
 struct checkpoint {
-    uint32_t term;
+    uint64_t term;
     uint64_t position, count;
     uint64_t version; /* one that includes them, or 0 until all have been applied */
 };
@@ -190,11 +190,11 @@ unsigned sl_write_queue_enqueue_burst(struct sl_write_queue *q, const struct sl_
     return done;
 }
 
-uint64_t sl_write_queue_acknowledged(struct sl_write_queue *q, uint32_t term)
+uint64_t sl_write_queue_acknowledged(struct sl_write_queue *q, uint64_t table_id, uint64_t term)
 {
     if (!is_usable(q))
         return 0;
-    const struct sl_table *table = sl_engine_table(q->engine, term % SL_TABLES_MAX);
+    const struct sl_table *table = sl_engine_find_table(q->engine, table_id);
     struct checkpoint *checkpoint = &q->checkpoint;
     if (checkpoint->term != term || checkpoint->count == q->acknowledged_count)
         *checkpoint = (struct checkpoint){term, q->queued, q->accepted_count, 0};

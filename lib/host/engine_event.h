@@ -18,7 +18,10 @@ struct sl_cold; /* lib/store/view/cold.h */
  */
 struct sl_event_user_data {
     uint64_t event_id; /* identifies a user event; the same on every node */
-    uint64_t lamport_time;
+    union {
+        uint64_t lamport_time;
+        uint64_t term; /* in the events of a group */
+    };
     const char *name; /* event name or other detail; not NUL-terminated */
     const void *payload;
     uint16_t payload_bytes;
@@ -61,8 +64,11 @@ struct sl_feed_event {
     struct sl_endpoint endpoint;
     char name[SL_NAME_BYTES_MAX + 1];    /* the subject's name; may be empty for this node */
     char accuser[SL_NAME_BYTES_MAX + 1]; /* empty if there is none or it is unknown */
-    uint64_t lasted_ns;    /* BFD: how long the session was down or up before this change */
-    uint64_t lamport_time; /* for USER, the sender's Lamport timestamp */
+    uint64_t lasted_ns; /* BFD: how long the session was down or up before this change */
+    union {
+        uint64_t lamport_time; /* for USER, the sender's Lamport timestamp */
+        uint64_t term;         /* for a group, the term that this node has begun or ended, or 0 */
+    };
     char detail[SL_NAME_BYTES_MAX + 1]; /* depends on the type; for USER, the event's name */
     uint16_t payload_bytes;             /* 0 if the event has no payload */
     uint8_t payload[SL_USER_EVENT_BYTES_MAX + 6]; /* zero-padded */

@@ -37,12 +37,12 @@ enum sl_value_type {
 
 /* Argument of sl_kv_set() and sl_kv_delete(). `bytes` holds the key and then the value. */
 struct sl_kv_write {
-    uint64_t ttl_ns; /* rounded up to ms, at most SL_KV_TTL_NS_MAX; 0 never expires */
-    int64_t number;  /* the value, if `type` is SL_VALUE_NUMBER */
-    uint32_t term; /* of a table (lib/host/tables.h), or 0 for this node's keys; only in batches */
-    uint8_t type;  /* enum sl_value_type */
-    uint8_t key_bytes;    /* 1..SL_KEY_BYTES_MAX; any bytes, except that tags are text */
-    uint16_t value_bytes; /* at most SL_VALUE_BYTES_MAX; 0 for SL_VALUE_NUMBER */
+    uint64_t ttl_ns;         /* rounded up to ms, at most SL_KV_TTL_NS_MAX; 0 never expires */
+    int64_t number;          /* the value, if `type` is SL_VALUE_NUMBER */
+    uint64_t table_id, term; /* both 0 for this node's keys; tables are written only in batches */
+    uint8_t type;            /* enum sl_value_type */
+    uint8_t key_bytes;       /* 1..SL_KEY_BYTES_MAX; any bytes, except that tags are text */
+    uint16_t value_bytes;    /* at most SL_VALUE_BYTES_MAX; 0 for SL_VALUE_NUMBER */
     char bytes[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
 };
 

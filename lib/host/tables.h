@@ -54,14 +54,16 @@ static inline bool sl_node_table_has_standby(const struct sl_node_table *table, 
 /* Return when another candidate last stored a part of one of this node's tables, or 0. */
 uint64_t sl_engine_table_progress_ns(const struct sl_engine *engine);
 
-/* Return a table, or NULL after the last one. A term modulo SL_TABLES_MAX is its table's index. */
+/* Return a table, or NULL after the last one. */
 const struct sl_table *sl_engine_table(const struct sl_engine *engine, uint32_t index);
+
+/* Return the table that has this ID, or NULL. */
+struct sl_table *sl_engine_find_table(const struct sl_engine *engine, uint64_t id);
 
 /* Return the store that has the keys of a table or a member, or NULL if that store is disabled. */
 const struct sl_kv *sl_engine_find_kv(const struct sl_engine *engine, uint64_t writer_id);
 
 const struct sl_kv *sl_table_kv(const struct sl_table *table);
-uint32_t sl_table_read_term(const struct sl_table *table);
 void sl_table_read_status(const struct sl_table *table, struct sl_table_status *out);
 
 __END_DECLS

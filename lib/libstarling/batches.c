@@ -43,10 +43,11 @@ int sl_write_pack(const struct sl_write *write, struct sl_kv_write *out)
         return -EINVAL;
     if (value_bytes > SL_VALUE_BYTES_MAX || (write->value == NULL && value_bytes > 0))
         return -EINVAL;
-    if (write->is_in_table != (write->term != 0))
-        return write->is_in_table ? -ESTALE : -EINVAL;
+    if (write->flags != 0 || (write->table_id == 0 && write->term != 0))
+        return -EINVAL;
     out->ttl_ns = write->ttl_ns;
     out->number = write->number;
+    out->table_id = write->table_id;
     out->term = write->term;
     out->type = (uint8_t)write->type;
     out->key_bytes = (uint8_t)write->key_bytes;
@@ -67,7 +68,7 @@ struct sl_write sl_write_unpack(const struct sl_kv_write *packed)
         .value_bytes = packed->value_bytes,
         .type = packed->type,
         .term = packed->term,
-        .is_in_table = packed->term != 0,
+        .table_id = packed->table_id,
     };
 }
 

@@ -38,6 +38,10 @@ struct sl_write {
     const void *value;
     /** The value, for #SL_WRITE_SET_NUMBER. */
     int64_t number;
+    /** The table's ID (sl_table_status::id), or 0 for this node's own keys. */
+    uint64_t table_id;
+    /** For a table, the result of sl_group_term(). The write fails with -ESTALE in any other. */
+    uint64_t term;
     /** Time until the key expires, in nanoseconds, up to 24 days. If 0, it does not expire. */
     uint64_t ttl_ns;
     /** Length of the key: 1 to #SL_KEY_BYTES_MAX bytes. */
@@ -46,10 +50,8 @@ struct sl_write {
     uint32_t value_bytes;
     /** A value of #sl_write_type. */
     uint32_t type;
-    /** The result of sl_table_term(), which selects the table. Must be 0 for this node's keys. */
-    uint32_t term;
-    /** The write is to a table, so it fails with -ESTALE if `term` is 0 or has ended. */
-    bool is_in_table;
+    /** Must be 0. */
+    uint32_t flags;
 };
 
 /**

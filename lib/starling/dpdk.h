@@ -490,13 +490,16 @@ bool sl_write_queue_poll(struct sl_write_queue *queue);
  *
  * @param queue
  *   Queue handle.
+ * @param table_id
+ *   The table's ID.
  * @param term
- *   The table's current term; see table.h.
+ *   The result of sl_group_term().
  * @return
  *   A count N. Of the first N writes that the queue has accepted, all those of this term have been
  *   either rejected, or acknowledged as in sl_table_status::acknowledged.
  */
-uint64_t sl_write_queue_acknowledged(struct sl_write_queue *queue, uint32_t term);
+uint64_t sl_write_queue_acknowledged(struct sl_write_queue *queue, uint64_t table_id,
+                                     uint64_t term);
 
 #ifdef __cplusplus
 }

@@ -148,6 +148,8 @@ struct sl_node_event {
      * clamps so that a forged event cannot exhaust its Lamport clock.
      */
     uint64_t lamport_time;
+    /** For #SL_EVENT_GROUP_ACQUIRED and #SL_EVENT_GROUP_RELEASED, the term; see sl_group_term(). */
+    uint64_t term;
     /** A value of #sl_event_type. */
     uint32_t type;
     /** The member's #sl_liveness after the event. */

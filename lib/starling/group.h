@@ -254,6 +254,8 @@ struct sl_group_report {
     uint64_t standbys;
     /** MAC address, as a 48-bit number, of another host that answers for the group, or 0. */
     uint64_t other_mac;
+    /** The owner's term, or 0 if it is not known; see sl_group_term(). */
+    uint64_t term;
 };
 
 /**
@@ -284,6 +286,30 @@ static inline bool sl_group_may_serve(const uint64_t *deadline, uint64_t now_ns)
 {
     return now_ns < __atomic_load_n(deadline, __ATOMIC_ACQUIRE);
 }
+
+/**
+ * Get the number of this node's term: the period for which it has owned a group without
+ * interruption.
+ *
+ * A write to a table names its term, and fails with -ESTALE in any other, so a thread that has
+ * stalled cannot undo what another owner has done meanwhile. When a term begins, the changes of the
+ * previous owners are already queued for every subscription. Writes that are in a write queue when
+ * it ends are still applied.
+ *
+ * With #SL_QUORUM_REQUIRED, each term of a group has a higher number than all before it, so an
+ * external store can reject a former owner. If a voter has restarted or been replaced since the
+ * previous term began, that also requires that the nodes' wall clocks have always agreed to within
+ * 3.6 seconds minus 0.9 lease durations. With #SL_QUORUM_OPTIONAL, a term fences nothing.
+ *
+ * @param node
+ *   Node handle.
+ * @param group
+ *   Group index.
+ * @return
+ *   The number, which is less than 2^53, or 0 if this node does not own the group. Like an event,
+ *   it can outlast the lease; see sl_group_may_serve().
+ */
+uint64_t sl_group_term(const struct sl_node *node, uint32_t group);
 
 /**
  * Get the state of the groups, in the order of their indexes.

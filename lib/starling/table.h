@@ -7,8 +7,9 @@
  * Only the group's owner writes its table, and only its candidates store it. The next owner
  * continues from the best copy that it can reach, and adds what other copies have as they return.
  * Enable one with sl_group_config::table. The
- * functions of burst.h do the rest: write with the table's term, and look keys up or follow them
- * with its ID in place of a member ID. The functions of state.h that read values accept it too.
+ * functions of burst.h do the rest: write with the table's ID and term, and look keys up or follow
+ * them with its ID in place of a member ID. The functions of state.h that read values accept it
+ * too.
  *
  * @par Thread safety
  * Any thread can call these functions. They do not block.
@@ -21,23 +22,6 @@ extern "C" {
 
 /** Maximum number of a node's groups that have a table. */
 #define SL_TABLES_MAX 16
-
-/**
- * Get the current term: the period for which this node has owned the group without interruption.
- *
- * A write names its term, and fails with -ESTALE in any other, so a thread that has stalled cannot
- * undo what another owner has done meanwhile. When a term begins, the changes of the previous
- * owners are already queued for every subscription. Writes that are in a write queue when it ends
- * are still applied.
- *
- * @param node
- *   Node handle.
- * @param group
- *   Group index.
- * @return
- *   The value for sl_write::term, or 0 if this node does not own the group or has no such table.
- */
-uint32_t sl_table_term(const struct sl_node *node, uint32_t group);
 
 /** The state of one candidate's copy of a table. Later versions may add values. */
 enum sl_copy_state {
@@ -79,9 +63,9 @@ struct sl_table_copy {
 struct sl_table_status {
     /** Set to `sizeof(struct sl_table_status)`; see version.h. */
     size_t size_bytes;
-    /** The table's ID, which stands in for a member ID in lookups and changes. It is constant. */
+    /** The table's ID, for writes, and in place of a member ID in lookups. It is constant. */
     uint64_t id;
-    /** The result of sl_table_term(), to which `version` and `acknowledged` belong. */
+    /** The result of sl_group_term(), to which `version` and `acknowledged` belong. */
     uint64_t term;
     /** The version of the latest change that this node has. Versions increase during a term. */
     uint64_t version;

@@ -151,13 +151,15 @@ static uint64_t next_number(void)
 static void run_write(void)
 {
     static struct sl_write writes[KEYS_MAX];
-    const uint32_t term = (uint32_t)next_number();
+    const uint64_t term = next_number();
+    struct sl_table_status table = {.size_bytes = sizeof(table)};
+    (void)sl_table_get_status(node, 0, &table);
     unsigned count = 0;
     for (const char *name; count < KEYS_MAX && (name = next_word()) != NULL; count++) {
         const char *value = next_word();
         writes[count] = (struct sl_write){.type = *value == '-' ? SL_WRITE_DELETE : SL_WRITE_SET,
                                           .term = term,
-                                          .is_in_table = term != 0,
+                                          .table_id = term != 0 ? table.id : 0,
                                           .key = name,
                                           .key_bytes = (uint32_t)strlen(name),
                                           .value = value,

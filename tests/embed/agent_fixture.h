@@ -102,9 +102,9 @@ struct SoleOwner : Agent {
     bool Acquire()
     {
         skipped_ns += SL_FAILOVER_LEASE_NS_MAX;
-        for (int ms = 0; sl_table_term(Node(), 0) == 0 && ms < kTimeoutMs; ms++)
+        for (int ms = 0; sl_group_term(Node(), 0) == 0 && ms < kTimeoutMs; ms++)
             poll(nullptr, 0, 1);
-        return sl_table_term(Node(), 0) != 0;
+        return sl_group_term(Node(), 0) != 0;
     }
     /* Sets "k" among the member's own keys and in the table. */
     int Write(const std::string &value)
@@ -116,8 +116,8 @@ struct SoleOwner : Agent {
             write.value = value.data();
             write.value_bytes = (uint32_t)value.size();
         }
-        writes[1].is_in_table = true;
-        writes[1].term = sl_table_term(Node(), 0);
+        writes[1].table_id = TableId();
+        writes[1].term = sl_group_term(Node(), 0);
         return sl_node_write_burst(Node(), 0, writes, 2);
     }
     uint64_t TableId() const

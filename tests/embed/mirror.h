@@ -14,16 +14,17 @@ inline sl_write SetWrite(std::string_view name, std::string_view value)
             value.data(),
             0,
             0,
+            0,
+            0,
             (uint32_t)name.size(),
             (uint32_t)value.size(),
             SL_WRITE_SET,
-            0,
-            false};
+            0};
 }
 
 inline sl_write DeleteWrite(std::string_view name)
 {
-    return {name.data(), nullptr, 0, 0, (uint32_t)name.size(), 0, SL_WRITE_DELETE, 0, false};
+    return {name.data(), nullptr, 0, 0, 0, 0, (uint32_t)name.size(), 0, SL_WRITE_DELETE, 0};
 }
 
 /* Keeps a copy of one writer's values, which must be numbers, and expects none to decrease. */

@@ -35,7 +35,7 @@ Host::Host(Network &network, const std::string &host_name, uint8_t number)
         std::string payload(reinterpret_cast<const char *>(event->payload), event->payload_bytes);
         static_cast<Host *>(context)->events.push_back(
             {static_cast<enum sl_event_type>(event->type), event->name, event->detail, payload,
-             event->time_ns, event->is_sender_verified});
+             event->time_ns, event->is_sender_verified, event->term});
     };
     network_.hosts_.push_back(this);
 }

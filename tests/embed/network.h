@@ -23,6 +23,7 @@ struct RecordedEvent {
     std::string name, detail, payload;
     uint64_t time_ns;
     bool is_sender_verified;
+    uint64_t term;
 };
 
 /* An application that embeds one node: supplies its callbacks and records its events. */

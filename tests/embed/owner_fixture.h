@@ -240,7 +240,8 @@ class VipLease : public testing::Test
                       0,
                       {},
                       {1, {Id(group)}},
-                      false};
+                      false,
+                      0};
         uint8_t record[SL_FRAME_BYTES];
         for (const char *voter : {"a", "b", "c"})
             ask.voters_hash += sl_node_member_id(a.node, voter);

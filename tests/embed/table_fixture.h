@@ -80,10 +80,12 @@ class Table : public VipLease
         return Status(member).copies[Internals(member).self].state == SL_COPY_VERIFIED;
     }
 
-    int Write(Member &member, sl_write write, uint32_t term = 0)
+    int Write(Member &member, sl_write write, uint64_t term = 0, uint32_t group = 0)
     {
-        write.is_in_table = true;
-        write.term = term != 0 ? term : sl_table_term(member.node, 0);
+        auto status = Sized<sl_table_status>();
+        EXPECT_EQ(sl_table_get_status(member.node, group, &status), 0);
+        write.table_id = status.id;
+        write.term = term != 0 ? term : status.term;
         return SL_MIN(sl_node_write_burst(member.node, network.now_ns, &write, 1), 0);
     }
 
@@ -156,7 +158,7 @@ class Table : public VipLease
     void Converge(Member &owner, Member &standby)
     {
         ASSERT_TRUE(network.Until([&] {
-            return IsVerified(owner) && IsVerified(standby) && sl_table_term(owner.node, 0) != 0 &&
+            return IsVerified(owner) && IsVerified(standby) && sl_group_term(owner.node, 0) != 0 &&
                    Status(standby).version == Status(owner).version;
         }));
         EXPECT_EQ(Internals(standby).contents.digest, Internals(owner).contents.digest);

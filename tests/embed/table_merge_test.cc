@@ -13,7 +13,7 @@ TEST_F(Table, EmptyCandidateFetchesCopyOfIneligibleOneBeforeItServes)
     ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_CHECK_FAILED, true),
               0);
     Reboot(d);
-    Until([&] { return sl_table_term(d.node, 0) != 0; });
+    Until([&] { return sl_group_term(d.node, 0) != 0; });
     EXPECT_EQ(Status(d).keys, 500u);
     EXPECT_EQ(Status(d).unverified_terms, 0u);
 }
@@ -26,7 +26,7 @@ TEST_F(Table, CandidateServesWithoutSourceThatStallsAndMergesItLater)
     Block(e);
     DropTableFrames();
     Reboot(d);
-    EXPECT_LT(Until([&] { return sl_table_term(d.node, 0) != 0; }), 5000u);
+    EXPECT_LT(Until([&] { return sl_group_term(d.node, 0) != 0; }), 5000u);
     EXPECT_TRUE(AwaitAlarm(d, "table-keys-lost", "with 0 keys but without a verified copy"));
     Mirror mirror(d.node, "k");
     mirror.ReadAll();
@@ -182,10 +182,10 @@ TEST_F(Table, OwnerWithMoreSetsContinuesWhenPairHeals)
         Fill(idle, 0, 90, "");
         Fill(idle, keys, keys + 1);
         Fill(*busy, 0, 10, busy->name);
-        const uint32_t term = sl_table_term(busy->node, 0);
+        const uint64_t term = sl_group_term(busy->node, 0);
         Heal();
         Converge(*busy, idle);
-        EXPECT_EQ(sl_table_term(busy->node, 0), term);
+        EXPECT_EQ(sl_group_term(busy->node, 0), term);
         EXPECT_EQ(Status(idle).keys, ++keys);
         EXPECT_EQ(Get(idle, "k9"), busy->name);
     }

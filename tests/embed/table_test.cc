@@ -11,8 +11,8 @@ TEST_F(Table, OnlyOwnerWritesAndOnlyCandidatesStore)
     Sync(d);
     EXPECT_EQ(Get(e, "k9"), "1");
     EXPECT_EQ(sl_node_list_keys(e.node, Status(e).id, nullptr, 0), 10u);
-    EXPECT_EQ(sl_table_term(e.node, 0), 0u);
-    EXPECT_EQ(Write(e, SetWrite("k0", "2"), sl_table_term(d.node, 0)), -ESTALE);
+    EXPECT_EQ(sl_group_term(e.node, 0), 0u);
+    EXPECT_EQ(Write(e, SetWrite("k0", "2"), sl_group_term(d.node, 0)), -ESTALE);
     EXPECT_EQ(Write(e, SetWrite("k0", "2")), -ESTALE) << "term 0 must not write a member's key";
     auto status = Sized<sl_table_status>();
     EXPECT_EQ(sl_table_get_status(a.node, 0, &status), -ENOENT);
@@ -24,7 +24,7 @@ TEST_F(Table, OnlyOwnerWritesAndOnlyCandidatesStore)
 TEST_F(Table, WriteOfEarlierTermFailsAfterGroupReturns)
 {
     Form();
-    const uint32_t first_term = sl_table_term(d.node, 0);
+    const uint64_t first_term = sl_group_term(d.node, 0);
     Fill(d, 0, 1);
     MoveTo(e);
     Fill(e, 0, 1, "");
@@ -435,12 +435,12 @@ TEST_F(Table, TwoGroupsHaveIndependentTables)
     }
     Start();
     ASSERT_TRUE(
-        network.Until([&] { return sl_table_term(d.node, 0) && sl_table_term(e.node, 1); }));
+        network.Until([&] { return sl_group_term(d.node, 0) && sl_group_term(e.node, 1); }));
     ASSERT_EQ(Write(d, SetWrite("k", "first")), 0);
-    ASSERT_EQ(Write(e, SetWrite("k", "second"), sl_table_term(e.node, 1)), 0);
+    ASSERT_EQ(Write(e, SetWrite("k", "second"), 0, 1), 0);
     network.Run(100);
     e.Kill();
-    ASSERT_TRUE(network.Until([&] { return sl_table_term(d.node, 1) != 0; }));
+    ASSERT_TRUE(network.Until([&] { return sl_group_term(d.node, 1) != 0; }));
     auto other = Sized<sl_table_status>();
     ASSERT_EQ(sl_table_get_status(d.node, 1, &other), 0);
     EXPECT_EQ(Get(d, "k"), "first");

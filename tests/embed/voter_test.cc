@@ -46,7 +46,7 @@ TEST_F(VipLease, FullVoterIgnoresNewRequestersUntilVotesExpire)
     Start();
     /* Returns how many fake members, each with distinct groups, get a reply. */
     auto fill = [&](uint32_t groups) {
-        sl_ask ask = {0, 1, 1, 2, 300, 0, {}, {groups, {}}, false};
+        sl_ask ask = {0, 1, 1, 2, 300, 0, {}, {groups, {}}, false, 0};
         sl_grant grant;
         uint64_t id = 0;
         do {
@@ -126,7 +126,7 @@ TEST_F(VipLease, DelayedVoteFromBeforeReleaseIsIgnored)
             sl_group_set_blocker(d.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_FENCE, is_present),
             0);
     ASSERT_EQ(lease->groups[0].state, SL_GROUP_ACQUIRING);
-    sl_grant late = {lease->instance_id, number, 1, 0, 0, {}, {}, 0, {}, 0, {}};
+    sl_grant late = {lease->instance_id, number, 1, 0, 0, {}, {}, 0, {}, 0, {}, 0};
     uint8_t record[SL_FRAME_BYTES];
     sl_group_bits_add(&late.granted, 0);
     for (const Member *voter : {&a, &b})
@@ -237,7 +237,7 @@ class UnvalidatedRequester : public VipLease
     /* Returns the size of the reply in bytes, or 0 if there is none. */
     size_t RequestBothGroups(bool with_groups)
     {
-        sl_ask ask = {sl_node_member_id(a.node, "a"), 1, ++number, 2, 300, 0, {}, {}, false};
+        sl_ask ask = {sl_node_member_id(a.node, "a"), 1, ++number, 2, 300, 0, {}, {}, false, 0};
         uint8_t record[SL_FRAME_BYTES];
         if (with_groups)
             ask.groups = {2, {Id(Group("x")), Id(Group("y"))}};
@@ -305,7 +305,7 @@ class VipLeaseAdversary : public VipLease, public testing::WithParamInterface<bo
     void Vote(const Member &from, bool is_forged)
     {
         const sl_lease *lease = e.node->engine->lease;
-        sl_grant grant = {lease->instance_id, lease->number, 1, 0, 0, {}, {}, 0, {}, 0, {}};
+        sl_grant grant = {lease->instance_id, lease->number, 1, 0, 0, {}, {}, 0, {}, 0, {}, 0};
         uint8_t record[SL_FRAME_BYTES];
         sl_group_bits_add(&grant.granted, 0);
         InjectRecord(e, from, record, sl_grant_record_write(record, &grant), is_forged);
@@ -362,7 +362,7 @@ TEST_P(VipLeaseAdversary, VoterThatClaimsToServeNeitherStopsOwnerNorBlocksFailov
     const auto claim_to_serve = [&](Member &to) {
         const sl_lease *lease = to.node->engine->lease;
         const sl_grant grant = {
-            lease->instance_id, lease->number, 1, 0, 0, {}, {}, 1, {{15, 0, 0}}, 0, {}};
+            lease->instance_id, lease->number, 1, 0, 0, {}, {}, 1, {{15, 0, 0}}, 0, {}, 0};
         uint8_t record[SL_FRAME_BYTES];
         InjectRecord(to, c, record, sl_grant_record_write(record, &grant));
     };
@@ -433,19 +433,19 @@ TEST_F(ConfiguredName, AcceptsNewKeyAfterOperatorRemovesIt)
 
 TEST(VipLeaseRecords, VoteRequestMatchesWireFormat)
 {
-    const std::vector<uint8_t> expected = {139, 0, 0, 64, 0, 0,    0, 0, 0, 0, 0, 9,  0, 0, 0, 0,
-                                           0,   0, 0, 1,  0, 0,    0, 2, 0, 3, 1, 44, 0, 0, 0, 0,
-                                           0,   0, 0, 4,  0, 0x40, 0, 0, 0, 0, 0, 0,  0, 0, 0, 0,
-                                           0,   0, 0, 0,  0, 0,    0, 5, 0, 0, 0, 6,  0, 0, 0, 7};
-    sl_ask ask = {9, 1, 2, 3, 300, 4, {}, {1, {{5, 6, 7}}}, false};
+    const std::vector<uint8_t> expected = {
+        139, 0, 0, 72, 0, 0, 0, 0, 0, 0, 0, 9, 0, 0,    0, 0, 0, 0, 0, 1, 0, 0, 0, 2,
+        0,   3, 1, 44, 0, 0, 0, 0, 0, 0, 0, 4, 0, 0x40, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
+        0,   0, 0, 0,  0, 0, 0, 8, 0, 0, 0, 0, 0, 0,    0, 5, 0, 0, 0, 6, 0, 0, 0, 7};
+    sl_ask ask = {9, 1, 2, 3, 300, 4, {}, {1, {{5, 6, 7}}}, false, 8};
     std::vector<uint8_t> bytes(expected.size());
     sl_group_bits_add(&ask.wanted, 9);
     EXPECT_EQ(sl_ask_record_write(bytes.data(), &ask), expected.size());
     EXPECT_EQ(bytes, expected);
-    EXPECT_TRUE(sl_ask_record_read(bytes.data(), 64, &ask));
-    EXPECT_FALSE(sl_ask_record_read(bytes.data(), 60, &ask));
+    EXPECT_TRUE(sl_ask_record_read(bytes.data(), 72, &ask));
+    EXPECT_FALSE(sl_ask_record_read(bytes.data(), 68, &ask));
     sl_be16_store(&bytes[26], 4001);
-    EXPECT_FALSE(sl_ask_record_read(bytes.data(), 64, &ask))
+    EXPECT_FALSE(sl_ask_record_read(bytes.data(), 72, &ask))
         << "the lease would outlast a voter's startup delay";
 }
 } // namespace owner_test

@@ -113,6 +113,7 @@ static uint32_t write_ask(struct run *r, uint8_t *record)
     ask.number = (uint32_t)consume(d, 1);
     ask.lease_duration_ms = (uint16_t)(LEASE_DURATION_NS / SL_MILLISECOND_NS << how / 8 % 4);
     ask.wanted.bytes[0] = (uint8_t)consume(d, 1);
+    ask.term += how & 32 ? 1ull << ask.number % 64 : 0;
     consume_group_ids(d, &ask.groups);
     return sl_ask_record_write(record, &ask);
 }
@@ -128,6 +129,7 @@ static uint32_t write_grant(struct run *r, uint8_t *record)
                              .role_count = how / 16 % 4};
     grant.flags = (uint8_t)consume(d, 1) & (SL_GRANT_NO_VOTE | SL_GRANT_SAME_LIST | SL_GRANT_AWAY);
     grant.granted.bytes[0] = (uint8_t)consume(d, 1);
+    grant.prior_term = (1ull << grant.granted.bytes[0] % 64) - 1;
     for (uint32_t i = 0; i < grant.role_count; i++) {
         const uint32_t bits = (uint32_t)consume(d, 1);
         grant.standings[i] = (struct sl_standing){bits & 7, bits >> 4 & 7, bits >> 7 & 1};

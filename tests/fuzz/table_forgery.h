@@ -128,7 +128,8 @@ static uint32_t write_data(struct driver *d, const struct sl_table *table, uint8
 static void write_table_key(struct driver *d, const struct sl_table *table)
 {
     const uint64_t how = consume(d, 1);
-    struct sl_kv_write write = {.term = table->term + (table->term == 0),
+    struct sl_kv_write write = {.table_id = table->contents.id,
+                                .term = table->term,
                                 .type = how & 1 ? SL_VALUE_NONE : SL_VALUE_BYTES,
                                 .ttl_ns = how & 2 ? how * SL_MILLISECOND_NS : 0,
                                 .key_bytes = 1,

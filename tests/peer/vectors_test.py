@@ -121,7 +121,7 @@ def table_records():
 
 def lease_records():
     instance_id, vip = 0x1122334455667788, wire.group_id(CLUSTER, "vip", "192.0.2.100", "2001:db8::100")
-    return {"ask": wire.ask(MERLIN, instance_id, 3, 2, 1000, (MERLIN, HOBBY), [0], [vip]),
+    return {"ask": wire.ask(MERLIN, instance_id, 3, 2, 1000, (MERLIN, HOBBY), [0], [vip], 0x6651728988000),
             "grant": wire.grant(instance_id, 3, 2, [], [(HOBBY, 400, [0])]), "handover": wire.handover(HOBBY, 2, [vip])}
 
 

@@ -342,15 +342,16 @@ def group_bits(indexes):
     return sum(1 << 95 - index for index in indexes).to_bytes(12, "big")
 
 
-def ask(voter, instance_id, sequence, version, duration_ms, voters, wanted, groups=()):
+def ask(voter, instance_id, sequence, version, duration_ms, voters, wanted, groups=(), term=0):
     head = struct.pack(">QQIHHQ", voter, instance_id, sequence, version, duration_ms, sum(voters) & ALL_BITS)
-    return record(Record.ASK, head + group_bits(wanted) + bytes(4) + b"".join(groups))
+    return record(Record.ASK, head + group_bits(wanted) + struct.pack(">Q4x", term) + b"".join(groups))
 
 
-def grant(instance_id, sequence, version, granted, holders=()):
+def grant(instance_id, sequence, version, granted, holders=(), prior_term=0):
     """Encodes a GRANT. Each holder is (member ID, remaining ms, group indexes)."""
     held = b"".join(struct.pack(">QH", member, left_ms) + group_bits(indexes) for member, left_ms, indexes in holders)
-    return record(Record.GRANT, struct.pack(">QIH", instance_id, sequence, version) + group_bits(granted) + held)
+    head = struct.pack(">QIH", instance_id, sequence, version)
+    return record(Record.GRANT, head + group_bits(granted) + struct.pack(">Q", prior_term) + held)
 
 
 def handover(receiver, step, groups):

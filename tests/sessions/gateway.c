@@ -59,7 +59,7 @@ struct ledger {
 
 /* One period of ownership. */
 struct term {
-    uint32_t number; /* 0 on a standby */
+    uint64_t number; /* 0 on a standby */
     uint64_t written_steps;
     uint64_t awaited_steps, awaited_version; /* the steps are safe once this is acknowledged */
     uint64_t due_ns;                         /* of the next burst */
@@ -172,7 +172,7 @@ static void add_write(struct burst *burst, enum sl_write_type type, uint64_t ses
     burst->values[i] = value_of(session);
     burst->writes[i] = (struct sl_write){.type = type,
                                          .term = term.number,
-                                         .is_in_table = true,
+                                         .table_id = table_id,
                                          .key = &burst->keys[i],
                                          .key_bytes = sizeof(burst->keys[i]),
                                          .value = &burst->values[i],
@@ -261,12 +261,12 @@ static bool repeat_unsafe_steps(void)
 
 /* ---- Terms ---- */
 
-static void begin_term(uint32_t number)
+static void begin_term(uint64_t number)
 {
     if (flock(ledger_fd, LOCK_EX | LOCK_NB) != 0)
         return;
     term = (struct term){.number = number, .written_steps = ledger->safe_steps};
-    fprintf(stderr, "term %u repeats %" PRIu64 " steps\n", number,
+    fprintf(stderr, "term %" PRIu64 " repeats %" PRIu64 " steps\n", number,
             ledger->steps - ledger->safe_steps);
     if (repeat_unsafe_steps())
         term.written_steps = ledger->steps;
@@ -297,7 +297,7 @@ static void record_acknowledgment(void)
 /* Return true if there may be more to do at once. */
 static bool serve(void)
 {
-    const uint32_t number = sl_table_term(node, 0);
+    const uint64_t number = sl_group_term(node, 0);
     if (term.number != 0 && term.number != number)
         end_term();
     if (term.number == 0 && number != 0)
@@ -319,7 +319,7 @@ static void print_status(void)
     static struct sl_node_alarm alarms[ALARMS_MAX] = {{.size_bytes = sizeof(alarms[0])}};
     const struct sl_table_status status = read_status();
     const int alarm_count = sl_node_alarms(node, alarms, ALARMS_MAX);
-    printf("{\"term\": %u, \"steps\": %" PRIu64 ", \"safe_steps\": %" PRIu64
+    printf("{\"term\": %" PRIu64 ", \"steps\": %" PRIu64 ", \"safe_steps\": %" PRIu64
            ", \"cpu_ns\": %" PRIu64 ", \"write_gap_ns\": %" PRIu64
            ", \"acknowledgment_gap_ns\": %" PRIu64
            ", \"copies\": {\"a\": \"%s\", \"b\": \"%s\"}, \"alarms\": \"",

@@ -4,6 +4,7 @@
 #include <regex>
 
 #include "bench/sim/truth/availability.h"
+#include "lib/gossip/node/core.h"
 #include "tests/sim/scenario_run.h"
 #include "tests/sim/test_paths.h"
 
@@ -20,6 +21,15 @@ TEST(SimOwner, InvariantDetectsSecondOwner)
     sim_node_stop(&run.world.nodes[3]); // the crashed owner's lease has not expired yet
     sim_fences_set_deadline(&run.world.nodes[4], 0, run.world.now_ns + kMs);
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_ONE_OWNER], 1u);
+}
+
+TEST(SimOwner, InvariantDetectsRepeatedTerm)
+{
+    ScenarioRun run(kNodes + "group vip n4-n5\nrun 5s\n", 1);
+    const sl_failover_config *config = run.world.nodes[3].engine->config.failover;
+    config->set_deadline(config->context, 0, 0);
+    config->set_deadline(config->context, 0, config->read_clock(config->context) + kMs);
+    EXPECT_EQ(run.world.invariants.broken[SIM_RULE_TERM_GROWS], 1u);
 }
 
 TEST(SimOwner, InvariantsDetectOwnerThatStopsWithoutFault)

@@ -301,6 +301,14 @@ bool sim_check_one_owner(struct sim_invariants *invariants, uint64_t at_ns, cons
                             "n%u and n%u both own the group '%s'", node + 1, other + 1, group);
 }
 
+void sim_record_term_violation(struct sim_invariants *invariants, uint64_t at_ns, const char *group,
+                               uint32_t node, uint64_t term, uint64_t previous)
+{
+    record_violation(invariants, SIM_RULE_TERM_GROWS, at_ns,
+                     "n%u began term %" PRIu64 " of '%s' after %" PRIu64, node + 1, term, group,
+                     previous);
+}
+
 void sim_record_vip_violation(struct sim_invariants *invariants, enum sim_rule rule, uint64_t at_ns,
                               const char *group, uint32_t node)
 {

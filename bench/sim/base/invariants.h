@@ -52,6 +52,7 @@ __BEGIN_DECLS
     X(VIP_UNIQUE, "of two owners that can ping each other, one soon stops")                  \
     X(TABLE_KEPT, "a table has every set that a running candidate has had")                  \
     X(TABLE_ACKNOWLEDGED, "a set is acknowledged only once a second process has it")         \
+    X(TERM_GROWS, "a group that requires a quorum never repeats or lowers its term")         \
     X(ONE_OWNER, "a group that requires a quorum never has two owners")
 
 enum sim_rule {
@@ -188,6 +189,9 @@ bool sim_check_flap_backoff(struct sim_invariants *invariants,
                             const struct sim_timed_condition *absence);
 
 /* Record a violation if `is_duplicate`, which means that both nodes serve the group. */
+void sim_record_term_violation(struct sim_invariants *invariants, uint64_t at_ns, const char *group,
+                               uint32_t node, uint64_t term, uint64_t previous);
+
 bool sim_check_one_owner(struct sim_invariants *invariants, uint64_t at_ns, const char *group,
                          uint32_t node, uint32_t other, bool is_duplicate);
 

@@ -94,8 +94,10 @@ static int submit_write(const struct sim_table *table, uint32_t owner,
                         const struct sim_table_write *write)
 {
     const struct sim_node *node = get_node(table, owner);
-    struct sl_kv_write packed = {
-        .term = table->writers[owner].term, .type = SL_VALUE_NONE, .key_bytes = sizeof(write->key)};
+    struct sl_kv_write packed = {.table_id = table->writers[owner].table_id,
+                                 .term = table->writers[owner].term,
+                                 .type = SL_VALUE_NONE,
+                                 .key_bytes = sizeof(write->key)};
     memcpy(packed.bytes, &write->key, sizeof(write->key));
     if (!write->is_deletion) {
         packed.type = SL_VALUE_BYTES;
@@ -197,7 +199,8 @@ static void observe_candidate(struct sim_table *table, uint32_t candidate)
     sim_oracle_observe(&table->oracle, candidate);
     if (writer->start_count != node->start_count || writer->term != status.term)
         *writer = (struct sim_writer){.start_count = node->start_count,
-                                      .term = (uint32_t)status.term,
+                                      .table_id = status.id,
+                                      .term = status.term,
                                       .pending = writer->pending,
                                       .pending_capacity = writer->pending_capacity};
     collect_acknowledgments(table, candidate, status.acknowledged);

@@ -13,7 +13,8 @@ struct sl_input;
 
 /* The application on one candidate, during one term. */
 struct sim_writer {
-    uint32_t start_count, term;
+    uint32_t start_count;
+    uint64_t table_id, term;
     struct sim_table_write *pending; /* the unacknowledged writes */
     uint32_t first_pending, pending_count, pending_capacity;
     /* The oracle checks the table once all copies have this write, if its serial is not 0. */

@@ -9,7 +9,7 @@ __BEGIN_DECLS
 /* Space for a key and an encoded number. */
 #define SL_NUMBER_TEXT_BYTES (SL_KEY_BYTES_MAX + 8)
 
-/* List the leading writes of a nonempty batch that have the same term, and return how many. */
+/* List the leading writes of a nonempty batch with the same table and term. Return how many. */
 static inline uint32_t sl_kv_split_batch(const void *batch, uint32_t bytes,
                                          const struct sl_kv_write **writes, uint32_t max_count)
 {
@@ -18,7 +18,8 @@ static inline uint32_t sl_kv_split_batch(const void *batch, uint32_t bytes,
     for (uint32_t at = sl_kv_write_bytes(writes[0]); at < bytes && count < max_count;
          at += sl_kv_write_bytes(writes[count++])) {
         writes[count] = (const struct sl_kv_write *)(const void *)((const uint8_t *)batch + at);
-        if (writes[count]->term != writes[0]->term)
+        if (writes[count]->table_id != writes[0]->table_id ||
+            writes[count]->term != writes[0]->term)
             break;
     }
     return count;

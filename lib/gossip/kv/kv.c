@@ -252,7 +252,7 @@ int sl_kv_write_batch(struct sl_engine *e, uint64_t now_ns, const void *batch, u
     uint32_t slots[SL_KV_BATCH_MAX];
     int error = begin_command(e, now_ns);
     /* A term outlasts the beginning of a leave. */
-    if (bytes != 0 && ((const struct sl_kv_write *)batch)->term != 0)
+    if (bytes != 0 && ((const struct sl_kv_write *)batch)->table_id != 0)
         return sl_table_write_batch(e, batch, bytes);
     if (error != 0 || bytes == 0)
         return error;

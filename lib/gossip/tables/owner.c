@@ -79,15 +79,6 @@ static int apply_write(struct sl_engine *e, struct sl_table *table, uint64_t id,
     return error;
 }
 
-static struct sl_table *find_writable_table(const struct sl_engine *e, uint32_t term)
-{
-    const uint32_t index = term % SL_TABLES_MAX;
-    if (e->tables == NULL || index >= e->tables->count)
-        return NULL;
-    struct sl_table *table = &e->tables->all[index];
-    return table->term == term && table->term_state != SL_TERM_CLOSED ? table : NULL;
-}
-
 static int count_failure(struct sl_engine *e, struct sl_table *table, int error)
 {
     if (error == -EDQUOT) {
@@ -103,8 +94,9 @@ int sl_table_write_batch(struct sl_engine *e, const void *batch, uint32_t bytes)
 {
     const struct sl_kv_write *writes[SL_KV_BATCH_MAX];
     uint64_t ids[SL_KV_BATCH_MAX];
-    struct sl_table *table = find_writable_table(e, ((const struct sl_kv_write *)batch)->term);
-    if (table == NULL)
+    const struct sl_kv_write *first = batch;
+    struct sl_table *table = sl_engine_find_table(e, first->table_id);
+    if (table == NULL || table->term != first->term || table->term_state == SL_TERM_CLOSED)
         return -ESTALE;
     const uint32_t count = sl_kv_split_batch(batch, bytes, writes, SL_KV_BATCH_MAX);
     for (uint32_t i = 0; i < count; i++)

@@ -5,7 +5,7 @@
 
 __BEGIN_DECLS
 
-/* Apply the leading writes that have the term of the first, like sl_kv_write_batch(). */
+/* Apply the leading writes that have the table and term of the first, like sl_kv_write_batch(). */
 int sl_table_write_batch(struct sl_engine *e, const void *writes, uint32_t bytes);
 
 /* Make a partial copy the whole table, because no sweep will complete it now. */

@@ -182,13 +182,19 @@ const struct sl_kv *sl_table_kv(const struct sl_table *table)
     return &table->kv;
 }
 
-const struct sl_kv *sl_engine_find_kv(const struct sl_engine *e, uint64_t writer_id)
+struct sl_table *sl_engine_find_table(const struct sl_engine *e, uint64_t id)
 {
     for (uint32_t i = 0; e->tables != NULL && i < e->tables->count; i++) {
-        if (e->tables->all[i].contents.id == writer_id)
-            return sl_table_kv(&e->tables->all[i]);
+        if (e->tables->all[i].contents.id == id)
+            return &e->tables->all[i];
     }
-    return sl_engine_kv_store(e);
+    return NULL;
+}
+
+const struct sl_kv *sl_engine_find_kv(const struct sl_engine *e, uint64_t writer_id)
+{
+    const struct sl_table *table = sl_engine_find_table(e, writer_id);
+    return table != NULL ? sl_table_kv(table) : sl_engine_kv_store(e);
 }
 
 static void load_fields(void *out, const void *from, size_t bytes)
@@ -202,16 +208,11 @@ uint64_t sl_engine_table_progress_ns(const struct sl_engine *e)
     return e->tables != NULL ? __atomic_load_n(&e->tables->progress_ns, __ATOMIC_RELAXED) : 0;
 }
 
-uint32_t sl_table_read_term(const struct sl_table *table)
-{
-    return (uint32_t)__atomic_load_n(&table->status.term, __ATOMIC_ACQUIRE);
-}
-
 void sl_table_read_status(const struct sl_table *table, struct sl_table_status *out)
 {
     do
         load_fields(out, &table->status, sizeof(*out));
-    while (out->term != sl_table_read_term(table));
+    while (out->term != __atomic_load_n(&table->status.term, __ATOMIC_ACQUIRE));
     out->keys = __atomic_load_n(&table->contents.key_count, __ATOMIC_RELAXED);
     out->bytes = __atomic_load_n(&table->contents.bytes, __ATOMIC_RELAXED);
 }

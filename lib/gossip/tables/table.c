@@ -83,7 +83,6 @@ void sl_table_start(struct sl_engine *e, struct sl_table *table, const uint64_t 
     table->group_report = report;
     table->due_ns = UINT64_MAX;
     table->lease_duration_ns = lease_duration_ns;
-    table->term = (uint32_t)(table - e->tables->all);
     for (uint32_t i = 0; i < table->candidate_count; i++)
         table->peers[i].id = candidate_ids[i];
     sl_table_renew_run(e, table);
@@ -109,7 +108,7 @@ static void enter_term_state(struct sl_engine *e, struct sl_table *table, enum s
     sl_table_schedule(e, table, e->now_ns);
 }
 
-void sl_table_open(struct sl_engine *e, struct sl_table *table)
+void sl_table_open(struct sl_engine *e, struct sl_table *table, uint64_t term)
 {
     if (sl_table_may_lack_keys(e, table)) {
         sl_table_publish(&table->status.unverified_keys, table->contents.key_count);
@@ -119,9 +118,7 @@ void sl_table_open(struct sl_engine *e, struct sl_table *table)
     table->missed = (struct sl_dot){0};
     table->lacks_space = false;
     sl_owner_adopt_copy(e, table);
-    do
-        table->term += SL_TABLES_MAX;
-    while (table->term == 0);
+    table->term = term;
     sl_senders_update(e, table);
     sl_table_update_status(e, table);
     sl_table_publish(&table->status.term, table->term);

@@ -26,8 +26,8 @@ void sl_table_renew_run(struct sl_engine *e, struct sl_table *table);
 
 /* ---- For the lease module ---- */
 
-/* Begin a term. */
-void sl_table_open(struct sl_engine *e, struct sl_table *table);
+/* Begin a term. Its number only identifies writes, and never orders entries. */
+void sl_table_open(struct sl_engine *e, struct sl_table *table, uint64_t term);
 
 /* End the term. The position is final once sl_table_is_closing() is false. */
 void sl_table_close(struct sl_engine *e, struct sl_table *table);

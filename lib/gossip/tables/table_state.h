@@ -110,7 +110,7 @@ struct sl_table {
 
     /* As the owner (owner.h). */
     enum sl_term_state term_state;
-    uint32_t term;
+    uint64_t term;
     uint64_t term_ns;         /* when the term entered its state */
     uint64_t set_count;       /* by this node's application, in all terms */
     uint64_t write_limit;     /* writes wait while the backlog's head is at or beyond this offset */

@@ -24,6 +24,7 @@ static void build_vote_request(const struct sl_lease *lease, struct sl_ask *ask)
         .version = lease->version,
         .lease_duration_ms = (uint16_t)(lease->duration_ns / SL_MILLISECOND_NS),
         .voters_hash = lease->voters_hash,
+        .term = lease->highest_term,
     };
     for (uint32_t i = 0; i < lease->config->group_count; i++) {
         ask->groups.all[i] = lease->groups[i].id;
@@ -134,6 +135,8 @@ void sl_candidate_send_vote_request(struct sl_engine *e)
     lease->repeats -= lease->repeats > 0;
     lease->must_send_ask = false;
     lease->sent_ns[++lease->number % SL_LEASE_ASKS] = lease->now_ns;
+    sl_terms_propose_next(e);
+    lease->sent_terms[lease->number % SL_LEASE_ASKS] = lease->highest_term;
     /* Sequence numbers wrap, so an old first_number would seem to be in the future after 2^31 ASKs.
      */
     SL_FOR_EACH_GROUP (group, lease) {
@@ -217,6 +220,7 @@ static void handle_voter_grant(struct sl_lease *lease, struct sl_voter *voter,
     update_rtt(voter, lease->now_ns - sent_ns);
     voter->grant = *grant;
     voter->ask_sent_ns = sent_ns;
+    voter->proposed_term = lease->sent_terms[grant->number % SL_LEASE_ASKS];
     voter->grant_rx_ns = lease->now_ns;
     record_votes(lease, voter);
 }
@@ -234,6 +238,7 @@ void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, struct sl_grant
         return;
     }
     sl_aliases_merge_grant(lease, grant);
+    grant->prior_term = sl_term_if_plausible(e, grant->prior_term);
     if (contender != NULL)
         sl_contender_handle_grant(lease, contender, grant);
     if (contender != NULL && contender->number == grant->number) {
@@ -587,13 +592,17 @@ static void run_acquiring(struct sl_engine *e, struct sl_group *group, const str
     if (contention->copy_wait != SL_COPY_WAIT_NONE)
         group->due_ns = SL_MAX(group->due_ns, SL_MIN(lease->now_ns + lease->step_ns,
                                                      group->wanted_ns + lease->duration_ns / 4));
-    if (contention->may_begin && votes->own_ns > lease->now_ns)
-        sl_group_open_fence(e, group, votes->own_ns, SL_GROUP_REASON_MAJORITY);
-    else if (lease->now_ns < group->due_ns)
+    const uint64_t term = sl_terms_find_issued(lease, group);
+    if (contention->may_begin && term != 0) {
+        sl_group_open_fence(e, group, term, votes->own_ns, SL_GROUP_REASON_MAJORITY);
         return;
-    else if (contention->may_begin && until_ns > lease->now_ns &&
-             may_serve_without_majority(lease, group, votes))
-        sl_group_open_fence(e, group, until_ns, SL_GROUP_REASON_UNOPPOSED);
+    }
+    if (lease->now_ns < group->due_ns)
+        return;
+    sl_terms_propose_next(e);
+    if (contention->may_begin && until_ns > lease->now_ns &&
+        may_serve_without_majority(lease, group, votes))
+        sl_group_open_fence(e, group, lease->highest_term, until_ns, SL_GROUP_REASON_UNOPPOSED);
     else
         release_and_back_off(e, group, contention->may_begin ? 0 : consent_wait_ns);
 }
@@ -610,8 +619,8 @@ static void run_owner(struct sl_engine *e, struct sl_group *group, const struct 
         release_and_back_off(e, group, 0);
         return;
     }
-    sl_group_open_fence(e, group, is_optional ? renewed_expiry_ns(lease) : votes->own_ns,
-                        is_unelected ? SL_GROUP_REASON_UNOPPOSED : SL_GROUP_REASON_MAJORITY);
+    sl_group_extend_fence(lease, group, is_optional ? renewed_expiry_ns(lease) : votes->own_ns,
+                          is_unelected ? SL_GROUP_REASON_UNOPPOSED : SL_GROUP_REASON_MAJORITY);
     /* An owner that is only held down works, so moving the group would gain nothing. */
     if (group->fitness > SL_FITNESS_HELD_DOWN && contention->standbys > 0 &&
         sl_group_fitness(lease, group, contention->best_standby) < group->fitness)

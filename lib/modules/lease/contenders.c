@@ -140,12 +140,13 @@ void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender
  * If the vote request (ASK) shows that its sender has restarted, check again which voter list it
  * uses. If it was silent, query its roles at once, because its consent is needed again.
  */
-void sl_contenders_handle_vote_request(struct sl_lease *lease, uint64_t id,
-                                       const struct sl_ask *ask)
+void sl_contenders_handle_vote_request(struct sl_engine *e, uint64_t id, const struct sl_ask *ask)
 {
+    struct sl_lease *lease = e->lease;
     struct sl_contender *contender = sl_contenders_find(lease, id);
     if (contender == NULL)
         return;
+    lease->highest_term = SL_MAX(lease->highest_term, sl_term_if_plausible(e, ask->term));
     contender->needs_vote = ask->needs_vote;
     contender->ask_rx_ns = lease->now_ns;
     if (contender->instance_id == ask->instance_id)

@@ -241,7 +241,7 @@ void sl_copies_begin_term(struct sl_engine *e, struct sl_group *group)
 {
     if (group->copies == NULL)
         return;
-    sl_table_open(e, group->copies->table);
+    sl_table_open(e, group->copies->table, group->last_term);
     __atomic_store_n(&group->copies->is_ready, true, __ATOMIC_RELAXED);
 }
 

@@ -24,7 +24,7 @@ int sl_group_list(const struct sl_node *node, struct sl_group_report *out, unsig
     const unsigned groups = engine != NULL ? sl_ownership_list(engine, all) : 0;
     if (out == NULL || count == 0)
         return (int)groups;
-    const size_t size = SL_SIZE_OF(out, other_mac);
+    const size_t size = SL_SIZE_OF(out, term);
     if (size == 0)
         return -EINVAL;
     for (unsigned i = 0; i < count && i < groups; i++)
@@ -32,12 +32,11 @@ int sl_group_list(const struct sl_node *node, struct sl_group_report *out, unsig
     return (int)groups;
 }
 
-uint32_t sl_table_term(const struct sl_node *node, uint32_t group)
+uint64_t sl_group_term(const struct sl_node *node, uint32_t group)
 {
     SL_NODE_READ(node);
     const struct sl_engine *engine = sl_node_engine(node);
-    const struct sl_table *table = engine != NULL ? sl_ownership_table(engine, group) : NULL;
-    return table != NULL ? sl_table_read_term(table) : 0;
+    return engine != NULL ? sl_ownership_term(engine, group) : 0;
 }
 
 int sl_table_get_status(const struct sl_node *node, uint32_t group, struct sl_table_status *out)

@@ -35,7 +35,8 @@ static void report_event(struct sl_engine *e, const struct sl_group *group, enum
         .cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold_record(e->view, slot),
         .text =
             candidate == SL_LEASE_NO_CANDIDATE ? NULL : group->config->candidates[candidate].name,
-        .user = {.name = group->config->name,
+        .user = {.term = id == e->self_id ? group->last_term : 0,
+                 .name = group->config->name,
                  .name_bytes = (uint8_t)strlen(group->config->name),
                  .payload = text,
                  .payload_bytes = (uint16_t)strlen(text)},
@@ -47,6 +48,7 @@ void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *group, uint64_
                             uint32_t votes, uint64_t until_ns)
 {
     struct sl_group_report *r = &group->report;
+    store_relaxed(&r->term, group->term);
     store_relaxed(&r->votes, votes);
     store_relaxed(&r->until_ns, until_ns);
     if (r->owner_id == owner_id)
@@ -104,6 +106,12 @@ bool sl_ownership_is_electable(const struct sl_engine *e, uint32_t group)
 bool sl_ownership_is_served(const struct sl_engine *e, uint32_t group)
 {
     return __atomic_load_n(&e->lease->groups[group].is_served, __ATOMIC_RELAXED);
+}
+
+uint64_t sl_ownership_term(const struct sl_engine *e, uint32_t group)
+{
+    const bool exists = e->lease != NULL && group < e->lease->config->group_count;
+    return exists ? __atomic_load_n(&e->lease->groups[group].term, __ATOMIC_ACQUIRE) : 0;
 }
 
 const uint64_t *sl_ownership_deadline(const struct sl_engine *e, uint32_t group)
@@ -255,19 +263,24 @@ static void set_deadline(struct sl_lease *lease, struct sl_group *group, uint64_
                                     until_ns);
 }
 
-void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t until_ns,
-                         enum sl_group_reason reason)
+void sl_group_extend_fence(struct sl_lease *lease, struct sl_group *group, uint64_t until_ns,
+                           enum sl_group_reason reason)
 {
-    if (group->state != SL_GROUP_OWNER) { /* whoever sees the deadline must also see these */
-        sl_copies_begin_term(e, group);
-        sl_lease_publish_owner(e, group, e->self_id, 0, until_ns);
-    }
     if (until_ns > group->until_ns)
-        set_deadline(e->lease, group, until_ns);
+        set_deadline(lease, group, until_ns);
     sl_lease_publish_owner_reason(group, reason);
     group->was_elected |= reason == SL_GROUP_REASON_MAJORITY;
-    if (group->state == SL_GROUP_OWNER)
-        return;
+}
+
+void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t term,
+                         uint64_t until_ns, enum sl_group_reason reason)
+{
+    /* Whoever sees the deadline must also see the term, and whoever sees that, the open table. */
+    group->last_term = term;
+    sl_copies_begin_term(e, group);
+    __atomic_store_n(&group->term, term, __ATOMIC_RELEASE);
+    sl_lease_publish_owner(e, group, e->self_id, 0, until_ns);
+    sl_group_extend_fence(e->lease, group, until_ns, reason);
     sl_group_enter(group, SL_GROUP_OWNER, 0);
     sl_address_probe_reset(group);
     SL_STAT(e, group_acquisitions);
@@ -295,6 +308,7 @@ void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_g
         return;
     set_deadline(e->lease, group, 0);
     group->successor_ns = 0;
+    __atomic_store_n(&group->term, 0, __ATOMIC_RELEASE);
     sl_copies_end_term(e, group);
     sl_address_probe_reset(group);
     __atomic_store_n(&e->stats.group_leases_held, e->stats.group_leases_held - 1, __ATOMIC_RELAXED);

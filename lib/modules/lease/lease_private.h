@@ -46,7 +46,10 @@ struct sl_vote {
     bool has_overlap; /* another entry may overlap, so lookups must scan the table */
     /* Index + 1 of the requester that holds this vote, or 0 if the vote is not granted. */
     uint16_t holder;
-    uint16_t users; /* reference count (requesters and configured groups); 0 if free */
+    uint16_t users;       /* reference count (requesters and configured groups); 0 if free */
+    uint64_t instance_id; /* of the last candidate that had this vote or an overlapping one */
+    uint64_t term;        /* the highest that any such candidate has proposed */
+    uint64_t prior_term;  /* the highest that the candidates before the last have proposed */
 };
 
 struct sl_granted_votes {
@@ -57,8 +60,9 @@ struct sl_granted_votes {
      */
     uint16_t version;
     uint64_t voters_hash;
-    uint64_t in_use_ns; /* candidates count as using that voter list until this time */
-    uint32_t count;     /* number of entries of `all` that have ever been used */
+    uint64_t in_use_ns;  /* candidates count as using that voter list until this time */
+    uint64_t freed_term; /* the highest term of a freed entry, with which new ones begin */
+    uint32_t count;      /* number of entries of `all` that have ever been used */
     struct sl_requester requesters[SL_OWNER_REQUESTERS_MAX];
     struct sl_vote all[SL_OWNER_VOTES_MAX];
 };
@@ -109,6 +113,7 @@ struct sl_voter {
     uint64_t last_reply_ns; /* time of its latest reply of any kind */
     struct sl_grant grant;  /* the voter's latest reply that reported its votes */
     uint64_t ask_sent_ns;   /* send time of the ASK that returned `grant`, or 0 */
+    uint64_t proposed_term; /* in that ASK */
     uint64_t grant_rx_ns;   /* arrival time of `grant` */
     uint64_t round_trip_ns;
     /*
@@ -215,6 +220,8 @@ struct sl_group {
     uint64_t wanted_ns; /* when the current attempt to acquire the group began */
     bool was_elected;   /* this node has had a majority at some point since it began to serve */
     uint64_t until_ns;  /* serve until this time, or 0 if not serving; read by any thread */
+    uint64_t term;      /* the number of its term, or 0 if not serving; read by any thread */
+    uint64_t last_term; /* of its current or latest term */
     uint64_t last_owner_id;
 
     bool could_take_over; /* if it were eligible, and the owner released the group now */
@@ -301,9 +308,11 @@ struct sl_lease {
     struct sl_group_ids aliases;
     bool is_candidate, is_voter;
 
-    uint32_t number;                 /* sequence number of the latest ASK */
-    uint64_t sent_ns[SL_LEASE_ASKS]; /* send times of recent ASKs, by sequence number, or 0 */
-    uint64_t renew_ns;               /* when an owner sends the next ASK */
+    uint32_t number;                    /* sequence number of the latest ASK */
+    uint64_t sent_ns[SL_LEASE_ASKS];    /* send times of recent ASKs, by sequence number, or 0 */
+    uint64_t sent_terms[SL_LEASE_ASKS]; /* the terms that they proposed */
+    uint64_t highest_term; /* that this node has proposed or learned of; each ASK has it */
+    uint64_t renew_ns;     /* when an owner sends the next ASK */
     /*
      * Base delay for retransmissions and for staggering the candidates' attempts: 1.5 times the
      * slowest voter's RTT, clamped between 5 ms and a quarter of the lease duration.
@@ -395,6 +404,14 @@ static inline void sl_group_enter(struct sl_group *group, enum sl_group_state st
     group->due_ns = due_ns;
 }
 
+/* Add a value to `count` ascending ones. */
+static inline void sl_insert_sorted(uint64_t *values, uint32_t count, uint64_t value)
+{
+    for (; count > 0 && values[count - 1] > value; count--)
+        values[count] = values[count - 1];
+    values[count] = value;
+}
+
 /* Compare ASK sequence numbers modulo 2^32. */
 static inline bool sl_lease_is_number_newer(uint32_t number, uint32_t than)
 {
@@ -453,9 +470,12 @@ void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group);
 /* Return what prevents this node from owning the group, or SL_LEASE_ELIGIBLE. */
 enum sl_group_reason sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group);
 void sl_group_start_acquire(struct sl_lease *lease, struct sl_group *group);
-/* Let the host serve the group until `until_ns`. An existing deadline is never shortened. */
-void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t until_ns,
-                         enum sl_group_reason reason);
+/* Begin a term, let the host serve the group until `until_ns`, and emit GROUP_ACQUIRED. */
+void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t term,
+                         uint64_t until_ns, enum sl_group_reason reason);
+/* Let the host continue until `until_ns`. An existing deadline is never shortened. */
+void sl_group_extend_fence(struct sl_lease *lease, struct sl_group *group, uint64_t until_ns,
+                           enum sl_group_reason reason);
 /* Make the host announce a group that it serves again. */
 void sl_group_announce(struct sl_engine *e, struct sl_group *group);
 /* If the host serves the group, make it announce the group again, and repeat GROUP_ACQUIRED. */
@@ -518,14 +538,22 @@ void sl_proposal_handle_grant(struct sl_lease *lease, uint64_t id, const struct 
 void sl_voters_update_reachability(struct sl_engine *e);
 struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group);
 
+/* terms.c */
+/* Return a term that another node has sent, or 0 if no honest node could have reached it. */
+uint64_t sl_term_if_plausible(const struct sl_engine *e, uint64_t term);
+/* If this node is acquiring a group, advance highest_term to a number that its votes would issue.
+ */
+void sl_terms_propose_next(struct sl_engine *e);
+/* Return a number that a majority has issued for this node's next term of the group, or 0. */
+uint64_t sl_terms_find_issued(const struct sl_lease *lease, const struct sl_group *group);
+
 /* contenders.c */
 void sl_contenders_add(struct sl_lease *lease, struct sl_group *group);
 /* Return NULL if the member is not a candidate for any of this node's groups. */
 struct sl_contender *sl_contenders_find(struct sl_lease *lease, uint64_t id);
 void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_requester *requester,
                                struct sl_grant *grant);
-void sl_contenders_handle_vote_request(struct sl_lease *lease, uint64_t id,
-                                       const struct sl_ask *ask);
+void sl_contenders_handle_vote_request(struct sl_engine *e, uint64_t id, const struct sl_ask *ask);
 /* Start to wait for the replies to the ASK that is being sent. */
 void sl_contenders_await_replies(struct sl_lease *lease);
 void sl_contenders_handle_roles(struct sl_lease *lease, const struct sl_contender *contender);

@@ -55,6 +55,7 @@ bool sl_ask_record_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
     out->lease_duration_ms = sl_be16_load(at + 26);
     out->voters_hash = sl_be64_load(at + 28);
     memcpy(&out->wanted, at + 36, sizeof(out->wanted));
+    out->term = sl_be64_load(at + 48);
     return out->lease_duration_ms >= SL_FAILOVER_LEASE_NS_MIN / SL_MILLISECOND_NS &&
            out->lease_duration_ms <= SL_FAILOVER_LEASE_NS_MAX / SL_MILLISECOND_NS &&
            read_ids(at + SL_ASK_BYTES, bytes - SL_ASK_BYTES, &out->groups);
@@ -69,7 +70,8 @@ uint32_t sl_ask_record_write(uint8_t *out, const struct sl_ask *ask)
     sl_be16_store(out + 26, ask->lease_duration_ms);
     sl_be64_store(out + 28, ask->voters_hash);
     memcpy(out + 36, &ask->wanted, sizeof(ask->wanted));
-    sl_be32_store(out + 48, 0);
+    sl_be64_store(out + 48, ask->term);
+    sl_be32_store(out + 56, 0);
     return write_head(out, SL_RECORD_ASK, ask->needs_vote ? NEEDS_VOTE : 0,
                       SL_ASK_BYTES + write_ids(out + SL_ASK_BYTES, &ask->groups));
 }
@@ -132,6 +134,7 @@ bool sl_grant_record_read(const uint8_t *at, uint32_t bytes, struct sl_grant *ou
     out->number = sl_be32_load(at + 12);
     out->version = sl_be16_load(at + 16);
     memcpy(&out->granted, at + 18, sizeof(out->granted));
+    out->prior_term = sl_be64_load(at + 30);
     out->holder_count = (uint8_t)((bytes - holders_at) / SL_HOLDER_BYTES);
     for (uint32_t i = 0; i < out->holder_count; i++) {
         const uint8_t *from = at + holders_at + i * SL_HOLDER_BYTES;
@@ -150,6 +153,7 @@ uint32_t sl_grant_record_write(uint8_t *out, const struct sl_grant *grant)
     sl_be32_store(out + 12, grant->number);
     sl_be16_store(out + 16, grant->version);
     memcpy(out + 18, &grant->granted, sizeof(grant->granted));
+    sl_be64_store(out + 30, grant->prior_term);
     if (grant->role_count > 0) {
         out[bytes++] = grant->role_count;
         for (const struct sl_standing *s = grant->standings;

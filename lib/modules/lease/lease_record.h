@@ -21,8 +21,8 @@ __BEGIN_DECLS
  * Size of an ASK without group IDs. It is as large as a GRANT with one holder, so that such a reply
  * causes no amplification.
  */
-#define SL_ASK_BYTES         52
-#define SL_GRANT_BYTES       30 /* without copies, roles, and holders */
+#define SL_ASK_BYTES         60
+#define SL_GRANT_BYTES       38 /* without copies, roles, and holders */
 #define SL_COPY_REPORT_BYTES 28
 #define SL_HOLDER_BYTES      22
 #define SL_HOLDERS_MAX       16
@@ -68,6 +68,7 @@ struct sl_ask {
     struct sl_group_bits wanted;
     struct sl_group_ids groups; /* sent only when the voter requests them */
     bool needs_vote; /* without this voter, too few would vote for the sender in some group */
+    uint64_t term;   /* the highest that the sender has proposed or learned of */
 };
 
 #define SL_GRANT_SEND_GROUPS     0x02 /* the voter needs this instance's group IDs */
@@ -136,6 +137,7 @@ struct sl_grant {
     struct sl_standing standings[SL_GROUPS_MAX]; /* in the order of the requester's groups */
     uint8_t copy_count;
     struct sl_copy_report copies[SL_TABLES_MAX];
+    uint64_t prior_term; /* the highest that other instances have proposed for a granted group */
 };
 
 /* Return the index plus 1 of a group's holder, or 0. Prefer a member to a refusal (ID 0). */

@@ -31,6 +31,7 @@ uint32_t sl_ownership_describe_groups(const struct sl_engine *engine, uint64_t n
             .for_ns = r->since_ns == 0 ? uptime_ns : now_ns - SL_MIN(now_ns, r->since_ns),
             .left_ns = r->until_ns > now_ns ? r->until_ns - now_ns : 0,
             .changes = r->changes,
+            .term = r->term,
             .other_mac = r->other_mac,
             .reason = (uint32_t)r->reason,
             .prefer = group->quorum,

@@ -17,6 +17,7 @@ struct sl_node_owner {
     uint64_t for_ns;    /* time since the owner, or the lack of one, became known */
     uint64_t left_ns;   /* time until the lease, or the owner's votes, expire */
     uint64_t changes;   /* times that the owner has changed */
+    uint64_t term;      /* of the owner, or 0 if unknown */
     uint64_t other_mac; /* as in struct sl_group_report */
     uint32_t reason;    /* enum sl_group_reason */
     uint32_t prefer;    /* enum sl_group_quorum */

@@ -148,6 +148,9 @@ const struct sl_table *sl_ownership_table(const struct sl_engine *engine, uint32
 /* Return false if the group has a table, and this node's copy may lack what the owner has. */
 bool sl_ownership_has_copy(const struct sl_engine *engine, uint32_t group);
 
+/* Implements sl_group_term(). */
+uint64_t sl_ownership_term(const struct sl_engine *engine, uint32_t group);
+
 /* Return a pointer to the time until which this node may serve the group. Use an acquire load. */
 const uint64_t *sl_ownership_deadline(const struct sl_engine *engine, uint32_t group);
 

@@ -56,8 +56,11 @@ static void release_votes(struct sl_granted_votes *table, const struct sl_reques
 static void free_requester(struct sl_granted_votes *table, struct sl_requester *requester)
 {
     release_votes(table, requester);
-    for (uint32_t i = 0; i < requester->count; i++)
-        table->all[requester->vote_indexes[i]].users--;
+    for (uint32_t i = 0; i < requester->count; i++) {
+        struct sl_vote *vote = &table->all[requester->vote_indexes[i]];
+        if (--vote->users == 0)
+            table->freed_term = SL_MAX(table->freed_term, vote->term);
+    }
     *requester = (struct sl_requester){.id = 0};
 }
 
@@ -86,13 +89,17 @@ static struct sl_requester *find_requester(struct sl_granted_votes *table, uint6
 
 static void add_vote(struct sl_granted_votes *table, uint32_t index, const struct sl_group_id *id)
 {
-    table->all[index] = (struct sl_vote){.group_id = *id};
+    struct sl_vote *vote = &table->all[index];
+    *vote = (struct sl_vote){.group_id = *id, .term = table->freed_term};
     table->count += index == table->count;
     for (struct sl_vote *other = table->all; other < table->all + table->count; other++) {
-        if (other->users != 0 && sl_group_ids_overlap(&other->group_id, id))
-            other->has_overlap = table->all[index].has_overlap = true;
+        if (other->users == 0 || !sl_group_ids_overlap(&other->group_id, id))
+            continue;
+        other->has_overlap = vote->has_overlap = true;
+        vote->term = SL_MAX(vote->term, other->term);
     }
-    table->all[index].users = 1;
+    vote->prior_term = vote->term;
+    vote->users = 1;
 }
 
 void sl_voter_start(struct sl_lease *lease)
@@ -172,17 +179,21 @@ static struct sl_requester *admit_requester(struct sl_lease *lease, uint64_t id,
 
 /*
  * Worst-case number of vote table scans for each group in a candidate's first vote request: two in
- * each of admit_requester()'s two attempts, and one to build the reply.
+ * each of admit_requester()'s two attempts, one to build the reply, and one to record the term.
  */
-#define ADMISSION_SCANS 5
+#define ADMISSION_SCANS 6
 
 uint32_t sl_voter_max_group_comparisons(struct sl_lease *lease, uint64_t id,
                                         const struct sl_ask *ask)
 {
     const struct sl_requester *requester = find_requester(&lease->vote_table, id, ask->instance_id);
     const uint32_t entries = lease->vote_table.count + sl_lease_id_count(lease);
-    if (requester != NULL)
-        return requester->count * entries;
+    if (requester != NULL) {
+        uint32_t scans = requester->count;
+        for (uint32_t i = 0; i < requester->count; i++)
+            scans += lease->vote_table.all[requester->vote_indexes[i]].has_overlap;
+        return scans * entries;
+    }
     return ADMISSION_SCANS * ask->groups.count * (entries + ask->groups.count);
 }
 
@@ -238,9 +249,32 @@ static bool is_allowed_candidate(const struct sl_lease *lease, uint32_t vote, ui
     return true;
 }
 
-static void grant_votes(struct sl_lease *lease, struct sl_requester *requester,
+static void raise_term(struct sl_vote *vote, uint64_t instance_id, uint64_t term)
+{
+    if (vote->instance_id != instance_id)
+        vote->prior_term = vote->term;
+    vote->instance_id = instance_id;
+    vote->term = SL_MAX(vote->term, term);
+}
+
+/* Record a term for a granted vote and those that overlap it. Return the highest of other
+ * instances. */
+static uint64_t record_term(struct sl_granted_votes *table, struct sl_vote *vote,
+                            uint64_t instance_id, uint64_t term)
+{
+    const struct sl_vote *end = vote->has_overlap ? table->all + table->count : vote + 1;
+    for (struct sl_vote *one = vote->has_overlap ? table->all : vote; one < end; one++) {
+        if (one->users != 0 && sl_group_ids_overlap(&one->group_id, &vote->group_id))
+            raise_term(one, instance_id, term);
+    }
+    return vote->prior_term;
+}
+
+static void grant_votes(struct sl_engine *e, struct sl_requester *requester,
                         const struct sl_ask *ask, struct sl_grant *grant)
 {
+    struct sl_lease *lease = e->lease;
+    const uint64_t term = sl_term_if_plausible(e, ask->term);
     const uint64_t duration_ns = ask->lease_duration_ms * SL_MILLISECOND_NS;
     /*
      * Release the requester's old votes first. They share one expiry time, so extending it would
@@ -257,7 +291,11 @@ static void grant_votes(struct sl_lease *lease, struct sl_requester *requester,
         if (!is_allowed) {
             add_holder_to_grant(grant, position, 0, duration_ns);
         } else if (contender == NULL && sl_group_bits_test(&ask->wanted, position)) {
-            lease->vote_table.all[index].holder = encode_holder(&lease->vote_table, requester);
+            struct sl_vote *vote = &lease->vote_table.all[index];
+            const uint64_t prior_term =
+                record_term(&lease->vote_table, vote, ask->instance_id, term);
+            vote->holder = encode_holder(&lease->vote_table, requester);
+            grant->prior_term = SL_MAX(grant->prior_term, prior_term);
             sl_group_bits_add(&grant->granted, position);
         }
     }
@@ -363,7 +401,7 @@ bool sl_voter_handle_vote_request(struct sl_engine *e, uint64_t id, const struct
     else if (requests_any_group(ask) && id != e->self_id && may_have_expired(e, ask))
         withhold_votes(requester, grant, BACKLOG_NS);
     else
-        grant_votes(lease, requester, ask, grant);
+        grant_votes(e, requester, ask, grant);
     SL_STAT(e, group_vote_replies);
     return true;
 }
@@ -611,13 +649,6 @@ void sl_voters_update_reachability(struct sl_engine *e)
     __atomic_store_n(&e->stats.group_voters_reachable, reachable_count, __ATOMIC_RELAXED);
 }
 
-static void insert_sorted(uint64_t *values, uint32_t count, uint64_t value)
-{
-    for (; count > 0 && values[count - 1] > value; count--)
-        values[count] = values[count - 1];
-    values[count] = value;
-}
-
 struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
 {
     const struct sl_lease *lease = e->lease;
@@ -626,7 +657,7 @@ struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
     uint64_t valid_ns[SL_FAILOVER_VOTERS_MAX] = {0};
     SL_FOR_EACH_VOTER (voter, lease) {
         const uint32_t index = (uint32_t)(voter - lease->voters);
-        insert_sorted(valid_ns, index, voter->valid_ns[group]);
+        sl_insert_sorted(valid_ns, index, voter->valid_ns[group]);
         votes.own += voter->valid_ns[group] > lease->now_ns;
         const bool declines = voter->refuses_list || withholds_vote(&voter->grant, group);
         votes.willing |= (uint32_t)(!declines && has_voted_recently(lease, voter)) << index;
@@ -638,7 +669,7 @@ struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
             voter->holders[group] == 0 ? NULL : &voter->grant.holders[voter->holders[group] - 1];
         const uint64_t end_ns = h == NULL ? 0 : voter->grant_rx_ns + h->left_ms * SL_MILLISECOND_NS;
         const uint64_t id = h == NULL || h->id == e->self_id ? 0 : h->id;
-        insert_sorted(ends_ns, votes.replies, end_ns);
+        sl_insert_sorted(ends_ns, votes.replies, end_ns);
         ids[votes.replies++] = id;
         votes.free += h == NULL;
         uint32_t equal = 0;

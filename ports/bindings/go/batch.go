@@ -51,13 +51,13 @@ func (w *Write) validate() error {
 // applied. If that is less than len(writes), the error is that of the next write, as from [Node.Set].
 //
 // A batch is not a transaction: readers can see a part of it.
-func (n *Node) WriteBatch(writes []Write) (int, error) { return n.writeBatch(writes, 0) }
+func (n *Node) WriteBatch(writes []Write) (int, error) { return n.writeBatch(writes, 0, 0) }
 
-// writeBatch writes to the table that a term selects, or to this node's values if term is 0.
-func (n *Node) writeBatch(writes []Write, term C.uint32_t) (int, error) {
+// writeBatch writes to a table, or to this node's values if tableID is 0.
+func (n *Node) writeBatch(writes []Write, tableID, term C.uint64_t) (int, error) {
 	for done := 0; done < len(writes); {
-		count, err := n.writeBurst(writes[done:], term)
-		if term != 0 && errors.Is(err, ErrBusy) {
+		count, err := n.writeBurst(writes[done:], tableID, term)
+		if tableID != 0 && errors.Is(err, ErrBusy) {
 			time.Sleep(time.Millisecond) // the standbys set the pace
 		} else if err != nil {
 			return done, err
@@ -68,7 +68,7 @@ func (n *Node) writeBatch(writes []Write, term C.uint32_t) (int, error) {
 }
 
 // writeBurst applies some of the leading writes, or returns the error of the first.
-func (n *Node) writeBurst(writes []Write, term C.uint32_t) (int, error) {
+func (n *Node) writeBurst(writes []Write, tableID, term C.uint64_t) (int, error) {
 	count, size := 0, 1 // the extra byte gives an empty last value an address
 	for ; count < len(writes) && count < burstSize && writes[count].validate() == nil; count++ {
 		size += len(writes[count].Key) + len(writes[count].Value)
@@ -88,7 +88,7 @@ func (n *Node) writeBurst(writes []Write, term C.uint32_t) (int, error) {
 			value_bytes: C.uint32_t(len(w.Value)),
 			ttl_ns:      C.uint64_t(w.TTL),
 			term:        term,
-			is_in_table: term != 0,
+			table_id:    tableID,
 		}
 		if w.Delete {
 			burst[i]._type = C.SL_WRITE_DELETE

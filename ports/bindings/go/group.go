@@ -18,7 +18,7 @@ static void set_clock(struct sl_failover_config *config) { config->read_clock = 
 
 struct lease {
 	int64_t left_ns;
-	uint32_t table_term;
+	uint64_t term;
 	struct sl_group_report report;
 };
 
@@ -30,7 +30,7 @@ static struct lease read_lease(const struct sl_node *node, uint32_t group)
 	reports[0].size_bytes = sizeof(*reports);
 	if (sl_group_list(node, reports, group + 1) <= 0)
 		return (struct lease){.report = {.reason = SL_GROUP_REASON_LEAVING, .owner = SL_GROUP_CANDIDATES_MAX}};
-	return (struct lease){until_ns - read_clock(NULL), sl_table_term(node, group), reports[group]};
+	return (struct lease){until_ns - read_clock(NULL), sl_group_term(node, group), reports[group]};
 }
 */
 import "C"
@@ -200,9 +200,9 @@ func (g *Group) watch() {
 			return
 		}
 		var offer chan *Term
-		if left := time.Duration(lease.left_ns); left > 0 {
+		if left := time.Duration(lease.left_ns); left > 0 && lease.term != 0 {
 			if term == nil {
-				term = &Term{group: g, changes: lease.report.changes, tableTerm: lease.table_term}
+				term = &Term{group: g, number: lease.term}
 				term.ctx, term.cancel = context.WithCancel(context.Background())
 			}
 			if offer = g.terms; left < delay {
@@ -275,12 +275,16 @@ func (g *Group) Move(ctx context.Context, to string) error {
 // Term is one uninterrupted period for which this node owns a group. Once it has ended, it never
 // resumes, even if the node gets the group back. Its methods are safe for concurrent use.
 type Term struct {
-	group     *Group
-	changes   C.uint64_t // the group's number of owner changes, which identifies a term without a table
-	tableTerm C.uint32_t
-	ctx       context.Context
-	cancel    context.CancelFunc
+	group  *Group
+	number C.uint64_t
+	ctx    context.Context
+	cancel context.CancelFunc
 }
+
+// Number returns the term's number. Unless the quorum is optional, it is higher than that of every
+// earlier term of the group, so an external store can reject a former owner. After a voter has
+// restarted, that depends on the nodes' clocks; see "Terms" in the failover reference.
+func (t *Term) Number() uint64 { return uint64(t.number) }
 
 // Context returns a context that is canceled when the term has ended or the node is closed. That
 // happens slightly late, so check [Term.MayServe] before each action that only the owner may take.
@@ -292,7 +296,7 @@ func (t *Term) MayServe() bool { return t.check(t.group.lease()) }
 
 // check ends the term unless the lease belongs to it, and reports whether the term lasts.
 func (t *Term) check(lease C.struct_lease) bool {
-	if lease.left_ns <= 0 || lease.report.changes != t.changes || lease.table_term != t.tableTerm {
+	if lease.left_ns <= 0 || lease.term != t.number {
 		t.cancel()
 	}
 	return t.ctx.Err() == nil

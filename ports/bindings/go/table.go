@@ -109,7 +109,7 @@ func (t *Term) WriteBatch(writes []Write) (int, error) {
 	if err := t.checkTable("write"); err != nil {
 		return 0, err
 	}
-	return t.group.node.writeBatch(writes, t.tableTerm)
+	return t.group.node.writeBatch(writes, t.group.tableID, t.number)
 }
 
 // Sync waits until a standby has the writes so far, which then survive a crash of this node.

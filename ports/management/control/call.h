@@ -53,7 +53,7 @@ struct sl_call {
     struct sl_event_cursor lookahead;
     uint64_t skip_messages_before; /* message events with a lower sequence number are dropped */
     struct sl_kv_query query;
-    uint32_t term;               /* of the table that is being written */
+    uint64_t table_id, term;     /* of the table that is being written */
     struct sl_node_watch *watch; /* released with the call */
     struct sl_capture *capture;  /* released with the call */
     uint32_t *active_count;      /* decremented when the call is freed */

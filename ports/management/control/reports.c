@@ -382,6 +382,8 @@ static void add_event_details(json_t *line, const struct sl_feed_event *e)
         sl_json_set_bytes(line, "payload", e->payload, e->payload_bytes);
     if (sl_json_has_field(line, "group"))
         json_object_set_new(line, "cause", sl_json_from_text((const char *)e->payload));
+    if (e->type == SL_EVENT_GROUP_ACQUIRED || e->type == SL_EVENT_GROUP_RELEASED)
+        json_object_set_new(line, "term", json_integer((json_int_t)e->term));
     if (e->type == SL_EVENT_BFD_DOWN || e->type == SL_EVENT_BFD_UP)
         json_object_set_new(line, "duration_ns", json_integer((json_int_t)e->lasted_ns));
 }

@@ -63,18 +63,21 @@ static bool names_table(const struct sl_call *call)
     return json_object_get(call->arguments, "table") != NULL;
 }
 
-/* Get the term for a write, which is 0 for this node's own keys. Return 0 or -errno. */
-static int parse_term(struct sl_call *call, uint32_t *term)
+/* Set call->table_id and call->term from the arguments "table" and "term". Return 0 or -errno. */
+static int parse_term(struct sl_call *call)
 {
     struct sl_node_table table;
-    *term = 0;
+    const json_t *term = json_object_get(call->arguments, "term");
+    if (term != NULL && (!json_is_integer(term) || !names_table(call)))
+        return sl_call_fail(call, EBADMSG, "invalid term: expected an integer, and a table");
     if (!names_table(call))
         return 0;
     const int error = find_table(call, &table);
     if (error != 0)
         return error;
-    *term = (uint32_t)table.status.term;
-    return *term != 0 ? 0 : -ESTALE;
+    call->table_id = table.status.id;
+    call->term = term != NULL ? (uint64_t)json_integer_value(term) : table.status.term;
+    return call->term != 0 ? 0 : -ESTALE;
 }
 
 static json_t *table_to_json(const struct sl_node_table *table)
@@ -367,8 +370,10 @@ static int write_to_table(struct sl_engine *engine, uint64_t now_ns, const void 
 /* `run` applies the write if it is to one of this node's own keys. */
 static int submit_write(struct sl_call *call, sl_command_run_fn run, struct sl_kv_write *write)
 {
-    int error = parse_term(call, &write->term);
-    if (error == 0 && write->term != 0) {
+    int error = parse_term(call);
+    if (error == 0 && call->table_id != 0) {
+        write->table_id = call->table_id;
+        write->term = call->term;
         error = sl_kv_validate_write(write, sizeof(*write));
         run = write_to_table;
     }
@@ -397,6 +402,7 @@ static int parse_write(struct sl_call *call, const json_t *object, struct sl_kv_
         return sl_call_fail(call, EBADMSG, "invalid delete: expected true or false");
     memset(write, 0, offsetof(struct sl_kv_write, bytes));
     write->type = SL_VALUE_NONE;
+    write->table_id = call->table_id;
     write->term = call->term;
     const int error = json_is_true(deletes) ? parse_written_key(call, object, write)
                                             : parse_set(call, object, write);
@@ -431,7 +437,7 @@ static int handle_write(struct sl_call *call)
         return sl_call_fail(call, EBADMSG, "invalid writes: expected an array of objects");
     int error = call->is_first ? sl_call_set_result(call, json_pack("{s:i}", "applied", 0)) : 0;
     if (error == 0 && call->is_first)
-        error = parse_term(call, &call->term);
+        error = parse_term(call);
     for (size_t i = call->after; error == 0 && i < json_array_size(writes); i++) {
         struct sl_kv_write *write = (void *)(batch + command.bytes);
         error = parse_write(call, json_array_get(writes, i), write);

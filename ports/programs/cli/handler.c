@@ -130,16 +130,19 @@ static bool has_valid_names(const json_t *event)
 
 static void set_handler_environment(const struct sl_cli *cli, const json_t *event, uint64_t missed)
 {
-    char address[SL_ENDPOINT_TEXT_BYTES], count[24];
+    char address[SL_ENDPOINT_TEXT_BYTES], count[24], term[24] = "";
     const struct sl_endpoint endpoint = sl_json_get_endpoint(event, "endpoint");
     sl_text_format_address(address, &endpoint);
     snprintf(count, sizeof(count), "%" PRIu64, missed);
+    if (sl_json_has_field(event, "term"))
+        snprintf(term, sizeof(term), "%" PRIu64, sl_json_get_u64(event, "term"));
     setenv("STARLING_EVENT", sl_json_get_text(event, "type"), 1);
     setenv("STARLING_NAME", sl_json_get_text(event, "name"), 1);
     setenv("STARLING_STATUS", sl_json_get_text(event, "status"), 1);
     setenv("STARLING_UP", query_member_up(cli, event), 1);
     setenv("STARLING_ADDRESS", address, 1);
     setenv("STARLING_GROUP", sl_json_get_text(event, "group"), 1);
+    setenv("STARLING_TERM", term, 1);
     setenv("STARLING_PLANE", sl_json_get_text(event, "plane"), 1);
     setenv("STARLING_QUERY", sl_json_get_text(event, "query"), 1);
     setenv("STARLING_MISSED", count, 1);

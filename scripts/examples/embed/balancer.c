@@ -87,7 +87,7 @@ static struct rte_hash *flows_by_client;
 static struct sl_write_queue *write_queue;
 static struct sl_subscription *subscription;
 static uint16_t backlog[PORTS], backlog_head, backlog_tail; /* a ring of flows to publish */
-static uint32_t term;                                       /* the last in which it served */
+static uint64_t term;                                       /* the last in which it served */
 static bool is_owner, is_in_snapshot;
 static uint64_t term_ns, now_ns;
 
@@ -184,7 +184,7 @@ static unsigned publish_flows(void)
         keys[count].nat_port = backlog[i];
         memcpy(keys[count].prefix, FLOW_PREFIX, sizeof(keys[count].prefix));
         writes[count] = (struct sl_write){.type = flow->exists ? SL_WRITE_SET : SL_WRITE_DELETE,
-                                          .is_in_table = true,
+                                          .table_id = table_id,
                                           .term = term,
                                           .key = &keys[count],
                                           .key_bytes = sizeof(struct flow_key),
@@ -276,7 +276,7 @@ static void apply_change(const struct sl_change *change)
 static unsigned follow_table(void)
 {
     struct sl_change changes[BURST];
-    const uint32_t current_term = sl_table_term(node, 0);
+    const uint64_t current_term = sl_group_term(node, 0);
     is_owner &= current_term == term;
     const bool has_published = sl_write_queue_poll(write_queue) && backlog_head == backlog_tail;
     const int count = sl_subscription_read_burst(subscription, changes, BURST);
@@ -428,7 +428,7 @@ static unsigned forward_burst(uint16_t rx_queue, const uint64_t *lease)
     const uint16_t count = sl_dpdk_rx(dpdk, FORWARDER, packets, received);
     now_ns = read_clock(NULL);
     const bool is_active =
-        sl_group_may_serve(lease, now_ns) && is_owner && sl_table_term(node, 0) == term;
+        sl_group_may_serve(lease, now_ns) && is_owner && sl_group_term(node, 0) == term;
     announce_vip(is_active);
     if (is_active)
         expire_flows();

@@ -19,7 +19,7 @@ class TableQueue : public DpdkAttach
             return sl_group_move(sl_dpdk_node(dpdk[0]), 0, 0, "a") == -EALREADY &&
                    status(0).copies[1].state == SL_COPY_VERIFIED;
         }));
-        term = sl_table_term(sl_dpdk_node(dpdk[0]), 0);
+        term = sl_group_term(sl_dpdk_node(dpdk[0]), 0);
         const auto record = [](void *context, const sl_write *, int error) {
             static_cast<std::vector<int> *>(context)->push_back(error);
         };
@@ -45,7 +45,7 @@ class TableQueue : public DpdkAttach
         for (unsigned i = 0; i < count; i++) {
             const std::string name = "k" + std::to_string(next_key++);
             sl_write write = SetWrite(name, "1");
-            write.is_in_table = true;
+            write.table_id = status(0).id;
             write.term = term;
             ASSERT_EQ(sl_write_queue_enqueue_burst(queue, &write, 1), 1u);
         }
@@ -59,7 +59,7 @@ class TableQueue : public DpdkAttach
         sizeof(failover), SL_FAILOVER_LEASE_NS_MAX, {1, 2, {"a", "b"}}, &group, 1, this, read_clock,
         nullptr};
     sl_write_queue *queue = nullptr;
-    uint32_t term = 0;
+    uint64_t term = 0;
     unsigned next_key = 0;
     std::vector<int> errors;
 };
@@ -70,9 +70,10 @@ TEST_F(TableQueue, WritesAreAcknowledgedOnlyOnceStandbyHasThem)
         is_paused[1] = true;
         enqueue(100);
         ASSERT_TRUE(until([&] { return sl_write_queue_poll(queue); }));
-        EXPECT_EQ(sl_write_queue_acknowledged(queue, term), total - 100);
+        EXPECT_EQ(sl_write_queue_acknowledged(queue, status(0).id, term), total - 100);
         is_paused[1] = false;
-        ASSERT_TRUE(until([&] { return sl_write_queue_acknowledged(queue, term) == total; }));
+        ASSERT_TRUE(
+            until([&] { return sl_write_queue_acknowledged(queue, status(0).id, term) == total; }));
         EXPECT_EQ(status(1).keys, total);
     }
 }

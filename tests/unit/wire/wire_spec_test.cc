@@ -361,9 +361,10 @@ TEST_F(WireSpec, LeaseRecordsMatchVectors)
     sl_group_bits first = {};
     sl_group_bits_add(&first, 0);
     const sl_ask ask = {merlin, 0x1122334455667788, 3, 2, 1000, merlin + hobby, first, groups,
-                        false};
+                        false,  1800000000000000};
     EXPECT_EQ(written(sl_ask_record_write(out.data(), &ask)), read_spec_vector("ask"));
-    const sl_grant grant = {ask.instance_id, 3, 2, 0, 1, {}, {{hobby, 400, first}}, 0, {}, 0, {}};
+    const sl_grant grant = {ask.instance_id,       3, 2,  0, 1,  {},
+                            {{hobby, 400, first}}, 0, {}, 0, {}, 0};
     EXPECT_EQ(written(sl_grant_record_write(out.data(), &grant)), read_spec_vector("grant"));
     const sl_handover handover = {hobby, SL_HANDOVER_REQUEST, groups};
     EXPECT_EQ(written(sl_handover_write(out.data(), &handover)), read_spec_vector("handover"));

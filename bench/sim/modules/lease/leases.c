@@ -8,6 +8,7 @@
 
 #include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
+#include "lib/gossip/node/core.h"
 #include "lib/host/command.h"
 #include "lib/modules/lease/lease_record.h"
 
@@ -116,6 +117,41 @@ static void check_single_owner(struct sim_world *world, uint32_t group, uint32_t
                                 candidate_node(world, group, i)->number,
                                 has_nonexempt_lease(world, group, i));
     }
+}
+
+/* Terms follow the wall clocks of the candidates. */
+static void compare_wall_clocks(struct sim_world *world)
+{
+    const uint64_t allowed_us =
+        (SL_FAILOVER_LEASE_NS_MAX - sim_lease_duration_ns(world)) / 10 * 9 / 1000;
+    uint64_t lowest_us = UINT64_MAX, highest_us = 0;
+    for (uint32_t group = 0; group < world->scenario->owners.group_count; group++) {
+        for (uint32_t i = 0; i < count_candidates(world, group); i++) {
+            const struct sim_node *node = candidate_node(world, group, i);
+            if (node->state != SIM_NODE_UP && node->state != SIM_NODE_PAUSED)
+                continue;
+            const uint64_t wall_us = node->engine->wall_us + sim_node_now_ns(node) / 1000;
+            lowest_us = SL_MIN(lowest_us, wall_us);
+            highest_us = SL_MAX(highest_us, wall_us);
+        }
+    }
+    world->fences.have_clocks_differed |= highest_us > lowest_us + allowed_us;
+}
+
+static void check_term(struct sim_node *node, uint32_t group)
+{
+    struct sim_world *world = node->world;
+    struct sim_group_ownership *ownership = &world->fences.groups[group];
+    const struct sl_group_config *config = &world->scenario->owners.groups[group];
+    const uint64_t term = sl_ownership_term(node->engine, group);
+    compare_wall_clocks(world);
+    const bool may_be_forgotten =
+        world->fences.have_clocks_differed && world->fences.voters_changed_ns >= ownership->term_ns;
+    if (config->quorum == SL_QUORUM_REQUIRED && term <= ownership->term && !may_be_forgotten)
+        sim_record_term_violation(&world->invariants, sim_world_elapsed_ns(world), config->name,
+                                  node->number, term, ownership->term);
+    ownership->term = term;
+    ownership->term_ns = world->now_ns;
 }
 
 static bool reaches_client(const struct sim_node *node)
@@ -334,7 +370,13 @@ static uint64_t read_clock(void *context)
 
 static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
 {
-    sim_fences_set_deadline(context, group, until_ns == 0 ? 0 : until_ns - CLOCK_AHEAD_NS);
+    struct sim_node *node = context;
+    const uint32_t self = candidate_index(node, group);
+    const struct sim_fence before = node->world->fences.groups[group].fences[self];
+    sim_fences_set_deadline(node, group, until_ns == 0 ? 0 : until_ns - CLOCK_AHEAD_NS);
+    if ((before.until_ns == 0 || before.is_crashed) &&
+        has_nonexempt_lease(node->world, group, self))
+        check_term(node, group);
 }
 
 static bool contains_node(const uint32_t *nodes, uint32_t count, uint32_t node)
@@ -344,11 +386,17 @@ static bool contains_node(const uint32_t *nodes, uint32_t count, uint32_t node)
     return count > 0;
 }
 
-static bool is_voter_or_candidate(const struct sim_owners *owners, uint32_t node)
+static bool is_voter(const struct sim_owners *owners, uint32_t node)
 {
     bool is_found = false;
     for (uint32_t i = 0; i < owners->list_count; i++)
         is_found |= contains_node(owners->voters[i], owners->lists[i].count, node);
+    return is_found;
+}
+
+static bool is_voter_or_candidate(const struct sim_owners *owners, uint32_t node)
+{
+    bool is_found = is_voter(owners, node);
     for (uint32_t i = 0; i < owners->group_count; i++)
         is_found |= contains_node(owners->candidates[i], owners->groups[i].candidate_count, node);
     return is_found;
@@ -384,6 +432,8 @@ const struct sl_failover_config *sim_leases_build_config(struct sim_node *node)
     c->context = node;
     c->read_clock = read_clock;
     c->set_deadline = set_deadline;
+    if (is_voter(&scenario->owners, node->number))
+        node->world->fences.voters_changed_ns = node->world->now_ns;
     leases->starts++;
     leases->is_unhealthy = false;
     leases->verdict = (struct sl_check_verdict){0};
@@ -529,8 +579,10 @@ static void submit_voter_list(struct sim_node *node, sl_command_run_fn run)
     const int result = run(node->engine, sim_node_now_ns(node), list, sizeof(*list));
     if (result != -EHOSTUNREACH)
         leases->reload_until_ns = 0;
-    if (result == 0)
+    if (result == 0) {
         leases->list = leases->reload_list;
+        node->world->fences.voters_changed_ns = node->world->now_ns;
+    }
     sim_metric_add(node->world, SIM_METRIC_voter_changes, result == 0);
 }
 

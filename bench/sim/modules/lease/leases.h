@@ -126,15 +126,18 @@ struct sim_group_ownership {
     struct sim_vip_client client;
     struct sim_fence fences[SL_GROUP_CANDIDATES_MAX];
     struct sim_prober probers[SL_GROUP_CANDIDATES_MAX];
-    uint64_t seen_ns;   /* simulator time of the last update to the fields below */
-    uint64_t served_ns; /* last time at which the group had an owner, or 0 */
-    uint64_t twice_ns;  /* how long the group has continuously had two owners */
-    uint32_t owner;     /* index of the candidate that last acquired the group */
+    uint64_t seen_ns;       /* simulator time of the last update to the fields below */
+    uint64_t served_ns;     /* last time at which the group had an owner, or 0 */
+    uint64_t twice_ns;      /* how long the group has continuously had two owners */
+    uint32_t owner;         /* index of the candidate that last acquired the group */
+    uint64_t term, term_ns; /* its latest term, and when that began */
 };
 
 struct sim_fences {
     struct sim_group_ownership groups[SL_GROUPS_MAX];
     struct sim_times gaps;
+    uint64_t voters_changed_ns; /* when a voter last restarted, or a list changed */
+    bool have_clocks_differed;  /* by more than the terms allow after that */
 };
 
 /* Update the ownership statistics. Call this before changing a node's clock or state. */

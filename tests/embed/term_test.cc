@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "tests/embed/owner_fixture.h"
+
+namespace owner_test
+{
+const uint64_t HOUR_US = 3600000000, JSON_EXACT_MAX = 1ull << 53;
+
+class VipTerm : public VipLease
+{
+  protected:
+    static uint64_t Term(const Member &member)
+    {
+        return sl_group_term(member.node, 0);
+    }
+
+    static uint64_t &Clock(Member &member)
+    {
+        return member.node->engine->wall_us;
+    }
+
+    /* Wait for the member's term, and check that it is the highest so far. Returns the gap. */
+    unsigned AwaitNextTerm(const Member &member)
+    {
+        const unsigned gap_ms = Until([&] { return member.Serves(); });
+        EXPECT_GT(Term(member), last_term);
+        EXPECT_LT(Term(member), JSON_EXACT_MAX);
+        last_term = Term(member);
+        return gap_ms;
+    }
+
+    unsigned MoveTo(Member &member)
+    {
+        Run(700);
+        EXPECT_EQ(sl_group_move(member.node, network.now_ns, 0, member.name.c_str()), 0);
+        return AwaitNextTerm(member);
+    }
+
+    /* Give d a term that is an hour ahead of all other clocks, while e is not running. */
+    void ElectFastClock()
+    {
+        Start();
+        e.Kill();
+        Clock(d) += HOUR_US;
+        AwaitNextTerm(d);
+    }
+
+    /* Only the voters can tell e the last term. */
+    void ReplaceOwner()
+    {
+        d.Kill();
+        Run(1000);
+        e.Start({&a});
+        AwaitNextTerm(e);
+    }
+
+    /* Make the voter report a number, as if other candidates had proposed it. */
+    static void Forge(Member &voter, uint64_t term)
+    {
+        sl_vote &vote = voter.node->engine->lease->vote_table.all[0];
+        vote.term = vote.prior_term = term;
+    }
+
+    uint64_t last_term = 0;
+};
+
+TEST_F(VipTerm, IsReportedOnlyWhileNodeOwnsGroup)
+{
+    Form();
+    const uint64_t term = Term(d);
+    EXPECT_EQ(d.Report().term, term);
+    EXPECT_EQ(Term(e), 0u);
+    EXPECT_EQ(sl_group_term(d.node, 1), 0u);
+    MoveTo(e);
+    EXPECT_EQ(Term(d), 0u);
+    std::vector<uint64_t> terms;
+    for (const RecordedEvent &event : d.events) {
+        if (event.type == SL_EVENT_GROUP_ACQUIRED || event.type == SL_EVENT_GROUP_RELEASED)
+            terms.push_back(event.term);
+    }
+    EXPECT_EQ(terms, std::vector<uint64_t>(2, term));
+}
+
+TEST_F(VipTerm, GrowsAcrossOwnersWhateverTheClocks)
+{
+    ElectFastClock();
+    ReplaceOwner();
+}
+
+TEST_F(VipTerm, GrowsWhenOwnerRegainsExpiredLease)
+{
+    ElectFastClock();
+    Clock(d) -= HOUR_US;
+    Isolate(d);
+    Until([&] { return Term(d) == 0; });
+    network.blocked_links.clear();
+    AwaitNextTerm(d);
+}
+
+TEST_F(VipTerm, GrowsAcrossRenameOnVotersWithoutGroups)
+{
+    a.config.group_count = b.config.group_count = c.config.group_count = 0;
+    e.group = Group("renamed", 1);
+    ElectFastClock();
+    ReplaceOwner();
+    Clock(e) += 2 * HOUR_US;
+    for (bool is_blocked : {true, false})
+        sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_FENCE, is_blocked);
+    AwaitNextTerm(e);
+    e.Kill(); /* a new instance frees the entries of the last one */
+    e.group = Group("renamed", 2);
+    ReplaceOwner();
+}
+
+TEST_F(VipTerm, VotersThatRestartInTurnLearnItFromRenewals)
+{
+    ElectFastClock();
+    for (Member *voter : {&a, &b, &c}) {
+        voter->Kill();
+        voter->Start({&d});
+        Run(5000);
+    }
+    ReplaceOwner();
+}
+
+TEST_F(VipTerm, GrowsByClockIfAllNodesRestart)
+{
+    Form();
+    last_term = Term(d);
+    const uint64_t clock_us = Clock(d);
+    for (Member *member : all)
+        member->Kill();
+    Start();
+    Clock(d) = clock_us - 3000000;
+    Run(400);
+    AwaitNextTerm(d);
+}
+
+TEST_F(VipTerm, MoveToCandidateWithSlowClockTakesNoLonger)
+{
+    Form();
+    const unsigned usual_ms = MoveTo(e);
+    Clock(d) -= HOUR_US;
+    EXPECT_EQ(MoveTo(d), usual_ms);
+}
+
+TEST_F(VipTerm, LyingVoterThatIsNotNeededHasNoEffect)
+{
+    ElectFastClock();
+    const uint64_t term = last_term;
+    Forge(a, term + HOUR_US);
+    ReplaceOwner();
+    EXPECT_LT(last_term, term + 10);
+}
+
+TEST_F(VipTerm, ForgedNumbersAndWrongClocksLeaveItBelowLimit)
+{
+    Form();
+    c.Kill();
+    Forge(a, UINT64_MAX);
+    MoveTo(e);
+    Forge(a, (1ull << 52) + sl_engine_wall_us(d.node->engine) / 2);
+    MoveTo(d);
+    Forge(a, JSON_EXACT_MAX - 2);
+    Clock(e) += 1ull << 60;
+    for (Member *member : {&e, &d, &e, &d})
+        MoveTo(*member);
+}
+
+TEST_F(VipTerm, SurvivorOfPairBeginsHigherTerm)
+{
+    ConfigurePair();
+    Start();
+    Clock(d) += HOUR_US;
+    AwaitNextTerm(d);
+    Run(400);
+    d.Kill();
+    AwaitNextTerm(e);
+}
+} // namespace owner_test
