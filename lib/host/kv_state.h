@@ -27,22 +27,15 @@ struct sl_kv {
     const struct sl_contents *contents; /* those of one table */
 };
 
-enum sl_value_type {
-    SL_VALUE_BYTES,
-    SL_VALUE_NUMBER, /* int64_t, with a variable-length wire encoding */
-    SL_VALUE_NONE,   /* a deletion, in a batch of writes */
-};
-
 /* ---- Writers: engine thread only ---- */
 
 /* Argument of sl_kv_set() and sl_kv_delete(). `bytes` holds the key and then the value. */
 struct sl_kv_write {
     uint64_t ttl_ns;         /* rounded up to ms, at most SL_KV_TTL_NS_MAX; 0 never expires */
-    int64_t number;          /* the value, if `type` is SL_VALUE_NUMBER */
     uint64_t table_id, term; /* both 0 for this node's keys; tables are written only in batches */
-    uint8_t type;            /* enum sl_value_type */
+    uint8_t is_delete;       /* only in batches */
     uint8_t key_bytes;       /* 1..SL_KEY_BYTES_MAX; any bytes, except that tags are text */
-    uint16_t value_bytes;    /* at most SL_VALUE_BYTES_MAX; 0 for SL_VALUE_NUMBER */
+    uint16_t value_bytes;    /* at most SL_VALUE_BYTES_MAX */
     char bytes[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
 };
 
@@ -93,9 +86,7 @@ struct sl_kv_item {
     uint64_t originator_id;
     uint64_t version; /* the originator's Unix time of the write, in microseconds */
     uint64_t left_ns; /* remaining TTL, or 0 if the value never expires */
-    int64_t number;   /* the value, if `type` is SL_VALUE_NUMBER */
     uint16_t value_bytes;
-    uint8_t type;      /* enum sl_value_type */
     uint8_t is_orphan; /* the member that wrote the value is dead or has left */
     uint8_t key_bytes;
     uint8_t is_own_write; /* in a change of a table: this node's application made it */

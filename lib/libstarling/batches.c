@@ -3,8 +3,6 @@
 #include "lib/libstarling/batches.h"
 
 #include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
 
 #include "lib/base/bytes.h"
 #include "lib/gossip/kv/kv.h"
@@ -16,9 +14,6 @@
 #define BATCH_BYTES    4096
 #define QUEUE_BITS_MIN 12
 
-_Static_assert(SL_WRITE_SET == (int)SL_VALUE_BYTES && SL_WRITE_SET_NUMBER == (int)SL_VALUE_NUMBER &&
-                   SL_WRITE_DELETE == (int)SL_VALUE_NONE,
-               "the types convert without a table");
 _Static_assert(sizeof(struct sl_kv_write) <= SL_COMMAND_BYTES_MAX, "a command holds any write");
 
 unsigned sl_queue_size_bits(size_t bytes)
@@ -46,10 +41,9 @@ int sl_write_pack(const struct sl_write *write, struct sl_kv_write *out)
     if (write->flags != 0 || (write->table_id == 0 && write->term != 0))
         return -EINVAL;
     out->ttl_ns = write->ttl_ns;
-    out->number = write->number;
     out->table_id = write->table_id;
     out->term = write->term;
-    out->type = (uint8_t)write->type;
+    out->is_delete = write->type == SL_WRITE_DELETE;
     out->key_bytes = (uint8_t)write->key_bytes;
     out->value_bytes = (uint16_t)value_bytes;
     sl_copy_short(out->bytes, write->key, write->key_bytes);
@@ -62,11 +56,10 @@ struct sl_write sl_write_unpack(const struct sl_kv_write *packed)
     return (struct sl_write){
         .key = packed->bytes,
         .value = packed->bytes + packed->key_bytes,
-        .number = packed->number,
         .ttl_ns = packed->ttl_ns,
         .key_bytes = packed->key_bytes,
         .value_bytes = packed->value_bytes,
-        .type = packed->type,
+        .type = packed->is_delete ? SL_WRITE_DELETE : SL_WRITE_SET,
         .term = packed->term,
         .table_id = packed->table_id,
     };
@@ -111,15 +104,8 @@ int sl_node_write_burst(struct sl_node *node, uint64_t now_ns, const struct sl_w
 
 int sl_value_copy(const struct sl_kv_item *item, void *value, size_t capacity_bytes)
 {
-    char digits[sizeof("-9223372036854775808")];
-    const void *contents = item->value;
-    size_t bytes = item->value_bytes;
-    if (item->type == SL_VALUE_NUMBER) {
-        bytes = (size_t)snprintf(digits, sizeof(digits), "%" PRId64, item->number);
-        contents = digits;
-    }
-    sl_copy_short(value, contents, SL_MIN(bytes, capacity_bytes));
-    return (int)bytes;
+    sl_copy_short(value, item->value, SL_MIN(item->value_bytes, capacity_bytes));
+    return item->value_bytes;
 }
 
 static bool is_valid_lookup(const struct sl_lookup *lookup)

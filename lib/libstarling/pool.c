@@ -597,7 +597,7 @@ static bool has_tag(const struct sl_pool *pool, uint64_t id)
         return true;
     return sl_member_get_tag(pool->node->engine, id, pool->tag_key, sl_node_now_ns(pool->node),
                              &tag) &&
-           tag.type == SL_VALUE_BYTES && tag.value_bytes == strlen(pool->tag_value) &&
+           tag.value_bytes == strlen(pool->tag_value) &&
            memcmp(tag.value, pool->tag_value, tag.value_bytes) == 0;
 }
 

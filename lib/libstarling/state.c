@@ -61,23 +61,6 @@ int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const vo
     return sl_node_setn(node, now_ns, key, key_length(key), value, value_bytes, ttl_ns);
 }
 
-int sl_node_setn_number(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
-                        int64_t value, uint64_t ttl_ns)
-{
-    const struct sl_write write = {.key = key,
-                                   .number = value,
-                                   .ttl_ns = ttl_ns,
-                                   .key_bytes = narrow_length(key_bytes),
-                                   .type = SL_WRITE_SET_NUMBER};
-    return submit_write(node, now_ns, &write);
-}
-
-int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *key, int64_t value,
-                       uint64_t ttl_ns)
-{
-    return sl_node_setn_number(node, now_ns, key, key_length(key), value, ttl_ns);
-}
-
 int sl_node_unsetn(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes)
 {
     const struct sl_write write = {
@@ -117,27 +100,6 @@ int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key,
                 size_t capacity_bytes)
 {
     return sl_node_getn(node, member_id, key, key_length(key), value, capacity_bytes);
-}
-
-int sl_node_getn_number(const struct sl_node *node, uint64_t member_id, const void *key,
-                        size_t key_bytes, int64_t *value)
-{
-    struct sl_kv_item item;
-    if (value == NULL)
-        return -EINVAL;
-    const int rc = read_item(node, member_id, key, key_bytes, &item);
-    if (rc != 0)
-        return rc;
-    if (item.type != SL_VALUE_NUMBER)
-        return -ENOENT;
-    *value = item.number;
-    return 0;
-}
-
-int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const char *key,
-                       int64_t *value)
-{
-    return sl_node_getn_number(node, member_id, key, key_length(key), value);
 }
 
 struct key_list {

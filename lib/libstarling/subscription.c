@@ -152,13 +152,8 @@ static void add_change(struct burst *b, uint32_t queued_bytes)
         return;
     }
     change->ttl_ns = queued->left_ns;
-    if (queued->type == SL_VALUE_NUMBER) {
-        change->type = SL_CHANGE_SET_NUMBER;
-        change->number = queued->number;
-    } else {
-        change->value = queued->text + queued->key_bytes;
-        change->value_bytes = queued->value_bytes;
-    }
+    change->value = queued->text + queued->key_bytes;
+    change->value_bytes = queued->value_bytes;
 }
 
 static void add_marker(struct burst *b, enum sl_change_type type, enum snapshot_state next_state)
@@ -175,10 +170,9 @@ static bool is_current(const struct burst *b, const struct sl_queued_change *que
                                         queued->id, sl_node_now_ns(b->subscription->node), &item);
     if (queued->change != SL_NODE_CHANGE_SET)
         return !exists;
-    if (!exists || item.type != queued->type || item.value_bytes != queued->value_bytes)
+    if (!exists || item.value_bytes != queued->value_bytes)
         return false;
-    return item.number == queued->number &&
-           memcmp(item.value, queued->text + queued->key_bytes, item.value_bytes) == 0;
+    return memcmp(item.value, queued->text + queued->key_bytes, item.value_bytes) == 0;
 }
 
 /* Return false if the queue is empty. */

@@ -24,8 +24,6 @@ extern "C" {
 enum sl_write_type {
     /** Publish `value`. */
     SL_WRITE_SET,
-    /** Publish `number`. */
-    SL_WRITE_SET_NUMBER,
     /** Delete the key. This also succeeds if it does not exist, because it may have expired. */
     SL_WRITE_DELETE,
 };
@@ -36,8 +34,6 @@ struct sl_write {
     const void *key;
     /** The value, for #SL_WRITE_SET. May be NULL if the length is 0. */
     const void *value;
-    /** The value, for #SL_WRITE_SET_NUMBER. */
-    int64_t number;
     /** The table's ID (sl_table_status::id), or 0 for this node's own keys. */
     uint64_t table_id;
     /** For a table, the result of sl_group_term(). The write fails with -ESTALE in any other. */
@@ -112,8 +108,6 @@ int sl_node_lookup_burst(const struct sl_node *node, struct sl_lookup *lookups, 
 enum sl_change_type {
     /** The value is now `value`. */
     SL_CHANGE_SET,
-    /** The value is now `number`. */
-    SL_CHANGE_SET_NUMBER,
     /** Its writer deleted the key, or it expired. */
     SL_CHANGE_DELETE,
     /**
@@ -140,8 +134,6 @@ struct sl_change {
     const void *key;
     /** The value, for #SL_CHANGE_SET. Not NUL-terminated or aligned. */
     const void *value;
-    /** The value, for #SL_CHANGE_SET_NUMBER. */
-    int64_t number;
     /** TTL that remained when the change was queued, in nanoseconds, or 0 if it has none. */
     uint64_t ttl_ns;
     /** Length of the key, in bytes. */

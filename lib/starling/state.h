@@ -52,25 +52,6 @@ int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const vo
                 size_t value_bytes, uint64_t ttl_ns);
 
 /**
- * Publish a numeric value.
- *
- * @param node
- *   Node handle.
- * @param now_ns
- *   Current time on the node's clock, in nanoseconds.
- * @param key
- *   The key, as for sl_node_set().
- * @param value
- *   Number to publish.
- * @param ttl_ns
- *   Time until the key expires, as for sl_node_set().
- * @return
- *   0 on success, or an error of sl_node_set().
- */
-int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *key, int64_t value,
-                       uint64_t ttl_ns);
-
-/**
  * Delete one of this node's keys.
  *
  * @param node
@@ -85,7 +66,7 @@ int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *key, i
 int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key);
 
 /**
- * Read a member's value from the local view. A numeric value is returned as decimal text.
+ * Read a member's value from the local view.
  *
  * @param node
  *   Node handle.
@@ -103,23 +84,6 @@ int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key);
  */
 int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key, void *value,
                 size_t capacity_bytes);
-
-/**
- * Read a member's numeric value from the local view.
- *
- * @param node
- *   Node handle.
- * @param member_id
- *   Member ID.
- * @param key
- *   The key.
- * @param[out] value
- *   Receives the number.
- * @return
- *   0 on success, or -ENOENT if the key does not exist or is not numeric.
- */
-int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const char *key,
-                       int64_t *value);
 
 /**
  * Publish a value under a binary key.
@@ -143,27 +107,6 @@ int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const cha
  */
 int sl_node_setn(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
                  const void *value, size_t value_bytes, uint64_t ttl_ns);
-
-/**
- * Publish a numeric value under a binary key.
- *
- * @param node
- *   Node handle.
- * @param now_ns
- *   Current time on the node's clock, in nanoseconds.
- * @param key
- *   The key, which can contain any bytes.
- * @param key_bytes
- *   Length of the key: 1 to #SL_KEY_BYTES_MAX bytes.
- * @param value
- *   Number to publish.
- * @param ttl_ns
- *   Time until the key expires, as for sl_node_set().
- * @return
- *   The same as sl_node_set_number().
- */
-int sl_node_setn_number(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
-                        int64_t value, uint64_t ttl_ns);
 
 /**
  * Delete one of this node's binary keys.
@@ -201,25 +144,6 @@ int sl_node_unsetn(struct sl_node *node, uint64_t now_ns, const void *key, size_
  */
 int sl_node_getn(const struct sl_node *node, uint64_t member_id, const void *key, size_t key_bytes,
                  void *value, size_t capacity_bytes);
-
-/**
- * Read a member's numeric value by its binary key.
- *
- * @param node
- *   Node handle.
- * @param member_id
- *   Member ID.
- * @param key
- *   The key, which can contain any bytes.
- * @param key_bytes
- *   Length of the key: 1 to #SL_KEY_BYTES_MAX bytes.
- * @param[out] value
- *   Receives the number.
- * @return
- *   The same as sl_node_get_number().
- */
-int sl_node_getn_number(const struct sl_node *node, uint64_t member_id, const void *key,
-                        size_t key_bytes, int64_t *value);
 
 /** A key. */
 struct sl_key {

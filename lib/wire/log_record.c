@@ -79,7 +79,7 @@ bool sl_range_next_entry(struct sl_range *range, struct sl_state_record *out)
     sl_state_record_unpack_flags(out, at[ENTRY_AT_FLAGS]);
     const uint32_t tail_at = sl_log_entry_bytes(out);
     const uint32_t length = tail_at + (first & ENTRY_HAS_TAIL ? SL_STATE_TAIL_BYTES : 0);
-    if (length > left)
+    if (length > left || out->key_bytes > SL_KEY_BYTES_MAX)
         return false;
 
     out->text = (const char *)at + tail_at - out->key_bytes - out->value_bytes;

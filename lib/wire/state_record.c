@@ -4,14 +4,14 @@
 #include <string.h>
 
 #define AT_ORIGINATOR 20
-#define AT_HEAD       29 /* offset of the byte with the key length, HAS_TTL, and IS_NUMBER */
+#define AT_HEAD       29 /* offset of the byte with the key length and HAS_TTL */
 #define AT_TTL        30 /* offset of the remaining TTL, present only if HAS_TTL is set */
 
-#define KEY_BYTES 0x3f
 #define HAS_TTL   0x40
-#define IS_NUMBER 0x80
+/* The top bit is reserved: it makes the key too long to be valid. */
+#define KEY_BYTES 0xbf
 
-_Static_assert(SL_KEY_BYTES_MAX == KEY_BYTES, "the length of a key fits beside the flags");
+_Static_assert(SL_KEY_BYTES_MAX < HAS_TTL, "the length of a key fits beside the flag");
 
 uint64_t sl_item_id(const struct sl_cluster *cluster, uint64_t originator_id, const char *key,
                     size_t key_bytes)
@@ -28,25 +28,23 @@ bool sl_state_record_is_valid(const struct sl_state_record *record)
 {
     const uint32_t status = record->word & SL_ITEM_STATUS;
     const uint64_t version = sl_item_version(record->word);
-    if (record->originator_id == 0 || version == 0 || version > SL_ITEM_VERSION_MAX)
+    if (record->originator_id == 0 || version == 0 || version > SL_ITEM_VERSION_MAX ||
+        record->key_bytes > SL_KEY_BYTES_MAX)
         return false;
     if (status == SL_ITEM_DELETED)
         return record->value_bytes == 0 && record->left_ms == 0;
-    const uint32_t max_value_bytes = record->is_number ? sizeof(int64_t) : SL_VALUE_BYTES_MAX;
-    return status == 0 && record->key_bytes != 0 && record->value_bytes <= max_value_bytes;
+    return status == 0 && record->key_bytes != 0 && record->value_bytes <= SL_VALUE_BYTES_MAX;
 }
 
 uint8_t sl_state_record_pack_flags(const struct sl_state_record *record)
 {
-    return (uint8_t)(record->key_bytes | (record->has_ttl ? HAS_TTL : 0) |
-                     (record->is_number ? IS_NUMBER : 0));
+    return (uint8_t)(record->key_bytes | (record->has_ttl ? HAS_TTL : 0));
 }
 
 void sl_state_record_unpack_flags(struct sl_state_record *record, uint8_t flags)
 {
     record->key_bytes = flags & KEY_BYTES;
     record->has_ttl = (flags & HAS_TTL) != 0;
-    record->is_number = (flags & IS_NUMBER) != 0;
 }
 
 /* Return the offset of the key. In a key-value record, the stamp directly precedes it. */
@@ -178,34 +176,6 @@ uint32_t sl_summary_write(uint8_t *out, const struct sl_summary *summary)
     sl_be32_store(out + 4, (uint32_t)summary->kind << 24 | unsettled);
     sl_be64_store(out + 8, summary->hash);
     return SL_SUMMARY_BYTES;
-}
-
-/* ---- numbers ---- */
-
-/* Return whether the number is representable as a signed integer of this many bytes. */
-static bool fits_in_bytes(int64_t number, uint32_t bytes)
-{
-    if (bytes == 0)
-        return number == 0;
-    return number >> (8 * bytes - 1) == number >> 63;
-}
-
-uint32_t sl_number_write(uint8_t out[8], int64_t number)
-{
-    uint32_t bytes = 0;
-    while (bytes < 8 && !fits_in_bytes(number, bytes))
-        bytes++;
-    for (uint32_t i = 0; i < bytes; i++)
-        out[i] = (uint8_t)((uint64_t)number >> 8 * (bytes - 1 - i));
-    return bytes;
-}
-
-int64_t sl_number_read(const uint8_t *bytes, uint32_t length_bytes)
-{
-    uint64_t number = length_bytes > 0 && bytes[0] & 0x80 ? UINT64_MAX : 0;
-    for (uint32_t i = 0; i < length_bytes; i++)
-        number = number << 8 | bytes[i];
-    return (int64_t)number;
 }
 
 uint64_t sl_authority_id(const struct sl_cluster *cluster)

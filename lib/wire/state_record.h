@@ -45,8 +45,7 @@ struct sl_state_record {
     uint8_t hops;      /* number of times the record has been forwarded */
     uint8_t key_bytes; /* 0 in an expired event */
     uint16_t value_bytes;
-    bool has_ttl; /* in a tombstone: the key was deleted because it expired */
-    bool is_number;
+    bool has_ttl;        /* in a tombstone: the key was deleted because it expired */
     const char *text;    /* the key, followed directly by the value */
     const uint8_t *tail; /* SL_STATE_TAIL_BYTES, or NULL if unsigned */
 
@@ -90,7 +89,7 @@ bool sl_state_record_read(const uint8_t *record, uint32_t length_bytes,
 /* Return true if the fields of a parsed record are within their limits and consistent. */
 bool sl_state_record_is_valid(const struct sl_state_record *record);
 
-/* Convert between a record and the byte that holds its key length, has_ttl, and is_number. */
+/* Convert between a record and the byte that holds its key length and has_ttl. */
 uint8_t sl_state_record_pack_flags(const struct sl_state_record *record);
 void sl_state_record_unpack_flags(struct sl_state_record *record, uint8_t flags);
 
@@ -115,10 +114,6 @@ void sl_state_record_clear_mutable(uint8_t *record);
  */
 bool sl_state_record_clamp_ttl(uint8_t *record, const struct sl_state_record *parsed,
                                uint64_t wall_us);
-
-/* Numeric values are minimal-length, big-endian two's complement. Zero is encoded as no bytes. */
-uint32_t sl_number_write(uint8_t out[8], int64_t number);
-int64_t sl_number_read(const uint8_t *bytes, uint32_t length_bytes);
 
 /* Summary of one store, which lets a peer detect divergence. */
 struct sl_summary {

@@ -143,10 +143,8 @@ static const uint8_t fields_by_type[SL_OP_TYPE_END] = {
     [SL_OP_AUDIT] = HAS_ID,
 };
 
-/* An entry's first byte has its key length, and these flags. */
-#define ENTRY_KEY_BYTES_MASK 0x3f
-#define ENTRY_HAS_TTL        0x40
-#define ENTRY_IS_NUMBER      0x80
+/* An entry's first byte has its key length, and this flag. */
+#define ENTRY_HAS_TTL 0x40
 
 #define VARINT_BYTES_MAX  9 /* enough for 63 bits */
 /* The type, two dots, the key length, the value length, and the TTL. */
@@ -222,8 +220,7 @@ static inline bool read_dot(struct sl_op_reader *reader, struct sl_dot *out)
 
 static inline uint8_t *write_entry_head(uint8_t *at, const struct sl_table_op *op)
 {
-    *at = (uint8_t)(op->key_bytes | (op->has_ttl ? ENTRY_HAS_TTL : 0) |
-                    (op->is_number ? ENTRY_IS_NUMBER : 0));
+    *at = (uint8_t)(op->key_bytes | (op->has_ttl ? ENTRY_HAS_TTL : 0));
     at = write_varint(at + 1, op->value_bytes);
     if (!op->has_ttl)
         return at;
@@ -237,9 +234,8 @@ static inline bool read_entry(struct sl_op_reader *reader, struct sl_table_op *o
     uint64_t value_bytes;
     if (first == NULL || !read_varint(reader, &value_bytes))
         return false;
-    out->key_bytes = *first & ENTRY_KEY_BYTES_MASK;
+    out->key_bytes = *first & (uint8_t)~ENTRY_HAS_TTL;
     out->has_ttl = *first & ENTRY_HAS_TTL;
-    out->is_number = *first & ENTRY_IS_NUMBER;
     out->value_bytes = (uint16_t)value_bytes;
     if (out->has_ttl) {
         const uint8_t *ttl = read_bytes(reader, sizeof(out->ttl_ms));
@@ -248,8 +244,8 @@ static inline bool read_entry(struct sl_op_reader *reader, struct sl_table_op *o
         out->ttl_ms = sl_be32_load(ttl);
     }
     out->text = (const char *)read_bytes(reader, (size_t)out->key_bytes + out->value_bytes);
-    return out->text != NULL && out->key_bytes != 0 && out->ttl_ms <= INT32_MAX &&
-           value_bytes <= (out->is_number ? sizeof(int64_t) : SL_VALUE_BYTES_MAX);
+    return out->text != NULL && out->key_bytes != 0 && out->key_bytes <= SL_KEY_BYTES_MAX &&
+           out->ttl_ms <= INT32_MAX && value_bytes <= SL_VALUE_BYTES_MAX;
 }
 
 bool sl_table_op_read(struct sl_op_reader *reader, struct sl_table_op *out)

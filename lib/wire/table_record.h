@@ -125,7 +125,7 @@ struct sl_table_op {
     uint16_t value_bytes;
     uint8_t key_bytes; /* 0 if there is no entry */
     uint8_t type;      /* enum sl_table_op_type */
-    bool has_ttl, is_number;
+    bool has_ttl;
 };
 
 static inline bool sl_table_op_is_change(const struct sl_table_op *op)

@@ -114,7 +114,7 @@ static void record_deadline(void *context, uint32_t group, uint64_t until_ns)
 
 static void *consume(void *subscription)
 {
-    static const char *const kinds[] = {"set", "number", "delete", "drop", "begin", "end"};
+    static const char *const kinds[] = {"set", "delete", "drop", "begin", "end"};
     struct sl_change changes[BURST];
     while (sl_agent_wait_changes(agent, subscription, -1) == 0) {
         while (now() < consumer_stall_end)

@@ -7,6 +7,7 @@
 
 #include "ports/management/control/client.h"
 #include "tests/embed/agent_fixture.h"
+#include "tests/embed/keys.h"
 
 namespace
 {
@@ -178,7 +179,7 @@ TEST_F(AgentControl, ClientsThatNeverReadDelayNeitherWritesNorMessagesNorDestroy
 {
     ASSERT_EQ(a.Start(), 0) << a.errbuf;
     ASSERT_EQ(a.Wait(), 0);
-    ASSERT_EQ(sl_node_set_number(a.Node(), 0, "k", 0, 0), 0);
+    ASSERT_EQ(SetNumber(a.Node(), 0, "k", 0, 0), 0);
     Client idle(path), events(path), changes(path);
     events.Follow("events", R"({"follow": true})");
     changes.Follow("watch", "{}");

@@ -22,6 +22,7 @@
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/agent_fixture.h"
 #include "tests/embed/credentials.h"
+#include "tests/embed/keys.h"
 #include "tests/embed/mirror.h"
 #include "tests/embed/pools.h"
 #include "tests/unit/reserved_port.h"
@@ -474,7 +475,7 @@ TEST(Agent, ConcurrentCallsAndStopsAreSafe)
             sl_member members[2] = {Sized<sl_member>()};
             auto e = Sized<sl_node_event>();
             for (int64_t n = 0; sl_agent_next_event(a.agent, 1, &e) != -ESHUTDOWN; n++) {
-                sl_node_set_number(b.Node(), 0, "n", n, 0);
+                SetNumber(b.Node(), 0, "n", n, 0);
                 sl_node_send(a.Node(), 0, sl_pool_pick_id(pool, (uint64_t)n), "job", 3, 0);
                 sl_node_get(a.Node(), b.Id(), "n", nullptr, 0);
                 sl_node_list_keys(a.Node(), b.Id(), nullptr, 0);
@@ -562,7 +563,7 @@ TEST(Agent, StalledReaderDelaysDestroyButNotWrites)
     std::future<void> destruction;
     SL_NODE_READ(a.Node());
     for (int64_t i = 0; i < 100; i++)
-        ASSERT_EQ(sl_node_set_number(a.Node(), 0, "k", i, 0), 0);
+        ASSERT_EQ(SetNumber(a.Node(), 0, "k", i, 0), 0);
     destruction = std::async(std::launch::async, sl_agent_destroy, std::exchange(a.agent, nullptr));
     EXPECT_EQ(destruction.wait_for(std::chrono::milliseconds(50)), std::future_status::timeout);
 }

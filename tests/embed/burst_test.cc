@@ -7,6 +7,7 @@
 
 #include <random>
 
+#include "tests/embed/keys.h"
 #include "tests/embed/mirror.h"
 #include "tests/embed/network.h"
 #include "tests/embed/sized_struct.h"
@@ -69,20 +70,6 @@ TEST_F(Burst, WritesOfAllSizesReachPeerAndAreFoundByLookups)
     EXPECT_EQ(lookups[101].result, -EINVAL);
 }
 
-TEST_F(Burst, LookupReturnsNumberAsDecimalText)
-{
-    char whole[32] = "", part[4] = "";
-    ASSERT_EQ(sl_node_set_number(a.node, network.now_ns, "min", INT64_MIN, 0), 0);
-    sl_lookup lookups[] = {{a_id, "min", whole, 3, sizeof(whole), 0, 0},
-                           {a_id, "min", part, 3, sizeof(part) - 1, 0, 0},
-                           {a_id, "min", nullptr, 3, 0, 0, 0}};
-    ASSERT_EQ(sl_node_lookup_burst(a.node, lookups, 3), 3);
-    EXPECT_STREQ(whole, "-9223372036854775808");
-    EXPECT_STREQ(part, "-92");
-    for (const sl_lookup &lookup : lookups)
-        EXPECT_EQ(lookup.result, 20);
-}
-
 TEST_F(Burst, WritesStopAtFirstFailure)
 {
     const std::string name(63, 'n'), value(1024, 'v');
@@ -106,7 +93,7 @@ TEST_F(Burst, SubscriptionReportsExistingValuesAndThenEveryChange)
     ASSERT_EQ(Write({SetWrite("k2", "3"), SetWrite("k2", "4"), DeleteWrite("k1"),
                      SetWrite("other", "5")}),
               4);
-    ASSERT_EQ(sl_node_set_number(a.node, network.now_ns, "k3", 6, 1000000000), 0);
+    ASSERT_EQ(SetNumber(a.node, network.now_ns, "k3", 6, 1000000000), 0);
     network.Run(3000);
     mirror.ReadAll();
     EXPECT_EQ(mirror.log, "begin k1=1 end k2=3 k2=4 -k1 k3=6 -k3 ");

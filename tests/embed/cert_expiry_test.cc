@@ -9,6 +9,7 @@
 #include "lib/host/certificates.h"
 #include "lib/host/message.h"
 #include "lib/modules/authority/freshness.h"
+#include "tests/embed/keys.h"
 #include "tests/embed/owner_fixture.h"
 #include "tests/embed/pools.h"
 #include "tests/unit/modules/aggregate/scan.h"
@@ -346,8 +347,7 @@ TEST_P(CertificateExpiry, ExpiredMemberIsExcludedFromAggregatesUntilItRenews)
     Certify(c, SHORT_S);
     Form();
     for (Member *member : all)
-        ASSERT_EQ(
-            0, sl_node_set_number(member->node, network.now_ns, "load", member == &c ? 100 : 1, 0));
+        ASSERT_EQ(0, SetNumber(member->node, network.now_ns, "load", member == &c ? 100 : 1, 0));
     const auto reads = [&](const Member &member, uint32_t count, int64_t sum) {
         const AggregateScan result = scan_aggregate(member.node->engine, network.now_ns, "load");
         return result.members == count && result.sum == sum;

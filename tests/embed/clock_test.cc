@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/embed/keys.h"
 #include "tests/embed/network.h"
 
 static const uint64_t MS = 1000000;
@@ -31,10 +32,10 @@ TEST(EmbeddedClock, KeyTtlWorksIfMonotonicTimeExceedsUnixTime)
     ASSERT_TRUE(network.Until([&] { return b.Sees(a); }));
     const uint64_t id = sl_node_member_id(b.node, "a");
     int64_t load = 0;
-    ASSERT_EQ(0, sl_node_set_number(a.node, network.now_ns, "load", 7, 1000 * MS));
-    EXPECT_TRUE(network.Until([&] { return sl_node_get_number(b.node, id, "load", &load) == 0; }));
+    ASSERT_EQ(0, SetNumber(a.node, network.now_ns, "load", 7, 1000 * MS));
+    EXPECT_TRUE(network.Until([&] { return GetNumber(b.node, id, "load", &load) == 0; }));
     network.Run(1500);
-    EXPECT_EQ(-ENOENT, sl_node_get_number(b.node, id, "load", &load));
+    EXPECT_EQ(-ENOENT, GetNumber(b.node, id, "load", &load));
 }
 
 TEST(EmbeddedClock, IgnoresBackwardStep)
@@ -44,12 +45,12 @@ TEST(EmbeddedClock, IgnoresBackwardStep)
     struct sl_node *node = hosts[0]->node;
     const uint64_t id = sl_node_member_id(node, "a");
     int64_t load = 0;
-    ASSERT_EQ(0, sl_node_set_number(node, network.now_ns, "load", 7, 500 * MS));
-    EXPECT_EQ(0, sl_node_get_number(node, id, "load", &load));
+    ASSERT_EQ(0, SetNumber(node, network.now_ns, "load", 7, 500 * MS));
+    EXPECT_EQ(0, GetNumber(node, id, "load", &load));
     network.Run(1000);
-    EXPECT_EQ(-ENOENT, sl_node_get_number(node, id, "load", &load));
+    EXPECT_EQ(-ENOENT, GetNumber(node, id, "load", &load));
     sl_node_poll(node, network.now_ns - 900 * MS);
-    EXPECT_EQ(-ENOENT, sl_node_get_number(node, id, "load", &load)) << "the key must stay expired";
+    EXPECT_EQ(-ENOENT, GetNumber(node, id, "load", &load)) << "the key must stay expired";
 }
 
 TEST(EmbeddedClock, PauseBelowMaxPauseIsNotFatal)

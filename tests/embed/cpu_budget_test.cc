@@ -109,7 +109,6 @@ class CpuBudget : public VipLease
                              (uint8_t)(is_event ? 12 : 1),
                              2,
                              is_event,
-                             false,
                              (const char *)text,
                              tail,
                              type == SL_RECORD_STATE,

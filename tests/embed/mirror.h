@@ -10,21 +10,19 @@
 
 inline sl_write SetWrite(std::string_view name, std::string_view value)
 {
-    return {name.data(),
-            value.data(),
-            0,
-            0,
-            0,
-            0,
-            (uint32_t)name.size(),
-            (uint32_t)value.size(),
-            SL_WRITE_SET,
-            0};
+    sl_write write = {};
+    write.key = name.data();
+    write.key_bytes = (uint32_t)name.size();
+    write.value = value.data();
+    write.value_bytes = (uint32_t)value.size();
+    return write;
 }
 
 inline sl_write DeleteWrite(std::string_view name)
 {
-    return {name.data(), nullptr, 0, 0, 0, 0, (uint32_t)name.size(), 0, SL_WRITE_DELETE, 0};
+    sl_write write = SetWrite(name, {});
+    write.type = SL_WRITE_DELETE;
+    return write;
 }
 
 /* Keeps a copy of one writer's values, which must be numbers, and expects none to decrease. */
@@ -95,9 +93,7 @@ class Mirror
             log += (change.type == SL_CHANGE_DROP ? "~" : "-") + name + " ";
             return;
         }
-        const std::string value = change.type == SL_CHANGE_SET
-                                      ? std::string((const char *)change.value, change.value_bytes)
-                                      : std::to_string(change.number);
+        const std::string value((const char *)change.value, change.value_bytes);
         EXPECT_GE(std::stol(value), highest_[name]) << name;
         highest_[name] = std::stol(value);
         values[name] = value;

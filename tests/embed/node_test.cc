@@ -9,6 +9,7 @@
 #include <map>
 #include <set>
 
+#include "tests/embed/keys.h"
 #include "tests/embed/network.h"
 
 TEST(EmbeddedNode, JoinsThroughOneSeed)
@@ -204,7 +205,7 @@ TEST(EmbeddedNode, UsesCustomFrameBuffers)
     host.InstallCallbacks();
     host.Start({others[0].get()});
     ASSERT_TRUE(network.Until([&] { return others[0]->Sees(host) && others[2]->Sees(host); }));
-    ASSERT_EQ(0, sl_node_set_number(host.node, network.now_ns, "load", 1, 0));
+    ASSERT_EQ(0, SetNumber(host.node, network.now_ns, "load", 1, 0));
     network.Run(1000);
     EXPECT_GT(host.allocated, 0u);
     EXPECT_GT(host.sent, host.allocated) << "rumors go to several";

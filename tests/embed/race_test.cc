@@ -8,6 +8,7 @@
 #include <atomic>
 #include <thread>
 
+#include "tests/embed/keys.h"
 #include "tests/embed/network.h"
 #include "tests/embed/pools.h"
 
@@ -61,7 +62,7 @@ TEST(EmbeddedRace, ConcurrentQueriesAreSafeDuringChurn)
             found += sl_node_is_up(a.node, id) + sl_node_members(a.node, 0, members, 8) +
                      sl_node_view_version(a.node) % 2;
             found += member != nullptr && sl_node_is_up(a.node, member->id);
-            found += sl_node_get_number(a.node, id, "load", &value) == 0;
+            found += GetNumber(a.node, id, "load", &value) == 0;
             found += sl_node_counters(a.node, nullptr, 0) > 0;
             own.rounds.fetch_add(1, std::memory_order_release);
         }
@@ -71,7 +72,7 @@ TEST(EmbeddedRace, ConcurrentQueriesAreSafeDuringChurn)
             others[3]->Kill();
         else if (round % 20 == 0 && others[3]->node == nullptr)
             others[3]->Start({others[0].get()});
-        EXPECT_EQ(0, sl_node_set_number(others[1]->node, network.now_ns, "load", round, 0));
+        EXPECT_EQ(0, SetNumber(others[1]->node, network.now_ns, "load", round, 0));
         network.Run(50);
         own.Free();
         (void)Refresh(pool);

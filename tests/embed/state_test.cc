@@ -6,6 +6,7 @@
 #include "lib/host/histogram.h"
 #include "lib/host/kv_state.h"
 #include "lib/libstarling/node_state.h"
+#include "tests/embed/keys.h"
 #include "tests/embed/mirror.h"
 #include "tests/embed/network.h"
 
@@ -26,13 +27,11 @@ TEST(EmbeddedState, ValuesPropagateToPeers)
     const uint64_t id = sl_node_member_id(hosts[2]->node, "a");
     int64_t load = 0;
     ASSERT_EQ(0, sl_node_set(hosts[0]->node, network.now_ns, "path", "/srv", 4, 0));
-    ASSERT_EQ(0, sl_node_set_number(hosts[0]->node, network.now_ns, "load", -17, 0));
-    ASSERT_TRUE(
-        network.Until([&] { return sl_node_get_number(hosts[2]->node, id, "load", &load) == 0; }));
+    ASSERT_EQ(0, SetNumber(hosts[0]->node, network.now_ns, "load", -17, 0));
+    ASSERT_TRUE(network.Until([&] { return GetNumber(hosts[2]->node, id, "load", &load) == 0; }));
     EXPECT_EQ(-17, load);
     ASSERT_TRUE(network.Until([&] { return Get(*hosts[2], *hosts[0], "path") == "/srv"; }));
     EXPECT_EQ("-17", Get(*hosts[2], *hosts[0], "load"));
-    EXPECT_EQ(-ENOENT, sl_node_get_number(hosts[2]->node, id, "path", &load));
     EXPECT_EQ("none", Get(*hosts[2], *hosts[1], "path")) << "another member's";
 }
 
@@ -42,7 +41,7 @@ TEST(EmbeddedState, UpdateAgeIsAccurateToOnePercent)
     auto hosts = Cluster(network, 2);
     for (int i = 0; i < 20; i++) {
         network.Run(100);
-        ASSERT_EQ(0, sl_node_set_number(hosts[0]->node, network.now_ns, "load", i, 0));
+        ASSERT_EQ(0, SetNumber(hosts[0]->node, network.now_ns, "load", i, 0));
     }
     const sl_histogram *ages = sl_engine_kv_age_histogram(hosts[1]->node->engine);
     const uint64_t age_ns = sl_histogram_percentile(ages, 50);
@@ -58,7 +57,7 @@ TEST(EmbeddedState, WriterAndReaderCountUpdatesAndReportCapacity)
     for (const auto &host : hosts) {
         const auto *stats = sl_engine_stats(host->node->engine);
         const uint64_t updates = stats->state_updates;
-        ASSERT_EQ(0, sl_node_set_number(hosts[0]->node, network.now_ns, "load", updates, 0));
+        ASSERT_EQ(0, SetNumber(hosts[0]->node, network.now_ns, "load", updates, 0));
         network.Run(1000);
         EXPECT_EQ(stats->state_updates, updates + 1);
         EXPECT_GT(stats->state_max_keys, stats->state_keys);
@@ -120,8 +119,8 @@ TEST(EmbeddedState, RefusesMalformedKeys)
               sl_node_set(node, network.now_ns, "k", long_value.data(), long_value.size(), 0));
     EXPECT_EQ(-EPERM, sl_node_set(node, network.now_ns, "starling/service", "x", 1, 0));
     EXPECT_EQ(-EPERM, sl_node_set(node, network.now_ns, "starling/later", "x", 1, 0));
-    EXPECT_EQ(-EINVAL, sl_node_set_number(node, network.now_ns, "k", 1, 25 * DAY_NS));
-    EXPECT_EQ(0, sl_node_set_number(node, network.now_ns, "k", 1, 24 * DAY_NS));
+    EXPECT_EQ(-EINVAL, SetNumber(node, network.now_ns, "k", 1, 25 * DAY_NS));
+    EXPECT_EQ(0, SetNumber(node, network.now_ns, "k", 1, 24 * DAY_NS));
     EXPECT_EQ(-EINVAL, sl_node_unset(node, network.now_ns, long_key.c_str()));
     ASSERT_EQ(0, sl_node_leave(node, network.now_ns));
     EXPECT_EQ(-ESHUTDOWN, sl_node_set(node, network.now_ns, "k", "x", 1, 0));

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/embed/keys.h"
 #include "tests/embed/network.h"
 
 /* Simulates a host that gets the time from NTP after the node has started. */
@@ -16,8 +17,8 @@ TEST(EmbeddedClock, UnixTimeCanBeCorrectedAfterStart)
     ASSERT_TRUE(network.Until([&] { return a.Sees(b) && b.Sees(a); }));
     const uint64_t id = sl_node_member_id(a.node, "b");
     int64_t load;
-    ASSERT_EQ(0, sl_node_set_number(b.node, network.now_ns, "load", 7, 0));
-    EXPECT_TRUE(network.Until([&] { return sl_node_get_number(a.node, id, "load", &load) == 0; }));
+    ASSERT_EQ(0, SetNumber(b.node, network.now_ns, "load", 7, 0));
+    EXPECT_TRUE(network.Until([&] { return GetNumber(a.node, id, "load", &load) == 0; }));
     const uint64_t unix_time_ns = b.options.unix_time_ns + network.now_ns;
     ASSERT_EQ(0, sl_node_set_unix_time(a.node, network.now_ns, unix_time_ns));
     ASSERT_EQ(0, sl_node_send_event(a.node, network.now_ns, "now", "", 0));

@@ -493,13 +493,9 @@ static void set_value(struct host *h, uint64_t choice)
                 choice & 32 ? consume(1) * 20 * MS : 0);
 }
 
-static void set_number(struct host *h, uint64_t choice)
+static void delete_value(struct host *h, uint64_t choice)
 {
-    if (choice & 64)
-        sl_node_unset(h->node, run.now_ns, key_of(choice));
-    else
-        sl_node_set_number(h->node, run.now_ns, key_of(choice), (int64_t)consume(choice / 4 % 9),
-                           0);
+    sl_node_unset(h->node, run.now_ns, key_of(choice));
 }
 
 static void change_many_keys(struct host *h, uint64_t choice)
@@ -654,10 +650,8 @@ static void read_members(struct host *h, uint64_t choice)
 static void read_state(struct host *h, uint64_t choice)
 {
     char bytes[SL_TAGS_BYTES_MAX + 1];
-    int64_t number;
     struct sl_node_change change;
     sl_node_get(h->node, id_of(choice / 4), key_of(choice), bytes, sizeof(bytes));
-    sl_node_get_number(h->node, id_of(choice / 4), key_of(choice), &number);
     sl_tags_read(sl_engine_kv_store(h->node->engine), id_of(choice / 4), run.now_ns, bytes);
     if (h->watch.ring == NULL) {
         void *ring = calloc(1, sl_broadcast_bytes(SL_WATCH_BITS));
@@ -727,9 +721,9 @@ static void make_mistake(struct host *h, uint64_t choice)
 }
 
 static void (*const calls[])(struct host *h, uint64_t choice) = {
-    set_value,  set_number, change_many_keys, announce,     replace_tags,  drain,
-    aggregate,  hand_over,  set_blocker,      inject_fault, remove_member, read_members,
-    read_state, use_pool,   put_policy,       make_mistake,
+    set_value,  delete_value, change_many_keys, announce,     replace_tags,  drain,
+    aggregate,  hand_over,    set_blocker,      inject_fault, remove_member, read_members,
+    read_state, use_pool,     put_policy,       make_mistake,
 };
 
 /* ---- a run ---- */

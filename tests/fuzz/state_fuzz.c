@@ -33,8 +33,6 @@ static void check_state(const uint8_t *bytes, uint32_t length_bytes)
         return;
     SL_ASSERT(record.text + record.key_bytes + record.value_bytes <=
               (const char *)bytes + length_bytes);
-    if (record.is_number)
-        (void)sl_number_read((const uint8_t *)record.text + record.key_bytes, record.value_bytes);
     uint8_t *buffer = malloc(length_bytes);
     SL_ASSERT(buffer != NULL);
     SL_ASSERT(sl_state_record_write(buffer, length_bytes - 1, bytes[0], &record) == 0);

@@ -130,7 +130,7 @@ static void write_table_key(struct driver *d, const struct sl_table *table)
     const uint64_t how = consume(d, 1);
     struct sl_kv_write write = {.table_id = table->contents.id,
                                 .term = table->term,
-                                .type = how & 1 ? SL_VALUE_NONE : SL_VALUE_BYTES,
+                                .is_delete = how & 1,
                                 .ttl_ns = how & 2 ? how * SL_MILLISECOND_NS : 0,
                                 .key_bytes = 1,
                                 .value_bytes = how & 1 ? 0 : (uint16_t)(how * 4),

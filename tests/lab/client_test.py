@@ -53,14 +53,8 @@ class Client(unittest.TestCase):
         self.assertEqual(members, {"n1": "10.77.0.1:7947", "n2": "10.77.0.2:7947"})
         self.assertIn("probes.started", [one["name"] for one in self.client.stats()])
 
-    def test_integers_beyond_64_bits_are_stored_as_text(self):
-        for number, kind in ((2**63 - 1, int), (2**63, str), (-2**63, int), (-2**63 - 1, str), (2**64 - 1, str)):
-            for value in number, str(number):
-                self.client.set("id", value)
-                self.assertEqual(self.client.get("id")["value"], kind(number))
-
     def test_state_is_read_by_other_members(self):
-        for value, field, expected in (("750", "value", 750), (-3, "value", -3), ("007", "value", "007"), (b"a\0b\0", "base64", "YQBiAA==")):
+        for value, field, expected in (("750", "value", "750"), (-3, "value", "-3"), (b"a\0b\0", "base64", "YQBiAA==")):
             self.client.set("load", value, ttl_s=60)
             wait_for(f"n2 reads {value}", lambda field=field, expected=expected: self.read_by_other("load")[field] == expected)
         self.assertGreater(self.read_by_other("load")["ttl_ns"], 0)

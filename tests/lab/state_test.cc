@@ -68,7 +68,7 @@ TEST_F(ReplicatedState, ValueOfCrashedMemberIsKeptUntilItRestarts)
                      [&] { return watch->out().find(text) != std::string::npos; });
     };
     cli_output(originator, {"kv", "set", "load", "42"});
-    EXPECT_TRUE(await_cli(reader, get, "\"value\": 42,"));
+    EXPECT_TRUE(await_cli(reader, get, "\"value\": \"42\","));
     EXPECT_TRUE(is_watched("  n2  load  42\n"));
     originator.crash();
     EXPECT_TRUE(await_cli(reader, get, "\"orphan\": true"));
@@ -77,7 +77,7 @@ TEST_F(ReplicatedState, ValueOfCrashedMemberIsKeptUntilItRestarts)
     EXPECT_TRUE(await_cli(reader, get, "no such key"));
     EXPECT_TRUE(is_watched("  reaped     n2  load\n"));
     cli_output(originator, {"kv", "set", "load", "43"});
-    EXPECT_TRUE(await_cli(reader, get, "\"value\": 43,"));
+    EXPECT_TRUE(await_cli(reader, get, "\"value\": \"43\","));
     EXPECT_TRUE(is_watched("  n2  load  43\n"));
     watch->signal(SIGINT);
     EXPECT_EQ(watch->wait_exit(), 128 + SIGINT);

@@ -114,7 +114,7 @@ class Member(unittest.TestCase):
         nodes, peer = self.join("AES-128-GCM", signs=True)
         self.expect_to_stay(nodes, peer)
         now_us = time.time_ns() // 1000
-        peer.broadcast(peer.write(b"load", -300, 600000))
+        peer.broadcast(peer.write(b"load", b"-300", 600000))
         wait_for("n2 reads the peer's state", lambda: "-300" in json.dumps(nodes.query(2, "kv", "get", "python", "load")))
         peer.broadcast(wire.policy(peer.cluster, nodes.authority(), b"member/python", now_us // 10**6, 1))
         wait_for("the peer is revoked", lambda: nodes.statuses("python") == ["revoked", "revoked"])
@@ -132,7 +132,7 @@ class Member(unittest.TestCase):
         self.expect_to_stay(nodes, peer)
         n1, n2 = map(peer.cluster.id_of, ("n1", "n2"))
         for number in range(30):
-            peer.write(b"key%d" % number, number)
+            peer.write(b"key%d" % number, b"%d" % number)
         newest = peer.write(b"key0", None)
         wait_for("n2 pulls the log", lambda: peer.broadcast(newest) or peer.read_log(n2, peer.id).is_complete())
         wait_for("n1 pulls the log", lambda: peer.read_log(n1, peer.id).head() == peer.log.head())

@@ -87,13 +87,12 @@ class Limits(unittest.TestCase):
             self.assert_rejected(self.item(key, b"v" * length))
         for ttl_ms in 24 * DAY_MS + 1, 2**32 - 1:
             self.assert_rejected(self.item(b"refused", b"", ttl_ms))
-        for length in 9, 1000:
-            number = bytearray(self.peer.log.change(b"refused", 1, b"\x80" * length))
-            number[29] |= 0x80
-            self.assert_rejected(self.peer.signed(bytes(number)))
+        reserved_flag = bytearray(self.peer.log.change(b"refused", 1, b"v" * 200))
+        reserved_flag[29] |= 0x80
+        self.assert_rejected(self.peer.signed(bytes(reserved_flag)))
         self.assert_forwarded(self.peer.write(b"longest", b"l" * longest), "watch", "l" * longest)
         self.assert_forwarded(self.peer.write(b"tag/v", b"v" * longest), "watch", "v" * longest)
-        self.assert_forwarded(self.peer.write(b"k" * 63, -2**63, 24 * DAY_MS), "watch", "k" * 63)
+        self.assert_forwarded(self.peer.write(b"k" * 63, b"v", 24 * DAY_MS), "watch", "k" * 63)
         self.assertNotIn('"refused', self.output("watch"))
 
     def test_messages_beyond_limits_are_rejected(self):

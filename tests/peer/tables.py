@@ -20,9 +20,9 @@ def leb128(number):
     return bytes([number]) if number < 0x80 else bytes([number & 0x7f | 0x80]) + leb128(number >> 7)
 
 
-def entry(key, value, ttl_ms=None, is_number=False):
+def entry(key, value, ttl_ms=None):
     ttl = b"" if ttl_ms is None else struct.pack(">I", ttl_ms)
-    return bytes([len(key) | (0x40 if ttl else 0) | (0x80 if is_number else 0)]) + leb128(len(value)) + ttl + key + value
+    return bytes([len(key) | (0x40 if ttl else 0)]) + leb128(len(value)) + ttl + key + value
 
 
 def data(transfer, number, operations):

@@ -90,7 +90,7 @@ def signed_records():
         "signed-alive": wire.alive(CLUSTER, "kestrel", KESTREL_WORD, ("192.0.2.1", 7947), fields=fields),
         "signed-left": wire.left(KESTREL, KESTREL_WORD | Status.LEFT),
         "signed-dead": wire.accusation(Record.DEAD, MERLIN, wire.word(START_S + 60, 1, Status.DEAD), KESTREL),
-        "signed-state": change_log.Log(CLUSTER, KESTREL, RUN).change(b"load", VERSION, -300, 60000),
+        "signed-state": change_log.Log(CLUSTER, KESTREL, RUN).change(b"load", VERSION, b"-300", 60000),
         "signed-event": wire.event(CLUSTER, KESTREL, 5, VERSION, b"deploy", b"v2", 60000),
     }
     return {name: wire.sign(CLUSTER, KESTREL_KEY, record, certificate) for name, record in unsigned.items()} | {
@@ -114,7 +114,7 @@ def log_records():
 def table_records():
     operations = [(tables.SET, [(VERSION + 1, RUN)], tables.entry(b"k", b"v", 60000)),
                   (tables.DELETE, [(VERSION + 201, RUN)], bytes(range(1, 9))),
-                  (tables.ADD, [(VERSION + 202, RUN), (VERSION, 7)], tables.entry(b"n", b"\5", is_number=True))]
+                  (tables.ADD, [(VERSION + 202, RUN), (VERSION, 7)], tables.entry(b"n", b"5"))]
     return {"table-report": tables.report(0x1122334455667788, (7, 2000), (RUN, 1000), [(VERSION, RUN)], 9, 3, b"\2"),
             "table-data": tables.data(9, 3, operations)}
 

@@ -305,19 +305,13 @@ def crash_notice(member, alive_word):
     return accusation(Record.DEAD, member, alive_word | Status.DEAD, member)
 
 
-def number(value):
-    """Encodes a signed integer in the fewest bytes."""
-    return value.to_bytes((max(value, ~value).bit_length() + 8) // 8 if value else 0, "big", signed=True)
-
-
 def item(cluster, kind, originator, key, version, value, ttl_ms=0, stamp=b""):
-    """Encodes an item as its originator does. `value` is bytes, an integer, or None for a tombstone. Only a STATE record
+    """Encodes an item as its originator does. `value` is bytes, or None for a tombstone. Only a STATE record
     has a stamp, which change_log.py computes."""
-    is_number = isinstance(value, int)
     head = struct.pack(">QQQBB", cluster.item_id(originator, key), version << 2 | (2 if value is None else 0), originator, 0,
-                       len(key) | (0x40 if ttl_ms else 0) | (0x80 if is_number else 0))
+                       len(key) | (0x40 if ttl_ms else 0))
     ttl = struct.pack(">I", ttl_ms) if ttl_ms else b""
-    return record(kind, head + ttl + stamp + key + (number(value) if is_number else value or b""))
+    return record(kind, head + ttl + stamp + key + (value or b""))
 
 
 def event(cluster, originator, lamport_time, version, name, payload, ttl_ms):

@@ -4,7 +4,7 @@
 
 frames.pcap     a frame of each type, and a record of each type, signed and not, as the simulator's nodes sent them
                 (`starling-sim run --capture`; editcap picked them), an OLD_COUNTER as it is once opened, a MESSAGE and a
-                WANT_ACCUSERS made by hand, and LOG frames with the vectors of WIRE.md
+                WANT_ACCUSERS made by hand, and LOG frames after the vectors of WIRE.md
 join.pcapng     a node joins by the one that `starling capture --decrypt` ran at; the last frames are still sealed
 """
 import os
@@ -73,8 +73,8 @@ class Dissector(unittest.TestCase):
         self.assertEqual(removed, [[["3"]]])
 
     def test_range_shows_each_entry(self):
-        ranges = decode(GOLDEN[0], "starling.log.run", "starling.item.key", "starling.item.number", only="starling.log.last == 1")
-        self.assertEqual(ranges, [[["0xa1b2c3d4"], ["load", "old"], ["-300"]]])
+        ranges = decode(GOLDEN[0], "starling.log.run", "starling.item.key", "starling.item.text", only="starling.log.last == 1")
+        self.assertEqual(ranges, [[["0xa1b2c3d4"], ["load", "old"], ["-3"]]])
 
     def test_claim_shows_departure_mark_and_outdated_flag(self):
         whole = bytearray(GOLDEN[0].read_bytes())

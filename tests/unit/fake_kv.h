@@ -41,10 +41,7 @@ class FakeKv
     static struct sl_kv_item item(const std::string &originator, const std::string &key,
                                   int64_t number)
     {
-        struct sl_kv_item numbered = item(originator, key, "");
-        numbered.type = SL_VALUE_NUMBER;
-        numbered.number = number;
-        return numbered;
+        return item(originator, key, std::to_string(number));
     }
 
     // Stores the item, or removes it if `type` is not SL_NODE_CHANGE_SET, and notifies watches.

@@ -497,15 +497,9 @@ static uint32_t write_value(struct sim_forgery *forgery)
     init_item(forgery, &item);
     record->key_bytes = random_kv_key(forgery, item.text);
     uint8_t *value = (uint8_t *)item.text + record->key_bytes;
-    record->is_number = sim_forgery_chance(forgery, 50);
-    if (record->is_number) {
-        record->value_bytes = (uint16_t)sl_number_write(
-            value, (int64_t)sim_forgery_fuzz_value(forgery, 7, INT64_MAX));
-    } else {
-        record->value_bytes = (uint16_t)(sim_forgery_fuzz_value(forgery, 8, SL_VALUE_BYTES_MAX) %
-                                         (SL_VALUE_BYTES_MAX + 1));
-        fill_fuzz_bytes(forgery, value, record->value_bytes);
-    }
+    record->value_bytes = (uint16_t)(sim_forgery_fuzz_value(forgery, 8, SL_VALUE_BYTES_MAX) %
+                                     (SL_VALUE_BYTES_MAX + 1));
+    fill_fuzz_bytes(forgery, value, record->value_bytes);
     set_item_id(forgery, &item);
     return write_item(forgery, &item, SL_RECORD_STATE);
 }

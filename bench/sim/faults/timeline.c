@@ -48,10 +48,11 @@ static void generate_value(const struct sim_node *node, const struct sim_action 
 {
     struct sl_prng prng = {sl_hash_mix(node->number, node->world->now_ns)};
     if (action->values != SIM_VALUES_BYTES) {
-        write->type = SL_VALUE_NUMBER;
-        write->number = action->values == SIM_VALUES_SKEWED
-                            ? random_skewed_load(&prng, action->number)
-                            : sl_prng_below(&prng, action->number + 1);
+        const int64_t number = action->values == SIM_VALUES_SKEWED
+                                   ? random_skewed_load(&prng, action->number)
+                                   : sl_prng_below(&prng, action->number + 1);
+        write->value_bytes = (uint16_t)snprintf(write->bytes + write->key_bytes, SL_VALUE_BYTES_MAX,
+                                                "%lld", (long long)number);
         return;
     }
     for (uint32_t i = 0; i < action->number; i++)
@@ -62,7 +63,7 @@ static void generate_value(const struct sim_node *node, const struct sim_action 
 /* Apply a `set` or `delete` action to the node's kv state. */
 static void node_write_kv(struct sim_node *node, const struct sim_action *action)
 {
-    struct sl_kv_write write = {.type = SL_VALUE_BYTES, .ttl_ns = action->duration_ns};
+    struct sl_kv_write write = {.ttl_ns = action->duration_ns};
     uint64_t own_ns = sim_node_now_ns(node);
     for (uint32_t i = 0; i < action->times; i++) {
         format_key_name(node->world, action, i, &write);

@@ -96,11 +96,11 @@ static int submit_write(const struct sim_table *table, uint32_t owner,
     const struct sim_node *node = get_node(table, owner);
     struct sl_kv_write packed = {.table_id = table->writers[owner].table_id,
                                  .term = table->writers[owner].term,
-                                 .type = SL_VALUE_NONE,
+                                 .is_delete = true,
                                  .key_bytes = sizeof(write->key)};
     memcpy(packed.bytes, &write->key, sizeof(write->key));
     if (!write->is_deletion) {
-        packed.type = SL_VALUE_BYTES;
+        packed.is_delete = false;
         packed.ttl_ns = get_workload(table)->ttl_ns;
         packed.value_bytes = (uint16_t)get_workload(table)->value_bytes;
         memcpy(packed.bytes + sizeof(write->key), &write->serial, sizeof(write->serial));

@@ -44,8 +44,6 @@ bool sl_watch_next(struct sl_watch *watch, struct sl_node_change *out)
         .originator_id = queued.originator_id,
         .version = queued.version,
         .left_ns = queued.left_ns,
-        .number = queued.number,
-        .type = queued.type,
         .is_orphan = queued.is_orphan,
         .is_in_table = queued.is_in_table,
         .key_bytes = queued.key_bytes,
@@ -72,10 +70,8 @@ uint32_t sl_watch_pack_change(struct sl_queued_change *queued, enum sl_node_chan
     queued->originator_id = item->originator_id;
     queued->version = item->version;
     queued->left_ns = item->left_ns;
-    queued->number = item->number;
     queued->value_bytes = item->value_bytes;
     queued->change = (uint8_t)type;
-    queued->type = item->type;
     queued->is_orphan = item->is_orphan;
     queued->is_in_table = item->is_in_table;
     queued->is_own_write = item->is_own_write;

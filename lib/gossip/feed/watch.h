@@ -28,9 +28,8 @@ __BEGIN_DECLS
 /* Ring encoding of a change. Only the used part of `text` is stored. */
 struct sl_queued_change {
     uint64_t time_ns, id, originator_id, version, left_ns;
-    int64_t number;
     uint16_t value_bytes;
-    uint8_t change, type, is_orphan, is_in_table, is_own_write, key_bytes;
+    uint8_t change, is_orphan, is_in_table, is_own_write, key_bytes;
     char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
 };
 

@@ -31,7 +31,6 @@ struct sl_items_cold {
     uint8_t hops;
     uint8_t key_bytes : 6;
     uint8_t has_ttl : 1;
-    uint8_t is_number : 1;
     uint16_t value_bytes : 13;
     uint16_t is_tombstone : 1; /* the originator deleted the item */
     uint16_t is_signed : 1;
@@ -64,8 +63,8 @@ static inline size_t sl_items_cold_record_bytes(const struct sl_items_cold *cold
 static inline bool sl_items_have_same_value(const struct sl_items_cold *a,
                                             const struct sl_items_cold *b)
 {
-    return !a->has_ttl && !b->has_ttl && a->is_number == b->is_number &&
-           a->key_bytes == b->key_bytes && a->value_bytes == b->value_bytes &&
+    return !a->has_ttl && !b->has_ttl && a->key_bytes == b->key_bytes &&
+           a->value_bytes == b->value_bytes &&
            memcmp(a->text, b->text, (size_t)a->key_bytes + a->value_bytes) == 0;
 }
 

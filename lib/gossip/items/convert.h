@@ -6,9 +6,6 @@
 
 __BEGIN_DECLS
 
-/* Space for a key and an encoded number. */
-#define SL_NUMBER_TEXT_BYTES (SL_KEY_BYTES_MAX + 8)
-
 /* List the leading writes of a nonempty batch with the same table and term. Return how many. */
 static inline uint32_t sl_kv_split_batch(const void *batch, uint32_t bytes,
                                          const struct sl_kv_write **writes, uint32_t max_count)
@@ -25,29 +22,21 @@ static inline uint32_t sl_kv_split_batch(const void *batch, uint32_t bytes,
     return count;
 }
 
-/* Return the change that a write makes. Its text is in the write, or in `number_text`. */
+/* Return the change that a write makes. Its text is in the write. */
 static inline struct sl_state_record sl_kv_write_to_record(const struct sl_kv_write *write,
-                                                           uint64_t id,
-                                                           char number_text[SL_NUMBER_TEXT_BYTES])
+                                                           uint64_t id)
 {
     struct sl_state_record record = {};
     record.id = id;
     record.key_bytes = write->key_bytes;
     record.text = write->bytes;
-    if (write->type == SL_VALUE_NONE) {
+    if (write->is_delete) {
         record.word = SL_ITEM_DELETED;
         return record;
     }
     record.left_ms = (uint32_t)((write->ttl_ns + SL_MILLISECOND_NS - 1) / SL_MILLISECOND_NS);
     record.has_ttl = write->ttl_ns != 0;
     record.value_bytes = write->value_bytes;
-    record.is_number = write->type == SL_VALUE_NUMBER;
-    if (record.is_number) {
-        memcpy(number_text, write->bytes, write->key_bytes);
-        record.value_bytes =
-            (uint16_t)sl_number_write((uint8_t *)number_text + write->key_bytes, write->number);
-        record.text = number_text;
-    }
     return record;
 }
 
@@ -68,7 +57,6 @@ static inline struct sl_state_record sl_items_derive_change(const struct sl_item
     if (!is_expiry && !cold->is_tombstone) {
         change.word = 0;
         change.value_bytes = cold->value_bytes;
-        change.is_number = cold->is_number;
         change.left_ms = cold->has_ttl ? sl_items_ttl_left_ms(cold, now_ns) : 0;
     }
     sl_copy_short(text, cold->text, (size_t)change.key_bytes + change.value_bytes);
@@ -80,18 +68,15 @@ static inline void sl_items_copy_metadata(const struct sl_items_cold *cold, uint
                                           uint64_t now_ns, struct sl_kv_item *out)
 {
     const uint32_t left_ms = cold->has_ttl ? sl_items_ttl_left_ms(cold, now_ns) : 0;
-    const uint8_t *value = (const uint8_t *)cold->text + cold->key_bytes;
     out->id = cold->id;
     out->originator_id = cold->originator_id;
     out->version = sl_item_version(word);
     out->left_ns = (left_ms + (cold->has_ttl && left_ms == 0)) * SL_MILLISECOND_NS;
-    out->type = cold->is_number ? SL_VALUE_NUMBER : SL_VALUE_BYTES;
     out->is_orphan = out->is_own_write = out->is_in_table = false;
     out->key_bytes = cold->key_bytes;
     sl_copy_short(out->key, cold->text, cold->key_bytes);
     out->key[cold->key_bytes] = '\0';
-    out->number = cold->is_number ? sl_number_read(value, cold->value_bytes) : 0;
-    out->value_bytes = cold->is_number ? 0 : cold->value_bytes;
+    out->value_bytes = cold->value_bytes;
 }
 
 __END_DECLS

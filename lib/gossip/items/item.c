@@ -20,7 +20,6 @@ void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record
     cold->hops = record->hops;
     cold->key_bytes = (unsigned)record->key_bytes & SL_KEY_BYTES_MAX;
     cold->has_ttl = record->has_ttl;
-    cold->is_number = record->is_number;
     cold->value_bytes = (unsigned)record->value_bytes & 0x1fffu;
     cold->is_tombstone = (record->word & SL_ITEM_DELETED) != 0;
     cold->is_signed = record->tail != NULL;

@@ -28,7 +28,6 @@ struct sl_state_record sl_items_to_record(const struct sl_items_cold *cold, uint
     record.key_bytes = cold->key_bytes;
     record.value_bytes = cold->value_bytes;
     record.has_ttl = cold->has_ttl;
-    record.is_number = cold->is_number;
     record.run = cold->run;
     record.digest = cold->digest;
     if (cold->has_ttl && !has_ended)

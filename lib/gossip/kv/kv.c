@@ -193,7 +193,7 @@ int sl_kv_validate_write(const struct sl_kv_write *write, uint32_t bytes)
 {
     const uint32_t head = offsetof(struct sl_kv_write, bytes);
     if (bytes < head || bytes < head + write->key_bytes + (uint32_t)write->value_bytes ||
-        write->value_bytes > SL_VALUE_BYTES_MAX || write->type > SL_VALUE_NONE ||
+        write->value_bytes > SL_VALUE_BYTES_MAX ||
         !is_valid_key(write->bytes, write->key_bytes, write->ttl_ns))
         return -EINVAL;
     return classify_key(write->bytes, write->key_bytes) == SL_KEY_RESERVED ? -EPERM : 0;
@@ -213,8 +213,7 @@ static uint64_t own_item_id(const struct sl_engine *e, const struct sl_kv_write 
 
 static int set_item(struct sl_engine *e, uint64_t id, const struct sl_kv_write *write)
 {
-    char text[SL_NUMBER_TEXT_BYTES];
-    struct sl_state_record record = sl_kv_write_to_record(write, id, text);
+    struct sl_state_record record = sl_kv_write_to_record(write, id);
     return sl_writer_append(e, &record);
 }
 
@@ -266,8 +265,8 @@ int sl_kv_write_batch(struct sl_engine *e, uint64_t now_ns, const void *batch, u
     sl_entries_prefetch(&e->logs->order, ids, count, slots);
 
     for (uint32_t i = 0; i < count; i++) {
-        error = writes[i]->type == SL_VALUE_NONE ? delete_item(e, ids[i], writes[i])
-                                                 : set_item(e, ids[i], writes[i]);
+        error = writes[i]->is_delete ? delete_item(e, ids[i], writes[i])
+                                     : set_item(e, ids[i], writes[i]);
         if (error != 0 && error != -ENOENT)
             return i > 0 ? (int)i : error;
     }

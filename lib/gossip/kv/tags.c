@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Converts between KEY=VALUE lines and tags in the kv store. Writes run on the engine thread. */
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -28,7 +27,7 @@ static int parse_next_tag(struct lines *text, struct sl_kv_write *out)
         !sl_name_is_valid(line, (size_t)(equals - line)) || end - equals - 1 > SL_TAGS_BYTES_MAX)
         return -EINVAL;
     out->ttl_ns = 0;
-    out->type = SL_VALUE_BYTES;
+    out->is_delete = false;
     out->key_bytes = (uint8_t)(SL_TAG_PREFIX_BYTES + (equals - line));
     out->value_bytes = (uint16_t)(end - equals - 1);
     memcpy(out->bytes, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES);
@@ -46,7 +45,7 @@ static bool is_tag_current(const struct sl_engine *e, const struct sl_items *ite
     if (slot == SL_SLOT_NONE || word & SL_ITEM_DELETED)
         return false;
     const struct sl_items_cold *cold = sl_items_cold(items, slot, id, word);
-    return !cold->has_ttl && !cold->is_number && cold->value_bytes == tag->value_bytes &&
+    return !cold->has_ttl && cold->value_bytes == tag->value_bytes &&
            memcmp(cold->text, tag->bytes, (size_t)tag->key_bytes + tag->value_bytes) == 0;
 }
 
@@ -259,8 +258,6 @@ static void add_tag(struct text *text, const struct sl_kv_item *item)
     size_t at = item->key_bytes - (size_t)SL_TAG_PREFIX_BYTES;
     memcpy(line, item->key + SL_TAG_PREFIX_BYTES, at);
     line[at++] = '=';
-    if (item->type == SL_VALUE_NUMBER)
-        at += (size_t)snprintf(line + at, sizeof(line) - at, "%" PRId64, item->number);
     for (uint32_t i = 0; i < item->value_bytes; i++) {
         char c = (char)item->value[i];
         line[at++] = c == '\n' || c == '\0' ? '?' : c;

@@ -14,7 +14,6 @@ struct record {
     uint8_t key_bytes;
     uint16_t value_bytes : 13;
     uint16_t has_ttl : 1;
-    uint16_t is_number : 1;
     uint16_t has_own_dot : 1;
     uint32_t run;
     uint64_t version, id;
@@ -82,7 +81,6 @@ void sl_backlog_append(struct sl_backlog *backlog, const struct sl_table_op *cha
         .key_bytes = change->key_bytes,
         .value_bytes = (unsigned)change->value_bytes & 0x1fffu,
         .has_ttl = change->has_ttl,
-        .is_number = change->is_number,
         .has_own_dot = has_own_dot,
         .run = change->position.run,
         .version = change->position.version,
@@ -135,7 +133,6 @@ uint64_t sl_backlog_read(const struct sl_backlog *backlog, uint64_t offset, uint
         .value_bytes = record->value_bytes,
         .key_bytes = record->key_bytes,
         .has_ttl = record->has_ttl,
-        .is_number = record->is_number,
     };
     return offset + record_bytes(record->has_own_dot, (uint32_t)out->key_bytes + out->value_bytes);
 }

@@ -151,26 +151,22 @@ struct sl_table_op sl_table_entry_to_op(const struct sl_table_entry *entry, uint
         .value_bytes = entry->value_bytes,
         .key_bytes = entry->key_bytes,
         .has_ttl = entry->has_ttl,
-        .is_number = entry->is_number,
     };
 }
 
 /* An expired entry stays readable until its owner deletes it. */
 void sl_table_op_to_item(const struct sl_table_op *op, uint64_t table_id, struct sl_kv_item *out)
 {
-    const uint8_t *value = (const uint8_t *)op->text + op->key_bytes;
     out->id = op->id;
     out->originator_id = table_id;
     out->version = op->dot.version;
     out->left_ns = op->has_ttl ? SL_MAX(op->ttl_ms, 1u) * SL_MILLISECOND_NS : 0;
-    out->type = op->is_number ? SL_VALUE_NUMBER : SL_VALUE_BYTES;
     out->is_orphan = out->is_own_write = false;
     out->is_in_table = true;
     out->key_bytes = op->key_bytes;
     sl_copy_short(out->key, op->text, op->key_bytes);
     out->key[op->key_bytes] = '\0';
-    out->number = op->is_number ? sl_number_read(value, op->value_bytes) : 0;
-    out->value_bytes = op->is_number ? 0 : op->value_bytes;
+    out->value_bytes = op->value_bytes;
 }
 
 /* ---- Space ---- */
@@ -274,7 +270,7 @@ static void expect_expiry(struct sl_chain *chain, uint32_t expires_ms)
 
 static void init_entry(struct sl_table_entry *entry, const struct sl_table_op *op, uint32_t now_ms)
 {
-    const struct sl_hash_key key = {op->id + op->dot.run, 2 * op->dot.version + op->is_number};
+    const struct sl_hash_key key = {op->id + op->dot.run, op->dot.version};
     *entry = (struct sl_table_entry){
         .id = op->id,
         .version = op->dot.version,
@@ -284,7 +280,6 @@ static void init_entry(struct sl_table_entry *entry, const struct sl_table_op *o
         .value_bytes = op->value_bytes,
         .key_bytes = op->key_bytes,
         .has_ttl = op->has_ttl,
-        .is_number = op->is_number,
     };
     sl_copy_short(entry->text, op->text, text_bytes(entry));
 }

@@ -32,7 +32,6 @@ struct sl_table_entry {
     uint16_t value_bytes;
     uint8_t key_bytes;
     uint8_t has_ttl : 1;
-    uint8_t is_number : 1;
     char text[]; /* the key, and then the value */
 };
 
@@ -102,7 +101,6 @@ static inline bool sl_table_entry_has_text(const struct sl_table_entry *entry,
                                            const struct sl_table_op *op)
 {
     return entry->key_bytes == op->key_bytes && entry->value_bytes == op->value_bytes &&
-           entry->is_number == op->is_number &&
            memcmp(entry->text, op->text, (size_t)op->key_bytes + op->value_bytes) == 0;
 }
 

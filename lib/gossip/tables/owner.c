@@ -57,17 +57,15 @@ static int apply_write(struct sl_engine *e, struct sl_table *table, uint64_t id,
 {
     const struct sl_table_entry *old = sl_contents_find(&table->contents, id);
     struct sl_table_op change = {.type = SL_OP_DELETE, .id = id};
-    char text[SL_NUMBER_TEXT_BYTES];
-    if (write->type != SL_VALUE_NONE) {
-        const struct sl_state_record record = sl_kv_write_to_record(write, id, text);
+    if (!write->is_delete) {
+        const struct sl_state_record record = sl_kv_write_to_record(write, id);
         change = (struct sl_table_op){.type = SL_OP_SET,
                                       .id = id,
                                       .text = record.text,
                                       .ttl_ms = record.left_ms,
                                       .value_bytes = record.value_bytes,
                                       .key_bytes = record.key_bytes,
-                                      .has_ttl = record.has_ttl,
-                                      .is_number = record.is_number};
+                                      .has_ttl = record.has_ttl};
         if (!sl_contents_admits(&table->contents, old, &change))
             return -EDQUOT;
     } else if (old == NULL || !sl_table_entry_has_key(old, write->bytes, write->key_bytes)) {

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "lib/base/decimal.h"
 #include "lib/gossip/kv/kv.h"
 #include "lib/host/certificates.h"
 #include "lib/host/engine.h"
@@ -36,8 +37,9 @@ static void add_values(const struct sl_kv *kv, const uint64_t *item_ids, uint32_
     for (uint32_t i = 0; i < count; i++) {
         if (!sl_kv_get_by_id(kv, item_ids[i], now_ns, &item) || item.is_orphan)
             continue;
-        if (item.type == SL_VALUE_NUMBER)
-            aggregate->values[aggregate->value_count++] = item.number;
+        if (sl_decimal_parse(item.value, item.value_bytes,
+                             &aggregate->values[aggregate->value_count]))
+            aggregate->value_count++;
         else
             aggregate->non_integer_count++;
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Collects the live members' values of one numeric key (kv_state.h) from the local replica. The
+ * Collects the live members' decimal values of one key (kv_state.h) from the local replica. The
  * scan proceeds in pages, so that the reader can end its RCU read-side critical section and serve
  * other clients in between. A member that is live throughout the scan is counted exactly once.
  */
@@ -24,7 +24,7 @@ struct sl_aggregate {
     char zone[SL_ZONE_BYTES_MAX + 1]; /* empty for all zones */
     uint64_t next_id;                 /* lowest member ID that has not been scanned */
     uint32_t member_count;            /* live members, whether they have the key or not */
-    uint32_t non_integer_count;       /* members whose value is not a number */
+    uint32_t non_integer_count;       /* members whose value is not an integer */
     uint32_t value_count;
     int64_t values[];
 };

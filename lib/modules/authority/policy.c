@@ -177,7 +177,7 @@ uint32_t sl_policy_write(uint8_t *out, uint32_t capacity, const struct sl_cluste
 bool sl_policy_from_record(const struct sl_state_record *record, struct sl_policy *out)
 {
     const uint8_t *value = (const uint8_t *)record->text + record->key_bytes;
-    if (record->tail == NULL || record->has_ttl || record->is_number ||
+    if (record->tail == NULL || record->has_ttl ||
         record->word != sl_policy_word(sl_policy_revision(record->word)) ||
         record->value_bytes < SL_POLICY_HEAD_BYTES || value[AT_RESERVED] != 0)
         return false;

@@ -122,7 +122,6 @@ const (
 
 var changeTypes = [...]ChangeType{
 	C.SL_CHANGE_SET:            ChangeSet,
-	C.SL_CHANGE_SET_NUMBER:     ChangeSet,
 	C.SL_CHANGE_DELETE:         ChangeDelete,
 	C.SL_CHANGE_DROP:           ChangeDrop,
 	C.SL_CHANGE_SNAPSHOT_BEGIN: ChangeSnapshotBegin,
@@ -134,7 +133,7 @@ type Change struct {
 	Type   ChangeType
 	Member string // the value's writer, which can be this node; empty for a table
 	Key    string
-	Value  []byte        // a numeric value is in decimal, as from Node.Get
+	Value  []byte
 	TTL    time.Duration // what remained when the change was queued, or zero if the value does not expire
 	// OwnWrite reports that this node made the change to a table. It is never set in a snapshot.
 	OwnWrite bool
@@ -252,11 +251,8 @@ func goChange(c *C.struct_sl_change, member string) Change {
 		TTL:      time.Duration(c.ttl_ns),
 		OwnWrite: c.is_own_write != 0,
 	}
-	switch c._type {
-	case C.SL_CHANGE_SET:
+	if c._type == C.SL_CHANGE_SET {
 		change.Value = C.GoBytes(c.value, C.int(c.value_bytes))
-	case C.SL_CHANGE_SET_NUMBER:
-		change.Value = strconv.AppendInt(nil, int64(c.number), 10)
 	}
 	return change
 }

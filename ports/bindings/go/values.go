@@ -50,13 +50,6 @@ func (n *Node) set(key string, value []byte, ttl time.Duration) error {
 	})
 }
 
-// SetNumber is like [Node.Set], but publishes a number, which "starling kv aggregate" can summarize.
-func (n *Node) SetNumber(key string, value int64) error {
-	return n.call("set "+strconv.Quote(key), func(*C.char) C.int {
-		return C.sl_node_setn_number(n.node, 0, cBytes([]byte(key)), C.size_t(len(key)), C.int64_t(value), 0)
-	})
-}
-
 // Delete deletes a value of this node, or returns [ErrNoValue].
 func (n *Node) Delete(key string) error {
 	return n.call("delete "+strconv.Quote(key), func(*C.char) C.int {
@@ -64,7 +57,7 @@ func (n *Node) Delete(key string) error {
 	})
 }
 
-// Get reads a member's value from the local view. Numbers are returned in decimal.
+// Get reads a member's value from the local view.
 // Except for tags, values can arrive after the member's [EventUp].
 func (n *Node) Get(member, key string) ([]byte, bool) { return n.get(n.memberID(member), key) }
 

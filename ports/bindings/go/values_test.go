@@ -49,7 +49,7 @@ func TestLeaveReportsUndeliveredValues(t *testing.T) {
 func TestNumberIsReadInDecimal(t *testing.T) {
 	t.Parallel()
 	a := start(t, Config{Name: "a"})
-	wantErr(t, a.SetNumber("load", -7), nil)
+	wantErr(t, a.Set("load", []byte("-7")), nil)
 	value, _ := a.Get("a", "load")
 	wantEqual(t, string(value), "-7")
 }

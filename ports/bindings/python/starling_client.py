@@ -6,7 +6,6 @@ import base64
 import errno
 import json
 import math
-import re
 import socket
 import struct
 import time
@@ -72,11 +71,9 @@ class Client:
         return self.ask("get", key=key, member=member)[-1]
 
     def set(self, key, value, ttl_s=0):
-        """Sets a bytes, integer, or text value. Integers outside the signed 64-bit range are stored as text."""
+        """Sets a bytes or text value. An integer is stored as decimal text."""
         if isinstance(value, bytes):
             fields = {"base64": base64.b64encode(value).decode()}
-        elif re.fullmatch("0|-?[1-9][0-9]{0,18}", str(value)) and -2**63 <= int(value) < 2**63:
-            fields = {"value": int(value)}
         else:
             fields = {"value": str(value) if isinstance(value, int) else value}
         self.ask("set", key=key, ttl_ns=math.ceil(float(ttl_s) * 10**9), **fields)

@@ -294,8 +294,6 @@ static bool has_tag(const struct sl_node_access *node, const struct sl_member_in
     snprintf(key, sizeof(key), SL_TAG_PREFIX "%.*s", (int)key_bytes, wanted);
     if (node->get(node->context, m->id, key, strlen(key), &item) != 0)
         return false;
-    if (item.type == SL_VALUE_NUMBER)
-        snprintf((char *)item.value, sizeof(item.value), "%lld", (long long)item.number);
     return fnmatch(pattern, (const char *)item.value, 0) == 0;
 }
 

@@ -422,23 +422,18 @@ bool sl_event_json_redact(json_t *event)
 
 json_t *sl_item_to_json(const struct sl_kv_item *item)
 {
-    const bool is_number = item->type == SL_VALUE_NUMBER;
     const char *type = sl_json_is_text(item->value, item->value_bytes) ? "text" : "binary";
     /* The item's version is its write time on the originator, so clock skew affects the age. */
     const uint64_t now_us = sl_time_ns(CLOCK_REALTIME) / 1000;
     const uint64_t age_ns = now_us > item->version ? (now_us - item->version) * 1000 : 0;
-    json_t *json =
-        json_pack("{s:o, s:o, s:o, s:s, s:n, s:n, s:I, s:I, s:o, s:b}", "member",
-                  sl_json_from_text_or_null(item->originator_name), "member_id",
-                  sl_json_from_id(item->originator_id), "key",
-                  json_string(sl_key_to_text(item->key, item->key_bytes).text), "type",
-                  is_number ? "number" : type, "value", "base64", "version",
-                  (json_int_t)item->version, "age_ns", (json_int_t)age_ns, "ttl_ns",
-                  item->left_ns != 0 ? json_integer((json_int_t)item->left_ns) : json_null(),
-                  "orphan", item->is_orphan);
-    if (is_number)
-        json_object_set_new(json, "value", json_integer(item->number));
-    else
-        sl_json_set_bytes(json, "value", item->value, item->value_bytes);
+    json_t *json = json_pack(
+        "{s:o, s:o, s:o, s:s, s:n, s:n, s:I, s:I, s:o, s:b}", "member",
+        sl_json_from_text_or_null(item->originator_name), "member_id",
+        sl_json_from_id(item->originator_id), "key",
+        json_string(sl_key_to_text(item->key, item->key_bytes).text), "type", type, "value",
+        "base64", "version", (json_int_t)item->version, "age_ns", (json_int_t)age_ns, "ttl_ns",
+        item->left_ns != 0 ? json_integer((json_int_t)item->left_ns) : json_null(), "orphan",
+        item->is_orphan);
+    sl_json_set_bytes(json, "value", item->value, item->value_bytes);
     return json;
 }

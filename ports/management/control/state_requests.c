@@ -337,25 +337,20 @@ static int parse_written_key(struct sl_call *call, const json_t *object, struct 
 /* Fill in a zeroed `write` from the fields of a `set` request. Return 0 or -errno. */
 static int parse_set(struct sl_call *call, const json_t *object, struct sl_kv_write *write)
 {
-    const json_t *value = json_object_get(object, "value"),
-                 *ttl = json_object_get(object, "ttl_ns");
+    const json_t *ttl = json_object_get(object, "ttl_ns");
     if (ttl != NULL && !json_is_integer(ttl))
         return sl_call_fail(call, EBADMSG, "invalid ttl_ns: expected an integer");
     const int error = parse_written_key(call, object, write);
     if (error != 0)
         return error;
-    const ssize_t bytes = json_is_integer(value)
-                              ? 0
-                              : sl_json_get_bytes(object, "value", write->bytes + write->key_bytes,
-                                                  SL_VALUE_BYTES_MAX);
+    const ssize_t bytes =
+        sl_json_get_bytes(object, "value", write->bytes + write->key_bytes, SL_VALUE_BYTES_MAX);
     write->ttl_ns = (uint64_t)json_integer_value(ttl);
     if (bytes < 0 || write->ttl_ns > SL_KV_TTL_NS_MAX)
         return sl_call_fail(
             call, EINVAL,
-            "the value must be an integer or up to %d bytes, and ttl_ns must be 0 to %llu",
+            "the value must be a string of up to %d bytes, and ttl_ns must be 0 to %llu",
             SL_VALUE_BYTES_MAX, SL_KV_TTL_NS_MAX);
-    write->number = json_integer_value(value);
-    write->type = json_is_integer(value) ? SL_VALUE_NUMBER : SL_VALUE_BYTES;
     write->value_bytes = (uint16_t)bytes;
     return 0;
 }
@@ -389,7 +384,7 @@ static int handle_set(struct sl_call *call)
 
 static int handle_del(struct sl_call *call)
 {
-    struct sl_kv_write write = {.type = SL_VALUE_NONE};
+    struct sl_kv_write write = {.is_delete = true};
     const int error = parse_written_key(call, call->arguments, &write);
     return error != 0 ? error : submit_write(call, sl_kv_delete, &write);
 }
@@ -401,11 +396,11 @@ static int parse_write(struct sl_call *call, const json_t *object, struct sl_kv_
     if (deletes != NULL && !json_is_boolean(deletes))
         return sl_call_fail(call, EBADMSG, "invalid delete: expected true or false");
     memset(write, 0, offsetof(struct sl_kv_write, bytes));
-    write->type = SL_VALUE_NONE;
+    write->is_delete = json_is_true(deletes);
     write->table_id = call->table_id;
     write->term = call->term;
-    const int error = json_is_true(deletes) ? parse_written_key(call, object, write)
-                                            : parse_set(call, object, write);
+    const int error =
+        write->is_delete ? parse_written_key(call, object, write) : parse_set(call, object, write);
     return error != 0 ? error : sl_kv_validate_write(write, sizeof(*write));
 }
 

@@ -73,9 +73,7 @@ void sl_item_format_member(char out[SL_ITEM_MEMBER_BYTES], const json_t *item)
 
 void sl_item_format_value(char out[SL_ITEM_VALUE_BYTES], const json_t *item)
 {
-    if (sl_json_field_equals(item, "type", "number"))
-        snprintf(out, SL_ITEM_VALUE_BYTES, "%" PRId64, (int64_t)sl_json_get_u64(item, "value"));
-    else if (sl_json_has_field(item, "value"))
+    if (sl_json_has_field(item, "value"))
         sl_json_copy_text_field(out, SL_ITEM_VALUE_BYTES, item, "value");
     else
         snprintf(out, SL_ITEM_VALUE_BYTES, "(binary, %zd bytes)",

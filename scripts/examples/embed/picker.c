@@ -11,11 +11,11 @@
 
 #include "udp.h"
 
-static int64_t queue_length(const struct sl_node *node, const struct sl_pool_member *member)
+static long queue_length(const struct sl_node *node, const struct sl_pool_member *member)
 {
-    int64_t jobs = 0;
-    (void)sl_node_get_number(node, member->id, "jobs", &jobs);
-    return jobs;
+    char jobs[16] = "";
+    (void)sl_node_get(node, member->id, "jobs", jobs, sizeof(jobs) - 1);
+    return strtol(jobs, NULL, 10);
 }
 
 static const struct sl_pool_member *pick(const struct sl_node *node, const struct sl_pool *pool)
@@ -48,15 +48,17 @@ int main(int argc, char **argv)
         sl_pool_create(node, NULL, &pool) != 0)
         return fprintf(stderr, "%s\n", errbuf), 1;
     sl_node_join(node, udp_now_ns(), &seed, argc > 3);
-    for (int64_t jobs = 0;; jobs = random() % 100) {
-        sl_node_set_number(node, udp_now_ns(), "jobs", jobs, 0);
+    for (long jobs = 0;; jobs = random() % 100) {
+        char text[24];
+        const int text_bytes = snprintf(text, sizeof(text), "%ld", jobs);
+        sl_node_set(node, udp_now_ns(), "jobs", text, (size_t)text_bytes, 0);
         udp_serve(fd, node, udp_now_ns() + 1000000000);
         while (sl_pool_refresh(pool) == -EINPROGRESS)
             continue;
         const struct sl_pool_member *member = pick(node, pool);
         if (member != NULL)
-            printf("next job: to member %u, where %lld wait\n", member->index,
-                   (long long)queue_length(node, member));
+            printf("next job: to member %u, where %ld wait\n", member->index,
+                   queue_length(node, member));
         fflush(stdout);
     }
 }

@@ -119,7 +119,6 @@ field("item.ttl", "uint32", "Original TTL (ms)")
 field("item.key", "string", "Key")
 field("item.value", "bytes", "Value")
 field("item.text", "string", "Value as text")
-field("item.number", "int64", "Value")
 field("item.digest", "uint32", "Digest after this change", base.HEX)
 field("item.value_bytes", "uint16", "Value length")
 field("log.writer", "uint64", "Writer", base.HEX)
@@ -305,24 +304,6 @@ function Reader:add_state_word()
         :append_text(os.date("!  (%Y-%m-%d %H:%M:%S UTC)", started:tonumber()))
     self.tree:add(f["member.refutations"], word(5, 3), math.floor(low / 4))
     self.tree:add(f["member.status"], word(7, 1), low % 4)
-end
-
--- Decodes a two's complement integer of up to 8 bytes.
-local function decode_signed_integer(bytes)
-    if bytes:len() == 0 then
-        return Int64(0)
-    end
-    local sign = bytes(0, 1):uint() >= 128 and "f" or "0"
-    return Int64.fromhex(sign:rep(16 - 2 * bytes:len()) .. bytes:bytes():tohex())
-end
-
-function Reader:add_integer(name, bytes)
-    if bytes == 0 then
-        self.tree:add(f[name], Int64(0)):set_generated()
-        return
-    end
-    local slice = self:consume(bytes)
-    self.tree:add(f[name], slice, decode_signed_integer(slice))
 end
 
 -- Adds an unsigned LEB128 number, and returns its low 32 bits.
@@ -511,8 +492,8 @@ local function dissect_message(r)
     r:add("message.payload", r:remaining_bytes())
 end
 
--- Dissects the header common to key-value items, events, and policy records. Returns the originator, the key and value
--- lengths, and whether the value is a number.
+-- Dissects the header common to key-value items, events, and policy records. Returns the originator, and the key and
+-- value lengths.
 local function dissect_item_header(r, version)
     r:add("item", 8)
     local word = r:consume(8)
@@ -524,7 +505,7 @@ local function dissect_item_header(r, version)
     r:add("item.remaining_ttl", form % 128 >= 64 and 4 or 0)
     local key_bytes = form % 64
     local tail_bytes = r.is_signed and 4 + SIGNATURE_BYTES or 0
-    return member, key_bytes, r:remaining_bytes() - key_bytes - tail_bytes, form >= 128
+    return member, key_bytes, r:remaining_bytes() - key_bytes - tail_bytes
 end
 
 local function dissect_item_trailer(r)
@@ -543,25 +524,21 @@ local function dissect_revision(r, word)
 end
 
 -- Dissects the rest of a key-value item, and returns its key.
-local function dissect_key_and_value(r, key_bytes, value_bytes, is_number)
+local function dissect_key_and_value(r, key_bytes, value_bytes)
     local _, key = r:add("item.key", key_bytes)
-    if is_number then
-        r:add_integer("item.number", value_bytes)
-    else
-        local _, value = r:add("item.value", value_bytes)
-        if value then
-            r.tree:add(f["item.text"], value):set_generated()
-        end
+    local _, value = r:add("item.value", value_bytes)
+    if value then
+        r.tree:add(f["item.text"], value):set_generated()
     end
     dissect_item_trailer(r)
     return key
 end
 
 local function dissect_state(r)
-    local member, key_bytes, value_bytes, is_number = dissect_item_header(r, dissect_version_time)
+    local member, key_bytes, value_bytes = dissect_item_header(r, dissect_version_time)
     r:add("log.run", 4)
     r:add("item.digest", 4)
-    local key = dissect_key_and_value(r, key_bytes, value_bytes - 8, is_number)
+    local key = dissect_key_and_value(r, key_bytes, value_bytes - 8)
     return member .. (key and "/" .. key:string(ENC_UTF_8) or "")
 end
 
@@ -581,7 +558,7 @@ local function dissect_entry(r)
     r:add("item.digest", 4)
     local form, value_bytes = r:add_uint("item.form", 1), r:add_uint("item.value_bytes", 2)
     r:add("item.remaining_ttl", form % 128 >= 64 and 4 or 0)
-    dissect_key_and_value(r, form % 64, value_bytes, form >= 128)
+    dissect_key_and_value(r, form % 64, value_bytes)
 end
 
 local function dissect_flags(r, ...)
@@ -660,7 +637,7 @@ local function dissect_operation(r)
         else
             local form, value_bytes = r:add_uint("item.form", 1), r:add_varint("table.value_bytes")
             r:add("item.remaining_ttl", form % 128 >= 64 and 4 or 0)
-            dissect_key_and_value(r, form % 64, value_bytes, form >= 128)
+            dissect_key_and_value(r, form % 64, value_bytes)
         end
     end
 end

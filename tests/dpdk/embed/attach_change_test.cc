@@ -7,6 +7,7 @@
 
 #include "dataplane/libstarling-dpdk/state.h"
 #include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/embed/keys.h"
 
 using namespace attach_test;
 
@@ -22,14 +23,13 @@ class DpdkAttachStateChange : public DpdkAttach
 
     int set(const char *key)
     {
-        return sl_node_set_number(a(), 0, key, 42, 0);
+        return SetNumber(a(), 0, key, 42, 0);
     }
 
     bool has(const char *key)
     {
         int64_t value;
-        return sl_node_get_number(a(), sl_node_member_id(a(), "a"), key, &value) == 0 &&
-               value == 42;
+        return GetNumber(a(), sl_node_member_id(a(), "a"), key, &value) == 0 && value == 42;
     }
 
     /* Retry on timeout, because worker 0 may be descheduled for any length of time. */

@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/embed/keys.h"
 
 using namespace attach_test;
 
@@ -36,10 +37,10 @@ class Shard
             EXPECT_EQ(sl_dpdk_begin(one, 0), 0);
         EXPECT_EQ(sl_node_join(writer, 0, nullptr, 0), 0);
         EXPECT_EQ(sl_node_join(reader, 0, &seed, 1), 0);
-        EXPECT_EQ(sl_node_set_number(writer, 0, "shard", value, 0), 0);
+        EXPECT_EQ(SetNumber(writer, 0, "shard", value, 0), 0);
         int64_t copy = -1;
         const auto end = std::chrono::steady_clock::now() + TIMEOUT;
-        while (sl_node_get_number(reader, sl_node_member_id(reader, "a"), "shard", &copy) != 0 &&
+        while (GetNumber(reader, sl_node_member_id(reader, "a"), "shard", &copy) != 0 &&
                std::chrono::steady_clock::now() < end) {
             poll(0);
             poll(1);

@@ -6,6 +6,7 @@
 #include "tests/dpdk/embed/attach_fixture.h"
 #include "tests/dpdk/embed/graph.h"
 #include "tests/embed/credentials.h"
+#include "tests/embed/keys.h"
 #include "tests/embed/pools.h"
 
 using namespace attach_test;
@@ -98,8 +99,8 @@ TEST_F(DpdkAttach, SupportsStatePoolsAndEvents)
     sl_node *a = sl_dpdk_node(dpdk[0]), *b = sl_dpdk_node(dpdk[1]);
     const uint64_t id = sl_node_member_id(b, "a");
     int64_t load = 0;
-    ASSERT_EQ(sl_node_set_number(a, 0, "load", 42, 0), 0);
-    ASSERT_TRUE(until([&] { return sl_node_get_number(b, id, "load", &load) == 0; }));
+    ASSERT_EQ(SetNumber(a, 0, "load", 42, 0), 0);
+    ASSERT_TRUE(until([&] { return GetNumber(b, id, "load", &load) == 0; }));
     EXPECT_EQ(load, 42);
     sl_pool *all;
     ASSERT_EQ(sl_pool_create(b, nullptr, &all), 0);

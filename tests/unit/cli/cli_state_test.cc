@@ -23,9 +23,7 @@ class CliKv : public Cli
     std::string written(size_t index)
     {
         const struct sl_kv_write &write = fake_.kv.writes.at(index);
-        return write.type == SL_VALUE_NUMBER
-                   ? "number " + std::to_string(write.number)
-                   : std::string(write.bytes + write.key_bytes, write.value_bytes);
+        return std::string(write.bytes + write.key_bytes, write.value_bytes);
     }
 };
 
@@ -122,7 +120,7 @@ TEST_F(CliKv, GetRefusesUnsafeValueOnTerminal)
     }
 }
 
-TEST_F(CliKv, ValuesAsJsonKeepTheirType)
+TEST_F(CliKv, ValuesAsJsonAreTextOrBase64)
 {
     fake_.kv.change(FakeKv::item("me", "load", INT64_MIN));
     fake_.kv.change(FakeKv::item("me", "name", std::string(SL_VALUE_BYTES_MAX, 'v')));
@@ -130,8 +128,8 @@ TEST_F(CliKv, ValuesAsJsonKeepTheirType)
     serve();
     ASSERT_EQ(run({"kv", "get", "load", "--json"}), 0) << err_;
     Json item = parse(out_);
-    EXPECT_EQ(json_integer_value(json_object_get(item.get(), "value")), INT64_MIN);
-    EXPECT_EQ(text_of(item.get(), "type"), "number");
+    EXPECT_EQ(text_of(item.get(), "value"), "-9223372036854775808");
+    EXPECT_EQ(text_of(item.get(), "type"), "text");
     EXPECT_EQ(text_of(item.get(), "member"), "me");
     EXPECT_EQ(json_integer_value(json_object_get(item.get(), "version")), 1700000000123456);
     EXPECT_TRUE(json_is_null(json_object_get(item.get(), "ttl_ns")));
@@ -173,7 +171,7 @@ TEST_F(CliKvStdin, SetsOneKeyPerLine)
     ASSERT_EQ(set_from(lines + "z no newline"), 0) << err_;
     ASSERT_EQ(out_, "Set 1000 keys.\n");
     EXPECT_EQ(written(0), "two words");
-    EXPECT_EQ(written(1), "number 42");
+    EXPECT_EQ(written(1), "42");
     EXPECT_EQ(written(2), "");
     EXPECT_EQ(written(999), "no newline");
 }
@@ -203,31 +201,19 @@ TEST_F(CliKvStdin, ReportsFirstRefusedLine)
         << err_;
 }
 
-TEST_F(CliKv, SetStoresIntegersAsNumbers)
+TEST_F(CliKv, SetStoresValueVerbatim)
 {
     serve();
     const std::pair<std::vector<std::string>, std::string> values[] = {
-        {{"42"}, "number 42"},
-        {{"-5", "--ttl", "30s"}, "number -5"},
-        {{"--", "-5"}, "number -5"},
-        {{"-9223372036854775808"}, "number -9223372036854775808"},
-        {{"9223372036854775808"}, "9223372036854775808"},
-        {{"007"}, "007"},
-        {{"+1"}, "+1"},
-        {{"1.5"}, "1.5"},
-        {{""}, ""},
-        {{"42", "--text"}, "42"},
-        {{"--file", dir_.write("value", kBinary)}, kBinary},
+        {{"42"}, "42"},       {{"-5", "--ttl", "30s"}, "-5"},
+        {{"--", "-5"}, "-5"}, {{"1.5"}, "1.5"},
+        {{""}, ""},           {{"--file", dir_.write("value", kBinary)}, kBinary},
     };
     for (const auto &[words, kept] : values) {
         std::vector<std::string> arguments = {"kv", "set", "load"};
         arguments.insert(arguments.end(), words.begin(), words.end());
         ASSERT_EQ(run(arguments), 0) << err_;
-        bool is_odd = words[0] == "007" || words[0] == "+1" || words[0] == "1.5" ||
-                      words[0] == "9223372036854775808";
-        EXPECT_EQ(out_.find("Set 'load'"), 0u) << out_;
-        EXPECT_EQ(out_.find(" as text, because only integers") != std::string::npos, is_odd)
-            << out_;
+        EXPECT_EQ(out_, "Set 'load'.\n");
     }
     ASSERT_EQ(run({"kv", "del", "load"}), 0) << err_;
     EXPECT_EQ(out_, "Deleted 'load'.\n");

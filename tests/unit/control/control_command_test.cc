@@ -72,7 +72,7 @@ TEST_F(Control, PendingCommandBlocksOnlyItsClient)
     EXPECT_EQ(read_reply(waits).text("cluster"), "test");
 }
 
-const char kWrite[] = R"("key": "k", "value": 1)";
+const char kWrite[] = R"("key": "k", "value": "1")";
 
 TEST_F(Control, WritesArePipelinedAndRepliesStayInOrder)
 {

@@ -60,15 +60,15 @@ class ControlKv : public Control
 TEST_F(ControlKv, WriteAppliesBatchInOrderUpToFirstFailure)
 {
     const std::string valid =
-        R"("writes": [{"key": "a", "value": 7}, {"key": "b", "delete": true})";
+        R"("writes": [{"key": "a", "value": "7"}, {"key": "b", "delete": true})";
     int fd = connect_with_hello();
     send_request(fd, "write", valid + R"(, {"key": "starling/x"}, {"key": "c", "value": "v"}])");
     const Reply reply = read_reply(fd);
     EXPECT_EQ(reply.text("error"), "EPERM");
     EXPECT_EQ(reply.number("applied"), 2u);
     ASSERT_EQ(fake_.kv.writes.size(), 2u);
-    EXPECT_EQ(fake_.kv.writes[0].number, 7);
-    EXPECT_EQ(fake_.kv.writes[1].type, SL_VALUE_NONE);
+    EXPECT_EQ(fake_.kv.writes[0].bytes[1], '7');
+    EXPECT_TRUE(fake_.kv.writes[1].is_delete);
     EXPECT_EQ(request_status(fd, "write", valid + "]"), 0);
     EXPECT_EQ(request_status(fd, "write", R"("writes": [])"), 0);
     EXPECT_EQ(request_status(fd, "write", R"("writes": [3])"), EILSEQ);
@@ -90,8 +90,8 @@ TEST_F(ControlKv, GetFindsKeyByOriginatorName)
     item = get(fd, "other", "load");
     EXPECT_EQ(item.text("member"), "other");
     EXPECT_EQ(item.text("key"), "load");
-    EXPECT_EQ(item.number("value"), 7u);
-    EXPECT_EQ(item.text("type"), "number");
+    EXPECT_EQ(item.text("value"), "7");
+    EXPECT_EQ(item.text("type"), "text");
     EXPECT_EQ(item.number("ttl_ns"), 5u);
     EXPECT_TRUE(item.flag("orphan"));
 }
@@ -120,7 +120,7 @@ TEST_F(ControlKv, ListReturnsEachMatchingKeyOnce)
     int64_t count = 0, sum = 0;
     send_request(fd, "list", key_fields("me", "load"));
     for (Reply a = read_reply(fd); a.more; a = read_reply(fd), count++)
-        sum += (int64_t)a.number("value");
+        sum += std::stol(a.text("value"));
     EXPECT_EQ(count, 200);
     EXPECT_EQ(sum, 199 * 200 / 2);
     fake_.kv.status = -EOPNOTSUPP;
@@ -133,16 +133,16 @@ TEST_F(ControlKv, WriteReachesNodeIntact)
     int fd = connect_with_hello();
     const std::string longest(SL_KEY_BYTES_MAX, 'k'), zeros = std::string(1366, 'A') + "==";
     EXPECT_EQ(set(fd, longest, R"("ttl_ns": 9, )" + field("base64", zeros)), 0);
-    EXPECT_EQ(set(fd, "n", R"("value": -5)"), 0);
+    EXPECT_EQ(set(fd, "n", R"("value": "-5")"), 0);
     EXPECT_EQ(request_status(fd, "del", field("key", "n")), 0);
     ASSERT_EQ(fake_.kv.writes.size(), 2u);
     EXPECT_EQ(fake_.kv.writes[0].ttl_ns, 9u);
     EXPECT_EQ(fake_.kv.writes[0].value_bytes, SL_VALUE_BYTES_MAX);
     EXPECT_EQ(std::string(fake_.kv.writes[0].bytes, SL_KEY_BYTES_MAX), longest);
-    EXPECT_EQ(fake_.kv.writes[1].number, -5);
+    EXPECT_EQ(fake_.kv.writes[1].value_bytes, 2);
     EXPECT_EQ(fake_.kv.deleted, std::vector<std::string>{"n"});
     fake_.kv.write_status = -EDQUOT;
-    EXPECT_EQ(set(fd, "n", R"("value": 1)"), EDQUOT);
+    EXPECT_EQ(set(fd, "n", R"("value": "1")"), EDQUOT);
 }
 
 TEST_F(ControlKv, EveryFieldOfAWriteIsChecked)
@@ -154,7 +154,7 @@ TEST_F(ControlKv, EveryFieldOfAWriteIsChecked)
         EXPECT_EQ(request_status(fd, "del", field("key", key)), EILSEQ);
     }
     for (const std::string &wrong : std::vector<std::string>{
-             R"("value": 0.5)", R"("value": "v", "base64": "YQBi")", R"("ttl_ns": -1)",
+             R"("value": 5)", R"("value": "v", "base64": "YQBi")", R"("ttl_ns": -1)",
              "\"ttl_ns\": " + std::to_string(SL_KV_TTL_NS_MAX + 1), field("value", many),
              field("base64", "?"), field("base64", std::string(1368, 'A'))})
         EXPECT_EQ(set(fd, "k", wrong), EINVAL) << wrong;

@@ -99,7 +99,7 @@ struct WireSpec : ::testing::Test, Vectors {
         return written(length);
     }
 
-    Bytes signed_item(uint8_t type, const Bytes &key, const Bytes &value, bool is_number)
+    Bytes signed_item(uint8_t type, const Bytes &key, const Bytes &value)
     {
         uint8_t tail[SL_STATE_TAIL_BYTES] = {};
         Bytes text = key;
@@ -113,7 +113,6 @@ struct WireSpec : ::testing::Test, Vectors {
         r.originator_id = kestrel;
         r.has_ttl = true;
         r.left_ms = 60000;
-        r.is_number = is_number;
         r.tail = tail;
         r.run = KESTREL_RUN;
         r.digest = (uint32_t)sl_log_entry_hash(&cluster, &r);
@@ -260,14 +259,13 @@ TEST_F(WireSpec, SignedStateMatchesVectors)
     EXPECT_EQ(to_be_bytes(sl_bucket_fingerprint(id, 0x1122334455667788), 2),
               read_table_row("mark of the item"));
 
-    Bytes number(8), key(12);
-    number.resize(sl_number_write(number.data(), -300));
-    EXPECT_EQ(signed_item(SL_RECORD_STATE, {'l', 'o', 'a', 'd'}, number, true),
+    Bytes key(12);
+    EXPECT_EQ(signed_item(SL_RECORD_STATE, {'l', 'o', 'a', 'd'}, {'-', '3', '0', '0'}),
               read_spec_vector("signed-state"));
     sl_be64_store(&key[0], 5);
     sl_be32_store(&key[8], (uint32_t)VERSION);
     const std::string value = "\6deployv2";
-    EXPECT_EQ(signed_item(SL_RECORD_EVENT, key, Bytes(value.begin(), value.end()), false),
+    EXPECT_EQ(signed_item(SL_RECORD_EVENT, key, Bytes(value.begin(), value.end())),
               read_spec_vector("signed-event"));
 }
 

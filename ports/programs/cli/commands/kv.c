@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The `starling kv` commands: get, set, del, sync, list, and watch. */
-#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
@@ -145,33 +144,10 @@ struct set_args {
     const char *key, *value, *table;
     const char *path; /* the file with the value, if `value` is NULL */
     uint64_t ttl_ns;
-    bool is_text;
     bool from_stdin;
 };
 
-/* Parse an integer in canonical form. Reject "007" and "+1", which would not round-trip. */
-static bool parse_canonical_integer(const char *text, int64_t *number)
-{
-    char canonical[24];
-    int64_t value = strtoll(text, NULL, 10);
-    snprintf(canonical, sizeof(canonical), "%" PRId64, value);
-    bool is_same = strcmp(canonical, text) == 0;
-    if (is_same)
-        *number = value;
-    return is_same;
-}
-
-/* Detect text such as "0.75" or "007", to warn the user that it is not stored as a number. */
-static bool resembles_number(const char *text)
-{
-    char *end;
-    size_t bytes = strlen(text);
-    (void)strtod(text, &end);
-    return bytes > 0 && *end == '\0' && isdigit((unsigned char)text[bytes - 1]);
-}
-
 static const struct option set_options[] = {{"ttl", required_argument, NULL, 'l'},
-                                            {"text", no_argument, NULL, 'x'},
                                             {"stdin", no_argument, NULL, 'i'},
                                             {"file", required_argument, NULL, 'f'},
                                             TABLE_OPTION,
@@ -187,10 +163,8 @@ static void parse_set_options(struct sl_cli *cli, int argc, char **argv, struct 
             set_args->path = optarg;
         else if (opt == 'b')
             set_args->table = optarg;
-        else if (opt == 'i')
-            set_args->from_stdin = true;
         else
-            set_args->is_text = true;
+            set_args->from_stdin = true;
     }
 }
 
@@ -219,13 +193,8 @@ static struct set_args parse_set_arguments(struct sl_cli *cli, int argc, char **
 static json_t *build_set_request(const struct set_args *set_args, const char *key,
                                  const char *value, size_t bytes)
 {
-    int64_t number;
     json_t *write = json_pack("{s:s, s:I}", "key", key, "ttl_ns", (json_int_t)set_args->ttl_ns);
-    if (set_args->path == NULL && !set_args->is_text && strlen(value) == bytes &&
-        parse_canonical_integer(value, &number))
-        json_object_set_new(write, "value", json_integer(number));
-    else
-        sl_json_set_bytes(write, "value", value, bytes);
+    sl_json_set_bytes(write, "value", value, bytes);
     return with_table(write, set_args->table);
 }
 
@@ -333,21 +302,16 @@ static int run_set(struct sl_cli *cli, int argc, char **argv)
                                              .max_bytes = SL_VALUE_BYTES_MAX};
     char value[SL_ITEM_VALUE_BYTES] = "";
     size_t bytes;
-    int64_t number;
     int code = sl_payload_read(cli, &source, value, &bytes);
     if (code != SL_CLI_OK)
         return code;
-    const bool may_be_number = set_args.value != NULL && !set_args.is_text;
-    const bool is_integer = may_be_number && parse_canonical_integer(value, &number);
     code =
         sl_cli_request(cli, "set", build_set_request(&set_args, set_args.key, value, bytes), NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:s}", "set", set_args.key), 0);
-    const bool needs_warning = may_be_number && !is_integer && resembles_number(value);
-    printf("Set '%s'%s.\n", sl_item_sanitize_key(set_args.key).text,
-           needs_warning ? " as text, because only integers such as 75 are stored as numbers" : "");
+    printf("Set '%s'.\n", sl_item_sanitize_key(set_args.key).text);
     return SL_CLI_OK;
 }
 
@@ -362,13 +326,8 @@ const struct sl_cli_command sl_cli_kv_set = {
         "\n"
         "In a key, \\xHH stands for any byte, and \\\\ for a backslash.\n"
         "\n"
-        "An integer such as 42 or -7 is stored as a number and can be aggregated.\n"
-        "Everything else is stored as text, including 0.75, +1, 007, and values read from a\n"
-        "file.\n"
-        "\n"
         "Options:\n"
         "  --ttl DURATION       Expire the key after this time unless it is set again.\n"
-        "  --text               Store an integer as text.\n"
         "  --file PATH          Read the value from a file, or from standard input if PATH\n"
         "                       is -.\n"
         "  --stdin              Read one KEY VALUE pair per line from standard input.\n" TABLE_HELP,

@@ -226,16 +226,12 @@ TEST_F(Tags, ManyTagsAreSortedByKey)
     EXPECT_EQ(read(1, 1), text);
 }
 
-TEST_F(Tags, NumbersAndNewlinesRenderAsOneLine)
+TEST_F(Tags, NewlinesRenderAsOneLine)
 {
     cluster.start(1, {});
-    struct sl_kv_write number = write("tag/rack", "");
-    number.type = SL_VALUE_NUMBER;
-    number.number = -7;
-    ASSERT_EQ(sl_kv_set(cluster.node(1).engine, cluster.now(), &number, sizeof(number)), 0);
     set(1, "tag/note", std::string("a\nrole=b\0c", 10));
     set(1, "tag/", "no key");
-    EXPECT_EQ(read(1, 1), "note=a?role=b?c\nrack=-7");
+    EXPECT_EQ(read(1, 1), "note=a?role=b?c");
 }
 
 TEST_F(Tags, TruncationIsIndependentOfWriteOrder)

@@ -92,7 +92,7 @@ TEST(ContentHash, IgnoresFieldsThatChangeInTransit)
     r.left_ms = 5;
     r.tail = tail;
     EXPECT_EQ(sl_state_content_hash(&cluster, &r), original);
-    r.is_number = true;
+    r.has_ttl = false;
     EXPECT_NE(sl_state_content_hash(&cluster, &r), original);
 }
 

@@ -13,13 +13,16 @@ class Aggregate : public ::testing::Test
   protected:
     Cluster cluster;
 
-    void set(int number, int64_t value, const std::string &key = "load",
-             sl_value_type type = SL_VALUE_NUMBER)
+    void set(int number, int64_t value, const std::string &key = "load")
+    {
+        set_text(number, std::to_string(value), key);
+    }
+
+    void set_text(int number, const std::string &value, const std::string &key = "load")
     {
         struct sl_kv_write w = {};
-        w.type = (uint8_t)type;
-        w.number = value;
         w.key_bytes = (uint8_t)key.copy(w.bytes, SL_KEY_BYTES_MAX);
+        w.value_bytes = (uint16_t)value.copy(w.bytes + w.key_bytes, SL_VALUE_BYTES_MAX);
         ClusterNode &n = cluster.node(number);
         EXPECT_EQ(sl_kv_set(n.engine, cluster.now(), &w, sizeof(w)), 0);
         n.step(nullptr);
@@ -40,7 +43,7 @@ class Aggregate : public ::testing::Test
 TEST_F(Aggregate, IncludesOnlyCurrentIntegerValues)
 {
     form(cluster, 5);
-    set(4, 0, "load", SL_VALUE_BYTES);
+    set_text(4, "0.5");
     set(5, 7, "load/1m");
     for (int i = 1; i <= 3; i++)
         set(i, i * 1000);
@@ -49,6 +52,21 @@ TEST_F(Aggregate, IncludesOnlyCurrentIntegerValues)
     EXPECT_TRUE(reaches(3, 3990));
     EXPECT_EQ(read().members, 5u);
     EXPECT_EQ(read().non_integers, 1u);
+}
+
+TEST_F(Aggregate, ParsesOnlyDecimalIntegersOf64Bits)
+{
+    form(cluster, 2);
+    for (const char *text : {"0", "007", "-12", "9223372036854775807", "-9223372036854775808"}) {
+        set_text(1, text);
+        EXPECT_EQ(read().count, 1u) << text;
+        EXPECT_EQ(read().sum, std::stoll(text));
+    }
+    for (const char *text : {"", "-", "--1", "+1", " 1", "1 ", "1e3", "9223372036854775808",
+                             "-9223372036854775809", "100000000000000000000"}) {
+        set_text(1, text);
+        EXPECT_EQ(read().non_integers, 1u) << text;
+    }
 }
 
 TEST_F(Aggregate, AcceptsLongestBinaryKey)

@@ -257,11 +257,10 @@ TEST_F(PolicyFreshness, HeartbeatOfRevokedMemberIsIgnored)
     r.word = sl_engine_wall_us(cluster.node(1).engine) << SL_ITEM_STATUS_BITS;
     r.originator_id = id_of(3);
     r.left_ms = SL_HEARTBEAT_TTL_NS / 1000000;
-    r.has_ttl = r.is_number = true;
+    r.has_ttl = true;
     r.key_bytes = sizeof(key) - 1;
-    char text[sizeof(key) + 8] = "starling/heartbeat";
-    r.value_bytes = (uint16_t)sl_number_write((uint8_t *)text + r.key_bytes, 7);
-    r.text = text;
+    r.value_bytes = 1;
+    r.text = "starling/heartbeat7";
     Bytes record(SL_STATE_BYTES_MAX);
     record.resize(
         sl_state_record_write(record.data(), (uint32_t)record.size(), SL_RECORD_STATE, &r));
