@@ -217,7 +217,7 @@ void bench_replica_poll(struct bench_replica *replica, uint64_t wake_ns, bench_c
 bool bench_replica_publish(struct bench_replica *replica, const char *name, const void *value,
                            size_t bytes)
 {
-    return sl_node_set(replica->node, bench_now_ns(), name, value, bytes, 0) == 0;
+    return sl_node_set(replica->node, bench_now_ns(), name, strlen(name), value, bytes, 0) == 0;
 }
 
 bool bench_change_read(const struct sl_change *change, const char *name, void *value, size_t bytes)

@@ -41,9 +41,8 @@ struct sl_kv_write {
 
 /*
  * Engine commands: set or delete one of this node's keys. The argument is a struct sl_kv_write,
- * which may be truncated after the value. Return 0 or:
+ * which may be truncated after the value. Deleting a missing key succeeds. Return 0 or:
  * - -EINVAL: The argument is malformed.
- * - -ENOENT: The key to delete does not exist.
  * - -EPERM: The key has the reserved prefix "starling/".
  * - -EDQUOT: The per-member key or byte limit is reached.
  * - -ENOSPC: The table is full.
@@ -65,7 +64,7 @@ static inline uint32_t sl_kv_write_bytes(const struct sl_kv_write *write)
 
 /*
  * Engine command: apply consecutive writes that have passed sl_kv_validate_write(). It stops at the
- * first failure, and also bounds its own latency. Deleting a missing key succeeds. Return the
+ * first failure, and also bounds its own latency. Return the
  * number of writes applied or, if the first one fails, an error of sl_kv_set(), or -ESTALE if its
  * term has ended.
  */

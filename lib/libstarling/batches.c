@@ -102,12 +102,6 @@ int sl_node_write_burst(struct sl_node *node, uint64_t now_ns, const struct sl_w
 
 /* ---- Lookups ---- */
 
-int sl_value_copy(const struct sl_kv_item *item, void *value, size_t capacity_bytes)
-{
-    sl_copy_short(value, item->value, SL_MIN(item->value_bytes, capacity_bytes));
-    return item->value_bytes;
-}
-
 static bool is_valid_lookup(const struct sl_lookup *lookup)
 {
     return is_valid_key(lookup->key, lookup->key_bytes) && lookup->reserved == 0 &&
@@ -137,7 +131,9 @@ static int read_batch(const struct sl_kv *kv, uint64_t now_ns, struct sl_lookup 
         if (!sl_kv_get_by_id(kv, ids[i], now_ns, &item) ||
             !sl_kv_item_has_key(&item, valid[i]->key, valid[i]->key_bytes))
             continue;
-        valid[i]->result = sl_value_copy(&item, valid[i]->value, valid[i]->capacity_bytes);
+        sl_copy_short(valid[i]->value, item.value,
+                      SL_MIN(item.value_bytes, valid[i]->capacity_bytes));
+        valid[i]->result = item.value_bytes;
         found++;
     }
     return found;

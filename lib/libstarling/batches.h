@@ -18,7 +18,4 @@ int sl_write_pack(const struct sl_write *write, struct sl_kv_write *out);
 /* Reverse sl_write_pack(). The result points into `packed`. */
 struct sl_write sl_write_unpack(const struct sl_kv_write *packed);
 
-/* Copy as much of a value as fits, and return its full length. */
-int sl_value_copy(const struct sl_kv_item *item, void *value, size_t capacity_bytes);
-
 __END_DECLS

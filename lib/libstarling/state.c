@@ -21,12 +21,6 @@ static void copy_bytes(void *to, const void *from, size_t bytes)
         memcpy(to, from, bytes);
 }
 
-/* Return 0 for NULL, which the functions that take a length then reject. */
-static size_t key_length(const char *key)
-{
-    return key != NULL ? strnlen(key, SL_KEY_BYTES_MAX + 1) : 0;
-}
-
 /* Limit a length to one that is still invalid, so that it survives the conversion. */
 static uint32_t narrow_length(size_t bytes)
 {
@@ -44,8 +38,8 @@ static int submit_write(struct sl_node *node, uint64_t now_ns, const struct sl_w
                : sl_node_run_command(node, now_ns, command, &packed, sl_kv_write_bytes(&packed));
 }
 
-int sl_node_setn(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
-                 const void *value, size_t value_bytes, uint64_t ttl_ns)
+int sl_node_set(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
+                const void *value, size_t value_bytes, uint64_t ttl_ns)
 {
     const struct sl_write write = {.key = key,
                                    .value = value,
@@ -55,51 +49,23 @@ int sl_node_setn(struct sl_node *node, uint64_t now_ns, const void *key, size_t 
     return submit_write(node, now_ns, &write);
 }
 
-int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const void *value,
-                size_t value_bytes, uint64_t ttl_ns)
-{
-    return sl_node_setn(node, now_ns, key, key_length(key), value, value_bytes, ttl_ns);
-}
-
-int sl_node_unsetn(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes)
+int sl_node_delete(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes)
 {
     const struct sl_write write = {
         .key = key, .key_bytes = narrow_length(key_bytes), .type = SL_WRITE_DELETE};
     return submit_write(node, now_ns, &write);
 }
 
-int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key)
+int sl_node_get(const struct sl_node *node, uint64_t member_id, const void *key, size_t key_bytes,
+                void *value, size_t capacity_bytes)
 {
-    return sl_node_unsetn(node, now_ns, key, key_length(key));
-}
-
-static int read_item(const struct sl_node *node, uint64_t member_id, const void *key,
-                     size_t key_bytes, struct sl_kv_item *item)
-{
-    SL_NODE_READ(node);
-    const struct sl_engine *engine = sl_node_engine(node);
-    if (engine == NULL || key == NULL)
-        return engine == NULL ? -EBADF : -EINVAL;
-    const struct sl_kv *kv = sl_engine_find_kv(engine, member_id);
-    const bool is_found =
-        kv != NULL && sl_kv_get(kv, member_id, key, key_bytes, sl_node_lookup_time_ns(node), item);
-    return is_found ? 0 : -ENOENT;
-}
-
-int sl_node_getn(const struct sl_node *node, uint64_t member_id, const void *key, size_t key_bytes,
-                 void *value, size_t capacity_bytes)
-{
-    struct sl_kv_item item;
-    if (value == NULL && capacity_bytes > 0)
-        return -EINVAL;
-    const int rc = read_item(node, member_id, key, key_bytes, &item);
-    return rc != 0 ? rc : sl_value_copy(&item, value, capacity_bytes);
-}
-
-int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key, void *value,
-                size_t capacity_bytes)
-{
-    return sl_node_getn(node, member_id, key, key_length(key), value, capacity_bytes);
+    struct sl_lookup lookup = {.member_id = member_id,
+                               .key = key,
+                               .value = value,
+                               .key_bytes = narrow_length(key_bytes),
+                               .capacity_bytes = narrow_length(capacity_bytes)};
+    const int rc = sl_node_lookup_burst(node, &lookup, 1);
+    return rc < 0 ? rc : lookup.result;
 }
 
 struct key_list {

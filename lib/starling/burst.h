@@ -84,7 +84,7 @@ struct sl_lookup {
     uint32_t key_bytes;
     /** Size of the buffer `value`, in bytes. */
     uint32_t capacity_bytes;
-    /** Receives the result of sl_node_getn(): the full length of the value, -ENOENT, or -EINVAL. */
+    /** Receives the result of sl_node_get(): the full length of the value, -ENOENT, or -EINVAL. */
     int32_t result;
     /** Padding. */
     uint32_t reserved;

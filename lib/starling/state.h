@@ -9,8 +9,8 @@
  * `tag/NAME` is a tag.
  *
  * A key can contain any bytes, such as a 5-tuple, except that a tag's key must be UTF-8 without
- * control characters. sl_node_setn() and the other functions with an `n` take the key's length.
- * Start binary keys with a fixed byte, so that they never begin with `tag/` or `starling/`.
+ * control characters. Start binary keys with a fixed byte, so that they never begin with `tag/` or
+ * `starling/`. Values are bytes too; `starling kv aggregate` reads them as decimal integers.
  *
  * @par Thread safety
  * Any reader thread can call the functions that take a const node. The others must be called from
@@ -30,7 +30,9 @@ extern "C" {
  * @param now_ns
  *   Current time on the node's clock, in nanoseconds.
  * @param key
- *   The key: a string of 1 to #SL_KEY_BYTES_MAX bytes.
+ *   The key.
+ * @param key_bytes
+ *   Length of the key: 1 to #SL_KEY_BYTES_MAX bytes.
  * @param value
  *   The value, which is copied. May be NULL if the length is 0.
  * @param value_bytes
@@ -48,11 +50,11 @@ extern "C" {
  *   - -EOPNOTSUPP: Keys are disabled, because protocol.kv_max_keys is 0.
  *   - -ESHUTDOWN: The node is leaving.
  */
-int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const void *value,
-                size_t value_bytes, uint64_t ttl_ns);
+int sl_node_set(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
+                const void *value, size_t value_bytes, uint64_t ttl_ns);
 
 /**
- * Delete one of this node's keys.
+ * Delete one of this node's keys. This also succeeds if it does not exist: it may have expired.
  *
  * @param node
  *   Node handle.
@@ -60,10 +62,12 @@ int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const vo
  *   Current time on the node's clock, in nanoseconds.
  * @param key
  *   The key.
+ * @param key_bytes
+ *   Length of the key: 1 to #SL_KEY_BYTES_MAX bytes.
  * @return
- *   0 on success, -ENOENT if the key does not exist, or an error of sl_node_set().
+ *   0 on success, or an error of sl_node_set().
  */
-int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key);
+int sl_node_delete(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes);
 
 /**
  * Read a member's value from the local view.
@@ -71,79 +75,23 @@ int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key);
  * @param node
  *   Node handle.
  * @param member_id
- *   Member ID.
+ *   Member ID, or the ID of a table.
  * @param key
  *   The key.
+ * @param key_bytes
+ *   Length of the key: 1 to #SL_KEY_BYTES_MAX bytes.
  * @param[out] value
  *   Receives the value, truncated to fit and not NUL-terminated. May be NULL if the capacity is
  *   0.
  * @param capacity_bytes
  *   Size of the buffer, in bytes.
  * @return
- *   The full length of the value, in bytes, or -ENOENT if it does not exist.
+ *   The full length of the value, in bytes, or a negative errno value:
+ *   - -ENOENT: The key does not exist.
+ *   - -EINVAL: The key is empty or too long.
  */
-int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key, void *value,
-                size_t capacity_bytes);
-
-/**
- * Publish a value under a binary key.
- *
- * @param node
- *   Node handle.
- * @param now_ns
- *   Current time on the node's clock, in nanoseconds.
- * @param key
- *   The key, which can contain any bytes.
- * @param key_bytes
- *   Length of the key: 1 to #SL_KEY_BYTES_MAX bytes.
- * @param value
- *   The value, which is copied. May be NULL if the length is 0.
- * @param value_bytes
- *   Length of the value, up to #SL_VALUE_BYTES_MAX bytes.
- * @param ttl_ns
- *   Time until the key expires, as for sl_node_set().
- * @return
- *   The same as sl_node_set().
- */
-int sl_node_setn(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,
-                 const void *value, size_t value_bytes, uint64_t ttl_ns);
-
-/**
- * Delete one of this node's binary keys.
- *
- * @param node
- *   Node handle.
- * @param now_ns
- *   Current time on the node's clock, in nanoseconds.
- * @param key
- *   The key, which can contain any bytes.
- * @param key_bytes
- *   Length of the key: 1 to #SL_KEY_BYTES_MAX bytes.
- * @return
- *   The same as sl_node_unset().
- */
-int sl_node_unsetn(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes);
-
-/**
- * Read a member's value by its binary key.
- *
- * @param node
- *   Node handle.
- * @param member_id
- *   Member ID.
- * @param key
- *   The key, which can contain any bytes.
- * @param key_bytes
- *   Length of the key: 1 to #SL_KEY_BYTES_MAX bytes.
- * @param[out] value
- *   Receives the value, as for sl_node_get().
- * @param capacity_bytes
- *   Size of the buffer, in bytes.
- * @return
- *   The same as sl_node_get().
- */
-int sl_node_getn(const struct sl_node *node, uint64_t member_id, const void *key, size_t key_bytes,
-                 void *value, size_t capacity_bytes);
+int sl_node_get(const struct sl_node *node, uint64_t member_id, const void *key, size_t key_bytes,
+                void *value, size_t capacity_bytes);
 
 /** A key. */
 struct sl_key {

@@ -58,7 +58,8 @@ static void write_keys(const struct sl_node *node, const struct sl_member *membe
     char value[MAX_VALUE_BYTES];
     const unsigned count = sl_node_list_keys(node, member->id, keys, MAX_KEYS);
     for (unsigned i = 0; i < count && i < MAX_KEYS; i++) {
-        const int length = sl_node_get(node, member->id, keys[i].bytes, value, sizeof(value));
+        const int length = sl_node_get(node, member->id, keys[i].bytes, keys[i].length_bytes, value,
+                                       sizeof(value));
         if (length >= 0)
             write_object(json_pack("{s:s, s:s, s:o?}", "member", member->name, "key", keys[i].bytes,
                                    "value", json_stringn(value, (size_t)length)));
@@ -84,10 +85,10 @@ static int handle_request(struct sl_node *node, const json_t *request)
     const char *value = get_string(request, "value");
     const char *payload = get_string(request, "payload");
     if (strcmp(type, "set") == 0)
-        return sl_node_set(node, 0, key, value, strlen(value),
+        return sl_node_set(node, 0, key, strlen(key), value, strlen(value),
                            (uint64_t)json_integer_value(json_object_get(request, "ttl_ns")));
-    if (strcmp(type, "del") == 0)
-        return sl_node_unset(node, 0, key);
+    if (strcmp(type, "delete") == 0)
+        return sl_node_delete(node, 0, key, strlen(key));
     if (strcmp(type, "send-event") == 0)
         return sl_node_send_event(node, 0, get_string(request, "name"), payload, strlen(payload));
     if (strcmp(type, "send") == 0)

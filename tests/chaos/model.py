@@ -171,11 +171,11 @@ class Model:
         node, request = record["node"], record["request"]
         process = self.processes[node]
         if not record["ok"]:
-            if record["ok"] is None and request in ("set", "del"):  # no reply, so the outcome is unknown
+            if record["ok"] is None and request in ("set", "delete"):  # no reply, so the outcome is unknown
                 process.written.setdefault(record["key"], [None]).append(record.get("value"))
         elif "ttl_ns" in record:
             self.expiry[record["value"]] = record["began"] + record["ttl_ns"] / 1e9
-        elif request in ("set", "del"):
+        elif request in ("set", "delete"):
             process.written[record["key"]] = [record.get("value")]
         elif request == "send" and all(self.connected(node, record["member"], planes=[plane]) for plane in PLANES):
             self.messages[record["payload"]] = self.now

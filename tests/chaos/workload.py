@@ -43,7 +43,7 @@ class Workload:
                 (40, "set", {"key": f"data/{slot}", "value": f"{serial}:{padding}"}),
                 (20, "set", {"key": f"ttl/{slot}", "value": f"{serial}:", "ttl_ns": TTL_S * 10**9}),
                 (2, "set", {"key": "tag/load", "value": f"{serial}:"}),
-                (15, "del", {"key": f"data/{slot}"}),
+                (15, "delete", {"key": f"data/{slot}"}),
                 (8, "send-event", {"name": "test", "payload": f"{serial}:{node}:all:{padding}"}),
                 (15, "send", {"member": peer, "payload": f"{serial}:{node}:{peer}:{padding}"}),
             ]

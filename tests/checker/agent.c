@@ -181,7 +181,8 @@ static void run_dump(void)
     const unsigned count = sl_node_list_keys(node, id, names, KEYS_MAX);
     for (unsigned i = 0; i < count && i < KEYS_MAX; i++) {
         char value[SL_VALUE_BYTES_MAX];
-        const int bytes = sl_node_get(node, id, names[i].bytes, value, sizeof(value));
+        const int bytes =
+            sl_node_get(node, id, names[i].bytes, names[i].length_bytes, value, sizeof(value));
         if (bytes >= 0)
             printf("%s=%.*s ", names[i].bytes, bytes, value);
     }

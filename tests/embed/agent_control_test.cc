@@ -89,7 +89,7 @@ TEST_F(AgentControl, TwoAgentsInOneProcessServeTheirOwnMembersKeysAndEvents)
     EXPECT_TRUE(Contains(of_a.Request("members"), R"("name": "b")"));
     EXPECT_TRUE(Contains(of_b.Request("info"), "embedded:udp"));
     of_b.Request("set", R"({"key": "k", "value": "v"})");
-    EXPECT_EQ(sl_node_get(b.Node(), b.Id(), "k", nullptr, 0), 1);
+    EXPECT_EQ(sl_node_get(b.Node(), b.Id(), "k", 1, nullptr, 0), 1);
     EXPECT_TRUE(changes.Await("key", "k"));
     for (const char *request : {"stats", "problems", "keyring", "checks", "tables"}) {
         of_a.Request(request);
@@ -187,7 +187,7 @@ TEST_F(AgentControl, ClientsThatNeverReadDelayNeitherWritesNorMessagesNorDestroy
     ASSERT_TRUE(changes.Await("key", "k"));
     for (int i = 0; i < 5000; i++) {
         const std::string value(500, (char)('a' + i % 2));
-        ASSERT_EQ(sl_node_set(a.Node(), 0, "k", value.data(), value.size(), 0), 0);
+        ASSERT_EQ(sl_node_set(a.Node(), 0, "k", 1, value.data(), value.size(), 0), 0);
         ASSERT_EQ(sl_node_send(a.Node(), 0, a.Id(), value.data(), value.size(), 0), 0) << i;
         ASSERT_TRUE(a.WaitForEvent(SL_EVENT_MESSAGE));
     }

@@ -364,7 +364,7 @@ TEST(Agent, CallsDoNotWaitForSignatureVerification)
         node->own->trust->check.verify = [](auto...) {
             if (!call.valid()) {
                 call = std::async(std::launch::async,
-                                  [] { return sl_node_set(node, 0, "k", "v", 1, 0); });
+                                  [] { return sl_node_set(node, 0, "k", 1, "v", 1, 0); });
                 EXPECT_EQ(call.wait_for(std::chrono::milliseconds(kTimeoutMs)),
                           std::future_status::ready);
             }
@@ -433,7 +433,7 @@ TEST(Agent, CallbackHasSignalsBlockedAndMayDestroyAgent)
         pthread_sigmask(SIG_BLOCK, nullptr, &mask);
         EXPECT_TRUE(sigismember(&mask, SIGTERM));
         may_go_on.get_future().wait();
-        EXPECT_EQ(sl_node_set(own->Node(), 0, "k", "v", 1, 0), 0);
+        EXPECT_EQ(sl_node_set(own->Node(), 0, "k", 1, "v", 1, 0), 0);
         sl_agent_stop(own->agent, kTimeoutMs);
         sl_agent_destroy(std::exchange(own->agent, nullptr));
         has_ended.set_value();
@@ -477,7 +477,7 @@ TEST(Agent, ConcurrentCallsAndStopsAreSafe)
             for (int64_t n = 0; sl_agent_next_event(a.agent, 1, &e) != -ESHUTDOWN; n++) {
                 SetNumber(b.Node(), 0, "n", n, 0);
                 sl_node_send(a.Node(), 0, sl_pool_pick_id(pool, (uint64_t)n), "job", 3, 0);
-                sl_node_get(a.Node(), b.Id(), "n", nullptr, 0);
+                sl_node_get(a.Node(), b.Id(), "n", 1, nullptr, 0);
                 sl_node_list_keys(a.Node(), b.Id(), nullptr, 0);
                 sl_node_members(a.Node(), 0, members, 2);
                 sl_node_is_up(a.Node(), b.Id());
@@ -512,8 +512,8 @@ TEST(Agent, ReadsDoNotWaitForItsLock)
         EXPECT_EQ(sl_node_members(a.Node(), 0, &member, 1), 1);
         EXPECT_EQ(sl_pool_pick(pool, 1)->id, a.Id());
         EXPECT_EQ(sl_pool_members(pool, nullptr, 0), 1);
-        EXPECT_EQ(sl_node_get(a.Node(), a.Id(), "k", nullptr, 0), 1);
-        EXPECT_EQ(sl_node_get(a.Node(), a.TableId(), "k", nullptr, 0), 1);
+        EXPECT_EQ(sl_node_get(a.Node(), a.Id(), "k", 1, nullptr, 0), 1);
+        EXPECT_EQ(sl_node_get(a.Node(), a.TableId(), "k", 1, nullptr, 0), 1);
         EXPECT_EQ(sl_node_list_keys(a.Node(), a.Id(), nullptr, 0), 1u);
         EXPECT_EQ(sl_group_list(a.Node(), nullptr, 0), 1);
         EXPECT_GT(sl_node_counters(a.Node(), nullptr, 0), 0);
@@ -533,7 +533,7 @@ TEST(Agent, ReadersSeeWholeValuesWhileMemoryIsReused)
         auto self = Sized<sl_member>();
         while (!is_done.load(std::memory_order_relaxed)) {
             char value[SL_VALUE_BYTES_MAX];
-            const int bytes = sl_node_get(a.Node(), writer_id, "k", value, sizeof(value));
+            const int bytes = sl_node_get(a.Node(), writer_id, "k", 1, value, sizeof(value));
             ASSERT_GT(bytes, 0);
             ASSERT_EQ(std::count(value, value + bytes, value[0]), bytes);
             ASSERT_TRUE(sl_node_member(a.Node(), a.Id(), &self));

@@ -129,7 +129,7 @@ TEST_P(CertificateExpiry, ExpiredMemberIsDownEverywhereUntilItRenews)
     EXPECT_EQ(UpAt(d), 0u);
 
     const uint64_t keys = a.node->engine->stats.state_keys;
-    ASSERT_EQ(0, sl_node_set(d.node, network.now_ns, "k", "v", 1, 0));
+    ASSERT_EQ(0, sl_node_set(d.node, network.now_ns, "k", 1, "v", 1, 0));
     Until([&] { return a.node->engine->counters.drops[SL_DROP_CERT_EXPIRED] > 0; });
     EXPECT_EQ(a.node->engine->stats.state_keys, keys);
 

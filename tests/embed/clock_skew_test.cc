@@ -20,7 +20,8 @@ class ClockSkew : public LanCluster
     void RunWithWriter(int number, int seconds)
     {
         for (int i = 0; i < seconds; i++) {
-            ASSERT_EQ(0, sl_node_set(At(number).node, network.now_ns, "k", "v", 1, 60 * kSecondNs));
+            ASSERT_EQ(0,
+                      sl_node_set(At(number).node, network.now_ns, "k", 1, "v", 1, 60 * kSecondNs));
             network.Run(1000);
         }
     }

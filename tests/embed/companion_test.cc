@@ -82,8 +82,8 @@ class Companion : public testing::Test
         SL_NODE_LOCK(agent->node);
         const sl_notice_shared *shared = agent->companion.shared;
         return shared->notices[shared->sequence % 2].recipient_count > 0 &&
-               sl_node_get(agent->node, sl_node_member_id(agent->node, "observer"), "go", nullptr,
-                           0) >= 0;
+               sl_node_get(agent->node, sl_node_member_id(agent->node, "observer"), "go", 2,
+                           nullptr, 0) >= 0;
     }
 
     /* Run `act` in the member's process, once it has a notice and the observer knows it. */
@@ -101,7 +101,7 @@ class Companion : public testing::Test
         }
         ASSERT_EQ(Start("observer", seed.c_str(), nullptr), 0) << errbuf;
         ASSERT_TRUE(Await(SL_EVENT_MEMBER_UP));
-        ASSERT_EQ(sl_node_set(agent->node, 0, "go", "", 0, 0), 0);
+        ASSERT_EQ(sl_node_set(agent->node, 0, "go", 2, "", 0, 0), 0);
     }
 
     /* Wait for an event about the member. Return false if it is declared dead first. */

@@ -65,7 +65,7 @@ TEST_P(Endurance, ClusterStaysUpWithoutAlarmForTwoDays)
 {
     for (uint32_t hour = 1; hour <= 48; hour++) {
         SCOPED_TRACE("hour " + std::to_string(hour));
-        ASSERT_EQ(0, sl_node_set(At(2).node, network.now_ns, "k", "v", 1, 600 * kSecondNs));
+        ASSERT_EQ(0, sl_node_set(At(2).node, network.now_ns, "k", 1, "v", 1, 600 * kSecondNs));
         ASSERT_EQ(0, sl_node_send_event(At(3).node, network.now_ns, "deploy", "", 0));
         ASSERT_NO_FATAL_FAILURE(RunHourWithoutAlarm());
         for (auto &[number, host] : nodes) {

@@ -24,9 +24,9 @@ inline void ExpectAllRefused(struct sl_node *node, struct sl_pool *pool)
     sl_node_receive(node, 0, frame, 100, sizeof(frame), &at);
     for (int rc : {sl_node_join(node, 0, &at, 1), sl_node_leave(node, 0),
                    sl_node_set_unix_time(node, 0, 0), sl_node_set_cluster_keys(node, "", nullptr),
-                   sl_node_set(node, 0, "k", "v", 1, 0), sl_node_unset(node, 0, "k"),
+                   sl_node_set(node, 0, "k", 1, "v", 1, 0), sl_node_delete(node, 0, "k", 1),
                    sl_node_write_burst(node, 0, nullptr, 0), sl_node_lookup_burst(node, nullptr, 0),
-                   sl_node_get(node, 1, "k", frame, 1), sl_node_send_event(node, 0, "e", "", 0),
+                   sl_node_get(node, 1, "k", 1, frame, 1), sl_node_send_event(node, 0, "e", "", 0),
                    sl_pool_create(node, nullptr, &made), sl_pool_refresh(pool),
                    sl_node_next_event(node, &event), sl_pool_restore(pool, nullptr, 0)})
         EXPECT_EQ(-EBADF, rc);
@@ -52,9 +52,9 @@ inline void ExpectNullRefused(struct sl_node *node, struct sl_pool *pool, uint64
     for (int rc :
          {sl_node_join(node, 0, nullptr, 1), sl_node_set_cluster_keys(node, nullptr, nullptr),
           sl_node_set_certificate(node, nullptr, nullptr),
-          sl_node_set_certificate(node, "", nullptr), sl_node_set(node, 0, nullptr, "v", 1, 0),
-          sl_node_set(node, 0, "k", nullptr, 1, 0), sl_node_unset(node, 0, nullptr),
-          sl_node_get(node, id, nullptr, frame, 1), sl_node_get(node, id, "k", nullptr, 1),
+          sl_node_set_certificate(node, "", nullptr), sl_node_set(node, 0, nullptr, 1, "v", 1, 0),
+          sl_node_set(node, 0, "k", 1, nullptr, 1, 0), sl_node_delete(node, 0, nullptr, 1),
+          sl_node_get(node, id, nullptr, 1, frame, 1), sl_node_get(node, id, "k", 1, nullptr, 1),
           sl_node_send_event(node, 0, nullptr, "", 0), sl_node_send_event(node, 0, "e", nullptr, 1),
           sl_pool_create(node, nullptr, nullptr), sl_pool_restore(pool, nullptr, 1),
           sl_node_members(node, 0, nullptr, 1), sl_pool_pick_many(pool, 1, nullptr, 1)})

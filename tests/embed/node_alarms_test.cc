@@ -253,8 +253,8 @@ class StaleAlarm : public NodeAlarms
     {
         const std::string value(value_bytes, 'v');
         for (int i = 0; i < count; i++)
-            ASSERT_EQ(sl_node_set(a.node, network.now_ns, std::to_string(i).c_str(), value.data(),
-                                  value.size(), 0),
+            ASSERT_EQ(sl_node_set(a.node, network.now_ns, std::to_string(i).c_str(),
+                                  std::to_string(i).size(), value.data(), value.size(), 0),
                       0);
     }
 
@@ -321,7 +321,9 @@ TEST_F(StaleAlarm, NamesFullStoreUntilKeysAreDeleted)
     Write(kKeys, 8);
     ExpectAlarm(b, "state-incomplete", "do not fit its store");
     for (int i = 10; i < kKeys; i++)
-        ASSERT_EQ(sl_node_unset(a.node, network.now_ns, std::to_string(i).c_str()), 0);
+        ASSERT_EQ(sl_node_delete(a.node, network.now_ns, std::to_string(i).c_str(),
+                                 std::to_string(i).size()),
+                  0);
     EXPECT_TRUE(Becomes(b, "state-incomplete", false));
 }
 

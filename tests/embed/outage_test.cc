@@ -27,7 +27,7 @@ class Outage : public testing::TestWithParam<bool> /* true enables fast probes *
             backends.push_back(
                 std::make_unique<Host>(network, "b" + std::to_string(i), (uint8_t)(i + 1)));
             backends[i]->Start({&balancer});
-            ASSERT_EQ(0, sl_node_set(backends[i]->node, 0, "tag/role", "backend", 7, 0));
+            ASSERT_EQ(0, sl_node_set(backends[i]->node, 0, "tag/role", 8, "backend", 7, 0));
         }
         ASSERT_EQ(0, CreatePool(balancer.node, &pool, "role=backend", include_self));
         ASSERT_TRUE(Until([&] { return CountOf(pool) == count; }));
@@ -108,7 +108,7 @@ TEST_P(Outage, MemberAddedAfterOneOutageStaysInPoolDuringNext)
     Run(10000);
     backends.push_back(std::make_unique<Host>(network, "new", 9));
     backends[0]->Start({&balancer});
-    ASSERT_EQ(0, sl_node_set(backends[0]->node, 0, "tag/role", "backend", 7, 0));
+    ASSERT_EQ(0, sl_node_set(backends[0]->node, 0, "tag/role", 8, "backend", 7, 0));
     ASSERT_TRUE(Until([&] { return sl_pool_find(pool, &backends[0]->endpoint); }));
     BlockGossip();
     Run(10000);
@@ -179,7 +179,7 @@ TEST_P(Outage, PoolEmptiesIfPeersAreConfirmedDown)
 TEST_P(Outage, IsolatedNodeThatIsAlsoBackendKeepsOnlyItselfInPool)
 {
     StartCluster(2, true);
-    ASSERT_EQ(0, sl_node_set(balancer.node, network.now_ns, "tag/role", "backend", 7, 0));
+    ASSERT_EQ(0, sl_node_set(balancer.node, network.now_ns, "tag/role", 8, "backend", 7, 0));
     ASSERT_TRUE(Until([&] { return CountOf(pool) == 3; }));
     backends.clear();
     Run(10000);

@@ -162,7 +162,7 @@ TEST(MemberPool, SameMembersGiveSameMappingOnEveryNode)
     Network network;
     auto hosts = Cluster(network, 5);
     for (unsigned i : {2, 3, 4})
-        ASSERT_EQ(0, sl_node_set(hosts[i]->node, network.now_ns, "tag/role", "cache", 5, 0));
+        ASSERT_EQ(0, sl_node_set(hosts[i]->node, network.now_ns, "tag/role", 8, "cache", 5, 0));
     network.Run(2000);
     Pool a(*hosts[0], nullptr, "role=cache"), b(*hosts[1], nullptr, "role=cache");
     ASSERT_EQ(1, Refresh(a.pool));
@@ -180,7 +180,7 @@ TEST(MemberPool, HasOnlyMembersWithItsTagAndZone)
     b.Start({&a});
     c.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b) && a.Sees(c); }));
-    ASSERT_EQ(0, sl_node_set(c.node, network.now_ns, "tag/role", "cache", 5, 0));
+    ASSERT_EQ(0, sl_node_set(c.node, network.now_ns, "tag/role", 8, "cache", 5, 0));
     network.Run(1000);
     Pool west(a, "west"), east(a, "east"), caches(a, nullptr, "role=cache"),
         queues(a, nullptr, "role=queue"), longer(a, nullptr, "role=caches");
@@ -223,7 +223,7 @@ TEST(MemberPool, AddsMemberThatGainsTag)
     network.Run(2000);
     EXPECT_EQ(0, Refresh(caches.pool));
     const uint64_t before = sl_node_view_version(hosts[0]->node);
-    ASSERT_EQ(0, sl_node_set(hosts[1]->node, network.now_ns, "tag/role", "cache", 5, 0));
+    ASSERT_EQ(0, sl_node_set(hosts[1]->node, network.now_ns, "tag/role", 8, "cache", 5, 0));
     ASSERT_TRUE(network.Until([&] { return sl_node_view_version(hosts[0]->node) != before; }));
     EXPECT_EQ(1, Refresh(caches.pool));
     EXPECT_EQ(1u, caches.Count());

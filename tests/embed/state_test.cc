@@ -16,7 +16,7 @@ static std::string Get(const Host &host, const Host &originator, const char *key
 {
     char value[SL_VALUE_BYTES_MAX];
     int bytes = sl_node_get(host.node, sl_node_member_id(host.node, originator.name.c_str()), key,
-                            value, sizeof(value));
+                            strlen(key), value, sizeof(value));
     return bytes < 0 ? "none" : std::string(value, (size_t)bytes);
 }
 
@@ -26,7 +26,7 @@ TEST(EmbeddedState, ValuesPropagateToPeers)
     auto hosts = Cluster(network, 3);
     const uint64_t id = sl_node_member_id(hosts[2]->node, "a");
     int64_t load = 0;
-    ASSERT_EQ(0, sl_node_set(hosts[0]->node, network.now_ns, "path", "/srv", 4, 0));
+    ASSERT_EQ(0, sl_node_set(hosts[0]->node, network.now_ns, "path", 4, "/srv", 4, 0));
     ASSERT_EQ(0, SetNumber(hosts[0]->node, network.now_ns, "load", -17, 0));
     ASSERT_TRUE(network.Until([&] { return GetNumber(hosts[2]->node, id, "load", &load) == 0; }));
     EXPECT_EQ(-17, load);
@@ -64,19 +64,19 @@ TEST(EmbeddedState, WriterAndReaderCountUpdatesAndReportCapacity)
     }
 }
 
-TEST(EmbeddedState, ValueIsRemovedByTtlOrUnset)
+TEST(EmbeddedState, ValueIsRemovedByTtlOrDeletion)
 {
     Network network;
     auto hosts = Cluster(network, 2);
-    ASSERT_EQ(0, sl_node_set(hosts[0]->node, network.now_ns, "short", "x", 1, 500000000));
-    ASSERT_EQ(0, sl_node_set(hosts[0]->node, network.now_ns, "long", "y", 1, 0));
+    ASSERT_EQ(0, sl_node_set(hosts[0]->node, network.now_ns, "short", 5, "x", 1, 500000000));
+    ASSERT_EQ(0, sl_node_set(hosts[0]->node, network.now_ns, "long", 4, "y", 1, 0));
     ASSERT_TRUE(network.Until([&] { return Get(*hosts[1], *hosts[0], "long") == "y"; }));
     EXPECT_EQ("x", Get(*hosts[1], *hosts[0], "short"));
     network.Run(1000);
     EXPECT_EQ("none", Get(*hosts[1], *hosts[0], "short"));
-    ASSERT_EQ(0, sl_node_unset(hosts[0]->node, network.now_ns, "long"));
+    ASSERT_EQ(0, sl_node_delete(hosts[0]->node, network.now_ns, "long", 4));
     EXPECT_TRUE(network.Until([&] { return Get(*hosts[1], *hosts[0], "long") == "none"; }));
-    EXPECT_EQ(-ENOENT, sl_node_unset(hosts[0]->node, network.now_ns, "long"));
+    EXPECT_EQ(0, sl_node_delete(hosts[0]->node, network.now_ns, "long", 4));
 }
 
 TEST(EmbeddedState, TruncatedGetReturnsFullLength)
@@ -84,12 +84,12 @@ TEST(EmbeddedState, TruncatedGetReturnsFullLength)
     Network network;
     auto hosts = Cluster(network, 1);
     char value[4] = "...";
-    ASSERT_EQ(0, sl_node_set(hosts[0]->node, network.now_ns, "key", "abcdef", 6, 0));
-    EXPECT_EQ(6,
-              sl_node_get(hosts[0]->node, sl_node_member_id(hosts[0]->node, "a"), "key", value, 2));
-    EXPECT_STREQ("ab.", value);
+    ASSERT_EQ(0, sl_node_set(hosts[0]->node, network.now_ns, "key", 3, "abcdef", 6, 0));
     EXPECT_EQ(
-        6, sl_node_get(hosts[0]->node, sl_node_member_id(hosts[0]->node, "a"), "key", nullptr, 0));
+        6, sl_node_get(hosts[0]->node, sl_node_member_id(hosts[0]->node, "a"), "key", 3, value, 2));
+    EXPECT_STREQ("ab.", value);
+    EXPECT_EQ(6, sl_node_get(hosts[0]->node, sl_node_member_id(hosts[0]->node, "a"), "key", 3,
+                             nullptr, 0));
 }
 
 TEST(EmbeddedState, AcceptsMaximumAndEmptyValues)
@@ -99,10 +99,11 @@ TEST(EmbeddedState, AcceptsMaximumAndEmptyValues)
     struct sl_node *node = hosts[0]->node;
     /* The default frame size leaves 1,074 bytes for the key and the value. */
     const std::string key(SL_KEY_BYTES_MAX, 'k'), value(1074 - SL_KEY_BYTES_MAX, 'v');
-    EXPECT_EQ(-EMSGSIZE,
-              sl_node_set(node, network.now_ns, key.c_str(), value.c_str(), value.size() + 1, 0));
-    EXPECT_EQ(0, sl_node_set(node, network.now_ns, key.c_str(), value.data(), value.size(), 0));
-    EXPECT_EQ(0, sl_node_set(node, network.now_ns, "empty", nullptr, 0, 0));
+    EXPECT_EQ(-EMSGSIZE, sl_node_set(node, network.now_ns, key.c_str(), key.size(), value.c_str(),
+                                     value.size() + 1, 0));
+    EXPECT_EQ(0, sl_node_set(node, network.now_ns, key.c_str(), key.size(), value.data(),
+                             value.size(), 0));
+    EXPECT_EQ(0, sl_node_set(node, network.now_ns, "empty", 5, nullptr, 0, 0));
     EXPECT_TRUE(network.Until([&] { return Get(*hosts[1], *hosts[0], key.c_str()) == value; }));
     EXPECT_TRUE(network.Until([&] { return Get(*hosts[1], *hosts[0], "empty").empty(); }));
 }
@@ -113,18 +114,19 @@ TEST(EmbeddedState, RefusesMalformedKeys)
     auto hosts = Cluster(network, 1);
     struct sl_node *node = hosts[0]->node;
     const std::string long_key(SL_KEY_BYTES_MAX + 1, 'k'), long_value(SL_VALUE_BYTES_MAX + 1, 'v');
-    EXPECT_EQ(-EINVAL, sl_node_set(node, network.now_ns, "", "x", 1, 0));
-    EXPECT_EQ(-EINVAL, sl_node_set(node, network.now_ns, long_key.c_str(), "x", 1, 0));
+    EXPECT_EQ(-EINVAL, sl_node_set(node, network.now_ns, "", 0, "x", 1, 0));
     EXPECT_EQ(-EINVAL,
-              sl_node_set(node, network.now_ns, "k", long_value.data(), long_value.size(), 0));
-    EXPECT_EQ(-EPERM, sl_node_set(node, network.now_ns, "starling/service", "x", 1, 0));
-    EXPECT_EQ(-EPERM, sl_node_set(node, network.now_ns, "starling/later", "x", 1, 0));
+              sl_node_set(node, network.now_ns, long_key.c_str(), long_key.size(), "x", 1, 0));
+    EXPECT_EQ(-EINVAL,
+              sl_node_set(node, network.now_ns, "k", 1, long_value.data(), long_value.size(), 0));
+    EXPECT_EQ(-EPERM, sl_node_set(node, network.now_ns, "starling/service", 16, "x", 1, 0));
+    EXPECT_EQ(-EPERM, sl_node_set(node, network.now_ns, "starling/later", 14, "x", 1, 0));
     EXPECT_EQ(-EINVAL, SetNumber(node, network.now_ns, "k", 1, 25 * DAY_NS));
     EXPECT_EQ(0, SetNumber(node, network.now_ns, "k", 1, 24 * DAY_NS));
-    EXPECT_EQ(-EINVAL, sl_node_unset(node, network.now_ns, long_key.c_str()));
+    EXPECT_EQ(-EINVAL, sl_node_delete(node, network.now_ns, long_key.c_str(), long_key.size()));
     ASSERT_EQ(0, sl_node_leave(node, network.now_ns));
-    EXPECT_EQ(-ESHUTDOWN, sl_node_set(node, network.now_ns, "k", "x", 1, 0));
-    EXPECT_EQ(-EPERM, sl_node_set(node, network.now_ns, "starling/service", "x", 1, 0))
+    EXPECT_EQ(-ESHUTDOWN, sl_node_set(node, network.now_ns, "k", 1, "x", 1, 0));
+    EXPECT_EQ(-EPERM, sl_node_set(node, network.now_ns, "starling/service", 16, "x", 1, 0))
         << "the call itself finds that, before the engine is asked";
 }
 
@@ -173,8 +175,8 @@ TEST(EmbeddedState, SubscriptionReportsSetAndExpiryOfTag)
     tags.ReadAll();
     network.Run(1000);
     const uint64_t id = sl_node_member_id(a.node, "b");
-    ASSERT_EQ(0, sl_node_set(b.node, network.now_ns, "load", "1", 1, 0));
-    ASSERT_EQ(0, sl_node_set(b.node, network.now_ns, "tag/rack", "7", 1, 2000000000));
+    ASSERT_EQ(0, sl_node_set(b.node, network.now_ns, "load", 4, "1", 1, 0));
+    ASSERT_EQ(0, sl_node_set(b.node, network.now_ns, "tag/rack", 8, "7", 1, 2000000000));
     network.Run(1000);
     EXPECT_EQ(2u, sl_node_list_keys(a.node, id, keys, 1));
     network.Run(5000);
@@ -194,8 +196,8 @@ TEST(EmbeddedState, BinaryNameIsReplicatedListedReportedAndDeleted)
     network.Run(1000);
     const uint64_t id = sl_node_member_id(a.node, "b");
     const std::string name("k\0\xff\n", 4);
-    const auto get = [&] { return sl_node_getn(a.node, id, name.data(), name.size(), nullptr, 0); };
-    ASSERT_EQ(0, sl_node_setn(b.node, network.now_ns, name.data(), name.size(), "123", 3, 0));
+    const auto get = [&] { return sl_node_get(a.node, id, name.data(), name.size(), nullptr, 0); };
+    ASSERT_EQ(0, sl_node_set(b.node, network.now_ns, name.data(), name.size(), "123", 3, 0));
     ASSERT_TRUE(network.Until([&] { return get() == 3; }));
     mirror.ReadAll();
     EXPECT_EQ("123", mirror.values[name]);
@@ -203,7 +205,7 @@ TEST(EmbeddedState, BinaryNameIsReplicatedListedReportedAndDeleted)
     sl_key listed;
     ASSERT_EQ(1u, sl_node_list_keys(a.node, id, &listed, 1));
     EXPECT_EQ(name, std::string(listed.bytes, listed.length_bytes));
-    ASSERT_EQ(0, sl_node_unsetn(b.node, network.now_ns, name.data(), name.size()));
+    ASSERT_EQ(0, sl_node_delete(b.node, network.now_ns, name.data(), name.size()));
     EXPECT_TRUE(network.Until([&] { return get() == -ENOENT; }));
 }
 
@@ -211,8 +213,8 @@ TEST(EmbeddedState, TagNameMustBeText)
 {
     Network network;
     auto hosts = Cluster(network, 1);
-    EXPECT_EQ(-EINVAL, sl_node_setn(hosts[0]->node, network.now_ns, "tag/a\0b", 7, "", 0, 0));
-    EXPECT_EQ(-EINVAL, sl_node_set(hosts[0]->node, network.now_ns, "tag/\xff", "", 0, 0));
+    EXPECT_EQ(-EINVAL, sl_node_set(hosts[0]->node, network.now_ns, "tag/a\0b", 7, "", 0, 0));
+    EXPECT_EQ(-EINVAL, sl_node_set(hosts[0]->node, network.now_ns, "tag/\xff", 5, "", 0, 0));
 }
 
 TEST(EmbeddedState, FirstNodeIsSynchronized)

@@ -168,7 +168,8 @@ class Table : public VipLease
     static std::string Get(const Member &member, const char *name)
     {
         char value[SL_VALUE_BYTES_MAX];
-        const int bytes = sl_node_get(member.node, Status(member).id, name, value, sizeof(value));
+        const int bytes =
+            sl_node_get(member.node, Status(member).id, name, strlen(name), value, sizeof(value));
         return bytes < 0 ? "-" : std::string(value, (size_t)bytes);
     }
 

@@ -444,6 +444,6 @@ TEST_F(Table, TwoGroupsHaveIndependentTables)
     auto other = Sized<sl_table_status>();
     ASSERT_EQ(sl_table_get_status(d.node, 1, &other), 0);
     EXPECT_EQ(Get(d, "k"), "first");
-    EXPECT_EQ(sl_node_get(d.node, other.id, "k", nullptr, 0), 6);
+    EXPECT_EQ(sl_node_get(d.node, other.id, "k", 1, nullptr, 0), 6);
 }
 } // namespace owner_test

@@ -489,13 +489,13 @@ static const char *key_of(uint64_t choice)
 static void set_value(struct host *h, uint64_t choice)
 {
     const size_t bytes = choice & 64 ? consume(2) % sizeof(value) : 1;
-    sl_node_set(h->node, run.now_ns, key_of(choice), value, bytes,
+    sl_node_set(h->node, run.now_ns, key_of(choice), strlen(key_of(choice)), value, bytes,
                 choice & 32 ? consume(1) * 20 * MS : 0);
 }
 
 static void delete_value(struct host *h, uint64_t choice)
 {
-    sl_node_unset(h->node, run.now_ns, key_of(choice));
+    sl_node_delete(h->node, run.now_ns, key_of(choice), strlen(key_of(choice)));
 }
 
 static void change_many_keys(struct host *h, uint64_t choice)
@@ -504,9 +504,9 @@ static void change_many_keys(struct host *h, uint64_t choice)
         char key[16];
         snprintf(key, sizeof(key), "m%u", i);
         if (choice & 1)
-            sl_node_unset(h->node, run.now_ns, key);
+            sl_node_delete(h->node, run.now_ns, key, strlen(key));
         else
-            sl_node_set(h->node, run.now_ns, key, value, choice, 0);
+            sl_node_set(h->node, run.now_ns, key, strlen(key), value, choice, 0);
     }
 }
 
@@ -651,7 +651,8 @@ static void read_state(struct host *h, uint64_t choice)
 {
     char bytes[SL_TAGS_BYTES_MAX + 1];
     struct sl_node_change change;
-    sl_node_get(h->node, id_of(choice / 4), key_of(choice), bytes, sizeof(bytes));
+    sl_node_get(h->node, id_of(choice / 4), key_of(choice), strlen(key_of(choice)), bytes,
+                sizeof(bytes));
     sl_tags_read(sl_engine_kv_store(h->node->engine), id_of(choice / 4), run.now_ns, bytes);
     if (h->watch.ring == NULL) {
         void *ring = calloc(1, sl_broadcast_bytes(SL_WATCH_BITS));

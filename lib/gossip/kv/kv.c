@@ -220,7 +220,7 @@ static int set_item(struct sl_engine *e, uint64_t id, const struct sl_kv_write *
 static int delete_item(struct sl_engine *e, uint64_t id, const struct sl_kv_write *write)
 {
     if (!sl_items_is_present(sl_hashtable_word(&e->logs->items->store.table, id)))
-        return -ENOENT;
+        return 0;
     struct sl_state_record record = {
         .id = id, .word = SL_ITEM_DELETED, .key_bytes = write->key_bytes, .text = write->bytes};
     return sl_writer_append(e, &record);
@@ -267,7 +267,7 @@ int sl_kv_write_batch(struct sl_engine *e, uint64_t now_ns, const void *batch, u
     for (uint32_t i = 0; i < count; i++) {
         error = writes[i]->is_delete ? delete_item(e, ids[i], writes[i])
                                      : set_item(e, ids[i], writes[i]);
-        if (error != 0 && error != -ENOENT)
+        if (error != 0)
             return i > 0 ? (int)i : error;
     }
     return (int)count;

@@ -28,7 +28,6 @@ var (
 	ErrNameTaken       = errors.New("a live member already uses this node's name")
 
 	ErrNoMember = errors.New("no such member")
-	ErrNoValue  = errors.New("no such value")
 	ErrTooLarge = errors.New("payload is too large")
 	ErrQuota    = errors.New("quota exceeded")
 
@@ -58,7 +57,6 @@ var causes = map[syscall.Errno]struct {
 	syscall.EKEYREJECTED:    {kind: ErrSigningMismatch},
 	syscall.EEXIST:          {kind: ErrNameTaken},
 	syscall.ENXIO:           {kind: ErrNoMember},
-	syscall.ENOENT:          {kind: ErrNoValue},
 	syscall.EMSGSIZE:        {ErrTooLarge, "the key or name and its contents do not fit in one packet"},
 	syscall.EDQUOT:          {ErrQuota, "this node or the table has too many values or recent events; see Config.Settings and GroupConfig"},
 	syscall.ESTALE:          {kind: ErrTermEnded},

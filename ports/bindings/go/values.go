@@ -45,15 +45,15 @@ func (n *Node) set(key string, value []byte, ttl time.Duration) error {
 		return err
 	}
 	return n.call(op, func(*C.char) C.int {
-		return C.sl_node_setn(n.node, 0, cBytes([]byte(key)), C.size_t(len(key)),
+		return C.sl_node_set(n.node, 0, cBytes([]byte(key)), C.size_t(len(key)),
 			cBytes(value), C.size_t(len(value)), C.uint64_t(ttl))
 	})
 }
 
-// Delete deletes a value of this node, or returns [ErrNoValue].
+// Delete deletes a value of this node. It also succeeds if there is none.
 func (n *Node) Delete(key string) error {
 	return n.call("delete "+strconv.Quote(key), func(*C.char) C.int {
-		return C.sl_node_unsetn(n.node, 0, cBytes([]byte(key)), C.size_t(len(key)))
+		return C.sl_node_delete(n.node, 0, cBytes([]byte(key)), C.size_t(len(key)))
 	})
 }
 
@@ -64,7 +64,7 @@ func (n *Node) Get(member, key string) ([]byte, bool) { return n.get(n.memberID(
 func (n *Node) get(id C.uint64_t, key string) ([]byte, bool) {
 	cKey, keySize := cBytes([]byte(key)), C.size_t(len(key))
 	buffer := unsafe.Pointer(new([MaxValueSize]byte))
-	if size := C.sl_node_getn(n.node, id, cKey, keySize, buffer, MaxValueSize); size >= 0 {
+	if size := C.sl_node_get(n.node, id, cKey, keySize, buffer, MaxValueSize); size >= 0 {
 		return C.GoBytes(buffer, size), true
 	}
 	return nil, false

@@ -17,7 +17,7 @@ func TestBinaryNameIsPreserved(t *testing.T) {
 	wantEqual(t, a.Keys("b"), []string{name})
 	value, _ := a.Get("b", name)
 	wantEqual(t, string(value), "v")
-	wantErr(t, b.Delete("f"), ErrNoValue)
+	wantErr(t, b.Delete("f"), nil)
 	wantErr(t, b.Delete(name), nil)
 }
 

@@ -382,7 +382,7 @@ static int handle_set(struct sl_call *call)
     return error != 0 ? error : submit_write(call, sl_kv_set, &write);
 }
 
-static int handle_del(struct sl_call *call)
+static int handle_delete(struct sl_call *call)
 {
     struct sl_kv_write write = {.is_delete = true};
     const int error = parse_written_key(call, call->arguments, &write);
@@ -522,7 +522,7 @@ const struct sl_request sl_state_requests[] = {
     {"tables", .run = handle_tables},
     {"replace-tags", .needs_admin = true, .run = handle_replace_tags},
     {"set", .needs_admin = true, .run = handle_set, .can_pipeline = true},
-    {"del", .needs_admin = true, .run = handle_del, .can_pipeline = true},
+    {"delete", .needs_admin = true, .run = handle_delete, .can_pipeline = true},
     {"write", .needs_admin = true, .run = handle_write, .is_frequent = true},
     {"send-event", .needs_admin = true, .run = handle_send_event, .can_pipeline = true},
     {"send", .needs_admin = true, .run = send_message, .can_pipeline = true},

@@ -88,7 +88,7 @@ struct sl_cli_command {
 
 extern const struct sl_cli_command sl_cli_members, sl_cli_info, sl_cli_stats, sl_cli_events,
     sl_cli_join, sl_cli_leave, sl_cli_remove, sl_cli_tags, sl_cli_kv_get, sl_cli_kv_set,
-    sl_cli_kv_del, sl_cli_kv_sync, sl_cli_kv_list, sl_cli_kv_watch, sl_cli_event, sl_cli_message,
+    sl_cli_kv_delete, sl_cli_kv_sync, sl_cli_kv_list, sl_cli_kv_watch, sl_cli_event, sl_cli_message,
     sl_cli_health, sl_cli_drain, sl_cli_maintenance, sl_cli_resume, sl_cli_keygen, sl_cli_keyring,
     sl_cli_cert, sl_cli_capture, sl_cli_reload, sl_cli_top, sl_cli_rtt, sl_cli_query;
 

@@ -7,7 +7,7 @@
 static const struct sl_cli_command *const core[] = {
     &sl_cli_members, &sl_cli_rtt,      &sl_cli_info,        &sl_cli_stats,
     &sl_cli_events,  &sl_cli_join,     &sl_cli_leave,       &sl_cli_remove,
-    &sl_cli_tags,    &sl_cli_kv_get,   &sl_cli_kv_set,      &sl_cli_kv_del,
+    &sl_cli_tags,    &sl_cli_kv_get,   &sl_cli_kv_set,      &sl_cli_kv_delete,
     &sl_cli_kv_list, &sl_cli_kv_watch,
 
     &sl_cli_kv_sync, &sl_cli_event,    &sl_cli_message,     &sl_cli_query,

@@ -167,7 +167,7 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
         break;
     case EDQUOT:
         reason =
-            "this node or the table has reached its quota; delete keys with `starling kv del`, "
+            "this node or the table has reached its quota; delete keys with `starling kv delete`, "
             "use shorter values, or raise protocol.kv_max_keys (or kv_max_member_keys and "
             "kv_max_member_bytes, if set) "
             "on every node; for a table, raise table_max_keys or table_max_bytes";

@@ -14,7 +14,7 @@
 static long queue_length(const struct sl_node *node, const struct sl_pool_member *member)
 {
     char jobs[16] = "";
-    (void)sl_node_get(node, member->id, "jobs", jobs, sizeof(jobs) - 1);
+    (void)sl_node_get(node, member->id, "jobs", 4, jobs, sizeof(jobs) - 1);
     return strtol(jobs, NULL, 10);
 }
 
@@ -51,7 +51,7 @@ int main(int argc, char **argv)
     for (long jobs = 0;; jobs = random() % 100) {
         char text[24];
         const int text_bytes = snprintf(text, sizeof(text), "%ld", jobs);
-        sl_node_set(node, udp_now_ns(), "jobs", text, (size_t)text_bytes, 0);
+        sl_node_set(node, udp_now_ns(), "jobs", 4, text, (size_t)text_bytes, 0);
         udp_serve(fd, node, udp_now_ns() + 1000000000);
         while (sl_pool_refresh(pool) == -EINPROGRESS)
             continue;

@@ -26,6 +26,13 @@ class DpdkAttachStateChange : public DpdkAttach
         return SetNumber(a(), 0, key, 42, 0);
     }
 
+    /* Only the engine can tell that this write fails. */
+    int set_oversized()
+    {
+        static const char text[SL_VALUE_BYTES_MAX] = "";
+        return sl_node_set(a(), 0, text, SL_KEY_BYTES_MAX, text, sizeof(text), 0);
+    }
+
     bool has(const char *key)
     {
         int64_t value;
@@ -61,7 +68,7 @@ TEST_F(DpdkAttachStateChange, AppliesImmediatelyOnWorker0)
     start(0);
     EXPECT_EQ(set("load"), 0);
     EXPECT_TRUE(has("load"));
-    EXPECT_EQ(sl_node_unset(a(), 0, "none"), -ENOENT);
+    EXPECT_EQ(set_oversized(), -EMSGSIZE);
     int rc = 0, count = 0;
     for (; rc == 0 && count < 100000; count++)
         rc = set(std::to_string(count).c_str());
@@ -75,7 +82,7 @@ TEST_F(DpdkAttachStateChange, RunsOnCallerBeforeWorkersStart)
 {
     ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
     EXPECT_EQ(set("load"), 0);
-    EXPECT_EQ(sl_node_unset(a(), 0, "none"), -ENOENT);
+    EXPECT_EQ(set_oversized(), -EMSGSIZE);
     EXPECT_EQ(sl_node_join(a(), 0, &endpoint[1], 1), 0);
     ASSERT_EQ(sl_dpdk_begin(dpdk[0], 0), 0);
     EXPECT_TRUE(has("load"));
@@ -98,7 +105,7 @@ TEST_F(DpdkAttachStateChange, CallFromOtherThreadBlocksUntilChangeIsApplied)
     start(0);
     EXPECT_EQ(run_on_other_thread([&] { return set("load"); }), 0);
     EXPECT_TRUE(has("load"));
-    EXPECT_EQ(run_on_other_thread([&] { return sl_node_unset(a(), 0, "none"); }), -ENOENT);
+    EXPECT_EQ(run_on_other_thread([&] { return set_oversized(); }), -EMSGSIZE);
 }
 
 TEST_F(DpdkAttachStateChange, ConcurrentChangesAllApply)
@@ -137,8 +144,7 @@ TEST_F(DpdkAttachStateChange, TimedOutChangeMayApplyLater)
     EXPECT_EQ(refused, -EAGAIN);
     EXPECT_FALSE(has("load"));
     EXPECT_TRUE(until([&] { return has("load"); }));
-    EXPECT_EQ(run_on_other_thread([&] { return sl_node_unset(a(), 0, "none"); }), -ENOENT)
-        << "not the old 0";
+    EXPECT_EQ(run_on_other_thread([&] { return set_oversized(); }), -EMSGSIZE) << "not the old 0";
 }
 
 /* The node is not reentrant, so it must be marked busy during the transmit callback. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `starling kv get`, `set`, `del`, `list`, and `watch`.
+// `starling kv get`, `set`, `delete`, `list`, and `watch`.
 #include <pty.h>
 
 #include <sstream>
@@ -215,9 +215,9 @@ TEST_F(CliKv, SetStoresValueVerbatim)
         ASSERT_EQ(run(arguments), 0) << err_;
         EXPECT_EQ(out_, "Set 'load'.\n");
     }
-    ASSERT_EQ(run({"kv", "del", "load"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "delete", "load"}), 0) << err_;
     EXPECT_EQ(out_, "Deleted 'load'.\n");
-    ASSERT_EQ(run({"kv", "del", "load", "--json"}), 0) << err_;
+    ASSERT_EQ(run({"kv", "delete", "load", "--json"}), 0) << err_;
     EXPECT_EQ(out_, "{\"schema\": 1, \"deleted\": \"load\"}\n");
     server_.reset();
     for (size_t i = 0; i < std::size(values); i++)
@@ -259,7 +259,6 @@ TEST_F(CliKv, SetRejectsInvalidArguments)
 TEST_F(CliKv, WriteErrorsSuggestFix)
 {
     const std::pair<int, std::string> refusals[] = {
-        {-ENOENT, "no such key; run `starling kv list`"},
         {-EDQUOT, "reached its quota; delete keys"},
         {-ENOSPC, "store is full; raise protocol.kv_max_keys"},
         {-EMSGSIZE, "do not fit in one packet; use a shorter value"},
@@ -270,7 +269,7 @@ TEST_F(CliKv, WriteErrorsSuggestFix)
     for (const auto &[status, text] : refusals) {
         fake_.kv.write_status = status;
         serve();
-        EXPECT_EQ(run({"kv", "del", "load"}), 1);
+        EXPECT_EQ(run({"kv", "delete", "load"}), 1);
         expect_one_line_of_error();
         EXPECT_NE(err_.find(text), std::string::npos) << err_;
         server_.reset();
@@ -443,7 +442,7 @@ TEST_F(CliKv, BinaryKeyIsShownAsItIsEntered)
     ASSERT_EQ(run({"kv", "set", text, "v"}), 0) << err_;
     EXPECT_EQ(out_, std::string("Set '") + text + "'.\n");
     EXPECT_EQ(std::string(fake_.kv.writes.at(0).bytes, fake_.kv.writes.at(0).key_bytes), key);
-    ASSERT_EQ(run({"kv", "del", text}), 0) << err_;
+    ASSERT_EQ(run({"kv", "delete", text}), 0) << err_;
     EXPECT_EQ(fake_.kv.deleted.at(0), key);
     EXPECT_NE(run({"kv", "set", R"(tag/\x00)", "v"}), 0);
     EXPECT_NE(err_.find("must not start with tag/"), std::string::npos) << err_;

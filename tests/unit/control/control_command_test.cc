@@ -217,7 +217,7 @@ TEST_F(Control, WritesByReadOnlyClientAreDeniedAndLogged)
 {
     testing::internal::CaptureStderr();
     for (const char *name :
-         {"join", "leave", "replace-tags", "remove", "set", "del", "set-service", "send-event",
+         {"join", "leave", "replace-tags", "remove", "set", "delete", "set-service", "send-event",
           "capture", "reload", "move-group", "send", "query", "take-query", "answer-query"})
         EXPECT_EQ(status_for_reader(fake_.node(), request(name)), EACCES) << name;
     std::string output = testing::internal::GetCapturedStderr();

@@ -134,7 +134,7 @@ TEST_F(ControlKv, WriteReachesNodeIntact)
     const std::string longest(SL_KEY_BYTES_MAX, 'k'), zeros = std::string(1366, 'A') + "==";
     EXPECT_EQ(set(fd, longest, R"("ttl_ns": 9, )" + field("base64", zeros)), 0);
     EXPECT_EQ(set(fd, "n", R"("value": "-5")"), 0);
-    EXPECT_EQ(request_status(fd, "del", field("key", "n")), 0);
+    EXPECT_EQ(request_status(fd, "delete", field("key", "n")), 0);
     ASSERT_EQ(fake_.kv.writes.size(), 2u);
     EXPECT_EQ(fake_.kv.writes[0].ttl_ns, 9u);
     EXPECT_EQ(fake_.kv.writes[0].value_bytes, SL_VALUE_BYTES_MAX);
@@ -151,7 +151,7 @@ TEST_F(ControlKv, EveryFieldOfAWriteIsChecked)
     const std::string many(SL_VALUE_BYTES_MAX + 1, 'v');
     for (const std::string &key : {std::string(), std::string("\\n"), std::string(200, 'k')}) {
         EXPECT_EQ(set(fd, key, field("value", "v")), EILSEQ);
-        EXPECT_EQ(request_status(fd, "del", field("key", key)), EILSEQ);
+        EXPECT_EQ(request_status(fd, "delete", field("key", key)), EILSEQ);
     }
     for (const std::string &wrong : std::vector<std::string>{
              R"("value": 5)", R"("value": "v", "base64": "YQBi")", R"("ttl_ns": -1)",
@@ -168,7 +168,7 @@ TEST_F(ControlKv, WritesAreNotLogged)
     int fd = connect_with_hello();
     testing::internal::CaptureStderr();
     EXPECT_EQ(set(fd, "k", field("value", "v")), 0);
-    EXPECT_EQ(request_status(fd, "del", field("key", "k")), 0);
+    EXPECT_EQ(request_status(fd, "delete", field("key", "k")), 0);
     EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
 }
 

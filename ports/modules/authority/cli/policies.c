@@ -116,7 +116,7 @@ static int run_list(struct sl_cli *cli, struct sl_authority_args *args, char **u
     return code;
 }
 
-/* ---- set and unset ---- */
+/* ---- set and delete ---- */
 
 static void set_policy_key(const struct sl_cli *cli, const char *key, struct sl_policy *policy)
 {
@@ -127,7 +127,7 @@ static void set_policy_key(const struct sl_cli *cli, const char *key, struct sl_
     policy->key_bytes = (uint8_t)bytes;
 }
 
-/* Write the record and print the result. `outcome` is "set" or "unset". */
+/* Write the record and print the result. `outcome` is "set" or "deleted". */
 static int write_value(struct sl_cli *cli, struct sl_authority_args *args, struct sl_policy *policy,
                        const char *outcome)
 {
@@ -156,11 +156,11 @@ static int run_set(struct sl_cli *cli, struct sl_authority_args *args, char **wo
     return write_value(cli, args, &policy, "set");
 }
 
-static int run_unset(struct sl_cli *cli, struct sl_authority_args *args, char **words)
+static int run_delete(struct sl_cli *cli, struct sl_authority_args *args, char **words)
 {
     static struct sl_policy policy = {.operation = SL_POLICY_SET, .until_s = SL_POLICY_UNSET_S};
     set_policy_key(cli, words[0], &policy);
-    return write_value(cli, args, &policy, "unset");
+    return write_value(cli, args, &policy, "deleted");
 }
 
 /* ---- restore ---- */
@@ -267,7 +267,7 @@ static const struct action {
     {"revoke", 1, "one member name", sl_cli_policy_revoke, "any"},
     {"unrevoke", 1, "one member name", sl_cli_policy_unrevoke, "revoked"},
     {"set", 2, "a key and a value", run_set, NULL},
-    {"unset", 1, "one key", run_unset, NULL},
+    {"delete", 1, "one key", run_delete, NULL},
     {"restore", 0, "no arguments", run_restore, NULL},
     {"sign", 1, "one file", run_sign, NULL},
 };
@@ -281,7 +281,7 @@ static const struct action *find_action(const struct sl_cli *cli, const char *na
     }
     sl_cli_usage(cli,
                  "unknown action '%.80s': expected 'list', 'status', 'revoke', 'unrevoke', "
-                 "'set', 'unset', 'restore', or 'sign'",
+                 "'set', 'delete', 'restore', or 'sign'",
                  name);
 }
 
@@ -335,7 +335,7 @@ const struct sl_cli_command sl_cli_policy = {
             "  unrevoke NAME        Lift a revocation. Certificates issued before it stay\n"
             "                       invalid, unless it had --until.\n"
             "  set KEY VALUE        Set a cluster-wide value.\n"
-            "  unset KEY            Delete a cluster-wide value.\n"
+            "  delete KEY           Delete a cluster-wide value.\n"
             "  restore              Write this node's records back to a store that has lost\n"
             "                       data.\n"
             "  sign FILE            Re-sign this node's records with a new authority key. FILE\n"

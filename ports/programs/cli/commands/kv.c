@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The `starling kv` commands: get, set, del, sync, list, and watch. */
+/* The `starling kv` commands: get, set, delete, sync, list, and watch. */
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
@@ -337,11 +337,11 @@ const struct sl_cli_command sl_cli_kv_set = {
     .run = run_set,
 };
 
-/* ---- del ---- */
+/* ---- delete ---- */
 
 static const struct option table_options[] = {TABLE_OPTION, SL_CLI_OPTIONS};
 
-static int run_del(struct sl_cli *cli, int argc, char **argv)
+static int run_delete(struct sl_cli *cli, int argc, char **argv)
 {
     const char *table = NULL;
     while (sl_cli_next_option(cli, argc, argv) != -1)
@@ -353,7 +353,7 @@ static int run_del(struct sl_cli *cli, int argc, char **argv)
     const char *key = argv[optind];
     sl_item_check_key(cli, key);
     const int code =
-        sl_cli_request(cli, "del", with_table(json_pack("{s:s}", "key", key), table), NULL);
+        sl_cli_request(cli, "delete", with_table(json_pack("{s:s}", "key", key), table), NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
@@ -362,16 +362,16 @@ static int run_del(struct sl_cli *cli, int argc, char **argv)
     return SL_CLI_OK;
 }
 
-const struct sl_cli_command sl_cli_kv_del = {
-    .name = "kv del",
+const struct sl_cli_command sl_cli_kv_delete = {
+    .name = "kv delete",
     .group = SL_CLI_GROUP_DATA,
     .arguments = "KEY",
     .summary = "Delete one of this node's keys",
     .help = "Options:\n" TABLE_HELP,
-    .examples = "  starling kv del load\n",
+    .examples = "  starling kv delete load\n",
     .refusal = sl_item_explain_refusal,
     .options = table_options,
-    .run = run_del,
+    .run = run_delete,
 };
 
 /* ---- sync ---- */

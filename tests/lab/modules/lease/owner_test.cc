@@ -974,7 +974,7 @@ TEST_F(VipFailover, TableKeepsSynchronizedKeysThroughCrashAndRestart)
     start("udp", "interface = eth0\ntable = t\n");
     ASSERT_TRUE(succeeds(0, {"kv", "set", "--table", "t", "kept", "backend3"}));
     ASSERT_TRUE(succeeds(0, {"kv", "set", "--table", "t", "closed", "1"}));
-    ASSERT_TRUE(succeeds(0, {"kv", "del", "--table", "t", "closed"}));
+    ASSERT_TRUE(succeeds(0, {"kv", "delete", "--table", "t", "closed"}));
     ASSERT_TRUE(succeeds(0, {"kv", "sync", "--table", "t"}));
     EXPECT_TRUE(cluster[0]->await_output({"group"}, "1/65536  n2: verified"));
     EXPECT_FALSE(succeeds(1, {"kv", "set", "--table", "t", "kept", "1"})) << "a standby";

@@ -24,7 +24,7 @@ class RandomHistory : public LogCluster, public testing::WithParamInterface<int>
             const int i = below(kKeys);
             if (below(3) != 0)
                 set(writer, key("k", i), std::to_string(++step_));
-            else if (del(writer, key("k", i)) == 0)
+            else if (get(writer, writer, key("k", i)) != "-" && del(writer, key("k", i)) == 0)
                 keys_[writer][i].deleted_at = ++step_;
         }
     }

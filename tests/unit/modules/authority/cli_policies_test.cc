@@ -311,9 +311,9 @@ TEST_F(CliPolicies, UnsetWritesExpiredRecord)
 {
     serve();
     ASSERT_EQ(run_as_authority({"policy", "set", "limit", "12"}), 0) << err_;
-    ASSERT_EQ(run_as_authority({"policy", "unset", "limit"}), 0) << err_;
-    EXPECT_EQ(out_without_time(), "'limit' is unset (revision NOW of " + store_ + ").\n");
-    ASSERT_EQ(run_as_authority({"policy", "unset", "limits"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"policy", "delete", "limit"}), 0) << err_;
+    EXPECT_EQ(out_without_time(), "'limit' is deleted (revision NOW of " + store_ + ").\n");
+    ASSERT_EQ(run_as_authority({"policy", "delete", "limits"}), 0) << err_;
     EXPECT_NE(out_.find("The key had no value in this store"), std::string::npos) << out_;
     std::ifstream file(store_.substr(5));
     Json whole = parse({std::istreambuf_iterator<char>(file), {}});
