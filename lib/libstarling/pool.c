@@ -382,16 +382,6 @@ static const struct sl_pool_view *get_readable_view(const struct sl_pool *pool)
     return view;
 }
 
-/*
- * Return a thread-local copy of `member`, because an agent can overwrite the original as soon as
- * the read ends.
- */
-static const struct sl_pool_member *copy_member_to_thread_local(const struct sl_pool_member *member)
-{
-    static __thread struct sl_pool_member copy;
-    return member != NULL ? memcpy(&copy, member, sizeof(copy)) : NULL;
-}
-
 /* Return the hash bucket at which linear probing for an IP address starts. */
 static uint32_t address_to_bucket(const struct sl_pool_view *view,
                                   const struct sl_endpoint *address)
@@ -420,14 +410,16 @@ static inline const struct sl_pool_member *find_by_address(const struct sl_pool_
     return NULL;
 }
 
-const struct sl_pool_member *sl_pool_find(const struct sl_pool *pool,
-                                          const struct sl_endpoint *address)
+bool sl_pool_find(const struct sl_pool *pool, const struct sl_endpoint *address,
+                  struct sl_pool_member *out)
 {
-    const struct sl_pool_view *view = get_direct_view(pool);
-    if (view != NULL)
-        return find_by_address(view, address);
     SL_NODE_READ(get_pool_node(pool));
-    return copy_member_to_thread_local(find_by_address(get_readable_view(pool), address));
+    const struct sl_pool_member *member = find_by_address(get_readable_view(pool), address);
+    const size_t size = SL_SIZE_OF(out, is_self);
+    if (member == NULL || size == 0)
+        return false;
+    sl_sized_store(out, size, 0, member);
+    return true;
 }
 
 static inline const struct sl_pool_member *pick_by_hash(const struct sl_pool_view *view,
@@ -439,29 +431,8 @@ static inline const struct sl_pool_member *pick_by_hash(const struct sl_pool_vie
     return &view->list->members[view->slots[(uint32_t)(((mixed >> 32) * view->slot_count) >> 32)]];
 }
 
-/* Not inlined, so that the direct path needs no stack frame. */
-static __attribute__((noinline)) const struct sl_pool_member *
-pick_and_copy_member(const struct sl_pool *pool, uint64_t hash)
-{
-    SL_NODE_READ(get_pool_node(pool));
-    return copy_member_to_thread_local(pick_by_hash(get_readable_view(pool), hash));
-}
-
-const struct sl_pool_member *sl_pool_pick(const struct sl_pool *pool, uint64_t hash)
-{
-    const struct sl_pool_view *view = get_direct_view(pool);
-    return view != NULL ? pick_by_hash(view, hash) : pick_and_copy_member(pool, hash);
-}
-
-uint64_t sl_pool_pick_id(const struct sl_pool *pool, uint64_t hash)
-{
-    SL_NODE_READ(get_pool_node(pool));
-    const struct sl_pool_member *member = pick_by_hash(get_readable_view(pool), hash);
-    return member != NULL ? member->id : 0;
-}
-
 /*
- * A member's rendezvous hashing score. sl_pool_pick_many() stores these temporarily in the caller's
+ * A member's rendezvous hashing score. sl_pool_pick() stores these temporarily in the caller's
  * output array.
  */
 struct __attribute__((may_alias)) rank {
@@ -470,7 +441,7 @@ struct __attribute__((may_alias)) rank {
 };
 
 /*
- * Choose the second and later results of sl_pool_pick_many() by rendezvous hashing, which takes the
+ * Choose the second and later results of sl_pool_pick() by rendezvous hashing, which takes the
  * highest-scoring members. A score does not depend on the other members (Thaler, Ravishankar,
  * "Using Name-Based Mappings to Increase Hit Rates", 1998).
  */
@@ -494,13 +465,16 @@ static unsigned rank_members(const struct sl_pool_list *list, uint64_t hash, str
     return (unsigned)(last - ranks) + 1;
 }
 
-int sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash, struct sl_pool_member *out,
-                      unsigned count)
+/* Not inlined, so that the direct path of sl_pool_pick() needs no stack frame. */
+static __attribute__((noinline)) int pick_members(const struct sl_pool *pool, uint64_t hash,
+                                                  struct sl_pool_member *out, unsigned count)
 {
     SL_NODE_READ(get_pool_node(pool));
     const struct sl_pool_view *view = get_readable_view(pool);
     const struct sl_pool_member *first = pick_by_hash(view, hash);
     const size_t size = count > 0 ? SL_SIZE_OF(out, is_self) : 0;
+    if (get_published_view(pool) == NULL)
+        return -EBADF;
     if (count > 0 && size == 0)
         return -EINVAL;
     if (first == NULL || count == 0)
@@ -515,6 +489,16 @@ int sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash, struct sl_pool_
     for (unsigned i = found; i-- > 0;)
         sl_sized_store(out, size, i, ranks[i].member);
     return (int)found;
+}
+
+int sl_pool_pick(const struct sl_pool *pool, uint64_t hash, struct sl_pool_member *out,
+                 unsigned count)
+{
+    const struct sl_pool_member *first = pick_by_hash(get_direct_view(pool), hash);
+    if (first == NULL || count != 1 || out == NULL || out->size_bytes != sizeof(*out))
+        return pick_members(pool, hash, out, count);
+    sl_sized_store(out, sizeof(*out), 0, first);
+    return 1;
 }
 
 int sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *out, unsigned capacity)

@@ -192,39 +192,11 @@ bool sl_pool_is_held(const struct sl_pool *pool);
 bool sl_pool_is_outgrown(const struct sl_pool *pool);
 
 /**
- * Select the member for a hash, in constant time. A random hash selects a random member.
+ * Select a member for a hash, or several distinct ones, for example to place replicas.
  *
- * The library owns the result. It is valid until the calling thread's next quiescent state or,
- * without a `retire` callback, until the next refresh. With an agent, it is a thread-local copy
- * that the thread's next sl_pool_pick() or sl_pool_find() overwrites. Its `size_bytes` is 0.
- *
- * @param pool
- *   Pool handle.
- * @param hash
- *   Hash of the flow or object to place.
- * @return
- *   The member, or NULL if the pool is empty.
- */
-const struct sl_pool_member *sl_pool_pick(const struct sl_pool *pool, uint64_t hash);
-
-/**
- * Select the same member as sl_pool_pick(), but return only its ID.
- *
- * @param pool
- *   Pool handle.
- * @param hash
- *   Hash of the flow or object to place.
- * @return
- *   The member ID, or 0 if the pool is empty.
- */
-uint64_t sl_pool_pick_id(const struct sl_pool *pool, uint64_t hash);
-
-/**
- * Select several distinct members for a hash, for example to place replicas.
- *
- * The first is the member that sl_pool_pick() selects. The rest are ranked by rendezvous hashing
- * (Thaler and Ravishankar, 1998), so they stay selected when another one is removed. The cost is
- * linear in the size of the pool.
+ * The first takes constant time, and a random hash selects a random member. The rest are ranked by
+ * rendezvous hashing (Thaler and Ravishankar, 1998), so they stay selected when another one is
+ * removed. That takes time linear in the size of the pool.
  *
  * @param pool
  *   Pool handle.
@@ -235,11 +207,11 @@ uint64_t sl_pool_pick_id(const struct sl_pool *pool, uint64_t hash);
  * @param count
  *   Number of members to select.
  * @return
- *   The number of members copied, which is less than @p count if the pool is smaller.
- *   The result is -EINVAL if the output array or its `size_bytes` is invalid.
+ *   The number of members copied, which is less than @p count if the pool is smaller, or a
+ *   negative errno value.
  */
-int sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash, struct sl_pool_member *members,
-                      unsigned count);
+int sl_pool_pick(const struct sl_pool *pool, uint64_t hash, struct sl_pool_member *members,
+                 unsigned count);
 
 /**
  * Look up a pool member by IP address.
@@ -248,11 +220,13 @@ int sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash, struct sl_pool_
  *   Pool handle.
  * @param address
  *   Address to look up. Its UDP port is ignored.
+ * @param[in,out] member
+ *   Receives the member. Set its `size_bytes` first.
  * @return
- *   The member, with the same lifetime as a result of sl_pool_pick(), or NULL if there is none.
+ *   True if the pool has a member with that address.
  */
-const struct sl_pool_member *sl_pool_find(const struct sl_pool *pool,
-                                          const struct sl_endpoint *address);
+bool sl_pool_find(const struct sl_pool *pool, const struct sl_endpoint *address,
+                  struct sl_pool_member *member);
 
 /**
  * List the pool's members in ascending order of ID.

@@ -41,12 +41,12 @@ TEST(Agent, JoinsByNameWithItsTagsAndLeaves)
     ASSERT_TRUE(b.WaitForEvent(SL_EVENT_SELF_JOINED));
     EXPECT_EQ(b.Wait(), 0);
     ASSERT_TRUE(a.WaitForEvent(SL_EVENT_MEMBER_UP, "b"));
-    EXPECT_EQ(sl_pool_pick_id(pool, 1), b.Id());
-    EXPECT_EQ(sl_pool_pick(pool, 1)->id, b.Id());
-    EXPECT_EQ(sl_pool_find(pool, &MembersOf(pool).at(0).v4)->id, b.Id());
+    EXPECT_EQ(PickFrom(pool, 1).id, b.Id());
+    EXPECT_EQ(PickFrom(pool, 1).id, b.Id());
+    EXPECT_EQ(FindIn(pool, &MembersOf(pool).at(0).v4).id, b.Id());
     sl_agent_stop(b.agent, kTimeoutMs);
     ASSERT_TRUE(a.WaitForEvent(SL_EVENT_MEMBER_LEFT, "b"));
-    EXPECT_EQ(sl_pool_pick_id(pool, 1), 0u);
+    EXPECT_EQ(PickFrom(pool, 1).id, 0u);
     EXPECT_EQ(sl_node_drain(b.Node(), 0, true), -ESHUTDOWN);
     EXPECT_EQ(sl_node_destroy(b.Node()), -EPERM);
 }
@@ -153,10 +153,9 @@ TEST(Agent, ListFunctionsRejectOutputWithoutSize)
     sl_counter counter = {};
     sl_group_report report = {};
     sl_pool_member picked = {};
-    for (int rc :
-         {sl_node_members(a.Node(), 0, &member, 1), sl_node_counters(a.Node(), &counter, 1),
-          sl_group_list(a.Node(), &report, 1), sl_pool_members(a.Pool(), &picked, 1),
-          sl_pool_pick_many(a.Pool(), 1, &picked, 1)})
+    for (int rc : {sl_node_members(a.Node(), 0, &member, 1),
+                   sl_node_counters(a.Node(), &counter, 1), sl_group_list(a.Node(), &report, 1),
+                   sl_pool_members(a.Pool(), &picked, 1), sl_pool_pick(a.Pool(), 1, &picked, 1)})
         EXPECT_EQ(rc, -EINVAL);
 }
 
@@ -293,7 +292,7 @@ TEST(Agent, FailedJoinReportsCauseAndKeepsMemberPoolsEmpty)
     EXPECT_EQ(twin.Wait(), -EEXIST) << twin.errbuf;
     for (Agent *each : {&a, &twin, &wrong, &lost}) {
         sl_pool *pool = each->Pool();
-        EXPECT_EQ(sl_pool_pick_id(pool, 1), each == &a ? a.Id() : 0) << each->node.name;
+        EXPECT_EQ(PickFrom(pool, 1).id, each == &a ? a.Id() : 0) << each->node.name;
     }
 }
 
@@ -306,13 +305,13 @@ TEST(Agent, PoolsAreEmptyAfterStopAndDestroyedWithAgent)
     EXPECT_EQ(sl_pool_destroy(middle), 0);
     EXPECT_EQ(sl_pool_refresh(first), 0);
     sl_pool_member picked[2] = {Sized<sl_pool_member>()};
-    ASSERT_EQ(sl_pool_pick_many(first, 1, picked, 2), 1);
+    ASSERT_EQ(sl_pool_pick(first, 1, picked, 2), 1);
     EXPECT_TRUE(picked[0].is_self);
     sl_agent_stop(a.agent, 0);
-    EXPECT_EQ(sl_pool_pick(last, 1), nullptr);
+    EXPECT_EQ(PickFrom(last, 1).id, 0u);
     sl_agent_destroy(a.agent);
     a.agent = nullptr;
-    EXPECT_EQ(sl_pool_pick_id(first, 1), 0u);
+    EXPECT_EQ(PickFrom(first, 1).id, 0u);
     EXPECT_EQ(sl_pool_destroy(first), -EBADF);
     EXPECT_EQ(sl_pool_destroy(last), -EBADF);
 }
@@ -328,11 +327,11 @@ TEST(Agent, JoinFailsWhileSigningNodeHasOnlyUnsignedPeers)
     sl_pool *pool = b.Pool();
     ASSERT_TRUE(b.WaitForEvent(SL_EVENT_LOG, "signing-incomplete: "));
     EXPECT_EQ(b.Wait(), -EKEYREJECTED);
-    EXPECT_EQ(sl_pool_pick_id(pool, 1), 0u);
+    EXPECT_EQ(PickFrom(pool, 1).id, 0u);
     ASSERT_EQ(c.Start(b.At()), 0);
     ASSERT_TRUE(b.WaitForEvent(SL_EVENT_MEMBER_UP, "c"));
     EXPECT_EQ(b.Wait(), 0);
-    EXPECT_NE(sl_pool_pick_id(pool, 1), 0u);
+    EXPECT_NE(PickFrom(pool, 1).id, 0u);
 }
 
 TEST(Agent, UnsignedNodeJoinsSigningClusterOnlyInPermissiveMode)
@@ -476,14 +475,14 @@ TEST(Agent, ConcurrentCallsAndStopsAreSafe)
             auto e = Sized<sl_node_event>();
             for (int64_t n = 0; sl_agent_next_event(a.agent, 1, &e) != -ESHUTDOWN; n++) {
                 SetNumber(b.Node(), 0, "n", n, 0);
-                sl_node_send(a.Node(), 0, sl_pool_pick_id(pool, (uint64_t)n), "job", 3, 0);
+                sl_node_send(a.Node(), 0, PickFrom(pool, (uint64_t)n).id, "job", 3, 0);
                 sl_node_get(a.Node(), b.Id(), "n", 1, nullptr, 0);
                 sl_node_list_keys(a.Node(), b.Id(), nullptr, 0);
                 sl_node_members(a.Node(), 0, members, 2);
                 sl_node_is_up(a.Node(), b.Id());
                 sl_node_counters(a.Node(), nullptr, 0);
                 sl_node_alarms(a.Node(), nullptr, 0);
-                sl_pool_pick(pool, 1);
+                PickFrom(pool, 1);
                 MembersOf(pool);
             }
             EXPECT_EQ(sl_pool_destroy(pool), 0);
@@ -510,7 +509,7 @@ TEST(Agent, ReadsDoNotWaitForItsLock)
         auto member = Sized<sl_member>();
         EXPECT_TRUE(sl_node_is_up_in_plane(a.Node(), a.Id(), 0));
         EXPECT_EQ(sl_node_members(a.Node(), 0, &member, 1), 1);
-        EXPECT_EQ(sl_pool_pick(pool, 1)->id, a.Id());
+        EXPECT_EQ(PickFrom(pool, 1).id, a.Id());
         EXPECT_EQ(sl_pool_members(pool, nullptr, 0), 1);
         EXPECT_EQ(sl_node_get(a.Node(), a.Id(), "k", 1, nullptr, 0), 1);
         EXPECT_EQ(sl_node_get(a.Node(), a.TableId(), "k", 1, nullptr, 0), 1);
@@ -537,8 +536,8 @@ TEST(Agent, ReadersSeeWholeValuesWhileMemoryIsReused)
             ASSERT_GT(bytes, 0);
             ASSERT_EQ(std::count(value, value + bytes, value[0]), bytes);
             ASSERT_TRUE(sl_node_member(a.Node(), a.Id(), &self));
-            const sl_pool_member *picked = sl_pool_pick(pool, 1);
-            ASSERT_TRUE(picked == nullptr || picked->id == self.id || !picked->is_self);
+            const sl_pool_member picked = PickFrom(pool, 1);
+            ASSERT_TRUE(picked.id == self.id || !picked.is_self);
         }
     };
     std::thread of_member(read, a.Id()), of_table(read, a.TableId());

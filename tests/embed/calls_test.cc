@@ -96,7 +96,7 @@ TEST(EmbeddedCalls, RejectsDestroyedNodeAndPool)
     hosts[0]->Kill();
     hosts[0]->Start(); /* it may get the same memory */
     EXPECT_EQ(-EBADF, sl_pool_refresh(pool));
-    EXPECT_NE(nullptr, sl_pool_pick(pool, 1));
+    EXPECT_NE(0u, PickFrom(pool, 1).id);
     EXPECT_EQ(0, sl_pool_destroy(pool));
     ExpectAllRefused(node, pool);
 }

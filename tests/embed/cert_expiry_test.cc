@@ -249,7 +249,7 @@ TEST_P(CertificateExpiry, ExpiredMemberStaysOutOfPoolWhenAllOtherPeersCrash)
         member->Kill();
     Until([&] { return !a.Sees(c) && !a.Sees(d) && !a.Sees(e); });
     Refresh(pool);
-    EXPECT_EQ(nullptr, sl_pool_find(pool, &b.endpoint));
+    EXPECT_EQ(0u, FindIn(pool, &b.endpoint).id);
     sl_pool_destroy(pool);
 }
 

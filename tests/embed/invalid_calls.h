@@ -8,6 +8,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/embed/pools.h"
 #include "tests/embed/sized_struct.h"
 
 /* Expect every call to fail on a node and pool that are NULL or destroyed. */
@@ -22,22 +23,22 @@ inline void ExpectAllRefused(struct sl_node *node, struct sl_pool *pool)
     auto counter = Sized<sl_counter>();
     uint8_t frame[SL_FRAME_BYTES] = {};
     sl_node_receive(node, 0, frame, 100, sizeof(frame), &at);
-    for (int rc : {sl_node_join(node, 0, &at, 1), sl_node_leave(node, 0),
-                   sl_node_set_unix_time(node, 0, 0), sl_node_set_cluster_keys(node, "", nullptr),
-                   sl_node_set(node, 0, "k", 1, "v", 1, 0), sl_node_delete(node, 0, "k", 1),
-                   sl_node_write_burst(node, 0, nullptr, 0), sl_node_lookup_burst(node, nullptr, 0),
-                   sl_node_get(node, 1, "k", 1, frame, 1), sl_node_send_event(node, 0, "e", "", 0),
-                   sl_pool_create(node, nullptr, &made), sl_pool_refresh(pool),
-                   sl_node_next_event(node, &event), sl_pool_restore(pool, nullptr, 0)})
+    for (int rc :
+         {sl_node_join(node, 0, &at, 1), sl_node_leave(node, 0), sl_node_set_unix_time(node, 0, 0),
+          sl_node_set_cluster_keys(node, "", nullptr), sl_node_set(node, 0, "k", 1, "v", 1, 0),
+          sl_node_delete(node, 0, "k", 1), sl_node_write_burst(node, 0, nullptr, 0),
+          sl_node_lookup_burst(node, nullptr, 0), sl_node_get(node, 1, "k", 1, frame, 1),
+          sl_node_send_event(node, 0, "e", "", 0), sl_pool_create(node, nullptr, &made),
+          sl_pool_refresh(pool), sl_pool_pick(pool, 1, &picked, 1),
+          sl_node_next_event(node, &event), sl_pool_restore(pool, nullptr, 0)})
         EXPECT_EQ(-EBADF, rc);
     EXPECT_EQ(UINT64_MAX, sl_node_poll(node, 0) & sl_node_deadline(node));
     EXPECT_FALSE(sl_node_is_up(node, 1) || sl_node_is_revoked(node, 1) ||
                  sl_node_member(node, 1, &member) || sl_node_members(node, 0, &member, 1) ||
                  sl_node_member_id(node, "a") || sl_node_view_version(node) ||
                  sl_node_counters(node, &counter, 1));
-    EXPECT_FALSE(sl_pool_pick(pool, 1) || sl_pool_pick_many(pool, 1, &picked, 1) ||
-                 sl_pool_find(pool, &at) || sl_pool_members(pool, &picked, 1) ||
-                 sl_pool_pick_id(pool, 1) || sl_pool_is_outgrown(pool) || sl_pool_is_held(pool));
+    EXPECT_FALSE(sl_pool_find(pool, &at, &picked) || sl_pool_is_outgrown(pool) ||
+                 sl_pool_is_held(pool));
     EXPECT_EQ(pool == nullptr ? 0 : -EBADF, sl_pool_destroy(pool));
     EXPECT_EQ(node == nullptr ? 0 : -EBADF, sl_node_destroy(node));
 }
@@ -57,10 +58,10 @@ inline void ExpectNullRefused(struct sl_node *node, struct sl_pool *pool, uint64
           sl_node_get(node, id, nullptr, 1, frame, 1), sl_node_get(node, id, "k", 1, nullptr, 1),
           sl_node_send_event(node, 0, nullptr, "", 0), sl_node_send_event(node, 0, "e", nullptr, 1),
           sl_pool_create(node, nullptr, nullptr), sl_pool_restore(pool, nullptr, 1),
-          sl_node_members(node, 0, nullptr, 1), sl_pool_pick_many(pool, 1, nullptr, 1)})
+          sl_node_members(node, 0, nullptr, 1), sl_pool_pick(pool, 1, nullptr, 1)})
         EXPECT_EQ(-EINVAL, rc);
     EXPECT_FALSE(sl_node_member(node, id, nullptr) || sl_node_member_id(node, nullptr) ||
-                 sl_pool_find(pool, nullptr));
+                 sl_pool_find(pool, nullptr, nullptr));
     EXPECT_GT(sl_node_counters(node, nullptr, 1), 0);
-    EXPECT_EQ(id, sl_pool_pick_id(pool, 1));
+    EXPECT_EQ(id, PickFrom(pool, 1).id);
 }

@@ -109,10 +109,10 @@ TEST_P(Outage, MemberAddedAfterOneOutageStaysInPoolDuringNext)
     backends.push_back(std::make_unique<Host>(network, "new", 9));
     backends[0]->Start({&balancer});
     ASSERT_EQ(0, sl_node_set(backends[0]->node, 0, "tag/role", 8, "backend", 7, 0));
-    ASSERT_TRUE(Until([&] { return sl_pool_find(pool, &backends[0]->endpoint); }));
+    ASSERT_TRUE(Until([&] { return FindIn(pool, &backends[0]->endpoint).id != 0; }));
     BlockGossip();
     Run(10000);
-    EXPECT_NE(nullptr, sl_pool_find(pool, &backends[0]->endpoint));
+    EXPECT_NE(0u, FindIn(pool, &backends[0]->endpoint).id);
 }
 
 TEST_P(Outage, IsolatedNodeKeepsItsOnlyBackendInPool)
@@ -132,7 +132,7 @@ TEST_P(Outage, IsolationDoesNotRestoreDeadMember)
     BlockGossip();
     Run(10000);
     EXPECT_EQ(2u, CountOf(pool));
-    EXPECT_EQ(nullptr, sl_pool_find(pool, &backends[0]->endpoint));
+    EXPECT_EQ(0u, FindIn(pool, &backends[0]->endpoint).id);
 }
 
 TEST_P(Outage, DeathDuringIsolationIsAppliedAfterRecovery)
@@ -222,7 +222,7 @@ TEST_P(Outage, RestartedNodeUsesSavedPoolForLookupsAndRejoining)
     StartCluster(3);
     std::vector<struct sl_pool_member> saved = MembersOf(pool);
     const auto count = (unsigned)saved.size();
-    const uint64_t chosen = sl_pool_pick(pool, 7)->id;
+    const uint64_t chosen = PickFrom(pool, 7).id;
     sl_pool_destroy(pool);
     balancer.Kill();
     backends[0]->Kill();
@@ -236,7 +236,7 @@ TEST_P(Outage, RestartedNodeUsesSavedPoolForLookupsAndRejoining)
     ASSERT_EQ(0, sl_pool_restore(pool, saved.data(), count));
     ASSERT_EQ(0, sl_node_join(balancer.node, network.now_ns, nullptr, 0));
     EXPECT_EQ(3u, Run(2000));
-    EXPECT_EQ(chosen, sl_pool_pick(pool, 7)->id);
+    EXPECT_EQ(chosen, PickFrom(pool, 7).id);
     EXPECT_TRUE(sl_pool_is_held(pool));
     EXPECT_EQ(-EALREADY, sl_pool_restore(pool, saved.data(), count));
     EXPECT_EQ(1u, balancer.Count(SL_EVENT_SELF_JOINED, balancer.name))

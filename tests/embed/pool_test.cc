@@ -56,8 +56,7 @@ struct Pool {
     }
     uint64_t Pick(uint64_t key) const
     {
-        const struct sl_pool_member *member = sl_pool_pick(pool, key);
-        return member != nullptr ? member->id : 0;
+        return PickFrom(pool, key).id;
     }
     struct sl_pool *pool = nullptr;
 };
@@ -69,8 +68,8 @@ TEST(MemberPool, IsEmptyUntilItIsRefreshed)
     Network network;
     auto hosts = Cluster(network, 3);
     Pool pool(*hosts[0]);
-    EXPECT_EQ(nullptr, sl_pool_pick(pool.pool, 1));
-    EXPECT_EQ(nullptr, sl_pool_find(pool.pool, &hosts[1]->endpoint));
+    EXPECT_EQ(0u, PickFrom(pool.pool, 1).id);
+    EXPECT_EQ(0u, FindIn(pool.pool, &hosts[1]->endpoint).id);
     EXPECT_EQ(1, Refresh(pool.pool));
     EXPECT_EQ(2u, pool.Count()) << "without the node itself";
     EXPECT_EQ(0, Refresh(pool.pool)) << "nothing has changed";
@@ -88,7 +87,7 @@ TEST(MemberPool, PeersThatIncludeThemselvesChooseTheSameMember)
     }
     for (uint64_t key = 0; key < 1000; key++) {
         EXPECT_EQ(one.Pick(key), other.Pick(key));
-        own += sl_pool_pick(one.pool, key)->is_self;
+        own += PickFrom(one.pool, key).is_self;
     }
     EXPECT_NEAR(own, 333, 60);
 }
@@ -238,11 +237,10 @@ TEST(MemberPool, FindsAMemberByItsAddress)
     for (unsigned i = 1; i < 5; i++) {
         struct sl_endpoint address = hosts[i]->endpoint;
         address.port = 80;
-        const struct sl_pool_member *member = sl_pool_find(pool.pool, &address);
-        ASSERT_NE(nullptr, member);
-        EXPECT_EQ(sl_node_member_id(hosts[0]->node, hosts[i]->name.c_str()), member->id);
+        EXPECT_EQ(sl_node_member_id(hosts[0]->node, hosts[i]->name.c_str()),
+                  FindIn(pool.pool, &address).id);
     }
-    EXPECT_EQ(nullptr, sl_pool_find(pool.pool, &hosts[0]->endpoint));
+    EXPECT_EQ(0u, FindIn(pool.pool, &hosts[0]->endpoint).id);
 }
 
 TEST(MemberPool, FindsMemberByIpv6Address)
@@ -256,8 +254,8 @@ TEST(MemberPool, FindsMemberByIpv6Address)
     ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
     Pool pool(a);
     ASSERT_EQ(1, Refresh(pool.pool));
-    EXPECT_NE(nullptr, sl_pool_find(pool.pool, &b.endpoint));
-    EXPECT_EQ(sl_pool_find(pool.pool, &b.endpoint), sl_pool_find(pool.pool, &b.options.v6));
+    EXPECT_NE(0u, FindIn(pool.pool, &b.endpoint).id);
+    EXPECT_EQ(FindIn(pool.pool, &b.endpoint).id, FindIn(pool.pool, &b.options.v6).id);
 }
 
 /* Hosts that have no address yet use it as their source (RFC 4862, 5.4.2). */
@@ -274,8 +272,8 @@ TEST(MemberPool, UnspecifiedAddressMatchesNoMember)
     ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
     Pool pool(a);
     ASSERT_EQ(1, Refresh(pool.pool));
-    EXPECT_NE(nullptr, sl_pool_find(pool.pool, &b.endpoint));
-    EXPECT_EQ(nullptr, sl_pool_find(pool.pool, &unspecified));
+    EXPECT_NE(0u, FindIn(pool.pool, &b.endpoint).id);
+    EXPECT_EQ(0u, FindIn(pool.pool, &unspecified).id);
 }
 
 /* Adds members with the numbers from `first` to `last`, as if they had joined. */
@@ -308,10 +306,10 @@ TEST(MemberPool, LargePoolAssignsKeysToEveryMember)
     ASSERT_EQ(70000u, pool.Count());
     std::vector<char> picked(70000);
     for (uint64_t key = 0; key < 1500000; key++)
-        picked[sl_pool_pick(pool.pool, key)->index] = 1;
+        picked[PickFrom(pool.pool, key).index] = 1;
     EXPECT_EQ(0, std::count(picked.begin(), picked.end(), 0));
     const sl_pool_member last = MembersOf(pool.pool).back();
-    EXPECT_EQ(last.id, sl_pool_find(pool.pool, &last.v4)->id);
+    EXPECT_EQ(last.id, FindIn(pool.pool, &last.v4).id);
 }
 
 TEST(MemberPool, GrowingBeyondDefaultTableSizeRemapsFewKeys)
@@ -389,7 +387,7 @@ TEST(MemberPool, MappingMatchesTestVectors)
             members[i].id = i + 1;
         ASSERT_EQ(0, sl_pool_restore(pool.pool, members.data(), v.members));
         ASSERT_EQ(1, Refresh(pool.pool));
-        ASSERT_EQ(3, sl_pool_pick_many(pool.pool, 1, members.data(), 3));
+        ASSERT_EQ(3, sl_pool_pick(pool.pool, 1, members.data(), 3));
         for (unsigned i = 0; i < 3; i++)
             EXPECT_EQ(v.replicas[i], members[i].id);
         uint64_t digest = 0;
@@ -519,10 +517,10 @@ TEST(MemberPool, FindsItsMembersAfterManyChanges)
     for (uint8_t i = 1; i <= 16; i++) {
         const uint8_t ip[4] = {10, 0, 0, i};
         const struct sl_endpoint address = sl_endpoint_v4(ip, SL_UDP_PORT);
-        EXPECT_EQ(nullptr, sl_pool_find(pool.pool, &address));
+        EXPECT_EQ(0u, FindIn(pool.pool, &address).id);
         Fill(a, i, i);
         ASSERT_EQ(1, Refresh(pool.pool));
-        EXPECT_NE(nullptr, sl_pool_find(pool.pool, &address));
+        EXPECT_NE(0u, FindIn(pool.pool, &address).id);
     }
 }
 
@@ -541,7 +539,7 @@ TEST(MemberPool, FollowsAMemberToItsNewAddress)
     moved.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(moved); }));
     EXPECT_EQ(1, Refresh(pool.pool));
-    EXPECT_NE(nullptr, sl_pool_find(pool.pool, &moved.endpoint));
+    EXPECT_NE(0u, FindIn(pool.pool, &moved.endpoint).id);
 }
 
 TEST(MemberPool, SecondRefreshReturnsEagainUntilRcuGracePeriodEnds)

@@ -28,6 +28,21 @@ inline std::vector<sl_pool_member> MembersOf(const struct sl_pool *pool)
     return members;
 }
 
+/* These return a member with the ID 0 if there is none. */
+inline sl_pool_member PickFrom(const struct sl_pool *pool, uint64_t hash)
+{
+    auto member = Sized<sl_pool_member>();
+    sl_pool_pick(pool, hash, &member, 1);
+    return member;
+}
+
+inline sl_pool_member FindIn(const struct sl_pool *pool, const sl_endpoint *address)
+{
+    auto member = Sized<sl_pool_member>();
+    sl_pool_find(pool, address, &member);
+    return member;
+}
+
 inline int CreatePool(sl_node *node, sl_pool **pool, const char *tag, bool include_self = false)
 {
     auto options = Sized<sl_pool_options>();

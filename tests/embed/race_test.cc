@@ -58,10 +58,10 @@ TEST(EmbeddedRace, ConcurrentQueriesAreSafeDuringChurn)
         const uint64_t id = sl_node_member_id(a.node, "b");
         while (!own.must_end.load()) {
             int64_t value = 0;
-            const struct sl_pool_member *member = sl_pool_pick(pool, found);
+            const uint64_t picked_id = PickFrom(pool, found).id;
             found += sl_node_is_up(a.node, id) + sl_node_members(a.node, 0, members, 8) +
                      sl_node_view_version(a.node) % 2;
-            found += member != nullptr && sl_node_is_up(a.node, member->id);
+            found += sl_node_is_up(a.node, picked_id);
             found += GetNumber(a.node, id, "load", &value) == 0;
             found += sl_node_counters(a.node, nullptr, 0) > 0;
             own.rounds.fetch_add(1, std::memory_order_release);

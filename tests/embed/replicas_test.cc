@@ -15,7 +15,7 @@ static const unsigned KEYS = 20000;
 static std::vector<uint64_t> PickThree(const struct sl_pool *pool, uint64_t key)
 {
     sl_pool_member members[3] = {Sized<sl_pool_member>()};
-    EXPECT_EQ(3, sl_pool_pick_many(pool, key, members, 3));
+    EXPECT_EQ(3, sl_pool_pick(pool, key, members, 3));
     return {members[0].id, members[1].id, members[2].id};
 }
 
@@ -26,12 +26,12 @@ TEST(MemberPool, PickManyKeepsSurvivingReplicasWhenMemberDies)
     struct sl_pool *pool;
     ASSERT_EQ(0, sl_pool_create(hosts[0]->node, nullptr, &pool));
     sl_pool_member all[10] = {Sized<sl_pool_member>()};
-    EXPECT_EQ(0, sl_pool_pick_many(pool, 1, all, 10)) << "it is empty";
+    EXPECT_EQ(0, sl_pool_pick(pool, 1, all, 10)) << "it is empty";
     ASSERT_EQ(1, Refresh(pool));
-    EXPECT_EQ(0, sl_pool_pick_many(pool, 1, all, 0));
-    EXPECT_EQ(1, sl_pool_pick_many(pool, 1, all, 1));
-    EXPECT_EQ(sl_pool_pick(pool, 1)->id, all[0].id);
-    EXPECT_EQ(7, sl_pool_pick_many(pool, 1, all, 10));
+    EXPECT_EQ(0, sl_pool_pick(pool, 1, all, 0));
+    EXPECT_EQ(1, sl_pool_pick(pool, 1, all, 1));
+    EXPECT_EQ(PickFrom(pool, 1).id, all[0].id);
+    EXPECT_EQ(7, sl_pool_pick(pool, 1, all, 10));
     std::set<uint64_t> ids;
     for (unsigned i = 0; i < 7; i++)
         ids.insert(all[i].id);
@@ -40,7 +40,7 @@ TEST(MemberPool, PickManyKeepsSurvivingReplicasWhenMemberDies)
     std::map<uint64_t, unsigned> picked;
     for (uint64_t key = 0; key < KEYS; key++) {
         before.push_back(PickThree(pool, key));
-        ASSERT_EQ(sl_pool_pick(pool, key)->id, before[key][0]);
+        ASSERT_EQ(PickFrom(pool, key).id, before[key][0]);
         ASSERT_EQ(3u, std::set<uint64_t>(before[key].begin(), before[key].end()).size());
         picked[before[key][2]]++;
     }

@@ -79,7 +79,7 @@ TEST(EmbeddedTrust, RevocationPropagatesAndRemovesMemberFromFrozenPool)
     network.Run(3000);
     Refresh(pool);
     EXPECT_TRUE(sl_pool_is_held(pool));
-    EXPECT_EQ(nullptr, sl_pool_find(pool, &c.endpoint));
+    EXPECT_EQ(0u, FindIn(pool, &c.endpoint).id);
     sl_pool_destroy(pool);
 }
 

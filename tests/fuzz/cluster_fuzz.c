@@ -675,8 +675,8 @@ static void use_pool(struct host *h, uint64_t choice)
         SL_ASSERT(sl_pool_create(h->node, &options, &h->pool) == 0);
     for (uint64_t steps = 2 * choice; steps > 0 && sl_pool_refresh(h->pool) < 0; steps--)
         continue;
-    sl_pool_pick_many(h->pool, choice, picked, NODES);
-    sl_pool_find(h->pool, &address);
+    sl_pool_pick(h->pool, choice, picked, NODES);
+    sl_pool_find(h->pool, &address, picked);
 }
 
 /* Revokes members only in ADVERSARY mode, because a group could lose all its candidates. */

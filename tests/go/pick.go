@@ -8,7 +8,11 @@ package main
 #cgo pkg-config: starling
 #include <starling/agent.h>
 static void nothing(void) {}
-static void pick_often(void *pool, int times) { while (times-- > 0) sl_pool_pick_id(pool, times); }
+static void pick_often(void *pool, int times) {
+	struct sl_pool_member member = {.size_bytes = sizeof(member)};
+	while (times-- > 0)
+		sl_pool_pick(pool, times, &member, 1);
+}
 */
 import "C"
 

@@ -144,8 +144,10 @@ static void test_node(const struct sl_pool_member saved[2])
     check(sl_node_join(node, 1, &saved[0].v4, 1));
     while (sl_pool_refresh(pool) == -EINPROGRESS)
         continue;
-    assert(sl_pool_pick_many(pool, 7, picked, 2) == 2);
-    assert(picked[0].id == sl_pool_pick(pool, 7)->id && picked[1].id == saved[picked[1].index].id);
+    assert(sl_pool_pick(pool, 7, picked, 1) == 1);
+    const uint64_t first_id = picked[0].id;
+    assert(sl_pool_pick(pool, 7, picked, 2) == 2 && picked[0].id == first_id);
+    assert(picked[1].id == saved[picked[1].index].id);
 
     struct sl_node_event event = {.size_bytes = sizeof(event)};
     check(sl_node_send(node, 1, sl_node_member_id(node, "c"), "text", 4, 0));

@@ -4,7 +4,11 @@ package starling
 
 // #include <starling/pool.h>
 // // The pool is passed as an integer, because cgo allocates when it checks an opaque pointer.
-// static uint64_t pick(uintptr_t pool, uint64_t hash) { return sl_pool_pick_id((void *)pool, hash); }
+// static uint64_t pick(uintptr_t pool, uint64_t hash) {
+// 	struct sl_pool_member member = {.size_bytes = sizeof(member)};
+// 	sl_pool_pick((void *)pool, hash, &member, 1);
+// 	return member.id;
+// }
 import "C"
 
 import (
@@ -85,7 +89,7 @@ func (p *Pool) PickN(hash uint64, count int) []string {
 	}
 	members := make([]C.struct_sl_pool_member, count)
 	members[0].size_bytes = C.sizeof_struct_sl_pool_member
-	found := C.sl_pool_pick_many(p.handle, C.uint64_t(hash), &members[0], C.uint(count))
+	found := C.sl_pool_pick(p.handle, C.uint64_t(hash), &members[0], C.uint(count))
 	names := make([]string, 0, found)
 	for _, member := range members[:found] {
 		if name, ok := p.node.cachedName(member.id); ok {

@@ -53,10 +53,10 @@ static bool steer(const struct sl_dpdk *dpdk, const struct sl_pool *backends, in
         ip->dst_addr != service)
         return false;
     memcpy(&ports, ip + 1, sizeof(ports));
-    const struct sl_pool_member *backend =
-        sl_pool_pick(backends, (uint64_t)ip->src_addr << 32 | ports);
+    struct sl_pool_member backend = {.size_bytes = sizeof(backend)};
     rte_ether_addr_copy(&ether->dst_addr, &ether->src_addr);
-    return backend != NULL && sl_dpdk_mac(dpdk, &backend->v4, ether->dst_addr.addr_bytes);
+    return sl_pool_pick(backends, (uint64_t)ip->src_addr << 32 | ports, &backend, 1) == 1 &&
+           sl_dpdk_mac(dpdk, &backend.v4, ether->dst_addr.addr_bytes);
 }
 
 static void serve(struct sl_dpdk *dpdk, struct sl_pool *backends, in_addr_t service)

@@ -109,8 +109,8 @@ static inline bool guest_poll(void)
  * that the switch drops the packets. */
 static inline void guest_next_hop(uint64_t key, uint8_t mac[6])
 {
-    const struct sl_pool_member *hop = sl_pool_pick(guest.hops, key);
-    if (hop == NULL || !sl_dpdk_mac(guest.dpdk, &hop->v4, mac))
+    struct sl_pool_member hop = {.size_bytes = sizeof(hop)};
+    if (sl_pool_pick(guest.hops, key, &hop, 1) != 1 || !sl_dpdk_mac(guest.dpdk, &hop.v4, mac))
         rte_eth_macaddr_get(0, (struct rte_ether_addr *)mac);
 }
 

@@ -18,11 +18,16 @@ static long queue_length(const struct sl_node *node, const struct sl_pool_member
     return strtol(jobs, NULL, 10);
 }
 
-static const struct sl_pool_member *pick(const struct sl_node *node, const struct sl_pool *pool)
+static bool pick(const struct sl_node *node, const struct sl_pool *pool,
+                 struct sl_pool_member *best)
 {
-    const struct sl_pool_member *one = sl_pool_pick(pool, (uint64_t)random());
-    const struct sl_pool_member *other = sl_pool_pick(pool, (uint64_t)random());
-    return one == NULL || queue_length(node, one) <= queue_length(node, other) ? one : other;
+    struct sl_pool_member other = {.size_bytes = sizeof(other)};
+    if (sl_pool_pick(pool, (uint64_t)random(), best, 1) != 1)
+        return false;
+    if (sl_pool_pick(pool, (uint64_t)random(), &other, 1) == 1 &&
+        queue_length(node, &other) < queue_length(node, best))
+        *best = other;
+    return true;
 }
 
 int main(int argc, char **argv)
@@ -55,10 +60,10 @@ int main(int argc, char **argv)
         udp_serve(fd, node, udp_now_ns() + 1000000000);
         while (sl_pool_refresh(pool) == -EINPROGRESS)
             continue;
-        const struct sl_pool_member *member = pick(node, pool);
-        if (member != NULL)
-            printf("next job: to member %u, where %ld wait\n", member->index,
-                   queue_length(node, member));
+        struct sl_pool_member member = {.size_bytes = sizeof(member)};
+        if (pick(node, pool, &member))
+            printf("next job: to member %u, where %ld wait\n", member.index,
+                   queue_length(node, &member));
         fflush(stdout);
     }
 }

@@ -54,11 +54,11 @@ TEST_F(DpdkAttach, PoolRefreshNeverWaitsForReaders)
     ASSERT_EQ(CreatePool(sl_dpdk_node(dpdk[1]), &pool_of_b, nullptr, true), 0);
     SlowReader reader;
     EXPECT_EQ(Refresh(pool_of_b), 1);
-    const sl_pool_member *held = sl_pool_pick(pool_of_b, 1);
+    const uint64_t held = PickFrom(pool_of_b, 1).id;
     ASSERT_EQ(sl_node_drain(sl_dpdk_node(dpdk[1]), 0, true), 0);
     EXPECT_TRUE(until([&] { return Refresh(pool_of_b) == -EAGAIN; }))
         << "the reader may hold the one before";
-    EXPECT_EQ(sl_pool_pick(pool_of_b, 1), held);
+    EXPECT_EQ(PickFrom(pool_of_b, 1).id, held);
     reader.end();
     EXPECT_TRUE(until([&] { return Refresh(pool_of_b) == 1; }));
     sl_pool_destroy(pool_of_b);

@@ -105,8 +105,8 @@ TEST_F(DpdkAttach, SupportsStatePoolsAndEvents)
     sl_pool *all;
     ASSERT_EQ(sl_pool_create(b, nullptr, &all), 0);
     EXPECT_EQ(Refresh(all), 1);
-    ASSERT_NE(sl_pool_pick(all, 1), nullptr);
-    EXPECT_EQ(sl_pool_pick(all, 1)->id, id);
+    ASSERT_NE(PickFrom(all, 1).id, 0u);
+    EXPECT_EQ(PickFrom(all, 1).id, id);
     sl_pool_destroy(all);
     const uint64_t before = sl_node_view_version(b);
     ASSERT_EQ(sl_node_leave(a, 0), 0);
