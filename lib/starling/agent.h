@@ -12,8 +12,8 @@
  * sl_agent_destroy() at shutdown. Errors are returned as negative errno values.
  *
  * @par Thread safety
- * All functions can be called from any thread, including from the event callback, but no call may
- * follow sl_agent_destroy(). Do not cancel a thread while it is inside one of these functions.
+ * All functions can be called from any thread, including from the event callback. Do not cancel a
+ * thread while it is inside one of them. See sl_agent_destroy() for the calls that may overlap it.
  *
  * @par Signals
  * Agent threads block all signals except fault signals such as SIGSEGV. No function in this file is
@@ -184,7 +184,7 @@ int sl_agent_check_seeds(struct sl_agent *agent, const char *const *seeds);
  *   Receives an error message on any failure except -EBADF. May be NULL.
  * @return
  *   0 if the node has joined or bootstrapped a cluster, or a negative errno value:
- *   - -EINPROGRESS: The timeout expired.
+ *   - -ETIMEDOUT: The timeout expired.
  *   - -EHOSTUNREACH: No seed has resolved or responded for 3 seconds. A wrong key or cluster name
  *     also causes this error, because members drop such packets without replying.
  *   - -ENOKEY: No seed has responded, and packets encrypted with an unknown key are arriving.
@@ -207,8 +207,7 @@ int sl_agent_wait_joined(struct sl_agent *agent, int timeout_ms, char errbuf[SL_
  * `now_ns` argument. Do not call other node.h functions on this node.
  *
  * Reads of members, pools, values, tables, subscriptions, and counters take no lock. Each call is
- * its own RCU read, so a reader thread neither registers nor reports quiescent states. A read that
- * overlaps sl_agent_destroy() or sl_pool_destroy() is safe, and may find nothing. Other calls
+ * its own RCU read, so a reader thread neither registers nor reports quiescent states. Other calls
  * acquire the agent's lock.
  *
  * @note If `key_file` is set, its contents override keys installed with sl_node_set_cluster_keys().
@@ -237,7 +236,7 @@ struct sl_node *sl_agent_node(const struct sl_agent *agent);
  *   Receives a copy of the event. Set its `size_bytes` first.
  * @return
  *   0 on success, or a negative errno value:
- *   - -EAGAIN: No event arrived before the timeout expired.
+ *   - -ETIMEDOUT: No event arrived before the timeout expired.
  *   - -ESHUTDOWN: The agent is stopped and the queue is empty.
  *   - -EINVAL: @p event is NULL or has an invalid size.
  *   - -EBADF: @p agent is NULL.
@@ -248,8 +247,8 @@ int sl_agent_next_event(struct sl_agent *agent, int timeout_ms, struct sl_node_e
  * Get a file descriptor for waiting on events with poll() or epoll.
  *
  * The descriptor becomes readable when an event is queued and remains readable until
- * sl_agent_next_event() returns -EAGAIN. Once the agent stops, it is always readable, so remove it
- * from your poll set on -ESHUTDOWN. Do not read from or close the descriptor.
+ * sl_agent_next_event() returns -ETIMEDOUT. Once the agent stops, it is always readable, so remove
+ * it from your poll set on -ESHUTDOWN. Do not read from or close the descriptor.
  *
  * @param agent
  *   Agent handle.
@@ -280,7 +279,9 @@ void sl_agent_stop(struct sl_agent *agent, int leave_timeout_ms);
  * Stop the agent and free its resources, including its remaining pools.
  *
  * This function does not leave the cluster. For a graceful shutdown, call sl_agent_stop() first.
- * Calls in other application threads must have returned before you call this function.
+ *
+ * Only the reads that take no lock (see sl_agent_node()) may overlap or follow this call; they then
+ * find nothing or return -EBADF. All other calls must have returned, which sl_agent_stop() hastens.
  *
  * If an event callback is set, this function blocks until all queued events are delivered. When
  * called from the callback itself, it discards them, and the agent is freed after the callback
@@ -302,7 +303,7 @@ void sl_agent_destroy(struct sl_agent *agent);
  *   Maximum time to wait, in milliseconds. Use 0 to return immediately or -1 to wait indefinitely.
  * @return
  *   0 on success, or a negative errno value:
- *   - -EAGAIN: No change arrived before the timeout expired.
+ *   - -ETIMEDOUT: No change arrived before the timeout expired.
  *   - -ESHUTDOWN: The agent has stopped, and all changes have been read.
  */
 int sl_agent_wait_changes(struct sl_agent *agent, const struct sl_subscription *subscription,

@@ -136,7 +136,7 @@ int sl_pool_create(struct sl_node *node, const struct sl_pool_options *options,
 int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, unsigned count);
 
 /**
- * Destroy a pool. No other thread may be using it.
+ * Destroy a pool. No other thread may be using it, except to read a pool of an agent.
  *
  * @param pool
  *   Pool handle. If NULL, the function does nothing.

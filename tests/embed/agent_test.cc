@@ -296,6 +296,20 @@ TEST(Agent, FailedJoinReportsCauseAndKeepsMemberPoolsEmpty)
     }
 }
 
+TEST(Agent, WaitsThatExpireReturnEtimedout)
+{
+    Agent a("a");
+    const char *settings[] = {"bootstrap=no", nullptr};
+    a.node.settings = settings;
+    ASSERT_EQ(a.Start("127.0.0.1:9"), 0) << a.errbuf;
+    int rc = sl_agent_wait_joined(a.agent, 0, nullptr);
+    EXPECT_TRUE(rc == -ETIMEDOUT || rc == -EHOSTUNREACH /* on a very slow host */) << rc;
+    auto event = Sized<sl_node_event>();
+    while ((rc = sl_agent_next_event(a.agent, 1, &event)) == 0)
+        continue;
+    EXPECT_EQ(rc, -ETIMEDOUT);
+}
+
 TEST(Agent, PoolsAreEmptyAfterStopAndDestroyedWithAgent)
 {
     Agent a("a");
@@ -451,7 +465,7 @@ TEST(Agent, WaitForChangesEndsOnRemoteWriteAndOnStop)
     ASSERT_EQ(b.Start(a.At()), 0);
     Mirror mirror(a.Node(), "k");
     mirror.ReadAll();
-    EXPECT_EQ(sl_agent_wait_changes(a.agent, mirror.subscription, 0), -EAGAIN);
+    EXPECT_EQ(sl_agent_wait_changes(a.agent, mirror.subscription, 0), -ETIMEDOUT);
     const sl_write write = SetWrite("k", "1");
     ASSERT_EQ(sl_node_write_burst(b.Node(), 0, &write, 1), 1);
     ASSERT_EQ(sl_agent_wait_changes(a.agent, mirror.subscription, -1), 0);

@@ -557,7 +557,7 @@ int sl_agent_wait_joined(struct sl_agent *agent, int timeout_ms, char errbuf[SL_
     const int rc = get_admission_status(agent);
     if (rc != 0)
         (void)sl_node_fail_einval(errbuf, describe_join_error(agent, rc));
-    return rc;
+    return rc == -EINPROGRESS ? -ETIMEDOUT : rc;
 }
 
 struct sl_node *sl_agent_node(const struct sl_agent *agent)
@@ -584,7 +584,7 @@ int sl_agent_next_event(struct sl_agent *agent, int timeout_ms, struct sl_node_e
             return -ESHUTDOWN;
         if (!may_wait) {
             agent->is_readable = agent->is_readable && eventfd_read(agent->event_fd, &unused) != 0;
-            return -EAGAIN;
+            return -ETIMEDOUT;
         }
         may_wait = await_state_change(agent, &deadline);
     }
@@ -604,7 +604,7 @@ int sl_agent_wait_changes(struct sl_agent *agent, const struct sl_subscription *
     agent->waiting_subscribers--;
     if (sl_subscription_has_work(subscription))
         return 0;
-    return agent->is_stopped ? -ESHUTDOWN : -EAGAIN;
+    return agent->is_stopped ? -ESHUTDOWN : -ETIMEDOUT;
 }
 
 void sl_agent_stop(struct sl_agent *agent, int leave_ms)

@@ -51,6 +51,7 @@ var causes = map[syscall.Errno]struct {
 	syscall.ESHUTDOWN:       {kind: ErrClosed},
 	syscall.ENOTRECOVERABLE: {kind: ErrFailed},
 	syscall.EAGAIN:          {kind: ErrBusy},
+	syscall.ETIMEDOUT:       {kind: ErrBusy},
 	syscall.EINPROGRESS:     {kind: ErrBusy},
 	syscall.EHOSTUNREACH:    {ErrUnreachable, "the member is dead, has left, is revoked, or uses another IP family"},
 	syscall.ENOKEY:          {kind: ErrUnknownKey},
