@@ -12,8 +12,8 @@
 #include "lib/starling/state.h"
 
 /* Capacities of a node with a table, whose memory is measured. Members have only control keys. */
-#define PAIR_MEMBERS 256
-#define PAIR_KEYS    1024
+#define PAIR_MEMBERS_SETTING "max_members=256"
+#define PAIR_KEYS            1024
 
 static volatile sig_atomic_t caught_signal;
 
@@ -103,8 +103,12 @@ static void create_node(struct bench_replica *replica)
         replica->has_table ? PAIR_KEYS : replica->keys * 100 / BENCH_STORE_PERCENT;
     snprintf(max_keys, sizeof(max_keys), "kv_max_keys=%u", capacity);
     snprintf(max_member_keys, sizeof(max_member_keys), "kv_max_member_keys=%u", capacity);
-    const char *const settings[] = {"bandwidth_limit=none", "state_bandwidth_limit=none", max_keys,
-                                    max_member_keys, NULL};
+    const char *const settings[] = {"bandwidth_limit=none",
+                                    "state_bandwidth_limit=none",
+                                    max_keys,
+                                    max_member_keys,
+                                    replica->has_table ? PAIR_MEMBERS_SETTING : NULL,
+                                    NULL};
     if (replica->role != BENCH_THREAD_READER)
         snprintf(name, sizeof(name), "peer%u", replica->peer);
     struct sl_node_options options = {
@@ -113,7 +117,6 @@ static void create_node(struct bench_replica *replica)
         .name = name,
         .node_key = replica->signs ? replica->node_key : NULL,
         .keys = replica->cluster_keys,
-        .max_members = replica->has_table ? PAIR_MEMBERS : 0,
         .settings = replica->has_default_limits ? &settings[2] : settings,
         .failover = replica->has_table ? configure_group(replica->keys) : NULL,
     };

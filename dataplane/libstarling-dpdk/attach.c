@@ -153,7 +153,7 @@ static int init_net(struct sl_net *net, const struct sl_port *port, const struct
     memcpy(net->link_local, net->v6.address, sizeof(net->link_local));
     if (config->frame_bytes + headers > port->mtu)
         return sl_node_fail_einval(errbuf,
-                                   "options.node->max_udp_payload is too large for the port's MTU");
+                                   "the setting max_udp_payload is too large for the port's MTU");
     return 0;
 }
 
@@ -644,7 +644,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
     if (rc != 0)
         return set_error(rc, errbuf,
                          "cannot allocate memory for the node: increase the EAL memory (-m), or "
-                         "lower options.node->max_members or the setting kv_max_keys");
+                         "lower the setting max_members or kv_max_keys");
     attach_ports(d, planes);
     if (config->failover != NULL)
         attach_probers(d, config->failover);

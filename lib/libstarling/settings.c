@@ -2,8 +2,6 @@
 #include "lib/libstarling/settings.h"
 
 #include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/base/errorf.h"
@@ -11,7 +9,6 @@
 #include "lib/options/shared_options.h"
 
 #define REASON_BYTES 128
-#define NUMBER_BYTES 24
 
 static bool has_prefix(const char *text, const char *prefix, char separator)
 {
@@ -61,27 +58,14 @@ static int collect_values(const char *const *settings, const char *values[SL_SHA
     return 0;
 }
 
-/* If a setting is absent, use the corresponding field of sl_node_options, unless that is 0. */
-static void default_setting_from_field(const char **value, uint64_t field, const char *unit,
-                                       char text[NUMBER_BYTES])
-{
-    snprintf(text, NUMBER_BYTES, "%" PRIu64 "%s", field, unit);
-    if (*value == NULL && field != 0)
-        *value = text;
-}
-
 int sl_node_apply_settings(const struct sl_node_options *options, struct sl_config *config,
                            char errbuf[SL_ERRBUF_SIZE])
 {
-    char members[NUMBER_BYTES], frame[NUMBER_BYTES], pause[NUMBER_BYTES], reason[REASON_BYTES];
+    char reason[REASON_BYTES];
     const char *values[SL_SHARED_OPTION_COUNT] = {NULL};
     enum sl_shared_option failed;
     if (collect_values(options->settings, values, errbuf) != 0)
         return -EINVAL;
-    default_setting_from_field(&values[SL_SHARED_max_members], options->max_members, "", members);
-    default_setting_from_field(&values[SL_SHARED_max_udp_payload], options->max_udp_payload, "",
-                               frame);
-    default_setting_from_field(&values[SL_SHARED_max_pause], options->max_pause_ns, "ns", pause);
     if (sl_shared_options_apply(config, values, &failed, reason, sizeof(reason)) == 0)
         return 0;
     return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE, "invalid setting %s=%.60s: %s",

@@ -90,18 +90,6 @@ struct sl_node_options {
     const char *authority_key;
     /** Contents of this node's certificate file, or NULL for none. */
     const char *certificate;
-    /**
-     * Longest pause that a healthy member survives, in nanoseconds, or 0 for the profile's default.
-     * Use the same value on all members, because each applies its own to the others.
-     */
-    uint64_t max_pause_ns;
-    /** Capacity of the member table, which is allocated up front. Defaults to 16,384 if 0. */
-    uint32_t max_members;
-    /**
-     * Maximum frame length, in bytes. Defaults to #SL_FRAME_BYTES if 0. Use the same value on all
-     * members, because one with a lower limit does not receive longer values.
-     */
-    uint32_t max_udp_payload;
     /** Current CLOCK_REALTIME, in nanoseconds. If 0, sl_node_create() reads the clock. */
     uint64_t unix_time_ns;
 
@@ -212,8 +200,10 @@ struct sl_node_options {
      *
      * The names, syntax, and validation are those of starlingd, and the section is optional. You
      * can set every `protocol` option, `join.bootstrap`, `node.start_drained`, and `port.dscp`,
-     * which does not affect a socket that you provide. A setting overrides the corresponding field
-     * of this structure.
+     * which does not affect a socket that you provide.
+     *
+     * `max_members` sizes the member table, which is allocated up front. Use the same `max_pause`
+     * and `max_udp_payload` on all members.
      *
      * To fail closed on stale policy, you can also set the `authority` options `on_stale`,
      * `stale_after` and `grace_period`.

@@ -253,7 +253,6 @@ static void start_agent(const char *const *settings)
         .node_key = getenv("NODE_KEY"),
         .authority_key = getenv("AUTHORITY_KEY"),
         .certificate = getenv("CERTIFICATE"),
-        .max_members = 256,
         .event = log_event,
         .failover = strchr(getenv("VOTERS"), *getenv("NAME")) != NULL ? &failover : NULL,
         .settings = settings,

@@ -52,7 +52,7 @@ class Process:
         self.cluster, self.name, self.number, self.label = cluster, name, number, f"{name}.{number}"
         self.start, self.end, self.is_paused, self.has_left, self.writer = monotonic(), None, False, False, None
         self.history_path, self.records, self.parsed_bytes = cluster.directory / f"{self.label}.history", [], 0
-        self.popen = cluster.start(self.label, cluster.build / "tests/checker/checker-agent", *MODES[cluster.mode],
+        self.popen = cluster.start(self.label, cluster.build / "tests/checker/checker-agent", "max_members=256", *MODES[cluster.mode],
                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
                                    env={**cluster.environments[name], "HISTORY": self.history_path})
         self.id = self.status().id

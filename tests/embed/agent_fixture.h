@@ -23,7 +23,8 @@ struct Agent {
         node.cluster = "test";
         node.name = name;
         node.keys = kOld.c_str();
-        node.max_members = 64;
+        static const char *const small_table[] = {"max_members=64", nullptr};
+        node.settings = small_table;
         options.size_bytes = sizeof(options);
         options.node = &node;
         options.listen = "127.0.0.1:0";

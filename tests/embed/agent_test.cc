@@ -69,7 +69,7 @@ void ExpectExtensionUntilPortCloses(const std::string &host)
     if (close(socket(AF_INET, SOCK_DGRAM, IPPROTO_ICMP)) != 0 &&
         close(socket(AF_INET, SOCK_RAW, IPPROTO_ICMP)) != 0)
         GTEST_SKIP() << "ICMP sockets need CAP_NET_RAW or a group in net.ipv4.ping_group_range";
-    const char *settings[] = {"max_stall=60s", nullptr};
+    const char *settings[] = {"max_members=64", "max_stall=60s", nullptr};
     const std::string listen = host + ":0";
     Agent a("a"), b("b");
     a.node.settings = b.node.settings = settings;
@@ -229,7 +229,7 @@ int ReceiveDscp(const char *setting)
     message.msg_control = control;
     message.msg_controllen = sizeof(control);
     Agent a("a");
-    const char *settings[] = {setting, nullptr};
+    const char *settings[] = {"max_members=64", setting, nullptr};
     a.node.settings = settings;
     EXPECT_TRUE(a.Start("127.0.0.1:" + std::to_string(ntohs(seed.sin_port))) == 0 &&
                 recvmsg(fd, &message, 0) == 0)
@@ -258,7 +258,7 @@ TEST(Agent, StartErrorNamesCause)
         {"NULL", [](Agent &a) { a.options.node = nullptr; }},
         {"kv_max_keys",
          [](Agent &a) {
-             static const char *const settings[] = {"kv_max_keys=0", nullptr};
+             static const char *const settings[] = {"max_members=64", "kv_max_keys=0", nullptr};
              a.node.settings = settings;
              a.options.tags = "role=cache";
          }},
@@ -299,7 +299,7 @@ TEST(Agent, FailedJoinReportsCauseAndKeepsMemberPoolsEmpty)
 TEST(Agent, WaitsThatExpireReturnEtimedout)
 {
     Agent a("a");
-    const char *settings[] = {"bootstrap=no", nullptr};
+    const char *settings[] = {"max_members=64", "bootstrap=no", nullptr};
     a.node.settings = settings;
     ASSERT_EQ(a.Start("127.0.0.1:9"), 0) << a.errbuf;
     int rc = sl_agent_wait_joined(a.agent, 0, nullptr);

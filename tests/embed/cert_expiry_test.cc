@@ -69,7 +69,7 @@ class CertificateExpiry : public VipLease, public testing::WithParamInterface<sl
     /* Restarts e, and gives it a claim under c's expired key before it learns the real one. */
     void ExpectRecoveryFromPlantedKey(uint64_t generation)
     {
-        e.options.max_members = 16384;
+        e.max_members = 16384;
         Form();
         Member thief(network, 'x');
         Isolate(thief);
@@ -293,7 +293,7 @@ TEST_P(CertificateExpiry, JoinerRecoversFromImpostorWithExpiredKeyAndNewerGenera
 
 TEST_P(CertificateExpiry, MemberThatRestartsWithNewKeyIsReachableAtOnce)
 {
-    a.options.max_members = 16384;
+    a.max_members = 16384;
     Form();
     Until([&] { return IsPaired(a, c); });
     c.credentials = Credentials("c", 'x', START_S);

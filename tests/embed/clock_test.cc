@@ -58,7 +58,8 @@ TEST(EmbeddedClock, PauseBelowMaxPauseIsNotFatal)
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);
     for (Host *host : {&a, &b, &c}) {
-        host->options.max_pause_ns = 1000 * MS;
+        static const char *const settings[] = {"max_pause=1s", nullptr};
+        host->options.settings = settings;
         host->Start({&a});
     }
     ASSERT_TRUE(network.Until([&] { return a.Sees(b) && b.Sees(c) && c.Sees(b); }));

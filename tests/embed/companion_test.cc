@@ -57,14 +57,13 @@ class Companion : public testing::Test
     int Start(const char *name, const char *listen, const char *setting)
     {
         const std::string keys = "AES-128-GCM " + std::string(64, '1');
-        const char *settings[] = {"max_pause=60s", setting, nullptr};
+        const char *settings[] = {"max_members=64", "max_pause=60s", setting, nullptr};
         const char *seeds[] = {seed.c_str(), nullptr};
         auto node = Sized<sl_node_options>();
         auto options = Sized<sl_agent_options>();
         node.cluster = "companion";
         node.name = name;
         node.keys = keys.c_str();
-        node.max_members = 64;
         node.settings = settings;
         options.node = &node;
         options.listen = listen;

@@ -360,7 +360,7 @@ class RecordCost : public CpuBudget
     /* Give node a 10,000 members with one key each. */
     void Populate()
     {
-        a.options.max_members = 16384;
+        a.max_members = 16384;
         FormUnlimited(false);
         a.node->options.event = nullptr;
         for (serial = 1; serial <= MEMBERS; serial++) {

@@ -18,7 +18,6 @@ Host::Host(Network &network, const std::string &host_name, uint8_t number)
     options.name = name.c_str();
     options.profile = "fast";
     options.is_insecure = 1;
-    options.max_members = 64;
     options.v4 = endpoint;
     options.unix_time_ns = 1800000000 * (1000 * MS) + number * MS;
     options.random = [](void *context, void *bytes, size_t count) {
@@ -52,7 +51,14 @@ void Host::Start(const std::vector<Host *> &seeds)
     std::vector<struct sl_endpoint> endpoints;
     for (const Host *seed : seeds)
         endpoints.push_back(seed->endpoint);
-    ASSERT_EQ(0, sl_node_create(&options, network_.now_ns, &node, errbuf)) << errbuf;
+    const std::string limit = "max_members=" + std::to_string(max_members);
+    std::vector<const char *> settings = {limit.c_str()};
+    for (const char *const *at = options.settings; at != nullptr && *at != nullptr; at++)
+        settings.push_back(*at);
+    settings.push_back(nullptr);
+    struct sl_node_options all = options;
+    all.settings = settings.data();
+    ASSERT_EQ(0, sl_node_create(&all, network_.now_ns, &node, errbuf)) << errbuf;
     ASSERT_EQ(0, sl_node_join(node, network_.now_ns, endpoints.data(), (unsigned)endpoints.size()));
 }
 

@@ -47,6 +47,7 @@ class Host
     std::string name;
     struct sl_endpoint endpoint;
     struct sl_node_options options;
+    uint32_t max_members = 64; /* Start() adds it to options.settings. */
     struct sl_node *node = nullptr;
     std::vector<RecordedEvent> events;
     uint64_t behind_ns = 0; /* How far this host's clock lags the network's. */

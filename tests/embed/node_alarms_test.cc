@@ -210,7 +210,8 @@ TEST_F(NodeAlarms, UnsignedNodeStaysUpWhileSignersAcceptIt)
 
 TEST_F(NodeAlarms, ConfigMismatchAlarmNamesDifferingMember)
 {
-    b.options.max_pause_ns = 70000000;
+    static const char *const settings[] = {"max_pause=70ms", nullptr};
+    b.options.settings = settings;
     a.Start();
     EXPECT_EQ(AlarmText(a.node, "config-mismatch"), "");
     b.Start({&a});

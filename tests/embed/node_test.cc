@@ -311,8 +311,10 @@ TEST(EmbeddedNode, AliveRecordAdvertisesProfileAndSettings)
     Host a(network, "a", 1);
     Recorder b(network, "b", 2);
     b.options.profile = "wan";
-    b.options.max_pause_ns = 251 * 1000000 + 6;
-    b.options.max_udp_payload = 4 * 251 + 8;
+    /* 251 * 1000000 + 6, and 4 * 251 + 8 */
+    static const char *const settings[] = {"max_pause=251000006ns", "max_udp_payload=1012",
+                                           nullptr};
+    b.options.settings = settings;
     a.Start();
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));

@@ -59,7 +59,10 @@ TEST(EmbeddedOptions, ErrorNamesInvalidOption)
         {"implicit plaintext", "is_insecure",
          [](struct sl_node_options *o) { o->is_insecure = 0; }},
         {"tiny frames", "max_udp_payload",
-         [](struct sl_node_options *o) { o->max_udp_payload = 100; }},
+         [](struct sl_node_options *o) {
+             static const char *const settings[] = {"max_udp_payload=100", nullptr};
+             o->settings = settings;
+         }},
     };
     Network network;
     for (const InvalidOption &wrong : cases) {
@@ -139,7 +142,7 @@ TEST(EmbeddedOptions, MaxMembersIsEnforced)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);
-    a.options.max_members = 2;
+    a.max_members = 2;
     a.Start();
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));

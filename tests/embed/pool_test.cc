@@ -298,7 +298,7 @@ TEST(MemberPool, LargePoolAssignsKeysToEveryMember)
 {
     Network network;
     Host a(network, "a", 1);
-    a.options.max_members = 70001;
+    a.max_members = 70001;
     a.Start();
     Pool pool(a, TableSize(1048583));
     Fill(a, 1, 70000);
@@ -316,7 +316,7 @@ TEST(MemberPool, GrowingBeyondDefaultTableSizeRemapsFewKeys)
 {
     Network network;
     Host a(network, "a", 1);
-    a.options.max_members = 20000;
+    a.max_members = 20000;
     a.Start();
     Pool pool(a);
     Fill(a, 1, 16384);
@@ -379,7 +379,7 @@ TEST(MemberPool, MappingMatchesTestVectors)
         SCOPED_TRACE(&v - vectors);
         Network network;
         Host a(network, "a", 1), seed(network, "b", 2);
-        a.options.max_members = v.max_members;
+        a.max_members = v.max_members;
         a.Start({&seed});
         Pool pool(a, TableSize(v.table_size));
         std::vector<sl_pool_member> members(v.members, Sized<sl_pool_member>());
@@ -476,7 +476,7 @@ TEST(MemberPool, IncrementalRefreshBecomesVisibleOnlyWhenComplete)
 {
     Network network;
     Host a(network, "a", 1);
-    a.options.max_members = 2000;
+    a.max_members = 2000;
     a.Start();
     Pool pool(a);
     Fill(a, 1, 1000);

@@ -26,19 +26,13 @@ TEST(Settings, ExplicitValuesOverrideDefaultsRegardlessOfOrder)
 {
     Network network;
     Host a(network, "a", 1);
-    const char *settings[] = {"zone_timeout=7s",
-                              "protocol.max_pause=2s",
-                              "max_members=100",
-                              "gossip_mode=pull",
-                              "bandwidth_limit=none",
-                              "dead_retention=2h",
-                              nullptr};
+    const char *settings[] = {"zone_timeout=7s",      "protocol.max_pause=2s", "gossip_mode=pull",
+                              "bandwidth_limit=none", "dead_retention=2h",     nullptr};
     a.options.settings = settings;
     ASSERT_NO_FATAL_FAILURE(a.Start());
     const sl_config &config = a.node->engine->config;
     EXPECT_EQ(config.zone_timeout_ns, 7000000000u);
     EXPECT_EQ(config.suspicion_min_ns, 2000000000u + config.dissemination_ns);
-    EXPECT_EQ(config.max_members, 100u);
     EXPECT_EQ(config.gossip_mode, SL_GOSSIP_PULL);
     EXPECT_EQ(config.bandwidth_limit, SL_BANDWIDTH_UNLIMITED);
     EXPECT_EQ(config.left_retention_ns, 7200000000000u);

@@ -21,7 +21,7 @@ class GreedyMember : public testing::Test
     {
         for (Host *host : {&a, &b, &c, &greedy, &joiner}) {
             host->options.profile = "lan";
-            host->options.max_members = 128;
+            host->max_members = 128;
         }
         for (Host *host : {&a, &b, &c, &greedy})
             host->Start({&a});

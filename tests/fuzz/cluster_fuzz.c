@@ -323,7 +323,8 @@ static struct sl_node_options make_options(struct host *h)
     const uint32_t number = host_index(h);
     const struct sl_endpoint none = {.port = 0};
     const bool is_mixed = (run.mode & IPV6) != 0;
-    static const char *const small_store[] = {"kv_max_keys=16384", NULL};
+    static const char *const small_store[] = {"max_members=64", "kv_max_keys=16384", NULL};
+    _Static_assert(MEMBERS_MAX == 64, "the setting must match");
     return (struct sl_node_options){
         .size_bytes = sizeof(struct sl_node_options),
         .cluster = "fuzz",
@@ -335,7 +336,6 @@ static struct sl_node_options make_options(struct host *h)
         .profile = run.mode & FAST_PROFILE ? "fast" : "lan",
         .keys = run.mode & SEALED ? key_files[0] : NULL,
         .is_insecure = 1,
-        .max_members = MEMBERS_MAX,
         .settings = small_store,
         .unix_time_ns = UNIX_S * 1000ull * MS + run.now_ns,
         .random = draw_bytes,

@@ -28,10 +28,11 @@ static struct sl_endpoint address(uint8_t subnet, uint8_t host)
 
 static struct sl_node_options node_options(const char *name)
 {
+    static const char *const settings[] = {"max_members=64", NULL};
     return (struct sl_node_options){.size_bytes = sizeof(struct sl_node_options),
                                     .cluster = "abi",
                                     .name = name,
-                                    .max_members = 64,
+                                    .settings = settings,
                                     .is_insecure = true};
 }
 

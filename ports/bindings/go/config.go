@@ -50,12 +50,6 @@ type Config struct {
 
 	// Profile is "lan" (the default), "wan", "fast", or "metered". Use the same on all members.
 	Profile string
-	// MaxMembers is the capacity of the member table. The default is 16,384.
-	MaxMembers uint32
-	// MaxPause is how long a member can stall without being declared dead. The default depends on the
-	// profile. Use the same value on all members. While its host answers ICMP echo, a member can also
-	// stall for as long as the setting max_stall allows.
-	MaxPause time.Duration
 	// FastProbeMembers and FastProbeTag, such as "role=hop", select up to 256 members to probe every
 	// 10 ms. One that misses three probes is down on this node. Raise "bandwidth_limit" to allow for them.
 	FastProbeMembers []string
@@ -69,7 +63,7 @@ type Config struct {
 	// The default is none.
 	ControlSocket string
 	// Settings sets "dscp", "bootstrap", and any protocol option of starlingd by name, for example
-	// {"bandwidth_limit": "1MB"}. It overrides MaxMembers and MaxPause. It also accepts
+	// {"bandwidth_limit": "1MB", "max_pause": "2s"}. It also accepts
 	// "on_stale", "stale_after", and "grace_period".
 	Settings map[string]string
 
@@ -78,7 +72,7 @@ type Config struct {
 	Voters []string
 	// VotersVersion starts at 1, the default. Each later version must add or remove exactly one voter.
 	VotersVersion uint16
-	// LeaseDuration is about how long a failover takes: 100 ms to 4 s. The default is twice MaxPause.
+	// LeaseDuration is about how long a failover takes: 100 ms to 4 s. The default is twice max_pause.
 	LeaseDuration time.Duration
 	// Groups lists up to 90 failover groups; see Node.Group.
 	Groups []GroupConfig
@@ -99,7 +93,6 @@ var fieldNames = strings.NewReplacer(
 	"options.authority_key", "Config.AuthorityKey",
 	"options.certificate", "Config.Certificate",
 	"options.profile", "Config.Profile",
-	"options.max_members", "Config.MaxMembers",
 	"lease_duration", "Config.LeaseDuration",
 	"require_quorum = no", "GroupConfig.QuorumOptional",
 	"options.fast_probe_members", "Config.FastProbeMembers",
@@ -114,7 +107,7 @@ const tagSeparators = ", \t"
 
 // validate rejects values that would change meaning when converted to C. The library checks the rest.
 func (c *Config) validate() error {
-	durations := map[string]time.Duration{"Config.MaxPause": c.MaxPause, "Config.PermissiveFor": c.PermissiveFor}
+	durations := map[string]time.Duration{"Config.PermissiveFor": c.PermissiveFor}
 	for _, group := range c.Groups {
 		durations["PreemptDelay of group "+group.Name] = group.PreemptDelay
 	}
@@ -161,8 +154,6 @@ func (c *Config) options(a *arena) *C.struct_sl_agent_options {
 		node_key:      a.optional(c.NodeKey),
 		authority_key: a.optional(c.AuthorityKey),
 		certificate:   a.optional(c.Certificate),
-		max_members:   C.uint32_t(c.MaxMembers),
-		max_pause_ns:  C.uint64_t(c.MaxPause),
 		settings:      a.strings(settings),
 		failover:      c.failover(a),
 

@@ -225,13 +225,13 @@ func TestInvalidConfigIsExplainedInGoTerms(t *testing.T) {
 		"Config.NodeKey":       func(c *Config) { c.NodeKey = junk },
 		"Config.AuthorityKey":  func(c *Config) { c.AuthorityKey = junk },
 		"Config.Certificate":   func(c *Config) { c.Certificate = junk },
-		"Config.MaxPause":      func(c *Config) { c.MaxPause = -1 },
+		"Config.PermissiveFor": func(c *Config) { c.PermissiveFor = -1 },
 		"cn=x,role=admin":      func(c *Config) { c.Tags = map[string]string{"subject": "cn=x,role=admin"} },
 		"x role=admin":         func(c *Config) { c.Tags = map[string]string{"subject": "x role=admin"} },
 		"role=admin":           func(c *Config) { c.Tags = map[string]string{"role=admin": ""} },
 		"13 tags":              func(c *Config) { c.Tags = manyTags },
 		"bandwidth_limit=lots": func(c *Config) { c.Settings = map[string]string{"bandwidth_limit": "lots"} },
-		"max_pause":            func(c *Config) { c.MaxPause = 1000 * time.Hour },
+		"max_pause":            func(c *Config) { c.Settings = map[string]string{"max_pause": "1000h"} },
 		"starling keygen":      func(c *Config) { c.ClusterKeys = nil },
 	} {
 		config := Config{Cluster: "test", Name: "a", Listen: "127.0.0.1:0", ClusterKeys: keys("1")}

@@ -16,7 +16,7 @@ import (
 	"unsafe"
 )
 
-// nameCacheSize is four times the default of Config.MaxMembers, so that few names share an entry.
+// nameCacheSize is four times the default of max_members, so that few names share an entry.
 const nameCacheSize = 1 << 16
 
 // nameEntry is an immutable entry of a node's direct-mapped cache of member names.

@@ -92,7 +92,7 @@ int main(int count, char **argv)
     struct sl_node_options node = {
         .size_bytes = sizeof(node), .cluster = "demo", .name = argv[1], .profile = "fast"};
     node.v4 = parse_endpoint(argv[2]);
-    node.max_pause_ns = 200000000;
+    node.settings = (const char *const[]){"max_pause=200ms", NULL};
     node.keys = keys[0] != '\0' ? keys : NULL;
     node.is_insecure = strcmp(argv[5], "insecure") == 0;
     struct sl_dpdk_options options = {

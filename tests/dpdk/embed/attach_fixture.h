@@ -43,7 +43,7 @@ class DpdkAttach : public testing::Test
             node[i].cluster = "test";
             node[i].name = names_[i].c_str();
             node[i].profile = "fast";
-            node[i].max_members = 64;
+            node[i].settings = settings_[i];
             node[i].v4 = endpoint[i];
             options[i].size_bytes = sizeof(options[i]);
             options[i].node = &node[i];
@@ -53,6 +53,12 @@ class DpdkAttach : public testing::Test
             options[i].workers = 1;
             options[i].has_rcu = true;
         }
+    }
+
+    /* Give a node one more setting, in place of the previous one. */
+    void configure(int i, const char *setting)
+    {
+        settings_[i][1] = setting;
     }
 
     ~DpdkAttach() override
@@ -156,5 +162,6 @@ class DpdkAttach : public testing::Test
 
   private:
     std::string names_[2];
+    const char *settings_[2][3] = {{"max_members=64"}, {"max_members=64"}};
 };
 } // namespace attach_test

@@ -16,7 +16,7 @@ using DpdkAttachCrashNotice = DpdkAttach;
 
 TEST_F(DpdkAttachCrashNotice, IsSentOnDetachWithoutLeave)
 {
-    const char *settings[] = {"crash_notice=yes", nullptr};
+    const char *settings[] = {"max_members=64", "crash_notice=yes", nullptr};
     const uint16_t port = reserve_port();
     node[0].v4 = endpoint[0] = frames::endpoint("127.74.9.1", port);
     node[1].v4 = endpoint[1] = frames::endpoint("127.74.9.2", port);

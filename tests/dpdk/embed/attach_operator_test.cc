@@ -136,7 +136,8 @@ TEST_P(DpdkAttachControlSocket, ChangeInSetOfUpMembersProducesEvent)
 
 TEST_P(DpdkAttachControlSocket, SettingsApplyAndAlarmsAreListed)
 {
-    const char *settings[] = {"max_pause=1234ms", "dscp=46", "start_drained=yes", nullptr};
+    const char *settings[] = {"max_members=64", "max_pause=1234ms", "dscp=46", "start_drained=yes",
+                              nullptr};
     node[1].settings = settings;
     start(0);
     ASSERT_EQ(sl_node_join(sl_dpdk_node(dpdk[0]), 0, nullptr, 0), 0);

@@ -113,7 +113,7 @@ TEST_F(DpdkAttach, DetachIsSafeAfterEalCleanup)
 
 TEST_F(DpdkAttachPort, AcceptsLargestPayloadForMtu)
 {
-    node[0].max_udp_payload = 1472;
+    configure(0, "max_udp_payload=1472");
     start(0);
 }
 
@@ -124,7 +124,8 @@ TEST_F(DpdkAttachPort, OutOfMemoryIsReportedOnlyInErrbuf)
     void *reserved[160];
     for (void *&piece : reserved)
         ASSERT_NE(piece = rte_malloc(nullptr, 1 << 20, 0), nullptr);
-    node[0].max_members = 1000000;
+    const char *settings[] = {"max_members=1000000", nullptr};
+    node[0].settings = settings;
     testing::internal::CaptureStderr();
     EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], errbuf), -ENOMEM);
     EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
@@ -149,12 +150,12 @@ TEST_F(DpdkAttachPort, ErrorNamesInvalidOption)
         {"workers", [&] { options[0].workers = 0; }},
         {"workers", [&] { options[0].workers = 33; }},
         {"packets is NULL", [&] { options[0].packets = nullptr; }},
-        {"data room is too small", [&] { node[0].max_udp_payload = 8000; }},
+        {"data room is too small", [&] { configure(0, "max_udp_payload=8000"); }},
         {"data room is too small", [&] { options[0].packets = small.get(); }},
-        {"the port's MTU", [&] { node[0].max_udp_payload = 1473; }},
+        {"the port's MTU", [&] { configure(0, "max_udp_payload=1473"); }},
         {"the port's MTU",
          [&] {
-             node[0].max_udp_payload = 1453;
+             configure(0, "max_udp_payload=1453");
              node[0].v6 = v6;
              options[0].v6.prefix_bits = 64;
          }},
@@ -181,6 +182,7 @@ TEST_F(DpdkAttachPort, ErrorNamesInvalidOption)
         char errbuf[SL_ERRBUF_SIZE] = "";
         options[0] = good;
         node[0] = good_node;
+        configure(0, nullptr);
         queue.rx_offloads = queue.tx_offloads = 0;
         wrong.change();
         EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], errbuf), -EINVAL) << wrong.message;

@@ -23,7 +23,7 @@ class DpdkAttachPlanes : public SecondPorts, public DpdkAttach
     {
         for (int i = 0; i < 2; i++) {
             node[i].second = frames::endpoint(i == 0 ? "10.1.0.1" : "10.1.0.2", SL_UDP_PORT);
-            node[i].max_pause_ns = 10000000000; /* Tolerate test thread stalls. */
+            configure(i, "max_pause=10s"); /* Tolerate test thread stalls. */
             second[i].size_bytes = sizeof(second[i]);
             second[i].route.prefix_bits = 24;
             second[i].packets = second_pool.get();

@@ -64,7 +64,8 @@ class Shard
         node.is_insecure = 1;
         node.cluster = cluster_.c_str();
         node.name = side == 0 ? "a" : "b";
-        node.max_members = 64;
+        static const char *const small_table[] = {"max_members=64", nullptr};
+        node.settings = small_table;
         node.v4 = address(side);
         sl_dpdk_options options = {};
         options.size_bytes = sizeof(options);
