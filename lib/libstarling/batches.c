@@ -34,11 +34,13 @@ static bool is_valid_key(const void *key, uint32_t bytes)
 int sl_write_pack(const struct sl_write *write, struct sl_kv_write *out)
 {
     const uint32_t value_bytes = write->type == SL_WRITE_SET ? write->value_bytes : 0;
-    if (write->type > SL_WRITE_DELETE || !is_valid_key(write->key, write->key_bytes))
+    if (write->type > SL_WRITE_DELETE || write->flags != 0 || write->reserved != 0)
+        return -EINVAL;
+    if (!is_valid_key(write->key, write->key_bytes))
         return -EINVAL;
     if (value_bytes > SL_VALUE_BYTES_MAX || (write->value == NULL && value_bytes > 0))
         return -EINVAL;
-    if (write->flags != 0 || (write->table_id == 0 && write->term != 0))
+    if (write->table_id == 0 && write->term != 0)
         return -EINVAL;
     out->ttl_ns = write->ttl_ns;
     out->table_id = write->table_id;
@@ -104,8 +106,8 @@ int sl_node_write_burst(struct sl_node *node, uint64_t now_ns, const struct sl_w
 
 static bool is_valid_lookup(const struct sl_lookup *lookup)
 {
-    return is_valid_key(lookup->key, lookup->key_bytes) && lookup->reserved == 0 &&
-           (lookup->value != NULL || lookup->capacity_bytes == 0);
+    return is_valid_key(lookup->key, lookup->key_bytes) && lookup->flags == 0 &&
+           lookup->reserved == 0 && (lookup->value != NULL || lookup->capacity_bytes == 0);
 }
 
 /* Look up at most SL_KV_BATCH_MAX values, and return how many exist. `kv` may be NULL. */

@@ -9,6 +9,7 @@
  * lcore; see sl_write_queue_create().
  *
  * The structures in this file have no size field, and their layout will never change.
+ * Zero-initialize them: an unknown flag or a nonzero reserved word is rejected with -EINVAL.
  *
  * @par Thread safety
  * Any reader thread (see node.h) can look keys up and read a subscription. This takes no lock,
@@ -46,8 +47,10 @@ struct sl_write {
     uint32_t value_bytes;
     /** A value of #sl_write_type. */
     uint32_t type;
-    /** Must be 0. */
+    /** Must be 0. No flags are defined yet. */
     uint32_t flags;
+    /** Must be 0. */
+    uint64_t reserved;
 };
 
 /**
@@ -86,8 +89,10 @@ struct sl_lookup {
     uint32_t capacity_bytes;
     /** Receives the result of sl_node_get(): the full length of the value, -ENOENT, or -EINVAL. */
     int32_t result;
-    /** Padding. */
-    uint32_t reserved;
+    /** Must be 0. No flags are defined yet. */
+    uint32_t flags;
+    /** Must be 0. */
+    uint64_t reserved;
 };
 
 /**

@@ -54,11 +54,11 @@ TEST_F(Burst, WritesOfAllSizesReachPeerAndAreFoundByLookups)
     char buffers[100][32] = {};
     for (const auto &[name, value] : expected) {
         lookups.push_back(
-            {a_id, name.data(), buffers[writes.size()], (uint32_t)name.size(), 31, 0, 0});
+            {a_id, name.data(), buffers[writes.size()], (uint32_t)name.size(), 31, 0, 0, 0});
         writes.push_back(SetWrite(name, value));
     }
-    lookups.push_back({a_id, "missing", nullptr, 7, 0, 0, 0});
-    lookups.push_back({a_id, nullptr, nullptr, 7, 0, 0, 0});
+    lookups.push_back({a_id, "missing", nullptr, 7, 0, 0, 0, 0});
+    lookups.push_back({a_id, nullptr, nullptr, 7, 0, 0, 0, 0});
     ASSERT_EQ(Write(writes), 100);
     ASSERT_TRUE(
         network.Until([&] { return sl_node_lookup_burst(b.node, lookups.data(), 102) == 100; }));
@@ -68,6 +68,22 @@ TEST_F(Burst, WritesOfAllSizesReachPeerAndAreFoundByLookups)
     }
     EXPECT_EQ(lookups[100].result, -ENOENT);
     EXPECT_EQ(lookups[101].result, -EINVAL);
+}
+
+TEST_F(Burst, UnknownFlagsAndReservedWordsAreRejected)
+{
+    sl_write flagged = SetWrite("k", "v"), padded = DeleteWrite("k");
+    flagged.flags = 1u << 31;
+    padded.reserved = 1ull << 63;
+    EXPECT_EQ(Write({flagged}), -EINVAL);
+    EXPECT_EQ(Write({SetWrite("k", "v"), padded}), 1);
+
+    std::vector<sl_lookup> lookups(3, {a_id, "k", nullptr, 1, 0, 0, 0, 0});
+    lookups[0].flags = flagged.flags;
+    lookups[1].reserved = padded.reserved;
+    EXPECT_EQ(sl_node_lookup_burst(a.node, lookups.data(), 3), 1);
+    EXPECT_EQ(lookups[0].result, -EINVAL);
+    EXPECT_EQ(lookups[1].result, -EINVAL);
 }
 
 TEST_F(Burst, WritesStopAtFirstFailure)
