@@ -131,26 +131,16 @@ static void deliver_events(struct sl_node *node)
 
 /* ---- counters ---- */
 
-struct listing {
-    struct sl_counter *out;
-    size_t size;
-    unsigned capacity, count;
-};
-
 /*
  * Append a metric to the caller's array. Skip histogram buckets, because their `item` strings are
  * temporary.
  */
 static void append_counter(void *context, const struct sl_metric *metric)
 {
-    struct listing *to = context;
     const struct sl_counter counter = {
         .name = metric->name, .item = metric->item, .value = metric->value};
-    if (strcmp(metric->label, "up_to_ns") == 0)
-        return;
-    if (to->count < to->capacity)
-        sl_sized_store(to->out, to->size, to->count, &counter);
-    to->count++;
+    if (strcmp(metric->label, "up_to_ns") != 0)
+        sl_listing_add(context, &counter);
 }
 
 void sl_node_read_stats(const struct sl_node *node, const struct sl_engine *engine,
@@ -170,15 +160,15 @@ int sl_node_counters(const struct sl_node *node, struct sl_counter *out, unsigne
 {
     SL_NODE_READ(node);
     struct sl_node_stats stats;
-    struct listing to = {.out = out, .capacity = out != NULL ? count : 0};
+    struct sl_listing listing;
     const struct sl_engine *engine = sl_node_engine(node);
     if (engine == NULL)
-        return 0;
-    if (to.capacity > 0 && (to.size = SL_SIZE_OF(out, value)) == 0)
+        return -EBADF;
+    if (!SL_LISTING_BEGIN(&listing, out, count, value))
         return -EINVAL;
     sl_node_read_stats(node, engine, &stats);
-    sl_metrics_foreach(&stats, append_counter, &to);
-    return (int)to.count;
+    sl_metrics_foreach(&stats, append_counter, &listing);
+    return (int)listing.count;
 }
 
 /* ---- Handles ---- */

@@ -109,20 +109,21 @@ int sl_node_members(const struct sl_node *node, uint64_t after_id, struct sl_mem
     SL_NODE_READ(node);
     struct sl_view_range range;
     struct sl_view_item item;
-    unsigned found = 0;
+    struct sl_listing listing;
     const struct sl_engine *engine = sl_node_engine(node);
-    const size_t size = count > 0 ? SL_SIZE_OF(out, is_up_in) : 0;
-    if (count > 0 && size == 0)
+    if (engine == NULL)
+        return -EBADF;
+    if (!SL_LISTING_BEGIN(&listing, out, count, is_up_in))
         return -EINVAL;
-    if (engine == NULL || after_id == UINT64_MAX)
+    if (after_id == UINT64_MAX)
         return 0;
     sl_view_range_begin(&range, sl_engine_view(engine), after_id + 1, UINT64_MAX);
-    while (found < count && sl_view_range_next(&range, &item)) {
+    while (!sl_listing_is_full(&listing) && sl_view_range_next(&range, &item)) {
         struct sl_member member;
         fill_member(engine, item.id, item.word, item.cold, &member);
-        sl_sized_store(out, size, found++, &member);
+        sl_listing_add(&listing, &member);
     }
-    return (int)found;
+    return (int)listing.count;
 }
 
 uint64_t sl_node_view_version(const struct sl_node *node)

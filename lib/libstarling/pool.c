@@ -501,20 +501,37 @@ int sl_pool_pick(const struct sl_pool *pool, uint64_t hash, struct sl_pool_membe
     return 1;
 }
 
-int sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *out, unsigned capacity)
+static uint32_t count_members_through(const struct sl_pool_list *list, uint64_t id)
+{
+    uint32_t low = 0, high = list->count;
+    while (low < high) {
+        const uint32_t middle = (low + high) / 2;
+        if (list->members[middle].id <= id)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+int sl_pool_members(const struct sl_pool *pool, uint64_t after_id, struct sl_pool_member *out,
+                    unsigned capacity)
 {
     SL_NODE_READ(get_pool_node(pool));
+    struct sl_listing listing;
     const struct sl_pool_view *view = get_readable_view(pool);
+    if (get_published_view(pool) == NULL)
+        return -EBADF;
+    if (!SL_LISTING_BEGIN(&listing, out, capacity, is_self))
+        return -EINVAL;
     if (view == NULL)
         return 0;
-    if (out == NULL || capacity == 0)
-        return (int)view->list->count;
-    const size_t size = SL_SIZE_OF(out, is_self);
-    if (size == 0)
-        return -EINVAL;
-    for (uint32_t i = 0; i < view->list->count && i < capacity; i++)
-        sl_sized_store(out, size, i, &view->list->members[i]);
-    return (int)view->list->count;
+    uint32_t at = count_members_through(view->list, after_id);
+    if (out == NULL)
+        return (int)(view->list->count - at);
+    while (at < view->list->count && !sl_listing_is_full(&listing))
+        sl_listing_add(&listing, &view->list->members[at++]);
+    return (int)listing.count;
 }
 
 /* ---- Handling of unresponsive members ---- */
@@ -690,9 +707,8 @@ static bool scan_batch(struct sl_pool *pool, const struct sl_engine *engine)
     struct sl_member members[STEP_MEMBERS];
     members[0].size_bytes = sizeof(members[0]);
     uint32_t budget = 4 * STEP_MEMBERS;
-    const unsigned found =
-        (unsigned)sl_node_members(pool->node, pool->work.after_id, members, STEP_MEMBERS);
-    for (unsigned i = 0; i < found; i++) {
+    const int found = sl_node_members(pool->node, pool->work.after_id, members, STEP_MEMBERS);
+    for (int i = 0; i < found; i++) {
         if (!scan_missing_members(pool, members[i].id, &budget))
             return false;
         scan_member(pool, engine, &members[i]);

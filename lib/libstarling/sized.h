@@ -8,6 +8,7 @@
  * To extend such a struct, append fields whose zero value is the default, and pad it explicitly to
  * a multiple of 8 bytes. Do not change the `last` arguments of the macros below.
  */
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
@@ -41,6 +42,42 @@ static inline void sl_sized_store(void *array, size_t size, size_t index, const 
     char *element = (char *)array + index * size;
     memcpy(element, value, size);
     memcpy(element, &size, sizeof(size));
+}
+
+/** The output of a function that returns a list; see "Lists" in lib/starling/node.h. */
+struct sl_listing {
+    void *array; /* NULL if the elements are only counted */
+    size_t size;
+    unsigned capacity, count;
+};
+
+/** Start a list in the application's array. Evaluates to false if that array is invalid. */
+#define SL_LISTING_BEGIN(listing, array, capacity, last) \
+    sl_listing_begin(listing, array, (capacity) > 0 ? SL_SIZE_OF(array, last) : 0, capacity)
+
+static inline bool sl_listing_begin(struct sl_listing *listing, void *array, size_t size,
+                                    unsigned capacity)
+{
+    listing->array = array;
+    listing->size = size;
+    listing->capacity = array != NULL ? capacity : INT_MAX;
+    listing->count = 0;
+    return capacity == 0 || size != 0;
+}
+
+static inline bool sl_listing_is_full(const struct sl_listing *listing)
+{
+    return listing->count == listing->capacity;
+}
+
+/** Append an element, unless the array is full. */
+static inline void sl_listing_add(struct sl_listing *listing, const void *element)
+{
+    if (sl_listing_is_full(listing))
+        return;
+    if (listing->array != NULL)
+        sl_sized_store(listing->array, listing->size, listing->count, element);
+    listing->count++;
 }
 
 /** The error message for an invalid size. Both arguments are string literals. */

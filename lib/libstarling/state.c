@@ -68,33 +68,42 @@ int sl_node_get(const struct sl_node *node, uint64_t member_id, const void *key,
     return rc < 0 ? rc : lookup.result;
 }
 
-struct key_list {
-    struct sl_key *keys;
-    unsigned capacity, total;
-};
+/* Keys per call of sl_kv_list(). Each takes over a kilobyte of stack. */
+#define LIST_PAGE_KEYS 16u
 
-static void add_key(void *context, const struct sl_kv_item *item)
+static void add_key(struct sl_listing *listing, const struct sl_kv_item *item)
 {
-    struct key_list *list = context;
-    if (sl_key_has_prefix(item->key, item->key_bytes, SL_RESERVED_PREFIX))
-        return;
-    if (list->total < list->capacity) {
-        list->keys[list->total].length_bytes = item->key_bytes;
-        memcpy(list->keys[list->total].bytes, item->key, item->key_bytes + 1u);
-    }
-    list->total++;
+    struct sl_key key = {.id = item->id, .length_bytes = item->key_bytes};
+    memcpy(key.bytes, item->key, item->key_bytes);
+    if (!sl_key_has_prefix(item->key, item->key_bytes, SL_RESERVED_PREFIX))
+        sl_listing_add(listing, &key);
 }
 
-unsigned sl_node_list_keys(const struct sl_node *node, uint64_t member_id, struct sl_key *keys,
-                           unsigned count)
+int sl_node_list_keys(const struct sl_node *node, uint64_t member_id, uint64_t after_id,
+                      struct sl_key *out, unsigned capacity)
 {
     SL_NODE_READ(node);
+    struct sl_listing listing;
     const struct sl_engine *engine = sl_node_engine(node);
-    struct key_list list = {.keys = keys, .capacity = keys != NULL ? count : 0};
-    if (engine != NULL && member_id != 0)
-        sl_kv_for_each(sl_engine_find_kv(engine, member_id), member_id, SL_KV_ALL_KEYS,
-                       sl_node_lookup_time_ns(node), add_key, &list);
-    return list.total;
+    if (engine == NULL)
+        return -EBADF;
+    if (!SL_LISTING_BEGIN(&listing, out, capacity, bytes))
+        return -EINVAL;
+    const struct sl_kv *kv = sl_engine_find_kv(engine, member_id);
+    if (kv == NULL || member_id == 0)
+        return 0;
+
+    struct sl_kv_item page[LIST_PAGE_KEYS];
+    struct sl_kv_query query = {.originator_id = member_id, .after_id = after_id};
+    for (uint32_t found = LIST_PAGE_KEYS;
+         found == LIST_PAGE_KEYS && !sl_listing_is_full(&listing);) {
+        found = sl_kv_list(kv, &query, sl_node_lookup_time_ns(node), page, LIST_PAGE_KEYS);
+        for (uint32_t i = 0; i < found; i++) {
+            add_key(&listing, &page[i]);
+            query.after_id = page[i].id;
+        }
+    }
+    return (int)listing.count;
 }
 
 bool sl_node_is_synchronized(const struct sl_node *node)

@@ -35,19 +35,15 @@ struct sl_node_alarm {
  *
  * @param node
  *   The node.
- * @param[out] out
- *   Receives up to @p count alarms. Set `size_bytes` in the first element. May be NULL if @p count
- *   is 0.
- * @param count
- *   The number of elements in @p out.
+ * @param[in,out] alarms
+ *   Receives the alarms; see "Lists" in node.h.
+ * @param capacity
+ *   Number of elements in the output array.
  * @return
- *   The number of active alarms, which may exceed @p count, or a negative errno value:
- *   - -EBADF: The node is NULL or has been destroyed.
- *   - -EINVAL: @p out is NULL or has an invalid size.
- *   - -EDEADLK: The caller is a callback, other than `event`, of a node from sl_node_create().
- *   - -ENOMEM: The first call could not allocate memory.
+ *   The number of alarms, or a negative errno value, which is -ENOMEM if the first call could not
+ *   allocate memory.
  */
-int sl_node_alarms(struct sl_node *node, struct sl_node_alarm *out, unsigned count);
+int sl_node_alarms(struct sl_node *node, struct sl_node_alarm *alarms, unsigned capacity);
 
 /**
  * Report messages that the application received but dropped, for example from a full queue.

@@ -317,12 +317,11 @@ uint64_t sl_group_term(const struct sl_node *node, uint32_t group);
  * @param node
  *   Node handle.
  * @param[in,out] reports
- *   Receives the reports. Set `size_bytes` in the first element. Use NULL to get only the count.
+ *   Receives the reports; see "Lists" in node.h.
  * @param capacity
  *   Number of elements in the output array.
  * @return
- *   The number of groups, which can exceed @p capacity.
- *   The result is -EINVAL if the output array or its `size_bytes` is invalid.
+ *   The number of reports, or a negative errno value.
  */
 int sl_group_list(const struct sl_node *node, struct sl_group_report *reports, unsigned capacity);
 

@@ -6,7 +6,7 @@
  *
  * @par Thread safety
  * Any reader thread (see node.h) can call these functions. They return copies, and are lock-free.
- * They return 0 or false if an argument is invalid.
+ * Those that cannot return an error return 0 or false if an argument is invalid.
  */
 #include <starling/node.h>
 
@@ -143,12 +143,11 @@ bool sl_node_member(const struct sl_node *node, uint64_t id, struct sl_member *m
  * @param after_id
  *   0 to start, or the last ID of the previous page to continue.
  * @param[in,out] members
- *   Receives the members. Set `size_bytes` in the first element.
+ *   Receives the members; see "Lists" in node.h.
  * @param capacity
  *   Number of elements in the output array.
  * @return
- *   The number of members copied. If it is less than @p capacity, this is the last page.
- *   The result is -EINVAL if the output array or its `size_bytes` is invalid.
+ *   The number of members, or a negative errno value.
  */
 int sl_node_members(const struct sl_node *node, uint64_t after_id, struct sl_member *members,
                     unsigned capacity);

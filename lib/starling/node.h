@@ -21,6 +21,14 @@
  * for can read members, values, pools, and counters concurrently. No function blocks. Agents and
  * DPDK nodes relax these rules; see sl_agent_node() and sl_dpdk_node().
  *
+ * @par Lists
+ * A function that returns a list copies up to `capacity` elements to an array, in whose first
+ * element you set `size_bytes`, and returns how many it has copied. If that is less than
+ * `capacity`, the list is complete. If the array is NULL and the capacity 0, it returns the length
+ * of the list instead. A list that can be long is sorted by ID, and starts after `after_id`: pass 0
+ * for the first page, and the last ID of a page for the next. An element that exists throughout
+ * appears exactly once.
+ *
  * @par Errors
  * Errors are negative errno values. In addition to those that it lists, any function that takes a
  * node or pool can return:
@@ -432,12 +440,11 @@ struct sl_counter {
  * @param node
  *   Node handle.
  * @param[in,out] counters
- *   Receives the counters. Set `size_bytes` in the first element. Use NULL to get only the count.
+ *   Receives the counters; see "Lists" in node.h.
  * @param capacity
  *   Number of elements in the output array.
  * @return
- *   The number of counters, which can exceed @p capacity.
- *   The result is -EINVAL if the output array or its `size_bytes` is invalid.
+ *   The number of counters, or a negative errno value.
  */
 int sl_node_counters(const struct sl_node *node, struct sl_counter *counters, unsigned capacity);
 

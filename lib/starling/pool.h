@@ -229,19 +229,21 @@ bool sl_pool_find(const struct sl_pool *pool, const struct sl_endpoint *address,
                   struct sl_pool_member *member);
 
 /**
- * List the pool's members in ascending order of ID.
+ * List the pool's members in ascending order of ID. Each call reads one version of the pool.
  *
  * @param pool
  *   Pool handle.
+ * @param after_id
+ *   0 to start, or the last ID of the previous page to continue.
  * @param[in,out] members
- *   Receives the members. Set `size_bytes` in the first element. Use NULL to get only the count.
+ *   Receives the members; see "Lists" in node.h.
  * @param capacity
  *   Number of elements in the output array.
  * @return
- *   The number of members in the pool, which can exceed @p capacity.
- *   The result is -EINVAL if the output array or its `size_bytes` is invalid.
+ *   The number of members, or a negative errno value.
  */
-int sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *members, unsigned capacity);
+int sl_pool_members(const struct sl_pool *pool, uint64_t after_id, struct sl_pool_member *members,
+                    unsigned capacity);
 
 #ifdef __cplusplus
 }

@@ -95,28 +95,36 @@ int sl_node_get(const struct sl_node *node, uint64_t member_id, const void *key,
 
 /** A key. */
 struct sl_key {
+    /** Set to `sizeof(struct sl_key)`; see version.h. */
+    size_t size_bytes;
+    /** A hash of the key and its writer, by which lists are sorted. */
+    uint64_t id;
     /** Length of the key, in bytes. */
     uint8_t length_bytes;
     /** The key, followed by a NUL so that text can be used as a string. */
     char bytes[SL_KEY_BYTES_MAX + 1];
+    /** Padding. */
+    uint8_t reserved[7];
 };
 
 /**
- * List a member's keys, in no particular order. Reserved keys are omitted.
+ * List the keys of a member or table in ascending order of ID. Reserved keys are omitted.
  *
  * @param node
  *   Node handle.
  * @param member_id
- *   Member ID.
- * @param[out] keys
- *   Receives the keys. Use NULL to get only the count.
+ *   Member ID, or the ID of a table.
+ * @param after_id
+ *   0 to start, or the last ID of the previous page to continue.
+ * @param[in,out] keys
+ *   Receives the keys; see "Lists" in node.h.
  * @param capacity
  *   Number of elements in the output array.
  * @return
- *   The number of keys, which can exceed @p capacity.
+ *   The number of keys, or a negative errno value.
  */
-unsigned sl_node_list_keys(const struct sl_node *node, uint64_t member_id, struct sl_key *keys,
-                           unsigned capacity);
+int sl_node_list_keys(const struct sl_node *node, uint64_t member_id, uint64_t after_id,
+                      struct sl_key *keys, unsigned capacity);
 
 /**
  * Check whether this node has fetched the keys that live members had when it joined. Until then,

@@ -21,8 +21,8 @@
  * `reserved` must be zero.
  *
  * The value types that other structures embed have no size field and will never change:
- * sl_endpoint, sl_dpdk_route, sl_group_candidate, sl_failover_voters, sl_table_copy, and
- * sl_key. Nor will the structures of burst.h.
+ * sl_endpoint, sl_dpdk_route, sl_group_candidate, sl_failover_voters, and sl_table_copy.
+ * Nor will the structures of burst.h.
  */
 #include <stdint.h>
 

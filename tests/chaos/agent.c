@@ -54,10 +54,10 @@ static void handle_event(void *context, const struct sl_node_event *event)
 
 static void write_keys(const struct sl_node *node, const struct sl_member *member)
 {
-    struct sl_key keys[MAX_KEYS];
+    struct sl_key keys[MAX_KEYS] = {{.size_bytes = sizeof(*keys)}};
     char value[MAX_VALUE_BYTES];
-    const unsigned count = sl_node_list_keys(node, member->id, keys, MAX_KEYS);
-    for (unsigned i = 0; i < count && i < MAX_KEYS; i++) {
+    const int count = sl_node_list_keys(node, member->id, 0, keys, MAX_KEYS);
+    for (int i = 0; i < count; i++) {
         const int length = sl_node_get(node, member->id, keys[i].bytes, keys[i].length_bytes, value,
                                        sizeof(value));
         if (length >= 0)

@@ -178,8 +178,9 @@ static void run_dump(void)
 {
     static struct sl_key names[KEYS_MAX];
     const uint64_t id = next_number();
-    const unsigned count = sl_node_list_keys(node, id, names, KEYS_MAX);
-    for (unsigned i = 0; i < count && i < KEYS_MAX; i++) {
+    names[0].size_bytes = sizeof(*names);
+    const int count = sl_node_list_keys(node, id, 0, names, KEYS_MAX);
+    for (int i = 0; i < count; i++) {
         char value[SL_VALUE_BYTES_MAX];
         const int bytes =
             sl_node_get(node, id, names[i].bytes, names[i].length_bytes, value, sizeof(value));

@@ -155,7 +155,7 @@ TEST(Agent, ListFunctionsRejectOutputWithoutSize)
     sl_pool_member picked = {};
     for (int rc : {sl_node_members(a.Node(), 0, &member, 1),
                    sl_node_counters(a.Node(), &counter, 1), sl_group_list(a.Node(), &report, 1),
-                   sl_pool_members(a.Pool(), &picked, 1), sl_pool_pick(a.Pool(), 1, &picked, 1)})
+                   sl_pool_members(a.Pool(), 0, &picked, 1), sl_pool_pick(a.Pool(), 1, &picked, 1)})
         EXPECT_EQ(rc, -EINVAL);
 }
 
@@ -491,7 +491,7 @@ TEST(Agent, ConcurrentCallsAndStopsAreSafe)
                 SetNumber(b.Node(), 0, "n", n, 0);
                 sl_node_send(a.Node(), 0, PickFrom(pool, (uint64_t)n).id, "job", 3, 0);
                 sl_node_get(a.Node(), b.Id(), "n", 1, nullptr, 0);
-                sl_node_list_keys(a.Node(), b.Id(), nullptr, 0);
+                sl_node_list_keys(a.Node(), b.Id(), 0, nullptr, 0);
                 sl_node_members(a.Node(), 0, members, 2);
                 sl_node_is_up(a.Node(), b.Id());
                 sl_node_counters(a.Node(), nullptr, 0);
@@ -524,10 +524,10 @@ TEST(Agent, ReadsDoNotWaitForItsLock)
         EXPECT_TRUE(sl_node_is_up_in_plane(a.Node(), a.Id(), 0));
         EXPECT_EQ(sl_node_members(a.Node(), 0, &member, 1), 1);
         EXPECT_EQ(PickFrom(pool, 1).id, a.Id());
-        EXPECT_EQ(sl_pool_members(pool, nullptr, 0), 1);
+        EXPECT_EQ(sl_pool_members(pool, 0, nullptr, 0), 1);
         EXPECT_EQ(sl_node_get(a.Node(), a.Id(), "k", 1, nullptr, 0), 1);
         EXPECT_EQ(sl_node_get(a.Node(), a.TableId(), "k", 1, nullptr, 0), 1);
-        EXPECT_EQ(sl_node_list_keys(a.Node(), a.Id(), nullptr, 0), 1u);
+        EXPECT_EQ(sl_node_list_keys(a.Node(), a.Id(), 0, nullptr, 0), 1);
         EXPECT_EQ(sl_group_list(a.Node(), nullptr, 0), 1);
         EXPECT_GT(sl_node_counters(a.Node(), nullptr, 0), 0);
     });

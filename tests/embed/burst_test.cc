@@ -98,7 +98,7 @@ TEST_F(Burst, WritesStopAtFirstFailure)
             2);
         EXPECT_EQ(Write({write, SetWrite("after", "")}), error);
     }
-    EXPECT_EQ(sl_node_list_keys(a.node, a_id, nullptr, 0), 1u);
+    EXPECT_EQ(sl_node_list_keys(a.node, a_id, 0, nullptr, 0), 1);
 }
 
 TEST_F(Burst, SubscriptionReportsExistingValuesAndThenEveryChange)

@@ -29,14 +29,15 @@ inline void ExpectAllRefused(struct sl_node *node, struct sl_pool *pool)
           sl_node_delete(node, 0, "k", 1), sl_node_write_burst(node, 0, nullptr, 0),
           sl_node_lookup_burst(node, nullptr, 0), sl_node_get(node, 1, "k", 1, frame, 1),
           sl_node_send_event(node, 0, "e", "", 0), sl_pool_create(node, nullptr, &made),
+          sl_node_members(node, 0, &member, 1), sl_node_counters(node, &counter, 1),
+          sl_node_list_keys(node, 1, 0, nullptr, 0), sl_pool_members(pool, 0, &picked, 1),
           sl_pool_refresh(pool), sl_pool_pick(pool, 1, &picked, 1),
           sl_node_next_event(node, &event), sl_pool_restore(pool, nullptr, 0)})
         EXPECT_EQ(-EBADF, rc);
     EXPECT_EQ(UINT64_MAX, sl_node_poll(node, 0) & sl_node_deadline(node));
     EXPECT_FALSE(sl_node_is_up(node, 1) || sl_node_is_revoked(node, 1) ||
-                 sl_node_member(node, 1, &member) || sl_node_members(node, 0, &member, 1) ||
-                 sl_node_member_id(node, "a") || sl_node_view_version(node) ||
-                 sl_node_counters(node, &counter, 1));
+                 sl_node_member(node, 1, &member) || sl_node_member_id(node, "a") ||
+                 sl_node_view_version(node));
     EXPECT_FALSE(sl_pool_find(pool, &at, &picked) || sl_pool_is_outgrown(pool) ||
                  sl_pool_is_held(pool));
     EXPECT_EQ(pool == nullptr ? 0 : -EBADF, sl_pool_destroy(pool));
@@ -58,10 +59,11 @@ inline void ExpectNullRefused(struct sl_node *node, struct sl_pool *pool, uint64
           sl_node_get(node, id, nullptr, 1, frame, 1), sl_node_get(node, id, "k", 1, nullptr, 1),
           sl_node_send_event(node, 0, nullptr, "", 0), sl_node_send_event(node, 0, "e", nullptr, 1),
           sl_pool_create(node, nullptr, nullptr), sl_pool_restore(pool, nullptr, 1),
-          sl_node_members(node, 0, nullptr, 1), sl_pool_pick(pool, 1, nullptr, 1)})
+          sl_node_members(node, 0, nullptr, 1), sl_node_counters(node, nullptr, 1),
+          sl_node_list_keys(node, id, 0, nullptr, 1), sl_pool_members(pool, 0, nullptr, 1),
+          sl_pool_pick(pool, 1, nullptr, 1)})
         EXPECT_EQ(-EINVAL, rc);
     EXPECT_FALSE(sl_node_member(node, id, nullptr) || sl_node_member_id(node, nullptr) ||
                  sl_pool_find(pool, nullptr, nullptr));
-    EXPECT_GT(sl_node_counters(node, nullptr, 1), 0);
     EXPECT_EQ(id, PickFrom(pool, 1).id);
 }

@@ -243,6 +243,20 @@ TEST(MemberPool, FindsAMemberByItsAddress)
     EXPECT_EQ(0u, FindIn(pool.pool, &hosts[0]->endpoint).id);
 }
 
+TEST(MemberPool, ListContinuesAfterLastIdOfPage)
+{
+    Network network;
+    auto hosts = Cluster(network, 4);
+    Pool pool(*hosts[0]);
+    ASSERT_EQ(1, Refresh(pool.pool));
+    sl_pool_member page[2] = {Sized<sl_pool_member>()};
+    ASSERT_EQ(2, sl_pool_members(pool.pool, 0, page, 2));
+    EXPECT_EQ(0, sl_pool_members(pool.pool, 0, page, 0));
+    EXPECT_EQ(1, sl_pool_members(pool.pool, page[1].id, nullptr, 0));
+    ASSERT_EQ(1, sl_pool_members(pool.pool, page[1].id, page, 2));
+    EXPECT_EQ(MembersOf(pool.pool).at(2).id, page[0].id);
+}
+
 TEST(MemberPool, FindsMemberByIpv6Address)
 {
     const uint8_t ip[16] = {0x20, 1, 0xd, 0xb8, 2};

@@ -18,13 +18,13 @@ inline int Refresh(struct sl_pool *pool)
 
 inline unsigned CountOf(const struct sl_pool *pool)
 {
-    return sl_pool_members(pool, nullptr, 0);
+    return sl_pool_members(pool, 0, nullptr, 0);
 }
 
 inline std::vector<sl_pool_member> MembersOf(const struct sl_pool *pool)
 {
     std::vector<sl_pool_member> members(CountOf(pool), Sized<sl_pool_member>());
-    sl_pool_members(pool, members.data(), (unsigned)members.size());
+    sl_pool_members(pool, 0, members.data(), (unsigned)members.size());
     return members;
 }
 

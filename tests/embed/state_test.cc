@@ -168,7 +168,7 @@ TEST(EmbeddedState, SubscriptionReportsSetAndExpiryOfTag)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
-    sl_key keys[1];
+    sl_key keys[1] = {Sized<sl_key>()};
     a.Start();
     b.Start({&a});
     Mirror tags(a.node, "tag/");
@@ -178,11 +178,11 @@ TEST(EmbeddedState, SubscriptionReportsSetAndExpiryOfTag)
     ASSERT_EQ(0, sl_node_set(b.node, network.now_ns, "load", 4, "1", 1, 0));
     ASSERT_EQ(0, sl_node_set(b.node, network.now_ns, "tag/rack", 8, "7", 1, 2000000000));
     network.Run(1000);
-    EXPECT_EQ(2u, sl_node_list_keys(a.node, id, keys, 1));
+    EXPECT_EQ(2, sl_node_list_keys(a.node, id, 0, nullptr, 0));
     network.Run(5000);
     tags.ReadAll();
     EXPECT_EQ("begin end tag/rack=7 -tag/rack ", tags.log);
-    ASSERT_EQ(1u, sl_node_list_keys(a.node, id, keys, 1));
+    ASSERT_EQ(1, sl_node_list_keys(a.node, id, 0, keys, 1));
     EXPECT_STREQ("load", keys[0].bytes);
 }
 
@@ -202,11 +202,39 @@ TEST(EmbeddedState, BinaryNameIsReplicatedListedReportedAndDeleted)
     mirror.ReadAll();
     EXPECT_EQ("123", mirror.values[name]);
     EXPECT_EQ("none", Get(a, b, "k"));
-    sl_key listed;
-    ASSERT_EQ(1u, sl_node_list_keys(a.node, id, &listed, 1));
+    auto listed = Sized<sl_key>();
+    ASSERT_EQ(1, sl_node_list_keys(a.node, id, 0, &listed, 1));
     EXPECT_EQ(name, std::string(listed.bytes, listed.length_bytes));
     ASSERT_EQ(0, sl_node_delete(b.node, network.now_ns, name.data(), name.size()));
     EXPECT_TRUE(network.Until([&] { return get() == -ENOENT; }));
+}
+
+/* The lists of a and b take different paths, because a has most keys of the cluster. */
+TEST(EmbeddedState, PagesListEachKeyOfOneMemberOnce)
+{
+    Network network;
+    auto hosts = Cluster(network, 2);
+    const std::pair<const Host *, size_t> writers[] = {{hosts[0].get(), 500}, {hosts[1].get(), 40}};
+    for (const auto &[host, count] : writers) {
+        ASSERT_EQ(0, sl_node_drain(host->node, network.now_ns, true)) << "writes a reserved key";
+        for (size_t i = 0; i < count; i++)
+            ASSERT_EQ(0, SetNumber(host->node, network.now_ns, std::to_string(i).c_str(), 1, 0));
+    }
+    network.Run(5000);
+    for (const auto &[host, count] : writers) {
+        const uint64_t id = sl_node_member_id(host->node, host->name.c_str());
+        std::multiset<std::string> listed;
+        sl_key page[7] = {Sized<sl_key>()};
+        for (int found = 7; found == 7;) {
+            found = sl_node_list_keys(hosts[0]->node, id, page[6].id, page, 7);
+            ASSERT_LE(found, 7);
+            for (int i = 0; i < found; i++)
+                listed.insert(page[i].bytes);
+        }
+        EXPECT_EQ(listed.size(), count);
+        EXPECT_EQ(std::set<std::string>(listed.begin(), listed.end()).size(), count);
+        EXPECT_EQ(sl_node_list_keys(hosts[0]->node, id, 0, nullptr, 0), (int)count);
+    }
 }
 
 TEST(EmbeddedState, TagNameMustBeText)

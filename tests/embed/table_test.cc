@@ -10,13 +10,13 @@ TEST_F(Table, OnlyOwnerWritesAndOnlyCandidatesStore)
     Fill(d, 0, 10);
     Sync(d);
     EXPECT_EQ(Get(e, "k9"), "1");
-    EXPECT_EQ(sl_node_list_keys(e.node, Status(e).id, nullptr, 0), 10u);
+    EXPECT_EQ(sl_node_list_keys(e.node, Status(e).id, 0, nullptr, 0), 10);
     EXPECT_EQ(sl_group_term(e.node, 0), 0u);
     EXPECT_EQ(Write(e, SetWrite("k0", "2"), sl_group_term(d.node, 0)), -ESTALE);
     EXPECT_EQ(Write(e, SetWrite("k0", "2")), -ESTALE) << "term 0 must not write a member's key";
     auto status = Sized<sl_table_status>();
     EXPECT_EQ(sl_table_get_status(a.node, 0, &status), -ENOENT);
-    EXPECT_EQ(sl_node_list_keys(a.node, Status(e).id, nullptr, 0), 0u);
+    EXPECT_EQ(sl_node_list_keys(a.node, Status(e).id, 0, nullptr, 0), 0);
     for (const char *alarm : {"table-keys-lost", "table-behind"})
         EXPECT_EQ(AlarmText(d.node, alarm) + AlarmText(e.node, alarm), "");
 }

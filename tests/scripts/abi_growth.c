@@ -57,7 +57,7 @@ static void test_readers(const struct sl_node *node)
     assert(sl_node_members(node, 0, members, 2) == 2);
     assert(sl_node_member(node, members[1].id, &member));
     assert(member.size_bytes == sizeof(member) && strcmp(member.name, members[1].name) == 0);
-    assert(sl_node_counters(node, counters, 2) > 2 && counters[1].name[0] != '\0');
+    assert(sl_node_counters(node, counters, 2) == 2 && counters[1].name[0] != '\0');
 }
 
 static void test_alarms(void)
@@ -92,7 +92,7 @@ static void test_agents(struct sl_pool_member saved[2])
     const struct sl_pool_options options = {.size_bytes = sizeof(options), .include_self = true};
     struct sl_pool *pool;
     check(sl_pool_create(sl_agent_node(b), &options, &pool));
-    while (sl_pool_members(pool, saved, 2) != 2)
+    while (sl_pool_members(pool, 0, saved, 2) != 2)
         check(sl_agent_next_event(b, TIMEOUT_MS, &event));
     sl_agent_destroy(a);
     sl_agent_destroy(b);

@@ -35,7 +35,7 @@ static inline uint32_t sl_items_text_bytes(const struct sl_items_cold *cold, uin
 static inline void sl_account_add(struct sl_account *account, enum sl_key_class key_class,
                                   bool is_tombstone, uint32_t bytes, int sign)
 {
-    account->items += (uint32_t)sign;
+    __atomic_store_n(&account->items, account->items + (uint32_t)sign, __ATOMIC_RELAXED);
     if (is_tombstone) {
         account->tombstones += (uint32_t)sign;
         return;

@@ -126,7 +126,7 @@ struct sl_class_usage {
 
 /* Everything that is stored in an originator's name, including tombstones and hidden items. */
 struct sl_account {
-    uint32_t items;
+    uint32_t items;      /* any thread may load this, relaxed */
     uint32_t tombstones; /* items that are deletions in a log; the fields below omit them */
     uint32_t bytes;      /* of keys and values */
     struct sl_class_usage classes[SL_ALLOWANCES]; /* indexed by enum sl_key_class */

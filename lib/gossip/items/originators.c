@@ -33,7 +33,9 @@ static void detach_items(struct sl_engine *e, struct sl_items *items, uint32_t o
     __atomic_store_n(&originator->first, 0, __ATOMIC_RELAXED);
     __atomic_store_n(&extras->tags_from, 0, __ATOMIC_RELAXED);
     originator->last = extras->digest = 0;
-    originator->account = (struct sl_account){0};
+    __atomic_store_n(&originator->account.items, 0, __ATOMIC_RELAXED);
+    originator->account.tombstones = originator->account.bytes = 0;
+    memset(originator->account.classes, 0, sizeof(originator->account.classes));
     sl_items_schedule_sweep(e, items);
 }
 

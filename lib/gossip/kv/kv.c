@@ -454,37 +454,16 @@ static uint32_t list_by_originator(const struct sl_kv *kv, const struct sl_kv_qu
     return copied;
 }
 
-static void visit_table(const struct sl_kv *kv, uint64_t now_ns,
+void sl_kv_for_each_tag(const struct sl_kv *kv, uint64_t originator_id, uint64_t now_ns,
                         void (*visit)(void *context, const struct sl_kv_item *item), void *context)
 {
-    uint64_t ids[SL_KV_BATCH_MAX];
-    struct sl_kv_item item;
-    for (uint64_t after_id = 0; after_id != UINT64_MAX;) {
-        const uint32_t count = sl_kv_scan_ids(kv, &after_id, ids);
-        for (uint32_t i = 0; i < count; i++) {
-            if (sl_kv_get_by_id(kv, ids[i], now_ns, &item))
-                visit(context, &item);
-        }
-    }
-}
-
-void sl_kv_for_each(const struct sl_kv *kv, uint64_t originator_id, enum sl_kv_scope scope,
-                    uint64_t now_ns, void (*visit)(void *context, const struct sl_kv_item *item),
-                    void *context)
-{
-    if (kv != NULL && kv->contents != NULL) {
-        visit_table(kv, now_ns, visit, context);
-        return;
-    }
     const struct sl_items *items = kv != NULL ? kv->items : NULL;
     const uint32_t slot =
         items != NULL ? sl_store_find(items->members, originator_id, NULL) : SL_SLOT_NONE;
     struct sl_kv_item item;
     if (slot == SL_SLOT_NONE)
         return;
-    uint32_t next = __atomic_load_n(scope == SL_KV_TAGS ? &items->extras[slot].tags_from
-                                                        : &items->originators[slot].first,
-                                    __ATOMIC_ACQUIRE);
+    uint32_t next = __atomic_load_n(&items->extras[slot].tags_from, __ATOMIC_ACQUIRE);
     for (; next != 0;
          next = __atomic_load_n(&items->next_by_originator[next - 1], __ATOMIC_ACQUIRE)) {
         if (sl_kv_get_by_id(kv, sl_store_slot_id(&items->store, next - 1), now_ns, &item) &&
@@ -493,12 +472,27 @@ void sl_kv_for_each(const struct sl_kv *kv, uint64_t originator_id, enum sl_kv_s
     }
 }
 
+/*
+ * For one page, a walk visits all items of the originator, and a scan in ID order visits `count` of
+ * them and the other originators' items in between. Return true if the walk is shorter.
+ */
+static bool is_walk_shorter(const struct sl_items *items, uint64_t originator_id, uint32_t count)
+{
+    const uint32_t slot = sl_store_find(items->members, originator_id, NULL);
+    if (slot == SL_SLOT_NONE)
+        return true;
+    const uint64_t own = __atomic_load_n(&items->originators[slot].account.items, __ATOMIC_RELAXED);
+    const uint64_t all = __atomic_load_n(&items->store.totals.live_count, __ATOMIC_RELAXED);
+    return own * own <= count * all;
+}
+
 uint32_t sl_kv_list(const struct sl_kv *kv, const struct sl_kv_query *query, uint64_t now_ns,
                     struct sl_kv_item *out, uint32_t count)
 {
     uint64_t ids[SL_KV_BATCH_MAX];
     uint32_t found = 0;
-    if (query->originator_id != 0 && kv->items != NULL && count > 0)
+    if (query->originator_id != 0 && kv->items != NULL && count > 0 &&
+        is_walk_shorter(kv->items, query->originator_id, count))
         return list_by_originator(kv, query, now_ns, out, count);
     for (uint64_t after_id = query->after_id; found < count && after_id != UINT64_MAX;) {
         const uint32_t id_count = sl_kv_scan_ids(kv, &after_id, ids);

@@ -44,19 +44,12 @@ static inline bool sl_kv_item_has_key(const struct sl_kv_item *item, const void 
     return item->key_bytes == key_bytes && memcmp(item->key, key, key_bytes) == 0;
 }
 
-enum sl_kv_scope {
-    SL_KV_ALL_KEYS,
-    SL_KV_TAGS, /* all tags, and any other keys that were added before the newest tag */
-};
-
 /**
- * Visit each live item of one member, in a single pass and in no particular order. sl_kv_list()
- * instead scans all of the member's items for every page. `kv` may be NULL. Any thread can call
- * this inside a read-side critical section.
+ * Visit a member's tags in no particular order, and any other keys that were added before the
+ * newest tag. `kv` may be NULL. Any thread can call this inside a read-side critical section.
  */
-void sl_kv_for_each(const struct sl_kv *kv, uint64_t originator_id, enum sl_kv_scope scope,
-                    uint64_t now_ns, void (*visit)(void *context, const struct sl_kv_item *item),
-                    void *context);
+void sl_kv_for_each_tag(const struct sl_kv *kv, uint64_t originator_id, uint64_t now_ns,
+                        void (*visit)(void *context, const struct sl_kv_item *item), void *context);
 
 /* Like sl_kv_get_by_id(), but also find an item that is hidden because its writer has restarted. */
 bool sl_kv_get_current_or_previous(const struct sl_kv *kv, uint64_t id, uint64_t now_ns,

@@ -295,7 +295,7 @@ static void add_tag_unless_kept(void *context, const struct sl_kv_item *item)
 
 static bool finish_text(struct text *text, const struct sl_kv *kv, uint64_t id, uint64_t now_ns)
 {
-    sl_kv_for_each(kv, id, SL_KV_TAGS, now_ns, add_tag_unless_kept, text);
+    sl_kv_for_each_tag(kv, id, now_ns, add_tag_unless_kept, text);
     text->lines[text->bytes > 0 ? text->bytes - 1 : 0] = '\0';
     return !text->is_truncated;
 }

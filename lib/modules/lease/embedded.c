@@ -21,15 +21,15 @@ int sl_group_list(const struct sl_node *node, struct sl_group_report *out, unsig
     SL_NODE_READ(node);
     struct sl_group_report all[SL_GROUPS_MAX];
     const struct sl_engine *engine = sl_node_engine(node);
-    const unsigned groups = engine != NULL ? sl_ownership_list(engine, all) : 0;
-    if (out == NULL || count == 0)
-        return (int)groups;
-    const size_t size = SL_SIZE_OF(out, term);
-    if (size == 0)
+    struct sl_listing listing;
+    if (engine == NULL)
+        return -EBADF;
+    if (!SL_LISTING_BEGIN(&listing, out, count, term))
         return -EINVAL;
-    for (unsigned i = 0; i < count && i < groups; i++)
-        sl_sized_store(out, size, i, &all[i]);
-    return (int)groups;
+    const unsigned groups = sl_ownership_list(engine, all);
+    for (unsigned i = 0; i < groups; i++)
+        sl_listing_add(&listing, &all[i]);
+    return (int)listing.count;
 }
 
 uint64_t sl_group_term(const struct sl_node *node, uint32_t group)

@@ -154,11 +154,11 @@ int sl_node_alarms(struct sl_node *node, struct sl_node_alarm *out, unsigned cou
     struct sl_alarm active[SL_NODE_ALARMS_MAX];
     if (sl_node_engine(node) == NULL)
         return -EBADF;
-    const size_t size = count > 0 ? SL_SIZE_OF(out, is_error) : 0;
-    if (count > 0 && size == 0)
+    struct sl_listing listing;
+    if (!SL_LISTING_BEGIN(&listing, out, count, is_error))
         return -EINVAL;
     const int total = copy_alarms(node, active);
-    for (unsigned i = 0; i < count && (int)i < total; i++) {
+    for (int i = 0; i < total; i++) {
         struct sl_node_alarm alarm = {
             .since_ns = active[i].since_ns,
             .is_error = sl_alarm_level(active[i].kind) == SL_LOG_ERROR,
@@ -167,9 +167,9 @@ int sl_node_alarms(struct sl_node *node, struct sl_node_alarm *out, unsigned cou
         memcpy(alarm.subject, active[i].subject, sizeof(alarm.subject) - 1);
         memcpy(alarm.text, active[i].text, sizeof(alarm.text) - 1);
         memcpy(alarm.advice, active[i].advice, sizeof(alarm.advice) - 1);
-        sl_sized_store(out, size, i, &alarm);
+        sl_listing_add(&listing, &alarm);
     }
-    return total;
+    return total < 0 ? total : (int)listing.count;
 }
 
 int sl_node_count_unread(struct sl_node *node, unsigned messages)

@@ -39,20 +39,20 @@ func goAddr(endpoint *C.struct_sl_endpoint) netip.AddrPort {
 	return netip.AddrPortFrom(ip.Unmap(), uint16(endpoint.port))
 }
 
-// readAll calls a library function that fills an array and returns the total number of elements,
-// until the array is large enough. The first element carries the structure's size.
+// readAll calls a library function that fills an array and returns the number of elements copied,
+// until the array has space to spare. The first element carries the structure's size.
 func readAll[T any](first T, capacity int, read func(array *T, capacity C.uint) int) []T {
 	for {
 		array := make([]T, capacity)
 		array[0] = first
-		total := read(&array[0], C.uint(capacity))
-		if total < 0 {
+		count := read(&array[0], C.uint(capacity))
+		if count < 0 {
 			return nil
 		}
-		if total <= capacity {
-			return array[:total]
+		if count < capacity {
+			return array[:count]
 		}
-		capacity = total
+		capacity *= 4
 	}
 }
 

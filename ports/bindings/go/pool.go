@@ -81,7 +81,7 @@ func (p *Pool) Pick(hash uint64) (name string, ok bool) {
 // PickN returns the names of up to count distinct members for a hash, for example to place replicas.
 // The first is the result of [Pool.Pick]. The cost grows with the size of the pool.
 func (p *Pool) PickN(hash uint64, count int) []string {
-	if size := int(C.sl_pool_members(p.handle, nil, 0)); count > size {
+	if size := int(C.sl_pool_members(p.handle, 0, nil, 0)); count > size {
 		count = size
 	}
 	if count <= 0 {

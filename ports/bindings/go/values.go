@@ -75,8 +75,8 @@ func (n *Node) Keys(member string) []string { return n.listKeys(n.memberID(membe
 
 func (n *Node) listKeys(id C.uint64_t) []string {
 	type element = C.struct_sl_key
-	list := readAll(element{}, 16, func(array *element, capacity C.uint) int {
-		return int(C.sl_node_list_keys(n.node, id, array, capacity))
+	list := readAll(element{size_bytes: C.sizeof_struct_sl_key}, 16, func(array *element, capacity C.uint) int {
+		return int(C.sl_node_list_keys(n.node, id, 0, array, capacity))
 	})
 	var keys []string
 	for i := range list {

@@ -126,10 +126,10 @@ static inline void guest_close(void)
 {
     struct rte_mbuf *packets[GUEST_BURST];
     struct sl_pool_member hops[64] = {{.size_bytes = sizeof(hops[0])}};
-    const unsigned count = (unsigned)sl_pool_members(guest.hops, hops, 64);
+    const int count = sl_pool_members(guest.hops, 0, hops, 64);
     FILE *file = count > 0 ? guest_open_saved_hops("wb") : NULL;
     if (file != NULL) {
-        fwrite(hops, sizeof(*hops), RTE_MIN(count, 64u), file);
+        fwrite(hops, sizeof(*hops), (size_t)count, file);
         fclose(file);
     }
     const uint64_t end = rte_rdtsc() + 5 * rte_get_tsc_hz();

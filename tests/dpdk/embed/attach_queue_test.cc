@@ -42,7 +42,7 @@ class WriteQueue : public DpdkAttachApi
     unsigned count_values(int reader)
     {
         const sl_node *of = sl_dpdk_node(dpdk[reader]);
-        return sl_node_list_keys(of, sl_node_member_id(of, "a"), nullptr, 0);
+        return sl_node_list_keys(of, sl_node_member_id(of, "a"), 0, nullptr, 0);
     }
 
     using Rejections = std::vector<std::pair<std::string, int>>;

@@ -48,8 +48,8 @@ TEST_F(Tags, ReadingTagsDoesNotScanKeysWrittenAfterThem)
     const sl_originator &self = kv_items(1)->originators[engine->self_slot];
     const auto count_visits = [&] {
         int visits = 0;
-        sl_kv_for_each(
-            sl_engine_kv_store(engine), id_of(1), SL_KV_TAGS, cluster.now(),
+        sl_kv_for_each_tag(
+            sl_engine_kv_store(engine), id_of(1), cluster.now(),
             [](void *count, const sl_kv_item *) { ++*static_cast<int *>(count); }, &visits);
         return visits;
     };
