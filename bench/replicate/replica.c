@@ -101,8 +101,8 @@ static void create_node(struct bench_replica *replica)
     char max_keys[48], max_member_keys[48], name[16] = "reader";
     const uint32_t capacity =
         replica->has_table ? PAIR_KEYS : replica->keys * 100 / BENCH_STORE_PERCENT;
-    snprintf(max_keys, sizeof(max_keys), "kv_max_keys=%u", capacity);
-    snprintf(max_member_keys, sizeof(max_member_keys), "kv_max_member_keys=%u", capacity);
+    snprintf(max_keys, sizeof(max_keys), "max_kv_keys=%u", capacity);
+    snprintf(max_member_keys, sizeof(max_member_keys), "max_kv_member_keys=%u", capacity);
     const char *const settings[] = {"bandwidth_limit=none",
                                     "state_bandwidth_limit=none",
                                     max_keys,

@@ -320,7 +320,7 @@ static void init_config(bool is_unfolded)
     strcpy(config.cluster_name, "bench");
     config.max_members = member_count;
     sl_config_scale(&config);
-    config.kv_max_keys = config.max_events = 0;
+    config.max_kv_keys = config.max_events = 0;
     config.join_grace_ns = 0;
     /*
      * Without --fold, shrink the rumor and suspicion tables, because larger ones would stay empty

@@ -434,11 +434,11 @@ static int check_tags(const struct sl_option_check *c)
             "%u tags exceed the limit of %u; add more at runtime with `starling "
             "kv set tag/KEY VALUE`",
             count, SL_TAGS_NAMED_MAX);
-    if (o->tags[0] == '\0' || o->config.kv_max_keys != 0)
+    if (o->tags[0] == '\0' || o->config.max_kv_keys != 0)
         return 0;
     return sl_option_report_invalid(
         c, "node", "tags",
-        "tags require the key-value store; remove them or set protocol.kv_max_keys above 0");
+        "tags require the key-value store; remove them or set protocol.max_kv_keys above 0");
 }
 
 /*

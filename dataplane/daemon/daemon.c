@@ -324,7 +324,7 @@ static void open_ports_and_run(struct sl_daemon *d)
     for (uint32_t i = 0; i < d->plane_count; i++)
         sl_ping_open(&d->pings[i]);
     const struct sl_config *config = &d->options->config;
-    if (config->max_stall_ns != 0 && d->options->port.kind == SL_PORT_UDP)
+    if (config->stalled_process_timeout_ns != 0 && d->options->port.kind == SL_PORT_UDP)
         sl_ping_log_if_unavailable(&d->pings[0],
                                    sl_endpoint_is_set(&config->v4) ? &config->v4 : &config->v6);
     open_runtime_and_run(d);

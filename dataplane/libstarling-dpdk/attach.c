@@ -644,7 +644,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
     if (rc != 0)
         return set_error(rc, errbuf,
                          "cannot allocate memory for the node: increase the EAL memory (-m), or "
-                         "lower the setting max_members or kv_max_keys");
+                         "lower the setting max_members or max_kv_keys");
     attach_ports(d, planes);
     if (config->failover != NULL)
         attach_probers(d, config->failover);

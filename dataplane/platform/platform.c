@@ -181,7 +181,7 @@ static int platform_check_memory(struct sl_platform *platforms, uint32_t count)
     SL_LOG(SL_LOG_ERROR,
            "%s: %u MB is not enough for %u members, %u keys, and %u queues with %u-byte packets; "
            "set memory = %uMiB or more",
-           where, o->memory_mb, o->config.max_members, o->config.kv_max_keys,
+           where, o->memory_mb, o->config.max_members, o->config.max_kv_keys,
            count * platforms->workers, o->port.packet_bytes, needed_mb);
     return -ENOMEM;
 }

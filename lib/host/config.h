@@ -77,13 +77,13 @@ struct sl_config {
 
     /* Key-value state (kv_state.h). All members should use the same limits. */
     /* Maximum number of keys across all members. A value of 0 disables key-value state. */
-    uint32_t kv_max_keys;
+    uint32_t max_kv_keys;
     /* Maximum number of keys that one member may set. */
-    uint32_t kv_max_member_keys;
+    uint32_t max_kv_member_keys;
     /* Maximum size of all members' keys and values, counting 32 bytes of overhead per key. */
-    uint32_t kv_max_bytes;
+    uint32_t max_kv_bytes;
     /* Maximum size of one member's keys and values. */
-    uint32_t kv_max_member_bytes;
+    uint32_t max_kv_member_bytes;
 
     /* Policy records (policy_api.h). */
     /* NULL disables policy records. Must remain valid and unchanged for the engine's lifetime. */
@@ -109,8 +109,8 @@ struct sl_config {
     uint32_t probe_helper_rounds;  /* rounds of indirect probes, each with new helpers */
     uint64_t probe_helper_wait_ns; /* minimum wait for a reply to each round of indirect probes */
     uint64_t max_pause_ns;         /* longest pause that a healthy member survives */
-    uint64_t max_stall_ns;         /* longest suspicion of a member whose host responds */
-    uint64_t dissemination_ns;     /* time for an update to reach nearly all members */
+    uint64_t stalled_process_timeout_ns; /* longest suspicion of a member whose host responds */
+    uint64_t dissemination_ns;           /* time for an update to reach nearly all members */
     /* Suspicion timeout once enough members have confirmed it: max_pause_ns + dissemination_ns. */
     uint64_t suspicion_min_ns;
     /* Suspicion timeout while only one member has reported the failure. */

@@ -63,7 +63,7 @@
 #define SL_RUMOR_BLOCK_BYTES       1024
 
 /* Key-value state (kv_state.h). */
-/* Upper bound of kv_max_keys. It leaves headroom in the key-value hash table. */
+/* Upper bound of max_kv_keys. It leaves headroom in the key-value hash table. */
 #define SL_KEYS_MAX                (1u << 23)
 /* User events (user_event.h). */
 /* How long a user event remains deliverable, and thus the longest partition that it survives. */

@@ -19,7 +19,7 @@ int sl_profile_load(struct sl_config *config, const char *profile);
  */
 void sl_config_scale(struct sl_config *config);
 
-/* Recompute the other key-value quotas after changing kv_max_keys. A member gets half of each. */
+/* Recompute the other key-value quotas after changing max_kv_keys. A member gets half of each. */
 void sl_config_derive_kv_quotas(struct sl_config *config);
 
 /* Recompute the timeouts that depend on max_pause_ns, gossip_interval_ns, or dissemination_ns. */

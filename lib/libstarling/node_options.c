@@ -70,19 +70,18 @@ static bool parse_fastprobe_tag(struct sl_fastprobe_config *fastprobe, const cha
 static int configure_fastprobe(const struct sl_node_options *options,
                                struct sl_fastprobe_config *fastprobe, char *errbuf)
 {
-    const uint64_t multiplier = options->fast_probe_multiplier;
-    for (const char *const *name = options->fast_probe_members; name != NULL && *name != NULL;
-         name++) {
+    const uint64_t multiplier = options->neighbor_multiplier;
+    for (const char *const *name = options->neighbors; name != NULL && *name != NULL; name++) {
         if (fastprobe->name_count == SL_FASTPROBE_MAX ||
             !copy_string(fastprobe->names[fastprobe->name_count++], sizeof(fastprobe->names[0]),
                          *name))
-            return sl_node_fail_einval(errbuf, "options.fast_probe_members has more than 256 "
+            return sl_node_fail_einval(errbuf, "options.neighbors has more than 256 "
                                                "names, or a name that is longer than 63 bytes");
     }
-    if (options->fast_probe_tag != NULL && !parse_fastprobe_tag(fastprobe, options->fast_probe_tag))
-        return sl_node_fail_einval(errbuf, "invalid options.fast_probe_tag: expected key=value");
-    fastprobe->interval_ns = options->fast_probe_interval_ns != 0 ? options->fast_probe_interval_ns
-                                                                  : NEIGHBOR_INTERVAL_NS;
+    if (options->neighbor_tag != NULL && !parse_fastprobe_tag(fastprobe, options->neighbor_tag))
+        return sl_node_fail_einval(errbuf, "invalid options.neighbor_tag: expected key=value");
+    fastprobe->interval_ns =
+        options->neighbor_interval_ns != 0 ? options->neighbor_interval_ns : NEIGHBOR_INTERVAL_NS;
     fastprobe->multiplier = (uint32_t)SL_MIN(multiplier, UINT32_MAX);
     if (multiplier == 0)
         fastprobe->multiplier = NEIGHBOR_MULTIPLIER;

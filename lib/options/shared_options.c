@@ -35,9 +35,9 @@ const char *sl_shared_option_name(enum sl_shared_option option)
 /* A member gets half of the bytes, or its share of the keys if that is larger. */
 static uint32_t default_member_bytes(const struct sl_config *config)
 {
-    const uint64_t share = (uint64_t)config->kv_max_bytes * config->kv_max_member_keys /
-                           SL_MAX(config->kv_max_keys, 1u);
-    return SL_MAX((uint32_t)share, config->kv_max_bytes / 2);
+    const uint64_t share = (uint64_t)config->max_kv_bytes * config->max_kv_member_keys /
+                           SL_MAX(config->max_kv_keys, 1u);
+    return SL_MAX((uint32_t)share, config->max_kv_bytes / 2);
 }
 
 /* Update the defaults that depend on an option, once its value is final. */
@@ -47,11 +47,11 @@ static void derive_defaults(struct sl_config *config, enum sl_shared_option opti
     case SL_SHARED_max_members:
         sl_config_scale(config);
         break;
-    case SL_SHARED_kv_max_keys:
+    case SL_SHARED_max_kv_keys:
         sl_config_derive_kv_quotas(config);
         break;
-    case SL_SHARED_kv_max_bytes:
-        config->kv_max_member_bytes = default_member_bytes(config);
+    case SL_SHARED_max_kv_bytes:
+        config->max_kv_member_bytes = default_member_bytes(config);
         break;
     case SL_SHARED_max_pause:
         sl_config_derive(config);
@@ -126,17 +126,17 @@ int sl_shared_options_apply(struct sl_config *config,
     }
     if (check_intervals(config, default_period_ns, failed, errbuf, errbuf_size) != 0)
         return -EINVAL;
-    if (config->kv_max_keys != 0 && config->kv_max_member_keys > config->kv_max_keys) {
-        *failed = SL_SHARED_kv_max_member_keys;
+    if (config->max_kv_keys != 0 && config->max_kv_member_keys > config->max_kv_keys) {
+        *failed = SL_SHARED_max_kv_member_keys;
         return sl_errorf(EINVAL, errbuf, errbuf_size,
-                         "exceeds kv_max_keys (%u), the cluster-wide limit; lower this value or "
+                         "exceeds max_kv_keys (%u), the cluster-wide limit; lower this value or "
                          "raise that limit",
-                         config->kv_max_keys);
+                         config->max_kv_keys);
     }
-    if (config->start_drained && config->kv_max_keys == 0) {
+    if (config->start_drained && config->max_kv_keys == 0) {
         *failed = SL_SHARED_start_drained;
         return sl_errorf(EINVAL, errbuf, errbuf_size,
-                         "draining requires the key-value store; set protocol.kv_max_keys above 0");
+                         "draining requires the key-value store; set protocol.max_kv_keys above 0");
     }
     /* Remember departed members as long as dead ones: a healed partition could revive either. */
     config->left_retention_ns = config->dead_retention_ns;

@@ -46,24 +46,24 @@ __BEGIN_DECLS
     X("protocol", NUMBER, max_members, max_members, NULL,                                          \
       "Capacity of the member table, including dead members. The table is allocated at startup. "  \
       "Use the same value on all nodes. The defaults of the bandwidth limits and eal.memory "      \
-      "scale with it, and that of kv_max_keys is at least two keys per member."),                  \
+      "scale with it, and that of max_kv_keys is at least two keys per member."),                  \
     X("protocol", SIZE, max_udp_payload, frame_bytes, NULL,                                        \
       "Largest UDP payload that this node sends. Use the same value on all nodes, because a "      \
       "node with a lower limit cannot forward the largest values."),                               \
-    X("protocol", NUMBER, kv_max_keys, kv_max_keys, NULL,                                          \
+    X("protocol", NUMBER, max_kv_keys, max_kv_keys, NULL,                                          \
       "Maximum number of keys in the key-value store, across all members. Use 0 to disable the "   \
       "store on this node. All nodes should have the same limits. The defaults of the other "      \
       "three kv options follow from this one."),                                                   \
-    X("protocol", NUMBER, kv_max_member_keys, kv_max_member_keys, NULL,                            \
-      "Maximum number of keys per member. Defaults to half of kv_max_keys. If a single member "    \
-      "writes most keys, raise it up to kv_max_keys."),                                            \
-    X("protocol", SIZE, kv_max_bytes, kv_max_bytes, NULL,                                          \
+    X("protocol", NUMBER, max_kv_member_keys, max_kv_member_keys, NULL,                            \
+      "Maximum number of keys per member. Defaults to half of max_kv_keys. If a single member "    \
+      "writes most keys, raise it up to max_kv_keys."),                                            \
+    X("protocol", SIZE, max_kv_bytes, max_kv_bytes, NULL,                                          \
       "Capacity of the key-value store, across all members. Each key has 32 bytes of overhead. "   \
-      "Defaults to 128 times kv_max_keys, and must be at least 64 times. Raise it for large "      \
+      "Defaults to 128 times max_kv_keys, and must be at least 64 times. Raise it for large "      \
       "values."),                                                                                  \
-    X("protocol", SIZE, kv_max_member_bytes, kv_max_member_bytes, NULL,                            \
+    X("protocol", SIZE, max_kv_member_bytes, max_kv_member_bytes, NULL,                            \
       "Maximum total size of one member's keys and values. Must be at least 64 times "             \
-      "kv_max_member_keys. Defaults to half of kv_max_bytes, or to a member's share of the keys "  \
+      "max_kv_member_keys. Defaults to half of max_kv_bytes, or to a member's share of the keys "  \
       "if that is larger."),                                                                       \
     X("protocol", NUMBER, max_events, max_events, NULL,                                            \
       "Maximum number of user events stored, across all members, with 128 bytes reserved for "     \
@@ -80,7 +80,7 @@ __BEGIN_DECLS
       "profile's, the suspicion timeout grows too. Use the same value on all nodes."),             \
     X("protocol", DURATION, max_pause, max_pause_ns, NULL,                                         \
       "How long an otherwise healthy member can stop responding without being declared dead."),    \
-    X("protocol", DURATION, max_stall, max_stall_ns, NULL,                                         \
+    X("protocol", DURATION, stalled_process_timeout, stalled_process_timeout_ns, NULL,                     \
       "How long a member can remain suspect while its host replies to ICMP echo and its UDP port " \
       "is open. A hung process keeps its traffic for this long. Use 0s to treat it like a dead "   \
       "host. Use the same value on all nodes."),                                                   \

@@ -181,7 +181,7 @@ struct sl_subscription;
  *   - -EINVAL: The prefix or the queue is too long.
  *   - -ENOMEM: Out of memory.
  *   - -EMFILE: The node has 16 subscriptions, including those of `starling kv watch`.
- *   - -EOPNOTSUPP: Keys are disabled, because protocol.kv_max_keys is 0.
+ *   - -EOPNOTSUPP: Keys are disabled, because protocol.max_kv_keys is 0.
  */
 int sl_subscription_create(struct sl_node *node, const void *prefix, size_t prefix_bytes,
                            size_t queue_bytes, struct sl_subscription **subscription);

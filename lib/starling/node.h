@@ -169,13 +169,13 @@ struct sl_node_options {
      * none. A member that stops responding is immediately down on this node, which reports
      * #SL_EVENT_NEIGHBOR_DOWN. The targets need no configuration.
      */
-    const char *const *fast_probe_members;
+    const char *const *neighbors;
     /** Also send fast probes to members with this tag, such as `role=hop`. May be NULL. */
-    const char *fast_probe_tag;
+    const char *neighbor_tag;
     /** Fast probe interval, in nanoseconds: 3 to 50 ms. Defaults to 10 ms if 0. */
-    uint64_t fast_probe_interval_ns;
+    uint64_t neighbor_interval_ns;
     /** Number of intervals without a reply until a member is down: 2 to 50. Defaults to 3 if 0. */
-    uint64_t fast_probe_multiplier;
+    uint64_t neighbor_multiplier;
 
     /**
      * Failover groups and voters (see group.h), or NULL if this node is neither a candidate nor a

@@ -47,7 +47,7 @@ extern "C" {
  *   - -ENOSPC: The table of all members' keys is full.
  *   - -EMSGSIZE: The value does not fit in a frame.
  *   - -EAGAIN: There is temporarily no space.
- *   - -EOPNOTSUPP: Keys are disabled, because protocol.kv_max_keys is 0.
+ *   - -EOPNOTSUPP: Keys are disabled, because protocol.max_kv_keys is 0.
  *   - -ESHUTDOWN: The node is leaving.
  */
 int sl_node_set(struct sl_node *node, uint64_t now_ns, const void *key, size_t key_bytes,

@@ -21,9 +21,9 @@ CHURN_MEMBER_KEYS = 400
 CHURN_TABLE_KEYS = 256
 MODES = {
     "default": [],
-    "churn": ["kv_max_keys=2048", f"kv_max_member_keys={CHURN_MEMBER_KEYS}"],
-    "backlog": ["kv_max_keys=8192", "state_bandwidth_limit=100KB"],
-    "gossip": ["kv_max_keys=8192", "state_bandwidth_limit=shared", "gossip_fanout=2", "bandwidth_limit=1MB"],
+    "churn": ["max_kv_keys=2048", f"max_kv_member_keys={CHURN_MEMBER_KEYS}"],
+    "backlog": ["max_kv_keys=8192", "state_bandwidth_limit=100KB"],
+    "gossip": ["max_kv_keys=8192", "state_bandwidth_limit=shared", "gossip_fanout=2", "bandwidth_limit=1MB"],
 }
 
 Status = collections.namedtuple("Status", "id is_synchronized table_id term version acknowledged dropped_keys copies")

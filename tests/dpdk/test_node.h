@@ -21,7 +21,7 @@ class TestNode
         snprintf(config.cluster_name, sizeof(config.cluster_name), "test");
         snprintf(config.name, sizeof(config.name), "%s", name.c_str());
         config.max_members = 64;
-        config.kv_max_keys = 32768; // all nodes share the EAL memory
+        config.max_kv_keys = 32768; // all nodes share the EAL memory
         sl_config_derive_kv_quotas(&config);
         config.v4 = sl_endpoint_v4(address, 7947);
         if (configure)

@@ -69,7 +69,7 @@ void ExpectExtensionUntilPortCloses(const std::string &host)
     if (close(socket(AF_INET, SOCK_DGRAM, IPPROTO_ICMP)) != 0 &&
         close(socket(AF_INET, SOCK_RAW, IPPROTO_ICMP)) != 0)
         GTEST_SKIP() << "ICMP sockets need CAP_NET_RAW or a group in net.ipv4.ping_group_range";
-    const char *settings[] = {"max_members=64", "max_stall=60s", nullptr};
+    const char *settings[] = {"max_members=64", "stalled_process_timeout=60s", nullptr};
     const std::string listen = host + ":0";
     Agent a("a"), b("b");
     a.node.settings = b.node.settings = settings;
@@ -256,9 +256,9 @@ TEST(Agent, StartErrorNamesCause)
         {"same address family", [](Agent &a) { a.options.advertise = "[::1]:0"; }},
         {"options.name", [](Agent &a) { a.node.name = nullptr; }},
         {"NULL", [](Agent &a) { a.options.node = nullptr; }},
-        {"kv_max_keys",
+        {"max_kv_keys",
          [](Agent &a) {
-             static const char *const settings[] = {"max_members=64", "kv_max_keys=0", nullptr};
+             static const char *const settings[] = {"max_members=64", "max_kv_keys=0", nullptr};
              a.node.settings = settings;
              a.options.tags = "role=cache";
          }},

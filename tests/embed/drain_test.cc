@@ -239,7 +239,7 @@ TEST_F(Drain, RefusalDoesNotWaitForTheExtraTimeOfAHungStandby)
     Form();
     for (Member *member : all) {
         member->node->engine->host.icmp = &host_replies;
-        member->node->engine->config.max_stall_ns = 60000 * MS;
+        member->node->engine->config.stalled_process_timeout_ns = 60000 * MS;
     }
     const uint64_t standby_id = e.node->engine->self_id;
     e.Kill();

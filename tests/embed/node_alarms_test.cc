@@ -316,7 +316,7 @@ TEST_F(StaleAlarm, NamesLinkBetweenZonesUntilItHasCapacity)
 
 TEST_F(StaleAlarm, NamesFullStoreUntilKeysAreDeleted)
 {
-    const char *small[] = {"kv_max_keys=1000", nullptr};
+    const char *small[] = {"max_kv_keys=1000", nullptr};
     b.options.settings = small;
     Start();
     Write(kKeys, 8);

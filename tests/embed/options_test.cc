@@ -18,12 +18,12 @@ TEST(EmbeddedOptions, ErrorNamesInvalidOption)
 {
     const InvalidOption cases[] = {
         {"no size", "size_bytes", [](struct sl_node_options *o) { o->size_bytes = 0; }},
-        {"neighbors' tag", "fast_probe_tag",
-         [](struct sl_node_options *o) { o->fast_probe_tag = "hop"; }},
+        {"neighbors' tag", "neighbor_tag",
+         [](struct sl_node_options *o) { o->neighbor_tag = "hop"; }},
         {"neighbors' interval", "interval",
          [](struct sl_node_options *o) {
-             o->fast_probe_tag = "a=b";
-             o->fast_probe_interval_ns = 1;
+             o->neighbor_tag = "a=b";
+             o->neighbor_interval_ns = 1;
          }},
         {"too small a size", "size_bytes",
          [](struct sl_node_options *o) {

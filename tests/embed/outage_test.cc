@@ -21,7 +21,7 @@ class Outage : public testing::TestWithParam<bool> /* true enables fast probes *
 
     void StartCluster(unsigned count, bool include_self = false)
     {
-        balancer.options.fast_probe_tag = GetParam() ? "role=backend" : nullptr;
+        balancer.options.neighbor_tag = GetParam() ? "role=backend" : nullptr;
         balancer.Start();
         for (unsigned i = 0; i < count; i++) {
             backends.push_back(
@@ -288,9 +288,9 @@ TEST(EmbeddedNeighbors, FastProbesApplyOnlyToNamedMembers)
     static const char *const names[] = {"b", nullptr};
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);
-    a.options.fast_probe_members = names;
-    a.options.fast_probe_interval_ns = 5000000;
-    a.options.fast_probe_multiplier = 2;
+    a.options.neighbors = names;
+    a.options.neighbor_interval_ns = 5000000;
+    a.options.neighbor_multiplier = 2;
     a.Start();
     b.Start({&a});
     c.Start({&a});

@@ -79,10 +79,10 @@ TEST(Settings, ErrorsNameTheSetting)
     EXPECT_EQ(ErrorOf("port.dscp=64"), "dscp is 64, must be between 0 and 63");
     EXPECT_EQ(ErrorOf("dscp=1", "port.dscp=2"),
               "duplicate setting 'port.dscp=2'; specify each setting only once");
-    EXPECT_EQ(ErrorOf("kv_max_keys=9", "kv_max_member_keys=10")
-                  .find("invalid setting kv_max_member_keys"),
+    EXPECT_EQ(ErrorOf("max_kv_keys=9", "max_kv_member_keys=10")
+                  .find("invalid setting max_kv_member_keys"),
               0u);
-    EXPECT_EQ(ErrorOf("kv_max_keys=0", "start_drained=yes").find("invalid setting start_drained"),
+    EXPECT_EQ(ErrorOf("max_kv_keys=0", "start_drained=yes").find("invalid setting start_drained"),
               0u);
     for (const char *unknown : {"", "max_pause", "port.max_pause=1s", "max=1"})
         EXPECT_EQ(ErrorOf(unknown).find("unknown setting"), 0u) << unknown;

@@ -323,7 +323,7 @@ static struct sl_node_options make_options(struct host *h)
     const uint32_t number = host_index(h);
     const struct sl_endpoint none = {.port = 0};
     const bool is_mixed = (run.mode & IPV6) != 0;
-    static const char *const small_store[] = {"max_members=64", "kv_max_keys=16384", NULL};
+    static const char *const small_store[] = {"max_members=64", "max_kv_keys=16384", NULL};
     _Static_assert(MEMBERS_MAX == 64, "the setting must match");
     return (struct sl_node_options){
         .size_bytes = sizeof(struct sl_node_options),
@@ -343,8 +343,8 @@ static struct sl_node_options make_options(struct host *h)
         .send = on_send,
         .send_ecmp = on_spare,
         .failed = on_failure,
-        .fast_probe_tag = run.mode & NEIGHBORS ? "k0=v" : NULL,
-        .fast_probe_interval_ns = 50 * MS,
+        .neighbor_tag = run.mode & NEIGHBORS ? "k0=v" : NULL,
+        .neighbor_interval_ns = 50 * MS,
         .failover = &h->failover,
     };
 }

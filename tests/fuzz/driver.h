@@ -141,7 +141,7 @@ static inline void create(struct driver *d, typeof(((struct sl_host *)NULL)->sen
     strcpy(config.name, names[0]);
     config.v4 = address_of(0);
     config.max_members = config.max_rumors = config.max_suspicions = 16;
-    config.kv_max_keys = failover != NULL ? 64 : 0; /* tables need the store's streams */
+    config.max_kv_keys = failover != NULL ? 64 : 0; /* tables need the store's streams */
     config.max_events = 0;
     sl_config_derive_kv_quotas(&config);
     config.failover = failover;

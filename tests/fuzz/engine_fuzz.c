@@ -209,7 +209,7 @@ static void configure(struct run *r)
     r->config.v4 = address_of(1);
     r->config.max_members = MEMBERS_MAX;
     r->config.max_rumors = r->config.max_suspicions = 16;
-    r->config.kv_max_keys = 1024;
+    r->config.max_kv_keys = 1024;
     sl_config_derive_kv_quotas(&r->config);
 }
 

@@ -280,10 +280,10 @@ static void configure(struct sl_config *config, uint32_t number)
         config->dead_retention_ns = config->left_retention_ns = 8 * SL_SECOND_NS;
     if (run.mode & SIGNED)
         config->credentials = &run.nodes[number].credentials;
-    config->kv_max_member_keys = run.mode & TINY_STORE ? 12 : KEYS;
-    config->kv_max_keys = run.mode & TINY_STORE ? 16 : 2 * NODES * KEYS;
-    config->kv_max_member_bytes = config->kv_max_member_keys * 256;
-    config->kv_max_bytes = config->kv_max_keys * 512;
+    config->max_kv_member_keys = run.mode & TINY_STORE ? 12 : KEYS;
+    config->max_kv_keys = run.mode & TINY_STORE ? 16 : 2 * NODES * KEYS;
+    config->max_kv_member_bytes = config->max_kv_member_keys * 256;
+    config->max_kv_bytes = config->max_kv_keys * 512;
     if (run.mode & SHARED_LIMIT) {
         config->state_bandwidth_limit = 0;
         config->gossip_fanout = 1;

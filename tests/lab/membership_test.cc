@@ -237,7 +237,7 @@ TEST_F(Membership, StalledNodeStaysSuspectUntilItIsKilled)
 {
     build(4);
     for (int first : {1, 3}) {
-        const Flags flags = {"--cluster.profile=lan", "--protocol.max_stall=60s",
+        const Flags flags = {"--cluster.profile=lan", "--protocol.stalled_process_timeout=60s",
                              "--join.seeds=10.77.0." + std::to_string(first)};
         Node observer(net(), first, first == 1 ? "udp" : "af_packet"),
             victim(net(), first + 1, "udp");

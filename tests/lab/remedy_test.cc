@@ -313,7 +313,7 @@ TEST_F(Remedy, HigherMessageLimitStopsDrops)
 TEST_F(Remedy, RestoringPathToMemberClearsTagsMissing)
 {
     first->crash();
-    first->start({"--protocol.kv_max_keys=0"});
+    first->start({"--protocol.max_kv_keys=0"});
     Node tagged(net(), 3);
     tagged.start({"--node.tags=role=web,rack=7"});
     ASSERT_TRUE(joins("n3"));
@@ -335,7 +335,7 @@ TEST_F(Remedy, RaisingEventAndKeyLimitsClearsStateFull)
     ASSERT_TRUE(joins());
     EXPECT_EQ(first->run_cli({"send-event", "deploy", std::string(500, 'p')})->wait_exit(), 0);
     EXPECT_TRUE(node->await_alarm("state-full"));
-    restart({node.get()}, {FAST_RETRY, "--protocol.kv_max_member_keys=2"});
+    restart({node.get()}, {FAST_RETRY, "--protocol.max_kv_member_keys=2"});
     ASSERT_TRUE(joins());
     EXPECT_EQ(first->run_cli({"send-event", "scale", std::string(500, 'p')})->wait_exit(), 0);
     EXPECT_TRUE(node->await_output({"events", "--user"}, "scale"));

@@ -58,7 +58,7 @@ class Cluster(Launcher):
         (self.directory / "groups.conf").write_text(
             "[failover]\nvoters = n1\n[group vip]\ncandidates = n1, n2\nrequire_quorum = no\ntable = sessions\ntable_max_keys = 100\n")
         self.start_node(1, f"--security.authority_key_file={key}.pub", f"--authority.store=file:{self.directory}/facts.json",
-                        "--fast_probe.members=n2", "--bfd.peers=10.77.0.9", f"--config={self.directory}/groups.conf")
+                        "--neighbors.members=n2", "--bfd.peers=10.77.0.9", f"--config={self.directory}/groups.conf")
         self.start_node(2, f"--security.authority_key_file={key}.pub", "--join.seeds=10.77.0.1",
                         f"--config={self.directory}/groups.conf")
         self.start("web", self.build / "starling-web", "--socket", self.socket("n1"), "--allowed-host", "node.example")

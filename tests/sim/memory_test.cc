@@ -31,7 +31,7 @@ TEST(SimMemory, NodeSizedForLargestScenarioFitsMemoryBudget)
     // The settings of long/revoked_partition_10000, and enough keys to touch the whole hash table.
     ScenarioRun run("nodes 20\nprofile wan\nset max_members 10000\nset table_load_percent 85\n"
                     "set max_policy_records 64\nset max_rumors 512\nset max_suspicions 64\nset "
-                    "kv_max_keys 16000\n"
+                    "max_kv_keys 16000\n"
                     "authority\nstart formed\nrun 20s\nat 1s set all record*30 30 times\n",
                     1);
     const sim_memory &memory = run.world.memory;

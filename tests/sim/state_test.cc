@@ -42,10 +42,10 @@ TEST_F(ScenarioKvSyntax, ParsesKeyRangeSizeTtlAndCount)
 TEST_F(ScenarioKvSyntax, AllocatesStateOnlyWhenUsed)
 {
     ASSERT_EQ(parse(""), 0) << errbuf;
-    EXPECT_EQ(s->options.config.kv_max_keys, 0u);
+    EXPECT_EQ(s->options.config.max_kv_keys, 0u);
     EXPECT_EQ(s->options.config.max_events, 0u);
     ASSERT_EQ(parse("at 1s set n1 load*100\nat 1s set 2 nodes record"), 0) << errbuf;
-    EXPECT_EQ(s->options.config.kv_max_keys, 100u + 5 + 5)
+    EXPECT_EQ(s->options.config.max_kv_keys, 100u + 5 + 5)
         << "and a run marker for each originator";
     EXPECT_EQ(s->options.config.max_events, 0u);
     ASSERT_EQ(parse("at 1s event n1 deploy"), 0) << errbuf;

@@ -34,7 +34,7 @@ ClusterNode &Cluster::start(int number, const std::vector<int> &seeds, const cha
     config.max_members = 256;
     config.max_rumors = 256;
     config.max_suspicions = 256;
-    config.kv_max_keys = 32768; // every node zeroes its whole arena
+    config.max_kv_keys = 32768; // every node zeroes its whole arena
     sl_config_derive_kv_quotas(&config);
     configure(config);
     char errbuf[256] = "";

@@ -44,7 +44,7 @@ class SingleEngine : public ::testing::Test
         strcpy(config.name, "self");
         config.v4 = address(0);
         config.max_members = kMembers + 1;
-        config.kv_max_keys = config.max_events = 0; // membership only
+        config.max_kv_keys = config.max_events = 0; // membership only
         config.join_grace_ns = 0;
         hash_ = sl_cluster_from_name("test");
     }

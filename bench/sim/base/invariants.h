@@ -38,7 +38,8 @@ __BEGIN_DECLS
     X(STAYS_AWAY, "a member that is known to be out of service is not reported up")          \
     X(EXEMPT, "a joining node never suspects a member that is known to be in maintenance")   \
     X(CRASH_LEARNED, "a node that has joined learns of a crash soon after the others")       \
-    X(EXTENSION, "a suspicion is extended only for a live process, and within max_stall")    \
+    X(EXTENSION,                                                                             \
+      "a suspicion is extended only for a live process, and within stalled_process_timeout") \
     X(EVENT_ARRIVES, "a node reports each accepted event, or counts it as dropped")          \
     X(EVENT_TWICE, "a node reports a user event at most once")                               \
     X(SESSION_DEAF, "a BFD session goes down when its detection time expires")               \

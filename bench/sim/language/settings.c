@@ -98,7 +98,7 @@ static bool is_per_node_option(const char *key)
     static const char *const same[] = {
         "max_members",    "table_load_percent", "member_record_bytes", "max_rumors",
         "max_suspicions", "max_udp_payload",    "max_events",          "max_policy_records",
-        "kv_max_keys",    "kv_max_member_keys", "kv_max_bytes",        "kv_max_member_bytes"};
+        "max_kv_keys",    "max_kv_member_keys", "max_kv_bytes",        "max_kv_member_bytes"};
     for (size_t i = 0; i < SL_COUNT_OF(same); i++) {
         if (strcmp(key, same[i]) == 0)
             return false;
@@ -207,10 +207,10 @@ static bool sends_events(const struct sim_scenario *scenario)
  */
 static void size_private_stores(struct sl_config *config)
 {
-    config->kv_max_member_keys = config->kv_max_keys + 256;
-    config->kv_max_keys = 2 * config->kv_max_member_keys;
-    config->kv_max_member_bytes = 128 * config->kv_max_member_keys;
-    config->kv_max_bytes = 2 * config->kv_max_member_bytes;
+    config->max_kv_member_keys = config->max_kv_keys + 256;
+    config->max_kv_keys = 2 * config->max_kv_member_keys;
+    config->max_kv_member_bytes = 128 * config->max_kv_member_keys;
+    config->max_kv_bytes = 2 * config->max_kv_member_bytes;
     config->max_events = 256;
 }
 
@@ -227,8 +227,8 @@ static void make_config(const struct sim_scenario *scenario, uint32_t node, uint
     apply_settings(scenario, node, skipped, true, options);
     sl_config_scale(config);
     sl_config_derive(config);
-    config->kv_max_keys = sim_scenario_count_keys(scenario);
-    config->kv_max_bytes = UINT32_MAX; /* costs no memory, because nodes share the values */
+    config->max_kv_keys = sim_scenario_count_keys(scenario);
+    config->max_kv_bytes = UINT32_MAX; /* costs no memory, because nodes share the values */
     static const struct sl_credentials any;
     config->credentials = scenario->signs_claims ? &any : NULL;
     config->keys.count = scenario->is_sealed; /* with signing, this makes members use pair keys */

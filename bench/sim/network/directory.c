@@ -67,7 +67,7 @@ static uint8_t write_fields(const struct sim_scenario *scenario, uint32_t node, 
     const uint8_t bytes = has_planes ? sl_fields_write_second_endpoint(out, &second) : 0;
     struct sl_config config;
     sim_build_node_config(scenario, node, &config);
-    return bytes + sl_fields_write_flag(out + bytes, SL_FIELD_NO_STORE, config.kv_max_keys == 0);
+    return bytes + sl_fields_write_flag(out + bytes, SL_FIELD_NO_STORE, config.max_kv_keys == 0);
 }
 
 /*

@@ -22,7 +22,7 @@ static uint64_t footprint_bytes(const struct sim_scenario *scenario)
 {
     const uint64_t nodes = scenario->node_count;
     const uint64_t keys =
-        MIN(sim_scenario_count_keys(scenario), scenario->options.config.kv_max_keys);
+        MIN(sim_scenario_count_keys(scenario), scenario->options.config.max_kv_keys);
     const bool shares_views = scenario->is_formed && !scenario->changes_identities;
     const uint64_t view_bytes = shares_views ? 0 : nodes * MEMBER_BYTES;
     const uint64_t state_bytes =
@@ -56,6 +56,6 @@ void sim_require_enough_memory(const struct sim_scenario *scenario)
     if (needed > limit)
         errx(2,
              "%s: not enough memory: %u nodes need an estimated %" PRIu64
-             " MB, but the limit is %" PRIu64 " MB; use fewer nodes or lower kv_max_keys",
+             " MB, but the limit is %" PRIu64 " MB; use fewer nodes or lower max_kv_keys",
              scenario->path, scenario->node_count, needed >> 20, limit >> 20);
 }

@@ -261,7 +261,8 @@ static void check_extension(struct sim_world *world, const struct sim_node *view
         return;
     const bool was_stopped = member->state == SIM_NODE_DOWN &&
                              member->down_ns < sim_node_to_world_ns(viewer, suspicion->raised_ns);
-    const bool is_late = suspicion->extended_ns - suspicion->raised_ns >= e->config.max_stall_ns;
+    const bool is_late =
+        suspicion->extended_ns - suspicion->raised_ns >= e->config.stalled_process_timeout_ns;
     if (is_late || (was_stopped && world->disturbed_ns < member->down_ns))
         sim_record_violation(&world->invariants, SIM_RULE_EXTENSION, sim_world_elapsed_ns(world),
                              viewer->number, member->number);

@@ -176,10 +176,10 @@ static int validate_check(const struct sl_options *o, const struct sl_check_conf
         return sl_option_format_error(errbuf, size,
                                       "scope = group: no group lists this check; add it to "
                                       "'checks' in a [group NAME] section");
-    if (!c->is_group_only && o->config.kv_max_keys == 0)
+    if (!c->is_group_only && o->config.max_kv_keys == 0)
         return sl_option_format_error(
             errbuf, size,
-            "cannot announce check results with protocol.kv_max_keys = 0; set it above 0");
+            "cannot announce check results with protocol.max_kv_keys = 0; set it above 0");
     return 0;
 }
 

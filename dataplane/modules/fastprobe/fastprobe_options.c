@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The [fast_probe] section of the configuration. */
+/* The [neighbors] section of the configuration. */
 #include <string.h>
 
 #include "dataplane/config/config_module.h"
@@ -23,19 +23,19 @@ static bool are_names_equal(const void *one, const void *other)
 static const struct sl_option_list names = {parse_names, are_names_equal};
 
 static const struct sl_option options[] = {
-    SL_OPTION_OF_LIST("fast_probe", "members", names, fastprobe, "", NULL,
+    SL_OPTION_OF_LIST("neighbors", "members", names, fastprobe, "", NULL,
                       "Members to probe every few milliseconds, so that this node detects their "
                       "failure within tens of milliseconds."),
-    SL_OPTION("fast_probe", "same_zone", CHOICE, fastprobe.same_zone, 0, 0, "no|yes", "no", NULL,
+    SL_OPTION("neighbors", "same_zone", CHOICE, fastprobe.same_zone, 0, 0, "no|yes", "no", NULL,
               "Also send fast probes to all members in this node's zone."),
-    SL_OPTION("fast_probe", "tag", STRING, fastprobe.tag, 0, SL_FASTPROBE_TAG_BYTES_MAX, NULL, "",
+    SL_OPTION("neighbors", "tag", STRING, fastprobe.tag, 0, SL_FASTPROBE_TAG_BYTES_MAX, NULL, "",
               NULL, "Also send fast probes to members with this tag, such as role=router."),
-    SL_OPTION("fast_probe", "interval", DURATION, fastprobe.interval_ns, 0, UINT64_MAX, NULL,
-              "10ms", NULL,
+    SL_OPTION("neighbors", "interval", DURATION, fastprobe.interval_ns, 0, UINT64_MAX, NULL, "10ms",
+              NULL,
               "Interval between probes to each neighbor, from 3ms to 50ms. On both this node and "
               "the neighbor, bandwidth_limit and join_bandwidth_limit must be high enough for the "
               "probe traffic."),
-    SL_OPTION("fast_probe", "multiplier", NUMBER, fastprobe.multiplier, 2, 50, NULL, "3", NULL,
+    SL_OPTION("neighbors", "multiplier", NUMBER, fastprobe.multiplier, 2, 50, NULL, "3", NULL,
               "Number of intervals without a reply before a neighbor is declared down. With a "
               "value of N, a neighbor can pause for N - 1 intervals without being declared down."),
 };
@@ -45,7 +45,7 @@ static int check_options(const struct sl_option_check *c)
     struct sl_options *o = c->options;
     const char *tag = o->fastprobe.tag, *equals = strchr(tag, '=');
     if (tag[0] != '\0' && (equals == NULL || equals == tag || equals - tag > SL_TAG_KEY_BYTES_MAX))
-        return sl_option_report_invalid(c, "fast_probe", "tag",
+        return sl_option_report_invalid(c, "neighbors", "tag",
                                         "'%s' is not a valid tag; expected key=value", tag);
     if (o->fastprobe.name_count > 0 || o->fastprobe.same_zone != 0 || tag[0] != '\0')
         o->config.fastprobe = &o->fastprobe;

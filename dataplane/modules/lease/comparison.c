@@ -201,7 +201,7 @@ const struct sl_group_config *sl_failover_compare_settings(const struct sl_owner
                                                            const struct sl_node_access *node)
 {
     const struct sl_options *o = mgr->options;
-    if (o->config.failover == NULL || o->config.kv_max_keys == 0)
+    if (o->config.failover == NULL || o->config.max_kv_keys == 0)
         return NULL;
     struct comparison c = {
         .mgr = mgr, .node = node, .cluster = sl_cluster_from_name(o->config.cluster_name)};

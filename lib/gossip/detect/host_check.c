@@ -9,7 +9,7 @@
 static bool find_address(const struct sl_engine *e, uint32_t slot, uint32_t plane,
                          struct sl_endpoint *at)
 {
-    if (e->host.icmp == NULL || e->config.max_stall_ns == 0)
+    if (e->host.icmp == NULL || e->config.stalled_process_timeout_ns == 0)
         return false;
     *at = sl_engine_member_plane_endpoint(e, slot, plane);
     return sl_endpoint_is_set(at) && sl_view_is_validated_in_plane(e->view, slot, plane);

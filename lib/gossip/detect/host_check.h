@@ -3,7 +3,8 @@
 /*
  * Tells a stalled process from a dead one. The kernel of a stalled process replies to ICMP echo and
  * accepts its datagrams, whereas a dead host is silent and the port of a killed process is closed.
- * ICMP is not authenticated, so the result may only delay a death, by at most max_stall_ns.
+ * ICMP is not authenticated, so the result may only delay a death, by at most
+ * stalled_process_timeout_ns.
  */
 #include <stdbool.h>
 #include <stdint.h>

@@ -15,7 +15,7 @@
  *   not cause a false positive.
  *
  * - Extension. If the final probe fails but the member's process is only stalled (host_check.c),
- *   the timeout and the probe repeat until the suspicion is max_stall_ns old.
+ *   the timeout and the probe repeat until the suspicion is stalled_process_timeout_ns old.
  *
  * - Pending DEAD. A received DEAD record is treated as SUSPECT until the member has had time to
  *   refute it (the hold time). An accuser with heavy packet loss may have failed to deliver the
@@ -127,8 +127,8 @@ static uint64_t hold_deadline_ns(const struct sl_engine *e, const struct sl_susp
 }
 
 /*
- * Return when the timeout ends. Only accusers cut an extension short at max_stall_ns, so that
- * fallback probes remain staggered. A pending DEAD cancels the extension.
+ * Return when the timeout ends. Only accusers cut an extension short at stalled_process_timeout_ns,
+ * so that fallback probes remain staggered. A pending DEAD cancels the extension.
  */
 static uint64_t timeout_end_ns(const struct sl_engine *e, const struct sl_suspicion *suspicion,
                                uint64_t timeout_ns)
@@ -138,7 +138,8 @@ static uint64_t timeout_end_ns(const struct sl_engine *e, const struct sl_suspic
         return end_ns;
     uint64_t extended_end_ns = suspicion->extended_ns + timeout_ns;
     if (suspicion->has_failed_probe)
-        extended_end_ns = SL_MIN(extended_end_ns, suspicion->raised_ns + e->config.max_stall_ns);
+        extended_end_ns =
+            SL_MIN(extended_end_ns, suspicion->raised_ns + e->config.stalled_process_timeout_ns);
     return SL_MAX(end_ns, extended_end_ns);
 }
 
@@ -460,7 +461,7 @@ static bool should_extend(const struct sl_engine *e, const struct sl_suspicion *
 {
     if (suspicion->death_accuser_id != 0 || suspicion->is_gone_elsewhere)
         return false;
-    return e->now_ns - suspicion->raised_ns < e->config.max_stall_ns &&
+    return e->now_ns - suspicion->raised_ns < e->config.stalled_process_timeout_ns &&
            sl_host_check_is_stalled(e, slot, probe_start_ns);
 }
 

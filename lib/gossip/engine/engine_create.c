@@ -41,7 +41,7 @@ static uint32_t member_record_bytes(const struct sl_engine *e)
     const uint32_t more_bytes =
         (e->evidence.keeps_signatures ? SL_COLD_SIGNED_BYTES : 0) +
         (config->keys.count > 0 ? KEY_INFO_BYTES : 0) +
-        (config->kv_max_keys > 0 ? TAG_INFO_BYTES : 0) +
+        (config->max_kv_keys > 0 ? TAG_INFO_BYTES : 0) +
         (config->setup.digests[SL_SETUP_PROFILE] != 0 ? SETUP_INFO_BYTES : 0);
     return (config->member_record_bytes != 0 ? config->member_record_bytes : RECORD_BYTES) +
            more_bytes;

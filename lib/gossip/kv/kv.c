@@ -140,12 +140,12 @@ bool sl_kv_create(struct sl_engine *e, struct sl_arena *arena, const struct sl_i
     const struct sl_items_config config = {
         .kind = SL_STORE_KV,
         .record_type = SL_RECORD_STATE,
-        .max_items = node_config->kv_max_keys,
-        .max_items_per_originator = node_config->kv_max_member_keys,
-        .bytes = node_config->kv_max_bytes,
-        .bytes_per_originator = node_config->kv_max_member_bytes,
-        .reserve_items = node_config->kv_max_keys / RESERVE_SHARE + reserved_items,
-        .reserve_bytes = node_config->kv_max_bytes / RESERVE_SHARE + reserved_bytes,
+        .max_items = node_config->max_kv_keys,
+        .max_items_per_originator = node_config->max_kv_member_keys,
+        .bytes = node_config->max_kv_bytes,
+        .bytes_per_originator = node_config->max_kv_member_bytes,
+        .reserve_items = node_config->max_kv_keys / RESERVE_SHARE + reserved_items,
+        .reserve_bytes = node_config->max_kv_bytes / RESERVE_SHARE + reserved_bytes,
         .spare_bytes = SPARE_BYTES,
         .max_rumors = node_config->max_rumors,
         .changed = handle_item_change,
@@ -165,7 +165,7 @@ bool sl_kv_create(struct sl_engine *e, struct sl_arena *arena, const struct sl_i
     };
     e->stats.state_max_keys = config.max_items;
     e->services = sl_arena_alloc(arena, node_config->max_members, sizeof(*e->services));
-    if (node_config->kv_max_keys != 0)
+    if (node_config->max_kv_keys != 0)
         e->pending.states =
             sl_arena_alloc(arena, node_config->max_members, sizeof(*e->pending.states));
     bool ok = config.max_items == 0 || sl_logs_create(e, arena, config);

@@ -12,7 +12,7 @@
 
 uint32_t sl_replication_timer_count(const struct sl_config *config)
 {
-    return config->kv_max_keys != 0 ? SL_LOG_TIMERS + 2 * config->max_members : 0;
+    return config->max_kv_keys != 0 ? SL_LOG_TIMERS + 2 * config->max_members : 0;
 }
 
 void sl_replication_start(struct sl_engine *e)

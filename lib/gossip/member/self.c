@@ -34,7 +34,7 @@ static uint8_t write_extension_fields(struct sl_engine *e, uint8_t service_field
         memcpy(fields + bytes, abilities, sizeof(abilities));
         bytes += sizeof(abilities);
     }
-    bytes += sl_fields_write_flag(fields + bytes, SL_FIELD_NO_STORE, e->config.kv_max_keys == 0);
+    bytes += sl_fields_write_flag(fields + bytes, SL_FIELD_NO_STORE, e->config.max_kv_keys == 0);
     bytes += sl_fields_write_flag(fields + bytes, SL_FIELD_UNREACHABLE, e->member->is_unreachable);
     bytes += sl_fields_write_flag(fields + bytes, SL_FIELD_EXPIRED,
                                   e->member->cert_expiry.is_advertised);

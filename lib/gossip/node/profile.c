@@ -27,7 +27,7 @@ static void load_common_defaults(struct sl_config *config)
     config->stale_ns = 60 * SL_SECOND_NS;
     config->on_stale = SL_STALE_SERVE;
     config->grace_ns = 300 * SL_SECOND_NS;
-    config->kv_max_keys = 131072;
+    config->max_kv_keys = 131072;
     sl_config_derive_kv_quotas(config);
     config->probe_tries = 3;
     config->probe_helpers = 3;
@@ -63,7 +63,7 @@ static void load_lan_profile(struct sl_config *config)
     config->probe_helper_wait_ns =
         250 * SL_MILLISECOND_NS; /* a failing probe takes 550 ms in total */
     config->max_pause_ns = 500 * SL_MILLISECOND_NS;
-    config->max_stall_ns = 3 * SL_SECOND_NS;
+    config->stalled_process_timeout_ns = 3 * SL_SECOND_NS;
     config->dissemination_ns = 300 * SL_MILLISECOND_NS;
     config->gossip_interval_ns = 100 * SL_MILLISECOND_NS;
     config->bandwidth_limit = 100000;
@@ -84,7 +84,7 @@ static void load_wan_profile(struct sl_config *config)
     config->probe_helper_wait_ns =
         750 * SL_MILLISECOND_NS; /* a failing probe takes 2,250 ms in total */
     config->max_pause_ns = 2 * SL_SECOND_NS;
-    config->max_stall_ns = 6 * SL_SECOND_NS;
+    config->stalled_process_timeout_ns = 6 * SL_SECOND_NS;
     config->dissemination_ns = 900 * SL_MILLISECOND_NS;
     config->gossip_interval_ns = 200 * SL_MILLISECOND_NS;
     config->bandwidth_limit = 50000;
@@ -155,10 +155,10 @@ static void scale_to_cluster_size(const struct sl_config *config, uint32_t *valu
 
 void sl_config_derive_kv_quotas(struct sl_config *config)
 {
-    const uint32_t keys = SL_MIN(config->kv_max_keys, SL_KEYS_MAX);
-    config->kv_max_member_keys = (keys + 1) / 2;
-    config->kv_max_bytes = SL_MAX(keys * BYTES_PER_KEY, KV_BYTES_MIN);
-    config->kv_max_member_bytes = config->kv_max_bytes / 2;
+    const uint32_t keys = SL_MIN(config->max_kv_keys, SL_KEYS_MAX);
+    config->max_kv_member_keys = (keys + 1) / 2;
+    config->max_kv_bytes = SL_MAX(keys * BYTES_PER_KEY, KV_BYTES_MIN);
+    config->max_kv_member_bytes = config->max_kv_bytes / 2;
 }
 
 /* Idle traffic is independent of cluster size, but joins and mass failures grow linearly. */
@@ -167,8 +167,8 @@ void sl_config_scale(struct sl_config *config)
     scale_to_cluster_size(config, &config->max_rumors, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
     scale_to_cluster_size(config, &config->max_suspicions, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
     const uint64_t keys = SL_MIN((uint64_t)KEYS_PER_MEMBER * config->max_members, SL_KEYS_MAX);
-    if (keys > config->kv_max_keys) {
-        config->kv_max_keys = (uint32_t)keys;
+    if (keys > config->max_kv_keys) {
+        config->max_kv_keys = (uint32_t)keys;
         sl_config_derive_kv_quotas(config);
     }
     scale_to_cluster_size(config, &config->bandwidth_limit, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
@@ -240,7 +240,8 @@ void sl_config_fill_setup_info(struct sl_config *config)
     config->setup.digests[SL_SETUP_FRAME_BYTES] = digest_to_byte(config->frame_bytes);
     config->setup.digests[SL_SETUP_PROBE_INTERVAL] = digest_to_byte(config->probe_period_ns);
     config->setup.digests[SL_SETUP_GOSSIP_INTERVAL] = digest_to_byte(config->gossip_interval_ns);
-    config->setup.digests[SL_SETUP_MAX_STALL] = digest_to_byte(config->max_stall_ns);
+    config->setup.digests[SL_SETUP_STALLED_PROCESS_TIMEOUT] =
+        digest_to_byte(config->stalled_process_timeout_ns);
 }
 
 #define COUNT SL_BOUND_COUNT
@@ -251,9 +252,9 @@ void sl_config_fill_setup_info(struct sl_config *config)
 
 static int check_sizes(const struct sl_config *config, char *errbuf, size_t errbuf_size)
 {
-    const uint64_t kv_max_bytes = (uint64_t)config->kv_max_keys * MIN_BYTES_PER_KEY;
-    const uint64_t kv_max_member_bytes =
-        config->kv_max_keys != 0 ? (uint64_t)config->kv_max_member_keys * MIN_BYTES_PER_KEY : 0;
+    const uint64_t max_kv_bytes = (uint64_t)config->max_kv_keys * MIN_BYTES_PER_KEY;
+    const uint64_t max_kv_member_bytes =
+        config->max_kv_keys != 0 ? (uint64_t)config->max_kv_member_keys * MIN_BYTES_PER_KEY : 0;
     const struct sl_bound bounds[] = {
         {"max_members", config->max_members, 2, SL_MEMBERS_MAX, COUNT, NULL},
         {"table_load_percent", config->table_load_percent, 0, 95, COUNT, NULL},
@@ -265,12 +266,12 @@ static int check_sizes(const struct sl_config *config, char *errbuf, size_t errb
         {"dscp", config->dscp, 0, 63, COUNT, NULL},
         {"max_events", config->max_events, 0, SL_KEYS_MAX, COUNT, NULL},
         {"max_policy_records", config->max_policy_records, 1, SL_POLICIES_MAX, COUNT, NULL},
-        {"kv_max_keys", config->kv_max_keys, 0, SL_KEYS_MAX, COUNT, NULL},
-        {"kv_max_member_keys", config->kv_max_member_keys, 0, SL_KEYS_MAX, COUNT, NULL},
-        {"kv_max_bytes", config->kv_max_bytes, kv_max_bytes, UINT32_MAX, COUNT,
-         "at least 64 bytes for each of kv_max_keys; raise it, or lower kv_max_keys"},
-        {"kv_max_member_bytes", config->kv_max_member_bytes, kv_max_member_bytes, UINT32_MAX, COUNT,
-         "at least 64 bytes for each of kv_max_member_keys; raise it, or lower kv_max_member_keys"},
+        {"max_kv_keys", config->max_kv_keys, 0, SL_KEYS_MAX, COUNT, NULL},
+        {"max_kv_member_keys", config->max_kv_member_keys, 0, SL_KEYS_MAX, COUNT, NULL},
+        {"max_kv_bytes", config->max_kv_bytes, max_kv_bytes, UINT32_MAX, COUNT,
+         "at least 64 bytes for each of max_kv_keys; raise it, or lower max_kv_keys"},
+        {"max_kv_member_bytes", config->max_kv_member_bytes, max_kv_member_bytes, UINT32_MAX, COUNT,
+         "at least 64 bytes for each of max_kv_member_keys; raise it, or lower max_kv_member_keys"},
         {"probe_tries", config->probe_tries, 1, SL_TRIES_MAX, COUNT, NULL},
         {"probe_helpers", config->probe_helpers, 0, SL_HELPERS_MAX, COUNT, NULL},
         {"probe_helper_rounds", config->probe_helper_rounds, 1, 8, COUNT, NULL},
@@ -313,7 +314,8 @@ static int check_times(const struct sl_config *config, char *errbuf, size_t errb
          NULL},
         /* Times derived from max_pause must stay within a day. */
         {"max_pause", config->max_pause_ns, 0, day / 4, TIME, NULL},
-        {"max_stall", config->max_stall_ns, 0, 60 * SL_SECOND_NS, TIME, NULL},
+        {"stalled_process_timeout", config->stalled_process_timeout_ns, 0, 60 * SL_SECOND_NS, TIME,
+         NULL},
         {"dissemination", config->dissemination_ns, 1 * SL_MILLISECOND_NS, day, TIME, NULL},
         {"suspicion_min", config->suspicion_min_ns, 1 * SL_MILLISECOND_NS, day, TIME, NULL},
         {"suspicion_max", config->suspicion_max_ns, config->suspicion_min_ns, day, TIME,

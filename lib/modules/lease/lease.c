@@ -183,7 +183,7 @@ bool sl_lease_has_member_failed(const struct sl_engine *e, uint64_t id)
     if (slot == SL_SLOT_NONE || !sl_word_is_live(word))
         return true;
     const struct sl_suspicion *suspicion = sl_suspicion_find(e, slot);
-    return suspicion != NULL && e->config.max_stall_ns != 0 &&
+    return suspicion != NULL && e->config.stalled_process_timeout_ns != 0 &&
            e->now_ns >= suspicion->started_ns + e->config.suspicion_min_ns;
 }
 
@@ -555,9 +555,9 @@ static int check_config(const struct sl_config *config, char *errbuf, size_t err
     const int rc = sl_ownership_check(config->failover, config->frame_bytes, errbuf, errbuf_size);
     for (uint32_t i = 0; rc == 0 && i < config->failover->group_count; i++) {
         const struct sl_group_config *group = &config->failover->groups[i];
-        if (group->table[0] != '\0' && config->kv_max_keys == 0)
+        if (group->table[0] != '\0' && config->max_kv_keys == 0)
             return sl_errorf(EINVAL, errbuf, errbuf_size,
-                             "group '%s' has a table, but kv_max_keys is 0: set it to at least 1",
+                             "group '%s' has a table, but max_kv_keys is 0: set it to at least 1",
                              group->name);
         if (group->table[0] != '\0' && config->frame_bytes < SL_FRAME_BYTES)
             return sl_errorf(EINVAL, errbuf, errbuf_size,

@@ -461,7 +461,7 @@ bool sl_group_prefers(const struct sl_lease *lease, const struct sl_group *group
                       uint32_t b);
 /*
  * Return true if a member is gone, or has been suspect for long enough to be dead without
- * max_stall. Failover must not wait for the extra time that a stalled process gets.
+ * stalled_process_timeout. Failover must not wait for the extra time that a stalled process gets.
  */
 bool sl_lease_has_member_failed(const struct sl_engine *e, uint64_t id);
 /* Schedule an attempt, after one step_ns per preferred candidate that is up, except the last owner.

@@ -343,8 +343,8 @@ static int publish_tags(struct sl_agent *agent, const struct sl_tags_change *tag
     const int rc = run_command(agent->node, sl_tags_reconfigure, tags, sizeof(*tags));
     if (rc == -ENOTSUP || rc == -EDQUOT || rc == -ENOSPC)
         return sl_node_fail_einval(errbuf,
-                                   "the tags exceed the key-value quota; raise kv_max_keys, "
-                                   "kv_max_member_keys, kv_max_bytes, or kv_max_member_bytes");
+                                   "the tags exceed the key-value quota; raise max_kv_keys, "
+                                   "max_kv_member_keys, max_kv_bytes, or max_kv_member_bytes");
     return rc;
 }
 

@@ -134,7 +134,7 @@ void sl_agent_settle(struct sl_node *node);
 /* Open agent->socket.fd and set the addresses in `node`. Returns 0, or -errno with a message. */
 int sl_agent_udp_open(struct sl_agent *agent, const struct sl_agent_options *options,
                       struct sl_node_options *node, char *errbuf);
-/* Open the ICMP sockets and let the engine use them, unless max_stall is 0. */
+/* Open the ICMP sockets and let the engine use them, unless stalled_process_timeout is 0. */
 void sl_agent_icmp_open(struct sl_agent *agent);
 /* Move the socket and the node to another local address. If it cannot be bound, nothing changes. */
 void sl_agent_udp_move(struct sl_agent *agent, struct sl_endpoint to);

@@ -183,7 +183,7 @@ void sl_agent_icmp_open(struct sl_agent *agent)
 {
     static const struct sl_icmp_ops ops = {send_echo, get_icmp_status, forget_closed_port};
     struct sl_engine *engine = agent->node->engine;
-    if (engine->config.max_stall_ns == 0)
+    if (engine->config.stalled_process_timeout_ns == 0)
         return;
     sl_ping_open(&agent->ping);
     sl_ping_log_if_unavailable(&agent->ping, &agent->node->options.bound);

@@ -50,10 +50,10 @@ type Config struct {
 
 	// Profile is "lan" (the default), "wan", "fast", or "metered". Use the same on all members.
 	Profile string
-	// FastProbeMembers and FastProbeTag, such as "role=hop", select up to 256 members to probe every
+	// Neighbors and NeighborTag, such as "role=hop", select up to 256 members to probe every
 	// 10 ms. One that misses three probes is down on this node. Raise "bandwidth_limit" to allow for them.
-	FastProbeMembers []string
-	FastProbeTag     string
+	Neighbors   []string
+	NeighborTag string
 	// StartDrained keeps the node out of all pools until you call Node.Resume.
 	StartDrained bool
 	// CrashNotice starts the companion process starling-notice, which tells the other members at once
@@ -95,8 +95,8 @@ var fieldNames = strings.NewReplacer(
 	"options.profile", "Config.Profile",
 	"lease_duration", "Config.LeaseDuration",
 	"require_quorum = no", "GroupConfig.QuorumOptional",
-	"options.fast_probe_members", "Config.FastProbeMembers",
-	"options.fast_probe_tag", "Config.FastProbeTag",
+	"options.neighbors", "Config.Neighbors",
+	"options.neighbor_tag", "Config.NeighborTag",
 	"options.v4 or v6", "Config.Listen or Config.Advertise",
 	" (use v4 for IPv4 and v6 for IPv6)", "",
 	", or set options.random", "",
@@ -157,9 +157,9 @@ func (c *Config) options(a *arena) *C.struct_sl_agent_options {
 		settings:      a.strings(settings),
 		failover:      c.failover(a),
 
-		unsigned_for_ns:    C.uint64_t(c.PermissiveFor),
-		fast_probe_members: a.strings(c.FastProbeMembers),
-		fast_probe_tag:     a.optional([]byte(c.FastProbeTag)),
+		unsigned_for_ns: C.uint64_t(c.PermissiveFor),
+		neighbors:       a.strings(c.Neighbors),
+		neighbor_tag:    a.optional([]byte(c.NeighborTag)),
 	}
 	return &C.struct_sl_agent_options{
 		size_bytes:  C.sizeof_struct_sl_agent_options,

@@ -46,7 +46,7 @@ var causes = map[syscall.Errno]struct {
 }{
 	syscall.EINVAL:          {ErrInvalid, "a key or an event name must be 1 to 63 bytes, and for a tag or event, UTF-8 without control characters"},
 	syscall.EPERM:           {ErrInvalid, `keys that start with "starling/" are reserved`},
-	syscall.ENOTSUP:         {ErrInvalid, "kv_max_keys or max_events is 0 in Config.Settings, which disables this call"},
+	syscall.ENOTSUP:         {ErrInvalid, "max_kv_keys or max_events is 0 in Config.Settings, which disables this call"},
 	syscall.EBADF:           {kind: ErrClosed},
 	syscall.ESHUTDOWN:       {kind: ErrClosed},
 	syscall.ENOTRECOVERABLE: {kind: ErrFailed},

@@ -122,7 +122,7 @@ func TestPermissiveSignerJoinsUnsignedCluster(t *testing.T) {
 
 func TestFastProbesReportStoppedMembers(t *testing.T) {
 	t.Parallel()
-	for _, config := range []Config{{Name: "a", FastProbeMembers: []string{"b"}}, {Name: "c", FastProbeTag: "role=hop"}} {
+	for _, config := range []Config{{Name: "a", Neighbors: []string{"b"}}, {Name: "c", NeighborTag: "role=hop"}} {
 		config.Settings = map[string]string{"bandwidth_limit": "1MB"}
 		prober := start(t, config)
 		target := start(t, Config{Name: "b", Tags: map[string]string{"role": "hop"}}, prober)
@@ -135,7 +135,7 @@ func TestFastProbesReportStoppedMembers(t *testing.T) {
 
 func TestDisabledFeatureIsInvalid(t *testing.T) {
 	t.Parallel()
-	a := start(t, Config{Name: "a", Settings: map[string]string{"kv_max_keys": "0", "max_events": "0"}})
+	a := start(t, Config{Name: "a", Settings: map[string]string{"max_kv_keys": "0", "max_events": "0"}})
 	wantErr(t, a.Drain(ctx), ErrInvalid)
 	wantErr(t, a.SendEvent("deploy", nil), ErrInvalid)
 }

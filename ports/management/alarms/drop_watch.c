@@ -138,8 +138,8 @@ static const struct rule rules[SL_DROP_COUNT] = {
     [SL_DROP_STATE_FULL] =
         {SL_ALARM_STATE_FULL, false, "",
          "this node reached a storage limit and is rejecting keys, events, or policy records",
-         "`starling members` shows the affected members; store less data, or raise kv_max_keys "
-         "(and any other kv_max option that is set), max_events, or max_policy_records "
+         "`starling members` shows the affected members; store less data, or raise max_kv_keys "
+         "(and any other max_kv option that is set), max_events, or max_policy_records "
          "in [protocol] on every node with a rolling restart"},
     [SL_DROP_MESSAGE_RATE] = {SL_ALARM_MESSAGES_DROPPED, false, "",
                               "received messages exceed the bandwidth limit and are dropped",

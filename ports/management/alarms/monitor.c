@@ -91,7 +91,7 @@ static void check_synchronization(const struct sl_engine_reader *reader, struct 
         const char *reason, *advice;
     } causes[] = {
         [SL_LAG_STORE_FULL] = {"they do not fit its store",
-                               "delete keys, or raise protocol.kv_max_keys on every node"},
+                               "delete keys, or raise protocol.max_kv_keys on every node"},
         [SL_LAG_SIGNATURES] = {"it cannot verify their signatures fast enough",
                                "update keys less often; a higher bandwidth limit does not help"},
         [SL_LAG_OWN_LIMIT] = {"it is at its bandwidth limit",

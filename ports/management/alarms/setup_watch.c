@@ -14,8 +14,8 @@ static const struct {
     [SL_SETUP_PROBE_INTERVAL] = {"protocol.probe_interval",
                                  "a new member may report that probes do not reach it"},
     [SL_SETUP_GOSSIP_INTERVAL] = {"protocol.gossip_interval", "refutations may arrive too late"},
-    [SL_SETUP_MAX_STALL] = {"protocol.max_stall",
-                            "only the shorter of the two stall limits is certain"},
+    [SL_SETUP_STALLED_PROCESS_TIMEOUT] = {"protocol.stalled_process_timeout",
+                                          "only the shorter of the two stall limits is certain"},
 };
 
 bool sl_setup_watch_compare_member(struct sl_setup_watch *watch, const struct sl_setup_info *own,

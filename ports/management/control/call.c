@@ -96,7 +96,7 @@ static const char *default_error_text(int error)
         {EALREADY, "the node is already leaving"},
         {EBUSY, "the resource is still in use"},
         {EDQUOT,
-         "the quota is used up: for this node, [protocol] kv_max_member_keys, kv_max_member_bytes, "
+         "the quota is used up: for this node, [protocol] max_kv_member_keys, max_kv_member_bytes, "
          "or max_events; for a table, table_max_keys or table_max_bytes"},
         {EHOSTUNREACH, "that member is not alive"},
         {EILSEQ, "invalid name: expected UTF-8 without control characters"},
@@ -106,7 +106,7 @@ static const char *default_error_text(int error)
          "that member has no verified copy of the group's table yet; see `starling group`"},
         {ENOENT, "name not found"},
         {ENOLINK, "the node is not a candidate of the group; use one that is"},
-        {ENOSPC, "this node's key-value table is full ([protocol] kv_max_keys, max_events)"},
+        {ENOSPC, "this node's key-value table is full ([protocol] max_kv_keys, max_events)"},
         {ENOSYS,
          "the node runs inside another program, and only that program can perform this operation"},
         {ENOTCONN, "the node has not joined yet"},

@@ -244,7 +244,8 @@ void sl_ping_log_if_unavailable(const struct sl_ping *ping, const struct sl_endp
     const int fd = sl_endpoint_is_v4(local) ? ping->v4_fd : ping->v6_fd;
     if (fd < 0)
         SL_LOG(SL_LOG_NOTICE,
-               "cannot open an ICMP socket, so this node ignores max_stall; add group %u to the "
+               "cannot open an ICMP socket, so this node ignores stalled_process_timeout; add "
+               "group %u to the "
                "sysctl net.ipv4.ping_group_range",
                (unsigned)getegid());
 }

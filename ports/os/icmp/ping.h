@@ -46,7 +46,8 @@ bool sl_ping_has_reply(struct sl_ping *ping, const struct sl_endpoint *at, uint6
 bool sl_ping_has_reply_since(struct sl_ping *ping, const struct sl_endpoint *at, uint64_t since_ns,
                              uint64_t now_ns);
 
-/* Log that max_stall has no effect, if there is no socket for the family of a local address. */
+/* Log that stalled_process_timeout has no effect, if there is no socket for the family of a local
+ * address. */
 void sl_ping_log_if_unavailable(const struct sl_ping *ping, const struct sl_endpoint *local);
 
 /*

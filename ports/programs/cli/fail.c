@@ -168,12 +168,12 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
     case EDQUOT:
         reason =
             "this node or the table has reached its quota; delete keys with `starling kv delete`, "
-            "use shorter values, or raise protocol.kv_max_keys (or kv_max_member_keys and "
-            "kv_max_member_bytes, if set) "
+            "use shorter values, or raise protocol.max_kv_keys (or max_kv_member_keys and "
+            "max_kv_member_bytes, if set) "
             "on every node; for a table, raise table_max_keys or table_max_bytes";
         break;
     case ENOSPC:
-        reason = "the key-value store is full; raise protocol.kv_max_keys on "
+        reason = "the key-value store is full; raise protocol.max_kv_keys on "
                  "every node, or delete keys (see `starling kv list`)";
         break;
     case EMSGSIZE:
@@ -193,7 +193,7 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
                  "application that embeds it";
         break;
     case EOPNOTSUPP:
-        reason = "the key-value store is disabled; set protocol.kv_max_keys above 0 and restart "
+        reason = "the key-value store is disabled; set protocol.max_kv_keys above 0 and restart "
                  "the node";
         break;
     case ESHUTDOWN:

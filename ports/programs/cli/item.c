@@ -60,7 +60,7 @@ bool sl_item_is_internal(const char *key)
 const char *sl_item_explain_refusal(int error)
 {
     return error == EAGAIN ? "the node is busy or its key-value store is full; try again, or raise "
-                             "protocol.kv_max_bytes and restart the node"
+                             "protocol.max_kv_bytes and restart the node"
                            : NULL;
 }
 

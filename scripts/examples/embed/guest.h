@@ -58,7 +58,7 @@ static inline void guest_open(struct rte_mempool *packets, uint16_t tx_queue)
         .profile = "fast",
         .keys = getenv("STARLING_KEYS"),
         .is_insecure = getenv("STARLING_INSECURE") != NULL,
-        .fast_probe_tag = getenv("STARLING_FAST") != NULL ? "role=hop" : NULL,
+        .neighbor_tag = getenv("STARLING_FAST") != NULL ? "role=hop" : NULL,
     };
     const struct sl_dpdk_options options = {
         .size_bytes = sizeof(options),

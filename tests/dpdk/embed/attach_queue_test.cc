@@ -65,7 +65,7 @@ TEST_F(WriteQueue, FullQueueReturnsShortCountUntilWorker0Polls)
 
 TEST_F(WriteQueue, EachRejectedWriteIsReportedOnceAndBlocksNoOther)
 {
-    const char *settings[] = {"max_members=64", "kv_max_member_keys=2", nullptr};
+    const char *settings[] = {"max_members=64", "max_kv_member_keys=2", nullptr};
     node[0].settings = settings;
     start(0);
     sl_write_queue *queue = create_queue();

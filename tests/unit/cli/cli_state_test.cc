@@ -260,10 +260,10 @@ TEST_F(CliKv, WriteErrorsSuggestFix)
 {
     const std::pair<int, std::string> refusals[] = {
         {-EDQUOT, "reached its quota; delete keys"},
-        {-ENOSPC, "store is full; raise protocol.kv_max_keys"},
+        {-ENOSPC, "store is full; raise protocol.max_kv_keys"},
         {-EMSGSIZE, "do not fit in one packet; use a shorter value"},
-        {-EAGAIN, "try again, or raise protocol.kv_max_bytes"},
-        {-EOPNOTSUPP, "store is disabled; set protocol.kv_max_keys"},
+        {-EAGAIN, "try again, or raise protocol.max_kv_bytes"},
+        {-EOPNOTSUPP, "store is disabled; set protocol.max_kv_keys"},
         {-ESHUTDOWN, "leaving the cluster"},
     };
     for (const auto &[status, text] : refusals) {

@@ -135,7 +135,7 @@ TEST_F(Cli, TagsErrorsSuggestFix)
     serve();
     fake_.update_status = -EOPNOTSUPP;
     EXPECT_EQ(run({"tags", "replace", "a=1"}), 1);
-    EXPECT_NE(err_.find("store is disabled; set protocol.kv_max_keys"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("store is disabled; set protocol.max_kv_keys"), std::string::npos) << err_;
     fake_.update_status = -EAGAIN;
     EXPECT_EQ(run({"tags", "replace", "a=1"}), 1);
     EXPECT_NE(err_.find("still busy with earlier commands; try again"), std::string::npos) << err_;

@@ -29,9 +29,9 @@ TEST_F(Options, UnknownOptionSuggestsClosestMatch)
               "FILE:9: unknown option 'mtu' in [node]; it belongs in [port]");
     EXPECT_EQ(complaint("[node]\ncolor = red\n"),
               "FILE:9: unknown option 'color' in [node]" SL_OPTIONS_FIND_KEY);
-    EXPECT_EQ(complaint("[limits]\nkv_max_keyz = 9\n"),
-              "FILE:9: unknown option 'kv_max_keyz' in [limits]: no such section; did you mean "
-              "'kv_max_keys' in [protocol]?");
+    EXPECT_EQ(complaint("[limits]\nmax_kv_keyz = 9\n"),
+              "FILE:9: unknown option 'max_kv_keyz' in [limits]: no such section; did you mean "
+              "'max_kv_keys' in [protocol]?");
     EXPECT_EQ(complaint("[limits]\ncolor = red\n"),
               "FILE:9: unknown option 'color' in [limits]: no such section" SL_OPTIONS_FIND_KEY);
 }
@@ -301,10 +301,10 @@ TEST_F(Options, ConflictingOptionsAreReportedWithLine)
               "CPU per worker");
     EXPECT_EQ(complaint("[protocol]\ngossip_fanout = 0\n"),
               "FILE:9: [protocol] gossip_fanout: gossip_fanout is 0, must be between 1 and 16");
-    EXPECT_EQ(complaint("[protocol]\nkv_max_keys = 100\nkv_max_member_keys = 101\n"),
-              "FILE:10: [protocol] kv_max_member_keys = 101: exceeds kv_max_keys (100), the "
+    EXPECT_EQ(complaint("[protocol]\nmax_kv_keys = 100\nmax_kv_member_keys = 101\n"),
+              "FILE:10: [protocol] max_kv_member_keys = 101: exceeds max_kv_keys (100), the "
               "cluster-wide limit; lower this value or raise that limit");
-    EXPECT_EQ(load(std::string(kMinimalConfig) + "[protocol]\nkv_max_keys = 100\n"), 0) << errbuf_;
+    EXPECT_EQ(load(std::string(kMinimalConfig) + "[protocol]\nmax_kv_keys = 100\n"), 0) << errbuf_;
 }
 
 TEST_F(Options, RejectsInvalidBfdPeersAndIntervals)
@@ -328,7 +328,7 @@ TEST_F(Options, InvalidFlagErrorNamesFlag)
                             "--protocol.max_pause?");
     const std::pair<std::string, std::string> typos[] = {
         {"--cluster.names", "--cluster.name"}, {"--nod.name", "--node.name"},
-        {"--node.mtu", "--port.mtu"},          {"--kv_max_keyz", "--protocol.kv_max_keys"},
+        {"--node.mtu", "--port.mtu"},          {"--max_kv_keyz", "--protocol.max_kv_keys"},
         {"--limits.mtu", "--port.mtu"},
     };
     for (const auto &[wrong, right] : typos) {
@@ -353,8 +353,8 @@ TEST_F(Options, InvalidFlagErrorNamesFlag)
 
 TEST_F(Options, StartDrainedRequiresKvStore)
 {
-    EXPECT_NE(complaint("[node]\nstart_drained = yes\n[protocol]\nkv_max_keys = 0\n")
-                  .find("kv_max_keys above 0"),
+    EXPECT_NE(complaint("[node]\nstart_drained = yes\n[protocol]\nmax_kv_keys = 0\n")
+                  .find("max_kv_keys above 0"),
               std::string::npos);
 }
 

@@ -216,10 +216,10 @@ TEST_F(Options, ParsesAndValidatesTags)
 
 TEST_F(Options, TagsRequireKvStore)
 {
-    EXPECT_EQ(complaint("[node]\ntags = role=edge\n[protocol]\nkv_max_keys = 0\n"),
+    EXPECT_EQ(complaint("[node]\ntags = role=edge\n[protocol]\nmax_kv_keys = 0\n"),
               "FILE:9: [node] tags: tags require the key-value store; remove them or set "
-              "protocol.kv_max_keys above 0");
-    EXPECT_EQ(load(std::string(kMinimalConfig) + "[protocol]\nkv_max_keys = 0\n"), 0)
+              "protocol.max_kv_keys above 0");
+    EXPECT_EQ(load(std::string(kMinimalConfig) + "[protocol]\nmax_kv_keys = 0\n"), 0)
         << last_error();
 }
 
@@ -247,7 +247,7 @@ TEST_F(Options, AuthorityStoreRequiresKeyAndValidUrl)
 TEST_F(Options, FastProbeSelectsByNameZoneOrTag)
 {
     const std::string caps =
-        "[protocol]\nbandwidth_limit = 50MB\njoin_bandwidth_limit = 50MB\n[fast_probe]\n";
+        "[protocol]\nbandwidth_limit = 50MB\njoin_bandwidth_limit = 50MB\n[neighbors]\n";
     ASSERT_EQ(load(kMinimalConfig), 0) << last_error();
     EXPECT_EQ(o_->config.fastprobe, nullptr);
     ASSERT_EQ(load(kMinimalConfig + caps + "members = n2, n3\ninterval = 3300us\n"), 0)
@@ -266,15 +266,15 @@ TEST_F(Options, FastProbeSelectsByNameZoneOrTag)
 TEST_F(Options, RejectsInvalidFastProbeSettings)
 {
     EXPECT_EQ(
-        complaint("[fast_probe]\nmembers = n2\n"),
+        complaint("[neighbors]\nmembers = n2\n"),
         "FILE: [protocol] bandwidth_limit: bandwidth_limit is 100000, must be at least 175542: "
         "probing 1 "
         "neighbors every 10ms uses 43885 bytes per second, and probes may use only "
         "a quarter of the limit");
-    EXPECT_EQ(complaint("[fast_probe]\nsame_zone = yes\ninterval = 1s\n"),
-              "FILE:10: [fast_probe] interval: interval is 1s, must be between 3ms and 50ms");
-    EXPECT_EQ(complaint("[fast_probe]\ntag = router\n"),
-              "FILE:9: [fast_probe] tag: 'router' is not a valid tag; expected key=value");
+    EXPECT_EQ(complaint("[neighbors]\nsame_zone = yes\ninterval = 1s\n"),
+              "FILE:10: [neighbors] interval: interval is 1s, must be between 3ms and 50ms");
+    EXPECT_EQ(complaint("[neighbors]\ntag = router\n"),
+              "FILE:9: [neighbors] tag: 'router' is not a valid tag; expected key=value");
 }
 
 TEST_F(Options, RejectsTooManyFastProbeMembers)
@@ -283,13 +283,13 @@ TEST_F(Options, RejectsTooManyFastProbeMembers)
                 caps = "[protocol]\nbandwidth_limit = 100MB\njoin_bandwidth_limit = 100MB\n";
     for (int i = 1; i < SL_FASTPROBE_MAX; i++)
         names += ",n";
-    EXPECT_EQ(load(kMinimalConfig + caps + "[fast_probe]\nmembers = " + names + "\n"), 0)
+    EXPECT_EQ(load(kMinimalConfig + caps + "[neighbors]\nmembers = " + names + "\n"), 0)
         << last_error();
-    EXPECT_NE(complaint("[fast_probe]\nmembers = " + names + ",n\n").find("more than 256 members"),
+    EXPECT_NE(complaint("[neighbors]\nmembers = " + names + ",n\n").find("more than 256 members"),
               std::string::npos);
     std::string tag = "k=" + std::string(SL_FASTPROBE_TAG_BYTES_MAX - 2, 'v');
-    EXPECT_EQ(load(kMinimalConfig + caps + "[fast_probe]\ntag = " + tag + "\n"), 0) << last_error();
-    EXPECT_NE(complaint("[fast_probe]\ntag = " + tag + "v\n").find("must be 0 to 127 bytes"),
+    EXPECT_EQ(load(kMinimalConfig + caps + "[neighbors]\ntag = " + tag + "\n"), 0) << last_error();
+    EXPECT_NE(complaint("[neighbors]\ntag = " + tag + "v\n").find("must be 0 to 127 bytes"),
               std::string::npos);
 }
 
@@ -407,7 +407,7 @@ TEST_F(Options, DefaultLimitsScaleWithMaxMembers)
         0)
         << last_error();
     EXPECT_EQ(o_->config.bandwidth_limit, 1000000u);
-    EXPECT_EQ(o_->config.kv_max_keys, 2 * 163840u);
+    EXPECT_EQ(o_->config.max_kv_keys, 2 * 163840u);
     EXPECT_EQ(o_->config.max_rumors, 40960u);
     EXPECT_EQ(o_->config.join_bandwidth_limit, 1000000u);
     EXPECT_GT(o_->memory_mb, 256u);
@@ -419,14 +419,14 @@ TEST_F(Options, KvQuotasFollowKvMaxKeys)
     const auto quotas = [&](const std::string &lines) {
         EXPECT_EQ(load("[cluster]\nname = a\n[protocol]\n" + lines + "\n"), 0) << last_error();
         const sl_config &c = o_->config;
-        return Quotas{c.kv_max_keys, c.kv_max_member_keys, c.kv_max_bytes, c.kv_max_member_bytes};
+        return Quotas{c.max_kv_keys, c.max_kv_member_keys, c.max_kv_bytes, c.max_kv_member_bytes};
     };
     EXPECT_EQ(quotas(""), (Quotas{131072, 65536, 16 << 20, 8 << 20}));
     EXPECT_EQ(quotas("max_members = 65536"), quotas(""));
-    EXPECT_EQ(quotas("kv_max_keys = 1048576"), (Quotas{1 << 20, 1 << 19, 128 << 20, 64 << 20}));
-    EXPECT_EQ(quotas("kv_max_keys = 2"), (Quotas{2, 1, 64 << 10, 32 << 10}));
-    EXPECT_EQ(quotas("kv_max_bytes = 64MiB"), (Quotas{131072, 65536, 64 << 20, 32 << 20}));
-    EXPECT_EQ(quotas("kv_max_member_keys = 131072"), (Quotas{131072, 131072, 16 << 20, 16 << 20}));
+    EXPECT_EQ(quotas("max_kv_keys = 1048576"), (Quotas{1 << 20, 1 << 19, 128 << 20, 64 << 20}));
+    EXPECT_EQ(quotas("max_kv_keys = 2"), (Quotas{2, 1, 64 << 10, 32 << 10}));
+    EXPECT_EQ(quotas("max_kv_bytes = 64MiB"), (Quotas{131072, 65536, 64 << 20, 32 << 20}));
+    EXPECT_EQ(quotas("max_kv_member_keys = 131072"), (Quotas{131072, 131072, 16 << 20, 16 << 20}));
 }
 
 } // namespace

@@ -143,8 +143,8 @@ TEST_F(Control, CommandCompletesAfterClientDisconnects)
 TEST_F(Control, FullKvStoreIsNotLoggedAsFullDisk)
 {
     const std::pair<int, std::string> refusals[] = {
-        {-ENOSPC, "this node's key-value table is full ([protocol] kv_max_keys"},
-        {-EDQUOT, "the quota is used up: for this node, [protocol] kv_max_member_keys"},
+        {-ENOSPC, "this node's key-value table is full ([protocol] max_kv_keys"},
+        {-EDQUOT, "the quota is used up: for this node, [protocol] max_kv_member_keys"},
     };
     for (const auto &[status, text] : refusals) {
         fake_.kv.write_status = status;

@@ -92,7 +92,7 @@ TEST_F(Web, UnconfiguredFeatureReturns404WithHint)
     Client client(at_);
     EXPECT_EQ(client.get("/v1/neighbors"), 404);
     Json error = parse(client.body);
-    EXPECT_NE(text_of(json_object_get(error.get(), "error"), "text").find("[fast_probe]"),
+    EXPECT_NE(text_of(json_object_get(error.get(), "error"), "text").find("[neighbors]"),
               std::string::npos);
 }
 

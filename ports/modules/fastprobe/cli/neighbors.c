@@ -8,7 +8,7 @@
 static const char *describe_error(int error)
 {
     return error == EOPNOTSUPP ? "fast probing is not configured; select neighbors in the "
-                                 "[fast_probe] section of the configuration file"
+                                 "[neighbors] section of the configuration file"
                                : NULL;
 }
 

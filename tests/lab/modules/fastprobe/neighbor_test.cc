@@ -6,7 +6,7 @@ namespace lab
 {
 namespace
 {
-const Flags FAST_PROBE_N2 = {"--protocol.max_pause=500ms", "--fast_probe.members=n2",
+const Flags FAST_PROBE_N2 = {"--protocol.max_pause=500ms", "--neighbors.members=n2",
                              "--protocol.bandwidth_limit=10MB",
                              "--protocol.join_bandwidth_limit=10MB"};
 

@@ -344,7 +344,7 @@ TEST_F(HostCheck, UnvalidatedAddressGetsNoEchoAndNoExtension)
     cluster.start(1, {1});
     m.introduce(node());
     engine().host.icmp = &ops;
-    engine().config.max_stall_ns = 60 * kS;
+    engine().config.stalled_process_timeout_ns = 60 * kS;
     Probe();
     EXPECT_TRUE(cluster.run_until([&] { return node().status_of("m") == SL_DEAD; }, 30 * kS));
 }

@@ -412,7 +412,7 @@ TEST(Engine, MillionMembersWithShortNamesReserve179BytesEach)
     ASSERT_EQ(sl_profile_load(&config, "lan"), 0);
     config.max_members = 1000000;
     config.member_record_bytes = 40; /* short names leave the rest of the default untouched */
-    config.kv_max_keys = config.max_events = 0; /* kv state and events are sized separately */
+    config.max_kv_keys = config.max_events = 0; /* kv state and events are sized separately */
     double bytes = (double)sl_engine_arena_bytes(&config, nullptr) / config.max_members;
     EXPECT_LE(bytes, 179.0);
     RecordProperty("bytes_per_member", std::to_string(bytes));
@@ -496,7 +496,7 @@ TEST(Engine, ArenaSizeIsValidAtKeyLimit)
 {
     sl_config config;
     ASSERT_EQ(sl_profile_load(&config, "lan"), 0);
-    config.kv_max_keys = config.max_events = SL_KEYS_MAX;
+    config.max_kv_keys = config.max_events = SL_KEYS_MAX;
     EXPECT_GT(sl_engine_arena_bytes(&config, nullptr), 16ull * SL_KEYS_MAX);
 }
 

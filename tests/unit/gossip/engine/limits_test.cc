@@ -71,7 +71,7 @@ Outcome offer_option(uint64_t value, uint32_t sl_config::*option, uint64_t bound
     strcpy(c.cluster_name, "test");
     strcpy(c.name, "n1");
     c.v4 = Cluster::address_of(1);
-    c.kv_max_bytes = UINT32_MAX; // enough for the maximum number of keys
+    c.max_kv_bytes = UINT32_MAX; // enough for the maximum number of keys
     c.*option = (uint32_t)value;
     bool good = sl_config_check(&c, errbuf, sizeof(errbuf)) == 0;
     EXPECT_EQ(good, *errbuf == '\0') << errbuf;
@@ -340,7 +340,7 @@ const Bound bounds[] = {
      },
      true},
     {"SL_KEYS_MAX", SL_KEYS_MAX,
-     [](uint64_t n) { return offer_option(n, &sl_config::kv_max_keys, SL_KEYS_MAX); }},
+     [](uint64_t n) { return offer_option(n, &sl_config::max_kv_keys, SL_KEYS_MAX); }},
     {"SL_POLICIES_MAX", SL_POLICIES_MAX,
      [](uint64_t n) { return offer_option(n, &sl_config::max_policy_records, SL_POLICIES_MAX); }},
     {"SL_KEY_BYTES_MAX", SL_KEY_BYTES_MAX,

@@ -137,7 +137,7 @@ TEST_F(MemberUpWithHealthChecks, JoinerKnowsFailedTagAsSoonAsMemberIsUp)
 
 TEST_F(MemberUpWithHealthChecks, NodeWithoutKvStoreDistinguishesUnhealthyFromDrainingPeer)
 {
-    cluster.configure = [](sl_config &config) { config.kv_max_keys = 0; };
+    cluster.configure = [](sl_config &config) { config.max_kv_keys = 0; };
     cluster.start(4, {1});
     set_failed_checks("web");
     cluster.run(5 * kS);

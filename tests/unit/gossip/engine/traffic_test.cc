@@ -102,7 +102,7 @@ TEST_P(TrafficEligibility, NodeWithoutKvStoreLearnsMaintenanceFromAliveRecord)
     announce(3, SL_SERVICE_MAINTENANCE, 3600 * kS);
     cluster.run(kS);
     cluster.kill(3);
-    cluster.configure = [](sl_config &c) { c.kv_max_keys = 0; };
+    cluster.configure = [](sl_config &c) { c.max_kv_keys = 0; };
     ClusterNode &joiner = cluster.start(4, {1});
     cluster.run(15 * kS);
     EXPECT_TRUE(is_up(4, 2));

@@ -11,11 +11,11 @@ namespace
 class KvCapacity : public KvCluster
 {
   protected:
-    void start(int members, uint32_t kv_max_keys, uint32_t kv_max_member_keys)
+    void start(int members, uint32_t max_kv_keys, uint32_t max_kv_member_keys)
     {
         cluster.configure = [=](sl_config &c) {
-            c.kv_max_keys = kv_max_keys;
-            c.kv_max_member_keys = kv_max_member_keys;
+            c.max_kv_keys = max_kv_keys;
+            c.max_kv_member_keys = max_kv_member_keys;
         };
         form(cluster, members);
     }

@@ -188,7 +188,7 @@ TEST_F(PendingTags, JoinerDoesNotWaitForTagWhoseTombstoneWasPurged)
 
 TEST_F(PendingTags, FullStoreAcceptsTagsOfNewMember)
 {
-    cluster.configure = [](sl_config &c) { c.kv_max_keys = c.kv_max_member_keys = 100; };
+    cluster.configure = [](sl_config &c) { c.max_kv_keys = c.max_kv_member_keys = 100; };
     for (int i = 1; i <= 3; i++)
         cluster.kill(i);
     cluster.run(2 * kS);

@@ -42,7 +42,7 @@ class KvRace : public ::testing::Test
         strcpy(config.name, "m0");
         config.v4 = sl_endpoint_v4(v4, SL_UDP_PORT);
         config.max_members = 16;
-        config.kv_max_keys = config.kv_max_member_keys = 4 * KEYS;
+        config.max_kv_keys = config.max_kv_member_keys = 4 * KEYS;
         memory = std::make_unique<ArenaMemory>(sl_engine_arena_bytes(&config, nullptr));
         sl_host host = quiet_host();
         host.retire = rcu_race::retire;

@@ -83,7 +83,7 @@ TEST_F(KvRead, GetsKeyById)
 TEST_F(KvRead, RejectedItemsAreCountedPerOriginator)
 {
     int started = 0;
-    cluster.configure = [&](sl_config &c) { c.kv_max_member_keys = ++started == 1 ? 4 : 100; };
+    cluster.configure = [&](sl_config &c) { c.max_kv_member_keys = ++started == 1 ? 4 : 100; };
     form(cluster, 3);
     for (int i = 0; i < 20; i++)
         set(2, std::to_string(i), "x");

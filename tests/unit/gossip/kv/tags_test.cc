@@ -133,9 +133,9 @@ std::string many_tags(int count, size_t value_bytes)
 TEST_F(Tags, ExceedingQuotaChangesNothing)
 {
     cluster.configure = [](sl_config &c) {
-        c.kv_max_member_keys = 3;
-        c.kv_max_keys = 100;
-        c.kv_max_member_bytes = 192;
+        c.max_kv_member_keys = 3;
+        c.max_kv_keys = 100;
+        c.max_kv_member_bytes = 192;
     };
     cluster.start(1, {});
     ASSERT_EQ(replace(1, "a=1\nb=2"), 0);
@@ -153,8 +153,8 @@ TEST_F(Tags, ExceedingQuotaChangesNothing)
 TEST_F(Tags, ExceedingStoreBytesChangesNothing)
 {
     cluster.configure = [](sl_config &c) {
-        c.kv_max_keys = c.kv_max_member_keys = 32;
-        c.kv_max_bytes = c.kv_max_member_bytes = 2048;
+        c.max_kv_keys = c.max_kv_member_keys = 32;
+        c.max_kv_bytes = c.max_kv_member_bytes = 2048;
     };
     cluster.start(1, {});
     ASSERT_EQ(replace(1, "a=1\nb=2"), 0);
@@ -168,8 +168,8 @@ TEST_F(Tags, ExceedingStoreBytesChangesNothing)
 TEST_F(Tags, ExhaustedRecordPoolChangesNothing)
 {
     cluster.configure = [](sl_config &c) {
-        c.kv_max_keys = c.kv_max_member_keys = 32;
-        c.kv_max_bytes = c.kv_max_member_bytes = 2048;
+        c.max_kv_keys = c.max_kv_member_keys = 32;
+        c.max_kv_bytes = c.max_kv_member_bytes = 2048;
     };
     cluster.start(1, {});
     ASSERT_EQ(replace(1, "a=1\nb=2\nc=3"), 0);
@@ -194,7 +194,7 @@ TEST_F(Tags, LastLineOfRepeatedKeyWins)
 
 TEST_F(Tags, ReplaceFailsWithoutKvOrWhileLeaving)
 {
-    cluster.configure = [](sl_config &c) { c.kv_max_keys = 0; };
+    cluster.configure = [](sl_config &c) { c.max_kv_keys = 0; };
     cluster.start(1, {});
     EXPECT_EQ(replace(1, "a=1"), -EOPNOTSUPP);
     EXPECT_EQ(read(1, 1), "");

@@ -16,10 +16,10 @@ class WriterAccount : public LogCluster
     WriterAccount()
     {
         cluster.configure = [](sl_config &c) {
-            c.kv_max_keys = strcmp(c.name, "n3") == 0 ? 200 * kQuotaKeys : 2 * kQuotaKeys;
+            c.max_kv_keys = strcmp(c.name, "n3") == 0 ? 200 * kQuotaKeys : 2 * kQuotaKeys;
             sl_config_derive_kv_quotas(&c);
             if (strcmp(c.name, "n3") != 0)
-                c.kv_max_member_bytes = kQuotaBytes;
+                c.max_kv_member_bytes = kQuotaBytes;
         };
     }
     void set_unchecked(int writer, const std::string &name, size_t value_bytes)
@@ -98,10 +98,10 @@ TEST_F(WriterAccount, ReaderAtQuotaThatMissedDeletionsTakesNewKeys)
 {
     // Each request brings a few large entries, so it takes many to read the whole log.
     cluster.configure = [](sl_config &c) {
-        c.kv_max_keys = 4 * kQuotaKeys;
+        c.max_kv_keys = 4 * kQuotaKeys;
         sl_config_derive_kv_quotas(&c);
-        c.kv_max_member_bytes = 2 * kQuotaKeys * 900;
-        c.kv_max_bytes = 2 * c.kv_max_member_bytes;
+        c.max_kv_member_bytes = 2 * kQuotaKeys * 900;
+        c.max_kv_bytes = 2 * c.max_kv_member_bytes;
         c.state_bandwidth_limit = 50000;
     };
     start(2);

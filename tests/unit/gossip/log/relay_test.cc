@@ -121,7 +121,7 @@ TEST_F(LogRelay, ChangeEntersEachRemoteZoneOnce)
 
 TEST_F(LogRelay, MembersWithoutStoreAreLeftOut)
 {
-    cluster.configure = [](sl_config &c) { c.kv_max_keys *= number_in(c) % 10 == 1; };
+    cluster.configure = [](sl_config &c) { c.max_kv_keys *= number_in(c) % 10 == 1; };
     start(31);
     const std::multiset<Link> links = trace_tree(1);
     EXPECT_EQ(links.size(), 3u);
@@ -132,7 +132,7 @@ TEST_F(LogRelay, MembersWithoutStoreAreLeftOut)
 TEST_F(LogRelay, KeysOfMemberEndWhenItRestartsWithoutStore)
 {
     bool has_store = true;
-    cluster.configure = [&](sl_config &c) { c.kv_max_keys *= has_store || number_in(c) != 2; };
+    cluster.configure = [&](sl_config &c) { c.max_kv_keys *= has_store || number_in(c) != 2; };
     start(4);
     for (int round = 0; round < 2; round++) {
         set_many(2, "key", 300);

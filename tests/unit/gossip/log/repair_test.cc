@@ -60,7 +60,7 @@ TEST_P(LogRepair, ReplicaBehindCollectionDropsOnlyDeletedKeys)
 
 TEST_P(LogRepair, ChurnInNearlyFullStoreRejectsNoWriteDespiteDeadPeer)
 {
-    cluster.configure = [](sl_config &c) { c.kv_max_keys = c.kv_max_member_keys = 200; };
+    cluster.configure = [](sl_config &c) { c.max_kv_keys = c.max_kv_member_keys = 200; };
     start(3, GetParam());
     set_many(1, "key", 90);
     set_many(2, "ballast", 90);

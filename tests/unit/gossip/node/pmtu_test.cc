@@ -242,7 +242,7 @@ TEST(PmtuCluster, OnlyZoneBehindBlackHoleGetsSmallFrames)
     constexpr uint32_t MTU = 900;
     Cluster cluster;
     cluster.configure = [](sl_config &c) {
-        c.kv_max_keys = c.max_events = 0;
+        c.max_kv_keys = c.max_events = 0;
         long_zone(c, c.v4.ip[15] <= 10 ? "east" : "west");
     };
     uint32_t near = 0, far = 0, oversized = 0;

@@ -58,24 +58,24 @@ INSTANTIATE_TEST_SUITE_P(
 TEST(ConfigState, ByteLimitsMustCoverKeyLimits)
 {
     sl_config c = valid_config("lan");
-    c.kv_max_keys = 32768;
+    c.max_kv_keys = 32768;
     sl_config_derive_kv_quotas(&c);
-    c.kv_max_keys = 65537;
+    c.max_kv_keys = 65537;
     EXPECT_EQ(validation_error(c),
-              "kv_max_bytes is 4194304, must be between 4194368 and 4294967295: at least 64 bytes "
-              "for each of kv_max_keys; raise it, or lower kv_max_keys");
-    c.kv_max_bytes = 4194368;
+              "max_kv_bytes is 4194304, must be between 4194368 and 4294967295: at least 64 bytes "
+              "for each of max_kv_keys; raise it, or lower max_kv_keys");
+    c.max_kv_bytes = 4194368;
     EXPECT_EQ(validation_error(c), "");
-    c.kv_max_member_keys = 32769;
+    c.max_kv_member_keys = 32769;
     EXPECT_EQ(validation_error(c),
-              "kv_max_member_bytes is 2097152, must be between 2097216 and 4294967295: at least 64 "
-              "bytes for each of kv_max_member_keys; raise it, or lower kv_max_member_keys");
+              "max_kv_member_bytes is 2097152, must be between 2097216 and 4294967295: at least 64 "
+              "bytes for each of max_kv_member_keys; raise it, or lower max_kv_member_keys");
 }
 
 TEST(ConfigState, DisabledKvAllowsZeroByteLimits)
 {
     sl_config c = valid_config("lan");
-    c.kv_max_keys = c.kv_max_bytes = c.kv_max_member_bytes = 0;
+    c.max_kv_keys = c.max_kv_bytes = c.max_kv_member_bytes = 0;
     EXPECT_EQ(validation_error(c), "");
 }
 

@@ -55,7 +55,7 @@ TEST_F(HostilePeer, SyncSessionEndsEvenIfPeerAdvancesOneIdPerReply)
 
 TEST_F(HostilePeer, KeysCraftedToCollideDoNotBlockAnotherMembersKey)
 {
-    cluster.configure = [](sl_config &c) { c.kv_max_keys = 4096; };
+    cluster.configure = [](sl_config &c) { c.max_kv_keys = 4096; };
     form(cluster, 3);
     const sl_cluster *hash = &cluster.node(1).engine->cluster;
     const uint64_t target = sl_item_id(hash, id_of(2), "role", 4), adversary = id_of(3);

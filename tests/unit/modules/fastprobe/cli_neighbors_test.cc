@@ -45,7 +45,7 @@ TEST_F(CliNeighbors, ExplainsHowToEnableFastProbe)
 {
     serve();
     EXPECT_EQ(run({"neighbors"}), 1);
-    EXPECT_NE(err_.find("[fast_probe]"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("[neighbors]"), std::string::npos) << err_;
 }
 
 TEST_F(CliNeighbors, DegradedEventIncludesCause)
