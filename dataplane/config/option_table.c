@@ -252,6 +252,8 @@ static const char *find_similar_section(const char *section)
 {
     if (resembles_port_b(section))
         return "port.b";
+    if (strcmp(section, "vip") == 0 || strncmp(section, "vip ", strlen("vip ")) == 0)
+        return "group NAME";
     uint32_t best = sl_typo_tolerance(section) + 1;
     const char *found = NULL;
     for (uint32_t i = 0; i < sl_option_count(); i++) {

@@ -451,7 +451,7 @@ static bool other_plane_is_up(const struct sl_port_mgr *mgr)
 
 /*
  * Handle a device reset or removal. Only a restart can reinitialize the device, because the sandbox
- * has dropped the necessary privileges. A restart would move the VIPs, so keep running with an
+ * has dropped the necessary privileges. A restart would move the groups, so keep running with an
  * alarm while the other plane is up.
  */
 static int handle_device_fault(struct sl_port_mgr *mgr)

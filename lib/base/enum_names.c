@@ -67,6 +67,7 @@ const char *sl_group_reason_name(uint64_t reason)
         [SL_GROUP_BLOCKER_NO_FENCE] = "no-fence",
         [SL_GROUP_BLOCKER_DEGRADED] = "degraded",
         [SL_GROUP_BLOCKER_NO_OWN_ADDRESS] = "no-own-address",
+        [SL_GROUP_BLOCKER_APPLICATION] = "application",
         [SL_GROUP_REASON_ADDRESS_IN_USE] = "address-in-use",
         [SL_GROUP_REASON_FETCHING] = "fetching-table",
     };

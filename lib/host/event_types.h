@@ -53,9 +53,9 @@
     X(UP_SET_CHANGED, "up-set-changed",                                                            \
       "The set of members that should receive traffic changed, or the address or tags of one of "  \
       "those members changed.")                                                                    \
-    X(GROUP_ACQUIRED, "group-acquired", "This node became the owner of a VIP group.")              \
-    X(GROUP_RELEASED, "group-released", "This node no longer owns a VIP group.")                   \
-    X(GROUP_MOVED, "group-moved", "Another member became the owner of a VIP group.")               \
+    X(GROUP_ACQUIRED, "group-acquired", "This node became the owner of a failover group.")         \
+    X(GROUP_RELEASED, "group-released", "This node no longer owns a failover group.")              \
+    X(GROUP_MOVED, "group-moved", "Another member became the owner of a failover group.")          \
     X(PLANE_DOWN, "plane-down",                                                                    \
       "A network plane lost its link, or many members stopped responding on that plane.")          \
     X(PLANE_UP, "plane-up", "A plane recovered.")                                                  \

@@ -111,11 +111,11 @@
     X(fastprobe_lost, "neighbors.probes_lost", COUNTER, "", "individual fast probes lost")         \
     X(fastprobe_failures, "neighbors.failures", COUNTER, "",                                       \
       "times a fast-probe neighbor went down")                                                     \
-    X(group_configured, "group.configured", GAUGE, "", "VIP groups configured on this node")       \
+    X(group_configured, "group.configured", GAUGE, "", "failover groups configured on this node")  \
     X(group_leases_held, "group.leases_held", GAUGE, "",                                           \
-      "VIP groups that this node currently owns")                                                  \
+      "failover groups that this node currently owns")                                             \
     X(group_acquisitions, "group.acquisitions", COUNTER, "",                                       \
-      "times this node acquired a VIP group")                                                      \
+      "times this node acquired a failover group")                                                 \
     X(group_leases_expired, "group.leases_expired", COUNTER, "",                                   \
       "leases that expired before they could be renewed")                                          \
     X(group_voters_reachable, "group.voters_reachable", GAUGE, "",                                 \

@@ -72,7 +72,7 @@ int sl_node_apply_settings(const struct sl_node_options *options, struct sl_conf
                      sl_shared_option_name(failed), values[failed], reason);
 }
 
-/* Drain without waiting for a VIP handover, because a new node owns no VIP group. */
+/* Drain without waiting for a handover, because a new node owns no failover group. */
 int sl_node_start_drained(struct sl_engine *engine, uint64_t now_ns, const void *none,
                           uint32_t bytes)
 {

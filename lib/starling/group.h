@@ -49,25 +49,25 @@ struct sl_node;
 /**
  * The reason that this node does or does not serve a group.
  *
- * Values 16 to 31 are reserved for blockers, which the host sets. Later versions may add values.
+ * Values 16 to 31 are reserved for #sl_group_blocker. Later versions may add values.
  */
 enum sl_group_reason {
-    /** Serving, with the votes of a majority. */
-    SL_GROUP_REASON_MAJORITY = 0,
-    /** Serving without a majority, because the quorum is optional. */
-    SL_GROUP_REASON_UNOPPOSED = 1,
-    /** Another candidate owns the group. */
-    SL_GROUP_REASON_STANDBY = 2,
-    /** No owner is known, and this node is requesting votes. */
-    SL_GROUP_REASON_REQUESTING = 3,
-    /** Most votes are unavailable, for example because the voters have just started. */
-    SL_GROUP_REASON_WAITING = 4,
-    /** Too few voters respond. */
-    SL_GROUP_REASON_NO_QUORUM = 5,
-    /** Voters reject this node's voter list, or do not list it as a candidate. */
-    SL_GROUP_REASON_VOTER_MISMATCH = 6,
     /** This node is not a candidate for the group. */
-    SL_GROUP_REASON_NO_CANDIDATE = 7,
+    SL_GROUP_REASON_NO_CANDIDATE = 0,
+    /** Serving, with the votes of a majority. */
+    SL_GROUP_REASON_MAJORITY = 1,
+    /** Serving without a majority, because the quorum is optional. */
+    SL_GROUP_REASON_UNOPPOSED = 2,
+    /** Another candidate owns the group. */
+    SL_GROUP_REASON_STANDBY = 3,
+    /** No owner is known, and this node is requesting votes. */
+    SL_GROUP_REASON_REQUESTING = 4,
+    /** Most votes are unavailable, for example because the voters have just started. */
+    SL_GROUP_REASON_WAITING = 5,
+    /** Too few voters respond. */
+    SL_GROUP_REASON_NO_QUORUM = 6,
+    /** Voters reject this node's voter list, or do not list it as a candidate. */
+    SL_GROUP_REASON_VOTER_MISMATCH = 7,
     /** In events only: another candidate requested the group. */
     SL_GROUP_REASON_MOVED = 8,
     /** In events only: the lease was not renewed in time. */
@@ -84,22 +84,6 @@ enum sl_group_reason {
     SL_GROUP_REASON_NAME_CONFLICT = 14,
     /** Other members' probes do not reach this node. */
     SL_GROUP_REASON_UNREACHABLE = 15,
-    /** Blocker: the group's interface has no carrier. */
-    SL_GROUP_BLOCKER_NO_CARRIER = 16,
-    /** Blocker: the tracked gateway does not respond. */
-    SL_GROUP_BLOCKER_NO_GATEWAY = 17,
-    /** Blocker: a health check is failing. */
-    SL_GROUP_BLOCKER_CHECK_FAILED = 18,
-    /** Blocker: the plane of the group's address is down. */
-    SL_GROUP_BLOCKER_NO_PLANE = 19,
-    /** Blocker: the program that manages the address has not assigned it. */
-    SL_GROUP_BLOCKER_NOT_ASSIGNED = 20,
-    /** Blocker: the host cannot enforce deadlines or cannot assign the address. */
-    SL_GROUP_BLOCKER_NO_FENCE = 21,
-    /** Blocker: a health check is failing, but this node should serve if no other is better. */
-    SL_GROUP_BLOCKER_DEGRADED = 22,
-    /** Blocker: the host has lost the address with which this node gossips. */
-    SL_GROUP_BLOCKER_NO_OWN_ADDRESS = 23,
     /** This node has no majority, and every address of the group answers its pings. */
     SL_GROUP_REASON_ADDRESS_IN_USE = 32,
     /** No owner is known, and this node is fetching a better copy of the group's table. */
@@ -107,10 +91,35 @@ enum sl_group_reason {
 };
 
 /**
+ * A condition that the host sets with sl_group_set_blocker(). Reports and events give it as their
+ * reason, so its values differ from those of #sl_group_reason.
+ */
+enum sl_group_blocker {
+    /** The group's interface has no carrier. */
+    SL_GROUP_BLOCKER_NO_CARRIER = 16,
+    /** The tracked gateway does not respond. */
+    SL_GROUP_BLOCKER_NO_GATEWAY = 17,
+    /** A health check is failing. */
+    SL_GROUP_BLOCKER_CHECK_FAILED = 18,
+    /** The plane of the group's address is down. */
+    SL_GROUP_BLOCKER_NO_PLANE = 19,
+    /** The program that manages the address has not assigned it. */
+    SL_GROUP_BLOCKER_NOT_ASSIGNED = 20,
+    /** The host cannot enforce deadlines or cannot assign the address. */
+    SL_GROUP_BLOCKER_NO_FENCE = 21,
+    /** A health check is failing, but this node should serve if no other is better. */
+    SL_GROUP_BLOCKER_DEGRADED = 22,
+    /** The host has lost the address with which this node gossips. */
+    SL_GROUP_BLOCKER_NO_OWN_ADDRESS = 23,
+    /** The application cannot serve, for a reason of its own. */
+    SL_GROUP_BLOCKER_APPLICATION = 24,
+};
+
+/**
  * Get the name of a reason.
  *
  * @param reason
- *   A value of #sl_group_reason.
+ *   A value of #sl_group_reason or #sl_group_blocker.
  * @return
  *   A static string such as "standby", or "unknown" if @p reason is not recognized.
  */
@@ -152,7 +161,7 @@ struct sl_group_config {
     char name[SL_NAME_BYTES_MAX + 1];
     /** A value of #sl_group_quorum. */
     uint32_t quorum;
-    /** Initial blockers, as a mask of `1 << reason`; see sl_group_set_blocker(). */
+    /** Initial blockers, as a mask of `1 << blocker`; see sl_group_set_blocker(). */
     uint32_t blockers;
     /**
      * How long a candidate must be eligible before it preempts an owner with a lower priority, in
@@ -236,7 +245,7 @@ struct sl_failover_config {
 struct sl_group_report {
     /** Set to `sizeof(struct sl_group_report)`; see version.h. */
     size_t size_bytes;
-    /** A value of #sl_group_reason. */
+    /** A value of #sl_group_reason or #sl_group_blocker. */
     uint64_t reason;
     /** Member ID of the owner, possibly this node, or 0 if no owner is known. */
     uint64_t owner_id;
@@ -252,6 +261,12 @@ struct sl_group_report {
     uint64_t changes;
     /** On the owner, the number of other candidates that report being eligible. */
     uint64_t standbys;
+    /**
+     * Bit `i` is set if candidate `i` has last reported that it cannot take over, because it has a
+     * blocker, is drained, or lacks votes. Reports from before this node's latest sl_group_move()
+     * do not count.
+     */
+    uint64_t ineligible;
     /** MAC address, as a 48-bit number, of another host that answers for the group, or 0. */
     uint64_t other_mac;
     /** The owner's term, or 0 if it is not known; see sl_group_term(). */
@@ -343,19 +358,22 @@ int sl_group_list(const struct sl_node *node, struct sl_group_report *reports, u
  *   Current time on the node's clock, in nanoseconds.
  * @param group
  *   Group index, or #SL_GROUP_ALL.
- * @param reason
- *   The blocker: #SL_GROUP_BLOCKER_NO_CARRIER through #SL_GROUP_BLOCKER_NO_OWN_ADDRESS.
+ * @param blocker
+ *   A value of #sl_group_blocker.
  * @param is_present
  *   True to set the blocker, or false to clear it.
  * @return
- *   0 on success, or -EINVAL if @p group or @p reason is invalid.
+ *   0 on success, or -EINVAL if @p group or @p blocker is invalid.
  */
-int sl_group_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t reason,
+int sl_group_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t blocker,
                          bool is_present);
 
 /**
  * Start moving a group. The owner keeps serving until the target confirms that it is eligible, and
  * has caught up with the group's table. The move is abandoned if that takes more than 4 s.
+ *
+ * Poll sl_group_list() for the outcome: the target becomes the `owner`, or its bit is set in
+ * `ineligible` after one round trip.
  *
  * @param node
  *   Node handle.

@@ -47,7 +47,7 @@ class ProbingPair : public VipLease, public testing::WithParamInterface<bool>
         e.is_unplugged = false;
     }
 
-    void SetBlocker(Member &member, sl_group_reason reason, bool is_present)
+    void SetBlocker(Member &member, sl_group_blocker reason, bool is_present)
     {
         ASSERT_EQ(sl_group_set_blocker(member.node, network.now_ns, 0, reason, is_present), 0);
     }

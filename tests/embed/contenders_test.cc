@@ -12,7 +12,7 @@ namespace
 class VipContention : public VipLease
 {
   protected:
-    void SetBlocker(Member &member, sl_group_reason reason, bool is_present)
+    void SetBlocker(Member &member, sl_group_blocker reason, bool is_present)
     {
         ASSERT_EQ(sl_group_set_blocker(member.node, network.now_ns, 0, reason, is_present), 0);
     }
@@ -239,7 +239,7 @@ TEST_F(VipContention, ImpairedOwnerReturnsVipAsSoonAsSuccessorRecovers)
 {
     Form();
     SetBlocker(d, SL_GROUP_BLOCKER_NO_PLANE, true);
-    for (sl_group_reason reason : {SL_GROUP_BLOCKER_NOT_ASSIGNED, SL_GROUP_BLOCKER_CHECK_FAILED}) {
+    for (sl_group_blocker reason : {SL_GROUP_BLOCKER_NOT_ASSIGNED, SL_GROUP_BLOCKER_CHECK_FAILED}) {
         Until([&] { return e.Serves(); });
         SetBlocker(e, reason, true);
         Until([&] { return d.Serves(); });
@@ -346,7 +346,7 @@ TEST_F(VipContention, OperatorCanMoveVipBetweenImpairedCandidates)
 TEST_F(VipContention, OwnerReportsEligibleStandbys)
 {
     Form();
-    for (sl_group_reason reason : {SL_GROUP_BLOCKER_CHECK_FAILED, SL_GROUP_BLOCKER_NO_PLANE}) {
+    for (sl_group_blocker reason : {SL_GROUP_BLOCKER_CHECK_FAILED, SL_GROUP_BLOCKER_NO_PLANE}) {
         for (bool has_failed : {true, false}) {
             auto report = Sized<sl_group_report>();
             SetBlocker(e, reason, has_failed);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* VIP ownership: election, handover, and voter list changes. */
+/* Failover groups: election, handover, and voter list changes. */
 #include "tests/embed/owner_fixture.h"
 
 namespace owner_test
@@ -125,6 +125,9 @@ TEST_F(VipLease, MoveToIneligibleCandidateChangesNothing)
     ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_CARRIER, true),
               0);
     ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
+    Run(3);
+    EXPECT_EQ(d.Report().ineligible, 2u);
+    EXPECT_EQ(e.Report().ineligible, 2u);
     EXPECT_EQ(Run(500), 0u);
     ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_CARRIER, false),
               0);
@@ -132,6 +135,27 @@ TEST_F(VipLease, MoveToIneligibleCandidateChangesNothing)
     Run(500);
     ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
     EXPECT_EQ(Run(500), 0u) << "it has no majority";
+    EXPECT_EQ(d.Report().ineligible, 2u);
+}
+
+TEST_F(VipLease, MoveIgnoresEarlierReportThatTargetIsIneligible)
+{
+    Form();
+    const uint32_t blocker = SL_GROUP_BLOCKER_APPLICATION;
+    ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, blocker, true), 0);
+    Until([&] { return d.Report().ineligible != 0; });
+    EXPECT_EQ(e.Reason(), "application");
+    ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, blocker, false), 0);
+    ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
+    EXPECT_EQ(d.Report().ineligible, 0u);
+    EXPECT_LE(Until([&] { return e.Serves(); }), 3u);
+}
+
+TEST_F(VipLease, FailedListDoesNotLookLikeServing)
+{
+    auto report = Sized<sl_group_report>();
+    EXPECT_EQ(sl_group_list(nullptr, &report, 1), -EBADF);
+    EXPECT_STREQ(sl_group_reason_name(report.reason), "not-candidate");
 }
 
 TEST_F(VipLease, HandsOverVipOnFenceFailureMaintenanceOrLeave)
@@ -637,7 +661,7 @@ TEST_F(VipLease, InvalidConfigErrorNamesCause)
         {[&] { a.config.voters.version = 0; }, "version"},
         {[&] { a.config.size_bytes = 0; }, "failover->size_bytes"},
         {[&] { a.group.size_bytes += 8; }, "groups[0].size_bytes"},
-        {[&] { a.group.blockers = 2u << SL_GROUP_BLOCKER_NO_OWN_ADDRESS; }, "blocker"},
+        {[&] { a.group.blockers = 2u << SL_GROUP_BLOCKER_APPLICATION; }, "blocker"},
         {[&] { a.group.candidate_count = 0; }, "0 candidates"},
         {[&] { a.group.candidates[1].name[0] = 'd'; }, "'d' twice"},
         {[&] { a.config.groups = same_v4, a.config.group_count = 2; },

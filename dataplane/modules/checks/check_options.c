@@ -44,10 +44,11 @@ static const struct sl_option keys[SL_CHECK_KEYS] = {
     OPTION("fall", NUMBER, fall, 1, 100, NULL, "3",
            "Number of consecutive failed runs before the check is considered failing."),
     OPTION("on_failure", CHOICE, only_impairs, 0, 0, "release|impair", "release",
-           "What a failure does to VIPs: release them, or move them only to a better candidate. "
+           "What a failure does to groups: release them, or move them only to a better candidate. "
            "Never use impair for a check that tests whether this node is the primary."),
-    OPTION("scope", CHOICE, is_group_only, 0, 0, "node|group", "node",
-           "What a failure affects: the whole node, or only the VIP groups that list the check."),
+    OPTION(
+        "scope", CHOICE, is_group_only, 0, 0, "node|group", "node",
+        "What a failure affects: the whole node, or only the failover groups that list the check."),
     OPTION("tag", STRING, tag, 0, SL_CHECK_TAG_SIZE - 1, NULL, "",
            "Key of one of node.tags. A failure then removes the node only from the pools and lists "
            "that select this tag."),

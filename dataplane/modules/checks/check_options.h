@@ -8,7 +8,7 @@
 
 __BEGIN_DECLS
 
-#define SL_CHECKS_MAX      90 /* enough for one health check per VIP group */
+#define SL_CHECKS_MAX      90 /* enough for one health check per failover group */
 #define SL_CHECK_NAME_SIZE 32
 #define SL_CHECK_TAG_SIZE  64
 #define SL_CHECK_LIST_MAX  8
@@ -33,7 +33,7 @@ struct sl_check_options {
     uint32_t lines[SL_CHECKS_MAX][SL_CHECK_KEYS]; /* line number of each option, or 0 if unset */
 };
 
-/* The checks that a VIP group depends on. */
+/* The checks that a failover group depends on. */
 struct sl_check_list {
     uint32_t count;
     char names[SL_CHECK_LIST_MAX][SL_NAME_BYTES_MAX + 1];

@@ -306,7 +306,7 @@ static void register_accessors(struct sl_node_access *access)
 }
 
 /*
- * Return true if the reload would remove a check that a VIP group uses. Groups change only on
+ * Return true if the reload would remove a check that a failover group uses. Groups change only on
  * restart, so their checks must stay until then.
  */
 static bool removes_check_used_by_group(const struct sl_reload *reload)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The current results of the health checks, for VIP groups. Control thread only. */
+/* The current results of the health checks, for failover groups. Control thread only. */
 #include "dataplane/modules/checks/check_options.h"
 #include "ports/os/loop.h"
 

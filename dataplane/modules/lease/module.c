@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* starlingd module for VIP failover. Runs on the control thread. */
+/* starlingd module for failover groups. Runs on the control thread. */
 #include <errno.h>
 #include <net/if.h>
 #include <stdio.h>

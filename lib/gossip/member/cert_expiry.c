@@ -24,7 +24,7 @@
  */
 #define STARTUP_S 600
 
-/* Seconds that a starting node waits for any reply. It cannot serve a VIP sooner in any case. */
+/* Seconds that a starting node waits for any reply. It cannot serve a group sooner in any case. */
 #define FIRST_REPLY_S 3
 
 static uint64_t wall_s(const struct sl_engine *e)

@@ -525,6 +525,9 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
         accept_handover_invitation(lease, group);
     else
         queue_handover(lease, group, SL_HANDOVER_INVITE, to);
+    /* An ineligible target ignores the invitation, so query its role as well. */
+    group->move_ns = lease->now_ns;
+    lease->must_send_ask = true;
     sl_lease_update(e);
     return result;
 }
@@ -828,6 +831,8 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
     }
     if (group->state == SL_GROUP_STANDBY || group->state == SL_GROUP_SCHEDULED)
         run_standby(e, group, &votes, &contention);
+    __atomic_store_n(&group->report.ineligible, sl_contenders_find_ineligible(e, group),
+                     __ATOMIC_RELAXED);
     update_deadlines(lease, group, &votes, &contention, due);
     const uint64_t probe_ns = sl_address_probe_send(lease, group, &votes, &contention);
     due->update_ns = SL_MIN(due->update_ns, probe_ns);

@@ -192,6 +192,18 @@ static enum sl_role contender_role(const struct sl_lease *lease,
                : SL_ROLE_NONE;
 }
 
+uint32_t sl_contenders_find_ineligible(const struct sl_engine *e, const struct sl_group *group)
+{
+    uint32_t ineligible = (uint32_t)(local_role(e, group) == SL_ROLE_NONE) << group->self;
+    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
+        const struct sl_contender *other = group->contenders[i];
+        if (other != NULL && other->ask_sent_ns != 0 && other->ask_sent_ns >= group->move_ns &&
+            other->standings[group - e->lease->groups].role == SL_ROLE_NONE)
+            ineligible |= 1u << i;
+    }
+    return ineligible;
+}
+
 static bool has_same_list(const struct sl_lease *lease, const struct sl_contender *contender)
 {
     return contender->same_list_ns != 0 && lease->now_ns >= contender->same_list_ns;

@@ -11,7 +11,7 @@ const uint64_t *sl_group_deadline(const struct sl_node *node, uint32_t group)
 {
     static const uint64_t never = 0;
     const struct sl_engine *engine = sl_node_engine(node);
-    return engine != NULL && group < (uint32_t)sl_group_list(node, NULL, 0)
+    return engine != NULL && (int64_t)group < sl_group_list(node, NULL, 0)
                ? sl_ownership_deadline(engine, group)
                : &never;
 }
@@ -57,11 +57,11 @@ int sl_table_get_status(const struct sl_node *node, uint32_t group, struct sl_ta
     return 0;
 }
 
-int sl_group_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t reason,
+int sl_group_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t blocker,
                          bool is_present)
 {
-    const struct sl_owner_blocker blocker = {group, reason, is_present};
-    return sl_node_run_command(node, now_ns, sl_ownership_set_blocker, &blocker, sizeof(blocker));
+    const struct sl_owner_blocker change = {group, blocker, is_present};
+    return sl_node_run_command(node, now_ns, sl_ownership_set_blocker, &change, sizeof(change));
 }
 
 int sl_group_move(struct sl_node *node, uint64_t now_ns, uint32_t group, const char *to)

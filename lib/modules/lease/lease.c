@@ -224,7 +224,7 @@ static bool may_be_deaf(const struct sl_lease *lease, const struct sl_group *gro
     return true;
 }
 
-enum sl_group_reason sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group)
+uint32_t sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group)
 {
     if (e->phase >= SL_PHASE_LEAVING)
         return SL_GROUP_REASON_LEAVING;
@@ -240,7 +240,7 @@ enum sl_group_reason sl_group_find_blocker(const struct sl_engine *e, const stru
         e->lease->drain.phase == SL_DRAIN_RELEASED)
         return SL_GROUP_REASON_NOT_SERVING;
     if ((group->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
-        return (enum sl_group_reason)__builtin_ctz(group->blockers & ~SL_LEASE_IMPAIRMENTS);
+        return (uint32_t)__builtin_ctz(group->blockers & ~SL_LEASE_IMPAIRMENTS);
     return may_be_deaf(e->lease, group) ? SL_GROUP_BLOCKER_NO_GATEWAY : SL_LEASE_ELIGIBLE;
 }
 
@@ -485,7 +485,7 @@ int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *a
         return -ENOTSUP;
     const uint32_t count = e->lease->config->group_count;
     if (bytes != sizeof(*blocker) || blocker->reason < SL_GROUP_BLOCKER_NO_CARRIER ||
-        blocker->reason > SL_GROUP_BLOCKER_NO_OWN_ADDRESS ||
+        blocker->reason > SL_GROUP_BLOCKER_APPLICATION ||
         (blocker->group >= count && blocker->group != SL_GROUP_ALL))
         return -EINVAL;
     for (uint32_t i = 0; i < count; i++) {

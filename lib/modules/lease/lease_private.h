@@ -200,7 +200,7 @@ struct sl_group {
     uint64_t candidates[SL_GROUP_CANDIDATES_MAX]; /* ids, in the configuration's order */
     struct sl_name_key name_keys[SL_GROUP_CANDIDATES_MAX];
     uint32_t self;          /* this node's index in `candidates`, or SL_LEASE_NO_CANDIDATE */
-    uint32_t blockers;      /* bitmask of enum sl_group_reason */
+    uint32_t blockers;      /* bitmask of enum sl_group_blocker */
     uint64_t no_gateway_ns; /* when SL_GROUP_BLOCKER_NO_GATEWAY was last set, or 0 */
     struct sl_contender *contenders[SL_GROUP_CANDIDATES_MAX]; /* by candidate; NULL for this node */
 
@@ -236,6 +236,7 @@ struct sl_group {
     /* The candidate that has requested the group, and until when the owner waits for its copy. */
     uint32_t successor;
     uint64_t successor_ns;
+    uint64_t move_ns; /* when this node's host last requested a move */
 
     /* Type (enum sl_handover_step) and remaining transmissions of the queued HANDOVER. */
     uint8_t handover_step, handover_sends;
@@ -468,7 +469,7 @@ bool sl_lease_has_member_failed(const struct sl_engine *e, uint64_t id);
  */
 void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group);
 /* Return what prevents this node from owning the group, or SL_LEASE_ELIGIBLE. */
-enum sl_group_reason sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group);
+uint32_t sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group);
 void sl_group_start_acquire(struct sl_lease *lease, struct sl_group *group);
 /* Begin a term, let the host serve the group until `until_ns`, and emit GROUP_ACQUIRED. */
 void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t term,
@@ -561,6 +562,8 @@ void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender
                                const struct sl_grant *grant);
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e,
                                             const struct sl_group *group);
+/* Return the bitmap for sl_group_report::ineligible. */
+uint32_t sl_contenders_find_ineligible(const struct sl_engine *e, const struct sl_group *group);
 
 /* Return true if the group's owner is known, and not known to lack one of its addresses. */
 bool sl_contenders_is_served(const struct sl_lease *lease, const struct sl_group *group);

@@ -7,14 +7,22 @@
 #include "lib/host/node_access.h"
 #include "lib/modules/lease/lease_private.h"
 
-static void copy_names(const struct sl_group_config *group, uint64_t owner,
+static void append_name(char *list, const char *name)
+{
+    strcat(strcat(list, list[0] != '\0' ? " " : ""), name);
+}
+
+static void copy_names(const struct sl_group_config *group, const struct sl_group_report *report,
                        struct sl_node_owner *out)
 {
     strcpy(out->name, group->name);
-    if (owner < group->candidate_count)
-        strcpy(out->owner, group->candidates[owner].name);
-    for (uint32_t i = 0; i < group->candidate_count; i++)
-        strcat(strcat(out->candidates, i > 0 ? " " : ""), group->candidates[i].name);
+    if (report->owner < group->candidate_count)
+        strcpy(out->owner, group->candidates[report->owner].name);
+    for (uint32_t i = 0; i < group->candidate_count; i++) {
+        append_name(out->candidates, group->candidates[i].name);
+        if (report->ineligible >> i & 1)
+            append_name(out->ineligible, group->candidates[i].name);
+    }
 }
 
 uint32_t sl_ownership_describe_groups(const struct sl_engine *engine, uint64_t now_ns,
@@ -38,7 +46,7 @@ uint32_t sl_ownership_describe_groups(const struct sl_engine *engine, uint64_t n
             .votes = (uint32_t)r->votes,
             .voters = voter_count,
             .serves = sl_group_may_serve(sl_ownership_deadline(engine, i), now_ns)};
-        copy_names(group, r->owner, &out[i]);
+        copy_names(group, r, &out[i]);
     }
     return count;
 }

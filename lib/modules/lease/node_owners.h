@@ -28,6 +28,7 @@ struct sl_node_owner {
     char owner[SL_NAME_BYTES_MAX + 1];         /* empty if unknown */
     char addresses[SL_NODE_ADDRESSES_BYTES];   /* space-separated, in CIDR notation */
     char candidates[SL_NODE_CANDIDATES_BYTES]; /* space-separated names */
+    char ineligible[SL_NODE_CANDIDATES_BYTES]; /* those in sl_group_report::ineligible */
 };
 
 /*

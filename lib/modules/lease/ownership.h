@@ -58,7 +58,7 @@ void sl_ownership_set_planes(struct sl_engine *engine, uint32_t group, uint32_t 
 
 struct sl_owner_blocker {
     uint32_t group;      /* group index, or SL_GROUP_ALL */
-    uint32_t reason;     /* SL_GROUP_BLOCKER_NO_CARRIER to SL_GROUP_BLOCKER_NO_OWN_ADDRESS */
+    uint32_t reason;     /* enum sl_group_blocker */
     uint32_t is_present; /* 0 clears the blocker */
 };
 

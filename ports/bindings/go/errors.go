@@ -31,8 +31,9 @@ var (
 	ErrTooLarge = errors.New("payload is too large")
 	ErrQuota    = errors.New("quota exceeded")
 
-	ErrTermEnded = errors.New("this node's term as the group's owner has ended")
-	ErrNoStandby = errors.New("no other candidate can serve one of this node's groups")
+	ErrTermEnded  = errors.New("this node's term as the group's owner has ended")
+	ErrNoStandby  = errors.New("no other candidate can serve one of this node's groups")
+	ErrIneligible = errors.New("the candidate is ineligible, is drained, or lacks votes")
 
 	// ErrUndelivered means that the node has left, but its latest values or events may be lost.
 	ErrUndelivered = errors.New("changes were not delivered")

@@ -93,7 +93,7 @@ func (c *GroupConfig) options() C.struct_sl_group_config {
 		group.quorum = C.SL_QUORUM_OPTIONAL
 	}
 	if c.StartIneligible {
-		group.blockers = 1 << C.SL_GROUP_BLOCKER_CHECK_FAILED
+		group.blockers = 1 << C.SL_GROUP_BLOCKER_APPLICATION
 	}
 	for i := 0; i < len(c.Candidates) && i < len(group.candidates); i++ {
 		group.candidates[i] = C.struct_sl_group_candidate{nameArray(c.Candidates[i]), C.uint32_t(len(c.Candidates) - i)}
@@ -239,16 +239,17 @@ func (g *Group) WaitOwned(ctx context.Context) (*Term, error) {
 // even without a successor, and does not request it. It still keeps its copy of the table.
 func (g *Group) SetEligible(eligible bool) error {
 	return g.node.call(g.op("set eligibility"), func(*C.char) C.int {
-		return C.sl_group_set_blocker(g.node.node, 0, g.index, C.SL_GROUP_BLOCKER_CHECK_FAILED, C.bool(!eligible))
+		return C.sl_group_set_blocker(g.node.node, 0, g.index, C.SL_GROUP_BLOCKER_APPLICATION, C.bool(!eligible))
 	})
 }
 
 // Move moves the group to a candidate, and waits until that is the owner or ctx is done. The owner
 // keeps serving until the target is eligible and has the table, so no write is lost.
 //
-// Any candidate can call it. It returns [ErrUnreachable] if the target is not alive.
+// Any candidate can call it. It returns [ErrUnreachable] if the target is not alive, and
+// [ErrIneligible] if it cannot take over.
 func (g *Group) Move(ctx context.Context, to string) error {
-	op := g.op("hand over to " + to)
+	op := g.op("move to " + to)
 	var invited time.Time
 	return retry(ctx, op, func() error {
 		if time.Since(invited) >= inviteInterval {
@@ -265,11 +266,22 @@ func (g *Group) Move(ctx context.Context, to string) error {
 			}
 			invited = time.Now()
 		}
-		if g.Status().Owner != to {
-			return ErrBusy
-		}
-		return nil
+		return g.moveOutcome(op, to)
 	})
+}
+
+// moveOutcome returns ErrBusy until a move has succeeded or failed.
+func (g *Group) moveOutcome(op, to string) error {
+	report := g.lease().report
+	for i, name := range g.candidates {
+		if name == to && report.owner == C.uint64_t(i) {
+			return nil
+		}
+		if name == to && report.ineligible>>i&1 != 0 {
+			return newError(op, ErrIneligible, "%v; Status on that node gives the reason", ErrIneligible)
+		}
+	}
+	return ErrBusy
 }
 
 // Term is one uninterrupted period for which this node owns a group. Once it has ended, it never

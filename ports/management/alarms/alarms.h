@@ -91,13 +91,14 @@ __BEGIN_DECLS
     X(FENCE_FAILED, "fence-failed", WARNING,                                                       \
       "The node cannot assign a VIP or install the fence that guards the VIP.")                    \
     X(NOT_ELIGIBLE, "not-eligible", WARNING,                                                       \
-      "This node cannot own a VIP because a health check, link, or tracked address failed.")       \
-    X(NO_QUORUM, "no-quorum", ERROR, "This node cannot get a majority of votes for a VIP group.")  \
+      "This node cannot own a group because a health check, link, or tracked address failed.")     \
+    X(NO_QUORUM, "no-quorum", ERROR,                                                               \
+      "This node cannot get a majority of votes for a failover group.")                            \
     X(VOTER_UNREACHABLE, "voter-unreachable", WARNING,                                             \
       "A failover voter is not responding to this node.")                                          \
     X(UNKNOWN_MEMBER, "unknown-member", WARNING,                                                   \
       "A configured candidate or voter is not a known member.")                                    \
-    X(NO_OWNER, "no-owner", ERROR, "No node is serving a VIP group.")                              \
+    X(NO_OWNER, "no-owner", ERROR, "No node is serving a failover group.")                         \
     X(DUPLICATE_VIP, "duplicate-vip", ERROR,                                                       \
       "Another host is also using a VIP that this node owns.")                                     \
     X(VIP_UNANSWERED, "vip-unanswered", WARNING,                                                   \

@@ -9,7 +9,7 @@
 #include "ports/management/alarms/certificate_watch.h"
 
 /*
- * Poll interval for module alarms. It is under a second because a VIP lease can be as short as 300
+ * Poll interval for module alarms. It is under a second because a lease can be as short as 300
  * ms.
  */
 #define MODULE_INTERVAL_NS (SL_SECOND_NS / 5)

@@ -22,7 +22,7 @@
 #define ROW_BYTES         1024  /* upper bound for a member in the compact "row" form */
 
 #define DRAIN_POLL_NS \
-    (20 * SL_MILLISECOND_NS) /* poll interval while a drain waits for a VIP handover */
+    (20 * SL_MILLISECOND_NS) /* poll interval while a drain waits for a handover */
 
 /* ---- Node ---- */
 
@@ -116,7 +116,7 @@ static void complete_set_service(void *context, uint64_t token, int status)
                      node.needed_for[0] != '\0' ? node.needed_for : "one of this node's groups");
     } else if (status == -ENOLINK) {
         status = sl_call_fail(call, EBUSY,
-                              "the VIPs would have no quorum without this voter; start or resume "
+                              "the groups would have no quorum without this voter; start or resume "
                               "the other voters first, with the same candidates, or add --force");
     }
     sl_call_complete(call, token, status);

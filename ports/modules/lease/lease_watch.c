@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Alarms for VIP failover. Most alarms name only the first affected group or voter, because the
+ * Alarms for failover groups. Most alarms name only the first affected group or voter, because the
  * others probably have the same cause. Only the engine's thread may read the lease clock, so
  * durations are measured from the poll that first saw a change.
  */
@@ -19,7 +19,7 @@
  * withholds votes after startup and the interval between lease requests (ASK frames).
  */
 #define TIMEOUT_NS  (2 * SL_FAILOVER_LEASE_NS_MAX)
-/* How long a VIP group must lack an owner to raise an alarm. A normal handover is shorter. */
+/* How long a failover group must lack an owner to raise an alarm. A normal handover is shorter. */
 #define OUTAGE_NS   (3 * SL_SECOND_NS)
 /* Maximum no-owner alarms, so that the alarm table has space for the alarm about their cause. */
 #define OUTAGES_MAX 3
@@ -101,6 +101,12 @@ static void report_no_quorum(const struct snapshot *snapshot)
                         sl_group_reason_name(snapshot->groups[group].reason));
 }
 
+static bool is_eligible(uint64_t reason)
+{
+    return (reason >= SL_GROUP_REASON_MAJORITY && reason <= SL_GROUP_REASON_VOTER_MISMATCH) ||
+           reason == SL_GROUP_REASON_ADDRESS_IN_USE;
+}
+
 static void report_unreachable_voter(const struct snapshot *snapshot)
 {
     struct sl_lease_watch *watch = &snapshot->monitor->lease;
@@ -109,8 +115,7 @@ static void report_unreachable_voter(const struct snapshot *snapshot)
     uint64_t silent_id = 0;
     bool is_requesting = false;
     for (uint32_t i = 0; i < snapshot->group_count; i++)
-        is_requesting |= snapshot->groups[i].reason < SL_GROUP_REASON_NO_CANDIDATE ||
-                         snapshot->groups[i].reason == SL_GROUP_REASON_ADDRESS_IN_USE;
+        is_requesting |= is_eligible(snapshot->groups[i].reason);
     for (uint32_t i = snapshot->voter_count; i-- > 0;) {
         if (track_time_since_change_ns(snapshot, &watch->replies[i],
                                        snapshot->voters[i].last_reply_ns) >= TIMEOUT_NS &&

@@ -23,14 +23,15 @@ static json_t *group_to_json(const struct sl_node_owner *group)
 {
     const struct sl_mac_number_text mac = sl_mac_number_text(group->other_mac);
     return json_pack(
-        "{s:o, s:o, s:b, s:s, s:o, s:b, s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:s?}", "group",
+        "{s:o, s:o, s:b, s:s, s:o, s:b, s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:s?, s:o}", "group",
         sl_json_from_text(group->name), "owner", sl_json_from_text_or_null(group->owner), "active",
         group->serves != 0, "reason", sl_group_reason_name(group->reason), "addresses",
         words_to_json(group->addresses), "require_quorum", group->prefer == SL_QUORUM_REQUIRED,
         "candidates", words_to_json(group->candidates), "votes", (json_int_t)group->votes, "voters",
         (json_int_t)group->voters, "uptime_ns", (json_int_t)group->for_ns, "lease_remaining_ns",
         (json_int_t)group->left_ns, "changes", (json_int_t)group->changes, "term",
-        (json_int_t)group->term, "other_mac", group->other_mac != 0 ? mac.text : NULL);
+        (json_int_t)group->term, "other_mac", group->other_mac != 0 ? mac.text : NULL, "ineligible",
+        words_to_json(group->ineligible));
 }
 
 static int handle_group(struct sl_call *call)

@@ -195,7 +195,7 @@ int sl_address_lock_acquire_fence(struct sl_address_lock *lock, const struct sl_
     if (rc == -EADDRINUSE)
         SL_LOG(SL_LOG_ERROR,
                "%s already manages VIPs on this host, which only one node can do; stop it, or move "
-               "all VIP groups to it",
+               "all failover groups to it",
                holder.text);
     return rc;
 }

@@ -43,7 +43,7 @@ int sl_address_lock_acquire_device(struct sl_address_lock *lock, const struct sl
  */
 int sl_address_lock_acquire_fence(struct sl_address_lock *lock, const struct sl_port_spec *port);
 
-/* Lock a VIP group's state file. Returns the same values as sl_address_lock_acquire(). */
+/* Lock a failover group's state file. Returns the same values as sl_address_lock_acquire(). */
 int sl_address_lock_acquire_file(struct sl_address_lock *lock, const struct sl_port_spec *port,
                                  const char *path);
 

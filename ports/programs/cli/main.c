@@ -92,6 +92,11 @@ static const char *suggest_command(const char *name)
         {"authority", "policy status"},
         {"revoke", "policy revoke"},
         {"unrevoke", "policy unrevoke"},
+        {"vip", "group"},
+        {"table", "group"},
+        {"tables", "group"},
+        {"failover", "group"},
+        {"leader", "group"},
     };
     for (size_t i = 0; i < SL_COUNT_OF(hints); i++) {
         if (strcmp(name, hints[i].name) == 0)

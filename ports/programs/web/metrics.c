@@ -350,7 +350,7 @@ static void print_group_ownership(struct output *out, const json_t *owners)
         const json_t *group = json_array_get(owners, i);
         print_family_header(
             out, "starling_group_owned", "gauge", "",
-            "1 if this node owns the VIP group; the sum over all nodes should be 1");
+            "1 if this node owns the failover group; the sum over all nodes should be 1");
         print_label("starling_group_owned{", "group", sl_json_get_text(group, "group"));
         printf("} %d\n", sl_json_get_bool(group, "active"));
     }

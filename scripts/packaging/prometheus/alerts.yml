@@ -60,7 +60,7 @@ groups:
         expr: starling_alarms{kind="no-owner"} > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} reports a VIP group with no owner"
+          summary: "{{ $labels.instance }} reports a failover group with no owner"
           description: "Find the group with starling group, then run starling doctor on its candidates."
       - alert: StarlingStandbyBehind
         # The owner and the standby both report the copy, and either may be the one that notices.

@@ -368,6 +368,10 @@ TEST_F(Cli, UnknownCommandSuggestsAlternative)
               std::string::npos);
     EXPECT_EQ(run({"status"}), 2);
     EXPECT_NE(err_.find("did you mean 'info'?"), std::string::npos) << err_;
+    for (const char *name : {"vip", "groups", "tables", "failover", "leader"}) {
+        EXPECT_EQ(run({name}), 2);
+        EXPECT_NE(err_.find("did you mean 'group'?"), std::string::npos) << err_;
+    }
     EXPECT_EQ(run({"revoke", "east"}), 2);
     EXPECT_NE(err_.find("did you mean 'policy revoke'?"), std::string::npos) << err_;
     EXPECT_EQ(run({"get", "load"}), 2);

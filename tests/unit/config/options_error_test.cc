@@ -22,6 +22,8 @@ TEST_F(Options, UnknownOptionSuggestsClosestMatch)
     for (const std::string name : {"port2", "plane.b"})
         EXPECT_EQ(complaint("[" + name + "]\ndevice = udp\n"),
                   "FILE:9: unknown option 'device' in [" + name + "]; did you mean [port.b]?");
+    EXPECT_EQ(complaint("[vip web]\ncandidates = a\n"),
+              "FILE:9: unknown option 'candidates' in [vip web]; did you mean [group NAME]?");
     EXPECT_EQ(complaint("[nor]\nmtu = 9000\n"),
               "FILE:9: unknown option 'mtu' in [nor]; did you mean [node]?")
         << "and not [port] or [log]";

@@ -506,7 +506,7 @@ void sim_leases_exempt_after_freeze(struct sim_node *node)
         sim_node_now_ns(node) + sim_lease_duration_ns(node->world) / 5 * 4;
 }
 
-static void report_blocker(struct sim_node *node, enum sl_group_reason reason, bool is_present)
+static void report_blocker(struct sim_node *node, enum sl_group_blocker reason, bool is_present)
 {
     const struct sl_owner_blocker blocker = {SL_GROUP_ALL, reason, is_present};
     if ((node->leases.blockers >> reason & 1) == is_present)

@@ -60,8 +60,11 @@ static void add_row(struct sl_cli_table *table, const json_t *group)
                      has_owner ? sl_json_get_text(group, "owner") : "-");
     sl_cli_table_add(table, NULL, "%s", age);
     sl_cli_table_add(table, NULL, "%s", left);
-    sl_cli_table_add(table, NULL, "%" PRIu64 "/%" PRIu64, sl_json_get_u64(group, "votes"),
-                     sl_json_get_u64(group, "voters"));
+    if (sl_json_field_equals(group, "reason", "not-candidate")) /* it knows only its own vote */
+        sl_cli_table_add(table, NULL, "-");
+    else
+        sl_cli_table_add(table, NULL, "%" PRIu64 "/%" PRIu64, sl_json_get_u64(group, "votes"),
+                         sl_json_get_u64(group, "voters"));
     sl_cli_table_add(table, NULL, "%s%s%s", sl_json_get_bool(group, "active") ? "active: " : "",
                      sl_json_get_text(group, "reason"), other);
     add_list(table, json_object_get(group, "candidates"));
@@ -100,25 +103,42 @@ static int show_groups(struct sl_cli *cli)
     return sl_cli_print_table(cli, table_headings, 0x4, tables, add_table_row);
 }
 
-/* ---- Moving a VIP ---- */
+/* ---- Moving a group ---- */
 
-static bool has_vip_moved(const json_t *groups, const char *group, const char *to)
+static const json_t *find_group(const json_t *groups, const char *name)
 {
     for (size_t i = 0; i < json_array_size(groups); i++) {
-        if (sl_json_field_equals(json_array_get(groups, i), "group", group))
-            return sl_json_field_equals(json_array_get(groups, i), "owner", to);
+        if (sl_json_field_equals(json_array_get(groups, i), "group", name))
+            return json_array_get(groups, i);
+    }
+    return NULL;
+}
+
+static bool is_ineligible(const json_t *group, const char *candidate)
+{
+    const json_t *names = json_object_get(group, "ineligible");
+    for (size_t i = 0; json_is_string(json_array_get(names, i)); i++) {
+        if (strcmp(json_string_value(json_array_get(names, i)), candidate) == 0)
+            return true;
     }
     return false;
 }
 
-static int await_vip_move(struct sl_cli *cli, const char *group, const char *to)
+static int await_move(struct sl_cli *cli, const char *group, const char *to)
 {
     const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + cli->timeout_ms * SL_MILLISECOND_NS;
     for (;; poll(NULL, 0, POLL_INTERVAL_MS)) {
         json_auto_t *groups = NULL;
         const int code = sl_cli_request_list(cli, "group", NULL, &groups);
-        if (code != SL_CLI_OK || has_vip_moved(groups, group, to))
+        const json_t *state = find_group(groups, group);
+        if (code != SL_CLI_OK || sl_json_field_equals(state, "owner", to))
             return code;
+        if (is_ineligible(state, to))
+            return sl_cli_fail(
+                cli, SL_CLI_REFUSED,
+                "'%s' is not eligible for group '%s': it is drained, has a fault, or "
+                "lacks votes; run `starling group` on that node to see which",
+                to, group);
         if (sl_time_ns(CLOCK_MONOTONIC) > end_ns)
             return sl_cli_fail(
                 cli, SL_CLI_REFUSED,
@@ -136,7 +156,7 @@ static int move_group(struct sl_cli *cli, const char *group, const char *to)
         json_pack("{s:o, s:o}", "group", sl_json_from_text(group), "to", sl_json_from_text(to)),
         NULL);
     if (code == SL_CLI_OK)
-        code = await_vip_move(cli, group, to);
+        code = await_move(cli, group, to);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
@@ -191,7 +211,7 @@ const struct sl_cli_command sl_cli_group = {
     .name = "group",
     .group = SL_CLI_GROUP_FAILOVER,
     .arguments = "[ACTION]",
-    .summary = "Show failover groups, or move a VIP",
+    .summary = "Show failover groups, or move one",
     .help = "Actions:\n"
             "  move GROUP MEMBER    Move a group to another candidate and wait for it to take\n"
             "                       over.\n"

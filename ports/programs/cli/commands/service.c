@@ -119,7 +119,7 @@ static int check_stop(struct sl_cli *cli)
         return code;
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:b}", "may_stop", true), 0);
-    puts("No VIP depends on this node.");
+    puts("No group depends on this node.");
     return SL_CLI_OK;
 }
 
@@ -204,12 +204,12 @@ const struct sl_cli_command sl_cli_drain = {
     .group = SL_CLI_GROUP_NODE,
     .arguments = "",
     .summary = "Stop this node from receiving new traffic",
-    .help = "The node hands over its VIPs but remains a member of the cluster. The 'draining'\n"
+    .help = "The node hands over its groups but remains a cluster member. The 'draining'\n"
             "state persists across restarts.\n\n"
             "Options:\n"
             "  --for DURATION       Resume automatically after this time, up to 24h (default:\n"
             "                       never).\n"
-            "  --force              Proceed even if no other candidate can take over a VIP.\n",
+            "  --force              Proceed even if no other node can take over a group.\n",
     .examples = "  starling drain --for 10m\n",
     .refusal = sl_item_explain_refusal,
     .options = drain_options,
@@ -225,10 +225,10 @@ const struct sl_cli_command sl_cli_maintenance = {
             "state persists across restarts.\n\n"
             "Options:\n"
             "  --check              Change nothing, and fail if stopping this node would\n"
-            "                       interrupt a VIP. Run it before each planned restart.\n"
+            "                       interrupt a group. Run it before each planned restart.\n"
             "  --for DURATION       Resume automatically after this time, up to 24h (default:\n"
             "                       30m).\n"
-            "  --force              Proceed even if no other candidate can take over a VIP,\n"
+            "  --force              Proceed even if no other node can take over a group,\n"
             "                       or the quorum needs this voter.\n",
     .examples = "  starling maintenance --for 2h\n",
     .refusal = sl_item_explain_refusal,

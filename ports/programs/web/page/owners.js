@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The table of VIP groups, which is hidden if there are none.
+// The table of failover groups, which is hidden if there are none.
 
 import { mark } from "./status.js";
 import { element, fill, name } from "./text.js";
@@ -17,7 +17,8 @@ function row([group, owner, ...cells]) {
 function formatCells(entry) {
   const addresses = entry.addresses.join(", ") || "–";
   const localState = entry.active ? `active: ${entry.reason}` : entry.reason;
-  return [entry.group, entry.owner, addresses, `${entry.votes} of ${entry.voters}`, localState, String(entry.changes)];
+  const votes = entry.reason === "not-candidate" ? "–" : `${entry.votes} of ${entry.voters}`; // a voter knows only its own
+  return [entry.group, entry.owner, addresses, votes, localState, String(entry.changes)];
 }
 
 export function drawOwners({ section, body }, groups) {
