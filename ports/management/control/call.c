@@ -240,6 +240,30 @@ int sl_call_fail(struct sl_call *call, int error, const char *format, ...)
     return -error;
 }
 
+static bool has_word(const char *words, const char *word)
+{
+    for (const char *at = words; *at != '\0'; at += strspn(at, " ")) {
+        const size_t bytes = strcspn(at, " ");
+        if (strncmp(at, word, bytes) == 0 && word[bytes] == '\0')
+            return true;
+        at += bytes;
+    }
+    return false;
+}
+
+int sl_call_check_fields(struct sl_call *call, const json_t *object, const char *known)
+{
+    const char *name;
+    const json_t *value;
+    json_object_foreach ((json_t *)object, name, value) {
+        if (known == NULL || !has_word(known, name))
+            return sl_call_fail(
+                call, EBADMSG, "request '%s' has no field '%.40s' in starlingd %s; it accepts: %s",
+                call->request->name, name, sl_build_version, known != NULL ? known : "no fields");
+    }
+    return 0;
+}
+
 int sl_call_unpack_arguments(struct sl_call *call, const char *format, ...)
 {
     json_error_t error;
@@ -342,7 +366,7 @@ static const struct sl_request *find_request(const char *name)
     return NULL;
 }
 
-/* Parse a request line, find its handler, and check permissions. Return 0 or -errno. */
+/* Parse a request line, find its handler, and check access and fields. Return 0 or -errno. */
 static int parse_request(struct sl_call *call, const char *line, size_t bytes)
 {
     json_error_t error;
@@ -359,7 +383,10 @@ static int parse_request(struct sl_call *call, const char *line, size_t bytes)
                             "or upgrade the daemon",
                             sl_build_version, name);
     snprintf(call->text, sizeof(call->text), "%s", name);
-    return call->request->needs_admin && !call->is_admin ? -EACCES : 0;
+    if (call->request->needs_admin && !call->is_admin)
+        return -EACCES;
+    json_object_del(call->arguments, "request");
+    return sl_call_check_fields(call, call->arguments, call->request->fields);
 }
 
 /*

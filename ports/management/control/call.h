@@ -33,7 +33,7 @@ enum {
 /* A request in progress. */
 struct sl_call {
     const struct sl_node_access *node;
-    json_t *arguments; /* the parsed request line */
+    json_t *arguments; /* the fields of the request line */
     bool is_admin;     /* the client has write access */
     bool is_first;     /* first invocation of the handler */
 
@@ -79,12 +79,20 @@ struct sl_request {
      */
     bool can_pipeline;
     bool is_frequent; /* logged only at debug level, although it is not pipelined */
+    /* The names of the fields that it accepts, separated by spaces, or NULL for none. */
+    const char *fields;
 };
 
 extern const struct sl_request sl_node_requests[], sl_state_requests[], sl_query_requests[];
 
 /* Log a call that has effects even if its client disconnects before the end. */
 void sl_call_log_start(const struct sl_call *call);
+
+/*
+ * Return -EBADMSG if `object` has a field that is not among `known`, as in sl_request::fields. A
+ * misspelled field would otherwise widen a filter, or send a write to the wrong place.
+ */
+int sl_call_check_fields(struct sl_call *call, const json_t *object, const char *known);
 
 /* Parse the arguments like json_unpack(). Return 0 or -EBADMSG. */
 int sl_call_unpack_arguments(struct sl_call *call, const char *format, ...);

@@ -195,8 +195,10 @@ static int handle_answer_query(struct sl_call *call)
 }
 
 const struct sl_request sl_query_requests[] = {
-    {"query", .needs_admin = true, .run = handle_query},
+    {"query", .needs_admin = true, .run = handle_query,
+     .fields = SL_MEMBER_FILTER_FIELDS " query payload base64 timeout_ns"},
     {"take-query", .needs_admin = true, .run = handle_take_query, .is_frequent = true},
-    {"answer-query", .needs_admin = true, .run = handle_answer_query, .is_frequent = true},
+    {"answer-query", .needs_admin = true, .run = handle_answer_query, .is_frequent = true,
+     .fields = "number exit_status truncated payload base64"},
     {.name = NULL},
 };

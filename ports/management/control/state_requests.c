@@ -393,6 +393,8 @@ static int handle_delete(struct sl_call *call)
 static int parse_write(struct sl_call *call, const json_t *object, struct sl_kv_write *write)
 {
     const json_t *deletes = json_object_get(object, "delete");
+    if (sl_call_check_fields(call, object, "key value base64 ttl_ns delete") != 0)
+        return -EBADMSG;
     if (deletes != NULL && !json_is_boolean(deletes))
         return sl_call_fail(call, EBADMSG, "invalid delete: expected true or false");
     memset(write, 0, offsetof(struct sl_kv_write, bytes));
@@ -516,15 +518,20 @@ static int send_message(struct sl_call *call)
 }
 
 const struct sl_request sl_state_requests[] = {
-    {"get", .run = handle_get},
-    {"list", .run = handle_list},
-    {"watch", .run = handle_watch},
+    {"get", .run = handle_get, .fields = "key member table"},
+    {"list", .run = handle_list, .fields = "member table prefix"},
+    {"watch", .run = handle_watch, .fields = "member table prefix"},
     {"tables", .run = handle_tables},
-    {"replace-tags", .needs_admin = true, .run = handle_replace_tags},
-    {"set", .needs_admin = true, .run = handle_set, .can_pipeline = true},
-    {"delete", .needs_admin = true, .run = handle_delete, .can_pipeline = true},
-    {"write", .needs_admin = true, .run = handle_write, .is_frequent = true},
-    {"send-event", .needs_admin = true, .run = handle_send_event, .can_pipeline = true},
-    {"send", .needs_admin = true, .run = send_message, .can_pipeline = true},
+    {"replace-tags", .needs_admin = true, .run = handle_replace_tags, .fields = "tags_text"},
+    {"set", .needs_admin = true, .run = handle_set, .can_pipeline = true,
+     .fields = "key value base64 ttl_ns table term"},
+    {"delete", .needs_admin = true, .run = handle_delete, .can_pipeline = true,
+     .fields = "key table term"},
+    {"write", .needs_admin = true, .run = handle_write, .is_frequent = true,
+     .fields = "writes table term"},
+    {"send-event", .needs_admin = true, .run = handle_send_event, .can_pipeline = true,
+     .fields = "name payload base64"},
+    {"send", .needs_admin = true, .run = send_message, .can_pipeline = true,
+     .fields = "member payload base64"},
     {.name = NULL},
 };

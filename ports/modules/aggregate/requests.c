@@ -90,5 +90,5 @@ static int handle_aggregate(struct sl_call *call)
     return sl_call_set_result(call, aggregate_to_json(aggregate));
 }
 
-const struct sl_request sl_aggregate_requests[] = {{"aggregate", .run = handle_aggregate},
-                                                   {.name = NULL}};
+const struct sl_request sl_aggregate_requests[] = {
+    {"aggregate", .run = handle_aggregate, .fields = "key zone"}, {.name = NULL}};

@@ -71,5 +71,5 @@ static int handle_move_group(struct sl_call *call)
 
 const struct sl_request sl_lease_requests[] = {
     {"group", .run = handle_group},
-    {"move-group", .needs_admin = true, .run = handle_move_group},
+    {"move-group", .needs_admin = true, .run = handle_move_group, .fields = "group to"},
     {.name = NULL}};

@@ -48,7 +48,7 @@ json_t *sl_item_build_filter(const struct sl_cli *cli, const char *member, const
     if (member != NULL && !sl_name_is_valid(member, strlen(member)))
         sl_cli_usage(cli, "invalid member name '%.80s': expected 1 to %d bytes", member,
                      SL_NAME_BYTES_MAX);
-    return json_pack("{s:s*, s:s}", "member", member, "prefix", prefix);
+    return json_pack("{s:s*, s:s*}", "member", member, "prefix", prefix[0] != '\0' ? prefix : NULL);
 }
 
 bool sl_item_is_internal(const char *key)

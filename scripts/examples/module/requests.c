@@ -39,7 +39,7 @@ static int get_banner(struct sl_call *call)
 }
 
 const struct sl_request sl_banner_requests[] = {
-    {"set_banner", .needs_admin = true, .run = set_banner},
+    {"set_banner", .needs_admin = true, .run = set_banner, .fields = "text"},
     {"banner", .run = get_banner},
     {.name = NULL},
 };

@@ -82,7 +82,7 @@ TEST_F(CliKv, GetReportsUnknownKeyOrMember)
     serve();
     EXPECT_EQ(run({"kv", "get", "load"}), 1);
     expect_one_line_of_error();
-    EXPECT_NE(err_.find("no such key; run `starling kv list`"), std::string::npos) << err_;
+    EXPECT_NE(err_.find("on this node; for another member's key"), std::string::npos) << err_;
     EXPECT_EQ(run({"kv", "get", "stranger", "load"}), 1);
     EXPECT_NE(err_.find("no such member; run `starling members`"), std::string::npos) << err_;
     EXPECT_EQ(run({"kv", "get"}), 2);

@@ -24,9 +24,23 @@ TEST_F(Control, HelloReturnsVersionAndPid)
     EXPECT_NE(a.number("instance_id"), 0u);
 }
 
-TEST_F(Control, RequestNeedsNoHelloAndMayHaveUnknownFields)
+TEST_F(Control, RequestNeedsNoHello)
 {
-    EXPECT_EQ(request_status(connect_client(), "info", R"("of_a_later_release": [1, {}])"), 0);
+    EXPECT_EQ(request_status(connect_client(), "info"), 0);
+}
+
+TEST_F(Control, RequestWithUnknownFieldIsRejected)
+{
+    const int fd = connect_client();
+    send_raw(fd, R"({"request": "set", "key": "k", "value": "v", "tables": "sessions"})"
+                 "\n");
+    const Reply reply = read_reply(fd);
+    EXPECT_EQ(reply.status, EBADMSG);
+    EXPECT_NE(reply.text("text").find("request 'set' has no field 'tables'"), std::string::npos);
+    for (const char *name : {"tag", "tagss", "", "id name"})
+        EXPECT_EQ(request_status(fd, "members", field(name, "x")), EBADMSG) << name;
+    EXPECT_EQ(request_status(fd, "hello", field("key", "k")), EBADMSG);
+    EXPECT_EQ(request_status(fd, "write", R"("writes": [{"key": "k", "del": true}])"), EBADMSG);
 }
 
 TEST_F(Control, InvalidRequestFailsButKeepsConnection)

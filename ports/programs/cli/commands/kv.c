@@ -90,6 +90,23 @@ static int print_value(const struct sl_cli *cli, const struct value *value)
     return SL_CLI_OK;
 }
 
+/* Read a key. If it is missing, the error says where else it could be. Return an exit code. */
+static int fetch_item(struct sl_cli *cli, const char *member, const char *table, const char *key,
+                      json_t **item)
+{
+    char reason[SL_CLI_FAILURE_BYTES];
+    json_t *wanted = with_table(sl_item_build_filter(cli, member, ""), table);
+    json_object_set_new(wanted, "key", json_string(key));
+    cli->failure = reason;
+    const int code = sl_cli_request(cli, "get", wanted, item);
+    cli->failure = NULL;
+    if (code == SL_CLI_REFUSED && cli->client.refusal == ENOENT && member == NULL && table == NULL)
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "no such key on this node; for another member's key, run `starling kv "
+                           "get MEMBER KEY`, or find it with `starling kv list`");
+    return code == SL_CLI_OK ? code : sl_cli_fail(cli, (enum sl_cli_exit)code, "%s", reason);
+}
+
 static const struct option get_options[] = {
     {"file", required_argument, NULL, 'f'}, TABLE_OPTION, SL_CLI_OPTIONS};
 
@@ -104,9 +121,8 @@ static int run_get(struct sl_cli *cli, int argc, char **argv)
     if (argc - optind > 2)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 2]);
     sl_item_check_key(cli, argv[argc - 1]);
-    json_t *wanted = sl_item_build_filter(cli, argc - optind == 2 ? argv[optind] : NULL, "");
-    json_object_set_new(wanted, "key", json_string(argv[argc - 1]));
-    int code = sl_cli_request(cli, "get", with_table(wanted, table), &item);
+    int code =
+        fetch_item(cli, argc - optind == 2 ? argv[optind] : NULL, table, argv[argc - 1], &item);
     if (code != SL_CLI_OK)
         return code;
     const struct value value = decode_value(item);
