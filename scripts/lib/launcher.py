@@ -71,8 +71,7 @@ class Launcher(contextlib.ExitStack):
 
     def ask(self, name, request, **fields):
         """Return the items of the reply, or raise OSError."""
-        with (client := Client(self.socket(name), TIMEOUT_S)).stream:
-            return client.ask(request, **fields)[:-1]
+        return Client(self.socket(name), TIMEOUT_S).ask(request, **fields)[:-1]
 
     def wait_for(self, name, what, condition, interval_s=0.05):
         """Like wait_for(), but retry failed requests, give up if it exits, and report its log."""

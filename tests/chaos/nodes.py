@@ -176,7 +176,7 @@ class Daemon(Node):
 
     def reply_lines(self, request, timeout_s, **fields):
         """Yield the lines of a reply until it is complete or the connection fails."""
-        with contextlib.suppress(OSError), (client := Client(str(self.directory / "sock"), timeout_s)).stream:
+        with contextlib.suppress(OSError), Client(str(self.directory / "sock"), timeout_s) as client:
             yield from client.exchange(request, **fields)
 
     def exchange(self, request, **fields):

@@ -55,7 +55,7 @@ class Node:
 
     def exchange(self, request):
         """Return the lines of the reply. A watch never ends, so return only its first line."""
-        with (client := Client(self.socket, TIMEOUT_S)).stream:
+        with Client(self.socket, TIMEOUT_S) as client:
             lines = client.exchange(**request)
             return [next(lines)] if request["request"] == "watch" else list(lines)
 
@@ -66,7 +66,7 @@ class Node:
         for text in (HERE / "requests.jsonl").read_text().splitlines():
             request = json.loads(text)
             name = request["request"]
-            # The daemon ignores unknown fields. It reads a field if a value of the wrong type changes the result.
+            # The daemon reads a field if a value of the wrong type changes the result.
             errors = {field: self.exchange({**request, field: {}})[-1].get("error") for field in request if field != "request"}
             lines = self.exchange(request)
             yield from (f"{name} reads {field}" for field, error in errors.items() if error != lines[-1].get("error"))

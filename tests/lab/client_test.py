@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Tests ports/bindings/python/starling_client.py against real nodes. Argument: the build directory."""
+import concurrent.futures
 import errno
 import json
 import pathlib
@@ -27,9 +28,16 @@ class Nodes(Cluster):
         self.client(2).join("10.77.0.1")
         wait_for("both nodes are members", lambda: self.statuses() == self.statuses(2) == {"n1": "alive", "n2": "alive"})
 
+    def start_node(self, number, *options):
+        config = self.directory / "group.conf"
+        config.write_text("[failover]\nvoters = n1\nlease_duration = 4s\n[group g]\ncandidates = n1\nrequire_quorum = no\ntable = t\n")
+        super().start_node(number, f"--config={config}", *options)
+
     def client(self, number):
         name = f"n{number}"
-        return self.wait_for(name, "it answers", lambda: starling_client.Client(self.socket(name)))
+        client = starling_client.Client(self.socket(name))
+        self.wait_for(name, "it answers", client.info)
+        return client
 
     def statuses(self, number=1):
         return {one["name"]: one["status"] for one in self.client(number).members()}
@@ -74,7 +82,39 @@ class Client(unittest.TestCase):
             assert error.errno == errno.ENOENT, error
             return {"base64": None, "value": None, "ttl_ns": 0}
 
-    def test_rejected_request_raises_error_and_keeps_connection(self):
+    def test_threads_and_unfinished_replies_do_not_mix_up_answers(self):
+        def read(key):
+            self.client.set(key, key)
+            unfinished = self.client.responses("members")
+            next(unfinished)
+            return {self.client.get(key)["value"] for _ in range(100)}
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            self.assertEqual(list(pool.map(read, "abcd")), [{key} for key in "abcd"])
+
+    def test_keys_of_node_and_table_are_listed_watched_and_deleted(self):
+        nodes.wait_for("n1", "it owns the table", lambda: self.client.set("ready", "", table="t") is None)
+        for table in None, "t":
+            self.client.set("w/1", "old", table=table)
+            changes = (line for line in self.client.watch("w/", table=table) if "key" in line)
+            self.assertEqual(next(changes)["value"], "old")
+            self.assertEqual([item["key"] for item in self.client.list("w/", table=table)], ["w/1"])
+            self.client.delete("w/1", table=table)
+            self.assertEqual(next(changes)["change"], "deleted")
+            self.assertEqual(self.client.list("w/", table=table), [])
+
+    def test_close_ends_streams_of_other_threads(self):
+        events = self.client.events()
+        next(events)
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            rest = pool.submit(list, events)
+            self.client.close()
+            self.assertEqual(rest.exception().errno, errno.EBADF)
+        self.assertRaises(OSError, self.client.info)
+
+    def test_misspelled_filter_is_rejected(self):
+        self.assertRaisesRegex(OSError, "no field 'tag'", self.client.members, tag="role=web")
+
+    def test_rejected_request_raises_error(self):
         with self.assertRaises(OSError) as refused:
             self.client.get("nothing")
         self.assertEqual(refused.exception.errno, errno.ENOENT)
