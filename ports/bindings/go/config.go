@@ -79,7 +79,7 @@ type Config struct {
 
 	// Log receives log messages, including alarms, with the level "error", "warning", or "notice".
 	// It delays events and closing while it runs, and must not call Node.Close or Node.Leave. If it
-	// is nil, the messages are discarded.
+	// is nil, errors and warnings go to the standard logger.
 	Log func(level, message string)
 }
 

@@ -7,6 +7,7 @@ import "C"
 
 import (
 	"context"
+	"log"
 	"net/netip"
 	"strconv"
 	"time"
@@ -150,9 +151,19 @@ func goEvent(e *C.struct_sl_node_event) Event {
 	return event
 }
 
+// logWarnings is the default for Config.Log.
+func logWarnings(level, message string) {
+	if level == "error" || level == "warning" {
+		log.Printf("starling: %s: %s", level, message)
+	}
+}
+
 // readEvents forwards the agent's events until the agent stops. It needs no mutex, because shutDown
 // waits for readEvents to return before it destroys the agent.
-func (n *Node) readEvents(log func(level, message string)) {
+func (n *Node) readEvents(writeLog func(level, message string)) {
+	if writeLog == nil {
+		writeLog = logWarnings
+	}
 	defer close(n.eventsDone)
 	defer close(n.events)
 	defer close(n.messages)
@@ -166,9 +177,7 @@ func (n *Node) readEvents(log func(level, message string)) {
 		case C.SL_EVENT_MESSAGE:
 			n.queueMessage(Message{event.Time, event.Member, event.Addr, event.Payload, bool(e.is_sender_verified)})
 		case C.SL_EVENT_LOG:
-			if log != nil {
-				log(event.Detail, string(event.Payload))
-			}
+			writeLog(event.Detail, string(event.Payload))
 		case C.SL_EVENT_GROUP_ACQUIRED, C.SL_EVENT_GROUP_RELEASED:
 			n.wakeGroup(event.Detail)
 			fallthrough

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"log"
 	"net"
 	"os"
 	"reflect"
@@ -138,6 +139,19 @@ func TestDisabledFeatureIsInvalid(t *testing.T) {
 	a := start(t, Config{Name: "a", Settings: map[string]string{"max_kv_keys": "0", "max_events": "0"}})
 	wantErr(t, a.Drain(ctx), ErrInvalid)
 	wantErr(t, a.SendEvent("deploy", nil), ErrInvalid)
+}
+
+func TestWarningsGoToStandardLoggerByDefault(t *testing.T) {
+	var output strings.Builder
+	previous := log.Writer()
+	log.SetOutput(&output)
+	b := start(t, Config{Name: "b"}, start(t, Config{Name: "a", ClusterKeys: keys("2")}))
+	wantErr(t, b.WaitJoined(ctx), ErrUnreachable)
+	b.Close()
+	log.SetOutput(previous)
+	if text := output.String(); !strings.Contains(text, "starling: error: not-joined") || strings.Contains(text, "notice") {
+		t.Errorf("unexpected log %q", text)
+	}
 }
 
 func TestFailedJoinIsReportedAndNewSeedRecovers(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 func main() {
 	node, err := starling.Start(starling.Config{Cluster: "demo", Name: os.Args[1], Listen: os.Args[2],
-		KeyFile: os.Args[3], Seeds: os.Args[4:], Log: func(level, text string) { log.Println(level, text) }})
+		KeyFile: os.Args[3], Seeds: os.Args[4:]})
 	if err != nil {
 		log.Fatal(err)
 	}
