@@ -56,14 +56,18 @@ dep_threads = dependency('threads')
 dep_sodium = dependency('libsodium')
 dep_jansson = dependency('jansson', version: '>=2.13')
 dep_acl = dependency('libacl')
-# Treat DPDK's headers as system headers, because they fail -Wconversion. A parent project may not need DPDK at all.
-dep_dpdk = dependency('libdpdk', version: '>=22.11', include_type: 'system', required: not meson.is_subproject())
+# Treat DPDK's headers as system headers, because they fail -Wconversion.
+dep_dpdk = dependency('libdpdk', version: '>=22.11', include_type: 'system', required: get_option('dpdk'))
 
 subdir('lib')
 subdir('ports/programs/notice')
 subdir('ports/bindings/c')
 subdir('lib/starling')
 if not dep_dpdk.found()
+  if get_option('dpdk').auto() and not meson.is_subproject()
+    warning('DPDK 22.11 or later was not found, so only libstarling is built; for the programs, run scripts/install-deps')
+  endif
+  alias_target('libraries', libstarling, libstarling_static, starling_notice)
   subdir_done()
 endif
 dep_urcu = dependency('liburcu-qsbr')

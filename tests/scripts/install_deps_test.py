@@ -28,12 +28,18 @@ class InstallDeps(unittest.TestCase):
             (self.home / name).write_text(f"#!/bin/sh\n{script}\n")
             (self.home / name).chmod(0o755)
 
-    def install(self):
-        return subprocess.run([self.home / "scripts/install-deps"], env={"HOME": str(self.home), "TMPDIR": str(self.home), "PATH": f"{self.home}:{os.environ['PATH']}"}, stdout=subprocess.DEVNULL,
+    def install(self, *options):
+        return subprocess.run([self.home / "scripts/install-deps", *options], env={"HOME": str(self.home), "TMPDIR": str(self.home), "PATH": f"{self.home}:{os.environ['PATH']}"}, stdout=subprocess.DEVNULL,
                               check=False).returncode
 
     def test_packages_are_installed(self):
         self.assertEqual(0, self.install())
+
+    def test_library_needs_no_dpdk(self):
+        (self.home / "apt-get").write_text('#!/bin/sh\necho "$@" >"$HOME/last"')
+        self.assertEqual(0, self.install("--library"))
+        self.assertIn("libsodium-dev", (self.home / "last").read_text())
+        self.assertNotIn("dpdk", (self.home / "last").read_text())
 
     def test_packages_cannot_start_services(self):
         shutil.copytree(SCRIPTS / "lib/no-services", self.home / "scripts/lib/no-services")

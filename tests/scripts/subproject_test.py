@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Tests that another Meson project can use Starling as a subproject."""
+"""Tests that another Meson project can use Starling as a subproject, and that libstarling needs no DPDK."""
 import json
 import pathlib
 import subprocess
@@ -21,10 +21,18 @@ class Subproject(unittest.TestCase):
         self.assertEqual(0, done.returncode, done.stdout)
         return done.stdout
 
+    def setUp(self):
+        self.host = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def test_library_is_configured_without_dpdk(self):
+        self.run_there("meson", "setup", "build", ROOT, "-Ddpdk=disabled")
+        dependencies = json.loads(self.run_there("meson", "introspect", "build", "--dependencies"))
+        self.assertEqual({"threads", "libsodium", "jansson", "libacl", "nettle"}, {one["name"] for one in dependencies})
+        commands = self.run_there("ninja", "-C", "build", "-t", "commands", "libraries")
+        self.assertIn("libstarling.so", commands)
+        self.assertNotRegex(commands, "include/dpdk|librte|-lrte")
+
     def test_parent_project_compiles_with_lto(self):
-        directory = tempfile.TemporaryDirectory()
-        self.addCleanup(directory.cleanup)
-        self.host = pathlib.Path(directory.name)
         (self.host / "meson.build").write_text(PROJECT)
         (self.host / "subprojects").mkdir()
         (self.host / "subprojects/starling").symlink_to(ROOT)
