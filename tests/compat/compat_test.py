@@ -47,6 +47,10 @@ class Compatibility(unittest.TestCase):
     def test_options_keep_their_defaults_and_choices(self):
         self.check("options", features.options(BUILD / "starlingd"))
 
+    def test_commands_flags_exit_codes_and_hook_variables_are_kept(self):
+        commands = [line for program in ("starling", "starlingd", "starling-web") for line in features.commands(BUILD / program)]
+        self.check("commands", [*commands, *features.exit_codes(), *features.hook_variables()])
+
     def test_control_requests_and_fields_are_kept(self):
         self.check("control", [*self.start_node().control_features(), *features.json_schemas(), *features.control_names()])
 

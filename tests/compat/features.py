@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Lists the features of the interfaces that can be inspected without a running node, one per line."""
+import fnmatch
 import hashlib
 import json
 import os
@@ -63,16 +64,42 @@ def go(build):
 
 
 def options(daemon):
-    section = ""
+    section, tuning = "", documented_names("Tuning defaults")
     for paragraph in output(daemon, "--print-config").split("\n\n")[1:]:
         *description, last = (line.lstrip("# ") for line in paragraph.strip().splitlines())
         if header := re.match(r"\[([\w.]+)", last):
             section = header[1]
             continue
         name, text = f"{section}.{last.split()[0]}", " ".join(description)
-        yield name if "Required." in text else f"{section}.{last}"
+        is_tuning = any(fnmatch.fnmatch(name, pattern) for pattern in tuning)
+        yield name if "Required." in text or is_tuning else f"{section}.{last}"
         for choices in re.findall(r"[\w-]+(?:\|[\w-]+)+", text):
             yield from (f"{name} accepts {choice}" for choice in choices.split("|"))
+
+
+def commands(*words):
+    """List a command's flags and actions, and then its subcommands, as their help describes them."""
+    name, text = " ".join([Path(words[0]).name, *words[1:]]), output(*words, "--help")
+    yield name
+    yield from (f"{name} {flag}" for line in re.findall(r"^ +(-\S.*?)(?:  |$)", text, re.M) for flag in re.findall(r"(?<!\S)(?:--[a-z][\w-]*|-[a-zA-Z]\b)", line))
+    for heading, body in re.findall(r"^(\w[\w -]*):\n((?:  .*\n)+)", text, re.M):
+        for entry in set(re.findall(r"^  ([a-z][\w-]*)", body, re.M)):
+            if heading == "Actions":
+                yield f"{name} {entry}"
+            elif heading == "Subcommands" or (name == "starling" and heading != "Examples"):
+                yield from commands(*words, entry)
+
+
+def exit_codes():
+    for name, code in re.findall(r"SL_CLI_(\w+) = (\d+)", re.search(r"enum sl_cli_exit {[^}]*", read("ports/programs/cli/cli.h"))[0]):
+        yield f"starling exits with {code} for {name}"
+    for page in "dataplane/daemon/starlingd.8", "ports/programs/web/starling-web.8":
+        section = read(page).split(".SH EXIT STATUS\n")[1].split(".SH ")[0]
+        yield from (f"{Path(page).stem} can exit with {code}" for code in re.findall(r"\\fB(\d+)\\fR", section))
+
+
+def hook_variables():
+    return [f"hooks get {name}" for name in re.findall(r'"(STARLING_\w+)"', read("ports/programs/cli/handler.c"))]
 
 
 def schema_fields(path, schema, schemas):
@@ -112,6 +139,6 @@ def control_names():
 
 
 def documented_names(heading):
-    """Return the names that a section of the policy declares stable."""
+    """Return the names that a section of the policy lists."""
     section = read("docs/compatibility.md").split(f"\n### {heading}\n")[1].split("\n#")[0]
-    return set(re.findall(r"`([\w-]+)`", section))
+    return set(re.findall(r"`([\w.*-]+)`", section))
