@@ -368,13 +368,17 @@ static int run_delete(struct sl_cli *cli, int argc, char **argv)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
     const char *key = argv[optind];
     sl_item_check_key(cli, key);
-    const int code =
-        sl_cli_request(cli, "delete", with_table(json_pack("{s:s}", "key", key), table), NULL);
+    /* Deleting a missing key succeeds, so look first, to reveal a misspelled key. */
+    json_auto_t *target = with_table(json_pack("{s:s}", "key", key), table);
+    int code = sl_cli_try_request(cli, "get", json_incref(target), NULL);
+    const bool was_missing = cli->client.refusal == ENOENT;
+    if (code == SL_CLI_OK)
+        code = sl_cli_request(cli, "delete", json_incref(target), NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:o}", "deleted", sl_json_from_text(key)), 0);
-    printf("Deleted '%s'.\n", sl_item_sanitize_key(key).text);
+    printf(was_missing ? "'%s' was not set.\n" : "Deleted '%s'.\n", sl_item_sanitize_key(key).text);
     return SL_CLI_OK;
 }
 
