@@ -203,6 +203,7 @@ TEST_F(CliKvStdin, ReportsFirstRefusedLine)
 
 TEST_F(CliKv, SetStoresValueVerbatim)
 {
+    fake_.kv.change(FakeKv::item("me", "load", 1));
     serve();
     const std::pair<std::vector<std::string>, std::string> values[] = {
         {{"42"}, "42"},       {{"-5", "--ttl", "30s"}, "-5"},
@@ -225,6 +226,13 @@ TEST_F(CliKv, SetStoresValueVerbatim)
     EXPECT_EQ(fake_.kv.writes[0].ttl_ns, 0u);
     EXPECT_EQ(fake_.kv.writes[1].ttl_ns, 30000000000u);
     EXPECT_EQ(fake_.kv.deleted, (std::vector<std::string>{"load", "load"}));
+}
+
+TEST_F(CliKv, DeleteSaysThatKeyWasNotSet)
+{
+    serve();
+    ASSERT_EQ(run({"kv", "delete", "load"}), 0) << err_;
+    EXPECT_EQ(out_, "'load' was not set.\n");
 }
 
 TEST_F(CliKv, SetRejectsInvalidArguments)
