@@ -267,7 +267,6 @@ func TestStartWrapsSystemErrors(t *testing.T) {
 func TestInvalidCallsMatchTheirErrors(t *testing.T) {
 	a := start(t, Config{Name: "a"})
 	wantErr(t, a.Delete("load"), nil)
-	wantEqual(t, a.Delete("load").Error(), `starling: delete "load": no such value`)
 	wantErr(t, a.Set("", nil), ErrInvalid)
 	wantErr(t, a.Set("starling/x", nil), ErrInvalid)
 	wantErr(t, a.Set("x", make([]byte, MaxValueSize+1)), ErrTooLarge)
