@@ -43,7 +43,7 @@ struct sl_kv_write {
  * Engine commands: set or delete one of this node's keys. The argument is a struct sl_kv_write,
  * which may be truncated after the value. Deleting a missing key succeeds. Return 0 or:
  * - -EINVAL: The argument is malformed.
- * - -EPERM: The key has the reserved prefix "starling/".
+ * - -EPERM: The key has the reserved prefix "starling/" or "tag/starling/".
  * - -EDQUOT: The per-member key or byte limit is reached.
  * - -ENOSPC: The table is full.
  * - -EMSGSIZE: The entry does not fit in a frame.

@@ -15,6 +15,7 @@
 #include "lib/host/contact.h"
 #include "lib/host/kv_state.h"
 #include "lib/host/managed_pool.h"
+#include "lib/host/owner_tag.h"
 #include "lib/host/service.h"
 #include "lib/host/tags.h"
 #include "lib/libstarling/embedded.h"
@@ -82,6 +83,7 @@ struct sl_pool_work {
     /* Where the current stage resumes: an index into the member list or table that it processes. */
     uint32_t at;
     uint32_t silent, up;
+    uint64_t owner_id, term; /* with the owner tag: the member with the highest term so far */
     bool has_self;
     /* The first scan found no member up, so this second scan also accepts unhealthy members. */
     bool is_fallback;
@@ -123,6 +125,7 @@ struct sl_pool {
     char zone[SL_ZONE_BYTES_MAX + 1];
     char tag_key[SL_KEY_BYTES_MAX + 1]; /* tag that members must have, or empty for none */
     char tag_value[SL_VALUE_BYTES_MAX + 1];
+    bool selects_owner; /* of the group in tag_value */
 };
 
 /* ---- Creation and destruction ---- */
@@ -145,6 +148,7 @@ static int set_tag_filter(struct sl_pool *pool, const char *tag)
     memcpy(pool->tag_key, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES);
     memcpy(pool->tag_key + SL_TAG_PREFIX_BYTES, tag, key_bytes);
     strcpy(pool->tag_value, equals + 1);
+    pool->selects_owner = sl_owner_tag_parse(tag) != NULL;
     return 0;
 }
 
@@ -596,6 +600,8 @@ static bool has_tag(const struct sl_pool *pool, uint64_t id)
     struct sl_kv_item tag;
     if (pool->tag_key[0] == 0)
         return true;
+    if (pool->selects_owner)
+        return id == pool->work.owner_id;
     return sl_member_get_tag(pool->node->engine, id, pool->tag_key, sl_node_now_ns(pool->node),
                              &tag) &&
            tag.value_bytes == strlen(pool->tag_value) &&
@@ -661,8 +667,23 @@ static void append_member(struct sl_pool *pool, struct sl_pool_member member)
 static void record_unresponsive_member(struct sl_pool *pool, const struct sl_pool_member *member)
 {
     pool->work.silent++;
-    if (pool->silence.verdict == SL_POOL_HOLD)
+    if (pool->silence.verdict == SL_POOL_HOLD && pool->work.owner_id == 0)
         append_member(pool, *member);
+}
+
+/* Start the list again at each member with a higher term, instead of scanning all members at once.
+ */
+static void track_owner(struct sl_pool *pool, const struct sl_engine *engine, uint64_t id)
+{
+    struct sl_pool_work *work = &pool->work;
+    const uint64_t term =
+        sl_owner_tag_read_term(engine, id, pool->tag_value, sl_node_now_ns(pool->node));
+    if (term <= work->term)
+        return;
+    work->owner_id = id;
+    work->term = term;
+    work->list->count = work->up = 0;
+    work->has_self = work->differs = false;
 }
 
 static void scan_member(struct sl_pool *pool, const struct sl_engine *engine,
@@ -673,6 +694,8 @@ static void scan_member(struct sl_pool *pool, const struct sl_engine *engine,
     if (work->at < pool->settled->count && pool->settled->members[work->at].id == m->id)
         settled = &pool->settled->members[work->at++];
     work->after_id = m->id;
+    if (pool->selects_owner)
+        track_owner(pool, engine, m->id);
     if (should_include_member(pool, m)) {
         append_member(pool, (struct sl_pool_member){
                                 .id = m->id, .v4 = m->v4, .v6 = m->v6, .is_self = m->is_self});

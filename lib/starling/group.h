@@ -240,7 +240,9 @@ struct sl_failover_config {
 /**
  * The state of a group. Times are in nanoseconds on the lease clock.
  *
- * A node that is only a voter reports its own vote. The fields are not read atomically as a whole.
+ * A node that is only a voter reports its own vote. One that is neither a voter nor a candidate
+ * reports the member with the tag `starling/owner=GROUP`. The fields are not read atomically as a
+ * whole.
  */
 struct sl_group_report {
     /** Set to `sizeof(struct sl_group_report)`; see version.h. */

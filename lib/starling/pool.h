@@ -49,6 +49,7 @@ struct sl_pool_options {
     /**
      * Include only members with this tag, such as `role=cache`. Use NULL to ignore tags. A member
      * counts as unhealthy while a health check for this tag fails.
+     * `starling/owner=GROUP` selects the owner of a failover group.
      */
     const char *tag;
     /**

@@ -150,6 +150,11 @@ static int validate_tag(const char *tags, const char *word, size_t bytes, char *
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "the key of the tag '%.*s' must be UTF-8 of at most %d bytes", (int)bytes,
                          word, SL_TAG_KEY_BYTES_MAX);
+    if (strncmp(word, "starling/", strlen("starling/")) == 0)
+        return sl_errorf(
+            EINVAL, errbuf, errbuf_size,
+            "the tag '%.*s' is reserved; choose a key that does not start with starling/",
+            (int)(equals - word), word);
     if (has_key(tags, word, (size_t)(equals - word) + 1))
         return sl_errorf(EINVAL, errbuf, errbuf_size, "duplicate tag '%.*s'", (int)(equals - word),
                          word);

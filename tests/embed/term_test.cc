@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/host/owner_tag.h"
+#include "lib/host/tags.h"
+#include "tests/embed/mirror.h"
 #include "tests/embed/owner_fixture.h"
+#include "tests/embed/pools.h"
 
 namespace owner_test
 {
@@ -175,5 +179,115 @@ TEST_F(VipTerm, SurvivorOfPairBeginsHigherTerm)
     Run(400);
     d.Kill();
     AwaitNextTerm(e);
+}
+
+/* Member f has the group, but is neither a voter nor a candidate. */
+class OwnerTag : public VipTerm
+{
+  protected:
+    OwnerTag()
+    {
+        all.push_back(&f);
+    }
+
+    ~OwnerTag() override
+    {
+        sl_pool_destroy(pool);
+    }
+
+    /* Return the members that have the tag, according to f. */
+    std::string Tagged(const std::string &group = "vip")
+    {
+        std::string names;
+        for (const Member *member : all) {
+            const uint64_t id = sl_node_member_id(f.node, member->name.c_str());
+            if (sl_owner_tag_matches(f.node->engine, id, group.c_str(), network.now_ns))
+                names += member->name;
+        }
+        return names;
+    }
+
+    void ExpectOwner(const Member &owner)
+    {
+        Until([&] { return owner.Serves() && Tagged() == owner.name; });
+        Run(2);
+        const uint64_t id = sl_node_member_id(f.node, owner.name.c_str());
+        EXPECT_EQ(f.Report().owner_id, id);
+        EXPECT_EQ(f.Report().term, Term(owner));
+        if (pool == nullptr)
+            CreatePool(f.node, &pool, "starling/owner=vip");
+        Refresh(pool);
+        EXPECT_EQ(CountOf(pool), 1u);
+        EXPECT_EQ(PickFrom(pool, 1).id, id);
+    }
+
+    Member f{network, 'f'};
+    sl_pool *pool = nullptr;
+};
+
+TEST_F(OwnerTag, FollowsMovesAndEndsWithTermOrOwner)
+{
+    Form();
+    ExpectOwner(d);
+    EXPECT_EQ(Tagged("other"), "");
+    MoveTo(e);
+    ExpectOwner(e);
+    Until([&] { return d.Report().term == Term(e); });
+    sl_group_set_blocker(d.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_FENCE, true);
+    sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_FENCE, true);
+    Until([&] { return Tagged().empty() && f.Report().owner_id == 0; });
+    sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_FENCE, false);
+    ExpectOwner(e);
+    e.Kill();
+    Until([&] { return Tagged().empty() && f.Report().owner_id == 0; });
+}
+
+TEST_F(OwnerTag, HigherTermWinsWhileFormerOwnerStillListsGroup)
+{
+    Form();
+    for (auto [from, to] : {std::pair{&d, &e}, {&e, &d}}) {
+        ExpectOwner(*from);
+        const uint32_t name = Id(from->group).name;
+        const uint64_t term = Term(*from);
+        MoveTo(*to);
+        Run(10);
+        ASSERT_EQ(sl_owner_tag_publish(from->node->engine, 0, &name, &term, 1), 0);
+        Run(1000);
+        ASSERT_EQ(sl_owner_tag_read_term(f.node->engine, from->node->engine->self_id, "vip",
+                                         network.now_ns),
+                  term);
+        ExpectOwner(*to);
+    }
+}
+
+TEST_F(OwnerTag, CoversMostGroupsWithoutUsingOrdinaryTags)
+{
+    std::vector<sl_group_config> groups;
+    for (unsigned i = 0; i < SL_GROUPS_MAX; i++)
+        groups.push_back(Group(std::string(SL_NAME_BYTES_MAX - 2, 'g') + std::to_string(i)));
+    for (Member *member : all) {
+        member->config.groups = groups.data();
+        member->config.group_count = SL_GROUPS_MAX;
+    }
+    Form();
+    ASSERT_EQ(sl_tags_replace(d.node->engine, network.now_ns, "a=b", 3), 0);
+    Run(1000);
+    for (const sl_group_config &group : groups)
+        EXPECT_EQ(Tagged(group.name), "d");
+    char tags[SL_TAGS_BYTES_MAX + 1];
+    EXPECT_TRUE(sl_member_read_tags(f.node->engine, d.node->engine->self_id, network.now_ns, tags));
+    EXPECT_STREQ(tags, "a=b");
+}
+
+TEST_F(OwnerTag, CannotBeSetByUsers)
+{
+    Start();
+    const std::string tag = "starling/owner=vip";
+    EXPECT_EQ(sl_tags_replace(f.node->engine, network.now_ns, tag.data(), (uint32_t)tag.size()),
+              -EINVAL);
+    for (const char *key : {"tag/starling/owner", "starling/terms/0"}) {
+        const sl_write write = SetWrite(key, "vip");
+        EXPECT_EQ(sl_node_write_burst(f.node, network.now_ns, &write, 1), -EPERM);
+    }
 }
 } // namespace owner_test

@@ -12,6 +12,7 @@
 #include "lib/gossip/log/writer.h"
 #include "lib/gossip/tables/owner.h"
 #include "lib/host/macros.h"
+#include "lib/host/owner_tag.h"
 #include "lib/host/tags.h"
 
 /* ---- reporting changes ---- */
@@ -59,10 +60,10 @@ static void handle_item_change(struct sl_engine *e, struct sl_items *items,
     const bool is_tag = key_class == SL_KEY_TAG, is_reserved = key_class == SL_KEY_RESERVED;
     if (is_reserved && sl_service_is_key(cold->text, cold->key_bytes))
         sl_service_handle_key_change(e, change);
-    if (is_tag) {
+    if (is_tag || sl_key_has_prefix(cold->text, cold->key_bytes, SL_OWNER_KEY_PREFIX))
         sl_engine_mark_changed(e, cold->originator_id);
+    if (is_tag)
         sl_pending_handle_tag_change(e, change);
-    }
     if (is_tag || is_reserved) {
         SL_MODULES_WITH (sl_modules, key_changed, m)
             m->key_changed(e, change);
@@ -113,7 +114,8 @@ static bool is_urgent(const char *key, uint32_t key_bytes)
         return false;
     const bool is_run_key =
         key_bytes == strlen(SL_RUN_KEY) && memcmp(key, SL_RUN_KEY, key_bytes) == 0;
-    return is_run_key || sl_service_is_key(key, key_bytes) || is_heartbeat_key(key, key_bytes);
+    return is_run_key || sl_service_is_key(key, key_bytes) || is_heartbeat_key(key, key_bytes) ||
+           sl_key_has_prefix(key, key_bytes, SL_OWNER_KEY_PREFIX);
 }
 
 /* A key can have any bytes, but tags and reserved keys must be text. */
@@ -196,7 +198,10 @@ int sl_kv_validate_write(const struct sl_kv_write *write, uint32_t bytes)
         write->value_bytes > SL_VALUE_BYTES_MAX ||
         !is_valid_key(write->bytes, write->key_bytes, write->ttl_ns))
         return -EINVAL;
-    return classify_key(write->bytes, write->key_bytes) == SL_KEY_RESERVED ? -EPERM : 0;
+    const bool is_reserved =
+        classify_key(write->bytes, write->key_bytes) == SL_KEY_RESERVED ||
+        sl_key_has_prefix(write->bytes, write->key_bytes, SL_TAG_PREFIX SL_RESERVED_PREFIX);
+    return is_reserved ? -EPERM : 0;
 }
 
 static int begin_validated_command(struct sl_engine *e, uint64_t now_ns,

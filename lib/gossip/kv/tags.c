@@ -24,6 +24,7 @@ static int parse_next_tag(struct lines *text, struct sl_kv_write *out)
     end = end != NULL ? end : text->end;
     const char *equals = memchr(line, '=', (size_t)(end - line));
     if (equals == NULL || equals - line > SL_TAG_KEY_BYTES_MAX ||
+        sl_key_has_prefix(line, (uint32_t)(equals - line), SL_RESERVED_PREFIX) ||
         !sl_name_is_valid(line, (size_t)(equals - line)) || end - equals - 1 > SL_TAGS_BYTES_MAX)
         return -EINVAL;
     out->ttl_ns = 0;

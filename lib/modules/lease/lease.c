@@ -7,6 +7,8 @@
 #include "lib/gossip/detect/suspicion.h"
 #include "lib/modules/lease/lease_private.h"
 
+enum { UPDATE_TIMER, LISTING_TIMER, TIMER_COUNT };
+
 /* ---- Reports, readable from any thread ---- */
 
 static void store_relaxed(uint64_t *field, uint64_t value)
@@ -48,13 +50,14 @@ void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *group, uint64_
                             uint32_t votes, uint64_t until_ns)
 {
     struct sl_group_report *r = &group->report;
-    store_relaxed(&r->term, group->term);
+    const uint32_t owner = sl_group_candidate_index(group, owner_id);
+    store_relaxed(&r->term, group->term != 0 ? group->term : group->listed_terms[owner]);
     store_relaxed(&r->votes, votes);
     store_relaxed(&r->until_ns, until_ns);
     if (r->owner_id == owner_id)
         return;
     store_relaxed(&r->owner_id, owner_id);
-    store_relaxed(&r->owner, sl_group_candidate_index(group, owner_id));
+    store_relaxed(&r->owner, owner);
     store_relaxed(&r->since_ns, e->lease->now_ns);
     store_relaxed(&r->changes, r->changes + 1);
     if (owner_id != 0)
@@ -263,6 +266,12 @@ static void set_deadline(struct sl_lease *lease, struct sl_group *group, uint64_
                                     until_ns);
 }
 
+static void set_term(struct sl_engine *e, struct sl_group *group, uint64_t term)
+{
+    __atomic_store_n(&group->term, term, __ATOMIC_RELEASE);
+    sl_listings_mark_own(e, group);
+}
+
 void sl_group_extend_fence(struct sl_lease *lease, struct sl_group *group, uint64_t until_ns,
                            enum sl_group_reason reason)
 {
@@ -278,7 +287,7 @@ void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t t
     /* Whoever sees the deadline must also see the term, and whoever sees that, the open table. */
     group->last_term = term;
     sl_copies_begin_term(e, group);
-    __atomic_store_n(&group->term, term, __ATOMIC_RELEASE);
+    set_term(e, group, term);
     sl_lease_publish_owner(e, group, e->self_id, 0, until_ns);
     sl_group_extend_fence(e->lease, group, until_ns, reason);
     sl_group_enter(group, SL_GROUP_OWNER, 0);
@@ -308,7 +317,7 @@ void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_g
         return;
     set_deadline(e->lease, group, 0);
     group->successor_ns = 0;
-    __atomic_store_n(&group->term, 0, __ATOMIC_RELEASE);
+    set_term(e, group, 0);
     sl_copies_end_term(e, group);
     sl_address_probe_reset(group);
     __atomic_store_n(&e->stats.group_leases_held, e->stats.group_leases_held - 1, __ATOMIC_RELAXED);
@@ -358,7 +367,8 @@ static void start_module(struct sl_engine *e)
     struct sl_lease *lease = e->lease;
     if (lease == NULL)
         return;
-    sl_module_timer_init(&lease->timer, SL_MODULE_lease, 0);
+    sl_module_timer_init(&lease->timer, SL_MODULE_lease, UPDATE_TIMER);
+    sl_module_timer_init(&lease->listing_timer, SL_MODULE_lease, LISTING_TIMER);
     const struct sl_failover_config *config = lease->config = e->config.failover;
     SL_ASSERT(config->read_clock != NULL && config->group_count <= SL_GROUPS_MAX);
     sl_lease_read_clock(lease);
@@ -379,7 +389,7 @@ static void start_module(struct sl_engine *e)
 
 /*
  * Report the owner of a group for which this node is not a candidate. Use the voters' replies if
- * they show a majority, or else this node's own vote.
+ * they show a majority, or else this node's own vote. A node that has neither uses the owner tag.
  */
 static void observe_group(struct sl_engine *e, struct sl_group *group, struct sl_lease_due *due)
 {
@@ -390,6 +400,8 @@ static void observe_group(struct sl_engine *e, struct sl_group *group, struct sl
     if (votes.contender_votes >= sl_lease_majority(lease)) {
         sl_lease_publish_owner(e, group, votes.contender_id, votes.contender_votes,
                                votes.contender_ns);
+    } else if (!lease->is_voter && !lease->is_candidate) {
+        sl_lease_publish_owner(e, group, sl_listings_find_owner(group), 0, 0);
     } else if (holder != NULL) {
         sl_lease_publish_owner(e, group, holder->id, 1, holder->until_ns);
         due->update_ns = SL_MIN(due->update_ns, holder->until_ns);
@@ -570,7 +582,7 @@ static int check_config(const struct sl_config *config, char *errbuf, size_t err
 
 static uint32_t count_timers(const struct sl_config *config)
 {
-    return config->failover != NULL ? 2 : 0; /* the second is for the tables */
+    return config->failover != NULL ? TIMER_COUNT + 1 : 0; /* one more is for the tables */
 }
 
 static bool create_module(struct sl_engine *e, struct sl_arena *arena,
@@ -585,8 +597,8 @@ static bool create_module(struct sl_engine *e, struct sl_arena *arena,
 
 static void on_timer(struct sl_engine *e, uint32_t index)
 {
-    (void)index;
-    sl_lease_update(e);
+    if (index == UPDATE_TIMER || sl_listings_update(e))
+        sl_lease_update(e);
 }
 
 /*
@@ -619,6 +631,8 @@ static void on_member_changed(struct sl_engine *e, uint32_t slot, uint64_t word,
     if (e->lease == NULL || word == 0)
         return;
     sl_name_keys_record(e, sl_view_slot_id(e->view, slot));
+    if (sl_word_is_live(word) != sl_word_is_live(previous))
+        sl_listings_mark_member(e, sl_view_slot_id(e->view, slot));
     if (word == previous || sl_word_status(word) != SL_LEFT)
         return;
     /* An owner sends FREE only to the candidates that it lists, so poll the voters. */
@@ -656,6 +670,7 @@ const struct sl_module sl_lease_module = {
     .consume_frame = handle_frame,
     .rejects_claim = sl_name_keys_reject_claim,
     .forget_name = sl_name_keys_forget,
+    .key_changed = sl_listings_handle_key_change,
     .member_changed = on_member_changed,
     .traffic_changed = on_eligibility_changed,
     .prepare_service = sl_drain_prepare_service,

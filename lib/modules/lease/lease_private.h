@@ -223,6 +223,10 @@ struct sl_group {
     uint64_t term;      /* the number of its term, or 0 if not serving; read by any thread */
     uint64_t last_term; /* of its current or latest term */
     uint64_t last_owner_id;
+    /* By candidate: the term that it lists for the owner tag, or 0. The last is for no candidate.
+     */
+    uint64_t listed_terms[SL_GROUP_CANDIDATES_MAX + 1];
+    uint32_t stale_listings; /* bitmask of those that must be read again */
 
     bool could_take_over; /* if it were eligible, and the owner released the group now */
     bool is_electable;    /* see sl_ownership_is_electable(); read by any thread */
@@ -291,7 +295,8 @@ struct sl_lease {
     const struct sl_failover_config *config;
     /* optional check that the host has set up an acquired group */
     sl_owner_confirm_fn is_confirmed;
-    struct sl_timer timer;
+    struct sl_timer timer, listing_timer;
+    uint32_t stale_pages; /* bitmask of the owner tag's keys that must be written */
     uint64_t now_ns, started_ns, duration_ns, instance_id;
 
     uint16_t version; /* version of the voter list */
@@ -648,6 +653,17 @@ void sl_name_keys_record(struct sl_engine *e, uint64_t id);
 /* The module's rejects_claim and forget_name hooks. */
 bool sl_name_keys_reject_claim(const struct sl_engine *e, const struct sl_record *claim);
 bool sl_name_keys_forget(struct sl_engine *e, uint64_t id);
+
+/* listings.c */
+/* Schedule sl_listings_update(), because this node's term or a member's state has changed. */
+void sl_listings_mark_own(struct sl_engine *e, const struct sl_group *group);
+void sl_listings_mark_member(struct sl_engine *e, uint64_t id);
+/* The module's key_changed hook. */
+void sl_listings_handle_key_change(struct sl_engine *e, const struct sl_items_change *change);
+/* Write and read what is stale. Return true if another candidate lists a different term. */
+bool sl_listings_update(struct sl_engine *e);
+/* Return the ID of the candidate that has the owner tag, or 0. */
+uint64_t sl_listings_find_owner(const struct sl_group *group);
 
 /* planes.c */
 /* Update the group's SL_GROUP_BLOCKER_NO_PLANE blocker. Call it before updating the group. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/gossip/feed/watch.h"
+#include "lib/host/owner_tag.h"
 #include "ports/management/alarms/inspection_private.h"
 
 /* Look up the name of the member that wrote the item. The thread must be RCU-online. */
@@ -54,6 +55,16 @@ static int list_kv_items(void *context, const struct sl_kv_query *query, struct 
         fill_originator_name(inspection, &out[i]);
     inspection->reader.rcu_offline();
     return (int)found;
+}
+
+static bool is_owner(void *context, uint64_t id, const char *group)
+{
+    const struct sl_inspection *inspection = context;
+    inspection->reader.rcu_online();
+    const bool matches = sl_owner_tag_matches(inspection->reader.engine, id, group,
+                                              inspection->read_clock(inspection));
+    inspection->reader.rcu_offline();
+    return matches;
 }
 
 static int list_tables(void *context, struct sl_node_table out[SL_TABLES_MAX])
@@ -108,6 +119,7 @@ void sl_inspection_add_kv_state_ops(struct sl_node_access *access)
 {
     access->get = get_kv_item;
     access->state = list_kv_items;
+    access->is_owner = is_owner;
     access->tables = list_tables;
     access->watch = open_watch;
     access->watched = next_kv_change;

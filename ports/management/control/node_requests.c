@@ -9,6 +9,7 @@
 
 #include "lib/base/device_metrics.h"
 #include "lib/base/version.h"
+#include "lib/host/owner_tag.h"
 #include "lib/host/tags.h"
 #include "lib/wire/identity.h"
 #include "ports/management/control/node_requests.h"
@@ -281,6 +282,9 @@ static int parse_filter(struct sl_call *call, struct filter *f)
 static bool has_tag(const struct sl_node_access *node, const struct sl_member_info *m,
                     const char *wanted)
 {
+    const char *group = sl_owner_tag_parse(wanted);
+    if (group != NULL)
+        return node->is_owner != NULL && node->is_owner(node->context, m->id, group);
     const size_t key_bytes = strcspn(wanted, "=");
     const char *pattern = wanted[key_bytes] == '=' ? wanted + key_bytes + 1 : "*";
     char lines[sizeof(m->tags)], *rest = strcpy(lines, m->tags), key[SL_KEY_BYTES_MAX + 1];
@@ -295,6 +299,14 @@ static bool has_tag(const struct sl_node_access *node, const struct sl_member_in
     if (node->get(node->context, m->id, key, strlen(key), &item) != 0)
         return false;
     return fnmatch(pattern, (const char *)item.value, 0) == 0;
+}
+
+static bool selects_owner(const struct filter *f)
+{
+    bool is_found = false;
+    for (size_t i = 0; i < json_array_size(f->tags); i++)
+        is_found |= sl_owner_tag_parse(json_string_value(json_array_get(f->tags, i))) != NULL;
+    return is_found;
 }
 
 /* Show a member as unhealthy in a list that selects a tag whose check fails. */
@@ -346,8 +358,9 @@ static int start_member_listing(struct sl_call *call, const struct filter *filte
     bool *slices = call->memory = calloc(SL_SLICES, sizeof(bool));
     if (slices == NULL)
         return -ENOMEM;
-    const uint64_t revision =
-        call->node->changes(call->node->context, sl_json_get_u64(call->arguments, "since"), slices);
+    /* A former owner loses its tag through a change of another member. */
+    const uint64_t since = selects_owner(filter) ? 0 : sl_json_get_u64(call->arguments, "since");
+    const uint64_t revision = call->node->changes(call->node->context, since, slices);
     json_t *listed = sl_json_has_field(call->arguments, "since") ? json_array() : NULL;
     for (uint32_t i = 0; listed != NULL && i < SL_SLICES; i++) {
         if (slices[i])
