@@ -190,24 +190,36 @@ unsigned sl_write_queue_enqueue_burst(struct sl_write_queue *q, const struct sl_
     return done;
 }
 
-uint64_t sl_write_queue_acknowledged(struct sl_write_queue *q, uint64_t table_id, uint64_t term)
+/* Return like sl_table_check_sync(). */
+static int advance_checkpoint(struct sl_write_queue *q, const struct sl_table *table, uint64_t term)
 {
-    if (!is_usable(q))
-        return 0;
-    const struct sl_table *table = sl_engine_find_table(q->engine, table_id);
     struct checkpoint *checkpoint = &q->checkpoint;
+    struct sl_table_status status;
     if (checkpoint->term != term || checkpoint->count == q->acknowledged_count)
         *checkpoint = (struct checkpoint){term, q->queued, q->accepted_count, 0};
     release_consumed_writes(q);
-    if (table == NULL || term == 0 || q->reported < checkpoint->position)
-        return q->acknowledged_count;
-    struct sl_table_status status;
+    const bool is_applied = q->reported >= checkpoint->position;
     sl_table_read_status(table, &status);
-    if (checkpoint->version == 0)
+    if (is_applied && checkpoint->version == 0)
         checkpoint->version = status.version;
-    if (status.term == term && status.acknowledged >= checkpoint->version)
+    const int rc =
+        sl_table_check_sync(&status, term, is_applied ? checkpoint->version : UINT64_MAX);
+    if (rc == 0)
         q->acknowledged_count = checkpoint->count;
-    return q->acknowledged_count;
+    return rc;
+}
+
+int sl_write_queue_acknowledged(struct sl_write_queue *q, uint64_t table_id, uint64_t term,
+                                uint64_t *count)
+{
+    if (count != NULL)
+        *count = q != NULL ? q->acknowledged_count : 0;
+    if (!is_usable(q) || count == NULL)
+        return -EINVAL;
+    const struct sl_table *table = sl_engine_find_table(q->engine, table_id);
+    const int rc = table != NULL ? advance_checkpoint(q, table, term) : -ESTALE;
+    *count = q->acknowledged_count;
+    return rc != -EINPROGRESS ? rc : 0;
 }
 
 /* ---- Worker 0 ---- */

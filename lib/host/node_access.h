@@ -347,6 +347,8 @@ struct sl_node_access {
                  uint32_t count);
     /* Like sl_engine_list_tables(). `get`, `state`, and `watch` accept their IDs as originators. */
     int (*tables)(void *context, struct sl_node_table out[SL_TABLES_MAX]);
+    /* Wake the calling thread's loop when the status of a table is next updated. */
+    void (*await_tables)(void *context);
     /* Like sl_owner_tag_matches(). */
     bool (*is_owner)(void *context, uint64_t id, const char *group);
     /*

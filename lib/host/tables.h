@@ -8,6 +8,7 @@
 __BEGIN_DECLS
 
 struct sl_table;
+struct sl_wake;
 
 /* The quota of a table whose group sets none. */
 #define SL_TABLE_DEFAULT_KEYS          65536
@@ -50,6 +51,15 @@ static inline bool sl_node_table_has_standby(const struct sl_node_table *table, 
 {
     return table->status.term != 0 ? candidate != table->self : candidate == table->self;
 }
+
+/*
+ * Return 0 if a standby has the writes of a term up to `version`, -ESTALE if that term is not the
+ * current one, -EHOSTDOWN if no standby runs, or else -EINPROGRESS.
+ */
+int sl_table_check_sync(const struct sl_table_status *status, uint64_t term, uint64_t version);
+
+/* Signal `wake` once, when the status of a table is next updated. It replaces an earlier one. */
+void sl_engine_await_tables(const struct sl_engine *engine, struct sl_wake *wake);
 
 /* Return when another candidate last stored a part of one of this node's tables, or 0. */
 uint64_t sl_engine_table_progress_ns(const struct sl_engine *engine);

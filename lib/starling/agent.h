@@ -309,6 +309,35 @@ void sl_agent_destroy(struct sl_agent *agent);
 int sl_agent_wait_changes(struct sl_agent *agent, const struct sl_subscription *subscription,
                           int timeout_ms);
 
+/**
+ * Wait until a standby has the writes to a table, which then survive a crash of this node.
+ *
+ * After an error, the next owner may or may not have the writes. Any thread can call this function.
+ *
+ * @param agent
+ *   Agent handle.
+ * @param group
+ *   Index of the table's group.
+ * @param term
+ *   The term of the writes.
+ * @param version
+ *   A value of sl_table_status::version, or UINT64_MAX for all writes so far.
+ * @param timeout_ms
+ *   Maximum time to wait, in milliseconds. Use 0 to return immediately or -1 to wait indefinitely.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EHOSTDOWN: No standby runs, or the last one has left or failed during the wait. To stay
+ *     available, continue without one. It gets the writes when it returns.
+ *   - -ESTALE: The term has ended.
+ *   - -ETIMEDOUT: The timeout expired.
+ *   - -ENOENT: This node has no table for the group.
+ *   - -ESHUTDOWN: The agent has stopped.
+ *   - -ENOTRECOVERABLE: The node was disabled by an internal error.
+ *   - -EBADF: @p agent is NULL.
+ */
+int sl_agent_sync(struct sl_agent *agent, uint32_t group, uint64_t term, uint64_t version,
+                  int timeout_ms);
+
 #ifdef __cplusplus
 }
 #endif

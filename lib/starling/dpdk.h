@@ -494,12 +494,18 @@ bool sl_write_queue_poll(struct sl_write_queue *queue);
  *   The table's ID.
  * @param term
  *   The result of sl_group_term().
+ * @param[out] count
+ *   Receives a count N, also with an error. Of the first N writes that the queue has accepted, all
+ * those of this term have been either rejected, or acknowledged as in
+ * sl_table_status::acknowledged.
  * @return
- *   A count N. Of the first N writes that the queue has accepted, all those of this term have been
- *   either rejected, or acknowledged as in sl_table_status::acknowledged.
+ *   0 on success, or a negative errno value:
+ *   - -EHOSTDOWN: No standby runs. To stay available, stop waiting for the other writes.
+ *   - -ESTALE: The term has ended, or the node has no such table.
+ *   - -EINVAL: An argument is NULL, or the queue's callback is the caller.
  */
-uint64_t sl_write_queue_acknowledged(struct sl_write_queue *queue, uint64_t table_id,
-                                     uint64_t term);
+int sl_write_queue_acknowledged(struct sl_write_queue *queue, uint64_t table_id, uint64_t term,
+                                uint64_t *count);
 
 #ifdef __cplusplus
 }

@@ -72,7 +72,8 @@ struct sl_table_status {
     /**
      * On the owner, the version up to which at least one standby has all changes. It falls to 0
      * while none has a whole copy. To know that a write is safe, read `version` after it is
-     * applied, and wait until this field reaches that value in the same term.
+     * applied, and wait until this field reaches that value in the same term, as sl_agent_sync()
+     * does. No standby runs if all other `copies` are #SL_COPY_UNKNOWN.
      */
     uint64_t acknowledged;
     /** Number of keys. */

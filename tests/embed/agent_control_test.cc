@@ -130,6 +130,42 @@ TEST_F(AgentControl, ShowsGroupsAndTables)
     EXPECT_EQ(client.refusal, ESRCH);
 }
 
+TEST_F(AgentControl, WriteOfEarlierTermFailsAfterGroupReturns)
+{
+    SoleOwner owner;
+    owner.options.control_socket = path.c_str();
+    ASSERT_EQ(owner.Start(), 0) << owner.errbuf;
+    ASSERT_TRUE(owner.Acquire());
+    Client client(path);
+    const std::string term = "\"term\": " + std::to_string(sl_group_term(owner.Node(), 0));
+    const std::string write = R"({"table": "sessions", "key": "k", "value": "v", )" + term + "}";
+    EXPECT_TRUE(Contains(client.Request("group"), term.c_str()));
+    EXPECT_TRUE(Contains(client.Request("events"), term.c_str()));
+    client.Request("set", write.c_str());
+    EXPECT_EQ(client.refusal, 0);
+    for (bool is_blocked : {true, false})
+        sl_group_set_blocker(owner.Node(), 0, 0, SL_GROUP_BLOCKER_CHECK_FAILED, is_blocked);
+    ASSERT_TRUE(owner.Acquire());
+    client.Request("set", write.c_str());
+    EXPECT_EQ(client.refusal, ESTALE);
+}
+
+TEST_F(AgentControl, SyncFailsWithoutStandby)
+{
+    SoleOwner owner;
+    owner.options.control_socket = path.c_str();
+    ASSERT_EQ(owner.Start(), 0) << owner.errbuf;
+    ASSERT_TRUE(owner.Acquire());
+    ASSERT_EQ(owner.Write("v"), 2);
+    Client client(path);
+    client.Request("sync", R"({"table": "sessions"})");
+    EXPECT_EQ(client.refusal, EHOSTDOWN);
+    const uint64_t term = sl_group_term(owner.Node(), 0);
+    EXPECT_EQ(sl_agent_sync(owner.agent, 0, term, UINT64_MAX, -1), -EHOSTDOWN);
+    EXPECT_EQ(sl_agent_sync(owner.agent, 0, term - 1, UINT64_MAX, -1), -ESTALE);
+    EXPECT_EQ(sl_agent_sync(owner.agent, 1, term, UINT64_MAX, -1), -ENOENT);
+}
+
 TEST_F(AgentControl, CandidateIsNotReadyUntilItHasTheTable)
 {
     SoleOwner owner;

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/tables/status.h"
 
+#include <errno.h>
+
 #include "lib/gossip/tables/peers.h"
 #include "lib/gossip/tables/sender.h"
+#include "lib/host/wake.h"
 
 /* A failover takes up to two leases and this long. Meanwhile, nobody can have written the table. */
 #define FAILOVER_NS SL_SECOND_NS
@@ -151,6 +154,7 @@ void sl_table_update_status(struct sl_engine *e, struct sl_table *table)
     publish_copy(&table->status.copies[table->self], own);
     if (publish_peers(e, table) || has_changed)
         e->tables->copy_changed(e);
+    sl_wake_signal(__atomic_exchange_n(&e->tables->waiter, NULL, __ATOMIC_ACQ_REL));
 }
 
 void sl_tables_update_gauges(struct sl_engine *e)
@@ -215,6 +219,24 @@ void sl_table_read_status(const struct sl_table *table, struct sl_table_status *
     while (out->term != __atomic_load_n(&table->status.term, __ATOMIC_ACQUIRE));
     out->keys = __atomic_load_n(&table->contents.key_count, __ATOMIC_RELAXED);
     out->bytes = __atomic_load_n(&table->contents.bytes, __ATOMIC_RELAXED);
+}
+
+int sl_table_check_sync(const struct sl_table_status *status, uint64_t term, uint64_t version)
+{
+    uint32_t running = 0; /* the owner's own copy is never unknown */
+    for (uint32_t i = 0; i < SL_GROUP_CANDIDATES_MAX; i++)
+        running += status->copies[i].state != SL_COPY_UNKNOWN;
+    if (term == 0 || term != status->term)
+        return -ESTALE;
+    if (status->acknowledged >= version)
+        return 0;
+    return running > 1 ? -EINPROGRESS : -EHOSTDOWN;
+}
+
+void sl_engine_await_tables(const struct sl_engine *e, struct sl_wake *wake)
+{
+    if (e->tables != NULL)
+        (void)__atomic_exchange_n(&e->tables->waiter, wake, __ATOMIC_ACQ_REL);
 }
 
 uint32_t sl_engine_list_tables(const struct sl_engine *e, struct sl_node_table out[SL_TABLES_MAX])

@@ -136,6 +136,7 @@ struct sl_tables {
     void (*copy_changed)(struct sl_engine *e);
     sl_flush_writes_fn flush_writes; /* may be NULL */
     void *flush_context;
+    struct sl_wake *waiter; /* set by any thread, and cleared by the engine; may be NULL */
 
     uint32_t first_index; /* the table that runs first, which rotates */
     uint64_t turn;        /* the virtual time of the senders' weighted fair queuing */

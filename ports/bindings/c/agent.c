@@ -13,6 +13,7 @@
 #include "lib/host/certificates.h"
 #include "lib/host/managed_pool.h"
 #include "lib/host/message.h"
+#include "lib/host/tables.h"
 #include "lib/libstarling/events.h"
 #include "lib/libstarling/subscription.h"
 #include "ports/bindings/c/agent_private.h"
@@ -604,6 +605,35 @@ int sl_agent_wait_changes(struct sl_agent *agent, const struct sl_subscription *
     agent->waiting_subscribers--;
     if (sl_subscription_has_work(subscription))
         return 0;
+    return agent->is_stopped ? -ESHUTDOWN : -ETIMEDOUT;
+}
+
+/* Lower *version to the current one. The caller must hold the mutex. */
+static int check_sync(struct sl_agent *agent, uint32_t group, uint64_t term, uint64_t *version)
+{
+    struct sl_table_status status = {.size_bytes = sizeof(status)};
+    if (sl_guard_is_tripped(&agent->node->guard))
+        return -ENOTRECOVERABLE;
+    const int error = sl_table_get_status(agent->node, group, &status);
+    *version = SL_MIN(*version, status.version);
+    return error != 0 ? error : sl_table_check_sync(&status, term, *version);
+}
+
+int sl_agent_sync(struct sl_agent *agent, uint32_t group, uint64_t term, uint64_t version,
+                  int timeout_ms)
+{
+    const struct timespec deadline = timeout_to_deadline(timeout_ms);
+    if (!is_valid_agent(agent))
+        return -EBADF;
+    SL_NODE_LOCK(agent->node);
+    int rc;
+    agent->waiting_subscribers++;
+    while ((rc = check_sync(agent, group, term, &version)) == -EINPROGRESS &&
+           await_state_change(agent, &deadline))
+        continue;
+    agent->waiting_subscribers--;
+    if (rc != -EINPROGRESS)
+        return rc;
     return agent->is_stopped ? -ESHUTDOWN : -ETIMEDOUT;
 }
 

@@ -48,6 +48,7 @@ type Event struct {
 	Addr    netip.AddrPort // the member's gossip address at that time
 	Detail  string
 	Payload []byte
+	Term    uint64 // the term that this node has begun or ended, for the group in Detail
 }
 
 // Message is a datagram from [Node.Send].
@@ -144,6 +145,7 @@ func goEvent(e *C.struct_sl_node_event) Event {
 		Member: C.GoString(&e.name[0]),
 		Addr:   goAddr(&e.endpoint),
 		Detail: C.GoString(&e.detail[0]),
+		Term:   uint64(e.term),
 	}
 	if e.payload_bytes > 0 {
 		event.Payload = C.GoBytes(unsafe.Pointer(&e.payload), C.int(e.payload_bytes))

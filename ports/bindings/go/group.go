@@ -291,11 +291,14 @@ type Term struct {
 	number C.uint64_t
 	ctx    context.Context
 	cancel context.CancelFunc
+
+	mu     sync.Mutex
+	synced chan struct{} // guarded by mu; nil unless a goroutine waits for a standby
 }
 
 // Number returns the term's number. Unless the quorum is optional, it is higher than that of every
 // earlier term of the group, so an external store can reject a former owner. After a voter has
-// restarted, that depends on the nodes' clocks; see "Terms" in the failover reference.
+// restarted, that depends on the nodes' clocks; see sl_group_term() in group.h.
 func (t *Term) Number() uint64 { return uint64(t.number) }
 
 // Context returns a context that is canceled when the term has ended or the node is closed. That

@@ -147,9 +147,8 @@ func TestAcknowledgedWritesSurviveCrashAndReachSubscriber(t *testing.T) {
 	wantEqual(t, next(t, s), []Change{{Type: ChangeSet, Key: "k", Value: []byte("v"), OwnWrite: true}})
 	value, _ := b.Get("f\x002999")
 	wantEqual(t, string(value), "2999")
-	short, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
-	defer cancel()
-	wantErr(t, term.Sync(short), context.DeadlineExceeded)
+	wantErr(t, term.Sync(canceled()), context.Canceled)
+	wantErr(t, term.Sync(ctx), ErrNoStandby)
 }
 
 func TestClosingOwnersDeliverTheirBacklogWithSigning(t *testing.T) {
@@ -160,7 +159,7 @@ func TestClosingOwnersDeliverTheirBacklogWithSigning(t *testing.T) {
 	from, to, voter := startFailover(t, "t", configure)
 	for round := 1; round <= 2; round++ {
 		term := own(t, from)
-		wantErr(t, term.Sync(ctx), nil)
+		eventually(func() bool { return term.Sync(ctx) == nil })
 		fill(t, term, 1000*round)
 		wantErr(t, from.node.Close(), nil)
 		wantEnded(t, term)
@@ -177,6 +176,38 @@ func TestClosingOwnersDeliverTheirBacklogWithSigning(t *testing.T) {
 			eventually(func() bool { return from.Status().Copies["a"].State == "verified" })
 		}
 	}
+}
+
+func TestConcurrentSyncsFailOnceStandbyCrashes(t *testing.T) {
+	a, b, _ := startFailover(t, "t", shortLease)
+	term := own(t, a)
+	results := make(chan error)
+	for i := 0; i < 8; i++ {
+		go func() {
+			var err error
+			for err == nil {
+				if err = term.Set("k", nil); err == nil {
+					err = term.Sync(ctx)
+				}
+			}
+			results <- err
+		}()
+	}
+	eventually(func() bool { return b.Status().Keys == 1 })
+	b.node.Leave(canceled())
+	for i := 0; i < 8; i++ {
+		wantErr(t, <-results, ErrNoStandby)
+	}
+}
+
+func TestBystanderFindsOwnerAndTerm(t *testing.T) {
+	a, _, c := startFailover(t, "", shortLease)
+	term := own(t, a)
+	config := failover("d", "")
+	shortLease(&config)
+	d := group(t, start(t, config, c.node))
+	eventually(func() bool { return d.Status().Owner == "a" })
+	wantEqual(t, d.Status().Term, term.Number())
 }
 
 func TestTermEndsWhenQuorumIsLost(t *testing.T) {

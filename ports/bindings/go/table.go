@@ -2,17 +2,21 @@
 
 package starling
 
+// #include <errno.h>
+// #include <starling/agent.h>
 // #include <starling/table.h>
 import "C"
 
 import (
 	"context"
+	"fmt"
 	"time"
 )
 
 // GroupStatus is this node's view of a group. The fields from Keys on are zero without a table.
 type GroupStatus struct {
 	Owner  string // the owner's name, or empty if none is known
+	Term   uint64 // the number of the owner's term, or zero if it is not known
 	Reason string // why this node serves or does not, such as "majority", "standby", or "no-quorum"
 
 	Keys, MaxKeys   uint64
@@ -40,6 +44,7 @@ func (g *Group) tableStatus() C.struct_sl_table_status {
 func (g *Group) Status() GroupStatus {
 	report, table := g.lease().report, g.tableStatus()
 	status := GroupStatus{
+		Term:            uint64(report.term),
 		Reason:          C.GoString(C.sl_group_reason_name(report.reason)),
 		Keys:            uint64(table.keys),
 		MaxKeys:         uint64(table.max_keys),
@@ -113,16 +118,51 @@ func (t *Term) WriteBatch(writes []Write) (int, error) {
 }
 
 // Sync waits until a standby has the writes so far, which then survive a crash of this node.
-// While there is no standby, it waits until ctx is done.
+// It returns [ErrNoStandby] as soon as no standby runs. To stay available, continue without one.
 //
 // After an error, such as [ErrTermEnded], the next owner may or may not have the writes.
 func (t *Term) Sync(ctx context.Context) error {
 	version := t.group.tableStatus().version
-	return retry(ctx, t.group.op("sync"), func() error {
-		status := t.group.tableStatus()
-		if err := t.checkTable("sync"); err != nil || status.acknowledged >= version {
+	for ctx.Err() == nil {
+		result := t.sync(version, 0)
+		if err := t.checkTable("sync"); err != nil {
 			return err
 		}
-		return ErrBusy
-	})
+		if result != -C.ETIMEDOUT {
+			return callError(t.group.op("sync"), result, &errbuf{})
+		}
+		select {
+		case <-t.progress(version):
+		case <-ctx.Done():
+		}
+	}
+	return fmt.Errorf("starling: %s: %w", t.group.op("sync"), ctx.Err())
+}
+
+func (t *Term) sync(version C.uint64_t, timeoutMillis C.int) C.int {
+	g := t.group
+	g.mu.RLock()
+	defer g.mu.RUnlock()
+	if g.handle == nil {
+		return -C.ESTALE
+	}
+	return C.sl_agent_sync(g.node.agent, g.index, t.number, version, timeoutMillis)
+}
+
+// progress returns a channel that is closed when a wait for some version ends. Concurrent callers
+// share one wait, because a context cannot interrupt a C call, and each one occupies a thread.
+func (t *Term) progress(version C.uint64_t) <-chan struct{} {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.synced == nil {
+		t.synced = make(chan struct{})
+		go func() {
+			t.sync(version, -1)
+			t.mu.Lock()
+			defer t.mu.Unlock()
+			close(t.synced)
+			t.synced = nil
+		}()
+	}
+	return t.synced
 }

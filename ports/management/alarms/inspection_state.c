@@ -67,6 +67,12 @@ static bool is_owner(void *context, uint64_t id, const char *group)
     return matches;
 }
 
+static void await_tables(void *context)
+{
+    const struct sl_inspection *inspection = context;
+    sl_engine_await_tables(inspection->reader.engine, inspection->feed->wake);
+}
+
 static int list_tables(void *context, struct sl_node_table out[SL_TABLES_MAX])
 {
     const struct sl_inspection *inspection = context;
@@ -120,6 +126,7 @@ void sl_inspection_add_kv_state_ops(struct sl_node_access *access)
     access->get = get_kv_item;
     access->state = list_kv_items;
     access->is_owner = is_owner;
+    access->await_tables = await_tables;
     access->tables = list_tables;
     access->watch = open_watch;
     access->watched = next_kv_change;

@@ -98,6 +98,7 @@ static const char *default_error_text(int error)
         {EDQUOT,
          "the quota is used up: for this node, [protocol] max_kv_member_keys, max_kv_member_bytes, "
          "or max_events; for a table, table_max_keys or table_max_bytes"},
+        {EHOSTDOWN, "no standby is running, so only this node has the changes"},
         {EHOSTUNREACH, "that member is not alive"},
         {EILSEQ, "invalid name: expected UTF-8 without control characters"},
         {EINPROGRESS, "the previous change is still in progress; try again later"},
@@ -115,7 +116,8 @@ static const char *default_error_text(int error)
         {EPERM, "the key is reserved for internal use"},
         {ESHUTDOWN, "the node is leaving"},
         {ESRCH, "unknown group"},
-        {ESTALE, "this node does not own the table's group; `starling group` shows the owner"},
+        {ESTALE, "this node does not own the table's group, or the term has ended; `starling "
+                 "group` shows the owner"},
     };
     for (size_t i = 0; i < SL_COUNT_OF(refusals); i++) {
         if (refusals[i].error == error)
@@ -518,6 +520,8 @@ static uint64_t next_run_ns(const struct sl_control_session *session, enum step 
         return session->deadline_ns;
     if (step == STEP_WAIT && call->retry_ns != 0)
         return call->retry_ns;
+    if (step == STEP_WAIT && call->deadline_ns != 0)
+        return call->deadline_ns;
     if (step == STEP_WRITE && call->paces_messages)
         return sl_loop_now_ns() + PACED_RETRY_NS;
     return session->deadline_ns;

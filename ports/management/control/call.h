@@ -56,6 +56,7 @@ struct sl_call {
     uint64_t table_id, term;     /* of the table that is being written */
     struct sl_node_watch *watch; /* released with the call */
     struct sl_capture *capture;  /* released with the call */
+    uint64_t deadline_ns;        /* if not 0, a waiting handler also runs at this time */
     uint32_t *active_count;      /* decremented when the call is freed */
 
     /* Private to call.c: */

@@ -449,6 +449,42 @@ static int handle_write(struct sl_call *call)
     return error != 0 ? error : SL_CALL_PENDING;
 }
 
+/* Set call->after to the version that a standby must have. */
+static int start_sync(struct sl_call *call)
+{
+    struct sl_node_table table;
+    json_int_t timeout_ns = 0;
+    if (sl_call_unpack_arguments(call, "{s?I}", "timeout_ns", &timeout_ns) != 0)
+        return -EBADMSG;
+    const int error = find_table(call, &table);
+    if (error != 0)
+        return error;
+    call->after = table.status.version;
+    call->deadline_ns = timeout_ns > 0 ? sl_loop_now_ns() + (uint64_t)timeout_ns : 0;
+    return parse_term(call);
+}
+
+static int handle_sync(struct sl_call *call)
+{
+    struct sl_node_table table;
+    int error = call->is_first ? start_sync(call) : 0;
+    if (error != 0)
+        return error;
+    call->node->await_tables(call->node->context);
+    error = find_table(call, &table);
+    if (error == 0)
+        error = sl_table_check_sync(&table.status, call->term, call->after);
+    if (error == 0)
+        return sl_call_set_result(call,
+                                  json_pack("{s:I}", "acknowledged", (json_int_t)call->after));
+    if (error != -EINPROGRESS)
+        return error;
+    if (call->deadline_ns == 0 || sl_loop_now_ns() < call->deadline_ns)
+        return SL_CALL_WAIT;
+    return sl_call_fail(call, ETIMEDOUT,
+                        "no standby has all changes yet; `starling group` shows their state");
+}
+
 static int handle_replace_tags(struct sl_call *call)
 {
     const char *text;
@@ -522,6 +558,7 @@ const struct sl_request sl_state_requests[] = {
     {"list", .run = handle_list, .fields = "member table prefix"},
     {"watch", .run = handle_watch, .fields = "member table prefix"},
     {"tables", .run = handle_tables},
+    {"sync", .run = handle_sync, .fields = "table term timeout_ns"},
     {"replace-tags", .needs_admin = true, .run = handle_replace_tags, .fields = "tags_text"},
     {"set", .needs_admin = true, .run = handle_set, .can_pipeline = true,
      .fields = "key value base64 ttl_ns table term"},

@@ -40,6 +40,13 @@ class TableQueue : public DpdkAttach
         return out;
     }
 
+    uint64_t acknowledged()
+    {
+        uint64_t count;
+        result = sl_write_queue_acknowledged(queue, status(0).id, term, &count);
+        return count;
+    }
+
     void enqueue(unsigned count)
     {
         for (unsigned i = 0; i < count; i++) {
@@ -60,6 +67,7 @@ class TableQueue : public DpdkAttach
         nullptr};
     sl_write_queue *queue = nullptr;
     uint64_t term = 0;
+    int result = 0;
     unsigned next_key = 0;
     std::vector<int> errors;
 };
@@ -70,12 +78,20 @@ TEST_F(TableQueue, WritesAreAcknowledgedOnlyOnceStandbyHasThem)
         is_paused[1] = true;
         enqueue(100);
         ASSERT_TRUE(until([&] { return sl_write_queue_poll(queue); }));
-        EXPECT_EQ(sl_write_queue_acknowledged(queue, status(0).id, term), total - 100);
+        EXPECT_EQ(acknowledged(), total - 100);
         is_paused[1] = false;
-        ASSERT_TRUE(
-            until([&] { return sl_write_queue_acknowledged(queue, status(0).id, term) == total; }));
+        ASSERT_TRUE(until([&] { return acknowledged() == total; }));
         EXPECT_EQ(status(1).keys, total);
     }
+}
+
+TEST_F(TableQueue, WaitFailsOnceStandbyLeaves)
+{
+    ASSERT_TRUE(until([&] { return sl_node_leave(sl_dpdk_node(dpdk[1]), 0) == 0; }));
+    ASSERT_TRUE(until([&] { return status(0).copies[1].state == SL_COPY_UNKNOWN; }));
+    enqueue(1);
+    EXPECT_EQ(acknowledged(), 0u);
+    EXPECT_EQ(result, -EHOSTDOWN);
 }
 
 TEST_F(TableQueue, HandoverIncludesQueuedWritesAndRejectsLaterOnes)

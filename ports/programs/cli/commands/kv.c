@@ -33,6 +33,34 @@ static json_t *with_table(json_t *request, const char *table)
     return request;
 }
 
+#define TERM_OPTION                          \
+    {                                        \
+        "term", required_argument, NULL, 'r' \
+    }
+#define TERM_HELP \
+    "  --term NUMBER        With --table, fail unless this is the node's current term.\n"
+
+struct write_target {
+    const char *table;
+    json_int_t term; /* 0 for the current one */
+};
+
+static json_int_t parse_term(const struct sl_cli *cli, const char *text)
+{
+    char *end;
+    const json_int_t term = strtoll(text, &end, 10);
+    if (term <= 0 || *end != '\0')
+        sl_cli_usage(cli, "invalid --term '%s': expected a positive integer", text);
+    return term;
+}
+
+static json_t *with_target(json_t *request, struct write_target target)
+{
+    if (target.term != 0)
+        json_object_set_new(request, "term", json_integer(target.term));
+    return with_table(request, target.table);
+}
+
 /* ---- get ---- */
 
 /* A NUL-terminated value. Numbers are in decimal. */
@@ -157,7 +185,8 @@ const struct sl_cli_command sl_cli_kv_get = {
 /* ---- set ---- */
 
 struct set_args {
-    const char *key, *value, *table;
+    const char *key, *value;
+    struct write_target target;
     const char *path; /* the file with the value, if `value` is NULL */
     uint64_t ttl_ns;
     bool from_stdin;
@@ -167,6 +196,7 @@ static const struct option set_options[] = {{"ttl", required_argument, NULL, 'l'
                                             {"stdin", no_argument, NULL, 'i'},
                                             {"file", required_argument, NULL, 'f'},
                                             TABLE_OPTION,
+                                            TERM_OPTION,
                                             SL_CLI_OPTIONS};
 
 static void parse_set_options(struct sl_cli *cli, int argc, char **argv, struct set_args *set_args)
@@ -178,7 +208,9 @@ static void parse_set_options(struct sl_cli *cli, int argc, char **argv, struct 
         else if (opt == 'f')
             set_args->path = optarg;
         else if (opt == 'b')
-            set_args->table = optarg;
+            set_args->target.table = optarg;
+        else if (opt == 'r')
+            set_args->target.term = parse_term(cli, optarg);
         else
             set_args->from_stdin = true;
     }
@@ -211,7 +243,7 @@ static json_t *build_set_request(const struct set_args *set_args, const char *ke
 {
     json_t *write = json_pack("{s:s, s:I}", "key", key, "ttl_ns", (json_int_t)set_args->ttl_ns);
     sl_json_set_bytes(write, "value", value, bytes);
-    return with_table(write, set_args->table);
+    return with_target(write, set_args->target);
 }
 
 /*
@@ -346,7 +378,8 @@ const struct sl_cli_command sl_cli_kv_set = {
         "  --ttl DURATION       Expire the key after this time unless it is set again.\n"
         "  --file PATH          Read the value from a file, or from standard input if PATH\n"
         "                       is -.\n"
-        "  --stdin              Read one KEY VALUE pair per line from standard input.\n" TABLE_HELP,
+        "  --stdin              Read one KEY VALUE pair per line from standard input.\n" TABLE_HELP
+            TERM_HELP,
     .examples = "  starling kv set load 75 --ttl 30s\n",
     .refusal = sl_item_explain_refusal,
     .options = set_options,
@@ -355,13 +388,23 @@ const struct sl_cli_command sl_cli_kv_set = {
 
 /* ---- delete ---- */
 
-static const struct option table_options[] = {TABLE_OPTION, SL_CLI_OPTIONS};
+static const struct option table_options[] = {TABLE_OPTION, TERM_OPTION, SL_CLI_OPTIONS};
+
+static struct write_target parse_write_target(struct sl_cli *cli, int argc, char **argv)
+{
+    struct write_target target = {NULL, 0};
+    for (int opt; (opt = sl_cli_next_option(cli, argc, argv)) != -1;) {
+        if (opt == 'b')
+            target.table = optarg;
+        else
+            target.term = parse_term(cli, optarg);
+    }
+    return target;
+}
 
 static int run_delete(struct sl_cli *cli, int argc, char **argv)
 {
-    const char *table = NULL;
-    while (sl_cli_next_option(cli, argc, argv) != -1)
-        table = optarg;
+    const struct write_target target = parse_write_target(cli, argc, argv);
     if (optind == argc)
         sl_cli_usage(cli, "missing key");
     if (argc - optind > 1)
@@ -369,11 +412,11 @@ static int run_delete(struct sl_cli *cli, int argc, char **argv)
     const char *key = argv[optind];
     sl_item_check_key(cli, key);
     /* Deleting a missing key succeeds, so look first, to reveal a misspelled key. */
-    json_auto_t *target = with_table(json_pack("{s:s}", "key", key), table);
-    int code = sl_cli_try_request(cli, "get", json_incref(target), NULL);
+    json_auto_t *request = with_table(json_pack("{s:s}", "key", key), target.table);
+    int code = sl_cli_try_request(cli, "get", json_incref(request), NULL);
     const bool was_missing = cli->client.refusal == ENOENT;
     if (code == SL_CLI_OK)
-        code = sl_cli_request(cli, "delete", json_incref(target), NULL);
+        code = sl_cli_request(cli, "delete", with_target(json_incref(request), target), NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
@@ -387,7 +430,7 @@ const struct sl_cli_command sl_cli_kv_delete = {
     .group = SL_CLI_GROUP_DATA,
     .arguments = "KEY",
     .summary = "Delete one of this node's keys",
-    .help = "Options:\n" TABLE_HELP,
+    .help = "Options:\n" TABLE_HELP TERM_HELP,
     .examples = "  starling kv delete load\n",
     .refusal = sl_item_explain_refusal,
     .options = table_options,
@@ -396,66 +439,27 @@ const struct sl_cli_command sl_cli_kv_delete = {
 
 /* ---- sync ---- */
 
-#define SYNC_POLL_MS 5
-
-/* Get the state of a table that this node owns. Return an exit code. */
-static int fetch_owned_table(struct sl_cli *cli, const char *name, json_t **out)
-{
-    json_auto_t *tables = NULL;
-    const int code = sl_cli_request_list(cli, "tables", NULL, &tables);
-    if (code != SL_CLI_OK)
-        return code;
-    for (size_t i = 0; i < json_array_size(tables); i++) {
-        json_t *table = json_array_get(tables, i);
-        if (sl_json_field_equals(table, "table", name) && sl_json_get_u64(table, "term") != 0) {
-            *out = json_incref(table);
-            return SL_CLI_OK;
-        }
-    }
-    return sl_cli_fail(cli, SL_CLI_REFUSED,
-                       "this node does not own a table '%s'; `starling group` shows the owners",
-                       name);
-}
-
-static int await_acknowledgment(struct sl_cli *cli, const char *name, const json_t *first)
-{
-    const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + cli->timeout_ms * SL_MILLISECOND_NS;
-    for (; sl_time_ns(CLOCK_MONOTONIC) < end_ns; poll(NULL, 0, SYNC_POLL_MS)) {
-        json_auto_t *table = NULL;
-        const int code = fetch_owned_table(cli, name, &table);
-        if (code != SL_CLI_OK)
-            return code;
-        if (sl_json_get_u64(table, "term") != sl_json_get_u64(first, "term"))
-            return sl_cli_fail(cli, SL_CLI_REFUSED,
-                               "the owner has changed meanwhile; read the keys again");
-        if (sl_json_get_u64(table, "acknowledged") >= sl_json_get_u64(first, "version"))
-            return SL_CLI_OK;
-    }
-    return sl_cli_fail(cli, SL_CLI_REFUSED,
-                       "the standbys have not acknowledged all changes of '%s'; `starling group` "
-                       "shows their state",
-                       name);
-}
+/* Extra time for the daemon's reply that the wait has timed out. */
+#define SYNC_REPLY_MS 1000
 
 static int run_sync(struct sl_cli *cli, int argc, char **argv)
 {
-    const char *name = NULL;
-    json_auto_t *table = NULL;
-    while (sl_cli_next_option(cli, argc, argv) != -1)
-        name = optarg;
+    const struct write_target target = parse_write_target(cli, argc, argv);
+    json_auto_t *result = NULL;
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
-    if (name == NULL)
+    if (target.table == NULL)
         sl_cli_usage(cli, "missing --table NAME");
-    int code = fetch_owned_table(cli, name, &table);
-    if (code == SL_CLI_OK)
-        code = await_acknowledgment(cli, name, table);
+    json_t *request =
+        json_pack("{s:I}", "timeout_ns", (json_int_t)(cli->timeout_ms * SL_MILLISECOND_NS));
+    cli->timeout_ms += SYNC_REPLY_MS;
+    const int code = sl_cli_request(cli, "sync", with_target(request, target), &result);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
         return sl_cli_print_json(
-            cli, json_pack("{s:O}", "acknowledged", json_object_get(table, "version")), 0);
-    printf("The standbys have all changes of '%s'.\n", name);
+            cli, json_pack("{s:O}", "acknowledged", json_object_get(result, "acknowledged")), 0);
+    printf("A standby has all changes of '%s'.\n", target.table);
     return SL_CLI_OK;
 }
 
@@ -463,11 +467,11 @@ const struct sl_cli_command sl_cli_kv_sync = {
     .name = "kv sync",
     .group = SL_CLI_GROUP_DATA,
     .arguments = "",
-    .summary = "Wait until the standbys have all changes of a table",
-    .help = "Run it on the owner of the table's group. It succeeds once every standby with\n"
-            "a verified copy, and at least one, has the changes made so far.\n"
+    .summary = "Wait until a standby has all changes of a table",
+    .help = "Run it on the owner of the table's group. It succeeds once a standby has the\n"
+            "changes made so far, and fails as soon as no standby is running.\n"
             "\n"
-            "Options:\n" TABLE_HELP,
+            "Options:\n" TABLE_HELP TERM_HELP,
     .examples = "  starling kv sync --table sessions\n",
     .options = table_options,
     .run = run_sync,

@@ -21,18 +21,21 @@ func addSession(term *starling.Term, name string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	return term.Sync(ctx)
+	switch err := term.Sync(ctx); {
+	case err == nil:
+		log.Println("acknowledged", name)
+	case errors.Is(err, starling.ErrNoStandby): // serve anyway; a standby gets it later
+		log.Println("no standby has", name)
+	default:
+		return err
+	}
+	return nil
 }
 
 func serve(term *starling.Term) {
 	for ; term.MayServe(); time.Sleep(100 * time.Millisecond) {
 		name := fmt.Sprint("session/", time.Now().UnixMilli())
-		switch err := addSession(term, name); {
-		case err == nil:
-			log.Println("acknowledged", name)
-		case errors.Is(err, context.DeadlineExceeded):
-			log.Println("no standby has", name)
-		default:
+		if err := addSession(term, name); err != nil {
 			log.Println(err)
 		}
 	}

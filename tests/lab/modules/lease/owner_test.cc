@@ -983,6 +983,11 @@ TEST_F(VipFailover, TableKeepsSynchronizedKeysThroughCrashAndRestart)
     cluster[0]->crash();
     ASSERT_TRUE(serves(2));
     ASSERT_TRUE(succeeds(1, {"kv", "set", "--table", "t", "later", "2"}));
+    const auto sync = cluster[1]->run_cli({"kv", "sync", "--table", "t", "--timeout", "1m"});
+    EXPECT_EQ(sync->wait_exit(), 1);
+    EXPECT_NE(sync->err().find("no standby is running"), std::string::npos) << sync->err();
+    EXPECT_FALSE(succeeds(1, {"kv", "set", "--table", "t", "--term", "1", "later", "3"}));
+    EXPECT_TRUE(cluster[2]->await_output({"members", "--tag", "starling/owner=vip"}, "n2"));
     cluster[0]->start();
     ASSERT_TRUE(await("n1 is ready", [&] { return succeeds(0, {"health", "--check"}); }));
     EXPECT_TRUE(succeeds(0, {"kv", "get", "--table", "t", "later"}));
