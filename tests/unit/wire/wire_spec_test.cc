@@ -269,6 +269,35 @@ TEST_F(WireSpec, SignedStateMatchesVectors)
               read_spec_vector("signed-event"));
 }
 
+/* The length of 128 + 3 sets the reserved bit, and the record has that many bytes. */
+TEST_F(WireSpec, ReservedBitOfKeyLengthIsRejected)
+{
+    const std::string text(131, 'k');
+    for (const uint8_t key_bytes : {uint8_t{3}, uint8_t{131}}) {
+        sl_state_record entry = {}, parsed;
+        entry.id = entry.originator_id = entry.run = 1;
+        entry.word = VERSION << SL_ITEM_STATUS_BITS;
+        entry.text = text.data();
+        entry.key_bytes = key_bytes;
+        const uint32_t length = sl_state_record_write(out.data(), 500, SL_RECORD_STATE, &entry);
+        EXPECT_EQ(sl_state_record_read(out.data(), length, &parsed), key_bytes == 3);
+
+        sl_range range = {};
+        range.entries = {out.data(), out.data() + sl_log_entry_write(out.data(), &entry)};
+        EXPECT_EQ(sl_range_next_entry(&range, &parsed), key_bytes == 3);
+
+        sl_table_op op = {};
+        op.type = SL_OP_SET;
+        op.position.version = VERSION;
+        op.text = text.data();
+        op.key_bytes = key_bytes;
+        sl_op_writer writer = {out.data(), out.data() + 500, {}};
+        ASSERT_TRUE(sl_table_op_write(&writer, &op));
+        sl_op_reader reader = {out.data(), writer.at, {}};
+        EXPECT_EQ(sl_table_op_read(&reader, &op), key_bytes == 3);
+    }
+}
+
 TEST_F(WireSpec, ChangeLogRecordsMatchVectors)
 {
     const Bytes shown = read_spec_vector("signed-state");
