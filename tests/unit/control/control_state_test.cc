@@ -205,7 +205,7 @@ TEST_F(ControlKv, WatchResendsAllKeysAfterItsQueueOverflows)
     EXPECT_EQ(next_change(fd), "lost ");
     Reply a = read_reply(fd);
     EXPECT_EQ(a.text("change"), "present");
-    EXPECT_EQ(a.number("value"), 10u);
+    EXPECT_EQ(a.text("value"), "10");
     fake_.kv.change(FakeKv::item("me", "load", 11));
     EXPECT_EQ(next_change(fd), "set load");
     EXPECT_EQ(fake_.kv.watches(), 1u);
@@ -243,12 +243,12 @@ TEST_F(ControlKv, WatchSkipsUpdatesOlderThanValuesAlreadySent)
     change(3, SL_NODE_CHANGE_SET);
     for (int i = 0; i < KEYS; i++)
         ASSERT_EQ(next_change(fd).find("present "), 0u);
-    ASSERT_EQ(read_reply(fd).number("value"), 3u);
+    ASSERT_EQ(read_reply(fd).text("value"), "3");
     change(3, SL_NODE_CHANGE_REAPED);
     change(1, SL_NODE_CHANGE_SET);
-    ASSERT_EQ(read_reply(fd).number("value"), 3u);
+    ASSERT_EQ(read_reply(fd).text("value"), "3");
     EXPECT_EQ(next_change(fd), "reaped load");
-    EXPECT_EQ(read_reply(fd).number("value"), 1u);
+    EXPECT_EQ(read_reply(fd).text("value"), "1");
 }
 
 TEST_F(ControlKv, WatchEndsWithItsConnection)
