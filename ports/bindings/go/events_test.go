@@ -26,7 +26,7 @@ func TestEventsAndMessagesIdentifySender(t *testing.T) {
 
 	wantErr(t, b.SendEvent("deploy", []byte("v2")), nil)
 	event := await(a, EventUser, "b")
-	wantEqual(t, event, Event{EventUser, event.Time, "b", addr, "deploy", []byte("v2")})
+	wantEqual(t, event, Event{EventUser, event.Time, "b", addr, "deploy", []byte("v2"), 0})
 }
 
 func TestSlowReaderGetsOccasionalLostEvents(t *testing.T) {
