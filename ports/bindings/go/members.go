@@ -93,7 +93,7 @@ func (n *Node) Members() []Member {
 	var members []Member
 	for count := C.int(pageSize); count == pageSize; {
 		count = C.sl_node_members(n.node, page[pageSize-1].id, &page[0], pageSize)
-		for i := range page[:count] {
+		for i := 0; i < int(count); i++ { // count is negative once the node is closed
 			if m := goMember(&page[i]); m.Status == StatusAlive || m.Status == StatusSuspect {
 				members = append(members, m)
 			}

@@ -90,6 +90,9 @@ func (p *Pool) PickN(hash uint64, count int) []string {
 	members := make([]C.struct_sl_pool_member, count)
 	members[0].size_bytes = C.sizeof_struct_sl_pool_member
 	found := C.sl_pool_pick(p.handle, C.uint64_t(hash), &members[0], C.uint(count))
+	if found < 0 { // the pool was closed meanwhile
+		return nil
+	}
 	names := make([]string, 0, found)
 	for _, member := range members[:found] {
 		if name, ok := p.node.cachedName(member.id); ok {
