@@ -175,6 +175,10 @@ TEST_F(VipFailover, OwnerHandsOverVipWhenIneligibleAndOnShutdown)
     EXPECT_TRUE(
         await("the files say so", [&] { return net().bash("cat \"$RUN\"/n?.owner") == "0\n1\n"; }));
     EXPECT_TRUE(cluster[0]->await_output({"group"}, "check-failed"));
+    const auto move = cluster[1]->run_cli({"group", "move", "vip", "n1"});
+    EXPECT_EQ(move->wait_exit(), 1);
+    EXPECT_NE(move->err().find("'n1' is not eligible"), std::string::npos) << move->err();
+    EXPECT_TRUE(cluster[2]->await_output({"group"}, " -  not-candidate"));
     EXPECT_FALSE(has_address(1));
     EXPECT_TRUE(cluster[0]->await_alarm("not-eligible"));
     net().bash("rm \"$RUN/n1.sick\"");
