@@ -151,6 +151,25 @@ TEST_F(TableMerge, FullOwnerCountsKeysThatItMustRefuse)
     EXPECT_TRUE(AwaitAlarm(e, "table-keys-lost", "no space for 300 keys"));
 }
 
+TEST_F(Table, KeysThatFullStandbyHasEvictedAreMergedAfterItsTakeover)
+{
+    e.group.table_max_keys = 400; /* it has space for twice as many */
+    Form();
+    MoveTo(e);
+    Fill(e, 0, 400);
+    Converge(e, d);
+    MoveTo(d);
+    Fill(d, 400, 1000);
+    ASSERT_TRUE(network.Until([&] { return Sweeps(e) == 1 && Internals(e).receiver.resume_ns; }));
+    Isolate(d);
+    ASSERT_TRUE(network.Until([&] { return e.Serves(); }));
+    const uint64_t lacking = 1000 - Status(e).keys;
+    Fill(e, 0, 1000, "");
+    Heal();
+    Converge(e, d);
+    EXPECT_EQ(Status(e).keys, lacking);
+}
+
 TEST_F(Table, CrashAndQuickRestartLoseNothingWithLongLease)
 {
     d.config.lease_duration_ns = e.config.lease_duration_ns = SL_OWNER_LEASE_NS_MAX;

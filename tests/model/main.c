@@ -38,6 +38,9 @@ static const char *const variant_names[VARIANT_COUNT] = {
     [POSITION_FIRST] = "position_first",
     [DROP_OLDEST] = "drop_oldest",
     [NO_NOTE] = "no_note",
+    [KEEP_HISTORY] = "keep_history",
+    [KEEP_RUN] = "keep_run",
+    [KEEP_SENDING] = "keep_sending",
 };
 
 static unsigned parse_number(const char *name, const char *text, unsigned min, unsigned max)

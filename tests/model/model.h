@@ -38,6 +38,9 @@ enum variant {
     POSITION_FIRST, /* a merge adds its source's position before the rest of the history */
     DROP_OLDEST,    /* a full history forgets its oldest run, whoever stands on it */
     NO_NOTE,        /* an unfinished transfer leaves no note */
+    KEEP_HISTORY,   /* a copy that evicts an entry keeps its history */
+    KEEP_RUN,       /* it forgets its history, but continues its run */
+    KEEP_SENDING,   /* it continues a merge that began before the eviction */
     VARIANT_COUNT,
 };
 

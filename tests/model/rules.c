@@ -214,14 +214,19 @@ static void apply_change(struct copy *copy, struct history *history, const struc
     cover_change(copy, history, change);
 }
 
-void copy_restart(struct state *state, struct copy *copy)
+static void stop_sending(struct state *state, const struct copy *copy)
 {
-    *copy = (struct copy){0};
     for (uint8_t i = 0; i < options.candidates; i++) {
         const struct transfer *transfer = &state->copies[i].inbound;
         if (transfer->has_source && &state->copies[transfer->source] == copy)
             lose_source(&state->copies[i]);
     }
+}
+
+void copy_restart(struct state *state, struct copy *copy)
+{
+    *copy = (struct copy){0};
+    stop_sending(state, copy);
 }
 
 /* ---- The owner (owner.c) ---- */
@@ -484,6 +489,18 @@ bool transfer_apply(struct state *state, struct copy *copy, bool is_full)
     return true;
 }
 
+static void forget_history(struct state *state, struct copy *copy)
+{
+    for (uint8_t run = 1; run <= state->run_count; run++)
+        promise_record_forgotten(state, run);
+    copy->history = (struct history){.gone = copy->history.gone};
+    memset(copy->notes, 0, sizeof(copy->notes));
+    if (!is_variant(KEEP_RUN))
+        copy->run = 0;
+    if (!is_variant(KEEP_SENDING))
+        stop_sending(state, copy);
+}
+
 bool transfer_evict(struct state *state, struct copy *copy, uint8_t key)
 {
     const struct transfer *transfer = &copy->inbound;
@@ -492,6 +509,8 @@ bool transfer_evict(struct state *state, struct copy *copy, uint8_t key)
         return false;
     promise_record_evicted(state, copy, key);
     store(copy, key, (struct entry){0});
+    if (!is_variant(KEEP_HISTORY))
+        forget_history(state, copy);
     finish_sweep_frame(state, copy);
     return true;
 }

@@ -34,6 +34,9 @@ VARIANTS = {
     "position_first": ("returned", "3 1 2 2 2"),
     "drop_oldest": ("stuck", "3 1 2 1 0 forget"),
     "no_note": ("returned", "2 2 2 1 0"),
+    "keep_history": ("lost", "2 2 1 3 0 evict"),
+    "keep_run": ("lost", "2 2 1 3 0 evict"),
+    "keep_sending": ("lost", "4 3 14 24 4 walks=2000 delay audit evict"),
 }
 
 
@@ -57,10 +60,10 @@ class Searches(unittest.TestCase):
 
 class Quick(Searches):
     def test_promise_holds_in_every_state(self):
-        self.assert_all_hold("2 2 2 2 1 delay", "2 2 3 2 0 forget", "2 2 2 2 0 quota skew", "2 2 2 3 1 audit", "3 2 2 2 1")
+        self.assert_all_hold("2 2 2 2 1 delay", "2 2 3 2 0 forget", "2 2 2 2 0 quota skew", "2 2 2 3 1 audit evict", "3 2 2 2 1")
 
     def test_promise_holds_in_random_walks(self):
-        self.assert_all_hold("4 3 14 24 4 walks=2000 delay audit", "4 3 14 24 4 walks=2000 delay audit forget quota skew")
+        self.assert_all_hold("4 3 14 24 4 walks=2000 delay audit evict", "4 3 14 24 4 walks=2000 delay audit forget quota skew")
 
     def test_removing_any_rule_breaks_promise(self):
         self.assertCountEqual(run_model("--variants").split(), VARIANTS)
@@ -72,9 +75,6 @@ class Quick(Searches):
     def test_deleted_value_can_return_if_its_source_did_not_cover_it(self):
         self.assert_verdict("returned", "2 2 3 2 0 strict")
 
-    def test_eviction_by_full_standby_can_lose_set_that_another_copy_has(self):
-        self.assert_verdict("lost", "2 2 1 3 0 evict")
-
 
 class Long(Searches):
     def test_promise_holds_in_every_state(self):
@@ -82,7 +82,7 @@ class Long(Searches):
                              "3 1 2 2 3", "3 1 2 1 3 forget", "3 2 3 2 0", "3 2 2 2 2 audit", "3 2 2 2 0 forget quota audit")
 
     def test_promise_holds_in_random_walks(self):
-        self.assert_all_hold("3 2 8 24 4 walks=200000 delay audit", "4 3 14 24 4 walks=100000 delay audit",
+        self.assert_all_hold("3 2 8 24 4 walks=200000 delay audit evict", "4 3 14 24 4 walks=100000 delay audit",
                              "4 3 14 24 4 walks=100000 delay audit forget skew", "3 3 14 24 2 walks=100000 audit forget quota skew")
 
 

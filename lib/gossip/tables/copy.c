@@ -10,7 +10,7 @@ struct sl_dot sl_copy_take_dot(const struct sl_engine *e, struct sl_table *table
 {
     const uint64_t now_us = sl_engine_wall_us(e);
     table->newest_version = SL_MAX(now_us, table->newest_version + 1);
-    return (struct sl_dot){table->newest_version, table->run};
+    return (struct sl_dot){table->newest_version, table->dot_run};
 }
 
 /* Forgetting the run that a candidate stands on would make an owner merge it again and again. */
@@ -60,6 +60,13 @@ void sl_copy_adopt(struct sl_table *table, const struct sl_history *source)
 {
     table->history = *source;
     sl_backlog_clear(&table->backlog, sl_history_position(source));
+}
+
+void sl_copy_forget_history(struct sl_engine *e, struct sl_table *table)
+{
+    table->history = (struct sl_history){0};
+    memset(table->notes, 0, sizeof(table->notes));
+    table->dot_run = 1 + sl_random_below(&e->random, UINT32_MAX);
 }
 
 void sl_copy_add_note(struct sl_table *table, const struct sl_note *note)

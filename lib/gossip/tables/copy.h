@@ -42,6 +42,9 @@ void sl_copy_mark_partial(const struct sl_engine *e, struct sl_table *table,
 /* Take the history of a source whose entries the copy now has. */
 void sl_copy_adopt(struct sl_table *table, const struct sl_history *source);
 
+/* Claim to have seen nothing, not even the dots of this run. The caller must then mark the copy. */
+void sl_copy_forget_history(struct sl_engine *e, struct sl_table *table);
+
 /* Remember what an unfinished transfer has delivered. */
 void sl_copy_add_note(struct sl_table *table, const struct sl_note *note);
 

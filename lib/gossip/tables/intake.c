@@ -6,6 +6,7 @@
 #include "lib/gossip/items/merge.h"
 #include "lib/gossip/tables/copy.h"
 #include "lib/gossip/tables/owner.h"
+#include "lib/gossip/tables/sender.h"
 
 /* Scans and entries per scan with which one operation erases, which bounds its latency. */
 #define SCANS_MAX  8
@@ -80,17 +81,26 @@ static int erase_through(struct sl_engine *e, struct sl_table *table, uint64_t l
 }
 
 /*
- * Only a copy that has overflowed before runs out of space here. It then gives up entries that the
- * sweep has yet to replace, or it could never recover.
+ * Erase a batch of the entries that the sweep has yet to replace. They would count as deleted under
+ * the copy's history, or under the one that a merge from it is delivering, so both must end.
  */
-static int store_or_evict(struct sl_engine *e, struct sl_table *table, const struct sl_table_op *op)
+static void evict_batch(struct sl_engine *e, struct sl_table *table)
 {
     struct sl_receiver *receiver = &table->receiver;
-    const int error = sl_copy_store(e, table, op, SL_CAUSE_REPLICATION);
-    if (error != -ENOSPC || receiver->evicted_id == UINT64_MAX)
-        return error;
+    sl_copy_forget_history(e, table);
+    SL_FOR_EACH_PEER (peer, table)
+        sl_sender_end(&peer->sender);
     receiver->evicted_id = SL_MAX(receiver->evicted_id, receiver->delivered.swept_id);
     erase_batch(e, table, &receiver->evicted_id, UINT64_MAX);
+}
+
+/* Only a copy that has overflowed before must evict. Otherwise, it could never recover. */
+static int store_or_evict(struct sl_engine *e, struct sl_table *table, const struct sl_table_op *op)
+{
+    const int error = sl_copy_store(e, table, op, SL_CAUSE_REPLICATION);
+    if (error != -ENOSPC || table->receiver.evicted_id == UINT64_MAX)
+        return error;
+    evict_batch(e, table);
     return -EINPROGRESS;
 }
 

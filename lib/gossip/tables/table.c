@@ -68,7 +68,7 @@ bool sl_tables_create(struct sl_engine *e, struct sl_arena *arena,
 
 void sl_table_renew_run(struct sl_engine *e, struct sl_table *table)
 {
-    table->run = 1 + sl_random_below(&e->random, UINT32_MAX);
+    table->run = table->dot_run = 1 + sl_random_below(&e->random, UINT32_MAX);
     sl_receiver_restart(e, table, NULL);
     SL_FOR_EACH_PEER (peer, table) {
         sl_sender_end(&peer->sender);
@@ -290,7 +290,7 @@ static void check_invariants(const struct sl_table *table)
     SL_ASSERT(!is_owner || !sl_history_is_partial(&table->history));
     SL_ASSERT((receiver->source == NULL) == (receiver->kind == SL_TRANSFER_NONE));
     SL_ASSERT(receiver->source == NULL || is_owner == (receiver->kind == SL_TRANSFER_MERGE));
-    SL_ASSERT(receiver->kind != SL_TRANSFER_SWEEP || position.run == table->run);
+    SL_ASSERT(receiver->kind != SL_TRANSFER_SWEEP || position.run == table->dot_run);
     SL_FOR_EACH_PEER (peer, table) {
         const struct sl_send_buffer *buffer = &peer->sender.buffer;
         SL_ASSERT(buffer->next - buffer->base <= SL_TRANSFER_FRAMES_MAX);

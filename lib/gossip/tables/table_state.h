@@ -98,7 +98,8 @@ struct sl_table {
     uint64_t due_ns; /* when it next has work */
 
     /* This node's copy (copy.h). */
-    uint32_t run;
+    uint32_t run;            /* in its reports */
+    uint32_t dot_run;        /* in its dots; the same until it forgets its history */
     uint64_t newest_version; /* of all dots that it has come across */
     struct sl_history history;
     struct sl_backlog backlog;
