@@ -21,7 +21,7 @@
 
 #define BURST            32
 #define MEMBERS_MAX      8
-#define KEYS_MAX         4096
+#define KEYS_MAX         32768
 #define QUEUE_BYTES      65536 /* small, so that a stalled consumer overflows it */
 #define LEAVE_TIMEOUT_MS 5000
 #define DELAYED_MAX      256
@@ -229,6 +229,7 @@ static void start_agent(const char *const *settings)
     };
     struct sl_ownership_config ownership = {
         .size_bytes = sizeof(ownership),
+        .lease_duration_ns = strtoull(getenv("LEASE_MS"), NULL, 10) * 1000000,
         .voters.version = 1,
         .groups = &group,
         .group_count = 1,

@@ -17,7 +17,7 @@ from cluster import MODES, TIMEOUT_S, Cluster, Crash, wait_until
 from faults import FAULTS, Faults
 from key_rules import check_member_changes, check_table_changes, find_unsettled
 from table_rules import TableOracle
-from takeover_rules import CALM_S, check_takeovers
+from takeover_rules import calm_s, check_takeovers
 from workload import Workload
 
 EXIT_SKIPPED = 77
@@ -48,7 +48,7 @@ def play_round(workload, faults, options):
     """Write during a planned handover, and then under faults. The writes stop first, so that only repair makes the copies converge."""
     random, start = workload.random, monotonic()
     planned = [fault for fault in ("move", "leave") if fault in options.faults]
-    mean_interval_s, next_fault = random.choice([0.5, 1.2]), start + CALM_S
+    mean_interval_s, next_fault = random.choice([0.5, 1.2]), start + calm_s(workload.cluster)
     while (now := monotonic()) < start + options.seconds:
         workload.step()
         if now > next_fault and planned:
@@ -79,6 +79,9 @@ def play(cluster, report, options):
     faults = Faults(cluster, workload, report)
     oracle = TableOracle(cluster, workload, report)
     settle(cluster, workload, report, options.timeout)
+    if cluster.mode == "large":
+        workload.fill_table()
+        settle(cluster, workload, report, options.timeout)
     for _ in range(options.rounds):
         if not report.violations:
             play_round(workload, faults, options)

@@ -18,12 +18,14 @@ from lib.launcher import TIMEOUT_S, Launcher, wait_until  # noqa: E402, F401 (th
 CLONE_NEWNET = 0x40000000
 DAY_S = 86400
 CHURN_MEMBER_KEYS = 400
-CHURN_TABLE_KEYS = 256
+TABLE_KEYS = {"churn": 256, "large": 20000}  # by mode; the others have the default quota
+LEASES_MS = [1000, 300, 4000, 100, 2000]
 MODES = {
     "default": [],
     "churn": ["kv_max_keys=2048", f"kv_max_member_keys={CHURN_MEMBER_KEYS}"],
     "backlog": ["kv_max_keys=8192", "state_bandwidth_limit=100KB"],
     "gossip": ["kv_max_keys=8192", "state_bandwidth_limit=shared", "gossip_fanout=2", "bandwidth_limit=1MB"],
+    "large": ["kv_max_keys=8192", "state_bandwidth_limit=500KB"],
 }
 
 Status = collections.namedtuple("Status", "id is_synchronized table_id term version acknowledged dropped_keys copies")
@@ -98,6 +100,7 @@ class Cluster(Launcher):
         self.random = random.Random(seed)
         self.mode = mode or list(MODES)[seed // 2 % len(MODES)]
         self.is_signed, self.has_quorum = seed % 2 == 1, seed % 3 != 0
+        self.lease_ms = LEASES_MS[seed // 7 % len(LEASES_MS)]
         self.names = "abcde"[:self.random.randint(3, 5)]
         self.candidates = self.names[:self.random.randint(2, 3)]
         self.runs = []  # every Process, in the order of their starts
@@ -112,7 +115,7 @@ class Cluster(Launcher):
 
     def __str__(self):
         return (f"{self.mode}, {'signed' if self.is_signed else 'unsigned'}, {len(self.names)} members, "
-                f"{len(self.candidates)} candidates, {'quorum' if self.has_quorum else 'no quorum'}")
+                f"{len(self.candidates)} candidates, {'quorum' if self.has_quorum else 'no quorum'}, lease {self.lease_ms} ms")
 
     def set_clock(self, name, offset_s):
         """Return the environment of a process that has this clock."""
@@ -131,7 +134,7 @@ class Cluster(Launcher):
             **self.set_clock(name, 0), "NAME": name, "LISTEN": f"{address(name)}:7947", "KEY_FILE": self.key_file(),
             "SEEDS": " ".join(map(address, self.names)), "CANDIDATES": self.candidates, "QUORUM": str(int(self.has_quorum)),
             "VOTERS": self.names[:3] if self.has_quorum else self.candidates,
-            "TABLE_KEYS": str(CHURN_TABLE_KEYS if self.mode == "churn" else 0),
+            "TABLE_KEYS": str(TABLE_KEYS.get(self.mode, 0)), "LEASE_MS": str(self.lease_ms),
         }
         if self.is_signed:
             public_key = re.search("[0-9a-f]{64}", self.run_cert("keygen", f"{name}.key"))[0]

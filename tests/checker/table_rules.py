@@ -2,6 +2,7 @@
 """The promise of docs/session-replication.md, checked once the faults have ended and all copies are equal."""
 import collections
 
+from cluster import wait_until
 from workload import expires_soon
 
 # Two owners that write within this time may do so in either order, even with the same clock.
@@ -55,10 +56,16 @@ class TableOracle:
             if not is_deleted_later and table.get(key) not in find_valid_values(self.cluster, held, writes, index):
                 yield f"{key}={table.get(key)}, but a running candidate has had {writes[index][1].value}"
 
+    def count_revived_keys(self, table):
+        """The promise allows these, if an owner has missed the deletion."""
+        last_values = {write.key: write.value for _, write in self.workload.table_writes[self.checked_count:]}
+        self.report.totals["revived keys"] += sum(value is None and key in table for key, value in last_values.items())
+
     def check(self):
         """This holds for every set that a running process has had, so it does not depend on which ones were acknowledged."""
-        owner = self.workload.owners()[0].process
+        owner = wait_until(self.workload.owners)[0].process  # a short lease can lapse at any time
         table = owner.dump(self.workload.table_id)
+        self.count_revived_keys(table)
         lost, dropped_keys = list(self.find_lost_sets(table)), self.workload.dropped_keys.total()
         if len(lost) > dropped_keys - self.dropped_keys:
             for text in lost:

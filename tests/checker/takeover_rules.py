@@ -7,8 +7,10 @@ from cluster import Process
 from faults import Disturbance
 from workload import expires_soon
 
-# How long the cluster must have been undisturbed for a handover to count as planned: a lease, a retry, and a margin.
-CALM_S = 2.5
+
+def calm_s(cluster):
+    """Return how long the cluster must be undisturbed for a handover to count as planned: a lease, a retry, and a margin."""
+    return max(cluster.lease_ms / 1000, 1) + 1.5
 
 
 @dataclasses.dataclass
@@ -47,7 +49,7 @@ def find_lost_keys(old, new, since):
 
 def is_planned(disturbances, old, new, old_lease, new_lease):
     """Return whether only a move or the owner's leave caused a takeover, by a candidate that was in step."""
-    recent = [each for each in disturbances if each.start < new_lease.start and each.end > old_lease.end - CALM_S]
+    recent = [each for each in disturbances if each.start < new_lease.start and each.end > old_lease.end - calm_s(old.process.cluster)]
     return (all(each.is_leave and each.names == old.process.name for each in recent) and
             any(mark.time > new.process.start and mark.version <= old.acknowledged[new.process.name] for mark in old.marks))
 
@@ -65,5 +67,5 @@ def check_takeovers(cluster, workload, disturbances, report):
         old, new = terms[i - 1][-1], terms[i][0]
         if is_planned(disturbances, old, new, leases[i - 1], lease):
             report.totals["planned handovers"] += 1
-            for text in find_lost_keys(old, new, leases[i - 1].end - CALM_S):
+            for text in find_lost_keys(old, new, leases[i - 1].end - calm_s(cluster)):
                 report.violate("handover-loss", f"{new.process.label} took over from {old.process.label} with {text}", lease.start)

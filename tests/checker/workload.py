@@ -5,6 +5,8 @@ import errno
 import itertools
 from time import monotonic
 
+from cluster import TABLE_KEYS, wait_until
+
 LASTING_NAMES = 150  # keys that are overwritten and deleted again and again
 SESSIONS = 140  # keys that are written once, and deleted oldest first
 BURST = 600
@@ -64,7 +66,21 @@ class Workload:
                                            Write(time, key, f"t{value}", self.random.randint(200, 2500))], [9, 5, 3, 3])[0]
 
     def write(self, writer, count):
-        writes = list(self.generate(writer, count))
+        self.submit(writer, list(self.generate(writer, count)))
+
+    def fill_table(self):
+        """Add keys that never change, and leave a little less space than the others need."""
+        def add_batch():
+            for term in self.owners():
+                count = min(BURST, TABLE_KEYS["large"] - LASTING_NAMES - len(term.keys))
+                if count <= 0:
+                    return True
+                self.submit(term, [Write(monotonic(), f"f{serial}", str(serial), 0) for serial in itertools.islice(self.serials, count)])
+            return False
+        if not wait_until(add_batch):
+            self.report.violate("rejected", "the table cannot be filled")
+
+    def submit(self, writer, writes):
         errors = writer.process.call("write", writer.term, *(f"{write.key} {write.value or '-'} {write.ttl_ms}" for write in writes))
         for write, error in zip(writes, map(int, errors), strict=True):
             if error == 0:
