@@ -10,7 +10,7 @@
 /* How long a change is repaired although its writer has left. This outlasts a brief partition. */
 #define GRACE_US           (60 * SL_SECOND_US)
 
-#define OPEN_INDEX_MASK ((1u << 30) - 1)
+#define OPEN_INDEX_MASK ((1u << 29) - 1)
 
 /* ---- Heads ---- */
 
@@ -179,6 +179,9 @@ static void close_log(struct sl_engine *e, struct sl_log *log)
 {
     struct sl_logs *logs = e->logs;
     logs->writers[log->writer_slot].open_index = 0;
+    if (log->head.run != 0)
+        logs->writers[log->writer_slot].forgot_run =
+            log->head.newest == 0 && !logs->writers[log->writer_slot].is_evicted;
     logs->writers[log->writer_slot].awaits_relay = log->relayed < log->head.newest;
     log->head.writer_id = 0;
     log->writer_slot = logs->first_free;
@@ -203,7 +206,7 @@ void sl_log_destroy(struct sl_engine *e, struct sl_log *log)
         sl_store_erase(&logs->heads, head_slot);
     writer->entries.root = logs->oldest_tombstones[log->writer_slot] = 0;
     __atomic_store_n(&writer->entries.last, 0, __ATOMIC_RELAXED);
-    writer->is_evicted = false;
     sl_timer_cancel(&e->timers, &log->timer);
     close_log(e, log);
+    writer->is_evicted = writer->forgot_run = false;
 }

@@ -224,8 +224,9 @@ static bool enter_run(struct sl_engine *e, struct sl_log *log, const struct sl_s
     const uint64_t version = sl_item_version(entry->word);
     const bool is_higher =
         version > log->highest || (version == log->highest && entry->run > log->head.run);
+    const bool is_first = log->head.run == 0 && !e->logs->writers[log->writer_slot].forgot_run;
     if (entry->run != log->head.run && is_higher && !sl_log_is_being_emptied(log)) {
-        if (log->head.run == 0 || evidence == RUN_CONFIRMED ||
+        if (is_first || evidence == RUN_CONFIRMED ||
             (evidence == RUN_PUSHED && is_recent(e, log, version)))
             begin_run(e, log, entry);
         else

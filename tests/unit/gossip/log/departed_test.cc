@@ -104,6 +104,24 @@ TEST_F(DepartedWriter, ReaderDoesNotReturnToRunWithHigherVersions)
     }
 }
 
+TEST_F(DepartedWriter, ReaderDoesNotReturnToEndedRunIfLaterRunsLeftNoEntry)
+{
+    start(3);
+    set_many(1, "key", 200);
+    ASSERT_TRUE(converges(kS));
+    partition(2, 2);
+    cluster.kill(1);
+    join(1, 3);
+    ASSERT_TRUE(cluster.run_until([&] { return key_count(3) < 200; }, 30 * kS));
+    cluster.kill(1); /* node 3 was still erasing the first run, and has stored nothing new */
+    cluster.run(20 * kS);
+    join(1, 3, 30);
+    cluster.run(20 * kS);
+    heal();
+    EXPECT_FALSE(cluster.run_until([&] { return key_count(3) > 0; }, 60 * kS));
+    EXPECT_EQ(key_count(2), 0u);
+}
+
 TEST_F(DepartedWriter, EvictedKeysReturnOnlyWithTheirWriter)
 {
     start(3);
