@@ -36,6 +36,20 @@ TEST_F(Table, CandidateServesWithoutSourceThatStallsAndMergesItLater)
     EXPECT_EQ(Status(d).merged_keys, 500u);
 }
 
+TEST_F(Table, CandidateServesAfterHalfAMinuteIfItsSourceIsSlow)
+{
+    Limit("20KB");
+    d.group.table_max_bytes = e.group.table_max_bytes = 2000000;
+    Form();
+    Fill(d, 0, 1000, std::string(1000, 'v'));
+    ASSERT_TRUE(network.Until([&] { return Status(e).keys == 1000; }, 200000));
+    Block(e);
+    Reboot(d);
+    ASSERT_TRUE(network.Until([&] { return d.Serves(); }, 40000));
+    EXPECT_LT(Status(d).keys, 1000u);
+    EXPECT_TRUE(network.Until([&] { return Status(d).keys == 1000; }, 200000));
+}
+
 /* Both have k0 to k99. Former owner d, which is cut off, also has k100 to k499. */
 class TableMerge : public Table
 {
@@ -207,6 +221,20 @@ TEST_F(Table, OwnerWithMoreSetsContinuesWhenPairHeals)
         EXPECT_EQ(Status(idle).keys, ++keys);
         EXPECT_EQ(Get(idle, "k9"), busy->name);
     }
+}
+
+/* Each would otherwise find its own number higher than the one that the other has reported. */
+TEST_F(Table, OneOfTwoOwnersStopsWhileBothKeepWriting)
+{
+    FormPair();
+    Isolate(d);
+    ASSERT_TRUE(network.Until([&] { return d.Serves() && e.Serves(); }));
+    Heal();
+    EXPECT_TRUE(network.Until([&] {
+        for (Member *member : {&d, &e})
+            (void)Write(*member, SetWrite("k0", "1"));
+        return d.Serves() != e.Serves();
+    }));
 }
 
 /* Otherwise, the one that continues would get back the keys that it has deleted. */

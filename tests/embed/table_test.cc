@@ -395,6 +395,19 @@ TEST_F(Table, SignedClusterTakesEntriesWithoutSignaturesButOnlyUnderPairKey)
     }
 }
 
+TEST_F(Table, EntriesOfCandidateWithExpiredCertificateAreIgnored)
+{
+    FormPair();
+    sl_engine *engine = e.node->engine;
+    const auto is_expired = std::make_unique<bool[]>(engine->config.max_members);
+    is_expired[sl_view_find(engine->view, sl_node_member_id(e.node, "d"), nullptr)] = true;
+    engine->is_expired = is_expired.get();
+    Fill(d, 0, 1);
+    network.Run(10);
+    engine->is_expired = nullptr;
+    EXPECT_EQ(Get(e, "k0"), "-");
+}
+
 TEST_F(Table, EntriesAreNeverSentUnderClusterKey)
 {
     for (Member *member : all) {
