@@ -215,7 +215,9 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
     SL_OPTION("vip", "track_ip6", GATEWAY6, groups[0].track_v6, 0, 0, NULL, "", NULL,
               "IPv6 address to ping; see track_ip."),
     SL_OPTION("vip", "track_interval", DURATION, groups[0].track_interval_ns, 0, UINT64_MAX, NULL,
-              "1s", NULL, "Interval between pings to a tracked address, from 50ms to 1h."),
+              "1s", NULL,
+              "Interval between pings to a tracked address, from 50ms to 1h. It is at most 1s "
+              "until the address first responds."),
     SL_OPTION_OF_LIST("vip", "checks", checks, groups[0].checks, "", NULL,
                       "Names of [check NAME] sections. If any of these checks fails, the node "
                       "releases the group, even if no other candidate can take it."),

@@ -5,12 +5,20 @@
  */
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
+#include "lib/host/macros.h"
+
 /*
  * Hysteresis that prevents a failover when the tracked address is down for all nodes, which ping it
  * at different times. A standby considers the address down from its first lost ping until it gets
  * this many replies. The VIP's owner does so only after this many lost pings.
  */
 #define HYSTERESIS_PINGS 3
+
+/*
+ * Maximum interval until the address first comes up. The first pings after a boot are often lost,
+ * and a node that cannot reach its peer does not serve without the address.
+ */
+#define STARTUP_INTERVAL_NS SL_SECOND_NS
 
 static bool is_same_check(const struct sl_vip_proc_check *a, const struct sl_vip_proc_check *b)
 {
@@ -57,6 +65,12 @@ bool sl_vip_proc_is_tracked_ip_down(const struct sl_vip_proc_check *check, bool 
     return is_owner ? check->failures >= HYSTERESIS_PINGS : check->replies_needed > 0;
 }
 
+static uint64_t ping_interval_ns(const struct sl_vip_proc_check *check)
+{
+    return check->has_come_up ? check->interval_ns
+                              : SL_MIN(check->interval_ns, STARTUP_INTERVAL_NS);
+}
+
 void sl_vip_proc_poll_tracked_ips(struct sl_vip_proc_child *proc)
 {
     for (struct sl_vip_proc_check *check = proc->checks; check < proc->checks + proc->check_count;
@@ -65,6 +79,7 @@ void sl_vip_proc_poll_tracked_ips(struct sl_vip_proc_child *proc)
             check->is_pending = false;
             check->failures = 0;
             check->replies_needed -= check->replies_needed > 0;
+            check->has_come_up |= check->replies_needed == 0;
         }
         if (check->is_pending && proc->now_ns >= check->due_ns) {
             check->failures += check->failures < UINT32_MAX;
@@ -72,7 +87,7 @@ void sl_vip_proc_poll_tracked_ips(struct sl_vip_proc_child *proc)
         }
         if (proc->now_ns >= check->due_ns) {
             check->is_pending = true;
-            check->due_ns = proc->now_ns + check->interval_ns;
+            check->due_ns = proc->now_ns + ping_interval_ns(check);
             check->ping.link = check->link != NULL ? check->link->info.index : 0;
             sl_ping_send(&check->ping, &check->gateway, proc->now_ns);
         }

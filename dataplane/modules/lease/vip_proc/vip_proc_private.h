@@ -45,6 +45,7 @@ struct sl_vip_proc_check {
     uint32_t replies_needed; /* replies needed before a standby considers the address up */
     uint32_t failures;       /* consecutive lost pings */
     bool is_pending;         /* a ping is outstanding */
+    bool has_come_up;        /* at any time since this process started */
     struct sl_ping ping;
 };
 

@@ -886,6 +886,17 @@ TEST_F(VipFailover, TrackIpFailureMovesVipOnlyToHealthyCandidate)
     EXPECT_TRUE(serves(standby));
 }
 
+TEST_F(VipFailover, SurvivorDoesNotWaitForTrackIntervalIfFirstPingsAreLost)
+{
+    group = "[failover]\nvoters = n1, n2\n[vip vip]\nrequire_quorum = no\ncandidates = n1, n2\n"
+            "address = 10.77.0.100/24\ninterface = eth0\n";
+    add_node("udp", "track_interval = 1h\ntrack_ip = 10.77.0.51\n");
+    ASSERT_TRUE(cluster[0]->await_alarm("no-owner"));
+    on(CLIENT, "ip address add 10.77.0.51/24 dev eth0");
+    EXPECT_TRUE(await("n1 serves", [&] { return responding_host(V4) == 1; }));
+    on(CLIENT, "ip address del 10.77.0.51/24 dev eth0");
+}
+
 TEST_F(VipFailover, MismatchAlarmListsDifferingOptions)
 {
     std::string many;
