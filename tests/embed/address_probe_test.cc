@@ -97,7 +97,7 @@ TEST_P(ProbingPair, BlockedStandbyTakesOverOnceOwnerStopsAnswering)
 {
     CutGossip();
     d.Kill();
-    EXPECT_LT(Until([&] { return e.Serves(); }), 800u);
+    EXPECT_LT(Until([&] { return e.Serves(); }), 1300u);
 }
 
 TEST_P(ProbingPair, BlockedStandbyToleratesSeveralLostProbes)
@@ -110,6 +110,14 @@ TEST_P(ProbingPair, BlockedStandbyToleratesSeveralLostProbes)
         e.is_unplugged = false;
         EXPECT_EQ(Run(1000), 0u);
     }
+}
+
+TEST_P(ProbingPair, FirewallThatAllowsOnePingPerSecondDoesNotMoveAddress)
+{
+    d.ping_interval_ns = e.ping_interval_ns = 1000 * MS;
+    FormPair();
+    Isolate(e);
+    EXPECT_FALSE(network.Until([&] { return e.Serves() || !d.Serves(); }, 30000));
 }
 
 TEST_P(ProbingPair, ProbesDoNotDelayTakeoverFromHungOwner)

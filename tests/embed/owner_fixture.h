@@ -83,9 +83,18 @@ struct Member : Host {
                 continue;
             self->answer.mac = other->mac;
             self->pings_left = 6;
-            if (sends_ping && !other->drops_pings)
+            if (sends_ping && other->AcceptsPing())
                 self->answer.echo = SL_ADDRESS_ECHO_COMPLETE;
         }
+    }
+
+    /* Limit the rate like a firewall, with a token bucket that holds five pings. */
+    bool AcceptsPing()
+    {
+        if (drops_pings || bucket_full_ns > network.now_ns + 4 * ping_interval_ns)
+            return false;
+        bucket_full_ns = std::max(bucket_full_ns, network.now_ns) + ping_interval_ns;
+        return true;
     }
 
     static bool CollectAnswer(void *context, uint32_t, sl_address_answer *out)
@@ -147,6 +156,7 @@ struct Member : Host {
     std::vector<Member *> neighbors;
     uint64_t mac = (uint64_t)name[0];
     bool is_unplugged = false, is_prober_hung = false, drops_pings = false;
+    uint64_t ping_interval_ns = 0, bucket_full_ns = 0;
     bool keeps_quiet = false; /* as of the last renewal, like in starlingd */
     unsigned probes = 0, pings_left = 0, announcements = 0;
     sl_address_answer answer = {};

@@ -9,7 +9,7 @@
 #define FAILOVER_ROUND_TRIPS 24
 
 /* Time allowed for address probes to find that an owner has stopped, and to end a conflict. */
-#define PROBE_TAKEOVER_NS (1000 * SL_MILLISECOND_NS)
+#define PROBE_TAKEOVER_NS (1500 * SL_MILLISECOND_NS)
 #define PROBE_CONFLICT_NS (4000 * SL_MILLISECOND_NS)
 
 /* One group at the current time. */

@@ -13,7 +13,10 @@
 #define IDLE_INTERVAL_NS  (4 * SL_SECOND_NS)
 /* Consecutive unanswered probes after which the addresses are free (RFC 5227's PROBE_NUM). */
 #define MISSES_TO_FREE    3
-/* The same once a host has answered, so that packet loss does not displace a working owner. */
+/*
+ * The same once a host has answered, so that packet loss does not displace a working owner. They
+ * take longer than a second, because firewalls often allow only one ping per second.
+ */
 #define MISSES_TO_FORGET  6
 /* Answers after which a host is reported. The first may be a late packet of the previous owner. */
 #define ANSWERS_TO_REPORT 2
@@ -187,21 +190,14 @@ bool sl_address_probe_must_stop(const struct sl_lease *lease, const struct sl_gr
 
 /* ---- Schedule ---- */
 
-static uint64_t interval_after_hit_ns(const struct sl_probe_tally *tally)
-{
-    return tally->misses > 0 ? INTERVAL_NS / 2 : INTERVAL_NS;
-}
-
 static uint64_t interval_ns(const struct sl_address_probe *p)
 {
     if (p->goal == SL_GOAL_WATCH_OWNER)
         return p->replies.misses > 0 && !p->is_unanswered ? RETRY_INTERVAL_NS : IDLE_INTERVAL_NS;
-    if (p->goal == SL_GOAL_TAKE_OVER && p->replies.hits > 0)
-        return interval_after_hit_ns(&p->replies);
     if (p->goal == SL_GOAL_TAKE_OVER)
-        return p->replies.misses < MISSES_TO_FREE ? 0 : INTERVAL_NS;
+        return p->replies.hits == 0 && p->replies.misses < MISSES_TO_FREE ? 0 : INTERVAL_NS;
     if (p->claims.hits > 0)
-        return interval_after_hit_ns(&p->claims);
+        return p->claims.misses > 0 ? INTERVAL_NS / 2 : INTERVAL_NS;
     if (!p->may_have_unseen_owner)
         return IDLE_INTERVAL_NS;
     const uint64_t silence_ns = p->sent_ns - SL_MIN(p->silent_since_ns, p->sent_ns);
