@@ -52,6 +52,12 @@ class ProbingPair : public VipLease, public testing::WithParamInterface<bool>
         ASSERT_EQ(sl_owner_set_blocker(member.node, network.now_ns, 0, reason, is_present), 0);
     }
 
+    /* The alarm is evaluated only while it is polled. */
+    bool StandbyReportsOutage()
+    {
+        return network.Until([&] { return AlarmText(e.node, "no-owner") != ""; }, 13000);
+    }
+
     /* Make a, which runs no node, answer for the address. */
     void AddForeignHost()
     {
@@ -87,7 +93,7 @@ TEST_P(ProbingPair, BlockedStandbyNamesOwnersMacInsteadOfReportingOutage)
     Run(10000);
     const std::string mac = GetParam() ? "00:00:00:00:00:64" : "00:00:00:00:00:65";
     EXPECT_NE(AlarmText(e.node, "not-eligible").find(mac), std::string::npos);
-    EXPECT_EQ(AlarmText(e.node, "no-owner"), "");
+    EXPECT_FALSE(StandbyReportsOutage());
     network.blocked_links.clear();
     Run(5000);
     EXPECT_EQ(AlarmText(e.node, "not-eligible"), "");
@@ -308,9 +314,23 @@ TEST_P(ProbingPair, StandbyWarnsWhileHealthyOwnerDropsPings)
     d.drops_pings = true;
     EXPECT_EQ(Run(10000), 0u);
     EXPECT_NE(AlarmText(e.node, "vip-unanswered").find("group 'vip'"), std::string::npos);
+    EXPECT_FALSE(StandbyReportsOutage());
     d.drops_pings = false;
     Run(5000);
     EXPECT_EQ(AlarmText(e.node, "vip-unanswered"), "");
+}
+
+TEST_P(ProbingPair, StandbyReportsOutageIfOwnerAnswersNeitherGossipNorPings)
+{
+    FormPair();
+    network.blocked_links.insert({&e, &d});
+    EXPECT_FALSE(StandbyReportsOutage());
+    d.drops_pings = true;
+    EXPECT_TRUE(StandbyReportsOutage());
+    ASSERT_TRUE(d.Serves());
+    d.drops_pings = false;
+    Run(6000);
+    EXPECT_EQ(AlarmText(e.node, "no-owner"), "");
 }
 
 TEST_P(ProbingPair, ProbesSlowDownWhilePeerStaysDown)

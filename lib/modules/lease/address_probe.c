@@ -175,7 +175,7 @@ void sl_address_probe_collect(struct sl_engine *e, struct sl_group *group,
     else if (p->goal == SL_GOAL_TAKE_OVER)
         handle_answer_as_successor(lease, group);
     else
-        handle_answer_as_standby(p, contention->owner_id != 0);
+        handle_answer_as_standby(p, group->report.owner_id != 0);
 }
 
 bool sl_address_probe_must_stop(const struct sl_lease *lease, const struct sl_group *group)

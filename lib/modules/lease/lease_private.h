@@ -533,7 +533,7 @@ void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e,
                                             const struct sl_group *group);
 
-/* Return true if the group's owner is known, and not known to lack one of its addresses. */
+/* Return true if the group's owner is known, and not known to lack an address or to be deaf. */
 bool sl_contenders_is_served(const struct sl_lease *lease, const struct sl_group *group);
 
 /* Return true if the contender's last reply is still valid. It may be NULL. */

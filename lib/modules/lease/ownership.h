@@ -137,8 +137,7 @@ bool sl_ownership_awaits_plane(const struct sl_engine *engine, uint32_t group);
  */
 bool sl_ownership_is_electable(const struct sl_engine *engine, uint32_t group);
 
-/* Return true if the group has an owner, and that owner is not known to lack one of its addresses.
- */
+/* Return true if the group has an owner that is not known to lack an address, or to be deaf. */
 bool sl_ownership_is_served(const struct sl_engine *engine, uint32_t group);
 
 /* Return the group's table, or NULL if it has none or this node is not a candidate. */

@@ -183,7 +183,7 @@ static void report_ownerless_groups(const struct snapshot *snapshot, bool is_sta
             sl_alarms_raise(snapshot->alarms, SL_ALARM_NO_OWNER, group->name, 0,
                             "run `starling vip` on each candidate to see why it is not serving",
                             "group '%s' has no owner%s", group->name,
-                            snapshot->groups[i].owner_id != 0 ? " that has all of its addresses"
+                            snapshot->groups[i].owner_id != 0 ? " that serves all of its addresses"
                                                               : "");
         else
             sl_alarms_clear(snapshot->alarms, SL_ALARM_NO_OWNER, group->name);
