@@ -99,6 +99,53 @@ TEST_F(VipContention, FailoverWorksWithAllVotersDownIfQuorumIsOptional)
     EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 400));
 }
 
+/* Candidates that need no quorum, and know of each other only through the voters. */
+class SeparatedCandidates : public VipContention
+{
+  protected:
+    void SetUp() override
+    {
+        MakeQuorumOptional();
+        Form();
+        Run(1000);
+    }
+
+    void LimitVoters(const std::set<Member *> &of_d, const std::set<Member *> &of_e)
+    {
+        network.blocked_links = {{&d, &e}, {&e, &d}};
+        for (Member *voter : {&a, &b, &c}) {
+            if (of_d.count(voter) == 0)
+                network.blocked_links.insert({{&d, voter}, {voter, &d}});
+            if (of_e.count(voter) == 0)
+                network.blocked_links.insert({{&e, voter}, {voter, &e}});
+        }
+    }
+};
+
+TEST_F(SeparatedCandidates, OneVoteForOwnerHoldsBackStandby)
+{
+    LimitVoters({&a}, {&a, &b});
+    EXPECT_EQ(Run(3000), 0u);
+}
+
+TEST_F(SeparatedCandidates, PreferredOwnerYieldsToMajority)
+{
+    LimitVoters({}, {&a, &b, &c});
+    ASSERT_TRUE(network.Until([&] { return d.Serves() && e.Serves(); }));
+    LimitVoters({&a, &b, &c}, {&a, &b, &c});
+    EXPECT_TRUE(network.Until([&] { return !d.Serves(); }, 1000));
+    EXPECT_EQ(Run(3000), 0u);
+}
+
+TEST_F(SeparatedCandidates, OwnerWithoutMajorityYieldsToHigherPriority)
+{
+    LimitVoters({&a}, {&b});
+    ASSERT_TRUE(network.Until([&] { return d.Serves() && e.Serves(); }));
+    LimitVoters({&a}, {&a, &b});
+    EXPECT_TRUE(network.Until([&] { return !e.Serves(); }, 1000));
+    EXPECT_EQ(Run(3000), 0u);
+}
+
 TEST_F(VipContention, GrantFromUnconfiguredMemberIsIgnored)
 {
     Form();
