@@ -398,6 +398,8 @@ TEST_F(Table, SignedClusterTakesEntriesWithoutSignaturesButOnlyUnderPairKey)
 TEST_F(Table, EntriesOfCandidateWithExpiredCertificateAreIgnored)
 {
     FormPair();
+    Fill(d, 1, 2);
+    Sync(d);
     sl_engine *engine = e.node->engine;
     const auto is_expired = std::make_unique<bool[]>(engine->config.max_members);
     is_expired[sl_view_find(engine->view, sl_node_member_id(e.node, "d"), nullptr)] = true;
