@@ -223,6 +223,19 @@ TEST_F(Table, OwnerWithMoreSetsContinuesWhenPairHeals)
     }
 }
 
+TEST_F(Table, FormerOwnerIsNotReplayedFromTheVersionThatItHasReached)
+{
+    FormPair();
+    Isolate(d);
+    ASSERT_TRUE(network.Until([&] { return d.Serves() && e.Serves(); }));
+    Fill(e, 0, 10);
+    network.Run(10);
+    Fill(d, 10, 11);
+    Heal();
+    Converge(e, d);
+    EXPECT_EQ(Count(d, 0, 11), 11u);
+}
+
 /* Each would otherwise find its own number higher than the one that the other has reported. */
 TEST_F(Table, OneOfTwoOwnersStopsWhileBothKeepWriting)
 {
