@@ -39,7 +39,10 @@ bool sl_cold_pool_create(struct sl_cold_pool *pool, struct sl_arena *arena, uint
     pool->region = sl_arena_alloc(arena, count, sizeof(*pool->region));
     pool->unit_count = (uint32_t)count;
     pool->unused_from = 1;
-    return pool->region != NULL && pool->holes != NULL;
+    if (pool->region == NULL || pool->holes == NULL)
+        return false;
+    sl_cold_poison(pool, 0, count * SL_COLD_UNIT_BYTES);
+    return true;
 }
 
 static struct hole *get_free_block(const struct sl_cold_pool *pool, uint32_t reference)
@@ -52,6 +55,7 @@ static uint32_t free_list_index(const struct sl_cold_pool *pool, uint32_t size)
     return SL_MIN(size, pool->large);
 }
 
+SL_COLD_USES_POISONED
 static void insert_free_block(struct sl_cold_pool *pool, uint32_t reference, uint32_t size)
 {
     uint32_t list = free_list_index(pool, size);
@@ -65,6 +69,7 @@ static void insert_free_block(struct sl_cold_pool *pool, uint32_t reference, uin
     pool->sizes[list / 64] |= 1ull << list % 64;
 }
 
+SL_COLD_USES_POISONED
 static void remove_free_block(struct sl_cold_pool *pool, uint32_t reference)
 {
     const struct hole *hole = get_free_block(pool, reference);
@@ -98,6 +103,7 @@ static uint32_t find_free_block(const struct sl_cold_pool *pool, uint32_t size)
     return 0;
 }
 
+SL_COLD_USES_POISONED
 uint32_t sl_cold_pool_alloc(struct sl_cold_pool *pool, size_t bytes)
 {
     uint32_t size = bytes_to_units(bytes);
@@ -110,18 +116,21 @@ uint32_t sl_cold_pool_alloc(struct sl_cold_pool *pool, size_t bytes)
             insert_free_block(pool, reference + size, rest);
         else
             *sl_cold_pool_link_ptr(pool, reference + size) &= ~SL_COLD_PREV_FREE;
-        return reference;
-    }
-    if (pool->unit_count - pool->unused_from < size)
+    } else if (pool->unit_count - pool->unused_from >= size) {
+        reference = pool->unused_from;
+        pool->unused_from += size;
+    } else {
         return 0;
-    reference = pool->unused_from;
-    pool->unused_from += size;
+    }
+    sl_cold_unpoison(pool, reference, bytes);
     return reference;
 }
 
+SL_COLD_USES_POISONED
 void sl_cold_pool_free(struct sl_cold_pool *pool, uint32_t reference, size_t bytes)
 {
     uint32_t size = bytes_to_units(bytes);
+    sl_cold_poison(pool, reference, size * SL_COLD_UNIT_BYTES);
     if (*sl_cold_pool_link_ptr(pool, reference) & SL_COLD_PREV_FREE) {
         uint32_t prev_size = (uint32_t)pool->region[reference - 1];
         reference -= prev_size;

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "lib/store/table/cold_block.h"
+
 /* ---- lists ---- */
 
 static void link_slot(struct sl_retired *retired, uint32_t item, uint32_t next)
@@ -51,8 +53,40 @@ void sl_retired_add_cold(struct sl_retired *retired, uint32_t reference)
 
 /* ---- grace periods ---- */
 
+#ifdef SL_ARENA_HAS_RED_ZONES
+/*
+ * Poison all but the links of records whose grace period has ended. Their kind can then no longer
+ * measure them, so the size takes the place of the ID.
+ */
+static void poison_records(struct sl_retired *retired, uint32_t reference)
+{
+    struct sl_cold_pool *pool = retired->pool;
+    for (; reference != 0;
+         reference = *sl_cold_pool_link_ptr(pool, reference) & ~SL_COLD_PREV_FREE) {
+        const size_t bytes = retired->kind->cold_bytes(sl_cold_pool_ptr(pool, reference));
+        pool->region[reference] = bytes;
+        sl_cold_poison(pool, reference, bytes);
+        sl_cold_unpoison(pool, reference + 1, sizeof(uint32_t));
+    }
+}
+
+SL_COLD_USES_POISONED
+static size_t record_bytes(const struct sl_retired *retired, uint32_t reference)
+{
+    return retired->pool->region[reference];
+}
+#else
+#define poison_records(retired, reference) ((void)0)
+
+static size_t record_bytes(const struct sl_retired *retired, uint32_t reference)
+{
+    return retired->kind->cold_bytes(sl_cold_pool_ptr(retired->pool, reference));
+}
+#endif
+
 static void complete_batch(struct sl_retired *retired)
 {
+    poison_records(retired, retired->waiting.colds.first);
     splice_list(retired, &retired->free_slots, retired->waiting.slots, link_slot);
     splice_list(retired, &retired->reclaimable, retired->waiting.colds, link_cold_record);
     if (retired->table != NULL)
@@ -76,11 +110,6 @@ void sl_retired_poll(struct sl_retired *retired)
     retired->retire(retired->retire_host, &retired->ticket);
     if (!sl_retire_is_pending(&retired->ticket)) /* the callback may end it immediately */
         complete_batch(retired);
-}
-
-static size_t record_bytes(const struct sl_retired *retired, uint32_t reference)
-{
-    return retired->kind->cold_bytes(sl_cold_pool_ptr(retired->pool, reference));
 }
 
 static uint32_t pop_reclaimable(struct sl_retired *retired)
@@ -110,9 +139,11 @@ uint32_t sl_retired_reuse_record(struct sl_retired *retired, size_t bytes)
 {
     const uint32_t reference = retired->reclaimable.first;
     /* A new record starts with a link of 0, so it must not follow a free block. */
-    if (reference == 0 || *sl_cold_pool_link_ptr(retired->pool, reference) & SL_COLD_PREV_FREE)
+    if (reference == 0 || *sl_cold_pool_link_ptr(retired->pool, reference) & SL_COLD_PREV_FREE ||
+        record_bytes(retired, reference) != bytes)
         return 0;
-    return record_bytes(retired, reference) == bytes ? pop_reclaimable(retired) : 0;
+    sl_cold_unpoison(retired->pool, reference, bytes);
+    return pop_reclaimable(retired);
 }
 
 /* ---- slots ---- */

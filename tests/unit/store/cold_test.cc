@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "bench/prng.h"
 #include "tests/unit/arena_memory.h"
+#include "tests/unit/store/blob_store.h"
 #include "tests/unit/store/view_fixture.h"
 
 namespace
@@ -100,5 +101,32 @@ TEST(ColdRecord, PoolHasNoOverlapsOrLeaks)
     churn_pool(1160, 160000);
     churn_pool(SL_COLD_UNITS_MAX * SL_COLD_UNIT_BYTES, 200000);
 }
+
+#ifdef SL_ARENA_HAS_RED_ZONES
+TEST(ColdRecord, AsanSeesOverrunsAndReadsAfterGracePeriod)
+{
+    sl_retire_ticket *ticket = nullptr;
+    blob_store::Blobs blobs(
+        4, 50, [](void *out, sl_retire_ticket *t) { *static_cast<sl_retire_ticket **>(out) = t; },
+        &ticket);
+    ASSERT_EQ(blobs.add(1, 1), 0);
+    const uint32_t slot = sl_store_find(&blobs.store, 1, nullptr);
+    char *record = (char *)sl_store_cold_record(&blobs.store, slot);
+    const uint32_t bytes = blob_store::bytes_for(1, 1);
+    EXPECT_TRUE(__asan_address_is_poisoned(record + bytes));
+
+    ASSERT_TRUE(blobs.raise(slot, 1, 2));
+    sl_retired_poll(&blobs.store.retired);
+    EXPECT_EQ(__asan_region_is_poisoned(record, bytes), nullptr);
+    sl_retire_done(ticket);
+    sl_retired_poll(&blobs.store.retired);
+    EXPECT_TRUE(__asan_address_is_poisoned(record));
+    EXPECT_TRUE(__asan_address_is_poisoned(record + bytes - 1));
+
+    ASSERT_EQ(sl_retired_free_records(&blobs.store.retired, 1), 1u);
+    for (uint32_t at = 0; at < bytes; at++)
+        EXPECT_TRUE(__asan_address_is_poisoned(record + at)) << at;
+}
+#endif
 
 } // namespace
