@@ -69,11 +69,14 @@ configure_shared() {
 }
 
 # Meson options for ASan and UBSan, with just enough debug information for stack traces. Two savings shorten the
-# build by a third: a failed check does not return, and UBSan omits the checks of each access that ASan also makes.
-SANITIZER_FLAGS='-g1 -fno-sanitize-recover=all -fno-sanitize=null,object-size'
+# build of the tests by a third: a failed check does not return, and UBSan omits its checks of each access, most of
+# which ASan also makes. The fuzzers keep those.
+SANITIZER_OPTIONS=(-Doptimization=1 -Ddebug=true "-Db_sanitize=address,undefined" -Db_lundef=false)
+SANITIZER_FLAGS='-g1 -fno-sanitize-recover=all'
 # shellcheck disable=SC2034  # used by some of the scripts
-ASAN_BUILD_OPTIONS=(-Doptimization=1 -Ddebug=true "-Dc_args=$SANITIZER_FLAGS" "-Dcpp_args=$SANITIZER_FLAGS"
-    "-Db_sanitize=address,undefined" -Db_lundef=false)
+ASAN_BUILD_OPTIONS=("${SANITIZER_OPTIONS[@]}" -D{c,cpp}_args="$SANITIZER_FLAGS -fno-sanitize=null,object-size")
+# shellcheck disable=SC2034  # used by some of the scripts
+FUZZ_BUILD_OPTIONS=("${SANITIZER_OPTIONS[@]}" -D{c,cpp}_args="$SANITIZER_FLAGS" -Dfuzz=true)
 
 # compile DIR [TARGET...]: builds the targets, or all if none is named, at a low priority.
 compile() { nice ninja -C "$ROOT/$1" -j "$(nproc)" "${@:2}"; }
