@@ -64,8 +64,11 @@ static void rewind_log(struct sl_engine *e, struct sl_log *log, uint32_t peer_sl
     /* Differing from an incomplete copy is normal while the writer's changes are on their way. */
     const bool is_transient = range->verified < range->head.newest && !log->lacks_space;
     const bool may_have_skipped = log->is_pass_unreliable && log->rewinds == 0;
+    /* A copy that has no space for any later entry stays complete, but outdated keys may fill it.
+     */
+    const bool may_have_outdated_keys = !sl_log_is_complete(log) || log->lacks_space;
     const bool needs_rescan =
-        !may_have_skipped && !sl_log_is_complete(log) && range->verified > log->verified;
+        !may_have_skipped && may_have_outdated_keys && range->verified > log->verified;
     start_pass(e, log, needs_rescan ? SL_PASS_RESCAN : SL_PASS_CATCH_UP);
     const uint32_t max_rewinds = is_transient ? IMMEDIATE_REWINDS : REWIND_SHIFT_MAX;
     if (log->rewinds < max_rewinds)

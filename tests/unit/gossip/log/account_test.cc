@@ -121,6 +121,20 @@ TEST_F(WriterAccount, ReaderAtQuotaThatMissedDeletionsTakesNewKeys)
     EXPECT_TRUE(converges(200 * kS));
 }
 
+TEST_F(WriterAccount, ReaderAtQuotaThatCanStoreNoLaterChangeRescans)
+{
+    start(2);
+    set_many(1, "old", kQuotaKeys, 1);
+    ASSERT_TRUE(converges(10 * kS));
+    cluster.reachable = [](int, int) { return false; };
+    delete_many(1, "old", kQuotaKeys);
+    set_many(1, "new", 1, 1);
+    while (account(1, 1).tombstones > 0)
+        cluster.run(10 * kS);
+    cluster.reachable = [](int, int) { return true; };
+    EXPECT_TRUE(converges(200 * kS));
+}
+
 TEST_F(WriterAccount, FullStoreAcceptsTagsAndDrainOfEveryMember)
 {
     start(2);
@@ -165,5 +179,29 @@ TEST_F(WriterAccount, ForgedKeysThatFillQuotaAreReplacedByRealOnes)
     ASSERT_GT(key_count(1), 500u);
     EXPECT_EQ(set(1, "own", std::string(900, 'x')), 0);
     set_many(2, "more", 500);
+    EXPECT_TRUE(converges(60 * kS));
+}
+
+TEST_F(WriterAccount, ForgedCopyThatIsCompleteAndFullIsRescanned)
+{
+    start(2);
+    set_many(2, "real", 1);
+    ASSERT_TRUE(converges(kS));
+    cluster.reachable = [](int, int) { return false; };
+    sl_state_record entry = entry_of(2, "real0");
+    for (uint32_t i = 0; i < 2 * kQuotaKeys; i++) {
+        const std::string name = key("fake", i);
+        entry.id = sl_item_id(&hash_, entry.originator_id, name.data(), name.size());
+        entry.word += 1 << SL_ITEM_STATUS_BITS;
+        entry.text = name.data();
+        entry.key_bytes = (uint8_t)name.size();
+        entry.value_bytes = 0;
+        entry.digest += (uint32_t)sl_log_entry_hash(&hash_, &entry);
+        inject(2, 1, encode(entry), SL_FRAME_GOSSIP);
+    }
+    ASSERT_GE(account(1, 2).items, kQuotaKeys);
+    cluster.run(kS / 10);
+    set_many(2, "more", 1);
+    cluster.reachable = [](int, int) { return true; };
     EXPECT_TRUE(converges(60 * kS));
 }
