@@ -42,9 +42,9 @@ TEST(FuzzCorpus, InputsAndTheirTruncationsDoNotCrash)
     for (const auto &entry : std::filesystem::directory_iterator(corpus_dir())) {
         std::ifstream file(entry.path(), std::ios::binary);
         std::vector<char> bytes((std::istreambuf_iterator<char>(file)), {});
-        // Truncating a cluster or log input only shortens the run, and each run is slow.
+        // Truncating the input of a whole cluster only shortens the run, and each run is slow.
         const auto corpus = entry.path().parent_path().filename();
-        const bool is_run = corpus == "cluster" || corpus == "log";
+        const bool is_run = corpus == "cluster" || corpus == "log" || corpus == "table";
         for (size_t length = 0; !is_run && length < bytes.size();
              length += 1 + bytes.size() / kTruncations)
             replay(bytes, length);

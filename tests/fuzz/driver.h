@@ -14,6 +14,7 @@
 #include "lib/host/profile.h"
 #include "lib/wire/input.h"
 #include "tests/fuzz/fuzz.h"
+#include "tests/fuzz/input.h"
 
 enum {
     MEMBERS = 4,
@@ -26,7 +27,6 @@ static const char *const names[MEMBERS] = {"merlin", "kestrel", "hobby", "saker"
 
 /* The context of the host's callbacks. */
 struct driver {
-    const uint8_t *at, *end;
     void *memory;
     struct sl_engine *engine;
     struct sl_cluster cluster;
@@ -35,14 +35,6 @@ struct driver {
     uint64_t now_ns;
     uint8_t lent[SL_FRAME_BYTES];
 };
-
-static inline uint64_t consume(struct driver *d, size_t bytes)
-{
-    uint64_t value = 0;
-    for (; bytes > 0 && d->at < d->end; bytes--)
-        value = value << 8 | *d->at++;
-    return value;
-}
 
 static inline uint64_t id_of(const struct driver *d, const char *name)
 {

@@ -3,10 +3,12 @@
  * Fuzzes a node that is both candidate and voter with lease and table frames (through the fast
  * path), commands, writes, and clock advances.
  */
+#include "lib/gossip/tables/table_state.h"
 #include "lib/host/service.h"
 #include "lib/modules/lease/address_probe.h"
 #include "lib/modules/lease/aliases.h"
 #include "lib/modules/lease/lease_record.h"
+#include "tests/fuzz/driver.h"
 #include "tests/fuzz/table_forgery.h"
 
 #define LEASE_DURATION_NS 100000000ull
@@ -94,9 +96,9 @@ static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
 /* The records are well formed, because a fuzzer cannot guess their IDs, hashes, and lengths. */
 static void consume_group_ids(struct driver *d, struct sl_group_ids *ids)
 {
-    ids->count = (uint32_t)consume(d, 1) % 4;
+    ids->count = (uint32_t)consume(1) % 4;
     for (uint32_t i = 0; i < ids->count; i++) {
-        const uint32_t which = (uint32_t)consume(d, 1);
+        const uint32_t which = (uint32_t)consume(1);
         ids->all[i] = sl_group_id_from_config(&d->cluster, &groups[which % SL_COUNT_OF(groups)]);
         ids->all[i].name += which / 128; /* another name for the same addresses */
     }
@@ -105,14 +107,14 @@ static void consume_group_ids(struct driver *d, struct sl_group_ids *ids)
 static uint32_t write_ask(struct run *r, uint8_t *record)
 {
     struct driver *d = &r->driver;
-    const uint32_t how = (uint32_t)consume(d, 1);
+    const uint32_t how = (uint32_t)consume(1);
     struct sl_ask ask = r->last_vote_request;
     ask.voter_id = id_of(d, names[0]);
     ask.instance_id = 1 + how % 8;
     ask.version = (uint16_t)(ask.version + how / 64 % 3);
-    ask.number = (uint32_t)consume(d, 1);
+    ask.number = (uint32_t)consume(1);
     ask.lease_duration_ms = (uint16_t)(LEASE_DURATION_NS / SL_MILLISECOND_NS << how / 8 % 4);
-    ask.wanted.bytes[0] = (uint8_t)consume(d, 1);
+    ask.wanted.bytes[0] = (uint8_t)consume(1);
     consume_group_ids(d, &ask.groups);
     return sl_ask_record_write(record, &ask);
 }
@@ -120,35 +122,35 @@ static uint32_t write_ask(struct run *r, uint8_t *record)
 static uint32_t write_grant(struct run *r, uint8_t *record)
 {
     struct driver *d = &r->driver;
-    const uint32_t how = (uint32_t)consume(d, 1);
+    const uint32_t how = (uint32_t)consume(1);
     struct sl_grant grant = {.instance_id = r->last_vote_request.instance_id,
                              .number = r->last_vote_request.number - how % 4,
                              .version = (uint16_t)(r->last_vote_request.version + how / 128),
                              .holder_count = how / 4 % 4,
                              .role_count = how / 16 % 4};
-    grant.flags = (uint8_t)consume(d, 1) & (SL_GRANT_NO_VOTE | SL_GRANT_SAME_LIST | SL_GRANT_AWAY);
-    grant.granted.bytes[0] = (uint8_t)consume(d, 1);
+    grant.flags = (uint8_t)consume(1) & (SL_GRANT_NO_VOTE | SL_GRANT_SAME_LIST | SL_GRANT_AWAY);
+    grant.granted.bytes[0] = (uint8_t)consume(1);
     for (uint32_t i = 0; i < grant.role_count; i++) {
-        const uint32_t bits = (uint32_t)consume(d, 1);
+        const uint32_t bits = (uint32_t)consume(1);
         grant.standings[i] = (struct sl_standing){bits & 7, bits >> 4 & 7, bits >> 7 & 1};
     }
     for (uint32_t i = 0; i < grant.holder_count; i++) {
-        const uint64_t member = consume(d, 1) % (MEMBERS + 1);
+        const uint64_t member = consume(1) % (MEMBERS + 1);
         grant.holders[i].id = member < MEMBERS ? id_of(d, names[member]) : 0;
-        grant.holders[i].left_ms = (uint16_t)consume(d, 1);
-        grant.holders[i].groups.bytes[0] = (uint8_t)consume(d, 1);
+        grant.holders[i].left_ms = (uint16_t)consume(1);
+        grant.holders[i].groups.bytes[0] = (uint8_t)consume(1);
     }
     const struct sl_table *table = sl_engine_table(d->engine, 0);
     if (how & 64)
         grant.copies[grant.copy_count++] =
-            (struct sl_copy_report){table->contents.id, consume_dot(d, table), consume(d, 1)};
+            (struct sl_copy_report){table->contents.id, consume_dot(d->engine, table), consume(1)};
     return sl_grant_record_write(record, &grant);
 }
 
 static uint32_t write_handover(struct run *r, uint8_t *record)
 {
     struct driver *d = &r->driver;
-    struct sl_handover handover = {.candidate_id = id_of(d, names[0]), .step = consume(d, 1) % 8};
+    struct sl_handover handover = {.candidate_id = id_of(d, names[0]), .step = consume(1) % 8};
     consume_group_ids(d, &handover.groups);
     return sl_handover_write(record, &handover);
 }
@@ -162,12 +164,12 @@ static void receive_record(struct run *r, uint64_t how)
     uint8_t record[SL_FRAME_BYTES] = {0};
     uint32_t bytes = writers[how / MEMBERS % SL_COUNT_OF(writers)](r, record);
     if (how >= 240) {
-        bytes = 4 + (uint32_t)consume(d, 2) % 1000;
+        bytes = 4 + (uint32_t)consume(2) % 1000;
         sl_be16_store(record + 2, (uint16_t)bytes);
     }
     if (how >= 208) {
-        const uint64_t at = consume(d, 1) % bytes;
-        record[at] = (uint8_t)consume(d, 1);
+        const uint64_t at = consume(1) % bytes;
+        record[at] = (uint8_t)consume(1);
     }
     receive(d, how % MEMBERS, SL_FRAME_GOSSIP, record, bytes);
 }
@@ -179,14 +181,15 @@ static void use_table(struct driver *d, uint64_t how)
     const uint32_t candidate = how & 4 ? 1 : 2;
     uint8_t record[SL_FRAME_BYTES] = {0};
     if (how % 4 == 0) {
-        write_table_key(d, table);
+        write_table_key(d->engine, d->now_ns, table);
         return;
     }
-    const uint32_t bytes = how % 4 == 1 ? write_report(d, table, &table->peers[candidate], record)
-                                        : write_data(d, table, record);
+    const uint32_t bytes = how % 4 == 1
+                               ? write_report(d->engine, table, &table->peers[candidate], record)
+                               : write_data(d->engine, table, record);
     if (how >= 224) {
-        const uint64_t at = consume(d, 1) % bytes;
-        record[at] = (uint8_t)consume(d, 1);
+        const uint64_t at = consume(1) % bytes;
+        record[at] = (uint8_t)consume(1);
     }
     receive(d, MEMBERS - candidate, SL_FRAME_LOG, record, bytes);
 }
@@ -194,7 +197,7 @@ static void use_table(struct driver *d, uint64_t how)
 static void command(struct run *r, uint64_t which)
 {
     struct driver *d = &r->driver;
-    const uint32_t number = (uint32_t)consume(d, 1);
+    const uint32_t number = (uint32_t)consume(1);
     const struct sl_owner_blocker blocker = {number % 4, number / 8, number / 4 % 2};
     const struct sl_service_command service = {
         .service = number % 2 ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING, .guard = number / 2 % 3};
@@ -238,7 +241,7 @@ static void configure(struct run *r, uint64_t features)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct run r = {.driver = {.at = data, .end = data + size}};
+    struct run r = {0};
     struct driver *d = &r.driver;
     const struct sl_ownership_config ownership = {.lease_duration_ns = LEASE_DURATION_NS,
                                                   .voters = {1, 3, {"merlin", "kestrel", "hobby"}},
@@ -247,17 +250,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                   .context = &r,
                                                   .read_clock = read_clock,
                                                   .set_deadline = set_deadline};
+    set_input(data, size);
     create(d, on_send, &ownership);
-    configure(&r, consume(d, 1));
+    configure(&r, consume(1));
     step(d, NULL);
     d->now_ns += SL_OWNER_LEASE_NS_MAX;
     step(d, NULL);
-    while (d->at < d->end) {
-        const uint64_t what = consume(d, 1) % 8, how = consume(d, 1);
+    while (has_input()) {
+        const uint64_t what = consume(1) % 8, how = consume(1);
         if (what == 0)
             command(&r, how);
         else if (what == 1)
-            d->now_ns += how << consume(d, 1) % 26;
+            d->now_ns += how << consume(1) % 26;
         else if (what <= 4)
             receive_record(&r, how);
         else

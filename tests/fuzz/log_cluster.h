@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The engines and the network of log_fuzz.c. */
+/* The engines and the network of log_fuzz.c and table_fuzz.c. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,14 +12,20 @@
 #include "lib/host/fast.h"
 #include "lib/host/profile.h"
 #include "lib/wire/input.h"
+#include "tests/fuzz/input.h"
+
+#ifndef SL_FUZZ_NODES
+#define SL_FUZZ_NODES 4 /* at most 8 */
+#endif
 
 enum {
-    NODES = 4,
+    NODES = SL_FUZZ_NODES,
     HOSTILE = NODES - 1,             /* with signing, the adversary has only this node's key */
     KEYS = SL_LOG_STEP_ENTRIES + 16, /* so that a cleanup can take several steps */
     QUEUE_FRAMES = 256,
     HISTORY_RANGES = 256,
     UNCHECKED_MAX = 16,
+    TICKETS_MAX = 16,
     STEPS_MAX = 1000, /* consecutive steps that report more work */
     UNIX_S = 1800000000,
 };
@@ -44,6 +50,7 @@ struct node {
     struct sl_lane lane;
     struct sl_counters counters;
     uint64_t deadline_ns;
+    uint64_t stalled_until_ns; /* meanwhile, it does not run, and loses its frames */
     bool is_lent;
     struct frame lent;
     uint32_t stream_probes[NODES]; /* the probe number of its last stream frame to each node */
@@ -52,28 +59,28 @@ struct node {
     struct sl_sign_check check;
     struct sl_input *unchecked[UNCHECKED_MAX];
     uint32_t unchecked_count;
+
+    bool has_reader; /* so that its grace periods last until end_grace_periods() */
+    struct sl_retire_ticket *tickets[TICKETS_MAX];
+    uint32_t ticket_count;
 };
 
 static struct {
-    const uint8_t *at, *end;
     uint64_t mode, now_ns;
     struct sl_prng prng;
     struct node nodes[NODES];
     uint64_t blocked_paths; /* a bit for each sender and receiver */
     uint64_t loss_sixteenths;
+    bool has_small_mtu;
     uint32_t queued, history_count;
+
+    /* A target's additions to each node's configuration, and to the checks of each LOG frame. */
+    void (*configure)(struct sl_config *config, uint32_t number);
+    void (*check_records)(const uint8_t *records, uint32_t bytes, uint32_t to);
 } run;
 static struct frame queue[QUEUE_FRAMES];
 /* The first RANGE and RELAY records with entries that were sent, for the adversary to replay. */
 static uint8_t history[HISTORY_RANGES][SL_FRAME_BYTES];
-
-static uint64_t consume(size_t bytes)
-{
-    uint64_t value = 0;
-    for (; bytes > 0 && run.at < run.end; bytes--)
-        value = value << 8 | *run.at++;
-    return value;
-}
 
 static uint64_t id_of(uint64_t number)
 {
@@ -138,7 +145,8 @@ static void on_check(void *context, const struct sl_input *input)
 static void enqueue(const struct frame *f, uint32_t length_bytes, uint32_t from, uint32_t to)
 {
     if (run.queued == QUEUE_FRAMES || run.blocked_paths >> (from * NODES + to) & 1 ||
-        sl_prng_below(&run.prng, 16) < run.loss_sixteenths)
+        sl_prng_below(&run.prng, 16) < run.loss_sixteenths ||
+        (run.has_small_mtu && length_bytes > SL_FRAME_BYTES_MIN))
         return;
     struct frame *queued = &queue[run.queued++];
     memcpy(queued->bytes, f->bytes, length_bytes);
@@ -185,10 +193,17 @@ static void on_send(void *context, struct sl_buffer *buffer, uint32_t length, en
     for (uint32_t i = 0; i < count; i++) {
         const uint32_t receiver = to[i].ip[15] - 1u;
         SL_ASSERT(receiver < NODES);
+        if (is_log && run.check_records != NULL)
+            run.check_records(buffer->bytes + SL_HEADER_BYTES, length - SL_HEADER_BYTES, receiver);
         if (is_log && buffer->bytes[SL_HEADER_BYTES] == SL_RECORD_STREAM)
             node->stream_probes[receiver] = sl_be32_load(buffer->bytes + SL_HEADER_PROBE_AT);
         enqueue(&node->lent, length, (uint32_t)(node - run.nodes), receiver);
     }
+}
+
+static bool is_stalled(const struct node *node)
+{
+    return run.now_ns < node->stalled_until_ns;
 }
 
 static void step(struct node *node, const struct sl_input *input)
@@ -216,6 +231,8 @@ static void deliver(struct frame f)
                              .length_bytes = f.length_bytes,
                              .capacity_bytes = SL_FRAME_BYTES,
                              .from = address_of(f.from)};
+    if (is_stalled(node))
+        return;
     sl_header_set_counter(f.bytes, 0, 1);
     if (sl_fast_process_frame(&node->engine->fast, &node->lane, run.now_ns, &io, (void *)input) ==
         SL_VERDICT_REPLY) {
@@ -246,6 +263,7 @@ static void run_for(uint64_t duration_ns)
             deliver(f);
         }
         for (struct node *node = run.nodes; node < run.nodes + NODES; node++) {
+            node->deadline_ns = SL_MAX(node->deadline_ns, node->stalled_until_ns);
             if (node->deadline_ns <= run.now_ns)
                 step(node, NULL);
             next_ns = SL_MIN(next_ns, node->deadline_ns);
@@ -264,8 +282,18 @@ static void on_event(void *context, const struct sl_event *event)
 
 static void retire(void *context, struct sl_retire_ticket *ticket)
 {
-    (void)context;
-    sl_retire_done(ticket);
+    struct node *node = context;
+    if (node->has_reader && node->ticket_count < TICKETS_MAX)
+        node->tickets[node->ticket_count++] = ticket;
+    else
+        sl_retire_done(ticket);
+}
+
+static inline void end_grace_periods(struct node *node)
+{
+    node->has_reader = false;
+    while (node->ticket_count > 0)
+        sl_retire_done(node->tickets[--node->ticket_count]);
 }
 
 static void configure(struct sl_config *config, uint32_t number)
@@ -288,6 +316,8 @@ static void configure(struct sl_config *config, uint32_t number)
         config->state_bandwidth_limit = 0;
         config->gossip_fanout = 1;
     }
+    if (run.configure != NULL)
+        run.configure(config, number);
 }
 
 /* The arena is on the heap, where its allocations have red zones. */
@@ -322,4 +352,25 @@ static void start(uint32_t number, uint64_t clock_lag_s)
     sl_lane_init(&node->lane, 0, 1, &node->counters);
     sl_engine_add_lane(node->engine, &node->counters);
     SL_ASSERT(sl_engine_join(node->engine, run.now_ns, seeds, SL_COUNT_OF(seeds)) == 0);
+}
+
+/* If a signed writer's clock goes back, a replay of its earlier run is newer than its keys. */
+static void restart(uint32_t number, uint64_t clock_lag_s)
+{
+    if (run.mode & SIGNED)
+        run_for(SL_SECOND_NS - run.now_ns % SL_SECOND_NS);
+    start(number, run.mode & SIGNED ? 0 : clock_lag_s);
+}
+
+/* Set or delete one or more of a node's own keys. */
+static void change_keys(struct node *node, uint64_t choice)
+{
+    const uint64_t first = consume(1), count = choice & 1 ? consume(1) % KEYS + 1 : 1;
+    for (uint64_t key = first; key < first + count; key++) {
+        struct sl_kv_write write = {.ttl_ns = choice & 2 ? choice * 10 * SL_MILLISECOND_NS : 0,
+                                    .value_bytes = (uint16_t)(key == 3 ? choice * 4 : choice / 4)};
+        write.key_bytes = write_key(write.bytes, key);
+        (void)(choice & 4 ? sl_kv_delete : sl_kv_set)(node->engine, run.now_ns, &write,
+                                                      sizeof(write));
+    }
 }

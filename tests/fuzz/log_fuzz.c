@@ -74,27 +74,12 @@ static void check_node(uint32_t number)
 
 /* ---- actions ---- */
 
-/* If a signed writer's clock goes back, a replay of its earlier run is newer than its keys. */
-static void restart(uint32_t number, uint64_t clock_lag_s)
+static void restart_and_forget(uint32_t number, uint64_t clock_lag_s)
 {
-    if (run.mode & SIGNED)
-        run_for(SL_SECOND_NS - run.now_ns % SL_SECOND_NS);
-    start(number, run.mode & SIGNED ? 0 : clock_lag_s);
+    restart(number, clock_lag_s);
     memset(seen_versions[number], 0, sizeof(seen_versions[number]));
     for (uint32_t reader = 0; reader < NODES; reader++)
         memset(seen_versions[reader][number], 0, sizeof(seen_versions[reader][number]));
-}
-
-static void change_keys(struct node *node, uint64_t choice)
-{
-    const uint64_t first = consume(1), count = choice & 1 ? consume(1) % KEYS + 1 : 1;
-    for (uint64_t key = first; key < first + count; key++) {
-        struct sl_kv_write write = {.ttl_ns = choice & 2 ? choice * 10 * SL_MILLISECOND_NS : 0,
-                                    .value_bytes = (uint16_t)(key == 3 ? choice * 4 : choice / 4)};
-        write.key_bytes = write_key(write.bytes, key);
-        (void)(choice & 4 ? sl_kv_delete : sl_kv_set)(node->engine, run.now_ns, &write,
-                                                      sizeof(write));
-    }
 }
 
 static void run_action(void)
@@ -111,7 +96,7 @@ static void run_action(void)
     else if (action == 4)
         run.loss_sixteenths = choice % 8;
     else if (action == 5)
-        restart(number, choice & 1 ? choice : 0);
+        restart_and_forget(number, choice & 1 ? choice : 0);
     else if (action == 6 && choice >= 240)
         (void)sl_engine_leave(node->engine, run.now_ns);
     else if (action <= 9 || !(run.mode & ADVERSARY))
@@ -179,7 +164,7 @@ static void heal(void)
     run.blocked_paths = run.loss_sixteenths = 0;
     for (uint32_t i = 0; i < NODES; i++) {
         if (run.nodes[i].engine->phase >= SL_PHASE_LEAVING)
-            restart(i, 0);
+            restart_and_forget(i, 0);
     }
     for (uint32_t i = 0; i < count_honest_nodes(); i++)
         set_last_tag(&run.nodes[i]);
@@ -193,14 +178,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     memset(&run, 0, sizeof(run));
     memset(seen_versions, 0, sizeof(seen_versions));
-    run.at = data;
-    run.end = data + size;
+    set_input(data, size);
     run.mode = run.prng.state = consume(1);
     run.now_ns = SL_SECOND_NS;
     for (uint32_t i = 0; i < NODES; i++)
         start(i, 0);
     run_for(2 * SL_SECOND_NS);
-    for (int i = 0; i < ACTIONS_MAX && run.at < run.end && run.now_ns < FAULTS_NS; i++)
+    for (int i = 0; i < ACTIONS_MAX && has_input() && run.now_ns < FAULTS_NS; i++)
         run_action();
     heal();
     for (uint32_t i = 0; i < NODES; i++)

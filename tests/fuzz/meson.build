@@ -13,6 +13,7 @@ fuzz_targets = [
   ['query', 'query', [dep_starling]],
   ['state', 'state', [dep_starling]],
   ['log', 'log', [dep_starling]],
+  ['table', 'table', [dep_starling]],
   ['policy', 'policy', [dep_starling]],
   ['policy-json', 'policy-json', [dep_authority]],
   ['sign', 'sign', [dep_starling]],

@@ -58,11 +58,11 @@ static void fix_up_query(const struct run *r, uint8_t *body)
 static uint32_t write_record(struct run *r, uint8_t *record)
 {
     struct driver *d = &r->driver;
-    const uint8_t how = (uint8_t)consume(d, 1), kind = how % 8 < QUERY ? how % 8 : QUERY;
+    const uint8_t how = (uint8_t)consume(1), kind = how % 8 < QUERY ? how % 8 : QUERY;
     const char *name = kind == QUERY ? query_names[how / 8 % SL_COUNT_OF(query_names)] : "";
     const uint32_t name_bytes = (uint32_t)strlen(name);
     const uint32_t usual_bytes = kind == QUERY ? QUERY_BYTES : 12;
-    const uint32_t body_bytes = how < 192 ? usual_bytes : (uint32_t)consume(d, 2) % 530;
+    const uint32_t body_bytes = how < 192 ? usual_bytes : (uint32_t)consume(2) % 530;
     const uint32_t length = HEAD_BYTES + name_bytes + body_bytes;
     uint8_t *body = record + HEAD_BYTES + name_bytes;
     sl_be32_store(record, (uint32_t)SL_RECORD_MESSAGE << 24 | (uint32_t)kind << 16 | length);
@@ -70,7 +70,7 @@ static uint32_t write_record(struct run *r, uint8_t *record)
     sl_be64_store(record + AT_GENERATION, (uint64_t)GENERATION << 24 | name_bytes);
     memcpy(record + HEAD_BYTES, name, name_bytes);
     for (uint32_t i = 0; i < SL_MIN(body_bytes, usual_bytes); i++)
-        body[i] = (uint8_t)consume(d, 1);
+        body[i] = (uint8_t)consume(1);
     if (kind == QUERY)
         fix_up_query(r, body);
     else if (kind == CREDIT_GRANT)
@@ -87,8 +87,8 @@ static void receive_records(struct run *r, uint64_t how)
     if (how & 4)
         bytes += write_record(r, records + bytes);
     if (how >= 224) {
-        const uint64_t at = consume(d, 1) % bytes;
-        records[at] = (uint8_t)consume(d, 1);
+        const uint64_t at = consume(1) % bytes;
+        records[at] = (uint8_t)consume(1);
     }
     receive(d, how % MEMBERS, SL_FRAME_GOSSIP, records, bytes);
 }
@@ -153,7 +153,7 @@ static void act(struct run *r, uint64_t what, uint64_t how)
 {
     struct driver *d = &r->driver;
     if (what == 0)
-        d->now_ns += how << consume(d, 1) % 26;
+        d->now_ns += how << consume(1) % 26;
     else if (what == 1)
         start_job(r);
     else if (what == 2)
@@ -173,13 +173,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct sl_queries *queries = calloc(1, sl_queries_bytes());
     SL_ASSERT(r != NULL && queries != NULL);
     struct driver *d = &r->driver;
-    *d = (struct driver){.at = data, .end = data + size};
+    *d = (struct driver){0};
+    set_input(data, size);
     create(d, on_send, NULL);
     sl_queries_attach(d->engine, queries, "load, uptime", NULL);
     d->now_ns += 2 * SL_SECOND_NS; /* a node refuses messages in its first second */
     step(d, NULL);
-    while (d->at < d->end) {
-        const uint64_t what = consume(d, 1) % 8, how = consume(d, 1);
+    while (has_input()) {
+        const uint64_t what = consume(1) % 8, how = consume(1);
         act(r, what, how);
     }
     free(d->memory);

@@ -2,7 +2,7 @@
 #pragma once
 /* Forges the records of a group's table with the numbers that the engine expects, and checks it. */
 #include "lib/gossip/tables/table_state.h"
-#include "tests/fuzz/driver.h"
+#include "tests/fuzz/input.h"
 
 enum {
     TABLE_KEYS = 16, /* the quota */
@@ -10,9 +10,9 @@ enum {
 };
 
 /* Return one of the dots at which the table's behavior changes, or a neighbor. */
-static struct sl_dot consume_dot(struct driver *d, const struct sl_table *table)
+static struct sl_dot consume_dot(const struct sl_engine *e, const struct sl_table *table)
 {
-    const uint64_t choice = consume(d, 1), now_us = sl_engine_wall_us(d->engine);
+    const uint64_t choice = consume(1), now_us = sl_engine_wall_us(e);
     const struct sl_dot dots[] = {
         sl_history_position(&table->history),
         sl_history_position(&table->receiver.delivered.history),
@@ -28,34 +28,35 @@ static struct sl_dot consume_dot(struct driver *d, const struct sl_table *table)
     return dot;
 }
 
-static void consume_history(struct driver *d, const struct sl_table *table, struct sl_history *out)
+static void consume_history(const struct sl_engine *e, const struct sl_table *table,
+                            struct sl_history *out)
 {
-    const uint64_t how = consume(d, 1);
+    const uint64_t how = consume(1);
     if (how & 1)
         *out = table->history;
     if (how & 2)
-        out->origin = consume_dot(d, table);
+        out->origin = consume_dot(e, table);
     for (uint64_t count = how / 4 % 4; count > 0 && out->count < SL_HISTORY_RUNS_MAX; count--) {
-        const struct sl_dot dot = consume_dot(d, table);
+        const struct sl_dot dot = consume_dot(e, table);
         if (dot.version != 0)
             sl_history_add(out, dot);
     }
 }
 
 /* An input of zeros confirms this node's last report, and acknowledges all that it has sent. */
-static uint32_t write_report(struct driver *d, const struct sl_table *table,
+static uint32_t write_report(const struct sl_engine *e, const struct sl_table *table,
                              const struct sl_table_peer *peer, uint8_t *record)
 {
-    const uint64_t how = consume(d, 1), arrived = consume(d, 1);
+    const uint64_t how = consume(1), arrived = consume(1);
     const struct sl_sender *sender = &peer->sender;
     const bool is_new_request = how & 2 || sender->id == 0;
     struct sl_table_report report = {
         .table_id = table->contents.id,
-        .flags = (uint8_t)consume(d, 1),
+        .flags = (uint8_t)consume(1),
         .run = SL_MAX(peer->report.run, 1u) + (how & 1),
         .time_ns = peer->report.time_ns + !(how & 4),
         .echoed_run = table->run,
-        .echoed_ns = d->now_ns,
+        .echoed_ns = e->now_ns,
         .inbound_id = how & 8 ? 0 : sender->id + is_new_request,
         .next_frame = is_new_request ? 0
                       : how & 16     ? sender->buffer.base
@@ -65,7 +66,7 @@ static uint32_t write_report(struct driver *d, const struct sl_table *table,
         .outbound_id = table->receiver.id,
         .state = (uint8_t)(how / 32),
     };
-    consume_history(d, table, &report.history);
+    consume_history(e, table, &report.history);
     return sl_table_report_write(record, &report);
 }
 
@@ -85,23 +86,25 @@ static char find_next_key(const struct sl_table *table, uint64_t id)
 }
 
 /* Append an operation, which usually continues after `last`, and update that. */
-static void append_op(struct driver *d, const struct sl_table *table, struct sl_op_writer *writer,
-                      struct sl_table_op *last)
+static void append_op(const struct sl_engine *e, const struct sl_table *table,
+                      struct sl_op_writer *writer, struct sl_table_op *last)
 {
-    const uint64_t how = consume(d, 1);
-    char text[256] = {how & 16 ? (char)(consume(d, 1) % KEY_SPACE)
-                               : find_next_key(table, last->id)};
+    const uint64_t how = consume(1);
+    char text[256] = {how & 16 ? (char)(consume(1) % KEY_SPACE) : find_next_key(table, last->id)};
+    const uint64_t usual_type =
+        table->receiver.kind == SL_TRANSFER_REPLAY ? SL_OP_SET : SL_OP_ENTRY;
     struct sl_table_op op = {
-        .type = (uint8_t)(SL_OP_SET + how % 16 % (SL_OP_TYPE_END - SL_OP_SET)),
+        .type = (uint8_t)(SL_OP_SET +
+                          (usual_type - SL_OP_SET + how % 16) % (SL_OP_TYPE_END - SL_OP_SET)),
         .position = {last->position.version + 1, 1},
         .id = sl_contents_key_id(&table->contents, text, 1),
         .text = text,
         .key_bytes = 1,
         .value_bytes = how & 32 ? 200 : 1,
         .has_ttl = how & 64,
-        .ttl_ms = how & 64 ? (uint32_t)consume(d, 1) : 0,
+        .ttl_ms = how & 64 ? (uint32_t)consume(1) : 0,
     };
-    op.dot = how & 128 ? consume_dot(d, table) : last->position;
+    op.dot = how & 128 ? consume_dot(e, table) : last->position;
     if (op.type == SL_OP_AUDIT)
         op.digest = table->contents.digest + (how & 32);
     else if (op.type == SL_OP_BOUND && how & 32)
@@ -110,31 +113,59 @@ static void append_op(struct driver *d, const struct sl_table *table, struct sl_
     *last = op;
 }
 
-static uint32_t write_data(struct driver *d, const struct sl_table *table, uint8_t *record)
+static uint32_t write_data(const struct sl_engine *e, const struct sl_table *table, uint8_t *record)
 {
-    const uint64_t how = consume(d, 1);
+    const uint64_t how = consume(1);
     const struct sl_receiver *receiver = &table->receiver;
     uint8_t ops[SL_TABLE_DATA_BYTES_MAX];
     struct sl_op_writer writer = {.at = ops, .end = ops + sizeof(ops)};
     struct sl_table_op last = {.position = {SL_MAX(table->newest_version, 1ull), 1},
                                .id = receiver->delivered.swept_id};
     for (uint64_t count = 1 + how % 32; count > 0; count--)
-        append_op(d, table, &writer, &last);
+        append_op(e, table, &writer, &last);
     const struct sl_table_data data = {receiver->id, receiver->next + (uint32_t)how / 64 % 3, ops,
                                        (uint32_t)(writer.at - ops), how & 32};
     return sl_table_data_write(record, &data);
 }
 
-static void write_table_key(struct driver *d, const struct sl_table *table)
+/* Tell of up to twice as many runs as a history holds, and perhaps end the sweep or the merge. */
+static inline uint32_t write_runs(const struct sl_table *table, uint8_t *record)
 {
-    const uint64_t how = consume(d, 1);
+    const uint64_t how = consume(1), first_run = 2 + consume(1);
+    const struct sl_receiver *receiver = &table->receiver;
+    uint8_t ops[SL_TABLE_DATA_BYTES_MAX];
+    struct sl_op_writer writer = {.at = ops, .end = ops + sizeof(ops)};
+    struct sl_table_op op = {.type =
+                                 receiver->kind == SL_TRANSFER_REPLAY ? SL_OP_LEARN : SL_OP_COVER,
+                             .position = {table->newest_version + 1, 1}};
+    for (uint64_t i = 0; i <= how % (2 * SL_HISTORY_RUNS_MAX); i++) {
+        op.dot = (struct sl_dot){how & 64 ? op.position.version : 1 + i, (uint32_t)(first_run + i)};
+        op.position.version++;
+        (void)sl_table_op_write(&writer, &op);
+    }
+    if (!(how & 128))
+        (void)sl_table_op_write(&writer,
+                                &(struct sl_table_op){.type = SL_OP_BOUND, .id = UINT64_MAX});
+    const struct sl_table_data data = {receiver->id, receiver->next, ops,
+                                       (uint32_t)(writer.at - ops), false};
+    return sl_table_data_write(record, &data);
+}
+
+static void write_table_key(struct sl_engine *e, uint64_t now_ns, const struct sl_table *table)
+{
+    const uint64_t how = consume(1);
     struct sl_kv_write write = {.term = table->term + (table->term == 0),
                                 .type = how & 1 ? SL_VALUE_NONE : SL_VALUE_BYTES,
                                 .ttl_ns = how & 2 ? how * SL_MILLISECOND_NS : 0,
                                 .key_bytes = 1,
                                 .value_bytes = how & 1 ? 0 : (uint16_t)(how * 4),
-                                .bytes = {(char)(consume(d, 1) % KEY_SPACE)}};
-    (void)sl_kv_write_batch(d->engine, d->now_ns, &write, sl_kv_write_bytes(&write));
+                                .bytes = {(char)(consume(1) % KEY_SPACE)}};
+    if (how % 32 == 4) {
+        write.type = SL_VALUE_NUMBER;
+        write.number = (int64_t)(how << how / 4);
+        write.value_bytes = 0;
+    }
+    (void)sl_kv_write_batch(e, now_ns, &write, sl_kv_write_bytes(&write));
 }
 
 /* Whatever it has received, the engine must send only records that others can parse. */
