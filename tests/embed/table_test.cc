@@ -196,6 +196,24 @@ TEST_F(Table, AuditHealsDamagedCopy)
     EXPECT_EQ(e.node->engine->stats.table_audit_failures, 1u);
 }
 
+TEST_F(Table, TransferRecoversFromReportOfFrameThatNeverArrived)
+{
+    Form();
+    Converge(d, e);
+    LimitTransfers(0);
+    Fill(d, 0, 1);
+    Run(1);
+    sl_table_peer &peer = Internals(d).peers[Internals(e).self];
+    sl_table_report forged = peer.report;
+    forged.buffered_bytes = 1;
+    forged.buffered[0] = 0xff;
+    ASSERT_TRUE(sl_send_buffer_handle_report(&peer.sender.buffer, &d.node->engine->config, &forged,
+                                             network.now_ns));
+    Run(100);
+    Heal();
+    Converge(d, e);
+}
+
 TEST_F(Table, EmptyCopyOfNewTableIsNotVerified)
 {
     Form();

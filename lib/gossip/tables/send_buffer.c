@@ -163,6 +163,15 @@ static void end_round_trip(struct sl_send_buffer *buffer, const struct sl_config
     buffer->was_full = false;
 }
 
+/* A receiver never discards a frame, so an earlier report was false. Nothing would resend it. */
+static bool retracts_first_frame(const struct sl_send_buffer *buffer,
+                                 const struct sl_table_report *report)
+{
+    return !sl_send_buffer_is_empty(buffer) &&
+           sl_send_buffer_frame(buffer, buffer->base)->state == SL_SENT_BUFFERED &&
+           (report->buffered_bytes == 0 || !(report->buffered[0] & 1));
+}
+
 bool sl_send_buffer_handle_report(struct sl_send_buffer *buffer, const struct sl_config *config,
                                   const struct sl_table_report *report, uint64_t now_ns)
 {
@@ -171,6 +180,8 @@ bool sl_send_buffer_handle_report(struct sl_send_buffer *buffer, const struct sl
     const struct sl_sent_frame *latest = NULL;
     for (; buffer->base != report->next_frame; buffer->base++)
         mark_delivered(buffer, buffer->base, now_ns, &latest);
+    if (retracts_first_frame(buffer, report))
+        return false;
     for (uint32_t i = 0; i < SL_MIN(8 * report->buffered_bytes, buffer->next - buffer->base); i++) {
         if (report->buffered[i / 8] >> i % 8 & 1)
             mark_delivered(buffer, buffer->base + i, now_ns, &latest);

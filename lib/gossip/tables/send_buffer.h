@@ -76,7 +76,10 @@ uint32_t sl_send_buffer_pick(const struct sl_send_buffer *buffer);
 void sl_send_buffer_record_sent(struct sl_send_buffer *buffer, const struct sl_config *config,
                                 uint32_t number, uint64_t now_ns);
 
-/* Process the receiver's report. Return false if that acknowledges frames that were never sent. */
+/*
+ * Process the receiver's report. Return false if the transfer must end, because the report
+ * acknowledges frames that were never sent, or retracts an acknowledgment.
+ */
 bool sl_send_buffer_handle_report(struct sl_send_buffer *buffer, const struct sl_config *config,
                                   const struct sl_table_report *report, uint64_t now_ns);
 
