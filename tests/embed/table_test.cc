@@ -81,6 +81,19 @@ TEST_F(Table, ShortOutageIsRepairedFromBacklog)
     EXPECT_EQ(Sweeps(e), 0u);
 }
 
+TEST_F(Table, ReplayThatHasFallenFarBehindMakesWayForSweep)
+{
+    Limit("20KB");
+    Form();
+    Fill(d, 0, 1);
+    Sync(d);
+    LimitTransfers(0);
+    for (int i = 0; i < 4000; i++)
+        Fill(d, 0, 1, std::string(1000, 'v'));
+    Heal();
+    Converge(d, e); /* a replay would take over three minutes */
+}
+
 TEST_F(Table, SweepReportsOnlyDifferencesToSubscriber)
 {
     Form();

@@ -84,14 +84,11 @@ static void write_tables(uint64_t choice)
     }
 }
 
-/*
- * The longest bursts exceed the allowed lag, and the memory that may await a slow reader. At the
- * shared rate limit, replaying one would take longer than REPAIR_NS.
- */
+/* The longest bursts exceed the allowed lag, and the memory that may await a slow reader. */
 static void write_burst(uint64_t choice)
 {
     const uint32_t index = consume_table_index();
-    const bool is_long = choice >= 248 && !(run.mode & SHARED_LIMIT);
+    const bool is_long = choice >= 248;
     const uint64_t seed = consume(8), batch_count = is_long ? 400 : choice / 8;
     run.nodes[consume_candidate()].has_reader |= is_long && choice & 1;
     for (uint64_t i = 0; i < batch_count; i++) {

@@ -44,18 +44,28 @@ void sl_sender_end(struct sl_sender *sender)
     sender->kind = SL_TRANSFER_NONE;
 }
 
-/* Replay if that is possible, unless the standby is far behind and a sweep is shorter. */
-static enum sl_transfer_kind choose_kind(struct sl_engine *e, const struct sl_table *table,
-                                         const struct sl_table_report *request, uint64_t *cursor)
+/* Return true if a standby at this backlog offset lacks more than backpressure allows. */
+static bool is_out_of_step(struct sl_engine *e, const struct sl_table *table, uint64_t cursor)
+{
+    return table->backlog.head - cursor > 2 * sl_sender_max_lag_bytes(e);
+}
+
+static bool is_sweep_shorter(struct sl_engine *e, const struct sl_table *table, uint64_t cursor)
 {
     const struct sl_contents *contents = &table->contents;
     const uint64_t sweep_bytes = contents->bytes + contents->key_count * SL_BACKLOG_HEAD_BYTES;
+    return is_out_of_step(e, table, cursor) && table->backlog.head - cursor > sweep_bytes;
+}
+
+static enum sl_transfer_kind choose_kind(struct sl_engine *e, const struct sl_table *table,
+                                         const struct sl_table_report *request, uint64_t *cursor)
+{
     if (request->next_frame != 0 || request->buffered_bytes != 0)
         return SL_TRANSFER_NONE; /* it has frames that this sender does not remember */
     if (request->flags & SL_REPORT_MERGES)
         return SL_TRANSFER_MERGE;
     if (sl_backlog_find(&table->backlog, sl_history_position(&request->history), cursor) &&
-        table->backlog.head - *cursor <= sweep_bytes + sl_sender_max_lag_bytes(e))
+        !is_sweep_shorter(e, table, *cursor))
         return SL_TRANSFER_REPLAY;
     *cursor = table->backlog.head;
     return SL_TRANSFER_SWEEP;
@@ -86,6 +96,14 @@ static void accept_request(struct sl_engine *e, struct sl_table *table, struct s
     sl_peer_announce(e, table, peer);
 }
 
+/* Return true if the receiver is so far behind that it should begin again with a sweep. */
+static bool has_fallen_behind(struct sl_engine *e, const struct sl_table *table,
+                              const struct sl_sender *sender)
+{
+    return (carries_changes(sender) && sender->cursor < table->backlog.tail) ||
+           (sender->kind == SL_TRANSFER_REPLAY && is_sweep_shorter(e, table, sender->cursor));
+}
+
 static void follow_request(struct sl_engine *e, struct sl_table *table, struct sl_table_peer *peer)
 {
     struct sl_sender *sender = &peer->sender;
@@ -93,7 +111,7 @@ static void follow_request(struct sl_engine *e, struct sl_table *table, struct s
         sl_sender_end(sender);
         if (may_accept_request(e, table, peer))
             accept_request(e, table, peer);
-    } else if (carries_changes(sender) && sender->cursor < table->backlog.tail) {
+    } else if (has_fallen_behind(e, table, sender)) {
         sl_sender_end(sender);
         sl_peer_announce(e, table, peer);
     }
@@ -419,8 +437,8 @@ static struct choice choose_sender(struct sl_engine *e)
 /* A standby that lacks more than the writes allow gets a little more of the limit, to catch up. */
 static void take_turn(struct sl_engine *e, const struct sl_table *table, struct sl_sender *sender)
 {
-    const bool is_in_step = sender->kind == SL_TRANSFER_REPLAY &&
-                            table->backlog.head - sender->cursor <= 2 * sl_sender_max_lag_bytes(e);
+    const bool is_in_step =
+        sender->kind == SL_TRANSFER_REPLAY && !is_out_of_step(e, table, sender->cursor);
     e->tables->turn = SL_MAX(e->tables->turn, sender->turn);
     sender->turn = e->tables->turn + CATCH_UP_SHARE - !is_in_step;
 }
