@@ -95,6 +95,22 @@ TEST_F(Table, LeaveContinuesWhileItsTransferMakesProgress)
     EXPECT_EQ(Status(e).keys, 2000u);
 }
 
+/* On a long path, it can take more than a second until the first frame is acknowledged. */
+TEST_F(Table, LeaveWaitsForItsTransferToBegin)
+{
+    FormPair();
+    Run(3000);
+    LimitTransfers(0);
+    Fill(d, 0, 100);
+    const uint64_t heal_ns = network.now_ns + 1500 * MS;
+    network.filter = [&, passes = network.filter](const sl_endpoint &to,
+                                                  const std::vector<uint8_t> &frame) {
+        return network.now_ns >= heal_ns || passes(to, frame);
+    };
+    EXPECT_EQ(CountLostAtLeave(d), 0u);
+    EXPECT_EQ(Status(e).keys, 100u);
+}
+
 TEST_F(Table, StandbyThatLeavesAcknowledgesNothing)
 {
     Form();

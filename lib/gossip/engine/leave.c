@@ -126,7 +126,7 @@ static bool is_flushed(const struct sl_engine *e)
 static bool has_timed_out(const struct sl_engine *e)
 {
     uint64_t progress_ns = e->leave->started_ns;
-    if (sl_tables_delay_leave(e) && sl_tables_are_delivering(e))
+    if (sl_tables_delay_leave(e) && sl_tables_are_delivering(e, e->leave->started_ns))
         return false;
     if (has_unsent_events(e))
         progress_ns = e->now_ns;

@@ -221,9 +221,9 @@ bool sl_tables_delay_leave(const struct sl_engine *e)
     return false;
 }
 
-bool sl_tables_are_delivering(const struct sl_engine *e)
+bool sl_tables_are_delivering(const struct sl_engine *e, uint64_t started_ns)
 {
-    return e->tables->progress_ns != 0 && e->now_ns - e->tables->progress_ns < DELIVERY_IDLE_NS;
+    return e->now_ns - SL_MAX(started_ns, e->tables->progress_ns) < DELIVERY_IDLE_NS;
 }
 
 void sl_tables_announce_leave(struct sl_engine *e)

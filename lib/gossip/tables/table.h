@@ -83,8 +83,8 @@ void sl_tables_announce_leave(struct sl_engine *e);
 /* Return true if this node has changes that a running candidate lacks, and that no other has. */
 bool sl_tables_delay_leave(const struct sl_engine *e);
 
-/* Return true if a transfer from this node has made progress recently. */
-bool sl_tables_are_delivering(const struct sl_engine *e);
+/* Return true if the start of the leave, or the last progress of a transfer, is recent. */
+bool sl_tables_are_delivering(const struct sl_engine *e, uint64_t started_ns);
 
 /* Count the changes that no other candidate is known to have. This visits each one. */
 uint64_t sl_tables_count_unconfirmed(const struct sl_engine *e);
