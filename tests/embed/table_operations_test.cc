@@ -355,6 +355,19 @@ TEST_F(Table, RestartedCandidateIsNotReadyWhileItCannotReachOwner)
     EXPECT_EQ(Status(e).keys, 10u);
 }
 
+TEST_F(Table, CopyOfStandbyThatIsCutOffFromOwnerIsNotVerified)
+{
+    FormTrio();
+    network.blocked_links = {{&c, &d}, {&d, &c}};
+    Fill(d, 0, 10);
+    Until([&] { return Status(c).keys == 10 && IsVerified(c); });
+    network.blocked_links.insert({{&d, &e}, {&e, &d}});
+    Fill(d, 10, 20);
+    EXPECT_TRUE(AwaitAlarm(c, "table-behind", "on 'c' gets nothing"));
+    EXPECT_TRUE(d.Serves());
+    EXPECT_EQ(Status(c).keys, 10u);
+}
+
 TEST_F(Table, RollingRestartThatWaitsForVerifiedCopiesLosesNothing)
 {
     FormPair();

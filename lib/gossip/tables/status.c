@@ -9,13 +9,21 @@
 
 /* ---- The state of a copy ---- */
 
+/* A source that is no owner cannot vouch for more than it knows about its own copy. */
+static bool may_vouch(const struct sl_engine *e, const struct sl_table *table)
+{
+    return table->term_state != SL_TERM_CLOSED || !sl_table_may_lack_keys(e, table);
+}
+
 static enum sl_copy_state classify_peer(const struct sl_engine *e, const struct sl_table *table,
                                         const struct sl_table_peer *peer)
 {
     if (!sl_peer_is_running(e, table, peer))
         return SL_COPY_UNKNOWN;
-    return peer->report.flags & SL_REPORT_NO_SPACE ? SL_COPY_NO_SPACE
-                                                   : sl_sender_classify(e, table, peer);
+    if (peer->report.flags & SL_REPORT_NO_SPACE)
+        return SL_COPY_NO_SPACE;
+    const enum sl_copy_state state = sl_sender_classify(e, table, peer);
+    return state == SL_COPY_VERIFIED && !may_vouch(e, table) ? SL_COPY_UNKNOWN : state;
 }
 
 /* Return the source's latest report if it describes the current transfer, or else NULL. */
