@@ -111,6 +111,29 @@ TEST_F(Table, LeaveWaitsForItsTransferToBegin)
     EXPECT_EQ(Status(e).keys, 100u);
 }
 
+TEST_F(Table, OwnerInterruptsMergeForCopyThatIsLeaving)
+{
+    Limit("20KB");
+    SetQuota(2000);
+    FormTrio();
+    DropTableFrames();
+    Run(3000);
+    Fill(d, 0, 1500, std::string(100, 'v'));
+    Block(d);
+    Until([&] { return e.Serves(); });
+    Fill(e, 1500, 1600);
+    Block(e);
+    ASSERT_TRUE(network.Until([&] { return c.Serves(); }));
+    Heal();
+    network.blocked_links = {{&e, &c}};
+    Until([&] { return Status(c).merged_keys > 0; });
+    Heal();
+    CountLostAtLeave(e);
+    EXPECT_EQ(Count(c, 1500, 1600), 100u);
+    Converge(c, d);
+    EXPECT_EQ(Status(c).keys, 1600u);
+}
+
 TEST_F(Table, StandbyThatLeavesAcknowledgesNothing)
 {
     Form();

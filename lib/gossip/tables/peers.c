@@ -40,7 +40,7 @@ bool sl_peer_is_running(const struct sl_engine *e, const struct sl_table *table,
                         const struct sl_table_peer *peer)
 {
     const uint64_t word = sl_view_word(e->view, peer->id);
-    return sl_peer_is_present(e, table, peer) && !(peer->report.flags & SL_REPORT_LEAVING) &&
+    return sl_peer_is_present(e, table, peer) && !sl_peer_is_leaving(peer) &&
            sl_word_is_live(word) && sl_word_generation(word) == peer->generation;
 }
 
@@ -175,19 +175,40 @@ static struct sl_table_peer *find_other_owner(const struct sl_engine *e, struct 
     return NULL;
 }
 
-/* The candidates take turns, beginning after the one whose merge has stalled. */
+static bool can_be_merged(const struct sl_engine *e, const struct sl_table *table,
+                          const struct sl_table_peer *peer)
+{
+    return sl_peer_is_active(e, table, peer) && sl_peer_is_unseen(table, peer);
+}
+
+static struct sl_table_peer *find_leaving_source(const struct sl_engine *e, struct sl_table *table)
+{
+    SL_FOR_EACH_PEER (peer, table) {
+        if (sl_peer_is_leaving(peer) && can_be_merged(e, table, peer))
+            return peer;
+    }
+    return NULL;
+}
+
+/*
+ * The candidates take turns, beginning after the one whose merge has stalled. One that is leaving
+ * goes first, because it would stop before its turn.
+ */
 static struct sl_table_peer *choose_merge_source(const struct sl_engine *e, struct sl_table *table)
 {
     struct sl_table_peer *current = table->receiver.source;
     if (find_other_owner(e, table) != NULL)
         return NULL;
     const bool is_wanted = current != NULL && sl_peer_is_unseen(table, current);
+    struct sl_table_peer *leaving = find_leaving_source(e, table);
+    if (leaving != NULL)
+        return is_wanted && sl_peer_is_leaving(current) ? current : leaving;
     if (is_wanted && e->now_ns - table->receiver.progress_ns < MERGE_STALL_NS)
         return current;
     const uint32_t first = current != NULL ? (uint32_t)(current - table->peers) + 1 : 0;
     for (uint32_t i = 0; i < table->candidate_count; i++) {
         struct sl_table_peer *peer = &table->peers[(first + i) % table->candidate_count];
-        if (sl_peer_is_active(e, table, peer) && sl_peer_is_unseen(table, peer))
+        if (can_be_merged(e, table, peer))
             return peer;
     }
     return is_wanted ? current : NULL;

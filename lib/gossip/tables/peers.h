@@ -26,6 +26,11 @@ static inline bool sl_peer_is_owner(const struct sl_table_peer *peer)
     return (peer->report.flags & SL_REPORT_OWNER) != 0;
 }
 
+static inline bool sl_peer_is_leaving(const struct sl_table_peer *peer)
+{
+    return (peer->report.flags & SL_REPORT_LEAVING) != 0;
+}
+
 /* Return true if the peer may have entries that this node has never seen. */
 static inline bool sl_peer_is_unseen(const struct sl_table *table, const struct sl_table_peer *peer)
 {

@@ -165,7 +165,7 @@ bool sl_table_can_catch_up(struct sl_engine *e, struct sl_table *table, uint32_t
 static bool will_keep_copy(const struct sl_engine *e, const struct sl_table *table,
                            const struct sl_table_peer *peer)
 {
-    return sl_peer_is_present(e, table, peer) && !(peer->report.flags & SL_REPORT_LEAVING);
+    return sl_peer_is_present(e, table, peer) && !sl_peer_is_leaving(peer);
 }
 
 /* Return true if another candidate has seen all of this copy, and is not about to stop. */
