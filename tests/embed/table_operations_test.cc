@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Overload of a table, and stopping, moving, and reconfiguring its candidates. */
+#include <random>
+
 #include "tests/embed/table_fixture.h"
 
 namespace owner_test
@@ -53,6 +55,22 @@ TEST_F(TableOverload, SweepEndsUnderAnyLoad)
         Load(1000, 40);
     EXPECT_TRUE(IsVerified(e));
     EXPECT_EQ(Sweeps(e), 1u);
+}
+
+TEST_F(TableOverload, SweepEndsUnderLoadOnLossyPath)
+{
+    Form();
+    Fill(d, 0, 5000, std::string(100, 'v'));
+    OverwriteBacklog(d);
+    Reboot(e);
+    ASSERT_TRUE(network.Until([&] { return Sweeps(e) == 1; }));
+    std::minstd_rand random;
+    network.filter = [&](const sl_endpoint &, const std::vector<uint8_t> &frame) {
+        return frame[SL_HEADER_TYPE_AT] != SL_FRAME_LOG || random() % 100 >= 20;
+    };
+    for (int seconds = 0; seconds < 60 && Status(d).acknowledged == 0; seconds++)
+        Load(1000, 40);
+    EXPECT_GT(Status(d).acknowledged, 0u);
 }
 
 TEST_F(TableOverload, SlowStandbyBesideGoodOneSlowsNobody)

@@ -14,6 +14,12 @@
 /* A standby that applies nothing for this long and STALL_ROUND_TRIPS holds no writes back. */
 #define STALL_NS            (100 * SL_MILLISECOND_NS)
 #define STALL_ROUND_TRIPS   4
+/*
+ * It also gets twice its longest recent pause, or the writes would outrun one that is slow or loses
+ * packets. A pause counts up to PAUSE_NS_MAX, and fades by 1/PAUSE_DECAY of the time that follows.
+ */
+#define PAUSE_NS_MAX        SL_SECOND_NS
+#define PAUSE_DECAY         32
 /* A copy that has lacked a change for this long is behind. */
 #define BEHIND_NS           SL_SECOND_NS
 /* Losses in a row of one large frame, while reports pass, that indicate a path with a small MTU. */
@@ -32,6 +38,14 @@ uint64_t sl_sender_max_lag_bytes(struct sl_engine *e)
 {
     const uint64_t bytes = sl_budget_log_rate(e) / LAG_SHARE;
     return SL_MIN(SL_MAX(bytes, LAG_BYTES_MIN), SL_TABLE_LAG_BYTES_MAX);
+}
+
+/* Forgive a receiver's debt. One that has been pausing could not work off a new advance. */
+static void reset_write_limit(struct sl_engine *e, const struct sl_table *table,
+                              struct sl_sender *sender)
+{
+    const uint64_t advance_bytes = sender->pause_ns < STALL_NS / 2 ? sl_sender_max_lag_bytes(e) : 0;
+    sender->write_limit = table->backlog.head + advance_bytes;
 }
 
 static bool carries_changes(const struct sl_sender *sender)
@@ -88,10 +102,11 @@ static void accept_request(struct sl_engine *e, struct sl_table *table, struct s
         .buffer = sender->buffer,
         .first_version = sl_history_position(&table->history).version,
         .audited = UINT64_MAX,
-        .write_limit = table->backlog.head + sl_sender_max_lag_bytes(e),
         .progress_ns = e->now_ns,
+        .pause_ns = sender->pause_ns,
     };
     sender->kind = choose_kind(e, table, &peer->report, &sender->cursor);
+    reset_write_limit(e, table, sender);
     sl_send_buffer_reset(&sender->buffer);
     sl_peer_announce(e, table, peer);
 }
@@ -119,6 +134,17 @@ static void follow_request(struct sl_engine *e, struct sl_table *table, struct s
 
 /* ---- Progress ---- */
 
+static void record_progress(struct sl_engine *e, struct sl_sender *sender)
+{
+    const uint64_t pause_ns = SL_MIN(e->now_ns - sender->progress_ns, PAUSE_NS_MAX);
+    sender->pause_ns = SL_MAX(sender->pause_ns, pause_ns) - pause_ns / PAUSE_DECAY;
+    sender->progress_ns = e->now_ns;
+    sl_table_publish(&e->tables->progress_ns, e->now_ns);
+    sender->misses = 0;
+    if (sender->buffer.base >= sender->sweep_frames)
+        sender->sweep_frames = 0;
+}
+
 void sl_sender_handle_report(struct sl_engine *e, struct sl_table *table,
                              struct sl_table_peer *peer)
 {
@@ -130,11 +156,7 @@ void sl_sender_handle_report(struct sl_engine *e, struct sl_table *table,
         sl_sender_end(sender);
         sl_peer_announce(e, table, peer);
     } else if (sender->buffer.base != base) {
-        sender->progress_ns = e->now_ns;
-        sl_table_publish(&e->tables->progress_ns, e->now_ns);
-        sender->misses = 0;
-        if (sender->buffer.base >= sender->sweep_frames)
-            sender->sweep_frames = 0;
+        record_progress(e, sender);
     }
 }
 
@@ -171,7 +193,8 @@ static uint64_t stall_ns(const struct sl_sender *sender)
 {
     if (sl_send_buffer_is_empty(&sender->buffer))
         return UINT64_MAX;
-    return sender->progress_ns + STALL_NS + STALL_ROUND_TRIPS * sender->buffer.window.rtt_ns;
+    return sender->progress_ns + STALL_NS + STALL_ROUND_TRIPS * sender->buffer.window.rtt_ns +
+           2 * sender->pause_ns;
 }
 
 /*
@@ -187,7 +210,7 @@ static void update_write_limit(struct sl_engine *e, struct sl_table *table)
         struct sl_sender *sender = &peer->sender;
         if (!carries_changes(sender) || !sl_peer_is_present(e, table, peer) ||
             e->now_ns >= stall_ns(sender)) {
-            sender->write_limit = head + lag_bytes;
+            reset_write_limit(e, table, sender);
             continue;
         }
         const bool is_replay = sender->kind == SL_TRANSFER_REPLAY;

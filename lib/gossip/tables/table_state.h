@@ -38,6 +38,7 @@ struct sl_sender {
     uint64_t audit_ns; /* the earliest time for the next one */
     uint64_t write_limit; /* the backlog offset up to which the receiver can keep up */
     uint64_t progress_ns; /* when the receiver last applied a frame, or had none to apply */
+    uint64_t pause_ns;    /* its longest recent time without progress; it outlasts a transfer */
     uint64_t turn;        /* virtual finish time of its last frame, in sl_tables.turn's unit */
     struct sl_rate_limiter partial_limiter; /* for frames that are not full */
 };
