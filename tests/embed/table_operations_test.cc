@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Overload of a table, and stopping, moving, and reconfiguring its candidates. */
+#include <random>
+
 #include "tests/embed/table_fixture.h"
 
 namespace owner_test
@@ -55,6 +57,22 @@ TEST_F(TableOverload, SweepEndsUnderAnyLoad)
     EXPECT_EQ(Sweeps(e), 1u);
 }
 
+TEST_F(TableOverload, SweepEndsUnderLoadOnLossyPath)
+{
+    Form();
+    Fill(d, 0, 5000, std::string(100, 'v'));
+    OverwriteBacklog(d);
+    Reboot(e);
+    ASSERT_TRUE(network.Until([&] { return Sweeps(e) == 1; }));
+    std::minstd_rand random;
+    network.filter = [&](const sl_endpoint &, const std::vector<uint8_t> &frame) {
+        return frame[SL_HEADER_TYPE_AT] != SL_FRAME_LOG || random() % 100 >= 20;
+    };
+    for (int seconds = 0; seconds < 60 && Status(d).acknowledged == 0; seconds++)
+        Load(1000, 40);
+    EXPECT_GT(Status(d).acknowledged, 0u);
+}
+
 TEST_F(TableOverload, SlowStandbyBesideGoodOneSlowsNobody)
 {
     static const char *const slow[] = {"state_bandwidth_limit=50KB", nullptr};
@@ -93,6 +111,45 @@ TEST_F(Table, LeaveContinuesWhileItsTransferMakesProgress)
     EXPECT_EQ(CountLostAtLeave(d), 0u);
     EXPECT_GT(network.now_ns - start_ns, 2 * SL_LEAVE_NS_MAX);
     EXPECT_EQ(Status(e).keys, 2000u);
+}
+
+/* On a long path, it can take more than a second until the first frame is acknowledged. */
+TEST_F(Table, LeaveWaitsForItsTransferToBegin)
+{
+    FormPair();
+    Run(3000);
+    LimitTransfers(0);
+    Fill(d, 0, 100);
+    const uint64_t heal_ns = network.now_ns + 1500 * MS;
+    network.filter = [&, passes = network.filter](const sl_endpoint &to,
+                                                  const std::vector<uint8_t> &frame) {
+        return network.now_ns >= heal_ns || passes(to, frame);
+    };
+    EXPECT_EQ(CountLostAtLeave(d), 0u);
+    EXPECT_EQ(Status(e).keys, 100u);
+}
+
+TEST_F(Table, OwnerInterruptsMergeForCopyThatIsLeaving)
+{
+    Limit("20KB");
+    SetQuota(2000);
+    FormTrio();
+    DropTableFrames();
+    Run(3000);
+    Fill(d, 0, 1500, std::string(100, 'v'));
+    Block(d);
+    Until([&] { return e.Serves(); });
+    Fill(e, 1500, 1600);
+    Block(e);
+    ASSERT_TRUE(network.Until([&] { return c.Serves(); }));
+    Heal();
+    network.blocked_links = {{&e, &c}};
+    Until([&] { return Status(c).merged_keys > 0; });
+    Heal();
+    CountLostAtLeave(e);
+    EXPECT_EQ(Count(c, 1500, 1600), 100u);
+    Converge(c, d);
+    EXPECT_EQ(Status(c).keys, 1600u);
 }
 
 TEST_F(Table, StandbyThatLeavesAcknowledgesNothing)
@@ -337,6 +394,19 @@ TEST_F(Table, RestartedCandidateIsNotReadyWhileItCannotReachOwner)
     network.blocked_links.clear();
     Until([&] { return sl_ownership_has_copy(e.node->engine, 0); });
     EXPECT_EQ(Status(e).keys, 10u);
+}
+
+TEST_F(Table, CopyOfStandbyThatIsCutOffFromOwnerIsNotVerified)
+{
+    FormTrio();
+    network.blocked_links = {{&c, &d}, {&d, &c}};
+    Fill(d, 0, 10);
+    Until([&] { return Status(c).keys == 10 && IsVerified(c); });
+    network.blocked_links.insert({{&d, &e}, {&e, &d}});
+    Fill(d, 10, 20);
+    EXPECT_TRUE(AwaitAlarm(c, "table-behind", "on 'c' gets nothing"));
+    EXPECT_TRUE(d.Serves());
+    EXPECT_EQ(Status(c).keys, 10u);
 }
 
 TEST_F(Table, RollingRestartThatWaitsForVerifiedCopiesLosesNothing)

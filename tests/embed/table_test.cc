@@ -81,6 +81,19 @@ TEST_F(Table, ShortOutageIsRepairedFromBacklog)
     EXPECT_EQ(Sweeps(e), 0u);
 }
 
+TEST_F(Table, ReplayThatHasFallenFarBehindMakesWayForSweep)
+{
+    Limit("20KB");
+    Form();
+    Fill(d, 0, 1);
+    Sync(d);
+    LimitTransfers(0);
+    for (int i = 0; i < 4000; i++)
+        Fill(d, 0, 1, std::string(1000, 'v'));
+    Heal();
+    Converge(d, e); /* a replay would take over three minutes */
+}
+
 TEST_F(Table, SweepReportsOnlyDifferencesToSubscriber)
 {
     Form();
@@ -194,6 +207,24 @@ TEST_F(Table, AuditHealsDamagedCopy)
     Fill(d, 0, 1, "2");
     EXPECT_TRUE(network.Until([&] { return Get(e, "k7") == "1"; }));
     EXPECT_EQ(e.node->engine->stats.table_audit_failures, 1u);
+}
+
+TEST_F(Table, TransferRecoversFromReportOfFrameThatNeverArrived)
+{
+    Form();
+    Converge(d, e);
+    LimitTransfers(0);
+    Fill(d, 0, 1);
+    Run(1);
+    sl_table_peer &peer = Internals(d).peers[Internals(e).self];
+    sl_table_report forged = peer.report;
+    forged.buffered_bytes = 1;
+    forged.buffered[0] = 0xff;
+    ASSERT_TRUE(sl_send_buffer_handle_report(&peer.sender.buffer, &d.node->engine->config, &forged,
+                                             network.now_ns));
+    Run(100);
+    Heal();
+    Converge(d, e);
 }
 
 TEST_F(Table, EmptyCopyOfNewTableIsNotVerified)
@@ -394,6 +425,21 @@ TEST_F(Table, SignedClusterTakesEntriesWithoutSignaturesButOnlyUnderPairKey)
         EXPECT_EQ(Status(d).copies[1].state,
                   uses_cluster_key ? SL_COPY_VERIFIED : SL_COPY_NO_SPACE);
     }
+}
+
+TEST_F(Table, EntriesOfCandidateWithExpiredCertificateAreIgnored)
+{
+    FormPair();
+    Fill(d, 1, 2);
+    Sync(d);
+    sl_engine *engine = e.node->engine;
+    const auto is_expired = std::make_unique<bool[]>(engine->config.max_members);
+    is_expired[sl_view_find(engine->view, sl_node_member_id(e.node, "d"), nullptr)] = true;
+    engine->is_expired = is_expired.get();
+    Fill(d, 0, 1);
+    network.Run(10);
+    engine->is_expired = nullptr;
+    EXPECT_EQ(Get(e, "k0"), "-");
 }
 
 TEST_F(Table, EntriesAreNeverSentUnderClusterKey)

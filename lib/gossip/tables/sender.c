@@ -14,6 +14,12 @@
 /* A standby that applies nothing for this long and STALL_ROUND_TRIPS holds no writes back. */
 #define STALL_NS            (100 * SL_MILLISECOND_NS)
 #define STALL_ROUND_TRIPS   4
+/*
+ * It also gets twice its longest recent pause, or the writes would outrun one that is slow or loses
+ * packets. A pause counts up to PAUSE_NS_MAX, and fades by 1/PAUSE_DECAY of the time that follows.
+ */
+#define PAUSE_NS_MAX        SL_SECOND_NS
+#define PAUSE_DECAY         32
 /* A copy that has lacked a change for this long is behind. */
 #define BEHIND_NS           SL_SECOND_NS
 /* Losses in a row of one large frame, while reports pass, that indicate a path with a small MTU. */
@@ -34,6 +40,14 @@ uint64_t sl_sender_max_lag_bytes(struct sl_engine *e)
     return SL_MIN(SL_MAX(bytes, LAG_BYTES_MIN), SL_TABLE_LAG_BYTES_MAX);
 }
 
+/* Forgive a receiver's debt. One that has been pausing could not work off a new advance. */
+static void reset_write_limit(struct sl_engine *e, const struct sl_table *table,
+                              struct sl_sender *sender)
+{
+    const uint64_t advance_bytes = sender->pause_ns < STALL_NS / 2 ? sl_sender_max_lag_bytes(e) : 0;
+    sender->write_limit = table->backlog.head + advance_bytes;
+}
+
 static bool carries_changes(const struct sl_sender *sender)
 {
     return sender->kind == SL_TRANSFER_REPLAY || sender->kind == SL_TRANSFER_SWEEP;
@@ -44,18 +58,28 @@ void sl_sender_end(struct sl_sender *sender)
     sender->kind = SL_TRANSFER_NONE;
 }
 
-/* Replay if that is possible, unless the standby is far behind and a sweep is shorter. */
-static enum sl_transfer_kind choose_kind(struct sl_engine *e, const struct sl_table *table,
-                                         const struct sl_table_report *request, uint64_t *cursor)
+/* Return true if a standby at this backlog offset lacks more than backpressure allows. */
+static bool is_out_of_step(struct sl_engine *e, const struct sl_table *table, uint64_t cursor)
+{
+    return table->backlog.head - cursor > 2 * sl_sender_max_lag_bytes(e);
+}
+
+static bool is_sweep_shorter(struct sl_engine *e, const struct sl_table *table, uint64_t cursor)
 {
     const struct sl_contents *contents = &table->contents;
     const uint64_t sweep_bytes = contents->bytes + contents->key_count * SL_BACKLOG_HEAD_BYTES;
+    return is_out_of_step(e, table, cursor) && table->backlog.head - cursor > sweep_bytes;
+}
+
+static enum sl_transfer_kind choose_kind(struct sl_engine *e, const struct sl_table *table,
+                                         const struct sl_table_report *request, uint64_t *cursor)
+{
     if (request->next_frame != 0 || request->buffered_bytes != 0)
         return SL_TRANSFER_NONE; /* it has frames that this sender does not remember */
     if (request->flags & SL_REPORT_MERGES)
         return SL_TRANSFER_MERGE;
     if (sl_backlog_find(&table->backlog, sl_history_position(&request->history), cursor) &&
-        table->backlog.head - *cursor <= sweep_bytes + sl_sender_max_lag_bytes(e))
+        !is_sweep_shorter(e, table, *cursor))
         return SL_TRANSFER_REPLAY;
     *cursor = table->backlog.head;
     return SL_TRANSFER_SWEEP;
@@ -78,12 +102,21 @@ static void accept_request(struct sl_engine *e, struct sl_table *table, struct s
         .buffer = sender->buffer,
         .first_version = sl_history_position(&table->history).version,
         .audited = UINT64_MAX,
-        .write_limit = table->backlog.head + sl_sender_max_lag_bytes(e),
         .progress_ns = e->now_ns,
+        .pause_ns = sender->pause_ns,
     };
     sender->kind = choose_kind(e, table, &peer->report, &sender->cursor);
+    reset_write_limit(e, table, sender);
     sl_send_buffer_reset(&sender->buffer);
     sl_peer_announce(e, table, peer);
+}
+
+/* Return true if the receiver is so far behind that it should begin again with a sweep. */
+static bool has_fallen_behind(struct sl_engine *e, const struct sl_table *table,
+                              const struct sl_sender *sender)
+{
+    return (carries_changes(sender) && sender->cursor < table->backlog.tail) ||
+           (sender->kind == SL_TRANSFER_REPLAY && is_sweep_shorter(e, table, sender->cursor));
 }
 
 static void follow_request(struct sl_engine *e, struct sl_table *table, struct sl_table_peer *peer)
@@ -93,13 +126,24 @@ static void follow_request(struct sl_engine *e, struct sl_table *table, struct s
         sl_sender_end(sender);
         if (may_accept_request(e, table, peer))
             accept_request(e, table, peer);
-    } else if (carries_changes(sender) && sender->cursor < table->backlog.tail) {
+    } else if (has_fallen_behind(e, table, sender)) {
         sl_sender_end(sender);
         sl_peer_announce(e, table, peer);
     }
 }
 
 /* ---- Progress ---- */
+
+static void record_progress(struct sl_engine *e, struct sl_sender *sender)
+{
+    const uint64_t pause_ns = SL_MIN(e->now_ns - sender->progress_ns, PAUSE_NS_MAX);
+    sender->pause_ns = SL_MAX(sender->pause_ns, pause_ns) - pause_ns / PAUSE_DECAY;
+    sender->progress_ns = e->now_ns;
+    sl_table_publish(&e->tables->progress_ns, e->now_ns);
+    sender->misses = 0;
+    if (sender->buffer.base >= sender->sweep_frames)
+        sender->sweep_frames = 0;
+}
 
 void sl_sender_handle_report(struct sl_engine *e, struct sl_table *table,
                              struct sl_table_peer *peer)
@@ -112,11 +156,7 @@ void sl_sender_handle_report(struct sl_engine *e, struct sl_table *table,
         sl_sender_end(sender);
         sl_peer_announce(e, table, peer);
     } else if (sender->buffer.base != base) {
-        sender->progress_ns = e->now_ns;
-        sl_table_publish(&e->tables->progress_ns, e->now_ns);
-        sender->misses = 0;
-        if (sender->buffer.base >= sender->sweep_frames)
-            sender->sweep_frames = 0;
+        record_progress(e, sender);
     }
 }
 
@@ -153,7 +193,8 @@ static uint64_t stall_ns(const struct sl_sender *sender)
 {
     if (sl_send_buffer_is_empty(&sender->buffer))
         return UINT64_MAX;
-    return sender->progress_ns + STALL_NS + STALL_ROUND_TRIPS * sender->buffer.window.rtt_ns;
+    return sender->progress_ns + STALL_NS + STALL_ROUND_TRIPS * sender->buffer.window.rtt_ns +
+           2 * sender->pause_ns;
 }
 
 /*
@@ -169,7 +210,7 @@ static void update_write_limit(struct sl_engine *e, struct sl_table *table)
         struct sl_sender *sender = &peer->sender;
         if (!carries_changes(sender) || !sl_peer_is_present(e, table, peer) ||
             e->now_ns >= stall_ns(sender)) {
-            sender->write_limit = head + lag_bytes;
+            reset_write_limit(e, table, sender);
             continue;
         }
         const bool is_replay = sender->kind == SL_TRANSFER_REPLAY;
@@ -419,8 +460,8 @@ static struct choice choose_sender(struct sl_engine *e)
 /* A standby that lacks more than the writes allow gets a little more of the limit, to catch up. */
 static void take_turn(struct sl_engine *e, const struct sl_table *table, struct sl_sender *sender)
 {
-    const bool is_in_step = sender->kind == SL_TRANSFER_REPLAY &&
-                            table->backlog.head - sender->cursor <= 2 * sl_sender_max_lag_bytes(e);
+    const bool is_in_step =
+        sender->kind == SL_TRANSFER_REPLAY && !is_out_of_step(e, table, sender->cursor);
     e->tables->turn = SL_MAX(e->tables->turn, sender->turn);
     sender->turn = e->tables->turn + CATCH_UP_SHARE - !is_in_step;
 }
