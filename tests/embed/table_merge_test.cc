@@ -37,6 +37,20 @@ TEST_F(Table, CandidateServesWithoutSourceThatStallsAndMergesItLater)
     EXPECT_EQ(Status(d).merged_keys, 500u);
 }
 
+TEST_F(Table, CandidateServesAfterHalfAMinuteIfItsSourceIsSlow)
+{
+    Limit("20KB");
+    d.group.table_max_bytes = e.group.table_max_bytes = 2000000;
+    Form();
+    Fill(d, 0, 1000, std::string(1000, 'v'));
+    ASSERT_TRUE(network.Until([&] { return Status(e).keys == 1000; }, 200000));
+    Block(e);
+    Reboot(d);
+    ASSERT_TRUE(network.Until([&] { return d.Serves(); }, 40000));
+    EXPECT_LT(Status(d).keys, 1000u);
+    EXPECT_TRUE(network.Until([&] { return Status(d).keys == 1000; }, 200000));
+}
+
 /* Both have k0 to k99. Former owner d, which is cut off, also has k100 to k499. */
 class TableMerge : public Table
 {
@@ -152,6 +166,25 @@ TEST_F(TableMerge, FullOwnerCountsKeysThatItMustRefuse)
     EXPECT_TRUE(AwaitAlarm(e, "table-keys-lost", "no space for 300 keys"));
 }
 
+TEST_F(Table, KeysThatFullStandbyHasEvictedAreMergedAfterItsTakeover)
+{
+    e.group.table_max_keys = 400; /* it has space for twice as many */
+    Form();
+    MoveTo(e);
+    Fill(e, 0, 400);
+    Converge(e, d);
+    MoveTo(d);
+    Fill(d, 400, 1000);
+    ASSERT_TRUE(network.Until([&] { return Sweeps(e) == 1 && Internals(e).receiver.resume_ns; }));
+    Isolate(d);
+    ASSERT_TRUE(network.Until([&] { return e.Serves(); }));
+    const uint64_t lacking = 1000 - Status(e).keys;
+    Fill(e, 0, 1000, "");
+    Heal();
+    Converge(e, d);
+    EXPECT_EQ(Status(e).keys, lacking);
+}
+
 TEST_F(Table, CrashAndQuickRestartLoseNothingWithLongLease)
 {
     d.config.lease_duration_ns = e.config.lease_duration_ns = SL_FAILOVER_LEASE_NS_MAX;
@@ -189,6 +222,33 @@ TEST_F(Table, OwnerWithMoreSetsContinuesWhenPairHeals)
         EXPECT_EQ(Status(idle).keys, ++keys);
         EXPECT_EQ(Get(idle, "k9"), busy->name);
     }
+}
+
+TEST_F(Table, FormerOwnerIsNotReplayedFromTheVersionThatItHasReached)
+{
+    FormPair();
+    Isolate(d);
+    ASSERT_TRUE(network.Until([&] { return d.Serves() && e.Serves(); }));
+    Fill(e, 0, 10);
+    network.Run(10);
+    Fill(d, 10, 11);
+    Heal();
+    Converge(e, d);
+    EXPECT_EQ(Count(d, 0, 11), 11u);
+}
+
+/* Each would otherwise find its own number higher than the one that the other has reported. */
+TEST_F(Table, OneOfTwoOwnersStopsWhileBothKeepWriting)
+{
+    FormPair();
+    Isolate(d);
+    ASSERT_TRUE(network.Until([&] { return d.Serves() && e.Serves(); }));
+    Heal();
+    EXPECT_TRUE(network.Until([&] {
+        for (Member *member : {&d, &e})
+            (void)Write(*member, SetWrite("k0", "1"));
+        return d.Serves() != e.Serves();
+    }));
 }
 
 /* Otherwise, the one that continues would get back the keys that it has deleted. */

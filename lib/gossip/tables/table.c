@@ -68,7 +68,7 @@ bool sl_tables_create(struct sl_engine *e, struct sl_arena *arena,
 
 void sl_table_renew_run(struct sl_engine *e, struct sl_table *table)
 {
-    table->run = 1 + sl_random_below(&e->random, UINT32_MAX);
+    table->run = table->dot_run = 1 + sl_random_below(&e->random, UINT32_MAX);
     sl_receiver_restart(e, table, NULL);
     SL_FOR_EACH_PEER (peer, table) {
         sl_sender_end(&peer->sender);
@@ -162,7 +162,7 @@ bool sl_table_can_catch_up(struct sl_engine *e, struct sl_table *table, uint32_t
 static bool will_keep_copy(const struct sl_engine *e, const struct sl_table *table,
                            const struct sl_table_peer *peer)
 {
-    return sl_peer_is_present(e, table, peer) && !(peer->report.flags & SL_REPORT_LEAVING);
+    return sl_peer_is_present(e, table, peer) && !sl_peer_is_leaving(peer);
 }
 
 /* Return true if another candidate has seen all of this copy, and is not about to stop. */
@@ -218,9 +218,9 @@ bool sl_tables_delay_leave(const struct sl_engine *e)
     return false;
 }
 
-bool sl_tables_are_delivering(const struct sl_engine *e)
+bool sl_tables_are_delivering(const struct sl_engine *e, uint64_t started_ns)
 {
-    return e->tables->progress_ns != 0 && e->now_ns - e->tables->progress_ns < DELIVERY_IDLE_NS;
+    return e->now_ns - SL_MAX(started_ns, e->tables->progress_ns) < DELIVERY_IDLE_NS;
 }
 
 void sl_tables_announce_leave(struct sl_engine *e)
@@ -287,7 +287,7 @@ static void check_invariants(const struct sl_table *table)
     SL_ASSERT(!is_owner || !sl_history_is_partial(&table->history));
     SL_ASSERT((receiver->source == NULL) == (receiver->kind == SL_TRANSFER_NONE));
     SL_ASSERT(receiver->source == NULL || is_owner == (receiver->kind == SL_TRANSFER_MERGE));
-    SL_ASSERT(receiver->kind != SL_TRANSFER_SWEEP || position.run == table->run);
+    SL_ASSERT(receiver->kind != SL_TRANSFER_SWEEP || position.run == table->dot_run);
     SL_FOR_EACH_PEER (peer, table) {
         const struct sl_send_buffer *buffer = &peer->sender.buffer;
         SL_ASSERT(buffer->next - buffer->base <= SL_TRANSFER_FRAMES_MAX);
