@@ -128,7 +128,8 @@ uint64_t sl_log_entry_hash(const struct sl_cluster *cluster, const struct sl_sta
                            (size_t)AT_VALUE + entry->value_bytes);
 }
 
-uint64_t sl_range_validate_entries(struct sl_range *range)
+/* Count the entries, and return the last version, or UINT64_MAX if any entry is malformed. */
+static uint64_t validate_entries(struct sl_range *range)
 {
     struct sl_range rest = *range;
     struct sl_state_record entry;
@@ -156,7 +157,7 @@ bool sl_range_read(const uint8_t *record, uint32_t length_bytes, struct sl_range
         .flags = record[AT_FLAGS],
         .entries = {record + SL_RANGE_HEAD_BYTES, record + length_bytes},
     };
-    const uint64_t last = sl_range_validate_entries(out);
+    const uint64_t last = validate_entries(out);
     return last != UINT64_MAX && last <= out->through && out->verified <= out->head.newest;
 }
 
@@ -196,7 +197,7 @@ bool sl_relay_read(const uint8_t *record, uint32_t length_bytes, struct sl_range
         .after = sl_be64_load(record + RELAY_AT_AFTER),
         .entries = {record + head_bytes, record + length_bytes},
     };
-    range->through = sl_range_validate_entries(range);
+    range->through = validate_entries(range);
     return range->through != UINT64_MAX;
 }
 

@@ -66,9 +66,6 @@ struct sl_range {
 /* Write the first four bytes of a record, and return its length. */
 uint32_t sl_log_record_write_header(uint8_t *out, uint8_t type, uint8_t flags, uint32_t length);
 
-/* Count the entries, and return the last version, or UINT64_MAX if any entry is malformed. */
-uint64_t sl_range_validate_entries(struct sl_range *range);
-
 /* Parse a RANGE, and validate all of its entries. */
 bool sl_range_read(const uint8_t *record, uint32_t length_bytes, struct sl_range *out);
 
@@ -124,7 +121,6 @@ uint32_t sl_position_write(uint8_t *out, const struct sl_position *position);
 enum sl_stream_flag {
     SL_STREAM_WANTS_ACK = 0x02,
     SL_STREAM_IS_POLL = 0x04, /* the frame is empty, and repeats the number of the previous one */
-    SL_STREAM_HAS_TABLES = 0x08, /* the frame belongs to the stream for tables */
 };
 
 /* Encode a STREAM, padded to length_bytes. */

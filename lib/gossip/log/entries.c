@@ -371,9 +371,10 @@ void sl_entries_prefetch(const struct sl_order *order, const uint64_t *ids, uint
     }
 }
 
-bool sl_entries_read_batch(const struct sl_engine *e, const struct sl_order *order,
-                           struct sl_range *rest, struct sl_entry_batch *batch)
+bool sl_entries_read_batch(const struct sl_engine *e, struct sl_range *rest,
+                           struct sl_entry_batch *batch)
 {
+    const struct sl_order *order = &e->logs->order;
     struct sl_state_record *entry = batch->entries;
     for (batch->count = 0; batch->count < SL_ENTRY_BATCH_MAX && sl_range_next_entry(rest, entry);
          batch->count++, entry++) {

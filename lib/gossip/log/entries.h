@@ -81,7 +81,7 @@ struct sl_entry_batch {
 };
 
 /* Consume and prefetch the next entries of a range. Return false if there are none. */
-bool sl_entries_read_batch(const struct sl_engine *e, const struct sl_order *order,
-                           struct sl_range *rest, struct sl_entry_batch *batch);
+bool sl_entries_read_batch(const struct sl_engine *e, struct sl_range *rest,
+                           struct sl_entry_batch *batch);
 
 __END_DECLS

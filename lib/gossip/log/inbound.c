@@ -11,27 +11,23 @@
 /* Repair delays until a relay that fell behind tries again. Each failed try delays its subtree. */
 #define DECLINED_REPAIRS 8
 
-enum sl_stream_kind sl_inbound_frame_kind(const struct sl_input *input)
+bool sl_inbound_is_stream_frame(const struct sl_input *input)
 {
-    if (input->records_bytes < SL_STREAM_BYTES || input->records[0] != SL_RECORD_STREAM)
-        return SL_STREAM_KINDS;
-    return sl_stream_read_flags(input->records) & SL_STREAM_HAS_TABLES ? SL_STREAM_OF_TABLES
-                                                                       : SL_STREAM_OF_LOGS;
+    return input->records_bytes >= SL_STREAM_BYTES && input->records[0] == SL_RECORD_STREAM;
 }
 
 /* Forgetting a stream only makes its sender retransmit, so the least recent one makes way. */
-static struct sl_inbound *find_or_add(struct sl_logs *logs, uint32_t peer_slot,
-                                      enum sl_stream_kind kind)
+static struct sl_inbound *find_or_add(struct sl_logs *logs, uint32_t peer_slot)
 {
     struct sl_inbound *oldest = logs->inbound;
     for (struct sl_inbound *at = logs->inbound; at < logs->inbound + logs->inbound_count; at++) {
-        if (at->peer_slot == peer_slot && at->kind == kind)
+        if (at->peer_slot == peer_slot)
             return at;
         oldest = at->seen_ns < oldest->seen_ns ? at : oldest;
     }
     if (logs->inbound_count < SL_STREAMS_MAX)
         oldest = &logs->inbound[logs->inbound_count++];
-    *oldest = (struct sl_inbound){.peer_slot = peer_slot, .kind = kind};
+    *oldest = (struct sl_inbound){.peer_slot = peer_slot};
     return oldest;
 }
 
@@ -51,8 +47,7 @@ void sl_inbound_decline(struct sl_engine *e)
 
 void sl_inbound_decline_peer(struct sl_engine *e, uint32_t peer_slot)
 {
-    find_or_add(e->logs, peer_slot, SL_STREAM_OF_LOGS)->declining_until_ns =
-        e->now_ns + e->config.repair_delay_ns;
+    find_or_add(e->logs, peer_slot)->declining_until_ns = e->now_ns + e->config.repair_delay_ns;
 }
 
 /* Slide the bitmap so that it covers a frame's number, and return that frame's place in it. */
@@ -115,15 +110,14 @@ bool sl_inbound_admit_frame(struct sl_engine *e, const struct sl_input *input, u
     const uint8_t flags = sl_stream_read_flags(input->records);
     const bool is_refused = sl_log_verify_wait_ns(e, input, false, SL_VERIFY_RESERVE_NS) > 0;
     const bool has_entries = !is_refused && !(flags & SL_STREAM_IS_POLL);
-    struct sl_inbound *inbound = find_or_add(e->logs, peer_slot, sl_inbound_frame_kind(input));
+    struct sl_inbound *inbound = find_or_add(e->logs, peer_slot);
     const uint32_t age = slide_to(inbound, input->header.probe);
     inbound->seen_ns = e->now_ns;
     if (has_entries) {
         inbound->received |= 1ull << age;
         inbound->unacked_bytes += SL_HEADER_BYTES + input->records_bytes;
         sl_log_charge(e, SL_LOG_RX, SL_HEADER_BYTES + input->records_bytes);
-        if (inbound->kind == SL_STREAM_OF_LOGS)
-            e->logs->relayed_ns = e->now_ns;
+        e->logs->relayed_ns = e->now_ns;
     } else if (is_refused) {
         sl_engine_count_drop(e, SL_DROP_CPU_BUDGET);
     }

@@ -8,8 +8,8 @@
 
 __BEGIN_DECLS
 
-/* Return the kind of stream to which a LOG frame belongs, or SL_STREAM_KINDS if there is none. */
-enum sl_stream_kind sl_inbound_frame_kind(const struct sl_input *input);
+/* Return true if a LOG frame begins with a STREAM. */
+bool sl_inbound_is_stream_frame(const struct sl_input *input);
 
 /*
  * Handle the arrival of a frame that begins with a STREAM, before its signatures are verified.

@@ -134,18 +134,6 @@ struct sl_log_writer {
 /* Streams in each direction: to and from the neighbors, and around broken links. */
 #define SL_STREAMS_MAX 96
 
-/* Tables have streams of their own, so that no member's changes or signatures can hold them up. */
-enum sl_stream_kind { SL_STREAM_OF_LOGS, SL_STREAM_OF_TABLES, SL_STREAM_KINDS };
-
-struct sl_log_tx;
-
-/*
- * Append the beginning of a segment to a frame, and set *through to the version up to which the
- * segment is done. Return false if nothing more fits.
- */
-typedef bool (*sl_segment_writer_fn)(struct sl_engine *e, struct sl_log_tx *tx,
-                                     const struct sl_segment *segment, uint64_t *through);
-
 /* What a stream's peer is fit for, from best to worst. */
 enum sl_stream_state {
     SL_STREAM_RELAYING,
@@ -158,7 +146,6 @@ enum sl_stream_state {
 struct sl_stream {
     uint64_t peer_id;
     uint32_t peer_slot; /* SL_SLOT_NONE if the struct is free */
-    enum sl_stream_kind kind;
     enum sl_stream_state state;
     struct sl_queue queued, in_flight;
     struct sl_window window;
@@ -166,7 +153,7 @@ struct sl_stream {
     uint64_t large;   /* the same for the frames that exceed the minimum frame size */
     uint64_t turn;    /* sl_streams.turns when it last sent */
 
-    uint16_t nonce; /* an acknowledgment must echo it; its remainder tells the kind */
+    uint16_t nonce; /* an acknowledgment must echo it */
     uint16_t sent_number, acked_number;
     uint16_t flagged_number;  /* the last frame that asked for an acknowledgment */
     uint16_t timed_number;    /* the frame that measures the RTT, if timed_ns is not 0 */
@@ -188,7 +175,6 @@ struct sl_stream {
 struct sl_streams {
     struct sl_stream *all;
     uint32_t count; /* high-water mark */
-    sl_segment_writer_fn writers[SL_STREAM_KINDS];
     uint64_t turns;
     struct sl_rate_limiter partial_limiter; /* for frames that are not full */
     uint64_t measure_ns;                    /* when to measure the delay in the queues again */
@@ -200,14 +186,13 @@ struct sl_streams {
     uint64_t needed;         /* the newest that is not gossiped, and so must enter the tree */
     uint64_t routed;         /* the newest that has entered it */
     uint64_t confirmed;      /* the newest that any peer has acknowledged */
-    uint64_t confirmed_ns;   /* when a peer last acknowledged more of it, or of a table */
+    uint64_t confirmed_ns;   /* when a peer last acknowledged more of it */
     uint64_t unrouted_bytes; /* size of the entries after `routed` */
 };
 
 /* The frames that one peer's stream has delivered (inbound.h). */
 struct sl_inbound {
     uint32_t peer_slot;
-    enum sl_stream_kind kind;
     uint32_t number;   /* the highest probe number */
     uint64_t received; /* bit i stands for the frame i before that one */
     uint64_t seen_ns;

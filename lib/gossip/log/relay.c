@@ -8,29 +8,6 @@
 #define HOPS_MAX 128
 #define NO_INDEX UINT32_MAX
 
-bool sl_relay_write_segment(struct sl_engine *e, struct sl_log_tx *tx,
-                            const struct sl_segment *segment, uint64_t *through)
-{
-    const uint32_t start = tx->length_bytes;
-    struct sl_range range = {
-        .head = {.writer_id = sl_view_slot_id(e->view, segment->writer_slot), .run = segment->run},
-        .verified = UINT64_MAX,
-        .after = segment->after};
-    tx->length_bytes += sl_relay_head_bytes(&segment->route);
-    const bool is_done = sl_log_tx_append_entries(
-        e, tx, &e->logs->writers[segment->writer_slot].entries, &range, segment->through);
-    const bool has_skipped = range.verified != UINT64_MAX;
-    if (has_skipped && sl_pmtu_bytes(e, sl_pmtu_zone_index(e, SL_SLOT_NONE)) == tx->frame_bytes)
-        sl_inbound_decline(e); /* the entry is too large for all paths of this node */
-    *through = is_done ? segment->through : range.through;
-    if (range.entry_count == 0)
-        tx->length_bytes = start;
-    else
-        sl_relay_write_head(tx->buffer.bytes + start, tx->length_bytes - start, &range,
-                            &segment->route);
-    return is_done || *through != segment->after;
-}
-
 /* ---- Queueing for one member ---- */
 
 static void add_to_queue(struct sl_engine *e, struct sl_queue *queue,
@@ -47,13 +24,13 @@ static void add_to_queue(struct sl_engine *e, struct sl_queue *queue,
 static void queue_for_peer(struct sl_engine *e, uint32_t slot, const struct sl_segment *segment,
                            bool is_neighbor)
 {
-    struct sl_stream *stream = sl_stream_open(e, slot, SL_STREAM_OF_LOGS, is_neighbor);
+    struct sl_stream *stream = sl_stream_open(e, slot, is_neighbor);
     add_to_queue(e, stream != NULL ? &stream->queued : NULL, segment);
 }
 
 static enum sl_stream_state peer_state(const struct sl_engine *e, uint32_t slot)
 {
-    const struct sl_stream *stream = sl_stream_find(e, slot, SL_STREAM_OF_LOGS);
+    const struct sl_stream *stream = sl_stream_find(e, slot);
     return stream != NULL ? stream->state : SL_STREAM_RELAYING;
 }
 
@@ -80,7 +57,7 @@ static uint32_t find_helper(const struct sl_engine *e, const struct sl_route *ro
 static void queue_for_root(struct sl_engine *e, uint32_t slot, struct sl_segment segment,
                            bool is_neighbor)
 {
-    struct sl_stream *stream = sl_stream_find(e, slot, SL_STREAM_OF_LOGS);
+    struct sl_stream *stream = sl_stream_find(e, slot);
     const bool is_silent = stream != NULL && stream->state == SL_STREAM_SILENT;
     const uint32_t helper_slot = is_silent ? find_helper(e, &segment.route) : SL_SLOT_NONE;
     segment.route.root_id = 0;
@@ -138,7 +115,7 @@ static void assign_subtree(struct sl_engine *e, const struct sl_segment *segment
     for (uint32_t i = first; is_before(ring, i, end) && !can_relay(e, ring->all[root].slot); i++) {
         const enum sl_stream_state state = peer_state(e, ring->all[i].slot);
         if (state != SL_STREAM_RELAYING)
-            sl_stream_keep_polling(sl_stream_find(e, ring->all[i].slot, SL_STREAM_OF_LOGS));
+            sl_stream_keep_polling(sl_stream_find(e, ring->all[i].slot));
         if (state < peer_state(e, ring->all[root].slot))
             root = i;
     }
@@ -365,15 +342,13 @@ static void update_stream(struct sl_engine *e, struct sl_stream *stream)
                               !sl_word_is_live(sl_view_slot_word(e->view, stream->peer_slot)) ||
                               sl_engine_slot_is_revoked(e, stream->peer_slot);
     if (has_departed) {
-        if (stream->kind == SL_STREAM_OF_LOGS)
-            reroute(e, stream, true);
+        reroute(e, stream, true);
         sl_stream_close(e, stream);
         return;
     }
     sl_stream_update(e, stream);
     /* Small frames would skip entries that were in flight when the peer stopped relaying. */
-    const bool is_worse = stream->state > old_state || stream->small_until_ns != small_until_ns;
-    if (is_worse && stream->kind == SL_STREAM_OF_LOGS)
+    if (stream->state > old_state || stream->small_until_ns != small_until_ns)
         reroute(e, stream, false);
 }
 

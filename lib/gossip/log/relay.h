@@ -11,10 +11,6 @@
 
 __BEGIN_DECLS
 
-/* The sl_segment_writer_fn of the streams that carry members' logs. */
-bool sl_relay_write_segment(struct sl_engine *e, struct sl_log_tx *tx,
-                            const struct sl_segment *segment, uint64_t *through);
-
 /* Merge a RELAY, and queue its range for the members that it names. */
 void sl_relay_handle_range(struct sl_engine *e, const struct sl_input *input, uint32_t peer_slot,
                            const struct sl_range *range, struct sl_route route);

@@ -404,7 +404,7 @@ static struct outcome merge_entries(struct sl_engine *e, struct sl_log *log, str
     uint32_t work_left = ABSENT_PER_RANGE_MAX;
     struct outcome outcome = {0};
     struct sl_entry_batch batch;
-    while (sl_entries_read_batch(e, &e->logs->order, range, &batch)) {
+    while (sl_entries_read_batch(e, range, &batch)) {
         for (uint32_t i = 0; i < batch.count && !sl_log_is_being_emptied(log); i++) {
             struct sl_state_record *entry = &batch.entries[i];
             const uint64_t version = sl_item_version(entry->word);

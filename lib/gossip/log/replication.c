@@ -26,7 +26,6 @@ void sl_replication_start(struct sl_engine *e)
     logs->cookie_key = sl_random_key(&random);
     logs->order.secret = sl_random_next(&random);
     logs->audit.writer_slot = (uint32_t)sl_random_next(&random);
-    logs->streams.writers[SL_STREAM_OF_LOGS] = sl_relay_write_segment;
     logs->own = sl_log_open(e, e->self_slot);
     logs->own->head.run = 1 + sl_random_below(&random, UINT32_MAX);
 }
@@ -85,8 +84,7 @@ static bool handle_relay(struct sl_engine *e, struct frame *frame, const uint8_t
 {
     struct sl_range range;
     struct sl_route route;
-    if (sl_inbound_frame_kind(frame->input) != SL_STREAM_OF_LOGS ||
-        !sl_relay_read(record, length, &range, &route))
+    if (!sl_inbound_is_stream_frame(frame->input) || !sl_relay_read(record, length, &range, &route))
         return false;
     sl_relay_handle_range(e, frame->input, frame->peer_slot, &range, route);
     return true;
@@ -160,7 +158,7 @@ bool sl_replication_admit_frame(struct sl_engine *e, const struct sl_input *inpu
     const uint32_t slot = find_sender(e, input);
     if (slot == SL_SLOT_NONE)
         return false;
-    if (sl_inbound_frame_kind(input) == SL_STREAM_OF_LOGS)
+    if (sl_inbound_is_stream_frame(input))
         return sl_inbound_admit_frame(e, input, slot);
     const bool is_reply = sl_log_is_reply(e, input);
     if (is_reply && input->records_bytes > 0 && input->records[0] == SL_RECORD_RANGE)
@@ -223,9 +221,7 @@ void sl_replication_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
     if (e->logs == NULL || slot == e->self_slot)
         return;
     const struct sl_streams *streams = &e->logs->streams;
-    if (streams->confirmed < streams->needed ||
-        sl_stream_find(e, slot, SL_STREAM_OF_LOGS) != NULL ||
-        sl_stream_find(e, slot, SL_STREAM_OF_TABLES) != NULL)
+    if (streams->confirmed < streams->needed || sl_stream_find(e, slot) != NULL)
         sl_logs_schedule(e, SL_LOG_TIMER_STREAMS, 0);
     if (previous == 0)
         return;

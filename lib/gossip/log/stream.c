@@ -30,12 +30,11 @@
 
 /* ---- The table of streams ---- */
 
-struct sl_stream *sl_stream_find(const struct sl_engine *e, uint32_t peer_slot,
-                                 enum sl_stream_kind kind)
+struct sl_stream *sl_stream_find(const struct sl_engine *e, uint32_t peer_slot)
 {
     const struct sl_streams *streams = &e->logs->streams;
     for (struct sl_stream *at = streams->all; at < streams->all + streams->count; at++) {
-        if (at->peer_slot == peer_slot && at->kind == kind)
+        if (at->peer_slot == peer_slot)
             return at;
     }
     return NULL;
@@ -61,10 +60,9 @@ static struct sl_stream *alloc_stream(struct sl_streams *streams)
     return is_free || streams->count == SL_STREAMS_MAX ? oldest : &streams->all[streams->count++];
 }
 
-struct sl_stream *sl_stream_open(struct sl_engine *e, uint32_t peer_slot, enum sl_stream_kind kind,
-                                 bool is_essential)
+struct sl_stream *sl_stream_open(struct sl_engine *e, uint32_t peer_slot, bool is_essential)
 {
-    struct sl_stream *stream = sl_stream_find(e, peer_slot, kind);
+    struct sl_stream *stream = sl_stream_find(e, peer_slot);
     const bool is_busy = stream != NULL && !sl_stream_is_idle(stream);
     if (!is_essential && !is_busy && is_half_busy(&e->logs->streams))
         return NULL;
@@ -73,11 +71,7 @@ struct sl_stream *sl_stream_open(struct sl_engine *e, uint32_t peer_slot, enum s
     *stream = (struct sl_stream){
         .peer_id = sl_view_slot_id(e->view, peer_slot),
         .peer_slot = peer_slot,
-        .kind = kind,
-        .nonce =
-            (uint16_t)(SL_STREAM_KINDS * (1 + sl_random_below(&e->random, SL_STREAM_NONCE_MAX /
-                                                                              SL_STREAM_KINDS)) +
-                       kind),
+        .nonce = (uint16_t)(1 + sl_random_below(&e->random, SL_STREAM_NONCE_MAX)),
         .window = sl_log_initial_window(e, peer_slot, INITIAL_WINDOW_FRAMES),
         .sent_ns = e->now_ns,
     };
@@ -104,13 +98,10 @@ static void arm_timeout(const struct sl_engine *e, struct sl_stream *stream)
         e->now_ns + sl_window_timeout_ns(&stream->window, &e->config, stream->timeouts);
 }
 
-static void record_confirmation(struct sl_engine *e, const struct sl_stream *stream,
-                                const struct sl_segment *segment)
+static void record_confirmation(struct sl_engine *e, const struct sl_segment *segment)
 {
     struct sl_streams *streams = &e->logs->streams;
-    if (stream->kind == SL_STREAM_OF_TABLES) {
-        streams->confirmed_ns = e->now_ns;
-    } else if (segment->writer_slot == e->self_slot && segment->through > streams->confirmed) {
+    if (segment->writer_slot == e->self_slot && segment->through > streams->confirmed) {
         streams->confirmed = segment->through;
         streams->confirmed_ns = e->now_ns;
     }
@@ -130,7 +121,7 @@ static void release_segments(struct sl_engine *e, struct sl_stream *stream, uint
         if (age < SL_WINDOW_FRAMES_MAX && lost >> age & 1)
             (void)sl_queue_add_essential(pool, &stream->queued, segment);
         else
-            record_confirmation(e, stream, &segment);
+            record_confirmation(e, &segment);
     }
 }
 
@@ -177,8 +168,7 @@ static void sample_round_trip(struct sl_engine *e, struct sl_stream *stream, uin
 void sl_stream_handle_ack(struct sl_engine *e, uint32_t peer_slot, uint32_t probe,
                           const struct sl_stream_ack *ack)
 {
-    struct sl_stream *stream =
-        sl_stream_find(e, peer_slot, sl_stream_nonce(probe) % SL_STREAM_KINDS);
+    struct sl_stream *stream = sl_stream_find(e, peer_slot);
     const uint16_t number = (uint16_t)probe;
     if (stream == NULL || sl_stream_nonce(probe) != stream->nonce)
         return;
@@ -224,13 +214,6 @@ static void retransmit(struct sl_engine *e, struct sl_stream *stream)
     watch_gaps(e, stream);
 }
 
-static uint32_t write_stream_record(const struct sl_stream *stream, uint8_t *out, uint8_t flags,
-                                    uint32_t bytes)
-{
-    const uint8_t kind_flag = stream->kind == SL_STREAM_OF_TABLES ? SL_STREAM_HAS_TABLES : 0;
-    return sl_stream_write(out, flags | kind_flag, bytes);
-}
-
 static struct sl_log_tx start_frame(const struct sl_engine *e, const struct sl_stream *stream,
                                     uint16_t number)
 {
@@ -253,8 +236,8 @@ static void send_poll(struct sl_engine *e, struct sl_stream *stream)
         return;
     uint8_t *out = sl_log_tx_reserve(e, &tx, SL_STREAM_ACK_BYTES);
     if (out != NULL)
-        tx.length_bytes += write_stream_record(stream, out, SL_STREAM_WANTS_ACK | SL_STREAM_IS_POLL,
-                                               SL_STREAM_ACK_BYTES);
+        tx.length_bytes +=
+            sl_stream_write(out, SL_STREAM_WANTS_ACK | SL_STREAM_IS_POLL, SL_STREAM_ACK_BYTES);
     sl_log_tx_flush(e, &tx);
 }
 
@@ -274,14 +257,10 @@ static uint64_t next_poll_ns(const struct sl_stream *stream)
 
 /* ---- The peer's state ---- */
 
-static bool has_signatures(const struct sl_engine *e, const struct sl_stream *stream)
-{
-    return e->evidence.keeps_signatures && stream->kind == SL_STREAM_OF_LOGS;
-}
-
 static bool is_window_open(const struct sl_engine *e, const struct sl_stream *stream)
 {
-    const int max_frames = has_signatures(e, stream) ? SL_SIGNED_FRAMES_MAX : SL_WINDOW_FRAMES_MAX;
+    const int max_frames =
+        e->evidence.keeps_signatures ? SL_SIGNED_FRAMES_MAX : SL_WINDOW_FRAMES_MAX;
     return stream->timeouts == 0 && stream->unacked >> (SL_WINDOW_FRAMES_MAX - 1) == 0 &&
            __builtin_popcountll(stream->unacked) < SL_MIN(stream->window.frames, max_frames);
 }
@@ -334,15 +313,41 @@ void sl_stream_update(struct sl_engine *e, struct sl_stream *stream)
 
 /* ---- Building frames ---- */
 
+/*
+ * Append the beginning of a segment to a frame, and set *through to the version up to which the
+ * segment is done. Return false if nothing more fits.
+ */
+static bool write_segment(struct sl_engine *e, struct sl_log_tx *tx,
+                          const struct sl_segment *segment, uint64_t *through)
+{
+    const uint32_t start = tx->length_bytes;
+    struct sl_range range = {
+        .head = {.writer_id = sl_view_slot_id(e->view, segment->writer_slot), .run = segment->run},
+        .verified = UINT64_MAX,
+        .after = segment->after};
+    tx->length_bytes += sl_relay_head_bytes(&segment->route);
+    const bool is_done = sl_log_tx_append_entries(
+        e, tx, &e->logs->writers[segment->writer_slot].entries, &range, segment->through);
+    const bool has_skipped = range.verified != UINT64_MAX;
+    if (has_skipped && sl_pmtu_bytes(e, sl_pmtu_zone_index(e, SL_SLOT_NONE)) == tx->frame_bytes)
+        sl_inbound_decline(e); /* the entry is too large for all paths of this node */
+    *through = is_done ? segment->through : range.through;
+    if (range.entry_count == 0)
+        tx->length_bytes = start;
+    else
+        sl_relay_write_head(tx->buffer.bytes + start, tx->length_bytes - start, &range,
+                            &segment->route);
+    return is_done || *through != segment->after;
+}
+
 /* The logs take turns, so that a busy writer does not delay the others. */
 static void fill_frame(struct sl_engine *e, struct sl_stream *stream, struct sl_log_tx *tx)
 {
     struct sl_segments *pool = &e->logs->segments;
-    const sl_segment_writer_fn write = e->logs->streams.writers[stream->kind];
     for (uint32_t i = 0; i < SL_LOG_STEP_ENTRIES && stream->queued.count > 0; i++) {
         const uint32_t start = tx->length_bytes;
         uint64_t through;
-        if (!write(e, tx, sl_queue_peek(pool, &stream->queued), &through))
+        if (!write_segment(e, tx, sl_queue_peek(pool, &stream->queued), &through))
             return;
         struct sl_segment rest = sl_queue_pop(pool, &stream->queued), sent = rest;
         const uint32_t record_bytes = tx->length_bytes - start;
@@ -363,7 +368,8 @@ static bool should_request_ack(const struct sl_engine *e, const struct sl_stream
 {
     const uint16_t unflagged = (uint16_t)(stream->sent_number - stream->flagged_number);
     /* Signatures take so long to verify that the peer must be able to pause after any frame. */
-    return stream->queued.count == 0 || !is_window_open(e, stream) || has_signatures(e, stream) ||
+    return stream->queued.count == 0 || !is_window_open(e, stream) ||
+           e->evidence.keeps_signatures ||
            unflagged >= SL_MAX(stream->window.frames / ACKS_PER_WINDOW, FRAMES_PER_ACK_MIN) ||
            e->now_ns - stream->flagged_ns >= ACK_INTERVAL_NS;
 }
@@ -417,8 +423,7 @@ static void send_frame(struct sl_engine *e, struct sl_stream *stream)
     /* If all entries were overwritten, pad the frame to the size of its acknowledgment. */
     const bool is_empty = tx.length_bytes == SL_HEADER_BYTES + SL_STREAM_BYTES;
     const uint32_t bytes = is_empty ? SL_STREAM_ACK_BYTES : SL_STREAM_BYTES;
-    tx.length_bytes +=
-        write_stream_record(stream, record, number_frame(e, stream), bytes) - SL_STREAM_BYTES;
+    tx.length_bytes += sl_stream_write(record, number_frame(e, stream), bytes) - SL_STREAM_BYTES;
     stream->large = stream->large << 1 | (tx.length_bytes > SL_FRAME_BYTES_MIN);
     if (stream->queued.count == 0)
         sl_log_charge_partial(e, &streams->partial_limiter);

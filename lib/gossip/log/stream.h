@@ -10,15 +10,13 @@
 __BEGIN_DECLS
 
 /* Return the stream to a peer, or NULL if there is none. */
-struct sl_stream *sl_stream_find(const struct sl_engine *e, uint32_t peer_slot,
-                                 enum sl_stream_kind kind);
+struct sl_stream *sl_stream_find(const struct sl_engine *e, uint32_t peer_slot);
 
 /*
  * Find or add a stream, or return NULL if too many are busy. Streams that are not essential leave
  * half of the table to those that are.
  */
-struct sl_stream *sl_stream_open(struct sl_engine *e, uint32_t peer_slot, enum sl_stream_kind kind,
-                                 bool is_essential);
+struct sl_stream *sl_stream_open(struct sl_engine *e, uint32_t peer_slot, bool is_essential);
 
 static inline bool sl_stream_is_idle(const struct sl_stream *stream)
 {

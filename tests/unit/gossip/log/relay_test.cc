@@ -234,7 +234,7 @@ TEST_F(LogRelay, EntryOverQuotaMakesNodeDeclineOnlyToItsSender)
     cluster.pause(3);
     trace_tree(1);
     const uint32_t slot = sl_view_find(engine(1)->view, engine(relay)->self_id, nullptr);
-    EXPECT_EQ(sl_stream_find(engine(1), slot, SL_STREAM_OF_LOGS)->state, SL_STREAM_RELAYING);
+    EXPECT_EQ(sl_stream_find(engine(1), slot)->state, SL_STREAM_RELAYING);
 }
 
 TEST_F(LogRelay, LastWritesOfWriterThatLeavesReachSubtreeOfRelayThatPassesNothingOn)
