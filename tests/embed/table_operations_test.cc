@@ -91,6 +91,25 @@ TEST_F(TableOverload, StalledStandbyHoldsNoWritesBack)
     EXPECT_EQ(Load(1000), 0u);
 }
 
+TEST_F(Table, GetsHalfOfLimitBesideFloodOfMembersKeys)
+{
+    Limit("100KB");
+    Form();
+    const std::string value(900, 'v');
+    for (Member *writer : all) {
+        for (unsigned i = 0; i < 2000; i++) {
+            const std::string name = "flood" + std::to_string(i);
+            sl_write write = SetWrite(name, value);
+            ASSERT_EQ(sl_node_write_burst(writer->node, network.now_ns, &write, 1), 1);
+        }
+    }
+    Run(1000);
+    const uint64_t started_ns = network.now_ns;
+    Fill(d, 0, 100, value);
+    Sync(d);
+    EXPECT_NEAR((double)(network.now_ns - started_ns) / SL_SECOND_NS, 2, 0.3);
+}
+
 TEST_F(Table, LeaveDeliversBacklog)
 {
     Limit("50KB");

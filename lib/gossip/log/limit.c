@@ -111,20 +111,21 @@ static struct sl_cpu_account peer_account(struct sl_engine *e, uint32_t peer_slo
                                    sl_view_slot_id(e->view, peer_slot)};
 }
 
-bool sl_log_has_share(struct sl_engine *e, uint32_t peer_slot)
+static bool has_share(struct sl_engine *e, uint32_t peer_slot)
 {
     return sl_cpu_has_credit(peer_account(e, peer_slot), e->now_ns);
 }
 
 bool sl_log_may_serve(struct sl_engine *e, uint32_t peer_slot)
 {
-    const bool has_share = sl_log_has_share(e, peer_slot);
-    return sl_log_wait_ns(e, SL_LOG_TX, has_share ? SL_CREDIT_REPLY : SL_CREDIT_EXTRA_REPLY) == 0;
+    const enum sl_log_credit credit =
+        has_share(e, peer_slot) ? SL_CREDIT_REPLY : SL_CREDIT_EXTRA_REPLY;
+    return sl_log_wait_ns(e, SL_LOG_TX, credit) == 0;
 }
 
 void sl_log_charge_peer(struct sl_engine *e, uint32_t peer_slot, uint32_t bytes)
 {
-    if (sl_log_has_share(e, peer_slot))
+    if (has_share(e, peer_slot))
         sl_cpu_charge(peer_account(e, peer_slot), e->now_ns, sl_log_cost_ns(e, bytes));
 }
 

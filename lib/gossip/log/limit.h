@@ -41,9 +41,6 @@ uint64_t sl_log_partial_ready_ns(struct sl_engine *e, const struct sl_rate_limit
 /* Return how far RX is from SL_CREDIT_INBOUND (0) to SL_CREDIT_MAX (100). */
 uint32_t sl_log_congestion_percent(struct sl_engine *e);
 
-/* Return true if the peer has not used up the share of the limit that it may cause to be sent. */
-bool sl_log_has_share(struct sl_engine *e, uint32_t peer_slot);
-
 /* Return true if this node may send the peer a reply now. */
 bool sl_log_may_serve(struct sl_engine *e, uint32_t peer_slot);
 

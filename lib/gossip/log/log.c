@@ -171,7 +171,6 @@ struct sl_log *sl_log_open(struct sl_engine *e, uint32_t writer_slot)
     log->head.digest = log->expected_digest = newest->digest;
     log->head.newest = sl_order_version(&logs->order, slot);
     log->highest = log->verified = log->floor = log->position = log->head.newest;
-    log->relayed = log->head.newest - logs->writers[writer_slot].awaits_relay;
     return log;
 }
 
@@ -182,7 +181,6 @@ static void close_log(struct sl_engine *e, struct sl_log *log)
     if (log->head.run != 0)
         logs->writers[log->writer_slot].forgot_run =
             log->head.newest == 0 && !logs->writers[log->writer_slot].is_evicted;
-    logs->writers[log->writer_slot].awaits_relay = log->relayed < log->head.newest;
     log->head.writer_id = 0;
     log->writer_slot = logs->first_free;
     logs->first_free = (uint32_t)(log - logs->open) + 1;

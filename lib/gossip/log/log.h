@@ -100,7 +100,6 @@ struct sl_log {
     uint64_t floor;    /* an unknown key up to here may be one whose tombstone is gone */
     uint64_t position; /* how far the current pass has read without a gap */
     uint64_t target;   /* what peers claim to have */
-    uint64_t relayed;  /* the end of the last range that was relayed to this node */
 
     /* Passes over the log (replica.c). */
     enum sl_pass_kind pass;
@@ -124,11 +123,10 @@ struct sl_log {
 /* Permanent state of a log, indexed by member slot. */
 struct sl_log_writer {
     struct sl_order_tree entries;
-    uint32_t open_index : 29;  /* index + 1 in sl_logs.open, or 0 if the log is closed */
-    uint32_t forgot_run : 1;   /* a run has begun and left no entry, so it cannot bar older ones */
-    uint32_t is_evicted : 1;   /* ignore the log until its writer is live again */
-    uint32_t awaits_relay : 1; /* the newest entry came by repair, ahead of the tree */
-    uint32_t run_seen_s;       /* Unix time at which this node stored the first entry of the run */
+    uint32_t open_index : 29; /* index + 1 in sl_logs.open, or 0 if the log is closed */
+    uint32_t forgot_run : 1;  /* a run has begun and left no entry, so it cannot bar older ones */
+    uint32_t is_evicted : 1;  /* ignore the log until its writer is live again */
+    uint32_t run_seen_s;      /* Unix time at which this node stored the first entry of the run */
 };
 
 /* Streams in each direction: to and from the neighbors, and around broken links. */

@@ -2,16 +2,18 @@
 #include "lib/gossip/log/order.h"
 
 #include "lib/base/mix.h"
+#include "lib/host/limits.h"
 #include "lib/host/macros.h"
 
 enum side { OLDER, NEWER }; /* the indexes of a node's `neighbors` and `children` */
 
-#define PARENT_MASK ((1u << 30) - 1)
+#define PARENT_MASK ((1u << 25) - 1)
 
 /* One in this many slots is in the treap. A higher value makes writes cheaper, and seeks longer. */
 #define SLOTS_PER_INDEXED 8
 
 _Static_assert(SL_SLOT_NONE + 1 == 0, "link 0 converts to SL_SLOT_NONE");
+_Static_assert(SL_MEMBERS_MAX <= PARENT_MASK, "the links of the largest store fit in `parent`");
 
 static struct sl_order_node *get_node(const struct sl_order *order, uint32_t link)
 {
@@ -169,7 +171,7 @@ void sl_order_remove(struct sl_order *order, struct sl_order_tree *tree, uint32_
     if (is_indexed(order, tree, slot + 1))
         remove_from_index(order, tree, slot + 1);
     join_nodes(order, tree, node->neighbors[OLDER], node->neighbors[NEWER]);
-    if (!sl_order_is_empty(tree) || node->label != 0)
+    if (!sl_order_is_empty(tree) || node->label != 0 || node->marks != 0)
         *node = (struct sl_order_node){.parent = 0};
 }
 

@@ -18,8 +18,9 @@ __BEGIN_DECLS
 struct sl_order_node {
     uint32_t neighbors[2]; /* in the list: older and newer */
     uint32_t children[2];  /* in the treap: older and newer */
-    uint32_t parent : 30;
+    uint32_t parent : 25;
     uint32_t label : 2; /* chosen by the caller, to tell which tree has the slot */
+    uint32_t marks : 5; /* for the caller; 0 after an insertion */
 };
 
 /* A zeroed tree is empty. */

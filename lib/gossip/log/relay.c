@@ -8,16 +8,21 @@
 #define HOPS_MAX 128
 #define NO_INDEX UINT32_MAX
 
+/*
+ * The counters in an entry's sl_order_node.marks, which tell how often this node has passed it on.
+ * A node is the root of only one subtree, but may lie on the way to several other roots.
+ */
+#define MARKS_AS_ROOT   0x01u
+#define MARKS_AS_HOP    0x06u /* toward other zones */
+#define MARKS_AS_HELPER 0x18u /* to members that the sender cannot reach */
+#define MARKS_ALL       (MARKS_AS_ROOT | MARKS_AS_HOP | MARKS_AS_HELPER)
+
 /* ---- Queueing for one member ---- */
 
 static void add_to_queue(struct sl_engine *e, struct sl_queue *queue,
                          const struct sl_segment *segment)
 {
-    struct sl_segments *pool = &e->logs->segments;
-    const bool is_queued = queue != NULL && (segment->writer_slot == e->self_slot
-                                                 ? sl_queue_add_essential(pool, queue, *segment)
-                                                 : sl_queue_add(pool, queue, *segment));
-    if (!is_queued)
+    if (queue == NULL || !sl_queue_add(&e->logs->segments, queue, *segment))
         SL_STAT(e, state_ranges_not_relayed);
 }
 
@@ -39,14 +44,20 @@ static bool can_relay(const struct sl_engine *e, uint32_t slot)
     return peer_state(e, slot) == SL_STREAM_RELAYING;
 }
 
-/* Return a neighbor that may reach a silent member, preferably on that member's ring. */
-static uint32_t find_helper(const struct sl_engine *e, const struct sl_route *route)
+/* A writer takes no ranges of its own log, so a route must not lead through it. */
+static bool can_forward(const struct sl_engine *e, uint32_t slot, const struct sl_segment *segment)
 {
-    const int first = route->flags & SL_ROUTE_ZONES ? SL_RING_ZONES : SL_RING_MEMBERS;
+    return slot != segment->writer_slot && can_relay(e, slot);
+}
+
+/* Return a neighbor that may reach a silent member, preferably on that member's ring. */
+static uint32_t find_helper(const struct sl_engine *e, const struct sl_segment *segment)
+{
+    const int first = segment->route.flags & SL_ROUTE_ZONES ? SL_RING_ZONES : SL_RING_MEMBERS;
     for (int i = 0; i < SL_RING_KINDS; i++) {
         const struct sl_overlay_ring *ring = &e->overlay.rings[(first + i) % SL_RING_KINDS];
         for (const struct sl_overlay_neighbor *at = ring->all; at < ring->all + ring->count; at++) {
-            if (can_relay(e, at->slot))
+            if (can_forward(e, at->slot, segment))
                 return at->slot;
         }
     }
@@ -59,7 +70,7 @@ static void queue_for_root(struct sl_engine *e, uint32_t slot, struct sl_segment
 {
     struct sl_stream *stream = sl_stream_find(e, slot);
     const bool is_silent = stream != NULL && stream->state == SL_STREAM_SILENT;
-    const uint32_t helper_slot = is_silent ? find_helper(e, &segment.route) : SL_SLOT_NONE;
+    const uint32_t helper_slot = is_silent ? find_helper(e, &segment) : SL_SLOT_NONE;
     segment.route.root_id = 0;
     segment.route.flags &= SL_ROUTE_ZONES;
     if (helper_slot == SL_SLOT_NONE) {
@@ -130,11 +141,12 @@ static void assign_subtree(struct sl_engine *e, const struct sl_segment *segment
  * Return the neighbor in this zone that most closely precedes an ID. Only the last member before a
  * remote root sends to it, or all members of a large zone would have streams to a small one.
  */
-static uint32_t find_next_hop(const struct sl_engine *e, uint64_t root_id)
+static uint32_t find_next_hop(const struct sl_engine *e, const struct sl_segment *segment)
 {
     const struct sl_overlay_ring *ring = &e->overlay.rings[SL_RING_MEMBERS];
     for (uint32_t i = ring->count; i-- > 0;) {
-        if (ring->all[i].distance < root_id - e->self_id && can_relay(e, ring->all[i].slot))
+        if (ring->all[i].distance < segment->route.root_id - e->self_id &&
+            can_forward(e, ring->all[i].slot, segment))
             return ring->all[i].slot;
     }
     return SL_SLOT_NONE;
@@ -160,8 +172,7 @@ static void route_to_root(struct sl_engine *e, const struct sl_segment *segment)
 {
     const struct sl_route *route = &segment->route;
     const enum sl_ring_kind kind = route->flags & SL_ROUTE_ZONES ? SL_RING_ZONES : SL_RING_MEMBERS;
-    const uint32_t hop_slot =
-        kind == SL_RING_ZONES ? find_next_hop(e, route->root_id) : SL_SLOT_NONE;
+    const uint32_t hop_slot = kind == SL_RING_ZONES ? find_next_hop(e, segment) : SL_SLOT_NONE;
     if (hop_slot != SL_SLOT_NONE) {
         queue_for_peer(e, hop_slot, segment, true);
         return;
@@ -228,7 +239,7 @@ static void route_segment(struct sl_engine *e, const struct sl_segment *segment)
     }
 }
 
-/* ---- Sources of segments ---- */
+/* ---- Received ranges ---- */
 
 static void add_unrouted(struct sl_engine *e, struct sl_segment segment)
 {
@@ -236,53 +247,93 @@ static void add_unrouted(struct sl_engine *e, struct sl_segment segment)
     add_to_queue(e, &e->logs->streams.unrouted, &segment);
 }
 
-/* A sender could otherwise name a whole log in a range that has only one of its entries. */
-static bool exceeds_range(const struct sl_logs *logs, uint32_t writer_slot,
-                          const struct sl_range *range)
+/* A leaf has nobody to serve. Until its neighbors are known, a node must assume that it has. */
+static bool is_leaf(const struct sl_engine *e, const struct sl_route *route)
 {
-    uint32_t slot = sl_order_seek(&logs->order, &logs->writers[writer_slot].entries, range->after);
-    for (uint32_t left = 2 * range->entry_count; left > 0 && slot != SL_SLOT_NONE; left--)
-        slot = sl_order_next(&logs->order, slot);
-    return slot != SL_SLOT_NONE && sl_order_version(&logs->order, slot) <= range->through;
+    return e->overlay.state == SL_OVERLAY_CURRENT && route->flags == 0 &&
+           !is_before(&e->overlay.rings[SL_RING_MEMBERS], 0,
+                      end_distance(e, SL_RING_MEMBERS, &route->subtree));
+}
+
+/* Count that an entry is passed on along a route. Return false if that has been done too often. */
+static bool mark_entry(struct sl_order_node *node, const struct sl_route *route)
+{
+    const uint32_t counter = !(route->flags & SL_ROUTE_VIA)   ? MARKS_AS_ROOT
+                             : route->flags & SL_ROUTE_DIRECT ? MARKS_AS_HELPER
+                                                              : MARKS_AS_HOP;
+    if ((node->marks & counter) == counter)
+        return false;
+    node->marks = (node->marks + (counter & -counter)) & MARKS_ALL;
+    return true;
+}
+
+/* Queue a segment unless it is empty, and begin the next one after a version. */
+static void cut_segment(struct sl_engine *e, struct sl_segment *segment, uint64_t after)
+{
+    if (segment->bytes > 0) {
+        add_unrouted(e, *segment);
+        sl_logs_schedule(e, SL_LOG_TIMER_STREAMS, 0);
+    }
+    segment->after = segment->through = after;
+    segment->bytes = 0;
 }
 
 /*
- * A range without news is relayed too, because a repair may have overtaken it on its way to this
- * node. It may also be a replay, so it counts toward its sender's share.
+ * Queue the stored entries that a range has brought, even if a repair brought them first. All other
+ * stored entries stay outside the segments, so a sender pays for each byte that it has passed on.
  */
-static bool admit_known_range(struct sl_engine *e, uint32_t peer_slot, uint32_t bytes)
+static void relay_entries(struct sl_engine *e, struct sl_range range, struct sl_segment segment)
 {
-    if (!sl_log_has_share(e, peer_slot))
-        return false;
-    sl_log_charge_peer(e, peer_slot, bytes + SL_RANGE_HEAD_BYTES);
-    return true;
+    struct sl_order *order = &e->logs->order;
+    const struct sl_order_tree *tree = &e->logs->writers[segment.writer_slot].entries;
+    uint32_t slot = sl_order_seek(order, tree, range.after);
+    struct sl_state_record entry;
+    while (slot != SL_SLOT_NONE && sl_range_next_entry(&range, &entry)) {
+        const uint64_t version = sl_item_version(entry.word);
+        if (sl_order_version(order, slot) < version) {
+            cut_segment(e, &segment, version - 1);
+            slot = sl_order_seek(order, tree, version - 1);
+        }
+        if (slot == SL_SLOT_NONE || sl_order_version(order, slot) != version)
+            continue;
+        const struct sl_state_record stored = sl_items_slot_record(e, e->logs->items, slot);
+        const uint32_t bytes = sl_log_entry_bytes(&stored);
+        if (bytes <= sl_log_entry_bytes(&entry) &&
+            mark_entry(&order->nodes[slot], &segment.route)) {
+            segment.through = version;
+            segment.bytes += bytes;
+        } else {
+            cut_segment(e, &segment, version);
+        }
+        slot = sl_order_next(order, slot);
+    }
+    cut_segment(e, &segment, 0);
 }
 
 void sl_relay_handle_range(struct sl_engine *e, const struct sl_input *input, uint32_t peer_slot,
                            const struct sl_range *range, struct sl_route route)
 {
     const struct sl_relayed result = sl_replica_merge_relayed(e, peer_slot, range, route.hops);
-    const uint32_t bytes = (uint32_t)(range->entries.end - range->entries.at);
     sl_log_charge_writer(e, input, false, range->head.writer_id, result.stored_count);
     if (result.lacks_space)
         sl_inbound_decline_peer(e, peer_slot);
-    if (result.writer_slot == SL_SLOT_NONE || route.hops >= HOPS_MAX ||
-        (!result.is_appended && exceeds_range(e->logs, result.writer_slot, range)) ||
-        (!result.is_new && !admit_known_range(e, peer_slot, bytes))) {
+    if (result.writer_slot == SL_SLOT_NONE || route.hops >= HOPS_MAX) {
         SL_STAT(e, state_ranges_not_relayed);
         return;
     }
     route.hops++;
     if (!(route.flags & SL_ROUTE_VIA))
         route.flags &= SL_ROUTE_ZONES;
-    add_unrouted(e, (struct sl_segment){.after = range->after,
-                                        .through = range->through,
-                                        .route = route,
-                                        .writer_slot = result.writer_slot,
-                                        .run = range->head.run,
-                                        .bytes = bytes});
-    sl_logs_schedule(e, SL_LOG_TIMER_STREAMS, 0);
+    if (!is_leaf(e, &route))
+        relay_entries(e, *range,
+                      (struct sl_segment){.after = range->after,
+                                          .through = range->after,
+                                          .route = route,
+                                          .writer_slot = result.writer_slot,
+                                          .run = range->head.run});
 }
+
+/* ---- This node's changes ---- */
 
 /* Tags and health are gossiped, so they enter the tree only along with other changes. */
 static bool has_unrouted_changes(const struct sl_engine *e)
@@ -313,6 +364,8 @@ static void add_own_changes(struct sl_engine *e)
     streams->routed = head->newest;
     streams->unrouted_bytes = 0;
 }
+
+/* ---- Routing and sending ---- */
 
 /* Route a stream's segments again, because its peer can no longer relay them. */
 static void reroute(struct sl_engine *e, struct sl_stream *stream, bool has_departed)

@@ -11,7 +11,7 @@
 
 __BEGIN_DECLS
 
-/* Merge a RELAY, and queue its range for the members that it names. */
+/* Merge a RELAY, and queue its entries for the members that it names, unless that was done. */
 void sl_relay_handle_range(struct sl_engine *e, const struct sl_input *input, uint32_t peer_slot,
                            const struct sl_range *range, struct sl_route route);
 

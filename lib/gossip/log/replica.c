@@ -212,7 +212,7 @@ static void begin_run(struct sl_engine *e, struct sl_log *log, const struct sl_s
     e->logs->writers[log->writer_slot].run_seen_s = sl_engine_timestamp_s(e);
     log->head.run = entry->run;
     log->highest = log->target = sl_item_version(entry->word);
-    log->verified = log->floor = log->relayed = log->rewind_ns = log->rewinds = 0;
+    log->verified = log->floor = log->rewind_ns = log->rewinds = 0;
     log->rival_run = 0;
     start_pass(e, log, SL_PASS_CATCH_UP);
     log->pull.requested_after = 0;
@@ -442,12 +442,8 @@ struct sl_relayed sl_replica_merge_relayed(struct sl_engine *e, uint32_t peer_sl
 {
     struct sl_relayed result = {.writer_slot = SL_SLOT_NONE};
     struct sl_log *log = sl_replica_open(e, range->head.writer_id);
-    if (log == NULL)
+    if (log == NULL || log == e->logs->own)
         return result;
-    if (log == e->logs->own) { /* a detour around a broken link may lead through the writer */
-        result.writer_slot = range->head.run == log->head.run ? log->writer_slot : SL_SLOT_NONE;
-        return result;
-    }
     if (!enter_range_run(e, log, *range,
                          peer_slot == log->writer_slot ? RUN_CONFIRMED : RUN_PUSHED)) {
         sl_replica_settle(e, log);
@@ -456,15 +452,12 @@ struct sl_relayed sl_replica_merge_relayed(struct sl_engine *e, uint32_t peer_sl
     const struct source source = {.via = SL_VIA_GOSSIP, .hops = hops};
     const uint64_t position = log->position;
     struct sl_range rest = *range;
-    result.is_appended = range->after >= log->head.newest;
     const struct outcome outcome = merge_entries(e, log, &rest, &source);
     /* Only a stored entry proves that the writer has reached the end of the range. */
     rest.through = SL_MIN(rest.through, log->highest);
     result.writer_slot = log->writer_slot;
     result.stored_count = outcome.stored_count;
     result.lacks_space = outcome.lacks_space;
-    result.is_new = outcome.stored_count > 0 || rest.through > log->relayed;
-    log->relayed = SL_MAX(log->relayed, rest.through);
     if (rest.through > SL_MAX(rest.after, position)) {
         log->is_pass_unreliable = true;
         advance_position(e, log, &rest);

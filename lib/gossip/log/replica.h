@@ -24,10 +24,8 @@ void sl_replica_merge_entry(struct sl_engine *e, struct sl_item_ref *ref,
 
 /* The outcome of merging a RELAY. */
 struct sl_relayed {
-    uint32_t writer_slot; /* SL_SLOT_NONE if this node does not store the range's run */
+    uint32_t writer_slot; /* SL_SLOT_NONE unless this node has a replica of the range's run */
     uint32_t stored_count;
-    bool is_new;      /* the tree has not brought this node the range before */
-    bool is_appended; /* the log had no entries in the range or after it */
     bool lacks_space;
 };
 

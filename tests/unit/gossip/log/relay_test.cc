@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The trees along which members relay a writer's changes.
+#include <map>
 #include <set>
 
+#include "lib/wire/record_prefix.h"
 #include "tests/unit/gossip/log/log_fixture.h"
 
 class LogRelay : public LogCluster
@@ -67,6 +69,25 @@ class LogRelay : public LogCluster
             worst = std::max(worst, round + 1 - delivered);
         }
         return (uint64_t)worst * 10 * kMs;
+    }
+    // Returns how many entries each node relays, during an attack and the second after it.
+    std::map<int, uint32_t> count_relayed_entries(const std::function<void()> &attack)
+    {
+        std::map<int, uint32_t> counts;
+        cluster.tap = [&](const ClusterPacket &p) {
+            const uint8_t *at = &p.bytes[SL_HEADER_BYTES], *end = p.bytes.data() + p.bytes.size();
+            while (has_relay(p) && at < end) {
+                const uint32_t length = sl_record_skippable_bytes(at, (size_t)(end - at));
+                sl_range range;
+                if (sl_log_record_read_entries(at, length, &range))
+                    counts[number_at(p.from)] += range.entry_count;
+                at += length;
+            }
+        };
+        attack();
+        cluster.run(kS);
+        cluster.tap = [](const ClusterPacket &) {};
+        return counts;
     }
     static int number_in(const sl_config &config)
     {
@@ -289,12 +310,104 @@ TEST_F(LogRelay, RelayThatNamesWholeLogCausesNoRetransmissionOfIt)
     start(8);
     set_many(1, "key", 1000);
     ASSERT_TRUE(converges(kS));
-    Bytes records = encode_relayed(2, whole_log(1), {entry_of(1, "key999")}, engine(2)->self_id);
-    int relayed = 0;
-    cluster.tap = [&](const ClusterPacket &p) { relayed += has_relay(p); };
-    inject(3, 2, records);
+    const sl_state_record first = entry_of(1, "key0"), last = entry_of(1, "key999");
+    const auto attack = [&] {
+        for (int to = 3; to <= 8; to++)
+            inject(2, to, encode_relayed(to, whole_log(1), {first, last}, engine(to)->self_id));
+    };
+    for (const auto &[sender, count] : count_relayed_entries(attack))
+        EXPECT_LE(count, 2 * 2u) << sender;
+}
+
+TEST_F(LogRelay, PlaceholdersDoNotStandForStoredEntries)
+{
+    start(8);
+    set_many(1, "key", 10, 900);
+    ASSERT_TRUE(converges(kS));
+    std::vector<sl_state_record> placeholders;
+    for (int i = 0; i < 10; i++) {
+        placeholders.push_back(entry_of(1, key("key", i)));
+        placeholders.back().key_bytes = 1;
+        placeholders.back().value_bytes = 0;
+    }
+    const auto attack = [&] {
+        for (int to = 3; to <= 8; to++)
+            inject(2, to, encode_relayed(to, whole_log(1), placeholders, engine(to)->self_id));
+    };
+    EXPECT_TRUE(count_relayed_entries(attack).empty());
+}
+
+TEST_F(LogRelay, ReplayedEntryIsRelayedAtMostOnce)
+{
+    start(8);
+    ASSERT_EQ(set(1, "load", "1"), 0);
+    ASSERT_TRUE(converges(kS));
+    const auto attack = [&] {
+        for (int i = 0; i < 60; i++) {
+            const int to = 3 + i % 6;
+            inject(2, to,
+                   encode_relayed(to, whole_log(1), {entry_of(1, "load")}, engine(to)->self_id));
+            cluster.run(10 * kMs);
+        }
+    };
+    for (const auto &[sender, count] : count_relayed_entries(attack))
+        EXPECT_LE(count, 2u) << sender;
+}
+
+TEST_F(LogRelay, ReplayedEntryIsForwardedToFewRoots)
+{
+    start(8);
+    ASSERT_EQ(set(1, "load", "1"), 0);
+    ASSERT_TRUE(converges(kS));
+    const auto attack = [&] {
+        for (int i = 0; i < 50; i++) {
+            const uint64_t id = engine(4 + i % 5)->self_id;
+            const sl_route route = {{id + 1, 0}, id, SL_ROUTE_VIA | SL_ROUTE_DIRECT, 0};
+            inject(2, 3, encode_relayed(whole_log(1), {entry_of(1, "load")}, route));
+            cluster.run(10 * kMs);
+        }
+    };
+    EXPECT_EQ(count_relayed_entries(attack), (std::map<int, uint32_t>{{3, 3}}));
+}
+
+TEST_F(LogRelay, RangesOfReceiversOwnLogTakeNoSegments)
+{
+    start(3);
+    ASSERT_EQ(set(1, "load", "1"), 0);
     cluster.run(kS);
-    EXPECT_EQ(relayed, 0);
+    cluster.pause(3);
+    for (uint64_t end_id = 0; end_id < 100; end_id++) {
+        const sl_route route = {{end_id, 0}, engine(3)->self_id, SL_ROUTE_VIA | SL_ROUTE_DIRECT, 0};
+        inject(2, 1, encode_relayed(whole_log(1), {entry_of(1, "load")}, route));
+    }
+    cluster.node(1).step(nullptr);
+    EXPECT_EQ(engine(1)->logs->segments.used, 0u);
+}
+
+TEST_F(LogRelay, EntriesThatRepairBroughtFirstStillReachSubtree)
+{
+    start(16);
+    const int relay = find_relay(1);
+    ASSERT_EQ(set(1, "load", "1"), 0);
+    ASSERT_EQ(set(1, "later", "1"), 0);
+    for (const char *name : {"load", "later"})
+        inject(1, relay, encode(entry_of(1, name)), SL_FRAME_GOSSIP);
+    ASSERT_EQ(get(relay, 1, "load"), "1");
+    EXPECT_TRUE(others_read_within(10 * kMs, 0, "1"));
+}
+
+TEST_F(LogRelay, DetourDoesNotLeadThroughWriter)
+{
+    start(4);
+    const int relay = find_relay(1), child = trace_tree(1).lower_bound({relay, 0})->second;
+    cluster.reachable = [&](int a, int b) {
+        return std::minmax(a, b) != std::minmax(relay, child);
+    };
+    ASSERT_EQ(set(1, "load", "first"), 0);
+    EXPECT_TRUE(others_read_within(200 * kMs, 0, "first"));
+    cluster.run(5 * kS);
+    ASSERT_EQ(set(1, "load", "later"), 0);
+    EXPECT_TRUE(others_read_within(10 * kMs, 0, "later"));
 }
 
 TEST_F(LogRelay, BusyWriterDoesNotDelayQuietOne)
