@@ -186,6 +186,8 @@ struct sl_streams {
     uint64_t confirmed;      /* the newest that any peer has acknowledged */
     uint64_t confirmed_ns;   /* when a peer last acknowledged more of it */
     uint64_t unrouted_bytes; /* size of the entries after `routed` */
+
+    struct sl_rate_limiter signed_limiter; /* for the signed entries that enter the tree */
 };
 
 /* The frames that one peer's stream has delivered (inbound.h). */
@@ -316,6 +318,18 @@ static inline struct sl_order_tree *sl_log_entries(const struct sl_logs *logs,
                                                    const struct sl_log *log)
 {
     return &logs->writers[log->writer_slot].entries;
+}
+
+/* Tags and health are gossiped, so they enter the tree only along with other changes. */
+static inline bool sl_logs_have_unrouted_changes(const struct sl_engine *e)
+{
+    return e->logs->streams.routed < e->logs->streams.needed && e->phase >= SL_PHASE_MEMBER;
+}
+
+/* Return true if this node's signed changes wait for their turn to enter the tree. */
+static inline bool sl_logs_are_paced(const struct sl_engine *e)
+{
+    return e->evidence.keeps_signatures && sl_logs_have_unrouted_changes(e);
 }
 
 /* Return true if this node has exactly what the writer had when it wrote the newest entry. */

@@ -376,14 +376,23 @@ void sl_pull_send_requests(struct sl_engine *e)
 
 /* ---- Serving ---- */
 
+/* Return the version up to which a log is served. */
+static uint64_t find_served_end(const struct sl_engine *e, const struct sl_log *log)
+{
+    /* A pull that overtook the tree would use up the budget that the pace protects. */
+    if (log == e->logs->own && sl_logs_are_paced(e))
+        return e->logs->streams.routed;
+    /* Entries beyond a gap would make the peer read past that gap, and then start over. */
+    return SL_MIN(SL_MAX(log->verified, log->position), log->head.newest);
+}
+
 /* Return the number of ranges sent. */
 static uint32_t send_ranges(struct sl_engine *e, struct sl_log_tx *tx, const struct sl_log *log,
                             const struct sl_position *request, uint32_t max_frames)
 {
     const struct sl_order_tree *tree = sl_log_entries(e->logs, log);
     const uint64_t after = request->run == log->head.run ? request->version : 0;
-    /* Entries beyond a gap would make the peer read past that gap, and then start over. */
-    const uint64_t end = SL_MIN(SL_MAX(log->verified, log->position), log->head.newest);
+    const uint64_t end = find_served_end(e, log);
     struct sl_range rest = {
         .head = log->head, .verified = log->verified, .after = SL_MIN(after, SL_ITEM_VERSION_MAX)};
     for (uint32_t count = 1;; count++) {

@@ -9,6 +9,16 @@
 #define NO_INDEX UINT32_MAX
 
 /*
+ * Time between this node's signed entries. It is 4% more than each takes of a receiver's budget for
+ * one writer, so that a receiver catches up after a delay.
+ */
+#define SIGNED_INTERVAL_NS (SL_COST_VERIFY_NS * SL_CPU_SENDER_PARTS * 104 / SL_CPU_PERCENT_MEMBERS)
+/* A burst stays below the 100 signatures at which a receiver asks for a pause. */
+#define SIGNED_BURST_NS    (64 * SIGNED_INTERVAL_NS)
+/* A backlog leaves in batches that about fill a frame. */
+#define SIGNED_BATCH_NS    (8 * SIGNED_INTERVAL_NS)
+
+/*
  * The counters in an entry's sl_order_node.marks, which tell how often this node has passed it on.
  * A node is the root of only one subtree, but may lie on the way to several other roots.
  */
@@ -335,10 +345,26 @@ void sl_relay_handle_range(struct sl_engine *e, const struct sl_input *input, ui
 
 /* ---- This node's changes ---- */
 
-/* Tags and health are gossiped, so they enter the tree only along with other changes. */
-static bool has_unrouted_changes(const struct sl_engine *e)
+/* End a segment of this node's log where receivers would fall behind with its signatures. */
+static void pace_segment(struct sl_engine *e, struct sl_segment *segment)
 {
-    return e->logs->streams.routed < e->logs->streams.needed && e->phase >= SL_PHASE_MEMBER;
+    struct sl_logs *logs = e->logs;
+    struct sl_rate_limiter *limiter = &logs->streams.signed_limiter;
+    uint32_t slot = sl_order_seek(&logs->order, sl_log_entries(logs, logs->own), segment->after);
+    segment->through = segment->after;
+    segment->bytes = 0;
+    const bool has_batch =
+        sl_rate_ready_ns(limiter, SIGNED_BURST_NS - SIGNED_BATCH_NS) <= e->now_ns;
+    for (; slot != SL_SLOT_NONE; slot = sl_order_next(&logs->order, slot)) {
+        if (!has_batch || !sl_rate_admit(limiter, e->now_ns, SIGNED_INTERVAL_NS, SIGNED_BURST_NS)) {
+            sl_logs_expedite(e, &logs->timers[SL_LOG_TIMER_STREAMS],
+                             sl_rate_ready_ns(limiter, SIGNED_BURST_NS - SIGNED_BATCH_NS));
+            return;
+        }
+        const struct sl_state_record entry = sl_items_slot_record(e, logs->items, slot);
+        segment->through = sl_item_version(entry.word);
+        segment->bytes += sl_log_entry_bytes(&entry);
+    }
 }
 
 /* Without neighbors, the changes that no peer has confirmed wait for the next one. */
@@ -351,17 +377,21 @@ static void add_own_changes(struct sl_engine *e)
         streams->routed = streams->confirmed;
         return;
     }
-    if (!has_unrouted_changes(e))
+    if (!sl_logs_have_unrouted_changes(e))
         return;
-    add_unrouted(e, (struct sl_segment){
-                        .after = streams->routed,
-                        .through = head->newest,
-                        .route = {{e->self_id, e->overlay.zone_id}, .flags = SL_ROUTE_ZONES},
-                        .writer_slot = e->self_slot,
-                        .run = head->run,
-                        .bytes = (uint32_t)SL_MIN(streams->unrouted_bytes, UINT32_MAX),
-                    });
-    streams->routed = head->newest;
+    struct sl_segment segment = {
+        .after = streams->routed,
+        .through = head->newest,
+        .route = {{e->self_id, e->overlay.zone_id}, .flags = SL_ROUTE_ZONES},
+        .writer_slot = e->self_slot,
+        .run = head->run,
+        .bytes = (uint32_t)SL_MIN(streams->unrouted_bytes, UINT32_MAX),
+    };
+    if (sl_logs_are_paced(e))
+        pace_segment(e, &segment);
+    if (segment.through > segment.after)
+        add_unrouted(e, segment);
+    streams->routed = segment.through;
     streams->unrouted_bytes = 0;
 }
 
@@ -409,7 +439,7 @@ static void update_stream(struct sl_engine *e, struct sl_stream *stream)
 static bool route_segments(struct sl_engine *e)
 {
     struct sl_queue *unrouted = &e->logs->streams.unrouted;
-    if (unrouted->count == 0 && !has_unrouted_changes(e))
+    if (unrouted->count == 0 && !sl_logs_have_unrouted_changes(e))
         return true;
     if (!sl_overlay_update(e))
         return false;

@@ -475,6 +475,20 @@ static uint64_t segment_age_ms(const struct sl_segment *segment, uint32_t now_ms
     return SL_MIN(now_ms - segment->extended_ms + span_ms, now_ms - segment->created_ms);
 }
 
+/* Return how long this node's oldest change has waited to enter the tree. */
+static uint64_t paced_age_ms(const struct sl_engine *e)
+{
+    const struct sl_logs *logs = e->logs;
+    if (!sl_logs_are_paced(e))
+        return 0;
+    const uint32_t slot =
+        sl_order_seek(&logs->order, sl_log_entries(logs, logs->own), logs->streams.routed);
+    const uint64_t now_us = sl_engine_wall_us(e);
+    if (slot == SL_SLOT_NONE || sl_rate_debt_ns(&logs->streams.signed_limiter, e->now_ns) == 0)
+        return 0;
+    return (now_us - SL_MIN(now_us, sl_order_version(&logs->order, slot))) / 1000;
+}
+
 /* Publish the longest wait of a queued entry. Waits below a gossip interval are only batching. */
 static void publish_delay(struct sl_engine *e)
 {
@@ -482,8 +496,8 @@ static void publish_delay(struct sl_engine *e)
     const struct sl_segments *pool = &e->logs->segments;
     if (e->now_ns < streams->measure_ns && e->stats.state_throttle_delay_ns == 0)
         return;
-    uint64_t max_ms = 0;
-    bool is_blocked = false;
+    uint64_t max_ms = paced_age_ms(e);
+    bool is_blocked = max_ms > 0;
     for (struct sl_stream *at = streams->all; at < streams->all + streams->count; at++) {
         if (at->state == SL_STREAM_SILENT || at->queued.count == 0)
             continue;
