@@ -63,6 +63,8 @@ static void rewind_log(struct sl_engine *e, struct sl_log *log, uint32_t peer_sl
         return;
     /* Differing from an incomplete copy is normal while the writer's changes are on their way. */
     const bool is_transient = range->verified < range->head.newest && !log->lacks_space;
+    if (is_transient && e->now_ns < log->pull.tree_until_ns) /* the tree is still delivering */
+        return;
     const bool may_have_skipped = log->is_pass_unreliable && log->rewinds == 0;
     /* A copy that has no space for any later entry stays complete, but outdated keys may fill it.
      */
