@@ -97,11 +97,23 @@ static uint64_t reported_lag_ns(const struct sl_engine *e, const struct sl_log *
     return lag_ns >= REPORT_REPAIRS * e->config.repair_delay_ns ? lag_ns : 0;
 }
 
+/* The debt grows while entries arrive at over three quarters of the pace. */
+void sl_catchup_count_signed_entry(const struct sl_engine *e, struct sl_log *log)
+{
+    sl_rate_charge_capped(&log->lag.pace, e->now_ns, SL_SIGNED_INTERVAL_NS * 4 / 3, SL_SECOND_NS);
+}
+
+static bool is_limited_by_signatures(struct sl_engine *e, const struct sl_log *log)
+{
+    return sl_rate_debt_ns(&log->lag.pace, e->now_ns) > SL_SECOND_NS / 4 ||
+           !sl_log_can_verify(e, log->head.writer_id, SL_VERIFY_BUSY_RESERVE_NS);
+}
+
 static enum sl_lag_cause find_cause(struct sl_engine *e, const struct sl_log *log)
 {
     if (log->lag.lacks_space)
         return SL_LAG_STORE_FULL;
-    if (!sl_log_can_verify(e, log->head.writer_id, SL_VERIFY_BUSY_RESERVE_NS))
+    if (is_limited_by_signatures(e, log))
         return SL_LAG_SIGNATURES;
     if (sl_log_wait_ns(e, SL_LOG_RX, SL_CREDIT_REQUEST) > 0)
         return SL_LAG_OWN_LIMIT;

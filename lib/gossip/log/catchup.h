@@ -30,4 +30,7 @@ void sl_catchup_forget(struct sl_engine *e, struct sl_log *log);
 /* Handle SL_LOG_TIMER_CATCHUP. */
 void sl_catchup_handle_timer(struct sl_engine *e);
 
+/* Note that a signed entry was stored, to tell whether its writer's pace causes a lag. */
+void sl_catchup_count_signed_entry(const struct sl_engine *e, struct sl_log *log);
+
 __END_DECLS

@@ -47,6 +47,13 @@ bool sl_log_may_serve(struct sl_engine *e, uint32_t peer_slot);
 /* Charge bytes to the peer's share. What it gets beyond that share is spare capacity, and free. */
 void sl_log_charge_peer(struct sl_engine *e, uint32_t peer_slot, uint32_t bytes);
 
+/*
+ * Time between a writer's signed entries. It is 4% more than each takes of a receiver's budget for
+ * one writer, so that a receiver catches up after a delay.
+ */
+#define SL_SIGNED_INTERVAL_NS \
+    (SL_COST_VERIFY_NS * SL_CPU_SENDER_PARTS * 104 / SL_CPU_PERCENT_MEMBERS)
+
 /* Frames in flight per transfer with signing. Their verification must fit in a budget's burst. */
 #define SL_SIGNED_FRAMES_MAX 6
 

@@ -84,9 +84,10 @@ struct sl_log_wait {
 
 /* How long an incomplete log takes to reach a version that peers had. It needs no common clock. */
 struct sl_log_lag {
-    uint64_t version, since_ns; /* the version that is being timed, or 0, and when it was known */
-    uint64_t last_ns;           /* how long the one before it took */
-    bool lacks_space;           /* an entry was rejected meanwhile */
+    uint64_t version, since_ns;  /* the version that is being timed, or 0, and when it was known */
+    uint64_t last_ns;            /* how long the one before it took */
+    bool lacks_space;            /* an entry was rejected meanwhile */
+    struct sl_rate_limiter pace; /* in debt while signed entries arrive at their writer's pace */
 };
 
 struct sl_log {

@@ -8,15 +8,10 @@
 #define HOPS_MAX 128
 #define NO_INDEX UINT32_MAX
 
-/*
- * Time between this node's signed entries. It is 4% more than each takes of a receiver's budget for
- * one writer, so that a receiver catches up after a delay.
- */
-#define SIGNED_INTERVAL_NS (SL_COST_VERIFY_NS * SL_CPU_SENDER_PARTS * 104 / SL_CPU_PERCENT_MEMBERS)
 /* A burst stays below the 100 signatures at which a receiver asks for a pause. */
-#define SIGNED_BURST_NS    (64 * SIGNED_INTERVAL_NS)
+#define SIGNED_BURST_NS (64 * SL_SIGNED_INTERVAL_NS)
 /* A backlog leaves in batches that about fill a frame. */
-#define SIGNED_BATCH_NS    (8 * SIGNED_INTERVAL_NS)
+#define SIGNED_BATCH_NS (8 * SL_SIGNED_INTERVAL_NS)
 
 /*
  * The counters in an entry's sl_order_node.marks, which tell how often this node has passed it on.
@@ -356,7 +351,8 @@ static void pace_segment(struct sl_engine *e, struct sl_segment *segment)
     const bool has_batch =
         sl_rate_ready_ns(limiter, SIGNED_BURST_NS - SIGNED_BATCH_NS) <= e->now_ns;
     for (; slot != SL_SLOT_NONE; slot = sl_order_next(&logs->order, slot)) {
-        if (!has_batch || !sl_rate_admit(limiter, e->now_ns, SIGNED_INTERVAL_NS, SIGNED_BURST_NS)) {
+        if (!has_batch ||
+            !sl_rate_admit(limiter, e->now_ns, SL_SIGNED_INTERVAL_NS, SIGNED_BURST_NS)) {
             sl_logs_expedite(e, &logs->timers[SL_LOG_TIMER_STREAMS],
                              sl_rate_ready_ns(limiter, SIGNED_BURST_NS - SIGNED_BATCH_NS));
             return;

@@ -302,6 +302,8 @@ static void merge_entry(struct sl_engine *e, struct sl_log *log, struct sl_state
         return;
     }
     outcome->stored_count++;
+    if (e->evidence.keeps_signatures)
+        sl_catchup_count_signed_entry(e, log);
     if (sl_entry_is_gossiped(items, entry))
         sl_items_forward(e, items, &ref, entry, source->via);
 }
