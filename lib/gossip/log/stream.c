@@ -66,6 +66,9 @@ struct sl_stream *sl_stream_open(struct sl_engine *e, uint32_t peer_slot, bool i
     const bool is_busy = stream != NULL && !sl_stream_is_idle(stream);
     if (!is_essential && !is_busy && is_half_busy(&e->logs->streams))
         return NULL;
+    /* A stream that was routed around has had no chance to see its congestion end. */
+    if (stream != NULL && !is_busy && e->now_ns - stream->sent_ns >= e->config.repair_delay_ns)
+        sl_window_restart(&stream->window, INITIAL_WINDOW_FRAMES);
     if (stream != NULL || (stream = alloc_stream(&e->logs->streams)) == NULL)
         return stream;
     *stream = (struct sl_stream){

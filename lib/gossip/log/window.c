@@ -38,6 +38,13 @@ void sl_window_record_loss(struct sl_window *window)
     halve(window);
 }
 
+void sl_window_restart(struct sl_window *window, uint16_t frames)
+{
+    window->frames = SL_MAX(window->frames, frames);
+    window->threshold = window->max_frames;
+    window->pause_ns = 0;
+}
+
 void sl_window_record_delay(struct sl_window *window, uint64_t rtt_ns)
 {
     if (window->min_rtt_ns == 0 || rtt_ns < window->min_rtt_ns)

@@ -46,4 +46,7 @@ void sl_window_record_delay(struct sl_window *window, uint64_t rtt_ns);
 uint64_t sl_window_timeout_ns(const struct sl_window *window, const struct sl_config *config,
                               uint32_t timeouts);
 
+/* Forget past congestion, and start again with at least this many frames. */
+void sl_window_restart(struct sl_window *window, uint16_t frames);
+
 __END_DECLS
