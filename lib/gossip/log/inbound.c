@@ -7,9 +7,7 @@
 #include "lib/wire/input.h"
 
 /* A sender counts as active for this long after its last frame. */
-#define ACTIVE_NS        SL_SECOND_NS
-/* Repair delays until a relay that fell behind tries again. Each failed try delays its subtree. */
-#define DECLINED_REPAIRS 8
+#define ACTIVE_NS SL_SECOND_NS
 
 bool sl_inbound_is_stream_frame(const struct sl_input *input)
 {
@@ -42,7 +40,7 @@ uint64_t sl_inbound_fair_cost_ns(struct sl_engine *e, uint32_t bytes)
 
 void sl_inbound_decline(struct sl_engine *e)
 {
-    e->logs->declining_until_ns = e->now_ns + DECLINED_REPAIRS * e->config.repair_delay_ns;
+    e->logs->declining_until_ns = e->now_ns + SL_DECLINED_REPAIRS * e->config.repair_delay_ns;
 }
 
 void sl_inbound_decline_peer(struct sl_engine *e, uint32_t peer_slot)

@@ -8,6 +8,9 @@
 
 __BEGIN_DECLS
 
+/* Repair delays until a relay that fell behind tries again. Each failed try delays its subtree. */
+#define SL_DECLINED_REPAIRS 8
+
 /* Return true if a LOG frame begins with a STREAM. */
 bool sl_inbound_is_stream_frame(const struct sl_input *input);
 

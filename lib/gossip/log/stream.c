@@ -295,7 +295,8 @@ static bool is_failing(const struct sl_engine *e, const struct sl_stream *stream
 /* If this node is behind too, the overload is general, and more streams would only add to it. */
 static bool is_excused(const struct sl_engine *e, const struct sl_stream *stream)
 {
-    return stream->is_declining && e->now_ns >= e->logs->declining_until_ns;
+    return (stream->is_declining || e->now_ns < stream->retry_ns) &&
+           e->now_ns >= e->logs->declining_until_ns;
 }
 
 void sl_stream_update(struct sl_engine *e, struct sl_stream *stream)
@@ -306,6 +307,10 @@ void sl_stream_update(struct sl_engine *e, struct sl_stream *stream)
         stream->greeted_ns = 0;
         send_poll(e, stream);
     }
+    /* A slow peer in another zone gets nothing from this node, and so would seem fit at once. */
+    if (demotion_ns(e, stream) <= e->now_ns && stream->timeouts == 0 &&
+        sl_member_is_remote(e, stream->peer_slot))
+        stream->retry_ns = e->now_ns + SL_DECLINED_REPAIRS * e->config.repair_delay_ns;
     if (demotion_ns(e, stream) <= e->now_ns && stream->timeouts >= SILENT_TIMEOUTS)
         stream->state = SL_STREAM_SILENT;
     else if (is_failing(e, stream))
