@@ -84,8 +84,11 @@ uint64_t sl_logs_state_hash(const struct sl_engine *e)
         return 0;
     uint64_t hash = logs->heads.totals.hash;
     for (const struct sl_log *log = logs->open; log < logs->open + logs->open_end; log++) {
-        if (log->head.writer_id != 0 && sl_log_is_writer_live(e, log))
+        const uint64_t id = log->head.writer_id;
+        if (id != 0 && sl_log_is_writer_live(e, log))
             hash += (log->head.digest ^ log->expected_digest) + !sl_order_is_empty(&log->absent);
+        else if (id != 0) /* the head of a writer that has left counts while its log is open */
+            hash -= sl_store_range_hash(&logs->heads, id, id);
     }
     return hash;
 }
