@@ -84,8 +84,11 @@ uint64_t sl_logs_state_hash(const struct sl_engine *e)
         return 0;
     uint64_t hash = logs->heads.totals.hash;
     for (const struct sl_log *log = logs->open; log < logs->open + logs->open_end; log++) {
-        if (log->head.writer_id != 0 && sl_log_is_writer_live(e, log))
+        const uint64_t id = log->head.writer_id;
+        if (id != 0 && sl_log_is_writer_live(e, log))
             hash += (log->head.digest ^ log->expected_digest) + !sl_order_is_empty(&log->absent);
+        else if (id != 0) /* the head of a writer that has left counts while its log is open */
+            hash -= sl_store_range_hash(&logs->heads, id, id);
     }
     return hash;
 }
@@ -171,7 +174,6 @@ struct sl_log *sl_log_open(struct sl_engine *e, uint32_t writer_slot)
     log->head.digest = log->expected_digest = newest->digest;
     log->head.newest = sl_order_version(&logs->order, slot);
     log->highest = log->verified = log->floor = log->position = log->head.newest;
-    log->relayed = log->head.newest - logs->writers[writer_slot].awaits_relay;
     return log;
 }
 
@@ -182,7 +184,6 @@ static void close_log(struct sl_engine *e, struct sl_log *log)
     if (log->head.run != 0)
         logs->writers[log->writer_slot].forgot_run =
             log->head.newest == 0 && !logs->writers[log->writer_slot].is_evicted;
-    logs->writers[log->writer_slot].awaits_relay = log->relayed < log->head.newest;
     log->head.writer_id = 0;
     log->writer_slot = logs->first_free;
     logs->first_free = (uint32_t)(log - logs->open) + 1;

@@ -84,9 +84,10 @@ struct sl_log_wait {
 
 /* How long an incomplete log takes to reach a version that peers had. It needs no common clock. */
 struct sl_log_lag {
-    uint64_t version, since_ns; /* the version that is being timed, or 0, and when it was known */
-    uint64_t last_ns;           /* how long the one before it took */
-    bool lacks_space;           /* an entry was rejected meanwhile */
+    uint64_t version, since_ns;  /* the version that is being timed, or 0, and when it was known */
+    uint64_t last_ns;            /* how long the one before it took */
+    bool lacks_space;            /* an entry was rejected meanwhile */
+    struct sl_rate_limiter pace; /* in debt while signed entries arrive at their writer's pace */
 };
 
 struct sl_log {
@@ -100,7 +101,6 @@ struct sl_log {
     uint64_t floor;    /* an unknown key up to here may be one whose tombstone is gone */
     uint64_t position; /* how far the current pass has read without a gap */
     uint64_t target;   /* what peers claim to have */
-    uint64_t relayed;  /* the end of the last range that was relayed to this node */
 
     /* Passes over the log (replica.c). */
     enum sl_pass_kind pass;
@@ -124,27 +124,14 @@ struct sl_log {
 /* Permanent state of a log, indexed by member slot. */
 struct sl_log_writer {
     struct sl_order_tree entries;
-    uint32_t open_index : 29;  /* index + 1 in sl_logs.open, or 0 if the log is closed */
-    uint32_t forgot_run : 1;   /* a run has begun and left no entry, so it cannot bar older ones */
-    uint32_t is_evicted : 1;   /* ignore the log until its writer is live again */
-    uint32_t awaits_relay : 1; /* the newest entry came by repair, ahead of the tree */
-    uint32_t run_seen_s;       /* Unix time at which this node stored the first entry of the run */
+    uint32_t open_index : 29; /* index + 1 in sl_logs.open, or 0 if the log is closed */
+    uint32_t forgot_run : 1;  /* a run has begun and left no entry, so it cannot bar older ones */
+    uint32_t is_evicted : 1;  /* ignore the log until its writer is live again */
+    uint32_t run_seen_s;      /* Unix time at which this node stored the first entry of the run */
 };
 
 /* Streams in each direction: to and from the neighbors, and around broken links. */
 #define SL_STREAMS_MAX 96
-
-/* Tables have streams of their own, so that no member's changes or signatures can hold them up. */
-enum sl_stream_kind { SL_STREAM_OF_LOGS, SL_STREAM_OF_TABLES, SL_STREAM_KINDS };
-
-struct sl_log_tx;
-
-/*
- * Append the beginning of a segment to a frame, and set *through to the version up to which the
- * segment is done. Return false if nothing more fits.
- */
-typedef bool (*sl_segment_writer_fn)(struct sl_engine *e, struct sl_log_tx *tx,
-                                     const struct sl_segment *segment, uint64_t *through);
 
 /* What a stream's peer is fit for, from best to worst. */
 enum sl_stream_state {
@@ -158,7 +145,6 @@ enum sl_stream_state {
 struct sl_stream {
     uint64_t peer_id;
     uint32_t peer_slot; /* SL_SLOT_NONE if the struct is free */
-    enum sl_stream_kind kind;
     enum sl_stream_state state;
     struct sl_queue queued, in_flight;
     struct sl_window window;
@@ -166,7 +152,7 @@ struct sl_stream {
     uint64_t large;   /* the same for the frames that exceed the minimum frame size */
     uint64_t turn;    /* sl_streams.turns when it last sent */
 
-    uint16_t nonce; /* an acknowledgment must echo it; its remainder tells the kind */
+    uint16_t nonce; /* an acknowledgment must echo it */
     uint16_t sent_number, acked_number;
     uint16_t flagged_number;  /* the last frame that asked for an acknowledgment */
     uint16_t timed_number;    /* the frame that measures the RTT, if timed_ns is not 0 */
@@ -182,13 +168,13 @@ struct sl_stream {
     uint64_t resume_ns;      /* the end of a pause */
     uint64_t blocked_ns;     /* since when the peer has held the stream up, or 0 */
     uint64_t greeted_ns;     /* since when it has waited for the peer's address or pair key, or 0 */
+    uint64_t retry_ns;       /* until then, the peer counts as declining */
     uint64_t small_until_ns; /* use the minimum frame size until then */
 };
 
 struct sl_streams {
     struct sl_stream *all;
     uint32_t count; /* high-water mark */
-    sl_segment_writer_fn writers[SL_STREAM_KINDS];
     uint64_t turns;
     struct sl_rate_limiter partial_limiter; /* for frames that are not full */
     uint64_t measure_ns;                    /* when to measure the delay in the queues again */
@@ -200,14 +186,15 @@ struct sl_streams {
     uint64_t needed;         /* the newest that is not gossiped, and so must enter the tree */
     uint64_t routed;         /* the newest that has entered it */
     uint64_t confirmed;      /* the newest that any peer has acknowledged */
-    uint64_t confirmed_ns;   /* when a peer last acknowledged more of it, or of a table */
+    uint64_t confirmed_ns;   /* when a peer last acknowledged more of it */
     uint64_t unrouted_bytes; /* size of the entries after `routed` */
+
+    struct sl_rate_limiter signed_limiter; /* for the signed entries that enter the tree */
 };
 
 /* The frames that one peer's stream has delivered (inbound.h). */
 struct sl_inbound {
     uint32_t peer_slot;
-    enum sl_stream_kind kind;
     uint32_t number;   /* the highest probe number */
     uint64_t received; /* bit i stands for the frame i before that one */
     uint64_t seen_ns;
@@ -333,6 +320,18 @@ static inline struct sl_order_tree *sl_log_entries(const struct sl_logs *logs,
                                                    const struct sl_log *log)
 {
     return &logs->writers[log->writer_slot].entries;
+}
+
+/* Tags and health are gossiped, so they enter the tree only along with other changes. */
+static inline bool sl_logs_have_unrouted_changes(const struct sl_engine *e)
+{
+    return e->logs->streams.routed < e->logs->streams.needed && e->phase >= SL_PHASE_MEMBER;
+}
+
+/* Return true if this node's signed changes wait for their turn to enter the tree. */
+static inline bool sl_logs_are_paced(const struct sl_engine *e)
+{
+    return e->evidence.keeps_signatures && sl_logs_have_unrouted_changes(e);
 }
 
 /* Return true if this node has exactly what the writer had when it wrote the newest entry. */

@@ -63,6 +63,8 @@ static void rewind_log(struct sl_engine *e, struct sl_log *log, uint32_t peer_sl
         return;
     /* Differing from an incomplete copy is normal while the writer's changes are on their way. */
     const bool is_transient = range->verified < range->head.newest && !log->lacks_space;
+    if (is_transient && e->now_ns < log->pull.tree_until_ns) /* the tree is still delivering */
+        return;
     const bool may_have_skipped = log->is_pass_unreliable && log->rewinds == 0;
     /* A copy that has no space for any later entry stays complete, but outdated keys may fill it.
      */
@@ -212,7 +214,7 @@ static void begin_run(struct sl_engine *e, struct sl_log *log, const struct sl_s
     e->logs->writers[log->writer_slot].run_seen_s = sl_engine_timestamp_s(e);
     log->head.run = entry->run;
     log->highest = log->target = sl_item_version(entry->word);
-    log->verified = log->floor = log->relayed = log->rewind_ns = log->rewinds = 0;
+    log->verified = log->floor = log->rewind_ns = log->rewinds = 0;
     log->rival_run = 0;
     start_pass(e, log, SL_PASS_CATCH_UP);
     log->pull.requested_after = 0;
@@ -300,6 +302,8 @@ static void merge_entry(struct sl_engine *e, struct sl_log *log, struct sl_state
         return;
     }
     outcome->stored_count++;
+    if (e->evidence.keeps_signatures)
+        sl_catchup_count_signed_entry(e, log);
     if (sl_entry_is_gossiped(items, entry))
         sl_items_forward(e, items, &ref, entry, source->via);
 }
@@ -404,7 +408,7 @@ static struct outcome merge_entries(struct sl_engine *e, struct sl_log *log, str
     uint32_t work_left = ABSENT_PER_RANGE_MAX;
     struct outcome outcome = {0};
     struct sl_entry_batch batch;
-    while (sl_entries_read_batch(e, &e->logs->order, range, &batch)) {
+    while (sl_entries_read_batch(e, range, &batch)) {
         for (uint32_t i = 0; i < batch.count && !sl_log_is_being_emptied(log); i++) {
             struct sl_state_record *entry = &batch.entries[i];
             const uint64_t version = sl_item_version(entry->word);
@@ -442,12 +446,8 @@ struct sl_relayed sl_replica_merge_relayed(struct sl_engine *e, uint32_t peer_sl
 {
     struct sl_relayed result = {.writer_slot = SL_SLOT_NONE};
     struct sl_log *log = sl_replica_open(e, range->head.writer_id);
-    if (log == NULL)
+    if (log == NULL || log == e->logs->own)
         return result;
-    if (log == e->logs->own) { /* a detour around a broken link may lead through the writer */
-        result.writer_slot = range->head.run == log->head.run ? log->writer_slot : SL_SLOT_NONE;
-        return result;
-    }
     if (!enter_range_run(e, log, *range,
                          peer_slot == log->writer_slot ? RUN_CONFIRMED : RUN_PUSHED)) {
         sl_replica_settle(e, log);
@@ -456,15 +456,12 @@ struct sl_relayed sl_replica_merge_relayed(struct sl_engine *e, uint32_t peer_sl
     const struct source source = {.via = SL_VIA_GOSSIP, .hops = hops};
     const uint64_t position = log->position;
     struct sl_range rest = *range;
-    result.is_appended = range->after >= log->head.newest;
     const struct outcome outcome = merge_entries(e, log, &rest, &source);
     /* Only a stored entry proves that the writer has reached the end of the range. */
     rest.through = SL_MIN(rest.through, log->highest);
     result.writer_slot = log->writer_slot;
     result.stored_count = outcome.stored_count;
     result.lacks_space = outcome.lacks_space;
-    result.is_new = outcome.stored_count > 0 || rest.through > log->relayed;
-    log->relayed = SL_MAX(log->relayed, rest.through);
     if (rest.through > SL_MAX(rest.after, position)) {
         log->is_pass_unreliable = true;
         advance_position(e, log, &rest);
