@@ -39,6 +39,14 @@ static inline bool sl_timer_is_set(const struct sl_timer *timer)
     return timer->heap_pos != 0;
 }
 
+/* Arm a timer, unless it will expire earlier. */
+static inline void sl_timer_expedite(struct sl_timers *timers, struct sl_timer *timer,
+                                     uint64_t deadline_ns)
+{
+    if (!sl_timer_is_set(timer) || timer->deadline_ns > deadline_ns)
+        sl_timer_set(timers, timer, deadline_ns);
+}
+
 /* Return the earliest deadline, or UINT64_MAX if no timer is armed. */
 static inline uint64_t sl_timers_next_ns(const struct sl_timers *timers)
 {

@@ -25,7 +25,7 @@ static uint64_t pair_key_id(const struct sl_engine *e, uint32_t slot)
     return sl_reply_auth_is_paired(e, slot) ? sl_view_slot_id(e->view, slot) : 0;
 }
 
-uint64_t (*const sl_log_pair_key_id)(const struct sl_engine *e, uint32_t slot) = pair_key_id;
+uint64_t (*const sl_bulk_pair_key_id)(const struct sl_engine *e, uint32_t slot) = pair_key_id;
 
 static void greet_peer(struct sl_engine *e, uint32_t slot)
 {
@@ -33,7 +33,7 @@ static void greet_peer(struct sl_engine *e, uint32_t slot)
         (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
 }
 
-void (*const sl_log_greet_peer)(struct sl_engine *e, uint32_t slot) = greet_peer;
+void (*const sl_bulk_greet_peer)(struct sl_engine *e, uint32_t slot) = greet_peer;
 
 static uint64_t zone_rtt_ns(struct sl_engine *e, uint32_t slot)
 {

@@ -54,10 +54,10 @@ static bool find_log(const struct sl_engine *e, struct sl_audit_cursor *cursor)
     return false;
 }
 
-static void append_audit(struct sl_engine *e, struct sl_log_tx *tx)
+static void append_audit(struct sl_engine *e, struct sl_bulk_tx *tx)
 {
     struct sl_audit_cursor *cursor = &e->logs->audit;
-    uint8_t *out = find_log(e, cursor) ? sl_log_tx_reserve(e, tx, SL_AUDIT_BYTES) : NULL;
+    uint8_t *out = find_log(e, cursor) ? sl_bulk_tx_reserve(e, tx, SL_AUDIT_BYTES) : NULL;
     if (out == NULL)
         return;
     struct sl_log *log = sl_log_open(e, cursor->writer_slot);
@@ -85,9 +85,9 @@ void sl_audit_send(struct sl_engine *e)
     const uint32_t peer_slot = sl_log_pick_peer(e, SL_SLOT_NONE);
     if (e->phase != SL_PHASE_MEMBER || peer_slot == SL_SLOT_NONE)
         return;
-    struct sl_log_tx tx = sl_log_tx_push(e, peer_slot, 0);
+    struct sl_bulk_tx tx = sl_bulk_tx_push(e, peer_slot, 0);
     append_audit(e, &tx);
-    sl_log_tx_flush(e, &tx);
+    sl_bulk_tx_flush(e, &tx);
 }
 
 /* Return true if two complete copies with the same newest version have different entries. */
@@ -123,7 +123,7 @@ void sl_audit_handle(struct sl_engine *e, const struct sl_input *input, uint32_t
     } else if (is_level && !sl_log_is_complete(log) && audit->head.digest != log->head.digest) {
         sl_pull_start(e, log, peer_slot, sl_pull_delay_ns(e));
     } else if (is_level && audit->through != 0 && has_conflict(e, input, log, audit)) {
-        sl_replica_dispute(e, log, sl_log_may_be_spoofed(e, input) ? SL_SLOT_NONE : peer_slot);
+        sl_replica_dispute(e, log, sl_bulk_may_be_spoofed(e, input) ? SL_SLOT_NONE : peer_slot);
     }
     sl_replica_settle(e, log);
 }

@@ -115,7 +115,7 @@ static enum sl_lag_cause find_cause(struct sl_engine *e, const struct sl_log *lo
         return SL_LAG_STORE_FULL;
     if (is_limited_by_signatures(e, log))
         return SL_LAG_SIGNATURES;
-    if (sl_log_wait_ns(e, SL_LOG_RX, SL_CREDIT_REQUEST) > 0)
+    if (sl_bulk_wait_ns(e, SL_BULK_RX, SL_CREDIT_REQUEST) > 0)
         return SL_LAG_OWN_LIMIT;
     return sl_member_is_remote(e, log->writer_slot) ? SL_LAG_OTHER_ZONE : SL_LAG_SAME_ZONE;
 }

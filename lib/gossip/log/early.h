@@ -3,7 +3,7 @@
 /* Remembers ranges that arrive before their predecessors, so that a position can skip them later.
  */
 #include "lib/base/random.h"
-#include "lib/gossip/log/window.h"
+#include "lib/gossip/bulk/window.h"
 #include "lib/wire/log_record.h"
 
 __BEGIN_DECLS

@@ -98,7 +98,7 @@ static void link_entry(struct sl_engine *e, struct sl_log *log, uint32_t slot,
     sl_order_insert(&logs->order, tree, slot, place);
     if (place == SL_ENTRY_PREVIOUS) {
         log->previous_until_ns = e->now_ns + SL_PREVIOUS_RUN_NS;
-        sl_logs_expedite(e, &log->timer, log->previous_until_ns);
+        sl_timer_expedite(&e->timers, &log->timer, log->previous_until_ns);
     }
     if (place != SL_ENTRY_CURRENT)
         return;
@@ -204,9 +204,9 @@ void sl_entries_clean_up(struct sl_engine *e, struct sl_log *log)
     while (left > 0 && clean_up_entry(e, log))
         left--;
     if (left == 0)
-        sl_logs_expedite(e, &log->timer, e->now_ns + SL_LOG_PAUSE_NS);
+        sl_timer_expedite(&e->timers, &log->timer, e->now_ns + SL_LOG_PAUSE_NS);
     else if (!sl_order_is_empty(&log->previous))
-        sl_logs_expedite(e, &log->timer, log->previous_until_ns);
+        sl_timer_expedite(&e->timers, &log->timer, log->previous_until_ns);
 }
 
 /* ---- Freeing space ---- */
@@ -241,7 +241,7 @@ void sl_entries_evict(struct sl_engine *e, struct sl_log *log)
 {
     log->verified = log->floor = log->position = log->previous_until_ns = 0;
     log->cleanup = SL_CLEANUP_EVICT;
-    sl_logs_expedite(e, &log->timer, e->now_ns);
+    sl_timer_expedite(&e->timers, &log->timer, e->now_ns);
 }
 
 /* Schedule the removal of the entries that a member's ended runs have left behind. */
@@ -257,7 +257,7 @@ static void evict_ended_runs(struct sl_engine *e, uint32_t writer_slot)
         sl_entries_evict(e, sl_log_open(e, writer_slot));
     } else if (log != NULL && !sl_order_is_empty(&log->previous)) {
         log->previous_until_ns = 0;
-        sl_logs_expedite(e, &log->timer, e->now_ns);
+        sl_timer_expedite(&e->timers, &log->timer, e->now_ns);
     } else {
         return;
     }

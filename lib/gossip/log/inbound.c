@@ -35,7 +35,7 @@ uint64_t sl_inbound_fair_cost_ns(struct sl_engine *e, uint32_t bytes)
     uint32_t senders = logs->pulled_frames > 0 || logs->ready_pulls.count > 0;
     for (uint32_t i = 0; i < logs->inbound_count; i++)
         senders += e->now_ns - logs->inbound[i].seen_ns < ACTIVE_NS;
-    return sl_log_cost_ns(e, bytes) * SL_MAX(senders, 1u);
+    return sl_bulk_cost_ns(e, bytes) * SL_MAX(senders, 1u);
 }
 
 void sl_inbound_decline(struct sl_engine *e)
@@ -73,7 +73,7 @@ static uint64_t compute_pause_ns(struct sl_engine *e, const struct sl_inbound *i
                                  const struct sl_input *input)
 {
     const uint64_t pause_ns =
-        sl_inbound_fair_cost_ns(e, inbound->unacked_bytes) * sl_log_congestion_percent(e) / 100;
+        sl_inbound_fair_cost_ns(e, inbound->unacked_bytes) * sl_bulk_congestion_percent(e) / 100;
     const uint64_t verify_ns = sl_log_verify_wait_ns(e, input, false, SL_VERIFY_PAUSE_RESERVE_NS);
     return SL_MAX(pause_ns, verify_ns);
 }
@@ -90,20 +90,20 @@ static void send_ack(struct sl_engine *e, struct sl_inbound *inbound, const stru
     if (age == 0)
         inbound->acked_number = (uint16_t)inbound->number;
     inbound->unacked_bytes = 0;
-    if (!sl_budget_admit_log_ack(e, SL_HEADER_BYTES + SL_STREAM_ACK_BYTES))
+    if (!sl_budget_admit_bulk_ack(e, SL_HEADER_BYTES + SL_STREAM_ACK_BYTES))
         return;
-    struct sl_log_tx tx = sl_log_tx_reply(e, inbound->peer_slot, input);
-    uint8_t *out = sl_log_tx_reserve(e, &tx, SL_STREAM_ACK_BYTES);
+    struct sl_bulk_tx tx = sl_log_tx_reply(e, inbound->peer_slot, input);
+    uint8_t *out = sl_bulk_tx_reserve(e, &tx, SL_STREAM_ACK_BYTES);
     if (out != NULL)
         tx.length_bytes += sl_stream_ack_write(out, &ack);
-    sl_log_tx_flush(e, &tx);
+    sl_bulk_tx_flush(e, &tx);
     sl_items_validate_peer(e, inbound->peer_slot);
 }
 
 bool sl_inbound_admit_frame(struct sl_engine *e, const struct sl_input *input, uint32_t peer_slot)
 {
     /* A shorter frame would draw a larger acknowledgment. */
-    if (input->records_bytes < SL_STREAM_ACK_BYTES || sl_log_may_be_spoofed(e, input))
+    if (input->records_bytes < SL_STREAM_ACK_BYTES || sl_bulk_may_be_spoofed(e, input))
         return false;
     const uint8_t flags = sl_stream_read_flags(input->records);
     const bool is_refused = sl_log_verify_wait_ns(e, input, false, SL_VERIFY_RESERVE_NS) > 0;
@@ -114,7 +114,7 @@ bool sl_inbound_admit_frame(struct sl_engine *e, const struct sl_input *input, u
     if (has_entries) {
         inbound->received |= 1ull << age;
         inbound->unacked_bytes += SL_HEADER_BYTES + input->records_bytes;
-        sl_log_charge(e, SL_LOG_RX, SL_HEADER_BYTES + input->records_bytes);
+        sl_bulk_charge(e, SL_BULK_RX, SL_HEADER_BYTES + input->records_bytes);
         e->logs->relayed_ns = e->now_ns;
     } else if (is_refused) {
         sl_engine_count_drop(e, SL_DROP_CPU_BUDGET);

@@ -132,12 +132,6 @@ bool sl_logs_create(struct sl_engine *e, struct sl_arena *arena, struct sl_items
     return true;
 }
 
-void sl_logs_expedite(struct sl_engine *e, struct sl_timer *timer, uint64_t deadline_ns)
-{
-    if (!sl_timer_is_set(timer) || timer->deadline_ns > deadline_ns)
-        sl_timer_set(&e->timers, timer, deadline_ns);
-}
-
 /* ---- Opening and closing ---- */
 
 static uint32_t alloc_log(struct sl_logs *logs)

@@ -7,11 +7,11 @@
  * exists only while a log is *open*, which keeps the cost per member low in large clusters.
  */
 #include "lib/base/rate_limiter.h"
+#include "lib/gossip/bulk/window.h"
 #include "lib/gossip/items/items_state.h"
 #include "lib/gossip/log/early.h"
 #include "lib/gossip/log/order.h"
 #include "lib/gossip/log/queue.h"
-#include "lib/gossip/log/window.h"
 #include "lib/host/kv_state.h"
 #include "lib/host/macros.h"
 #include "lib/wire/log_record.h"
@@ -203,8 +203,6 @@ struct sl_inbound {
     uint16_t acked_number;
 };
 
-enum sl_log_direction { SL_LOG_TX, SL_LOG_RX, SL_LOG_DIRECTIONS };
-
 struct sl_catchup {
     bool has_started; /* an anti-entropy run has ended */
     uint32_t blocking_count;
@@ -269,8 +267,6 @@ struct sl_logs {
     struct sl_hash_key cookie_key;
     struct sl_early_ranges *early;
 
-    struct sl_rate_limiter limiters[SL_LOG_DIRECTIONS];       /* for entries (limit.h) */
-    struct sl_rate_limiter table_limiters[SL_LOG_DIRECTIONS]; /* the tables' share of those */
     struct sl_cpu_budget served;            /* the share of the TX limit that each peer may use */
     struct sl_rate_limiter dispute_limiter; /* for rescans that a peer's report causes */
 
@@ -291,12 +287,9 @@ struct sl_logs {
  */
 bool sl_logs_create(struct sl_engine *e, struct sl_arena *arena, struct sl_items_config config);
 
-/* Arm a timer, unless it will expire earlier. */
-void sl_logs_expedite(struct sl_engine *e, struct sl_timer *timer, uint64_t deadline_ns);
-
 static inline void sl_logs_schedule(struct sl_engine *e, enum sl_log_timer timer, uint64_t delay_ns)
 {
-    sl_logs_expedite(e, &e->logs->timers[timer], e->now_ns + delay_ns);
+    sl_timer_expedite(&e->timers, &e->logs->timers[timer], e->now_ns + delay_ns);
 }
 
 /* Return a hash that is equal on nodes that have the same keys of the same live members. */

@@ -126,7 +126,7 @@ void sl_pull_postpone(struct sl_engine *e, struct sl_log *log, uint32_t bytes)
     if (pull->state != SL_PULL_WAITING || has_begun(pull))
         return;
     const uint64_t earned_ns =
-        pull->timer.deadline_ns + POSTPONING_SHARE * sl_log_cost_ns(e, bytes);
+        pull->timer.deadline_ns + POSTPONING_SHARE * sl_bulk_cost_ns(e, bytes);
     const uint64_t max_ns = SL_MIN(pull->latest_ns, e->now_ns + e->config.dissemination_ns);
     if (pull->timer.deadline_ns < max_ns)
         sl_timer_set(&e->timers, &pull->timer, SL_MIN(earned_ns, max_ns));
@@ -207,7 +207,7 @@ void sl_pull_handle_range(struct sl_engine *e, struct sl_log *log, uint32_t peer
     if (range->flags & SL_RANGE_LAST) {
         pull->reply_end = range->through;
         /* Frames that the last one has overtaken arrive soon, if at all. */
-        sl_logs_expedite(e, &pull->timer, e->now_ns + elapsed_ns / 2);
+        sl_timer_expedite(&e->timers, &pull->timer, e->now_ns + elapsed_ns / 2);
     }
     if (log->position < pull->reply_end)
         return;
@@ -274,7 +274,7 @@ static bool update_source(struct sl_engine *e, struct sl_log *log)
 /* Return how many more frames this node can afford to receive. */
 static uint32_t count_affordable_frames(struct sl_engine *e)
 {
-    const uint64_t by_rate = IN_FLIGHT_NS / (sl_log_cost_ns(e, e->config.frame_bytes) + 1) + 1;
+    const uint64_t by_rate = IN_FLIGHT_NS / (sl_bulk_cost_ns(e, e->config.frame_bytes) + 1) + 1;
     const uint32_t window =
         e->evidence.keeps_signatures ? SL_SIGNED_FRAMES_MAX : SL_WINDOW_FRAMES_MAX;
     const uint32_t max = (uint32_t)SL_MIN(by_rate, window);
@@ -285,8 +285,8 @@ static uint32_t count_affordable_frames(struct sl_engine *e)
 void sl_pull_charge_reply(struct sl_engine *e, uint32_t bytes)
 {
     struct sl_rate_limiter *limiter = &e->logs->pull_limiter;
-    sl_log_charge(e, SL_LOG_RX, bytes);
-    if (sl_log_wait_ns(e, SL_LOG_RX, SL_CREDIT_REQUEST) > 0)
+    sl_bulk_charge(e, SL_BULK_RX, bytes);
+    if (sl_bulk_wait_ns(e, SL_BULK_RX, SL_CREDIT_REQUEST) > 0)
         sl_rate_charge(limiter, e->now_ns, sl_inbound_fair_cost_ns(e, bytes));
     else
         *limiter = (struct sl_rate_limiter){0};
@@ -294,7 +294,7 @@ void sl_pull_charge_reply(struct sl_engine *e, uint32_t bytes)
 
 static uint64_t request_wait_ns(struct sl_engine *e)
 {
-    const uint64_t wait_ns = sl_log_wait_ns(e, SL_LOG_RX, SL_CREDIT_REQUEST);
+    const uint64_t wait_ns = sl_bulk_wait_ns(e, SL_BULK_RX, SL_CREDIT_REQUEST);
     return SL_MIN(wait_ns, sl_rate_debt_ns(&e->logs->pull_limiter, e->now_ns));
 }
 
@@ -305,15 +305,15 @@ static bool can_verify_reply(struct sl_engine *e, const struct sl_log *log)
            sl_log_can_verify(e, source_id, SL_VERIFY_RESERVE_NS);
 }
 
-static void send_request(struct sl_engine *e, struct sl_log_tx *tx, struct sl_log *log,
+static void send_request(struct sl_engine *e, struct sl_bulk_tx *tx, struct sl_log *log,
                          uint32_t max_frames)
 {
     struct sl_pull *pull = &log->pull;
     if (tx->peer_slot != pull->source_slot) {
-        sl_log_tx_flush(e, tx);
+        sl_bulk_tx_flush(e, tx);
         /* The source refuses the cluster key if it has already paired with this node. */
         if (e->evidence.is_signed)
-            sl_log_greet_peer(e, pull->source_slot);
+            sl_bulk_greet_peer(e, pull->source_slot);
         *tx = sl_log_tx_request(e, pull->source_slot);
     }
     const uint32_t pmtu_bytes = sl_pmtu_bytes(e, sl_pmtu_zone_index(e, pull->source_slot));
@@ -324,7 +324,7 @@ static void send_request(struct sl_engine *e, struct sl_log_tx *tx, struct sl_lo
         .frames = (uint16_t)SL_MIN(pull->window.frames, max_frames),
         .frame_bytes = (uint16_t)pmtu_bytes,
     };
-    uint8_t *out = sl_log_tx_reserve(e, tx, SL_POSITION_BYTES);
+    uint8_t *out = sl_bulk_tx_reserve(e, tx, SL_POSITION_BYTES);
     if (out != NULL)
         tx->length_bytes += sl_position_write(out, &request);
     pull->frames = request.frames;
@@ -336,11 +336,11 @@ static void send_request(struct sl_engine *e, struct sl_log_tx *tx, struct sl_lo
               sl_window_timeout_ns(&pull->window, &e->config, pull->failures / STRIKES_MAX));
 }
 
-static void request_or_postpone(struct sl_engine *e, struct sl_log_tx *tx, struct sl_log *log,
+static void request_or_postpone(struct sl_engine *e, struct sl_bulk_tx *tx, struct sl_log *log,
                                 uint32_t frames, uint64_t retry_ns)
 {
     if (needs_writer(e, log))
-        sl_log_tx_flush(e, tx); /* validating the writer needs the buffer */
+        sl_bulk_tx_flush(e, tx); /* validating the writer needs the buffer */
     if (sl_engine_slot_is_cert_expired(e, log->writer_slot) || !update_source(e, log))
         record_failure(e, log);
     else if (log->cleanup != SL_CLEANUP_NONE || !can_verify_reply(e, log))
@@ -352,7 +352,7 @@ static void request_or_postpone(struct sl_engine *e, struct sl_log_tx *tx, struc
 void sl_pull_send_requests(struct sl_engine *e)
 {
     struct sl_logs *logs = e->logs;
-    struct sl_log_tx tx = {.peer_slot = SL_SLOT_NONE};
+    struct sl_bulk_tx tx = {.peer_slot = SL_SLOT_NONE};
     const uint64_t retry_ns = e->config.gossip_interval_ns / 4;
     if (e->phase >= SL_PHASE_LEAVING)
         return;
@@ -369,7 +369,7 @@ void sl_pull_send_requests(struct sl_engine *e)
             break;
         request_or_postpone(e, &tx, log, frames, retry_ns);
     }
-    sl_log_tx_flush(e, &tx);
+    sl_bulk_tx_flush(e, &tx);
     if (logs->ready_pulls.count > 0)
         sl_logs_schedule(e, SL_LOG_TIMER_PULLS, retry_ns);
 }
@@ -387,7 +387,7 @@ static uint64_t find_served_end(const struct sl_engine *e, const struct sl_log *
 }
 
 /* Return the number of ranges sent. */
-static uint32_t send_ranges(struct sl_engine *e, struct sl_log_tx *tx, const struct sl_log *log,
+static uint32_t send_ranges(struct sl_engine *e, struct sl_bulk_tx *tx, const struct sl_log *log,
                             const struct sl_position *request, uint32_t max_frames)
 {
     const struct sl_order_tree *tree = sl_log_entries(e->logs, log);
@@ -402,7 +402,7 @@ static uint32_t send_ranges(struct sl_engine *e, struct sl_log_tx *tx, const str
             return count;
         const uint32_t bytes = (uint32_t)(tx->buffer.bytes + tx->length_bytes - record) +
                                (record == tx->buffer.bytes + SL_HEADER_BYTES ? SL_HEADER_BYTES : 0);
-        sl_log_charge(e, SL_LOG_TX, bytes);
+        sl_bulk_charge(e, SL_BULK_TX, bytes);
         sl_log_charge_peer(e, tx->peer_slot, bytes);
         const bool is_last = count >= max_frames || range.through >= end ||
                              range.through == range.after || !sl_log_may_serve(e, tx->peer_slot);
@@ -415,7 +415,7 @@ static uint32_t send_ranges(struct sl_engine *e, struct sl_log_tx *tx, const str
     }
 }
 
-void sl_pull_serve(struct sl_engine *e, struct sl_log_tx *tx, const struct sl_position *request,
+void sl_pull_serve(struct sl_engine *e, struct sl_bulk_tx *tx, const struct sl_position *request,
                    uint32_t *frames_left)
 {
     const uint32_t writer_slot = sl_items_find_originator(e->logs->items, request->writer_id);

@@ -52,7 +52,7 @@ void sl_pull_charge_reply(struct sl_engine *e, uint32_t bytes);
 void sl_pull_send_requests(struct sl_engine *e);
 
 /* Reply to a validated peer's request with at most *frames_left ranges, and decrement that. */
-void sl_pull_serve(struct sl_engine *e, struct sl_log_tx *tx, const struct sl_position *request,
+void sl_pull_serve(struct sl_engine *e, struct sl_bulk_tx *tx, const struct sl_position *request,
                    uint32_t *frames_left);
 
 __END_DECLS

@@ -353,8 +353,8 @@ static void pace_segment(struct sl_engine *e, struct sl_segment *segment)
     for (; slot != SL_SLOT_NONE; slot = sl_order_next(&logs->order, slot)) {
         if (!has_batch ||
             !sl_rate_admit(limiter, e->now_ns, SL_SIGNED_INTERVAL_NS, SIGNED_BURST_NS)) {
-            sl_logs_expedite(e, &logs->timers[SL_LOG_TIMER_STREAMS],
-                             sl_rate_ready_ns(limiter, SIGNED_BURST_NS - SIGNED_BATCH_NS));
+            sl_timer_expedite(&e->timers, &logs->timers[SL_LOG_TIMER_STREAMS],
+                              sl_rate_ready_ns(limiter, SIGNED_BURST_NS - SIGNED_BATCH_NS));
             return;
         }
         const struct sl_state_record entry = sl_items_slot_record(e, logs->items, slot);

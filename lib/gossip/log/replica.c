@@ -155,7 +155,7 @@ void sl_replica_settle(struct sl_engine *e, struct sl_log *log)
     }
     const uint64_t grace_ns = sl_log_grace_ns(e, log);
     if (grace_ns > 0)
-        sl_logs_expedite(e, &log->timer, e->now_ns + grace_ns);
+        sl_timer_expedite(&e->timers, &log->timer, e->now_ns + grace_ns);
     /* Forget a peer's unproven claim to have more, unless the entries came and were rejected. */
     if (log->pull.state != SL_PULL_IDLE && log->pull.failures >= SL_PULL_FAILURES_MANY &&
         !log->lacks_space)
@@ -485,7 +485,7 @@ static struct source evaluate_source(const struct sl_engine *e, const struct sl_
                                      const struct sl_input *input, uint32_t peer_slot,
                                      const struct sl_range *range)
 {
-    const bool is_authentic = !sl_log_may_be_spoofed(e, input);
+    const bool is_authentic = !sl_bulk_may_be_spoofed(e, input);
     struct source source = {.via = SL_VIA_SYNC,
                             .may_roll_back = !e->evidence.is_signed ||
                                              (is_authentic && peer_slot == log->writer_slot)};
@@ -538,7 +538,7 @@ void sl_replica_merge_range(struct sl_engine *e, const struct sl_input *input, u
         sl_log_close_if_idle(e, log);
         return;
     }
-    if (peer_slot == log->writer_slot && !sl_log_may_be_spoofed(e, input))
+    if (peer_slot == log->writer_slot && !sl_bulk_may_be_spoofed(e, input))
         forget_forged_version(log, range);
     const bool knows_run = peer_slot == log->writer_slot || sl_pull_has_substitute(e, log);
     if (knows_run)

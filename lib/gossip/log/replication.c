@@ -36,7 +36,7 @@ void sl_replication_start(struct sl_engine *e)
 struct frame {
     const struct sl_input *input;
     uint32_t peer_slot;
-    struct sl_log_tx reply;
+    struct sl_bulk_tx reply;
     uint32_t frames_left; /* frames that the reply may still have */
     bool has_audit;       /* only the first counts, which bounds the latency */
 };
@@ -96,7 +96,7 @@ static bool handle_ack(struct sl_engine *e, struct frame *frame, const uint8_t *
     struct sl_stream_ack ack;
     if (!sl_stream_ack_read(record, length, &ack))
         return false;
-    if (!sl_log_may_be_spoofed(e, frame->input))
+    if (!sl_bulk_may_be_spoofed(e, frame->input))
         sl_stream_handle_ack(e, frame->peer_slot, frame->input->header.probe, &ack);
     return true;
 }
@@ -129,7 +129,7 @@ static bool handle_record(struct sl_engine *e, struct frame *frame, const uint8_
                           uint32_t length)
 {
     if (*record != SL_RECORD_RANGE_REQUEST)
-        sl_log_tx_flush(e, &frame->reply); /* other records may need the buffer */
+        sl_bulk_tx_flush(e, &frame->reply); /* other records may need the buffer */
     switch (*record) {
     case SL_RECORD_RANGE:
         return handle_range(e, frame, record, length);
@@ -176,7 +176,7 @@ void sl_replication_handle_frame(struct sl_engine *e, const struct sl_input *inp
         return;
     struct frame frame = {input, slot, sl_log_tx_reply(e, slot, input), SL_WINDOW_FRAMES_MAX,
                           false};
-    if (sl_log_may_be_spoofed(e, input))
+    if (sl_bulk_may_be_spoofed(e, input))
         frame.frames_left = SPOOFABLE_FRAMES_MAX;
     const uint8_t *end = input->records + input->records_bytes;
     for (const uint8_t *at = input->records; at < end;) {
@@ -187,7 +187,7 @@ void sl_replication_handle_frame(struct sl_engine *e, const struct sl_input *inp
         }
         at += length;
     }
-    sl_log_tx_flush(e, &frame.reply);
+    sl_bulk_tx_flush(e, &frame.reply);
 }
 
 /* ---- Timers ---- */

@@ -217,11 +217,11 @@ static void retransmit(struct sl_engine *e, struct sl_stream *stream)
     watch_gaps(e, stream);
 }
 
-static struct sl_log_tx start_frame(const struct sl_engine *e, const struct sl_stream *stream,
-                                    uint16_t number)
+static struct sl_bulk_tx start_frame(const struct sl_engine *e, const struct sl_stream *stream,
+                                     uint16_t number)
 {
-    struct sl_log_tx tx =
-        sl_log_tx_push(e, stream->peer_slot, sl_stream_probe(stream->nonce, number));
+    struct sl_bulk_tx tx =
+        sl_bulk_tx_push(e, stream->peer_slot, sl_stream_probe(stream->nonce, number));
     if (e->now_ns < stream->small_until_ns)
         tx.frame_bytes = SL_FRAME_BYTES_MIN;
     return tx;
@@ -230,18 +230,18 @@ static struct sl_log_tx start_frame(const struct sl_engine *e, const struct sl_s
 /* Ask which frames have arrived. That costs little if the peer is dead, and duplicates nothing. */
 static void send_poll(struct sl_engine *e, struct sl_stream *stream)
 {
-    struct sl_log_tx tx = start_frame(e, stream, stream->sent_number);
+    struct sl_bulk_tx tx = start_frame(e, stream, stream->sent_number);
     stream->timeouts = (uint8_t)SL_MIN(stream->timeouts + 1, UINT8_MAX);
     stream->timed_ns = 0;
     arm_timeout(e, stream);
-    sl_log_greet_peer(e, stream->peer_slot);
-    if (!sl_log_tx_may_push(e, &tx))
+    sl_bulk_greet_peer(e, stream->peer_slot);
+    if (!sl_bulk_tx_may_push(e, &tx))
         return;
-    uint8_t *out = sl_log_tx_reserve(e, &tx, SL_STREAM_ACK_BYTES);
+    uint8_t *out = sl_bulk_tx_reserve(e, &tx, SL_STREAM_ACK_BYTES);
     if (out != NULL)
         tx.length_bytes +=
             sl_stream_write(out, SL_STREAM_WANTS_ACK | SL_STREAM_IS_POLL, SL_STREAM_ACK_BYTES);
-    sl_log_tx_flush(e, &tx);
+    sl_bulk_tx_flush(e, &tx);
 }
 
 void sl_stream_keep_polling(struct sl_stream *stream)
@@ -325,7 +325,7 @@ void sl_stream_update(struct sl_engine *e, struct sl_stream *stream)
  * Append the beginning of a segment to a frame, and set *through to the version up to which the
  * segment is done. Return false if nothing more fits.
  */
-static bool write_segment(struct sl_engine *e, struct sl_log_tx *tx,
+static bool write_segment(struct sl_engine *e, struct sl_bulk_tx *tx,
                           const struct sl_segment *segment, uint64_t *through)
 {
     const uint32_t start = tx->length_bytes;
@@ -349,7 +349,7 @@ static bool write_segment(struct sl_engine *e, struct sl_log_tx *tx,
 }
 
 /* The logs take turns, so that a busy writer does not delay the others. */
-static void fill_frame(struct sl_engine *e, struct sl_stream *stream, struct sl_log_tx *tx)
+static void fill_frame(struct sl_engine *e, struct sl_stream *stream, struct sl_bulk_tx *tx)
 {
     struct sl_segments *pool = &e->logs->segments;
     for (uint32_t i = 0; i < SL_LOG_STEP_ENTRIES && stream->queued.count > 0; i++) {
@@ -408,20 +408,20 @@ static void await_greeting(struct sl_engine *e, struct sl_stream *stream)
         stream->greeted_ns = e->now_ns;
         arm_timeout(e, stream);
     }
-    sl_log_greet_peer(e, stream->peer_slot);
+    sl_bulk_greet_peer(e, stream->peer_slot);
     stream->resume_ns = e->now_ns + GREETING_WAIT_NS + (e->now_ns - stream->greeted_ns) / 2;
 }
 
 static void send_frame(struct sl_engine *e, struct sl_stream *stream)
 {
     struct sl_streams *streams = &e->logs->streams;
-    struct sl_log_tx tx = start_frame(e, stream, (uint16_t)(stream->sent_number + 1));
-    if (!sl_log_tx_may_push(e, &tx)) {
+    struct sl_bulk_tx tx = start_frame(e, stream, (uint16_t)(stream->sent_number + 1));
+    if (!sl_bulk_tx_may_push(e, &tx)) {
         await_greeting(e, stream);
         return;
     }
     stream->greeted_ns = 0;
-    uint8_t *record = sl_log_tx_reserve(e, &tx, SL_STREAM_BYTES);
+    uint8_t *record = sl_bulk_tx_reserve(e, &tx, SL_STREAM_BYTES);
     if (record == NULL) {
         stream->resume_ns = e->now_ns + SL_MILLISECOND_NS;
         return;
@@ -434,9 +434,9 @@ static void send_frame(struct sl_engine *e, struct sl_stream *stream)
     tx.length_bytes += sl_stream_write(record, number_frame(e, stream), bytes) - SL_STREAM_BYTES;
     stream->large = stream->large << 1 | (tx.length_bytes > SL_FRAME_BYTES_MIN);
     if (stream->queued.count == 0)
-        sl_log_charge_partial(e, &streams->partial_limiter);
-    sl_log_charge(e, SL_LOG_TX, tx.length_bytes);
-    sl_log_tx_flush(e, &tx);
+        sl_bulk_charge_partial(e, &streams->partial_limiter);
+    sl_bulk_charge(e, SL_BULK_TX, tx.length_bytes);
+    sl_bulk_tx_flush(e, &tx);
 }
 
 /* ---- Scheduling ---- */
@@ -448,7 +448,7 @@ static uint64_t next_frame_ns(struct sl_engine *e, const struct sl_stream *strea
         return UINT64_MAX;
     const bool is_full = SL_HEADER_BYTES + stream->queued.bytes >= e->config.frame_bytes;
     const uint64_t ready_ns =
-        is_full ? 0 : sl_log_partial_ready_ns(e, &e->logs->streams.partial_limiter);
+        is_full ? 0 : sl_bulk_partial_ready_ns(e, &e->logs->streams.partial_limiter);
     return SL_MAX(stream->resume_ns, ready_ns);
 }
 
@@ -539,7 +539,7 @@ static bool is_limit_too_low(struct sl_engine *e)
     const struct sl_segment *segment = sl_queue_peek(&e->logs->segments, &next->queued);
     const uint64_t age_ms = segment_age_ms(segment, sl_items_time_ms(e->now_ns));
     const uint64_t late_ns = e->config.gossip_interval_ns / LATE_SHARE +
-                             sl_log_cost_ns(e, LATE_FRAMES * e->config.frame_bytes);
+                             sl_bulk_cost_ns(e, LATE_FRAMES * e->config.frame_bytes);
     return segment->writer_slot != e->self_slot && age_ms * SL_MILLISECOND_NS > late_ns;
 }
 
@@ -562,7 +562,7 @@ void sl_streams_send(struct sl_engine *e)
 {
     struct sl_streams *streams = &e->logs->streams;
     uint64_t wait_ns, deadline_ns = UINT64_MAX;
-    for (uint32_t i = 0; (wait_ns = sl_log_wait_ns(e, SL_LOG_TX, SL_CREDIT_STREAM)) == 0; i++) {
+    for (uint32_t i = 0; (wait_ns = sl_bulk_wait_ns(e, SL_BULK_TX, SL_CREDIT_STREAM)) == 0; i++) {
         struct sl_stream *stream = pick_stream(e);
         if (stream == NULL || i == STEP_FRAMES_MAX)
             break;
@@ -581,6 +581,6 @@ void sl_streams_send(struct sl_engine *e)
         sl_inbound_decline(e);
     /* A deadline in the future lets the host receive frames first. */
     if (deadline_ns != UINT64_MAX)
-        sl_logs_expedite(e, &e->logs->timers[SL_LOG_TIMER_STREAMS],
-                         SL_MAX(deadline_ns, e->now_ns + 1));
+        sl_timer_expedite(&e->timers, &e->logs->timers[SL_LOG_TIMER_STREAMS],
+                          SL_MAX(deadline_ns, e->now_ns + 1));
 }

@@ -8,11 +8,6 @@
 
 /* ---- Peers ---- */
 
-bool sl_log_may_be_spoofed(const struct sl_engine *e, const struct sl_input *input)
-{
-    return e->evidence.is_signed && input->used_cluster_key;
-}
-
 bool sl_log_is_peer(const struct sl_engine *e, uint32_t slot)
 {
     if (!sl_member_is_replica(e, slot))
@@ -69,81 +64,35 @@ bool sl_log_is_reply(const struct sl_engine *e, const struct sl_input *input)
 
 /* ---- Frames ---- */
 
-struct sl_log_tx sl_log_tx_push(const struct sl_engine *e, uint32_t peer_slot, uint32_t number)
+struct sl_bulk_tx sl_log_tx_request(const struct sl_engine *e, uint32_t peer_slot)
 {
-    return (struct sl_log_tx){
-        .peer_slot = peer_slot,
-        .to = sl_engine_member_endpoint(e, peer_slot),
-        .to_id = sl_log_pair_key_id(e, peer_slot),
-        .number = number & ~SL_PROBE_HAS_PAIR_KEY,
-        .frame_bytes = sl_pmtu_bytes(e, sl_pmtu_zone_index(e, peer_slot)),
-    };
-}
-
-struct sl_log_tx sl_log_tx_request(const struct sl_engine *e, uint32_t peer_slot)
-{
-    struct sl_log_tx tx = sl_log_tx_push(e, peer_slot, 0);
+    struct sl_bulk_tx tx = sl_bulk_tx_push(e, peer_slot, 0);
     tx.number = make_cookie(e, sl_view_slot_id(e->view, peer_slot), &tx.to, 0);
     tx.frame_bytes = SL_FRAME_BYTES_MIN;
     return tx;
 }
 
-struct sl_log_tx sl_log_tx_reply(const struct sl_engine *e, uint32_t peer_slot,
-                                 const struct sl_input *input)
+struct sl_bulk_tx sl_log_tx_reply(const struct sl_engine *e, uint32_t peer_slot,
+                                  const struct sl_input *input)
 {
-    struct sl_log_tx tx = sl_log_tx_push(e, peer_slot, input->header.probe);
+    struct sl_bulk_tx tx = sl_bulk_tx_push(e, peer_slot, input->header.probe);
     /* A spoofed request must not direct the reply to another service on the member's host. */
-    if (!sl_log_may_be_spoofed(e, input))
+    if (!sl_bulk_may_be_spoofed(e, input))
         tx.to = input->from;
     if (input->header.lane & SL_LANE_PAIR)
         tx.to_id = input->header.sender_id;
     return tx;
 }
 
-bool sl_log_tx_may_push(const struct sl_engine *e, const struct sl_log_tx *tx)
-{
-    const bool needs_pair_key = e->evidence.is_signed && e->config.keys.count > 0;
-    return sl_engine_is_address_validated(e, tx->peer_slot, &tx->to) &&
-           (tx->to_id != 0 || !needs_pair_key) && !sl_engine_is_restricted_by_revocation(e);
-}
-
-void sl_log_tx_flush(struct sl_engine *e, struct sl_log_tx *tx)
-{
-    const uint32_t length = tx->length_bytes;
-    if (length == 0)
-        return;
-    tx->length_bytes = 0;
-    if (!sl_engine_is_address_validated(e, tx->peer_slot, &tx->to))
-        sl_meter_add(&e->unvalidated_meter, e->now_ns, length);
-    if (sl_budget_is_log_shared(e))
-        sl_engine_send_to_member(e, &tx->buffer, length, SL_CLASS_BULK, &tx->to, tx->to_id);
-    else
-        sl_engine_send_unmetered(e, &tx->buffer, length, SL_CLASS_BULK, &tx->to, tx->to_id);
-}
-
-uint8_t *sl_log_tx_reserve(struct sl_engine *e, struct sl_log_tx *tx, uint32_t bytes)
-{
-    if (tx->length_bytes + bytes > tx->frame_bytes)
-        sl_log_tx_flush(e, tx);
-    if (!sl_engine_is_address_validated(e, tx->peer_slot, &tx->to) &&
-        sl_budget_unvalidated_reply_bytes(e, SL_MAX(tx->length_bytes, SL_HEADER_BYTES) + bytes) ==
-            0)
-        return NULL;
-    if (tx->length_bytes == 0 &&
-        !sl_engine_alloc_frame(e, SL_FRAME_LOG, tx->number, &tx->buffer, &tx->length_bytes))
-        return NULL;
-    return tx->buffer.bytes + tx->length_bytes;
-}
-
 /* ---- Ranges ---- */
 
-static uint32_t max_entry_bytes(const struct sl_log_tx *tx)
+static uint32_t max_entry_bytes(const struct sl_bulk_tx *tx)
 {
     return tx->frame_bytes - SL_HEADER_BYTES - SL_LOG_HEAD_BYTES_MAX;
 }
 
 /* Return false if the entry belongs in the next range. */
-static bool append_entry(struct sl_log_tx *tx, struct sl_range *range,
+static bool append_entry(struct sl_bulk_tx *tx, struct sl_range *range,
                          const struct sl_state_record *entry)
 {
     const uint32_t bytes = sl_log_entry_bytes(entry);
@@ -161,7 +110,7 @@ static bool append_entry(struct sl_log_tx *tx, struct sl_range *range,
     return true;
 }
 
-static bool append_from_slot(const struct sl_engine *e, struct sl_log_tx *tx, uint32_t slot,
+static bool append_from_slot(const struct sl_engine *e, struct sl_bulk_tx *tx, uint32_t slot,
                              struct sl_range *range, uint64_t end)
 {
     const struct sl_logs *logs = e->logs;
@@ -178,14 +127,14 @@ static bool append_from_slot(const struct sl_engine *e, struct sl_log_tx *tx, ui
     return true;
 }
 
-bool sl_log_tx_append_entries(const struct sl_engine *e, struct sl_log_tx *tx,
+bool sl_log_tx_append_entries(const struct sl_engine *e, struct sl_bulk_tx *tx,
                               const struct sl_order_tree *tree, struct sl_range *range,
                               uint64_t end)
 {
     return append_from_slot(e, tx, sl_order_seek(&e->logs->order, tree, range->after), range, end);
 }
 
-uint8_t *sl_log_tx_begin_range(struct sl_engine *e, struct sl_log_tx *tx,
+uint8_t *sl_log_tx_begin_range(struct sl_engine *e, struct sl_bulk_tx *tx,
                                const struct sl_order_tree *tree, struct sl_range *range,
                                uint64_t end)
 {
@@ -197,7 +146,7 @@ uint8_t *sl_log_tx_begin_range(struct sl_engine *e, struct sl_log_tx *tx,
         first_bytes = SL_MIN(sl_log_entry_bytes(&first), max_entry_bytes(tx));
         range->head.run = first.run;
     }
-    uint8_t *record = sl_log_tx_reserve(e, tx, SL_RANGE_HEAD_BYTES + first_bytes);
+    uint8_t *record = sl_bulk_tx_reserve(e, tx, SL_RANGE_HEAD_BYTES + first_bytes);
     if (record == NULL)
         return NULL;
     tx->length_bytes += SL_RANGE_HEAD_BYTES;

@@ -1,38 +1,19 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Builds and sends LOG frames. Engine thread only. */
+/* Builds the requests and ranges of change logs. Engine thread only. */
+#include "lib/gossip/bulk/frames.h"
 #include "lib/gossip/log/limit.h"
 
 __BEGIN_DECLS
 
-/* Return the member's ID if frames to it can use a pair key, or else 0. Defined in upcalls.c. */
-extern uint64_t (*const sl_log_pair_key_id)(const struct sl_engine *e, uint32_t slot);
-
-/* PING a member whose address or pair key is unconfirmed. Defined in upcalls.c. */
-extern void (*const sl_log_greet_peer)(struct sl_engine *e, uint32_t slot);
-
 /* Return the smoothed RTT of the probes to a member's zone, or 0. Defined in upcalls.c. */
 extern uint64_t (*const sl_log_zone_rtt_ns)(struct sl_engine *e, uint32_t slot);
-
-/* A series of frames to one member. The host lends one buffer at a time, so never nest two. */
-struct sl_log_tx {
-    uint32_t peer_slot;
-    struct sl_endpoint to;
-    uint64_t to_id;        /* see struct sl_host */
-    uint32_t number;       /* the probe number of the frames */
-    uint32_t frame_bytes;  /* maximum size of a frame */
-    uint32_t length_bytes; /* length of the frame in `buffer`, or 0 if there is none */
-    struct sl_buffer buffer;
-};
-
-/* Return true if signing is enforced, but any holder of the cluster key could be the sender. */
-bool sl_log_may_be_spoofed(const struct sl_engine *e, const struct sl_input *input);
 
 /* Return true if the frame may be spoofed, although this node has a pair key with its sender. */
 static inline bool sl_log_avoids_pair_key(const struct sl_engine *e, const struct sl_input *input,
                                           uint32_t peer_slot)
 {
-    return sl_log_may_be_spoofed(e, input) && sl_log_pair_key_id(e, peer_slot) != 0;
+    return sl_bulk_may_be_spoofed(e, input) && sl_bulk_pair_key_id(e, peer_slot) != 0;
 }
 
 /* Return true if the slot has a replica that this node can address. */
@@ -45,41 +26,27 @@ uint32_t sl_log_pick_peer(struct sl_engine *e, uint32_t except);
 struct sl_window sl_log_initial_window(struct sl_engine *e, uint32_t slot, uint16_t frames);
 
 /* Start a series with a number that sl_log_is_reply() recognizes. */
-struct sl_log_tx sl_log_tx_request(const struct sl_engine *e, uint32_t peer_slot);
-struct sl_log_tx sl_log_tx_reply(const struct sl_engine *e, uint32_t peer_slot,
-                                 const struct sl_input *input);
-struct sl_log_tx sl_log_tx_push(const struct sl_engine *e, uint32_t peer_slot, uint32_t number);
-
-/* Return true if the peer's address is validated, and it will accept the frames of a stream. */
-bool sl_log_tx_may_push(const struct sl_engine *e, const struct sl_log_tx *tx);
+struct sl_bulk_tx sl_log_tx_request(const struct sl_engine *e, uint32_t peer_slot);
+struct sl_bulk_tx sl_log_tx_reply(const struct sl_engine *e, uint32_t peer_slot,
+                                  const struct sl_input *input);
 
 /* Return true for a LOG frame whose sender has recently received a request from this node. */
 bool sl_log_is_reply(const struct sl_engine *e, const struct sl_input *input);
 
 /*
- * Return where to write a record of up to `bytes`, starting a new frame if necessary. The caller
- * then adds the record to tx->length_bytes. Return NULL if there is no buffer, or if the limit for
- * unvalidated addresses is reached.
- */
-uint8_t *sl_log_tx_reserve(struct sl_engine *e, struct sl_log_tx *tx, uint32_t bytes);
-
-/* Send the current frame, if there is one. */
-void sl_log_tx_flush(struct sl_engine *e, struct sl_log_tx *tx);
-
-/*
  * Append the entries of `tree` after range->after, up to version `end`, as far as they fit in the
  * current frame, and set range->through and range->entry_count. Return true if none is left.
  */
-bool sl_log_tx_append_entries(const struct sl_engine *e, struct sl_log_tx *tx,
+bool sl_log_tx_append_entries(const struct sl_engine *e, struct sl_bulk_tx *tx,
                               const struct sl_order_tree *tree, struct sl_range *range,
                               uint64_t end);
 
 /*
  * Append a RANGE with the entries after range->after, up to `end`, that fit in one frame. Return
- * NULL like sl_log_tx_reserve(), or else the record, which the caller completes with
+ * NULL like sl_bulk_tx_reserve(), or else the record, which the caller completes with
  * sl_range_write_head().
  */
-uint8_t *sl_log_tx_begin_range(struct sl_engine *e, struct sl_log_tx *tx,
+uint8_t *sl_log_tx_begin_range(struct sl_engine *e, struct sl_bulk_tx *tx,
                                const struct sl_order_tree *tree, struct sl_range *range,
                                uint64_t end);
 

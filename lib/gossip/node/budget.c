@@ -187,15 +187,15 @@ uint64_t sl_budget_kv_reply_bytes(struct sl_engine *e)
 
 /* ---- Change logs ---- */
 
-bool sl_budget_is_log_shared(const struct sl_engine *e)
+bool sl_budget_is_bulk_shared(const struct sl_engine *e)
 {
     return e->config.state_bandwidth_limit == 0;
 }
 
 /* The join limit does not apply, because the peers do not have it. */
-uint64_t sl_budget_log_rate(struct sl_engine *e)
+uint64_t sl_budget_bulk_rate(struct sl_engine *e)
 {
-    if (!sl_budget_is_log_shared(e))
+    if (!sl_budget_is_bulk_shared(e))
         return e->config.state_bandwidth_limit;
     const uint64_t limit = e->config.bandwidth_limit;
     const uint64_t join_bytes = sl_budget_current_limit(e) - steady_bandwidth_limit(e);
@@ -206,15 +206,15 @@ uint64_t sl_budget_log_rate(struct sl_engine *e)
     return (max - SL_MIN(others, max - min)) / 2;
 }
 
-void sl_budget_charge_log(struct sl_engine *e, uint32_t bytes)
+void sl_budget_charge_bulk(struct sl_engine *e, uint32_t bytes)
 {
-    if (sl_budget_is_log_shared(e))
+    if (sl_budget_is_bulk_shared(e))
         sl_meter_add(&e->log_meter, e->now_ns, bytes);
 }
 
-bool sl_budget_admit_log_ack(struct sl_engine *e, uint32_t bytes)
+bool sl_budget_admit_bulk_ack(struct sl_engine *e, uint32_t bytes)
 {
-    if (!sl_budget_is_log_shared(e))
+    if (!sl_budget_is_bulk_shared(e))
         return true;
     if (!sl_budget_allows_reply(e, SL_CLASS_BULK))
         return false;

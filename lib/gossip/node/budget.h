@@ -13,6 +13,8 @@
 
 __BEGIN_DECLS
 
+enum sl_bulk_direction { SL_BULK_TX, SL_BULK_RX, SL_BULK_DIRECTIONS };
+
 struct sl_engine;
 struct sl_input;
 
@@ -43,13 +45,13 @@ uint32_t sl_budget_kv_request_bytes(struct sl_engine *e);
 /* Return the bytes available for replies to requests for items. */
 uint64_t sl_budget_kv_reply_bytes(struct sl_engine *e);
 /* Return true if LOG frames count toward bandwidth_limit, instead of state_bandwidth_limit. */
-bool sl_budget_is_log_shared(const struct sl_engine *e);
+bool sl_budget_is_bulk_shared(const struct sl_engine *e);
 /* Return the bytes per second of log entries that this node may send, and also receive. */
-uint64_t sl_budget_log_rate(struct sl_engine *e);
+uint64_t sl_budget_bulk_rate(struct sl_engine *e);
 /* Account for a frame of log entries that was sent or received. */
-void sl_budget_charge_log(struct sl_engine *e, uint32_t bytes);
+void sl_budget_charge_bulk(struct sl_engine *e, uint32_t bytes);
 /* Account for an acknowledgment of a stream's frames, or return false if there is no budget. */
-bool sl_budget_admit_log_ack(struct sl_engine *e, uint32_t bytes);
+bool sl_budget_admit_bulk_ack(struct sl_engine *e, uint32_t bytes);
 /* Account for a transmitted anti-entropy frame of any item store. */
 void sl_budget_charge_repair(struct sl_engine *e, uint64_t bytes);
 /* Account for transmitted kv items or user events, whether gossiped or requested. */

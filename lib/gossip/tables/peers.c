@@ -93,26 +93,26 @@ bool sl_peer_record_report(struct sl_engine *e, struct sl_table *table, struct s
 }
 
 uint8_t *sl_peer_begin_frame(struct sl_engine *e, const struct sl_table_peer *peer,
-                             struct sl_log_tx *tx)
+                             struct sl_bulk_tx *tx)
 {
     uint64_t word;
     const uint32_t slot = sl_view_find(e->view, peer->id, &word);
     if (slot == SL_SLOT_NONE || sl_view_cold_record(e->view, slot) == NULL ||
         sl_engine_slot_is_revoked(e, slot) || sl_engine_slot_is_cert_expired(e, slot))
         return NULL;
-    *tx = sl_log_tx_push(e, slot, 0);
+    *tx = sl_bulk_tx_push(e, slot, 0);
     tx->frame_bytes = SL_FRAME_BYTES;
     /* A member that has announced its leave keeps its address and its pair key until it stops. */
     const bool is_leaving = sl_word_status(word) == SL_LEFT && peer->report.run != 0 &&
                             peer->generation == sl_word_generation(word);
     if (is_leaving) {
         tx->to_id = peer->id;
-    } else if (!sl_log_tx_may_push(e, tx)) {
+    } else if (!sl_bulk_tx_may_push(e, tx)) {
         if (sl_word_is_live(word))
-            sl_log_greet_peer(e, slot);
+            sl_bulk_greet_peer(e, slot);
         return NULL;
     }
-    uint8_t *record = sl_endpoint_is_set(&tx->to) ? sl_log_tx_reserve(e, tx, 0) : NULL;
+    uint8_t *record = sl_endpoint_is_set(&tx->to) ? sl_bulk_tx_reserve(e, tx, 0) : NULL;
     if (record != NULL && e->evidence.is_signed && e->config.keys.count > 0)
         tx->buffer.bytes[SL_HEADER_LANE_AT] = SL_LANE_PAIR; /* never fall back to the cluster key */
     return record;
@@ -148,14 +148,14 @@ void sl_peer_send_report(struct sl_engine *e, struct sl_table *table, struct sl_
     report->max_bytes = (uint32_t)table->contents.max_bytes;
     report->history = table->history;
 
-    struct sl_log_tx tx;
+    struct sl_bulk_tx tx;
     const uint32_t bytes = SL_HEADER_BYTES + SL_TABLE_REPORT_HEAD_BYTES +
                            table->history.count * SL_DOT_BYTES + report->buffered_bytes;
-    uint8_t *record = sl_budget_admit_log_ack(e, bytes) ? sl_peer_begin_frame(e, peer, &tx) : NULL;
+    uint8_t *record = sl_budget_admit_bulk_ack(e, bytes) ? sl_peer_begin_frame(e, peer, &tx) : NULL;
     if (record == NULL)
         return;
     tx.length_bytes += sl_table_report_write(record, report);
-    sl_log_tx_flush(e, &tx);
+    sl_bulk_tx_flush(e, &tx);
 }
 
 /* ---- Choosing a source ---- */

@@ -4,7 +4,7 @@
  * What the candidates know about each other's copies, all of which comes from their reports, and
  * whom this node reads as a result. Engine thread only.
  */
-#include "lib/gossip/log/transmit.h"
+#include "lib/gossip/bulk/frames.h"
 #include "lib/gossip/tables/table_state.h"
 
 __BEGIN_DECLS
@@ -62,10 +62,10 @@ void sl_peer_send_report(struct sl_engine *e, struct sl_table *table, struct sl_
 
 /*
  * Begin a frame to the peer, and return where its record goes, or NULL if it cannot be sent now.
- * Add the record to tx->length_bytes, and then call sl_log_tx_flush().
+ * Add the record to tx->length_bytes, and then call sl_bulk_tx_flush().
  */
 uint8_t *sl_peer_begin_frame(struct sl_engine *e, const struct sl_table_peer *peer,
-                             struct sl_log_tx *tx);
+                             struct sl_bulk_tx *tx);
 
 /* Return the candidate that this node should copy or, as the owner, merge. It may be NULL. */
 struct sl_table_peer *sl_peers_choose_source(const struct sl_engine *e, struct sl_table *table);

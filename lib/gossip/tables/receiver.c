@@ -140,7 +140,7 @@ static void release_frame(struct sl_engine *e, struct sl_table *table)
 {
     struct sl_receiver *receiver = &table->receiver;
     uint16_t *bytes = buffered_bytes(receiver, receiver->next++);
-    sl_log_charge_table(e, SL_LOG_RX, SL_HEADER_BYTES + SL_TABLE_DATA_HEAD_BYTES + *bytes);
+    sl_bulk_charge_table(e, SL_BULK_RX, SL_HEADER_BYTES + SL_TABLE_DATA_HEAD_BYTES + *bytes);
     *bytes = 0;
     receiver->applied_ops = 0;
     receiver->progress_ns = e->now_ns;
@@ -176,7 +176,7 @@ static void handle_error(struct sl_engine *e, struct sl_table *table, int error)
 static bool apply_next_frame(struct sl_engine *e, struct sl_table *table)
 {
     struct sl_receiver *receiver = &table->receiver;
-    const uint64_t wait_ns = sl_log_table_wait_ns(e, SL_LOG_RX);
+    const uint64_t wait_ns = sl_bulk_table_wait_ns(e, SL_BULK_RX);
     if (wait_ns > 0) {
         sl_table_schedule(e, table, e->now_ns + wait_ns);
         return false;

@@ -5,7 +5,7 @@
  * the same bytes, so the receiver can apply all of them in their original order. Losses are
  * detected as in RACK-TLP (RFC 8985). Frame numbers wrap around. Not thread-safe.
  */
-#include "lib/gossip/log/window.h"
+#include "lib/gossip/bulk/window.h"
 #include "lib/wire/table_record.h"
 
 __BEGIN_DECLS

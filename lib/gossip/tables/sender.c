@@ -36,7 +36,7 @@
 
 uint64_t sl_sender_max_lag_bytes(struct sl_engine *e)
 {
-    const uint64_t bytes = sl_budget_log_rate(e) / LAG_SHARE;
+    const uint64_t bytes = sl_budget_bulk_rate(e) / LAG_SHARE;
     return SL_MIN(SL_MAX(bytes, LAG_BYTES_MIN), SL_TABLE_LAG_BYTES_MAX);
 }
 
@@ -338,7 +338,7 @@ static void append_ops(struct sl_engine *e, const struct sl_table *table,
     if (sender->kind != SL_TRANSFER_REPLAY)
         append_entries(e, table, peer, writer);
     else
-        sl_log_charge_partial(e, &sender->partial_limiter);
+        sl_bulk_charge_partial(e, &sender->partial_limiter);
     if (sender->kind == SL_TRANSFER_SWEEP && sender->swept_id == UINT64_MAX) {
         sender->kind = SL_TRANSFER_REPLAY;
         sender->sweep_frames = sender->buffer.next + 1;
@@ -398,7 +398,7 @@ static void send_frame(struct sl_engine *e, struct sl_table *table, struct sl_ta
     sl_table_schedule(e, table, sl_send_buffer_deadline_ns(buffer));
     update_write_limit(e, table);
 
-    struct sl_log_tx tx;
+    struct sl_bulk_tx tx;
     uint8_t *record = sl_peer_begin_frame(e, peer, &tx);
     if (record == NULL)
         return;
@@ -411,8 +411,8 @@ static void send_frame(struct sl_engine *e, struct sl_table *table, struct sl_ta
                         buffer->window.frames < SL_FRAMES_PER_REPORT,
     };
     tx.length_bytes += sl_table_data_write(record, &data);
-    sl_log_charge_table(e, SL_LOG_TX, tx.length_bytes);
-    sl_log_tx_flush(e, &tx);
+    sl_bulk_charge_table(e, SL_BULK_TX, tx.length_bytes);
+    sl_bulk_tx_flush(e, &tx);
 }
 
 /* Return when the sender has a frame to send, or UINT64_MAX if that depends on other events. */
@@ -432,7 +432,7 @@ static uint64_t next_frame_ns(struct sl_engine *e, const struct sl_table *table,
     if (queued_bytes >= 2 * SL_TABLE_DATA_BYTES_MAX)
         return 0;
     if (queued_bytes > 0)
-        return sl_log_partial_ready_ns(e, &sender->partial_limiter);
+        return sl_bulk_partial_ready_ns(e, &sender->partial_limiter);
     return sender->audited != sender->cursor ? sender->audit_ns : UINT64_MAX;
 }
 
@@ -472,7 +472,7 @@ uint64_t sl_senders_send(struct sl_engine *e)
         const struct choice choice = choose_sender(e);
         uint64_t due_ns = choice.next_ns;
         if (choice.peer != NULL)
-            due_ns = e->now_ns + sl_log_table_wait_ns(e, SL_LOG_TX);
+            due_ns = e->now_ns + sl_bulk_table_wait_ns(e, SL_BULK_TX);
         if (due_ns > e->now_ns || cost >= STEP_FRAMES_MAX)
             return due_ns;
         cost += choice.peer->sender.kind == SL_TRANSFER_MERGE ? MERGE_FRAME_COST : 1;

@@ -411,7 +411,7 @@ static enum sl_drop handle_record(struct sl_engine *e, uint64_t sender_id, const
 static bool is_authorized(const struct sl_engine *e, const struct sl_input *input)
 {
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    return e->tables != NULL && slot != SL_SLOT_NONE && !sl_log_may_be_spoofed(e, input) &&
+    return e->tables != NULL && slot != SL_SLOT_NONE && !sl_bulk_may_be_spoofed(e, input) &&
            !sl_engine_slot_is_revoked(e, slot) && !sl_engine_slot_is_cert_expired(e, slot);
 }
 

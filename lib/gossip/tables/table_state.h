@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* State of the tables; README.md explains the design. Engine thread only, except where noted. */
-#include "lib/gossip/log/limit.h"
+#include "lib/gossip/bulk/rate.h"
+#include "lib/gossip/items/items_state.h"
 #include "lib/gossip/tables/backlog.h"
 #include "lib/gossip/tables/contents.h"
 #include "lib/gossip/tables/history.h"
@@ -166,7 +167,7 @@ static inline void sl_table_schedule(struct sl_engine *e, struct sl_table *table
     if (due_ns >= table->due_ns)
         return;
     table->due_ns = due_ns;
-    sl_logs_expedite(e, &e->tables->timer, due_ns);
+    sl_timer_expedite(&e->timers, &e->tables->timer, due_ns);
 }
 
 /* Continue a long task in a later step, so that the host can receive frames first. */

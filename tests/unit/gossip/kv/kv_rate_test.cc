@@ -76,9 +76,9 @@ TEST_F(KvRate, HigherBandwidthLimitDuringJoinDoesNotInflateLogRate)
     form_validated(3);
     sl_engine *e = cluster.node(1).engine;
     ASSERT_GT(sl_budget_current_limit(e), e->config.bandwidth_limit);
-    const double while_young = (double)sl_budget_log_rate(e);
+    const double while_young = (double)sl_budget_bulk_rate(e);
     cluster.run(e->config.join_grace_ns);
-    EXPECT_NEAR((double)sl_budget_log_rate(e), while_young, while_young / 20);
+    EXPECT_NEAR((double)sl_budget_bulk_rate(e), while_young, while_young / 20);
 }
 
 TEST(PropagationDelays, EstimatesP99OfRecentSamples)

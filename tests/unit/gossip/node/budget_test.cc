@@ -211,14 +211,14 @@ TEST_F(SingleEngine, ChangeLogsYieldToOtherTrafficUnderSharedLimit)
     start();
     run(2 * kS);
     e->now_ns = now;
-    const uint64_t idle_rate = sl_budget_log_rate(e);
-    sl_budget_charge_log(e, config.bandwidth_limit * 10 / 16);
+    const uint64_t idle_rate = sl_budget_bulk_rate(e);
+    sl_budget_charge_bulk(e, config.bandwidth_limit * 10 / 16);
     sl_engine_charge_traffic(e, now, config.bandwidth_limit * 10 / 16, 0);
-    EXPECT_EQ(sl_budget_log_rate(e), idle_rate);
+    EXPECT_EQ(sl_budget_bulk_rate(e), idle_rate);
     EXPECT_GT(sl_budget_kv_bytes(e), 0u);
     EXPECT_TRUE(sl_budget_allows_member_sync(e, SL_FRAME_BYTES));
     sl_engine_charge_traffic(e, now, config.bandwidth_limit / 4, 0);
-    EXPECT_EQ(sl_budget_log_rate(e), idle_rate - config.bandwidth_limit / 8);
+    EXPECT_EQ(sl_budget_bulk_rate(e), idle_rate - config.bandwidth_limit / 8);
 }
 
 TEST_F(SingleEngine, KvBandwidthShareIsPublishedToWorkers)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/gossip/log/window.h"
+#include "lib/gossip/bulk/window.h"
 
 #include "lib/host/macros.h"
 

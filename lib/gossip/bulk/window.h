@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Congestion window for log transfers: slow start and AIMD (RFC 5681). It also shrinks when the
+ * Congestion window for bulk transfers: slow start and AIMD (RFC 5681). It also shrinks when the
  * round-trip time rises, as in LEDBAT (RFC 6817), because probes and leases share the queue at a
  * bottleneck. Below one frame, it pauses between frames, so that many transfers can share a slow
  * link. Not thread-safe.
