@@ -127,12 +127,19 @@ static void create_node(struct bench_replica *replica)
         bench_replica_dpdk_create_node(replica, &options);
 }
 
+static int subscribe(struct bench_replica *replica, const char *prefix,
+                     struct sl_subscription **out)
+{
+    const struct sl_subscription_options options = {
+        .size_bytes = sizeof(options), .prefix = prefix, .prefix_bytes = strlen(prefix)};
+    return sl_subscription_create(replica->node, &options, out);
+}
+
 static void start_node(struct bench_replica *replica, unsigned seed_count)
 {
     const char *prefix = replica->role == BENCH_THREAD_READER ? BENCH_PREFIX : BENCH_CONTROL_PREFIX;
     create_node(replica);
-    int rc =
-        sl_subscription_create(replica->node, prefix, strlen(prefix), 0, &replica->subscription);
+    int rc = subscribe(replica, prefix, &replica->subscription);
     if (rc == 0)
         rc = sl_node_join(replica->node, bench_now_ns(), &replica->seed, seed_count);
     if (rc != 0)
@@ -262,8 +269,7 @@ struct bench_digest bench_replica_digest(struct bench_replica *replica, bench_ch
     struct bench_digest digest = {0};
     struct sl_subscription *snapshot;
     struct sl_change change = {0};
-    int rc = sl_subscription_create(replica->node, BENCH_UPDATE_PREFIX, strlen(BENCH_UPDATE_PREFIX),
-                                    0, &snapshot);
+    int rc = subscribe(replica, BENCH_UPDATE_PREFIX, &snapshot);
     while (rc >= 0 && change.type != SL_CHANGE_SNAPSHOT_END) {
         rc = sl_subscription_read_burst(snapshot, &change, 1);
         if (rc == 1 && change.type == SL_CHANGE_SET) {

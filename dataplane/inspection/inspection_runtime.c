@@ -76,7 +76,7 @@ struct sl_node_access sl_inspection_attach_runtime(struct sl_inspection *inspect
         (struct sl_engine_reader){runtime->loop.engine, config, &runtime->slices,
                                   urcu_qsbr_thread_online, urcu_qsbr_thread_offline};
     inspection->feed = runtime->feed;
-    inspection->watches = sl_engine_watches(runtime->loop.engine);
+    inspection->engine = runtime->loop.engine;
     inspection->read_clock = read_clock;
     inspection->wait_for_engine = wait_for_engine;
     inspection->link_up_count = &runtime->loop.watch.link_ups;

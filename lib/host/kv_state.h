@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "lib/host/limits.h"
 
@@ -17,7 +18,6 @@ __BEGIN_DECLS
 
 struct sl_engine;
 struct sl_histogram; /* lib/host/histogram.h */
-struct sl_watches;   /* lib/host/watches.h */
 struct sl_contents;
 struct sl_items;
 
@@ -26,6 +26,15 @@ struct sl_kv {
     const struct sl_items *items;       /* the keys of all members */
     const struct sl_contents *contents; /* those of one table */
 };
+
+/* Prefix of internal keys (wire/WIRE.md), which users cannot write. */
+#define SL_RESERVED_PREFIX "starling/"
+
+/* Return true if the key starts with `prefix` and is longer than it. */
+static inline bool sl_key_has_prefix(const char *key, uint32_t key_bytes, const char *prefix)
+{
+    return key_bytes > strlen(prefix) && memcmp(key, prefix, strlen(prefix)) == 0;
+}
 
 /* ---- Writers: engine thread only ---- */
 
@@ -88,7 +97,6 @@ struct sl_kv_item {
     uint16_t value_bytes;
     uint8_t is_orphan; /* the member that wrote the value is dead or has left */
     uint8_t key_bytes;
-    uint8_t is_own_write; /* in a change of a table: this node's application made it */
     uint8_t is_in_table;
     char key[SL_KEY_BYTES_MAX + 1]; /* NUL-terminated, but may also contain NULs */
     /* Name of the member that wrote the value, if known. Only the control socket fills it in. */
@@ -119,9 +127,6 @@ uint64_t sl_engine_awaited_writer(const struct sl_engine *engine, enum sl_lag_ca
 
 /* Return true if this node's backlog waits for a peer or the network, and not for its own limit. */
 bool sl_engine_is_backlog_blocked(const struct sl_engine *engine);
-
-/* Return the subscriber table, for use with lib/gossip/feed/watch.h. */
-struct sl_watches *sl_engine_watches(struct sl_engine *engine);
 
 /* Copy a member's value. `now_ns` is engine time. Return false if there is no such value. */
 bool sl_kv_get(const struct sl_kv *kv, uint64_t originator_id, const char *key, size_t key_bytes,

@@ -24,7 +24,9 @@
 #include "lib/host/service.h"
 #include "lib/host/slices.h"
 #include "lib/host/tables.h"
+#include "lib/host/watches.h"
 #include "lib/host/word.h"
+#include "lib/starling/burst.h"
 
 /*
  * Each report is a struct, which ports/management/control/reports.c or a module's requests.c
@@ -239,23 +241,7 @@ struct sl_node_seed {
     char reason[256];   /* empty unless the seed is skipped */
 };
 
-enum sl_node_change_type {
-    SL_NODE_CHANGE_PRESENT, /* not a change: `item` already existed when the watch began */
-    SL_NODE_CHANGE_SET,     /* `item` is the new value */
-    SL_NODE_CHANGE_DELETED, /* deleted by its originator; `item` has no value */
-    SL_NODE_CHANGE_EXPIRED,
-    SL_NODE_CHANGE_REAPED, /* evicted, or its originator was reaped or has restarted */
-};
-
-/* A change to key-value state. */
-struct sl_node_change {
-    uint64_t lost;    /* preceding changes dropped because the ring was full */
-    uint64_t time_ns; /* CLOCK_REALTIME; for PRESENT, when the value was set */
-    uint32_t type;    /* enum sl_node_change_type */
-    struct sl_kv_item item;
-};
-
-struct sl_node_watch; /* opaque: one subscriber's ring of changes */
+struct sl_subscriber; /* lib/gossip/kv/subscriber.h */
 
 /* Maximum packet size: Ethernet with a VLAN tag, IPv6, UDP, and the longest Starling frame. */
 #define SL_PACKET_BYTES_MAX (18u + 40 + 8 + SL_FRAME_BYTES_MAX)
@@ -351,17 +337,15 @@ struct sl_node_access {
     void (*await_tables)(void *context);
     /* Like sl_owner_tag_matches(). */
     bool (*is_owner)(void *context, uint64_t id, const char *group);
+    /* Like sl_subscription_create(). */
+    int (*watch)(void *context, const struct sl_watch_config *config, struct sl_subscriber **out);
     /*
-     * Start queuing changes that match the query, ignoring its after_id. The queue is bounded.
-     * Return -EMFILE if there are too many watches.
+     * Like sl_subscription_read_burst(), but return -EAGAIN if there is nothing to do. Unless
+     * `members` is NULL, it receives the name of each change's member, or "" if that is unknown.
      */
-    int (*watch)(void *context, const struct sl_kv_query *query, struct sl_node_watch **out);
-    /*
-     * Dequeue a key-value change. Return 1, or 0 if there is none. If out->lost is nonzero, reread
-     * the current values with the `state` accessor.
-     */
-    int (*watched)(void *context, struct sl_node_watch *watch, struct sl_node_change *out);
-    void (*unwatch)(void *context, struct sl_node_watch *watch);
+    int (*watched)(void *context, struct sl_subscriber *watch, struct sl_change *changes,
+                   char (*members)[SL_NAME_BYTES_MAX + 1], unsigned capacity);
+    void (*unwatch)(void *context, struct sl_subscriber *watch);
     /* Compare this node's cluster keys with those that the other members advertise. */
     int (*keys)(void *context, struct sl_node_keys *out);
     /* Start capturing all packets into a bounded queue. Return -EBUSY if a capture is active. */

@@ -4,7 +4,16 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "lib/host/limits.h"
+#include "lib/host/kv_state.h"
+
+/* What a subscriber selects; see struct sl_subscription_options. */
+struct sl_watch_config {
+    struct sl_kv_query query; /* its after_id is ignored */
+    size_t queue_bytes;
+    bool is_table; /* the query's originator is a table */
+    bool shows_reserved;
+    bool joins_handovers;
+};
 
 struct sl_watch;
 

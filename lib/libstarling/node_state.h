@@ -54,6 +54,7 @@ struct sl_node_local {
 
 struct sl_node_monitor;
 struct sl_pool;
+struct sl_subscription;
 
 /* Allocated by sl_handle_create(), so it reads as zeros once destroyed. */
 struct sl_node {
@@ -100,7 +101,9 @@ struct sl_node {
      */
     void (*adopt_pool)(void *context, struct sl_pool *pool);
     struct sl_pool *pools;
-    bool are_pools_closed; /* the agent has stopped, so its pools read as empty; atomic */
+    bool are_pools_closed;  /* the agent has stopped, so its pools read as empty; atomic */
+    bool has_agent_stopped; /* its thread has made its last change; atomic */
+    struct sl_subscription *polled_subscriptions; /* those with a descriptor; under the lock */
 };
 
 /* Return the engine, or NULL if `node` is NULL or destroyed. */

@@ -293,21 +293,16 @@ void sl_agent_stop(struct sl_agent *agent, int leave_timeout_ms);
 void sl_agent_destroy(struct sl_agent *agent);
 
 /**
- * Wait until sl_subscription_read_burst() has work to do. Call this on the subscription's thread.
+ * Get a descriptor for poll() that is readable while sl_subscription_read_burst() has work to do,
+ * and once the agent has stopped. Call this on the subscription's thread.
  *
- * @param agent
- *   Agent handle.
  * @param subscription
- *   A subscription to the agent's node.
- * @param timeout_ms
- *   Maximum time to wait, in milliseconds. Use 0 to return immediately or -1 to wait indefinitely.
+ *   A subscription to an agent's node.
  * @return
- *   0 on success, or a negative errno value:
- *   - -ETIMEDOUT: No change arrived before the timeout expired.
- *   - -ESHUTDOWN: The agent has stopped, and all changes have been read.
+ *   The descriptor, which sl_subscription_destroy() closes. Do not read it. On failure, a negative
+ *   errno value: -EOPNOTSUPP if the node is not an agent's, or an error of eventfd(2).
  */
-int sl_agent_wait_changes(struct sl_agent *agent, const struct sl_subscription *subscription,
-                          int timeout_ms);
+int sl_subscription_fd(struct sl_subscription *subscription);
 
 /**
  * Wait until a standby has the writes to a table, which then survive a crash of this node.

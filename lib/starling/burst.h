@@ -8,12 +8,12 @@
  * misses; 32 elements get most of the gain. DPDK applications also have a write queue for each
  * lcore; see sl_write_queue_create().
  *
- * The structures in this file have no size field, and their layout will never change.
+ * The elements of a burst have no size field, and their layout will never change.
  * Zero-initialize them: an unknown flag or a nonzero reserved word is rejected with -EINVAL.
  *
  * @par Thread safety
  * Any reader thread (see node.h) can look keys up and read a subscription. This takes no lock,
- * makes no system call, and allocates no memory.
+ * allocates no memory, and makes no system call except to reset sl_subscription_fd().
  */
 #include <starling/node.h>
 
@@ -109,7 +109,11 @@ struct sl_lookup {
  */
 int sl_node_lookup_burst(const struct sl_node *node, struct sl_lookup *lookups, unsigned count);
 
-/** What a subscription reports. Ignore the types that you do not know. */
+/**
+ * What a subscription reports. Ignore the types that you do not know. Those from
+ * #SL_CHANGE_SNAPSHOT_BEGIN on are markers, which have no key. An overflow loses none that you
+ * need.
+ */
 enum sl_change_type {
     /** The value is now `value`. */
     SL_CHANGE_SET,
@@ -123,15 +127,45 @@ enum sl_change_type {
     SL_CHANGE_DROP,
     /**
      * All keys follow, mixed with new changes, because the subscription is new or its queue has
-     * overflowed. Mark your copies as stale. Changes go first, so the snapshot advances only while
-     * you read faster than they arrive. Another overflow starts it again.
+     * overflowed. Increment a generation number, and store it with each entry that is set. The
+     * snapshot advances while you read faster than changes arrive. An overflow starts it again.
      */
     SL_CHANGE_SNAPSHOT_BEGIN,
-    /** All keys have been reported. Delete the copies that are still marked as stale. */
+    /**
+     * All keys have been reported, so delete the entries of older generations. For a table, this
+     * also waits until the copy is complete: an owner has verified it, or this node is the owner.
+     */
     SL_CHANGE_SNAPSHOT_END,
+    /**
+     * This node owns the table in `term`, and all keys and earlier changes have been reported. If
+     * this arrives during the first snapshot, it takes the place of #SL_CHANGE_SNAPSHOT_END.
+     * Entries that you had before you subscribed may then be all that is left, so write them to the
+     * table.
+     */
+    SL_CHANGE_TERM_BEGIN,
+    /** The table accepts no more writes of `term`. This node may have stopped serving earlier. */
+    SL_CHANGE_TERM_END,
+    /**
+     * With #SL_SUBSCRIBE_HANDOVERS: this node has stopped serving in a planned move. Make your last
+     * writes of `term`, and then read again. The successor waits for that, for up to 750 ms.
+     */
+    SL_CHANGE_TERM_ENDING,
+    /**
+     * With #SL_SUBSCRIBE_HANDOVERS: this node may be about to serve. Finish applying the changes so
+     * far, and then read again. The owner, or the takeover, waits for that, for up to 2 s.
+     */
+    SL_CHANGE_CHECKPOINT,
 };
 
-/** A change to a member's key. Fields that do not apply to its type are zero. */
+/** Bits of sl_change::flags. Ignore those that you do not know. */
+enum sl_change_flag {
+    /** This node's application made this change to a table. Never set while keys are listed. */
+    SL_CHANGE_OWN_WRITE = 1,
+    /** The key was deleted because its TTL ran out. */
+    SL_CHANGE_EXPIRED = 2,
+};
+
+/** A change to a key, or a marker. Fields that do not apply to its type are zero. */
 struct sl_change {
     /** ID of the member that wrote the key, which can be this node, or of its table. */
     uint64_t member_id;
@@ -139,6 +173,10 @@ struct sl_change {
     const void *key;
     /** The value, for #SL_CHANGE_SET. Not NUL-terminated or aligned. */
     const void *value;
+    /** The value's version, which follows its writer's Unix time in microseconds. */
+    uint64_t version;
+    /** This node's term, from #SL_CHANGE_TERM_BEGIN through #SL_CHANGE_TERM_END, or else 0. */
+    uint64_t term;
     /** TTL that remained when the change was queued, in nanoseconds, or 0 if it has none. */
     uint64_t ttl_ns;
     /** Length of the key, in bytes. */
@@ -147,47 +185,73 @@ struct sl_change {
     uint32_t value_bytes;
     /** A value of #sl_change_type. */
     uint32_t type;
-    /** Nonzero if this node's application made this change to a table. Never set in a snapshot. */
-    uint32_t is_own_write;
+    /** Bits of #sl_change_flag. */
+    uint32_t flags;
+    /** For later versions. */
+    uint64_t reserved;
+};
+
+/** Bits of sl_subscription_options::flags. */
+enum sl_subscription_flag {
+    /**
+     * Take part in the handovers of the table, by receiving #SL_CHANGE_TERM_ENDING and
+     * #SL_CHANGE_CHECKPOINT. Each is the last change of its burst, and the next read confirms it.
+     */
+    SL_SUBSCRIBE_HANDOVERS = 1,
+};
+
+/** What a subscription selects. Zeros select the keys of all members. */
+struct sl_subscription_options {
+    /** Set to `sizeof(struct sl_subscription_options)`; see version.h. */
+    size_t size_bytes;
+    /** The table to follow (sl_table_status::id), or 0 for the members' keys. */
+    uint64_t table_id;
+    /** Report only the keys that start with these bytes, such as "tag/" for tags. May be NULL. */
+    const void *prefix;
+    /** Length of the prefix, up to #SL_KEY_BYTES_MAX bytes. */
+    size_t prefix_bytes;
+    /**
+     * Size of the queue, up to 1 GiB, which is rounded up to a power of two. A change takes about
+     * 48 bytes plus its key and value. The default is 8 bytes per key of the quota, from 2 to 64
+     * MiB.
+     */
+    size_t queue_bytes;
+    /** Bits of #sl_subscription_flag. */
+    uint64_t flags;
 };
 
 /** Opaque handle of a queue of changes. One thread at a time may use it. */
 struct sl_subscription;
 
 /**
- * Subscribe to the keys of all members and tables, starting with a snapshot of the current ones.
+ * Subscribe to a table or to the members' keys, starting with a snapshot of the current ones.
  *
- * A subscription has its own queue, so a slow consumer delays nobody and costs no event. It can
- * skip values that have been overwritten, repeat a value, and report the deletion of one that it
- * has skipped. It reports an older value after a newer one only if a table's new owner lacks the
- * newer one. Reserved keys are omitted.
+ * A subscription has its own queue, which only the selected keys fill, so a slow consumer delays
+ * nobody. It can skip values that have been overwritten, repeat a value, and report the deletion of
+ * one that it has skipped. It reports an older value after a newer one only if a table's new owner
+ * lacks the newer one. Reserved keys are omitted.
  *
  * The threading rules of sl_node_set() apply.
  *
  * @param node
  *   Node handle.
- * @param prefix
- *   Report only the keys that start with these bytes, such as "tag/" for tags. May be NULL if the
- *   length is 0.
- * @param prefix_bytes
- *   Length of the prefix, up to #SL_KEY_BYTES_MAX bytes.
- * @param queue_bytes
- *   Size of the queue, up to 1 GiB, which is rounded up to a power of two. Defaults to 2 MiB if 0.
- *   A change takes about 64 bytes plus its key and value.
+ * @param options
+ *   The options, which are copied.
  * @param[out] subscription
  *   Receives the handle, or NULL on failure. Free it with sl_subscription_destroy().
  * @return
  *   0 on success, or a negative errno value:
- *   - -EINVAL: The prefix or the queue is too long.
+ *   - -EINVAL: An option is invalid, or #SL_SUBSCRIBE_HANDOVERS is set without a table.
+ *   - -ENOENT: This node has no such table.
  *   - -ENOMEM: Out of memory.
  *   - -EMFILE: The node has 16 subscriptions, including those of `starling kv watch`.
  *   - -EOPNOTSUPP: Keys are disabled, because protocol.max_kv_keys is 0.
  */
-int sl_subscription_create(struct sl_node *node, const void *prefix, size_t prefix_bytes,
-                           size_t queue_bytes, struct sl_subscription **subscription);
+int sl_subscription_create(struct sl_node *node, const struct sl_subscription_options *options,
+                           struct sl_subscription **subscription);
 
 /**
- * Dequeue changes without blocking. With an agent, sl_agent_wait_changes() waits for them.
+ * Dequeue changes without blocking. With an agent, you can wait for them on sl_subscription_fd().
  *
  * @param subscription
  *   Subscription handle.
@@ -197,8 +261,8 @@ int sl_subscription_create(struct sl_node *node, const void *prefix, size_t pref
  * @param capacity
  *   Number of elements in the output array.
  * @return
- *   The number of changes, or a negative errno value. The work per call is bounded, so more can
- *   follow a short count, and during a snapshot even a count of 0.
+ *   The number of changes, or a negative errno value: -ESHUTDOWN once the agent has stopped and all
+ *   changes have been read. The work per call is bounded, so more can follow even a count of 0.
  */
 int sl_subscription_read_burst(struct sl_subscription *subscription, struct sl_change *changes,
                                unsigned capacity);

@@ -188,16 +188,16 @@ class Model:
 
     def on_watch(self, record):
         process, key = self.processes[record["node"]], key_of(record)
-        if record["change"] == "lost":
+        if record["change"] == "snapshot-begin":
             process.watched.clear()
-        elif record["change"] in ("set", "present"):
+        elif record["change"] == "set":
             process.watched[key] = record.get("value")
             process.newest_serial[key] = serial_of(record.get("value")) or 0
             process.deleted.discard(key)
         else:
             process.watched.pop(key, None)
             # The keys of a member that is removed or revoked also disappear, and return with it.
-            if record["change"] == "deleted" and self.connected(record["node"], record["member"]):
+            if record["change"] == "delete" and not record.get("expired") and self.connected(record["node"], record["member"]):
                 process.deleted.add(key)
 
     def on_event(self, record):

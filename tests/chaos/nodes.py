@@ -17,7 +17,7 @@ from lab import RUN, TIMEOUT_S, Client, shell, start_thread, wait_until
 from topology import CLUSTER, SEEDS, SOAK_NODE, address, host_number
 
 STREAM_FIELDS = ["type", "name", "sequence", "payload", "status", "accuser_name", "group", "cause", "plane",
-                 "member", "key", "value", "change"]
+                 "member", "key", "value", "change", "expired"]
 LARGE_MAPPING_KB = 128
 
 
@@ -197,9 +197,7 @@ class Daemon(Node):
 
     def read_watch(self):
         while not self.has_exited():
-            for index, line in enumerate(self.reply_lines("watch", None)):
-                if index == 0:  # each connection starts with a full listing
-                    self.record("watch", change="lost")
+            for line in self.reply_lines("watch", None):
                 if "change" in line:
                     self.record_stream("watch", line)
             time.sleep(0.05)

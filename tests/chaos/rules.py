@@ -108,7 +108,7 @@ def delivered_as_addressed(_model, event):
 def values_monotonic(model, record):
     serial = serial_of(record.get("value"))
     newest = model.processes[record["node"]].newest_serial.get(key_of(record), 0)
-    if record["change"] in ("set", "present") and serial is not None and serial < newest:
+    if record["change"] == "set" and serial is not None and serial < newest:
         yield f"'{key_of(record)}' went from {newest} back to {serial} on {record['node']}"
 
 
@@ -116,7 +116,7 @@ def values_monotonic(model, record):
 def deleted_stays_deleted(model, record):
     process, key = model.processes[record["node"]], key_of(record)
     serial = serial_of(record.get("value"))
-    if record["change"] in ("set", "present") and key in process.deleted and serial and serial == process.newest_serial.get(key):
+    if record["change"] == "set" and key in process.deleted and serial and serial == process.newest_serial.get(key):
         yield f"the deleted key '{key}' returned on {record['node']}"
 
 
@@ -183,7 +183,7 @@ def excluded_is_down(model, _tick):
 def ttl_honored(model, record):
     value = model.processes[record["node"]].watched.get(key_of(record))
     remaining_s = model.expiry.get(value, 0) - model.now
-    if record["change"] == "expired" and remaining_s > TTL_TOLERANCE_S:
+    if record.get("expired") and remaining_s > TTL_TOLERANCE_S:
         yield f"'{key_of(record)}' expired {remaining_s:.1f} s early on {record['node']}"
 
 

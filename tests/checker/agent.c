@@ -7,6 +7,7 @@
 #include <err.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -112,18 +113,33 @@ static void record_deadline(void *context, uint32_t group, uint64_t until_ns)
     fprintf(history, "%f lease - %u %f\n", now(), group, (double)until_ns / 1e9);
 }
 
-static void *consume(void *subscription)
+/* Follow the members' keys, or the table. A marker has the table's ID, or 0, as its writer. */
+static void *consume(void *table_id)
 {
-    static const char *const kinds[] = {"set", "delete", "drop", "begin", "end"};
+    static const char *const kinds[] = {"set",  "delete", "drop",   "begin",     "end",
+                                        "term", "ended",  "ending", "checkpoint"};
+    const uint64_t id = *(const uint64_t *)table_id;
+    const struct sl_subscription_options options = {.size_bytes = sizeof(options),
+                                                    .table_id = id,
+                                                    .queue_bytes = QUEUE_BYTES,
+                                                    .flags = id != 0 ? SL_SUBSCRIBE_HANDOVERS : 0};
+    struct sl_subscription *subscription;
     struct sl_change changes[BURST];
-    while (sl_agent_wait_changes(agent, subscription, -1) == 0) {
+    const int rc = sl_subscription_create(node, &options, &subscription);
+    struct pollfd ready = {sl_subscription_fd(subscription), POLLIN, 0};
+    if (rc != 0 || ready.fd < 0)
+        errx(1, "cannot subscribe");
+    for (int count = 0; count >= 0; (void)poll(&ready, 1, -1)) {
         while (now() < consumer_stall_end)
             usleep(TICK_US);
-        const int count = sl_subscription_read_burst(subscription, changes, BURST);
-        for (const struct sl_change *change = changes; change < changes + count; change++)
+        count = sl_subscription_read_burst(subscription, changes, BURST);
+        for (int i = 0; i < count; i++) {
+            const struct sl_change *change = &changes[i];
             fprintf(history, "%f %s %" PRIu64 " %.*s %.*s\n", now(), kinds[change->type],
-                    change->member_id, (int)change->key_bytes, (const char *)change->key,
-                    (int)change->value_bytes, (const char *)change->value);
+                    change->key_bytes != 0 ? change->member_id : id, (int)change->key_bytes,
+                    (const char *)change->key, (int)change->value_bytes,
+                    (const char *)change->value);
+        }
     }
     return NULL;
 }
@@ -280,12 +296,14 @@ int main(int argc, char **argv)
     setlinebuf(history);
     start_agent((const char *const *)argv + 1);
 
-    struct sl_subscription *subscription;
-    pthread_t consumer, ticker;
-    if (sl_subscription_create(node, NULL, 0, QUEUE_BYTES, &subscription) != 0 ||
-        pthread_create(&consumer, NULL, consume, subscription) != 0 ||
-        pthread_create(&ticker, NULL, tick, NULL) != 0)
-        errx(1, "cannot start the subscription or a thread");
+    static uint64_t no_table;
+    static struct sl_table_status table = {.size_bytes = sizeof(table)};
+    pthread_t thread;
+    if (pthread_create(&thread, NULL, consume, &no_table) != 0 ||
+        (sl_table_get_status(node, 0, &table) == 0 &&
+         pthread_create(&thread, NULL, consume, &table.id) != 0) ||
+        pthread_create(&thread, NULL, tick, NULL) != 0)
+        errx(1, "cannot start a thread");
     char *line = NULL;
     for (size_t capacity = 0; getline(&line, &capacity, stdin) > 0; fflush(stdout)) {
         run_command(strtok(line, " \n"));

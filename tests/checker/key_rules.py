@@ -16,19 +16,20 @@ def describe_difference(actual, expected):
     return f"{len(actual)} keys instead of {len(expected)}, differing in {sorted(actual.items() ^ expected.items())[:4]}"
 
 
-def build_mirror(process):
-    """Return the keys of each writer, as an application builds them from a subscription."""
-    mirror, stale = collections.defaultdict(dict), set()
+def build_mirror(process, table_id):
+    """Return the keys of each writer, as an application builds them from its two subscriptions."""
+    mirror, stale = collections.defaultdict(dict), collections.defaultdict(set)
     for _, kind, writer_id, key, value in process.history():
+        is_table = writer_id == table_id
         if kind == "set":
             mirror[writer_id][key] = value
-            stale.discard((writer_id, key))
+            stale[is_table].discard((writer_id, key))
         elif kind in ("delete", "drop"):
             mirror[writer_id].pop(key, None)
         elif kind == "begin":
-            stale = {(writer_id, key) for writer_id, keys in mirror.items() for key in keys}
+            stale[is_table] = {(writer, key) for writer, keys in mirror.items() for key in keys if (writer == table_id) == is_table}
         elif kind == "end":
-            for writer_id, key in stale:
+            for writer_id, key in stale[is_table]:
                 mirror[writer_id].pop(key, None)
     return mirror
 
@@ -53,7 +54,7 @@ def find_unsettled(cluster, workload):
     if (status := owners[0].process.status()).acknowledged < status.version:
         yield "table-acknowledgment", f"{owners[0].process.label} awaits an acknowledgment: {status}"
     for reader in cluster.members.values():
-        mirror = build_mirror(reader)
+        mirror = build_mirror(reader, str(workload.table_id))
         for writer_id in [workload.table_id, *(member.id for member in cluster.members.values())]:
             if (actual := mirror[str(writer_id)]) != (keys := reader.dump(writer_id)):
                 rule = "table-mirror" if writer_id == workload.table_id else "mirror"
@@ -107,7 +108,7 @@ def check_member_changes(cluster, report):
         for reader in cluster.runs:
             positions, latest_run, held_keys = collections.Counter(), 0, set()
             for change in reader.history():
-                if change.kind == "begin":
+                if change.kind == "begin" and change.writer_id == "0":
                     held_keys.clear()
                 if change.writer_id != str(member.id):
                     continue
@@ -131,7 +132,7 @@ def check_table_changes(cluster, workload, report):
     """A takeover can undo writes, so the order of a table's changes is not checked."""
     written = {(write.key, write.value) for term in workload.terms.values() for write in term.writes}
     for reader in cluster.runs:
-        for change in (record for record in reader.history() if record.writer_id == str(workload.table_id)):
+        for change in (record for record in reader.history() if record.writer_id == str(workload.table_id) and record.key):
             text = f"{reader.label} saw {change.kind} {change.key}={change.value}"
             if change.kind == "drop":
                 report.violate("table-drop", text, change.time)

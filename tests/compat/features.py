@@ -133,7 +133,7 @@ def control_names():
     yield from (f"histogram name can be {name}" for name in table_names("lib/host/metrics.h", "SL_HISTOGRAMS"))
     for prefix, file, pattern in (
             ("histogram item has", "node_requests.c", r'json_pack\([^;]*"up_to_ns"[^;]*'),
-            ("watch item.change can be", "state_requests.c", r'types\[\] = [^;]*|send_change\(call, "\w+"')):
+            ("watch item.change can be", "watch_stream.c", r"CHANGE_NAMES\[\] = [^;]*")):
         source = "".join(re.findall(pattern, read(f"ports/management/control/{file}")))
         yield from (f"{prefix} {name}" for name in re.findall(r'"(\w+)"', source))
 

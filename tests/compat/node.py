@@ -54,10 +54,10 @@ class Node:
         return self.launcher.wait_for("starlingd", f"the node that started from tests/compat/files reports {what}", condition)
 
     def exchange(self, request):
-        """Return the lines of the reply. A watch never ends, so return only its first line."""
+        """Return the lines of the reply. A watch never ends, so return only its first key."""
         with Client(self.socket, TIMEOUT_S) as client:
             lines = client.exchange(**request)
-            return [next(lines)] if request["request"] == "watch" else list(lines)
+            return [next(line for line in lines if "key" in line or "ok" in line)] if request["request"] == "watch" else list(lines)
 
     def items(self, name):
         return self.exchange({"request": name})[:-1]

@@ -458,21 +458,24 @@ TEST(Agent, CallbackHasSignalsBlockedAndMayDestroyAgent)
     has_ended.get_future().wait();
 }
 
-TEST(Agent, WaitForChangesEndsOnRemoteWriteAndOnStop)
+TEST(Agent, SubscriptionIsReadableAfterRemoteWriteAndAfterStop)
 {
     Agent a("a"), b("b");
     ASSERT_EQ(a.Start(), 0);
     ASSERT_EQ(b.Start(a.At()), 0);
     Mirror mirror(a.Node(), "k");
-    mirror.ReadAll();
-    EXPECT_EQ(sl_agent_wait_changes(a.agent, mirror.subscription, 0), -ETIMEDOUT);
+    pollfd ready = {sl_subscription_fd(mirror.subscription), POLLIN, 0};
+    while (poll(&ready, 1, 0) == 1)
+        mirror.Read();
+    EXPECT_EQ(mirror.log, "begin end ");
     const sl_write write = SetWrite("k", "1");
     ASSERT_EQ(sl_node_write_burst(b.Node(), 0, &write, 1), 1);
-    ASSERT_EQ(sl_agent_wait_changes(a.agent, mirror.subscription, -1), 0);
+    ASSERT_EQ(poll(&ready, 1, -1), 1);
     mirror.ReadAll();
     EXPECT_EQ(mirror.log, "begin end k=1 ");
     std::thread stopper(sl_agent_stop, a.agent, 0);
-    EXPECT_EQ(sl_agent_wait_changes(a.agent, mirror.subscription, -1), -ESHUTDOWN);
+    while (poll(&ready, 1, -1) == 1 && mirror.Read() != -ESHUTDOWN)
+        continue;
     stopper.join();
 }
 

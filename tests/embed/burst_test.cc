@@ -147,12 +147,18 @@ TEST_F(Burst, SubscriptionsAreLimitedAndMayOutliveTheirNode)
 {
     sl_subscription *all[16], *extra;
     sl_change change;
-    EXPECT_EQ(sl_subscription_create(a.node, "", 64, 0, &extra), -EINVAL);
+    const auto create = [&](sl_subscription_options options, sl_subscription **out) {
+        options.size_bytes = sizeof(options);
+        return sl_subscription_create(a.node, &options, out);
+    };
+    EXPECT_EQ(create({0, 0, "", 64, 0, 0}, &extra), -EINVAL);
+    EXPECT_EQ(create({0, 0, "", 0, 0, SL_SUBSCRIBE_HANDOVERS}, &extra), -EINVAL);
+    EXPECT_EQ(create({0, 1, "", 0, 0, 0}, &extra), -ENOENT);
     for (sl_subscription *&one : all)
-        ASSERT_EQ(sl_subscription_create(a.node, nullptr, 0, 1, &one), 0);
-    EXPECT_EQ(sl_subscription_create(a.node, nullptr, 0, 1, &extra), -EMFILE);
+        ASSERT_EQ(create({0, 0, nullptr, 0, 1, 0}, &one), 0);
+    EXPECT_EQ(create({0, 0, nullptr, 0, 1, 0}, &extra), -EMFILE);
     EXPECT_EQ(sl_subscription_destroy(all[3]), 0);
-    ASSERT_EQ(sl_subscription_create(a.node, nullptr, 0, 1, &all[3]), 0);
+    ASSERT_EQ(create({0, 0, nullptr, 0, 1, 0}, &all[3]), 0);
     a.Kill();
     for (sl_subscription *one : all) {
         EXPECT_EQ(sl_subscription_read_burst(one, &change, 1), -EBADF);

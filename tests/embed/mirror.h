@@ -29,11 +29,13 @@ inline sl_write DeleteWrite(std::string_view name)
 class Mirror
 {
   public:
-    Mirror(sl_node *node, std::string_view prefix, size_t queue_bytes = 0)
+    Mirror(sl_node *node, std::string_view prefix, size_t queue_bytes = 0, uint64_t table_id = 0,
+           uint64_t flags = 0)
+        : is_table_(table_id != 0)
     {
-        EXPECT_EQ(
-            sl_subscription_create(node, prefix.data(), prefix.size(), queue_bytes, &subscription),
-            0);
+        const sl_subscription_options options = {sizeof(options), table_id,    prefix.data(),
+                                                 prefix.size(),   queue_bytes, flags};
+        EXPECT_EQ(sl_subscription_create(node, &options, &subscription), 0);
     }
     ~Mirror()
     {
@@ -50,15 +52,17 @@ class Mirror
         return count;
     }
 
+    /* The snapshot of a table can remain open, so give up on it after many empty reads. */
     void ReadAll()
     {
-        while (Read() > 0 || is_in_snapshot_)
-            continue;
+        for (unsigned misses = 0; misses == 0 || (is_in_snapshot_ && (!is_table_ || misses < 64));)
+            misses = Read() > 0 ? 0 : misses + 1;
     }
 
     sl_subscription *subscription = nullptr;
     std::map<std::string, std::string> values;
     std::string log;
+    uint64_t term = 0;      /* of the last marker */
     unsigned snapshots = 0; /* completed */
 
   private:
@@ -86,6 +90,12 @@ class Mirror
             return BeginSnapshot();
         if (change.type == SL_CHANGE_SNAPSHOT_END)
             return EndSnapshot();
+        if (change.type >= SL_CHANGE_TERM_BEGIN) {
+            static const char *const names[] = {"term ", "ended ", "ending ", "checkpoint "};
+            log += names[change.type - SL_CHANGE_TERM_BEGIN];
+            term = change.term;
+            return;
+        }
         const std::string name((const char *)change.key, change.key_bytes);
         stale_.erase(name);
         if (change.type == SL_CHANGE_DELETE || change.type == SL_CHANGE_DROP) {
@@ -102,5 +112,5 @@ class Mirror
 
     std::map<std::string, long> highest_;
     std::set<std::string> stale_;
-    bool is_in_snapshot_ = false;
+    bool is_table_, is_in_snapshot_ = false;
 };

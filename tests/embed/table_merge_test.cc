@@ -28,7 +28,7 @@ TEST_F(Table, CandidateServesWithoutSourceThatStallsAndMergesItLater)
     Reboot(d);
     EXPECT_LT(Until([&] { return sl_group_term(d.node, 0) != 0; }), 5000u);
     EXPECT_TRUE(AwaitAlarm(d, "table-keys-lost", "with 0 keys but without a verified copy"));
-    Mirror mirror(d.node, "k");
+    Mirror mirror(d.node, "k", 0, Status(d).id);
     mirror.ReadAll();
     Heal();
     Converge(d, e);

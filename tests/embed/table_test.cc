@@ -84,7 +84,7 @@ TEST_F(Table, ShortOutageIsRepairedFromBacklog)
 TEST_F(Table, SweepReportsOnlyDifferencesToSubscriber)
 {
     Form();
-    Mirror mirror(e.node, "k");
+    Mirror mirror(e.node, "k", 0, Status(e).id);
     Fill(d, 0, 100);
     Sync(d);
     mirror.ReadAll();

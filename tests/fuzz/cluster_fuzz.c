@@ -14,7 +14,6 @@
 #include "bench/prng.h"
 #include "lib/base/assert.h"
 #include "lib/crypto/sign/credential.h"
-#include "lib/gossip/feed/watch.h"
 #include "lib/gossip/log/writer.h"
 #include "lib/host/contact.h"
 #include "lib/host/kv_state.h"
@@ -62,7 +61,7 @@ struct frame {
 struct host {
     struct sl_node *node;
     struct sl_pool *pool;
-    struct sl_watch watch;
+    struct sl_subscription *subscription;
     struct sl_failover_config failover;
     uint64_t stalled_until_ns;
     uint64_t clock_percent; /* lease clock rate */
@@ -354,10 +353,10 @@ static void stop(struct host *h)
     if (h->node != NULL)
         check_logs(h->node->engine);
     SL_ASSERT(sl_pool_destroy(h->pool) == 0 && sl_node_destroy(h->node) == 0);
-    free(h->watch.ring);
+    sl_subscription_destroy(h->subscription);
     h->pool = NULL;
     h->node = NULL;
-    h->watch.ring = NULL;
+    h->subscription = NULL;
 }
 
 /* The bits of `mistake` misconfigure the node's clock, name or signing. */
@@ -650,16 +649,14 @@ static void read_members(struct host *h, uint64_t choice)
 static void read_state(struct host *h, uint64_t choice)
 {
     char bytes[SL_TAGS_BYTES_MAX + 1];
-    struct sl_node_change change;
+    struct sl_change changes[32];
+    const struct sl_subscription_options all = {.size_bytes = sizeof(all), .queue_bytes = 4096};
     sl_node_get(h->node, id_of(choice / 4), key_of(choice), strlen(key_of(choice)), bytes,
                 sizeof(bytes));
     sl_tags_read(sl_engine_kv_store(h->node->engine), id_of(choice / 4), run.now_ns, bytes);
-    if (h->watch.ring == NULL) {
-        void *ring = calloc(1, sl_broadcast_bytes(SL_WATCH_BITS));
-        h->watch = (struct sl_watch){.ring = sl_broadcast_init(ring, SL_WATCH_BITS, NULL)};
-        SL_ASSERT(sl_watch_open(sl_engine_watches(h->node->engine), &h->watch));
-    }
-    while (sl_watch_next(&h->watch, &change))
+    if (h->subscription == NULL)
+        SL_ASSERT(sl_subscription_create(h->node, &all, &h->subscription) == 0);
+    while (sl_subscription_read_burst(h->subscription, changes, SL_COUNT_OF(changes)) > 0)
         continue;
 }
 

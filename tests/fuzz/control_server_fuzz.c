@@ -25,7 +25,6 @@
 static struct sl_loop loop;
 static struct sl_control_server *server;
 static struct sl_command pending; /* submitted, but not yet completed */
-static int lost;                  /* times that a watch has missed changes */
 static char path[64];
 
 static int info(void *context, struct sl_node_info *out)
@@ -144,30 +143,34 @@ static int scan_page(void *context, struct sl_aggregate *aggregate)
     return aggregate->value_count < aggregate->key_bytes;
 }
 
-/* The handle counts the changes delivered. The last change reports an overrun. */
-static int watch(void *context, const struct sl_kv_query *query, struct sl_node_watch **out)
+/* The handle counts the changes delivered, which take each type in turn. */
+static int watch(void *context, const struct sl_watch_config *config, struct sl_subscriber **out)
 {
     (void)context;
-    SL_ASSERT(query->after_id == 0);
+    SL_ASSERT(config->query.prefix_bytes <= sizeof(config->query.prefix));
     *out = calloc(1, sizeof(int));
     return *out != NULL ? 0 : -ENOMEM;
 }
 
-static int watched(void *context, struct sl_node_watch *handle, struct sl_node_change *out)
+static int watched(void *context, struct sl_subscriber *handle, struct sl_change *changes,
+                   char (*members)[SL_NAME_BYTES_MAX + 1], unsigned capacity)
 {
     int *read = (int *)handle;
     (void)context;
-    if (*read == EVENTS || lost > 3)
-        return 0;
-    memset(out, 0, sizeof(*out));
-    out->type = (uint32_t)(*read)++ % (SL_NODE_CHANGE_REAPED + 1);
-    out->item.originator_id = 1;
-    out->lost = *read == EVENTS;
-    lost += out->lost != 0;
+    (void)capacity;
+    if (*read == EVENTS)
+        return -EAGAIN;
+    *changes = (struct sl_change){.type = (uint32_t)(*read)++ % (SL_CHANGE_CHECKPOINT + 1),
+                                  .key = "k\xff",
+                                  .key_bytes = 2,
+                                  .value = "\"\n",
+                                  .value_bytes = 2};
+    if (members != NULL)
+        strcpy(members[0], "n1");
     return 1;
 }
 
-static void unwatch(void *context, struct sl_node_watch *handle)
+static void unwatch(void *context, struct sl_subscriber *handle)
 {
     (void)context;
     free(handle);
@@ -349,7 +352,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     if (server == NULL)
         start_server();
-    lost = 0;
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     strcpy(address.sun_path, path);
     SL_ASSERT(fd >= 0 && connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0);

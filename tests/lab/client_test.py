@@ -99,7 +99,7 @@ class Client(unittest.TestCase):
             self.assertEqual(next(changes)["value"], "old")
             self.assertEqual([item["key"] for item in self.client.list("w/", table=table)], ["w/1"])
             self.client.delete("w/1", table=table)
-            self.assertEqual(next(changes)["change"], "deleted")
+            self.assertEqual(next(changes)["change"], "delete")
             self.assertEqual(self.client.list("w/", table=table), [])
 
     def test_close_ends_streams_of_other_threads(self):

@@ -75,7 +75,7 @@ TEST_F(ReplicatedState, ValueOfCrashedMemberIsKeptUntilItRestarts)
     EXPECT_TRUE(await_cli(reader, {"kv", "list"}, "n2, gone  load"));
     originator.start(RELAXED_TIMING);
     EXPECT_TRUE(await_cli(reader, get, "no such key"));
-    EXPECT_TRUE(is_watched("  reaped     n2  load\n"));
+    EXPECT_TRUE(is_watched("  drop    n2  load\n"));
     cli_output(originator, {"kv", "set", "load", "43"});
     EXPECT_TRUE(await_cli(reader, get, "\"value\": \"43\","));
     EXPECT_TRUE(is_watched("  n2  load  43\n"));

@@ -44,23 +44,17 @@ class FakeKv
         return item(originator, key, std::to_string(number));
     }
 
-    // Stores the item, or removes it if `type` is not SL_NODE_CHANGE_SET, and notifies watches.
-    void change(const struct sl_kv_item &item, uint32_t type = SL_NODE_CHANGE_SET)
+    // Stores the item, or removes it if `type` is not SL_CHANGE_SET, and notifies watches.
+    void change(const struct sl_kv_item &item, uint32_t type = SL_CHANGE_SET, uint32_t flags = 0)
     {
         std::lock_guard<std::mutex> lock(mutex_);
-        if (type == SL_NODE_CHANGE_SET)
+        if (type == SL_CHANGE_SET)
             items_[item.id] = item;
         else
             items_.erase(item.id);
         for (Watch &watch : watches_) {
-            if (!matches(watch.query, item))
-                continue;
-            if (watch.changes.size() == watch_capacity) {
-                watch.lost++;
-                continue;
-            }
-            watch.changes.push_back({watch.lost, 1700000001000000000, type, item});
-            watch.lost = 0;
+            if (item.key_bytes == 0 || matches(watch.query, item))
+                watch.changes.push_back({type, flags, item});
         }
         sl_wake_signal(wake);
     }
@@ -89,26 +83,34 @@ class FakeKv
         return status != 0 ? status : (int)copied;
     }
 
-    int watch(const struct sl_kv_query &query, struct sl_node_watch **out)
+    int watch(const struct sl_kv_query &query, struct sl_subscriber **out)
     {
         std::lock_guard<std::mutex> lock(mutex_);
         if (watches_.size() == max_watches)
             return -EMFILE;
-        watches_.push_back({query, {}, 0});
-        *out = reinterpret_cast<struct sl_node_watch *>(&watches_.back());
+        Watch &watch = watches_.emplace_back(Watch{query, {{SL_CHANGE_SNAPSHOT_BEGIN, 0, {}}}, {}});
+        for (const auto &[id, item] : items_) {
+            if (matches(query, item))
+                watch.changes.push_back({SL_CHANGE_SET, 0, item});
+        }
+        watch.changes.push_back({SL_CHANGE_SNAPSHOT_END, 0, {}});
+        *out = reinterpret_cast<struct sl_subscriber *>(&watch);
         return 0;
     }
-    int watched(struct sl_node_watch *handle, struct sl_node_change *out)
+    // Returns one change at a time.
+    int watched(struct sl_subscriber *handle, struct sl_change *out)
     {
         std::lock_guard<std::mutex> lock(mutex_);
         Watch *watch = reinterpret_cast<Watch *>(handle);
-        if (watch->changes.empty())
-            return 0;
-        *out = watch->changes.front();
+        if (status != 0 || watch->changes.empty())
+            return status != 0 ? status : -EAGAIN;
+        const auto &[type, flags, item] = watch->last = watch->changes.front();
         watch->changes.pop_front();
+        *out = {item.originator_id, item.key,         item.value, item.version, 0, item.left_ns,
+                item.key_bytes,     item.value_bytes, type,       flags,        0};
         return 1;
     }
-    void unwatch(struct sl_node_watch *handle)
+    void unwatch(struct sl_subscriber *handle)
     {
         std::lock_guard<std::mutex> lock(mutex_);
         Watch *watch = reinterpret_cast<Watch *>(handle);
@@ -123,16 +125,20 @@ class FakeKv
     // Set these fields before starting a server. Read the recorded ones only after it has stopped.
     int status = 0;       // result of reads
     int write_status = 0; // result of write commands
-    size_t watch_capacity = 64, max_watches = 16;
+    size_t max_watches = 16;
     std::vector<struct sl_kv_write> writes;
     std::vector<std::string> deleted;
     struct sl_wake *wake = nullptr;
 
   private:
+    struct Change {
+        uint32_t type, flags;
+        struct sl_kv_item item;
+    };
     struct Watch {
         struct sl_kv_query query;
-        std::deque<struct sl_node_change> changes;
-        uint64_t lost;
+        std::deque<Change> changes;
+        Change last;
     };
 
     static bool matches(const struct sl_kv_query &query, const struct sl_kv_item &item)

@@ -105,13 +105,21 @@ class FakeNode
             scan->non_integer_count = node->aggregate_non_integers;
             return 1;
         };
-        node_.watch = [](void *c, const struct sl_kv_query *query, struct sl_node_watch **out) {
-            return self(c)->kv.watch(*query, out);
+        node_.watch = [](void *c, const struct sl_watch_config *config,
+                         struct sl_subscriber **out) {
+            return self(c)->kv.watch(config->query, out);
         };
-        node_.watched = [](void *c, struct sl_node_watch *watch, struct sl_node_change *out) {
-            return self(c)->fill_originator_names(&out->item, self(c)->kv.watched(watch, out));
+        node_.watched = [](void *c, struct sl_subscriber *watch, struct sl_change *out,
+                           char(*members)[SL_NAME_BYTES_MAX + 1], unsigned) {
+            const int count = self(c)->kv.watched(watch, out);
+            struct sl_kv_item item = {};
+            item.originator_id = count > 0 ? out->member_id : 0;
+            self(c)->fill_originator_names(&item, count);
+            if (members != nullptr)
+                strcpy(members[0], item.originator_name);
+            return count;
         };
-        node_.unwatch = [](void *c, struct sl_node_watch *w) { self(c)->kv.unwatch(w); };
+        node_.unwatch = [](void *c, struct sl_subscriber *w) { self(c)->kv.unwatch(w); };
         node_.keys = [](void *c, struct sl_node_keys *out) {
             *out = self(c)->keys;
             return 0;

@@ -78,8 +78,8 @@ static uint64_t read_value(const struct sim_table_oracle *oracle, uint32_t candi
     const struct sl_kv *kv = sl_table_kv(sl_ownership_table(node->engine, oracle->group));
     struct sl_kv_item item;
     uint64_t serial = 0;
-    if (sl_kv_get(kv, oracle->copies[candidate].watch.query.originator_id, (const char *)&key,
-                  sizeof(key), sim_node_now_ns(node), &item))
+    if (sl_kv_get(kv, oracle->copies[candidate].watch.config.query.originator_id,
+                  (const char *)&key, sizeof(key), sim_node_now_ns(node), &item))
         memcpy(&serial, item.value, sizeof(serial));
     return serial;
 }
@@ -90,11 +90,12 @@ static void subscribe(struct sim_table_oracle *oracle, uint32_t candidate)
     struct sim_copy *copy = &oracle->copies[candidate];
     *copy = (struct sim_copy){
         .start_count = node->start_count,
-        .watch = {.query.originator_id = sim_oracle_read_status(oracle, candidate).id,
+        .watch = {.config = {.query.originator_id = sim_oracle_read_status(oracle, candidate).id,
+                             .is_table = true},
                   .ring = sl_broadcast_init(copy->watch.ring, SL_WATCH_BITS, NULL)},
         .keys = copy->keys,
     };
-    SL_ASSERT(sl_watch_open(sl_engine_watches(node->engine), &copy->watch));
+    SL_ASSERT(sl_watch_open(&node->engine->watches, &copy->watch));
     for (uint32_t key = 0; key < oracle->key_count; key++)
         copy->keys[key] = (struct sim_key_copy){.unseen = oracle->keys[key].set};
 }
@@ -105,7 +106,7 @@ static void mirror_change(struct sim_table_oracle *oracle, struct sim_copy *copy
     uint32_t key;
     uint64_t serial = 0;
     memcpy(&key, change->text, sizeof(key));
-    if (change->change == SL_NODE_CHANGE_SET)
+    if (change->type == SL_CHANGE_SET)
         memcpy(&serial, change->text + sizeof(key), sizeof(serial));
     struct sim_key_copy *known = &copy->keys[key];
     copy->key_count += (uint64_t)((serial != 0) - (known->mirrored != 0));
@@ -113,7 +114,7 @@ static void mirror_change(struct sim_table_oracle *oracle, struct sim_copy *copy
     known->held = SL_MAX(known->held, serial);
     if (serial == known->unseen)
         known->unseen = 0;
-    if (!change->is_own_write)
+    if (!(change->flags & SL_CHANGE_OWN_WRITE))
         oracle->keys[key].replicated = SL_MAX(oracle->keys[key].replicated, serial);
 }
 
@@ -140,7 +141,8 @@ void sim_oracle_observe(struct sim_table_oracle *oracle, uint32_t candidate)
     struct sl_queued_change change;
     while (sl_broadcast_read(copy->watch.ring, &copy->watch.cursor, &change) != 0) {
         SL_ASSERT(copy->watch.cursor.lost == 0);
-        mirror_change(oracle, copy, &change);
+        if (change.type != SL_QUEUED_NOTICE)
+            mirror_change(oracle, copy, &change);
         was_full |= copy->key_count >= max_keys;
     }
     if (was_full && status.dropped_keys != copy->dropped_keys) {

@@ -31,29 +31,6 @@ void sl_watch_close(struct sl_watches *watches, const struct sl_watch *watch)
     }
 }
 
-bool sl_watch_next(struct sl_watch *watch, struct sl_node_change *out)
-{
-    struct sl_queued_change queued;
-    if (sl_broadcast_read(watch->ring, &watch->cursor, &queued) == 0)
-        return false;
-    out->lost = watch->cursor.lost;
-    out->time_ns = queued.time_ns;
-    out->type = queued.change;
-    out->item = (struct sl_kv_item){
-        .id = queued.id,
-        .originator_id = queued.originator_id,
-        .version = queued.version,
-        .left_ns = queued.left_ns,
-        .is_orphan = queued.is_orphan,
-        .is_in_table = queued.is_in_table,
-        .key_bytes = queued.key_bytes,
-        .value_bytes = queued.value_bytes,
-    };
-    memcpy(out->item.key, queued.text, queued.key_bytes);
-    memcpy(out->item.value, queued.text + queued.key_bytes, queued.value_bytes);
-    return true;
-}
-
 bool sl_kv_query_matches(const struct sl_kv_query *query, uint64_t originator_id, const char *key,
                          size_t key_bytes)
 {
@@ -62,39 +39,81 @@ bool sl_kv_query_matches(const struct sl_kv_query *query, uint64_t originator_id
            (query->prefix_bytes == 0 || memcmp(key, query->prefix, query->prefix_bytes) == 0);
 }
 
-uint32_t sl_watch_pack_change(struct sl_queued_change *queued, enum sl_node_change_type type,
-                              uint64_t time_ns, const struct sl_kv_item *item, const void *value)
+bool sl_watch_matches(const struct sl_watch *watch, const struct sl_kv_item *item)
 {
-    queued->time_ns = time_ns;
+    const struct sl_watch_config *config = &watch->config;
+    return config->is_table == item->is_in_table &&
+           sl_kv_query_matches(&config->query, item->originator_id, item->key, item->key_bytes) &&
+           (config->shows_reserved ||
+            !sl_key_has_prefix(item->key, item->key_bytes, SL_RESERVED_PREFIX));
+}
+
+uint32_t sl_watch_pack_change(struct sl_queued_change *queued, enum sl_change_type type,
+                              uint32_t flags, const struct sl_kv_item *item, const void *value)
+{
     queued->id = item->id;
     queued->originator_id = item->originator_id;
     queued->version = item->version;
     queued->left_ns = item->left_ns;
-    queued->value_bytes = item->value_bytes;
-    queued->change = (uint8_t)type;
-    queued->is_orphan = item->is_orphan;
-    queued->is_in_table = item->is_in_table;
-    queued->is_own_write = item->is_own_write;
+    queued->value_bytes = type == SL_CHANGE_SET ? item->value_bytes : 0;
+    queued->type = (uint8_t)type;
+    queued->flags = (uint8_t)flags;
     queued->key_bytes = item->key_bytes;
     sl_copy_short(queued->text, item->key, item->key_bytes);
-    sl_copy_short(queued->text + item->key_bytes, value, item->value_bytes);
-    return (uint32_t)offsetof(struct sl_queued_change, text) + item->key_bytes + item->value_bytes;
+    sl_copy_short(queued->text + item->key_bytes, value, queued->value_bytes);
+    return (uint32_t)offsetof(struct sl_queued_change, text) + item->key_bytes +
+           queued->value_bytes;
 }
 
-void sl_watches_publish_change(const struct sl_watches *watches, enum sl_node_change_type type,
-                               uint64_t time_ns, const struct sl_kv_item *item, const void *value)
+/* Return the next open watch in *mask and clear its bit, or return NULL after the last. */
+static const struct sl_watch *pop_watch(const struct sl_watches *watches, uint32_t *mask)
+{
+    const struct sl_watch *watch = NULL;
+    for (; watch == NULL && *mask != 0; *mask &= *mask - 1)
+        watch = __atomic_load_n(&watches->all[__builtin_ctz(*mask)], __ATOMIC_ACQUIRE);
+    return watch;
+}
+
+void sl_watches_publish_change(const struct sl_watches *watches, enum sl_change_type type,
+                               uint32_t flags, const struct sl_kv_item *item, const void *value)
 {
     struct sl_queued_change queued; /* not zeroed: most of its text is not used */
-    uint32_t bytes = 0;
-    for (uint32_t mask = __atomic_load_n(&watches->open_mask, __ATOMIC_ACQUIRE); mask != 0;
-         mask &= mask - 1) {
-        const struct sl_watch *watch =
-            __atomic_load_n(&watches->all[__builtin_ctz(mask)], __ATOMIC_ACQUIRE);
-        if (watch == NULL ||
-            !sl_kv_query_matches(&watch->query, item->originator_id, item->key, item->key_bytes))
+    uint32_t bytes = 0, mask = __atomic_load_n(&watches->open_mask, __ATOMIC_ACQUIRE);
+    for (const struct sl_watch *watch; (watch = pop_watch(watches, &mask)) != NULL;) {
+        if (!sl_watch_matches(watch, item))
             continue;
         if (bytes == 0)
-            bytes = sl_watch_pack_change(&queued, type, time_ns, item, value);
+            bytes = sl_watch_pack_change(&queued, type, flags, item, value);
         sl_broadcast_add(watch->ring, &queued, bytes);
     }
+}
+
+static bool follows_table(const struct sl_watch *watch, uint64_t table_id)
+{
+    return watch->config.is_table && watch->config.query.originator_id == table_id;
+}
+
+void sl_watches_publish_notice(const struct sl_watches *watches, uint64_t table_id,
+                               const struct sl_table_notice *notice)
+{
+    struct sl_queued_change queued = {.type = SL_QUEUED_NOTICE};
+    const uint32_t bytes = offsetof(struct sl_queued_change, text) + sizeof(*notice);
+    memcpy(queued.text, notice, sizeof(*notice));
+    uint32_t mask = __atomic_load_n(&watches->open_mask, __ATOMIC_ACQUIRE);
+    for (const struct sl_watch *watch; (watch = pop_watch(watches, &mask)) != NULL;) {
+        if (follows_table(watch, table_id))
+            sl_broadcast_add(watch->ring, &queued, bytes);
+    }
+}
+
+uint64_t sl_watches_find_confirmed(const struct sl_watches *watches, uint64_t table_id)
+{
+    uint64_t least = UINT64_MAX;
+    uint32_t mask = __atomic_load_n(&watches->open_mask, __ATOMIC_ACQUIRE);
+    for (const struct sl_watch *watch; (watch = pop_watch(watches, &mask)) != NULL;) {
+        const uint64_t confirmed = __atomic_load_n(&watch->confirmed, __ATOMIC_ACQUIRE);
+        if (follows_table(watch, table_id) && watch->config.joins_handovers && confirmed < least)
+            least = confirmed;
+    }
+    return least;
 }

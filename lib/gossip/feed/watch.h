@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Subscriptions to kv changes. Each watch has its own ring, so a slow reader delays neither the
- * engine nor other readers. After an overflow, it learns how many changes it lost and must list the
- * keys again.
+ * The queues of the subscribers (gossip/kv/subscriber.h). Each watch has its own ring, so a slow
+ * reader delays neither the engine nor other readers.
  *
  * Each watch belongs to one thread, which opens, reads, and closes it. The engine thread adds
  * changes.
@@ -18,46 +17,61 @@
 
 __BEGIN_DECLS
 
-/*
- * Log2 of a watch ring's size in 64-bit words: 2 MB, or about 15,000 changes of short values. The
- * ring is large because gossip arrives in bursts of thousands, and a reader that overflows must
- * list all keys again.
- */
+/* Log2 of a ring's least default size in 64-bit words: 2 MB, or about 20,000 short changes. */
 #define SL_WATCH_BITS 18
+
+/* The state of a table, from which a subscriber derives its markers. */
+struct sl_table_notice {
+    uint64_t term;        /* in which writes are accepted, or 0 */
+    uint64_t checkpoint;  /* the number that participants must confirm, or 0; it only grows */
+    uint64_t is_complete; /* an owner has verified this copy at some time */
+};
+
+/* The type of a queued change whose text is a struct sl_table_notice. */
+#define SL_QUEUED_NOTICE UINT8_MAX
 
 /* Ring encoding of a change. Only the used part of `text` is stored. */
 struct sl_queued_change {
-    uint64_t time_ns, id, originator_id, version, left_ns;
+    uint64_t id, originator_id, version, left_ns;
     uint16_t value_bytes;
-    uint8_t change, is_orphan, is_in_table, is_own_write, key_bytes;
+    uint8_t type, flags; /* as in struct sl_change */
+    uint8_t key_bytes;
     char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
 };
 
 /* Encode a change, and return its length. The data is read from `value`, not from item->value. */
-uint32_t sl_watch_pack_change(struct sl_queued_change *queued, enum sl_node_change_type type,
-                              uint64_t time_ns, const struct sl_kv_item *item, const void *value);
+uint32_t sl_watch_pack_change(struct sl_queued_change *queued, enum sl_change_type type,
+                              uint32_t flags, const struct sl_kv_item *item, const void *value);
 
 struct sl_watch {
-    struct sl_kv_query query;      /* constant while the watch is open */
+    struct sl_watch_config config; /* constant while the watch is open */
     struct sl_event_cursor cursor; /* read position */
     struct sl_broadcast *ring;
+    uint64_t confirmed; /* the latest checkpoint; written by the reader, and read by the engine */
 };
 
 /* Start recording matching changes. Return false if SL_WATCHES_MAX watches are open. */
 bool sl_watch_open(struct sl_watches *watches, struct sl_watch *watch);
 /* Unregister a watch. Wait for an RCU grace period before freeing it. */
 void sl_watch_close(struct sl_watches *watches, const struct sl_watch *watch);
-/* Copy the next change, or return false if there is none. */
-bool sl_watch_next(struct sl_watch *watch, struct sl_node_change *out);
 
 /* Return true if the key matches the query. Empty keys are internal and never match. */
 bool sl_kv_query_matches(const struct sl_kv_query *query, uint64_t originator_id, const char *key,
                          size_t key_bytes);
 
+bool sl_watch_matches(const struct sl_watch *watch, const struct sl_kv_item *item);
+
 /* ---- the engine's thread ---- */
 
 /* Append a change to all matching watches. The data is read from `value`, not from item->value. */
-void sl_watches_publish_change(const struct sl_watches *watches, enum sl_node_change_type type,
-                               uint64_t time_ns, const struct sl_kv_item *item, const void *value);
+void sl_watches_publish_change(const struct sl_watches *watches, enum sl_change_type type,
+                               uint32_t flags, const struct sl_kv_item *item, const void *value);
+
+void sl_watches_publish_notice(const struct sl_watches *watches, uint64_t table_id,
+                               const struct sl_table_notice *notice);
+
+/* Return the latest checkpoint that all of a table's participants have confirmed, or UINT64_MAX if
+ * it has none. */
+uint64_t sl_watches_find_confirmed(const struct sl_watches *watches, uint64_t table_id);
 
 __END_DECLS

@@ -72,7 +72,7 @@ static inline void sl_items_copy_metadata(const struct sl_items_cold *cold, uint
     out->originator_id = cold->originator_id;
     out->version = sl_item_version(word);
     out->left_ns = (left_ms + (cold->has_ttl && left_ms == 0)) * SL_MILLISECOND_NS;
-    out->is_orphan = out->is_own_write = out->is_in_table = false;
+    out->is_orphan = out->is_in_table = false;
     out->key_bytes = cold->key_bytes;
     sl_copy_short(out->key, cold->text, cold->key_bytes);
     out->key[cold->key_bytes] = '\0';

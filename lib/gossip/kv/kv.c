@@ -28,17 +28,16 @@ static void copy_metadata(const struct sl_items *items, const struct sl_items_co
 
 static void notify_watches(const struct sl_engine *e, const struct sl_items_change *change)
 {
-    static const enum sl_node_change_type types[] = {
-        [SL_ITEMS_SET] = SL_NODE_CHANGE_SET,
-        [SL_ITEMS_DELETE] = SL_NODE_CHANGE_DELETED,
-        [SL_ITEMS_EXPIRE] = SL_NODE_CHANGE_EXPIRED,
-        [SL_ITEMS_ERASE] = SL_NODE_CHANGE_REAPED,
+    static const enum sl_change_type types[] = {
+        [SL_ITEMS_SET] = SL_CHANGE_SET,
+        [SL_ITEMS_DELETE] = SL_CHANGE_DELETE,
+        [SL_ITEMS_EXPIRE] = SL_CHANGE_DELETE,
+        [SL_ITEMS_ERASE] = SL_CHANGE_DROP,
     };
     struct sl_kv_item item;
-    copy_metadata(e->logs->items, change->cold, change->word, e->now_ns, &item);
-    if (change->type != SL_ITEMS_SET)
-        item.value_bytes = 0;
-    sl_watches_publish_change(&e->watches, types[change->type], sl_engine_wall_us(e) * 1000, &item,
+    sl_items_copy_metadata(change->cold, change->word, e->now_ns, &item);
+    sl_watches_publish_change(&e->watches, types[change->type],
+                              change->type == SL_ITEMS_EXPIRE ? SL_CHANGE_EXPIRED : 0, &item,
                               change->cold->text + change->cold->key_bytes);
 }
 
@@ -283,11 +282,6 @@ int sl_kv_write_batch(struct sl_engine *e, uint64_t now_ns, const void *batch, u
 const struct sl_kv *sl_engine_kv_store(const struct sl_engine *e)
 {
     return e->kv.items != NULL ? &e->kv : NULL;
-}
-
-struct sl_watches *sl_engine_watches(struct sl_engine *e)
-{
-    return &e->watches;
 }
 
 static bool is_expired(const struct sl_items_cold *cold, uint64_t now_ns)

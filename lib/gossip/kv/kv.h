@@ -55,13 +55,4 @@ void sl_kv_for_each_tag(const struct sl_kv *kv, uint64_t originator_id, uint64_t
 bool sl_kv_get_current_or_previous(const struct sl_kv *kv, uint64_t id, uint64_t now_ns,
                                    struct sl_kv_item *out);
 
-/* Prefix of internal keys (wire/WIRE.md), which users cannot write. */
-#define SL_RESERVED_PREFIX "starling/"
-
-/* Return true if the key starts with `prefix` and is longer than it. */
-static inline bool sl_key_has_prefix(const char *key, uint32_t key_bytes, const char *prefix)
-{
-    return key_bytes > strlen(prefix) && memcmp(key, prefix, strlen(prefix)) == 0;
-}
-
 __END_DECLS

@@ -161,7 +161,7 @@ void sl_table_op_to_item(const struct sl_table_op *op, uint64_t table_id, struct
     out->originator_id = table_id;
     out->version = op->dot.version;
     out->left_ns = op->has_ttl ? SL_MAX(op->ttl_ms, 1u) * SL_MILLISECOND_NS : 0;
-    out->is_orphan = out->is_own_write = false;
+    out->is_orphan = false;
     out->is_in_table = true;
     out->key_bytes = op->key_bytes;
     sl_copy_short(out->key, op->text, op->key_bytes);

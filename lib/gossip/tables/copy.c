@@ -87,15 +87,13 @@ static bool is_same_value(const struct sl_table_entry *old, const struct sl_tabl
 }
 
 static void notify_subscribers(struct sl_engine *e, const struct sl_table *table,
-                               enum sl_node_change_type type, const struct sl_table_op *op,
-                               enum sl_change_cause cause)
+                               enum sl_change_type type, uint32_t flags,
+                               const struct sl_table_op *op, enum sl_change_cause cause)
 {
     struct sl_kv_item item;
     sl_table_op_to_item(op, table->contents.id, &item);
-    item.value_bytes = type == SL_NODE_CHANGE_SET ? item.value_bytes : 0;
-    item.is_own_write = cause == SL_CAUSE_OWN_WRITE;
-    sl_watches_publish_change(&e->watches, type, sl_engine_wall_us(e) * 1000, &item,
-                              op->text + op->key_bytes);
+    flags |= cause == SL_CAUSE_OWN_WRITE ? SL_CHANGE_OWN_WRITE : 0;
+    sl_watches_publish_change(&e->watches, type, flags, &item, op->text + op->key_bytes);
 }
 
 static int put_entry(struct sl_engine *e, struct sl_table *table, const struct sl_table_op *op,
@@ -108,7 +106,7 @@ static int put_entry(struct sl_engine *e, struct sl_table *table, const struct s
     table->newest_version = SL_MAX(table->newest_version, op->dot.version);
     SL_STAT(e, table_updates);
     if (!sl_watches_is_empty(&e->watches) && !is_same_value(old, op))
-        notify_subscribers(e, table, SL_NODE_CHANGE_SET, op, cause);
+        notify_subscribers(e, table, SL_CHANGE_SET, 0, op, cause);
     return 0;
 }
 
@@ -122,8 +120,7 @@ static void erase_entry(struct sl_engine *e, struct sl_table *table, const struc
     if (sl_watches_is_empty(&e->watches))
         return;
     const struct sl_table_op erased = sl_table_entry_to_op(old, sl_table_now_ms(e));
-    notify_subscribers(e, table,
-                       op->type == SL_OP_EXPIRE ? SL_NODE_CHANGE_EXPIRED : SL_NODE_CHANGE_DELETED,
+    notify_subscribers(e, table, SL_CHANGE_DELETE, op->type == SL_OP_EXPIRE ? SL_CHANGE_EXPIRED : 0,
                        &erased, cause);
 }
 

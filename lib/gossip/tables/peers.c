@@ -139,7 +139,8 @@ void sl_peer_send_report(struct sl_engine *e, struct sl_table *table, struct sl_
     report->flags |= (table->term_state != SL_TERM_CLOSED ? SL_REPORT_OWNER : 0) |
                      (e->phase >= SL_PHASE_LEAVING ? SL_REPORT_LEAVING : 0) |
                      (peer->confirmed_ns < peer->news_ns ? SL_REPORT_WANTS_REPLY : 0) |
-                     (table->lacks_space ? SL_REPORT_NO_SPACE : 0);
+                     (table->lacks_space ? SL_REPORT_NO_SPACE : 0) |
+                     (table->subscribers.has_report_flag ? SL_REPORT_CHECKPOINT : 0);
     report->run = table->run;
     report->time_ns = peer->reported_ns;
     report->echoed_run = peer->report.run;

@@ -5,6 +5,7 @@
 
 #include "lib/gossip/tables/peers.h"
 #include "lib/gossip/tables/sender.h"
+#include "lib/gossip/tables/subscribers.h"
 #include "lib/host/wake.h"
 
 /* A failover takes up to two leases and this long. Meanwhile, nobody can have written the table. */
@@ -152,6 +153,7 @@ void sl_table_update_status(struct sl_engine *e, struct sl_table *table)
     record_evidence(e, table, (enum sl_copy_state)own.state);
     sl_table_publish(&table->status.version, version);
     publish_copy(&table->status.copies[table->self], own);
+    sl_subscribers_update(e, table, own.state == SL_COPY_VERIFIED && follows_owner(e, table));
     if (publish_peers(e, table) || has_changed)
         e->tables->copy_changed(e);
     sl_wake_signal(__atomic_exchange_n(&e->tables->waiter, NULL, __ATOMIC_ACQ_REL));

@@ -5,12 +5,16 @@
 #include "lib/gossip/tables/peers.h"
 #include "lib/gossip/tables/receiver.h"
 #include "lib/gossip/tables/sender.h"
+#include "lib/gossip/tables/subscribers.h"
 #include "lib/host/service.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record_prefix.h"
 
 /* Time for another thread to enqueue a write after it has last seen the lease. */
 #define CLOSING_NS        (5 * SL_MILLISECOND_NS)
+/* Time for the subscribers' last writes. A successor and a leave each wait for at least a second.
+ */
+#define LAST_WRITES_NS    (750 * SL_MILLISECOND_NS)
 /* A transfer that delivers nothing for this long no longer delays a leave. */
 #define DELIVERY_IDLE_NS  (2 * SL_SECOND_NS)
 /* The backlog holds 1/N of a full table. A standby that lacks more is not much slower to sweep. */
@@ -124,19 +128,25 @@ void sl_table_open(struct sl_engine *e, struct sl_table *table, uint64_t term)
     sl_table_publish(&table->status.term, table->term);
 }
 
-void sl_table_close(struct sl_engine *e, struct sl_table *table)
+void sl_table_close(struct sl_engine *e, struct sl_table *table, bool is_planned)
 {
     sl_table_publish(&table->status.term, 0);
     table->verified_ns = e->now_ns;
-    enter_term_state(e, table, e->tables->flush_writes != NULL ? SL_TERM_CLOSING : SL_TERM_CLOSED);
+    const bool awaits_writes = is_planned && sl_subscribers_request_writes(e, table);
+    enter_term_state(e, table,
+                     awaits_writes || e->tables->flush_writes != NULL ? SL_TERM_CLOSING
+                                                                      : SL_TERM_CLOSED);
 }
 
 static void continue_closing(struct sl_engine *e, struct sl_table *table)
 {
     const struct sl_tables *tables = e->tables;
-    if (e->now_ns < table->term_ns + CLOSING_NS) {
+    const bool has_queues = tables->flush_writes != NULL;
+    if (e->now_ns < table->term_ns + LAST_WRITES_NS && !sl_subscribers_have_confirmed(e, table)) {
+        sl_table_schedule(e, table, e->now_ns + SL_SUBSCRIBERS_POLL_NS);
+    } else if (has_queues && e->now_ns < table->term_ns + CLOSING_NS) {
         sl_table_schedule(e, table, table->term_ns + CLOSING_NS);
-    } else if (!tables->flush_writes(tables->flush_context, e, e->now_ns)) {
+    } else if (has_queues && !tables->flush_writes(tables->flush_context, e, e->now_ns)) {
         sl_table_schedule(e, table, e->now_ns + SL_MILLISECOND_NS);
     } else {
         enter_term_state(e, table, SL_TERM_CLOSED);

@@ -29,8 +29,11 @@ void sl_table_renew_run(struct sl_engine *e, struct sl_table *table);
 /* Begin a term. Its number only identifies writes, and never orders entries. */
 void sl_table_open(struct sl_engine *e, struct sl_table *table, uint64_t term);
 
-/* End the term. The position is final once sl_table_is_closing() is false. */
-void sl_table_close(struct sl_engine *e, struct sl_table *table);
+/*
+ * End the term, after the subscribers' last writes if that is planned. The position is final once
+ * sl_table_is_closing() is false.
+ */
+void sl_table_close(struct sl_engine *e, struct sl_table *table, bool is_planned);
 
 static inline bool sl_table_is_closing(const struct sl_table *table)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* State of the tables; README.md explains the design. Engine thread only, except where noted. */
+#include "lib/gossip/feed/watch.h"
 #include "lib/gossip/log/limit.h"
 #include "lib/gossip/tables/backlog.h"
 #include "lib/gossip/tables/contents.h"
@@ -85,6 +86,16 @@ struct sl_receiver {
     uint64_t resume_ns;        /* after a lack of space, when to begin again, or else 0 */
 };
 
+/* What the subscribers have been told and asked (subscribers.h). */
+struct sl_table_subscribers {
+    struct sl_table_notice notice; /* any thread may load its fields */
+    uint64_t checkpoint_count;
+    struct sl_dot checkpoint_position; /* of the copy, at the latest checkpoint */
+    uint64_t prepare_until_ns;         /* until when this owner waits for those of its standbys */
+    bool is_asked;                     /* the owner's latest report had SL_REPORT_CHECKPOINT */
+    bool has_report_flag;              /* this node's reports have it */
+};
+
 /* Unfinished transfers that a copy remembers. Forgetting one can only revive deleted keys. */
 #define SL_TABLE_NOTES_MAX 4
 
@@ -107,6 +118,7 @@ struct sl_table {
 
     struct sl_table_peer peers[SL_GROUP_CANDIDATES_MAX]; /* by candidate; this node's is unused */
     struct sl_receiver receiver;
+    struct sl_table_subscribers subscribers;
 
     /* As the owner (owner.h). */
     enum sl_term_state term_state;

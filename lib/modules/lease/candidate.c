@@ -423,7 +423,7 @@ static bool has_successor(const struct sl_lease *lease, const struct sl_group *g
 static void continue_handover(struct sl_engine *e, struct sl_group *group)
 {
     struct sl_lease *lease = e->lease;
-    if (!has_successor(lease, group) || !sl_copies_has_passed_barrier(group, group->successor))
+    if (!has_successor(lease, group) || !sl_copies_has_passed_barrier(e, group, group->successor))
         return;
     sl_group_release(e, group, impairment_or(group, SL_GROUP_REASON_MOVED));
     group->due_ns = lease->now_ns + HOLDOFF_STEPS * lease->step_ns;
@@ -443,7 +443,7 @@ static void handle_step_as_owner(struct sl_engine *e, struct sl_group *group, ui
     if (is_requested &&
         (sl_copies_is_current(group, from) || group->fitness > SL_FITNESS_NO_COPY)) {
         if (!has_successor(lease, group))
-            sl_copies_set_barrier(group);
+            sl_copies_set_barrier(e, group);
         group->successor = from;
         group->successor_ns = lease->now_ns + CATCH_UP_NS;
         continue_handover(e, group);
@@ -595,6 +595,9 @@ static void run_acquiring(struct sl_engine *e, struct sl_group *group, const str
     if (contention->copy_wait != SL_COPY_WAIT_NONE)
         group->due_ns = SL_MAX(group->due_ns, SL_MIN(lease->now_ns + lease->step_ns,
                                                      group->wanted_ns + lease->duration_ns / 4));
+    /* The wait for subscribers has its own bound, and another candidate would have to wait too. */
+    if (contention->copy_wait == SL_COPY_WAIT_SUBSCRIBERS)
+        group->due_ns = SL_MAX(group->due_ns, lease->now_ns + SL_LEASE_SENDS * lease->step_ns);
     const uint64_t term = sl_terms_find_issued(lease, group);
     if (contention->may_begin && term != 0) {
         sl_group_open_fence(e, group, term, votes->own_ns, SL_GROUP_REASON_MAJORITY);
@@ -782,6 +785,8 @@ static void update_deadlines(const struct sl_lease *lease, const struct sl_group
     } else if (group->state == SL_GROUP_ACQUIRING) {
         due->ask_ns = SL_MIN(due->ask_ns, soonest_ns);
         due->update_ns = SL_MIN(due->update_ns, group->due_ns);
+        if (contention->copy_wait == SL_COPY_WAIT_SUBSCRIBERS)
+            due->update_ns = SL_MIN(due->update_ns, lease->now_ns + SL_MILLISECOND_NS);
     } else if (group->state == SL_GROUP_SCHEDULED) {
         due->update_ns = SL_MIN(due->update_ns, group->due_ns);
     } else if (votes->free_ns > sl_lease_last_vote_request_ns(lease)) {

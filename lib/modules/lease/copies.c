@@ -4,6 +4,7 @@
  * its sender's copies, and a candidate catches up with them before it serves. That only saves a
  * merge and a sweep: no entry depends on it, or on which of two owners continues.
  */
+#include "lib/gossip/tables/subscribers.h"
 #include "lib/gossip/tables/table.h"
 #include "lib/modules/lease/lease_private.h"
 
@@ -149,6 +150,12 @@ static bool awaits_report(const struct sl_lease *lease, const struct sl_group *g
            !sl_contender_is_silent_for(lease, contender, lease->duration_ns / 4);
 }
 
+static bool is_closing(const struct sl_copies *copies, uint32_t i)
+{
+    return is_pending(&copies->reports[i]) &&
+           copies->table->peers[i].report.flags & SL_REPORT_OWNER;
+}
+
 static enum sl_copy_wait find_wait(struct sl_engine *e, const struct sl_group *group)
 {
     const struct sl_copies *copies = group->copies;
@@ -157,7 +164,9 @@ static enum sl_copy_wait find_wait(struct sl_engine *e, const struct sl_group *g
         if (has_usable_report(e, group, i) &&
             sl_table_can_catch_up(e, copies->table, i, copies->reports[i].position))
             return SL_COPY_WAIT_FETCH;
-        wait = awaits_report(e->lease, group, i) ? SL_COPY_WAIT_REPORT : wait;
+        if (awaits_report(e->lease, group, i))
+            wait = SL_MAX(wait,
+                          is_closing(copies, i) ? SL_COPY_WAIT_SUBSCRIBERS : SL_COPY_WAIT_REPORT);
     }
     return wait;
 }
@@ -167,6 +176,17 @@ static bool has_given_up(const struct sl_engine *e, const struct sl_copies *copi
     const uint64_t progress_ns = SL_MAX(copies->waiting_ns, sl_table_progress_ns(copies->table));
     return e->now_ns - progress_ns >= SL_MAX(STALL_NS, e->lease->duration_ns) ||
            e->now_ns - copies->waiting_ns >= FETCH_NS_MAX;
+}
+
+/* The time counts from the first attempt since there was an owner, so that retries add none. */
+static bool awaits_subscribers(struct sl_engine *e, const struct sl_group *group)
+{
+    struct sl_copies *copies = group->copies;
+    if (group->state != SL_GROUP_ACQUIRING || sl_subscribers_poll_caught_up(e, copies->table))
+        return false;
+    if (copies->checkpoint_ns == 0)
+        copies->checkpoint_ns = e->now_ns;
+    return e->now_ns - copies->checkpoint_ns < SL_SUBSCRIBERS_WAIT_NS;
 }
 
 /* ---- The state of this node's copy ---- */
@@ -228,11 +248,16 @@ enum sl_copy_wait sl_copies_update(struct sl_engine *e, struct sl_group *group, 
     track_rivalry(e, copies, is_owner && owner_id != 0);
     __atomic_store_n(&copies->is_ready, is_ready(e, group), __ATOMIC_RELAXED);
 
-    const enum sl_copy_wait wait =
-        is_owner || owner_id != 0 ? SL_COPY_WAIT_NONE : find_wait(e, group);
+    if (is_owner || owner_id != 0) {
+        copies->waiting_ns = copies->checkpoint_ns = 0;
+        return SL_COPY_WAIT_NONE;
+    }
+    const enum sl_copy_wait wait = find_wait(e, group);
     if (wait == SL_COPY_WAIT_NONE || copies->waiting_ns == 0)
         copies->waiting_ns = wait != SL_COPY_WAIT_NONE ? e->now_ns : 0;
-    return has_given_up(e, copies) ? SL_COPY_WAIT_NONE : wait;
+    if (wait != SL_COPY_WAIT_NONE && !has_given_up(e, copies))
+        return wait;
+    return awaits_subscribers(e, group) ? SL_COPY_WAIT_SUBSCRIBERS : SL_COPY_WAIT_NONE;
 }
 
 /* ---- Terms and handovers ---- */
@@ -245,11 +270,11 @@ void sl_copies_begin_term(struct sl_engine *e, struct sl_group *group)
     __atomic_store_n(&group->copies->is_ready, true, __ATOMIC_RELAXED);
 }
 
-void sl_copies_end_term(struct sl_engine *e, struct sl_group *group)
+void sl_copies_end_term(struct sl_engine *e, struct sl_group *group, bool is_planned)
 {
     if (group->copies == NULL)
         return;
-    sl_table_close(e, group->copies->table);
+    sl_table_close(e, group->copies->table, is_planned);
     group->copies->rivalry_ns = 0;
 }
 
@@ -268,20 +293,29 @@ bool sl_copies_has_only_copy(const struct sl_engine *e, const struct sl_group *g
     return group->copies != NULL && sl_table_has_only_copy(e, group->copies->table);
 }
 
-void sl_copies_set_barrier(struct sl_group *group)
+bool sl_copies_have_participants(const struct sl_engine *e, const struct sl_group *group)
 {
-    if (group->copies != NULL)
-        group->copies->barrier = sl_table_position(group->copies->table).version;
+    return group->copies != NULL && sl_subscribers_take_part(e, group->copies->table);
+}
+
+void sl_copies_set_barrier(struct sl_engine *e, struct sl_group *group)
+{
+    if (group->copies == NULL)
+        return;
+    group->copies->barrier = sl_table_position(group->copies->table).version;
+    sl_subscribers_prepare_standbys(e, group->copies->table);
 }
 
 /* Backpressure bounds what is left beyond the barrier, and the successor fetches that. */
-bool sl_copies_has_passed_barrier(const struct sl_group *group, uint32_t candidate)
+bool sl_copies_has_passed_barrier(const struct sl_engine *e, const struct sl_group *group,
+                                  uint32_t candidate)
 {
     const struct sl_copies *copies = group->copies;
     if (copies == NULL || group->state != SL_GROUP_OWNER || group->fitness > SL_FITNESS_NO_COPY)
         return true;
     return lacks_table(group, candidate) ||
-           copies->table->status.copies[candidate].acknowledged >= copies->barrier;
+           (copies->table->status.copies[candidate].acknowledged >= copies->barrier &&
+            sl_subscribers_is_prepared(e, copies->table, candidate));
 }
 
 /* Only sets are a sign of clients. A node without any still times its sessions out. */

@@ -20,7 +20,8 @@
 #define PHASE_TIMEOUT_NS    (2 * SL_SECOND_NS)
 /*
  * Timeout, from the start of the drain, that replaces PHASE_TIMEOUT_NS while a successor has the
- * lease but is still adding the address. With its default timers, keepalived needs up to 4 s.
+ * lease but is still adding the address, or if subscribers take part. With its default timers,
+ * keepalived needs up to 4 s.
  */
 #define CONFIRM_TIMEOUT_NS  (4500 * SL_MILLISECOND_NS)
 /* A drain is abandoned if the caller does not repeat its request for this long. */
@@ -62,7 +63,7 @@ static enum coverage candidate_coverage(const struct sl_engine *e, const struct 
     case SL_ROLE_NONE:
         return COVERAGE_NONE;
     case SL_ROLE_STANDBY:
-        return sl_copies_has_passed_barrier(group, i) ? COVERAGE_STANDBY : COVERAGE_UNKNOWN;
+        return sl_copies_has_passed_barrier(e, group, i) ? COVERAGE_STANDBY : COVERAGE_UNKNOWN;
     case SL_ROLE_STARTING:
     case SL_ROLE_WANTS:
         return COVERAGE_UNKNOWN;
@@ -211,7 +212,7 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
         return;
 
     const enum coverage coverage = evaluate_successor_coverage(e);
-    const uint64_t deadline_ns = coverage == COVERAGE_LEASED
+    const uint64_t deadline_ns = coverage == COVERAGE_LEASED || lease->drain.has_participants
                                      ? lease->drain.started_ns + CONFIRM_TIMEOUT_NS
                                      : lease->drain.deadline_ns;
     const int refusal = check_guard(e, coverage);
@@ -265,13 +266,15 @@ static bool start_drain(struct sl_engine *e, bool precedes_stop)
     lease->drain.withdraws_vote = precedes_stop && votes_for_quorum(lease);
     bool is_needed = lease->drain.withdraws_vote || is_copy_needed(e);
     lease->drain.staying = 0;
+    lease->drain.has_participants = false;
     lease->drain.started_ns = lease->now_ns;
     lease->drain.phase = SL_DRAIN_IDLE;
     SL_FOR_EACH_GROUP (group, lease) {
         group->needs_successor = group->self != SL_LEASE_NO_CANDIDATE &&
                                  sl_group_find_blocker(e, group) == SL_LEASE_ELIGIBLE;
         group->successor_fitness = worst_successor_fitness(lease, group);
-        sl_copies_set_barrier(group);
+        sl_copies_set_barrier(e, group);
+        lease->drain.has_participants |= sl_copies_have_participants(e, group);
         is_needed |= group->needs_successor;
     }
     if (is_needed)

@@ -181,6 +181,7 @@ struct sl_copies {
     /* Times on the engine's clock, or 0: since when it has waited for a copy or seen another owner.
      */
     uint64_t waiting_ns, rivalry_ns;
+    uint64_t checkpoint_ns;                        /* likewise, for its subscribers */
     uint64_t frozen_sets[SL_GROUP_CANDIDATES_MAX]; /* the table's at rivalry_ns */
     uint64_t barrier; /* the table's version when a planned handover began */
     bool is_ready;    /* see sl_ownership_has_copy(); read by any thread */
@@ -189,8 +190,9 @@ struct sl_copies {
 /* What a candidate needs before it may serve from its copy. */
 enum sl_copy_wait {
     SL_COPY_WAIT_NONE,
-    SL_COPY_WAIT_REPORT, /* the position of a candidate that probably runs */
-    SL_COPY_WAIT_FETCH,  /* a better copy */
+    SL_COPY_WAIT_REPORT,      /* the position of a candidate that probably runs */
+    SL_COPY_WAIT_SUBSCRIBERS, /* the last writes of the former owner's, or its own to catch up */
+    SL_COPY_WAIT_FETCH,       /* a better copy */
 };
 
 struct sl_group {
@@ -272,6 +274,7 @@ struct sl_drain {
     uint64_t requested_ns; /* when the request was last repeated */
     bool is_check_only;    /* see SL_GUARD_ONLY; the drain stays in SL_DRAIN_CHECKING */
     bool precedes_stop;    /* the node is entering maintenance */
+    bool has_participants; /* subscribers take part in the handover of a table */
     bool withdraws_vote;   /* it is also a voter, so the others must form a quorum */
     uint32_t staying; /* bit i is set if voter i has replied that it can vote and is not away */
     int refusal;      /* the result in SL_DRAIN_REFUSED */
@@ -590,16 +593,19 @@ void sl_copies_handle_grant(struct sl_lease *lease, uint64_t id, const struct sl
 /* Return what to wait for before serving. `owner_id` is another node that reports serving, or 0. */
 enum sl_copy_wait sl_copies_update(struct sl_engine *e, struct sl_group *group, uint64_t owner_id);
 void sl_copies_begin_term(struct sl_engine *e, struct sl_group *group);
-void sl_copies_end_term(struct sl_engine *e, struct sl_group *group);
+void sl_copies_end_term(struct sl_engine *e, struct sl_group *group, bool is_planned);
+/* Return true if subscribers on this node or on a standby can delay a handover. */
+bool sl_copies_have_participants(const struct sl_engine *e, const struct sl_group *group);
 /* Return false if this node knows that the candidate would have to fetch the table first. */
 bool sl_copies_is_current(const struct sl_group *group, uint32_t candidate);
 /* Return true if the group has a table, and only this node has a current copy that will stay. */
 bool sl_copies_has_only_copy(const struct sl_engine *e, const struct sl_group *group);
 
 /* Begin a planned handover, which waits until a successor has the changes so far. */
-void sl_copies_set_barrier(struct sl_group *group);
+void sl_copies_set_barrier(struct sl_engine *e, struct sl_group *group);
 /* Return false if the owner should keep serving, because the candidate would have to fetch them. */
-bool sl_copies_has_passed_barrier(const struct sl_group *group, uint32_t candidate);
+bool sl_copies_has_passed_barrier(const struct sl_engine *e, const struct sl_group *group,
+                                  uint32_t candidate);
 enum sl_precedence { SL_PRECEDENCE_OWN, SL_PRECEDENCE_EQUAL, SL_PRECEDENCE_RIVAL };
 /* Decide between two owners by which has had more to do with clients. */
 enum sl_precedence sl_copies_compare_rival(const struct sl_engine *e, const struct sl_group *group,

@@ -136,10 +136,11 @@ static void adopt_pool(void *context, struct sl_pool *pool)
         sl_wake_signal(&agent->loop.wake);
 }
 
-/* Wake the threads in sl_agent_wait_changes(), because values may have changed. */
-static void wake_subscribers(struct sl_agent *agent)
+/* Wake the subscribers and the threads in sl_agent_sync(), because values may have changed. */
+static void wake_readers(struct sl_agent *agent)
 {
-    if (agent->waiting_subscribers > 0)
+    sl_subscriptions_wake(agent->node);
+    if (agent->sync_waiters > 0)
         pthread_cond_broadcast(&agent->changed);
 }
 
@@ -156,7 +157,7 @@ static int try_command(struct sl_agent *agent, const struct sl_command *command,
     const int rc = sl_node_run_inline(node, sl_loop_now_ns(), command->run, command->arguments,
                                       command->bytes);
     *awaits_readers = rc == -EAGAIN && (had_tickets || agent->retired != 0);
-    wake_subscribers(agent);
+    wake_readers(agent);
     if (refresh_pools(agent) || sl_node_deadline(node) < deadline_ns)
         sl_wake_signal(&agent->loop.wake);
     return rc;
@@ -205,7 +206,7 @@ static void poll_node(struct sl_source *source, short ready)
     if (ready != 0)
         sl_agent_udp_receive(agent);
     source->due_ns = sl_node_poll(agent->node, sl_loop_now_ns());
-    wake_subscribers(agent);
+    wake_readers(agent);
     /*
      * If member pool rebuilding is unfinished, resume it in 1 ms, so that other threads can acquire
      * the mutex in between.
@@ -248,6 +249,8 @@ static void *node_thread_main(void *context)
     close(agent->socket.fd);
     agent->socket.fd = -1;
     agent->is_stopped = true;
+    __atomic_store_n(&agent->node->has_agent_stopped, true, __ATOMIC_RELEASE);
+    sl_subscriptions_wake(agent->node);
     wake_event_readers(agent);
     return NULL;
 }
@@ -592,22 +595,6 @@ int sl_agent_next_event(struct sl_agent *agent, int timeout_ms, struct sl_node_e
     return rc;
 }
 
-int sl_agent_wait_changes(struct sl_agent *agent, const struct sl_subscription *subscription,
-                          int timeout_ms)
-{
-    const struct timespec deadline = timeout_to_deadline(timeout_ms);
-    if (!is_valid_agent(agent) || subscription == NULL)
-        return -EBADF;
-    SL_NODE_LOCK(agent->node);
-    agent->waiting_subscribers++;
-    while (!sl_subscription_has_work(subscription) && await_state_change(agent, &deadline))
-        continue;
-    agent->waiting_subscribers--;
-    if (sl_subscription_has_work(subscription))
-        return 0;
-    return agent->is_stopped ? -ESHUTDOWN : -ETIMEDOUT;
-}
-
 /* Lower *version to the current one. The caller must hold the mutex. */
 static int check_sync(struct sl_agent *agent, uint32_t group, uint64_t term, uint64_t *version)
 {
@@ -627,11 +614,11 @@ int sl_agent_sync(struct sl_agent *agent, uint32_t group, uint64_t term, uint64_
         return -EBADF;
     SL_NODE_LOCK(agent->node);
     int rc;
-    agent->waiting_subscribers++;
+    agent->sync_waiters++;
     while ((rc = check_sync(agent, group, term, &version)) == -EINPROGRESS &&
            await_state_change(agent, &deadline))
         continue;
-    agent->waiting_subscribers--;
+    agent->sync_waiters--;
     if (rc != -EINPROGRESS)
         return rc;
     return agent->is_stopped ? -ESHUTDOWN : -ETIMEDOUT;

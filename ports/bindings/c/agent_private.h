@@ -76,8 +76,8 @@ struct sl_agent {
      * changed, and when the agent stops.
      */
     pthread_cond_t changed;
-    uint64_t retired; /* address of the newest pending RCU ticket, which links to the others */
-    unsigned waiting_subscribers; /* threads in sl_agent_wait_changes() */
+    uint64_t retired;      /* address of the newest pending RCU ticket, which links to the others */
+    unsigned sync_waiters; /* threads in sl_agent_sync() */
     struct sl_feed_reader cursor;
     bool is_readable; /* event_fd has been signaled */
     bool must_stop, is_stopped;

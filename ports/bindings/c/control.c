@@ -89,7 +89,7 @@ static void init_accessors(struct sl_agent_control *control, const char *profile
         .reader = {node->engine, &node->engine->config, &node->monitor->slices, begin_read,
                    end_read},
         .feed = node->feed,
-        .watches = sl_engine_watches(node->engine),
+        .engine = node->engine,
         .read_clock = read_clock,
         .wait_for_engine = wait_for_engine,
         .alarms = &control->alarms,

@@ -1,4 +1,4 @@
-libsl_agent = static_library('sl_agent', files('addresses.c', 'agent.c', 'control.c', 'node_monitor.c', 'reclaim.c', 'seed_check.c', 'udp.c', 'watch.c'),
+libsl_agent = static_library('sl_agent', files('addresses.c', 'agent.c', 'control.c', 'node_monitor.c', 'reclaim.c', 'seed_check.c', 'subscription_fd.c', 'udp.c', 'watch.c'),
   objects: libsl_companion.extract_all_objects(recursive: false), include_directories: root_inc, dependencies: [dep_embed, dep_threads])
 # Code shared by the agent and the daemon. Its dependencies become those of libstarling.
 libsl_ports_base = static_library('sl_ports_base', files(
@@ -13,6 +13,7 @@ libsl_ports_base = static_library('sl_ports_base', files(
     '../../management/control/reports.c',
     '../../management/control/server.c',
     '../../management/control/state_requests.c',
+    '../../management/control/watch_stream.c',
     '../../management/alarms/alarms.c',
     '../../management/alarms/census.c',
     '../../management/alarms/certificate_watch.c',

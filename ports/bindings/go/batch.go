@@ -3,8 +3,17 @@
 package starling
 
 // #include <errno.h>
+// #include <poll.h>
 // #include <stdlib.h>
 // #include <starling/agent.h>
+//
+// static int read_changes(struct sl_subscription *s, struct sl_change *changes, unsigned capacity, int timeout_ms)
+// {
+// 	struct pollfd ready = {sl_subscription_fd(s), POLLIN, 0};
+// 	if (ready.fd < 0)
+// 		return ready.fd;
+// 	return poll(&ready, 1, timeout_ms) > 0 ? sl_subscription_read_burst(s, changes, capacity) : 0;
+// }
 import "C"
 
 import (
@@ -114,10 +123,21 @@ const (
 	// ChangeDrop means that the member that wrote the value has restarted or departed.
 	ChangeDrop ChangeType = "drop"
 	// ChangeSnapshotBegin means that all values follow, mixed with new changes, because the subscription
-	// is new or has overflowed. Mark your copies as stale. Another overflow repeats it before the end.
+	// is new or has overflowed. Increment a generation number, and store it with each value.
 	ChangeSnapshotBegin ChangeType = "snapshot-begin"
-	// ChangeSnapshotEnd follows the last value of a snapshot. Delete the copies that are still stale.
+	// ChangeSnapshotEnd follows the last value of a snapshot. Delete the values of older generations. For
+	// a table, it also waits until an owner has verified the copy, or this node is the owner.
 	ChangeSnapshotEnd ChangeType = "snapshot-end"
+	// ChangeTermBegin means that this node owns the table, and that all values so far have been reported.
+	// During the first snapshot, it replaces ChangeSnapshotEnd, so that you keep what you had before.
+	ChangeTermBegin ChangeType = "term-begin"
+	ChangeTermEnd   ChangeType = "term-end" // the table accepts no more writes of the term
+	// ChangeTermEnding means that this node has stopped serving in a planned move. Make your last writes
+	// through the term before you call Next again. The successor waits for that, for up to 750 ms.
+	ChangeTermEnding ChangeType = "term-ending"
+	// ChangeCheckpoint means that this node may be about to serve. Apply the changes so far before you
+	// call Next again. The owner, or the takeover, waits for that, for up to 2 seconds.
+	ChangeCheckpoint ChangeType = "checkpoint"
 )
 
 var changeTypes = [...]ChangeType{
@@ -126,6 +146,10 @@ var changeTypes = [...]ChangeType{
 	C.SL_CHANGE_DROP:           ChangeDrop,
 	C.SL_CHANGE_SNAPSHOT_BEGIN: ChangeSnapshotBegin,
 	C.SL_CHANGE_SNAPSHOT_END:   ChangeSnapshotEnd,
+	C.SL_CHANGE_TERM_BEGIN:     ChangeTermBegin,
+	C.SL_CHANGE_TERM_END:       ChangeTermEnd,
+	C.SL_CHANGE_TERM_ENDING:    ChangeTermEnding,
+	C.SL_CHANGE_CHECKPOINT:     ChangeCheckpoint,
 }
 
 // Change is a change to a value of a member or table. Fields that do not apply to its type are zero.
@@ -137,14 +161,19 @@ type Change struct {
 	TTL    time.Duration // what remained when the change was queued, or zero if the value does not expire
 	// OwnWrite reports that this node made the change to a table. It is never set in a snapshot.
 	OwnWrite bool
+	// Term is this node's term, from ChangeTermBegin through ChangeTermEnd. It may have ended by now.
+	Term *Term
 }
 
 // SubscriptionConfig configures [Node.Subscribe]. The zero value selects all values.
 type SubscriptionConfig struct {
 	Prefix string // report only the keys that start with these bytes, such as "tag/" for tags
-	// QueueBytes is the size of the queue, up to 1 GiB. The default is 2 MiB. A change takes about 64
-	// bytes plus its key and value.
+	// QueueBytes is the size of the queue, up to 1 GiB. A change takes about 48 bytes plus its key and
+	// value. The default is 8 bytes per key of the quota, from 2 to 64 MiB.
 	QueueBytes int
+	// Handovers makes a table's subscription take part in handovers, through ChangeTermEnding and
+	// ChangeCheckpoint.
+	Handovers bool
 }
 
 // Subscription follows the values of all members. It has its own queue, so a slow reader delays nobody
@@ -153,35 +182,48 @@ type SubscriptionConfig struct {
 // It never reports an older value after a newer one, but can skip values that have been overwritten,
 // repeat a value, and report the deletion of one that it has skipped.
 type Subscription struct {
-	node    *Node
-	tableID C.uint64_t // 0 to follow the members' values
+	node  *Node
+	group *Group // nil to follow the members' values
 
 	mu     sync.Mutex                // guards the fields below; lock it before node.mu
 	handle *C.struct_sl_subscription // nil once closed; until then, the node keeps its agent
 	burst  []C.struct_sl_change
+	term   *Term                 // the last one that has been reported
 	names  map[C.uint64_t]string // never evicted, because a ChangeDrop can follow its writer's removal
 }
 
 // Subscribe creates a subscription, which starts with a snapshot of the current values and lasts until
 // it or the node is closed. It returns [ErrQuota] if the node already has 16.
 func (n *Node) Subscribe(config SubscriptionConfig) (*Subscription, error) {
-	return n.subscribe(config, 0)
+	return n.subscribe(config, nil)
 }
 
-func (n *Node) subscribe(config SubscriptionConfig, tableID C.uint64_t) (*Subscription, error) {
+func (n *Node) subscribe(config SubscriptionConfig, group *Group) (*Subscription, error) {
 	const op = "subscribe"
 	if len(config.Prefix) > C.SL_KEY_BYTES_MAX || config.QueueBytes < 0 || config.QueueBytes > 1<<30 {
 		return nil, newError(op, ErrInvalid, "invalid %+v: expected a Prefix of up to %d bytes, and QueueBytes up to 1 GiB",
 			config, C.SL_KEY_BYTES_MAX)
 	}
-	s := &Subscription{node: n, tableID: tableID, burst: make([]C.struct_sl_change, burstSize), names: map[C.uint64_t]string{}}
+	options := C.struct_sl_subscription_options{
+		size_bytes:   C.sizeof_struct_sl_subscription_options,
+		prefix:       C.CBytes([]byte(config.Prefix)), // cgo forbids a Go pointer here
+		prefix_bytes: C.size_t(len(config.Prefix)),
+		queue_bytes:  C.size_t(config.QueueBytes),
+	}
+	defer C.free(options.prefix)
+	if group != nil {
+		options.table_id = group.tableID
+	}
+	if config.Handovers {
+		options.flags = C.SL_SUBSCRIBE_HANDOVERS
+	}
+	s := &Subscription{node: n, group: group, burst: make([]C.struct_sl_change, burstSize), names: map[C.uint64_t]string{}}
 	err := n.call(op, func(*C.char) C.int {
 		if n.subscriptions == nil {
 			return -C.ESHUTDOWN
 		}
 		var handle *C.struct_sl_subscription
-		result := C.sl_subscription_create(n.node, cBytes([]byte(config.Prefix)), C.size_t(len(config.Prefix)),
-			C.size_t(config.QueueBytes), &handle)
+		result := C.sl_subscription_create(n.node, &options, &handle)
 		if result == 0 {
 			s.handle, n.subscriptions[s] = handle, true
 		}
@@ -198,37 +240,21 @@ func (n *Node) subscribe(config SubscriptionConfig, tableID C.uint64_t) (*Subscr
 func (s *Subscription) Next(ctx context.Context) ([]Change, error) {
 	const op = "read changes"
 	for ctx.Err() == nil {
-		changes, err := s.read(op, waitMillis)
-		if len(changes) > 0 || (err != nil && !errors.Is(err, ErrBusy)) {
+		changes, err := s.read(op)
+		if len(changes) > 0 || err != nil {
 			return changes, err
 		}
 	}
 	return nil, fmt.Errorf("starling: %s: %w", op, ctx.Err())
 }
 
-// Poll is like [Subscription.Next], but returns no changes instead of waiting if all have been read.
-func (s *Subscription) Poll() ([]Change, error) {
-	for {
-		changes, err := s.read("poll changes", 0)
-		if errors.Is(err, ErrBusy) {
-			return nil, nil
-		}
-		if len(changes) > 0 || err != nil {
-			return changes, err
-		}
-	}
-}
-
-func (s *Subscription) read(op string, timeoutMillis C.int) ([]Change, error) {
+func (s *Subscription) read(op string) ([]Change, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.handle == nil {
 		return nil, newError(op, ErrClosed, "the subscription or its node is closed")
 	}
-	result := C.sl_agent_wait_changes(s.node.agent, s.handle, timeoutMillis)
-	if result == 0 {
-		result = C.sl_subscription_read_burst(s.handle, &s.burst[0], burstSize)
-	}
+	result := C.read_changes(s.handle, &s.burst[0], burstSize, waitMillis)
 	if result < 0 {
 		return nil, callError(op, result, &errbuf{})
 	}
@@ -237,30 +263,39 @@ func (s *Subscription) read(op string, timeoutMillis C.int) ([]Change, error) {
 		c := &s.burst[i]
 		// A writer without a name was reaped, with its values, before any of them was reported.
 		if member, ok := s.memberName(c.member_id); ok && int(c._type) < len(changeTypes) {
-			changes = append(changes, goChange(c, member))
+			changes = append(changes, s.goChange(c, member))
 		}
 	}
 	return changes, nil
 }
 
-func goChange(c *C.struct_sl_change, member string) Change {
+func (s *Subscription) goChange(c *C.struct_sl_change, member string) Change {
 	change := Change{
 		Type:     changeTypes[c._type],
 		Member:   member,
 		Key:      C.GoStringN((*C.char)(c.key), C.int(c.key_bytes)),
 		TTL:      time.Duration(c.ttl_ns),
-		OwnWrite: c.is_own_write != 0,
+		OwnWrite: c.flags&C.SL_CHANGE_OWN_WRITE != 0,
 	}
-	if c._type == C.SL_CHANGE_SET {
+	switch change.Type {
+	case ChangeSet:
 		change.Value = C.GoBytes(c.value, C.int(c.value_bytes))
+	case ChangeTermBegin:
+		C.sl_agent_wait_joined(s.node.agent, 0, nil) // its lock waits until the lease is published too
+		s.term = s.group.findTerm(c.term)
+	case ChangeTermEnding:
+		s.term.isEnding.Store(true)
+	}
+	if c.term != 0 {
+		change.Term = s.term
 	}
 	return change
 }
 
 // memberName returns false if the writer's changes are not to be reported.
 func (s *Subscription) memberName(id C.uint64_t) (string, bool) {
-	if s.tableID != 0 {
-		return "", id == s.tableID || id == 0
+	if s.group != nil {
+		return "", true
 	}
 	if name, ok := s.names[id]; ok || id == 0 {
 		return name, true

@@ -39,6 +39,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 	"unsafe"
 )
@@ -138,6 +139,9 @@ type Group struct {
 	mu     sync.RWMutex      // keeps the lease's deadline from being freed during a read
 	handle *C.struct_sl_node // guarded by mu; nil once the agent has stopped
 
+	termMu sync.Mutex // lock it before mu
+	latest *Term      // guarded by termMu; nil before the first
+
 	changed chan struct{} // wakes watch
 	terms   chan *Term    // yields the current term, and is closed after the last one has ended
 }
@@ -187,24 +191,41 @@ func (n *Node) closeGroups() {
 	}
 }
 
+// findTerm returns the term with this number, which has ended unless it is the current one. It also
+// ends the latest term if that is due.
+func (g *Group) findTerm(number C.uint64_t) *Term {
+	g.termMu.Lock()
+	defer g.termMu.Unlock()
+	if g.latest != nil {
+		if g.latest.MayServe(); g.latest.number == number {
+			return g.latest
+		}
+	}
+	term := &Term{group: g, number: number}
+	term.ctx, term.cancel = context.WithCancel(context.Background())
+	if number == 0 {
+		term.cancel()
+	} else if term.MayServe() {
+		g.latest = term
+	}
+	return term
+}
+
 // watch begins and ends the group's terms until the group is closed.
 func (g *Group) watch() {
 	defer close(g.terms)
-	var term *Term
 	for open := true; ; {
 		lease, delay := g.lease(), recheckInterval
-		if term != nil && !term.check(lease) {
-			term = nil
+		left := time.Duration(lease.left_ns)
+		if left <= 0 {
+			lease.term = 0
 		}
+		term := g.findTerm(lease.term)
 		if !open {
 			return
 		}
 		var offer chan *Term
-		if left := time.Duration(lease.left_ns); left > 0 && lease.term != 0 {
-			if term == nil {
-				term = &Term{group: g, number: lease.term}
-				term.ctx, term.cancel = context.WithCancel(context.Background())
-			}
+		if term.ctx.Err() == nil {
 			if offer = g.terms; left < delay {
 				delay = left
 			}
@@ -287,10 +308,11 @@ func (g *Group) moveOutcome(op, to string) error {
 // Term is one uninterrupted period for which this node owns a group. Once it has ended, it never
 // resumes, even if the node gets the group back. Its methods are safe for concurrent use.
 type Term struct {
-	group  *Group
-	number C.uint64_t
-	ctx    context.Context
-	cancel context.CancelFunc
+	group    *Group
+	number   C.uint64_t
+	ctx      context.Context
+	cancel   context.CancelFunc
+	isEnding atomic.Bool // a subscriber may make its last writes, until the library refuses them
 
 	mu     sync.Mutex
 	synced chan struct{} // guarded by mu; nil unless a goroutine waits for a standby

@@ -134,21 +134,41 @@ func TestAcknowledgedWritesSurviveCrashAndReachSubscriber(t *testing.T) {
 	wantErr(t, err, ErrClosed)
 	wantEqual(t, a.Status().Owner, "")
 
-	term = own(t, b)
 	names := map[string]bool{}
-	for changes := next(t, s); len(changes) > 0; changes, _ = s.Poll() {
-		for _, change := range changes {
-			names[change.Key] = true
+	for term = nil; term == nil; {
+		for _, change := range next(t, s) {
+			if term = change.Term; change.Type == ChangeSet {
+				names[change.Key] = true
+			}
 		}
 	}
+	wantEqual(t, term == own(t, b), true)
 	wantEqual(t, len(names), 3000)
 	wantEqual(t, readSnapshot(t, all), map[string]string{"not in the table": ""})
 	wantErr(t, term.Set("k", []byte("v")), nil)
-	wantEqual(t, next(t, s), []Change{{Type: ChangeSet, Key: "k", Value: []byte("v"), OwnWrite: true}})
+	wantEqual(t, next(t, s), []Change{{Type: ChangeSet, Key: "k", Value: []byte("v"), OwnWrite: true, Term: term}})
 	value, _ := b.Get("f\x002999")
 	wantEqual(t, string(value), "2999")
 	wantErr(t, term.Sync(canceled()), context.Canceled)
 	wantErr(t, term.Sync(ctx), ErrNoStandby)
+}
+
+func TestSubscriberMakesLastWritesInHandover(t *testing.T) {
+	a, b, _ := startFailover(t, "t", nil)
+	s, err := a.Subscribe(SubscriptionConfig{Handovers: true})
+	wantErr(t, err, nil)
+	term := awaitChange(t, s, ChangeTermBegin).Term
+	moved := make(chan error)
+	go func() { moved <- a.Move(ctx, "b") }()
+	awaitChange(t, s, ChangeTermEnding)
+	wantEqual(t, term.MayServe(), false)
+	err = term.Set("last", nil) // this fails if the host stalls for longer than the successor waits
+	awaitChange(t, s, ChangeTermEnd)
+	wantErr(t, <-moved, nil)
+	own(t, b)
+	_, found := b.Get("last")
+	wantEqual(t, found, err == nil)
+	wantErr(t, term.Set("late", nil), ErrTermEnded)
 }
 
 func TestClosingOwnersDeliverTheirBacklogWithSigning(t *testing.T) {

@@ -73,13 +73,13 @@ func (g *Group) Keys() []string { return g.node.listKeys(g.tableID) }
 // Subscribe is like [Node.Subscribe], but follows the table. It can report an older value after a newer
 // one if a new owner lacks the newer one.
 //
-// When a term begins, the changes of earlier owners are already queued. If you keep your own copy, call
-// [Subscription.Poll] until it returns none before you serve.
+// It also reports this node's terms, in order with the changes. If you keep your own copy, serve from
+// [ChangeTermBegin] on, instead of calling [Group.WaitOwned].
 func (g *Group) Subscribe(config SubscriptionConfig) (*Subscription, error) {
 	if err := g.checkTable("subscribe"); err != nil {
 		return nil, err
 	}
-	return g.node.subscribe(config, g.tableID)
+	return g.node.subscribe(config, g)
 }
 
 func (g *Group) checkTable(verb string) error {
@@ -111,7 +111,7 @@ func (t *Term) Delete(key string) error {
 
 // WriteBatch is like [Node.WriteBatch], but writes to the table. Only the owner expires values.
 func (t *Term) WriteBatch(writes []Write) (int, error) {
-	if err := t.checkTable("write"); err != nil {
+	if err := t.checkTable("write"); err != nil && !t.isEnding.Load() {
 		return 0, err
 	}
 	return t.group.node.writeBatch(writes, t.group.tableID, t.number)

@@ -121,7 +121,7 @@ class Client:
         return self.ask("list", prefix=prefix, member=member, table=table)[:-1]
 
     def watch(self, prefix=None, member=None, *, table=None):
-        """Yields the keys that list() returns and then their changes. Raises ConnectionError if the daemon exits."""
+        """Yields a snapshot of the keys, and then changes; see PROTOCOL.md. Raises ConnectionError if the daemon exits."""
         return self.responses("watch", prefix=prefix, member=member, table=table)
 
     def delete(self, key, *, table=None, term=None):

@@ -6,7 +6,6 @@
  */
 #include "lib/gossip/feed/feed.h"
 #include "lib/host/node_access.h"
-#include "lib/host/watches.h"
 #include "ports/management/alarms/alarms.h"
 #include "ports/management/alarms/census.h"
 
@@ -19,7 +18,7 @@ struct sl_inspection {
     void *host; /* for its own accessors and callbacks */
     struct sl_engine_reader reader;
     struct sl_feed *feed;
-    struct sl_watches *watches;
+    struct sl_engine *engine; /* the reader's, for opening and closing watches */
     uint64_t (*read_clock)(const struct sl_inspection *inspection); /* the engine's clock */
     /* Return once the engine has finished the change that it may be making. */
     void (*wait_for_engine)(const struct sl_inspection *inspection);

@@ -4,21 +4,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/gossip/feed/watch.h"
+#include "lib/gossip/kv/subscriber.h"
 #include "lib/host/owner_tag.h"
 #include "ports/management/alarms/inspection_private.h"
 
-/* Look up the name of the member that wrote the item. The thread must be RCU-online. */
-static void fill_originator_name(const struct sl_inspection *inspection, struct sl_kv_item *item)
+/* Look up a member's name, which is empty if unknown. The thread must be RCU-online. */
+static void find_name(const struct sl_inspection *inspection, uint64_t id,
+                      char name[SL_NAME_BYTES_MAX + 1])
 {
     const struct sl_view *view = sl_engine_view(inspection->reader.engine);
     struct sl_view_range range;
-    struct sl_view_item originator;
-    memset(item->originator_name, 0, sizeof(item->originator_name));
-    sl_view_range_begin(&range, view, item->originator_id, item->originator_id);
-    if (sl_view_range_next(&range, &originator)) {
-        const struct sl_identity identity = sl_cold_identity(originator.cold);
-        memcpy(item->originator_name, identity.name, identity.name_bytes);
+    struct sl_view_item member;
+    memset(name, 0, SL_NAME_BYTES_MAX + 1);
+    sl_view_range_begin(&range, view, id, id);
+    if (sl_view_range_next(&range, &member)) {
+        const struct sl_identity identity = sl_cold_identity(member.cold);
+        memcpy(name, identity.name, identity.name_bytes);
     }
 }
 
@@ -36,7 +37,7 @@ static int get_kv_item(void *context, uint64_t originator_id, const char *key, s
     bool is_found =
         sl_kv_get(kv_store, originator_id, key, key_bytes, inspection->read_clock(inspection), out);
     if (is_found)
-        fill_originator_name(inspection, out);
+        find_name(inspection, out->originator_id, out->originator_name);
     inspection->reader.rcu_offline();
     return is_found ? 0 : -ENOENT;
 }
@@ -52,7 +53,7 @@ static int list_kv_items(void *context, const struct sl_kv_query *query, struct 
     inspection->reader.rcu_online();
     uint32_t found = sl_kv_list(kv_store, query, inspection->read_clock(inspection), out, count);
     for (uint32_t i = 0; i < found; i++)
-        fill_originator_name(inspection, &out[i]);
+        find_name(inspection, out[i].originator_id, out[i].originator_name);
     inspection->reader.rcu_offline();
     return (int)found;
 }
@@ -79,45 +80,45 @@ static int list_tables(void *context, struct sl_node_table out[SL_TABLES_MAX])
     return (int)sl_engine_list_tables(inspection->reader.engine, out);
 }
 
-struct sl_node_watch {
-    struct sl_watch watch;
-    uint64_t ring[]; /* ring of key-value changes, sized by sl_broadcast_bytes() */
-};
-
-static int open_watch(void *context, const struct sl_kv_query *query, struct sl_node_watch **out)
+static int open_watch(void *context, const struct sl_watch_config *config,
+                      struct sl_subscriber **out)
 {
     struct sl_inspection *inspection = context;
-    if (sl_engine_kv_store(inspection->reader.engine) == NULL)
-        return -EOPNOTSUPP;
-    struct sl_node_watch *w = calloc(1, sizeof(*w) + sl_broadcast_bytes(SL_WATCH_BITS));
-    if (w == NULL)
+    const ssize_t bytes = sl_subscriber_bytes(inspection->engine, config);
+    if (bytes < 0)
+        return (int)bytes;
+    struct sl_subscriber *watch = calloc(1, (size_t)bytes);
+    if (watch == NULL)
         return -ENOMEM;
-    w->watch.query = *query;
-    w->watch.ring = sl_broadcast_init(w->ring, SL_WATCH_BITS, inspection->feed->wake);
-    if (!sl_watch_open(inspection->watches, &w->watch)) {
-        free(w);
+    if (!sl_subscriber_open(watch, inspection->engine, config, inspection->feed->wake)) {
+        free(watch);
         return -EMFILE;
     }
-    *out = w;
+    inspection->wait_for_engine(inspection);
+    *out = watch;
     return 0;
 }
 
-static int next_kv_change(void *context, struct sl_node_watch *watch, struct sl_node_change *out)
+static int read_watch(void *context, struct sl_subscriber *watch, struct sl_change *changes,
+                      char (*members)[SL_NAME_BYTES_MAX + 1], unsigned capacity)
 {
     const struct sl_inspection *inspection = context;
-    if (!sl_watch_next(&watch->watch, out))
-        return 0;
+    if (!sl_subscriber_has_work(watch))
+        return -EAGAIN;
     inspection->reader.rcu_online();
-    fill_originator_name(inspection, &out->item);
+    const unsigned count =
+        sl_subscriber_read(watch, inspection->read_clock(inspection), changes, capacity);
+    for (unsigned i = 0; members != NULL && i < count; i++)
+        find_name(inspection, changes[i].member_id, members[i]);
     inspection->reader.rcu_offline();
-    return 1;
+    return (int)count;
 }
 
-static void close_watch(void *context, struct sl_node_watch *watch)
+static void close_watch(void *context, struct sl_subscriber *watch)
 {
     struct sl_inspection *inspection = context;
-    sl_watch_close(inspection->watches, &watch->watch);
-    inspection->wait_for_engine(inspection); /* it may still be writing to the ring */
+    sl_subscriber_close(watch, inspection->engine);
+    inspection->wait_for_engine(inspection);
     free(watch);
 }
 
@@ -129,6 +130,6 @@ void sl_inspection_add_kv_state_ops(struct sl_node_access *access)
     access->await_tables = await_tables;
     access->tables = list_tables;
     access->watch = open_watch;
-    access->watched = next_kv_change;
+    access->watched = read_watch;
     access->unwatch = close_watch;
 }

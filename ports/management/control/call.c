@@ -78,6 +78,41 @@ static int flush_output(struct sl_control_session *session)
     return 0;
 }
 
+/* ---- Input ---- */
+
+/* Return the length of the first line, 0 at the end of input, -EMSGSIZE, or another -errno. */
+static ssize_t buffer_line(struct sl_control_session *session)
+{
+    const char *end;
+    while ((end = memchr(session->in, '\n', session->in_bytes)) == NULL) {
+        if (session->in_bytes == sizeof(session->in))
+            return -EMSGSIZE;
+        const ssize_t got =
+            sl_local_peer_receive(session->source.fd, session->in + session->in_bytes,
+                                  sizeof(session->in) - session->in_bytes);
+        if (got <= 0)
+            return got;
+        session->in_bytes += (size_t)got;
+    }
+    return end + 1 - session->in;
+}
+
+static void consume_input(struct sl_control_session *session, size_t bytes)
+{
+    session->in_bytes -= bytes;
+    memmove(session->in, session->in + bytes, session->in_bytes);
+}
+
+int sl_call_receive_line(struct sl_call *call, json_t **line)
+{
+    const ssize_t bytes = buffer_line(call->session);
+    if (bytes <= 0)
+        return bytes == -EAGAIN ? SL_CALL_READ : bytes == 0 ? -EPIPE : (int)bytes;
+    *line = json_loadb(call->session->in, (size_t)bytes, 0, NULL);
+    consume_input(call->session, (size_t)bytes);
+    return 0;
+}
+
 /* ---- Call completion ---- */
 
 /*
@@ -290,14 +325,13 @@ int sl_call_set_result(struct sl_call *call, json_t *result)
     return result != NULL ? 0 : -ENOMEM;
 }
 
-int sl_call_start_kv_watch(struct sl_call *call)
+int sl_call_start_kv_watch(struct sl_call *call, const struct sl_watch_config *config)
 {
-    struct sl_node_watch *watch = NULL;
-    stop_kv_watch(call);
+    struct sl_subscriber *watch = NULL;
     if (!call->is_admin && call->session->readers->watches == SL_WATCHES_MAX / 2)
         return sl_call_fail(
             call, EMFILE, "read-only clients have too many watches open; close one and try again");
-    const int error = call->node->watch(call->node->context, &call->query, &watch);
+    const int error = call->node->watch(call->node->context, config, &watch);
     call->watch = error == 0 ? watch : NULL;
     call->session->readers->watches += call->watch != NULL && !call->is_admin;
     return error;
@@ -430,6 +464,8 @@ static enum step run_handler(struct sl_control_session *session)
         return STEP_NEXT;
     if (status <= 0)
         sl_call_complete(session->call, 0, status);
+    if (status == SL_CALL_READ)
+        return STEP_READ;
     return status > SL_CALL_MORE ? STEP_WAIT : STEP_AGAIN;
 }
 
@@ -446,34 +482,21 @@ static enum step start_call(struct sl_control_session *session, size_t bytes)
                                       .uid = session->uid,
                                       .pid = session->pid};
     session->call->parse_error = parse_request(session->call, session->in, bytes);
-    session->in_bytes -= bytes;
-    memmove(session->in, session->in + bytes, session->in_bytes);
+    consume_input(session, bytes);
     session->has_request = true;
     return run_handler(session);
 }
 
 static enum step read_request(struct sl_control_session *session)
 {
-    const char *end;
-    while ((end = memchr(session->in, '\n', session->in_bytes)) == NULL &&
-           session->in_bytes < sizeof(session->in)) {
-        const ssize_t got =
-            sl_local_peer_receive(session->source.fd, session->in + session->in_bytes,
-                                  sizeof(session->in) - session->in_bytes);
-        /*
-         * At end of input, wait for the pipelined writes, because the client may still read
-         * replies.
-         */
-        if (got == 0 && !LIST_EMPTY(&session->pipeline))
-            return STEP_WAIT;
-        if (got <= 0)
-            return got == -EAGAIN ? STEP_READ : STEP_CLOSE;
-        session->in_bytes += (size_t)got;
-    }
-    if (end != NULL)
-        return start_call(session, (size_t)(end + 1 - session->in));
-    if (!LIST_EMPTY(&session->pipeline))
+    const ssize_t bytes = buffer_line(session);
+    if (bytes > 0)
+        return start_call(session, (size_t)bytes);
+    /* Before the end, wait for the pipelined writes, because the client may still read replies. */
+    if ((bytes == 0 || bytes == -EMSGSIZE) && !LIST_EMPTY(&session->pipeline))
         return STEP_WAIT;
+    if (bytes != -EMSGSIZE)
+        return bytes == -EAGAIN ? STEP_READ : STEP_CLOSE;
     session->end = SL_CONTROL_END_PROTOCOL;
     queue_status_line(session, -EMSGSIZE, "the request line is too long", NULL);
     return STEP_AGAIN;

@@ -27,6 +27,7 @@ __BEGIN_DECLS
 enum {
     SL_CALL_MORE = 1, /* call again once the queued output has been sent */
     SL_CALL_WAIT,     /* call again when the node signals an update */
+    SL_CALL_READ,     /* call again when the client has sent more */
     SL_CALL_PENDING,  /* sl_call_complete() ends the call, maybe before the handler returns */
 };
 
@@ -54,7 +55,8 @@ struct sl_call {
     uint64_t skip_messages_before; /* message events with a lower sequence number are dropped */
     struct sl_kv_query query;
     uint64_t table_id, term;     /* of the table that is being written */
-    struct sl_node_watch *watch; /* released with the call */
+    bool awaits_confirmation;    /* of the last marker that the watch has sent */
+    struct sl_subscriber *watch; /* released with the call */
     struct sl_capture *capture;  /* released with the call */
     uint64_t deadline_ns;        /* if not 0, a waiting handler also runs at this time */
     uint32_t *active_count;      /* decremented when the call is freed */
@@ -117,14 +119,22 @@ static inline int sl_call_page_status(int count)
     return count < 0 ? count : count == SL_CALL_ITEMS ? SL_CALL_MORE : 0;
 }
 
-/* Start watching call->query, replacing any previous watch. Return 0 or -errno. */
-int sl_call_start_kv_watch(struct sl_call *call);
+/* Set call->watch. Return 0 or -errno. */
+int sl_call_start_kv_watch(struct sl_call *call, const struct sl_watch_config *config);
+
+/*
+ * Take the client's next line during a call. *line is NULL if it is not JSON. Return 0,
+ * SL_CALL_READ if it has not arrived, or -errno.
+ */
+int sl_call_receive_line(struct sl_call *call, json_t **line);
 
 /*
  * End the reply by passing the client a new socket (SCM_RIGHTS), and close the old connection.
  * sl_call_write_stream() then writes to the new socket. Return 0 or -errno.
  */
 int sl_call_pass_stream_socket(struct sl_call *call);
+
+/* Queue output as it is. */
 void sl_call_write_stream(struct sl_call *call, const void *bytes, size_t count);
 
 /* Submit a command to the engine thread. The handler must return this function's result. */

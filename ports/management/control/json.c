@@ -61,7 +61,8 @@ bool sl_json_is_text(const void *bytes, size_t count)
     for (size_t at = 0, char_bytes; at < count; at += char_bytes) {
         char_bytes = sl_utf8_decode((const char *)bytes + at, &code);
         const bool is_control = code < 0x20 || (code >= 0x7f && code <= 0x9f);
-        if (char_bytes == 0 || (is_control && code != '\t' && code != '\n' && code != '\r'))
+        if (char_bytes == 0 || char_bytes > count - at ||
+            (is_control && code != '\t' && code != '\n' && code != '\r'))
             return false;
     }
     return true;

@@ -3,7 +3,6 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,6 +23,7 @@ static bool is_visible_text(const char *key, size_t key_bytes)
 
 struct sl_key_text sl_key_to_text(const char *key, size_t key_bytes)
 {
+    static const char hex[] = "0123456789abcdef";
     const bool is_text = is_visible_text(key, key_bytes);
     struct sl_key_text out = {""};
     char *at = out.text;
@@ -34,7 +34,7 @@ struct sl_key_text sl_key_to_text(const char *key, size_t key_bytes)
         else if (is_text || (byte > ' ' && byte <= '~'))
             *at++ = key[i];
         else
-            at += sprintf(at, "\\x%02x", byte);
+            at = mempcpy(at, (char[]){'\\', 'x', hex[byte >> 4], hex[byte & 15]}, 4);
     }
     return out;
 }

@@ -12,6 +12,7 @@
 #include "ports/management/control/call.h"
 #include "ports/management/control/key_text.h"
 #include "ports/management/control/reports.h"
+#include "ports/management/control/watch_stream.h"
 
 /* Decode a key or prefix argument, without a NUL. Return its length or -EILSEQ. */
 static int parse_key(struct sl_call *call, const json_t *object, const char *field,
@@ -168,14 +169,6 @@ static json_t *item_json(const struct sl_call *call, struct sl_kv_item *item)
     return sl_item_to_json(item);
 }
 
-/* Send a change notification. `item` may be NULL. */
-static void send_change(struct sl_call *call, const char *type, uint64_t time_ns, json_t *item)
-{
-    json_t *line = json_pack("{s:s, s:I}", "change", type, "time_ns", (json_int_t)time_ns);
-    json_object_update_new(line, item);
-    sl_call_send_item(call, line);
-}
-
 static int handle_get(struct sl_call *call)
 {
     char key[SL_KEY_BYTES_MAX];
@@ -188,135 +181,43 @@ static int handle_get(struct sl_call *call)
     return error != 0 ? error : sl_call_set_result(call, item_json(call, &item));
 }
 
-/*
- * The item versions that a watch sent in its initial listing, sorted by ID. Changes queued during
- * the listing may be older than these versions, and are then skipped. Stored in call->memory until
- * the change queue is empty.
- */
-struct listing {
-    size_t count, capacity;
-    struct listed_item {
-        uint64_t id, version;
-    } items[];
-};
-
-static void free_listing(struct sl_call *call)
-{
-    free(call->memory);
-    call->memory = NULL;
-}
-
-static int record_listed_item_version(struct sl_call *call, const struct sl_kv_item *item)
-{
-    struct listing *listing = call->memory;
-    const size_t count = listing != NULL ? listing->count : 0;
-    if (listing == NULL || count == listing->capacity) {
-        const size_t capacity = 2 * count + SL_CALL_ITEMS;
-        listing = realloc(listing, sizeof(*listing) + capacity * sizeof(listing->items[0]));
-        if (listing == NULL)
-            return -ENOMEM;
-        listing->capacity = capacity;
-        call->memory = listing;
-    }
-    listing->items[count] = (struct listed_item){item->id, item->version};
-    listing->count = count + 1;
-    return 0;
-}
-
-static int compare_listed_item_id(const void *key, const void *element)
-{
-    const uint64_t *id = key;
-    const struct listed_item *item = element;
-    return (*id > item->id) - (*id < item->id);
-}
-
-/* Return true if the client already received a newer version of this key in the initial listing. */
-static bool skip_change_older_than_listing(struct listing *listing,
-                                           const struct sl_kv_item *changed)
-{
-    if (listing == NULL)
-        return false;
-    struct listed_item *listed = bsearch(&changed->id, listing->items, listing->count,
-                                         sizeof(*listed), compare_listed_item_id);
-    if (listed == NULL)
-        return false;
-    if (changed->version < listed->version)
-        return true;
-    /* Stop filtering this key, because it may be deleted and return with a lower version. */
-    listed->version = 0;
-    return false;
-}
-
-/* Send the next page of items. A watch receives them as changes of type "present". */
-static int send_item_page(struct sl_call *call)
+static int handle_list(struct sl_call *call)
 {
     struct sl_kv_item items[SL_CALL_ITEMS] = {0};
+    const int error = call->is_first ? parse_query(call) : 0;
+    if (error != 0)
+        return error;
     const int count = call->node->state(call->node->context, &call->query, items, SL_CALL_ITEMS);
     for (int i = 0; i < count; i++) {
-        if (call->watch != NULL && record_listed_item_version(call, &items[i]) != 0)
-            return -ENOMEM;
-        json_t *item = item_json(call, &items[i]);
         call->query.after_id = items[i].id;
-        if (call->watch != NULL)
-            send_change(call, "present", items[i].version * 1000, item);
-        else
-            sl_call_send_item(call, item);
+        sl_call_send_item(call, item_json(call, &items[i]));
     }
     return sl_call_page_status(count);
 }
 
-static int handle_list(struct sl_call *call)
-{
-    const int error = call->is_first ? parse_query(call) : 0;
-    return error != 0 ? error : send_item_page(call);
-}
-
-/*
- * Start or restart a watch, which lists the existing items and then streams changes. Subscribe
- * before listing, so that no change is missed. call->after is a flag that stays 0 until the listing
- * is complete.
- */
 static int start_watch(struct sl_call *call)
 {
-    call->after = call->query.after_id = 0;
-    free_listing(call);
-    const int error = sl_call_start_kv_watch(call);
-    return error != 0 ? error : SL_CALL_MORE;
-}
-
-static int send_changes(struct sl_call *call)
-{
-    static const char *const types[] = {"present", "set", "deleted", "expired", "reaped"};
-    for (int i = 0; i < SL_CALL_ITEMS; i++) {
-        struct sl_node_change change = {0};
-        const int found = call->node->watched(call->node->context, call->watch, &change);
-        if (found <= 0) {
-            free_listing(call);
-            return found < 0 ? found : SL_CALL_WAIT;
-        }
-        if (change.lost > 0) {
-            send_change(call, "lost", change.time_ns, NULL);
-            return start_watch(call);
-        }
-        if (change.item.is_in_table ? names_table(call)
-                                    : !skip_change_older_than_listing(call->memory, &change.item))
-            send_change(call, types[change.type], change.time_ns, item_json(call, &change.item));
-    }
-    return SL_CALL_MORE;
+    int joins_handovers = 0, error = parse_query(call);
+    if (error == 0)
+        error = sl_call_unpack_arguments(call, "{s?b}", "handovers", &joins_handovers);
+    if (error != 0)
+        return error;
+    if (joins_handovers && !call->is_admin)
+        return -EACCES;
+    if (joins_handovers && !names_table(call))
+        return sl_call_fail(call, EINVAL, "only a table has handovers; name one in 'table'");
+    call->is_stream = true;
+    return sl_call_start_kv_watch(call,
+                                  &(struct sl_watch_config){.query = call->query,
+                                                            .is_table = names_table(call),
+                                                            .shows_reserved = true,
+                                                            .joins_handovers = joins_handovers});
 }
 
 static int handle_watch(struct sl_call *call)
 {
-    if (call->is_first) {
-        const int error = parse_query(call);
-        call->is_stream = true;
-        return error != 0 ? error : start_watch(call);
-    }
-    if (call->after != 0)
-        return send_changes(call);
-    const int status = send_item_page(call);
-    call->after = status == 0;
-    return status < 0 ? status : SL_CALL_MORE;
+    const int error = call->is_first ? start_watch(call) : 0;
+    return error != 0 ? error : sl_watch_stream_continue(call);
 }
 
 /* ---- Writing ---- */
@@ -556,7 +457,7 @@ static int send_message(struct sl_call *call)
 const struct sl_request sl_state_requests[] = {
     {"get", .run = handle_get, .fields = "key member table"},
     {"list", .run = handle_list, .fields = "member table prefix"},
-    {"watch", .run = handle_watch, .fields = "member table prefix"},
+    {"watch", .run = handle_watch, .fields = "member table prefix handovers"},
     {"tables", .run = handle_tables},
     {"sync", .run = handle_sync, .fields = "table term timeout_ns"},
     {"replace-tags", .needs_admin = true, .run = handle_replace_tags, .fields = "tags_text"},

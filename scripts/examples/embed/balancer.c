@@ -65,7 +65,7 @@ struct flow {
     struct flow_value value;
     bool exists;
     bool is_in_backlog;
-    bool is_stale; /* the current snapshot has not reported it yet */
+    uint32_t generation; /* of the last snapshot that reported it */
     uint64_t used_ns;
 };
 
@@ -88,7 +88,8 @@ static struct sl_write_queue *write_queue;
 static struct sl_subscription *subscription;
 static uint16_t backlog[PORTS], backlog_head, backlog_tail; /* a ring of flows to publish */
 static uint64_t term;                                       /* the last in which it served */
-static bool is_owner, is_in_snapshot;
+static bool is_owner;
+static uint32_t generation;
 static uint64_t term_ns, now_ns;
 
 static _Atomic bool has_left;     /* from the engine to the forwarder */
@@ -138,7 +139,7 @@ static void remove_flow(struct flow *flow)
 {
     if (flow->exists && find_flow(&flow->value.client) == flow)
         rte_hash_del_key(flows_by_client, &flow->value.client);
-    flow->exists = flow->is_stale = false;
+    flow->exists = false;
 }
 
 static void store_flow(struct flow *flow, const struct flow_value *value)
@@ -232,13 +233,11 @@ static void handle_rejected(void *context __rte_unused, const struct sl_write *w
                 sl_node_lookup_burst(node, &lookup, 1) == 1 ? &value : NULL);
 }
 
-static void handle_snapshot(bool begins)
+static void remove_stale_flows(void)
 {
-    is_in_snapshot = begins;
     for (struct flow *flow = flows; flow < flows + PORTS; flow++) {
-        if (flow->is_stale && !begins && !is_owner)
+        if (flow->generation != generation)
             remove_flow(flow);
-        flow->is_stale = begins && flow->exists;
     }
 }
 
@@ -257,36 +256,43 @@ static void merge_flow(struct flow *flow, const struct flow_value *value)
     mark_changed(flow);
 }
 
-static void apply_change(const struct sl_change *change)
+static void apply_key_change(const struct sl_change *change)
 {
-    if (change->type == SL_CHANGE_SNAPSHOT_BEGIN || change->type == SL_CHANGE_SNAPSHOT_END)
-        handle_snapshot(change->type == SL_CHANGE_SNAPSHOT_BEGIN);
-    if (change->member_id != table_id || change->key_bytes != sizeof(struct flow_key))
-        return;
     struct flow *flow = flow_by_key(change->key);
     const struct flow_value *value = change->value_bytes == sizeof(*value) ? change->value : NULL;
-    flow->is_stale = false;
     if (!is_owner)
         import_flow(flow, value);
-    else if (value != NULL && !change->is_own_write)
+    else if (value != NULL && !(change->flags & SL_CHANGE_OWN_WRITE))
         merge_flow(flow, value);
+    flow->generation = generation;
 }
 
-/* Applies the table's changes, and becomes the owner once none is left from before a new term. */
+static void apply_change(const struct sl_change *change)
+{
+    if (change->key_bytes == sizeof(struct flow_key)) {
+        apply_key_change(change);
+    } else if (change->type == SL_CHANGE_SNAPSHOT_BEGIN) {
+        generation++;
+    } else if (change->type == SL_CHANGE_SNAPSHOT_END && !is_owner) {
+        remove_stale_flows();
+    } else if (change->type == SL_CHANGE_TERM_BEGIN) {
+        term = change->term;
+        term_ns = now_ns;
+    }
+    is_owner = change->term != 0 && change->type != SL_CHANGE_TERM_END;
+}
+
+/* After a term, a read confirms its last writes, so it waits until they are published. */
 static unsigned follow_table(void)
 {
     struct sl_change changes[BURST];
-    const uint64_t current_term = sl_group_term(node, 0);
-    is_owner &= current_term == term;
+    const bool has_ended = sl_group_term(node, 0) != term;
     const bool has_published = sl_write_queue_poll(write_queue) && backlog_head == backlog_tail;
+    if (has_ended && !has_published)
+        return 0;
     const int count = sl_subscription_read_burst(subscription, changes, BURST);
     for (int i = 0; i < count; i++)
         apply_change(&changes[i]);
-    if (!is_owner && current_term != 0 && has_published && count == 0 && !is_in_snapshot) {
-        is_owner = true;
-        term = current_term;
-        term_ns = now_ns;
-    }
     return count > 0 ? (unsigned)count : 0;
 }
 
@@ -616,8 +622,12 @@ int main(int argc, char **argv)
     attach_node(seeds[0], argv[4]);
     check(sl_write_queue_create(dpdk, 0, handle_rejected, NULL, &write_queue), "create a queue");
     check(sl_dpdk_begin(dpdk, ENGINE), "start the engine");
-    check(sl_subscription_create(node, FLOW_PREFIX, strlen(FLOW_PREFIX), 0, &subscription),
-          "subscribe");
+    const struct sl_subscription_options selection = {.size_bytes = sizeof(selection),
+                                                      .table_id = table_id,
+                                                      .prefix = FLOW_PREFIX,
+                                                      .prefix_bytes = strlen(FLOW_PREFIX),
+                                                      .flags = SL_SUBSCRIBE_HANDOVERS};
+    check(sl_subscription_create(node, &selection, &subscription), "subscribe");
     check(sl_node_join(node, 0, seeds, RTE_DIM(seeds)), "join");
     signal(SIGINT, handle_signal);
     signal(SIGTERM, handle_signal);

@@ -150,6 +150,7 @@ field("table.wants_reply", "bool", "Wants a reply", 8, nil, 0x08)
 field("table.merges", "bool", "Requests a merge", 8, nil, 0x10)
 field("table.no_space", "bool", "No space", 8, nil, 0x20)
 field("table.ended", "bool", "Accepted transfer has ended", 8, nil, 0x40)
+field("table.checkpoint", "bool", "Checkpoint", 8, nil, 0x80)
 field("table.wants_report", "bool", "Wants a report", 8, nil, 0x02)
 field("table.time", "uint64", "Time (ns)")
 field("table.echo", "bytes", "Echoed run and time")
@@ -652,7 +653,8 @@ local function dissect_table_data(r)
 end
 
 local function dissect_table_report(r)
-    dissect_flags(r, "table.owner", "table.leaving", "table.wants_reply", "table.merges", "table.no_space", "table.ended")
+    dissect_flags(r, "table.owner", "table.leaving", "table.wants_reply", "table.merges", "table.no_space", "table.ended",
+        "table.checkpoint")
     r:add("table.id", 8)
     r:add("log.run", 4)
     r:add("table.time", 8)

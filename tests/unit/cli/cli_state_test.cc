@@ -385,18 +385,20 @@ TEST_F(CliKv, WatchStreamsUntilDaemonExits)
     start({"--socket", path_, "kv", "watch", "lo"});
     FILE *out = fdopen(dup(out_fd_), "r");
     char line[1024];
-    ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
-    EXPECT_NE(std::string(line).find("  present    me  load  1\n"), std::string::npos) << line;
+    for (const char *text : {"  snapshot-begin\n", "  set     me  load  1\n", "  snapshot-end\n"}) {
+        ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
+        EXPECT_NE(std::string(line).find(text), std::string::npos) << line;
+    }
     struct sl_kv_item item = FakeKv::item("other", "lo", "two\nlines");
     item.left_ns = 5000000000;
     fake_.kv.change(item);
     ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
-    EXPECT_NE(std::string(line).find("  set        other  lo  two\\u000alines  for 5s\n"),
+    EXPECT_NE(std::string(line).find("  set     other  lo  two\\u000alines  for 5s\n"),
               std::string::npos)
         << line;
-    fake_.kv.change(item, SL_NODE_CHANGE_DELETED);
+    fake_.kv.change(item, SL_CHANGE_DELETE);
     ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
-    EXPECT_NE(std::string(line).find("  deleted    other  lo\n"), std::string::npos) << line;
+    EXPECT_NE(std::string(line).find("  delete  other  lo\n"), std::string::npos) << line;
     fclose(out);
     server_.reset();
     EXPECT_EQ(finish(), 3);
@@ -426,10 +428,11 @@ TEST_F(CliKv, WatchPrintsJsonLines)
     FILE *out = fdopen(dup(out_fd_), "r");
     char line[1024];
     ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
+    ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
     Json change = parse(line);
-    EXPECT_EQ(text_of(change.get(), "change"), "present");
+    EXPECT_EQ(text_of(change.get(), "change"), "set");
     EXPECT_EQ(text_of(change.get(), "key"), "load");
-    EXPECT_EQ(json_integer_value(json_object_get(change.get(), "time_ns")), 1700000000123456000);
+    EXPECT_EQ(json_integer_value(json_object_get(change.get(), "version")), 1700000000123456);
     fclose(out);
     server_.reset();
     EXPECT_EQ(finish(), 3);

@@ -177,38 +177,46 @@ TEST_F(ControlKv, WatchListsExistingKeysThenChanges)
     fake_.kv.change(FakeKv::item("me", "load", 1));
     fake_.kv.change(FakeKv::item("me", "depth", 1));
     int fd = open_watch(key_fields("", "lo"));
-    EXPECT_EQ(next_change(fd), "present load");
+    for (const char *change : {"snapshot-begin ", "set load", "snapshot-end "})
+        EXPECT_EQ(next_change(fd), change);
     fake_.kv.change(FakeKv::item("me", "depth", 2));
-    fake_.kv.change(FakeKv::item("other", "lost", 2));
-    EXPECT_EQ(next_change(fd), "set lost");
-    fake_.kv.change(FakeKv::item("me", "load", 1), SL_NODE_CHANGE_EXPIRED);
-    fake_.kv.change(FakeKv::item("other", "lost", 2), SL_NODE_CHANGE_REAPED);
-    EXPECT_EQ(next_change(fd), "expired load");
-    EXPECT_EQ(next_change(fd), "reaped lost");
-    int of_other = open_watch(key_fields("other", ""));
-    wait_for_watches(2);
-    fake_.kv.change(FakeKv::item("me", "load", 3));
-    fake_.kv.change(FakeKv::item("other", "load", 3), SL_NODE_CHANGE_DELETED);
-    EXPECT_EQ(next_change(of_other), "deleted load");
+    fake_.kv.change(FakeKv::item("me", "load", 1), SL_CHANGE_DELETE, SL_CHANGE_EXPIRED);
+    fake_.kv.change(FakeKv::item("other", "lost", 2), SL_CHANGE_DROP);
+    const Reply expiry = read_reply(fd);
+    EXPECT_EQ(expiry.text("change") + expiry.text("member"), "deleteme");
+    EXPECT_TRUE(expiry.flag("expired"));
+    EXPECT_EQ(next_change(fd), "drop lost");
 }
 
-TEST_F(ControlKv, WatchResendsAllKeysAfterItsQueueOverflows)
+TEST_F(ControlKv, WatchEncodesAnyBytes)
 {
-    fake_.kv.watch_capacity = 4;
     int fd = open_watch(key_fields("", ""));
-    wait_for_watches(1);
-    for (int i = 0; i < 10; i++)
-        fake_.kv.change(FakeKv::item("me", "load", i));
-    for (int i = 0; i < 4; i++)
-        EXPECT_EQ(next_change(fd), "set load");
-    fake_.kv.change(FakeKv::item("me", "load", 10));
-    EXPECT_EQ(next_change(fd), "lost ");
-    Reply a = read_reply(fd);
-    EXPECT_EQ(a.text("change"), "present");
-    EXPECT_EQ(a.text("value"), "10");
-    fake_.kv.change(FakeKv::item("me", "load", 11));
-    EXPECT_EQ(next_change(fd), "set load");
-    EXPECT_EQ(fake_.kv.watches(), 1u);
+    EXPECT_EQ(next_change(fd), "snapshot-begin ");
+    EXPECT_EQ(next_change(fd), "snapshot-end ");
+    fake_.kv.change(FakeKv::item("me", "\"\\\xff", "\"\\\n\xc3\xa9"));
+    const Reply text = read_reply(fd);
+    EXPECT_EQ(text.text("key"), R"("\\\xff)");
+    EXPECT_EQ(text.text("value"), "\"\\\n\xc3\xa9");
+    sl_kv_item cut = FakeKv::item("me", "k", "\xc3\xa9");
+    cut.value_bytes = 1;
+    fake_.kv.change(cut);
+    EXPECT_EQ(read_reply(fd).text("base64"), "ww==");
+}
+
+TEST_F(ControlKv, WatchReadsOnOnlyAfterClientHasConfirmed)
+{
+    int fd = open_watch(key_fields("", ""));
+    EXPECT_EQ(next_change(fd), "snapshot-begin ");
+    EXPECT_EQ(next_change(fd), "snapshot-end ");
+    fake_.kv.change({}, SL_CHANGE_CHECKPOINT);
+    fake_.kv.change({}, SL_CHANGE_TERM_ENDING);
+    fake_.kv.change({}, SL_CHANGE_TERM_END);
+    EXPECT_EQ(next_change(fd), "checkpoint ");
+    send_request(fd, "confirm");
+    EXPECT_EQ(next_change(fd), "term-ending ");
+    send_request(fd, "info");
+    EXPECT_EQ(read_reply(fd).status, EBADMSG);
+    EXPECT_EQ(fake_.kv.watches(), 0u);
 }
 
 TEST_F(ControlKv, WatchDeliversAllKeysEvenIfTheyExceedSocketBuffer)
@@ -219,36 +227,10 @@ TEST_F(ControlKv, WatchDeliversAllKeysEvenIfTheyExceedSocketBuffer)
     int fd = open_watch(key_fields("", ""));
     for (int i = 0; i < 100; i++)
         run(0);
+    EXPECT_EQ(next_change(fd), "snapshot-begin ");
     for (int i = 0; i < KEYS; i++)
-        ASSERT_EQ(next_change(fd).find("present "), 0u);
-    fake_.kv.change(FakeKv::item("me", "load", 1));
-    EXPECT_EQ(next_change(fd), "set load");
-}
-
-TEST_F(ControlKv, WatchSkipsUpdatesOlderThanValuesAlreadySent)
-{
-    constexpr int KEYS = 2000; // more than the socket holds, so the listing pauses
-    for (int i = 0; i < KEYS; i++)
-        fake_.kv.change(FakeKv::item("me", std::to_string(i), std::string(1024, 'v')));
-    int fd = open_watch(key_fields("", ""));
-    wait_for_watches(1);
-    const auto change = [&](int64_t version, uint32_t type) {
-        sl_kv_item item = FakeKv::item("me", "load", version);
-        item.id = UINT64_MAX - 1; // listed last
-        item.version = (uint64_t)version;
-        fake_.kv.change(item, type);
-    };
-    change(1, SL_NODE_CHANGE_SET);
-    change(2, SL_NODE_CHANGE_DELETED);
-    change(3, SL_NODE_CHANGE_SET);
-    for (int i = 0; i < KEYS; i++)
-        ASSERT_EQ(next_change(fd).find("present "), 0u);
-    ASSERT_EQ(read_reply(fd).text("value"), "3");
-    change(3, SL_NODE_CHANGE_REAPED);
-    change(1, SL_NODE_CHANGE_SET);
-    ASSERT_EQ(read_reply(fd).text("value"), "3");
-    EXPECT_EQ(next_change(fd), "reaped load");
-    EXPECT_EQ(read_reply(fd).text("value"), "1");
+        ASSERT_EQ(next_change(fd).find("set "), 0u);
+    EXPECT_EQ(next_change(fd), "snapshot-end ");
 }
 
 TEST_F(ControlKv, WatchEndsWithItsConnection)

@@ -594,17 +594,21 @@ const struct sl_cli_command sl_cli_kv_list = {
 
 static int print_change_text(const struct sl_cli *cli, const json_t *change)
 {
-    const bool has_value = sl_json_field_equals(change, "change", "present") ||
-                           sl_json_field_equals(change, "change", "set");
+    const bool has_value = sl_json_field_equals(change, "change", "set");
     char when[SL_TIME_TEXT_BYTES], left[SL_ITEM_TIME_BYTES];
     char member[SL_ITEM_MEMBER_BYTES], value[SL_ITEM_VALUE_BYTES], clean[10 * SL_ITEM_VALUE_BYTES];
-    sl_text_format_time(when, sl_json_get_u64(change, "time_ns"));
+    sl_text_format_time(when, has_value ? sl_json_get_u64(change, "version") * 1000
+                                        : sl_time_ns(CLOCK_REALTIME));
     sl_item_format_member(member, change);
     sl_item_format_value(value, change);
     sl_text_sanitize(clean, sizeof(clean), value);
-    printf("%s  %-9s  %s  %s", when, sl_text_sanitized_json_field(change, "change").text,
-           sl_text_sanitized(member).text,
-           sl_item_sanitize_key(sl_json_get_text(change, "key")).text);
+    printf("%s  %-6s", when, sl_text_sanitized_json_field(change, "change").text);
+    if (member[0] != '\0')
+        printf("  %s", sl_text_sanitized(member).text);
+    if (sl_json_has_field(change, "key"))
+        printf("  %s", sl_item_sanitize_key(sl_json_get_text(change, "key")).text);
+    if (sl_json_has_field(change, "term"))
+        printf("  %" PRIu64, sl_json_get_u64(change, "term"));
     if (has_value)
         printf("  %s", clean);
     sl_item_format_duration(left, sl_json_get_u64(change, "ttl_ns"));
@@ -612,18 +616,6 @@ static int print_change_text(const struct sl_cli *cli, const json_t *change)
         printf("  for %s", left);
     putchar('\n');
     return sl_cli_flush(cli);
-}
-
-static int print_change(const struct sl_cli *cli, json_t *change)
-{
-    if (cli->json)
-        return sl_cli_print_json(cli, json_incref(change), JSON_COMPACT);
-    if (!sl_json_field_equals(change, "change", "lost"))
-        return print_change_text(cli, change);
-    fputs(
-        "starling kv watch: this command fell behind and missed changes; listing all keys again\n",
-        stderr);
-    return SL_CLI_OK;
 }
 
 static int stream_changes(struct sl_cli *cli, bool all)
@@ -635,7 +627,8 @@ static int stream_changes(struct sl_cli *cli, bool all)
         sl_cli_wait_for_reply(cli, -1);
         code = sl_cli_receive(cli, &change, &more);
         if (more && (all || !sl_item_is_internal(sl_json_get_text(change, "key"))))
-            code = print_change(cli, change);
+            code = cli->json ? sl_cli_print_json(cli, json_incref(change), JSON_COMPACT)
+                             : print_change_text(cli, change);
     }
     return code;
 }
@@ -670,8 +663,8 @@ const struct sl_cli_command sl_cli_kv_watch = {
     .arguments = "[PREFIX]",
     .summary = "List keys, then print changes as they occur",
     .help =
-        "The command runs until interrupted. If it cannot keep up with the changes, it\n"
-        "prints a warning and lists all keys again.\n\n"
+        "The command runs until interrupted. The list follows 'snapshot-begin', which\n"
+        "repeats if the command cannot keep up with the changes.\n\n"
         "Options:\n"
         "  --member NAME        Filter by member.\n"
         "  --all                Include internal keys, which start with starling/.\n" TABLE_HELP,

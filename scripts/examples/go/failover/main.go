@@ -41,6 +41,37 @@ func serve(term *starling.Term) {
 	}
 }
 
+type session struct {
+	state      []byte
+	generation int
+}
+
+// follow keeps a local map equal to the table, and serves in each of this node's terms.
+func follow(table *starling.Subscription) {
+	sessions, generation, ctx := map[string]session{}, 0, context.Background()
+	for changes, err := table.Next(ctx); err == nil; changes, err = table.Next(ctx) {
+		for _, change := range changes {
+			switch change.Type {
+			case starling.ChangeSet:
+				sessions[change.Key] = session{change.Value, generation}
+			case starling.ChangeDelete:
+				delete(sessions, change.Key)
+			case starling.ChangeSnapshotBegin:
+				generation++
+			case starling.ChangeSnapshotEnd:
+				for key, s := range sessions {
+					if s.generation != generation {
+						delete(sessions, key)
+					}
+				}
+			case starling.ChangeTermBegin:
+				log.Println("active with", len(sessions), "sessions")
+				go serve(change.Term)
+			}
+		}
+	}
+}
+
 func must[T any](result T, err error) T {
 	if err != nil {
 		log.Fatal(err)
@@ -61,16 +92,7 @@ func main() {
 		Groups: []starling.GroupConfig{{Name: "gateway", Candidates: pair, QuorumOptional: true, Table: "sessions"}},
 	}))
 	group := must(node.Group("gateway"))
-	go func() {
-		for {
-			term, err := group.WaitOwned(context.Background())
-			if err != nil {
-				return // the node is closed
-			}
-			log.Println("active with", group.Status().Keys, "sessions")
-			serve(term)
-		}
-	}()
+	go follow(must(group.Subscribe(starling.SubscriptionConfig{})))
 	stop, _ := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	<-stop.Done()
 	if err := node.Close(); err != nil { // hands the group over, with all writes

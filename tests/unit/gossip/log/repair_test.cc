@@ -9,16 +9,17 @@ class LogRepair : public LogCluster, public testing::WithParamInterface<bool>
     void watch(int number)
     {
         watch_.ring = sl_broadcast_init(ring_.data(), SL_WATCH_BITS, nullptr);
-        ASSERT_TRUE(sl_watch_open(sl_engine_watches(engine(number)), &watch_));
+        ASSERT_TRUE(sl_watch_open(&engine(number)->watches, &watch_));
     }
     // Returns the changes that the watched node has reported since the last call, by type.
     std::map<int, int> changes()
     {
         std::map<int, int> counts;
-        for (sl_node_change change; sl_watch_next(&watch_, &change);)
-            counts[change.type]++;
+        for (sl_queued_change change; sl_broadcast_read(watch_.ring, &watch_.cursor, &change) != 0;)
+            counts[change.flags & SL_CHANGE_EXPIRED ? EXPIRED : change.type]++;
         return counts;
     }
+    static constexpr int EXPIRED = -1;
     using Counts = std::map<int, int>;
 
   private:
@@ -55,7 +56,7 @@ TEST_P(LogRepair, ReplicaBehindCollectionDropsOnlyDeletedKeys)
     ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 30 * kS));
     ASSERT_TRUE(converges(5 * kS));
     EXPECT_EQ(key_count(2), 100u);
-    EXPECT_EQ(changes(), (Counts{{SL_NODE_CHANGE_SET, 30}, {SL_NODE_CHANGE_DELETED, 100}}));
+    EXPECT_EQ(changes(), (Counts{{SL_CHANGE_SET, 30}, {SL_CHANGE_DELETE, 100}}));
 }
 
 TEST_P(LogRepair, ChurnInNearlyFullStoreRejectsNoWriteDespiteDeadPeer)
@@ -109,7 +110,7 @@ TEST_P(LogRepair, WatcherSeesExpiryOnceAndNoRewriteOfSameValue)
         ASSERT_EQ(set(1, "route", "a", ttl_ns), 0);
         cluster.run(3 * kS);
     }
-    EXPECT_EQ(changes(), (Counts{{SL_NODE_CHANGE_SET, 2}, {SL_NODE_CHANGE_EXPIRED, 1}}));
+    EXPECT_EQ(changes(), (Counts{{SL_CHANGE_SET, 2}, {EXPIRED, 1}}));
 }
 
 TEST_P(LogRepair, RestartWithClockSetBackReplacesEarlierKeys)
