@@ -49,6 +49,15 @@ static struct sl_agent *start_agent(const char *name, const char *listen, const 
     return agent;
 }
 
+static void test_keys(struct sl_node *node)
+{
+    struct sl_key keys[2] = {{.size_bytes = sizeof(keys[0])}};
+    check(sl_node_set(node, 0, "k1", 2, "", 0, 0));
+    check(sl_node_set(node, 0, "k2", 2, "", 0, 0));
+    assert(sl_node_list_keys(node, sl_node_member_id(node, "b"), 0, keys, 2) == 2);
+    assert(keys[0].id < keys[1].id && keys[1].length_bytes == 2);
+}
+
 static void test_readers(const struct sl_node *node)
 {
     struct sl_member members[2] = {{.size_bytes = sizeof(members[0])}};
@@ -88,6 +97,7 @@ static void test_agents(struct sl_pool_member saved[2])
     while (event.type != SL_EVENT_SELF_JOINED)
         check(sl_agent_next_event(b, TIMEOUT_MS, &event));
     test_readers(sl_agent_node(b));
+    test_keys(sl_agent_node(b));
 
     const struct sl_pool_options options = {.size_bytes = sizeof(options), .include_self = true};
     struct sl_pool *pool;

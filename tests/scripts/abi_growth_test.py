@@ -19,7 +19,7 @@ HEADERS = {path.name: path.read_text() for path in (ROOT / "lib/starling").glob(
 PROGRAM = ROOT / "tests/scripts/abi_growth.c"
 STRUCT = re.compile(r"^struct (\w+) \{(.*?)^\};", re.M | re.S)
 # The value types that version.h lists, and the ticket, which the library allocates.
-FIXED = {"sl_endpoint", "sl_dpdk_route", "sl_group_candidate", "sl_failover_voters", "sl_retire_ticket", "sl_key",
+FIXED = {"sl_endpoint", "sl_dpdk_route", "sl_group_candidate", "sl_failover_voters", "sl_retire_ticket",
          "sl_table_copy", "sl_write", "sl_lookup", "sl_change"}
 DPDK_CFLAGS = subprocess.check_output(["pkg-config", "--cflags", "libdpdk"], text=True).split()
 GCC = ["gcc", "-O0", "-g1", "-w", "-fsanitize=address"]
