@@ -268,10 +268,11 @@ func (g *Group) SetEligible(eligible bool) error {
 // keeps serving until the target is eligible and has the table, so no write is lost.
 //
 // Any candidate can call it. It returns [ErrUnreachable] if the target is not alive, and
-// [ErrIneligible] if it cannot take over.
+// [ErrIneligible] if it cannot take over, and still cannot a second later.
 func (g *Group) Move(ctx context.Context, to string) error {
 	op := g.op("move to " + to)
 	var invited time.Time
+	invitations := 0
 	return retry(ctx, op, func() error {
 		if time.Since(invited) >= inviteInterval {
 			var result C.int
@@ -286,8 +287,13 @@ func (g *Group) Move(ctx context.Context, to string) error {
 				return err
 			}
 			invited = time.Now()
+			invitations++
 		}
-		return g.moveOutcome(op, to)
+		err := g.moveOutcome(op, to)
+		if err != nil && invitations == 1 {
+			return ErrBusy // a candidate that has just started may lack votes for a moment
+		}
+		return err
 	})
 }
 
