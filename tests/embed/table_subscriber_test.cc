@@ -216,6 +216,26 @@ TEST_F(Handover, OwnerServesWhileSubscriberOfSuccessorCatchesUp)
               50u);
 }
 
+/* Without a quorum, an attempt of the former owner would withhold its consent. */
+TEST_F(TableSubscriber, MoveInPairReachesTargetHoweverLongItsSubscriberTakes)
+{
+    FormSettledPair();
+    Member *from = &d, *to = &e;
+    for (unsigned delay_ms = 20; delay_ms < 100; delay_ms += 3, std::swap(from, to)) {
+        Mirror giver(from->node, "", 0, Status(*from).id, SL_SUBSCRIBE_HANDOVERS);
+        Mirror taker(to->node, "", 0, Status(*to).id, SL_SUBSCRIBE_HANDOVERS);
+        const uint64_t term = sl_group_term(from->node, 0);
+        Run(1000);
+        ASSERT_EQ(sl_group_move(from->node, network.now_ns, 0, to->name.c_str()), 0);
+        Until([&] { return taker.ReadAll(), !from->Serves(); });
+        ASSERT_EQ(Write(*from, SetWrite("last", std::to_string(delay_ms)), term), 0);
+        giver.ReadAll();
+        Run(delay_ms);
+        Until([&] { return taker.ReadAll(), giver.ReadAll(), d.Serves() || e.Serves(); });
+        ASSERT_TRUE(to->Serves()) << delay_ms;
+    }
+}
+
 TEST_F(Handover, DrainWaitsForSlowSubscribers)
 {
     Block(c);

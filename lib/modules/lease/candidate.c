@@ -596,7 +596,8 @@ static void run_acquiring(struct sl_engine *e, struct sl_group *group, const str
         group->due_ns = SL_MAX(group->due_ns, SL_MIN(lease->now_ns + lease->step_ns,
                                                      group->wanted_ns + lease->duration_ns / 4));
     /* The wait for subscribers has its own bound, and another candidate would have to wait too. */
-    if (contention->copy_wait == SL_COPY_WAIT_SUBSCRIBERS)
+    if (contention->copy_wait == SL_COPY_WAIT_SUBSCRIBERS &&
+        (votes->own_ns > lease->now_ns || votes->contender_votes == 0))
         group->due_ns = SL_MAX(group->due_ns, lease->now_ns + SL_LEASE_SENDS * lease->step_ns);
     const uint64_t term = sl_terms_find_issued(lease, group);
     if (contention->may_begin && term != 0) {
@@ -679,6 +680,10 @@ static enum sl_group_reason update_observed_owner(struct sl_engine *e, struct sl
     const uint32_t possible = lease->voter_count - votes->replies +
                               (votes->contender_id == known_id ? votes->contender_votes : 0);
     if (votes->contender_votes >= min_votes) {
+        /* A new holder may be waiting for its table, and an attempt would withhold consent. */
+        if (group->state == SL_GROUP_SCHEDULED && group->copies != NULL &&
+            votes->contender_id != group->last_owner_id)
+            group->state = SL_GROUP_STANDBY;
         sl_lease_publish_owner(e, group, votes->contender_id, votes->contender_votes,
                                votes->contender_ns);
         return SL_GROUP_REASON_STANDBY;
