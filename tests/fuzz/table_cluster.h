@@ -121,13 +121,20 @@ static void check_subscriber(uint32_t number, uint32_t index)
 {
     struct subscriber *subscriber = &candidates[number].subscribers[index];
     uint64_t expected[UINT8_MAX + 1];
-    bool has_lost = false;
-    for (struct sl_node_change change; sl_watch_next(&subscriber->watch, &change);) {
-        mirror_key(subscriber->value_hashes, &change.item, change.type == SL_NODE_CHANGE_SET);
-        has_lost |= change.lost != 0;
+    struct sl_watch *watch = &subscriber->watch;
+    const uint64_t lost = watch->cursor.lost;
+    for (struct sl_queued_change change;
+         sl_broadcast_read(watch->ring, &watch->cursor, &change) != 0;) {
+        if (change.type == SL_QUEUED_NOTICE)
+            continue;
+        struct sl_kv_item item = {
+            .id = change.id, .key_bytes = change.key_bytes, .value_bytes = change.value_bytes};
+        memcpy(item.key, change.text, change.key_bytes);
+        memcpy(item.value, change.text + change.key_bytes, change.value_bytes);
+        mirror_key(subscriber->value_hashes, &item, change.type == SL_CHANGE_SET);
     }
-    mirror_table(number, subscriber->watch.query.originator_id, expected);
-    if (has_lost)
+    mirror_table(number, watch->config.query.originator_id, expected);
+    if (watch->cursor.lost != lost)
         memcpy(subscriber->value_hashes, expected, sizeof(expected));
     SL_ASSERT(memcmp(subscriber->value_hashes, expected, sizeof(expected)) == 0);
 }
@@ -205,8 +212,9 @@ static void attach_application(uint32_t number)
     for (uint32_t i = 0; is_candidate(number) && i < count_tables(); i++) {
         struct subscriber *subscriber = &candidates[number].subscribers[i];
         memset(subscriber, 0, sizeof(*subscriber));
-        subscriber->watch.query.originator_id = read_status(number, i).id;
+        subscriber->watch.config.query.originator_id = read_status(number, i).id;
+        subscriber->watch.config.is_table = true;
         subscriber->watch.ring = sl_broadcast_init(subscriber->ring, WATCH_BITS, NULL);
-        SL_ASSERT(sl_watch_open(sl_engine_watches(e), &subscriber->watch));
+        SL_ASSERT(sl_watch_open(&e->watches, &subscriber->watch));
     }
 }
