@@ -122,9 +122,10 @@ static void check_subscriber(uint32_t number, uint32_t index)
     struct subscriber *subscriber = &candidates[number].subscribers[index];
     uint64_t expected[UINT8_MAX + 1];
     struct sl_watch *watch = &subscriber->watch;
-    const uint64_t lost = watch->cursor.lost;
+    bool has_lost = false;
     for (struct sl_queued_change change;
          sl_broadcast_read(watch->ring, &watch->cursor, &change) != 0;) {
+        has_lost |= watch->cursor.lost > 0;
         if (change.type == SL_QUEUED_NOTICE)
             continue;
         struct sl_kv_item item = {
@@ -134,7 +135,7 @@ static void check_subscriber(uint32_t number, uint32_t index)
         mirror_key(subscriber->value_hashes, &item, change.type == SL_CHANGE_SET);
     }
     mirror_table(number, watch->config.query.originator_id, expected);
-    if (watch->cursor.lost != lost)
+    if (has_lost)
         memcpy(subscriber->value_hashes, expected, sizeof(expected));
     SL_ASSERT(memcmp(subscriber->value_hashes, expected, sizeof(expected)) == 0);
 }
