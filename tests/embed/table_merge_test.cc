@@ -18,6 +18,30 @@ TEST_F(Table, EmptyCandidateFetchesCopyOfIneligibleOneBeforeItServes)
     EXPECT_EQ(Status(d).unverified_terms, 0u);
 }
 
+/* Each has something that the other lacks, so neither can catch up before it serves. */
+TEST_F(Table, WholeCopyTakesOverBeforePartOfNewerOne)
+{
+    Limit("50KB");
+    for (Member *member : all) {
+        member->group.table_max_bytes = 2000000;
+        member->config.lease_duration_ns = SL_FAILOVER_LEASE_NS_MAX;
+    }
+    FormTrio();
+    Fill(d, 0, 999, std::string(1000, 'v'));
+    ASSERT_TRUE(network.Until([&] { return Status(c).keys == 999; }, 100000));
+    Fill(d, 0, 600, std::string(1000, 'w')); /* a sweep is now shorter than a replay */
+    ASSERT_TRUE(network.Until([&] { return Status(c).version == Status(d).version; }, 100000));
+    Reboot(e);
+    Run(14000); /* past the hold-downs */
+    network.blocked_links = {{&d, &c}};
+    Fill(d, 999, 1000);
+    Run(200);
+    ASSERT_EQ(Internals(e).history.origin.version, Status(d).version);
+    d.Kill();
+    ASSERT_TRUE(network.Until([&] { return c.Serves() || e.Serves(); }));
+    EXPECT_TRUE(c.Serves());
+}
+
 TEST_F(Table, CandidateServesWithoutSourceThatStallsAndMergesItLater)
 {
     Form();

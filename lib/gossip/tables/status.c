@@ -81,6 +81,25 @@ enum sl_copy_state sl_table_copy_state(const struct sl_engine *e, const struct s
                                     : classify_peer(e, table, &table->peers[candidate]);
 }
 
+/* Return true if the owner is silent, and this whole copy competes only with partial ones. */
+static bool is_best_whole_copy(const struct sl_engine *e, const struct sl_table *table)
+{
+    if (follows_owner(e, table) || table->lacks_space || table->history.count == 0 ||
+        sl_history_is_partial(&table->history) ||
+        !sl_history_covers(&table->history, table->missed))
+        return false;
+    bool has_partial_peer = false;
+    SL_FOR_EACH_PEER (peer, table) {
+        if (!sl_peer_is_active(e, table, peer))
+            continue;
+        if (sl_history_is_partial(&peer->report.history))
+            has_partial_peer = true;
+        else if (sl_peer_is_unseen(table, peer))
+            return false;
+    }
+    return has_partial_peer;
+}
+
 /* Remember what a takeover will need to know once the owner has fallen silent. */
 static void record_evidence(const struct sl_engine *e, struct sl_table *table,
                             enum sl_copy_state state)
@@ -157,7 +176,10 @@ void sl_table_update_status(struct sl_engine *e, struct sl_table *table)
         .acknowledged = sl_history_is_partial(&table->history) ? 0 : version,
         .lag_ns = verdict != NULL ? verdict->lag_ms * SL_MILLISECOND_NS : 0,
     };
-    const bool has_changed = own.state != table->status.copies[table->self].state;
+    const bool was_best_whole = table->is_best_whole;
+    table->is_best_whole = is_best_whole_copy(e, table);
+    const bool has_changed = own.state != table->status.copies[table->self].state ||
+                             table->is_best_whole != was_best_whole;
     record_evidence(e, table, (enum sl_copy_state)own.state);
     sl_table_publish(&table->status.version, version);
     publish_copy(&table->status.copies[table->self], own);

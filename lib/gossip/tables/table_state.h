@@ -137,6 +137,7 @@ struct sl_table {
     /* Evidence for the status (status.h). */
     struct sl_dot missed; /* an owner's position while this copy was not verified */
     uint64_t verified_ns; /* when it was last known to lack nothing, or 0 */
+    bool is_best_whole;   /* it is not verified, but should take over before a partial one */
 
     /* Any thread may load the fields of these two. */
     struct sl_table_status status;

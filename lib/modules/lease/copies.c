@@ -283,7 +283,7 @@ bool sl_copies_is_current(const struct sl_group *group, uint32_t candidate)
     if (group->copies == NULL)
         return true;
     if (candidate == group->self)
-        return is_own_copy_current(group);
+        return is_own_copy_current(group) || group->copies->table->is_best_whole;
     return group->state != SL_GROUP_OWNER || lacks_table(group, candidate) ||
            published_state(group, candidate) == SL_COPY_VERIFIED;
 }
