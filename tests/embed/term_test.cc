@@ -88,6 +88,12 @@ TEST_F(VipTerm, GrowsAcrossOwnersWhateverTheClocks)
 {
     ElectFastClock();
     ReplaceOwner();
+    d.Start({&a});
+    Run(5000);
+    last_term += HOUR_US; /* of an owner that neither candidate has heard of */
+    for (Member *voter : {&a, &b, &c})
+        Forge(*voter, last_term);
+    MoveTo(d);
 }
 
 TEST_F(VipTerm, GrowsWhenOwnerRegainsExpiredLease)
