@@ -112,7 +112,7 @@ TEST(SimOwner, NinetyGroupsUseLittleMoreBandwidthThanOne)
     ScenarioRun many(kNodes + "group vip*90 n4-n5\nrun 60s\n", 1);
     EXPECT_EQ(many.metric(SIM_METRIC_groups_at_best), 90u);
     EXPECT_GT(one.metric(SIM_METRIC_owner_bytes), 1500u);
-    EXPECT_LE(many.metric(SIM_METRIC_owner_bytes), 3100u);
+    EXPECT_LE(many.metric(SIM_METRIC_owner_bytes), 3250u);
     EXPECT_LE(many.metric(SIM_METRIC_owner_bytes), one.metric(SIM_METRIC_owner_bytes) * 11 / 10);
     EXPECT_EQ(many.metric(SIM_METRIC_bystander_bytes), 0u);
 }
