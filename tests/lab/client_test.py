@@ -102,6 +102,13 @@ class Client(unittest.TestCase):
             self.assertEqual(next(changes)["change"], "delete")
             self.assertEqual(self.client.list("w/", table=table), [])
 
+    def test_watch_of_table_can_join_handovers_and_reports_term(self):
+        nodes.wait_for("n1", "it owns the table", lambda: self.client.set("ready", "", table="t") is None)
+        changes = self.client.responses("watch", table="t", prefix="none", handovers=True)
+        self.assertEqual([next(changes)["change"] for _ in range(2)], ["snapshot-begin", "term-begin"])
+        with self.assertRaises(OSError):
+            next(self.client.responses("watch", handovers=True))
+
     def test_close_ends_streams_of_other_threads(self):
         events = self.client.events()
         next(events)
