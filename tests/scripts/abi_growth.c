@@ -6,6 +6,7 @@
 #include <rte_eal.h>
 #include <rte_ethdev.h>
 #include <starling/agent.h>
+#include <starling/burst.h>
 #include <starling/dpdk.h>
 #include <starling/group.h>
 #include <stdio.h>
@@ -56,6 +57,11 @@ static void test_keys(struct sl_node *node)
     check(sl_node_set(node, 0, "k2", 2, "", 0, 0));
     assert(sl_node_list_keys(node, sl_node_member_id(node, "b"), 0, keys, 2) == 2);
     assert(keys[0].id < keys[1].id && keys[1].length_bytes == 2);
+
+    const struct sl_subscription_options options = {.size_bytes = sizeof(options)};
+    struct sl_subscription *subscription;
+    check(sl_subscription_create(node, &options, &subscription));
+    check(sl_subscription_destroy(subscription));
 }
 
 static void test_readers(const struct sl_node *node)

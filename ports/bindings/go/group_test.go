@@ -38,14 +38,15 @@ func startFailover(t *testing.T, table string, change func(*Config)) (a, b, c *G
 	t.Helper()
 	t.Parallel()
 	var nodes []*Node
-	for _, name := range []string{"a", "b", "c"} {
+	// A voter abstains for a while after it starts. In this order, a never depends on the vote of b.
+	for _, name := range []string{"c", "a", "b"} {
 		config := failover(name, table)
 		if change != nil {
 			change(&config)
 		}
 		nodes = append(nodes, start(t, config, nodes...))
 	}
-	a, b, c = group(t, nodes[0]), group(t, nodes[1]), group(t, nodes[2])
+	c, a, b = group(t, nodes[0]), group(t, nodes[1]), group(t, nodes[2])
 	own(t, a)
 	wantErr(t, b.SetEligible(true), nil)
 	return a, b, c
