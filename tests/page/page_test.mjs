@@ -196,9 +196,11 @@ test("keeps its data while disconnected, and reconnects", () =>
     cluster.setOffline(true);
     await shows(page, "#lost", /^Disconnected: starling-web is not responding\. Showing data from .*Retrying\.$/);
     await shows(page, "#found", /^10 of 10/);
+    await page.waitForSelector("#title", { hidden: true });
     cluster.change(3, "left");
     cluster.setOffline(false);
     await page.waitForSelector("#lost[hidden]");
+    await page.waitForSelector("#title", { visible: true });
     await shows(page, "#legend", /1 left/);
   }));
 

@@ -18,6 +18,7 @@ export class Node {
   update(info) {
     this.info = info;
     this.lost.hidden = true;
+    document.body.classList.remove("disconnected");
     this.seen.textContent = time(now_ms());
     this.self.replaceChildren("cluster ", name(info.cluster), " as seen by ", name(info.name));
     const values = {
@@ -41,6 +42,7 @@ export class Node {
     // Avoid redundant updates, which screen readers would announce again.
     if (this.lost.textContent !== text || this.lost.hidden) this.lost.textContent = text;
     this.lost.hidden = false;
+    document.body.classList.add("disconnected");
     document.title = `Disconnected: ${reason}`;
   }
 }
