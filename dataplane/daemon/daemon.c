@@ -90,9 +90,9 @@ static int open_runtime(struct sl_daemon *d)
     int rc = sl_runtime_open(&d->runtime, &config);
     if (rc != 0)
         SL_LOG(SL_LOG_ERROR,
-               "cannot allocate memory for %u members and %u workers: %s; raise eal.memory or "
-               "lower max_members",
-               config.config->max_members, config.workers, strerror(-rc));
+               "cannot allocate memory (%s): without its packet buffers, %s; lower that, or raise "
+               "eal.memory or the process's memory limit",
+               strerror(-rc), sl_engine_describe_memory(config.config, 0).text);
     return rc;
 }
 

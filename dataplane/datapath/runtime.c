@@ -303,6 +303,7 @@ static int create_engine(struct sl_runtime *r, const struct sl_runtime_config *c
                                       c->wall_s, r->host.now_ns);
     SL_ASSERT(r->loop.engine != NULL);
     sl_engine_track_slices(r->loop.engine, &r->slices);
+    r->commands.limits = sl_engine_limits(r->loop.engine);
     r->host.view = sl_engine_view(r->loop.engine);
     r->host.self_id = sl_engine_self_id(r->loop.engine);
     return 0;

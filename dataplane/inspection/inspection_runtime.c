@@ -28,6 +28,7 @@ void sl_inspection_fill_stats(const struct sl_inspection *inspection, struct sl_
     const struct sl_runtime *r = inspection->host;
     sl_metrics_read(r->loop.engine, stats);
     stats->time_ns = sl_clock_now(&r->clock);
+    stats->is_engine_stalled = sl_engine_is_stalled(r->loop.engine, stats->time_ns);
     for (unsigned i = 0; i < r->worker_count; i++) {
         sl_metrics_add(&stats->counters, &r->workers[i]->counters, sizeof(stats->counters));
         sl_metrics_add(&stats->workers[i], &r->workers[i]->load, sizeof(stats->workers[i]));

@@ -604,6 +604,17 @@ static void attach_probers(struct sl_dpdk *d, const struct sl_failover_config *f
     sl_port_probers_add_groups(d->probers, r->host.port_count, r->loop.engine, failover);
 }
 
+static int fail_out_of_eal_memory(const struct sl_runtime_config *runtime, int error, char *errbuf)
+{
+    const struct sl_config *config = runtime->config;
+    const size_t bytes = (size_t)sl_runtime_memory_mb(config, runtime->workers, 0, 0) << 20;
+    char message[SL_ERRBUF_SIZE];
+    snprintf(message, sizeof(message),
+             "out of EAL memory: %s; lower that, or increase the EAL memory (-m)",
+             sl_engine_describe_memory(config, bytes - sl_engine_arena_bytes(config, NULL)).text);
+    return set_error(error, errbuf, message);
+}
+
 static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
                         const struct sl_node_options *node, const struct sl_config *config,
                         char *errbuf)
@@ -642,9 +653,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
                                                   .resolve_context = b->options.context};
     rc = sl_runtime_open(&d->runtime, &runtime);
     if (rc != 0)
-        return set_error(rc, errbuf,
-                         "cannot allocate memory for the node: increase the EAL memory (-m), or "
-                         "lower the setting max_members or max_kv_keys");
+        return fail_out_of_eal_memory(&runtime, rc, errbuf);
     attach_ports(d, planes);
     if (config->failover != NULL)
         attach_probers(d, config->failover);

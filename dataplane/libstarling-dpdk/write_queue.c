@@ -44,6 +44,7 @@ struct sl_write_queue {
     /* Written by the producer. */
     _Alignas(SL_CACHE_LINE) uint64_t queued;
     uint64_t reported, reported_errors;
+    uint64_t full_at; /* `queued` when the queue was last found full */
     bool is_reporting;
     uint64_t accepted_count, acknowledged_count;
     struct checkpoint checkpoint;
@@ -187,6 +188,10 @@ unsigned sl_write_queue_enqueue_burst(struct sl_write_queue *q, const struct sl_
     }
     __atomic_store_n(&q->queued, queued, __ATOMIC_RELEASE);
     q->accepted_count += done;
+    if (done < count && q->full_at != queued) { /* the producer may retry in a tight loop */
+        q->full_at = queued;
+        sl_limit_count_refusal(sl_engine_limits(q->engine), SL_LIMIT_WRITE_QUEUE);
+    }
     return done;
 }
 
@@ -241,6 +246,8 @@ static bool consume_batch(struct sl_write_queue *q, struct sl_engine *engine, ui
         q->blocked_ns = now_ns;
     if (count == -EAGAIN && now_ns - q->blocked_ns < BLOCKED_NS_MAX)
         return false;
+    if (count == -EAGAIN)
+        sl_limit_count_refusal(sl_engine_limits(engine), SL_LIMIT_WRITE_TIMEOUT);
     if (count < 0) {
         *get_error(q, applied) = (uint8_t)-count;
         __atomic_store_n(&q->error_count, q->error_count + 1, __ATOMIC_RELAXED);

@@ -110,8 +110,9 @@ static int check_memory(const struct sl_eal_config *config)
     uint64_t available = sl_kernel_file_read_u64("", "/proc/meminfo", "MemAvailable:") / 1024;
     if (config->memory_mb <= available)
         return 0;
-    SL_LOG(SL_LOG_ERROR, "eal.memory: %u MB exceeds the %llu MB available on this host; lower it",
-           config->memory_mb, (unsigned long long)available);
+    SL_LOG(SL_LOG_ERROR,
+           "eal.memory: %u MB exceeds the %llu MB available on this host; lower it (%s)",
+           config->memory_mb, (unsigned long long)available, config->memory_needs);
     return -ENOMEM;
 }
 
@@ -145,8 +146,8 @@ static int choose_page_type(const struct sl_eal_config *config)
     }
     SL_LOG(SL_LOG_ERROR,
            "cannot allocate %u MB of hugepages; reserve more hugepages, raise the cgroup limit "
-           "(see `starling doctor`), lower eal.memory, or set eal.hugepages = auto",
-           config->memory_mb);
+           "(see `starling doctor`), lower eal.memory, or set eal.hugepages = auto (%s)",
+           config->memory_mb, config->memory_needs);
     return -ENOMEM;
 }
 

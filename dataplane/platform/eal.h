@@ -17,11 +17,12 @@ struct sl_eal_config {
     unsigned workers;           /* number of worker lcores, and of queue pairs per port */
     enum sl_huge huge;
     uint32_t memory_mb;
-    uint32_t unused_mb;     /* subtracted from memory_mb when running without hugepages */
-    const uint16_t *cpus;   /* worker i runs on cpus[i % cpu_count] */
-    uint32_t cpu_count;     /* 0 lets every lcore use all of the process's CPUs */
-    bool telemetry;         /* EAL serves its telemetry socket, in DPDK's run-time directory */
-    const char *extra_args; /* the value of eal.args */
+    const char *memory_needs; /* for errors: what needs that memory */
+    uint32_t unused_mb;       /* subtracted from memory_mb when running without hugepages */
+    const uint16_t *cpus;     /* worker i runs on cpus[i % cpu_count] */
+    uint32_t cpu_count;       /* 0 lets every lcore use all of the process's CPUs */
+    bool telemetry;           /* EAL serves its telemetry socket, in DPDK's run-time directory */
+    const char *extra_args;   /* the value of eal.args */
 };
 
 /*

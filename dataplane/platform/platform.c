@@ -163,6 +163,13 @@ static uint32_t engine_mb(const struct sl_options *o)
     return (uint32_t)(sl_engine_arena_bytes(&o->config, NULL) >> 20);
 }
 
+static struct sl_memory_text describe_memory(const struct sl_platform *platform)
+{
+    const struct sl_options *o = platform->options;
+    return sl_engine_describe_memory(&o->config, (size_t)(platform->needed_mb - engine_mb(o))
+                                                     << 20);
+}
+
 static int platform_check_memory(struct sl_platform *platforms, uint32_t count)
 {
     const struct sl_options *o = platforms->options;
@@ -179,10 +186,10 @@ static int platform_check_memory(struct sl_platform *platforms, uint32_t count)
     char where[SL_OPTIONS_ERRBUF_SIZE];
     sl_options_format_source(o, "eal", "memory", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR,
-           "%s: %u MB is not enough for %u members, %u keys, and %u queues with %u-byte packets; "
-           "set memory = %uMiB or more",
-           where, o->memory_mb, o->config.max_members, o->config.max_kv_keys,
-           count * platforms->workers, o->port.packet_bytes, needed_mb);
+           "%s: %u MB is not enough: with %u-byte packets and workers.count = %u, %s; set memory = "
+           "%uMiB or more",
+           where, o->memory_mb, o->port.packet_bytes, platforms->workers,
+           describe_memory(platforms).text, needed_mb);
     return -ENOMEM;
 }
 
@@ -193,10 +200,12 @@ static int platform_check_memory(struct sl_platform *platforms, uint32_t count)
 static int start_eal(struct sl_platform *platforms, uint32_t count)
 {
     const struct sl_options *o = platforms->options;
+    const struct sl_memory_text needs = describe_memory(platforms);
     struct sl_eal_config eal = {
         .workers = platforms->workers,
         .huge = (enum sl_huge)o->huge,
         .memory_mb = o->memory_mb,
+        .memory_needs = needs.text,
         .cpus = o->cpus,
         .cpu_count = o->cpu_count,
         .telemetry = o->telemetry != 0,

@@ -77,6 +77,20 @@ static void visit_drop_counters(const struct visitor *v, const struct sl_counter
     }
 }
 
+static void visit_refusal_counters(const struct visitor *v, const struct sl_limit_stats *limits)
+{
+    for (enum sl_limit limit = 0; limit < SL_LIMIT_COUNT; limit++) {
+        struct sl_metric metric = {.name = "refusals.count",
+                                   .unit = "",
+                                   .help = sl_limit_text(limit),
+                                   .kind = SL_METRIC_COUNTER,
+                                   .label = "limit",
+                                   .item = sl_limit_name(limit),
+                                   .value = limits->refusals[limit]};
+        v->visit(v->context, &metric);
+    }
+}
+
 static void visit_histogram(const struct visitor *v, const struct histogram *h,
                             const struct sl_times *times)
 {
@@ -106,6 +120,7 @@ void sl_metrics_foreach(const struct sl_node_stats *stats, sl_metric_fn visit, v
     for (uint32_t i = 0; i < SL_HISTOGRAM_COUNT; i++)
         visit_histogram(&v, &histograms[i], &stats->times[i]);
     visit_drop_counters(&v, &stats->counters);
+    visit_refusal_counters(&v, &stats->limits);
     v.label = "class";
     for (uint32_t i = 0; i < SL_CLASS_COUNT; i++) {
         v.item = sl_class_name((enum sl_class)i);
@@ -164,6 +179,7 @@ void sl_metrics_read(const struct sl_engine *engine, struct sl_node_stats *stats
 {
     memset(stats, 0, sizeof(*stats));
     sl_metrics_add(&stats->engine, sl_engine_stats(engine), sizeof(stats->engine));
+    sl_metrics_add(&stats->limits, sl_engine_limits(engine), sizeof(stats->limits));
     sl_metrics_add(&stats->counters, sl_engine_counters(engine), sizeof(stats->counters));
     for (enum sl_node_histogram which = 0; which < SL_HISTOGRAM_COUNT; which++) {
         const struct sl_histogram *h = sl_metrics_histogram(engine, which);

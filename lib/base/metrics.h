@@ -34,11 +34,11 @@ typedef void (*sl_metric_fn)(void *context, const struct sl_metric *metric);
 
 /* Maximum number of metrics that sl_metrics_foreach() visits. */
 #define SL_METRIC_ONE(...) +1
-#define SL_METRICS_MAX                                                        \
-    (0 SL_ENGINE_METRICS(SL_METRIC_ONE) SL_KEY_METRICS(SL_METRIC_ONE)         \
-         SL_DAEMON_METRICS(SL_METRIC_ONE) SL_TRAFFIC_METRICS(SL_METRIC_ONE) + \
-     SL_CLASS_COUNT * (0 SL_CLASS_METRICS(SL_METRIC_ONE)) + SL_DROP_COUNT +   \
-     SL_HISTOGRAM_COUNT * (SL_PERCENTILE_COUNT + SL_BUCKETS) +                \
+#define SL_METRICS_MAX                                                                       \
+    (0 SL_ENGINE_METRICS(SL_METRIC_ONE) SL_KEY_METRICS(SL_METRIC_ONE)                        \
+         SL_DAEMON_METRICS(SL_METRIC_ONE) SL_TRAFFIC_METRICS(SL_METRIC_ONE) +                \
+     SL_CLASS_COUNT * (0 SL_CLASS_METRICS(SL_METRIC_ONE)) + SL_DROP_COUNT + SL_LIMIT_COUNT + \
+     SL_HISTOGRAM_COUNT * (SL_PERCENTILE_COUNT + SL_BUCKETS) +                               \
      SL_WORKERS_MAX * (0 SL_WORKER_METRICS(SL_METRIC_ONE)))
 
 /* Call `visit` for each metric. Metrics with the same label are grouped by label value. */

@@ -19,6 +19,7 @@
 #include "lib/host/counters.h"
 #include "lib/host/histogram.h"
 #include "lib/host/host.h"
+#include "lib/host/limit_stats.h"
 #include "lib/host/metrics.h"
 
 __BEGIN_DECLS
@@ -78,6 +79,15 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
  * from sl_arena_for_sizing(), and the size that it needs is added to its used_bytes.
  */
 size_t sl_engine_arena_bytes(const struct sl_config *config, const struct sl_engine_layout *layout);
+
+#define SL_MEMORY_TEXT_BYTES 128
+
+struct sl_memory_text {
+    char text[SL_MEMORY_TEXT_BYTES];
+};
+
+/* Return a text such as "the node needs 90 MiB, of which 64 MiB is for max_kv_keys and ...". */
+struct sl_memory_text sl_engine_describe_memory(const struct sl_config *config, size_t other_bytes);
 
 /* Process `input`, which may be NULL, and then run expired timers. */
 struct sl_step sl_engine_step(struct sl_engine *engine, uint64_t now_ns,
@@ -229,6 +239,12 @@ const struct sl_fast *sl_engine_fast_path_state(const struct sl_engine *engine);
 const struct sl_view *sl_engine_view(const struct sl_engine *engine);
 const struct sl_engine_stats *sl_engine_stats(const struct sl_engine *engine);
 const struct sl_counters *sl_engine_counters(const struct sl_engine *engine);
+struct sl_limit_stats *sl_engine_limits(const struct sl_engine *engine);
+/*
+ * Return true if the engine's next step is seconds overdue, so that what it has published may no
+ * longer be true. Thread-safe.
+ */
+bool sl_engine_is_stalled(const struct sl_engine *engine, uint64_t now_ns);
 /* Return true if the zone is unreachable. Always false for the zone "default". Thread-safe. */
 bool sl_engine_zone_is_unreachable(const struct sl_engine *engine, const char *zone,
                                    size_t zone_bytes);

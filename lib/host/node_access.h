@@ -179,6 +179,19 @@ static inline uint32_t sl_node_live_count(const struct sl_node_info *info)
     return count;
 }
 
+/* Return true if the node has an alarm of this kind. A NULL subject matches any. */
+static inline bool sl_node_has_alarm(const struct sl_node_info *info, const char *kind,
+                                     const char *subject)
+{
+    for (uint32_t i = 0; i < info->alarm_count; i++) {
+        const struct sl_alarm *alarm = &info->alarms[i];
+        if (strcmp(alarm->kind, kind) == 0 &&
+            (subject == NULL || strcmp(alarm->subject, subject) == 0))
+            return true;
+    }
+    return false;
+}
+
 /* Returns a name such as "joining". */
 static inline const char *sl_phase_name(uint32_t phase)
 {
@@ -210,6 +223,8 @@ struct sl_node_stats {
     uint64_t time_ns;            /* monotonic time of this sample, for computing rates */
     struct sl_counters counters; /* engine and workers added up */
     struct sl_engine_stats engine;
+    bool is_engine_stalled; /* see sl_engine_is_stalled() */
+    struct sl_limit_stats limits;
     struct sl_key_stats keys;
     struct sl_daemon_stats daemon;
     struct sl_times times[SL_HISTOGRAM_COUNT];
@@ -302,6 +317,8 @@ struct sl_node_access {
     int (*event)(void *context, struct sl_event_cursor *cursor, struct sl_feed_event *out);
     /* Count messages that a subscriber lost because it read too slowly. May be NULL. */
     void (*count_unread)(void *context, uint64_t messages);
+    /* Count a refusal or a loss that a client has met. May be NULL. */
+    void (*count_refusal)(void *context, enum sl_limit limit);
     /*
      * Make the senders of messages wait for a subscriber, which has reached this
      * sl_event_cursor.message_position. UINT64_MAX ends that. May be NULL.

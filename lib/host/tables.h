@@ -61,6 +61,14 @@ int sl_table_check_sync(const struct sl_table_status *status, uint64_t term, uin
 /* Signal `wake` once, when the status of a table is next updated. It replaces an earlier one. */
 void sl_engine_await_tables(const struct sl_engine *engine, struct sl_wake *wake);
 
+/* Remove what a stalled engine cannot vouch for. Such a stall outlasts the longest lease. */
+static inline void sl_table_status_expire(struct sl_table_status *status)
+{
+    status->term = 0;
+    for (uint32_t i = 0; i < SL_GROUP_CANDIDATES_MAX; i++)
+        status->copies[i].state = SL_COPY_UNKNOWN;
+}
+
 /* Return when another candidate last stored a part of one of this node's tables, or 0. */
 uint64_t sl_engine_table_progress_ns(const struct sl_engine *engine);
 

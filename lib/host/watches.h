@@ -13,6 +13,7 @@ struct sl_watch_config {
     bool is_table; /* the query's originator is a table */
     bool shows_reserved;
     bool joins_handovers;
+    bool is_read_only; /* the client is not trusted to raise alarms */
 };
 
 struct sl_watch;

@@ -3,6 +3,7 @@
 #include "lib/libstarling/embedded.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -283,6 +284,7 @@ struct creation {
     struct sl_node_trust *trust;
     struct sl_config config;
     uint64_t now_ns;
+    size_t buffer_bytes; /* the part of the arena that is not the engine's */
     char *errbuf;
 };
 
@@ -291,7 +293,7 @@ static int init_node(void *argument)
     struct creation *c = argument;
     struct sl_node *node = c->node;
     const struct sl_node_options *options = &node->options;
-    struct sl_arena arena;
+    struct sl_arena arena = {0};
     int rc = sl_node_sealing_create(options, &c->config, &node->sealing, c->errbuf);
     if (rc == 0)
         rc = sl_node_trust_create(options, &c->config, &c->trust, c->errbuf);
@@ -301,6 +303,7 @@ static int init_node(void *argument)
         rc = sl_node_trust_init_verifier(options, c->trust, &c->config);
     if (rc == 0)
         rc = alloc_arena(node, &c->config, &arena);
+    c->buffer_bytes = arena.used_bytes;
     if (rc != 0)
         return rc;
     node->own->trust = c->trust;
@@ -346,11 +349,14 @@ int sl_node_create_for_host(const struct sl_node_options *options, bool is_agent
         *out = node;
         return 0;
     }
+    if (rc == -ENOMEM && errbuf != NULL)
+        snprintf(errbuf, SL_ERRBUF_SIZE, "out of memory: %s",
+                 sl_engine_describe_memory(&c.config, c.buffer_bytes).text);
     free_node(node, c.trust);
     if (rc == -ENOTRECOVERABLE)
         (void)sl_node_fail_einval(errbuf, "an internal assertion failed; please report this bug "
                                           "and include the options that you used");
-    return rc == -ENOMEM ? sl_node_fail_nomem(errbuf) : rc;
+    return rc;
 }
 
 int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struct sl_node **out,

@@ -52,8 +52,11 @@ int sl_node_read_event(const struct sl_node *node, struct sl_feed_reader *reader
         return -EBADF;
     if (size == 0)
         return -EINVAL;
+    const uint64_t previous = reader->events.sequence;
     if (!sl_feed_read(node->feed, reader, &queued))
         return -EAGAIN;
+    if (reader->events.sequence > previous + 1)
+        sl_limit_count_refusal(sl_engine_limits(engine), SL_LIMIT_EVENT_QUEUE);
     convert_event(node, engine, &queued, &event);
     sl_sized_store(out, size, 0, &event);
     return 0;

@@ -29,7 +29,7 @@ int sl_node_fail_einval(char *errbuf, const char *message)
 
 int sl_node_fail_nomem(char *errbuf)
 {
-    (void)sl_node_fail_einval(errbuf, "out of memory; lower the setting max_members");
+    (void)sl_node_fail_einval(errbuf, "out of memory");
     return -ENOMEM;
 }
 

@@ -46,19 +46,21 @@ struct sl_node_alarm {
 int sl_node_alarms(struct sl_node *node, struct sl_node_alarm *alarms, unsigned capacity);
 
 /**
- * Report messages that the application received but dropped, for example from a full queue.
+ * Report what the application received but dropped, for example from a full queue.
  *
- * The node counts them as `MESSAGE_UNREAD` and raises the `messages-dropped` alarm, as it does when
- * its own queue overflows. Any thread may call this function, and it does not block.
+ * The node counts it and raises the alarm `messages-dropped` or `limit-reached`, as it does when
+ * its own queues overflow. Any thread may call this function, and it does not block.
  *
  * @param node
  *   The node.
  * @param messages
  *   The number of messages dropped since the previous call.
+ * @param has_lost_events
+ *   True if other events were dropped since the previous call.
  * @return
  *   0 on success, or -EBADF if the node is NULL or has been destroyed.
  */
-int sl_node_count_unread(struct sl_node *node, unsigned messages);
+int sl_node_count_unread(struct sl_node *node, unsigned messages, bool has_lost_events);
 
 #ifdef __cplusplus
 }

@@ -97,6 +97,9 @@ __BEGIN_DECLS
     X(ALARM_STATE_THROTTLED, 270, "alarm-state-throttled")                             \
     X(ALARM_STATE_FULL, 271, "alarm-state-full")                                       \
     X(ALARM_STATE_INCOMPLETE, 273, "alarm-state-incomplete")                           \
+    X(ALARM_LIMIT_NEAR, 320, "alarm-limit-near")                                       \
+    X(ALARM_LIMIT_REACHED, 321, "alarm-limit-reached")                                 \
+    X(ALARM_ENGINE_STALLED, 322, "alarm-engine-stalled")                               \
     X(ALARM_OVERLOAD, 213, "alarm-overload")                                           \
     X(ALARM_LOGS_DROPPED, 214, "alarm-logs-dropped")                                   \
     X(ALARM_ISOLATED, 215, "alarm-isolated")                                           \

@@ -7,6 +7,7 @@
 
 #include <random>
 
+#include "tests/embed/active_alarms.h"
 #include "tests/embed/keys.h"
 #include "tests/embed/mirror.h"
 #include "tests/embed/network.h"
@@ -157,6 +158,7 @@ TEST_F(Burst, SubscriptionsAreLimitedAndMayOutliveTheirNode)
     for (sl_subscription *&one : all)
         ASSERT_EQ(create({0, 0, nullptr, 0, 1, 0}, &one), 0);
     EXPECT_EQ(create({0, 0, nullptr, 0, 1, 0}, &extra), -EMFILE);
+    EXPECT_EQ(Refusals(a.node, "subscriptions"), 1u);
     EXPECT_EQ(sl_subscription_destroy(all[3]), 0);
     ASSERT_EQ(create({0, 0, nullptr, 0, 1, 0}, &all[3]), 0);
     a.Kill();

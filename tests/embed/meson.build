@@ -12,7 +12,7 @@ embed_sources = files('burst_test.cc', 'calls_test.cc', 'clock_test.cc', 'counte
     'action_replay_test.cc',
     'stale_policy_test.cc',
     'mass_expiry_test.cc',
-    'cert_expiry_test.cc', 'claim_replay_test.cc', 'cpu_budget_test.cc', 'merge_test.cc', 'node_alarms_test.cc', 'settings_test.cc', 'unreachable_test.cc', 'voter_test.cc',
+    'cert_expiry_test.cc', 'claim_replay_test.cc', 'cpu_budget_test.cc', 'limit_test.cc', 'merge_test.cc', 'node_alarms_test.cc', 'settings_test.cc', 'unreachable_test.cc', 'voter_test.cc',
     'term_test.cc')
 embed_tests = executable('embed-tests', custom_target(output: 'embed.cc', kwargs: unity, input: embed_sources), 'network.cc',
   include_directories: root_inc, dependencies: [dep_libstarling, dep_starling, gtest], kwargs: test_program)

@@ -373,6 +373,27 @@ TEST_F(NodeAlarms, UnreadMessagesRaiseAlarmUntilReaderKeepsUp)
     EXPECT_EQ(send_then_read(100), "");
 }
 
+TEST_F(NodeAlarms, LostEventsRaiseAlarmUntilReaderKeepsUp)
+{
+    auto event = Sized<sl_node_event>();
+    const auto add_then_read = [&](int count) {
+        sl_event added = {};
+        added.type = SL_EVENT_USER;
+        for (int i = 0; i < count; i++)
+            sl_feed_add(a.node->feed, &added, 0);
+        while (sl_node_next_event(a.node, &event) == 0) {
+        }
+        return Refusals(a.node, "event-queue");
+    };
+    a.options.event = nullptr;
+    a.Start();
+    EXPECT_EQ(add_then_read(100), 0u);
+    EXPECT_EQ(add_then_read(100000), 1u);
+    EXPECT_TRUE(Becomes(a, "limit-reached", true));
+    EXPECT_EQ(add_then_read(100), 1u);
+    EXPECT_TRUE(Becomes(a, "limit-reached", false));
+}
+
 TEST_F(NodeAlarms, UndersizedPoolRaisesAlarmUntilRecreatedLarger)
 {
     sl_pool_options options = {};

@@ -70,6 +70,7 @@ TEST_F(TableSubscriber, OverflowLosesNeitherEndNorBeginningOfTerm)
     Fill(d, 1, 200, "");
     mirror.ReadAll();
     EXPECT_EQ(mirror.log, "begin term begin ended k0=1 end term ");
+    EXPECT_EQ(Refusals(d.node, "subscription-queue"), 1u);
     EXPECT_EQ(mirror.term, sl_group_term(d.node, 0));
 }
 

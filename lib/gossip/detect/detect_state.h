@@ -50,7 +50,7 @@ struct sl_detect_state {
     struct sl_reply_auth reply_auth;
     struct sl_reachability reachability;
 
-    uint64_t step_deadline_ns; /* deadline that sl_engine_step() last returned */
+    uint64_t step_deadline_ns; /* the last deadline returned; other threads load it relaxed */
     uint64_t last_rx_ns;       /* time of the last frame from another node */
     uint64_t last_reply_ns;    /* time of the last reply to one of this node's requests */
     uint64_t others_down_ns;   /* time of the last sl_engine_report_peers_down() */

@@ -26,8 +26,10 @@ static void arm_result_wakeup(struct sl_command_ring *ring)
 int sl_command_submit(struct sl_command_ring *ring, const struct sl_command *command)
 {
     SL_ASSERT(command->bytes <= SL_COMMAND_BYTES_MAX);
-    if (ring->submitted - ring->delivered == SL_COMMANDS_MAX)
+    if (ring->submitted - ring->delivered == SL_COMMANDS_MAX) {
+        sl_limit_count_refusal(ring->limits, SL_LIMIT_COMMAND_QUEUE);
         return -EAGAIN;
+    }
     struct sl_command_slot *slot = get_slot(ring, ring->submitted);
     slot->run = command->run;
     slot->done = command->done;

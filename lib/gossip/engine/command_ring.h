@@ -10,6 +10,7 @@
 
 #include "lib/host/arena.h"
 #include "lib/host/command.h"
+#include "lib/host/limit_stats.h"
 #include "lib/host/wake.h"
 
 __BEGIN_DECLS
@@ -27,10 +28,11 @@ struct sl_command_slot {
 };
 
 struct sl_command_ring {
-    struct sl_wake *wake;        /* signals a result; NULL if the submitter polls */
-    struct sl_wake *wake_engine; /* signals a command; NULL if the engine polls */
-    uint64_t submitted;          /* commands enqueued; written by the submitter */
-    uint64_t delivered;          /* results delivered; private to the submitter */
+    struct sl_wake *wake;          /* signals a result; NULL if the submitter polls */
+    struct sl_wake *wake_engine;   /* signals a command; NULL if the engine polls */
+    struct sl_limit_stats *limits; /* counts refusals; may be NULL */
+    uint64_t submitted;            /* commands enqueued; written by the submitter */
+    uint64_t delivered;            /* results delivered; private to the submitter */
     /* Number of completed commands. The engine writes it, except in sl_command_ring_shutdown(). */
     uint64_t finished __attribute__((aligned(SL_CACHE_LINE)));
     struct sl_command_slot slots[SL_COMMANDS_MAX];

@@ -227,7 +227,8 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
         .next_deadline_ns = sl_timers_next_ns(&e->timers),
         .more = more || sl_timers_next_ns(&e->timers) <= now_ns,
     };
-    e->detect->step_deadline_ns = step.more ? now_ns : step.next_deadline_ns;
+    __atomic_store_n(&e->detect->step_deadline_ns, step.more ? now_ns : step.next_deadline_ns,
+                     __ATOMIC_RELAXED);
     return step;
 }
 
@@ -260,6 +261,19 @@ const struct sl_view *sl_engine_view(const struct sl_engine *e)
 const struct sl_engine_stats *sl_engine_stats(const struct sl_engine *e)
 {
     return &e->stats;
+}
+
+struct sl_limit_stats *sl_engine_limits(const struct sl_engine *e)
+{
+    return e->limits;
+}
+
+bool sl_engine_is_stalled(const struct sl_engine *e, uint64_t now_ns)
+{
+    /* By then, every lease of this node has expired. */
+    const uint64_t overdue_ns = SL_FAILOVER_LEASE_NS_MAX;
+    const uint64_t due_ns = __atomic_load_n(&e->detect->step_deadline_ns, __ATOMIC_RELAXED);
+    return now_ns > due_ns && now_ns - due_ns > overdue_ns;
 }
 
 const struct sl_counters *sl_engine_counters(const struct sl_engine *e)

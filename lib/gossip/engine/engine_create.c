@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Engine memory layout and initialization. */
+#include <stdio.h>
+
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/host/macros.h"
 
@@ -128,6 +130,7 @@ static struct sl_engine *init_engine(struct sl_whole_engine *whole, const struct
     e->detect = &whole->detect;
     e->sync = &whole->sync;
     e->leave = &whole->leave;
+    e->limits = &whole->limits;
     e->messages = &whole->messages;
     e->signing_change = &whole->signing_change;
     e->config = *config;
@@ -150,6 +153,48 @@ size_t sl_engine_arena_bytes(const struct sl_config *config, const struct sl_eng
     sl_arena_alloc(&arena, 1, sizeof(struct sl_whole_engine));
     (void)alloc_components(e, &arena, layout);
     return arena.used_bytes;
+}
+
+/* The part of the arena that some settings account for. */
+struct memory_share {
+    const char *settings;
+    size_t bytes;
+};
+
+/* Make `largest` the memory that `reduced` saves from *left_bytes, if that is more. */
+static void measure_share(const struct sl_config *reduced, const char *settings, size_t *left_bytes,
+                          struct memory_share *largest)
+{
+    const size_t bytes = reduced != NULL ? sl_engine_arena_bytes(reduced, NULL) : 0;
+    if (bytes >= *left_bytes)
+        return;
+    if (*left_bytes - bytes > largest->bytes)
+        *largest = (struct memory_share){settings, *left_bytes - bytes};
+    *left_bytes = bytes;
+}
+
+/* Disable one feature after the other, so that no formula has to repeat their allocations. */
+struct sl_memory_text sl_engine_describe_memory(const struct sl_config *config, size_t other_bytes)
+{
+    const size_t mib = (size_t)1 << 20, arena_bytes = sl_engine_arena_bytes(config, NULL);
+    struct sl_config reduced = *config;
+    struct memory_share largest = {"", 0};
+    struct sl_memory_text out;
+    size_t left_bytes = arena_bytes;
+    reduced.failover = NULL;
+    measure_share(&reduced, "table_max_keys and table_max_bytes", &left_bytes, &largest);
+    reduced.authority = NULL;
+    measure_share(&reduced, "max_policy_records", &left_bytes, &largest);
+    /* These stores also have arrays by member, so shrink them instead of removing them. */
+    reduced.max_events = SL_MIN(reduced.max_events, 64u);
+    measure_share(&reduced, "max_events", &left_bytes, &largest);
+    reduced.max_kv_keys = SL_MIN(reduced.max_kv_keys, 64u);
+    reduced.max_kv_bytes = SL_MIN(reduced.max_kv_bytes, (uint32_t)mib);
+    measure_share(&reduced, "max_kv_keys and max_kv_bytes", &left_bytes, &largest);
+    measure_share(NULL, "max_members", &left_bytes, &largest);
+    snprintf(out.text, sizeof(out.text), "the node needs %zu MiB, of which %zu MiB is for %s",
+             (arena_bytes + other_bytes) / mib, largest.bytes / mib, largest.settings);
+    return out;
 }
 
 /* Randomize the first deadlines, so that nodes that start together are not synchronized. */

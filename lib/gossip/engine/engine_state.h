@@ -28,4 +28,5 @@ struct sl_whole_engine {
     struct sl_leave leave;
     struct sl_messages messages;
     struct sl_signing_change signing_change;
+    struct sl_limit_stats limits;
 };

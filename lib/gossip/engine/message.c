@@ -478,8 +478,10 @@ int sl_message_send(struct sl_engine *e, uint64_t now_ns, const void *message, u
         deliver_message(e, to.slot, m->payload, m->payload_bytes);
         return 0;
     }
-    if (sl_rate_debt_ns(&e->messages->limiter, e->now_ns) >= BURST_NS)
+    if (sl_rate_debt_ns(&e->messages->limiter, e->now_ns) >= BURST_NS) {
+        sl_limit_count_refusal(e->limits, SL_LIMIT_MESSAGE_RATE);
         return -EAGAIN;
+    }
     struct sl_message_flow *flow = open_flow(e, m->to_id, to.generation);
     if (flow == NULL)
         return -EAGAIN;

@@ -104,6 +104,8 @@ struct sl_items_config {
     /* Called before an item of a reaped member is erased. May be NULL. */
     void (*forget)(struct sl_engine *e, uint32_t slot);
     sl_items_changed_fn changed;
+    /* Called in each gossip round, to update struct sl_limit_stats. May be NULL. */
+    void (*publish_usage)(struct sl_engine *e, const struct sl_items *items);
     /* Return true if a received record meets the same limits as local writes. May be NULL. */
     bool (*is_within_limits)(const struct sl_state_record *record);
     /*

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/quota.h"
 
+#include <errno.h>
+
 #include "lib/gossip/items/expiry.h"
 #include "lib/gossip/node/core.h"
 #include "lib/store/table/capacity.h"
@@ -131,6 +133,46 @@ enum sl_items_result sl_items_put_within_quota(struct sl_engine *e, struct sl_it
     if (expires)
         sl_expiry_add(e, items, ref->slot, record->left_ms);
     return SL_ITEMS_STORED;
+}
+
+/* ---- Reporting to the operator ---- */
+
+struct sl_usage sl_items_own_usage(const struct sl_engine *e, const struct sl_items *items)
+{
+    return get_usage(items, e->self_slot);
+}
+
+int sl_items_count_refusal(struct sl_engine *e, const struct sl_items *items, struct sl_usage usage,
+                           int error)
+{
+    const bool lacks_own_keys =
+        compute_charge(&usage.account).items >= items->config.max_items_per_originator;
+    const bool lacks_keys = usage.store_items >= items->config.max_items;
+    if (error == -EDQUOT)
+        sl_limit_count_refusal(e->limits,
+                               lacks_own_keys ? SL_LIMIT_MEMBER_KEYS : SL_LIMIT_MEMBER_BYTES);
+    else if (error == -ENOSPC)
+        sl_limit_count_refusal(e->limits, lacks_keys ? SL_LIMIT_STORE_KEYS : SL_LIMIT_STORE_BYTES);
+    else if (error == -EAGAIN)
+        sl_limit_count_refusal(e->limits, SL_LIMIT_WRITE_MEMORY);
+    else if (error == -EMSGSIZE)
+        sl_limit_count_refusal(e->limits, SL_LIMIT_PACKET_SIZE);
+    return error;
+}
+
+/* Tombstones are left out, because they make way for new keys. */
+void sl_items_publish_usage(struct sl_engine *e, const struct sl_items *items)
+{
+    const struct sl_items_config *config = &items->config;
+    const struct charge own = compute_charge(&items->originators[e->self_slot].account);
+    const uint64_t keys = items->store.totals.live_count;
+    sl_limit_publish_usage(e->limits, SL_LIMIT_MEMBER_KEYS, own.items,
+                           config->max_items_per_originator);
+    sl_limit_publish_usage(e->limits, SL_LIMIT_MEMBER_BYTES, own.bytes,
+                           config->bytes_per_originator);
+    sl_limit_publish_usage(e->limits, SL_LIMIT_STORE_KEYS, keys, config->max_items);
+    sl_limit_publish_usage(e->limits, SL_LIMIT_STORE_BYTES,
+                           items->text_bytes + keys * SL_ITEM_OVERHEAD_BYTES, config->bytes);
 }
 
 /* ---- Planning several local writes ---- */

@@ -22,6 +22,19 @@ struct sl_usage {
     uint64_t store_items, store_text_bytes;
 };
 
+/* Return what this node and the whole store use now. */
+struct sl_usage sl_items_own_usage(const struct sl_engine *e, const struct sl_items *items);
+
+/*
+ * Count the limit at which a write of this node has failed, if it has, and return `error`. `usage`
+ * tells whether keys or bytes were lacking.
+ */
+int sl_items_count_refusal(struct sl_engine *e, const struct sl_items *items, struct sl_usage usage,
+                           int error);
+
+/* Publish how much of the key-value store's quotas is used. */
+void sl_items_publish_usage(struct sl_engine *e, const struct sl_items *items);
+
 /* What a series of local writes to distinct keys would use, so that all or none can be made. */
 struct sl_items_plan {
     struct sl_usage usage; /* after the writes */

@@ -144,6 +144,8 @@ void sl_rounds_run(struct sl_engine *e, struct sl_items *items)
     items->last_round_ns = e->now_ns;
     if (items->config.kind == SL_STORE_KV)
         publish_stats(e, items);
+    if (items->config.publish_usage != NULL)
+        items->config.publish_usage(e, items);
     if (e->phase >= SL_PHASE_LEFT)
         return;
     if (items->has_local_updates)

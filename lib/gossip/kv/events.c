@@ -119,6 +119,19 @@ void sl_events_request_unknown_originator(struct sl_engine *e, const struct sl_i
     }
 }
 
+/* Events that are larger than the mean count as several. */
+static void publish_usage(struct sl_engine *e, const struct sl_items *items)
+{
+    const struct sl_account *own = &items->originators[e->self_slot].account;
+    const uint64_t count = items->store.totals.item_count;
+    const uint64_t bytes = items->text_bytes + count * SL_ITEM_OVERHEAD_BYTES;
+    sl_limit_publish_usage(e->limits, SL_LIMIT_MEMBER_EVENTS,
+                           SL_MAX(own->items, own->bytes / BYTES_MEAN),
+                           items->config.max_items_per_originator / SENDER_SHARE);
+    sl_limit_publish_usage(e->limits, SL_LIMIT_STORE_EVENTS, SL_MAX(count, bytes / BYTES_MEAN),
+                           items->config.max_items / SENDER_SHARE);
+}
+
 bool sl_events_create(struct sl_engine *e, struct sl_arena *arena,
                       const struct sl_items_shared *shared)
 {
@@ -134,6 +147,7 @@ bool sl_events_create(struct sl_engine *e, struct sl_arena *arena,
         .spare_bytes = SPARE_BYTES,
         .kept_ms = KEPT_MS,
         .changed = handle_item_change,
+        .publish_usage = publish_usage,
         .is_within_limits = is_within_limits,
         .shared = shared,
     };
@@ -205,5 +219,11 @@ int sl_user_event_send(struct sl_engine *e, uint64_t now_ns, const void *argumen
         .text = (const char *)text,
     };
     error = check_quota(e, items, (uint32_t)record.key_bytes + record.value_bytes);
-    return error ? error : sl_items_set_local(e, items, &record);
+    if (error == 0)
+        error = sl_items_set_local(e, items, &record);
+    if (error != -EDQUOT && error != -ENOSPC)
+        return sl_items_count_refusal(e, items, sl_items_own_usage(e, items), error);
+    sl_limit_count_refusal(e->limits,
+                           error == -EDQUOT ? SL_LIMIT_MEMBER_EVENTS : SL_LIMIT_STORE_EVENTS);
+    return error;
 }

@@ -150,6 +150,7 @@ bool sl_kv_create(struct sl_engine *e, struct sl_arena *arena, const struct sl_i
         .spare_bytes = SPARE_BYTES,
         .max_rumors = node_config->max_rumors,
         .changed = handle_item_change,
+        .publish_usage = sl_items_publish_usage,
         .delete_expired = sl_writer_delete_expired,
         .forget = sl_entry_forget,
         .compute_digest = sl_pending_tag_digest,

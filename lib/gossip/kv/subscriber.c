@@ -43,7 +43,8 @@ enum snapshot_state {
 struct sl_subscriber {
     struct sl_watch watch;
     const struct sl_kv *kv;
-    const struct sl_table *table; /* NULL for the members' keys */
+    const struct sl_table *table;  /* NULL for the members' keys */
+    struct sl_limit_stats *limits; /* NULL if refusals do not count */
     enum snapshot_state state;
     uint64_t snapshot_count, scanned_id;
     struct sl_table_notice notice; /* as of the last change that was dequeued */
@@ -91,7 +92,11 @@ bool sl_subscriber_open(struct sl_subscriber *s, struct sl_engine *e,
     s->notice.is_complete = s->table == NULL;
     s->watch.config = *config;
     s->watch.ring = sl_broadcast_init(s->ring, choose_word_bits(e, config), wake);
-    return sl_watch_open(&e->watches, &s->watch);
+    s->limits = config->is_read_only ? NULL : e->limits;
+    const bool is_open = sl_watch_open(&e->watches, &s->watch);
+    if (!is_open)
+        sl_limit_count_refusal(s->limits, SL_LIMIT_SUBSCRIPTIONS);
+    return is_open;
 }
 
 void sl_subscriber_close(struct sl_subscriber *s, struct sl_engine *e)
@@ -217,6 +222,12 @@ static bool is_current(const struct burst *b, const struct sl_queued_change *que
            memcmp(item.value, queued->text + queued->key_bytes, item.value_bytes) == 0;
 }
 
+static void start_over(struct sl_subscriber *s)
+{
+    sl_limit_count_refusal(s->limits, SL_LIMIT_SUBSCRIPTION_QUEUE);
+    s->state = SNAPSHOT_NEEDED;
+}
+
 /* Return false if the queue is empty. */
 static bool dequeue_change(struct burst *b)
 {
@@ -227,7 +238,7 @@ static bool dequeue_change(struct burst *b)
         return false;
     b->work++;
     if (s->watch.cursor.lost > 0)
-        s->state = SNAPSHOT_NEEDED;
+        start_over(s);
     else if (queued->type == SL_QUEUED_NOTICE)
         memcpy(&s->notice, queued->text, sizeof(s->notice));
     else if (s->state >= SNAPSHOT_REPORTED || is_current(b, queued))

@@ -153,7 +153,8 @@ static int plan_tags(struct sl_engine *e, struct sl_items *items, struct lines l
         if (change_tags(e, items, lines, before, &plan) == 0)
             plan.result = sl_items_plan_check_memory(items, &plan);
         if (!sl_entries_make_space(e, e->logs->own, &plan.result))
-            return sl_items_result_to_errno(plan.result);
+            return sl_items_count_refusal(e, items, plan.usage,
+                                          sl_items_result_to_errno(plan.result));
     }
     return -EAGAIN;
 }

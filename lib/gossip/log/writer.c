@@ -5,7 +5,7 @@
 
 #include "lib/gossip/items/convert.h"
 
-int sl_writer_append(struct sl_engine *e, struct sl_state_record *change)
+static int append_change(struct sl_engine *e, struct sl_state_record *change)
 {
     struct sl_logs *logs = e->logs;
     struct sl_items *items = logs->items;
@@ -38,6 +38,13 @@ int sl_writer_append(struct sl_engine *e, struct sl_state_record *change)
     logs->streams.unrouted_bytes += sl_log_entry_bytes(&entry);
     sl_logs_schedule(e, SL_LOG_TIMER_STREAMS, 0);
     return 0;
+}
+
+int sl_writer_append(struct sl_engine *e, struct sl_state_record *change)
+{
+    const struct sl_items *items = e->logs->items;
+    const int error = append_change(e, change);
+    return error != 0 ? sl_items_count_refusal(e, items, sl_items_own_usage(e, items), error) : 0;
 }
 
 static int append_from_slot(struct sl_engine *e, uint32_t slot, bool is_expiry)

@@ -74,6 +74,7 @@ struct sl_engine {
     struct sl_rate_limiter table_limiters[SL_BULK_DIRECTIONS]; /* the tables' share of those */
     struct sl_messages *messages;
     struct sl_leave *leave;
+    struct sl_limit_stats *limits;
     struct sl_signing_change *signing_change;
     enum sl_join_state join_state; /* changed only by sl_join_transition() */
     enum sl_phase phase;           /* the summary of join_state that hosts see */

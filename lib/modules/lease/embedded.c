@@ -53,6 +53,8 @@ int sl_table_get_status(const struct sl_node *node, uint32_t group, struct sl_ta
         return -ENOENT;
     struct sl_table_status status;
     sl_table_read_status(table, &status);
+    if (sl_engine_is_stalled(engine, sl_node_now_ns(node)))
+        sl_table_status_expire(&status);
     sl_sized_store(out, size, 0, &status);
     return 0;
 }

@@ -60,16 +60,6 @@ static bool is_voter(const struct sl_engine *engine)
     return count > 0;
 }
 
-static bool has_no_owner_alarm(const struct sl_node_info *info, const char *group)
-{
-    for (uint32_t i = 0; i < info->alarm_count; i++) {
-        if (strcmp(info->alarms[i].kind, "no-owner") == 0 &&
-            strcmp(info->alarms[i].subject, group) == 0)
-            return true;
-    }
-    return false;
-}
-
 void sl_ownership_fill_info(const struct sl_engine *engine, uint64_t now_ns,
                             struct sl_node_info *info)
 {
@@ -95,7 +85,7 @@ void sl_ownership_fill_info(const struct sl_engine *engine, uint64_t now_ns,
                      "it has no verified copy of table '%.48s' (see `starling group`)",
                      group->config->table);
         else if (group->self != SL_LEASE_NO_CANDIDATE &&
-                 has_no_owner_alarm(info, group->config->name))
+                 sl_node_has_alarm(info, "no-owner", group->config->name))
             snprintf(info->depends_on, sizeof(info->depends_on),
                      "nobody serves its group '%.48s' (see `starling group`)", group->config->name);
     }

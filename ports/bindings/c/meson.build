@@ -18,6 +18,7 @@ libsl_ports_base = static_library('sl_ports_base', files(
     '../../management/alarms/census.c',
     '../../management/alarms/certificate_watch.c',
     '../../management/alarms/drop_watch.c',
+    '../../management/alarms/limit_watch.c',
     '../../management/alarms/event_line.c',
     '../../management/alarms/inspection.c',
     '../../management/alarms/inspection_keys.c',

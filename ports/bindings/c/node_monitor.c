@@ -172,10 +172,13 @@ int sl_node_alarms(struct sl_node *node, struct sl_node_alarm *out, unsigned cou
     return total < 0 ? total : (int)listing.count;
 }
 
-int sl_node_count_unread(struct sl_node *node, unsigned messages)
+int sl_node_count_unread(struct sl_node *node, unsigned messages, bool has_lost_events)
 {
-    if (sl_node_engine(node) == NULL)
+    const struct sl_engine *engine = sl_node_engine(node);
+    if (engine == NULL)
         return -EBADF;
     sl_feed_count_unread(node->feed, messages);
+    if (has_lost_events)
+        sl_limit_count_refusal(sl_engine_limits(engine), SL_LIMIT_EVENT_QUEUE);
     return 0;
 }

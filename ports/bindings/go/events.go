@@ -63,9 +63,12 @@ type Message struct {
 }
 
 // Events returns the event channel, which is closed with the node. A slow or absent reader never
-// blocks the node: once 4,096 events are queued, [EventLost] replaces the following ones. To follow values
-// and tags, use [Node.Subscribe].
-func (n *Node) Events() <-chan Event { return n.events }
+// blocks the node: once 4,096 events are queued, [EventLost] replaces the following ones, which raises
+// the alarm "limit-reached" if Events has been called. To follow values and tags, use [Node.Subscribe].
+func (n *Node) Events() <-chan Event {
+	n.hasEventReader.Store(true)
+	return n.events
+}
 
 // Messages returns the channel of incoming messages, which is closed with the node. While 4,096 are
 // queued, senders wait. If you then read none for 100 ms, new ones are dropped, which raises the alarm
@@ -110,6 +113,7 @@ func (n *Node) queueEvent(event Event) {
 	n.overflowing = len(n.events) == cap(n.events)-1
 	if n.overflowing {
 		event = Event{Type: EventLost, Time: event.Time}
+		C.sl_node_count_unread(n.node, 0, C.bool(n.hasEventReader.Load()))
 	}
 	n.events <- event
 }
@@ -135,7 +139,7 @@ func (n *Node) queueMessage(message Message) {
 	}
 	n.readerStalled = true
 	n.droppedMessages.Add(1)
-	C.sl_node_count_unread(n.node, 1)
+	C.sl_node_count_unread(n.node, 1, false)
 }
 
 func goEvent(e *C.struct_sl_node_event) Event {

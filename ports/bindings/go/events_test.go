@@ -76,3 +76,18 @@ func TestUnreadMessagesAreCountedAndRaiseAlarm(t *testing.T) {
 		return false
 	})
 }
+
+func TestLostEventsAreCountedOnlyIfSomeoneReads(t *testing.T) {
+	t.Parallel()
+	n := start(t, Config{Name: "a"})
+	for want := uint64(0); want < 2; want++ {
+		slow := Node{node: n.node, events: make(chan Event, 2)}
+		if want == 1 {
+			slow.Events()
+		}
+		for i := 0; i < 5; i++ {
+			slow.queueEvent(Event{})
+		}
+		wantEqual(t, n.Counters()["refusals.count/event-queue"], want)
+	}
+}

@@ -39,6 +39,7 @@ type Node struct {
 	events          chan Event
 	messages        chan Message
 	droppedMessages atomic.Uint64
+	hasEventReader  atomic.Bool
 	readerStalled   bool // the reader of messages has timed out; used only by queueMessage
 	overflowing     bool // the newest queued event is EventLost; used only by queueEvent
 

@@ -51,6 +51,11 @@ __BEGIN_DECLS
       "This node's copies of a member's keys are stale or missing.")                               \
     X(STATE_FULL, "state-full", WARNING,                                                           \
       "Keys, events, or policy records are rejected because a limit was reached.")                 \
+    X(LIMIT_NEAR, "limit-near", WARNING, "A quota or the member table is 90% full.")               \
+    X(LIMIT_REACHED, "limit-reached", WARNING,                                                     \
+      "A limit makes this node reject writes or events, or makes a reader lose them.")             \
+    X(ENGINE_STALLED, "engine-stalled", ERROR,                                                     \
+      "The thread that runs the protocol has stopped running.")                                    \
     X(OVERLOAD, "overload", WARNING, "The node is dropping packets because it cannot keep up.")    \
     X(LOGS_DROPPED, "logs-dropped", WARNING,                                                       \
       "Log messages are dropped because standard error is not being read.")                        \

@@ -263,6 +263,12 @@ static void count_unread(void *context, uint64_t messages)
     sl_feed_count_unread(inspection->feed, messages);
 }
 
+static void count_refusal(void *context, enum sl_limit limit)
+{
+    const struct sl_inspection *inspection = context;
+    sl_limit_count_refusal(sl_engine_limits(inspection->reader.engine), limit);
+}
+
 static void report_progress(void *context, const void *subscriber, uint64_t position)
 {
     const struct sl_inspection *inspection = context;
@@ -279,6 +285,7 @@ struct sl_node_access sl_inspection_accessors(struct sl_inspection *inspection)
         .changes = get_changed_slices,
         .event = next_event,
         .count_unread = count_unread,
+        .count_refusal = count_refusal,
         .report_progress = report_progress,
     };
     sl_inspection_add_kv_state_ops(&access);

@@ -77,7 +77,14 @@ static void await_tables(void *context)
 static int list_tables(void *context, struct sl_node_table out[SL_TABLES_MAX])
 {
     const struct sl_inspection *inspection = context;
-    return (int)sl_engine_list_tables(inspection->reader.engine, out);
+    const struct sl_engine *engine = inspection->reader.engine;
+    const uint32_t count = sl_engine_list_tables(engine, out);
+    const bool is_stalled = sl_engine_is_stalled(engine, inspection->read_clock(inspection));
+    for (uint32_t i = 0; i < count && is_stalled; i++) {
+        sl_table_status_expire(&out[i].status);
+        out[i].owner = SL_GROUP_CANDIDATES_MAX;
+    }
+    return (int)count;
 }
 
 static int open_watch(void *context, const struct sl_watch_config *config,

@@ -21,7 +21,7 @@ struct sl_tracked_value {
 struct sl_table_watch {
     struct sl_table_status last; /**< At the previous poll. */
     uint64_t verified_ns;        /**< When no standby last lacked a verified copy. */
-    uint64_t rejected_until_ns;
+    struct sl_refusal_watch rejections;
     uint64_t recently_dropped_keys, dropped_ns;
 };
 

@@ -30,6 +30,7 @@ void sl_reporter_open(struct sl_reporter *reporter, const struct sl_node_access 
     reporter->cluster = config->cluster_name;
     sl_drop_watch_open(&reporter->drops, node, config->join_retry_max_ns);
     reporter->drops.is_signing = config->credentials != NULL;
+    reporter->limits.config = config;
     reporter->started_ns = now_ns;
     sl_alarms_tick(&reporter->alarms, now_ns, time_ns);
     reporter->log_lost = sl_log_dropped_count();
@@ -284,6 +285,21 @@ static void check_state_throttling(struct sl_reporter *reporter, uint64_t gap_ns
             "key updates are delayed because members write faster than the bandwidth limit allows");
 }
 
+/* One poll proves nothing: after a pause of the whole process, this thread may be the first to run.
+ */
+static void check_engine_stall(struct sl_reporter *reporter, bool is_stalled)
+{
+    if (is_stalled && reporter->was_stalled)
+        sl_alarms_raise(&reporter->alarms, SL_ALARM_ENGINE_STALLED, "", 0,
+                        "check the load on its CPU (workers.cpus), or that the application still "
+                        "polls worker 0; if it hangs, restart the node",
+                        "worker 0 has stopped running, so this node's members, groups, and keys "
+                        "are out of date");
+    else
+        sl_alarms_clear(&reporter->alarms, SL_ALARM_ENGINE_STALLED, NULL);
+    reporter->was_stalled = is_stalled;
+}
+
 void sl_reporter_report_missing_tags(struct sl_reporter *reporter, const char *names)
 {
     if (names[0] == '\0')
@@ -317,6 +333,8 @@ static void report_counters(struct sl_reporter *reporter, uint64_t now_ns)
         reporter->drops.is_rejected = reporter->is_rejected;
         reporter->drops.has_no_peers = reporter->has_no_peers;
         sl_drop_watch_poll(&reporter->drops, &reporter->alarms, stats.counters.drops, now_ns);
+        sl_limit_watch_poll(&reporter->limits, &reporter->alarms, &info, &stats);
+        check_engine_stall(reporter, stats.is_engine_stalled);
         check_state_throttling(reporter, stats.engine.state_throttle_delay_ns);
         report_reachability(reporter, &stats, &info.self);
         sl_plane_watch_poll(&reporter->alarms, reporter->node, &info.self);

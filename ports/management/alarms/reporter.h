@@ -12,6 +12,7 @@
 #include "lib/host/node_access.h"
 #include "ports/management/alarms/alarms.h"
 #include "ports/management/alarms/drop_watch.h"
+#include "ports/management/alarms/limit_watch.h"
 #include "ports/os/log_rate.h"
 
 __BEGIN_DECLS
@@ -28,6 +29,8 @@ struct sl_reporter {
     uint64_t counters_due_ns;
     uint64_t log_lost; /* dropped log lines as of the last counter poll */
     struct sl_drop_watch drops;
+    struct sl_limit_watch limits;
+    bool was_stalled;         /* the engine had stalled at the previous poll */
     uint32_t throttled_polls; /* consecutive polls in which key updates were throttled */
     uint16_t key_id;          /* ID of the active cluster key, or 0 */
     bool all_peers_dead;      /* all other members are dead in this node's view */

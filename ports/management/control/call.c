@@ -325,13 +325,22 @@ int sl_call_set_result(struct sl_call *call, json_t *result)
     return result != NULL ? 0 : -ENOMEM;
 }
 
+/* A read-only client must not be able to raise an alarm. */
+static void count_refusal(const struct sl_call *call, enum sl_limit limit)
+{
+    if (call->is_admin && call->node->count_refusal != NULL)
+        call->node->count_refusal(call->node->context, limit);
+}
+
 int sl_call_start_kv_watch(struct sl_call *call, const struct sl_watch_config *config)
 {
     struct sl_subscriber *watch = NULL;
     if (!call->is_admin && call->session->readers->watches == SL_WATCHES_MAX / 2)
         return sl_call_fail(
             call, EMFILE, "read-only clients have too many watches open; close one and try again");
-    const int error = call->node->watch(call->node->context, config, &watch);
+    struct sl_watch_config own_config = *config;
+    own_config.is_read_only = !call->is_admin;
+    const int error = call->node->watch(call->node->context, &own_config, &watch);
     call->watch = error == 0 ? watch : NULL;
     call->session->readers->watches += call->watch != NULL && !call->is_admin;
     return error;
@@ -519,8 +528,10 @@ static bool has_missed_events(const struct sl_call *call)
 static enum step process_session(struct sl_control_session *session)
 {
     enum step step = STEP_WAIT;
-    if (session->call != NULL && has_missed_events(session->call))
+    if (session->call != NULL && has_missed_events(session->call)) {
         session->end = SL_CONTROL_END_SLOW;
+        count_refusal(session->call, SL_LIMIT_EVENT_QUEUE);
+    }
     int error = session->end > SL_CONTROL_END_PROTOCOL ? -ECANCELED : flush_output(session);
     if (error == 0 && session->end != SL_CONTROL_OPEN)
         return STEP_CLOSE;

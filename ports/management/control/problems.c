@@ -21,6 +21,7 @@
 #define ZONES_MAX 6 /* dead members in additional zones are reported together */
 
 #define ALARM_ISOLATED "isolated" /* alarm kinds */
+#define ALARM_STALLED  "engine-stalled"
 #define ALARM_ZONE     "zone-unreachable"
 #define ALARM_NO_OWNER "no-owner"
 #define ALARM_PLANE    "plane-down"
@@ -45,25 +46,13 @@ struct member_scan {
 
 /* ---- Member scan ---- */
 
-/* A NULL subject matches any alarm of this kind. */
-static bool has_alarm(const struct sl_node_info *info, const char *kind, const char *subject)
-{
-    for (uint32_t i = 0; i < info->alarm_count; i++) {
-        const struct sl_alarm *alarm = &info->alarms[i];
-        if (strcmp(alarm->kind, kind) == 0 &&
-            (subject == NULL || strcmp(alarm->subject, subject) == 0))
-            return true;
-    }
-    return false;
-}
-
 /*
  * Trust the isolation alarm only if at least two other members are expected to respond. With one,
  * the fault could be on either side.
  */
 static bool is_isolated(const struct sl_node_info *info)
 {
-    return has_alarm(info, ALARM_ISOLATED, NULL) &&
+    return sl_node_has_alarm(info, ALARM_ISOLATED, NULL) &&
            sl_node_live_count(info) - info->members_by_status[SL_STATUS_MAINTENANCE] > 2;
 }
 
@@ -106,7 +95,7 @@ static void classify_member(struct member_scan *scan, const struct sl_member_inf
         add_failing_member(scan, m);
     if (m->status >= SL_STATUS_PENDING)
         add_member_to_group(&scan->idle, m);
-    if (m->status == SL_STATUS_UNREACHABLE && !has_alarm(&scan->info, ALARM_ZONE, m->zone))
+    if (m->status == SL_STATUS_UNREACHABLE && !sl_node_has_alarm(&scan->info, ALARM_ZONE, m->zone))
         add_member_to_group(&scan->unreachable, m);
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
         if (m->status == SL_STATUS_ALIVE && m->paths[plane] == SL_PATH_DOWN)
@@ -236,8 +225,8 @@ static void add_path_problems(json_t *list, const struct member_scan *scan)
                 "check the routes and firewalls between those members and this host: ");
     append_marked_text(json_object_get(problem, "advice"), "code", "starling doctor");
     /* Report the members that do not respond on one plane, unless a plane-down alarm is active. */
-    for (uint32_t plane = 0; plane < SL_PLANES && !has_alarm(&scan->info, ALARM_PLANE, NULL);
-         plane++) {
+    for (uint32_t plane = 0;
+         plane < SL_PLANES && !sl_node_has_alarm(&scan->info, ALARM_PLANE, NULL); plane++) {
         problem = add_problem(list, "alarm", &scan->path_down[plane], ARE_SILENT);
         append_text(json_object_get(problem, "text"), " in plane %s", sl_plane_name(plane));
         append_text(json_object_get(problem, "advice"),
@@ -276,7 +265,8 @@ static void add_alarms(json_t *list, const struct sl_node_info *info, const char
         const struct sl_alarm *alarm = &info->alarms[i - 1];
         const bool is_zone_alarm = strcmp(alarm->kind, ALARM_ZONE) == 0;
         const bool is_critical = is_zone_alarm || strcmp(alarm->kind, ALARM_ISOLATED) == 0 ||
-                                 strcmp(alarm->kind, ALARM_NO_OWNER) == 0;
+                                 strcmp(alarm->kind, ALARM_NO_OWNER) == 0 ||
+                                 strcmp(alarm->kind, ALARM_STALLED) == 0;
         const bool is_wanted = kind != NULL ? strcmp(alarm->kind, kind) == 0 : !is_critical;
         if (!is_wanted)
             continue;
@@ -354,7 +344,10 @@ static void append_status_summary(json_t *title, const struct member_scan *scan)
 static json_t *build_title(const struct member_scan *scan)
 {
     json_t *title = json_array();
-    if (is_isolated(&scan->info)) {
+    if (sl_node_has_alarm(&scan->info, ALARM_STALLED, NULL)) {
+        append_marked_text(title, "name", scan->info.self.name);
+        append_text(title, " has stalled: what it shows is out of date");
+    } else if (is_isolated(&scan->info)) {
         append_marked_text(title, "name", scan->info.self.name);
         append_text(title, " is isolated: no other member responds to it");
     } else {
@@ -369,12 +362,13 @@ static json_t *build_title(const struct member_scan *scan)
 /* ---- Request ---- */
 
 /*
- * List problems by severity. Isolation comes first, because it makes the rest of the view
- * unreliable.
+ * List problems by severity. A stall and isolation come first, because they make the rest of the
+ * view unreliable.
  */
 static json_t *build_report(const struct member_scan *scan)
 {
     json_t *list = json_array();
+    add_alarms(list, &scan->info, ALARM_STALLED);
     if (is_isolated(&scan->info))
         add_alarms(list, &scan->info, ALARM_ISOLATED);
     add_alarms(list, &scan->info, ALARM_NO_OWNER);

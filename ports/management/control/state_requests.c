@@ -98,13 +98,14 @@ static json_t *table_to_json(const struct sl_node_table *table)
     }
     const char *owner =
         table->owner < group->candidate_count ? group->candidates[table->owner].name : "";
-    return json_pack("{s:o, s:o, s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "table",
+    return json_pack("{s:o, s:o, s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "table",
                      sl_json_from_text(group->table), "group", sl_json_from_text(group->name),
                      "owner", sl_json_from_text_or_null(owner), "term", (json_int_t)status->term,
                      "version", (json_int_t)status->version, "acknowledged",
                      (json_int_t)status->acknowledged, "keys", (json_int_t)status->keys, "max_keys",
                      (json_int_t)status->max_keys, "bytes", (json_int_t)status->bytes, "max_bytes",
-                     (json_int_t)status->max_bytes, "standbys", standbys);
+                     (json_int_t)status->max_bytes, "rejected_writes",
+                     (json_int_t)status->rejected_writes, "standbys", standbys);
 }
 
 static int handle_tables(struct sl_call *call)

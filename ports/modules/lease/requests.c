@@ -34,6 +34,12 @@ static json_t *group_to_json(const struct sl_node_owner *group)
         words_to_json(group->ineligible));
 }
 
+static bool has_stalled(const struct sl_node_access *node)
+{
+    struct sl_node_stats stats = {0};
+    return node->stats(node->context, &stats) == 0 && stats.is_engine_stalled;
+}
+
 static int handle_group(struct sl_call *call)
 {
     struct sl_node_owner all[SL_GROUPS_MAX] = {0};
@@ -41,8 +47,14 @@ static int handle_group(struct sl_call *call)
     if (lease == NULL)
         return -EOPNOTSUPP;
     const int count = lease->owners(call->node->context, all);
-    for (int i = 0; i < count; i++)
+    const bool is_current = !has_stalled(call->node);
+    for (int i = 0; i < count; i++) {
+        if (!is_current) {
+            all[i].owner[0] = '\0';
+            all[i].votes = 0;
+        }
         sl_call_send_item(call, group_to_json(&all[i]));
+    }
     return SL_MIN(count, 0);
 }
 

@@ -4,12 +4,9 @@
 #include <inttypes.h>
 
 /* How long a standby may lack a verified copy. It briefly does whenever the owner changes. */
-#define LAG_NS              (2 * SL_SECOND_NS)
-/* How long the loss of keys stays visible, and how long a refused write does. */
-#define LOSS_NS             (300 * SL_SECOND_NS)
-#define REFUSAL_NS          (30 * SL_SECOND_NS)
-/* Above this part of a quota, a burst of new keys or a merge may not fit. */
-#define NEARLY_FULL_PERCENT 90
+#define LAG_NS  (2 * SL_SECOND_NS)
+/* How long the loss of keys stays visible. */
+#define LOSS_NS (300 * SL_SECOND_NS)
 
 struct check {
     struct sl_alarms *alarms;
@@ -91,13 +88,13 @@ static void report_lost_keys(const struct check *check)
 static void report_full_table(const struct check *check)
 {
     const struct sl_table_status *status = &check->table->status;
-    const uint64_t keys_percent = 100 * status->keys / status->max_keys;
-    const uint64_t bytes_percent = 100 * status->bytes / status->max_bytes;
-    const bool is_keys = keys_percent >= bytes_percent;
-    if (status->rejected_writes != check->watch->last.rejected_writes)
-        check->watch->rejected_until_ns = check->alarms->now_ns + REFUSAL_NS;
-    const bool has_rejected = check->alarms->now_ns < check->watch->rejected_until_ns;
-    const bool is_nearly_full = SL_MAX(keys_percent, bytes_percent) >= NEARLY_FULL_PERCENT;
+    const struct sl_limit_usage keys = {status->keys, status->max_keys},
+                                bytes = {status->bytes, status->max_bytes};
+    const bool is_keys = keys.used * bytes.max >= bytes.used * keys.max;
+    const bool has_rejected =
+        sl_refusal_watch_poll(&check->watch->rejections, status->rejected_writes,
+                              check->alarms->now_ns) > 0;
+    const bool is_nearly_full = sl_limit_is_near(is_keys ? keys : bytes);
     if (!has_rejected && !(is_nearly_full && status->term != 0)) {
         sl_alarms_clear(check->alarms, SL_ALARM_TABLE_FULL, check->name);
         return;
@@ -114,7 +111,7 @@ static void report_overload(const struct check *check)
 {
     if (check->table->status.throttled_writes != check->watch->last.throttled_writes)
         sl_alarms_raise(
-            check->alarms, SL_ALARM_TABLE_OVERLOADED, check->name, REFUSAL_NS,
+            check->alarms, SL_ALARM_TABLE_OVERLOADED, check->name, SL_REFUSAL_NS,
             "write less often, or raise protocol.state_bandwidth_limit on all "
             "candidates; if that is not reached, check the standbys' CPU load and paths",
             "writes to table '%s' wait or fail, because no standby can keep up", check->name);

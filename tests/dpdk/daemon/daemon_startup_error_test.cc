@@ -17,7 +17,8 @@ TEST_F(Daemon, InsufficientMemoryExitsWith1)
     start({"--protocol.max_members", "4000000", "--eal.hugepages=auto"});
     EXPECT_EQ(wait_for_exit(), 1);
     EXPECT_EQ(std::count(log_text.begin(), log_text.end(), '\n'), 1) << log_text;
-    EXPECT_NE(log_text.find("memory"), std::string::npos) << log_text;
+    EXPECT_NE(log_text.find("MiB is for max_members"), std::string::npos) << log_text;
+    EXPECT_NE(log_text.find("set memory = "), std::string::npos) << log_text;
 }
 
 TEST_F(Daemon, PayloadAboveMtuErrorShowsMaximum)

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "tests/dpdk/embed/attach_guest_fixture.h"
+#include "tests/embed/active_alarms.h"
 #include "tests/embed/mirror.h"
 
 namespace attach_test
@@ -55,6 +56,8 @@ TEST_F(WriteQueue, FullQueueReturnsShortCountUntilWorker0Polls)
     sl_write_queue *queue = create_queue();
     const unsigned count = fill(queue);
     EXPECT_GT(count, 80u);
+    EXPECT_EQ(fill(queue), 0u);
+    EXPECT_EQ(Refusals(sl_dpdk_node(dpdk[0]), "write-queue"), 1u) << "a retry does not count";
     EXPECT_FALSE(sl_write_queue_poll(queue));
     EXPECT_EQ(count_values(0), 0u);
     ASSERT_TRUE(until([&] { return sl_write_queue_poll(queue); }));

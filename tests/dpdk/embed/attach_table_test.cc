@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Write queues that feed a group's table. */
 #include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/embed/active_alarms.h"
 #include "tests/embed/mirror.h"
 
 namespace attach_test
@@ -92,6 +93,19 @@ TEST_F(TableQueue, WaitFailsOnceStandbyLeaves)
     enqueue(1);
     EXPECT_EQ(acknowledged(), 0u);
     EXPECT_EQ(result, -EHOSTDOWN);
+}
+
+TEST_F(TableQueue, StalledOwnerRaisesAlarmAndNoLongerCallsCopyVerified)
+{
+    const auto is_stalled = [&] {
+        return AlarmText(sl_dpdk_node(dpdk[0]), "engine-stalled") != "";
+    };
+    is_paused[0] = true;
+    ASSERT_TRUE(until(is_stalled));
+    EXPECT_EQ(status(0).copies[1].state, SL_COPY_UNKNOWN);
+    EXPECT_EQ(status(0).term, 0u);
+    is_paused[0] = false;
+    EXPECT_TRUE(until([&] { return !is_stalled(); }));
 }
 
 TEST_F(TableQueue, HandoverIncludesQueuedWritesAndRejectsLaterOnes)

@@ -186,6 +186,14 @@ TEST_F(CliEvent, HealthCheckSucceedsOnlyWhenServing)
     EXPECT_NE(err_.find("state: draining"), std::string::npos) << err_;
 }
 
+TEST_F(CliEvent, HealthCheckFailsWhileEngineIsStalled)
+{
+    fake_.alarms.push_back({1, "engine-stalled", "", "", ""});
+    serve();
+    EXPECT_EQ(run({"health", "--check"}), 1);
+    EXPECT_NE(err_.find("has stalled"), std::string::npos) << err_;
+}
+
 TEST_F(CliEvent, HealthCheckFailsWithAnExpiredCertificate)
 {
     fake_.phase = SL_PHASE_MEMBER;

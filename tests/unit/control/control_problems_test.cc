@@ -84,6 +84,12 @@ TEST_F(ClusterProblems, NoneAreListedIfAllMembersAreAliveOrLeft)
     EXPECT_EQ(texts_, Texts{});
 }
 
+TEST_F(ClusterProblems, StalledNodeDoesNotCallMembersAlive)
+{
+    add_alarm("engine-stalled");
+    EXPECT_EQ(fetch_summary(), "bad: <me> has stalled: what it shows is out of date.");
+}
+
 TEST_F(ClusterProblems, AreSortedBySeverity)
 {
     add("c", SL_STATUS_SUSPECT);

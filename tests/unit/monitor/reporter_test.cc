@@ -31,6 +31,52 @@ TEST_F(Reporter, DuplicateNameIsNotReportedAsBlockedInboundTraffic)
     EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_INBOUND_BLOCKED));
 }
 
+TEST_F(Reporter, StalledEngineRaisesAlarmUntilItRuns)
+{
+    fake_.next_stats.is_engine_stalled = true;
+    poll_at(11 * S);
+    EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_ENGINE_STALLED));
+    poll_at(12 * S);
+    EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_ENGINE_STALLED));
+    fake_.next_stats.is_engine_stalled = false;
+    poll_at(13 * S);
+    EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_ENGINE_STALLED));
+}
+
+TEST_F(Reporter, EachLimitHasAdviceAndOnlyLastingBackPressureRaisesAlarm)
+{
+    uint64_t now = 10 * S;
+    for (int limit = 0; limit < SL_LIMIT_COUNT; limit++) {
+        int polls = 0;
+        const sl_alarm *alarm;
+        for (; (alarm = sl_alarms_first_of_kind(&r_.alarms, SL_ALARM_LIMIT_REACHED)) == nullptr;
+             polls++) {
+            ASSERT_LT(polls, 5);
+            fake_.next_stats.limits.refusals[limit]++;
+            poll_at(now += S);
+        }
+        EXPECT_STREQ(alarm->subject, sl_limit_name((sl_limit)limit));
+        EXPECT_GT(strlen(alarm->advice), 20u);
+        const bool can_retry = limit == SL_LIMIT_WRITE_MEMORY || limit == SL_LIMIT_WRITE_QUEUE ||
+                               limit == SL_LIMIT_COMMAND_QUEUE || limit == SL_LIMIT_MESSAGE_RATE;
+        EXPECT_EQ(polls, can_retry ? 5 : 1) << alarm->subject;
+        poll_at(now += SL_REFUSAL_NS);
+    }
+}
+
+TEST_F(Reporter, WarnsBeforeMemberTableIsFull)
+{
+    config_.max_members = 10;
+    for (int i = 0; i < 9; i++) {
+        poll_at((11 + i) * S);
+        EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_LIMIT_NEAR));
+        fake_.add_member(("m" + std::to_string(i)).c_str(), SL_ALIVE);
+    }
+    EXPECT_EQ(poll_at(20 * S),
+              Lines{"warning starlingd: limit-near: the limit of members (10) is nearly reached; "
+                    "raise protocol.max_members on every node with a rolling restart"});
+}
+
 TEST_F(Reporter, JoinEventClearsNoPeersFlagImmediately)
 {
     const uint8_t address[4] = {10, 0, 0, 9};

@@ -56,6 +56,8 @@ static void warn_if_unsaved(struct sl_cli *cli, const struct sl_node_info *info)
  */
 static int check_readiness(struct sl_cli *cli, const struct sl_node_info *info)
 {
+    if (sl_node_has_alarm(info, "engine-stalled", NULL))
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "this node has stalled; see `starling info`");
     if (info->phase != SL_PHASE_MEMBER)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "this node is not a cluster member (phase: %s); see `starling info`",
