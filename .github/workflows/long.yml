@@ -11,7 +11,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [compile, sanitizers, seeds, model, chaos, checker, sessions, matrix, soak, guides, restart, upgrade, release, reproducible, pci, forwarders, aarch64, debian13, sid, fuzz, scenarios]
+        part: [compile, sanitizers, seeds, model, chaos, checker, sessions, monitoring, matrix, soak, guides, restart, upgrade, release, reproducible, pci, forwarders, aarch64, debian13, sid, fuzz, scenarios]
     runs-on: ubuntu-latest
     # Privileged, because the tests create namespaces and chroots.
     container: { image: "debian:12", options: "--privileged --init" }

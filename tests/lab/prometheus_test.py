@@ -17,7 +17,7 @@ DIRECTORY = pathlib.Path(sys.argv[2])
 CONFIG = """
 global: {scrape_interval: 1s, evaluation_interval: 1s}
 rule_files: [%s]
-scrape_configs: [{job_name: starling, static_configs: [{targets: ["127.0.0.1:7980"]}]}]
+scrape_configs: [{job_name: starling, metrics_path: /metrics/all, static_configs: [{targets: ["127.0.0.1:7980"]}]}]
 """
 
 
@@ -28,19 +28,10 @@ def query(expression):
     return json.loads(body)["data"]["result"] if status == 200 else []
 
 
-def promtool(*words, **options):
-    done = subprocess.run(["promtool", *words], capture_output=True, text=True, check=False, cwd=DIRECTORY, **options)
-    return done.returncode, done.stdout + done.stderr
-
-
 class Prometheus(unittest.TestCase):
     def test_metric_names_follow_prometheus_conventions(self):
-        self.assertEqual(promtool("check", "metrics", input=get("/metrics")[2]), (0, ""))
-
-    def test_alert_rules_pass_their_unit_tests(self):
-        for words in (("check", "rules", "alerts.yml"), ("test", "rules", "alerts_test.yml")):
-            code, text = promtool(*words)
-            self.assertEqual(code, 0, text)
+        done = subprocess.run(["promtool", "check", "metrics"], input=get("/metrics")[2], capture_output=True, text=True, check=False)
+        self.assertEqual((done.returncode, done.stdout + done.stderr), (0, ""))
 
     def test_every_metric_is_ingested(self):
         wait_for("a scrape", lambda: query('up{job="starling"} == 1'))
@@ -49,27 +40,18 @@ class Prometheus(unittest.TestCase):
         # The first scrape can precede metrics that the node exports later.
         wait_for("every metric is ingested", lambda: families <= {one["metric"]["__name__"] for one in query('{job="starling"}')})
 
-    def test_alerts_refer_to_existing_metrics(self):
-        """An alert on a missing metric would never fire, so check that its input exists."""
-        expressions = re.findall(r"^ +expr: (.*)$", (DIRECTORY / "alerts.yml").read_text(encoding="utf-8"), re.M)
-        self.assertGreater(len(expressions), 5)
-        for expression in expressions:
-            left = re.fullmatch(r"(.*) (?:[<>]|!=) [\d.]+", expression)
-            self.assertTrue(left, f"{expression} does not end with a comparison")
-            if "starling_kube_" not in expression:  # deploy/kube_test.py checks the controller's metrics
-                wait_for(left[1], lambda promql=left[1]: query(promql))
-
-    def test_grafana_panels_refer_to_existing_metrics(self):
-        dashboard = json.loads((DIRECTORY / "dashboard.json").read_text(encoding="utf-8"))
-        expressions = [target["expr"] for panel in dashboard["panels"] for target in panel.get("targets", [])]
-        self.assertGreater(len(expressions), 10)
-        for expression in expressions:
-            expression = expression.replace("$__rate_interval", "1m").replace("$instance", ".+")
-            wait_for(expression, lambda promql=expression: query(promql))
+    def test_rules_and_panels_refer_to_existing_series(self):
+        """A rule on a missing series would never fire. deploy/kube_test.py checks the controller's metrics."""
+        panels = json.loads((DIRECTORY / "dashboard.json").read_text(encoding="utf-8"))["panels"]
+        text = " ".join([(DIRECTORY / "alerts.yml").read_text(encoding="utf-8"), *(target["expr"] for panel in panels for target in panel["targets"])])
+        selectors = set(re.findall(r"\bstarling_(?!kube_)\w+(?:{.*?})?", text))
+        self.assertGreater(len(selectors), 20)
+        for selector in selectors:
+            wait_for(selector, lambda promql=selector: query(promql))
 
     def test_table_series_name_owner_and_standby(self):
         def write_on_owner():
-            owners = query('starling_table_has_owner{table="sessions"} == 1')
+            owners = query("starling:group_owner")
             return owners and cluster.ask(owners[0]["metric"]["owner"], "set", table="sessions", key="client", value="backend") == []
 
         cluster.wait_for("n1", "the owner accepts a key", write_on_owner)

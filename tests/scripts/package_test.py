@@ -16,7 +16,7 @@ TOOLS = {"dpkg-query": "", "lintian": "", "dpkg-buildpackage": 'find . -type f >
 
 def addresses_at(domain):
     return {"MAINTAINER": f"O'Neil & Co <team@{domain}>", "SECURITY_CONTACT": f"security@{domain}", "APT_URL": f"https://{domain}/apt",
-            "IMAGE": f"{domain}/starling", "GO_MODULE": f"{domain}/starling/ports/bindings/go"}
+            "DOCS_URL": f"https://{domain}/docs", "IMAGE": f"{domain}/starling", "GO_MODULE": f"{domain}/starling/ports/bindings/go"}
 
 
 class Package(unittest.TestCase):
@@ -172,6 +172,7 @@ class Package(unittest.TestCase):
         self.assertEqual(1, subprocess.run(["git", "grep", "-F", "first.org"], cwd=self.root, check=False).returncode)
         for name, text in (("ports/bindings/go/go.mod", "module second.org/starling/ports/bindings/go\n"),
                            ("scripts/packaging/chart/values.yaml", "repository: second.org/starling\n"),
+                           ("scripts/packaging/prometheus/alerts.yml", "https://second.org/docs/reference/alarms.html#"),
                            ("SECURITY.md", "security@second.org")):
             self.assertIn(text, (self.root / name).read_text())
         self.assertEqual(addresses_at("second.org")["MAINTAINER"],

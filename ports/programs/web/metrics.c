@@ -344,27 +344,62 @@ static void print_node_info(struct output *out, const struct sl_node_info *info)
     print_member_counts(out, info);
 }
 
-static void print_group_ownership(struct output *out, const json_t *owners)
+/* ---- Groups ---- */
+
+/* Print a sample up to the end of its first label, which names the group. */
+static void start_group_sample(struct output *out, const char *family, const char *help,
+                               const json_t *group)
 {
-    for (size_t i = 0; i < json_array_size(owners); i++) {
-        const json_t *group = json_array_get(owners, i);
-        print_family_header(
-            out, "starling_group_owned", "gauge", "",
-            "1 if this node owns the failover group; the sum over all nodes should be 1");
-        print_label("starling_group_owned{", "group", sl_json_get_text(group, "group"));
+    print_family_header(out, family, "gauge", "", help);
+    fputs(family, stdout);
+    print_label("{", "group", sl_json_get_text(group, "group"));
+}
+
+/* An owner that lacks the group's addresses does not count. Only the alarm reveals that. */
+static bool is_served(const struct sl_node_info *info, const json_t *group)
+{
+    return sl_json_has_field(group, "owner") &&
+           !sl_node_has_alarm(info, "no-owner", sl_json_get_text(group, "group"));
+}
+
+static void print_groups(struct output *out, const struct sl_node_info *info, const json_t *groups)
+{
+    size_t i;
+    const json_t *group;
+    json_array_foreach(groups, i, group)
+    {
+        start_group_sample(out, "starling_group_owned",
+                           "1 if this node owns the group; the sum over all nodes should be 1",
+                           group);
         printf("} %d\n", sl_json_get_bool(group, "active"));
+    }
+    json_array_foreach(groups, i, group)
+    {
+        start_group_sample(out, "starling_group_has_owner",
+                           "1 if this node sees an owner serve the group; the label names it",
+                           group);
+        print_label(",", "owner", sl_json_get_text(group, "owner"));
+        printf("} %d\n", is_served(info, group));
+    }
+    json_array_foreach(groups, i, group)
+    {
+        start_group_sample(out, "starling_group_term",
+                           "a number that grows with each new owner, or 0 on other nodes", group);
+        printf("} %" PRIu64 "\n",
+               sl_json_get_bool(group, "active") ? sl_json_get_u64(group, "term") : 0);
     }
 }
 
 /* ---- Tables ---- */
 
-/* Print a sample up to the end of its first label, which names the table. */
+/* Print a sample up to the end of the labels that name the table and its group. */
 static void start_table_sample(struct output *out, const char *family, const char *unit,
                                const char *help, const json_t *table)
 {
     print_family_header(out, family, "gauge", unit, help);
     fputs(family, stdout);
-    print_label("{", "table", sl_json_get_text(table, "table"));
+    print_label("{", "group", sl_json_get_text(table, "group"));
+    print_label(",", "table", sl_json_get_text(table, "table"));
 }
 
 static void print_table_sizes(struct output *out, const json_t *tables)
@@ -425,10 +460,12 @@ static void print_tables(struct output *out, const json_t *tables)
     const json_t *table;
     json_array_foreach(tables, i, table)
     {
-        start_table_sample(out, "starling_table_has_owner", "",
-                           "1 if this node knows the table's owner, which the label names", table);
-        print_label(",", "owner", sl_json_get_text(table, "owner"));
-        printf("} %d\n", sl_json_has_field(table, "owner"));
+        print_family_header(out, "starling_table_rejected_writes", "counter", "",
+                            "writes that failed because the table was full");
+        print_label("starling_table_rejected_writes_total{", "group",
+                    sl_json_get_text(table, "group"));
+        print_label(",", "table", sl_json_get_text(table, "table"));
+        printf("} %" PRIu64 "\n", sl_json_get_u64(table, "rejected_writes"));
     }
     print_table_sizes(out, tables);
     print_standbys(out, tables, print_standby_verified);
@@ -456,7 +493,7 @@ static int run_metrics(struct sl_cli *cli, int argc, char **argv)
     if (code != SL_CLI_OK)
         return code;
     print_node_info(&out, &info);
-    print_group_ownership(&out, owners);
+    print_groups(&out, &info, owners);
     print_tables(&out, tables);
     print_metrics(&out, &stats);
     if (out.is_openmetrics)
