@@ -55,6 +55,7 @@ TEST(Metrics, EveryStatisticIsExportedOnce)
         expected.insert(words, words + bytes / sizeof(*words));
     };
     expect(&stats->engine, sizeof(stats->engine));
+    expect(stats->limits.refusals, sizeof(stats->limits.refusals));
     expect(&stats->keys, sizeof(stats->keys));
     expect(&stats->daemon, sizeof(stats->daemon));
     expect(&stats->counters, sizeof(stats->counters));
