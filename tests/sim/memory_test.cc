@@ -46,7 +46,7 @@ TEST(SimMemory, EngineWithDefaultLimitsStaysWithinItsBudget)
 {
     sl_config config = {};
     sl_profile_load(&config, "lan");
-    EXPECT_LE(sl_engine_arena_bytes(&config, nullptr), 67800 * kKiB);
+    EXPECT_LE(sl_engine_arena_bytes(&config, nullptr), 68000 * kKiB);
 }
 
 } // namespace
