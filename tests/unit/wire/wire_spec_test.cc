@@ -353,7 +353,7 @@ TEST_F(WireSpec, TableRecordsMatchVectors)
     const sl_table_op ops[] = {
         {{VERSION + 1, KESTREL_RUN}, {}, {}, "kv", 60000, 1, 1, SL_OP_SET, true},
         {{VERSION + 201, KESTREL_RUN}, {}, {0x0102030405060708}, "", 0, 0, 0, SL_OP_DELETE, false},
-        {{VERSION + 202, KESTREL_RUN}, {VERSION, 7}, {}, "n\5", 0, 1, 1, SL_OP_ADD, false},
+        {{VERSION + 202, KESTREL_RUN}, {VERSION, 7}, {}, "n5", 0, 1, 1, SL_OP_ADD, false},
     };
     uint8_t bytes[SL_TABLE_DATA_BYTES_MAX];
     sl_op_writer writer = {bytes, bytes + sizeof(bytes), {}};
