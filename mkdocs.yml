@@ -23,11 +23,13 @@ nav:
   - Getting started:
       - Overview: index.md
       - Quickstart: quickstart.md
+      - Groups and tables: groups-and-tables.md
       - DPDK tutorial: dpdk.md
       - Embedding: embedding.md
       - Session replication: session-replication.md
       - Known limitations: limitations.md
   - Concepts:
+      - Guarantees: guarantees.md
       - How gossip works: how-gossip-works.md
       - Cluster membership: membership.md
       - Failure detection: failure-detection.md
@@ -74,6 +76,7 @@ nav:
       - Poll-mode devices: devices.md
       - Membership details: reference/membership-details.md
       - State and message details: reference/state-details.md
+      - Embedding details: reference/embedding-details.md
       - Compatibility: compatibility.md
       - Glossary: glossary.md
       - Changelog: source/CHANGELOG.md

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The promise of docs/session-replication.md, checked once the faults have ended and all copies are equal."""
+"""The promise of docs/guarantees.md, checked once the faults have ended and all copies are equal."""
 import collections
 
 from cluster import wait_until

@@ -9,7 +9,7 @@ from session import BLOCK, END_OF_SETUP, MACHINE, steps_of, steps_of_block
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 # Keeps a rewrite from dropping tested examples. Raise it when you add some.
-MIN_COMMANDS = 103
+MIN_COMMANDS = 125
 PROMPT = r"[\w@.:~-]+[#$] "
 HOSTS = MACHINE.strip("()").replace("|", ", ")
 
@@ -19,11 +19,11 @@ def block_errors(language, text):
     for line in text.splitlines():
         if re.match(rf"\s*{PROMPT}", line) and not re.match(f"{MACHINE}# ", line):
             yield f"invalid prompt in '{line}': start the line with 'HOST# ', where HOST is one of {HOSTS}"
-        elif re.match(r"\s*# (\w+ to )?/\S+ on ", line) and not steps_of_block(0, line):
+        elif re.match(r"\s*# (\w+ to )?\.?/\S+ on ", line) and not steps_of_block(0, line):
             yield f"invalid file header '{line}': expected '# [Add to ]/PATH on HOST', where HOST is one of {HOSTS}"
     if steps[0].line != 0 if steps else language == "console":
         yield "untested commands: start the block with a prompt, or put '<!-- not run: REASON -->' on the line before it"
-    if 0 < len(steps) < len(re.findall(rf"^(?:{MACHINE}# |# (?:Add to )?/\S+ on )", text, re.M)):
+    if 0 < len(steps) < len(re.findall(rf"^(?:{MACHINE}# |# (?:Add to )?\.?/\S+ on )", text, re.M)):
         yield "a block that writes a file cannot contain commands or another file: split the block"
 
 

@@ -43,7 +43,7 @@ class Step:
 
 
 def steps_of_block(first_line, text):
-    if file := re.search(rf"^# (Add to )?(/\S+) on {MACHINE}$", text, re.M):
+    if file := re.search(rf"^# (Add to )?(\.?/\S+) on {MACHINE}$", text, re.M):
         return [Step(first_line, file[3], f"printf %s {shlex.quote(text)} {'>>' if file[1] else '>'}{file[2]}")]
     steps = []
     for number, line in enumerate(text.splitlines(), first_line):

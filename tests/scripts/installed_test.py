@@ -151,11 +151,6 @@ class Installed(unittest.TestCase):
         listed = run(f"{BUILD}/starling", "--socket", control, "kv", "list", "--table", "sessions")
         self.assertEqual(set(), acknowledged - set(listed.split()))
 
-    def test_go_guide_quotes_its_example(self):
-        example = (ROOT / "scripts/examples/go/failover/main.go").read_text()
-        for block in re.findall(r"```go\n(.*?)```", (ROOT / "docs/go.md").read_text(), re.S):
-            self.assertIn(" ".join(block.split()), " ".join(example.split()))
-
     def test_a_program_in_cpp_lists_the_members(self):
         members = self.compile("members.cc", ["g++", "-std=c++17"], *self.flags("--libs"))
         first = self.start(members, "first", "127.74.2.1")

@@ -44,6 +44,12 @@ class Pages(unittest.TestCase):
     def test_refuses_a_page_that_is_not_in_the_navigation(self):
         self.assertIn("docs/more.md is not in the navigation", run_check(more=[("docs/more.md", "")]))
 
+    def test_go_blocks_are_quoted_from_the_examples(self):
+        examples = " ".join(" ".join(path.read_text().split()) for path in ROOT.glob("scripts/examples/go/*/main.go"))
+        for page in ("README.md", "docs/go.md"):
+            for block in re.findall(r"```go\n(.*?)```", (ROOT / page).read_text(encoding="utf-8"), re.S):
+                self.assertTrue(" ".join(block.split()) in examples, f"{page}: no example has this code:\n{block}")
+
     def test_performance_page_has_excerpts_of_the_complete_results(self):
         generator = runpy.run_path(str(ROOT / "scripts/bench/performance-page"))
         complete, shown = generated_tables("bench/RESULTS.md"), generated_tables("docs/performance.md")

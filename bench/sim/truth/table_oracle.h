@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Checks the promise of tables (docs/session-replication.md) from what applications can see: their
+ * Checks the promise of tables (docs/guarantees.md) from what applications can see: their
  * own writes, a subscription on each candidate, and the status of the table.
  *
  * A write is named by its serial number, which is the time of the write, forced to increase. A set
