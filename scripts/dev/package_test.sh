@@ -42,9 +42,9 @@ on_server() { interruptibly server_run "$@" >"$FRESH.log" 2>&1 || die "server $1
 # extract_doc_commands PAGE HEADING: prints the first block of commands below that heading.
 extract_doc_commands() { sed -n "/^## $2/,/^\`\`\`$/p" "$ROOT/$1" | sed '1,/^```console/d; $d'; }
 
-# Runs the README's installation steps on the servers named in their comments, skipping the firewall rules. If an apt
-# repository exists, the steps in docs/installation.md replace the direct package installation.
-run_readme_steps() {
+# Runs the documented installation steps on the servers named in their comments, skipping the firewall rules. If an apt
+# repository exists, its documented steps replace the direct package installation.
+run_installation_steps() {
     local line lines step number servers=()
     while IFS= read -r line; do
         lines=("$line")
@@ -57,10 +57,10 @@ run_readme_steps() {
         for number in "${servers[@]}"; do
             for step in "${lines[@]}"; do on_server "$number" "$step"; done
         done
-    done < <(extract_doc_commands README.md 'On your servers')
+    done < <(extract_doc_commands docs/installation.md 'On two servers')
 }
 
-# prepare_servers PACKAGES: sets up the README's prerequisites in FRESH: SSH access and the package or repository.
+# prepare_servers PACKAGES: sets up the installation's prerequisites in FRESH: SSH access and the package or repository.
 prepare_servers() {
     chroot_apt update
     chroot_apt install openssh-server
@@ -137,7 +137,7 @@ test_supervision() {
 
 test_servers() {
     servers_make
-    run_readme_steps
+    run_installation_steps
     eventually server_run 1 'starling members --up | grep server2'
     on_server 1 'pgrep -u starling -x starlingd && ! command -v cc gcc clang'
     on_server 1 'cd /usr/share/doc/starling && grep -x "# Starling" README.md && zgrep -x "# Changelog" changelog.gz'
@@ -153,7 +153,7 @@ test_servers() {
     on_server 1 'apt purge starling && ! pgrep starling'
     eventually server_run 2 'starling members --status left | grep server1'
     servers_remove
-    say "passed under systemd: README installation, reboot, upgrade, and graceful leave on purge"
+    say "passed under systemd: documented installation, reboot, upgrade, and graceful leave on purge"
 }
 
 # check_dependency_count NAME LIMIT FILE...: fails if installing FILE pulls in more than LIMIT packages, including recommended

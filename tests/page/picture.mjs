@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Takes the README's screenshot: picture.mjs build/ports/programs/web/page/page.html docs/page.png
+// Takes the documentation's screenshot: picture.mjs build/ports/programs/web/page/page.html docs/page.png
 import { launch, open, shows } from "./browser.mjs";
 import { Cluster } from "./cluster.mjs";
 

@@ -151,6 +151,17 @@ class Installed(unittest.TestCase):
         listed = run(f"{BUILD}/starling", "--socket", control, "kv", "list", "--table", "sessions")
         self.assertEqual(set(), acknowledged - set(listed.split()))
 
+    def test_go_example_of_the_readme_takes_over_with_the_acknowledged_key(self):
+        program = self.top / "takeover"
+        self.with_go("scripts/examples/go", "go", "build", "-o", program, "./takeover")
+        active = self.start(program, "node1", "127.74.14.1:7947", self.keys)
+        self.start(program, "node3", "127.74.14.3:7947", self.keys, "127.74.14.1")
+        self.await_line(active, "taking over")
+        standby = self.start(program, "node2", "127.74.14.2:7947", self.keys, "127.74.14.1", "127.74.14.3")
+        self.await_line(active, "a standby has it")
+        active.kill()
+        self.assertIn("[node1]", self.await_line(standby, "taking over"))
+
     def test_a_program_in_cpp_lists_the_members(self):
         members = self.compile("members.cc", ["g++", "-std=c++17"], *self.flags("--libs"))
         first = self.start(members, "first", "127.74.2.1")
