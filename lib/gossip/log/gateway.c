@@ -86,11 +86,18 @@ static uint32_t pick_remote_source(struct sl_engine *e, const struct sl_log *log
     return tries_writer ? log->writer_slot : pick_neighbor(e, SL_RING_ZONES);
 }
 
+/* The last copy of a departed writer's log may be in any zone, so every other attempt is random. */
+static bool is_sought_in_other_zone(const struct sl_engine *e, const struct sl_log *log)
+{
+    return sl_member_is_remote(e, log->writer_slot) &&
+           (sl_log_is_writer_live(e, log) || log->pull.failures % 2 == 0);
+}
+
 uint32_t sl_gateway_redirect(struct sl_engine *e, const struct sl_log *log, uint32_t slot,
                              bool has_failed)
 {
     const bool is_remote = sl_member_is_remote(e, slot);
-    if (!is_remote && !(has_failed && sl_member_is_remote(e, log->writer_slot)))
+    if (!is_remote && !(has_failed && is_sought_in_other_zone(e, log)))
         return slot;
     const uint32_t rank = find_rank(e, log), last_slot = log->pull.source_slot;
     const bool is_allowed = may_cross(e, log, rank);

@@ -43,8 +43,9 @@ static const struct sl_kind head_kind = {
 
 uint64_t sl_log_grace_ns(const struct sl_engine *e, const struct sl_log *log)
 {
-    if (sl_word_status(sl_view_slot_word(e->view, log->writer_slot)) != SL_LEFT ||
-        sl_engine_slot_is_revoked(e, log->writer_slot))
+    const enum sl_status status = sl_word_status(sl_view_slot_word(e->view, log->writer_slot));
+    const bool has_left = status == SL_LEFT || (status == SL_DEAD && log->may_have_left);
+    if (!has_left || sl_engine_slot_is_revoked(e, log->writer_slot))
         return 0;
     const uint64_t end_us = log->highest + GRACE_US, now_us = sl_engine_wall_us(e);
     return (end_us - SL_MIN(end_us, now_us)) * SL_MICROSECOND_NS;

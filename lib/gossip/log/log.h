@@ -110,6 +110,7 @@ struct sl_log {
     uint32_t rival_run;      /* one that may be newer, which only the writer can tell, or 0 */
     uint8_t rewinds;         /* passes since the log was last complete */
     uint64_t rewind_ns;      /* earliest start of the next pass */
+    bool may_have_left;      /* a peer still repairs the log, although its writer seems dead */
 
     struct sl_log_wait wait;
     struct sl_log_lag lag;

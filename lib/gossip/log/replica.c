@@ -371,6 +371,9 @@ void sl_replica_merge_entry(struct sl_engine *e, struct sl_item_ref *ref,
     }
     if (outcome.lacks_space) /* earlier entries may free the space that this one needs */
         raise_target(log, version);
+    /* Anti-entropy takes DEAD and LEFT for equal, so a node that was cut off never learns which. */
+    if (via == SL_VIA_SYNC && sl_log_lacks_entries(e->logs, log))
+        log->may_have_left = !sl_log_is_writer_live(e, log);
     if (log->highest > highest)
         handle_new_entry(e, log, via, sender_id);
     sl_replica_settle(e, log);

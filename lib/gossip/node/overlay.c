@@ -23,16 +23,17 @@ bool sl_member_is_replica(const struct sl_engine *e, uint32_t slot)
 uint64_t sl_member_zone_id(const struct sl_engine *e, uint32_t slot)
 {
     const uint32_t zone = sl_zones_get_index(&e->zones, slot);
-    if (zone != SL_ZONE_NONE || e->zones.count < e->zones.capacity)
+    const bool is_live = sl_word_is_live(sl_view_slot_word(e->view, slot));
+    if (zone != SL_ZONE_NONE || (is_live && e->zones.count < e->zones.capacity))
         return e->zones.all[zone].id;
-    /* The zone may not have fit in the table. */
+    /* The table has only live members, and the zone may not have fit in it. */
     const struct sl_cold *cold = sl_view_cold_record(e->view, slot);
     return sl_engine_zone_id(e, cold->text + cold->name_bytes, cold->zone_bytes);
 }
 
 bool sl_member_is_remote(const struct sl_engine *e, uint32_t slot)
 {
-    return slot != SL_SLOT_NONE && sl_word_is_live(sl_view_slot_word(e->view, slot)) &&
+    return slot != SL_SLOT_NONE && sl_view_slot_word(e->view, slot) != 0 &&
            sl_member_zone_id(e, slot) != sl_member_zone_id(e, e->self_slot);
 }
 

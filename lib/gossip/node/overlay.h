@@ -47,10 +47,10 @@ struct sl_overlay {
 /* Return true for another member that is live, is not revoked, and stores key-value state. */
 bool sl_member_is_replica(const struct sl_engine *e, uint32_t slot);
 
-/* Return the ID of a live member's zone. */
+/* Return the ID of a member's zone. */
 uint64_t sl_member_zone_id(const struct sl_engine *e, uint32_t slot);
 
-/* Return true for a live member in another zone than this node. */
+/* Return true for a member in another zone than this node, even if it has departed. */
 bool sl_member_is_remote(const struct sl_engine *e, uint32_t slot);
 
 enum sl_member_change { SL_MEMBER_JOINED, SL_MEMBER_UPDATED, SL_MEMBER_DEPARTED };

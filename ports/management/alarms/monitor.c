@@ -101,7 +101,7 @@ static void check_synchronization(const struct sl_engine_reader *reader, struct 
                                "check the link between the zones for congestion, loss, and a small "
                                "MTU; update keys less often, or add capacity"},
         [SL_LAG_SAME_ZONE] = {"its peers deliver them slowly",
-                              "check the other nodes for the state-throttled and pmtu-reduced "
+                              "check all nodes for the state-throttled and pmtu-reduced "
                               "alarms, and the network for loss"},
     };
     enum sl_lag_cause cause;

@@ -43,6 +43,21 @@ TEST_F(DepartedWriter, KeysStayReadableButAreNeitherRepairedNorGivenToJoiners)
     EXPECT_TRUE(reads_within(30 * kS, 2, 1, "late0", "v")) << "the gap is not forgotten";
 }
 
+TEST_F(DepartedWriter, LastWritesReachReaderThatTookLeaveForDeath)
+{
+    start(5);
+    partition(4, 5);
+    set_many(1, "key", 50);
+    ASSERT_TRUE(sees_death(4, 1));
+    ASSERT_TRUE(sees_death(5, 1));
+    leave_and_stop(1);
+    cluster.run(15 * kS);
+    heal();
+    cluster.run(20 * kS);
+    for (int reader : {4, 5})
+        EXPECT_EQ(key_count(reader), 50u) << reader;
+}
+
 TEST_F(DepartedWriter, JoinerIsNotSynchronizedWithPartOfLogOfWriterThatReturns)
 {
     cluster.configure = [](sl_config &c) { c.state_bandwidth_limit = 100000; };

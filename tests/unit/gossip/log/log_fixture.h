@@ -59,6 +59,16 @@ class LogCluster : public SignedCluster
         return cluster.run_until(
             [&] { return cluster.node(observer).status_of(key("n", member)) == SL_DEAD; }, 30 * kS);
     }
+    // Lets a node leave gracefully, and stops it.
+    void leave_and_stop(int number)
+    {
+        ASSERT_EQ(sl_engine_leave(engine(number), cluster.now()), 0);
+        cluster.node(number).step(nullptr);
+        ASSERT_TRUE(
+            cluster.run_until([&] { return cluster.node(number).stats().phase == SL_PHASE_LEFT; },
+                              SL_LEAVE_NS_MAX + kS));
+        cluster.kill(number);
+    }
     bool synchronizes(int number, uint64_t limit_ns)
     {
         return cluster.run_until([&] { return cluster.node(number).stats().state_synchronized; },

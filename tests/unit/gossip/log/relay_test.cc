@@ -263,11 +263,7 @@ TEST_F(LogRelay, LastWritesOfWriterThatLeavesReachSubtreeOfRelayThatPassesNothin
     start(16);
     swallow_at(find_relay(1));
     set_many(1, "key", 50);
-    ASSERT_EQ(sl_engine_leave(engine(1), cluster.now()), 0);
-    cluster.node(1).step(nullptr);
-    ASSERT_TRUE(
-        cluster.run_until([&] { return cluster.node(1).stats().phase == SL_PHASE_LEFT; }, 5 * kS));
-    cluster.kill(1);
+    leave_and_stop(1);
     cluster.run(10 * kS);
     for (int reader = 2; reader <= 16; reader++)
         EXPECT_EQ(key_count(reader), 51u) << reader;

@@ -61,6 +61,36 @@ TEST_F(LogZones, GapEntersZoneOnce)
     EXPECT_LT(crossing_bytes, kLogBytes * 3 / 2);
 }
 
+TEST_F(LogZones, LastWritesOfWriterThatHasLeftEnterZoneAsFastAsOthers)
+{
+    mute = {1, 2};
+    write_past_tree();
+    leave_and_stop(1);
+    sl_lag_cause cause;
+    ASSERT_TRUE(cluster.run_until(
+        [&] { return sl_engine_awaited_writer(engine(kNodes), &cause) != 0; }, 20 * kS));
+    EXPECT_EQ(cause, SL_LAG_OTHER_ZONE);
+    mute = {};
+    cluster.run(3 * kS);
+    for (int reader = 3; reader <= kNodes; reader++)
+        EXPECT_EQ(key_count(reader), (uint32_t)kKeys) << reader;
+    EXPECT_LT(crossing_bytes, kLogBytes * 3 / 2);
+}
+
+TEST_F(LogZones, GatewayFetchesFromItsOwnZoneOnceWritersZoneHasLeft)
+{
+    const int gateway = west_member(0);
+    leave_and_stop(2);
+    cluster.mtu = [=](int, int to) { return to == gateway ? 800 : UINT32_MAX; };
+    set_many(1, "key", 100, 1000);
+    ASSERT_EQ(set(1, "last", "v"), 0);
+    leave_and_stop(1);
+    cluster.run(5 * kS);
+    ASSERT_LT(key_count(gateway), 101u);
+    cluster.mtu = [](int, int) { return UINT32_MAX; };
+    EXPECT_TRUE(cluster.run_until([&] { return key_count(gateway) == 101; }, 50 * kS));
+}
+
 TEST_F(LogZones, JoinerFetchesFromItsOwnZone)
 {
     set_many(1, "key", kKeys, kValueBytes);
