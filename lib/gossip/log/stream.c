@@ -322,6 +322,17 @@ void sl_stream_update(struct sl_engine *e, struct sl_stream *stream)
 /* ---- Building frames ---- */
 
 /*
+ * Entries are read when they are sent, so a writer could queue sparse ranges for many subtrees, and
+ * then fill them all at once. A repair can also add a few entries, hence the margin.
+ */
+static bool has_outgrown(const struct sl_engine *e, const struct sl_segment *segment,
+                         uint32_t record_bytes)
+{
+    const uint32_t entry_bytes = record_bytes - sl_relay_head_bytes(&segment->route);
+    return segment->writer_slot != e->self_slot && entry_bytes / 2 > segment->bytes;
+}
+
+/*
  * Append the beginning of a segment to a frame, and set *through to the version up to which the
  * segment is done. Return false if nothing more fits.
  */
@@ -336,6 +347,12 @@ static bool write_segment(struct sl_engine *e, struct sl_bulk_tx *tx,
     tx->length_bytes += sl_relay_head_bytes(&segment->route);
     const bool is_done = sl_log_tx_append_entries(
         e, tx, &e->logs->writers[segment->writer_slot].entries, &range, segment->through);
+    if (has_outgrown(e, segment, tx->length_bytes - start)) {
+        SL_STAT(e, state_ranges_not_relayed);
+        tx->length_bytes = start;
+        *through = segment->through;
+        return true;
+    }
     const bool has_skipped = range.verified != UINT64_MAX;
     if (has_skipped && sl_pmtu_bytes(e, sl_pmtu_zone_index(e, SL_SLOT_NONE)) == tx->frame_bytes)
         sl_inbound_decline(e); /* the entry is too large for all paths of this node */

@@ -47,6 +47,35 @@ class LogShares : public LogCluster
     }
 };
 
+TEST_F(LogShares, RangesThatAreFilledWhileQueuedAreNotAmplified)
+{
+    start(3);
+    bool is_held_up = true;
+    size_t received_bytes = 0, relayed_bytes = 0;
+    drop_if([&](const ClusterPacket &p) {
+        const int from = number_at(p.from);
+        relayed_bytes += from == 2 && has_relay(p) ? p.bytes.size() : 0;
+        return is_log_frame(p) && (from == 3 || (from == 2 && is_held_up));
+    });
+    const auto send = [&](const Bytes &records) {
+        received_bytes += SL_HEADER_BYTES + records.size();
+        inject(3, 2, records);
+        cluster.run(kMs);
+    };
+    set_many(3, "key", 100, 1000);
+    const uint64_t id = engine(1)->self_id;
+    for (int i = 1; i <= 32; i++) {
+        const sl_route route = {{id + (uint64_t)i, 0}, id, SL_ROUTE_VIA | SL_ROUTE_DIRECT, 0};
+        send(encode_relayed(whole_log(3), {entry_of(3, key("key", 100 - i))}, route));
+    }
+    for (int i = 0; i < 100 - 32; i++)
+        send(encode_relayed(2, whole_log(3), {entry_of(3, key("key", i))}));
+    ASSERT_EQ(key_count(2), 100u);
+    is_held_up = false;
+    cluster.run(3 * kS);
+    EXPECT_LT(relayed_bytes, received_bytes * 3 / 2);
+}
+
 TEST_F(LogShares, DetoursLeaveHalfOfStreamsToNeighbors)
 {
     const int count = SL_STREAMS_MAX / 2 + 12;
