@@ -127,11 +127,21 @@ static void create_node(struct bench_replica *replica)
         bench_replica_dpdk_create_node(replica, &options);
 }
 
-static int subscribe(struct bench_replica *replica, const char *prefix,
+/* Return 0, which selects the members' keys, if there is no table. */
+static uint64_t read_table_id(const struct bench_replica *replica)
+{
+    struct sl_table_status status = {.size_bytes = sizeof(status)};
+    (void)sl_table_get_status(replica->node, 0, &status);
+    return status.id;
+}
+
+static int subscribe(struct bench_replica *replica, uint64_t table_id, const char *prefix,
                      struct sl_subscription **out)
 {
-    const struct sl_subscription_options options = {
-        .size_bytes = sizeof(options), .prefix = prefix, .prefix_bytes = strlen(prefix)};
+    const struct sl_subscription_options options = {.size_bytes = sizeof(options),
+                                                    .table_id = table_id,
+                                                    .prefix = prefix,
+                                                    .prefix_bytes = strlen(prefix)};
     return sl_subscription_create(replica->node, &options, out);
 }
 
@@ -139,7 +149,9 @@ static void start_node(struct bench_replica *replica, unsigned seed_count)
 {
     const char *prefix = replica->role == BENCH_THREAD_READER ? BENCH_PREFIX : BENCH_CONTROL_PREFIX;
     create_node(replica);
-    int rc = subscribe(replica, prefix, &replica->subscription);
+    int rc = subscribe(replica, 0, prefix, &replica->subscription);
+    if (rc == 0 && replica->has_table && replica->role == BENCH_THREAD_READER)
+        rc = subscribe(replica, read_table_id(replica), prefix, &replica->table_subscription);
     if (rc == 0)
         rc = sl_node_join(replica->node, bench_now_ns(), &replica->seed, seed_count);
     if (rc != 0)
@@ -194,6 +206,8 @@ void bench_replica_restart(struct bench_replica *replica)
         errx(1, "the writer is no longer a member; check the link");
     int rc = sl_subscription_destroy(replica->subscription);
     if (rc == 0)
+        rc = sl_subscription_destroy(replica->table_subscription);
+    if (rc == 0)
         rc = replica->dpdk != NULL ? sl_dpdk_detach(replica->dpdk) : sl_node_destroy(replica->node);
     if (rc != 0)
         errx(1, "cannot stop the node: %s", strerror(-rc));
@@ -201,10 +215,25 @@ void bench_replica_restart(struct bench_replica *replica)
     start_node(replica, 1);
 }
 
+/* Return true if there were any changes. */
+static bool read_changes(struct sl_subscription *subscription, bench_changes_fn handle,
+                         void *context)
+{
+    struct sl_change changes[BENCH_REPLICA_BURST];
+    bool had_changes = false;
+    int count;
+    while ((count = sl_subscription_read_burst(subscription, changes, BENCH_REPLICA_BURST)) > 0) {
+        handle(context, changes, (unsigned)count);
+        had_changes = true;
+    }
+    if (count < 0)
+        errx(1, "cannot read changes: %s", strerror(-count));
+    return had_changes;
+}
+
 void bench_replica_poll(struct bench_replica *replica, uint64_t wake_ns, bench_changes_fn handle,
                         void *context)
 {
-    struct sl_change changes[BENCH_REPLICA_BURST];
     bool had_work = wake_ns == 0;
     if (caught_signal != 0)
         errx(1, caught_signal == SIGCHLD ? "another node has exited" : "interrupted");
@@ -212,14 +241,9 @@ void bench_replica_poll(struct bench_replica *replica, uint64_t wake_ns, bench_c
         had_work |= bench_replica_dpdk_poll(replica);
     else
         bench_replica_udp_poll(replica, wake_ns);
-    int count;
-    while ((count = sl_subscription_read_burst(replica->subscription, changes,
-                                               BENCH_REPLICA_BURST)) > 0) {
-        handle(context, changes, (unsigned)count);
-        had_work = true;
-    }
-    if (count < 0)
-        errx(1, "cannot read changes: %s", strerror(-count));
+    if (replica->table_subscription != NULL)
+        had_work |= read_changes(replica->table_subscription, handle, context);
+    had_work |= read_changes(replica->subscription, handle, context);
     if (replica->dpdk != NULL)
         bench_busy_meter_record(&replica->meter, had_work);
 }
@@ -269,8 +293,9 @@ struct bench_digest bench_replica_digest(struct bench_replica *replica, bench_ch
     struct bench_digest digest = {0};
     struct sl_subscription *snapshot;
     struct sl_change change = {0};
-    int rc = subscribe(replica, BENCH_UPDATE_PREFIX, &snapshot);
-    while (rc >= 0 && change.type != SL_CHANGE_SNAPSHOT_END) {
+    int rc = subscribe(replica, read_table_id(replica), BENCH_UPDATE_PREFIX, &snapshot);
+    while (rc >= 0 && change.type != SL_CHANGE_SNAPSHOT_END &&
+           change.type != SL_CHANGE_TERM_BEGIN) {
         rc = sl_subscription_read_burst(snapshot, &change, 1);
         if (rc == 1 && change.type == SL_CHANGE_SET) {
             const uint64_t name_hash = hash_bytes(change.member_id, change.key, change.key_bytes);

@@ -44,7 +44,8 @@ struct bench_replica {
     cpu_set_t cpus;                     /* the affinity with which the process started */
     char node_key[SL_CREDENTIAL_BYTES]; /* outlasts a restart, or the peer would reject it */
     struct sl_node *node;
-    struct sl_subscription *subscription;
+    struct sl_subscription *subscription;       /* to the members' keys */
+    struct sl_subscription *table_subscription; /* NULL except on the reader of a table */
     uint64_t sent_bytes;
     struct bench_memory base_memory;             /* of the process, before it had a node */
     struct bench_reply replies[BENCH_PEERS_MAX]; /* the latest one of each peer */
@@ -76,7 +77,7 @@ bool bench_replica_shares_cpu(const struct bench_replica *replica, enum bench_th
 typedef void (*bench_changes_fn)(void *context, const struct sl_change *changes, unsigned count);
 
 /*
- * Run the node once, and pass all changes of its subscription to `handle`. A node on a socket can
+ * Run the node once, and pass all changes of its subscriptions to `handle`. A node on a socket can
  * sleep until `wake_ns`. Pass 0 if the caller has done work since the previous call.
  */
 void bench_replica_poll(struct bench_replica *replica, uint64_t wake_ns, bench_changes_fn handle,

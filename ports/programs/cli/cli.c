@@ -225,7 +225,8 @@ static void round_json_reals(json_t *value)
     size_t index;
     if (json_is_real(value))
         json_real_set(value, round(json_real_value(value) * 1000) / 1000);
-    json_object_foreach(value, key, inner) round_json_reals(inner);
+    json_object_foreach (value, key, inner)
+        round_json_reals(inner);
     json_array_foreach(value, index, inner) round_json_reals(inner);
 }
 
