@@ -14,8 +14,11 @@
 #define WARM_UP_MS        6000
 #define FAULTS_MS         12000
 #define UNTIL_END         " until 18s" /* the sum of these two */
-/* Time for zones that have declared each other dead to meet again, as in swarm_operations.c. */
-#define REUNION_MS        8000
+/*
+ * Time for zones that have declared each other dead to meet again, or for a relay that was bypassed
+ * to return after 8 s, and to open its window.
+ */
+#define REUNION_MS        10000
 /* Time between two writes of one writer's load. */
 #define INTERVAL_MS       10
 #define KEY_BYTES         8
