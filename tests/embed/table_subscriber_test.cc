@@ -129,6 +129,23 @@ TEST_F(TableSubscriber, FirstSnapshotOfOwnerThatLostTableDeletesNothing)
     EXPECT_EQ(mirror.values.size(), 1u);
 }
 
+TEST_F(TableSubscriber, FirstSnapshotOfOwnerDeletesNothingAfterOverflow)
+{
+    FormSettledPair();
+    Mirror mirror = Follow(e, 4096);
+    mirror.values["only here"] = "1";
+    Fill(d, 0, 100);
+    Sync(d);
+    mirror.Read();
+    mirror.Read();
+    Fill(d, 100, 600);
+    MoveTo(e);
+    mirror.ReadAll();
+    EXPECT_GT(mirror.log.rfind("begin"), 0u);
+    EXPECT_NE(mirror.term, 0u);
+    EXPECT_EQ(mirror.values.size(), 601u);
+}
+
 /* Owner d has a participant, and so has its standby e. */
 class Handover : public Table
 {

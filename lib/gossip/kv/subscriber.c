@@ -46,7 +46,8 @@ struct sl_subscriber {
     const struct sl_table *table;  /* NULL for the members' keys */
     struct sl_limit_stats *limits; /* NULL if refusals do not count */
     enum snapshot_state state;
-    uint64_t snapshot_count, scanned_id;
+    bool has_ended_snapshot;
+    uint64_t scanned_id;
     struct sl_table_notice notice; /* as of the last change that was dequeued */
     uint64_t told_term, told_checkpoint;
     _Alignas(struct sl_queued_change) uint8_t staged[BURST_BYTES];
@@ -159,7 +160,7 @@ static void add_change(struct burst *b, uint32_t queued_bytes)
  */
 static bool may_end_snapshot(const struct sl_subscriber *s)
 {
-    return s->notice.term != 0 ? s->snapshot_count > 1 : s->notice.is_complete;
+    return s->notice.term != 0 ? s->has_ended_snapshot : s->notice.is_complete;
 }
 
 static enum sl_change_type find_marker(const struct sl_subscriber *s)
@@ -190,14 +191,15 @@ static void add_marker(struct burst *b, enum sl_change_type type)
     switch (type) {
     case SL_CHANGE_SNAPSHOT_BEGIN:
         s->state = SNAPSHOT_ANNOUNCED;
-        s->snapshot_count++;
         b->capacity = b->count;
         break;
     case SL_CHANGE_SNAPSHOT_END:
         s->state = SNAPSHOT_DONE;
+        s->has_ended_snapshot = true;
         break;
     case SL_CHANGE_TERM_BEGIN:
         s->state = SNAPSHOT_DONE;
+        s->has_ended_snapshot = true;
         s->told_term = marker->term = s->notice.term;
         break;
     case SL_CHANGE_TERM_END:
