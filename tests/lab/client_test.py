@@ -102,12 +102,22 @@ class Client(unittest.TestCase):
             self.assertEqual(next(changes)["change"], "delete")
             self.assertEqual(self.client.list("w/", table=table), [])
 
-    def test_watch_of_table_can_join_handovers_and_reports_term(self):
+    def test_watch_of_table_confirms_handovers_and_reports_term(self):
         nodes.wait_for("n1", "it owns the table", lambda: self.client.set("ready", "", table="t") is None)
-        changes = self.client.responses("watch", table="t", prefix="none", handovers=True)
-        self.assertEqual([next(changes)["change"] for _ in range(2)], ["snapshot-begin", "term-begin"])
-        with self.assertRaises(OSError):
-            next(self.client.responses("watch", handovers=True))
+        changes = (line["change"] for line in self.client.watch("none", table="t", handovers=True))
+        self.assertEqual([next(changes), next(changes)], ["snapshot-begin", "term-begin"])
+        for service, expected in ("draining", ["term-ending", "term-end"]), ("serving", ["checkpoint", "term-begin"]):
+            self.client.ask("set-service", service=service, force=True)
+            self.assertEqual([next(changes), next(changes)], expected)
+        self.assertRaises(OSError, next, self.client.watch(handovers=True))
+
+    def test_hook_receives_term(self):
+        term = nodes.wait_for("n1", "it owns the table", lambda: self.client.ask("tables")[0]["term"])
+        hook = nodes.directory / "hook"
+        hook.write_text('#!/bin/sh\necho "$STARLING_EVENT,$STARLING_GROUP,$STARLING_TERM"\n')
+        hook.chmod(0o755)
+        wait_for("the hook has the term", lambda: f"group-acquired,g,{term}\n" in nodes.starling("events", "--exec", hook))
+        self.assertIn("alive,,\n", nodes.starling("events", "--exec", hook))
 
     def test_close_ends_streams_of_other_threads(self):
         events = self.client.events()

@@ -78,6 +78,8 @@ class Client:
                 if not (text := stream.readline()).endswith(b"\n"):
                     raise ConnectionResetError("the daemon closed the connection; see its log, or try again")
                 yield (line := json.loads(text))
+                if line.get("change") in ("checkpoint", "term-ending"):
+                    connection.sendall(b'{"request": "confirm"}\n')
 
     def responses(self, request, **fields):
         for line in self.exchange(request, **fields):
@@ -120,9 +122,12 @@ class Client:
         """Returns the keys of a member or a table, or by default of all members."""
         return self.ask("list", prefix=prefix, member=member, table=table)[:-1]
 
-    def watch(self, prefix=None, member=None, *, table=None):
-        """Yields a snapshot of the keys, and then changes; see PROTOCOL.md. Raises ConnectionError if the daemon exits."""
-        return self.responses("watch", prefix=prefix, member=member, table=table)
+    def watch(self, prefix=None, member=None, *, table=None, handovers=None):
+        """Yields a snapshot of the keys, and then changes; see PROTOCOL.md. Raises ConnectionError if the daemon exits.
+
+        With `handovers`, asking for the next change confirms a "checkpoint" or a "term-ending".
+        """
+        return self.responses("watch", prefix=prefix, member=member, table=table, handovers=handovers)
 
     def delete(self, key, *, table=None, term=None):
         self.ask("delete", key=key, table=table, term=term)
