@@ -282,6 +282,20 @@ TEST_F(Handover, StalledSubscribersDelayMoveOnlyForBoundedTime)
     EXPECT_NEAR(MeasureMs([&] { return e.Serves(); }), 2750, 50);
 }
 
+TEST_F(Handover, DrainOutlastsStalledSubscribers)
+{
+    Block(c);
+    int result = 0;
+    Until([&] {
+        if (!d.Serves() && Get(d, "last") == "-") {
+            EXPECT_EQ(Write(d, SetWrite("last", "1"), term), 0);
+        }
+        return (result = sl_node_drain(d.node, network.now_ns, true)) != -EINPROGRESS;
+    });
+    EXPECT_EQ(result, 0);
+    EXPECT_TRUE(e.Serves());
+}
+
 TEST_F(Handover, SubscriberThatEndsDelaysNothing)
 {
     StartMove();

@@ -21,9 +21,9 @@
 /*
  * Timeout, from the start of the drain, that replaces PHASE_TIMEOUT_NS while a successor has the
  * lease but is still adding the address, or if subscribers take part. With its default timers,
- * keepalived needs up to 4 s.
+ * keepalived needs up to 4 s. The three waits for subscribers take up to 4.75 s.
  */
-#define CONFIRM_TIMEOUT_NS  (4500 * SL_MILLISECOND_NS)
+#define CONFIRM_TIMEOUT_NS  (4850 * SL_MILLISECOND_NS)
 /* A drain is abandoned if the caller does not repeat its request for this long. */
 #define REQUEST_TIMEOUT_NS  (4 * SL_SECOND_NS)
 /*
