@@ -296,6 +296,18 @@ TEST_F(Handover, DrainOutlastsStalledSubscribers)
     EXPECT_TRUE(e.Serves());
 }
 
+TEST_F(Handover, OwnerThatRegainsGroupFirstAcceptsLastWrites)
+{
+    Block(c);
+    StartMove();
+    ReadUntil(taker.get(), [&] { return !d.Serves(); });
+    ASSERT_EQ(giver->Read(), 1);
+    Block(e);
+    network.Run(600);
+    EXPECT_EQ(Write(d, SetWrite("last", "1"), term), 0);
+    EXPECT_LT(ReadUntil(giver.get(), [&] { return d.Serves(); }), 1000u);
+}
+
 TEST_F(Handover, SubscriberThatEndsDelaysNothing)
 {
     StartMove();

@@ -63,7 +63,7 @@ bool sl_subscribers_poll_caught_up(struct sl_engine *e, struct sl_table *table)
 {
     const struct sl_table_subscribers *subscribers = &table->subscribers;
     if (subscribers->notice.term != 0 || !has_participant(e, table))
-        return true;
+        return sl_subscribers_have_confirmed(e, table);
     if (subscribers->notice.checkpoint == 0 ||
         !sl_dot_equals(subscribers->checkpoint_position, sl_history_position(&table->history)))
         request_checkpoint(e, table);

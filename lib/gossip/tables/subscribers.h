@@ -37,7 +37,10 @@ bool sl_subscribers_request_writes(struct sl_engine *e, struct sl_table *table);
 
 bool sl_subscribers_have_confirmed(const struct sl_engine *e, const struct sl_table *table);
 
-/* Before a term, return true if the participants have the whole copy. If not, ask them again. */
+/*
+ * Before a term, return true if the participants have made the last writes of the previous one, and
+ * have the whole copy. If they lack changes, ask them again.
+ */
 bool sl_subscribers_poll_caught_up(struct sl_engine *e, struct sl_table *table);
 
 __END_DECLS
