@@ -137,6 +137,7 @@ static const char *default_error_text(int error)
         {EHOSTUNREACH, "that member is not alive"},
         {EILSEQ, "invalid name: expected UTF-8 without control characters"},
         {EINPROGRESS, "the previous change is still in progress; try again later"},
+        {EMFILE, "the node has too many watches and subscriptions; close one and try again"},
         {EMSGSIZE, "the data does not fit in one packet"},
         {ENODATA,
          "that member has no verified copy of the group's table yet; see `starling group`"},
