@@ -9,10 +9,14 @@ groups:
     rules:
       # ---- The state of each cluster, derived from all of its nodes ----
 
+      # A series that ends while Prometheus restarts lingers for five minutes, so these rules compare timestamps.
+      - record: starling:scrape_time
+        expr: max by (job, instance) (timestamp(up{job="starling"}))
       # 1 or 0 for each node. One that cannot be scraped keeps its name and cluster, if it ever had them.
       - record: starling:node_up
         expr: |
-          max by (job, instance, cluster, name) (starling_node_info{job="starling"})
+          max by (job, instance, cluster, name) (
+            starling_node_info{job="starling"} unless timestamp(starling_node_info) < on (job, instance) group_left () starling:scrape_time)
           or on (job, instance) (0 * starling:node_up and on (job, instance) up == 0)
           or on (job, instance) label_replace(max by (job, instance) (up{job="starling"} == 0), "name", "$1", "instance", "(.*)")
       - record: starling:node_isolated
@@ -24,28 +28,30 @@ groups:
       # The nodes whose view of other members counts.
       - record: starling:node_connected
         expr: starling:node_up == 1 unless starling:node_isolated
-      # 0 for each group of each node, so that a group does not vanish with its nodes.
+      # 0 for each group of each node, so that a group does not vanish with its nodes, unless a running node has removed it.
       - record: starling:node_group
         expr: |
           max by (job, instance, cluster, group) (0 * starling_group_owned * on (job, instance) group_left (cluster, name) starling:node_up)
-          or (starling:node_group and on (job, instance) up == 0)
+          or (starling:node_group and on (job, instance) up == 0 unless on (cluster, group) (
+            starling:node_group and on (job, instance) up == 1 unless on (job, instance, group) starling_group_owned))
       # 1 for each owner. A node speaks for itself. Only if it cannot be scraped do the others speak for it.
       - record: starling:group_owner
         expr: |
           max by (cluster, group, owner) (
-            (starling_group_has_owner == 1 and on (job, instance, group) starling_group_owned == 1)
+            (starling_group_has_owner == 1 unless timestamp(starling_group_has_owner) < on (job, instance) group_left () starling:scrape_time)
               * on (job, instance) group_left (cluster, name) starling:node_up
-            or ((starling_group_has_owner == 1) * on (job, instance) group_left (cluster, name) starling:node_up
-              unless on (cluster, owner) label_replace(starling:node_up == 1, "owner", "$1", "name", "(.*)")))
+            unless (starling_group_has_owner * on (job, instance) group_left (cluster, name) starling:node_up
+              and on (cluster, owner) label_replace(starling:node_up == 1, "owner", "$1", "name", "(.*)")
+              unless on (job, instance, group) starling_group_owned == 1))
       - record: starling:group_owners
-        expr: count by (cluster, group) (starling:group_owner) or max by (cluster, group) (starling:node_group)
+        expr: count by (cluster, group) (timestamp(starling:group_owner) == time()) or max by (cluster, group) (starling:node_group)
       - record: starling:group_term
-        expr: max by (cluster, group) ((starling_group_term > 0) * on (job, instance) group_left (cluster, name) starling:node_up)
+        expr: max by (cluster, group) ((starling_group_term > 0) * on (job, instance) group_left (cluster, name) (starling:node_up == 1))
       # The owner and the standby both report a copy, and either may be the one that notices a problem.
       - record: starling:standby_verified
         expr: |
           min by (cluster, group, table, standby) (
-            starling_table_standby_verified * on (job, instance) group_left (cluster, name) starling:node_up)
+            starling_table_standby_verified * on (job, instance) group_left (cluster, name) (starling:node_up == 1))
 
       # ---- Clusters, groups, and tables ----
 
@@ -113,7 +119,9 @@ groups:
           description: "Find the zones with starling events, and check for a network partition."
           runbook_url: "file:///usr/share/doc/starling/html/reference/alarms.html#starlingzoneunreachable"
       - alert: StarlingMassExpiry
-        expr: count by (cluster) (starling:node_up and on (job, instance) starling_alarms{kind="mass-expiry"} > 0)
+        expr: |
+          count by (cluster) (starling:node_up and on (job, instance) starling_alarms{kind="mass-expiry"} > 0)
+          > sum by (cluster) (starling:node_up) / 2
         labels: {severity: critical}
         annotations:
           summary: "Most certificates appear expired to {{ $value }} node(s) of cluster {{ $labels.cluster }}, so expiry is not enforced"
@@ -172,9 +180,11 @@ groups:
           description: "The node's member list is out of date. Run starling doctor on that host."
           runbook_url: "file:///usr/share/doc/starling/html/reference/alarms.html#starlingisolated"
       # Any alarm, unless it has a rule of its own, or follows from a missing node, a split brain, or StarlingTableFull.
+      # The alarms for refusals last only 30 seconds, so they are prolonged.
       - alert: StarlingAlarm
         expr: |
-          (starling_alarms{kind!~"isolated|not-joined|no-owner|table-behind|zone-unreachable|mass-expiry|policy-stale"} > 0)
+          (starling_alarms{kind!~"isolated|not-joined|no-owner|table-behind|zone-unreachable|policy-stale"} > 0
+            or max_over_time(starling_alarms{kind=~"limit-reached|table-overloaded"}[2m]) > 0)
             * on (job, instance) group_left (cluster, name) starling:node_up
           unless on (cluster, kind) (
             (starling_alarms{kind=~"voter-unreachable|no-quorum|seed-unreachable|unknown-member|vip-unanswered|state-incomplete"} > 0)
@@ -182,6 +192,8 @@ groups:
             and on (cluster) (starling:node_up unless starling:node_connected))
           unless (starling_alarms{kind="duplicate-vip"} * on (job, instance) group_left (cluster, name) starling:node_up
             and on (cluster) starling:group_owners > 1)
+          unless (starling_alarms{kind="mass-expiry"} * on (job, instance) group_left (cluster, name) starling:node_up
+            and on (cluster) ALERTS{alertname="StarlingMassExpiry"})
           unless on (job, instance, kind) (starling_alarms{kind="table-full"}
             and on (job, instance) increase(starling_table_rejected_writes_total[2m]) > 0)
         for: 1m

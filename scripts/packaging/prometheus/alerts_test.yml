@@ -122,6 +122,61 @@ tests:
         exp_samples:
           - {labels: '{alertname="StarlingClusterDown", severity="critical"}', value: 1}
   - interval: 1m
+    name: a failover while Prometheus restarts, which leaves old series without a staleness marker, is no split brain
+    input_series:
+      - {series: 'up{job="starling", instance="n1"}', values: '1 1 0x9'}
+      - {series: 'starling_node_info{job="starling", instance="n1", cluster="c", name="n1"}', values: '1 1'}
+      - {series: 'starling_group_owned{job="starling", instance="n1", group="g"}', values: '1 1'}
+      - {series: 'starling_group_has_owner{job="starling", instance="n1", group="g", owner="n1"}', values: '1 1'}
+      - {series: 'up{job="starling", instance="n2"}', values: '1x11'}
+      - {series: 'starling_node_info{job="starling", instance="n2", cluster="c", name="n2"}', values: '1x11'}
+      - {series: 'starling_group_owned{job="starling", instance="n2", group="g"}', values: '0 0 1x9'}
+      - {series: 'starling_group_has_owner{job="starling", instance="n2", group="g", owner="n1"}', values: '1 1'}
+      - {series: 'starling_group_has_owner{job="starling", instance="n2", group="g", owner="n2"}', values: '_ _ 1x9'}
+      - {series: 'starling_table_standby_verified{job="starling", instance="n1", group="g", standby="n2"}', values: '1 1'}
+      - {series: 'starling:group_owner{cluster="c", group="g", owner="n0"}', values: '1'}
+    promql_expr_test:
+      - expr: 'count by (alertname, severity, cluster, name, kind) (ALERTS{alertstate="firing"})'
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="StarlingDown", severity="warning", cluster="c", name="n1"}', value: 1}
+  - interval: 1m
+    name: a node that is down does not keep a group that the others have removed
+    input_series:
+      - {series: 'up{job="starling", instance="n1"}', values: '1 0x9'}
+      - {series: 'starling_node_info{job="starling", instance="n1", cluster="c", name="n1"}', values: '1 stale'}
+      - {series: 'starling_group_owned{job="starling", instance="n1", group="g"}', values: '0 stale'}
+      - {series: 'up{job="starling", instance="n2"}', values: '1x10'}
+      - {series: 'starling_node_info{job="starling", instance="n2", cluster="c", name="n2"}', values: '1x10'}
+      - {series: 'starling_group_owned{job="starling", instance="n2", group="g"}', values: '1 1 1 stale'}
+      - {series: 'starling_group_has_owner{job="starling", instance="n2", group="g", owner="n2"}', values: '1 1 1 stale'}
+    promql_expr_test:
+      - expr: 'count by (alertname, severity, cluster, name, kind) (ALERTS{alertstate="firing"})'
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="StarlingDown", severity="warning", cluster="c", name="n1"}', value: 1}
+  - interval: 1m
+    name: a single refusal is reported, although its alarm is brief
+    input_series:
+      - {series: 'starling_node_info{job="starling", instance="n1", cluster="c", name="n1"}', values: '1x9'}
+      - {series: 'starling_alarms{job="starling", instance="n1", kind="limit-reached"}', values: '0 1 0x7'}
+    promql_expr_test:
+      - expr: 'count by (alertname, severity, cluster, name, kind) (ALERTS{alertstate="firing"})'
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="StarlingAlarm", severity="warning", cluster="c", name="n1", kind="limit-reached"}', value: 1}
+  - interval: 1m
+    name: one node with a wrong clock does not page
+    input_series:
+      - {series: 'starling_node_info{job="starling", instance="n1", cluster="c", name="n1"}', values: '1x9'}
+      - {series: 'starling_node_info{job="starling", instance="n2", cluster="c", name="n2"}', values: '1x9'}
+      - {series: 'starling_alarms{job="starling", instance="n1", kind="mass-expiry"}', values: '1x9'}
+    promql_expr_test:
+      - expr: 'count by (alertname, severity, cluster, name, kind) (ALERTS{alertstate="firing"})'
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="StarlingAlarm", severity="warning", cluster="c", name="n1", kind="mass-expiry"}', value: 1}
+  - interval: 1m
     name: one controller replica cannot act
     input_series:
       - {series: 'starling_node_info{job="starling", instance="n1", cluster="c", name="n1"}', values: '1x30'}
