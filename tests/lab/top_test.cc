@@ -94,6 +94,8 @@ TEST_F(Top, ReconnectsAfterDaemonRestart)
     ASSERT_TRUE(shows("No problems detected."));
     node.crash();
     EXPECT_TRUE(shows("connection refused"));
+    EXPECT_EQ(screen().find("1 alive"), std::string::npos);
+    EXPECT_EQ(screen().find("\nalive "), std::string::npos);
     node.start();
     EXPECT_TRUE(shows("No problems detected."));
 }
@@ -129,7 +131,7 @@ TEST_F(Top, HandlesKeystrokesWhileDaemonIsStalled)
     EXPECT_EQ(screen().find("\nalive       n3 "), std::string::npos);
     EXPECT_TRUE(shows("cannot reach the daemon"));
     press("Escape");
-    EXPECT_TRUE(shows("\nalive       n3 "));
+    EXPECT_TRUE(shows("q: quit"));
     press("q");
     EXPECT_TRUE(shows("ended with 0"));
     cluster[0]->process().signal(SIGCONT);

@@ -21,18 +21,12 @@
 /* Draw the problem list in at most `rows` rows. Returns the number of rows used. */
 static int draw_problems(const struct sl_top_node *node, int rows)
 {
-    char text[SL_CLI_FAILURE_BYTES + 64], when[16];
+    char text[SL_CLI_FAILURE_BYTES + 64];
     const json_t *problems = json_object_get(node->problems, "problems");
     const size_t count = json_array_size(problems);
     int row = 0;
-    if (node->failure[0] != '\0') {
-        sl_top_format_timestamp(when, node->read_ns, node->read_ns);
-        snprintf(text, sizeof(text), "%s. Showing data from %s.", node->failure, when);
-        row = sl_screen_draw_wrapped_text(0, rows, SL_STYLE_ERROR,
-                                          node->read_ns != 0 ? text : node->failure);
-    } else if (count == 0) {
+    if (count == 0)
         return sl_screen_draw_wrapped_text(0, rows, SL_STYLE_OK, "No problems detected.");
-    }
     for (size_t i = 0; i < count && row < rows; i++) {
         const json_t *problem = json_array_get(problems, i);
         const bool is_last = i + 1 == count;
@@ -273,6 +267,21 @@ static void draw_help(void)
         sl_screen_draw_text(i, 0, sl_screen_columns(), SL_STYLE_PLAIN, lines[i]);
 }
 
+/* Draw what is true now, in the first `rows` rows. */
+static void draw_state(const struct sl_top_node *node, struct sl_top_view *view, int rows)
+{
+    const int part = SL_MAX(sl_screen_rows() / 6, 1);
+    if (node->failure[0] != '\0') {
+        sl_screen_draw_wrapped_text(0, rows, SL_STYLE_ERROR, node->failure);
+    } else if (node->read_ns != 0) {
+        int row = draw_problems(node, part);
+        row += draw_node(&node->info, row);
+        row += draw_metrics(node, row);
+        row += draw_tables(node->lists[SL_TOP_TABLES], row, part);
+        draw_members(node, view, row, rows - row);
+    }
+}
+
 void sl_top_draw(const struct sl_top_node *node, struct sl_top_view *view)
 {
     int rows = sl_screen_rows(), events = rows / 5 > 2 ? rows / 5 + 1 : 0;
@@ -280,17 +289,9 @@ void sl_top_draw(const struct sl_top_node *node, struct sl_top_view *view)
     if (view->shows_help) {
         draw_help();
     } else {
-        /* Do not claim "No problems" before the first poll has finished. */
-        bool is_known = node->read_ns != 0 || node->failure[0] != '\0';
-        int row = is_known ? draw_problems(node, SL_MAX(rows / 6, 1)) : 0;
-        if (node->read_ns != 0) {
-            row += draw_node(&node->info, row);
-            row += draw_metrics(node, row);
-            row += draw_tables(node->lists[SL_TOP_TABLES], row, SL_MAX(rows / 6, 1));
-            draw_members(node, view, row, rows - row - events - 1);
-            if (events > 0)
-                draw_events(&node->events, rows - events - 1, events);
-        }
+        draw_state(node, view, rows - events - 1);
+        if (node->read_ns != 0 && events > 0)
+            draw_events(&node->events, rows - events - 1, events);
         draw_footer(view, rows - 1);
     }
     sl_screen_refresh();
