@@ -6,6 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Subject of the limit-reached alarm that reports a full table of alarms. */
+#define OVERFLOW_SUBJECT "alarms"
+
 const char *sl_alarm_name(enum sl_alarm_kind kind)
 {
     static const char *const names[] = {
@@ -61,12 +64,17 @@ static uint32_t find_alarm(const struct sl_alarms *alarms, enum sl_alarm_kind ki
     return i;
 }
 
-static void clear_entry(struct sl_alarms *alarms, uint32_t i)
+static void remove_entry(struct sl_alarms *alarms, uint32_t i)
 {
-    struct sl_active_alarm cleared = alarms->list[i];
     memmove(&alarms->list[i], &alarms->list[i + 1],
             (alarms->count - i - 1) * sizeof(alarms->list[0]));
     alarms->count--;
+}
+
+static void clear_entry(struct sl_alarms *alarms, uint32_t i)
+{
+    struct sl_active_alarm cleared = alarms->list[i];
+    remove_entry(alarms, i);
     const struct sl_log_event event = make_log_event(cleared.kind, cleared.shown.subject, true);
     sl_log_rate_limited_line(&alarms->lines[cleared.kind], alarms->now_ns, SL_LOG_NOTICE, &event,
                              "cleared (%s): %s", cleared.shown.kind, cleared.shown.text);
@@ -80,8 +88,38 @@ void sl_alarms_tick(struct sl_alarms *alarms, uint64_t now_ns, uint64_t time_ns)
         if (alarms->list[i].until_ns != 0 && alarms->list[i].until_ns <= now_ns)
             clear_entry(alarms, i);
     }
+    if (alarms->count < SL_NODE_ALARMS_MAX)
+        sl_alarms_clear(alarms, SL_ALARM_LIMIT_REACHED, OVERFLOW_SUBJECT);
     for (uint32_t kind = 0; kind < SL_ALARM_KINDS; kind++)
         sl_log_rate_flush(&alarms->lines[kind], now_ns);
+}
+
+/* Rank errors above warnings, and within each, the first alarm of a kind above further ones. */
+static uint32_t rank_alarm(const struct sl_alarms *alarms, const struct sl_active_alarm *alarm,
+                           uint32_t position)
+{
+    if (alarm_matches(alarm, SL_ALARM_LIMIT_REACHED, OVERFLOW_SUBJECT))
+        return UINT32_MAX;
+    const bool is_error = sl_alarm_level(alarm->shown.kind) == SL_LOG_ERROR;
+    const bool is_first = find_alarm(alarms, alarm->kind, NULL) == position;
+    return 2u * is_error + is_first;
+}
+
+/* Add an alarm to a full table, in place of the newest one of the lowest rank below its own. */
+static void displace_entry(struct sl_alarms *alarms, const struct sl_active_alarm *alarm)
+{
+    uint32_t lowest = alarms->count, lowest_rank = rank_alarm(alarms, alarm, alarms->count);
+    for (uint32_t i = alarms->count; i-- > 0;) {
+        const uint32_t rank = rank_alarm(alarms, &alarms->list[i], i);
+        if (rank < lowest_rank) {
+            lowest = i;
+            lowest_rank = rank;
+        }
+    }
+    if (lowest == alarms->count)
+        return;
+    remove_entry(alarms, lowest);
+    alarms->list[alarms->count++] = *alarm;
 }
 
 void sl_alarms_raise(struct sl_alarms *alarms, enum sl_alarm_kind kind, const char *subject,
@@ -103,11 +141,17 @@ void sl_alarms_raise(struct sl_alarms *alarms, enum sl_alarm_kind kind, const ch
     if (!known || strcmp(alarms->list[i].shown.text, alarm.text) != 0)
         sl_log_rate_limited_line(&alarms->lines[kind], alarms->now_ns, sl_alarm_level(alarm.kind),
                                  &event, "%s: %s; %s", alarm.kind, alarm.text, alarm.advice);
-    if (i == SL_NODE_ALARMS_MAX)
-        return;
-    alarms->list[i] = (struct sl_active_alarm){
+    const struct sl_active_alarm active = {
         .kind = kind, .until_ns = ttl_ns != 0 ? alarms->now_ns + ttl_ns : 0, .shown = alarm};
-    alarms->count += !known;
+    if (i < SL_NODE_ALARMS_MAX) {
+        alarms->list[i] = active;
+        alarms->count += !known;
+        return;
+    }
+    displace_entry(alarms, &active);
+    sl_alarms_raise(alarms, SL_ALARM_LIMIT_REACHED, OVERFLOW_SUBJECT, 0,
+                    "resolve the listed alarms, and look for others in the log",
+                    "the list of alarms is full, so some are omitted");
 }
 
 void sl_alarms_clear(struct sl_alarms *alarms, enum sl_alarm_kind kind, const char *subject)

@@ -160,7 +160,7 @@ void sl_alarms_tick(struct sl_alarms *alarms, uint64_t now_ns, uint64_t time_ns)
  * expires after `ttl_ns` without a refresh, or never if that is 0.
  *
  * A change of the text is logged, subject to rate limiting, so the text must not contain counters.
- * If the table is full, a new alarm is only logged.
+ * If the table is full, the least severe alarms are only logged, and limit-reached says so.
  */
 void sl_alarms_raise(struct sl_alarms *alarms, enum sl_alarm_kind kind, const char *subject,
                      uint64_t ttl_ns, const char *advice, const char *text, ...)

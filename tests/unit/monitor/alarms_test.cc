@@ -102,7 +102,7 @@ TEST_F(Alarms, ExpiresUnlessRaisedAgain)
     EXPECT_STREQ(t_.list[0].shown.subject, "b");
 }
 
-TEST_F(Alarms, OverflowIsLoggedWithoutEviction)
+TEST_F(Alarms, OverflowIsLoggedAndShownUntilThereIsSpace)
 {
     at(S);
     for (int i = 0; i <= SL_NODE_ALARMS_MAX; i++)
@@ -111,6 +111,29 @@ TEST_F(Alarms, OverflowIsLoggedWithoutEviction)
     EXPECT_STREQ(t_.list[0].shown.subject, "s0");
     at(2 * S);
     EXPECT_NE(lines().back().find("s24 is mute"), std::string::npos);
+    EXPECT_STREQ(t_.list[SL_NODE_ALARMS_MAX - 1].shown.subject, "alarms");
+    sl_alarms_clear(&t_, SL_ALARM_SEED_UNREACHABLE, "s0");
+    at(3 * S);
+    EXPECT_FALSE(sl_alarms_is_active(&t_, SL_ALARM_LIMIT_REACHED));
+}
+
+TEST_F(Alarms, FullTableKeepsErrorsFirstAndThenOneAlarmOfEachKind)
+{
+    const auto flood = [&](sl_alarm_kind kind) {
+        for (int i = 0; i < 2 * SL_NODE_ALARMS_MAX; i++)
+            sl_alarms_raise(&t_, kind, std::to_string(i).c_str(), 0, "do it", "bad");
+    };
+    flood(SL_ALARM_SEED_UNREACHABLE);
+    flood(SL_ALARM_TABLE_FULL);
+    EXPECT_TRUE(sl_alarms_is_active(&t_, SL_ALARM_TABLE_FULL));
+    flood(SL_ALARM_ZONE_UNREACHABLE);
+    flood(SL_ALARM_NO_OWNER);
+    flood(SL_ALARM_TABLE_FULL);
+    EXPECT_EQ(t_.count, (uint32_t)SL_NODE_ALARMS_MAX);
+    EXPECT_FALSE(sl_alarms_is_active(&t_, SL_ALARM_TABLE_FULL));
+    for (sl_alarm_kind kind :
+         {SL_ALARM_ZONE_UNREACHABLE, SL_ALARM_NO_OWNER, SL_ALARM_LIMIT_REACHED})
+        EXPECT_TRUE(sl_alarms_is_active(&t_, kind)) << sl_alarm_name(kind);
 }
 
 TEST_F(Alarms, NodeHasNoLinkOnlyIfBothPlanesAreDown)
