@@ -5,6 +5,7 @@
 
 #include "lib/gossip/node/core.h"
 #include "lib/libstarling/embedded.h"
+#include "tests/embed/active_alarms.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/network.h"
 #include "tests/embed/sized_struct.h"
@@ -245,6 +246,7 @@ TEST(DirectMessage, SendingAtRateLimitLosesNoMessages)
         }
         EXPECT_LT((double)sent, 0.6 * limit / (20 + 32));
         EXPECT_GT((double)sent, 0.6 * limit / (20 + 32 + 15));
+        EXPECT_GT(Refusals(a.node, "message-rate"), 0u);
         total += sent;
         EXPECT_EQ(b.Count(SL_EVENT_MESSAGE, "a"), total);
         for (sl_engine *e : {a.node->engine, b.node->engine})

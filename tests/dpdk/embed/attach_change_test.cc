@@ -7,6 +7,7 @@
 
 #include "dataplane/libstarling-dpdk/state.h"
 #include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/embed/active_alarms.h"
 #include "tests/embed/keys.h"
 
 using namespace attach_test;
@@ -142,9 +143,11 @@ TEST_F(DpdkAttachStateChange, TimedOutChangeMayApplyLater)
     EXPECT_EQ(late, SL_COMMANDS_MAX);
     std::thread([&] { refused = set("load"); }).join();
     EXPECT_EQ(refused, -EAGAIN);
+    EXPECT_EQ(Refusals(a(), "command-queue"), 1u);
     EXPECT_FALSE(has("load"));
     EXPECT_TRUE(until([&] { return has("load"); }));
     EXPECT_EQ(run_on_other_thread([&] { return set_oversized(); }), -EMSGSIZE) << "not the old 0";
+    EXPECT_EQ(Refusals(a(), "packet-size"), 1u);
 }
 
 /* The node is not reentrant, so it must be marked busy during the transmit callback. */

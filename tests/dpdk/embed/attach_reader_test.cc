@@ -8,6 +8,8 @@
 
 #include "dataplane/libstarling-dpdk/state.h"
 #include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/embed/active_alarms.h"
+#include "tests/embed/mirror.h"
 #include "tests/embed/pools.h"
 
 using namespace attach_test;
@@ -62,6 +64,24 @@ TEST_F(DpdkAttach, PoolRefreshNeverWaitsForReaders)
     reader.end();
     EXPECT_TRUE(until([&] { return Refresh(pool_of_b) == 1; }));
     sl_pool_destroy(pool_of_b);
+}
+
+TEST_F(DpdkAttach, QueuedWriteThatWaitsTooLongForReadersIsCounted)
+{
+    form_cluster();
+    sl_write_queue *queue;
+    const auto ignore = [](void *, const sl_write *, int) {};
+    ASSERT_EQ(sl_write_queue_create(dpdk[0], 0, ignore, nullptr, &queue), 0);
+    SlowReader reader;
+    const std::string name = "k", values[] = {std::string(900, 'a'), std::string(900, 'b')};
+    const sl_write writes[] = {SetWrite(name, values[0]), SetWrite(name, values[1])};
+    EXPECT_TRUE(until([&] {
+        while (sl_write_queue_enqueue_burst(queue, writes, 2) == 2) {
+        }
+        sl_write_queue_poll(queue);
+        return Refusals(sl_dpdk_node(dpdk[0]), "write-timeout") > 0;
+    }));
+    EXPECT_GT(Refusals(sl_dpdk_node(dpdk[0]), "write-memory"), 0u);
 }
 
 /* ASan reports an RCU callback that runs after the pool is freed. */

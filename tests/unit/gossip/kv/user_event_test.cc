@@ -169,6 +169,7 @@ TEST_F(UserEvents, SenderStopsAtTheDocumentedLimits)
     const size_t all = 512 * 1024 / (1 + 500 + 45) + 4096;
     ASSERT_TRUE(cluster.run_until([&] { return all_have(all); }, 120 * kS));
     EXPECT_EQ(accepted(5, 0, -ENOSPC), size_t{SL_LIGHT_USER_ITEMS});
+    EXPECT_EQ(sl_engine_limits(cluster.node(5).engine)->refusals[SL_LIMIT_STORE_EVENTS], 1u);
 }
 
 TEST_F(UserEvents, EventsWithSameNameAreNotCoalesced)
