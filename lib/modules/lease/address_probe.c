@@ -240,7 +240,10 @@ uint64_t sl_address_probe_send(const struct sl_lease *lease, struct sl_group *gr
         sl_address_probe_reset(group);
         return SL_LEASE_NEVER;
     }
-    /* A standby needs the result just when the owner that it knows from lease records expires. */
+    /*
+     * Time the probes so that a standby has their result just when the owner that it knows from
+     * lease records expires.
+     */
     const uint64_t owned_until_ns = SL_MAX(votes->contender_ns, contention->owner_ns);
     const uint64_t takeover_ns =
         SL_MAX(owned_until_ns, group->listen_ns) - MISSES_TO_FREE * answer_wait_ns(lease);

@@ -28,7 +28,10 @@ int sl_ownership_add_alias(struct sl_engine *e, uint32_t index, const uint8_t *a
     SL_ASSERT(group->first_alias + group->alias_count == lease->aliases.count);
     group->alias_count++;
     lease->aliases.all[lease->aliases.count++] = id;
-    /* The list is fixed for each instance, and a command may already have caused an ASK. */
+    /*
+     * Start a new instance, because the list is fixed for each, and a command may already have
+     * caused an ASK.
+     */
     lease->instance_id++;
     return 0;
 }
@@ -77,7 +80,10 @@ static void merge_position(struct sl_grant *grant, uint32_t group, uint32_t alia
         sl_group_bits_remove(&grant->granted, group);
     if (holder != 0 && sl_grant_find_holder(grant, group) == 0)
         sl_group_bits_add(&grant->holders[holder - 1].groups, group);
-    /* A standby for just one of the addresses cannot take over the group. */
+    /*
+     * Report only roles above standby, because a standby for just one of the addresses cannot take
+     * over the group.
+     */
     if (standing.role > SL_ROLE_STANDBY && standing.role > grant->standings[group].role)
         grant->standings[group] = standing;
     if (lacks_address)

@@ -137,8 +137,7 @@ void sl_candidate_send_vote_request(struct sl_engine *e)
     lease->sent_ns[++lease->number % SL_LEASE_ASKS] = lease->now_ns;
     sl_terms_propose_next(e);
     lease->sent_terms[lease->number % SL_LEASE_ASKS] = lease->highest_term;
-    /* Sequence numbers wrap, so an old first_number would seem to be in the future after 2^31 ASKs.
-     */
+    /* Keep first_number recent, or it would seem to be in the future after 2^31 ASKs. */
     SL_FOR_EACH_GROUP (group, lease) {
         if (sl_lease_is_number_newer(lease->number - SL_LEASE_ASKS, group->first_number))
             group->first_number = lease->number - SL_LEASE_ASKS;
@@ -298,7 +297,7 @@ static void update_fitness(struct sl_engine *e, struct sl_group *group)
 {
     struct sl_lease *lease = e->lease;
     const enum sl_fitness before = group->fitness;
-    /* Every standby lacks the table for a moment when the owner changes. */
+    /* A missing copy is no fault, because every standby lacks one when the owner changes. */
     const bool was_only_fetching = before == SL_FITNESS_NO_COPY && group->blockers == 0;
     const bool had_fault = group->state == SL_GROUP_INELIGIBLE ||
                            (before > SL_FITNESS_HELD_DOWN && !was_only_fetching);
@@ -435,7 +434,7 @@ static void handle_step_as_owner(struct sl_engine *e, struct sl_group *group, ui
                                  uint8_t step)
 {
     struct sl_lease *lease = e->lease;
-    /* Nodes that disagree about their priorities would otherwise preempt each other forever. */
+    /* Check the priority again, or nodes that disagree would preempt each other forever. */
     const bool may_preempt = sl_group_candidate_outranks(group, from, group->self) &&
                              sl_group_fitness(lease, group, from) != SL_FITNESS_OTHER_ADDRESS;
     const bool is_requested =
@@ -571,7 +570,7 @@ static bool must_yield_group(const struct sl_lease *lease, const struct sl_group
 static void release_and_back_off(struct sl_engine *e, struct sl_group *group, uint64_t extra_ns)
 {
     struct sl_lease *lease = e->lease;
-    /* This node has lost a conflict, but clients may still have its MAC address. */
+    /* Tell the winner of a conflict, because clients may still have this node's MAC address. */
     if (group->state == SL_GROUP_OWNER)
         queue_handover(lease, group, SL_HANDOVER_YIELDED, SL_LEASE_NO_CANDIDATE);
     sl_group_release(e, group, SL_GROUP_REASON_STANDBY);
@@ -585,7 +584,9 @@ static void run_acquiring(struct sl_engine *e, struct sl_group *group, const str
 {
     struct sl_lease *lease = e->lease;
     const uint64_t until_ns = renewed_expiry_ns(lease);
-    /* A contender can withhold its consent for a whole lease, and each attempt is a burst of ASKs.
+    /*
+     * Retry less often as the wait for consent grows. It can last a whole lease, and each attempt
+     * is a burst of ASKs.
      */
     const uint64_t consent_wait_ns =
         SL_MIN(lease->now_ns - group->report.since_ns, lease->duration_ns / 4) / 8;
@@ -595,7 +596,10 @@ static void run_acquiring(struct sl_engine *e, struct sl_group *group, const str
     if (contention->copy_wait != SL_COPY_WAIT_NONE)
         group->due_ns = SL_MAX(group->due_ns, SL_MIN(lease->now_ns + lease->step_ns,
                                                      group->wanted_ns + lease->duration_ns / 4));
-    /* The wait for subscribers has its own bound, and another candidate would have to wait too. */
+    /*
+     * Keep trying while subscribers catch up. That wait has its own bound, and another candidate
+     * would have to wait too.
+     */
     if (contention->copy_wait == SL_COPY_WAIT_SUBSCRIBERS &&
         (votes->own_ns > lease->now_ns || votes->contender_votes == 0))
         group->due_ns = SL_MAX(group->due_ns, lease->now_ns + SL_LEASE_SENDS * lease->step_ns);
@@ -628,7 +632,7 @@ static void run_owner(struct sl_engine *e, struct sl_group *group, const struct 
     }
     sl_group_extend_fence(lease, group, is_optional ? renewed_expiry_ns(lease) : votes->own_ns,
                           is_unelected ? SL_GROUP_REASON_UNOPPOSED : SL_GROUP_REASON_MAJORITY);
-    /* An owner that is only held down works, so moving the group would gain nothing. */
+    /* Invite a fitter standby, unless this owner is only held down and therefore works. */
     if (group->fitness > SL_FITNESS_HELD_DOWN && contention->standbys > 0 &&
         sl_group_fitness(lease, group, contention->best_standby) < group->fitness)
         propose_handover(lease, group, SL_HANDOVER_INVITE, contention->best_standby);
@@ -680,7 +684,10 @@ static enum sl_group_reason update_observed_owner(struct sl_engine *e, struct sl
     const uint32_t possible = lease->voter_count - votes->replies +
                               (votes->contender_id == known_id ? votes->contender_votes : 0);
     if (votes->contender_votes >= min_votes) {
-        /* A new holder may be waiting for its table, and an attempt would withhold consent. */
+        /*
+         * Cancel the attempt, which would withhold consent from a new holder that is waiting for
+         * its table.
+         */
         if (group->state == SL_GROUP_SCHEDULED && group->copies != NULL &&
             votes->contender_id != group->last_owner_id)
             group->state = SL_GROUP_STANDBY;

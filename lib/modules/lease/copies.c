@@ -80,7 +80,10 @@ void sl_copies_renew_runs(struct sl_engine *e)
 
 /* ---- Reports ---- */
 
-/* Two owners keep writing, so each compares the number that it had when it first saw the other. */
+/*
+ * Return the number of sets that the rival lacks. Two owners keep writing, so each uses the number
+ * that it had when it first saw the other.
+ */
 static uint64_t count_unshared_sets(const struct sl_copies *copies, uint32_t rival)
 {
     return copies->rivalry_ns != 0 ? copies->frozen_sets[rival]
@@ -139,7 +142,10 @@ static bool has_usable_report(const struct sl_engine *e, const struct sl_group *
            !sl_engine_id_is_cert_expired(e, group->candidates[i]);
 }
 
-/* Waiting for an owner whose lease has expired would delay every failover. */
+/*
+ * Return true if the attempt must wait for a candidate's report. It waits neither for a silent one
+ * nor for the previous owner, which would delay every failover.
+ */
 static bool awaits_report(const struct sl_lease *lease, const struct sl_group *group, uint32_t i)
 {
     const struct sl_contender *contender = group->contenders[i];
@@ -178,7 +184,10 @@ static bool has_given_up(const struct sl_engine *e, const struct sl_copies *copi
            e->now_ns - copies->waiting_ns >= FETCH_NS_MAX;
 }
 
-/* The time counts from the first attempt since there was an owner, so that retries add none. */
+/*
+ * Return true while the attempt waits for this node's participants. The time counts from the first
+ * attempt since there was an owner, so that retries add none.
+ */
 static bool awaits_subscribers(struct sl_engine *e, const struct sl_group *group)
 {
     struct sl_copies *copies = group->copies;
@@ -196,7 +205,7 @@ static enum sl_copy_state published_state(const struct sl_group *group, uint32_t
     return (enum sl_copy_state)group->copies->table->status.copies[candidate].state;
 }
 
-/* During a rolling change, a candidate may not have the table yet, or any more. */
+/* Return true if the candidate has reported no table, as it may during a rolling change. */
 static bool lacks_table(const struct sl_group *group, uint32_t candidate)
 {
     return group->contenders[candidate]->ask_sent_ns != 0 &&
@@ -215,7 +224,10 @@ static bool is_own_copy_current(const struct sl_group *group)
     return state == SL_COPY_VERIFIED || state == SL_COPY_UNKNOWN;
 }
 
-/* An unknown state is good enough only if every candidate that could have more lacks the table. */
+/*
+ * Return true if this node's copy is good enough to serve. An unknown state is good enough only if
+ * every candidate that could have more lacks the table.
+ */
 static bool is_ready(const struct sl_engine *e, const struct sl_group *group)
 {
     if (!is_own_copy_current(group) || published_state(group, group->self) != SL_COPY_UNKNOWN)
@@ -306,7 +318,9 @@ void sl_copies_set_barrier(struct sl_engine *e, struct sl_group *group)
     sl_subscribers_prepare_standbys(e, group->copies->table);
 }
 
-/* Backpressure bounds what is left beyond the barrier, and the successor fetches that. */
+/*
+ * Ignore the changes after the barrier. Backpressure bounds them, and the successor fetches them.
+ */
 bool sl_copies_has_passed_barrier(const struct sl_engine *e, const struct sl_group *group,
                                   uint32_t candidate)
 {
@@ -318,7 +332,10 @@ bool sl_copies_has_passed_barrier(const struct sl_engine *e, const struct sl_gro
             sl_subscribers_is_prepared(e, copies->table, candidate));
 }
 
-/* Only sets are a sign of clients. A node without any still times its sessions out. */
+/*
+ * Prefer the owner with more sets. Deletions do not count, because an owner without clients still
+ * times its sessions out.
+ */
 enum sl_precedence sl_copies_compare_rival(const struct sl_engine *e, const struct sl_group *group,
                                            uint64_t rival_id)
 {

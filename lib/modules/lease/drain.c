@@ -78,7 +78,10 @@ static bool needs_successor(const struct sl_group *group)
     return group->needs_successor && (group->blockers & ~SL_LEASE_IMPAIRMENTS) == 0;
 }
 
-/* A candidate that lacks an address does not know that, and could win the election. */
+/*
+ * Return the best coverage of any other candidate. An owner has none if a candidate lacks one of
+ * its addresses, because that candidate does not know it and could win the election.
+ */
 static enum coverage group_coverage(const struct sl_engine *e, const struct sl_group *group)
 {
     enum coverage best = COVERAGE_NONE;

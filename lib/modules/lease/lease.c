@@ -237,7 +237,10 @@ uint32_t sl_group_find_blocker(const struct sl_engine *e, const struct sl_group 
         return SL_GROUP_REASON_CERT_EXPIRED;
     if (e->join_state == SL_JOIN_NAME_IN_USE)
         return SL_GROUP_REASON_NAME_CONFLICT;
-    /* UNHEALTHY outlasts the failure of a flapping check, so the host sets a blocker instead. */
+    /*
+     * Ignore UNHEALTHY, which outlasts the failure of a flapping check. The host sets a blocker
+     * instead.
+     */
     if (e->services[e->self_slot] == SL_SERVICE_DRAINING ||
         e->services[e->self_slot] == SL_SERVICE_MAINTENANCE ||
         e->lease->drain.phase == SL_DRAIN_RELEASED)
@@ -284,7 +287,10 @@ void sl_group_extend_fence(struct sl_lease *lease, struct sl_group *group, uint6
 void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t term,
                          uint64_t until_ns, enum sl_group_reason reason)
 {
-    /* Whoever sees the deadline must also see the term, and whoever sees that, the open table. */
+    /*
+     * Open the table, set the term, and then publish the deadline, so that a thread that sees one
+     * of them also sees the earlier ones.
+     */
     group->last_term = term;
     sl_copies_begin_term(e, group);
     set_term(e, group, term);

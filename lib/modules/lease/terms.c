@@ -31,7 +31,10 @@ static bool has_voted(const struct sl_lease *lease, const struct sl_voter *voter
            sl_group_bits_test(&voter->grant.granted, index);
 }
 
-/* A voter issues any number above those of other candidates, up to the one that it has recorded. */
+/*
+ * Return true if a majority has issued the term. A voter issues any number above those of other
+ * candidates, up to the one that it has recorded.
+ */
 static bool is_issued(const struct sl_lease *lease, const struct sl_group *group, uint64_t term)
 {
     uint32_t count = 0;
