@@ -160,7 +160,7 @@ static void record_failure(struct sl_engine *e, struct sl_log *log)
     schedule_request(e, pull, sl_engine_jitter(e, delay_ns));
 }
 
-/* A source that stalls must not keep the log. An unvalidated one gets only a single request. */
+/* A source that is stuck must not keep the log. An unvalidated one gets only a single request. */
 static void record_strike(const struct sl_engine *e, struct sl_pull *pull)
 {
     sl_window_record_loss(&pull->window);
@@ -345,7 +345,7 @@ static void request_or_postpone(struct sl_engine *e, struct sl_bulk_tx *tx, stru
         record_failure(e, log);
     else if (log->cleanup != SL_CLEANUP_NONE || !can_verify_reply(e, log))
         schedule_request(e, &log->pull, retry_ns);
-    else /* leave half of the frames to other logs, in case this source stalls */
+    else /* leave half of the frames to other logs, in case this source gets stuck */
         send_request(e, tx, log, (frames + 1) / 2);
 }
 

@@ -12,7 +12,7 @@
 /* An unconfirmed report is first repeated after this fraction of a PING's timeout. */
 #define RETRY_SHARE       10
 /* A merge that delivers nothing for this long makes way for that of another candidate. */
-#define MERGE_STALL_NS    (3 * SL_SECOND_NS)
+#define MERGE_STUCK_NS    (3 * SL_SECOND_NS)
 
 static uint64_t report_interval_ns(const struct sl_table *table)
 {
@@ -192,7 +192,7 @@ static struct sl_table_peer *find_leaving_source(const struct sl_engine *e, stru
 }
 
 /*
- * The candidates take turns, beginning after the one whose merge has stalled. One that is leaving
+ * The candidates take turns, beginning after the one whose merge is stuck. One that is leaving
  * goes first, because it would stop before its turn.
  */
 static struct sl_table_peer *choose_merge_source(const struct sl_engine *e, struct sl_table *table)
@@ -204,7 +204,7 @@ static struct sl_table_peer *choose_merge_source(const struct sl_engine *e, stru
     struct sl_table_peer *leaving = find_leaving_source(e, table);
     if (leaving != NULL)
         return is_wanted && sl_peer_is_leaving(current) ? current : leaving;
-    if (is_wanted && e->now_ns - table->receiver.progress_ns < MERGE_STALL_NS)
+    if (is_wanted && e->now_ns - table->receiver.progress_ns < MERGE_STUCK_NS)
         return current;
     const uint32_t first = current != NULL ? (uint32_t)(current - table->peers) + 1 : 0;
     for (uint32_t i = 0; i < table->candidate_count; i++) {

@@ -11,9 +11,9 @@
  * receives. It therefore gains on any load, and costs few writes at 90% of the limit.
  */
 #define CATCH_UP_SHARE      8
-/* A standby that applies nothing for this long and STALL_ROUND_TRIPS holds no writes back. */
-#define STALL_NS            (100 * SL_MILLISECOND_NS)
-#define STALL_ROUND_TRIPS   4
+/* A standby that applies nothing for this long and STUCK_ROUND_TRIPS holds no writes back. */
+#define STUCK_NS            (100 * SL_MILLISECOND_NS)
+#define STUCK_ROUND_TRIPS   4
 /*
  * It also gets twice its longest recent pause, or the writes would outrun one that is slow or loses
  * packets. A pause counts up to PAUSE_NS_MAX, and fades by 1/PAUSE_DECAY of the time that follows.
@@ -44,7 +44,7 @@ uint64_t sl_sender_max_lag_bytes(struct sl_engine *e)
 static void reset_write_limit(struct sl_engine *e, const struct sl_table *table,
                               struct sl_sender *sender)
 {
-    const uint64_t advance_bytes = sender->pause_ns < STALL_NS / 2 ? sl_sender_max_lag_bytes(e) : 0;
+    const uint64_t advance_bytes = sender->pause_ns < STUCK_NS / 2 ? sl_sender_max_lag_bytes(e) : 0;
     sender->write_limit = table->backlog.head + advance_bytes;
 }
 
@@ -188,12 +188,12 @@ enum sl_copy_state sl_sender_classify(const struct sl_engine *e, const struct sl
 
 /* ---- Backpressure ---- */
 
-/* Return when the receiver will count as stalled, or UINT64_MAX. */
-static uint64_t stall_ns(const struct sl_sender *sender)
+/* Return when the receiver will count as stuck, or UINT64_MAX. */
+static uint64_t stuck_ns(const struct sl_sender *sender)
 {
     if (sl_send_buffer_is_empty(&sender->buffer))
         return UINT64_MAX;
-    return sender->progress_ns + STALL_NS + STALL_ROUND_TRIPS * sender->buffer.window.rtt_ns +
+    return sender->progress_ns + STUCK_NS + STUCK_ROUND_TRIPS * sender->buffer.window.rtt_ns +
            2 * sender->pause_ns;
 }
 
@@ -209,7 +209,7 @@ static void update_write_limit(struct sl_engine *e, struct sl_table *table)
     SL_FOR_EACH_PEER (peer, table) {
         struct sl_sender *sender = &peer->sender;
         if (!carries_changes(sender) || !sl_peer_is_present(e, table, peer) ||
-            e->now_ns >= stall_ns(sender)) {
+            e->now_ns >= stuck_ns(sender)) {
             reset_write_limit(e, table, sender);
             continue;
         }
@@ -219,7 +219,7 @@ static void update_write_limit(struct sl_engine *e, struct sl_table *table)
         sender->write_limit = SL_MIN(SL_MAX(sender->write_limit, least), head + lag_bytes);
         uint64_t *best = is_replay ? &of_replays : &of_sweeps;
         *best = SL_MAX(*best, sender->write_limit);
-        sl_table_schedule(e, table, stall_ns(sender));
+        sl_table_schedule(e, table, stuck_ns(sender));
     }
     table->write_limit = of_replays != 0 ? of_replays : of_sweeps != 0 ? of_sweeps : UINT64_MAX;
 }

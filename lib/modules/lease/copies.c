@@ -9,7 +9,7 @@
 #include "lib/modules/lease/lease_private.h"
 
 /* A candidate serves without a copy that delivers nothing for this long, or for a lease. */
-#define STALL_NS     SL_SECOND_NS
+#define STUCK_NS     SL_SECOND_NS
 /* Enough for 4 million keys at the default limit. A slower source costs more than it saves. */
 #define FETCH_NS_MAX (30 * SL_SECOND_NS)
 /* How long two owners wait for each other's number of sets. */
@@ -180,7 +180,7 @@ static enum sl_copy_wait find_wait(struct sl_engine *e, const struct sl_group *g
 static bool has_given_up(const struct sl_engine *e, const struct sl_copies *copies)
 {
     const uint64_t progress_ns = SL_MAX(copies->waiting_ns, sl_table_progress_ns(copies->table));
-    return e->now_ns - progress_ns >= SL_MAX(STALL_NS, e->lease->duration_ns) ||
+    return e->now_ns - progress_ns >= SL_MAX(STUCK_NS, e->lease->duration_ns) ||
            e->now_ns - copies->waiting_ns >= FETCH_NS_MAX;
 }
 
