@@ -43,19 +43,16 @@ int sl_tags_reconfigure(struct sl_engine *engine, uint64_t now_ns, const void *c
                         uint32_t bytes);
 
 /*
- * Format a member's tags, sorted by key. Newlines and NULs in values become '?'. `kv` may be
- * NULL. Return false if some tags did not fit. Requires an RCU read-side critical section.
- */
-bool sl_tags_read(const struct sl_kv *kv, uint64_t originator_id, uint64_t now_ns,
-                  char out[SL_TAGS_BYTES_MAX + 1]);
-
-/*
- * Like sl_tags_read() and sl_kv_get(), for code that selects members by tag. A new run hides the
- * old tags before its own arrive. During a planned restart, these functions fill that gap with the
- * old values of the tags that the member's ALIVE record lists. `key` includes SL_TAG_PREFIX.
+ * Format a member's tags, sorted by key. Newlines and NULs in values become '?'. Return false if
+ * some tags did not fit. Requires an RCU read-side critical section.
+ *
+ * A new run hides the old tags before its own arrive. During a planned restart, the old values of
+ * the tags that the member's ALIVE record lists fill that gap.
  */
 bool sl_member_read_tags(const struct sl_engine *engine, uint64_t id, uint64_t now_ns,
                          char out[SL_TAGS_BYTES_MAX + 1]);
+
+/* Like sl_kv_get(), but fill the same gap. `key` includes SL_TAG_PREFIX. */
 bool sl_member_get_tag(const struct sl_engine *engine, uint64_t id, const char *key,
                        uint64_t now_ns, struct sl_kv_item *out);
 

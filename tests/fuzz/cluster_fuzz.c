@@ -653,7 +653,7 @@ static void read_state(struct host *h, uint64_t choice)
     const struct sl_subscription_options all = {.size_bytes = sizeof(all), .queue_bytes = 4096};
     sl_node_get(h->node, id_of(choice / 4), key_of(choice), strlen(key_of(choice)), bytes,
                 sizeof(bytes));
-    sl_tags_read(sl_engine_kv_store(h->node->engine), id_of(choice / 4), run.now_ns, bytes);
+    sl_member_read_tags(h->node->engine, id_of(choice / 4), run.now_ns, bytes);
     if (h->subscription == NULL)
         SL_ASSERT(sl_subscription_create(h->node, &all, &h->subscription) == 0);
     while (sl_subscription_read_burst(h->subscription, changes, SL_COUNT_OF(changes)) > 0)

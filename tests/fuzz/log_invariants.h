@@ -17,7 +17,7 @@ static inline uint32_t check_tree(const struct sl_engine *e, const struct sl_ord
         const bool is_hidden = sl_store_slot_word(&logs->items->store, slot) & SL_ITEM_HIDDEN;
         SL_ASSERT(entry.originator_id == writer_id && sl_entry_place(logs, slot) == place);
         SL_ASSERT(is_hidden == (place == SL_ENTRY_PREVIOUS));
-        SL_ASSERT(sl_order_previous(&logs->order, slot) == last);
+        SL_ASSERT(logs->order.nodes[slot].neighbors[0] - 1 == last);
         /* Only current entries need distinct versions. */
         SL_ASSERT(last == SL_SLOT_NONE ||
                   sl_order_version(&logs->order, last) + (place == SL_ENTRY_CURRENT) <=

@@ -295,19 +295,6 @@ static void add_tag_unless_kept(void *context, const struct sl_kv_item *item)
         add_tag(text, item);
 }
 
-static bool finish_text(struct text *text, const struct sl_kv *kv, uint64_t id, uint64_t now_ns)
-{
-    sl_kv_for_each_tag(kv, id, now_ns, add_tag_unless_kept, text);
-    text->lines[text->bytes > 0 ? text->bytes - 1 : 0] = '\0';
-    return !text->is_truncated;
-}
-
-bool sl_tags_read(const struct sl_kv *kv, uint64_t originator_id, uint64_t now_ns,
-                  char out[SL_TAGS_BYTES_MAX + 1])
-{
-    return finish_text(&(struct text){.lines = out}, kv, originator_id, now_ns);
-}
-
 bool sl_member_read_tags(const struct sl_engine *e, uint64_t id, uint64_t now_ns,
                          char out[SL_TAGS_BYTES_MAX + 1])
 {
@@ -326,7 +313,9 @@ bool sl_member_read_tags(const struct sl_engine *e, uint64_t id, uint64_t now_ns
                 add_tag(&text, &item);
         }
     }
-    return finish_text(&text, kv, id, now_ns);
+    sl_kv_for_each_tag(kv, id, now_ns, add_tag_unless_kept, &text);
+    out[text.bytes > 0 ? text.bytes - 1 : 0] = '\0';
+    return !text.is_truncated;
 }
 
 bool sl_member_get_tag(const struct sl_engine *e, uint64_t id, const char *key, uint64_t now_ns,

@@ -68,11 +68,6 @@ static inline uint32_t sl_order_next(const struct sl_order *order, uint32_t slot
     return order->nodes[slot].neighbors[1] - 1;
 }
 
-static inline uint32_t sl_order_previous(const struct sl_order *order, uint32_t slot)
-{
-    return order->nodes[slot].neighbors[0] - 1;
-}
-
 /* Prefetch the nodes that sl_order_remove() changes first. */
 void sl_order_prefetch_neighbors(const struct sl_order *order, uint32_t slot);
 

@@ -98,8 +98,7 @@ class Runtime : public testing::TestWithParam<unsigned>
     {
         char text[SL_TAGS_BYTES_MAX + 1];
         urcu_qsbr_thread_online();
-        (void)sl_tags_read(sl_engine_kv_store(node[i]->runtime.loop.engine), node[peer]->id(), 0,
-                           text);
+        (void)sl_member_read_tags(node[i]->runtime.loop.engine, node[peer]->id(), 0, text);
         urcu_qsbr_thread_offline();
         return text;
     }

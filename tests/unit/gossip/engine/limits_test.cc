@@ -59,7 +59,7 @@ Outcome offer_tags(uint64_t bytes)
     memset(write.bytes + 5, 'v', write.value_bytes);
     EXPECT_EQ(sl_kv_set(n.engine, cluster.now(), &write, sizeof(write)), 0);
     char text[SL_TAGS_BYTES_MAX + 1];
-    bool fits = sl_tags_read(sl_engine_kv_store(n.engine), sl_engine_self_id(n.engine), 0, text);
+    bool fits = sl_member_read_tags(n.engine, sl_engine_self_id(n.engine), 0, text);
     return {fits ? strlen(text) : SL_TAGS_BYTES_MAX, !fits};
 }
 

@@ -167,8 +167,7 @@ void set_tags(ClusterNode &node, const std::string &tags)
 std::string tags_of(ClusterNode &viewer, const Puppet &hash, const std::string &name)
 {
     char text[SL_TAGS_BYTES_MAX + 1];
-    (void)sl_tags_read(sl_engine_kv_store(viewer.engine), hash.id_of(name), viewer.cluster.now(),
-                       text);
+    (void)sl_member_read_tags(viewer.engine, hash.id_of(name), viewer.cluster.now(), text);
     return text;
 }
 

@@ -25,8 +25,8 @@ class Tags : public KvCluster
     std::string read(int reader, int originator)
     {
         char text[SL_TAGS_BYTES_MAX + 1];
-        bool is_whole = sl_tags_read(sl_engine_kv_store(cluster.node(reader).engine),
-                                     id_of(originator), cluster.now(), text);
+        bool is_whole = sl_member_read_tags(cluster.node(reader).engine, id_of(originator),
+                                            cluster.now(), text);
         return text + std::string(is_whole ? "" : " (cut)");
     }
 };

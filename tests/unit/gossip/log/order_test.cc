@@ -41,7 +41,7 @@ void expect_order_matches_sorted_list(uint32_t max_version)
             at = expected.insert(first_above(sl_order_version(&order, slot)), slot);
             sl_order_insert(&order, &tree, slot, 0);
             ASSERT_EQ(sl_order_next(&order, slot), slot_at(at + 1));
-            ASSERT_EQ(sl_order_previous(&order, slot),
+            ASSERT_EQ(order.nodes[slot].neighbors[0] - 1,
                       at == expected.begin() ? SL_SLOT_NONE : at[-1]);
         } else {
             sl_order_remove(&order, &tree, slot);
