@@ -220,8 +220,9 @@ TEST_F(GreedyMember, CannotAttractEverySyncRun)
         Send(to, SL_FRAME_GOSSIP, {}, [](uint8_t *frame) { frame[SL_HEADER_BYTES - 1] ^= 1; });
     };
     ASSERT_TRUE(AttackUntil(
-        20, report_other_view, [&] { return to_greedy + to_others >= 30; }, 60000));
-    EXPECT_GE(to_others, 3u);
+        20, report_other_view, [&] { return to_greedy + to_others >= 300; }, 600000));
+    /* Every other run picks one of three peers at random, so expect up to a third. */
+    EXPECT_GE(to_others, 300u / 6);
 }
 
 } // namespace

@@ -2,6 +2,7 @@
 // The starling-sim command line.
 #include <gtest/gtest.h>
 #include <jansson.h>
+#include <netinet/ip.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -9,10 +10,13 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <fstream>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "bench/sim/network/directory.h"
 #include "tests/sim/test_paths.h"
 
 namespace
@@ -290,12 +294,29 @@ TEST_F(Program, CaptureIncludesLateJoiningNode)
     write("nodes 5\nrun 2s\nat 1s join 5 nodes\n");
     EXPECT_EQ(run(SL_SIM_PROGRAM, "run " + path + " --capture " + capture), 0) << output;
     std::ifstream file(capture, std::ios::binary);
-    uint32_t header[6] = {}, packet[4] = {};
+    uint32_t header[6] = {};
     file.read(reinterpret_cast<char *>(header), sizeof(header));
-    file.read(reinterpret_cast<char *>(packet), sizeof(packet));
     EXPECT_EQ(header[0], 0xa1b23c4d) << "pcap with nanoseconds";
-    EXPECT_GE(packet[0], 1u) << "second of its first packet";
-    EXPECT_GT(packet[2], 28u) << "bytes";
+    std::set<uint32_t> senders, receivers;
+    while (file.peek() != EOF) {
+        struct {
+            uint32_t s, ns, kept_bytes, bytes;
+            iphdr ip;
+        } packet;
+        ASSERT_TRUE(file.read(reinterpret_cast<char *>(&packet), sizeof(packet)));
+        EXPECT_GE(packet.s, 1u) << "before the node has started";
+        ASSERT_GT(packet.kept_bytes, 28u) << "no payload";
+        EXPECT_EQ(ntohs(packet.ip.tot_len), packet.kept_bytes);
+        const std::streamsize rest_bytes = ntohs(packet.ip.tot_len) - std::streamsize{20};
+        ASSERT_EQ(file.ignore(rest_bytes).gcount(), rest_bytes);
+        senders.insert(packet.ip.saddr);
+        receivers.insert(packet.ip.daddr);
+    }
+    const sl_endpoint last = sim_make_endpoint(4, 0);
+    uint32_t last_ip;
+    memcpy(&last_ip, last.ip + 12, sizeof(last_ip));
+    EXPECT_EQ(receivers, std::set<uint32_t>{last_ip});
+    EXPECT_GT(senders.size(), 1u) << "only its seed";
     unlink(capture.c_str());
 }
 

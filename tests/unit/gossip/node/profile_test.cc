@@ -81,7 +81,7 @@ TEST(ConfigState, DisabledKvAllowsZeroByteLimits)
 
 TEST(ConfigProfiles, DefaultsAreValid)
 {
-    for (const char *profile : {"lan", "wan", "fast"})
+    for (const char *profile : {"lan", "wan", "fast", "metered"})
         EXPECT_EQ(validation_error(valid_config(profile)), "") << profile;
 }
 
