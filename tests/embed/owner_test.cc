@@ -119,6 +119,20 @@ TEST_F(VipLease, VipHandoverTakesOneAndAHalfRoundTrips)
     EXPECT_EQ(sl_group_move(e.node, network.now_ns, 1, "d"), -EINVAL);
 }
 
+TEST_F(VipLease, MoveOutlastsLostInvitations)
+{
+    Form();
+    network.blocked_links = {{&d, &e}};
+    ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
+    Run(100);
+    network.blocked_links.clear();
+    Run(300);
+    ASSERT_TRUE(e.Serves());
+    ASSERT_EQ(sl_group_move(e.node, network.now_ns, 0, "d"), 0);
+    Run(1000);
+    EXPECT_TRUE(d.Serves()) << "the first move has ended";
+}
+
 TEST_F(VipLease, MoveToIneligibleCandidateChangesNothing)
 {
     Form();

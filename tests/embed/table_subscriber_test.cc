@@ -282,6 +282,17 @@ TEST_F(Handover, StalledSubscribersDelayMoveOnlyForBoundedTime)
     EXPECT_NEAR(MeasureMs([&] { return e.Serves(); }), 2750, 50);
 }
 
+TEST_F(Handover, RequesterOfMoveReportsTargetOnlyOnceItServes)
+{
+    Block(c);
+    StartMove();
+    Until([&] { return !d.Serves(); });
+    ASSERT_EQ(Write(d, SetWrite("last", "1"), term), 0);
+    Until([&] { return e.Serves() || d.Report().owner_id == e.node->engine->self_id; });
+    EXPECT_TRUE(e.Serves());
+    EXPECT_LT(MeasureMs([&] { return d.Report().owner_id == e.node->engine->self_id; }), 100u);
+}
+
 TEST_F(Handover, DrainOutlastsStalledSubscribers)
 {
     Block(c);

@@ -494,6 +494,55 @@ void sl_lease_handle_handover(struct sl_engine *e, uint64_t id, const struct sl_
     }
 }
 
+/* Time after which a move's target is reported as the owner on the strength of its votes alone. */
+#define MOVE_NS              (10 * SL_SECOND_NS)
+#define MOVE_ASK_INTERVAL_NS (SL_FAILOVER_LEASE_NS_MIN / 4)
+
+static void invite_target(struct sl_lease *lease, struct sl_group *group)
+{
+    if (group->move.to == group->self)
+        accept_handover_invitation(lease, group);
+    else
+        queue_handover(lease, group, SL_HANDOVER_INVITE, group->move.to);
+    group->move.invite_ns = lease->now_ns + lease->duration_ns / 8;
+}
+
+/*
+ * A target ignores invitations during an attempt of its own, which can last most of a lease after a
+ * pause. So repeat them for one lease, until the move has begun or failed.
+ */
+static void repeat_invitation(struct sl_lease *lease, struct sl_group *group,
+                              struct sl_lease_due *due)
+{
+    struct sl_move *move = &group->move;
+    if (group->report.changes != move->changes || has_successor(lease, group) ||
+        (group->report.ineligible >> move->to & 1) ||
+        lease->now_ns > move->started_ns + lease->duration_ns)
+        move->invite_ns = SL_LEASE_NEVER;
+    if (lease->now_ns >= move->invite_ns)
+        invite_target(lease, group);
+    due->update_ns = SL_MIN(due->update_ns, move->invite_ns);
+}
+
+/* Follow the move that this node's host has requested, until the target says that it serves. */
+static void continue_move(struct sl_engine *e, struct sl_group *group,
+                          const struct sl_contention *contention, struct sl_lease_due *due)
+{
+    struct sl_lease *lease = e->lease;
+    const uint32_t to = group->move.to;
+    if (to == SL_LEASE_NO_CANDIDATE)
+        return;
+    const bool has_votes = group->report.owner == to;
+    if ((has_votes && (to == group->self || contention->owner_id == group->candidates[to])) ||
+        lease->now_ns >= group->move.started_ns + MOVE_NS)
+        __atomic_store_n(&group->move.to, SL_LEASE_NO_CANDIDATE, __ATOMIC_RELEASE);
+    else if (has_votes)
+        due->ask_ns = SL_MIN(due->ask_ns, sl_lease_last_vote_request_ns(lease) +
+                                              SL_MAX(lease->step_ns, MOVE_ASK_INTERVAL_NS));
+    else
+        repeat_invitation(lease, group, due);
+}
+
 int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
 {
     const struct sl_owner_move *move = arguments;
@@ -520,12 +569,11 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
      * moved the group since the report was updated.
      */
     const int result = id == group->report.owner_id ? -EALREADY : 0;
-    if (to == group->self)
-        accept_handover_invitation(lease, group);
-    else
-        queue_handover(lease, group, SL_HANDOVER_INVITE, to);
+    __atomic_store_n(&group->move.to, to, __ATOMIC_RELEASE);
+    group->move.changes = group->report.changes;
+    invite_target(lease, group);
     /* An ineligible target ignores the invitation, so query its role as well. */
-    group->move_ns = lease->now_ns;
+    group->move.started_ns = lease->now_ns;
     lease->must_send_ask = true;
     sl_lease_update(e);
     return result;
@@ -850,6 +898,7 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
         run_standby(e, group, &votes, &contention);
     __atomic_store_n(&group->report.ineligible, sl_contenders_find_ineligible(e, group),
                      __ATOMIC_RELAXED);
+    continue_move(e, group, &contention, due);
     update_deadlines(lease, group, &votes, &contention, due);
     const uint64_t probe_ns = sl_address_probe_send(lease, group, &votes, &contention);
     due->update_ns = SL_MIN(due->update_ns, probe_ns);

@@ -197,7 +197,8 @@ uint32_t sl_contenders_find_ineligible(const struct sl_engine *e, const struct s
     uint32_t ineligible = (uint32_t)(local_role(e, group) == SL_ROLE_NONE) << group->self;
     for (uint32_t i = 0; i < group->config->candidate_count; i++) {
         const struct sl_contender *other = group->contenders[i];
-        if (other != NULL && other->ask_sent_ns != 0 && other->ask_sent_ns >= group->move_ns &&
+        if (other != NULL && other->ask_sent_ns != 0 &&
+            other->ask_sent_ns >= group->move.started_ns &&
             other->standings[group - e->lease->groups].role == SL_ROLE_NONE)
             ineligible |= 1u << i;
     }

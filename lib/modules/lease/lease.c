@@ -83,11 +83,23 @@ void sl_lease_publish_voters(struct sl_lease *lease)
     __atomic_store_n(&lease->report_count, lease->voter_count, __ATOMIC_RELEASE);
 }
 
+/* The target of a move has the votes before it serves, but its requester waits for the latter. */
+static void load_group_report(struct sl_group_report *out, const struct sl_group *group)
+{
+    const uint32_t to = __atomic_load_n(&group->move.to, __ATOMIC_ACQUIRE);
+    load_report(out, &group->report, sizeof(*out));
+    if (to == SL_LEASE_NO_CANDIDATE || to == group->self ||
+        (out->owner != to && out->owner_id != group->candidates[to]))
+        return;
+    out->owner = SL_LEASE_NO_CANDIDATE;
+    out->owner_id = out->term = out->votes = out->until_ns = 0;
+}
+
 uint32_t sl_ownership_list(const struct sl_engine *e, struct sl_group_report out[SL_GROUPS_MAX])
 {
     const uint32_t count = e->lease == NULL ? 0 : e->lease->config->group_count;
     for (uint32_t i = 0; i < count; i++)
-        load_report(&out[i], &e->lease->groups[i].report, sizeof(*out));
+        load_group_report(&out[i], &e->lease->groups[i]);
     return count;
 }
 
@@ -137,6 +149,7 @@ static void init_group(struct sl_engine *e, struct sl_group *group,
     group->self = sl_group_candidate_index(group, e->self_id);
     sl_contenders_add(e->lease, group);
     group->blockers = config->blockers;
+    group->move.to = SL_LEASE_NO_CANDIDATE;
     group->report = (struct sl_group_report){
         .reason = group->self == SL_LEASE_NO_CANDIDATE ? SL_GROUP_REASON_NO_CANDIDATE
                                                        : SL_GROUP_REASON_WAITING,

@@ -195,6 +195,14 @@ enum sl_copy_wait {
     SL_COPY_WAIT_FETCH,       /* a better copy */
 };
 
+/* The move that this node's host has last requested. */
+struct sl_move {
+    uint32_t to; /* the target until it serves, then SL_LEASE_NO_CANDIDATE; read by any thread */
+    uint64_t started_ns;
+    uint64_t invite_ns; /* when to invite the target again */
+    uint64_t changes;   /* of the group's report, at the start */
+};
+
 struct sl_group {
     const struct sl_group_config *config;
     struct sl_group_id id;
@@ -242,7 +250,7 @@ struct sl_group {
     /* The candidate that has requested the group, and until when the owner waits for its copy. */
     uint32_t successor;
     uint64_t successor_ns;
-    uint64_t move_ns; /* when this node's host last requested a move */
+    struct sl_move move;
 
     /* Type (enum sl_handover_step) and remaining transmissions of the queued HANDOVER. */
     uint8_t handover_step, handover_sends;
