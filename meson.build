@@ -1,5 +1,5 @@
 project('starling', ['c', 'cpp'],
-  version: '1.0.0-rc3',
+  version: '1.0.0-rc4',
   license: 'BSD-3-Clause',
   meson_version: '>=1.0.0',
   default_options: ['c_std=gnu11', 'cpp_std=gnu++17', 'warning_level=2',
