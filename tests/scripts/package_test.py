@@ -226,7 +226,7 @@ class Package(unittest.TestCase):
 
     def test_docs_contain_installation_steps_used_by_package_test(self):
         (self.out / "srv/starling-apt").mkdir(parents=True)
-        script = """ROOT=$1 FRESH=$2; . "$ROOT/scripts/dev/package_test.sh"; on_server() { echo "$*"; }; run_readme_steps"""
+        script = """ROOT=$1 FRESH=$2; . "$ROOT/scripts/dev/package_test.sh"; on_server() { echo "$*"; }; run_installation_steps"""
         steps = self.output("bash", "-ec", script, "-", ROOT, self.out)
         for step in ("2 apt update", "1 starling keygen", "2 systemctl enable"):
             self.assertIn(step, steps)
