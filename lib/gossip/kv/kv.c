@@ -396,7 +396,7 @@ uint32_t sl_kv_scan_ids(const struct sl_kv *kv, uint64_t *after_id, uint64_t ids
     sl_store_range_begin(&range, &kv->items->store, *after_id + 1, UINT64_MAX);
     while (found < SL_KV_BATCH_MAX && sl_store_range_next(&range, &item))
         ids[found++] = item.id;
-    *after_id = found == SL_KV_BATCH_MAX ? item.id : UINT64_MAX;
+    *after_id = found == SL_KV_BATCH_MAX ? ids[found - 1] : UINT64_MAX;
     return found;
 }
 
