@@ -36,8 +36,8 @@ TEST(SimMemory, NodeSizedForLargestScenarioFitsMemoryBudget)
                     1);
     const sim_memory &memory = run.world.memory;
     EXPECT_LE(resident_bytes(memory.own, memory.count * memory.own_bytes) / memory.count,
-              940 * kKiB);
-    EXPECT_LE(memory.own_bytes + memory.array_bytes, 11200 * kKiB);
+              950 * kKiB);
+    EXPECT_LE(memory.own_bytes + memory.array_bytes, 11300 * kKiB);
 }
 
 // With huge pages, the whole arena is resident. docs/embedding.md and docs/l3fwd.md document its

@@ -27,7 +27,7 @@ TEST_F(CliTop, NamesCannotControlTheTerminal)
     EXPECT_TRUE(terminal.shows("self *"));
     EXPECT_EQ(terminal.shown().find("de\033"), std::string::npos);
     server_.reset();
-    EXPECT_TRUE(terminal.shows("data from"));
+    EXPECT_TRUE(terminal.shows("cannot reach the daemon"));
     terminal.type("q");
     EXPECT_EQ(terminal.ends(), 0);
 }
