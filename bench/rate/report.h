@@ -15,7 +15,8 @@ __BEGIN_DECLS
 struct bench_trial_result {
     double loss;        /* fraction of the sent frames that the responder or the link lost */
     double replied_pps; /* measured up to the last reply, so buffering cannot inflate it */
-    /* Fraction of the scheduled frames that the generator did not send, or whose reply it dropped.
+    /*
+     * Fraction of the scheduled frames that the generator did not send, or whose reply it dropped.
      */
     double unsent;
     bool was_late; /* the generator stalled, and then sent its backlog faster than the rate */

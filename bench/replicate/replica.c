@@ -158,7 +158,8 @@ static void start_node(struct bench_replica *replica, unsigned seed_count)
         errx(1, "cannot start the node: %s", strerror(-rc));
 }
 
-/* EAL maps its memory in advance. Hugepages are always resident, but the kernel's RSS omits them.
+/*
+ * EAL maps its memory in advance. Hugepages are always resident, but the kernel's RSS omits them.
  */
 static struct bench_memory read_memory(const struct bench_replica *replica)
 {

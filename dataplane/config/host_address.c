@@ -209,7 +209,8 @@ static void exclude_vips(const struct sl_options *o, bool is_v6, struct sl_own_a
     }
 }
 
-/* An address on a loopback interface says nothing about the host's network, so it does not count.
+/*
+ * An address on a loopback interface says nothing about the host's network, so it does not count.
  */
 static bool is_own_address_on_link(const struct sl_options *o, const struct sl_listed_address *one,
                                    bool is_v6, uint32_t link)

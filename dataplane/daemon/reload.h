@@ -65,7 +65,8 @@ void sl_reload_load(struct sl_reload *reload);
 /* Start applying reload->files. */
 void sl_reload_apply(struct sl_reload *reload);
 
-/* If the files have not arrived, report `error` to the client. They are still applied if they do.
+/*
+ * If the files have not arrived, report `error` to the client. They are still applied if they do.
  */
 void sl_reload_stop_waiting(struct sl_reload *reload, const char *error);
 

@@ -205,7 +205,8 @@ static void notify_service_manager(struct sl_daemon *d)
 {
     const uint64_t keepalive_due_ns = d->service.keepalive_due_ns;
     sl_service_report_poll(&d->service, sl_loop_now_ns());
-    /* An idle worker could sleep until the next keepalive, and would then appear to have stalled.
+    /*
+     * An idle worker could sleep until the next keepalive, and would then appear to have stalled.
      */
     if (d->service.keepalive_due_ns != keepalive_due_ns)
         sl_wake_signal(&d->runtime.bell.wake);

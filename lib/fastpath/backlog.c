@@ -4,7 +4,8 @@
 #include "lib/base/mix.h"
 
 #define DIRECT_ACKS_MAX  2
-/* An idle node cannot tell silence from a stall, so it still answers the usual helpers of a probe.
+/*
+ * An idle node cannot tell silence from a stall, so it still answers the usual helpers of a probe.
  */
 #define RELAYED_ACKS_MAX 3
 

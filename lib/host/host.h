@@ -73,7 +73,8 @@ struct sl_host {
     void (*sign)(void *context, const uint8_t *message, size_t bytes,
                  uint8_t signature[SL_SIGNATURE_BYTES]);
 
-    /* Return how many more bytes of a sender's messages may queue up. If NULL, there is no limit.
+    /*
+     * Return how many more bytes of a sender's messages may queue up. If NULL, there is no limit.
      */
     uint64_t (*message_space)(void *context, uint64_t sender_id);
 

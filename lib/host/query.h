@@ -108,7 +108,8 @@ int sl_query_poll(struct sl_engine *e, uint64_t now_ns, const void *pointer, uin
  * interrupted. */
 int sl_query_take_job(struct sl_engine *e, uint64_t now_ns, const void *pointer, uint32_t bytes);
 
-/* Reply with the output and exit status in a struct sl_query_job, unless it has expired. Return 0.
+/*
+ * Reply with the output and exit status in a struct sl_query_job, unless it has expired. Return 0.
  */
 int sl_query_finish_job(struct sl_engine *e, uint64_t now_ns, const void *pointer, uint32_t bytes);
 

@@ -87,7 +87,8 @@ struct sl_check_results {
 int sl_service_set_check_results(struct sl_engine *engine, uint64_t now_ns, const void *results,
                                  uint32_t bytes);
 
-/** Likewise for checks of the whole node, given their comma-separated names without a terminator.
+/**
+ * Likewise for checks of the whole node, given their comma-separated names without a terminator.
  */
 int sl_service_set_failed_checks(struct sl_engine *engine, uint64_t now_ns, const void *names,
                                  uint32_t bytes);

@@ -69,7 +69,8 @@ static inline uint64_t sl_word_with_status(uint64_t word, enum sl_status status)
     return (word & ~3ull) | (uint64_t)status;
 }
 
-/* ALIVE and SUSPECT members count as live: they are probed, gossiped to, and part of the view hash.
+/*
+ * ALIVE and SUSPECT members count as live: they are probed, gossiped to, and part of the view hash.
  */
 static inline bool sl_word_is_live(uint64_t word)
 {

@@ -671,7 +671,8 @@ static void record_unresponsive_member(struct sl_pool *pool, const struct sl_poo
         append_member(pool, *member);
 }
 
-/* Start the list again at each member with a higher term, instead of scanning all members at once.
+/*
+ * Start the list again at each member with a higher term, instead of scanning all members at once.
  */
 static void track_owner(struct sl_pool *pool, const struct sl_engine *engine, uint64_t id)
 {

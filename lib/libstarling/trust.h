@@ -32,7 +32,8 @@ void sl_node_trust_destroy(const struct sl_node_options *options, struct sl_node
 int sl_node_trust_init_verifier(const struct sl_node_options *options, struct sl_node_trust *trust,
                                 const struct sl_config *config);
 
-/** Parse a certificate that is to replace the one in `config`. Return 0, or -errno and set
+/**
+ * Parse a certificate that is to replace the one in `config`. Return 0, or -errno and set
  * `errbuf`.
  */
 int sl_node_trust_parse_renewal(const struct sl_config *config, const char *text,

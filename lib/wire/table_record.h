@@ -46,7 +46,8 @@ enum sl_table_report_flag {
     SL_REPORT_MERGES = 0x10, /* `inbound_id` requests a merge instead of a copy */
     SL_REPORT_NO_SPACE = 0x20,
     SL_REPORT_ENDED = 0x40, /* it sends no more of `outbound_id` */
-    /* An owner asks for a checkpoint. Another sender has subscribers that have not confirmed one.
+    /*
+     * An owner asks for a checkpoint. Another sender has subscribers that have not confirmed one.
      */
     SL_REPORT_CHECKPOINT = 0x80,
 };

@@ -52,7 +52,8 @@ static int *append_fds(int *fds, struct sl_mailbox_end end)
     return fds;
 }
 
-/* Keep only `socket` and the mailbox ends that `self` uses, or that any child uses if it is NULL.
+/*
+ * Keep only `socket` and the mailbox ends that `self` uses, or that any child uses if it is NULL.
  */
 static void close_unused_fds(const struct sl_child *self, int socket)
 {

@@ -28,8 +28,8 @@ foreach name, sources : {
 endforeach
 
 test('attach', executable('attach-tests',
-    custom_target(output: 'attach.cc', kwargs: unity, input: files('embed/attach_test.cc', 'embed/attach_change_test.cc', 'embed/attach_guest_test.cc', 'embed/attach_lease_test.cc', 'embed/attach_table_test.cc', 'embed/attach_notice_test.cc', 'embed/attach_operator_test.cc', 'embed/attach_options_test.cc', 'embed/attach_packet_test.cc', 'embed/attach_planes_test.cc', 'embed/attach_queue_test.cc', 'embed/attach_reader_test.cc', 'embed/attach_sampler_test.cc', 'embed/attach_shard_test.cc', 'embed/attach_worker_test.cc')),
-    'embed/graph.c', c_args: '-DALLOW_EXPERIMENTAL_API',
+    custom_target(output: 'attach.cc', kwargs: unity, input: files('libstarling-dpdk/attach_test.cc', 'libstarling-dpdk/attach_change_test.cc', 'libstarling-dpdk/attach_guest_test.cc', 'libstarling-dpdk/attach_lease_test.cc', 'libstarling-dpdk/attach_table_test.cc', 'libstarling-dpdk/attach_notice_test.cc', 'libstarling-dpdk/attach_operator_test.cc', 'libstarling-dpdk/attach_options_test.cc', 'libstarling-dpdk/attach_packet_test.cc', 'libstarling-dpdk/attach_planes_test.cc', 'libstarling-dpdk/attach_queue_test.cc', 'libstarling-dpdk/attach_reader_test.cc', 'libstarling-dpdk/attach_sampler_test.cc', 'libstarling-dpdk/attach_shard_test.cc', 'libstarling-dpdk/attach_worker_test.cc')),
+    'libstarling-dpdk/graph.c', c_args: '-DALLOW_EXPERIMENTAL_API',
   dependencies: [dep_libstarling_dpdk, dep_ports, dep_threads, dep_urcu, gtest],
   kwargs: dpdk_test_program), protocol: 'gtest', suite: 'dpdk', timeout: 300)
 

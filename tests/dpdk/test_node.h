@@ -6,7 +6,7 @@
 
 #include "dataplane/datapath/runtime.h"
 #include "lib/host/profile.h"
-#include "tests/dpdk/embed/crossed_ports.h"
+#include "tests/dpdk/libstarling-dpdk/crossed_ports.h"
 
 class TestNode
 {

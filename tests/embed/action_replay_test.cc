@@ -48,7 +48,8 @@ class ActionReplay : public LanCluster
             EXPECT_EQ(host.Count(SL_EVENT_USER, "n1"), 0u) << number;
     }
 
-    /* Hand node 2's engine a message, as any of its workers would. Return true if it is delivered.
+    /*
+     * Hand node 2's engine a message, as any of its workers would. Return true if it is delivered.
      */
     bool InjectMessage(uint64_t counter, uint64_t boot_salt = 1)
     {

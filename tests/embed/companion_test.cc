@@ -29,7 +29,8 @@ std::string ReadFile(const std::string &path)
     return {std::istreambuf_iterator<char>(file), {}};
 }
 
-/* The observer runs in this process, and the member in a child. This process adopts the companion.
+/*
+ * The observer runs in this process, and the member in a child. This process adopts the companion.
  */
 class Companion : public testing::Test
 {

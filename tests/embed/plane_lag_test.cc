@@ -25,7 +25,8 @@ class PlaneLag : public LanCluster
         Form(count, {1});
     }
 
-    /* Send messages from node 1 to node 2, and hold back that plane until the other overtakes it.
+    /*
+     * Send messages from node 1 to node 2, and hold back that plane until the other overtakes it.
      */
     void QueueMessages()
     {

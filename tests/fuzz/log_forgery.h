@@ -36,7 +36,8 @@ static uint64_t consume_version(const struct sl_engine *e, const struct sl_log *
     return versions[choice % 8] + (choice & 128 ? choice / 8 % 16 - 8 : 0);
 }
 
-/* The stamp matches the sum that the receiver will have, which head->digest tracks, plus `error`.
+/*
+ * The stamp matches the sum that the receiver will have, which head->digest tracks, plus `error`.
  */
 static void stamp_and_sign(const struct sl_engine *e, struct sl_log_head *head,
                            struct forged_entry *forged, uint32_t error)
@@ -196,7 +197,8 @@ static uint32_t forge_record(const struct sl_engine *e, struct sl_log log, uint8
 
 /* ---- frames ---- */
 
-/* Copy the node's state of a log, perhaps with another run. Return false if it has no such writer.
+/*
+ * Copy the node's state of a log, perhaps with another run. Return false if it has no such writer.
  */
 static bool read_log(struct sl_engine *e, uint64_t writer_id, bool is_new_run, struct sl_log *out)
 {

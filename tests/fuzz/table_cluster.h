@@ -115,7 +115,8 @@ static void mirror_table(uint32_t number, uint64_t table_id, uint64_t value_hash
         mirror_key(value_hashes, &item, true);
 }
 
-/* Apply the queued changes. The mirror must then equal the table, unless its ring has overflowed.
+/*
+ * Apply the queued changes. The mirror must then equal the table, unless its ring has overflowed.
  */
 static void check_subscriber(uint32_t number, uint32_t index)
 {

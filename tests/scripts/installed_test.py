@@ -187,7 +187,7 @@ class Installed(unittest.TestCase):
         program = self.top / "alone.c"
         program.write_text("extern int nothing;\n")
         for header in sorted(self.headers.iterdir()):
-            if header.name == "graph.h":  # it needs a program with DPDK's graph library: tests/dpdk/embed/graph.c
+            if header.name == "graph.h":  # it needs a program with DPDK's graph library: tests/dpdk/libstarling-dpdk/graph.c
                 continue
             for compiler in (["gcc", "-std=c11", "-xc"], ["clang", "-std=c11", "-xc"], ["g++", "-std=c++17", "-xc++"]):
                 with self.subTest(header=header.name, compiler=compiler[0]):

@@ -131,7 +131,8 @@ static void node_remove_member(struct sim_node *node, uint32_t number)
         .earlier = member->removal,
     };
     exclude_informed_observers(world, id, &incident);
-    /* Record the incident first, because sl_engine_remove_member() reports the event synchronously.
+    /*
+     * Record the incident first, because sl_engine_remove_member() reports the event synchronously.
      */
     member->removal = sim_record_incident(&world->watch, SIM_INCIDENT_REMOVAL, &incident);
     (void)sl_engine_remove_member(node->engine, sim_node_now_ns(node), name, name_bytes);

@@ -193,7 +193,8 @@ static void set_link(struct sim_link *link, const struct sim_action *action)
         link->queue_ns = SL_MAX(action->duration_ns, QUEUE_BYTES_MIN * SL_SECOND_NS / link->rate);
 }
 
-/* With one side, the action sets the links of its hosts, and with two, those between their zones.
+/*
+ * With one side, the action sets the links of its hosts, and with two, those between their zones.
  */
 static void update_links(struct sim_network *network, const struct sim_action *action,
                          const uint8_t *set_a, const uint8_t *set_b)

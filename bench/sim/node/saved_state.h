@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Models starlingd's state file, which preserves member addresses and maintenance across restarts.
+/*
+ * Models starlingd's state file, which preserves member addresses and maintenance across restarts.
  */
 #include "lib/host/engine.h"
 

@@ -137,7 +137,8 @@ static void generate_burst(struct generator *gen, uint32_t at_ms)
                gen->draft->event_count, keys, gen->value_bytes, keys);
 }
 
-/* Faults of the network last until the end of the fault phase, unless the next one replaces them.
+/*
+ * Faults of the network last until the end of the fault phase, unless the next one replaces them.
  */
 static void generate_fault(struct generator *gen, uint32_t at_ms)
 {

@@ -210,7 +210,8 @@ static uint32_t random_near_timer_ms(struct generator *gen, uint32_t lease_ms)
            random_between(gen, 75, 125) / 100;
 }
 
-/* Unlike other incidents, these may overlap, because the VIP invariants have their own deadlines.
+/*
+ * Unlike other incidents, these may overlap, because the VIP invariants have their own deadlines.
  */
 static void disturb_candidates(struct generator *gen, uint32_t lease_ms)
 {

@@ -38,7 +38,8 @@ uint32_t sim_draft_node_count(const struct sim_draft *draft)
     return nodes;
 }
 
-/* Write the delays and rates. `when` is a prefix for each line, such as "at 5s ", and may be empty.
+/*
+ * Write the delays and rates. `when` is a prefix for each line, such as "at 5s ", and may be empty.
  */
 static void write_paths(struct textbuf *buf, const struct sim_draft *draft, const char *when)
 {

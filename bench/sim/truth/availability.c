@@ -232,7 +232,8 @@ static void check_candidate(const struct group *g, uint32_t i, bool serves_clien
     struct sim_vip_client *client = g->client;
     const struct sim_node *node = candidate(g, i);
     const bool is_able = is_able_to_serve(g, node);
-    /* A second owner that stops while it is cut off leaves the client to the periodic announcement.
+    /*
+     * A second owner that stops while it is cut off leaves the client to the periodic announcement.
      */
     const bool has_stale_arp = sim_fences_is_serving(world, g->index, i) &&
                                !sim_fences_is_serving(world, g->index, client->target);

@@ -12,7 +12,8 @@ struct sim_world;
 /* Return true if two nodes run normally, and have a lossless path that suits the lease. */
 bool sim_nodes_work_together(const struct sim_node *a, const struct sim_node *b);
 
-/* Check VIP_SERVED, VIP_STEADY, and VIP_UNIQUE. Call at each sample, and after each action to see
+/*
+ * Check VIP_SERVED, VIP_STEADY, and VIP_UNIQUE. Call at each sample, and after each action to see
  * short faults.
  */
 void sim_availability_check(struct sim_world *world);

@@ -322,7 +322,8 @@ void sl_check_exec(const struct sl_check_config *c, int output_fd, int lifeline_
         run_tcp_check(c->tcp);
     if (c->http[0] != '\0')
         run_http_check(c, ca_fd);
-    /* Keep the command out of the shell's arguments, where `pgrep -f` would find its own pattern.
+    /*
+     * Keep the command out of the shell's arguments, where `pgrep -f` would find its own pattern.
      */
     if (setenv("SL_CMD", c->command, 1) == 0)
         execl("/bin/sh", "sh", "-c", "eval \"$SL_CMD\"", (char *)NULL);

@@ -31,7 +31,8 @@ struct check {
     uint64_t started_ns, due_ns;
     /* Until then, the lack of a first result does not take the node out of service. */
     uint64_t grace_until_ns;
-    /* During an upgrade: the previous PID file, whose process still runs, and the listener count.
+    /*
+     * During an upgrade: the previous PID file, whose process still runs, and the listener count.
      */
     struct sl_pid_file predecessor;
     uint32_t listeners;

@@ -64,7 +64,8 @@ int sl_owner_mgr_list_groups(const struct sl_owner_mgr *mgr,
 int sl_owner_mgr_move_group(const struct sl_owner_mgr *mgr, const struct sl_node_move *move,
                             sl_command_done_fn done, void *done_context);
 
-/* Like sl_ownership_fill_info(), but a fault of the host also keeps a candidate from being ready.
+/*
+ * Like sl_ownership_fill_info(), but a fault of the host also keeps a candidate from being ready.
  */
 void sl_owner_mgr_fill_info(const struct sl_owner_mgr *mgr, struct sl_node_info *info);
 

@@ -389,7 +389,8 @@ static uint32_t reply_bytes(const struct sl_want_accusers *want)
     return bytes;
 }
 
-/* Return true and fill in `want` if the record is an unsigned DEAD that signatures would confirm.
+/*
+ * Return true and fill in `want` if the record is an unsigned DEAD that signatures would confirm.
  */
 static bool make_request(const struct sl_engine *e, const struct sl_record *record,
                          struct sl_want_accusers *want)

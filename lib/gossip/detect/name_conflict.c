@@ -197,7 +197,8 @@ static bool defer_to_holder(struct sl_engine *e, const struct sl_probe *probe)
 {
     const uint32_t replies = count_name_holder_reply(e, &probe->endpoint);
     if (replies >= REPLIES_TO_YIELD && !is_holder_confirmed(e)) {
-        /* A node that has already yielded asks its seeds, in case only the confirmation was lost.
+        /*
+         * A node that has already yielded asks its seeds, in case only the confirmation was lost.
          */
         if (e->join_state != SL_JOIN_NAME_IN_USE)
             e->detect->name_holder.replies = 0;

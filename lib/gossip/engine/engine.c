@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The engine's step function: frame dispatch, timers, and background work. See lib/host/engine.h.
+/*
+ * The engine's step function: frame dispatch, timers, and background work. See lib/host/engine.h.
  */
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/gossip/engine/records.h"

@@ -125,7 +125,8 @@ static inline bool awaits_claim(const struct sl_engine *e, uint32_t slot, uint64
            !__atomic_load_n(&e->up.is_up[slot], __ATOMIC_RELAXED);
 }
 
-/* Return true if a planned restart excuses that the member has left, or that its tags are missing.
+/*
+ * Return true if a planned restart excuses that the member has left, or that its tags are missing.
  */
 static __attribute__((noinline)) bool is_restarting(const struct sl_engine *e, uint64_t id,
                                                     uint32_t slot, uint64_t word)

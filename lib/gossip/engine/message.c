@@ -39,7 +39,8 @@ enum { AT_KIND = 1, AT_OFFSET = HEAD_BYTES, AT_CREDIT = 28, CREDIT_RECORD_BYTES 
 /* Bounds of the time between the requests of a blocked sender, which backs off. */
 #define POLL_NS_MIN         (500 * SL_MICROSECOND_NS)
 #define POLL_NS_MAX         (100 * SL_MILLISECOND_NS)
-/* After this time, a flow without replies may send one more message, and an unsent batch is lost.
+/*
+ * After this time, a flow without replies may send one more message, and an unsent batch is lost.
  */
 #define FLOW_TIMEOUT_NS     SL_SECOND_NS
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Queues updates, and sets the timers of the rounds that send them (rounds.h). Engine thread only.
+/*
+ * Queues updates, and sets the timers of the rounds that send them (rounds.h). Engine thread only.
  */
 #include "lib/gossip/items/items.h"
 

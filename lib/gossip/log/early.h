@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Remembers ranges that arrive before their predecessors, so that a position can skip them later.
+/*
+ * Remembers ranges that arrive before their predecessors, so that a position can skip them later.
  */
 #include "lib/base/random.h"
 #include "lib/gossip/bulk/window.h"
@@ -19,7 +20,8 @@ struct sl_early_ranges {
     struct sl_early_range all[SL_WINDOW_FRAMES_MAX];
 };
 
-/* Record that a range of a log has arrived, and return how far the log is now read without a gap.
+/*
+ * Record that a range of a log has arrived, and return how far the log is now read without a gap.
  */
 uint64_t sl_early_ranges_advance(struct sl_early_ranges *ranges, struct sl_random *random,
                                  uint32_t writer_slot, uint64_t position,

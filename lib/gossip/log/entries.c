@@ -343,7 +343,8 @@ void sl_entries_collect(struct sl_engine *e)
 
 /* ---- Storing ---- */
 
-/* A record with a short key and value can span three cache lines, and a write compares all of it.
+/*
+ * A record with a short key and value can span three cache lines, and a write compares all of it.
  */
 static void prefetch_record(const struct sl_store *store, uint32_t slot)
 {

@@ -59,7 +59,8 @@ struct sl_pull {
     uint8_t requests; /* sent to this source */
     struct sl_window window;
     uint64_t latest_ns; /* a stream can postpone the first request until then; later 0 */
-    /* Until these times, the tree and this zone's members count as supplying the log (gateway.h).
+    /*
+     * Until these times, the tree and this zone's members count as supplying the log (gateway.h).
      */
     uint64_t tree_until_ns, zone_until_ns;
     uint64_t sent_ns;
@@ -227,7 +228,8 @@ enum sl_log_timer {
     SL_LOG_TIMERS, /* higher indexes: `timer` and `pull.timer` of each open log, in turn */
 };
 
-/* Each collectible tombstone is in two circular lists, oldest first: the store's and its writer's.
+/*
+ * Each collectible tombstone is in two circular lists, oldest first: the store's and its writer's.
  */
 enum sl_tombstone_list { SL_TOMBSTONES_ALL, SL_TOMBSTONES_OF_WRITER, SL_TOMBSTONE_LISTS };
 
@@ -360,7 +362,8 @@ static inline bool sl_log_is_writer_live(const struct sl_engine *e, const struct
  */
 uint64_t sl_log_grace_ns(const struct sl_engine *e, const struct sl_log *log);
 
-/* The keys of a member end with its run, so only the last changes of a departed one are repaired.
+/*
+ * The keys of a member end with its run, so only the last changes of a departed one are repaired.
  */
 static inline bool sl_log_is_repaired(const struct sl_engine *e, const struct sl_log *log)
 {

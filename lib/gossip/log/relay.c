@@ -157,7 +157,8 @@ static uint32_t find_next_hop(const struct sl_engine *e, const struct sl_segment
     return SL_SLOT_NONE;
 }
 
-/* Return the root's index on its ring. If it has departed, the next member of this zone stands in.
+/*
+ * Return the root's index on its ring. If it has departed, the next member of this zone stands in.
  */
 static uint32_t find_root(const struct sl_engine *e, enum sl_ring_kind kind, uint32_t root_slot,
                           uint64_t root_id)

@@ -66,7 +66,8 @@ static void rewind_log(struct sl_engine *e, struct sl_log *log, uint32_t peer_sl
     if (is_transient && e->now_ns < log->pull.tree_until_ns) /* the tree is still delivering */
         return;
     const bool may_have_skipped = log->is_pass_unreliable && log->rewinds == 0;
-    /* A copy that has no space for any later entry stays complete, but outdated keys may fill it.
+    /*
+     * A copy that has no space for any later entry stays complete, but outdated keys may fill it.
      */
     const bool may_have_outdated_keys = !sl_log_is_complete(log) || log->lacks_space;
     const bool needs_rescan =
@@ -402,7 +403,8 @@ static bool mark_absent(struct sl_engine *e, struct sl_log *log, uint64_t *after
     return true;
 }
 
-/* Merge the entries of a range of the log's run, and lower range->through if that takes too long.
+/*
+ * Merge the entries of a range of the log's run, and lower range->through if that takes too long.
  */
 static struct outcome merge_entries(struct sl_engine *e, struct sl_log *log, struct sl_range *range,
                                     const struct source *source)

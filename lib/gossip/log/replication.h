@@ -14,7 +14,8 @@ uint32_t sl_replication_timer_count(const struct sl_config *config);
 /* Start this node's run, once it has its member slot and its timers are initialized. */
 void sl_replication_start(struct sl_engine *e);
 
-/* Handle the arrival of a LOG frame, before its signatures are verified. Return false to drop it.
+/*
+ * Handle the arrival of a LOG frame, before its signatures are verified. Return false to drop it.
  */
 bool sl_replication_admit_frame(struct sl_engine *e, const struct sl_input *input);
 

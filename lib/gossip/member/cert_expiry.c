@@ -206,7 +206,8 @@ static bool awaits_own_history(const struct sl_engine *e)
     return e->phase < SL_PHASE_MEMBER && e->is_expired[e->self_slot] && !is_alone;
 }
 
-/* Reconstruct whether a member is in service, if its certificate expired before this node started.
+/*
+ * Reconstruct whether a member is in service, if its certificate expired before this node started.
  */
 static bool was_kept_in_service(const struct sl_engine *e, uint32_t slot,
                                 const struct sl_certificate *certificate)

@@ -9,7 +9,8 @@
 #define CHANGED_SHARE     8
 /* A finger and its stand-in. */
 #define GROUP_SIZE        2
-/* Zones per doubling of the distance. With two, each of three zones sends directly to the others.
+/*
+ * Zones per doubling of the distance. With two, each of three zones sends directly to the others.
  */
 #define ZONES_PER_OCTAVE  2
 

@@ -16,7 +16,8 @@
 
 /* A refresh may have been lost with the last owner, so the application gets time to repeat it. */
 #define EXPIRY_GRACE_NS   (2 * SL_SECOND_NS)
-/* The search visits each chain once per lap. In a large table, laps take longer, to save CPU time.
+/*
+ * The search visits each chain once per lap. In a large table, laps take longer, to save CPU time.
  */
 #define LAP_NS_MIN        (200 * SL_MILLISECOND_NS)
 #define CHAIN_INTERVAL_NS 100u

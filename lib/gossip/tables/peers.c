@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/tables/peers.h"
 
-/* Reports follow the lease's renewals, but no more slowly than this, so that a status stays fresh.
+/*
+ * Reports follow the lease's renewals, but no more slowly than this, so that a status stays fresh.
  */
 #define INTERVAL_NS_MAX   (500 * SL_MILLISECOND_NS)
 /* The shortest time between two reports. It delays an acknowledgment, but only under load. */

@@ -3,7 +3,8 @@
 
 #include "lib/base/assert.h"
 
-/* With fewer, the writes of a busy table would have to wait while the window opens on a long path.
+/*
+ * With fewer, the writes of a busy table would have to wait while the window opens on a long path.
  */
 #define INITIAL_WINDOW_FRAMES 32
 /* The window may exceed SL_WINDOW_FRAMES_MAX by what the path holds at this interval: 75 MB/s. */

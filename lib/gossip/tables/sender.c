@@ -244,7 +244,8 @@ void sl_senders_update(struct sl_engine *e, struct sl_table *table)
 
 /* ---- Building frames ---- */
 
-/* A merge adds the history that its source had at the beginning, since it may miss later changes.
+/*
+ * A merge adds the history that its source had at the beginning, since it may miss later changes.
  */
 static void append_history(const struct sl_table *table, struct sl_op_writer *writer)
 {

@@ -12,7 +12,8 @@
 
 /* Time for another thread to enqueue a write after it has last seen the lease. */
 #define CLOSING_NS        (5 * SL_MILLISECOND_NS)
-/* Time for the subscribers' last writes. A successor and a leave each wait for at least a second.
+/*
+ * Time for the subscribers' last writes. A successor and a leave each wait for at least a second.
  */
 #define LAST_WRITES_NS    (750 * SL_MILLISECOND_NS)
 /* A transfer that delivers nothing for this long no longer delays a leave. */

@@ -200,7 +200,8 @@ static inline void sl_table_publish(uint64_t *field, uint64_t value)
     __atomic_store_n(field, value, __ATOMIC_RELEASE);
 }
 
-/* Increment a counter of the table's status, and the engine's metric that sums it over all tables.
+/*
+ * Increment a counter of the table's status, and the engine's metric that sums it over all tables.
  */
 #define SL_TABLE_COUNT(e, table, name) \
     (sl_counter_add(&(table)->status.name, 1), SL_STAT(e, table_##name))

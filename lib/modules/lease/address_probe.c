@@ -54,7 +54,8 @@ void sl_ownership_set_prober(struct sl_engine *e, uint32_t group, struct sl_addr
     e->lease->groups[group].probe.prober = prober;
 }
 
-/* An owner that has only just lost a contender is quiet too, because that one may be taking over.
+/*
+ * An owner that has only just lost a contender is quiet too, because that one may be taking over.
  */
 bool sl_ownership_should_keep_quiet(const struct sl_engine *e, uint32_t group)
 {

@@ -280,7 +280,8 @@ static bool loses_to(const struct sl_engine *e, const struct sl_group *group, ui
     return role != own ? role > own : rival_id < e->self_id;
 }
 
-/* If the contender serves the group, record it as the owner and decide whether this node must stop.
+/*
+ * If the contender serves the group, record it as the owner and decide whether this node must stop.
  */
 static void check_competing_owner(const struct sl_engine *e, const struct sl_contender *contender,
                                   const struct sl_group *group, struct sl_contention *out)

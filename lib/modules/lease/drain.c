@@ -236,7 +236,8 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
     due->ask_ns = SL_MIN(due->ask_ns, sl_lease_last_vote_request_ns(lease) + interval_ns);
 }
 
-/* Return true if this node votes on a group that needs a quorum. It need not configure any group.
+/*
+ * Return true if this node votes on a group that needs a quorum. It need not configure any group.
  */
 static bool votes_for_quorum(const struct sl_lease *lease)
 {

@@ -500,7 +500,8 @@ bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns)
     return true;
 }
 
-/* Time that a switch port may need to forward after carrier returns. Until then, probes are lost.
+/*
+ * Time that a switch port may need to forward after carrier returns. Until then, probes are lost.
  */
 #define LINK_SETTLE_NS (1500 * SL_MILLISECOND_NS)
 

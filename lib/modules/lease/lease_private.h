@@ -178,7 +178,8 @@ struct sl_copies {
     struct sl_table *table;
     /* By candidate. The table ID is 0 for one that has no such table. */
     struct sl_copy_report reports[SL_GROUP_CANDIDATES_MAX];
-    /* Times on the engine's clock, or 0: since when it has waited for a copy or seen another owner.
+    /*
+     * Times on the engine's clock, or 0: since when it has waited for a copy or seen another owner.
      */
     uint64_t waiting_ns, rivalry_ns;
     uint64_t checkpoint_ns;                        /* likewise, for its subscribers */
@@ -233,7 +234,8 @@ struct sl_group {
     uint64_t term;      /* the number of its term, or 0 if not serving; read by any thread */
     uint64_t last_term; /* of its current or latest term */
     uint64_t last_owner_id;
-    /* By candidate: the term that it lists for the owner tag, or 0. The last is for no candidate.
+    /*
+     * By candidate: the term that it lists for the owner tag, or 0. The last is for no candidate.
      */
     uint64_t listed_terms[SL_GROUP_CANDIDATES_MAX + 1];
     uint32_t stale_listings; /* bitmask of those that must be read again */
@@ -481,7 +483,8 @@ bool sl_group_prefers(const struct sl_lease *lease, const struct sl_group *group
  * stalled_process_timeout. Failover must not wait for the extra time that a stalled process gets.
  */
 bool sl_lease_has_member_failed(const struct sl_engine *e, uint64_t id);
-/* Schedule an attempt, after one step_ns per preferred candidate that is up, except the last owner.
+/*
+ * Schedule an attempt, after one step_ns per preferred candidate that is up, except the last owner.
  */
 void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group);
 /* Return what prevents this node from owning the group, or SL_LEASE_ELIGIBLE. */
@@ -497,7 +500,8 @@ void sl_group_extend_fence(struct sl_lease *lease, struct sl_group *group, uint6
 void sl_group_announce(struct sl_engine *e, struct sl_group *group);
 /* If the host serves the group, make it announce the group again, and repeat GROUP_ACQUIRED. */
 void sl_group_reemit_acquired(struct sl_engine *e, struct sl_group *group);
-/* If the host serves the group, make it stop, and emit GROUP_RELEASED. The caller sets the state.
+/*
+ * If the host serves the group, make it stop, and emit GROUP_RELEASED. The caller sets the state.
  */
 void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_group_reason reason);
 /* Become a standby, and schedule the ASKs that release its votes. */
@@ -558,7 +562,8 @@ struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group);
 /* terms.c */
 /* Return a term that another node has sent, or 0 if no honest node could have reached it. */
 uint64_t sl_term_if_plausible(const struct sl_engine *e, uint64_t term);
-/* If this node is acquiring a group, advance highest_term to a number that its votes would issue.
+/*
+ * If this node is acquiring a group, advance highest_term to a number that its votes would issue.
  */
 void sl_terms_propose_next(struct sl_engine *e);
 /* Return a number that a majority has issued for this node's next term of the group, or 0. */

@@ -89,7 +89,7 @@ struct sl_agent {
     char join_errbuf[SL_ERRBUF_SIZE];
 };
 
-/* ---- Addresses.c ---- */
+/* ---- addresses.c ---- */
 
 /**
  * Store the seeds and select the local and advertised addresses, whose ports may be 0. Returns 0,
@@ -105,7 +105,7 @@ int sl_agent_parse_addresses(struct sl_agent *agent, const struct sl_agent_optio
  */
 bool sl_agent_reselect_address(struct sl_agent *agent);
 
-/* ---- Control.c ---- */
+/* ---- control.c ---- */
 
 /*
  * Open the control socket and start its thread, which logs to `sink`. Returns 0 or -errno, usually
@@ -118,7 +118,7 @@ void sl_agent_control_stop(struct sl_agent_control *control);
 /* Free the control state once nothing else uses the node. NULL is allowed. */
 void sl_agent_control_destroy(struct sl_agent_control *control);
 
-/* ---- Reclaim.c ---- */
+/* ---- reclaim.c ---- */
 
 /* Return the process's table of readers, or NULL if out of memory. Call it before the others. */
 struct sl_readers *sl_agent_readers(void);
@@ -129,7 +129,7 @@ void sl_agent_reclaim(struct sl_agent *agent);
 /* Wait for the reads that are in progress, and return all tickets that were pending. */
 void sl_agent_settle(struct sl_node *node);
 
-/* ---- Udp.c ---- */
+/* ---- udp.c ---- */
 
 /* Open agent->socket.fd and set the addresses in `node`. Returns 0, or -errno with a message. */
 int sl_agent_udp_open(struct sl_agent *agent, const struct sl_agent_options *options,
@@ -144,7 +144,7 @@ void sl_agent_udp_receive(struct sl_agent *agent);
 /* Count the datagrams that the kernel dropped from the socket as RX_MISSED. */
 void sl_agent_udp_count_drops(struct sl_agent *agent);
 
-/* ---- Watch.c ---- */
+/* ---- watch.c ---- */
 
 /*
  * Make a path absolute, in case of a later chdir(). Keep symlinks, which may be replaced. Returns 0

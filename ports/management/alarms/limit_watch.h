@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Alarms for limits that are nearly reached, or have caused refusals. Runs on the control thread.
+/*
+ * Alarms for limits that are nearly reached, or have caused refusals. Runs on the control thread.
  */
 #include "lib/host/config.h"
 #include "lib/host/macros.h"

@@ -285,7 +285,8 @@ static void check_state_throttling(struct sl_reporter *reporter, uint64_t gap_ns
             "key updates are delayed because members write faster than the bandwidth limit allows");
 }
 
-/* One poll proves nothing: after a pause of the whole process, this thread may be the first to run.
+/*
+ * One poll proves nothing: after a pause of the whole process, this thread may be the first to run.
  */
 static void check_engine_stall(struct sl_reporter *reporter, bool is_stalled)
 {

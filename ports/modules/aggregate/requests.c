@@ -20,7 +20,8 @@ static int parse_arguments(const struct sl_call *call, struct sl_aggregate *aggr
     return 0;
 }
 
-/* Return byte `index` of the value, with the sign bit flipped so that negative values sort first.
+/*
+ * Return byte `index` of the value, with the sign bit flipped so that negative values sort first.
  */
 static uint8_t radix_digit(int64_t value, uint32_t index)
 {

@@ -35,7 +35,8 @@ const char *sl_interface_unpolled_queues_advice(const char *name);
 /** Return whether an administrator has put the interface @p name into promiscuous mode. */
 bool sl_interface_is_promiscuous(const char *name);
 
-/** Return the bit of the ethtool @p feature if it is enabled on the interface @p name, or else 0.
+/**
+ * Return the bit of the ethtool @p feature if it is enabled on the interface @p name, or else 0.
  */
 uint64_t sl_interface_feature_bit_if_enabled(const char *name, const char *feature);
 

@@ -127,7 +127,8 @@ void sl_port_close(struct sl_port *port);
  */
 bool sl_port_any_left_open(void);
 
-/** Close @p port for good, and release the PCI device in @p spec so that the kernel can remove it.
+/**
+ * Close @p port for good, and release the PCI device in @p spec so that the kernel can remove it.
  */
 void sl_port_close_and_unplug(struct sl_port *port, const struct sl_port_spec *spec);
 

@@ -6,7 +6,8 @@
 
 __BEGIN_DECLS
 
-/* Maximum statistics that are reported per device. Those of two ports fit in a client's snapshot.
+/*
+ * Maximum statistics that are reported per device. Those of two ports fit in a client's snapshot.
  */
 #define SL_XSTATS_MAX 512u
 

@@ -253,7 +253,8 @@ class PredictedFastPath : public FastPath
     {
         bool is_small = draw(20) == 0;
         now += is_small ? 2 * SECOND : 0;
-        /* Nothing is predicted for some seconds after a limit was reached, so usually skip those.
+        /*
+         * Nothing is predicted for some seconds after a limit was reached, so usually skip those.
          */
         if (draw(4) != 0)
             now = std::max(now, lane.busy_end_ns);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Which packets count as answers to an address probe. The test plays the other hosts on the link.
+/*
+ * Which packets count as answers to an address probe. The test plays the other hosts on the link.
  */
 #include "ports/modules/lease/probe_table.h"
 

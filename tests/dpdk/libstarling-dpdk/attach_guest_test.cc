@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "lib/gossip/node/core.h"
-#include "tests/dpdk/embed/attach_guest_fixture.h"
+#include "tests/dpdk/libstarling-dpdk/attach_guest_fixture.h"
 
 using namespace attach_test;
 

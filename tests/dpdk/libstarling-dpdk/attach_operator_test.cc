@@ -11,7 +11,7 @@
 #include "lib/gossip/feed/feed.h"
 #include "ports/management/control/client.h"
 #include "ports/management/control/reports.h"
-#include "tests/dpdk/embed/attach_guest_fixture.h"
+#include "tests/dpdk/libstarling-dpdk/attach_guest_fixture.h"
 #include "tests/embed/active_alarms.h"
 
 using namespace attach_test;

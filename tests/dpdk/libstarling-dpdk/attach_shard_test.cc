@@ -4,7 +4,7 @@
 
 #include <thread>
 
-#include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/dpdk/libstarling-dpdk/attach_fixture.h"
 #include "tests/embed/keys.h"
 
 using namespace attach_test;

@@ -5,7 +5,7 @@
 #include "dataplane/libstarling-dpdk/state.h"
 #include "ports/os/socket_address.h"
 #include "ports/programs/notice/shared.h"
-#include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/dpdk/libstarling-dpdk/attach_fixture.h"
 #include "tests/unit/reserved_port.h"
 
 using namespace attach_test;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Write queues that feed a group's table. */
-#include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/dpdk/libstarling-dpdk/attach_fixture.h"
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/mirror.h"
 

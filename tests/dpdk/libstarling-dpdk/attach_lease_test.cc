@@ -2,7 +2,7 @@
 /* Address probes of an embedded DPDK node. The test plays another host on the second port. */
 #include <starling/group.h>
 
-#include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/dpdk/libstarling-dpdk/attach_fixture.h"
 
 namespace attach_test
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The reports of a node that others cannot reach.
-#include "tests/unit/monitor/reporter_fixture.h"
+#include "tests/unit/alarms/reporter_fixture.h"
 
 namespace
 {

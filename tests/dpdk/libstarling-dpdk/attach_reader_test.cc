@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "dataplane/libstarling-dpdk/state.h"
-#include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/dpdk/libstarling-dpdk/attach_fixture.h"
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/mirror.h"
 #include "tests/embed/pools.h"

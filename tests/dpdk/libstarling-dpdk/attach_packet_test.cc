@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* How sl_dpdk_rx() divides a burst between the node and the application. */
-#include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/dpdk/libstarling-dpdk/attach_fixture.h"
 
 using namespace attach_test;
 

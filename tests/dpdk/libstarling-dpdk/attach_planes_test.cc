@@ -4,7 +4,7 @@
 
 #include "dataplane/libstarling-dpdk/state.h"
 #include "lib/host/planes.h"
-#include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/dpdk/libstarling-dpdk/attach_fixture.h"
 
 using namespace attach_test;
 

@@ -5,7 +5,7 @@
 #include <atomic>
 #include <thread>
 
-#include "tests/dpdk/embed/attach_guest_fixture.h"
+#include "tests/dpdk/libstarling-dpdk/attach_guest_fixture.h"
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/mirror.h"
 

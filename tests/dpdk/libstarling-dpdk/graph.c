@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* An rte_graph pipeline: source -> "starling" -> sink. The graph headers do not compile as C++. */
-#include "tests/dpdk/embed/graph.h"
+#include "tests/dpdk/libstarling-dpdk/graph.h"
 
 #define SL_GRAPH_NEXT "others"
 #include "dataplane/libstarling-dpdk/graph.h"

@@ -5,7 +5,7 @@
 
 #include "dataplane/libstarling-dpdk/state.h"
 #include "ports/packet_io/device/rss.h"
-#include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/dpdk/libstarling-dpdk/attach_fixture.h"
 
 using namespace attach_test;
 

@@ -3,7 +3,7 @@
 /* Extends Attach to record the fatal errors that node 0 reports. */
 #include "dataplane/libstarling-dpdk/state.h"
 #include "ports/os/clocks.h"
-#include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/dpdk/libstarling-dpdk/attach_fixture.h"
 #include "tests/embed/invalid_calls.h"
 #include "tests/embed/pools.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A node's reports about itself.
-#include "tests/unit/monitor/reporter_fixture.h"
+#include "tests/unit/alarms/reporter_fixture.h"
 
 namespace
 {

@@ -9,8 +9,8 @@
 #include <functional>
 
 #include "tests/dpdk/eal_environment.h"
-#include "tests/dpdk/embed/crossed_ports.h"
 #include "tests/dpdk/frames.h"
+#include "tests/dpdk/libstarling-dpdk/crossed_ports.h"
 #include "tests/embed/sized_struct.h"
 
 namespace attach_test

@@ -3,8 +3,8 @@
 #include <starling/state.h>
 
 #include "dataplane/libstarling-dpdk/state.h"
-#include "tests/dpdk/embed/attach_fixture.h"
-#include "tests/dpdk/embed/graph.h"
+#include "tests/dpdk/libstarling-dpdk/attach_fixture.h"
+#include "tests/dpdk/libstarling-dpdk/graph.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/keys.h"
 #include "tests/embed/pools.h"

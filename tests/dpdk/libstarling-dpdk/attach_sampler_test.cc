@@ -5,7 +5,7 @@
 #include <atomic>
 #include <thread>
 
-#include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/dpdk/libstarling-dpdk/attach_fixture.h"
 
 using namespace attach_test;
 

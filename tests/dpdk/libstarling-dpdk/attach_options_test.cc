@@ -3,7 +3,7 @@
 #include <rte_malloc.h>
 
 #include "dataplane/libstarling-dpdk/state.h"
-#include "tests/dpdk/embed/attach_fixture.h"
+#include "tests/dpdk/libstarling-dpdk/attach_fixture.h"
 
 using namespace attach_test;
 
