@@ -254,6 +254,21 @@ TEST_F(TableSubscriber, MoveInPairReachesTargetHoweverLongItsSubscriberTakes)
     }
 }
 
+TEST_F(TableSubscriber, RepeatedRequestsDoNotProlongMove)
+{
+    for (Member *member : all)
+        member->config.lease_duration_ns = 1000 * MS;
+    Form();
+    Converge(d, e);
+    DropTableFrames();
+    Fill(d, 0, 1);
+    ASSERT_EQ(sl_group_move(e.node, network.now_ns, 0, "e"), 0);
+    Run(4100);
+    Heal();
+    Run(5000);
+    EXPECT_TRUE(d.Serves());
+}
+
 TEST_F(Handover, DrainWaitsForSlowSubscribers)
 {
     Block(c);
@@ -291,6 +306,40 @@ TEST_F(Handover, RequesterOfMoveReportsTargetOnlyOnceItServes)
     Until([&] { return e.Serves() || d.Report().owner_id == e.node->engine->self_id; });
     EXPECT_TRUE(e.Serves());
     EXPECT_LT(MeasureMs([&] { return d.Report().owner_id == e.node->engine->self_id; }), 100u);
+}
+
+TEST_F(Handover, OwnerKeepsTermIfTargetBecomesIneligibleDuringWait)
+{
+    StartMove();
+    network.Run(500);
+    Block(e);
+    Until([&] { return d.Report().ineligible != 0; });
+    Block(e, false);
+    EXPECT_EQ(Run(5000), 0u);
+    EXPECT_EQ(sl_group_term(d.node, 0), term);
+}
+
+TEST_F(Handover, OwnerKeepsTermIfTargetDiesDuringWait)
+{
+    StartMove();
+    network.Run(500);
+    e.Kill();
+    EXPECT_EQ(Run(5000), 0u);
+    EXPECT_EQ(sl_group_term(d.node, 0), term);
+}
+
+TEST_F(TableSubscriber, OwnerOfPairKeepsTermIfTargetRestartsDuringWait)
+{
+    FormSettledPair();
+    const uint64_t term = sl_group_term(d.node, 0);
+    Mirror taker(e.node, "", 0, Status(e).id, SL_SUBSCRIBE_HANDOVERS);
+    Run(1000);
+    ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
+    Run(500);
+    e.Kill();
+    e.Start({&d});
+    EXPECT_EQ(Run(5000), 0u);
+    EXPECT_EQ(sl_group_term(d.node, 0), term);
 }
 
 TEST_F(Handover, DrainOutlastsStalledSubscribers)

@@ -418,11 +418,33 @@ static bool has_successor(const struct sl_lease *lease, const struct sl_group *g
     return lease->now_ns < group->successor_ns;
 }
 
+/*
+ * Return true if the successor's request still stands, which it may not after a wait for its copy.
+ * Abandon the handover if the successor has since lost its copy or become ineligible. Silence only
+ * postpones it, because one reply may have been lost.
+ */
+static bool confirm_successor(const struct sl_lease *lease, struct sl_group *group)
+{
+    if (!has_successor(lease, group))
+        return false;
+    const struct sl_contender *successor = group->contenders[group->successor];
+    const uint64_t requested_ns = group->successor_ns - CATCH_UP_NS;
+    if (sl_copies_is_lost(group, group->successor) ||
+        (successor->ask_sent_ns > requested_ns &&
+         successor->standings[group - lease->groups].role == SL_ROLE_NONE)) {
+        group->successor_ns = 0;
+        return false;
+    }
+    return lease->now_ns < requested_ns + lease->step_ns ||
+           !sl_contender_is_silent_for(lease, successor, lease->step_ns);
+}
+
 /* Release the group to the candidate that has requested it, once that one can serve at once. */
 static void continue_handover(struct sl_engine *e, struct sl_group *group)
 {
     struct sl_lease *lease = e->lease;
-    if (!has_successor(lease, group) || !sl_copies_has_passed_barrier(e, group, group->successor))
+    if (!confirm_successor(lease, group) ||
+        !sl_copies_has_passed_barrier(e, group, group->successor))
         return;
     sl_group_release(e, group, impairment_or(group, SL_GROUP_REASON_MOVED));
     group->due_ns = lease->now_ns + HOLDOFF_STEPS * lease->step_ns;
@@ -443,8 +465,9 @@ static void handle_step_as_owner(struct sl_engine *e, struct sl_group *group, ui
         (sl_copies_is_current(group, from) || group->fitness > SL_FITNESS_NO_COPY)) {
         if (!has_successor(lease, group))
             sl_copies_set_barrier(e, group);
+        if (!has_successor(lease, group) || group->successor != from)
+            group->successor_ns = lease->now_ns + CATCH_UP_NS;
         group->successor = from;
-        group->successor_ns = lease->now_ns + CATCH_UP_NS;
         continue_handover(e, group);
     } else if (step == SL_HANDOVER_YIELDED && lease->now_ns >= group->due_ns) {
         group->due_ns = lease->now_ns + lease->duration_ns / 2; /* skips the retransmissions */

@@ -332,6 +332,12 @@ bool sl_copies_has_passed_barrier(const struct sl_engine *e, const struct sl_gro
             sl_subscribers_is_prepared(e, copies->table, candidate));
 }
 
+bool sl_copies_is_lost(const struct sl_group *group, uint32_t candidate)
+{
+    return group->fitness <= SL_FITNESS_NO_COPY && !sl_copies_is_current(group, candidate) &&
+           published_state(group, candidate) != SL_COPY_BEHIND;
+}
+
 /*
  * Prefer the owner with more sets. Deletions do not count, because an owner without clients still
  * times its sessions out.

@@ -619,6 +619,8 @@ void sl_copies_set_barrier(struct sl_engine *e, struct sl_group *group);
 /* Return false if the owner should keep serving, because the candidate would have to fetch them. */
 bool sl_copies_has_passed_barrier(const struct sl_engine *e, const struct sl_group *group,
                                   uint32_t candidate);
+/* Return true if a successor's copy has become worse than behind, as it does in a restart. */
+bool sl_copies_is_lost(const struct sl_group *group, uint32_t candidate);
 enum sl_precedence { SL_PRECEDENCE_OWN, SL_PRECEDENCE_EQUAL, SL_PRECEDENCE_RIVAL };
 /* Decide between two owners by which has had more to do with clients. */
 enum sl_precedence sl_copies_compare_rival(const struct sl_engine *e, const struct sl_group *group,
