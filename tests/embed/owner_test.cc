@@ -133,6 +133,27 @@ TEST_F(VipLease, MoveOutlastsLostInvitations)
     EXPECT_TRUE(d.Serves()) << "the first move has ended";
 }
 
+TEST_F(VipLease, MoveByThirdCandidateDoesNotUndoLaterMove)
+{
+    MakeCandidate("c");
+    Form();
+    ASSERT_EQ(sl_group_move(c.node, network.now_ns, 0, "e"), 0);
+    Until([&] { return e.Serves(); });
+    Run(60);
+    ASSERT_EQ(sl_group_move(e.node, network.now_ns, 0, "d"), 0);
+    Run(1000);
+    EXPECT_TRUE(d.Serves());
+}
+
+TEST_F(VipLease, MoveToOwnerThatOnlyVotersReachKeepsReportingIt)
+{
+    Form();
+    network.blocked_links = {{&d, &e}, {&e, &d}};
+    Run(1000);
+    ASSERT_EQ(sl_group_move(e.node, network.now_ns, 0, "d"), -EALREADY);
+    EXPECT_EQ(e.Report().owner_id, d.node->engine->self_id);
+}
+
 TEST_F(VipLease, MoveToIneligibleCandidateChangesNothing)
 {
     Form();

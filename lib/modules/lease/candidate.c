@@ -530,21 +530,40 @@ static void invite_target(struct sl_lease *lease, struct sl_group *group)
     group->move.invite_ns = lease->now_ns + lease->duration_ns / 8;
 }
 
+static uint64_t next_move_ask_ns(const struct sl_lease *lease)
+{
+    return sl_lease_last_vote_request_ns(lease) + SL_MAX(lease->step_ns, MOVE_ASK_INTERVAL_NS);
+}
+
 /*
  * A target ignores invitations during an attempt of its own, which can last most of a lease after a
- * pause. So repeat them for one lease, until the move has begun or failed.
+ * pause. So repeat them for one lease, until the move has begun or failed. Query the target before
+ * each one, or a node that has not noticed the move would undo the next.
  */
 static void repeat_invitation(struct sl_lease *lease, struct sl_group *group,
                               struct sl_lease_due *due)
 {
     struct sl_move *move = &group->move;
+    const struct sl_contender *target = group->contenders[move->to];
     if (group->report.changes != move->changes || has_successor(lease, group) ||
         (group->report.ineligible >> move->to & 1) ||
         lease->now_ns > move->started_ns + lease->duration_ns)
         move->invite_ns = SL_LEASE_NEVER;
-    if (lease->now_ns >= move->invite_ns)
+    if ((target != NULL ? target->ask_sent_ns : lease->now_ns) >= move->invite_ns)
         invite_target(lease, group);
-    due->update_ns = SL_MIN(due->update_ns, move->invite_ns);
+    due->ask_ns = SL_MIN(due->ask_ns, SL_MAX(move->invite_ns, next_move_ask_ns(lease)));
+}
+
+/*
+ * Return true once the target is known to serve. One that keeps its votes for two leases without
+ * replying is alive, and only the voters reach it.
+ */
+static bool has_target_confirmed(const struct sl_lease *lease, const struct sl_group *group,
+                                 const struct sl_contention *contention)
+{
+    const struct sl_contender *target = group->contenders[group->move.to];
+    return target == NULL || contention->owner_id == target->id ||
+           sl_contender_is_silent_for(lease, target, 2 * lease->duration_ns);
 }
 
 /* Follow the move that this node's host has requested, until the target says that it serves. */
@@ -552,16 +571,14 @@ static void continue_move(struct sl_engine *e, struct sl_group *group,
                           const struct sl_contention *contention, struct sl_lease_due *due)
 {
     struct sl_lease *lease = e->lease;
-    const uint32_t to = group->move.to;
-    if (to == SL_LEASE_NO_CANDIDATE)
+    if (group->move.to == SL_LEASE_NO_CANDIDATE)
         return;
-    const bool has_votes = group->report.owner == to;
-    if ((has_votes && (to == group->self || contention->owner_id == group->candidates[to])) ||
+    const bool has_votes = group->report.owner == group->move.to;
+    if ((has_votes && has_target_confirmed(lease, group, contention)) ||
         lease->now_ns >= group->move.started_ns + MOVE_NS)
         __atomic_store_n(&group->move.to, SL_LEASE_NO_CANDIDATE, __ATOMIC_RELEASE);
     else if (has_votes)
-        due->ask_ns = SL_MIN(due->ask_ns, sl_lease_last_vote_request_ns(lease) +
-                                              SL_MAX(lease->step_ns, MOVE_ASK_INTERVAL_NS));
+        due->ask_ns = SL_MIN(due->ask_ns, next_move_ask_ns(lease));
     else
         repeat_invitation(lease, group, due);
 }
