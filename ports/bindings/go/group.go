@@ -22,15 +22,17 @@ struct lease {
 	struct sl_group_report report;
 };
 
-// Read the deadline first, so that the term and the report are at least as new.
+// Read the clock first, so that a stall of this thread cannot make a renewed lease seem expired.
+// Then read the deadline, so that the term and the report are at least as new.
 static struct lease read_lease(const struct sl_node *node, uint32_t group)
 {
+	const uint64_t now_ns = read_clock(NULL);
 	const uint64_t until_ns = __atomic_load_n(sl_group_deadline(node, group), __ATOMIC_ACQUIRE);
 	struct sl_group_report reports[group + 1];
 	reports[0].size_bytes = sizeof(*reports);
 	if (sl_group_list(node, reports, group + 1) <= 0)
 		return (struct lease){.report = {.reason = SL_GROUP_REASON_LEAVING, .owner = SL_GROUP_CANDIDATES_MAX}};
-	return (struct lease){until_ns - read_clock(NULL), sl_group_term(node, group), reports[group]};
+	return (struct lease){until_ns - now_ns, sl_group_term(node, group), reports[group]};
 }
 */
 import "C"
@@ -205,10 +207,21 @@ func (g *Group) findTerm(number C.uint64_t) *Term {
 	term.ctx, term.cancel = context.WithCancel(context.Background())
 	if number == 0 {
 		term.cancel()
-	} else if term.MayServe() {
+	} else if lease := g.lease(); term.check(lease) || lease.term == number {
 		g.latest = term
 	}
 	return term
+}
+
+// abandon releases a lease whose Term has ended, because nothing would serve the group. That happens
+// if a renewal is published only after a reader has seen the lease expire.
+func (g *Group) abandon(term *Term) {
+	g.mu.RLock()
+	defer g.mu.RUnlock()
+	if C.sl_group_term(g.handle, g.index) == term.number {
+		C.sl_group_set_blocker(g.handle, 0, g.index, C.SL_GROUP_BLOCKER_CHECK_FAILED, true)
+		C.sl_group_set_blocker(g.handle, 0, g.index, C.SL_GROUP_BLOCKER_CHECK_FAILED, false)
+	}
 }
 
 // watch begins and ends the group's terms until the group is closed.
@@ -229,6 +242,8 @@ func (g *Group) watch() {
 			if offer = g.terms; left < delay {
 				delay = left
 			}
+		} else if lease.term != 0 {
+			g.abandon(term)
 		}
 		select {
 		case offer <- term:
@@ -265,7 +280,8 @@ func (g *Group) SetEligible(eligible bool) error {
 }
 
 // Move moves the group to a candidate, and waits until that is the owner or ctx is done. The owner
-// keeps serving until the target is eligible and has the table, so no write is lost.
+// keeps serving until the target is eligible and has the table, so no write is lost. Canceling ctx
+// does not cancel a move that has begun.
 //
 // Any candidate can call it. It returns [ErrUnreachable] if the target is not alive, and
 // [ErrIneligible] if it cannot take over, and still cannot a second later.

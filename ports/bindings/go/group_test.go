@@ -241,6 +241,15 @@ func TestTermEndsWhenQuorumIsLost(t *testing.T) {
 	wantErr(t, err, context.Canceled)
 }
 
+func TestGroupGetsNewTermIfRenewalCameTooLateForReader(t *testing.T) {
+	a, b, _ := startFailover(t, "t", shortLease)
+	wantErr(t, b.SetEligible(false), nil)
+	term := own(t, a)
+	term.cancel() // like a MayServe between the expiry and a renewal that was already under way
+	wantEqual(t, own(t, a).Number() > term.Number(), true)
+	wantEnded(t, term)
+}
+
 func TestInvalidFailoverConfigIsRejected(t *testing.T) {
 	t.Parallel()
 	for text, change := range map[string]func(*Config){
