@@ -138,9 +138,9 @@ enum sl_change_type {
     SL_CHANGE_SNAPSHOT_END,
     /**
      * This node owns the table in `term`, and all keys and earlier changes have been reported. If
-     * this arrives during the first snapshot, it takes the place of #SL_CHANGE_SNAPSHOT_END.
-     * Entries that you had before you subscribed may then be all that is left, so write them to the
-     * table.
+     * this arrives during the first snapshot, it takes the place of #SL_CHANGE_SNAPSHOT_END, so
+     * delete the reported entries of older generations. Entries that you had before you subscribed
+     * may then be all that is left, so write them to the table.
      */
     SL_CHANGE_TERM_BEGIN,
     /** The table accepts no more writes of `term`. This node may have stopped serving earlier. */

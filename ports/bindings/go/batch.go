@@ -129,7 +129,8 @@ const (
 	// a table, it also waits until an owner has verified the copy, or this node is the owner.
 	ChangeSnapshotEnd ChangeType = "snapshot-end"
 	// ChangeTermBegin means that this node owns the table, and that all values so far have been reported.
-	// During the first snapshot, it replaces ChangeSnapshotEnd, so that you keep what you had before.
+	// During the first snapshot, it replaces ChangeSnapshotEnd. Delete the reported values of older
+	// generations, but keep what you had before you subscribed.
 	ChangeTermBegin ChangeType = "term-begin"
 	ChangeTermEnd   ChangeType = "term-end" // the table accepts no more writes of the term
 	// ChangeTermEnding means that this node has stopped serving in a planned move. Make your last writes

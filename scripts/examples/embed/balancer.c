@@ -276,6 +276,8 @@ static void apply_change(const struct sl_change *change)
     } else if (change->type == SL_CHANGE_SNAPSHOT_END && !is_owner) {
         remove_stale_flows();
     } else if (change->type == SL_CHANGE_TERM_BEGIN) {
+        if (term == 0) /* it may replace the end of a first snapshot that has overflowed */
+            remove_stale_flows();
         term = change->term;
         term_ns = now_ns;
     }

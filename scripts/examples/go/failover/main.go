@@ -58,13 +58,14 @@ func follow(table *starling.Subscription) {
 				delete(sessions, change.Key)
 			case starling.ChangeSnapshotBegin:
 				generation++
-			case starling.ChangeSnapshotEnd:
+			case starling.ChangeSnapshotEnd, starling.ChangeTermBegin:
 				for key, s := range sessions {
 					if s.generation != generation {
 						delete(sessions, key)
 					}
 				}
-			case starling.ChangeTermBegin:
+			}
+			if change.Type == starling.ChangeTermBegin {
 				log.Println("active with", len(sessions), "sessions")
 				go serve(change.Term)
 			}
