@@ -296,6 +296,9 @@ void sl_agent_destroy(struct sl_agent *agent);
  * Get a descriptor for poll() that is readable while sl_subscription_read_burst() has work to do,
  * and once the agent has stopped. Call this on the subscription's thread.
  *
+ * Do not use EPOLLET, because no new edge occurs while work remains, even after a read of 0
+ * changes.
+ *
  * @param subscription
  *   A subscription to an agent's node.
  * @return

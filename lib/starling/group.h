@@ -315,8 +315,9 @@ static inline bool sl_group_may_serve(const uint64_t *deadline, uint64_t now_ns)
  *
  * With #SL_QUORUM_REQUIRED, each term of a group has a higher number than all before it, so an
  * external store can reject a former owner. If a voter has restarted or been replaced since the
- * previous term began, that also requires that the nodes' wall clocks have always agreed to within
- * 3.6 seconds minus 0.9 lease durations. With #SL_QUORUM_OPTIONAL, a term fences nothing.
+ * previous term began, that also requires that the nodes' wall clocks have never been set back, and
+ * have always agreed to within 3.6 seconds minus 0.9 lease durations. With #SL_QUORUM_OPTIONAL, a
+ * term fences nothing.
  *
  * @param node
  *   Node handle.
