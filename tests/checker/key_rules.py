@@ -28,8 +28,8 @@ def build_mirror(process, table_id):
             mirror[writer_id].pop(key, None)
         elif kind == "begin":
             stale[is_table] = {(writer, key) for writer, keys in mirror.items() for key in keys if (writer == table_id) == is_table}
-        elif kind == "end":
-            for writer_id, key in stale[is_table]:
+        elif kind in ("end", "term"):  # a term can end the first snapshot
+            for writer_id, key in stale.pop(is_table, ()):
                 mirror[writer_id].pop(key, None)
     return mirror
 

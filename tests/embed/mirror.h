@@ -84,6 +84,16 @@ class Mirror
         log += "end ";
     }
 
+    // A term can end the first snapshot. Keys that predate the subscription then remain.
+    void RemoveStaleReportedKeys()
+    {
+        for (const std::string &name : stale_) {
+            if (highest_.count(name) != 0)
+                values.erase(name);
+        }
+        stale_.clear();
+    }
+
     void Apply(const sl_change &change)
     {
         if (change.type == SL_CHANGE_SNAPSHOT_BEGIN)
@@ -94,6 +104,8 @@ class Mirror
             static const char *const names[] = {"term ", "ended ", "ending ", "checkpoint "};
             log += names[change.type - SL_CHANGE_TERM_BEGIN];
             term = change.term;
+            if (change.type == SL_CHANGE_TERM_BEGIN)
+                RemoveStaleReportedKeys();
             return;
         }
         const std::string name((const char *)change.key, change.key_bytes);

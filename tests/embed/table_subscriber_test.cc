@@ -146,6 +146,24 @@ TEST_F(TableSubscriber, FirstSnapshotOfOwnerDeletesNothingAfterOverflow)
     EXPECT_EQ(mirror.values.size(), 601u);
 }
 
+TEST_F(TableSubscriber, TermThatEndsFirstSnapshotRevealsKeysDeletedDuringOverflow)
+{
+    FormSettledPair();
+    Fill(d, 0, 600);
+    Sync(d);
+    Mirror mirror = Follow(e, 4096);
+    mirror.values["only here"] = "1";
+    mirror.Read();
+    mirror.Read();
+    ASSERT_GT(mirror.values.size(), 1u);
+    Fill(d, 600, 1000);
+    Fill(d, 0, 1000, "");
+    MoveTo(e);
+    mirror.ReadAll();
+    EXPECT_EQ(mirror.snapshots, 0u);
+    EXPECT_EQ(mirror.values, (std::map<std::string, std::string>{{"only here", "1"}}));
+}
+
 /* Owner d has a participant, and so has its standby e. */
 class Handover : public Table
 {
