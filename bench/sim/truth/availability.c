@@ -166,14 +166,19 @@ static bool may_split_brain(const struct group *g, const struct sim_node *node, 
         return true;
     if (g->config->quorum == SL_QUORUM_REQUIRED || rival->state != SIM_NODE_UP)
         return false;
+    /* Behind a firewall, only its probes tell a standby that the owner has stopped. */
+    const bool relies_on_probes =
+        is_gossip_filtered(node, rival) && hear_each_others_arp(node, rival);
+    const bool has_served_recently =
+        g->world->now_ns < g->client->serving_ns[i] + PROBE_TAKEOVER_NS;
     if (has_veto(node) && needs_majority(g, i))
-        return false;
+        return relies_on_probes && has_served_recently &&
+               !sim_fences_is_serving(g->world, g->index, i);
     /* A host that drops all IP must not keep another from starting. VIP_UNIQUE limits the rest. */
     if (drops_ip(rival) && hear_each_others_arp(node, rival))
         return has_two_owners(g);
-    /* Behind a firewall, a standby still hears the owner, so only an owner is excused. */
-    if (is_gossip_filtered(node, rival) && hear_each_others_arp(node, rival))
-        return g->world->now_ns < g->client->serving_ns[i] + PROBE_TAKEOVER_NS;
+    if (relies_on_probes)
+        return has_served_recently;
     /* A node can see that it has lost carrier, so that outage is no excuse. */
     const uint64_t carrier_ns = rival->leases.fault_until_ns[SIM_FAULT_CARRIER];
     if (g->world->now_ns < rival->clog_until_ns)
