@@ -156,11 +156,9 @@ enum sl_handover_step {
     SL_HANDOVER_INVITE = 1, /* tells a candidate to request these groups from their owner */
     SL_HANDOVER_REQUEST,    /* asks the owner to release these groups to the sender */
     SL_HANDOVER_YOURS,      /* tells the requester to acquire these groups now */
-    SL_HANDOVER_FREE, /* tells the other candidates to acquire these groups in order of preference
-                       */
-    SL_HANDOVER_YIELDED, /* tells the owner that the sender also served, and has stopped */
-    SL_HANDOVER_PREEMPT, /* like REQUEST, if the owner agrees that the sender has a higher priority
-                          */
+    SL_HANDOVER_FREE,       /* tells the other candidates to acquire these groups, by preference */
+    SL_HANDOVER_YIELDED,    /* tells the owner that the sender also served, and has stopped */
+    SL_HANDOVER_PREEMPT,    /* like REQUEST, if the owner agrees that the sender is preferred */
 };
 
 struct sl_handover {

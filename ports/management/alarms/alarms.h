@@ -107,7 +107,7 @@ __BEGIN_DECLS
     X(DUPLICATE_VIP, "duplicate-vip", ERROR,                                                       \
       "Another host is also using a VIP that this node owns.")                                     \
     X(VIP_UNANSWERED, "vip-unanswered", WARNING,                                                   \
-      "A VIP that needs no quorum does not answer this standby's pings.")                          \
+      "The VIP of a group without a quorum ignores this standby's pings.")                         \
     X(FAILOVER_MISMATCH, "failover-mismatch", WARNING,                                             \
       "The failover settings of a candidate or voter differ from this node's.")                    \
     X(TABLE_BEHIND, "table-behind", WARNING,                                                       \
