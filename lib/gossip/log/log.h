@@ -171,7 +171,7 @@ struct sl_stream {
     uint64_t blocked_ns;     /* since when the peer has held the stream up, or 0 */
     uint64_t greeted_ns;     /* since when it has waited for the peer's address or pair key, or 0 */
     uint64_t retry_ns;       /* until then, the peer counts as declining */
-    uint64_t small_until_ns; /* use the minimum frame size until then */
+    uint64_t small_until_ns; /* minimum frame size until then; 0 once a large frame has passed */
 };
 
 struct sl_streams {

@@ -19,6 +19,8 @@
 /* Losses in a row that suggest a PMTU black hole and start a period of small frames. */
 #define BLACK_HOLE_LOSSES     3
 #define SMALL_FRAMES_NS       (5 * SL_SECOND_NS)
+/* Time until such a peer in another zone relays again. Each failed attempt delays its zone. */
+#define BLACK_HOLE_RETRY_NS   (300 * SL_SECOND_NS)
 /* The shortest wait for a new peer's address or pair key. It grows with the time already spent. */
 #define GREETING_WAIT_NS      (250 * SL_MICROSECOND_NS)
 /*
@@ -179,9 +181,12 @@ void sl_stream_handle_ack(struct sl_engine *e, uint32_t peer_slot, uint32_t prob
     if (age >= SL_WINDOW_FRAMES_MAX)
         return;
     sample_round_trip(e, stream, number);
+    const bool has_large_frame = (stream->unacked & stream->large & ack->received << age) != 0;
     /* A peer that asks for a pause may have refused the missing frames. */
-    if ((stream->unacked & stream->large & ack->received << age) != 0 || ack->pause_us != 0)
+    if (has_large_frame || ack->pause_us != 0)
         stream->losses = 0;
+    if (has_large_frame && e->now_ns >= stream->small_until_ns)
+        stream->small_until_ns = 0;
     stream->unacked &= ~(ack->received << age);
     release_segments(e, stream, 0);
     if (!is_number_after(stream->acked_number, number)) {
@@ -286,10 +291,19 @@ static uint64_t demotion_ns(const struct sl_engine *e, const struct sl_stream *s
            BLOCKED_ROUND_TRIPS * stream->window.min_rtt_ns;
 }
 
+/* A bypassed peer in another zone gets nothing from this node, so no own copy tests its path. */
+static bool may_lose_large_frames(const struct sl_engine *e, const struct sl_stream *stream)
+{
+    if (stream->small_until_ns == 0)
+        return false;
+    const uint64_t retry_ns = sl_member_is_remote(e, stream->peer_slot) ? BLACK_HOLE_RETRY_NS : 0;
+    return e->now_ns < stream->small_until_ns + retry_ns;
+}
+
 /* Return true if the stream delivers late, or may have to skip large entries. */
 static bool is_failing(const struct sl_engine *e, const struct sl_stream *stream)
 {
-    return demotion_ns(e, stream) <= e->now_ns || e->now_ns < stream->small_until_ns;
+    return demotion_ns(e, stream) <= e->now_ns || may_lose_large_frames(e, stream);
 }
 
 /* If this node is behind too, the overload is general, and more streams would only add to it. */
