@@ -104,6 +104,11 @@ static bool drops_ip(const struct sim_node *node)
     return node->world->now_ns < node->leases.fault_until_ns[SIM_FAULT_IP];
 }
 
+static bool answers_probes(const struct group *g, uint32_t i)
+{
+    return sim_fences_is_serving(g->world, g->index, i) && !drops_ip(candidate(g, i));
+}
+
 static bool hear_each_others_arp(const struct sim_node *a, const struct sim_node *b)
 {
     return sim_hosts_exchange_arp(a, b) &&
@@ -166,19 +171,19 @@ static bool may_split_brain(const struct group *g, const struct sim_node *node, 
         return true;
     if (g->config->quorum == SL_QUORUM_REQUIRED || rival->state != SIM_NODE_UP)
         return false;
-    /* Behind a firewall, only its probes tell a standby that the owner has stopped. */
+    /* Behind a firewall, only its probes tell a standby that the owner has failed. */
     const bool relies_on_probes =
         is_gossip_filtered(node, rival) && hear_each_others_arp(node, rival);
-    const bool has_served_recently =
-        g->world->now_ns < g->client->serving_ns[i] + PROBE_TAKEOVER_NS;
+    if (relies_on_probes && !answers_probes(g, i) &&
+        g->world->now_ns < g->client->answered_ns[i] + PROBE_TAKEOVER_NS)
+        return true;
     if (has_veto(node) && needs_majority(g, i))
-        return relies_on_probes && has_served_recently &&
-               !sim_fences_is_serving(g->world, g->index, i);
+        return false;
     /* A host that drops all IP must not keep another from starting. VIP_UNIQUE limits the rest. */
     if (drops_ip(rival) && hear_each_others_arp(node, rival))
         return has_two_owners(g);
     if (relies_on_probes)
-        return has_served_recently;
+        return answers_probes(g, i);
     /* A node can see that it has lost carrier, so that outage is no excuse. */
     const uint64_t carrier_ns = rival->leases.fault_until_ns[SIM_FAULT_CARRIER];
     if (g->world->now_ns < rival->clog_until_ns)
@@ -305,8 +310,8 @@ void sim_availability_check(struct sim_world *world)
                                 index};
         const bool is_served = sim_vip_client_send_request(world, index);
         for (uint32_t i = 0; i < g.config->candidate_count; i++) {
-            if (sim_fences_is_serving(world, index, i))
-                g.client->serving_ns[i] = world->now_ns;
+            if (answers_probes(&g, i))
+                g.client->answered_ns[i] = world->now_ns;
             track_gateway_loss(&g, i);
         }
         check_conflict(&g);

@@ -113,7 +113,7 @@ struct sim_vip_client {
     bool had_contact_without_gateway[SL_GROUP_CANDIDATES_MAX];
     /* When each candidate was last unable to serve, and when it was last not the steady owner. */
     uint64_t unable_ns[SL_GROUP_CANDIDATES_MAX], unsteady_ns[SL_GROUP_CANDIDATES_MAX];
-    uint64_t serving_ns[SL_GROUP_CANDIDATES_MAX]; /* when each candidate last served */
+    uint64_t answered_ns[SL_GROUP_CANDIDATES_MAX]; /* when each would last have answered a probe */
     uint64_t undisputed_ns; /* when no two owners could last ping each other */
 };
 
