@@ -94,9 +94,9 @@ __BEGIN_DECLS
       "Number of peers contacted in each gossip round."),                                          \
     X("protocol", RATE_LIMIT, bandwidth_limit, bandwidth_limit, NULL,                              \
       "Maximum rate at which this node sends and receives, averaged over any 3 seconds. Within a " \
-      "single second, traffic can occasionally exceed the limit by 25%. Gossip is deferred while " \
-      "traffic exceeds half of the limit. Key-value updates and events can use a quarter of the "  \
-      "limit. Disabling this limit also disables join_bandwidth_limit."),                          \
+      "single second, traffic can occasionally exceed the limit by about 25%. Gossip is deferred " \
+      "while traffic exceeds half of the limit. Key-value updates and events can use a quarter "   \
+      "of the limit. Disabling this limit also disables join_bandwidth_limit."),                   \
     X("protocol", RATE_LIMIT, join_bandwidth_limit, join_bandwidth_limit, NULL,                    \
       "Bandwidth limit that applies instead of bandwidth_limit until the node has joined, and "    \
       "during the node's first minute."),                                                          \
