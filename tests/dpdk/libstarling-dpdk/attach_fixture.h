@@ -5,6 +5,7 @@
 #include <starling/members.h>
 #include <urcu/urcu-qsbr.h>
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 
@@ -72,6 +73,15 @@ class DpdkAttach : public testing::Test
             if (one != nullptr)
                 sl_dpdk_detach(one);
         }
+        clock_offset_ns = 0;
+    }
+
+    /* A clock for leases. Control threads read it until they end, after derived fixtures have. */
+    static inline std::atomic<uint64_t> clock_offset_ns;
+    static uint64_t read_clock(void *)
+    {
+        const auto now = std::chrono::steady_clock::now().time_since_epoch();
+        return (uint64_t)std::chrono::nanoseconds(now).count() + clock_offset_ns;
     }
 
     void start(int i)

@@ -21,13 +21,6 @@ class DpdkAttachLease : public DpdkAttach, public testing::WithParamInterface<st
         clock_offset_ns = SL_FAILOVER_LEASE_NS_MAX; /* skip the wait after startup */
     }
 
-    static uint64_t read_clock(void *self)
-    {
-        const auto now = std::chrono::steady_clock::now().time_since_epoch();
-        return (uint64_t)std::chrono::nanoseconds(now).count() +
-               static_cast<DpdkAttachLease *>(self)->clock_offset_ns;
-    }
-
     Bytes build_answer() const
     {
         if (address(GetParam()).size() == 4)
@@ -80,10 +73,9 @@ class DpdkAttachLease : public DpdkAttach, public testing::WithParamInterface<st
         return out;
     }
 
-    uint64_t clock_offset_ns = 0;
     sl_group_config group = {
         sizeof(group), "vip", SL_QUORUM_OPTIONAL, 0, 0, 2, {{"a", 2}, {"b", 1}}, {}, {}, "", 0, 0};
-    sl_failover_config failover = {sizeof(failover), 0,      {1, 2, {"a", "b"}}, &group, 1, this,
+    sl_failover_config failover = {sizeof(failover), 0,      {1, 2, {"a", "b"}}, &group, 1, nullptr,
                                    read_clock,       nullptr};
 };
 

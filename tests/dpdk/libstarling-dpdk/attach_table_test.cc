@@ -27,13 +27,6 @@ class TableQueue : public DpdkAttach
         ASSERT_EQ(sl_write_queue_create(dpdk[0], 0, record, &errors, &queue), 0);
     }
 
-    static uint64_t read_clock(void *self)
-    {
-        const auto now = std::chrono::steady_clock::now().time_since_epoch();
-        return (uint64_t)std::chrono::nanoseconds(now).count() +
-               static_cast<TableQueue *>(self)->clock_offset_ns;
-    }
-
     sl_table_status status(int i)
     {
         auto out = Sized<sl_table_status>();
@@ -59,13 +52,17 @@ class TableQueue : public DpdkAttach
         }
     }
 
-    uint64_t clock_offset_ns = 0;
     sl_group_config group = {
         sizeof(group), "vip", SL_QUORUM_OPTIONAL, 0, 0, 2, {{"a", 2}, {"b", 1}}, {}, {}, "sessions",
         10000,         0};
-    sl_failover_config failover = {
-        sizeof(failover), SL_FAILOVER_LEASE_NS_MAX, {1, 2, {"a", "b"}}, &group, 1, this, read_clock,
-        nullptr};
+    sl_failover_config failover = {sizeof(failover),
+                                   SL_FAILOVER_LEASE_NS_MAX,
+                                   {1, 2, {"a", "b"}},
+                                   &group,
+                                   1,
+                                   nullptr,
+                                   read_clock,
+                                   nullptr};
     sl_write_queue *queue = nullptr;
     uint64_t term = 0;
     int result = 0;
