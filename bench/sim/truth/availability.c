@@ -169,20 +169,20 @@ static bool may_split_brain(const struct group *g, const struct sim_node *node, 
     const struct sim_node *rival = candidate(g, i);
     if (rival->frozen_at_ns != 0)
         return true;
-    if (g->config->quorum == SL_QUORUM_REQUIRED || rival->state != SIM_NODE_UP)
+    if (g->config->quorum == SL_QUORUM_REQUIRED)
         return false;
     /* Behind a firewall, only its probes tell a standby that the owner has failed. */
-    const bool relies_on_probes =
-        is_gossip_filtered(node, rival) && hear_each_others_arp(node, rival);
-    if (relies_on_probes && !answers_probes(g, i) &&
+    if (is_gossip_filtered(node, rival) && !answers_probes(g, i) &&
         g->world->now_ns < g->client->answered_ns[i] + PROBE_TAKEOVER_NS)
         return true;
+    if (rival->state != SIM_NODE_UP)
+        return false;
     if (has_veto(node) && needs_majority(g, i))
         return false;
     /* A host that drops all IP must not keep another from starting. VIP_UNIQUE limits the rest. */
     if (drops_ip(rival) && hear_each_others_arp(node, rival))
         return has_two_owners(g);
-    if (relies_on_probes)
+    if (is_gossip_filtered(node, rival) && hear_each_others_arp(node, rival))
         return answers_probes(g, i);
     /* A node can see that it has lost carrier, so that outage is no excuse. */
     const uint64_t carrier_ns = rival->leases.fault_until_ns[SIM_FAULT_CARRIER];
