@@ -854,6 +854,15 @@ static void withdraw_candidacy(struct sl_engine *e, struct sl_group *group,
 
 /* ---- Per-group state machine ---- */
 
+/* Return true if a contender has the votes but says that it does not serve, so it may release them.
+ */
+static bool is_holder_undecided(const struct sl_group *group,
+                                const struct sl_contention *contention)
+{
+    return contention->owner_id == 0 && group->report.owner != SL_LEASE_NO_CANDIDATE &&
+           contention->responsive >> group->report.owner & 1;
+}
+
 /*
  * Move the deadlines in `due` earlier if this group needs a vote request (ASK) or a reevaluation
  * sooner. A standby polls the voters when the owner's votes would expire. That ASK does not request
@@ -870,6 +879,8 @@ static void update_deadlines(const struct sl_lease *lease, const struct sl_group
      */
     if (contention->is_contested || (group->copies != NULL && contention->owner_id != 0) ||
         (contention->owner_id != 0 && votes->contender_id != contention->owner_id))
+        due->ask_ns = SL_MIN(due->ask_ns, lease->renew_ns);
+    if (is_holder_undecided(group, contention))
         due->ask_ns = SL_MIN(due->ask_ns, lease->renew_ns);
     if (contention->copy_wait == SL_COPY_WAIT_FETCH) {
         due->ask_ns = SL_MIN(due->ask_ns, lease->renew_ns);
