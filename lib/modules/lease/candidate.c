@@ -854,8 +854,7 @@ static void withdraw_candidacy(struct sl_engine *e, struct sl_group *group,
 
 /* ---- Per-group state machine ---- */
 
-/* Return true if a contender has the votes but says that it does not serve, so it may release them.
- */
+/* Return true if a contender has the votes but does not serve, and so may release them. */
 static bool is_holder_undecided(const struct sl_group *group,
                                 const struct sl_contention *contention)
 {
