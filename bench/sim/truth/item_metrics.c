@@ -36,8 +36,7 @@ static uint64_t *collect_latencies(const struct sim_world *world,
         const struct sim_version *ver = &items->versions[i];
         const struct sim_item *item = &items->all[ver->item];
         uint64_t took_ns = items->reached_ns[(size_t)i * items->share_count + share];
-        bool is_refused = ver->held == 0 && ver->reached == 0 && took_ns == SIM_NEVER;
-        if (item->is_event || sim_item_is_run_marker(world, item) || is_refused ||
+        if (item->is_event || sim_item_is_run_marker(world, item) || !ver->was_stored ||
             !sim_selector_matches(world, selector, item->originator) ||
             (took_ns == SIM_NEVER && is_expiring_or_deleted(world, ver)))
             continue;

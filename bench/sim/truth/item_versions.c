@@ -279,6 +279,7 @@ static void count_version_holder(struct sim_world *world, const struct sim_item 
         if (version <= sl_item_version(before) || (!is_first && ver->reached == items->share_count))
             return;
         ver->held++;
+        ver->was_stored = true;
         update_coverage(world, i);
         is_first = false;
     }

@@ -36,6 +36,7 @@ struct sim_version {
     uint32_t held;
     /* Number of coverage thresholds reached. A version is open until it has reached all. */
     uint32_t reached;
+    bool was_stored;      /* false if the originator's engine rejected the write */
     uint64_t prior_tx_ns; /* total_tx_ns at the time of the write, minus the backlog */
 };
 
