@@ -120,8 +120,8 @@ static bool is_flushed(const struct sl_engine *e)
 }
 
 /*
- * A leave goes on for longer only while it delivers keys or events. For a table, which outlives
- * this node and has a bounded size, there is no other limit.
+ * A leave goes on for longer only while it delivers events, or the keys of any writer. For a table,
+ * which outlives this node and has a bounded size, there is no other limit.
  */
 static bool has_timed_out(const struct sl_engine *e)
 {
@@ -131,7 +131,7 @@ static bool has_timed_out(const struct sl_engine *e)
     if (has_unsent_events(e))
         progress_ns = e->now_ns;
     else if (!is_flushed(e))
-        progress_ns = SL_MAX(progress_ns, e->logs->streams.confirmed_ns);
+        progress_ns = SL_MAX(progress_ns, e->logs->streams.acked_ns);
     return e->now_ns - progress_ns >= LEAVE_IDLE_NS ||
            e->now_ns - e->leave->started_ns >= SL_LEAVE_NS_MAX;
 }

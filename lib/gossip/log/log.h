@@ -182,13 +182,13 @@ struct sl_streams {
     uint64_t measure_ns;                    /* when to measure the delay in the queues again */
     bool is_blocked; /* a peer holds up the longest of these delays; any thread may load it */
     struct sl_queue unrouted; /* segments whose children have not been chosen yet */
+    uint64_t acked_ns;        /* when the last acknowledgment of any stream arrived */
 
     /* Versions of this node's log. */
     uint64_t published;      /* the newest that anti-entropy knows */
     uint64_t needed;         /* the newest that is not gossiped, and so must enter the tree */
     uint64_t routed;         /* the newest that has entered it */
     uint64_t confirmed;      /* the newest that any peer has acknowledged */
-    uint64_t confirmed_ns;   /* when a peer last acknowledged more of it */
     uint64_t unrouted_bytes; /* size of the entries after `routed` */
 
     struct sl_rate_limiter signed_limiter; /* for the signed entries that enter the tree */

@@ -402,6 +402,8 @@ static void reroute(struct sl_engine *e, struct sl_stream *stream, bool has_depa
         sl_stream_recall(e, stream);
     for (uint32_t left = stream->queued.count; left > 0 && stream->queued.count > 0; left--) {
         struct sl_segment segment = sl_queue_pop(pool, &stream->queued);
+        if (segment.route.flags & SL_ROUTE_VIA)
+            segment.route.flags &= (uint8_t)~SL_ROUTE_DIRECT; /* a detour needs another helper */
         const bool is_pinned = segment.route.flags & SL_ROUTE_DIRECT && !has_departed;
         if (!is_pinned && !(segment.route.flags & SL_ROUTE_VIA)) {
             segment.route.root_id = stream->peer_id;
@@ -470,7 +472,7 @@ bool sl_relay_is_flushed(const struct sl_engine *e)
 {
     const struct sl_streams *streams = &e->logs->streams;
     for (const struct sl_stream *at = streams->all; at < streams->all + streams->count; at++) {
-        if (!sl_stream_is_idle(at) && at->state != SL_STREAM_SILENT)
+        if (!sl_stream_is_idle(at))
             return false;
     }
     return streams->unrouted.count == 0 && streams->confirmed >= streams->needed;

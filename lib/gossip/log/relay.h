@@ -18,7 +18,10 @@ void sl_relay_handle_range(struct sl_engine *e, const struct sl_input *input, ui
 /* Route this node's new changes and all waiting ranges, and send. Handles SL_LOG_TIMER_STREAMS. */
 void sl_relay_run(struct sl_engine *e);
 
-/* Return true if a peer has this node's changes, and nothing is left to send to responsive ones. */
+/*
+ * Return true if a peer has this node's changes, and no log has anything left to send. A silent
+ * peer counts too, because a zone that is leaving may have the last copies.
+ */
 bool sl_relay_is_flushed(const struct sl_engine *e);
 
 __END_DECLS

@@ -106,10 +106,8 @@ static void arm_timeout(const struct sl_engine *e, struct sl_stream *stream)
 static void record_confirmation(struct sl_engine *e, const struct sl_segment *segment)
 {
     struct sl_streams *streams = &e->logs->streams;
-    if (segment->writer_slot == e->self_slot && segment->through > streams->confirmed) {
-        streams->confirmed = segment->through;
-        streams->confirmed_ns = e->now_ns;
-    }
+    if (segment->writer_slot == e->self_slot)
+        streams->confirmed = SL_MAX(streams->confirmed, segment->through);
 }
 
 /* Release the segments in flight up to the first frame that is neither acknowledged nor `lost`. */
@@ -180,6 +178,7 @@ void sl_stream_handle_ack(struct sl_engine *e, uint32_t peer_slot, uint32_t prob
     const uint16_t age = (uint16_t)(stream->sent_number - number);
     if (age >= SL_WINDOW_FRAMES_MAX)
         return;
+    e->logs->streams.acked_ns = e->now_ns;
     sample_round_trip(e, stream, number);
     const bool has_large_frame = (stream->unacked & stream->large & ack->received << age) != 0;
     /* A peer that asks for a pause may have refused the missing frames. */
