@@ -78,6 +78,17 @@ static uint64_t compute_pause_ns(struct sl_engine *e, const struct sl_inbound *i
     return SL_MAX(pause_ns, verify_ns);
 }
 
+/*
+ * Small frames draw so many acknowledgments that these must count toward the TX limit. Those of a
+ * backlog are few, and free, so that a relay keeps up with a writer that has the same limit. A
+ * shared limit counts them among the other traffic.
+ */
+static void charge_ack(struct sl_engine *e, const struct sl_inbound *inbound)
+{
+    if (inbound->unacked_bytes < e->config.frame_bytes && !sl_budget_is_bulk_shared(e))
+        sl_bulk_charge(e, SL_BULK_TX, SL_HEADER_BYTES + SL_STREAM_ACK_BYTES);
+}
+
 static void send_ack(struct sl_engine *e, struct sl_inbound *inbound, const struct sl_input *input,
                      uint32_t age)
 {
@@ -89,6 +100,7 @@ static void send_ack(struct sl_engine *e, struct sl_inbound *inbound, const stru
                                       .is_declining = e->now_ns < declining_until_ns};
     if (age == 0)
         inbound->acked_number = (uint16_t)inbound->number;
+    charge_ack(e, inbound);
     inbound->unacked_bytes = 0;
     if (!sl_budget_admit_bulk_ack(e, SL_HEADER_BYTES + SL_STREAM_ACK_BYTES))
         return;
