@@ -17,6 +17,7 @@ lab_sources = files(
   'modules/fastprobe/neighbor_test.cc',
   'nic_test.cc',
   'operator_test.cc',
+  'modules/lease/eligibility_test.cc',
   'modules/lease/owner_test.cc',
   'page_test.cc',
   'planes_test.cc',
