@@ -260,7 +260,9 @@ uint32_t sl_group_find_blocker(const struct sl_engine *e, const struct sl_group 
         return SL_GROUP_REASON_NOT_SERVING;
     if ((group->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
         return (uint32_t)__builtin_ctz(group->blockers & ~SL_LEASE_IMPAIRMENTS);
-    return may_be_deaf(e->lease, group) ? SL_GROUP_BLOCKER_NO_GATEWAY : SL_LEASE_ELIGIBLE;
+    if (may_be_deaf(e->lease, group))
+        return SL_GROUP_BLOCKER_NO_GATEWAY;
+    return SL_LEASE_ELIGIBLE;
 }
 
 void sl_group_start_acquire(struct sl_lease *lease, struct sl_group *group)
