@@ -268,12 +268,14 @@ class Faults(unittest.TestCase):
         self.assertEqual((status["updatedNumberScheduled"], status["numberReady"]), (1, 2))
 
     def test_a_broken_image_stops_an_update_even_if_it_is_retried(self):
+        self.addCleanup(upgrade, "--set image.tag= --wait")
         for tag in "missing", "also-missing":
             upgrade(f"--set image.tag={tag}")
             self.assertIn("timed out", attempt("rollout status daemonset/starling --timeout 10s"))
             self.assertGreaterEqual(items("daemonsets")[0]["status"]["numberReady"], 2)
-            self.assertGreaterEqual(items("deployments")[0]["status"]["readyReplicas"], 1)
-        upgrade("--set image.tag= --wait")
+            status = items("deployments")[0]["status"]
+            self.assertEqual(status["updatedReplicas"], 1, "a second replica may lose its Node's agent")
+            self.assertGreaterEqual(status.get("readyReplicas", 0), 1)
 
     def test_an_update_proceeds_past_a_dead_node(self):
         cluster.power_off_node()

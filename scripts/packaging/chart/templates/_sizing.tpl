@@ -45,15 +45,8 @@ that is cordoned or down during an upgrade must not cost a replica permanently.
 {{- if not (and $sameSecret $sameName) }}true{{ end }}
 {{- end }}
 
-{{/*
-Pods on dead Nodes count against maxUnavailable, so they are added to it. No constant works: 1 stalls at a dead Node, and
-with 2, two of three pods with the same wrong key form a majority and become ready. From four live pods on, 2 is safe, and
-also covers a Node that fails during the rollout.
-
-A change of credentials gets no allowance for dead Nodes: they return with new pods, which could complete such a majority.
-The comparison is with the ready pods, because after a failed attempt the DaemonSet already has the wrong values.
-*/}}
-{{- define "starling.maxUnavailable" -}}
+{{/* Prints the numbers of agents on dead and live Nodes, and whether the upgrade changes their credentials, as JSON. */}}
+{{- define "starling.agents" -}}
 {{- $isDead := dict }}
 {{- range $node := (lookup "v1" "Node" "" "").items }}
   {{- range dig "status" "conditions" list $node }}
@@ -75,5 +68,19 @@ The comparison is with the ready pods, because after a failed attempt the Daemon
     {{- if $onDeadNode }}{{ $dead = add1 $dead }}{{ else }}{{ $live = add1 $live }}{{ end }}
   {{- end }}
 {{- end }}
-{{- add (ternary 0 $dead $changesCredentials) (ternary 2 1 (ge $live 4)) }}
+{{- dict "dead" $dead "live" $live "changesCredentials" $changesCredentials | toJson }}
+{{- end }}
+
+{{/*
+Pods on dead Nodes count against maxUnavailable, so they are added to it. No constant works: 1 stalls at a dead Node, and
+with 2, two of three pods with the same wrong key form a majority and become ready. From four live pods on, 2 is safe, and
+also covers a Node that fails during the rollout.
+
+A change of credentials gets no allowance for dead Nodes: they return with new pods, which could complete such a majority.
+The comparison is with the ready pods, because after a failed attempt the DaemonSet already has the wrong values.
+*/}}
+{{- define "starling.maxUnavailable" -}}
+{{- with include "starling.agents" . | fromJson }}
+  {{- add (ternary 0 .dead .changesCredentials) (ternary 2 1 (ge (int .live) 4)) }}
+{{- end }}
 {{- end }}

@@ -8,9 +8,10 @@ kind: Deployment
 metadata: {name: starling-kube, namespace: {{ .Release.Namespace }}}
 spec:
   replicas: {{ $replicas }}
-  # There may be no free Node for a surge pod, and a dead Node must not block the rollout. One replica is enough to act.
+  # There may be no free Node for a surge pod, and a dead Node must not block the rollout. Otherwise, replace one replica
+  # at a time: each needs its Node's agent, which a broken image may take down as well.
   strategy:
-    rollingUpdate: {maxSurge: 0, maxUnavailable: {{ $maxUnavailable }}}
+    rollingUpdate: {maxSurge: 0, maxUnavailable: {{ add1 (include "starling.agents" . | fromJson).dead | min $maxUnavailable }}}
   selector:
     matchLabels: {app.kubernetes.io/name: starling-kube}
   template:
