@@ -44,6 +44,15 @@ static enum sl_stream_state peer_state(const struct sl_engine *e, uint32_t slot)
     return stream != NULL ? stream->state : SL_STREAM_RELAYING;
 }
 
+/* Of two peers that decline, prefer the one that has been slow less recently. */
+static bool is_fitter(const struct sl_engine *e, uint32_t slot, uint32_t other_slot)
+{
+    const enum sl_stream_state state = peer_state(e, slot), other = peer_state(e, other_slot);
+    if (state != SL_STREAM_DECLINING || other != SL_STREAM_DECLINING)
+        return state < other;
+    return sl_stream_find(e, slot)->retry_ns < sl_stream_find(e, other_slot)->retry_ns;
+}
+
 static bool can_relay(const struct sl_engine *e, uint32_t slot)
 {
     return peer_state(e, slot) == SL_STREAM_RELAYING;
@@ -129,10 +138,9 @@ static void assign_subtree(struct sl_engine *e, const struct sl_segment *segment
     const struct sl_overlay_ring *ring = &e->overlay.rings[kind];
     uint32_t root = first;
     for (uint32_t i = first; is_before(ring, i, end) && !can_relay(e, ring->all[root].slot); i++) {
-        const enum sl_stream_state state = peer_state(e, ring->all[i].slot);
-        if (state != SL_STREAM_RELAYING)
+        if (!can_relay(e, ring->all[i].slot))
             sl_stream_keep_polling(sl_stream_find(e, ring->all[i].slot));
-        if (state < peer_state(e, ring->all[root].slot))
+        if (is_fitter(e, ring->all[i].slot, ring->all[root].slot))
             root = i;
     }
     for (uint32_t i = first; i <= root; i++) {
@@ -157,17 +165,18 @@ static uint32_t find_next_hop(const struct sl_engine *e, const struct sl_segment
     return SL_SLOT_NONE;
 }
 
-/*
- * Return the root's index on its ring. If it has departed, the next member of this zone stands in.
- */
+/* Return the root's index on its ring. If it has departed, the next neighbor stands in. */
 static uint32_t find_root(const struct sl_engine *e, enum sl_ring_kind kind, uint32_t root_slot,
                           uint64_t root_id)
 {
     const struct sl_overlay_ring *ring = &e->overlay.rings[kind];
-    const bool needs_successor = kind == SL_RING_MEMBERS && !sl_member_is_replica(e, root_slot);
+    if (kind == SL_RING_ZONES && !sl_member_is_remote(e, root_slot))
+        return NO_INDEX;
+    const uint64_t position = kind == SL_RING_ZONES ? sl_member_zone_id(e, root_slot) : root_id;
+    const bool has_departed = !sl_member_is_replica(e, root_slot);
     for (uint32_t i = 0; i < ring->count; i++) {
-        if (needs_successor ? ring->all[i].distance > root_id - e->self_id
-                            : ring->all[i].slot == root_slot)
+        if (has_departed ? ring->all[i].distance >= position - own_position(e, kind)
+                         : ring->all[i].slot == root_slot)
             return i;
     }
     return NO_INDEX;

@@ -19,8 +19,8 @@
 /* Losses in a row that suggest a PMTU black hole and start a period of small frames. */
 #define BLACK_HOLE_LOSSES     3
 #define SMALL_FRAMES_NS       (5 * SL_SECOND_NS)
-/* Time until such a peer in another zone relays again. Each failed attempt delays its zone. */
-#define BLACK_HOLE_RETRY_NS   (300 * SL_SECOND_NS)
+/* Time until a failing peer in another zone relays again. Each failed attempt delays its zone. */
+#define REMOTE_RETRY_NS       (300 * SL_SECOND_NS)
 /* The shortest wait for a new peer's address or pair key. It grows with the time already spent. */
 #define GREETING_WAIT_NS      (250 * SL_MICROSECOND_NS)
 /*
@@ -97,10 +97,11 @@ static uint64_t unacked_through(const struct sl_stream *stream, uint16_t number)
     return age < SL_WINDOW_FRAMES_MAX ? stream->unacked >> age << age : 0;
 }
 
+/* A leaving node does not back off, because it waits only a second for an answer. */
 static void arm_timeout(const struct sl_engine *e, struct sl_stream *stream)
 {
-    stream->timeout_ns =
-        e->now_ns + sl_window_timeout_ns(&stream->window, &e->config, stream->timeouts);
+    const uint32_t timeouts = e->phase == SL_PHASE_LEAVING ? 0 : stream->timeouts;
+    stream->timeout_ns = e->now_ns + sl_window_timeout_ns(&stream->window, &e->config, timeouts);
 }
 
 static void record_confirmation(struct sl_engine *e, const struct sl_segment *segment)
@@ -295,7 +296,7 @@ static bool may_lose_large_frames(const struct sl_engine *e, const struct sl_str
 {
     if (stream->small_until_ns == 0)
         return false;
-    const uint64_t retry_ns = sl_member_is_remote(e, stream->peer_slot) ? BLACK_HOLE_RETRY_NS : 0;
+    const uint64_t retry_ns = sl_member_is_remote(e, stream->peer_slot) ? REMOTE_RETRY_NS : 0;
     return e->now_ns < stream->small_until_ns + retry_ns;
 }
 
@@ -323,7 +324,7 @@ void sl_stream_update(struct sl_engine *e, struct sl_stream *stream)
     /* A slow peer in another zone gets nothing from this node, and so would seem fit at once. */
     if (demotion_ns(e, stream) <= e->now_ns && stream->timeouts == 0 &&
         sl_member_is_remote(e, stream->peer_slot))
-        stream->retry_ns = e->now_ns + SL_DECLINED_REPAIRS * e->config.repair_delay_ns;
+        stream->retry_ns = e->now_ns + REMOTE_RETRY_NS;
     if (demotion_ns(e, stream) <= e->now_ns && stream->timeouts >= SILENT_TIMEOUTS)
         stream->state = SL_STREAM_SILENT;
     else if (is_failing(e, stream))
