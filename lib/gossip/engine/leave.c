@@ -62,6 +62,13 @@ static void finish_leaving(struct sl_engine *e)
     sl_member_emit_event(e, SL_EVENT_SELF_LEFT, SL_SLOT_NONE, e->self_word, 0, 0);
 }
 
+/* Gossip LEFT unless peers would reject its state word as out of range. */
+static void announce_leave(struct sl_engine *e)
+{
+    if (sl_word_is_acceptable(e->self_word))
+        sl_gossip_disseminate(e, e->self_slot, SL_RECORD_LEFT, SL_CLASS_REFUTATION, 0);
+}
+
 static int leave_with_word(struct sl_engine *e, uint64_t now_ns, uint64_t word)
 {
     if (e->phase >= SL_PHASE_LEAVING)
@@ -80,9 +87,7 @@ static int leave_with_word(struct sl_engine *e, uint64_t now_ns, uint64_t word)
     sl_view_advance_word(e->view, e->self_slot, e->self_word);
     sl_recent_changes_record(e);
     sl_engine_mark_member_dirty(e, e->self_slot);
-    /* Gossip LEFT unless peers would reject its state word as out of range. */
-    if (sl_word_is_acceptable(e->self_word))
-        sl_gossip_disseminate(e, e->self_slot, SL_RECORD_LEFT, SL_CLASS_REFUTATION, 0);
+    announce_leave(e);
     ping_random_peer(e);
     sl_tables_announce_leave(e);
     if (e->logs != NULL)
@@ -148,5 +153,8 @@ void sl_leave_handle_timer(struct sl_engine *e)
         finish_leaving(e);
         return;
     }
+    /* An outage may have swallowed LEFT, and the last changes of a dead member are not repaired. */
+    if (is_disseminated && !is_flushed(e))
+        announce_leave(e);
     sl_timer_set(&e->timers, &e->leave->timer, e->now_ns + e->config.gossip_interval_ns);
 }
