@@ -132,6 +132,24 @@ TEST_F(VipTerm, VotersThatRestartInTurnLearnItFromRenewals)
     ReplaceOwner();
 }
 
+TEST_F(VipTerm, GrowsThoughDeadVoterLastAnsweredPollWithOldNumber)
+{
+    Form();
+    last_term = Term(d);
+    /* Make the standby poll the voters with the owner's number. */
+    sl_lease *lease = e.node->engine->lease;
+    lease->highest_term = last_term;
+    lease->must_send_ask = true;
+    for (bool is_blocked : {true, false})
+        sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_NO_FENCE, is_blocked);
+    Until([&] { return lease->voters[0].proposed_term == last_term; });
+    for (Member *member : {&a, &b, &c, &d})
+        member->Kill();
+    b.Start({&e});
+    c.Start({&e});
+    AwaitNextTerm(e);
+}
+
 TEST_F(VipTerm, GrowsByClockIfAllNodesRestart)
 {
     Form();

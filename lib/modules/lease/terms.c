@@ -47,7 +47,8 @@ static bool is_issued(const struct sl_lease *lease, const struct sl_group *group
 uint64_t sl_terms_find_issued(const struct sl_lease *lease, const struct sl_group *group)
 {
     SL_FOR_EACH_VOTER (voter, lease) {
-        if (voter->proposed_term > group->last_term &&
+        /* Any other reply may echo the number of an earlier owner, which new voters would issue. */
+        if (has_voted(lease, voter, group) && voter->proposed_term > group->last_term &&
             is_issued(lease, group, voter->proposed_term))
             return voter->proposed_term;
     }
