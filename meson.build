@@ -20,6 +20,8 @@ add_project_arguments(cc.get_supported_arguments(
 add_project_arguments('-D_GNU_SOURCE', language: 'cpp')
 # Only tests use C++. They compile 20% faster without exceptions, and link five times faster with mold than with ld.
 add_project_arguments('-fno-exceptions', language: 'cpp')
+# Newer versions of Meson check the indexes of containers by default, so do that everywhere.
+add_project_arguments('-D_GLIBCXX_ASSERTIONS=1', language: 'cpp')
 if get_option('tests') and not meson.is_subproject()
   add_project_link_arguments(meson.get_compiler('cpp').get_supported_link_arguments('-fuse-ld=mold'), language: 'cpp')
 endif

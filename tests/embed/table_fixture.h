@@ -115,7 +115,7 @@ class Table : public VipLease
     void LimitTransfers(uint32_t frames, const Member *receiver = nullptr)
     {
         network.filter = [=](const sl_endpoint &to, const std::vector<uint8_t> &frame) {
-            const uint8_t *record = &frame[SL_HEADER_BYTES];
+            const uint8_t *record = frame.data() + SL_HEADER_BYTES;
             sl_table_data data;
             return frame[SL_HEADER_TYPE_AT] != SL_FRAME_LOG || *record != SL_RECORD_TABLE_DATA ||
                    (receiver != nullptr && !sl_endpoint_equal(&to, &receiver->endpoint)) ||

@@ -285,7 +285,7 @@ TEST_F(Table, TwoOwnersDoNotMergeEachOther)
     Fill(e, 10, 30);
     Heal();
     network.filter = [](const sl_endpoint &, const std::vector<uint8_t> &frame) {
-        return !sl_is_lease_record(&frame[SL_HEADER_BYTES],
+        return !sl_is_lease_record(frame.data() + SL_HEADER_BYTES,
                                    (uint32_t)frame.size() - SL_HEADER_BYTES);
     };
     network.Run(5000);

@@ -75,7 +75,8 @@ class LogRelay : public LogCluster
     {
         std::map<int, uint32_t> counts;
         cluster.tap = [&](const ClusterPacket &p) {
-            const uint8_t *at = &p.bytes[SL_HEADER_BYTES], *end = p.bytes.data() + p.bytes.size();
+            const uint8_t *at = p.bytes.data() + SL_HEADER_BYTES,
+                          *end = p.bytes.data() + p.bytes.size();
             while (has_relay(p) && at < end) {
                 const uint32_t length = sl_record_skippable_bytes(at, (size_t)(end - at));
                 sl_range range;
