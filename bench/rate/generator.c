@@ -732,7 +732,7 @@ static uint32_t send_pings(struct bench_queue *queue, uint32_t count, double due
 
 /*
  * Open loop: send PINGs at a fixed rate. Latency counts from when a PING was due, so there is no
- * coordinated omission.
+ * coordinated omission. Both loops send at least once, even if the thread had no CPU until the end.
  */
 static void send_open_loop(struct bench_queue *queue)
 {
@@ -740,10 +740,10 @@ static void send_open_loop(struct bench_queue *queue)
     const double interval = (double)rte_get_tsc_hz() * gen->port.queues / gen->pace.pps;
     const double start = (double)gen->start_tsc + interval * queue->number / gen->port.queues;
     const double late_tsc = (double)ms_to_tsc(LATE_MS);
-    uint64_t done = 0, now_tsc;
-    while ((now_tsc = rte_rdtsc()) < trial_part_end_tsc(gen)) {
-        const uint64_t due =
-            (double)now_tsc < start ? 0 : 1 + (uint64_t)(((double)now_tsc - start) / interval);
+    uint64_t done = 0, now_tsc = rte_rdtsc();
+    do {
+        const double elapsed = (double)RTE_MIN(now_tsc, trial_part_end_tsc(gen)) - start;
+        const uint64_t due = elapsed < 0 ? 0 : 1 + (uint64_t)(elapsed / interval);
         const uint32_t count = (uint32_t)SL_MIN(due - done, (uint64_t)BENCH_BURST);
         const double due_tsc = start + (double)done * interval;
         const uint32_t sent = count > 0 ? send_pings(queue, count, due_tsc, interval) : 0;
@@ -756,7 +756,7 @@ static void send_open_loop(struct bench_queue *queue)
         queue->unsent += count - sent;
         done += count;
         receive_replies(queue);
-    }
+    } while ((now_tsc = rte_rdtsc()) < trial_part_end_tsc(gen));
     const double behind =
         ((double)trial_part_end_tsc(gen) - late_tsc - start) / interval - (double)done;
     queue->unsent += behind > 0 ? (uint64_t)behind : 0;
@@ -767,8 +767,8 @@ static void send_closed_loop(struct bench_queue *queue)
 {
     const struct bench_generator *gen = queue->generator;
     uint64_t replied = reply_count(queue), lost = queue->offered - replied,
-             since_tsc = gen->start_tsc;
-    for (uint64_t now_tsc; (now_tsc = rte_rdtsc()) < trial_part_end_tsc(gen);) {
+             since_tsc = gen->start_tsc, now_tsc = rte_rdtsc();
+    do {
         if (queue->offered + BENCH_BURST <= replied + lost + gen->pace.window)
             queue->offered += send_pings(queue, BENCH_BURST, (double)now_tsc, 0);
         receive_replies(queue);
@@ -780,7 +780,7 @@ static void send_closed_loop(struct bench_queue *queue)
             queue->ramp_tsc = now_tsc;
         replied = reply_count(queue);
         since_tsc = now_tsc;
-    }
+    } while ((now_tsc = rte_rdtsc()) < trial_part_end_tsc(gen));
 }
 
 static int run_trial_part(void *queue)
