@@ -70,7 +70,9 @@ class Site:
         end = time.monotonic() + TIMEOUT_S
         first = last = self.run(machine, step.command)
         while (ids := match(step.shown, last.stdout)) is None or last.returncode != step.status:
-            assert time.monotonic() < end, (f"{page}:{step.line}: {machine}# {step.command}\nThe page shows:\n{step.shown}\n"
+            # The summary of all tests keeps only the first line.
+            assert time.monotonic() < end, (f"FAIL: {page}:{step.line}: {machine}# {step.command!r}: {last.stdout[-400:]!r}\n"
+                                            f"The page shows:\n{step.shown}\n"
                                             f"It printed at first:\n{first.stdout}\nAt last, with exit code {last.returncode}:\n{last.stdout}")
             time.sleep(0.2)
             last = self.run(machine, step.command)
