@@ -145,7 +145,8 @@ TEST(SimRun, TrafficToCrashedNodeIsMetered)
 TEST(SimRun, ExcessTrafficToCrashedNodeIsViolation)
 {
     ScenarioRun run("nodes 20\nprofile wan\nstart formed\nrun 4s\nat 1s crash n7\n", 1);
-    sim_node_count_bytes_while_down(&run.world.nodes[6], 50001);
+    const uint8_t frame[SL_HEADER_BYTES] = {};
+    sim_node_count_bytes_while_down(&run.world.nodes[6], frame, 50001);
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_DOWN_CAP], 1u);
 }
 

@@ -167,12 +167,16 @@ void sim_node_count_log_bytes(struct sim_node *node, uint32_t bytes)
                              node->limits.state);
 }
 
-void sim_node_count_bytes_while_down(struct sim_node *node, uint32_t bytes)
+void sim_node_count_bytes_while_down(struct sim_node *node, const uint8_t *frame, uint32_t bytes)
 {
     struct sim_world *world = node->world;
     uint64_t *max = &world->metrics.values[SIM_METRIC_bytes_to_down_1s];
     uint64_t sum = sim_byte_window_add(&node->meter, world->now_ns, bytes);
+    const bool has_state_limit = sim_has_state_limit(node, frame);
     *max = SL_MAX(*max, sum);
+    sum -= sim_byte_window_add(&node->refused, world->now_ns, has_state_limit ? bytes : 0);
+    if (has_state_limit)
+        sim_node_count_log_bytes(node, bytes);
     sim_check_bytes_to_stopped_node(&world->invariants, sim_world_elapsed_ns(world), node->number,
                                     sum, current_bandwidth_limit(node));
 }

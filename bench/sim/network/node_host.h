@@ -35,7 +35,7 @@ bool sim_has_state_limit(const struct sim_node *node, const uint8_t *frame);
 
 /* Check a frame that the node sends against state_bandwidth_limit. */
 void sim_node_count_log_bytes(struct sim_node *node, uint32_t bytes);
-/* Account for a frame sent to a stopped node, and check the bandwidth limit. */
-void sim_node_count_bytes_while_down(struct sim_node *node, uint32_t bytes);
+/* Account for a frame sent to a stopped node, and check the limit that applies to it. */
+void sim_node_count_bytes_while_down(struct sim_node *node, const uint8_t *frame, uint32_t bytes);
 
 __END_DECLS

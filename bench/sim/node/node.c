@@ -626,7 +626,7 @@ void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
     struct sim_world *world = node->world;
     if (node->state == SIM_NODE_DOWN) {
         if (packet->side == SIM_SIDE_NONE) {
-            sim_node_count_bytes_while_down(node, packet->length_bytes);
+            sim_node_count_bytes_while_down(node, packet->bytes, packet->length_bytes);
             sim_icmp_refuse(node, packet);
         }
         sim_metric_add(world, SIM_METRIC_frames_lost, 1);
