@@ -227,13 +227,13 @@ static bool prepare_modules_for_exit(void)
     return is_ready;
 }
 
-/* A leave continues for as long as it delivers a table, so the service manager must wait too. */
+/* A leave continues for as long as it delivers data, so the service manager must wait too. */
 static void extend_leave(struct sl_daemon *d)
 {
-    const uint64_t progress_ns = sl_engine_table_progress_ns(d->runtime.loop.engine);
-    if (d->leave_until_ns == 0 || progress_ns - d->table_progress_ns < SL_SECOND_NS)
+    const uint64_t duration_ns = sl_engine_leave_duration_ns(d->runtime.loop.engine);
+    if (d->leave_until_ns == 0 || duration_ns - d->leave_duration_ns < SL_SECOND_NS)
         return;
-    d->table_progress_ns = progress_ns;
+    d->leave_duration_ns = duration_ns;
     d->leave_until_ns = sl_loop_now_ns() + SL_DAEMON_LEAVE_MS * SL_MILLISECOND_NS;
     sl_service_manager_notify(SL_SERVICE_EXTEND_TIMEOUT);
 }

@@ -4,7 +4,7 @@
 #include "dataplane/config/options.h"
 
 #define SL_DAEMON_TICK_MS  50   /* period of the control thread's frequent tasks */
-#define SL_DAEMON_LEAVE_MS 5000 /* maximum time to wait for a leave; above SL_LEAVE_NS_MAX */
+#define SL_DAEMON_LEAVE_MS 5000 /* maximum time to wait for an engine that stalls in a leave */
 
 enum sl_exit {
     SL_EXIT_DONE = 0,

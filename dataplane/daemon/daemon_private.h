@@ -31,7 +31,7 @@ struct sl_daemon {
     int signals;
     unsigned stop_signal_count;   /* number of shutdown signals received */
     uint64_t sent_wall_offset_us; /* wall-clock offset last sent to the engine */
-    uint64_t table_progress_ns;   /* the progress that last extended the leave */
+    uint64_t leave_duration_ns;   /* how long the leave had lasted when it was last extended */
     uint64_t leave_until_ns;      /* leave deadline, or 0 until sl_daemon_leave() is called */
     struct sl_reload reload;
     struct sl_key_mgr keys;
@@ -71,7 +71,7 @@ int sl_daemon_join(struct sl_daemon *d);
 /* Tell the modules that a new process will follow, unless the node is already leaving. */
 void sl_daemon_plan_restart(struct sl_daemon *d);
 
-/* Start a graceful leave. The loop exits once it is gossiped, or after SL_DAEMON_LEAVE_MS. */
+/* Start a graceful leave. The loop exits once it has ended, or stalls for SL_DAEMON_LEAVE_MS. */
 void sl_daemon_leave(struct sl_daemon *d);
 
 /* Leave and exit with an error, because the child process starling-NAME has died. */

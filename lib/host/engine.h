@@ -137,6 +137,9 @@ int sl_engine_join(struct sl_engine *engine, uint64_t now_ns, const struct sl_en
 /* Start a graceful leave: gossip LEFT, then emit SELF_LEFT. Return 0 or -EALREADY. */
 int sl_engine_leave(struct sl_engine *engine, uint64_t now_ns);
 
+/* Return how long the leave has lasted. While it goes on, this grows every second. Any thread. */
+uint64_t sl_engine_leave_duration_ns(const struct sl_engine *engine);
+
 /*
  * How long a member stays up after it leaves for a planned restart. Nothing watches its services
  * meanwhile, so this is no longer than the time that BFD peers grant.

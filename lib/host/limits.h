@@ -79,7 +79,7 @@
 #define SL_OWNER_VOTES_MAX      1024
 
 /* Longest time for which a leaving node delivers its remaining keys and events. */
-#define SL_LEAVE_NS_MAX (4 * SL_SECOND_NS)
+#define SL_LEAVE_NS_MAX (60 * SL_SECOND_NS)
 
 #define SL_MAINTENANCE_NS_MAX (86400ull * SL_SECOND_NS)      /* longest maintenance (service.h) */
 #define SL_WATCHES_MAX        16                             /* key-value subscribers */

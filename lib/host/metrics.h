@@ -149,7 +149,7 @@
     X(leave_incomplete, "leave_incomplete", GAUGE, "",                                             \
       "1 if this node left the cluster before all user events were sent")                          \
     X(leave_unconfirmed_changes, "leave_unconfirmed_changes", GAUGE, "",                           \
-      "key-value changes that no peer had acknowledged when this node left")                       \
+      "key-value changes that were still unacknowledged when this node left")                      \
     X(leave_notified_members, "leave_notified_members", GAUGE, "",                                 \
       "members notified that this node is leaving")
 

@@ -69,9 +69,6 @@ static inline void sl_table_status_expire(struct sl_table_status *status)
         status->copies[i].state = SL_COPY_UNKNOWN;
 }
 
-/* Return when another candidate last stored a part of one of this node's tables, or 0. */
-uint64_t sl_engine_table_progress_ns(const struct sl_engine *engine);
-
 /* Return a table, or NULL after the last one. */
 const struct sl_table *sl_engine_table(const struct sl_engine *engine, uint32_t index);
 

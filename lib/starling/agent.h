@@ -270,8 +270,8 @@ int sl_agent_fd(const struct sl_agent *agent);
  *   Agent handle. If NULL, the function does nothing.
  * @param leave_timeout_ms
  *   Maximum time to wait for the leave, in milliseconds, or -1 to wait indefinitely. If 0, the node
- *   stops without leaving, and the other members declare it dead. Allow 5 seconds, so that the
- *   node can deliver its latest values, or pass -1 if it has a table; see sl_node_leave().
+ *   stops without leaving, and the other members declare it dead. Prefer -1, because a leave
+ *   ends by itself, and a timeout can lose the latest changes; see sl_node_leave().
  */
 void sl_agent_stop(struct sl_agent *agent, int leave_timeout_ms);
 

@@ -408,10 +408,11 @@ int sl_node_set_certificate(struct sl_node *node, const char *certificate,
 /**
  * Start leaving the cluster. Keep the node running until it reports #SL_EVENT_SELF_LEFT.
  *
- * The node spends up to 4 seconds delivering its latest values and user events. If that fails, it
- * logs a warning, and sl_node_counters() reports `leave_unconfirmed_changes` or `leave_incomplete`.
- * If it has the only current copy of a table, it continues for as long as a candidate receives
- * that.
+ * The node first delivers its user events, and the latest values that it has written or relays. It
+ * gives up after a minute, or after 4 seconds without progress. It then logs a warning, and
+ * sl_node_counters() reports `leave_unconfirmed_changes` or `leave_incomplete`. If it has the only
+ * current copy of a table, it continues for as long as a candidate receives that. Meanwhile, it no
+ * longer learns of changes to other members.
  *
  * @param node
  *   Node handle.

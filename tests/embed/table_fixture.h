@@ -196,7 +196,7 @@ class Table : public VipLease
     {
         const auto &stats = member.node->engine->stats;
         EXPECT_EQ(sl_node_leave(member.node, network.now_ns), 0);
-        Until([&] { return stats.phase == SL_PHASE_LEFT; });
+        EXPECT_TRUE(network.Until([&] { return stats.phase == SL_PHASE_LEFT; }, 120000));
         return stats.leave_unconfirmed_changes;
     }
 

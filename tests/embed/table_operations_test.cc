@@ -123,13 +123,13 @@ TEST_F(Table, LeaveDeliversBacklog)
 TEST_F(Table, LeaveContinuesWhileItsTransferMakesProgress)
 {
     Limit("20KB");
-    SetQuota(2000);
+    SetQuota(14000);
     FormPair();
-    Fill(d, 0, 2000, std::string(90, 'v'));
+    Fill(d, 0, 14000, std::string(90, 'v'));
     const uint64_t start_ns = network.now_ns;
     EXPECT_EQ(CountLostAtLeave(d), 0u);
-    EXPECT_GT(network.now_ns - start_ns, 2 * SL_LEAVE_NS_MAX);
-    EXPECT_EQ(Status(e).keys, 2000u);
+    EXPECT_GT(network.now_ns - start_ns, SL_LEAVE_NS_MAX);
+    EXPECT_EQ(Status(e).keys, 14000u);
 }
 
 /* On a long path, it can take more than a second until the first frame is acknowledged. */

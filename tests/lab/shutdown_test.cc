@@ -105,6 +105,21 @@ TEST_F(Sigterm, MakesMemberLeaveGracefully)
     terminate_cleanly(*cluster[0]);
 }
 
+/* The keys take about eight seconds to send, which is longer than the daemon waits at first. */
+TEST_F(Sigterm, WaitsUntilLatestKeysAreDelivered)
+{
+    const std::string value(900, 'v');
+    Cluster cluster =
+        start_cluster(net(), 2, {LONG_MAX_PAUSE, "--protocol.state_bandwidth_limit=20KB"});
+    ASSERT_TRUE(formed(cluster));
+    for (int i = 1; i <= 180; i++)
+        ASSERT_EQ(cluster[1]->run_cli({"kv", "set", std::to_string(i), value})->wait_exit(), 0);
+    cluster[1]->process().signal(SIGTERM);
+    EXPECT_EQ(cluster[1]->process().wait_exit(70), 0);
+    /* Anti-entropy sends the very last key ahead of the others. */
+    EXPECT_EQ(cluster[0]->run_cli({"kv", "get", "n2", "179"})->wait_exit(), 0);
+}
+
 TEST_F(Sigterm, StopsNodeCleanlyIfSentTwice)
 {
     Cluster cluster = start_cluster(net(), 2);

@@ -31,6 +31,7 @@ static bool has_been_stable(const struct sim_world *world, const struct sim_node
                             uint64_t for_ns)
 {
     return node->state == SIM_NODE_UP && node->joined_ns != SIM_NEVER && !node->was_full &&
+           sl_engine_leave_duration_ns(node->engine) == 0 &&
            world->now_ns - node->joined_ns >= for_ns &&
            world->now_ns >= world->disturbed_ns + for_ns && sim_node_with_same_name(node) == NULL &&
            !sim_is_recently_revoked(world, node->number);

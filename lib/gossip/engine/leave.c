@@ -7,12 +7,17 @@
 #include "lib/host/command.h"
 
 #include "lib/gossip/member/restart_grace.h"
+#include "lib/gossip/sync/reconnect.h"
 #include "lib/gossip/tables/table.h"
 #include "lib/host/macros.h"
 #include "lib/host/message.h"
 
 /* Time without progress after which a leaving node stops anyway. */
-#define LEAVE_IDLE_NS SL_SECOND_NS
+#define LEAVE_IDLE_NS        SL_SECOND_NS
+/* The same if it has changes for live members, unless it is restarting. */
+#define OUTAGE_NS_MAX        (4 * SL_SECOND_NS)
+/* The next run must start within the grace period, and replaces this node's keys anyway. */
+#define RESTART_LEAVE_NS_MAX (SL_RESTART_GRACE_NS - SL_SECOND_NS)
 
 /*
  * LEFT is not acknowledged, so its delivery is inferred from incoming traffic. The record is
@@ -77,6 +82,7 @@ static int leave_with_word(struct sl_engine *e, uint64_t now_ns, uint64_t word)
     e->now_ns = now_ns;
     (void)sl_message_flush(e, now_ns, NULL, 0);
     e->leave->started_ns = now_ns;
+    e->leave->is_restart = word == sl_restart_word(word);
     e->leave->was_joining = e->phase == SL_PHASE_JOINING;
     sl_join_transition(e, SL_JOIN_ON_LEAVE);
     /* Notify the modules before announcing LEFT, so that failover handovers start first. */
@@ -124,37 +130,60 @@ static bool is_flushed(const struct sl_engine *e)
     return !has_unsent_events(e) && (e->logs == NULL || sl_relay_is_flushed(e));
 }
 
+/* Return true if a member could take this node's changes once a partition has healed. */
+static bool has_only_dead_readers(const struct sl_engine *e)
+{
+    return e->peers.count == 0 && sl_view_summary(e->view)->count_by_status[SL_DEAD] > 0;
+}
+
 /*
- * A leave goes on for longer only while it delivers events, or the keys of any writer. For a table,
- * which outlives this node and has a bounded size, there is no other limit.
+ * A leave goes on while it delivers events, or the keys of any writer, and waits out a short
+ * outage. For a table, which outlives this node and has a bounded size, there is no other limit.
  */
 static bool has_timed_out(const struct sl_engine *e)
 {
-    uint64_t progress_ns = e->leave->started_ns;
-    if (sl_tables_delay_leave(e) && sl_tables_are_delivering(e, e->leave->started_ns))
+    const struct sl_leave *leave = e->leave;
+    if (sl_tables_delay_leave(e) && sl_tables_are_delivering(e, leave->started_ns))
         return false;
+    if (leave->duration_ns >= (leave->is_restart ? RESTART_LEAVE_NS_MAX : SL_LEAVE_NS_MAX))
+        return true;
+    if (is_flushed(e) || e->peers.count == 0)
+        return leave->duration_ns >= LEAVE_IDLE_NS;
     if (has_unsent_events(e))
-        progress_ns = e->now_ns;
-    else if (!is_flushed(e))
-        progress_ns = SL_MAX(progress_ns, e->logs->streams.acked_ns);
-    return e->now_ns - progress_ns >= LEAVE_IDLE_NS ||
-           e->now_ns - e->leave->started_ns >= SL_LEAVE_NS_MAX;
+        return false;
+    const uint64_t idle_ns = e->now_ns - SL_MAX(leave->started_ns, e->logs->streams.delivered_ns);
+    return idle_ns >= (leave->is_restart ? LEAVE_IDLE_NS : OUTAGE_NS_MAX);
+}
+
+static bool is_done(struct sl_engine *e, bool is_disseminated)
+{
+    bool is_delayed = sl_tables_delay_leave(e);
+    SL_MODULES_WITH (sl_modules, delays_leave, m)
+        is_delayed |= m->delays_leave(e);
+    if (is_delayed || (has_only_dead_readers(e) && !is_flushed(e)))
+        return false;
+    return e->peers.count == 0 || (is_disseminated && is_flushed(e));
 }
 
 void sl_leave_handle_timer(struct sl_engine *e)
 {
-    bool is_disseminated =
+    const bool is_disseminated =
         sl_rumors_item_traffic_class(&e->gossip->rumors, e->self_slot) == SL_CLASS_COUNT;
-    bool is_done = (is_disseminated && is_flushed(e)) || e->peers.count == 0;
-    is_done &= !sl_tables_delay_leave(e);
-    SL_MODULES_WITH (sl_modules, delays_leave, m)
-        is_done &= !m->delays_leave(e);
-    if (is_done || has_timed_out(e)) {
+    __atomic_store_n(&e->leave->duration_ns, e->now_ns - e->leave->started_ns, __ATOMIC_RELAXED);
+    if (is_done(e, is_disseminated) || has_timed_out(e)) {
         finish_leaving(e);
         return;
     }
+    if (has_only_dead_readers(e))
+        sl_reconnect_probe_dead_member(e);
     /* An outage may have swallowed LEFT, and the last changes of a dead member are not repaired. */
     if (is_disseminated && !is_flushed(e))
         announce_leave(e);
-    sl_timer_set(&e->timers, &e->leave->timer, e->now_ns + e->config.gossip_interval_ns);
+    sl_timer_set(&e->timers, &e->leave->timer,
+                 e->now_ns + SL_MIN(e->config.gossip_interval_ns, LEAVE_IDLE_NS));
+}
+
+uint64_t sl_engine_leave_duration_ns(const struct sl_engine *e)
+{
+    return __atomic_load_n(&e->leave->duration_ns, __ATOMIC_RELAXED);
 }

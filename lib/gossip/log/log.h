@@ -182,7 +182,7 @@ struct sl_streams {
     uint64_t measure_ns;                    /* when to measure the delay in the queues again */
     bool is_blocked; /* a peer holds up the longest of these delays; any thread may load it */
     struct sl_queue unrouted; /* segments whose children have not been chosen yet */
-    uint64_t acked_ns;        /* when the last acknowledgment of any stream arrived */
+    uint64_t delivered_ns;    /* when a peer last acknowledged a segment */
 
     /* Versions of this node's log. */
     uint64_t published;      /* the newest that anti-entropy knows */

@@ -260,17 +260,43 @@ void sl_replication_observe_store(struct sl_engine *e, uint32_t slot, uint64_t w
     sl_entries_evict(e, log);
 }
 
-uint32_t sl_replication_count_unconfirmed(const struct sl_engine *e)
+/* Count the entries of ordinary keys in a range of a log. */
+static uint32_t count_changes(const struct sl_logs *logs, uint32_t writer_slot, uint64_t after,
+                              uint64_t through)
+{
+    uint32_t count = 0;
+    for (uint32_t slot = sl_order_seek(&logs->order, &logs->writers[writer_slot].entries, after);
+         slot != SL_SLOT_NONE && sl_order_version(&logs->order, slot) <= through;
+         slot = sl_order_next(&logs->order, slot)) {
+        const struct sl_items_cold *cold = sl_items_slot_cold(logs->items, slot);
+        count += sl_items_classify(logs->items, cold->text, cold->key_bytes) == SL_KEY_ORDINARY;
+    }
+    return count;
+}
+
+/* The changes of another live writer do not count, because it can still repair them. */
+static uint32_t count_stranded(const struct sl_engine *e, const struct sl_queue *queue)
 {
     const struct sl_logs *logs = e->logs;
     uint32_t count = 0;
-    if (logs == NULL)
+    for (const struct sl_segment *at = sl_queue_peek(&logs->segments, queue); at != NULL;
+         at = sl_queue_next(&logs->segments, at)) {
+        if (at->writer_slot == e->self_slot ||
+            !sl_items_is_originator_live(logs->items, at->writer_slot))
+            count += count_changes(logs, at->writer_slot, at->after, at->through);
+    }
+    return count;
+}
+
+uint32_t sl_replication_count_unconfirmed(const struct sl_engine *e)
+{
+    if (e->logs == NULL)
         return 0;
-    uint32_t slot =
-        sl_order_seek(&logs->order, sl_log_entries(logs, logs->own), logs->streams.confirmed);
-    for (; slot != SL_SLOT_NONE; slot = sl_order_next(&logs->order, slot)) {
-        const struct sl_items_cold *cold = sl_items_slot_cold(logs->items, slot);
-        count += sl_items_classify(logs->items, cold->text, cold->key_bytes) == SL_KEY_ORDINARY;
+    const struct sl_streams *streams = &e->logs->streams;
+    uint32_t count = count_changes(e->logs, e->self_slot, streams->confirmed, UINT64_MAX);
+    for (const struct sl_stream *at = streams->all; at < streams->all + streams->count; at++) {
+        const uint32_t lacking = count_stranded(e, &at->queued) + count_stranded(e, &at->in_flight);
+        count = SL_MAX(count, lacking);
     }
     return count;
 }

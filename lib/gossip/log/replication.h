@@ -31,7 +31,10 @@ void sl_replication_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
 void sl_replication_observe_store(struct sl_engine *e, uint32_t slot, uint64_t word,
                                   uint64_t previous);
 
-/* Return the number of this node's changes that no peer has acknowledged. This visits each one. */
+/*
+ * Return the most changes of this node and of departed writers that one neighbor has yet to
+ * acknowledge, or the number of own changes that none has, if that is higher. This visits each one.
+ */
 uint32_t sl_replication_count_unconfirmed(const struct sl_engine *e);
 
 __END_DECLS

@@ -97,7 +97,7 @@ static uint64_t unacked_through(const struct sl_stream *stream, uint16_t number)
     return age < SL_WINDOW_FRAMES_MAX ? stream->unacked >> age << age : 0;
 }
 
-/* A leaving node does not back off, because it waits only a second for an answer. */
+/* A leaving node does not back off, because it waits only briefly for an answer. */
 static void arm_timeout(const struct sl_engine *e, struct sl_stream *stream)
 {
     const uint32_t timeouts = e->phase == SL_PHASE_LEAVING ? 0 : stream->timeouts;
@@ -107,6 +107,7 @@ static void arm_timeout(const struct sl_engine *e, struct sl_stream *stream)
 static void record_confirmation(struct sl_engine *e, const struct sl_segment *segment)
 {
     struct sl_streams *streams = &e->logs->streams;
+    streams->delivered_ns = e->now_ns;
     if (segment->writer_slot == e->self_slot)
         streams->confirmed = SL_MAX(streams->confirmed, segment->through);
 }
@@ -179,7 +180,6 @@ void sl_stream_handle_ack(struct sl_engine *e, uint32_t peer_slot, uint32_t prob
     const uint16_t age = (uint16_t)(stream->sent_number - number);
     if (age >= SL_WINDOW_FRAMES_MAX)
         return;
-    e->logs->streams.acked_ns = e->now_ns;
     sample_round_trip(e, stream, number);
     const bool has_large_frame = (stream->unacked & stream->large & ack->received << age) != 0;
     /* A peer that asks for a pause may have refused the missing frames. */

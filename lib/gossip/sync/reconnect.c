@@ -70,6 +70,13 @@ static void probe_next_dead_member(struct sl_engine *e)
     }
 }
 
+void sl_reconnect_probe_dead_member(struct sl_engine *e)
+{
+    e->sync->reconnect.slots_left = e->config.max_members;
+    while (e->sync->reconnect.slots_left > 0)
+        probe_next_dead_member(e);
+}
+
 /* ---- seeds and saved members that are missing from the view ---- */
 
 /*

@@ -19,6 +19,9 @@ struct sl_reconnect {
 void sl_reconnect_start(struct sl_engine *e);
 /* Start a round now, and back off from one second. Call it when the contacts or keys change. */
 void sl_reconnect_expedite(struct sl_engine *e);
+
+/* Probe the next dead member, for a node that runs no rounds. This may scan the whole table. */
+void sl_reconnect_probe_dead_member(struct sl_engine *e);
 /* Handle a SYNC from a seed or saved member. Return false if it is not a reply to a retry. */
 bool sl_reconnect_handle_reply(struct sl_engine *e, const struct sl_input *input);
 void sl_reconnect_handle_timer(struct sl_engine *e);

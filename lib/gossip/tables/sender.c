@@ -139,7 +139,7 @@ static void record_progress(struct sl_engine *e, struct sl_sender *sender)
     const uint64_t pause_ns = SL_MIN(e->now_ns - sender->progress_ns, PAUSE_NS_MAX);
     sender->pause_ns = SL_MAX(sender->pause_ns, pause_ns) - pause_ns / PAUSE_DECAY;
     sender->progress_ns = e->now_ns;
-    sl_table_publish(&e->tables->progress_ns, e->now_ns);
+    e->tables->progress_ns = e->now_ns;
     sender->misses = 0;
     if (sender->buffer.base >= sender->sweep_frames)
         sender->sweep_frames = 0;

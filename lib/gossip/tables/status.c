@@ -239,11 +239,6 @@ static void load_fields(void *out, const void *from, size_t bytes)
         ((uint64_t *)out)[i] = __atomic_load_n((const uint64_t *)from + i, __ATOMIC_ACQUIRE);
 }
 
-uint64_t sl_engine_table_progress_ns(const struct sl_engine *e)
-{
-    return e->tables != NULL ? __atomic_load_n(&e->tables->progress_ns, __ATOMIC_RELAXED) : 0;
-}
-
 void sl_table_read_status(const struct sl_table *table, struct sl_table_status *out)
 {
     do

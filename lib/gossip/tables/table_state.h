@@ -156,7 +156,7 @@ struct sl_tables {
 
     uint32_t first_index; /* the table that runs first, which rotates */
     uint64_t turn;        /* the virtual time of the senders' weighted fair queuing */
-    uint64_t progress_ns; /* when another candidate last applied a frame; any thread may load it */
+    uint64_t progress_ns; /* when another candidate last applied a frame */
 };
 
 #define SL_FOR_EACH_TABLE(table, e)                                                                \

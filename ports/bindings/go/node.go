@@ -24,11 +24,8 @@ import (
 	"time"
 )
 
-const (
-	closeTimeout = 5 * time.Second
-	// joinTimeout covers three attempts to reach a seed, and the detection of a name conflict.
-	joinTimeout = 5 * time.Second
-)
+// joinTimeout covers three attempts to reach a seed, and the detection of a name conflict.
+const joinTimeout = 5 * time.Second
 
 // Node is the local member of a cluster. Create it with [Start].
 type Node struct {
@@ -197,8 +194,9 @@ func (n *Node) Resume() error {
 }
 
 // Leave releases the node's groups, announces that it is leaving, and delivers its latest writes and
-// events, which typically takes a few hundred milliseconds, and at most about 4 seconds. It then closes
-// the node and its pools and subscriptions. It is safe to call more than once.
+// events, which typically takes a few hundred milliseconds. A backlog can take up to a minute, and the
+// only copy of a table as long as it needs. Leave then closes the node and its pools and subscriptions.
+// It is safe to call more than once.
 //
 // If ctx is done first, Leave closes the node immediately and returns an error that wraps ctx.Err().
 // The other members may then declare the node dead. Otherwise, Leave returns nil or [ErrUndelivered],
@@ -222,16 +220,12 @@ func (n *Node) Leave(ctx context.Context) error {
 	return fmt.Errorf("starling: leave: %w", ctx.Err())
 }
 
-// Close calls [Node.Leave] with a timeout of 5 seconds.
-func (n *Node) Close() error {
-	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
-	defer cancel()
-	return n.Leave(ctx)
-}
+// Close calls [Node.Leave] without a deadline.
+func (n *Node) Close() error { return n.Leave(context.Background()) }
 
 func deliveryError(counters map[string]uint64) error {
 	if count := counters["leave_unconfirmed_changes"]; count > 0 {
-		return newError("leave", ErrUndelivered, "no member acknowledged the latest changes (%d)", count)
+		return newError("leave", ErrUndelivered, "the latest changes (%d) were not acknowledged", count)
 	}
 	if counters["leave_incomplete"] != 0 {
 		return newError("leave", ErrUndelivered, "some events were not sent")

@@ -46,6 +46,20 @@ func TestLeaveReportsUndeliveredValues(t *testing.T) {
 	wantErr(t, b.Leave(ctx), ErrUndelivered)
 }
 
+func TestCloseWaitsForBacklog(t *testing.T) {
+	t.Parallel()
+	slow := map[string]string{"max_pause": "30s", "state_bandwidth_limit": "20KB"}
+	a := start(t, Config{Name: "a", Settings: slow})
+	b := start(t, Config{Name: "b", Settings: slow}, a)
+	await(b, EventJoined, "b")
+	for key := 1; key <= 150; key++ {
+		wantErr(t, b.Set(strconv.Itoa(key), make([]byte, 900)), nil)
+	}
+	wantErr(t, b.Close(), nil)
+	value, _ := a.Get("b", "149")
+	wantEqual(t, len(value), 900)
+}
+
 func TestNumberIsReadInDecimal(t *testing.T) {
 	t.Parallel()
 	a := start(t, Config{Name: "a"})

@@ -132,7 +132,7 @@ static inline void guest_close(void)
         fwrite(hops, sizeof(*hops), (size_t)count, file);
         fclose(file);
     }
-    const uint64_t end = rte_rdtsc() + 5 * rte_get_tsc_hz();
+    const uint64_t end = rte_rdtsc() + 65 * rte_get_tsc_hz(); /* a leave can take a minute */
     const bool leaves = sl_node_leave(sl_dpdk_node(guest.dpdk), 0) == 0;
     while (leaves && !guest_has_left() && rte_rdtsc() < end) {
         const uint16_t received = rte_eth_rx_burst(0, 0, packets, GUEST_BURST);

@@ -410,7 +410,7 @@ const std::set<std::string> elsewhere = {
     "SL_TRANSITIVE_SHARE",        // TransitiveRecords.UseBoundedShareOfBandwidth
     "SL_RUMOR_BLOCK_BYTES",       // SingleEngine.RumorBlockIsFilledToSizeLimit
     "SL_USER_EVENT_RETENTION_NS", // UserEvents.AreDeliveredAfterPartitionShorterThanRetention
-    "SL_LEAVE_NS_MAX",            // LogStream.LeaveReportsChangesThatNoPeerAcknowledged
+    "SL_LEAVE_NS_MAX",            // LogStream.SlowReaderHoldsLeaveUpForLimitedTime
 };
 
 TEST(LimitsHeader, EveryDefinedLimitHasATest)

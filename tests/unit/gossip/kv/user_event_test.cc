@@ -74,10 +74,10 @@ TEST_F(UserEvents, LeaveReportsIncompleteFlush)
     cluster.run(2 * kS);
     for (int i = 0; i < 1000 && send(4, "bye", std::string(400, 'p')) == 0;)
         i++;
-    ASSERT_EQ(sl_engine_leave(cluster.node(4).engine, cluster.now()), 0);
+    ASSERT_EQ(sl_engine_leave_for_restart(cluster.node(4).engine, cluster.now(), nullptr, 0), 0);
     cluster.node(4).step(nullptr);
     ASSERT_TRUE(cluster.run_until([&] { return cluster.node(4).stats().phase == SL_PHASE_LEFT; },
-                                  SL_LEAVE_NS_MAX + kS));
+                                  SL_RESTART_GRACE_NS));
     EXPECT_EQ(cluster.node(4).stats().leave_incomplete, 1u);
 }
 

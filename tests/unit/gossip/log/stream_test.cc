@@ -17,9 +17,20 @@ class LogStream : public LogCluster
             cluster.run(kMs / (uint64_t)writes_per_ms);
         }
     }
+    // Starts a pair whose first node needs this long to send its keys.
+    void start_with_backlog(int seconds)
+    {
+        cluster.configure = [](sl_config &c) { c.state_bandwidth_limit = 20000; };
+        start(2);
+        set_many(1, "key", 20 * seconds, 900);
+    }
     void leave(int number)
     {
         ASSERT_EQ(sl_engine_leave(engine(number), cluster.now()), 0);
+        await_leave(number);
+    }
+    void await_leave(int number)
+    {
         cluster.node(number).step(nullptr);
         ASSERT_TRUE(
             cluster.run_until([&] { return cluster.node(number).stats().phase == SL_PHASE_LEFT; },
@@ -217,6 +228,55 @@ TEST_F(LogStream, LeaveHandsBacklogToRelaysUnderSharedLimit)
     for (int reader = 2; reader <= 10; reader++)
         EXPECT_EQ(key_count(reader), 300u) << reader;
     EXPECT_EQ(cluster.node(1).stats().leave_unconfirmed_changes, 0u);
+}
+
+TEST_F(LogStream, SlowReaderHoldsLeaveUpForLimitedTime)
+{
+    start_with_backlog(100);
+    leave(1);
+    EXPECT_GE(sl_engine_leave_duration_ns(engine(1)), SL_LEAVE_NS_MAX);
+    EXPECT_LT(key_count(2), 2000u);
+    EXPECT_GE(cluster.node(1).stats().leave_unconfirmed_changes, 2000 - key_count(2));
+}
+
+TEST_F(LogStream, PlannedRestartDoesNotOutlastItsGracePeriod)
+{
+    start_with_backlog(20);
+    ASSERT_EQ(sl_engine_leave_for_restart(engine(1), cluster.now(), nullptr, 0), 0);
+    await_leave(1);
+    EXPECT_LT(sl_engine_leave_duration_ns(engine(1)), SL_RESTART_GRACE_NS);
+    EXPECT_GT(cluster.node(1).stats().leave_unconfirmed_changes, 0u);
+}
+
+// n3 is cut off, so n2 ends up with the changes that n1 has for it.
+class LeavingRelay : public LogStream
+{
+  protected:
+    void SetUp() override
+    {
+        LogStream::SetUp();
+        cluster.configure = [](sl_config &c) {
+            c.max_pause_ns = 60 * kS;
+            sl_config_derive(&c);
+        };
+        start(3);
+        partition(3, 3);
+        set_many(1, "key", 7);
+        cluster.run(kS);
+    }
+};
+
+TEST_F(LeavingRelay, ReportsUndeliveredChangesOfDepartedWriter)
+{
+    leave(1);
+    leave(2);
+    EXPECT_EQ(cluster.node(2).stats().leave_unconfirmed_changes, 7u);
+}
+
+TEST_F(LeavingRelay, DoesNotReportChangesOfLiveWriter)
+{
+    leave(2);
+    EXPECT_EQ(cluster.node(2).stats().leave_unconfirmed_changes, 0u);
 }
 
 TEST_F(LogStream, LeaveAfterAllPeersDiedReportsItsChanges)
