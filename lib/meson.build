@@ -149,6 +149,7 @@ other_sources = files(
   'gossip/log/audit.c',
   'gossip/log/early.c',
   'gossip/log/catchup.c',
+  'gossip/log/departure.c',
   'gossip/log/entries.c',
   'gossip/log/gateway.c',
   'gossip/log/inbound.c',

@@ -81,7 +81,7 @@ static int leave_with_word(struct sl_engine *e, uint64_t now_ns, uint64_t word)
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
     (void)sl_message_flush(e, now_ns, NULL, 0);
-    e->leave->started_ns = now_ns;
+    e->leave->started_ns = e->leave->resumed_ns = now_ns;
     e->leave->is_restart = word == sl_restart_word(word);
     e->leave->was_joining = e->phase == SL_PHASE_JOINING;
     sl_join_transition(e, SL_JOIN_ON_LEAVE);
@@ -127,7 +127,9 @@ int sl_command_leave(struct sl_engine *e, uint64_t now_ns, const void *none, uin
 
 static bool is_flushed(const struct sl_engine *e)
 {
-    return !has_unsent_events(e) && (e->logs == NULL || sl_relay_is_flushed(e));
+    if (has_unsent_events(e))
+        return false;
+    return e->logs == NULL || (sl_relay_is_flushed(e) && !sl_departure_awaits_copy(e));
 }
 
 /* Return true if a member could take this node's changes once a partition has healed. */
@@ -143,7 +145,7 @@ static bool has_only_dead_readers(const struct sl_engine *e)
 static bool has_timed_out(const struct sl_engine *e)
 {
     const struct sl_leave *leave = e->leave;
-    if (sl_tables_delay_leave(e) && sl_tables_are_delivering(e, leave->started_ns))
+    if (sl_tables_delay_leave(e) && sl_tables_are_delivering(e, leave->resumed_ns))
         return false;
     if (leave->duration_ns >= (leave->is_restart ? RESTART_LEAVE_NS_MAX : SL_LEAVE_NS_MAX))
         return true;
@@ -151,7 +153,7 @@ static bool has_timed_out(const struct sl_engine *e)
         return leave->duration_ns >= LEAVE_IDLE_NS;
     if (has_unsent_events(e))
         return false;
-    const uint64_t idle_ns = e->now_ns - SL_MAX(leave->started_ns, e->logs->streams.delivered_ns);
+    const uint64_t idle_ns = e->now_ns - SL_MAX(leave->resumed_ns, e->logs->streams.delivered_ns);
     return idle_ns >= (leave->is_restart ? LEAVE_IDLE_NS : OUTAGE_NS_MAX);
 }
 
@@ -165,11 +167,22 @@ static bool is_done(struct sl_engine *e, bool is_disseminated)
     return e->peers.count == 0 || (is_disseminated && is_flushed(e));
 }
 
+/* If the timer is late, this node has stalled, and so its peers could make no progress. */
+static void update_clock(struct sl_engine *e)
+{
+    struct sl_leave *leave = e->leave;
+    if (e->now_ns >= leave->timer.deadline_ns + LEAVE_IDLE_NS)
+        leave->resumed_ns = e->now_ns;
+    __atomic_store_n(&leave->duration_ns, e->now_ns - leave->started_ns, __ATOMIC_RELAXED);
+}
+
 void sl_leave_handle_timer(struct sl_engine *e)
 {
     const bool is_disseminated =
         sl_rumors_item_traffic_class(&e->gossip->rumors, e->self_slot) == SL_CLASS_COUNT;
-    __atomic_store_n(&e->leave->duration_ns, e->now_ns - e->leave->started_ns, __ATOMIC_RELAXED);
+    update_clock(e);
+    if (e->logs != NULL && !e->leave->is_restart)
+        sl_departure_run(e);
     if (is_done(e, is_disseminated) || has_timed_out(e)) {
         finish_leaving(e);
         return;

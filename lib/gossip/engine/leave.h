@@ -13,6 +13,7 @@ struct sl_engine;
 struct sl_leave {
     struct sl_timer timer;
     uint64_t started_ns;
+    uint64_t resumed_ns;  /* the start, or the end of this node's last stall */
     uint64_t duration_ns; /* as of the timer's last run; any thread may load it */
     bool is_restart;      /* it is planned, as in sl_engine_leave_for_restart() */
     bool was_joining;

@@ -7,8 +7,6 @@
 #define HEADS_LOAD_PERCENT 85
 /* The head of an empty log, which is older than any other and which no peer requests. */
 #define EMPTY_HEAD_WORD    (1u << SL_ITEM_STATUS_BITS | SL_ITEM_DELETED)
-/* How long a change is repaired although its writer has left. This outlasts a brief partition. */
-#define GRACE_US           (60 * SL_SECOND_US)
 
 #define OPEN_INDEX_MASK ((1u << 29) - 1)
 
@@ -47,7 +45,7 @@ uint64_t sl_log_grace_ns(const struct sl_engine *e, const struct sl_log *log)
     const bool has_left = status == SL_LEFT || (status == SL_DEAD && log->may_have_left);
     if (!has_left || sl_engine_slot_is_revoked(e, log->writer_slot))
         return 0;
-    const uint64_t end_us = log->highest + GRACE_US, now_us = sl_engine_wall_us(e);
+    const uint64_t end_us = log->highest + SL_LOG_GRACE_US, now_us = sl_engine_wall_us(e);
     return (end_us - SL_MIN(end_us, now_us)) * SL_MICROSECOND_NS;
 }
 

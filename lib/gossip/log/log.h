@@ -182,7 +182,7 @@ struct sl_streams {
     uint64_t measure_ns;                    /* when to measure the delay in the queues again */
     bool is_blocked; /* a peer holds up the longest of these delays; any thread may load it */
     struct sl_queue unrouted; /* segments whose children have not been chosen yet */
-    uint64_t delivered_ns;    /* when a peer last acknowledged a segment */
+    uint64_t delivered_ns;    /* when a segment was last acknowledged, or a copy advanced */
 
     /* Versions of this node's log. */
     uint64_t published;      /* the newest that anti-entropy knows */
@@ -210,6 +210,25 @@ struct sl_catchup {
     uint32_t blocking_count;
     uint64_t slowest_id;     /* the writer to report, or 0; any thread may load it */
     enum sl_lag_cause cause; /* of its lag; any thread may load it */
+};
+
+/* A neighbor's copy of this node's log, as it has last described it. */
+struct sl_remote_copy {
+    uint32_t slot;
+    uint32_t digest;
+    uint64_t verified;
+    uint64_t silent_ns; /* from then on, the neighbor is no longer awaited */
+    bool has_answered;
+};
+
+#define SL_COPIES_PER_RING 2u
+
+/* The last check of a leaving node (departure.h). */
+struct sl_departure {
+    struct sl_remote_copy copies[SL_RING_KINDS * SL_COPIES_PER_RING];
+    uint32_t count; /* 0 until the streams are empty */
+    uint32_t resends;
+    uint64_t query_ns; /* earliest time of the next queries */
 };
 
 /* The next part of a log to audit. */
@@ -277,7 +296,11 @@ struct sl_logs {
     uint64_t eviction_ns;                                 /* earliest start of the next one */
     struct sl_audit_cursor audit;
     struct sl_catchup catchup;
+    struct sl_departure departure;
 };
+
+/* How long a change is repaired although its writer has left. This outlasts a brief partition. */
+#define SL_LOG_GRACE_US (60 * SL_SECOND_US)
 
 /* Pause between two parts of a long task, which lets other work run. */
 #define SL_LOG_PAUSE_NS     (50 * SL_MICROSECOND_NS)

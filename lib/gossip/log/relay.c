@@ -165,7 +165,10 @@ static uint32_t find_next_hop(const struct sl_engine *e, const struct sl_segment
     return SL_SLOT_NONE;
 }
 
-/* Return the root's index on its ring. If it has departed, the next neighbor stands in. */
+/*
+ * Return the root's index on its ring. If it has departed, the next neighbor stands in. A zone's
+ * entry comes first even if it has been bypassed, because its stand-in may be worse by now.
+ */
 static uint32_t find_root(const struct sl_engine *e, enum sl_ring_kind kind, uint32_t root_slot,
                           uint64_t root_id)
 {
@@ -177,7 +180,7 @@ static uint32_t find_root(const struct sl_engine *e, enum sl_ring_kind kind, uin
     for (uint32_t i = 0; i < ring->count; i++) {
         if (has_departed ? ring->all[i].distance >= position - own_position(e, kind)
                          : ring->all[i].slot == root_slot)
-            return i;
+            return i > 0 && ring->all[i - 1].distance == ring->all[i].distance ? i - 1 : i;
     }
     return NO_INDEX;
 }
@@ -484,5 +487,6 @@ bool sl_relay_is_flushed(const struct sl_engine *e)
         if (!sl_stream_is_idle(at))
             return false;
     }
-    return streams->unrouted.count == 0 && streams->confirmed >= streams->needed;
+    return streams->unrouted.count == 0 &&
+           SL_MIN(streams->routed, streams->confirmed) >= streams->needed;
 }

@@ -54,10 +54,17 @@ static bool accept_reply(struct sl_engine *e, const struct sl_input *input)
     return true;
 }
 
-/* Replies are larger than requests, so they go only to the validated address of a live member. */
-static bool accept_request(struct sl_engine *e, const struct frame *frame)
+/* A member that is leaving may still ask about its own log (departure.h). */
+static bool may_request(const struct sl_engine *e, const struct frame *frame, uint64_t writer_id)
 {
-    if (!sl_log_is_peer(e, frame->peer_slot) || sl_engine_is_draining_backlog(e) ||
+    return sl_log_is_peer(e, frame->peer_slot) || (writer_id == frame->input->header.sender_id &&
+                                                   !sl_engine_slot_is_revoked(e, frame->peer_slot));
+}
+
+/* Replies are larger than requests, so they go only to the validated address of a member. */
+static bool accept_request(struct sl_engine *e, const struct frame *frame, uint64_t writer_id)
+{
+    if (!may_request(e, frame, writer_id) || sl_engine_is_draining_backlog(e) ||
         sl_log_avoids_pair_key(e, frame->input, frame->peer_slot))
         return false;
     if (sl_engine_is_source_validated(e, frame->input))
@@ -74,7 +81,11 @@ static bool handle_range(struct sl_engine *e, struct frame *frame, const uint8_t
     struct sl_range range;
     if (!sl_range_read(record, length, &range))
         return false;
-    if (accept_reply(e, input))
+    if (!accept_reply(e, input))
+        return true;
+    if (range.head.writer_id == e->self_id)
+        sl_departure_handle_range(e, frame->peer_slot, &range);
+    else
         sl_replica_merge_range(e, input, frame->peer_slot, &range);
     return true;
 }
@@ -107,7 +118,7 @@ static bool handle_request(struct sl_engine *e, struct frame *frame, const uint8
     struct sl_position position;
     if (!sl_position_read(record, length, &position))
         return false;
-    if (accept_request(e, frame))
+    if (accept_request(e, frame, position.writer_id))
         sl_pull_serve(e, &frame->reply, &position, &frame->frames_left);
     return true;
 }
@@ -293,7 +304,8 @@ uint32_t sl_replication_count_unconfirmed(const struct sl_engine *e)
     if (e->logs == NULL)
         return 0;
     const struct sl_streams *streams = &e->logs->streams;
-    uint32_t count = count_changes(e->logs, e->self_slot, streams->confirmed, UINT64_MAX);
+    const uint64_t confirmed = SL_MIN(streams->confirmed, sl_departure_verified_version(e));
+    uint32_t count = count_changes(e->logs, e->self_slot, confirmed, UINT64_MAX);
     for (const struct sl_stream *at = streams->all; at < streams->all + streams->count; at++) {
         const uint32_t lacking = count_stranded(e, &at->queued) + count_stranded(e, &at->in_flight);
         count = SL_MAX(count, lacking);

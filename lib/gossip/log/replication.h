@@ -2,6 +2,7 @@
 #pragma once
 /* The engine's entry points to the change logs: frames, timers, and member changes. */
 #include "lib/gossip/log/catchup.h"
+#include "lib/gossip/log/departure.h"
 #include "lib/gossip/log/relay.h"
 #include "lib/gossip/log/replica.h"
 #include "lib/gossip/log/writer.h"
@@ -33,7 +34,7 @@ void sl_replication_observe_store(struct sl_engine *e, uint32_t slot, uint64_t w
 
 /*
  * Return the most changes of this node and of departed writers that one neighbor has yet to
- * acknowledge, or the number of own changes that none has, if that is higher. This visits each one.
+ * acknowledge or to store. This visits each one.
  */
 uint32_t sl_replication_count_unconfirmed(const struct sl_engine *e);
 

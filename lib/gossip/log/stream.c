@@ -16,6 +16,8 @@
 /* Timeouts until such a peer counts as silent, and until an idle stream stops polling. */
 #define SILENT_TIMEOUTS       2
 #define ABANDONED_TIMEOUTS    10
+/* A leaving node backs off only this far, because it waits only briefly for an answer. */
+#define LEAVING_BACKOFF_NS    (100 * SL_MILLISECOND_NS)
 /* Losses in a row that suggest a PMTU black hole and start a period of small frames. */
 #define BLACK_HOLE_LOSSES     3
 #define SMALL_FRAMES_NS       (5 * SL_SECOND_NS)
@@ -97,11 +99,12 @@ static uint64_t unacked_through(const struct sl_stream *stream, uint16_t number)
     return age < SL_WINDOW_FRAMES_MAX ? stream->unacked >> age << age : 0;
 }
 
-/* A leaving node does not back off, because it waits only briefly for an answer. */
 static void arm_timeout(const struct sl_engine *e, struct sl_stream *stream)
 {
-    const uint32_t timeouts = e->phase == SL_PHASE_LEAVING ? 0 : stream->timeouts;
-    stream->timeout_ns = e->now_ns + sl_window_timeout_ns(&stream->window, &e->config, timeouts);
+    uint64_t delay_ns = sl_window_timeout_ns(&stream->window, &e->config, stream->timeouts);
+    if (e->phase == SL_PHASE_LEAVING && delay_ns > LEAVING_BACKOFF_NS)
+        delay_ns = SL_MAX(sl_window_timeout_ns(&stream->window, &e->config, 0), LEAVING_BACKOFF_NS);
+    stream->timeout_ns = e->now_ns + delay_ns;
 }
 
 static void record_confirmation(struct sl_engine *e, const struct sl_segment *segment)

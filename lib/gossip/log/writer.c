@@ -47,6 +47,13 @@ int sl_writer_append(struct sl_engine *e, struct sl_state_record *change)
     return error != 0 ? sl_items_count_refusal(e, items, sl_items_own_usage(e, items), error) : 0;
 }
 
+void sl_writer_append_marker(struct sl_engine *e)
+{
+    struct sl_state_record marker = {
+        .word = SL_ITEM_DELETED, .key_bytes = sizeof(SL_RUN_KEY) - 1, .text = SL_RUN_KEY};
+    (void)sl_writer_append(e, &marker);
+}
+
 static int append_from_slot(struct sl_engine *e, uint32_t slot, bool is_expiry)
 {
     char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
@@ -94,8 +101,6 @@ void sl_writer_supersede(struct sl_engine *e, const struct sl_state_record *entr
     logs->items->version = SL_MAX(logs->items->version, version);
     /* Peers may also have higher versions of any key. An empty log needs some entry to send. */
     sl_writer_republish(e);
-    struct sl_state_record marker = {
-        .word = SL_ITEM_DELETED, .key_bytes = sizeof(SL_RUN_KEY) - 1, .text = SL_RUN_KEY};
     if (head->newest == 0)
-        (void)sl_writer_append(e, &marker);
+        sl_writer_append_marker(e);
 }

@@ -5,7 +5,7 @@
 
 __BEGIN_DECLS
 
-/* The key of the tombstone with which a node that has no keys starts its run. */
+/* The key of the tombstone that sl_writer_append_marker() writes. */
 #define SL_RUN_KEY "starling/run"
 
 /*
@@ -14,6 +14,9 @@ __BEGIN_DECLS
  * only, like the rest.
  */
 int sl_writer_append(struct sl_engine *e, struct sl_state_record *change);
+
+/* Give the log a new version without changing a key. */
+void sl_writer_append_marker(struct sl_engine *e);
 
 /* The `delete_expired` callback of struct sl_items_config. */
 bool sl_writer_delete_expired(struct sl_engine *e, uint32_t slot);

@@ -248,6 +248,39 @@ TEST_F(LogStream, PlannedRestartDoesNotOutlastItsGracePeriod)
     EXPECT_GT(cluster.node(1).stats().leave_unconfirmed_changes, 0u);
 }
 
+TEST_F(LogStream, LeaveWithCompleteCopiesIsPrompt)
+{
+    start(8, true);
+    set_many(1, "key", 10);
+    leave(1);
+    EXPECT_LT(sl_engine_leave_duration_ns(engine(1)), kS);
+    EXPECT_EQ(cluster.node(1).stats().leave_unconfirmed_changes, 0u);
+}
+
+TEST_F(LogStream, LeaveDoesNotAwaitCopyOfCrashedNeighbor)
+{
+    start(3);
+    set_many(1, "key", 10);
+    cluster.run(kS);
+    cluster.kill(3);
+    leave(1);
+    EXPECT_LT(sl_engine_leave_duration_ns(engine(1)), 2 * kS);
+    EXPECT_EQ(cluster.node(1).stats().leave_unconfirmed_changes, 0u);
+}
+
+TEST_F(LogStream, LeaveReportsChangesThatNeighborCannotStore)
+{
+    cluster.configure = [](sl_config &c) {
+        if (strcmp(c.name, "n2") == 0)
+            c.max_kv_member_keys = 10;
+    };
+    start(2);
+    set_many(1, "key", 30);
+    leave(1);
+    EXPECT_LT(sl_engine_leave_duration_ns(engine(1)), SL_LEAVE_NS_MAX / 4);
+    EXPECT_EQ(cluster.node(1).stats().leave_unconfirmed_changes, 30 - key_count(2));
+}
+
 // n3 is cut off, so n2 ends up with the changes that n1 has for it.
 class LeavingRelay : public LogStream
 {

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/gossip/log/departure.h"
+
+#include "lib/gossip/log/relay.h"
+#include "lib/gossip/log/transmit.h"
+#include "lib/gossip/log/writer.h"
+
+#define QUERY_INTERVAL_NS (100 * SL_MILLISECOND_NS)
+/* A neighbor that is silent for this long and two RTTs has probably crashed or left. */
+#define SILENCE_NS        SL_SECOND_NS
+/* If no copy advances for this long, its missing entries enter the tree again. */
+#define STALL_NS          (2 * SL_SECOND_NS)
+/* A neighbor with a lower quota or a smaller MTU may never get them. */
+#define RESENDS_MAX       2
+
+static void await_answer(struct sl_engine *e, struct sl_remote_copy *copy)
+{
+    copy->silent_ns = e->now_ns + SILENCE_NS + 2 * sl_log_zone_rtt_ns(e, copy->slot);
+}
+
+static bool is_awaited(const struct sl_engine *e, const struct sl_remote_copy *copy)
+{
+    return copy->verified < e->logs->streams.needed && e->now_ns < copy->silent_ns;
+}
+
+/* Two on each ring, so that one may crash, and the whole zone may leave. */
+static void choose_neighbors(struct sl_engine *e)
+{
+    struct sl_departure *departure = &e->logs->departure;
+    while (!sl_overlay_update(e))
+        continue;
+    for (int kind = 0; kind < SL_RING_KINDS; kind++) {
+        const struct sl_overlay_ring *ring = &e->overlay.rings[kind];
+        for (uint32_t i = 0; i < SL_MIN(ring->count, SL_COPIES_PER_RING); i++) {
+            struct sl_remote_copy *copy = &departure->copies[departure->count++];
+            *copy = (struct sl_remote_copy){.slot = ring->all[i].slot};
+            await_answer(e, copy);
+        }
+    }
+}
+
+/* Request the entries after the end of the log. The empty reply describes the peer's copy. */
+static void send_query(struct sl_engine *e, uint32_t peer_slot)
+{
+    const struct sl_log_head *head = &e->logs->own->head;
+    const struct sl_position request = {
+        .writer_id = head->writer_id, .run = head->run, .version = head->newest, .frames = 1};
+    sl_bulk_greet_peer(e, peer_slot);
+    struct sl_bulk_tx tx = sl_log_tx_request(e, peer_slot);
+    uint8_t *out = sl_bulk_tx_reserve(e, &tx, SL_POSITION_BYTES);
+    if (out != NULL)
+        tx.length_bytes += sl_position_write(out, &request);
+    sl_bulk_tx_flush(e, &tx);
+}
+
+static void query_neighbors(struct sl_engine *e)
+{
+    struct sl_departure *departure = &e->logs->departure;
+    if (e->now_ns < departure->query_ns)
+        return;
+    departure->query_ns = e->now_ns + QUERY_INTERVAL_NS;
+    for (const struct sl_remote_copy *copy = departure->copies;
+         copy < departure->copies + departure->count; copy++) {
+        if (is_awaited(e, copy) && sl_log_is_peer(e, copy->slot))
+            send_query(e, copy->slot);
+    }
+}
+
+/* The tree goes around a relay that has crashed as soon as it has something to send to it. */
+static void resend_if_stalled(struct sl_engine *e)
+{
+    struct sl_departure *departure = &e->logs->departure;
+    struct sl_streams *streams = &e->logs->streams;
+    const uint64_t verified = sl_departure_verified_version(e);
+    if (verified == UINT64_MAX || e->now_ns - streams->delivered_ns < STALL_NS ||
+        departure->resends == RESENDS_MAX)
+        return;
+    departure->resends++;
+    streams->routed = verified;
+    streams->delivered_ns = e->now_ns;
+    sl_logs_schedule(e, SL_LOG_TIMER_STREAMS, 0);
+}
+
+void sl_departure_run(struct sl_engine *e)
+{
+    struct sl_logs *logs = e->logs;
+    if (logs->streams.needed == 0)
+        return;
+    /* Repairs end a fixed time after the newest version, however late the tree delivers it. */
+    if (logs->own->head.newest + SL_LOG_GRACE_US / 2 < sl_engine_wall_us(e))
+        sl_writer_append_marker(e);
+    if (!sl_relay_is_flushed(e)) {
+        logs->departure.count = 0;
+        return;
+    }
+    if (logs->departure.count == 0)
+        choose_neighbors(e);
+    query_neighbors(e);
+    resend_if_stalled(e);
+}
+
+void sl_departure_handle_range(struct sl_engine *e, uint32_t peer_slot,
+                               const struct sl_range *range)
+{
+    struct sl_departure *departure = &e->logs->departure;
+    for (struct sl_remote_copy *copy = departure->copies;
+         copy < departure->copies + departure->count; copy++) {
+        if (copy->slot != peer_slot)
+            continue;
+        if (!copy->has_answered || copy->digest != range->head.digest)
+            e->logs->streams.delivered_ns = e->now_ns;
+        copy->has_answered = true;
+        copy->digest = range->head.digest;
+        copy->verified = range->head.run == e->logs->own->head.run ? range->verified : 0;
+        await_answer(e, copy);
+    }
+}
+
+bool sl_departure_awaits_copy(const struct sl_engine *e)
+{
+    const struct sl_departure *departure = &e->logs->departure;
+    for (uint32_t i = 0; i < departure->count; i++) {
+        if (is_awaited(e, &departure->copies[i]))
+            return true;
+    }
+    return false;
+}
+
+uint64_t sl_departure_verified_version(const struct sl_engine *e)
+{
+    const struct sl_departure *departure = &e->logs->departure;
+    uint64_t lowest = UINT64_MAX;
+    for (const struct sl_remote_copy *copy = departure->copies;
+         copy < departure->copies + departure->count; copy++) {
+        if (copy->has_answered && is_awaited(e, copy))
+            lowest = SL_MIN(lowest, copy->verified);
+    }
+    return lowest;
+}
