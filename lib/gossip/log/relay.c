@@ -165,10 +165,15 @@ static uint32_t find_next_hop(const struct sl_engine *e, const struct sl_segment
     return SL_SLOT_NONE;
 }
 
-/*
- * Return the root's index on its ring. If it has departed, the next neighbor stands in. A zone's
- * entry comes first even if it has been bypassed, because its stand-in may be worse by now.
- */
+/* A stand-in that is merely slow keeps its backlog, which would otherwise move back and forth. */
+static bool is_silent_stand_in(const struct sl_engine *e, const struct sl_overlay_ring *ring,
+                               uint32_t index)
+{
+    return index > 0 && ring->all[index - 1].distance == ring->all[index].distance &&
+           peer_state(e, ring->all[index].slot) == SL_STREAM_SILENT;
+}
+
+/* Return the root's index on its ring. If it has departed, the next neighbor stands in. */
 static uint32_t find_root(const struct sl_engine *e, enum sl_ring_kind kind, uint32_t root_slot,
                           uint64_t root_id)
 {
@@ -180,7 +185,7 @@ static uint32_t find_root(const struct sl_engine *e, enum sl_ring_kind kind, uin
     for (uint32_t i = 0; i < ring->count; i++) {
         if (has_departed ? ring->all[i].distance >= position - own_position(e, kind)
                          : ring->all[i].slot == root_slot)
-            return i > 0 && ring->all[i - 1].distance == ring->all[i].distance ? i - 1 : i;
+            return is_silent_stand_in(e, ring, i) ? i - 1 : i;
     }
     return NO_INDEX;
 }
