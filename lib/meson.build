@@ -88,6 +88,7 @@ other_sources = files(
   'crypto/sign/signature.c',
   'gossip/detect/accusation.c',
   'gossip/detect/reply_auth.c',
+  'gossip/detect/congestion.c',
   'gossip/detect/deferred_relays.c',
   'gossip/detect/evict.c',
   'gossip/detect/host_check.c',

@@ -90,14 +90,14 @@ static bool v6_is_unicast(const uint8_t *ip)
 
 /*
  * Maximum total size of the defined extension fields: SECOND, ABILITIES, NOT_SERVING (or
- * UNHEALTHY), KEYS, TAGS, SETUP, UNREACHABLE, EXPIRED, and FAILED_TAGS. Add every new field to this
- * sum.
+ * UNHEALTHY), KEYS, TAGS, SETUP, UNREACHABLE, EXPIRED, NO_STORE, CONGESTED, and FAILED_TAGS. Add
+ * every new field to this sum.
  */
 #define FIELD_BYTES(value_bytes) (2 + (value_bytes))
 #define DEFINED_FIELDS_BYTES                                                                     \
     (FIELD_BYTES(2 + 16) + FIELD_BYTES(4) + FIELD_BYTES(0) + FIELD_BYTES(4 * SL_RING_KEYS_MAX) + \
      FIELD_BYTES(8 + 4 * SL_TAGS_NAMED_MAX) + FIELD_BYTES(sizeof(struct sl_setup_info)) +        \
-     2 * FIELD_BYTES(0) + FIELD_BYTES(4 * SL_FAILED_TAGS_MAX))
+     4 * FIELD_BYTES(0) + FIELD_BYTES(4 * SL_FAILED_TAGS_MAX))
 
 _Static_assert(DEFINED_FIELDS_BYTES + 2 * FIELD_BYTES(SL_PUBLIC_KEY_BYTES) <= SL_FIELDS_BYTES_MAX,
                "WIRE.md reserves space in every claim for two key exchange keys");

@@ -65,6 +65,8 @@ struct sl_signed {
 #define SL_FIELD_FAILED_TAGS 10
 /* Empty field: the member stores no key-value state, so it cannot relay or serve any. */
 #define SL_FIELD_NO_STORE    11
+/* Empty field: a full link delays the member's replies, so probes of it must back off. */
+#define SL_FIELD_CONGESTED   12
 
 /* The tags that a receiver must have before it reports the member as up. */
 struct sl_tag_info {

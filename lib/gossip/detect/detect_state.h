@@ -5,6 +5,7 @@
 
 #include "lib/gossip/detect/accusation.h"
 #include "lib/gossip/detect/accusers.h"
+#include "lib/gossip/detect/congestion.h"
 #include "lib/gossip/detect/deferred_relays.h"
 #include "lib/gossip/detect/evict.h"
 #include "lib/gossip/detect/host_check.h"
@@ -28,7 +29,9 @@ struct sl_detect_state {
     struct sl_timer probe_timer;
     uint64_t probes_used; /* bitmap of active entries in `probes` */
     struct sl_probe probes[SL_PROBES_MAX];
-    struct sl_round_trip *round_trips; /* RTT and loss estimates, indexed by zone */
+    struct sl_round_trip *round_trips;     /* RTT and loss estimates, indexed by zone */
+    struct sl_congestion own_congestion;   /* of the paths to all members */
+    struct sl_congestion *zone_congestion; /* indexed by zone */
     struct sl_indirect indirect[SL_INDIRECT_MEMBERS_MAX];
     struct sl_deferred_relays deferred_relays;
     struct sl_path_tests tests;
@@ -56,6 +59,7 @@ struct sl_detect_state {
     uint64_t others_down_ns;   /* time of the last sl_engine_report_peers_down() */
     uint64_t stalled_ns;       /* time of the last local stall */
     uint64_t accused_ns;       /* when an accusation last raised the health score */
+    uint64_t refuted_ns;       /* time of the last refutation */
     uint64_t declared_dead_ns; /* when sl_stall_handle_declared_dead() last had an effect */
 
     struct sl_timer zone_timer;

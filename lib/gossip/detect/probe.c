@@ -104,8 +104,12 @@ void sl_engine_publish_path_stats(struct sl_engine *e)
 static struct sl_probe_plan make_probe_plan(struct sl_engine *e, uint32_t slot,
                                             enum sl_probe_purpose purpose)
 {
-    return sl_probe_plan_make(&e->config, sl_probe_zone_rtt_estimator(e, slot), &e->health,
-                              purpose == SL_PROBE_FINAL);
+    const bool is_final = purpose == SL_PROBE_FINAL;
+    struct sl_probe_plan plan =
+        sl_probe_plan_make(&e->config, sl_probe_zone_rtt_estimator(e, slot), &e->health, is_final);
+    if (sl_congestion_affects(e, slot))
+        sl_probe_plan_back_off(&plan, &e->config, is_final);
+    return plan;
 }
 
 uint64_t sl_probe_window_ns(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose)

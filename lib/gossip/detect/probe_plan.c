@@ -41,8 +41,18 @@ struct sl_probe_plan sl_probe_plan_make(const struct sl_config *config,
 uint64_t sl_probe_plan_helper_wait(const struct sl_config *config, const struct sl_probe_plan *plan,
                                    uint64_t helper_timeout_ns, uint64_t target_timeout_ns)
 {
-    return clamp_timeout(helper_timeout_ns + target_timeout_ns, plan->helper_wait_ns,
-                         config->probe_helper_wait_ns);
+    const uint64_t measured_ns =
+        clamp_timeout(helper_timeout_ns + target_timeout_ns, 0, config->probe_helper_wait_ns);
+    return SL_MAX(measured_ns, plan->helper_wait_ns);
+}
+
+void sl_probe_plan_back_off(struct sl_probe_plan *plan, const struct sl_config *config,
+                            bool is_final)
+{
+    const uint64_t factor = is_final ? SL_BACKOFF_FACTOR / 2 : SL_BACKOFF_FACTOR;
+    plan->try_interval_ns *= SL_BACKOFF_FACTOR;
+    plan->last_wait_ns = factor * config->probe_try_interval_ns;
+    plan->helper_wait_ns = factor * config->probe_helper_wait_ns;
 }
 
 uint64_t sl_probe_plan_window_ns(const struct sl_probe_plan *plan)

@@ -18,6 +18,8 @@ __BEGIN_DECLS
  * unhealthy node or a slow path.
  */
 #define SL_WAIT_STRETCH_MAX 4
+/* On a congested path, all times are this multiple of the configured ones. */
+#define SL_BACKOFF_FACTOR   16
 
 struct sl_probe_plan {
     uint32_t tries;
@@ -41,6 +43,10 @@ struct sl_probe_plan sl_probe_plan_make(const struct sl_config *config,
  */
 uint64_t sl_probe_plan_helper_wait(const struct sl_config *config, const struct sl_probe_plan *plan,
                                    uint64_t helper_timeout_ns, uint64_t target_timeout_ns);
+
+/* Change a plan for use on a congested path (congestion.h). */
+void sl_probe_plan_back_off(struct sl_probe_plan *plan, const struct sl_config *config,
+                            bool is_final);
 
 /* Return the minimum time from the first PING until the probe fails. */
 uint64_t sl_probe_plan_window_ns(const struct sl_probe_plan *plan);

@@ -99,6 +99,7 @@ static void update_path_estimates(struct sl_engine *e, const struct sl_probe *pr
         if (i == acked_try) {
             sl_histogram_record(e->detect->probe_rtt, elapsed_ns);
             sl_round_trip_add_sample(trip, elapsed_ns);
+            sl_congestion_record_ack(e, probe, elapsed_ns);
             sl_view_add_rtt_sample(e->view, probe->target_id, elapsed_ns);
             sl_round_trip_update_loss(trip, 0, 1);
         } else if (i < acked_try && timeout_ns != 0 && elapsed_ns > timeout_ns) {
@@ -234,6 +235,7 @@ void sl_probe_handle_ack(struct sl_engine *e, const struct sl_input *input)
         if (sl_path_tests_handle_ack(e, input))
             return;
         sl_reply_auth_handle_late_ack(e, input);
+        sl_congestion_handle_late_ack(e, input);
         sl_engine_count_drop(e, SL_DROP_UNSOLICITED);
         return;
     }

@@ -58,9 +58,17 @@ static void probe_next_targets(struct sl_engine *e)
     }
 }
 
+/* A congested node probes as rarely as the least healthy one, although its probes succeed. */
+static uint64_t current_period_ns(const struct sl_engine *e)
+{
+    if (e->member->is_congested)
+        return (SL_HEALTH_MAX + 1) * e->config.probe_period_ns;
+    return sl_health_scale_duration(&e->health, e->config.probe_period_ns);
+}
+
 void sl_probe_run_period(struct sl_engine *e)
 {
-    uint64_t period_ns = sl_health_scale_duration(&e->health, e->config.probe_period_ns);
+    const uint64_t period_ns = current_period_ns(e);
     uint64_t next_ns = e->detect->probe_timer.deadline_ns + period_ns;
     if (next_ns <= e->now_ns)
         next_ns = e->now_ns + period_ns;

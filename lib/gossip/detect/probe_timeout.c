@@ -255,6 +255,7 @@ static void handle_probe_failure(struct sl_engine *e, struct sl_probe *probe)
         return;
     }
     resend_own_claim(e, &ended);
+    sl_congestion_record_failure(e, &ended);
     if (ended.purpose == SL_PROBE_CANARY) {
         sl_zone_handle_probe_end(e, ended.zone);
         return;

@@ -84,6 +84,7 @@ static void supersede_state_word(struct sl_engine *e, uint64_t word)
     sl_view_advance_word(e->view, e->self_slot, raised);
     sl_recent_changes_record(e);
     SL_STAT(e, refutations);
+    e->detect->refuted_ns = e->now_ns;
     const bool is_at_fault = !is_new_generation && is_accusation_plausible(e);
     if (is_at_fault && sl_word_status(word) != SL_ALIVE)
         penalize_health(e);

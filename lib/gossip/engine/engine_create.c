@@ -55,6 +55,7 @@ static void alloc_zone_tables(struct sl_engine *e, struct sl_arena *arena, struc
     const uint32_t count = e->zones.capacity;
     e->detect->zone_watches = sl_arena_alloc(arrays, count, sizeof(e->detect->zone_watches[0]));
     e->detect->round_trips = sl_arena_alloc(arena, count, sizeof(e->detect->round_trips[0]));
+    e->detect->zone_congestion = sl_arena_alloc(arena, count, sizeof(struct sl_congestion));
     e->pmtu = sl_arena_alloc(arena, count, sizeof(e->pmtu[0]));
     e->fast.pmtu_bytes = sl_arena_alloc(arena, count, sizeof(e->fast.pmtu_bytes[0]));
     e->fast.unreachable_zones = sl_arena_alloc(arrays, count, sizeof(e->fast.unreachable_zones[0]));

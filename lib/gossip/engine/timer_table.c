@@ -20,6 +20,7 @@ static void run_probe_period(struct sl_engine *e)
 {
     sl_key_mismatch_poll(e);
     sl_reachability_poll(e);
+    sl_congestion_poll(e);
     sl_probe_run_period(e);
 }
 

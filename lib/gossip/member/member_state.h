@@ -22,6 +22,7 @@ struct sl_member_state {
     struct sl_failed_tags failed_tags; /* as advertised */
     uint8_t service_field;             /* SL_FIELD_NOT_SERVING, SL_FIELD_UNHEALTHY, or 0 */
     bool is_unreachable;
+    bool is_congested;
     bool has_pending_addresses; /* the view had no space for the record with the new addresses */
     struct sl_tag_info tags;
     uint64_t wall_s; /* Unix time at startup, at least SL_GENERATION_EPOCH_S */

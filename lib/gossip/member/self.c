@@ -36,6 +36,7 @@ static uint8_t write_extension_fields(struct sl_engine *e, uint8_t service_field
     }
     bytes += sl_fields_write_flag(fields + bytes, SL_FIELD_NO_STORE, e->config.max_kv_keys == 0);
     bytes += sl_fields_write_flag(fields + bytes, SL_FIELD_UNREACHABLE, e->member->is_unreachable);
+    bytes += sl_fields_write_flag(fields + bytes, SL_FIELD_CONGESTED, e->member->is_congested);
     bytes += sl_fields_write_flag(fields + bytes, SL_FIELD_EXPIRED,
                                   e->member->cert_expiry.is_advertised);
     return bytes + sl_fields_write_flag(fields + bytes, service_field, service_field != 0);
@@ -246,6 +247,11 @@ static bool advertise_flag(struct sl_engine *e, bool *flag, bool value)
 bool sl_self_advertise_unreachable(struct sl_engine *e, bool is_unreachable)
 {
     return advertise_flag(e, &e->member->is_unreachable, is_unreachable);
+}
+
+bool sl_self_advertise_congested(struct sl_engine *e, bool is_congested)
+{
+    return advertise_flag(e, &e->member->is_congested, is_congested);
 }
 
 bool sl_self_advertise_expired(struct sl_engine *e, bool is_expired)

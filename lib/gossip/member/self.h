@@ -48,6 +48,8 @@ bool sl_self_advertise_service(struct sl_engine *e, uint8_t service_field);
 /* Publish a new incarnation with or without SL_FIELD_UNREACHABLE. Return false if there is no space
  * for the record. */
 bool sl_self_advertise_unreachable(struct sl_engine *e, bool is_unreachable);
+/* Add or remove SL_FIELD_CONGESTED. Return false if there is no space for the record. */
+bool sl_self_advertise_congested(struct sl_engine *e, bool is_congested);
 /* Add or remove SL_FIELD_EXPIRED. Return false if there is no space for the record. */
 bool sl_self_advertise_expired(struct sl_engine *e, bool is_expired);
 /*
