@@ -4,9 +4,6 @@
 #include "lib/gossip/detect/detect_state.h"
 #include "lib/host/macros.h"
 
-/* Late probes in a row that start a backoff. A member's pause causes only one. */
-#define LATE_PROBES 2
-
 /*
  * Duration of a backoff, in multiples of suspicion_max_ns. It grows while the congestion keeps
  * returning, so that a link with little spare capacity is rarely put to the test.
@@ -41,18 +38,23 @@ static void start_backoff(const struct sl_engine *e, struct sl_congestion *path)
     const bool has_returned = e->now_ns - path->backoff_end_ns < grown_ns;
     path->backoff_ns = has_returned ? grown_ns : min_backoff_ns(e);
     path->backoff_end_ns = e->now_ns + path->backoff_ns;
-    path->late_count = 0;
+    path->late_id = 0;
 }
 
-/* A timely ACK since the probe's start shows that its target was slow, rather than the path. */
-static void count_late_probe(const struct sl_engine *e, struct sl_congestion *path,
-                             uint64_t started_ns)
+/*
+ * A backoff needs late ACKs from two members, and no timely one since their probes started.
+ * Otherwise the target may be slow, rather than the path.
+ */
+static void record_late_probe(const struct sl_engine *e, struct sl_congestion *path,
+                              uint64_t target_id, uint64_t started_ns)
 {
     if (started_ns <= path->timely_ns)
         return;
     if (is_backing_off(e, path))
         path->backoff_end_ns = SL_MAX(path->backoff_end_ns, e->now_ns + min_backoff_ns(e));
-    else if (++path->late_count >= LATE_PROBES)
+    else if (path->late_id == 0)
+        path->late_id = target_id;
+    else if (path->late_id != target_id)
         start_backoff(e, path);
 }
 
@@ -89,8 +91,8 @@ static void match_late_ack(const struct sl_engine *e, struct sl_congestion *path
     if (!awaits_late_ack(e, path) || path->failed_id != input->body.probe.target_id ||
         path->failed_number != number - number % SL_TRIES_MAX)
         return;
+    record_late_probe(e, path, path->failed_id, path->failed_started_ns);
     path->failed_id = 0;
-    count_late_probe(e, path, path->failed_started_ns);
 }
 
 void sl_congestion_handle_late_ack(struct sl_engine *e, const struct sl_input *input)
@@ -120,9 +122,9 @@ static void record_rtt(const struct sl_engine *e, struct sl_congestion *path,
         sl_detect_is_recent(e, e->detect->refuted_ns, e->config.suspicion_max_ns);
     if (rtt_ns < window_ns) {
         path->timely_ns = e->now_ns;
-        path->late_count = 0;
+        path->late_id = 0;
     } else if (was_accused || rtt_ns >= 2 * window_ns) {
-        count_late_probe(e, path, probe->started_ns);
+        record_late_probe(e, path, probe->target_id, probe->started_ns);
     }
 }
 

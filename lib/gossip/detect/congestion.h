@@ -21,8 +21,8 @@ struct sl_probe;
 
 /* The state of the path to one zone, or to all members. */
 struct sl_congestion {
-    uint64_t timely_ns;  /* time of the last timely ACK */
-    uint32_t late_count; /* late probes that started after that */
+    uint64_t timely_ns; /* time of the last timely ACK */
+    uint64_t late_id;   /* the first member that was late after that, or 0 */
     /* One failed probe, whose ACK may still arrive. */
     uint32_t failed_number;
     uint64_t failed_id; /* its target, or 0 if there is no such probe */
