@@ -149,10 +149,10 @@ static bool has_timed_out(const struct sl_engine *e)
         return false;
     if (leave->duration_ns >= (leave->is_restart ? RESTART_LEAVE_NS_MAX : SL_LEAVE_NS_MAX))
         return true;
-    if (is_flushed(e) || e->peers.count == 0)
+    if (is_flushed(e))
         return leave->duration_ns >= LEAVE_IDLE_NS;
     if (has_unsent_events(e))
-        return false;
+        return e->peers.count == 0 && leave->duration_ns >= LEAVE_IDLE_NS;
     const uint64_t idle_ns = e->now_ns - SL_MAX(leave->resumed_ns, e->logs->streams.delivered_ns);
     return idle_ns >= (leave->is_restart ? LEAVE_IDLE_NS : OUTAGE_NS_MAX);
 }

@@ -8,8 +8,8 @@
 #define QUERY_INTERVAL_NS (100 * SL_MILLISECOND_NS)
 /* A neighbor that is silent for this long and two RTTs has probably crashed or left. */
 #define SILENCE_NS        SL_SECOND_NS
-/* If no copy advances for this long, its missing entries enter the tree again. */
-#define STALL_NS          (2 * SL_SECOND_NS)
+/* The tree has stalled if nothing was delivered for this long. */
+#define STALL_NS          SL_SECOND_NS
 /* A neighbor with a lower quota or a smaller MTU may never get them. */
 #define RESENDS_MAX       2
 
@@ -18,9 +18,25 @@ static void await_answer(struct sl_engine *e, struct sl_remote_copy *copy)
     copy->silent_ns = e->now_ns + SILENCE_NS + 2 * sl_log_zone_rtt_ns(e, copy->slot);
 }
 
+static bool is_complete(const struct sl_engine *e, const struct sl_remote_copy *copy)
+{
+    return copy->verified >= e->logs->streams.needed;
+}
+
 static bool is_awaited(const struct sl_engine *e, const struct sl_remote_copy *copy)
 {
-    return copy->verified < e->logs->streams.needed && e->now_ns < copy->silent_ns;
+    return !is_complete(e, copy) && e->now_ns < copy->silent_ns;
+}
+
+static bool has_stalled(const struct sl_engine *e)
+{
+    return e->now_ns - e->logs->streams.delivered_ns >= STALL_NS;
+}
+
+static void start_copy(struct sl_engine *e, struct sl_remote_copy *copy, uint32_t slot)
+{
+    *copy = (struct sl_remote_copy){.slot = slot};
+    await_answer(e, copy);
 }
 
 /* Two on each ring, so that one may crash, and the whole zone may leave. */
@@ -31,11 +47,45 @@ static void choose_neighbors(struct sl_engine *e)
         continue;
     for (int kind = 0; kind < SL_RING_KINDS; kind++) {
         const struct sl_overlay_ring *ring = &e->overlay.rings[kind];
-        for (uint32_t i = 0; i < SL_MIN(ring->count, SL_COPIES_PER_RING); i++) {
-            struct sl_remote_copy *copy = &departure->copies[departure->count++];
-            *copy = (struct sl_remote_copy){.slot = ring->all[i].slot};
-            await_answer(e, copy);
-        }
+        for (uint32_t i = 0; i < SL_MIN(ring->count, SL_COPIES_PER_RING); i++)
+            start_copy(e, &departure->copies[departure->count++], ring->all[i].slot);
+    }
+}
+
+static bool is_promising(const struct sl_engine *e, const struct sl_remote_copy *copy)
+{
+    return (is_complete(e, copy) || is_awaited(e, copy)) && sl_member_is_replica(e, copy->slot);
+}
+
+static bool lacks_copies(const struct sl_engine *e)
+{
+    const struct sl_departure *departure = &e->logs->departure;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < departure->count; i++)
+        count += is_promising(e, &departure->copies[i]);
+    return count < SL_MIN(SL_MIN(departure->count, e->peers.count), SL_COPIES_PER_RING);
+}
+
+static bool is_asked(const struct sl_engine *e, uint32_t slot)
+{
+    const struct sl_departure *departure = &e->logs->departure;
+    for (uint32_t i = 0; i < departure->count; i++) {
+        if (departure->copies[i].slot == slot && is_promising(e, &departure->copies[i]))
+            return true;
+    }
+    return false;
+}
+
+/* A leaving node detects no failures, so all of its neighbors may have crashed. */
+static void replace_silent_members(struct sl_engine *e)
+{
+    struct sl_departure *departure = &e->logs->departure;
+    for (struct sl_remote_copy *copy = departure->copies;
+         copy < departure->copies + departure->count; copy++) {
+        const uint32_t slot =
+            is_promising(e, copy) ? SL_SLOT_NONE : sl_peers_next(&e->peers, &e->random);
+        if (sl_member_is_replica(e, slot) && !is_asked(e, slot))
+            start_copy(e, copy, slot);
     }
 }
 
@@ -66,19 +116,28 @@ static void query_neighbors(struct sl_engine *e)
     }
 }
 
-/* The tree goes around a relay that has crashed as soon as it has something to send to it. */
+/* Bypass the tree, whose route to a member that answers may lead through one that has crashed. */
+static void resend(struct sl_engine *e, struct sl_remote_copy *copy)
+{
+    sl_relay_hand_over(e, copy->slot, copy->verified);
+    e->logs->streams.delivered_ns = e->now_ns;
+    /* Heavy loss can pass for a small path MTU, which large entries do not fit. */
+    struct sl_stream *stream = sl_stream_find(e, copy->slot);
+    if (++copy->resends == RESENDS_MAX && stream != NULL)
+        stream->ignores_pmtu = true;
+}
+
 static void resend_if_stalled(struct sl_engine *e)
 {
     struct sl_departure *departure = &e->logs->departure;
-    struct sl_streams *streams = &e->logs->streams;
-    const uint64_t verified = sl_departure_verified_version(e);
-    if (verified == UINT64_MAX || e->now_ns - streams->delivered_ns < STALL_NS ||
-        departure->resends == RESENDS_MAX)
+    if (!has_stalled(e))
         return;
-    departure->resends++;
-    streams->routed = verified;
-    streams->delivered_ns = e->now_ns;
-    sl_logs_schedule(e, SL_LOG_TIMER_STREAMS, 0);
+    for (struct sl_remote_copy *copy = departure->copies;
+         copy < departure->copies + departure->count; copy++) {
+        if (!copy->has_answered || !is_awaited(e, copy) || copy->resends == RESENDS_MAX)
+            continue;
+        resend(e, copy);
+    }
 }
 
 void sl_departure_run(struct sl_engine *e)
@@ -89,12 +148,10 @@ void sl_departure_run(struct sl_engine *e)
     /* Repairs end a fixed time after the newest version, however late the tree delivers it. */
     if (logs->own->head.newest + SL_LOG_GRACE_US / 2 < sl_engine_wall_us(e))
         sl_writer_append_marker(e);
-    if (!sl_relay_is_flushed(e)) {
-        logs->departure.count = 0;
-        return;
-    }
-    if (logs->departure.count == 0)
+    if (logs->departure.count == 0 && (sl_relay_is_flushed(e) || has_stalled(e)))
         choose_neighbors(e);
+    else if (lacks_copies(e))
+        replace_silent_members(e);
     query_neighbors(e);
     resend_if_stalled(e);
 }
@@ -123,7 +180,7 @@ bool sl_departure_awaits_copy(const struct sl_engine *e)
         if (is_awaited(e, &departure->copies[i]))
             return true;
     }
-    return false;
+    return lacks_copies(e);
 }
 
 uint64_t sl_departure_verified_version(const struct sl_engine *e)

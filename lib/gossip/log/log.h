@@ -172,6 +172,7 @@ struct sl_stream {
     uint64_t greeted_ns;     /* since when it has waited for the peer's address or pair key, or 0 */
     uint64_t retry_ns;       /* until then, the peer counts as declining */
     uint64_t small_until_ns; /* minimum frame size until then; 0 once a large frame has passed */
+    bool ignores_pmtu;       /* the last attempt of a leaving node (departure.c) */
 };
 
 struct sl_streams {
@@ -218,6 +219,7 @@ struct sl_remote_copy {
     uint32_t digest;
     uint64_t verified;
     uint64_t silent_ns; /* from then on, the neighbor is no longer awaited */
+    uint32_t resends;
     bool has_answered;
 };
 
@@ -226,8 +228,7 @@ struct sl_remote_copy {
 /* The last check of a leaving node (departure.h). */
 struct sl_departure {
     struct sl_remote_copy copies[SL_RING_KINDS * SL_COPIES_PER_RING];
-    uint32_t count; /* 0 until the streams are empty */
-    uint32_t resends;
+    uint32_t count;    /* 0 until the streams are empty or have stalled */
     uint64_t query_ns; /* earliest time of the next queries */
 };
 
@@ -299,8 +300,12 @@ struct sl_logs {
     struct sl_departure departure;
 };
 
-/* How long a change is repaired although its writer has left. This outlasts a brief partition. */
-#define SL_LOG_GRACE_US (60 * SL_SECOND_US)
+/*
+ * How long a change is repaired although its writer has left. This outlasts a brief partition, and
+ * lasts enough idle rounds for a reader to notice the difference.
+ */
+#define SL_LOG_GRACE_US     (60 * SL_SECOND_US)
+#define SL_LOG_GRACE_ROUNDS 20
 
 /* Pause between two parts of a long task, which lets other work run. */
 #define SL_LOG_PAUSE_NS     (50 * SL_MICROSECOND_NS)

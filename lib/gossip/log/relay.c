@@ -409,6 +409,24 @@ static void add_own_changes(struct sl_engine *e)
     streams->unrouted_bytes = 0;
 }
 
+void sl_relay_hand_over(struct sl_engine *e, uint32_t peer_slot, uint64_t after)
+{
+    const struct sl_log_head *head = &e->logs->own->head;
+    const struct sl_subtree all = {sl_view_slot_id(e->view, peer_slot),
+                                   sl_member_zone_id(e, peer_slot)};
+    const struct sl_segment segment = {
+        .after = after,
+        .through = head->newest,
+        .route = {all, .flags = SL_ROUTE_ZONES | SL_ROUTE_DIRECT},
+        .writer_slot = e->self_slot,
+        .run = head->run,
+        .created_ms = sl_items_time_ms(e->now_ns),
+        .extended_ms = sl_items_time_ms(e->now_ns),
+    };
+    queue_for_peer(e, peer_slot, &segment, true);
+    sl_logs_schedule(e, SL_LOG_TIMER_STREAMS, 0);
+}
+
 /* ---- Routing and sending ---- */
 
 /* Route a stream's segments again, because its peer can no longer relay them. */

@@ -15,6 +15,9 @@ __BEGIN_DECLS
 void sl_relay_handle_range(struct sl_engine *e, const struct sl_input *input, uint32_t peer_slot,
                            const struct sl_range *range, struct sl_route route);
 
+/* Send this node's entries after a version directly to a peer, as the root of a whole tree. */
+void sl_relay_hand_over(struct sl_engine *e, uint32_t peer_slot, uint64_t after);
+
 /* Route this node's new changes and all waiting ranges, and send. Handles SL_LOG_TIMER_STREAMS. */
 void sl_relay_run(struct sl_engine *e);
 

@@ -230,7 +230,9 @@ static struct sl_bulk_tx start_frame(const struct sl_engine *e, const struct sl_
 {
     struct sl_bulk_tx tx =
         sl_bulk_tx_push(e, stream->peer_slot, sl_stream_probe(stream->nonce, number));
-    if (e->now_ns < stream->small_until_ns)
+    if (stream->ignores_pmtu)
+        tx.frame_bytes = e->config.frame_bytes;
+    else if (e->now_ns < stream->small_until_ns)
         tx.frame_bytes = SL_FRAME_BYTES_MIN;
     return tx;
 }
