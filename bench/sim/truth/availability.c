@@ -57,8 +57,9 @@ static uint64_t round_trip_ns(const struct sim_node *a, const struct sim_node *b
 static bool knows_address(const struct sim_node *viewer, const struct sim_node *member)
 {
     const uint64_t id = viewer->world->directory.entries[member->number].id;
-    return sl_word_generation(sl_view_word(sl_engine_view(viewer->engine), id)) ==
-           sl_word_generation(member->word);
+    return viewer->engine != NULL &&
+           sl_word_generation(sl_view_word(sl_engine_view(viewer->engine), id)) ==
+               sl_word_generation(member->word);
 }
 
 static uint32_t failed_planes(const struct sim_node *a, const struct sim_node *b)
