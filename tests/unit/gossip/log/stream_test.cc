@@ -259,10 +259,10 @@ TEST_F(LogStream, LeaveWithCompleteCopiesIsPrompt)
 
 TEST_F(LogStream, LeaveDoesNotAwaitCopyOfCrashedNeighbor)
 {
-    start(3);
+    start(4);
     set_many(1, "key", 10);
     cluster.run(kS);
-    cluster.kill(3);
+    cluster.kill(2);
     leave(1);
     EXPECT_LT(sl_engine_leave_duration_ns(engine(1)), 2 * kS);
     EXPECT_EQ(cluster.node(1).stats().leave_unconfirmed_changes, 0u);
