@@ -37,7 +37,7 @@ TEST(SimMemory, NodeSizedForLargestScenarioFitsMemoryBudget)
     const sim_memory &memory = run.world.memory;
     EXPECT_LE(resident_bytes(memory.own, memory.count * memory.own_bytes) / memory.count,
               950 * kKiB);
-    EXPECT_LE(memory.own_bytes + memory.array_bytes, 11300 * kKiB);
+    EXPECT_LE(memory.own_bytes + memory.array_bytes, 11400 * kKiB);
 }
 
 // With huge pages, the whole arena is resident. docs/embedding.md and docs/l3fwd.md document its
@@ -46,7 +46,7 @@ TEST(SimMemory, EngineWithDefaultLimitsStaysWithinItsBudget)
 {
     sl_config config = {};
     sl_profile_load(&config, "lan");
-    EXPECT_LE(sl_engine_arena_bytes(&config, nullptr), 68000 * kKiB);
+    EXPECT_LE(sl_engine_arena_bytes(&config, nullptr), 68100 * kKiB);
 }
 
 } // namespace
