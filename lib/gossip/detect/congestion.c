@@ -73,6 +73,8 @@ static void remember_failure(const struct sl_engine *e, struct sl_congestion *pa
     path->failed_number = probe->number;
     path->failed_id = probe->target_id;
     path->failed_started_ns = probe->started_ns;
+    path->was_only_peer_sending =
+        e->peers.count == 1 && e->detect->last_rx_ns > (probe->started_ns + e->now_ns) / 2;
 }
 
 void sl_congestion_record_failure(struct sl_engine *e, const struct sl_probe *probe)
@@ -91,7 +93,11 @@ static void match_late_ack(const struct sl_engine *e, struct sl_congestion *path
     if (!awaits_late_ack(e, path) || path->failed_id != input->body.probe.target_id ||
         path->failed_number != number - number % SL_TRIES_MAX)
         return;
-    record_late_probe(e, path, path->failed_id, path->failed_started_ns);
+    /* A paused member sends nothing, so a pair can tell a pause from a queue as well. */
+    if (path->was_only_peer_sending && !is_backing_off(e, path))
+        start_backoff(e, path);
+    else
+        record_late_probe(e, path, path->failed_id, path->failed_started_ns);
     path->failed_id = 0;
 }
 

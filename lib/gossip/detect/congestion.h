@@ -27,7 +27,8 @@ struct sl_congestion {
     uint32_t failed_number;
     uint64_t failed_id; /* its target, or 0 if there is no such probe */
     uint64_t failed_started_ns;
-    uint64_t backoff_ns; /* duration of the latest backoff */
+    bool was_only_peer_sending; /* during the second half of that probe */
+    uint64_t backoff_ns;        /* duration of the latest backoff */
     uint64_t backoff_end_ns;
 };
 
