@@ -221,7 +221,7 @@ TEST_F(Table, TransferRecoversFromReportOfFrameThatNeverArrived)
     forged.buffered_bytes = 1;
     forged.buffered[0] = 0xff;
     ASSERT_TRUE(sl_send_buffer_handle_report(&peer.sender.buffer, &d.node->engine->config, &forged,
-                                             network.now_ns));
+                                             peer.confirmed_ns, network.now_ns));
     Run(100);
     Heal();
     Converge(d, e);

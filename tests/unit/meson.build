@@ -102,6 +102,7 @@ unit_sources = files(
   'gossip/node/addr_limiter_test.cc',
   'gossip/tables/backlog_test.cc',
   'gossip/tables/contents_test.cc',
+  'gossip/tables/send_buffer_test.cc',
   'gossip/log/account_test.cc',
   'gossip/log/departed_test.cc',
   'gossip/log/forged_log_test.cc',

@@ -3,10 +3,7 @@
 
 #include "lib/base/assert.h"
 
-/*
- * With fewer, the writes of a busy table would have to wait while the window opens on a long path.
- */
-#define INITIAL_WINDOW_FRAMES 32
+#define INITIAL_WINDOW_FRAMES 4
 /* The window may exceed SL_WINDOW_FRAMES_MAX by what the path holds at this interval: 75 MB/s. */
 #define FRAME_INTERVAL_NS     (16 * SL_MICROSECOND_NS)
 /*
@@ -34,7 +31,7 @@ void sl_send_buffer_reset(struct sl_send_buffer *buffer)
 
 bool sl_send_buffer_may_send(const struct sl_send_buffer *buffer)
 {
-    if (buffer->in_flight_count >= buffer->window.frames && !buffer->may_probe)
+    if (buffer->in_flight_count >= buffer->window.frames)
         return false;
     return buffer->lost_count > 0 || buffer->next - buffer->base < SL_TRANSFER_FRAMES_MAX;
 }
@@ -72,10 +69,9 @@ void sl_send_buffer_record_sent(struct sl_send_buffer *buffer, const struct sl_c
         buffer->lost_count--;
     else
         buffer->next++;
-    if (buffer->in_flight_count++ == 0 || buffer->may_probe)
+    if (buffer->in_flight_count++ == 0 || buffer->timeout_ns == UINT64_MAX)
         arm_timeout(buffer, config, now_ns);
-    buffer->was_full |= buffer->in_flight_count >= buffer->window.frames;
-    buffer->may_probe = false;
+    buffer->is_full |= buffer->in_flight_count >= buffer->window.frames;
 }
 
 /* ---- Losses ---- */
@@ -88,6 +84,11 @@ static void mark_lost(struct sl_send_buffer *buffer, struct sl_sent_frame *frame
     buffer->round_lost_count++;
 }
 
+static bool is_overtaken(const struct sl_send_buffer *buffer, const struct sl_sent_frame *frame)
+{
+    return frame->order <= buffer->delivered_order || frame->sent_ns < buffer->confirmed_ns;
+}
+
 /* New frames are sent in order, so the search ends at the first that nothing has overtaken. */
 static void detect_overtaken(struct sl_send_buffer *buffer, uint64_t now_ns)
 {
@@ -95,9 +96,9 @@ static void detect_overtaken(struct sl_send_buffer *buffer, uint64_t now_ns)
     buffer->loss_ns = 0;
     for (uint32_t number = buffer->base; number != buffer->next; number++) {
         struct sl_sent_frame *frame = sl_send_buffer_frame(buffer, number);
-        if (frame->order > buffer->delivered_order && !frame->is_resent)
+        if (!is_overtaken(buffer, frame) && !frame->is_resent)
             return;
-        if (frame->state != SL_SENT_IN_FLIGHT || frame->order > buffer->delivered_order)
+        if (frame->state != SL_SENT_IN_FLIGHT || !is_overtaken(buffer, frame))
             continue;
         if (now_ns >= frame->sent_ns + delay_ns)
             mark_lost(buffer, frame);
@@ -106,19 +107,21 @@ static void detect_overtaken(struct sl_send_buffer *buffer, uint64_t now_ns)
     }
 }
 
-void sl_send_buffer_detect_losses(struct sl_send_buffer *buffer, const struct sl_config *config,
-                                  uint64_t now_ns)
+void sl_send_buffer_detect_losses(struct sl_send_buffer *buffer, uint64_t now_ns)
 {
     if (buffer->loss_ns != 0 && now_ns >= buffer->loss_ns)
         detect_overtaken(buffer, now_ns);
+}
+
+bool sl_send_buffer_handle_timeout(struct sl_send_buffer *buffer, uint64_t now_ns)
+{
     if (buffer->in_flight_count == 0 || now_ns < buffer->timeout_ns)
-        return;
-    /* The first timeout is only a probe, and an outage shrinks the window once. */
-    if (++buffer->timeouts == 2)
+        return false;
+    /* An outage causes one timeout. More mean that reports pass, but no frames. */
+    if (++buffer->timeouts > 1)
         sl_window_record_loss(&buffer->window);
-    mark_lost(buffer, sl_send_buffer_frame(buffer, find_first(buffer, SL_SENT_IN_FLIGHT)));
-    buffer->may_probe = true;
-    arm_timeout(buffer, config, now_ns);
+    buffer->timeout_ns = UINT64_MAX;
+    return true;
 }
 
 uint64_t sl_send_buffer_deadline_ns(const struct sl_send_buffer *buffer)
@@ -145,7 +148,6 @@ static void mark_delivered(struct sl_send_buffer *buffer, uint32_t number, uint6
         *latest = frame;
 }
 
-/* Only a standing queue raises all RTTs of a round trip, so the lowest is free of jitter. */
 static void end_round_trip(struct sl_send_buffer *buffer, const struct sl_config *config)
 {
     struct sl_window *window = &buffer->window;
@@ -158,10 +160,32 @@ static void end_round_trip(struct sl_send_buffer *buffer, const struct sl_config
     else
         sl_window_record_round_trip(window, config, buffer->round_rtt_ns, buffer->was_full);
     buffer->round_order = buffer->order;
+    buffer->midway_order = buffer->order - buffer->in_flight_count / 2;
     buffer->high_rtt_ns -= buffer->high_rtt_ns / HIGH_RTT_DECAY;
     buffer->round_rtt_ns = 0;
     buffer->round_lost_count = 0;
-    buffer->was_full = false;
+    buffer->was_full = buffer->is_full;
+    buffer->is_full = false;
+}
+
+/*
+ * Jitter raises only some samples, so a round trip takes the lowest. It ignores the first half,
+ * which passed before the window had built its queue.
+ */
+static void sample_round_trip(struct sl_send_buffer *buffer, const struct sl_config *config,
+                              const struct sl_sent_frame *frame, uint64_t now_ns)
+{
+    /* The RTT of a frame that was sent twice is ambiguous (Karn's algorithm). */
+    if (frame->is_resent)
+        return;
+    const uint64_t rtt_ns = now_ns - frame->sent_ns;
+    sl_window_record_delay(&buffer->window, rtt_ns);
+    if (frame->order <= buffer->midway_order)
+        return;
+    if (buffer->round_rtt_ns == 0 || rtt_ns < buffer->round_rtt_ns)
+        buffer->round_rtt_ns = rtt_ns;
+    if (frame->order > buffer->round_order)
+        end_round_trip(buffer, config);
 }
 
 /* A receiver never discards a frame, so an earlier report was false. Nothing would resend it. */
@@ -174,7 +198,8 @@ static bool retracts_first_frame(const struct sl_send_buffer *buffer,
 }
 
 bool sl_send_buffer_handle_report(struct sl_send_buffer *buffer, const struct sl_config *config,
-                                  const struct sl_table_report *report, uint64_t now_ns)
+                                  const struct sl_table_report *report, uint64_t confirmed_ns,
+                                  uint64_t now_ns)
 {
     if (report->next_frame - buffer->base > buffer->next - buffer->base)
         return false;
@@ -187,19 +212,13 @@ bool sl_send_buffer_handle_report(struct sl_send_buffer *buffer, const struct sl
         if (report->buffered[i / 8] >> i % 8 & 1)
             mark_delivered(buffer, buffer->base + i, now_ns, &latest);
     }
-    if (latest == NULL)
-        return true;
-
-    /* The RTT of a frame that was sent twice is ambiguous (Karn's algorithm). */
-    if (!latest->is_resent) {
-        if (buffer->round_rtt_ns == 0 || now_ns - latest->sent_ns < buffer->round_rtt_ns)
-            buffer->round_rtt_ns = now_ns - latest->sent_ns;
-        if (latest->order > buffer->round_order)
-            end_round_trip(buffer, config);
+    if (latest != NULL) {
+        sample_round_trip(buffer, config, latest, now_ns);
+        buffer->delivered_order = SL_MAX(buffer->delivered_order, latest->order);
+        buffer->timeouts = 0;
+        arm_timeout(buffer, config, now_ns);
     }
-    buffer->delivered_order = SL_MAX(buffer->delivered_order, latest->order);
-    buffer->timeouts = 0;
-    arm_timeout(buffer, config, now_ns);
+    buffer->confirmed_ns = confirmed_ns;
     detect_overtaken(buffer, now_ns);
     return true;
 }

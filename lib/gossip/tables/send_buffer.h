@@ -3,7 +3,9 @@
 /*
  * The frames of a transfer that its receiver has not applied yet. A lost frame is sent again with
  * the same bytes, so the receiver can apply all of them in their original order. Losses are
- * detected as in RACK-TLP (RFC 8985). Frame numbers wrap around. Not thread-safe.
+ * detected as in RACK (RFC 8985): a frame is lost only if a later frame or report has arrived. A
+ * timeout merely asks for a report, since the frames may be waiting in a queue. Frame numbers wrap
+ * around. Not thread-safe.
  */
 #include "lib/gossip/bulk/window.h"
 #include "lib/wire/table_record.h"
@@ -33,18 +35,19 @@ struct sl_send_buffer {
     uint32_t base, next; /* the first frame that is not applied, and the first that is not sent */
     uint32_t in_flight_count, lost_count;
     uint64_t order, delivered_order; /* the latest transmission, and the latest that has arrived */
+    uint64_t confirmed_ns;           /* when the latest report that has arrived was sent */
 
     /* The current round trip, which ends when a transmission after round_order arrives. */
-    uint64_t round_order;
-    uint64_t round_rtt_ns; /* its lowest sample, or 0 */
+    uint64_t round_order, midway_order;
+    uint64_t round_rtt_ns; /* its lowest sample after midway_order, or 0 */
     uint32_t round_lost_count;
-    bool was_full;
+    bool is_full;  /* the window has been full in it */
+    bool was_full; /* the same for the previous one, whose frames give the samples */
 
     uint64_t high_rtt_ns; /* the highest recent sample */
     uint64_t loss_ns;     /* when an overtaken frame counts as lost, or 0 */
-    uint64_t timeout_ns;  /* when to send the oldest frame in flight again */
+    uint64_t timeout_ns;  /* when to ask for a report, or UINT64_MAX after asking */
     uint32_t timeouts;    /* since a frame last arrived */
-    bool may_probe;       /* one frame may exceed the window */
 };
 
 /* Forget the frames, in order to begin a new transfer. */
@@ -77,17 +80,21 @@ void sl_send_buffer_record_sent(struct sl_send_buffer *buffer, const struct sl_c
                                 uint32_t number, uint64_t now_ns);
 
 /*
- * Process the receiver's report. Return false if the transfer must end, because the report
- * acknowledges frames that were never sent, or retracts an acknowledgment.
+ * Process the receiver's report, which confirms this node's report of `confirmed_ns`. Return false
+ * if the transfer must end, because the report acknowledges frames that were never sent, or
+ * retracts an acknowledgment.
  */
 bool sl_send_buffer_handle_report(struct sl_send_buffer *buffer, const struct sl_config *config,
-                                  const struct sl_table_report *report, uint64_t now_ns);
-
-/* Mark the frames that count as lost by now. */
-void sl_send_buffer_detect_losses(struct sl_send_buffer *buffer, const struct sl_config *config,
+                                  const struct sl_table_report *report, uint64_t confirmed_ns,
                                   uint64_t now_ns);
 
-/* Return when to call sl_send_buffer_detect_losses(), or UINT64_MAX. */
+/* Mark the frames that count as lost by now. */
+void sl_send_buffer_detect_losses(struct sl_send_buffer *buffer, uint64_t now_ns);
+
+/* Return true once per timeout. The caller must then send reports until one is confirmed. */
+bool sl_send_buffer_handle_timeout(struct sl_send_buffer *buffer, uint64_t now_ns);
+
+/* Return when to call the two functions above, or UINT64_MAX. */
 uint64_t sl_send_buffer_deadline_ns(const struct sl_send_buffer *buffer);
 
 __END_DECLS

@@ -152,7 +152,8 @@ void sl_sender_handle_report(struct sl_engine *e, struct sl_table *table,
     const uint32_t base = sender->buffer.base;
     if (sender->kind == SL_TRANSFER_NONE || peer->report.inbound_id != sender->id)
         return;
-    if (!sl_send_buffer_handle_report(&sender->buffer, &e->config, &peer->report, e->now_ns)) {
+    if (!sl_send_buffer_handle_report(&sender->buffer, &e->config, &peer->report,
+                                      peer->confirmed_ns, e->now_ns)) {
         sl_sender_end(sender);
         sl_peer_announce(e, table, peer);
     } else if (sender->buffer.base != base) {
@@ -236,7 +237,9 @@ void sl_senders_update(struct sl_engine *e, struct sl_table *table)
         follow_request(e, table, peer);
         if (peer->sender.kind == SL_TRANSFER_NONE || !sl_peer_is_present(e, table, peer))
             continue;
-        sl_send_buffer_detect_losses(buffer, &e->config, e->now_ns);
+        sl_send_buffer_detect_losses(buffer, e->now_ns);
+        if (sl_send_buffer_handle_timeout(buffer, e->now_ns))
+            sl_peer_announce(e, table, peer);
         sl_table_schedule(e, table, sl_send_buffer_deadline_ns(buffer));
     }
     update_write_limit(e, table);
