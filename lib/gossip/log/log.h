@@ -161,6 +161,7 @@ struct sl_stream {
     uint16_t gap_number;      /* the frames up to here count as lost at gap_ns, if that is not 0 */
     uint16_t recovery_number; /* the last frame before the window was last reduced */
     uint8_t timeouts;         /* since the last acknowledgment */
+    uint8_t spoiled_samples;  /* RTT measurements in a row that a timeout has ended */
     uint8_t losses;    /* round trips in a row in which large frames were lost, and none arrived */
     bool was_full;     /* the window was full during this round trip */
     bool is_declining; /* as in struct sl_stream_ack */

@@ -99,9 +99,11 @@ static uint64_t unacked_through(const struct sl_stream *stream, uint16_t number)
     return age < SL_WINDOW_FRAMES_MAX ? stream->unacked >> age << age : 0;
 }
 
+/* The backoff lasts until the next sample (Karn's algorithm), or a longer RTT would never show. */
 static void arm_timeout(const struct sl_engine *e, struct sl_stream *stream)
 {
-    uint64_t delay_ns = sl_window_timeout_ns(&stream->window, &e->config, stream->timeouts);
+    const uint32_t backoff = SL_MAX(stream->timeouts, stream->spoiled_samples);
+    uint64_t delay_ns = sl_window_timeout_ns(&stream->window, &e->config, backoff);
     if (e->phase == SL_PHASE_LEAVING && delay_ns > LEAVING_BACKOFF_NS)
         delay_ns = SL_MAX(sl_window_timeout_ns(&stream->window, &e->config, 0), LEAVING_BACKOFF_NS);
     stream->timeout_ns = e->now_ns + delay_ns;
@@ -135,6 +137,8 @@ static void release_segments(struct sl_engine *e, struct sl_stream *stream, uint
 
 void sl_stream_recall(struct sl_engine *e, struct sl_stream *stream)
 {
+    if (stream->unacked != 0)
+        sl_window_record_loss(&stream->window);
     release_segments(e, stream, stream->unacked);
     stream->gap_ns = 0;
 }
@@ -170,6 +174,7 @@ static void sample_round_trip(struct sl_engine *e, struct sl_stream *stream, uin
                                 stream->was_full);
     stream->resume_ns = SL_MAX(stream->resume_ns, e->now_ns + stream->window.pause_ns);
     stream->timed_ns = 0;
+    stream->spoiled_samples = 0;
     stream->was_full = false;
 }
 
@@ -209,8 +214,8 @@ void sl_stream_handle_ack(struct sl_engine *e, uint32_t peer_slot, uint32_t prob
 static void retransmit(struct sl_engine *e, struct sl_stream *stream)
 {
     const uint64_t lost = unacked_through(stream, stream->gap_number);
-    /* The losses of one round trip count as one. */
-    if (is_number_after(stream->gap_number, stream->recovery_number)) {
+    /* The losses of one round trip count as one. The last reduction can be arbitrarily old. */
+    if ((uint16_t)(stream->recovery_number - stream->gap_number) >= SL_WINDOW_FRAMES_MAX) {
         sl_window_record_loss(&stream->window);
         stream->recovery_number = stream->sent_number;
         stream->losses = (uint8_t)SL_MIN(stream->losses + ((lost & stream->large) != 0), UINT8_MAX);
@@ -242,6 +247,8 @@ static void send_poll(struct sl_engine *e, struct sl_stream *stream)
 {
     struct sl_bulk_tx tx = start_frame(e, stream, stream->sent_number);
     stream->timeouts = (uint8_t)SL_MIN(stream->timeouts + 1, UINT8_MAX);
+    if (stream->timed_ns != 0)
+        stream->spoiled_samples = (uint8_t)SL_MIN(stream->spoiled_samples + 1, UINT8_MAX);
     stream->timed_ns = 0;
     arm_timeout(e, stream);
     sl_bulk_greet_peer(e, stream->peer_slot);

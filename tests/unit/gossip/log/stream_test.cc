@@ -140,6 +140,20 @@ TEST_F(LogStream, LostLastFrameIsResent)
     EXPECT_TRUE(reads_within(30 * kMs, 2, 1, "last", "x"));
 }
 
+TEST_F(LogStream, LossShrinksWindowHoweverLongAgoTheLastOneWas)
+{
+    start(2);
+    write_for(10, 1);
+    sl_stream &stream = engine(1)->logs->streams.all[0];
+    stream.recovery_number = (uint16_t)(stream.sent_number - 40000);
+    const uint16_t frames = stream.window.frames;
+    cluster.loss_percent = 100;
+    ASSERT_EQ(set(1, "last", "x"), 0);
+    cluster.loss_percent = 0;
+    ASSERT_TRUE(reads_within(30 * kMs, 2, 1, "last", "x"));
+    EXPECT_LT(stream.window.frames, frames);
+}
+
 TEST_F(LogStream, ValueTooLargeForPathBlocksNoOtherKey)
 {
     start(2);

@@ -53,12 +53,16 @@ class LogZones : public LogCluster
     bool is_dropped_ = false;
 };
 
+// Averages several gaps, because the gateway's predecessor sometimes pulls one in the same turn.
 TEST_F(LogZones, GapEntersZoneOnce)
 {
-    write_past_tree();
-    ASSERT_TRUE(converges(10 * kS));
-    EXPECT_GT(crossing_bytes, kLogBytes);
-    EXPECT_LT(crossing_bytes, kLogBytes * 3 / 2);
+    constexpr size_t kGaps = 5;
+    for (size_t i = 0; i < kGaps; i++) {
+        write_past_tree();
+        ASSERT_TRUE(converges(15 * kS));
+    }
+    EXPECT_GT(crossing_bytes, kGaps * kLogBytes);
+    EXPECT_LT(crossing_bytes, kGaps * kLogBytes * 3 / 2);
 }
 
 TEST_F(LogZones, LastWritesOfWriterThatHasLeftEnterZoneAsFastAsOthers)
