@@ -59,8 +59,8 @@ bool sl_item_is_internal(const char *key)
 
 const char *sl_item_explain_refusal(int error)
 {
-    return error == EAGAIN ? "the node is busy or its key-value store is full; try again, or raise "
-                             "protocol.max_kv_bytes and restart the node"
+    return error == EAGAIN ? "the node is busy, its key-value store is full, or a table's standby "
+                             "cannot keep up; try again, and check `starling status` for alarms"
                            : NULL;
 }
 

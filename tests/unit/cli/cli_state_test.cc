@@ -270,7 +270,7 @@ TEST_F(CliKv, WriteErrorsSuggestFix)
         {-EDQUOT, "reached its quota; delete keys"},
         {-ENOSPC, "store is full; raise protocol.max_kv_keys"},
         {-EMSGSIZE, "do not fit in one packet; use a shorter value"},
-        {-EAGAIN, "try again, or raise protocol.max_kv_bytes"},
+        {-EAGAIN, "try again, and check `starling status`"},
         {-EOPNOTSUPP, "store is disabled; set protocol.max_kv_keys"},
         {-ESHUTDOWN, "leaving the cluster"},
     };
