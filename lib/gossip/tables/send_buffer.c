@@ -169,6 +169,23 @@ static void end_round_trip(struct sl_send_buffer *buffer, const struct sl_config
 }
 
 /*
+ * If a path suddenly slows down, halving a large window would take many round trips, each as long
+ * as the queue. Slow start begins again instead, as after a timeout in RFC 5681.
+ */
+static void restart_if_overloaded(struct sl_send_buffer *buffer, const struct sl_config *config,
+                                  uint64_t rtt_ns)
+{
+    struct sl_window *window = &buffer->window;
+    if (window->frames <= INITIAL_WINDOW_FRAMES ||
+        rtt_ns <= 2 * window->min_rtt_ns + config->probe_try_interval_ns)
+        return;
+    sl_window_record_loss(window);
+    window->frames = SL_MIN(window->frames, INITIAL_WINDOW_FRAMES);
+    buffer->round_order = buffer->midway_order = buffer->order;
+    buffer->round_rtt_ns = 0;
+}
+
+/*
  * Jitter raises only some samples, so a round trip takes the lowest. It ignores the first half,
  * which passed before the window had built its queue.
  */
@@ -180,6 +197,7 @@ static void sample_round_trip(struct sl_send_buffer *buffer, const struct sl_con
         return;
     const uint64_t rtt_ns = now_ns - frame->sent_ns;
     sl_window_record_delay(&buffer->window, rtt_ns);
+    restart_if_overloaded(buffer, config, rtt_ns);
     if (frame->order <= buffer->midway_order)
         return;
     if (buffer->round_rtt_ns == 0 || rtt_ns < buffer->round_rtt_ns)
