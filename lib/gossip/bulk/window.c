@@ -69,7 +69,7 @@ static void update_estimates(struct sl_window *window, uint64_t rtt_ns)
      * which does not yield has built a queue. Accept it, or this transfer would starve.
      */
     if (window->pause_ns >= PAUSE_RTTS_MAX * window->rtt_ns)
-        window->min_rtt_ns = SL_MIN(rtt_ns, window->rtt_ns);
+        window->min_rtt_ns = rtt_ns;
     const uint64_t deviation_ns = SL_MAX(rtt_ns, window->rtt_ns) - SL_MIN(rtt_ns, window->rtt_ns);
     window->jitter_ns += deviation_ns / JITTER_SMOOTHING - window->jitter_ns / JITTER_SMOOTHING;
     window->rtt_ns += rtt_ns / SMOOTHING - window->rtt_ns / SMOOTHING;
