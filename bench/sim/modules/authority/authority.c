@@ -130,23 +130,6 @@ static uint64_t max_stored_revision(const struct sim_authority *authority)
     return greatest;
 }
 
-/*
- * Return one more than the highest revision in the store or on the operator's node. The operator
- * uses the first running node other than `member`.
- */
-static uint64_t next_revision(const struct sim_world *world, uint32_t member)
-{
-    uint64_t greatest = max_stored_revision(&world->authority);
-    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
-        struct sl_authority_status status;
-        if (i == member || world->nodes[i].state != SIM_NODE_UP ||
-            !sl_policies_status(world->nodes[i].engine, 0, &status))
-            continue;
-        return SL_MAX(status.revision, greatest) + 1;
-    }
-    return greatest + 1;
-}
-
 /* Return the newest policy record about a member, or NULL. */
 static const struct sim_policy *find_latest_policy(const struct sim_authority *authority,
                                                    uint32_t member)
@@ -224,7 +207,8 @@ void sim_authority_commit_policy(struct sim_world *world, uint32_t member, bool 
     /* Skip a duplicate, unless the store has lost the original. */
     if (before != NULL && before->is_stored && before->is_revocation == is_revoked)
         return;
-    struct sl_policy policy = {.revision = next_revision(world, member),
+    /* Real revisions follow the operator's clock, so a restored store does not repeat one. */
+    struct sl_policy policy = {.revision = authority->count + 1,
                                .operation = is_revoked ? SL_POLICY_REVOKE : SL_POLICY_ALLOW};
     char name[SL_NAME_BYTES_MAX + 1];
     sl_policy_set_member_key(&policy, cluster, name, sim_node_name(&world->nodes[member], name));
