@@ -109,13 +109,20 @@ static bool is_limited_by_signatures(struct sl_engine *e, const struct sl_log *l
            !sl_log_can_verify(e, log->head.writer_id, SL_VERIFY_BUSY_RESERVE_NS);
 }
 
+/* The limiter's debt drains during each pause, so its current value is not enough. */
+static bool is_at_own_limit(struct sl_engine *e)
+{
+    return e->now_ns < e->logs->catchup.limited_until_ns ||
+           sl_bulk_wait_ns(e, SL_BULK_RX, SL_CREDIT_REQUEST) > 0;
+}
+
 static enum sl_lag_cause find_cause(struct sl_engine *e, const struct sl_log *log)
 {
     if (log->lag.lacks_space)
         return SL_LAG_STORE_FULL;
     if (is_limited_by_signatures(e, log))
         return SL_LAG_SIGNATURES;
-    if (sl_bulk_wait_ns(e, SL_BULK_RX, SL_CREDIT_REQUEST) > 0)
+    if (is_at_own_limit(e))
         return SL_LAG_OWN_LIMIT;
     return sl_member_is_remote(e, log->writer_slot) ? SL_LAG_OTHER_ZONE : SL_LAG_SAME_ZONE;
 }

@@ -98,6 +98,8 @@ static void send_ack(struct sl_engine *e, struct sl_inbound *inbound, const stru
     const struct sl_stream_ack ack = {.received = inbound->received >> age,
                                       .pause_us = (uint32_t)SL_MIN(pause_us, UINT32_MAX),
                                       .is_declining = e->now_ns < declining_until_ns};
+    if (sl_bulk_congestion_percent(e) > 0)
+        e->logs->catchup.limited_until_ns = e->now_ns + ACTIVE_NS;
     if (age == 0)
         inbound->acked_number = (uint16_t)inbound->number;
     charge_ack(e, inbound);

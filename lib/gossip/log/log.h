@@ -210,8 +210,9 @@ struct sl_inbound {
 struct sl_catchup {
     bool has_started; /* an anti-entropy run has ended */
     uint32_t blocking_count;
-    uint64_t slowest_id;     /* the writer to report, or 0; any thread may load it */
-    enum sl_lag_cause cause; /* of its lag; any thread may load it */
+    uint64_t limited_until_ns; /* until then, a pause that the RX limit has caused is recent */
+    uint64_t slowest_id;       /* the writer to report, or 0; any thread may load it */
+    enum sl_lag_cause cause;   /* of its lag; any thread may load it */
 };
 
 /* A neighbor's copy of this node's log, as it has last described it. */
