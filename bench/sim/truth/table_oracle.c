@@ -100,6 +100,24 @@ static void subscribe(struct sim_table_oracle *oracle, uint32_t candidate)
         copy->keys[key] = (struct sim_key_copy){.unseen = oracle->keys[key].set};
 }
 
+/* Allow for a clock that is 10% fast. */
+static bool may_have_expired(const struct sim_table_oracle *oracle, uint64_t serial)
+{
+    const uint64_t ttl_ns = get_workload(oracle)->ttl_ns;
+    return ttl_ns != 0 && oracle->world->now_ns >= serial + ttl_ns / 11 * 10;
+}
+
+/* Of two sets that were made without knowledge of each other, the clocks decide which is later. */
+static bool may_count_as_later(const struct sim_table_oracle *oracle, uint32_t key, uint64_t value,
+                               uint64_t set)
+{
+    const uint64_t clock_error_ns =
+        (uint64_t)(oracle->max_clock_error_ns - oracle->min_clock_error_ns) + CLOCK_ERROR_NS_MIN;
+    const uint64_t rival = oracle->keys[key].rival;
+    const uint64_t winner = value == 0 && may_have_expired(oracle, rival) ? rival : value;
+    return winner != 0 && winner <= rival && set <= winner + clock_error_ns;
+}
+
 static void mirror_change(struct sim_table_oracle *oracle, struct sim_copy *copy,
                           const struct sl_queued_change *change)
 {
@@ -109,6 +127,11 @@ static void mirror_change(struct sim_table_oracle *oracle, struct sim_copy *copy
     if (change->type == SL_CHANGE_SET)
         memcpy(&serial, change->text + sizeof(key), sizeof(serial));
     struct sim_key_copy *known = &copy->keys[key];
+    if (serial != 0 && serial < known->mirrored &&
+        may_count_as_later(oracle, key, serial, known->mirrored)) {
+        oracle->keys[key].overruled = known->mirrored;
+        oracle->keys[key].winner = serial;
+    }
     copy->key_count += (uint64_t)((serial != 0) - (known->mirrored != 0));
     known->mirrored = serial;
     known->held = SL_MAX(known->held, serial);
@@ -171,30 +194,15 @@ void sim_oracle_record_write(struct sim_table_oracle *oracle, uint32_t owner,
     }
 }
 
-/* Allow for a clock that is 10% fast. */
-static bool may_have_expired(const struct sim_table_oracle *oracle, uint64_t serial)
-{
-    const uint64_t ttl_ns = get_workload(oracle)->ttl_ns;
-    return ttl_ns != 0 && oracle->world->now_ns >= serial + ttl_ns / 11 * 10;
-}
-
-/* Of two sets that were made without knowledge of each other, the clocks decide which is later. */
-static bool may_count_as_later(const struct sim_table_oracle *oracle, uint32_t key, uint64_t value,
-                               uint64_t set)
-{
-    const uint64_t clock_error_ns =
-        (uint64_t)(oracle->max_clock_error_ns - oracle->min_clock_error_ns) + CLOCK_ERROR_NS_MIN;
-    const uint64_t rival = oracle->keys[key].rival;
-    const uint64_t winner = value == 0 && may_have_expired(oracle, rival) ? rival : value;
-    return winner != 0 && winner <= rival && set <= winner + clock_error_ns;
-}
-
 /* Return true if a key's value is that of a set or a later one, or the set may be gone. */
 static bool reflects_set(const struct sim_table_oracle *oracle, uint32_t key, uint64_t value,
                          uint64_t set)
 {
-    return value >= set || oracle->keys[key].deletion > set || may_have_expired(oracle, set) ||
-           may_count_as_later(oracle, key, value, set);
+    const struct sim_key_writes *writes = &oracle->keys[key];
+    const bool has_winner_expired =
+        value == 0 && set <= writes->overruled && may_have_expired(oracle, writes->winner);
+    return value >= set || writes->deletion > set || may_have_expired(oracle, set) ||
+           has_winner_expired || may_count_as_later(oracle, key, value, set);
 }
 
 static void record_violation(const struct sim_table_oracle *oracle, enum sim_rule rule,

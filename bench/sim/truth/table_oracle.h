@@ -25,6 +25,8 @@ struct sim_key_writes {
     uint64_t deleted_set; /* one that an acknowledged deletion has removed */
     uint64_t replicated;  /* a set that has reached a second process */
     uint64_t rival;       /* a set that the writer of a later one had not seen */
+    uint64_t overruled;   /* a set that an earlier one has replaced because of the clocks */
+    uint64_t winner;      /* that earlier set */
     bool is_counted;      /* the metrics include the fate of the last write */
 };
 
