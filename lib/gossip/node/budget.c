@@ -108,15 +108,17 @@ static bool must_yield_to_logs(struct sl_engine *e, uint64_t limit)
            sl_meter_sum(&e->repair_meter, e->now_ns) > limit / SL_BUSY_REPAIR_DIVISOR;
 }
 
+/* A seed yields like any other member, because its peer and the streams have the normal limit. */
 bool sl_budget_allows_state_sync(struct sl_engine *e, uint64_t bytes, enum sl_store_kind kind)
 {
     const bool is_policy = kind == SL_STORE_POLICIES;
     uint64_t cap = sl_budget_current_limit(e), age_ns = e->now_ns - e->started_ns;
+    if (age_ns + GRACE_MARGIN_NS >= e->config.join_grace_ns)
+        cap = SL_MIN(cap, steady_bandwidth_limit(e));
     if (kind == SL_STORE_KV && must_yield_to_logs(e, cap))
         return false;
-    if (cap > steady_bandwidth_limit(e) && !e->is_seed &&
-        age_ns + GRACE_MARGIN_NS >= e->config.join_grace_ns)
-        cap = steady_bandwidth_limit(e);
+    if (e->is_seed)
+        cap = sl_budget_current_limit(e);
     return bytes <=
            available_bytes_under_limit(e, is_policy ? SL_TRAFFIC_POLICY : SL_TRAFFIC_STATE, cap);
 }

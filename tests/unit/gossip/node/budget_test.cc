@@ -262,6 +262,21 @@ TEST_F(SingleEngine, EffectiveBandwidthLimitIsPublishedToWorkers)
     EXPECT_EQ(sl_engine_fast_path_state(e)->bandwidth_limit, config.bandwidth_limit);
 }
 
+TEST_F(SingleEngine, KvSyncOfSeedYieldsToBusyStreams)
+{
+    config.join_grace_ns = 10 * kS;
+    config.state_bandwidth_limit = 0;
+    start();
+    run(12 * kS);
+    const sl_endpoint seeds[] = {address(0), address(1)};
+    ASSERT_EQ(sl_engine_join(e, now, seeds, 2), 0);
+    sl_budget_charge_repair(e, SL_FRAME_BYTES);
+    EXPECT_TRUE(sl_budget_allows_state_sync(e, SL_FRAME_BYTES, SL_STORE_KV));
+    sl_budget_charge_bulk(e, config.bandwidth_limit / 2);
+    EXPECT_FALSE(sl_budget_allows_state_sync(e, SL_FRAME_BYTES, SL_STORE_KV));
+    EXPECT_TRUE(sl_budget_allows_state_sync(e, SL_FRAME_BYTES, SL_STORE_POLICIES));
+}
+
 TEST_F(SingleEngine, JoinBandwidthLimitAppliesUntilJoined)
 {
     config.join_grace_ns = 10 * kS;
