@@ -167,8 +167,8 @@ TEST_F(Table, OwnerInterruptsMergeForCopyThatIsLeaving)
     Heal();
     CountLostAtLeave(e);
     EXPECT_EQ(Count(c, 1500, 1600), 100u);
+    ASSERT_TRUE(network.Until([&] { return Status(c).keys == 1600; }));
     Converge(c, d);
-    EXPECT_EQ(Status(c).keys, 1600u);
 }
 
 TEST_F(Table, StandbyThatLeavesAcknowledgesNothing)
