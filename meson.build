@@ -2,14 +2,23 @@ project('starling', ['c', 'cpp'],
   version: '1.0.0-rc4',
   license: 'BSD-3-Clause',
   meson_version: '>=1.0.0',
-  default_options: ['c_std=gnu11', 'cpp_std=gnu++17', 'warning_level=2',
-    'buildtype=release', 'b_ndebug=false'])
+  default_options: ['warning_level=2', 'buildtype=release', 'b_ndebug=false'])
 
 # The libraries omit a suffix such as -rc1 from their version. The major version is their soname version.
 library_version = meson.project_version().split('-')[0]
 
 cc = meson.get_compiler('c')
 fs = import('fs')
+foreach language : get_option('tests') and not meson.is_subproject() ? ['c', 'cpp'] : ['c']
+  compiler = meson.get_compiler(language)
+  if not compiler.version().version_compare(compiler.get_id() == 'gcc' ? '>=16' : '>=22')
+    error('found @0@ @1@, but Starling needs GCC 16 or Clang 22; run CC=clang-22 CXX=clang++-22 meson setup <new build folder>'.format(
+      compiler.get_id(), compiler.version()))
+  endif
+endforeach
+# Debian 12's Meson does not know these standards as values of c_std and cpp_std.
+add_project_arguments('-std=gnu23', language: 'c')
+add_project_arguments('-std=gnu++23', language: 'cpp')
 add_project_arguments('-Wconversion', '-Wshadow', '-Wmissing-prototypes', '-Wstrict-prototypes', '-Wvla',
   '-D_GNU_SOURCE', language: 'c')
 # Keep gcc from using `rep` instructions for small memset and memcpy. Their startup costs as much as a record lookup.
@@ -45,7 +54,7 @@ endif
 # libFuzzer needs coverage instrumentation in all code. Other programs get the hooks for it from the ASan runtime.
 if get_option('fuzz')
   if cc.get_id() != 'clang'
-    error('option fuzz: libFuzzer comes with clang; run CC=clang CXX=clang++ meson setup -Dfuzz=true <build folder>')
+    error('option fuzz: libFuzzer comes with clang; run CC=clang-22 CXX=clang++-22 meson setup -Dfuzz=true <build folder>')
   endif
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif

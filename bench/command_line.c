@@ -49,7 +49,7 @@ static void print_valid_values(const struct bench_option *option, FILE *out)
     }
 }
 
-static _Noreturn void exit_invalid_value(const struct bench_option *option, const char *given)
+[[noreturn]] static void exit_invalid_value(const struct bench_option *option, const char *given)
 {
     fprintf(stderr, "%s: --%s%s%s: expected ", program_invocation_short_name, option->name,
             given != NULL ? " " : "", given != NULL ? given : "");
@@ -113,7 +113,7 @@ static bool read_value(const struct bench_option *option, const char *given)
     return false;
 }
 
-static _Noreturn void print_help(const struct bench_option *options, const char *usage)
+[[noreturn]] static void print_help(const struct bench_option *options, const char *usage)
 {
     puts(usage);
     for (; options->name != NULL; options++) {

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Table-driven option parser for the benchmark programs. A NULL name terminates a table. */
-#include <stdbool.h>
 #include <stdint.h>
 
 enum bench_option_kind {

@@ -7,7 +7,8 @@ jobs:
   test:
     runs-on: ubuntu-latest
     # Privileged because the tests create network namespaces and ThreadSanitizer needs ASLR disabled.
-    container: { image: "debian:12", options: "--privileged" }
+    # The image is Debian 12 with Node.js 26.
+    container: { image: "node:26-bookworm", options: "--privileged" }
     steps:
       # Install git first, so that the checkout is a real repository.
       - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates

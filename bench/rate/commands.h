@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The subcommands of starling-bench. */
-#include <stdbool.h>
 
 #include "bench/command_line.h"
 

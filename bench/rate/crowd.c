@@ -219,7 +219,7 @@ static uint32_t write_header(const struct emulator *emu, uint8_t *frame, uint32_
 static void send_probe(struct emulator *emu, uint32_t member, uint8_t type, uint32_t probe,
                        const struct sl_probe_body *body)
 {
-    _Alignas(8) uint8_t frame[SL_FRAME_BYTES];
+    alignas(8) uint8_t frame[SL_FRAME_BYTES];
     const uint32_t bytes = write_header(emu, frame, member, type, probe);
     sl_probe_body_write(frame, body);
     send_from_member(emu, member, frame, bytes);
@@ -256,7 +256,7 @@ static void merge_alive_records(struct emulator *emu, const struct sl_input *inp
 /* Process a frame with the real fast path, on behalf of the emulated member. */
 static void run_fast_path(struct emulator *emu, uint32_t member, uint8_t *frame, uint32_t bytes)
 {
-    static _Alignas(SL_CACHE_LINE) uint8_t input[sizeof(struct sl_input) + SL_FRAME_BYTES];
+    static alignas(SL_CACHE_LINE) uint8_t input[sizeof(struct sl_input) + SL_FRAME_BYTES];
     struct member *m = &emu->member_state[member];
     struct sl_view *view = emu->engine->view;
     struct sl_view_summary own = *sl_view_summary(view);
@@ -318,7 +318,7 @@ static void handle_frame(struct emulator *emu, uint32_t member, uint8_t *frame, 
 /* Handle one packet. Return false if the socket is empty. */
 static bool receive_packet(struct emulator *emu)
 {
-    static _Alignas(SL_CACHE_LINE) uint8_t frame[SL_FRAME_BYTES];
+    static alignas(SL_CACHE_LINE) uint8_t frame[SL_FRAME_BYTES];
     struct sockaddr_in from;
     union pktinfo_buffer own;
     struct in_pktinfo info;
@@ -369,7 +369,7 @@ static uint32_t write_update(struct emulator *emu, uint8_t *out, uint32_t capaci
 
 static void run_tick(struct emulator *emu)
 {
-    _Alignas(8) uint8_t frame[SL_FRAME_BYTES];
+    alignas(8) uint8_t frame[SL_FRAME_BYTES];
     const uint32_t sender = random_live_member(emu);
     uint32_t bytes = SL_HEADER_BYTES;
     if (sl_prng_below(&emu->random, (uint32_t)(emu->engine->config.probe_period_ns / TICK_NS)) == 0)

@@ -3,7 +3,6 @@
 /*
  * Identities and records of an emulated cluster. Member 0 is the node under test. Not thread-safe.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "bench/prng.h"

@@ -285,7 +285,7 @@ static const uint8_t minimal_ping[] = {0,    0x82, 0xa5, 'S', 'e', 'q',  'N', 'o
  */
 static uint32_t seal_ping(uint8_t *out)
 {
-    _Alignas(64) uint8_t key[SL_AEAD_PREPARED_BYTES_MAX];
+    alignas(64) uint8_t key[SL_AEAD_PREPARED_BYTES_MAX];
     struct sl_aead aead;
     void *memory = aligned_alloc(64, sl_aead_memory_bytes());
     uint8_t *text = out + 1 + SL_AEAD_NONCE_BYTES;

@@ -5,7 +5,6 @@
  * available CPU, like the node under test. The client runs on another CPU if there is one.
  */
 #include <sched.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

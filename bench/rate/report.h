@@ -49,18 +49,21 @@ struct bench_files {
     const char *svg, *hdr;
 };
 
-#define BENCH_FILE_OPTIONS(files)                                                           \
-    {"svg",                                                                                 \
-     BENCH_OPTION_TEXT,                                                                     \
-     &(files).svg,                                                                          \
-     0,                                                                                     \
-     0,                                                                                     \
-     NULL,                                                                                  \
-     "plot throughput and latency to this file with gnuplot; implies --search"},            \
-    {                                                                                       \
-        "hdr", BENCH_OPTION_TEXT, &(files).hdr, 0, 0, NULL,                                 \
-            "write the latency to this file in HdrHistogram format: NAME.hgrm or NAME.hlog" \
-    }
+#define BENCH_FILE_OPTIONS(files)                                                \
+    {"svg",                                                                      \
+     BENCH_OPTION_TEXT,                                                          \
+     &(files).svg,                                                               \
+     0,                                                                          \
+     0,                                                                          \
+     NULL,                                                                       \
+     "plot throughput and latency to this file with gnuplot; implies --search"}, \
+        {"hdr",                                                                  \
+         BENCH_OPTION_TEXT,                                                      \
+         &(files).hdr,                                                           \
+         0,                                                                      \
+         0,                                                                      \
+         NULL,                                                                   \
+         "write the latency to this file in HdrHistogram format: NAME.hgrm or NAME.hlog"}
 
 /* Check before a run that its files can be written. Return 0, or -1 after printing an error. */
 int bench_report_files_check(const struct bench_files *files);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* EAL and RCU setup for the commands that process packets. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <jansson.h>

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Measures the CPU time that a polling thread spends on work rather than on empty polls. */
-#include <stdbool.h>
 
 #include "ports/os/clocks.h"
 

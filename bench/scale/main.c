@@ -216,7 +216,7 @@ static void transmit_frame(const uint8_t *frame, uint32_t bytes, const struct sl
 
 static bool alloc_frame(void *context, struct sl_buffer *buffer)
 {
-    static _Alignas(SL_CACHE_LINE) uint8_t frame[SL_FRAME_BYTES];
+    static alignas(SL_CACHE_LINE) uint8_t frame[SL_FRAME_BYTES];
     *buffer = (struct sl_buffer){frame, sizeof(frame), context, 0};
     return true;
 }
@@ -269,7 +269,7 @@ static void step_engine(const struct sl_input *input)
 
 static void receive_frame(const struct event *e)
 {
-    static _Alignas(SL_CACHE_LINE) uint8_t frame[SL_FRAME_BYTES],
+    static alignas(SL_CACHE_LINE) uint8_t frame[SL_FRAME_BYTES],
         input[sizeof(struct sl_input) + SL_FRAME_BYTES];
     const struct sl_counters *c = node->lane->counters;
     const uint64_t charged = c->charged_bytes, served = c->served_bytes;

@@ -4,7 +4,6 @@
  * INI-style configuration file parser. A '#' starts a comment at the beginning of a line or after
  * whitespace. option_table.h defines the sections and options. Runs on the control thread.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/cdefs.h>
 

@@ -4,7 +4,6 @@
  * Interface through which a module adds configuration options to starlingd (see
  * docs/architecture.md). The values are stored in struct sl_options.
  */
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "dataplane/config/config_file.h"

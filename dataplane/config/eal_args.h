@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Inspection of eal.args: EAL arguments that are separated by spaces, without quoting. */
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/cdefs.h>
 

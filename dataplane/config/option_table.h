@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Table of starlingd's configuration options. */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -57,16 +56,21 @@ struct sl_option {
     const struct sl_option_list *list;
 };
 
-#define SL_OPTION(section, key, type, field, min, max, choices, fallback, example, help)       \
-    {                                                                                          \
-        section, key, SL_OPTION_##type, offsetof(struct sl_options, field), min, max, choices, \
-            fallback, example, help, NULL                                                      \
-    }
-#define SL_OPTION_OF_LIST(section, key, list, field, fallback, example, help)                   \
-    {                                                                                           \
-        section, key, SL_OPTION_LIST, offsetof(struct sl_options, field), 0, 0, NULL, fallback, \
-            example, help, &list                                                                \
-    }
+#define SL_OPTION(section, key, type, field, min, max, choices, fallback, example, help) \
+    {section,                                                                            \
+     key,                                                                                \
+     SL_OPTION_##type,                                                                   \
+     offsetof(struct sl_options, field),                                                 \
+     min,                                                                                \
+     max,                                                                                \
+     choices,                                                                            \
+     fallback,                                                                           \
+     example,                                                                            \
+     help,                                                                               \
+     NULL}
+#define SL_OPTION_OF_LIST(section, key, list, field, fallback, example, help)                 \
+    {section, key,  SL_OPTION_LIST, offsetof(struct sl_options, field), 0, 0, NULL, fallback, \
+     example, help, &list}
 /* Expand an entry of a list in shared_options.h. */
 #define SL_OPTION_SHARED(section, type, name, field, choices, help) \
     SL_OPTION(section, #name, type, config.field, 0, UINT64_MAX, choices, NULL, NULL, help)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Parsing, comparison, and formatting of option values. */
-#include <stdbool.h>
 
 #include "dataplane/config/option_table.h"
 

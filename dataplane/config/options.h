@@ -6,7 +6,6 @@
  * on DPDK.
  */
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

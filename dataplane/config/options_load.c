@@ -209,8 +209,8 @@ struct loader {
     size_t errbuf_size;
 };
 
-static int __attribute__((format(printf, 2, 3)))
-set_load_error(struct loader *loader, const char *format, ...)
+static int __attribute__((format(printf, 2, 3))) set_load_error(struct loader *loader,
+                                                                const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);

@@ -33,8 +33,8 @@ static void find_cli_binary(char path[PATH_MAX])
 
 static const char *event_filter_flag(enum sl_hook_events events)
 {
-    static const char *const filters[] = {"--members", "--user", NULL,
-                                          "--up-set", [SL_HOOK_QUERIES] = "--queries"};
+    static const char *const filters[] = {"--members", "--user", NULL, "--up-set",
+                                          [SL_HOOK_QUERIES] = "--queries"};
     return filters[events];
 }
 

@@ -4,7 +4,6 @@
  * Interface between starlingd and its modules (see docs/architecture.md). The control thread calls
  * every module, configured or not, in the order of SL_DAEMON_MODULES.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

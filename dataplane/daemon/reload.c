@@ -246,8 +246,8 @@ void sl_reload_load(struct sl_reload *reload)
 static void set_failure(struct sl_reload *reload, const char *error)
 {
     static const struct sl_log_event failed = {.id = SL_LOG_ID_RELOAD_FAILED};
-    _Static_assert(sizeof(reload->result.error) >= SL_OPTIONS_ERRBUF_SIZE,
-                   "error buffer is too small");
+    static_assert(sizeof(reload->result.error) >= SL_OPTIONS_ERRBUF_SIZE,
+                  "error buffer is too small");
     reload->result = (struct sl_node_reloaded){.applied = ""};
     strcpy(reload->result.error, error);
     sl_log_event_line(SL_LOG_ERROR, &failed, "reload: no changes applied: %s", error);

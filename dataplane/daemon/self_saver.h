@@ -5,7 +5,6 @@
  * and restores them before the node joins. The file is in the state directory. Runs on the control
  * thread; a background thread does the writes.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
  * later.
  */
 #include <pthread.h>
-#include <stdbool.h>
 
 #include "dataplane/datapath/handoff.h"
 #include "dataplane/datapath/idle.h"

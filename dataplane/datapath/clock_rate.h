@@ -4,7 +4,6 @@
  * Clock discipline: a continuous piecewise linear mapping from TSC to nanoseconds, and the control
  * loop that slews it toward the kernel's clock. Performs no I/O.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

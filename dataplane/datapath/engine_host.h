@@ -5,7 +5,6 @@
  * adds events to the feed, and frees retired memory with call_rcu. Runs on the engine core.
  */
 #include <rte_mempool.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "dataplane/datapath/handoff.h"

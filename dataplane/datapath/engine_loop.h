@@ -4,7 +4,6 @@
  * The engine's part of worker 0's poll loop: commands, packets and inputs from the workers, and
  * timers. The work per iteration is bounded, so that a flood cannot starve the core's RX queue.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "dataplane/datapath/clock.h"

@@ -11,7 +11,6 @@
 #include <rte_mbuf.h>
 #include <rte_mempool.h>
 #include <rte_ring.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/counters.h"

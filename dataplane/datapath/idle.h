@@ -6,7 +6,6 @@
  * port's doorbell, if it has one: a descriptor that becomes readable when a packet arrives.
  * Otherwise, the sleep time doubles from SL_IDLE_SLEEP_MIN_NS up to SL_IDLE_SLEEP_MAX_NS.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "dataplane/datapath/clock.h"

@@ -5,7 +5,6 @@
  * tell which, probe some on-link members and some non-member hosts, such as the gateway. If a host
  * replies and no member does, the others are down. Runs on the engine core.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/engine.h"

@@ -2,7 +2,6 @@
 #pragma once
 /* Mbuf pools, and the metadata stored in the private area of mbufs passed to the engine core. */
 #include <rte_mbuf.h>
-#include <stdbool.h>
 
 #include "lib/host/ip_address.h"
 #include "ports/packet_io/net/net.h"

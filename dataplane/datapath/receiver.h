@@ -7,7 +7,6 @@
  */
 #include <rte_mbuf.h>
 #include <rte_prefetch.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "dataplane/datapath/handoff.h"

@@ -5,8 +5,8 @@
 #include <stddef.h>
 #include <urcu/urcu-qsbr.h>
 
-_Static_assert(sizeof(struct rcu_head) <= sizeof(((struct sl_retire_ticket *)0)->host_private),
-               "the rcu_head must fit in a ticket");
+static_assert(sizeof(struct rcu_head) <= sizeof(((struct sl_retire_ticket *)0)->host_private),
+              "the rcu_head must fit in a ticket");
 
 int sl_reclaim_start(struct sl_reclaim *r, bool polls)
 {
@@ -25,7 +25,7 @@ void sl_reclaim_stop(struct sl_reclaim *r)
 
 static void reclaim_done(struct rcu_head *head)
 {
-    uint64_t(*private)[4] = (void *)head;
+    uint64_t (*private)[4] = (void *)head;
     sl_retire_done((struct sl_retire_ticket *)((char *)private -
                                                offsetof(struct sl_retire_ticket, host_private)));
 }

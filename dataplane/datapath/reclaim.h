@@ -4,7 +4,6 @@
  * Deferred reclamation through a dedicated liburcu call_rcu thread, created on the control thread's
  * CPUs. The default thread would inherit the affinity of the first packet core to retire memory.
  */
-#include <stdbool.h>
 
 #include "lib/host/grace_period.h"
 

@@ -456,7 +456,7 @@ static int create_handoff(struct sl_runtime *r, const struct sl_runtime_config *
      */
     const bool has_backlog = c->first_lcore == LCORE_ID_ANY || c->workers > 1 ||
                              c->second.net != NULL || needs_signature_checker(c->config);
-    _Static_assert(SL_POLL_INPUTS_MAX >= SL_BURST, "one iteration must drain a burst");
+    static_assert(SL_POLL_INPUTS_MAX >= SL_BURST, "one iteration must drain a burst");
     struct sl_handoff_config handoff = {
         .name = c->name,
         .frame_bytes = c->config->frame_bytes,

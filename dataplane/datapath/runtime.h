@@ -5,7 +5,6 @@
  * open. A process may have several runtimes. Call these functions on the control thread, registered
  * with RCU and offline.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
 

@@ -5,7 +5,6 @@
  * that it does not blame other members for them. Also raises link events; with two planes, the link
  * is down only if both are. Runs on the engine core. The engine detects its own stalls.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "dataplane/datapath/engine_host.h"

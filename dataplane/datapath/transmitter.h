@@ -3,7 +3,6 @@
 /* TX buffering for one queue. Used by a single thread. */
 #include <rte_branch_prediction.h>
 #include <rte_mbuf.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "dataplane/datapath/packet_pool.h"

@@ -4,7 +4,6 @@
  * A run-to-completion packet core, with one lcore, one lane, and one queue pair per port. Worker 0
  * also runs the engine. The daemon's packet threads register with RCU only in sl_worker_main().
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "dataplane/datapath/clock.h"

@@ -7,7 +7,6 @@
  * The checks are listed in doctor.c and documented in starling-alarms(7).
  */
 #include <sched.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "dataplane/config/options.h"

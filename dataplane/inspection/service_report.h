@@ -5,7 +5,6 @@
  * (ports/management/control/service_manager.h). If a packet core stalls, the keepalives stop and
  * the manager restarts the node. Runs on the control thread.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/node_access.h"

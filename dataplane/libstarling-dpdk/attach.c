@@ -352,7 +352,7 @@ static void detach_tx_queues(struct sl_dpdk *d, uint32_t plane)
 
 /* ---- detach ---- */
 
-__thread const struct sl_dpdk *sl_dpdk_in_callback;
+thread_local const struct sl_dpdk *sl_dpdk_in_callback;
 
 bool sl_dpdk_is_memory_unmapped(const struct sl_dpdk *d)
 {

@@ -13,7 +13,7 @@ __BEGIN_DECLS
  * rejects that node, because the code that invoked the callback still uses it and may hold its
  * locks.
  */
-extern __thread const struct sl_dpdk *sl_dpdk_in_callback;
+extern thread_local const struct sl_dpdk *sl_dpdk_in_callback;
 
 /* Return true if rte_eal_cleanup() has already unmapped the node's memory. */
 bool sl_dpdk_is_memory_unmapped(const struct sl_dpdk *dpdk);

@@ -11,7 +11,7 @@
 
 static uintptr_t current_thread_id(void)
 {
-    static __thread char mark;
+    static thread_local char mark;
     return (uintptr_t)&mark;
 }
 

@@ -22,7 +22,7 @@ struct sl_node *sl_dpdk_node(struct sl_dpdk *d)
 /* ---- RCU registration ---- */
 
 /* Reference count of this thread's RCU registration. Nodes with `has_rcu` are not counted. */
-static __thread unsigned rcu_refcount;
+static thread_local unsigned rcu_refcount;
 
 static void register_rcu_reader(const struct sl_dpdk *d)
 {
@@ -214,9 +214,11 @@ static __attribute__((noinline)) void consume_packets(struct sl_dpdk *d, const s
  * Process the node's packets from index `first` on, and compact the array. Return the number left
  * for the application.
  */
-static __attribute__((noinline)) uint16_t
-extract_node_packets(struct sl_dpdk *d, const struct sl_net *net, uint16_t worker,
-                     struct rte_mbuf **packets, uint16_t first, uint16_t count)
+static __attribute__((noinline)) uint16_t extract_node_packets(struct sl_dpdk *d,
+                                                               const struct sl_net *net,
+                                                               uint16_t worker,
+                                                               struct rte_mbuf **packets,
+                                                               uint16_t first, uint16_t count)
 {
     struct rte_mbuf *node_packets[SL_BURST];
     unsigned found = 0;

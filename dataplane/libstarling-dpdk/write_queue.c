@@ -42,7 +42,7 @@ struct sl_write_queue {
     uint8_t *errors; /* the errno of each rejected write that has not been reported, or 0 */
 
     /* Written by the producer. */
-    _Alignas(SL_CACHE_LINE) uint64_t queued;
+    alignas(SL_CACHE_LINE) uint64_t queued;
     uint64_t reported, reported_errors;
     uint64_t full_at; /* `queued` when the queue was last found full */
     bool is_reporting;
@@ -50,11 +50,11 @@ struct sl_write_queue {
     struct checkpoint checkpoint;
 
     /* Written by worker 0. */
-    _Alignas(SL_CACHE_LINE) uint64_t applied;
+    alignas(SL_CACHE_LINE) uint64_t applied;
     uint64_t error_count;
     uint64_t blocked_ns; /* since when writes have lacked memory, or 0 */
 
-    _Alignas(SL_CACHE_LINE) uint8_t ring[];
+    alignas(SL_CACHE_LINE) uint8_t ring[];
 };
 
 static uint64_t ring_offset(const struct sl_write_queue *q, uint64_t position)

@@ -194,7 +194,7 @@ struct page {
     uint8_t time[72];
     uint64_t generation; /* changes on restore; newer hypervisors only */
 };
-_Static_assert(offsetof(struct page, generation) == 104, "layout must match the kernel ABI");
+static_assert(offsetof(struct page, generation) == 104, "layout must match the kernel ABI");
 
 #define MAGIC 0x4b4c4356u
 

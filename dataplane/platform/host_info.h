@@ -5,7 +5,6 @@
  * or "" for the real ones.
  */
 #include <sched.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -301,7 +301,7 @@ static struct sl_port_config make_port_config(const struct sl_platform *platform
     config.v4.set = o->v4.set;
     config.v6.set = o->v6.set;
     config.dscp = (uint8_t)o->config.dscp;
-    _Static_assert(SL_PORT_VIPS_MAX >= SL_FAMILY_VIPS, "the port must hold all IPv6 VIPs");
+    static_assert(SL_PORT_VIPS_MAX >= SL_FAMILY_VIPS, "the port must hold all IPv6 VIPs");
     for (uint32_t i = 0; i < o->failover.group_count && o->plane == 0; i++) {
         const struct sl_options_group *g = &o->groups[i];
         for (uint32_t n = 0; n < g->vips.count && !sl_group_is_fenced(g); n++) {

@@ -8,7 +8,6 @@
  * frames arrive once in 10^11 seconds). Half of the limit is therefore headroom for probes,
  * replies, and such peaks.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Amounts are per second, in sixteenths of the bandwidth limit. A field that is 0 is not used. */

@@ -5,7 +5,6 @@
  * are added (section 2), so this code uses 32-bit and 64-bit words in native byte order.
  */
 #include <endian.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

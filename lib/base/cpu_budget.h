@@ -8,7 +8,6 @@
  * One sender gets a quarter of the rate and half of the burst. A zeroed budget is full. Not
  * thread-safe.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Integers that are stored as text in the values of keys. */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

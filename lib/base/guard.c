@@ -11,7 +11,7 @@ struct guard_frame {
     sigjmp_buf env;
 };
 
-static __thread struct guard_frame *innermost;
+static thread_local struct guard_frame *innermost;
 
 int sl_guard_run(struct sl_guard *guard, int (*run)(void *argument), void *argument)
 {

@@ -5,7 +5,6 @@
  * instead of aborting the application. A disabled node runs no further code, so it cannot gossip
  * corrupt state.
  */
-#include <stdbool.h>
 #include <sys/cdefs.h>
 
 __BEGIN_DECLS

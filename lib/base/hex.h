@@ -2,7 +2,6 @@
 #pragma once
 /* Hex encoding and decoding. Uses libsodium's constant-time routines, so it is safe for keys. */
 #include <sodium/utils.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Return false unless `text` is exactly 2 * `bytes` hex digits, in either case. */

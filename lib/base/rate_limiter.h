@@ -8,7 +8,6 @@
  *
  * A zeroed limiter has no debt. Not thread-safe.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/macros.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Timer queue: a binary min-heap of timers that are embedded in other structs. Not thread-safe. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/arena.h"

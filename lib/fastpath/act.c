@@ -227,7 +227,7 @@ static void fill_engine_input(struct sl_frame_ctx *ctx)
     ctx->io->to_engine = true;
 }
 
-_Static_assert(SL_LANE_CONFIRMED == 1 << (64 - 56), "the top byte is the index");
+static_assert(SL_LANE_CONFIRMED == 1 << (64 - 56), "the top byte is the index");
 
 /* Parse the frame body. Return false if a field is invalid. */
 static inline bool read_body(struct sl_frame_ctx *ctx, uint8_t type)

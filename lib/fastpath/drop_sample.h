@@ -4,7 +4,6 @@
  * Samples the source of dropped frames, so that an operator can find a misconfigured node. This is
  * a single-entry mailbox: the worker fills it only if the reader has emptied it.
  */
-#include <stdbool.h>
 
 #include "lib/host/ip_address.h"
 

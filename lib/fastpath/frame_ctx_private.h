@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Context for processing one decrypted frame. Private to lib/fastpath/ and modules. */
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -4,7 +4,7 @@
 #include "lib/fastpath/backlog.h"
 #include "lib/fastpath/frame_ctx_private.h"
 
-_Static_assert(SL_PREDICTED_BYTES % sizeof(sl_predicted_chunk) == 0, "templates are whole chunks");
+static_assert(SL_PREDICTED_BYTES % sizeof(sl_predicted_chunk) == 0, "templates are whole chunks");
 
 static void set_match_field(struct sl_predicted *predictor, uint32_t at, uint64_t value,
                             uint32_t bytes)

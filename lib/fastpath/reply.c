@@ -86,7 +86,7 @@ static uint32_t piggyback_limit(struct sl_frame_ctx *ctx, uint64_t key)
     return sent < quota ? (uint32_t)(quota - sent) : 0;
 }
 
-_Static_assert(SL_LANE_BLOCKS == 1 << (64 - 54), "the top ten bits are the index");
+static_assert(SL_LANE_BLOCKS == 1 << (64 - 54), "the top ten bits are the index");
 
 uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_block *block,
                                 uint32_t length_bytes)
@@ -175,7 +175,7 @@ bool sl_frame_ctx_may_ack_under_load(struct sl_frame_ctx *ctx)
     return false;
 }
 
-_Static_assert(SL_LANE_ACKED == 1 << (64 - 56), "the top byte is the index");
+static_assert(SL_LANE_ACKED == 1 << (64 - 56), "the top byte is the index");
 
 /* Reply to a PULL only if there are rumors to send. */
 enum sl_verdict sl_frame_ctx_reply_pull(struct sl_frame_ctx *ctx)

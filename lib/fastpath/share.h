@@ -7,7 +7,6 @@
  *
  * Each bucket tracks the heaviest sender that hashes to it (Misra and Gries, 1982).
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bandwidth.h"

@@ -12,15 +12,7 @@
 
 #define SL_CACHE_LINE 64
 
-#if defined(__SANITIZE_ADDRESS__)
-#define SL_ARENA_HAS_RED_ZONES
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define SL_ARENA_HAS_RED_ZONES
-#endif
-#endif
-
-#ifdef SL_ARENA_HAS_RED_ZONES
+#ifdef __SANITIZE_ADDRESS__
 #include <sanitizer/asan_interface.h>
 #include <string.h>
 #define SL_ARENA_RED_ZONE_BYTES SL_CACHE_LINE
@@ -62,7 +54,7 @@ static inline void *sl_arena_alloc(struct sl_arena *a, size_t count, size_t each
     a->used_bytes += bytes;
     if (a->base == NULL || a->used_bytes > a->size_bytes)
         return NULL;
-#ifdef SL_ARENA_HAS_RED_ZONES
+#ifdef __SANITIZE_ADDRESS__
     /*
      * Add a red zone so that AddressSanitizer reports overruns. Only heap arenas are poisoned,
      * because only free() unpoisons them. The heap test is slow, so later allocations check for the

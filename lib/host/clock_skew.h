@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The offset of other members' clocks, as seen in the timestamps of their gossip. */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
 

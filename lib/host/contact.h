@@ -4,7 +4,6 @@
  * This node's connectivity to the cluster. An isolated node cannot conclude that an unresponsive
  * member has failed.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
 

@@ -4,7 +4,6 @@
  * Public keys and certificates that authenticate members' records. The engine never sees a private
  * key: it signs through a callback (host.h).
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

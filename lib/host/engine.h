@@ -10,7 +10,6 @@
  * Based on SWIM (Das, Gupta, Motivala 2002), Lifeguard (Dadgar, Phillips, Currey 2018), and Demers
  * et al. 1987.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

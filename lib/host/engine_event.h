@@ -4,7 +4,6 @@
  * Events that the engine reports to its host (host.h) during a step or command. Pointers in an
  * event are valid only during the callback.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/event_types.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The tags of a member whose health checks fail, as listed in its ALIVE record. */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
  * Any number of threads may call it, each with its own lane. Rejected frames are counted in the
  * lane's counters.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/counters.h"

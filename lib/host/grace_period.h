@@ -4,7 +4,6 @@
  * A retire ticket tracks one RCU grace period. The issuer sets `pending`, and the host clears it
  * with sl_retire_done().
  */
-#include <stdbool.h>
 
 #include "lib/starling/retire.h"
 

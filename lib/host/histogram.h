@@ -13,7 +13,6 @@
  * A slot is 8 bytes. A range of 1 ns to 10 s needs 3,584 slots (28 KiB) for 2 significant digits,
  * or 25,600 (200 KiB) for 3.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #pragma once
 /* Functions that the program provides to the engine. All calls come from the engine's thread,
  * during a step or command. */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
  *
  * A version is the originator's Unix time in microseconds, adjusted to be strictly increasing.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

@@ -17,6 +17,6 @@
 #define SL_COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 
 /* Iterate over the modules in a NULL-terminated array that implement the hook `member`. */
-#define SL_MODULES_WITH(modules, member, m)                                              \
-    for (__typeof__(**(modules)) *const *next_ = (modules), *m; (m = *next_++) != NULL;) \
+#define SL_MODULES_WITH(modules, member, m)                                          \
+    for (typeof(**(modules)) *const *next_ = (modules), *m; (m = *next_++) != NULL;) \
         if (m->member != NULL)

@@ -3,7 +3,6 @@
 /*
  * Direct messages to one member, each sent once (lib/wire/WIRE.md, "Messages").
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/limits.h"

@@ -6,7 +6,6 @@
  * no call delays a worker by more than one loop iteration.
  */
 #include <assert.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

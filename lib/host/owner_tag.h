@@ -6,7 +6,6 @@
  * takes no space from other tags. Of the live members that list a group, only the one with the
  * highest term has the tag, because a paused or partitioned former owner cannot withdraw its entry.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/cdefs.h>

@@ -4,7 +4,6 @@
  * Dual-homed nodes. A plane is one of a node's two networks, and a path is the connectivity to one
  * member on one plane. See lib/gossip/detect/PLANES.md.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
 

@@ -4,7 +4,6 @@
  * Queries: requests that are retried until each member replies, and that run a member's handler at
  * most once (lib/wire/WIRE.md, "Queries"). Engine thread only, unless noted.
  */
-#include <stdbool.h>
 #include <string.h>
 
 #include "lib/host/limits.h"

@@ -4,7 +4,6 @@
  * Tags are member labels stored as key-value state (kv_state.h): role=cache is the key "tag/role"
  * with the value "cache". The text form has one key=value line per tag.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/limits.h"

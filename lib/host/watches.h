@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The table of key-value subscribers, managed by lib/gossip/feed/watch.h. */
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "lib/host/kv_state.h"

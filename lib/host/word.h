@@ -13,7 +13,6 @@
  *
  * Generations start at 1, so word 0 means "no such member".
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/macros.h"

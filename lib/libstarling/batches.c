@@ -14,7 +14,7 @@
 #define BATCH_BYTES    4096
 #define QUEUE_BITS_MIN 12
 
-_Static_assert(sizeof(struct sl_kv_write) <= SL_COMMAND_BYTES_MAX, "a command holds any write");
+static_assert(sizeof(struct sl_kv_write) <= SL_COMMAND_BYTES_MAX, "a command holds any write");
 
 unsigned sl_queue_size_bits(size_t bytes)
 {
@@ -71,7 +71,7 @@ struct sl_write sl_write_unpack(const struct sl_kv_write *packed)
 static int write_batch(struct sl_node *node, uint64_t now_ns, const struct sl_write *writes,
                        unsigned count)
 {
-    _Alignas(struct sl_kv_write) uint8_t batch[BATCH_BYTES + sizeof(struct sl_kv_write)];
+    alignas(struct sl_kv_write) uint8_t batch[BATCH_BYTES + sizeof(struct sl_kv_write)];
     /* The command may have to be copied for another thread. */
     const uint32_t max_bytes = node->own != NULL ? BATCH_BYTES : SL_COMMAND_BYTES_MAX;
     uint32_t bytes = 0;

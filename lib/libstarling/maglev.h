@@ -5,7 +5,6 @@
  * Balancer", NSDI 2016, section 3.4). Members claim table slots round-robin, each following its own
  * permutation. Shares differ by at most one slot, and removing a member moves few other slots.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SL_MAGLEV_FREE UINT32_MAX

@@ -223,7 +223,7 @@ void *sl_node_alloc_memory(const struct sl_node_options *options, size_t bytes)
 
 void sl_node_free_memory(const struct sl_node_options *options, void *memory)
 {
-#ifdef SL_ARENA_HAS_RED_ZONES
+#ifdef __SANITIZE_ADDRESS__
     /* Unpoison the arena's red zones, because the application may read or reuse the memory. */
     ASAN_UNPOISON_MEMORY_REGION(memory, memory != NULL ? sl_arena_heap_bytes(memory) : 0);
 #endif

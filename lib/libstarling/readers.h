@@ -7,7 +7,6 @@
  * A reader occupies a slot only during one library call. Unlike with liburcu's QSBR, threads
  * therefore neither register nor report quiescent states, which those of Go could not do.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/arena.h"
@@ -29,7 +28,7 @@ struct sl_readers {
 static inline uint64_t *sl_readers_enter(struct sl_readers *readers)
 {
     /* A thread keeps its slot until it collides, so that busy threads share no cache line. */
-    static __thread uint32_t preferred;
+    static thread_local uint32_t preferred;
     for (;; preferred = (preferred + 1) % SL_READER_SLOTS) {
         uint32_t used = __atomic_load_n(&readers->used_count, __ATOMIC_SEQ_CST);
         if (preferred >= used) {

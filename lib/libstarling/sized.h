@@ -9,7 +9,6 @@
  * a multiple of 8 bytes. Do not change the `last` arguments of the macros below.
  */
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 
@@ -20,7 +19,7 @@ __BEGIN_DECLS
 /** Get the size that `*p` declares, or 0 if it is invalid or `p` is NULL. `last` is the last field
  * that the struct had when it was first released. */
 #define SL_SIZE_OF(p, last) \
-    sl_sized_get_valid_size(p, offsetof(__typeof__(*(p)), last) + sizeof((p)->last), sizeof(*(p)))
+    sl_sized_get_valid_size(p, offsetof(typeof(*(p)), last) + sizeof((p)->last), sizeof(*(p)))
 
 /** Copy element `index` of the application's array to `*copy`, and zero the fields that it lacks.
  * Evaluates to false if the array is NULL or its size is invalid. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Codec for WANT_ACCUSERS records. See WIRE.md, "Signed accusations". */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

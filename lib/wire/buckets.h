@@ -6,7 +6,6 @@
  * sub-bucket sums, an item list, or a request list. Entries are compact because thousands of
  * buckets may differ.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/wire/record.h"

@@ -4,7 +4,6 @@
  * Codec for the anti-entropy records of the member table (WIRE.md, "Comparison"). They carry 32-bit
  * digests of ID buckets (hash_tree.h) or of individual members. All functions are pure.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

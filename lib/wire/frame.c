@@ -4,9 +4,9 @@
 #include "lib/base/bytes.h"
 #include "lib/wire/frame_parse.h"
 
-_Static_assert(AT_TAG + 16 == SL_HEADER_SUMMARY_AT, "the ciphertext must follow the tag");
-_Static_assert(SL_PROBE_WORD_AT + 8 == SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, "probe body");
-_Static_assert(AT_SYNC_MAX_REPLY + 4 == SL_HEADER_BYTES + SL_SYNC_BODY_BYTES, "sync body");
+static_assert(AT_TAG + 16 == SL_HEADER_SUMMARY_AT, "the ciphertext must follow the tag");
+static_assert(SL_PROBE_WORD_AT + 8 == SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, "probe body");
+static_assert(AT_SYNC_MAX_REPLY + 4 == SL_HEADER_BYTES + SL_SYNC_BODY_BYTES, "sync body");
 
 static bool is_body_valid(const uint8_t *frame, uint8_t type)
 {

@@ -5,7 +5,6 @@
  * type, and then records. WIRE.md defines the format. The structs here use host byte order. All
  * functions are pure.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

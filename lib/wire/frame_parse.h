@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Inline header parsing for the fast path. Code outside lib/ should use frame.h. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/bytes.h"

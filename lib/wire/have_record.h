@@ -5,7 +5,6 @@
  * HAVE record advertises items with 6 bytes each, and a WANT_ITEMS record requests them. All
  * functions are pure.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/wire/state_record.h"

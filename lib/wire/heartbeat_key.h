@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The reserved key by which a member reports that it has reached the policy store. */
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -99,8 +99,8 @@ static bool v6_is_unicast(const uint8_t *ip)
      FIELD_BYTES(8 + 4 * SL_TAGS_NAMED_MAX) + FIELD_BYTES(sizeof(struct sl_setup_info)) +        \
      4 * FIELD_BYTES(0) + FIELD_BYTES(4 * SL_FAILED_TAGS_MAX))
 
-_Static_assert(DEFINED_FIELDS_BYTES + 2 * FIELD_BYTES(SL_PUBLIC_KEY_BYTES) <= SL_FIELDS_BYTES_MAX,
-               "WIRE.md reserves space in every claim for two key exchange keys");
+static_assert(DEFINED_FIELDS_BYTES + 2 * FIELD_BYTES(SL_PUBLIC_KEY_BYTES) <= SL_FIELDS_BYTES_MAX,
+              "WIRE.md reserves space in every claim for two key exchange keys");
 
 static bool lengths_are_valid(uint32_t name_bytes, uint32_t zone_bytes, uint32_t fields_bytes)
 {

@@ -4,7 +4,6 @@
  * A member's identity: the name, zone, addresses, and extension fields in its ALIVE record. Strings
  * are not NUL-terminated.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/credentials.h"

@@ -6,7 +6,6 @@
  * reuses the packet buffer. The engine validates each record again, unless it is identical to the
  * stored one.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -30,11 +30,11 @@ enum { ENTRY_AT_DIGEST = 8, ENTRY_AT_FLAGS = 12, ENTRY_AT_VALUE_BYTES = 13 };
 #define ACK_DECLINING 0x02
 #define ROUTE_FLAGS   (SL_ROUTE_ZONES | SL_ROUTE_VIA | SL_ROUTE_DIRECT)
 
-_Static_assert(SL_LOG_HEAD_BYTES_MAX == SL_STREAM_BYTES + RELAY_AT_OPTIONS + 16,
-               "a RELAY with all options");
-_Static_assert(SL_LOG_HEAD_BYTES_MAX + SL_ENTRY_HEAD_BYTES <=
-                   SL_SYNC_BODY_BYTES + SL_STATE_HEAD_BYTES + SL_STATE_STAMP_BYTES,
-               "an entry that fits in a STATE frame also fits in a LOG frame");
+static_assert(SL_LOG_HEAD_BYTES_MAX == SL_STREAM_BYTES + RELAY_AT_OPTIONS + 16,
+              "a RELAY with all options");
+static_assert(SL_LOG_HEAD_BYTES_MAX + SL_ENTRY_HEAD_BYTES <=
+                  SL_SYNC_BODY_BYTES + SL_STATE_HEAD_BYTES + SL_STATE_STAMP_BYTES,
+              "an entry that fits in a STATE frame also fits in a LOG frame");
 
 uint32_t sl_log_record_write_header(uint8_t *out, uint8_t type, uint8_t flags, uint32_t length)
 {

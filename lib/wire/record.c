@@ -6,11 +6,11 @@
 #include "lib/base/assert.h"
 #include "lib/wire/record_packed.h"
 
-_Static_assert(SL_RECORD_ALIVE_BYTES_MAX == SL_RECORD_AT_VARIABLE + 4 + 16 + SL_NAME_BYTES_MAX +
-                                                SL_ZONE_BYTES_MAX + SL_FIELDS_BYTES_MAX,
-               "the longest claim");
-_Static_assert(SL_CLAIM_REQUEST_BYTES + SL_FRAME_RESERVE_BYTES <= SL_FRAME_BYTES_MIN,
-               "the largest claim must fit in a SYNC at the minimum frame size");
+static_assert(SL_RECORD_ALIVE_BYTES_MAX == SL_RECORD_AT_VARIABLE + 4 + 16 + SL_NAME_BYTES_MAX +
+                                               SL_ZONE_BYTES_MAX + SL_FIELDS_BYTES_MAX,
+              "the longest claim");
+static_assert(SL_CLAIM_REQUEST_BYTES + SL_FRAME_RESERVE_BYTES <= SL_FRAME_BYTES_MIN,
+              "the largest claim must fit in a SYNC at the minimum frame size");
 
 bool sl_record_next_prefix(struct sl_record_cursor *cursor, uint8_t *type, uint64_t *id,
                            uint64_t *word, enum sl_wire_error *error)
@@ -208,7 +208,7 @@ uint32_t sl_record_write_zone_report(uint8_t *out, uint64_t zone_id)
 }
 
 /* Compile-time check: a duplicate type number produces a duplicate case label. */
-static __attribute__((unused)) void assert_unique_record_types(uint8_t type)
+[[maybe_unused]] static void assert_unique_record_types(uint8_t type)
 {
 #define CASE(number, ...) case number:
     switch (type) {

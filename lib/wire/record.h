@@ -8,7 +8,6 @@
  * Every record starts with its type (1 byte), flags (1), and total length (2). Types below 128 and
  * from 192 up continue with an ID (8) and a state word (8).
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/hash.h"

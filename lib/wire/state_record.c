@@ -11,7 +11,7 @@
 /* The top bit is reserved: it makes the key too long to be valid. */
 #define KEY_BYTES 0xbf
 
-_Static_assert(SL_KEY_BYTES_MAX < HAS_TTL, "the length of a key fits beside the flag");
+static_assert(SL_KEY_BYTES_MAX < HAS_TTL, "the length of a key fits beside the flag");
 
 uint64_t sl_item_id(const struct sl_cluster *cluster, uint64_t originator_id, const char *key,
                     size_t key_bytes)

@@ -4,7 +4,6 @@
  * Codec for item records: key-value state, user events, and policy records (WIRE.md, "State"). An
  * item's state word is its version followed by two status bits. All functions are pure.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/hash.h"

@@ -23,8 +23,8 @@ enum {
     REPORT_AT_ORIGIN = 62,
 };
 
-_Static_assert(SL_HEADER_BYTES + SL_TABLE_REPORT_BYTES_MAX <= SL_FRAME_BYTES_MIN,
-               "reports must pass a path that drops data, so that both ends can raise an alarm");
+static_assert(SL_HEADER_BYTES + SL_TABLE_REPORT_BYTES_MAX <= SL_FRAME_BYTES_MIN,
+              "reports must pass a path that drops data, so that both ends can raise an alarm");
 
 static struct sl_dot load_dot(const uint8_t *at)
 {
@@ -150,9 +150,9 @@ static const uint8_t fields_by_type[SL_OP_TYPE_END] = {
 /* The type, two dots, the key length, the value length, and the TTL. */
 #define OP_HEAD_BYTES_MAX (1 + 2 * (VARINT_BYTES_MAX + 4) + 1 + 2 + 4)
 
-_Static_assert(OP_HEAD_BYTES_MAX + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX + SL_FRAME_RESERVE_BYTES <=
-                   SL_TABLE_DATA_BYTES_MAX,
-               "the largest entry must fit in one frame");
+static_assert(OP_HEAD_BYTES_MAX + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX + SL_FRAME_RESERVE_BYTES <=
+                  SL_TABLE_DATA_BYTES_MAX,
+              "the largest entry must fit in one frame");
 
 /* Unsigned LEB128. */
 static inline uint8_t *write_varint(uint8_t *at, uint64_t value)

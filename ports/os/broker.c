@@ -50,7 +50,7 @@ static pthread_mutex_t request_lock =
 struct reply {
     int result;
     struct iovec data;
-    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+    alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
     struct msghdr message;
 };
 
@@ -124,7 +124,7 @@ static void wait_until_deleted(int fd, unsigned timeout_ms)
  * Run the jobs that the daemon requests on the socket `node`. Termination signals stay blocked.
  * CAP_CHOWN is kept for setting the control socket's group.
  */
-static _Noreturn void broker_main(int node)
+[[noreturn]] static void broker_main(int node)
 {
     broker.is_running = true;
     prctl(PR_SET_NAME, "starling-broker");

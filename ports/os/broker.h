@@ -9,7 +9,6 @@
  * A process has at most one broker. Without one, as in the CLI and embedded nodes, jobs run in the
  * caller. Any thread may run a job; setup and teardown belong to the control thread.
  */
-#include <stdbool.h>
 #include <sys/types.h>
 
 __BEGIN_DECLS

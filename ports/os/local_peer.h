@@ -5,7 +5,6 @@
  * blocks whichever thread drops its last reference. Plain recv() and close() can do that; these
  * functions never do so on the calling thread. Thread-safe.
  */
-#include <stdbool.h>
 #include <sys/socket.h>
 #include <time.h>
 

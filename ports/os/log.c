@@ -28,7 +28,7 @@ static pthread_mutex_t write_lock = PTHREAD_MUTEX_INITIALIZER;
 static uint64_t lost, lost_reported;
 static bool has_partial_line; /* the last line was only written in part */
 
-static __thread const struct sl_log_sink *sink;
+static thread_local const struct sl_log_sink *sink;
 
 const struct sl_log_sink *sl_log_set_thread_sink(const struct sl_log_sink *to)
 {
@@ -286,8 +286,8 @@ static void format_rfc5424(struct line *line, const struct sl_log_message *m)
 
 size_t sl_log_message_format(char out[SL_LOG_BUFFER_SIZE], const struct sl_log_message *m)
 {
-    _Static_assert(2 * (SL_LOG_LINE_BYTES_MAX + SL_LOG_FIELDS_BYTES) + 1024 < SL_LOG_BUFFER_SIZE,
-                   "the longest line fits, with a backslash before every byte");
+    static_assert(2 * (SL_LOG_LINE_BYTES_MAX + SL_LOG_FIELDS_BYTES) + 1024 < SL_LOG_BUFFER_SIZE,
+                  "the longest line fits, with a backslash before every byte");
     struct line line = {.out = out};
     if (m->form == SL_LOG_TEXT)
         return sl_log_format(out, SL_LOG_LINE_BYTES_MAX + 64, m->level,

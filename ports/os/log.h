@@ -9,7 +9,6 @@
  * writes "2026-01-31T08:15:00.123+01:00 warning starlingd: eth0: link is down". For the systemd
  * journal, a priority prefix such as "<4>" replaces the time and level.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <time.h>

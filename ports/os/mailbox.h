@@ -4,7 +4,6 @@
  * A one-way mailbox between processes: shared memory that holds the latest value, and a pipe as its
  * doorbell. Neither side ever blocks, and the value outlives its writer.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/cdefs.h>
 

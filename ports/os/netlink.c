@@ -3,7 +3,6 @@
 #include "ports/os/netlink.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>

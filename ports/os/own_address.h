@@ -5,7 +5,6 @@
  * packets.
  */
 #include <net/if.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <linux/if_addr.h>

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Text utilities: UTF-8 sanitizing, endpoint formatting, tag parsing, and spelling suggestions. */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -33,7 +33,7 @@ void sl_process_exit_on_signals(void);
 
 /* Bit mask for one capability, such as SL_CAP_BIT(CHOWN). Requires <linux/capability.h>. */
 #define SL_CAP_BIT(name) (1ull << CAP_##name)
-#define SL_ANY_USER      ((uid_t)-1)
+#define SL_ANY_USER      ((uid_t) - 1)
 
 /*
  * Drop all of the calling thread's capabilities except `keep`, and set no_new_privs.

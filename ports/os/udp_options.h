@@ -2,7 +2,6 @@
 #pragma once
 #include <errno.h>
 #include <netinet/in.h>
-#include <stdbool.h>
 
 /**
  * Set the DSCP of a gossip socket, and disable fragmentation so that the engine detects a small

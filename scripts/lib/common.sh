@@ -30,6 +30,24 @@ netns_error() {
     ip netns del "$namespace" 2>/dev/null || true
 }
 
+# has_version PROGRAM MAJOR: succeeds if the compiler, or node, is installed in that version or a later one.
+has_version() {
+    local version option=-dumpversion
+    [[ $1 != node ]] || option=--version
+    version=$("$1" "$option" 2>/dev/null) && version=${version#v} && ((${version%%.*} >= $2))
+}
+
+# find_compiler NAME: prints the command for a compiler that can build Starling, which needs GCC 16 or Clang 22.
+# For cc and c++, that is GCC if possible. Debian 12 and 13 have no GCC 16, so install-deps adds clang-22 there.
+find_compiler() {
+    case $1 in
+    cc) if has_version gcc 16; then echo gcc; else find_compiler clang; fi ;;
+    c++) if has_version g++ 16; then echo g++; else find_compiler clang++; fi ;;
+    clang | clang++) if has_version "$1" 22; then echo "$1"; else echo "$1-22"; fi ;;
+    *) echo "$1" ;;
+    esac
+}
+
 # Compiler launcher: ccache, if it is installed.
 CACHED=
 ! command -v ccache >/dev/null || CACHED='ccache '
@@ -49,7 +67,7 @@ configure() {
     else
         rm -f "$dir/meson-private/coredata.dat"
     fi
-    CC=$CACHED$cc CXX=$CACHED$cxx meson setup "$dir" "$ROOT" "$@"
+    CC=$CACHED$(find_compiler "$cc") CXX=$CACHED$(find_compiler "$cxx") meson setup "$dir" "$ROOT" "$@"
 }
 
 # Sets up build/, which the demos and scripts/test share. clang++ compiles the tests fastest, but the demos do not install
@@ -58,7 +76,7 @@ configure() {
 configure_shared() {
     local dir=$ROOT/build cxx=c++ has_tests=false
     local stamp=$dir/meson-private/starling-setup
-    ! command -v clang++ >/dev/null || cxx=clang++
+    ! command -v "$(find_compiler clang++)" >/dev/null || cxx=clang++
     ! pkg-config --exists gtest openssl || has_tests=true
     local setup=("${CC:-cc}" "${CXX:-$cxx}" --buildtype=release "$PRECOMPILE" "-Dtests=$has_tests")
     [[ ! -f $stamp || $(<"$stamp") == "${setup[*]}" ]] || rm -f "$dir/build.ninja" "$dir/meson-private/cmd_line.txt" || return

@@ -395,8 +395,7 @@ TEST_F(RecordCost, PrintsCpuTimePerFrameOfSignedRecords)
     });
     Measure("STATE", [&](uint32_t n) { return Item(SL_RECORD_STATE, IdOf("b"), n, tail.data()); });
     Measure("EVENT", [&](uint32_t n) { return Item(SL_RECORD_EVENT, IdOf("b"), n, tail.data()); });
-    Measure(
-        "RELAY", [&](uint32_t) { return RelayedRange(tail.data()); }, SL_FRAME_LOG);
+    Measure("RELAY", [&](uint32_t) { return RelayedRange(tail.data()); }, SL_FRAME_LOG);
     Measure("POLICY", [&](uint32_t n) {
         return Item(SL_RECORD_POLICY, sl_authority_id(&engine->cluster), n, tail.data());
     });
@@ -478,8 +477,7 @@ TEST_F(RecordCost, PrintsCpuTimePerFrameOfChangeLogRecords)
     for (int i = 0; i < SL_WINDOW_FRAMES_MAX; i++)
         Inject(IdOf("e"), e.endpoint, RelayedRange(), SL_FRAME_LOG);
     const auto measure = [&](const char *name, const Bytes &record) {
-        Measure(
-            name, [&](uint32_t) { return record; }, SL_FRAME_LOG);
+        Measure(name, [&](uint32_t) { return record; }, SL_FRAME_LOG);
     };
     Bytes record(SL_AUDIT_BYTES);
     const sl_audit audit = {head, 0, 0, 0, head.newest};
@@ -488,8 +486,7 @@ TEST_F(RecordCost, PrintsCpuTimePerFrameOfChangeLogRecords)
     const sl_position start = {head.writer_id, 0, 0, UINT8_MAX, SL_FRAME_BYTES};
     record.resize(sl_position_write(record.data(), &start));
     measure("RANGE_REQUEST", record);
-    Measure(
-        "RELAY", [&](uint32_t) { return RelayedRange(); }, SL_FRAME_LOG);
+    Measure("RELAY", [&](uint32_t) { return RelayedRange(); }, SL_FRAME_LOG);
 }
 
 TEST_F(RecordCost, PrintsCpuTimePerFrameOfLeaseRecords)

@@ -88,8 +88,7 @@ class GreedyMember : public testing::Test
     /* During the attack, an event must arrive and a new member must join. */
     void ExpectProgress(uint64_t interval_ms, const std::function<void(const Host &)> &attack)
     {
-        AttackUntil(
-            interval_ms, attack, [] { return false; }, 2000);
+        AttackUntil(interval_ms, attack, [] { return false; }, 2000);
         ASSERT_EQ(sl_node_send_event(b.node, network.now_ns, "deploy", "", 0), 0);
         EXPECT_TRUE(AttackUntil(
             interval_ms, attack, [&] { return c.Count(SL_EVENT_USER, "b") == 1; }, 5000))
@@ -219,8 +218,8 @@ TEST_F(GreedyMember, CannotAttractEverySyncRun)
     const auto report_other_view = [&](const Host &to) {
         Send(to, SL_FRAME_GOSSIP, {}, [](uint8_t *frame) { frame[SL_HEADER_BYTES - 1] ^= 1; });
     };
-    ASSERT_TRUE(AttackUntil(
-        20, report_other_view, [&] { return to_greedy + to_others >= 300; }, 600000));
+    ASSERT_TRUE(
+        AttackUntil(20, report_other_view, [&] { return to_greedy + to_others >= 300; }, 600000));
     /* Every other run picks one of three peers at random, so expect up to a third. */
     EXPECT_GE(to_others, 300u / 6);
 }

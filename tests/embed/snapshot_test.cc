@@ -40,7 +40,7 @@ class VirtualMachine : public Host
         for (const sl_secret_memory &keys : {node->sealing->memory, node->sealing->lane_memory})
             blocks_[keys.addr].resize(keys.bytes);
         for (auto &block : blocks_) {
-#ifdef SL_ARENA_HAS_RED_ZONES
+#ifdef __SANITIZE_ADDRESS__
             ASAN_UNPOISON_MEMORY_REGION(block.first, block.second.size());
 #endif
             memcpy(block.second.data(), block.first, block.second.size());

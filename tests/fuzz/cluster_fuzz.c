@@ -323,7 +323,7 @@ static struct sl_node_options make_options(struct host *h)
     const struct sl_endpoint none = {.port = 0};
     const bool is_mixed = (run.mode & IPV6) != 0;
     static const char *const small_store[] = {"max_members=64", "max_kv_keys=16384", NULL};
-    _Static_assert(MEMBERS_MAX == 64, "the setting must match");
+    static_assert(MEMBERS_MAX == 64, "the setting must match");
     return (struct sl_node_options){
         .size_bytes = sizeof(struct sl_node_options),
         .cluster = "fuzz",

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The bytes from which a fuzz target draws its choices. After their end, every choice is 0. */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -39,7 +39,7 @@ enum mode {
 };
 
 struct frame {
-    _Alignas(8) uint8_t bytes[SL_FRAME_BYTES];
+    alignas(8) uint8_t bytes[SL_FRAME_BYTES];
     uint32_t length_bytes, from, to;
     bool has_pair_key;
 };
@@ -225,7 +225,7 @@ static void step(struct node *node, const struct sl_input *input)
 /* Relayed probes are dropped, so one blocked path is enough to get a node declared dead. */
 static void deliver(struct frame f)
 {
-    static _Alignas(SL_CACHE_LINE) uint8_t input[sizeof(struct sl_input) + SL_FRAME_BYTES];
+    static alignas(SL_CACHE_LINE) uint8_t input[sizeof(struct sl_input) + SL_FRAME_BYTES];
     struct node *node = &run.nodes[f.to];
     struct sl_frame_io io = {.bytes = f.bytes,
                              .length_bytes = f.length_bytes,

@@ -27,7 +27,7 @@ static void retire(void *host, struct sl_retire_ticket *ticket)
 /* Creates a view with one member whose public key is known. */
 static struct sl_view *make_view(void)
 {
-    static _Alignas(SL_CACHE_LINE) uint64_t memory[1 << 14];
+    static alignas(SL_CACHE_LINE) uint64_t memory[1 << 14];
     static const uint8_t tail[SL_TAIL_BYTES] = {0};
     const uint8_t ip[] = {10, 0, 0, 1};
     const struct sl_view_config config = {.max_members = 16,

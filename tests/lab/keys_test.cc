@@ -426,9 +426,8 @@ TEST_F(EncryptionKeys, SurvivorOfPairCanRotateAfterFollowingAdvice)
 {
     ASSERT_NO_FATAL_FAILURE(start(2, 2));
     n(1).crash();
-    ASSERT_TRUE(await("n1 is removed", [&] {
-        return n(2).run_cli({"remove", "n1"})->wait_exit() == 0;
-    }));
+    ASSERT_TRUE(
+        await("n1 is removed", [&] { return n(2).run_cli({"remove", "n1"})->wait_exit() == 0; }));
     const auto refusal = n(2).run_cli({"keyring", "--expect", old_key.id});
     EXPECT_EQ(refusal->wait_exit(), 1);
     EXPECT_NE(refusal->out().find("from join.seeds and run"), std::string::npos) << refusal->out();

@@ -94,9 +94,8 @@ TEST_F(Link, NodeStartedWithLinkDownJoinsAfterLinkUp)
         EXPECT_TRUE(await_link(late, "down"));
         EXPECT_TRUE(late.logs("the link is down"));
         ip("link set eth0 up");
-        EXPECT_TRUE(await("both are one cluster", [&] {
-            return first.alive({"n1", "n2"}) && late.alive({"n1", "n2"});
-        }));
+        EXPECT_TRUE(await("both are one cluster",
+                          [&] { return first.alive({"n1", "n2"}) && late.alive({"n1", "n2"}); }));
         EXPECT_EQ(late.process().err().find("is not responding"), std::string::npos);
         for (Node *node : {&late, &first}) {
             node->process().signal(SIGTERM);
@@ -325,9 +324,8 @@ TEST_F(Link, MemifReconnectsAfterEitherSideRestarts)
         return await("the server is up", [&] { return server.phase() != ""; });
     };
     auto meet = [&] {
-        return await("both are one cluster", [&] {
-            return server.alive({"n1", "n2"}) && client.alive({"n1", "n2"});
-        });
+        return await("both are one cluster",
+                     [&] { return server.alive({"n1", "n2"}) && client.alive({"n1", "n2"}); });
     };
     ASSERT_TRUE(serve());
     client.start(as_owner);

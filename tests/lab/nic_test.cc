@@ -281,11 +281,11 @@ TEST_F(Nic, SmallerMtuLeavesInterfaceAndMacvlanUnchanged)
 
 TEST_F(Nic, ExitKeepsForeignXdpProgramAndMtu)
 {
-    if (Process({"clang", "--version"}).wait_exit() != 0)
+    if (Process({"clang-22", "--version"}).wait_exit() != 0)
         GTEST_SKIP() << "clang compiles the program";
     const std::string program = scratch + "/filter.o";
     shell("echo '__attribute__((section(\"xdp\"))) int filter(void *c) { return 2; }' |\n"
-          "clang -O2 -target bpf -xc -c - -o " +
+          "clang-22 -O2 -target bpf -xc -c - -o " +
           program);
     for (const std::string spec : {"af_xdp:eth0", "af_xdp:eth0,shared"}) {
         Node node(net(), 1);

@@ -365,12 +365,12 @@ TEST_F(Remedy, RaisingMemlockLimitAllowsStartup)
 
 TEST_F(Remedy, UnloadingForeignXdpProgramOrUsingAfPacketAllowsStartup)
 {
-    if (Process({"clang", "--version"}).wait_exit() != 0)
+    if (Process({"clang-22", "--version"}).wait_exit() != 0)
         GTEST_SKIP() << "clang compiles the program";
     std::string file = run_dir() + "/pass";
     std::ofstream(file + ".c") << "__attribute__((section(\"xdp\"), used)) int pass(void *c) "
                                   "{ return 2; }\n";
-    run({"clang", "-O2", "-g", "-target", "bpf", "-c", file + ".c", "-o", file + ".o"});
+    run({"clang-22", "-O2", "-g", "-target", "bpf", "-c", file + ".c", "-o", file + ".o"});
     net().bash("ip -n ${LAB}2 link set dev eth0 xdp obj " + file + ".o sec xdp");
     for (const char *port : {"af_xdp:eth0,shared", "af_xdp:eth0"}) {
         node->start({std::string("--port.device=") + port});

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The state of the table model, and its options. README.md explains what it includes. */
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

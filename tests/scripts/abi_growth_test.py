@@ -22,7 +22,7 @@ STRUCT = re.compile(r"^struct (\w+) \{(.*?)^\};", re.M | re.S)
 FIXED = {"sl_endpoint", "sl_dpdk_route", "sl_group_candidate", "sl_failover_voters", "sl_retire_ticket",
          "sl_table_copy", "sl_write", "sl_lookup", "sl_change"}
 DPDK_CFLAGS = subprocess.check_output(["pkg-config", "--cflags", "libdpdk"], text=True).split()
-GCC = ["gcc", "-O0", "-g1", "-w", "-fsanitize=address"]
+CC = [sys.argv.pop(1), "-O0", "-g1", "-w", "-fsanitize=address"]
 
 
 def run(*command, **options):
@@ -45,7 +45,7 @@ def library_objects(archives, top):
         if includes_api(BUILD / entry["file"], set()):
             flags = [flag for flag in shlex.split(entry["command"]) if re.match("-(I|D|m|std)", flag)]
             output = top / entry["output"].replace("/", "-")
-            run(*GCC, f"-I{top}", f"-I{top}/lib", *flags, *DPDK_CFLAGS, "-c", entry["file"], "-o", output)
+            run(*CC, f"-I{top}", f"-I{top}/lib", *flags, *DPDK_CFLAGS, "-c", entry["file"], "-o", output)
             yield output
         else:
             yield BUILD / entry["output"]
@@ -77,7 +77,7 @@ class AbiGrowth(unittest.TestCase):
             top = pathlib.Path(directory)
             write_grown_headers(top / "lib/starling")
             run("ar", "rcsT", top / "grown.a", *library_objects(archives, top))
-            run(*GCC, "-fno-lto", f"-I{ROOT}/lib", *DPDK_CFLAGS, PROGRAM, "-o", top / "program",
+            run(*CC, "-fno-lto", f"-I{ROOT}/lib", *DPDK_CFLAGS, PROGRAM, "-o", top / "program",
                 top / "grown.a", *libraries, *private)
             run(top / "program", "--no-huge", "--no-shconf", "--no-telemetry", "--no-pci", "-m", "128", "--vdev=net_ring0",
                 "--vdev=net_ring1", env=dict(os.environ, ASAN_OPTIONS="detect_leaks=0:detect_stack_use_after_return=1"))

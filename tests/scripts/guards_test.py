@@ -6,11 +6,13 @@ import runpy
 import shutil
 import subprocess
 import sys
+import sys
 import tempfile
 import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+CC = sys.argv.pop(1)
 LAYERING = "scripts/dev/layering.py"
 
 
@@ -19,7 +21,7 @@ def run(*command):
 
 
 def compile_with_type(number):
-    return run("gcc", "-std=gnu11", "-D_GNU_SOURCE", "-fsyntax-only", "-I.", "-Ilib", "-DSL_LATER_MEMBER_RECORDS(X)=",
+    return run(CC, "-std=gnu23", "-D_GNU_SOURCE", "-fsyntax-only", "-I.", "-Ilib", "-DSL_LATER_MEMBER_RECORDS(X)=",
                f"-DSL_LATER_TRANSITIVE_TYPES(X)=X({number}, TRIAL, take)", "lib/wire/record.c")
 
 

@@ -86,7 +86,7 @@ class Installed(unittest.TestCase):
         self.await_line(first, "^dead second")
 
     def test_static_flags_select_the_archive(self):
-        program = self.compile("member.c", ["clang"], *self.flags("--static", "--libs"))
+        program = self.compile("member.c", ["clang-22"], *self.flags("--static", "--libs"))
         self.assertNotIn("libstarling", run("readelf", "--dynamic", program))
 
     def with_go(self, directory, *command):
@@ -189,7 +189,7 @@ class Installed(unittest.TestCase):
         for header in sorted(self.headers.iterdir()):
             if header.name == "graph.h":  # it needs a program with DPDK's graph library: tests/dpdk/libstarling-dpdk/graph.c
                 continue
-            for compiler in (["gcc", "-std=c11", "-xc"], ["clang", "-std=c11", "-xc"], ["g++", "-std=c++17", "-xc++"]):
+            for compiler in (["gcc", "-std=c11", "-xc"], ["clang-22", "-std=c11", "-xc"], ["g++", "-std=c++17", "-xc++"]):
                 with self.subTest(header=header.name, compiler=compiler[0]):
                     run(*compiler, *WARNINGS, "-pedantic", "-fsyntax-only", f"-I{self.headers.parent}", "-include", header, program)
 

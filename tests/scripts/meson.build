@@ -11,7 +11,7 @@ test('bench-cluster', find_program('python3'), args: [files('bench_cluster_test.
 test('bench-replicate', find_program('python3'), args: [files('replicate_test.py'), meson.project_build_root()], suite: 'tools',
   depends: [starling_cli, starling_bench, starling_sim], timeout: 300)
 test('hooks', find_program('python3'), args: files('hooks_test.py'), suite: 'tools')
-test('guards', find_program('python3'), args: files('guards_test.py'), suite: ['tools', 'compiles'], timeout: 120)
+test('guards', find_program('python3'), args: [files('guards_test.py'), cc.cmd_array()[-1]], suite: ['tools', 'compiles'], timeout: 120)
 test('pages', find_program('python3'), args: files('pages_test.py'), suite: 'scripts')
 test('lease-model', find_program('python3'), args: files('lease_model_test.py'), suite: ['tools', 'compiles'], timeout: 120)
 test('table-model', find_program('python3'), args: [files('table_model_test.py'), table_model, 'Quick'], suite: 'tools', timeout: 300)
@@ -38,6 +38,6 @@ test('examples', find_program('python3'), args: files('examples_test.py'), suite
 test('installed', find_program('python3'), args: [files('installed_test.py'), meson.project_build_root()], suite: ['tools', 'compiles'],
   depends: [libraries, starling_cli, starling_web], timeout: 400)
 test('subproject', find_program('python3'), args: files('subproject_test.py'), suite: ['tools', 'compiles'])
-test('abi-growth', find_program('python3'), args: [files('abi_growth_test.py'), meson.project_build_root()], suite: ['tools', 'compiles'],
-  depends: libraries, timeout: 300)
+test('abi-growth', find_program('python3'), args: [files('abi_growth_test.py'), meson.project_build_root(), cc.cmd_array()[-1]],
+  suite: ['tools', 'compiles'], depends: libraries, timeout: 300)
 test('abi', find_program('python3'), args: meson.project_source_root() / 'scripts/dev/abi', suite: ['tools', 'compiles'])

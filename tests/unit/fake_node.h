@@ -110,7 +110,7 @@ class FakeNode
             return self(c)->kv.watch(config->query, out);
         };
         node_.watched = [](void *c, struct sl_subscriber *watch, struct sl_change *out,
-                           char(*members)[SL_NAME_BYTES_MAX + 1], unsigned) {
+                           char (*members)[SL_NAME_BYTES_MAX + 1], unsigned) {
             const int count = self(c)->kv.watched(watch, out);
             struct sl_kv_item item = {};
             item.originator_id = count > 0 ? out->member_id : 0;

@@ -4,7 +4,6 @@
  * Ground truth for the resurrection invariants: when each node generation ended, and the blackouts
  * during which some nodes could not have learned about it.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

@@ -5,7 +5,6 @@
  * tests can trigger each violation. A viewer is the node whose membership view is being examined.
  * Times named at_ns are relative to the start of the run.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

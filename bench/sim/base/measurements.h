@@ -5,7 +5,6 @@
  * crash; how long joins took; and how many views were correct. Times are relative to the start of
  * the run.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

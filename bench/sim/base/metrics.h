@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The metrics of a run. A metric added here appears in reports and can be used in `expect`. */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

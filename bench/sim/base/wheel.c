@@ -7,7 +7,7 @@
 
 #define PER_SLAB 4096
 
-_Static_assert(sizeof(struct sim_chunk) == 64, "a cache line");
+static_assert(sizeof(struct sim_chunk) == 64, "a cache line");
 
 bool sim_wheel_create(struct sim_wheel *wheel, uint64_t tick)
 {

@@ -8,7 +8,6 @@
  * Canceling or rescheduling leaves a stale entry that is skipped later. Timers beyond the wheel's
  * range wait in an overflow list that is scanned once per revolution.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

@@ -65,9 +65,9 @@ static void replay_record(struct sim_forgery *forgery, uint32_t topic)
 
 static void add_records(struct sim_forgery *forgery)
 {
-    static void (*const invent[])(struct sim_forgery * forgery) = {sim_forgery_add_member_record,
-                                                                   sim_forgery_add_skippable_record,
-                                                                   sim_forgery_add_state_record};
+    static void (*const invent[])(struct sim_forgery *forgery) = {sim_forgery_add_member_record,
+                                                                  sim_forgery_add_skippable_record,
+                                                                  sim_forgery_add_state_record};
     uint32_t topic = (uint32_t)forgery->attack->topic - SIM_ABOUT_MEMBERS;
     if (forgery->attack->topic > SIM_ABOUT_STATE)
         topic = sim_forgery_rand_below(forgery, 3);

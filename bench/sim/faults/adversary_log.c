@@ -77,7 +77,7 @@ static void append_forged_entry(struct sim_forgery *forgery, struct sl_range *ra
 
 static void append_entries(struct sim_forgery *forgery, struct sl_range *range, uint64_t after)
 {
-    static void (*const kinds[])(struct sim_forgery * forgery, struct sl_range * range) = {
+    static void (*const kinds[])(struct sim_forgery *forgery, struct sl_range *range) = {
         append_stored_entry, append_captured_entry, append_forged_entry};
     range->after = range->through = fuzz_version(forgery, after);
     for (uint32_t left = sim_forgery_rand_below(forgery, ENTRIES_MAX); left > 0; left--)

@@ -377,7 +377,7 @@ static uint32_t write_random_skippable_record(struct sim_forgery *forgery)
 
 void sim_forgery_add_skippable_record(struct sim_forgery *forgery)
 {
-    static uint32_t (*const kinds[])(struct sim_forgery * forgery) = {
+    static uint32_t (*const kinds[])(struct sim_forgery *forgery) = {
         write_zone_report,
         write_digest,
         write_buckets,
@@ -601,7 +601,7 @@ static uint32_t write_transitive_record(struct sim_forgery *forgery)
 
 void sim_forgery_add_state_record(struct sim_forgery *forgery)
 {
-    static uint32_t (*const kinds[])(struct sim_forgery * forgery) = {
+    static uint32_t (*const kinds[])(struct sim_forgery *forgery) = {
         write_value, write_deletion, write_new_run,
         write_event, write_policy,   write_transitive_record,
     };

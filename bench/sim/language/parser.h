@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Tokenizer and basic parsers for one line of a scenario. Only the first error is reported. */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

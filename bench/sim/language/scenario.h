@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* A scenario as read from its file; README.md describes the language. A run does not change it. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "bench/sim/language/selector.h"

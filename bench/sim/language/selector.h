@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Node selectors of the scenario language. Some are fixed; others are evaluated at run time. */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

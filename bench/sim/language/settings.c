@@ -12,11 +12,11 @@
 #include "lib/host/profile.h"
 #include "ports/os/plain_text.h"
 
-#define KNOB(kind, name, field)                                                         \
-    {                                                                                   \
-        .key = name, .type = kind, .offset = offsetof(struct sl_options, config.field), \
-        .max = UINT64_MAX                                                               \
-    }
+#define KNOB(kind, name, field)                           \
+    {.key = name,                                         \
+     .type = kind,                                        \
+     .offset = offsetof(struct sl_options, config.field), \
+     .max = UINT64_MAX}
 #define NUMBER(name)   KNOB(SL_OPTION_NUMBER, #name, name)
 #define SIZE(name)     KNOB(SL_OPTION_SIZE, #name, name)
 #define DURATION(name) KNOB(SL_OPTION_DURATION, #name, name##_ns)

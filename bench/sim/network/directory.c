@@ -7,7 +7,7 @@
 
 #include "bench/sim/language/settings.h"
 
-_Static_assert(SIM_NODES_MAX < 1 << 16, "the node index must fit in two address bytes");
+static_assert(SIM_NODES_MAX < 1 << 16, "the node index must fit in two address bytes");
 
 struct sl_endpoint sim_make_endpoint(uint32_t node, uint8_t moves)
 {

@@ -409,7 +409,7 @@ static void update_path(struct sim_path *path, const struct sim_action *action, 
         path->blocked |= (uint8_t)(1u << action->number);
         return;
     case SIM_UNBLOCK:
-        path->blocked &= (uint8_t) ~(1u << action->number);
+        path->blocked &= (uint8_t)~(1u << action->number);
         return;
     case SIM_BURST:
         path->burst = action->millionths;

@@ -10,7 +10,6 @@
  * A link of limited rate is a tail-drop queue. All traffic between two zones shares one in each
  * direction, and so does all traffic of a host.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "bench/prng.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Packet buffers: a pool that grows on demand, the replay queue and the adversary's tap. */
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

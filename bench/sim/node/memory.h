@@ -5,7 +5,6 @@
  * cluster the arrays start out identical, so nodes map one copy-on-write image. Otherwise, 10,000
  * views of 10,000 members would need 3 GB.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

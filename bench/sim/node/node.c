@@ -36,7 +36,7 @@ static bool host_alloc_frame(void *context, struct sl_buffer *buffer)
 static void send_ecmp_copy(struct sim_node *node, const struct sl_buffer *buffer,
                            uint32_t length_bytes, const struct sl_endpoint *to, uint64_t to_id)
 {
-    _Alignas(8) uint8_t copy[SL_ECMP_COPY_BYTES_MAX];
+    alignas(8) uint8_t copy[SL_ECMP_COPY_BYTES_MAX];
     memcpy(copy, buffer->bytes, length_bytes);
     sl_lane_seal_frame(node->lane, copy, length_bytes, to_id, to->plane);
     node->world->flow = (buffer->flow - 1) % SL_ECMP_PORTS + 1;

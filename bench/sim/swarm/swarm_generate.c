@@ -54,8 +54,8 @@ void sim_draft_add_action(struct sim_draft *draft, const struct sim_draft_event 
 }
 
 /* Add an action that runs at `at_ms` to the generated scenario. */
-static void __attribute__((format(printf, 3, 4)))
-add_action(struct generator *gen, uint64_t at_ms, const char *format, ...)
+static void __attribute__((format(printf, 3, 4))) add_action(struct generator *gen, uint64_t at_ms,
+                                                             const char *format, ...)
 {
     struct sim_draft_event event = {.at_ms = at_ms, .spares_host = at_ms % 2 == 1};
     va_list arguments;
@@ -66,8 +66,8 @@ add_action(struct generator *gen, uint64_t at_ms, const char *format, ...)
 }
 
 /* Add a setup statement, such as `voters n1-n3`, to the generated scenario. */
-static void __attribute__((format(printf, 2, 3)))
-add_statement(struct generator *gen, const char *format, ...)
+static void __attribute__((format(printf, 2, 3))) add_statement(struct generator *gen,
+                                                                const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);

@@ -41,8 +41,8 @@ static uint32_t random_between(struct generator *gen, uint32_t min, uint32_t max
     return min + sl_prng_below(&gen->prng, max - min + 1);
 }
 
-static void __attribute__((format(printf, 3, 4)))
-add_action(struct generator *gen, uint32_t at_ms, const char *format, ...)
+static void __attribute__((format(printf, 3, 4))) add_action(struct generator *gen, uint32_t at_ms,
+                                                             const char *format, ...)
 {
     struct sim_draft_event event = {.at_ms = at_ms, .spares_host = at_ms % 2 == 1};
     va_list arguments;

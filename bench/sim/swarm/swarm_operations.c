@@ -36,9 +36,9 @@ static bool random_chance(struct generator *gen, uint32_t percent)
     return sl_prng_below(&gen->prng, 100) < percent;
 }
 
-static void __attribute__((format(printf, 3, 0)))
-add_event(struct generator *gen, struct sim_draft_event event, const char *format,
-          va_list arguments)
+static void __attribute__((format(printf, 3, 0))) add_event(struct generator *gen,
+                                                            struct sim_draft_event event,
+                                                            const char *format, va_list arguments)
 {
     event.spares_host = (event.at_ms + gen->draft->seed) % 2 == 1;
     vsnprintf(event.what, sizeof(event.what), format, arguments);
@@ -146,9 +146,10 @@ struct disturbance {
     uint32_t node, duration_ms, period_ms, repeats;
 };
 
-static void __attribute__((format(printf, 4, 5)))
-add_step(struct generator *gen, const struct disturbance *d, uint32_t offset_ms, const char *format,
-         ...)
+static void __attribute__((format(printf, 4, 5))) add_step(struct generator *gen,
+                                                           const struct disturbance *d,
+                                                           uint32_t offset_ms, const char *format,
+                                                           ...)
 {
     struct sim_draft_event event = {.at_ms = gen->now_ms + offset_ms, .every_ms = d->period_ms};
     event.until_ms = event.at_ms + d->repeats * d->period_ms;

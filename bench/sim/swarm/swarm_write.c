@@ -17,8 +17,8 @@ struct textbuf {
     bool full;
 };
 
-static void __attribute__((format(printf, 2, 3)))
-append_text(struct textbuf *buf, const char *format, ...)
+static void __attribute__((format(printf, 2, 3))) append_text(struct textbuf *buf,
+                                                              const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The liveness invariants of failover groups, checked from the side of a client that caches ARP. */
-#include <stdbool.h>
 #include <sys/cdefs.h>
 
 __BEGIN_DECLS

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Invariants that compare the nodes' views with which nodes can actually reach each other. */
-#include <stdbool.h>
 #include <sys/cdefs.h>
 
 __BEGIN_DECLS

@@ -5,7 +5,6 @@
  * have it. Engines report each change through callbacks. By default they also share these records,
  * so each node stores only an index.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
 

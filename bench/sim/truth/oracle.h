@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The oracle compares the events that engines report with the simulator's ground truth. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "bench/sim/base/measurements.h"

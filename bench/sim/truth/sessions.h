@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Simulates an application that keeps sessions in its group's table. table_oracle.h judges them. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "bench/sim/base/measurements.h"

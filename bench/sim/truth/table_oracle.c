@@ -11,9 +11,8 @@
 /* Owners that write in the same millisecond may do so in either order. */
 #define CLOCK_ERROR_NS_MIN SL_MILLISECOND_NS
 
-#define FOR_EACH_COPY(copy, oracle)                                                               \
-    for (__auto_type copy = (oracle)->copies + 0; copy < (oracle)->copies + (oracle)->copy_count; \
-         copy++)
+#define FOR_EACH_COPY(copy, oracle) \
+    for (auto copy = (oracle)->copies + 0; copy < (oracle)->copies + (oracle)->copy_count; copy++)
 
 void sim_oracle_create(struct sim_table_oracle *oracle, struct sim_world *world, uint32_t group,
                        uint32_t key_count)

@@ -7,7 +7,6 @@
  * A write is named by its serial number, which is the time of the write, forced to increase. A set
  * stores that number as its value.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/gossip/feed/watch.h"

@@ -4,7 +4,6 @@
  * Reads policy records from the authority's store and passes them to the engine. Only members
  * elected as relays read a shared store; a local file is always read. Runs on the control thread.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/hash.h"

@@ -430,9 +430,9 @@ static enum sl_bfd_drop receive_packet(struct sl_bfd_speaker *speaker,
 void sl_bfd_speaker_input(struct sl_bfd_speaker *speaker, const struct sl_net_bfd_rx *rx,
                           uint64_t now_ns)
 {
-    _Static_assert(SL_DROP_BFD_ECHO_STALE - SL_DROP_BFD_VERSION ==
-                       SL_BFD_DROP_ECHO_OLD - SL_BFD_DROP_VERSION,
-                   "the BFD drop counters must match enum sl_bfd_drop");
+    static_assert(SL_DROP_BFD_ECHO_STALE - SL_DROP_BFD_VERSION ==
+                      SL_BFD_DROP_ECHO_OLD - SL_BFD_DROP_VERSION,
+                  "the BFD drop counters must match enum sl_bfd_drop");
     advance_time(speaker, now_ns);
     enum sl_bfd_drop drop = receive_packet(speaker, rx);
     if (drop == SL_BFD_ACCEPTED)

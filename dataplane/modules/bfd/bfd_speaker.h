@@ -4,7 +4,6 @@
  * Runs BFD sessions (RFC 5880) on the engine core. Session requests come from the control thread
  * through a mailbox (lib/modules/bfd/mailbox.h), and packets come from all workers.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <rte_mbuf.h>

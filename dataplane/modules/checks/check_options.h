@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The [check NAME] sections of the configuration. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/limits.h"

@@ -163,7 +163,7 @@ uint32_t sl_check_count_listeners(pid_t pid)
     return count;
 }
 
-static _Noreturn void exit_with_error(const char *subject, const char *reason)
+[[noreturn]] static void exit_with_error(const char *subject, const char *reason)
 {
     dprintf(STDERR_FILENO, "%s: %s\n", subject, reason);
     _exit(1);
@@ -203,7 +203,7 @@ static void drop_privileges(const struct sl_check_config *c)
         exit_with_error("cannot drop capabilities", strerror(errno));
 }
 
-static _Noreturn void run_tcp_check(const char *target)
+[[noreturn]] static void run_tcp_check(const char *target)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
     struct addrinfo *address;
@@ -220,7 +220,7 @@ static _Noreturn void run_tcp_check(const char *target)
 }
 
 /* The output omits the URL, which may contain a password. */
-static _Noreturn void run_http_check(const struct sl_check_config *c, int ca_fd)
+[[noreturn]] static void run_http_check(const struct sl_check_config *c, int ca_fd)
 {
     char ca_path[32] = "";
     if (ca_fd > 0)

@@ -5,7 +5,6 @@
  * call these functions.
  */
 #include <linux/capability.h>
-#include <stdbool.h>
 
 #include "dataplane/modules/checks/check_options.h"
 #include "ports/os/process.h"
@@ -42,5 +41,5 @@ uint32_t sl_check_count_listeners(pid_t pid);
  * first, because this function takes over the calling process. `lifeline_fd` is the read end of a
  * pipe: closing its write end kills the check and all of its descendants.
  */
-__attribute__((noreturn)) void sl_check_exec(const struct sl_check_config *config, int output_fd,
-                                             int lifeline_fd);
+[[noreturn]] void sl_check_exec(const struct sl_check_config *config, int output_fd,
+                                int lifeline_fd);

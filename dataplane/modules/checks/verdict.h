@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Turns the results of a check's runs into a verdict, with hysteresis and flap damping. */
-#include <stdbool.h>
 
 #include "dataplane/modules/checks/check_options.h"
 

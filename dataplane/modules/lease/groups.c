@@ -441,7 +441,7 @@ static int check_vip_interface(const struct check *c, const char *interface)
     return 0;
 }
 
-_Static_assert(SL_FAMILY_VIPS >= SL_GROUPS_MAX, "the limit on IDs must also limit the VIPs");
+static_assert(SL_FAMILY_VIPS >= SL_GROUPS_MAX, "the limit on IDs must also limit the VIPs");
 
 /* One vote request must hold the IDs of all groups and their aliases. */
 static int check_id_count(struct check *c, const struct sl_options_group *g)

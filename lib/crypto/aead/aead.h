@@ -7,7 +7,6 @@
  *
  * Any number of threads may seal and open between sl_aead_init() and sl_aead_close().
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

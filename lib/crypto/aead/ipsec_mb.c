@@ -7,8 +7,8 @@
 
 #include <intel-ipsec-mb.h>
 
-_Static_assert(sizeof(struct gcm_key_data) <= SL_AEAD_PREPARED_BYTES_MAX,
-               "SL_AEAD_PREPARED_BYTES_MAX is too small");
+static_assert(sizeof(struct gcm_key_data) <= SL_AEAD_PREPARED_BYTES_MAX,
+              "SL_AEAD_PREPARED_BYTES_MAX is too small");
 
 static IMB_MGR *get_manager(const struct sl_aead *aead)
 {

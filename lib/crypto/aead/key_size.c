@@ -23,7 +23,7 @@ static const uint8_t test_key[SL_AEAD_KEY_BYTES_MAX] = {1};
  */
 static uint32_t measure_written_bytes(const struct sl_aead *aead)
 {
-    _Alignas(64) uint8_t keys[2][SL_AEAD_PREPARED_BYTES_MAX];
+    alignas(64) uint8_t keys[2][SL_AEAD_PREPARED_BYTES_MAX];
     uint32_t bytes = aead->library->struct_bytes;
     for (int i = 0; i < 2; i++) {
         memset(keys[i], i, sizeof(keys[i]));

@@ -18,7 +18,6 @@
  *
  * Each table belongs to one thread.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

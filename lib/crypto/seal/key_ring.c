@@ -2,7 +2,6 @@
 #include "lib/crypto/seal/key_ring.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 

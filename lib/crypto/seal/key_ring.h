@@ -9,7 +9,6 @@
  *
  * The text format (WIRE.md, "Keys") has one line per key, with the suite and the secret in hex.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
  * Per-lane cache of expanded TX keys derived from pair secrets (pairs.h). The RX keys are in
  * the security associations. Each cache belongs to one thread.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/crypto/aead/aead.h"

@@ -5,7 +5,6 @@
  * "Pair keys"). They do not change with the key epoch. One writer thread derives them
  * (lib/crypto/sign/pairing.h). Any lane may read them and request missing ones.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/crypto/aead/aead.h"

@@ -4,7 +4,6 @@
  * Decryption of captured frames. Unlike a lane (seal.h), the reader keeps no per-sender state and
  * accepts replays. Not thread-safe.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/crypto/seal/key_ring.h"

@@ -8,7 +8,6 @@
  * advances by thousands between two frames to this node. Such a jump clears the whole window, so
  * the common case never touches the bitmap.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/macros.h"

@@ -8,7 +8,7 @@
 #include "lib/host/limits.h"
 #include "lib/wire/record_prefix.h"
 
-_Static_assert(SL_WORKERS_MAX <= SL_LANE_CRASH_NOTICE, "overlapping lanes would repeat nonces");
+static_assert(SL_WORKERS_MAX <= SL_LANE_CRASH_NOTICE, "overlapping lanes would repeat nonces");
 
 bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal_node *node,
                     uint32_t max_members, uint8_t lane)
@@ -43,8 +43,9 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
  * Derive a new TX key if the next `count` frames need one. Return the first frame's counter minus
  * 1.
  */
-static inline __attribute__((always_inline)) uint64_t
-update_tx_key(struct sl_seal *seal, const struct sl_key_ring *ring, uint8_t *frame, uint32_t count)
+static inline __attribute__((always_inline)) uint64_t update_tx_key(struct sl_seal *seal,
+                                                                    const struct sl_key_ring *ring,
+                                                                    uint8_t *frame, uint32_t count)
 {
     const struct sl_key_epoch epoch = sl_key_epoch_load(seal->node);
     const uint64_t epoch_salt = sl_key_epoch_salt(seal->node, epoch);
@@ -551,10 +552,9 @@ prefetch_window_and_key(const struct sl_associations *sas, struct sl_association
  * Check the headers and look up the associations. Per-sender state rarely fits in the CPU cache, so
  * each stage prefetches for the whole burst before the next stage reads.
  */
-static inline __attribute__((always_inline)) uint32_t
-collect_decrypt_candidates(struct sl_seal *seal, const struct sl_key_ring *ring,
-                           struct sl_sealed *frames, uint32_t count, struct candidate *candidates,
-                           bool has_pairs)
+static inline __attribute__((always_inline)) uint32_t collect_decrypt_candidates(
+    struct sl_seal *seal, const struct sl_key_ring *ring, struct sl_sealed *frames, uint32_t count,
+    struct candidate *candidates, bool has_pairs)
 {
     uint32_t found = 0;
     for (uint32_t i = 0; i < count; i++) {

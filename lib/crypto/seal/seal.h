@@ -5,7 +5,6 @@
  * each key epoch, from the cluster key or, for pair keys, from a secret shared with one peer
  * (pairs.h). A struct sl_seal belongs to one lane and its thread, and handles both TX and RX.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/hash.h"

@@ -30,11 +30,9 @@ enum encoding { HEX, TEXT, NUMBER, SHORT_NUMBER };
 #define CERTIFICATE (1u << SL_CREDENTIAL_CERTIFICATE)
 #define PUBLIC      (1u << SL_CREDENTIAL_AUTHORITY | CERTIFICATE)
 
-#define FIELD(keyword, encoding, kinds, member)                           \
-    {                                                                     \
-        keyword, encoding, kinds, offsetof(struct sl_credential, member), \
-            sizeof(((struct sl_credential *)0)->member)                   \
-    }
+#define FIELD(keyword, encoding, kinds, member)                        \
+    {keyword, encoding, kinds, offsetof(struct sl_credential, member), \
+     sizeof(((struct sl_credential *)0)->member)}
 
 static const struct field {
     const char *keyword;

@@ -13,7 +13,6 @@
  *
  * All functions are thread-safe.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,11 +5,11 @@
 
 #include "lib/base/secret_memory.h"
 
-_Static_assert(sizeof(struct sl_private_key) == crypto_sign_SECRETKEYBYTES &&
-                   SL_PRIVATE_KEY_BYTES == crypto_sign_SEEDBYTES &&
-                   SL_PUBLIC_KEY_BYTES == crypto_sign_PUBLICKEYBYTES &&
-                   SL_SIGNATURE_BYTES == crypto_sign_BYTES,
-               "key and signature sizes must match libsodium");
+static_assert(sizeof(struct sl_private_key) == crypto_sign_SECRETKEYBYTES &&
+                  SL_PRIVATE_KEY_BYTES == crypto_sign_SEEDBYTES &&
+                  SL_PUBLIC_KEY_BYTES == crypto_sign_PUBLICKEYBYTES &&
+                  SL_SIGNATURE_BYTES == crypto_sign_BYTES,
+              "key and signature sizes must match libsodium");
 
 bool sl_ed25519_init(void)
 {

@@ -5,7 +5,6 @@
  * key in each member's signed ALIVE record. One derivation takes about 70 us, so it runs on the
  * signature verification thread. Workers' requests for the secrets of unknown members are ignored.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/crypto/seal/pairs.h"

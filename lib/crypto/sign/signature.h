@@ -5,7 +5,6 @@
  * label and the cluster's hash key, so a signature is not valid for another purpose or cluster. See
  * WIRE.md, "Signatures". All functions are pure.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -379,7 +379,7 @@ uint32_t sl_accusers_write_record(struct sl_engine *e, uint8_t *out, uint32_t ca
 
 /* ---- Requests for signatures ---- */
 
-_Static_assert(SL_KNOWN_ACCUSERS_MAX < SL_ACCUSERS_NEEDED, "a reply must have space for the DEAD");
+static_assert(SL_KNOWN_ACCUSERS_MAX < SL_ACCUSERS_NEEDED, "a reply must have space for the DEAD");
 
 static uint32_t reply_bytes(const struct sl_want_accusers *want)
 {

@@ -9,7 +9,6 @@
  * that, so the rumors go out unsigned and each receiver requests the signatures once (lazy push).
  * Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/timers.h"

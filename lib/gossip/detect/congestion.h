@@ -10,7 +10,6 @@
  * In a large cluster, each node probes a slow member too rarely to notice. A node whose replies are
  * all late therefore adds SL_FIELD_CONGESTED to its ALIVE record. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

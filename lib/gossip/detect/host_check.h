@@ -6,7 +6,6 @@
  * ICMP is not authenticated, so the result may only delay a death, by at most
  * stalled_process_timeout_ns.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
 

@@ -4,7 +4,6 @@
  * Tracks members that reply only through helpers. They are alive, but the direct path is broken in
  * at least one direction. Engine thread only, except where noted.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

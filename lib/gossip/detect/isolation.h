@@ -4,7 +4,6 @@
  * A node that receives nothing must not blame its peers. Lifeguard by itself would only make it
  * slower to declare all of them dead. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

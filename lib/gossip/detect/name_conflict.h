@@ -8,7 +8,6 @@
  * from its address. With signing enforced, a node therefore yields only while another member
  * confirms that it considers the other node alive.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/ip_address.h"

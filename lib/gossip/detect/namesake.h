@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Evidence of a namesake, which is another node that uses this node's name. Engine thread only. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/ip_address.h"

@@ -4,7 +4,6 @@
  * Path tests on a dual-plane node (PLANES.md). A test sends a few PINGs without payload to one
  * address of a member, and never raises a suspicion. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/timers.h"

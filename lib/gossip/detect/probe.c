@@ -15,8 +15,8 @@
  */
 #define PING_IDS (SL_PROBES_MAX * SL_TRIES_MAX)
 
-_Static_assert(SL_PROBES_MAX == 64, "probes_used is a 64-bit bitmap");
-_Static_assert(SL_HELPERS_MAX <= 16, "the helper bitmaps have 16 bits");
+static_assert(SL_PROBES_MAX == 64, "probes_used is a 64-bit bitmap");
+static_assert(SL_HELPERS_MAX <= 16, "the helper bitmaps have 16 bits");
 
 struct sl_probe *sl_probe_find(struct sl_engine *e, const struct sl_input *reply)
 {

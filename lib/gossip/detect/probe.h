@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* SWIM probes: direct PINGs (tries) followed by PING_REQs to helpers. Engine thread only. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/timers.h"

@@ -5,7 +5,6 @@
  * RTT, and local health. Extra tries are spaced more closely, so that they do not lengthen the
  * probe. These functions have no side effects.
  */
-#include <stdbool.h>
 
 #include "lib/gossip/node/health.h"
 #include "lib/gossip/node/round_trip.h"

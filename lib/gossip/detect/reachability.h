@@ -12,7 +12,6 @@
  * normal rate. They do not accuse it as long as it renews that record, which replaces the ACK as
  * proof of liveness.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Refutes accusations against this node (SWIM, section 4.2). Engine thread only. */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

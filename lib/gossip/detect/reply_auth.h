@@ -8,7 +8,6 @@
  * one minute, or until it first uses the pair key, it is therefore probed and may reply under the
  * cluster key. Any key holder could forge such a reply. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/arena.h"

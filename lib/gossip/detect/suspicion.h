@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* SWIM suspicion mechanism. See suspicion.c for the design. Engine thread only. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/gossip/detect/accusers.h"

@@ -466,10 +466,10 @@ bool sl_engine_zone_is_unreachable(const struct sl_engine *e, const char *zone, 
 
 /* ---- reports on the wire ---- */
 
-_Static_assert(SL_HEADER_BYTES + SL_PROBE_BODY_BYTES +
-                       SL_ZONE_REPORTS_MAX * SL_RECORD_ZONE_REPORT_BYTES <=
-                   SL_FRAME_BYTES_MIN,
-               "all zone reports must fit in the smallest frame");
+static_assert(SL_HEADER_BYTES + SL_PROBE_BODY_BYTES +
+                      SL_ZONE_REPORTS_MAX * SL_RECORD_ZONE_REPORT_BYTES <=
+                  SL_FRAME_BYTES_MIN,
+              "all zone reports must fit in the smallest frame");
 
 uint32_t sl_zone_reports_write(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes)
 {

@@ -9,7 +9,6 @@
  * fewer. Any reply makes it reachable again. If it is still unreachable after zone_timeout, its
  * members are declared dead. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/limits.h"

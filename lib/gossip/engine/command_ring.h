@@ -5,7 +5,6 @@
  * results back. A slot stays in use until its result is delivered, so the submitter must collect
  * results to keep submitting.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/arena.h"

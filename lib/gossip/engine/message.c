@@ -54,8 +54,8 @@ enum { AT_KIND = 1, AT_OFFSET = HEAD_BYTES, AT_CREDIT = 28, CREDIT_RECORD_BYTES 
 /* Space for messages in a frame, which always has room for a credit request. */
 #define BATCH_BYTES_MAX (SL_FRAME_BYTES_MIN - SL_HEADER_BYTES - CREDIT_RECORD_BYTES)
 
-_Static_assert(HEAD_BYTES + TOPIC_BYTES_MAX + SL_MESSAGE_BYTES_MAX <= BATCH_BYTES_MAX,
-               "every supported path carries the longest message");
+static_assert(HEAD_BYTES + TOPIC_BYTES_MAX + SL_MESSAGE_BYTES_MAX <= BATCH_BYTES_MAX,
+              "every supported path carries the longest message");
 
 /* ---- Records and frames ---- */
 

@@ -8,7 +8,6 @@
  * are signed. It then republishes its kv state, which no member will strip anymore. Engine thread
  * only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/timers.h"

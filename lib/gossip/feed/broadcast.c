@@ -2,7 +2,6 @@
 #include "lib/gossip/feed/broadcast.h"
 
 #include <endian.h>
-#include <stdbool.h>
 #include <string.h>
 
 #include "lib/base/assert.h"

@@ -24,11 +24,11 @@ struct packed {
                                            name and payload */
 };
 
-_Static_assert(SL_MESSAGE_BYTES_MAX <= SL_USER_EVENT_BYTES_MAX, "an event holds a message");
+static_assert(SL_MESSAGE_BYTES_MAX <= SL_USER_EVENT_BYTES_MAX, "an event holds a message");
 /* The documented minimum history is 4,096 events. */
-_Static_assert((8 + sizeof(struct packed)) * 4096 <= 8ull << SL_FEED_BITS, "raise SL_FEED_BITS");
-_Static_assert(sizeof(struct packed) <= SL_BROADCAST_MESSAGE_BYTES_MAX,
-               "an event must fit in the ring");
+static_assert((8 + sizeof(struct packed)) * 4096 <= 8ull << SL_FEED_BITS, "raise SL_FEED_BITS");
+static_assert(sizeof(struct packed) <= SL_BROADCAST_MESSAGE_BYTES_MAX,
+              "an event must fit in the ring");
 
 size_t sl_feed_bytes(unsigned event_bits, unsigned message_bits)
 {
@@ -69,9 +69,9 @@ uint64_t sl_feed_unread(const struct sl_feed *feed)
 /* A consumer that reads nothing for this long no longer holds the senders back. */
 #define CONSUMER_TIMEOUT_NS (2 * SL_SECOND_NS)
 
-_Static_assert(2 * sizeof(uint64_t) + offsetof(struct packed, text) + SL_NAME_BYTES_MAX <=
-                   SL_MESSAGE_OVERHEAD_BYTES,
-               "credit covers an entry with its header and padding");
+static_assert(2 * sizeof(uint64_t) + offsetof(struct packed, text) + SL_NAME_BYTES_MAX <=
+                  SL_MESSAGE_OVERHEAD_BYTES,
+              "credit covers an entry with its header and padding");
 
 static struct sl_feed_consumer *find_consumer(struct sl_feed *feed, const void *owner)
 {

@@ -5,7 +5,6 @@
  * thread writes, and any thread may read (broadcast.h). User messages have a separate ring, so
  * that a flood of them cannot overwrite other events.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/gossip/feed/broadcast.h"

@@ -5,8 +5,8 @@
 
 #include "lib/base/bytes.h"
 
-_Static_assert(sizeof(struct sl_queued_change) <= SL_BROADCAST_MESSAGE_BYTES_MAX,
-               "a change must fit in the ring");
+static_assert(sizeof(struct sl_queued_change) <= SL_BROADCAST_MESSAGE_BYTES_MAX,
+              "a change must fit in the ring");
 
 bool sl_watch_open(struct sl_watches *watches, struct sl_watch *watch)
 {

@@ -7,7 +7,6 @@
  * Each watch belongs to one thread, which opens, reads, and closes it. The engine thread adds
  * changes.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

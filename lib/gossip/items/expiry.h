@@ -5,7 +5,6 @@
  * The kv read functions also check the expiry time, so they do not return a value that has expired
  * but is not yet swept. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
 

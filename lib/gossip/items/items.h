@@ -10,7 +10,6 @@
  *
  * The engine thread writes. Any thread may read with sl_items_find_cold_record().
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/meter.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Validates, merges, and forwards received items. Engine thread only. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/gossip/items/item.h"

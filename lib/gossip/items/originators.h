@@ -4,7 +4,6 @@
  * Removal of a reaped member's items. Its slot may be reused soon, so the items move to a separate
  * list at once, and are then erased incrementally. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
 

@@ -5,7 +5,6 @@
  * requested from one member at a time. It may be announced only once, so a WANT is retried after a
  * timeout, and deferred while there is no budget for the reply. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/wire/have_record.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The table of outstanding item requests (wants.h). */
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Maximum outstanding item requests (WANTs). */

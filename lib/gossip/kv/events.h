@@ -4,7 +4,6 @@
  * User events, stored as items with a TTL (lib/gossip/items/items.h). The API is in
  * lib/host/user_event.h. Engine thread only.
  */
-#include <stdbool.h>
 
 #include "lib/gossip/items/items.h"
 #include "lib/host/arena.h"

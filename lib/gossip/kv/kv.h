@@ -4,7 +4,6 @@
  * Key-value state (kv), built on the item store
  * (lib/gossip/items/items.h). The API is in lib/host/kv_state.h. Writes run on the engine thread.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

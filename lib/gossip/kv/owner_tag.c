@@ -9,7 +9,7 @@
 #define KEY_BYTES   sizeof(SL_OWNER_KEY_PREFIX)
 #define PAGES       (SL_GROUPS_MAX / SL_OWNER_PAGE_TERMS)
 
-_Static_assert(SL_GROUPS_MAX % SL_OWNER_PAGE_TERMS == 0 && PAGES <= 10, "a page has one digit");
+static_assert(SL_GROUPS_MAX % SL_OWNER_PAGE_TERMS == 0 && PAGES <= 10, "a page has one digit");
 
 const char *sl_owner_tag_parse(const char *selector)
 {

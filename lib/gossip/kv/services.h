@@ -8,7 +8,6 @@
  * clears that field, so one that dies during maintenance gets no traffic when its key expires.
  * Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/gossip/items/items.h"

@@ -50,7 +50,7 @@ struct sl_subscriber {
     uint64_t scanned_id;
     struct sl_table_notice notice; /* as of the last change that was dequeued */
     uint64_t told_term, told_checkpoint;
-    _Alignas(struct sl_queued_change) uint8_t staged[BURST_BYTES];
+    alignas(struct sl_queued_change) uint8_t staged[BURST_BYTES];
     uint64_t ring[];
 };
 

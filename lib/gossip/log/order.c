@@ -12,8 +12,8 @@ enum side { OLDER, NEWER }; /* the indexes of a node's `neighbors` and `children
 /* One in this many slots is in the treap. A higher value makes writes cheaper, and seeks longer. */
 #define SLOTS_PER_INDEXED 8
 
-_Static_assert(SL_SLOT_NONE + 1 == 0, "link 0 converts to SL_SLOT_NONE");
-_Static_assert(SL_MEMBERS_MAX <= PARENT_MASK, "the links of the largest store fit in `parent`");
+static_assert(SL_SLOT_NONE + 1 == 0, "link 0 converts to SL_SLOT_NONE");
+static_assert(SL_MEMBERS_MAX <= PARENT_MASK, "the links of the largest store fit in `parent`");
 
 static struct sl_order_node *get_node(const struct sl_order *order, uint32_t link)
 {

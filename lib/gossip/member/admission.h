@@ -15,7 +15,6 @@
  * A full table evicts LEFT and DEAD members first, then provisional ones. As a last resort, members
  * that never replied are probed and evicted if they stay silent. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/hash.h"

@@ -4,7 +4,6 @@
  * Merges membership records into the view, emits member events, and tracks address validation. An
  * address is validated once the member has replied from it. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/engine_event.h"

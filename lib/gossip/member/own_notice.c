@@ -4,8 +4,8 @@
 #include "lib/gossip/member/member_state.h"
 #include "lib/host/macros.h"
 
-_Static_assert(SL_CRASH_NOTICE_BYTES_MAX == SL_HEADER_BYTES + SL_RECORD_SIGNED_ACCUSATION_BYTES,
-               "a notice must hold a signed DEAD record");
+static_assert(SL_CRASH_NOTICE_BYTES_MAX == SL_HEADER_BYTES + SL_RECORD_SIGNED_ACCUSATION_BYTES,
+              "a notice must hold a signed DEAD record");
 
 /* Time after a crash by which probes have found it too, so that the notice adds nothing. */
 #define DETECTED_AFTER_S 60

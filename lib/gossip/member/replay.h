@@ -5,7 +5,6 @@
  * only frames that its own worker has seen in this run, which is not enough for records that
  * trigger an action. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
 

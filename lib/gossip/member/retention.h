@@ -3,7 +3,6 @@
 /*
  * Reaps DEAD and LEFT members when their retention ends or the table is full. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/timers.h"

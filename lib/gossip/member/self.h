@@ -4,7 +4,6 @@
  * This node's state word and claim (the record that a member issues about itself), plus encoding of
  * member records and sync requests. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/ip_address.h"

@@ -4,7 +4,6 @@
  * Signs this node's ALIVE and LEFT records and its accusations, and pins other members' keys.
  * Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/word.h"

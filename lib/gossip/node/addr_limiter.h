@@ -6,7 +6,6 @@
  * second. If several members claim an address, its routine probes back off to one in 16 seconds. A
  * reply lifts the limits. Engine thread.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/rate_limiter.h"

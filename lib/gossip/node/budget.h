@@ -4,7 +4,6 @@
  * Division of the bandwidth limit among the engine's kinds of traffic. A budget for a gossip round
  * covers the copies to all peers together. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/store/table/kind.h"

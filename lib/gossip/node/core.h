@@ -4,7 +4,6 @@
  * State and helpers shared by all engine components: the clock, the view, and frame transmission.
  * Engine thread only, except where noted.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/assert.h"

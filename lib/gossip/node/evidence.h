@@ -4,7 +4,6 @@
  * Requirements for accepting other nodes' reports about a member. They are derived from the
  * credentials and the signing mode, so other code does not need to inspect either.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
  * Unlike in Lifeguard, these times grow only as far as there is direct evidence of a local fault. A
  * mass failure also raises the score, but must not slow down probing. Not thread-safe.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/random.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The join state machine; see the diagram in gossip/sync/README.md. Engine thread only. */
-#include <stdbool.h>
 #include <sys/cdefs.h>
 
 __BEGIN_DECLS

@@ -6,7 +6,6 @@
  * `create`, and `start` run on the thread that configures or creates the engine; the others run on
  * the engine thread.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

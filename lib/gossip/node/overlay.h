@@ -9,7 +9,6 @@
  * member table is scanned again only if a neighbor changes, or after an eighth of the members has.
  * A change of membership thus costs O(log N) on average. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

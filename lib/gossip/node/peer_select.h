@@ -4,7 +4,6 @@
  * Zone-aware peer selection. Functions with an `out` array store up to `count` distinct slots in it
  * and return how many they found. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

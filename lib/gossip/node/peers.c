@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/node/peers.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "lib/base/assert.h"

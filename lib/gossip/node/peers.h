@@ -6,7 +6,6 @@
  * Probe targets follow SWIM's randomized round-robin order (section 4.3), which bounds detection
  * time. The list is shuffled incrementally, with one swap per probe. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/random.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Tracks members whose tags have not arrived yet. See lib/gossip/kv/pending.h. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/timers.h"

@@ -20,8 +20,8 @@
 #define DETECT_NS              (10 * SL_SECOND_NS)
 #define DETECT_PERIODS         8
 
-_Static_assert(SL_PATH_FAILURES_REPORTED < 1 << SL_PATH_FAILURE_BITS,
-               "the failure count must fit in its bit field");
+static_assert(SL_PATH_FAILURES_REPORTED < 1 << SL_PATH_FAILURE_BITS,
+              "the failure count must fit in its bit field");
 
 void sl_planes_create(struct sl_engine *e, struct sl_arena *arena, struct sl_arena *arrays)
 {

@@ -4,7 +4,6 @@
  * Reachability of each path and each plane on a dual-plane node. See lib/gossip/detect/PLANES.md.
  * Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/arena.h"

@@ -10,7 +10,6 @@
  * Random loss can also trigger the fallback. The node therefore keeps sending full-size PINGs, and
  * reports a black hole only after many more have been lost. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

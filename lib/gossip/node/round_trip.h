@@ -4,7 +4,6 @@
  * Per-zone estimators for RTT (RFC 6298, section 2) and PING loss, in integer arithmetic. Not
  * thread-safe.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

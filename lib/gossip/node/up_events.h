@@ -5,7 +5,6 @@
  * marks the member dirty. At the end of the step, the engine compares the result with the last one
  * reported, so events always agree with the member list. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/timers.h"

@@ -4,7 +4,7 @@
 #include "lib/base/assert.h"
 #include "lib/store/view/view.h"
 
-_Static_assert(SL_ZONES_MAX <= UINT16_MAX, "an index has 16 bits");
+static_assert(SL_ZONES_MAX <= UINT16_MAX, "an index has 16 bits");
 
 /* Members per zone assumed when sizing the table. Zone failure detection ignores smaller zones. */
 #define ZONE_MEMBERS 8

@@ -7,7 +7,6 @@
  * Index 0 is shared by the default zone and any zones that do not fit, so zone failure detection
  * does not apply to it. Engine thread only, except where noted.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/arena.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Membership gossip rounds, and piggybacking of rumors on other frames. Engine thread only. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/counters.h"

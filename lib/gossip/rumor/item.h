@@ -21,8 +21,8 @@ enum sl_item_kind {
 #define SL_ITEM_KIND_SHIFT 24
 
 #ifndef __cplusplus
-_Static_assert(SL_MEMBERS_MAX <= 1u << SL_ITEM_KIND_SHIFT,
-               "a member slot must fit in an item number");
+static_assert(SL_MEMBERS_MAX <= 1u << SL_ITEM_KIND_SHIFT,
+              "a member slot must fit in an item number");
 #endif
 
 /* Pack a kind and a number into a handle. A member's handle equals its slot. */

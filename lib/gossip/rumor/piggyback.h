@@ -4,7 +4,6 @@
  * Hooks that let higher-level components add records, such as zone reports, ahead of the rumors in
  * gossip frames and PINGs. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

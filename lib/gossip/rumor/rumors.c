@@ -3,7 +3,7 @@
 
 #include "lib/base/assert.h"
 
-_Static_assert(SL_SENDS_MAX == 64, "used_lists is a 64-bit bitmap");
+static_assert(SL_SENDS_MAX == 64, "used_lists is a 64-bit bitmap");
 
 static const struct sl_rumor_list empty_list = {SL_ENTRY_NONE, SL_ENTRY_NONE};
 

@@ -11,7 +11,6 @@
  * misses a fraction of about e^-sends of the members, and pulling reaches those cheaply (Demers et
  * al. 1987, section 1.4; Karp et al. 2000). Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/slot_map.h"

@@ -13,7 +13,6 @@
  * served for so long that an existing cluster would have contacted it, because the sender is then
  * the newer node.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Triggers anti-entropy: starts a sync run when store hashes keep differing. Engine thread only. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/store/table/kind.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Anti-entropy for item stores, which are compared in spans of IDs. Engine thread only. */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

@@ -5,7 +5,6 @@
  * (struct sl_exchange) that each cover an ID range. A sync run is a series of sessions, started by
  * a join or a persistent hash mismatch. Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/timers.h"

@@ -34,7 +34,7 @@ static bool record_differing_parts(struct sl_sync *sync, const struct sl_input *
             sync->next_part = 0;
         } else if (sync->part_bits != 0 && digest.depth == sync->part_bits) {
             /* The reply already has finer digests for this part, so it needs no follow-up. */
-            sync->differs[digest.bucket / 8] &= (uint8_t) ~(0x80 >> digest.bucket % 8);
+            sync->differs[digest.bucket / 8] &= (uint8_t)~(0x80 >> digest.bucket % 8);
         }
     }
     return false;

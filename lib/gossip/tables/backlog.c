@@ -20,7 +20,7 @@ struct record {
     uint32_t expires_ms, appended_ms;
 };
 
-_Static_assert(sizeof(struct record) == SL_BACKLOG_HEAD_BYTES, "senders count in the same unit");
+static_assert(sizeof(struct record) == SL_BACKLOG_HEAD_BYTES, "senders count in the same unit");
 
 bool sl_backlog_create(struct sl_backlog *backlog, struct sl_arena *arena, uint64_t bytes)
 {

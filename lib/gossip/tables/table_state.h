@@ -163,9 +163,8 @@ struct sl_tables {
     for (struct sl_table *table = (e)->tables->all; table < (e)->tables->all + (e)->tables->count; \
          table++)
 
-#define SL_FOR_EACH_PEER(peer, table)                                                             \
-    for (__auto_type peer = (table)->peers + 0; peer < (table)->peers + (table)->candidate_count; \
-         peer++)                                                                                  \
+#define SL_FOR_EACH_PEER(peer, table)                                                              \
+    for (auto peer = (table)->peers + 0; peer < (table)->peers + (table)->candidate_count; peer++) \
         if (peer != &(table)->peers[(table)->self])
 
 /*

@@ -5,7 +5,6 @@
  * scan proceeds in pages, so that the reader can end its RCU read-side critical section and serve
  * other clients in between. A member that is live throughout the scan is counted exactly once.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/limits.h"

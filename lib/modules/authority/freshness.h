@@ -8,7 +8,6 @@
  * without messages (Thaler and Ravishankar, 1998). If no relay reaches the store, random other
  * members act as temporary relays.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/macros.h"

@@ -6,7 +6,6 @@
  * so clock skew does not matter. The freshness key says whether the member's own policy is "fresh"
  * or "stale". Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/gossip/items/items.h"

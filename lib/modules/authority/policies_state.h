@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* State and common includes of the authority module. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/gossip/items/items_state.h"

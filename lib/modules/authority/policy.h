@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Encoding and signing of policy records (lib/wire/WIRE.md). Stateless and thread-safe. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/hash.h"

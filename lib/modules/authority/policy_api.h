@@ -7,7 +7,6 @@
  * gossip the records. Only a higher revision of the same key replaces a record, so restoring the
  * store from a backup does not roll back the cluster.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/credentials.h"

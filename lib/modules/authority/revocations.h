@@ -5,7 +5,6 @@
  * (lib/store/view/denied.h). It is not probed, used as a helper, or sent gossip, so its state word
  * stays frozen. A node that is itself revoked only receives and requests policy records.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/arena.h"

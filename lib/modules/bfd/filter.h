@@ -7,7 +7,6 @@
  * A valid discriminator suggests that the sender has seen this node's packets. A match on the
  * address alone is easy to spoof.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/hash.h"

@@ -5,7 +5,6 @@
  * them. Each session has a slot with its configuration and its status. The latest value overwrites
  * any unread one.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/arena.h"

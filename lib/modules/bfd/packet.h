@@ -4,7 +4,6 @@
  * BFD Control packets (RFC 5880, section 4.1), with Keyed SHA1 and Meticulous Keyed SHA1
  * authentication.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

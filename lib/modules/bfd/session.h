@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* BFD session configuration and status. Intervals are in microseconds, as on the wire. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/ip_address.h"

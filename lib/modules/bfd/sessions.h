@@ -14,7 +14,6 @@
  * Echo without forwarding the packets. The peer's Control packets are then slowed to one per second
  * (6.8.3).
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/arena.h"

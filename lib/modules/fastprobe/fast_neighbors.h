@@ -5,7 +5,6 @@
  * within tens of milliseconds. A failure starts an ordinary SWIM suspicion. A lossy or slow path is
  * reported as degraded, without an accusation.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -27,7 +27,7 @@
 #define TICKS_PER_INTERVAL 32
 #define BOOST_CREDIT       3
 
-_Static_assert((PING_IDS & (PING_IDS - 1)) == 0, "the low bits of a number say which PING it is");
+static_assert((PING_IDS & (PING_IDS - 1)) == 0, "the low bits of a number say which PING it is");
 
 /*
  * Return true if the neighbor may be probed at the boosted rate.

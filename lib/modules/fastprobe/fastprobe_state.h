@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* State and common includes of the fast-probe module. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/slot_map.h"

@@ -5,7 +5,6 @@
  * isolated losses count, because consecutive ones suggest a pause or a full queue at the neighbor.
  * Engine thread only.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The up/degraded/down state machine of a fast-probe neighbor. Engine thread only. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/modules/fastprobe/fast_neighbors.h"

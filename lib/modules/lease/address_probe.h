@@ -5,7 +5,6 @@
  * serves a group's addresses. Like a client, a probe resolves each address with ARP or ND and pings
  * it. The module decides when to probe, and the host sends.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
 

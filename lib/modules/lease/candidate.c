@@ -268,9 +268,9 @@ void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, struct sl_grant
  * group, so each further preemption would interrupt a working owner.
  */
 #define FAILED_SETUP_HOLD_DOWN_NS (300 * SL_SECOND_NS)
-#define SETUP_FAULTS              (1u << SL_GROUP_BLOCKER_NO_FENCE | 1u << SL_GROUP_BLOCKER_NOT_ASSIGNED)
+#define SETUP_FAULTS (1u << SL_GROUP_BLOCKER_NO_FENCE | 1u << SL_GROUP_BLOCKER_NOT_ASSIGNED)
 /* Keeps the end of a hold-down from overflowing. This is 13 days. */
-#define DELAY_NS_MAX              (1ull << 50)
+#define DELAY_NS_MAX (1ull << 50)
 
 static void hold_down(const struct sl_lease *lease, struct sl_group *group)
 {
@@ -330,7 +330,7 @@ static bool should_preempt(const struct sl_group *group, uint32_t owner)
 
 /* ---- Handover between candidates; the new owner still acquires the lease as usual ---- */
 
-_Static_assert(SL_GROUP_CANDIDATES_MAX <= 8, "handover_to has a bit for each candidate");
+static_assert(SL_GROUP_CANDIDATES_MAX <= 8, "handover_to has a bit for each candidate");
 
 /* Time that a former owner waits after a handover before it competes again, in units of step_ns. */
 #define HOLDOFF_STEPS 8

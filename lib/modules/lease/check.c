@@ -7,7 +7,7 @@
 #include "lib/modules/lease/lease_private.h"
 
 #define QUORUM_VOTERS_MIN 3
-#define HOST_BLOCKERS     ((2u << SL_GROUP_BLOCKER_APPLICATION) - (1u << SL_GROUP_BLOCKER_NO_CARRIER))
+#define HOST_BLOCKERS ((2u << SL_GROUP_BLOCKER_APPLICATION) - (1u << SL_GROUP_BLOCKER_NO_CARRIER))
 
 /*
  * Use twice max_pause. A lease is renewed after 25% of its duration and is usable for 80%, so an

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* The wire identifier of a group, derived from its name and addresses (lib/wire/WIRE.md). */
-#include <stdbool.h>
 #include <string.h>
 
 #include "lib/base/bytes.h"

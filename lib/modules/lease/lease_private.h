@@ -12,12 +12,12 @@
 
 __BEGIN_DECLS
 
-#define SL_LEASE_NEVER        UINT64_MAX
-#define SL_LEASE_ASKS         64 /* replies are accepted for this many recent vote requests (ASKs) */
+#define SL_LEASE_NEVER UINT64_MAX
+#define SL_LEASE_ASKS  64 /* replies are accepted for this many recent vote requests (ASKs) */
 /*
  * Times that each vote release, HANDOVER, or acquisition request is sent, to survive packet loss.
  */
-#define SL_LEASE_SENDS        3
+#define SL_LEASE_SENDS 3
 #define SL_LEASE_NO_CANDIDATE SL_GROUP_CANDIDATES_MAX
 /* Returned by sl_group_find_blocker() if nothing prevents this node from owning the group. */
 #define SL_LEASE_ELIGIBLE     SL_GROUP_REASON_MAJORITY
@@ -404,11 +404,10 @@ static inline uint64_t sl_lease_last_vote_request_ns(const struct sl_lease *leas
     return lease->sent_ns[lease->number % SL_LEASE_ASKS];
 }
 
-#define SL_FOR_EACH_GROUP(g, lease)                                                               \
-    for (__auto_type g = (lease)->groups + 0; g < (lease)->groups + (lease)->config->group_count; \
-         g++)
+#define SL_FOR_EACH_GROUP(g, lease) \
+    for (auto g = (lease)->groups + 0; g < (lease)->groups + (lease)->config->group_count; g++)
 #define SL_FOR_EACH_VOTER(v, lease) \
-    for (__auto_type v = (lease)->voters + 0; v < (lease)->voters + (lease)->voter_count; v++)
+    for (auto v = (lease)->voters + 0; v < (lease)->voters + (lease)->voter_count; v++)
 
 /* Return true if this node's ASKs request votes for the group. */
 static inline bool sl_group_is_wanted(const struct sl_group *group)

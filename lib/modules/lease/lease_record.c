@@ -5,11 +5,11 @@
 #define HAS_ROLES  0x10 /* GRANT flag: a role count and the roles precede the holders */
 #define HAS_COPIES 0x40
 
-_Static_assert(SL_GROUPS_MAX <= 8 * sizeof(struct sl_group_bits), "a bit for each group");
-_Static_assert(sizeof(struct sl_group_id) == SL_GROUP_ID_BYTES, "callers size records by it");
+static_assert(SL_GROUPS_MAX <= 8 * sizeof(struct sl_group_bits), "a bit for each group");
+static_assert(sizeof(struct sl_group_id) == SL_GROUP_ID_BYTES, "callers size records by it");
 
-_Static_assert(SL_ASK_BYTES >= SL_GRANT_BYTES + SL_HOLDER_BYTES,
-               "a minimal GRANT must not be larger than an ASK");
+static_assert(SL_ASK_BYTES >= SL_GRANT_BYTES + SL_HOLDER_BYTES,
+              "a minimal GRANT must not be larger than an ASK");
 
 static uint32_t write_head(uint8_t *out, uint8_t type, uint8_t flags, uint32_t bytes)
 {

@@ -5,7 +5,6 @@
  * a GOSSIP frame. Unknown flags and trailing records are ignored for forward compatibility.
  * Stateless and thread-safe.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -49,7 +48,7 @@ static inline void sl_group_bits_add(struct sl_group_bits *bits, uint32_t positi
 
 static inline void sl_group_bits_remove(struct sl_group_bits *bits, uint32_t position)
 {
-    bits->bytes[position / 8] &= (uint8_t) ~(0x80 >> position % 8);
+    bits->bytes[position / 8] &= (uint8_t)~(0x80 >> position % 8);
 }
 
 struct sl_group_ids {
@@ -104,8 +103,8 @@ enum sl_fitness {
 struct sl_standing {
     uint8_t role : 4;    /* enum sl_role */
     uint8_t fitness : 3; /* enum sl_fitness */
-    uint8_t
-        is_unconfirmed : 1; /* it has the lease, but its host has not confirmed that it serves */
+    uint8_t is_unconfirmed
+        : 1; /* it has the lease, but its host has not confirmed that it serves */
 };
 
 struct sl_holder {

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Internal interface to failover leases. The public types are in lib/starling/group.h. */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,7 +13,6 @@
  * Locating a difference takes log16(items) frames. Records that do not fit in the reply are left
  * for the next session. Call from any thread, inside an RCU read-side critical section.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/store/table/store.h"

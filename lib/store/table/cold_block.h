@@ -7,7 +7,7 @@
 #define SL_COLD_UNITS_MIN 4
 
 /* Marks a function that keeps the pool's own data in poisoned memory. */
-#ifdef SL_ARENA_HAS_RED_ZONES
+#ifdef __SANITIZE_ADDRESS__
 #define SL_COLD_USES_POISONED __attribute__((no_sanitize_address))
 #else
 #define SL_COLD_USES_POISONED
@@ -19,7 +19,7 @@
  */
 static inline void sl_cold_poison(const struct sl_cold_pool *pool, uint32_t reference, size_t bytes)
 {
-#ifdef SL_ARENA_HAS_RED_ZONES
+#ifdef __SANITIZE_ADDRESS__
     if (__asan_address_is_poisoned(pool->region + pool->unit_count))
         ASAN_POISON_MEMORY_REGION(pool->region + reference, bytes);
 #else
@@ -30,7 +30,7 @@ static inline void sl_cold_poison(const struct sl_cold_pool *pool, uint32_t refe
 static inline void sl_cold_unpoison(const struct sl_cold_pool *pool, uint32_t reference,
                                     size_t bytes)
 {
-#ifdef SL_ARENA_HAS_RED_ZONES
+#ifdef __SANITIZE_ADDRESS__
     ASAN_UNPOISON_MEMORY_REGION(pool->region + reference, bytes);
 #else
     (void)pool, (void)reference, (void)bytes;

@@ -7,8 +7,8 @@
 #include "lib/host/macros.h"
 #include "lib/store/table/cold_block.h"
 
-_Static_assert(SL_COLD_UNITS_MAX + SL_COLD_UNITS_MIN < SL_COLD_SIZE_WORDS * 64,
-               "each list has a bit");
+static_assert(SL_COLD_UNITS_MAX + SL_COLD_UNITS_MIN < SL_COLD_SIZE_WORDS * 64,
+              "each list has a bit");
 
 /*
  * Header of a free block. Freeing coalesces neighbors, so a free block never borders another one or

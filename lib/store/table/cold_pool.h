@@ -11,7 +11,6 @@
  *
  * Any thread may read records. Only the store's writer may allocate and free them.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
  *
  * There is one writer. Concurrent readers may see a partially applied update.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/arena.h"

@@ -13,8 +13,8 @@
  */
 #define EPOCHS          16
 
-_Static_assert(SL_ID_VACANT + EPOCHS == 0, "every ID from SL_ID_VACANT on encodes a grace period");
-_Static_assert(SL_LINE_CELLS == 4, "sl_hashtable_lookup_fast() compares four cells");
+static_assert(SL_ID_VACANT + EPOCHS == 0, "every ID from SL_ID_VACANT on encodes a grace period");
+static_assert(SL_LINE_CELLS == 4, "sl_hashtable_lookup_fast() compares four cells");
 
 static uint64_t load_id(const struct sl_cell *cell)
 {

@@ -19,7 +19,6 @@
  * Only the store's writer may modify the table. Any RCU reader may call the other functions,
  * except sl_hashtable_cell().
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
  * mark the item as a tombstone. Hash sums cover only the versions and contents of live items, so
  * neither reaping a tombstone nor suspecting a member changes them.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
  * Bitmap of the nonempty 64-cell blocks of a table. It lets a range scan of a sparse table skip
  * 4,096 empty cells per bitmap word. One writer and any number of readers may use it concurrently.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/arena.h"

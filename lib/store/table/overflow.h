@@ -11,7 +11,6 @@
  *
  * One writer and any number of readers may use the tree concurrently.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
 

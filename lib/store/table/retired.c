@@ -53,7 +53,7 @@ void sl_retired_add_cold(struct sl_retired *retired, uint32_t reference)
 
 /* ---- grace periods ---- */
 
-#ifdef SL_ARENA_HAS_RED_ZONES
+#ifdef __SANITIZE_ADDRESS__
 /*
  * Poison all but the links of records whose grace period has ended. Their kind can then no longer
  * measure them, so the size takes the place of the ID.

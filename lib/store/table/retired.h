@@ -5,7 +5,6 @@
  * the previous batch waits for its grace period. Completing a batch is an O(1) list splice. Freeing
  * cold records is O(n), so it is done a few at a time. Used only by the store's writer.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/grace_period.h"

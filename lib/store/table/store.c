@@ -13,7 +13,7 @@
  */
 #define RECLAIM_ON_ALLOC_MAX 4
 
-_Static_assert(offsetof(struct sl_store, table) == 0, "sl_view_word() relies on it");
+static_assert(offsetof(struct sl_store, table) == 0, "sl_view_word() relies on it");
 
 /* ---- Setup ---- */
 

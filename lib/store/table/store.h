@@ -15,7 +15,6 @@
  * The engine is the only writer. Readers are lock-free and write no shared memory. Their pointers
  * remain valid until they report a quiescent state (liburcu QSBR in the daemon).
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/hash.h"

@@ -6,7 +6,7 @@
 #include "lib/store/table/store.h"
 #include "lib/wire/record.h"
 
-_Static_assert(SL_COLD_BYTES_MAX <= SL_STORE_COLD_BYTES_MAX, "fits the pool");
+static_assert(SL_COLD_BYTES_MAX <= SL_STORE_COLD_BYTES_MAX, "fits the pool");
 
 static size_t record_bytes(size_t text_bytes, bool has_v6, uint8_t tail_bytes)
 {

@@ -3,7 +3,6 @@
 /*
  * A member's cold record (lib/store/table/cold_pool.h): its name, zone, addresses, and signature.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

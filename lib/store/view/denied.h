@@ -7,7 +7,6 @@
  * The engine is the only writer. Every update is an atomic 64-bit store, so readers need no RCU
  * grace period.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
  * (lib/gossip/node/plane_state.h), and any reader of the view can use it to choose a member's
  * address.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/store/view/published.h"

@@ -200,7 +200,7 @@ uint32_t sl_view_write_range(const struct sl_view *view, uint64_t first_id, uint
 
 /* ---- Store callbacks ---- */
 
-_Static_assert(offsetof(struct sl_view, store) == 0, "sl_view_get_store() relies on it");
+static_assert(offsetof(struct sl_view, store) == 0, "sl_view_get_store() relies on it");
 
 static size_t cold_bytes(const void *cold)
 {

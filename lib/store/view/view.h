@@ -5,7 +5,6 @@
  * memory use and threading. In addition to a member's state word and cold record, it tracks whether
  * the member's address is validated and whether an operator removed the member.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -31,7 +31,7 @@ struct sl_agent_control {
 
 /* ---- Accessors ---- */
 
-static __thread uint64_t *reader_slot;
+static thread_local uint64_t *reader_slot;
 
 static void begin_read(void)
 {

@@ -7,7 +7,6 @@
  *
  * To add a kind, extend SL_ALARMS here and SL_LOG_EVENTS in ports/os/log_event.h.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/node_access.h"

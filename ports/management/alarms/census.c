@@ -12,7 +12,7 @@
 #include "lib/store/view/outdated.h"
 #include "ports/os/clocks.h"
 
-_Static_assert(SL_STATUS_COUNT == SL_NODE_STATUSES, "a count for each status");
+static_assert(SL_STATUS_COUNT == SL_NODE_STATUSES, "a count for each status");
 
 /* ---- Member ---- */
 

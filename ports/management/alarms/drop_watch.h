@@ -4,7 +4,6 @@
  * Logs packet drops and raises alarms for those that need attention. The first drop of each reason
  * is logged immediately, and later ones are summarized once a minute. Runs on the control thread.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/node_access.h"

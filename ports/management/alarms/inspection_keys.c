@@ -7,7 +7,7 @@
 #include "lib/host/macros.h"
 #include "ports/management/alarms/inspection.h"
 
-_Static_assert(SL_NODE_KEYS_MAX == SL_RING_KEYS_MAX, "the report must hold a full ring");
+static_assert(SL_NODE_KEYS_MAX == SL_RING_KEYS_MAX, "the report must hold a full ring");
 
 /* Members per RCU read-side critical section, which bounds the delay to reclamation. */
 #define MEMBER_BATCH 512

@@ -354,7 +354,7 @@ int sl_call_start_kv_watch(struct sl_call *call, const struct sl_watch_config *c
 int sl_call_pass_stream_socket(struct sl_call *call)
 {
     static char line[] = OK_LINE;
-    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {0};
+    alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {0};
     struct iovec part = {line, sizeof(line) - 1};
     struct msghdr message = {.msg_iov = &part,
                              .msg_iovlen = 1,

@@ -51,7 +51,7 @@ static int set_socket_timeout(const struct sl_control_client *client)
 /* Read into the input buffer. Accept one passed descriptor; the kernel closes any others. */
 static int receive_more(struct sl_control_client *client)
 {
-    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+    alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
     client->end -= client->at;
     memmove(client->in, client->in + client->at, client->end);
     client->at = 0;

@@ -6,7 +6,6 @@
  * across releases.
  */
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -9,7 +9,7 @@
 #include "lib/wire/identity.h"
 #include "ports/os/plain_text.h"
 
-_Static_assert(SL_KEY_BYTES_MAX == 63, "update SL_KEY_TEXT_SYNTAX");
+static_assert(SL_KEY_BYTES_MAX == 63, "update SL_KEY_TEXT_SYNTAX");
 
 static bool is_visible_text(const char *key, size_t key_bytes)
 {

@@ -4,7 +4,6 @@
  * The listening control socket: its file, permissions, and client authorization. Runs on the
  * control thread.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

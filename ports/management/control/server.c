@@ -31,8 +31,8 @@
  */
 #define ACCEPTS_MAX 128
 
-_Static_assert(SLOT_COUNT + 2 * ACCEPTS_MAX <= SL_LOOP_SOURCES_MAX,
-               "an evicted client keeps its source until the iteration ends");
+static_assert(SLOT_COUNT + 2 * ACCEPTS_MAX <= SL_LOOP_SOURCES_MAX,
+              "an evicted client keeps its source until the iteration ends");
 
 enum rank { RANK_READER, RANK_ADMIN, RANK_ROOT, RANK_HOOK };
 

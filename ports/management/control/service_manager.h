@@ -4,7 +4,6 @@
  * Sends status notifications to systemd as datagrams on $NOTIFY_SOCKET (sd_notify(3)). Runs on the
  * control thread.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS

@@ -328,7 +328,7 @@ static void continue_writing(void *context, uint64_t token, int status)
 /* Submit one batch at a time, so that no write is applied after one that has failed. */
 static int handle_write(struct sl_call *call)
 {
-    _Alignas(struct sl_kv_write) uint8_t batch[SL_COMMAND_BYTES_MAX + sizeof(struct sl_kv_write)];
+    alignas(struct sl_kv_write) uint8_t batch[SL_COMMAND_BYTES_MAX + sizeof(struct sl_kv_write)];
     struct sl_command command = {sl_kv_write_batch, batch, .done = continue_writing,
                                  .context = call};
     const json_t *writes = json_object_get(call->arguments, "writes");

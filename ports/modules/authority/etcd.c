@@ -87,8 +87,8 @@ static inline const char *current_server(const struct sl_etcd *etcd)
 #define HEARTBEAT_NS      SL_SECOND_NS
 #define OUTAGE_GRACE_NS   (3 * SL_SECOND_NS)
 #define STABLE_SESSION_NS (5 * SL_SECOND_NS) /* a session this long resets the failure count */
-#define RETRY_NS          (100 * SL_MILLISECOND_NS) /* initial retry backoff; doubles up to RETRY_MAX_NS */
-#define RETRY_MAX_NS      (3200 * SL_MILLISECOND_NS)
+#define RETRY_NS (100 * SL_MILLISECOND_NS)   /* initial retry backoff; doubles up to RETRY_MAX_NS */
+#define RETRY_MAX_NS (3200 * SL_MILLISECOND_NS)
 
 /* ---- Reply validation ---- */
 

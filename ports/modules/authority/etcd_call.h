@@ -4,7 +4,6 @@
  * Client for etcd's JSON gateway. A reply is one object, or a stream with one object per line. The
  * gateway encodes 64-bit integers as strings and omits zero values. Not thread-safe.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <jansson.h>

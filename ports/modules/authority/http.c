@@ -55,7 +55,7 @@ struct sl_http {
     X(slist_free_all)
 
 static struct {
-#define FIELD(name) __typeof__(&curl_##name) name;
+#define FIELD(name) typeof(&curl_##name) name;
     FUNCTIONS(FIELD)
 #undef FIELD
 } libcurl; /* valid after sl_http_load_libcurl() has succeeded */

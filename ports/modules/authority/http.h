@@ -4,7 +4,6 @@
  * Nonblocking HTTP client that drives libcurl from an sl_loop. libcurl is loaded on first use. Not
  * thread-safe.
  */
-#include <stdbool.h>
 #include <stddef.h>
 
 #include <curl/curl.h>

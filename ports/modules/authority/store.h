@@ -9,7 +9,6 @@
  * A file store holds the same data in one object, with the newest record last. Revisions are
  * derived from the wall clock (lib/modules/authority/policy_api.h).
  */
-#include <stdbool.h>
 
 #include "lib/modules/authority/node_authority.h"
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Writes policy records to a store on behalf of the CLI. Calls block for up to a few seconds. */
-#include <stdbool.h>
 
 #include "lib/modules/authority/policy.h"
 #include "ports/modules/authority/store.h"

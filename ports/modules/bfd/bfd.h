@@ -3,7 +3,6 @@
 /* IP and UDP encapsulation of BFD packets (RFC 5881, RFC 5883). Runs on packet cores. */
 #include <rte_ether.h>
 #include <rte_mbuf.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/modules/bfd/session.h"

@@ -111,8 +111,8 @@ static void send_due_states(struct sl_bfdd *bfdd, uint64_t now_ns)
 
 /* ---- Connection management ---- */
 
-_Static_assert((SL_BFDD_LINKS_MAX - 1) * SL_BFDD_SESSIONS_PER_LINK >= SL_BFD_REGISTRY_MAX,
-               "all sessions can be handed over");
+static_assert((SL_BFDD_LINKS_MAX - 1) * SL_BFDD_SESSIONS_PER_LINK >= SL_BFD_REGISTRY_MAX,
+              "all sessions can be handed over");
 
 /* Return true if there is exactly one connection and bfdd has sent nothing on it. */
 static bool is_bfdd_silent(const struct sl_bfdd *bfdd)

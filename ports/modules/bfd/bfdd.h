@@ -13,19 +13,19 @@
 
 __BEGIN_DECLS
 
-#define SL_BFDD_RETRY_NS          SL_SECOND_NS /* interval between connection attempts */
+#define SL_BFDD_RETRY_NS SL_SECOND_NS /* interval between connection attempts */
 /*
  * Delay before opening another connection, so that bfdd can finish its burst of session requests.
  */
-#define SL_BFDD_BURST_NS          (10 * SL_MILLISECOND_NS)
-#define SL_BFDD_QUIET_NS          (5 * SL_SECOND_NS) /* log a notice if bfdd sends nothing for this long */
+#define SL_BFDD_BURST_NS (10 * SL_MILLISECOND_NS)
+#define SL_BFDD_QUIET_NS (5 * SL_SECOND_NS) /* log a notice if bfdd sends nothing for this long */
 /* Maximum time for which session expiry is suspended while bfdd is starting. */
-#define SL_BFDD_START_NS          (60 * SL_SECOND_NS)
-#define SL_BFDD_ROUND_NS          (5 * SL_SECOND_NS) /* pause between rounds that resend all states */
-#define SL_BFDD_RESENDS_PER_SEC   100                /* states resent per second during a round */
-#define SL_BFDD_LINKS_MAX         200
-#define SL_BFDD_DESCRIPTOR        1000 /* fd number of the first connection; later ones count down */
-#define SL_BFDD_SESSIONS_PER_LINK 58   /* sessions per connection that fit in FRR's 8 KB buffer */
+#define SL_BFDD_START_NS (60 * SL_SECOND_NS)
+#define SL_BFDD_ROUND_NS (5 * SL_SECOND_NS) /* pause between rounds that resend all states */
+#define SL_BFDD_RESENDS_PER_SEC 100         /* states resent per second during a round */
+#define SL_BFDD_LINKS_MAX       200
+#define SL_BFDD_DESCRIPTOR      1000 /* fd number of the first connection; later ones count down */
+#define SL_BFDD_SESSIONS_PER_LINK 58 /* sessions per connection that fit in FRR's 8 KB buffer */
 
 struct sl_bfdd; /* opaque */
 

@@ -4,7 +4,6 @@
  * One connection to FRR's bfdd: buffering, and dispatch of its requests to the session manager.
  * Runs on the control thread.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ports/modules/bfd/bfdd.h"

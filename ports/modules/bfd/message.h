@@ -5,7 +5,6 @@
  * header followed by a padded C struct in network byte order. Version 2 appends fields to the
  * session message.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
  * from a restart unnoticed. Reports are also repeated after a link fails, since they may have been
  * lost.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/slot_map.h"

@@ -6,7 +6,6 @@
  * retries use exponential backoff up to join_retry_max instead. Runs in the control thread's event
  * loop.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/macros.h"

@@ -5,7 +5,6 @@
  * seconds and must not delay the others. Unless noted otherwise, call these functions on the
  * control thread.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
  * Parsing of seeds: 192.0.2.1, 2001:db8::1, [2001:db8::1]:7947, a DNS name, or name:port. The
  * functions are stateless and do not use DNS.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

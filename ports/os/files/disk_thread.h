@@ -6,7 +6,6 @@
  */
 #include <pthread.h>
 #include <semaphore.h>
-#include <stdbool.h>
 
 #include "lib/host/macros.h"
 #include "lib/host/wake.h"

@@ -97,7 +97,7 @@ static uint16_t checksum(const struct echo *echo)
     for (size_t i = 0; i < SL_COUNT_OF(words); i++)
         sum += words[i];
     sum = (sum >> 16) + (sum & 0xffff);
-    return (uint16_t) ~(sum + (sum >> 16));
+    return (uint16_t)~(sum + (sum >> 16));
 }
 
 static struct echo build_echo_request(const struct sl_ping *ping, const struct sl_ping_host *host,

@@ -4,7 +4,6 @@
  * ICMP echo client (RFC 792, RFC 4443), with which a node on kernel sockets checks whether other
  * hosts are reachable. After it is opened, only one thread may use it.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/ip_address.h"

@@ -43,7 +43,7 @@ static struct sl_endpoint sockaddr_to_endpoint(const struct sockaddr_in6 *addres
 bool sl_udp_errors_read(int fd, struct sl_icmp_log *log, uint64_t now_ns)
 {
     for (int i = 0; i < BURST_ERRORS; i++) {
-        _Alignas(struct cmsghdr) uint8_t control[256];
+        alignas(struct cmsghdr) uint8_t control[256];
         struct sockaddr_in6 to; /* destination of the failed datagram, in either family */
         struct msghdr message = {.msg_name = &to,
                                  .msg_namelen = sizeof(to),

@@ -7,7 +7,6 @@
  * A lock is an abstract UNIX socket: it is scoped to the network namespace, and the kernel releases
  * it even if the holder crashes. Call these functions on the control thread.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

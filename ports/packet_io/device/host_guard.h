@@ -12,7 +12,6 @@
  * scripts/packaging/systemd/starling-bind applies the same rules; tests/lab/nic_test.cc compares
  * the two. The functions block on netlink and see only the caller's network namespace.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ports/packet_io/device/spec.h"

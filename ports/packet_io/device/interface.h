@@ -2,7 +2,6 @@
 #pragma once
 /* Kernel interface settings that DPDK's drivers do not expose. Call on the control thread. */
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ports/packet_io/device/spec.h"

@@ -5,7 +5,6 @@
  * Makes a port's changes to a kernel interface, and undoes exactly those. Control thread.
  * Functions that can fail return 0 or a negative errno value.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
 

@@ -5,7 +5,6 @@
  * replacement, which the af_packet and af_xdp drivers do not report. Runs on the control thread.
  */
 #include <net/if.h>
-#include <stdbool.h>
 
 #include "ports/packet_io/device/port.h"
 

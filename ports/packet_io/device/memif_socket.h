@@ -4,7 +4,6 @@
  * Helpers for the memif control socket. DPDK's driver connects only once, when the port starts, so
  * these are needed to recover when either side restarts. Call them on the control thread.
  */
-#include <stdbool.h>
 
 #include "ports/packet_io/device/spec.h"
 

@@ -1,7 +1,7 @@
 # The XDP program for shared ports needs clang's BPF target and the libbpf headers. Without it, starlingd rejects such
 # ports. The file is then empty instead of missing, so that share.c is compiled again once clang is found.
 dump_xdp = ['true']
-clang = find_program('clang', required: get_option('xdp'))
+clang = find_program('clang-22', 'clang', required: get_option('xdp'))
 if clang.found()
   compile_xdp = [clang, '-target', 'bpf', '-O2', '-g', '-ffile-compilation-dir=.', '-c',
     '-idirafter', '/usr/include/@0@-linux-gnu'.format(build_machine.cpu_family())]

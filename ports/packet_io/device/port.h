@@ -6,7 +6,6 @@
  */
 #include <rte_ether.h>
 #include <rte_mempool.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/limits.h"

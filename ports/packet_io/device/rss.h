@@ -5,7 +5,6 @@
  * reply arrives on its own RX queue, avoiding a handoff between cores. The control thread fills it
  * in, and it is read-only afterward.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <rte_ethdev.h>

@@ -7,7 +7,6 @@
 #include <libgen.h>
 #include <net/if.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

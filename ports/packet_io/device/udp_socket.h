@@ -6,7 +6,6 @@
  * that the code above needs only one packet path. Unless noted otherwise, only the owning worker
  * may use an open socket.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <rte_ether.h>

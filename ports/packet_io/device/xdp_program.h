@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Inspection and cleanup of the XDP program on an interface. Call on the control thread. */
-#include <stdbool.h>
 #include <stdint.h>
 
 /** Return the ID of the XDP program on the interface with this @p index, or 0 if there is none. */

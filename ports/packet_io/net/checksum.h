@@ -7,7 +7,6 @@
 #include <netinet/in.h>
 #include <rte_byteorder.h>
 #include <rte_ip.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/cksum.h"

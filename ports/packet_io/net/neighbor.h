@@ -9,7 +9,6 @@
  */
 #include <rte_ether.h>
 #include <rte_mbuf.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ports/packet_io/net/net.h"

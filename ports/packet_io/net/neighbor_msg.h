@@ -2,7 +2,6 @@
 #pragma once
 /* Common representation of a parsed ARP or neighbor discovery message. */
 #include <rte_ether.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct sl_neighbor_msg {

@@ -7,7 +7,6 @@
  *
  * Except for sl_neighbor_table_find_mac(), only the engine thread may call these functions.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

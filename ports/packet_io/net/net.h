@@ -7,7 +7,6 @@
  */
 #include <rte_ether.h>
 #include <rte_mbuf.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/host/counters.h"

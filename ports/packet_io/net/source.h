@@ -3,7 +3,6 @@
 /* Martian source filtering: replies to these addresses would be undeliverable or multicast. */
 #include <netinet/in.h>
 #include <rte_byteorder.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -6,7 +6,6 @@
  */
 #include <getopt.h>
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ports/management/control/client.h"
@@ -102,10 +101,7 @@ extern const struct sl_cli_command sl_cli_policy, sl_cli_neighbors, sl_cli_group
 #define SL_CLI_OPTIONS                                                                       \
     {"socket", required_argument, NULL, 's'}, {"json", no_argument, NULL, 'j'},              \
         {"config", required_argument, NULL, 'c'}, {"timeout", required_argument, NULL, 't'}, \
-        {"help", no_argument, NULL, 'h'},                                                    \
-    {                                                                                        \
-        NULL, 0, NULL, 0                                                                     \
-    }
+        {"help", no_argument, NULL, 'h'}, {NULL, 0, NULL, 0}
 
 /*
  * Handle global options and return the next command-specific one, or -1 at the end, like

@@ -12,7 +12,7 @@
 #include "ports/os/plain_text.h"
 #include "ports/programs/cli/fail.h"
 
-_Static_assert(SL_TEXT_CLEAN_BYTES >= SL_KEY_TEXT_BYTES_MAX + 4, "keys are shown in full");
+static_assert(SL_TEXT_CLEAN_BYTES >= SL_KEY_TEXT_BYTES_MAX + 4, "keys are shown in full");
 
 size_t sl_item_check_key(const struct sl_cli *cli, const char *text)
 {

@@ -2,7 +2,6 @@
 #pragma once
 /* Argument validation and formatting for key-value items. */
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "ports/programs/cli/cli.h"

@@ -117,7 +117,7 @@ static const char *suggest_command(const char *name)
     return min_distance <= sl_typo_tolerance(name) ? best : NULL;
 }
 
-static _Noreturn void fail_unknown_command(const struct sl_cli *cli, const char *name)
+[[noreturn]] static void fail_unknown_command(const struct sl_cli *cli, const char *name)
 {
     const char *best = suggest_command(name);
     if (best != NULL)

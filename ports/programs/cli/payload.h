@@ -2,7 +2,6 @@
 #pragma once
 /* Input and output of arbitrary bytes: key values, and event and message payloads. */
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "ports/programs/cli/cli.h"

@@ -5,7 +5,6 @@
 #include <inttypes.h>
 #include <libsmartcols.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

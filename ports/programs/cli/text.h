@@ -5,7 +5,6 @@
  * escaped to prevent terminal control sequences and malformed JSON.
  */
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -12,5 +12,4 @@
  * @param socket_path
  *   The control socket of the local daemon, which does not have to be running yet.
  */
-__attribute__((noreturn)) void sl_kube_prune_run(struct sl_kube_client *api,
-                                                 const char *socket_path);
+[[noreturn]] void sl_kube_prune_run(struct sl_kube_client *api, const char *socket_path);

@@ -5,7 +5,6 @@
  * investigation of one host. These are pure state machines, without I/O or a clock.
  * starling-kube(8) explains the safety rules R1 to R7.
  */
-#include <stdbool.h>
 #include <sys/cdefs.h>
 
 #include "lib/host/macros.h"

@@ -3,7 +3,6 @@
 /* Starts the companion process of an embedded member, and passes the crash notices to it. */
 #include <pthread.h>
 #include <semaphore.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -4,7 +4,6 @@
 #include <dlfcn.h>
 #include <libgen.h>
 #include <link.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/auxv.h>

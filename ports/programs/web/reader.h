@@ -7,7 +7,6 @@
  * daemon without stalling the server, and the memory that it needs for a large cluster is released
  * when it exits.
  */
-#include <stdbool.h>
 #include <sys/cdefs.h>
 #include <sys/types.h>
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Parsing of the request target and of the Accept and Host headers. */
-#include <stdbool.h>
 #include <sys/cdefs.h>
 
 __BEGIN_DECLS

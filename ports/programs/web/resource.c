@@ -83,11 +83,8 @@ static int print_readiness(struct sl_cli *cli, int argc, char **argv)
 
 static const struct sl_cli_command readiness = {.name = "ready", .run = print_readiness};
 
-#define JSON(path_, command_)                                              \
-    {                                                                      \
-        .path = path_, .command = &(command_), .type = "application/json", \
-        .policy = SL_HTTP_POLICY                                           \
-    }
+#define JSON(path_, command_) \
+    {.path = path_, .command = &(command_), .type = "application/json", .policy = SL_HTTP_POLICY}
 
 static const struct sl_http_resource resources[] = {
     {.path = "/",

@@ -4,7 +4,6 @@
  * HTTP server: request dispatch, timeouts, and client limits. libmicrohttpd implements the
  * protocol. It runs in the event loop without threads, because the server forks.
  */
-#include <stdbool.h>
 #include <sys/cdefs.h>
 
 #include "ports/os/loop.h"

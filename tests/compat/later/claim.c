@@ -2,7 +2,7 @@
 /* Adds a claim field and increments the announced minor version. Replaces lib/wire/identity.c. */
 #include "lib/wire/identity.h"
 
-static __typeof__(sl_fields_write_setup_info) write_setup_info;
+static typeof(sl_fields_write_setup_info) write_setup_info;
 #define sl_fields_write_setup_info write_setup_info
 #include "lib/wire/identity.c"
 #undef sl_fields_write_setup_info

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* State through which tests observe and control the synthetic next version. */
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Shared by all engines in the process. The engine thread updates the counters atomically. */

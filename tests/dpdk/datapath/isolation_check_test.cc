@@ -22,7 +22,7 @@ struct Link {
     std::vector<int> probed;
     bool are_members_known = false;
     int reports = 0;
-} * current_link;
+} *current_link;
 
 sl_endpoint at(int number)
 {

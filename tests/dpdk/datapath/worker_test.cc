@@ -6,16 +6,10 @@
 #include <rte_icmp.h>
 #include <rte_ip.h>
 
-#if defined(__has_feature) /* clang has a feature test where gcc has a macro */
-#if __has_feature(address_sanitizer) && !defined(__SANITIZE_ADDRESS__)
-#define __SANITIZE_ADDRESS__
-#endif
-#endif
-
 #ifndef __SANITIZE_ADDRESS__ /* ASan has an allocator of its own */
 #define COUNTS_ALLOCATIONS
 
-static __thread uint64_t allocations;
+static thread_local uint64_t allocations;
 
 /* Counts every heap allocation in the process and forwards it to glibc. */
 extern "C" {

@@ -112,7 +112,7 @@ TEST_F(DpdkAttach, NodeSharingApplicationAddressConsumesOnlyGossipPackets)
         options[i].v4.prefix_bits = 32; /* the program decides who is a neighbor */
         options[i].context = &ports.port[!i].ethdev_id;
         options[i].resolve = [](void *context, const uint8_t *, uint8_t *mac) {
-            const uint8_t other[6] = {2, 0, 0, 0, 1, (uint8_t) * static_cast<uint16_t *>(context)};
+            const uint8_t other[6] = {2, 0, 0, 0, 1, (uint8_t)*static_cast<uint16_t *>(context)};
             memcpy(mac, other, sizeof(other));
             return true;
         };

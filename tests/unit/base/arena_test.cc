@@ -6,7 +6,7 @@
 
 #include <memory>
 
-#ifdef SL_ARENA_HAS_RED_ZONES
+#ifdef __SANITIZE_ADDRESS__
 namespace
 {
 bool gets_red_zones(void *memory)

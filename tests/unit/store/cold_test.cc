@@ -102,7 +102,7 @@ TEST(ColdRecord, PoolHasNoOverlapsOrLeaks)
     churn_pool(SL_COLD_UNITS_MAX * SL_COLD_UNIT_BYTES, 200000);
 }
 
-#ifdef SL_ARENA_HAS_RED_ZONES
+#ifdef __SANITIZE_ADDRESS__
 TEST(ColdRecord, AsanSeesOverrunsAndReadsAfterGracePeriod)
 {
     sl_retire_ticket *ticket = nullptr;

@@ -5,7 +5,6 @@
  * store can become unreachable, or lose recent records as if restored from a backup. Nodes share
  * one copy of each record, as they do for kv items (truth/item_versions.h).
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/gossip/items/items.h"

@@ -5,7 +5,6 @@
  * fences are the ground truth of which nodes serve a group. A fence stays open until the deadline
  * that the engine set, even if the process pauses or crashes.
  */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "bench/sim/base/measurements.h"

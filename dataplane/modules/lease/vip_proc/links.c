@@ -176,9 +176,9 @@ static void schedule_vip_renewal(struct sl_vip_proc_child *proc, uint64_t after_
 }
 
 /* Link, address, and filter messages all have the ifindex at the same offset. */
-_Static_assert(offsetof(struct ifinfomsg, ifi_index) == offsetof(struct tcmsg, tcm_ifindex) &&
-                   offsetof(struct ifinfomsg, ifi_index) == offsetof(struct ifaddrmsg, ifa_index),
-               "the ifindex offsets must match");
+static_assert(offsetof(struct ifinfomsg, ifi_index) == offsetof(struct tcmsg, tcm_ifindex) &&
+                  offsetof(struct ifinfomsg, ifi_index) == offsetof(struct ifaddrmsg, ifa_index),
+              "the ifindex offsets must match");
 
 struct event_batch {
     struct sl_vip_proc_child *process;

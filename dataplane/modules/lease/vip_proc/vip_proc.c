@@ -13,9 +13,9 @@
 
 #define STOP_MS 2000
 
-_Static_assert(SL_GROUPS_MAX <= SL_FENCE_DEADLINES, "the fence has a deadline for each group");
-_Static_assert(SL_FAILOVER_LEASE_NS_MAX < SL_FENCE_AHEAD_NS,
-               "the fence must accept every valid lease");
+static_assert(SL_GROUPS_MAX <= SL_FENCE_DEADLINES, "the fence has a deadline for each group");
+static_assert(SL_FAILOVER_LEASE_NS_MAX < SL_FENCE_AHEAD_NS,
+              "the fence must accept every valid lease");
 
 bool sl_vip_proc_is_candidate(const struct sl_options *o, uint32_t group)
 {

@@ -12,9 +12,7 @@
         {"cluster", required_argument, NULL, 'N'}, {"prefix", required_argument, NULL, 'p'}, \
         {"ca", required_argument, NULL, 'A'}, {"certificate", required_argument, NULL, 'C'}, \
         {"key", required_argument, NULL, 'k'}, {"user", required_argument, NULL, 'u'},       \
-    {                                                                                        \
-        "password-file", required_argument, NULL, 'P'                                        \
-    }
+        {"password-file", required_argument, NULL, 'P'}
 
 #define SL_AUTHORITY_HELP                                                                  \
     "  --authority FILE     The authority's private key. Required to sign records.\n"      \

@@ -5,7 +5,6 @@
  * and a routing daemon withdraws it, even if all of the node's processes are killed. IPv4 addresses
  * are IPv4-mapped, as in struct sl_endpoint. Changes require CAP_NET_ADMIN.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
 

@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <libmnl/libmnl.h>
 #include <net/if.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 #include <sys/syscall.h>
@@ -59,19 +58,16 @@ static int create_address_map(void)
     return sys_bpf(BPF_MAP_CREATE, &attr);
 }
 
-#define OP(c, d, s, o, i)                                                   \
-    {                                                                       \
-        .code = (c), .dst_reg = (d), .src_reg = (s), .off = (o), .imm = (i) \
-    }
-#define SET(d, i)               OP(BPF_ALU64 | BPF_MOV | BPF_K, d, 0, 0, i)
-#define COPY(d, s)              OP(BPF_ALU64 | BPF_MOV | BPF_X, d, s, 0, 0)
-#define ADD(d, i)               OP(BPF_ALU64 | BPF_ADD | BPF_K, d, 0, 0, i)
-#define SUBTRACT(d, s)          OP(BPF_ALU64 | BPF_SUB | BPF_X, d, s, 0, 0)
-#define SHIFT_RIGHT(d, i)       OP(BPF_ALU64 | BPF_RSH | BPF_K, d, 0, 0, i)
-#define LOAD(size, d, s, at)    OP(BPF_LDX | BPF_MEM | (size), d, s, at, 0)
-#define PUSH(at, i)             OP(BPF_ST | BPF_MEM | BPF_W, BPF_REG_10, 0, at, i)
-#define MAP(d, fd)              OP(BPF_LD | BPF_DW | BPF_IMM, d, BPF_PSEUDO_MAP_FD, 0, fd), OP(0, 0, 0, 0, 0)
-#define CALL(function)          OP(BPF_JMP | BPF_CALL, 0, 0, 0, BPF_FUNC_##function)
+#define OP(c, d, s, o, i)    {.code = (c), .dst_reg = (d), .src_reg = (s), .off = (o), .imm = (i)}
+#define SET(d, i)            OP(BPF_ALU64 | BPF_MOV | BPF_K, d, 0, 0, i)
+#define COPY(d, s)           OP(BPF_ALU64 | BPF_MOV | BPF_X, d, s, 0, 0)
+#define ADD(d, i)            OP(BPF_ALU64 | BPF_ADD | BPF_K, d, 0, 0, i)
+#define SUBTRACT(d, s)       OP(BPF_ALU64 | BPF_SUB | BPF_X, d, s, 0, 0)
+#define SHIFT_RIGHT(d, i)    OP(BPF_ALU64 | BPF_RSH | BPF_K, d, 0, 0, i)
+#define LOAD(size, d, s, at) OP(BPF_LDX | BPF_MEM | (size), d, s, at, 0)
+#define PUSH(at, i)          OP(BPF_ST | BPF_MEM | BPF_W, BPF_REG_10, 0, at, i)
+#define MAP(d, fd)     OP(BPF_LD | BPF_DW | BPF_IMM, d, BPF_PSEUDO_MAP_FD, 0, fd), OP(0, 0, 0, 0, 0)
+#define CALL(function) OP(BPF_JMP | BPF_CALL, 0, 0, 0, BPF_FUNC_##function)
 #define JUMP_IF(test, r, i, to) OP(BPF_JMP | (test) | BPF_K, r, 0, to, i)
 #define RETURN(verdict)         SET(0, verdict), OP(BPF_JMP | BPF_EXIT, 0, 0, 0, 0)
 
@@ -97,29 +93,54 @@ static int load_program(int addresses, int deadlines, bool is_egress)
     const int ip4 = ETH_HLEN + (is_egress ? 12 : 16), ip6 = ETH_HLEN + (is_egress ? 8 : 24);
     const int arp_sender = ETH_HLEN + 14;
     struct bpf_insn code[] = {
-        COPY(6, 1), LOAD(BPF_W, 7, 6, offsetof(struct __sk_buff, protocol)),
+        COPY(6, 1),
+        LOAD(BPF_W, 7, 6, offsetof(struct __sk_buff, protocol)),
         /* Initialize the lookup key of the VIP map, on the BPF stack, to ::ffff:0.0.0.0. */
-        PUSH(-16, 0), PUSH(-12, 0), PUSH(-8, (int32_t)htonl(0xffff)), PUSH(-4, 0),
+        PUSH(-16, 0),
+        PUSH(-12, 0),
+        PUSH(-8, (int32_t)htonl(0xffff)),
+        PUSH(-4, 0),
         /*
          * r2 is the address's offset in the packet, r3 its destination in the key, and r4 its
          * length.
          */
-        COPY(3, 10), ADD(3, -4), SET(4, 4), SET(2, ip4), JUMP_IF(BPF_JEQ, 7, htons(ETH_P_IP), READ),
-        SET(2, arp_sender), JUMP_IF(BPF_JEQ, 7, htons(ETH_P_ARP), is_egress ? READ : PASS),
-        JUMP_IF(BPF_JNE, 7, htons(ETH_P_IPV6), PASS), SET(2, ip6), ADD(3, -12),
-        SET(4, 16), [READ_AT] = COPY(1, 6), CALL(skb_load_bytes), JUMP_IF(BPF_JNE, 0, 0, PASS),
-        MAP(1, addresses), COPY(2, 10), ADD(2, -16), CALL(map_lookup_elem),
-        JUMP_IF(BPF_JEQ, 0, 0, PASS), COPY(2, 0), MAP(1, deadlines), CALL(map_lookup_elem),
-        JUMP_IF(BPF_JEQ, 0, 0, PASS), LOAD(BPF_DW, 7, 0, 0), CALL(ktime_get_boot_ns),
+        COPY(3, 10),
+        ADD(3, -4),
+        SET(4, 4),
+        SET(2, ip4),
+        JUMP_IF(BPF_JEQ, 7, htons(ETH_P_IP), READ),
+        SET(2, arp_sender),
+        JUMP_IF(BPF_JEQ, 7, htons(ETH_P_ARP), is_egress ? READ : PASS),
+        JUMP_IF(BPF_JNE, 7, htons(ETH_P_IPV6), PASS),
+        SET(2, ip6),
+        ADD(3, -12),
+        SET(4, 16),
+        [READ_AT] = COPY(1, 6),
+        CALL(skb_load_bytes),
+        JUMP_IF(BPF_JNE, 0, 0, PASS),
+        MAP(1, addresses),
+        COPY(2, 10),
+        ADD(2, -16),
+        CALL(map_lookup_elem),
+        JUMP_IF(BPF_JEQ, 0, 0, PASS),
+        COPY(2, 0),
+        MAP(1, deadlines),
+        CALL(map_lookup_elem),
+        JUMP_IF(BPF_JEQ, 0, 0, PASS),
+        LOAD(BPF_DW, 7, 0, 0),
+        CALL(ktime_get_boot_ns),
         /* Drop unless 0 <= deadline - now < SL_FENCE_AHEAD_NS. */
-        SUBTRACT(7, 0), SHIFT_RIGHT(7, 32), JUMP_IF(BPF_JEQ, 7, 0, PASS), RETURN(TC_ACT_SHOT),
+        SUBTRACT(7, 0),
+        SHIFT_RIGHT(7, 32),
+        JUMP_IF(BPF_JEQ, 7, 0, PASS),
+        RETURN(TC_ACT_SHOT),
         RETURN(TC_ACT_UNSPEC), /* PASS: later filters see the frame */
     };
     union bpf_attr attr;
     zero_attr(&attr)->prog_type = BPF_PROG_TYPE_SCHED_CLS;
     attr.insns = (uintptr_t)code;
     attr.insn_cnt = SL_COUNT_OF(code);
-    attr.license = (uintptr_t) "BSD";
+    attr.license = (uintptr_t)"BSD";
     memcpy(attr.prog_name, SL_FENCE_NAME, sizeof(SL_FENCE_NAME));
     resolve_jumps(code, (int)attr.insn_cnt);
     return sys_bpf(BPF_PROG_LOAD, &attr);

@@ -11,7 +11,6 @@
  * end classification, the fence uses a free priority ahead of them. If BPF filters occupy priority
  * 1, it shares that priority, where the newest filter runs first.
  */
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
 

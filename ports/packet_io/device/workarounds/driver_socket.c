@@ -8,7 +8,6 @@
 #include <dirent.h>
 #include <linux/if_packet.h>
 #include <net/if.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 

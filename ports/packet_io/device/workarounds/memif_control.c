@@ -8,7 +8,6 @@
  */
 #include <dlfcn.h>
 #include <errno.h>
-#include <stdbool.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -31,10 +30,10 @@ enum { MESSAGE_CONNECT = 6, MESSAGE_DISCONNECT = 8 }; /* memif message types (fi
  * Client descriptors that the driver would leak if the handshake ended now: those of memory regions
  * and of rejected rings. Used only on DPDK's interrupt thread.
  */
-static __thread struct {
+static thread_local struct {
     int connection, fd;
 } pending_fds[64];
-static __thread unsigned pending_count;
+static thread_local unsigned pending_count;
 
 static void track_handshake_message(int connection, uint8_t type)
 {

@@ -34,7 +34,7 @@ static struct direction {
     void *pointers[SL_WORKERS_MAX]; /* replaces the queue data array in rte_eth_fp_ops */
 } directions[RTE_MAX_ETHPORTS * SL_MEMIF_DIRECTIONS];
 
-static __thread const void *last_handle;
+static thread_local const void *last_handle;
 
 /*
  * Check the link state too, because the driver maps the rings only at the end of the handshake,

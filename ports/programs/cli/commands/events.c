@@ -2,7 +2,6 @@
 /* `starling events`: print events, or run a handler program for each one. */
 #include <errno.h>
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

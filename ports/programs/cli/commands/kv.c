@@ -19,11 +19,8 @@
 #include "ports/programs/cli/table.h"
 #include "ports/programs/cli/text.h"
 
-#define TABLE_OPTION                          \
-    {                                         \
-        "table", required_argument, NULL, 'b' \
-    }
-#define TABLE_HELP "  --table NAME         Use the table of a failover group.\n"
+#define TABLE_OPTION {"table", required_argument, NULL, 'b'}
+#define TABLE_HELP   "  --table NAME         Use the table of a failover group.\n"
 
 /* Direct a request to a table, unless that is NULL. */
 static json_t *with_table(json_t *request, const char *table)
@@ -33,10 +30,7 @@ static json_t *with_table(json_t *request, const char *table)
     return request;
 }
 
-#define TERM_OPTION                          \
-    {                                        \
-        "term", required_argument, NULL, 'r' \
-    }
+#define TERM_OPTION {"term", required_argument, NULL, 'r'}
 #define TERM_HELP \
     "  --term NUMBER        With --table, fail unless this is the node's current term.\n"
 

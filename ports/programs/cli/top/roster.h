@@ -4,7 +4,6 @@
  * Member cache of `starling top`: tracks when each member's status last changed, and filters and
  * sorts the rows. It performs no I/O.
  */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

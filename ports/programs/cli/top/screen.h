@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Thin wrapper around ncurses for all screen output. Use it only from the UI thread. */
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ports/programs/cli/top/roster.h"

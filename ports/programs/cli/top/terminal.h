@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Terminal capability check (terminfo). */
-#include <stdbool.h>
 
 /*
  * Return true if the terminal supports cursor addressing, unlike TERM=dumb or an unknown type. Call

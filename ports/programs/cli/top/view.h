@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* UI state of `starling top`: sort order, filter, and selection. */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -146,9 +146,8 @@ TEST_F(VipFailover, SameVipUnderTwoGroupNamesHasOneOwner)
     ASSERT_TRUE(node.await_alarm("unknown-member"));
     /* The old owner takes the group back if the new one stalls for a few round trips. */
     const auto move = [&](const char *to) {
-        return await("the group moves", [&] {
-            return node.run_cli({"group", "move", "web", to})->wait_exit() == 0;
-        });
+        return await("the group moves",
+                     [&] { return node.run_cli({"group", "move", "web", to})->wait_exit() == 0; });
     };
     EXPECT_TRUE(move("n1"));
     ASSERT_TRUE(serves(1));

@@ -12,9 +12,8 @@ class ProbeFixture : public ::testing::Test
 {
   protected:
     ProbeFixture()
-        : cluster("lan"),
-          m(cluster, 50, "m"), helpers{Puppet(cluster, 51, "h1"), Puppet(cluster, 52, "h2"),
-                                       Puppet(cluster, 53, "h3")}
+        : cluster("lan"), m(cluster, 50, "m"),
+          helpers{Puppet(cluster, 51, "h1"), Puppet(cluster, 52, "h2"), Puppet(cluster, 53, "h3")}
     {
         cluster.configure = [this](sl_config &c) {
             c.probe_period_ns = 3600 * kS;

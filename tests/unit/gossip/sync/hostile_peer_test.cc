@@ -15,7 +15,7 @@ class HostilePeer : public KvCluster
         const sl_endpoint adversary = Cluster::address_of(9);
         form(cluster, 3);
         cluster.run(5 * kS);
-        cluster.puppets[9] = [=](const ClusterPacket &request) {
+        cluster.puppets[9] = [=, this](const ClusterPacket &request) {
             std::vector<uint8_t> frame = request.bytes;
             sl_header header;
             sl_sync_body body;

@@ -175,8 +175,7 @@ TEST(Sync, UnvalidatedMemberIsOmittedFromSyncOnlyWhileSuspect)
     const sl_view *view = pair.cluster.node(1).engine->view;
     const sl_store *store = sl_view_get_store(view);
     for (sl_status status : {SL_ALIVE, SL_SUSPECT, SL_DEAD, SL_LEFT}) {
-        struct sl_item item {
-        };
+        struct sl_item item{};
         item.slot = sl_view_find(view, m.id_of("m"), nullptr);
         item.word = sl_word_with_status(m.word, status);
         EXPECT_EQ(store->config.kind->is_withheld(store, &item), status == SL_SUSPECT) << status;

@@ -13,7 +13,7 @@ class PolicyFreshness : public PoliciesCluster
   protected:
     void configure(uint32_t on_stale)
     {
-        cluster.configure = [=](sl_config &c) {
+        cluster.configure = [=, this](sl_config &c) {
             c.authority = &public_keys;
             c.on_stale = on_stale;
         };
