@@ -8,6 +8,12 @@
 /* Tables get 1/TABLE_SHARE of the limit even while members' keys have a backlog. */
 #define TABLE_SHARE         2
 /*
+ * Reports count up to 1/REPORT_SHARE of the limit. Beyond that they exceed it instead, because many
+ * tables with short leases could otherwise leave nothing for members' keys.
+ */
+#define REPORT_SHARE        4
+#define REPORT_BURST_NS     (500 * SL_MILLISECOND_NS)
+/*
  * Mean time between frames that are not full. It is at least the time that PARTIAL_BYTES take at
  * the rate limit. After a burst of PARTIAL_BURST, changes wait for it or for a full frame, which
  * batches them only under load.
@@ -76,6 +82,16 @@ uint64_t sl_bulk_table_wait_ns(struct sl_engine *e, enum sl_bulk_direction direc
         e, direction, direction == SL_BULK_TX ? SL_CREDIT_TABLE : SL_CREDIT_INBOUND);
     const uint64_t share_ns = table_share_wait_ns(e, direction);
     return SL_MIN(spare_ns, share_ns);
+}
+
+/* A shared limit has already counted the report as a reply. */
+void sl_bulk_charge_report(struct sl_engine *e, uint32_t bytes)
+{
+    if (sl_budget_is_bulk_shared(e))
+        return;
+    const uint64_t cost_ns = REPORT_SHARE * sl_bulk_cost_ns(e, bytes);
+    if (sl_rate_admit(&e->report_limiter, e->now_ns, cost_ns, REPORT_BURST_NS))
+        sl_bulk_charge(e, SL_BULK_TX, bytes);
 }
 
 /* ---- Frames that are not full ---- */

@@ -71,6 +71,7 @@ struct sl_engine {
     struct sl_tables *tables; /* NULL if this node is no candidate of a group with a table */
     struct sl_rate_limiter bulk_limiters[SL_BULK_DIRECTIONS];  /* for both (bulk/rate.h) */
     struct sl_rate_limiter table_limiters[SL_BULK_DIRECTIONS]; /* the tables' share of those */
+    struct sl_rate_limiter report_limiter; /* the share of the tables' reports */
     struct sl_messages *messages;
     struct sl_leave *leave;
     struct sl_limit_stats *limits;

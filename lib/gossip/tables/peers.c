@@ -157,9 +157,7 @@ void sl_peer_send_report(struct sl_engine *e, struct sl_table *table, struct sl_
     if (record == NULL)
         return;
     tx.length_bytes += sl_table_report_write(record, report);
-    /* With a short lease, reports take much of a low limit. A shared one has counted them. */
-    if (!sl_budget_is_bulk_shared(e))
-        sl_bulk_charge(e, SL_BULK_TX, tx.length_bytes);
+    sl_bulk_charge_report(e, tx.length_bytes);
     sl_bulk_tx_flush(e, &tx);
 }
 

@@ -2,6 +2,7 @@
 // Frames that the engine originates stay within their share of the bandwidth limit.
 #include <algorithm>
 
+#include "lib/gossip/bulk/rate.h"
 #include "tests/unit/single_engine.h"
 
 namespace
@@ -219,6 +220,17 @@ TEST_F(SingleEngine, ChangeLogsYieldToOtherTrafficUnderSharedLimit)
     EXPECT_TRUE(sl_budget_allows_member_sync(e, SL_FRAME_BYTES));
     sl_engine_charge_traffic(e, now, config.bandwidth_limit / 4, 0);
     EXPECT_EQ(sl_budget_bulk_rate(e), idle_rate - config.bandwidth_limit / 8);
+}
+
+TEST_F(SingleEngine, TableReportsAboveLimitDoNotStopStreams)
+{
+    config.state_bandwidth_limit = 20000;
+    start();
+    for (uint64_t ms = 0; ms < 2000; ms += 5) {
+        e->now_ns = now + ms * kMs;
+        sl_bulk_charge_report(e, 200);
+    }
+    EXPECT_EQ(sl_bulk_wait_ns(e, SL_BULK_TX, SL_CREDIT_STREAM), 0u);
 }
 
 TEST_F(SingleEngine, KvBandwidthShareIsPublishedToWorkers)
