@@ -21,12 +21,17 @@ add_project_arguments('-std=gnu23', language: 'c')
 add_project_arguments('-std=gnu++23', language: 'cpp')
 add_project_arguments('-Wconversion', '-Wshadow', '-Wmissing-prototypes', '-Wstrict-prototypes', '-Wvla',
   '-D_GNU_SOURCE', language: 'c')
+# The code relies on an initializer zeroing the whole of a union, as bpf() demands. clang does that by default.
+if cc.get_id() == 'gcc'
+  add_project_arguments('-fzero-init-padding-bits=unions', language: 'c')
+endif
 # Keep gcc from using `rep` instructions for small memset and memcpy. Their startup costs as much as a record lookup.
 add_project_arguments(cc.get_supported_arguments(
   '-mmemset-strategy=vector_loop:256:noalign,libcall:-1:noalign',
   '-mmemcpy-strategy=vector_loop:256:noalign,libcall:-1:noalign'), language: 'c')
 # C++ does not get -Wshadow, which would flag C functions that have the same name as a struct.
 add_project_arguments('-D_GNU_SOURCE', language: 'cpp')
+add_project_arguments(meson.get_compiler('cpp').get_supported_arguments('-fzero-init-padding-bits=unions'), language: 'cpp')
 # Only tests use C++. They compile 20% faster without exceptions, and link five times faster with mold than with ld.
 add_project_arguments('-fno-exceptions', language: 'cpp')
 # Newer versions of Meson check the indexes of containers by default, so do that everywhere.

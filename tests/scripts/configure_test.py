@@ -67,8 +67,8 @@ class Configure(unittest.TestCase):
         (self.root / "meson_options.txt").write_text("option('tests', type: 'boolean')\noption('precompile', type: 'boolean')\n")
         for name in ("one.c", "two.cc"):
             (self.root / name).touch()
-        self.assertIn("one.c", self.build_shared("c++"))
-        output = self.build_shared("g++")
+        self.assertIn("one.c", self.build_shared(shutil.which("c++")))
+        output = self.build_shared(shutil.which("g++"))
         self.assertIn("two.cc", output)
         self.assertNotIn("one.c", output)
 
