@@ -35,6 +35,8 @@ enum sl_on_stale {
  */
 #define SL_BANDWIDTH_UNLIMITED (1u << 31)
 
+#define SL_STATE_BANDWIDTH_LIMIT_MIN (16u * SL_FRAME_BYTES)
+
 struct sl_config {
     /* Identity. Strings are zero-terminated copies. */
     char cluster_name[SL_NAME_BYTES_MAX + 1];

@@ -49,6 +49,21 @@ TEST_F(Table, TakeoverAndFailbackTransferOnlyChanges)
     EXPECT_EQ(Sweeps(d) + Sweeps(e), sweeps);
 }
 
+TEST_F(Table, LimitThatCannotCarryReportsIsRefused)
+{
+    char errbuf[SL_ERRBUF_SIZE] = "";
+    MakeCandidate("c");
+    d.config.lease_duration_ns = 100 * MS;
+    for (const char *limit : {"state_bandwidth_limit=40KB", "state_bandwidth_limit=shared"}) {
+        const char *const settings[] = {"bandwidth_limit=160KB", limit, nullptr};
+        d.options.settings = settings;
+        ASSERT_EQ(sl_node_create(&d.options, network.now_ns, &d.node, errbuf), -EINVAL) << limit;
+        EXPECT_NE(strstr(errbuf, "set state_bandwidth_limit to at least 42400"), nullptr) << errbuf;
+    }
+    Limit("42400");
+    d.Start();
+}
+
 TEST_F(Table, QuotaRejectsNewKeysAndChurnEvictsNothing)
 {
     Form();

@@ -42,7 +42,7 @@ static void generate_group(struct sim_draft *draft, struct sl_prng *prng, uint32
                             sl_prng_below(prng, 4) == 0 ? " for 15s" : "");
     const uint32_t load_rate = (candidates - 1) * rate * (value_bytes + HEAD_BYTES);
     SIM_DRAFT_ADD_STATEMENT(draft, "set state_bandwidth_limit %u",
-                            SL_MAX(load_rate * random_between(prng, 2, 8), 50000u));
+                            SL_MAX(load_rate * random_between(prng, 2, 8), 64000u));
 }
 
 static void generate_faults(struct sim_draft *draft, struct sl_prng *prng, uint32_t lease_ms)

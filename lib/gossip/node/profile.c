@@ -288,8 +288,8 @@ static int check_sizes(const struct sl_config *config, char *errbuf, size_t errb
         {"message_bandwidth_limit", config->message_bandwidth_limit, SL_FRAME_BYTES_MIN,
          SL_BANDWIDTH_UNLIMITED, COUNT, NULL},
         {"state_bandwidth_limit", config->state_bandwidth_limit,
-         config->state_bandwidth_limit != 0 ? 16 * SL_FRAME_BYTES : 0, SL_BANDWIDTH_UNLIMITED,
-         COUNT, "or `shared`, to count toward bandwidth_limit"},
+         config->state_bandwidth_limit != 0 ? SL_STATE_BANDWIDTH_LIMIT_MIN : 0,
+         SL_BANDWIDTH_UNLIMITED, COUNT, "or `shared`, to count toward bandwidth_limit"},
         {"seed_bandwidth_limit", config->seed_bandwidth_limit, 4 * SL_FRAME_BYTES_MIN, 1u << 31,
          COUNT, NULL},
     };

@@ -15,9 +15,21 @@
 /* A merge that delivers nothing for this long makes way for that of another candidate. */
 #define MERGE_STUCK_NS    (3 * SL_SECOND_NS)
 
+static uint64_t interval_for_lease_ns(uint64_t lease_duration_ns)
+{
+    return SL_MIN(lease_duration_ns / 4, INTERVAL_NS_MAX);
+}
+
 static uint64_t report_interval_ns(const struct sl_table *table)
 {
-    return SL_MIN(table->lease_duration_ns / 4, INTERVAL_NS_MAX);
+    return interval_for_lease_ns(table->lease_duration_ns);
+}
+
+uint64_t sl_peer_report_rate(uint64_t lease_duration_ns)
+{
+    const uint64_t bytes =
+        SL_HEADER_BYTES + SL_TABLE_REPORT_HEAD_BYTES + SL_HISTORY_RUNS_MAX * SL_DOT_BYTES;
+    return bytes * SL_SECOND_NS / interval_for_lease_ns(lease_duration_ns);
 }
 
 /* An echo proves a report's age, which its arrival does not if this node has stalled. */

@@ -9,6 +9,9 @@
 
 __BEGIN_DECLS
 
+/* Return the bytes per second of an idle table's reports to one peer, with the longest history. */
+uint64_t sl_peer_report_rate(uint64_t lease_duration_ns);
+
 /* Return true if reports have recently passed in both directions. */
 bool sl_peer_is_present(const struct sl_engine *e, const struct sl_table *table,
                         const struct sl_table_peer *peer);

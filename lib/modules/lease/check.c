@@ -19,6 +19,12 @@ uint64_t sl_ownership_default_lease_ns(uint64_t max_pause_ns)
     return SL_MIN(SL_MAX(twice_ns, 300 * SL_MILLISECOND_NS), SL_FAILOVER_LEASE_NS_MAX);
 }
 
+uint64_t sl_lease_duration_ns(const struct sl_config *config)
+{
+    const uint64_t duration_ns = config->failover->lease_duration_ns;
+    return duration_ns != 0 ? duration_ns : sl_ownership_default_lease_ns(config->max_pause_ns);
+}
+
 static bool is_valid_name(const char name[SL_NAME_BYTES_MAX + 1])
 {
     const size_t bytes = strnlen(name, SL_NAME_BYTES_MAX + 1);

@@ -4,16 +4,23 @@
  * its sender's copies, and a candidate catches up with them before it serves. That only saves a
  * merge and a sweep: no entry depends on it, or on which of two owners continues.
  */
+#include <errno.h>
+#include <inttypes.h>
+
+#include "lib/base/errorf.h"
+#include "lib/gossip/tables/peers.h"
 #include "lib/gossip/tables/subscribers.h"
 #include "lib/gossip/tables/table.h"
 #include "lib/modules/lease/lease_private.h"
 
 /* A candidate serves without a copy that delivers nothing for this long, or for a lease. */
-#define STUCK_NS     SL_SECOND_NS
+#define STUCK_NS            SL_SECOND_NS
 /* Enough for 4 million keys at the default limit. A slower source costs more than it saves. */
-#define FETCH_NS_MAX (30 * SL_SECOND_NS)
+#define FETCH_NS_MAX        (30 * SL_SECOND_NS)
 /* How long two owners wait for each other's number of sets. */
-#define RIVALRY_NS   (3 * SL_SECOND_NS)
+#define RIVALRY_NS          (3 * SL_SECOND_NS)
+/* A shared limit counts reports in both directions, and half of it is headroom. */
+#define SHARED_LIMIT_FACTOR 4
 
 /* ---- Setup ---- */
 
@@ -23,6 +30,27 @@ static bool has_table(const struct sl_config *config, const struct sl_group_conf
     for (uint32_t i = 0; i < group->candidate_count; i++)
         is_candidate |= strcmp(group->candidates[i].name, config->name) == 0;
     return is_candidate && group->table[0] != '\0';
+}
+
+/* A standby whose reports do not fit in the limit seems absent, and would stay behind. */
+int sl_copies_check_bandwidth(const struct sl_config *config, char *errbuf, size_t errbuf_size)
+{
+    const struct sl_failover_config *failover = config->failover;
+    uint64_t rate = 0;
+    for (uint32_t i = 0; i < failover->group_count; i++) {
+        if (has_table(config, &failover->groups[i]))
+            rate += (failover->groups[i].candidate_count - 1) *
+                    sl_peer_report_rate(sl_lease_duration_ns(config));
+    }
+    const bool is_shared = config->state_bandwidth_limit == 0;
+    const uint32_t limit = is_shared ? config->bandwidth_limit : config->state_bandwidth_limit;
+    if (rate * (is_shared ? SHARED_LIMIT_FACTOR : 1) <= limit)
+        return 0;
+    return sl_errorf(EINVAL, errbuf, errbuf_size,
+                     "%s is %" PRIu32 ", too low for the status reports of this node's tables: "
+                     "set state_bandwidth_limit to at least %" PRIu64 " on every node",
+                     is_shared ? "the shared bandwidth_limit" : "state_bandwidth_limit", limit,
+                     SL_MAX(rate, SL_STATE_BANDWIDTH_LIMIT_MIN));
 }
 
 bool sl_copies_create(struct sl_engine *e, struct sl_arena *arena)

@@ -400,9 +400,7 @@ static void start_module(struct sl_engine *e)
     const struct sl_failover_config *config = lease->config = e->config.failover;
     SL_ASSERT(config->read_clock != NULL && config->group_count <= SL_GROUPS_MAX);
     sl_lease_read_clock(lease);
-    lease->duration_ns = config->lease_duration_ns != 0
-                             ? config->lease_duration_ns
-                             : sl_ownership_default_lease_ns(e->config.max_pause_ns);
+    lease->duration_ns = sl_lease_duration_ns(&e->config);
     start_instance(e);
     sl_voters_set(e, &config->voters);
     for (uint32_t i = 0; i < config->group_count; i++) {
@@ -593,7 +591,7 @@ static int check_config(const struct sl_config *config, char *errbuf, size_t err
 {
     if (config->failover == NULL)
         return 0;
-    const int rc = sl_ownership_check(config->failover, config->frame_bytes, errbuf, errbuf_size);
+    int rc = sl_ownership_check(config->failover, config->frame_bytes, errbuf, errbuf_size);
     for (uint32_t i = 0; rc == 0 && i < config->failover->group_count; i++) {
         const struct sl_group_config *group = &config->failover->groups[i];
         if (group->table[0] != '\0' && config->max_kv_keys == 0)
@@ -606,6 +604,8 @@ static int check_config(const struct sl_config *config, char *errbuf, size_t err
                              "least %d, which needs an MTU of 1280",
                              group->name, config->frame_bytes, SL_FRAME_BYTES);
     }
+    if (rc == 0)
+        rc = sl_copies_check_bandwidth(config, errbuf, errbuf_size);
     return rc != 0 ? rc : check_hash_collisions(config, errbuf, errbuf_size);
 }
 

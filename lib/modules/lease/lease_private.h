@@ -596,7 +596,11 @@ bool sl_contender_has_replied_to_attempt(const struct sl_contender *contender,
 bool sl_contender_is_silent_for(const struct sl_lease *lease, const struct sl_contender *contender,
                                 uint64_t duration_ns);
 
+/* check.c */
+uint64_t sl_lease_duration_ns(const struct sl_config *config);
+
 /* copies.c; the functions do nothing for a group without a table */
+int sl_copies_check_bandwidth(const struct sl_config *config, char *errbuf, size_t errbuf_size);
 bool sl_copies_create(struct sl_engine *e, struct sl_arena *arena);
 void sl_copies_start(struct sl_engine *e);
 void sl_copies_write_reports(const struct sl_lease *lease, uint64_t requester_id,
