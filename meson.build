@@ -34,6 +34,8 @@ add_project_arguments('-D_GNU_SOURCE', language: 'cpp')
 add_project_arguments(meson.get_compiler('cpp').get_supported_arguments('-fzero-init-padding-bits=unions'), language: 'cpp')
 # Only tests use C++. They compile 20% faster without exceptions, and link five times faster with mold than with ld.
 add_project_arguments('-fno-exceptions', language: 'cpp')
+# Debian builds GoogleTest as C++17, so it lacks the printers for char8_t that its headers would use.
+add_project_arguments('-fno-char8_t', language: 'cpp')
 # Newer versions of Meson check the indexes of containers by default, so do that everywhere.
 add_project_arguments('-D_GLIBCXX_ASSERTIONS=1', language: 'cpp')
 if get_option('tests') and not meson.is_subproject()

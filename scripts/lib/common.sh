@@ -70,13 +70,13 @@ configure() {
     CC=$CACHED$(find_compiler "$cc") CXX=$CACHED$(find_compiler "$cxx") meson setup "$dir" "$ROOT" "$@"
 }
 
-# Sets up build/, which the demos and scripts/test share. clang++ compiles the tests fastest, but the demos do not install
-# it. Meson cannot switch compilers, so the setup is repeated if the available tools have changed; Ninja keeps the objects
-# whose commands stay the same. A directory that was set up in another way is used as it is.
+# Sets up build/, which the demos and scripts/test share. clang++ and mold build the tests fastest, but the demos do not
+# install them. Meson cannot switch compilers, so the setup is repeated if the available tools have changed; Ninja keeps
+# the objects whose commands stay the same. A directory that was set up in another way is used as it is.
 configure_shared() {
     local dir=$ROOT/build cxx=c++ has_tests=false
     local stamp=$dir/meson-private/starling-setup
-    ! command -v "$(find_compiler clang++)" >/dev/null || cxx=clang++
+    ! hash "$(find_compiler clang++)" mold 2>/dev/null || cxx=clang++
     ! pkg-config --exists gtest openssl || has_tests=true
     local setup=("${CC:-cc}" "${CXX:-$cxx}" --buildtype=release "$PRECOMPILE" "-Dtests=$has_tests")
     [[ ! -f $stamp || $(<"$stamp") == "${setup[*]}" ]] || rm -f "$dir/build.ninja" "$dir/meson-private/cmd_line.txt" || return
