@@ -33,7 +33,7 @@ uint64_t sl_bulk_wait_ns(struct sl_engine *e, enum sl_bulk_direction direction,
 void sl_bulk_charge_table(struct sl_engine *e, enum sl_bulk_direction direction, uint32_t bytes);
 uint64_t sl_bulk_table_wait_ns(struct sl_engine *e, enum sl_bulk_direction direction);
 
-/* Charge a table's report, which never waits. Reports take at most a quarter of the limit. */
+/* Charge a table's report, which never waits. Reports count up to a quarter of the limit. */
 void sl_bulk_charge_report(struct sl_engine *e, uint32_t bytes);
 
 /* Charge a frame that is not full, and return when the next one may be sent. */
