@@ -115,8 +115,15 @@ TEST_F(VipFailover, OwnerRestoresVipAfterInterfaceChanges)
     }));
     EXPECT_TRUE(serves(1));
 
-    /* A restarting network manager adds the host's address again, which makes the VIP primary. */
-    on(1, "sh -c 'ip address del 10.77.0.1/24 dev eth0; ip address add 10.77.0.1/24 dev eth0'");
+    /*
+     * A restarting network manager adds the host's address again, which makes the VIP primary. Keep
+     * a /32 meanwhile, because an owner that notices that it has no address releases the VIP.
+     */
+    on(1, "ip address add 10.77.0.1/32 dev eth0");
+    on(1, "ip address del 10.77.0.1/24 dev eth0");
+    EXPECT_NE(on(1, "ip -4 address show primary").find(V4 + "/24"), std::string::npos);
+    on(1, "ip address add 10.77.0.1/24 dev eth0");
+    on(1, "ip address del 10.77.0.1/32 dev eth0");
     EXPECT_TRUE(await("the machine's own address is the first again", [&] {
         return on(1, "ip -br address").find("10.77.0.1/24 10.77.0.100/24") != std::string::npos;
     }));
