@@ -410,7 +410,7 @@ static void start_agent(void)
         .name = "gateway",
         .quorum = SL_QUORUM_OPTIONAL,
         .candidate_count = 2,
-        .candidates = {{"a"}, {"b"}},
+        .candidates = {{.name = "a"}, {.name = "b"}},
         .table = "sessions",
         .table_max_keys = (uint32_t)quota,
         .table_max_bytes = quota * (sizeof(struct key) + sizeof(struct value)),
