@@ -106,8 +106,8 @@ __BEGIN_DECLS
       "default is raised to at least bandwidth_limit. Each worker accepts 1.25 times this rate "   \
       "from one sender, and 5 times this rate in total. Use the same value on all nodes. The "     \
       "minimum is 19,712 bytes, or more with many tables or short leases; the error message "      \
-      "names it. The tables' status reports never wait, so they can exceed a limit that is less "  \
-      "than four times that minimum."),                                                            \
+      "names it, and can also reject `shared`. The tables' status reports never wait, so they "    \
+      "can exceed a limit that is less than four times that minimum."),                            \
     X("protocol", RATE_LIMIT, message_bandwidth_limit, message_bandwidth_limit, NULL,              \
       "Maximum rate at which this node sends direct messages, which do not count toward "          \
       "bandwidth_limit. Each worker accepts 1.25 times this rate from one sender, and 5 times "    \

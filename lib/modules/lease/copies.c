@@ -47,9 +47,10 @@ int sl_copies_check_bandwidth(const struct sl_config *config, char *errbuf, size
     if (rate * (is_shared ? SHARED_LIMIT_FACTOR : 1) <= limit)
         return 0;
     return sl_errorf(EINVAL, errbuf, errbuf_size,
-                     "%s is %" PRIu32 ", too low for the status reports of this node's tables: "
+                     "state_bandwidth_limit is %s%" PRIu32
+                     ", too low for the status reports of this node's tables: "
                      "set state_bandwidth_limit to at least %" PRIu64 " on every node",
-                     is_shared ? "the shared bandwidth_limit" : "state_bandwidth_limit", limit,
+                     is_shared ? "shared with a bandwidth_limit of " : "", limit,
                      SL_MAX(rate, SL_STATE_BANDWIDTH_LIMIT_MIN));
 }
 

@@ -113,7 +113,7 @@ static void complete_set_service(void *context, uint64_t token, int status)
     } else if (status == -EBUSY) {
         sl_call_fail(call, EBUSY,
                      "no other node can take over %s; make another candidate available first, with "
-                     "the same addresses, or add --force",
+                     "the same addresses and current tables, or add --force",
                      node.needed_for[0] != '\0' ? node.needed_for : "one of this node's groups");
     } else if (status == -ENOLINK) {
         status = sl_call_fail(call, EBUSY,
