@@ -12,15 +12,16 @@ enum {
     REPORT_AT_TIME = 16,
     REPORT_AT_ECHOED_RUN = 24,
     REPORT_AT_ECHOED_TIME = 28,
-    REPORT_AT_MAX_KEYS = 36,
-    REPORT_AT_MAX_BYTES = 40,
-    REPORT_AT_INBOUND = 44,
-    REPORT_AT_NEXT_FRAME = 48,
-    REPORT_AT_OUTBOUND = 52,
-    REPORT_AT_LAG = 56,
-    REPORT_AT_STATE = 60,
-    REPORT_AT_DOT_COUNT = 61,
-    REPORT_AT_ORIGIN = 62,
+    REPORT_AT_ECHO_DELAY = 36,
+    REPORT_AT_MAX_KEYS = 40,
+    REPORT_AT_MAX_BYTES = 44,
+    REPORT_AT_INBOUND = 48,
+    REPORT_AT_NEXT_FRAME = 52,
+    REPORT_AT_OUTBOUND = 56,
+    REPORT_AT_LAG = 60,
+    REPORT_AT_STATE = 64,
+    REPORT_AT_DOT_COUNT = 65,
+    REPORT_AT_ORIGIN = 66,
 };
 
 static_assert(SL_HEADER_BYTES + SL_TABLE_REPORT_BYTES_MAX <= SL_FRAME_BYTES_MIN,
@@ -54,6 +55,7 @@ bool sl_table_report_read(const uint8_t *record, uint32_t length_bytes, struct s
         .time_ns = sl_be64_load(record + REPORT_AT_TIME),
         .echoed_run = sl_be32_load(record + REPORT_AT_ECHOED_RUN),
         .echoed_ns = sl_be64_load(record + REPORT_AT_ECHOED_TIME),
+        .echo_delay_us = sl_be32_load(record + REPORT_AT_ECHO_DELAY),
         .max_keys = sl_be32_load(record + REPORT_AT_MAX_KEYS),
         .max_bytes = sl_be32_load(record + REPORT_AT_MAX_BYTES),
         .history = {.count = dot_count, .origin = load_dot(record + REPORT_AT_ORIGIN)},
@@ -77,6 +79,7 @@ uint32_t sl_table_report_write(uint8_t *out, const struct sl_table_report *repor
     sl_be64_store(out + REPORT_AT_TIME, report->time_ns);
     sl_be32_store(out + REPORT_AT_ECHOED_RUN, report->echoed_run);
     sl_be64_store(out + REPORT_AT_ECHOED_TIME, report->echoed_ns);
+    sl_be32_store(out + REPORT_AT_ECHO_DELAY, report->echo_delay_us);
     sl_be32_store(out + REPORT_AT_MAX_KEYS, report->max_keys);
     sl_be32_store(out + REPORT_AT_MAX_BYTES, report->max_bytes);
     sl_be32_store(out + REPORT_AT_INBOUND, report->inbound_id);

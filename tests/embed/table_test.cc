@@ -58,9 +58,10 @@ TEST_F(Table, LimitThatCannotCarryReportsIsRefused)
         const char *const settings[] = {"bandwidth_limit=160KB", limit, nullptr};
         d.options.settings = settings;
         ASSERT_EQ(sl_node_create(&d.options, network.now_ns, &d.node, errbuf), -EINVAL) << limit;
-        EXPECT_NE(strstr(errbuf, "set state_bandwidth_limit to at least 42400"), nullptr) << errbuf;
+        EXPECT_NE(strstr(errbuf, "state_bandwidth_limit is "), nullptr) << errbuf;
+        EXPECT_NE(strstr(errbuf, "set state_bandwidth_limit to at least 42720"), nullptr) << errbuf;
     }
-    Limit("42400");
+    Limit("42720");
     d.Start();
 }
 

@@ -115,7 +115,7 @@ def table_records():
     operations = [(tables.SET, [(VERSION + 1, RUN)], tables.entry(b"k", b"v", 60000)),
                   (tables.DELETE, [(VERSION + 201, RUN)], bytes(range(1, 9))),
                   (tables.ADD, [(VERSION + 202, RUN), (VERSION, 7)], tables.entry(b"n", b"5"))]
-    return {"table-report": tables.report(0x1122334455667788, (7, 2000), (RUN, 1000), [(VERSION, RUN)], 9, 3, b"\2"),
+    return {"table-report": tables.report(0x1122334455667788, (7, 2000), (RUN, 1000, 1), [(VERSION, RUN)], 9, 3, b"\2"),
             "table-data": tables.data(9, 3, operations)}
 
 

@@ -10,7 +10,7 @@
 /* A peer is present for this long and PRESENT_INTERVALS after it has confirmed a report. */
 #define PRESENT_NS        SL_SECOND_NS
 #define PRESENT_INTERVALS 4
-/* An unconfirmed report is first repeated after this fraction of a PING's timeout. */
+/* An unconfirmed report is first repeated after an RTT and this fraction of a PING's timeout. */
 #define RETRY_SHARE       10
 /* A merge that delivers nothing for this long makes way for that of another candidate. */
 #define MERGE_STUCK_NS    (3 * SL_SECOND_NS)
@@ -59,12 +59,23 @@ bool sl_peer_is_running(const struct sl_engine *e, const struct sl_table *table,
 
 /* ---- Reports ---- */
 
+static void schedule_report(struct sl_engine *e, struct sl_table *table, struct sl_table_peer *peer,
+                            uint64_t gap_ns)
+{
+    const uint64_t due_ns = SL_MAX(e->now_ns, peer->reported_ns + gap_ns);
+    peer->report_due_ns = SL_MIN(peer->report_due_ns, due_ns);
+    sl_table_schedule(e, table, peer->report_due_ns);
+}
+
+void sl_peer_expedite_ack(struct sl_engine *e, struct sl_table *table, struct sl_table_peer *peer)
+{
+    schedule_report(e, table, peer, INTERVAL_NS_MIN);
+}
+
 void sl_peer_expedite_report(struct sl_engine *e, struct sl_table *table,
                              struct sl_table_peer *peer)
 {
-    const uint64_t due_ns = SL_MAX(e->now_ns, peer->reported_ns + INTERVAL_NS_MIN);
-    peer->report_due_ns = SL_MIN(peer->report_due_ns, due_ns);
-    sl_table_schedule(e, table, peer->report_due_ns);
+    schedule_report(e, table, peer, SL_MAX(INTERVAL_NS_MIN, peer->rtt_ns));
 }
 
 void sl_peer_announce(struct sl_engine *e, struct sl_table *table, struct sl_table_peer *peer)
@@ -79,6 +90,16 @@ void sl_peers_announce(struct sl_engine *e, struct sl_table *table)
         sl_peer_announce(e, table, peer);
 }
 
+/* As in RFC 3550, section 6.4.1. A long delay is inaccurate, because the clocks' rates differ. */
+static void sample_rtt(const struct sl_engine *e, const struct sl_table *table,
+                       struct sl_table_peer *peer)
+{
+    const uint64_t age_ns = e->now_ns - peer->confirmed_ns;
+    const uint64_t delay_ns = peer->report.echo_delay_us * SL_MICROSECOND_NS;
+    if (delay_ns <= 2 * report_interval_ns(table))
+        peer->rtt_ns = age_ns - SL_MIN(age_ns, delay_ns);
+}
+
 bool sl_peer_record_report(struct sl_engine *e, struct sl_table *table, struct sl_table_peer *peer,
                            const struct sl_table_report *report)
 {
@@ -86,15 +107,17 @@ bool sl_peer_record_report(struct sl_engine *e, struct sl_table *table, struct s
     if (report->run != peer->report.run) {
         /* Runs have no order. One that has ended cannot confirm a report from now on. */
         peer->met_ns = e->now_ns;
-        peer->confirmed_ns = 0;
+        peer->confirmed_ns = peer->rtt_ns = 0;
     } else if (report->time_ns <= peer->report.time_ns && was_present) {
         return false;
     }
     peer->report = *report;
-    peer->heard_ns = e->now_ns;
+    peer->received_ns = peer->heard_ns = e->now_ns;
     peer->generation = sl_word_generation(sl_view_word(e->view, peer->id));
-    if (report->echoed_run == table->run && report->echoed_ns >= peer->met_ns)
+    if (report->echoed_run == table->run && report->echoed_ns >= peer->met_ns) {
         peer->confirmed_ns = SL_MIN(report->echoed_ns, e->now_ns);
+        sample_rtt(e, table, peer);
+    }
     if (!sl_peer_is_owner(peer))
         peer->shared_sets = table->set_count;
 
@@ -135,12 +158,18 @@ uint8_t *sl_peer_begin_frame(struct sl_engine *e, const struct sl_table_peer *pe
 static void schedule_next_report(const struct sl_engine *e, const struct sl_table *table,
                                  struct sl_table_peer *peer)
 {
-    const uint64_t retry_ns =
-        e->config.probe_try_interval_ns / RETRY_SHARE + (peer->reported_ns - peer->news_ns);
+    const uint64_t retry_ns = peer->rtt_ns + e->config.probe_try_interval_ns / RETRY_SHARE +
+                              (peer->reported_ns - peer->news_ns);
     const uint64_t interval_ns = report_interval_ns(table);
     peer->report_due_ns =
         e->now_ns +
         (peer->confirmed_ns < peer->news_ns ? SL_MIN(retry_ns, interval_ns) : interval_ns);
+}
+
+static uint32_t echo_delay_us(const struct sl_engine *e, const struct sl_table_peer *peer)
+{
+    const uint64_t delay_us = (e->now_ns - peer->received_ns) / SL_MICROSECOND_NS;
+    return peer->report.run != 0 ? (uint32_t)SL_MIN(delay_us, UINT32_MAX) : 0;
 }
 
 void sl_peer_send_report(struct sl_engine *e, struct sl_table *table, struct sl_table_peer *peer,
@@ -158,6 +187,7 @@ void sl_peer_send_report(struct sl_engine *e, struct sl_table *table, struct sl_
     report->time_ns = peer->reported_ns;
     report->echoed_run = peer->report.run;
     report->echoed_ns = peer->report.time_ns;
+    report->echo_delay_us = echo_delay_us(e, peer);
     report->max_keys = table->contents.max_keys;
     report->max_bytes = (uint32_t)table->contents.max_bytes;
     report->history = table->history;

@@ -51,7 +51,13 @@ static inline bool sl_peer_is_ahead(const struct sl_table *table, const struct s
 bool sl_peer_record_report(struct sl_engine *e, struct sl_table *table, struct sl_table_peer *peer,
                            const struct sl_table_report *report);
 
-/* Send the peer a report soon. */
+/* Send the peer a report soon, to acknowledge its frames. Its window limits how often that is. */
+void sl_peer_expedite_ack(struct sl_engine *e, struct sl_table *table, struct sl_table_peer *peer);
+
+/*
+ * Send the peer a report for any other reason, one RTT after the last. A queue causes timeouts and
+ * suspicions, so their reports would otherwise keep it full.
+ */
 void sl_peer_expedite_report(struct sl_engine *e, struct sl_table *table,
                              struct sl_table_peer *peer);
 

@@ -59,7 +59,7 @@ static void schedule_report(struct sl_engine *e, struct sl_table *table)
     struct sl_receiver *receiver = &table->receiver;
     if (++receiver->unreported_count >= 2 * SL_FRAMES_PER_REPORT)
         receiver->source->report_due_ns = e->now_ns;
-    sl_peer_expedite_report(e, table, receiver->source);
+    sl_peer_expedite_ack(e, table, receiver->source);
 }
 
 void sl_receiver_fill_report(struct sl_receiver *receiver, struct sl_table_report *report)

@@ -69,6 +69,12 @@ static inline bool sl_send_buffer_is_empty(const struct sl_send_buffer *buffer)
     return buffer->base == buffer->next;
 }
 
+/* Return true if congestion has shrunk the window as far as it can. */
+static inline bool sl_send_buffer_is_congested(const struct sl_send_buffer *buffer)
+{
+    return buffer->window.frames == 1;
+}
+
 /* Return true if the windows allow a lost frame to be sent, or else a new one. */
 bool sl_send_buffer_may_send(const struct sl_send_buffer *buffer);
 

@@ -440,6 +440,18 @@ static uint64_t next_frame_ns(struct sl_engine *e, const struct sl_table *table,
     return sender->audited != sender->cursor ? sender->audit_ns : UINT64_MAX;
 }
 
+/*
+ * Return when a congested transfer may send. It waits for the previous one's frame, because a frame
+ * from each of many can overflow a slow link. One that outlasts its timeout is on a slower path.
+ */
+static uint64_t link_clear_ns(const struct sl_engine *e, const struct sl_send_buffer *buffer)
+{
+    const struct sl_send_buffer *last = e->tables->congested;
+    if (!sl_send_buffer_is_congested(buffer) || last == NULL || last->in_flight_count == 0)
+        return 0;
+    return e->tables->congested_ns + sl_window_timeout_ns(&buffer->window, &e->config, 0);
+}
+
 struct choice {
     struct sl_table *table;
     struct sl_table_peer *peer; /* the ready one whose turn it is, or NULL */
@@ -451,7 +463,9 @@ static struct choice choose_sender(struct sl_engine *e)
     struct choice choice = {.next_ns = UINT64_MAX};
     SL_FOR_EACH_TABLE (table, e) {
         SL_FOR_EACH_PEER (peer, table) {
-            const uint64_t ready_ns = next_frame_ns(e, table, peer);
+            const uint64_t frame_ns = next_frame_ns(e, table, peer);
+            const uint64_t clear_ns = link_clear_ns(e, &peer->sender.buffer);
+            const uint64_t ready_ns = SL_MAX(frame_ns, clear_ns);
             if (ready_ns > e->now_ns)
                 choice.next_ns = SL_MIN(choice.next_ns, ready_ns);
             else if (choice.peer == NULL || peer->sender.turn < choice.peer->sender.turn)
@@ -468,6 +482,10 @@ static void take_turn(struct sl_engine *e, const struct sl_table *table, struct 
         sender->kind == SL_TRANSFER_REPLAY && !is_out_of_step(e, table, sender->cursor);
     e->tables->turn = SL_MAX(e->tables->turn, sender->turn);
     sender->turn = e->tables->turn + CATCH_UP_SHARE - !is_in_step;
+    if (sl_send_buffer_is_congested(&sender->buffer)) {
+        e->tables->congested = &sender->buffer;
+        e->tables->congested_ns = e->now_ns;
+    }
 }
 
 uint64_t sl_senders_send(struct sl_engine *e)

@@ -51,8 +51,10 @@ struct sl_table_peer {
     struct sl_table_report report; /* its latest, or zeros */
     uint64_t generation;           /* that of its member when the report arrived */
     uint64_t met_ns;               /* when the first report of its run arrived */
+    uint64_t received_ns;          /* when its latest report arrived */
     uint64_t heard_ns;             /* when its latest report or data arrived */
     uint64_t confirmed_ns;         /* it has this node's report of this time, or 0 */
+    uint64_t rtt_ns;               /* the latest sample, or 0 */
     uint64_t news_ns;              /* when this node last had something that it must learn */
     uint64_t reported_ns;          /* when this node sent its last report */
     uint64_t report_due_ns;
@@ -157,6 +159,10 @@ struct sl_tables {
     uint32_t first_index; /* the table that runs first, which rotates */
     uint64_t turn;        /* the virtual time of the senders' weighted fair queuing */
     uint64_t progress_ns; /* when another candidate last applied a frame */
+
+    /* The congested transfer that sent a frame last, or NULL, and when it did. */
+    const struct sl_send_buffer *congested;
+    uint64_t congested_ns;
 };
 
 #define SL_FOR_EACH_TABLE(table, e)                                                                \

@@ -154,6 +154,7 @@ field("table.checkpoint", "bool", "Checkpoint", 8, nil, 0x80)
 field("table.wants_report", "bool", "Wants a report", 8, nil, 0x02)
 field("table.time", "uint64", "Time (ns)")
 field("table.echo", "bytes", "Echoed run and time")
+field("table.echo_delay", "uint32", "Echo delay (us)")
 field("table.max_keys", "uint32", "Key quota")
 field("table.max_bytes", "uint32", "Byte quota")
 field("table.transfer", "uint32", "Transfer", base.HEX)
@@ -659,7 +660,7 @@ local function dissect_table_report(r)
     r:add("log.run", 4)
     r:add("table.time", 8)
     r:add("table.echo", 12)
-    for _, name in ipairs({ "max_keys", "max_bytes", "transfer", "frame", "accepted", "lag" }) do
+    for _, name in ipairs({ "echo_delay", "max_keys", "max_bytes", "transfer", "frame", "accepted", "lag" }) do
         r:add("table." .. name, 4)
     end
     r:add("table.state", 1)

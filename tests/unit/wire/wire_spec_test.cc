@@ -341,6 +341,7 @@ TEST_F(WireSpec, TableRecordsMatchVectors)
     report.time_ns = 2000;
     report.echoed_run = KESTREL_RUN;
     report.echoed_ns = 1000;
+    report.echo_delay_us = 1;
     report.max_keys = 65536;
     report.max_bytes = 65536 * 128;
     report.history = {1, {{VERSION, KESTREL_RUN}}, {}};
