@@ -38,6 +38,12 @@ void sl_window_record_loss(struct sl_window *window)
     halve(window);
 }
 
+void sl_window_collapse(struct sl_window *window)
+{
+    window->frames = SL_MIN(window->frames, 1);
+    window->pause_ns = PAUSE_RTTS_MAX / 2 * window->rtt_ns;
+}
+
 void sl_window_restart(struct sl_window *window, uint16_t frames)
 {
     window->frames = SL_MAX(window->frames, frames);

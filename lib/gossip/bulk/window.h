@@ -39,6 +39,9 @@ void sl_window_record_round_trip(struct sl_window *window, const struct sl_confi
 
 void sl_window_record_loss(struct sl_window *window);
 
+/* Shrink to one frame, and grow again only after several round trips without a queue. */
+void sl_window_collapse(struct sl_window *window);
+
 /* Record the RTT of the first frame of a burst, which has not queued behind the others. */
 void sl_window_record_delay(struct sl_window *window, uint64_t rtt_ns);
 

@@ -31,6 +31,10 @@
 #define SCAN_BATCH          32
 /* A merge may examine many entries per frame, so such a frame counts as this many. */
 #define MERGE_FRAME_COST    8
+/* A lost term is blamed on congestion that is this recent. A lease lasts up to 4 s. */
+#define CONGESTION_NS       (10 * SL_SECOND_NS)
+/* An overflow ends after this long without congestion. Less would risk the lease more often. */
+#define OVERFLOW_NS         (60 * SL_SECOND_NS)
 
 /* ---- Beginning and ending ---- */
 
@@ -372,6 +376,40 @@ static void build_frame(struct sl_engine *e, const struct sl_table *table,
         sender->progress_ns = e->now_ns;
 }
 
+/* ---- Overflow of a slow link ---- */
+
+void sl_senders_handle_lost_term(struct sl_engine *e)
+{
+    if (e->tables->congested == NULL || e->now_ns - e->tables->congested_ns >= CONGESTION_NS)
+        return;
+    e->tables->overflow_end_ns = e->now_ns + OVERFLOW_NS;
+    SL_FOR_EACH_TABLE (table, e) {
+        SL_FOR_EACH_PEER (peer, table)
+            sl_window_collapse(&peer->sender.buffer.window);
+    }
+}
+
+static bool has_overflow(const struct sl_engine *e)
+{
+    return e->now_ns < e->tables->overflow_end_ns;
+}
+
+static void record_congested_frame(struct sl_engine *e, const struct sl_send_buffer *buffer)
+{
+    e->tables->congested = buffer;
+    e->tables->congested_ns = e->now_ns;
+    if (has_overflow(e))
+        e->tables->overflow_end_ns = e->now_ns + OVERFLOW_NS;
+}
+
+/* Return when a transfer may send. A PING's timeout bounds its wait, because paths can be long. */
+static uint64_t link_clear_ns(const struct sl_engine *e, const struct sl_send_buffer *buffer)
+{
+    const bool must_wait = has_overflow(e) && sl_send_buffer_is_congested(buffer) &&
+                           e->tables->congested->in_flight_count > 0;
+    return must_wait ? e->tables->congested_ns + e->config.probe_try_interval_ns : 0;
+}
+
 /* ---- Sending ---- */
 
 /* A path with a small MTU passes the reports, but never a large frame. */
@@ -399,6 +437,8 @@ static void send_frame(struct sl_engine *e, struct sl_table *table, struct sl_ta
             count_miss(e, peer);
     }
     sl_send_buffer_record_sent(buffer, &e->config, number, e->now_ns);
+    if (sl_send_buffer_is_congested(buffer))
+        record_congested_frame(e, buffer);
     sl_table_schedule(e, table, sl_send_buffer_deadline_ns(buffer));
     update_write_limit(e, table);
 
@@ -440,18 +480,6 @@ static uint64_t next_frame_ns(struct sl_engine *e, const struct sl_table *table,
     return sender->audited != sender->cursor ? sender->audit_ns : UINT64_MAX;
 }
 
-/*
- * Return when a congested transfer may send. It waits for the previous one's frame, because a frame
- * from each of many can overflow a slow link. One that outlasts its timeout is on a slower path.
- */
-static uint64_t link_clear_ns(const struct sl_engine *e, const struct sl_send_buffer *buffer)
-{
-    const struct sl_send_buffer *last = e->tables->congested;
-    if (!sl_send_buffer_is_congested(buffer) || last == NULL || last->in_flight_count == 0)
-        return 0;
-    return e->tables->congested_ns + sl_window_timeout_ns(&buffer->window, &e->config, 0);
-}
-
 struct choice {
     struct sl_table *table;
     struct sl_table_peer *peer; /* the ready one whose turn it is, or NULL */
@@ -482,10 +510,6 @@ static void take_turn(struct sl_engine *e, const struct sl_table *table, struct 
         sender->kind == SL_TRANSFER_REPLAY && !is_out_of_step(e, table, sender->cursor);
     e->tables->turn = SL_MAX(e->tables->turn, sender->turn);
     sender->turn = e->tables->turn + CATCH_UP_SHARE - !is_in_step;
-    if (sl_send_buffer_is_congested(&sender->buffer)) {
-        e->tables->congested = &sender->buffer;
-        e->tables->congested_ns = e->now_ns;
-    }
 }
 
 uint64_t sl_senders_send(struct sl_engine *e)

@@ -163,6 +163,7 @@ struct sl_tables {
     /* The congested transfer that sent a frame last, or NULL, and when it did. */
     const struct sl_send_buffer *congested;
     uint64_t congested_ns;
+    uint64_t overflow_end_ns; /* until then, congested transfers send one at a time */
 };
 
 #define SL_FOR_EACH_TABLE(table, e)                                                                \
