@@ -33,8 +33,12 @@
 #define MERGE_FRAME_COST    8
 /* A lost term is blamed on congestion that is this recent. A lease lasts up to 4 s. */
 #define CONGESTION_NS       (10 * SL_SECOND_NS)
-/* An overflow ends after this long without congestion. Less would risk the lease more often. */
-#define OVERFLOW_NS         (60 * SL_SECOND_NS)
+/* An overflow that persists costs the next term within this time. */
+#define RECURRENCE_NS       (30 * SL_SECOND_NS)
+/* An overflow is assumed to last this long, and longer each time that it returns. */
+#define OVERFLOW_NS_MIN     (60 * SL_SECOND_NS)
+#define OVERFLOW_NS_MAX     (960 * SL_SECOND_NS)
+#define OVERFLOW_GROWTH     4
 
 /* ---- Beginning and ending ---- */
 
@@ -378,28 +382,36 @@ static void build_frame(struct sl_engine *e, const struct sl_table *table,
 
 /* ---- Overflow of a slow link ---- */
 
-void sl_senders_handle_lost_term(struct sl_engine *e)
+static bool has_overflow(const struct sl_engine *e)
 {
-    if (e->tables->congested == NULL || e->now_ns - e->tables->congested_ns >= CONGESTION_NS)
-        return;
-    e->tables->overflow_end_ns = e->now_ns + OVERFLOW_NS;
+    return e->now_ns < e->tables->overflow_end_ns;
+}
+
+static void start_overflow(struct sl_engine *e, uint64_t duration_ns)
+{
+    e->tables->overflow_ns = duration_ns;
+    e->tables->overflow_end_ns = e->now_ns + duration_ns;
     SL_FOR_EACH_TABLE (table, e) {
         SL_FOR_EACH_PEER (peer, table)
             sl_window_collapse(&peer->sender.buffer.window);
     }
 }
 
-static bool has_overflow(const struct sl_engine *e)
+static bool is_recent(const struct sl_engine *e, uint64_t at_ns, uint64_t duration_ns)
 {
-    return e->now_ns < e->tables->overflow_end_ns;
+    return at_ns != 0 && e->now_ns - at_ns < duration_ns;
 }
 
-static void record_congested_frame(struct sl_engine *e, const struct sl_send_buffer *buffer)
+void sl_senders_handle_lost_term(struct sl_engine *e, struct sl_table *table)
 {
-    e->tables->congested = buffer;
-    e->tables->congested_ns = e->now_ns;
-    if (has_overflow(e))
-        e->tables->overflow_end_ns = e->now_ns + OVERFLOW_NS;
+    const struct sl_tables *tables = e->tables;
+    if (has_overflow(e) || !is_recent(e, tables->congested_ns, CONGESTION_NS))
+        return;
+    if (is_recent(e, tables->overflow_end_ns, RECURRENCE_NS))
+        start_overflow(e, SL_MIN(OVERFLOW_GROWTH * tables->overflow_ns, OVERFLOW_NS_MAX));
+    else if (is_recent(e, table->lost_term_ns, RECURRENCE_NS))
+        start_overflow(e, OVERFLOW_NS_MIN);
+    table->lost_term_ns = e->now_ns;
 }
 
 /* Return when a transfer may send. A PING's timeout bounds its wait, because paths can be long. */
@@ -437,8 +449,10 @@ static void send_frame(struct sl_engine *e, struct sl_table *table, struct sl_ta
             count_miss(e, peer);
     }
     sl_send_buffer_record_sent(buffer, &e->config, number, e->now_ns);
-    if (sl_send_buffer_is_congested(buffer))
-        record_congested_frame(e, buffer);
+    if (sl_send_buffer_is_congested(buffer)) {
+        e->tables->congested = buffer;
+        e->tables->congested_ns = e->now_ns;
+    }
     sl_table_schedule(e, table, sl_send_buffer_deadline_ns(buffer));
     update_write_limit(e, table);
 

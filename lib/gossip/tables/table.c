@@ -134,7 +134,7 @@ void sl_table_close(struct sl_engine *e, struct sl_table *table, bool is_planned
     sl_table_publish(&table->status.term, 0);
     table->verified_ns = e->now_ns;
     if (!is_planned)
-        sl_senders_handle_lost_term(e);
+        sl_senders_handle_lost_term(e, table);
     const bool awaits_writes = is_planned && sl_subscribers_request_writes(e, table);
     enter_term_state(e, table,
                      awaits_writes || e->tables->flush_writes != NULL ? SL_TERM_CLOSING

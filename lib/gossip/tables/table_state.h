@@ -129,6 +129,7 @@ struct sl_table {
     enum sl_term_state term_state;
     uint64_t term;
     uint64_t term_ns;         /* when the term entered its state */
+    uint64_t lost_term_ns;    /* when a term last ended unplanned during congestion, or 0 */
     uint64_t set_count;       /* by this node's application, in all terms */
     uint64_t write_limit;     /* writes wait while the backlog's head is at or beyond this offset */
     uint64_t throttled_head;  /* the head when they last had to */
@@ -164,6 +165,7 @@ struct sl_tables {
     const struct sl_send_buffer *congested;
     uint64_t congested_ns;
     uint64_t overflow_end_ns; /* until then, congested transfers send one at a time */
+    uint64_t overflow_ns;     /* duration of the latest overflow */
 };
 
 #define SL_FOR_EACH_TABLE(table, e)                                                                \
