@@ -171,6 +171,7 @@ other_sources = files(
   'gossip/tables/history.c',
   'gossip/tables/intake.c',
   'gossip/tables/owner.c',
+  'gossip/tables/path.c',
   'gossip/tables/peers.c',
   'gossip/tables/receiver.c',
   'gossip/tables/send_buffer.c',

@@ -43,6 +43,20 @@ class Table : public VipLease
         Until([&] { return IsVerified(c) && IsVerified(e); });
     }
 
+    /* Give all members a second group, with the table "other". Return its configuration. */
+    sl_group_config &AddOtherTable()
+    {
+        groups_[0] = d.group;
+        groups_[1] = Group("other");
+        strcpy(groups_[1].table, "other");
+        for (Member *member : all) {
+            member->config.groups = groups_;
+            member->config.group_count = 2;
+            member->config.set_deadline = nullptr;
+        }
+        return groups_[1];
+    }
+
     /* Limit the rate of all members, in the syntax of a setting. */
     void Limit(const std::string &bandwidth)
     {
@@ -212,6 +226,7 @@ class Table : public VipLease
     }
 
   private:
+    sl_group_config groups_[2];
     std::string limit_;
     const char *settings_[2] = {};
 };

@@ -30,6 +30,22 @@ class TableOverload : public Table
         return refused;
     }
 
+    /* Kill the standby, and fill the window to it with frames of the second table. */
+    void FillWindowWithOtherTable()
+    {
+        AddOtherTable();
+        Start();
+        ASSERT_TRUE(
+            network.Until([&] { return sl_group_term(d.node, 0) && sl_group_term(d.node, 1); }));
+        Converge(d, e);
+        network.Run(100);
+        e.Kill();
+        ASSERT_TRUE(network.Until([&] {
+            EXPECT_EQ(Write(d, SetWrite("k", "v"), 0, 1), 0);
+            return sl_table_path_is_full(Internals(d).peers[1].sender.buffer.path);
+        }));
+    }
+
     unsigned next_key = 0;
 };
 
@@ -89,6 +105,22 @@ TEST_F(TableOverload, StalledStandbyHoldsNoWritesBack)
     LimitTransfers(0);
     Load(500);
     EXPECT_EQ(Load(1000), 0u);
+}
+
+TEST_F(TableOverload, StalledStandbyHoldsNoWritesBackWhileOtherTableFillsWindow)
+{
+    ASSERT_NO_FATAL_FAILURE(FillWindowWithOtherTable());
+    Load(500);
+    EXPECT_EQ(Load(1000), 0u);
+}
+
+TEST_F(TableOverload, TableThatStandbyHasDroppedBlocksNoOther)
+{
+    ASSERT_NO_FATAL_FAILURE(FillWindowWithOtherTable());
+    e.config.group_count = 1;
+    e.Start({&a});
+    Fill(d, 0, 10);
+    Converge(d, e);
 }
 
 TEST_F(Table, GetsHalfOfLimitBesideFloodOfMembersKeys)

@@ -487,14 +487,7 @@ TEST_F(Table, EntriesAreNeverSentUnderClusterKey)
 
 TEST_F(Table, TwoGroupsHaveIndependentTables)
 {
-    sl_group_config groups[] = {d.group, Group("other")};
-    strcpy(groups[1].table, "other");
-    groups[1].candidates[1].priority = 250;
-    for (Member *member : all) {
-        member->config.groups = groups;
-        member->config.group_count = 2;
-        member->config.set_deadline = nullptr;
-    }
+    AddOtherTable().candidates[1].priority = 250;
     Start();
     ASSERT_TRUE(
         network.Until([&] { return sl_group_term(d.node, 0) && sl_group_term(e.node, 1); }));

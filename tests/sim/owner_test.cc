@@ -138,27 +138,6 @@ TEST(SimOwner, DistantThirdVoterCompletesQuorum)
     EXPECT_EQ(run.metric(SIM_METRIC_leases_expired), 0u);
 }
 
-// One frame from each table overflows the queue.
-TEST(SimOwner, ManyTablesOnSlowLinkLoseTheirLeasesLessAndLessOften)
-{
-    const unsigned tables = 8;
-    std::string scenario = "nodes 3\nrtt 500us\nsealed\nstart formed\nvoters n1-n3\n"
-                           "at 8s link 50KB queue 200ms n1\nat 240s link 0 n1\nrun 245s\n";
-    for (unsigned i = 0; i < tables; i++)
-        scenario +=
-            "group g" + std::to_string(i) + " n1-n2 table 2000 keys 100 writes of 100 bytes\n";
-    const unsigned expiries_max = 3 * tables; // twice at first, and once a minute later
-    ScenarioRun run(scenario, 1);
-    EXPECT_LE(run.metric(SIM_METRIC_leases_expired), expiries_max);
-    EXPECT_EQ(run.metric(SIM_METRIC_false_dead), 0u);
-    EXPECT_EQ(run.metric(SIM_METRIC_table_copies_wrong), 0u);
-
-    // A limit equal to the link's rate fills the queue slowly. The writes exceed that limit.
-    ScenarioRun limited(scenario + "set state_bandwidth_limit 50KB\n", 1);
-    EXPECT_LE(limited.metric(SIM_METRIC_leases_expired), expiries_max);
-    EXPECT_EQ(limited.metric(SIM_METRIC_false_dead), 0u);
-}
-
 TEST(SimOwner, RejectsInvalidScenarioLines)
 {
     const auto scenario = std::make_unique<sim_scenario>();

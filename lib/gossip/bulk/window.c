@@ -38,12 +38,6 @@ void sl_window_record_loss(struct sl_window *window)
     halve(window);
 }
 
-void sl_window_collapse(struct sl_window *window)
-{
-    window->frames = SL_MIN(window->frames, 1);
-    window->pause_ns = PAUSE_RTTS_MAX / 2 * window->rtt_ns;
-}
-
 void sl_window_restart(struct sl_window *window, uint16_t frames)
 {
     window->frames = SL_MAX(window->frames, frames);
@@ -81,8 +75,8 @@ static void update_estimates(struct sl_window *window, uint64_t rtt_ns)
     window->rtt_ns += rtt_ns / SMOOTHING - window->rtt_ns / SMOOTHING;
 }
 
-static bool has_queue(const struct sl_window *window, const struct sl_config *config,
-                      uint64_t rtt_ns)
+bool sl_window_has_queue(const struct sl_window *window, const struct sl_config *config,
+                         uint64_t rtt_ns)
 {
     const uint64_t allowed_ns = max_queue_delay_ns(config);
     const uint64_t max_jitter_ns =
@@ -95,7 +89,7 @@ void sl_window_record_round_trip(struct sl_window *window, const struct sl_confi
                                  uint64_t rtt_ns, bool was_full)
 {
     update_estimates(window, rtt_ns);
-    if (has_queue(window, config, rtt_ns)) {
+    if (sl_window_has_queue(window, config, rtt_ns)) {
         if (window->frames == 1)
             window->pause_ns =
                 SL_MIN(2 * window->pause_ns + window->rtt_ns / 2, PAUSE_RTTS_MAX * window->rtt_ns);

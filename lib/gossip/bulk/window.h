@@ -39,8 +39,9 @@ void sl_window_record_round_trip(struct sl_window *window, const struct sl_confi
 
 void sl_window_record_loss(struct sl_window *window);
 
-/* Shrink to one frame, and grow again only after several round trips without a queue. */
-void sl_window_collapse(struct sl_window *window);
+/* Return true if an RTT exceeds the path's own by more than transfers may add. */
+bool sl_window_has_queue(const struct sl_window *window, const struct sl_config *config,
+                         uint64_t rtt_ns);
 
 /* Record the RTT of the first frame of a burst, which has not queued behind the others. */
 void sl_window_record_delay(struct sl_window *window, uint64_t rtt_ns);

@@ -3,36 +3,19 @@
 
 #include "lib/base/assert.h"
 
-#define INITIAL_WINDOW_FRAMES 4
-/* The window may exceed SL_WINDOW_FRAMES_MAX by what the path holds at this interval: 75 MB/s. */
-#define FRAME_INTERVAL_NS     (16 * SL_MICROSECOND_NS)
-/*
- * A round trip may lose one frame and 1/N of the others without shrinking the window, as in BBRv2.
- * Otherwise, random loss on a long path would make the owner refuse writes.
- */
-#define TOLERATED_LOSS_SHARE  32
-/* The highest RTT, which tells reordering from loss, fades by 1/N per round trip. */
-#define HIGH_RTT_DECAY        16
 /* The timeout doubles this many times. A sender stops anyway once its receiver falls silent. */
-#define BACKOFF_SHIFT_MAX     3
+#define BACKOFF_SHIFT_MAX 3
 
 void sl_send_buffer_reset(struct sl_send_buffer *buffer)
 {
-    const bool is_first = buffer->window.frames == 0;
-    *buffer = (struct sl_send_buffer){
-        .ring = buffer->ring,
-        .window = is_first ? sl_window_initial(INITIAL_WINDOW_FRAMES) : buffer->window,
-    };
-    if (is_first)
-        buffer->window.threshold = SL_TRANSFER_FRAMES_MAX;
+    buffer->path->in_flight_count -= buffer->in_flight_count;
+    *buffer = (struct sl_send_buffer){.ring = buffer->ring, .path = buffer->path};
 }
 
 /* ---- Sending ---- */
 
 bool sl_send_buffer_may_send(const struct sl_send_buffer *buffer)
 {
-    if (buffer->in_flight_count >= buffer->window.frames)
-        return false;
     return buffer->lost_count > 0 || buffer->next - buffer->base < SL_TRANSFER_FRAMES_MAX;
 }
 
@@ -53,7 +36,7 @@ uint32_t sl_send_buffer_pick(const struct sl_send_buffer *buffer)
 static void arm_timeout(struct sl_send_buffer *buffer, const struct sl_config *config,
                         uint64_t now_ns)
 {
-    buffer->timeout_ns = now_ns + sl_window_timeout_ns(&buffer->window, config,
+    buffer->timeout_ns = now_ns + sl_window_timeout_ns(&buffer->path->window, config,
                                                        SL_MIN(buffer->timeouts, BACKOFF_SHIFT_MAX));
 }
 
@@ -64,14 +47,13 @@ void sl_send_buffer_record_sent(struct sl_send_buffer *buffer, const struct sl_c
     frame->is_resent = number != buffer->next;
     frame->state = SL_SENT_IN_FLIGHT;
     frame->sent_ns = now_ns;
-    frame->order = ++buffer->order;
+    frame->order = sl_table_path_record_sent(buffer->path, now_ns);
     if (frame->is_resent)
         buffer->lost_count--;
     else
         buffer->next++;
     if (buffer->in_flight_count++ == 0 || buffer->timeout_ns == UINT64_MAX)
         arm_timeout(buffer, config, now_ns);
-    buffer->is_full |= buffer->in_flight_count >= buffer->window.frames;
 }
 
 /* ---- Losses ---- */
@@ -80,8 +62,17 @@ static void mark_lost(struct sl_send_buffer *buffer, struct sl_sent_frame *frame
 {
     frame->state = SL_SENT_LOST;
     buffer->in_flight_count--;
+    buffer->path->in_flight_count--;
     buffer->lost_count++;
-    buffer->round_lost_count++;
+}
+
+void sl_send_buffer_abandon_flight(struct sl_send_buffer *buffer)
+{
+    for (uint32_t number = buffer->base; buffer->in_flight_count > 0; number++) {
+        struct sl_sent_frame *frame = sl_send_buffer_frame(buffer, number);
+        if (frame->state == SL_SENT_IN_FLIGHT)
+            mark_lost(buffer, frame);
+    }
 }
 
 static bool is_overtaken(const struct sl_send_buffer *buffer, const struct sl_sent_frame *frame)
@@ -92,7 +83,8 @@ static bool is_overtaken(const struct sl_send_buffer *buffer, const struct sl_se
 /* New frames are sent in order, so the search ends at the first that nothing has overtaken. */
 static void detect_overtaken(struct sl_send_buffer *buffer, uint64_t now_ns)
 {
-    const uint64_t delay_ns = SL_MAX(buffer->window.rtt_ns, buffer->high_rtt_ns) * 5 / 4;
+    const uint64_t delay_ns =
+        SL_MAX(buffer->path->window.rtt_ns, buffer->path->high_rtt_ns) * 5 / 4;
     buffer->loss_ns = 0;
     for (uint32_t number = buffer->base; number != buffer->next; number++) {
         struct sl_sent_frame *frame = sl_send_buffer_frame(buffer, number);
@@ -100,10 +92,12 @@ static void detect_overtaken(struct sl_send_buffer *buffer, uint64_t now_ns)
             return;
         if (frame->state != SL_SENT_IN_FLIGHT || !is_overtaken(buffer, frame))
             continue;
-        if (now_ns >= frame->sent_ns + delay_ns)
+        if (now_ns >= frame->sent_ns + delay_ns) {
             mark_lost(buffer, frame);
-        else if (buffer->loss_ns == 0 || frame->sent_ns + delay_ns < buffer->loss_ns)
+            buffer->path->round_lost_count++;
+        } else if (buffer->loss_ns == 0 || frame->sent_ns + delay_ns < buffer->loss_ns) {
             buffer->loss_ns = frame->sent_ns + delay_ns;
+        }
     }
 }
 
@@ -119,7 +113,7 @@ bool sl_send_buffer_handle_timeout(struct sl_send_buffer *buffer, uint64_t now_n
         return false;
     /* An outage causes one timeout. More mean that reports pass, but no frames. */
     if (++buffer->timeouts > 1)
-        sl_window_record_loss(&buffer->window);
+        sl_window_record_loss(&buffer->path->window);
     buffer->timeout_ns = UINT64_MAX;
     return true;
 }
@@ -140,70 +134,30 @@ static void mark_delivered(struct sl_send_buffer *buffer, uint32_t number, uint6
     struct sl_sent_frame *frame = sl_send_buffer_frame(buffer, number);
     if (frame->state == SL_SENT_BUFFERED)
         return;
-    --*(frame->state == SL_SENT_LOST ? &buffer->lost_count : &buffer->in_flight_count);
+    if (frame->state == SL_SENT_LOST) {
+        buffer->lost_count--;
+    } else {
+        buffer->in_flight_count--;
+        buffer->path->in_flight_count--;
+    }
     frame->state = SL_SENT_BUFFERED;
     if (!frame->is_resent)
-        buffer->high_rtt_ns = SL_MAX(buffer->high_rtt_ns, now_ns - frame->sent_ns);
+        buffer->path->high_rtt_ns = SL_MAX(buffer->path->high_rtt_ns, now_ns - frame->sent_ns);
     if (*latest == NULL || frame->order > (*latest)->order)
         *latest = frame;
 }
 
-static void end_round_trip(struct sl_send_buffer *buffer, const struct sl_config *config)
-{
-    struct sl_window *window = &buffer->window;
-    const uint64_t max_frames = SL_WINDOW_FRAMES_MAX + window->min_rtt_ns / FRAME_INTERVAL_NS;
-    const uint64_t sent_count = buffer->order - buffer->round_order;
-    const bool is_lossy = buffer->round_lost_count > 1 + sent_count / TOLERATED_LOSS_SHARE;
-    window->max_frames = (uint16_t)SL_MIN(max_frames, SL_TRANSFER_FRAMES_MAX);
-    if (is_lossy)
-        sl_window_record_loss(window);
-    else
-        sl_window_record_round_trip(window, config, buffer->round_rtt_ns, buffer->was_full);
-    buffer->round_order = buffer->order;
-    buffer->midway_order = buffer->order - buffer->in_flight_count / 2;
-    buffer->high_rtt_ns -= buffer->high_rtt_ns / HIGH_RTT_DECAY;
-    buffer->round_rtt_ns = 0;
-    buffer->round_lost_count = 0;
-    buffer->was_full = buffer->is_full;
-    buffer->is_full = false;
-}
-
 /*
- * If a path suddenly slows down, halving a large window would take many round trips, each as long
- * as the queue. Slow start begins again instead, as after a timeout in RFC 5681.
+ * The RTT of a frame that was sent twice may be too low, so it must not pass for the path's own.
+ * Ignoring it (Karn's algorithm) would keep the window from growing until all losses are repaired.
  */
-static void restart_if_overloaded(struct sl_send_buffer *buffer, const struct sl_config *config,
-                                  uint64_t rtt_ns)
+static void sample_rtt(struct sl_table_path *path, const struct sl_config *config,
+                       const struct sl_sent_frame *frame, uint64_t now_ns)
 {
-    struct sl_window *window = &buffer->window;
-    if (window->frames <= INITIAL_WINDOW_FRAMES ||
-        rtt_ns <= 2 * window->min_rtt_ns + config->probe_try_interval_ns)
-        return;
-    sl_window_record_loss(window);
-    window->frames = SL_MIN(window->frames, INITIAL_WINDOW_FRAMES);
-    buffer->round_order = buffer->midway_order = buffer->order;
-    buffer->round_rtt_ns = 0;
-}
-
-/*
- * Jitter raises only some samples, so a round trip takes the lowest. It ignores the first half,
- * which passed before the window had built its queue.
- */
-static void sample_round_trip(struct sl_send_buffer *buffer, const struct sl_config *config,
-                              const struct sl_sent_frame *frame, uint64_t now_ns)
-{
-    /* The RTT of a frame that was sent twice is ambiguous (Karn's algorithm). */
-    if (frame->is_resent)
-        return;
-    const uint64_t rtt_ns = now_ns - frame->sent_ns;
-    sl_window_record_delay(&buffer->window, rtt_ns);
-    restart_if_overloaded(buffer, config, rtt_ns);
-    if (frame->order <= buffer->midway_order)
-        return;
-    if (buffer->round_rtt_ns == 0 || rtt_ns < buffer->round_rtt_ns)
-        buffer->round_rtt_ns = rtt_ns;
-    if (frame->order > buffer->round_order)
-        end_round_trip(buffer, config);
+    const uint64_t least_ns = frame->is_resent ? path->window.min_rtt_ns : 1;
+    if (least_ns != 0)
+        sl_table_path_record_sample(path, config, frame->order,
+                                    SL_MAX(now_ns - frame->sent_ns, least_ns));
 }
 
 /* A receiver never discards a frame, so an earlier report was false. Nothing would resend it. */
@@ -231,9 +185,10 @@ bool sl_send_buffer_handle_report(struct sl_send_buffer *buffer, const struct sl
             mark_delivered(buffer, buffer->base + i, now_ns, &latest);
     }
     if (latest != NULL) {
-        sample_round_trip(buffer, config, latest, now_ns);
+        sample_rtt(buffer->path, config, latest, now_ns);
         buffer->delivered_order = SL_MAX(buffer->delivered_order, latest->order);
         buffer->timeouts = 0;
+        buffer->path->progress_ns = now_ns;
         arm_timeout(buffer, config, now_ns);
     }
     buffer->confirmed_ns = confirmed_ns;

@@ -7,7 +7,7 @@
  * timeout merely asks for a report, since the frames may be waiting in a queue. Frame numbers wrap
  * around. Not thread-safe.
  */
-#include "lib/gossip/bulk/window.h"
+#include "lib/gossip/tables/path.h"
 #include "lib/wire/table_record.h"
 
 __BEGIN_DECLS
@@ -16,7 +16,7 @@ enum sl_sent_state { SL_SENT_IN_FLIGHT, SL_SENT_LOST, SL_SENT_BUFFERED };
 
 struct sl_sent_frame {
     uint64_t sent_ns;
-    uint64_t order;     /* the number of transmissions up to its latest one */
+    uint64_t order;     /* the path's number of transmissions up to its latest one */
     uint32_t oldest_ms; /* when the first change in it was made */
     uint16_t ops_bytes;
     uint8_t state; /* enum sl_sent_state */
@@ -31,26 +31,18 @@ struct sl_sent_frames {
 
 struct sl_send_buffer {
     struct sl_sent_frames *ring;
-    struct sl_window window; /* outlasts a transfer */
+    struct sl_table_path *path;
     uint32_t base, next; /* the first frame that is not applied, and the first that is not sent */
     uint32_t in_flight_count, lost_count;
-    uint64_t order, delivered_order; /* the latest transmission, and the latest that has arrived */
-    uint64_t confirmed_ns;           /* when the latest report that has arrived was sent */
+    uint64_t delivered_order; /* the latest transmission that has arrived */
+    uint64_t confirmed_ns;    /* when the latest report that has arrived was sent */
 
-    /* The current round trip, which ends when a transmission after round_order arrives. */
-    uint64_t round_order, midway_order;
-    uint64_t round_rtt_ns; /* its lowest sample after midway_order, or 0 */
-    uint32_t round_lost_count;
-    bool is_full;  /* the window has been full in it */
-    bool was_full; /* the same for the previous one, whose frames give the samples */
-
-    uint64_t high_rtt_ns; /* the highest recent sample */
-    uint64_t loss_ns;     /* when an overtaken frame counts as lost, or 0 */
-    uint64_t timeout_ns;  /* when to ask for a report, or UINT64_MAX after asking */
-    uint32_t timeouts;    /* since a frame last arrived */
+    uint64_t loss_ns;    /* when an overtaken frame counts as lost, or 0 */
+    uint64_t timeout_ns; /* when to ask for a report, or UINT64_MAX after asking */
+    uint32_t timeouts;   /* since a frame last arrived */
 };
 
-/* Forget the frames, in order to begin a new transfer. */
+/* Forget the frames at the end of a transfer. */
 void sl_send_buffer_reset(struct sl_send_buffer *buffer);
 
 static inline struct sl_sent_frame *sl_send_buffer_frame(const struct sl_send_buffer *buffer,
@@ -69,13 +61,7 @@ static inline bool sl_send_buffer_is_empty(const struct sl_send_buffer *buffer)
     return buffer->base == buffer->next;
 }
 
-/* Return true if congestion has shrunk the window as far as it can. */
-static inline bool sl_send_buffer_is_congested(const struct sl_send_buffer *buffer)
-{
-    return buffer->window.frames == 1;
-}
-
-/* Return true if the windows allow a lost frame to be sent, or else a new one. */
+/* Return true if a lost frame waits, or the receiver has room for a new one. */
 bool sl_send_buffer_may_send(const struct sl_send_buffer *buffer);
 
 /* Return the number of the first lost frame, or else that of the next new one. */
@@ -93,6 +79,9 @@ void sl_send_buffer_record_sent(struct sl_send_buffer *buffer, const struct sl_c
 bool sl_send_buffer_handle_report(struct sl_send_buffer *buffer, const struct sl_config *config,
                                   const struct sl_table_report *report, uint64_t confirmed_ns,
                                   uint64_t now_ns);
+
+/* Count all frames in flight as lost, so that they leave the window to the other transfers. */
+void sl_send_buffer_abandon_flight(struct sl_send_buffer *buffer);
 
 /* Mark the frames that count as lost by now. */
 void sl_send_buffer_detect_losses(struct sl_send_buffer *buffer, uint64_t now_ns);

@@ -31,14 +31,6 @@
 #define SCAN_BATCH          32
 /* A merge may examine many entries per frame, so such a frame counts as this many. */
 #define MERGE_FRAME_COST    8
-/* A lost term is blamed on congestion that is this recent. A lease lasts up to 4 s. */
-#define CONGESTION_NS       (10 * SL_SECOND_NS)
-/* An overflow that persists costs the next term within this time. */
-#define RECURRENCE_NS       (30 * SL_SECOND_NS)
-/* An overflow is assumed to last this long, and longer each time that it returns. */
-#define OVERFLOW_NS_MIN     (60 * SL_SECOND_NS)
-#define OVERFLOW_NS_MAX     (960 * SL_SECOND_NS)
-#define OVERFLOW_GROWTH     4
 
 /* ---- Beginning and ending ---- */
 
@@ -64,6 +56,7 @@ static bool carries_changes(const struct sl_sender *sender)
 void sl_sender_end(struct sl_sender *sender)
 {
     sender->kind = SL_TRANSFER_NONE;
+    sl_send_buffer_reset(&sender->buffer);
 }
 
 /* Return true if a standby at this backlog offset lacks more than backpressure allows. */
@@ -115,7 +108,6 @@ static void accept_request(struct sl_engine *e, struct sl_table *table, struct s
     };
     sender->kind = choose_kind(e, table, &peer->report, &sender->cursor);
     reset_write_limit(e, table, sender);
-    sl_send_buffer_reset(&sender->buffer);
     sl_peer_announce(e, table, peer);
 }
 
@@ -197,13 +189,18 @@ enum sl_copy_state sl_sender_classify(const struct sl_engine *e, const struct sl
 
 /* ---- Backpressure ---- */
 
-/* Return when the receiver will count as stuck, or UINT64_MAX. */
+/*
+ * Return when the receiver will count as stuck, or UINT64_MAX. A transfer without frames of its own
+ * may be waiting for those of other tables.
+ */
 static uint64_t stuck_ns(const struct sl_sender *sender)
 {
-    if (sl_send_buffer_is_empty(&sender->buffer))
+    const struct sl_table_path *path = sender->buffer.path;
+    const bool has_frames = !sl_send_buffer_is_empty(&sender->buffer);
+    if (!has_frames && path->in_flight_count == 0)
         return UINT64_MAX;
-    return sender->progress_ns + STUCK_NS + STUCK_ROUND_TRIPS * sender->buffer.window.rtt_ns +
-           2 * sender->pause_ns;
+    const uint64_t progress_ns = has_frames ? sender->progress_ns : path->progress_ns;
+    return progress_ns + STUCK_NS + STUCK_ROUND_TRIPS * path->window.rtt_ns + 2 * sender->pause_ns;
 }
 
 /*
@@ -243,8 +240,8 @@ void sl_senders_update(struct sl_engine *e, struct sl_table *table)
     SL_FOR_EACH_PEER (peer, table) {
         struct sl_send_buffer *buffer = &peer->sender.buffer;
         follow_request(e, table, peer);
-        if (peer->sender.kind == SL_TRANSFER_NONE || !sl_peer_is_present(e, table, peer))
-            continue;
+        if (!sl_peer_is_present(e, table, peer))
+            sl_send_buffer_abandon_flight(buffer);
         sl_send_buffer_detect_losses(buffer, e->now_ns);
         if (sl_send_buffer_handle_timeout(buffer, e->now_ns))
             sl_peer_announce(e, table, peer);
@@ -380,48 +377,6 @@ static void build_frame(struct sl_engine *e, const struct sl_table *table,
         sender->progress_ns = e->now_ns;
 }
 
-/* ---- Overflow of a slow link ---- */
-
-static bool has_overflow(const struct sl_engine *e)
-{
-    return e->now_ns < e->tables->overflow_end_ns;
-}
-
-static void start_overflow(struct sl_engine *e, uint64_t duration_ns)
-{
-    e->tables->overflow_ns = duration_ns;
-    e->tables->overflow_end_ns = e->now_ns + duration_ns;
-    SL_FOR_EACH_TABLE (table, e) {
-        SL_FOR_EACH_PEER (peer, table)
-            sl_window_collapse(&peer->sender.buffer.window);
-    }
-}
-
-static bool is_recent(const struct sl_engine *e, uint64_t at_ns, uint64_t duration_ns)
-{
-    return at_ns != 0 && e->now_ns - at_ns < duration_ns;
-}
-
-void sl_senders_handle_lost_term(struct sl_engine *e, struct sl_table *table)
-{
-    const struct sl_tables *tables = e->tables;
-    if (has_overflow(e) || !is_recent(e, tables->congested_ns, CONGESTION_NS))
-        return;
-    if (is_recent(e, tables->overflow_end_ns, RECURRENCE_NS))
-        start_overflow(e, SL_MIN(OVERFLOW_GROWTH * tables->overflow_ns, OVERFLOW_NS_MAX));
-    else if (is_recent(e, table->lost_term_ns, RECURRENCE_NS))
-        start_overflow(e, OVERFLOW_NS_MIN);
-    table->lost_term_ns = e->now_ns;
-}
-
-/* Return when a transfer may send. A PING's timeout bounds its wait, because paths can be long. */
-static uint64_t link_clear_ns(const struct sl_engine *e, const struct sl_send_buffer *buffer)
-{
-    const bool must_wait = has_overflow(e) && sl_send_buffer_is_congested(buffer) &&
-                           e->tables->congested->in_flight_count > 0;
-    return must_wait ? e->tables->congested_ns + e->config.probe_try_interval_ns : 0;
-}
-
 /* ---- Sending ---- */
 
 /* A path with a small MTU passes the reports, but never a large frame. */
@@ -430,7 +385,7 @@ static void count_miss(struct sl_engine *e, struct sl_table_peer *peer)
     struct sl_sender *sender = &peer->sender;
     const struct sl_sent_frame *frame = sl_send_buffer_frame(&sender->buffer, sender->buffer.base);
     if (SL_HEADER_BYTES + SL_TABLE_DATA_HEAD_BYTES + frame->ops_bytes <= SL_FRAME_BYTES_MIN ||
-        peer->heard_ns <= frame->sent_ns + sender->buffer.window.min_rtt_ns)
+        peer->heard_ns <= frame->sent_ns + sender->buffer.path->window.min_rtt_ns)
         return;
     if (++sender->misses == MTU_MISSES)
         sl_pmtu_request_test(e, sl_pmtu_zone_index(e, sl_view_find(e->view, peer->id, NULL)));
@@ -449,10 +404,6 @@ static void send_frame(struct sl_engine *e, struct sl_table *table, struct sl_ta
             count_miss(e, peer);
     }
     sl_send_buffer_record_sent(buffer, &e->config, number, e->now_ns);
-    if (sl_send_buffer_is_congested(buffer)) {
-        e->tables->congested = buffer;
-        e->tables->congested_ns = e->now_ns;
-    }
     sl_table_schedule(e, table, sl_send_buffer_deadline_ns(buffer));
     update_write_limit(e, table);
 
@@ -465,8 +416,8 @@ static void send_frame(struct sl_engine *e, struct sl_table *table, struct sl_ta
         .number = number,
         .ops = sl_send_buffer_ops(buffer, number),
         .ops_bytes = sl_send_buffer_frame(buffer, number)->ops_bytes,
-        .wants_report = buffer->in_flight_count >= buffer->window.frames &&
-                        buffer->window.frames < SL_FRAMES_PER_REPORT,
+        .wants_report = sl_table_path_is_full(buffer->path) &&
+                        buffer->path->window.frames < SL_FRAMES_PER_REPORT,
     };
     tx.length_bytes += sl_table_data_write(record, &data);
     sl_bulk_charge_table(e, SL_BULK_TX, tx.length_bytes);
@@ -505,9 +456,8 @@ static struct choice choose_sender(struct sl_engine *e)
     struct choice choice = {.next_ns = UINT64_MAX};
     SL_FOR_EACH_TABLE (table, e) {
         SL_FOR_EACH_PEER (peer, table) {
-            const uint64_t frame_ns = next_frame_ns(e, table, peer);
-            const uint64_t clear_ns = link_clear_ns(e, &peer->sender.buffer);
-            const uint64_t ready_ns = SL_MAX(frame_ns, clear_ns);
+            const uint64_t ready_ns = SL_MAX(next_frame_ns(e, table, peer),
+                                             sl_table_path_ready_ns(peer->sender.buffer.path));
             if (ready_ns > e->now_ns)
                 choice.next_ns = SL_MIN(choice.next_ns, ready_ns);
             else if (choice.peer == NULL || peer->sender.turn < choice.peer->sender.turn)

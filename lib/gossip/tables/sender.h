@@ -18,13 +18,6 @@ void sl_senders_update(struct sl_engine *e, struct sl_table *table);
 /* Send what the windows and the rate limit allow, for all tables. Return when to call again. */
 uint64_t sl_senders_send(struct sl_engine *e);
 
-/*
- * Handle the unplanned end of a term. If it keeps happening while a transfer is congested, assume
- * that the transfers overflow a slow link, which even one frame from each can do, and make them
- * send one at a time for a while. Less evidence would starve them on a long or jittery path.
- */
-void sl_senders_handle_lost_term(struct sl_engine *e, struct sl_table *table);
-
 /* Return the state of the peer's copy, as far as the transfer to it shows. */
 enum sl_copy_state sl_sender_classify(const struct sl_engine *e, const struct sl_table *table,
                                       const struct sl_table_peer *peer);

@@ -90,6 +90,8 @@ void sl_table_start(struct sl_engine *e, struct sl_table *table, const uint64_t 
     table->lease_duration_ns = lease_duration_ns;
     for (uint32_t i = 0; i < table->candidate_count; i++)
         table->peers[i].id = candidate_ids[i];
+    SL_FOR_EACH_PEER (peer, table)
+        peer->sender.buffer.path = sl_table_paths_find_or_add(&e->tables->paths, peer->id);
     sl_table_renew_run(e, table);
     sl_table_schedule(e, table, e->now_ns);
 }
@@ -133,8 +135,6 @@ void sl_table_close(struct sl_engine *e, struct sl_table *table, bool is_planned
 {
     sl_table_publish(&table->status.term, 0);
     table->verified_ns = e->now_ns;
-    if (!is_planned)
-        sl_senders_handle_lost_term(e, table);
     const bool awaits_writes = is_planned && sl_subscribers_request_writes(e, table);
     enter_term_state(e, table,
                      awaits_writes || e->tables->flush_writes != NULL ? SL_TERM_CLOSING
@@ -308,6 +308,19 @@ static void check_invariants(const struct sl_table *table)
     }
 }
 
+/* A frame that stayed in its path's count would take a part of the window forever. */
+static void check_path_invariants(const struct sl_engine *e)
+{
+    uint32_t of_paths = 0, of_transfers = 0;
+    for (uint32_t i = 0; i < e->tables->paths.count; i++)
+        of_paths += e->tables->paths.all[i].in_flight_count;
+    SL_FOR_EACH_TABLE (table, e) {
+        SL_FOR_EACH_PEER (peer, table)
+            of_transfers += peer->sender.buffer.in_flight_count;
+    }
+    SL_ASSERT(of_paths == of_transfers);
+}
+
 static void run_table(struct sl_engine *e, struct sl_table *table)
 {
     table->due_ns = UINT64_MAX;
@@ -341,6 +354,7 @@ void sl_tables_handle_timer(struct sl_engine *e)
             run_table(e, table);
     }
     uint64_t due_ns = sl_senders_send(e);
+    check_path_invariants(e);
     sl_tables_update_gauges(e);
     SL_FOR_EACH_TABLE (table, e)
         due_ns = SL_MIN(due_ns, table->due_ns);

@@ -129,7 +129,6 @@ struct sl_table {
     enum sl_term_state term_state;
     uint64_t term;
     uint64_t term_ns;         /* when the term entered its state */
-    uint64_t lost_term_ns;    /* when a term last ended unplanned during congestion, or 0 */
     uint64_t set_count;       /* by this node's application, in all terms */
     uint64_t write_limit;     /* writes wait while the backlog's head is at or beyond this offset */
     uint64_t throttled_head;  /* the head when they last had to */
@@ -150,6 +149,7 @@ struct sl_table {
 struct sl_tables {
     uint32_t count;
     struct sl_table *all;
+    struct sl_table_paths paths;
     struct sl_timer timer;
     /* Called when the state of a copy changes. It must only arm a timer. */
     void (*copy_changed)(struct sl_engine *e);
@@ -160,12 +160,6 @@ struct sl_tables {
     uint32_t first_index; /* the table that runs first, which rotates */
     uint64_t turn;        /* the virtual time of the senders' weighted fair queuing */
     uint64_t progress_ns; /* when another candidate last applied a frame */
-
-    /* The congested transfer that sent a frame last, or NULL, and when it did. */
-    const struct sl_send_buffer *congested;
-    uint64_t congested_ns;
-    uint64_t overflow_end_ns; /* until then, congested transfers send one at a time */
-    uint64_t overflow_ns;     /* duration of the latest overflow */
 };
 
 #define SL_FOR_EACH_TABLE(table, e)                                                                \

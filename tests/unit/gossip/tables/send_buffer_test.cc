@@ -13,18 +13,20 @@ TEST(SendBuffer, WindowDoesNotGrowBehindShaperThatPassesOnlyFirstFramesAtOnce)
     sl_config config = {};
     config.probe_try_interval_ns = 100 * SL_MILLISECOND_NS;
     const auto ring = std::make_unique<sl_sent_frames>();
+    sl_table_paths paths = {};
+    sl_table_path *path = sl_table_paths_find_or_add(&paths, 1);
     sl_send_buffer buffer = {};
     buffer.ring = ring.get();
-    sl_send_buffer_reset(&buffer);
-    const uint16_t initial_frames = buffer.window.frames;
+    buffer.path = path;
+    const uint16_t initial_frames = path->window.frames;
 
     uint64_t now_ns = SL_SECOND_NS;
     sl_table_report report = {};
     while (report.next_frame < 2u * initial_frames) {
-        while (sl_send_buffer_may_send(&buffer))
+        while (!sl_table_path_is_full(path))
             sl_send_buffer_record_sent(&buffer, &config, sl_send_buffer_pick(&buffer), now_ns);
         now_ns += (++report.next_frame <= 2 ? 1 : 50) * SL_MILLISECOND_NS;
         ASSERT_TRUE(sl_send_buffer_handle_report(&buffer, &config, &report, 0, now_ns));
-        ASSERT_LE(buffer.window.frames, initial_frames);
+        ASSERT_LE(path->window.frames, initial_frames);
     }
 }
