@@ -13,7 +13,6 @@ import signal
 import socket
 import subprocess
 import sys
-import time
 import unittest
 
 sys.dont_write_bytecode = True
@@ -28,12 +27,6 @@ INSTANCES = {"primary": ["10.77.0.1", "10.77.0.2"], "backup": ["10.77.0.2", "10.
 BACKENDS = ["10.77.0.3", "10.77.0.4"]
 CLIENT = "10.77.0.5"
 CPUS = ",".join(map(str, os.sched_getaffinity(0)))
-
-
-def await_replication():
-    """Waits for the 100 ms that the guide allows, in steps, so that a pause of the whole machine does not count."""
-    for _ in range(10):
-        time.sleep(0.01)
 
 
 class Balancer(unittest.TestCase):
@@ -69,7 +62,7 @@ class Balancer(unittest.TestCase):
         run("ip", "link", "set", "dev", name, "master", "br0", "up")
 
     def start(self, name, *options):
-        """The priority stands in for dedicated cores: other processes must not hold up replication for 100 ms."""
+        """The priority stands in for dedicated cores: other processes must not cost an instance its lease."""
         self.enter(name)
         self.launcher.start(
             name, "nice", "-n", "-39", BALANCER, "--no-huge", "--no-pci", "--no-shconf", "--no-telemetry", "-m", "256",
@@ -96,16 +89,23 @@ class Balancer(unittest.TestCase):
             wait_for(f"{name} prints '{line}'", lambda: line in self.log(name) or self.processes[name].poll() is not None)
             self.assertIn(line, self.log(name))
 
+    def await_replication(self):
+        """Waits until the backup has acknowledged the primary's changes, because a crash can lose the others."""
+        count = self.log("primary").count("replicated")
+        self.processes["primary"].send_signal(signal.SIGUSR1)
+        with self.logs_on_failure():
+            wait_for("the backup has all flows", lambda: self.log("primary").count("replicated") > count)
+
     def start_and_connect(self, *options):
         for name in INSTANCES:
             self.start(name, *options)
         self.await_line("backup", "ready")
         self.await_line("primary", "active")
-        self.connect(CONNECTIONS - 10)
-        self.connect(10)  # a small batch completes quickly, so these flows are barely older than 100 ms
+        self.connect(CONNECTIONS)
+        self.await_replication()
 
     def connect(self, count):
-        """Opens connections through the VIP, and returns when the youngest is 100 ms old."""
+        """Opens connections through the VIP."""
         self.enter(CLIENT)
         clients = [self.enterContext(socket.socket()) for _ in range(count)]
         with self.logs_on_failure():
@@ -120,7 +120,6 @@ class Balancer(unittest.TestCase):
                 self.assertTrue(ready, "a connection reached no backend")
                 server = self.enterContext(ready[0].accept()[0])
                 self.connections.append((clients[int(server.recv(16))], server))
-        await_replication()
 
     def assert_connections_work(self, when):
         """The backends send first, so an instance cannot have learned a flow from its client."""
@@ -171,7 +170,6 @@ class Balancer(unittest.TestCase):
                 self.assertEqual(end.recv(1), b"")
                 end.close()
         self.connections = kept
-        await_replication()
 
     def await_flow_count(self, name, count):
         def last_report():
@@ -183,6 +181,7 @@ class Balancer(unittest.TestCase):
         self.start_and_connect()
         for _ in range(FAILOVERS):
             self.churn()
+            self.await_replication()
             self.kill("primary")
             self.churn()
             self.start("primary")

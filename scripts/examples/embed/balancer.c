@@ -5,7 +5,7 @@
  *     balancer [EAL options] -- [--no-replication] primary|backup IPV4 PEER VIP KEYS BACKEND...
  *
  * KEYS is the path of the key file. All addresses are in one /24. The program needs two lcores, and
- * a port with two queue pairs. */
+ * a port with two queue pairs. After SIGUSR1, the owner reports when its standby has all flows. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -92,8 +92,8 @@ static bool is_owner;
 static uint32_t generation;
 static uint64_t term_ns, now_ns;
 
-static _Atomic bool has_left;     /* from the engine to the forwarder */
-static _Atomic bool should_leave; /* from the signal handler to the engine */
+static _Atomic bool has_left;                     /* from the engine to the forwarder */
+static _Atomic bool should_leave, should_confirm; /* from the signal handler to the engine */
 
 static uint64_t read_clock(void *context __rte_unused)
 {
@@ -495,6 +495,15 @@ static void report_table(void)
     }
 }
 
+static void confirm_replication(void)
+{
+    const struct sl_table_status status = read_table_status();
+    if (status.term != 0 && status.acknowledged >= status.version) {
+        should_confirm = false;
+        puts("replicated");
+    }
+}
+
 static void run_engine(void)
 {
     struct sl_node_event event = {.size_bytes = sizeof(event)};
@@ -506,8 +515,11 @@ static void run_engine(void)
         }
         if (should_leave)
             sl_node_leave(node, 0);
+        const bool is_asked = should_confirm; /* before the poll that applies the earlier writes */
         if (sl_dpdk_poll(dpdk, ENGINE))
             continue;
+        if (is_asked)
+            confirm_replication();
         report_table();
         sleep_briefly(ENGINE);
     }
@@ -589,9 +601,12 @@ static rte_be32_t parse_ip(const char *text)
     return ip;
 }
 
-static void handle_signal(int signal_number __rte_unused)
+static void handle_signal(int signal_number)
 {
-    should_leave = true;
+    if (signal_number == SIGUSR1)
+        should_confirm = true;
+    else
+        should_leave = true;
 }
 
 int main(int argc, char **argv)
@@ -633,6 +648,7 @@ int main(int argc, char **argv)
     check(sl_node_join(node, 0, seeds, RTE_DIM(seeds)), "join");
     signal(SIGINT, handle_signal);
     signal(SIGTERM, handle_signal);
+    signal(SIGUSR1, handle_signal);
     puts("joining");
     rte_eal_mp_remote_launch(run_forwarder, NULL, SKIP_MAIN);
     run_engine();
