@@ -4,7 +4,9 @@
 #include "lib/host/macros.h"
 #include "lib/wire/table_record.h"
 
-#define INITIAL_WINDOW_FRAMES 4
+/* With more, paths that start together would queue too much to see their lowest RTT. */
+#define INITIAL_WINDOW_FRAMES 1
+#define RESTART_WINDOW_FRAMES 4
 #define WINDOW_FRAMES_MAX     (SL_TABLES_MAX * SL_TRANSFER_FRAMES_MAX)
 /* The window may exceed SL_WINDOW_FRAMES_MAX by what the path holds at this interval: 75 MB/s. */
 #define FRAME_INTERVAL_NS     (16 * SL_MICROSECOND_NS)
@@ -27,24 +29,27 @@ struct sl_table_path *sl_table_paths_find_or_add(struct sl_table_paths *paths, u
                                    .window = sl_window_initial(INITIAL_WINDOW_FRAMES)};
     path->window.threshold = SL_TRANSFER_FRAMES_MAX;
     for (uint32_t i = 0; i < paths->count; i++)
-        paths->all[i].other_count = paths->count - 1;
+        paths->all[i].sharing_count = paths->count;
     return path;
 }
 
 /* ---- Sending ---- */
 
 /*
- * With a pause of one RTT for each other path, all of them together have about one frame in flight.
- * A longer one would only delay the recovery from a change of route.
+ * A delay that endangers probes may come from other nodes, so it gets the window's whole pause. A
+ * shorter one is often jitter or a new route, and the node's paths merely take turns.
  */
-static uint64_t pause_ns(const struct sl_table_path *path)
+static uint64_t pause_ns(const struct sl_table_path *path, const struct sl_config *config)
 {
-    return SL_MIN(path->window.pause_ns, path->other_count * path->window.rtt_ns);
+    const struct sl_window *window = &path->window;
+    if (window->rtt_ns > path->low_rtt_ns + config->probe_try_interval_ns)
+        return window->pause_ns;
+    return SL_MIN(window->pause_ns, (path->sharing_count - 1) * window->rtt_ns);
 }
 
-uint64_t sl_table_path_ready_ns(const struct sl_table_path *path)
+uint64_t sl_table_path_ready_ns(const struct sl_table_path *path, const struct sl_config *config)
 {
-    return sl_table_path_is_full(path) ? UINT64_MAX : path->progress_ns + pause_ns(path);
+    return sl_table_path_is_full(path) ? UINT64_MAX : path->progress_ns + pause_ns(path, config);
 }
 
 uint64_t sl_table_path_record_sent(struct sl_table_path *path, uint64_t now_ns)
@@ -57,6 +62,12 @@ uint64_t sl_table_path_record_sent(struct sl_table_path *path, uint64_t now_ns)
 
 /* ---- Round trips ---- */
 
+void sl_table_path_record_report_rtt(struct sl_table_path *path, uint64_t rtt_ns)
+{
+    if (rtt_ns != 0 && (path->low_rtt_ns == 0 || rtt_ns < path->low_rtt_ns))
+        path->low_rtt_ns = rtt_ns;
+}
+
 static bool is_lossy(const struct sl_table_path *path)
 {
     const uint64_t sent_count = path->order - path->round_order;
@@ -68,20 +79,32 @@ static void adapt_window(struct sl_table_path *path, const struct sl_config *con
     struct sl_window *window = &path->window;
     /* Once the queue is gone, only the part of the pause that was in effect has to fade. */
     if (!sl_window_has_queue(window, config, path->round_rtt_ns))
-        window->pause_ns = pause_ns(path);
+        window->pause_ns = pause_ns(path, config);
     if (is_lossy(path))
         sl_window_record_loss(window);
     else
         sl_window_record_round_trip(window, config, path->round_rtt_ns, path->was_full);
     /* It has outgrown the size at which it was halved, so that congestion is over. */
     if (window->frames > 2 * window->threshold + 1)
-        window->threshold = window->max_frames;
+        window->threshold = WINDOW_FRAMES_MAX;
+}
+
+/*
+ * If the link is full, a window that grows by 1/N queues 1/N of an RTT, which shows only two round
+ * trips later. The paths share a PING's timeout for that, so that leases survive on a long path.
+ */
+static uint16_t max_frames(const struct sl_table_path *path, const struct sl_config *config)
+{
+    const struct sl_window *window = &path->window;
+    const uint64_t share_ns = config->probe_try_interval_ns / path->sharing_count;
+    const uint64_t grown = window->frames + 1 + window->frames * share_ns / path->round_rtt_ns;
+    const uint64_t useful = SL_WINDOW_FRAMES_MAX + window->min_rtt_ns / FRAME_INTERVAL_NS;
+    return (uint16_t)SL_MIN(SL_MIN(grown, useful), WINDOW_FRAMES_MAX);
 }
 
 static void end_round_trip(struct sl_table_path *path, const struct sl_config *config)
 {
-    const uint64_t max_frames = SL_WINDOW_FRAMES_MAX + path->window.min_rtt_ns / FRAME_INTERVAL_NS;
-    path->window.max_frames = (uint16_t)SL_MIN(max_frames, WINDOW_FRAMES_MAX);
+    path->window.max_frames = max_frames(path, config);
     adapt_window(path, config);
     path->round_order = path->order;
     path->midway_order = path->order - path->in_flight_count / 2;
@@ -100,11 +123,11 @@ static void restart_if_overloaded(struct sl_table_path *path, const struct sl_co
                                   uint64_t rtt_ns)
 {
     struct sl_window *window = &path->window;
-    if (window->frames <= INITIAL_WINDOW_FRAMES ||
+    if (window->frames <= RESTART_WINDOW_FRAMES ||
         rtt_ns <= 2 * window->min_rtt_ns + config->probe_try_interval_ns)
         return;
     sl_window_record_loss(window);
-    window->frames = SL_MIN(window->frames, INITIAL_WINDOW_FRAMES);
+    window->frames = SL_MIN(window->frames, RESTART_WINDOW_FRAMES);
     path->round_order = path->midway_order = path->order;
     path->round_rtt_ns = 0;
 }

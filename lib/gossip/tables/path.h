@@ -13,11 +13,12 @@ __BEGIN_DECLS
 
 struct sl_table_path {
     uint64_t peer_id;
-    uint32_t other_count; /* this node's other paths, which may cross the same link */
+    uint32_t sharing_count; /* all paths of this node, which may cross the same link */
     struct sl_window window;
     uint32_t in_flight_count;
     uint64_t order;       /* the number of transmissions so far */
     uint64_t progress_ns; /* when a frame last arrived, or was sent with no other in flight */
+    uint64_t low_rtt_ns;  /* the lowest of any report, which no later queue can raise */
     uint64_t high_rtt_ns; /* the highest recent sample */
 
     /* The current round trip, which ends when a transmission after round_order arrives. */
@@ -41,10 +42,13 @@ static inline bool sl_table_path_is_full(const struct sl_table_path *path)
 }
 
 /* Return when the next frame may be sent, or UINT64_MAX if one must arrive or be lost first. */
-uint64_t sl_table_path_ready_ns(const struct sl_table_path *path);
+uint64_t sl_table_path_ready_ns(const struct sl_table_path *path, const struct sl_config *config);
 
 /* Record a transmission, and return its order. */
 uint64_t sl_table_path_record_sent(struct sl_table_path *path, uint64_t now_ns);
+
+/* Record the RTT of a report, which is 0 if it is unknown. */
+void sl_table_path_record_report_rtt(struct sl_table_path *path, uint64_t rtt_ns);
 
 /* Adapt the window to the RTT of the transmission with this order. */
 void sl_table_path_record_sample(struct sl_table_path *path, const struct sl_config *config,

@@ -150,6 +150,7 @@ void sl_sender_handle_report(struct sl_engine *e, struct sl_table *table,
 {
     struct sl_sender *sender = &peer->sender;
     const uint32_t base = sender->buffer.base;
+    sl_table_path_record_report_rtt(sender->buffer.path, peer->rtt_ns);
     if (sender->kind == SL_TRANSFER_NONE || peer->report.inbound_id != sender->id)
         return;
     if (!sl_send_buffer_handle_report(&sender->buffer, &e->config, &peer->report,
@@ -456,8 +457,9 @@ static struct choice choose_sender(struct sl_engine *e)
     struct choice choice = {.next_ns = UINT64_MAX};
     SL_FOR_EACH_TABLE (table, e) {
         SL_FOR_EACH_PEER (peer, table) {
-            const uint64_t ready_ns = SL_MAX(next_frame_ns(e, table, peer),
-                                             sl_table_path_ready_ns(peer->sender.buffer.path));
+            const uint64_t ready_ns =
+                SL_MAX(next_frame_ns(e, table, peer),
+                       sl_table_path_ready_ns(peer->sender.buffer.path, &e->config));
             if (ready_ns > e->now_ns)
                 choice.next_ns = SL_MIN(choice.next_ns, ready_ns);
             else if (choice.peer == NULL || peer->sender.turn < choice.peer->sender.turn)

@@ -18,7 +18,8 @@ TEST(SendBuffer, WindowDoesNotGrowBehindShaperThatPassesOnlyFirstFramesAtOnce)
     sl_send_buffer buffer = {};
     buffer.ring = ring.get();
     buffer.path = path;
-    const uint16_t initial_frames = path->window.frames;
+    const uint16_t initial_frames = 4;
+    path->window.frames = initial_frames;
 
     uint64_t now_ns = SL_SECOND_NS;
     sl_table_report report = {};
