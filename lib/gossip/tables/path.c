@@ -37,14 +37,16 @@ struct sl_table_path *sl_table_paths_find_or_add(struct sl_table_paths *paths, u
 
 /*
  * A delay that endangers probes may come from other nodes, so it gets the window's whole pause. A
- * shorter one is often jitter or a new route, and the node's paths merely take turns.
+ * shorter one is often jitter or a new route. With losses, it may be a shallow queue that
+ * overflows, so the node's paths take turns.
  */
 static uint64_t pause_ns(const struct sl_table_path *path, const struct sl_config *config)
 {
     const struct sl_window *window = &path->window;
     if (window->rtt_ns > path->low_rtt_ns + config->probe_try_interval_ns)
         return window->pause_ns;
-    return SL_MIN(window->pause_ns, (path->sharing_count - 1) * window->rtt_ns);
+    const uint32_t turns = path->has_losses ? path->sharing_count - 1 : 0;
+    return SL_MIN(window->pause_ns, turns * window->rtt_ns);
 }
 
 uint64_t sl_table_path_ready_ns(const struct sl_table_path *path, const struct sl_config *config)
@@ -77,6 +79,8 @@ static bool is_lossy(const struct sl_table_path *path)
 static void adapt_window(struct sl_table_path *path, const struct sl_config *config)
 {
     struct sl_window *window = &path->window;
+    path->has_losses =
+        window->frames <= RESTART_WINDOW_FRAMES && (path->has_losses || path->round_lost_count > 0);
     /* Once the queue is gone, only the part of the pause that was in effect has to fade. */
     if (!sl_window_has_queue(window, config, path->round_rtt_ns))
         window->pause_ns = pause_ns(path, config);

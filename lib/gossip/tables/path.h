@@ -20,6 +20,7 @@ struct sl_table_path {
     uint64_t progress_ns; /* when a frame last arrived, or was sent with no other in flight */
     uint64_t low_rtt_ns;  /* the lowest of any report, which no later queue can raise */
     uint64_t high_rtt_ns; /* the highest recent sample */
+    bool has_losses;      /* since the window became small */
 
     /* The current round trip, which ends when a transmission after round_order arrives. */
     uint64_t round_order, midway_order;
