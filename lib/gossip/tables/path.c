@@ -36,17 +36,15 @@ struct sl_table_path *sl_table_paths_find_or_add(struct sl_table_paths *paths, u
 /* ---- Sending ---- */
 
 /*
- * A delay that endangers probes may come from other nodes, so it gets the window's whole pause. A
- * shorter one is often jitter or a new route. With losses, it may be a shallow queue that
- * overflows, so the node's paths take turns.
+ * With a pause of one RTT per path, all of them together have less than one frame in flight, so the
+ * queue drains. A delay that neither loses frames nor endangers probes is often just jitter.
  */
 static uint64_t pause_ns(const struct sl_table_path *path, const struct sl_config *config)
 {
     const struct sl_window *window = &path->window;
-    if (window->rtt_ns > path->low_rtt_ns + config->probe_try_interval_ns)
-        return window->pause_ns;
-    const uint32_t turns = path->has_losses ? path->sharing_count - 1 : 0;
-    return SL_MIN(window->pause_ns, turns * window->rtt_ns);
+    const bool is_harmful =
+        path->has_losses || window->rtt_ns > path->low_rtt_ns + config->probe_try_interval_ns;
+    return is_harmful ? SL_MIN(window->pause_ns, path->sharing_count * window->rtt_ns) : 0;
 }
 
 uint64_t sl_table_path_ready_ns(const struct sl_table_path *path, const struct sl_config *config)

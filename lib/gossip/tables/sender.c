@@ -446,6 +446,18 @@ static uint64_t next_frame_ns(struct sl_engine *e, const struct sl_table *table,
     return sender->audited != sender->cursor ? sender->audit_ns : UINT64_MAX;
 }
 
+/*
+ * A successor that gets nothing for a second serves without the rest. A node that does not own the
+ * group may therefore have one frame in flight without waiting for other tables or for a pause.
+ */
+static uint64_t path_ready_ns(const struct sl_engine *e, const struct sl_table *table,
+                              const struct sl_send_buffer *buffer)
+{
+    if (table->term_state != SL_TERM_OPEN && buffer->in_flight_count == 0)
+        return 0;
+    return sl_table_path_ready_ns(buffer->path, &e->config);
+}
+
 struct choice {
     struct sl_table *table;
     struct sl_table_peer *peer; /* the ready one whose turn it is, or NULL */
@@ -457,9 +469,8 @@ static struct choice choose_sender(struct sl_engine *e)
     struct choice choice = {.next_ns = UINT64_MAX};
     SL_FOR_EACH_TABLE (table, e) {
         SL_FOR_EACH_PEER (peer, table) {
-            const uint64_t ready_ns =
-                SL_MAX(next_frame_ns(e, table, peer),
-                       sl_table_path_ready_ns(peer->sender.buffer.path, &e->config));
+            const uint64_t ready_ns = SL_MAX(next_frame_ns(e, table, peer),
+                                             path_ready_ns(e, table, &peer->sender.buffer));
             if (ready_ns > e->now_ns)
                 choice.next_ns = SL_MIN(choice.next_ns, ready_ns);
             else if (choice.peer == NULL || peer->sender.turn < choice.peer->sender.turn)
