@@ -138,6 +138,19 @@ TEST(SimOwner, DistantThirdVoterCompletesQuorum)
     EXPECT_EQ(run.metric(SIM_METRIC_leases_expired), 0u);
 }
 
+// The transfers fill the link, so reports are lost now and then. That must not restart the wait.
+TEST(SimOwner, SuccessorServesAfterHalfAMinuteAlthoughItsWaitIsInterrupted)
+{
+    std::string scenario = "nodes 2\nrtt 1ms\nsealed\nstart formed\nvoters n1-n2\n"
+                           "link 60KB queue 300ms n1\nat 12s drain n1 for 200s\nrun 100s\n";
+    for (unsigned i = 0; i < 16; i++)
+        scenario +=
+            "group g" + std::to_string(i) + " n1-n2 any table 20000 keys 31 writes of 900 bytes\n";
+    ScenarioRun run(scenario, 1);
+    EXPECT_EQ(run.metric(SIM_METRIC_failovers), 16u);
+    EXPECT_LE(run.metric(SIM_METRIC_owner_gap_max), 35000 * kMs);
+}
+
 TEST(SimOwner, RejectsInvalidScenarioLines)
 {
     const auto scenario = std::make_unique<sim_scenario>();

@@ -210,7 +210,15 @@ static bool has_given_up(const struct sl_engine *e, const struct sl_copies *copi
 {
     const uint64_t progress_ns = SL_MAX(copies->waiting_ns, sl_table_progress_ns(copies->table));
     return e->now_ns - progress_ns >= SL_MAX(STUCK_NS, e->lease->duration_ns) ||
-           e->now_ns - copies->waiting_ns >= FETCH_NS_MAX;
+           copies->fetch_time_ns >= FETCH_NS_MAX;
+}
+
+/* A lost report interrupts the wait, so the parts add up until there is an owner. */
+static void count_fetch_time(const struct sl_engine *e, struct sl_copies *copies, bool is_fetching)
+{
+    if (copies->fetching_ns != 0)
+        copies->fetch_time_ns += e->now_ns - copies->fetching_ns;
+    copies->fetching_ns = is_fetching ? e->now_ns : 0;
 }
 
 /*
@@ -291,9 +299,11 @@ enum sl_copy_wait sl_copies_update(struct sl_engine *e, struct sl_group *group, 
 
     if (is_owner || owner_id != 0) {
         copies->waiting_ns = copies->checkpoint_ns = 0;
+        copies->fetching_ns = copies->fetch_time_ns = 0;
         return SL_COPY_WAIT_NONE;
     }
     const enum sl_copy_wait wait = find_wait(e, group);
+    count_fetch_time(e, copies, wait == SL_COPY_WAIT_FETCH);
     if (wait == SL_COPY_WAIT_NONE || copies->waiting_ns == 0)
         copies->waiting_ns = wait != SL_COPY_WAIT_NONE ? e->now_ns : 0;
     if (wait != SL_COPY_WAIT_NONE && !has_given_up(e, copies))

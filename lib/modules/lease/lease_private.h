@@ -182,7 +182,9 @@ struct sl_copies {
      * Times on the engine's clock, or 0: since when it has waited for a copy or seen another owner.
      */
     uint64_t waiting_ns, rivalry_ns;
-    uint64_t checkpoint_ns;                        /* likewise, for its subscribers */
+    uint64_t checkpoint_ns; /* likewise, for its subscribers */
+    uint64_t fetching_ns;   /* the latest update, if that waited for a transfer, or else 0 */
+    uint64_t fetch_time_ns; /* the sum of such waits since there was an owner */
     uint64_t frozen_sets[SL_GROUP_CANDIDATES_MAX]; /* the table's at rivalry_ns */
     uint64_t barrier; /* the table's version when a planned handover began */
     bool is_ready;    /* see sl_ownership_has_copy(); read by any thread */
