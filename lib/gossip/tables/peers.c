@@ -154,12 +154,16 @@ uint8_t *sl_peer_begin_frame(struct sl_engine *e, const struct sl_table_peer *pe
     return record;
 }
 
-/* Repeat an unconfirmed report with a delay that grows with the time already spent. */
+/*
+ * Repeat an unconfirmed report with a delay that grows with the time already spent. An unknown RTT
+ * counts as a PING's timeout, or the first reports of many tables would flood a slow link.
+ */
 static void schedule_next_report(const struct sl_engine *e, const struct sl_table *table,
                                  struct sl_table_peer *peer)
 {
-    const uint64_t retry_ns = peer->rtt_ns + e->config.probe_try_interval_ns / RETRY_SHARE +
-                              (peer->reported_ns - peer->news_ns);
+    const uint64_t try_ns = e->config.probe_try_interval_ns;
+    const uint64_t rtt_ns = peer->rtt_ns != 0 ? peer->rtt_ns : try_ns;
+    const uint64_t retry_ns = rtt_ns + try_ns / RETRY_SHARE + (peer->reported_ns - peer->news_ns);
     const uint64_t interval_ns = report_interval_ns(table);
     peer->report_due_ns =
         e->now_ns +

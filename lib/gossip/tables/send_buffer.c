@@ -164,8 +164,7 @@ static void sample_rtt(struct sl_table_path *path, const struct sl_config *confi
 static bool retracts_first_frame(const struct sl_send_buffer *buffer,
                                  const struct sl_table_report *report)
 {
-    return !sl_send_buffer_is_empty(buffer) &&
-           sl_send_buffer_frame(buffer, buffer->base)->state == SL_SENT_BUFFERED &&
+    return sl_send_buffer_has_unapplied(buffer) &&
            (report->buffered_bytes == 0 || !(report->buffered[0] & 1));
 }
 

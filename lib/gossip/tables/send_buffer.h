@@ -61,6 +61,13 @@ static inline bool sl_send_buffer_is_empty(const struct sl_send_buffer *buffer)
     return buffer->base == buffer->next;
 }
 
+/* Return true if the receiver holds a frame that it could apply, but has not. */
+static inline bool sl_send_buffer_has_unapplied(const struct sl_send_buffer *buffer)
+{
+    return !sl_send_buffer_is_empty(buffer) &&
+           sl_send_buffer_frame(buffer, buffer->base)->state == SL_SENT_BUFFERED;
+}
+
 /* Return true if a lost frame waits, or the receiver has room for a new one. */
 bool sl_send_buffer_may_send(const struct sl_send_buffer *buffer);
 

@@ -441,6 +441,8 @@ static uint64_t next_frame_ns(struct sl_engine *e, const struct sl_table *table,
     const uint64_t queued_bytes = table->backlog.head - sender->cursor;
     if (queued_bytes >= 2 * SL_TABLE_DATA_BYTES_MAX)
         return 0;
+    if (sl_send_buffer_has_unapplied(&sender->buffer))
+        return UINT64_MAX; /* a partial frame would only wait behind those, and cost a header */
     if (queued_bytes > 0)
         return sl_bulk_partial_ready_ns(e, &sender->partial_limiter);
     return sender->audited != sender->cursor ? sender->audit_ns : UINT64_MAX;
