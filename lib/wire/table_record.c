@@ -20,8 +20,9 @@ enum {
     REPORT_AT_OUTBOUND = 56,
     REPORT_AT_LAG = 60,
     REPORT_AT_STATE = 64,
-    REPORT_AT_DOT_COUNT = 65,
-    REPORT_AT_ORIGIN = 66,
+    REPORT_AT_PATH_COUNT = 65,
+    REPORT_AT_DOT_COUNT = 66,
+    REPORT_AT_ORIGIN = 67,
 };
 
 static_assert(SL_HEADER_BYTES + SL_TABLE_REPORT_BYTES_MAX <= SL_FRAME_BYTES_MIN,
@@ -58,6 +59,7 @@ bool sl_table_report_read(const uint8_t *record, uint32_t length_bytes, struct s
         .echo_delay_us = sl_be32_load(record + REPORT_AT_ECHO_DELAY),
         .max_keys = sl_be32_load(record + REPORT_AT_MAX_KEYS),
         .max_bytes = sl_be32_load(record + REPORT_AT_MAX_BYTES),
+        .path_count = record[REPORT_AT_PATH_COUNT],
         .history = {.count = dot_count, .origin = load_dot(record + REPORT_AT_ORIGIN)},
         .inbound_id = sl_be32_load(record + REPORT_AT_INBOUND),
         .next_frame = sl_be32_load(record + REPORT_AT_NEXT_FRAME),
@@ -87,6 +89,7 @@ uint32_t sl_table_report_write(uint8_t *out, const struct sl_table_report *repor
     sl_be32_store(out + REPORT_AT_OUTBOUND, report->outbound_id);
     sl_be32_store(out + REPORT_AT_LAG, report->lag_ms);
     out[REPORT_AT_STATE] = report->state;
+    out[REPORT_AT_PATH_COUNT] = report->path_count;
     out[REPORT_AT_DOT_COUNT] = (uint8_t)report->history.count;
     uint8_t *at = store_dot(out + REPORT_AT_ORIGIN, report->history.origin);
     for (uint32_t i = 0; i < report->history.count; i++)

@@ -34,7 +34,7 @@ struct sl_history {
 /* Frames of a transfer that may be unapplied. That sustains 39 MB/s at an RTT of 30 ms. */
 #define SL_TRANSFER_FRAMES_MAX 1024
 
-#define SL_TABLE_REPORT_HEAD_BYTES 78
+#define SL_TABLE_REPORT_HEAD_BYTES 79
 #define SL_DOT_BYTES               12
 #define SL_TABLE_REPORT_BYTES_MAX \
     (SL_TABLE_REPORT_HEAD_BYTES + SL_HISTORY_RUNS_MAX * SL_DOT_BYTES + SL_TRANSFER_FRAMES_MAX / 8)
@@ -63,6 +63,7 @@ struct sl_table_report {
     uint64_t echoed_ns;
     uint32_t echo_delay_us; /* the time since that report arrived */
     uint32_t max_keys, max_bytes;
+    uint8_t path_count; /* the other candidates of all its tables, which may share its link */
     struct sl_history history;
 
     uint32_t inbound_id; /* the transfer that it requests from the recipient, or 0 */

@@ -59,9 +59,9 @@ TEST_F(Table, LimitThatCannotCarryReportsIsRefused)
         d.options.settings = settings;
         ASSERT_EQ(sl_node_create(&d.options, network.now_ns, &d.node, errbuf), -EINVAL) << limit;
         EXPECT_NE(strstr(errbuf, "state_bandwidth_limit is "), nullptr) << errbuf;
-        EXPECT_NE(strstr(errbuf, "set state_bandwidth_limit to at least 42720"), nullptr) << errbuf;
+        EXPECT_NE(strstr(errbuf, "set state_bandwidth_limit to at least 42800"), nullptr) << errbuf;
     }
-    Limit("42720");
+    Limit("42800");
     d.Start();
 }
 

@@ -66,6 +66,7 @@ static uint32_t write_report(const struct sl_engine *e, const struct sl_table *t
         .outbound_id = table->receiver.id,
         .state = (uint8_t)(how / 32),
     };
+    report.path_count = how & 8 ? UINT8_MAX : 0;
     consume_history(e, table, &report.history);
     return sl_table_report_write(record, &report);
 }

@@ -11,7 +11,8 @@ DEFAULT_QUOTA = 65536, 65536 * 128
 
 def report(table, sent, echoed, history, transfer, next_frame, buffered):
     """`sent` is a run and a time. `echoed` is the same, and a delay."""
-    head = struct.pack(">QIQIQ7IBB", table, *sent, *echoed, *DEFAULT_QUOTA, transfer, next_frame, 0, 0, 0, len(history))
+    head = struct.pack(">QIQIQ7I3B", table, *sent, *echoed, *DEFAULT_QUOTA, transfer, next_frame, 0, 0, 0, 1,
+                       len(history))
     dots = b"".join(struct.pack(">QI", *dot) for dot in [(0, 0)] + history)
     return wire.record(Record.TABLE_REPORT, head + dots + buffered)
 

@@ -59,7 +59,7 @@ static int growth_frames(const struct sl_window *window)
     return window->frames < SL_WINDOW_FRAMES_MAX ? 1 : window->frames / GROWTH_SHARE;
 }
 
-static void update_estimates(struct sl_window *window, uint64_t rtt_ns)
+void sl_window_update_estimates(struct sl_window *window, uint64_t rtt_ns)
 {
     sl_window_record_delay(window, rtt_ns);
     if (window->rtt_ns == 0)
@@ -85,10 +85,9 @@ bool sl_window_has_queue(const struct sl_window *window, const struct sl_config 
     return rtt_ns > window->min_rtt_ns + allowed_ns + jitter_ns;
 }
 
-void sl_window_record_round_trip(struct sl_window *window, const struct sl_config *config,
-                                 uint64_t rtt_ns, bool was_full)
+void sl_window_adapt(struct sl_window *window, const struct sl_config *config, uint64_t rtt_ns,
+                     bool was_full)
 {
-    update_estimates(window, rtt_ns);
     if (sl_window_has_queue(window, config, rtt_ns)) {
         if (window->frames == 1)
             window->pause_ns =
@@ -101,6 +100,13 @@ void sl_window_record_round_trip(struct sl_window *window, const struct sl_confi
         const int frames = window->frames + growth_frames(window);
         window->frames = (uint16_t)SL_MIN(frames, window->max_frames);
     }
+}
+
+void sl_window_record_round_trip(struct sl_window *window, const struct sl_config *config,
+                                 uint64_t rtt_ns, bool was_full)
+{
+    sl_window_update_estimates(window, rtt_ns);
+    sl_window_adapt(window, config, rtt_ns, was_full);
 }
 
 uint64_t sl_window_timeout_ns(const struct sl_window *window, const struct sl_config *config,

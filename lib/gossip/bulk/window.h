@@ -37,6 +37,11 @@ static inline struct sl_window sl_window_initial(uint16_t frames)
 void sl_window_record_round_trip(struct sl_window *window, const struct sl_config *config,
                                  uint64_t rtt_ns, bool was_full);
 
+/* The two steps of the function above, for a caller that knows more about the path's own RTT. */
+void sl_window_update_estimates(struct sl_window *window, uint64_t rtt_ns);
+void sl_window_adapt(struct sl_window *window, const struct sl_config *config, uint64_t rtt_ns,
+                     bool was_full);
+
 void sl_window_record_loss(struct sl_window *window);
 
 /* Return true if an RTT exceeds the path's own by more than transfers may add. */

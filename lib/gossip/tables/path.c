@@ -17,6 +17,12 @@
 #define TOLERATED_LOSS_SHARE  32
 /* The highest RTT, which tells reordering from loss, fades by 1/N per round trip. */
 #define HIGH_RTT_DECAY        16
+/* A loss is a sign of a shallow queue for this many round trips. */
+#define LOSS_ROUNDS           24
+/* Meanwhile, jitter counts up to 1/N of the RTT, because bursts into that queue look the same. */
+#define LOSS_JITTER_SHARE     4
+/* Paths that pause drain their queue in fewer RTTs than this. */
+#define NEW_ROUTE_RTTS        16
 
 struct sl_table_path *sl_table_paths_find_or_add(struct sl_table_paths *paths, uint64_t peer_id)
 {
@@ -25,12 +31,18 @@ struct sl_table_path *sl_table_paths_find_or_add(struct sl_table_paths *paths, u
             return &paths->all[i];
     }
     struct sl_table_path *path = &paths->all[paths->count++];
-    *path = (struct sl_table_path){.peer_id = peer_id,
+    *path = (struct sl_table_path){.siblings = paths,
+                                   .peer_id = peer_id,
+                                   .sharing_count = 1,
                                    .window = sl_window_initial(INITIAL_WINDOW_FRAMES)};
     path->window.threshold = SL_TRANSFER_FRAMES_MAX;
-    for (uint32_t i = 0; i < paths->count; i++)
-        paths->all[i].sharing_count = paths->count;
     return path;
+}
+
+/* Return the RTT above which a queue makes PINGs time out. */
+static uint64_t harmful_rtt_ns(const struct sl_table_path *path, const struct sl_config *config)
+{
+    return path->low_rtt_ns + config->probe_try_interval_ns;
 }
 
 /* ---- Sending ---- */
@@ -42,8 +54,7 @@ struct sl_table_path *sl_table_paths_find_or_add(struct sl_table_paths *paths, u
 static uint64_t pause_ns(const struct sl_table_path *path, const struct sl_config *config)
 {
     const struct sl_window *window = &path->window;
-    const bool is_harmful =
-        path->has_losses || window->rtt_ns > path->low_rtt_ns + config->probe_try_interval_ns;
+    const bool is_harmful = path->loss_rounds > 0 || window->rtt_ns > harmful_rtt_ns(path, config);
     return is_harmful ? SL_MIN(window->pause_ns, path->sharing_count * window->rtt_ns) : 0;
 }
 
@@ -62,10 +73,21 @@ uint64_t sl_table_path_record_sent(struct sl_table_path *path, uint64_t now_ns)
 
 /* ---- Round trips ---- */
 
-void sl_table_path_record_report_rtt(struct sl_table_path *path, uint64_t rtt_ns)
+/*
+ * A path that starts behind a queue, or that pauses while others fill it, would take that queue for
+ * its own delay. All paths yield to a harmful one, so only such a delay that lasts is a new route.
+ */
+void sl_table_path_record_report(struct sl_table_path *path, const struct sl_config *config,
+                                 uint64_t rtt_ns, uint64_t now_ns)
 {
-    if (rtt_ns != 0 && (path->low_rtt_ns == 0 || rtt_ns < path->low_rtt_ns))
+    const bool is_new_route = rtt_ns > harmful_rtt_ns(path, config) && path->delayed_ns != 0 &&
+                              now_ns - path->delayed_ns > NEW_ROUTE_RTTS * rtt_ns;
+    if (path->low_rtt_ns == 0 || rtt_ns < path->low_rtt_ns || is_new_route)
         path->low_rtt_ns = rtt_ns;
+    if (rtt_ns <= harmful_rtt_ns(path, config))
+        path->delayed_ns = 0;
+    else if (path->delayed_ns == 0)
+        path->delayed_ns = now_ns;
 }
 
 static bool is_lossy(const struct sl_table_path *path)
@@ -74,18 +96,29 @@ static bool is_lossy(const struct sl_table_path *path)
     return path->round_lost_count > 1 + sent_count / TOLERATED_LOSS_SHARE;
 }
 
+/* The paths that lose nothing may be those that fill the queue, so a loss counts for all. */
+static void track_losses(struct sl_table_path *path)
+{
+    path->loss_rounds -= path->loss_rounds > 0;
+    for (uint32_t i = 0; path->round_lost_count > 0 && i < path->siblings->count; i++)
+        path->siblings->all[i].loss_rounds = LOSS_ROUNDS;
+    const uint64_t max_jitter_us = path->low_rtt_ns / LOSS_JITTER_SHARE / SL_MICROSECOND_NS;
+    path->window.max_jitter_us = path->loss_rounds > 0 ? (uint32_t)max_jitter_us : UINT32_MAX;
+}
+
 static void adapt_window(struct sl_table_path *path, const struct sl_config *config)
 {
     struct sl_window *window = &path->window;
-    path->has_losses =
-        window->frames <= RESTART_WINDOW_FRAMES && (path->has_losses || path->round_lost_count > 0);
     /* Once the queue is gone, only the part of the pause that was in effect has to fade. */
     if (!sl_window_has_queue(window, config, path->round_rtt_ns))
         window->pause_ns = pause_ns(path, config);
-    if (is_lossy(path))
+    if (is_lossy(path)) {
         sl_window_record_loss(window);
-    else
-        sl_window_record_round_trip(window, config, path->round_rtt_ns, path->was_full);
+    } else {
+        sl_window_update_estimates(window, path->round_rtt_ns);
+        window->min_rtt_ns = SL_MIN(window->min_rtt_ns, harmful_rtt_ns(path, config));
+        sl_window_adapt(window, config, path->round_rtt_ns, path->was_full);
+    }
     /* It has outgrown the size at which it was halved, so that congestion is over. */
     if (window->frames > 2 * window->threshold + 1)
         window->threshold = WINDOW_FRAMES_MAX;
@@ -107,6 +140,7 @@ static uint16_t max_frames(const struct sl_table_path *path, const struct sl_con
 static void end_round_trip(struct sl_table_path *path, const struct sl_config *config)
 {
     path->window.max_frames = max_frames(path, config);
+    track_losses(path);
     adapt_window(path, config);
     path->round_order = path->order;
     path->midway_order = path->order - path->in_flight_count / 2;

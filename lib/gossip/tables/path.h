@@ -12,15 +12,17 @@
 __BEGIN_DECLS
 
 struct sl_table_path {
+    struct sl_table_paths *siblings; /* all paths of this node, including this one */
     uint64_t peer_id;
-    uint32_t sharing_count; /* all paths of this node, which may cross the same link */
+    uint32_t sharing_count; /* paths that may share its link: this node's, or the peer's if more */
     struct sl_window window;
     uint32_t in_flight_count;
     uint64_t order;       /* the number of transmissions so far */
     uint64_t progress_ns; /* when a frame last arrived, or was sent with no other in flight */
-    uint64_t low_rtt_ns;  /* the lowest of any report, which no later queue can raise */
+    uint64_t low_rtt_ns;  /* the lowest of any report on the current route */
+    uint64_t delayed_ns;  /* since when all reports have exceeded that by a PING's timeout, or 0 */
     uint64_t high_rtt_ns; /* the highest recent sample */
-    bool has_losses;      /* since the window became small */
+    uint32_t loss_rounds; /* round trips for which the last loss of any sibling counts */
 
     /* The current round trip, which ends when a transmission after round_order arrives. */
     uint64_t round_order, midway_order;
@@ -48,8 +50,9 @@ uint64_t sl_table_path_ready_ns(const struct sl_table_path *path, const struct s
 /* Record a transmission, and return its order. */
 uint64_t sl_table_path_record_sent(struct sl_table_path *path, uint64_t now_ns);
 
-/* Record the RTT of a report, which is 0 if it is unknown. */
-void sl_table_path_record_report_rtt(struct sl_table_path *path, uint64_t rtt_ns);
+/* Record the RTT of a report. */
+void sl_table_path_record_report(struct sl_table_path *path, const struct sl_config *config,
+                                 uint64_t rtt_ns, uint64_t now_ns);
 
 /* Adapt the window to the RTT of the transmission with this order. */
 void sl_table_path_record_sample(struct sl_table_path *path, const struct sl_config *config,

@@ -194,6 +194,7 @@ void sl_peer_send_report(struct sl_engine *e, struct sl_table *table, struct sl_
     report->echo_delay_us = echo_delay_us(e, peer);
     report->max_keys = table->contents.max_keys;
     report->max_bytes = (uint32_t)table->contents.max_bytes;
+    report->path_count = (uint8_t)e->tables->paths.count;
     report->history = table->history;
 
     struct sl_bulk_tx tx;

@@ -150,7 +150,10 @@ void sl_sender_handle_report(struct sl_engine *e, struct sl_table *table,
 {
     struct sl_sender *sender = &peer->sender;
     const uint32_t base = sender->buffer.base;
-    sl_table_path_record_report_rtt(sender->buffer.path, peer->rtt_ns);
+    struct sl_table_path *path = sender->buffer.path;
+    path->sharing_count = SL_MAX(e->tables->paths.count, peer->report.path_count);
+    if (peer->rtt_ns != 0)
+        sl_table_path_record_report(path, &e->config, peer->rtt_ns, e->now_ns);
     if (sender->kind == SL_TRANSFER_NONE || peer->report.inbound_id != sender->id)
         return;
     if (!sl_send_buffer_handle_report(&sender->buffer, &e->config, &peer->report,

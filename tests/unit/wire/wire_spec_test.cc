@@ -344,6 +344,7 @@ TEST_F(WireSpec, TableRecordsMatchVectors)
     report.echo_delay_us = 1;
     report.max_keys = 65536;
     report.max_bytes = 65536 * 128;
+    report.path_count = 1;
     report.history = {1, {{VERSION, KESTREL_RUN}}, {}};
     report.inbound_id = 9;
     report.next_frame = 3;
