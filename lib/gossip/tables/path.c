@@ -82,6 +82,10 @@ void sl_table_path_record_report(struct sl_table_path *path, const struct sl_con
 {
     const bool is_new_route = rtt_ns > harmful_rtt_ns(path, config) && path->delayed_ns != 0 &&
                               now_ns - path->delayed_ns > NEW_ROUTE_RTTS * rtt_ns;
+    if (is_new_route) {
+        path->window.min_rtt_ns = rtt_ns;
+        path->window.pause_ns = 0;
+    }
     if (path->low_rtt_ns == 0 || rtt_ns < path->low_rtt_ns || is_new_route)
         path->low_rtt_ns = rtt_ns;
     if (rtt_ns <= harmful_rtt_ns(path, config))
