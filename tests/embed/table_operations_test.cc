@@ -180,6 +180,36 @@ TEST_F(Table, LeaveWaitsForItsTransferToBegin)
     EXPECT_EQ(Status(e).keys, 100u);
 }
 
+/* The standby's own attempt is under way, so the owner has answered it before its last writes. */
+TEST_F(Table, SuccessorWaitsForLastWritesOfOwnerThatHasJustWon)
+{
+    Limit("100KB");
+    Start();
+    ASSERT_TRUE(network.Until([&] { return sl_group_term(d.node, 0) != 0; }));
+    network.Run(5);
+    Fill(d, 0, 1000);
+    ASSERT_EQ(sl_node_leave(d.node, network.now_ns), 0);
+    ASSERT_TRUE(network.Until([&] { return sl_group_term(e.node, 0) != 0; }));
+    EXPECT_EQ(Status(e).keys, 1000u);
+    EXPECT_EQ(Status(e).unverified_terms, 0u);
+}
+
+TEST_F(Table, SuccessorThatHasCaughtUpSinceOwnersLastReportRaisesNoAlarm)
+{
+    Form();
+    LimitTransfers(0);
+    Fill(d, 0, 100);
+    Until([&] { return Status(e).copies[1].state == SL_COPY_BEHIND; });
+    network.filter = [&](const sl_endpoint &to, const std::vector<uint8_t> &frame) {
+        return frame[SL_HEADER_TYPE_AT] != SL_FRAME_LOG || !sl_endpoint_equal(&to, &e.endpoint) ||
+               frame[SL_HEADER_BYTES] != SL_RECORD_TABLE_REPORT;
+    };
+    Block(d);
+    ASSERT_TRUE(network.Until([&] { return sl_group_term(e.node, 0) != 0; }));
+    EXPECT_EQ(Status(e).keys, 100u);
+    EXPECT_EQ(Status(e).unverified_terms, 0u);
+}
+
 TEST_F(Table, OwnerInterruptsMergeForCopyThatIsLeaving)
 {
     Limit("20KB");

@@ -113,13 +113,22 @@ static void record_evidence(const struct sl_engine *e, struct sl_table *table,
     }
 }
 
+/* Return true if this copy has caught up since the owner's last report, which may find fault. */
+static bool has_outrun_verdict(const struct sl_engine *e, const struct sl_table *table)
+{
+    return follows_owner(e, table) && !table->lacks_space &&
+           !sl_history_is_partial(&table->history) &&
+           !sl_peer_is_unseen(table, table->receiver.source);
+}
+
 bool sl_table_may_lack_keys(const struct sl_engine *e, const struct sl_table *table)
 {
     const enum sl_copy_state state = classify_own_copy(e, table);
     const bool is_recent =
         table->verified_ns != 0 &&
         e->now_ns - table->verified_ns < FAILOVER_NS + 2 * table->lease_duration_ns;
-    const bool is_whole = state == SL_COPY_VERIFIED || state == SL_COPY_UNKNOWN;
+    const bool is_whole =
+        state == SL_COPY_VERIFIED || state == SL_COPY_UNKNOWN || has_outrun_verdict(e, table);
     return !is_whole || !(is_recent || (state == SL_COPY_VERIFIED && !follows_owner(e, table)));
 }
 

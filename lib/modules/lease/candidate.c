@@ -475,6 +475,16 @@ static void handle_step_as_owner(struct sl_engine *e, struct sl_group *group, ui
     }
 }
 
+/* A position that the former owner reported before its release may lack its last writes. */
+static void record_release(struct sl_lease *lease, struct sl_group *group, uint32_t from)
+{
+    struct sl_standing *standing = &group->contenders[from]->standings[group - lease->groups];
+    if (standing->role >= SL_ROLE_WANTS)
+        sl_copies_expire_report(group, from);
+    standing->role = SL_ROLE_WANTS;
+    sl_address_probe_assume_free(lease, group);
+}
+
 static void handle_handover_step(struct sl_engine *e, struct sl_group *group, uint64_t id,
                                  uint8_t step)
 {
@@ -487,10 +497,8 @@ static void handle_handover_step(struct sl_engine *e, struct sl_group *group, ui
         accept_handover_invitation(e->lease, group);
         return;
     }
-    if (step == SL_HANDOVER_YOURS || step == SL_HANDOVER_FREE) { /* the sender has released it */
-        group->contenders[from]->standings[group - e->lease->groups].role = SL_ROLE_WANTS;
-        sl_address_probe_assume_free(e->lease, group);
-    }
+    if (step == SL_HANDOVER_YOURS || step == SL_HANDOVER_FREE)
+        record_release(e->lease, group, from);
     if (group->state == SL_GROUP_OWNER) {
         handle_step_as_owner(e, group, from, step);
     } else if (step == SL_HANDOVER_YOURS && group->state != SL_GROUP_ACQUIRING) {

@@ -157,6 +157,12 @@ void sl_copies_handle_grant(struct sl_lease *lease, uint64_t id, const struct sl
     }
 }
 
+void sl_copies_expire_report(struct sl_group *group, uint32_t candidate)
+{
+    if (group->copies != NULL)
+        group->copies->reports[candidate].position.version = SL_POSITION_PENDING;
+}
+
 /* ---- Catching up before serving ---- */
 
 static bool is_pending(const struct sl_copy_report *report)

@@ -608,6 +608,9 @@ void sl_copies_start(struct sl_engine *e);
 void sl_copies_write_reports(const struct sl_lease *lease, uint64_t requester_id,
                              struct sl_grant *grant);
 void sl_copies_handle_grant(struct sl_lease *lease, uint64_t id, const struct sl_grant *grant);
+
+/* Disregard the position that a candidate has reported, so that an attempt waits for its next. */
+void sl_copies_expire_report(struct sl_group *group, uint32_t candidate);
 /* Return what to wait for before serving. `owner_id` is another node that reports serving, or 0. */
 enum sl_copy_wait sl_copies_update(struct sl_engine *e, struct sl_group *group, uint64_t owner_id);
 void sl_copies_begin_term(struct sl_engine *e, struct sl_group *group);
