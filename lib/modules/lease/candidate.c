@@ -180,6 +180,20 @@ uint64_t sl_candidate_next_vote_request_ns(const struct sl_lease *lease)
 }
 
 /*
+ * Return when an owner repeats its renewal. The backoff alone can skip every moment at which a busy
+ * link has room. On a long path, a loss shows too late, so the repetitions do not wait for it.
+ */
+static uint64_t repeat_renewal_ns(const struct sl_lease *lease, const struct sl_group *group)
+{
+    const uint64_t rtt_ns = lease->quorum_rtt_ns;
+    const uint64_t interval_ns =
+        SL_MAX(SL_MIN(rtt_ns, lease->duration_ns / 8), sl_lease_min_ask_interval_ns(lease));
+    const uint64_t lead_ns = rtt_ns + lease->duration_ns / 4;
+    return SL_MAX(sl_lease_last_vote_request_ns(lease) + interval_ns,
+                  group->until_ns - SL_MIN(group->until_ns, lead_ns));
+}
+
+/*
  * Update the voter's RTT estimate. It rises slowly but falls immediately, because a pause can
  * inflate a single sample.
  */
@@ -898,7 +912,7 @@ static void update_deadlines(const struct sl_lease *lease, const struct sl_group
     if (contention->owner_id != 0)
         due->update_ns = SL_MIN(due->update_ns, contention->owner_ns);
     if (group->state == SL_GROUP_OWNER) {
-        due->ask_ns = SL_MIN(due->ask_ns, lease->renew_ns);
+        due->ask_ns = SL_MIN(due->ask_ns, SL_MIN(lease->renew_ns, repeat_renewal_ns(lease, group)));
         due->update_ns = SL_MIN(due->update_ns, group->until_ns);
     } else if (group->state == SL_GROUP_ACQUIRING) {
         due->ask_ns = SL_MIN(due->ask_ns, soonest_ns);

@@ -339,6 +339,7 @@ struct sl_lease {
      * slowest voter's RTT, clamped between 5 ms and a quarter of the lease duration.
      */
     uint64_t step_ns;
+    uint64_t quorum_rtt_ns;  /* the RTT of the nearest majority, or 0 if none is reachable */
     uint64_t quorum_lost_ns; /* when a majority stopped replying, or 0 while it replies */
     uint32_t retries;        /* backoff exponent for unsuccessful ASKs */
     uint32_t repeats;        /* ASKs still to be sent in quick succession, after a release */
@@ -422,6 +423,15 @@ static inline void sl_group_enter(struct sl_group *group, enum sl_group_state st
 {
     group->state = state;
     group->due_ns = due_ns;
+}
+
+/*
+ * Return the interval of vote requests (ASKs) that repeat at a steady rate. Receivers drop ASKs
+ * that exceed the per-sender quota, which would also drop lease renewals.
+ */
+static inline uint64_t sl_lease_min_ask_interval_ns(const struct sl_lease *lease)
+{
+    return SL_MAX(lease->duration_ns / 16, SL_FAILOVER_LEASE_NS_MIN / 4);
 }
 
 /* Add a value to `count` ascending ones. */

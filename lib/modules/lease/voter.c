@@ -632,15 +632,15 @@ static bool is_responsive(const struct sl_lease *lease, const struct sl_voter *v
 void sl_voters_update_reachability(struct sl_engine *e)
 {
     struct sl_lease *lease = e->lease;
-    uint64_t longest_ns = 0;
+    uint64_t rtts_ns[SL_FAILOVER_VOTERS_MAX] = {0};
     uint32_t replies = 0, reachable_count = 0;
     SL_FOR_EACH_VOTER (voter, lease) {
         replies += is_responsive(lease, voter);
-        if (!has_voted_recently(lease, voter))
-            continue;
-        reachable_count++;
-        longest_ns = SL_MAX(longest_ns, voter->round_trip_ns);
+        if (has_voted_recently(lease, voter))
+            sl_insert_sorted(rtts_ns, reachable_count++, voter->round_trip_ns);
     }
+    const uint64_t longest_ns = reachable_count > 0 ? rtts_ns[reachable_count - 1] : 0;
+    lease->quorum_rtt_ns = rtts_ns[sl_lease_majority(lease) - 1];
     lease->step_ns = SL_MIN(SL_MAX(longest_ns / 2 * 3, STEP_NS_MIN), lease->duration_ns / 4);
     if (replies >= sl_lease_majority(lease))
         lease->quorum_lost_ns = 0;
