@@ -154,6 +154,17 @@ uint8_t *sl_peer_begin_frame(struct sl_engine *e, const struct sl_table_peer *pe
     return record;
 }
 
+/* A link that slows down makes all transfers time out at once, and their reports would fill it. */
+static uint32_t count_timed_out_transfers(const struct sl_engine *e)
+{
+    uint32_t count = 0;
+    SL_FOR_EACH_TABLE (table, e) {
+        SL_FOR_EACH_PEER (peer, table)
+            count += sl_send_buffer_has_timed_out(&peer->sender.buffer);
+    }
+    return count;
+}
+
 /*
  * Repeat an unconfirmed report with a delay that grows with the time already spent. An unknown RTT
  * counts as a PING's timeout, or the first reports of many tables would flood a slow link.
@@ -161,13 +172,15 @@ uint8_t *sl_peer_begin_frame(struct sl_engine *e, const struct sl_table_peer *pe
 static void schedule_next_report(const struct sl_engine *e, const struct sl_table *table,
                                  struct sl_table_peer *peer)
 {
+    peer->report_due_ns = e->now_ns + report_interval_ns(table);
+    if (peer->confirmed_ns >= peer->news_ns)
+        return;
     const uint64_t try_ns = e->config.probe_try_interval_ns;
     const uint64_t rtt_ns = peer->rtt_ns != 0 ? peer->rtt_ns : try_ns;
-    const uint64_t retry_ns = rtt_ns + try_ns / RETRY_SHARE + (peer->reported_ns - peer->news_ns);
-    const uint64_t interval_ns = report_interval_ns(table);
-    peer->report_due_ns =
-        e->now_ns +
-        (peer->confirmed_ns < peer->news_ns ? SL_MIN(retry_ns, interval_ns) : interval_ns);
+    const uint32_t timed_out_count = count_timed_out_transfers(e);
+    const uint64_t retry_ns = rtt_ns + SL_MAX(timed_out_count, 1) * try_ns / RETRY_SHARE +
+                              (peer->reported_ns - peer->news_ns);
+    peer->report_due_ns = SL_MIN(peer->report_due_ns, e->now_ns + retry_ns);
 }
 
 static uint32_t echo_delay_us(const struct sl_engine *e, const struct sl_table_peer *peer)

@@ -61,6 +61,12 @@ static inline bool sl_send_buffer_is_empty(const struct sl_send_buffer *buffer)
     return buffer->base == buffer->next;
 }
 
+/* Return true if a timeout has asked for a report, and no frame has arrived since. */
+static inline bool sl_send_buffer_has_timed_out(const struct sl_send_buffer *buffer)
+{
+    return buffer->in_flight_count > 0 && buffer->timeout_ns == UINT64_MAX;
+}
+
 /* Return true if the receiver holds a frame that it could apply, but has not. */
 static inline bool sl_send_buffer_has_unapplied(const struct sl_send_buffer *buffer)
 {
