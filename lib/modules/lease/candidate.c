@@ -9,12 +9,14 @@
 
 /* ---- ASK and GRANT ---- */
 
-#define DOUBLINGS_MAX      10
+#define DOUBLINGS_MAX          10
 /*
  * The voters count as unresponsive once no majority has replied to this many consecutive vote
  * requests (ASKs). Packet loss alone rarely causes that.
  */
-#define MISSED_REPLIES_MAX 8
+#define MISSED_REPLIES_MAX     8
+/* Faster repetitions of a renewal could overload a slow link by themselves. */
+#define REPEAT_INTERVAL_NS_MIN (SL_SECOND_NS / 16)
 
 static void build_vote_request(const struct sl_lease *lease, struct sl_ask *ask)
 {
@@ -91,7 +93,8 @@ static bool may_need_longer_ask(struct sl_lease *lease, uint64_t id)
 {
     const struct sl_contender *contender = sl_contenders_find(lease, id);
     return contender != NULL && lease->now_ns < contender->ask_rx_ns + lease->duration_ns &&
-           sl_contender_is_silent_for(lease, contender, lease->duration_ns / 8);
+           sl_contender_is_silent_for(lease, contender,
+                                      contender->round_trip_ns + lease->duration_ns / 8);
 }
 
 static void send_vote_request(struct sl_engine *e, struct sl_contender *to, struct sl_ask *ask)
@@ -186,8 +189,8 @@ uint64_t sl_candidate_next_vote_request_ns(const struct sl_lease *lease)
 static uint64_t repeat_renewal_ns(const struct sl_lease *lease, const struct sl_group *group)
 {
     const uint64_t rtt_ns = lease->quorum_rtt_ns;
-    const uint64_t interval_ns =
-        SL_MAX(SL_MIN(rtt_ns, lease->duration_ns / 8), sl_lease_min_ask_interval_ns(lease));
+    const uint64_t least_ns = SL_MAX(lease->duration_ns / 16, REPEAT_INTERVAL_NS_MIN);
+    const uint64_t interval_ns = SL_MIN(SL_MAX(rtt_ns, least_ns), 2 * least_ns);
     const uint64_t lead_ns = rtt_ns + lease->duration_ns / 4;
     return SL_MAX(sl_lease_last_vote_request_ns(lease) + interval_ns,
                   group->until_ns - SL_MIN(group->until_ns, lead_ns));
@@ -605,6 +608,12 @@ static void continue_move(struct sl_engine *e, struct sl_group *group,
         repeat_invitation(lease, group, due);
 }
 
+static void publish_ineligible(const struct sl_engine *e, struct sl_group *group)
+{
+    __atomic_store_n(&group->report.ineligible, sl_contenders_find_ineligible(e, group),
+                     __ATOMIC_RELAXED);
+}
+
 int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
 {
     const struct sl_owner_move *move = arguments;
@@ -637,7 +646,9 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
     /* An ineligible target ignores the invitation, so query its role as well. */
     group->move.started_ns = lease->now_ns;
     lease->must_send_ask = true;
-    sl_lease_update(e);
+    publish_ineligible(e, group);
+    /* Defer the update, so that the moves of many groups share their frames. */
+    sl_timer_set(&e->timers, &lease->timer, e->now_ns);
     return result;
 }
 
@@ -968,8 +979,7 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
     }
     if (group->state == SL_GROUP_STANDBY || group->state == SL_GROUP_SCHEDULED)
         run_standby(e, group, &votes, &contention);
-    __atomic_store_n(&group->report.ineligible, sl_contenders_find_ineligible(e, group),
-                     __ATOMIC_RELAXED);
+    publish_ineligible(e, group);
     continue_move(e, group, &contention, due);
     update_deadlines(lease, group, &votes, &contention, due);
     const uint64_t probe_ns = sl_address_probe_send(lease, group, &votes, &contention);

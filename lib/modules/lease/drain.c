@@ -17,15 +17,21 @@
 #include "lib/modules/lease/lease_private.h"
 
 /* Timeout of each of the two drain phases. Together they must fit the CLI's timeout of 5 s. */
-#define PHASE_TIMEOUT_NS   (2 * SL_SECOND_NS)
+#define PHASE_TIMEOUT_NS    (2 * SL_SECOND_NS)
 /*
  * Timeout, from the start of the drain, that replaces PHASE_TIMEOUT_NS while a successor has the
  * lease but is still adding the address, or if subscribers take part. With its default timers,
  * keepalived needs up to 4 s. The three waits for subscribers take up to 4.75 s.
  */
-#define CONFIRM_TIMEOUT_NS (4850 * SL_MILLISECOND_NS)
+#define CONFIRM_TIMEOUT_NS  (4850 * SL_MILLISECOND_NS)
 /* A drain is abandoned if the caller does not repeat its request for this long. */
-#define REQUEST_TIMEOUT_NS (4 * SL_SECOND_NS)
+#define REQUEST_TIMEOUT_NS  (4 * SL_SECOND_NS)
+/*
+ * Limits the rate of vote requests (ASKs) during a drain. Receivers drop ASKs that exceed the
+ * per-sender quota, which would also drop lease renewals.
+ */
+#define ASKS_PER_LEASE      16
+#define ASK_INTERVAL_NS_MIN (SL_FAILOVER_LEASE_NS_MIN / 4)
 
 /* How close the other candidates are to serving a group, from worst to best. */
 enum coverage {
@@ -226,7 +232,7 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
         lease->drain.refusal = refusal == 0 || coverage == COVERAGE_NONE ? -EBUSY : refusal;
         return;
     }
-    const uint64_t interval_ns = sl_lease_min_ask_interval_ns(lease);
+    const uint64_t interval_ns = SL_MAX(lease->duration_ns / ASKS_PER_LEASE, ASK_INTERVAL_NS_MIN);
     due->ask_ns = SL_MIN(due->ask_ns, sl_lease_last_vote_request_ns(lease) + interval_ns);
 }
 

@@ -425,15 +425,6 @@ static inline void sl_group_enter(struct sl_group *group, enum sl_group_state st
     group->due_ns = due_ns;
 }
 
-/*
- * Return the interval of vote requests (ASKs) that repeat at a steady rate. Receivers drop ASKs
- * that exceed the per-sender quota, which would also drop lease renewals.
- */
-static inline uint64_t sl_lease_min_ask_interval_ns(const struct sl_lease *lease)
-{
-    return SL_MAX(lease->duration_ns / 16, SL_FAILOVER_LEASE_NS_MIN / 4);
-}
-
 /* Add a value to `count` ascending ones. */
 static inline void sl_insert_sorted(uint64_t *values, uint32_t count, uint64_t value)
 {
