@@ -49,6 +49,16 @@ class TableOverload : public Table
     unsigned next_key = 0;
 };
 
+TEST_F(TableOverload, FormerOwnerSendsNothingWhileOtherTableFillsWindow)
+{
+    FillWindowWithOtherTable();
+    Fill(d, 0, 10);
+    Block(d);
+    network.Run(50);
+    ASSERT_EQ(Internals(d).term_state, SL_TERM_CLOSED);
+    EXPECT_EQ(Internals(d).peers[1].sender.buffer.in_flight_count, 0u);
+}
+
 TEST_F(TableOverload, WritesAreRefusedWithAlarmWhileStandbyStaysInStep)
 {
     Form();

@@ -453,12 +453,13 @@ static uint64_t next_frame_ns(struct sl_engine *e, const struct sl_table *table,
 
 /*
  * A successor that gets nothing for a second serves without the rest. A node that does not own the
- * group may therefore have one frame in flight without waiting for other tables or for a pause.
+ * group therefore skips the path's pause. It still shares the window, because one frame for each
+ * transfer can queue for long enough to cost the node its next lease.
  */
 static uint64_t path_ready_ns(const struct sl_engine *e, const struct sl_table *table,
                               const struct sl_send_buffer *buffer)
 {
-    if (table->term_state != SL_TERM_OPEN && buffer->in_flight_count == 0)
+    if (table->term_state != SL_TERM_OPEN && buffer->path->in_flight_count == 0)
         return 0;
     return sl_table_path_ready_ns(buffer->path, &e->config);
 }
