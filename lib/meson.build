@@ -239,6 +239,7 @@ other_sources = files(
   'modules/lease/planes.c',
   'modules/lease/terms.c',
   'modules/lease/copies.c',
+  'modules/lease/vote_requests.c',
   'modules/lease/voter.c',
   'options/shared_options.c',
   'options/value.c',

@@ -654,7 +654,7 @@ bool sl_address_probe_is_free(const struct sl_lease *lease, const struct sl_grou
 /* Return true if an owner without a majority must leave the addresses to another host. */
 bool sl_address_probe_must_stop(const struct sl_lease *lease, const struct sl_group *group);
 
-/* candidate.c */
+/* vote_requests.c */
 void sl_candidate_send_vote_request(struct sl_engine *e);
 /*
  * Send a vote request (ASK) to the voter that a proposed voter list adds, to check that it
@@ -664,7 +664,20 @@ void sl_candidate_query_new_voter(struct sl_engine *e);
 void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, struct sl_grant *grant);
 /* Return when the next vote request (ASK) is due, ignoring per-group deadlines. */
 uint64_t sl_candidate_next_vote_request_ns(const struct sl_lease *lease);
+/* Return when the owner of `group` repeats its renewal. */
+uint64_t sl_candidate_repeat_renewal_ns(const struct sl_lease *lease, const struct sl_group *group);
+/*
+ * Return the end of a lease that the latest vote request renews. Even a lease without votes ends
+ * then, so the host stops serving if this node hangs.
+ */
+uint64_t sl_candidate_renewed_expiry_ns(const struct sl_lease *lease);
+/*
+ * Return true if a majority replied to the latest vote request (ASK) or to one of the `missed`
+ * before it. On a long path, the next ASK is sent before the replies arrive.
+ */
+bool sl_candidate_has_majority_replied(const struct sl_lease *lease, uint32_t missed);
 
+/* candidate.c */
 struct sl_lease_due {
     uint64_t ask_ns, update_ns;
 };
