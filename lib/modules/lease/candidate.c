@@ -463,7 +463,8 @@ static void run_acquiring(struct sl_engine *e, struct sl_group *group, const str
         sl_group_open_fence(e, group, term, votes->own_ns, SL_GROUP_REASON_MAJORITY);
         return;
     }
-    if (lease->now_ns < group->due_ns)
+    /* Give up once a contender serves. It may need these votes if one of its voters stops. */
+    if (lease->now_ns < group->due_ns && !contention->must_stop)
         return;
     sl_terms_propose_next(e);
     if (contention->may_begin && until_ns > lease->now_ns &&
