@@ -17,6 +17,8 @@
 #define TOLERATED_LOSS_SHARE  32
 /* The highest RTT, which tells reordering from loss, fades by 1/N per round trip. */
 #define HIGH_RTT_DECAY        16
+/* Reordering delays a frame by at most this much more than the latest report. */
+#define REORDERING_NS_MAX     (200 * SL_MILLISECOND_NS)
 /* A loss is a sign of a shallow queue for this many round trips. */
 #define LOSS_ROUNDS           24
 /* Meanwhile, jitter counts up to 1/N of the RTT, because bursts into that queue look the same. */
@@ -63,6 +65,16 @@ uint64_t sl_table_path_ready_ns(const struct sl_table_path *path, const struct s
     return sl_table_path_is_full(path) ? UINT64_MAX : path->progress_ns + pause_ns(path, config);
 }
 
+/*
+ * A pause of either node shows in the RTT of frames for many round trips. Without the bound, each
+ * loss in that time would stall the transfer for as long as the pause did.
+ */
+uint64_t sl_table_path_loss_delay_ns(const struct sl_table_path *path)
+{
+    const uint64_t rtt_ns = SL_MAX(path->window.rtt_ns, path->high_rtt_ns);
+    return SL_MIN(rtt_ns, path->last_rtt_ns + REORDERING_NS_MAX) * 5 / 4;
+}
+
 uint64_t sl_table_path_record_sent(struct sl_table_path *path, uint64_t now_ns)
 {
     if (path->in_flight_count++ == 0)
@@ -82,6 +94,7 @@ void sl_table_path_record_report(struct sl_table_path *path, const struct sl_con
 {
     const bool is_new_route = rtt_ns > harmful_rtt_ns(path, config) && path->delayed_ns != 0 &&
                               now_ns - path->delayed_ns > NEW_ROUTE_RTTS * rtt_ns;
+    path->last_rtt_ns = rtt_ns;
     if (is_new_route) {
         path->window.min_rtt_ns = rtt_ns;
         path->window.pause_ns = 0;

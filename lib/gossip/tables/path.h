@@ -19,6 +19,7 @@ struct sl_table_path {
     uint32_t in_flight_count;
     uint64_t order;       /* the number of transmissions so far */
     uint64_t progress_ns; /* when a frame last arrived, or was sent with no other in flight */
+    uint64_t last_rtt_ns; /* that of the latest report */
     uint64_t low_rtt_ns;  /* the lowest of any report on the current route */
     uint64_t delayed_ns;  /* since when all reports have exceeded that by a PING's timeout, or 0 */
     uint64_t high_rtt_ns; /* the highest recent sample */
@@ -46,6 +47,9 @@ static inline bool sl_table_path_is_full(const struct sl_table_path *path)
 
 /* Return when the next frame may be sent, or UINT64_MAX if one must arrive or be lost first. */
 uint64_t sl_table_path_ready_ns(const struct sl_table_path *path, const struct sl_config *config);
+
+/* Return the age at which a frame that a later transmission has overtaken counts as lost. */
+uint64_t sl_table_path_loss_delay_ns(const struct sl_table_path *path);
 
 /* Record a transmission, and return its order. */
 uint64_t sl_table_path_record_sent(struct sl_table_path *path, uint64_t now_ns);

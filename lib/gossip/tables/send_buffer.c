@@ -83,8 +83,7 @@ static bool is_overtaken(const struct sl_send_buffer *buffer, const struct sl_se
 /* New frames are sent in order, so the search ends at the first that nothing has overtaken. */
 static void detect_overtaken(struct sl_send_buffer *buffer, uint64_t now_ns)
 {
-    const uint64_t delay_ns =
-        SL_MAX(buffer->path->window.rtt_ns, buffer->path->high_rtt_ns) * 5 / 4;
+    const uint64_t delay_ns = sl_table_path_loss_delay_ns(buffer->path);
     buffer->loss_ns = 0;
     for (uint32_t number = buffer->base; number != buffer->next; number++) {
         struct sl_sent_frame *frame = sl_send_buffer_frame(buffer, number);
