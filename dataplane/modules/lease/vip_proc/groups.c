@@ -197,17 +197,32 @@ static bool add_or_remove_vips(const struct sl_vip_proc_child *proc, struct sl_v
 }
 
 /*
+ * With manage_address = no, update g->has_failed_vip, and return true if the kernel lacks one of
+ * the VIPs or does not use it.
+ */
+static bool read_external_addresses(const struct sl_vip_proc_child *proc,
+                                    struct sl_vip_proc_group *g)
+{
+    struct sl_link_address addresses[SL_GROUP_VIPS];
+    const uint32_t count = sl_vip_proc_group_addresses(g, addresses);
+    bool is_missing = false;
+    g->has_failed_vip = false;
+    for (uint32_t i = 0; i < count; i++) {
+        const int use = sl_address_get_foreign_use(proc->netlink, addresses[i].ip);
+        is_missing |= use >= 0 && use != SL_ADDRESS_USE_ACTIVE;
+        g->has_failed_vip |= use == SL_ADDRESS_USE_DAD_FAILED;
+    }
+    return is_missing;
+}
+
+/*
  * With manage_address = no, verify that an external program has added the VIPs. A VIP that
  * disappears gets a short grace period, in case that program is reloading.
  */
 static void check_external_addresses(const struct sl_vip_proc_child *proc,
                                      struct sl_vip_proc_group *g)
 {
-    struct sl_link_address addresses[SL_GROUP_VIPS];
-    const uint32_t count = sl_vip_proc_group_addresses(g, addresses);
-    bool is_missing = false;
-    for (uint32_t i = 0; i < count; i++)
-        is_missing |= sl_address_find_foreign(proc->netlink, addresses[i].ip) == 0;
+    const bool is_missing = read_external_addresses(proc, g);
     if (!is_missing) {
         g->missed_ns = g->unassigned_ns = g->doublings = 0;
     } else if (g->missed_ns == 0) {
@@ -218,6 +233,16 @@ static void check_external_addresses(const struct sl_vip_proc_child *proc,
     }
     /* If the VIPs are present, wait for a netlink notification instead of polling. */
     g->renew_ns = is_missing ? proc->now_ns + ASSIGN_POLL_NS : UINT64_MAX;
+}
+
+/* A standby need not have the VIPs yet, but it could not serve one that has failed DAD. */
+static void check_standby_addresses(struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g)
+{
+    if (proc->now_ns >= g->renew_ns) {
+        (void)read_external_addresses(proc, g);
+        g->renew_ns = UINT64_MAX; /* until the next netlink notification */
+    }
+    sl_vip_proc_schedule_wakeup(proc, g->renew_ns);
 }
 
 static void announce_vips(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g)
@@ -326,6 +351,8 @@ static bool poll_group(struct sl_vip_proc_child *proc, uint32_t index, bool may_
     g->acquisitions = acquisition_count;
     if (serves && may_add)
         refresh_vips(proc, g);
+    else if (may_add && !g->options->assign)
+        check_standby_addresses(proc, g);
     if (may_add)
         record_error(proc, g, SL_VIP_PROC_FILE_REFUSED, repair_state_file(g));
     if (serves)
@@ -384,7 +411,7 @@ union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *
     }
     if (state.problem > SL_VIP_PROC_FENCE_NOT_FIRST)
         state.blockers |= 1u << SL_GROUP_BLOCKER_NO_FENCE;
-    if (proc->now_ns < g->unassigned_ns)
+    if (proc->now_ns < g->unassigned_ns || g->has_failed_vip)
         state.blockers |= 1u << SL_GROUP_BLOCKER_NOT_ASSIGNED;
     if (!has_carrier(g))
         state.blockers |= 1u << SL_GROUP_BLOCKER_NO_CARRIER;

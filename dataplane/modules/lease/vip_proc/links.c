@@ -208,6 +208,20 @@ static void handle_new_address(struct event_batch *event_batch, const struct nlm
     }
 }
 
+/* Another program may keep a VIP on any interface, and the kernel may stop using it. */
+static void handle_external_vip_change(struct sl_vip_proc_child *proc,
+                                       const struct nlmsghdr *message)
+{
+    for (struct sl_vip_proc_group *g = proc->groups; g < proc->groups + SL_GROUPS_MAX; g++) {
+        struct sl_link_address vips[SL_GROUP_VIPS];
+        const uint32_t count = sl_vip_proc_group_addresses(g, vips);
+        for (uint32_t i = 0; i < count; i++) {
+            if (!g->options->assign && sl_address_message_has_ip(message, vips[i].ip))
+                g->renew_ns = 0;
+        }
+    }
+}
+
 static void handle_netlink_event(void *context, const struct nlmsghdr *message)
 {
     struct event_batch *event_batch = context;
@@ -219,6 +233,8 @@ static void handle_netlink_event(void *context, const struct nlmsghdr *message)
         return;
     const bool is_address =
         message->nlmsg_type == RTM_NEWADDR || message->nlmsg_type == RTM_DELADDR;
+    if (is_address)
+        handle_external_vip_change(proc, message);
     /* Such an address can be the source of probes. */
     const bool needs_refresh = !is_address || sl_address_is_foreign_ipv4(message);
     for (struct sl_vip_proc_link *link = proc->links; link < proc->links + proc->link_count;

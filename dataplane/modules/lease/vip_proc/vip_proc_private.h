@@ -66,10 +66,11 @@ struct sl_vip_proc_group {
     uint32_t announcements; /* number sent in the current burst */
     uint64_t renew_ns, announce_ns;
     struct sl_vip_proc_probe probe;
-    /* The next three fields apply only if another program adds the VIPs (manage_address = no). */
+    /* The next four fields apply only if another program adds the VIPs (manage_address = no). */
     uint64_t missed_ns;     /* deadline for the VIPs to appear, or 0 if they are present */
     uint64_t unassigned_ns; /* ownership is blocked until then, because the VIPs did not appear */
     uint32_t doublings;     /* backoff exponent for ASSIGN_NS */
+    bool has_failed_vip;    /* a VIP has failed duplicate address detection */
     enum sl_vip_proc_problem problem; /* last address or state file error */
     uint8_t failed_link;              /* link of the last address error */
     int error;

@@ -21,10 +21,16 @@
 
 #include "lib/base/bytes.h"
 #include "lib/host/ip_address.h"
+#include "lib/host/macros.h"
 #include "ports/os/netlink.h"
 
-#define OUR_PROTOCOL 83 /* IFA_PROTO value that marks Starling's addresses; the kernel uses 0-3 */
-#define VIPS_MAX     256
+#define OUR_PROTOCOL  83 /* IFA_PROTO value that marks Starling's addresses; the kernel uses 0-3 */
+#define VIPS_MAX      256
+/*
+ * Metric of the route to a VIP's subnet, so high that the host's own routes take precedence. With
+ * an equal metric, IPv6 would even give the host's route the short lifetime of the VIP.
+ */
+#define SUBNET_METRIC INT32_MAX
 
 static void init_address_request(struct sl_netlink_request *request, uint16_t type, uint16_t flags,
                                  const struct sl_link_address *a, bool *is_v4)
@@ -44,6 +50,39 @@ static void init_address_request(struct sl_netlink_request *request, uint16_t ty
     mnl_attr_put(m, IFA_LOCAL, bytes, a->ip + 16 - bytes);
 }
 
+/* The route that the kernel selects for an IPv4 address. */
+struct route {
+    uint32_t link, metric;
+    uint8_t prefix_bits;
+    bool is_on_link;
+};
+
+static void parse_route(void *context, const struct nlmsghdr *message)
+{
+    struct route *route = context;
+    const struct rtmsg *fixed = mnl_nlmsg_get_payload(message);
+    route->prefix_bits = fixed->rtm_dst_len;
+    route->is_on_link = fixed->rtm_type == RTN_UNICAST && fixed->rtm_scope == RT_SCOPE_LINK;
+    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*fixed), RTA_OIF), &route->link,
+                         sizeof(route->link));
+    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*fixed), RTA_PRIORITY),
+                         &route->metric, sizeof(route->metric));
+}
+
+/* Return true if the host has its own on-link route to a wider subnet around an IPv4 VIP's. */
+static bool is_within_host_subnet(int netlink, const struct sl_link_address *a)
+{
+    struct sl_netlink_request request;
+    struct route route = {.is_on_link = false};
+    const struct rtmsg fixed = {
+        .rtm_family = AF_INET, .rtm_dst_len = 32, .rtm_flags = RTM_F_FIB_MATCH};
+    struct nlmsghdr *m = sl_netlink_init_request(&request, RTM_GETROUTE, 0, &fixed, sizeof(fixed));
+    mnl_attr_put(m, RTA_DST, 4, a->ip + sizeof(SL_V4_PREFIX));
+    (void)sl_netlink_transact(netlink, &request, parse_route, &route);
+    const bool is_host_route = route.is_on_link && route.metric != SUBNET_METRIC;
+    return is_host_route && route.link == a->link && route.prefix_bits < a->prefix_bits;
+}
+
 static int assign_address(int netlink, const struct sl_link_address *a, uint16_t flag)
 {
     struct sl_netlink_request request;
@@ -57,6 +96,13 @@ static int assign_address(int netlink, const struct sl_link_address *a, uint16_t
                                            .ifa_valid = SL_ADDRESS_LIFETIME_S};
     mnl_attr_put(&request.header, IFA_CACHEINFO, sizeof(lifetime), &lifetime);
     mnl_attr_put_u8(&request.header, IFA_PROTO, OUR_PROTOCOL);
+    /* A routing daemon that announces a /32 or /128 VIP would take over the metric. */
+    const bool has_subnet = a->prefix_bits < (is_v4 ? 32 : 128);
+    if (has_subnet)
+        mnl_attr_put_u32(&request.header, IFA_RT_PRIORITY, SUBNET_METRIC);
+    /* A longer prefix wins at any metric, and would make an IPv4 VIP the source of host traffic. */
+    if (has_subnet && is_v4 && is_within_host_subnet(netlink, a))
+        mnl_attr_put_u32(&request.header, IFA_FLAGS, IFA_F_NOPREFIXROUTE);
     return sl_netlink_transact(netlink, &request, NULL, NULL);
 }
 
@@ -136,7 +182,15 @@ bool sl_address_is_ipv6_disabled(int netlink, uint32_t link)
 struct kernel_address {
     struct sl_link_address address;
     bool is_v4, is_secondary, is_short_lived, is_ours;
+    enum sl_address_use use;
 };
+
+static enum sl_address_use use_from_flags(uint8_t flags)
+{
+    if (flags & IFA_F_DADFAILED)
+        return SL_ADDRESS_USE_DAD_FAILED;
+    return flags & IFA_F_TENTATIVE ? SL_ADDRESS_USE_TENTATIVE : SL_ADDRESS_USE_ACTIVE;
+}
 
 static void get_attribute(const struct nlmsghdr *message, uint16_t type, void *out, size_t bytes)
 {
@@ -165,6 +219,7 @@ static bool parse_address(const struct nlmsghdr *message, struct kernel_address 
     out->is_secondary = out->is_v4 && (fixed->ifa_flags & IFA_F_SECONDARY) != 0;
     out->is_short_lived = lifetime.ifa_valid <= SL_ADDRESS_LIFETIME_S;
     out->is_ours = out->is_short_lived && protocol == OUR_PROTOCOL;
+    out->use = use_from_flags(fixed->ifa_flags);
     return true;
 }
 
@@ -174,7 +229,7 @@ struct search {
     /* If set, match a VIP that is the primary address of this subnet. */
     const struct sl_link_address *subnet;
     uint32_t count;
-    struct sl_link_address found[VIPS_MAX];
+    struct kernel_address found[VIPS_MAX];
 };
 
 static bool is_in_subnet(const struct kernel_address *entry, const struct sl_link_address *subnet)
@@ -201,7 +256,7 @@ static void collect_address(void *context, const struct nlmsghdr *message)
     struct search *search = context;
     struct kernel_address entry;
     if (search->count != VIPS_MAX && parse_address(message, &entry) && is_wanted(search, &entry))
-        search->found[search->count++] = entry.address;
+        search->found[search->count++] = entry;
 }
 
 static int dump_addresses(int netlink, struct search *search)
@@ -217,6 +272,13 @@ bool sl_address_is_foreign_ipv4(const struct nlmsghdr *message)
 {
     struct kernel_address entry;
     return parse_address(message, &entry) && entry.is_v4 && !entry.is_short_lived;
+}
+
+bool sl_address_message_has_ip(const struct nlmsghdr *message, const uint8_t ip[16])
+{
+    struct kernel_address entry;
+    return parse_address(message, &entry) &&
+           memcmp(entry.address.ip, ip, sizeof(entry.address.ip)) == 0;
 }
 
 bool sl_address_is_foreign_secondary(const struct nlmsghdr *message,
@@ -237,7 +299,7 @@ bool sl_address_remove_primary_vips(int netlink, const struct sl_link_address *o
         struct search search = {.subnet = ours};
         if (dump_addresses(netlink, &search) != 0 || search.count == 0 ||
             sl_address_set_promote_secondaries(netlink, ours->link, true) != 0 ||
-            sl_address_remove(netlink, &search.found[0]) != 0)
+            sl_address_remove(netlink, &search.found[0].address) != 0)
             break;
     }
     return removed > 0;
@@ -247,7 +309,17 @@ int sl_address_find_foreign(int netlink, const uint8_t ip[16])
 {
     struct search search = {.ip = ip};
     const int error = dump_addresses(netlink, &search);
-    return search.count > 0 ? (int)search.found[0].link : error;
+    return search.count > 0 ? (int)search.found[0].address.link : error;
+}
+
+int sl_address_get_foreign_use(int netlink, const uint8_t ip[16])
+{
+    struct search search = {.ip = ip};
+    const int error = dump_addresses(netlink, &search);
+    enum sl_address_use best = SL_ADDRESS_USE_ABSENT;
+    for (uint32_t i = 0; i < search.count; i++)
+        best = SL_MAX(best, search.found[i].use);
+    return error != 0 ? error : (int)best;
 }
 
 int sl_address_remove_all(int netlink)
@@ -256,7 +328,7 @@ int sl_address_remove_all(int netlink)
     const int dump_error = dump_addresses(netlink, &search);
     int error = 0;
     for (uint32_t i = 0; i < search.count && error == 0; i++)
-        error = sl_address_remove(netlink, &search.found[i]);
+        error = sl_address_remove(netlink, &search.found[i].address);
     return error != 0 ? error : dump_error;
 }
 

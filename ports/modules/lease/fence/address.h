@@ -22,7 +22,10 @@ struct sl_link_address {
     uint32_t link;       /* the interface's index */
 };
 
-/* Add the address or renew its lifetime. Return 1 if added, 0 if renewed, or -errno. */
+/*
+ * Add the address or renew its lifetime. The route to its subnet yields to the host's own routes to
+ * that subnet. Return 1 if added, 0 if renewed, or -errno.
+ */
 int sl_address_add(int netlink, const struct sl_link_address *address);
 
 /* Remove the address. Return 0, even if it or its interface does not exist, or -errno. */
@@ -43,6 +46,9 @@ bool sl_address_is_ipv6_disabled(int netlink, uint32_t link);
 /* Return true if an RTM_NEWADDR or RTM_DELADDR message is about another program's IPv4 address. */
 bool sl_address_is_foreign_ipv4(const struct nlmsghdr *message);
 
+/* Return true if an RTM_NEWADDR or RTM_DELADDR message is about `ip`. */
+bool sl_address_message_has_ip(const struct nlmsghdr *message, const uint8_t ip[16]);
+
 /*
  * Return true if an RTM_NEWADDR message shows that another program added a secondary address in the
  * IPv4 subnet of `ours`.
@@ -62,6 +68,20 @@ bool sl_address_remove_primary_vips(int netlink, const struct sl_link_address *o
  * than ours. Return its index, 0 if there is none, or -errno.
  */
 int sl_address_find_foreign(int netlink, const uint8_t ip[16]);
+
+/* Whether the kernel uses an address. DAD is IPv6 duplicate address detection (RFC 4862, 5.4). */
+enum sl_address_use {
+    SL_ADDRESS_USE_ABSENT,
+    SL_ADDRESS_USE_DAD_FAILED, /* listed, but unused until it is deleted and added again */
+    SL_ADDRESS_USE_TENTATIVE,  /* unused until DAD has finished */
+    SL_ADDRESS_USE_ACTIVE,
+};
+
+/*
+ * Return the highest enum sl_address_use among the interfaces on which another program has
+ * configured `ip`, or -errno.
+ */
+int sl_address_get_foreign_use(int netlink, const uint8_t ip[16]);
 
 /*
  * Remove all addresses added by Starling. Kernels before 5.18 lack IFA_PROTO, so there the
