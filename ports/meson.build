@@ -83,8 +83,9 @@ endif
 
 subdir('packet_io/device/workarounds')
 
+libcurl_setup = files('os/libcurl.c')
 # libcurl is loaded on demand at run time.
-authority_sources = files(
+authority_sources = libcurl_setup + files(
   'modules/authority/etcd.c',
   'modules/authority/etcd_call.c',
   'modules/authority/http.c',

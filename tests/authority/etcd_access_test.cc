@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // etcd client authentication, by certificate or by user name and password.
 #include <gtest/gtest.h>
+#include <sched.h>
+#include <sys/mount.h>
 
+#include <filesystem>
 #include <fstream>
+#include <thread>
 
 #include "tests/authority/etcd_server.h"
+#include "tests/authority/fault_proxy.h"
 #include "tests/authority/follower.h"
 
 namespace authority
@@ -20,8 +25,18 @@ void write_file(const std::string &path, const std::string &text)
 void make_certificate(const std::string &path)
 {
     lab::run({"openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-              "-nodes", "-days", "2", "-subj", "/CN=starling", "-addext",
+              "-nodes", "-days", "2", "-subj",
+              "/CN=" + std::filesystem::path(path).filename().string(), "-addext",
               "subjectAltName=IP:127.0.0.1", "-keyout", path + ".key", "-out", path + ".pem"});
+}
+
+/* Add the user root with the password "pass word", and require a login. */
+void enable_users(Etcd &etcd)
+{
+    ASSERT_NE(etcd.call("/v3/auth/user/add", R"({"name":"root","password":"pass word"})"), "");
+    ASSERT_NE(etcd.call("/v3/auth/role/add", R"({"name":"root"})"), "");
+    ASSERT_NE(etcd.call("/v3/auth/user/grant", R"({"user":"root","role":"root"})"), "");
+    ASSERT_NE(etcd.call("/v3/auth/enable", "{}"), "");
 }
 
 class EtcdAccess : public testing::Test
@@ -31,6 +46,8 @@ class EtcdAccess : public testing::Test
     {
         if (!has_etcd())
             GTEST_SKIP() << "etcd is not installed";
+        if (std::system("command -v openssl >/dev/null") != 0)
+            GTEST_SKIP() << "openssl is not installed";
     }
     static void set(char *field, const std::string &text)
     {
@@ -40,11 +57,9 @@ class EtcdAccess : public testing::Test
     TempDirectory files;
 };
 
-TEST_F(EtcdAccess, AuthenticatesWithCertificateOverHttp2)
+TEST_F(EtcdAccess, AuthenticatesWithCertificate)
 {
     std::string own = files.path + "/own", foreign = files.path + "/foreign";
-    if (std::system("command -v openssl >/dev/null") != 0)
-        GTEST_SKIP() << "openssl is not installed";
     make_certificate(own);
     make_certificate(foreign);
     std::string certificate = own + ".pem", key = own + ".key";
@@ -78,10 +93,7 @@ TEST_F(EtcdAccess, AuthenticatesWithUserAndPassword)
 {
     Etcd etcd;
     etcd.start();
-    ASSERT_NE(etcd.call("/v3/auth/user/add", R"({"name":"root","password":"pass word"})"), "");
-    ASSERT_NE(etcd.call("/v3/auth/role/add", R"({"name":"root"})"), "");
-    ASSERT_NE(etcd.call("/v3/auth/user/grant", R"({"user":"root","role":"root"})"), "");
-    ASSERT_NE(etcd.call("/v3/auth/enable", "{}"), "");
+    enable_users(etcd);
     Authority issuer(etcd.endpoints());
     struct sl_policy policy = issuer.sign("member/n1", SL_POLICY_REVOKE, 1);
     issuer.writer.store = &issuer.store;
@@ -101,6 +113,78 @@ TEST_F(EtcdAccess, AuthenticatesWithUserAndPassword)
     write_file(files.path + "/password", "wrong\n");
     Follower mistaken(issuer.store);
     EXPECT_TRUE(mistaken.await_alarm(SL_AUTHORITY_UNREACHABLE, "authentication failed"));
+}
+
+TEST_F(EtcdAccess, LogsInWithLongToken)
+{
+    const std::string key = files.path + "/jwt.key";
+    lab::run({"openssl", "genrsa", "-traditional", "-out", key, "3072"});
+    lab::run({"openssl", "rsa", "-in", key, "-pubout", "-out", key + ".pub"});
+    Etcd etcd(1, {"--bcrypt-cost=4", "--auth-token=jwt,sign-method=RS256,priv-key=" + key +
+                                         ",pub-key=" + key + ".pub"});
+    etcd.start();
+    enable_users(etcd);
+    Authority issuer(etcd.endpoints());
+    write_file(files.path + "/password", "pass word\n");
+    set(issuer.store.user, "root");
+    set(issuer.store.password_file, files.path + "/password");
+    ASSERT_NE(issuer.revoke("n1"), 0u);
+    Follower reader(issuer.store);
+    EXPECT_TRUE(reader.await_complete(issuer.revision(1)));
+}
+
+/* A server with a self-signed certificate, and one record. */
+class EtcdOverTls : public EtcdAccess
+{
+  protected:
+    void SetUp() override
+    {
+        EtcdAccess::SetUp();
+        if (IsSkipped())
+            return;
+        make_certificate(files.path + "/own");
+        etcd.identity.ca = certificate.c_str();
+        etcd.start();
+        set(issuer.store.ca, certificate);
+        issuer.revoke("n1");
+    }
+
+    const std::string certificate = files.path + "/own.pem";
+    Etcd etcd{1, {"--cert-file=" + certificate, "--key-file=" + files.path + "/own.key"}, "https"};
+    Authority issuer{etcd.endpoints()};
+};
+
+TEST_F(EtcdOverTls, ReconnectsAfterConnectionsFallSilent)
+{
+    FaultProxy proxy(etcd.server().client_port);
+    Authority through("https" + proxy.url().substr(strlen("http")));
+    set(through.store.ca, certificate);
+    Follower reader(through.store);
+    EXPECT_TRUE(reader.await_complete(issuer.revision(1)));
+    proxy.silence_all();
+    EXPECT_TRUE(reader.await_revision(issuer.revoke("n2")));
+}
+
+TEST_F(EtcdOverTls, CaFileReplacesSystemTrustStore)
+{
+    const std::string trusted = files.path + "/trusted";
+    std::filesystem::create_directory(trusted);
+    std::filesystem::copy(certificate, trusted + "/ca-certificates.crt");
+    lab::run({"openssl", "rehash", trusted});
+    make_certificate(files.path + "/foreign");
+    /* The mount namespace ends with this thread. */
+    std::thread([&] {
+        if (unshare(CLONE_NEWNS) != 0)
+            GTEST_SKIP() << "creating a mount namespace requires root";
+        ASSERT_EQ(mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr), 0);
+        ASSERT_EQ(mount(trusted.c_str(), "/etc/ssl/certs", nullptr, MS_BIND, nullptr), 0);
+        set(issuer.store.ca, "");
+        struct sl_policy policy = issuer.sign("member/n3", SL_POLICY_REVOKE, issuer.revoke("n2"));
+        set(issuer.store.ca, files.path + "/foreign.pem");
+        ASSERT_NE(sl_writer_put_policy(&issuer.writer, &policy), 0);
+        Follower reader(issuer.store);
+        EXPECT_TRUE(reader.await_alarm(SL_AUTHORITY_UNREACHABLE, "certificate"));
+    }).join();
 }
 } // namespace
 } // namespace authority

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Error responses in the formats of different etcd versions.
+// Error responses in the formats of different etcd versions, and of proxies.
 #include "ports/modules/authority/etcd_call.h"
 
 #include <arpa/inet.h>
@@ -12,11 +12,11 @@
 
 namespace
 {
-/* Answers one request with status 400 and this text. */
+/* Answers one request with this status and text. */
 class RefusingServer
 {
   public:
-    explicit RefusingServer(const std::string &text)
+    RefusingServer(int status, const std::string &text)
         : listener(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0))
     {
         sockaddr_in at = {};
@@ -27,7 +27,7 @@ class RefusingServer
         EXPECT_EQ(listen(listener, 1), 0);
         EXPECT_EQ(getsockname(listener, (sockaddr *)&at, &length), 0);
         url = "http://127.0.0.1:" + std::to_string(ntohs(at.sin_port));
-        thread = std::thread([this, text] { respond(text); });
+        thread = std::thread([this, status, text] { respond(status, text); });
     }
     ~RefusingServer()
     {
@@ -37,11 +37,12 @@ class RefusingServer
     std::string url;
 
   private:
-    void respond(const std::string &text) const
+    void respond(int status, const std::string &text) const
     {
         int client = accept(listener, nullptr, nullptr);
-        std::string request, response = "HTTP/1.1 400 Bad Request\r\nContent-Length: " +
-                                        std::to_string(text.size()) + "\r\n\r\n" + text;
+        std::string request, response = "HTTP/1.1 " + std::to_string(status) +
+                                        " -\r\nContent-Length: " + std::to_string(text.size()) +
+                                        "\r\n\r\n" + text;
         char bytes[1024];
         ssize_t count;
         while (request.find("\r\n\r\n{}") == std::string::npos &&
@@ -55,7 +56,18 @@ class RefusingServer
     std::thread thread;
 };
 
-class EtcdCallError : public testing::TestWithParam<const char *>
+struct Refusal {
+    int status;
+    const char *body;
+    const char *reason = "etcdserver: request is too large";
+};
+
+void PrintTo(const Refusal &refusal, std::ostream *out)
+{
+    *out << refusal.status;
+}
+
+class EtcdCallError : public testing::TestWithParam<Refusal>
 {
 };
 
@@ -74,21 +86,31 @@ TEST_P(EtcdCallError, ReportsServerErrorMessage)
     ASSERT_EQ(sl_loop_open(&loop), 0);
     if (sl_http_open(&http, &loop, &nobody) != 0)
         GTEST_SKIP() << "libcurl is not installed";
-    RefusingServer server(GetParam());
+    RefusingServer server(GetParam().status, GetParam().body);
     ASSERT_EQ(
         sl_etcd_call_begin(&call, http, server.url.c_str(), "/v3/kv/put", nullptr, json_object()),
         0);
     while (reason.empty())
         sl_loop_run_once(&loop, 1000);
-    EXPECT_EQ(reason, "etcdserver: request is too large");
+    EXPECT_EQ(reason, GetParam().reason);
     sl_http_close(http);
     sl_loop_close(&loop);
 }
 
 INSTANTIATE_TEST_SUITE_P(
     Versions, EtcdCallError,
-    testing::Values(R"({"error":"etcdserver: request is too large","message":)"
-                    R"("etcdserver: request is too large","code":3})",
-                    R"({"code":3, "message":"etcdserver: request is too large"})",
-                    R"({"error":{"grpc_code":3,"message":"etcdserver: request is too large"}})"));
+    testing::Values(
+        Refusal{400, R"({"error":"etcdserver: request is too large","message":)"
+                     R"("etcdserver: request is too large","code":3})"},
+        Refusal{400, R"({"code":3, "message":"etcdserver: request is too large"})"},
+        Refusal{400, R"({"error":{"grpc_code":3,"message":"etcdserver: request is too large"}})"},
+        Refusal{200, R"({"result":{"canceled":true,"cancel_reason":"permission denied"}})",
+                "permission denied"},
+        Refusal{400, "CommonName is ignored\n", "HTTP status 400: CommonName is ignored"},
+        Refusal{502, "<html>\r\n  <p>No\033 upstream</p>\r\n",
+                "HTTP status 502: <html> <p>No? upstream</p>"},
+        Refusal{403, R"({"message":"","detail":"blocked"})",
+                R"(HTTP status 403: {"message":"","detail":"blocked"})"},
+        Refusal{503, "", "HTTP status 503"},
+        Refusal{200, R"({"token":"secret)", "the reply is not JSON"}));
 } // namespace

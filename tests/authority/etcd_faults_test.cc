@@ -140,6 +140,42 @@ TEST_F(EtcdFaults, StaleListDoesNotRestartWatch)
     EXPECT_EQ(proxy->count_received("\"created\":true"), 1);
 }
 
+TEST_F(EtcdFaults, NewSessionDoesNotUseIdleConnectionsOfFailedOne)
+{
+    const auto await_heartbeats = [&] {
+        const size_t count = reader->heartbeats.size();
+        return reader->until("goes on", [&] { return reader->heartbeats.size() > count + 1; });
+    };
+    /* A heartbeat during a listing opens a second connection. */
+    proxy->hold_lists(true);
+    etcd.remove("/starling/murmuration/facts/member/n1");
+    EXPECT_TRUE(reader->until("lists", [&] { return proxy->has_held_list(); }));
+    EXPECT_TRUE(await_heartbeats());
+    proxy->hold_lists(false);
+    EXPECT_TRUE(reader->await_alarm(SL_AUTHORITY_LOST, "policy store"));
+    proxy->silence_all();
+    EXPECT_TRUE(reader->await_revision(issuer.revoke("n2")));
+    EXPECT_EQ(proxy->count_dropped("POST "), 1);
+}
+
+/* Newer servers ignore the progress requests of a watch that starts in the future. */
+TEST_F(EtcdFaults, WatchStartsAndRestartsAtRevisionThatStoreHasReached)
+{
+    const auto count_watches_from_now = [&] {
+        return proxy->count_requests(R"("start_revision":")" + std::to_string(etcd.revision()) +
+                                     '"');
+    };
+    EXPECT_EQ(count_watches_from_now(), 1);
+    issuer.revoke("n2");
+    EXPECT_TRUE(reader->until("is notified", [&] {
+        return proxy->has_received(base64("/starling/murmuration/facts/member/n2"));
+    }));
+    proxy->set([](const std::string &) { return std::vector<std::string>{}; });
+    EXPECT_TRUE(reader->until("watches again",
+                              [&] { return proxy->count_received("\"created\":true") > 1; }));
+    EXPECT_EQ(count_watches_from_now(), 1);
+}
+
 TEST_F(EtcdFaults, ReconnectsAfterConnectionLoss)
 {
     proxy->disconnect_all();

@@ -87,6 +87,13 @@ void FaultProxy::disconnect_all()
     }
 }
 
+void FaultProxy::silence_all()
+{
+    std::lock_guard<std::mutex> lock(mutex);
+    for (Connection &c : connections)
+        c.is_silenced = true;
+}
+
 static int count(const std::string &whole, const std::string &part)
 {
     int times = 0;
@@ -105,6 +112,12 @@ int FaultProxy::count_requests(const std::string &text)
 {
     std::lock_guard<std::mutex> lock(mutex);
     return count(requests, text);
+}
+
+int FaultProxy::count_dropped(const std::string &text)
+{
+    std::lock_guard<std::mutex> lock(mutex);
+    return count(dropped, text);
 }
 
 void FaultProxy::hold_lists(bool is_on)
@@ -157,9 +170,11 @@ void FaultProxy::pump_up(Connection &c)
     while ((n = recv(c.client, bytes, sizeof(bytes), 0)) > 0) {
         {
             std::lock_guard<std::mutex> lock(mutex);
+            (c.is_silenced ? dropped : requests).append(bytes, (size_t)n);
+            if (c.is_silenced)
+                continue;
             if (std::string(bytes, (size_t)n).compare(0, 5, "POST ") == 0) {
                 c.request.assign(bytes, (size_t)n);
-                requests += c.request;
                 c.has_body = false;
             }
         }
@@ -180,6 +195,8 @@ void FaultProxy::pump_down(Connection &c)
     char bytes[4096];
     ssize_t n;
     while ((n = recv(c.server, bytes, sizeof(bytes), 0)) > 0) {
+        if (c.is_silenced)
+            continue;
         if (!is_watch(c)) {
             hold(c);
             send_all(c.client, std::string(bytes, (size_t)n));

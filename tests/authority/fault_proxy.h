@@ -4,6 +4,7 @@
  * A proxy between a reader and etcd that injects faults into watch messages and can delay list
  * responses. Other traffic is forwarded unchanged.
  */
+#include <atomic>
 #include <condition_variable>
 #include <functional>
 #include <list>
@@ -30,6 +31,10 @@ class FaultProxy
     void set(Fault fault);
     /* Shut down all connections. */
     void disconnect_all();
+    /* Drop all further traffic of the existing connections, as a firewall that forgot them does. */
+    void silence_all();
+    /* How often clients sent `text` on a silenced connection. */
+    int count_dropped(const std::string &text);
     /* Whether the server has sent `text` on a watch. */
     bool has_received(const std::string &text)
     {
@@ -49,6 +54,7 @@ class FaultProxy
         std::string request; /* the latest; one connection may have several */
         std::string left;    /* response bytes not yet forwarded */
         bool has_body = false;
+        std::atomic<bool> is_silenced = false;
     };
 
     void accept_all();
@@ -64,7 +70,7 @@ class FaultProxy
     std::mutex mutex; /* guards the fields below, and requests */
     std::list<Connection> connections;
     Fault fault;
-    std::string responses, requests;
+    std::string responses, requests, dropped;
     bool holds = false, has_held = false;
     std::condition_variable changed;
 };

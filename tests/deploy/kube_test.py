@@ -66,7 +66,7 @@ class Servers(http.server.BaseHTTPRequestHandler):
         dead = [{"name": name, "status": self.test.status} for name in ("n3", "../secrets")]
         if self.path == "/v1/members/unresponsive":
             self.test.rounds.release()
-            self.reply(self.test.raw_reply or {"members": dead if self.test.status == "dead" else []})
+            self.reply(self.test.raw_reply or {"members": dead if self.test.status == "dead" else []}, self.test.raw_status)
         elif self.path == "/v1/members/left":
             self.reply({"members": dead if self.test.status == "left" else []})
         elif self.path == "/v1/members":
@@ -95,7 +95,7 @@ class Servers(http.server.BaseHTTPRequestHandler):
 
 class Kube(unittest.TestCase):
     service_address = "127.0.0.1"
-    raw_reply = None
+    raw_reply, raw_status = None, 200
 
     def setUp(self):
         """Starts servers that finish with the test, so that a request in flight cannot affect the next one."""
@@ -107,14 +107,14 @@ class Kube(unittest.TestCase):
             threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.05}).start()
             self.addCleanup(server.shutdown)
 
-    def start(self, *options, dry_run=True, n3=IS_SILENT, status="dead", statuses=(), third_machines=()):
+    def start(self, *options, dry_run=True, n3=IS_SILENT, status="dead", statuses=(), third_machines=(), token="first", prefix=()):
         options += ("--dry-run",) if dry_run else ()
         self.status = status
         self.third_machines, self.rounds = iter(third_machines), threading.Semaphore(0)
         self.n3, self.statuses, self.writes = n3, list(statuses), queue.Queue()
-        (account / "token").write_text("first")
+        (account / "token").write_text(token)
         environment = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": "443", "POD_NAMESPACE": "own"}
-        process = self.enterContext(subprocess.Popen([KUBE, "--node=n1", f"--service-account-dir={account}", *options], env=environment,
+        process = self.enterContext(subprocess.Popen([*prefix, KUBE, "--node=n1", f"--service-account-dir={account}", *options], env=environment,
                                                      stderr=subprocess.PIPE, text=True))
         self.addCleanup(process.kill)
         return process
@@ -196,6 +196,24 @@ class Kube(unittest.TestCase):
         self.await_rounds(3)
         process.kill()
         self.assertEqual(process.stderr.read().count("the response is not JSON"), 1)
+
+    def test_the_reason_for_a_refusal_is_logged(self):
+        self.raw_reply, self.raw_status = b"denied by\r\nthe proxy\n", 403
+        self.assertIn("HTTP status 403: denied by the proxy;", next(line for line in self.start().stderr if "403" in line))
+
+    def test_a_long_token_is_sent_whole(self):
+        self.start(token="t" * 20000)
+        self.assertEqual(len(self.writes.get(timeout=60)["token"]), len("Bearer ") + 20000)
+
+    def test_only_the_current_ca_of_the_service_account_is_trusted(self):
+        other = self.enterContext(tempfile.TemporaryDirectory())
+        subprocess.run(f"openssl req -x509 -newkey ed25519 -nodes -keyout key -out ca.crt -subj /CN=other && openssl rehash {account}",
+                       shell=True, cwd=other, check=True, capture_output=True)
+        trusting = ("unshare", "--mount", "sh", "-c", f'mount --bind {account} /etc/ssl/certs && exec "$0" "$@"')
+        log = self.start(f"--service-account-dir={other}", prefix=trusting).stderr
+        self.assertIn("SSL certificate", next(line for line in log if "started" not in line))
+        pathlib.Path(other, "ca.crt").write_bytes((account / "ca.crt").read_bytes())
+        self.await_rounds(1)
 
     def test_dry_run_writes_only_an_event(self):
         self.start()

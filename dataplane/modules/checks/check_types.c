@@ -226,11 +226,11 @@ static void drop_privileges(const struct sl_check_config *c)
     if (ca_fd > 0)
         snprintf(ca_path, sizeof(ca_path), "/proc/self/fd/%d", ca_fd);
     const struct sl_http_get get = {c->http, c->host, ca_path, c->skips_tls_verify};
-    long status;
-    const char *error = sl_http_get_status(&get, &status);
-    if (error != NULL)
-        exit_with_error("HTTP GET", error);
-    dprintf(STDERR_FILENO, "HTTP status %ld\n", status);
+    char outcome[SL_HTTP_ERRBUF_SIZE];
+    const long status = sl_http_get_status(&get, outcome);
+    if (status == 0)
+        exit_with_error("HTTP GET", outcome);
+    dprintf(STDERR_FILENO, "%s\n", outcome);
     _exit(status < 200 || status >= 400);
 }
 

@@ -36,7 +36,7 @@ struct sl_etcd {
     uint32_t server_count, server;
     uint32_t failures;        /* failed sessions since the last stable one */
     uint64_t last_success_ns; /* time of the last successful heartbeat or the first listing, or 0 */
-    char token[SL_ETCD_TOKEN_BYTES];
+    char *token;              /* from the last login, or NULL */
     uint64_t cluster_ids[SL_ETCD_SERVERS]; /* last reported by each server, or 0 */
     bool has_cluster_mismatch;             /* the servers report different etcd cluster IDs */
 
@@ -50,6 +50,7 @@ struct sl_etcd {
     const char *reason;               /* fatal session error found in a reply, or NULL */
     struct sl_etcd_call login, list, watch, heartbeat;
     uint64_t watch_next;  /* etcd revision at which the watch resumes */
+    uint64_t watch_start; /* etcd revision that was already processed when the watch began */
     uint64_t watch_rx_ns; /* when the watch last received a message */
     struct sl_etcd_counter heartbeat_counter;
     uint64_t heartbeat_min_revision; /* read_revision when the heartbeat was sent */
@@ -215,8 +216,7 @@ static void send_heartbeat(struct sl_etcd *etcd)
 static bool handle_login_reply(void *context, const json_t *reply)
 {
     struct sl_etcd *etcd = context;
-    if (!sl_etcd_parse_token(reply, etcd->token))
-        etcd->reason = "the server returned no authentication token";
+    etcd->reason = sl_etcd_parse_token(reply, &etcd->token);
     return etcd->reason == NULL;
 }
 
@@ -233,7 +233,7 @@ static void begin_session(struct sl_etcd *etcd)
     etcd->retry_ns = SL_ETCD_NEVER;
     etcd->session_start_ns = sl_loop_now_ns();
     etcd->cluster_ids[etcd->server] = etcd->read_revision = 0;
-    etcd->token[0] = '\0';
+    sl_http_reset(etcd->http);
     if (etcd->in->store->user[0] == '\0') {
         start_listing(etcd);
         return;
@@ -345,6 +345,7 @@ void sl_etcd_close(struct sl_etcd *etcd)
     cancel_all_calls(etcd);
     sl_loop_remove(etcd->loop, &etcd->timer);
     sl_http_close(etcd->http);
+    free(etcd->token);
     free(etcd);
 }
 
@@ -507,7 +508,7 @@ static void schedule_listing(struct sl_etcd *etcd)
 static void process_watch_events(struct sl_etcd *etcd, const json_t *events)
 {
     const json_t *event;
-    bool has_gap = false, has_deleted = false;
+    bool has_gap = false, has_deleted = false, has_new = false;
     struct sl_etcd_counter last = etcd->processed;
     size_t i;
     json_array_foreach(events, i, event)
@@ -516,6 +517,9 @@ static void process_watch_events(struct sl_etcd *etcd, const json_t *events)
         const char *type = json_string_value(json_object_get(event, "type"));
         struct sl_etcd_counter counter = last;
         uint64_t at = sl_etcd_get_u64(pair, "mod_revision");
+        if (at == etcd->watch_start)
+            continue;
+        has_new = true;
         if (at >= etcd->watch_next)
             etcd->watch_next = at + 1;
         /* A record remains in effect even if it is deleted from the store. */
@@ -532,7 +536,7 @@ static void process_watch_events(struct sl_etcd *etcd, const json_t *events)
      * List all records again after a missed event or a deletion. Also do so while records are
      * invalid or lost, because only a full listing can clear those alarms.
      */
-    const bool may_be_restored = etcd->in->has_lost && json_array_size(events) > 0;
+    const bool may_be_restored = etcd->in->has_lost && has_new;
     if (has_gap || has_deleted || etcd->in->list_has_bad || may_be_restored)
         schedule_listing(etcd);
     else
@@ -573,7 +577,9 @@ static void start_watch(struct sl_etcd *etcd)
     etcd->watch.on_reply = handle_watch_reply;
     etcd->watch.end = handle_watch_end;
     etcd->watch_rx_ns = sl_loop_now_ns();
-    json_object_set_new(range, "start_revision", sl_etcd_encode_u64(etcd->watch_next));
+    /* etcd ignores progress requests until the store reaches the start revision. */
+    etcd->watch_start = etcd->watch_next - 1;
+    json_object_set_new(range, "start_revision", sl_etcd_encode_u64(etcd->watch_start));
     /* If the stream cannot start, keep_watch_alive() fails the session at the next heartbeat. */
     sl_etcd_stream_begin(&etcd->watch, etcd->http, current_server(etcd), "/v3/watch", etcd->token,
                          json_pack("{s:o}", "create_request", range));

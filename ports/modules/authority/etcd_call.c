@@ -11,6 +11,8 @@
 
 #include "ports/management/control/json.h"
 #include "ports/os/broker.h"
+#include "ports/os/libcurl.h"
+#include "ports/os/plain_text.h"
 
 #define CALL_TIMEOUT_MS 3000l
 /* Maximum size of one reply object. It is well above etcd's request limit of 1.5 MB. */
@@ -20,7 +22,7 @@
 
 /*
  * Return the error text of a reply, or NULL. It is in `message`, which streams nest inside `error`.
- * Older servers also set `error` to a string.
+ * Older servers also set `error` to a string. A refused watch has a `cancel_reason` instead.
  */
 static const char *get_reply_error(const json_t *reply)
 {
@@ -29,23 +31,26 @@ static const char *get_reply_error(const json_t *reply)
     if (json_is_string(message))
         return json_string_value(message);
     if (error == NULL)
-        return NULL;
+        return json_string_value(
+            json_object_get(json_object_get(reply, "result"), "cancel_reason"));
     return json_is_string(error) ? json_string_value(error) : "unspecified error";
 }
 
-static bool parse_reply_line(struct sl_etcd_call *call)
+/* Only the body of a refusal is quoted, because that of a success may contain a token. */
+static bool parse_reply_line(struct sl_etcd_call *call, long status)
 {
-    json_error_t parse_error;
-    json_t *root = json_loadb(call->line, call->line_bytes, 0, &parse_error);
+    json_t *root = json_loadb(call->line, call->line_bytes, 0, NULL);
     const char *error = get_reply_error(root);
     /* Streams wrap each reply in a "result" object, and other calls do not. */
     const json_t *result = json_object_get(root, "result");
+    if (error != NULL && error[0] != '\0')
+        sl_utf8_sanitize(call->error, sizeof(call->error), error);
+    else if (status != 200)
+        sl_libcurl_describe_response(call->error, sizeof(call->error), status, call->line,
+                                     call->line_bytes);
+    else if (root == NULL)
+        strcpy(call->error, "the reply is not JSON");
     call->line_bytes = 0;
-    if (root == NULL)
-        snprintf(call->error, sizeof(call->error), "the reply is not JSON: %.200s",
-                 parse_error.text);
-    else if (error != NULL)
-        snprintf(call->error, sizeof(call->error), "%.300s", error);
     bool is_good =
         call->error[0] == '\0' && call->on_reply(call->context, result != NULL ? result : root);
     json_decref(root);
@@ -71,9 +76,11 @@ static bool append_to_line_buffer(struct sl_etcd_call *call, const char *bytes, 
     return true;
 }
 
-static bool handle_body_data(void *context, const char *bytes, size_t count)
+static bool handle_body_data(void *context, long status, const char *bytes, size_t count)
 {
     struct sl_etcd_call *call = context;
+    if (status != 200) /* a refusal is one text, which may have several lines */
+        return append_to_line_buffer(call, bytes, count);
     while (count > 0) {
         const char *newline = memchr(bytes, '\n', count);
         size_t part = newline != NULL ? (size_t)(newline - bytes) : count;
@@ -81,7 +88,7 @@ static bool handle_body_data(void *context, const char *bytes, size_t count)
             return false;
         if (newline == NULL)
             return true;
-        if (call->line_bytes > 0 && !parse_reply_line(call))
+        if (call->line_bytes > 0 && !parse_reply_line(call, status))
             return false;
         bytes += part + 1;
         count -= part + 1;
@@ -103,15 +110,12 @@ static void end_call(void *context, long status, const char *failure)
 {
     struct sl_etcd_call *call = context;
     char text[SL_HTTP_ERRBUF_SIZE];
-    if (call->line_bytes > 0 && (failure == NULL || call->request.stays_open))
-        parse_reply_line(call);
+    const bool is_refused = status > 200;
+    if (is_refused || (call->line_bytes > 0 && failure == NULL))
+        parse_reply_line(call, status);
     free_line_buffer(call);
     if (call->error[0] != '\0')
         failure = call->error;
-    if (failure == NULL && status != 200) {
-        snprintf(call->error, sizeof(call->error), "HTTP status %ld", status);
-        failure = call->error;
-    }
     if (failure != NULL)
         snprintf(text, sizeof(text), "%s", failure);
     call->end(call->context, failure != NULL ? text : NULL);
@@ -229,9 +233,10 @@ int sl_etcd_login_begin(struct sl_etcd_call *call, struct sl_http *http, const c
     return error;
 }
 
-bool sl_etcd_parse_token(const json_t *reply, char token[SL_ETCD_TOKEN_BYTES])
+const char *sl_etcd_parse_token(const json_t *reply, char **token)
 {
     const char *text = json_string_value(json_object_get(reply, "token"));
-    return text != NULL &&
-           snprintf(token, SL_ETCD_TOKEN_BYTES, "%s", text) < (int)SL_ETCD_TOKEN_BYTES;
+    free(*token);
+    *token = text != NULL ? strdup(text) : NULL;
+    return *token != NULL ? NULL : "the server returned no authentication token";
 }

@@ -67,8 +67,6 @@ json_t *sl_etcd_encode_u64(uint64_t number);
 
 /* ---- Password authentication ---- */
 
-#define SL_ETCD_TOKEN_BYTES 512
-
 /*
  * Start a login with the password in the store's password file. Return 0, or -errno if the file
  * cannot be read or the call cannot be started.
@@ -76,7 +74,7 @@ json_t *sl_etcd_encode_u64(uint64_t number);
 int sl_etcd_login_begin(struct sl_etcd_call *call, struct sl_http *http, const char *server,
                         const struct sl_authority_store *store);
 
-/* Copy the token from a login reply. Return false if it is missing or too long. */
-bool sl_etcd_parse_token(const json_t *reply, char token[SL_ETCD_TOKEN_BYTES]);
+/* Replace *token with an allocated copy of a login reply's token. Return NULL, or an error. */
+const char *sl_etcd_parse_token(const json_t *reply, char **token);
 
 __END_DECLS

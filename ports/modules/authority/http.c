@@ -17,17 +17,24 @@
 
 #include "lib/host/macros.h"
 #include "ports/os/broker.h"
+#include "ports/os/libcurl.h"
 
 #define COPY_BYTES_MAX     (16u << 20)
 #define URL_BYTES_MAX      1024
 #define SOCKETS_MAX        16
 #define CONNECT_TIMEOUT_MS 3000l
 
+/* A memfd copy of a TLS file that this process cannot open. */
+struct tls_copy {
+    int fd; /* 0 until a copy is needed */
+    char path[32];
+};
+
 struct sl_http {
     struct sl_loop *loop;
     CURLM *multi;
     struct sl_http_identity identity;
-    int copies[3]; /* memfd copies of TLS files that this process cannot open, or 0 */
+    struct tls_copy copies[3];
     struct sl_source timer;
     struct sl_source sockets[SOCKETS_MAX]; /* a slot is free if its context is NULL */
 };
@@ -97,9 +104,19 @@ bool sl_http_load_libcurl(void)
     return is_loaded;
 }
 
-static size_t discard_data(char *bytes, size_t size, size_t count, void *context)
+static const char *describe_failure(CURLcode result, const char *errbuf)
 {
-    (void)bytes, (void)context;
+    if (result == CURLE_OK)
+        return NULL;
+    return sl_libcurl_has_details(result, errbuf) ? errbuf : libcurl.easy_strerror(result);
+}
+
+/* ---- Blocking requests ---- */
+
+/* Keep the start of the body in a zeroed buffer of SL_HTTP_ERRBUF_SIZE bytes. */
+static size_t keep_body_start(char *bytes, size_t size, size_t count, void *body)
+{
+    strncat(body, bytes, SL_MIN(size * count, SL_HTTP_ERRBUF_SIZE - 1 - strlen(body)));
     return size * count;
 }
 
@@ -123,45 +140,41 @@ static struct curl_slist *override_host(CURL *handle, const struct sl_http_get *
     return target;
 }
 
-const char *sl_http_get_status(const struct sl_http_get *get, long *status)
+long sl_http_get_status(const struct sl_http_get *get, char outcome[SL_HTTP_ERRBUF_SIZE])
 {
+    char errbuf[CURL_ERROR_SIZE] = "", body[SL_HTTP_ERRBUF_SIZE] = "";
+    long status = 0;
     CURL *handle = sl_http_load_libcurl() ? libcurl.easy_init() : NULL;
-    if (handle == NULL)
-        return "cannot load libcurl";
+    if (handle == NULL) {
+        strcpy(outcome, "cannot load libcurl");
+        return 0;
+    }
+    sl_libcurl_configure(libcurl.easy_setopt, handle, get->ca_file, errbuf);
+    /* Some servers speak only HTTP/2, which is safe on a connection that is used once. */
+    libcurl.easy_setopt(handle, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_2TLS);
     libcurl.easy_setopt(handle, CURLOPT_URL, get->url);
     const bool has_host = get->host[0] != '\0';
     struct curl_slist *target = has_host ? override_host(handle, get) : NULL;
-    if (get->ca_file[0] != '\0') {
-        libcurl.easy_setopt(handle, CURLOPT_CAINFO, get->ca_file);
-        libcurl.easy_setopt(handle, CURLOPT_CAPATH, NULL);
-    }
     if (get->skips_verification) {
         libcurl.easy_setopt(handle, CURLOPT_SSL_VERIFYPEER, 0l);
         libcurl.easy_setopt(handle, CURLOPT_SSL_VERIFYHOST, 0l);
     }
-    libcurl.easy_setopt(handle, CURLOPT_PROXY, "");
-    libcurl.easy_setopt(handle, CURLOPT_WRITEFUNCTION, discard_data);
+    libcurl.easy_setopt(handle, CURLOPT_WRITEFUNCTION, keep_body_start);
+    libcurl.easy_setopt(handle, CURLOPT_WRITEDATA, body);
     const CURLcode result =
         has_host && target == NULL ? CURLE_OUT_OF_MEMORY : libcurl.easy_perform(handle);
-    libcurl.easy_getinfo(handle, CURLINFO_RESPONSE_CODE, status);
+    if (result == CURLE_OK) {
+        libcurl.easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
+        sl_libcurl_describe_response(outcome, SL_HTTP_ERRBUF_SIZE, status, body, strlen(body));
+    } else {
+        snprintf(outcome, SL_HTTP_ERRBUF_SIZE, "%s", describe_failure(result, errbuf));
+    }
     libcurl.easy_cleanup(handle);
     libcurl.slist_free_all(target);
-    return result == CURLE_OK ? NULL : libcurl.easy_strerror(result);
+    return status;
 }
 
 /* ---- Event loop integration ---- */
-
-/*
- * Prefer libcurl's detailed message, except for connection failures and timeouts, where it includes
- * an elapsed time that varies.
- */
-static const char *describe_curl_error(const struct sl_http_request *request, CURLcode result)
-{
-    bool is_silent = result == CURLE_COULDNT_CONNECT || result == CURLE_OPERATION_TIMEDOUT;
-    if (result == CURLE_OK)
-        return NULL;
-    return is_silent || request->error[0] == '\0' ? libcurl.easy_strerror(result) : request->error;
-}
 
 static void dispatch_completions(const struct sl_http *http)
 {
@@ -174,7 +187,7 @@ static void dispatch_completions(const struct sl_http *http)
         libcurl.easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &request);
         libcurl.easy_getinfo(message->easy_handle, CURLINFO_RESPONSE_CODE, &status);
         sl_http_cancel(request);
-        request->end(request->context, status, describe_curl_error(request, result));
+        request->end(request->context, status, describe_failure(result, request->error));
     }
 }
 
@@ -246,6 +259,21 @@ static int update_socket_events(CURL *handle, curl_socket_t fd, int what, void *
     return 0;
 }
 
+/* The connections belong to the multi handle, and libcurl has no other way to close them. */
+int sl_http_reset(struct sl_http *http)
+{
+    CURLM *multi = libcurl.multi_init();
+    if (multi == NULL)
+        return -ENOMEM;
+    libcurl.multi_cleanup(http->multi);
+    http->multi = multi;
+    libcurl.multi_setopt(multi, CURLMOPT_SOCKETFUNCTION, update_socket_events);
+    libcurl.multi_setopt(multi, CURLMOPT_SOCKETDATA, http);
+    libcurl.multi_setopt(multi, CURLMOPT_TIMERFUNCTION, set_timer);
+    libcurl.multi_setopt(multi, CURLMOPT_TIMERDATA, http);
+    return 0;
+}
+
 int sl_http_open(struct sl_http **out, struct sl_loop *loop,
                  const struct sl_http_identity *identity)
 {
@@ -256,19 +284,14 @@ int sl_http_open(struct sl_http **out, struct sl_loop *loop,
         return -ENOMEM;
     http->loop = loop;
     http->identity = *identity;
-    http->multi = libcurl.multi_init();
     http->timer =
         (struct sl_source){.fd = -1, .due_ns = UINT64_MAX, .run = handle_timer, .context = http};
-    int error = http->multi == NULL ? -ENOMEM : sl_loop_add(loop, &http->timer);
+    int error = sl_http_reset(http) != 0 ? -ENOMEM : sl_loop_add(loop, &http->timer);
     if (error != 0) {
         libcurl.multi_cleanup(http->multi);
         free(http);
         return error;
     }
-    libcurl.multi_setopt(http->multi, CURLMOPT_SOCKETFUNCTION, update_socket_events);
-    libcurl.multi_setopt(http->multi, CURLMOPT_SOCKETDATA, http);
-    libcurl.multi_setopt(http->multi, CURLMOPT_TIMERFUNCTION, set_timer);
-    libcurl.multi_setopt(http->multi, CURLMOPT_TIMERDATA, http);
     *out = http;
     return 0;
 }
@@ -280,8 +303,8 @@ void sl_http_close(struct sl_http *http)
     libcurl.multi_cleanup(http->multi);
     sl_loop_remove(http->loop, &http->timer);
     for (size_t i = 0; i < SL_COUNT_OF(http->copies); i++) {
-        if (http->copies[i] != 0)
-            close(http->copies[i]);
+        if (http->copies[i].fd != 0)
+            close(http->copies[i].fd);
     }
     free(http);
 }
@@ -291,7 +314,9 @@ void sl_http_close(struct sl_http *http)
 static size_t handle_body_data(char *bytes, size_t size, size_t count, void *context)
 {
     const struct sl_http_request *request = context;
-    return request->data(request->context, bytes, size * count) ? size * count : 0;
+    long status = 0;
+    libcurl.easy_getinfo(request->handle, CURLINFO_RESPONSE_CODE, &status);
+    return request->data(request->context, status, bytes, size * count) ? size * count : 0;
 }
 
 static size_t fill_upload_buffer(char *out, size_t size, size_t count, void *context)
@@ -315,7 +340,6 @@ static const char *null_if_empty(const char *text)
 /* "Expect: 100-continue" lets an HTTP/1.1 server respond while the request is still streaming. */
 static int set_headers(struct sl_http_request *request, const struct sl_http_post *post)
 {
-    char token[600];
     struct curl_slist *list = libcurl.slist_append(NULL, "Content-Type: application/json");
     if (post->stays_open) {
         list = libcurl.slist_append(list, "Transfer-Encoding: chunked");
@@ -326,8 +350,13 @@ static int set_headers(struct sl_http_request *request, const struct sl_http_pos
         list = libcurl.slist_append(list, "Expect:");
     }
     if (null_if_empty(post->token) != NULL) {
-        snprintf(token, sizeof(token), "Authorization: %s", post->token);
-        list = libcurl.slist_append(list, token);
+        char *header;
+        if (asprintf(&header, "Authorization: %s", post->token) < 0) {
+            libcurl.slist_free_all(list);
+            return -ENOMEM;
+        }
+        list = libcurl.slist_append(list, header);
+        free(header);
     }
     request->headers = list;
     libcurl.easy_setopt(request->handle, CURLOPT_HTTPHEADER, list);
@@ -348,33 +377,26 @@ int sl_http_copy_file_to_memfd_job(const char *path, const void *unused)
 }
 
 /*
- * libcurl opens TLS files by path, so give it a memfd copy of a file that only the broker can read.
- * Keep the descriptor number stable, because libcurl reuses a connection only if the paths match.
+ * Return the path by which libcurl can open a TLS file, or NULL if there is no file. One that only
+ * the broker can read is copied to a memfd. Its descriptor number stays the same, because libcurl
+ * reuses a connection only if the paths match.
  */
-static void set_tls_file(CURL *handle, CURLoption option, const char *path, int *copy)
+static const char *expose_tls_file(const char *path, struct tls_copy *copy)
 {
-    char name[32];
     if (null_if_empty(path) == NULL)
-        return;
+        return NULL;
     const bool needs_copy =
         sl_broker_has_job(sl_http_copy_file_to_memfd_job, path) && access(path, R_OK) != 0;
     const int fresh =
         needs_copy ? sl_broker_run_job(sl_http_copy_file_to_memfd_job, path, NULL) : -1;
-    if (fresh > 0 && *copy != 0) {
-        dup3(fresh, *copy, O_CLOEXEC);
+    if (fresh > 0 && copy->fd != 0) {
+        dup3(fresh, copy->fd, O_CLOEXEC);
         close(fresh);
     } else if (fresh > 0) {
-        *copy = fresh;
+        copy->fd = fresh;
+        snprintf(copy->path, sizeof(copy->path), "/proc/self/fd/%d", fresh);
     }
-    snprintf(name, sizeof(name), "/proc/self/fd/%d", *copy);
-    libcurl.easy_setopt(handle, option, fresh > 0 ? name : path);
-}
-
-static void set_tls_files(CURL *handle, struct sl_http *http)
-{
-    set_tls_file(handle, CURLOPT_CAINFO, http->identity.ca, &http->copies[0]);
-    set_tls_file(handle, CURLOPT_SSLCERT, http->identity.certificate, &http->copies[1]);
-    set_tls_file(handle, CURLOPT_SSLKEY, http->identity.key, &http->copies[2]);
+    return fresh > 0 ? copy->path : path;
 }
 
 static int set_body(struct sl_http_request *request, const struct sl_http_post *post)
@@ -397,18 +419,19 @@ static int set_body(struct sl_http_request *request, const struct sl_http_post *
 static void set_transport_options(struct sl_http_request *request, const struct sl_http_post *post)
 {
     CURL *handle = request->handle;
+    const struct sl_http_identity *files = &request->http->identity;
+    struct tls_copy *copies = request->http->copies;
+    sl_libcurl_configure(libcurl.easy_setopt, handle, expose_tls_file(files->ca, &copies[0]),
+                         request->error);
+    libcurl.easy_setopt(handle, CURLOPT_SSLCERT, expose_tls_file(files->certificate, &copies[1]));
+    libcurl.easy_setopt(handle, CURLOPT_SSLKEY, expose_tls_file(files->key, &copies[2]));
     libcurl.easy_setopt(handle, CURLOPT_URL, post->url);
-    libcurl.easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https");
-    libcurl.easy_setopt(handle, CURLOPT_PROXY, ""); /* ignore proxy environment variables */
-    libcurl.easy_setopt(handle, CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_2TLS);
-    libcurl.easy_setopt(handle, CURLOPT_NOSIGNAL, 1l);
-    libcurl.easy_setopt(handle, CURLOPT_QUICK_EXIT, 1l); /* do not wait for DNS on cleanup */
-    libcurl.easy_setopt(handle, CURLOPT_TCP_KEEPALIVE, 1l);
+    /* A stream has no timeout, so it would not notice that an idle connection has died. */
+    libcurl.easy_setopt(handle, CURLOPT_FRESH_CONNECT, (long)post->stays_open);
     libcurl.easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);
     libcurl.easy_setopt(handle, CURLOPT_TIMEOUT_MS, post->timeout_ms);
     libcurl.easy_setopt(handle, CURLOPT_WRITEFUNCTION, handle_body_data);
     libcurl.easy_setopt(handle, CURLOPT_WRITEDATA, request);
-    libcurl.easy_setopt(handle, CURLOPT_ERRORBUFFER, request->error);
     libcurl.easy_setopt(handle, CURLOPT_PRIVATE, request);
 }
 
@@ -418,13 +441,11 @@ int sl_http_begin_post(struct sl_http *http, struct sl_http_request *request,
     request->http = http;
     request->handle = libcurl.easy_init();
     request->headers = NULL;
-    request->stays_open = post->stays_open;
     request->is_paused = false;
     request->error[0] = '\0';
     if (request->handle == NULL)
         return -ENOMEM;
     set_transport_options(request, post);
-    set_tls_files(request->handle, http);
     int error = set_headers(request, post);
     if (error == 0)
         error = set_body(request, post);

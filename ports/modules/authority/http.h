@@ -31,7 +31,7 @@ int sl_http_copy_file_to_memfd_job(const char *path, const void *unused);
 struct sl_http_request {
     void *context;
     /* Called for each chunk of the response body. Return false to abort the request. */
-    bool (*data)(void *context, const char *bytes, size_t count);
+    bool (*data)(void *context, long status, const char *bytes, size_t count);
     /*
      * Called on completion with the HTTP status (0 if there was no response) and the transport
      * error (NULL on success). May start requests, including this one.
@@ -42,15 +42,21 @@ struct sl_http_request {
     struct sl_http *http;
     void *handle; /* libcurl easy handle; NULL unless the request is in progress */
     void *headers;
-    bool stays_open, is_paused;
+    bool is_paused;
     size_t upload_at, upload_bytes;
     char upload[1024];
-    char error[256];
+    char error[CURL_ERROR_SIZE];
 };
 
 /* Create a client. Return 0, -ELIBACC if libcurl is not installed, or another -errno. */
 int sl_http_open(struct sl_http **out, struct sl_loop *loop,
                  const struct sl_http_identity *identity);
+
+/*
+ * Close all connections, because idle ones may have died along with one that failed. All requests
+ * must have ended or been canceled. Must not be called from `end`. Return 0 or -ENOMEM.
+ */
+int sl_http_reset(struct sl_http *http);
 
 /* All requests must have ended or been canceled. Does nothing for NULL. */
 void sl_http_close(struct sl_http *http);
@@ -87,9 +93,9 @@ struct sl_http_get {
 };
 
 /**
- * Send a blocking GET request without a proxy, and store the HTTP status in *status. Return NULL on
- * success, or an error message.
+ * Send a blocking GET request without a proxy, and describe the response or the failure in
+ * `outcome`. Return the HTTP status, or 0 if the transfer failed.
  */
-const char *sl_http_get_status(const struct sl_http_get *get, long *status);
+long sl_http_get_status(const struct sl_http_get *get, char outcome[SL_HTTP_ERRBUF_SIZE]);
 
 __END_DECLS

@@ -353,7 +353,7 @@ struct session {
     char servers[SL_ETCD_SERVERS][SL_ETCD_SERVER_BYTES];
     int server_count, server;
     uint64_t end_ns; /* the deadline of the whole write */
-    char token[SL_ETCD_TOKEN_BYTES];
+    char *token;     /* from the last login, or NULL */
     struct sl_etcd_call call;
     json_t *reply;
     bool has_ended;
@@ -385,7 +385,9 @@ static bool wait_for_call(struct session *session, int error)
         complete_call(session, strerror(-error));
     while (!session->has_ended)
         sl_loop_run_once(&session->loop, -1);
-    return session->errbuf[0] == '\0' && session->reply != NULL;
+    if (session->errbuf[0] == '\0' && session->reply == NULL)
+        complete_call(session, "the reply is empty");
+    return session->errbuf[0] == '\0';
 }
 
 /* Divide the remaining time equally among `tries` attempts. */
@@ -408,13 +410,14 @@ static void reset_call(struct session *session)
 
 static bool log_in_to_etcd(struct session *session, const struct sl_authority_store *store)
 {
-    session->token[0] = '\0';
     if (store->user[0] == '\0')
         return true;
     reset_call(session);
-    return wait_for_call(session, sl_etcd_login_begin(&session->call, session->http,
-                                                      session->servers[session->server], store)) &&
-           sl_etcd_parse_token(session->reply, session->token);
+    if (!wait_for_call(session, sl_etcd_login_begin(&session->call, session->http,
+                                                    session->servers[session->server], store)))
+        return false;
+    complete_call(session, sl_etcd_parse_token(session->reply, &session->token));
+    return session->token != NULL;
 }
 
 static bool run_transaction(struct session *session, json_t *transaction)
@@ -433,6 +436,7 @@ static void close_session(void *context)
     json_decref(session->reply);
     sl_http_close(session->http);
     sl_loop_close(&session->loop);
+    free(session->token);
     free(session);
 }
 

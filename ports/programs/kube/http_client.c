@@ -7,13 +7,11 @@
 #include <string.h>
 
 #include "lib/starling/sizes.h"
-#include "ports/management/control/json.h"
+#include "ports/os/libcurl.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 
 #define TIMEOUT_MS         2000l
-/* Connections idle for longer than this are not reused, because their server may have failed. */
-#define IDLE_S             5l
 #define RESPONSE_BYTES_MAX (16l << 20)
 
 static size_t append_response_data(char *bytes, size_t size, size_t count, void *stream)
@@ -31,15 +29,12 @@ void sl_kube_client_set_server(struct sl_kube_client *client, const char *host, 
 static int configure_api_access(struct sl_kube_client *client, const char *account)
 {
     const char *host = getenv("KUBERNETES_SERVICE_HOST"), *port = getenv("KUBERNETES_SERVICE_PORT");
-    char ca[PATH_MAX];
     if (host == NULL || port == NULL) {
         SL_LOG(SL_LOG_ERROR, "KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT must be set; "
                              "deploy this program with the Helm chart");
         return -EINVAL;
     }
-    snprintf(ca, sizeof(ca), "%s/ca.crt", account);
     snprintf(client->token_path, sizeof(client->token_path), "%s/token", account);
-    curl_easy_setopt(client->curl, CURLOPT_CAINFO, ca);
     curl_easy_setopt(client->curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
     sl_kube_client_set_server(client, host, atoi(port));
     return 0;
@@ -47,19 +42,17 @@ static int configure_api_access(struct sl_kube_client *client, const char *accou
 
 int sl_kube_client_open(struct sl_kube_client *client, const char *account)
 {
+    char ca[PATH_MAX] = "";
     *client = (struct sl_kube_client){.curl = curl_easy_init(), .status = 200};
     if (client->curl == NULL) {
         SL_LOG(SL_LOG_ERROR, "cannot initialize libcurl; raise the container's memory limit");
         return -ENOMEM;
     }
-    curl_easy_setopt(client->curl, CURLOPT_PROXY, "");
+    if (account != NULL)
+        snprintf(ca, sizeof(ca), "%s/ca.crt", account);
+    sl_libcurl_configure(curl_easy_setopt, client->curl, ca, client->reason);
     curl_easy_setopt(client->curl, CURLOPT_USERAGENT, "starling-kube");
-    /*
-     * Use HTTP/1.1, because with HTTP/2 libcurl would reuse a connection after a request timed out.
-     */
-    curl_easy_setopt(client->curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(client->curl, CURLOPT_TIMEOUT_MS, TIMEOUT_MS);
-    curl_easy_setopt(client->curl, CURLOPT_MAXAGE_CONN, IDLE_S);
     curl_easy_setopt(client->curl, CURLOPT_WRITEFUNCTION, append_response_data);
     return account != NULL ? configure_api_access(client, account) : 0;
 }
@@ -67,26 +60,32 @@ int sl_kube_client_open(struct sl_kube_client *client, const char *account)
 /* Reads the token for each request, because the kubelet renews it. */
 static void load_bearer_token(const struct sl_kube_client *client)
 {
-    char token[8192];
+    char *token = NULL;
     FILE *file = fopen(client->token_path, "re");
     if (file == NULL)
         return;
-    if (fscanf(file, "%8191s", token) == 1)
+    if (fscanf(file, "%ms", &token) == 1)
         curl_easy_setopt(client->curl, CURLOPT_XOAUTH2_BEARER, token);
+    free(token);
     fclose(file);
 }
 
-static CURLcode perform_request(CURL *curl, const char *method, const json_t *body,
-                                json_t **response)
+/* Set client->status and client->reason. Returns the parsed response, or NULL. */
+static json_t *perform_request(struct sl_kube_client *client, const char *method,
+                               const json_t *body)
 {
+    CURL *curl = client->curl;
     static struct curl_slist plain = {.data = "Content-Type: application/json"};
     static struct curl_slist patch = {.data =
                                           "Content-Type: application/strategic-merge-patch+json"};
     char *received = NULL;
     size_t bytes = 0;
     FILE *stream = open_memstream(&received, &bytes);
-    if (stream == NULL)
-        return CURLE_OUT_OF_MEMORY;
+    client->status = 0;
+    if (stream == NULL) {
+        strcpy(client->reason, "out of memory");
+        return NULL;
+    }
     char *sent = json_dumps(body, JSON_COMPACT);
     curl_easy_setopt(curl, CURLOPT_POSTFIELDS, sent);
     curl_easy_setopt(curl, CURLOPT_HTTPGET, (long)(sent == NULL));
@@ -95,10 +94,19 @@ static CURLcode perform_request(CURL *curl, const char *method, const json_t *bo
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, stream);
     const CURLcode result = curl_easy_perform(curl);
     fclose(stream);
-    *response = json_loadb(received, bytes, JSON_ALLOW_NUL, NULL);
+    json_t *response = json_loadb(received, bytes, JSON_ALLOW_NUL, NULL);
+    if (result == CURLE_OK) {
+        const char *message = json_string_value(json_object_get(response, "message"));
+        curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &client->status);
+        sl_libcurl_describe_response(client->reason, sizeof(client->reason), client->status,
+                                     message != NULL ? message : received,
+                                     message != NULL ? strlen(message) : bytes);
+    } else if (!sl_libcurl_has_details(result, client->reason)) {
+        snprintf(client->reason, sizeof(client->reason), "%s", curl_easy_strerror(result));
+    }
     free(received);
     free(sent);
-    return result;
+    return response;
 }
 
 json_t *sl_kube_request(struct sl_kube_client *client, const char *method, json_t *body,
@@ -106,7 +114,6 @@ json_t *sl_kube_request(struct sl_kube_client *client, const char *method, json_
 {
     char url[1024], *path = stpcpy(url, client->origin);
     const long status_before = client->status;
-    json_auto_t *response = NULL;
     curl_off_t retry_after_s = 0;
     va_list arguments;
     va_start(arguments, path_format);
@@ -114,11 +121,8 @@ json_t *sl_kube_request(struct sl_kube_client *client, const char *method, json_
     va_end(arguments);
     curl_easy_setopt(client->curl, CURLOPT_URL, url);
     load_bearer_token(client);
-    const CURLcode result = perform_request(client->curl, method, body, &response);
+    json_auto_t *response = perform_request(client, method, body);
     json_decref(body);
-    client->status = 0;
-    if (result == CURLE_OK)
-        curl_easy_getinfo(client->curl, CURLINFO_RESPONSE_CODE, &client->status);
     const bool was_malformed = client->is_malformed;
     client->is_malformed = client->status / 100 == 2 && response == NULL;
     if (client->status / 100 == 2 && !client->is_malformed)
@@ -132,13 +136,10 @@ json_t *sl_kube_request(struct sl_kube_client *client, const char *method, json_
     if (client->status == 429 || client->status >= 500)
         sl_kube_limit_pause(&client->limit, (uint64_t)retry_after_s, sl_loop_now_ns());
     __atomic_fetch_add(&client->failures, 1, __ATOMIC_RELAXED);
-    const char *reason =
-        client->is_malformed ? "the response is not JSON" : sl_json_get_text(response, "message");
     if (client->status != status_before || client->is_malformed != was_malformed)
         SL_LOG(SL_LOG_WARNING,
-               "%s %s: status %ld (%s); if this persists, see FAILED REQUESTS in starling-kube(8)",
-               method, url, client->status,
-               result != CURLE_OK ? curl_easy_strerror(result) : reason);
+               "%s %s: %s; if this persists, see FAILED REQUESTS in starling-kube(8)", method, url,
+               client->is_malformed ? "the response is not JSON" : client->reason);
     return NULL;
 }
 

@@ -17,7 +17,8 @@ struct sl_kube_client {
     struct sl_kube_limit limit; /* rate limiter for callers; paused on 429 and 5xx */
     long status;                /* HTTP status of the last request, or 0 if the transfer failed */
     bool is_malformed;          /* the last response had a 2xx status but was not JSON */
-    uint64_t failures;          /* failed requests; also read by the metrics thread */
+    char reason[2 * CURL_ERROR_SIZE]; /* describes the last response or failed transfer */
+    uint64_t failures;                /* failed requests; also read by the metrics thread */
 };
 
 /**

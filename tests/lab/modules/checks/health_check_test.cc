@@ -220,7 +220,7 @@ TEST_F(HealthChecks, TcpAndHttpChecksTrackServerStateWithoutPrivileges)
     EXPECT_TRUE(cluster[0]->await_output({"members"}, "port,page"));
     Process server(net().inside(
         "2", {"python3", "-m", "http.server", "-b", "127.0.0.1", "-d", run_dir(), "80"}));
-    EXPECT_TRUE(shows("HTTP status 404"));
+    EXPECT_TRUE(shows("HTTP status 404: <!DOCTYPE HTML> <html"));
     std::ofstream(file) << "ok";
     EXPECT_TRUE(becomes("alive"));
     server.signal(SIGSTOP);
@@ -626,8 +626,8 @@ TEST_F(HealthChecks, HttpsCheckVerifiesHostAgainstCaFileUnlessDisabled)
     start("[check both]\n" + url + host + ca + "[check unverified]\ntls_verify = no\n" + url);
     EXPECT_TRUE(becomes("alive"));
     reload("[check no-ca]\n" + url + host + "[check no-host]\n" + url + ca);
-    EXPECT_TRUE(shows("'no-ca' failed: HTTP GET: SSL peer certificate"));
-    EXPECT_TRUE(shows("'no-host' failed: HTTP GET: SSL peer certificate"));
+    EXPECT_TRUE(shows("'no-ca' failed: HTTP GET: SSL certificate"));
+    EXPECT_TRUE(shows("'no-host' failed: HTTP GET: SSL: certificate subject name"));
 }
 
 TEST_F(HealthChecks, HealthListsEveryCheckAndDoctorNamesFailedOnes)
