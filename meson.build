@@ -95,7 +95,7 @@ if not meson.is_subproject()
   dep_ncurses = dependency('ncursesw')
   dep_smartcols = dependency('smartcols', version: '>=2.31')
   dep_microhttpd = dependency('libmicrohttpd', version: '>=0.9.75')
-  dep_curl = dependency('libcurl', version: '>=7.85')
+  dep_curl = dependency('libcurl', version: '>=7.87')
   dep_seccomp = dependency('libseccomp', version: '>=2.5')
 endif
 subdir('ports')
@@ -148,4 +148,5 @@ summary({'web_ui': has_live_page, 'xdp': dump_xdp != ['true'], 'ipsec_mb': dep_i
   section: 'Optional features', bool_yn: true)
 if get_option('tests')
   subdir('tests')
+  subdir('bench/records') # uses fixtures of the tests
 endif

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Checks the dependencies between source directories.
 
-- Includes follow the order bench, tests -> dataplane -> ports -> lib.
+- Includes follow the order bench, tests -> dataplane -> ports -> lib. A C++ benchmark may use the tests' fixtures.
 - Within a layer, each row of the table in README.md lists the components that a component may include. This is
   transitive, except for modules. A directory without a row belongs to its parent's component.
 - Outside modules/, only the files in MODULE_USERS include a module header.
@@ -189,7 +189,7 @@ def main():
                 bad += 1
                 continue
             for number, included, top in list_includes(path):
-                reason = check_include(directory, component, components, included, top)
+                reason = check_include("tests" if path.suffix == ".cc" else directory, component, components, included, top)
                 if reason:
                     print(f"{path.relative_to(ROOT)}:{number}: includes {included}: {reason}")
                     bad += 1
