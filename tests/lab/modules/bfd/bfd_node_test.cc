@@ -245,7 +245,7 @@ class BfdNodeWithBird : public RouterTest<Bird>
 {
 };
 
-/* Uses BIRD, because FRR does not support BFD authentication. */
+/* Uses BIRD, because Debian 12's FRR has no BFD authentication. */
 TEST_F(BfdNodeWithBird, SessionComesUpWithSha1Authentication)
 {
     const std::string file = run_dir() + "/bfd.password";
