@@ -12,6 +12,7 @@ test('bench-replicate', find_program('python3'), args: [files('replicate_test.py
   depends: [starling_cli, starling_bench, starling_sim], timeout: 300)
 test('hooks', find_program('python3'), args: files('hooks_test.py'), suite: 'tools')
 test('guards', find_program('python3'), args: [files('guards_test.py'), cc.cmd_array()[-1]], suite: ['tools', 'compiles'], timeout: 120)
+test('lint', find_program('python3'), args: [files('lint_test.py'), meson.project_build_root()], suite: ['tools', 'compiles'], timeout: 180)
 test('pages', find_program('python3'), args: files('pages_test.py'), suite: 'scripts')
 test('lease-model', find_program('python3'), args: files('lease_model_test.py'), suite: ['tools', 'compiles'], timeout: 120)
 test('table-model', find_program('python3'), args: [files('table_model_test.py'), table_model, 'Quick'], suite: 'tools', timeout: 300)
