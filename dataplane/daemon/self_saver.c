@@ -25,6 +25,16 @@
 #define ALL_LEFT   "members none"
 #define SELF_LEFT  "left"
 
+/* Record a service state, with the effect that sl_service_announce() has. */
+static void apply_service(struct sl_self_state *stored, enum sl_service service, uint64_t for_s,
+                          uint64_t until_s)
+{
+    const struct sl_saved_period period = {true, for_s, until_s}, none = {};
+    stored->window = service == SL_SERVICE_MAINTENANCE ? period : none;
+    if (service != SL_SERVICE_MAINTENANCE)
+        stored->drain = service == SL_SERVICE_DRAINING ? period : none;
+}
+
 /* Return true if the line is a valid service line. */
 static bool parse_service_line(struct sl_self_state *stored, const char *line)
 {
@@ -35,9 +45,7 @@ static bool parse_service_line(struct sl_self_state *stored, const char *line)
         bool needs_end = s == SL_SERVICE_MAINTENANCE;
         if (strcmp(name, sl_service_name((enum sl_service)s)) != 0 || (needs_end && for_s == 0))
             continue;
-        stored->service = s;
-        stored->for_s = for_s;
-        stored->until_s = until_s;
+        apply_service(stored, s, for_s, until_s);
         return true;
     }
     return false;
@@ -59,9 +67,9 @@ static void parse_member_line(struct sl_self_state *stored, const char *line)
 }
 
 /*
- * Parse the file, skipping unknown lines. A crash may leave parts of older contents, so the last
- * service line wins and an unterminated line is ignored. Return false if there is no service line,
- * which every version of the file has.
+ * Parse the file, skipping unknown lines. A crash may leave parts of older contents, so service
+ * lines apply in order and an unterminated line is ignored. Return false if there is no service
+ * line, which every version of the file has.
  */
 static bool parse_state(const char *text, size_t bytes, struct sl_self_state *stored)
 {
@@ -80,15 +88,25 @@ static bool parse_state(const char *text, size_t bytes, struct sl_self_state *st
     return has_service;
 }
 
+static int format_service_line(char *out, enum sl_service service, struct sl_saved_period period)
+{
+    const char *name = sl_service_name(service);
+    if (period.for_s == 0)
+        return snprintf(out, LINE_BYTES, "service %s\n", name);
+    return snprintf(out, LINE_BYTES, "service %s %" PRIu64 " %" PRIu64 "\n", name, period.for_s,
+                    period.until_s);
+}
+
 /* Format the contents of the state file into `out`, and return their length. */
 static size_t format_state(const struct sl_self_state *stored, char out[SL_SELF_TEXT_BYTES])
 {
-    int used = snprintf(out, SL_SELF_TEXT_BYTES, "service %s",
-                        sl_service_name((enum sl_service)stored->service));
-    if (stored->for_s != 0)
-        used += snprintf(out + used, SL_SELF_TEXT_BYTES - (size_t)used, " %" PRIu64 " %" PRIu64,
-                         stored->for_s, stored->until_s);
-    out[used++] = '\n';
+    int used = 0;
+    if (stored->drain.is_set)
+        used += format_service_line(out, SL_SERVICE_DRAINING, stored->drain);
+    if (stored->window.is_set)
+        used += format_service_line(out + used, SL_SERVICE_MAINTENANCE, stored->window);
+    if (used == 0)
+        used = format_service_line(out, SL_SERVICE_SERVING, (struct sl_saved_period){});
     for (uint32_t i = 0; i < stored->member_count; i++)
         used += snprintf(out + used, SL_SELF_TEXT_BYTES - (size_t)used, "member %s\n",
                          sl_endpoint_text(&stored->members[i]).text);
@@ -100,18 +118,35 @@ static size_t format_state(const struct sl_self_state *stored, char out[SL_SELF_
 }
 
 /*
- * Return the service state in effect at `now_s`. Cap the remaining time at the announced duration,
- * in case the clock was set back.
+ * Return the command that continues the period at `now_s`, or SERVING if it is over. Cap the
+ * remaining time at the announced duration, in case the clock was set back.
  */
-static struct sl_service_command effective_service_state(const struct sl_self_state *stored,
-                                                         uint64_t now_s)
+static struct sl_service_command remainder_of(struct sl_saved_period period,
+                                              enum sl_service service, uint64_t now_s)
 {
-    uint64_t left_s = stored->until_s > now_s ? stored->until_s - now_s : 0;
-    left_s = SL_MIN(left_s, stored->for_s);
+    uint64_t left_s = period.until_s > now_s ? period.until_s - now_s : 0;
+    left_s = SL_MIN(left_s, period.for_s);
     left_s = SL_MIN(left_s, SL_MAINTENANCE_NS_MAX / SL_SECOND_NS);
-    if (stored->for_s != 0 && left_s == 0)
+    if (!period.is_set || (period.for_s != 0 && left_s == 0))
         return (struct sl_service_command){.service = SL_SERVICE_SERVING};
-    return (struct sl_service_command){.service = stored->service, .for_ns = left_s * SL_SECOND_NS};
+    return (struct sl_service_command){.service = service, .for_ns = left_s * SL_SECOND_NS};
+}
+
+/* What remains of the saved periods. */
+struct remainders {
+    struct sl_service_command drain, window;
+};
+
+static struct remainders remainders_at(const struct sl_self_state *stored, uint64_t now_s)
+{
+    return (struct remainders){remainder_of(stored->drain, SL_SERVICE_DRAINING, now_s),
+                               remainder_of(stored->window, SL_SERVICE_MAINTENANCE, now_s)};
+}
+
+static const char *effective_service_name(const struct remainders *left)
+{
+    const bool has_window = left->window.service == SL_SERVICE_MAINTENANCE;
+    return sl_service_name(has_window ? SL_SERVICE_MAINTENANCE : left->drain.service);
 }
 
 /* ---- the file's path ---- */
@@ -142,9 +177,10 @@ static uint64_t now_s(void)
 /* Raise an alarm if a restart would lose the current service state. */
 static void update_save_alarm(const struct sl_self_saver *saver)
 {
-    const struct sl_service_command now = effective_service_state(&saver->current, now_s());
-    const struct sl_service_command next = effective_service_state(&saver->saved, now_s());
-    if (now.service == next.service && now.for_ns == next.for_ns)
+    const uint64_t at_s = now_s();
+    const struct remainders now = remainders_at(&saver->current, at_s);
+    const struct remainders next = remainders_at(&saver->saved, at_s);
+    if (memcmp(&now, &next, sizeof(now)) == 0)
         sl_alarms_clear(saver->alarms, SL_ALARM_SAVE_FAILED, "service");
     else
         sl_alarms_raise(saver->alarms, SL_ALARM_SAVE_FAILED, "service", 0,
@@ -152,8 +188,7 @@ static void update_save_alarm(const struct sl_self_saver *saver)
                         "or set the node's state manually after each restart",
                         "this node will revert to %s after a restart because it cannot save its "
                         "current state, %s: %s: %s",
-                        sl_service_name((enum sl_service)next.service),
-                        sl_service_name((enum sl_service)now.service), saver->path,
+                        effective_service_name(&next), effective_service_name(&now), saver->path,
                         sl_saved_file_strerror(saver->error));
 }
 
@@ -175,7 +210,7 @@ static void start_save(struct sl_self_saver *saver)
     sl_disk_thread_submit(&saver->disk);
 }
 
-static void read_state_file(struct sl_self_saver *saver, enum sl_service default_service)
+static void read_state_file(struct sl_self_saver *saver, bool starts_drained)
 {
     /*
      * Allow for twice the maximum size, because a crash during a write may leave the old contents
@@ -184,11 +219,12 @@ static void read_state_file(struct sl_self_saver *saver, enum sl_service default
     char text[2 * SL_SELF_TEXT_BYTES + 2];
     const ssize_t bytes = saver->fd < 0 ? -1 : pread(saver->fd, text, sizeof(text), 0);
     const char *problem = NULL;
-    saver->saved = (struct sl_self_state){.service = default_service};
     if (bytes < 0)
         problem = sl_saved_file_strerror(saver->fd < 0 ? saver->fd : -errno);
     else if (bytes > 0 && !parse_state(text, (size_t)bytes, &saver->saved))
         problem = "the file is damaged";
+    if (bytes <= 0 || problem != NULL)
+        saver->saved.drain.is_set = starts_drained;
     if (problem != NULL && access(saver->path, F_OK) == 0)
         SL_LOG(SL_LOG_WARNING, "%s: %s; if this node was draining, run `starling drain`",
                saver->path, problem);
@@ -221,15 +257,17 @@ static void on_service_state_applied(void *context, uint64_t token, int result)
 {
     struct sl_announcement *a = context;
     struct sl_self_saver *saver = a->saver;
-    const uint64_t for_s = (a->service.for_ns + 999999999u) / SL_SECOND_NS;
+    uint64_t for_s = (a->service.for_ns + 999999999u) / SL_SECOND_NS;
     (void)token;
     if (result != 0) {
         complete_announcements(a, result);
         return;
     }
-    saver->current.service = a->service.service;
-    saver->current.for_s = for_s;
-    saver->current.until_s = for_s != 0 ? now_s() + for_s : 0;
+    if (a->service.service == SL_SERVICE_MAINTENANCE && for_s == 0) {
+        apply_service(&saver->current, SL_SERVICE_DRAINING, 0, 0);
+        for_s = SL_MAINTENANCE_NS_DEFAULT / SL_SECOND_NS;
+    }
+    apply_service(&saver->current, a->service.service, for_s, now_s() + for_s);
     a->next = saver->waiting;
     saver->waiting = a;
     start_save(saver);
@@ -273,18 +311,25 @@ int sl_self_saver_announce_service_state(struct sl_self_saver *saver,
     return error;
 }
 
+static int restore_period(const struct sl_self_saver *saver, const struct sl_service_command *left)
+{
+    const struct sl_command command = {
+        .run = sl_service_announce, .arguments = left, .bytes = sizeof(*left)};
+    return left->service != SL_SERVICE_SERVING ? saver->node->submit(saver->node->context, &command)
+                                               : 0;
+}
+
 static int restore_service_state(const struct sl_self_saver *saver)
 {
-    const struct sl_service_command service = effective_service_state(&saver->current, now_s());
-    const struct sl_command command = {
-        .run = sl_service_announce, .arguments = &service, .bytes = sizeof(service)};
-    if (service.service == SL_SERVICE_SERVING)
+    const struct remainders left = remainders_at(&saver->current, now_s());
+    if (left.drain.service == SL_SERVICE_SERVING && left.window.service == SL_SERVICE_SERVING)
         return 0;
     SL_LOG(SL_LOG_NOTICE,
            "this node starts in the %s state, as set by %s or node.start_drained; run `starling "
            "resume` to return the node to service",
-           sl_service_name((enum sl_service)service.service), saver->path);
-    return saver->node->submit(saver->node->context, &command);
+           effective_service_name(&left), saver->path);
+    const int error = restore_period(saver, &left.drain);
+    return error != 0 ? error : restore_period(saver, &left.window);
 }
 
 /* ---- Saved member addresses ---- */
@@ -475,8 +520,7 @@ int sl_self_saver_open(struct sl_self_saver *saver, const struct sl_options *opt
                                .disk = {.job = write_state_file, .context = saver, .wake = wake}};
     build_state_file_path(saver, options);
     saver->fd = sl_saved_file_open(saver->path);
-    read_state_file(saver,
-                    options->config.start_drained ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING);
+    read_state_file(saver, options->config.start_drained);
     int error = restore_members(saver);
     if (error == 0)
         error = restore_service_state(saver);

@@ -18,25 +18,31 @@
 
 __BEGIN_DECLS
 
+/* A drain or a maintenance window. */
+struct sl_saved_period {
+    bool is_set;
+    uint64_t for_s;   /* duration, or 0 if indefinite */
+    uint64_t until_s; /* Unix time at which it ends */
+};
+
 /*
  * Persistent state: the service state set by the operator, and member addresses for rejoining the
  * cluster. The file contains these kinds of lines:
  *
+ *   service draining                      continues beneath a maintenance window that follows
  *   service maintenance 600 1797570824    duration in seconds, and end as Unix time
  *   member 192.0.2.1:7947
  *   members none                          all saved members have left
  *   left                                  this node left with `starling leave`
  */
 struct sl_self_state {
-    uint32_t service; /* enum sl_service */
-    uint64_t for_s;   /* duration of the service state, or 0 if indefinite */
-    uint64_t until_s; /* Unix time at which the service state expires */
+    struct sl_saved_period drain, window;
     bool had_peers, has_left;
     uint32_t member_count;
     struct sl_endpoint members[SL_FORMER_PEERS_MAX];
 };
 
-#define SL_SELF_TEXT_BYTES (64 + SL_FORMER_PEERS_MAX * 64)
+#define SL_SELF_TEXT_BYTES (192 + SL_FORMER_PEERS_MAX * 64)
 
 struct sl_self_saver {
     const struct sl_node_access *node;

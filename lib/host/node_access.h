@@ -145,6 +145,7 @@ struct sl_node_info {
     uint32_t max_members;
     uint32_t workers;
     uint32_t alarm_count;
+    bool drains_after_window; /* see sl_service_drains_after_window() */
     char cluster[SL_NAME_BYTES_MAX + 1];
     char profile[8];
     char port[64]; /* configured device */

@@ -3,7 +3,7 @@
 /*
  * Service state: whether a member is ready for work, as opposed to merely reachable. It is stored
  * under a reserved key of the key-value state (kv_state.h). A member in maintenance is exempt
- * from failure detection, so maintenance must have a deadline.
+ * from failure detection, so maintenance is a window with a deadline. A drain continues beneath it.
  */
 #include <stdint.h>
 
@@ -44,10 +44,13 @@ enum sl_service_guard {
     SL_GUARD_ONLY, /* return the result of the check, and change nothing */
 };
 
+/* Length of a maintenance window for which no duration is given. It allows for a reboot. */
+#define SL_MAINTENANCE_NS_DEFAULT (1800 * SL_SECOND_NS)
+
 struct sl_service_command {
     /*
-     * Time until the node reverts to SERVING, at most SL_MAINTENANCE_NS_MAX. Use 0 for no limit,
-     * except with MAINTENANCE.
+     * Duration of the state, at most SL_MAINTENANCE_NS_MAX, or 0 for no limit. MAINTENANCE without
+     * a limit is a window of SL_MAINTENANCE_NS_DEFAULT, and a drain without a limit.
      */
     uint64_t for_ns;
     uint32_t service; /* enum sl_service */
@@ -63,6 +66,9 @@ struct sl_service_command {
  */
 int sl_service_announce(struct sl_engine *engine, uint64_t now_ns, const void *command,
                         uint32_t bytes);
+
+/* Return true if this node will be draining when its maintenance window ends. Any thread. */
+bool sl_service_drains_after_window(const struct sl_engine *engine);
 
 /** Buffer size for a comma-separated list of failed health checks. */
 #define SL_FAILED_CHECKS_SIZE 128

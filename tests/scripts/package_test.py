@@ -236,14 +236,16 @@ class Package(unittest.TestCase):
 
 class Upgrade(unittest.TestCase):
     def run_postinst(self, check="exit 0", is_running=True, action="configure", env=None,
-                     command='/usr/sbin/starlingd -c \\\n "my file"'):
-        """Runs postinst with `check` as the body of the new starlingd. In place of the restart, it prints "restart"."""
+                     command='/usr/sbin/starlingd -c \\\n "my file"', cli="exit 0", skips_restart=False):
+        """Runs postinst with `check` and `cli` as the bodies of starlingd and starling. For a restart, it prints "restart"."""
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (root / "units").mkdir()
         (root / "old").mkdir()
         (root / "old/starlingd").symlink_to("/bin/cat")
         (root / "starlingd").write_text(f"#!/bin/sh\n{check}\n")
         (root / "starlingd").chmod(0o755)
+        (root / "starling").write_text(f"#!/bin/sh\n{cli}\n")
+        (root / "starling").chmod(0o755)
         (root / "systemd-sysusers").write_text(f'#!/bin/sh\necho "$@" >{root}/accounts\n')
         (root / "systemd-sysusers").chmod(0o755)
         (root / "unit").write_text(f"ExecStart=/usr/sbin/starlingd -c default\n# drop-in\nExecStart=\nExecStart={command}\n")
@@ -255,7 +257,7 @@ class Upgrade(unittest.TestCase):
             fakes += f"systemctl() {{ if [ $1 = cat ]; then cat {root}/unit; else echo {pid}; fi; }}\n"
             result = subprocess.run(["sh", "-c", fakes + script, "postinst", action, "1.0.0-1"], text=True,
                                     capture_output=True, env=env)
-        self.assertEqual(result.returncode == 0, "restart" in result.stdout)
+        self.assertEqual(result.returncode == 0 and not skips_restart, "restart" in result.stdout)
         return result
 
     def test_daemon_is_restarted_if_new_release_accepts_its_options(self):
@@ -281,6 +283,29 @@ class Upgrade(unittest.TestCase):
 
     def test_operator_can_skip_check(self):
         self.assertEqual(0, self.run_postinst(check="exit 2", env={"STARLING_SKIP_CHECK": "1"}).returncode)
+
+    def test_daemon_keeps_running_if_it_has_only_copy_of_table(self) -> None:
+        for env in None, {"STARLING_SKIP_CHECK": "1"}:
+            result = self.run_postinst(cli="exit 1", env=env)
+            self.assertEqual(1, result.returncode)
+            self.assertIn("dpkg --configure starling", result.stderr)
+
+    def test_rollback_succeeds_without_discarding_only_copy(self) -> None:
+        for action in "abort-upgrade", "abort-remove", "abort-deconfigure":
+            self.assertEqual(0, self.run_postinst(cli="exit 1", action=action, skips_restart=True).returncode)
+
+    def test_tables_are_checked_through_socket_of_unit(self) -> None:
+        for command, options in {'/usr/sbin/starlingd -c "my file"': "<--config=my file>",
+                                 "/bin/taskset -c 1 starlingd --config=a --control.socket b": "<--config=a><--socket=b>",
+                                 "starlingd --config $FILE": ""}.items():
+            result = self.run_postinst(cli='printf "<%s>" "$@" >&2; echo >&2', command=command)
+            self.assertIn(f"<maintenance><--check-tables>{options}\n", result.stderr)
+
+    def test_tables_of_stopped_or_unresponsive_daemon_do_not_block_upgrade(self) -> None:
+        self.assertEqual(0, self.run_postinst(cli="exit 1", is_running=False).returncode)
+        result = self.run_postinst(cli="exit 3")
+        self.assertEqual(0, result.returncode)
+        self.assertIn("not checking the tables", result.stderr)
 
     def test_configuration_of_stopped_daemon_does_not_block_upgrade(self):
         self.assertEqual(0, self.run_postinst(check="exit 2", is_running=False).returncode)

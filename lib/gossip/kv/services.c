@@ -35,16 +35,45 @@ static enum sl_service parse_service_state(const char *value, uint32_t value_byt
 }
 
 /* Maintenance suspends failure detection, so it must have a time limit. */
-static bool is_valid_duration(enum sl_service service, bool has_end, uint64_t for_ns)
-{
-    return has_end ? for_ns <= SL_MAINTENANCE_NS_MAX : service != SL_SERVICE_MAINTENANCE;
-}
-
 bool sl_service_is_valid_record(const struct sl_state_record *record)
 {
-    return is_valid_duration(
-        parse_service_state(record->text + record->key_bytes, record->value_bytes), record->has_ttl,
-        record->left_ms * SL_MILLISECOND_NS);
+    if (record->has_ttl)
+        return record->left_ms * SL_MILLISECOND_NS <= SL_MAINTENANCE_NS_MAX;
+    return parse_service_state(record->text + record->key_bytes, record->value_bytes) !=
+           SL_SERVICE_MAINTENANCE;
+}
+
+/* The reasons for which this node is out of service, as described in struct sl_engine. */
+struct absence {
+    uint64_t window_end_ns, drain_end_ns;
+    bool is_drained;
+};
+
+static struct absence load_absence(const struct sl_engine *e)
+{
+    return (struct absence){__atomic_load_n(&e->window_end_ns, __ATOMIC_RELAXED),
+                            __atomic_load_n(&e->drain_end_ns, __ATOMIC_RELAXED),
+                            __atomic_load_n(&e->is_drained, __ATOMIC_RELAXED)};
+}
+
+/* Return this node's state at a given time, apart from health checks, and how long it lasts. */
+static struct sl_service_command state_at(struct absence absence, uint64_t at_ns)
+{
+    if (at_ns < absence.window_end_ns)
+        return (struct sl_service_command){.service = SL_SERVICE_MAINTENANCE,
+                                           .for_ns = absence.window_end_ns - at_ns};
+    if (absence.is_drained || absence.drain_end_ns == UINT64_MAX)
+        return (struct sl_service_command){.service = SL_SERVICE_DRAINING};
+    if (at_ns < absence.drain_end_ns)
+        return (struct sl_service_command){.service = SL_SERVICE_DRAINING,
+                                           .for_ns = absence.drain_end_ns - at_ns};
+    return (struct sl_service_command){.service = SL_SERVICE_SERVING};
+}
+
+bool sl_service_drains_after_window(const struct sl_engine *e)
+{
+    const struct absence absence = load_absence(e);
+    return state_at(absence, absence.window_end_ns).service == SL_SERVICE_DRAINING;
 }
 
 static void emit_service_event(struct sl_engine *e, uint32_t slot, enum sl_service service)
@@ -104,25 +133,34 @@ static void update_service_state(struct sl_engine *e, uint32_t slot, enum sl_ser
         emit_service_event(e, slot, by_key);
 }
 
+/*
+ * Enter the next state at once, so that the ALIVE record shows no gap between a window and a drain.
+ * The timer rewrites the key, because the store cannot be written from its own callback.
+ */
+static void handle_own_key_expiry(struct sl_engine *e)
+{
+    const enum sl_service next = state_at(load_absence(e), e->now_ns).service;
+    update_service_state(e, e->self_slot, next);
+    if (next != SL_SERVICE_SERVING || e->checks.failed_names[0] != '\0') {
+        e->is_service_key_stale = true;
+        sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns);
+    }
+}
+
 void sl_service_handle_key_change(struct sl_engine *e, const struct sl_items_change *change)
 {
     const char *value = change->cold->text + change->cold->key_bytes;
     const uint32_t slot = sl_view_find(e->view, change->cold->originator_id, NULL);
     /* Always signal a change, because the key's list of failed health checks may differ. */
     sl_engine_mark_changed(e, change->cold->originator_id);
-    if (slot != SL_SLOT_NONE)
-        update_service_state(e, slot,
-                             change->type == SL_ITEMS_SET
-                                 ? parse_service_state(value, change->cold->value_bytes)
-                                 : SL_SERVICE_SERVING);
-    /*
-     * A timed drain has expired while health checks are failing, so rewrite the service key. Use
-     * the timer, because the store cannot be written from its own callback.
-     */
-    if (slot == e->self_slot && change->type != SL_ITEMS_SET && e->checks.failed_names[0] != '\0') {
-        e->is_service_key_stale = true;
-        sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns);
-    }
+    if (slot == SL_SLOT_NONE)
+        return;
+    if (change->type == SL_ITEMS_SET)
+        update_service_state(e, slot, parse_service_state(value, change->cold->value_bytes));
+    else if (slot == e->self_slot)
+        handle_own_key_expiry(e);
+    else
+        update_service_state(e, slot, SL_SERVICE_SERVING);
 }
 
 void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
@@ -134,13 +172,12 @@ void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
         update_service_state(e, slot, SL_SERVICE_SERVING);
 }
 
-static int write_service_key(struct sl_engine *e, uint64_t now_ns, enum sl_service service,
-                             uint64_t ttl_ns)
+static int write_service_key(struct sl_engine *e, uint64_t now_ns, struct sl_service_command state)
 {
-    struct sl_kv_write write = {.ttl_ns = ttl_ns, .key_bytes = sizeof(SL_SERVICE_KEY) - 1};
+    struct sl_kv_write write = {.ttl_ns = state.for_ns, .key_bytes = sizeof(SL_SERVICE_KEY) - 1};
     const int bytes =
         snprintf(write.bytes, sizeof(write.bytes), SL_SERVICE_KEY "%s%s%s",
-                 sl_service_name(apply_health_checks(e, service)),
+                 sl_service_name(apply_health_checks(e, state.service)),
                  e->checks.failed_names[0] != '\0' ? " " : "", e->checks.failed_names);
     write.value_bytes = (uint16_t)(bytes - write.key_bytes);
     return sl_kv_write(e, now_ns, &write);
@@ -158,19 +195,14 @@ void sl_service_refresh(struct sl_engine *e)
     sl_pending_update_claim(e);
     if (!e->is_service_key_stale || e->phase >= SL_PHASE_LEAVING)
         return;
-    struct sl_kv_item item;
-    const bool has_key = read_service_key(e, e->self_id, e->now_ns, &item);
-    const enum sl_service service =
-        has_key ? parse_service_state((const char *)item.value, item.value_bytes)
-                : SL_SERVICE_SERVING;
-    e->is_service_key_stale =
-        write_service_key(e, e->now_ns, service, has_key ? item.left_ns : 0) != 0;
+    const struct sl_service_command state = state_at(load_absence(e), e->now_ns);
+    e->is_service_key_stale = write_service_key(e, e->now_ns, state) != 0;
     if (e->is_service_key_stale) {
         /*
          * The key could not be written, so retry later. Update the ALIVE record now, which is
          * enough to take this node out of rotation.
          */
-        update_service_state(e, e->self_slot, service);
+        update_service_state(e, e->self_slot, state.service);
         sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns + WRITE_RETRY_NS);
     }
 }
@@ -227,27 +259,54 @@ void sl_service_get_failed_checks(const struct sl_engine *e, uint64_t id, uint64
         snprintf(names, SL_FAILED_CHECKS_SIZE, "%s", space + 1);
 }
 
-int sl_service_publish_state(struct sl_engine *e, uint64_t now_ns,
-                             const struct sl_service_command *command)
+static int publish_absence(struct sl_engine *e, uint64_t now_ns, struct absence absence)
 {
-    int error = write_service_key(e, now_ns, (enum sl_service)command->service, command->for_ns);
-    if (error == 0)
-        e->is_drained = false; /* a new announcement ends the automatic draining */
-    return error;
+    const int error = write_service_key(e, now_ns, state_at(absence, now_ns));
+    if (error != 0)
+        return error;
+    __atomic_store_n(&e->window_end_ns, absence.window_end_ns, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->drain_end_ns, absence.drain_end_ns, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->is_drained, absence.is_drained, __ATOMIC_RELAXED);
+    return 0;
+}
+
+int sl_service_set_policy_drain(struct sl_engine *e, bool is_drained)
+{
+    struct absence absence = load_absence(e);
+    absence.is_drained = is_drained;
+    return is_drained == e->is_drained ? 0 : publish_absence(e, e->now_ns, absence);
+}
+
+/* A maintenance window replaces only an earlier window. The other commands replace everything. */
+static struct absence apply_command(struct absence earlier, uint64_t now_ns,
+                                    const struct sl_service_command *command)
+{
+    /* A TTL counts from the start of a millisecond, and the key must not expire before its state.
+     */
+    const uint64_t start_ns = now_ns - now_ns % SL_MILLISECOND_NS;
+    const uint64_t end_ns = command->for_ns != 0 ? start_ns + command->for_ns : UINT64_MAX;
+    if (command->service != SL_SERVICE_MAINTENANCE)
+        return (struct absence){.drain_end_ns =
+                                    command->service == SL_SERVICE_DRAINING ? end_ns : 0};
+    if (command->for_ns == 0)
+        return (struct absence){start_ns + SL_MAINTENANCE_NS_DEFAULT, end_ns, earlier.is_drained};
+    return (struct absence){end_ns, earlier.drain_end_ns, earlier.is_drained};
 }
 
 int sl_service_announce(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
 {
     const struct sl_service_command *command = arguments;
     if (bytes != sizeof(*command) || command->service >= SL_SERVICE_UNHEALTHY ||
-        !is_valid_duration(command->service, command->for_ns != 0, command->for_ns))
+        command->for_ns > SL_MAINTENANCE_NS_MAX)
         return -EINVAL;
     SL_MODULES_WITH (sl_modules, prepare_service, m) {
         const int error = m->prepare_service(e, now_ns, command);
         if (error != 0)
             return error;
     }
-    return command->guard == SL_GUARD_ONLY ? 0 : sl_service_publish_state(e, now_ns, command);
+    if (command->guard == SL_GUARD_ONLY)
+        return 0;
+    return publish_absence(e, now_ns, apply_command(load_absence(e), now_ns, command));
 }
 
 enum sl_service sl_service_get_state(const struct sl_engine *e, uint64_t id)

@@ -24,9 +24,11 @@ bool sl_service_is_valid_record(const struct sl_state_record *record);
 /* Handle a change to a member's service key. */
 void sl_service_handle_key_change(struct sl_engine *e, const struct sl_items_change *change);
 
-/* Like sl_service_announce(), but skip validation and the modules' prepare_service hooks. */
-int sl_service_publish_state(struct sl_engine *e, uint64_t now_ns,
-                             const struct sl_service_command *command);
+/*
+ * Begin or end the drain that a stale policy requires. It is independent of the state that
+ * sl_service_announce() has set. Return 0 or an error of sl_kv_set().
+ */
+int sl_service_set_policy_drain(struct sl_engine *e, bool is_drained);
 
 /*
  * Bring this node's service key and ALIVE record up to date. This is the handler of

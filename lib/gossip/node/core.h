@@ -101,7 +101,7 @@ struct sl_engine {
     struct sl_planes *planes; /* NULL on a single-plane node */
     bool has_crash_notice;    /* the host has enabled crash notices */
     bool is_revoked;          /* a policy record has revoked this node */
-    bool is_drained;          /* this node announced DRAINING because its policy is stale */
+    bool is_drained;          /* this node drains because its policy is stale */
     uint64_t wall_us;         /* Unix time at which now_ns was 0 */
     bool has_changed;    /* a member changed, so sl_engine_step() must increment `generation` */
     uint64_t generation; /* counts changes to members; read by other threads */
@@ -109,7 +109,12 @@ struct sl_engine {
     struct sl_slices *slices;
 
     struct sl_check_results checks; /* this node's failed health checks */
-    bool is_service_key_stale;      /* SL_SERVICE_KEY does not list them yet */
+    bool is_service_key_stale;      /* SL_SERVICE_KEY must be rewritten */
+    /*
+     * When the maintenance window and the drain that were announced end: 0 if there is none, and
+     * UINT64_MAX for never. Other threads read them, and is_drained.
+     */
+    uint64_t window_end_ns, drain_end_ns;
 
     /* Workers read this for every frame, so it is aligned to avoid false sharing. */
     struct sl_fast fast __attribute__((aligned(SL_CACHE_LINE)));

@@ -106,24 +106,6 @@ static void emit_freshness_event(struct sl_engine *e, bool is_stale)
 }
 
 /*
- * Drain or resume without overriding a state set by the operator. Return false if the write fails.
- */
-static bool announce_service(struct sl_engine *e, bool must_drain)
-{
-    const struct sl_service_command command = {.service = must_drain ? SL_SERVICE_DRAINING
-                                                                     : SL_SERVICE_SERVING};
-    const enum sl_service service = sl_service_get_state(e, e->self_id);
-    bool is_due = must_drain ? service == SL_SERVICE_SERVING || service == SL_SERVICE_UNHEALTHY
-                             : e->is_drained;
-    if (!is_due)
-        return true;
-    if (sl_service_publish_state(e, e->now_ns, &command) != 0)
-        return false;
-    e->is_drained = must_drain;
-    return true;
-}
-
-/*
  * Publish changes to the freshness and drain state. If a write fails, the next poll reschedules it.
  */
 static void announce_changes(struct sl_engine *e, struct sl_freshness_state *state)
@@ -131,7 +113,8 @@ static void announce_changes(struct sl_engine *e, struct sl_freshness_state *sta
     const char *level = state->is_stale ? "stale" : "fresh";
     if (state->announced_stale != state->is_stale && sl_freshness_publish_level(e, level))
         state->announced_stale = state->is_stale;
-    if (state->announced_drain != state->must_drain && announce_service(e, state->must_drain))
+    if (state->announced_drain != state->must_drain &&
+        sl_service_set_policy_drain(e, state->must_drain) == 0)
         state->announced_drain = state->must_drain;
 }
 

@@ -235,6 +235,7 @@ void sl_inspection_fill_node_info(struct sl_inspection *inspection, struct sl_no
     info->max_members = inspection->reader.config->max_members;
     info->alarm_count = sl_alarms_copy(inspection->alarms, info->alarms);
     info->last_event = sl_feed_sequence(inspection->feed);
+    info->drains_after_window = sl_service_drains_after_window(engine);
     info->view_hash = __atomic_load_n(&summary->view_hash, __ATOMIC_RELAXED);
 }
 

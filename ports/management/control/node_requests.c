@@ -103,9 +103,13 @@ static void complete_set_service(void *context, uint64_t token, int status)
         return;
     }
     struct sl_node_info node = {.needed_for = ""};
-    if (status < 0)
-        (void)call->node->info(call->node->context, &node);
-    if (status == -ENODATA) {
+    (void)call->node->info(call->node->context, &node);
+    if (status == 0 && sl_json_field_equals(call->arguments, "service", "maintenance")) {
+        const enum sl_service next =
+            node.drains_after_window ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING;
+        status =
+            sl_call_set_result(call, json_pack("{s:s}", "next_service", sl_service_name(next)));
+    } else if (status == -ENODATA) {
         status = sl_call_fail(call, EBUSY,
                               "this node has the only current copy of the table of %s; start or "
                               "resume another candidate and wait for its copy, or add --force",
@@ -133,10 +137,9 @@ static int handle_set_service(struct sl_call *call)
         return -EBADMSG;
     const struct sl_service_command service = {(uint64_t)for_ns, sl_service_from_name(name),
                                                force ? SL_GUARD_OFF : SL_GUARD_ON};
-    if (service.service >= SL_SERVICE_UNHEALTHY || service.for_ns > SL_MAINTENANCE_NS_MAX ||
-        (service.service == SL_SERVICE_MAINTENANCE && for_ns == 0))
+    if (service.service >= SL_SERVICE_UNHEALTHY || service.for_ns > SL_MAINTENANCE_NS_MAX)
         return sl_call_fail(call, EINVAL,
-                            "the service state is invalid, or duration_ns is missing or too large");
+                            "the service state is invalid, or duration_ns is too large");
     const int error =
         call->node->announce(call->node->context, &service, complete_set_service, call);
     return error != 0 ? error : SL_CALL_PENDING;

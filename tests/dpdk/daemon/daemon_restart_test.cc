@@ -2,6 +2,8 @@
 /* The state that a node keeps across a restart. */
 #include <sys/resource.h>
 
+#include <sstream>
+
 #include "tests/dpdk/daemon/daemon_fixture.h"
 
 namespace
@@ -21,6 +23,17 @@ class DaemonRestart : public Daemon
     std::string saved() const
     {
         return directory + "/test.self.saved";
+    }
+    void move_saved_deadlines_back(long long seconds) const
+    {
+        std::string text, kind, name;
+        std::ifstream file(saved());
+        for (std::string line; std::getline(file, line); text += line + "\n") {
+            long long for_s, until_s;
+            if (std::istringstream(line) >> kind >> name >> for_s >> until_s)
+                line.replace(line.rfind(' ') + 1, line.npos, std::to_string(until_s - seconds));
+        }
+        std::ofstream(saved()) << text;
     }
 };
 
@@ -53,6 +66,41 @@ TEST_F(DaemonRestart, MaintenanceExpiresWhileNodeIsDown)
     start();
     ASSERT_TRUE(wait_for_log("is up")) << log_text;
     EXPECT_EQ(run_cli("health"), "State: serving\n");
+}
+
+TEST_F(DaemonRestart, DrainRemainsIfWindowExpiresWhileNodeIsDown)
+{
+    const std::pair<std::vector<std::string>, std::string> cases[] = {
+        {{"maintenance"}, "draining"},
+        {{"drain", "maintenance --for 10m"}, "draining"},
+        {{"drain --for 2h", "maintenance --for 10m"}, "draining"},
+        {{"drain --for 5m", "maintenance --for 10m"}, "serving"},
+        {{"maintenance", "resume", "maintenance --for 10m"}, "serving"},
+    };
+    start();
+    ASSERT_TRUE(wait_for_log("is up")) << log_text;
+    for (const auto &[commands, next] : cases) {
+        SCOPED_TRACE(commands[0]);
+        std::string reply;
+        for (const std::string &command : commands)
+            reply = run_cli(command);
+        EXPECT_TRUE(reply.ends_with(", then " + next + "\n")) << reply;
+        move_saved_deadlines_back(3600);
+        restart(SIGKILL);
+        EXPECT_EQ(run_cli("health"), "State: " + next + "\n");
+    }
+}
+
+TEST_F(DaemonRestart, RestoredWindowEndsInRestoredDrain)
+{
+    std::ofstream(saved()) << "service draining\nservice maintenance 1 " << time(nullptr) + 600
+                           << "\n";
+    start();
+    ASSERT_TRUE(wait_for_log("starts in the maintenance state") && wait_for_log("is up"));
+    std::string state;
+    while ((state = run_cli("health")) == "State: maintenance\n")
+        poll(nullptr, 0, 100);
+    EXPECT_EQ(state, "State: draining\n");
 }
 
 TEST_F(DaemonRestart, UnwritableStateDirectoryRaisesAlarm)

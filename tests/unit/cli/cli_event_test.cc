@@ -155,7 +155,7 @@ TEST_F(CliEvent, MaintenanceDrainAndResumeSetServiceState)
     ASSERT_EQ(run({"maintenance"}), 0) << err_;
     EXPECT_EQ(out_.find("State: maintenance until 20"), 0u) << out_;
     EXPECT_EQ(fake_.service.service, (uint32_t)SL_SERVICE_MAINTENANCE);
-    EXPECT_EQ(fake_.service.for_ns, 1800000000000u);
+    EXPECT_EQ(fake_.service.for_ns, 0u);
     ASSERT_EQ(run({"drain", "--for", "5m", "--json"}), 0) << err_;
     EXPECT_GT(json_integer_value(json_object_get(parse(out_).get(), "until_ns")),
               1700000000000000000);

@@ -41,9 +41,9 @@ TEST_F(Control, ValidatesEventAndServiceRequests)
     EXPECT_EQ(fake_.sent, std::vector<std::string>{"abc"});
 
     const std::tuple<const char *, int64_t, int> services[] = {
-        {"draining", 0, 0},         {"maintenance", 1, 0},
-        {"maintenance", 0, EINVAL}, {"draining", SL_MAINTENANCE_NS_MAX + 1, EINVAL},
-        {"draining", -1, EINVAL},   {"napping", 0, EINVAL},
+        {"draining", 0, 0},       {"maintenance", 1, 0},
+        {"maintenance", 0, 0},    {"draining", SL_MAINTENANCE_NS_MAX + 1, EINVAL},
+        {"draining", -1, EINVAL}, {"napping", 0, EINVAL},
     };
     for (const auto &[service, for_ns, status] : services)
         EXPECT_EQ(request_status(fd, "set-service",

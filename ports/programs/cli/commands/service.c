@@ -14,10 +14,9 @@
 #include "ports/programs/cli/table.h"
 #include "ports/programs/cli/text.h"
 
-#define DEFAULT_MAINTENANCE_NS (30ull * 60 * SL_SECOND_NS)
-
-/* Print the service state and, unless duration_ns is 0, the time at which it ends. */
-static int print_service(const struct sl_cli *cli, const char *name, uint64_t duration_ns)
+/* Print the service state and, unless duration_ns is 0, when it ends and which state follows. */
+static int print_service(const struct sl_cli *cli, const char *name, uint64_t duration_ns,
+                         const char *next)
 {
     struct tm local;
     char until[32];
@@ -25,14 +24,15 @@ static int print_service(const struct sl_cli *cli, const char *name, uint64_t du
     if (cli->json)
         return sl_cli_print_json(
             cli,
-            json_pack("{s:s, s:o}", "service", name, "until_ns",
-                      duration_ns != 0 ? json_integer((json_int_t)until_ns) : json_null()),
+            json_pack("{s:s, s:o, s:s?}", "service", name, "until_ns",
+                      duration_ns != 0 ? json_integer((json_int_t)until_ns) : json_null(),
+                      "next_service", duration_ns != 0 ? next : NULL),
             0);
     time_t seconds = (time_t)(until_ns / SL_SECOND_NS);
     localtime_r(&seconds, &local);
     strftime(until, sizeof(until), "%F %T", &local);
     if (duration_ns != 0)
-        printf("State: %s until %s, then serving\n", name, until);
+        printf("State: %s until %s, then %s\n", name, until, next);
     else
         printf("State: %s\n", name);
     return SL_CLI_OK;
@@ -109,46 +109,106 @@ static int run_health(struct sl_cli *cli, int argc, char **argv)
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:s, s:O*}", "service", name, "checks", checks),
                                  0);
-    code = print_service(cli, name, 0);
+    code = print_service(cli, name, 0, NULL);
     return json_array_size(checks) > 0 ? sl_cli_print_table(cli, headings, 0, checks, add_check_row)
                                        : code;
+}
+
+static int print_may_stop(const struct sl_cli *cli, const char *text)
+{
+    if (cli->json)
+        return sl_cli_print_json(cli, json_pack("{s:b}", "may_stop", true), 0);
+    puts(text);
+    return SL_CLI_OK;
 }
 
 static int check_stop(struct sl_cli *cli)
 {
     const int code = sl_cli_request(cli, "may-stop", NULL, NULL);
+    return code != SL_CLI_OK ? code : print_may_stop(cli, "No group depends on this node.");
+}
+
+/*
+ * Return true if a table's status shows a current copy on another node. An owner lists its
+ * standbys. A standby lists itself, with a state that is unknown if it has lost the owner.
+ */
+static bool shows_other_copy(const json_t *table)
+{
+    const json_t *standbys = json_object_get(table, "standbys"), *standby;
+    if (sl_json_get_u64(table, "term") == 0)
+        return sl_json_get_text(table, "owner")[0] != '\0' &&
+               !sl_json_field_equals(json_array_get(standbys, 0), "state", "unknown");
+    size_t i;
+    json_array_foreach(standbys, i, standby)
+    {
+        if (sl_json_field_equals(standby, "state", "verified"))
+            return true;
+    }
+    return false;
+}
+
+/* Return the first table that has keys and shows no other copy, or NULL. */
+static const json_t *find_unreplicated_table(const json_t *tables)
+{
+    const json_t *table;
+    size_t i;
+    json_array_foreach(tables, i, table)
+    {
+        if (sl_json_get_u64(table, "keys") > 0 && !shows_other_copy(table))
+            return table;
+    }
+    return NULL;
+}
+
+/*
+ * Implement --check-tables. During an upgrade it asks the previous release's daemon, so it uses
+ * only stable requests. The status of a table without an owner says nothing about other copies, so
+ * may-stop has the last word. By itself, that request would also refuse for the sake of a VIP.
+ */
+static int check_tables(struct sl_cli *cli)
+{
+    json_auto_t *tables = NULL;
+    const int code = sl_cli_request_list(cli, "tables", NULL, &tables);
     if (code != SL_CLI_OK)
         return code;
-    if (cli->json)
-        return sl_cli_print_json(cli, json_pack("{s:b}", "may_stop", true), 0);
-    puts("No group depends on this node.");
-    return SL_CLI_OK;
+    const json_t *table = find_unreplicated_table(tables);
+    if (table == NULL ||
+        (sl_cli_try_request(cli, "may-stop", NULL, NULL) == SL_CLI_OK && cli->client.refusal == 0))
+        return print_may_stop(cli, "No table depends on this node.");
+    return sl_cli_fail(cli, SL_CLI_REFUSED,
+                       "no other node is known to have a current copy of table '%s'; start another "
+                       "candidate, and wait until `starling group` shows its copy as verified",
+                       sl_text_sanitized_json_field(table, "table").text);
 }
 
 static int set_service_state(struct sl_cli *cli, int argc, char **argv, enum sl_service service)
 {
     const char *name = sl_service_name(service);
-    uint64_t duration_ns = service == SL_SERVICE_MAINTENANCE ? DEFAULT_MAINTENANCE_NS : 0;
+    json_auto_t *reply = NULL;
+    uint64_t duration_ns = 0;
     struct sl_node_info info;
-    bool force = false, check = false;
+    bool force = false;
+    int (*check)(struct sl_cli *cli) = NULL;
     for (int option; (option = sl_cli_next_option(cli, argc, argv)) != -1;) {
         if (option == 'F')
             force = true;
         else if (option == 'C')
-            check = true;
+            check = check_stop;
+        else if (option == 'T')
+            check = check_tables;
         else
             duration_ns = sl_cli_parse_duration(cli, "--for", optarg, SL_MAINTENANCE_NS_MAX);
     }
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
-    if (check)
-        return force ? SL_CLI_OK : check_stop(cli);
+    if (check != NULL)
+        return force ? SL_CLI_OK : check(cli);
     int code = sl_cli_check_revocation(cli, &info);
     if (code == SL_CLI_OK)
         code = sl_cli_request(cli, "set-service",
                               json_pack("{s:b, s:s, s:I}", "force", force, "service", name,
                                         "duration_ns", (json_int_t)duration_ns),
-                              NULL);
+                              &reply);
     if (code != SL_CLI_OK)
         return code;
     if (sl_cli_fetch_info(cli, &info) == SL_CLI_OK) {
@@ -156,7 +216,10 @@ static int set_service_state(struct sl_cli *cli, int argc, char **argv, enum sl_
         if (service == SL_SERVICE_SERVING && info.self.service == SL_SERVICE_UNHEALTHY)
             name = sl_service_name(SL_SERVICE_UNHEALTHY);
     }
-    return print_service(cli, name, duration_ns);
+    if (service == SL_SERVICE_MAINTENANCE && duration_ns == 0)
+        duration_ns = SL_MAINTENANCE_NS_DEFAULT;
+    const bool stays_drained = sl_json_field_equals(reply, "next_service", "draining");
+    return print_service(cli, name, duration_ns, stays_drained ? "draining" : "serving");
 }
 
 static int run_drain(struct sl_cli *cli, int argc, char **argv)
@@ -180,6 +243,7 @@ static const struct option drain_options[] = {
     {"for", required_argument, NULL, 'f'}, {"force", no_argument, NULL, 'F'}, SL_CLI_OPTIONS};
 
 static const struct option maintenance_options[] = {{"check", no_argument, NULL, 'C'},
+                                                    {"check-tables", no_argument, NULL, 'T'},
                                                     {"for", required_argument, NULL, 'f'},
                                                     {"force", no_argument, NULL, 'F'},
                                                     SL_CLI_OPTIONS};
@@ -224,12 +288,15 @@ const struct sl_cli_command sl_cli_maintenance = {
     .arguments = "",
     .summary = "Drain this node and exempt it from failure detection",
     .help = "Other members do not declare the node dead during maintenance. The maintenance\n"
-            "state persists across restarts.\n\n"
+            "state persists across restarts. Without --for, the exemption ends after 30\n"
+            "minutes, and the node stays drained until `starling resume`.\n\n"
             "Options:\n"
             "  --check              Change nothing, and fail if stopping this node would\n"
             "                       interrupt a group. Run it before each planned restart.\n"
-            "  --for DURATION       Resume automatically after this time, up to 24h (default:\n"
-            "                       30m).\n"
+            "  --check-tables       Like --check, but fail only if this node has the only\n"
+            "                       current copy of a table. Package upgrades run it.\n"
+            "  --for DURATION       Resume automatically after this time, up to 24h, unless an\n"
+            "                       earlier drain lasts longer.\n"
             "  --force              Proceed even if no other node can take over a group,\n"
             "                       or the quorum needs this voter.\n",
     .examples = "  starling maintenance --for 2h\n",

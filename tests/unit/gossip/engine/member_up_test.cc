@@ -172,6 +172,57 @@ TEST_F(MemberUpWithHealthChecks, MemberWithFailedCheckBecomesUnhealthyWhenMainte
     EXPECT_EQ(seen_by(1), "unhealthy:web");
 }
 
+TEST_F(MemberUpWithHealthChecks, MaintenanceWithoutLimitEndsInDrainWhateverChecksDo)
+{
+    announce(cluster, 3, SL_SERVICE_MAINTENANCE, 0);
+    cluster.run(kS);
+    EXPECT_FALSE(comes_up_within(SL_MAINTENANCE_NS_DEFAULT - 3 * kS));
+    set_failed_checks("web");
+    EXPECT_EQ(seen_by(3), "maintenance:web");
+    EXPECT_FALSE(comes_up_within(10 * kS));
+    EXPECT_EQ(seen_by(1), "draining:web");
+    set_failed_checks("");
+    EXPECT_FALSE(comes_up_within(10 * kS));
+    EXPECT_EQ(seen_by(1), "draining:");
+    cluster.kill(3);
+    EXPECT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n3", SL_DEAD); }, 30 * kS));
+}
+
+TEST_F(MemberUpWithHealthChecks, DrainOutlastsWindowWithoutMomentOfService)
+{
+    announce(cluster, 3, SL_SERVICE_DRAINING, 0);
+    cluster.run(2 * kS);
+    const uint64_t word = cluster.node(1).word_of("n3");
+    for (const bool checks_report : {false, true}) {
+        announce(cluster, 3, SL_SERVICE_MAINTENANCE, 5 * kS);
+        EXPECT_FALSE(comes_up_within(4 * kS));
+        EXPECT_EQ(seen_by(1), "maintenance:");
+        for (int i = 0; i < 300; i++) {
+            if (checks_report)
+                set_failed_checks("");
+            ASSERT_FALSE(comes_up_within(kS / 100));
+        }
+        EXPECT_EQ(seen_by(1), "draining:");
+    }
+    EXPECT_EQ(cluster.node(1).word_of("n3"), word) << "its ALIVE record has never changed";
+    announce(cluster, 3, SL_SERVICE_SERVING, 0);
+    announce(cluster, 3, SL_SERVICE_MAINTENANCE, 2 * kS);
+    cluster.run(kS);
+    EXPECT_TRUE(comes_up_within(5 * kS)) << "resuming has ended the drain";
+}
+
+TEST_F(MemberUpWithHealthChecks, TimedDrainAndWindowLastUntilTheLaterOneEnds)
+{
+    for (const auto &[drain_s, window_s] : {std::pair{20u, 5u}, {5u, 20u}}) {
+        announce(cluster, 3, SL_SERVICE_DRAINING, drain_s * kS);
+        announce(cluster, 3, SL_SERVICE_MAINTENANCE, window_s * kS);
+        cluster.run(kS);
+        EXPECT_FALSE(comes_up_within(18 * kS));
+        EXPECT_EQ(seen_by(1), drain_s > window_s ? "draining:" : "maintenance:");
+        EXPECT_TRUE(cluster.run_until([&] { return n3_is_up(1) && n3_is_up(3); }, 5 * kS));
+    }
+}
+
 TEST_F(MemberUpWithHealthChecks, UnhealthyMemberThatCrashesIsDeclaredDead)
 {
     set_failed_checks("web");

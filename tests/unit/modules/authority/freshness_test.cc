@@ -204,6 +204,24 @@ TEST_F(PolicyFreshness, RecoveryDoesNotUndoOperatorDrain)
     EXPECT_EQ(sl_service_get_state(e, id_of(2)), SL_SERVICE_DRAINING);
 }
 
+TEST_F(PolicyFreshness, DrainOutlastsMaintenanceWindowAndRecoveryDoesNotEndOne)
+{
+    configure(SL_STALE_GRACE);
+    form(cluster, 2);
+    run_with_readers({1}, 5);
+    cluster.run(310 * kS);
+    const sl_service_command window = {30 * kS, SL_SERVICE_MAINTENANCE, 0};
+    sl_engine *e = cluster.node(2).engine;
+    ASSERT_EQ(sl_service_announce(e, cluster.now(), &window, sizeof(window)), 0);
+    cluster.run(35 * kS);
+    EXPECT_EQ(sl_service_get_state(e, id_of(2)), SL_SERVICE_DRAINING);
+    ASSERT_EQ(sl_service_announce(e, cluster.now(), &window, sizeof(window)), 0);
+    run_with_readers({1}, 5);
+    EXPECT_EQ(sl_service_get_state(e, id_of(2)), SL_SERVICE_MAINTENANCE);
+    run_with_readers({1}, 30);
+    EXPECT_EQ(sl_service_get_state(e, id_of(2)), SL_SERVICE_SERVING);
+}
+
 TEST_F(PolicyFreshness, DrainIsRetriedIfStoreIsFull)
 {
     configure(SL_STALE_GRACE);
