@@ -20,6 +20,8 @@
 #define SHUTDOWN_TIMEOUT_NS   (20 * SL_SECOND_NS)
 
 static const char COMMAND[] = "starling";
+static const char RERUN_ADVICE[] =
+    "check the program's output in this node's log; the node reruns the program until it succeeds";
 
 /* Use the `starling` binary in this executable's directory, or fall back to PATH. */
 static void find_cli_binary(char path[PATH_MAX])
@@ -123,6 +125,16 @@ static bool can_deliver_events(const struct sl_hook *hook)
     return hook->follower != NULL && poll(&hangup, 1, 0) == 0;
 }
 
+/* A program that keeps failing is given up on early, or it would delay every restart. */
+static bool has_finished_releases(const struct sl_hook *hook)
+{
+    const struct sl_follower *follower = hook->follower;
+    if (__atomic_load_n(&follower->last, __ATOMIC_ACQUIRE) < hook->last_released)
+        return false;
+    return __atomic_load_n(&follower->failed_releases, __ATOMIC_RELAXED) == 0 ||
+           __atomic_load_n(&follower->failures, __ATOMIC_RELAXED) >= FAILURES_BEFORE_ALARM;
+}
+
 bool sl_hook_delays_shutdown(struct sl_hook *hook, const struct sl_node_access *node,
                              uint64_t now_ns)
 {
@@ -134,7 +146,7 @@ bool sl_hook_delays_shutdown(struct sl_hook *hook, const struct sl_node_access *
         if (event.type == SL_EVENT_GROUP_RELEASED)
             hook->last_released = hook->cursor.sequence;
     }
-    if (__atomic_load_n(&hook->follower->last, __ATOMIC_RELAXED) >= hook->last_released)
+    if (has_finished_releases(hook))
         return false;
     if (hook->give_up_ns == 0)
         hook->give_up_ns = now_ns + SHUTDOWN_TIMEOUT_NS;
@@ -162,10 +174,13 @@ void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms)
                         "the hook runner, `starling events --follow`, exited and is being "
                         "restarted; if this persists, check that `starling` is installed",
                         "events are not being delivered to %s (hook.program)", hook->program);
+    else if (__atomic_load_n(&hook->follower->failed_groups, __ATOMIC_RELAXED) > 0)
+        sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, subject, 0, RERUN_ADVICE,
+                        "the program %s (hook.program) has failed on a group's event, so traffic "
+                        "may be sent to the wrong node",
+                        hook->program);
     else if (__atomic_load_n(&hook->follower->failures, __ATOMIC_RELAXED) >= FAILURES_BEFORE_ALARM)
-        sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, subject, 0,
-                        "check the program's output in this node's log; the node reruns the "
-                        "program until it succeeds",
+        sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, subject, 0, RERUN_ADVICE,
                         "the program %s (hook.program) is failing, so traffic may be sent to "
                         "members that are down",
                         hook->program);

@@ -7,8 +7,21 @@
  */
 #include <stdint.h>
 
+#include "lib/starling/group.h"
+#include "lib/starling/sizes.h"
+
 /* Environment variable that holds the descriptor number of the shared memory. */
 #define SL_FOLLOWER_VARIABLE "STARLING_FOLLOWER"
+
+/* Space for a group's event as JSON, even if every character of its names is escaped. */
+#define SL_FOLLOWER_EVENT_BYTES 1024
+
+/* The events of one group for which the handler must run again. Each is JSON text, or empty. */
+struct sl_group_reruns {
+    char group[SL_NAME_BYTES_MAX + 1];      /* empty if the entry is free */
+    char released[SL_FOLLOWER_EVENT_BYTES]; /* a group-released event */
+    char owner[SL_FOLLOWER_EVENT_BYTES];    /* a later group-acquired or group-moved event */
+};
 
 struct sl_follower {
     /* Resume position, preserved across follower restarts: */
@@ -18,6 +31,10 @@ struct sl_follower {
     int32_t pid;
     int32_t group;     /* process group of the running handler, or 0; also cleared by the hook */
     int32_t error;     /* errno if the handler failed to start */
-    uint32_t failures; /* consecutive handler failures, with --up-set */
+    uint32_t failures; /* consecutive failures of runs that will be repeated */
     uint32_t is_gone;  /* nonzero from the exit of one follower until the next connects */
+    uint32_t failed_groups;   /* entries of `reruns` that are in use */
+    uint32_t failed_releases; /* those of them that have a group-released event */
+    /* Used only by the follower, and preserved across its restarts: */
+    struct sl_group_reruns reruns[SL_GROUPS_MAX];
 };

@@ -57,7 +57,8 @@ static void map_hook_state(void)
         return;
     int fd = atoi(descriptor);
     void *shared = mmap(NULL, sizeof(*follower), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-    if (shared != MAP_FAILED)
+    /* Extend the file, because the daemon may be of an earlier release if an upgrade is pending. */
+    if (shared != MAP_FAILED && posix_fallocate(fd, sizeof(*follower) - 1, 1) == 0)
         follower = shared;
     close(fd);
     close_range(STDERR_FILENO + 1, ~0u, CLOSE_RANGE_CLOEXEC); /* handlers get no doorbell */

@@ -15,6 +15,7 @@ cli_sources = files(
   'commands/stats.c',
   'event_show.c',
   'fail.c',
+  'group_reruns.c',
   'handler.c',
   'hdr_file.c',
   'item.c',

@@ -90,3 +90,56 @@ TEST_F(Daemon, DeletedHookRaisesAlarmUntilRestored)
     kill(child, SIGTERM);
     EXPECT_EQ(wait_for_exit(), 0) << log_text;
 }
+
+class DaemonGroupHook : public Daemon
+{
+  protected:
+    /* Start the only candidate of a group, with a hook that handles one type of event. */
+    void start_owner(const std::string &event, const std::string &lines)
+    {
+        std::ofstream(directory + "/conf", std::ios::app)
+            << "[failover]\nvoters = self\nlease_duration = 2s\n"
+            << "[group g]\nrequire_quorum = no\ncandidates = self\n";
+        start({"--hook.program", hook("[ $STARLING_EVENT = " + event + " ] || exit 0\n" + lines)});
+    }
+    void await_ownership() const
+    {
+        while (run_cli("group").find("active") == std::string::npos)
+            poll(nullptr, 0, 100);
+    }
+};
+
+TEST_F(DaemonGroupHook, FailedRunRaisesAlarmAndIsRepeatedByRestartedRunner)
+{
+    start_owner("group-acquired", "echo \"run for $PPID\"; [ -e $0.works ] && echo done");
+    const pid_t follower = wait_for_pid("run for ");
+    ASSERT_GT(follower, 1) << log_text;
+    ASSERT_TRUE(wait_for_log("has failed on a group's event")) << log_text;
+    kill(follower, SIGKILL);
+    log_text.clear();
+    while (wait_for_pid("run for ") == follower)
+        log_text.clear();
+    log_text.clear();
+    std::ofstream(directory + "/hook.works") << "";
+    EXPECT_TRUE(wait_for_log("done\n") && wait_for_log("cleared (hook-failed)")) << log_text;
+    kill(child, SIGTERM);
+    EXPECT_EQ(wait_for_exit(), 0) << log_text;
+}
+
+TEST_F(DaemonGroupHook, ShutdownWaitsForRepeatedRelease)
+{
+    start_owner("group-released", "echo >>$0.runs; [ $(wc -l <$0.runs) = 3 ] && touch $0.done");
+    await_ownership();
+    kill(child, SIGTERM);
+    EXPECT_EQ(wait_for_exit(), 0) << log_text;
+    EXPECT_TRUE(exists("hook.done")) << log_text;
+}
+
+TEST_F(DaemonGroupHook, ShutdownGivesUpOnReleaseThatKeepsFailing)
+{
+    start_owner("group-released", "false");
+    await_ownership();
+    kill(child, SIGTERM);
+    EXPECT_EQ(wait_for_exit(), 0) << log_text;
+    EXPECT_EQ(log_text.find("has not finished"), std::string::npos) << log_text;
+}

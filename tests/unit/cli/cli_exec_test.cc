@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // `starling events --exec`: a program for each event.
+#include <sys/mman.h>
+
 #include <fstream>
 
+#include "lib/modules/lease/node_owners.h"
+#include "ports/management/control/follower.h"
 #include "tests/unit/cli/cli_fixture.h"
 
 namespace
@@ -283,6 +287,143 @@ TEST_F(CliExec, FailedUpSetHookIsRetried)
     await_lines(log, "resync\nup-set-changed\nresync\nresync\n");
     kill(pid_, SIGTERM);
     finish();
+}
+
+// Node n1 has the groups a and b. The hook logs each run, and fails as often as fail() has set.
+class CliGroupRerun : public CliExec
+{
+  protected:
+    void SetUp() override
+    {
+        CliExec::SetUp();
+        owners_[0] = owners_[1] = "";
+        SL_NODE_EXPOSE(const_cast<sl_node_access *>(fake_.node()), lease, list_groups, nullptr);
+        fake_.add_member("n1", SL_ALIVE);
+    }
+    void TearDown() override
+    {
+        kill(pid_, SIGTERM);
+        finish();
+    }
+    static int list_groups(void *, sl_node_owner *out)
+    {
+        for (int i = 0; i < 2; i++) {
+            out[i].name[0] = (char)('a' + i);
+            out[i].term = kTerm;
+            strcpy(out[i].owner, owners_[i]);
+        }
+        return 2;
+    }
+    void add_event(sl_event_type type, char group, const char *member = "n1", uint64_t term = kTerm)
+    {
+        sl_feed_event event = {};
+        event.type = type;
+        event.term = term;
+        event.detail[0] = group;
+        strcpy(event.name, member);
+        owners_[group - 'a'] = type == SL_EVENT_GROUP_RELEASED ? "" : member;
+        fake_.add_event(event);
+    }
+    void fail(const std::string &run, int times, const std::string &how = "exit 1")
+    {
+        failures_ += "[ \"$run\" = '" + run + "' ] && [ $(grep -cx \"$run\" " + log_ + ") -le " +
+                     std::to_string(times) + " ] && " + how + "\n";
+    }
+    std::string write_group_hook()
+    {
+        return write_hook("[ -n \"$STARLING_GROUP\" ] || exit 0\n"
+                          "run=$(echo ${STARLING_EVENT#group-} $STARLING_GROUP $STARLING_TERM)\n"
+                          "echo $run >>" +
+                          log_ + "\n" + failures_ + "exit 0");
+    }
+    void follow(const std::string &hook)
+    {
+        serve();
+        start({"--socket", path_, "events", "--follow", "--members", "--exec", hook});
+    }
+    // Waits for as many bytes as `lines` has.
+    void expect_runs(const std::string &lines)
+    {
+        std::string all;
+        for (; all.size() < lines.size(); usleep(10000)) {
+            std::ifstream in(log_);
+            all.assign(std::istreambuf_iterator<char>(in), {});
+        }
+        EXPECT_EQ(all.substr(0, lines.size()), lines);
+    }
+
+    static constexpr uint64_t kTerm = 7;
+    static inline std::atomic<const char *> owners_[2];
+    const std::string log_ = dir_.file("log");
+    std::string failures_;
+};
+
+TEST_F(CliGroupRerun, GroupsTakeTurnsUntilEachSucceeds)
+{
+    add_event(SL_EVENT_GROUP_ACQUIRED, 'a');
+    add_event(SL_EVENT_GROUP_MOVED, 'b', "n2");
+    fail("acquired a 7", 3);
+    fail("moved b", 1, "kill -KILL $$");
+    follow(write_group_hook());
+    expect_runs("acquired a 7\nmoved b\nacquired a 7\nmoved b\nacquired a 7\nacquired a 7\n");
+}
+
+TEST_F(CliGroupRerun, NewerEventEndsReruns)
+{
+    add_event(SL_EVENT_GROUP_MOVED, 'a', "n2");
+    add_event(SL_EVENT_GROUP_ACQUIRED, 'a', "n1", 5);
+    add_event(SL_EVENT_GROUP_RELEASED, 'a', "n1", 5);
+    add_event(SL_EVENT_GROUP_ACQUIRED, 'a');
+    add_event(SL_EVENT_GROUP_ACQUIRED, 'b');
+    for (const char *run : {"moved a", "acquired a 5", "released a 5", "acquired b 7"})
+        fail(run, 2);
+    follow(write_group_hook());
+    expect_runs("moved a\nacquired a 5\nreleased a 5\nacquired a 7\n"
+                "acquired b 7\nacquired b 7\nacquired b 7\n");
+}
+
+TEST_F(CliGroupRerun, ReleaseIsRepeatedAfterMoveAndFollowedByIt)
+{
+    add_event(SL_EVENT_GROUP_RELEASED, 'a');
+    add_event(SL_EVENT_GROUP_MOVED, 'a', "n2");
+    fail("released a 7", 2);
+    follow(write_group_hook());
+    expect_runs("released a 7\nmoved a\nreleased a 7\nmoved a\nreleased a 7\nmoved a\n");
+}
+
+TEST_F(CliGroupRerun, RerunFollowsPresentStateIfNewerEventsAreLost)
+{
+    add_event(SL_EVENT_GROUP_ACQUIRED, 'a');
+    add_event(SL_EVENT_GROUP_ACQUIRED, 'b', "n1", 5);
+    owners_[0] = "n2";
+    fail("acquired a 7", 9);
+    fail("acquired b 5", 9);
+    fail("acquired b 7", 1);
+    follow(write_group_hook());
+    expect_runs("acquired a 7\nacquired b 5\nacquired b 7\nacquired b 7\n");
+}
+
+TEST_F(CliGroupRerun, WorksWithSmallerSharedMemoryOfEarlierDaemon)
+{
+    const int memory = memfd_create("follower", 0);
+    ASSERT_EQ(ftruncate(memory, 32), 0);
+    add_event(SL_EVENT_GROUP_ACQUIRED, 'a');
+    fail("acquired a 7", 1);
+    setenv(SL_FOLLOWER_VARIABLE, std::to_string(memory).c_str(), 1);
+    follow(write_group_hook());
+    unsetenv(SL_FOLLOWER_VARIABLE);
+    close(memory);
+    expect_runs("acquired a 7\nacquired a 7\n");
+}
+
+TEST_F(CliGroupRerun, HookThatCouldNotBeStartedGetsEventOnceItExists)
+{
+    char message;
+    add_event(SL_EVENT_GROUP_ACQUIRED, 'a');
+    follow(dir_.file("later"));
+    ASSERT_EQ(read(err_fd_, &message, 1), 1);
+    ASSERT_EQ(rename(write_group_hook().c_str(), dir_.file("later").c_str()), 0);
+    expect_runs("acquired a 7\n");
 }
 
 TEST_F(CliExec, MembersOptionSkipsUserEvents)

@@ -15,6 +15,7 @@
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/event_show.h"
 #include "ports/programs/cli/fail.h"
+#include "ports/programs/cli/group_reruns.h"
 #include "ports/programs/cli/handler.h"
 
 /* ---- Reorder buffer ---- */
@@ -126,8 +127,8 @@ static void reorder_buffer_free(struct reorder_buffer *buffer)
 #define SILENT_RETRIES 5 /* print the error after this many failed attempts */
 
 /*
- * With --up-set, the delay before a failed handler is retried. It doubles with each consecutive
- * failure, up to RERUN_DOUBLINGS_MAX times.
+ * The delay before a failed handler is retried. It doubles with each consecutive failure, up to
+ * RERUN_DOUBLINGS_MAX times.
  */
 #define RERUN_FIRST_NS      (125 * SL_MILLISECOND_NS)
 #define RERUN_DOUBLINGS_MAX 5
@@ -154,14 +155,15 @@ struct events {
     const char *program;          /* handler to run for each event, or NULL to print events */
     struct sl_follower *follower; /* handler progress; set only with --exec */
     bool following, only_users, no_users, only_up_set, is_verbose;
-    bool skip_history;   /* --new: discard events until the history has been read */
-    bool needs_resync;   /* the handler's member list may be outdated */
-    uint64_t wait_ns;    /* --reorder delay, or 0 to print immediately */
-    uint64_t last;       /* sequence number of the last event received */
-    uint64_t skip_until; /* sequence number of the last event of a backlog that is skipped */
-    uint64_t missed;     /* events lost or skipped since the last delivered one */
-    uint64_t done_ns;    /* latest deadline in the reorder buffer */
-    uint64_t rerun_ns;   /* when to retry a failed handler, or 0 if no retry is pending */
+    bool skip_history;     /* --new: discard events until the history has been read */
+    bool needs_resync;     /* the handler's member list may be outdated */
+    uint64_t wait_ns;      /* --reorder delay, or 0 to print immediately */
+    uint64_t last;         /* sequence number of the last event received */
+    uint64_t skip_until;   /* sequence number of the last event of a backlog that is skipped */
+    uint64_t missed;       /* events lost or skipped since the last delivered one */
+    uint64_t done_ns;      /* latest deadline in the reorder buffer */
+    uint64_t rerun_ns;     /* when to retry a failed handler, or 0 if no retry is pending */
+    uint32_t rerun_cursor; /* see sl_group_reruns_run_next() */
     struct reorder_buffer order;
     json_t *up_set_event;      /* undelivered "up-set-changed" event, or NULL */
     json_t *messages;          /* array of deferred messages; NULL if messages are not deferred */
@@ -181,19 +183,37 @@ static bool buffer_event(struct events *ctx, json_t *event)
     return reorder_buffer_insert(&ctx->order, event, due_ns);
 }
 
-/*
- * With --up-set, retry a failed handler with exponential backoff; otherwise a dead member could
- * keep receiving traffic until the next event. Other handlers are not retried, because they may
- * exit nonzero for events that they ignore.
- */
+/* Schedule the next rerun with exponential backoff, after this many consecutive failures. */
+static void schedule_rerun(struct events *ctx, uint32_t failures)
+{
+    const bool is_needed = ctx->only_up_set ? failures > 0 : ctx->follower->failed_groups > 0;
+    const uint64_t delay_ns =
+        failures > 0 ? RERUN_FIRST_NS << SL_MIN(failures - 1, RERUN_DOUBLINGS_MAX) : 0;
+    ctx->rerun_ns = is_needed ? sl_time_ns(CLOCK_MONOTONIC) + delay_ns : 0;
+    __atomic_store_n(&ctx->follower->failures, is_needed ? failures : 0, __ATOMIC_RELAXED);
+}
+
 static void update_retry_backoff(struct events *ctx, bool has_failed)
 {
-    if (!ctx->only_up_set || !ctx->following)
-        return;
-    const uint32_t before = __atomic_load_n(&ctx->follower->failures, __ATOMIC_RELAXED);
-    const uint32_t doublings = SL_MIN(before, RERUN_DOUBLINGS_MAX);
-    ctx->rerun_ns = has_failed ? sl_time_ns(CLOCK_MONOTONIC) + (RERUN_FIRST_NS << doublings) : 0;
-    __atomic_store_n(&ctx->follower->failures, has_failed ? before + 1 : 0, __ATOMIC_RELAXED);
+    schedule_rerun(ctx, has_failed ? ctx->follower->failures + 1 : 0);
+}
+
+static bool is_rerun_due(const struct events *ctx)
+{
+    return ctx->rerun_ns != 0 && sl_time_ns(CLOCK_MONOTONIC) >= ctx->rerun_ns;
+}
+
+/*
+ * A failed run is repeated with --up-set and for a group's event; otherwise traffic could keep
+ * going to the wrong node. Other runs are not, because a handler may exit nonzero for events that
+ * it ignores.
+ */
+static void record_result(struct events *ctx, const json_t *event, bool has_failed)
+{
+    if (ctx->only_up_set)
+        update_retry_backoff(ctx, has_failed);
+    else if (sl_group_reruns_record(ctx->follower, event, has_failed))
+        schedule_rerun(ctx, has_failed ? 1 : ctx->follower->failures);
 }
 
 /* Run the handler and record progress. When following, a failure to start it is not fatal. */
@@ -201,7 +221,8 @@ static int run_handler(struct events *ctx, json_t *event)
 {
     bool has_failed = true;
     int code = sl_handler_run_event(ctx->cli, ctx->program, event, ctx->missed, &has_failed);
-    update_retry_backoff(ctx, has_failed);
+    if (ctx->following)
+        record_result(ctx, event, has_failed);
     /*
      * Record the sequence number at which a restarted hook resumes. For a deferred unicast message,
      * use the last event received, because such messages are handled after all other events.
@@ -209,7 +230,7 @@ static int run_handler(struct events *ctx, json_t *event)
     const uint64_t finished = sl_json_field_equals(event, "type", "message")
                                   ? ctx->last
                                   : sl_json_get_u64(event, "sequence");
-    __atomic_store_n(&ctx->follower->last, finished, __ATOMIC_RELAXED);
+    __atomic_store_n(&ctx->follower->last, finished, __ATOMIC_RELEASE);
     ctx->missed = code == SL_CLI_OK ? 0 : ctx->missed + 1;
     ctx->needs_resync |= code != SL_CLI_OK;
     return ctx->following ? SL_CLI_OK : code;
@@ -221,12 +242,22 @@ static int run_handler(struct events *ctx, json_t *event)
  */
 static void resync_if_needed(struct events *ctx)
 {
-    const bool is_rerun = ctx->rerun_ns != 0 && sl_time_ns(CLOCK_MONOTONIC) >= ctx->rerun_ns;
+    const bool is_rerun = ctx->only_up_set && is_rerun_due(ctx);
     bool has_failed = false;
     if (ctx->program == NULL || !(ctx->needs_resync || is_rerun) || ctx->only_users)
         return;
     ctx->needs_resync = sl_handler_run_resync(ctx->cli, ctx->program, &has_failed) != SL_CLI_OK;
-    update_retry_backoff(ctx, has_failed || ctx->needs_resync);
+    if (ctx->only_up_set)
+        update_retry_backoff(ctx, has_failed || ctx->needs_resync);
+}
+
+/* Groups take turns and share one backoff, so that slow reruns leave time for new events. */
+static void catch_up_handler(struct events *ctx)
+{
+    resync_if_needed(ctx);
+    if (!ctx->only_up_set && is_rerun_due(ctx))
+        update_retry_backoff(ctx, !sl_group_reruns_run_next(ctx->follower, &ctx->rerun_cursor,
+                                                            ctx->cli, ctx->program));
 }
 
 /*
@@ -361,8 +392,8 @@ static void defer_message(struct events *ctx, json_t *message)
  */
 static void deliver_deferred_messages(struct events *ctx)
 {
-    while (json_array_size(ctx->messages) > 0 && !sl_cli_wait_for_reply(ctx->cli, 0) &&
-           fetch_newest_sequence(ctx->cli) <= ctx->last) {
+    while (json_array_size(ctx->messages) > 0 && !is_rerun_due(ctx) &&
+           !sl_cli_wait_for_reply(ctx->cli, 0) && fetch_newest_sequence(ctx->cli) <= ctx->last) {
         report_dropped_messages(ctx);
         run_handler(ctx, json_array_get(ctx->messages, 0));
         remove_message(ctx, 0);
@@ -435,7 +466,7 @@ static int receive_events(struct events *ctx, bool follow)
         if (follow)
             deliver_deferred_messages(ctx);
         if (follow && !wait_for_event(ctx)) {
-            resync_if_needed(ctx);
+            catch_up_handler(ctx);
             continue;
         }
         code = sl_cli_receive(ctx->cli, &event, &more);
@@ -444,7 +475,7 @@ static int receive_events(struct events *ctx, bool follow)
         if (code == SL_CLI_OK && (!more || (follow && !sl_cli_wait_for_reply(ctx->cli, 0))))
             code = flush_up_set_event(ctx);
         if (code == SL_CLI_OK && follow)
-            resync_if_needed(ctx);
+            catch_up_handler(ctx);
     }
     return code;
 }
@@ -479,6 +510,7 @@ static int follow_with_reconnect(struct events *ctx)
     struct sl_follower *shared = ctx->follower;
     uint32_t failures = 0;
     ctx->last = shared->last;
+    schedule_rerun(ctx, shared->failures); /* what a previous follower has left undone */
     for (;; sleep(RETRY_S)) {
         int error = sl_control_client_open(client, ctx->cli->socket, ctx->cli->timeout_ms);
         if (error == -ENOENT || error == -ECONNREFUSED)
@@ -574,7 +606,8 @@ const struct sl_cli_command sl_cli_events = {
             "this node is joining.\n\n"
             "With --follow, a 'resync' event tells the program that it may have missed events\n"
             "and should read `starling members`. With --up-set, the program also receives\n"
-            "'resync' after each run that fails. To see which tag changed, use\n"
+            "'resync' after each run that fails. A failed run for a group's event is repeated\n"
+            "until it succeeds or is outdated. To see which tag changed, use\n"
             "`starling kv watch tag/`.\n\n"
             "Options:\n"
             "  --follow             Keep running and show new events.\n"

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "ports/programs/cli/group_reruns.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/wire/identity.h"
+#include "ports/programs/cli/handler.h"
+
+/* ---- Recording ---- */
+
+/* Return the entry with this group name, or NULL. The empty name finds a free entry. */
+static struct sl_group_reruns *find_entry(struct sl_follower *follower, const char *group)
+{
+    for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
+        if (strcmp(follower->reruns[i].group, group) == 0)
+            return &follower->reruns[i];
+    }
+    return NULL;
+}
+
+/* Store an event, or erase the text if `event` is NULL. */
+static void store_event(char text[SL_FOLLOWER_EVENT_BYTES], const json_t *event)
+{
+    const size_t bytes =
+        event != NULL ? json_dumpb(event, text, SL_FOLLOWER_EVENT_BYTES, JSON_COMPACT) : 0;
+    text[bytes < SL_FOLLOWER_EVENT_BYTES ? bytes : 0] = '\0';
+}
+
+/* Free the entry if it has no event left, and update the totals that the daemon reads. */
+static void publish_entry(struct sl_follower *follower, struct sl_group_reruns *entry)
+{
+    uint32_t groups = 0, releases = 0;
+    if (entry->released[0] == '\0' && entry->owner[0] == '\0')
+        entry->group[0] = '\0';
+    for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
+        groups += follower->reruns[i].group[0] != '\0';
+        releases += follower->reruns[i].released[0] != '\0';
+    }
+    __atomic_store_n(&follower->failed_groups, groups, __ATOMIC_RELAXED);
+    __atomic_store_n(&follower->failed_releases, releases, __ATOMIC_RELAXED);
+}
+
+bool sl_group_reruns_record(struct sl_follower *follower, const json_t *event, bool has_failed)
+{
+    const char *group = sl_json_get_text(event, "group");
+    if (!sl_name_is_valid(group, strlen(group)))
+        return false;
+    struct sl_group_reruns *entry = find_entry(follower, group);
+    if (entry == NULL)
+        entry = find_entry(follower, "");
+    if (entry == NULL)
+        return true;
+    const bool is_release = sl_json_field_equals(event, "type", "group-released");
+    snprintf(entry->group, sizeof(entry->group), "%s", group);
+    if (!sl_json_field_equals(event, "type", "group-moved"))
+        store_event(entry->released, is_release && has_failed ? event : NULL);
+    const bool must_rerun = has_failed || entry->released[0] != '\0';
+    store_event(entry->owner, !is_release && must_rerun ? event : NULL);
+    publish_entry(follower, entry);
+    return true;
+}
+
+/* ---- Repeating ---- */
+
+/* Fetch the group's present state, which is NULL if the node no longer has the group. */
+static int fetch_group(const struct sl_cli *cli, const char *name, json_t **group)
+{
+    json_auto_t *groups = NULL;
+    struct sl_cli other = *cli;
+    other.client = (struct sl_control_client){.fd = -1};
+    const int code = sl_cli_try_request(&other, "group", NULL, &groups);
+    sl_control_client_close(&other.client);
+    json_t *item;
+    size_t i;
+    json_array_foreach(groups, i, item)
+    {
+        if (sl_json_field_equals(item, "group", name))
+            *group = json_incref(item);
+    }
+    return code;
+}
+
+/* A node that has stalled names no owner, although the lease continues. */
+static bool is_owner_withheld(const json_t *group)
+{
+    return sl_json_get_text(group, "owner")[0] == '\0' &&
+           sl_json_get_u64(group, "lease_remaining_ns") > 0;
+}
+
+/* Ask the present state, because the event that outdates this one may be unread, or lost. */
+static bool is_outdated(const json_t *event, const json_t *group)
+{
+    const bool is_owner = sl_json_field_equals(group, "owner", sl_json_get_text(event, "name"));
+    return is_owner == sl_json_field_equals(event, "type", "group-released");
+}
+
+/* Run the handler for a stored event, if there is one. Return true if no further run is needed. */
+static bool rerun_event(const struct sl_cli *cli, const char *program, const char *text)
+{
+    json_auto_t *event = json_loads(text, 0, NULL), *group = NULL;
+    bool has_failed = true;
+    if (event == NULL)
+        return true;
+    if (fetch_group(cli, sl_json_get_text(event, "group"), &group) != SL_CLI_OK ||
+        is_owner_withheld(group))
+        return false;
+    if (is_outdated(event, group))
+        return true;
+    if (sl_json_field_equals(event, "type", "group-acquired"))
+        json_object_set(event, "term", json_object_get(group, "term"));
+    sl_handler_run_event(cli, program, event, 0, &has_failed);
+    return !has_failed;
+}
+
+bool sl_group_reruns_run_next(struct sl_follower *follower, uint32_t *cursor,
+                              const struct sl_cli *cli, const char *program)
+{
+    for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
+        struct sl_group_reruns *entry = &follower->reruns[*cursor];
+        *cursor = (*cursor + 1) % SL_GROUPS_MAX;
+        if (entry->group[0] == '\0')
+            continue;
+        if (rerun_event(cli, program, entry->released))
+            store_event(entry->released, NULL);
+        if (rerun_event(cli, program, entry->owner) && entry->released[0] == '\0')
+            store_event(entry->owner, NULL);
+        publish_entry(follower, entry);
+        return entry->group[0] == '\0';
+    }
+    return true;
+}
