@@ -27,6 +27,13 @@
 #define TICKS_PER_INTERVAL 32
 #define BOOST_CREDIT       3
 
+/*
+ * A down neighbor is probed slowly, as in BFD (RFC 5880, section 6.8.3). The interval is 1/N of the
+ * time since its last ACK, up to a limit, so its return is noticed at most that much later.
+ */
+#define DOWN_SILENCE_SHARE   8
+#define DOWN_INTERVAL_NS_MAX (200 * SL_MILLISECOND_NS)
+
 static_assert((PING_IDS & (PING_IDS - 1)) == 0, "the low bits of a number say which PING it is");
 
 /*
@@ -142,6 +149,13 @@ static bool send_ping(struct sl_engine *e, struct sl_fastprobe_peer *peer)
     return true;
 }
 
+static uint64_t down_interval_ns(const struct sl_engine *e, const struct sl_fastprobe_peer *peer)
+{
+    const uint64_t share_ns = (e->now_ns - peer->silent_since_ns) / DOWN_SILENCE_SHARE;
+    const uint64_t slow_ns = SL_MIN(share_ns, DOWN_INTERVAL_NS_MAX);
+    return SL_MAX(slow_ns, e->fastprobe->config->interval_ns);
+}
+
 /* Decide whether to boost the probe rate, and return when the PING after `from_ns` is due. */
 static uint64_t next_ping_ns(struct sl_engine *e, struct sl_fastprobe_peer *peer, uint64_t from_ns)
 {
@@ -154,6 +168,8 @@ static uint64_t next_ping_ns(struct sl_engine *e, struct sl_fastprobe_peer *peer
     if (peer->is_boosted) {
         interval_ns /= BOOST_FACTOR;
         tick_ns = 1;
+    } else if (sl_fastprobe_peer_state(e->fastprobe, peer) == SL_FASTPROBE_DOWN) {
+        interval_ns = down_interval_ns(e, peer);
     }
     uint64_t shorter_ns = sl_random_next(&e->random) % (interval_ns / 4 - tick_ns);
     uint64_t at_ns = from_ns + interval_ns - shorter_ns;
@@ -615,6 +631,10 @@ static bool handle_ack(struct sl_engine *e, const struct sl_input *input)
     if (sl_quality_record_ack(&peer->quality, peer->quality.sent - 1 - age, sample_ns, e->now_ns))
         SL_STAT(e, fastprobe_lost);
     sl_fastprobe_on_ack(e, peer, rtt_ns, input->body.probe.target_word);
+    const bool is_probed_slowly =
+        !peer->is_dead && peer->next_ns > e->now_ns + e->fastprobe->config->interval_ns;
+    if (is_probed_slowly)
+        start_probing(e, peer);
     return true;
 }
 

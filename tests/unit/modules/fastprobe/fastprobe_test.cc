@@ -176,6 +176,30 @@ TEST_F(Fastprobe, PathFailureMarksNeighborDownButNotOrdinaryMember)
     EXPECT_EQ(cluster.node(1).status_of("n3"), SL_DEAD);
 }
 
+TEST_F(Fastprobe, DownNeighborIsProbedSlowlyUntilItReplies)
+{
+    AddNeighbor("n2");
+    Form();
+    cluster.reachable = [](int from, int to) { return from + to != 3; };
+    cluster.run(2 * kS);
+    EXPECT_LE(Pings(10 * kS).size(), 67u);
+    ASSERT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
+    cluster.reachable = [](int, int) { return true; };
+    EXPECT_LE(RunUntilState("n2", SL_FASTPROBE_UP), 230 * kMs);
+    EXPECT_GE(Pings(1 * kS).size(), 100u);
+}
+
+TEST_F(Fastprobe, ShortOutageDoesNotDelayRecovery)
+{
+    AddNeighbor("n2");
+    Form();
+    cluster.reachable = [](int from, int to) { return from + to != 3; };
+    cluster.run(100 * kMs);
+    ASSERT_EQ(State("n2"), SL_FASTPROBE_DOWN);
+    cluster.reachable = [](int, int) { return true; };
+    EXPECT_LE(RunUntilState("n2", SL_FASTPROBE_UP), 40 * kMs);
+}
+
 TEST_F(Fastprobe, RecoversAsDegradedWhenRttExceedsDetectionTime)
 {
     AddNeighbor("n2");
