@@ -94,6 +94,13 @@ static const struct sl_traffic_rule sl_traffic_rules[] = {SL_TRAFFIC_RULES(SL_TR
 #define SL_SERVED_SHARE 8
 
 /*
+ * The engine's replies to one validated member have their normal priority up to 1/16 of the limit.
+ * This is that share in percent, times SL_CPU_SENDER_PARTS. The excess counts like the excess over
+ * SENDER_LOAD, and gets no reserve, so it uses only what other traffic leaves.
+ */
+#define SL_REPLY_BUDGET_PERCENT 25
+
+/*
  * The last sixteenth of UNVALIDATED_SYNCS is kept for addresses that have requested at most 1/N of
  * the limit, so that one host cannot block joins.
  */

@@ -42,15 +42,18 @@ static uint64_t wait_ns(const struct sl_rate_limiter *limiter, uint64_t now_ns,
     return debt_ns >= max_debt_ns ? debt_ns - max_debt_ns + 1 : 0;
 }
 
+uint64_t sl_cpu_sender_wait_ns(struct sl_cpu_account account, uint64_t now_ns, uint64_t reserve_ns)
+{
+    const uint32_t i = find_sender_entry(account.budget, account.sender);
+    if (account.budget->senders[i] != account.sender)
+        return 0;
+    return wait_ns(&account.budget->sender_limiters[i], now_ns, SENDER_BURST_NS - reserve_ns);
+}
+
 uint64_t sl_cpu_wait_ns(struct sl_cpu_account account, uint64_t now_ns, uint64_t reserve_ns)
 {
-    const struct sl_cpu_budget *budget = account.budget;
-    const uint32_t i = find_sender_entry(budget, account.sender);
-    const uint64_t total_ns = wait_ns(&budget->total, now_ns, BURST_NS - reserve_ns);
-    if (budget->senders[i] != account.sender)
-        return total_ns;
-    const uint64_t own_ns =
-        wait_ns(&budget->sender_limiters[i], now_ns, SENDER_BURST_NS - reserve_ns);
+    const uint64_t total_ns = wait_ns(&account.budget->total, now_ns, BURST_NS - reserve_ns);
+    const uint64_t own_ns = sl_cpu_sender_wait_ns(account, now_ns, reserve_ns);
     return SL_MAX(total_ns, own_ns);
 }
 

@@ -64,6 +64,9 @@ bool sl_cpu_has_reserve(struct sl_cpu_account account, uint64_t now_ns, uint64_t
 /** Return the time until sl_cpu_has_reserve() becomes true, or 0 if it is. */
 uint64_t sl_cpu_wait_ns(struct sl_cpu_account account, uint64_t now_ns, uint64_t reserve_ns);
 
+/** Like sl_cpu_wait_ns(), but disregard what the other senders have used. */
+uint64_t sl_cpu_sender_wait_ns(struct sl_cpu_account account, uint64_t now_ns, uint64_t reserve_ns);
+
 /** Charge @p cost_ns of CPU time to the sender and to the whole budget. */
 void sl_cpu_charge(struct sl_cpu_account account, uint64_t now_ns, uint64_t cost_ns);
 

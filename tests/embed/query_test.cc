@@ -156,6 +156,26 @@ TEST_F(Query, FloodOfRepliesDoesNotDisplaceOthers)
     EXPECT_EQ(q->targets[0].last_reply, SL_QUERY_NO_HANDLER);
 }
 
+TEST_F(Query, FloodOfRequestsLeavesOthersTheirReplies)
+{
+    Host greedy(network, "greedy", 3);
+    greedy.Start({&a});
+    network.Run(2000);
+    sl_engine *e = b.node->engine;
+    e->fast.message_bandwidth_limit = 50000;
+    const uint32_t slot = sl_view_find(e->view, greedy.node->engine->self_id, nullptr);
+    const uint8_t request[24] = {SL_QUERY_REQUEST};
+    const auto q = Make(1000, "unlisted");
+    /* The flood arrives just before each other frame. */
+    network.filter = [&](const sl_endpoint &to, const std::vector<uint8_t> &) {
+        e->now_ns = network.now_ns;
+        for (int i = 0; i < 100 && sl_endpoint_equal(&to, &b.endpoint); i++)
+            sl_query_receive(e, slot, "x", 1, request, sizeof(request));
+        return true;
+    };
+    EXPECT_EQ(Finish(*q), SL_QUERY_NO_HANDLER);
+}
+
 TEST_F(Query, RetryDoesNotRunHandlerAfterNodeRestart)
 {
     auto q = Make(15000);

@@ -4,6 +4,7 @@
 #include <starling/state.h>
 
 #include "lib/gossip/detect/detect_state.h"
+#include "lib/gossip/items/items.h"
 #include "lib/gossip/items/items_state.h"
 #include "lib/libstarling/embedded.h"
 #include "lib/wire/have_record.h"
@@ -146,6 +147,30 @@ TEST_F(GreedyMember, SyncRequestFloodUnderOtherIdBlocksNeitherEventsNorJoins)
 TEST_F(GreedyMember, FakeAnnouncementsBlockNeitherEventsNorJoins)
 {
     ExpectProgress(20, [&](const Host &to) { Send(to, SL_FRAME_GOSSIP, FakeHaves(SL_HAVES_MAX)); });
+}
+
+TEST_F(GreedyMember, RequestsForItemsLeaveGossipItsBudget)
+{
+    const std::string payload(400, 'x');
+    ASSERT_EQ(sl_node_send_event(a.node, network.now_ns, "big", payload.data(), payload.size()), 0);
+    network.Run(2000);
+    sl_engine *e = EngineOf(b);
+    sl_hashtable_item items[SL_HASHTABLE_READ_MAX];
+    const sl_store *events = &sl_items_get_store(e, SL_STORE_EVENTS)->store;
+    ASSERT_EQ(sl_hashtable_read_range(&events->table, 1, UINT64_MAX, items), 1u);
+    const sl_have have = sl_have_from_item(items[0].id, items[0].word);
+    const sl_haves wanted = {SL_RECORD_WANT_ITEMS, SL_STORE_EVENTS, 2, {have, have}};
+    Bytes request(SL_HAVES_BYTES_MAX);
+    request.resize(sl_haves_write(request.data(), SL_HAVES_BYTES_MAX, &wanted));
+    const auto attack = [&](const Host &to) { Send(to, SL_FRAME_GOSSIP, request); };
+    const auto is_starved = [&] {
+        return sl_budget_kv_bytes(e) == 0 || !sl_budget_allows_member_sync(e, SL_FRAME_BYTES);
+    };
+    const sl_class traffic = sl_items_traffic_class(sl_items_get_store(e, SL_STORE_EVENTS));
+    const uint64_t sent_bytes = e->counters.tx_bytes[traffic];
+    EXPECT_FALSE(AttackUntil(5, attack, is_starved, 3000));
+    EXPECT_GT(e->counters.tx_bytes[traffic] - sent_bytes, 10000u);
+    ExpectProgress(5, attack);
 }
 
 TEST_F(GreedyMember, ChangingClaimBlocksNeitherEventsNorJoins)

@@ -2,6 +2,7 @@
 /* Overload of a table, and stopping, moving, and reconfiguring its candidates. */
 #include <random>
 
+#include "lib/wire/log_record.h"
 #include "tests/embed/table_fixture.h"
 
 namespace owner_test
@@ -150,6 +151,39 @@ TEST_F(Table, GetsHalfOfLimitBesideFloodOfMembersKeys)
     Fill(d, 0, 100, value);
     Sync(d);
     EXPECT_NEAR((double)(network.now_ns - started_ns) / SL_SECOND_NS, 2, 0.3);
+}
+
+TEST_F(Table, KeepsItsRateUnderSharedLimitBesideFloodOfPolls)
+{
+    static const char *const settings[] = {"state_bandwidth_limit=shared", "bandwidth_limit=100KB",
+                                           "join_bandwidth_limit=100KB", nullptr};
+    for (Member *member : all)
+        member->options.settings = settings;
+    Form();
+    const auto time_transfer_ms = [&](uint8_t flags) {
+        sl_engine *greedy = c.node->engine;
+        const auto poll = [&] {
+            sl_buffer buffer;
+            uint32_t length;
+            ASSERT_TRUE(sl_engine_alloc_frame(greedy, SL_FRAME_LOG, 1, &buffer, &length));
+            length += sl_stream_write(buffer.bytes + length, flags, SL_STREAM_ACK_BYTES);
+            sl_engine_send_unmetered(greedy, &buffer, length, SL_CLASS_BULK, &e.endpoint, 0);
+        };
+        const auto poll_until = [&](const std::function<bool()> &condition) {
+            return network.Until([&] {
+                if (network.now_ns / MS % 4 != 0) /* just within the sender's quota */
+                    poll();
+                return condition();
+            });
+        };
+        const uint64_t started_ns = network.now_ns + 2000 * MS;
+        poll_until([&] { return network.now_ns >= started_ns; });
+        Fill(d, 0, 100, std::string(900, (char)('a' + flags)));
+        EXPECT_TRUE(poll_until([&] { return Status(d).acknowledged == Status(d).version; }));
+        return (network.now_ns - started_ns) / MS;
+    };
+    const uint64_t unanswered_ms = time_transfer_ms(SL_STREAM_IS_POLL);
+    EXPECT_LT(time_transfer_ms(SL_STREAM_IS_POLL | SL_STREAM_WANTS_ACK), unanswered_ms * 3 / 2);
 }
 
 TEST_F(Table, LeaveDeliversBacklog)

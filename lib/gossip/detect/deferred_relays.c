@@ -44,7 +44,9 @@ static void relay_in_other_plane(struct sl_engine *e, const struct sl_input *inp
                                 sl_view_is_validated_in_plane(e->view, slot, plane) &&
                                 !sl_paths_is_down(&e->planes->paths, slot, plane);
     if (!is_path_usable || !sl_engine_is_source_validated(e, input) ||
-        !sl_budget_allows_member_sync(e, DEFERRED_RELAY_BYTES))
+        !sl_budget_allows_member_sync(e, DEFERRED_RELAY_BYTES) ||
+        !sl_budget_admit_reply(e, input->header.sender_id, SL_CLASS_PROBE,
+                               sl_frame_records_offset(SL_FRAME_PING)))
         return;
     const struct sl_deferred_relay entry = make_relay(e, input);
     (void)send_relayed_ping(e, &entry, &to);

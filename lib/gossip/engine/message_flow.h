@@ -34,7 +34,8 @@ struct sl_messages {
     struct sl_message_flow *flows;
     /* Queries have their own limiter, so that they and the application cannot starve each other. */
     struct sl_rate_limiter query_limiter;
-    struct sl_queries *queries; /* NULL without sl_queries_attach() */
+    struct sl_cpu_budget reply_budget; /* gives each requester about a quarter of that limiter */
+    struct sl_queries *queries;        /* NULL without sl_queries_attach() */
 };
 
 __END_DECLS

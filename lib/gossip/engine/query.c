@@ -90,11 +90,20 @@ static bool send_message(struct sl_engine *e, const struct sl_query_message *m)
 
 /* ---- Responder ---- */
 
+/* A reply beyond the requester's share is dropped, and its next retry draws it again. */
+static void send_reply(struct sl_engine *e, const struct sl_query_message *m)
+{
+    const struct sl_cpu_account account = {&e->messages->reply_budget, 100, m->member_id};
+    const uint32_t bytes = SL_HEADER_BYTES + HEAD_BYTES + m->payload_bytes;
+    if (sl_cpu_sender_wait_ns(account, e->now_ns, 0) == 0 && send_message(e, m))
+        sl_cpu_charge(account, e->now_ns, sl_message_cost_ns(&e->fast, bytes));
+}
+
 static void send_empty_reply(struct sl_engine *e, const struct sl_query_message *request,
                              uint8_t type, uint64_t ticket)
 {
-    send_message(e,
-                 &(struct sl_query_message){request->member_id, request->id, ticket, .type = type});
+    send_reply(e,
+               &(struct sl_query_message){request->member_id, request->id, ticket, .type = type});
 }
 
 /* Return the request's entry, or else a free one if its sender may have another, or else NULL. */
@@ -136,7 +145,7 @@ static void handle_request(struct sl_engine *e, uint32_t slot, const struct sl_q
         __atomic_store_n(&queries->may_have_job, true, __ATOMIC_RELAXED);
         sl_wake_signal(queries->wake);
     } else if (entry->state == FINISHED) {
-        send_message(e, &entry->job.message);
+        send_reply(e, &entry->job.message);
     }
 }
 
@@ -146,18 +155,12 @@ static void finish_entry(struct sl_engine *e, struct entry *entry, struct sl_que
     reply.id = entry->job.message.id;
     entry->job.message = reply;
     entry->state = FINISHED;
-    send_message(e, &reply);
+    send_reply(e, &reply);
 }
 
 bool sl_queries_may_have_job(const struct sl_queries *queries)
 {
     return __atomic_load_n(&queries->may_have_job, __ATOMIC_RELAXED);
-}
-
-/* A member can lose its rights while its queries wait for the handler. */
-static bool is_trusted(const struct sl_engine *e, uint64_t member_id)
-{
-    return !sl_engine_id_is_revoked(e, member_id) && !sl_engine_id_is_cert_expired(e, member_id);
 }
 
 /* Jobs run in order, except that a member does not get two turns in a row while others wait. */
@@ -179,7 +182,8 @@ int sl_query_take_job(struct sl_engine *e, uint64_t now_ns, const void *pointer,
         struct entry *entry = &queries->cache[i];
         if (entry->deadline_ns <= now_ns || entry->state == FINISHED)
             continue;
-        if (entry->state == RUNNING || !is_trusted(e, entry->job.message.member_id))
+        /* A member can lose its rights while its queries wait for the handler. */
+        if (entry->state == RUNNING || sl_engine_id_is_excluded(e, entry->job.message.member_id))
             finish_entry(e, entry, (struct sl_query_message){.type = SL_QUERY_INTERRUPTED});
         else if (next == NULL || runs_before(queries, &entry->job, &next->job))
             next = entry;

@@ -26,7 +26,9 @@ static void send_wanted_items(struct sl_engine *e, struct sl_items *items,
             length +=
                 sl_items_encode_slot(e, items, item.slot, buffer.bytes + length, limit - length);
     }
-    sl_items_charge_budget(e, items, length);
+    /* Gossip has the same budget, which one member's requests must not use up. */
+    if (sl_budget_has_reply_share(e, input->header.sender_id, sl_items_traffic_class(items)))
+        sl_items_charge_budget(e, items, length);
     sl_engine_send_reply(e, input, &buffer, length, sl_items_traffic_class(items), 0);
 }
 

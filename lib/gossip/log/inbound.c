@@ -7,7 +7,13 @@
 #include "lib/wire/input.h"
 
 /* A sender counts as active for this long after its last frame. */
-#define ACTIVE_NS SL_SECOND_NS
+#define ACTIVE_NS    SL_SECOND_NS
+/*
+ * The acknowledgments that one sender draws may take 1/ACK_SHARE of the TX limit. That covers a
+ * stream with the same limit that sends small frames as fast as it may (bulk/rate.c).
+ */
+#define ACK_SHARE    4
+#define ACK_BURST_NS (250 * SL_MILLISECOND_NS)
 
 bool sl_inbound_is_stream_frame(const struct sl_input *input)
 {
@@ -83,10 +89,16 @@ static uint64_t compute_pause_ns(struct sl_engine *e, const struct sl_inbound *i
  * backlog are few, and free, so that a relay keeps up with a writer that has the same limit. A
  * shared limit counts them among the other traffic.
  */
-static void charge_ack(struct sl_engine *e, const struct sl_inbound *inbound)
+static bool admit_ack(struct sl_engine *e, struct sl_inbound *inbound, uint64_t sender_id)
 {
-    if (inbound->unacked_bytes < e->config.frame_bytes && !sl_budget_is_bulk_shared(e))
-        sl_bulk_charge(e, SL_BULK_TX, SL_HEADER_BYTES + SL_STREAM_ACK_BYTES);
+    const uint32_t bytes = SL_HEADER_BYTES + SL_STREAM_ACK_BYTES;
+    if (sl_budget_is_bulk_shared(e) || inbound->unacked_bytes >= e->config.frame_bytes)
+        return sl_budget_admit_bulk_ack(e, sender_id, bytes);
+    const uint64_t cost_ns = ACK_SHARE * sl_bulk_cost_ns(e, bytes);
+    if (!sl_rate_admit(&inbound->ack_limiter, e->now_ns, cost_ns, ACK_BURST_NS))
+        return false;
+    sl_bulk_charge(e, SL_BULK_TX, bytes);
+    return true;
 }
 
 static void send_ack(struct sl_engine *e, struct sl_inbound *inbound, const struct sl_input *input,
@@ -100,12 +112,11 @@ static void send_ack(struct sl_engine *e, struct sl_inbound *inbound, const stru
                                       .is_declining = e->now_ns < declining_until_ns};
     if (sl_bulk_congestion_percent(e) > 0)
         e->logs->catchup.limited_until_ns = e->now_ns + ACTIVE_NS;
+    if (!admit_ack(e, inbound, input->header.sender_id))
+        return;
     if (age == 0)
         inbound->acked_number = (uint16_t)inbound->number;
-    charge_ack(e, inbound);
     inbound->unacked_bytes = 0;
-    if (!sl_budget_admit_bulk_ack(e, SL_HEADER_BYTES + SL_STREAM_ACK_BYTES))
-        return;
     struct sl_bulk_tx tx = sl_log_tx_reply(e, inbound->peer_slot, input);
     uint8_t *out = sl_bulk_tx_reserve(e, &tx, SL_STREAM_ACK_BYTES);
     if (out != NULL)

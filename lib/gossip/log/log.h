@@ -202,7 +202,8 @@ struct sl_inbound {
     uint32_t number;   /* the highest probe number */
     uint64_t received; /* bit i stands for the frame i before that one */
     uint64_t seen_ns;
-    uint64_t declining_until_ns; /* see sl_inbound_decline_peer() */
+    uint64_t declining_until_ns;        /* see sl_inbound_decline_peer() */
+    struct sl_rate_limiter ack_limiter; /* for the acknowledgments that count toward the TX limit */
     uint32_t unacked_bytes;
     uint16_t acked_number;
 };

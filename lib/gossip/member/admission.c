@@ -126,7 +126,8 @@ static void request_fresh_claim(struct sl_engine *e, const struct sl_input *inpu
     const uint32_t reply_bytes = SL_HEADER_BYTES + SL_SYNC_BODY_BYTES + record_bytes;
     const bool is_validated = sl_engine_is_source_validated(e, input);
     if (sl_budget_allows_member_sync(e, 2 * reply_bytes) &&
-        admit_request(e, &input->from, is_validated))
+        admit_request(e, &input->from, is_validated) &&
+        sl_budget_admit_reply(e, input->header.sender_id, SL_CLASS_MEMBERSHIP, reply_bytes))
         (void)sl_request_range(e, &input->from, id, id,
                                sl_admission_request_cookie(e, id, &input->from), !is_validated,
                                reply_bytes);

@@ -61,16 +61,29 @@ void sl_budget_publish(struct sl_engine *e)
     __atomic_store_n(&e->fast.bandwidth_limit, sl_budget_current_limit(e), __ATOMIC_RELAXED);
 }
 
+/* Return the last second's traffic with validated members, within their shares. */
+static uint64_t regular_bytes(struct sl_engine *e)
+{
+    const uint64_t total = sl_meter_sum(&e->meter, e->now_ns);
+    const uint64_t excess = sl_meter_sum(&e->excess_meter, e->now_ns);
+    return total - SL_MIN(total, excess);
+}
+
+static uint64_t excess_bytes(struct sl_engine *e)
+{
+    return sl_meter_sum(&e->served_meter, e->now_ns) + sl_meter_sum(&e->excess_meter, e->now_ns);
+}
+
 /*
  * Return the bytes left before total traffic reaches this kind's load threshold. Traffic from
- * unvalidated senders counts only up to a fixed share, so a flood cannot exhaust the budget.
+ * unvalidated senders, and beyond a member's share, counts only up to a fixed share, so a flood
+ * cannot exhaust the budget.
  */
 static uint64_t available_bytes_under_limit(struct sl_engine *e, enum sl_traffic kind, uint64_t cap)
 {
     uint64_t limit = share_to_bytes(cap, sl_traffic_rules[kind].load);
     uint64_t max = sl_budget_current_limit(e) / SL_SERVED_SHARE;
-    uint64_t served = sl_meter_sum(&e->served_meter, e->now_ns);
-    uint64_t sum = sl_meter_sum(&e->meter, e->now_ns) + SL_MIN(served, max);
+    uint64_t sum = regular_bytes(e) + SL_MIN(excess_bytes(e), max);
     if (sl_traffic_rules[kind].preempts_kv) {
         uint64_t sent = sl_meter_sum(&e->kv_meter, e->now_ns);
         uint64_t kv_bytes = 2 * (sent + sl_meter_sum(&e->repair_meter, e->now_ns));
@@ -202,7 +215,7 @@ uint64_t sl_budget_bulk_rate(struct sl_engine *e)
     const uint64_t limit = e->config.bandwidth_limit;
     const uint64_t join_bytes = sl_budget_current_limit(e) - steady_bandwidth_limit(e);
     const uint64_t ignored = sl_meter_sum(&e->log_meter, e->now_ns) + join_bytes / 2;
-    const uint64_t total = sl_meter_sum(&e->meter, e->now_ns);
+    const uint64_t total = regular_bytes(e);
     const uint64_t others = total - SL_MIN(total, ignored);
     const uint64_t max = share_to_bytes(limit, SL_LOG_LOAD), min = share_to_bytes(limit, 1);
     return (max - SL_MIN(others, max - min)) / 2;
@@ -214,14 +227,10 @@ void sl_budget_charge_bulk(struct sl_engine *e, uint32_t bytes)
         sl_meter_add(&e->log_meter, e->now_ns, bytes);
 }
 
-bool sl_budget_admit_bulk_ack(struct sl_engine *e, uint32_t bytes)
+bool sl_budget_admit_bulk_ack(struct sl_engine *e, uint64_t sender_id, uint32_t bytes)
 {
-    if (!sl_budget_is_bulk_shared(e))
-        return true;
-    if (!sl_budget_allows_reply(e, SL_CLASS_BULK))
-        return false;
-    sl_meter_add(&e->reply_meters[SL_CLASS_BULK], e->now_ns, bytes);
-    return true;
+    return !sl_budget_is_bulk_shared(e) ||
+           sl_budget_admit_reply(e, sender_id, SL_CLASS_BULK, bytes);
 }
 
 /* ---- Other traffic ---- */
@@ -295,11 +304,48 @@ void sl_budget_charge_ping(struct sl_engine *e, uint32_t bytes, bool is_routine)
         sl_meter_add(&e->unpaced_ack_meter, e->now_ns, SL_SMALL_FRAME_BYTES);
 }
 
-bool sl_budget_allows_reply(struct sl_engine *e, enum sl_class traffic)
+/* Streams and tables need a pair key, so their share is apart from the one that can be spoofed. */
+static struct sl_cpu_account reply_account(struct sl_engine *e, uint64_t sender_id,
+                                           enum sl_class traffic)
 {
+    return (struct sl_cpu_account){&e->reply_budget, SL_REPLY_BUDGET_PERCENT,
+                                   sender_id + (traffic == SL_CLASS_BULK)};
+}
+
+bool sl_budget_has_reply_share(struct sl_engine *e, uint64_t sender_id, enum sl_class traffic)
+{
+    return sender_id == 0 ||
+           sl_cpu_sender_wait_ns(reply_account(e, sender_id, traffic), e->now_ns, 0) == 0;
+}
+
+bool sl_budget_allows_reply(struct sl_engine *e, uint64_t sender_id, enum sl_class traffic)
+{
+    const uint64_t limit = sl_budget_current_limit(e);
+    if (!sl_budget_has_reply_share(e, sender_id, traffic))
+        return regular_bytes(e) + excess_bytes(e) < share_to_bytes(limit, SL_TRAFFIC(REPLIES).load);
     const uint64_t sent = sl_meter_sum(&e->reply_meters[traffic], e->now_ns);
-    return sent < share_to_bytes(sl_budget_current_limit(e), SL_TRAFFIC(REPLIES).reserved) ||
+    return sent < share_to_bytes(limit, SL_TRAFFIC(REPLIES).reserved) ||
            available_bytes(e, SL_TRAFFIC_REPLIES) > 0;
+}
+
+void sl_budget_charge_sender(struct sl_engine *e, uint64_t sender_id, enum sl_class traffic,
+                             uint32_t bytes)
+{
+    if (!sl_budget_has_reply_share(e, sender_id, traffic))
+        return sl_meter_add(&e->excess_meter, e->now_ns, bytes);
+    sl_meter_add(&e->reply_meters[traffic], e->now_ns, bytes);
+    if (sender_id != 0)
+        sl_cpu_charge(reply_account(e, sender_id, traffic), e->now_ns,
+                      bytes * SL_SECOND_NS / sl_budget_current_limit(e));
+}
+
+bool sl_budget_admit_reply(struct sl_engine *e, uint64_t sender_id, enum sl_class traffic,
+                           uint32_t bytes)
+{
+    if (!sl_budget_allows_reply(e, sender_id, traffic))
+        return false;
+    sl_budget_charge_sender(e, sender_id, traffic, bytes);
+    return true;
 }
 
 uint32_t sl_budget_unvalidated_reply_bytes(struct sl_engine *e, uint32_t wanted_bytes)

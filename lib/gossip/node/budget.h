@@ -49,8 +49,11 @@ bool sl_budget_is_bulk_shared(const struct sl_engine *e);
 uint64_t sl_budget_bulk_rate(struct sl_engine *e);
 /* Account for a frame of log entries that was sent or received. */
 void sl_budget_charge_bulk(struct sl_engine *e, uint32_t bytes);
-/* Account for an acknowledgment of a stream's frames, or return false if there is no budget. */
-bool sl_budget_admit_bulk_ack(struct sl_engine *e, uint32_t bytes);
+/*
+ * Like sl_budget_admit_reply(), for an acknowledgment or a table's report, if the limit is shared.
+ * `sender_id` is 0 for a report that no member has drawn.
+ */
+bool sl_budget_admit_bulk_ack(struct sl_engine *e, uint64_t sender_id, uint32_t bytes);
 /* Account for a transmitted anti-entropy frame of any item store. */
 void sl_budget_charge_repair(struct sl_engine *e, uint64_t bytes);
 /* Account for transmitted kv items or user events, whether gossiped or requested. */
@@ -63,8 +66,16 @@ bool sl_budget_allows_message_probe(struct sl_engine *e, uint64_t bytes);
 /* Return true if the budget allows originating a PING. Routine ones are paced by the rounds. */
 bool sl_budget_allows_ping(struct sl_engine *e, bool is_routine);
 void sl_budget_charge_ping(struct sl_engine *e, uint32_t bytes, bool is_routine);
+/* Return true unless the member has drawn more than its share (SL_REPLY_BUDGET_PERCENT). */
+bool sl_budget_has_reply_share(struct sl_engine *e, uint64_t sender_id, enum sl_class traffic);
 /* Return true if the budget allows replying to a validated member. */
-bool sl_budget_allows_reply(struct sl_engine *e, enum sl_class traffic);
+bool sl_budget_allows_reply(struct sl_engine *e, uint64_t sender_id, enum sl_class traffic);
+/* Charge a frame to the member that has drawn it. Sending it adds it to the total. */
+void sl_budget_charge_sender(struct sl_engine *e, uint64_t sender_id, enum sl_class traffic,
+                             uint32_t bytes);
+/* Charge such a frame and return true if the budget allows it. */
+bool sl_budget_admit_reply(struct sl_engine *e, uint64_t sender_id, enum sl_class traffic,
+                           uint32_t bytes);
 /* Return wanted_bytes if the budget for replies to unvalidated addresses covers them, or else 0. */
 uint32_t sl_budget_unvalidated_reply_bytes(struct sl_engine *e, uint32_t wanted_bytes);
 /* Reduce the wanted number of helpers to what the budget allows, but not below one. */

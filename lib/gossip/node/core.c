@@ -116,8 +116,10 @@ uint32_t sl_engine_max_reply_bytes(struct sl_engine *e, const struct sl_input *i
 {
     if (!sl_engine_is_source_validated(e, input))
         return sl_budget_unvalidated_reply_bytes(e, input->reply_credit_bytes - e->replied_bytes);
+    if (!sl_budget_allows_reply(e, input->header.sender_id, traffic))
+        return 0;
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    return sl_budget_allows_reply(e, traffic) ? sl_pmtu_bytes(e, sl_pmtu_zone_index(e, slot)) : 0;
+    return sl_pmtu_bytes(e, sl_pmtu_zone_index(e, slot));
 }
 
 void sl_engine_send_reply(struct sl_engine *e, const struct sl_input *input,
@@ -127,8 +129,10 @@ void sl_engine_send_reply(struct sl_engine *e, const struct sl_input *input,
     const bool is_validated = sl_engine_is_source_validated(e, input);
     SL_ASSERT(length_bytes <= sl_engine_max_reply_bytes(e, input, traffic));
     e->replied_bytes += is_validated ? 0 : length_bytes;
-    sl_meter_add(is_validated ? &e->reply_meters[traffic] : &e->unvalidated_meter, e->now_ns,
-                 length_bytes);
+    if (is_validated)
+        sl_budget_charge_sender(e, input->header.sender_id, traffic, length_bytes);
+    else
+        sl_meter_add(&e->unvalidated_meter, e->now_ns, length_bytes);
     send_metered(e, buffer, length_bytes, traffic, &input->from, 1, to_id);
 }
 

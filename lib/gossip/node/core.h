@@ -146,6 +146,8 @@ struct sl_engine {
     struct sl_meter unpaced_ack_meter; /* estimate of the ACKs to PINGs that are not routine */
     struct sl_meter
         reply_meters[SL_CLASS_COUNT];  /* part of `meter`: replies to validated members */
+    struct sl_meter excess_meter;      /* part of `meter`: replies beyond their members' shares */
+    struct sl_cpu_budget reply_budget; /* those shares; its total is not enforced */
     struct sl_meter unvalidated_meter; /* part of `meter`: replies to unvalidated senders */
     uint32_t replied_bytes;            /* reply bytes sent for the current unvalidated frame */
 
@@ -311,6 +313,11 @@ static inline bool sl_engine_id_is_cert_expired(const struct sl_engine *e, uint6
 {
     return e->is_expired != NULL &&
            sl_engine_slot_is_cert_expired(e, sl_view_find(e->view, id, NULL));
+}
+/* Return true if the member is revoked or expired. Safe on any thread. */
+static inline bool sl_engine_id_is_excluded(const struct sl_engine *e, uint64_t id)
+{
+    return sl_engine_id_is_revoked(e, id) || sl_engine_id_is_cert_expired(e, id);
 }
 /*
  * Return true if the member is exempt from failure detection. That applies if it is revoked or in

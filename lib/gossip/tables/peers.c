@@ -192,6 +192,9 @@ static uint32_t echo_delay_us(const struct sl_engine *e, const struct sl_table_p
 void sl_peer_send_report(struct sl_engine *e, struct sl_table *table, struct sl_table_peer *peer,
                          struct sl_table_report *report)
 {
+    /* The peer can draw reports ahead of the interval, so it pays for those. */
+    const uint64_t payer_id =
+        e->now_ns < peer->reported_ns + report_interval_ns(table) ? peer->id : 0;
     peer->reported_ns = SL_MAX(e->now_ns, peer->reported_ns + 1);
     schedule_next_report(e, table, peer);
     report->table_id = table->contents.id;
@@ -213,7 +216,8 @@ void sl_peer_send_report(struct sl_engine *e, struct sl_table *table, struct sl_
     struct sl_bulk_tx tx;
     const uint32_t bytes = SL_HEADER_BYTES + SL_TABLE_REPORT_HEAD_BYTES +
                            table->history.count * SL_DOT_BYTES + report->buffered_bytes;
-    uint8_t *record = sl_budget_admit_bulk_ack(e, bytes) ? sl_peer_begin_frame(e, peer, &tx) : NULL;
+    uint8_t *record =
+        sl_budget_admit_bulk_ack(e, payer_id, bytes) ? sl_peer_begin_frame(e, peer, &tx) : NULL;
     if (record == NULL)
         return;
     tx.length_bytes += sl_table_report_write(record, report);

@@ -141,6 +141,23 @@ TEST_F(LogShares, RequestFloodLeavesStreamsMostOfTxLimit)
     EXPECT_GT(relayed_bytes, 2 * served_bytes);
 }
 
+TEST_F(LogShares, PollFloodLeavesStreamsMostOfTxLimit)
+{
+    cluster.configure = [](sl_config &c) { c.state_bandwidth_limit = 80000; };
+    start(3);
+    Bytes poll(SL_STREAM_ACK_BYTES);
+    sl_stream_write(poll.data(), SL_STREAM_IS_POLL | SL_STREAM_WANTS_ACK, SL_STREAM_ACK_BYTES);
+    size_t acked_bytes = 0, relayed_bytes = 0;
+    cluster.tap = [&](const ClusterPacket &p) {
+        if (is_log_frame(p) && number_at(p.from) == 2)
+            (has_relay(p) ? relayed_bytes : acked_bytes) += p.bytes.size();
+    };
+    set_many(2, "new", 1000, 900);
+    holds_during(3 * kS, kMs, [&] { inject(3, 2, poll); });
+    EXPECT_GT(acked_bytes, 0u);
+    EXPECT_GT(relayed_bytes, 3 * 80000 / 2u);
+}
+
 TEST_F(LogShares, SenderThatIgnoresPausesLeavesOthersTheirPartOfRxLimit)
 {
     cluster.configure = [](sl_config &c) { c.state_bandwidth_limit = 200000; };
