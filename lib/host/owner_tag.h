@@ -32,6 +32,10 @@ int sl_owner_tag_publish(struct sl_engine *engine, uint32_t page, const uint32_t
 /* ---- Any thread, inside a read-side critical section; `now_ns` is engine time ---- */
 
 /* Return the term that a member lists for the group, or 0 if it lists none or is not live. */
+uint64_t sl_owner_tag_read_listing(const struct sl_engine *engine, uint64_t id, const char *group,
+                                   uint64_t now_ns);
+
+/* Like sl_owner_tag_read_listing(), but return 0 for a revoked or expired member. */
 uint64_t sl_owner_tag_read_term(const struct sl_engine *engine, uint64_t id, const char *group,
                                 uint64_t now_ns);
 

@@ -8,6 +8,7 @@
 #include "lib/gossip/member/signing.h"
 #include "lib/host/certificates.h"
 #include "lib/host/message.h"
+#include "lib/host/owner_tag.h"
 #include "lib/modules/authority/freshness.h"
 #include "tests/embed/keys.h"
 #include "tests/embed/owner_fixture.h"
@@ -136,6 +137,23 @@ TEST_P(CertificateExpiry, ExpiredMemberIsDownEverywhereUntilItRenews)
     ASSERT_EQ(0, Renew(d));
     Until([&] { return UpAt(d) == 5; });
     EXPECT_TRUE(network.Until([&] { return a.node->engine->stats.state_keys > keys; }, 120000));
+}
+
+TEST_P(CertificateExpiry, ExpiredMemberHasNoOwnerTag)
+{
+    Certify(c, SHORT_S);
+    Form();
+    const uint32_t name = Id(d.group).name;
+    const uint64_t term = 2 * sl_group_term(d.node, 0);
+    const auto has_tag = [&](const Member &member) {
+        return sl_owner_tag_matches(a.node->engine, member.node->engine->self_id, "vip",
+                                    network.now_ns);
+    };
+    ASSERT_EQ(sl_owner_tag_publish(c.node->engine, 0, &name, &term, 1), 0);
+    Until([&] { return has_tag(c); });
+    Until([&] { return UpAt(c) == 0; });
+    EXPECT_FALSE(has_tag(c));
+    EXPECT_TRUE(has_tag(d));
 }
 
 TEST_P(CertificateExpiry, MessagesFromExpiredMemberAreRejected)

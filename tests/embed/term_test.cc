@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/host/owner_tag.h"
 #include "lib/host/tags.h"
+#include "lib/modules/lease/aliases.h"
 #include "tests/embed/mirror.h"
 #include "tests/embed/owner_fixture.h"
 #include "tests/embed/pools.h"
@@ -180,6 +181,40 @@ TEST_F(VipTerm, LyingVoterThatIsNotNeededHasNoEffect)
     EXPECT_LT(last_term, term + 10);
 }
 
+TEST_F(VipTerm, IsNotRaisedByMemberThatIsNoCandidate)
+{
+    const uint8_t second[4] = {0, 0, 0, 2};
+    const auto start = [&](Member &member) {
+        member.Start(&member == &a ? std::vector<Host *>{} : std::vector<Host *>{&a});
+        ASSERT_EQ(sl_ownership_add_alias(member.node->engine, 0, second, nullptr), 0);
+    };
+    for (Member *voter : {&a, &b, &c})
+        start(*voter);
+    Run(4100);
+    const uint64_t forged = sl_engine_wall_us(a.node->engine) + HOUR_US;
+    sl_ask ask = {0, 0, 1, 1, 300, 0, {{0xff}}, {1, {}}, false, forged};
+    /* Each new instance frees the entry of the previous one, once its vote has expired. */
+    for (const sl_group_config &group : {Group("x"), Group("x", 2), Group("y"), Group("z", 1)}) {
+        ask.instance_id++;
+        ask.groups.all[0] = Id(group);
+        for (Member *voter : {&a, &b, &c}) {
+            sl_engine *engine = voter->node->engine;
+            sl_grant grant;
+            ask.voters_hash = engine->lease->voters_hash;
+            ASSERT_TRUE(sl_lease_begin_command(engine, network.now_ns));
+            ASSERT_TRUE(sl_voter_handle_vote_request(engine, 1, &ask, &grant));
+        }
+        Run(400);
+    }
+    e.group = Group("vip", 1); /* the voters have one more address */
+    for (Member *candidate : {&d, &e}) {
+        start(*candidate);
+        AwaitNextTerm(*candidate);
+        EXPECT_LT(last_term, forged) << candidate->name;
+        candidate->Kill();
+    }
+}
+
 TEST_F(VipTerm, ForgedNumbersAndWrongClocksLeaveItBelowLimit)
 {
     Form();
@@ -282,6 +317,33 @@ TEST_F(OwnerTag, HigherTermWinsWhileFormerOwnerStillListsGroup)
                   term);
         ExpectOwner(*to);
     }
+}
+
+TEST_F(OwnerTag, IsWithdrawnFromRevokedMemberUntilItIsReinstated)
+{
+    Form();
+    ExpectOwner(d);
+    const uint32_t name = Id(d.group).name;
+    const uint64_t term = Term(d) + HOUR_US;
+    uint64_t filter = 0, ids[8] = {};
+    sl_denied denied = {&filter, ids, 63, 7, 0};
+    sl_engine *observer = f.node->engine;
+    observer->fast.denied = &denied;
+    const auto expect_tagged = [&](bool is_revoked, const Member &owner) {
+        const uint64_t id = e.node->engine->self_id;
+        ASSERT_TRUE(sl_denied_set(&denied, id, is_revoked));
+        sl_engine_mark_member_dirty(observer, sl_view_find(observer->view, id, nullptr));
+        Run(500);
+        EXPECT_EQ(Tagged(), owner.name);
+        Refresh(pool);
+        ASSERT_EQ(CountOf(pool), 1u);
+        EXPECT_EQ(PickFrom(pool, 1).id, owner.node->engine->self_id);
+    };
+    ASSERT_EQ(sl_owner_tag_publish(e.node->engine, 0, &name, &term, 1), 0);
+    Until([&] { return Tagged() == "e"; });
+    expect_tagged(true, d);
+    expect_tagged(false, e);
+    observer->fast.denied = nullptr;
 }
 
 TEST_F(OwnerTag, CoversMostGroupsWithoutUsingOrdinaryTags)

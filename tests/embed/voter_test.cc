@@ -5,6 +5,7 @@
 #include "tests/embed/owner_fixture.h"
 
 #include "lib/gossip/member/retention.h"
+#include "lib/modules/lease/aliases.h"
 
 namespace owner_test
 {
@@ -112,6 +113,19 @@ TEST_F(VipLease, NonCandidateCannotGetVipUnderOtherGroupName)
     auto report = Sized<sl_group_report>();
     sl_group_list(a.node, &report, 1);
     EXPECT_EQ(report.owner_id, sl_node_member_id(a.node, "d"));
+}
+
+TEST_F(VipLease, NonCandidateCannotGetFurtherAddressesOfGroup)
+{
+    d.options.failover = e.options.failover = nullptr;
+    Start();
+    const sl_group_config second = Group("x", 2, 2);
+    ASSERT_EQ(sl_ownership_add_alias(a.node->engine, 0, second.address4, second.address6), 0);
+    Run(4100);
+    EXPECT_FALSE(InjectVoteRequest(b, 1, 1, true, Group("x", 2)));
+    EXPECT_FALSE(InjectVoteRequest(b, 2, 1, true, Group("y", 0, 2)));
+    EXPECT_TRUE(InjectVoteRequest(b, 3, 1, true, Group("z", 3, 3)));
+    EXPECT_TRUE(InjectVoteRequest(d, 1, 1, true, second));
 }
 
 TEST_F(VipLease, DelayedVoteFromBeforeReleaseIsIgnored)

@@ -37,8 +37,8 @@ int sl_owner_tag_publish(struct sl_engine *e, uint32_t page, const uint32_t *nam
     return sl_kv_write(e, e->now_ns, &write);
 }
 
-uint64_t sl_owner_tag_read_term(const struct sl_engine *e, uint64_t id, const char *group,
-                                uint64_t now_ns)
+uint64_t sl_owner_tag_read_listing(const struct sl_engine *e, uint64_t id, const char *group,
+                                   uint64_t now_ns)
 {
     const struct sl_kv *kv = sl_engine_kv_store(e);
     if (kv == NULL || !sl_word_is_live(sl_view_word(e->view, id)))
@@ -57,6 +57,13 @@ uint64_t sl_owner_tag_read_term(const struct sl_engine *e, uint64_t id, const ch
         }
     }
     return 0;
+}
+
+uint64_t sl_owner_tag_read_term(const struct sl_engine *e, uint64_t id, const char *group,
+                                uint64_t now_ns)
+{
+    const uint64_t term = sl_owner_tag_read_listing(e, id, group, now_ns);
+    return term != 0 && !sl_engine_id_is_excluded(e, id) ? term : 0;
 }
 
 bool sl_owner_tag_matches(const struct sl_engine *e, uint64_t id, const char *group,

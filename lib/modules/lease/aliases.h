@@ -2,8 +2,8 @@
 #pragma once
 /*
  * A group ID holds one address of each family, so a group with more addresses has additional IDs,
- * its aliases. Voters treat an alias as an ordinary group. The candidate requests it together with
- * its group, and counts only the votes that cover both.
+ * its aliases. Voters treat an alias as an ordinary group, with the candidates of its group. The
+ * candidate requests it together with its group, and counts only the votes that cover both.
  */
 #include <stdint.h>
 #include <sys/cdefs.h>

@@ -300,15 +300,15 @@ bool sl_contenders_is_served(const struct sl_lease *lease, const struct sl_group
 {
     if (group->state == SL_GROUP_OWNER)
         return is_confirmed(lease, group) && group->fitness < SL_FITNESS_NO_ADDRESS;
-    const struct sl_contender *owner = group->report.owner == SL_LEASE_NO_CANDIDATE
-                                           ? NULL
-                                           : group->contenders[group->report.owner];
+    if (group->report.owner == SL_LEASE_NO_CANDIDATE)
+        return false;
+    const struct sl_contender *owner = group->contenders[group->report.owner];
     /*
      * An owner that reports no role counts as serving unless it also fails to answer pings. One
      * that can only send keeps its votes, but answers neither ASKs nor pings.
      */
     if (contender_role(lease, owner, group) < SL_ROLE_SERVES)
-        return group->report.owner_id != 0 && (owner == NULL || !group->probe.is_unanswered);
+        return owner == NULL || !group->probe.is_unanswered;
     const struct sl_standing standing = owner->standings[group - lease->groups];
     return !standing.is_unconfirmed && standing.fitness < SL_FITNESS_NO_ADDRESS;
 }

@@ -68,7 +68,7 @@ bool sl_listings_update(struct sl_engine *e)
         for (; group->stale_listings != 0; group->stale_listings &= group->stale_listings - 1) {
             const int i = __builtin_ctz(group->stale_listings);
             const uint64_t term =
-                sl_owner_tag_read_term(e, group->candidates[i], group->config->name, e->now_ns);
+                sl_owner_tag_read_listing(e, group->candidates[i], group->config->name, e->now_ns);
             has_changed |= term != group->listed_terms[i];
             group->listed_terms[i] = term;
         }

@@ -87,29 +87,52 @@ static struct sl_requester *find_requester(struct sl_granted_votes *table, uint6
     return NULL;
 }
 
-static void add_vote(struct sl_granted_votes *table, uint32_t index, const struct sl_group_id *id)
+/* Return true if the configured groups and aliases have the name and every address of `id`. */
+static bool is_configured(const struct sl_lease *lease, struct sl_group_id id)
 {
+    for (uint32_t i = 0; i < sl_lease_id_count(lease); i++) {
+        const struct sl_group_id *own = &lease->vote_table.all[i].group_id;
+        id.name = id.name == own->name ? 0 : id.name;
+        id.v4 = id.v4 == own->v4 ? 0 : id.v4;
+        id.v6 = id.v6 == own->v6 ? 0 : id.v6;
+    }
+    return (id.name | id.v4 | id.v6) == 0;
+}
+
+/*
+ * The configured entries have every term of their names and addresses. An entry with no others
+ * therefore ignores the remaining terms, which any member can raise.
+ */
+static void add_vote(struct sl_lease *lease, uint32_t index, const struct sl_group_id *id)
+{
+    struct sl_granted_votes *table = &lease->vote_table;
     struct sl_vote *vote = &table->all[index];
-    *vote = (struct sl_vote){.group_id = *id, .term = table->freed_term};
+    const bool is_guarded = is_configured(lease, *id);
+    *vote = (struct sl_vote){.group_id = *id, .term = is_guarded ? 0 : table->freed_term};
     table->count += index == table->count;
     for (struct sl_vote *other = table->all; other < table->all + table->count; other++) {
         if (other->users == 0 || !sl_group_ids_overlap(&other->group_id, id))
             continue;
         other->has_overlap = vote->has_overlap = true;
-        vote->term = SL_MAX(vote->term, other->term);
+        if (!is_guarded || other < table->all + sl_lease_id_count(lease))
+            vote->term = SL_MAX(vote->term, other->term);
     }
     vote->prior_term = vote->term;
     vote->users = 1;
 }
 
+/* Add the permanent entries that are missing: those of the groups, and then those of the aliases.
+ */
 void sl_voter_start(struct sl_lease *lease)
 {
-    for (uint32_t i = 0; i < lease->config->group_count; i++)
-        add_vote(&lease->vote_table, i, &lease->groups[i].id);
+    const uint32_t groups = lease->config->group_count;
+    for (uint32_t i = lease->vote_table.count; i < sl_lease_id_count(lease); i++)
+        add_vote(lease, i, i < groups ? &lease->groups[i].id : &lease->aliases.all[i - groups]);
 }
 
-static uint32_t ref_vote_entry(struct sl_granted_votes *table, const struct sl_group_id *id)
+static uint32_t ref_vote_entry(struct sl_lease *lease, const struct sl_group_id *id)
 {
+    struct sl_granted_votes *table = &lease->vote_table;
     uint32_t unused = table->count;
     for (uint32_t i = table->count; i-- > 0;) {
         if (table->all[i].users == 0) {
@@ -120,7 +143,7 @@ static uint32_t ref_vote_entry(struct sl_granted_votes *table, const struct sl_g
         }
     }
     if (unused != NO_VOTE)
-        add_vote(table, unused, id);
+        add_vote(lease, unused, id);
     return unused;
 }
 
@@ -128,9 +151,10 @@ static uint32_t ref_vote_entry(struct sl_granted_votes *table, const struct sl_g
  * Register a candidate instance and its groups. Return NULL if the requester or vote table is full,
  * or if the member has too many instances.
  */
-static struct sl_requester *add_requester(struct sl_granted_votes *table, uint64_t id,
+static struct sl_requester *add_requester(struct sl_lease *lease, uint64_t id,
                                           const struct sl_ask *ask)
 {
+    struct sl_granted_votes *table = &lease->vote_table;
     struct sl_requester *requester = find_requester(table, 0, 0);
     uint32_t instances = 0;
     for (uint32_t i = 0; i < SL_OWNER_REQUESTERS_MAX; i++)
@@ -139,7 +163,7 @@ static struct sl_requester *add_requester(struct sl_granted_votes *table, uint64
         return NULL;
     *requester = (struct sl_requester){.id = id, .instance_id = ask->instance_id};
     while (requester->count < ask->groups.count) {
-        const uint32_t vote = ref_vote_entry(table, &ask->groups.all[requester->count]);
+        const uint32_t vote = ref_vote_entry(lease, &ask->groups.all[requester->count]);
         if (vote == NO_VOTE) {
             free_requester(table, requester);
             return NULL;
@@ -169,12 +193,13 @@ static struct sl_requester *admit_requester(struct sl_lease *lease, uint64_t id,
      */
     if (has_overlapping_groups(&ask->groups))
         return NULL;
+    sl_voter_start(lease); /* the host adds aliases after the module has started */
     free_expired_requesters(lease, id);
-    struct sl_requester *requester = add_requester(&lease->vote_table, id, ask);
+    struct sl_requester *requester = add_requester(lease, id, ask);
     if (requester != NULL)
         return requester;
     free_expired_requesters(lease, 0);
-    return add_requester(&lease->vote_table, id, ask);
+    return add_requester(lease, id, ask);
 }
 
 /*
@@ -236,13 +261,8 @@ void sl_voter_merge_holders(struct sl_grant *grant)
 /* Return true if the member is a candidate for every configured group that overlaps this one. */
 static bool is_allowed_candidate(const struct sl_lease *lease, uint32_t vote, uint64_t id)
 {
-    const struct sl_vote *own = &lease->vote_table.all[vote];
-    const uint32_t count = lease->config->group_count;
-    if (!own->has_overlap)
-        return vote >= count ||
-               sl_group_candidate_index(&lease->groups[vote], id) != SL_LEASE_NO_CANDIDATE;
     SL_FOR_EACH_GROUP (group, lease) {
-        if (sl_group_ids_overlap(&group->id, &own->group_id) &&
+        if (sl_group_overlaps(lease, group, &lease->vote_table.all[vote].group_id) &&
             sl_group_candidate_index(group, id) == SL_LEASE_NO_CANDIDATE)
             return false;
     }
