@@ -122,6 +122,74 @@ TEST_F(CliKeys, CommandsUseKeyFileOfConfigurationFile)
     EXPECT_EQ(out_.find(path + " now contains " + id), 0u) << out_;
 }
 
+// The daemon and its key file have two keys. All three members use the first, and lack the second.
+class CliKeyStep : public CliKeys
+{
+  protected:
+    void SetUp() override
+    {
+        CliKeys::SetUp();
+        const std::string path = dir_.file("keys"), other = dir_.file("new.keys");
+        config_ = configure(path);
+        for (old_ = new_ = generate(path); new_ == old_; new_ = generate(other))
+            unlink(other.c_str());
+        ASSERT_EQ(step("install", other), 0) << err_;
+        fake_.keys.keys[0].id = (uint16_t)std::stoul(old_, nullptr, 16);
+        fake_.keys.keys[1].id = (uint16_t)std::stoul(new_, nullptr, 16);
+        fake_.keys.keys[1].accepting_count = 1;
+        fake_.keys.behind_count = 2;
+    }
+    int step(const std::string &action, const std::string &argument, const char *flag = "--json")
+    {
+        return run({"keyring", action, argument, "-c", config_, flag});
+    }
+
+    std::string config_, old_, new_;
+};
+
+TEST_F(CliKeyStep, UseIsRefusedUntilAllMembersAcceptTheKey)
+{
+    EXPECT_EQ(step("use", new_), 1);
+    EXPECT_NE(err_.find("--force"), std::string::npos) << err_;
+    ASSERT_EQ(step("use", old_), 0) << err_;
+    EXPECT_EQ(text_of(parse(out_).get(), "keys"), old_ + "," + new_);
+    fake_.keys.keys[1].accepting_count = 3;
+    EXPECT_EQ(step("use", new_), 0) << "members that have switched already are no obstacle";
+}
+
+TEST_F(CliKeyStep, UseIsRefusedIfDaemonLacksKeyOrCluster)
+{
+    fake_.keys.keys[1].accepting_count = 3;
+    fake_.keys.behind_count = 0;
+    fake_.keys.blocker = SL_KEYS_NOT_JOINED;
+    EXPECT_EQ(step("use", new_), 1);
+    fake_.keys.blocker = SL_KEYS_FILE_DIFFERS;
+    fake_.keys.count = 1;
+    EXPECT_EQ(step("use", new_), 1);
+}
+
+TEST_F(CliKeyStep, RemoveIsRefusedWhileAnyMemberUsesTheKey)
+{
+    ASSERT_EQ(step("use", new_, "--force"), 0) << err_;
+    fake_.keys.keys[0].sealing_count = 1;
+    fake_.keys.keys[1].sealing_count = 2;
+    EXPECT_EQ(step("remove", old_), 1);
+    fake_.keys.keys[0].sealing_count = 0;
+    EXPECT_EQ(step("remove", old_), 1) << "one member's key is unknown";
+    fake_.keys.keys[1].sealing_count = 3;
+    EXPECT_EQ(step("remove", old_), 0) << err_;
+}
+
+TEST_F(CliKeyStep, InstallCanBeUndone)
+{
+    EXPECT_EQ(step("remove", new_), 0) << err_;
+}
+
+TEST_F(CliKeyStep, StoppedDaemonIsNoObstacle)
+{
+    EXPECT_EQ(step("use", new_, "--socket=/nowhere"), 0) << err_;
+}
+
 TEST_F(CliKeys, SystemdCredentialIsNotTakenForPath)
 {
     EXPECT_EQ(run({"-c", configure("keys"), "keyring", "use", "52e2"}), 2);
@@ -133,6 +201,7 @@ TEST_F(CliKeys, RejectsInvalidArguments)
     for (const std::vector<std::string> &wrong :
          std::vector<std::vector<std::string>>{{"keyring", "rotate"},
                                                {"keyring", "install"},
+                                               {"keyring", "--force"},
                                                {"keyring", "--key-file", "file"},
                                                {"keyring", "use", "52e2", "--expect", "52e2"},
                                                {"keyring", "use", "52e2", "00a1"}}) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * `starling keygen` and `starling keyring`: manage cluster keys. Without an action, `keyring`
- * queries the daemon for the keys of all members. The actions only edit a key file.
+ * queries the daemon for the keys of all members. The actions edit a key file.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -225,14 +225,44 @@ static int remove_key(const struct sl_cli *cli, struct sl_key_ring *ring, const 
     return report_keyring_error(cli, sl_key_ring_retire(ring, parse_key_id(cli, id)), id);
 }
 
+/* Return true if every member accepts key `id`. `status` is the reply to a `keyring` request. */
+static bool is_accepted_by_all(const json_t *status, const char *id)
+{
+    const json_t *keys = json_object_get(status, "keys");
+    for (size_t i = 0; i < json_array_size(keys); i++) {
+        const json_t *key = json_array_get(keys, i);
+        if (strcasecmp(sl_json_get_text(key, "id"), id) == 0)
+            return sl_json_get_u64(key, "accepted_by") == sl_json_get_u64(status, "members");
+    }
+    return false;
+}
+
+/* Return true if every member is known to encrypt with a key other than `id`. */
+static bool is_used_by_none(const json_t *status, const char *id)
+{
+    const json_t *keys = json_object_get(status, "keys");
+    uint64_t others = 0;
+    for (size_t i = 0; i < json_array_size(keys); i++) {
+        const json_t *key = json_array_get(keys, i);
+        if (strcasecmp(sl_json_get_text(key, "id"), id) != 0)
+            others += sl_json_get_u64(key, "used_by");
+    }
+    return others == sl_json_get_u64(status, "members");
+}
+
 static const struct action {
     const char *name;
     const char *missing_message; /* shown if the argument is missing */
     int (*change)(const struct sl_cli *cli, struct sl_key_ring *ring, const char *argument);
+    bool (*is_safe)(const json_t *status, const char *id); /* NULL if the action always is */
+    const char *danger;                                    /* followed by the key's ID */
 } actions[] = {
-    {"install", "missing key file; create one with `starling keygen FILE`", install_keys},
-    {"use", "missing key ID; run `starling keyring` to list keys", set_primary_key},
-    {"remove", "missing key ID; run `starling keyring` to list keys", remove_key},
+    {"install", "missing key file; create one with `starling keygen FILE`", install_keys, NULL,
+     NULL},
+    {"use", "missing key ID; run `starling keyring` to list keys", set_primary_key,
+     is_accepted_by_all, "not every member is known to accept key"},
+    {"remove", "missing key ID; run `starling keyring` to list keys", remove_key, is_used_by_none,
+     "some members may still encrypt with key"},
 };
 #define ACTIONS SL_COUNT_OF(actions)
 
@@ -258,14 +288,42 @@ static int save_keyring(const struct sl_cli *cli, const char *path, const struct
     return SL_CLI_OK;
 }
 
-static int edit_key_file(const struct sl_cli *cli, const char *path, const struct action *action,
-                         const char *argument)
+/* Ask the daemon whether the step would cut it off. One that is not running has nothing to lose. */
+static int check_step(struct sl_cli *cli, const struct action *action, const char *id)
+{
+    json_auto_t *status = NULL;
+    const int error = sl_control_client_open(&cli->client, cli->socket, cli->timeout_ms);
+    if (error == -ENOENT || error == -ECONNREFUSED)
+        return SL_CLI_OK;
+    const int code = error != 0 ? sl_cli_fail_connection(cli, error)
+                                : sl_cli_request(cli, "keyring", NULL, &status);
+    if (code != SL_CLI_OK || json_array_size(json_object_get(status, "keys")) == 0)
+        return code;
+    if (!action->is_safe(status, id))
+        return sl_cli_fail(
+            cli, SL_CLI_REFUSED,
+            "%s %s, so this step could cut this node off; copy the key file to every "
+            "member and wait until `starling keyring` succeeds, or add --force",
+            action->danger, id);
+    /* If no member is to blame, the daemon itself lacks the information. */
+    if (!sl_json_get_bool(status, "safe") && sl_json_get_u64(status, "out_of_sync") == 0)
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "this step is not safe without --force: %s",
+                           sl_text_sanitized_json_field(status, "reason").text);
+    return SL_CLI_OK;
+}
+
+static int edit_key_file(struct sl_cli *cli, const char *path, const struct action *action,
+                         const char *argument, bool is_checked)
 {
     struct sl_key_ring ring;
     char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     if (sl_key_file_load(path, NULL, &ring, errbuf) != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", errbuf);
+    const uint32_t old_count = ring.count, old_primary = ring.keys[0].id;
     int code = action->change(cli, &ring, argument);
+    const bool has_changed = ring.count != old_count || ring.keys[0].id != old_primary;
+    if (code == SL_CLI_OK && has_changed && is_checked && action->is_safe != NULL)
+        code = check_step(cli, action, argument);
     if (code == SL_CLI_OK)
         code = save_keyring(cli, path, &ring);
     explicit_bzero(&ring, sizeof(ring));
@@ -276,17 +334,24 @@ static int edit_key_file(const struct sl_cli *cli, const char *path, const struc
 
 static const struct option keyring_options[] = {{"expect", required_argument, NULL, 'e'},
                                                 {"key-file", required_argument, NULL, 'k'},
+                                                {"force", no_argument, NULL, 'f'},
                                                 SL_CLI_OPTIONS};
 
 static int run_keyring(struct sl_cli *cli, int argc, char **argv)
 {
     const char *expected = NULL, *path = NULL;
-    for (int option; (option = sl_cli_next_option(cli, argc, argv)) != -1;)
-        *(option == 'e' ? &expected : &path) = optarg;
-    const bool has_stray_option = optind == argc ? path != NULL : expected != NULL;
+    bool is_forced = false;
+    for (int option; (option = sl_cli_next_option(cli, argc, argv)) != -1;) {
+        if (option == 'f')
+            is_forced = true;
+        else
+            *(option == 'e' ? &expected : &path) = optarg;
+    }
+    const bool has_stray_option = optind == argc ? path != NULL || is_forced : expected != NULL;
     if (has_stray_option)
-        sl_cli_usage(cli, "--key-file is valid only with 'install', 'use', or 'remove', and "
-                          "--expect is valid only without an action");
+        sl_cli_usage(
+            cli, "--key-file and --force are valid only with 'install', 'use', or 'remove', and "
+                 "--expect is valid only without an action");
     if (optind == argc)
         return show_keyring(cli, expected);
     size_t i = 0;
@@ -300,7 +365,7 @@ static int run_keyring(struct sl_cli *cli, int argc, char **argv)
     if (argc - optind > 2)
         sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind + 2]);
     return edit_key_file(cli, path != NULL ? path : sl_cli_default_key_file(cli), &actions[i],
-                         argv[optind + 1]);
+                         argv[optind + 1], path == NULL && !is_forced);
 }
 
 static const char *action_name_by_index(size_t i)
@@ -315,7 +380,8 @@ const struct sl_cli_command sl_cli_keyring = {
     .summary = "Check or rotate the cluster keys",
     .help = "Without an action, the command succeeds if all members respond and have the same\n"
             "keys as this node. It is then safe to continue a key rotation. The actions below\n"
-            "only edit a key file and do not contact the daemon.\n\n"
+            "edit a key file. If the daemon is running, `use` and `remove` refuse a step that\n"
+            "would cut it off from a member.\n\n"
             "Actions:\n"
             "  install FILE         Add the keys from a file created by `starling keygen`.\n"
             "  use ID               Make this key the primary key, which encrypts outgoing\n"
@@ -323,8 +389,9 @@ const struct sl_cli_command sl_cli_keyring = {
             "  remove ID            Remove this key.\n\n"
             "Options:\n"
             "  --expect IDS         Also require exactly these key IDs, in file order.\n"
-            "  --key-file FILE      The file to edit (default: the key file of --config, or\n"
-            "                       " SL_KEY_FILE ").\n",
+            "  --force              Take the step without asking the daemon.\n"
+            "  --key-file FILE      Edit this file without asking the daemon (default: the key\n"
+            "                       file of --config, or " SL_KEY_FILE ").\n",
     .examples = "  starling keyring install new.keys\n"
                 "  starling keyring --expect 52e2,00a1\n",
     .options = keyring_options,
