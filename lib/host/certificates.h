@@ -41,6 +41,12 @@ bool sl_engine_is_unsigned_among_signers(const struct sl_engine *engine);
  */
 bool sl_engine_awaits_admission(const struct sl_engine *engine);
 
+/**
+ * Return true if this node is searching for its cluster, and has lately rejected the claim of an
+ * established member that replied, for lack of a valid signature or certificate. Thread-safe.
+ */
+bool sl_engine_has_rejected_member(const struct sl_engine *engine);
+
 /** Return true if peers keep refusing this node's signing key, or its lack of one. Thread-safe. */
 bool sl_engine_is_rejected(const struct sl_engine *engine);
 

@@ -519,4 +519,64 @@ TEST_P(Readmission, RevokedMemberStaysOutAcrossPeerRestartsUntilAllowedAgain)
     EXPECT_TRUE(MergesWithin(12000));
 }
 
+/* Node 1 does not sign, and all others do. */
+class UnsignedSeed : public LanCluster
+{
+  protected:
+    UnsignedSeed()
+    {
+        sl_node_options &options = At(1).options;
+        options.node_key = options.authority_key = options.certificate = nullptr;
+    }
+
+    void ExpectSeedStaysUp()
+    {
+        EXPECT_FALSE(network.Until([&] { return !At(1).Sees(At(1)); }, 60000));
+    }
+
+    void ExpectNewcomersStayOut(const std::vector<int> &seeds)
+    {
+        Form(1, seeds);
+        for (int number : {2, 3})
+            Start(number, seeds);
+        ExpectSeedStaysUp();
+        for (int number : {2, 3})
+            EXPECT_EQ(At(number).node->engine->phase, SL_PHASE_JOINING);
+    }
+};
+
+INSTANTIATE_TEST_SUITE_P(Signing, UnsignedSeed, testing::Values(true));
+
+TEST_P(UnsignedSeed, NewcomersJoinOnlyOnceItSigns)
+{
+    ExpectNewcomersStayOut({1});
+    EXPECT_FALSE(At(1).Sees(At(2)));
+    At(1).credentials.ApplyTo(At(1).options);
+    Start(1, {1});
+    EXPECT_TRUE(MergesWithin(30000));
+}
+
+TEST_P(UnsignedSeed, NewcomersThatAreSeedsStartNoSecondCluster)
+{
+    ExpectNewcomersStayOut({1, 2, 3});
+}
+
+TEST_P(UnsignedSeed, SigningClusterThatListsItDoesNotSyncWithIt)
+{
+    Form(1, {1});
+    Start(2, {2});
+    for (int number : {3, 4})
+        Start(number, {1, 2});
+    ExpectSeedStaysUp();
+    EXPECT_TRUE(At(3).Sees(At(4)));
+    EXPECT_FALSE(At(1).Sees(At(3)));
+}
+
+TEST_P(UnsignedSeed, FormerMemberStillFormsItsClusterAgain)
+{
+    Form(1, {1});
+    Start(2, {1, 2}, {3});
+    EXPECT_TRUE(network.Until([&] { return At(2).node->engine->phase == SL_PHASE_MEMBER; }, 60000));
+}
+
 } // namespace

@@ -186,14 +186,25 @@ TEST_F(NodeAlarms, PausedMemberKeepsItsNameAgainstReplacementWithRejectedKey)
     EXPECT_TRUE(a.Sees(b) && b.Sees(b));
 }
 
-TEST_F(NodeAlarms, BootstrappedNodeStaysUpIfOneJoinerRejectsIt)
+TEST_F(NodeAlarms, BootstrappedNodeStaysUpIfOneMemberRejectsIt)
 {
     const Credentials of_b("b", 2, kNowS);
     of_b.ApplyTo(b.options);
-    a.Start();
-    b.Start({&a});
+    a.Start({&a, &b});
+    network.Run(3000);
+    b.Start({&b});
     ASSERT_TRUE(network.Until([&] { return a.Sees(a) && a.Sees(b); }));
     EXPECT_FALSE(network.Until([&] { return !a.Sees(a); }, 5000));
+}
+
+TEST_F(NodeAlarms, JoinerThatRejectsItsSeedSaysSo)
+{
+    const Credentials of_b("b", 2, kNowS);
+    of_b.ApplyTo(b.options);
+    a.Start({&a});
+    b.Start({&a});
+    ASSERT_TRUE(Becomes(b, "not-joined", true));
+    EXPECT_NE(AlarmText(b.node, "not-joined").find("does not sign"), std::string::npos);
 }
 
 TEST_F(NodeAlarms, UnsignedNodeStaysUpWhileSignersAcceptIt)

@@ -74,10 +74,11 @@ static bool was_probed(const struct sl_engine *e)
 
 static bool may_lack_credentials(const struct sl_engine *e)
 {
-    /* One misconfigured joiner must not take the cluster's first node out of service. */
-    const bool is_first =
-        !e->detect->reachability.is_joiner && !sl_endpoint_is_set(&e->up.joined_by);
-    return sl_engine_is_unsigned_among_signers(e) && (!is_first || e->peers.count >= 2) &&
+    const struct sl_reachability *state = &e->detect->reachability;
+    /* Neither joiners nor one misconfigured member may take the first node out of service. */
+    const bool is_first = !state->is_joiner && !sl_endpoint_is_set(&e->up.joined_by);
+    const bool is_outnumbered = e->peers.count >= 2 && state->has_established_peer;
+    return sl_engine_is_unsigned_among_signers(e) && (!is_first || is_outnumbered) &&
            !was_probed(e);
 }
 

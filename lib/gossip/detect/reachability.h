@@ -34,9 +34,10 @@ struct sl_reachability {
     uint64_t refusals;        /* see count_refusals(); at the previous poll */
     uint64_t first_refusal_ns, last_refusal_ns;
     uint32_t polls_without_ack;
-    uint32_t pings_needed;  /* incoming PINGs required to count as reachable again */
-    bool is_joiner;         /* this node has seeds, and is not one of them */
-    bool has_signing_peers; /* see sl_engine_is_unsigned_among_signers(); loaded relaxed */
+    uint32_t pings_needed;     /* incoming PINGs required to count as reachable again */
+    bool is_joiner;            /* this node has seeds, and is not one of them */
+    bool has_established_peer; /* a frame has come from a node that is not joining */
+    bool has_signing_peers;    /* see sl_engine_is_unsigned_among_signers(); loaded relaxed */
 };
 
 /*

@@ -311,6 +311,9 @@ void sl_records_merge(struct sl_engine *e, const struct sl_input *input)
                              !sl_engine_id_is_cert_expired(e, input->header.sender_id),
     };
     const uint32_t changes_before = e->member->settle.changes;
+    if ((input->header.unsettled & SL_UNSETTLED_JOINING) == 0 &&
+        input->header.sender_id != e->self_id)
+        e->detect->reachability.has_established_peer = true;
     merge_member_records(e, &source);
     if (source.via_sync)
         e->learned[SL_STORE_MEMBERS] += e->member->settle.changes - changes_before;

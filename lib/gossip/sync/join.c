@@ -7,6 +7,7 @@
 #include "lib/gossip/log/catchup.h"
 #include "lib/gossip/member/restart_grace.h"
 #include "lib/gossip/sync/sync_state.h"
+#include "lib/host/certificates.h"
 #include "lib/host/macros.h"
 
 /* ---- when a node may start a new cluster ---- */
@@ -23,13 +24,32 @@ static bool may_bootstrap(const struct sl_engine *e)
     return contacts->are_seeds_unresolved ? e->had_peers : e->is_seed || contacts->seed_count == 0;
 }
 
+bool sl_engine_has_rejected_member(const struct sl_engine *e)
+{
+    return __atomic_load_n(&e->sync->join.has_rejected_member, __ATOMIC_RELAXED);
+}
+
+static void set_rejected_member(struct sl_engine *e, bool has_rejected)
+{
+    __atomic_store_n(&e->sync->join.has_rejected_member, has_rejected, __ATOMIC_RELAXED);
+}
+
+/*
+ * A new node that rejects the members of a running cluster is misconfigured, and must not start a
+ * second cluster. A node that has had peers may, so that one unsigned seed cannot keep it down.
+ */
+static bool is_misconfigured_newcomer(const struct sl_engine *e)
+{
+    return !e->had_peers && e->sync->join.has_rejected_member;
+}
+
 /*
  * Joiners that sync with each other also start a cluster, and new ones may share a wrong key. A
  * node that has had peers only forms its cluster again, which is always allowed.
  */
 static bool may_sync_with_joiners(const struct sl_engine *e)
 {
-    return !e->config.is_bootstrap_forbidden || e->had_peers;
+    return (!e->config.is_bootstrap_forbidden || e->had_peers) && !is_misconfigured_newcomer(e);
 }
 
 /*
@@ -62,7 +82,7 @@ static bool are_saved_members_present(const struct sl_contacts *contacts)
 
 bool sl_join_may_complete(const struct sl_engine *e)
 {
-    if (sl_endpoint_is_set(&e->sync->join.established))
+    if (sl_endpoint_is_set(&e->sync->join.established) || is_misconfigured_newcomer(e))
         return false;
     if (are_saved_members_present(&e->sync->contacts))
         return e->now_ns >= e->sync->join.swept_ns;
@@ -81,7 +101,8 @@ static bool has_nobody_to_contact(const struct sl_contacts *contacts)
 
 static bool should_bootstrap(const struct sl_engine *e)
 {
-    if (!may_bootstrap(e) || is_conflict_probe_active(e) || e->has_key_mismatch)
+    if (!may_bootstrap(e) || is_conflict_probe_active(e) || e->has_key_mismatch ||
+        is_misconfigured_newcomer(e))
         return false;
     return has_nobody_to_contact(&e->sync->contacts) ||
            e->now_ns >= search_deadline_ns(e, TIMEOUT_NO_REPLY);
@@ -94,6 +115,7 @@ static void complete_join(struct sl_engine *e, enum sl_join_event event)
     const bool is_bootstrap = event == SL_JOIN_ON_BOOTSTRAP;
     if (!sl_join_transition(e, event))
         return;
+    set_rejected_member(e, false);
     if (is_bootstrap || e->logs == NULL)
         sl_catchup_handle_bootstrap(e);
     else if (!sl_sync_get_run(e, SL_STORE_KV)->active)
@@ -134,6 +156,7 @@ static void start_state_syncs(struct sl_engine *e)
 {
     if (!sl_join_transition(e, SL_JOIN_ON_VIEW_SYNCED))
         return;
+    set_rejected_member(e, false);
     e->pending.has_waited = false;
     e->sync->join.state_until_ns = e->now_ns + TIMEOUT_STATE * e->config.join_retry_min_ns;
     sl_timer_set(&e->timers, &e->join_timer, e->sync->join.state_until_ns);
@@ -169,6 +192,7 @@ void sl_join_restart(struct sl_engine *e)
     if (e->phase != SL_PHASE_JOINING)
         e->sync->join.started_ns = e->now_ns;
     e->sync->join.swept_ns = UINT64_MAX;
+    set_rejected_member(e, false);
     sl_join_transition(e, SL_JOIN_ON_SEARCH);
     sl_contacts_mark_all_due(&e->sync->contacts);
     reset_backoff(e);
@@ -251,6 +275,8 @@ static uint64_t sweep_contacts(struct sl_engine *e, bool in_session)
 static void continue_search(struct sl_engine *e)
 {
     const bool in_session = sl_sync_get_run(e, SL_STORE_MEMBERS)->active;
+    if (e->now_ns >= e->sync->join.rejection_until_ns)
+        set_rejected_member(e, false);
     if (!in_session && should_bootstrap(e)) {
         complete_join(e, SL_JOIN_ON_BOOTSTRAP);
         return;
@@ -262,12 +288,37 @@ static void continue_search(struct sl_engine *e)
     sl_timer_set(&e->timers, &e->join_timer, next_ns);
 }
 
+/* A rejection is remembered for this many sweeps, so that one lost packet does not end it. */
+#define REJECTION_SWEEPS 3
+
+bool sl_join_must_verify_sender(const struct sl_engine *e, const struct sl_input *input)
+{
+    return e->evidence.keeps_signatures && sl_view_word(e->view, input->header.sender_id) == 0;
+}
+
+/* Request the sender's claim. If the frame is the reply to that request, the claim was rejected. */
+static void verify_sender(struct sl_engine *e, const struct sl_input *input)
+{
+    struct sl_join *join = &e->sync->join;
+    const uint64_t id = input->header.sender_id;
+    if (input->body.sync.first_id != id) {
+        sl_contacts_send_query(e, &input->from, id, join->query_number, SL_CLAIM_REQUEST_BYTES);
+    } else if ((input->header.unsettled & SL_UNSETTLED_JOINING) == 0) {
+        join->rejection_until_ns = e->now_ns + REJECTION_SWEEPS * e->config.join_retry_max_ns;
+        set_rejected_member(e, true);
+    }
+}
+
 static void handle_query_reply(struct sl_engine *e, const struct sl_input *input)
 {
     sl_budget_charge_reply(e, input);
     /* If another node may have this node's name, wait for the probe of its address. */
     if (!is_searching(e) || is_conflict_probe_active(e))
         return;
+    if (sl_join_must_verify_sender(e, input)) {
+        verify_sender(e, input);
+        return;
+    }
     if ((input->header.unsettled & SL_UNSETTLED_JOINING) == 0)
         e->sync->join.established = input->from;
     else if (!may_sync_with_joiners(e))
@@ -313,6 +364,7 @@ void sl_join_handle_sync(struct sl_engine *e, const struct sl_input *input)
 {
     if (sl_contacts_record_reply(e, input) && sl_reconnect_handle_reply(e, input))
         return;
+    sl_reconnect_handle_claim(e, input);
     if (input->header.probe != 0 && input->header.probe == e->sync->join.query_number)
         handle_query_reply(e, input);
     else
@@ -322,6 +374,9 @@ void sl_join_handle_sync(struct sl_engine *e, const struct sl_input *input)
 void sl_join_handle_sync_end(struct sl_engine *e, struct sl_sync *sync, bool is_done)
 {
     e->sync->join.established.port = 0;
+    /* A run also ends at its session limit, even if it has met only other joiners. */
+    if (sync->joining && !sync->is_peer_established && is_misconfigured_newcomer(e))
+        is_done = false;
     if (is_done && sync->joining)
         start_state_syncs(e);
     if (is_done || !is_searching(e))

@@ -13,7 +13,10 @@ struct sl_join {
     uint64_t swept_ns; /* when the replies to the first sweep are due; UINT64_MAX until it ends */
     struct sl_endpoint established; /* a node that has replied and already has its view, if any */
     uint64_t started_ns;
-    uint64_t state_until_ns; /* deadline for the initial kv, event, and policy syncs */
+    uint64_t
+        rejection_until_ns;   /* until then, an established node counts as rejected by this one */
+    uint64_t state_until_ns;  /* deadline for the initial kv, event, and policy syncs */
+    bool has_rejected_member; /* rejection_until_ns has not passed; other threads load it relaxed */
 };
 
 /*
@@ -28,6 +31,13 @@ bool sl_join_may_complete(const struct sl_engine *e);
  * was with another joiner and found few changes. Return false to leave the choice to the caller.
  */
 bool sl_join_select_peer(struct sl_engine *e, struct sl_sync *sync);
+
+/*
+ * Return true if this node checks signatures, and has not accepted a claim of the frame's sender.
+ * It must not sync with that node yet: an unsigned node would add members that never probe it, and
+ * conclude that it is unreachable.
+ */
+bool sl_join_must_verify_sender(const struct sl_engine *e, const struct sl_input *input);
 
 /* Enter the joining phase, if necessary, and query all contacts again without backoff. */
 void sl_join_restart(struct sl_engine *e);

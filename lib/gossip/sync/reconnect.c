@@ -125,13 +125,34 @@ static void send_hellos(struct sl_engine *e)
         sl_contacts_send_query(e, &batch[i]->endpoint, HELLO_ID, 0, 0);
 }
 
+static void request_contact_claim(struct sl_engine *e, const struct sl_input *input)
+{
+    const uint64_t id = input->header.sender_id;
+    e->sync->reconnect.verifying_id = id;
+    sl_contacts_send_query(e, &input->from, id, sl_admission_request_cookie(e, id, &input->from),
+                           SL_CLAIM_REQUEST_BYTES);
+}
+
+void sl_reconnect_handle_claim(struct sl_engine *e, const struct sl_input *input)
+{
+    const uint64_t id = input->header.sender_id;
+    if (id != e->sync->reconnect.verifying_id || !sl_admission_has_cookie(e, input, id))
+        return;
+    e->sync->reconnect.verifying_id = 0;
+    if (e->phase == SL_PHASE_MEMBER && !sl_join_must_verify_sender(e, input) &&
+        !sl_sync_get_run(e, SL_STORE_MEMBERS)->active)
+        sl_sync_start(e, &input->from, sl_view_find(e->view, id, NULL), false);
+}
+
 bool sl_reconnect_handle_reply(struct sl_engine *e, const struct sl_input *input)
 {
     const uint64_t word = sl_view_word(e->view, input->header.sender_id);
     if (e->phase != SL_PHASE_MEMBER || input->header.probe != 0 ||
         input->body.sync.first_id != HELLO_ID)
         return false;
-    if (word == 0 && !e->is_revoked && !sl_sync_get_run(e, SL_STORE_MEMBERS)->active)
+    if (sl_join_must_verify_sender(e, input) && !e->is_revoked)
+        request_contact_claim(e, input);
+    else if (word == 0 && !e->is_revoked && !sl_sync_get_run(e, SL_STORE_MEMBERS)->active)
         sl_sync_start(e, &input->from, SL_SLOT_NONE, false);
     else if (!sl_word_is_live(word) || e->is_revoked)
         sl_self_send_claim(e, &input->from);

@@ -10,9 +10,10 @@ __BEGIN_DECLS
 
 struct sl_reconnect {
     uint64_t next_round_ns;
-    uint32_t cursor;     /* next slot to search for a dead member */
-    uint32_t slots_left; /* slots left to scan in this round */
-    bool has_new_seeds;  /* the seeds were replaced, and the backoff is still growing */
+    uint64_t verifying_id; /* the contact whose claim was requested before a sync, or 0 */
+    uint32_t cursor;       /* next slot to search for a dead member */
+    uint32_t slots_left;   /* slots left to scan in this round */
+    bool has_new_seeds;    /* the seeds were replaced, and the backoff is still growing */
 };
 
 /* Schedule the first round, at a random time and starting slot. */
@@ -24,6 +25,8 @@ void sl_reconnect_expedite(struct sl_engine *e);
 void sl_reconnect_probe_dead_member(struct sl_engine *e);
 /* Handle a SYNC from a seed or saved member. Return false if it is not a reply to a retry. */
 bool sl_reconnect_handle_reply(struct sl_engine *e, const struct sl_input *input);
+/* Sync with the sender of a SYNC, if this node was only waiting to accept its claim. */
+void sl_reconnect_handle_claim(struct sl_engine *e, const struct sl_input *input);
 void sl_reconnect_handle_timer(struct sl_engine *e);
 
 __END_DECLS

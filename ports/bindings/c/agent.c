@@ -86,13 +86,11 @@ static void handle_node_event(void *agent, const struct sl_node_event *event)
 
 /*
  * Rebuild the load-balancing pools incrementally, and return true if work remains. Skip this before
- * the join has started, or if this node has rejected all other members, because the pools would
- * contain only this node.
+ * the join has started, because the pools would contain only this node.
  */
 static bool refresh_pools(struct sl_agent *agent)
 {
-    bool is_busy =
-        agent->node->engine->phase != SL_PHASE_STANDALONE && agent->join_error != -EKEYREJECTED;
+    bool is_busy = agent->node->engine->phase != SL_PHASE_STANDALONE;
     bool awaits_readers = false;
     for (int steps = 0; is_busy && steps < POOL_STEPS;) {
         const int before = steps;
@@ -112,7 +110,7 @@ static int get_join_status(const struct sl_agent *agent)
         return -ENOTRECOVERABLE;
     if (agent->must_stop || agent->node->engine->phase >= SL_PHASE_LEAVING)
         return -ESHUTDOWN;
-    if (agent->node->engine->phase == SL_PHASE_MEMBER && agent->join_error != -EKEYREJECTED)
+    if (agent->node->engine->phase == SL_PHASE_MEMBER)
         return 0;
     return agent->join_error != 0 ? agent->join_error : -EINPROGRESS;
 }

@@ -75,8 +75,8 @@ static void reload_keys(struct sl_agent *agent)
 }
 
 /*
- * If the not-joined alarm is active, describe the cause in join_errbuf and return a negative errno
- * value. Otherwise return 0.
+ * If the join is failing, describe the cause in join_errbuf and return a negative errno value.
+ * Otherwise return 0.
  */
 static int explain_join_failure(struct sl_agent *agent)
 {
@@ -86,6 +86,10 @@ static int explain_join_failure(struct sl_agent *agent)
     const struct sl_alarm *key = agent->node->engine->has_key_mismatch
                                      ? joining
                                      : sl_alarms_first_of_kind(alarms, SL_ALARM_KEY_UNKNOWN);
+    if (sl_engine_has_rejected_member(agent->node->engine))
+        return sl_errorf(EKEYREJECTED, agent->join_errbuf, SL_ERRBUF_SIZE,
+                         "this node rejects the membership records of the members that reply; "
+                         "enable signing on every member, using the same authority");
     if (joining == NULL)
         return 0;
     if (key != NULL)
@@ -100,29 +104,10 @@ static int explain_join_failure(struct sl_agent *agent)
     return sl_errorf(EHOSTUNREACH, agent->join_errbuf, SL_ERRBUF_SIZE, "%s", joining->text);
 }
 
-/*
- * Return true if this node may not bootstrap, has no live peer, and has dropped ALIVE records as
- * not properly signed. The engine reports a successful join even then.
- */
-static bool has_rejected_all_members(const struct sl_engine *e)
-{
-    return (!e->is_seed || e->config.is_bootstrap_forbidden) &&
-           sl_view_summary(e->view)->live_count <= 1 &&
-           e->counters.drops[SL_DROP_CLAIM_UNSIGNED] > 0;
-}
-
 void sl_agent_handle_event(struct sl_agent *agent, const struct sl_node_event *event)
 {
     sl_reporter_poll_events(&agent->node->monitor->reporter, agent->node->own->now_ns);
-    if (event->type == SL_EVENT_SELF_JOINED && sl_endpoint_is_set(&event->endpoint) &&
-        has_rejected_all_members(agent->node->engine)) {
-        agent->join_error =
-            sl_errorf(EKEYREJECTED, agent->join_errbuf, SL_ERRBUF_SIZE,
-                      "this node rejected the membership records of all other members; "
-                      "enable signing on every member, using the same authority");
-    } else if (event->type == SL_EVENT_SELF_JOINED ||
-               (agent->join_error == -EKEYREJECTED &&
-                !has_rejected_all_members(agent->node->engine))) {
+    if (event->type == SL_EVENT_SELF_JOINED) {
         agent->join_error = 0;
     } else if (event->type == SL_EVENT_NAME_IN_USE) {
         agent->join_error = sl_errorf(
@@ -144,8 +129,8 @@ void sl_agent_run_periodic_checks(struct sl_agent *agent)
                "cannot send packets: %s; check the routes, the firewall, and the MTU",
                strerror(agent->send_error));
     agent->logged_send_error = agent->send_error;
-    /* Keep -EEXIST and -EKEYREJECTED, which sl_agent_handle_event() sets and clears. */
-    if (agent->join_error != -EEXIST && agent->join_error != -EKEYREJECTED)
+    /* Keep -EEXIST, which sl_agent_handle_event() sets and clears. */
+    if (agent->join_error != -EEXIST)
         agent->join_error = explain_join_failure(agent);
     /*
      * Wake sl_agent_wait_joined(). It may be waiting for the first incoming probe, which generates

@@ -38,6 +38,7 @@ static void check_seeds(struct sl_monitor *m, uint64_t now_ns)
     m->seeds.is_manual = m->joiner == NULL;
     m->seeds.key_id = reporter->key_id;
     m->seeds.has_key_mismatch = __atomic_load_n(&stats->key_mismatch, __ATOMIC_RELAXED) != 0;
+    m->seeds.has_rejected_member = sl_engine_has_rejected_member(m->reader.engine);
     m->seeds.has_reply =
         __atomic_load_n(&stats->join_members, __ATOMIC_RELAXED) != 0 ||
         !(__atomic_load_n(&view->unsettled, __ATOMIC_RELAXED) & SL_UNSETTLED_JOINING);

@@ -260,7 +260,11 @@ static void raise_not_joined_alarm(const struct sl_seed_watch *watch, struct sl_
     const char *cause = "no seed is responding";
     const char *advice =
         "see the seed-unreachable alarms to find out why each seed is not responding";
-    if (watch->network.config->is_bootstrap_forbidden) {
+    if (watch->has_rejected_member) {
+        cause = "a member responds, but it does not sign, or its key or certificate is rejected";
+        advice = "enable signing on every member, with the same authority, or start this node with "
+                 "security.signing = permissive";
+    } else if (watch->network.config->is_bootstrap_forbidden) {
         cause = "no running cluster responds, and join.bootstrap = no";
         advice = "check the seeds and the key file; if no member is running, start one seed with "
                  "join.bootstrap = yes";
@@ -288,6 +292,7 @@ void sl_seed_watch_poll(struct sl_seed_watch *watch, struct sl_alarms *alarms, e
     else
         sl_alarms_clear(alarms, SL_ALARM_NOT_JOINED, NULL);
     clear_removed_seed_alarms(alarms, states, count);
+    is_overdue &= !watch->has_rejected_member; /* the seeds are not to blame */
     for (uint32_t i = 0; i < count; i++)
         check_seed(watch, alarms, &states[i], is_overdue, count > 1 || phase == SL_PHASE_MEMBER);
 }

@@ -35,6 +35,7 @@ struct sl_seed_watch {
     bool has_no_known_peers;
     bool has_reply;           /* a seed has responded */
     bool has_key_mismatch;    /* a seed uses a cluster key that this node lacks */
+    bool has_rejected_member; /* a member responds, but this node rejects its claim */
     bool receives_own_frames; /* some seed address loops this node's frames back to it */
     uint16_t key_id;          /* ID of the cluster key used for sending, or 0 */
 };
