@@ -22,7 +22,8 @@ test('embed', embed_tests, env: lazy_arenas, protocol: 'gtest', suite: 'unit', t
 test('embed-race', executable('embed-race', files('network.cc', 'race_test.cc'), include_directories: root_inc,
     dependencies: [dep_libstarling, dep_threads, gtest], kwargs: test_program),
   protocol: 'gtest', suite: ['race', 'slow'])
-test('agent', executable('agent-tests', 'agent_test.cc', 'agent_control_test.cc', include_directories: root_inc,
+test('agent', executable('agent-tests', 'agent_test.cc', 'agent_control_test.cc', 'agent_socket_test.cc',
+    include_directories: root_inc,
     dependencies: [dep_libstarling, dep_ports_plain, dep_threads, gtest], kwargs: test_program),
   protocol: 'gtest', suite: 'race', priority: 1, timeout: 120)
 test('companion', executable('companion-tests', 'companion_test.cc', include_directories: root_inc,

@@ -10,39 +10,16 @@
 #include "lib/gossip/node/core.h"
 #include "ports/bindings/c/agent_private.h"
 #include "ports/os/socket_address.h"
-#include "ports/os/udp_options.h"
+#include "ports/os/udp.h"
 
 /* Limits on one receive burst, which holds the mutex and so delays timers and API calls. */
 #define BURST_FRAMES 64
 #define BURST_NS     500000
 
-/*
- * Requested SO_RCVBUF, large enough that bursts of updates and messages do not displace probes. The
- * kernel may grant less.
- */
-#define RECEIVE_BUFFER_BYTES (4 << 20)
-
-/* A send fails once for each ICMP error that an earlier datagram has caused meanwhile. */
-#define SEND_TRIES 3
-
-/* Returns a socket that is bound to *at, or -errno. Replaces port 0 with the actual port. */
-static int open_socket(struct sl_endpoint *at)
+static struct sl_udp_options get_socket_options(const struct sl_agent *agent)
 {
-    union sl_sockaddr address = sl_endpoint_to_sockaddr(at);
-    socklen_t bytes = sizeof(address);
-    const int fd = socket(address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0)
-        return -errno;
-    if (bind(fd, &address.any, bytes) != 0 || getsockname(fd, &address.any, &bytes) != 0 ||
-        sl_udp_errors_enable(fd, !sl_endpoint_is_v4(at)) != 0) {
-        const int error = errno;
-        close(fd);
-        return -error;
-    }
-    const int buffer_bytes = RECEIVE_BUFFER_BYTES;
-    (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof(buffer_bytes));
-    *at = sl_endpoint_from_sockaddr(&address);
-    return fd;
+    return (struct sl_udp_options){.local = agent->node->options.bound,
+                                   .dscp = agent->node->engine->config.dscp};
 }
 
 int sl_agent_udp_open(struct sl_agent *agent, const struct sl_agent_options *options,
@@ -52,12 +29,14 @@ int sl_agent_udp_open(struct sl_agent *agent, const struct sl_agent_options *opt
     int rc = sl_agent_parse_addresses(agent, options, &node->bound, &advertised, errbuf);
     if (rc != 0)
         return rc;
-    rc = open_socket(&node->bound);
+    struct sl_udp_options udp = {.local = node->bound}; /* the DSCP is not known yet */
+    rc = sl_udp_open(&udp);
     if (rc < 0)
         return sl_errorf(-rc, errbuf, SL_ERRBUF_SIZE,
                          "cannot listen on '%.80s': %s; choose another address or port",
                          options->listen != NULL ? options->listen : ":7947", strerror(-rc));
     agent->socket.fd = rc;
+    node->bound = udp.local;
     if (advertised.port == 0)
         advertised.port = node->bound.port;
     *(sl_endpoint_is_v4(&advertised) ? &node->v4 : &node->v6) = advertised;
@@ -85,13 +64,11 @@ static void set_node_address(struct sl_agent *agent, struct sl_endpoint bound)
 
 void sl_agent_udp_move(struct sl_agent *agent, struct sl_endpoint to)
 {
-    const int fd = open_socket(&to);
+    struct sl_udp_options udp = get_socket_options(agent);
+    udp.local = to;
+    const int fd = sl_udp_open(&udp);
     if (fd < 0)
         return;
-    if (sl_udp_set_ip_options(fd, !sl_endpoint_is_v4(&to), agent->node->engine->config.dscp) != 0) {
-        close(fd);
-        return;
-    }
     close(agent->socket.fd);
     agent->socket.fd = fd;
     agent->socket_drops = 0;
@@ -104,19 +81,20 @@ void sl_agent_udp_move(struct sl_agent *agent, struct sl_endpoint to)
 void sl_agent_udp_send(void *context, const void *frame, size_t bytes, const struct sl_endpoint *to)
 {
     struct sl_agent *agent = context;
-    const union sl_sockaddr address = sl_endpoint_to_sockaddr(to);
-    for (int i = 0; i < SEND_TRIES; i++) {
-        /* ENOBUFS means that the interface dropped the datagram, which is ordinary packet loss. */
-        if (sendto(agent->socket.fd, frame, bytes, 0, &address.any, sizeof(address)) >= 0 ||
-            errno == ENOBUFS)
-            return;
-        if (errno == EAGAIN)
-            break;
-    }
-    if (errno == EAGAIN)
+    union sl_sockaddr address = sl_endpoint_to_sockaddr(to);
+    if (sendto(agent->socket.fd, frame, bytes, 0, &address.any, sizeof(address)) >= 0)
+        return;
+    struct iovec payload = {(void *)(uintptr_t)frame, bytes};
+    struct mmsghdr message = {.msg_hdr = {.msg_name = &address,
+                                          .msg_namelen = sizeof(address),
+                                          .msg_iov = &payload,
+                                          .msg_iovlen = 1}};
+    const struct sl_udp_options udp = get_socket_options(agent);
+    const int rc = sl_udp_retry_send(agent->socket.fd, &udp, &message, 1, errno);
+    if (rc == -EAGAIN)
         sl_counter_add(&agent->node->own->counters.drops[SL_DROP_TX_FULL], 1);
-    else
-        agent->send_error = errno;
+    else if (rc < 0 && rc != -ENOBUFS)
+        agent->send_error = -rc;
 }
 
 void sl_agent_udp_receive(struct sl_agent *agent)

@@ -3,6 +3,7 @@
 #include "ports/os/icmp/ping.h"
 #include "ports/os/log.h"
 #include "ports/os/own_address.h"
+#include "ports/os/udp.h"
 
 #include <net/if.h>
 #include <netinet/icmp6.h>
@@ -51,6 +52,9 @@ static int open_socket(int family, int protocol, uint16_t id, bool *is_raw)
     *is_raw = fd < 0;
     if (*is_raw && (fd = socket(family, SOCK_RAW | flags, protocol)) >= 0)
         filter_by_id(fd, family, id);
+    /* In a mass failure, the requests that wait for ARP or ND would fill a default-size buffer. */
+    const int buffer_bytes = SL_SOCKET_BUFFER_BYTES;
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof(buffer_bytes));
     return fd;
 }
 

@@ -10,14 +10,6 @@
 
 #define BURST_ERRORS 64 /* errors per call, so that a flood cannot occupy the thread */
 
-int sl_udp_errors_enable(int fd, bool is_v6)
-{
-    const int one = 1;
-    int rc = is_v6 ? setsockopt(fd, IPPROTO_IPV6, IPV6_RECVERR, &one, sizeof(one))
-                   : setsockopt(fd, IPPROTO_IP, IP_RECVERR, &one, sizeof(one));
-    return rc == 0 ? 0 : -errno;
-}
-
 static bool is_port_unreachable(struct msghdr *message)
 {
     for (struct cmsghdr *c = CMSG_FIRSTHDR(message); c != NULL; c = CMSG_NXTHDR(message, c)) {

@@ -6,12 +6,10 @@
 __BEGIN_DECLS
 
 /*
- * Make the kernel queue ICMP errors. Each one also fails the socket's next send or receive call,
- * and the socket signals POLLERR until the queue is empty. Return 0 or a negative errno value.
+ * Read a burst of errors, and add the closed ports to `log`. Return true if more may be queued.
+ * Each error also fails the socket's next send or receive call, and the socket signals POLLERR
+ * until the queue is empty.
  */
-int sl_udp_errors_enable(int fd, bool is_v6);
-
-/* Read a burst of errors, and add the closed ports to `log`. Return true if more may be queued. */
 bool sl_udp_errors_read(int fd, struct sl_icmp_log *log, uint64_t now_ns);
 
 __END_DECLS

@@ -20,7 +20,7 @@
 #include "lib/host/macros.h"
 #include "ports/os/clocks.h"
 #include "ports/os/icmp/udp_errors.h"
-#include "ports/os/udp_options.h"
+#include "ports/os/udp.h"
 
 /*
  * Recent delivery errors. A remote host sends ICMP port unreachable if the process has exited, but
@@ -76,7 +76,8 @@ struct rx_batch {
 
 struct sl_udp_socket {
     struct sl_udp_config config;
-    int v4, v6, epoll_fd; /* descriptors, or -1 */
+    struct sl_udp_options options[2]; /* of v4 and v6 */
+    int v4, v6, epoll_fd;             /* descriptors, or -1 */
     uint64_t received, refused;
     uint64_t polls;         /* ECMP sockets: polls since the last send */
     bool has_queued_errors; /* the error queue may be nonempty */
@@ -85,51 +86,16 @@ struct sl_udp_socket {
     struct rx_batch rx_batch;
 };
 
-/*
- * Socket buffer size, which the kernel may cap. It absorbs RX bursts while the worker is busy, and
- * holds packets that wait for ARP: those for two dead hosts can fill a default-size send buffer.
- */
-#define BUFFER_BYTES (4 << 20)
-
-static int set_socket_options(int fd, const struct sl_udp_config *config, bool is_v6)
-{
-    const int bytes = BUFFER_BYTES, one = 1;
-    (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof(bytes));
-    (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
-    if (sl_udp_set_ip_options(fd, is_v6, config->dscp) != 0 ||
-        (is_v6 && setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &one, sizeof(one)) != 0) ||
-        (config->interface[0] != '\0' &&
-         setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, config->interface,
-                    (socklen_t)strlen(config->interface) + 1) != 0))
-        return -errno;
-    return sl_udp_errors_enable(fd, is_v6);
-}
-
-static int bind_socket(int fd, const struct sl_udp_config *config, bool is_v6)
-{
-    const in_port_t port = config->is_ecmp ? 0 : htons(config->port);
-    struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = port};
-    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = port};
-    memcpy(&v4.sin_addr, config->v4.ip, sizeof(v4.sin_addr));
-    memcpy(&v6.sin6_addr, config->v6.ip, sizeof(v6.sin6_addr));
-    int rc = is_v6 ? bind(fd, (const struct sockaddr *)&v6, sizeof(v6))
-                   : bind(fd, (const struct sockaddr *)&v4, sizeof(v4));
-    return rc == 0 ? 0 : -errno;
-}
-
 /* Returns the descriptor, or -errno. */
-static int open_socket(const struct sl_udp_config *config, bool is_v6)
+static int open_socket(struct sl_udp_socket *sock, bool is_v6)
 {
-    int fd = socket(is_v6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0)
-        return -errno;
-    int error = set_socket_options(fd, config, is_v6);
-    if (error == 0)
-        error = bind_socket(fd, config, is_v6);
-    if (error == 0)
-        return fd;
-    close(fd);
-    return error;
+    const struct sl_udp_config *config = &sock->config;
+    const uint16_t port = config->is_ecmp ? 0 : config->port;
+    sock->options[is_v6] = (struct sl_udp_options){
+        .local = is_v6 ? sl_endpoint_v6(config->v6.ip, port) : sl_endpoint_v4(config->v4.ip, port),
+        .dscp = config->dscp,
+        .interface = config->interface};
+    return sl_udp_open(&sock->options[is_v6]);
 }
 
 static int add_to_epoll(struct sl_udp_socket *sock, int fd)
@@ -141,9 +107,9 @@ static int add_to_epoll(struct sl_udp_socket *sock, int fd)
 static int open_sockets(struct sl_udp_socket *sock)
 {
     const struct sl_udp_config *config = &sock->config;
-    if (config->v4.set && (sock->v4 = open_socket(config, false)) < 0)
+    if (config->v4.set && (sock->v4 = open_socket(sock, false)) < 0)
         return sock->v4;
-    if (config->v6.set && (sock->v6 = open_socket(config, true)) < 0)
+    if (config->v6.set && (sock->v6 = open_socket(sock, true)) < 0)
         return sock->v6;
     sock->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     if (sock->epoll_fd < 0)
@@ -415,20 +381,6 @@ static int packet_to_msghdr(const struct sl_udp_socket *sock, const struct rte_m
     return is_v6 ? sock->v6 : sock->v4;
 }
 
-static bool errno_is_buffer_full(void)
-{
-    return errno == EAGAIN || errno == EWOULDBLOCK;
-}
-
-/*
- * ENOBUFS means that a qdisc or filter dropped the datagram. Treat it as lost instead of retrying,
- * so that it does not delay packets for other destinations.
- */
-static bool errno_is_drop(void)
-{
-    return errno == ENOBUFS;
-}
-
 /* Sends the leading packets that have the same address family. Returns how many were consumed. */
 static uint16_t send_batch(struct sl_udp_socket *sock, struct rte_mbuf **packets, uint16_t count)
 {
@@ -449,11 +401,11 @@ static uint16_t send_batch(struct sl_udp_socket *sock, struct rte_mbuf **packets
      * queued ICMP error for an earlier datagram, which keeps epoll_fd readable until it is read.
      */
     sock->has_queued_errors |= sent < (int)run;
-    if (sent < 0 && !errno_is_buffer_full() && !errno_is_drop())
-        sent = sendmmsg(fd, messages, run, MSG_DONTWAIT);
-    if (sent < 0 && errno_is_buffer_full())
+    if (sent < 0)
+        sent = sl_udp_retry_send(fd, &sock->options[fd == sock->v6], messages, run, errno);
+    if (sent == -EAGAIN)
         return 0;
-    record_send_result(&sock->errors, sent > 0 ? 0 : errno);
+    record_send_result(&sock->errors, sent > 0 ? 0 : -sent);
     if (sent > 0)
         return (uint16_t)sent;
     __atomic_store_n(&sock->refused, sock->refused + 1, __ATOMIC_RELAXED);

@@ -44,8 +44,9 @@ uint16_t sl_udp_socket_receive(struct sl_udp_socket *sock, struct rte_mbuf **pac
                                uint16_t max_count);
 
 /*
- * Send packets without freeing them. Returns the number consumed, which is less than `count` if the
- * socket buffer is full. Packets that fail with other errors are consumed and counted.
+ * Send packets without freeing them. Returns the number consumed, which is less than `count` only
+ * if the socket buffer is full and no temporary socket can be opened. Packets that fail with other
+ * errors are consumed and counted.
  */
 uint16_t sl_udp_socket_send(struct sl_udp_socket *sock, struct rte_mbuf **packets, uint16_t count);
 

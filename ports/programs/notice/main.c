@@ -12,7 +12,7 @@
 
 #include "lib/host/macros.h"
 #include "ports/os/socket_address.h"
-#include "ports/os/udp_options.h"
+#include "ports/os/udp.h"
 #include "ports/programs/notice/shared.h"
 
 static struct sl_notice_shared *map_shared_memory(void)
@@ -41,15 +41,19 @@ static struct sl_crash_notice read_notice(struct sl_notice_shared *shared)
 static void send_notice(const struct sl_crash_notice *notice, struct sl_crash_recipient recipient,
                         uint32_t dscp)
 {
-    recipient.from.port = 0; /* the member's next run needs its UDP port */
-    const union sl_sockaddr from = sl_endpoint_to_sockaddr(&recipient.from);
+    static const uint8_t any[16];
     const union sl_sockaddr to = sl_endpoint_to_sockaddr(&recipient.to);
-    const int fd = socket(to.any.sa_family, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+    struct sl_udp_options udp = {.local = recipient.from, .dscp = dscp};
+    udp.local.port = 0; /* the member's next run needs its UDP port */
+    int fd = sl_udp_open(&udp);
+    /* If only a DPDK port had the address, let the kernel use one of its own. */
+    if (fd < 0) {
+        udp.local =
+            sl_endpoint_is_v4(&recipient.to) ? sl_endpoint_v4(any, 0) : sl_endpoint_v6(any, 0);
+        fd = sl_udp_open(&udp);
+    }
     if (fd < 0)
         return;
-    /* If only a DPDK port had the address, this fails, and the kernel uses one of its own. */
-    (void)bind(fd, &from.any, sizeof(from));
-    (void)sl_udp_set_ip_options(fd, to.any.sa_family == AF_INET6, dscp);
     (void)sendto(fd, notice->frame, SL_MIN(notice->frame_bytes, SL_CRASH_NOTICE_BYTES_MAX), 0,
                  &to.any, sizeof(to));
     close(fd);

@@ -38,7 +38,9 @@ static inline int udp_open(const struct sl_endpoint *local)
 static inline void udp_send(void *fd, const void *frame, size_t bytes, const struct sl_endpoint *to)
 {
     struct sockaddr_in6 address = sl_endpoint_to_socket(to);
-    (void)!sendto(*(const int *)fd, frame, bytes, 0, (struct sockaddr *)&address, sizeof(address));
+    /* Never block: packets that wait for ARP can keep the send buffer full for seconds. */
+    (void)!sendto(*(const int *)fd, frame, bytes, MSG_DONTWAIT, (struct sockaddr *)&address,
+                  sizeof(address));
 }
 
 /* Runs the node's timers and receives its packets until until_ns. */

@@ -7,6 +7,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/unit/silent_hosts.h"
+
 namespace
 {
 sl_endpoint endpoint(const char *text)
@@ -140,6 +142,24 @@ INSTANTIATE_TEST_SUITE_P(Families, PingRaw, testing::Values("127.0.0.1", "::1"),
 
 INSTANTIATE_TEST_SUITE_P(Families, Ping, testing::Values("127.0.0.1", "::1"),
                          [](const auto &info) { return info.index == 0 ? "V4" : "V6"; });
+
+TEST_P(Ping, RequestsToUnresolvedHostsDoNotBlockOthers)
+{
+    const SilentHosts silent;
+    if (!silent.exists)
+        GTEST_SKIP() << "needs the right to make a network namespace";
+    const sl_endpoint local = endpoint(GetParam());
+    /* In the new namespace, use an unprivileged socket, whose default buffer holds 256 requests. */
+    ASSERT_EQ(system("echo $(id -g) $(id -g) >/proc/sys/net/ipv4/ping_group_range"), 0);
+    sl_ping_close(&ping);
+    sl_ping_open(&ping);
+    for (unsigned i = 0; i < 400; i++) {
+        const sl_endpoint host = SilentHosts::host(!sl_endpoint_is_v4(&local), i);
+        sl_ping_send(&ping, &host, 1);
+    }
+    sl_ping_send(&ping, &local, 1);
+    EXPECT_TRUE(wait_for_reply(local));
+}
 
 TEST(PingNetwork, OnlyLocalSubnetsAreOnLink)
 {

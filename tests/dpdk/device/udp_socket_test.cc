@@ -3,13 +3,13 @@
 
 #include <arpa/inet.h>
 #include <poll.h>
-#include <sched.h>
 
-#include <thread>
-
+#include "ports/os/socket_address.h"
+#include "ports/os/udp.h"
 #include "ports/packet_io/net/net.h"
 #include "tests/dpdk/eal_environment.h"
 #include "tests/unit/reserved_port.h"
+#include "tests/unit/silent_hosts.h"
 
 namespace
 {
@@ -181,48 +181,94 @@ INSTANTIATE_TEST_SUITE_P(Families, UdpSocket, testing::Bool(), [](const auto &fa
     return std::string(family.param ? "V6" : "V4");
 });
 
-/* Sends frames to two hosts that do not answer ARP requests, in the caller's network namespace.
- * Returns how many of them the socket has taken. */
-unsigned send_to_silent_hosts(MbufPool &pool, unsigned count)
+/* A socket next to hosts that do not answer ARP or ND. The parameter selects IPv6. */
+class UdpSocketWithSilentHosts : public testing::TestWithParam<bool>
 {
-    sl_net net = {};
-    sl_udp_config config = {};
-    sl_udp_socket *socket = nullptr;
-    unsigned accepted = 0;
-    net.v4.set = config.v4.set = true;
-    net.udp_ports = 1;
-    config.pool = pool.get();
-    if (system("ip link add v0 type veth peer name v1 && ip link set v0 up && "
-               "ip link set v1 up && "
-               "ip address add 10.77.0.1/24 dev v0") != 0 ||
-        sl_udp_socket_open(&socket, &config) != 0)
-        return 0;
-    for (unsigned i = 0; i < count; i++) {
-        const uint8_t silent[4] = {10, 77, 0, (uint8_t)(2 + i % 2)};
-        const sl_endpoint to = sl_endpoint_v4(silent, 9);
-        rte_mbuf *m = pool.allocate(std::vector<uint8_t>(1200, 7));
-        sl_net_encapsulate(&net, m, &to, &net.mac, 0);
-        accepted += sl_udp_socket_send(socket, &m, 1);
-        rte_pktmbuf_free(m);
+  protected:
+    static constexpr uint16_t PORT = 7947;
+    static constexpr uint8_t DSCP = 48;
+
+    void SetUp() override
+    {
+        if (!silent.exists)
+            GTEST_SKIP() << "needs the right to make a network namespace";
+        sl_udp_config config = {};
+        sl_own_address &own = GetParam() ? config.v6 : config.v4;
+        own.set = (GetParam() ? net.v6 : net.v4).set = true;
+        memcpy(own.ip, local.ip + (GetParam() ? 0 : 12), GetParam() ? 16 : 4);
+        net.udp_ports = 1;
+        config.port = PORT;
+        config.dscp = DSCP;
+        config.pool = pool.get();
+        ASSERT_EQ(sl_udp_socket_open(&socket, &config), 0);
+        peer = sl_udp_open(&peer_options);
+        ASSERT_GE(peer, 0);
     }
-    sl_udp_socket_close(socket);
-    return accepted;
+
+    ~UdpSocketWithSilentHosts() override
+    {
+        if (socket != nullptr)
+            sl_udp_socket_close(socket);
+        close(peer);
+    }
+
+    /* Sends one burst, with a packet for each destination. Returns how many the socket took. */
+    uint16_t send_to(const std::vector<sl_endpoint> &destinations)
+    {
+        std::vector<rte_mbuf *> burst;
+        for (const sl_endpoint &to : destinations) {
+            burst.push_back(pool.allocate(std::vector<uint8_t>(1200, 7)));
+            sl_net_encapsulate(&net, burst.back(), &to, &net.mac, 0);
+        }
+        const uint16_t taken = sl_udp_socket_send(socket, burst.data(), (uint16_t)burst.size());
+        rte_pktmbuf_free_bulk(burst.data(), (unsigned)burst.size());
+        return taken;
+    }
+
+    /* Reads a packet at the peer, and checks that it looks like any other from the node. */
+    void expect_packet_at_peer()
+    {
+        pollfd bell = {peer, POLLIN, 0};
+        ASSERT_EQ(poll(&bell, 1, 10000), 1);
+        sl_sockaddr from;
+        alignas(cmsghdr) uint8_t control[64] = {};
+        msghdr message = {};
+        message.msg_name = &from;
+        message.msg_namelen = sizeof(from);
+        message.msg_control = control;
+        message.msg_controllen = sizeof(control);
+        ASSERT_EQ(recvmsg(peer, &message, MSG_TRUNC), 1200);
+        const sl_endpoint source = sl_endpoint_from_sockaddr(&from);
+        ASSERT_TRUE(sl_endpoint_equal(&source, &local));
+        const uint8_t *traffic_class = CMSG_DATA((cmsghdr *)control);
+        ASSERT_EQ(GetParam() ? *(const int *)traffic_class : *traffic_class, DSCP << 2);
+    }
+
+    MbufPool pool;
+    SilentHosts silent;
+    const sl_endpoint local = SilentHosts::local(GetParam(), PORT);
+    sl_udp_options peer_options = {SilentHosts::local(GetParam(), 0), 0, nullptr};
+    sl_net net = {};
+    sl_udp_socket *socket = nullptr;
+    int peer = -1;
+};
+
+/* Packets that wait for ARP or ND are charged to the send buffer. */
+TEST_P(UdpSocketWithSilentHosts, FullSendBufferDoesNotBlockOtherDestinations)
+{
+    const int one = 1;
+    ASSERT_EQ(GetParam() ? setsockopt(peer, IPPROTO_IPV6, IPV6_RECVTCLASS, &one, sizeof(one))
+                         : setsockopt(peer, IPPROTO_IP, IP_RECVTOS, &one, sizeof(one)),
+              0);
+    for (unsigned i = 0; i < 100 * SilentHosts::COUNT; i++) {
+        ASSERT_EQ(send_to({SilentHosts::host(GetParam(), i), peer_options.local}), 2) << i;
+        ASSERT_NO_FATAL_FAILURE(expect_packet_at_peer()) << i;
+    }
+    EXPECT_EQ(sl_udp_socket_counts(socket).refused, 0u);
 }
 
-/* Packets awaiting ARP are charged to the send buffer, and a full buffer blocks all sends. */
-TEST(UdpSockets, UnresolvedHostsDoNotFillSendBuffer)
-{
-    MbufPool pool;
-    bool has_network = false;
-    unsigned accepted = 0;
-    std::thread([&] {
-        has_network = unshare(CLONE_NEWNET) == 0;
-        accepted = has_network ? send_to_silent_hosts(pool, 150) : 0;
-    }).join();
-    if (!has_network)
-        GTEST_SKIP() << "needs the right to make a network namespace";
-    EXPECT_EQ(accepted, 150u);
-}
+INSTANTIATE_TEST_SUITE_P(Families, UdpSocketWithSilentHosts, testing::Bool(),
+                         [](const auto &family) { return family.param ? "V6" : "V4"; });
 
 TEST(UdpSockets, SecondBindToSamePortFails)
 {
