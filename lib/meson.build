@@ -238,6 +238,7 @@ other_sources = files(
   'modules/lease/listings.c',
   'modules/lease/planes.c',
   'modules/lease/terms.c',
+  'modules/lease/tracking.c',
   'modules/lease/copies.c',
   'modules/lease/vote_requests.c',
   'modules/lease/voter.c',

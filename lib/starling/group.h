@@ -350,7 +350,8 @@ int sl_group_list(const struct sl_node *node, struct sl_group_report *reports, u
  * only to a candidate that is better off. From mildest to worst, they are
  * #SL_GROUP_BLOCKER_DEGRADED, #SL_GROUP_BLOCKER_NO_GATEWAY or #SL_GROUP_BLOCKER_NO_PLANE, and
  * #SL_GROUP_BLOCKER_NOT_ASSIGNED. A node without a majority does not serve with
- * #SL_GROUP_BLOCKER_NO_GATEWAY, unless a candidate has replied since you set it.
+ * #SL_GROUP_BLOCKER_NO_GATEWAY, unless a candidate has replied since you set it, or the other
+ * candidates had left or been silent for 5 seconds by then.
  *
  * Another candidate's sl_node_drain() completes as soon as this node has the lease. Keep a blocker
  * set whenever you could not serve immediately, or that drain leaves the group unserved.

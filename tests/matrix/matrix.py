@@ -19,7 +19,7 @@ from pathlib import Path
 from pairs import PROGRAMS
 from lab import UNSHARE, missing_prerequisite
 from rows import all_trials
-from verdict import Result, compare, is_failure, median
+from verdict import Result, compare, median
 
 EXIT_HARNESS_ERROR = 2
 EXIT_SKIPPED = 77
@@ -32,6 +32,7 @@ QUICK_TRIALS = [
     "ipv4/one/plain/owner-both-ip+heal",  # ARP is no proof of service
     "ipv4/one/track/owner-in-frames+heal",  # a deaf owner stops
     "ipv4/one/plain/both-both-icmp+heal",  # two owners keep quiet
+    "ipv4/one/track/standby-off+gateway-silent",  # a lone survivor keeps serving
     "ipv6/one/plain/owner-both-acl+heal",
     "ipv6/one/track/both-both-hb+owner-off",
 ]
@@ -69,7 +70,7 @@ class Matrix:
         return median(self.runs[row, "starling"]), median(self.runs[row, "keepalived"])
 
     def failed_rows(self, trial):
-        return [row for row in trial.rows if is_failure(row, *self.medians(row))]
+        return [row for row in trial.rows if compare(*self.medians(row)) == "worse"]
 
     def run_and_repeat(self, trials):
         self.run(trials)

@@ -16,17 +16,19 @@ OWNER, STANDBY = HOSTS["owner"], HOSTS["standby"]
 class Pair:
     """Subclasses implement config(), command() and form()."""
 
-    def __init__(self, build, setup, network, log_directory):
+    def __init__(self, build, trial, network, log_directory):
         self.build = build
-        self.tracks_router = setup.tracks_router
+        self.trial = trial
+        self.tracks_router = trial.setup.tracks_router
         self.network = network
         self.family = network.family
         self.log_directory = log_directory
+        self.processes = {}
 
     def start(self, host):
         (RUN / host).mkdir(0o700)
         (RUN / host / "conf").write_text(self.config(host))
-        spawn([*on_host(host), *self.command(RUN / host)], self.log_directory / f"{host}.log")
+        self.processes[host] = spawn([*on_host(host), *self.command(RUN / host)], self.log_directory / f"{host}.log")
 
     def power_off(self, host):
         """Stop the processes first, so that they cannot hand over when the host loses carrier."""
@@ -34,6 +36,9 @@ class Pair:
         send_signal(pids, signal.SIGSTOP)
         self.network.unplug_host(host)
         send_signal(pids, signal.SIGKILL)
+
+    def stop(self, host):
+        self.processes[host].terminate()
 
 
 def send_signal(pids, number):
@@ -91,8 +96,10 @@ class Keepalived(Pair):
         """Use the default timers, and two options that help keepalived.
 
         Without dont_track_primary, a pulled cable stops both nodes. Without vrrp_higher_prio_send_advert, the clients keep
-        the loser's MAC address after a partition.
+        the loser's MAC address after a partition. A silent router would stop both nodes too, and any result would then
+        pass, so keepalived does not track one.
         """
+        tracks_router = self.tracks_router and not self.trial.silences_router
         interfaces = "interface ethb\ndont_track_primary\ntrack_interface {\netha\n}" if self.network.has_cable else "interface etha"
         # In IPv6, the default source would be the VIP, whose replies may go to another owner.
         ping = f"{shutil.which('ping')} -c1 -W1 -I {self.family.address(host)} {self.family.address(ROUTER)}"
@@ -104,7 +111,7 @@ script_user root
 enable_script_security
 vrrp_higher_prio_send_advert true
 }}
-{script if self.tracks_router else ""}
+{script if tracks_router else ""}
 vrrp_instance web {{
 virtual_router_id 1
 priority {200 - host_number(host)}
@@ -113,7 +120,7 @@ nopreempt
 virtual_ipaddress {{
 {self.family.with_length(VIP)} dev etha
 }}
-{tracking if self.tracks_router else ""}
+{tracking if tracks_router else ""}
 }}
 """
 

@@ -6,6 +6,7 @@ from typing import NamedTuple
 ROLES = {"owner", "standby"}
 HOST_FILTERS = ["hb", "ping", "icmp", "ip", "ip+nd"]
 SWITCH_FAULTS = ["acl", "frames", "carrier"]
+SHUTDOWNS = ["off", "stop"]
 
 
 class Setup(NamedTuple):
@@ -33,11 +34,14 @@ class Fault(NamedTuple):
     def disabled_roles(self, topology):
         """Return the nodes that no client can use."""
         stops_service = self.what in ["ip", "ip+nd", *SWITCH_FAULTS]
-        return self.roles if stops_service and topology != "cable" else set()
+        return self.roles if self.what in SHUTDOWNS or stops_service and topology != "cable" else set()
 
 
 NO_FAULT = Fault("", "", "none")
 SILENT_ROUTER = Fault("", "", "gateway-silent")
+HEARTBEAT_CUT = Fault("both", "both", "hb")
+SHUTDOWN_FAULTS = [Fault(role, "", what) for role in sorted(ROLES) for what in SHUTDOWNS]
+EVENTS = {"hb-cut": HEARTBEAT_CUT} | {str(fault): fault for fault in [SILENT_ROUTER, *SHUTDOWN_FAULTS]}
 
 
 class Trial(NamedTuple):
@@ -52,6 +56,10 @@ class Trial(NamedTuple):
     @property
     def fault_row(self):
         return "/".join([*self.setup, str(self.fault)])
+
+    @property
+    def silences_router(self):
+        return SILENT_ROUTER in (self.fault, EVENTS.get(self.event))
 
     @property
     def rows(self):
@@ -94,6 +102,7 @@ def trials_of(setup):
         yield Trial(setup, NO_FAULT, "owner-off")
         if setup.tracks_router:
             yield from (Trial(setup, SILENT_ROUTER, event) for event in ("heal", "owner-off", "standby-off", "hb-cut"))
+            yield from (Trial(setup, fault, str(SILENT_ROUTER)) for fault in (*SHUTDOWN_FAULTS, HEARTBEAT_CUT))
 
 
 def all_trials():

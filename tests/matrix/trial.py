@@ -10,24 +10,11 @@ from pathlib import Path
 from client import Client
 from network import HOSTS, Network
 from pairs import OWNER, PROGRAMS
-from rows import NO_FAULT, Fault, all_trials
-from verdict import FINAL_S, Result
+from rows import EVENTS, NO_FAULT, all_trials
+from verdict import LONG_WATCH_S, WATCH_S, may_recur, summarize
 
-WATCH_S = 10
 LEAD_S = 8  # between a fault and a second one
 MAX_PHASE_S = 4  # the longest period of a timer in either program
-
-
-def summarize(samples, can_serve):
-    """Nothing is down or broken if the fault leaves no node that a client could use."""
-    def seconds(selected):
-        return round(sum(sample.seconds for sample in selected), 1)
-
-    down = [sample for sample in samples if can_serve and not sample.server]
-    return Result(down_s=seconds(down),
-                  final_down_s=seconds(sample for sample in down if sample.at > samples[0].at + WATCH_S - FINAL_S),
-                  broken=sum(can_serve and sample.broke_connection for sample in samples),
-                  two_owners_s=seconds(sample for sample in samples if sample.has_two_owners))
 
 
 def format_timeline(samples):
@@ -38,38 +25,45 @@ def format_timeline(samples):
 
 def measure(client, row, disabled_roles):
     print(f"{datetime.datetime.now():%T.%f} {row}", file=sys.stderr)
+    can_serve = len(disabled_roles) < len(HOSTS)
     samples = client.watch(WATCH_S)
+    if can_serve and may_recur(samples):
+        samples += client.watch(LONG_WATCH_S - WATCH_S)
     # A fault without effect would let every program pass.
     if samples[-1].server in [HOSTS[role] for role in disabled_roles]:
         raise RuntimeError(f"{samples[-1].server} still serves in {row}")
     print(format_timeline(samples), file=sys.stderr)
-    return summarize(samples, len(disabled_roles) < len(HOSTS))
+    return summarize(samples, can_serve)
+
+
+def inject(pair, fault, planes):
+    if fault.what == "off":
+        pair.power_off(HOSTS[fault.where])
+    elif fault.what == "stop":
+        pair.stop(HOSTS[fault.where])
+    elif fault != NO_FAULT:
+        pair.network.inject(fault, planes)
 
 
 def run(build, program, trial, log_directory):
     """Yield the result of each row."""
     network = Network(trial.setup)
     client = Client(network.family)
-    pair = PROGRAMS[program](build, trial.setup, network, log_directory)
+    pair = PROGRAMS[program](build, trial, network, log_directory)
     pair.form(client)
     client.watch_until("n1 is the only owner", lambda: client.steady_server() == OWNER)
     client.watch(random.uniform(0, MAX_PHASE_S))  # so that the fault meets the timers in any phase
     disabled_roles = trial.fault.disabled_roles(trial.setup.topology)
-    if trial.fault != NO_FAULT:
-        network.inject(trial.fault, network.faulty_planes)
+    inject(pair, trial.fault, network.faulty_planes)
     if trial.event == "heal":
         yield measure(client, trial.fault_row, disabled_roles)
         network.heal()
         yield measure(client, trial, set())
         return
     client.watch(0 if trial.fault == NO_FAULT else LEAD_S)
-    if trial.event == "hb-cut":
-        network.inject(Fault("both", "both", "hb"), network.heartbeat_plane)
-    else:
-        role = trial.event.removesuffix("-off")
-        pair.power_off(HOSTS[role])
-        disabled_roles = {role}
-    yield measure(client, trial, disabled_roles)
+    event = EVENTS[trial.event]
+    inject(pair, event, network.heartbeat_plane)
+    yield measure(client, trial, disabled_roles | event.disabled_roles(trial.setup.topology))
 
 
 def main(build, program, name, log_directory):

@@ -46,6 +46,8 @@
 
 /* Minimum time between announcements in response to a rival. Each is a burst that lasts as long. */
 #define ANNOUNCE_INTERVAL_NS SL_SECOND_NS
+/* Interval between the periodic announcements of the host. */
+#define PERIOD_NS            (4 * SL_SECOND_NS)
 /* A standby repeats an unanswered idle probe after this time, until it raises the alarm. */
 #define RETRY_INTERVAL_NS    SL_SECOND_NS
 
@@ -55,12 +57,18 @@ void sl_ownership_set_prober(struct sl_engine *e, uint32_t group, struct sl_addr
 }
 
 /*
- * An owner that has only just lost a contender is quiet too, because that one may be taking over.
+ * An owner that has only just lost a contender is quiet, because that one may be taking over. If
+ * the silence lasts, this node may be deaf, and each announcement may draw the clients away from a
+ * working owner. So it announces only in periods 2, 4, 8, and so on, or never if its tracked
+ * address is silent too.
  */
-bool sl_ownership_should_keep_quiet(const struct sl_engine *e, uint32_t group)
+bool sl_ownership_should_keep_quiet(const struct sl_engine *e, uint32_t index)
 {
-    const struct sl_address_probe *p = &e->lease->groups[group].probe;
-    return p->may_have_unseen_owner && e->lease->now_ns < p->silent_since_ns + IDLE_INTERVAL_NS;
+    const struct sl_group *group = &e->lease->groups[index];
+    const uint64_t period = (e->lease->now_ns - group->probe.silent_since_ns) / PERIOD_NS + 1;
+    const bool is_due = period > 1 && __builtin_popcountll(period) == 1;
+    return group->probe.may_have_unseen_owner &&
+           (!is_due || sl_tracking_hears_nobody(e->lease, group));
 }
 
 bool sl_ownership_is_unanswered(const struct sl_engine *e, uint32_t group)
@@ -83,7 +91,8 @@ void sl_address_probe_reset(struct sl_group *group)
     p->state = SL_ADDRESS_PROBE_OFF;
     p->answer = (struct sl_address_answer){.mac = 0};
     p->claims = p->replies = (struct sl_probe_tally){.hits = 0};
-    p->has_heard_rival = false;
+    p->rival_claims = 0;
+    p->has_repeated_event = false;
     __atomic_store_n(&p->is_unanswered, false, __ATOMIC_RELAXED);
     __atomic_store_n(&group->report.other_mac, 0, __ATOMIC_RELAXED);
 }
@@ -131,24 +140,29 @@ static void handle_answer_as_successor(const struct sl_lease *lease, struct sl_g
 /*
  * Win back the clients that a rival may have drawn, once it has stopped. Do not wait for a deaf
  * one, which serves nobody and never learns that it should stop. It keeps drawing clients, so that
- * case emits no event.
+ * case emits no event. If its ASKs do not arrive either, it shows only by single claims, which are
+ * its announcements, and only the first of those emits one.
  */
 static void handle_answer_as_owner(struct sl_engine *e, struct sl_group *group, bool is_rival_deaf)
 {
     struct sl_address_probe *p = &group->probe;
     report_other_host(group, &p->claims);
+    group->tracking.was_alone &= group->report.other_mac == 0;
     /* A host is pinged only by the probe after its first claim. */
-    const bool is_rival_useless = is_rival_deaf && p->has_heard_rival && p->replies.hits == 0;
-    p->has_heard_rival |= p->may_have_unseen_owner && p->answer.mac != 0;
+    const bool is_rival_useless = is_rival_deaf && p->rival_claims > 0 && p->replies.hits == 0;
+    p->rival_claims += p->may_have_unseen_owner && p->answer.mac != 0;
+    p->has_repeated_event &= p->may_have_unseen_owner;
     const bool has_rival_stopped = p->claims.misses >= MISSES_TO_FREE;
-    if (!p->has_heard_rival || !(has_rival_stopped || is_rival_useless) ||
+    if (p->rival_claims == 0 || !(has_rival_stopped || is_rival_useless) ||
         e->lease->now_ns < p->next_announcement_ns)
         return;
     p->next_announcement_ns = e->lease->now_ns + ANNOUNCE_INTERVAL_NS;
-    if (is_rival_deaf)
+    if (is_rival_deaf || (p->rival_claims == 1 && p->has_repeated_event)) {
         sl_group_announce(e, group);
-    else
-        sl_group_reemit_acquired(e, group);
+        return;
+    }
+    p->has_repeated_event = true;
+    sl_group_reemit_acquired(e, group);
 }
 
 void sl_address_probe_collect(struct sl_engine *e, struct sl_group *group,

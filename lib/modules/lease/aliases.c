@@ -63,7 +63,7 @@ void sl_aliases_add_to_ask(const struct sl_lease *lease, struct sl_ask *ask)
         SL_FOR_EACH_ALIAS (alias, group) {
             const uint32_t position = lease->config->group_count + alias;
             ask->groups.all[position] = lease->aliases.all[alias];
-            if (sl_group_is_wanted(group))
+            if (sl_group_requests_votes(lease, group))
                 sl_group_bits_add(&ask->wanted, position);
         }
     }

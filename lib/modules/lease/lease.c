@@ -221,25 +221,6 @@ void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group)
                    SL_MAX(lease->now_ns, group->due_ns) + rank * lease->step_ns);
 }
 
-/*
- * Return true if this node reaches neither a majority, nor its tracked address, nor a contender. It
- * may then be unable to receive, and would only draw the clients away from another owner. If a
- * contender has replied since the tracked address was lost, that address is at fault instead.
- */
-static bool may_be_deaf(const struct sl_lease *lease, const struct sl_group *group)
-{
-    if (group->config->quorum != SL_QUORUM_OPTIONAL || group->config->candidate_count == 1 ||
-        !(group->blockers & 1u << SL_GROUP_BLOCKER_NO_GATEWAY) || lease->quorum_lost_ns == 0)
-        return false;
-    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
-        const struct sl_contender *contender = group->contenders[i];
-        if (sl_contender_has_replied(lease, contender) ||
-            (contender != NULL && contender->ask_sent_ns > group->no_gateway_ns))
-            return false;
-    }
-    return true;
-}
-
 uint32_t sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group)
 {
     if (e->phase >= SL_PHASE_LEAVING)
@@ -260,7 +241,7 @@ uint32_t sl_group_find_blocker(const struct sl_engine *e, const struct sl_group 
         return SL_GROUP_REASON_NOT_SERVING;
     if ((group->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
         return (uint32_t)__builtin_ctz(group->blockers & ~SL_LEASE_IMPAIRMENTS);
-    if (may_be_deaf(e->lease, group))
+    if (sl_tracking_is_deaf(e->lease, group))
         return SL_GROUP_BLOCKER_NO_GATEWAY;
     return SL_LEASE_ELIGIBLE;
 }
@@ -320,7 +301,7 @@ void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t t
 
 void sl_group_announce(struct sl_engine *e, struct sl_group *group)
 {
-    group->probe.has_heard_rival = false;
+    group->probe.rival_claims = 0;
     set_deadline(e->lease, group, group->until_ns);
 }
 
@@ -505,15 +486,20 @@ bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns)
  */
 #define LINK_SETTLE_NS (1500 * SL_MILLISECOND_NS)
 
-static void set_blocker(const struct sl_lease *lease, struct sl_group *group, uint32_t reason,
+static void set_blocker(const struct sl_engine *e, struct sl_group *group, uint32_t reason,
                         bool is_set)
 {
-    if (reason == SL_GROUP_BLOCKER_NO_CARRIER && !is_set && (group->blockers >> reason & 1))
+    const struct sl_lease *lease = e->lease;
+    if ((group->blockers >> reason & 1) == is_set)
+        return;
+    if (reason == SL_GROUP_BLOCKER_NO_CARRIER && !is_set)
         group->listen_ns =
             SL_MAX(group->listen_ns, lease->now_ns + LINK_SETTLE_NS + lease->duration_ns);
-    if (reason == SL_GROUP_BLOCKER_NO_GATEWAY && is_set && !(group->blockers >> reason & 1))
-        group->no_gateway_ns = lease->now_ns;
-    group->blockers = (group->blockers & ~(1u << reason)) | (uint32_t)is_set << reason;
+    if (reason == SL_GROUP_BLOCKER_NO_GATEWAY && is_set)
+        sl_tracking_record_loss(e, group);
+    else if (reason == SL_GROUP_BLOCKER_NO_GATEWAY)
+        group->probe.silent_since_ns = lease->now_ns;
+    group->blockers ^= 1u << reason;
 }
 
 int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *arguments,
@@ -529,7 +515,7 @@ int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *a
         return -EINVAL;
     for (uint32_t i = 0; i < count; i++) {
         if (blocker->group == i || blocker->group == SL_GROUP_ALL)
-            set_blocker(e->lease, &e->lease->groups[i], blocker->reason, blocker->is_present);
+            set_blocker(e, &e->lease->groups[i], blocker->reason, blocker->is_present);
     }
     sl_lease_update(e);
     return 0;
@@ -680,7 +666,7 @@ static void on_eligibility_changed(struct sl_engine *e)
     if (e->lease == NULL)
         return;
     SL_FOR_EACH_GROUP (group, e->lease)
-        set_blocker(e->lease, group, SL_GROUP_REASON_UNREACHABLE, e->stats.unreachable != 0);
+        set_blocker(e, group, SL_GROUP_REASON_UNREACHABLE, e->stats.unreachable != 0);
     sl_lease_update(e);
 }
 

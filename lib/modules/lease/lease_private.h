@@ -139,6 +139,13 @@ struct sl_group_planes {
     uint64_t up_until_ns;   /* the owner treats a failed plane as up until then */
 };
 
+/* The latest loss of a group's tracked address (tracking.c). */
+struct sl_tracking {
+    uint64_t delay_ns; /* see sl_ownership_set_tracking_delay(); 0 for the default */
+    uint64_t lost_ns;  /* when SL_GROUP_BLOCKER_NO_GATEWAY was last set, or 0 */
+    bool was_alone;    /* the contenders were lost first, and no rival has been found since */
+};
+
 enum sl_address_probe_state {
     SL_ADDRESS_PROBE_OFF,
     SL_ADDRESS_PROBE_SENT, /* the answer is collected at collect_ns */
@@ -166,10 +173,11 @@ struct sl_address_probe {
     struct sl_probe_tally claims;    /* another host answered ARP or ND for any address */
     struct sl_probe_tally replies;   /* every address answered a ping */
     uint64_t free_until_ns;          /* no other host is assumed to have the addresses until then */
-    uint64_t silent_since_ns;        /* when an owner last heard its contenders, or a claim */
+    uint64_t silent_since_ns;        /* when an owner last had a sign that it can receive */
     uint64_t next_announcement_ns;   /* the earliest time for one in response to a rival */
     bool may_have_unseen_owner;      /* a contender could serve without lease records showing it */
-    bool has_heard_rival;            /* one has claimed an address since this node last announced */
+    uint32_t rival_claims;           /* probes that heard one since this node last announced */
+    bool has_repeated_event;         /* in response to a rival, since the contender was lost */
     bool is_unanswered;              /* see sl_ownership_is_unanswered(); read by any thread */
 };
 
@@ -212,9 +220,8 @@ struct sl_group {
     uint32_t first_alias, alias_count;            /* its range in sl_lease.aliases */
     uint64_t candidates[SL_GROUP_CANDIDATES_MAX]; /* ids, in the configuration's order */
     struct sl_name_key name_keys[SL_GROUP_CANDIDATES_MAX];
-    uint32_t self;          /* this node's index in `candidates`, or SL_LEASE_NO_CANDIDATE */
-    uint32_t blockers;      /* bitmask of enum sl_group_blocker */
-    uint64_t no_gateway_ns; /* when SL_GROUP_BLOCKER_NO_GATEWAY was last set, or 0 */
+    uint32_t self;     /* this node's index in `candidates`, or SL_LEASE_NO_CANDIDATE */
+    uint32_t blockers; /* bitmask of enum sl_group_blocker */
     struct sl_contender *contenders[SL_GROUP_CANDIDATES_MAX]; /* by candidate; NULL for this node */
 
     /*
@@ -262,6 +269,7 @@ struct sl_group {
 
     struct sl_copies *copies; /* NULL if this node has no table for the group */
     struct sl_group_planes planes;
+    struct sl_tracking tracking;
     struct sl_address_probe probe;
     struct sl_group_report report;
 };
@@ -412,7 +420,7 @@ static inline uint64_t sl_lease_last_vote_request_ns(const struct sl_lease *leas
 #define SL_FOR_EACH_VOTER(v, lease) \
     for (auto v = (lease)->voters + 0; v < (lease)->voters + (lease)->voter_count; v++)
 
-/* Return true if this node's ASKs request votes for the group. */
+/* Return true if this node serves the group, or is trying to acquire it. */
 static inline bool sl_group_is_wanted(const struct sl_group *group)
 {
     return group->state >= SL_GROUP_ACQUIRING;
@@ -711,6 +719,28 @@ uint64_t sl_listings_find_owner(const struct sl_group *group);
 /* planes.c */
 /* Update the group's SL_GROUP_BLOCKER_NO_PLANE blocker. Call it before updating the group. */
 void sl_group_track_planes(struct sl_engine *e, struct sl_group *group, struct sl_lease_due *due);
+
+/* tracking.c */
+/* Call it when SL_GROUP_BLOCKER_NO_GATEWAY is set. */
+void sl_tracking_record_loss(const struct sl_engine *e, struct sl_group *group);
+/*
+ * Return true if the group needs no quorum, and this node reaches neither a majority, nor a
+ * contender, nor its tracked address. It may then be unable to receive.
+ */
+bool sl_tracking_hears_nobody(const struct sl_lease *lease, const struct sl_group *group);
+/* Return true if it also lost them together, so that it must not serve. */
+bool sl_tracking_is_deaf(const struct sl_lease *lease, const struct sl_group *group);
+
+/*
+ * Return true if this node's ASKs request votes for the group. An owner that hears nobody does
+ * without them, or a contender that returns would vote for it instead of taking over.
+ */
+static inline bool sl_group_requests_votes(const struct sl_lease *lease,
+                                           const struct sl_group *group)
+{
+    return group->state == SL_GROUP_OWNER ? !sl_tracking_hears_nobody(lease, group)
+                                          : sl_group_is_wanted(group);
+}
 
 /* drain.c */
 /* Return true if another voter that enters maintenance must not count on this node's vote. */

@@ -43,6 +43,12 @@ void sl_ownership_require_confirmation(struct sl_engine *engine, sl_owner_confir
  */
 void sl_ownership_set_planes(struct sl_engine *engine, uint32_t group, uint32_t planes);
 
+/*
+ * Set the longest time that the host takes to set SL_GROUP_BLOCKER_NO_GATEWAY after the tracked
+ * address has fallen silent. Call it before the first step.
+ */
+void sl_ownership_set_tracking_delay(struct sl_engine *engine, uint32_t group, uint64_t delay_ns);
+
 /* ---- commands (command.h); each returns -ENOTSUP if the node has no `failover` ---- */
 
 #define SL_LEASE_PATH_FAULTS                                               \

@@ -21,7 +21,7 @@ static void build_vote_request(const struct sl_lease *lease, struct sl_ask *ask)
     };
     for (uint32_t i = 0; i < lease->config->group_count; i++) {
         ask->groups.all[i] = lease->groups[i].id;
-        if (sl_group_is_wanted(&lease->groups[i]))
+        if (sl_group_requests_votes(lease, &lease->groups[i]))
             sl_group_bits_add(&ask->wanted, i);
     }
     sl_aliases_add_to_ask(lease, ask);

@@ -65,6 +65,12 @@ bool sl_vip_proc_is_tracked_ip_down(const struct sl_vip_proc_check *check, bool 
     return is_owner ? check->failures >= HYSTERESIS_PINGS : check->replies_needed > 0;
 }
 
+/* The first lost ping leaves within one interval. The last second allows for a busy host. */
+uint64_t sl_vip_proc_tracking_delay_ns(const struct sl_options_group *group)
+{
+    return (HYSTERESIS_PINGS + 1) * group->track_interval_ns + SL_SECOND_NS;
+}
+
 static uint64_t ping_interval_ns(const struct sl_vip_proc_check *check)
 {
     return check->has_come_up ? check->interval_ns

@@ -88,6 +88,9 @@ bool sl_vip_proc_is_candidate(const struct sl_options *options, uint32_t group);
 /* Return true if the group needs the VIP process on this node. */
 bool sl_vip_proc_manages_group(const struct sl_options *options, uint32_t group);
 
+/* Return the longest time from the last reply of a tracked address until an owner is told. */
+uint64_t sl_vip_proc_tracking_delay_ns(const struct sl_options_group *group);
+
 /* Return true if any group needs the fence. */
 bool sl_vip_proc_needs_fence(const struct sl_options *options);
 
