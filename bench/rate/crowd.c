@@ -85,7 +85,7 @@ static struct sl_tag_info add_tag(struct emulator *emu, uint32_t member)
     snprintf(text, sizeof(text), TAG_KEY "%0*u", (uint8_t)tag_bytes, member % 10);
     struct sl_state_record tag = {
         .id = sl_item_id(&emu->members.cluster, emu->members.ids[member], TAG_KEY, strlen(TAG_KEY)),
-        .word = sl_engine_wall_us(emu->engine) << SL_ITEM_STATUS_BITS,
+        .word = sl_version_from_us(sl_engine_wall_us(emu->engine)) << SL_ITEM_STATUS_BITS,
         .originator_id = emu->members.ids[member],
         .key_bytes = strlen(TAG_KEY),
         .value_bytes = (uint16_t)tag_bytes,

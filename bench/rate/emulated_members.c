@@ -56,7 +56,7 @@ int bench_members_create(struct bench_members *members, const char *cluster, uin
         struct sl_identity identity = bench_member_identity(members, i, name);
         members->ids[i] = sl_member_id(&members->cluster, name, identity.name_bytes);
         members->words[i] = sl_word(BENCH_GENERATION + i, 1, SL_ALIVE);
-        members->versions[i] = BENCH_GENERATION * 1000000;
+        members->versions[i] = sl_version_from_us(BENCH_GENERATION * 1000000);
     }
     return 0;
 }

@@ -67,7 +67,10 @@ struct sl_table_status {
     uint64_t id;
     /** The result of sl_group_term(), to which `version` and `acknowledged` belong. */
     uint64_t term;
-    /** The version of the latest change that this node has. Versions increase during a term. */
+    /**
+     * The version of the latest change that this node has. Versions increase during a term. Changes
+     * that are less than a microsecond apart can share one, and a standby shows it once it has all.
+     */
     uint64_t version;
     /**
      * On the owner, the version up to which at least one standby has all changes. It falls to 0

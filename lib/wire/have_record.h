@@ -18,7 +18,7 @@ __BEGIN_DECLS
 
 struct sl_have {
     uint32_t id_high; /* the upper half of the item's id */
-    uint16_t time;    /* bits 16-31 of the version: 65 ms units, wrapping every 71 minutes */
+    uint16_t time;    /* in 65 ms units, wrapping every 71 minutes; for a policy, its revision */
 };
 
 struct sl_haves {
@@ -28,18 +28,19 @@ struct sl_haves {
     struct sl_have all[SL_HAVES_MAX];
 };
 
-static inline struct sl_have sl_have_from_item(uint64_t id, uint64_t word)
+static inline struct sl_have sl_have_from_item(bool is_policy, uint64_t id, uint64_t word)
 {
-    return (struct sl_have){(uint32_t)(id >> 32), (uint16_t)(sl_item_version(word) >> 16)};
+    const uint64_t time = is_policy ? sl_item_version(word) : sl_item_written_us(word);
+    return (struct sl_have){(uint32_t)(id >> 32), (uint16_t)(time >> 16)};
 }
 
 /*
  * Return the entry's version minus that of `word`, in units of 65 ms. The result wraps if they are
  * more than about 35 minutes apart.
  */
-static inline int16_t sl_have_version_delta(struct sl_have have, uint64_t word)
+static inline int16_t sl_have_version_delta(bool is_policy, struct sl_have have, uint64_t word)
 {
-    return (int16_t)(have.time - sl_have_from_item(0, word).time);
+    return (int16_t)(have.time - sl_have_from_item(is_policy, 0, word).time);
 }
 
 /*

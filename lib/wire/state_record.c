@@ -138,7 +138,7 @@ bool sl_state_record_clamp_ttl(uint8_t *record, const struct sl_state_record *pa
 {
     if (!parsed->has_ttl)
         return true;
-    uint64_t written_us = sl_item_version(parsed->word), ttl_ms = sl_be32_load(parsed->tail);
+    uint64_t written_us = sl_item_written_us(parsed->word), ttl_ms = sl_be32_load(parsed->tail);
     uint64_t age_ms = wall_us > written_us ? (wall_us - written_us) / 1000 : 0;
     uint64_t min_ms = ttl_ms > age_ms ? (ttl_ms - age_ms) / 2 : 0;
     uint64_t left_ms = SL_MIN(parsed->left_ms, ttl_ms);

@@ -8,6 +8,7 @@
 
 #include "lib/base/hash.h"
 #include "lib/host/limits.h"
+#include "lib/wire/item_version.h"
 #include "lib/wire/record_prefix.h"
 
 __BEGIN_DECLS
@@ -18,7 +19,7 @@ __BEGIN_DECLS
 #define SL_ITEM_DELETED     2u /* deleted by the originator, or expired */
 #define SL_ITEM_STATUS      3u
 
-#define SL_ITEM_VERSION_MAX ((1ull << 60) - 1) /* 36,000 years of microseconds */
+#define SL_ITEM_VERSION_MAX ((1ull << 60) - 1) /* in the year 4253 */
 
 /*
  * How far an item's version (a timestamp) may be ahead of the receiver's clock. Member generations
@@ -66,6 +67,12 @@ static inline bool sl_record_is_state(uint8_t type)
 static inline uint64_t sl_item_version(uint64_t word)
 {
     return word >> SL_ITEM_STATUS_BITS;
+}
+
+/* Return the Unix time at which a key or an event was written, by its originator's clock. */
+static inline uint64_t sl_item_written_us(uint64_t word)
+{
+    return sl_version_to_us(sl_item_version(word));
 }
 
 /* Return the length of a record without a TTL or a stamp. */

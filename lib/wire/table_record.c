@@ -49,6 +49,7 @@ bool sl_table_report_read(const uint8_t *record, uint32_t length_bytes, struct s
     if (dot_count > SL_HISTORY_RUNS_MAX || length_bytes < buffered_at ||
         length_bytes - buffered_at > sizeof(out->buffered))
         return false;
+    const struct sl_dot origin = load_dot(record + REPORT_AT_ORIGIN);
     *out = (struct sl_table_report){
         .table_id = sl_be64_load(record + REPORT_AT_TABLE),
         .flags = record[REPORT_AT_FLAGS],
@@ -60,7 +61,8 @@ bool sl_table_report_read(const uint8_t *record, uint32_t length_bytes, struct s
         .max_keys = sl_be32_load(record + REPORT_AT_MAX_KEYS),
         .max_bytes = sl_be32_load(record + REPORT_AT_MAX_BYTES),
         .path_count = record[REPORT_AT_PATH_COUNT],
-        .history = {.count = dot_count, .origin = load_dot(record + REPORT_AT_ORIGIN)},
+        .history = {.count = dot_count, .origin = origin.run != 0 ? origin : (struct sl_dot){0}},
+        .clock = origin.run == 0 ? origin.version : 0,
         .inbound_id = sl_be32_load(record + REPORT_AT_INBOUND),
         .next_frame = sl_be32_load(record + REPORT_AT_NEXT_FRAME),
         .buffered_bytes = length_bytes - buffered_at,
@@ -91,7 +93,8 @@ uint32_t sl_table_report_write(uint8_t *out, const struct sl_table_report *repor
     out[REPORT_AT_STATE] = report->state;
     out[REPORT_AT_PATH_COUNT] = report->path_count;
     out[REPORT_AT_DOT_COUNT] = (uint8_t)report->history.count;
-    uint8_t *at = store_dot(out + REPORT_AT_ORIGIN, report->history.origin);
+    const struct sl_dot origin = report->history.origin, clock = {.version = report->clock};
+    uint8_t *at = store_dot(out + REPORT_AT_ORIGIN, origin.run != 0 ? origin : clock);
     for (uint32_t i = 0; i < report->history.count; i++)
         at = store_dot(at, report->history.dots[i]);
     memcpy(at, report->buffered, report->buffered_bytes);

@@ -65,6 +65,7 @@ struct sl_table_report {
     uint32_t max_keys, max_bytes;
     uint8_t path_count; /* the other candidates of all its tables, which may share its link */
     struct sl_history history;
+    uint64_t clock; /* the version that the table's clock shows; 0 if the history has an origin */
 
     uint32_t inbound_id; /* the transfer that it requests from the recipient, or 0 */
     uint32_t next_frame; /* the first frame of that transfer that it has not applied */

@@ -274,6 +274,35 @@ TEST_P(ProbingPair, TwoOwnersThatDropPingsKeepQuietUntilOneStops)
     EXPECT_FALSE(d.keeps_quiet);
 }
 
+TEST_P(ProbingPair, AnnouncementsBecomeRarerWhileContenderIsLost)
+{
+    FormPair();
+    e.Kill();
+    std::vector<uint64_t> starts_s;
+    const uint64_t lost_ns = network.now_ns;
+    while (network.Until([&] { return d.keeps_quiet; }) && starts_s.size() < 4) {
+        ASSERT_TRUE(network.Until([&] { return !d.keeps_quiet; }, 40000));
+        starts_s.push_back((network.now_ns - lost_ns) / (4000 * MS) * 4);
+    }
+    EXPECT_EQ(starts_s, (std::vector<uint64_t>{4, 12, 28, 60}));
+    e.Start({&d, &e});
+    EXPECT_TRUE(network.Until([&] { return !d.keeps_quiet; }, 2000));
+}
+
+TEST_P(ProbingPair, AnnouncementsOfSilentRivalRepeatEventOnlyOnce)
+{
+    FormPair();
+    e.Kill();
+    for (unsigned i = 1; i <= 3; i++) {
+        Run(3000);
+        d.probes = 0;
+        Until([&] { return d.probes > 0; });
+        d.answer.mac = e.mac;
+        Until([&] { return d.announcements == i; });
+    }
+    EXPECT_EQ(d.Count(SL_EVENT_GROUP_ACQUIRED, "d"), 2u);
+}
+
 TEST_P(ProbingPair, OwnerIsAlreadyQuietWhenLostStandbyTakesOver)
 {
     FormPair();
@@ -473,6 +502,68 @@ TEST_P(ProbingPair, SurvivorServesIfTrackedAddressFellSilentBeforePeer)
     d.Kill();
     EXPECT_LT(Until([&] { return e.Serves(); }), 250u);
     EXPECT_EQ(Run(5000), 0u);
+}
+
+TEST_P(ProbingPair, SurvivorOfCrashServesQuietlyWhileTrackedAddressIsSilent)
+{
+    FormPair();
+    e.Kill();
+    Run(6000);
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_GATEWAY, true);
+    Run(500);
+    EXPECT_FALSE(network.Until([&] { return !d.Serves() || !d.keeps_quiet; }, 40000));
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_GATEWAY, false);
+    EXPECT_TRUE(network.Until([&] { return !d.keeps_quiet; }, 5000));
+    EXPECT_EQ(d.Count(SL_EVENT_GROUP_RELEASED, "d"), 0u);
+}
+
+TEST_P(ProbingPair, SurvivorOfStopKeepsServingWhenPeerReturnsBeforeTrackedAddress)
+{
+    FormPair();
+    ASSERT_EQ(sl_node_leave(e.node, network.now_ns), 0);
+    Run(500);
+    e.Kill();
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_GATEWAY, true);
+    EXPECT_EQ(Run(10000), 0u);
+    e.group.blockers = 1u << SL_GROUP_BLOCKER_NO_GATEWAY;
+    e.Start({&d, &e});
+    EXPECT_EQ(Run(10000), 0u);
+    EXPECT_EQ(d.Reason(), "majority");
+    EXPECT_EQ(d.Count(SL_EVENT_GROUP_RELEASED, "d"), 0u);
+}
+
+TEST_P(ProbingPair, DeafSurvivorDoesNotKeepReturningPeerFromServing)
+{
+    FormPair();
+    e.Kill();
+    Run(6000);
+    network.blocked_links.insert({&e, &d});
+    d.is_unplugged = true;
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_GATEWAY, true);
+    e.Start({&d, &e});
+    EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 5000));
+}
+
+TEST_P(ProbingPair, StandbyTakesOverFromOwnerThatGoesDeafAfterTrackedAddressFellSilent)
+{
+    FormPair();
+    SetBlocker(e, SL_GROUP_BLOCKER_NO_GATEWAY, true);
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_GATEWAY, true);
+    Run(2000);
+    network.blocked_links.insert({&e, &d});
+    d.is_unplugged = true;
+    EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 3000));
+}
+
+TEST_P(ProbingPair, OwnerThatHearsOnlyArpStopsForRivalOnceItLosesTrackedAddress)
+{
+    CutGossip();
+    Run(6000);
+    d.drops_pings = e.drops_pings = true;
+    ASSERT_TRUE(network.Until([&] { return e.Serves(); }));
+    SetBlocker(d, SL_GROUP_BLOCKER_NO_GATEWAY, true);
+    EXPECT_TRUE(network.Until([&] { return !d.Serves(); }, 2000));
+    EXPECT_EQ(Run(10000), 0u);
 }
 
 TEST_P(ProbingPair, OnlyCandidateServesWithoutMajorityOrTrackedAddress)

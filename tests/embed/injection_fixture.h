@@ -86,7 +86,7 @@ class RecordInjection : public VipLease
                const uint8_t *tail = nullptr) const
     {
         const bool is_event = type == SL_RECORD_EVENT;
-        const uint64_t version = sl_engine_wall_us(engine) + n;
+        const uint64_t version = sl_version_from_us(sl_engine_wall_us(engine)) + n;
         uint8_t text[16] = {'k'};
         if (is_event) {
             sl_be64_store(text, n);

@@ -6,6 +6,7 @@ embed_sources = files('burst_test.cc', 'calls_test.cc', 'clock_test.cc', 'counte
     'table_subscriber_test.cc',
     'trust_test.cc', 'unix_time_test.cc',
     'clock_skew_test.cc',
+    'version_test.cc',
     'crash_notice_test.cc',
     'shares_test.cc',
     'recurring_fault_test.cc',

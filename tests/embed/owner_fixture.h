@@ -131,13 +131,19 @@ struct Member : Host {
         return last;
     }
 
+    bool NeedsNoVotes() const
+    {
+        const sl_lease *lease = node->engine->lease;
+        return sl_tracking_hears_nobody(lease, &lease->groups[0]);
+    }
+
     void Send(const void *frame, size_t bytes, const sl_endpoint *to) override
     {
         const uint8_t *record = static_cast<const uint8_t *>(frame) + SL_HEADER_BYTES;
         const uint32_t length = (uint32_t)bytes - SL_HEADER_BYTES;
         sl_ask ask;
         if (options.keys == nullptr && sl_is_lease_record(record, length)) {
-            EXPECT_FALSE(sl_ask_record_read(record, length, &ask) && Serves() &&
+            EXPECT_FALSE(sl_ask_record_read(record, length, &ask) && Serves() && !NeedsNoVotes() &&
                          fence_ns != inherited_fence_ns && !sl_group_bits_test(&ask.wanted, 0))
                 << "the fence must be closed before an ASK gives the group up";
             grants += sl_grant_record_read(record, length, &grant);

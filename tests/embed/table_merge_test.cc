@@ -36,7 +36,7 @@ TEST_F(Table, WholeCopyTakesOverBeforePartOfNewerOne)
     network.blocked_links = {{&d, &c}};
     Fill(d, 999, 1000);
     Run(200);
-    ASSERT_EQ(Internals(e).history.origin.version, Status(d).version);
+    ASSERT_EQ(sl_version_to_us(Internals(e).history.origin.version), Status(d).version);
     d.Kill();
     ASSERT_TRUE(network.Until([&] { return c.Serves() || e.Serves(); }));
     EXPECT_TRUE(c.Serves());

@@ -29,8 +29,8 @@ static uint64_t consume_version(const struct sl_engine *e, const struct sl_log *
                                  0,
                                  log->position,
                                  log->verified,
-                                 now_us,
-                                 now_us + SL_ITEM_AHEAD_US / 2,
+                                 sl_version_from_us(now_us),
+                                 sl_version_from_us(now_us + SL_ITEM_AHEAD_US / 2),
                                  SL_ITEM_VERSION_MAX - UINT8_MAX,
                                  log->head.newest - KEYS / 2};
     return versions[choice % 8] + (choice & 128 ? choice / 8 % 16 - 8 : 0);
@@ -305,7 +305,7 @@ static void flood_store(uint32_t to, uint64_t choice)
         return;
     struct sl_range range = {.head = log.head, .after = log.highest};
     for (uint64_t key = first, end = first + consume(1); key < end; key++) {
-        const uint64_t version = SL_MAX(range.after + 1, sl_engine_wall_us(e));
+        const uint64_t version = SL_MAX(range.after + 1, sl_version_from_us(sl_engine_wall_us(e)));
         struct forged_entry forged = {.record = {.word = version << SL_ITEM_STATUS_BITS | status}};
         forged.record.key_bytes =
             (uint8_t)sprintf(forged.text, "%s%u", prefixes[choice % 4], (unsigned)key);

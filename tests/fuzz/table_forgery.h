@@ -19,9 +19,9 @@ static struct sl_dot consume_dot(const struct sl_engine *e, const struct sl_tabl
         table->backlog.block_positions[0],
         table->history.origin,
         {table->newest_version + 1, 1},
-        {now_us, 1},
-        {now_us, 2 + (uint32_t)choice / 8},
-        {now_us + 4 * SL_ITEM_AHEAD_US, 1},
+        {sl_version_from_us(now_us), 1},
+        {sl_version_from_us(now_us), 2 + (uint32_t)choice / 8},
+        {sl_version_from_us(now_us + 4 * SL_ITEM_AHEAD_US), 1},
     };
     struct sl_dot dot = dots[choice % 8];
     dot.version += choice & 128 && dot.version != 0 ? choice / 8 % 16 - 8 : 0;

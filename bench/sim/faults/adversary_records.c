@@ -349,7 +349,8 @@ static uint32_t write_have_or_want_record(struct sim_forgery *forgery)
     for (uint32_t i = 0; i < haves.count && items->count > 0 && !sim_forgery_should_fuzz(forgery);
          i++) {
         const struct sim_item *item = &items->all[sim_forgery_rand_below(forgery, items->count)];
-        haves.all[i] = sl_have_from_item(item->id, items->versions[item->latest].word);
+        haves.all[i] = sl_have_from_item(haves.kind == SL_STORE_POLICIES, item->id,
+                                         items->versions[item->latest].word);
         haves.all[i].time = (uint16_t)(haves.all[i].time + sim_forgery_rand_below(forgery, 50));
     }
     return sl_haves_write(sim_forgery_tail(forgery), sim_forgery_tailroom(forgery), &haves);
@@ -437,8 +438,8 @@ struct sl_log_head sim_forgery_log_head(const struct sim_forgery *forgery, uint3
 static void init_item(struct sim_forgery *forgery, struct item *item)
 {
     const uint64_t now_us = SIM_WALL_S * 1000000 + sim_world_elapsed_ns(forgery->world) / 1000;
-    const uint64_t version =
-        sim_forgery_fuzz_value(forgery, now_us + 1000000, now_us + SL_ITEM_AHEAD_US);
+    const uint64_t version = sim_forgery_fuzz_value(forgery, sl_version_from_us(now_us + 1000000),
+                                                    sl_version_from_us(now_us + SL_ITEM_AHEAD_US));
     item->originator =
         sim_forgery_chance(forgery, 50) ? forgery->attack->node : sim_forgery_pick_member(forgery);
     item->record = (struct sl_state_record){

@@ -12,6 +12,9 @@
 #define PROBE_TAKEOVER_NS (1500 * SL_MILLISECOND_NS)
 #define PROBE_CONFLICT_NS (4000 * SL_MILLISECOND_NS)
 
+/* The 5 s of sl_group_set_blocker(), by a clock that is 10% fast, less one sample. */
+#define APART_NS (4500 * SL_MILLISECOND_NS - SIM_SAMPLE_NS)
+
 /* One group at the current time. */
 struct group {
     struct sim_world *world;
@@ -147,13 +150,25 @@ static bool lacks_gateway(const struct sim_node *node)
     return (node->leases.blockers & 1u << SL_GROUP_BLOCKER_NO_GATEWAY) != 0;
 }
 
-/* Record whether candidate `i` has had contact with another since it lost its tracked address. */
+/*
+ * Record whether candidate `i` has lost its tracked address apart from the other candidates: it has
+ * had contact with one since, or they had all left or been out of reach for long before.
+ */
 static void track_gateway_loss(const struct group *g, uint32_t i)
 {
-    bool *had_contact = &g->client->had_contact_without_gateway[i];
-    for (uint32_t k = 0; k < g->config->candidate_count; k++)
-        *had_contact |= k != i && sim_nodes_work_together(candidate(g, i), candidate(g, k));
-    *had_contact &= lacks_gateway(candidate(g, i));
+    const struct sim_node *node = candidate(g, i);
+    bool has_contact = false, have_others_left = true;
+    for (uint32_t k = 0; k < g->config->candidate_count; k++) {
+        has_contact |= k != i && sim_nodes_work_together(node, candidate(g, k));
+        have_others_left &= k == i || sl_word_status(candidate(g, k)->word) == SL_LEFT;
+    }
+    if (has_contact)
+        g->client->contact_ns[i] = g->world->now_ns;
+    bool *is_apart = &g->client->lost_gateway_apart[i];
+    if (lacks_gateway(node))
+        *is_apart |= has_contact;
+    else
+        *is_apart = have_others_left || g->world->now_ns > g->client->contact_ns[i] + APART_NS;
 }
 
 /* Return true if candidate `i` has just started, by a clock that is 10% fast, or may be deaf. */
@@ -161,7 +176,7 @@ static bool needs_majority(const struct group *g, uint32_t i)
 {
     const struct sim_node *node = candidate(g, i);
     return g->world->now_ns - node->started_ns < SL_FAILOVER_LEASE_NS_MAX / 11 * 10 ||
-           (lacks_gateway(node) && !g->client->had_contact_without_gateway[i]);
+           (lacks_gateway(node) && !g->client->lost_gateway_apart[i]);
 }
 
 /* Return true if candidate `i` may serve without being able to coordinate with `node`. */

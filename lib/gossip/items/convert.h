@@ -70,7 +70,7 @@ static inline void sl_items_copy_metadata(const struct sl_items_cold *cold, uint
     const uint32_t left_ms = cold->has_ttl ? sl_items_ttl_left_ms(cold, now_ns) : 0;
     out->id = cold->id;
     out->originator_id = cold->originator_id;
-    out->version = sl_item_version(word);
+    out->version = sl_item_written_us(word);
     out->left_ns = (left_ms + (cold->has_ttl && left_ms == 0)) * SL_MILLISECOND_NS;
     out->is_orphan = out->is_in_table = false;
     out->key_bytes = cold->key_bytes;

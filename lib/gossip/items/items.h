@@ -322,7 +322,7 @@ static inline bool sl_items_is_originator_live(const struct sl_items *items,
 /* Return an item's write time on its originator's clock, in units of 2^20 us. */
 static inline uint32_t sl_items_coarse_timestamp(uint64_t word)
 {
-    return (uint32_t)(sl_item_version(word) >> 20);
+    return (uint32_t)(sl_item_written_us(word) >> 20);
 }
 
 /* Like sl_items_cold(), for an occupied slot. Engine thread only. */

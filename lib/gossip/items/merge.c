@@ -58,7 +58,7 @@ void sl_items_record_age(struct sl_engine *e, struct sl_items *items, uint64_t w
 static void record_propagation_delay(struct sl_engine *e, struct sl_items *items,
                                      const struct sl_state_record *record)
 {
-    const uint64_t now_us = sl_engine_wall_us(e), written_us = sl_item_version(record->word);
+    const uint64_t now_us = sl_engine_wall_us(e), written_us = sl_item_written_us(record->word);
     if (items->config.kind == SL_STORE_KV && e->phase == SL_PHASE_MEMBER &&
         written_us >= e->wall_us + e->started_ns / 1000)
         sl_delays_add_sample(&items->delays, e->now_ns,
@@ -76,7 +76,7 @@ static bool is_probably_disseminated(const struct sl_engine *e, struct sl_items 
     if (sl_items_is_policy(items))
         return e->now_ns - e->started_ns < e->config.join_grace_ns;
     return sl_items_is_busy(e, items) ||
-           sl_item_version(record->word) + recent_us < sl_engine_wall_us(e);
+           sl_item_written_us(record->word) + recent_us < sl_engine_wall_us(e);
 }
 
 /*
@@ -109,7 +109,8 @@ void sl_items_forward(struct sl_engine *e, struct sl_items *items, const struct 
      */
     const bool allows_have =
         sl_items_is_policy(items) || ref->stored_word == 0 ||
-        sl_have_version_delta(sl_have_from_item(record->id, record->word), ref->stored_word) != 0;
+        sl_have_version_delta(false, sl_have_from_item(false, record->id, record->word),
+                              ref->stored_word) != 0;
     if (via != SL_VIA_GOSSIP && allows_have && is_probably_disseminated(e, items, record))
         sl_updates_queue_have(e, items, ref);
     else
@@ -138,7 +139,7 @@ void sl_items_count_result(struct sl_engine *e, struct sl_items *items, uint32_t
     if (via != SL_VIA_SYNC && items->age_ns != NULL) {
         SL_STAT(e, state_updates_received);
         sl_counter_add(&e->stats.state_hops, record->hops);
-        sl_items_record_age(e, items, sl_item_version(record->word));
+        sl_items_record_age(e, items, sl_item_written_us(record->word));
     }
     record_propagation_delay(e, items, record);
 }
@@ -180,7 +181,7 @@ static void merge_item(struct sl_engine *e, struct incoming *in,
                        const struct sl_merge_source *source)
 {
     struct sl_state_record *record = &in->record;
-    const bool was_requested = sl_wants_complete(&in->o->wants, record);
+    const bool was_requested = sl_wants_complete(&in->o->wants, sl_items_is_policy(in->o), record);
     const enum sl_via via = source->is_repair ? SL_VIA_SYNC
                             : was_requested   ? SL_VIA_WANT
                                               : SL_VIA_GOSSIP;
@@ -214,10 +215,10 @@ static bool may_have_expired(const struct sl_engine *e, const struct sl_state_re
 }
 
 /*
- * Return the highest acceptable version. If the clock is unset, use SL_GENERATION_EPOCH_S instead,
- * or this node would reject all items, including its own earlier ones.
+ * Return the latest acceptable write time. If the clock is unset, use SL_GENERATION_EPOCH_S
+ * instead, or this node would reject all items, including its own earlier ones.
  */
-static uint64_t max_version(const struct sl_engine *e)
+static uint64_t max_written_us(const struct sl_engine *e)
 {
     const uint64_t epoch_us = SL_GENERATION_EPOCH_S * SL_SECOND_US, now_us = sl_engine_wall_us(e);
     return SL_MAX(now_us, epoch_us) + SL_ITEM_AHEAD_US;
@@ -229,7 +230,7 @@ static enum sl_drop find_drop_reason(const struct sl_engine *e, const struct sl_
 {
     if (e->evidence.is_signed && record->tail == NULL)
         return SL_DROP_CLAIM_UNSIGNED;
-    if (sl_item_version(record->word) > max_version(e))
+    if (sl_item_written_us(record->word) > max_written_us(e))
         return SL_DROP_FUTURE_GENERATION;
     if (!is_within_limits(e, items, record))
         return SL_DROP_RECORD_MALFORMED;

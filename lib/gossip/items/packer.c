@@ -136,7 +136,8 @@ static void pack_have_records(struct sl_items *items, struct sl_packer *packer,
         struct sl_haves haves = {.type = SL_RECORD_HAVE, .kind = (uint8_t)items->config.kind};
         for (; i < packer->announced_count && haves.count < SL_HAVES_MAX; i++) {
             const uint32_t slot = sl_rumor_item(&items->rumors, packer->announced[i]);
-            haves.all[haves.count++] = sl_have_from_item(sl_store_slot_id(&items->store, slot),
+            haves.all[haves.count++] = sl_have_from_item(haves.kind == SL_STORE_POLICIES,
+                                                         sl_store_slot_id(&items->store, slot),
                                                          sl_store_slot_word(&items->store, slot));
         }
         packer->length_bytes += sl_haves_write(packer->frame + packer->length_bytes,

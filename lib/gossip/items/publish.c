@@ -10,8 +10,7 @@
 
 uint64_t sl_items_next_version(const struct sl_engine *e, struct sl_items *items)
 {
-    uint64_t clock = sl_engine_wall_us(e);
-    items->version = clock > items->version ? clock : items->version + 1;
+    items->version = sl_version_next(items->version, sl_version_from_us(sl_engine_wall_us(e)));
     return items->version;
 }
 

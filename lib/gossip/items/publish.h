@@ -7,7 +7,7 @@
 
 __BEGIN_DECLS
 
-/* Allocate a version: the Unix time in microseconds, forced to increase strictly. */
+/* Allocate a version: the Unix time (item_version.h), forced to increase strictly. */
 uint64_t sl_items_next_version(const struct sl_engine *e, struct sl_items *items);
 /* Return the cost of one write relative to sweeping one item. Signing makes it higher. */
 uint32_t sl_items_publish_cost(const struct sl_engine *e);

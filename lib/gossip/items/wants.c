@@ -95,9 +95,9 @@ static void update_loss_rate(struct sl_wants *wants, struct sl_want *want, bool 
     wants->loss_rate += has_reply ? 0 : SL_WANTS_Q16_ONE / SMOOTHING;
 }
 
-bool sl_wants_complete(struct sl_wants *wants, const struct sl_state_record *record)
+bool sl_wants_complete(struct sl_wants *wants, bool is_policy, const struct sl_state_record *record)
 {
-    const struct sl_have have = sl_have_from_item(record->id, record->word);
+    const struct sl_have have = sl_have_from_item(is_policy, record->id, record->word);
     const uint32_t index = find_want(wants, have.id_high);
     if (index == NONE)
         return false;

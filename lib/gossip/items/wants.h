@@ -30,6 +30,7 @@ void sl_wants_request_once(struct sl_engine *e, struct sl_items *items,
 /* Send deferred and timed-out WANTs. Return true if any were outstanding. Call this every round. */
 bool sl_wants_retry(struct sl_engine *e, struct sl_items *items);
 /* Complete the WANT that this record satisfies. Return true if one had been sent. */
-bool sl_wants_complete(struct sl_wants *wants, const struct sl_state_record *record);
+bool sl_wants_complete(struct sl_wants *wants, bool is_policy,
+                       const struct sl_state_record *record);
 
 __END_DECLS

@@ -53,7 +53,7 @@ static struct sl_tag_info build_tag_info(const struct sl_engine *e, uint32_t slo
         if (!sl_items_is_present(word) ||
             !is_advertised_tag(sl_items_cold(items, next - 1, id, word)))
             continue;
-        info.ids_high[found++ % SL_TAGS_NAMED_MAX] = sl_have_from_item(id, word).id_high;
+        info.ids_high[found++ % SL_TAGS_NAMED_MAX] = sl_have_from_item(false, id, word).id_high;
         info.since = SL_MIN(sl_items_coarse_timestamp(word), info.since);
     }
     info.count = SL_MIN(found, SL_TAGS_NAMED_MAX);
@@ -116,7 +116,7 @@ static bool find_missing_items(const struct sl_engine *e, uint32_t slot, struct 
     if (e->services[slot] & SL_SERVICE_BY_CLAIM) {
         const uint64_t id =
             sl_item_id(&e->cluster, cold->id, SL_SERVICE_KEY, sizeof(SL_SERVICE_KEY) - 1);
-        add_item_if_missing(items, sl_have_from_item(id, 0).id_high, 0, missing);
+        add_item_if_missing(items, sl_have_from_item(false, id, 0).id_high, 0, missing);
     }
     return missing->count > count_before;
 }

@@ -282,7 +282,7 @@ static struct sl_tag_info find_kept_tags(const struct sl_engine *e, uint64_t id)
 static bool is_kept(const struct sl_tag_info *kept, uint64_t item_id)
 {
     for (uint32_t i = 0; i < kept->count; i++) {
-        if (kept->ids_high[i] == sl_have_from_item(item_id, 0).id_high)
+        if (kept->ids_high[i] == sl_have_from_item(false, item_id, 0).id_high)
             return true;
     }
     return false;

@@ -146,7 +146,7 @@ void sl_departure_run(struct sl_engine *e)
     if (logs->streams.needed == 0)
         return;
     /* Repairs end a fixed time after the newest version, however late the tree delivers it. */
-    if (logs->own->head.newest + SL_LOG_GRACE_US / 2 < sl_engine_wall_us(e))
+    if (sl_version_to_us(logs->own->head.newest) + SL_LOG_GRACE_US / 2 < sl_engine_wall_us(e))
         sl_writer_append_marker(e);
     if (logs->departure.count == 0 && (sl_relay_is_flushed(e) || has_stalled(e)))
         choose_neighbors(e);

@@ -47,7 +47,7 @@ uint64_t sl_log_grace_ns(const struct sl_engine *e, const struct sl_log *log)
         return 0;
     const uint64_t rounds_us =
         SL_LOG_GRACE_ROUNDS * e->config.gossip_idle_interval_ns / SL_MICROSECOND_NS;
-    const uint64_t end_us = log->highest + SL_MAX(SL_LOG_GRACE_US, rounds_us),
+    const uint64_t end_us = sl_version_to_us(log->highest) + SL_MAX(SL_LOG_GRACE_US, rounds_us),
                    now_us = sl_engine_wall_us(e);
     return (end_us - SL_MIN(end_us, now_us)) * SL_MICROSECOND_NS;
 }

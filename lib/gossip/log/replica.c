@@ -186,7 +186,7 @@ enum run_evidence {
 /* Return true if the entry was written after this node learned of the stored run, by its clock. */
 static bool is_recent(const struct sl_engine *e, const struct sl_log *log, uint64_t version)
 {
-    const uint64_t written_s = version / SL_SECOND_US;
+    const uint64_t written_s = sl_version_to_us(version) / SL_SECOND_US;
     return written_s > e->logs->writers[log->writer_slot].run_seen_s &&
            written_s <= sl_engine_wall_us(e) / SL_SECOND_US + SL_CLOCK_SKEW_ALARM_S;
 }
@@ -325,7 +325,8 @@ static void handle_new_entry(struct sl_engine *e, struct sl_log *log, enum sl_vi
                              uint64_t sender_id)
 {
     /* A recent entry is probably on its way, and no reason to prolong anti-entropy. */
-    const bool is_overdue = log->highest + e->config.dissemination_ns / 1000 < sl_engine_wall_us(e);
+    const bool is_overdue =
+        sl_version_to_us(log->highest) + e->config.dissemination_ns / 1000 < sl_engine_wall_us(e);
     e->learned[SL_STORE_KV] += via == SL_VIA_SYNC && is_overdue;
     check_digest(e, log);
     /* A rumor overtakes the other entries, so its sender may not have them yet. */

@@ -522,7 +522,7 @@ static uint64_t next_deadline_ns(struct sl_engine *e, const struct sl_stream *st
 /* Versions are times, so they tell how much older a segment's first entry is than its last. */
 static uint64_t segment_age_ms(const struct sl_segment *segment, uint32_t now_ms)
 {
-    const uint64_t span_ms = (segment->through - segment->after) / 1000;
+    const uint64_t span_ms = sl_version_to_us(segment->through - segment->after) / 1000;
     return SL_MIN(now_ms - segment->extended_ms + span_ms, now_ms - segment->created_ms);
 }
 
@@ -537,7 +537,8 @@ static uint64_t paced_age_ms(const struct sl_engine *e)
     const uint64_t now_us = sl_engine_wall_us(e);
     if (slot == SL_SLOT_NONE || sl_rate_debt_ns(&logs->streams.signed_limiter, e->now_ns) == 0)
         return 0;
-    return (now_us - SL_MIN(now_us, sl_order_version(&logs->order, slot))) / 1000;
+    const uint64_t written_us = sl_version_to_us(sl_order_version(&logs->order, slot));
+    return (now_us - SL_MIN(now_us, written_us)) / 1000;
 }
 
 /* Publish the longest wait of a queued entry. Waits below a gossip interval are only batching. */

@@ -159,7 +159,7 @@ void sl_table_op_to_item(const struct sl_table_op *op, uint64_t table_id, struct
 {
     out->id = op->id;
     out->originator_id = table_id;
-    out->version = op->dot.version;
+    out->version = sl_version_to_us(op->dot.version);
     out->left_ns = op->has_ttl ? SL_MAX(op->ttl_ms, 1u) * SL_MILLISECOND_NS : 0;
     out->is_orphan = false;
     out->is_in_table = true;
@@ -262,10 +262,13 @@ static void relink(struct sl_contents *contents, uint32_t *link, const struct sl
     sl_retired_add_cold(&contents->retired, old_reference);
 }
 
-static void expect_expiry(struct sl_chain *chain, uint32_t expires_ms)
+/* A time that has passed moves up to the present, or it would wrap around on a standby. */
+static void expect_expiry(struct sl_chain *chain, uint32_t expires_ms, uint32_t now_ms)
 {
-    if (chain->due_ms == 0 || (int32_t)(expires_ms - chain->due_ms) < 0)
-        chain->due_ms = expires_ms != 0 ? expires_ms : 1;
+    uint32_t left_ms = sl_time_left_ms(expires_ms, now_ms);
+    if (chain->due_ms != 0)
+        left_ms = SL_MIN(left_ms, sl_time_left_ms(chain->due_ms, now_ms));
+    chain->due_ms = SL_MAX(now_ms + left_ms, 1u);
 }
 
 static void init_entry(struct sl_table_entry *entry, const struct sl_table_op *op, uint32_t now_ms)
@@ -303,7 +306,7 @@ int sl_contents_put(struct sl_contents *contents, const struct sl_table_op *op, 
     relink(contents, link, *old, reference);
     count_entry(contents, entry, 1);
     if (entry->has_ttl)
-        expect_expiry(&contents->chains[chain_index(contents, op->id)], entry->expires_ms);
+        expect_expiry(&contents->chains[chain_index(contents, op->id)], entry->expires_ms, now_ms);
     return 0;
 }
 
@@ -328,7 +331,7 @@ static bool list_expired_in_chain(struct sl_contents *contents, uint32_t index, 
         if (!entry->has_ttl)
             continue;
         if (sl_time_left_ms(entry->expires_ms, now_ms) > 0)
-            expect_expiry(&rest, entry->expires_ms);
+            expect_expiry(&rest, entry->expires_ms, now_ms);
         else if (*found < count)
             ids[(*found)++] = entry->id;
         else

@@ -2,14 +2,16 @@
 #include "lib/gossip/tables/copy.h"
 
 #include "lib/gossip/feed/watch.h"
+#include "lib/gossip/tables/clock.h"
 #include "lib/gossip/tables/peers.h"
 
 /* ---- Histories ---- */
 
 struct sl_dot sl_copy_take_dot(const struct sl_engine *e, struct sl_table *table)
 {
-    const uint64_t now_us = sl_engine_wall_us(e);
-    table->newest_version = SL_MAX(now_us, table->newest_version + 1);
+    if (table->term_state != SL_TERM_CLOSED)
+        sl_table_clock_advance(e, table, sl_version_from_us(sl_engine_wall_us(e)));
+    table->newest_version = sl_version_next(table->newest_version, sl_table_clock_read(e, table));
     return (struct sl_dot){table->newest_version, table->dot_run};
 }
 

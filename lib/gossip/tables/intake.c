@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "lib/gossip/items/merge.h"
+#include "lib/gossip/tables/clock.h"
 #include "lib/gossip/tables/copy.h"
 #include "lib/gossip/tables/owner.h"
 #include "lib/gossip/tables/sender.h"
@@ -36,7 +37,8 @@ static int replay_change(struct sl_engine *e, struct sl_table *table,
     const int error = sl_copy_commit(e, table, change, SL_CAUSE_REPLICATION);
     /* Until the copy is verified, changes are old because of an absence, and not of a delay. */
     if (error == 0 && change->type == SL_OP_SET && table->verified_ns != 0)
-        sl_items_record_age(e, sl_items_get_store(e, SL_STORE_KV), change->dot.version);
+        sl_items_record_age(e, sl_items_get_store(e, SL_STORE_KV),
+                            sl_version_to_us(change->dot.version));
     return error;
 }
 
@@ -159,22 +161,14 @@ static int merge_range(struct sl_engine *e, struct sl_table *table, const struct
 
 /* ---- Dispatch ---- */
 
-/*
- * A version far beyond any clock would leave no higher ones for later owners. The limit rises with
- * the clock, so that no candidate can leave a copy whose next version the others refuse for good.
- */
-static bool has_plausible_versions(const struct sl_engine *e, const struct sl_table_op *op)
-{
-    return SL_MAX(op->position.version, op->dot.version) <=
-           sl_engine_wall_us(e) + 4 * SL_ITEM_AHEAD_US;
-}
-
 int sl_intake_apply(struct sl_engine *e, struct sl_table *table, const struct sl_table_op *op)
 {
     struct sl_receiver *receiver = &table->receiver;
     const bool is_sweep = receiver->kind == SL_TRANSFER_SWEEP;
-    if (!has_plausible_versions(e, op))
+    const uint64_t version = SL_MAX(op->position.version, op->dot.version);
+    if (!sl_table_clock_is_plausible(e, version))
         return -EBADMSG;
+    sl_table_clock_advance(e, table, version);
     if (receiver->kind == SL_TRANSFER_REPLAY)
         return replay_op(e, table, op);
     switch (op->type) {

@@ -14,7 +14,10 @@
 #define BACKGROUND_SHARE     2
 #define BACKGROUND_BYTES_MAX 2048
 
-/* A refresh may have been lost with the last owner, so the application gets time to repeat it. */
+/* Completing a version can skip a microsecond, so this keeps the versions from running ahead. */
+#define COMPLETION_INTERVAL_NS (16 * SL_MICROSECOND_NS)
+
+/* A refresh may have been lost with a failed owner, so the application gets time to repeat it. */
 #define EXPIRY_GRACE_NS   (2 * SL_SECOND_NS)
 /*
  * The search visits each chain once per lap. In a large table, laps take longer, to save CPU time.
@@ -41,7 +44,8 @@ static int commit_own_change(struct sl_engine *e, struct sl_table *table,
 
 static void finish_changes(struct sl_engine *e, struct sl_table *table)
 {
-    sl_table_publish(&table->status.version, sl_history_position(&table->history).version);
+    sl_table_publish(&table->status.version,
+                     sl_version_to_us(sl_history_position(&table->history).version));
     sl_table_schedule(e, table, e->now_ns);
 }
 
@@ -114,9 +118,28 @@ int sl_table_write_batch(struct sl_engine *e, const void *batch, uint32_t bytes)
     return done;
 }
 
-void sl_owner_adopt_copy(struct sl_engine *e, struct sl_table *table)
+void sl_owner_complete_version(struct sl_engine *e, struct sl_table *table)
+{
+    const uint64_t version = sl_history_position(&table->history).version;
+    const uint64_t due_ns = table->completed_ns + COMPLETION_INTERVAL_NS;
+    if (version == 0 || version == sl_version_end_of_us(version))
+        return;
+    if (e->now_ns < due_ns) {
+        sl_table_schedule(e, table, due_ns);
+        return;
+    }
+    table->completed_ns = e->now_ns;
+    table->newest_version = sl_version_end_of_us(table->newest_version + 1);
+    const struct sl_table_op skip = {.type = SL_OP_SKIP,
+                                     .position = {table->newest_version, table->dot_run}};
+    const int error = sl_copy_commit(e, table, &skip, SL_CAUSE_REPLICATION);
+    SL_ASSERT(error == 0);
+}
+
+void sl_owner_adopt_copy(struct sl_engine *e, struct sl_table *table, bool has_all_writes)
 {
     struct sl_table_op change = {.type = SL_OP_SKIP};
+    table->expiry_ns = e->now_ns + (has_all_writes ? 0 : EXPIRY_GRACE_NS);
     if (sl_history_is_partial(&table->history))
         SL_ASSERT(commit_own_change(e, table, &change, SL_CAUSE_REPLICATION) == 0);
 }
@@ -200,8 +223,7 @@ void sl_owner_expire_keys(struct sl_engine *e, struct sl_table *table)
 {
     if (table->contents.expiring_count == 0)
         return;
-    const uint64_t earliest_ns =
-        SL_MAX(table->term_ns + EXPIRY_GRACE_NS, e->now_ns - SL_MIN(e->now_ns, EXPIRY_BURST_NS));
+    const uint64_t earliest_ns = e->now_ns - SL_MIN(e->now_ns, EXPIRY_BURST_NS);
     table->expiry_ns = SL_MAX(table->expiry_ns, earliest_ns);
     for (uint32_t i = 0; i < STEP_BATCHES_MAX && table->expiry_ns <= e->now_ns; i++) {
         if (!may_change_in_background(e, table)) {

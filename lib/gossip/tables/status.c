@@ -148,8 +148,9 @@ static struct sl_table_copy describe_peer(const struct sl_engine *e, const struc
     struct sl_table_copy copy = {.state = classify_peer(e, table, peer),
                                  .lag_ns = sl_sender_lag_ns(e, table, &peer->sender)};
     if (copy.state != SL_COPY_UNKNOWN && sl_sender_is_replaying(&peer->sender))
-        copy.acknowledged = SL_MIN(sl_history_position(&peer->report.history).version,
-                                   sl_history_position(&table->history).version);
+        copy.acknowledged =
+            sl_version_completed_us(SL_MIN(sl_history_position(&peer->report.history).version,
+                                           sl_history_position(&table->history).version));
     return copy;
 }
 
@@ -179,7 +180,11 @@ static bool publish_peers(struct sl_engine *e, struct sl_table *table)
 void sl_table_update_status(struct sl_engine *e, struct sl_table *table)
 {
     const struct sl_table_report *verdict = find_verdict(e, table);
-    const uint64_t version = sl_history_position(&table->history).version;
+    const uint64_t position = sl_history_position(&table->history).version;
+    /* A standby cannot tell whether more changes share the microsecond of its last. */
+    const uint64_t version = table->term_state != SL_TERM_CLOSED
+                                 ? sl_version_to_us(position)
+                                 : sl_version_completed_us(position);
     const struct sl_table_copy own = {
         .state = classify_own_copy(e, table),
         .acknowledged = sl_history_is_partial(&table->history) ? 0 : version,

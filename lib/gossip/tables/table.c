@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/tables/table.h"
 
+#include "lib/gossip/tables/clock.h"
 #include "lib/gossip/tables/owner.h"
 #include "lib/gossip/tables/peers.h"
 #include "lib/gossip/tables/receiver.h"
@@ -115,16 +116,17 @@ static void enter_term_state(struct sl_engine *e, struct sl_table *table, enum s
     sl_table_schedule(e, table, e->now_ns);
 }
 
-void sl_table_open(struct sl_engine *e, struct sl_table *table, uint64_t term)
+void sl_table_open(struct sl_engine *e, struct sl_table *table, uint64_t term, bool is_planned)
 {
-    if (sl_table_may_lack_keys(e, table)) {
+    const bool may_lack_keys = sl_table_may_lack_keys(e, table);
+    if (may_lack_keys) {
         sl_table_publish(&table->status.unverified_keys, table->contents.key_count);
         SL_TABLE_COUNT(e, table, unverified_terms);
     }
     enter_term_state(e, table, SL_TERM_OPEN);
     table->missed = (struct sl_dot){0};
     table->lacks_space = false;
-    sl_owner_adopt_copy(e, table);
+    sl_owner_adopt_copy(e, table, is_planned && !may_lack_keys);
     table->term = term;
     sl_senders_update(e, table);
     sl_table_update_status(e, table);
@@ -251,7 +253,7 @@ static uint64_t count_lacking(const struct sl_table *table, const struct sl_tabl
         return 0;
     if (!sl_backlog_find(backlog, sl_history_position(&peer->report.history), &offset))
         return table->contents.key_count;
-    for (struct sl_table_op change; offset < backlog->head; count++)
+    for (struct sl_table_op change; offset < backlog->head; count += change.type != SL_OP_SKIP)
         offset = sl_backlog_read(backlog, offset, 0, &change);
     return count;
 }
@@ -279,6 +281,7 @@ static void send_report(struct sl_engine *e, struct sl_table *table, struct sl_t
     peer->reported_state = sl_table_copy_state(e, table, (uint32_t)(peer - table->peers));
     struct sl_table_report report = {
         .flags = peer->sender.kind == SL_TRANSFER_NONE ? SL_REPORT_ENDED : 0,
+        .clock = sl_table_clock_read(e, table),
         .outbound_id = peer->sender.id,
         .state = (uint8_t)peer->reported_state,
         .lag_ms = (uint32_t)lag_ms,
@@ -330,8 +333,10 @@ static void run_table(struct sl_engine *e, struct sl_table *table)
     if (source != table->receiver.source)
         sl_receiver_restart(e, table, source);
     sl_receiver_run(e, table);
-    if (table->term_state == SL_TERM_OPEN)
+    if (table->term_state == SL_TERM_OPEN) {
         sl_owner_expire_keys(e, table);
+        sl_owner_complete_version(e, table);
+    }
     sl_senders_update(e, table);
     sl_table_update_status(e, table);
     SL_FOR_EACH_PEER (peer, table) {
@@ -399,6 +404,8 @@ static void handle_report(struct sl_engine *e, struct sl_table *table, struct sl
     const bool is_new_run = report->run != peer->report.run;
     if (!sl_peer_record_report(e, table, peer, report))
         return;
+    if (sl_table_clock_is_plausible(e, report->clock))
+        sl_table_clock_advance(e, table, report->clock);
     if (is_new_run)
         sl_sender_end(&peer->sender);
     sl_sender_handle_report(e, table, peer);

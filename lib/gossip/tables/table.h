@@ -26,8 +26,11 @@ void sl_table_renew_run(struct sl_engine *e, struct sl_table *table);
 
 /* ---- For the lease module ---- */
 
-/* Begin a term. Its number only identifies writes, and never orders entries. */
-void sl_table_open(struct sl_engine *e, struct sl_table *table, uint64_t term);
+/*
+ * Begin a term. Its number only identifies writes, and never orders entries. `is_planned` says that
+ * the previous owner has just released the group.
+ */
+void sl_table_open(struct sl_engine *e, struct sl_table *table, uint64_t term, bool is_planned);
 
 /*
  * End the term, after the subscribers' last writes if that is planned. The position is final once

@@ -116,6 +116,7 @@ struct sl_table {
     uint32_t run;            /* in its reports */
     uint32_t dot_run;        /* in its dots; the same until it forgets its history */
     uint64_t newest_version; /* of all dots that it has come across */
+    uint64_t clock_offset;   /* see clock.h */
     struct sl_history history;
     struct sl_backlog backlog;
     struct sl_note notes[SL_TABLE_NOTES_MAX]; /* the newest is first */
@@ -135,6 +136,7 @@ struct sl_table {
     int64_t background_bytes; /* what merges and expiry may add beyond that limit */
     uint32_t expiry_chain;    /* progress of the search for expired keys */
     uint64_t expiry_ns;
+    uint64_t completed_ns; /* when sl_owner_complete_version() last made a change */
 
     /* Evidence for the status (status.h). */
     struct sl_dot missed; /* an owner's position while this copy was not verified */

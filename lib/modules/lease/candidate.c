@@ -233,6 +233,7 @@ static void record_release(struct sl_lease *lease, struct sl_group *group, uint3
     if (standing->role >= SL_ROLE_WANTS)
         sl_copies_expire_report(group, from);
     standing->role = SL_ROLE_WANTS;
+    group->released_until_ns = lease->now_ns + lease->duration_ns;
     sl_address_probe_assume_free(lease, group);
 }
 

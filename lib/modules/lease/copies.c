@@ -323,7 +323,8 @@ void sl_copies_begin_term(struct sl_engine *e, struct sl_group *group)
 {
     if (group->copies == NULL)
         return;
-    sl_table_open(e, group->copies->table, group->last_term);
+    sl_table_open(e, group->copies->table, group->last_term,
+                  e->lease->now_ns < group->released_until_ns);
     __atomic_store_n(&group->copies->is_ready, true, __ATOMIC_RELAXED);
 }
 
@@ -359,7 +360,7 @@ void sl_copies_set_barrier(struct sl_engine *e, struct sl_group *group)
 {
     if (group->copies == NULL)
         return;
-    group->copies->barrier = sl_table_position(group->copies->table).version;
+    group->copies->barrier = group->copies->table->status.version;
     sl_subscribers_prepare_standbys(e, group->copies->table);
 }
 

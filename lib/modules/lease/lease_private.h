@@ -243,6 +243,7 @@ struct sl_group {
     uint64_t term;      /* the number of its term, or 0 if not serving; read by any thread */
     uint64_t last_term; /* of its current or latest term */
     uint64_t last_owner_id;
+    uint64_t released_until_ns; /* a term that begins before then follows a planned handover */
     /*
      * By candidate: the term that it lists for the owner tag, or 0. The last is for no candidate.
      */

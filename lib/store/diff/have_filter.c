@@ -22,7 +22,7 @@ bool sl_have_find_item(const struct sl_store *store, struct sl_have have,
 /* Policy revisions can be years apart, so treat any different revision as possibly newer. */
 static bool may_be_newer(const struct sl_haves *haves, uint32_t i, uint64_t word)
 {
-    int16_t ahead = sl_have_version_delta(haves->all[i], word);
+    int16_t ahead = sl_have_version_delta(haves->kind == SL_STORE_POLICIES, haves->all[i], word);
     return haves->kind == SL_STORE_POLICIES ? ahead != 0 : ahead > 0 || ahead < -VERSION_LAG_MAX;
 }
 

@@ -164,7 +164,7 @@ field("table.lag", "uint32", "Recipient's lag (ms)")
 field("table.state", "uint8", "Recipient's state", base.DEC, COPY_STATES)
 field("table.paths", "uint8", "Paths")
 field("table.runs", "uint8", "Runs in the history")
-field("table.origin", "bytes", "Origin")
+field("table.origin", "bytes", "Origin, or clock")
 field("table.version", "uint64", "Version")
 field("table.buffered", "bytes", "Buffered frames")
 field("table.sets", "uint64", "Unshared sets")
@@ -517,7 +517,7 @@ local function dissect_item_trailer(r)
 end
 
 local function dissect_version_time(r, word)
-    local million, version = UInt64(1000000), word:uint64():lshift(2):rshift(4) -- a RANGE has flags in the top bits
+    local million, version = UInt64(1000000), word:uint64():lshift(2):rshift(8) -- in microseconds; a RANGE has flags in the top bits
     local time = NSTime((version / million):tonumber(), (version % million):tonumber() * 1000)
     r.tree:add(f["item.version"], word, time)
 end

@@ -189,7 +189,8 @@ TEST_F(SignedClaims, OnlyOriginatorCanWriteOrDelete)
         r.run = 1;
         r.originator_id = id_of("n2");
         r.id = sl_item_id(&hash_, r.originator_id, "load", 4);
-        r.word = (cluster.wall_s + 100) * 1000000 << SL_ITEM_STATUS_BITS | status;
+        r.word =
+            sl_version_from_us((cluster.wall_s + 100) * 1000000) << SL_ITEM_STATUS_BITS | status;
         r.key_bytes = 4;
         r.value_bytes = is_live ? 2 : 0;
         r.text = "load66";
@@ -214,7 +215,7 @@ TEST(StateRecordBound, ClampsForgedRemainingTtl)
     r.run = 1;
     r.id = 5;
     r.originator_id = 6;
-    r.word = written_us << SL_ITEM_STATUS_BITS;
+    r.word = sl_version_from_us(written_us) << SL_ITEM_STATUS_BITS;
     r.key_bytes = 1;
     r.has_ttl = true;
     r.text = "k";

@@ -157,7 +157,7 @@ TEST_F(SigningRules, PermissiveModeAcceptsKvRecordSignedWithUnknownKey)
     r.run = 1;
     r.originator_id = id_of("n9");
     r.id = sl_item_id(&hash_, r.originator_id, "k", 1);
-    r.word = cluster.wall_s * 1000000 << SL_ITEM_STATUS_BITS;
+    r.word = sl_version_from_us(cluster.wall_s * 1000000) << SL_ITEM_STATUS_BITS;
     r.key_bytes = 1;
     r.text = "k";
     r.tail = tail;

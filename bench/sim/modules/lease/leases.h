@@ -109,7 +109,8 @@ struct sim_vip_client {
     uint64_t announced_ns[SL_GROUP_CANDIDATES_MAX];
     bool awaits_announcement[SL_GROUP_CANDIDATES_MAX];
     uint64_t awaited_ns; /* when the client last awaited the announcement of a working owner */
-    bool had_contact_without_gateway[SL_GROUP_CANDIDATES_MAX];
+    uint64_t contact_ns[SL_GROUP_CANDIDATES_MAX]; /* when each last worked with another */
+    bool lost_gateway_apart[SL_GROUP_CANDIDATES_MAX];
     /* When each candidate was last unable to serve, and when it was last not the steady owner. */
     uint64_t unable_ns[SL_GROUP_CANDIDATES_MAX], unsteady_ns[SL_GROUP_CANDIDATES_MAX];
     uint64_t answered_ns[SL_GROUP_CANDIDATES_MAX]; /* when each would last have answered a probe */

@@ -29,7 +29,8 @@ class Forgeries : public SignedCluster
         sl_state_record r = {};
         r.run = 1;
         r.id = id;
-        r.word = (SL_GENERATION_EPOCH_S * 1000000) << SL_ITEM_STATUS_BITS | status;
+        r.word =
+            sl_version_from_us(SL_GENERATION_EPOCH_S * 1000000) << SL_ITEM_STATUS_BITS | status;
         r.originator_id = id_of("n3");
         r.key_bytes = (uint8_t)strlen(key);
         r.text = key;

@@ -50,7 +50,7 @@ class KvRate : public KvCluster
         const uint64_t id = sl_item_id(&e->cluster, e->self_id, key.data(), key.size());
         sl_haves haves = {SL_RECORD_HAVE, SL_STORE_KV, 1, {}};
         haves.all[0] =
-            sl_have_from_item(id, sl_hashtable_word(&kv_items(originator)->store.table, id));
+            sl_have_from_item(false, id, sl_hashtable_word(&kv_items(originator)->store.table, id));
         return haves;
     }
     // Writes a value without gossiping it.

@@ -169,7 +169,7 @@ TEST_F(WriterAccount, ForgedKeysThatFillQuotaAreReplacedByRealOnes)
         for (int i = 0; i < 1500; i++) {
             const std::string name = key(prefix, i), text = name + std::string(i % 3 * 450, 'x');
             entry.id = sl_item_id(&hash_, entry.originator_id, name.data(), name.size());
-            entry.word += 100000000ull << SL_ITEM_STATUS_BITS;
+            entry.word += sl_version_from_us(100000000) << SL_ITEM_STATUS_BITS;
             entry.text = text.data();
             entry.key_bytes = (uint8_t)name.size();
             entry.value_bytes = (uint16_t)(text.size() - name.size());

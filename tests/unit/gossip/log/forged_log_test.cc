@@ -116,7 +116,7 @@ TEST_F(ForgedLog, ForgedRunIsSuperseded)
     write("abc");
     sl_state_record entry = entry_of(1, "c");
     entry.run++;
-    entry.word += 1000000ull << SL_ITEM_STATUS_BITS;
+    entry.word += sl_version_from_us(1000000) << SL_ITEM_STATUS_BITS;
     entry.digest = hash(entry);
     inject(3, 2, encode(entry), SL_FRAME_GOSSIP);
     ASSERT_EQ(get(2, 1, "a"), "-");
@@ -132,7 +132,7 @@ TEST_F(ForgedLog, ForgedRunThatWriterNeverSeesIsForgotten)
     write("c");
     sl_state_record entry = entry_of(1, "c");
     entry.run++;
-    entry.word += 1000000000000ull << SL_ITEM_STATUS_BITS;
+    entry.word += sl_version_from_us(1000000000000) << SL_ITEM_STATUS_BITS;
     inject(1, 2, encode(entry), SL_FRAME_GOSSIP);
     ASSERT_EQ(get(2, 1, "key0"), "-");
     EXPECT_TRUE(converges(10 * kS));
@@ -143,7 +143,7 @@ TEST_F(ForgedLog, WithdrawnFutureVersionDoesNotBlockRepair)
     start(3);
     write("a");
     sl_state_record entry = entry_of(1, "a");
-    entry.word += 1000000000000ull << SL_ITEM_STATUS_BITS;
+    entry.word += sl_version_from_us(1000000000000) << SL_ITEM_STATUS_BITS;
     replace_log(2, entry);
     sl_range range = whole_log(1);
     range.head.newest = range.verified = sl_item_version(entry.word);

@@ -31,7 +31,7 @@ struct Receiver {
         r.run = 1;
         r.originator_id = adversary.id_of("liar");
         r.id = sl_item_id(&hash, r.originator_id, key.data(), key.size());
-        r.word = version << SL_ITEM_STATUS_BITS;
+        r.word = sl_version_from_us(version) << SL_ITEM_STATUS_BITS;
         r.has_ttl = true;
         r.left_ms = 1000;
         r.key_bytes = (uint8_t)key.size();

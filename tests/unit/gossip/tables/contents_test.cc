@@ -47,6 +47,33 @@ TEST_F(TableContents, OwnerRefusesKeysThatWereChosenToCollide)
     EXPECT_FALSE(sl_contents_admits(&contents, sl_contents_find(&contents, 1), &collision));
 }
 
+/* A standby never searches, so nothing but a write advances the earliest expiry time of a chain. */
+TEST_F(TableContents, KeyExpiresBesideLongLivedOneAfterAnyUptime)
+{
+    const uint32_t day_ms = 86400000;
+    const std::string text = "k";
+    const auto put_at = [&](uint32_t now_ms, uint64_t id, uint32_t ttl_ms) {
+        sl_table_op op = make_op(id, text);
+        const sl_table_entry *old;
+        op.has_ttl = true;
+        op.ttl_ms = ttl_ms;
+        ASSERT_EQ(sl_contents_put(&contents, &op, now_ms, &old), 0);
+        sl_contents_reclaim(&contents);
+    };
+    for (uint32_t days = 0; days < 120; days++) {
+        create(16, 1024);
+        put_at(0, 1, 1000);
+        put_at(days * day_ms, 1, 60000);
+        put_at(days * day_ms, 2, 24 * day_ms);
+        uint32_t chain = 0;
+        uint64_t ids[2];
+        EXPECT_EQ(sl_contents_list_expired(&contents, &chain, 16, days * day_ms + 60000, ids, 2),
+                  1u)
+            << days;
+        contents = {};
+    }
+}
+
 /* A standby would otherwise wait forever for memory that no grace period frees. */
 TEST_F(TableContents, FragmentationCountsAsLackOfSpace)
 {

@@ -272,7 +272,7 @@ TEST_F(PolicyFreshness, HeartbeatOfRevokedMemberIsIgnored)
     sl_state_record r = {};
     r.run = 1;
     r.id = sl_item_id(&c, id_of(3), key, sizeof(key) - 1);
-    r.word = sl_engine_wall_us(cluster.node(1).engine) << SL_ITEM_STATUS_BITS;
+    r.word = sl_version_from_us(sl_engine_wall_us(cluster.node(1).engine)) << SL_ITEM_STATUS_BITS;
     r.originator_id = id_of(3);
     r.left_ms = SL_HEARTBEAT_TTL_NS / 1000000;
     r.has_ttl = true;

@@ -237,7 +237,7 @@ TEST_F(Policies, NewerRecordIsDetectedFrom16BitRevision)
     ASSERT_TRUE(sl_store_range_next(&range, &item));
     for (uint64_t later : {0, 1, 20000, 40000, 65535}) {
         sl_haves haves = {SL_RECORD_HAVE, SL_STORE_POLICIES, 1, {}};
-        haves.all[0] = sl_have_from_item(item.id, sl_policy_word(held + later));
+        haves.all[0] = sl_have_from_item(true, item.id, sl_policy_word(held + later));
         sl_haves_filter_missing(&store, &haves);
         EXPECT_EQ(haves.count, later > 0) << later;
     }
