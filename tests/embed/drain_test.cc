@@ -558,6 +558,44 @@ TEST_F(UnservedVip, RaisesAlarmIfOwnerHasOtherAddress)
     EXPECT_TRUE(RaisesAlarm(d));
 }
 
+TEST_F(UnservedVip, AlarmNamesNonCandidateWithMajorityUntilVotersHaveGroup)
+{
+    a.config.group_count = b.config.group_count = 0;
+    c.group = Group("other", 1);
+    c.group.candidate_count = 1;
+    c.group.candidates[0] = {"c", 100};
+    Start();
+    Isolate(d);
+    Isolate(e);
+    Until([&] { return c.Serves(); });
+    network.blocked_links.clear();
+    ASSERT_TRUE(RaisesAlarm(d));
+    EXPECT_NE(AlarmText(d.node, "no-owner").find("'c'"), std::string::npos);
+    for (Member *voter : {&a, &b}) {
+        voter->Kill();
+        voter->config.group_count = 1;
+        voter->Start({&c});
+    }
+    Until([&] { return AlarmText(d.node, "no-owner").empty() && d.Serves() != e.Serves(); });
+}
+
+TEST_F(UnservedVip, AlarmNamesNonCandidateWithDecidingVote)
+{
+    a.config.group_count = 0;
+    Start();
+    c.Kill();
+    d.Kill();
+    e.Kill();
+    Run(4100);
+    e.Start({&a});
+    uint32_t number = 0;
+    ASSERT_TRUE(network.Until([&] {
+        InjectVoteRequest(b, 1, ++number, true, Group("other", 1));
+        return AlarmText(e.node, "no-owner") != "";
+    }));
+    EXPECT_NE(AlarmText(e.node, "no-owner").find("'b'"), std::string::npos);
+}
+
 TEST_F(UnservedVip, RaisesAlarmIfOwnerHasNotAddedAddress)
 {
     Form();

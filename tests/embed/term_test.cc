@@ -335,6 +335,7 @@ TEST_F(OwnerTag, IsWithdrawnFromRevokedMemberUntilItIsReinstated)
         sl_engine_mark_member_dirty(observer, sl_view_find(observer->view, id, nullptr));
         Run(500);
         EXPECT_EQ(Tagged(), owner.name);
+        EXPECT_EQ(f.Report().owner_id, owner.node->engine->self_id);
         Refresh(pool);
         ASSERT_EQ(CountOf(pool), 1u);
         EXPECT_EQ(PickFrom(pool, 1).id, owner.node->engine->self_id);

@@ -123,6 +123,11 @@ bool sl_ownership_is_served(const struct sl_engine *e, uint32_t group)
     return __atomic_load_n(&e->lease->groups[group].is_served, __ATOMIC_RELAXED);
 }
 
+uint64_t sl_ownership_outsider(const struct sl_engine *e, uint32_t group)
+{
+    return __atomic_load_n(&e->lease->groups[group].outsider_id, __ATOMIC_RELAXED);
+}
+
 uint64_t sl_ownership_term(const struct sl_engine *e, uint32_t group)
 {
     const bool exists = e->lease != NULL && group < e->lease->config->group_count;
@@ -408,7 +413,7 @@ static void observe_group(struct sl_engine *e, struct sl_group *group, struct sl
         sl_lease_publish_owner(e, group, votes.contender_id, votes.contender_votes,
                                votes.contender_ns);
     } else if (!lease->is_voter && !lease->is_candidate) {
-        sl_lease_publish_owner(e, group, sl_listings_find_owner(group), 0, 0);
+        sl_lease_publish_owner(e, group, sl_listings_find_owner(e, group), 0, 0);
     } else if (holder != NULL) {
         sl_lease_publish_owner(e, group, holder->id, 1, holder->until_ns);
         due->update_ns = SL_MIN(due->update_ns, holder->until_ns);
@@ -418,11 +423,15 @@ static void observe_group(struct sl_engine *e, struct sl_group *group, struct sl
 }
 
 /* Keep querying an owner that lacks an address, so that its report does not expire or go stale. */
-static void publish_service(const struct sl_lease *lease, struct sl_group *group,
+static void publish_service(const struct sl_engine *e, struct sl_group *group,
                             struct sl_lease_due *due)
 {
+    const struct sl_lease *lease = e->lease;
     const bool is_served = sl_contenders_is_served(lease, group);
     __atomic_store_n(&group->is_served, is_served, __ATOMIC_RELAXED);
+    store_relaxed(&group->outsider_id,
+                  is_served ? 0
+                            : sl_voters_tally(e, sl_lease_group_index(lease, group)).outsider_id);
     if (!is_served && group->report.owner_id != 0)
         due->ask_ns = SL_MIN(due->ask_ns, lease->renew_ns);
 }
@@ -439,7 +448,7 @@ static struct sl_lease_due update_groups(struct sl_engine *e)
             observe_group(e, group, &due);
         else
             sl_candidate_update_group(e, group, &due);
-        publish_service(lease, group, &due);
+        publish_service(e, group, &due);
     }
     if (lease->is_candidate)
         due.ask_ns = SL_MIN(due.ask_ns, sl_candidate_next_vote_request_ns(lease));

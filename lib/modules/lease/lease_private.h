@@ -38,7 +38,7 @@ struct sl_requester {
 };
 
 /*
- * This node's vote for one group. The configured groups come first, in order. Overlapping entries
+ * This node's vote for one group. The configured groups and aliases come first. Overlapping entries
  * are never granted to different requesters at the same time.
  */
 struct sl_vote {
@@ -253,6 +253,7 @@ struct sl_group {
     bool could_take_over; /* if it were eligible, and the owner released the group now */
     bool is_electable;    /* see sl_ownership_is_electable(); read by any thread */
     bool is_served;       /* see sl_ownership_is_served(); read by any thread */
+    uint64_t outsider_id; /* see sl_ownership_outsider(); read by any thread */
     uint32_t willing;     /* see struct sl_votes */
     enum sl_fitness fitness;
     uint64_t hold_down_ns; /* when the hold-down ends */
@@ -393,6 +394,7 @@ struct sl_votes {
     uint64_t free_ns;
     uint64_t contender_id; /* the other member with the most votes, or 0 */
     uint32_t contender_votes;
+    uint64_t outsider_id;  /* a member that has a vote but is not a candidate, or 0 */
     uint64_t contender_ns; /* estimated expiry of the votes for contender_id */
 };
 
@@ -597,7 +599,8 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e,
 /* Return the bitmap for sl_group_report::ineligible. */
 uint32_t sl_contenders_find_ineligible(const struct sl_engine *e, const struct sl_group *group);
 
-/* Return true if the group's owner is known, and not known to lack an address or to be deaf. */
+/* Return true if the group's owner is a candidate, and not known to lack an address or to be deaf.
+ */
 bool sl_contenders_is_served(const struct sl_lease *lease, const struct sl_group *group);
 
 /* Return true if the contender's last reply is still valid. It may be NULL. */
@@ -715,7 +718,7 @@ void sl_listings_handle_key_change(struct sl_engine *e, const struct sl_items_ch
 /* Write and read what is stale. Return true if another candidate lists a different term. */
 bool sl_listings_update(struct sl_engine *e);
 /* Return the ID of the candidate that has the owner tag, or 0. */
-uint64_t sl_listings_find_owner(const struct sl_group *group);
+uint64_t sl_listings_find_owner(const struct sl_engine *e, const struct sl_group *group);
 
 /* planes.c */
 /* Update the group's SL_GROUP_BLOCKER_NO_PLANE blocker. Call it before updating the group. */

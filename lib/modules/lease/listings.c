@@ -76,10 +76,13 @@ bool sl_listings_update(struct sl_engine *e)
     return has_changed;
 }
 
-uint64_t sl_listings_find_owner(const struct sl_group *group)
+uint64_t sl_listings_find_owner(const struct sl_engine *e, const struct sl_group *group)
 {
-    uint32_t best = 0;
-    for (uint32_t i = 1; i < group->config->candidate_count; i++)
-        best = group->listed_terms[i] > group->listed_terms[best] ? i : best;
-    return group->listed_terms[best] != 0 ? group->candidates[best] : 0;
+    uint32_t best = SL_LEASE_NO_CANDIDATE;
+    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
+        if (group->listed_terms[i] > group->listed_terms[best] &&
+            !sl_engine_id_is_excluded(e, group->candidates[i]))
+            best = i;
+    }
+    return best != SL_LEASE_NO_CANDIDATE ? group->candidates[best] : 0;
 }

@@ -146,6 +146,9 @@ bool sl_ownership_is_electable(const struct sl_engine *engine, uint32_t group);
 /* Return true if the group has an owner that is not known to lack an address, or to be deaf. */
 bool sl_ownership_is_served(const struct sl_engine *engine, uint32_t group);
 
+/* If the group is not served, return a member that has votes for it but is no candidate, or 0. */
+uint64_t sl_ownership_outsider(const struct sl_engine *engine, uint32_t group);
+
 /* Return the group's table, or NULL if it has none or this node is not a candidate. */
 const struct sl_table *sl_ownership_table(const struct sl_engine *engine, uint32_t group);
 

@@ -692,6 +692,8 @@ struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
         sl_insert_sorted(ends_ns, votes.replies, end_ns);
         ids[votes.replies++] = id;
         votes.free += h == NULL;
+        if (id != 0 && sl_group_candidate_index(&lease->groups[group], id) == SL_LEASE_NO_CANDIDATE)
+            votes.outsider_id = id;
         uint32_t equal = 0;
         for (uint32_t i = 0; id != 0 && i < votes.replies; i++)
             equal += ids[i] == id;

@@ -58,10 +58,10 @@ static bool is_member(const struct snapshot *snapshot, uint64_t id)
 }
 
 /*
- * Return a voter's name from the member table or the configured voter list. Fall back to its hex
+ * Return a member's name from the member table or the configured voter list. Fall back to its hex
  * ID, as for a voter that was added at run time and never joined.
  */
-static struct name voter_name(const struct snapshot *snapshot, uint64_t id)
+static struct name member_name(const struct snapshot *snapshot, uint64_t id)
 {
     const struct sl_failover_voters *list = snapshot->monitor->lease.voters;
     struct name name;
@@ -129,7 +129,7 @@ static void report_unreachable_voter(const struct snapshot *snapshot)
         sl_alarms_raise(snapshot->alarms, SL_ALARM_VOTER_UNREACHABLE, "", 0,
                         "check that the voter is running and has failover.voters set; a group that "
                         "requires a quorum has an owner only while most voters respond",
-                        "voter '%s' is not responding", voter_name(snapshot, silent_id).text);
+                        "voter '%s' is not responding", member_name(snapshot, silent_id).text);
 }
 
 /*
@@ -179,19 +179,27 @@ static void report_ownerless_groups(const struct snapshot *snapshot, bool is_sta
     uint32_t count = 0;
     for (uint32_t i = 0; i < snapshot->group_count; i++) {
         const struct sl_group_config *group = &snapshot->config->groups[i];
-        const bool is_owned = may_be_served(snapshot, i);
+        const uint64_t outsider_id = sl_ownership_outsider(snapshot->monitor->reader.engine, i);
+        const bool is_owned = outsider_id == 0 && may_be_served(snapshot, i);
         const bool is_ownerless =
             track_time_since_change_ns(snapshot, &snapshot->monitor->lease.owners[i], is_owned) >=
                 OUTAGE_NS &&
             !is_owned;
-        if (is_ownerless && !is_starting && count++ < OUTAGES_MAX)
+        if (!is_ownerless || is_starting || count++ >= OUTAGES_MAX)
+            sl_alarms_clear(snapshot->alarms, SL_ALARM_NO_OWNER, group->name);
+        else if (outsider_id != 0)
+            sl_alarms_raise(
+                snapshot->alarms, SL_ALARM_NO_OWNER, group->name, 0,
+                "configure the group alike on every candidate and voter",
+                "group '%s' has no owner: '%s' has votes for it, but is not a candidate",
+                group->name, member_name(snapshot, outsider_id).text);
+        else
             sl_alarms_raise(snapshot->alarms, SL_ALARM_NO_OWNER, group->name, 0,
                             "run `starling group` on each candidate to see why it is not serving",
                             "group '%s' has no owner%s", group->name,
-                            snapshot->groups[i].owner_id != 0 ? " that serves all of its addresses"
-                                                              : "");
-        else
-            sl_alarms_clear(snapshot->alarms, SL_ALARM_NO_OWNER, group->name);
+                            snapshot->groups[i].owner < group->candidate_count
+                                ? " that serves all of its addresses"
+                                : "");
     }
 }
 
@@ -263,7 +271,7 @@ static void report_unknown_members(const struct snapshot *snapshot)
             continue;
         sl_alarms_raise(snapshot->alarms, SL_ALARM_UNKNOWN_MEMBER, "", 0, advice,
                         "failover.voters lists '%s', but no member has this name",
-                        voter_name(snapshot, snapshot->voters[i].id).text);
+                        member_name(snapshot, snapshot->voters[i].id).text);
         return;
     }
     for (uint32_t group = 0; group < snapshot->group_count; group++) {
