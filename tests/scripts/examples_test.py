@@ -100,6 +100,27 @@ esac
         self.assertEqual(self.run_hook("haproxy-owner", "resync"),
                          ["set server web/a state maint; shutdown sessions server web/a; set server web/b state ready"])
 
+    def test_haproxy_treats_a_name_with_a_space_as_one_name(self):
+        (self.directory / "starling").write_text("#!/bin/sh\necho 'old node2'; echo node3\n")
+        (self.directory / "socat").write_text(f"""#!/bin/sh
+read -r line
+case $line in
+show*) echo 3 web 1 node2; echo 3 web 2 node3 ;;
+*) echo "$line" >>"{self.directory}/commands" ;;
+esac
+""")
+        (self.directory / "socat").chmod(0o755)
+        self.assertEqual(self.run_hook("haproxy-backends", "resync"), ["enable server web/node3;disable server web/node2;"])
+
+    def test_haproxy_gets_a_candidate_name_with_spaces_as_one_word(self):
+        groups = [{"group": "web", "owner": "b", "candidates": ["a state ready", "b"]}]
+        (self.directory / "starling").write_text(f"#!/bin/sh\necho '{json.dumps({'groups': groups})}'\n")
+        (self.directory / "socat").write_text(f'#!/bin/sh\ncat >>"{self.directory}/commands"\n')
+        (self.directory / "socat").chmod(0o755)
+        self.assertEqual(self.run_hook("haproxy-owner", "resync"),
+                         [r"set server web/a\ state\ ready state maint; shutdown sessions server web/a\ state\ ready; "
+                          "set server web/b state ready"])
+
     def test_other_events_change_nothing(self):
         for example in ("next-hops", "vpp-paths", "grout-next-hops"):
             self.assertEqual(self.run_hook(example, "dead"), [])
