@@ -11,13 +11,17 @@
 #include <unistd.h>
 
 #include "lib/base/errorf.h"
+#include "lib/text/lines.h"
+#include "lib/text/names.h"
 #include "ports/os/broker.h"
-#include "ports/os/files/directory_error.h"
+#include "ports/os/files/text_file.h"
 #include "ports/os/process.h"
+
+#define COMMENT_HINT "; comments start with '#', not ';'"
 
 struct reader {
     const char *path;
-    unsigned line;
+    struct sl_lines line;
     bool is_root_only;
     char section[64];
     char *errbuf;
@@ -59,89 +63,82 @@ static char *unquote(char *value)
     return value + 1;
 }
 
+/* Report a syntax error. An invisible character in the line is the more likely cause. */
+static int reject_line(const struct reader *r, const char *reason)
+{
+    char cause[SL_NAME_ERRBUF_SIZE];
+    if (sl_text_check_visible("the line", r->line.text, r->line.bytes, cause, sizeof(cause)) != 0)
+        reason = cause;
+    return sl_errorf(EINVAL, r->errbuf, r->errbuf_size, "%s:%u: %s", r->path, r->line.number,
+                     reason);
+}
+
 static int read_section(struct reader *r, char *text)
 {
+    char reason[SL_NAME_ERRBUF_SIZE];
     size_t length = strlen(text);
     if (text[length - 1] != ']')
-        return sl_errorf(EINVAL, r->errbuf, r->errbuf_size,
-                         "%s:%u: missing ']' at the end of the section header", r->path, r->line);
+        return reject_line(r, "missing ']' at the end of the section header" COMMENT_HINT);
     text[length - 1] = '\0';
     const char *name = trim_whitespace(text + 1);
     if (*name == '\0' || strlen(name) >= sizeof(r->section))
-        return sl_errorf(
-            EINVAL, r->errbuf, r->errbuf_size,
-            "%s:%u: invalid section header: expected a name of 1 to %zu bytes, as in [port]",
-            r->path, r->line, sizeof(r->section) - 1);
+        return reject_line(
+            r, "invalid section header: expected a name of 1 to 63 bytes, as in [port]");
+    if (sl_name_check("the section name", name, strlen(name), reason, sizeof(reason)) != 0)
+        return reject_line(r, reason);
     memcpy(r->section, name, strlen(name) + 1);
-    const struct sl_config_entry header = {.section = r->section, .line = r->line};
+    const struct sl_config_entry header = {.section = r->section, .line = r->line.number};
     return r->handler(r->argument, &header, r->errbuf, r->errbuf_size);
 }
 
-static int read_line(struct reader *r, char *text)
+static int read_line(struct reader *r)
 {
-    strip_comment(text);
-    text = trim_whitespace(text);
+    char copy[SL_CONFIG_LINE_BYTES_MAX + 1], reason[SL_NAME_ERRBUF_SIZE];
+    if (r->line.bytes > SL_CONFIG_LINE_BYTES_MAX)
+        return sl_errorf(EINVAL, r->errbuf, r->errbuf_size,
+                         "%s:%u: line exceeds %d bytes; check the file path", r->path,
+                         r->line.number, SL_CONFIG_LINE_BYTES_MAX);
+    snprintf(copy, sizeof(copy), "%.*s", (int)r->line.bytes, r->line.text);
+    strip_comment(copy);
+    char *text = trim_whitespace(copy), *equals = strchr(text, '=');
     if (*text == '\0')
         return 0;
     if (*text == '[')
         return read_section(r, text);
-    char *equals = strchr(text, '=');
-    if (equals == NULL || equals == text)
-        return sl_errorf(EINVAL, r->errbuf, r->errbuf_size,
-                         "%s:%u: expected 'key = value' or '[section]', found '%.60s'", r->path,
-                         r->line, text);
+    if (equals == NULL || equals == text || *text == ';')
+        return reject_line(r, "expected 'key = value' or '[section]'" COMMENT_HINT);
+    if (r->section[0] == '\0')
+        return reject_line(
+            r, "the option is outside any section; move it below a header such as [node]");
     *equals = '\0';
     struct sl_config_entry entry = {.section = r->section,
                                     .key = trim_whitespace(text),
                                     .value = unquote(trim_whitespace(equals + 1)),
-                                    .line = r->line,
+                                    .line = r->line.number,
                                     .is_root_only = r->is_root_only};
+    if (sl_name_check("the option name", entry.key, strlen(entry.key), reason, sizeof(reason)) != 0)
+        return reject_line(r, reason);
     if (entry.value == NULL)
-        return sl_errorf(
-            EINVAL, r->errbuf, r->errbuf_size,
-            "%s:%u: the value of '%.60s' has an unterminated quote; close it or remove it", r->path,
-            r->line, entry.key);
-    if (r->section[0] == '\0')
-        return sl_errorf(
-            EINVAL, r->errbuf, r->errbuf_size,
-            "%s:%u: option '%.60s' is outside any section; move it below a header such as [node]",
-            r->path, r->line, entry.key);
+        return reject_line(r, "the value starts with a quote, but does not end with one; quote all "
+                              "of it or none" COMMENT_HINT);
     return r->handler(r->argument, &entry, r->errbuf, r->errbuf_size);
 }
 
-/*
- * Return the length of the UTF-8 byte order mark that some editors prepend, or 0 if there is none.
- */
-static size_t bom_length(const char *text)
+static int read_lines(struct reader *r, int fd)
 {
-    static const char mark[] = "\xef\xbb\xbf";
-    return strncmp(text, mark, strlen(mark)) == 0 ? strlen(mark) : 0;
-}
-
-static int read_raw_line(struct reader *r, char *text, size_t length)
-{
-    r->line++;
-    if (length > SL_CONFIG_LINE_BYTES_MAX || strlen(text) != length)
-        return sl_errorf(
-            EINVAL, r->errbuf, r->errbuf_size,
-            "%s:%u: line exceeds %d bytes or contains binary data; check the file path", r->path,
-            r->line, SL_CONFIG_LINE_BYTES_MAX);
-    return read_line(r, text + (r->line == 1 ? bom_length(text) : 0));
-}
-
-static int read_lines(struct reader *r, FILE *file)
-{
-    char *text = NULL;
-    size_t capacity = 0;
-    ssize_t length;
-    int error = 0;
-    while (error == 0 && (length = getline(&text, &capacity, file)) >= 0)
-        error = read_raw_line(r, text, (size_t)length);
-    if (error == 0 && ferror(file)) {
-        error = -errno;
-        snprintf(r->errbuf, r->errbuf_size, "%s: cannot read: %s", r->path,
-                 error == -EISDIR ? SL_EISDIR_TEXT : strerror(-error));
-    }
+    char reason[SL_TEXT_FILE_ERRBUF_SIZE], *text = malloc(SL_CONFIG_FILE_BYTES_MAX);
+    const ssize_t bytes = sl_text_file_read(text != NULL ? fd : -ENOMEM, text,
+                                            SL_CONFIG_FILE_BYTES_MAX, reason, sizeof(reason));
+    int error = bytes < 0 ? (int)bytes
+                          : sl_lines_open(&r->line, text, (size_t)bytes, reason, sizeof(reason));
+    if (error == -EFBIG)
+        snprintf(r->errbuf, r->errbuf_size,
+                 "%s: %s; check the file path, and that no line exceeds %d bytes", r->path, reason,
+                 SL_CONFIG_LINE_BYTES_MAX);
+    else if (error != 0)
+        snprintf(r->errbuf, r->errbuf_size, "%s: cannot read: %s", r->path, reason);
+    while (error == 0 && sl_lines_next_entry(&r->line))
+        error = read_line(r);
     free(text);
     return error;
 }
@@ -181,18 +178,14 @@ int sl_config_file_read(const char *path, sl_config_entry_fn handler, void *argu
                        .handler = handler,
                        .argument = argument};
     const int fd = open_config(path);
-    FILE *file = fd >= 0 ? fdopen(fd, "r") : NULL;
-    if (file == NULL) {
-        int error = fd < 0 ? fd : -ENOMEM;
-        snprintf(
-            errbuf, errbuf_size, "%s: cannot open: %s; %s", path, strerror(-error),
-            error == -EACCES
+    if (fd < 0)
+        return sl_errorf(
+            -fd, errbuf, errbuf_size, "%s: cannot open: %s; %s", path, strerror(-fd),
+            fd == -EACCES
                 ? "run as root, or make the file readable by this user"
                 : "specify the file with --config, or create one with `starlingd --print-config`");
-        return error;
-    }
-    r.is_root_only = is_root_only(path, fileno(file));
-    int error = read_lines(&r, file);
-    fclose(file);
+    r.is_root_only = is_root_only(path, fd);
+    const int error = read_lines(&r, fd);
+    close(fd);
     return error;
 }

@@ -9,6 +9,7 @@
 
 __BEGIN_DECLS
 
+#define SL_CONFIG_FILE_BYTES_MAX (1 << 20)
 #define SL_CONFIG_LINE_BYTES_MAX 4096
 
 /* An assignment, or a section header if `key` is NULL. Valid only during the callback. */
@@ -25,6 +26,8 @@ typedef int (*sl_config_entry_fn)(void *argument, const struct sl_config_entry *
 /*
  * Call `handler` for each entry in the file, in order. Return 0, the handler's nonzero result,
  * or -errno. The message in `errbuf` starts with the path and, for a syntax error, the line number.
+ * A syntax error does not quote the line, because the file may be a key or password given by
+ * mistake.
  */
 int sl_config_file_read(const char *path, sl_config_entry_fn handler, void *argument, char *errbuf,
                         size_t errbuf_size);

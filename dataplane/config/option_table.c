@@ -12,15 +12,15 @@
 
 static const struct sl_option core_options[] = {
     SL_OPTION(
-        "cluster", "name", STRING, config.cluster_name, 1, SL_NAME_BYTES_MAX, NULL, NULL, "example",
+        "cluster", "name", NAME, config.cluster_name, 1, SL_NAME_BYTES_MAX, NULL, NULL, "example",
         "Cluster name. Must be the same on all nodes; packets from other clusters are dropped."),
     SL_OPTION("cluster", "profile", WORD, profile, 0, 7, "lan|wan|fast|metered", "lan", NULL,
               "Selects the default values of the [protocol] options. Use `lan` for one data "
               "center, `wan` for several sites, `fast` for low-latency networks whose hosts never "
               "pause, and `metered` for links that are billed by volume."),
-    SL_OPTION("node", "name", STRING, config.name, 0, SL_NAME_BYTES_MAX, NULL, "", NULL,
+    SL_OPTION("node", "name", NAME, config.name, 0, SL_NAME_BYTES_MAX, NULL, "", NULL,
               "Node name, which must be unique in the cluster. Defaults to the hostname."),
-    SL_OPTION("node", "zone", STRING, config.zone, 1, SL_ZONE_BYTES_MAX, NULL, "default", NULL,
+    SL_OPTION("node", "zone", NAME, config.zone, 1, SL_ZONE_BYTES_MAX, NULL, "default", NULL,
               "Failure domain, such as a rack or site. If an entire zone of 8 or more members "
               "stops responding, its members are marked unreachable instead of dead."),
     SL_OPTION(
@@ -116,7 +116,7 @@ static const struct sl_option core_options[] = {
     SL_OPTION("security", "sandbox", CHOICE, sandbox, 0, 0, "no|yes", "yes", NULL,
               "Drop unneeded privileges after startup. Disable this to use a debugger, core dumps, "
               "or a resolver module that needs more privileges."),
-    SL_OPTION("security", "user", STRING, user, 0, 63, NULL, "", NULL,
+    SL_OPTION("security", "user", NAME, user, 0, 63, NULL, "", NULL,
               "User name or ID to switch to after startup. By default, a node started as root "
               "switches to `starling`, or to `nobody` if that user does not exist."),
     SL_OPTION("security", "signing", CHOICE, signing_mode, 0, 0, "off|on|permissive", "off", NULL,
@@ -138,13 +138,13 @@ static const struct sl_option core_options[] = {
               "/run/starling/starling.sock", NULL,
               "Path of the UNIX socket that the `starling` command connects to. The environment "
               "variable STARLING_SOCKET overrides the default, but not an explicit value."),
-    SL_OPTION("control", "group", STRING, control_group, 0, 63, NULL, "", NULL,
+    SL_OPTION("control", "group", NAME, control_group, 0, 63, NULL, "", NULL,
               "Name or ID of the group that owns the control socket. Defaults to the daemon's "
               "group at startup."),
     SL_OPTION("control", "mode", MODE, control_mode, 0, 0777, NULL, "0660", NULL,
               "Permissions of the control socket. Any user who can connect can read the node's "
               "state. To control write access, use admin_group."),
-    SL_OPTION("control", "admin_group", STRING, control_admin_group, 0, 63, NULL, "", NULL,
+    SL_OPTION("control", "admin_group", NAME, control_admin_group, 0, 63, NULL, "", NULL,
               "Group that can make changes, such as joining, leaving, removing members, setting "
               "keys and tags, and sending events. Root and the user who started the daemon can "
               "always make changes. Defaults to control.group, if set. The control.group and "
@@ -160,7 +160,7 @@ static const struct sl_option core_options[] = {
               "only when a member enters or leaves the `up` state or an `up` member's tags change, "
               "so that many simultaneous failures cause a single run. Use `none` for a hook that "
               "only answers queries."),
-    SL_OPTION("hook", "queries", STRING, hook_queries, 0, 255, NULL, "", NULL,
+    SL_OPTION("hook", "queries", NAME, hook_queries, 0, 255, NULL, "", NULL,
               "Comma-separated names of the queries that the hook answers; see `starling query`. "
               "Any member can run the hook with these names and a payload of its choice."),
 

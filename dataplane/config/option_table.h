@@ -17,6 +17,7 @@ enum sl_option_type {
     SL_OPTION_CHOICE = SL_SYNTAX_CHOICE,
     SL_OPTION_MEMORY, /* uint32_t MiB, written as a size */
     SL_OPTION_STRING, /* min to max bytes, without control characters */
+    SL_OPTION_NAME,   /* a string that passes sl_name_check() */
     SL_OPTION_TAGS,   /* comma-separated key=value pairs, stored one per line */
     SL_OPTION_WORD,   /* one of `choices`, stored as a string */
     SL_OPTION_PORT,   /* device specification, stored as struct sl_port_spec */

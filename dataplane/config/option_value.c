@@ -11,7 +11,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "lib/wire/identity.h"
+#include "lib/text/names.h"
 #include "ports/os/plain_text.h"
 
 /* ---- addresses; `family` is AF_INET or AF_INET6 ---- */
@@ -175,11 +175,11 @@ static int parse_seeds(const char *text, struct sl_options *options, char *errbu
 int sl_option_parse_name(char name[SL_NAME_BYTES_MAX + 1], const char *word, size_t length,
                          char *errbuf, size_t errbuf_size)
 {
-    if (!sl_name_is_valid(word, length))
+    if (length == 0 || length > SL_NAME_BYTES_MAX)
         return sl_option_format_error(errbuf, errbuf_size, "'%.*s' is not a valid member name",
                                       length < 64 ? (int)length : 64, word);
     memcpy(name, word, length);
-    return 0;
+    return sl_name_check("a name", word, length, errbuf, errbuf_size);
 }
 
 int sl_option_parse_names(const char *text, char (*names)[SL_NAME_BYTES_MAX + 1], uint32_t *count,
@@ -278,6 +278,9 @@ static int parse_string(const struct sl_option *option, const char *text, char *
                         size_t errbuf_size)
 {
     size_t length = strlen(text);
+    if (option->type == SL_OPTION_NAME &&
+        sl_name_check("the value", text, length, errbuf, errbuf_size) != 0)
+        return -EINVAL;
     if (length < option->min || length > option->max)
         return sl_option_format_error(errbuf, errbuf_size,
                                       "length must be %" PRIu64 " to %" PRIu64 " bytes",
@@ -308,6 +311,7 @@ int sl_option_parse(const struct sl_option *option, const char *text, struct sl_
     void *field = (char *)options + option->offset;
     switch (option->type) {
     case SL_OPTION_STRING:
+    case SL_OPTION_NAME:
         return parse_string(option, text, field, errbuf, errbuf_size);
     case SL_OPTION_TAGS:
         return parse_tags(text, field, errbuf, errbuf_size);
@@ -410,6 +414,7 @@ bool sl_option_is_equal(const struct sl_option *option, const struct sl_options 
     const void *one = (const char *)a + option->offset, *other = (const char *)b + option->offset;
     switch (option->type) {
     case SL_OPTION_STRING:
+    case SL_OPTION_NAME:
     case SL_OPTION_TAGS:
     case SL_OPTION_WORD:
         return strcmp(one, other) == 0;

@@ -17,6 +17,7 @@
 #include "lib/base/hash.h"
 #include "lib/host/macros.h"
 #include "lib/host/profile.h"
+#include "lib/text/names.h"
 #include "lib/wire/identity.h"
 #include "lib/wire/placeholder.h"
 
@@ -363,44 +364,12 @@ static int set_default_name(const struct sl_option_check *c)
             c, "node", "name",
             "the hostname is unavailable or too long; set a name of 1 to %d bytes",
             SL_NAME_BYTES_MAX);
+    char reason[SL_NAME_ERRBUF_SIZE];
+    if (sl_name_check("the hostname", host, strlen(host), reason, sizeof(reason)) != 0)
+        return sl_option_report_invalid(c, "node", "name", "%s, or set a name", reason);
     memcpy(config->name, host, strlen(host) + 1);
     c->options->lacks_name = is_placeholder_hostname(host);
     return 0;
-}
-
-/* Reject leading and trailing spaces, which make different names look identical. */
-static int check_whitespace(const struct sl_option_check *c, const char *section, const char *key,
-                            const char *text)
-{
-    size_t bytes = strlen(text);
-    if (bytes == 0 || (text[0] != ' ' && text[bytes - 1] != ' '))
-        return 0;
-    return sl_option_report_invalid(c, section, key,
-                                    "'%s' has a leading or trailing space; remove it", text);
-}
-
-/* Validate the node's name and zone by the same rules that other nodes apply to them. */
-static int check_identity(const struct sl_option_check *c)
-{
-    const struct sl_config *config = &c->options->config;
-    struct sl_identity identity = {
-        .v4 = config->v4,
-        .v6 = config->v6,
-        .name = config->name,
-        .name_bytes = (uint8_t)strlen(config->name),
-    };
-    if (!sl_identity_is_valid(&identity))
-        return sl_option_report_invalid(c, "node", "name",
-                                        "must be valid UTF-8 without control characters");
-    identity.zone = config->zone;
-    identity.zone_bytes = (uint8_t)strlen(config->zone);
-    if (!sl_identity_is_valid(&identity))
-        return sl_option_report_invalid(c, "node", "zone",
-                                        "must be valid UTF-8 without control characters");
-    int error = check_whitespace(c, "node", "name", config->name);
-    if (error == 0)
-        error = check_whitespace(c, "node", "zone", config->zone);
-    return error ? error : check_whitespace(c, "cluster", "name", config->cluster_name);
 }
 
 /*
@@ -487,8 +456,6 @@ int sl_options_check(struct sl_options *options, char *errbuf, size_t errbuf_siz
     int error = set_default_name(&c);
     if (error == 0)
         error = check_all_planes(&c);
-    if (error == 0)
-        error = check_identity(&c);
     if (error == 0)
         error = check_tags(&c);
     if (error == 0)

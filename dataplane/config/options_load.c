@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/config/options_load.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -19,6 +18,7 @@
 #include "lib/host/profile.h"
 #include "lib/options/shared_options.h"
 #include "ports/management/control/socket_path.h"
+#include "ports/os/plain_text.h"
 
 /* ---- the example and the help ---- */
 
@@ -85,6 +85,7 @@ void sl_option_print_help(const struct sl_option *option, FILE *out)
         fprintf(out, "One of %s.", option->choices);
         break;
     case SL_OPTION_STRING:
+    case SL_OPTION_NAME:
     case SL_OPTION_TAGS:
         fprintf(out, "Up to %" PRIu64 " bytes.", option->max);
         break;
@@ -502,11 +503,7 @@ int sl_options_load(struct sl_options *options, int argc, char *const argv[], FI
         result = sl_options_check(options, errbuf, errbuf_size);
     for (uint32_t row = 0; row < sl_option_count(); row++)
         free(loader.text[row]);
-    if (result < 0) { /* quoted input must not break the message across lines */
-        for (char *at = errbuf; *at != '\0'; at++) {
-            if (iscntrl((unsigned char)*at))
-                *at = '?';
-        }
-    }
+    if (result < 0) /* quoted input must not break the message across lines */
+        sl_utf8_sanitize(errbuf, errbuf_size, errbuf);
     return result == SL_OPTIONS_RUN && loader.check_only ? SL_OPTIONS_CHECK : result;
 }

@@ -12,14 +12,19 @@
 #include "lib/host/engine.h"
 #include "lib/host/macros.h"
 #include "lib/host/word.h"
+#include "lib/text/lines.h"
 #include "ports/os/clocks.h"
 #include "ports/os/dns/seed.h"
 #include "ports/os/files/saved_file.h"
+#include "ports/os/files/text_file.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 #include "ports/os/plain_text.h"
 
 /* ---- File format ---- */
+
+/* Far above SL_SELF_TEXT_BYTES, because each crash during a write may leave another copy. */
+#define FILE_BYTES_MAX 65536
 
 #define LINE_BYTES 128
 #define ALL_LEFT   "members none"
@@ -74,11 +79,10 @@ static void parse_member_line(struct sl_self_state *stored, const char *line)
 static bool parse_state(const char *text, size_t bytes, struct sl_self_state *stored)
 {
     bool has_service = false;
-    const char *end;
-    for (const char *at = text; (end = memchr(at, '\n', bytes - (size_t)(at - text))) != NULL;
-         at = end + 1) {
+    struct sl_lines at = {.next = text, .end = text + bytes};
+    while (sl_lines_next_entry(&at) && (at.next < at.end || at.end[-1] == '\n')) {
         char line[LINE_BYTES];
-        if (snprintf(line, sizeof(line), "%.*s", (int)(end - at), at) >= (int)sizeof(line))
+        if (snprintf(line, sizeof(line), "%.*s", (int)at.bytes, at.text) >= (int)sizeof(line))
             continue;
         has_service |= parse_service_line(stored, line);
         parse_member_line(stored, line);
@@ -212,17 +216,13 @@ static void start_save(struct sl_self_saver *saver)
 
 static void read_state_file(struct sl_self_saver *saver, bool starts_drained)
 {
-    /*
-     * Allow for twice the maximum size, because a crash during a write may leave the old contents
-     * followed by the new.
-     */
-    char text[2 * SL_SELF_TEXT_BYTES + 2];
-    const ssize_t bytes = saver->fd < 0 ? -1 : pread(saver->fd, text, sizeof(text), 0);
+    char text[FILE_BYTES_MAX], reason[SL_TEXT_FILE_ERRBUF_SIZE];
+    const ssize_t bytes = sl_text_file_read(saver->fd, text, sizeof(text), reason, sizeof(reason));
     const char *problem = NULL;
     if (bytes < 0)
-        problem = sl_saved_file_strerror(saver->fd < 0 ? saver->fd : -errno);
+        problem = saver->fd < 0 ? sl_saved_file_strerror(saver->fd) : reason;
     else if (bytes > 0 && !parse_state(text, (size_t)bytes, &saver->saved))
-        problem = "the file is damaged";
+        problem = "the file is damaged, or is not UTF-8 text";
     if (bytes <= 0 || problem != NULL)
         saver->saved.drain.is_set = starts_drained;
     if (problem != NULL && access(saver->path, F_OK) == 0)

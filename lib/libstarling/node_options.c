@@ -15,6 +15,7 @@
 #include "lib/host/profile.h"
 #include "lib/host/tags.h"
 #include "lib/libstarling/sized.h"
+#include "lib/text/names.h"
 #include "lib/wire/identity.h"
 
 #define NEIGHBOR_INTERVAL_NS 10000000
@@ -33,13 +34,17 @@ int sl_node_fail_nomem(char *errbuf)
     return -ENOMEM;
 }
 
-/* Return false if `text` is NULL or does not fit. */
-static bool copy_string(char *out, size_t out_bytes, const char *text)
+/* Copy the option's value, a name or a tag, to `out`. Return 0 or -EINVAL. */
+static int copy_name(char *out, size_t out_bytes, const char *option, const char *text,
+                     char *errbuf)
 {
-    return text != NULL && (size_t)snprintf(out, out_bytes, "%s", text) < out_bytes;
+    if (text == NULL || (size_t)snprintf(out, out_bytes, "%s", text) >= out_bytes)
+        return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
+                         "%s is missing or is longer than %zu bytes", option, out_bytes - 1);
+    return sl_name_check(option, text, strlen(text), errbuf, SL_ERRBUF_SIZE);
 }
 
-/* Validate the name, zone, and addresses now, because peers would reject them silently. */
+/* Validate the addresses now, because peers would reject them silently. */
 static int check_identity(const struct sl_config *config, char *errbuf)
 {
     const struct sl_identity identity = {.v4 = config->v4,
@@ -50,21 +55,16 @@ static int check_identity(const struct sl_config *config, char *errbuf)
                                          .zone_bytes = (uint8_t)strlen(config->zone)};
     if (sl_identity_is_valid(&identity))
         return 0;
-    if (!sl_name_is_valid(identity.name, identity.name_bytes))
-        return sl_node_fail_einval(
-            errbuf, "options.name is not valid UTF-8 or contains control characters");
-    if (identity.zone_bytes > 0 && !sl_name_is_valid(identity.zone, identity.zone_bytes))
-        return sl_node_fail_einval(
-            errbuf, "options.zone is not valid UTF-8 or contains control characters");
     return sl_node_fail_einval(
         errbuf, "options.v4 or v6 is not a unicast address (use v4 for IPv4 and v6 for IPv6)");
 }
 
-static bool parse_fastprobe_tag(struct sl_fastprobe_config *fastprobe, const char *tag)
+static int parse_fastprobe_tag(struct sl_fastprobe_config *fastprobe, const char *tag, char *errbuf)
 {
     const char *equals = strchr(tag, '=');
-    return equals != NULL && equals != tag && equals - tag <= SL_TAG_KEY_BYTES_MAX &&
-           copy_string(fastprobe->tag, sizeof(fastprobe->tag), tag);
+    if (equals == NULL || equals == tag || equals - tag > SL_TAG_KEY_BYTES_MAX)
+        return sl_node_fail_einval(errbuf, "invalid options.neighbor_tag: expected key=value");
+    return copy_name(fastprobe->tag, sizeof(fastprobe->tag), "options.neighbor_tag", tag, errbuf);
 }
 
 static int configure_fastprobe(const struct sl_node_options *options,
@@ -72,14 +72,15 @@ static int configure_fastprobe(const struct sl_node_options *options,
 {
     const uint64_t multiplier = options->neighbor_multiplier;
     for (const char *const *name = options->neighbors; name != NULL && *name != NULL; name++) {
-        if (fastprobe->name_count == SL_FASTPROBE_MAX ||
-            !copy_string(fastprobe->names[fastprobe->name_count++], sizeof(fastprobe->names[0]),
-                         *name))
-            return sl_node_fail_einval(errbuf, "options.neighbors has more than 256 "
-                                               "names, or a name that is longer than 63 bytes");
+        if (fastprobe->name_count == SL_FASTPROBE_MAX)
+            return sl_node_fail_einval(errbuf, "options.neighbors has more than 256 names");
+        if (copy_name(fastprobe->names[fastprobe->name_count++], sizeof(fastprobe->names[0]),
+                      "a name in options.neighbors", *name, errbuf) != 0)
+            return -EINVAL;
     }
-    if (options->neighbor_tag != NULL && !parse_fastprobe_tag(fastprobe, options->neighbor_tag))
-        return sl_node_fail_einval(errbuf, "invalid options.neighbor_tag: expected key=value");
+    if (options->neighbor_tag != NULL &&
+        parse_fastprobe_tag(fastprobe, options->neighbor_tag, errbuf) != 0)
+        return -EINVAL;
     fastprobe->interval_ns =
         options->neighbor_interval_ns != 0 ? options->neighbor_interval_ns : NEIGHBOR_INTERVAL_NS;
     fastprobe->multiplier = (uint32_t)SL_MIN(multiplier, UINT32_MAX);
@@ -104,15 +105,20 @@ static int report_invalid_profile(const char *profile, char *errbuf)
                      profile);
 }
 
-/* Copy the node's names and addresses. Return an error message, or NULL on success. */
-static const char *copy_identity(const struct sl_node_options *options, struct sl_config *config)
+static int copy_names(const struct sl_node_options *options, struct sl_config *config, char *errbuf)
 {
-    if (!copy_string(config->cluster_name, sizeof(config->cluster_name), options->cluster))
-        return "options.cluster is missing or is longer than 63 bytes";
-    if (!copy_string(config->name, sizeof(config->name), options->name))
-        return "options.name is missing or is longer than 63 bytes";
-    if (options->zone != NULL && !copy_string(config->zone, sizeof(config->zone), options->zone))
-        return "options.zone is longer than 63 bytes";
+    int rc = copy_name(config->cluster_name, sizeof(config->cluster_name), "options.cluster",
+                       options->cluster, errbuf);
+    if (rc == 0)
+        rc = copy_name(config->name, sizeof(config->name), "options.name", options->name, errbuf);
+    if (rc == 0 && options->zone != NULL)
+        rc = copy_name(config->zone, sizeof(config->zone), "options.zone", options->zone, errbuf);
+    return rc;
+}
+
+/* Copy the node's addresses. Return an error message, or NULL on success. */
+static const char *copy_addresses(const struct sl_node_options *options, struct sl_config *config)
+{
     config->v4 = options->v4;
     config->v6 = options->v6;
     config->v4.plane = config->v6.plane = 0;
@@ -132,7 +138,9 @@ static int build_config(const struct sl_node_options *options, struct sl_config 
     const char *profile = options->profile != NULL ? options->profile : "lan";
     if (sl_profile_load(config, profile) != 0)
         return report_invalid_profile(profile, errbuf);
-    const char *problem = copy_identity(options, config);
+    if (copy_names(options, config, errbuf) != 0)
+        return -EINVAL;
+    const char *problem = copy_addresses(options, config);
     if (problem != NULL)
         return sl_node_fail_einval(errbuf, problem);
     config->fastprobe = fastprobe->name_count > 0 || fastprobe->tag[0] != '\0' ? fastprobe : NULL;

@@ -22,6 +22,7 @@
 #include "lib/libstarling/maglev.h"
 #include "lib/starling/members.h"
 #include "lib/starling/pool.h"
+#include "lib/text/names.h"
 
 /*
  * Members' shares of the Maglev table differ by up to one slot. With fewer slots per member than
@@ -135,7 +136,7 @@ static int set_zone_filter(struct sl_pool *pool, const char *zone)
     if (strlen(zone) > SL_ZONE_BYTES_MAX)
         return -EINVAL;
     strcpy(pool->zone, zone);
-    return 0;
+    return sl_name_check("zone", zone, strlen(zone), NULL, 0);
 }
 
 static int set_tag_filter(struct sl_pool *pool, const char *tag)
@@ -149,7 +150,7 @@ static int set_tag_filter(struct sl_pool *pool, const char *tag)
     memcpy(pool->tag_key + SL_TAG_PREFIX_BYTES, tag, key_bytes);
     strcpy(pool->tag_value, equals + 1);
     pool->selects_owner = sl_owner_tag_parse(tag) != NULL;
-    return 0;
+    return sl_name_check("tag", tag, strlen(tag), NULL, 0);
 }
 
 /* Size the address table for two addresses per member at a load factor of at most 50%. */

@@ -4,6 +4,7 @@
 #include <stddef.h>
 
 #include "lib/base/bytes.h"
+#include "lib/text/utf8.h"
 
 /*
  * Test eight bytes at once for printable ASCII. A carry or borrow between bytes occurs only if some
@@ -29,29 +30,6 @@ static bool is_printable_ascii_fast(const char *text, size_t length_bytes)
     return is_printable_ascii8(text + length_bytes - 8);
 }
 
-/* Return the length of the character at `at`, or 0 if it is malformed or a control character. */
-static size_t printable_char_bytes(const uint8_t *at, const uint8_t *end)
-{
-    /* Lowest valid code point by number of continuation bytes. U+0080..U+009F are C1 controls. */
-    static const uint32_t min_code_point[] = {0, 0xa0, 0x800, 0x10000};
-    const uint32_t lead = *at++;
-    if (lead < 0x80)
-        return lead >= 0x20 && lead != 0x7f;
-    const int continuations = 1 + (lead >= 0xe0) + (lead >= 0xf0);
-    if (lead < 0xc2 || lead > 0xf4 || end - at < continuations)
-        return 0;
-    uint32_t point = lead & (0x3fu >> continuations);
-    for (int i = 0; i < continuations; i++) {
-        if ((at[i] & 0xc0) != 0x80)
-            return 0;
-        point = point << 6 | (at[i] & 0x3fu);
-    }
-    const bool is_surrogate = point >= 0xd800 && point <= 0xdfff;
-    if (point < min_code_point[continuations] || point > 0x10ffff || is_surrogate)
-        return 0;
-    return 1 + (size_t)continuations;
-}
-
 /*
  * Validate UTF-8 (RFC 3629). Reject C0 and C1 control characters, because names are printed to
  * terminals.
@@ -60,12 +38,10 @@ static bool text_is_printable(const char *text, size_t length_bytes)
 {
     if (is_printable_ascii_fast(text, length_bytes))
         return true;
-    const uint8_t *at = (const uint8_t *)text;
-    const uint8_t *end = at + length_bytes;
-
-    for (size_t bytes; at < end; at += bytes) {
-        bytes = printable_char_bytes(at, end);
-        if (bytes == 0)
+    uint32_t code;
+    for (size_t at = 0, bytes; at < length_bytes; at += bytes) {
+        bytes = sl_utf8_next(text + at, length_bytes - at, &code);
+        if (bytes == 0 || code < 0x20 || (code >= 0x7f && code < 0xa0))
             return false;
     }
     return true;

@@ -3,7 +3,6 @@
 #include "ports/os/plain_text.h"
 
 #include <arpa/inet.h>
-#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,68 +10,19 @@
 
 #include "lib/base/errorf.h"
 #include "lib/host/macros.h"
-#include "lib/wire/identity.h"
+#include "lib/text/names.h"
+#include "lib/text/utf8.h"
 
 /* ---- Characters ---- */
 
-struct range {
-    uint32_t first, last;
-};
-
-/* Sorted ranges of unsafe code points. Combining accents are allowed, because they are visible. */
-static const struct range unsafe[] = {
-    {0x0000, 0x001f},   /* C0 control characters */
-    {0x007f, 0x009f},   /* DEL and C1 control characters */
-    {0x00ad, 0x00ad},   /* soft hyphen */
-    {0x034f, 0x034f},   /* combining grapheme joiner */
-    {0x061c, 0x061c},   /* Arabic letter mark */
-    {0x115f, 0x1160},   /* Hangul fillers */
-    {0x17b4, 0x17b5},   /* Khmer inherent vowels */
-    {0x180b, 0x180f},   /* Mongolian selectors */
-    {0x200b, 0x200f},   /* zero-width space and joiners, direction marks */
-    {0x2028, 0x202e},   /* line separators, direction embeddings and overrides */
-    {0x2060, 0x206f},   /* word joiner, invisible operators, direction isolates */
-    {0x3164, 0x3164},   /* Hangul filler */
-    {0xfe00, 0xfe0f},   /* variation selectors */
-    {0xfeff, 0xfeff},   /* byte order mark */
-    {0xffa0, 0xffa0},   /* Hangul filler */
-    {0xfff0, 0xfffb},   /* annotations */
-    {0x1d173, 0x1d17a}, /* musical beams and slurs */
-    {0xe0000, 0xe0fff}, /* tags, more variation selectors */
-};
-
 size_t sl_utf8_decode(const char *text, uint32_t *code)
 {
-    const unsigned char *at = (const unsigned char *)text;
-    *code = at[0];
-    if (at[0] < 0x80)
-        return 1;
-    if (at[0] < 0xc2 || at[0] > 0xf4)
-        return 0;
-    size_t bytes = at[0] < 0xe0 ? 2 : at[0] < 0xf0 ? 3 : 4;
-    uint32_t min_code = bytes == 2 ? 0x80 : bytes == 3 ? 0x800 : 0x10000;
-    *code = at[0] & (0x7fu >> bytes);
-    for (size_t i = 1; i < bytes; i++) {
-        if ((at[i] & 0xc0) != 0x80)
-            return 0;
-        *code = *code << 6 | (at[i] & 0x3fu);
-    }
-    bool surrogate = *code >= 0xd800 && *code <= 0xdfff;
-    return *code < min_code || *code > 0x10ffff || surrogate ? 0 : bytes;
-}
-
-static bool is_in_unsafe_range(uint32_t code)
-{
-    for (size_t i = 0; i < SL_COUNT_OF(unsafe); i++) {
-        if (code >= unsafe[i].first && code <= unsafe[i].last)
-            return true;
-    }
-    return false;
+    return sl_utf8_next(text, SIZE_MAX, code);
 }
 
 bool sl_character_is_unsafe(uint32_t code)
 {
-    return is_in_unsafe_range(code) || (code >= 0x80 && wcwidth((wchar_t)code) < 0);
+    return sl_character_is_invisible(code) || (code >= 0x80 && wcwidth((wchar_t)code) < 0);
 }
 
 size_t sl_utf8_sanitize(char *out, size_t out_bytes, const char *text)
@@ -81,7 +31,7 @@ size_t sl_utf8_sanitize(char *out, size_t out_bytes, const char *text)
     while (*text != '\0') {
         uint32_t code;
         size_t bytes = sl_utf8_decode(text, &code);
-        bool is_good = bytes != 0 && !is_in_unsafe_range(code);
+        bool is_good = bytes != 0 && !sl_character_is_invisible(code);
         size_t written = is_good ? bytes : 1;
         if (used + written >= out_bytes)
             break;
@@ -135,17 +85,13 @@ static int validate_tag(const char *tags, const char *word, size_t bytes, char *
                         size_t errbuf_size)
 {
     const char *equals = memchr(word, '=', bytes);
+    if (sl_name_check("a tag", word, bytes, errbuf, errbuf_size) != 0)
+        return -EINVAL;
     if (equals == NULL || equals == word)
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "invalid tag '%.*s': expected key=value pairs, separated by commas",
                          (int)bytes, word);
-    for (size_t i = 0; i < bytes; i++) {
-        if (iscntrl((unsigned char)word[i]))
-            return sl_errorf(EINVAL, errbuf, errbuf_size,
-                             "the tag '%.*s' has a control character; remove it",
-                             (int)(equals - word), word);
-    }
-    if (equals - word > SL_TAG_KEY_BYTES_MAX || !sl_name_is_valid(word, (size_t)(equals - word)))
+    if (equals - word > SL_TAG_KEY_BYTES_MAX)
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "the key of the tag '%.*s' must be UTF-8 of at most %d bytes", (int)bytes,
                          word, SL_TAG_KEY_BYTES_MAX);

@@ -103,7 +103,7 @@ TEST_F(EtcdAccess, AuthenticatesWithUserAndPassword)
     Follower refused(issuer.store);
     EXPECT_TRUE(refused.await_alarm(SL_AUTHORITY_UNREACHABLE, "user name is empty"));
 
-    write_file(files.path + "/password", "pass word\n");
+    write_file(files.path + "/password", "\ufeffpass word\r\n");
     set(issuer.store.user, "root");
     set(issuer.store.password_file, files.path + "/password");
     issuer.revoke("n1");
@@ -113,6 +113,11 @@ TEST_F(EtcdAccess, AuthenticatesWithUserAndPassword)
     write_file(files.path + "/password", "wrong\n");
     Follower mistaken(issuer.store);
     EXPECT_TRUE(mistaken.await_alarm(SL_AUTHORITY_UNREACHABLE, "authentication failed"));
+    write_file(files.path + "/password", "p\xe4ss word\n");
+    Follower latin1(issuer.store);
+    EXPECT_TRUE(latin1.await_alarm(SL_AUTHORITY_UNREACHABLE, "/password: line 1: not UTF-8"));
+    EXPECT_NE(sl_writer_put_policy(&issuer.writer, &policy), 0);
+    EXPECT_TRUE(std::string(issuer.writer.errbuf).contains("not UTF-8")) << issuer.writer.errbuf;
 }
 
 TEST_F(EtcdAccess, LogsInWithLongToken)

@@ -110,6 +110,65 @@ TEST_F(SavedPolicies, InterruptedWriteLosesNoRecord)
     }
 }
 
+TEST_F(SavedPolicies, WindowsFileLosesNoRecord)
+{
+    std::string record = line("n1", 1);
+    write("\ufeff" + record.insert(record.size() - 1, "\r") + "\r\n");
+    int bad;
+    EXPECT_EQ(read(&bad), (std::map<std::string, uint64_t>{{"member/n1", 1}}));
+    EXPECT_EQ(bad, 0);
+}
+
+class PolicyFileText : public SavedPolicies
+{
+  protected:
+    /* Return the error message, or an empty string. */
+    std::string load()
+    {
+        char errbuf[SL_POLICY_FILE_ERRBUF_SIZE] = "";
+        int error;
+        json_decref(sl_policy_file_read(path.c_str(), &error, errbuf, sizeof(errbuf)));
+        return errbuf;
+    }
+    static std::string store(const std::string &record, int count)
+    {
+        std::string text = R"({"revision": 1, "facts": [)" + record;
+        for (int i = 1; i < count; i++)
+            text += "," + record;
+        return text + "]}";
+    }
+};
+
+TEST_F(PolicyFileText, AcceptsWindowsFileAndRefusesOtherText)
+{
+    write("\ufeff" + store("{}", 1) + "\r\n");
+    EXPECT_EQ(load(), "");
+    write("\xff\xfe{");
+    EXPECT_EQ(load(), "line 1: not UTF-8 text; save the file as UTF-8");
+    write("secret\n");
+    EXPECT_EQ(load(), "it is not JSON: line 1, column 6");
+}
+
+TEST_F(PolicyFileText, LimitsApplyBeforeParsing)
+{
+    for (const std::string &text : {store("{}", 32769), store("0", 500000)}) {
+        write(text);
+        EXPECT_EQ(load(), "it exceeds the limit of 32768 records");
+    }
+    ASSERT_EQ(truncate(path.c_str(), (64 << 20) + 1), 0);
+    EXPECT_EQ(load(), "the file exceeds the limit of 67108864 bytes");
+}
+
+TEST_F(PolicyFileText, WriterStopsAtTheLimitOfTheReader)
+{
+    json_t *root = json_loads(store(line(R"(a"{,,,,[)", 1), 32768).c_str(), 0, nullptr);
+    EXPECT_EQ(sl_policy_file_write(path.c_str(), root), 0);
+    json_array_append_new(json_object_get(root, "facts"), json_object());
+    EXPECT_EQ(sl_policy_file_write(path.c_str(), root), -EFBIG);
+    json_decref(root);
+    EXPECT_EQ(load(), "");
+}
+
 TEST_F(SavedPolicies, FileIsLockedAndPrivate)
 {
     int first = sl_saved_file_open(path.c_str());

@@ -201,6 +201,10 @@ class Kube(unittest.TestCase):
         self.raw_reply, self.raw_status = b"denied by\r\nthe proxy\n", 403
         self.assertIn("HTTP status 403: denied by the proxy;", next(line for line in self.start().stderr if "403" in line))
 
+    def test_a_token_saved_on_windows_is_the_same_token(self):
+        self.start(token="\ufefffirst\r\n")
+        self.assertEqual(self.writes.get(timeout=60)["token"], "Bearer first")
+
     def test_a_long_token_is_sent_whole(self):
         self.start(token="t" * 20000)
         self.assertEqual(len(self.writes.get(timeout=60)["token"]), len("Bearer ") + 20000)

@@ -44,6 +44,19 @@ TEST(EmbeddedOptions, ErrorNamesInvalidOption)
         {"a line in a name", "options.name", [](struct sl_node_options *o) { o->name = "a\nb"; }},
         {"Latin-1 in a zone", "options.zone",
          [](struct sl_node_options *o) { o->zone = "M\xfcnchen"; }},
+        {"a comment", "options.cluster has a stray ';'",
+         [](struct sl_node_options *o) { o->cluster = "lab ; new"; }},
+        {"quotes", "options.name has a stray '\"'",
+         [](struct sl_node_options *o) { o->name = "\"a\""; }},
+        {"a no-break space", "options.zone has an invisible character (U+00A0)",
+         [](struct sl_node_options *o) { o->zone = "east\u00a0"; }},
+        {"brackets", "options.neighbor_tag has a stray ']'",
+         [](struct sl_node_options *o) { o->neighbor_tag = "role=[hop]"; }},
+        {"a space", "options.neighbors has a leading or trailing space",
+         [](struct sl_node_options *o) {
+             static const char *const names[] = {"b", " c", nullptr};
+             o->neighbors = names;
+         }},
         {"no such profile", "lan, wan, fast, or metered",
          [](struct sl_node_options *o) { o->profile = "moon"; }},
         {"no way to send", "options.send", [](struct sl_node_options *o) { o->send = nullptr; }},

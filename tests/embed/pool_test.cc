@@ -211,6 +211,8 @@ TEST(MemberPool, RejectsInvalidOptions)
          {std::string("cache"), std::string("=cache"), "k" + longest_tag, longest_tag + "v"})
         EXPECT_EQ(-EINVAL, create(Filter(nullptr, tag.c_str()))) << tag;
     EXPECT_EQ(-EINVAL, create(Filter((longest_zone + "z").c_str(), nullptr)));
+    EXPECT_EQ(-EINVAL, create(Filter("east\u00a0", nullptr)));
+    EXPECT_EQ(-EINVAL, create(Filter(nullptr, "role=\"cache\"")));
     EXPECT_EQ(nullptr, pool) << "so that it can be destroyed";
 }
 

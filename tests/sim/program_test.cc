@@ -137,10 +137,11 @@ TEST_F(Program, InvalidScenarioExitsWith2)
     EXPECT_EQ(output, path + ":2: invalid duration 'fast'; expected a whole number and its unit "
                              "(us, ms, s, m, h), such as 200ms\n");
     EXPECT_EQ(run(SL_SIM_PROGRAM, "run /"), 2);
-    EXPECT_EQ(output, "/: Is a directory; expected a scenario file\n");
+    EXPECT_TRUE(output.starts_with("/: is a directory; ")) << output;
     write(kGood + std::string(1 << 20, '\n') + "crash");
     EXPECT_EQ(run(SL_SIM_PROGRAM, "run " + path), 2) << "and not without its end";
-    EXPECT_EQ(output, path + ": File too large; expected a scenario file\n");
+    EXPECT_EQ(output,
+              path + ": the file exceeds the limit of 1048576 bytes; expected a scenario file\n");
 }
 
 TEST_F(Program, UsageErrorIsOneLine)

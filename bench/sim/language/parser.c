@@ -20,7 +20,7 @@ void sim_tokenize_line(struct sim_parser *parser, const char *line, size_t lengt
     }
     memcpy(parser->text, line, length);
     parser->text[length] = '\0';
-    parser->text[strcspn(parser->text, "#\r")] = '\0';
+    parser->text[strcspn(parser->text, "#")] = '\0';
     char *rest = NULL;
     for (char *word = strtok_r(parser->text, " \t", &rest); word != NULL;
          word = strtok_r(NULL, " \t", &rest)) {

@@ -2,15 +2,20 @@
 #include "bench/sim/language/scenario.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "bench/sim/language/scenario_lines.h"
 #include "bench/sim/language/settings.h"
+#include "lib/base/errorf.h"
 #include "lib/host/macros.h"
 #include "lib/host/profile.h"
+#include "lib/text/lines.h"
 #include "lib/wire/identity.h"
+#include "ports/os/files/text_file.h"
 
 /* ---- duplicate node names, dual planes and ECMP ports ---- */
 
@@ -396,14 +401,10 @@ int sim_scenario_parse(struct sim_scenario *scenario, const char *path, const ch
     struct sim_parser parser = {.path = path, .errbuf = errbuf, .errbuf_size = errbuf_size};
     uint32_t lines[STATEMENTS] = {0};
     set_defaults(scenario, path);
-    for (;;) {
-        size_t length = strcspn(text, "\n");
-        parser.line++;
-        if (!parse_line(&parser, scenario, text, length, lines))
+    for (struct sl_lines line = {.next = text, .end = strchr(text, '\0')}; sl_lines_next(&line);) {
+        parser.line = line.number;
+        if (!parse_line(&parser, scenario, line.text, line.bytes, lines))
             return -EINVAL;
-        if (text[length] == '\0')
-            break;
-        text += length + 1;
     }
     return validate_scenario(&parser, scenario) ? 0 : -EINVAL;
 }
@@ -411,25 +412,18 @@ int sim_scenario_parse(struct sim_scenario *scenario, const char *path, const ch
 int sim_scenario_read(struct sim_scenario *scenario, const char *path, char *errbuf,
                       size_t errbuf_size)
 {
-    FILE *file = fopen(path, "r");
-    char *text = calloc(1, TEXT_BYTES_MAX + 1);
-    int error = file == NULL || text == NULL ? -errno : 0;
-    size_t length = error == 0 ? fread(text, 1, TEXT_BYTES_MAX, file) : 0;
-    if (error == 0 && ferror(file))
-        error = -errno;
-    if (error == 0 && getc(file) != EOF)
-        error = -EFBIG;
-    if (error == 0 && strlen(text) != length) {
-        snprintf(errbuf, errbuf_size, "%s: file contains a NUL byte, expected a scenario file",
-                 path);
-        error = -EINVAL;
-    } else if (error != 0) {
-        snprintf(errbuf, errbuf_size, "%s: %s; expected a scenario file", path, strerror(-error));
-    } else {
-        error = sim_scenario_parse(scenario, path, text, errbuf, errbuf_size);
-    }
-    if (file != NULL)
-        fclose(file);
+    char reason[SL_TEXT_FILE_ERRBUF_SIZE], *text = calloc(1, TEXT_BYTES_MAX + 1);
+    struct sl_lines lines;
+    const int fd = text != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    const ssize_t bytes =
+        sl_text_file_read(fd < 0 ? -errno : fd, text, TEXT_BYTES_MAX, reason, sizeof(reason));
+    int error =
+        bytes < 0 ? (int)bytes : sl_lines_open(&lines, text, (size_t)bytes, reason, sizeof(reason));
+    error = error == 0 ? sim_scenario_parse(scenario, path, text, errbuf, errbuf_size)
+                       : sl_errorf(-error, errbuf, errbuf_size, "%s: %s; expected a scenario file",
+                                   path, reason);
+    if (fd >= 0)
+        close(fd);
     free(text);
     return error;
 }

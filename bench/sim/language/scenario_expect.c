@@ -276,7 +276,7 @@ static void save_source_text(struct sim_expect *expect, const char *line, size_t
     const char *comment = memchr(line, '#', length);
     if (comment != NULL)
         length = (size_t)(comment - line);
-    while (length > 0 && strchr(" \t\r", line[length - 1]) != NULL)
+    while (length > 0 && strchr(" \t", line[length - 1]) != NULL)
         length--;
     while (length > 0 && strchr(" \t", *line) != NULL) {
         line++;

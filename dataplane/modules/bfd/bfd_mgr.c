@@ -15,6 +15,7 @@
 #include "ports/modules/bfd/registry.h"
 #include "ports/os/allocate.h"
 #include "ports/os/broker.h"
+#include "ports/os/files/text_file.h"
 #include "ports/os/log.h"
 #include "ports/os/plain_text.h"
 
@@ -145,39 +146,21 @@ void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *refusals,
 static const uint8_t auth_types[] = {SL_BFD_AUTH_NONE, SL_BFD_AUTH_SHA1,
                                      SL_BFD_AUTH_METICULOUS_SHA1};
 
-/* Read the password from the first line of the file. */
-static int read_password_file(const char *path, uint8_t key[SL_BFD_KEY_BYTES_MAX])
-{
-    /* Allow for a newline, a NUL, and one extra byte to detect an overlong password. */
-    char line[SL_BFD_KEY_BYTES_MAX + 3] = "";
-    const int fd = sl_broker_open_readonly(path);
-    if (fd < 0)
-        return fd;
-    const size_t bytes = read(fd, line, sizeof(line) - 1) > 0 ? strcspn(line, "\n") : 0;
-    close(fd);
-    int error = bytes == 0 ? -ENODATA : 0;
-    if (bytes > SL_BFD_KEY_BYTES_MAX)
-        error = -EMSGSIZE;
-    else
-        memcpy(key, line, bytes);
-    explicit_bzero(line, sizeof(line));
-    return error;
-}
-
 int sl_bfd_password_read(const struct sl_options_bfd *options, struct sl_bfd_auth *out)
 {
     struct sl_bfd_auth auth = {.type = auth_types[options->auth],
                                .key_id = (uint8_t)options->key_id};
-    int error =
-        auth.type == SL_BFD_AUTH_NONE ? 0 : read_password_file(options->password_file, auth.key);
-    if (error == 0)
+    char reason[SL_TEXT_FILE_ERRBUF_SIZE];
+    const int rc = auth.type == SL_BFD_AUTH_NONE
+                       ? 0
+                       : sl_password_file_read(options->password_file, auth.key,
+                                               SL_BFD_KEY_BYTES_MAX, reason, sizeof(reason));
+    if (rc >= 0)
         *out = auth;
     else
-        SL_LOG(SL_LOG_ERROR,
-               "bfd.password_file: %s: %s; the first line must be a password of 1 to %d bytes",
-               options->password_file, strerror(-error), SL_BFD_KEY_BYTES_MAX);
+        SL_LOG(SL_LOG_ERROR, "bfd.password_file: %s: %s", options->password_file, reason);
     explicit_bzero(&auth, sizeof(auth));
-    return error;
+    return SL_MIN(rc, 0);
 }
 
 /* ---- opening and closing ---- */

@@ -32,7 +32,7 @@ static const struct sl_option keys[SL_CHECK_KEYS] = {
            "With an https URL, whether to verify the server's certificate and name."),
     OPTION("command", STRING, command, 0, 255, NULL, "",
            "Shell command that must exit with status 0."),
-    OPTION("user", STRING, user, 0, 63, NULL, "",
+    OPTION("user", NAME, user, 0, 63, NULL, "",
            "User to run the check as. See CHECKS in starlingd(8) for the default."),
     OPTION("interval", DURATION, interval_ns, 0, UINT64_MAX, NULL, "1s",
            "Interval between runs of the check, from 50ms to 1h."),
@@ -49,7 +49,7 @@ static const struct sl_option keys[SL_CHECK_KEYS] = {
     OPTION(
         "scope", CHOICE, is_group_only, 0, 0, "node|group", "node",
         "What a failure affects: the whole node, or only the failover groups that list the check."),
-    OPTION("tag", STRING, tag, 0, SL_CHECK_TAG_SIZE - 1, NULL, "",
+    OPTION("tag", NAME, tag, 0, SL_CHECK_TAG_SIZE - 1, NULL, "",
            "Key of one of node.tags. A failure then removes the node only from the pools and lists "
            "that select this tag."),
 };

@@ -28,7 +28,7 @@ static const struct sl_option options[] = {
                       "failure within tens of milliseconds."),
     SL_OPTION("neighbors", "same_zone", CHOICE, fastprobe.same_zone, 0, 0, "no|yes", "no", NULL,
               "Also send fast probes to all members in this node's zone."),
-    SL_OPTION("neighbors", "tag", STRING, fastprobe.tag, 0, SL_FASTPROBE_TAG_BYTES_MAX, NULL, "",
+    SL_OPTION("neighbors", "tag", NAME, fastprobe.tag, 0, SL_FASTPROBE_TAG_BYTES_MAX, NULL, "",
               NULL, "Also send fast probes to members with this tag, such as role=router."),
     SL_OPTION("neighbors", "interval", DURATION, fastprobe.interval_ns, 0, UINT64_MAX, NULL, "10ms",
               NULL,

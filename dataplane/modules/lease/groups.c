@@ -13,7 +13,7 @@
 #include "dataplane/config/options_check.h"
 #include "lib/host/macros.h"
 #include "lib/modules/lease/aliases.h"
-#include "lib/wire/identity.h"
+#include "lib/text/names.h"
 
 /* ---- lists ---- */
 
@@ -33,6 +33,8 @@ static int parse_candidates(const char *text, void *field, char *errbuf, size_t 
             return sl_option_format_error(errbuf, errbuf_size,
                                           "cannot list more than %d candidates",
                                           SL_GROUP_CANDIDATES_MAX);
+        if (sl_name_check("a name", word, length, errbuf, errbuf_size) != 0)
+            return -EINVAL;
         if (colon != NULL &&
             (!sl_digits_parse(&end, &priority) || end != text || priority > PRIORITY_MAX))
             return sl_option_format_error(
@@ -56,6 +58,8 @@ static int parse_uplinks(const char *text, void *field, char *errbuf, size_t err
             return sl_option_format_error(errbuf, errbuf_size,
                                           "expected up to %d interfaces, such as eth0, eth1",
                                           SL_GROUP_UPLINKS);
+        if (sl_name_check("an interface", word, length, errbuf, errbuf_size) != 0)
+            return -EINVAL;
         memcpy(u->names[u->count++], word, length);
     }
     return 0;
@@ -77,6 +81,8 @@ static int parse_vips(int family, const char *text, struct sl_options_vips *vips
             if (word == NULL || length >= sizeof(last->interface) || memchr(word, '/', length))
                 return sl_option_format_error(errbuf, errbuf_size,
                                               "expected an interface after 'dev', such as eth1");
+            if (sl_name_check("an interface", word, length, errbuf, errbuf_size) != 0)
+                return -EINVAL;
             memcpy(last->interface, word, length);
             last = NULL;
             continue;
@@ -189,7 +195,7 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
                       "address only elects an owner, and other programs can act on the result."),
     SL_OPTION_OF_LIST("group", "address6", vips6, groups[0].vips, "", NULL,
                       "Virtual IPv6 addresses; see address."),
-    SL_OPTION("group", "interface", STRING, groups[0].interface, 0, 15, NULL, "", NULL,
+    SL_OPTION("group", "interface", NAME, groups[0].interface, 0, 15, NULL, "", NULL,
               "Kernel interface to add the addresses to. The node releases the group if this "
               "interface loses carrier. If empty, the node's poll-mode port answers ARP, neighbor "
               "discovery, and ping for the addresses."),
@@ -221,7 +227,7 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
     SL_OPTION_OF_LIST("group", "checks", checks, groups[0].checks, "", NULL,
                       "Names of [check NAME] sections. If any of these checks fails, the node "
                       "releases the group, even if no other candidate can take it."),
-    SL_OPTION("group", "table", STRING, leases[0].table, 0, SL_NAME_BYTES_MAX, NULL, "", NULL,
+    SL_OPTION("group", "table", NAME, leases[0].table, 0, SL_NAME_BYTES_MAX, NULL, "", NULL,
               "Name of a table of keys, such as sessions, that only the group's owner writes and "
               "that its other candidates replicate. Use the same name on all candidates."),
     SL_OPTION("group", "table_max_keys", NUMBER, leases[0].table_max_keys, 1, SL_TABLE_KEYS_MAX,
@@ -280,7 +286,7 @@ static int find_or_create_group(struct sl_options *o, const char *section, char 
 {
     const char *name = sl_section_instance_name(section, SECTION_KIND);
     uint32_t *count = &o->failover.group_count;
-    if (!sl_name_is_valid(name, strlen(name)) || name[strcspn(name, " \t")] != '\0')
+    if (name[0] == '\0' || name[strcspn(name, " \t")] != '\0')
         return sl_option_format_error(
             errbuf, errbuf_size,
             "a group needs a name without spaces, as in [group web]; options for "

@@ -9,6 +9,7 @@
 #include "lib/base/errorf.h"
 #include "lib/base/hex.h"
 #include "lib/base/secret_memory.h"
+#include "lib/text/lines.h"
 
 struct sl_cluster_key sl_cluster_key_from_secret(enum sl_suite suite,
                                                  const uint8_t secret[SL_SECRET_BYTES])
@@ -114,25 +115,11 @@ static enum sl_suite parse_suite(const char *text, size_t bytes)
     return SL_SUITE_NONE;
 }
 
-static size_t trim_whitespace(const char **text, size_t bytes)
-{
-    while (bytes > 0 && strchr(" \t\r", (*text)[bytes - 1]) != NULL)
-        bytes--;
-    while (bytes > 0 && strchr(" \t\r", **text) != NULL) {
-        (*text)++;
-        bytes--;
-    }
-    return bytes;
-}
-
 /* Return an error message, or NULL on success. Not inlined, so that its stack can be scrubbed. */
 static __attribute__((noinline)) const char *parse_line(const char *line, size_t bytes,
                                                         struct sl_key_ring *ring)
 {
     uint8_t secret[SL_SECRET_BYTES];
-    bytes = trim_whitespace(&line, bytes);
-    if (bytes == 0 || line[0] == '#')
-        return NULL;
     size_t suite_bytes = 0;
     while (suite_bytes < bytes && line[suite_bytes] != ' ' && line[suite_bytes] != '\t')
         suite_bytes++;
@@ -140,8 +127,9 @@ static __attribute__((noinline)) const char *parse_line(const char *line, size_t
     if (suite == SL_SUITE_NONE)
         return "unknown cipher suite: expected AES-128-GCM, AES-256-GCM or ChaCha20-Poly1305";
     const char *digits = line + suite_bytes;
-    const size_t digits_bytes = trim_whitespace(&digits, bytes - suite_bytes);
-    if (!sl_hex_decode(digits, digits_bytes, secret, sizeof(secret))) {
+    while (digits < line + bytes && (*digits == ' ' || *digits == '\t'))
+        digits++;
+    if (!sl_hex_decode(digits, (size_t)(line + bytes - digits), secret, sizeof(secret))) {
         explicit_bzero(secret, sizeof(secret));
         return "expected exactly 64 hexadecimal digits after the cipher suite name";
     }
@@ -159,15 +147,14 @@ static __attribute__((noinline)) const char *parse_line(const char *line, size_t
 int sl_key_ring_parse(const char *text, size_t bytes, struct sl_key_ring *ring, char *errbuf,
                       size_t errbuf_size)
 {
-    const char *end = text + bytes;
-    for (uint32_t number = 1; text < end; number++) {
-        const char *newline = memchr(text, '\n', (size_t)(end - text));
-        const char *line_end = newline != NULL ? newline : end;
-        const char *error = parse_line(text, (size_t)(line_end - text), ring);
+    struct sl_lines line;
+    if (sl_lines_open(&line, text, bytes, errbuf, errbuf_size) != 0)
+        return -EBADMSG;
+    while (sl_lines_next_entry(&line)) {
+        const char *error = parse_line(line.text, line.bytes, ring);
         sl_secret_scrub();
         if (error != NULL)
-            return sl_errorf(EBADMSG, errbuf, errbuf_size, "line %u: %s", number, error);
-        text = line_end + 1;
+            return sl_lines_reject(&line, error, errbuf, errbuf_size);
     }
     if (ring->count == 0)
         return sl_errorf(EBADMSG, errbuf, errbuf_size,

@@ -8,6 +8,7 @@
 #include "lib/base/errorf.h"
 #include "lib/base/hex.h"
 #include "lib/host/macros.h"
+#include "lib/text/lines.h"
 #include "lib/wire/identity.h"
 
 static const char *const kinds[] = {
@@ -152,48 +153,27 @@ static bool is_second_authority_header(const char *line, size_t length,
            kind == SL_CREDENTIAL_AUTHORITY;
 }
 
-struct line_reader {
-    const char *text, *next, *end;
-    size_t length;
-    uint32_t number;
-};
-
-/* Advance to the next line that is neither empty nor a comment. Return false at the end. */
-static bool read_line(struct line_reader *line)
-{
-    while (line->next < line->end) {
-        line->text = line->next;
-        const char *newline = memchr(line->text, '\n', (size_t)(line->end - line->text));
-        line->length = (size_t)((newline != NULL ? newline : line->end) - line->text);
-        line->next += line->length + 1;
-        line->number++;
-        if (line->length > 0 && *line->text != '#')
-            return true;
-    }
-    return false;
-}
-
 int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *out, char *errbuf,
                         size_t errbuf_size)
 {
-    struct line_reader line = {.next = text, .end = text + bytes};
+    struct sl_lines line;
     uint32_t seen = 0;
     memset(out, 0, sizeof(*out));
-    if (!read_line(&line))
+    if (sl_lines_open(&line, text, bytes, errbuf, errbuf_size) != 0)
+        return -EBADMSG;
+    if (!sl_lines_next_entry(&line))
         return sl_errorf(EBADMSG, errbuf, errbuf_size, "the credential is empty");
-    if (!parse_header(line.text, line.length, &out->kind))
-        return sl_errorf(EBADMSG, errbuf, errbuf_size,
-                         "line %u: unknown credential type or version", line.number);
-    while (read_line(&line)) {
-        if (seen != 0 && is_second_authority_header(line.text, line.length, out)) {
+    if (!parse_header(line.text, line.bytes, &out->kind))
+        return sl_lines_reject(&line, "unknown credential type or version", errbuf, errbuf_size);
+    while (sl_lines_next_entry(&line)) {
+        if (seen != 0 && is_second_authority_header(line.text, line.bytes, out)) {
             memcpy(out->earlier_key, out->key, sizeof(out->key));
             seen = 0;
             continue;
         }
-        const uint32_t bit = parse_field(line.text, line.length, out);
+        const uint32_t bit = parse_field(line.text, line.bytes, out);
         if (bit == 0 || (seen & bit) != 0)
-            return sl_errorf(EBADMSG, errbuf, errbuf_size, "line %u is malformed or duplicated",
-                             line.number);
+            return sl_lines_reject(&line, "malformed or duplicated field", errbuf, errbuf_size);
         seen |= bit;
     }
     out->certificate.signer_id = sl_signer_id(out->authority);

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Validation of the failover configuration. */
 #include <errno.h>
+#include <stdio.h>
 
 #include "lib/base/errorf.h"
 #include "lib/modules/lease/aliases.h"
 #include "lib/modules/lease/lease_private.h"
+#include "lib/text/names.h"
 
 #define QUORUM_VOTERS_MIN 3
 #define HOST_BLOCKERS ((2u << SL_GROUP_BLOCKER_APPLICATION) - (1u << SL_GROUP_BLOCKER_NO_CARRIER))
@@ -25,10 +27,17 @@ uint64_t sl_lease_duration_ns(const struct sl_config *config)
     return duration_ns != 0 ? duration_ns : sl_ownership_default_lease_ns(config->max_pause_ns);
 }
 
-static bool is_valid_name(const char name[SL_NAME_BYTES_MAX + 1])
+/* Check the name of an item, such as voter 2. `index` is 0-based. */
+static int check_name(const char name[SL_NAME_BYTES_MAX + 1], const char *item, uint32_t index,
+                      char *errbuf, size_t errbuf_size)
 {
+    char subject[48];
     const size_t bytes = strnlen(name, SL_NAME_BYTES_MAX + 1);
-    return bytes > 0 && bytes <= SL_NAME_BYTES_MAX && sl_name_is_valid(name, bytes);
+    snprintf(subject, sizeof(subject), "the name of %s %u", item, index + 1);
+    if (bytes == 0 || bytes > SL_NAME_BYTES_MAX)
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "%s must have 1 to %d bytes", subject,
+                         SL_NAME_BYTES_MAX);
+    return sl_name_check(subject, name, bytes, errbuf, errbuf_size);
 }
 
 static int check_voters(const struct sl_failover_voters *voters, char *errbuf, size_t errbuf_size)
@@ -41,8 +50,8 @@ static int check_voters(const struct sl_failover_voters *voters, char *errbuf, s
                          "invalid voters_version %u: expected an integer from 1 to 65535",
                          voters->version);
     for (uint32_t i = 0; i < voters->count; i++) {
-        if (!is_valid_name(voters->names[i]))
-            return sl_errorf(EINVAL, errbuf, errbuf_size, "voter %u has an invalid name", i + 1);
+        if (check_name(voters->names[i], "voter", i, errbuf, errbuf_size) != 0)
+            return -EINVAL;
         for (uint32_t k = 0; k < i; k++) {
             if (strcmp(voters->names[i], voters->names[k]) == 0)
                 return sl_errorf(EINVAL, errbuf, errbuf_size, "voter '%s' is listed twice",
@@ -59,9 +68,9 @@ static int check_candidates(const struct sl_group_config *group, char *errbuf, s
                          "group '%s' has %u candidates; expected 1 to %d", group->name,
                          group->candidate_count, SL_GROUP_CANDIDATES_MAX);
     for (uint32_t i = 0; i < group->candidate_count; i++) {
-        if (!is_valid_name(group->candidates[i].name))
-            return sl_errorf(EINVAL, errbuf, errbuf_size,
-                             "group '%s' has an invalid name for candidate %u", group->name, i + 1);
+        char reason[SL_NAME_ERRBUF_SIZE];
+        if (check_name(group->candidates[i].name, "candidate", i, reason, sizeof(reason)) != 0)
+            return sl_errorf(EINVAL, errbuf, errbuf_size, "group '%s': %s", group->name, reason);
         for (uint32_t k = 0; k < i; k++) {
             if (strcmp(group->candidates[i].name, group->candidates[k].name) == 0)
                 return sl_errorf(EINVAL, errbuf, errbuf_size,
@@ -83,8 +92,8 @@ static int check_group(const struct sl_failover_config *config, uint32_t index, 
                        size_t errbuf_size)
 {
     const struct sl_group_config *group = &config->groups[index];
-    if (!is_valid_name(group->name))
-        return sl_errorf(EINVAL, errbuf, errbuf_size, "group %u has an invalid name", index + 1);
+    if (check_name(group->name, "group", index, errbuf, errbuf_size) != 0)
+        return -EINVAL;
     for (uint32_t k = 0; k < index; k++) {
         if (strcmp(group->name, config->groups[k].name) == 0)
             return sl_errorf(EINVAL, errbuf, errbuf_size, "group '%s' is defined twice",
@@ -109,9 +118,8 @@ static int check_table(const struct sl_failover_config *config, uint32_t index, 
                        size_t errbuf_size)
 {
     const struct sl_group_config *group = &config->groups[index];
-    if (!is_valid_name(group->table))
-        return sl_errorf(EINVAL, errbuf, errbuf_size, "group '%s' has an invalid table name",
-                         group->name);
+    if (check_name(group->table, "the table of group", index, errbuf, errbuf_size) != 0)
+        return -EINVAL;
     for (uint32_t k = 0; k < index; k++) {
         if (strcmp(group->table, config->groups[k].table) == 0)
             return sl_errorf(EINVAL, errbuf, errbuf_size,

@@ -52,6 +52,7 @@ libsl_ports_base = static_library('sl_ports_base', files(
     '../../os/files/disk_thread.c',
     '../../os/files/key_file.c',
     '../../os/files/lock_file.c',
+    '../../os/files/text_file.c',
     '../../os/icmp/ping.c',
     '../../os/icmp/udp_errors.c',
     '../../os/local_peer.c',

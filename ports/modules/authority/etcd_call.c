@@ -7,10 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "ports/management/control/json.h"
-#include "ports/os/broker.h"
+#include "ports/os/files/text_file.h"
 #include "ports/os/libcurl.h"
 #include "ports/os/plain_text.h"
 
@@ -208,27 +207,21 @@ json_t *sl_etcd_encode_u64(uint64_t number)
 
 #define PASSWORD_BYTES 256
 
-/* Read the file's first line into `out`, which must be zeroed. */
-static int read_password(const char *path, char out[PASSWORD_BYTES])
-{
-    const int fd = sl_broker_open_readonly(path);
-    if (fd < 0)
-        return fd;
-    const bool is_read = read(fd, out, PASSWORD_BYTES - 1) > 0;
-    close(fd);
-    out[strcspn(out, "\n")] = '\0';
-    return is_read ? 0 : -ENODATA;
-}
-
 int sl_etcd_login_begin(struct sl_etcd_call *call, struct sl_http *http, const char *server,
                         const struct sl_authority_store *store)
 {
-    char password[PASSWORD_BYTES] = "";
-    int error = read_password(store->password_file, password);
-    if (error == 0)
-        error =
-            sl_etcd_call_begin(call, http, server, "/v3/auth/authenticate", NULL,
-                               json_pack("{s:s, s:s}", "name", store->user, "password", password));
+    char password[PASSWORD_BYTES] = "", reason[SL_TEXT_FILE_ERRBUF_SIZE],
+         failure[SL_HTTP_ERRBUF_SIZE];
+    if (sl_password_file_read(store->password_file, password, sizeof(password) - 1, reason,
+                              sizeof(reason)) < 0) {
+        snprintf(failure, sizeof(failure), "password file %.100s: %s", store->password_file,
+                 reason);
+        call->end(call->context, failure);
+        return 0;
+    }
+    const int error =
+        sl_etcd_call_begin(call, http, server, "/v3/auth/authenticate", NULL,
+                           json_pack("{s:s, s:s}", "name", store->user, "password", password));
     explicit_bzero(password, sizeof(password));
     return error;
 }

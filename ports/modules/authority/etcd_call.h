@@ -68,8 +68,8 @@ json_t *sl_etcd_encode_u64(uint64_t number);
 /* ---- Password authentication ---- */
 
 /*
- * Start a login with the password in the store's password file. Return 0, or -errno if the file
- * cannot be read or the call cannot be started.
+ * Start a login with the password in the store's password file. If the file is unusable, call `end`
+ * at once. Return 0, or -errno if the call cannot be started.
  */
 int sl_etcd_login_begin(struct sl_etcd_call *call, struct sl_http *http, const char *server,
                         const struct sl_authority_store *store);

@@ -12,42 +12,78 @@
 #include <unistd.h>
 
 #include "lib/base/errorf.h"
+#include "lib/host/macros.h"
 #include "lib/modules/authority/policy.h"
+#include "lib/text/lines.h"
 #include "ports/management/control/json.h"
 #include "ports/os/broker.h"
+#include "ports/os/files/text_file.h"
 
-json_t *sl_policy_file_read(const char *path, int *error, char *errbuf, size_t errbuf_size)
+#define VALUES_PER_RECORD 10 /* a record and its 8 fields, and one to spare */
+
+/* Count records and values without parsing, because each costs far more memory than its text. */
+static bool has_too_many_records(const char *text, size_t bytes)
 {
-    json_error_t parse_error;
-    int fd = sl_broker_open_readonly(path);
-    *error = fd < 0 ? fd : -EBADMSG;
-    if (fd < 0) {
-        snprintf(errbuf, errbuf_size, "%s", strerror(-*error));
+    size_t objects = 0, values = 0;
+    bool is_in_string = false;
+    for (size_t at = 0; at < bytes; at += text[at] == '\\' ? 2 : 1) {
+        is_in_string ^= text[at] == '"';
+        objects += !is_in_string && text[at] == '{';
+        values += !is_in_string && (text[at] == ',' || text[at] == '[');
+    }
+    return objects > 1 + SL_POLICY_FILE_RECORDS_MAX ||
+           values > VALUES_PER_RECORD * SL_POLICY_FILE_RECORDS_MAX;
+}
+
+static json_t *parse_store(const char *text, size_t bytes, char *errbuf, size_t errbuf_size)
+{
+    struct sl_lines first;
+    json_error_t error;
+    if (sl_lines_open(&first, text, bytes, errbuf, errbuf_size) != 0)
+        return NULL;
+    if (has_too_many_records(text, bytes)) {
+        snprintf(errbuf, errbuf_size, "it exceeds the limit of %d records",
+                 SL_POLICY_FILE_RECORDS_MAX);
         return NULL;
     }
-    json_t *root = json_loadfd(fd, 0, &parse_error);
-    close(fd);
-    if (root == NULL) {
-        snprintf(errbuf, errbuf_size, "it is not JSON: %.200s, line %d", parse_error.text,
-                 parse_error.line);
-        return NULL;
-    }
+    sl_lines_next(&first); /* skips a byte order mark */
+    json_t *root = json_loadb(first.text, (size_t)(first.end - first.text), 0, &error);
     if (json_is_array(json_object_get(root, "facts")) &&
-        json_is_integer(json_object_get(root, "revision"))) {
-        *error = 0;
+        json_is_integer(json_object_get(root, "revision")))
         return root;
-    }
-    snprintf(errbuf, errbuf_size, "the \"revision\" field or the \"facts\" array is missing");
+    if (root == NULL) /* error.text would quote the file, which may be a secret given by mistake */
+        snprintf(errbuf, errbuf_size, "it is not JSON: line %d, column %d", error.line,
+                 error.column);
+    else
+        snprintf(errbuf, errbuf_size, "the \"revision\" field or the \"facts\" array is missing");
     json_decref(root);
     return NULL;
 }
 
+json_t *sl_policy_file_read(const char *path, int *error, char *errbuf, size_t errbuf_size)
+{
+    char *text = malloc(SL_POLICY_FILE_BYTES);
+    const int fd = text != NULL ? sl_broker_open_readonly(path) : -ENOMEM;
+    const ssize_t bytes = sl_text_file_read(fd, text, SL_POLICY_FILE_BYTES, errbuf, errbuf_size);
+    if (fd >= 0)
+        close(fd);
+    json_t *root = bytes >= 0 ? parse_store(text, (size_t)bytes, errbuf, errbuf_size) : NULL;
+    free(text);
+    *error = root != NULL ? 0 : bytes >= 0 || bytes == -EFBIG ? -EBADMSG : (int)bytes;
+    return root;
+}
+
 static int write_and_sync(int fd, const json_t *root)
 {
-    errno = 0;
-    bool is_written = json_dumpfd(root, fd, JSON_INDENT(1)) == 0 && write(fd, "\n", 1) == 1 &&
-                      fchmod(fd, 0644) == 0 && fsync(fd) == 0;
-    return is_written ? 0 : errno != 0 ? -errno : -EIO;
+    char *text = json_dumps(root, JSON_INDENT(1));
+    const size_t bytes = text != NULL ? strlen(text) : 0;
+    int error = text != NULL ? 0 : -ENOMEM;
+    if (bytes >= SL_POLICY_FILE_BYTES || has_too_many_records(text, bytes))
+        error = -EFBIG;
+    if (error == 0 && (dprintf(fd, "%s\n", text) < 0 || fchmod(fd, 0644) != 0 || fsync(fd) != 0))
+        error = -errno;
+    free(text);
+    return error;
 }
 
 int sl_policy_file_write(const char *path, const json_t *root)
@@ -210,25 +246,18 @@ int sl_saved_policies_read(int fd, const struct sl_authority_store *store,
                            void *context)
 {
     struct sl_policy policy;
-    char *line = NULL;
-    size_t capacity = 0;
-    ssize_t bytes;
-    int bad = 0, copy = dup(fd);
-    FILE *file = copy < 0 ? NULL : fdopen(copy, "r");
-    if (file == NULL) {
-        int error = errno;
-        if (copy >= 0)
-            close(copy);
-        return -error;
-    }
-    while ((bytes = getline(&line, &capacity, file)) > 0) {
-        if (parse_cached_record(line, (size_t)bytes, store, &policy))
+    char *text = malloc(SL_POLICY_FILE_BYTES);
+    if (text == NULL)
+        return -ENOMEM;
+    const ssize_t bytes = sl_text_file_read(fd, text, SL_POLICY_FILE_BYTES, NULL, 0);
+    struct sl_lines line = {.next = text, .end = text + SL_MAX(bytes, 0)};
+    int bad = 0;
+    while (sl_lines_next(&line)) {
+        if (parse_cached_record(line.text, line.bytes, store, &policy))
             on_policy(context, &policy);
         else
-            bad += bytes > 1;
+            bad += line.bytes > 0;
     }
-    bad = ferror(file) != 0 ? -EIO : bad;
-    free(line);
-    fclose(file);
-    return bad;
+    free(text);
+    return bytes < 0 ? (int)bytes : bad;
 }

@@ -16,6 +16,7 @@
 
 #include <jansson.h>
 
+#include "lib/host/limits.h"
 #include "lib/modules/authority/policy_api.h"
 #include "ports/modules/authority/store.h"
 
@@ -24,13 +25,21 @@ __BEGIN_DECLS
 #define SL_POLICY_FILE_ERRBUF_SIZE 400 /* bytes for the longest error message */
 
 /*
+ * Limits of a file store, which bound the time and memory that it costs to parse. They leave space
+ * for more records than any node can hold. The size limit also applies to the local cache.
+ */
+#define SL_POLICY_FILE_RECORDS_MAX (2 * SL_POLICIES_MAX)
+#define SL_POLICY_FILE_BYTES       (64u << 20)
+
+/*
  * Read a file store, and return its root object, which has an integer "revision" and the record
  * array "facts". On failure, return NULL, with a message in `errbuf` and -errno in *error.
  */
 json_t *sl_policy_file_read(const char *path, int *error, char *errbuf, size_t errbuf_size);
 
 /*
- * Atomically replace or create the file. The caller must exclude other writers. Return 0 or -errno.
+ * Atomically replace or create the file. The caller must exclude other writers. Return 0, -EFBIG if
+ * the file would exceed its limits, or another -errno.
  */
 int sl_policy_file_write(const char *path, const json_t *root);
 

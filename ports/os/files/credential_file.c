@@ -11,8 +11,8 @@
 #include "lib/base/errorf.h"
 #include "lib/base/secret_memory.h"
 #include "ports/os/broker.h"
-#include "ports/os/files/directory_error.h"
 #include "ports/os/files/key_file.h"
+#include "ports/os/files/text_file.h"
 
 /*
  * Return the permission bits that a credential file must not have. Other users must not read a
@@ -36,7 +36,7 @@ static int check_file(const char *path, enum sl_credential_kind kind, int fd, ch
         return sl_errorf(errno, errbuf, errbuf_size, "%s: %s", path, strerror(errno));
     if (S_ISDIR(file.st_mode))
         return sl_errorf(EISDIR, errbuf, errbuf_size, "%s: " SL_EISDIR_TEXT, path);
-    if (!S_ISREG(file.st_mode) || file.st_size > SL_CREDENTIAL_BYTES)
+    if (!S_ISREG(file.st_mode))
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "%s: not a valid %s; create one with `starling cert`", path,
                          sl_credential_kind_name(kind));
@@ -56,10 +56,11 @@ static int read_file(const char *path, enum sl_credential_kind kind, int fd,
     int error = check_file(path, kind, fd, errbuf, errbuf_size);
     if (error != 0)
         return error;
-    ssize_t bytes = read(fd, text, sizeof(text));
-    if (bytes < 0)
-        return sl_errorf(errno, errbuf, errbuf_size, "%s: %s", path, strerror(errno));
-    error = sl_credential_parse(text, (size_t)bytes, out, parse_error, sizeof(parse_error));
+    const ssize_t bytes =
+        sl_text_file_read(fd, text, sizeof(text), parse_error, sizeof(parse_error));
+    error = bytes < 0
+                ? (int)bytes
+                : sl_credential_parse(text, (size_t)bytes, out, parse_error, sizeof(parse_error));
     explicit_bzero(text, sizeof(text));
     if (error != 0)
         return sl_errorf(-error, errbuf, errbuf_size,

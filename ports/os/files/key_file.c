@@ -5,7 +5,7 @@
 #include "lib/base/hex.h"
 #include "lib/base/secret_memory.h"
 #include "lib/crypto/seal/key_ring.h"
-#include "ports/os/files/directory_error.h"
+#include "ports/os/files/text_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -60,7 +60,7 @@ static int report_read_error(const char *path, int error, char *errbuf)
 static int check_file(const char *path, const struct stat *file, const struct sl_key_user *user,
                       char *errbuf)
 {
-    if (!S_ISREG(file->st_mode) || file->st_size > SL_KEY_FILE_BYTES)
+    if (!S_ISREG(file->st_mode))
         return report_read_error(path, S_ISDIR(file->st_mode) ? EISDIR : EINVAL, errbuf);
     if (user != NULL && file->st_uid != user->uid && file->st_uid != 0)
         return sl_errorf(EPERM, errbuf, SL_KEY_FILE_ERRBUF_SIZE,
@@ -78,11 +78,11 @@ static int check_file(const char *path, const struct stat *file, const struct sl
 static int read_keys(const char *path, int fd, struct sl_key_ring *ring, char *errbuf)
 {
     char text[SL_KEY_FILE_BYTES], parse_error[SL_KEY_FILE_ERRBUF_SIZE / 2];
-    const ssize_t bytes = read(fd, text, sizeof(text));
-    if (bytes < 0)
-        return report_read_error(path, errno, errbuf);
+    const ssize_t bytes =
+        sl_text_file_read(fd, text, sizeof(text), parse_error, sizeof(parse_error));
     const int error =
-        sl_key_ring_parse(text, (size_t)bytes, ring, parse_error, sizeof(parse_error));
+        bytes < 0 ? (int)bytes
+                  : sl_key_ring_parse(text, (size_t)bytes, ring, parse_error, sizeof(parse_error));
     explicit_bzero(text, sizeof(text));
     if (error == 0)
         return 0;

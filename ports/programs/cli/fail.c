@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "lib/text/names.h"
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/fail.h"
 #include "ports/programs/cli/text.h"
@@ -49,6 +50,13 @@ void sl_cli_usage(const struct sl_cli *cli, const char *format, ...)
     /* Skip the exit handlers: a leak checker would report the options parsed so far. */
     fflush(NULL);
     _Exit(SL_CLI_USAGE);
+}
+
+void sl_cli_check_name(const struct sl_cli *cli, const char *option, const char *name)
+{
+    char errbuf[SL_NAME_ERRBUF_SIZE];
+    if (sl_name_check(option, name, strlen(name), errbuf, sizeof(errbuf)) != 0)
+        sl_cli_usage(cli, "%s", errbuf);
 }
 
 int sl_cli_fail(const struct sl_cli *cli, enum sl_cli_exit code, const char *format, ...)

@@ -126,6 +126,16 @@ sl_member_order sl_member_find_comparator(const char *word)
 
 /* ---- Fetching ---- */
 
+/* Check a pattern like a name, but allow its wildcards and character classes. */
+static json_t *parse_glob(const struct sl_cli *cli, const char *option, const char *glob)
+{
+    char *name = strdupa(glob);
+    for (char *at = name; (at = strpbrk(at, "*?[]")) != NULL;)
+        *at = 'x';
+    sl_cli_check_name(cli, option, name);
+    return sl_json_from_text(glob);
+}
+
 bool sl_member_parse_filter_option(const struct sl_cli *cli, int opt, json_t *filter)
 {
     json_t *tags = json_object_get(filter, "tags");
@@ -143,15 +153,16 @@ bool sl_member_parse_filter_option(const struct sl_cli *cli, int opt, json_t *fi
         json_object_set_new(filter, "up", json_true());
         break;
     case 'z':
+        sl_cli_check_name(cli, "--zone", optarg);
         json_object_set_new(filter, "zone", sl_json_from_text(optarg));
         break;
     case 'n':
-        json_object_set_new(filter, "name", sl_json_from_text(optarg));
+        json_object_set_new(filter, "name", parse_glob(cli, "--name", optarg));
         break;
     case 'T':
         if (json_array_size(tags) == SL_CONTROL_TAGS_MAX)
             sl_cli_usage(cli, "--tag can be used at most %d times", SL_CONTROL_TAGS_MAX);
-        json_array_append_new(tags, sl_json_from_text(optarg));
+        json_array_append_new(tags, parse_glob(cli, "--tag", optarg));
         break;
     default:
         return false;

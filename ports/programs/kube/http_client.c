@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "lib/starling/sizes.h"
+#include "ports/os/files/text_file.h"
 #include "ports/os/libcurl.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
@@ -58,16 +59,18 @@ int sl_kube_client_open(struct sl_kube_client *client, const char *account)
 }
 
 /* Reads the token for each request, because the kubelet renews it. */
-static void load_bearer_token(const struct sl_kube_client *client)
+static void load_bearer_token(struct sl_kube_client *client)
 {
-    char *token = NULL;
-    FILE *file = fopen(client->token_path, "re");
-    if (file == NULL)
+    char token[SL_PASSWORD_FILE_BYTES + 1] = "", reason[SL_TEXT_FILE_ERRBUF_SIZE];
+    if (client->token_path[0] == '\0')
         return;
-    if (fscanf(file, "%ms", &token) == 1)
+    const int rc =
+        sl_password_file_read(client->token_path, token, sizeof(token) - 1, reason, sizeof(reason));
+    if (rc > 0)
         curl_easy_setopt(client->curl, CURLOPT_XOAUTH2_BEARER, token);
-    free(token);
-    fclose(file);
+    else if (rc != client->token_result)
+        SL_LOG(SL_LOG_WARNING, "%s: %s", client->token_path, reason);
+    client->token_result = rc;
 }
 
 /* Set client->status and client->reason. Returns the parsed response, or NULL. */

@@ -14,6 +14,7 @@ struct sl_kube_client {
     CURL *curl;
     char origin[128];
     char token_path[PATH_MAX];  /* bearer token file; empty to send no token */
+    int token_result;           /* of the last read, so that a lasting error is logged once */
     struct sl_kube_limit limit; /* rate limiter for callers; paused on 429 and 5xx */
     long status;                /* HTTP status of the last request, or 0 if the transfer failed */
     bool is_malformed;          /* the last response had a 2xx status but was not JSON */

@@ -52,6 +52,14 @@ TEST_F(DaemonRestart, DrainStateSurvivesCrashAndShutdown)
     EXPECT_EQ(run_cli("health"), "State: serving\n");
 }
 
+TEST_F(DaemonRestart, StateFileSavedOnWindowsKeepsDrain)
+{
+    std::ofstream(saved()) << "\ufeffservice draining\r\n";
+    start();
+    ASSERT_TRUE(wait_for_log("is up")) << log_text;
+    EXPECT_EQ(run_cli("health"), "State: draining\n");
+}
+
 TEST_F(DaemonRestart, MaintenanceExpiresWhileNodeIsDown)
 {
     const long long now_s = time(nullptr);

@@ -101,6 +101,23 @@ TEST_F(Cli, TagsReplaceSendsOneTagPerLine)
     EXPECT_EQ(fake_.tags, "");
 }
 
+TEST_F(Cli, FlagWithStrayTextIsRefused)
+{
+    serve();
+    for (const std::vector<std::string> &words :
+         {std::vector<std::string>{"members", "--zone", "east;"},
+          {"members", "--name", "n*;"},
+          {"members", "--tag", "role=web;"},
+          {"kv", "aggregate", "load", "--zone", "east;"},
+          {"policy", "revoke", "n1", "--cluster", "lab;"},
+          {"cert", "sign", "c", "--authority", "a", "--key", "k", "--cluster", "lab", "--name",
+           "n1;"}}) {
+        EXPECT_EQ(run(words), 2) << words[0];
+        EXPECT_NE(err_.find("has a stray ';'"), std::string::npos) << err_;
+    }
+    EXPECT_EQ(run({"members", "--name", "[mn]*[12]", "--tag", "role=*"}), 0) << err_;
+}
+
 TEST_F(Cli, TagsRejectsInvalidArguments)
 {
     serve();
@@ -112,7 +129,8 @@ TEST_F(Cli, TagsRejectsInvalidArguments)
         {{"replace", ","}, "no tags found: expected KEY=VALUE, or '' to remove all tags"},
         {{"replace", "=1"}, "invalid tag '=1': expected key=value pairs, separated by commas"},
         {{"replace", "a=1", "b=1,a=2"}, "duplicate tag 'a'"},
-        {{"replace", "a=1\n2"}, "the tag 'a' has a control character; remove it"},
+        {{"replace", "a=1\n2"}, "a tag has an invisible character (U+000A); remove it"},
+        {{"replace", "role=\"web\""}, "a tag has a stray '\"' (U+0022); remove it"},
         {{"replace", "a=1", "k=" + std::string(SL_TAGS_BYTES_MAX - 5, 'v')},
          "the tags have more than 256 bytes; shorten or drop some"},
         {{"replace", std::string(SL_TAG_KEY_BYTES_MAX + 1, 'k') + "=1"},

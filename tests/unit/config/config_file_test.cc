@@ -57,28 +57,67 @@ TEST_F(ConfigFile, LastLineNeedsNoNewline)
 
 TEST_F(ConfigFile, SyntaxErrorGivesLineNumber)
 {
+    const std::string hint = "; comments start with '#', not ';'";
     EXPECT_EQ(read("[a]\n\nnonsense\n"), -EINVAL);
-    EXPECT_EQ(last_error(), "FILE:3: expected 'key = value' or '[section]', found 'nonsense'");
+    EXPECT_EQ(last_error(), "FILE:3: expected 'key = value' or '[section]'" + hint);
     EXPECT_EQ(read("[a]\n= 5\n"), -EINVAL);
-    EXPECT_EQ(last_error(), "FILE:2: expected 'key = value' or '[section]', found '= 5'");
+    EXPECT_EQ(last_error(), "FILE:2: expected 'key = value' or '[section]'" + hint);
     EXPECT_EQ(read("[a\n"), -EINVAL);
-    EXPECT_EQ(last_error(), "FILE:1: missing ']' at the end of the section header");
+    EXPECT_EQ(last_error(), "FILE:1: missing ']' at the end of the section header" + hint);
     EXPECT_EQ(read("[]\n"), -EINVAL);
     EXPECT_EQ(last_error(),
               "FILE:1: invalid section header: expected a name of 1 to 63 bytes, as in [port]");
     EXPECT_EQ(read("k = v\n"), -EINVAL);
     EXPECT_EQ(last_error(),
-              "FILE:1: option 'k' is outside any section; move it below a header such as [node]");
+              "FILE:1: the option is outside any section; move it below a header such as [node]");
 }
 
-TEST_F(ConfigFile, RejectsBinaryDataAndOverlongLines)
+TEST_F(ConfigFile, LineEndsAndByteOrderMarksMakeNoDifference)
 {
-    EXPECT_EQ(read(std::string("[a]\nk = \0v\n", 10)), -EINVAL);
-    EXPECT_EQ(last_error(),
-              "FILE:2: line exceeds 4096 bytes or contains binary data; check the file path");
-    EXPECT_EQ(read("[a]\nk = " + std::string(5000, 'x') + "\n"), -EINVAL);
-    EXPECT_EQ(last_error(),
-              "FILE:2: line exceeds 4096 bytes or contains binary data; check the file path");
+    for (const char *text :
+         {"# c\r\n[a]\r\nk = v\r\n", "# c\r[a]\rk = v\r", "\ufeff# c\n\ufeff[a]\nk = v"}) {
+        EXPECT_EQ(read(text), 0) << last_error();
+        EXPECT_EQ(seen_, "3 a.k=v|");
+    }
+}
+
+TEST_F(ConfigFile, OtherEncodingsAreRefusedBeforeAnyEntry)
+{
+    using namespace std::string_literals;
+    for (const std::string &line : {"k = \0v"s, "# K\xf6ln"s, "\xff\xfek\0=\0"s, "k = \xe2\x80"s}) {
+        EXPECT_EQ(read("[a]\nj = 1\n" + line), -EBADMSG);
+        EXPECT_EQ(last_error(),
+                  "FILE: cannot read: line 3: not UTF-8 text; save the file as UTF-8");
+        EXPECT_EQ(seen_, "");
+    }
+}
+
+TEST_F(ConfigFile, LinesAndFilesHaveLimits)
+{
+    EXPECT_EQ(read("[a]\nk=" + std::string(4094, 'x') + "\r\n"), 0) << last_error();
+    EXPECT_EQ(read("[a]\nk=" + std::string(4095, 'x') + "\n"), -EINVAL);
+    EXPECT_EQ(last_error(), "FILE:2: line exceeds 4096 bytes; check the file path");
+    EXPECT_EQ(read(std::string(1 << 20, '\n')), 0) << last_error();
+    EXPECT_EQ(read("[a]\nk=v" + std::string(1 << 20, '\n')), -EFBIG);
+    EXPECT_NE(last_error().find("exceeds the limit of 1048576 bytes"), std::string::npos);
+    EXPECT_EQ(seen_, "");
+}
+
+TEST_F(ConfigFile, ErrorDoesNotQuoteASecretGivenByMistake)
+{
+    for (const char *text : {"AES-128-GCM 5ec4e7\n", "5ec4e7\n", "5ec4e7==\n", "5ec4e7='\n"}) {
+        EXPECT_EQ(read(text), -EINVAL);
+        EXPECT_EQ(last_error().find("5ec4e7"), std::string::npos) << last_error();
+    }
+}
+
+TEST_F(ConfigFile, SyntaxErrorNamesInvisibleCharacter)
+{
+    for (const char *text :
+         {"[a]\u00a0", "\u00a0[a]", "[a\u00a0]", "[a]\nk\u00a0= v", "[a]\n\u00a0"}) {
+        EXPECT_EQ(read(text), -EINVAL) << text;
+        EXPECT_NE(last_error().find("(U+00A0); remove it"), std::string::npos) << last_error();
+    }
 }
 
 TEST_F(ConfigFile, StopsWhenCallbackFails)

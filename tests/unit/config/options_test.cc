@@ -102,6 +102,66 @@ TEST_F(Options, RejectsNamesWithSurroundingSpaces)
     EXPECT_EQ(load(kMinimalConfig, {"--node.name=a b"}), 0) << last_error();
 }
 
+TEST_F(Options, StrayTextNeverBecomesAName)
+{
+    const std::string group = "[failover]\nvoters = n\n[group g]\nrequire_quorum = no\n";
+    // Each place has @ where a name goes.
+    const std::string places[] = {
+        "--cluster.name=@",
+        "--node.name=@",
+        "--node.zone=@",
+        "--node.tags=a=b, role=@",
+        "--neighbors.members=a, @",
+        "--neighbors.tag=role=@",
+        "--failover.voters=n, a, @",
+        "--hook.queries=a, @",
+        group + "candidates = n, @",
+        group + "candidates = n\ntable = \"@\"",
+        group + "candidates = n\nuplinks = eth0, @",
+        "[group @]",
+    };
+    const std::pair<const char *, const char *> strays[] = {
+        {"x ; odd", "';'"},     {"x;", "';'"},          {"\"x\"", "'\"'"},
+        {"'x'", "U+0027"},      {"“x”", "U+201C"},      {"<x>", "'>'"},
+        {"${x}", "'}'"},        {"(x)", "'('"},         {"x // why", "'/'"},
+        {"x# why", "'#'"},      {"x\u00a0", "U+00A0"},  {"x\u00a0y", "U+00A0"},
+        {"x\u200by", "U+200B"}, {"x\u00ady", "U+00AD"}, {"x\u200e", "U+200E"},
+        {"\ufeffx", "U+FEFF"},  {"[x]", "stray '"},
+    };
+    for (const std::string &place : places) {
+        for (const auto &[text, character] : strays) {
+            const std::string input = std::string(place).replace(place.find('@'), 1, text);
+            const int rc =
+                input[0] == '-' ? load(kMinimalConfig, {input}) : load(kMinimalConfig + input);
+            EXPECT_EQ(rc, -EINVAL) << input;
+            const std::string error = last_error();
+            EXPECT_TRUE(error.contains(character) && error.contains("; remove it"))
+                << input << ": " << error;
+        }
+    }
+}
+
+TEST_F(Options, QuotedOrBracketedListIsRefused)
+{
+    for (const char *list :
+         {R"("a", "b", "n")", "[a, b, n]", "{a, b, n}", "(a, b, n)", "- a - b - n", "a, \"b, n"}) {
+        EXPECT_EQ(load(kMinimalConfig + std::string("[failover]\nvoters = ") + list), -EINVAL);
+        EXPECT_NE(last_error().find("has a stray"), std::string::npos) << last_error();
+    }
+}
+
+TEST_F(Options, PunctuationInsideANameIsKept)
+{
+    for (const std::string name :
+         {"old node2", "o'hare", "rack#3", "eu/west_1.a:b", "東京", "Portland, OR"}) {
+        ASSERT_EQ(load(kMinimalConfig, {"--node.zone=" + name}), 0) << last_error();
+        EXPECT_EQ(o_->config.zone, name);
+    }
+    ASSERT_EQ(load(kMinimalConfig, {"--node.tags=at=[::1]:80,url=http://a/b?c=d#e,none="}), 0)
+        << last_error();
+    EXPECT_STREQ(o_->tags, "at=[::1]:80\nurl=http://a/b?c=d#e\nnone=");
+}
+
 TEST_F(Options, StripsQuotesAndByteOrderMark)
 {
     ASSERT_EQ(

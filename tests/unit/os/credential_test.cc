@@ -90,6 +90,24 @@ TEST_F(Credentials, PrintAndParseRoundTrip)
     }
 }
 
+TEST_F(Credentials, WindowsFileGivesTheSameCredential)
+{
+    for (const sl_credential *c : {&own_, &public_, &certificate_}) {
+        sl_credential read;
+        char errbuf[SL_CREDENTIAL_ERRBUF_SIZE] = "";
+        std::string text = "\ufeff";
+        for (char byte : print(*c))
+            text += byte == '\n' ? std::string(" \r\n") : std::string(1, byte);
+        ASSERT_EQ(sl_credential_parse(text.data(), text.size(), &read, errbuf, sizeof(errbuf)), 0)
+            << errbuf;
+        EXPECT_EQ(print(read), print(*c));
+        text = std::string("\xff\xfes\0t\0", 6);
+        EXPECT_EQ(sl_credential_parse(text.data(), text.size(), &read, errbuf, sizeof(errbuf)),
+                  -EBADMSG);
+        EXPECT_STREQ(errbuf, "line 1: not UTF-8 text; save the file as UTF-8");
+    }
+}
+
 TEST_F(Credentials, RejectsMissingOrDuplicateLines)
 {
     std::string text = print(certificate_);

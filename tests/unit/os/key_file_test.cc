@@ -71,6 +71,25 @@ TEST_F(KeyFile, ErrorGivesLineWithoutLeakingSecret)
     EXPECT_EQ(parse(line('1') + line('2') + line('3') + line('4') + line('5')), -EBADMSG);
 }
 
+TEST_F(KeyFile, ConcatenatedWindowsFilesGiveTheSameKeys)
+{
+    ASSERT_EQ(parse(line('1') + line('2')), 0);
+    const sl_key_ring plain = ring_;
+    const auto windows = [](std::string text) {
+        return "\ufeff" + text.insert(text.size() - 1, "\r");
+    };
+    ASSERT_EQ(parse(windows(line('1')) + windows(line('2'))), 0) << errbuf_;
+    EXPECT_TRUE(sl_key_ring_equal(&ring_, &plain));
+}
+
+TEST_F(KeyFile, ErrorNamesEncodingOrInvisibleCharacter)
+{
+    EXPECT_EQ(parse("\xff\xfe" + line('1')), -EBADMSG);
+    EXPECT_STREQ(errbuf_, "line 1: not UTF-8 text; save the file as UTF-8");
+    EXPECT_EQ(parse("\u200b" + line('1')), -EBADMSG);
+    EXPECT_STREQ(errbuf_, "line 1: the line has an invisible character (U+200B); remove it");
+}
+
 TEST_F(KeyFile, MissingFileSuggestsKeygen)
 {
     EXPECT_EQ(load(dir_.file("keys")), -ENOENT);
@@ -85,7 +104,8 @@ TEST_F(KeyFile, RejectsWorldReadableOrOversizedFile)
     EXPECT_NE(std::string(errbuf_).find("chmod 600"), std::string::npos) << errbuf_;
     path = dir_.write("large", std::string(SL_KEY_FILE_BYTES + 1, '#'));
     ASSERT_EQ(chmod(path.c_str(), 0600), 0);
-    EXPECT_EQ(load(path), -EINVAL);
+    EXPECT_EQ(load(path), -EFBIG);
+    EXPECT_NE(std::string(errbuf_).find("limit of 4096 bytes"), std::string::npos) << errbuf_;
 }
 
 // `starling keygen` never overwrites a file, and a new key would lock the node out of its cluster.

@@ -22,6 +22,7 @@ static struct query parse_arguments(struct sl_cli *cli, int argc, char **argv)
     while (sl_cli_next_option(cli, argc, argv) != -1) {
         if (optarg[0] == '\0' || strlen(optarg) > SL_ZONE_BYTES_MAX)
             sl_cli_usage(cli, "invalid zone name '%.80s'", optarg);
+        sl_cli_check_name(cli, "--zone", optarg);
         query.zone = optarg;
     }
     if (optind == argc)

@@ -31,6 +31,8 @@ bool sl_authority_parse_option(const struct sl_cli *cli, int opt, struct sl_auth
     };
     if (opt == 'a')
         args->authority = optarg;
+    if (opt == 'N')
+        sl_cli_check_name(cli, "--cluster", optarg);
     if (opt == 'S' && !sl_store_url_is_valid(optarg))
         sl_cli_usage(cli, "invalid --store '%.80s': expected file:/PATH or https://HOST:PORT[,...]",
                      optarg);

@@ -43,11 +43,6 @@ static void parse_reason(const struct sl_cli *cli, const char *text, struct sl_p
     policy->value_bytes = (uint16_t)bytes;
 }
 
-static bool has_surrounding_space(const char *name)
-{
-    return name[0] == ' ' || name[strlen(name) - 1] == ' ';
-}
-
 /*
  * Refuse to revoke the node that reads the file store. Members drop all packets from a revoked
  * node, so the record that lifts its revocation could never reach them.
@@ -77,9 +72,9 @@ static int check_member(struct sl_cli *cli, const struct sl_cli_writer *writer, 
         code = sl_member_name_lookup(cli, name, *member);
     if (code != SL_CLI_OK)
         return code;
-    if (has_surrounding_space(name) && (*member == NULL || !(*member)->is_known))
-        sl_cli_usage(cli, "'%.80s' has a leading or trailing space and matches no known member",
-                     name);
+    /* A member can choose any name that the wire format allows, and must still be revocable. */
+    if (*member == NULL || !(*member)->is_known)
+        sl_cli_check_name(cli, "the name matches no known member, and", name);
     if (operation == SL_POLICY_REVOKE && is_file && *member != NULL && (*member)->is_self &&
         sl_cli_writer_uses_node_store(writer))
         return reject_self_revocation(cli, writer, name);

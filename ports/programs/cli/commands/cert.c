@@ -112,10 +112,10 @@ static void require_option(const struct sl_cli *cli, const char *value, const ch
 static void parse_name(const struct sl_cli *cli, char out[SL_NAME_BYTES_MAX + 1], const char *text,
                        const char *option)
 {
+    sl_cli_check_name(cli, option, text);
     if (!sl_name_is_valid(text, strlen(text)))
-        sl_cli_usage(
-            cli, "invalid %s '%.80s': expected 1 to %d bytes of UTF-8 without control characters",
-            option, text, SL_NAME_BYTES_MAX);
+        sl_cli_usage(cli, "invalid %s '%.80s': expected 1 to %d bytes", option, text,
+                     SL_NAME_BYTES_MAX);
     strcpy(out, text);
 }
 
