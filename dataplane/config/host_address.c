@@ -71,7 +71,7 @@ static enum sl_own_state get_address_state(const struct sl_options *o, bool is_v
     const struct sl_options_family *family = is_v6 ? &o->v6 : &o->v4;
     struct sl_own_address own = {.set = true};
     memcpy(own.ip, family->address, sizeof(own.ip));
-    if (o->auto_address && is_from_other_interface(o, is_v6, &own))
+    if ((o->auto_address || family->is_auto) && is_from_other_interface(o, is_v6, &own))
         return SL_OWN_MISSING;
     return sl_own_address_state(o->port.device, is_v6, family->address);
 }
@@ -122,11 +122,16 @@ static void set_endpoints(const struct sl_endpoint *own, const struct sl_endpoin
         claimed->port = own->port;
 }
 
+static bool is_configured(const struct sl_options *o, const struct sl_options_family *family)
+{
+    return family->set && !family->is_auto && !o->auto_address;
+}
+
 /* Return true if the host lacks a configured address, so that binding to it would fail. */
 static bool is_configured_address_missing(const struct sl_options *o)
 {
-    return (o->v4.set && get_address_state(o, false) == SL_OWN_MISSING) ||
-           (o->v6.set && get_address_state(o, true) == SL_OWN_MISSING);
+    return (is_configured(o, &o->v4) && get_address_state(o, false) == SL_OWN_MISSING) ||
+           (is_configured(o, &o->v6) && get_address_state(o, true) == SL_OWN_MISSING);
 }
 
 bool sl_host_address_exists(const struct sl_options *o)
@@ -337,6 +342,16 @@ static void select_address_without_seeds(const struct sl_options *o, struct sl_o
     }
 }
 
+static void prefer_configured_address(const struct sl_options *o,
+                                      const struct sl_options_family *family,
+                                      struct sl_address_choice *c)
+{
+    if (!is_configured(o, family))
+        return;
+    *c = (struct sl_address_choice){{.set = true}, "it is configured", ""};
+    memcpy(c->own.ip, family->address, sizeof(c->own.ip));
+}
+
 static void choose_addresses(struct sl_options *o, const struct sl_address_search *search,
                              struct sl_address_choice *v4, struct sl_address_choice *v6)
 {
@@ -345,11 +360,13 @@ static void choose_addresses(struct sl_options *o, const struct sl_address_searc
         select_both_families(o, NULL, v4, v6);
     if (!v4->own.set && !v6->own.set && sl_options_has_plane_b(o))
         select_address_without_seeds(o, &v4->own, &v6->own);
-    if (search == NULL)
-        return;
-    prefer_confirmed_address(o, search, false, v4);
-    prefer_confirmed_address(o, search, true, v6);
-    if (search->avoid_v4 && v6->own.set) {
+    if (search != NULL) {
+        prefer_confirmed_address(o, search, false, v4);
+        prefer_confirmed_address(o, search, true, v6);
+    }
+    prefer_configured_address(o, &o->v4, v4);
+    prefer_configured_address(o, &o->v6, v6);
+    if (search != NULL && search->avoid_v4 && v6->own.set) {
         v4->own.set = false;
         *v6 = (struct sl_address_choice){v6->own, "members do not reply over IPv4", ""};
     }
@@ -366,16 +383,35 @@ static void record_replaced_address(const struct sl_options *o, struct sl_addres
     search->is_confirmed[is_v6] = is_same_address(current, next);
 }
 
+static bool has_ipv6_only_seed(const struct sl_options *o, const struct sl_address_search *search)
+{
+    const struct sl_address_query query = build_address_query(o, search);
+    bool is_found = false, has_seed = false;
+    for (uint32_t i = 0; i < o->seed_count && !is_found; i++)
+        is_found = !sl_seed_get_address_for_family(&query, i, false, &has_seed).exists;
+    return is_found;
+}
+
+/*
+ * Return true if the node selects an address in at least one family. An operator who configures an
+ * IPv4 address may not expect the node to listen on IPv6, so it does only if a seed requires that.
+ */
+static bool selects_address(const struct sl_options *o, const struct sl_address_search *search)
+{
+    return o->auto_address || o->v4.is_auto ||
+           (o->v6.is_auto && (o->v6.set || has_ipv6_only_seed(o, search)));
+}
+
 bool sl_host_address_update(struct sl_options *o, struct sl_address_search *search)
 {
-    if (!o->auto_address) {
-        o->lacks_address = is_configured_address_missing(o);
+    o->lacks_address = is_configured_address_missing(o);
+    if (o->lacks_address || !selects_address(o, search))
         return false;
-    }
     struct sl_address_choice v4, v6;
     struct sl_endpoint own4 = {.port = 0}, own6 = own4;
     choose_addresses(o, search, &v4, &v6);
-    const struct sl_address_choice *first = v4.own.set ? &v4 : &v6;
+    const struct sl_address_choice *first =
+        v4.own.set && !(o->v6.is_auto && v6.own.set) ? &v4 : &v6;
     snprintf(o->address_reason, sizeof(o->address_reason), "%s%.100s", first->reason, first->seed);
     o->lacks_address = !first->own.set;
     if (o->lacks_address || (is_same_address(&o->v4, &v4.own) && is_same_address(&o->v6, &v6.own)))
@@ -402,9 +438,9 @@ bool sl_host_address_update(struct sl_options *o, struct sl_address_search *sear
  */
 bool sl_host_address_try_next_candidate(struct sl_options *o, struct sl_address_search *search)
 {
-    if (!o->auto_address || sl_options_has_plane_b(o))
+    if (!selects_address(o, search) || sl_options_has_plane_b(o))
         return false;
-    if (o->v4.set && o->v6.set && search->seen.acked_v4 == 0 &&
+    if (o->v4.set && o->v6.set && !is_configured(o, &o->v4) && search->seen.acked_v4 == 0 &&
         search->seen.started_v4 - search->counts_at_change.started_v4 >= UNANSWERED_PROBES_MAX) {
         search->avoid_v4 = true;
         return sl_host_address_update(o, search);

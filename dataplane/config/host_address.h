@@ -10,6 +10,12 @@
 
 __BEGIN_DECLS
 
+/* Return true if the node may select an address, because a family has none configured. */
+static inline bool sl_host_address_may_be_selected(const struct sl_options *options)
+{
+    return options->auto_address || options->v4.is_auto || options->v6.is_auto;
+}
+
 /* Address selection state of a running node. Zero-initialize it before use. */
 struct sl_address_search {
     struct sl_seed_family_address seed_addresses[SL_SEEDS_MAX]
@@ -36,8 +42,8 @@ void sl_host_address_record_seeds(struct sl_address_search *search,
                                   const struct sl_seed_state *states, uint32_t count);
 
 /*
- * If no address is configured, select from the host's current addresses and update the advertised
- * endpoints and options->address_reason. Return true if the addresses changed. Set
+ * Select from the host's current addresses for each family that has none configured, and update the
+ * advertised endpoints and options->address_reason. Return true if the addresses changed. Set
  * options->lacks_address if the configured address is missing or none can be selected. `search` is
  * NULL during startup.
  */

@@ -40,7 +40,8 @@ static const struct sl_option core_options[] = {
         "poll-mode device requires a dedicated address, set with this option or with address6. "
         "A node with a single `udp` device can omit the prefix length."),
     SL_OPTION("port", "address6", PREFIX6, v6, 0, 0, NULL, "", NULL,
-              "IPv6 address and prefix length."),
+              "IPv6 address and prefix length. With the `udp` device, it does not affect the "
+              "default of `address`."),
     SL_OPTION("port", "gateway", GATEWAY4, v4, 0, 0, NULL, "", NULL,
               "IPv4 default gateway of a poll-mode device. If no member responds, the node also "
               "probes the gateway to determine whether its own network connection has failed."),

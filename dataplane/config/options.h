@@ -70,6 +70,7 @@ struct sl_options_family {
     uint8_t prefix_bits;
     bool set;
     bool has_gateway;
+    bool is_auto; /* only the other family is configured, so an address may be selected */
 };
 
 /* Options of [port.b]. sl_options_for_plane_b() copies them over those of [port]. */

@@ -121,7 +121,11 @@ static int check_kernel_port(const struct sl_option_check *c)
             "interface, such as eth0.%u, in port.device",
             o->port.text, o->vlan);
     o->auto_address = !o->v4.set && !o->v6.set;
-    (void)sl_host_address_update(o, NULL);
+    /* With two planes, only an interface tells which of the host's addresses belong to this one. */
+    if (!o->auto_address && (!sl_options_has_plane_b(o) || o->port.device[0] != '\0')) {
+        o->v4.is_auto = !o->v4.set;
+        o->v6.is_auto = !o->v6.set;
+    }
     return 0;
 }
 
@@ -141,18 +145,15 @@ static int check_prefix_lengths(const struct sl_option_check *c)
     return 0;
 }
 
-static int check_addresses(const struct sl_option_check *c)
+static int check_configured_addresses(const struct sl_option_check *c)
 {
     struct sl_options *o = c->options;
-    int error = o->port.kind == SL_PORT_UDP ? check_kernel_port(c) : 0;
-    if (error != 0 || o->auto_address)
-        return error;
     if (!o->v4.set && !o->v6.set)
         return sl_option_report_invalid(
             c, "port", "address",
             "a poll-mode device requires an address; set address or address6, "
             "such as 192.0.2.1/24");
-    error = check_prefix_lengths(c);
+    int error = check_prefix_lengths(c);
     if (error == 0)
         error = check_address_and_gateway(c, &o->v4, "address", "gateway");
     if (error == 0)
@@ -161,12 +162,23 @@ static int check_addresses(const struct sl_option_check *c)
         o->config.v4 = sl_endpoint_v4(o->v4.address, (uint16_t)o->udp_port);
     if (o->v6.set)
         o->config.v6 = sl_endpoint_v6(o->v6.address, (uint16_t)o->udp_port);
-    if (error == 0)
+    if (error == 0 && !o->v4.is_auto)
         error = apply_advertise(c, o->v4.set, &o->advertise_v4, "advertise", &o->config.v4,
                                 &o->config.bound_v4);
     if (error == 0)
         error = apply_advertise(c, o->v6.set, &o->advertise_v6, "advertise6", &o->config.v6,
                                 &o->config.bound_v6);
+    return error;
+}
+
+static int check_addresses(const struct sl_option_check *c)
+{
+    struct sl_options *o = c->options;
+    int error = o->port.kind == SL_PORT_UDP ? check_kernel_port(c) : 0;
+    if (error == 0 && !o->auto_address)
+        error = check_configured_addresses(c);
+    if (error == 0 && o->port.kind == SL_PORT_UDP)
+        (void)sl_host_address_update(o, NULL);
     return error;
 }
 
@@ -180,7 +192,8 @@ static int check_port(const struct sl_option_check *c)
             "%u is less than max_udp_payload %u plus %u bytes of headers; raise "
             "mtu or lower max_udp_payload",
             o->mtu, o->config.frame_bytes, headers);
-    o->port.packet_bytes = o->config.frame_bytes + headers;
+    /* A DNS result may still add an IPv6 address. */
+    o->port.packet_bytes = o->config.frame_bytes + (o->v6.is_auto ? 48 : headers);
     o->port.packet_bytes = SL_MAX(o->port.packet_bytes, o->mtu);
     if (o->port.is_shared && o->vlan != 0)
         return sl_option_report_invalid(
@@ -242,6 +255,7 @@ static void copy_plane_b_options(const struct sl_options *o, struct sl_options *
     out->advertise_v6 = b->advertise_v6;
     out->mtu = b->mtu;
     out->vlan = b->vlan;
+    out->address_reason[0] = '\0';
     out->auto_address = out->lacks_address = out->had_route = false;
     out->config.v4 = out->config.v6 = out->config.bound_v4 = out->config.bound_v6 = none;
 }

@@ -32,15 +32,20 @@ void sl_reload_append_option(char names[SL_NODE_KEYS_TEXT_BYTES], const char *se
              key);
 }
 
+static bool is_auto_family(const struct sl_options *o, bool is_v6)
+{
+    return o->auto_address || (is_v6 ? o->v6.is_auto : o->v4.is_auto);
+}
+
 /*
  * Return true if the option is an automatically selected address. Such an address follows the
  * host's, so a change needs no restart.
  */
 static bool is_auto_address(const struct sl_reload *reload, const struct sl_option *option)
 {
-    return (option->type == SL_OPTION_PREFIX4 || option->type == SL_OPTION_PREFIX6) &&
-           strcmp(option->section, "port") == 0 && reload->options->auto_address &&
-           reload->fresh->auto_address;
+    const bool is_v6 = option->type == SL_OPTION_PREFIX6;
+    return (is_v6 || option->type == SL_OPTION_PREFIX4) && strcmp(option->section, "port") == 0 &&
+           is_auto_family(reload->options, is_v6) && is_auto_family(reload->fresh, is_v6);
 }
 
 /* Return true if the option is unset and its default may depend on another, such as max_members. */

@@ -154,7 +154,7 @@ static bool should_reconnect_memif(struct sl_port_mgr *mgr)
 static void update_seed_addresses(struct sl_port_mgr *mgr, const struct sl_joiner *joiner)
 {
     static struct sl_seed_state states[SL_SEEDS_MAX]; /* too large for the stack */
-    if (!mgr->options->auto_address || mgr->seed_results == joiner->results)
+    if (!sl_host_address_may_be_selected(mgr->options) || mgr->seed_results == joiner->results)
         return;
     mgr->seed_results = joiner->results;
     const uint32_t configured =
@@ -197,7 +197,7 @@ static void log_address(const struct sl_port_mgr *mgr, const char *suffix)
            mgr->tries > 0 ? "no member replied to the previous address; " : "",
            has_v4 ? sl_endpoint_text(&c->v4).text : "", has_v4 && has_v6 ? " and " : "",
            has_v6 ? sl_endpoint_text(&c->v6).text : "",
-           o->auto_address ? o->address_reason : "it is configured", suffix);
+           o->address_reason[0] != '\0' ? o->address_reason : "it is configured", suffix);
 }
 
 static void init_reopen_state(struct sl_port_mgr *mgr)
@@ -206,7 +206,7 @@ static void init_reopen_state(struct sl_port_mgr *mgr)
     mgr->address_wait_ns = ADDRESS_NS_MIN;
     mgr->interface = if_nametoindex(mgr->options->port.device);
     start_address_attempt(mgr);
-    if (mgr->options->auto_address && !mgr->options->lacks_address)
+    if (mgr->options->address_reason[0] != '\0' && !mgr->options->lacks_address)
         log_address(mgr, "");
 }
 

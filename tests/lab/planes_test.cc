@@ -241,7 +241,8 @@ TEST_F(Planes, PlaneWithoutCommonAddressFamilyRaisesAlarm)
     for (const auto &[section, address] :
          std::map<std::string, std::string>{{"port", "fd00::3/64"}, {"port.b", "fd01::3/64"}}) {
         n3.crash();
-        n3.start({relaxed_timing[0],
+        /* Without an interface, the node selects no IPv4 address for that plane. */
+        n3.start({relaxed_timing[0], "--" + section + ".device=udp",
                   "--" + section + ".address=", "--" + section + ".address6=" + address});
         ASSERT_TRUE(n3.await_alarm("config-mismatch"));
         EXPECT_NE(n3.alarm("config-mismatch").find("[" + section + "]"), std::string::npos);

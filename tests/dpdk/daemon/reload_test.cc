@@ -228,4 +228,14 @@ TEST_F(Reload, AutodetectedAddressChangeNeedsNoRestart)
     EXPECT_FALSE(logged("port.address"));
 }
 
+TEST_F(Reload, AddressSelectedBesideAddress6NeedsNoRestart)
+{
+    dir.write("c",
+              "[cluster]\nname = c\n[node]\nname = n\ntags = role=cache\n[port]\ndevice = udp\n"
+              "address6 = fd77::2/64\n");
+    options->v4.is_auto = true; /* Treat 10.0.0.2 as selected. */
+    run_reload();
+    EXPECT_TRUE(logged("needs a restart: port.device, port.address6"));
+}
+
 } // namespace

@@ -11,6 +11,8 @@
 #include <memory>
 #include <vector>
 
+#include "dataplane/config/options_load.h"
+
 namespace
 {
 
@@ -110,6 +112,19 @@ class AddressSearch : public SeedAddresses
     std::string try_next()
     {
         return select_address(sl_host_address_try_next_candidate);
+    }
+
+    // Load a configuration with these flags, as the daemon does.
+    void load(std::vector<const char *> flags)
+    {
+        char errbuf[SL_OPTIONS_ERRBUF_SIZE] = "";
+        flags.insert(flags.begin(), {"starlingd", "--config=/dev/null", "--cluster.name=c",
+                                     "--node.name=n", "--security.encryption=off"});
+        ASSERT_EQ(sl_options_load(options_.get(), (int)flags.size(),
+                                  const_cast<char **>(flags.data()), stdout, errbuf,
+                                  sizeof(errbuf)),
+                  0)
+            << errbuf;
     }
 
     const int home_ = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
@@ -260,6 +275,50 @@ TEST_F(AddressSearch, ConfirmedAddressThatMovesToOtherPlaneIsAbandoned)
     ip("address del 10.77.0.3/24 dev in\n address add 10.77.0.4/24 dev in\n"
        "address add 10.77.0.3/24 dev out");
     EXPECT_EQ(select_address(), "10.77.0.4");
+}
+
+TEST_F(AddressSearch, Address6LeavesIpv4SelectionAlone)
+{
+    ip("address add fd77::9/64 dev in nodad");
+    load({"--port.address6=fd77::9/64", "--join.seeds=10.77.0.1"});
+    EXPECT_EQ(options_->config.v4.ip[15], 3);
+    EXPECT_EQ(options_->config.v6.ip[15], 9);
+    ip("address delete 10.77.0.3/24 dev in\n address add 10.77.0.4/24 dev in");
+    EXPECT_EQ(select_address(), "10.77.0.4 fd77::9");
+    load({"--port.address6=fd77::9/64"});
+    EXPECT_EQ(select_address(), "10.0.2.15 fd77::9");
+    load({"--port.address6=fd77::9/64", "--join.seeds=[fd77::1]"});
+    EXPECT_EQ(select_address(), "fd77::9");
+}
+
+TEST_F(AddressSearch, Address6LeavesTranslatedIpv4AddressAlone)
+{
+    load({"--port.address6=fd77::3/64", "--port.advertise=203.0.113.7:7947",
+          "--join.seeds=10.77.0.1"});
+    EXPECT_EQ(options_->config.v4.ip[15], 7);
+    EXPECT_EQ(options_->config.bound_v4.ip[15], 3);
+}
+
+TEST_F(AddressSearch, ConfiguredIpv4AddressIsJoinedByIpv6OnlyIfSeedRequiresIt)
+{
+    for (const char *seeds : {"--join.seeds=", "--join.seeds=10.77.0.1", "--join.seeds=seed"}) {
+        load({"--port.address=10.0.2.15", seeds});
+        EXPECT_EQ(select_address(), "10.0.2.15") << seeds;
+    }
+    load({"--port.address=10.0.2.15", "--join.seeds=[fd77::1]"});
+    EXPECT_EQ(select_address(), "10.0.2.15 fd77::3");
+    search_.seen = {100, 0, 0};
+    EXPECT_EQ(try_next(), "10.0.2.15 fd77::3") << "a configured address is never abandoned";
+}
+
+TEST_F(AddressSearch, Address6LeavesIpv4SelectionAloneOnBothPlanes)
+{
+    ip("address add fd78::3/64 dev out nodad");
+    load({"--port.device=udp:in", "--port.address6=fd77::3/64", "--port.b.device=udp:out",
+          "--port.b.address6=fd78::3/64", "--join.seeds=10.77.0.1,10.0.2.1"});
+    EXPECT_EQ(select_address(), "10.77.0.3 fd77::3");
+    EXPECT_TRUE(sl_endpoint_is_v4(&options_->config.second));
+    EXPECT_EQ(options_->config.second.ip[15], 15);
 }
 
 } // namespace
