@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "dataplane/config/state_path.h"
+#include "lib/host/certificates.h"
 #include "lib/host/engine.h"
 #include "lib/host/macros.h"
 #include "lib/host/word.h"
@@ -56,6 +57,13 @@ static bool parse_service_line(struct sl_self_state *stored, const char *line)
     return false;
 }
 
+static void parse_spared_line(struct sl_self_state *stored, const char *line)
+{
+    struct sl_expiry_span span;
+    if (sscanf(line, "spared %" SCNu32 " %" SCNu32, &span.first_s, &span.last_s) == 2)
+        stored->spared = span;
+}
+
 static void parse_member_line(struct sl_self_state *stored, const char *line)
 {
     char text[LINE_BYTES], errbuf[256];
@@ -85,6 +93,7 @@ static bool parse_state(const char *text, size_t bytes, struct sl_self_state *st
         if (snprintf(line, sizeof(line), "%.*s", (int)at.bytes, at.text) >= (int)sizeof(line))
             continue;
         has_service |= parse_service_line(stored, line);
+        parse_spared_line(stored, line);
         parse_member_line(stored, line);
         stored->had_peers |= stored->member_count > 0 || strcmp(line, ALL_LEFT) == 0;
         stored->has_left |= strcmp(line, SELF_LEFT) == 0;
@@ -111,6 +120,10 @@ static size_t format_state(const struct sl_self_state *stored, char out[SL_SELF_
         used += format_service_line(out + used, SL_SERVICE_MAINTENANCE, stored->window);
     if (used == 0)
         used = format_service_line(out, SL_SERVICE_SERVING, (struct sl_saved_period){});
+    if (!sl_expiry_span_is_empty(stored->spared))
+        used += snprintf(out + used, SL_SELF_TEXT_BYTES - (size_t)used,
+                         "spared %" PRIu32 " %" PRIu32 "\n", stored->spared.first_s,
+                         stored->spared.last_s);
     for (uint32_t i = 0; i < stored->member_count; i++)
         used += snprintf(out + used, SL_SELF_TEXT_BYTES - (size_t)used, "member %s\n",
                          sl_endpoint_text(&stored->members[i]).text);
@@ -496,6 +509,26 @@ void sl_self_saver_forget_members(struct sl_self_saver *saver)
     start_save(saver);
 }
 
+/* ---- The certificates that a mass expiry has spared ---- */
+
+void sl_self_saver_set_spared(struct sl_self_saver *saver, struct sl_expiry_span spared)
+{
+    if (memcmp(&saver->current.spared, &spared, sizeof(spared)) == 0)
+        return;
+    saver->current.spared = spared;
+    start_save(saver);
+}
+
+static int restore_spared(const struct sl_self_saver *saver)
+{
+    const struct sl_command command = {.run = sl_engine_restore_spared,
+                                       .arguments = &saver->current.spared,
+                                       .bytes = sizeof(saver->current.spared)};
+    if (sl_expiry_span_is_empty(saver->current.spared))
+        return 0;
+    return saver->node->submit(saver->node->context, &command);
+}
+
 /* ---- Lifecycle ---- */
 
 static int restore_members(const struct sl_self_saver *saver)
@@ -522,6 +555,8 @@ int sl_self_saver_open(struct sl_self_saver *saver, const struct sl_options *opt
     saver->fd = sl_saved_file_open(saver->path);
     read_state_file(saver, options->config.start_drained);
     int error = restore_members(saver);
+    if (error == 0)
+        error = restore_spared(saver);
     if (error == 0)
         error = restore_service_state(saver);
     return error != 0 ? error : sl_disk_thread_open(&saver->disk);

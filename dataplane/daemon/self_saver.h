@@ -10,6 +10,7 @@
 
 #include "dataplane/config/options.h"
 #include "lib/host/command.h"
+#include "lib/host/expiry_span.h"
 #include "lib/host/limits.h"
 #include "lib/host/node_access.h"
 #include "lib/host/service.h"
@@ -31,18 +32,20 @@ struct sl_saved_period {
  *
  *   service draining                      continues beneath a maintenance window that follows
  *   service maintenance 600 1797570824    duration in seconds, and end as Unix time
+ *   spared 1797570000 1797570599          expiry times of the certificates that stay in service
  *   member 192.0.2.1:7947
  *   members none                          all saved members have left
  *   left                                  this node left with `starling leave`
  */
 struct sl_self_state {
     struct sl_saved_period drain, window;
+    struct sl_expiry_span spared;
     bool had_peers, has_left;
     uint32_t member_count;
     struct sl_endpoint members[SL_FORMER_PEERS_MAX];
 };
 
-#define SL_SELF_TEXT_BYTES (192 + SL_FORMER_PEERS_MAX * 64)
+#define SL_SELF_TEXT_BYTES (224 + SL_FORMER_PEERS_MAX * 64)
 
 struct sl_self_saver {
     const struct sl_node_access *node;
@@ -84,6 +87,9 @@ int sl_self_saver_announce_service_state(struct sl_self_saver *saver,
 
 /* Refresh the saved member addresses and retry failed writes. Call once per second. */
 void sl_self_saver_poll(struct sl_self_saver *saver);
+
+/* Save sl_certificate_status::spared, if it has changed. */
+void sl_self_saver_set_spared(struct sl_self_saver *saver, struct sl_expiry_span spared);
 
 /** Erase the saved members and save no others, so that the next start joins only through seeds. */
 void sl_self_saver_forget_members(struct sl_self_saver *saver);

@@ -9,6 +9,7 @@
 #include "dataplane/inspection/seed_routes.h"
 #include "dataplane/platform/host_info.h"
 #include "lib/base/assert.h"
+#include "lib/host/certificates.h"
 #include "lib/host/macros.h"
 #include "lib/host/query.h"
 #include "ports/management/alarms/up_set_event.h"
@@ -152,6 +153,8 @@ static void finish_state_write(struct sl_daemon *d)
 
 static void poll_self_saver(struct sl_daemon *d)
 {
+    sl_self_saver_set_spared(&d->self_saver,
+                             sl_engine_certificate_status(d->runtime.loop.engine).spared);
     sl_self_saver_poll(&d->self_saver);
 }
 

@@ -127,19 +127,15 @@ static uint32_t unvalidated_load_bytes(struct sl_frame_ctx *ctx)
 /*
  * Write the records in the requested ID range and return their length.
  *
- * A request for a single member with a nonzero probe number also asks for its claim if it is dead,
- * unless a joiner asks about itself. With signing enforced, the frequent requests about known dead
- * members have probe number 0, so their replies stay short.
+ * A request for a single member with a nonzero probe number also asks for its claim if it is dead.
+ * With signing enforced, the frequent requests about known dead members have probe number 0, so
+ * their replies stay short.
  */
 static uint32_t write_records_in_range(const struct sl_frame_ctx *ctx, uint8_t *out,
                                        uint32_t capacity, struct sl_sync_body *body)
 {
     const struct sl_view *view = ctx->fast->view;
-    const struct sl_header *header = &ctx->frame->header;
-    const bool is_join_query =
-        body->first_id == header->sender_id && (header->unsettled & SL_UNSETTLED_JOINING) != 0;
-    const bool wants_identity =
-        body->first_id == body->last_id && header->probe != 0 && !is_join_query;
+    const bool wants_identity = body->first_id == body->last_id && ctx->frame->header.probe != 0;
     uint32_t bytes = sl_view_write_range(view, body->first_id, &body->last_id, ctx->fast->self_id,
                                          out, capacity);
     if (wants_identity)

@@ -5,6 +5,7 @@
 #include <sys/cdefs.h>
 
 #include "lib/host/credentials.h"
+#include "lib/host/expiry_span.h"
 
 __BEGIN_DECLS
 
@@ -16,8 +17,11 @@ struct sl_engine;
 #define SL_CERTIFICATE_WARNING_BYTES 64
 
 struct sl_certificate_status {
-    uint32_t until_s;    /**< Unix time when this node's certificate expires, or 0 without one. */
-    bool is_mass_expiry; /**< Most members' certificates appear expired. */
+    uint32_t until_s; /**< Unix time when this node's certificate expires, or 0 without one. */
+    /** Most members' certificates appear expired, or did so and some have not been renewed. */
+    bool is_mass_expiry;
+    struct sl_expiry_span
+        spared; /**< What to pass to sl_engine_restore_spared() in the next run. */
 };
 
 /** Return the expiry status of this node's and the members' certificates. Thread-safe. */
@@ -67,6 +71,18 @@ bool sl_certificate_format_warning(uint32_t until_s, uint64_t now_s,
  */
 int sl_engine_set_certificate(struct sl_engine *engine, uint64_t now_ns, const void *certificate,
                               uint32_t bytes);
+
+/**
+ * Engine command: keep sparing the members that the previous run spared in a mass expiry, even if
+ * no other member remembers it. Submit it before the join.
+ *
+ * @param span
+ *   A struct sl_expiry_span, from sl_certificate_status::spared.
+ * @return
+ *   0 on success, or -EINVAL if @p bytes is not its size.
+ */
+int sl_engine_restore_spared(struct sl_engine *engine, uint64_t now_ns, const void *span,
+                             uint32_t bytes);
 
 /** Explain an error of sl_engine_set_certificate(). The string is static. */
 const char *sl_certificate_strerror(int rc);

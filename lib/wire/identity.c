@@ -66,14 +66,14 @@ static bool v6_is_unicast(const uint8_t *ip)
 
 /*
  * Maximum total size of the defined extension fields: SECOND, ABILITIES, NOT_SERVING (or
- * UNHEALTHY), KEYS, TAGS, SETUP, UNREACHABLE, EXPIRED, NO_STORE, CONGESTED, and FAILED_TAGS. Add
- * every new field to this sum.
+ * UNHEALTHY), KEYS, TAGS, SETUP, UNREACHABLE, EXPIRED, NO_STORE, CONGESTED, FAILED_TAGS, and
+ * SPARED. Add every new field to this sum.
  */
 #define FIELD_BYTES(value_bytes) (2 + (value_bytes))
 #define DEFINED_FIELDS_BYTES                                                                     \
     (FIELD_BYTES(2 + 16) + FIELD_BYTES(4) + FIELD_BYTES(0) + FIELD_BYTES(4 * SL_RING_KEYS_MAX) + \
      FIELD_BYTES(8 + 4 * SL_TAGS_NAMED_MAX) + FIELD_BYTES(sizeof(struct sl_setup_info)) +        \
-     4 * FIELD_BYTES(0) + FIELD_BYTES(4 * SL_FAILED_TAGS_MAX))
+     4 * FIELD_BYTES(0) + FIELD_BYTES(4 * SL_FAILED_TAGS_MAX) + FIELD_BYTES(8))
 
 static_assert(DEFINED_FIELDS_BYTES + 2 * FIELD_BYTES(SL_PUBLIC_KEY_BYTES) <= SL_FIELDS_BYTES_MAX,
               "WIRE.md reserves space in every claim for two key exchange keys");
@@ -185,6 +185,25 @@ uint8_t sl_fields_write_failed_tags(char *out, const struct sl_failed_tags *fail
     for (uint32_t i = 0; i < failed->count; i++)
         sl_be32_store((uint8_t *)out + 2 + 4 * i, failed->ids[i]);
     return (uint8_t)(2 + 4 * failed->count);
+}
+
+struct sl_expiry_span sl_identity_spared(const struct sl_identity *identity)
+{
+    const uint8_t *field = find_field(identity, SL_FIELD_SPARED);
+    if (field == NULL || field[1] < 8)
+        return (struct sl_expiry_span){0};
+    return (struct sl_expiry_span){sl_be32_load(field + 2), sl_be32_load(field + 6)};
+}
+
+uint8_t sl_fields_write_spared(char *out, struct sl_expiry_span span)
+{
+    if (sl_expiry_span_is_empty(span))
+        return 0;
+    out[0] = SL_FIELD_SPARED;
+    out[1] = 8;
+    sl_be32_store((uint8_t *)out + 2, span.first_s);
+    sl_be32_store((uint8_t *)out + 6, span.last_s);
+    return 10;
 }
 
 struct sl_setup_info sl_identity_setup_info(const struct sl_identity *identity)

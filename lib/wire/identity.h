@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "lib/host/credentials.h"
+#include "lib/host/expiry_span.h"
 #include "lib/host/failed_tags.h"
 #include "lib/host/ip_address.h"
 #include "lib/host/key_info.h"
@@ -66,6 +67,8 @@ struct sl_signed {
 #define SL_FIELD_NO_STORE    11
 /* Empty field: a full link delays the member's replies, so probes of it must back off. */
 #define SL_FIELD_CONGESTED   12
+/* The expired certificates that the member keeps in service (struct sl_expiry_span). */
+#define SL_FIELD_SPARED      13
 
 /* The tags that a receiver must have before it reports the member as up. */
 struct sl_tag_info {
@@ -119,6 +122,12 @@ uint8_t sl_fields_write_key_info(char *out, const struct sl_key_info *info);
 
 /* Encode an empty field if `is_set`, and return its length. */
 uint8_t sl_fields_write_flag(char *out, uint8_t type, bool is_set);
+
+/* Decode SL_FIELD_SPARED of a valid identity. The span is empty if the field is absent. */
+struct sl_expiry_span sl_identity_spared(const struct sl_identity *identity);
+
+/* Encode SL_FIELD_SPARED unless the span is empty, and return its length. */
+uint8_t sl_fields_write_spared(char *out, struct sl_expiry_span span);
 
 /* Decode the tag info of a valid identity. The count is 0 if the field is absent. */
 struct sl_tag_info sl_identity_tag_info(const struct sl_identity *identity);

@@ -7,6 +7,7 @@
 #include "lib/crypto/sign/signature.h"
 #include "lib/gossip/member/member_state.h"
 #include "lib/host/macros.h"
+#include "lib/store/view/cold_claim.h"
 
 #define SLOTS_PER_STEP 256
 #define DAY_S          86400
@@ -24,6 +25,12 @@
  */
 #define STARTUP_S 600
 
+/*
+ * Seconds that a member may take to join and to announce whom it spares. Until then, its silence is
+ * no dissent. The time also covers clock skew. A higher value prolongs disagreements.
+ */
+#define JOIN_S 120
+
 /* Seconds that a starting node waits for any reply. It cannot serve a group sooner in any case. */
 #define FIRST_REPLY_S 3
 
@@ -35,6 +42,18 @@ static uint64_t wall_s(const struct sl_engine *e)
 static bool is_valid_at(const struct sl_certificate *certificate, uint64_t now_s)
 {
     return now_s >= certificate->from_s && now_s <= certificate->until_s;
+}
+
+static bool span_contains(struct sl_expiry_span span, uint32_t until_s)
+{
+    return !sl_expiry_span_is_empty(span) && until_s >= span.first_s && until_s <= span.last_s;
+}
+
+static struct sl_expiry_span span_union(struct sl_expiry_span a, struct sl_expiry_span b)
+{
+    if (sl_expiry_span_is_empty(a) || sl_expiry_span_is_empty(b))
+        return sl_expiry_span_is_empty(a) ? b : a;
+    return (struct sl_expiry_span){SL_MIN(a.first_s, b.first_s), SL_MAX(a.last_s, b.last_s)};
 }
 
 static bool read_certificate(const struct sl_engine *e, uint32_t slot, struct sl_certificate *out)
@@ -83,10 +102,42 @@ void sl_cert_expiry_create(struct sl_engine *e, struct sl_arena *arena)
     expiry->status.until_s = e->config.credentials->certificate.until_s;
 }
 
+static void publish_spared(struct sl_cert_expiry *expiry)
+{
+    const struct sl_sparing *sparing = &expiry->sparing;
+    const struct sl_expiry_span span = span_union(sparing->advertised, sparing->inherited);
+    __atomic_store_n(&expiry->status.spared.first_s, span.first_s, __ATOMIC_RELAXED);
+    __atomic_store_n(&expiry->status.spared.last_s, span.last_s, __ATOMIC_RELAXED);
+}
+
+/* A starting node holds on to the span of its previous run, because the members may start later. */
+static void inherit_spared(struct sl_cert_expiry *expiry, struct sl_expiry_span span)
+{
+    if (sl_expiry_span_is_empty(span))
+        return;
+    expiry->sparing.inherited = span_union(expiry->sparing.inherited, span);
+    publish_spared(expiry);
+    schedule_scan(expiry, 0);
+}
+
+int sl_engine_restore_spared(struct sl_engine *e, uint64_t now_ns, const void *span, uint32_t bytes)
+{
+    (void)now_ns;
+    if (bytes != sizeof(struct sl_expiry_span))
+        return -EINVAL;
+    if (e->is_expired != NULL)
+        inherit_spared(&e->member->cert_expiry, *(const struct sl_expiry_span *)span);
+    return 0;
+}
+
 void sl_cert_expiry_handle_own_record(struct sl_engine *e, const struct sl_record *record)
 {
     struct sl_cert_expiry *expiry = &e->member->cert_expiry;
-    if (!sl_join_awaits_view(e->join_state) || expiry->history == SL_CERT_HISTORY_EXCLUDED)
+    if (!sl_join_awaits_view(e->join_state))
+        return;
+    if (e->is_expired != NULL && record->type == SL_RECORD_ALIVE && record->signature != NULL)
+        inherit_spared(expiry, sl_identity_spared(&record->identity));
+    if (expiry->history == SL_CERT_HISTORY_EXCLUDED)
         return;
     const bool was_excluded = record->type == SL_RECORD_ALIVE &&
                               sl_identity_has_field(&record->identity, SL_FIELD_EXPIRED);
@@ -111,9 +162,9 @@ void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
         expiry->has_witness = true;
     /*
      * If some certificates are invalid, rescan soon, because this change may affect whether they
-     * are the majority (a mass expiry).
+     * are the majority (a mass expiry), or remain spared.
      */
-    if (expiry->live_or_dead.invalid > 0)
+    if (expiry->live_or_dead.invalid > 0 || !sl_expiry_span_is_empty(expiry->sparing.spared))
         schedule_scan(expiry, expiry->scan_s + 1);
     if (word == 0 || !read_certificate(e, slot, &certificate)) {
         set_expired(e, slot, false);
@@ -130,6 +181,88 @@ void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
         /* A joiner is about to fetch the member's keys, and rejects them until the scan. */
         schedule_scan(expiry, e->phase == SL_PHASE_JOINING ? 0 : expiry->scan_s + 1);
     }
+}
+
+/* ---- the members that a mass expiry has spared ---- */
+
+/*
+ * Count whether a member spares expired certificates. Only members with a valid certificate have a
+ * say, so that an expired one cannot readmit itself.
+ */
+static void tally_sparing(struct sl_engine *e, uint32_t slot,
+                          const struct sl_certificate *certificate)
+{
+    struct sl_cert_expiry *expiry = &e->member->cert_expiry;
+    struct sl_sparing_tally *tally = &expiry->sparing.tally;
+    const uint64_t word = sl_view_slot_word(e->view, slot), started_s = sl_word_generation(word);
+    tally->has_other_members |= slot != e->self_slot;
+    if (!sl_word_is_live(word) || !is_valid_at(certificate, expiry->scan_s) ||
+        sl_engine_slot_is_revoked(e, slot))
+        return;
+    const struct sl_identity identity = sl_cold_identity(sl_view_cold_record(e->view, slot));
+    const struct sl_expiry_span span = sl_identity_spared(&identity);
+    tally->supporters += !sl_expiry_span_is_empty(span);
+    if (slot == e->self_slot)
+        return;
+    if (!sl_expiry_span_is_empty(span))
+        tally->supported = span_union(tally->supported, span);
+    else if (started_s <= expiry->sparing.began_s || started_s + JOIN_S <= expiry->scan_s)
+        tally->dissenters++;
+    else
+        schedule_scan(expiry, started_s + JOIN_S);
+}
+
+/*
+ * Return true if this node has spared the certificate before, and the cluster does not disagree. It
+ * disagrees if only this node saw a mass expiry, because of a partition or a wrong clock.
+ */
+static bool remains_spared(const struct sl_sparing *sparing, uint32_t until_s)
+{
+    return span_contains(sparing->spared, until_s) &&
+           sparing->tally.dissenters <= sparing->tally.supporters;
+}
+
+/* Return true if the certificate was spared before this node started. */
+static bool was_spared_earlier(const struct sl_sparing *sparing, uint32_t until_s)
+{
+    const struct sl_sparing_tally *tally = &sparing->tally;
+    return (span_contains(tally->supported, until_s) && tally->dissenters < tally->supporters) ||
+           (span_contains(sparing->inherited, until_s) && tally->dissenters <= tally->supporters);
+}
+
+/*
+ * Remember an expired certificate that stays in service, also if its member has stopped for a
+ * restart. A node that knows no other member has no evidence of a mass expiry.
+ */
+static void record_spared(struct sl_engine *e, uint32_t slot, uint32_t until_s)
+{
+    struct sl_sparing_tally *tally = &e->member->cert_expiry.sparing.tally;
+    if (!tally->has_other_members || sl_engine_slot_is_revoked(e, slot))
+        return;
+    tally->spared = span_union(tally->spared, (struct sl_expiry_span){until_s, until_s});
+    tally->has_live_spared |= sl_word_is_live(sl_view_slot_word(e->view, slot));
+}
+
+/*
+ * Every member gossips each change of its span. Round the span outward and never narrow it, so that
+ * a batch of expiries and its renewal cost only a few updates.
+ */
+static void advertise_spared(struct sl_engine *e)
+{
+    struct sl_cert_expiry *expiry = &e->member->cert_expiry;
+    const struct sl_expiry_span spared =
+        span_union(expiry->sparing.spared, expiry->sparing.inherited);
+    const struct sl_expiry_span old = expiry->sparing.advertised;
+    struct sl_expiry_span span = {0};
+    if (!sl_expiry_span_is_empty(spared)) {
+        const uint64_t end_s = (spared.last_s / BATCH_S + 1ull) * BATCH_S - 1;
+        span = span_union(old, (struct sl_expiry_span){spared.first_s / BATCH_S * BATCH_S,
+                                                       (uint32_t)SL_MIN(end_s, UINT32_MAX)});
+    }
+    if ((span.first_s == old.first_s && span.last_s == old.last_s) || e->phase >= SL_PHASE_LEAVING)
+        return;
+    if (!sl_self_advertise_spared(e, span))
+        schedule_scan(expiry, expiry->scan_s + 1);
 }
 
 /* ---- the scan ---- */
@@ -178,7 +311,7 @@ static void tally_member_certificate(struct sl_engine *e, uint32_t slot,
 {
     struct sl_cert_expiry *expiry = &e->member->cert_expiry;
     const uint64_t word = sl_view_slot_word(e->view, slot);
-    const bool is_retired = e->is_expired[slot] && !expiry->status.is_mass_expiry;
+    const bool is_retired = e->is_expired[slot] && !expiry->are_most_invalid;
     if (sl_word_is_live(word))
         add_to_tally(&expiry->live, certificate, expiry->scan_s);
     else if (sl_word_status(word) != SL_DEAD || is_retired)
@@ -215,8 +348,12 @@ static bool was_kept_in_service(const struct sl_engine *e, uint32_t slot,
     const struct sl_cert_expiry *expiry = &e->member->cert_expiry;
     if (slot == e->self_slot && (awaits_own_history(e) || is_excluded_by_peers(expiry)))
         return false;
-    return expiry->status.is_mass_expiry && !predates_mass_expiry(expiry, certificate) &&
-           !sl_member_has_field(e, slot, SL_FIELD_EXPIRED);
+    if (sl_member_has_field(e, slot, SL_FIELD_EXPIRED))
+        return false;
+    if (was_spared_earlier(&expiry->sparing, certificate->until_s))
+        return true;
+    return expiry->are_most_invalid ? !predates_mass_expiry(expiry, certificate)
+                                    : remains_spared(&expiry->sparing, certificate->until_s);
 }
 
 /* Tell nodes that start later whether this node is excluded. */
@@ -245,13 +382,17 @@ static void apply_validity_period(struct sl_engine *e, uint32_t slot,
          * fault.
          */
         schedule_scan(expiry, certificate->from_s);
-        if (expiry->status.is_mass_expiry)
+        if (expiry->are_most_invalid)
             set_expired(e, slot, false);
     } else if (has_missed_expiry(e, certificate)) {
         set_expired(e, slot, !was_kept_in_service(e, slot, certificate));
-    } else if (!expiry->status.is_mass_expiry) {
+    } else if (!expiry->are_most_invalid &&
+               (!remains_spared(&expiry->sparing, certificate->until_s) ||
+                sl_member_has_field(e, slot, SL_FIELD_EXPIRED))) {
         set_expired(e, slot, true);
     }
+    if (expiry->scan_s > certificate->until_s && !e->is_expired[slot])
+        record_spared(e, slot, certificate->until_s);
     if (slot == e->self_slot)
         advertise_own_status(e);
 }
@@ -268,17 +409,33 @@ static bool start_scan(struct sl_cert_expiry *expiry, uint64_t now_s)
     expiry->scan_s = now_s;
     expiry->due_s = UINT64_MAX;
     expiry->live = expiry->live_or_dead = (struct sl_cert_tally){0};
+    expiry->sparing.tally = (struct sl_sparing_tally){0};
     memset(expiry->by_age, 0, sizeof(expiry->by_age));
     return true;
 }
 
-static void finish_scan_phase(struct sl_cert_expiry *expiry)
+static void finish_count(struct sl_cert_expiry *expiry)
 {
-    const bool is_mass_expiry =
+    expiry->are_most_invalid =
         are_most_certs_expired(&expiry->live) || are_most_certs_expired(&expiry->live_or_dead);
-    __atomic_store_n(&expiry->status.is_mass_expiry, is_mass_expiry, __ATOMIC_RELAXED);
-    expiry->scan = expiry->scan == SL_CERT_SCAN_COUNT ? SL_CERT_SCAN_APPLY : SL_CERT_SCAN_IDLE;
-    expiry->next_slot = 0;
+    expiry->scan = SL_CERT_SCAN_APPLY;
+}
+
+static void finish_scan(struct sl_engine *e, struct sl_cert_expiry *expiry)
+{
+    struct sl_sparing *sparing = &expiry->sparing;
+    sparing->spared = sparing->tally.spared;
+    if (!sl_expiry_span_is_empty(sparing->spared))
+        sparing->began_s = sparing->spared.first_s;
+    __atomic_store_n(&expiry->status.is_mass_expiry,
+                     expiry->are_most_invalid || sparing->tally.has_live_spared, __ATOMIC_RELAXED);
+    if (e->now_ns >= expiry->startup_end_ns)
+        sparing->inherited = (struct sl_expiry_span){0};
+    else if (!sl_expiry_span_is_empty(sparing->inherited))
+        schedule_scan(expiry, expiry->scan_s + JOIN_S);
+    advertise_spared(e);
+    publish_spared(expiry);
+    expiry->scan = SL_CERT_SCAN_IDLE;
 }
 
 static void continue_scan(struct sl_engine *e, struct sl_cert_expiry *expiry)
@@ -289,13 +446,20 @@ static void continue_scan(struct sl_engine *e, struct sl_cert_expiry *expiry)
         struct sl_certificate certificate;
         if (!read_certificate(e, slot, &certificate))
             continue;
-        if (expiry->scan == SL_CERT_SCAN_COUNT)
+        if (expiry->scan == SL_CERT_SCAN_COUNT) {
             tally_member_certificate(e, slot, &certificate);
-        else
+            tally_sparing(e, slot, &certificate);
+        } else {
             apply_validity_period(e, slot, &certificate);
+        }
     }
-    if (expiry->next_slot >= end)
-        finish_scan_phase(expiry);
+    if (expiry->next_slot < end)
+        return;
+    expiry->next_slot = 0;
+    if (expiry->scan == SL_CERT_SCAN_COUNT)
+        finish_count(expiry);
+    else
+        finish_scan(e, expiry);
 }
 
 bool sl_cert_expiry_poll(struct sl_engine *e)
@@ -347,6 +511,8 @@ struct sl_certificate_status sl_engine_certificate_status(const struct sl_engine
     return (struct sl_certificate_status){
         .until_s = __atomic_load_n(&status->until_s, __ATOMIC_RELAXED),
         .is_mass_expiry = __atomic_load_n(&status->is_mass_expiry, __ATOMIC_RELAXED),
+        .spared = {__atomic_load_n(&status->spared.first_s, __ATOMIC_RELAXED),
+                   __atomic_load_n(&status->spared.last_s, __ATOMIC_RELAXED)},
     };
 }
 

@@ -8,6 +8,10 @@
  * partition, in which views never converge and a group with `require_quorum = no` gets an owner on
  * each side.
  *
+ * A mass expiry, in which most certificates are invalid, excludes nobody. The members that it has
+ * spared stay in service while the others renew. Each node announces which certificates it spares,
+ * so that nodes that start later do the same.
+ *
  * Engine thread only, except where noted.
  */
 #include "lib/host/arena.h"
@@ -34,6 +38,25 @@ enum sl_cert_history {
     SL_CERT_HISTORY_EXCLUDED,
 };
 
+/* What one scan has found out about the spared certificates. */
+struct sl_sparing_tally {
+    /* Live members with a valid certificate that announce a span, and those that have none. */
+    uint32_t supporters, dissenters;
+    struct sl_expiry_span supported; /* the union of the supporters' spans, except this node's */
+    struct sl_expiry_span spared;    /* the certificates that the scan has left in service */
+    bool has_live_spared;
+    bool has_other_members;
+};
+
+/* The memory of a mass expiry. */
+struct sl_sparing {
+    struct sl_expiry_span spared;     /* the result of the last complete scan */
+    struct sl_expiry_span advertised; /* SL_FIELD_SPARED in this node's claim; covers the others */
+    struct sl_expiry_span inherited;  /* advertised by the previous run; kept only during startup */
+    uint32_t began_s;                 /* the start of the latest `spared` that was not empty */
+    struct sl_sparing_tally tally;
+};
+
 struct sl_cert_expiry {
     struct sl_certificate_status status; /* other threads load its fields relaxed */
     uint64_t scan_s, due_s;              /* Unix times of the latest scan and of the next one */
@@ -43,8 +66,10 @@ struct sl_cert_expiry {
     uint32_t by_age[SL_CERT_AGE_CLASSES]; /* the invalid certificates in live_or_dead */
     uint64_t startup_end_ns;              /* until then, unknown expired members may be admitted */
     enum sl_cert_history history;
-    bool has_witness;   /* the join found a member that will not admit this node as a newcomer */
-    bool is_advertised; /* this node's claim has SL_FIELD_EXPIRED */
+    struct sl_sparing sparing;
+    bool are_most_invalid; /* the result of the latest count */
+    bool has_witness;      /* the join found a member that will not admit this node as a newcomer */
+    bool is_advertised;    /* this node's claim has SL_FIELD_EXPIRED */
 };
 
 /**
@@ -56,7 +81,7 @@ void sl_cert_expiry_create(struct sl_engine *e, struct sl_arena *arena);
 /** Member observer that reevaluates the certificate of a member that has changed. */
 void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 
-/** Learn from a record about this node whether an earlier run of it was in service. */
+/** Learn from a record about this node whether its last run was in service, and whom it spared. */
 void sl_cert_expiry_handle_own_record(struct sl_engine *e, const struct sl_record *record);
 
 /**

@@ -39,6 +39,7 @@ static uint8_t write_extension_fields(struct sl_engine *e, uint8_t service_field
     bytes += sl_fields_write_flag(fields + bytes, SL_FIELD_CONGESTED, e->member->is_congested);
     bytes += sl_fields_write_flag(fields + bytes, SL_FIELD_EXPIRED,
                                   e->member->cert_expiry.is_advertised);
+    bytes += sl_fields_write_spared(fields + bytes, e->member->cert_expiry.sparing.advertised);
     return bytes + sl_fields_write_flag(fields + bytes, service_field, service_field != 0);
 }
 
@@ -257,6 +258,18 @@ bool sl_self_advertise_congested(struct sl_engine *e, bool is_congested)
 bool sl_self_advertise_expired(struct sl_engine *e, bool is_expired)
 {
     return advertise_flag(e, &e->member->cert_expiry.is_advertised, is_expired);
+}
+
+bool sl_self_advertise_spared(struct sl_engine *e, struct sl_expiry_span span)
+{
+    struct sl_expiry_span *advertised = &e->member->cert_expiry.sparing.advertised;
+    const struct sl_expiry_span before = *advertised;
+    *advertised = span;
+    if (advertise_fields(e, e->member->service_field))
+        return true;
+    *advertised = before;
+    (void)write_extension_fields(e, e->member->service_field);
+    return false;
 }
 
 bool sl_self_advertise_keys(struct sl_engine *e, const struct sl_key_info *info)

@@ -51,6 +51,9 @@ bool sl_self_advertise_unreachable(struct sl_engine *e, bool is_unreachable);
 bool sl_self_advertise_congested(struct sl_engine *e, bool is_congested);
 /* Add or remove SL_FIELD_EXPIRED. Return false if there is no space for the record. */
 bool sl_self_advertise_expired(struct sl_engine *e, bool is_expired);
+
+/* Set SL_FIELD_SPARED. Return false if there is no space for the record. */
+bool sl_self_advertise_spared(struct sl_engine *e, struct sl_expiry_span span);
 /*
  * Publish a new ALIVE record that describes this node's cluster keys. Return false if there is no
  * space for the record.

@@ -14,10 +14,10 @@ void sl_certificate_watch_poll(struct sl_alarms *alarms, struct sl_certificate_s
     else
         sl_alarms_clear(alarms, SL_ALARM_CERT_EXPIRING, NULL);
     if (status.is_mass_expiry)
-        sl_alarms_raise(
-            alarms, SL_ALARM_MASS_EXPIRY, "", 0,
-            "correct this host's clock, or renew the certificates of all members",
-            "most members' certificates appear expired, so no more members are excluded");
+        sl_alarms_raise(alarms, SL_ALARM_MASS_EXPIRY, "", 0,
+                        "correct this host's clock, or renew the certificates of all members",
+                        "most members' certificates appeared expired at once, so those members "
+                        "stay in service until they renew");
     else
         sl_alarms_clear(alarms, SL_ALARM_MASS_EXPIRY, NULL);
 }

@@ -82,6 +82,19 @@ TEST_F(SavedPeerList, ReplacesDeadMembersAndRemovesThoseThatLeftLongAgo)
     EXPECT_TRUE(saver.current.had_peers) << "or a peer with the wrong key could make it not ready";
 }
 
+TEST_F(SavedPeerList, SparedCertificatesSurviveRestartUntilCleared)
+{
+    sl_self_saver_set_spared(&saver, {1800000000, 1800000599});
+    poll_and_write();
+    restart();
+    EXPECT_EQ(saver.current.spared.first_s, 1800000000u);
+    EXPECT_EQ(saver.current.spared.last_s, 1800000599u);
+    sl_self_saver_set_spared(&saver, {});
+    poll_and_write();
+    restart();
+    EXPECT_TRUE(sl_expiry_span_is_empty(saver.current.spared));
+}
+
 TEST_F(SavedPeerList, DamagedFileIsLogged)
 {
     restart();

@@ -45,8 +45,8 @@ TEST_F(CertificateWatch, RaisesNoAlarmWithoutAuthority)
 TEST_F(CertificateWatch, MassExpiryIsAnErrorWhileItLasts)
 {
     own_.is_mass_expiry = true;
-    EXPECT_EQ(alarm_at(DAY_S),
-              "most members' certificates appear expired, so no more members are excluded");
+    EXPECT_EQ(alarm_at(DAY_S), "most members' certificates appeared expired at once, so those "
+                               "members stay in service until they renew");
     EXPECT_EQ(sl_alarm_level("mass-expiry"), SL_LOG_ERROR);
     own_.is_mass_expiry = false;
     EXPECT_EQ(alarm_at(DAY_S), "");
