@@ -25,8 +25,7 @@ ports_plain_sources = files(
 libsl_ports_plain = static_library('sl_ports_plain', ports_plain_sources, include_directories: root_inc,
   objects: libsl_ports_base.extract_all_objects(recursive: false),
   dependencies: [dep_starling, dep_threads, dep_acl, dep_mnl, dep_jansson])
-dep_ports_plain = declare_dependency(link_with: [libsl_ports_plain, libsl_companion],
-  dependencies: [dep_starling, dep_threads, dep_acl, dep_mnl, dep_jansson],
+dep_ports_plain = declare_dependency(link_with: libsl_ports_plain, dependencies: [dep_starling, dep_threads, dep_acl, dep_mnl, dep_jansson],
   include_directories: root_inc)
 
 # pkg-config does not list drivers, but the ring driver's API is called directly.

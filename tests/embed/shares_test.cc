@@ -158,7 +158,7 @@ TEST_F(GreedyMember, RequestsForItemsLeaveGossipItsBudget)
     sl_hashtable_item items[SL_HASHTABLE_READ_MAX];
     const sl_store *events = &sl_items_get_store(e, SL_STORE_EVENTS)->store;
     ASSERT_EQ(sl_hashtable_read_range(&events->table, 1, UINT64_MAX, items), 1u);
-    const sl_have have = sl_have_from_item(items[0].id, items[0].word);
+    const sl_have have = sl_have_from_item(false, items[0].id, items[0].word);
     const sl_haves wanted = {SL_RECORD_WANT_ITEMS, SL_STORE_EVENTS, 2, {have, have}};
     Bytes request(SL_HAVES_BYTES_MAX);
     request.resize(sl_haves_write(request.data(), SL_HAVES_BYTES_MAX, &wanted));

@@ -66,4 +66,5 @@ libsl_ports_base = static_library('sl_ports_base', files(
     '../../os/plain_text.c',
     '../../os/process.c',
     '../../os/socket_file.c',
+    '../../os/udp.c',
   ), include_directories: root_inc, dependencies: [dep_starling, dep_threads, dep_acl, dep_jansson])
