@@ -259,8 +259,8 @@ func TestInvalidFailoverConfigIsRejected(t *testing.T) {
 		"LeaseDuration":  func(c *Config) { c.LeaseDuration = -time.Second },
 		"PreemptDelay":   func(c *Config) { c.Groups[0].PreemptDelay = -1 },
 		"9 candidates":   func(c *Config) { c.Groups[0].Candidates = make([]string, 9) },
-		"invalid name":   func(c *Config) { c.Groups[0].Name = strings.Repeat("g", 64) },
-		"invalid table":  func(c *Config) { c.Groups[0].Table = "t\x00" },
+		"1 to 63 bytes":  func(c *Config) { c.Groups[0].Name = strings.Repeat("g", 64) },
+		"invisible":      func(c *Config) { c.Groups[0].Table = "t\x00" },
 	} {
 		config := failover("a", "t")
 		config.Cluster, config.Listen, config.Insecure = "test", "127.0.0.1:0", true
