@@ -26,10 +26,7 @@
 
 #define OUR_PROTOCOL  83 /* IFA_PROTO value that marks Starling's addresses; the kernel uses 0-3 */
 #define VIPS_MAX      256
-/*
- * Metric of the route to a VIP's subnet, so high that the host's own routes take precedence. With
- * an equal metric, IPv6 would even give the host's route the short lifetime of the VIP.
- */
+/* Metric of the route to a VIP's subnet, so high that the host's own routes take precedence. */
 #define SUBNET_METRIC INT32_MAX
 
 static void init_address_request(struct sl_netlink_request *request, uint16_t type, uint16_t flags,
@@ -83,6 +80,44 @@ static bool is_within_host_subnet(int netlink, const struct sl_link_address *a)
     return is_host_route && route.link == a->link && route.prefix_bits < a->prefix_bits;
 }
 
+static void parse_vrf_table(void *table, const struct nlmsghdr *message)
+{
+    const struct nlattr *info =
+        sl_netlink_find_attr(message, sizeof(struct ifinfomsg), IFLA_LINKINFO);
+    char kind[sizeof("vrf")] = "";
+    sl_netlink_copy_attr(sl_netlink_find_nested(info, IFLA_INFO_SLAVE_KIND), kind, sizeof(kind));
+    const struct nlattr *port = sl_netlink_find_nested(info, IFLA_INFO_SLAVE_DATA);
+    if (memcmp(kind, "vrf", sizeof(kind)) == 0)
+        sl_netlink_copy_attr(sl_netlink_find_nested(port, IFLA_VRF_PORT_TABLE), table,
+                             sizeof(uint32_t));
+}
+
+/*
+ * Add or renew the route to an IPv6 VIP's subnet, which expires by itself. The kernel must not
+ * manage it, because with the address, it removes the subnet's best route, which is the host's.
+ */
+static void renew_ipv6_route(int netlink, const struct sl_link_address *a)
+{
+    struct sl_netlink_request request;
+    uint32_t table = RT_TABLE_MAIN;
+    const struct ifinfomsg link = {.ifi_index = (int)a->link};
+    sl_netlink_init_request(&request, RTM_GETLINK, 0, &link, sizeof(link));
+    (void)sl_netlink_transact(netlink, &request, parse_vrf_table, &table);
+
+    const struct rtmsg fixed = {.rtm_family = AF_INET6,
+                                .rtm_dst_len = a->prefix_bits,
+                                .rtm_protocol = RTPROT_KERNEL,
+                                .rtm_type = RTN_UNICAST};
+    struct nlmsghdr *m =
+        sl_netlink_init_request(&request, RTM_NEWROUTE, NLM_F_CREATE, &fixed, sizeof(fixed));
+    mnl_attr_put(m, RTA_DST, sizeof(a->ip), a->ip);
+    mnl_attr_put_u32(m, RTA_TABLE, table);
+    mnl_attr_put_u32(m, RTA_OIF, a->link);
+    mnl_attr_put_u32(m, RTA_PRIORITY, SUBNET_METRIC);
+    mnl_attr_put_u32(m, RTA_EXPIRES, SL_ADDRESS_LIFETIME_S);
+    (void)sl_netlink_transact(netlink, &request, NULL, NULL); /* a renewal returns -EEXIST */
+}
+
 static int assign_address(int netlink, const struct sl_link_address *a, uint16_t flag)
 {
     struct sl_netlink_request request;
@@ -98,12 +133,18 @@ static int assign_address(int netlink, const struct sl_link_address *a, uint16_t
     mnl_attr_put_u8(&request.header, IFA_PROTO, OUR_PROTOCOL);
     /* A routing daemon that announces a /32 or /128 VIP would take over the metric. */
     const bool has_subnet = a->prefix_bits < (is_v4 ? 32 : 128);
-    if (has_subnet)
+    if (has_subnet && is_v4) {
         mnl_attr_put_u32(&request.header, IFA_RT_PRIORITY, SUBNET_METRIC);
-    /* A longer prefix wins at any metric, and would make an IPv4 VIP the source of host traffic. */
-    if (has_subnet && is_v4 && is_within_host_subnet(netlink, a))
-        mnl_attr_put_u32(&request.header, IFA_FLAGS, IFA_F_NOPREFIXROUTE);
-    return sl_netlink_transact(netlink, &request, NULL, NULL);
+        /* A longer prefix wins at any metric, and would make the VIP the host's source address. */
+        if (is_within_host_subnet(netlink, a))
+            mnl_attr_put_u32(&request.header, IFA_FLAGS, IFA_F_NOPREFIXROUTE);
+    } else if (has_subnet) {
+        mnl_attr_put_u32(&request.header, IFA_FLAGS, IFA_F_NODAD | IFA_F_NOPREFIXROUTE);
+    }
+    const int error = sl_netlink_transact(netlink, &request, NULL, NULL);
+    if (error == 0 && has_subnet && !is_v4)
+        renew_ipv6_route(netlink, a);
+    return error;
 }
 
 int sl_address_add(int netlink, const struct sl_link_address *a)

@@ -43,6 +43,17 @@ TEST_F(VipRoutes, ExpiringIpv6RouteOfHostKeepsItsLifetime)
     EXPECT_TRUE(routes("fibmatch fd77::4", "metric 256 expires 89"));
 }
 
+TEST_F(VipRoutes, ReleaseOfIpv6VipKeepsRouteOfHostWithoutAddressInSubnet)
+{
+    on(1, "ip route add fd77::/64 dev eth0");
+    on(1, "ip route add fd88::/64 dev eth0 proto ra metric 100 expires 90000");
+    ASSERT_NO_FATAL_FAILURE(own("address6 = fd77::100/64, fd88::100/64\n", "fd88::100"));
+    cluster[0]->process().signal(SIGTERM);
+    cluster[0]->expect_clean_exit();
+    EXPECT_TRUE(routes("fibmatch fd77::4", "metric 1024 "));
+    EXPECT_TRUE(routes("fibmatch fd88::4", "metric 100 expires 89"));
+}
+
 TEST_F(VipRoutes, RoutesOfHostToSubnetOfVipTakePrecedence)
 {
     on(1, "ip address add fd77::1/64 dev eth0 nodad");
