@@ -129,11 +129,15 @@ class GettingStarted(unittest.TestCase):
 
     def test_check_reads_the_files_users_and_groups_of_every_section(self):
         self.sh("./starling keygen keys; ./starling cert init-authority ca; touch unread; chmod 0 unread")
+        self.sh("echo text | iconv -t utf-16 > wide")
         store = "--security.authority_key_file=./ca.pub --authority.store=https://127.0.0.1:1"
         for more, flags, cause in (
                 ("", "--security.authority_key_file=/no/such/file", "/no/such/file"),
                 ("", "--security.key_file=./unread", "run as root"),
                 ("", f"{store} --authority.ca_file=/no/such/file", "/no/such/file"),
+                ("", f"{store} --authority.ca_file=./wide", "UTF-8"),
+                ("", "--security.authority_key_file=/proc/self/mem", "/proc/self/mem"),
+                (f"[check c]\nhttp = https://a\nca_file = {self.home}/wide\n", "", "UTF-8"),
                 ("[bfd]\npeers = 192.0.2.2\nauth = sha1\npassword_file = /no/such/file\n", POLLED, "/no/such/file"),
                 (OWNER + "[check c]\ncommand = true\nuser = no-such-user\n", "", "no user 'no-such-user'"),
                 ("", "--control.group=no-such-group", "no group"),

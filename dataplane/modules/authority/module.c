@@ -12,6 +12,7 @@
 #include "lib/modules/authority/policy.h"
 #include "ports/modules/authority/http.h"
 #include "ports/os/broker.h"
+#include "ports/os/files/text_file.h"
 #include "ports/os/log_event.h"
 
 static struct sl_authority_mgr mgr;
@@ -36,11 +37,14 @@ static int load_authority_key(struct sl_daemon *d)
     char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
     if (o->authority[0] == '\0')
         return 0;
-    int error = sl_ed25519_init() ? sl_credential_load(o->authority, SL_CREDENTIAL_AUTHORITY,
-                                                       &authority, errbuf, sizeof(errbuf))
-                                  : -EIO;
+    if (!sl_ed25519_init()) {
+        SL_LOG(SL_LOG_ERROR, "cannot initialize libsodium");
+        return -EIO;
+    }
+    const int error = sl_credential_load(o->authority, SL_CREDENTIAL_AUTHORITY, &authority, errbuf,
+                                         sizeof(errbuf));
     if (error != 0) {
-        SL_LOG(SL_LOG_ERROR, "%s", error == -EIO ? "cannot initialize libsodium" : errbuf);
+        SL_LOG(SL_LOG_ERROR, "%s", errbuf);
         return error;
     }
     o->store.authority = sl_credential_authority(&authority);
@@ -58,10 +62,12 @@ static int check_credential_files(struct sl_daemon *d)
     const struct sl_authority_store *store = &d->options->store;
     const char *const paths[] = {store->ca, store->certificate, store->key, store->password_file};
     for (size_t i = 0; i < SL_COUNT_OF(paths); i++) {
-        if (paths[i][0] == '\0' || access(paths[i], R_OK) == 0)
+        char reason[SL_TEXT_FILE_ERRBUF_SIZE];
+        if (paths[i][0] == '\0' ||
+            sl_text_file_check(paths[i], SL_PEM_FILE_BYTES, reason, sizeof(reason)) == 0)
             continue;
-        SL_LOG(SL_LOG_ERROR, "[authority]: cannot read %s: %s; correct the path, or run as root",
-               paths[i], strerror(errno));
+        SL_LOG(SL_LOG_ERROR, "[authority]: cannot read %s: %s; correct it, or run as root",
+               paths[i], reason);
         return -EINVAL;
     }
     return load_authority_key(d);

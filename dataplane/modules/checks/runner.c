@@ -16,6 +16,7 @@
 #include "dataplane/modules/checks/saved_results.h"
 #include "dataplane/modules/checks/verdict.h"
 #include "ports/modules/authority/http.h"
+#include "ports/os/files/text_file.h"
 
 /*
  * Time that a server's old process gets to restore the PID file after its successor exits, as when
@@ -443,10 +444,11 @@ int sl_check_validate_prerequisites(const struct sl_check_options *checks, char 
             return sl_option_format_error(
                 errbuf, size, "[check %s]: no user '%s'; create it with useradd --system", c->name,
                 c->user);
-        if (c->ca_file[0] != '\0' && access(c->ca_file, R_OK) != 0)
-            return sl_option_format_error(errbuf, size,
-                                          "[check %s]: cannot read ca_file %s: %s; check the path",
-                                          c->name, c->ca_file, strerror(errno));
+        char reason[SL_TEXT_FILE_ERRBUF_SIZE];
+        if (c->ca_file[0] != '\0' &&
+            sl_text_file_check(c->ca_file, SL_PEM_FILE_BYTES, reason, sizeof(reason)) != 0)
+            return sl_option_format_error(errbuf, size, "[check %s]: cannot read ca_file %s: %s",
+                                          c->name, c->ca_file, reason);
         if (c->http[0] != '\0' && !sl_http_load_libcurl())
             return sl_option_format_error(errbuf, size,
                                           "[check %s]: cannot load libcurl; install it", c->name);

@@ -17,9 +17,9 @@
 
 #include "lib/host/macros.h"
 #include "ports/os/broker.h"
+#include "ports/os/files/text_file.h"
 #include "ports/os/libcurl.h"
 
-#define COPY_BYTES_MAX     (16u << 20)
 #define URL_BYTES_MAX      1024
 #define SOCKETS_MAX        16
 #define CONNECT_TIMEOUT_MS 3000l
@@ -369,7 +369,7 @@ int sl_http_copy_file_to_memfd_job(const char *path, const void *unused)
     if (file < 0)
         return file;
     const int copy = memfd_create("copy", MFD_CLOEXEC);
-    const int error = copy < 0 || sendfile(copy, file, NULL, COPY_BYTES_MAX) < 0 ? -errno : 0;
+    const int error = copy < 0 || sendfile(copy, file, NULL, SL_PEM_FILE_BYTES) < 0 ? -errno : 0;
     close(file);
     if (error != 0 && copy >= 0)
         close(copy);

@@ -2,6 +2,8 @@
 #include "ports/os/files/text_file.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -68,4 +70,25 @@ int sl_password_file_read(const char *path, void *out, size_t max_bytes, char *e
         rc = parse_password(text, (size_t)rc, out, max_bytes, errbuf, errbuf_size);
     explicit_bzero(text, sizeof(text));
     return (int)rc;
+}
+
+int sl_text_file_check(const char *path, size_t max_bytes, char *errbuf, size_t errbuf_size)
+{
+    struct stat file;
+    if (stat(path, &file) == 0 && !S_ISREG(file.st_mode) && !S_ISDIR(file.st_mode))
+        return 0; /* a pipe can be read only once */
+    struct sl_lines lines;
+    char *text = malloc(max_bytes);
+    const int fd = text != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    const ssize_t bytes =
+        sl_text_file_read(fd >= 0 ? fd : -errno, text, max_bytes, errbuf, errbuf_size);
+    if (fd >= 0)
+        close(fd);
+    int error = (int)bytes;
+    if (bytes >= 0) {
+        error = sl_lines_open(&lines, text, (size_t)bytes, errbuf, errbuf_size);
+        explicit_bzero(text, (size_t)bytes);
+    }
+    free(text);
+    return error;
 }

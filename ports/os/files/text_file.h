@@ -7,7 +7,8 @@
 __BEGIN_DECLS
 
 #define SL_PASSWORD_FILE_BYTES   65536 /* maximum file size, which also fits any token */
-#define SL_TEXT_FILE_ERRBUF_SIZE 160   /* fits any error message */
+#define SL_PEM_FILE_BYTES        (16u << 20)
+#define SL_TEXT_FILE_ERRBUF_SIZE 160 /* fits any error message */
 
 /* Error text for a directory where a file was expected, which usually results from a bind mount. */
 #define SL_EISDIR_TEXT                                                                             \
@@ -27,5 +28,11 @@ ssize_t sl_text_file_read(int fd, char *text, size_t max_bytes, char *errbuf, si
  */
 int sl_password_file_read(const char *path, void *out, size_t max_bytes, char *errbuf,
                           size_t errbuf_size);
+
+/*
+ * Check a file that is read later, or by libcurl. Return 0 if it is text of up to `max_bytes`, or
+ * else -errno with a message in `errbuf`.
+ */
+int sl_text_file_check(const char *path, size_t max_bytes, char *errbuf, size_t errbuf_size);
 
 __END_DECLS

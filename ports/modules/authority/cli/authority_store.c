@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Checks a store's options before the store is contacted. */
-#include <errno.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "lib/host/macros.h"
 #include "ports/modules/authority/cli/authority.h"
+#include "ports/os/files/text_file.h"
 #include "ports/programs/cli/fail.h"
 
 static int check_files(const struct sl_cli *cli, const struct sl_authority_store *store)
@@ -17,10 +14,11 @@ static int check_files(const struct sl_cli *cli, const struct sl_authority_store
                  {"--key", store->key},
                  {"--password-file", store->password_file}};
     for (size_t i = 0; i < SL_COUNT_OF(files); i++) {
-        if (files[i].path[0] != '\0' && access(files[i].path, R_OK) != 0)
-            return sl_cli_fail(cli, SL_CLI_REFUSED,
-                               "cannot read %s: %s; check %s and the file's permissions",
-                               files[i].path, strerror(errno), files[i].option);
+        char reason[SL_TEXT_FILE_ERRBUF_SIZE];
+        if (files[i].path[0] != '\0' &&
+            sl_text_file_check(files[i].path, SL_PEM_FILE_BYTES, reason, sizeof(reason)) != 0)
+            return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot read %s: %s; check %s", files[i].path,
+                               reason, files[i].option);
     }
     return SL_CLI_OK;
 }

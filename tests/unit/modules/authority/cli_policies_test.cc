@@ -228,6 +228,16 @@ TEST_F(CliPolicies, MissingCredentialFileIsReportedBeforeConnecting)
     }
 }
 
+TEST_F(CliPolicies, TlsFileThatIsNotTextIsRefusedAsSuch)
+{
+    const std::string ca = dir_.path() + "/ca.pem";
+    std::ofstream(ca) << "\xff\xfe-";
+    EXPECT_EQ(run_as_authority({"policy", "revoke", "east", "--store", "https://127.0.0.1:1",
+                                "--cluster", "test", "--ca", ca}),
+              1);
+    EXPECT_TRUE(err_.contains(ca) && err_.contains("UTF-8")) << err_;
+}
+
 TEST_F(CliPolicies, ExplicitOptionsWorkIfNodeHasNoAuthority)
 {
     fake_.authority_status = -EOPNOTSUPP;
