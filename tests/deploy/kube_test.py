@@ -213,6 +213,7 @@ class Kube(unittest.TestCase):
         other = self.enterContext(tempfile.TemporaryDirectory())
         subprocess.run(f"openssl req -x509 -newkey ed25519 -nodes -keyout key -out ca.crt -subj /CN=other && openssl rehash {account}",
                        shell=True, cwd=other, check=True, capture_output=True)
+        pathlib.Path(other, "token").write_text("first")
         trusting = ("unshare", "--mount", "sh", "-c", f'mount --bind {account} /etc/ssl/certs && exec "$0" "$@"')
         log = self.start(f"--service-account-dir={other}", prefix=trusting).stderr
         self.assertIn("SSL certificate", next(line for line in log if "started" not in line))

@@ -76,6 +76,8 @@ TEST_F(CpuBudget, FloodFromSpoofedAddressesIsThrottledAndDoesNotBlockJoin)
                       joiner.Start({&a});
               }),
               6u);
+    /* The joiner shares the exhausted budget, so it may need its retry, which follows after 1 s. */
+    Flood([&](uint32_t n) { Inject(n, Address(n), ForgedLeft()); });
     EXPECT_TRUE(a.Sees(joiner) && joiner.Sees(a));
 }
 
