@@ -66,10 +66,10 @@ class Limits(unittest.TestCase):
 
     def item(self, key, value, ttl_ms=0):
         """Returns a STATE record that does not become part of the peer's log."""
-        return self.peer.signed(self.peer.log.change(key, time.time_ns() // 1000, value, ttl_ms))
+        return self.peer.signed(self.peer.log.change(key, wire.current_version(), value, ttl_ms))
 
     def event(self, name, payload=b"", ttl_ms=300000):
-        return self.peer.signed(wire.event(self.peer.cluster, self.peer.id, 1, time.time_ns() // 1000, name, payload, ttl_ms))
+        return self.peer.signed(wire.event(self.peer.cluster, self.peer.id, 1, wire.current_version(), name, payload, ttl_ms))
 
     def test_events_beyond_limits_are_rejected(self):
         for length in 513, 560, 1016:
@@ -104,7 +104,7 @@ class Limits(unittest.TestCase):
     def test_an_item_id_cannot_be_reused_for_another_key(self):
         first = self.peer.write(b"first", b"")
         self.assert_forwarded(first, "watch", "first")
-        other = self.peer.log.change(b"other", time.time_ns() // 1000, b"")
+        other = self.peer.log.change(b"other", wire.current_version(), b"")
         self.assert_rejected(self.peer.signed(other[:4] + first[4:12] + other[12:]))
 
     def test_maintenance_with_invalid_ttl_is_rejected(self):

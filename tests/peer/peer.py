@@ -199,7 +199,7 @@ class Peer:
     def write(self, key, value, ttl_ms=0):
         """Appends a change to this member's log, and returns its STATE record without sending it."""
         with self.changed:
-            version = max(time.time_ns() // 1000 * 16, self.log.newest() + 1)
+            version = max(wire.current_version(), self.log.newest() + 1)
             return self.log.store(self.signed(self.log.change(key, version, value, ttl_ms)))
 
     def request_log(self, member, record):

@@ -7,6 +7,7 @@ import hashlib
 import hmac
 import ipaddress
 import struct
+import time
 
 from cryptography.exceptions import InvalidSignature, InvalidTag
 from cryptography.hazmat.primitives import hashes, serialization
@@ -312,6 +313,10 @@ def item(cluster, kind, originator, key, version, value, ttl_ms=0, stamp=b""):
                        len(key) | (0x40 if ttl_ms else 0))
     ttl = struct.pack(">I", ttl_ms) if ttl_ms else b""
     return record(kind, head + ttl + stamp + key + (value or b""))
+
+
+def current_version():
+    return time.time_ns() // 1000 * 16
 
 
 def event(cluster, originator, lamport_time, version, name, payload, ttl_ms):
