@@ -364,13 +364,13 @@ static void check_item_change(const struct sim_node *node, const struct sim_item
 }
 
 /*
- * Return true if an earlier run of the originator wrote a higher version, which happens only if its
- * clock was set back. Peers then take that run for the newer one.
+ * Return true if an earlier run of the originator wrote this or a higher version, which happens
+ * only if its clock was set back. Peers then take that run for the newer one.
  */
 static bool is_below_earlier_run(const struct sim_node *originator, uint64_t word)
 {
     const bool has_caught_up = originator->highest_run == originator->engine->logs->own->head.run;
-    return word < (has_caught_up ? originator->earlier_runs_word : originator->highest_word);
+    return word <= (has_caught_up ? originator->earlier_runs_word : originator->highest_word);
 }
 
 /* Return true if the running originator wrote this version and the key has stayed live since. */
