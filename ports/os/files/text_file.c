@@ -79,7 +79,9 @@ int sl_text_file_check(const char *path, size_t max_bytes, char *errbuf, size_t 
         return 0; /* a pipe can be read only once */
     struct sl_lines lines;
     char *text = malloc(max_bytes);
-    const int fd = text != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    if (text == NULL)
+        return sl_errorf(ENOMEM, errbuf, errbuf_size, "out of memory");
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
     const ssize_t bytes =
         sl_text_file_read(fd >= 0 ? fd : -errno, text, max_bytes, errbuf, errbuf_size);
     if (fd >= 0)
