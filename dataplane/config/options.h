@@ -12,10 +12,10 @@
 #include "dataplane/modules/bfd/bfd_options.h"
 #include "dataplane/modules/checks/check_options.h"
 #include "lib/host/config.h"
+#include "lib/host/ownership.h"
 #include "lib/host/tags.h"
 #include "lib/modules/authority/node_authority.h"
 #include "lib/modules/fastprobe/fast_neighbors.h"
-#include "lib/modules/lease/ownership.h"
 #include "ports/os/dns/seed.h"
 #include "ports/packet_io/device/spec.h"
 

@@ -12,7 +12,7 @@
 #include "dataplane/datapath/isolation_check.h"
 #include "dataplane/datapath/self_watch.h"
 #include "dataplane/modules/bfd/bfd_speaker.h"
-#include "lib/gossip/engine/command_ring.h"
+#include "lib/engine/command_ring.h"
 #include "lib/host/engine.h"
 #include "lib/host/limits.h"
 

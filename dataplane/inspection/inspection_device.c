@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "dataplane/inspection/inspection_private.h"
-#include "lib/base/device_metrics.h"
+#include "lib/engine/device_metrics.h"
 #include "lib/host/macros.h"
 #include "ports/packet_io/device/xstats.h"
 

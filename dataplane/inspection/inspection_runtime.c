@@ -4,7 +4,7 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/inspection/inspection_private.h"
-#include "lib/base/metrics.h"
+#include "lib/engine/metrics.h"
 #include "ports/management/control/times.h"
 
 static void add_histogram(const struct sl_runtime *r, enum sl_node_histogram which,

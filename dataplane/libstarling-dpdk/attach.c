@@ -14,8 +14,8 @@
 
 #include "dataplane/datapath/capture.h"
 #include "dataplane/libstarling-dpdk/state.h"
-#include "lib/base/metrics.h"
 #include "lib/crypto/seal/key_epoch.h"
+#include "lib/engine/metrics.h"
 #include "lib/host/macros.h"
 #include "lib/libstarling/ecmp_copy.h"
 #include "lib/libstarling/embedded.h"

@@ -6,8 +6,8 @@
 #include "lib/fastpath/backlog.h"
 #include "lib/fastpath/frame_ctx_private.h"
 #include "lib/fastpath/sealed_private.h"
-#include "lib/modules/lease/lease_record.h"
 #include "lib/wire/frame_parse.h"
+#include "lib/wire/lease_record.h"
 #include "lib/wire/record_prefix.h"
 
 /*

@@ -80,7 +80,7 @@ static inline bool sl_frame_ctx_sender_is_validated(struct sl_frame_ctx *ctx)
 bool sl_frame_ctx_filter_records(struct sl_frame_ctx *ctx);
 
 /*
- * Handle a GOSSIP that starts with a lease record (modules/lease/lane.c). Return DONE if it should
+ * Handle a GOSSIP that starts with a lease record (lease_frames.c). Return DONE if it should
  * go to the engine.
  */
 enum sl_verdict sl_frame_ctx_handle_lease(struct sl_frame_ctx *ctx);

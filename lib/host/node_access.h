@@ -256,7 +256,7 @@ struct sl_node_seed {
     char reason[256];   /* empty unless the seed is skipped */
 };
 
-struct sl_subscriber; /* lib/gossip/kv/subscriber.h */
+struct sl_subscriber; /* lib/engine/subscriber.h */
 
 /* Maximum packet size: Ethernet with a VLAN tag, IPv6, UDP, and the longest Starling frame. */
 #define SL_PACKET_BYTES_MAX (18u + 40 + 8 + SL_FRAME_BYTES_MAX)

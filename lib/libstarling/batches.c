@@ -5,6 +5,7 @@
 #include <errno.h>
 
 #include "lib/base/bytes.h"
+#include "lib/engine/keys.h"
 #include "lib/gossip/kv/kv.h"
 #include "lib/host/macros.h"
 #include "lib/host/tables.h"

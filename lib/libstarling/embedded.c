@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "lib/base/assert.h"
-#include "lib/base/metrics.h"
 #include "lib/crypto/seal/key_epoch.h"
+#include "lib/engine/metrics.h"
 #include "lib/host/fast.h"
 #include "lib/host/macros.h"
 #include "lib/host/planes.h"

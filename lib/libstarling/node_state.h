@@ -7,8 +7,8 @@
 #include <stddef.h>
 
 #include "lib/base/guard.h"
+#include "lib/engine/command_ring.h"
 #include "lib/fastpath/lane.h"
-#include "lib/gossip/engine/command_ring.h"
 #include "lib/gossip/feed/feed.h"
 #include "lib/gossip/rumor/gossip.h"
 #include "lib/host/engine.h"

@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "lib/gossip/kv/subscriber.h"
+#include "lib/engine/subscriber.h"
 #include "lib/libstarling/batches.h"
 #include "lib/libstarling/embedded.h"
 

@@ -6,7 +6,7 @@
  *
  * A candidate owns a group while it holds a lease (Gray and Cheriton, SOSP 1989) from a majority of
  * the configured voters. With #SL_QUORUM_REQUIRED, there are never two owners, even after a
- * partition or a pause. lib/modules/lease/README.md describes the protocol and its assumptions.
+ * partition or a pause. lib/failover/lease/README.md describes the protocol and its assumptions.
  *
  * The node reports #SL_EVENT_GROUP_ACQUIRED, #SL_EVENT_GROUP_RELEASED, and #SL_EVENT_GROUP_MOVED,
  * with the group's name in `detail` and the name of an #sl_group_reason in `payload`. An owner

@@ -20,13 +20,13 @@ ROOT = Path(__file__).resolve().parents[2]
 LAYERS = {"lib": set(), "ports": {"lib"}, "dataplane": {"lib", "ports"},
            "bench": {"lib", "ports", "dataplane"}, "tests": {"lib", "ports", "dataplane", "bench"}}
 DEFINITION = r"^(?!static)[a-z][\w *]*?\b(\w+)\([^;{]*\)\s*\n\{"  # matches a non-static function definition
-ACYCLIC = ["bench/sim", "lib/gossip/detect", "lib/gossip/items", "lib/gossip/log", "lib/gossip/tables", "dataplane/config",
+ACYCLIC = ["bench/sim", "lib/gossip/detect", "lib/gossip/items", "lib/gossip/log", "lib/failover/tables", "dataplane/config",
            "dataplane/modules/lease/vip_proc", "lib/libstarling"]
 EVERYWHERE = {"lib": {"host", "starling"}}  # components that the whole layer may include
 # Core files that may include a module header. Do not add to this list.
 MODULE_USERS = set("""dataplane/config/options.h dataplane/datapath/engine_loop.h dataplane/datapath/handoff.h
     dataplane/datapath/receiver.c dataplane/doctor/doctor.h dataplane/libstarling-dpdk/control_access.c dataplane/libstarling-dpdk/state.h
-    lib/libstarling/node_options.h lib/fastpath/act.c lib/gossip/engine/member_up.c
+    lib/libstarling/node_options.h lib/engine/member_up.c
     ports/programs/cli/commands/node.c ports/packet_io/net/prefilter.h ports/packet_io/net/net.c""".split())
 
 

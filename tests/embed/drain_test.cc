@@ -2,7 +2,7 @@
 /* A drain never leaves a group without an owner. */
 #include <starling/state.h>
 
-#include "lib/modules/lease/aliases.h"
+#include "lib/failover/lease/aliases.h"
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/owner_fixture.h"
 

@@ -11,11 +11,11 @@
 
 #include "lib/host/service.h"
 #include "lib/libstarling/embedded.h"
-#include "lib/modules/lease/lease_record.h"
+#include "lib/wire/lease_record.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/network.h"
 
-#include "lib/modules/lease/lease_private.h"
+#include "lib/failover/lease/lease_private.h"
 
 namespace owner_test
 {

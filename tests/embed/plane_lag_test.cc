@@ -2,7 +2,7 @@
 /* Replay protection when the frames of two planes arrive out of order. */
 #include <starling/state.h>
 
-#include "lib/gossip/engine/message_flow.h"
+#include "lib/engine/message_flow.h"
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/lan_fixture.h"
 

@@ -7,7 +7,7 @@
 
 #include <utility>
 
-#include "lib/gossip/engine/message_flow.h"
+#include "lib/engine/message_flow.h"
 #include "lib/libstarling/embedded.h"
 #include "tests/embed/network.h"
 

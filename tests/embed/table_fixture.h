@@ -4,7 +4,7 @@
 #include <starling/state.h>
 #include <starling/table.h>
 
-#include "lib/gossip/tables/table_state.h"
+#include "lib/failover/tables/table_state.h"
 #include "lib/libstarling/embedded.h"
 #include "lib/libstarling/node_state.h"
 #include "tests/embed/active_alarms.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/failover/lease/aliases.h"
 #include "lib/host/owner_tag.h"
 #include "lib/host/tags.h"
-#include "lib/modules/lease/aliases.h"
 #include "tests/embed/mirror.h"
 #include "tests/embed/owner_fixture.h"
 #include "tests/embed/pools.h"

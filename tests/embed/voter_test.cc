@@ -4,8 +4,8 @@
 
 #include "tests/embed/owner_fixture.h"
 
+#include "lib/failover/lease/aliases.h"
 #include "lib/gossip/member/retention.h"
-#include "lib/modules/lease/aliases.h"
 
 namespace owner_test
 {

@@ -6,8 +6,8 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
+#include "lib/engine/preload.h"
 #include "lib/fastpath/lane.h"
-#include "lib/gossip/engine/preload.h"
 #include "lib/host/engine.h"
 #include "lib/host/fast.h"
 #include "lib/host/macros.h"

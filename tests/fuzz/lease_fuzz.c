@@ -3,11 +3,12 @@
  * Fuzzes a node that is both candidate and voter with lease and table frames (through the fast
  * path), commands, writes, and clock advances.
  */
-#include "lib/gossip/tables/table_state.h"
+#include "lib/failover/lease/address_probe.h"
+#include "lib/failover/lease/aliases.h"
+#include "lib/failover/tables/table_state.h"
+#include "lib/host/ownership.h"
 #include "lib/host/service.h"
-#include "lib/modules/lease/address_probe.h"
-#include "lib/modules/lease/aliases.h"
-#include "lib/modules/lease/lease_record.h"
+#include "lib/wire/lease_record.h"
 #include "tests/fuzz/driver.h"
 #include "tests/fuzz/table_forgery.h"
 

@@ -3,9 +3,9 @@
 /* Adds failover groups with tables to the engines of log_cluster.h, and reads the tables. */
 #define SL_FUZZ_NODES 7
 
+#include "lib/failover/tables/table_state.h"
 #include "lib/gossip/feed/watch.h"
-#include "lib/gossip/tables/table_state.h"
-#include "lib/modules/lease/ownership.h"
+#include "lib/host/ownership.h"
 #include "tests/fuzz/log_cluster.h"
 #include "tests/fuzz/table_forgery.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Forges the records of a group's table with the numbers that the engine expects, and checks it. */
-#include "lib/gossip/tables/table_state.h"
+#include "lib/failover/tables/table_state.h"
 #include "tests/fuzz/input.h"
 
 enum {

@@ -14,7 +14,7 @@ enum {
 
 /* ---- Options ---- */
 
-/* Each variant breaks one rule of lib/gossip/tables/README.md. */
+/* Each variant breaks one rule of lib/failover/tables/README.md. */
 enum variant {
     UNBROKEN,
     NO_TICK,        /* a merge takes no dots */
@@ -166,7 +166,7 @@ struct state {
 
 #pragma pack(pop)
 
-/* ---- Dots and histories (lib/gossip/tables/history.h) ---- */
+/* ---- Dots and histories (lib/failover/tables/history.h) ---- */
 
 static inline bool dot_equals(struct dot a, struct dot b)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The rules of lib/gossip/tables. Each section names the files that it describes. */
+/* The rules of lib/failover/tables. Each section names the files that it describes. */
 #include "tests/model/rules.h"
 
 #include <assert.h>

@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 import unittest
 
-MODEL = pathlib.Path(__file__).resolve().parents[2] / "lib/modules/lease/rule.pml"
+MODEL = pathlib.Path(__file__).resolve().parents[2] / "lib/failover/lease/rule.pml"
 
 
 @unittest.skipUnless(shutil.which("spin"), "spin is not installed")

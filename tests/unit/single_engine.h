@@ -10,9 +10,9 @@
 #include <vector>
 
 extern "C" {
-#include "lib/gossip/engine/engine_state.h"
+#include "lib/engine/engine_state.h"
 }
-#include "lib/gossip/engine/preload.h"
+#include "lib/engine/preload.h"
 #include "lib/host/profile.h"
 #include "lib/wire/input.h"
 #include "tests/unit/arena_memory.h"

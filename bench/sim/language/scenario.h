@@ -6,8 +6,8 @@
 #include "bench/sim/language/selector.h"
 #include "bench/sim/network/sealing.h"
 #include "dataplane/config/options.h"
+#include "lib/host/ownership.h"
 #include "lib/host/word.h"
-#include "lib/modules/lease/ownership.h"
 
 __BEGIN_DECLS
 

@@ -11,8 +11,9 @@
 #include "dataplane/config/named_section.h"
 #include "dataplane/config/option_value.h"
 #include "dataplane/config/options_check.h"
+#include "lib/failover/lease/aliases.h"
 #include "lib/host/macros.h"
-#include "lib/modules/lease/aliases.h"
+#include "lib/host/ownership.h"
 #include "lib/text/names.h"
 
 /* ---- lists ---- */

@@ -13,7 +13,7 @@ bool sl_vip_group_has_candidate(const struct sl_group_config *group, const char 
 /* Return the group's address at `index` among those of one family, or NULL. */
 const uint8_t *sl_vip_group_address(const struct sl_options_group *g, bool is_v6, uint32_t index);
 
-/* Return how many aliases (lib/modules/lease/aliases.h) the group's addresses need. */
+/* Return how many aliases (lib/failover/lease/aliases.h) the group's addresses need. */
 uint32_t sl_vip_group_alias_count(const struct sl_options_group *g);
 
 __END_DECLS

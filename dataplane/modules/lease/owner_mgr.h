@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Connects the engine's leases (lib/modules/lease/ownership.h) to the host. Lease deadlines go to
+ * Connects the engine's leases (lib/host/ownership.h) to the host. Lease deadlines go to
  * the fence and the VIP process. Blockers, such as a lost carrier, go to the engine. Runs on the
  * control thread unless noted otherwise.
  */
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/lease/vip_proc/vip_proc.h"
-#include "lib/modules/lease/node_owners.h"
+#include "lib/failover/lease/node_owners.h"
 #include "ports/management/alarms/alarms.h"
 #include "ports/modules/lease/port_prober.h"
 #include "ports/modules/lease/responder.h"

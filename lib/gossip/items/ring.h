@@ -21,7 +21,7 @@ struct sl_ring {
     uint64_t ping_ns;    /* earliest time of the next PING to an unvalidated member */
 };
 
-/* Send a PING to validate a member's address. Defined in gossip/engine/upcalls.c. */
+/* Send a PING to validate a member's address. Defined in engine/upcalls.c. */
 extern void (*const sl_items_validate_peer)(struct sl_engine *e, uint32_t slot);
 
 /*

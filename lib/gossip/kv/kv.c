@@ -10,7 +10,6 @@
 #include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/log/writer.h"
-#include "lib/gossip/tables/owner.h"
 #include "lib/host/macros.h"
 #include "lib/host/owner_tag.h"
 #include "lib/host/tags.h"
@@ -249,15 +248,12 @@ int sl_kv_delete(struct sl_engine *e, uint64_t now_ns, const void *write, uint32
     return error != 0 ? error : delete_item(e, own_item_id(e, write), write);
 }
 
-int sl_kv_write_batch(struct sl_engine *e, uint64_t now_ns, const void *batch, uint32_t bytes)
+int sl_kv_write_own_batch(struct sl_engine *e, uint64_t now_ns, const void *batch, uint32_t bytes)
 {
     const struct sl_kv_write *writes[SL_KV_BATCH_MAX];
     uint64_t ids[SL_KV_BATCH_MAX];
     uint32_t slots[SL_KV_BATCH_MAX];
     int error = begin_command(e, now_ns);
-    /* A term outlasts the beginning of a leave. */
-    if (bytes != 0 && ((const struct sl_kv_write *)batch)->table_id != 0)
-        return sl_table_write_batch(e, batch, bytes);
     if (error != 0 || bytes == 0)
         return error;
 
@@ -301,30 +297,9 @@ static bool copy_item(const struct sl_items *items, const struct sl_items_cold *
     return true;
 }
 
-static bool copy_table_entry(const struct sl_contents *contents, uint64_t id, uint64_t now_ns,
-                             struct sl_kv_item *out)
+bool sl_kv_get_member_item(const struct sl_kv *kv, uint64_t id, uint64_t now_ns,
+                           struct sl_kv_item *out)
 {
-    const struct sl_table_entry *entry = sl_contents_find(contents, id);
-    if (entry == NULL)
-        return false;
-    const struct sl_table_op op = sl_table_entry_to_op(entry, sl_items_time_ms(now_ns));
-    sl_table_op_to_item(&op, contents->id, out);
-    sl_copy_short(out->value, op.text + op.key_bytes, out->value_bytes);
-    return true;
-}
-
-uint64_t sl_kv_item_id(const struct sl_kv *kv, uint64_t originator_id, const char *key,
-                       size_t key_bytes)
-{
-    const struct sl_cluster *cluster =
-        kv->contents != NULL ? &kv->contents->cluster : &kv->items->store.config.cluster;
-    return sl_item_id(cluster, originator_id, key, key_bytes);
-}
-
-bool sl_kv_get_by_id(const struct sl_kv *kv, uint64_t id, uint64_t now_ns, struct sl_kv_item *out)
-{
-    if (kv->contents != NULL)
-        return copy_table_entry(kv->contents, id, now_ns, out);
     uint64_t word;
     const struct sl_items_cold *cold = sl_items_find_cold_record(&kv->items->store, id, &word);
     return cold != NULL && copy_item(kv->items, cold, word, now_ns, out);
@@ -345,20 +320,15 @@ bool sl_kv_get_current_or_previous(const struct sl_kv *kv, uint64_t id, uint64_t
     }
 }
 
-bool sl_kv_get(const struct sl_kv *kv, uint64_t originator_id, const char *key, size_t key_bytes,
-               uint64_t now_ns, struct sl_kv_item *out)
+bool sl_kv_get_member_key(const struct sl_kv *kv, uint64_t originator_id, const char *key,
+                          size_t key_bytes, uint64_t now_ns, struct sl_kv_item *out)
 {
-    return key_bytes > 0 && key_bytes <= SL_KEY_BYTES_MAX &&
-           sl_kv_get_by_id(kv, sl_kv_item_id(kv, originator_id, key, key_bytes), now_ns, out) &&
-           sl_kv_item_has_key(out, key, key_bytes);
+    const uint64_t id = sl_item_id(&kv->items->store.config.cluster, originator_id, key, key_bytes);
+    return sl_kv_get_member_item(kv, id, now_ns, out) && sl_kv_item_has_key(out, key, key_bytes);
 }
 
-void sl_kv_prefetch(const struct sl_kv *kv, const uint64_t *ids, uint32_t count)
+void sl_kv_prefetch_member_items(const struct sl_kv *kv, const uint64_t *ids, uint32_t count)
 {
-    if (kv->contents != NULL) {
-        sl_contents_prefetch(kv->contents, ids, count);
-        return;
-    }
     const struct sl_store *store = &kv->items->store;
     uint32_t slots[SL_KV_BATCH_MAX];
     for (uint32_t i = 0; i < count; i++)
@@ -374,25 +344,12 @@ void sl_kv_prefetch(const struct sl_kv *kv, const uint64_t *ids, uint32_t count)
 
 /* ---- lists ---- */
 
-static uint32_t scan_table(const struct sl_contents *contents, uint64_t *after_id,
-                           uint64_t ids[SL_KV_BATCH_MAX])
-{
-    const struct sl_table_entry *entries[SL_KV_BATCH_MAX];
-    const uint32_t found =
-        sl_contents_scan(contents, after_id, UINT64_MAX, entries, SL_KV_BATCH_MAX);
-    for (uint32_t i = 0; i < found; i++)
-        ids[i] = entries[i]->id;
-    return found;
-}
-
-uint32_t sl_kv_scan_ids(const struct sl_kv *kv, uint64_t *after_id, uint64_t ids[SL_KV_BATCH_MAX])
+uint32_t sl_kv_scan_member_ids(const struct sl_kv *kv, uint64_t *after_id,
+                               uint64_t ids[SL_KV_BATCH_MAX])
 {
     struct sl_store_range range;
     struct sl_item item;
     uint32_t found = 0;
-    SL_ASSERT(*after_id != UINT64_MAX);
-    if (kv->contents != NULL)
-        return scan_table(kv->contents, after_id, ids);
     sl_store_range_begin(&range, &kv->items->store, *after_id + 1, UINT64_MAX);
     while (found < SL_KV_BATCH_MAX && sl_store_range_next(&range, &item))
         ids[found++] = item.id;
@@ -437,8 +394,8 @@ static uint32_t collect_originator_ids(const struct sl_items *items,
     return found;
 }
 
-static uint32_t list_by_originator(const struct sl_kv *kv, const struct sl_kv_query *query,
-                                   uint64_t now_ns, struct sl_kv_item *out, uint32_t count)
+uint32_t sl_kv_list_by_originator(const struct sl_kv *kv, const struct sl_kv_query *query,
+                                  uint64_t now_ns, struct sl_kv_item *out, uint32_t count)
 {
     struct sl_kv_query rest = *query;
     uint32_t copied = 0, end = count;
@@ -448,7 +405,7 @@ static uint32_t list_by_originator(const struct sl_kv *kv, const struct sl_kv_qu
             copied + collect_originator_ids(kv->items, &rest, now_ns, out + copied, count - copied);
         for (uint32_t i = copied; i < end; i++) {
             rest.after_id = out[i].id;
-            copied += sl_kv_get_by_id(kv, rest.after_id, now_ns, &out[copied]);
+            copied += sl_kv_get_member_item(kv, rest.after_id, now_ns, &out[copied]);
         }
     }
     return copied;
@@ -466,41 +423,8 @@ void sl_kv_for_each_tag(const struct sl_kv *kv, uint64_t originator_id, uint64_t
     uint32_t next = __atomic_load_n(&items->extras[slot].tags_from, __ATOMIC_ACQUIRE);
     for (; next != 0;
          next = __atomic_load_n(&items->next_by_originator[next - 1], __ATOMIC_ACQUIRE)) {
-        if (sl_kv_get_by_id(kv, sl_store_slot_id(&items->store, next - 1), now_ns, &item) &&
+        if (sl_kv_get_member_item(kv, sl_store_slot_id(&items->store, next - 1), now_ns, &item) &&
             item.originator_id == originator_id)
             visit(context, &item);
     }
-}
-
-/*
- * For one page, a walk visits all items of the originator, and a scan in ID order visits `count` of
- * them and the other originators' items in between. Return true if the walk is shorter.
- */
-static bool is_walk_shorter(const struct sl_items *items, uint64_t originator_id, uint32_t count)
-{
-    const uint32_t slot = sl_store_find(items->members, originator_id, NULL);
-    if (slot == SL_SLOT_NONE)
-        return true;
-    const uint64_t own = __atomic_load_n(&items->originators[slot].account.items, __ATOMIC_RELAXED);
-    const uint64_t all = __atomic_load_n(&items->store.totals.live_count, __ATOMIC_RELAXED);
-    return own * own <= count * all;
-}
-
-uint32_t sl_kv_list(const struct sl_kv *kv, const struct sl_kv_query *query, uint64_t now_ns,
-                    struct sl_kv_item *out, uint32_t count)
-{
-    uint64_t ids[SL_KV_BATCH_MAX];
-    uint32_t found = 0;
-    if (query->originator_id != 0 && kv->items != NULL && count > 0 &&
-        is_walk_shorter(kv->items, query->originator_id, count))
-        return list_by_originator(kv, query, now_ns, out, count);
-    for (uint64_t after_id = query->after_id; found < count && after_id != UINT64_MAX;) {
-        const uint32_t id_count = sl_kv_scan_ids(kv, &after_id, ids);
-        for (uint32_t i = 0; i < id_count && found < count; i++) {
-            struct sl_kv_item *item = &out[found];
-            found += sl_kv_get_by_id(kv, ids[i], now_ns, item) &&
-                     sl_kv_query_matches(query, item->originator_id, item->key, item->key_bytes);
-        }
-    }
-    return found;
 }

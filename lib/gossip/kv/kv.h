@@ -26,15 +26,19 @@ bool sl_kv_create(struct sl_engine *e, struct sl_arena *arena,
 /* Like sl_kv_set(), but without validation, so that it can write reserved keys. */
 int sl_kv_write(struct sl_engine *e, uint64_t now_ns, const struct sl_kv_write *write);
 
-/* Prefetch up to SL_KV_BATCH_MAX items for sl_kv_get_by_id(). Any reader thread. */
-void sl_kv_prefetch(const struct sl_kv *kv, const uint64_t *ids, uint32_t count);
+/* ---- The members' side of the calls that lib/engine/keys.c directs ---- */
 
-/*
- * List the next item IDs in ascending order, including those of deleted keys, and return how many.
- * Advance *after_id, which is UINT64_MAX at the end. Unlike sl_kv_list(), this does a bounded
- * amount of work. Any reader thread.
- */
-uint32_t sl_kv_scan_ids(const struct sl_kv *kv, uint64_t *after_id, uint64_t ids[SL_KV_BATCH_MAX]);
+int sl_kv_write_own_batch(struct sl_engine *e, uint64_t now_ns, const void *batch, uint32_t bytes);
+bool sl_kv_get_member_item(const struct sl_kv *kv, uint64_t id, uint64_t now_ns,
+                           struct sl_kv_item *out);
+bool sl_kv_get_member_key(const struct sl_kv *kv, uint64_t originator_id, const char *key,
+                          size_t key_bytes, uint64_t now_ns, struct sl_kv_item *out);
+void sl_kv_prefetch_member_items(const struct sl_kv *kv, const uint64_t *ids, uint32_t count);
+uint32_t sl_kv_scan_member_ids(const struct sl_kv *kv, uint64_t *after_id,
+                               uint64_t ids[SL_KV_BATCH_MAX]);
+/* Like sl_kv_list(), by a walk over all items of the query's originator. */
+uint32_t sl_kv_list_by_originator(const struct sl_kv *kv, const struct sl_kv_query *query,
+                                  uint64_t now_ns, struct sl_kv_item *out, uint32_t count);
 
 /* Two keys can have the same ID. */
 static inline bool sl_kv_item_has_key(const struct sl_kv_item *item, const void *key,

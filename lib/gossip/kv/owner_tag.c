@@ -49,7 +49,7 @@ uint64_t sl_owner_tag_read_listing(const struct sl_engine *e, uint64_t id, const
         char key[KEY_BYTES];
         struct sl_kv_item item;
         format_key(key, page);
-        if (!sl_kv_get(kv, id, key, sizeof(key), now_ns, &item))
+        if (!sl_kv_get_member_key(kv, id, key, sizeof(key), now_ns, &item))
             continue;
         for (uint32_t at = 0; at + ENTRY_BYTES <= item.value_bytes; at += ENTRY_BYTES) {
             if (sl_be32_load(item.value + at) == hash + (hash == 0))

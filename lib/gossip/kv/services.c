@@ -186,8 +186,9 @@ static int write_service_key(struct sl_engine *e, uint64_t now_ns, struct sl_ser
 static bool read_service_key(const struct sl_engine *e, uint64_t id, uint64_t now_ns,
                              struct sl_kv_item *item)
 {
-    return sl_engine_kv_store(e) != NULL && sl_kv_get(sl_engine_kv_store(e), id, SL_SERVICE_KEY,
-                                                      sizeof(SL_SERVICE_KEY) - 1, now_ns, item);
+    return sl_engine_kv_store(e) != NULL &&
+           sl_kv_get_member_key(sl_engine_kv_store(e), id, SL_SERVICE_KEY,
+                                sizeof(SL_SERVICE_KEY) - 1, now_ns, item);
 }
 
 void sl_service_refresh(struct sl_engine *e)

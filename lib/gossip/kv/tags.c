@@ -324,8 +324,8 @@ bool sl_member_get_tag(const struct sl_engine *e, uint64_t id, const char *key, 
     const struct sl_kv *kv = sl_engine_kv_store(e);
     if (kv == NULL)
         return false;
-    const uint64_t item_id = sl_kv_item_id(kv, id, key, strlen(key));
+    const uint64_t item_id = sl_item_id(&e->cluster, id, key, strlen(key));
     const struct sl_tag_info kept = find_kept_tags(e, id);
     return is_kept(&kept, item_id) ? sl_kv_get_current_or_previous(kv, item_id, now_ns, out)
-                                   : sl_kv_get_by_id(kv, item_id, now_ns, out);
+                                   : sl_kv_get_member_item(kv, item_id, now_ns, out);
 }

@@ -18,7 +18,7 @@ struct sl_engine;
 typedef void (*sl_member_observer_fn)(struct sl_engine *e, uint32_t slot, uint64_t word,
                                       uint64_t previous);
 
-/* NULL-terminated and called in order. Defined in gossip/engine/upcalls.c. */
+/* NULL-terminated and called in order. Defined in engine/upcalls.c. */
 extern const sl_member_observer_fn sl_member_observers[];
 /*
  * Observers that are called only when a member becomes live (it joins or returns), stops being

@@ -87,7 +87,7 @@ enum sl_module_number { SL_MODULES(SL_MODULE_NUMBER) SL_MODULE_COUNT };
 #define SL_MODULE_DECLARE(name, state) extern const struct sl_module sl_##name##_module;
 SL_MODULES(SL_MODULE_DECLARE)
 
-/* Indexed by enum sl_module_number and NULL-terminated. Defined in gossip/engine/upcalls.c. */
+/* Indexed by enum sl_module_number and NULL-terminated. Defined in engine/upcalls.c. */
 extern const struct sl_module *const sl_modules[];
 
 /* Timer kinds below this value belong to the engine. */

@@ -43,7 +43,7 @@ static inline uint32_t sl_item_number(uint32_t item)
 typedef uint32_t sl_item_write_fn(struct sl_engine *e, uint8_t *out, uint32_t capacity,
                                   uint32_t number, uint8_t record_type, uint64_t accuser_id);
 
-/* Indexed by kind. Defined in gossip/engine/upcalls.c. */
+/* Indexed by kind. Defined in engine/upcalls.c. */
 extern sl_item_write_fn *const sl_item_writers[SL_ITEM_KIND_COUNT];
 
 __END_DECLS

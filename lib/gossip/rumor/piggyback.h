@@ -17,7 +17,7 @@ struct sl_piggyback {
     bool (*has_updates)(const struct sl_engine *e);
 };
 
-/* Terminated by an entry whose `write` is NULL. Defined in gossip/engine/upcalls.c. */
+/* Terminated by an entry whose `write` is NULL. Defined in engine/upcalls.c. */
 extern const struct sl_piggyback sl_piggybacks[];
 
 __END_DECLS

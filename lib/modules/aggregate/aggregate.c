@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/decimal.h"
+#include "lib/engine/keys.h"
 #include "lib/gossip/kv/kv.h"
 #include "lib/host/certificates.h"
 #include "lib/host/engine.h"

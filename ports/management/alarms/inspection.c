@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/base/metrics.h"
 #include "lib/base/version.h"
+#include "lib/engine/metrics.h"
 #include "lib/gossip/detect/indirect.h"
 #include "lib/host/macros.h"
 #include "lib/host/service.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/gossip/kv/subscriber.h"
+#include "lib/engine/subscriber.h"
 #include "lib/host/owner_tag.h"
 #include "ports/management/alarms/inspection_private.h"
 

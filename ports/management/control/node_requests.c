@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/base/device_metrics.h"
 #include "lib/base/version.h"
+#include "lib/engine/device_metrics.h"
 #include "lib/host/owner_tag.h"
 #include "lib/host/tags.h"
 #include "lib/wire/identity.h"

@@ -5,7 +5,7 @@
  * `starling --json`. Encoders return NULL if out of memory. Decoders guarantee that strings are
  * NUL-terminated and that counts are within array bounds.
  */
-#include "lib/base/metrics.h"
+#include "lib/engine/metrics.h"
 #include "ports/management/control/json.h"
 #include "ports/management/control/protocol.h"
 

@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/base/device_metrics.h"
-#include "lib/base/metrics.h"
+#include "lib/engine/device_metrics.h"
+#include "lib/engine/metrics.h"
 #include "lib/wire/placeholder.h"
 #include "ports/os/plain_text.h"
 #include "ports/packet_io/device/dpdk.h"

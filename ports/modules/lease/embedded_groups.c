@@ -3,7 +3,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 
-#include "lib/modules/lease/node_owners.h"
+#include "lib/failover/lease/node_owners.h"
 #include "ports/bindings/c/embedded_access_private.h"
 
 /* Append an address to a space-separated list, unless it is all zeros. */

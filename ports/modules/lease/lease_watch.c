@@ -8,8 +8,8 @@
 #include <stdio.h>
 
 #include "lib/base/hash.h"
-#include "lib/modules/lease/address_probe.h"
-#include "lib/modules/lease/ownership.h"
+#include "lib/failover/lease/address_probe.h"
+#include "lib/host/ownership.h"
 #include "ports/management/alarms/monitor.h"
 #include "ports/modules/lease/probe_packet.h"
 #include "ports/modules/lease/table_watch.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "ports/modules/lease/port_prober.h"
 
-#include "lib/modules/lease/group_id.h"
+#include "lib/wire/group_id.h"
 #include "ports/packet_io/net/next_hop.h"
 #include "ports/packet_io/net/prefilter.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Address probes (lib/modules/lease/address_probe.h) on a DPDK port. */
-#include "lib/modules/lease/ownership.h"
+/* Address probes (lib/failover/lease/address_probe.h) on a DPDK port. */
+#include "lib/host/ownership.h"
 #include "ports/modules/lease/probe_table.h"
 #include "ports/packet_io/net/neighbor.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The state of the address probes (lib/modules/lease/address_probe.h) on one host or port.
+ * The state of the address probes (lib/failover/lease/address_probe.h) on one host or port.
  *
  * A probe solicits each address with ARP or ND, and pings the hosts that have recently claimed it.
  * A broadcast ping would also reach backends that have the VIP on `lo`, which no client does. The
@@ -10,7 +10,7 @@
  * One thread sets links, sends, and collects. Any thread may call sl_probe_table_receive().
  */
 #include "lib/base/hash.h"
-#include "lib/modules/lease/address_probe.h"
+#include "lib/failover/lease/address_probe.h"
 #include "lib/starling/group.h"
 #include "ports/modules/lease/probe_packet.h"
 

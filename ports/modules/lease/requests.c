@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "lib/modules/lease/node_owners.h"
+#include "lib/failover/lease/node_owners.h"
 #include "lib/wire/identity.h"
 #include "ports/management/control/call.h"
 #include "ports/modules/lease/probe_packet.h"

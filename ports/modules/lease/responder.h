@@ -4,7 +4,7 @@
  * VIP responder for the node's own port. It replies to ARP, neighbor solicitations, and ICMP echo
  * requests for a VIP while this node holds its lease. Runs on any packet core.
  */
-#include "lib/modules/lease/ownership.h"
+#include "lib/host/ownership.h"
 #include "ports/packet_io/net/net.h"
 
 __BEGIN_DECLS

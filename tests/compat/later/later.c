@@ -2,11 +2,11 @@
 /*
  * The engine of a synthetic next version. It has a new request, and three extra record types that
  * current nodes skip (HINT), forward (NOTE), or reject (ORDER). Replaces
- * lib/gossip/engine/upcalls.c.
+ * lib/engine/upcalls.c.
  */
 #define sl_piggybacks piggybacks_of_this_version
 #define sl_modules    modules_of_this_version
-#include "lib/gossip/engine/upcalls.c"
+#include "lib/engine/upcalls.c"
 #undef sl_piggybacks
 #undef sl_modules
 

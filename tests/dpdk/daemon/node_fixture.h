@@ -14,7 +14,7 @@
 #include <set>
 #include <vector>
 
-#include "lib/gossip/engine/preload.h"
+#include "lib/engine/preload.h"
 #include "ports/os/files/key_file.h"
 #include "ports/packet_io/net/neighbor_table.h"
 #include "tests/dpdk/eal_environment.h"

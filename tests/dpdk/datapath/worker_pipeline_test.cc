@@ -9,7 +9,7 @@
 #include "tests/dpdk/frames.h"
 
 extern "C" {
-#include "lib/gossip/engine/engine_state.h"
+#include "lib/engine/engine_state.h"
 }
 
 namespace

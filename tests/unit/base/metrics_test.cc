@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Metric export: each node statistic appears under a unique name.
-#include "lib/base/metrics.h"
+#include "lib/engine/metrics.h"
 
 #include <gtest/gtest.h>
 

@@ -4,7 +4,7 @@
 
 #include <fstream>
 
-#include "lib/modules/lease/node_owners.h"
+#include "lib/failover/lease/node_owners.h"
 #include "ports/management/control/follower.h"
 #include "tests/unit/cli/cli_fixture.h"
 

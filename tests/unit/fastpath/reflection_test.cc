@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Reflection and amplification attacks on the engine by a holder of the cluster key.
 #include "bench/prng.h"
-#include "lib/gossip/engine/engine_state.h"
+#include "lib/engine/engine_state.h"
 #include "lib/wire/have_record.h"
 #include "tests/unit/puppet.h"
 

@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "lib/gossip/engine/engine_state.h"
+#include "lib/engine/engine_state.h"
 
 TEST(RequestNumber, IsNonzeroAndEncodesSlotIndexInLowBits)
 {

@@ -10,7 +10,7 @@
 #include <regex>
 #include <string>
 
-#include "lib/base/metrics.h"
+#include "lib/engine/metrics.h"
 #include "ports/management/control/reports.h"
 
 namespace

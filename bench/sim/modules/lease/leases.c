@@ -10,7 +10,7 @@
 #include "bench/sim/world/world.h"
 #include "lib/gossip/node/core.h"
 #include "lib/host/command.h"
-#include "lib/modules/lease/lease_record.h"
+#include "lib/wire/lease_record.h"
 
 #define RELOAD_TIMEOUT_NS   SL_SECOND_NS /* timeout of a configuration reload, as in starlingd */
 #define REANNOUNCE_NS       (4 * SL_SECOND_NS) /* interval of gratuitous ARP, as in starlingd */

@@ -9,8 +9,8 @@
 
 #include "bench/sim/base/measurements.h"
 #include "dataplane/modules/checks/verdict.h"
-#include "lib/modules/lease/address_probe.h"
-#include "lib/modules/lease/ownership.h"
+#include "lib/failover/lease/address_probe.h"
+#include "lib/host/ownership.h"
 
 __BEGIN_DECLS
 

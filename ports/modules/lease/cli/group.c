@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/modules/lease/node_owners.h"
+#include "lib/failover/lease/node_owners.h"
 #include "ports/modules/lease/fence/fence.h"
 #include "ports/os/clocks.h"
 #include "ports/packet_io/device/address_lock.h"

@@ -3,7 +3,7 @@
 #include "tests/unit/crypto/signed_fixture.h"
 
 extern "C" {
-#include "lib/gossip/engine/engine_state.h"
+#include "lib/engine/engine_state.h"
 }
 
 namespace

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Probe selection, gossip and sync when many members fail at once.
-#include "lib/gossip/engine/engine_state.h"
+#include "lib/engine/engine_state.h"
 #include "tests/unit/single_engine.h"
 
 #include <algorithm>

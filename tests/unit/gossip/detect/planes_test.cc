@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 // Nodes with two planes: what they report, where they send, and whose addresses they trust.
+#include "lib/engine/engine_state.h"
 #include "lib/gossip/detect/detect_state.h"
-#include "lib/gossip/engine/engine_state.h"
 #include "lib/wire/identity.h"
 #include "tests/unit/gossip/detect/planes_fixture.h"
 

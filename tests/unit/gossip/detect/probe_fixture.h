@@ -5,7 +5,7 @@
 #include "tests/unit/puppet.h"
 
 extern "C" {
-#include "lib/gossip/engine/engine_state.h"
+#include "lib/engine/engine_state.h"
 }
 
 class ProbeFixture : public ::testing::Test

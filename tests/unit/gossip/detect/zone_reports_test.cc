@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Zone failure detection when nodes disagree about which zone is unreachable.
-#include "lib/gossip/engine/engine_state.h"
+#include "lib/engine/engine_state.h"
 #include "tests/unit/gossip/detect/zone_fixture.h"
 
 namespace

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Zone failure detection: partitions, recovery, and real zone outages.
-#include "lib/gossip/engine/engine_state.h"
+#include "lib/engine/engine_state.h"
 #include "tests/unit/gossip/detect/zone_fixture.h"
 
 namespace

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "lib/gossip/engine/command_ring.h"
+#include "lib/engine/command_ring.h"
 
 #include <gtest/gtest.h>
 

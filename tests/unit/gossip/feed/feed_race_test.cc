@@ -7,7 +7,7 @@
 #include <thread>
 #include <vector>
 
-#include "lib/gossip/engine/command_ring.h"
+#include "lib/engine/command_ring.h"
 #include "tests/unit/gossip/feed/feed_fixture.h"
 
 namespace

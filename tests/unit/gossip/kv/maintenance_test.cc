@@ -7,14 +7,14 @@
 #include <string>
 #include <vector>
 
-#include "lib/gossip/engine/preload.h"
+#include "lib/engine/preload.h"
 #include "lib/host/profile.h"
 #include "lib/wire/record.h"
 #include "tests/unit/arena_memory.h"
 #include "tests/unit/quiet_host.h"
 
 extern "C" {
-#include "lib/gossip/engine/engine_state.h"
+#include "lib/engine/engine_state.h"
 #include "lib/wire/input.h"
 }
 

@@ -7,7 +7,7 @@
 #include <memory>
 
 extern "C" {
-#include "lib/gossip/engine/engine_state.h"
+#include "lib/engine/engine_state.h"
 }
 #include "tests/unit/arena_memory.h"
 

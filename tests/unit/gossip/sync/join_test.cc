@@ -2,14 +2,14 @@
 // Joining and seed selection. Thousands of nodes may start at once with the same few seeds.
 #include <set>
 
-#include "lib/gossip/engine/preload.h"
+#include "lib/engine/preload.h"
 #include "lib/host/service.h"
 #include "lib/wire/frame.h"
 #include "tests/unit/cluster.h"
 #include "tests/unit/single_engine.h"
 
 extern "C" {
-#include "lib/gossip/engine/engine_state.h"
+#include "lib/engine/engine_state.h"
 #include "lib/gossip/sync/sync_private.h"
 }
 

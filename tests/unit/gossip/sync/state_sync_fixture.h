@@ -6,7 +6,7 @@
 #include "tests/unit/cluster.h"
 
 extern "C" {
-#include "lib/gossip/engine/engine_state.h"
+#include "lib/engine/engine_state.h"
 #include "lib/store/view/view_private.h"
 }
 

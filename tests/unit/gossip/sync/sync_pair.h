@@ -4,9 +4,9 @@
 // are counted.
 #include "tests/unit/cluster.h"
 
-#include "lib/gossip/engine/preload.h"
+#include "lib/engine/preload.h"
 extern "C" {
-#include "lib/gossip/engine/engine_state.h"
+#include "lib/engine/engine_state.h"
 }
 
 struct Pair {

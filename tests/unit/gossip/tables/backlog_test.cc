@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/gossip/tables/backlog.h"
+#include "lib/failover/tables/backlog.h"
 
 #include <gtest/gtest.h>
 

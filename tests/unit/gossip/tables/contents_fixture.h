@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "lib/gossip/tables/contents.h"
+#include "lib/failover/tables/contents.h"
 #include "tests/unit/arena_memory.h"
 
 class ContentsFixture : public ::testing::Test

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "lib/gossip/tables/send_buffer.h"
+#include "lib/failover/tables/send_buffer.h"
 
 #include <gtest/gtest.h>
 

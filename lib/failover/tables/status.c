@@ -1,0 +1,288 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/failover/tables/status.h"
+
+#include <errno.h>
+
+#include "lib/failover/tables/peers.h"
+#include "lib/failover/tables/sender.h"
+#include "lib/failover/tables/subscribers.h"
+#include "lib/host/wake.h"
+
+/* A failover takes up to two leases and this long. Meanwhile, nobody can have written the table. */
+#define FAILOVER_NS SL_SECOND_NS
+
+/* ---- The state of a copy ---- */
+
+/* A source that is no owner cannot vouch for more than it knows about its own copy. */
+static bool may_vouch(const struct sl_engine *e, const struct sl_table *table)
+{
+    return table->term_state != SL_TERM_CLOSED || !sl_table_may_lack_keys(e, table);
+}
+
+static enum sl_copy_state classify_peer(const struct sl_engine *e, const struct sl_table *table,
+                                        const struct sl_table_peer *peer)
+{
+    if (!sl_peer_is_running(e, table, peer))
+        return SL_COPY_UNKNOWN;
+    if (peer->report.flags & SL_REPORT_NO_SPACE)
+        return SL_COPY_NO_SPACE;
+    const enum sl_copy_state state = sl_sender_classify(e, table, peer);
+    return state == SL_COPY_VERIFIED && !may_vouch(e, table) ? SL_COPY_UNKNOWN : state;
+}
+
+/* Return the source's latest report if it describes the current transfer, or else NULL. */
+static const struct sl_table_report *find_verdict(const struct sl_engine *e,
+                                                  const struct sl_table *table)
+{
+    const struct sl_table_peer *source = table->receiver.source;
+    const bool is_current = source != NULL && sl_peer_is_present(e, table, source) &&
+                            source->report.outbound_id == table->receiver.id &&
+                            source->report.state <= SL_COPY_SMALL_MTU;
+    return is_current ? &source->report : NULL;
+}
+
+static bool follows_owner(const struct sl_engine *e, const struct sl_table *table)
+{
+    const struct sl_table_peer *source = table->receiver.source;
+    return table->term_state == SL_TERM_CLOSED && source != NULL && sl_peer_is_owner(source) &&
+           sl_peer_is_present(e, table, source);
+}
+
+static enum sl_copy_state classify_own_copy(const struct sl_engine *e, const struct sl_table *table)
+{
+    const struct sl_table_report *verdict = find_verdict(e, table);
+    if (table->lacks_space)
+        return SL_COPY_NO_SPACE;
+    if (follows_owner(e, table) && verdict != NULL && verdict->state == SL_COPY_SMALL_MTU)
+        return SL_COPY_SMALL_MTU;
+    if (sl_history_is_partial(&table->history))
+        return SL_COPY_INCOMPLETE;
+    if (follows_owner(e, table))
+        return verdict != NULL ? verdict->state : SL_COPY_INCOMPLETE;
+
+    bool are_all_active = true, lacks_entries = !sl_history_covers(&table->history, table->missed);
+    SL_FOR_EACH_PEER (peer, table) {
+        const bool is_active = sl_peer_is_active(e, table, peer);
+        are_all_active &= is_active;
+        lacks_entries |= is_active && sl_peer_is_unseen(table, peer);
+    }
+    if (lacks_entries)
+        return SL_COPY_INCOMPLETE;
+    /* A silent candidate may be an owner that this node cannot reach. */
+    const bool has_proof = table->term_state != SL_TERM_CLOSED || are_all_active ||
+                           (verdict != NULL && verdict->state == SL_COPY_VERIFIED);
+    return has_proof ? SL_COPY_VERIFIED : SL_COPY_UNKNOWN;
+}
+
+enum sl_copy_state sl_table_copy_state(const struct sl_engine *e, const struct sl_table *table,
+                                       uint32_t candidate)
+{
+    return candidate == table->self ? classify_own_copy(e, table)
+                                    : classify_peer(e, table, &table->peers[candidate]);
+}
+
+/* Return true if the owner is silent, and this whole copy competes only with partial ones. */
+static bool is_best_whole_copy(const struct sl_engine *e, const struct sl_table *table)
+{
+    if (follows_owner(e, table) || table->lacks_space || table->history.count == 0 ||
+        sl_history_is_partial(&table->history) ||
+        !sl_history_covers(&table->history, table->missed))
+        return false;
+    bool has_partial_peer = false;
+    SL_FOR_EACH_PEER (peer, table) {
+        if (!sl_peer_is_active(e, table, peer))
+            continue;
+        if (sl_history_is_partial(&peer->report.history))
+            has_partial_peer = true;
+        else if (sl_peer_is_unseen(table, peer))
+            return false;
+    }
+    return has_partial_peer;
+}
+
+/* Remember what a takeover will need to know once the owner has fallen silent. */
+static void record_evidence(const struct sl_engine *e, struct sl_table *table,
+                            enum sl_copy_state state)
+{
+    const struct sl_table_peer *owner = follows_owner(e, table) ? table->receiver.source : NULL;
+    if (state == SL_COPY_VERIFIED) {
+        table->verified_ns = owner != NULL ? owner->heard_ns : e->now_ns;
+        table->missed = (struct sl_dot){0};
+    } else if (owner != NULL) {
+        table->missed = sl_history_position(&owner->report.history);
+    }
+}
+
+/* Return true if this copy has caught up since the owner's last report, which may find fault. */
+static bool has_outrun_verdict(const struct sl_engine *e, const struct sl_table *table)
+{
+    return follows_owner(e, table) && !table->lacks_space &&
+           !sl_history_is_partial(&table->history) &&
+           !sl_peer_is_unseen(table, table->receiver.source);
+}
+
+bool sl_table_may_lack_keys(const struct sl_engine *e, const struct sl_table *table)
+{
+    const enum sl_copy_state state = classify_own_copy(e, table);
+    const bool is_recent =
+        table->verified_ns != 0 &&
+        e->now_ns - table->verified_ns < FAILOVER_NS + 2 * table->lease_duration_ns;
+    const bool is_whole =
+        state == SL_COPY_VERIFIED || state == SL_COPY_UNKNOWN || has_outrun_verdict(e, table);
+    return !is_whole || !(is_recent || (state == SL_COPY_VERIFIED && !follows_owner(e, table)));
+}
+
+/* ---- Publishing ---- */
+
+static void publish_copy(struct sl_table_copy *out, struct sl_table_copy copy)
+{
+    sl_table_publish(&out->state, copy.state);
+    sl_table_publish(&out->acknowledged, copy.acknowledged);
+    sl_table_publish(&out->lag_ns, copy.lag_ns);
+}
+
+/* A position is an acknowledgment, provided that this copy has passed through it. */
+static struct sl_table_copy describe_peer(const struct sl_engine *e, const struct sl_table *table,
+                                          const struct sl_table_peer *peer)
+{
+    struct sl_table_copy copy = {.state = classify_peer(e, table, peer),
+                                 .lag_ns = sl_sender_lag_ns(e, table, &peer->sender)};
+    if (copy.state != SL_COPY_UNKNOWN && sl_sender_is_replaying(&peer->sender))
+        copy.acknowledged =
+            sl_version_completed_us(SL_MIN(sl_history_position(&peer->report.history).version,
+                                           sl_history_position(&table->history).version));
+    return copy;
+}
+
+/* Return true if the state of any standby's copy has changed. */
+static bool publish_peers(struct sl_engine *e, struct sl_table *table)
+{
+    uint64_t acknowledged = 0;
+    bool has_changed = false;
+    SL_FOR_EACH_PEER (peer, table) {
+        const size_t i = (size_t)(peer - table->peers);
+        const bool is_present = sl_peer_is_present(e, table, peer);
+        struct sl_table_copy copy = describe_peer(e, table, peer);
+        if (copy.state != peer->reported_state && peer->sender.kind != SL_TRANSFER_NONE)
+            sl_peer_expedite_report(e, table, peer);
+        if (table->term_state == SL_TERM_CLOSED)
+            copy = (struct sl_table_copy){.state = SL_COPY_UNKNOWN};
+        has_changed |= copy.state != table->status.copies[i].state;
+        acknowledged = SL_MAX(acknowledged, copy.acknowledged);
+        publish_copy(&table->status.copies[i], copy);
+        sl_table_publish(&table->quotas[i].max_keys, is_present ? peer->report.max_keys : 0);
+        sl_table_publish(&table->quotas[i].max_bytes, is_present ? peer->report.max_bytes : 0);
+    }
+    sl_table_publish(&table->status.acknowledged, acknowledged);
+    return has_changed;
+}
+
+void sl_table_update_status(struct sl_engine *e, struct sl_table *table)
+{
+    const struct sl_table_report *verdict = find_verdict(e, table);
+    const uint64_t position = sl_history_position(&table->history).version;
+    /* A standby cannot tell whether more changes share the microsecond of its last. */
+    const uint64_t version = table->term_state != SL_TERM_CLOSED
+                                 ? sl_version_to_us(position)
+                                 : sl_version_completed_us(position);
+    const struct sl_table_copy own = {
+        .state = classify_own_copy(e, table),
+        .acknowledged = sl_history_is_partial(&table->history) ? 0 : version,
+        .lag_ns = verdict != NULL ? verdict->lag_ms * SL_MILLISECOND_NS : 0,
+    };
+    const bool was_best_whole = table->is_best_whole;
+    table->is_best_whole = is_best_whole_copy(e, table);
+    const bool has_changed = own.state != table->status.copies[table->self].state ||
+                             table->is_best_whole != was_best_whole;
+    record_evidence(e, table, (enum sl_copy_state)own.state);
+    sl_table_publish(&table->status.version, version);
+    publish_copy(&table->status.copies[table->self], own);
+    sl_subscribers_update(e, table, own.state == SL_COPY_VERIFIED && follows_owner(e, table));
+    if (publish_peers(e, table) || has_changed)
+        e->tables->copy_changed(e);
+    sl_wake_signal(__atomic_exchange_n(&e->tables->waiter, NULL, __ATOMIC_ACQ_REL));
+}
+
+void sl_tables_update_gauges(struct sl_engine *e)
+{
+    uint64_t keys = 0, lag_ns = 0, unverified_count = 0;
+    SL_FOR_EACH_TABLE (table, e) {
+        keys += table->contents.key_count;
+        for (uint32_t i = 0; i < table->candidate_count; i++) {
+            if (table->status.term == 0 && i != table->self)
+                continue;
+            lag_ns = SL_MAX(lag_ns, table->status.copies[i].lag_ns);
+            unverified_count += table->status.copies[i].state != SL_COPY_VERIFIED;
+        }
+    }
+    sl_table_publish(&e->stats.table_keys, keys);
+    sl_table_publish(&e->stats.table_lag_ns, lag_ns);
+    sl_table_publish(&e->stats.table_copies_unverified, unverified_count);
+}
+
+/* ---- Any thread ---- */
+
+const struct sl_table *sl_engine_table(const struct sl_engine *e, uint32_t index)
+{
+    return e->tables != NULL && index < e->tables->count ? &e->tables->all[index] : NULL;
+}
+
+const struct sl_kv *sl_table_kv(const struct sl_table *table)
+{
+    return &table->kv;
+}
+
+struct sl_table *sl_engine_find_table(const struct sl_engine *e, uint64_t id)
+{
+    for (uint32_t i = 0; e->tables != NULL && i < e->tables->count; i++) {
+        if (e->tables->all[i].contents.id == id)
+            return &e->tables->all[i];
+    }
+    return NULL;
+}
+
+static void load_fields(void *out, const void *from, size_t bytes)
+{
+    for (size_t i = 0; i < bytes / sizeof(uint64_t); i++)
+        ((uint64_t *)out)[i] = __atomic_load_n((const uint64_t *)from + i, __ATOMIC_ACQUIRE);
+}
+
+void sl_table_read_status(const struct sl_table *table, struct sl_table_status *out)
+{
+    do
+        load_fields(out, &table->status, sizeof(*out));
+    while (out->term != __atomic_load_n(&table->status.term, __ATOMIC_ACQUIRE));
+    out->keys = __atomic_load_n(&table->contents.key_count, __ATOMIC_RELAXED);
+    out->bytes = __atomic_load_n(&table->contents.bytes, __ATOMIC_RELAXED);
+}
+
+int sl_table_check_sync(const struct sl_table_status *status, uint64_t term, uint64_t version)
+{
+    uint32_t running = 0; /* the owner's own copy is never unknown */
+    for (uint32_t i = 0; i < SL_GROUP_CANDIDATES_MAX; i++)
+        running += status->copies[i].state != SL_COPY_UNKNOWN;
+    if (term == 0 || term != status->term)
+        return -ESTALE;
+    if (status->acknowledged >= version)
+        return 0;
+    return running > 1 ? -EINPROGRESS : -EHOSTDOWN;
+}
+
+void sl_engine_await_tables(const struct sl_engine *e, struct sl_wake *wake)
+{
+    if (e->tables != NULL)
+        (void)__atomic_exchange_n(&e->tables->waiter, wake, __ATOMIC_ACQ_REL);
+}
+
+uint32_t sl_engine_list_tables(const struct sl_engine *e, struct sl_node_table out[SL_TABLES_MAX])
+{
+    uint32_t count = 0;
+    for (const struct sl_table *table; (table = sl_engine_table(e, count)) != NULL; count++) {
+        out[count].group = table->group;
+        out[count].self = table->self;
+        out[count].owner = (uint32_t)__atomic_load_n(&table->group_report->owner, __ATOMIC_RELAXED);
+        load_fields(out[count].quotas, table->quotas, sizeof(table->quotas));
+        sl_table_read_status(table, &out[count].status);
+    }
+    return count;
+}

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * The tables of failover groups. The lease module decides who writes each table, but never which
+ * entries survive. Engine thread only.
+ */
+#include "lib/failover/tables/status.h"
+
+__BEGIN_DECLS
+
+/* ---- Setup ---- */
+
+/*
+ * Allocate a table for each of the groups, which must list this node, and set e->tables. Return
+ * false if the arena is too small or is only being sized.
+ */
+bool sl_tables_create(struct sl_engine *e, struct sl_arena *arena,
+                      const struct sl_group_config *const *groups, uint32_t count);
+
+/* `candidate_ids` are those of the table's group, and include this node's. */
+void sl_table_start(struct sl_engine *e, struct sl_table *table, const uint64_t *candidate_ids,
+                    const struct sl_group_report *report, uint64_t lease_duration_ns);
+
+/* Begin a new run, because a restored snapshot of this process has forgotten steps of the last. */
+void sl_table_renew_run(struct sl_engine *e, struct sl_table *table);
+
+/* ---- For the lease module ---- */
+
+/*
+ * Begin a term. Its number only identifies writes, and never orders entries. `is_planned` says that
+ * the previous owner has just released the group.
+ */
+void sl_table_open(struct sl_engine *e, struct sl_table *table, uint64_t term, bool is_planned);
+
+/*
+ * End the term, after the subscribers' last writes if that is planned. The position is final once
+ * sl_table_is_closing() is false.
+ */
+void sl_table_close(struct sl_engine *e, struct sl_table *table, bool is_planned);
+
+static inline bool sl_table_is_closing(const struct sl_table *table)
+{
+    return table->term_state == SL_TERM_CLOSING;
+}
+
+static inline struct sl_dot sl_table_position(const struct sl_table *table)
+{
+    return sl_history_position(&table->history);
+}
+
+/* Return this node's own sets since a candidate was last known not to be an owner. */
+static inline uint64_t sl_table_unshared_sets(const struct sl_table *table, uint32_t candidate)
+{
+    return table->set_count - table->peers[candidate].shared_sets;
+}
+
+/* Return true if a candidate has reached a position that this node lacks, and may be copied. */
+bool sl_table_can_catch_up(struct sl_engine *e, struct sl_table *table, uint32_t candidate,
+                           struct sl_dot position);
+
+/* Return when this node last applied a frame of its current transfer, or 0. */
+static inline uint64_t sl_table_progress_ns(const struct sl_table *table)
+{
+    return table->receiver.next != 0 ? table->receiver.progress_ns : 0;
+}
+
+/* Return true if this node copies that candidate. */
+static inline bool sl_table_follows(const struct sl_table *table, uint32_t candidate)
+{
+    return table->receiver.source == &table->peers[candidate];
+}
+
+/* Return true unless a candidate that runs, and is not in maintenance, has a current copy. */
+bool sl_table_has_only_copy(const struct sl_engine *e, const struct sl_table *table);
+
+/* ---- For the engine ---- */
+
+void sl_tables_handle_timer(struct sl_engine *e);
+
+/* Return false if the LOG frame is not about tables. */
+bool sl_tables_handle_frame(struct sl_engine *e, const struct sl_input *input);
+
+/* Liveness observer that updates the status of a candidate's copies. */
+void sl_tables_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
+
+/* Tell the other candidates that this node's copies are about to end. */
+void sl_tables_announce_leave(struct sl_engine *e);
+
+/* Return true if this node has changes that a running candidate lacks, and that no other has. */
+bool sl_tables_delay_leave(const struct sl_engine *e);
+
+/* Return true if the start of the leave, or the last progress of a transfer, is recent. */
+bool sl_tables_are_delivering(const struct sl_engine *e, uint64_t started_ns);
+
+/* Count the changes that no other candidate is known to have. This visits each one. */
+uint64_t sl_tables_count_unconfirmed(const struct sl_engine *e);
+
+void sl_tables_reclaim(struct sl_engine *e);
+
+__END_DECLS
