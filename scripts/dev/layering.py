@@ -20,7 +20,7 @@ ROOT = Path(__file__).resolve().parents[2]
 LAYERS = {"lib": set(), "ports": {"lib"}, "dataplane": {"lib", "ports"},
            "bench": {"lib", "ports", "dataplane"}, "tests": {"lib", "ports", "dataplane", "bench"}}
 DEFINITION = r"^(?!static)[a-z][\w *]*?\b(\w+)\([^;{]*\)\s*\n\{"  # matches a non-static function definition
-ACYCLIC = ["bench/sim", "lib/gossip/detect", "lib/gossip/items", "lib/gossip/log", "lib/failover/tables", "dataplane/config",
+ACYCLIC = ["bench/sim", "lib/gossip/detect", "lib/gossip/items", "lib/gossip/log", "lib/failover", "dataplane/config",
            "dataplane/modules/lease/vip_proc", "lib/libstarling"]
 EVERYWHERE = {"lib": {"host", "starling"}}  # components that the whole layer may include
 # Core files that may include a module header. Do not add to this list.

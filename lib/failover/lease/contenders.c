@@ -160,25 +160,6 @@ void sl_contenders_handle_vote_request(struct sl_engine *e, uint64_t id, const s
 
 /* ---- Evaluation ---- */
 
-bool sl_contender_is_silent_for(const struct sl_lease *lease, const struct sl_contender *contender,
-                                uint64_t duration_ns)
-{
-    return contender->silent_ns != 0 && lease->now_ns - contender->silent_ns >= duration_ns;
-}
-
-bool sl_contender_has_replied(const struct sl_lease *lease, const struct sl_contender *contender)
-{
-    return contender != NULL && contender->ask_sent_ns != 0 &&
-           lease->now_ns < contender->ask_sent_ns + sl_lease_validity_ns(lease);
-}
-
-bool sl_contender_has_replied_to_attempt(const struct sl_contender *contender,
-                                         const struct sl_group *group)
-{
-    return contender->ask_sent_ns != 0 && contender->ask_sent_ns >= group->wanted_ns &&
-           sl_lease_is_number_newer(contender->number, group->wanted_number);
-}
-
 /*
  * Return the contender's role in the group, or SL_ROLE_NONE if its reply is older than the lease
  * validity period.

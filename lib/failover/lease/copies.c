@@ -248,8 +248,7 @@ static enum sl_copy_state published_state(const struct sl_group *group, uint32_t
     return (enum sl_copy_state)group->copies->table->status.copies[candidate].state;
 }
 
-/* Return true if the candidate has reported no table, as it may during a rolling change. */
-static bool lacks_table(const struct sl_group *group, uint32_t candidate)
+bool sl_copies_lacks_table(const struct sl_group *group, uint32_t candidate)
 {
     return group->contenders[candidate]->ask_sent_ns != 0 &&
            group->copies->reports[candidate].table_id == 0;
@@ -262,7 +261,8 @@ static bool is_own_copy_current(const struct sl_group *group)
     const uint32_t owner = (uint32_t)group->report.owner;
     if (group->state == SL_GROUP_OWNER)
         return true;
-    if (owner != SL_LEASE_NO_CANDIDATE && owner != group->self && !lacks_table(group, owner))
+    if (owner != SL_LEASE_NO_CANDIDATE && owner != group->self &&
+        !sl_copies_lacks_table(group, owner))
         return state == SL_COPY_VERIFIED && sl_table_follows(group->copies->table, owner);
     return state == SL_COPY_VERIFIED || state == SL_COPY_UNKNOWN;
 }
@@ -342,40 +342,13 @@ bool sl_copies_is_current(const struct sl_group *group, uint32_t candidate)
         return true;
     if (candidate == group->self)
         return is_own_copy_current(group) || group->copies->table->is_best_whole;
-    return group->state != SL_GROUP_OWNER || lacks_table(group, candidate) ||
+    return group->state != SL_GROUP_OWNER || sl_copies_lacks_table(group, candidate) ||
            published_state(group, candidate) == SL_COPY_VERIFIED;
 }
 
 bool sl_copies_has_only_copy(const struct sl_engine *e, const struct sl_group *group)
 {
     return group->copies != NULL && sl_table_has_only_copy(e, group->copies->table);
-}
-
-bool sl_copies_have_participants(const struct sl_engine *e, const struct sl_group *group)
-{
-    return group->copies != NULL && sl_subscribers_take_part(e, group->copies->table);
-}
-
-void sl_copies_set_barrier(struct sl_engine *e, struct sl_group *group)
-{
-    if (group->copies == NULL)
-        return;
-    group->copies->barrier = group->copies->table->status.version;
-    sl_subscribers_prepare_standbys(e, group->copies->table);
-}
-
-/*
- * Ignore the changes after the barrier. Backpressure bounds them, and the successor fetches them.
- */
-bool sl_copies_has_passed_barrier(const struct sl_engine *e, const struct sl_group *group,
-                                  uint32_t candidate)
-{
-    const struct sl_copies *copies = group->copies;
-    if (copies == NULL || group->state != SL_GROUP_OWNER || group->fitness > SL_FITNESS_NO_COPY)
-        return true;
-    return lacks_table(group, candidate) ||
-           (copies->table->status.copies[candidate].acknowledged >= copies->barrier &&
-            sl_subscribers_is_prepared(e, copies->table, candidate));
 }
 
 bool sl_copies_is_lost(const struct sl_group *group, uint32_t candidate)
@@ -393,7 +366,7 @@ enum sl_precedence sl_copies_compare_rival(const struct sl_engine *e, const stru
 {
     const struct sl_copies *copies = group->copies;
     const uint32_t rival = sl_group_candidate_index(group, rival_id);
-    if (copies == NULL || rival == SL_LEASE_NO_CANDIDATE || lacks_table(group, rival))
+    if (copies == NULL || rival == SL_LEASE_NO_CANDIDATE || sl_copies_lacks_table(group, rival))
         return SL_PRECEDENCE_EQUAL;
     const struct sl_copy_report *report = &copies->reports[rival];
     if (is_pending(report)) {

@@ -180,15 +180,6 @@ static int check_guard(struct sl_engine *e, enum coverage coverage)
 
 /* ---- Draining ---- */
 
-bool sl_drain_is_voter_away(const struct sl_engine *e)
-{
-    const struct sl_lease *lease = e->lease;
-    if (e->phase >= SL_PHASE_LEAVING || e->services[e->self_slot] == SL_SERVICE_MAINTENANCE)
-        return true;
-    return lease->now_ns < lease->vote_table.ready_ns ||
-           (sl_drain_is_pending(lease) && lease->drain.withdraws_vote);
-}
-
 static void enter_drain_phase(struct sl_lease *lease, enum sl_drain_phase phase,
                               uint64_t timeout_ns)
 {
@@ -286,7 +277,7 @@ static bool start_drain(struct sl_engine *e, bool precedes_stop)
     return is_needed;
 }
 
-static int poll_drain(struct sl_engine *e, const struct sl_service_command *command)
+int sl_drain_request(struct sl_engine *e, const struct sl_service_command *command)
 {
     struct sl_lease *lease = e->lease;
     const bool precedes_stop = command->service == SL_SERVICE_MAINTENANCE;
@@ -294,37 +285,21 @@ static int poll_drain(struct sl_engine *e, const struct sl_service_command *comm
     const bool is_idle = lease->drain.phase == SL_DRAIN_IDLE ||
                          lease->now_ns >= lease->drain.requested_ns + REQUEST_TIMEOUT_NS;
     if (!is_idle && is_check_only && !lease->drain.is_check_only)
-        return -EINPROGRESS; /* the check runs once the drain has ended */
+        return -EAGAIN; /* the check runs once the drain has ended */
     const bool is_new = is_idle || is_check_only != lease->drain.is_check_only ||
                         (precedes_stop && !lease->drain.precedes_stop);
     lease->drain.is_check_only = is_check_only;
     if (is_new && !start_drain(e, precedes_stop))
         return 0;
     lease->drain.requested_ns = lease->now_ns;
-    sl_lease_update(e);
-    if (lease->drain.phase == SL_DRAIN_REFUSED)
-        return lease->drain.refusal;
-    return is_complete(e, evaluate_successor_coverage(e)) ? 0 : -EINPROGRESS;
+    return -EINPROGRESS;
 }
 
-int sl_drain_prepare_service(struct sl_engine *e, uint64_t now_ns,
-                             const struct sl_service_command *command)
+int sl_drain_get_result(struct sl_engine *e)
 {
-    if (e->phase >= SL_PHASE_LEAVING || !sl_lease_begin_command(e, now_ns))
-        return 0;
-    struct sl_lease *lease = e->lease;
-    const bool is_guarded =
-        command->guard != SL_GUARD_OFF && command->service != SL_SERVICE_SERVING;
-    const int result = is_guarded ? poll_drain(e, command) : 0;
-    if (result != -EINPROGRESS && lease->drain.phase != SL_DRAIN_IDLE) {
-        lease->drain.phase = SL_DRAIN_IDLE;
-        /*
-         * Defer the lease update to a timer, so that it runs after the caller has announced the new
-         * service state.
-         */
-        sl_timer_set(&e->timers, &lease->timer, e->now_ns);
-    }
-    return result;
+    if (e->lease->drain.phase == SL_DRAIN_REFUSED)
+        return e->lease->drain.refusal;
+    return is_complete(e, evaluate_successor_coverage(e)) ? 0 : -EINPROGRESS;
 }
 
 void sl_ownership_require_confirmation(struct sl_engine *e, sl_owner_confirm_fn is_confirmed)

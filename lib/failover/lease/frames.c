@@ -1,45 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Sends and receives lease frames on the engine thread. Timers bound their rate, so they are exempt
- * from the bandwidth limit, except for GRANTs to unvalidated addresses.
+ * Receives lease frames on the engine thread. Only a GRANT to an unvalidated address counts against
+ * the bandwidth limit.
  */
 #include "lib/failover/lease/lease_private.h"
 #include "lib/gossip/member/replay.h"
-
-bool sl_lease_find_endpoint(const struct sl_engine *e, uint64_t id, struct sl_endpoint *endpoint)
-{
-    const uint32_t slot = sl_view_find(e->view, id, NULL);
-    if (slot != SL_SLOT_NONE && sl_view_cold_record(e->view, slot) != NULL)
-        *endpoint = sl_engine_member_endpoint(e, slot);
-    return sl_endpoint_is_set(endpoint);
-}
-
-static void send_record(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
-                        const struct sl_endpoint *to)
-{
-    struct sl_buffer buffer;
-    uint32_t length;
-    if (sl_engine_id_is_revoked(e, id) ||
-        !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
-        return;
-    SL_ASSERT(length + bytes <= e->config.frame_bytes);
-    memcpy(buffer.bytes + length, record, bytes);
-    length += bytes;
-    sl_counter_add(&e->stats.group_tx_bytes, length);
-    sl_engine_send_unmetered(e, &buffer, length, SL_CLASS_MEMBERSHIP, to, id);
-}
-
-void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
-                   const struct sl_endpoint *to)
-{
-    const uint32_t slot = e->planes != NULL ? sl_view_find(e->view, id, NULL) : SL_SLOT_NONE;
-    send_record(e, record, bytes, id, to);
-    if (slot == SL_SLOT_NONE)
-        return;
-    const struct sl_endpoint other = sl_engine_member_plane_endpoint(e, slot, to->plane ^ 1u);
-    if (sl_endpoint_is_set(&other))
-        send_record(e, record, bytes, id, &other);
-}
 
 /* Reply to `input` if the anti-amplification and bandwidth limits allow. */
 static void send_limited_reply(struct sl_engine *e, const struct sl_input *input,
@@ -66,7 +31,7 @@ static void reply_to_vote_request(struct sl_engine *e, const struct sl_input *in
         return;
     if (sl_engine_is_source_validated(e, input)) {
         sl_copies_write_reports(e->lease, id, &grant);
-        send_record(e, record, sl_grant_record_write(record, &grant), id, &input->from);
+        sl_lease_send_once(e, record, sl_grant_record_write(record, &grant), id, &input->from);
     } else {
         sl_voter_merge_holders(&grant);
         grant.flags |= e->tables != NULL ? SL_GRANT_COPIES_WITHHELD : 0;

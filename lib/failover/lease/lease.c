@@ -1,146 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The lease module: status reports, group state transitions, the update loop, and host commands. */
+/* Ties the leases to the engine: setup, its hooks, and the host's reports of blockers. */
 #include <errno.h>
 
 #include "lib/base/errorf.h"
 #include "lib/failover/lease/lease_private.h"
 #include "lib/gossip/detect/probe.h"
-#include "lib/gossip/detect/suspicion.h"
+#include "lib/host/service.h"
 
 enum { UPDATE_TIMER, LISTING_TIMER, TIMER_COUNT };
 
-/* ---- Reports, readable from any thread ---- */
-
-static void store_relaxed(uint64_t *field, uint64_t value)
-{
-    __atomic_store_n(field, value, __ATOMIC_RELAXED);
-}
-
-/* Copy a report, all of whose fields have 64 bits. */
-static void load_report(void *out, const void *report, size_t bytes)
-{
-    for (size_t i = 0; i < bytes / sizeof(uint64_t); i++)
-        ((uint64_t *)out)[i] = __atomic_load_n((const uint64_t *)report + i, __ATOMIC_RELAXED);
-}
-
-static void report_event(struct sl_engine *e, const struct sl_group *group, enum sl_event_type type,
-                         uint64_t id, enum sl_group_reason reason)
-{
-    uint64_t word = 0;
-    const uint32_t slot = sl_view_find(e->view, id, &word),
-                   candidate = sl_group_candidate_index(group, id);
-    const char *text = sl_group_reason_name(reason);
-    const struct sl_event event = {
-        .type = type,
-        .id = id,
-        .word = word,
-        .cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold_record(e->view, slot),
-        .text =
-            candidate == SL_LEASE_NO_CANDIDATE ? NULL : group->config->candidates[candidate].name,
-        .user = {.term = id == e->self_id ? group->last_term : 0,
-                 .name = group->config->name,
-                 .name_bytes = (uint8_t)strlen(group->config->name),
-                 .payload = text,
-                 .payload_bytes = (uint16_t)strlen(text)},
-    };
-    e->host.event(e->host.context, &event);
-}
-
-void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *group, uint64_t owner_id,
-                            uint32_t votes, uint64_t until_ns)
-{
-    struct sl_group_report *r = &group->report;
-    const uint32_t owner = sl_group_candidate_index(group, owner_id);
-    store_relaxed(&r->term, group->term != 0 ? group->term : group->listed_terms[owner]);
-    store_relaxed(&r->votes, votes);
-    store_relaxed(&r->until_ns, until_ns);
-    if (r->owner_id == owner_id)
-        return;
-    store_relaxed(&r->owner_id, owner_id);
-    store_relaxed(&r->owner, owner);
-    store_relaxed(&r->since_ns, e->lease->now_ns);
-    store_relaxed(&r->changes, r->changes + 1);
-    if (owner_id != 0)
-        group->last_owner_id = owner_id;
-    if (owner_id != 0 && owner_id != e->self_id)
-        report_event(e, group, SL_EVENT_GROUP_MOVED, owner_id, SL_GROUP_REASON_STANDBY);
-}
-
-void sl_lease_publish_owner_reason(struct sl_group *group, enum sl_group_reason reason)
-{
-    store_relaxed(&group->report.reason, reason);
-}
-
-void sl_lease_publish_voters(struct sl_lease *lease)
-{
-    for (uint32_t i = 0; i < lease->voter_count; i++) {
-        const struct sl_voter *voter = &lease->voters[i];
-        store_relaxed(&lease->reports[i].id, voter->id);
-        store_relaxed(&lease->reports[i].last_reply_ns, voter->last_reply_ns);
-        store_relaxed(&lease->reports[i].round_trip_ns, voter->round_trip_ns);
-        store_relaxed(&lease->reports[i].version, voter->version);
-    }
-    __atomic_store_n(&lease->report_count, lease->voter_count, __ATOMIC_RELEASE);
-}
-
-/* The target of a move has the votes before it serves, but its requester waits for the latter. */
-static void load_group_report(struct sl_group_report *out, const struct sl_group *group)
-{
-    const uint32_t to = __atomic_load_n(&group->move.to, __ATOMIC_ACQUIRE);
-    load_report(out, &group->report, sizeof(*out));
-    if (to == SL_LEASE_NO_CANDIDATE || to == group->self ||
-        (out->owner != to && out->owner_id != group->candidates[to]))
-        return;
-    out->owner = SL_LEASE_NO_CANDIDATE;
-    out->owner_id = out->term = out->votes = out->until_ns = 0;
-}
-
-uint32_t sl_ownership_list(const struct sl_engine *e, struct sl_group_report out[SL_GROUPS_MAX])
-{
-    const uint32_t count = e->lease == NULL ? 0 : e->lease->config->group_count;
-    for (uint32_t i = 0; i < count; i++)
-        load_group_report(&out[i], &e->lease->groups[i]);
-    return count;
-}
-
-uint32_t sl_ownership_voters(const struct sl_engine *e,
-                             struct sl_owner_voter_report out[SL_FAILOVER_VOTERS_MAX])
-{
-    const uint32_t count =
-        e->lease == NULL ? 0 : __atomic_load_n(&e->lease->report_count, __ATOMIC_ACQUIRE);
-    for (uint32_t i = 0; i < count; i++)
-        load_report(&out[i], &e->lease->reports[i], sizeof(*out));
-    return count;
-}
-
-bool sl_ownership_is_electable(const struct sl_engine *e, uint32_t group)
-{
-    return __atomic_load_n(&e->lease->groups[group].is_electable, __ATOMIC_RELAXED);
-}
-
-bool sl_ownership_is_served(const struct sl_engine *e, uint32_t group)
-{
-    return __atomic_load_n(&e->lease->groups[group].is_served, __ATOMIC_RELAXED);
-}
-
-uint64_t sl_ownership_outsider(const struct sl_engine *e, uint32_t group)
-{
-    return __atomic_load_n(&e->lease->groups[group].outsider_id, __ATOMIC_RELAXED);
-}
-
-uint64_t sl_ownership_term(const struct sl_engine *e, uint32_t group)
-{
-    const bool exists = e->lease != NULL && group < e->lease->config->group_count;
-    return exists ? __atomic_load_n(&e->lease->groups[group].term, __ATOMIC_ACQUIRE) : 0;
-}
-
-const uint64_t *sl_ownership_deadline(const struct sl_engine *e, uint32_t group)
-{
-    SL_ASSERT(e->lease != NULL && group < e->lease->config->group_count);
-    return &e->lease->groups[group].until_ns;
-}
-
-/* ---- Group state ---- */
+/* ---- Setup and commands ---- */
 
 static void init_group(struct sl_engine *e, struct sl_group *group,
                        const struct sl_group_config *config)
@@ -161,202 +30,6 @@ static void init_group(struct sl_engine *e, struct sl_group *group,
         .owner = SL_LEASE_NO_CANDIDATE,
         .since_ns = e->lease->now_ns,
     };
-}
-
-uint32_t sl_group_candidate_index(const struct sl_group *group, uint64_t id)
-{
-    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
-        if (group->candidates[i] == id)
-            return i;
-    }
-    return SL_LEASE_NO_CANDIDATE;
-}
-
-bool sl_group_candidate_outranks(const struct sl_group *group, uint32_t candidate, uint32_t than)
-{
-    const struct sl_group_candidate *a = &group->config->candidates[candidate];
-    const struct sl_group_candidate *b = &group->config->candidates[than];
-    return a->priority != b->priority ? a->priority > b->priority : strcmp(a->name, b->name) < 0;
-}
-
-enum sl_fitness sl_group_fitness(const struct sl_lease *lease, const struct sl_group *group,
-                                 uint32_t i)
-{
-    if (i == group->self)
-        return group->fitness;
-    const struct sl_standing last = group->contenders[i]->standings[group - lease->groups];
-    /* A candidate that was ineligible may have recovered since, but is then held down. */
-    return last.role == SL_ROLE_NONE ? SL_FITNESS_HELD_DOWN : last.fitness;
-}
-
-bool sl_group_prefers(const struct sl_lease *lease, const struct sl_group *group, uint32_t a,
-                      uint32_t b)
-{
-    const enum sl_fitness of_a = sl_group_fitness(lease, group, a);
-    const enum sl_fitness of_b = sl_group_fitness(lease, group, b);
-    return of_a != of_b ? of_a < of_b : sl_group_candidate_outranks(group, a, b);
-}
-
-bool sl_lease_has_member_failed(const struct sl_engine *e, uint64_t id)
-{
-    uint64_t word;
-    const uint32_t slot = sl_view_find(e->view, id, &word);
-    if (slot == SL_SLOT_NONE || !sl_word_is_live(word))
-        return true;
-    const struct sl_suspicion *suspicion = sl_suspicion_find(e, slot);
-    return suspicion != NULL && e->config.stalled_process_timeout_ns != 0 &&
-           e->now_ns >= suspicion->started_ns + e->config.suspicion_min_ns;
-}
-
-/*
- * The membership view is used only to stagger the candidates' attempts, so mutual exclusion does
- * not depend on it. If the view is outdated, two candidates try at once or one waits too long.
- */
-void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group)
-{
-    const struct sl_lease *lease = e->lease;
-    uint32_t rank = 0;
-    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
-        rank += sl_group_prefers(lease, group, i, group->self) &&
-                group->candidates[i] != group->last_owner_id &&
-                sl_lease_is_member_up(e, group->candidates[i]) &&
-                !sl_lease_has_member_failed(e, group->candidates[i]);
-    }
-    sl_group_enter(group, SL_GROUP_SCHEDULED,
-                   SL_MAX(lease->now_ns, group->due_ns) + rank * lease->step_ns);
-}
-
-uint32_t sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group)
-{
-    if (e->phase >= SL_PHASE_LEAVING)
-        return SL_GROUP_REASON_LEAVING;
-    if (e->is_revoked)
-        return SL_GROUP_REASON_REVOKED;
-    if (sl_engine_slot_is_cert_expired(e, e->self_slot))
-        return SL_GROUP_REASON_CERT_EXPIRED;
-    if (e->join_state == SL_JOIN_NAME_IN_USE)
-        return SL_GROUP_REASON_NAME_CONFLICT;
-    /*
-     * Ignore UNHEALTHY, which outlasts the failure of a flapping check. The host sets a blocker
-     * instead.
-     */
-    if (e->services[e->self_slot] == SL_SERVICE_DRAINING ||
-        e->services[e->self_slot] == SL_SERVICE_MAINTENANCE ||
-        e->lease->drain.phase == SL_DRAIN_RELEASED)
-        return SL_GROUP_REASON_NOT_SERVING;
-    if ((group->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
-        return (uint32_t)__builtin_ctz(group->blockers & ~SL_LEASE_IMPAIRMENTS);
-    if (sl_tracking_is_deaf(e->lease, group))
-        return SL_GROUP_BLOCKER_NO_GATEWAY;
-    return SL_LEASE_ELIGIBLE;
-}
-
-void sl_group_start_acquire(struct sl_lease *lease, struct sl_group *group)
-{
-    if (!sl_group_is_wanted(group))
-        group->first_number = lease->number + 1;
-    lease->must_send_ask = true;
-    group->wanted_number = lease->number;
-    group->wanted_ns = lease->now_ns;
-    group->was_elected = false;
-    sl_group_enter(group, SL_GROUP_ACQUIRING, lease->now_ns + SL_LEASE_SENDS * lease->step_ns);
-}
-
-static void set_deadline(struct sl_lease *lease, struct sl_group *group, uint64_t until_ns)
-{
-    __atomic_store_n(&group->until_ns, until_ns, __ATOMIC_RELEASE);
-    if (lease->config->set_deadline != NULL)
-        lease->config->set_deadline(lease->config->context, sl_lease_group_index(lease, group),
-                                    until_ns);
-}
-
-static void set_term(struct sl_engine *e, struct sl_group *group, uint64_t term)
-{
-    __atomic_store_n(&group->term, term, __ATOMIC_RELEASE);
-    sl_listings_mark_own(e, group);
-}
-
-void sl_group_extend_fence(struct sl_lease *lease, struct sl_group *group, uint64_t until_ns,
-                           enum sl_group_reason reason)
-{
-    if (until_ns > group->until_ns)
-        set_deadline(lease, group, until_ns);
-    sl_lease_publish_owner_reason(group, reason);
-    group->was_elected |= reason == SL_GROUP_REASON_MAJORITY;
-}
-
-void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t term,
-                         uint64_t until_ns, enum sl_group_reason reason)
-{
-    /*
-     * Open the table, set the term, and then publish the deadline, so that a thread that sees one
-     * of them also sees the earlier ones.
-     */
-    group->last_term = term;
-    sl_copies_begin_term(e, group);
-    set_term(e, group, term);
-    sl_lease_publish_owner(e, group, e->self_id, 0, until_ns);
-    sl_group_extend_fence(e->lease, group, until_ns, reason);
-    sl_group_enter(group, SL_GROUP_OWNER, 0);
-    sl_address_probe_reset(group);
-    SL_STAT(e, group_acquisitions);
-    SL_STAT(e, group_leases_held);
-    report_event(e, group, SL_EVENT_GROUP_ACQUIRED, e->self_id, reason);
-}
-
-void sl_group_announce(struct sl_engine *e, struct sl_group *group)
-{
-    group->probe.rival_claims = 0;
-    set_deadline(e->lease, group, group->until_ns);
-}
-
-void sl_group_reemit_acquired(struct sl_engine *e, struct sl_group *group)
-{
-    if (group->state != SL_GROUP_OWNER)
-        return;
-    sl_group_announce(e, group);
-    report_event(e, group, SL_EVENT_GROUP_ACQUIRED, e->self_id, (uint32_t)group->report.reason);
-}
-
-static bool is_planned_release(const struct sl_lease *lease, const struct sl_group *group,
-                               enum sl_group_reason reason)
-{
-    return lease->now_ns < group->successor_ns || reason == SL_GROUP_REASON_NOT_SERVING ||
-           reason == SL_GROUP_REASON_LEAVING;
-}
-
-void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_group_reason reason)
-{
-    if (group->state != SL_GROUP_OWNER)
-        return;
-    set_deadline(e->lease, group, 0);
-    set_term(e, group, 0);
-    sl_copies_end_term(e, group, is_planned_release(e->lease, group, reason));
-    group->successor_ns = 0;
-    sl_address_probe_reset(group);
-    __atomic_store_n(&e->stats.group_leases_held, e->stats.group_leases_held - 1, __ATOMIC_RELAXED);
-    sl_counter_add(&e->stats.group_leases_expired, reason == SL_GROUP_REASON_EXPIRED);
-    sl_lease_publish_owner_reason(group, SL_GROUP_REASON_REQUESTING);
-    sl_lease_publish_owner(e, group, 0, 0, 0);
-    report_event(e, group, SL_EVENT_GROUP_RELEASED, e->self_id, reason);
-}
-
-void sl_group_release(struct sl_engine *e, struct sl_group *group, enum sl_group_reason reason)
-{
-    struct sl_lease *lease = e->lease;
-    sl_group_close_fence(e, group, reason);
-    sl_group_enter(group, SL_GROUP_STANDBY, 0);
-    for (uint32_t i = 0; i < lease->voter_count; i++)
-        lease->voters[i].valid_ns[sl_lease_group_index(lease, group)] = 0;
-    lease->must_send_ask = true;
-    lease->repeats = SL_LEASE_SENDS;
-}
-
-/* ---- Update loop and commands ---- */
-
-void sl_lease_read_clock(struct sl_lease *lease)
-{
-    lease->now_ns = lease->config->read_clock(lease->config->context);
 }
 
 /*
@@ -397,97 +70,6 @@ static void start_module(struct sl_engine *e)
     sl_copies_start(e);
     e->stats.group_configured = config->group_count;
     sl_timer_set(&e->timers, &lease->timer, e->now_ns);
-}
-
-/*
- * Report the owner of a group for which this node is not a candidate. Use the voters' replies if
- * they show a majority, or else this node's own vote. A node that has neither uses the owner tag.
- */
-static void observe_group(struct sl_engine *e, struct sl_group *group, struct sl_lease_due *due)
-{
-    const struct sl_lease *lease = e->lease;
-    const struct sl_requester *holder =
-        sl_voter_find_vote_holder(lease, sl_lease_group_index(lease, group), NULL);
-    const struct sl_votes votes = sl_voters_tally(e, sl_lease_group_index(lease, group));
-    if (votes.contender_votes >= sl_lease_majority(lease)) {
-        sl_lease_publish_owner(e, group, votes.contender_id, votes.contender_votes,
-                               votes.contender_ns);
-    } else if (!lease->is_voter && !lease->is_candidate) {
-        sl_lease_publish_owner(e, group, sl_listings_find_owner(e, group), 0, 0);
-    } else if (holder != NULL) {
-        sl_lease_publish_owner(e, group, holder->id, 1, holder->until_ns);
-        due->update_ns = SL_MIN(due->update_ns, holder->until_ns);
-    } else if (lease->quorum_lost_ns == 0 || sl_lease_is_isolated(lease) || !lease->is_candidate) {
-        sl_lease_publish_owner(e, group, 0, 0, 0);
-    }
-}
-
-/* Keep querying an owner that lacks an address, so that its report does not expire or go stale. */
-static void publish_service(const struct sl_engine *e, struct sl_group *group,
-                            struct sl_lease_due *due)
-{
-    const struct sl_lease *lease = e->lease;
-    const bool is_served = sl_contenders_is_served(lease, group);
-    __atomic_store_n(&group->is_served, is_served, __ATOMIC_RELAXED);
-    store_relaxed(&group->outsider_id,
-                  is_served ? 0
-                            : sl_voters_tally(e, sl_lease_group_index(lease, group)).outsider_id);
-    if (!is_served && group->report.owner_id != 0)
-        due->ask_ns = SL_MIN(due->ask_ns, lease->renew_ns);
-}
-
-static struct sl_lease_due update_groups(struct sl_engine *e)
-{
-    struct sl_lease *lease = e->lease;
-    struct sl_lease_due due = {SL_LEASE_NEVER, SL_LEASE_NEVER};
-    sl_voters_update_reachability(e);
-    sl_drain_advance(e, &due);
-    SL_FOR_EACH_GROUP (group, lease) {
-        sl_group_track_planes(e, group, &due);
-        if (group->self == SL_LEASE_NO_CANDIDATE)
-            observe_group(e, group, &due);
-        else
-            sl_candidate_update_group(e, group, &due);
-        publish_service(e, group, &due);
-    }
-    if (lease->is_candidate)
-        due.ask_ns = SL_MIN(due.ask_ns, sl_candidate_next_vote_request_ns(lease));
-    return due;
-}
-
-void sl_lease_update(struct sl_engine *e)
-{
-    struct sl_lease *lease = e->lease;
-    if (e->phase == SL_PHASE_LEFT)
-        return;
-    sl_lease_read_clock(lease);
-    struct sl_lease_due due = update_groups(e);
-    if (due.ask_ns <= lease->now_ns) {
-        sl_candidate_send_vote_request(e);
-        due = update_groups(e);
-    }
-    if (lease->handover_ns != 0 && lease->handover_ns <= lease->now_ns)
-        sl_handover_send(e);
-    sl_lease_publish_voters(lease);
-
-    /* The timer is set with a relative delay, so the lease and engine clocks need not agree. */
-    uint64_t next_ns = SL_MIN(due.ask_ns, due.update_ns);
-    next_ns = lease->handover_ns != 0 ? SL_MIN(next_ns, lease->handover_ns) : next_ns;
-    if (next_ns == SL_LEASE_NEVER)
-        sl_timer_cancel(&e->timers, &lease->timer);
-    else
-        sl_timer_set(&e->timers, &lease->timer,
-                     e->now_ns + (next_ns > lease->now_ns ? next_ns - lease->now_ns : 1));
-}
-
-bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns)
-{
-    if (e->lease == NULL)
-        return false;
-    SL_ASSERT(now_ns >= e->now_ns);
-    e->now_ns = now_ns;
-    sl_lease_read_clock(e->lease);
-    return true;
 }
 
 /*
@@ -679,6 +261,39 @@ static void on_eligibility_changed(struct sl_engine *e)
     sl_lease_update(e);
 }
 
+static int poll_drain(struct sl_engine *e, const struct sl_service_command *command)
+{
+    const int result = sl_drain_request(e, command);
+    if (result != -EINPROGRESS)
+        return result == -EAGAIN ? -EINPROGRESS : result;
+    sl_lease_update(e);
+    return sl_drain_get_result(e);
+}
+
+/*
+ * Before a guarded drain or maintenance, return -EINPROGRESS until other candidates serve this
+ * node's groups, or the error of the guard (service.h). Return 0 if the announcement may proceed.
+ */
+static int prepare_service(struct sl_engine *e, uint64_t now_ns,
+                           const struct sl_service_command *command)
+{
+    if (e->phase >= SL_PHASE_LEAVING || !sl_lease_begin_command(e, now_ns))
+        return 0;
+    struct sl_lease *lease = e->lease;
+    const bool is_guarded =
+        command->guard != SL_GUARD_OFF && command->service != SL_SERVICE_SERVING;
+    const int result = is_guarded ? poll_drain(e, command) : 0;
+    if (result != -EINPROGRESS && lease->drain.phase != SL_DRAIN_IDLE) {
+        lease->drain.phase = SL_DRAIN_IDLE;
+        /*
+         * Defer the lease update to a timer, so that it runs after the caller has announced the new
+         * service state.
+         */
+        sl_timer_set(&e->timers, &lease->timer, e->now_ns);
+    }
+    return result;
+}
+
 /* Return true if a vote release or a HANDOVER has yet to be delivered. */
 static bool delays_leave(const struct sl_engine *e)
 {
@@ -697,6 +312,6 @@ const struct sl_module sl_lease_module = {
     .key_changed = sl_listings_handle_key_change,
     .member_changed = on_member_changed,
     .traffic_changed = on_eligibility_changed,
-    .prepare_service = sl_drain_prepare_service,
+    .prepare_service = prepare_service,
     .delays_leave = delays_leave,
 };

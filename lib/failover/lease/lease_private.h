@@ -473,15 +473,48 @@ static inline bool sl_drain_is_pending(const struct sl_lease *lease)
     return lease->drain.phase == SL_DRAIN_CHECKING || lease->drain.phase == SL_DRAIN_RELEASED;
 }
 
-/* lease.c */
+static inline bool sl_contender_is_silent_for(const struct sl_lease *lease,
+                                              const struct sl_contender *contender,
+                                              uint64_t duration_ns)
+{
+    return contender->silent_ns != 0 && lease->now_ns - contender->silent_ns >= duration_ns;
+}
+
+/* Return true if the contender's last reply is still valid. It may be NULL. */
+static inline bool sl_contender_has_replied(const struct sl_lease *lease,
+                                            const struct sl_contender *contender)
+{
+    return contender != NULL && contender->ask_sent_ns != 0 &&
+           lease->now_ns < contender->ask_sent_ns + sl_lease_validity_ns(lease);
+}
+
+/* Return true if it has replied to an ASK that was sent since this node last began an attempt. */
+static inline bool sl_contender_has_replied_to_attempt(const struct sl_contender *contender,
+                                                       const struct sl_group *group)
+{
+    return contender->ask_sent_ns != 0 && contender->ask_sent_ns >= group->wanted_ns &&
+           sl_lease_is_number_newer(contender->number, group->wanted_number);
+}
+
+/* Index of the member among the candidates, or SL_LEASE_NO_CANDIDATE. */
+static inline uint32_t sl_group_candidate_index(const struct sl_group *group, uint64_t id)
+{
+    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
+        if (group->candidates[i] == id)
+            return i;
+    }
+    return SL_LEASE_NO_CANDIDATE;
+}
+
+/* update.c */
 /* Reevaluate all groups, send any frames that are due, and rearm the timer. */
 void sl_lease_update(struct sl_engine *e);
+
+/* group.c */
 void sl_lease_read_clock(struct sl_lease *lease);
 /* Update the clocks at the start of a command. Return false if failover is not configured. */
 bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns);
 
-/* Index of the member among the candidates, or SL_LEASE_NO_CANDIDATE. */
-uint32_t sl_group_candidate_index(const struct sl_group *group, uint64_t id);
 /* Compare two candidates by priority, and then by name. */
 bool sl_group_candidate_outranks(const struct sl_group *group, uint32_t candidate, uint32_t than);
 /* Return a candidate's fitness, as far as this node knows. */
@@ -503,9 +536,8 @@ void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group);
 /* Return what prevents this node from owning the group, or SL_LEASE_ELIGIBLE. */
 uint32_t sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group);
 void sl_group_start_acquire(struct sl_lease *lease, struct sl_group *group);
-/* Begin a term, let the host serve the group until `until_ns`, and emit GROUP_ACQUIRED. */
-void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t term,
-                         uint64_t until_ns, enum sl_group_reason reason);
+/* Tell the host until when it may serve the group. */
+void sl_group_set_deadline(struct sl_lease *lease, struct sl_group *group, uint64_t until_ns);
 /* Let the host continue until `until_ns`. An existing deadline is never shortened. */
 void sl_group_extend_fence(struct sl_lease *lease, struct sl_group *group, uint64_t until_ns,
                            enum sl_group_reason reason);
@@ -513,6 +545,13 @@ void sl_group_extend_fence(struct sl_lease *lease, struct sl_group *group, uint6
 void sl_group_announce(struct sl_engine *e, struct sl_group *group);
 /* If the host serves the group, make it announce the group again, and repeat GROUP_ACQUIRED. */
 void sl_group_reemit_acquired(struct sl_engine *e, struct sl_group *group);
+/* Return true if another voter that enters maintenance must not count on this node's vote. */
+bool sl_drain_is_voter_away(const struct sl_engine *e);
+
+/* serving.c */
+/* Begin a term, let the host serve the group until `until_ns`, and emit GROUP_ACQUIRED. */
+void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t term,
+                         uint64_t until_ns, enum sl_group_reason reason);
 /*
  * If the host serves the group, make it stop, and emit GROUP_RELEASED. The caller sets the state.
  */
@@ -520,6 +559,17 @@ void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_g
 /* Become a standby, and schedule the ASKs that release its votes. */
 void sl_group_release(struct sl_engine *e, struct sl_group *group, enum sl_group_reason reason);
 
+/* fitness.c */
+void sl_group_hold_down(const struct sl_lease *lease, struct sl_group *group);
+/* Call this before changing the state, so that the hold-down counts from the end of a fault. */
+void sl_group_update_fitness(struct sl_engine *e, struct sl_group *group);
+/* Return the fault that impairs this eligible node, or `otherwise` if it has none. */
+enum sl_group_reason sl_group_impairment_or(const struct sl_group *group, uint32_t otherwise);
+bool sl_group_should_preempt(const struct sl_group *group, uint32_t owner);
+
+/* reports.c */
+void sl_group_emit_event(struct sl_engine *e, const struct sl_group *group, enum sl_event_type type,
+                         uint64_t id, enum sl_group_reason reason);
 void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *group, uint64_t owner_id,
                             uint32_t votes, uint64_t until_ns);
 void sl_lease_publish_owner_reason(struct sl_group *group, enum sl_group_reason reason);
@@ -531,6 +581,10 @@ void sl_lease_publish_voters(struct sl_lease *lease);
  * it was an ASK for this node that passed the sender and CPU budget checks.
  */
 bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input);
+
+/* send.c */
+void sl_lease_send_once(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
+                        const struct sl_endpoint *to);
 /*
  * Send a record to member `id` on both planes, if there are two. A lease could otherwise expire
  * before probing detects a failed path.
@@ -563,6 +617,8 @@ void sl_voter_merge_holders(struct sl_grant *grant);
 const struct sl_requester *sl_voter_find_vote_holder(const struct sl_lease *lease, uint32_t vote,
                                                      const struct sl_requester *except);
 
+uint64_t sl_voters_id_at(const struct sl_engine *e, const struct sl_failover_voters *list,
+                         uint32_t i);
 void sl_voters_set(struct sl_engine *e, const struct sl_failover_voters *list);
 /* Return NULL if the member is not a voter. */
 struct sl_voter *sl_voters_find(struct sl_lease *lease, uint64_t id);
@@ -603,14 +659,6 @@ uint32_t sl_contenders_find_ineligible(const struct sl_engine *e, const struct s
  */
 bool sl_contenders_is_served(const struct sl_lease *lease, const struct sl_group *group);
 
-/* Return true if the contender's last reply is still valid. It may be NULL. */
-bool sl_contender_has_replied(const struct sl_lease *lease, const struct sl_contender *contender);
-/* Return true if it has replied to an ASK that was sent since this node last began an attempt. */
-bool sl_contender_has_replied_to_attempt(const struct sl_contender *contender,
-                                         const struct sl_group *group);
-bool sl_contender_is_silent_for(const struct sl_lease *lease, const struct sl_contender *contender,
-                                uint64_t duration_ns);
-
 /* check.c */
 uint64_t sl_lease_duration_ns(const struct sl_config *config);
 
@@ -628,18 +676,13 @@ void sl_copies_expire_report(struct sl_group *group, uint32_t candidate);
 enum sl_copy_wait sl_copies_update(struct sl_engine *e, struct sl_group *group, uint64_t owner_id);
 void sl_copies_begin_term(struct sl_engine *e, struct sl_group *group);
 void sl_copies_end_term(struct sl_engine *e, struct sl_group *group, bool is_planned);
-/* Return true if subscribers on this node or on a standby can delay a handover. */
-bool sl_copies_have_participants(const struct sl_engine *e, const struct sl_group *group);
+/* Return true if the candidate has reported no table, as it may during a rolling change. */
+bool sl_copies_lacks_table(const struct sl_group *group, uint32_t candidate);
 /* Return false if this node knows that the candidate would have to fetch the table first. */
 bool sl_copies_is_current(const struct sl_group *group, uint32_t candidate);
 /* Return true if the group has a table, and only this node has a current copy that will stay. */
 bool sl_copies_has_only_copy(const struct sl_engine *e, const struct sl_group *group);
 
-/* Begin a planned handover, which waits until a successor has the changes so far. */
-void sl_copies_set_barrier(struct sl_engine *e, struct sl_group *group);
-/* Return false if the owner should keep serving, because the candidate would have to fetch them. */
-bool sl_copies_has_passed_barrier(const struct sl_engine *e, const struct sl_group *group,
-                                  uint32_t candidate);
 /* Return true if a successor's copy has become worse than behind, as it does in a restart. */
 bool sl_copies_is_lost(const struct sl_group *group, uint32_t candidate);
 enum sl_precedence { SL_PRECEDENCE_OWN, SL_PRECEDENCE_EQUAL, SL_PRECEDENCE_RIVAL };
@@ -699,6 +742,23 @@ struct sl_lease_due {
 void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
                                struct sl_lease_due *due);
 
+/* handover.c */
+/* Return true if subscribers on this node or on a standby can delay a handover. */
+bool sl_copies_have_participants(const struct sl_engine *e, const struct sl_group *group);
+/* Begin a planned handover, which waits until a successor has the changes so far. */
+void sl_copies_set_barrier(struct sl_engine *e, struct sl_group *group);
+/* Return false if the owner should keep serving, because the candidate would have to fetch them. */
+bool sl_copies_has_passed_barrier(const struct sl_engine *e, const struct sl_group *group,
+                                  uint32_t candidate);
+void sl_handover_queue(struct sl_lease *lease, struct sl_group *group, enum sl_handover_step step,
+                       uint32_t to);
+void sl_handover_propose(struct sl_lease *lease, struct sl_group *group, enum sl_handover_step step,
+                         uint32_t to);
+bool sl_handover_has_successor(const struct sl_lease *lease, const struct sl_group *group);
+void sl_handover_continue(struct sl_engine *e, struct sl_group *group);
+void sl_handover_continue_move(struct sl_engine *e, struct sl_group *group,
+                               const struct sl_contention *contention, struct sl_lease_due *due);
+void sl_handover_publish_ineligible(const struct sl_engine *e, struct sl_group *group);
 void sl_handover_send(struct sl_engine *e);
 void sl_lease_handle_handover(struct sl_engine *e, uint64_t id, const struct sl_handover *handover);
 
@@ -747,21 +807,18 @@ static inline bool sl_group_requests_votes(const struct sl_lease *lease,
 }
 
 /* drain.c */
-/* Return true if another voter that enters maintenance must not count on this node's vote. */
-bool sl_drain_is_voter_away(const struct sl_engine *e);
 /*
  * Advance a pending drain, and move `due` earlier if the drain needs to query the other candidates
  * sooner. Call it before updating the groups.
  */
 void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due);
 /*
- * Hook that runs before this node announces a service state. For a drain or maintenance with
- * a guard, return -EINPROGRESS until other candidates serve this node's groups, or -EBUSY if
- * they cannot. For maintenance, also return -ENOLINK or -ENODATA (service.h). Return 0 if the
- * announcement may proceed.
+ * Start or continue a drain or a check. Return -EINPROGRESS if it is running, 0 if none is needed,
+ * or -EAGAIN if a check must wait for a drain.
  */
-int sl_drain_prepare_service(struct sl_engine *e, uint64_t now_ns,
-                             const struct sl_service_command *command);
+int sl_drain_request(struct sl_engine *e, const struct sl_service_command *command);
+/* Return -EINPROGRESS, 0 once the drain is complete, or the error of the guard (service.h). */
+int sl_drain_get_result(struct sl_engine *e);
 
 /* ---- aliases.c ---- */
 
