@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/options/value.h"
 
 #define OPTIONS_MAX 64

@@ -14,7 +14,7 @@
 
 #include "bench/rate/load.h"
 #include "bench/rate/sealing.h"
-#include "lib/host/histogram.h"
+#include "lib/base/histogram.h"
 #include "ports/packet_io/device/port.h"
 #include "ports/packet_io/net/neighbor.h"
 #include "ports/programs/cli/hdr_file.h"

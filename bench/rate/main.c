@@ -4,8 +4,8 @@
 
 #include "bench/output.h"
 #include "bench/rate/commands.h"
+#include "lib/base/macros.h"
 #include "lib/base/version.h"
-#include "lib/host/macros.h"
 #include "ports/os/process.h"
 
 static const struct bench_command *const commands[] = {

@@ -18,8 +18,8 @@
 #include <rte_version.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/macros.h"
 #include "lib/base/version.h"
-#include "lib/host/macros.h"
 #include "ports/management/control/times.h"
 
 /* ---- progress ---- */

@@ -7,7 +7,7 @@
 #include <jansson.h>
 
 #include "bench/rate/commands.h"
-#include "lib/host/histogram.h"
+#include "lib/base/histogram.h"
 #include "ports/programs/cli/hdr_file.h"
 
 __BEGIN_DECLS

@@ -13,7 +13,7 @@
  */
 #include "bench/rate/report.h"
 #include "bench/rate/tested_node.h"
-#include "lib/host/histogram.h"
+#include "lib/base/histogram.h"
 
 __BEGIN_DECLS
 

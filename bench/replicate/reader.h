@@ -5,7 +5,7 @@
  * error and exit.
  */
 #include "bench/replicate/replica.h"
-#include "lib/host/histogram.h"
+#include "lib/base/histogram.h"
 
 /* At `at_ns`, the writer's clock was ahead by `offset_ns`, give or take `error_ns`. */
 struct bench_clock_sample {

@@ -14,8 +14,8 @@
 #include "bench/sim/report/report.h"
 #include "bench/sim/swarm/swarm.h"
 #include "bench/sim/world/main_loop.h"
+#include "lib/base/macros.h"
 #include "lib/base/version.h"
-#include "lib/host/macros.h"
 #include "ports/os/process.h"
 
 static const char usage[] =

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "lib/base/errorf.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/packet_io/device/host_guard.h"
 
 /*

@@ -6,7 +6,7 @@
 
 #include "dataplane/config/config_module.h"
 #include "lib/base/assert.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/files/key_file.h"
 #include "ports/os/plain_text.h"
 

@@ -15,7 +15,7 @@
 #include "dataplane/config/host_address.h"
 #include "dataplane/config/option_table.h"
 #include "lib/base/hash.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/host/profile.h"
 #include "lib/text/names.h"
 #include "lib/wire/identity.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "dataplane/daemon/loader.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/broker.h"
 #include "ports/os/log.h"
 #include "ports/os/socket_file.h"

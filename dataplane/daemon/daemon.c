@@ -11,7 +11,7 @@
 
 #include "dataplane/daemon/broker_jobs.h"
 #include "dataplane/daemon/daemon_ports.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/host/tables.h"
 #include "ports/management/control/service_manager.h"
 #include "ports/os/broker.h"

@@ -6,7 +6,7 @@
 
 #include "dataplane/daemon/module.h"
 #include "dataplane/inspection/seed_routes.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 static void copy_text(char *out, size_t out_bytes, const char *text)
 {

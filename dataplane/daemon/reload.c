@@ -8,8 +8,8 @@
 #include "dataplane/config/option_value.h"
 #include "dataplane/config/options_load.h"
 #include "dataplane/daemon/module.h"
+#include "lib/base/macros.h"
 #include "lib/host/certificates.h"
-#include "lib/host/macros.h"
 #include "ports/os/files/credential_file.h"
 #include "ports/os/log_event.h"
 

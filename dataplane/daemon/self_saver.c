@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "dataplane/config/state_path.h"
+#include "lib/base/macros.h"
 #include "lib/host/certificates.h"
 #include "lib/host/engine.h"
-#include "lib/host/macros.h"
 #include "lib/host/word.h"
 #include "lib/text/lines.h"
 #include "ports/os/clocks.h"

@@ -8,8 +8,8 @@
  * Unless noted otherwise, call these functions on the control thread while it is RCU-offline.
  */
 #include "dataplane/datapath/clock.h"
+#include "lib/base/wake.h"
 #include "lib/host/node_access.h"
-#include "lib/host/wake.h"
 #include "ports/packet_io/device/port.h"
 
 __BEGIN_DECLS

@@ -12,9 +12,9 @@
 #include "dataplane/datapath/handoff.h"
 #include "dataplane/datapath/idle.h"
 #include "lib/base/guard.h"
+#include "lib/base/wake.h"
 #include "lib/crypto/sign/check.h"
 #include "lib/crypto/sign/pairing.h"
-#include "lib/host/wake.h"
 
 __BEGIN_DECLS
 

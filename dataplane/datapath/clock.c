@@ -3,7 +3,7 @@
 
 #include <time.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/clocks.h"
 
 #define SAMPLES 5

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "dataplane/datapath/clock_rate.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/clocks.h"
 
 __BEGIN_DECLS

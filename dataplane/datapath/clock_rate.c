@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/datapath/clock_rate.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /*
  * Ignore a measured rate that is off by more than 1/JUMP_DIVISOR: one of the clocks jumped or was

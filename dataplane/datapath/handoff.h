@@ -13,8 +13,8 @@
 #include <rte_ring.h>
 #include <stdint.h>
 
+#include "lib/base/wake.h"
 #include "lib/host/counters.h"
-#include "lib/host/wake.h"
 #include "lib/modules/bfd/filter.h"
 #include "lib/wire/input.h"
 #include "ports/modules/bfd/bfd.h"

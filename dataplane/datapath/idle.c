@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 #include <urcu/urcu-qsbr.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /*
  * Timer slack: how long the kernel may delay a wakeup in order to coalesce timers. The default of

@@ -9,9 +9,9 @@
 #include <stdint.h>
 
 #include "dataplane/datapath/clock.h"
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
+#include "lib/base/wake.h"
 #include "lib/host/node_access.h"
-#include "lib/host/wake.h"
 
 __BEGIN_DECLS
 

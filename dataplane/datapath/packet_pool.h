@@ -3,7 +3,7 @@
 /* Mbuf pools, and the metadata stored in the private area of mbufs passed to the engine core. */
 #include <rte_mbuf.h>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 #include "ports/packet_io/net/net.h"
 
 __BEGIN_DECLS

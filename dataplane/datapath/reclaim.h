@@ -5,7 +5,7 @@
  * CPUs. The default thread would inherit the affinity of the first packet core to retire memory.
  */
 
-#include "lib/host/grace_period.h"
+#include "lib/base/grace_period.h"
 
 __BEGIN_DECLS
 

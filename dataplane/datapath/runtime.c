@@ -12,7 +12,7 @@
 #include <rte_memory.h>
 
 #include "lib/base/assert.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/log.h"
 
 /* ---- Ports ---- */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/datapath/self_watch.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/host/planes.h"
 #include "ports/packet_io/net/address_guard.h"
 

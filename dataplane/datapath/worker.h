@@ -11,7 +11,7 @@
 #include "dataplane/datapath/idle.h"
 #include "dataplane/datapath/receiver.h"
 #include "dataplane/datapath/transmitter.h"
-#include "lib/host/histogram.h"
+#include "lib/base/histogram.h"
 
 __BEGIN_DECLS
 

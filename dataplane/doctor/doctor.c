@@ -4,7 +4,7 @@
 
 #include "dataplane/config/options_check.h"
 #include "dataplane/doctor/checks_private.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 #define CONFIGURED SL_HAS_OPTIONS
 #define STOPPED    (SL_HAS_OPTIONS | SL_HAS_NO_NODE)

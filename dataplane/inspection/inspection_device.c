@@ -3,8 +3,8 @@
 #include <stdio.h>
 
 #include "dataplane/inspection/inspection_private.h"
+#include "lib/base/macros.h"
 #include "lib/engine/device_metrics.h"
-#include "lib/host/macros.h"
 #include "ports/packet_io/device/xstats.h"
 
 static uint64_t load_counter(const uint64_t *counter)

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/management/control/reports.h"
 #include "ports/management/control/service_manager.h"
 #include "ports/os/log_event.h"

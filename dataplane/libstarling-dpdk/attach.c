@@ -14,9 +14,9 @@
 
 #include "dataplane/datapath/capture.h"
 #include "dataplane/libstarling-dpdk/state.h"
+#include "lib/base/macros.h"
 #include "lib/crypto/seal/key_epoch.h"
 #include "lib/engine/metrics.h"
-#include "lib/host/macros.h"
 #include "lib/libstarling/ecmp_copy.h"
 #include "lib/libstarling/embedded.h"
 #include "lib/libstarling/node_options.h"

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <time.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 #define WAIT_NS          SL_SECOND_NS /* longest wait for worker 0 */
 #define POLL_INTERVAL_NS 20000        /* polling interval for the result */

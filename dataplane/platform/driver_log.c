@@ -7,7 +7,7 @@
 #include <rte_log.h>
 
 #include "lib/base/assert.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 #include "ports/packet_io/device/spec.h"

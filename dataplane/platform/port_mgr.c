@@ -13,7 +13,7 @@
 #include "dataplane/config/host_address.h"
 #include "dataplane/config/options_check.h"
 #include "dataplane/datapath/capture.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/host/planes.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"

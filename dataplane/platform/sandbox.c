@@ -30,7 +30,7 @@
 
 #include "dataplane/config/options_check.h"
 #include "lib/base/assert.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/log.h"
 #include "ports/os/process.h"
 #include "ports/packet_io/device/interface.h"

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 void sl_bound_format(char *out, size_t out_bytes, uint64_t value, enum sl_bound_unit unit)
 {

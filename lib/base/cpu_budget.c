@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/base/cpu_budget.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /*
  * Maximum time for which an idle budget accumulates credit. A longer time absorbs larger bursts of

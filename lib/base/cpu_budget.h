@@ -11,9 +11,9 @@
 #include <stdint.h>
 
 #include "lib/base/bytes.h"
+#include "lib/base/ip_address.h"
 #include "lib/base/mix.h"
 #include "lib/base/rate_limiter.h"
-#include "lib/host/ip_address.h"
 
 __BEGIN_DECLS
 

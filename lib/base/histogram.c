@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Log-linear histogram; see lib/host/histogram.h. */
-#include "lib/host/histogram.h"
+/* Log-linear histogram; see lib/base/histogram.h. */
+#include "lib/base/histogram.h"
 
 #include <errno.h>
 #include <math.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 #define DIGITS_MAX     5
 /* The range of the first bucket must fit in an int64_t. */

@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 #define SL_METER_INTERVALS   21 /* one second of completed intervals, plus the current one */
 #define SL_METER_INTERVAL_NS (50 * SL_MILLISECOND_NS)

@@ -3,7 +3,7 @@
 /* Maps an address or interface to a plane, for seeds, BFD peers, and VIPs. */
 #include <sys/cdefs.h>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 
 __BEGIN_DECLS
 

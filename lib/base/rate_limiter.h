@@ -10,7 +10,7 @@
  */
 #include <stdint.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 struct sl_rate_limiter {
     uint64_t repaid_ns; /* when the debt reaches 0 if nothing more is charged */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/host/grace_period.h"
+#include "lib/base/grace_period.h"
 
 void sl_retire_done(struct sl_retire_ticket *ticket)
 {

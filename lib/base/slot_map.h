@@ -6,7 +6,7 @@
  */
 #include <stdint.h>
 
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 
 __BEGIN_DECLS
 

@@ -3,7 +3,7 @@
 /* Timer queue: a binary min-heap of timers that are embedded in other structs. Not thread-safe. */
 #include <stdint.h>
 
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 
 __BEGIN_DECLS
 

@@ -7,10 +7,10 @@
  */
 #include <stdint.h>
 
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
+#include "lib/base/wake.h"
 #include "lib/host/command.h"
 #include "lib/host/limit_stats.h"
-#include "lib/host/wake.h"
 
 __BEGIN_DECLS
 

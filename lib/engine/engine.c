@@ -2,11 +2,11 @@
 /*
  * The engine's step function: frame dispatch, timers, and background work. See lib/host/engine.h.
  */
+#include "lib/base/macros.h"
 #include "lib/engine/engine_state.h"
 #include "lib/engine/records.h"
 #include "lib/failover/tables/table.h"
 #include "lib/host/contact.h"
-#include "lib/host/macros.h"
 #include "lib/host/message.h"
 
 static void consume_ack(struct sl_engine *e, const struct sl_input *input)

@@ -2,8 +2,8 @@
 /* Engine memory layout and initialization. */
 #include <stdio.h>
 
+#include "lib/base/macros.h"
 #include "lib/engine/engine_state.h"
-#include "lib/host/macros.h"
 
 /* Probe round trips and convergence times: 1 us to 100 s. Two digits keep each histogram at a few
  * KiB. */

@@ -6,10 +6,10 @@
 #include "lib/engine/leave.h"
 #include "lib/host/command.h"
 
+#include "lib/base/macros.h"
 #include "lib/failover/tables/table.h"
 #include "lib/gossip/member/restart_grace.h"
 #include "lib/gossip/sync/reconnect.h"
-#include "lib/host/macros.h"
 #include "lib/host/message.h"
 
 /* Time without progress after which a leaving node stops anyway. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/engine/signing_change.h"
 
+#include "lib/base/macros.h"
 #include "lib/engine/engine_state.h"
-#include "lib/host/macros.h"
 
 /*
  * The scan for unsigned ALIVE records checks SLOTS_PER_STEP member slots at a time, STEP_NS apart.

@@ -3,11 +3,11 @@
 
 #include <stddef.h>
 
+#include "lib/base/macros.h"
 #include "lib/engine/engine_state.h"
 #include "lib/failover/tables/table.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/member/restart_grace.h"
-#include "lib/host/macros.h"
 
 /* The maximum acceptable state word grows with the clock, so republish it every round. */
 static void run_gossip_round(struct sl_engine *e)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Callback tables through which lower layers call higher ones without including them. */
+#include "lib/base/macros.h"
 #include "lib/engine/engine_state.h"
 #include "lib/failover/tables/table.h"
-#include "lib/host/macros.h"
 #include "lib/host/ownership.h"
 
 sl_item_write_fn *const sl_item_writers[SL_ITEM_KIND_COUNT] = {

@@ -5,8 +5,8 @@
  * timed out. If many members resumed together and acknowledged them all, the ACKs would exceed the
  * prober's bandwidth limit. Private to lib/fastpath/.
  */
+#include "lib/base/macros.h"
 #include "lib/fastpath/frame_ctx_private.h"
-#include "lib/host/macros.h"
 
 /* A gap this long between frames is treated as a possible stall. */
 #define SL_BACKLOG_SILENCE_NS SL_SECOND_NS

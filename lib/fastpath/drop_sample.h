@@ -5,7 +5,7 @@
  * a single-entry mailbox: the worker fills it only if the reader has emptied it.
  */
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 
 struct sl_drop_sample {
     bool is_full;    /* set by the worker and cleared by the reader */

@@ -6,8 +6,8 @@
  */
 #include <stdint.h>
 
+#include "lib/base/ip_address.h"
 #include "lib/host/credentials.h"
-#include "lib/host/ip_address.h"
 #include "lib/host/key_info.h"
 #include "lib/host/limits.h"
 #include "lib/host/setup_info.h"

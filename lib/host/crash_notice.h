@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <sys/cdefs.h>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 
 __BEGIN_DECLS
 

@@ -13,10 +13,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
+#include "lib/base/histogram.h"
 #include "lib/host/config.h"
 #include "lib/host/counters.h"
-#include "lib/host/histogram.h"
 #include "lib/host/host.h"
 #include "lib/host/limit_stats.h"
 #include "lib/host/metrics.h"

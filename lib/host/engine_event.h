@@ -6,8 +6,8 @@
  */
 #include <stdint.h>
 
+#include "lib/base/ip_address.h"
 #include "lib/host/event_types.h"
-#include "lib/host/ip_address.h"
 
 struct sl_cold; /* lib/store/view/cold.h */
 

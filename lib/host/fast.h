@@ -9,8 +9,8 @@
  */
 #include <stdint.h>
 
+#include "lib/base/ip_address.h"
 #include "lib/host/counters.h"
-#include "lib/host/ip_address.h"
 
 struct sl_fast;  /* lib/store/view/published.h */
 struct sl_input; /* lib/wire/input.h */

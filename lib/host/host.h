@@ -5,11 +5,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "lib/base/grace_period.h"
+#include "lib/base/ip_address.h"
 #include "lib/host/counters.h"
 #include "lib/host/credentials.h"
 #include "lib/host/engine_event.h"
-#include "lib/host/grace_period.h"
-#include "lib/host/ip_address.h"
 
 struct sl_input; /* lib/wire/input.h */
 

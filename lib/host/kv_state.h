@@ -16,7 +16,7 @@
 __BEGIN_DECLS
 
 struct sl_engine;
-struct sl_histogram; /* lib/host/histogram.h */
+struct sl_histogram; /* lib/base/histogram.h */
 struct sl_contents;
 struct sl_items;
 

@@ -5,7 +5,7 @@
  * Protocol limits, in addition to those in sizes.h. Anything over a limit is rejected and counted,
  * so memory use never grows.
  */
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/starling/sizes.h"
 
 #define SL_TAGS_BYTES_MAX          256   /* all tags as key=value lines (tags.h) */

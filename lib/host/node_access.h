@@ -9,12 +9,12 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "lib/base/histogram.h"
+#include "lib/base/ip_address.h"
 #include "lib/host/command.h"
 #include "lib/host/counters.h"
 #include "lib/host/engine.h"
 #include "lib/host/engine_event.h"
-#include "lib/host/histogram.h"
-#include "lib/host/ip_address.h"
 #include "lib/host/kv_state.h"
 #include "lib/host/limits.h"
 #include "lib/host/metrics.h"

@@ -6,8 +6,8 @@
  */
 #include <string.h>
 
+#include "lib/base/wake.h"
 #include "lib/host/limits.h"
-#include "lib/host/wake.h"
 
 __BEGIN_DECLS
 

@@ -15,7 +15,7 @@
  */
 #include <stdint.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 enum sl_status {
     SL_ALIVE = 0,

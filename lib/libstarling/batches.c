@@ -5,9 +5,9 @@
 #include <errno.h>
 
 #include "lib/base/bytes.h"
+#include "lib/base/macros.h"
 #include "lib/engine/keys.h"
 #include "lib/gossip/kv/kv.h"
-#include "lib/host/macros.h"
 #include "lib/host/tables.h"
 #include "lib/libstarling/embedded.h"
 

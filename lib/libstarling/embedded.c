@@ -9,10 +9,10 @@
 #include <unistd.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/macros.h"
 #include "lib/crypto/seal/key_epoch.h"
 #include "lib/engine/metrics.h"
 #include "lib/host/fast.h"
-#include "lib/host/macros.h"
 #include "lib/host/planes.h"
 #include "lib/libstarling/ecmp_copy.h"
 #include "lib/starling/node.h"

@@ -8,10 +8,10 @@
 #include <sys/random.h>
 #include <time.h>
 
+#include "lib/base/arena.h"
 #include "lib/base/assert.h"
 #include "lib/base/errorf.h"
-#include "lib/host/arena.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/host/profile.h"
 #include "lib/host/tags.h"
 #include "lib/libstarling/sized.h"

@@ -9,7 +9,7 @@
  */
 #include <stdint.h>
 
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 
 /* Maximum simultaneous reads. A further reader spins until one of them ends. */
 #define SL_READER_SLOTS 1024

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/libstarling/node_options.h"
 
 /* Parse and activate the cluster keys in `keys`. Error messages are prefixed with `name`. */

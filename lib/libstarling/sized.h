@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 __BEGIN_DECLS
 

@@ -4,10 +4,10 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/base/macros.h"
 #include "lib/gossip/kv/kv.h"
 #include "lib/gossip/node/core.h"
 #include "lib/host/kv_state.h"
-#include "lib/host/macros.h"
 #include "lib/host/message.h"
 #include "lib/host/tables.h"
 #include "lib/host/user_event.h"

@@ -5,7 +5,7 @@
 
 #include "lib/base/bounds.h"
 #include "lib/base/errorf.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/host/profile.h"
 
 #define OPTION(section, type, name, field, choices, help)  \

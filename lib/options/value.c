@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "lib/base/errorf.h"
+#include "lib/base/macros.h"
 #include "lib/host/config.h"
-#include "lib/host/macros.h"
 
 const struct sl_unit sl_time_units[] = {
     {"h", 3600000000000ull}, {"m", 60000000000ull}, {"s", SL_SECOND_NS}, {"ms", SL_MILLISECOND_NS},

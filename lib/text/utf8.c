@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/text/utf8.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 struct range {
     uint32_t first, last;

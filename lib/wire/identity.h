@@ -6,10 +6,10 @@
  */
 #include <stdint.h>
 
+#include "lib/base/ip_address.h"
 #include "lib/host/credentials.h"
 #include "lib/host/expiry_span.h"
 #include "lib/host/failed_tags.h"
-#include "lib/host/ip_address.h"
 #include "lib/host/key_info.h"
 #include "lib/host/setup_info.h"
 #include "lib/host/tags.h"

@@ -7,7 +7,7 @@
  */
 #include <stdint.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 __BEGIN_DECLS
 

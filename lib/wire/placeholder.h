@@ -6,7 +6,7 @@
  * from its ID. Some networks use that range, so the first byte alone does not identify a
  * placeholder.
  */
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 
 static inline struct sl_endpoint sl_placeholder_address(uint64_t id, uint16_t port)
 {

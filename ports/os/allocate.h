@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 
 /*
  * Back an arena with zeroed memory of the size that its dry run measured (arena.h). Return the

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "lib/base/assert.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/clocks.h"
 #include "ports/os/process.h"
 

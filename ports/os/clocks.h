@@ -4,7 +4,7 @@
 #include <stdint.h>
 #include <time.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* Read a clock in nanoseconds. */
 static inline uint64_t sl_time_ns(clockid_t clock)

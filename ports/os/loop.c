@@ -8,7 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/clocks.h"
 
 uint64_t sl_loop_now_ns(void)

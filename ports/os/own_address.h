@@ -9,7 +9,7 @@
 
 #include <linux/if_addr.h>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 
 __BEGIN_DECLS
 

@@ -12,7 +12,7 @@
 #include "lib/base/bytes.h"
 #include "lib/base/cksum.h"
 #include "lib/base/errorf.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* Minimum interval between key file reloads, which a failed decryption triggers. */
 #define RELOAD_INTERVAL_NS SL_SECOND_NS

@@ -9,7 +9,7 @@
 #include <wchar.h>
 
 #include "lib/base/errorf.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/text/names.h"
 #include "lib/text/utf8.h"
 

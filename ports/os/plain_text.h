@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 #include "lib/host/tags.h"
 #include "lib/options/value.h"
 

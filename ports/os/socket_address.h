@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 #include "lib/starling/socket.h"
 
 /* Use AF_INET for IPv4 instead of mapped addresses, because the kernel may lack IPv6. */

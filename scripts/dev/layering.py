@@ -5,6 +5,7 @@
 - Includes follow the order bench, tests -> dataplane -> ports -> lib. A C++ benchmark may use the tests' fixtures.
 - Within a layer, each row of the table in README.md lists the components that a component may include. This is
   transitive, except for modules. A directory without a row belongs to its parent's component.
+- In lib/, the table also limits calls, whichever header declares the function.
 - Outside modules/, only the files in MODULE_USERS include a module header.
 - A directory in bench/sim/ calls only those listed above it in the README.
 - Files in the ACYCLIC directories do not call each other in a cycle.
@@ -22,7 +23,7 @@ LAYERS = {"lib": set(), "ports": {"lib"}, "dataplane": {"lib", "ports"},
 DEFINITION = r"^(?!static)[a-z][\w *]*?\b(\w+)\([^;{]*\)\s*\n\{"  # matches a non-static function definition
 ACYCLIC = ["bench/sim", "lib/gossip/detect", "lib/gossip/items", "lib/gossip/log", "lib/failover", "dataplane/config",
            "dataplane/modules/lease/vip_proc", "lib/libstarling"]
-EVERYWHERE = {"lib": {"host", "starling"}}  # components that the whole layer may include
+EVERYWHERE = {"lib": {"starling"}}  # components that the whole layer may include
 # Core files that may include a module header. Do not add to this list.
 MODULE_USERS = set("""dataplane/config/options.h dataplane/datapath/engine_loop.h dataplane/datapath/handoff.h
     dataplane/datapath/receiver.c dataplane/doctor/doctor.h dataplane/libstarling-dpdk/control_access.c dataplane/libstarling-dpdk/state.h
@@ -111,7 +112,7 @@ def calls_between_files(directory):
     top = ROOT / directory
     texts = {path.relative_to(top): strip_comments(path.read_text(encoding="utf-8")) for path in sorted(top.rglob("*.c"))}
     defined = {name: file for file, text in texts.items() for name in re.findall(DEFINITION, text, re.M)}
-    return {file: {name: defined[name] for name in re.findall(r"\w+", text) if defined.get(name, file) != file}
+    return {file: {name: defined[name] for name in re.findall(r"\b(?<!struct )\w+", text) if defined.get(name, file) != file}
             for file, text in texts.items()}
 
 
@@ -125,6 +126,16 @@ def call_order_violations(directory):
         for name, other in called[file].items():
             if order.index(str(other.parent)) > order.index(str(file.parent)):
                 yield f"{directory}/{file}: calls {name}() of {other}, which is listed further down in README.md"
+
+
+def forbidden_calls():
+    """Yields an error for each call into a component of lib/ that the README does not list for the caller."""
+    table = read_table("lib")
+    for file, calls in calls_between_files("lib").items():
+        component = find_component(table, file)
+        for name, other in calls.items() if component else ():
+            if find_component(table, other) not in allowed_components(table, component):
+                yield f"lib/{file}: calls {name}() of {other}: lib/README.md does not let {component}/ use that component"
 
 
 def find_call_cycles():
@@ -171,7 +182,7 @@ def main():
         for header, function, source in misplaced_declarations(directory):
             print(f"{header}: declares {function}() of {source}: move it to that file's own header")
             bad += 1
-    for line in (*call_order_violations("bench/sim"), *find_call_cycles(), *wrong_module_includes()):
+    for line in (*call_order_violations("bench/sim"), *forbidden_calls(), *find_call_cycles(), *wrong_module_includes()):
         print(line)
         bad += 1
     for directory in LAYERS:

@@ -6,7 +6,7 @@
 #include <cstring>
 #include <map>
 
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 #include "lib/libstarling/embedded.h"
 #include "tests/embed/network.h"
 

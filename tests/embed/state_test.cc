@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "lib/host/histogram.h"
+#include "lib/base/histogram.h"
 #include "lib/host/kv_state.h"
 #include "lib/libstarling/node_state.h"
 #include "tests/embed/keys.h"

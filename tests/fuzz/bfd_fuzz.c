@@ -8,7 +8,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/bytes.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/modules/bfd/sessions.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -13,11 +13,11 @@
 
 #include "bench/prng.h"
 #include "lib/base/assert.h"
+#include "lib/base/macros.h"
 #include "lib/crypto/sign/credential.h"
 #include "lib/gossip/log/writer.h"
 #include "lib/host/contact.h"
 #include "lib/host/kv_state.h"
-#include "lib/host/macros.h"
 #include "lib/host/planes.h"
 #include "lib/host/service.h"
 #include "lib/host/tags.h"

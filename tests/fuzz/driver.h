@@ -6,11 +6,11 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
+#include "lib/base/macros.h"
 #include "lib/engine/preload.h"
 #include "lib/fastpath/lane.h"
 #include "lib/host/engine.h"
 #include "lib/host/fast.h"
-#include "lib/host/macros.h"
 #include "lib/host/profile.h"
 #include "lib/wire/input.h"
 #include "tests/fuzz/fuzz.h"

@@ -5,9 +5,9 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
+#include "lib/base/macros.h"
 #include "lib/gossip/node/core.h"
 #include "lib/host/engine.h"
-#include "lib/host/macros.h"
 #include "lib/host/profile.h"
 #include "lib/host/tags.h"
 #include "lib/wire/input.h"

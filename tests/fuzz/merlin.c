@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/arena.h"
 #include "lib/base/assert.h"
-#include "lib/host/arena.h"
 #include "lib/store/view/published.h"
 #include "lib/store/view/view.h"
 #include "lib/wire/record.h"

@@ -6,9 +6,9 @@
  */
 #include <stdint.h>
 
+#include "lib/base/ip_address.h"
 #include "lib/fastpath/lane.h"
 #include "lib/host/fast.h"
-#include "lib/host/ip_address.h"
 #include "lib/wire/input.h"
 
 #ifdef __cplusplus

@@ -33,9 +33,11 @@ class Guards(unittest.TestCase):
                 shutil.copytree(ROOT / directory, Path(copy, directory))
             Path(copy, "ports/os/new.c").write_text('#include "lib/modules/bfd/session.h"\n', encoding="utf-8")
             Path(copy, listed).write_text("", encoding="utf-8")
+            Path(copy, "lib/wire/new.c").write_text('#include "lib/host/engine.h"\nvoid *step = sl_engine_step;\n', encoding="utf-8")
             lint = run(sys.executable, Path(copy, LAYERING))
         self.assertEqual(lint.returncode, 1)
         self.assertIn("ports/os/new.c:1: includes lib/modules/bfd/session.h", lint.stdout)
+        self.assertIn("lib/wire/new.c: calls sl_engine_step() of engine/engine.c", lint.stdout)
         self.assertIn(f"{listed}: no longer includes a module header", lint.stdout)
 
     def test_duplicate_record_type_does_not_compile(self):

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 #include "lib/host/profile.h"
 #include "tests/sim/scenario_run.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Backs an arena with an exact-size heap block, so that sanitizers detect overruns. */
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 
 #include <cstdlib>
 #include <cstring>

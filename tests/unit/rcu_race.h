@@ -6,7 +6,7 @@
 #include <atomic>
 #include <cstddef>
 
-#include "lib/host/grace_period.h"
+#include "lib/base/grace_period.h"
 
 #if defined(__SANITIZE_THREAD__)
 #include <sanitizer/tsan_interface.h>

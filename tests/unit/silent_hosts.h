@@ -7,7 +7,7 @@
 
 #include <cstdlib>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 
 /* Moves the calling thread, and the threads that it starts, into a new network namespace. */
 class SilentHosts

@@ -4,9 +4,9 @@
 
 #include "bench/sim/faults/adversary_frame.h"
 #include "bench/sim/network/node_host.h"
+#include "lib/base/macros.h"
 #include "lib/gossip/log/log.h"
 #include "lib/gossip/member/signing.h"
-#include "lib/host/macros.h"
 #include "lib/modules/authority/policy.h"
 #include "lib/wire/accusers_record.h"
 #include "lib/wire/buckets.h"

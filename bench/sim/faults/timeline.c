@@ -11,8 +11,8 @@
 #include "bench/sim/truth/availability.h"
 #include "bench/sim/truth/joins.h"
 #include "bench/sim/truth/picking.h"
+#include "lib/base/macros.h"
 #include "lib/host/kv_state.h"
-#include "lib/host/macros.h"
 #include "lib/host/user_event.h"
 
 /* ---- operator actions: leave, update, remove, kv writes and events ---- */

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 void sim_tokenize_line(struct sim_parser *parser, const char *line, size_t length)
 {

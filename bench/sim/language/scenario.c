@@ -11,7 +11,7 @@
 #include "bench/sim/language/scenario_lines.h"
 #include "bench/sim/language/settings.h"
 #include "lib/base/errorf.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/host/profile.h"
 #include "lib/text/lines.h"
 #include "lib/wire/identity.h"

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "bench/sim/language/scenario_lines.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* ---- network actions ---- */
 

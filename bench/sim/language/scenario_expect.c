@@ -3,7 +3,7 @@
 
 #include "bench/sim/base/metrics.h"
 #include "bench/sim/language/scenario_lines.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 #define KINDS                                                                                \
     "dead, removed, revoked, disseminated, unreachable, reachable, joined, revived, flaps, " \

@@ -8,7 +8,7 @@
 #include "bench/sim/modules/authority/authority.h"
 #include "dataplane/config/option_table.h"
 #include "dataplane/config/option_value.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/host/profile.h"
 #include "ports/os/plain_text.h"
 

@@ -6,7 +6,7 @@
 
 #include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* Linux's default limit on the ICMP errors to one IPv4 peer. */
 #define ERROR_BURST       6

@@ -5,8 +5,8 @@
  * not after `crash` or during `pause`, which affect the whole host.
  */
 #include "bench/sim/network/packet.h"
-#include "lib/base/icmp_log.h"
 #include "lib/base/rate_limiter.h"
+#include "lib/host/icmp_log.h"
 
 __BEGIN_DECLS
 

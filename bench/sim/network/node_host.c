@@ -5,7 +5,7 @@
 
 #include "bench/sim/node/node.h"
 #include "bench/sim/world/world.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* ---- drifting clocks, in integers so that every compiler gives the same result ---- */
 

@@ -2,7 +2,7 @@
 #include "bench/sim/network/overhead.h"
 
 #include "bench/sim/world/world.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/wire/frame.h"
 
 static bool is_measured_frame(const struct sim_world *world, const uint8_t *frame,

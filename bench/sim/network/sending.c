@@ -8,7 +8,7 @@
 #include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
 #include "lib/base/bytes.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* Copy the frame into a packet that arrives at node `to` after delay_ns. */
 static struct sim_packet *schedule_arrival(struct sim_world *world, uint32_t from, uint32_t to,

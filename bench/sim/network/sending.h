@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 #include "bench/sim/network/network.h"
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 
 __BEGIN_DECLS
 

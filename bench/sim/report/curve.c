@@ -7,7 +7,7 @@
 
 #include "bench/sim/base/grow.h"
 #include "bench/sim/report/results.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* The times that observing nodes needed to learn of the incidents of one kind. */
 struct pool {

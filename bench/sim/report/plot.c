@@ -15,7 +15,7 @@
 #include "bench/sim/node/footprint.h"
 #include "bench/sim/report/results.h"
 #include "bench/sim/world/main_loop.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* ---- gnuplot scripts and data files ---- */
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "bench/sim/report/curve.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 static enum sim_unit expectation_unit(const struct sim_expect *expect)
 {

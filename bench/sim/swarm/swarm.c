@@ -23,7 +23,7 @@
 #include "bench/sim/base/wall_clock.h"
 #include "bench/sim/report/results.h"
 #include "bench/sim/world/main_loop.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* ---- running a scenario ---- */
 

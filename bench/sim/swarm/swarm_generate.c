@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "bench/sim/swarm/swarm.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* The operating limits within which a profile must produce no false deaths. */
 struct profile_limits {

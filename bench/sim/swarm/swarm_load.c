@@ -7,7 +7,7 @@
 #include <stdarg.h>
 
 #include "bench/sim/swarm/swarm.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/wire/log_record.h"
 
 /* The time before the first fault, in which the usual delay is measured. */

@@ -8,7 +8,7 @@
 #include <stdarg.h>
 
 #include "bench/sim/swarm/swarm.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /*
  * Deadline for connected nodes to form one cluster: one reconnect interval of the lan profile, plus

@@ -4,7 +4,7 @@
  * differ, so that each often strikes during the repair of another.
  */
 #include "bench/sim/swarm/swarm.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 #define NODES      5
 #define FILL_MS    6000

@@ -8,8 +8,8 @@
 #include "bench/sim/faults/adversary.h"
 #include "bench/sim/language/settings.h"
 #include "bench/sim/swarm/swarm.h"
+#include "lib/base/macros.h"
 #include "lib/base/mix.h"
-#include "lib/host/macros.h"
 
 struct textbuf {
     char *text;

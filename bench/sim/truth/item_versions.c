@@ -7,9 +7,9 @@
 #include "bench/sim/base/grow.h"
 #include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
+#include "lib/base/macros.h"
 #include "lib/gossip/items/item.h"
 #include "lib/gossip/log/writer.h"
-#include "lib/host/macros.h"
 
 #define INDEX_CELLS_MIN 64u
 

@@ -3,7 +3,7 @@
 
 #include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* Retry limits and minimum range size of the sync protocol (lib/gossip/sync/). */
 #define TRIES                6

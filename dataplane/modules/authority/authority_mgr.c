@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/modules/authority/policy.h"
 #include "ports/modules/authority/policy_file.h"
 #include "ports/modules/authority/store.h"

@@ -2,7 +2,7 @@
 /* The [authority] section of the configuration. */
 #include "dataplane/config/config_module.h"
 #include "dataplane/config/options_check.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/modules/authority/store.h"
 
 /* Define a string option in struct sl_authority_store. */

@@ -8,7 +8,7 @@
 #include "dataplane/config/state_path.h"
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/authority/authority_mgr.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/modules/authority/policy.h"
 #include "ports/modules/authority/http.h"
 #include "ports/os/broker.h"

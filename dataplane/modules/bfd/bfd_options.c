@@ -7,7 +7,7 @@
 #include "dataplane/config/config_module.h"
 #include "dataplane/config/option_value.h"
 #include "dataplane/config/options_check.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/modules/bfd/planes.h"
 
 static bool parse_address(const char *word, size_t length, uint8_t ip[16])

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/macros.h"
 #include "lib/base/random.h"
-#include "lib/host/macros.h"
 #include "lib/libstarling/node_options.h"
 #include "lib/libstarling/sized.h"
 #include "ports/modules/bfd/bfd.h"

@@ -8,7 +8,7 @@
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/bfd/bfd_mgr.h"
 #include "dataplane/modules/bfd/bfd_restart.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/broker.h"
 #include "ports/os/plain_text.h"
 

@@ -7,8 +7,8 @@
 #include "dataplane/config/named_section.h"
 #include "dataplane/config/option_value.h"
 #include "dataplane/config/options_check.h"
+#include "lib/base/macros.h"
 #include "lib/host/failed_tags.h"
-#include "lib/host/macros.h"
 
 #define DURATION_NS_MIN (SL_SECOND_NS / 20)
 #define DURATION_NS_MAX (3600 * SL_SECOND_NS)

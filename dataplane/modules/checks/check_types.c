@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/modules/authority/http.h"
 #include "ports/os/clocks.h"
 #include "ports/os/dns/seed.h"

@@ -7,7 +7,7 @@
 #include "dataplane/modules/checks/results.h"
 #include "dataplane/modules/checks/runner.h"
 #include "dataplane/modules/checks/saved_results.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/broker.h"
 #include "ports/os/plain_text.h"
 

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "lib/base/hash.h"
+#include "lib/base/macros.h"
 #include "lib/host/engine.h"
-#include "lib/host/macros.h"
 #include "ports/os/broker.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"

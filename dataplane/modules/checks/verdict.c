@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/modules/checks/verdict.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /*
  * Flap damping, needed because health changes are gossiped to all members. A failed check cannot

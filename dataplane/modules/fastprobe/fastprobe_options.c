@@ -5,7 +5,7 @@
 #include "dataplane/config/config_module.h"
 #include "dataplane/config/option_value.h"
 #include "dataplane/config/options_check.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 static int parse_names(const char *text, void *field, char *errbuf, size_t errbuf_size)
 {

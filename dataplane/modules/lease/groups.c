@@ -11,8 +11,8 @@
 #include "dataplane/config/named_section.h"
 #include "dataplane/config/option_value.h"
 #include "dataplane/config/options_check.h"
+#include "lib/base/macros.h"
 #include "lib/failover/lease/aliases.h"
-#include "lib/host/macros.h"
 #include "lib/host/ownership.h"
 #include "lib/text/names.h"
 

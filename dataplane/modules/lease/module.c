@@ -10,7 +10,7 @@
 #include "dataplane/modules/lease/comparison.h"
 #include "dataplane/modules/lease/groups.h"
 #include "dataplane/modules/lease/owner_mgr.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/log.h"
 
 static struct sl_owner_mgr mgr = {.lock.fd = -1, .vip_proc.socket = -1, .vm_clock = -1};

@@ -21,10 +21,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "lib/base/arena.h"
 #include "lib/base/hash.h"
 #include "lib/crypto/aead/aead.h"
 #include "lib/crypto/seal/replay.h"
-#include "lib/host/arena.h"
 #include "lib/wire/frame.h"
 
 __BEGIN_DECLS

@@ -2,10 +2,10 @@
 #pragma once
 /* A node's cluster keys and cipher state, in secret memory. The daemon and both libraries use it.
  * One thread changes the store; lanes read the active ring under RCU. */
+#include "lib/base/grace_period.h"
 #include "lib/base/secret_memory.h"
 #include "lib/crypto/seal/seal.h"
 #include "lib/host/config.h"
-#include "lib/host/grace_period.h"
 #include "lib/host/node_access.h"
 
 __BEGIN_DECLS

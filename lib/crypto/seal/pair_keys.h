@@ -6,8 +6,8 @@
  */
 #include <stdint.h>
 
+#include "lib/base/arena.h"
 #include "lib/crypto/aead/aead.h"
-#include "lib/host/arena.h"
 
 __BEGIN_DECLS
 

@@ -10,7 +10,7 @@
  */
 #include <stdint.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/wire/frame.h"
 
 #define SL_REPLAY_WORDS  24

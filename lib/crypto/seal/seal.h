@@ -7,13 +7,13 @@
  */
 #include <stdint.h>
 
+#include "lib/base/arena.h"
 #include "lib/base/hash.h"
 #include "lib/crypto/seal/associations.h"
 #include "lib/crypto/seal/envelope.h"
 #include "lib/crypto/seal/key_ring.h"
 #include "lib/crypto/seal/pair_keys.h"
 #include "lib/crypto/seal/pairs.h"
-#include "lib/host/arena.h"
 #include "lib/host/counters.h"
 #include "lib/wire/frame.h"
 

@@ -7,7 +7,7 @@
 
 #include "lib/base/errorf.h"
 #include "lib/base/hex.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/text/lines.h"
 #include "lib/wire/identity.h"
 

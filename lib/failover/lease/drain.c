@@ -12,8 +12,8 @@
  */
 #include <errno.h>
 
+#include "lib/base/macros.h"
 #include "lib/failover/lease/lease_private.h"
-#include "lib/host/macros.h"
 #include "lib/host/service.h"
 
 /* Timeout of each of the two drain phases. Together they must fit the CLI's timeout of 5 s. */

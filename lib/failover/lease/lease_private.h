@@ -4,9 +4,9 @@
  * Internals of the lease module (README.md). All times are on the host's lease clock (read_clock),
  * not the engine's.
  */
+#include "lib/base/macros.h"
 #include "lib/failover/lease/address_probe.h"
 #include "lib/gossip/node/core.h"
-#include "lib/host/macros.h"
 #include "lib/host/ownership.h"
 #include "lib/wire/lease_record.h"
 

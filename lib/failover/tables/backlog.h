@@ -5,7 +5,7 @@
  * a ring of blocks, and each new block displaces the oldest. Offsets count bytes, and only
  * increase. Engine thread only.
  */
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 #include "lib/wire/table_record.h"
 
 __BEGIN_DECLS

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/failover/tables/path.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/wire/table_record.h"
 
 /* With more, paths that start together would queue too much to see their lowest RTT. */

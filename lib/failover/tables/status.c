@@ -3,10 +3,10 @@
 
 #include <errno.h>
 
+#include "lib/base/wake.h"
 #include "lib/failover/tables/peers.h"
 #include "lib/failover/tables/sender.h"
 #include "lib/failover/tables/subscribers.h"
-#include "lib/host/wake.h"
 
 /* A failover takes up to two leases and this long. Meanwhile, nobody can have written the table. */
 #define FAILOVER_NS SL_SECOND_NS

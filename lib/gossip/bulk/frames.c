@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/bulk/frames.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 bool sl_bulk_may_be_spoofed(const struct sl_engine *e, const struct sl_input *input)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/bulk/rate.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* The unit of enum sl_bulk_credit. Under a low limit, it is half a frame instead. */
 #define BURST_NS            (5 * SL_MILLISECOND_NS)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/bulk/window.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* Transfers may delay a PING by this fraction of the time until it is repeated. */
 #define QUEUE_DELAY_SHARE 10

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "lib/base/macros.h"
 #include "lib/gossip/detect/detect_state.h"
-#include "lib/host/macros.h"
 #include "lib/wire/accusers_record.h"
 
 /*

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/detect/congestion.h"
 
+#include "lib/base/macros.h"
 #include "lib/gossip/detect/detect_state.h"
-#include "lib/host/macros.h"
 
 /*
  * Duration of a backoff, in multiples of suspicion_max_ns. It grows while the congestion keeps

@@ -8,7 +8,7 @@
  * PING once it replies. With two planes, the engine also repeats workers' relays in the other
  * plane. Engine thread only.
  */
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 #include "lib/wire/frame.h"
 
 __BEGIN_DECLS

@@ -3,6 +3,7 @@
 /* Private state and common includes of the failure detector. */
 #include <stdint.h>
 
+#include "lib/base/histogram.h"
 #include "lib/gossip/detect/accusation.h"
 #include "lib/gossip/detect/accusers.h"
 #include "lib/gossip/detect/congestion.h"
@@ -23,7 +24,6 @@
 #include "lib/gossip/detect/zone.h"
 #include "lib/gossip/member/member_state.h"
 #include "lib/gossip/node/round_trip.h"
-#include "lib/host/histogram.h"
 
 struct sl_detect_state {
     struct sl_timer probe_timer;

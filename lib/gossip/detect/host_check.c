@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/detect/host_check.h"
 
+#include "lib/base/macros.h"
 #include "lib/gossip/detect/detect_state.h"
-#include "lib/host/macros.h"
 #include "lib/host/planes.h"
 
 /* An unvalidated address may belong to a third party, so it gets no echo requests. */

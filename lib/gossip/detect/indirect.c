@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/detect/indirect.h"
 
+#include "lib/base/macros.h"
 #include "lib/gossip/detect/detect_state.h"
-#include "lib/host/macros.h"
 
 /*
  * Lost PINGs before the direct path counts as broken. At 5% loss, one probe in 1,000 loses three by

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/wire/placeholder.h"
 
 /*

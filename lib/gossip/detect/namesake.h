@@ -3,7 +3,7 @@
 /* Evidence of a namesake, which is another node that uses this node's name. Engine thread only. */
 #include <stdint.h>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 #include "lib/starling/event.h"
 
 __BEGIN_DECLS

@@ -6,9 +6,9 @@
  */
 #include <stdint.h>
 
+#include "lib/base/arena.h"
+#include "lib/base/ip_address.h"
 #include "lib/base/timers.h"
-#include "lib/host/arena.h"
-#include "lib/host/ip_address.h"
 
 __BEGIN_DECLS
 

@@ -6,8 +6,8 @@
  */
 #include <string.h>
 
+#include "lib/base/macros.h"
 #include "lib/gossip/detect/detect_state.h"
-#include "lib/host/macros.h"
 
 /*
  * Number of (probe, try) pairs. The lowest bits of a PING's request number hold the try, and the

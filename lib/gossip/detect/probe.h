@@ -3,10 +3,10 @@
 /* SWIM probes: direct PINGs (tries) followed by PING_REQs to helpers. Engine thread only. */
 #include <stdint.h>
 
+#include "lib/base/ip_address.h"
 #include "lib/base/timers.h"
 #include "lib/gossip/detect/probe_plan.h"
 #include "lib/gossip/node/round_trip.h"
-#include "lib/host/ip_address.h"
 #include "lib/host/limits.h"
 
 __BEGIN_DECLS

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/detect/reachability.h"
 
+#include "lib/base/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 #include "lib/host/certificates.h"
-#include "lib/host/macros.h"
 
 /*
  * Probe periods without an incoming PING before this node considers itself unreachable. A node

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/detect/reply_auth.h"
 
+#include "lib/base/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 #include "lib/host/certificates.h"
-#include "lib/host/macros.h"
 
 #define IS_PAIRED        0x80000000u
 #define PREDATES_JOIN    0x40000000u /* this generation existed when this node joined */

@@ -28,8 +28,8 @@
  * When signing is enforced (evidence.accusers_needed != 0), a pending DEAD also requires either a
  * failed local probe or a minimum number of authenticated accusers. See accusers.h.
  */
+#include "lib/base/macros.h"
 #include "lib/gossip/detect/detect_state.h"
-#include "lib/host/macros.h"
 
 /* ---- Timeout calculation ---- */
 

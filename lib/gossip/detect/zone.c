@@ -8,8 +8,8 @@
  * Each node piggybacks reports of its silent zones on outgoing frames. Reports are never relayed,
  * so they need no timestamp.
  */
+#include "lib/base/macros.h"
 #include "lib/gossip/detect/detect_state.h"
-#include "lib/host/macros.h"
 
 /* ---- Zone checks ---- */
 

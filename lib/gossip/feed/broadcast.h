@@ -12,8 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "lib/base/wake.h"
 #include "lib/host/node_access.h"
-#include "lib/host/wake.h"
 
 __BEGIN_DECLS
 

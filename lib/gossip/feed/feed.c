@@ -5,7 +5,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/bytes.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/host/message.h"
 #include "lib/store/view/cold.h"
 #include "lib/wire/placeholder.h"

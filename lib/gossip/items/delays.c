@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/delays.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 #define UNIT_US              64
 #define STEPS_BITS           3

@@ -12,6 +12,7 @@
  */
 #include <stdint.h>
 
+#include "lib/base/histogram.h"
 #include "lib/base/meter.h"
 #include "lib/base/rate_limiter.h"
 #include "lib/base/timers.h"
@@ -20,7 +21,6 @@
 #include "lib/gossip/items/ring.h"
 #include "lib/gossip/items/wants_state.h"
 #include "lib/gossip/rumor/rumors.h"
-#include "lib/host/histogram.h"
 #include "lib/store/table/store.h"
 
 __BEGIN_DECLS

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/merge.h"
 
+#include "lib/base/macros.h"
 #include "lib/crypto/sign/check.h"
 #include "lib/gossip/items/originators.h"
 #include "lib/gossip/items/quota.h"
 #include "lib/gossip/items/schedule.h"
 #include "lib/gossip/items/wants.h"
 #include "lib/gossip/node/core.h"
-#include "lib/host/macros.h"
 
 /* ---- Merging one record ---- */
 

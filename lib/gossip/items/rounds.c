@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/rounds.h"
 
+#include "lib/base/macros.h"
 #include "lib/gossip/items/packer.h"
 #include "lib/gossip/items/schedule.h"
 #include "lib/gossip/items/wants.h"
 #include "lib/gossip/node/core.h"
-#include "lib/host/macros.h"
 
 /*
  * A new local update is first sent to many members at once (the initial burst), so these frames are

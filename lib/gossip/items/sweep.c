@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/sweep.h"
 
+#include "lib/base/macros.h"
 #include "lib/gossip/items/expiry.h"
 #include "lib/gossip/items/publish.h"
 #include "lib/gossip/node/core.h"
-#include "lib/host/macros.h"
 
 /* Return the work done, relative to sweeping one item. */
 static uint32_t check_item_expiry(struct sl_engine *e, struct sl_items *items, uint32_t slot)

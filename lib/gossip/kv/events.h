@@ -5,8 +5,8 @@
  * lib/host/user_event.h. Engine thread only.
  */
 
+#include "lib/base/arena.h"
 #include "lib/gossip/items/items.h"
-#include "lib/host/arena.h"
 #include "lib/host/user_event.h"
 
 __BEGIN_DECLS

@@ -5,12 +5,12 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/base/macros.h"
 #include "lib/gossip/feed/watch.h"
 #include "lib/gossip/items/convert.h"
 #include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/log/writer.h"
-#include "lib/host/macros.h"
 #include "lib/host/owner_tag.h"
 #include "lib/host/tags.h"
 

@@ -7,8 +7,8 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "lib/base/arena.h"
 #include "lib/gossip/items/items.h"
-#include "lib/host/arena.h"
 #include "lib/host/kv_state.h"
 #include "lib/host/node_access.h"
 

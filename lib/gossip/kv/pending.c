@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/kv/pending.h"
 
+#include "lib/base/macros.h"
 #include "lib/gossip/items/items_state.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/member/member_state.h"
-#include "lib/host/macros.h"
 #include "lib/store/diff/have_filter.h"
 
 /* Peers queried per round, each for different tags. */

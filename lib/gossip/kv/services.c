@@ -4,11 +4,11 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "lib/base/macros.h"
 #include "lib/gossip/items/items_state.h"
 #include "lib/gossip/kv/kv.h"
 #include "lib/gossip/kv/pending.h"
 #include "lib/gossip/member/merge.h"
-#include "lib/host/macros.h"
 
 #define WRITE_RETRY_NS (SL_SECOND_NS / 10) /* retry interval if the store is full */
 

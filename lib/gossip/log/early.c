@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/log/early.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 void sl_early_ranges_drop(struct sl_early_ranges *ranges, uint32_t writer_slot)
 {

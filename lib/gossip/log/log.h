@@ -6,6 +6,7 @@
  * Everything about a complete, idle log follows from its newest entry. A struct sl_log therefore
  * exists only while a log is *open*, which keeps the cost per member low in large clusters.
  */
+#include "lib/base/macros.h"
 #include "lib/base/rate_limiter.h"
 #include "lib/gossip/bulk/window.h"
 #include "lib/gossip/items/items_state.h"
@@ -13,7 +14,6 @@
 #include "lib/gossip/log/order.h"
 #include "lib/gossip/log/queue.h"
 #include "lib/host/kv_state.h"
-#include "lib/host/macros.h"
 #include "lib/wire/log_record.h"
 
 __BEGIN_DECLS

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/log/order.h"
 
+#include "lib/base/macros.h"
 #include "lib/base/mix.h"
 #include "lib/host/limits.h"
-#include "lib/host/macros.h"
 
 enum side { OLDER, NEWER }; /* the indexes of a node's `neighbors` and `children` */
 

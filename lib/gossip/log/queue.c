@@ -2,7 +2,7 @@
 #include "lib/gossip/log/queue.h"
 
 #include "lib/base/assert.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* An overloaded node has about one queued segment per writer, besides those in flight. */
 #define SEGMENTS_PER_MEMBER 4

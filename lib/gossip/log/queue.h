@@ -6,7 +6,7 @@
  * queued one joins it, so a backlog costs one segment per log, and skips overwritten values. Engine
  * thread only.
  */
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 #include "lib/wire/log_record.h"
 
 __BEGIN_DECLS

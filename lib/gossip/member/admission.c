@@ -3,8 +3,8 @@
 
 #include <errno.h>
 
+#include "lib/base/macros.h"
 #include "lib/gossip/member/member_state.h"
-#include "lib/host/macros.h"
 #include "lib/wire/record_prefix.h"
 
 void sl_admission_create(struct sl_admission *admission, struct sl_arena *arena,

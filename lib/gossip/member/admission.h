@@ -17,9 +17,9 @@
  */
 #include <stdint.h>
 
+#include "lib/base/arena.h"
 #include "lib/base/hash.h"
 #include "lib/base/rate_limiter.h"
-#include "lib/host/arena.h"
 
 __BEGIN_DECLS
 

@@ -4,9 +4,9 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "lib/base/macros.h"
 #include "lib/crypto/sign/signature.h"
 #include "lib/gossip/member/member_state.h"
-#include "lib/host/macros.h"
 #include "lib/store/view/cold_claim.h"
 
 #define SLOTS_PER_STEP 256

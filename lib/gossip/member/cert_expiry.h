@@ -14,7 +14,7 @@
  *
  * Engine thread only, except where noted.
  */
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 #include "lib/host/certificates.h"
 
 __BEGIN_DECLS

@@ -5,9 +5,9 @@
  */
 #include <errno.h>
 
+#include "lib/base/macros.h"
 #include "lib/gossip/member/member_state.h"
 #include "lib/gossip/member/restart_grace.h"
-#include "lib/host/macros.h"
 #include "lib/store/view/cold_claim.h"
 #include "lib/store/view/outdated.h"
 #include "lib/wire/record_prefix.h"

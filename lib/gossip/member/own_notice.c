@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/member/own_notice.h"
 
+#include "lib/base/macros.h"
 #include "lib/gossip/member/member_state.h"
-#include "lib/host/macros.h"
 
 static_assert(SL_CRASH_NOTICE_BYTES_MAX == SL_HEADER_BYTES + SL_RECORD_SIGNED_ACCUSATION_BYTES,
               "a notice must hold a signed DEAD record");

@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
+#include "lib/base/macros.h"
 #include "lib/gossip/member/member_state.h"
-#include "lib/host/macros.h"
 
 /* How long a sample is reported. In a large cluster, gossip from any one member is rare. */
 #define REPORT_NS (300 * SL_SECOND_NS)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/member/replay.h"
 
+#include "lib/base/macros.h"
 #include "lib/gossip/member/member_state.h"
 #include "lib/host/clock_skew.h"
-#include "lib/host/macros.h"
 
 #define WINDOW_FRAMES 64 /* bits in sl_message_window.delivered */
 

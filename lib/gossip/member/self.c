@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "lib/base/bandwidth.h"
+#include "lib/base/macros.h"
 #include "lib/gossip/member/member_state.h"
-#include "lib/host/macros.h"
 #include "lib/store/view/cold_claim.h"
 #include "lib/wire/record_prefix.h"
 

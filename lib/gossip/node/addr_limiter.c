@@ -2,8 +2,8 @@
 #include "lib/gossip/node/addr_limiter.h"
 
 #include "lib/base/bytes.h"
+#include "lib/base/macros.h"
 #include "lib/base/mix.h"
-#include "lib/host/macros.h"
 
 #define REFILL_NS   SL_SECOND_NS /* time to refill one token */
 /* Capacity of the token bucket: enough for all three PINGs of a default probe. */

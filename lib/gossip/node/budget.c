@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/base/bandwidth.h"
+#include "lib/base/macros.h"
 #include "lib/gossip/node/core.h"
-#include "lib/host/macros.h"
 
 static uint64_t share_to_bytes(uint64_t cap, uint8_t count)
 {

@@ -2,7 +2,7 @@
 #include "lib/gossip/node/health.h"
 
 #include "lib/base/assert.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* EWMA weight of 1/8: three consecutive failures push the failure rate above 25%. */
 #define SILENCE_SHIFT 3

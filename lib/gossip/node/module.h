@@ -9,8 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "lib/base/arena.h"
 #include "lib/base/timers.h"
-#include "lib/host/arena.h"
 
 __BEGIN_DECLS
 

@@ -8,9 +8,9 @@
  */
 #include <stdint.h>
 
+#include "lib/base/arena.h"
+#include "lib/base/ip_address.h"
 #include "lib/base/random.h"
-#include "lib/host/arena.h"
-#include "lib/host/ip_address.h"
 
 __BEGIN_DECLS
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/base/macros.h"
 #include "lib/gossip/node/core.h"
-#include "lib/host/macros.h"
 
 /*
  * Consecutive losses of large PINGs before falling back to the minimum frame size. A lower value

@@ -9,9 +9,9 @@
 
 #include "lib/base/bounds.h"
 #include "lib/base/errorf.h"
+#include "lib/base/macros.h"
 #include "lib/base/version.h"
 #include "lib/gossip/node/module.h"
-#include "lib/host/macros.h"
 #include "lib/wire/frame.h"
 
 /* Settings that do not depend on the network. */

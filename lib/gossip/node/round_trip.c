@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/node/round_trip.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 #define Q16_ONE 65536u /* 1.0 in Q16 fixed point */
 

@@ -7,8 +7,8 @@
  */
 #include <stdint.h>
 
+#include "lib/base/ip_address.h"
 #include "lib/base/timers.h"
-#include "lib/host/ip_address.h"
 #include "lib/host/limits.h"
 
 struct sl_up_events {

@@ -6,7 +6,7 @@
  * created are. Engine thread only.
  */
 #include "lib/base/cpu_budget.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 __BEGIN_DECLS
 

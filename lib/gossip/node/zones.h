@@ -9,7 +9,7 @@
  */
 #include <stdint.h>
 
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 #include "lib/host/limits.h"
 
 __BEGIN_DECLS

@@ -3,9 +3,9 @@
 /* Membership gossip rounds, and piggybacking of rumors on other frames. Engine thread only. */
 #include <stdint.h>
 
+#include "lib/base/grace_period.h"
+#include "lib/base/ip_address.h"
 #include "lib/host/counters.h"
-#include "lib/host/grace_period.h"
-#include "lib/host/ip_address.h"
 #include "lib/host/limits.h"
 #include "lib/store/view/published.h"
 

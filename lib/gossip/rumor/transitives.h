@@ -9,8 +9,8 @@
  */
 #include <stdint.h>
 
+#include "lib/base/arena.h"
 #include "lib/base/meter.h"
-#include "lib/host/arena.h"
 #include "lib/host/limits.h"
 
 __BEGIN_DECLS

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include "lib/base/macros.h"
 #include "lib/base/plane_table.h"
 #include "lib/gossip/sync/sync_state.h"
-#include "lib/host/macros.h"
 
 static const struct sl_endpoint *local_endpoint(const struct sl_endpoint *advertised,
                                                 const struct sl_endpoint *bound)

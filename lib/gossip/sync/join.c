@@ -4,11 +4,11 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/base/macros.h"
 #include "lib/gossip/log/catchup.h"
 #include "lib/gossip/member/restart_grace.h"
 #include "lib/gossip/sync/sync_state.h"
 #include "lib/host/certificates.h"
-#include "lib/host/macros.h"
 
 /* ---- when a node may start a new cluster ---- */
 

@@ -6,7 +6,7 @@
  */
 #include "lib/gossip/sync/sync_state.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* The search for a dead member scans SLOTS_PER_STEP slots at a time, STEP_NS apart. */
 #define SLOTS_PER_STEP 256

@@ -7,9 +7,9 @@
  */
 #include <stdint.h>
 
+#include "lib/base/ip_address.h"
 #include "lib/base/timers.h"
 #include "lib/gossip/sync/spans.h"
-#include "lib/host/ip_address.h"
 #include "lib/store/table/kind.h"
 #include "lib/wire/digest.h"
 #include "lib/wire/frame.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/authority/freshness.h"
 
+#include "lib/base/macros.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/sync/sync_state.h"
-#include "lib/host/macros.h"
 #include "lib/modules/authority/heartbeats.h"
 #include "lib/modules/authority/policies_state.h"
 

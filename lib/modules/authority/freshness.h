@@ -10,7 +10,7 @@
  */
 #include <stdint.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/modules/authority/policy_api.h"
 
 __BEGIN_DECLS

@@ -8,8 +8,8 @@
  */
 #include <stdint.h>
 
+#include "lib/base/macros.h"
 #include "lib/gossip/items/items.h"
-#include "lib/host/macros.h"
 #include "lib/wire/heartbeat_key.h"
 
 __BEGIN_DECLS

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/modules/authority/policies_state.h"
 
 /* Storage per record (a key and a short value), plus an allowance for some long records. */

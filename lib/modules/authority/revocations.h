@@ -7,7 +7,7 @@
  */
 #include <stdint.h>
 
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 #include "lib/store/view/denied.h"
 
 __BEGIN_DECLS

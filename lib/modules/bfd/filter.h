@@ -9,8 +9,8 @@
  */
 #include <stdint.h>
 
+#include "lib/base/arena.h"
 #include "lib/base/hash.h"
-#include "lib/host/arena.h"
 
 __BEGIN_DECLS
 

@@ -7,8 +7,8 @@
  */
 #include <stdint.h>
 
-#include "lib/host/arena.h"
-#include "lib/host/wake.h"
+#include "lib/base/arena.h"
+#include "lib/base/wake.h"
 #include "lib/modules/bfd/session.h"
 
 __BEGIN_DECLS

@@ -3,7 +3,7 @@
 /* A BFD session, as its node reports it. */
 #include <stdint.h>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 
 struct sl_node_bfd {
     struct sl_endpoint remote; /* peer address and BFD UDP port */

@@ -5,7 +5,7 @@
 #include <nettle/sha1.h>
 
 #include "lib/base/bytes.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 #define DIAGNOSTIC_MASK 0x1f
 #define AUTH_HEAD_BYTES 2 /* type and length */

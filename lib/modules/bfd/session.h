@@ -3,7 +3,7 @@
 /* BFD session configuration and status. Intervals are in microseconds, as on the wire. */
 #include <stdint.h>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 #include "lib/modules/bfd/packet.h"
 
 __BEGIN_DECLS

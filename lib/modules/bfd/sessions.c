@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/base/macros.h"
 #include "lib/base/mix.h"
-#include "lib/host/macros.h"
 #include "lib/modules/bfd/sessions_private.h"
 
 /* ---- sending (RFC 5880, 6.8.7) ---- */

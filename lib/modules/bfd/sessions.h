@@ -16,7 +16,7 @@
  */
 #include <stdint.h>
 
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 #include "lib/host/host.h"
 #include "lib/modules/bfd/filter.h"
 #include "lib/modules/bfd/session.h"

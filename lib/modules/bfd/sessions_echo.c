@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Echo packets (RFC 5880, 6.4, 6.8.5 and 6.8.9; RFC 5881, 4). */
 #include "lib/base/bytes.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/modules/bfd/sessions_private.h"
 
 /* Echo payload: discriminator, sequence number, and a keyed hash of both. */

@@ -16,8 +16,8 @@
 #include <string.h>
 
 #include "lib/base/bounds.h"
+#include "lib/base/macros.h"
 #include "lib/gossip/kv/kv.h"
-#include "lib/host/macros.h"
 #include "lib/host/tags.h"
 #include "lib/modules/fastprobe/fastprobe_state.h"
 

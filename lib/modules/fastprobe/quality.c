@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/fastprobe/quality.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /*
  * A second loss within this time marks the path as lossy. With 300 PINGs in that time, a loss rate

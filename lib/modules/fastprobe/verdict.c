@@ -12,7 +12,7 @@
 
 #include <string.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/modules/fastprobe/fastprobe_state.h"
 
 #define ACKS_REQUIRED 3

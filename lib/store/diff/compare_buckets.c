@@ -6,7 +6,7 @@
  */
 #include <string.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/store/diff/compare_private.h"
 #include "lib/wire/buckets.h"
 

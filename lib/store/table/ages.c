@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/store/table/ages.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 bool sl_ages_create(struct sl_ages *ages, struct sl_arena *arena, uint32_t max_items)
 {

@@ -4,7 +4,7 @@
  * Tombstone expiry. A tombstone must outlast all gossip about the live item, which would otherwise
  * resurrect it. Used only by the store's writer.
  */
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/store/table/store.h"
 
 __BEGIN_DECLS

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/store/table/cold_block.h"
 
 static_assert(SL_COLD_UNITS_MAX + SL_COLD_UNITS_MIN < SL_COLD_SIZE_WORDS * 64,

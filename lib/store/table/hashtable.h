@@ -22,7 +22,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 #include "lib/host/limits.h"
 #include "lib/store/table/occupancy.h"
 #include "lib/store/table/overflow.h"

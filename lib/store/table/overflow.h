@@ -14,7 +14,7 @@
 #include <stdint.h>
 #include <sys/cdefs.h>
 
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 
 __BEGIN_DECLS
 

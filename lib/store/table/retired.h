@@ -7,7 +7,7 @@
  */
 #include <stdint.h>
 
-#include "lib/host/grace_period.h"
+#include "lib/base/grace_period.h"
 #include "lib/store/table/cold_pool.h"
 #include "lib/store/table/hashtable.h"
 #include "lib/store/table/kind.h"

@@ -17,9 +17,9 @@
  */
 #include <stdint.h>
 
+#include "lib/base/arena.h"
+#include "lib/base/grace_period.h"
 #include "lib/base/hash.h"
-#include "lib/host/arena.h"
-#include "lib/host/grace_period.h"
 #include "lib/store/table/cold_pool.h"
 #include "lib/store/table/hash_tree.h"
 #include "lib/store/table/hashtable.h"

@@ -4,8 +4,8 @@
 #include <stdint.h>
 
 #include "lib/base/bytes.h"
+#include "lib/base/ip_address.h"
 #include "lib/base/mix.h"
-#include "lib/host/ip_address.h"
 #include "lib/host/limits.h"
 #include "lib/store/view/denied.h"
 #include "lib/store/view/view.h"

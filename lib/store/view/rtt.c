@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/store/view/rtt.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/store/view/view_private.h"
 
 /* An RTT is a 16-bit floating-point number of nanoseconds, which is accurate to 0.1%. */

@@ -8,9 +8,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "lib/base/arena.h"
+#include "lib/base/grace_period.h"
 #include "lib/base/hash.h"
-#include "lib/host/arena.h"
-#include "lib/host/grace_period.h"
 #include "lib/host/word.h"
 #include "lib/store/table/store.h"
 #include "lib/store/view/cold.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "ports/management/alarms/certificate_watch.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 void sl_certificate_watch_poll(struct sl_alarms *alarms, struct sl_certificate_status status)
 {

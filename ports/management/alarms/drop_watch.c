@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/plain_text.h"
 
 /* Lifetime of the overload and bandwidth limit alarms after the last drop. */

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/macros.h"
 #include "lib/base/version.h"
 #include "lib/engine/metrics.h"
 #include "lib/gossip/detect/indirect.h"
-#include "lib/host/macros.h"
 #include "lib/host/service.h"
 #include "lib/host/tags.h"
 #include "lib/store/view/rtt.h"

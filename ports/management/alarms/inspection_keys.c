@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/macros.h"
 #include "lib/crypto/seal/seal.h"
-#include "lib/host/macros.h"
 #include "ports/management/alarms/inspection.h"
 
 static_assert(SL_NODE_KEYS_MAX == SL_RING_KEYS_MAX, "the report must hold a full ring");

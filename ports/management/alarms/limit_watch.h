@@ -3,8 +3,8 @@
 /*
  * Alarms for limits that are nearly reached, or have caused refusals. Runs on the control thread.
  */
+#include "lib/base/macros.h"
 #include "lib/host/config.h"
-#include "lib/host/macros.h"
 #include "ports/management/alarms/alarms.h"
 
 __BEGIN_DECLS

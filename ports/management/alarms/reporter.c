@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/host/word.h"
 #include "ports/management/alarms/event_line.h"
 #include "ports/management/alarms/plane_watch.h"

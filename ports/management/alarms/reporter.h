@@ -7,8 +7,8 @@
  */
 #include <stdint.h>
 
+#include "lib/base/macros.h"
 #include "lib/host/config.h"
-#include "lib/host/macros.h"
 #include "lib/host/node_access.h"
 #include "ports/management/alarms/alarms.h"
 #include "ports/management/alarms/drop_watch.h"

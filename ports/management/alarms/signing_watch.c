@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 #define MINUTE_NS (60 * SL_SECOND_NS)
 

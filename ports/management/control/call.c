@@ -10,8 +10,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "lib/base/macros.h"
 #include "lib/base/version.h"
-#include "lib/host/macros.h"
 #include "ports/management/control/modules.h"
 #include "ports/os/local_peer.h"
 #include "ports/os/log_event.h"

@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 
 __BEGIN_DECLS
 

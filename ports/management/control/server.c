@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/management/control/call.h"
 #include "ports/management/control/listen.h"
 #include "ports/os/local_peer.h"

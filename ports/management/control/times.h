@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/host/histogram.h"
+#include "lib/base/histogram.h"
 
 /*
  * Allocate an empty histogram for 1 ns to 1 day with 1% precision. Release it with free(). Return

@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/macros.h"
 #include "lib/base/random.h"
-#include "lib/host/macros.h"
 #include "ports/management/control/json.h"
 #include "ports/modules/authority/etcd_call.h"
 

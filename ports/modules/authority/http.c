@@ -15,7 +15,7 @@
 #include <sys/sendfile.h>
 #include <unistd.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/broker.h"
 #include "ports/os/files/text_file.h"
 #include "ports/os/libcurl.h"

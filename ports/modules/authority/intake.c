@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/modules/authority/policy.h"
 #include "ports/modules/authority/policy_file.h"
 

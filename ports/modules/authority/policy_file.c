@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "lib/base/errorf.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/modules/authority/policy.h"
 #include "lib/text/lines.h"
 #include "ports/management/control/json.h"

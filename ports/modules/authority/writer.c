@@ -14,7 +14,7 @@
 
 #include <jansson.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/management/control/json.h"
 #include "ports/modules/authority/etcd_call.h"
 #include "ports/modules/authority/policy_file.h"

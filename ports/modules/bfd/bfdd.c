@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/modules/bfd/link.h"
 #include "ports/modules/bfd/registry.h"
 #include "ports/os/broker.h"

@@ -7,7 +7,7 @@
  * bfdd must run with `--dplaneaddr unix:PATH`. Each connection to that socket is called a link.
  * Sessions keep running while the node reconnects. Runs on the control thread.
  */
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/modules/bfd/session.h"
 #include "ports/os/loop.h"
 

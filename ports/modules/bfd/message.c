@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "lib/base/bytes.h"
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 
 #define HEADER_BYTES   8
 #define VERSION_MAX    2

@@ -12,8 +12,8 @@
  */
 #include <stdint.h>
 
+#include "lib/base/macros.h"
 #include "lib/base/slot_map.h"
-#include "lib/host/macros.h"
 #include "lib/modules/bfd/session.h"
 
 __BEGIN_DECLS

@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 #include "lib/base/bytes.h"
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 
 __BEGIN_DECLS
 

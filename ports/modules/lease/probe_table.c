@@ -5,7 +5,7 @@
 #include <sys/random.h>
 
 #include "lib/base/assert.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /* Probes that ping a host after its claim. They outlast the losses that a standby tolerates. */
 #define PINGS_PER_CLAIM 6

@@ -8,7 +8,7 @@
  */
 #include <stdint.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/host/node_access.h"
 #include "ports/os/dns/resolver.h"
 #include "ports/os/loop.h"

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 #include "lib/host/limits.h"
 #include "ports/os/dns/seed.h"
 

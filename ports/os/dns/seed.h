@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 
 __BEGIN_DECLS
 

@@ -7,8 +7,8 @@
 #include <pthread.h>
 #include <semaphore.h>
 
-#include "lib/host/macros.h"
-#include "lib/host/wake.h"
+#include "lib/base/macros.h"
+#include "lib/base/wake.h"
 
 __BEGIN_DECLS
 

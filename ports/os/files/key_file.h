@@ -7,8 +7,8 @@
 #include <stddef.h>
 #include <sys/stat.h>
 
+#include "lib/base/macros.h"
 #include "lib/crypto/seal/key_ring.h"
-#include "lib/host/macros.h"
 
 __BEGIN_DECLS
 

@@ -18,8 +18,8 @@
 
 #include <linux/filter.h>
 
+#include "lib/base/macros.h"
 #include "lib/base/plane_table.h"
-#include "lib/host/macros.h"
 
 /* ---- Sockets ---- */
 

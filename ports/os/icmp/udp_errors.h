@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Reads the ICMP errors that a kernel UDP socket's datagrams have caused. */
-#include "lib/base/icmp_log.h"
+#include "lib/host/icmp_log.h"
 
 __BEGIN_DECLS
 

@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 #include "ports/os/process.h"
 #include "ports/packet_io/device/spec.h"
 

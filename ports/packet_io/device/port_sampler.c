@@ -6,7 +6,7 @@
 #include <rte_ethdev.h>
 #include <string.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/clocks.h"
 #include "ports/packet_io/device/control_thread.h"
 #include "ports/packet_io/device/xstats.h"

@@ -9,7 +9,7 @@
 
 #include <rte_ethdev.h>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 #include "lib/host/limits.h"
 
 __BEGIN_DECLS

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "lib/base/errorf.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/plain_text.h"
 #include "ports/packet_io/device/interface.h"
 #include "ports/packet_io/device/memif_socket.h"

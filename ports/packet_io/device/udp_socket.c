@@ -17,7 +17,7 @@
 #include <rte_udp.h>
 
 #include "lib/base/assert.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/clocks.h"
 #include "ports/os/icmp/udp_errors.h"
 #include "ports/os/udp.h"

@@ -11,7 +11,7 @@
 #include <rte_ether.h>
 #include <rte_mempool.h>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 #include "ports/os/own_address.h"
 
 __BEGIN_DECLS

@@ -8,7 +8,7 @@
 #include <rte_ether.h>
 #include <stdint.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/packet_io/net/neighbor.h"
 #include "ports/packet_io/net/neighbor_msg.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* ICMP and ICMPv6 echo, and port unreachable errors. */
-#include "lib/base/icmp_log.h"
+#include "lib/host/icmp_log.h"
 #include "ports/packet_io/net/net.h"
 
 __BEGIN_DECLS

@@ -9,8 +9,8 @@
 #include <rte_mbuf.h>
 #include <stdint.h>
 
+#include "lib/base/ip_address.h"
 #include "lib/host/counters.h"
-#include "lib/host/ip_address.h"
 #include "ports/packet_io/device/rss.h"
 
 __BEGIN_DECLS

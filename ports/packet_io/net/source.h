@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 
 static inline bool sl_net_is_valid_source_v4(rte_be32_t address)
 {

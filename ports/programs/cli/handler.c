@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/host/query.h"
 #include "lib/wire/identity.h"
 #include "ports/os/clocks.h"

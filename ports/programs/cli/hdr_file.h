@@ -7,7 +7,7 @@
  * - .hgrm: the percentile distribution of one histogram, in microseconds, for plotting.
  * - .hlog: an interval log (version 1.3) with all counts, in nanoseconds.
  */
-#include "lib/host/histogram.h"
+#include "lib/base/histogram.h"
 
 __BEGIN_DECLS
 

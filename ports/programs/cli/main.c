@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/macros.h"
 #include "lib/base/version.h"
-#include "lib/host/macros.h"
 #include "ports/os/plain_text.h"
 #include "ports/os/process.h"
 #include "ports/programs/cli/cli.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/host/word.h"
 #include "ports/os/plain_text.h"
 #include "ports/programs/cli/fail.h"

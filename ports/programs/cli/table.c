@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/programs/cli/fail.h"
 #include "ports/programs/cli/text.h"
 

@@ -7,7 +7,7 @@
  */
 #include <sys/cdefs.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 __BEGIN_DECLS
 

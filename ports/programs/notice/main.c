@@ -10,7 +10,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/socket_address.h"
 #include "ports/os/udp.h"
 #include "ports/programs/notice/shared.h"

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /*
  * Return the directory of the shared library or executable that contains this code. Return NULL if

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 static const struct {
     const char *unit, *suffix; /* the daemon's unit, and the name suffix to strip */

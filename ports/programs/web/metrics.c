@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/log_event.h"
 #include "ports/programs/cli/commands/stats.h"
 #include "ports/programs/web/metric_name.h"

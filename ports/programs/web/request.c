@@ -8,7 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 const char *sl_http_target_split(const char *target, char host[SL_HTTP_HOST_BYTES])
 {

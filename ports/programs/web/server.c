@@ -17,7 +17,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/local_peer.h"
 #include "ports/programs/web/cache.h"
 #include "ports/programs/web/request.h"

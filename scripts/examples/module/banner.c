@@ -6,7 +6,7 @@
 
 #include "lib/gossip/node/core.h"
 #include "lib/gossip/rumor/transitives.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/wire/record_prefix.h"
 
 #define BANNER_ID 1                  /* shared ID: a new banner replaces the old one */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 
 #include <gtest/gtest.h>
 #include <sys/mman.h>

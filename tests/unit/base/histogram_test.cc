@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "lib/host/histogram.h"
+#include "lib/base/histogram.h"
 
 #include <gtest/gtest.h>
 

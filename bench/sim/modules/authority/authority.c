@@ -8,8 +8,8 @@
 #include "bench/sim/base/grow.h"
 #include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
+#include "lib/base/macros.h"
 #include "lib/gossip/items/item.h"
-#include "lib/host/macros.h"
 #include "lib/modules/authority/policy.h"
 
 /* ---- queries ---- */

@@ -8,7 +8,7 @@
 #include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
 #include "lib/base/assert.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/allocate.h"
 
 /* ---- tolerances and helpers ---- */

@@ -5,7 +5,7 @@
  */
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /*
  * Hysteresis that prevents a failover when the tracked address is down for all nodes, which ping it

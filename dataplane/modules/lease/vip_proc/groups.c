@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/modules/lease/fence/address.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"

@@ -8,7 +8,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/modules/lease/fence/fence.h"
 #include "ports/os/clocks.h"
 #include "ports/os/netlink.h"

@@ -11,8 +11,8 @@
  * hangs or is killed, it removes each VIP at its deadline.
  */
 #include "dataplane/modules/lease/groups.h"
+#include "lib/base/macros.h"
 #include "lib/failover/lease/address_probe.h"
-#include "lib/host/macros.h"
 
 __BEGIN_DECLS
 

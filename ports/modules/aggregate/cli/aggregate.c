@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/macros.h"
 #include "lib/host/limits.h"
-#include "lib/host/macros.h"
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/fail.h"
 #include "ports/programs/cli/item.h"

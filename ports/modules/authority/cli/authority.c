@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "lib/base/hex.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/files/credential_file.h"
 #include "ports/programs/cli/fail.h"
 

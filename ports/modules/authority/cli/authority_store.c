@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Checks a store's options before the store is contacted. */
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/modules/authority/cli/authority.h"
 #include "ports/os/files/text_file.h"
 #include "ports/programs/cli/fail.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/modules/authority/cli/authority.h"
 #include "ports/modules/authority/cli/write_result.h"
 #include "ports/modules/authority/policy_file.h"

@@ -20,8 +20,8 @@
 #include <linux/ipv6.h>
 
 #include "lib/base/bytes.h"
-#include "lib/host/ip_address.h"
-#include "lib/host/macros.h"
+#include "lib/base/ip_address.h"
+#include "lib/base/macros.h"
 #include "ports/os/netlink.h"
 
 #define OUR_PROTOCOL  83 /* IFA_PROTO value that marks Starling's addresses; the kernel uses 0-3 */

@@ -16,7 +16,7 @@
 #include <linux/pkt_cls.h>
 #include <linux/pkt_sched.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/modules/lease/fence/address.h"
 #include "ports/os/netlink.h"
 

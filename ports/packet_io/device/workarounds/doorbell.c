@@ -2,7 +2,7 @@
 /* Substitute for RX interrupts on af_packet and af_xdp. */
 #include "ports/packet_io/device/workarounds/doorbell.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/packet_io/device/workarounds/driver_socket.h"
 
 int sl_doorbell_find_existing_xdp_fd(const struct sl_port_spec *spec)

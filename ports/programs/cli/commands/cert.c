@@ -8,7 +8,7 @@
 #include <time.h>
 
 #include "lib/base/hex.h"
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/wire/identity.h"
 #include "ports/os/files/credential_file.h"
 #include "ports/programs/cli/cli.h"

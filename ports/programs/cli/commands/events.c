@@ -9,7 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/management/control/follower.h"
 #include "ports/os/clocks.h"
 #include "ports/programs/cli/cli.h"

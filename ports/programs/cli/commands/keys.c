@@ -11,7 +11,7 @@
 #include <strings.h>
 #include <sys/stat.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/files/key_file.h"
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/fail.h"

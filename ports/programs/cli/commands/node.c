@@ -8,7 +8,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/host/service.h"
 #include "lib/host/tags.h"
 #include "ports/modules/authority/cli/revocation.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "lib/host/service.h"
 #include "ports/os/clocks.h"
 #include "ports/programs/cli/cli.h"

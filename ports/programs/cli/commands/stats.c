@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/management/control/times.h"
 #include "ports/programs/cli/cli.h"
 #include "ports/programs/cli/fail.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/os/clocks.h"
 #include "ports/programs/cli/member.h"
 #include "ports/programs/cli/text.h"

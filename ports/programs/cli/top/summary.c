@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 #include "ports/programs/cli/text.h"
 
 #define DAY_S 86400

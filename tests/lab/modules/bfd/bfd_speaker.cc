@@ -12,7 +12,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "lib/host/ip_address.h"
+#include "lib/base/ip_address.h"
 #include "tests/unit/give_up.h"
 
 namespace lab

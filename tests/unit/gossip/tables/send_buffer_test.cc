@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 // A token bucket passes the first frames of a burst at once, so their RTT shows no queue.
 TEST(SendBuffer, WindowDoesNotGrowBehindShaperThatPassesOnlyFirstFramesAtOnce)

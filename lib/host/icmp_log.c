@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/base/icmp_log.h"
+#include "lib/host/icmp_log.h"
 
-#include "lib/host/macros.h"
+#include "lib/base/macros.h"
 
 /*
  * How long an error counts. After a burst of six, Linux sends each peer only one per second, so the

@@ -16,7 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/host/arena.h"
+#include "lib/base/arena.h"
 
 __BEGIN_DECLS
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Names of the public enumerators. The daemon's logs and control protocol use them too. */
+#include "lib/base/macros.h"
 #include "lib/host/event_types.h"
-#include "lib/host/macros.h"
 #include "lib/starling/table.h"
 
 static const char *find_enum_name(const char *const *names, size_t count, uint64_t value)
