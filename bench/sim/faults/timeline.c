@@ -407,6 +407,18 @@ static void run_failover_action(struct sim_node *node, const struct sim_action *
     sim_node_run_engine(by, NULL);
 }
 
+static void run_operator_action(struct sim_node *node, const struct sim_action *action,
+                                [[maybe_unused]] struct sim_rank rank)
+{
+    if (action->verb == SIM_STOP)
+        sim_operator_stop(node, action->duration_ns);
+    else
+        sim_operator_drain(node, action->duration_ns);
+    if (node->leases.planned.operation >= SIM_OPERATION_STOPPING)
+        sim_joins_stop_timing(node);
+    sim_node_run_engine(node, NULL);
+}
+
 static void start_host_fault(struct sim_node *node, const struct sim_action *action,
                              struct sim_rank rank)
 {
@@ -464,6 +476,8 @@ static void apply_node_action(struct sim_node *node, const struct sim_action *ac
         [SIM_FIREWALL] = start_host_fault,
         [SIM_DROP_IP] = start_host_fault,
         [SIM_HANDOVER] = run_failover_action,
+        [SIM_STOP] = run_operator_action,
+        [SIM_TRY_DRAIN] = run_operator_action,
         [SIM_PROPOSE_VOTERS] = run_failover_action,
         [SIM_EDIT] = run_failover_action,
         [SIM_DRAIN] = start_drain_or_maintenance,

@@ -74,6 +74,8 @@ enum sim_verb {
     SIM_FIREWALL,
     SIM_DROP_IP,
     SIM_HANDOVER,
+    SIM_STOP,
+    SIM_TRY_DRAIN,
     SIM_PROPOSE_VOTERS,
     SIM_EDIT,
     SIM_FORGE,
@@ -237,6 +239,9 @@ struct sim_workload {
     uint32_t rate; /* writes per second */
     uint32_t value_bytes;
     uint64_t ttl_ns;
+    /* How often its subscription is read, or 0 if it has none, and how long after a start. */
+    uint64_t read_interval_ns, load_ns;
+    bool joins_handovers;
 };
 
 /* The `voters` and `group` statements. Nodes are stored both by name and by index. */

@@ -333,7 +333,7 @@ uint32_t sim_scenario_count_keys(const struct sim_scenario *scenario)
     for (uint32_t i = 0; i < scenario->action_count; i++) {
         const struct sim_action *action = &scenario->actions[i];
         if (action->verb == SIM_DRAIN || action->verb == SIM_FAIL_CHECK ||
-            action->verb == SIM_MAINTAIN ||
+            action->verb == SIM_MAINTAIN || action->verb == SIM_TRY_DRAIN ||
             (action->verb == SIM_SET && !rewrites_same_keys(scenario, i)))
             keys += (uint64_t)count_originators(scenario, &action->selector) *
                     (action->keys == 0 ? 1 : action->keys);
@@ -617,6 +617,8 @@ static const struct {
     {"fail_check", SIM_FAIL_CHECK, parse_nodes},
     {"drain", SIM_DRAIN, parse_service_action},
     {"maintain", SIM_MAINTAIN, parse_service_action},
+    {"try_drain", SIM_TRY_DRAIN, parse_service_action},
+    {"stop", SIM_STOP, parse_nodes_and_duration},
     {"clog", SIM_CLOG, parse_nodes_and_duration},
     {"starve", SIM_STARVE, parse_cpu_starvation},
     {"ring", SIM_RING, parse_rx_ring_size},

@@ -185,7 +185,18 @@ static bool add_groups(struct sim_parser *parser, struct sim_owners *owners, con
     return true;
 }
 
-/* Parse `N keys N writes [of N bytes] [for TIME]`. */
+/* Parse `every TIME after TIME [joined]`. */
+static bool parse_reader(struct sim_parser *parser, struct sim_workload *workload)
+{
+    if (!sim_require_keyword(parser, "every") ||
+        !sim_parse_duration(parser, &workload->read_interval_ns) ||
+        !sim_require_keyword(parser, "after") || !sim_parse_duration(parser, &workload->load_ns))
+        return false;
+    workload->joins_handovers = sim_accept_keyword(parser, "joined");
+    return true;
+}
+
+/* Parse `N keys N writes [of N bytes] [for TIME] [read ...]`. */
 static bool parse_table(struct sim_parser *parser, struct sl_group_config *group,
                         struct sim_workload *workload)
 {
@@ -201,7 +212,9 @@ static bool parse_table(struct sim_parser *parser, struct sl_group_config *group
         return false;
     if (group->table_max_keys == 0 || workload->value_bytes < sizeof(uint64_t))
         return sim_parse_error(parser, "a table needs at least 1 key, and values of 8 bytes");
-    return !sim_accept_keyword(parser, "for") || sim_parse_duration(parser, &workload->ttl_ns);
+    if (sim_accept_keyword(parser, "for") && !sim_parse_duration(parser, &workload->ttl_ns))
+        return false;
+    return !sim_accept_keyword(parser, "read") || parse_reader(parser, workload);
 }
 
 bool sim_parse_group(struct sim_parser *parser, struct sim_scenario *scenario)

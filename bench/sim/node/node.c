@@ -465,8 +465,10 @@ void sim_node_run_engine(struct sim_node *node, const struct sl_input *input)
     if (node == world->planes.pair.from)
         sim_planes_track_path_failover(world);
     sim_tables_observe(node);
-    if (node->has_left)
-        sim_node_stop(node);
+    if (!node->has_left)
+        return;
+    sim_node_stop(node);
+    sim_operator_handle_exit(node);
 }
 
 /* ---- packets ---- */

@@ -92,6 +92,7 @@ static void run_scenario(const char *text, struct sim_verdict *verdict)
     sim_world_run(&world, scenario.run_ns);
     sim_world_finish(&world);
     verdict->events = world.metrics.values[SIM_METRIC_events];
+    verdict->gap_ns = world.metrics.values[SIM_METRIC_owner_gap_max];
     evaluate_run(&world, verdict);
 }
 
@@ -399,6 +400,9 @@ static void report_text(struct sim_swarm *swarm, FILE *out)
             swarm->seeds, swarm->first_seed, swarm->failures, swarm->events, swarm->wall_ms / 1000);
     print_action_counts(swarm, out);
     print_detection_times(swarm, out);
+    if (swarm->gap_ns != 0)
+        fprintf(out, "  longest time without an owner: %" PRIu64 " ms\n",
+                swarm->gap_ns / SL_MILLISECOND_NS);
     if (swarm->settled_count == 0)
         return;
     uint64_t p50_ns = sim_percentile(swarm->settled_ns, swarm->settled_count, 50);
@@ -456,7 +460,8 @@ static void report_json(struct sim_swarm *swarm, FILE *out)
 
 static const char usage[] =
     "usage: starling-sim swarm --duration TIME | --seeds N [--seed N]\n"
-    "                          [--adversary KIND | --operations | --load | --tables]\n"
+    "                          [--adversary KIND | --operations | --load | --tables |\n"
+    "                           --handovers]\n"
     "                          [--out DIR] [--json]\n"
     "\n  Generates and runs a random scenario for each seed. After the faults end, all views must\n"
     "  converge. Failing scenarios are saved in DIR, and the first of each kind is minimized.\n"
@@ -479,7 +484,7 @@ struct request {
     const char *out_dir;
     enum sim_draft_adversary adversary;
     bool json;
-    bool only_operations, only_load, only_tables;
+    bool only_operations, only_load, only_tables, only_handovers;
 };
 
 static volatile sig_atomic_t stopped;
@@ -507,6 +512,8 @@ static void parse_options(int argc, char **argv, struct request *request)
         {"load", BENCH_OPTION_FLAG, &request->only_load, .help = "run only the load scenarios"},
         {"tables", BENCH_OPTION_FLAG, &request->only_tables,
          .help = "run scenarios of large tables under recurring faults instead"},
+        {"handovers", BENCH_OPTION_FLAG, &request->only_handovers,
+         .help = "run scenarios of planned changes without faults instead"},
         {"out", BENCH_OPTION_TEXT, &request->out_dir, .help = "directory for failed scenarios"},
         {"json", BENCH_OPTION_FLAG, &request->json, .help = "print the result as JSON"},
         {.name = NULL},
@@ -515,9 +522,9 @@ static void parse_options(int argc, char **argv, struct request *request)
     bench_options_read(argc, argv, options, usage, 0);
     request->adversary = (enum sim_draft_adversary)adversary;
     if (request->only_operations + request->only_load + request->only_tables +
-            (adversary != SIM_ADVERSARY_NONE) >
+            request->only_handovers + (adversary != SIM_ADVERSARY_NONE) >
         1)
-        errx(2, "--operations, --load, --tables and --adversary cannot be combined");
+        errx(2, "--operations, --load, --tables, --handovers and --adversary cannot be combined");
     if ((request->duration_ms == 0) == (request->seeds == 0))
         errx(2, "expected either --duration TIME or --seeds N");
 }
@@ -637,14 +644,19 @@ static void run_seed_scenarios(struct sim_swarm *swarm, const struct request *re
         sim_draft_generate_adversary(&draft, seed, request->adversary);
     else if (request->only_tables)
         sim_draft_generate_tables(&draft, seed);
+    else if (request->only_handovers)
+        sim_draft_generate_handovers(&draft, seed);
     else
         sim_draft_generate(&draft, seed);
     if (!request->only_operations && !request->only_load)
         verdict = run_generated_scenario(&draft);
-    if (request->adversary == SIM_ADVERSARY_NONE && !request->only_load && !request->only_tables)
+    const bool has_more = request->adversary == SIM_ADVERSARY_NONE && !request->only_handovers;
+    if (has_more && !request->only_load && !request->only_tables)
         run_next_scenario(sim_draft_generate_operations, seed, &draft, &verdict);
-    if (request->adversary == SIM_ADVERSARY_NONE && !request->only_operations)
+    if (has_more && !request->only_operations)
         run_next_scenario(sim_draft_generate_load, seed, &draft, &verdict);
+    if (request->only_handovers)
+        swarm->gap_ns = SL_MAX(swarm->gap_ns, verdict.gap_ns);
     if (verdict.interrupted)
         return;
     record_result(swarm, &verdict);

@@ -60,7 +60,7 @@ struct sim_draft {
     uint64_t far_rtt_us[SIM_DRAFT_ZONES_MAX][SIM_DRAFT_ZONES_MAX];
     uint32_t link_rate, link_queue_ms; /* of each link between zones; a rate of 0 is unlimited */
     uint32_t knob_count, line_count, event_count;
-    char lines[SIM_DRAFT_LINES_MAX][96]; /* additional topology statements */
+    char lines[SIM_DRAFT_LINES_MAX][144]; /* additional topology statements */
     char knobs[SIM_DRAFT_KNOBS_MAX][48];
     struct sim_draft_event events[SIM_DRAFT_EVENTS_MAX];
     uint64_t faults_ms; /* how long the faults last */
@@ -70,6 +70,8 @@ struct sim_draft {
     uint64_t recovery_ms;
     /* One node cannot carry the writes. They must reach all others promptly, and none be lost. */
     bool has_weak_node;
+    /* If nonzero, nothing fails, so no write may be lost, and no group be unserved for longer. */
+    uint64_t gap_ms;
 };
 
 /* Generate a random scenario. The same seed gives the same scenario. */
@@ -79,6 +81,7 @@ void sim_draft_generate_adversary(struct sim_draft *draft, uint64_t seed,
 void sim_draft_generate_operations(struct sim_draft *draft, uint64_t seed);
 void sim_draft_generate_load(struct sim_draft *draft, uint64_t seed);
 void sim_draft_generate_tables(struct sim_draft *draft, uint64_t seed);
+void sim_draft_generate_handovers(struct sim_draft *draft, uint64_t seed);
 void sim_draft_add_action(struct sim_draft *draft, const struct sim_draft_event *event);
 
 #define SIM_DRAFT_ADD_STATEMENT(draft, ...) \
@@ -97,6 +100,7 @@ struct sim_verdict {
     uint64_t events;
     uint64_t settled_ns;  /* convergence time after the last action, or SIM_NEVER */
     uint64_t detected_ns; /* result of `expect dead`, or SIM_NEVER */
+    uint64_t gap_ns;      /* the longest time without an owner */
     uint64_t verbs;       /* bitmask of the action types (enum sim_verb) in the scenario */
     bool interrupted;     /* stopped by SIGINT or SIGTERM, so there is no result */
 };
@@ -120,6 +124,7 @@ struct sim_failure_kind {
 struct sim_swarm {
     const char *program; /* argv[0] */
     uint64_t first_seed, seeds, failures, events, wall_ms;
+    uint64_t gap_ns;         /* the longest of any scenario with --handovers */
     uint64_t verb_seeds[64]; /* number of seeds that used each action type */
     uint64_t *settled_ns;    /* convergence time of each seed that converged */
     uint64_t *detected_ns;   /* detection time of each seed that measured a crash */

@@ -251,6 +251,9 @@ static void write_failover_expectations(struct textbuf *buf, const struct sim_dr
     if (has_groups && draft->settles && !has_action(draft, "propose_voters"))
         append_text(buf, "expect groups_unserved == 0\nexpect groups_doubled == 0\n"
                          "expect table_copies_wrong == 0\n");
+    if (draft->gap_ms != 0)
+        append_text(buf, "expect table_lost == 0\nexpect owner_gap_max <= %" PRIu64 "ms\n",
+                    draft->gap_ms);
 }
 
 /* The writes continue this long after the deadline, to show that the recovery lasts. */

@@ -7,6 +7,8 @@
 #include "bench/sim/base/grow.h"
 #include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
+#include "lib/base/assert.h"
+#include "lib/engine/subscriber.h"
 
 #define INTERVAL_NS_MIN  SL_MILLISECOND_NS
 #define INTERVAL_NS_MAX  (10 * SL_MILLISECOND_NS)
@@ -61,12 +63,54 @@ void sim_tables_create(struct sim_world *world)
 void sim_tables_destroy(struct sim_tables *tables)
 {
     FOR_EACH_TABLE (table, tables) {
-        for (uint32_t i = 0; i < table->oracle.copy_count; i++)
+        for (uint32_t i = 0; i < table->oracle.copy_count; i++) {
             free(table->writers[i].pending);
+            free(table->readers[i].subscriber);
+        }
         free(table->active_keys);
         sim_oracle_destroy(&table->oracle);
     }
     sim_times_destroy(&tables->ack_times);
+}
+
+/* ---- Subscriptions ---- */
+
+static void subscribe(struct sim_table *table, uint32_t candidate)
+{
+    const struct sim_node *node = get_node(table, candidate);
+    struct sim_subscription *reader = &table->readers[candidate];
+    const struct sl_watch_config config = {
+        .query.originator_id = sim_oracle_read_status(&table->oracle, candidate).id,
+        .is_table = true,
+        .joins_handovers = get_workload(table)->joins_handovers,
+    };
+    free(reader->subscriber);
+    *reader = (struct sim_subscription){
+        .start_count = node->start_count,
+        .subscriber =
+            sim_check_alloc(calloc(1, (size_t)sl_subscriber_bytes(node->engine, &config))),
+        .next_ns = node->world->now_ns + get_workload(table)->load_ns,
+    };
+    const bool is_open = sl_subscriber_open(reader->subscriber, node->engine, &config, NULL);
+    SL_ASSERT(is_open);
+}
+
+/* Read until a burst is empty, as an application does in each round of its loop. */
+static void run_reader(struct sim_table *table, uint32_t candidate)
+{
+    const struct sim_node *node = get_node(table, candidate);
+    struct sim_subscription *reader = &table->readers[candidate];
+    if (get_workload(table)->read_interval_ns == 0 || node->state != SIM_NODE_UP)
+        return;
+    if (reader->subscriber == NULL || reader->start_count != node->start_count)
+        subscribe(table, candidate);
+    if (node->world->now_ns < reader->next_ns)
+        return;
+    struct sl_change changes[64];
+    while (sl_subscriber_read(reader->subscriber, sim_node_now_ns(node), changes,
+                              SL_COUNT_OF(changes)) > 0)
+        continue;
+    reader->next_ns = node->world->now_ns + get_workload(table)->read_interval_ns;
 }
 
 /* ---- Writes ---- */
@@ -151,8 +195,9 @@ void sim_tables_run(struct sim_world *world,
     FOR_EACH_TABLE (table, tables) {
         table->due_writes += is_quiet ? 0 : get_workload(table)->rate * tables->interval_ns;
         const uint64_t write_count = table->due_writes / SL_SECOND_NS;
-        for (uint32_t i = 0; write_count > 0 && i < table->oracle.copy_count; i++) {
-            if (!is_running_owner(table, i))
+        for (uint32_t i = 0; i < table->oracle.copy_count; i++) {
+            run_reader(table, i);
+            if (write_count == 0 || !is_running_owner(table, i))
                 continue;
             for (uint64_t k = 0; k < write_count; k++)
                 write_random_key(table, i);

@@ -9,6 +9,7 @@
 __BEGIN_DECLS
 
 struct sl_input;
+struct sl_subscriber;
 
 /* The application on one candidate, during one term. */
 struct sim_writer {
@@ -20,9 +21,17 @@ struct sim_writer {
     struct sim_table_write barrier;
 };
 
+/* The subscription of the application in one process, which can delay handovers. */
+struct sim_subscription {
+    uint32_t start_count;
+    struct sl_subscriber *subscriber;
+    uint64_t next_ns;
+};
+
 struct sim_table {
     struct sim_table_oracle oracle;
     struct sim_writer writers[SL_GROUP_CANDIDATES_MAX];
+    struct sim_subscription readers[SL_GROUP_CANDIDATES_MAX];
     /*
      * The keys that may still be written, of which the first filled_count have been. The others
      * keep their last write for the rest of the run, so that no later one can hide its loss.

@@ -420,6 +420,7 @@ const struct sl_failover_config *sim_leases_build_config(struct sim_node *node)
 {
     const struct sim_scenario *scenario = node->world->scenario;
     struct sim_leases *leases = &node->leases;
+    leases->planned.operation = SIM_OPERATION_NONE;
     if (!is_voter_or_candidate(&scenario->owners, node->number))
         return NULL;
     const size_t bytes =

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "bench/sim/base/measurements.h"
+#include "bench/sim/modules/lease/operator.h"
 #include "dataplane/modules/checks/verdict.h"
 #include "lib/failover/lease/address_probe.h"
 #include "lib/host/ownership.h"
@@ -47,6 +48,7 @@ struct sim_leases {
     struct sl_check_verdict verdict; /* of a pid_file check with the default options */
     uint64_t check_due_ns;
     uint32_t blockers; /* as last reported to the engine */
+    struct sim_operator planned;
 };
 
 /* Build the failover configuration for a starting node. Return NULL if it needs none. */
