@@ -239,6 +239,8 @@ other_sources = files(
   'failover/lease/frames.c',
   'failover/lease/group.c',
   'failover/lease/handover.c',
+  'failover/lease/move.c',
+  'failover/lease/stop.c',
   'failover/lease/reports.c',
   'failover/lease/send.c',
   'failover/lease/serving.c',

@@ -12,6 +12,7 @@
 #include "dataplane/daemon/broker_jobs.h"
 #include "dataplane/daemon/daemon_ports.h"
 #include "lib/base/macros.h"
+#include "lib/host/ownership.h"
 #include "lib/host/tables.h"
 #include "ports/management/control/service_manager.h"
 #include "ports/os/broker.h"
@@ -170,7 +171,7 @@ static int start_services(struct sl_daemon *d)
  */
 static void handle_explicit_leave(struct sl_daemon *d)
 {
-    if (d->leave_until_ns == 0 && sl_node_phase(&d->runtime) >= SL_PHASE_LEAVING)
+    if (d->leave_until_ns == 0 && sl_engine_is_leaving(d->runtime.loop.engine))
         sl_self_saver_forget_members(&d->self_saver);
 }
 
@@ -178,7 +179,7 @@ static const struct sl_log_event ending = {.id = SL_LOG_ID_STOPPING};
 
 void sl_daemon_plan_restart(struct sl_daemon *d)
 {
-    if (d->leave_until_ns != 0 || sl_node_phase(&d->runtime) >= SL_PHASE_LEAVING)
+    if (d->leave_until_ns != 0 || sl_engine_is_leaving(d->runtime.loop.engine))
         return;
     sl_log_event_line(SL_LOG_NOTICE, &ending, "restart signal received: leaving the cluster");
     d->is_restart_planned = true;
@@ -198,8 +199,6 @@ void sl_daemon_leave(struct sl_daemon *d)
                           "shutdown signal received: leaving the cluster; send the signal again to "
                           "exit immediately");
     sl_service_manager_notify(SL_SERVICE_STOPPING);
-    SL_MODULES_WITH (sl_daemon_modules, leave, m)
-        m->leave();
     d->leave_until_ns = sl_loop_now_ns() + SL_DAEMON_LEAVE_MS * SL_MILLISECOND_NS;
     d->node.submit(d->node.context, &leave);
 }
@@ -219,6 +218,29 @@ void sl_daemon_handle_child_exit(struct sl_daemon *d, const char *name)
     sl_daemon_leave(d);
 }
 
+/* Routers must keep sending traffic here for as long as this node serves its groups. */
+static void tell_modules_of_leave(struct sl_daemon *d, bool is_exiting)
+{
+    if (d->leave_until_ns == 0 || d->have_modules_left ||
+        (!is_exiting && sl_node_phase(&d->runtime) < SL_PHASE_LEAVING))
+        return;
+    d->have_modules_left = true;
+    SL_MODULES_WITH (sl_daemon_modules, leave, m)
+        m->leave();
+}
+
+static void check_tables_at_exit(struct sl_daemon *d)
+{
+    if (!sl_ownership_owes_copy(d->runtime.loop.engine))
+        return;
+    SL_LOG(SL_LOG_ERROR,
+           "stopping before another candidate has received a table, so keys are lost; "
+           "check that candidate, and its path to this node");
+    if (d->leave_until_ns !=
+        0) /* after `starling leave`, the service manager must not restart it */
+        d->status = SL_EXIT_FAILED;
+}
+
 static bool prepare_modules_for_exit(void)
 {
     bool is_ready = true;
@@ -227,7 +249,7 @@ static bool prepare_modules_for_exit(void)
     return is_ready;
 }
 
-/* A leave continues for as long as it delivers data, so the service manager must wait too. */
+/* A leave continues for as long as it makes progress, so the service manager must wait too. */
 static void extend_leave(struct sl_daemon *d)
 {
     const uint64_t duration_ns = sl_engine_leave_duration_ns(d->runtime.loop.engine);
@@ -246,6 +268,7 @@ void sl_daemon_check_shutdown(struct sl_daemon *d)
     bool timed_out = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
     const bool has_left = sl_node_phase(&d->runtime) == SL_PHASE_LEFT;
     handle_explicit_leave(d);
+    tell_modules_of_leave(d, timed_out || d->stop_signal_count > 1);
     const bool is_done =
         (has_left || timed_out) && !sl_hook_delays_shutdown(&d->hook, &d->node, sl_loop_now_ns());
     d->should_exit |= d->stop_signal_count > 1 || (is_done && prepare_modules_for_exit());
@@ -288,6 +311,7 @@ static void run_main_loop(struct sl_daemon *d)
     log_memory_usage(d);
     while (!d->should_exit)
         sl_loop_run_once(&d->loop, -1);
+    check_tables_at_exit(d);
     sl_service_manager_notify(SL_SERVICE_STOPPING);
     sl_reporter_finish(&d->reporter, sl_loop_now_ns(), sl_daemon_realtime_ns());
 }

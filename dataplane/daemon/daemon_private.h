@@ -27,6 +27,7 @@ struct sl_daemon {
     enum sl_exit status;
     bool should_exit;
     bool is_restart_planned; /* the node is leaving because of SIGUSR2 */
+    bool have_modules_left;  /* their `leave` callbacks have run */
     bool has_seeds;          /* the seeds have been passed to the joiner */
     int signals;
     unsigned stop_signal_count;   /* number of shutdown signals received */

@@ -81,7 +81,7 @@ struct sl_daemon_module {
 
     /* Called if the coming shutdown is part of a planned restart. */
     void (*plan_restart)(void);
-    /* Called when the node starts to leave. */
+    /* Called once the leaving node has handed over its groups. */
     void (*leave)(void);
     /* Polled after the node has left, while the workers still run. Return false to delay exit. */
     bool (*prepare_exit)(void);

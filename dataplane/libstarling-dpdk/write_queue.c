@@ -207,8 +207,8 @@ static int advance_checkpoint(struct sl_write_queue *q, const struct sl_table *t
     sl_table_read_status(table, &status);
     if (is_applied && checkpoint->version == 0)
         checkpoint->version = status.version;
-    const int rc =
-        sl_table_check_sync(&status, term, is_applied ? checkpoint->version : UINT64_MAX);
+    const int rc = sl_table_check_sync(&status, sl_table_can_acknowledge(table), term,
+                                       is_applied ? checkpoint->version : UINT64_MAX);
     if (rc == 0)
         q->acknowledged_count = checkpoint->count;
     return rc;

@@ -148,7 +148,7 @@ static void retire_immediately(void *host, struct sl_retire_ticket *ticket)
 size_t sl_engine_arena_bytes(const struct sl_config *config, const struct sl_engine_layout *layout)
 {
     struct sl_arena arena = sl_arena_for_sizing();
-    struct sl_whole_engine whole = {.leave.started_ns = 0};
+    struct sl_whole_engine whole = {.leave.requested_ns = 0};
     struct sl_engine *e = init_engine(&whole, config);
     e->host.retire = retire_immediately;
     sl_arena_alloc(&arena, 1, sizeof(struct sl_whole_engine));

@@ -167,7 +167,7 @@ static bool may_end_snapshot(const struct sl_subscriber *s)
 static enum sl_change_type find_marker(const struct sl_subscriber *s)
 {
     const bool must_confirm =
-        s->watch.config.joins_handovers && s->notice.checkpoint > s->told_checkpoint;
+        s->watch.config.role != SL_WATCH_PASSIVE && s->notice.checkpoint > s->told_checkpoint;
     if (s->told_term != 0 && s->told_term != s->notice.term)
         return SL_CHANGE_TERM_END;
     if (s->told_term != 0 && must_confirm)
@@ -210,6 +210,27 @@ static void add_marker(struct burst *b, enum sl_change_type type)
         s->told_checkpoint = s->notice.checkpoint;
         b->capacity = b->count;
     }
+}
+
+/*
+ * A reader gets no marker for a checkpoint. It has applied the earlier changes once it reads again,
+ * and it has made its last writes once it reads again after an empty burst.
+ */
+static void pass_checkpoint(struct burst *b, enum sl_change_type type)
+{
+    struct sl_subscriber *s = b->subscriber;
+    if (b->count == 0)
+        s->told_checkpoint = s->notice.checkpoint;
+    if (b->count == 0 && type == SL_CHANGE_CHECKPOINT)
+        __atomic_store_n(&s->watch.confirmed, s->told_checkpoint, __ATOMIC_RELEASE);
+    else
+        b->capacity = b->count;
+}
+
+static bool is_hidden(const struct sl_subscriber *s, enum sl_change_type type)
+{
+    return s->watch.config.role == SL_WATCH_READER &&
+           (type == SL_CHANGE_CHECKPOINT || type == SL_CHANGE_TERM_ENDING);
 }
 
 /* ---- The queue and the snapshot ---- */
@@ -283,11 +304,14 @@ unsigned sl_subscriber_read(struct sl_subscriber *s, uint64_t now_ns, struct sl_
                             unsigned capacity)
 {
     struct burst b = {s, now_ns, changes, .capacity = capacity};
+    sl_watch_record_read(&s->watch, now_ns);
     if (s->watch.confirmed != s->told_checkpoint)
         __atomic_store_n(&s->watch.confirmed, s->told_checkpoint, __ATOMIC_RELEASE);
     while (!is_full(&b)) {
         const enum sl_change_type marker = find_marker(s);
-        if (marker != NO_MARKER)
+        if (is_hidden(s, marker))
+            pass_checkpoint(&b, marker);
+        else if (marker != NO_MARKER)
             add_marker(&b, marker);
         else if (s->state == SNAPSHOT_ANNOUNCED)
             begin_scan(s);

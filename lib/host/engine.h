@@ -133,8 +133,21 @@ int sl_engine_join_before_seeds(struct sl_engine *engine, uint64_t now_ns, const
 int sl_engine_join(struct sl_engine *engine, uint64_t now_ns, const struct sl_endpoint *seeds,
                    uint32_t seed_count);
 
-/* Start a graceful leave: gossip LEFT, then emit SELF_LEFT. Return 0 or -EALREADY. */
+/*
+ * Start a graceful leave: hand the groups over, enter SL_PHASE_LEAVING and gossip LEFT, then emit
+ * SELF_LEFT. Return 0 or -EALREADY.
+ */
 int sl_engine_leave(struct sl_engine *engine, uint64_t now_ns);
+
+/*
+ * Engine command: the host will wait only this many nanoseconds (a uint64_t) for the leave that has
+ * begun, so end its handovers in time to announce it. Return 0.
+ */
+int sl_engine_limit_leave(struct sl_engine *engine, uint64_t now_ns, const void *timeout,
+                          uint32_t bytes);
+
+/* Return true once a leave has begun, even if it is not announced yet. Any thread. */
+bool sl_engine_is_leaving(const struct sl_engine *engine);
 
 /* Return how long the leave has lasted. While it goes on, this grows every second. Any thread. */
 uint64_t sl_engine_leave_duration_ns(const struct sl_engine *engine);

@@ -157,6 +157,7 @@ struct sl_node_info {
     char waits_for[112];  /* what blocks readiness, or empty if nothing does */
     char depends_on[112]; /* like waits_for, but only other nodes can end the wait */
     char needed_for[80];  /* what blocked the latest drain; empty if unknown */
+    char stops_once[120]; /* what a leave waits for before it is announced, or empty */
     char revocation_reason[SL_NODE_REASON_BYTES]; /* may be truncated or empty */
     struct sl_alarm alarms[SL_NODE_ALARMS_MAX];   /* oldest first */
 };

@@ -140,6 +140,12 @@ uint32_t sl_ownership_voters(const struct sl_engine *engine,
 /** Return the group that most recently delayed a drain for lack of a successor, or NULL. */
 const struct sl_group_config *sl_ownership_drain_blocker(const struct sl_engine *engine);
 
+/*
+ * Return true if a leaving node has the only current copy of a table, which another candidate is
+ * still to receive. The result outlasts the leave. Any thread.
+ */
+bool sl_ownership_owes_copy(const struct sl_engine *engine);
+
 /* Return true if this node has just started, and a plane of the group is still being tested. */
 bool sl_ownership_awaits_plane(const struct sl_engine *engine, uint32_t group);
 

@@ -40,6 +40,7 @@ struct sl_node_table {
     const struct sl_group_config *group;
     uint32_t self, owner; /* indexes of candidates; `owner` is out of range if none is known */
     struct sl_table_quota quotas[SL_GROUP_CANDIDATES_MAX];
+    bool can_acknowledge;
 };
 
 /* Describe the tables that this node stores, and return their number. */
@@ -52,11 +53,15 @@ static inline bool sl_node_table_has_standby(const struct sl_node_table *table, 
     return table->status.term != 0 ? candidate != table->self : candidate == table->self;
 }
 
+/* Return true if a standby runs, and is neither being refilled nor unable to store the table. */
+bool sl_table_can_acknowledge(const struct sl_table *table);
+
 /*
  * Return 0 if a standby has the writes of a term up to `version`, -ESTALE if that term is not the
- * current one, -EHOSTDOWN if no standby runs, or else -EINPROGRESS.
+ * current one, -EHOSTDOWN if no standby can acknowledge, or else -EINPROGRESS.
  */
-int sl_table_check_sync(const struct sl_table_status *status, uint64_t term, uint64_t version);
+int sl_table_check_sync(const struct sl_table_status *status, bool can_acknowledge, uint64_t term,
+                        uint64_t version);
 
 /* Signal `wake` once, when the status of a table is next updated. It replaces an earlier one. */
 void sl_engine_await_tables(const struct sl_engine *engine, struct sl_wake *wake);

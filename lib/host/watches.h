@@ -5,13 +5,20 @@
 
 #include "lib/host/kv_state.h"
 
+/* What a subscriber of a table means for its handovers. */
+enum sl_watch_role {
+    SL_WATCH_PASSIVE,
+    SL_WATCH_READER,      /* a planned one waits for it, within limits, but it gets no markers */
+    SL_WATCH_PARTICIPANT, /* SL_SUBSCRIBE_HANDOVERS */
+};
+
 /* What a subscriber selects; see struct sl_subscription_options. */
 struct sl_watch_config {
     struct sl_kv_query query; /* its after_id is ignored */
     size_t queue_bytes;
     bool is_table; /* the query's originator is a table */
     bool shows_reserved;
-    bool joins_handovers;
+    enum sl_watch_role role;
     bool is_read_only; /* the client is not trusted to raise alarms */
 };
 

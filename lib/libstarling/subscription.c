@@ -55,7 +55,7 @@ static bool load_config(const struct sl_subscription_options *given, struct sl_w
         .query = {.originator_id = options.table_id, .prefix_bytes = (uint8_t)options.prefix_bytes},
         .queue_bytes = options.queue_bytes,
         .is_table = options.table_id != 0,
-        .joins_handovers = options.flags & SL_SUBSCRIBE_HANDOVERS,
+        .role = options.flags & SL_SUBSCRIBE_HANDOVERS ? SL_WATCH_PARTICIPANT : SL_WATCH_READER,
     };
     if (options.prefix_bytes > 0)
         memcpy(config->query.prefix, options.prefix, options.prefix_bytes);

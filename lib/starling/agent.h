@@ -260,8 +260,9 @@ int sl_agent_fd(const struct sl_agent *agent);
 /**
  * Leave the cluster gracefully and stop the agent.
  *
- * This function blocks while the node leaves, typically for a few hundred milliseconds. It then
- * closes its sockets and wakes all blocked callers. A node that has not joined skips the leave.
+ * This function blocks while the node leaves, typically for a few hundred milliseconds, or until a
+ * successor has its tables. It then closes its sockets and wakes all blocked callers. A node that
+ * has not joined skips the leave.
  *
  * The node's state remains readable afterward, but calls that modify it return -ESHUTDOWN. Calling
  * this function more than once is safe.
@@ -271,7 +272,8 @@ int sl_agent_fd(const struct sl_agent *agent);
  * @param leave_timeout_ms
  *   Maximum time to wait for the leave, in milliseconds, or -1 to wait indefinitely. If 0, the node
  *   stops without leaving, and the other members declare it dead. Prefer -1, because a leave
- *   ends by itself, and a timeout can lose the latest changes; see sl_node_leave().
+ *   ends by itself, and a timeout can lose changes; see sl_node_leave(). Shortly before the
+ * timeout, the node gives up its groups even without a successor.
  */
 void sl_agent_stop(struct sl_agent *agent, int leave_timeout_ms);
 
@@ -324,8 +326,8 @@ int sl_subscription_fd(struct sl_subscription *subscription);
  *   Maximum time to wait, in milliseconds. Use 0 to return immediately or -1 to wait indefinitely.
  * @return
  *   0 on success, or a negative errno value:
- *   - -EHOSTDOWN: No standby runs, or the last one has left or failed during the wait. To stay
- *     available, continue without one. It gets the writes when it returns.
+ *   - -EHOSTDOWN: No standby can acknowledge, because none runs or it is being refilled. To stay
+ *     available, continue without one. It gets the writes later.
  *   - -ESTALE: The term has ended.
  *   - -ETIMEDOUT: The timeout expired.
  *   - -ENOENT: This node has no table for the group.

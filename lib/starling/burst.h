@@ -152,7 +152,8 @@ enum sl_change_type {
     SL_CHANGE_TERM_ENDING,
     /**
      * With #SL_SUBSCRIBE_HANDOVERS: this node may be about to serve. Finish applying the changes so
-     * far, and then read again. The owner, or the takeover, waits for that, for up to 2 s.
+     * far, and then read again. The owner keeps serving until then, and a takeover waits for up
+     * to 2 s.
      */
     SL_CHANGE_CHECKPOINT,
 };
@@ -196,6 +197,7 @@ enum sl_subscription_flag {
     /**
      * Take part in the handovers of the table, by receiving #SL_CHANGE_TERM_ENDING and
      * #SL_CHANGE_CHECKPOINT. Each is the last change of its burst, and the next read confirms it.
+     * A move or drain to this node fails unless you confirm in time.
      */
     SL_SUBSCRIBE_HANDOVERS = 1,
 };
@@ -227,9 +229,14 @@ struct sl_subscription;
  * Subscribe to a table or to the members' keys, starting with a snapshot of the current ones.
  *
  * A subscription has its own queue, which only the selected keys fill, so a slow consumer delays
- * nobody. It can skip values that have been overwritten, repeat a value, and report the deletion of
- * one that it has skipped. It reports an older value after a newer one only if a table's new owner
- * lacks the newer one. Reserved keys are omitted.
+ * no write. It can skip values that have been overwritten, repeat a value, and report the deletion
+ * of one that it has skipped. It reports an older value after a newer one only if a table's new
+ * owner lacks the newer one. Reserved keys are omitted.
+ *
+ * Until a table's subscription is first read, no move or drain hands the group to this node. If it
+ * has been read in the last second, a planned handover waits for it: up to 2 s at each of two steps
+ * for a successor to catch up, and up to 750 ms for an owner, which can write until it reads again
+ * after a count of 0.
  *
  * The threading rules of sl_node_set() apply.
  *

@@ -500,7 +500,8 @@ bool sl_write_queue_poll(struct sl_write_queue *queue);
  * sl_table_status::acknowledged.
  * @return
  *   0 on success, or a negative errno value:
- *   - -EHOSTDOWN: No standby runs. To stay available, stop waiting for the other writes.
+ *   - -EHOSTDOWN: No standby runs, or it is being refilled. To stay available, stop waiting for the
+ *     other writes.
  *   - -ESTALE: The term has ended, or the node has no such table.
  *   - -EINVAL: An argument is NULL, or the queue's callback is the caller.
  */

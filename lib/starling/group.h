@@ -353,8 +353,9 @@ int sl_group_list(const struct sl_node *node, struct sl_group_report *reports, u
  * #SL_GROUP_BLOCKER_NO_GATEWAY, unless a candidate has replied since you set it, or the other
  * candidates had left or been silent for 5 seconds by then.
  *
- * Another candidate's sl_node_drain() completes as soon as this node has the lease. Keep a blocker
- * set whenever you could not serve immediately, or that drain leaves the group unserved.
+ * Another candidate's drain or stop completes as soon as this node has the lease. Keep a blocker
+ * set whenever you could not serve immediately, but do not wait for the table: its subscription
+ * tells the owner when you are ready.
  *
  * @param node
  *   Node handle.
@@ -377,7 +378,7 @@ int sl_group_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, 
  * has caught up with the group's table. The move is abandoned if that takes more than 4 s.
  *
  * Poll sl_group_list() for the outcome: the target becomes the `owner`, or its bit is set in
- * `ineligible` after one round trip.
+ * `ineligible` after one round trip. A subscription that has never been read sets it 100 ms later.
  *
  * @param node
  *   Node handle.

@@ -408,11 +408,14 @@ int sl_node_set_certificate(struct sl_node *node, const char *certificate,
 /**
  * Start leaving the cluster. Keep the node running until it reports #SL_EVENT_SELF_LEFT.
  *
- * The node first delivers its user events, and the latest values that it has written or relays. It
- * gives up after a minute, or after 4 seconds without progress. It then logs a warning, and
- * sl_node_counters() reports `leave_unconfirmed_changes` or `leave_incomplete`. If it has the only
- * current copy of a table, it continues for as long as a candidate receives that. Meanwhile, it no
- * longer learns of changes to other members.
+ * The node first hands over its failover groups. It keeps serving them until another candidate can,
+ * for as long as that is receiving a table, and otherwise for up to 10 seconds. Keep serving and
+ * reading your subscriptions meanwhile, or else set a blocker before this call.
+ *
+ * It then delivers its user events, and the latest values that it has written or relays, and no
+ * longer learns of changes to other members. It gives up after a minute, or after 4 seconds without
+ * progress. If anything remains, it logs a warning, and sl_node_counters() reports
+ * `leave_unconfirmed_changes` or `leave_incomplete`.
  *
  * @param node
  *   Node handle.

@@ -162,6 +162,7 @@ bool sl_node_is_synchronized(const struct sl_node *node);
  *     request that is not repeated within 4 s is canceled.
  *   - -EBUSY: No other candidate can serve one of the groups, or catch up with its table within
  *     2 s. The node keeps serving.
+ *   - -ESHUTDOWN: The node is leaving.
  */
 int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains);
 

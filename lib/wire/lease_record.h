@@ -69,6 +69,7 @@ struct sl_ask {
     struct sl_group_ids groups; /* sent only when the voter requests them */
     bool needs_vote; /* without this voter, too few would vote for the sender in some group */
     uint64_t term;   /* the highest that the sender has proposed or learned of */
+    bool is_stopping;
 };
 
 #define SL_GRANT_SEND_GROUPS     0x02 /* the voter needs this instance's group IDs */

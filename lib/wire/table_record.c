@@ -25,6 +25,15 @@ enum {
     REPORT_AT_ORIGIN = 67,
 };
 
+#define HAS_NOTE        0x80 /* in the flags */
+/* The byte at REPORT_AT_STATE. */
+#define STATE_MASK      0x0f
+#define READINESS_SHIFT 4
+#define READINESS_MASK  0x07
+#define HAS_BARRIER     0x80
+
+static_assert(sizeof(uint64_t) + SL_REPORT_NOTE_RUNS_MAX * SL_DOT_BYTES <=
+              SL_TRANSFER_FRAMES_MAX / 8);
 static_assert(SL_HEADER_BYTES + SL_TABLE_REPORT_BYTES_MAX <= SL_FRAME_BYTES_MIN,
               "reports must pass a path that drops data, so that both ends can raise an alarm");
 
@@ -40,19 +49,60 @@ static uint8_t *store_dot(uint8_t *at, struct sl_dot dot)
     return at + SL_DOT_BYTES;
 }
 
+/* Read what follows the barrier: a note, or the buffered frames. */
+static bool read_report_tail(const uint8_t *at, uint32_t bytes, bool is_note,
+                             struct sl_table_report *out)
+{
+    if (!is_note) {
+        out->buffered_bytes = bytes;
+        memcpy(out->buffered, at, bytes);
+        return true;
+    }
+    if (bytes % SL_DOT_BYTES != sizeof(uint64_t))
+        return false;
+    out->note.swept_id = sl_be64_load(at);
+    out->note.history.count = bytes / SL_DOT_BYTES;
+    for (uint32_t i = 0; i < out->note.history.count; i++)
+        out->note.history.dots[i] = load_dot(at + sizeof(uint64_t) + i * SL_DOT_BYTES);
+    return out->note.swept_id != 0;
+}
+
+static uint8_t *write_report_tail(uint8_t *at, const struct sl_table_report *report)
+{
+    if (report->note.swept_id == 0) {
+        memcpy(at, report->buffered, report->buffered_bytes);
+        return at + report->buffered_bytes;
+    }
+    sl_be64_store(at, report->note.swept_id);
+    at += sizeof(uint64_t);
+    for (uint32_t i = 0; i < report->note.history.count; i++)
+        at = store_dot(at, report->note.history.dots[i]);
+    return at;
+}
+
+uint32_t sl_table_report_bytes(const struct sl_table_report *report)
+{
+    const uint32_t note_bytes = sizeof(uint64_t) + report->note.history.count * SL_DOT_BYTES;
+    return SL_TABLE_REPORT_HEAD_BYTES + report->history.count * SL_DOT_BYTES +
+           (report->barrier != 0 ? SL_BARRIER_BYTES : 0) +
+           (report->note.swept_id != 0 ? note_bytes : report->buffered_bytes);
+}
+
 bool sl_table_report_read(const uint8_t *record, uint32_t length_bytes, struct sl_table_report *out)
 {
     if (length_bytes < SL_TABLE_REPORT_HEAD_BYTES)
         return false;
     const uint32_t dot_count = record[REPORT_AT_DOT_COUNT];
-    const uint32_t buffered_at = SL_TABLE_REPORT_HEAD_BYTES + dot_count * SL_DOT_BYTES;
-    if (dot_count > SL_HISTORY_RUNS_MAX || length_bytes < buffered_at ||
-        length_bytes - buffered_at > sizeof(out->buffered))
+    const bool has_barrier = record[REPORT_AT_STATE] & HAS_BARRIER;
+    const uint32_t barrier_at = SL_TABLE_REPORT_HEAD_BYTES + dot_count * SL_DOT_BYTES;
+    const uint32_t tail_at = barrier_at + (has_barrier ? SL_BARRIER_BYTES : 0);
+    if (dot_count > SL_HISTORY_RUNS_MAX || length_bytes < tail_at ||
+        length_bytes - tail_at > sizeof(out->buffered))
         return false;
     const struct sl_dot origin = load_dot(record + REPORT_AT_ORIGIN);
     *out = (struct sl_table_report){
         .table_id = sl_be64_load(record + REPORT_AT_TABLE),
-        .flags = record[REPORT_AT_FLAGS],
+        .flags = record[REPORT_AT_FLAGS] & (uint8_t)~HAS_NOTE,
         .run = sl_be32_load(record + REPORT_AT_RUN),
         .time_ns = sl_be64_load(record + REPORT_AT_TIME),
         .echoed_run = sl_be32_load(record + REPORT_AT_ECHOED_RUN),
@@ -65,15 +115,17 @@ bool sl_table_report_read(const uint8_t *record, uint32_t length_bytes, struct s
         .clock = origin.run == 0 ? origin.version : 0,
         .inbound_id = sl_be32_load(record + REPORT_AT_INBOUND),
         .next_frame = sl_be32_load(record + REPORT_AT_NEXT_FRAME),
-        .buffered_bytes = length_bytes - buffered_at,
+        .barrier = has_barrier ? sl_be32_load(record + barrier_at) : 0,
+        .readiness = record[REPORT_AT_STATE] >> READINESS_SHIFT & READINESS_MASK,
         .outbound_id = sl_be32_load(record + REPORT_AT_OUTBOUND),
-        .state = record[REPORT_AT_STATE],
+        .state = record[REPORT_AT_STATE] & STATE_MASK,
         .lag_ms = sl_be32_load(record + REPORT_AT_LAG),
     };
     for (uint32_t i = 0; i < dot_count; i++)
         out->history.dots[i] = load_dot(record + SL_TABLE_REPORT_HEAD_BYTES + i * SL_DOT_BYTES);
-    memcpy(out->buffered, record + buffered_at, out->buffered_bytes);
-    return out->run != 0;
+    return out->run != 0 && has_barrier == (out->barrier != 0) &&
+           read_report_tail(record + tail_at, length_bytes - tail_at,
+                            record[REPORT_AT_FLAGS] & HAS_NOTE, out);
 }
 
 uint32_t sl_table_report_write(uint8_t *out, const struct sl_table_report *report)
@@ -90,16 +142,22 @@ uint32_t sl_table_report_write(uint8_t *out, const struct sl_table_report *repor
     sl_be32_store(out + REPORT_AT_NEXT_FRAME, report->next_frame);
     sl_be32_store(out + REPORT_AT_OUTBOUND, report->outbound_id);
     sl_be32_store(out + REPORT_AT_LAG, report->lag_ms);
-    out[REPORT_AT_STATE] = report->state;
+    out[REPORT_AT_STATE] = (uint8_t)(report->state | report->readiness << READINESS_SHIFT |
+                                     (report->barrier != 0 ? HAS_BARRIER : 0));
     out[REPORT_AT_PATH_COUNT] = report->path_count;
     out[REPORT_AT_DOT_COUNT] = (uint8_t)report->history.count;
     const struct sl_dot origin = report->history.origin, clock = {.version = report->clock};
     uint8_t *at = store_dot(out + REPORT_AT_ORIGIN, origin.run != 0 ? origin : clock);
     for (uint32_t i = 0; i < report->history.count; i++)
         at = store_dot(at, report->history.dots[i]);
-    memcpy(at, report->buffered, report->buffered_bytes);
-    return sl_log_record_write_header(out, SL_RECORD_TABLE_REPORT, report->flags,
-                                      (uint32_t)(at - out) + report->buffered_bytes);
+    if (report->barrier != 0) {
+        sl_be32_store(at, report->barrier);
+        at += SL_BARRIER_BYTES;
+    }
+    at = write_report_tail(at, report);
+    return sl_log_record_write_header(out, SL_RECORD_TABLE_REPORT,
+                                      report->flags | (report->note.swept_id != 0 ? HAS_NOTE : 0),
+                                      (uint32_t)(at - out));
 }
 
 /* ---- TABLE_DATA ---- */

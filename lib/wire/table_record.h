@@ -29,6 +29,12 @@ struct sl_history {
     struct sl_dot origin; /* the position of its source, while a sweep has replaced only a part */
 };
 
+/* What a transfer has delivered: the part of its source's history up to an ID. */
+struct sl_note {
+    struct sl_history history;
+    uint64_t swept_id;
+};
+
 /* ---- TABLE_REPORT ---- */
 
 /* Frames of a transfer that may be unapplied. That sustains 39 MB/s at an RTT of 30 ms. */
@@ -36,8 +42,11 @@ struct sl_history {
 
 #define SL_TABLE_REPORT_HEAD_BYTES 79
 #define SL_DOT_BYTES               12
-#define SL_TABLE_REPORT_BYTES_MAX \
-    (SL_TABLE_REPORT_HEAD_BYTES + SL_HISTORY_RUNS_MAX * SL_DOT_BYTES + SL_TRANSFER_FRAMES_MAX / 8)
+#define SL_BARRIER_BYTES           4
+#define SL_REPORT_NOTE_RUNS_MAX    10 /* so that a note fits in the space for buffered frames */
+#define SL_TABLE_REPORT_BYTES_MAX                                                         \
+    (SL_TABLE_REPORT_HEAD_BYTES + SL_HISTORY_RUNS_MAX * SL_DOT_BYTES + SL_BARRIER_BYTES + \
+     SL_TRANSFER_FRAMES_MAX / 8)
 
 enum sl_table_report_flag {
     SL_REPORT_OWNER = 0x02,   /* the sender may write */
@@ -46,10 +55,16 @@ enum sl_table_report_flag {
     SL_REPORT_MERGES = 0x10, /* `inbound_id` requests a merge instead of a copy */
     SL_REPORT_NO_SPACE = 0x20,
     SL_REPORT_ENDED = 0x40, /* it sends no more of `outbound_id` */
-    /*
-     * An owner asks for a checkpoint. Another sender has subscribers that have not confirmed one.
-     */
-    SL_REPORT_CHECKPOINT = 0x80,
+};
+
+/* How far a standby has come with the owner's barrier, from worst to best. */
+enum sl_readiness {
+    SL_READINESS_BEHIND, /* there is no barrier, or the copy lacks a change from before it */
+    SL_READINESS_UNREAD, /* a subscription has never been read, with or without a barrier */
+    SL_READINESS_AWAITS_PARTICIPANT,
+    SL_READINESS_AWAITS_READER, /* only subscribers that do not take part have yet to confirm */
+    SL_READINESS_CONFIRMED,
+    SL_READINESS_NO_SUBSCRIBER, /* like CONFIRMED, but there was nobody to ask */
 };
 
 /* What one candidate tells another about its copy, and about the transfers between the two. */
@@ -66,18 +81,26 @@ struct sl_table_report {
     uint8_t path_count; /* the other candidates of all its tables, which may share its link */
     struct sl_history history;
     uint64_t clock; /* the version that the table's clock shows; 0 if the history has an origin */
+    /*
+     * An owner's number asks the standbys to confirm all that it has written so far. A standby
+     * repeats the number to which its readiness refers. It is 0 if there is none.
+     */
+    uint32_t barrier;
+    uint8_t readiness; /* enum sl_readiness */
 
     uint32_t inbound_id; /* the transfer that it requests from the recipient, or 0 */
     uint32_t next_frame; /* the first frame of that transfer that it has not applied */
     /* Bit i % 8 of byte i / 8 is set if it has buffered frame next_frame + i. */
     uint32_t buffered_bytes;
     uint8_t buffered[SL_TRANSFER_FRAMES_MAX / 8];
+    struct sl_note note; /* instead of those: what a merge can omit, unless its ID is 0 */
 
     uint32_t outbound_id; /* the latest of the recipient's requests that it has accepted, or 0 */
     uint8_t state;        /* of the recipient's copy (enum sl_copy_state) */
     uint32_t lag_ms;      /* of that copy */
 };
 
+uint32_t sl_table_report_bytes(const struct sl_table_report *report);
 bool sl_table_report_read(const uint8_t *record, uint32_t length_bytes,
                           struct sl_table_report *out);
 /* Write at most SL_TABLE_REPORT_BYTES_MAX bytes, and return their number. */

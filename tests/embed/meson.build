@@ -2,7 +2,7 @@
 # tables, inspect keys, inject failures, or bypass argument checks.
 embed_sources = files('burst_test.cc', 'calls_test.cc', 'clock_test.cc', 'counters_test.cc', 'drain_test.cc', 'event_test.cc',
     'address_probe_test.cc', 'keys_test.cc', 'adversary_test.cc', 'members_test.cc', 'message_test.cc', 'node_test.cc', 'options_test.cc', 'outage_test.cc', 'owner_test.cc', 'plane_lag_test.cc', 'planes_test.cc',
-    'pool_test.cc', 'query_test.cc', 'replicas_test.cc', 'contenders_test.cc', 'snapshot_test.cc', 'state_test.cc', 'table_test.cc', 'table_merge_test.cc', 'table_operations_test.cc',
+    'pool_test.cc', 'query_test.cc', 'replicas_test.cc', 'contenders_test.cc', 'snapshot_test.cc', 'state_test.cc', 'stop_test.cc', 'table_test.cc', 'table_merge_test.cc', 'table_operations_test.cc',
     'table_subscriber_test.cc',
     'trust_test.cc', 'unix_time_test.cc',
     'clock_skew_test.cc',

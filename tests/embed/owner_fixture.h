@@ -257,7 +257,8 @@ class VipLease : public testing::Test
                       {},
                       {1, {Id(group)}},
                       false,
-                      0};
+                      0,
+                      false};
         uint8_t record[SL_FRAME_BYTES];
         for (const char *voter : {"a", "b", "c"})
             ask.voters_hash += sl_node_member_id(a.node, voter);

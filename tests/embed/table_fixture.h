@@ -199,6 +199,15 @@ class Table : public VipLease
         Until([&] { return to.Serves(); });
     }
 
+    int Drain(Member &member)
+    {
+        int result = 0;
+        Until([&] {
+            return (result = sl_node_drain(member.node, network.now_ns, true)) != -EINPROGRESS;
+        });
+        return result;
+    }
+
     void Reboot(Member &member)
     {
         member.Kill();

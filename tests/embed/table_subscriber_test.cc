@@ -164,6 +164,100 @@ TEST_F(TableSubscriber, TermThatEndsFirstSnapshotRevealsKeysDeletedDuringOverflo
     EXPECT_EQ(mirror.values, (std::map<std::string, std::string>{{"only here", "1"}}));
 }
 
+/* Owner d and its standby e each have a subscription without options. */
+class Readers : public TableSubscriber
+{
+  protected:
+    void SetUp() override
+    {
+        FormSettledPair();
+        giver = std::make_unique<Mirror>(d.node, "", 0, Status(d).id);
+        taker = std::make_unique<Mirror>(e.node, "", 0, Status(e).id);
+        term = sl_group_term(d.node, 0);
+    }
+
+    void ReadBoth()
+    {
+        giver->ReadAll();
+        taker->ReadAll();
+    }
+
+    std::unique_ptr<Mirror> giver, taker;
+    uint64_t term = 0;
+};
+
+TEST_F(Readers, SessionsOfLastRoundSurviveMove)
+{
+    ReadBoth();
+    unsigned count = 0;
+    for (bool has_session = false; !e.Serves(); network.Run(20)) {
+        ASSERT_LT(count, 100u);
+        ReadBoth();
+        if (has_session) {
+            ASSERT_EQ(Write(d, SetWrite("k" + std::to_string(count++), "1"), term), 0);
+        }
+        has_session = d.Serves();
+        if (count == 10) {
+            sl_group_move(d.node, network.now_ns, 0, "e");
+        }
+    }
+    EXPECT_EQ(taker->values.size(), count);
+    EXPECT_FALSE(giver->log.contains("ending") || taker->log.contains("checkpoint"));
+}
+
+TEST_F(Readers, UnreadSubscriptionFailsMoveAndDrain)
+{
+    Run(1000);
+    ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
+    EXPECT_EQ(Run(500), 0u);
+    EXPECT_EQ(d.Report().ineligible, 1u << Internals(e).self);
+    EXPECT_EQ(Drain(d), -EBUSY);
+    EXPECT_EQ(sl_group_term(d.node, 0), term);
+    taker->ReadAll();
+    Run(1100);
+    EXPECT_EQ(Drain(d), 0);
+}
+
+TEST_F(Readers, StalledReadersDelayMoveOnlyForBoundedTime)
+{
+    ReadBoth();
+    ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
+    const uint64_t began_ns = network.now_ns;
+    Until([&] { return giver->ReadAll(), !d.Serves() || network.now_ns > began_ns + 1900 * MS; });
+    EXPECT_TRUE(d.Serves());
+    Until([&] { return e.Serves(); });
+    EXPECT_NEAR((double)(network.now_ns - began_ns) / MS, 2750, 50);
+}
+
+TEST_F(Readers, IdleReadersDelayNothing)
+{
+    ReadBoth();
+    Run(1100);
+    const uint64_t began_ns = network.now_ns;
+    MoveTo(e);
+    EXPECT_LT(network.now_ns - began_ns, 30 * MS);
+}
+
+TEST_F(Readers, TakeoverAfterCrashAsksForNoCheckpoint)
+{
+    d.Kill();
+    Until([&] { return taker->ReadAll(), e.Serves(); });
+    EXPECT_EQ(Internals(e).subscribers.checkpoint_count, 0u);
+}
+
+/* The pattern of docs/embedding.md. */
+TEST_F(TableSubscriber, ProgramsThatKeepBlockerUntilTheyHaveSubscribedServeAfterColdStart)
+{
+    d.group.blockers = e.group.blockers = 1u << SL_GROUP_BLOCKER_APPLICATION;
+    Start();
+    network.Run(10000);
+    Mirror of_d = Follow(d), of_e = Follow(e);
+    for (Member *member : {&d, &e})
+        sl_group_set_blocker(member->node, network.now_ns, 0, SL_GROUP_BLOCKER_APPLICATION, false);
+    Until([&] { return of_d.ReadAll(), of_e.ReadAll(), of_d.term != 0 || of_e.term != 0; });
+    EXPECT_TRUE(d.Serves() || e.Serves());
+}
+
 /* Owner d has a participant, and so has its standby e. */
 class Handover : public Table
 {
@@ -261,6 +355,7 @@ TEST_F(TableSubscriber, MoveInPairReachesTargetHoweverLongItsSubscriberTakes)
         Mirror giver(from->node, "", 0, Status(*from).id, SL_SUBSCRIBE_HANDOVERS);
         Mirror taker(to->node, "", 0, Status(*to).id, SL_SUBSCRIBE_HANDOVERS);
         const uint64_t term = sl_group_term(from->node, 0);
+        taker.ReadAll();
         Run(1000);
         ASSERT_EQ(sl_group_move(from->node, network.now_ns, 0, to->name.c_str()), 0);
         Until([&] { return taker.ReadAll(), !from->Serves(); });
@@ -307,10 +402,38 @@ TEST_F(Handover, DrainWaitsForSlowSubscribers)
     EXPECT_TRUE(e.Serves());
 }
 
-TEST_F(Handover, StalledSubscribersDelayMoveOnlyForBoundedTime)
+TEST_F(Handover, UnconfirmedCheckpointFailsMoveAndDrain)
+{
+    Block(c);
+    StartMove();
+    EXPECT_EQ(Run(5000), 0u);
+    EXPECT_EQ(Drain(d), -EBUSY);
+    EXPECT_EQ(sl_group_term(d.node, 0), term);
+}
+
+TEST_F(Handover, ConfirmationOfCanceledDrainDoesNotCountForMove)
+{
+    Block(c);
+    ASSERT_EQ(sl_node_drain(d.node, network.now_ns, true), -EINPROGRESS);
+    ASSERT_EQ(sl_node_drain(d.node, network.now_ns, false), 0);
+    ReadUntil(taker.get(),
+              [end_ns = network.now_ns + 200 * MS, this] { return network.now_ns >= end_ns; });
+    StartMove();
+    network.Run(1500);
+    EXPECT_TRUE(d.Serves());
+}
+
+TEST_F(Handover, DrainPassesOverPreferredStandbyThatDoesNotConfirm)
+{
+    giver.reset();
+    EXPECT_EQ(Drain(d), 0);
+    EXPECT_TRUE(c.Serves());
+}
+
+TEST_F(Handover, StalledParticipantsDelayTakeoverOnlyForBoundedTime)
 {
     StartMove();
-    EXPECT_NEAR(MeasureMs([&] { return !d.Serves(); }), 2000, 50);
+    ReadUntil(taker.get(), [&] { return !d.Serves(); });
     ASSERT_EQ(Write(d, SetWrite("last", "1"), term), 0);
     EXPECT_NEAR(MeasureMs([&] { return e.Serves(); }), 2750, 50);
 }
@@ -319,7 +442,7 @@ TEST_F(Handover, RequesterOfMoveReportsTargetOnlyOnceItServes)
 {
     Block(c);
     StartMove();
-    Until([&] { return !d.Serves(); });
+    ReadUntil(taker.get(), [&] { return !d.Serves(); });
     ASSERT_EQ(Write(d, SetWrite("last", "1"), term), 0);
     Until([&] { return e.Serves() || d.Report().owner_id == e.node->engine->self_id; });
     EXPECT_TRUE(e.Serves());
@@ -351,6 +474,7 @@ TEST_F(TableSubscriber, OwnerOfPairKeepsTermIfTargetRestartsDuringWait)
     FormSettledPair();
     const uint64_t term = sl_group_term(d.node, 0);
     Mirror taker(e.node, "", 0, Status(e).id, SL_SUBSCRIBE_HANDOVERS);
+    taker.ReadAll();
     Run(1000);
     ASSERT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), 0);
     Run(500);
@@ -365,6 +489,8 @@ TEST_F(Handover, DrainOutlastsStalledSubscribers)
     Block(c);
     int result = 0;
     Until([&] {
+        if (d.Serves())
+            taker->ReadAll();
         if (!d.Serves() && Get(d, "last") == "-") {
             EXPECT_EQ(Write(d, SetWrite("last", "1"), term), 0);
         }

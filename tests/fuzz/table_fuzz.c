@@ -426,7 +426,7 @@ static void heal(void)
 {
     for (uint32_t number = 0; number < NODES; number++) {
         run.nodes[number].stalled_until_ns = 0;
-        if (run.nodes[number].engine->phase == SL_PHASE_LEAVING) {
+        if (sl_engine_is_leaving(run.nodes[number].engine)) {
             restart(number, 0);
             attach_application(number);
         }

@@ -47,6 +47,13 @@ std::string load_scenario_text(uint64_t seed)
     return scenario_text(draft);
 }
 
+std::string handovers_scenario_text(uint64_t seed)
+{
+    sim_draft draft;
+    sim_draft_generate_handovers(&draft, seed);
+    return scenario_text(draft);
+}
+
 sim_verdict run_scenario(const std::string &text)
 {
     sim_verdict verdict = {};
@@ -98,8 +105,8 @@ TEST(SimSwarm, GeneratedScenariosParseAndCoverAllVerbs)
     char errbuf[SIM_ERRBUF_SIZE] = "";
     uint64_t seen = 0;
     for (uint64_t seed = 1; seed <= 300; seed++) {
-        for (const std::string &text :
-             {scenario_text(seed), operations_scenario_text(seed), load_scenario_text(seed)}) {
+        for (const std::string &text : {scenario_text(seed), operations_scenario_text(seed),
+                                        load_scenario_text(seed), handovers_scenario_text(seed)}) {
             ASSERT_EQ(sim_scenario_parse(scenario.get(), "s", text.c_str(), errbuf, sizeof(errbuf)),
                       0)
                 << errbuf;
@@ -129,6 +136,13 @@ TEST_P(SimSwarmRandom, MeetsAllGuarantees)
 TEST_P(SimSwarmRandom, ClusterRecoversInTimeFromOperatorActions)
 {
     const std::string text = operations_scenario_text(GetParam());
+    const sim_verdict verdict = run_scenario(text);
+    EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << text;
+}
+
+TEST_P(SimSwarmRandom, PlannedChangesLoseNothing)
+{
+    const std::string text = handovers_scenario_text(GetParam());
     const sim_verdict verdict = run_scenario(text);
     EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << text;
 }

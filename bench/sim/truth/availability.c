@@ -221,7 +221,8 @@ static bool is_able_to_serve(const struct group *g, const struct sim_node *node)
     if (!has_settled(node) || !sim_leases_has_recovered(node) ||
         sl_engine_stats(node->engine)->unreachable != 0)
         return false;
-    if (node->leases.planned.operation != SIM_OPERATION_NONE ||
+    if (sl_engine_is_leaving(node->engine) ||
+        node->leases.planned.operation != SIM_OPERATION_NONE ||
         sl_service_get_state(node->engine, sl_engine_self_id(node->engine)) != SL_SERVICE_SERVING)
         return false;
     for (uint32_t i = 0; i < g->config->candidate_count; i++) {

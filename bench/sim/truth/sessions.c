@@ -82,7 +82,7 @@ static void subscribe(struct sim_table *table, uint32_t candidate)
     const struct sl_watch_config config = {
         .query.originator_id = sim_oracle_read_status(&table->oracle, candidate).id,
         .is_table = true,
-        .joins_handovers = get_workload(table)->joins_handovers,
+        .role = get_workload(table)->joins_handovers ? SL_WATCH_PARTICIPANT : SL_WATCH_READER,
     };
     free(reader->subscriber);
     *reader = (struct sim_subscription){

@@ -112,7 +112,6 @@ static void run_owner(struct sl_engine *e, struct sl_group *group, const struct 
     if (group->fitness > SL_FITNESS_HELD_DOWN && contention->standbys > 0 &&
         sl_group_fitness(lease, group, contention->best_standby) < group->fitness)
         sl_handover_propose(lease, group, SL_HANDOVER_INVITE, contention->best_standby);
-    sl_handover_continue(e, group);
 }
 
 /* ---- Standby ---- */
@@ -223,27 +222,9 @@ static void run_standby(struct sl_engine *e, struct sl_group *group, const struc
         sl_group_schedule_attempt(e, group);
     if (group->state == SL_GROUP_SCHEDULED && group->due_ns <= lease->now_ns)
         sl_group_start_acquire(lease, group);
-    else if (lease->quorum_lost_ns == 0 && group->could_take_over &&
+    else if (lease->quorum_lost_ns == 0 && group->could_take_over && !sl_lease_is_stopping(lease) &&
              sl_group_should_preempt(group, (uint32_t)group->report.owner))
         sl_handover_propose(lease, group, SL_HANDOVER_PREEMPT, (uint32_t)group->report.owner);
-}
-
-static void withdraw_candidacy(struct sl_engine *e, struct sl_group *group,
-                               enum sl_group_reason blocker)
-{
-    /*
-     * Tell the other candidates that the group is free. Do so also when draining during an attempt,
-     * because this node may hold votes that one of them needs.
-     */
-    if (group->state == SL_GROUP_OWNER ||
-        (sl_group_is_wanted(group) && sl_drain_is_pending(e->lease)))
-        sl_handover_queue(e->lease, group, SL_HANDOVER_FREE, SL_LEASE_NO_CANDIDATE);
-    else if (group->handover_step == SL_HANDOVER_REQUEST ||
-             group->handover_step == SL_HANDOVER_PREEMPT)
-        group->handover_sends = 0;
-    if (sl_group_is_wanted(group))
-        sl_group_release(e, group, blocker);
-    sl_group_enter(group, SL_GROUP_INELIGIBLE, 0);
 }
 
 /* ---- Per-group state machine ---- */
@@ -279,8 +260,6 @@ static void update_deadlines(const struct sl_lease *lease, const struct sl_group
         due->ask_ns = SL_MIN(due->ask_ns, lease->renew_ns);
         due->update_ns = SL_MIN(due->update_ns, lease->now_ns + lease->step_ns);
     }
-    if (sl_handover_has_successor(lease, group))
-        due->update_ns = SL_MIN(due->update_ns, lease->now_ns + lease->step_ns);
     if (contention->owner_id != 0)
         due->update_ns = SL_MIN(due->update_ns, contention->owner_ns);
     if (group->state == SL_GROUP_OWNER) {
@@ -313,7 +292,8 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
     const bool is_eligible = blocker == SL_LEASE_ELIGIBLE;
     sl_group_update_fitness(e, group);
     if (!is_eligible) {
-        withdraw_candidacy(e, group, blocker);
+        sl_handover_withdraw(e, group, blocker);
+        sl_group_enter(group, SL_GROUP_INELIGIBLE, 0);
     } else if (group->state == SL_GROUP_INELIGIBLE) {
         sl_group_enter(group, SL_GROUP_STANDBY, 0);
     } else if (group->state == SL_GROUP_OWNER && group->until_ns <= lease->now_ns) {
@@ -323,6 +303,7 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
     }
     struct sl_contention contention = sl_contenders_evaluate(e, group);
     contention.copy_wait = sl_copies_update(e, group, contention.owner_id);
+    contention.copy_wait = sl_handover_extend_wait(e, group, &contention);
     contention.may_begin &= contention.copy_wait == SL_COPY_WAIT_NONE;
     __atomic_store_n(&group->report.standbys, contention.standbys, __ATOMIC_RELAXED);
     update_prospects(lease, group, &votes, &contention);
@@ -331,6 +312,7 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
         run_owner(e, group, &votes, &contention);
     else if (group->state == SL_GROUP_ACQUIRING)
         run_acquiring(e, group, &votes, &contention);
+    sl_handover_update(e, group, &contention, due);
     if (group->state == SL_GROUP_OWNER) {
         sl_lease_publish_owner(e, group, e->self_id, votes.own, group->until_ns);
     } else {
@@ -342,8 +324,8 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
     }
     if (group->state == SL_GROUP_STANDBY || group->state == SL_GROUP_SCHEDULED)
         run_standby(e, group, &votes, &contention);
-    sl_handover_publish_ineligible(e, group);
-    sl_handover_continue_move(e, group, &contention, due);
+    sl_move_publish_ineligible(e, group);
+    sl_move_continue(e, group, &contention, due);
     update_deadlines(lease, group, &votes, &contention, due);
     const uint64_t probe_ns = sl_address_probe_send(lease, group, &votes, &contention);
     due->update_ns = SL_MIN(due->update_ns, probe_ns);

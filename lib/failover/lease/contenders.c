@@ -7,6 +7,8 @@
  */
 #include "lib/failover/lease/lease_private.h"
 
+#define LONG_AGO_NS 1
+
 /* ---- Reporting this node's roles ---- */
 
 static enum sl_role local_role(const struct sl_engine *e, const struct sl_group *group)
@@ -18,7 +20,7 @@ static enum sl_role local_role(const struct sl_engine *e, const struct sl_group 
         return group->was_elected ? SL_ROLE_SERVES_AFTER_QUORUM_LOSS : SL_ROLE_SERVES;
     if (sl_group_is_wanted(group))
         return SL_ROLE_WANTS;
-    if (lease->now_ns - lease->started_ns < lease->duration_ns)
+    if (lease->now_ns - lease->started_ns < lease->duration_ns && group->last_term == 0)
         return SL_ROLE_STARTING;
     const bool can_serve = sl_group_find_blocker(e, group) == SL_LEASE_ELIGIBLE &&
                            !sl_drain_is_pending(lease) && group->could_take_over;
@@ -106,12 +108,18 @@ void sl_contenders_await_replies(struct sl_lease *lease)
     }
 }
 
-void sl_contenders_handle_roles(struct sl_lease *lease, const struct sl_contender *contender)
+/* The next run of a contender that has departed inherits no lease, so its start delays nobody. */
+void sl_contenders_handle_roles(struct sl_engine *e, const struct sl_contender *contender)
 {
+    struct sl_lease *lease = e->lease;
+    const bool has_departed = sl_contender_has_departed(e, contender);
     SL_FOR_EACH_GROUP (group, lease) {
         const uint32_t i = sl_group_candidate_index(group, contender->id);
-        if (i != SL_LEASE_NO_CANDIDATE &&
-            contender->standings[group - lease->groups].role != SL_ROLE_STARTING)
+        if (i == SL_LEASE_NO_CANDIDATE)
+            continue;
+        if (has_departed)
+            group->unreported_ns[i] = LONG_AGO_NS;
+        else if (contender->standings[group - lease->groups].role != SL_ROLE_STARTING)
             group->unreported_ns[i] = 0;
     }
 }
@@ -146,6 +154,7 @@ void sl_contenders_handle_vote_request(struct sl_engine *e, uint64_t id, const s
     struct sl_contender *contender = sl_contenders_find(lease, id);
     if (contender == NULL)
         return;
+    contender->stopping_word = ask->is_stopping ? sl_view_word(e->view, id) : 0;
     lease->highest_term = SL_MAX(lease->highest_term, sl_term_if_plausible(e, ask->term));
     contender->needs_vote = ask->needs_vote;
     contender->ask_rx_ns = lease->now_ns;
@@ -161,15 +170,14 @@ void sl_contenders_handle_vote_request(struct sl_engine *e, uint64_t id, const s
 /* ---- Evaluation ---- */
 
 /*
- * Return the contender's role in the group, or SL_ROLE_NONE if its reply is older than the lease
- * validity period.
+ * Return the contender's role in the group, or SL_ROLE_NONE if it has departed, or its reply is
+ * older than the lease validity period.
  */
-static enum sl_role contender_role(const struct sl_lease *lease,
-                                   const struct sl_contender *contender,
+static enum sl_role contender_role(const struct sl_engine *e, const struct sl_contender *contender,
                                    const struct sl_group *group)
 {
-    return sl_contender_has_replied(lease, contender)
-               ? contender->standings[group - lease->groups].role
+    return sl_contender_has_replied(e->lease, contender) && !sl_contender_has_departed(e, contender)
+               ? contender->standings[group - e->lease->groups].role
                : SL_ROLE_NONE;
 }
 
@@ -202,6 +210,8 @@ static bool has_last_lease_ended(const struct sl_lease *lease, const struct sl_g
     const uint64_t wait_ns = has_same_list(lease, group->contenders[i])
                                  ? sl_lease_validity_ns(lease) - lease->duration_ns / 4
                                  : lease->duration_ns;
+    if (group->unreported_ns[i] == LONG_AGO_NS)
+        return true;
     return group->unreported_ns[i] != 0 && lease->now_ns - group->unreported_ns[i] >= wait_ns &&
            lease->now_ns >= lease->started_ns + SL_LEASE_WAIT_NS;
 }
@@ -267,7 +277,7 @@ static bool loses_to(const struct sl_engine *e, const struct sl_group *group, ui
 static void check_competing_owner(const struct sl_engine *e, const struct sl_contender *contender,
                                   const struct sl_group *group, struct sl_contention *out)
 {
-    const enum sl_role role = contender_role(e->lease, contender, group);
+    const enum sl_role role = contender_role(e, contender, group);
     if (role < SL_ROLE_SERVES)
         return;
     out->owner_id = contender->id;
@@ -277,8 +287,9 @@ static void check_competing_owner(const struct sl_engine *e, const struct sl_con
         contender->ask_sent_ns > group->wanted_ns && loses_to(e, group, contender->id, role);
 }
 
-bool sl_contenders_is_served(const struct sl_lease *lease, const struct sl_group *group)
+bool sl_contenders_is_served(const struct sl_engine *e, const struct sl_group *group)
 {
+    const struct sl_lease *lease = e->lease;
     if (group->state == SL_GROUP_OWNER)
         return is_confirmed(lease, group) && group->fitness < SL_FITNESS_NO_ADDRESS;
     if (group->report.owner == SL_LEASE_NO_CANDIDATE)
@@ -288,7 +299,7 @@ bool sl_contenders_is_served(const struct sl_lease *lease, const struct sl_group
      * An owner that reports no role counts as serving unless it also fails to answer pings. One
      * that can only send keeps its votes, but answers neither ASKs nor pings.
      */
-    if (contender_role(lease, owner, group) < SL_ROLE_SERVES)
+    if (contender_role(e, owner, group) < SL_ROLE_SERVES)
         return owner == NULL || !group->probe.is_unanswered;
     const struct sl_standing standing = owner->standings[group - lease->groups];
     return !standing.is_unconfirmed && standing.fitness < SL_FITNESS_NO_ADDRESS;
@@ -301,7 +312,7 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
     bool is_wanted = false;
     for (uint32_t i = 0; i < group->config->candidate_count; i++) {
         const struct sl_contender *contender = group->contenders[i];
-        const enum sl_role role = contender_role(lease, contender, group);
+        const enum sl_role role = contender_role(e, contender, group);
         if (role == SL_ROLE_STANDBY &&
             (out.standbys++ == 0 || sl_group_prefers(lease, group, i, out.best_standby)))
             out.best_standby = i;
@@ -312,7 +323,7 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
             out.has_lost_contact = true;
             out.has_deaf_contender |= lease->now_ns < contender->ask_rx_ns + lease->duration_ns / 2;
         }
-        if (!may_compete_for_group(lease, group, i))
+        if (sl_contender_has_departed(e, contender) || !may_compete_for_group(lease, group, i))
             continue;
         out.is_contested = true;
         out.may_begin &= has_declined_group(lease, group, i);

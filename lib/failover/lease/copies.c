@@ -202,6 +202,8 @@ static enum sl_copy_wait find_wait(struct sl_engine *e, const struct sl_group *g
     const struct sl_copies *copies = group->copies;
     enum sl_copy_wait wait = SL_COPY_WAIT_NONE;
     for (uint32_t i = 0; i < group->config->candidate_count; i++) {
+        if (sl_contender_has_departed(e, group->contenders[i]))
+            continue;
         if (has_usable_report(e, group, i) &&
             sl_table_can_catch_up(e, copies->table, i, copies->reports[i].position))
             return SL_COPY_WAIT_FETCH;
@@ -225,20 +227,6 @@ static void count_fetch_time(const struct sl_engine *e, struct sl_copies *copies
     if (copies->fetching_ns != 0)
         copies->fetch_time_ns += e->now_ns - copies->fetching_ns;
     copies->fetching_ns = is_fetching ? e->now_ns : 0;
-}
-
-/*
- * Return true while the attempt waits for this node's participants. The time counts from the first
- * attempt since there was an owner, so that retries add none.
- */
-static bool awaits_subscribers(struct sl_engine *e, const struct sl_group *group)
-{
-    struct sl_copies *copies = group->copies;
-    if (group->state != SL_GROUP_ACQUIRING || sl_subscribers_poll_caught_up(e, copies->table))
-        return false;
-    if (copies->checkpoint_ns == 0)
-        copies->checkpoint_ns = e->now_ns;
-    return e->now_ns - copies->checkpoint_ns < SL_SUBSCRIBERS_WAIT_NS;
 }
 
 /* ---- The state of this node's copy ---- */
@@ -304,17 +292,14 @@ enum sl_copy_wait sl_copies_update(struct sl_engine *e, struct sl_group *group, 
     __atomic_store_n(&copies->is_ready, is_ready(e, group), __ATOMIC_RELAXED);
 
     if (is_owner || owner_id != 0) {
-        copies->waiting_ns = copies->checkpoint_ns = 0;
-        copies->fetching_ns = copies->fetch_time_ns = 0;
+        copies->waiting_ns = copies->fetching_ns = copies->fetch_time_ns = 0;
         return SL_COPY_WAIT_NONE;
     }
     const enum sl_copy_wait wait = find_wait(e, group);
     count_fetch_time(e, copies, wait == SL_COPY_WAIT_FETCH);
     if (wait == SL_COPY_WAIT_NONE || copies->waiting_ns == 0)
         copies->waiting_ns = wait != SL_COPY_WAIT_NONE ? e->now_ns : 0;
-    if (wait != SL_COPY_WAIT_NONE && !has_given_up(e, copies))
-        return wait;
-    return awaits_subscribers(e, group) ? SL_COPY_WAIT_SUBSCRIBERS : SL_COPY_WAIT_NONE;
+    return wait != SL_COPY_WAIT_NONE && !has_given_up(e, copies) ? wait : SL_COPY_WAIT_NONE;
 }
 
 /* ---- Terms and handovers ---- */
@@ -324,16 +309,22 @@ void sl_copies_begin_term(struct sl_engine *e, struct sl_group *group)
     if (group->copies == NULL)
         return;
     sl_table_open(e, group->copies->table, group->last_term,
-                  e->lease->now_ns < group->released_until_ns);
+                  sl_handover_is_expected(e->lease, group));
     __atomic_store_n(&group->copies->is_ready, true, __ATOMIC_RELAXED);
 }
 
-void sl_copies_end_term(struct sl_engine *e, struct sl_group *group, bool is_planned)
+void sl_copies_end_term(struct sl_engine *e, struct sl_group *group)
 {
     if (group->copies == NULL)
         return;
-    sl_table_close(e, group->copies->table, is_planned);
+    sl_table_end_term(e, group->copies->table);
     group->copies->rivalry_ns = 0;
+}
+
+void sl_copies_close(struct sl_engine *e, struct sl_group *group)
+{
+    if (group->copies != NULL)
+        sl_table_close(e, group->copies->table);
 }
 
 bool sl_copies_is_current(const struct sl_group *group, uint32_t candidate)
@@ -346,6 +337,17 @@ bool sl_copies_is_current(const struct sl_group *group, uint32_t candidate)
            published_state(group, candidate) == SL_COPY_VERIFIED;
 }
 
+bool sl_copies_is_unread(const struct sl_group *group, uint32_t candidate)
+{
+    return group->copies != NULL &&
+           sl_subscribers_readiness_of(group->copies->table, candidate) == SL_READINESS_UNREAD;
+}
+
+bool sl_copies_is_usable(const struct sl_group *group, uint32_t candidate)
+{
+    return sl_copies_is_current(group, candidate) && !sl_copies_is_unread(group, candidate);
+}
+
 bool sl_copies_has_only_copy(const struct sl_engine *e, const struct sl_group *group)
 {
     return group->copies != NULL && sl_table_has_only_copy(e, group->copies->table);
@@ -353,7 +355,7 @@ bool sl_copies_has_only_copy(const struct sl_engine *e, const struct sl_group *g
 
 bool sl_copies_is_lost(const struct sl_group *group, uint32_t candidate)
 {
-    return group->fitness <= SL_FITNESS_NO_COPY && !sl_copies_is_current(group, candidate) &&
+    return group->fitness <= SL_FITNESS_NO_COPY && !sl_copies_is_usable(group, candidate) &&
            published_state(group, candidate) != SL_COPY_BEHIND;
 }
 

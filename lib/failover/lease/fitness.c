@@ -29,7 +29,7 @@ static enum sl_fitness local_fitness(const struct sl_lease *lease, const struct 
         return SL_FITNESS_NO_ADDRESS;
     if (group->blockers & SL_LEASE_PATH_FAULTS)
         return SL_FITNESS_NO_PATH;
-    if (!sl_copies_is_current(group, group->self))
+    if (!sl_copies_is_usable(group, group->self))
         return SL_FITNESS_NO_COPY;
     if (group->blockers & 1u << SL_GROUP_BLOCKER_DEGRADED)
         return SL_FITNESS_DEGRADED;

@@ -118,6 +118,7 @@ static enum sl_drop handle_record(struct sl_engine *e, const struct sl_input *in
         sl_cpu_charge(account, e->now_ns,
                       COST_COMPARISON_NS *
                           sl_voter_max_group_comparisons(e->lease, id, &record.ask));
+        sl_voters_handle_vote_request(e, id, &record.ask);
         sl_contenders_handle_vote_request(e, id, &record.ask);
         reply_to_vote_request(e, input, &record.ask);
     } else if (sl_grant_record_read(input->records, input->records_bytes, &record.grant)) {

@@ -59,7 +59,8 @@ void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group)
 
 uint32_t sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group)
 {
-    if (e->phase >= SL_PHASE_LEAVING)
+    if (e->phase >= SL_PHASE_LEAVING ||
+        (sl_lease_is_stopping(e->lease) && e->lease->drain.phase == SL_DRAIN_RELEASED))
         return SL_GROUP_REASON_LEAVING;
     if (e->is_revoked)
         return SL_GROUP_REASON_REVOKED;
@@ -111,7 +112,7 @@ bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns)
 bool sl_drain_is_voter_away(const struct sl_engine *e)
 {
     const struct sl_lease *lease = e->lease;
-    if (e->phase >= SL_PHASE_LEAVING || e->services[e->self_slot] == SL_SERVICE_MAINTENANCE)
+    if (sl_lease_is_stopping(lease) || e->services[e->self_slot] == SL_SERVICE_MAINTENANCE)
         return true;
     return lease->now_ns < lease->vote_table.ready_ns ||
            (sl_drain_is_pending(lease) && lease->drain.withdraws_vote);

@@ -24,6 +24,7 @@ static void init_group(struct sl_engine *e, struct sl_group *group,
     sl_contenders_add(e->lease, group);
     group->blockers = config->blockers;
     group->move.to = SL_LEASE_NO_CANDIDATE;
+    group->handover.successor = group->handover.chosen = SL_LEASE_NO_CANDIDATE;
     group->report = (struct sl_group_report){
         .reason = group->self == SL_LEASE_NO_CANDIDATE ? SL_GROUP_REASON_NO_CANDIDATE
                                                        : SL_GROUP_REASON_WAITING,
@@ -241,6 +242,10 @@ static void on_member_changed(struct sl_engine *e, uint32_t slot, uint64_t word,
         sl_listings_mark_member(e, sl_view_slot_id(e->view, slot));
     if (word == previous || sl_word_status(word) != SL_LEFT)
         return;
+    const struct sl_contender *contender =
+        sl_contenders_find(e->lease, sl_view_slot_id(e->view, slot));
+    if (sl_contender_has_departed(e, contender))
+        sl_contenders_handle_roles(e, contender);
     /* An owner sends FREE only to the candidates that it lists, so poll the voters. */
     SL_FOR_EACH_GROUP (group, e->lease) {
         if (group->state != SL_GROUP_STANDBY ||
@@ -282,6 +287,8 @@ static int prepare_service(struct sl_engine *e, uint64_t now_ns,
     struct sl_lease *lease = e->lease;
     const bool is_guarded =
         command->guard != SL_GUARD_OFF && command->service != SL_SERVICE_SERVING;
+    if (sl_lease_is_stopping(lease))
+        return is_guarded ? -ESHUTDOWN : 0;
     const int result = is_guarded ? poll_drain(e, command) : 0;
     if (result != -EINPROGRESS && lease->drain.phase != SL_DRAIN_IDLE) {
         lease->drain.phase = SL_DRAIN_IDLE;

@@ -6,6 +6,7 @@
  */
 #include "lib/base/macros.h"
 #include "lib/failover/lease/address_probe.h"
+#include "lib/failover/lease/handover.h"
 #include "lib/gossip/node/core.h"
 #include "lib/host/ownership.h"
 #include "lib/wire/lease_record.h"
@@ -83,7 +84,8 @@ struct sl_contender {
     uint64_t id, instance_id;
     struct sl_endpoint endpoint; /* last known address; kept if the member is reaped */
     bool lacks_groups;
-    bool needs_vote; /* from its latest ASK */
+    bool needs_vote;        /* from its latest ASK */
+    uint64_t stopping_word; /* its state word if that ASK said that it is stopping, or else 0 */
     /*
      * Time from which this contender is trusted to use our voter list, or 0 if its list is
      * different or unknown.
@@ -190,12 +192,10 @@ struct sl_copies {
      * Times on the engine's clock, or 0: since when it has waited for a copy or seen another owner.
      */
     uint64_t waiting_ns, rivalry_ns;
-    uint64_t checkpoint_ns; /* likewise, for its subscribers */
     uint64_t fetching_ns;   /* the latest update, if that waited for a transfer, or else 0 */
     uint64_t fetch_time_ns; /* the sum of such waits since there was an owner */
     uint64_t frozen_sets[SL_GROUP_CANDIDATES_MAX]; /* the table's at rivalry_ns */
-    uint64_t barrier; /* the table's version when a planned handover began */
-    bool is_ready;    /* see sl_ownership_has_copy(); read by any thread */
+    bool is_ready; /* see sl_ownership_has_copy(); read by any thread */
 };
 
 /* What a candidate needs before it may serve from its copy. */
@@ -243,7 +243,6 @@ struct sl_group {
     uint64_t term;      /* the number of its term, or 0 if not serving; read by any thread */
     uint64_t last_term; /* of its current or latest term */
     uint64_t last_owner_id;
-    uint64_t released_until_ns; /* a term that begins before then follows a planned handover */
     /*
      * By candidate: the term that it lists for the owner tag, or 0. The last is for no candidate.
      */
@@ -260,9 +259,7 @@ struct sl_group {
     uint64_t fresh_ns;     /* only a reply to an ASK sent from this time on starts a handover */
     bool needs_successor;  /* this node could own the group when the pending drain began */
     enum sl_fitness successor_fitness; /* the worst that the pending drain accepts */
-    /* The candidate that has requested the group, and until when the owner waits for its copy. */
-    uint32_t successor;
-    uint64_t successor_ns;
+    struct sl_group_handover handover;
     struct sl_move move;
 
     /* Type (enum sl_handover_step) and remaining transmissions of the queued HANDOVER. */
@@ -286,22 +283,59 @@ enum sl_drain_phase {
     SL_DRAIN_REFUSED,
 };
 
+enum sl_drain_goal {
+    SL_DRAIN_GOAL_DRAIN,
+    SL_DRAIN_GOAL_MAINTENANCE, /* a stop may follow, so its vote and its copies count too */
+    SL_DRAIN_GOAL_STOP,        /* stop.c decides when each phase ends */
+};
+
+/* How close the other candidates are to serving a group, from worst to best. */
+enum sl_coverage {
+    SL_COVERAGE_NONE,
+    SL_COVERAGE_UNKNOWN,
+    SL_COVERAGE_STANDBY,
+    SL_COVERAGE_LEASED,
+    SL_COVERAGE_SERVED,
+};
+
 /* State of a drain that waits until other candidates serve this node's groups (drain.c). */
 struct sl_drain {
     enum sl_drain_phase phase;
+    enum sl_drain_goal goal;
     /* Sequence number of the last ASK before this phase. Only replies to later ASKs count. */
     uint32_t last_stale_number;
     uint64_t deadline_ns;  /* when the current phase times out */
     uint64_t started_ns;   /* when the drain was first requested */
     uint64_t requested_ns; /* when the request was last repeated */
     bool is_check_only;    /* see SL_GUARD_ONLY; the drain stays in SL_DRAIN_CHECKING */
-    bool precedes_stop;    /* the node is entering maintenance */
-    bool has_participants; /* subscribers take part in the handover of a table */
-    bool withdraws_vote;   /* it is also a voter, so the others must form a quorum */
+    bool withdraws_vote;   /* a voter may stop, so the others must form a quorum */
     uint32_t staying; /* bit i is set if voter i has replied that it can vote and is not away */
     int refusal;      /* the result in SL_DRAIN_REFUSED */
     /* The group that the drain last waited for. Written by the engine and read by any thread. */
     const struct sl_group_config *blocker;
+};
+
+enum sl_stop_state {
+    SL_STOP_NONE,
+    SL_STOP_GUARDED,
+    SL_STOP_FORCED, /* it has given up on the guard, and only delivers its last changes */
+};
+
+enum sl_stop_wait {
+    SL_STOP_WAIT_NONE,
+    SL_STOP_WAIT_COPY,
+    SL_STOP_WAIT_SUCCESSOR,
+    SL_STOP_WAIT_VOTERS,
+};
+
+/* The times are on the engine's clock (stop.c). */
+struct sl_stop {
+    enum sl_stop_state state;
+    uint64_t started_ns, state_ns;
+    uint64_t listen_ns;     /* until then, a member that is down may turn out to be starting */
+    uint32_t staying_count; /* of the voters and contenders, at the last poll */
+    enum sl_stop_wait wait; /* read by any thread */
+    bool owes_copy;         /* see sl_ownership_owes_copy(); read by any thread */
 };
 
 /* A check that a majority of a proposed voter list is able to vote (voter.c). */
@@ -357,6 +391,7 @@ struct sl_lease {
     uint64_t handover_ns; /* when to send queued HANDOVERs, or 0 */
 
     struct sl_drain drain;
+    struct sl_stop stop;
     struct sl_granted_votes vote_table;
     struct sl_cpu_budget peer_budget;      /* for configured voters and candidates */
     struct sl_cpu_budget bystander_budget; /* for all other members */
@@ -473,6 +508,23 @@ static inline bool sl_drain_is_pending(const struct sl_lease *lease)
     return lease->drain.phase == SL_DRAIN_CHECKING || lease->drain.phase == SL_DRAIN_RELEASED;
 }
 
+static inline bool sl_lease_is_stopping(const struct sl_lease *lease)
+{
+    return lease->stop.state != SL_STOP_NONE;
+}
+
+static inline bool sl_handover_has_successor(const struct sl_group *group)
+{
+    return group->handover.successor != SL_LEASE_NO_CANDIDATE;
+}
+
+/* Return true if the owner has just released the group. */
+static inline bool sl_handover_is_expected(const struct sl_lease *lease,
+                                           const struct sl_group *group)
+{
+    return lease->now_ns < group->handover.expected_until_ns;
+}
+
 static inline bool sl_contender_is_silent_for(const struct sl_lease *lease,
                                               const struct sl_contender *contender,
                                               uint64_t duration_ns)
@@ -486,6 +538,26 @@ static inline bool sl_contender_has_replied(const struct sl_lease *lease,
 {
     return contender != NULL && contender->ask_sent_ns != 0 &&
            lease->now_ns < contender->ask_sent_ns + sl_lease_validity_ns(lease);
+}
+
+/* A voter sends no ASK after its restart, so the mark is for one generation. */
+static inline bool sl_contender_is_stopping(const struct sl_engine *e,
+                                            const struct sl_contender *contender)
+{
+    return contender->stopping_word != 0 &&
+           sl_word_generation(contender->stopping_word) ==
+               sl_word_generation(sl_view_word(e->view, contender->id));
+}
+
+/*
+ * Return true if it has finished a stop, so that none of its replies holds any longer. The first
+ * ASK of its next run ends that. It may be NULL.
+ */
+static inline bool sl_contender_has_departed(const struct sl_engine *e,
+                                             const struct sl_contender *contender)
+{
+    return contender != NULL && sl_contender_is_stopping(e, contender) &&
+           sl_word_status(sl_view_word(e->view, contender->id)) == SL_LEFT;
 }
 
 /* Return true if it has replied to an ASK that was sent since this node last began an attempt. */
@@ -554,6 +626,7 @@ void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t t
                          uint64_t until_ns, enum sl_group_reason reason);
 /*
  * If the host serves the group, make it stop, and emit GROUP_RELEASED. The caller sets the state.
+ * The table is closed too, unless a handover waits for its last writes.
  */
 void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_group_reason reason);
 /* Become a standby, and schedule the ASKs that release its votes. */
@@ -594,6 +667,14 @@ void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, u
 /* Refresh *endpoint from the view if the member is known. Return true if *endpoint is usable. */
 bool sl_lease_find_endpoint(const struct sl_engine *e, uint64_t id, struct sl_endpoint *endpoint);
 
+/*
+ * Queue a HANDOVER, to be sent SL_LEASE_SENDS times. `to` is a candidate index, or
+ * SL_LEASE_NO_CANDIDATE for all other candidates.
+ */
+void sl_handover_queue(struct sl_lease *lease, struct sl_group *group, enum sl_handover_step step,
+                       uint32_t to);
+void sl_handover_send(struct sl_engine *e);
+
 /* voter.c */
 void sl_voter_start(struct sl_lease *lease);
 /*
@@ -624,6 +705,8 @@ void sl_voters_set(struct sl_engine *e, const struct sl_failover_voters *list);
 struct sl_voter *sl_voters_find(struct sl_lease *lease, uint64_t id);
 /* If the sender is in the proposed voter list and is able to vote, record that it replied. */
 void sl_proposal_handle_grant(struct sl_lease *lease, uint64_t id, const struct sl_grant *grant);
+/* Record whether the sender, if it is a voter, is stopping. */
+void sl_voters_handle_vote_request(struct sl_engine *e, uint64_t id, const struct sl_ask *ask);
 /* Update step_ns and quorum_lost_ns from the voters' replies. */
 void sl_voters_update_reachability(struct sl_engine *e);
 struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group);
@@ -647,7 +730,8 @@ void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_reques
 void sl_contenders_handle_vote_request(struct sl_engine *e, uint64_t id, const struct sl_ask *ask);
 /* Start to wait for the replies to the ASK that is being sent. */
 void sl_contenders_await_replies(struct sl_lease *lease);
-void sl_contenders_handle_roles(struct sl_lease *lease, const struct sl_contender *contender);
+/* Call it after a contender's reply, and when it has departed. */
+void sl_contenders_handle_roles(struct sl_engine *e, const struct sl_contender *contender);
 void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender *contender,
                                const struct sl_grant *grant);
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e,
@@ -657,7 +741,7 @@ uint32_t sl_contenders_find_ineligible(const struct sl_engine *e, const struct s
 
 /* Return true if the group's owner is a candidate, and not known to lack an address or to be deaf.
  */
-bool sl_contenders_is_served(const struct sl_lease *lease, const struct sl_group *group);
+bool sl_contenders_is_served(const struct sl_engine *e, const struct sl_group *group);
 
 /* check.c */
 uint64_t sl_lease_duration_ns(const struct sl_config *config);
@@ -675,11 +759,17 @@ void sl_copies_expire_report(struct sl_group *group, uint32_t candidate);
 /* Return what to wait for before serving. `owner_id` is another node that reports serving, or 0. */
 enum sl_copy_wait sl_copies_update(struct sl_engine *e, struct sl_group *group, uint64_t owner_id);
 void sl_copies_begin_term(struct sl_engine *e, struct sl_group *group);
-void sl_copies_end_term(struct sl_engine *e, struct sl_group *group, bool is_planned);
+/* The table takes the last writes of the term until sl_copies_close(). */
+void sl_copies_end_term(struct sl_engine *e, struct sl_group *group);
+void sl_copies_close(struct sl_engine *e, struct sl_group *group);
 /* Return true if the candidate has reported no table, as it may during a rolling change. */
 bool sl_copies_lacks_table(const struct sl_group *group, uint32_t candidate);
 /* Return false if this node knows that the candidate would have to fetch the table first. */
 bool sl_copies_is_current(const struct sl_group *group, uint32_t candidate);
+/* Return true if the candidate is no owner, and has a subscription that has never been read. */
+bool sl_copies_is_unread(const struct sl_group *group, uint32_t candidate);
+/* Return true if the candidate's copy is current, and not unread. */
+bool sl_copies_is_usable(const struct sl_group *group, uint32_t candidate);
 /* Return true if the group has a table, and only this node has a current copy that will stay. */
 bool sl_copies_has_only_copy(const struct sl_engine *e, const struct sl_group *group);
 
@@ -743,24 +833,30 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
                                struct sl_lease_due *due);
 
 /* handover.c */
-/* Return true if subscribers on this node or on a standby can delay a handover. */
-bool sl_copies_have_participants(const struct sl_engine *e, const struct sl_group *group);
-/* Begin a planned handover, which waits until a successor has the changes so far. */
-void sl_copies_set_barrier(struct sl_engine *e, struct sl_group *group);
-/* Return false if the owner should keep serving, because the candidate would have to fetch them. */
-bool sl_copies_has_passed_barrier(const struct sl_engine *e, const struct sl_group *group,
-                                  uint32_t candidate);
-void sl_handover_queue(struct sl_lease *lease, struct sl_group *group, enum sl_handover_step step,
-                       uint32_t to);
+/* If this node is the owner, ask its standbys to confirm all changes so far. */
+void sl_handover_prepare(struct sl_engine *e, struct sl_group *group);
+/* Return false if the owner should keep serving, although that candidate is a standby. */
+bool sl_handover_may_release_to(const struct sl_engine *e, const struct sl_group *group,
+                                uint32_t candidate);
+/* Give up the group or the attempt to acquire it, because this node has become ineligible. */
+void sl_handover_withdraw(struct sl_engine *e, struct sl_group *group,
+                          enum sl_group_reason blocker);
+void sl_handover_update(struct sl_engine *e, struct sl_group *group,
+                        const struct sl_contention *contention, struct sl_lease_due *due);
+/* Return contention->copy_wait or, once that has ended, the wait for this node's subscribers. */
+enum sl_copy_wait sl_handover_extend_wait(struct sl_engine *e, struct sl_group *group,
+                                          const struct sl_contention *contention);
+/* Request the group from its owner. */
+void sl_handover_accept_invitation(struct sl_lease *lease, struct sl_group *group);
+/* Start a handover with a candidate, at most once for each of its replies. */
 void sl_handover_propose(struct sl_lease *lease, struct sl_group *group, enum sl_handover_step step,
                          uint32_t to);
-bool sl_handover_has_successor(const struct sl_lease *lease, const struct sl_group *group);
-void sl_handover_continue(struct sl_engine *e, struct sl_group *group);
-void sl_handover_continue_move(struct sl_engine *e, struct sl_group *group,
-                               const struct sl_contention *contention, struct sl_lease_due *due);
-void sl_handover_publish_ineligible(const struct sl_engine *e, struct sl_group *group);
-void sl_handover_send(struct sl_engine *e);
 void sl_lease_handle_handover(struct sl_engine *e, uint64_t id, const struct sl_handover *handover);
+
+/* move.c */
+void sl_move_continue(struct sl_engine *e, struct sl_group *group,
+                      const struct sl_contention *contention, struct sl_lease_due *due);
+void sl_move_publish_ineligible(const struct sl_engine *e, struct sl_group *group);
 
 /* name_keys.c */
 /* Remember the key of a live member that is a configured candidate or voter. */
@@ -807,6 +903,20 @@ static inline bool sl_group_requests_votes(const struct sl_lease *lease,
 }
 
 /* drain.c */
+/* Set whether the drain needs another candidate for the group. It does not if this one is blocked.
+ */
+void sl_drain_require_successor(const struct sl_engine *e, struct sl_group *group,
+                                bool is_required);
+/* Enter SL_DRAIN_CHECKING, or SL_DRAIN_RELEASED. */
+void sl_drain_begin(struct sl_engine *e, enum sl_drain_goal goal);
+void sl_drain_release(struct sl_lease *lease);
+/* Return the worst coverage of any group. Unless it is served, publish that group as the blocker.
+ */
+enum sl_coverage sl_drain_find_coverage(struct sl_engine *e);
+/* Return true if the other voters, a successor, or an owner cannot do without this node's vote. */
+bool sl_drain_is_vote_needed(const struct sl_engine *e);
+/* Return true if a released group has not been taken over in time, or never will be. */
+bool sl_drain_has_lost_successor(struct sl_engine *e);
 /*
  * Advance a pending drain, and move `due` earlier if the drain needs to query the other candidates
  * sooner. Call it before updating the groups.

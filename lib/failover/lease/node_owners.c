@@ -60,6 +60,19 @@ static bool is_voter(const struct sl_engine *engine)
     return count > 0;
 }
 
+static void describe_stop(const struct sl_lease *lease, struct sl_node_info *info)
+{
+    static const char *const waits[] = {
+        [SL_STOP_WAIT_COPY] = "another candidate has the table of ",
+        [SL_STOP_WAIT_SUCCESSOR] = "another candidate can serve ",
+        [SL_STOP_WAIT_VOTERS] = "the other voters have a majority",
+    };
+    const enum sl_stop_wait wait = __atomic_load_n(&lease->stop.wait, __ATOMIC_RELAXED);
+    if (wait != SL_STOP_WAIT_NONE)
+        snprintf(info->stops_once, sizeof(info->stops_once), "%s%s", waits[wait],
+                 wait != SL_STOP_WAIT_VOTERS ? info->needed_for : "");
+}
+
 void sl_ownership_fill_info(const struct sl_engine *engine, uint64_t now_ns,
                             struct sl_node_info *info)
 {
@@ -69,6 +82,7 @@ void sl_ownership_fill_info(const struct sl_engine *engine, uint64_t now_ns,
     const struct sl_group_config *blocker = sl_ownership_drain_blocker(engine);
     if (blocker != NULL)
         snprintf(info->needed_for, sizeof(info->needed_for), "group '%.63s'", blocker->name);
+    describe_stop(lease, info);
     /* Do not overwrite info->waits_for while it describes the progress of the join. */
     if (info->phase == SL_PHASE_JOINING)
         return;

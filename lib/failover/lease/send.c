@@ -36,3 +36,58 @@ void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, u
     if (sl_endpoint_is_set(&other))
         sl_lease_send_once(e, record, bytes, id, &other);
 }
+
+/* ---- HANDOVER records ---- */
+
+static_assert(SL_GROUP_CANDIDATES_MAX <= 8, "handover_to has a bit for each candidate");
+
+void sl_handover_queue(struct sl_lease *lease, struct sl_group *group, enum sl_handover_step step,
+                       uint32_t to)
+{
+    const uint32_t others = ((1u << group->config->candidate_count) - 1) & ~(1u << group->self);
+    group->handover_step = (uint8_t)step;
+    group->handover_to = (uint8_t)(to == SL_LEASE_NO_CANDIDATE ? others : 1u << to);
+    group->handover_sends = SL_LEASE_SENDS;
+    lease->handover_ns = lease->now_ns;
+}
+
+/* Send member `id` one HANDOVER of type `step`, listing all groups that have one queued for it. */
+static void send_handover_to_member(struct sl_engine *e, uint8_t step, uint64_t id,
+                                    uint8_t *waiting)
+{
+    const struct sl_lease *lease = e->lease;
+    struct sl_handover handover = {.candidate_id = id, .step = step};
+    uint8_t record[SL_HANDOVER_BYTES + sizeof(handover.groups.all)];
+    struct sl_endpoint to = {.port = 0};
+    for (uint32_t i = 0; i < lease->config->group_count; i++) {
+        const uint32_t bit = 1u << sl_group_candidate_index(&lease->groups[i], id);
+        if (lease->groups[i].handover_step != step || (waiting[i] & bit) == 0)
+            continue;
+        waiting[i] &= (uint8_t)~bit;
+        handover.groups.all[handover.groups.count++] = lease->groups[i].id;
+        SL_FOR_EACH_ALIAS (alias, &lease->groups[i])
+            handover.groups.all[handover.groups.count++] = lease->aliases.all[alias];
+    }
+    if (sl_lease_find_endpoint(e, id, &to))
+        sl_lease_send(e, record, sl_handover_write(record, &handover), id, &to);
+}
+
+void sl_handover_send(struct sl_engine *e)
+{
+    struct sl_lease *lease = e->lease;
+    uint8_t waiting[SL_GROUPS_MAX];
+    lease->handover_ns = 0;
+    for (uint32_t i = 0; i < lease->config->group_count; i++) {
+        struct sl_group *group = &lease->groups[i];
+        waiting[i] = group->handover_sends > 0 ? group->handover_to : 0;
+        group->handover_sends -= group->handover_sends > 0;
+        if (group->handover_sends > 0)
+            lease->handover_ns = lease->now_ns + lease->step_ns;
+    }
+    for (uint32_t i = 0; i < lease->config->group_count; i++) {
+        const struct sl_group *group = &lease->groups[i];
+        while (waiting[i] != 0)
+            send_handover_to_member(e, group->handover_step,
+                                    group->candidates[__builtin_ctz(waiting[i])], waiting);
+    }
+}

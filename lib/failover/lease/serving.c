@@ -27,21 +27,15 @@ void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t t
     sl_group_emit_event(e, group, SL_EVENT_GROUP_ACQUIRED, e->self_id, reason);
 }
 
-static bool is_planned_release(const struct sl_lease *lease, const struct sl_group *group,
-                               enum sl_group_reason reason)
-{
-    return lease->now_ns < group->successor_ns || reason == SL_GROUP_REASON_NOT_SERVING ||
-           reason == SL_GROUP_REASON_LEAVING;
-}
-
 void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_group_reason reason)
 {
     if (group->state != SL_GROUP_OWNER)
         return;
     sl_group_set_deadline(e->lease, group, 0);
     set_term(e, group, 0);
-    sl_copies_end_term(e, group, is_planned_release(e->lease, group, reason));
-    group->successor_ns = 0;
+    sl_copies_end_term(e, group);
+    if (group->handover.phase != SL_HANDOVER_CLOSING)
+        sl_copies_close(e, group);
     sl_address_probe_reset(group);
     __atomic_store_n(&e->stats.group_leases_held, e->stats.group_leases_held - 1, __ATOMIC_RELAXED);
     sl_counter_add(&e->stats.group_leases_expired, reason == SL_GROUP_REASON_EXPIRED);

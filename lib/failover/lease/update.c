@@ -30,7 +30,7 @@ static void publish_service(const struct sl_engine *e, struct sl_group *group,
                             struct sl_lease_due *due)
 {
     const struct sl_lease *lease = e->lease;
-    const bool is_served = sl_contenders_is_served(lease, group);
+    const bool is_served = sl_contenders_is_served(e, group);
     __atomic_store_n(&group->is_served, is_served, __ATOMIC_RELAXED);
     __atomic_store_n(&group->outsider_id,
                      is_served ? 0

@@ -18,6 +18,7 @@ static void build_vote_request(const struct sl_lease *lease, struct sl_ask *ask)
         .lease_duration_ms = (uint16_t)(lease->duration_ns / SL_MILLISECOND_NS),
         .voters_hash = lease->voters_hash,
         .term = lease->highest_term,
+        .is_stopping = sl_lease_is_stopping(lease),
     };
     for (uint32_t i = 0; i < lease->config->group_count; i++) {
         ask->groups.all[i] = lease->groups[i].id;
@@ -242,7 +243,7 @@ void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, struct sl_grant
     if (contender != NULL)
         sl_contender_handle_grant(lease, contender, grant);
     if (contender != NULL && contender->number == grant->number) {
-        sl_contenders_handle_roles(lease, contender);
+        sl_contenders_handle_roles(e, contender);
         sl_copies_handle_grant(lease, id, grant);
     }
     /*
@@ -251,8 +252,10 @@ void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, struct sl_grant
      */
     if (voter != NULL && lease->is_candidate)
         handle_voter_grant(lease, voter, grant);
-    if (voter != NULL && !(grant->flags & (SL_GRANT_AWAY | SL_GRANT_OTHER_LIST)) &&
-        sl_lease_is_number_newer(grant->number, lease->drain.last_stale_number))
-        lease->drain.staying |= 1u << (voter - lease->voters);
+    if (voter != NULL && sl_lease_is_number_newer(grant->number, lease->drain.last_stale_number)) {
+        const uint32_t bit = 1u << (voter - lease->voters);
+        const bool stays = !(grant->flags & (SL_GRANT_AWAY | SL_GRANT_OTHER_LIST));
+        lease->drain.staying = (lease->drain.staying & ~bit) | (stays ? bit : 0);
+    }
     sl_proposal_handle_grant(lease, id, grant);
 }

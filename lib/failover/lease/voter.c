@@ -561,6 +561,17 @@ void sl_voters_update_reachability(struct sl_engine *e)
     __atomic_store_n(&e->stats.group_voters_reachable, reachable_count, __ATOMIC_RELAXED);
 }
 
+/* The votes that a voter offered before it stopped are gone once its next run asks. */
+void sl_voters_handle_vote_request(struct sl_engine *e, uint64_t id, const struct sl_ask *ask)
+{
+    struct sl_voter *voter = sl_voters_find(e->lease, id);
+    if (voter == NULL)
+        return;
+    if (voter->as_contender.stopping_word != 0 && !ask->is_stopping)
+        voter->ask_sent_ns = 0;
+    voter->as_contender.stopping_word = ask->is_stopping ? sl_view_word(e->view, id) : 0;
+}
+
 struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
 {
     const struct sl_lease *lease = e->lease;
@@ -571,6 +582,8 @@ struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
         const uint32_t index = (uint32_t)(voter - lease->voters);
         sl_insert_sorted(valid_ns, index, voter->valid_ns[group]);
         votes.own += voter->valid_ns[group] > lease->now_ns;
+        if (sl_contender_has_departed(e, &voter->as_contender))
+            continue;
         const bool declines = voter->refuses_list || withholds_vote(&voter->grant, group);
         votes.willing |= (uint32_t)(!declines && has_voted_recently(lease, voter)) << index;
         if (declines && lease->now_ns - voter->last_reply_ns <= 2 * lease->duration_ns)

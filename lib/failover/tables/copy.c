@@ -81,7 +81,7 @@ bool sl_copy_has_seen_entry(const struct sl_table *table, const struct sl_table_
 {
     for (const struct sl_note *note = table->notes; note < table->notes + SL_TABLE_NOTES_MAX;
          note++) {
-        if (op->id <= note->swept_id && sl_history_covers(&note->history, op->dot))
+        if (sl_note_covers(note, op->id, op->dot))
             return true;
     }
     return sl_history_covers(&table->history, op->dot);

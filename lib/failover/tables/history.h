@@ -31,6 +31,11 @@ static inline bool sl_history_is_partial(const struct sl_history *history)
 /* Return true if the history includes the dot, as every history does the zero dot. */
 bool sl_history_covers(const struct sl_history *history, struct sl_dot dot);
 
+static inline bool sl_note_covers(const struct sl_note *note, uint64_t id, struct sl_dot dot)
+{
+    return id <= note->swept_id && sl_history_covers(&note->history, dot);
+}
+
 /* Return true if the other copy has no entry that the first has never seen. */
 bool sl_history_has_seen(const struct sl_history *history, const struct sl_history *other);
 

@@ -138,12 +138,7 @@ uint8_t *sl_peer_begin_frame(struct sl_engine *e, const struct sl_table_peer *pe
         return NULL;
     *tx = sl_bulk_tx_push(e, slot, 0);
     tx->frame_bytes = SL_FRAME_BYTES;
-    /* A member that has announced its leave keeps its address and its pair key until it stops. */
-    const bool is_leaving = sl_word_status(word) == SL_LEFT && peer->report.run != 0 &&
-                            peer->generation == sl_word_generation(word);
-    if (is_leaving) {
-        tx->to_id = peer->id;
-    } else if (!sl_bulk_tx_may_push(e, tx)) {
+    if (!sl_bulk_tx_may_push(e, tx)) {
         if (sl_word_is_live(word))
             sl_bulk_greet_peer(e, slot);
         return NULL;
@@ -199,10 +194,9 @@ void sl_peer_send_report(struct sl_engine *e, struct sl_table *table, struct sl_
     schedule_next_report(e, table, peer);
     report->table_id = table->contents.id;
     report->flags |= (table->term_state != SL_TERM_CLOSED ? SL_REPORT_OWNER : 0) |
-                     (e->phase >= SL_PHASE_LEAVING ? SL_REPORT_LEAVING : 0) |
+                     (e->tables->is_stopping ? SL_REPORT_LEAVING : 0) |
                      (peer->confirmed_ns < peer->news_ns ? SL_REPORT_WANTS_REPLY : 0) |
-                     (table->lacks_space ? SL_REPORT_NO_SPACE : 0) |
-                     (table->subscribers.has_report_flag ? SL_REPORT_CHECKPOINT : 0);
+                     (table->lacks_space ? SL_REPORT_NO_SPACE : 0);
     report->run = table->run;
     report->time_ns = peer->reported_ns;
     report->echoed_run = peer->report.run;
@@ -214,8 +208,7 @@ void sl_peer_send_report(struct sl_engine *e, struct sl_table *table, struct sl_
     report->history = table->history;
 
     struct sl_bulk_tx tx;
-    const uint32_t bytes = SL_HEADER_BYTES + SL_TABLE_REPORT_HEAD_BYTES +
-                           table->history.count * SL_DOT_BYTES + report->buffered_bytes;
+    const uint32_t bytes = SL_HEADER_BYTES + sl_table_report_bytes(report);
     uint8_t *record =
         sl_budget_admit_bulk_ack(e, payer_id, bytes) ? sl_peer_begin_frame(e, peer, &tx) : NULL;
     if (record == NULL)
@@ -309,10 +302,9 @@ static struct sl_table_peer *choose_copy_source(const struct sl_engine *e, struc
     return best != NULL ? best : current;
 }
 
-/* A copy that is about to end must not acknowledge anything. */
 struct sl_table_peer *sl_peers_choose_source(const struct sl_engine *e, struct sl_table *table)
 {
-    if (table->term_state == SL_TERM_CLOSING || e->phase >= SL_PHASE_LEAVING)
+    if (table->term_state >= SL_TERM_ENDED)
         return NULL;
     return table->term_state == SL_TERM_OPEN ? choose_merge_source(e, table)
                                              : choose_copy_source(e, table);

@@ -62,8 +62,27 @@ static void schedule_report(struct sl_engine *e, struct sl_table *table)
     sl_peer_expedite_ack(e, table, receiver->source);
 }
 
-void sl_receiver_fill_report(struct sl_receiver *receiver, struct sl_table_report *report)
+/* Return the note that spares a merge the most. Omitting a run only makes it send more. */
+static struct sl_note choose_note(const struct sl_table *table, const struct sl_history *source)
 {
+    struct sl_note best = {};
+    for (const struct sl_note *note = table->notes; note < table->notes + SL_TABLE_NOTES_MAX;
+         note++) {
+        if (note->swept_id > best.swept_id &&
+            sl_history_covers(source, sl_history_position(&note->history)))
+            best = *note;
+    }
+    while (best.history.count > SL_REPORT_NOTE_RUNS_MAX)
+        sl_history_forget_oldest(&best.history, NULL, 0);
+    return best;
+}
+
+void sl_receiver_fill_report(struct sl_table *table, struct sl_table_report *report)
+{
+    struct sl_receiver *receiver = &table->receiver;
+    if (receiver->kind == SL_TRANSFER_MERGE && receiver->end == 0)
+        report->note = choose_note(table, &receiver->source->report.history);
+    report->barrier = receiver->barrier;
     report->flags |= receiver->kind == SL_TRANSFER_MERGE ? SL_REPORT_MERGES : 0;
     report->inbound_id = receiver->id;
     report->next_frame = receiver->next;
@@ -144,6 +163,8 @@ static void release_frame(struct sl_engine *e, struct sl_table *table)
     *bytes = 0;
     receiver->applied_ops = 0;
     receiver->progress_ns = e->now_ns;
+    if (receiver->kind == SL_TRANSFER_MERGE)
+        table->refilled_ns = e->now_ns;
     schedule_report(e, table);
 }
 

@@ -22,6 +22,6 @@ void sl_receiver_handle_data(struct sl_engine *e, struct sl_table *table,
 void sl_receiver_run(struct sl_engine *e, struct sl_table *table);
 
 /* Add the request and its acknowledgments to a report for the source. */
-void sl_receiver_fill_report(struct sl_receiver *receiver, struct sl_table_report *report);
+void sl_receiver_fill_report(struct sl_table *table, struct sl_table_report *report);
 
 __END_DECLS

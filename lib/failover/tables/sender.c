@@ -22,6 +22,8 @@
 #define PAUSE_DECAY         32
 /* A copy that has lacked a change for this long is behind. */
 #define BEHIND_NS           SL_SECOND_NS
+/* A replay is a refill if its backlog exceeds what the limit carries in this part of a second. */
+#define SHORT_REPLAY_SHARE  2
 /* Losses in a row of one large frame, while reports pass, that indicate a path with a small MTU. */
 #define MTU_MISSES          8
 #define AUDIT_INTERVAL_NS   SL_SECOND_NS
@@ -101,6 +103,7 @@ static void accept_request(struct sl_engine *e, struct sl_table *table, struct s
     *sender = (struct sl_sender){
         .id = peer->report.inbound_id,
         .buffer = sender->buffer,
+        .omitted = peer->report.note,
         .first_version = sl_history_position(&table->history).version,
         .audited = UINT64_MAX,
         .progress_ns = e->now_ns,
@@ -139,10 +142,21 @@ static void record_progress(struct sl_engine *e, struct sl_sender *sender)
     const uint64_t pause_ns = SL_MIN(e->now_ns - sender->progress_ns, PAUSE_NS_MAX);
     sender->pause_ns = SL_MAX(sender->pause_ns, pause_ns) - pause_ns / PAUSE_DECAY;
     sender->progress_ns = e->now_ns;
-    e->tables->progress_ns = e->now_ns;
     sender->misses = 0;
     if (sender->buffer.base >= sender->sweep_frames)
         sender->sweep_frames = 0;
+}
+
+/* A standby that merely keeps pace with the writes is never done, and neither is a full one. */
+static bool is_being_refilled(struct sl_engine *e, const struct sl_table *table,
+                              const struct sl_table_peer *peer)
+{
+    const enum sl_copy_state state = sl_sender_classify(e, table, peer);
+    if (peer->report.flags & (SL_REPORT_NO_SPACE | SL_REPORT_LEAVING))
+        return false;
+    return state == SL_COPY_INCOMPLETE ||
+           (state == SL_COPY_BEHIND &&
+            (table->term_state != SL_TERM_OPEN || is_out_of_step(e, table, peer->sender.cursor)));
 }
 
 void sl_sender_handle_report(struct sl_engine *e, struct sl_table *table,
@@ -162,6 +176,8 @@ void sl_sender_handle_report(struct sl_engine *e, struct sl_table *table,
         sl_peer_announce(e, table, peer);
     } else if (sender->buffer.base != base) {
         record_progress(e, sender);
+        if (is_being_refilled(e, table, peer))
+            table->refilled_ns = e->now_ns;
     }
 }
 
@@ -189,6 +205,18 @@ enum sl_copy_state sl_sender_classify(const struct sl_engine *e, const struct sl
         sl_history_position(&peer->report.history).version < sender->first_version)
         return SL_COPY_INCOMPLETE;
     return sl_sender_lag_ns(e, table, sender) > BEHIND_NS ? SL_COPY_BEHIND : SL_COPY_VERIFIED;
+}
+
+bool sl_sender_is_short_replay(struct sl_engine *e, const struct sl_table *table,
+                               const struct sl_table_peer *peer)
+{
+    const struct sl_sender *sender = &peer->sender;
+    uint64_t cursor = sender->cursor;
+    if (!sl_sender_is_replaying(sender) &&
+        (carries_changes(sender) ||
+         !sl_backlog_find(&table->backlog, sl_history_position(&peer->report.history), &cursor)))
+        return false;
+    return table->backlog.head - cursor <= sl_budget_bulk_rate(e) / SHORT_REPLAY_SHARE;
 }
 
 /* ---- Backpressure ---- */
@@ -295,8 +323,9 @@ static bool append_entry(const struct sl_engine *e, struct sl_table_peer *peer,
                          struct sl_op_writer *writer, const struct sl_table_entry *entry)
 {
     struct sl_sender *sender = &peer->sender;
-    if (sender->kind == SL_TRANSFER_MERGE &&
-        sl_history_covers(&peer->report.history, sl_table_entry_dot(entry)))
+    const struct sl_dot dot = sl_table_entry_dot(entry);
+    if (sender->kind == SL_TRANSFER_MERGE && (sl_note_covers(&sender->omitted, entry->id, dot) ||
+                                              sl_history_covers(&peer->report.history, dot)))
         return true;
     const struct sl_table_op op = sl_table_entry_to_op(entry, sl_table_now_ms(e));
     if (!sl_table_op_write(writer, &op))

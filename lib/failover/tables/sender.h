@@ -28,6 +28,10 @@ static inline bool sl_sender_is_replaying(const struct sl_sender *sender)
     return sender->kind == SL_TRANSFER_REPLAY && sender->sweep_frames == 0;
 }
 
+/* Return true if the peer needs only the latest changes, as a whole copy does after a takeover. */
+bool sl_sender_is_short_replay(struct sl_engine *e, const struct sl_table *table,
+                               const struct sl_table_peer *peer);
+
 /* Return the age of the oldest change that the receiver has not applied, or 0. */
 uint64_t sl_sender_lag_ns(const struct sl_engine *e, const struct sl_table *table,
                           const struct sl_sender *sender);

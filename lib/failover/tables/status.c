@@ -154,11 +154,18 @@ static struct sl_table_copy describe_peer(const struct sl_engine *e, const struc
     return copy;
 }
 
+static bool is_able_to_acknowledge(struct sl_engine *e, const struct sl_table *table,
+                                   const struct sl_table_peer *peer, enum sl_copy_state state)
+{
+    return state == SL_COPY_VERIFIED || state == SL_COPY_BEHIND ||
+           (state == SL_COPY_INCOMPLETE && sl_sender_is_short_replay(e, table, peer));
+}
+
 /* Return true if the state of any standby's copy has changed. */
 static bool publish_peers(struct sl_engine *e, struct sl_table *table)
 {
     uint64_t acknowledged = 0;
-    bool has_changed = false;
+    bool has_changed = false, has_standby = false;
     SL_FOR_EACH_PEER (peer, table) {
         const size_t i = (size_t)(peer - table->peers);
         const bool is_present = sl_peer_is_present(e, table, peer);
@@ -168,12 +175,14 @@ static bool publish_peers(struct sl_engine *e, struct sl_table *table)
         if (table->term_state == SL_TERM_CLOSED)
             copy = (struct sl_table_copy){.state = SL_COPY_UNKNOWN};
         has_changed |= copy.state != table->status.copies[i].state;
+        has_standby |= is_able_to_acknowledge(e, table, peer, (enum sl_copy_state)copy.state);
         acknowledged = SL_MAX(acknowledged, copy.acknowledged);
         publish_copy(&table->status.copies[i], copy);
         sl_table_publish(&table->quotas[i].max_keys, is_present ? peer->report.max_keys : 0);
         sl_table_publish(&table->quotas[i].max_bytes, is_present ? peer->report.max_bytes : 0);
     }
     sl_table_publish(&table->status.acknowledged, acknowledged);
+    __atomic_store_n(&table->can_acknowledge, has_standby, __ATOMIC_RELEASE);
     return has_changed;
 }
 
@@ -256,16 +265,19 @@ void sl_table_read_status(const struct sl_table *table, struct sl_table_status *
     out->bytes = __atomic_load_n(&table->contents.bytes, __ATOMIC_RELAXED);
 }
 
-int sl_table_check_sync(const struct sl_table_status *status, uint64_t term, uint64_t version)
+bool sl_table_can_acknowledge(const struct sl_table *table)
 {
-    uint32_t running = 0; /* the owner's own copy is never unknown */
-    for (uint32_t i = 0; i < SL_GROUP_CANDIDATES_MAX; i++)
-        running += status->copies[i].state != SL_COPY_UNKNOWN;
+    return __atomic_load_n(&table->can_acknowledge, __ATOMIC_ACQUIRE);
+}
+
+int sl_table_check_sync(const struct sl_table_status *status, bool can_acknowledge, uint64_t term,
+                        uint64_t version)
+{
     if (term == 0 || term != status->term)
         return -ESTALE;
     if (status->acknowledged >= version)
         return 0;
-    return running > 1 ? -EINPROGRESS : -EHOSTDOWN;
+    return can_acknowledge ? -EINPROGRESS : -EHOSTDOWN;
 }
 
 void sl_engine_await_tables(const struct sl_engine *e, struct sl_wake *wake)
@@ -283,6 +295,7 @@ uint32_t sl_engine_list_tables(const struct sl_engine *e, struct sl_node_table o
         out[count].owner = (uint32_t)__atomic_load_n(&table->group_report->owner, __ATOMIC_RELAXED);
         load_fields(out[count].quotas, table->quotas, sizeof(table->quotas));
         sl_table_read_status(table, &out[count].status);
+        out[count].can_acknowledge = sl_table_can_acknowledge(table);
     }
     return count;
 }

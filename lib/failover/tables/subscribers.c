@@ -3,6 +3,11 @@
 
 #include "lib/failover/tables/peers.h"
 
+/* A subscription that has not been read for this long delays nothing, unless it takes part. */
+#define READER_IDLE_NS SL_SECOND_NS
+/* The interval at which the engine looks for the first read of a subscription. */
+#define UNREAD_POLL_NS (20 * SL_MILLISECOND_NS)
+
 /* ---- Notices ---- */
 
 /* The term comes last, so that no reader takes an earlier checkpoint for the end of a new term. */
@@ -32,9 +37,26 @@ struct sl_table_notice sl_subscribers_read_notice(const struct sl_table *table)
 
 /* ---- Checkpoints ---- */
 
-static bool has_participant(const struct sl_engine *e, const struct sl_table *table)
+static enum sl_readiness poll_checkpoint(const struct sl_engine *e, const struct sl_table *table,
+                                         uint64_t asked_ns)
 {
-    return sl_watches_find_confirmed(&e->watches, table->contents.id) != UINT64_MAX;
+    const uint64_t since_ns =
+        asked_ns != 0 ? asked_ns - SL_MIN(asked_ns, READER_IDLE_NS) : UINT64_MAX;
+    const struct sl_confirmations found =
+        sl_watches_find_confirmed(&e->watches, table->contents.id, since_ns);
+    if (found.of_participants < table->subscribers.notice.checkpoint)
+        return SL_READINESS_AWAITS_PARTICIPANT;
+    if (found.of_readers < table->subscribers.notice.checkpoint)
+        return SL_READINESS_AWAITS_READER;
+    return SL_MIN(found.of_participants, found.of_readers) != UINT64_MAX
+               ? SL_READINESS_CONFIRMED
+               : SL_READINESS_NO_SUBSCRIBER;
+}
+
+static bool has_subscriber(const struct sl_engine *e, const struct sl_table *table,
+                           uint64_t asked_ns)
+{
+    return poll_checkpoint(e, table, asked_ns) != SL_READINESS_NO_SUBSCRIBER;
 }
 
 static void request_checkpoint(struct sl_engine *e, struct sl_table *table)
@@ -45,82 +67,112 @@ static void request_checkpoint(struct sl_engine *e, struct sl_table *table)
     publish_notice(e, table, notice);
 }
 
-bool sl_subscribers_have_confirmed(const struct sl_engine *e, const struct sl_table *table)
+bool sl_subscribers_have_confirmed(const struct sl_engine *e, const struct sl_table *table,
+                                   uint64_t asked_ns)
 {
-    return sl_watches_find_confirmed(&e->watches, table->contents.id) >=
-           table->subscribers.notice.checkpoint;
+    return poll_checkpoint(e, table, asked_ns) >= SL_READINESS_CONFIRMED;
 }
 
 bool sl_subscribers_request_writes(struct sl_engine *e, struct sl_table *table)
 {
-    if (!has_participant(e, table))
+    if (!has_subscriber(e, table, e->now_ns))
         return false;
     request_checkpoint(e, table);
     return true;
 }
 
-bool sl_subscribers_poll_caught_up(struct sl_engine *e, struct sl_table *table)
+/* While the notice has a term, a checkpoint would ask for its last writes. */
+bool sl_subscribers_poll_caught_up(struct sl_engine *e, struct sl_table *table, uint64_t asked_ns)
 {
     const struct sl_table_subscribers *subscribers = &table->subscribers;
-    if (subscribers->notice.term != 0 || !has_participant(e, table))
-        return sl_subscribers_have_confirmed(e, table);
+    if (subscribers->notice.term != 0 || !has_subscriber(e, table, asked_ns))
+        return true;
     if (subscribers->notice.checkpoint == 0 ||
         !sl_dot_equals(subscribers->checkpoint_position, sl_history_position(&table->history)))
         request_checkpoint(e, table);
-    return sl_subscribers_have_confirmed(e, table);
+    return sl_subscribers_have_confirmed(e, table, asked_ns);
 }
 
-/* ---- Preparing the standbys ---- */
+/* ---- Barriers ---- */
 
-static bool is_unprepared_standby(const struct sl_table_peer *peer)
+void sl_subscribers_raise_barrier(struct sl_engine *e, struct sl_table *table)
 {
-    return !sl_peer_is_owner(peer) && peer->report.flags & SL_REPORT_CHECKPOINT;
+    struct sl_table_subscribers *subscribers = &table->subscribers;
+    subscribers->barrier = subscribers->barrier_count = subscribers->barrier_count % UINT32_MAX + 1;
+    sl_peers_announce(e, table);
 }
 
-static bool has_unprepared_standby(const struct sl_table *table)
+void sl_subscribers_lower_barrier(struct sl_engine *e, struct sl_table *table)
+{
+    if (table->subscribers.barrier != 0)
+        sl_peers_announce(e, table);
+    table->subscribers.barrier = 0;
+}
+
+enum sl_readiness sl_subscribers_readiness_of(const struct sl_table *table, uint32_t candidate)
+{
+    if (candidate == table->self)
+        return table->term_state != SL_TERM_OPEN ? table->subscribers.readiness
+                                                 : SL_READINESS_BEHIND;
+    const struct sl_table_report *report = &table->peers[candidate].report;
+    const bool is_answer = report->barrier != 0 && report->barrier == table->subscribers.barrier;
+    return is_answer || report->readiness == SL_READINESS_UNREAD
+               ? (enum sl_readiness)report->readiness
+               : SL_READINESS_BEHIND;
+}
+
+bool sl_subscribers_take_part_on_standby(const struct sl_table *table)
 {
     bool is_found = false;
-    SL_FOR_EACH_PEER (peer, table)
-        is_found |= is_unprepared_standby(peer);
+    for (uint32_t i = 0; i < table->candidate_count; i++) {
+        const enum sl_readiness readiness = sl_subscribers_readiness_of(table, i);
+        is_found |= readiness > SL_READINESS_UNREAD && readiness < SL_READINESS_NO_SUBSCRIBER;
+    }
     return is_found;
 }
 
-bool sl_subscribers_take_part(const struct sl_engine *e, const struct sl_table *table)
+/* Return true once this copy has all that the owner had when it raised its barrier. */
+static bool follow_barrier(struct sl_engine *e, struct sl_table *table)
 {
-    return has_participant(e, table) || has_unprepared_standby(table) ||
-           e->now_ns < table->subscribers.prepare_until_ns;
-}
-
-void sl_subscribers_prepare_standbys(struct sl_engine *e, struct sl_table *table)
-{
-    if (table->term_state != SL_TERM_OPEN || !has_unprepared_standby(table))
-        return;
-    table->subscribers.prepare_until_ns = e->now_ns + SL_SUBSCRIBERS_WAIT_NS;
-    sl_table_schedule(e, table, e->now_ns);
-}
-
-bool sl_subscribers_is_prepared(const struct sl_engine *e, const struct sl_table *table,
-                                uint32_t candidate)
-{
-    return !is_unprepared_standby(&table->peers[candidate]) ||
-           e->now_ns >= table->subscribers.prepare_until_ns;
-}
-
-/* Return true if this node has participants, unless they have done what the owner asks for. */
-static bool follow_preparation(struct sl_engine *e, struct sl_table *table)
-{
-    const struct sl_table_peer *source = table->receiver.source;
-    const bool is_asked =
-        source != NULL && sl_peer_is_owner(source) && source->report.flags & SL_REPORT_CHECKPOINT;
-    if (is_asked && !table->subscribers.is_asked)
-        request_checkpoint(e, table);
-    table->subscribers.is_asked = is_asked;
-    if (!is_asked)
-        return has_participant(e, table);
-    if (sl_subscribers_have_confirmed(e, table))
+    struct sl_receiver *receiver = &table->receiver;
+    struct sl_table_peer *source = receiver->source;
+    if (source == NULL || table->term_state != SL_TERM_CLOSED)
         return false;
-    sl_table_schedule(e, table, e->now_ns + SL_SUBSCRIBERS_POLL_NS);
+    const uint32_t barrier = sl_peer_is_owner(source) ? source->report.barrier : 0;
+    if (barrier != receiver->barrier) {
+        receiver->barrier = barrier;
+        receiver->barrier_position = sl_history_position(&source->report.history);
+        receiver->reached_ns = 0;
+        receiver->has_checkpoint = false;
+        sl_peer_announce(e, table, source);
+    }
+    if (barrier == 0 || sl_history_is_partial(&table->history) ||
+        !sl_history_covers(&table->history, receiver->barrier_position))
+        return false;
+    if (receiver->reached_ns == 0)
+        receiver->reached_ns = e->now_ns;
     return true;
+}
+
+static enum sl_readiness find_readiness(struct sl_engine *e, struct sl_table *table)
+{
+    struct sl_receiver *receiver = &table->receiver;
+    const bool has_reached = follow_barrier(e, table);
+    if (table->term_state != SL_TERM_OPEN &&
+        sl_watches_have_unread(&e->watches, table->contents.id)) {
+        sl_table_schedule(e, table, e->now_ns + UNREAD_POLL_NS);
+        return SL_READINESS_UNREAD;
+    }
+    if (!has_reached)
+        return SL_READINESS_BEHIND;
+    if (!receiver->has_checkpoint && has_subscriber(e, table, receiver->reached_ns)) {
+        request_checkpoint(e, table);
+        receiver->has_checkpoint = true;
+    }
+    const enum sl_readiness readiness = poll_checkpoint(e, table, receiver->reached_ns);
+    if (readiness < SL_READINESS_CONFIRMED)
+        sl_table_schedule(e, table, e->now_ns + SL_SUBSCRIBERS_POLL_NS);
+    return readiness;
 }
 
 void sl_subscribers_update(struct sl_engine *e, struct sl_table *table, bool is_verified)
@@ -129,15 +181,14 @@ void sl_subscribers_update(struct sl_engine *e, struct sl_table *table, bool is_
     struct sl_table_notice notice = subscribers->notice;
     notice.is_complete |= is_verified;
     notice.term = table->term_state != SL_TERM_CLOSED ? table->term : 0;
-    if (notice.term != subscribers->notice.term) {
-        notice.checkpoint = subscribers->prepare_until_ns = 0;
-        subscribers->is_asked = false;
-    }
+    if (notice.term != subscribers->notice.term)
+        notice.checkpoint = 0;
     publish_notice(e, table, notice);
 
-    const bool has_flag =
-        notice.term != 0 ? e->now_ns < subscribers->prepare_until_ns : follow_preparation(e, table);
-    if (has_flag != subscribers->has_report_flag)
-        sl_peers_announce(e, table);
-    subscribers->has_report_flag = has_flag;
+    const enum sl_readiness readiness = find_readiness(e, table);
+    if (readiness == subscribers->readiness)
+        return;
+    subscribers->readiness = readiness;
+    sl_peers_announce(e, table);
+    e->tables->copy_changed(e);
 }

@@ -13,12 +13,6 @@
 
 /* Time for another thread to enqueue a write after it has last seen the lease. */
 #define CLOSING_NS        (5 * SL_MILLISECOND_NS)
-/*
- * Time for the subscribers' last writes. A successor and a leave each wait for at least a second.
- */
-#define LAST_WRITES_NS    (750 * SL_MILLISECOND_NS)
-/* A transfer that delivers nothing for this long no longer delays a leave. */
-#define DELIVERY_IDLE_NS  (2 * SL_SECOND_NS)
 /* The backlog holds 1/N of a full table. A standby that lacks more is not much slower to sweep. */
 #define BACKLOG_SHARE     4
 /* It also holds the allowed lag and a window of frames, which a new owner may have to replay. */
@@ -133,30 +127,37 @@ void sl_table_open(struct sl_engine *e, struct sl_table *table, uint64_t term, b
     sl_table_publish(&table->status.term, table->term);
 }
 
-void sl_table_close(struct sl_engine *e, struct sl_table *table, bool is_planned)
+void sl_table_end_term(struct sl_engine *e, struct sl_table *table)
 {
     sl_table_publish(&table->status.term, 0);
     table->verified_ns = e->now_ns;
-    const bool awaits_writes = is_planned && sl_subscribers_request_writes(e, table);
-    enter_term_state(e, table,
-                     awaits_writes || e->tables->flush_writes != NULL ? SL_TERM_CLOSING
-                                                                      : SL_TERM_CLOSED);
+    enter_term_state(e, table, SL_TERM_ENDED);
 }
 
-static void continue_closing(struct sl_engine *e, struct sl_table *table)
+static void finish_closing(struct sl_engine *e, struct sl_table *table)
+{
+    enter_term_state(e, table, SL_TERM_CLOSED);
+    e->tables->copy_changed(e);
+}
+
+void sl_table_close(struct sl_engine *e, struct sl_table *table)
+{
+    SL_ASSERT(table->term_state == SL_TERM_ENDED);
+    table->term_state = SL_TERM_CLOSING;
+    sl_table_schedule(e, table, e->now_ns);
+    if (e->tables->flush_writes == NULL)
+        finish_closing(e, table);
+}
+
+static void flush_write_queues(struct sl_engine *e, struct sl_table *table)
 {
     const struct sl_tables *tables = e->tables;
-    const bool has_queues = tables->flush_writes != NULL;
-    if (e->now_ns < table->term_ns + LAST_WRITES_NS && !sl_subscribers_have_confirmed(e, table)) {
-        sl_table_schedule(e, table, e->now_ns + SL_SUBSCRIBERS_POLL_NS);
-    } else if (has_queues && e->now_ns < table->term_ns + CLOSING_NS) {
+    if (e->now_ns < table->term_ns + CLOSING_NS)
         sl_table_schedule(e, table, table->term_ns + CLOSING_NS);
-    } else if (has_queues && !tables->flush_writes(tables->flush_context, e, e->now_ns)) {
+    else if (!tables->flush_writes(tables->flush_context, e, e->now_ns))
         sl_table_schedule(e, table, e->now_ns + SL_MILLISECOND_NS);
-    } else {
-        enter_term_state(e, table, SL_TERM_CLOSED);
-        tables->copy_changed(e);
-    }
+    else
+        finish_closing(e, table);
 }
 
 /* ---- Other copies ---- */
@@ -174,74 +175,43 @@ bool sl_table_can_catch_up(struct sl_engine *e, struct sl_table *table, uint32_t
     return true;
 }
 
-static bool will_keep_copy(const struct sl_engine *e, const struct sl_table *table,
-                           const struct sl_table_peer *peer)
-{
-    return sl_peer_is_present(e, table, peer) && !sl_peer_is_leaving(peer);
-}
-
-/* Return true if another candidate has seen all of this copy, and is not about to stop. */
-static bool is_delivered(const struct sl_engine *e, const struct sl_table *table)
-{
-    bool is_seen = table->history.count == 0;
-    SL_FOR_EACH_PEER (peer, table) {
-        is_seen |= will_keep_copy(e, table, peer) &&
-                   sl_history_has_seen(&peer->report.history, &table->history);
-    }
-    return is_seen;
-}
-
-/* Under load, a report is outdated as it arrives, so the transfers count as well. */
+/* While this node writes, a report is outdated as it arrives, so the transfer counts as well. */
 static bool has_current_copy(const struct sl_engine *e, const struct sl_table *table,
                              const struct sl_table_peer *peer)
 {
     const bool is_source = peer == table->receiver.source && table->receiver.next != 0 &&
                            table->receiver.kind != SL_TRANSFER_MERGE;
-    return is_source || sl_history_has_seen(&peer->report.history, &table->history) ||
-           sl_sender_classify(e, table, peer) == SL_COPY_VERIFIED;
+    const bool keeps_up =
+        table->term_state == SL_TERM_OPEN && sl_sender_classify(e, table, peer) == SL_COPY_VERIFIED;
+    return sl_peer_is_running(e, table, peer) &&
+           (is_source || keeps_up || sl_history_has_seen(&peer->report.history, &table->history));
 }
 
 bool sl_table_has_only_copy(const struct sl_engine *e, const struct sl_table *table)
 {
     bool has_other = table->history.count == 0;
     SL_FOR_EACH_PEER (peer, table) {
-        const uint32_t slot = sl_view_find(e->view, peer->id, NULL);
-        has_other |= sl_peer_is_running(e, table, peer) && has_current_copy(e, table, peer) &&
-                     e->services[slot] != SL_SERVICE_MAINTENANCE;
+        has_other |= has_current_copy(e, table, peer) &&
+                     e->services[sl_view_find(e->view, peer->id, NULL)] != SL_SERVICE_MAINTENANCE;
     }
     return !has_other;
 }
 
-/* A candidate that has just started is a member before its first report arrives. */
-static bool has_taker(const struct sl_engine *e, const struct sl_table *table)
+bool sl_table_is_copied(const struct sl_engine *e, const struct sl_table *table, uint64_t since_ns)
 {
-    bool is_found = false;
-    SL_FOR_EACH_PEER (peer, table) {
-        is_found |= will_keep_copy(e, table, peer) ||
-                    sl_member_is_replica(e, sl_view_find(e->view, peer->id, NULL));
-    }
-    return is_found;
+    bool has_other = table->history.count == 0;
+    SL_FOR_EACH_PEER (peer, table)
+        has_other |= peer->confirmed_ns >= since_ns && has_current_copy(e, table, peer);
+    return has_other;
 }
 
-bool sl_tables_delay_leave(const struct sl_engine *e)
+void sl_tables_announce_stop(struct sl_engine *e)
 {
-    for (uint32_t i = 0; e->tables != NULL && i < e->tables->count; i++) {
-        const struct sl_table *table = &e->tables->all[i];
-        if (table->term_state != SL_TERM_CLOSED || (!is_delivered(e, table) && has_taker(e, table)))
-            return true;
-    }
-    return false;
-}
-
-bool sl_tables_are_delivering(const struct sl_engine *e, uint64_t started_ns)
-{
-    return e->now_ns - SL_MAX(started_ns, e->tables->progress_ns) < DELIVERY_IDLE_NS;
-}
-
-void sl_tables_announce_leave(struct sl_engine *e)
-{
-    for (uint32_t i = 0; e->tables != NULL && i < e->tables->count; i++)
-        sl_peers_announce(e, &e->tables->all[i]);
+    if (e->tables == NULL)
+        return;
+    e->tables->is_stopping = true;
+    SL_FOR_EACH_TABLE (table, e)
+        sl_peers_announce(e, table);
 }
 
 /* Without a position in the backlog, all keys count. */
@@ -285,9 +255,12 @@ static void send_report(struct sl_engine *e, struct sl_table *table, struct sl_t
         .outbound_id = peer->sender.id,
         .state = (uint8_t)peer->reported_state,
         .lag_ms = (uint32_t)lag_ms,
+        .readiness = (uint8_t)table->subscribers.readiness,
     };
     if (peer == table->receiver.source)
-        sl_receiver_fill_report(&table->receiver, &report);
+        sl_receiver_fill_report(table, &report);
+    if (table->term_state == SL_TERM_OPEN)
+        report.barrier = table->subscribers.barrier;
     sl_peer_send_report(e, table, peer, &report);
 }
 
@@ -328,7 +301,7 @@ static void run_table(struct sl_engine *e, struct sl_table *table)
 {
     table->due_ns = UINT64_MAX;
     if (table->term_state == SL_TERM_CLOSING)
-        continue_closing(e, table);
+        flush_write_queues(e, table);
     struct sl_table_peer *source = sl_peers_choose_source(e, table);
     if (source != table->receiver.source)
         sl_receiver_restart(e, table, source);
@@ -402,8 +375,12 @@ static void handle_report(struct sl_engine *e, struct sl_table *table, struct sl
                           const struct sl_table_report *report)
 {
     const bool is_new_run = report->run != peer->report.run;
+    const bool has_answered =
+        report->barrier != peer->report.barrier || report->readiness != peer->report.readiness;
     if (!sl_peer_record_report(e, table, peer, report))
         return;
+    if (has_answered)
+        e->tables->copy_changed(e);
     if (sl_table_clock_is_plausible(e, report->clock))
         sl_table_clock_advance(e, table, report->clock);
     if (is_new_run)

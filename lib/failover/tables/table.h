@@ -32,15 +32,15 @@ void sl_table_renew_run(struct sl_engine *e, struct sl_table *table);
  */
 void sl_table_open(struct sl_engine *e, struct sl_table *table, uint64_t term, bool is_planned);
 
-/*
- * End the term, after the subscribers' last writes if that is planned. The position is final once
- * sl_table_is_closing() is false.
- */
-void sl_table_close(struct sl_engine *e, struct sl_table *table, bool is_planned);
+/* End the term for the application, which can still write until sl_table_close(). */
+void sl_table_end_term(struct sl_engine *e, struct sl_table *table);
+
+/* The position is final once sl_table_is_closing() is false. */
+void sl_table_close(struct sl_engine *e, struct sl_table *table);
 
 static inline bool sl_table_is_closing(const struct sl_table *table)
 {
-    return table->term_state == SL_TERM_CLOSING;
+    return table->term_state >= SL_TERM_ENDED;
 }
 
 static inline struct sl_dot sl_table_position(const struct sl_table *table)
@@ -73,6 +73,21 @@ static inline bool sl_table_follows(const struct sl_table *table, uint32_t candi
 /* Return true unless a candidate that runs, and is not in maintenance, has a current copy. */
 bool sl_table_has_only_copy(const struct sl_engine *e, const struct sl_table *table);
 
+/*
+ * Return true if a candidate that runs has a current copy, and has answered a report that was sent
+ * since that time.
+ */
+bool sl_table_is_copied(const struct sl_engine *e, const struct sl_table *table, uint64_t since_ns);
+
+/* Return false if the candidate has reported that it has no space for the table. */
+static inline bool sl_table_fits_peer(const struct sl_table *table, uint32_t candidate)
+{
+    return !(table->peers[candidate].report.flags & SL_REPORT_NO_SPACE);
+}
+
+/* Tell the other candidates that this node's copies are about to end. */
+void sl_tables_announce_stop(struct sl_engine *e);
+
 /* ---- For the engine ---- */
 
 void sl_tables_handle_timer(struct sl_engine *e);
@@ -82,15 +97,6 @@ bool sl_tables_handle_frame(struct sl_engine *e, const struct sl_input *input);
 
 /* Liveness observer that updates the status of a candidate's copies. */
 void sl_tables_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
-
-/* Tell the other candidates that this node's copies are about to end. */
-void sl_tables_announce_leave(struct sl_engine *e);
-
-/* Return true if this node has changes that a running candidate lacks, and that no other has. */
-bool sl_tables_delay_leave(const struct sl_engine *e);
-
-/* Return true if the start of the leave, or the last progress of a transfer, is recent. */
-bool sl_tables_are_delivering(const struct sl_engine *e, uint64_t started_ns);
 
 /* Count the changes that no other candidate is known to have. This visits each one. */
 uint64_t sl_tables_count_unconfirmed(const struct sl_engine *e);

@@ -15,7 +15,8 @@ __BEGIN_DECLS
 enum sl_term_state {
     SL_TERM_CLOSED,
     SL_TERM_OPEN,
-    SL_TERM_CLOSING, /* the lease has ended, but writes may still be on their way to the engine */
+    SL_TERM_ENDED,   /* the lease has ended, but the application may make its last writes */
+    SL_TERM_CLOSING, /* writes may still be on their way to the engine */
 };
 
 /* What a transfer carries at present. */
@@ -34,6 +35,7 @@ struct sl_sender {
     uint64_t first_version; /* of the copy when the transfer began */
     uint64_t cursor;        /* the backlog offset of the next change */
     uint64_t swept_id;      /* the entries up to this ID have been sent */
+    struct sl_note omitted; /* from a merge, because an earlier transfer has delivered it */
     uint32_t sweep_frames;  /* the frames that the sweep took, or 0 once all of them are applied */
     uint32_t misses;   /* times in a row that the first unapplied frame was lost, but no report */
     uint64_t audited;  /* the cursor at the last audit */
@@ -69,12 +71,6 @@ struct sl_received_frames {
     uint8_t ops[SL_TRANSFER_FRAMES_MAX][SL_TABLE_DATA_BYTES_MAX];
 };
 
-/* What a transfer has delivered: the part of its source's history up to an ID. */
-struct sl_note {
-    struct sl_history history;
-    uint64_t swept_id;
-};
-
 /* The transfer to this node (receiver.h). A copy reads one source at a time. */
 struct sl_receiver {
     enum sl_transfer_kind kind;
@@ -88,6 +84,11 @@ struct sl_receiver {
     uint64_t evicted_id;       /* up to here, unswept entries have made way for the sweep */
     uint64_t progress_ns;      /* when the transfer began, or last applied something */
     uint64_t resume_ns;        /* after a lack of space, when to begin again, or else 0 */
+    /* The owner's latest barrier, and its position in the first report that had that. */
+    uint32_t barrier;
+    struct sl_dot barrier_position;
+    uint64_t reached_ns; /* when this copy had that position, or 0 */
+    bool has_checkpoint; /* the subscribers have been asked since then */
 };
 
 /* What the subscribers have been told and asked (subscribers.h). */
@@ -95,9 +96,8 @@ struct sl_table_subscribers {
     struct sl_table_notice notice; /* any thread may load its fields */
     uint64_t checkpoint_count;
     struct sl_dot checkpoint_position; /* of the copy, at the latest checkpoint */
-    uint64_t prepare_until_ns;         /* until when this owner waits for those of its standbys */
-    bool is_asked;                     /* the owner's latest report had SL_REPORT_CHECKPOINT */
-    bool has_report_flag;              /* this node's reports have it */
+    uint32_t barrier, barrier_count; /* as the owner: the one that is raised, or 0, and the last */
+    enum sl_readiness readiness;     /* as a standby */
 };
 
 /* Unfinished transfers that a copy remembers. Forgetting one can only revive deleted keys. */
@@ -136,6 +136,7 @@ struct sl_table {
     int64_t background_bytes; /* what merges and expiry may add beyond that limit */
     uint32_t expiry_chain;    /* progress of the search for expired keys */
     uint64_t expiry_ns;
+    uint64_t refilled_ns;  /* when a copy that lacked much of another last gained on it */
     uint64_t completed_ns; /* when sl_owner_complete_version() last made a change */
 
     /* Evidence for the status (status.h). */
@@ -143,7 +144,8 @@ struct sl_table {
     uint64_t verified_ns; /* when it was last known to lack nothing, or 0 */
     bool is_best_whole;   /* it is not verified, but should take over before a partial one */
 
-    /* Any thread may load the fields of these two. */
+    /* Any thread may load these. */
+    bool can_acknowledge; /* see sl_table_can_acknowledge() */
     struct sl_table_status status;
     struct sl_table_quota quotas[SL_GROUP_CANDIDATES_MAX];
 };
@@ -161,7 +163,7 @@ struct sl_tables {
 
     uint32_t first_index; /* the table that runs first, which rotates */
     uint64_t turn;        /* the virtual time of the senders' weighted fair queuing */
-    uint64_t progress_ns; /* when another candidate last applied a frame */
+    bool is_stopping;     /* this node's copies are about to end */
 };
 
 #define SL_FOR_EACH_TABLE(table, e)                                                                \

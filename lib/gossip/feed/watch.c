@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/bytes.h"
+#include "lib/base/macros.h"
 
 static_assert(sizeof(struct sl_queued_change) <= SL_BROADCAST_MESSAGE_BYTES_MAX,
               "a change must fit in the ring");
@@ -66,9 +67,9 @@ uint32_t sl_watch_pack_change(struct sl_queued_change *queued, enum sl_change_ty
 }
 
 /* Return the next open watch in *mask and clear its bit, or return NULL after the last. */
-static const struct sl_watch *pop_watch(const struct sl_watches *watches, uint32_t *mask)
+static struct sl_watch *pop_watch(const struct sl_watches *watches, uint32_t *mask)
 {
-    const struct sl_watch *watch = NULL;
+    struct sl_watch *watch = NULL;
     for (; watch == NULL && *mask != 0; *mask &= *mask - 1)
         watch = __atomic_load_n(&watches->all[__builtin_ctz(*mask)], __ATOMIC_ACQUIRE);
     return watch;
@@ -106,14 +107,40 @@ void sl_watches_publish_notice(const struct sl_watches *watches, uint64_t table_
     }
 }
 
-uint64_t sl_watches_find_confirmed(const struct sl_watches *watches, uint64_t table_id)
+struct sl_confirmations sl_watches_find_confirmed(const struct sl_watches *watches,
+                                                  uint64_t table_id, uint64_t since_ns)
 {
-    uint64_t least = UINT64_MAX;
+    struct sl_confirmations least = {UINT64_MAX, UINT64_MAX};
     uint32_t mask = __atomic_load_n(&watches->open_mask, __ATOMIC_ACQUIRE);
     for (const struct sl_watch *watch; (watch = pop_watch(watches, &mask)) != NULL;) {
+        if (!follows_table(watch, table_id))
+            continue;
         const uint64_t confirmed = __atomic_load_n(&watch->confirmed, __ATOMIC_ACQUIRE);
-        if (follows_table(watch, table_id) && watch->config.joins_handovers && confirmed < least)
-            least = confirmed;
+        const uint64_t read_ns = __atomic_load_n(&watch->read_ns, __ATOMIC_RELAXED);
+        if (watch->config.role == SL_WATCH_PARTICIPANT)
+            least.of_participants = SL_MIN(least.of_participants, confirmed);
+        else if (watch->config.role == SL_WATCH_READER && read_ns > since_ns)
+            least.of_readers = SL_MIN(least.of_readers, confirmed);
     }
     return least;
+}
+
+bool sl_watches_have_unread(const struct sl_watches *watches, uint64_t table_id)
+{
+    uint32_t mask = __atomic_load_n(&watches->open_mask, __ATOMIC_ACQUIRE);
+    for (const struct sl_watch *watch; (watch = pop_watch(watches, &mask)) != NULL;) {
+        if (follows_table(watch, table_id) && watch->config.role != SL_WATCH_PASSIVE &&
+            __atomic_load_n(&watch->reader, __ATOMIC_ACQUIRE) == NULL)
+            return true;
+    }
+    return false;
+}
+
+void sl_watches_excuse_thread(const struct sl_watches *watches)
+{
+    uint32_t mask = __atomic_load_n(&watches->open_mask, __ATOMIC_ACQUIRE);
+    for (struct sl_watch *watch; (watch = pop_watch(watches, &mask)) != NULL;) {
+        if (__atomic_load_n(&watch->reader, __ATOMIC_ACQUIRE) == __builtin_thread_pointer())
+            __atomic_store_n(&watch->read_ns, 0, __ATOMIC_RELAXED);
+    }
 }

@@ -46,13 +46,25 @@ struct sl_watch {
     struct sl_watch_config config; /* constant while the watch is open */
     struct sl_event_cursor cursor; /* read position */
     struct sl_broadcast *ring;
-    uint64_t confirmed; /* the latest checkpoint; written by the reader, and read by the engine */
+    /* Written by the reader, and read by the engine. */
+    uint64_t confirmed; /* the latest checkpoint */
+    uint64_t read_ns;   /* of the latest read, or 0 if none is expected soon */
+    const void *reader; /* identifies the thread of that read, or NULL before the first */
 };
 
 /* Start recording matching changes. Return false if SL_WATCHES_MAX watches are open. */
 bool sl_watch_open(struct sl_watches *watches, struct sl_watch *watch);
 /* Unregister a watch. Wait for an RCU grace period before freeing it. */
 void sl_watch_close(struct sl_watches *watches, const struct sl_watch *watch);
+
+static inline void sl_watch_record_read(struct sl_watch *watch, uint64_t now_ns)
+{
+    __atomic_store_n(&watch->read_ns, now_ns, __ATOMIC_RELAXED);
+    __atomic_store_n(&watch->reader, __builtin_thread_pointer(), __ATOMIC_RELEASE);
+}
+
+/* Expect no read of the watches that this thread has last read, because it is about to block. */
+void sl_watches_excuse_thread(const struct sl_watches *watches);
 
 /* Return true if the key matches the query. Empty keys are internal and never match. */
 bool sl_kv_query_matches(const struct sl_kv_query *query, uint64_t originator_id, const char *key,
@@ -69,8 +81,17 @@ void sl_watches_publish_change(const struct sl_watches *watches, enum sl_change_
 void sl_watches_publish_notice(const struct sl_watches *watches, uint64_t table_id,
                                const struct sl_table_notice *notice);
 
-/* Return the latest checkpoint that all of a table's participants have confirmed, or UINT64_MAX if
- * it has none. */
-uint64_t sl_watches_find_confirmed(const struct sl_watches *watches, uint64_t table_id);
+/* The latest checkpoint that all of a table's subscribers of a role have confirmed, or UINT64_MAX.
+ */
+struct sl_confirmations {
+    uint64_t of_participants, of_readers;
+};
+
+/* A reader counts only if it has read after `since_ns`. */
+struct sl_confirmations sl_watches_find_confirmed(const struct sl_watches *watches,
+                                                  uint64_t table_id, uint64_t since_ns);
+
+/* Return true if a subscription of the table that is not passive has never been read. */
+bool sl_watches_have_unread(const struct sl_watches *watches, uint64_t table_id);
 
 __END_DECLS

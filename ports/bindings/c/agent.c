@@ -9,10 +9,12 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "lib/gossip/feed/watch.h"
 #include "lib/gossip/node/core.h"
 #include "lib/host/certificates.h"
 #include "lib/host/managed_pool.h"
 #include "lib/host/message.h"
+#include "lib/host/ownership.h"
 #include "lib/host/tables.h"
 #include "lib/libstarling/events.h"
 #include "lib/libstarling/subscription.h"
@@ -600,8 +602,11 @@ static int check_sync(struct sl_agent *agent, uint32_t group, uint64_t term, uin
     if (sl_guard_is_tripped(&agent->node->guard))
         return -ENOTRECOVERABLE;
     const int error = sl_table_get_status(agent->node, group, &status);
+    if (error != 0)
+        return error;
     *version = SL_MIN(*version, status.version);
-    return error != 0 ? error : sl_table_check_sync(&status, term, *version);
+    const struct sl_table *table = sl_ownership_table(agent->node->engine, group);
+    return sl_table_check_sync(&status, sl_table_can_acknowledge(table), term, *version);
 }
 
 int sl_agent_sync(struct sl_agent *agent, uint32_t group, uint64_t term, uint64_t version,
@@ -628,13 +633,19 @@ void sl_agent_stop(struct sl_agent *agent, int leave_ms)
     if (!is_valid_agent(agent) || !agent->has_thread)
         return;
     SL_NODE_LOCK(agent->node);
+    struct sl_engine *engine = agent->node->engine;
+    const uint64_t timeout_ns = (uint64_t)leave_ms * SL_MILLISECOND_NS;
+    sl_watches_excuse_thread(&engine->watches);
     /*
      * Announce a leave only if this node has joined. Before the join, the announcement could apply
      * to another node with the same name.
      */
     if (leave_ms != 0 && get_join_status(agent) == 0)
         (void)sl_node_leave(agent->node, 0);
-    while (agent->node->engine->phase == SL_PHASE_LEAVING &&
+    if (leave_ms > 0)
+        (void)sl_node_run_command(agent->node, 0, sl_engine_limit_leave, &timeout_ns,
+                                  sizeof(timeout_ns));
+    while (sl_engine_is_leaving(engine) && engine->phase != SL_PHASE_LEFT &&
            !sl_guard_is_tripped(&agent->node->guard) && await_state_change(agent, &deadline))
         continue;
     (void)run_command(agent->node, sl_message_flush, NULL, 0);

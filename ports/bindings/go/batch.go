@@ -172,8 +172,8 @@ type SubscriptionConfig struct {
 	// QueueBytes is the size of the queue, up to 1 GiB. A change takes about 48 bytes plus its key and
 	// value. The default is 8 bytes per key of the quota, from 2 to 64 MiB.
 	QueueBytes int
-	// Handovers makes a table's subscription take part in handovers, through ChangeTermEnding and
-	// ChangeCheckpoint.
+	// Handovers adds ChangeTermEnding and ChangeCheckpoint to a table's subscription. A move or drain to
+	// this node then fails unless Next is called in time. Without it, they only wait for a while.
 	Handovers bool
 }
 
@@ -284,8 +284,6 @@ func (s *Subscription) goChange(c *C.struct_sl_change, member string) Change {
 	case ChangeTermBegin:
 		C.sl_agent_wait_joined(s.node.agent, 0, nil) // its lock waits until the lease is published too
 		s.term = s.group.findTerm(c.term)
-	case ChangeTermEnding:
-		s.term.isEnding.Store(true)
 	}
 	if c.term != 0 {
 		change.Term = s.term

@@ -41,7 +41,6 @@ import (
 	"context"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 	"unsafe"
 )
@@ -330,11 +329,10 @@ func (g *Group) moveOutcome(op, to string) error {
 // Term is one uninterrupted period for which this node owns a group. Once it has ended, it never
 // resumes, even if the node gets the group back. Its methods are safe for concurrent use.
 type Term struct {
-	group    *Group
-	number   C.uint64_t
-	ctx      context.Context
-	cancel   context.CancelFunc
-	isEnding atomic.Bool // a subscriber may make its last writes, until the library refuses them
+	group  *Group
+	number C.uint64_t
+	ctx    context.Context
+	cancel context.CancelFunc
 
 	mu     sync.Mutex
 	synced chan struct{} // guarded by mu; nil unless a goroutine waits for a standby

@@ -172,6 +172,28 @@ func TestSubscriberMakesLastWritesInHandover(t *testing.T) {
 	wantErr(t, term.Set("late", nil), ErrTermEnded)
 }
 
+func TestReaderWithoutOptionsMakesLastWritesInHandover(t *testing.T) {
+	a, b, _ := startFailover(t, "t", nil)
+	own(t, a)
+	eventually(func() bool { return a.Status().Copies["b"].State == "verified" })
+	began := time.Now()
+	s, err := a.Subscribe(SubscriptionConfig{})
+	wantErr(t, err, nil)
+	term := awaitChange(t, s, ChangeTermBegin).Term
+	moved := make(chan error)
+	go func() { moved <- a.Move(ctx, "b") }()
+	<-term.Context().Done()
+	err = term.Set("last", nil)
+	if time.Since(began) < 500*time.Millisecond { // or else the host has stalled
+		wantErr(t, err, nil)
+	}
+	awaitChange(t, s, ChangeTermEnd)
+	wantErr(t, <-moved, nil)
+	own(t, b)
+	_, found := b.Get("last")
+	wantEqual(t, found, err == nil)
+}
+
 func TestClosingOwnersDeliverTheirBacklogWithSigning(t *testing.T) {
 	configure := func(c *Config) {
 		c.Settings = map[string]string{"state_bandwidth_limit": "100KB"}

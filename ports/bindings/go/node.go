@@ -193,17 +193,26 @@ func (n *Node) Resume() error {
 	return n.call("resume", func(*C.char) C.int { return C.sl_node_drain(n.node, 0, false) })
 }
 
-// Leave releases the node's groups, announces that it is leaving, and delivers its latest writes and
-// events, which typically takes a few hundred milliseconds. A backlog can take up to a minute, and the
-// only copy of a table as long as it needs. Leave then closes the node and its pools and subscriptions.
-// It is safe to call more than once.
+const (
+	maxLeaveTimeout  = 24 * time.Hour
+	leaveSlackMillis = 50 // lets the context end first
+)
+
+// Leave hands the node's groups over, announces that it is leaving, and delivers its latest writes and
+// events, which typically takes a few hundred milliseconds. A backlog can take up to a minute. The node
+// serves until a successor has its tables, or until shortly before the deadline of ctx. Leave then closes
+// the node and its pools and subscriptions. It is safe to call more than once.
 //
 // If ctx is done first, Leave closes the node immediately and returns an error that wraps ctx.Err().
 // The other members may then declare the node dead. Otherwise, Leave returns nil or [ErrUndelivered],
 // even if the node was already closed. On a closed node, lookups find nothing, and methods that return
 // an error, except Leave and Close, return [ErrClosed].
 func (n *Node) Leave(ctx context.Context) error {
-	shutDown := func() { go n.shutDown() }
+	timeoutMillis := C.int(-1)
+	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline).Abs() < maxLeaveTimeout {
+		timeoutMillis = C.int(time.Until(deadline).Abs().Milliseconds() + leaveSlackMillis)
+	}
+	shutDown := func() { go n.shutDown(timeoutMillis) }
 	if ctx.Err() == nil {
 		n.leaveOnce.Do(shutDown)
 		select {
@@ -235,9 +244,9 @@ func deliveryError(counters map[string]uint64) error {
 
 // shutDown leaves the cluster and destroys the agent. It can read n.agent without the mutex, because
 // nothing else changes that field after Start.
-func (n *Node) shutDown() {
+func (n *Node) shutDown(timeoutMillis C.int) {
 	defer close(n.closed)
-	C.sl_agent_stop(n.agent, -1)
+	C.sl_agent_stop(n.agent, timeoutMillis)
 	close(n.stopping)
 	<-n.eventsDone
 	n.closeGroups()

@@ -9,6 +9,7 @@ import "C"
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 )
@@ -111,14 +112,21 @@ func (t *Term) Delete(key string) error {
 
 // WriteBatch is like [Node.WriteBatch], but writes to the table. Only the owner expires values.
 func (t *Term) WriteBatch(writes []Write) (int, error) {
-	if err := t.checkTable("write"); err != nil && !t.isEnding.Load() {
-		return 0, err
+	ended := t.checkTable("write")
+	// Once the library has ended the term too, it accepts only the last writes of a planned handover.
+	if ended != nil && (t.group.tableID == 0 || t.sync(0, 0) != -C.ESTALE) {
+		return 0, ended
 	}
-	return t.group.node.writeBatch(writes, t.group.tableID, t.number)
+	count, err := t.group.node.writeBatch(writes, t.group.tableID, t.number)
+	if ended != nil && errors.Is(err, ErrClosed) {
+		err = ended
+	}
+	return count, err
 }
 
 // Sync waits until a standby has the writes so far, which then survive a crash of this node.
-// It returns [ErrNoStandby] as soon as no standby runs. To stay available, continue without one.
+// It returns [ErrNoStandby] as soon as no standby runs, or it is being refilled. To stay available,
+// continue without one.
 //
 // After an error, such as [ErrTermEnded], the next owner may or may not have the writes.
 func (t *Term) Sync(ctx context.Context) error {

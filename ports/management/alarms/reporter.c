@@ -12,7 +12,8 @@
 #include "ports/management/alarms/plane_watch.h"
 
 /* The logs-dropped alarm clears after this long without a dropped message. */
-#define LOG_LOST_NS (10 * SL_SECOND_NS)
+#define STOP_LOG_POLLS 5 /* between the messages of a leave that waits */
+#define LOG_LOST_NS    (10 * SL_SECOND_NS)
 
 /*
  * Raise state-throttled if key updates are delayed this long in several consecutive polls. A single
@@ -314,6 +315,12 @@ void sl_reporter_report_missing_tags(struct sl_reporter *reporter, const char *n
             names);
 }
 
+static void log_stop_wait(struct sl_reporter *reporter, const char *stops_once)
+{
+    if (stops_once[0] != '\0' && reporter->stop_polls++ % STOP_LOG_POLLS == 0)
+        SL_LOG(SL_LOG_NOTICE, "leaving: this node keeps running until %s", stops_once);
+}
+
 static void report_counters(struct sl_reporter *reporter, uint64_t now_ns)
 {
     struct sl_node_stats stats = {0};
@@ -326,6 +333,7 @@ static void report_counters(struct sl_reporter *reporter, uint64_t now_ns)
         check_isolation(reporter, &info, &stats);
         if (info.phase == SL_PHASE_JOINING && !reporter->has_no_peers && info.waits_for[0] != '\0')
             SL_LOG(SL_LOG_NOTICE, "joining: %s", info.waits_for);
+        log_stop_wait(reporter, info.stops_once);
         /*
          * Suppress the bandwidth-limited alarm during a join, which is expected to hit the limit.
          */

@@ -32,6 +32,7 @@ struct sl_reporter {
     struct sl_limit_watch limits;
     bool was_stalled;         /* the engine had stalled at the previous poll */
     uint32_t throttled_polls; /* consecutive polls in which key updates were throttled */
+    uint32_t stop_polls;      /* polls in which a leave was waiting */
     uint16_t key_id;          /* ID of the active cluster key, or 0 */
     bool all_peers_dead;      /* all other members are dead in this node's view */
     bool has_no_peers;        /* the view has no other live member */

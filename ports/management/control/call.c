@@ -133,7 +133,8 @@ static const char *default_error_text(int error)
         {EDQUOT,
          "the quota is used up: for this node, [protocol] max_kv_member_keys, max_kv_member_bytes, "
          "or max_events; for a table, table_max_keys or table_max_bytes"},
-        {EHOSTDOWN, "no standby is running, so only this node has the changes"},
+        {EHOSTDOWN,
+         "no standby is running, or it is being refilled, so only this node has the changes"},
         {EHOSTUNREACH, "that member is not alive"},
         {EILSEQ, "invalid name: expected UTF-8 without control characters"},
         {EINPROGRESS, "the previous change is still in progress; try again later"},

@@ -208,11 +208,12 @@ static int start_watch(struct sl_call *call)
     if (joins_handovers && !names_table(call))
         return sl_call_fail(call, EINVAL, "only a table has handovers; name one in 'table'");
     call->is_stream = true;
-    return sl_call_start_kv_watch(call,
-                                  &(struct sl_watch_config){.query = call->query,
-                                                            .is_table = names_table(call),
-                                                            .shows_reserved = true,
-                                                            .joins_handovers = joins_handovers});
+    return sl_call_start_kv_watch(call, &(struct sl_watch_config){.query = call->query,
+                                                                  .is_table = names_table(call),
+                                                                  .shows_reserved = true,
+                                                                  .role = joins_handovers
+                                                                              ? SL_WATCH_PARTICIPANT
+                                                                              : SL_WATCH_PASSIVE});
 }
 
 static int handle_watch(struct sl_call *call)
@@ -375,7 +376,7 @@ static int handle_sync(struct sl_call *call)
     call->node->await_tables(call->node->context);
     error = find_table(call, &table);
     if (error == 0)
-        error = sl_table_check_sync(&table.status, call->term, call->after);
+        error = sl_table_check_sync(&table.status, table.can_acknowledge, call->term, call->after);
     if (error == 0)
         return sl_call_set_result(call,
                                   json_pack("{s:I}", "acknowledged", (json_int_t)call->after));

@@ -4,9 +4,9 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/base/macros.h"
 #include "lib/gossip/node/core.h"
 #include "lib/gossip/rumor/transitives.h"
-#include "lib/base/macros.h"
 #include "lib/wire/record_prefix.h"
 
 #define BANNER_ID 1                  /* shared ID: a new banner replaces the old one */

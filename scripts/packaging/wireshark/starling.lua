@@ -150,7 +150,7 @@ field("table.wants_reply", "bool", "Wants a reply", 8, nil, 0x08)
 field("table.merges", "bool", "Requests a merge", 8, nil, 0x10)
 field("table.no_space", "bool", "No space", 8, nil, 0x20)
 field("table.ended", "bool", "Accepted transfer has ended", 8, nil, 0x40)
-field("table.checkpoint", "bool", "Checkpoint", 8, nil, 0x80)
+field("table.has_note", "bool", "Has a note", 8, nil, 0x80)
 field("table.wants_report", "bool", "Wants a report", 8, nil, 0x02)
 field("table.time", "uint64", "Time (ns)")
 field("table.echo", "bytes", "Echoed run and time")
@@ -161,7 +161,9 @@ field("table.transfer", "uint32", "Transfer", base.HEX)
 field("table.frame", "uint32", "Frame")
 field("table.accepted", "uint32", "Accepted transfer", base.HEX)
 field("table.lag", "uint32", "Recipient's lag (ms)")
-field("table.state", "uint8", "Recipient's state", base.DEC, COPY_STATES)
+field("table.state", "uint8", "Recipient's state", base.DEC, COPY_STATES, 0x0f)
+field("table.readiness", "uint8", "Readiness", base.DEC, nil, 0x70)
+field("table.barrier", "uint32", "Barrier")
 field("table.paths", "uint8", "Paths")
 field("table.runs", "uint8", "Runs in the history")
 field("table.origin", "bytes", "Origin, or clock")
@@ -656,7 +658,7 @@ end
 
 local function dissect_table_report(r)
     dissect_flags(r, "table.owner", "table.leaving", "table.wants_reply", "table.merges", "table.no_space", "table.ended",
-        "table.checkpoint")
+        "table.has_note")
     r:add("table.id", 8)
     r:add("log.run", 4)
     r:add("table.time", 8)
@@ -664,12 +666,20 @@ local function dissect_table_report(r)
     for _, name in ipairs({ "echo_delay", "max_keys", "max_bytes", "transfer", "frame", "accepted", "lag" }) do
         r:add("table." .. name, 4)
     end
-    r:add("table.state", 1)
+    local _, state = r:add("table.state", 1)
+    r.tree:add(f["table.readiness"], state)
     r:add("table.paths", 1)
     local count = r:add_uint("table.runs", 1)
     r:add("table.origin", 12)
     for _ = 1, count do
         dissect_dot(r)
+    end
+    r:add("table.barrier", state:uint() >= 0x80 and 4 or 0)
+    if r.range(1, 1):uint() >= 0x80 then
+        r:add("table.item", 8)
+        while r:remaining_bytes() > 0 do
+            dissect_dot(r)
+        end
     end
     r:add("table.buffered", r:remaining_bytes())
 end

@@ -352,6 +352,19 @@ TEST_F(WireSpec, TableRecordsMatchVectors)
     EXPECT_EQ(written(sl_table_report_write(out.data(), &report)),
               read_spec_vector("table-report"));
 
+    sl_table_report read;
+    report.barrier = 5;
+    report.readiness = SL_READINESS_CONFIRMED;
+    report.note = {{2, {{VERSION, 7}, {VERSION - 1, 8}}, {}}, 99};
+    const uint32_t report_bytes = sl_table_report_write(out.data(), &report);
+    EXPECT_EQ(report_bytes, sl_table_report_bytes(&report));
+    ASSERT_TRUE(sl_table_report_read(out.data(), report_bytes, &read));
+    EXPECT_EQ(std::tuple(read.barrier, read.readiness, read.state, read.flags),
+              std::tuple(5u, uint8_t{4}, uint8_t{0}, uint8_t{0}));
+    EXPECT_EQ(
+        std::tuple(read.note.swept_id, read.note.history.count, read.note.history.dots[1].run),
+        std::tuple(99u, 2u, 8u));
+
     const sl_table_op ops[] = {
         {{VERSION + 1, KESTREL_RUN}, {}, {}, "kv", 60000, 1, 1, SL_OP_SET, true},
         {{VERSION + 201, KESTREL_RUN}, {}, {0x0102030405060708}, "", 0, 0, 0, SL_OP_DELETE, false},
@@ -389,8 +402,8 @@ TEST_F(WireSpec, LeaseRecordsMatchVectors)
     const sl_group_ids groups = {1, {sl_group_id_from_config(&cluster, &vip)}};
     sl_group_bits first = {};
     sl_group_bits_add(&first, 0);
-    const sl_ask ask = {merlin, 0x1122334455667788, 3, 2, 1000, merlin + hobby, first, groups,
-                        false,  1800000000000000};
+    const sl_ask ask = {merlin, 0x1122334455667788, 3,    2, 1000, merlin + hobby, first, groups,
+                        false,  1800000000000000,   false};
     EXPECT_EQ(written(sl_ask_record_write(out.data(), &ask)), read_spec_vector("ask"));
     const sl_grant grant = {ask.instance_id,       3, 2,  0, 1,  {},
                             {{hobby, 400, first}}, 0, {}, 0, {}, 0};

@@ -137,7 +137,8 @@ static int await_move(struct sl_cli *cli, const char *group, const char *to)
             return sl_cli_fail(
                 cli, SL_CLI_REFUSED,
                 "'%s' is not eligible for group '%s': it is drained, has a fault, or "
-                "lacks votes; run `starling group` on that node to see which",
+                "lacks votes, or its program has not read the table; run `starling group` on that "
+                "node to see which",
                 to, group);
         if (sl_time_ns(CLOCK_MONOTONIC) > end_ns)
             return sl_cli_fail(

@@ -463,7 +463,7 @@ const struct sl_cli_command sl_cli_kv_sync = {
     .arguments = "",
     .summary = "Wait until a standby has all changes of a table",
     .help = "Run it on the owner of the table's group. It succeeds once a standby has the\n"
-            "changes made so far, and fails as soon as no standby is running.\n"
+            "changes made so far, and fails as soon as no standby can acknowledge.\n"
             "\n"
             "Options:\n" TABLE_HELP TERM_HELP,
     .examples = "  starling kv sync --table sessions\n",

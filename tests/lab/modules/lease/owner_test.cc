@@ -96,8 +96,10 @@ TEST_F(VipFailover, CandidateRaisesAlarmsWhileItCannotAcquireVip)
     for (const char *alarm : {"fence-failed", "voter-unreachable", "no-quorum", "unknown-member"})
         EXPECT_TRUE(node.await_alarm_cleared(alarm));
     EXPECT_TRUE(serves(1));
-    cluster[0]->process().signal(SIGTERM);
-    cluster[0]->expect_clean_exit();
+    for (size_t i : {1u, 0u}) { /* n1 would wait for its ineligible standby */
+        cluster[i]->process().signal(SIGTERM);
+        cluster[i]->expect_clean_exit();
+    }
     net().bash("rm -r \"$RUN/n1.state\"");
 }
 
@@ -577,6 +579,29 @@ TEST_F(VipFailover, TableCheckFailsOnlyForOnlyCopyOfKeys)
     ASSERT_TRUE(succeeds(0, {"resume"}));
     ASSERT_TRUE(succeeds(0, {"kv", "delete", "--table", "t", "k"}));
     EXPECT_TRUE(succeeds(0, check)) << "an empty table has nothing to lose";
+}
+
+TEST_F(VipFailover, StopThatGivesUpOnTableSaysWhyAndFails)
+{
+    group = "[failover]\nvoters = n1, n2, n3\nlease_duration = 4s\n"
+            "[group g]\ncandidates = n1, n2\ntable = t\n";
+    const auto succeeds = [&](const Process::Command &command) {
+        return await(command.front(),
+                     [&] { return cluster[0]->run_cli(command)->wait_exit() == 0; });
+    };
+    for (int i = 0; i < 3; i++)
+        add_node("udp", "");
+    ASSERT_TRUE(succeeds({"group", "move", "g", "n1"}));
+    on(2, "ip link set eth0 mtu 900"); /* this passes reports, but not the value */
+    ASSERT_TRUE(succeeds({"kv", "set", "--table", "t", "k", std::string(1000, 'v')}));
+    Process &daemon = cluster[0]->process();
+    daemon.signal(SIGTERM);
+    ASSERT_TRUE(await("n1 says what it waits for", [&] {
+        return daemon.err().contains("until another candidate has the table of group 'g'");
+    }));
+    daemon.signal(SIGTERM);
+    EXPECT_EQ(daemon.wait_exit(), 1);
+    EXPECT_TRUE(daemon.err().contains("before another candidate has received a table"));
 }
 
 TEST_F(VipFailover, TableKeepsSynchronizedKeysThroughCrashAndRestart)
