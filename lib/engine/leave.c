@@ -128,7 +128,7 @@ static int begin_leave(struct sl_engine *e, uint64_t now_ns, bool is_restart)
     leave->requested_ns = leave->resumed_ns = now_ns;
     leave->release_by_ns = leave->announce_by_ns = UINT64_MAX;
     leave->is_restart = is_restart;
-    sl_stop_begin(e);
+    sl_stop_begin(e, is_restart);
     continue_handover(e);
     return 0;
 }

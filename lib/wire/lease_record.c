@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/wire/lease_record.h"
 
-#define NEEDS_VOTE 0x02 /* ASK flag */
-#define STOPPING   0x04 /* ASK flag */
+#define NEEDS_VOTE 0x02 /* ASK flags */
+#define STOPPING   0x04
+#define RESTARTING 0x08
 #define HAS_ROLES  0x10 /* GRANT flag: a role count and the roles precede the holders */
 #define HAS_COPIES 0x40
 
@@ -49,7 +50,9 @@ bool sl_ask_record_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
     if (bytes < SL_ASK_BYTES || at[0] != SL_RECORD_ASK)
         return false;
     out->needs_vote = (at[1] & NEEDS_VOTE) != 0;
-    out->is_stopping = (at[1] & STOPPING) != 0;
+    out->intent = !(at[1] & STOPPING)  ? SL_INTENT_STAY
+                  : at[1] & RESTARTING ? SL_INTENT_RESTART
+                                       : SL_INTENT_STOP;
     out->voter_id = sl_be64_load(at + 4);
     out->instance_id = sl_be64_load(at + 12);
     out->number = sl_be32_load(at + 20);
@@ -75,7 +78,9 @@ uint32_t sl_ask_record_write(uint8_t *out, const struct sl_ask *ask)
     sl_be64_store(out + 48, ask->term);
     sl_be32_store(out + 56, 0);
     return write_head(out, SL_RECORD_ASK,
-                      (ask->needs_vote ? NEEDS_VOTE : 0) | (ask->is_stopping ? STOPPING : 0),
+                      (ask->needs_vote ? NEEDS_VOTE : 0) |
+                          (ask->intent != SL_INTENT_STAY ? STOPPING : 0) |
+                          (ask->intent == SL_INTENT_RESTART ? RESTARTING : 0),
                       SL_ASK_BYTES + write_ids(out + SL_ASK_BYTES, &ask->groups));
 }
 

@@ -57,6 +57,8 @@ struct sl_group_ids {
     struct sl_group_id all[SL_GROUPS_MAX];
 };
 
+enum sl_intent { SL_INTENT_STAY, SL_INTENT_STOP, SL_INTENT_RESTART };
+
 struct sl_ask {
     /* Member ID of the recipient, included so that the ASK cannot be replayed to another voter. */
     uint64_t voter_id;
@@ -69,7 +71,7 @@ struct sl_ask {
     struct sl_group_ids groups; /* sent only when the voter requests them */
     bool needs_vote; /* without this voter, too few would vote for the sender in some group */
     uint64_t term;   /* the highest that the sender has proposed or learned of */
-    bool is_stopping;
+    enum sl_intent intent;
 };
 
 #define SL_GRANT_SEND_GROUPS     0x02 /* the voter needs this instance's group IDs */

@@ -258,7 +258,7 @@ class VipLease : public testing::Test
                       {1, {Id(group)}},
                       false,
                       0,
-                      false};
+                      SL_INTENT_STAY};
         uint8_t record[SL_FRAME_BYTES];
         for (const char *voter : {"a", "b", "c"})
             ask.voters_hash += sl_node_member_id(a.node, voter);

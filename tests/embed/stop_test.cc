@@ -149,6 +149,59 @@ TEST_F(Stop, OwnerWaitsForStandbyThatIsRestarting)
     EXPECT_EQ(Status(e).keys, 10u);
 }
 
+TEST_F(Stop, OwnerWaitsForDrainedStandbyThatRestartsLater)
+{
+    BeginRefill();
+    Run(2000);
+    DropTableFrames();
+    Leave(d);
+    ASSERT_EQ(sl_group_set_blocker(e.node, network.now_ns, 0, SL_GROUP_BLOCKER_APPLICATION, true),
+              0);
+    ASSERT_EQ(Drain(e), 0);
+    Run(2000);
+    sl_engine_leave_for_restart(e.node->engine, network.now_ns, nullptr, 0);
+    EXPECT_EQ(AwaitExit(e) + Run(2000), 0u);
+    Heal();
+    e.Start({&a});
+    AwaitExit(d);
+    EXPECT_EQ(Status(e).keys, KEYS);
+}
+
+TEST_F(Stop, PairThatRestartsTogetherKeepsBothTables)
+{
+    AddOtherTable();
+    Start();
+    network.Run(6000);
+    sl_group_move(d.node, network.now_ns, 0, "d");
+    sl_group_move(e.node, network.now_ns, 1, "e");
+    Until([&] { return sl_group_term(d.node, 0) != 0 && sl_group_term(e.node, 1) != 0; });
+    Fill(d, 0, 10);
+    ASSERT_EQ(Write(e, SetWrite("k", "1"), 0, 1), 0);
+    Run(1000);
+    began_ns = network.now_ns;
+    for (Member *member : {&d, &e})
+        sl_engine_leave_for_restart(member->node->engine, network.now_ns, nullptr, 0);
+    Until([&] { return HasLeft(d) || HasLeft(e); });
+    Member &first = HasLeft(d) ? d : e, &second = HasLeft(d) ? e : d;
+    Reboot(first);
+    Until([&] { return HasLeft(second); });
+    EXPECT_EQ(Status(first).keys, 10u);
+    EXPECT_EQ(first.node->engine->tables->all[1].contents.key_count, 1u);
+}
+
+TEST_F(Stop, WritesOfSuccessorAreNotReportedAsUnconfirmed)
+{
+    Form();
+    Converge(d, e);
+    Leave(d);
+    for (unsigned i = 0; !HasLeft(d) && i < 900; i++, Run(1)) {
+        if (e.Serves())
+            Fill(e, i, i + 1);
+    }
+    EXPECT_TRUE(HasLeft(d));
+    EXPECT_EQ(d.node->engine->stats.leave_unconfirmed_changes, 0u);
+}
+
 TEST_F(Stop, VoterWaitsUntilRestartedOneVotes)
 {
     Form();

@@ -192,7 +192,7 @@ TEST_F(VipTerm, IsNotRaisedByMemberThatIsNoCandidate)
         start(*voter);
     Run(4100);
     const uint64_t forged = sl_engine_wall_us(a.node->engine) + HOUR_US;
-    sl_ask ask = {0, 0, 1, 1, 300, 0, {{0xff}}, {1, {}}, false, forged, false};
+    sl_ask ask = {0, 0, 1, 1, 300, 0, {{0xff}}, {1, {}}, false, forged, SL_INTENT_STAY};
     /* Each new instance frees the entry of the previous one, once its vote has expired. */
     for (const sl_group_config &group : {Group("x"), Group("x", 2), Group("y"), Group("z", 1)}) {
         ask.instance_id++;

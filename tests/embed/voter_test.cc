@@ -47,7 +47,7 @@ TEST_F(VipLease, FullVoterIgnoresNewRequestersUntilVotesExpire)
     Start();
     /* Returns how many fake members, each with distinct groups, get a reply. */
     auto fill = [&](uint32_t groups) {
-        sl_ask ask = {0, 1, 1, 2, 300, 0, {}, {groups, {}}, false, 0, false};
+        sl_ask ask = {0, 1, 1, 2, 300, 0, {}, {groups, {}}, false, 0, SL_INTENT_STAY};
         sl_grant grant;
         uint64_t id = 0;
         do {
@@ -251,8 +251,17 @@ class UnvalidatedRequester : public VipLease
     /* Returns the size of the reply in bytes, or 0 if there is none. */
     size_t RequestBothGroups(bool with_groups)
     {
-        sl_ask ask = {
-            sl_node_member_id(a.node, "a"), 1, ++number, 2, 300, 0, {}, {}, false, 0, false};
+        sl_ask ask = {sl_node_member_id(a.node, "a"),
+                      1,
+                      ++number,
+                      2,
+                      300,
+                      0,
+                      {},
+                      {},
+                      false,
+                      0,
+                      SL_INTENT_STAY};
         uint8_t record[SL_FRAME_BYTES];
         if (with_groups)
             ask.groups = {2, {Id(Group("x")), Id(Group("y"))}};
@@ -452,7 +461,7 @@ TEST(VipLeaseRecords, VoteRequestMatchesWireFormat)
         139, 0, 0, 72, 0, 0, 0, 0, 0, 0, 0, 9, 0, 0,    0, 0, 0, 0, 0, 1, 0, 0, 0, 2,
         0,   3, 1, 44, 0, 0, 0, 0, 0, 0, 0, 4, 0, 0x40, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
         0,   0, 0, 0,  0, 0, 0, 8, 0, 0, 0, 0, 0, 0,    0, 5, 0, 0, 0, 6, 0, 0, 0, 7};
-    sl_ask ask = {9, 1, 2, 3, 300, 4, {}, {1, {{5, 6, 7}}}, false, 8, false};
+    sl_ask ask = {9, 1, 2, 3, 300, 4, {}, {1, {{5, 6, 7}}}, false, 8, SL_INTENT_STAY};
     std::vector<uint8_t> bytes(expected.size());
     sl_group_bits_add(&ask.wanted, 9);
     EXPECT_EQ(sl_ask_record_write(bytes.data(), &ask), expected.size());

@@ -154,7 +154,7 @@ void sl_contenders_handle_vote_request(struct sl_engine *e, uint64_t id, const s
     struct sl_contender *contender = sl_contenders_find(lease, id);
     if (contender == NULL)
         return;
-    contender->stopping_word = ask->is_stopping ? sl_view_word(e->view, id) : 0;
+    sl_contender_record_intent(e, contender, ask->intent);
     lease->highest_term = SL_MAX(lease->highest_term, sl_term_if_plausible(e, ask->term));
     contender->needs_vote = ask->needs_vote;
     contender->ask_rx_ns = lease->now_ns;

@@ -85,6 +85,7 @@ struct sl_contender {
     struct sl_endpoint endpoint; /* last known address; kept if the member is reaped */
     bool lacks_groups;
     bool needs_vote;        /* from its latest ASK */
+    uint64_t restart_ns;    /* when an ASK last said that it will restart, or 0 */
     uint64_t stopping_word; /* its state word if that ASK said that it is stopping, or else 0 */
     /*
      * Time from which this contender is trusted to use our voter list, or 0 if its list is
@@ -331,8 +332,9 @@ enum sl_stop_wait {
 /* The times are on the engine's clock (stop.c). */
 struct sl_stop {
     enum sl_stop_state state;
+    enum sl_intent intent;
     uint64_t started_ns, state_ns;
-    uint64_t listen_ns;     /* until then, a member that is down may turn out to be starting */
+    uint64_t probed_ns;     /* when it last looked for members that are starting */
     uint32_t staying_count; /* of the voters and contenders, at the last poll */
     enum sl_stop_wait wait; /* read by any thread */
     bool owes_copy;         /* see sl_ownership_owes_copy(); read by any thread */
@@ -538,6 +540,13 @@ static inline bool sl_contender_has_replied(const struct sl_lease *lease,
 {
     return contender != NULL && contender->ask_sent_ns != 0 &&
            lease->now_ns < contender->ask_sent_ns + sl_lease_validity_ns(lease);
+}
+
+static inline void sl_contender_record_intent(const struct sl_engine *e,
+                                              struct sl_contender *contender, enum sl_intent intent)
+{
+    contender->stopping_word = intent != SL_INTENT_STAY ? sl_view_word(e->view, contender->id) : 0;
+    contender->restart_ns = intent == SL_INTENT_RESTART ? e->now_ns : 0;
 }
 
 /* A voter sends no ASK after its restart, so the mark is for one generation. */

@@ -80,7 +80,8 @@ void sl_handover_send(struct sl_engine *e)
     for (uint32_t i = 0; i < lease->config->group_count; i++) {
         struct sl_group *group = &lease->groups[i];
         waiting[i] = group->handover_sends > 0 ? group->handover_to : 0;
-        group->handover_sends -= group->handover_sends > 0;
+        if (group->handover_sends > 0)
+            group->handover_sends--;
         if (group->handover_sends > 0)
             lease->handover_ns = lease->now_ns + lease->step_ns;
     }

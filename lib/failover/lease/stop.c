@@ -19,16 +19,37 @@
 
 /* ---- Who is worth waiting for ---- */
 
-/* Return true if the member runs or is restarting, and has not said that it is stopping. */
+/* Of two nodes that restart together, only one may wait for the other: an owner, or the lower ID.
+ */
+static bool goes_first(const struct sl_engine *e, uint64_t id)
+{
+    bool is_owner = false, is_peer_owner = false;
+    SL_FOR_EACH_GROUP (group, e->lease) {
+        is_owner |= group->state == SL_GROUP_OWNER;
+        is_peer_owner |= group->report.owner_id == id;
+    }
+    for (uint32_t i = 0; i < e->lease->vote_table.count;
+         i++) { /* a voter need not have the groups */
+        const struct sl_requester *holder = sl_voter_find_vote_holder(e->lease, i, nullptr);
+        is_peer_owner |= holder != nullptr && holder->id == id;
+    }
+    return is_owner != is_peer_owner ? is_owner : e->self_id < id;
+}
+
+/* Return true if the member runs and is not stopping, or if it will be back first. */
 static bool is_known_to_stay(const struct sl_engine *e, const struct sl_contender *peer)
 {
     uint64_t word = 0;
     const uint32_t slot = sl_view_find(e->view, peer->id, &word);
     if (slot == SL_SLOT_NONE || sl_engine_slot_is_revoked(e, slot))
         return false;
+    const bool returns =
+        peer->restart_ns != 0 && e->now_ns < peer->restart_ns + SL_RESTART_GRACE_NS;
     if (!sl_word_is_live(word))
-        return sl_restart_grace_is_active(e, slot);
-    return !sl_lease_has_member_failed(e, peer->id) && !sl_contender_is_stopping(e, peer);
+        return returns || sl_restart_grace_is_active(e, slot);
+    if (sl_contender_is_stopping(e, peer))
+        return returns && goes_first(e, peer->id);
+    return !sl_lease_has_member_failed(e, peer->id);
 }
 
 static bool is_down(const struct sl_engine *e, uint64_t id)
@@ -39,8 +60,9 @@ static bool is_down(const struct sl_engine *e, uint64_t id)
 
 static bool may_stay(const struct sl_engine *e, const struct sl_contender *peer)
 {
+    const uint64_t listen_ns = SL_STOP_LISTEN_NS + LISTEN_STEPS * e->lease->step_ns;
     return is_known_to_stay(e, peer) ||
-           (e->now_ns < e->lease->stop.listen_ns && is_down(e, peer->id));
+           (e->now_ns < e->lease->stop.probed_ns + listen_ns && is_down(e, peer->id));
 }
 
 static const struct sl_contender *get_peer(const struct sl_lease *lease, uint32_t i)
@@ -60,7 +82,7 @@ static void look_for_starting_members(struct sl_engine *e)
         lease->stop.staying_count += is_known_to_stay(e, get_peer(lease, i));
     if (lease->stop.staying_count >= before)
         return;
-    lease->stop.listen_ns = e->now_ns + SL_STOP_LISTEN_NS + LISTEN_STEPS * lease->step_ns;
+    lease->stop.probed_ns = e->now_ns;
     for (uint32_t i = 0; i < peer_count; i++) {
         const uint64_t id = get_peer(lease, i)->id;
         if (is_down(e, id))
@@ -126,7 +148,7 @@ static bool awaits_copy(const struct sl_engine *e, const struct sl_group *group)
         return false;
     const bool has_other_owner = group->report.owner_id != 0 && group->state != SL_GROUP_OWNER;
     const bool listens = group->copies->table->contents.key_count > 0 && !has_other_owner &&
-                         e->now_ns < started_ns + SL_STOP_LISTEN_KEYS_NS;
+                         e->now_ns < e->lease->stop.probed_ns + SL_STOP_LISTEN_KEYS_NS;
     return listens || has_possible_taker(e, group);
 }
 
@@ -189,11 +211,12 @@ static bool is_stopping(const struct sl_engine *e)
     return e->lease != nullptr && sl_lease_is_stopping(e->lease);
 }
 
-void sl_stop_begin(struct sl_engine *e)
+void sl_stop_begin(struct sl_engine *e, bool is_restart)
 {
     if (!sl_lease_begin_command(e, e->now_ns) || !(e->lease->is_candidate || e->lease->is_voter))
         return;
     e->lease->stop.state = SL_STOP_GUARDED;
+    e->lease->stop.intent = is_restart ? SL_INTENT_RESTART : SL_INTENT_STOP;
     e->lease->stop.started_ns = e->lease->stop.state_ns = e->now_ns;
     e->lease->stop.staying_count = UINT32_MAX;
     sl_tables_announce_stop(e);

@@ -9,7 +9,7 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-void sl_stop_begin(struct sl_engine *e);
+void sl_stop_begin(struct sl_engine *e, bool is_restart);
 
 /*
  * Return true once the node may announce its leave. Call it every few milliseconds. No time before

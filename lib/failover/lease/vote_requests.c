@@ -18,7 +18,7 @@ static void build_vote_request(const struct sl_lease *lease, struct sl_ask *ask)
         .lease_duration_ms = (uint16_t)(lease->duration_ns / SL_MILLISECOND_NS),
         .voters_hash = lease->voters_hash,
         .term = lease->highest_term,
-        .is_stopping = sl_lease_is_stopping(lease),
+        .intent = lease->stop.intent,
     };
     for (uint32_t i = 0; i < lease->config->group_count; i++) {
         ask->groups.all[i] = lease->groups[i].id;

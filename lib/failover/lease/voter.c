@@ -567,9 +567,9 @@ void sl_voters_handle_vote_request(struct sl_engine *e, uint64_t id, const struc
     struct sl_voter *voter = sl_voters_find(e->lease, id);
     if (voter == NULL)
         return;
-    if (voter->as_contender.stopping_word != 0 && !ask->is_stopping)
+    if (voter->as_contender.stopping_word != 0 && ask->intent == SL_INTENT_STAY)
         voter->ask_sent_ns = 0;
-    voter->as_contender.stopping_word = ask->is_stopping ? sl_view_word(e->view, id) : 0;
+    sl_contender_record_intent(e, &voter->as_contender, ask->intent);
 }
 
 struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)

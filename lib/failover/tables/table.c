@@ -175,16 +175,22 @@ bool sl_table_can_catch_up(struct sl_engine *e, struct sl_table *table, uint32_t
     return true;
 }
 
+/* A source accepts a transfer only once it has all of this copy. */
+static bool is_source(const struct sl_table *table, const struct sl_table_peer *peer)
+{
+    return peer == table->receiver.source && table->receiver.next != 0 &&
+           table->receiver.kind != SL_TRANSFER_MERGE;
+}
+
 /* While this node writes, a report is outdated as it arrives, so the transfer counts as well. */
 static bool has_current_copy(const struct sl_engine *e, const struct sl_table *table,
                              const struct sl_table_peer *peer)
 {
-    const bool is_source = peer == table->receiver.source && table->receiver.next != 0 &&
-                           table->receiver.kind != SL_TRANSFER_MERGE;
     const bool keeps_up =
         table->term_state == SL_TERM_OPEN && sl_sender_classify(e, table, peer) == SL_COPY_VERIFIED;
     return sl_peer_is_running(e, table, peer) &&
-           (is_source || keeps_up || sl_history_has_seen(&peer->report.history, &table->history));
+           (is_source(table, peer) || keeps_up ||
+            sl_history_has_seen(&peer->report.history, &table->history));
 }
 
 bool sl_table_has_only_copy(const struct sl_engine *e, const struct sl_table *table)
@@ -219,7 +225,7 @@ static uint64_t count_lacking(const struct sl_table *table, const struct sl_tabl
 {
     const struct sl_backlog *backlog = &table->backlog;
     uint64_t offset, count = 0;
-    if (sl_history_has_seen(&peer->report.history, &table->history))
+    if (is_source(table, peer) || sl_history_has_seen(&peer->report.history, &table->history))
         return 0;
     if (!sl_backlog_find(backlog, sl_history_position(&peer->report.history), &offset))
         return table->contents.key_count;
