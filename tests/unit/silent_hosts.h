@@ -23,6 +23,9 @@ class SilentHosts
                         "ip address add fd77::2/64 dev v0 nodad preferred_lft 0 && "
                         "ip ntable change name arp_cache dev v0 retrans 600000 && "
                         "ip ntable change name ndisc_cache dev v0 retrans 600000") == 0;
+        /* Even without DAD, the kernel adds the route to a new IPv6 address asynchronously. */
+        exists = exists && system("timeout 60 sh -c 'until ip -6 route show table local | "
+                                  "grep -q fd77::2; do sleep 0.01; done'") == 0;
     }
     ~SilentHosts()
     {
