@@ -76,7 +76,10 @@ TEST_F(Versions, TableFollowsClockThroughPeak)
 TEST_F(Versions, LaterSetWinsAfterPeak)
 {
     Form();
-    RunPeak(d, true, 200);
+    DropTableFrames(); /* or the standby would slow the writes down */
+    Run(3000);
+    RunPeak(d, true, 500);
+    Heal();
     Sync(d);
     EXPECT_EQ(Compete(), "later");
 }
