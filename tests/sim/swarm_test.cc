@@ -147,6 +147,34 @@ TEST_P(SimSwarmRandom, PlannedChangesLoseNothing)
     EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << text;
 }
 
+TEST(SimHandover, NodeThatWaitsToDrainDoesNotPreempt)
+{
+    const sim_verdict verdict = run_scenario(R"(
+zone z1 5
+rtt 443us jitter 110us
+profile lan
+sealed
+voters n1-n3 lease_duration 2000ms
+group a n1-n3 any preempt_delay 3s table 1500 keys 200 writes of 500 bytes
+group c n1-n3 any preempt_delay 3s
+set state_bandwidth_limit 784320
+start formed n1-n5
+seed 17
+run 78950ms
+at 6111ms every 8413ms until 45999ms stop 1 nodes for 60ms
+at 6167ms every 2491ms until 45999ms stop owners for 2839ms
+at 7230ms every 4511ms until 45999ms try_drain 1 nodes for 3047ms
+at 8485ms every 599ms until 45999ms handover 1 nodes
+expect views equal at 100% within 31950ms
+expect groups_unserved == 0
+expect groups_doubled == 0
+expect table_copies_wrong == 0
+expect table_lost == 0
+expect owner_gap_max <= 110ms
+)");
+    EXPECT_STREQ(verdict.what, "") << verdict.detail;
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmRandom, testing::Range<uint64_t>(1, 11),
                          testing::PrintToStringParamName());
 INSTANTIATE_TEST_SUITE_P(MoreSeeds, SimSwarmRandom, testing::Range<uint64_t>(11, 101),

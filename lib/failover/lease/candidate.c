@@ -222,7 +222,7 @@ static void run_standby(struct sl_engine *e, struct sl_group *group, const struc
         sl_group_schedule_attempt(e, group);
     if (group->state == SL_GROUP_SCHEDULED && group->due_ns <= lease->now_ns)
         sl_group_start_acquire(lease, group);
-    else if (lease->quorum_lost_ns == 0 && group->could_take_over && !sl_lease_is_stopping(lease) &&
+    else if (lease->quorum_lost_ns == 0 && sl_handover_may_request(lease, group) &&
              sl_group_should_preempt(group, (uint32_t)group->report.owner))
         sl_handover_propose(lease, group, SL_HANDOVER_PREEMPT, (uint32_t)group->report.owner);
 }

@@ -279,7 +279,7 @@ enum sl_copy_wait sl_handover_extend_wait(struct sl_engine *e, struct sl_group *
 void sl_handover_accept_invitation(struct sl_lease *lease, struct sl_group *group)
 {
     const bool lacks_quorum = sl_lease_lacks_quorum_for_duration(lease, lease->step_ns);
-    if (!sl_group_is_wanted(group) && group->could_take_over && !sl_lease_is_stopping(lease) &&
+    if (!sl_group_is_wanted(group) && sl_handover_may_request(lease, group) &&
         (!lacks_quorum || group->config->quorum == SL_QUORUM_OPTIONAL))
         sl_handover_queue(lease, group, SL_HANDOVER_REQUEST, SL_LEASE_NO_CANDIDATE);
 }

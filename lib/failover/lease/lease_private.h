@@ -515,6 +515,13 @@ static inline bool sl_lease_is_stopping(const struct sl_lease *lease)
     return lease->stop.state != SL_STOP_NONE;
 }
 
+/* A node that is about to give up its groups would refuse one that it has asked for. */
+static inline bool sl_handover_may_request(const struct sl_lease *lease,
+                                           const struct sl_group *group)
+{
+    return group->could_take_over && !sl_drain_is_pending(lease) && !sl_lease_is_stopping(lease);
+}
+
 static inline bool sl_handover_has_successor(const struct sl_group *group)
 {
     return group->handover.successor != SL_LEASE_NO_CANDIDATE;
