@@ -219,7 +219,7 @@ void sl_daemon_handle_child_exit(struct sl_daemon *d, const char *name)
 }
 
 /* Routers must keep sending traffic here for as long as this node serves its groups. */
-static void tell_modules_of_leave(struct sl_daemon *d, bool is_exiting)
+static void notify_modules_of_leave(struct sl_daemon *d, bool is_exiting)
 {
     if (d->leave_until_ns == 0 || d->have_modules_left ||
         (!is_exiting && sl_node_phase(&d->runtime) < SL_PHASE_LEAVING))
@@ -268,7 +268,7 @@ void sl_daemon_check_shutdown(struct sl_daemon *d)
     bool timed_out = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
     const bool has_left = sl_node_phase(&d->runtime) == SL_PHASE_LEFT;
     handle_explicit_leave(d);
-    tell_modules_of_leave(d, timed_out || d->stop_signal_count > 1);
+    notify_modules_of_leave(d, timed_out || d->stop_signal_count > 1);
     const bool is_done =
         (has_left || timed_out) && !sl_hook_delays_shutdown(&d->hook, &d->node, sl_loop_now_ns());
     d->should_exit |= d->stop_signal_count > 1 || (is_done && prepare_modules_for_exit());

@@ -931,7 +931,7 @@ void sl_drain_release(struct sl_lease *lease);
 enum sl_coverage sl_drain_find_coverage(struct sl_engine *e);
 /* Return true if the other voters, a successor, or an owner cannot do without this node's vote. */
 bool sl_drain_is_vote_needed(const struct sl_engine *e);
-/* Return true if a released group has not been taken over in time, or never will be. */
+/* Return true if no successor has acquired a released group by the deadline, or none can. */
 bool sl_drain_has_lost_successor(struct sl_engine *e);
 /*
  * Advance a pending drain, and move `due` earlier if the drain needs to query the other candidates

@@ -72,7 +72,7 @@ static const struct sl_contender *get_peer(const struct sl_lease *lease, uint32_
 }
 
 /* Gossip takes a while to tell that a member has started, so look whenever one fewer is left. */
-static void look_for_starting_members(struct sl_engine *e)
+static void scan_for_starting_members(struct sl_engine *e)
 {
     struct sl_lease *lease = e->lease;
     const uint32_t peer_count = lease->voter_count + lease->contender_count;
@@ -251,7 +251,7 @@ bool sl_stop_poll(struct sl_engine *e, uint64_t resumed_ns, bool must_release)
     if (!is_stopping(e))
         return true;
     sl_lease_read_clock(e->lease);
-    look_for_starting_members(e);
+    scan_for_starting_members(e);
     advance_drain(e, must_release || has_stalled(e, resumed_ns));
     const enum sl_stop_wait wait = find_wait(e);
     publish_wait(e, wait);
