@@ -190,6 +190,8 @@ static bool add_or_remove_vips(const struct sl_vip_proc_child *proc, struct sl_v
         record_error(proc, g, SL_VIP_PROC_ADDRESS_REFUSED, result);
         if (result < 0)
             g->failed_link = vip_link_index(g, i);
+        if (result > 0 && !g->options->vips.all[i].is_v6)
+            sl_vip_link_protect_routes(sl_vip_proc_vip_link(g, i), proc->netlink, addresses[i].ip);
         is_added |= result > 0;
     }
     g->renew_ns = proc->now_ns + (g->options->assign ? RENEW_NS : ASSIGN_POLL_NS);

@@ -390,6 +390,45 @@ void sl_vip_link_refresh(struct sl_vip_link *link, int fd)
     memcpy(link->mac, request.ifr_hwaddr.sa_data, sizeof(link->mac));
 }
 
+/*
+ * Return true if `ip` is the interface's first IPv4 address, apart from those with a label. This
+ * avoids a dump of all addresses, which would delay a failover.
+ */
+static bool is_first_address(const struct sl_vip_link *link, const uint8_t ip[16])
+{
+    struct ifreq request = {};
+    struct sockaddr_in first;
+    memcpy(request.ifr_name, link->name, sizeof(link->name));
+    const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return false;
+    const bool has_address = ioctl(fd, SIOCGIFADDR, &request) == 0;
+    close(fd);
+    memcpy(&first, &request.ifr_addr, sizeof(first));
+    return has_address &&
+           memcmp(&first.sin_addr, ip + sizeof(SL_V4_PREFIX), sizeof(first.sin_addr)) == 0;
+}
+
+void sl_vip_link_protect_routes(const struct sl_vip_link *link, int netlink, const uint8_t ip[16])
+{
+    static const uint8_t placeholder[4] = {127, OUR_PROTOCOL, 0, 1};
+    struct sl_netlink_request request;
+    char label[IFNAMSIZ];
+    if (!is_first_address(link, ip))
+        return;
+    const struct ifaddrmsg fixed = {.ifa_family = AF_INET,
+                                    .ifa_prefixlen = 32,
+                                    .ifa_scope = RT_SCOPE_HOST,
+                                    .ifa_index = link->index};
+    struct nlmsghdr *m =
+        sl_netlink_init_request(&request, RTM_NEWADDR, NLM_F_CREATE, &fixed, sizeof(fixed));
+    mnl_attr_put(m, IFA_LOCAL, sizeof(placeholder), placeholder);
+    /* The label hides it from programs that ask for the interface's address by name. */
+    snprintf(label, sizeof(label), "%.12s:sl", link->name);
+    mnl_attr_put_strz(m, IFA_LABEL, label);
+    (void)sl_netlink_transact(netlink, &request, NULL, NULL); /* -EEXIST from the second time on */
+}
+
 int sl_vip_link_open_announce_socket(void)
 {
     /* Use protocol 0, so that the socket can send but receives no packets. */

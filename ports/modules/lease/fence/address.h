@@ -104,6 +104,13 @@ struct sl_vip_link {
 /* Refresh the state of the interface link->name. `fd` can be any socket. */
 void sl_vip_link_refresh(struct sl_vip_link *link, int fd);
 
+/*
+ * Call this after adding the IPv4 VIP `ip`. With an interface's last IPv4 address, the kernel
+ * deletes its routes and ARP entries. If the VIP is the only address, this function therefore adds
+ * a permanent placeholder, which has host scope so that it is never a packet's source.
+ */
+void sl_vip_link_protect_routes(const struct sl_vip_link *link, int netlink, const uint8_t ip[16]);
+
 /* Opens a socket for announcements, which needs CAP_NET_RAW. Returns it, or -errno. */
 int sl_vip_link_open_announce_socket(void);
 

@@ -54,6 +54,25 @@ TEST_F(VipRoutes, ReleaseOfIpv6VipKeepsRouteOfHostWithoutAddressInSubnet)
     EXPECT_TRUE(routes("fibmatch fd88::4", "metric 100 expires 89"));
 }
 
+TEST_F(VipRoutes, ReleaseOfOnlyIpv4AddressKeepsRoutesAndNeighborsOfInterface)
+{
+    on(1, "ip link add name inner up type veth peer name outer");
+    on(1, "ip link set outer up");
+    on(1, "ip route add 10.99.0.0/24 dev inner");
+    ASSERT_NO_FATAL_FAILURE(
+        own("address = 10.77.0.100/24, 10.88.0.100/24 dev inner\n", "10.88.0.100"));
+    on(1, "ip route add 10.98.0.0/24 via 10.88.0.4");
+    on(1, "ip neigh add 10.88.0.4 dev inner lladdr 02:00:00:00:00:04");
+    EXPECT_TRUE(routes("10.99.0.4", "src 10.88.0.100 "));
+    cluster[0]->process().signal(SIGTERM);
+    cluster[0]->expect_clean_exit();
+    EXPECT_EQ(shown("10.88.0.100"), "");
+    const std::string kept = on(1, "ip route show dev inner") + on(1, "ip neigh show dev inner");
+    for (const char *entry : {"10.99.0.0/24", "10.98.0.0/24", "PERMANENT"})
+        EXPECT_TRUE(kept.contains(entry)) << entry << " is not in: " << kept;
+    EXPECT_EQ(on(1, "ip address show dev eth0 scope host"), "") << "eth0 has its own address";
+}
+
 TEST_F(VipRoutes, RoutesOfHostToSubnetOfVipTakePrecedence)
 {
     on(1, "ip address add fd77::1/64 dev eth0 nodad");
