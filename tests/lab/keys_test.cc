@@ -318,6 +318,26 @@ class EncryptionKeys : public LabTest
     Cluster cluster;
 };
 
+TEST_F(EncryptionKeys, UseIsRefusedWhileMemberWithoutKeyIsStoppedForMaintenance)
+{
+    ASSERT_NO_FATAL_FAILURE(start(3, 3));
+    ASSERT_EQ(n(3).run_cli({"maintenance"})->wait_exit(), 0);
+    ASSERT_TRUE(n(1).await_output({"members"}, "maintenance"));
+    n(3).process().signal(SIGTERM);
+    n(3).expect_clean_exit();
+    ASSERT_TRUE(n(1).await_output({"members", "--status", "left"}, "n3"));
+    for (int number : {1, 2})
+        install_keys(number, steps[0].first);
+    ASSERT_TRUE(n(1).await_output({"keyring"}, new_key.id + "  AES-128-GCM       2 of"));
+
+    const auto refused = n(1).run_cli({"keyring", "use", new_key.id, "-c", n(1).config});
+    EXPECT_EQ(refused->wait_exit(), 1);
+    EXPECT_TRUE(refused->err().contains("n3")) << refused->err();
+    EXPECT_TRUE(waits_for(n(1), "n3 maintenance"));
+    ASSERT_EQ(n(1).run_cli({"remove", "n3"})->wait_exit(), 0);
+    EXPECT_TRUE(gets_safe(n(1), steps[0].second));
+}
+
 TEST_F(EncryptionKeys, RotationLocksOutAttackerWithOldKey)
 {
     constexpr int DAEMONS = 8, MEMBERS = 10;

@@ -5,6 +5,7 @@
 
 #include "lib/base/macros.h"
 #include "lib/crypto/seal/seal.h"
+#include "lib/host/service.h"
 #include "ports/management/alarms/inspection.h"
 
 static_assert(SL_NODE_KEYS_MAX == SL_RING_KEYS_MAX, "the report must hold a full ring");
@@ -85,7 +86,12 @@ static void add_out_of_sync_member(struct sl_node_keys *out, const struct sl_vie
  */
 static void tally_member_keys(const struct survey *survey, const struct sl_view_item *member)
 {
-    const enum sl_member_status status = sl_census_member_status(survey->reader->engine, member);
+    const struct sl_engine *engine = survey->reader->engine;
+    enum sl_member_status status = sl_census_member_status(engine, member);
+    /* A member that has stopped for maintenance will return, with the key file that it had. */
+    if (status == SL_STATUS_LEFT &&
+        sl_service_get_state(engine, member->id) == SL_SERVICE_MAINTENANCE)
+        status = SL_STATUS_MAINTENANCE;
     if (status == SL_STATUS_REVOKED || status == SL_STATUS_REMOVED)
         return;
     if (status == SL_STATUS_LEFT) {

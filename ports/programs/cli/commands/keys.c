@@ -250,19 +250,31 @@ static bool is_used_by_none(const json_t *status, const char *id)
     return others == sl_json_get_u64(status, "members");
 }
 
+/* These take a member's key IDs, which start with its primary key, or are empty if unknown. */
+static bool may_lack_key(const char *key_ids, const char *id)
+{
+    return strcasestr(key_ids, id) == NULL;
+}
+
+static bool may_use_key(const char *key_ids, const char *id)
+{
+    return key_ids[0] == '\0' || strcasestr(key_ids, id) == key_ids;
+}
+
 static const struct action {
     const char *name;
     const char *missing_message; /* shown if the argument is missing */
     int (*change)(const struct sl_cli *cli, struct sl_key_ring *ring, const char *argument);
     bool (*is_safe)(const json_t *status, const char *id); /* NULL if the action always is */
-    const char *danger;                                    /* followed by the key's ID */
+    bool (*is_endangered)(const char *key_ids, const char *id);
+    const char *danger; /* followed by the key's ID */
 } actions[] = {
     {"install", "missing key file; create one with `starling keygen FILE`", install_keys, NULL,
-     NULL},
+     NULL, NULL},
     {"use", "missing key ID; run `starling keyring` to list keys", set_primary_key,
-     is_accepted_by_all, "not every member is known to accept key"},
+     is_accepted_by_all, may_lack_key, "not every member is known to accept key"},
     {"remove", "missing key ID; run `starling keyring` to list keys", remove_key, is_used_by_none,
-     "some members may still encrypt with key"},
+     may_use_key, "some members may still encrypt with key"},
 };
 #define ACTIONS SL_COUNT_OF(actions)
 
@@ -288,6 +300,27 @@ static int save_keyring(const struct sl_cli *cli, const char *path, const struct
     return SL_CLI_OK;
 }
 
+/* Refuse an unsafe step, and name the first listed member that it would cut off. */
+static int refuse_step(const struct sl_cli *cli, const struct action *action, const char *id,
+                       const json_t *status)
+{
+    const json_t *members = json_object_get(status, "out_of_sync_members");
+    char who[2 * SL_NAME_BYTES_MAX] = "a member";
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        if (action->is_endangered(sl_json_get_text(member, "keys"), id)) {
+            snprintf(who, sizeof(who), "'%.*s' (%.20s)", SL_NAME_BYTES_MAX,
+                     sl_text_sanitized_json_field(member, "name").text,
+                     sl_text_sanitized_json_field(member, "status").text);
+            break;
+        }
+    }
+    return sl_cli_fail(cli, SL_CLI_REFUSED,
+                       "%s %s, so this step could cut this node off from %s; copy the key file to "
+                       "every member and wait until `starling keyring` succeeds, or add --force",
+                       action->danger, id, who);
+}
+
 /* Ask the daemon whether the step would cut it off. One that is not running has nothing to lose. */
 static int check_step(struct sl_cli *cli, const struct action *action, const char *id)
 {
@@ -300,11 +333,7 @@ static int check_step(struct sl_cli *cli, const struct action *action, const cha
     if (code != SL_CLI_OK || json_array_size(json_object_get(status, "keys")) == 0)
         return code;
     if (!action->is_safe(status, id))
-        return sl_cli_fail(
-            cli, SL_CLI_REFUSED,
-            "%s %s, so this step could cut this node off; copy the key file to every "
-            "member and wait until `starling keyring` succeeds, or add --force",
-            action->danger, id);
+        return refuse_step(cli, action, id, status);
     /* If no member is to blame, the daemon itself lacks the information. */
     if (!sl_json_get_bool(status, "safe") && sl_json_get_u64(status, "out_of_sync") == 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "this step is not safe without --force: %s",
