@@ -175,6 +175,65 @@ TEST_P(MassExpiry, SparedAndRenewedMembersCanRestartDuringRenewal)
     ExpectUp("1234");
 }
 
+/* A node does not learn of the members that are down when it starts. */
+TEST_P(MassExpiry, SparedMemberReturnsThroughSeedThatRestartedWhileItWasDown)
+{
+    FormAndExpire();
+    for (const std::vector<int> &renewing : {std::vector<int>{}, {1}, {2, 3}}) {
+        Renew(renewing);
+        for (const bool leaves : {false, true}) {
+            SCOPED_TRACE(testing::PrintToString(renewing) + (leaves ? " leave" : " crash"));
+            if (leaves) {
+                ASSERT_EQ(0, sl_node_leave(At(4).node, network.now_ns));
+                network.Run(2000);
+            }
+            At(4).Kill();
+            network.Run(20000);
+            Restart(1, {2});
+            Start(4, {1}, {1, 2, 3});
+            network.Run(15000);
+            ExpectUp("1234");
+        }
+    }
+    network.Run(700000);
+    ExpectUp("1234");
+}
+
+TEST_P(MassExpiry, SparedMemberCanRestartAtSameTimeAsSeed)
+{
+    FormAndExpire();
+    Renew({1, 2});
+    for (int number : {1, 4})
+        At(number).Kill();
+    network.Run(20000);
+    for (int number : {1, 4})
+        Start(number, {1, 2});
+    network.Run(130000);
+    ExpectUp("1234");
+}
+
+TEST_P(MassExpiry, SparedMemberReturnsThroughMemberThatJoinedWhileItWasDown)
+{
+    FormAndExpire();
+    At(4).Kill();
+    network.Run(20000);
+    Restart(5);
+    Start(4, {5}, {1});
+    network.Run(130000);
+    ExpectUp("12345");
+}
+
+TEST_P(MassExpiry, NewSeedWithExpiredCertificateStaysOutAlthoughOtherSeedsAreDown)
+{
+    FormAndExpire();
+    Certify(5, 20);
+    Restart(5, {5, 1, 6, 7, 8});
+    Restart(2);
+    for (int number : {6, 7, 8})
+        nodes.erase(number);
+    ExpectUp("1234");
+}
+
 TEST_P(MassExpiry, MemberOfPairCanRenewByRestarting)
 {
     for (uint64_t downtime_ms : {0, 20000}) {

@@ -144,6 +144,13 @@ void sl_cert_expiry_handle_own_record(struct sl_engine *e, const struct sl_recor
     expiry->history = was_excluded ? SL_CERT_HISTORY_EXCLUDED : SL_CERT_HISTORY_IN_SERVICE;
 }
 
+bool sl_cert_expiry_lacks_history(const struct sl_engine *e)
+{
+    const struct sl_cert_expiry *expiry = &e->member->cert_expiry;
+    return e->is_expired != NULL && expiry->history == SL_CERT_HISTORY_NONE &&
+           wall_s(e) > expiry->status.until_s;
+}
+
 /* Return true if has_missed_expiry() is false on the member with this word, for this node. */
 static bool is_witness(const struct sl_engine *e, uint64_t word)
 {

@@ -84,6 +84,9 @@ void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
 /** Learn from a record about this node whether its last run was in service, and whom it spared. */
 void sl_cert_expiry_handle_own_record(struct sl_engine *e, const struct sl_record *record);
 
+/** Return true if this node's certificate has expired, and it has no record of an earlier run. */
+bool sl_cert_expiry_lacks_history(const struct sl_engine *e);
+
 /**
  * Check the next batch of member certificates, if a scan is due. Return true if the scan is
  * unfinished.

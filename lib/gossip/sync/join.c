@@ -281,6 +281,8 @@ static void continue_search(struct sl_engine *e)
         complete_join(e, SL_JOIN_ON_BOOTSTRAP);
         return;
     }
+    query_own_record(e, &e->sync->join.postponed);
+    e->sync->join.postponed.port = 0;
     uint64_t next_ns = e->now_ns + sl_engine_jitter(e, sweep_contacts(e, in_session));
     const uint64_t bootstrap_ns = search_deadline_ns(e, TIMEOUT_NO_REPLY);
     if (bootstrap_ns > e->now_ns)
@@ -309,6 +311,29 @@ static void verify_sender(struct sl_engine *e, const struct sl_input *input)
     }
 }
 
+/*
+ * A node with an expired certificate stays in service only if the cluster remembers it, but a
+ * contact that started while the node was down does not. Query all contacts once, and return true
+ * until their replies are due. This must precede the sync, which spreads the new run's record.
+ */
+static bool awaits_history(struct sl_engine *e, const struct sl_input *input)
+{
+    struct sl_join *join = &e->sync->join;
+    if (e->join_state != SL_JOIN_DISCOVER || !sl_cert_expiry_lacks_history(e))
+        return false;
+    if (join->history_until_ns == 0) {
+        join->history_until_ns = e->now_ns + e->config.probe_helper_wait_ns;
+        join->started_ns = join->history_until_ns; /* do not start a new cluster instead */
+        for (uint32_t i = 0; i < e->sync->contacts.count; i++)
+            query_own_record(e, &e->sync->contacts.all[i].endpoint);
+    }
+    if (e->now_ns >= join->history_until_ns)
+        return false;
+    join->postponed = input->from;
+    sl_timer_set(&e->timers, &e->join_timer, join->history_until_ns);
+    return true;
+}
+
 static void handle_query_reply(struct sl_engine *e, const struct sl_input *input)
 {
     sl_budget_charge_reply(e, input);
@@ -323,7 +348,7 @@ static void handle_query_reply(struct sl_engine *e, const struct sl_input *input
         e->sync->join.established = input->from;
     else if (!may_sync_with_joiners(e))
         return;
-    if (sl_sync_get_run(e, SL_STORE_MEMBERS)->active)
+    if (sl_sync_get_run(e, SL_STORE_MEMBERS)->active || awaits_history(e, input))
         return;
     sl_join_transition(e, SL_JOIN_ON_REPLY);
     sl_sync_start(e, &input->from, sl_view_find(e->view, input->header.sender_id, NULL), true);

@@ -12,6 +12,8 @@ struct sl_join {
     uint32_t query_number; /* nonce of the query for this node's own record */
     uint64_t swept_ns; /* when the replies to the first sweep are due; UINT64_MAX until it ends */
     struct sl_endpoint established; /* a node that has replied and already has its view, if any */
+    uint64_t history_until_ns;      /* the end of awaits_history(), or 0 if it has not begun */
+    struct sl_endpoint postponed;   /* a node that replied meanwhile, and must be queried again */
     uint64_t started_ns;
     uint64_t
         rejection_until_ns;   /* until then, an established node counts as rejected by this one */
