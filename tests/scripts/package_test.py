@@ -301,11 +301,16 @@ class Upgrade(unittest.TestCase):
             result = self.run_postinst(cli='printf "<%s>" "$@" >&2; echo >&2', command=command)
             self.assertIn(f"<maintenance><--check-tables>{options}\n", result.stderr)
 
-    def test_tables_of_stopped_or_unresponsive_daemon_do_not_block_upgrade(self) -> None:
+    def test_tables_of_stopped_daemon_do_not_block_upgrade(self) -> None:
         self.assertEqual(0, self.run_postinst(cli="exit 1", is_running=False).returncode)
-        result = self.run_postinst(cli="exit 3")
-        self.assertEqual(0, result.returncode)
-        self.assertIn("not checking the tables", result.stderr)
+
+    def test_daemon_keeps_running_if_it_cannot_be_asked(self) -> None:
+        for cli in "exit 2", "exit 3":
+            result = self.run_postinst(cli=cli)
+            self.assertEqual(1, result.returncode)
+            for advice in "STARLING_SOCKET", "dpkg --configure starling", "systemctl stop starlingd":
+                self.assertIn(advice, result.stderr)
+            self.assertEqual(0, self.run_postinst(cli=cli, action="abort-upgrade", skips_restart=True).returncode)
 
     def test_configuration_of_stopped_daemon_does_not_block_upgrade(self):
         self.assertEqual(0, self.run_postinst(check="exit 2", is_running=False).returncode)

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The commands that show and change the node's service state. */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
 #include "lib/base/macros.h"
+#include "lib/host/query.h"
 #include "lib/host/service.h"
 #include "ports/os/clocks.h"
 #include "ports/programs/cli/cli.h"
@@ -129,56 +131,85 @@ static int check_stop(struct sl_cli *cli)
 }
 
 /*
- * Return true if a table's status shows a current copy on another node. An owner lists its
- * standbys. A standby lists itself, with a state that is unknown if it has lost the owner.
+ * Return true if the member replies now. A table's status outlives a crashed node by over a second,
+ * and `sync` does not ask a standby that has already acknowledged. Every node replies to a query,
+ * if only to say that it has no handler.
  */
-static bool shows_other_copy(const json_t *table)
+static bool is_responding(struct sl_cli *cli, const char *name)
 {
-    const json_t *standbys = json_object_get(table, "standbys"), *standby;
+    char pattern[2 * SL_NAME_BYTES_MAX + 1] = "";
+    json_auto_t *replies = NULL;
+    for (size_t i = 0, bytes = 0; name[i] != '\0' && i < SL_NAME_BYTES_MAX; i++) {
+        if (strchr("*?[\\", name[i]) != NULL)
+            pattern[bytes++] = '\\';
+        pattern[bytes++] = name[i];
+    }
+    /* The daemon must give up before this client does. */
+    const uint64_t timeout_ns =
+        SL_MIN(cli->timeout_ms / 2, SL_QUERY_TIMEOUT_MS_MAX) * SL_MILLISECOND_NS;
+    json_t *query = json_pack("{s:s, s:s, s:I}", "query", "starling/check-tables", "name", pattern,
+                              "timeout_ns", (json_int_t)timeout_ns);
+    return sl_cli_try_request(cli, "query", query, &replies) == SL_CLI_OK &&
+           (cli->client.refusal == ENOSYS || /* an embedded node cannot send queries */
+            sl_json_field_equals(json_array_get(replies, 0), "outcome", "no-handler"));
+}
+
+/*
+ * Return true if a running node other than this one has a current copy of a table. An owner lists
+ * its standbys. A standby lists itself, with a state that is unknown if it has lost the owner.
+ * Without an owner, only may-stop knows of other copies, but it also refuses for the sake of a VIP.
+ */
+static bool has_other_copy(struct sl_cli *cli, const json_t *table)
+{
+    const json_t *standbys = json_object_get(table, "standbys");
+    const char *owner = sl_json_get_text(table, "owner");
+    if (sl_json_get_u64(table, "term") == 0 && owner[0] == '\0')
+        return sl_cli_try_request(cli, "may-stop", NULL, NULL) == SL_CLI_OK &&
+               cli->client.refusal == 0;
     if (sl_json_get_u64(table, "term") == 0)
-        return sl_json_get_text(table, "owner")[0] != '\0' &&
-               !sl_json_field_equals(json_array_get(standbys, 0), "state", "unknown");
-    size_t i;
-    json_array_foreach(standbys, i, standby)
-    {
-        if (sl_json_field_equals(standby, "state", "verified"))
+        return !sl_json_field_equals(json_array_get(standbys, 0), "state", "unknown") &&
+               is_responding(cli, owner);
+    for (size_t i = 0; i < json_array_size(standbys); i++) {
+        const json_t *standby = json_array_get(standbys, i);
+        if (sl_json_field_equals(standby, "state", "verified") &&
+            is_responding(cli, sl_json_get_text(standby, "member")))
             return true;
     }
     return false;
 }
 
-/* Return the first table that has keys and shows no other copy, or NULL. */
-static const json_t *find_unreplicated_table(const json_t *tables)
+/* Fail unless each table that has keys also has another copy. */
+static int check_copies(struct sl_cli *cli)
 {
-    const json_t *table;
-    size_t i;
-    json_array_foreach(tables, i, table)
-    {
-        if (sl_json_get_u64(table, "keys") > 0 && !shows_other_copy(table))
-            return table;
+    json_auto_t *tables = NULL;
+    const int code = sl_cli_request_list(cli, "tables", NULL, &tables);
+    for (size_t i = 0; code == SL_CLI_OK && i < json_array_size(tables); i++) {
+        const json_t *table = json_array_get(tables, i);
+        if (sl_json_get_u64(table, "keys") == 0 || has_other_copy(cli, table))
+            continue;
+        if (cli->client.refusal == EACCES)
+            return sl_cli_fail(cli, SL_CLI_REFUSED,
+                               "only an administrator can ask the other nodes; run this as root");
+        return sl_cli_fail(
+            cli, SL_CLI_REFUSED,
+            "no other node is known to have a current copy of table '%s'; start another "
+            "candidate, and wait until `starling group` shows its copy as verified",
+            sl_text_sanitized_json_field(table, "table").text);
     }
-    return NULL;
+    return code;
 }
 
 /*
  * Implement --check-tables. During an upgrade it asks the previous release's daemon, so it uses
- * only stable requests. The status of a table without an owner says nothing about other copies, so
- * may-stop has the last word. By itself, that request would also refuse for the sake of a VIP.
+ * only stable requests. It checks twice, because a node may have replied only after a restart, and
+ * the second status then shows that its copy is gone.
  */
 static int check_tables(struct sl_cli *cli)
 {
-    json_auto_t *tables = NULL;
-    const int code = sl_cli_request_list(cli, "tables", NULL, &tables);
-    if (code != SL_CLI_OK)
-        return code;
-    const json_t *table = find_unreplicated_table(tables);
-    if (table == NULL ||
-        (sl_cli_try_request(cli, "may-stop", NULL, NULL) == SL_CLI_OK && cli->client.refusal == 0))
-        return print_may_stop(cli, "No table depends on this node.");
-    return sl_cli_fail(cli, SL_CLI_REFUSED,
-                       "no other node is known to have a current copy of table '%s'; start another "
-                       "candidate, and wait until `starling group` shows its copy as verified",
-                       sl_text_sanitized_json_field(table, "table").text);
+    int code = check_copies(cli);
+    if (code == SL_CLI_OK)
+        code = check_copies(cli);
+    return code != SL_CLI_OK ? code : print_may_stop(cli, "No table depends on this node.");
 }
 
 static int set_service_state(struct sl_cli *cli, int argc, char **argv, enum sl_service service)

@@ -573,12 +573,31 @@ TEST_F(VipFailover, TableCheckFailsOnlyForOnlyCopyOfKeys)
         EXPECT_TRUE(succeeds(node, check)) << "although n1 is the only candidate of a group";
 
     cluster[1]->crash();
-    EXPECT_TRUE(await("n1 has the only copy", [&] { return status_of(0, check) == 1; }));
+    EXPECT_EQ(status_of(0, check), 1) << "even before n1 notices the crash";
     ASSERT_TRUE(succeeds(0, {"drain", "--force"}));
     EXPECT_EQ(status_of(0, check), 1) << "it has the copy without being the owner";
     ASSERT_TRUE(succeeds(0, {"resume"}));
     ASSERT_TRUE(succeeds(0, {"kv", "delete", "--table", "t", "k"}));
     EXPECT_TRUE(succeeds(0, check)) << "an empty table has nothing to lose";
+}
+
+TEST_F(VipFailover, TableCheckOfStandbyFailsAsSoonAsOwnerHasCrashed)
+{
+    group = "[failover]\nvoters = n1, n2, n3\nlease_duration = 2s\n"
+            "[group g]\ncandidates = n1, n2\ntable = t\n";
+    const auto succeeds = [&](size_t node, const Process::Command &command) {
+        return await(command.back(),
+                     [&] { return cluster[node]->run_cli(command)->wait_exit() == 0; });
+    };
+    const Process::Command check = {"maintenance", "--check-tables"};
+    for (int i = 0; i < 3; i++)
+        add_node("udp", "");
+    ASSERT_TRUE(succeeds(0, {"group", "move", "g", "n1"}));
+    ASSERT_TRUE(succeeds(0, {"kv", "set", "--table", "t", "k", "v"}));
+    ASSERT_TRUE(succeeds(1, {"kv", "get", "--table", "t", "k"}));
+    ASSERT_TRUE(succeeds(1, check));
+    cluster[0]->crash();
+    EXPECT_EQ(cluster[1]->run_cli(check)->wait_exit(), 1);
 }
 
 TEST_F(VipFailover, StopThatGivesUpOnTableSaysWhyAndFails)
