@@ -20,3 +20,14 @@ void sl_state_path_resolve(const struct sl_options *options, const char *name, c
     else /* the key file is a systemd credential */
         snprintf(path, PATH_MAX, SL_KEY_DIRECTORY "/%s", name);
 }
+
+void sl_state_path_for_node(const struct sl_options *options, const char *extension,
+                            char path[PATH_MAX])
+{
+    char name[NAME_MAX + 1];
+    snprintf(name, sizeof(name), "%s.%s.%s", options->config.cluster_name, options->config.name,
+             extension);
+    for (char *slash = name; (slash = strchr(slash, '/')) != NULL;)
+        *slash = '_';
+    sl_state_path_resolve(options, name, path);
+}

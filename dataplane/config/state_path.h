@@ -13,4 +13,11 @@ __BEGIN_DECLS
  */
 void sl_state_path_resolve(const struct sl_options *options, const char *name, char path[PATH_MAX]);
 
+/*
+ * Build the path of CLUSTER.NODE.`extension` in the state directory. It has both names, because
+ * several nodes may share the directory.
+ */
+void sl_state_path_for_node(const struct sl_options *options, const char *extension,
+                            char path[PATH_MAX]);
+
 __END_DECLS

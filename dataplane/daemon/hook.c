@@ -13,6 +13,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "dataplane/config/state_path.h"
+
 #define RESTART_DELAY_S_MAX   60
 /* Consecutive hook failures that raise an alarm. This many retries take about a second. */
 #define FAILURES_BEFORE_ALARM 4
@@ -72,6 +74,7 @@ static void exec_follower(const struct sl_child *child)
     if (follower == NULL || setenv(SL_FOLLOWER_VARIABLE, number, 1) != 0 ||
         !request_sigterm_on_daemon_exit(dup(end->bell)))
         return;
+    memcpy(follower->released_path, hook->released_path, sizeof(hook->released_path));
     __atomic_store_n(&follower->pid, getpid(), __ATOMIC_RELAXED);
     execlp(path, COMMAND, "--socket", hook->control_socket, "events", "--follow", "--exec",
            hook->program, event_filter_flag(hook->events), hook->queries, (char *)NULL);
@@ -111,6 +114,8 @@ int sl_hook_init(struct sl_hook *hook, const struct sl_options *options, enum sl
     };
     if (hook->program[0] == '\0' || events == SL_HOOK_NONE)
         return 0;
+    if (events == SL_HOOK_MEMBERS || events == SL_HOOK_ALL)
+        sl_state_path_for_node(options, "released", hook->released_path);
     const int rc = sl_children_add(&hook->child);
     if (rc != 0)
         return rc;

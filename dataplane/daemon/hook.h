@@ -16,6 +16,7 @@ struct sl_hook {
     enum sl_hook_events events;
     const char *queries; /* NULL unless `events` is SL_HOOK_QUERIES */
     const char *control_socket;
+    char released_path[PATH_MAX]; /* see struct sl_follower */
     struct sl_child child;
     const struct sl_follower *follower; /* the child's status, or NULL if no hook is configured */
     struct sl_event_cursor cursor;

@@ -166,21 +166,6 @@ static const char *effective_service_name(const struct remainders *left)
     return sl_service_name(has_window ? SL_SERVICE_MAINTENANCE : left->drain.service);
 }
 
-/* ---- the file's path ---- */
-
-/*
- * Build the state file's path. It includes the cluster and node names, because several nodes may
- * share the directory.
- */
-static void build_state_file_path(struct sl_self_saver *saver, const struct sl_options *o)
-{
-    char name[NAME_MAX + 1];
-    snprintf(name, sizeof(name), "%s.%s.saved", o->config.cluster_name, o->config.name);
-    for (char *slash = name; (slash = strchr(slash, '/')) != NULL;)
-        *slash = '_';
-    sl_state_path_resolve(o, name, saver->path);
-}
-
 /* ---- saving and reading ---- */
 
 /* Delay before the next periodic save, after a failed write or once the member list is full. */
@@ -551,7 +536,7 @@ int sl_self_saver_open(struct sl_self_saver *saver, const struct sl_options *opt
         (struct sl_self_saver){.node = node,
                                .alarms = alarms,
                                .disk = {.job = write_state_file, .context = saver, .wake = wake}};
-    build_state_file_path(saver, options);
+    sl_state_path_for_node(options, "saved", saver->path);
     saver->fd = sl_saved_file_open(saver->path);
     read_state_file(saver, options->config.start_drained);
     int error = restore_members(saver);

@@ -5,6 +5,7 @@
  * it (dataplane/daemon/hook.h, ports/programs/cli/commands/events.c). A restarted follower uses it
  * to resume where its predecessor stopped. Fields that are read concurrently use __atomic builtins.
  */
+#include <limits.h>
 #include <stdint.h>
 
 #include "lib/starling/group.h"
@@ -37,4 +38,6 @@ struct sl_follower {
     uint32_t failed_releases; /* those of them that have a group-released event */
     /* Used only by the follower, and preserved across its restarts: */
     struct sl_group_reruns reruns[SL_GROUPS_MAX];
+    /* Written by the hook: where group-released events outlast the daemon, or empty if nowhere. */
+    char released_path[PATH_MAX];
 };

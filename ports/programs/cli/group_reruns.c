@@ -3,8 +3,12 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "lib/text/lines.h"
 #include "lib/wire/identity.h"
+#include "ports/os/files/saved_file.h"
+#include "ports/os/files/text_file.h"
 #include "ports/programs/cli/handler.h"
 
 /* ---- Recording ---- */
@@ -41,7 +45,7 @@ static void publish_entry(struct sl_follower *follower, struct sl_group_reruns *
     __atomic_store_n(&follower->failed_releases, releases, __ATOMIC_RELAXED);
 }
 
-bool sl_group_reruns_record(struct sl_follower *follower, const json_t *event, bool has_failed)
+static bool record_event(struct sl_follower *follower, const json_t *event, bool has_failed)
 {
     const char *group = sl_json_get_text(event, "group");
     if (!sl_name_is_valid(group, strlen(group)))
@@ -59,6 +63,69 @@ bool sl_group_reruns_record(struct sl_follower *follower, const json_t *event, b
     store_event(entry->owner, !is_release && must_rerun ? event : NULL);
     publish_entry(follower, entry);
     return true;
+}
+
+/* ---- Saving ---- */
+
+/*
+ * Only group-released events are saved, one per line. A new daemon reports each owner again, but
+ * knows nothing of what the previous one has released.
+ */
+#define SAVED_BYTES_MAX (SL_GROUPS_MAX * SL_FOLLOWER_EVENT_BYTES)
+/* A crash during a write can leave further copies. */
+#define FILE_BYTES_MAX  (4 * SAVED_BYTES_MAX)
+
+/* Save the events if there are no longer `old_count` of them. */
+static void save_releases(const struct sl_follower *follower, uint32_t old_count)
+{
+    static char text[SAVED_BYTES_MAX + 1]; /* too large for the stack */
+    size_t bytes = 0;
+    if (follower->failed_releases == old_count || follower->released_path[0] == '\0')
+        return;
+    for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
+        const char *event = follower->reruns[i].released;
+        if (event[0] != '\0')
+            bytes += (size_t)snprintf(text + bytes, sizeof(text) - bytes, "%s\n", event);
+    }
+    const int fd = sl_saved_file_open(follower->released_path);
+    const int error = fd < 0 ? fd : sl_saved_file_write(fd, text, bytes);
+    if (fd >= 0)
+        close(fd);
+    if (error != 0)
+        fprintf(stderr,
+                "starling events: cannot save failed group-released events for a restart: %s: %s; "
+                "give the node a writable state directory\n",
+                follower->released_path, sl_saved_file_strerror(error));
+}
+
+void sl_group_reruns_restore(struct sl_follower *follower)
+{
+    static char text[FILE_BYTES_MAX]; /* too large for the stack */
+    char reason[SL_TEXT_FILE_ERRBUF_SIZE];
+    if (follower->instance_id != 0 || access(follower->released_path, F_OK) != 0)
+        return;
+    const int fd = sl_saved_file_open(follower->released_path);
+    const ssize_t bytes = sl_text_file_read(fd, text, sizeof(text), reason, sizeof(reason));
+    if (fd >= 0)
+        close(fd);
+    if (bytes < 0) {
+        fprintf(stderr, "starling events: %s: %s; check that the hook has released all groups\n",
+                follower->released_path, reason);
+        return;
+    }
+    for (struct sl_lines at = {.next = text, .end = text + bytes}; sl_lines_next_entry(&at);) {
+        json_auto_t *event = json_loadb(at.text, at.bytes, 0, NULL);
+        if (sl_json_field_equals(event, "type", "group-released"))
+            (void)record_event(follower, event, true);
+    }
+}
+
+bool sl_group_reruns_record(struct sl_follower *follower, const json_t *event, bool has_failed)
+{
+    const uint32_t old_count = follower->failed_releases;
+    const bool is_recorded = record_event(follower, event, has_failed);
+    save_releases(follower, old_count);
+    return is_recorded;
 }
 
 /* ---- Repeating ---- */
@@ -125,7 +192,9 @@ bool sl_group_reruns_run_next(struct sl_follower *follower, uint32_t *cursor,
             store_event(entry->released, NULL);
         if (rerun_event(cli, program, entry->owner) && entry->released[0] == '\0')
             store_event(entry->owner, NULL);
+        const uint32_t old_count = follower->failed_releases;
         publish_entry(follower, entry);
+        save_releases(follower, old_count);
         return entry->group[0] == '\0';
     }
     return true;

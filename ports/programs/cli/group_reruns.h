@@ -10,6 +10,9 @@
 #include "ports/management/control/follower.h"
 #include "ports/programs/cli/cli.h"
 
+/* In a daemon's first follower, load the group-released events that the previous daemon left. */
+void sl_group_reruns_restore(struct sl_follower *follower);
+
 /* Record the result of the handler's first run for an event. Return false if it is no group's. */
 bool sl_group_reruns_record(struct sl_follower *follower, const json_t *event, bool has_failed);
 

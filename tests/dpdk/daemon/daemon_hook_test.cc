@@ -143,3 +143,22 @@ TEST_F(DaemonGroupHook, ShutdownGivesUpOnReleaseThatKeepsFailing)
     EXPECT_EQ(wait_for_exit(), 0) << log_text;
     EXPECT_EQ(log_text.find("has not finished"), std::string::npos) << log_text;
 }
+
+TEST_F(DaemonGroupHook, ReleaseThatKeptFailingIsRepeatedAfterRestart)
+{
+    start_owner("group-released", "[ -e $0.works ] && echo \"released $STARLING_GROUP\"");
+    await_ownership();
+    run_cli("drain --force");
+    ASSERT_TRUE(wait_for_log("has failed on a group's event")) << log_text;
+    kill(child, SIGTERM);
+    ASSERT_EQ(wait_for_exit(), 0) << log_text;
+
+    log_text.clear();
+    start({"--hook.program", directory + "/hook"});
+    ASSERT_TRUE(wait_for_log("has failed on a group's event")) << log_text;
+    std::ofstream(directory + "/hook.works") << "";
+    EXPECT_TRUE(wait_for_log("released g\n") && wait_for_log("cleared (hook-failed)")) << log_text;
+    kill(child, SIGTERM);
+    EXPECT_EQ(wait_for_exit(), 0) << log_text;
+    EXPECT_EQ(std::filesystem::file_size(directory + "/test.self.released"), 0u);
+}

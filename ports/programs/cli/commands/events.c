@@ -510,6 +510,7 @@ static int follow_with_reconnect(struct events *ctx)
     struct sl_follower *shared = ctx->follower;
     uint32_t failures = 0;
     ctx->last = shared->last;
+    sl_group_reruns_restore(shared);
     schedule_rerun(ctx, shared->failures); /* what a previous follower has left undone */
     for (;; sleep(RETRY_S)) {
         int error = sl_control_client_open(client, ctx->cli->socket, ctx->cli->timeout_ms);
