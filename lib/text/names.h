@@ -20,8 +20,8 @@ int sl_text_check_visible(const char *subject, const char *text, size_t bytes, c
                           size_t errbuf_size);
 
 /*
- * Also refuse comments, and quotes or brackets around the name. A tag is checked as one name,
- * KEY=VALUE. The caller checks the length, and whether the name may be empty.
+ * Also refuse comments, and quotes or brackets around the name or without a counterpart. A tag is
+ * checked as one name, KEY=VALUE. The caller checks the length, and whether the name may be empty.
  */
 int sl_name_check(const char *subject, const char *name, size_t bytes, char *errbuf,
                   size_t errbuf_size);

@@ -13,7 +13,10 @@ __BEGIN_DECLS
  */
 size_t sl_utf8_next(const char *text, size_t bytes, uint32_t *code);
 
-/* Return true for a control character, or for one that has no glyph and no width. */
+/* Return true for a control or format character, or for one that has no glyph and no width. */
 bool sl_character_is_invisible(uint32_t code);
+
+/* Return true for any quotation mark or bracket outside ASCII. */
+bool sl_character_is_typographic_delimiter(uint32_t code);
 
 __END_DECLS

@@ -121,12 +121,43 @@ TEST_F(Options, StrayTextNeverBecomesAName)
         "[group @]",
     };
     const std::pair<const char *, const char *> strays[] = {
-        {"x ; odd", "';'"},     {"x;", "';'"},          {"\"x\"", "'\"'"},
-        {"'x'", "U+0027"},      {"“x”", "U+201C"},      {"<x>", "'>'"},
-        {"${x}", "'}'"},        {"(x)", "'('"},         {"x // why", "'/'"},
-        {"x# why", "'#'"},      {"x\u00a0", "U+00A0"},  {"x\u00a0y", "U+00A0"},
-        {"x\u200by", "U+200B"}, {"x\u00ady", "U+00AD"}, {"x\u200e", "U+200E"},
-        {"\ufeffx", "U+FEFF"},  {"[x]", "stray '"},
+        {"x ; odd", "';'"},
+        {"x;", "';'"},
+        {"\"x\"", "'\"'"},
+        {"'x'", "U+0027"},
+        {"“x”", "U+201C"},
+        {"x>", "'>'"},
+        {"${x}", "'}'"},
+        {"(x)", "'('"},
+        {"x // why", "'/'"},
+        {"x# why", "'#'"},
+        {"x\u00a0", "U+00A0"},
+        {"x\u00a0y", "U+00A0"},
+        {"x\u200by", "U+200B"},
+        {"x\u00ady", "U+00AD"},
+        {"x\u200e", "U+200E"},
+        {"\ufeffx", "U+FEFF"},
+        {"[x]", "stray '"},
+        {"x)", "')'"},
+        {"x(y", "'('"},
+        {"x]y", "']'"},
+        {"<x>", "stray '"},
+        {"a <x", "'<'"},
+        {"x`", "'`'"},
+        {"x /* why */", "'/'"},
+        {"x/*why*/", "'/'"},
+        {"＂x＂", "U+FF02"},
+        {"［x］", "U+FF3B"},
+        {"＜x＞", "U+FF1C"},
+        {"《x》", "U+300A"},
+        {"⟨x⟩", "U+27E8"},
+        {"‟x", "U+201F"},
+        {"x″", "U+2033"},
+        {"x ＃why", "U+FF03"},
+        {"x\u200fy", "U+200F"},
+        {"x\u2066y", "U+2066"},
+        {"x\U0001bca0y", "U+1BCA0"},
+        {"x\U00013430y", "U+13430"},
     };
     for (const std::string &place : places) {
         for (const auto &[text, character] : strays) {
@@ -143,8 +174,8 @@ TEST_F(Options, StrayTextNeverBecomesAName)
 
 TEST_F(Options, QuotedOrBracketedListIsRefused)
 {
-    for (const char *list :
-         {R"("a", "b", "n")", "[a, b, n]", "{a, b, n}", "(a, b, n)", "- a - b - n", "a, \"b, n"}) {
+    for (const char *list : {R"("a", "b", "n")", "[a, b, n]", "{a, b, n}", "(a, b, n)",
+                             "- a - b - n", "• a • b • n", "a, \"b, n"}) {
         EXPECT_EQ(load(kMinimalConfig + std::string("[failover]\nvoters = ") + list), -EINVAL);
         EXPECT_NE(last_error().find("has a stray"), std::string::npos) << last_error();
     }
@@ -152,8 +183,8 @@ TEST_F(Options, QuotedOrBracketedListIsRefused)
 
 TEST_F(Options, PunctuationInsideANameIsKept)
 {
-    for (const std::string name :
-         {"old node2", "o'hare", "rack#3", "eu/west_1.a:b", "東京", "Portland, OR"}) {
+    for (const std::string name : {"old node2", "o'hare", "rack#3", "eu/west_1.a:b", "東京",
+                                   "Portland, OR", "f(x)", "a/*/b", "Hawaiʻi", "תל–אביב", "東１"}) {
         ASSERT_EQ(load(kMinimalConfig, {"--node.zone=" + name}), 0) << last_error();
         EXPECT_EQ(o_->config.zone, name);
     }
