@@ -461,14 +461,16 @@ TEST_F(Table, UnequalQuotasRaiseAlarmButRollingIncreaseLosesNothing)
 {
     Form();
     Fill(d, 0, 1000);
-    EXPECT_TRUE(AwaitAlarm(d, "table-full", "nearly reached its quota of 1000 keys"));
+    for (Member *member : {&d, &e})
+        EXPECT_TRUE(AwaitAlarm(*member, "table-full", "has reached its quota of 1000 keys"));
     SetQuota(2000);
     Reboot(e);
     for (Member *member : {&d, &e})
         EXPECT_TRUE(AwaitAlarm(*member, "table-mismatch", "2000"));
     Converge(d, e);
     MoveTo(e);
-    EXPECT_TRUE(AwaitNoAlarm(d, "table-full"));
+    EXPECT_TRUE(AwaitNoAlarm(e, "table-full"));
+    EXPECT_TRUE(AwaitAlarm(d, "table-full", "has reached its quota of 1000 keys"));
     Fill(e, 1000, 2000);
     Converge(e, d);
     Reboot(d);

@@ -61,7 +61,7 @@ STATES = {
         {"Standby copies": Shown("red", 0), "Nodes down or isolated": Shown("red", 1), "Alarms": SOME_ALARMS}),
     "table_full": State(
         {"critical StarlingTableFull gateway"},
-        {"Table quota used": Shown("red", 1), "Alarms": Shown("orange", 1)}),
+        {"Table quota used": Shown("red", 1), "Alarms": Shown("orange", 2)}),
     "crash_loop": State(
         {"critical StarlingOwnerFlapping gateway"},
         {"Owner changes in 10 minutes": Shown("red", 5, 14)}),

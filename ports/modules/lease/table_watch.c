@@ -94,8 +94,8 @@ static void report_full_table(const struct check *check)
     const bool has_rejected =
         sl_refusal_watch_poll(&check->watch->rejections, status->rejected_writes,
                               check->alarms->now_ns) > 0;
-    const bool is_nearly_full = sl_limit_is_near(is_keys ? keys : bytes);
-    if (!has_rejected && !(is_nearly_full && status->term != 0)) {
+    const struct sl_limit_usage usage = is_keys ? keys : bytes;
+    if (!has_rejected && !sl_limit_is_near(usage)) {
         sl_alarms_clear(check->alarms, SL_ALARM_TABLE_FULL, check->name);
         return;
     }
@@ -103,8 +103,10 @@ static void report_full_table(const struct check *check)
                     is_keys ? "raise table_max_keys on all candidates, or delete idle keys sooner"
                             : "raise table_max_bytes on all candidates, or delete idle keys sooner",
                     "table '%s' %s its quota of %" PRIu64 " %s", check->name,
-                    has_rejected ? "has rejected writes at" : "has nearly reached",
-                    is_keys ? status->max_keys : status->max_bytes, is_keys ? "keys" : "bytes");
+                    has_rejected              ? "has rejected writes at"
+                    : usage.used >= usage.max ? "has reached"
+                                              : "has nearly reached",
+                    usage.max, is_keys ? "keys" : "bytes");
 }
 
 static void report_overload(const struct check *check)

@@ -194,8 +194,8 @@ groups:
             and on (cluster) starling:group_owners > 1)
           unless (starling_alarms{kind="mass-expiry"} * on (job, instance) group_left (cluster, name) starling:node_up
             and on (cluster) ALERTS{alertname="StarlingMassExpiry"})
-          unless on (job, instance, kind) (starling_alarms{kind="table-full"}
-            and on (job, instance) increase(starling_table_rejected_writes_total[2m]) > 0)
+          unless (starling_alarms{kind="table-full"} * on (job, instance) group_left (cluster, name) starling:node_up
+            and on (cluster) ALERTS{alertname="StarlingTableFull"})
         for: 1m
         labels: {severity: warning}
         annotations:
