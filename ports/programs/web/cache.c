@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -14,7 +15,12 @@
  * miss generates the full member list, which satisfies every client, so clients cannot force more
  * forks by varying the parameter.
  */
-#define PARTIAL_RESPONSES_MAX 3
+#define PARTIAL_RESPONSES_MAX  3
+/*
+ * Maximum unexpired responses for different filters, each of which makes the daemon scan its
+ * members. No response satisfies every filter, so further ones are refused.
+ */
+#define FILTERED_RESPONSES_MAX 8
 
 static void destroy_response(struct sl_http_response *response)
 {
@@ -85,18 +91,25 @@ static void handle_completion_or_expiry(struct sl_source *source, short ready)
 
 static struct sl_http_response *create_response(struct sl_http_cache *cache,
                                                 const struct sl_http_resource *resource,
-                                                uint64_t since)
+                                                struct sl_http_query query)
 {
     uint64_t now_ns = sl_loop_now_ns();
-    struct sl_http_response *response = calloc(1, sizeof(*response));
+    struct sl_http_response *response =
+        malloc(sizeof(*response) + strlen(query.name) + 1 + strlen(query.tag) + 1);
     if (response == NULL)
         return NULL;
-    *response = (struct sl_http_response){.cache = cache, .resource = resource, .since = since};
+    *response =
+        (struct sl_http_response){.cache = cache, .resource = resource, .since = query.since};
+    response->tag = strcpy(stpcpy(response->name, query.name) + 1, query.tag);
     struct sl_http_resource requested = *resource;
     char number[24];
-    snprintf(number, sizeof(number), "%" PRIu64, since);
+    snprintf(number, sizeof(number), "%" PRIu64, query.since);
     if (resource->accepts_since)
         requested.arguments[0] = number;
+    if (resource->accepts_filter) {
+        requested.arguments[0] = query.name;
+        requested.arguments[1] = query.tag;
+    }
     response->fresh_until_ns =
         now_ns + (resource->is_urgent ? SL_HTTP_URGENT_NS : SL_HTTP_FRESH_NS);
     response->fd = memfd_create("answer", MFD_CLOEXEC);
@@ -121,7 +134,8 @@ static struct sl_http_response *create_response(struct sl_http_cache *cache,
 }
 
 struct sl_http_response *sl_http_cache_get(struct sl_http_cache *cache,
-                                           const struct sl_http_resource *resource, uint64_t since)
+                                           const struct sl_http_resource *resource,
+                                           struct sl_http_query query)
 {
     const uint64_t now_ns = sl_loop_now_ns();
     struct sl_http_response *response = NULL;
@@ -131,12 +145,14 @@ struct sl_http_response *sl_http_cache_get(struct sl_http_cache *cache,
             (cached->reader.pid == 0 && now_ns >= cached->fresh_until_ns))
             continue;
         fresh_count++;
-        if (cached->since <= since && response == NULL)
+        if (response == NULL && cached->since <= query.since &&
+            strcmp(cached->name, query.name) == 0 && strcmp(cached->tag, query.tag) == 0)
             response = cached;
     }
-    if (response == NULL)
-        response =
-            create_response(cache, resource, fresh_count < PARTIAL_RESPONSES_MAX ? since : 0);
+    if (fresh_count >= PARTIAL_RESPONSES_MAX)
+        query.since = 0;
+    if (response == NULL && (!resource->accepts_filter || fresh_count < FILTERED_RESPONSES_MAX))
+        response = create_response(cache, resource, query);
     if (response != NULL)
         response->clients++;
     return response;

@@ -19,6 +19,12 @@
 
 struct sl_http_cache;
 
+/* The parameters of a request. Those that are absent, or that its resource ignores, are 0 or "". */
+struct sl_http_query {
+    uint64_t since;
+    const char *name, *tag;
+};
+
 struct sl_http_response {
     struct sl_source source; /* waits for the reader process to exit, then for cache expiry */
     struct sl_http_cache *cache;
@@ -31,6 +37,8 @@ struct sl_http_response {
     uint64_t bytes;
     uint64_t fresh_until_ns;
     uint32_t clients;
+    const char *tag; /* the ?tag= value, which is stored after `name` */
+    char name[];     /* the ?name= value */
 };
 
 struct sl_http_cache {
@@ -44,8 +52,10 @@ struct sl_http_cache {
 
 /*
  * Return a reference to a cached or new response, which may be for a smaller `since`. Release it
- * with sl_http_response_release(). Returns NULL if a reader process cannot be started.
+ * with sl_http_response_release(). Returns NULL if a reader process cannot be started, or if too
+ * many different filters are in use.
  */
 struct sl_http_response *sl_http_cache_get(struct sl_http_cache *cache,
-                                           const struct sl_http_resource *resource, uint64_t since);
+                                           const struct sl_http_resource *resource,
+                                           struct sl_http_query query);
 void sl_http_response_release(struct sl_http_response *response);

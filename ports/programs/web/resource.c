@@ -42,6 +42,25 @@ static int print_member_changes(struct sl_cli *cli, int argc, char **argv)
 
 static const struct sl_cli_command changes = {.name = "changes", .run = print_member_changes};
 
+/* List the names that `starling members --name NAME --tag TAG` selects. Either may be empty. */
+static int print_matching_names(struct sl_cli *cli, int argc, char **argv)
+{
+    const char *name = argv[argc - 2], *tag = argv[argc - 1];
+    json_auto_t *members = NULL;
+    json_t *filter = json_pack("{s:s, s:o*, s:[o*]}", "form", "name", "name",
+                               name[0] != '\0' ? sl_json_from_text(name) : NULL, "tags",
+                               tag[0] != '\0' ? sl_json_from_text(tag) : NULL);
+    const int code = sl_cli_request_list(cli, "members", filter, &members);
+    if (code != SL_CLI_OK)
+        return code;
+    json_t *names = json_array();
+    for (size_t i = 0; i < json_array_size(members); i++)
+        json_array_append(names, json_object_get(json_array_get(members, i), "name"));
+    return sl_cli_print_json(cli, json_pack("{s:o}", "names", names), JSON_COMPACT);
+}
+
+static const struct sl_cli_command matching_names = {.name = "names", .run = print_matching_names};
+
 /*
  * Fail if this node knows fewer peers than half the number of seed addresses. This detects a seed
  * that formed its own cluster, for example because of a wrong key. Dead members count, so that a
@@ -141,6 +160,11 @@ static const struct sl_http_resource resources[] = {
      .type = "application/json",
      .policy = SL_HTTP_POLICY,
      .accepts_since = true},
+    {.path = "/v1/members/names",
+     .command = &matching_names,
+     .type = "application/json",
+     .policy = SL_HTTP_POLICY,
+     .accepts_filter = true},
     {.path = "/v1/authority",
      .command = &sl_cli_policy,
      .arguments = {"status"},

@@ -17,6 +17,7 @@ struct sl_http_resource {
     bool is_stream;                               /* served as Server-Sent Events */
     bool is_urgent;                               /* cached only for SL_HTTP_URGENT_NS */
     bool accepts_since;  /* pass the ?since= value, or 0, as the command's argument */
+    bool accepts_filter; /* pass the ?name= and ?tag= values, or "", as the command's arguments */
     bool is_openmetrics; /* served only to clients that accept OpenMetrics */
 };
 

@@ -519,14 +519,22 @@ static bool subscribe_client(struct client *client, const struct sl_http_resourc
     return true;
 }
 
-/* Attach a cached or pending response. Returns false if the reader process cannot be started. */
+/* Return the value of a query parameter, or "" if it is absent or the resource ignores it. */
+static const char *get_parameter(const struct client *client, const char *name, bool is_accepted)
+{
+    const char *value =
+        MHD_lookup_connection_value(client->connection, MHD_GET_ARGUMENT_KIND, name);
+    return is_accepted && value != NULL ? value : "";
+}
+
+/* Attach a cached or pending response. Returns false if the cache cannot provide one. */
 static bool fetch_response(struct client *client, const struct sl_http_resource *resource)
 {
-    const char *since =
-        MHD_lookup_connection_value(client->connection, MHD_GET_ARGUMENT_KIND, "since");
-    client->response =
-        sl_http_cache_get(&server.cache, resource,
-                          resource->accepts_since && since != NULL ? strtoull(since, NULL, 10) : 0);
+    const struct sl_http_query query = {
+        .since = strtoull(get_parameter(client, "since", resource->accepts_since), NULL, 10),
+        .name = get_parameter(client, "name", resource->accepts_filter),
+        .tag = get_parameter(client, "tag", resource->accepts_filter)};
+    client->response = sl_http_cache_get(&server.cache, resource, query);
     if (client->response != NULL && client->response->status != 0)
         send_cached_response(client);
     return client->response != NULL;

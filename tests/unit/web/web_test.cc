@@ -241,6 +241,25 @@ TEST_F(Web, DecreasingSinceParameterNeitherHidesChangesNorBypassesCache)
     EXPECT_LE((time_t)cursors.size(), 4 * (time(nullptr) - start_s + 1));
 }
 
+TEST_F(Web, EachFilterGetsItsOwnAnswerButOnlyAFewPerSecond)
+{
+    fake_.add_member("n1", SL_ALIVE);
+    serve();
+    std::list<Client> clients;
+    const time_t start_s = time(nullptr);
+    for (int i = 1; i <= 40; i++)
+        clients.emplace_back(at_).send_get("/v1/members/names?name=%3F" + std::to_string(i));
+    time_t answered = 0;
+    for (Client &client : clients) {
+        const int status = client.read_response();
+        ASSERT_TRUE(status == 200 || status == 503) << client.body;
+        answered += status == 200;
+        EXPECT_EQ(client.body.contains("\"n1\""), status == 200 && &client == &clients.front());
+    }
+    EXPECT_GE(answered, 8);
+    EXPECT_LE(answered, 8 * (time(nullptr) - start_s + 1));
+}
+
 class WebEventStream : public Web
 {
   protected:
