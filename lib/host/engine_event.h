@@ -47,7 +47,7 @@ struct sl_event {
     const struct sl_cold *cold;
     const char *text;              /* name of the event's subject if `cold` is NULL; may be NULL */
     const struct sl_cold *accuser; /* NULL if the accuser is unknown */
-    uint64_t lasted_ns; /* BFD events: how long the session was down or up before this change */
+    uint64_t lasted_ns; /* BFD: time in the previous state. SELF_SUSPECTED: the preceding stall */
     struct sl_event_user_data user; /* for USER and MESSAGE, `id` and `cold` are the sender's */
 };
 
@@ -63,7 +63,7 @@ struct sl_feed_event {
     struct sl_endpoint endpoint;
     char name[SL_NAME_BYTES_MAX + 1];    /* the subject's name; may be empty for this node */
     char accuser[SL_NAME_BYTES_MAX + 1]; /* empty if there is none or it is unknown */
-    uint64_t lasted_ns; /* BFD: how long the session was down or up before this change */
+    uint64_t lasted_ns;                  /* as in struct sl_event */
     union {
         uint64_t lamport_time; /* for USER, the sender's Lamport timestamp */
         uint64_t term;         /* for a group, the term that this node has begun or ended, or 0 */

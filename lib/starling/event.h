@@ -140,7 +140,9 @@ struct sl_node_event {
     /** ID of the node that suspected the member, declared it dead, or removed it. After a crash
      * notice, it equals `id`. */
     uint64_t accuser_id;
-    /** For BFD events, the time that the session spent in its previous state, in nanoseconds. */
+    /** For BFD events, the time that the session spent in its previous state, in nanoseconds. For
+     * #SL_EVENT_SELF_SUSPECTED, the length of the stall from which this node has just resumed, or
+     * 0. */
     uint64_t lasted_ns;
     /**
      * For #SL_EVENT_USER, a Lamport timestamp: it exceeds those of the user events that the sender

@@ -88,7 +88,12 @@ static void supersede_state_word(struct sl_engine *e, uint64_t word)
     const bool is_at_fault = !is_new_generation && is_accusation_plausible(e);
     if (is_at_fault && sl_word_status(word) != SL_ALIVE)
         penalize_health(e);
-    sl_member_emit_event(e, SL_EVENT_SELF_SUSPECTED, SL_SLOT_NONE, raised, word, 0);
+    const struct sl_event event = {.type = SL_EVENT_SELF_SUSPECTED,
+                                   .id = e->self_id,
+                                   .word = raised,
+                                   .previous_word = word,
+                                   .lasted_ns = sl_engine_max_queue_delay_ns(e)};
+    e->host.event(e->host.context, &event);
     if (sl_join_owns_name(e->join_state))
         sl_self_disseminate(e);
     if (is_at_fault && !sl_word_is_live(word))

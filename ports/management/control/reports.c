@@ -386,6 +386,8 @@ static void add_event_details(json_t *line, const struct sl_feed_event *e)
         json_object_set_new(line, "term", json_integer((json_int_t)e->term));
     if (e->type == SL_EVENT_BFD_DOWN || e->type == SL_EVENT_BFD_UP)
         json_object_set_new(line, "duration_ns", json_integer((json_int_t)e->lasted_ns));
+    if (e->type == SL_EVENT_SELF_SUSPECTED)
+        json_object_set_new(line, "stall_ns", json_integer((json_int_t)e->lasted_ns));
 }
 
 json_t *sl_event_to_json(const struct sl_feed_event *e, uint32_t instance_id)
