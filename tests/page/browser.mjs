@@ -3,8 +3,7 @@
 import { existsSync } from "node:fs";
 
 const CHROMIUM = process.env.CHROMIUM ?? "/usr/bin/chromium";
-// Long enough for a busy host, but shorter than the page's one-minute periodic refresh, which would mask bugs.
-const TIMEOUT_MS = 50_000;
+const TIMEOUT_MS = 50_000; // long enough for a busy host
 
 /** Launches Chromium, or exits with the skip status if it or Puppeteer is missing. */
 export async function launch() {

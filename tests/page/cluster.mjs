@@ -36,29 +36,29 @@ const buckets = (ns) =>
 
 const percentiles = (ns) => ({ count: 100, p50: ns, p90: 2 * ns, p99: 3 * ns, "p99.9": 4 * ns, max: 5 * ns });
 
-const GROUP = { group: "vip", addresses: ["192.0.2.100/24"], reason: "standby", votes: 2, voters: 3, changes: 1 };
+const GROUP = { group: "vip", addresses: ["192.0.2.100/24"], reason: "standby", votes: 2, voters: 3, ineligible: [] };
 
 export class Cluster {
   alarms = [];
   verdict = null; // overrides the v1/problems response
   events = [];
   state = [];
+  groups = [{ ...GROUP, owner: "node-2", candidates: ["node-1", "node-2", "node-3"] }];
   tables = [];
   isAgent = false; // an agent reports no workers
   #isOffline = false;
+  #listed = { text: "", revision: 0 };
   #followers = new Set();
   #streams = new EventEmitter(); // "change" when one begins or ends
   #lists = new EventEmitter(); // "asked", with a function that sends the list
   #responses = {
     "v1/info": () => this.#info(),
-    "v1/members/changes": () => ({
-      ...{ schema: 1, instance_id: INSTANCE_ID, sequence: this.events.length, members: this.members },
-      ...{ since: 0, revision: 1, slices: [0] },
-    }),
+    "v1/members/changes": (query) => this.#changes(Number(query.get("since"))),
+    "v1/members/names": (query) => ({ names: this.members.filter((one) => one.tags_text === query.get("tag")).map((one) => one.name) }),
     "v1/problems": () => this.verdict ?? this.#problems(),
     "v1/stats": () => this.#stats(),
     "v1/neighbors": () => ({ schema: 1, neighbors: this.#neighbors() }),
-    "v1/group": () => ({ schema: 1, groups: [{ ...GROUP, owner: this.members[1].name }], tables: this.tables }),
+    "v1/group": () => ({ schema: 1, groups: this.groups, tables: this.tables }),
     "v1/kv": () => ({ schema: 1, items: this.state }),
   };
 
@@ -69,14 +69,14 @@ export class Cluster {
   /** Serves the given HTML file and returns its URL. */
   async start(page) {
     this.server = createServer((request, response) => {
-      const what = request.url.slice(1).split("?")[0];
+      const [what, query] = request.url.slice(1).split("?");
       if (what === "") {
         return response.setHeader("Content-Type", "text/html; charset=utf-8").end(readFileSync(page));
       }
       if (what === "v1/events") return this.#follow(response);
       const body = this.#responses[what];
       response.writeHead(body ? 200 : 409, { "Content-Type": "application/json" });
-      const text = JSON.stringify(body?.() ?? { schema: 1, error: { text: "the node refused: it has none" } });
+      const text = JSON.stringify(body?.(new URLSearchParams(query)) ?? { schema: 1, error: { text: "the node refused: it has none" } });
       const send = (other = text) => response.end(other);
       if (what !== "v1/members/changes" || !this.#lists.emit("asked", send)) send();
     });
@@ -140,6 +140,15 @@ export class Cluster {
     response.on("close", () => this.#followers.delete(response) && this.#streams.emit("change"));
   }
 
+  /** All members are in slice 0. */
+  #changes(since) {
+    const text = JSON.stringify(this.members);
+    if (text !== this.#listed.text) this.#listed = { text, revision: this.#listed.revision + 1 };
+    const { revision } = this.#listed;
+    const changes = since === revision ? { slices: [], members: [] } : { slices: [0], members: this.members };
+    return { schema: 1, instance_id: INSTANCE_ID, sequence: this.events.length, since, revision, ...changes };
+  }
+
   #info() {
     const words = "alive suspect dead left removed revoked unreachable pending maintenance draining expired unhealthy".split(" ");
     const members = Object.fromEntries(["up", ...words].map((word) => [word, 0]));
@@ -190,7 +199,7 @@ export class Cluster {
     return {
       ...{ schema: 1, interval_s: 1, classes, drops, neighbors, view: { mismatch_ratio: 0.004 * (1 + wave) } },
       ...(!this.isAgent && { workers }),
-      group: { configured: 1 },
+      group: { configured: this.groups.length },
       state: { keys: 50_049, max_keys: 131_072, bytes: 2_400_000, updates_per_second: 1200 },
       tables: { updates_per_second: 34_000 * this.tables.length },
       ...{

@@ -96,7 +96,6 @@ test("a failed check of the node or of a tag is drawn as unhealthy until it pass
   for (const status of ["unhealthy", "alive"]) {
     const members = membersOf(member("a", { status, failed_checks: ["web"] }));
     assert.deepEqual(members.counts(), { alive: 0, unhealthy: 1 });
-    assert.ok(members.agreesWith({ [status]: 1 }));
     members.replace({ instance_id: 7, since: 5, revision: 6, slices: [2], members: [member("a")] });
     assert.deepEqual(members.counts(), { alive: 1 });
     assert.equal(members.byId.get("a").failed_checks, null);
@@ -132,15 +131,6 @@ test("a removed member is dropped, and an unknown member triggers a refetch", ()
   );
   assert.equal(members.apply(event("alive", "c")), false);
   assert.equal(members.apply(event("zone-unreachable", "z")), false);
-});
-
-test("mismatched counts reveal a stale list", () => {
-  const members = membersOf(member("a"), member("b", { status: "suspect" }), member("c", { status: "dead" }));
-  assert.ok(members.agreesWith({ up: 2, alive: 1, suspect: 1, dead: 1, pending: 0 }));
-  assert.ok(members.agreesWith({ up: 2, alive: 2, suspect: 0, dead: 1, removed: 4 }));
-  assert.equal(members.agreesWith({ up: 2, alive: 1, suspect: 1, dead: 0, pending: 1 }), false);
-  assert.equal(members.agreesWith({ up: 3, alive: 2, suspect: 1, dead: 1 }), false);
-  assert.equal(members.agreesWith({ up: 2, alive: 1, suspect: 1, dead: 0 }), false);
 });
 
 /** Returns the simulated delay before the next fetch, after a request that took 10 s to return this response. */

@@ -6,7 +6,8 @@ if node.found()
     test('site', node, args: [files('site_test.mjs'), meson.project_build_root()],
       depends: [starlingd, starling_cli, starling_web, completion_tables], suite: 'tools', timeout: 300)
   endif
-  if has_live_page
-    test('page', node, args: [files('page_test.mjs'), live_page], suite: 'tools', timeout: 300)
+  if has_live_page and meson.can_run_host_binaries()
+    test('page', node, args: [files('page_test.mjs'), live_page, meson.project_build_root()],
+      depends: [starlingd, starling_cli, starling_web, starling_bench], suite: 'tools', timeout: 600)
   endif
 endif

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Tests the web UI in Chromium against a fake cluster. Usage: page_test.mjs PAGE.html
+// Tests the web UI in Chromium against a fake cluster, and then against real daemons.
+// Usage: page_test.mjs PAGE.html BUILD
 import assert from "node:assert/strict";
-import { after, test } from "node:test";
+import { after, describe, test } from "node:test";
 
 import { launch, open, shows } from "./browser.mjs";
 import { Cluster } from "./cluster.mjs";
+import { failoverTests } from "./failover_tests.mjs";
+import { outageTests } from "./outage_tests.mjs";
 
-const [file] = process.argv.slice(2);
+const [file, build] = process.argv.slice(2);
 const browser = await launch();
 after(() => browser.close());
 
@@ -32,12 +35,12 @@ test("reports a healthy cluster", () =>
     await shows(page, "#curves", /received/);
     assert.ok(await page.$('::-p-aria(This node[role="region"])'), "a heading names its section");
     await shows(page, "#neighbors", /node-2, up10 ms72 µs71 µs0.02 %1node-3, down10 ms–/);
-    await shows(page, "#owners", /^vipnode-2192.0.2.100\/242 of 3standby1$/);
+    await shows(page, "#owners", /^vip192.0.2.100\/24node-2node-1: alivenode-3: alivenonestandby, 2 of 3 votes0$/);
   }));
 
 test("shows keys against capacity, the update rate, and the delay", () =>
   visit(new Cluster(3), async (page) => {
-    await shows(page, "#stores", /^Members' keys50,049 of 131,0722.4 MB$/);
+    await shows(page, "#stores", /^Members' keys: 50,049 of 131,072, 2.4 MB$/);
     await shows(page, "#updates", /members' keys1,200tables0Delay.*p50500 µsp992.4 ms/);
     await shows(page, "#times", /Update delay200 µs400 µs600 µs1 ms/);
   }));
@@ -45,15 +48,25 @@ test("shows keys against capacity, the update rate, and the delay", () =>
 test("shows each table's owner and standbys, through a lag and a takeover", () =>
   visit(new Cluster(3), async (page, cluster) => {
     const size = { keys: 1000, max_keys: 65_536, bytes: 64_000, max_bytes: 8e6 };
-    const table = (name, owner, member, state, lag_ns) => ({ table: name, owner, ...size, standbys: [{ member, state, lag_ns }] });
-    cluster.tables = [table("east", "node-1", "node-2", "verified", 0), table("<b>", "node-2", "node-1", "behind", 2.5e9)];
-    await shows(page, "#stores", /Table east1,000 of 65,53664 KB of 8 MBnode-1node-2: verifiedTable <b>/);
-    await shows(page, "#stores", /node-2node-1: behind, lag 2.5 s$/);
-    await shows(page, "#updates", /tables68,000/);
-    cluster.tables = [table("east", null, "node-1", "verified", 0)];
-    await shows(page, "#stores", /MBunknownnode-1: verified$/);
-    cluster.tables = [table("east", "node-1", "node-2", "unknown", 0)];
-    await shows(page, "#stores", /MBnode-1node-2: not replicating$/);
+    const table = (name, member, state, lag_ns) => ({ table: name, group: "vip", ...size, standbys: [{ member, state, lag_ns }] });
+    cluster.tables = [table("<b>", "node-1", "behind", 2.5e9)];
+    await shows(page, "#owners", /^vip.*node-2node-1: behind, lag 2.5 snode-3: copy unknown to this node<b>1,000 of 65,536 keys64 KB of 8 MB/);
+    await shows(page, "#updates", /tables34,000/);
+    cluster.groups[0].owner = null;
+    cluster.tables = [table("east", "node-1", "verified", 0)];
+    await shows(page, "#owners", /24unknownnode-1: verified/);
+    cluster.groups[0].owner = "node-1";
+    cluster.tables = [table("east", "node-2", "unknown", 0)];
+    await shows(page, "#owners", /24node-1node-2: not replicating/);
+  }));
+
+test("follows groups that appear and vanish", () =>
+  visit(new Cluster(3), async (page, cluster) => {
+    await shows(page, "#owners", /^vip/);
+    cluster.groups = [{ ...cluster.groups[0], group: "new", owner: "node-3" }];
+    await shows(page, "#owners", /^new192.0.2.100\/24node-3(?!.*vip)/);
+    cluster.groups = [];
+    await page.waitForSelector("#groups[hidden]");
   }));
 
 test("shows the statistics of an agent, which has no workers", () =>
@@ -186,7 +199,7 @@ test("filters members, in the map too", () =>
     await shows(page, "#found", /^10 of 100/);
     await page.select("[name=zone]", "west");
     await shows(page, "#found", /^3 of 100/);
-    await page.click("[type=reset]");
+    await page.click("#filters [type=reset]");
     await shows(page, "#found", /^100 of 100/);
   }));
 
@@ -196,11 +209,11 @@ test("keeps its data while disconnected, and reconnects", () =>
     cluster.setOffline(true);
     await shows(page, "#lost", /^Disconnected: starling-web is not responding\. Showing data from .*Retrying\.$/);
     await shows(page, "#found", /^10 of 10/);
-    await page.waitForSelector("#title", { hidden: true });
+    await shows(page, "#title", /^The status is unknown\.$/);
     cluster.change(3, "left");
     cluster.setOffline(false);
     await page.waitForSelector("#lost[hidden]");
-    await page.waitForSelector("#title", { visible: true });
+    await shows(page, "#title", /^All 10/);
     await shows(page, "#legend", /1 left/);
   }));
 
@@ -259,3 +272,8 @@ test("draws 10,000 members, of which 50 change at a time", (context) =>
     context.diagnostic(`a frame took ${at(0.5)} ms, 99 % at most ${at(0.99)} ms, the longest ${at(1)} ms`);
     await shows(page, "#title", /3000 members are dead/);
   }));
+
+describe("with real daemons", { concurrency: true }, () => {
+  describe("failover", { concurrency: false }, () => failoverTests(browser, build));
+  describe("outages", { concurrency: false }, () => outageTests(browser, build));
+});

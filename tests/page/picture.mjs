@@ -13,6 +13,10 @@ cluster.change(1503, "dead", 896);
 cluster.send({ type: "zone-unreachable", name: FAR, id: FAR });
 cluster.events.forEach((event, i) => (event.time_ns = (since_ms + [0, 1900, 15_000][i]) * 1e6));
 for (const member of cluster.members) if (member.zone === FAR) member.status = "unreachable";
+const size = { keys: 41_200, max_keys: 65_536, bytes: 3.1e6, max_bytes: 8.4e6 };
+Object.assign(cluster.groups[0], { candidates: ["node-1", "node-2"], votes: 3 });
+cluster.tables = [{ table: "sessions", group: "vip", ...size, standbys: [{ member: "node-1", state: "verified", lag_ns: 0 }] }];
+cluster.send({ type: "group-moved", group: "vip", name: "node-2", id: cluster.members[1].id });
 const dead = cluster.members[1503];
 const zone = {
   ...{ status: "unreachable", since_ns: (since_ms + 15_000) * 1e6, text: [`no member of zone '${FAR}' is responding`] },
@@ -27,7 +31,7 @@ cluster.verdict = { level: "bad", title, problems: [zone, death] };
 
 const browser = await launch();
 const page = await open(browser, await cluster.start(file));
-await page.setViewport({ width: 1200, height: 680 });
+await page.setViewport({ width: 1200, height: 860 });
 await shows(page, "#stories", /zone lon/);
 await page.screenshot({ path: out });
 await browser.close();

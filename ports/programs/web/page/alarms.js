@@ -1,69 +1,47 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Shows the active problems and their remedies, as reported by ports/management/control/problems.c.
 
+import { patch } from "./patch.js";
 import { mark } from "./status.js";
-import { element, name, time, visible } from "./text.js";
+import { element, name, time, visible, withCode } from "./text.js";
 
 const SHOWN_MAX = 6;
 
-/** Converts the backtick-quoted commands in an alarm's text to code parts. */
-function withCode(part) {
-  if (typeof part !== "string") return part;
-  return part.split(/`([^`]+)`/).map((piece, i) => (i % 2 === 1 ? { code: visible(piece) } : piece));
-}
-
 function renderParts(parts) {
-  return parts.flatMap(withCode).map((part, i) => {
-    if (part.code !== undefined) return element("code", {}, part.code);
+  return parts.flatMap((part, i) => {
+    if (part.code !== undefined) return element("code", {}, visible(part.code));
     if (part.name !== undefined) return name(part.name);
-    return visible(i === 0 ? part.charAt(0).toUpperCase() + part.slice(1) : part);
+    return withCode(i === 0 ? part.charAt(0).toUpperCase() + part.slice(1) : part);
   });
 }
 
-function renderProblem(item, open) {
+function renderProblem(item, { members, suspicions }) {
+  const member = members.byId.get(item.member);
+  const diedAt = () => suspicions.incidents.findLast((incident) => incident.id === item.member)?.diedAt;
+  const since = item.status === "dead" ? diedAt() : item.since_ns / 1e6;
   const text = element("p", { class: "what" }, ...renderParts(item.text));
-  if (item.since) text.append(element("time", {}, `since ${time(item.since)}`));
+  if (since) text.append(element("time", {}, `since ${time(since)}`));
   const row = element(
     "li",
-    { class: item.status },
+    { class: item.status, "data-key": `${item.status} ${item.kind} ${item.member} ${item.since_ns}` },
     mark(item.status),
     text,
     element("p", { class: "advice" }, ...renderParts(item.advice)),
   );
-  if (item.member) {
-    const button = element("button", { type: "button" }, "Show");
-    button.addEventListener("click", () => open(item.member));
-    row.append(button);
-  }
+  if (member) row.append(element("button", { type: "button", "data-member": member.name }, "Show"));
   return row;
 }
 
-/** Updates the DOM only on a change, because replacing it repeats screen reader output and can swallow clicks. */
-export class Alarms {
-  #shown = "";
-
-  constructor({ title, list, open }) {
-    Object.assign(this, { title, list, open });
-  }
-
-  /** memberOf(id) returns a member, and diedAt(id) the time of its last death in ms. Both may return undefined. */
-  draw(verdict, memberOf, diedAt) {
-    // The title covers the problems that have no advice.
-    const items = verdict.problems
-      .filter(({ advice }) => advice.length > 0)
-      .map((item) => ({
-        ...item,
-        member: memberOf(item.member),
-        since: item.status === "dead" ? diedAt(item.member) : item.since_ns / 1e6,
-      }));
-    const now = JSON.stringify([verdict.level, verdict.title, items], (key, value) => (key === "member" ? value?.id : value));
-    if (now === this.#shown) return;
-    this.#shown = now;
-    document.body.dataset.level = verdict.level;
-    this.title.replaceChildren(...renderParts(verdict.title));
-    const lines = items.slice(0, SHOWN_MAX).map((item) => renderProblem(item, this.open));
-    const more = items.length - SHOWN_MAX;
-    if (more > 0) lines.push(element("li", { class: "more" }, `and ${more} more`));
-    this.list.replaceChildren(...lines);
-  }
+export function drawAlarms({ title, list }, state) {
+  const waiting = { level: "", title: [state.lost === null ? "Loading…" : "The status is unknown."], problems: [] };
+  const verdict = { ...waiting, ...state.current("problems") };
+  // Suspicions pass within seconds, and have their own section. Members that are out of service come last in the
+  // node's list, in at most one entry per status, and must not be crowded out by alarms.
+  const faults = verdict.problems.filter(({ status }) => status !== "suspect" && status !== "idle");
+  const idle = verdict.problems.filter(({ status }) => status === "idle");
+  const lines = [...faults.slice(0, SHOWN_MAX), ...idle].map((item) => renderProblem(item, state));
+  if (faults.length > SHOWN_MAX) lines.push(element("li", { class: "more" }, `and ${faults.length - SHOWN_MAX} more`));
+  document.body.dataset.level = verdict.level;
+  patch(title, ...renderParts(verdict.title));
+  patch(list, ...lines);
 }

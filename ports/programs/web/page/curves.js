@@ -91,13 +91,13 @@ const axis = (isLogarithmic, more) => ({
 
 const labeled = (value) => (_, ticks) => ticks.map((tick) => (tick === null ? null : value(tick)));
 
-const series = (label, i, value) => ({
+const series = (label, i, { value, isCdf }) => ({
   label,
   value: (_, number) => (number === null || number === undefined ? "–" : value(number)),
   stroke: () => color(`curve-${i % 3}`),
   dash: [[], [6, 3], [2, 2], [8, 2, 2, 2]][i % 4],
   width: 1.5,
-  spanGaps: true,
+  spanGaps: isCdf === true,
   points: { show: false },
 });
 
@@ -128,13 +128,14 @@ function plot(root, panel, data, labels) {
     legend: { markers: { width: 2 }, live: !panel.isCdf },
     scales: { x: x.scale, y: y.scale },
     axes: [x.axis, y.axis],
-    series: [{}, ...labels.map((label, i) => series(label, i, panel.value))],
+    series: [{}, ...labels.map((label, i) => series(label, i, panel))],
   };
   return new uPlot(options, data, root);
 }
 
 export class Curves {
   #plots = [];
+  #drawnAt = 0; // the time of the newest point
 
   constructor(root, panels) {
     Object.assign(this, { root, panels });
@@ -143,6 +144,8 @@ export class Curves {
   /** detections lists the suspect-to-dead times in ms. */
   draw(figures, detections) {
     if (figures.times.length < 2) return; // uPlot stretches a single point over a day
+    if (figures.times.at(-1) === this.#drawnAt) return;
+    this.#drawnAt = figures.times.at(-1);
     if (this.#plots.length === 0) this.#createPlots(figures, detections);
     this.panels.forEach((panel, i) => {
       const data = panel.data(figures, detections);

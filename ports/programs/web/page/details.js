@@ -2,29 +2,44 @@
 // The dialog that shows one member's details.
 
 import { tagsOf } from "./filters.js";
-import { read } from "./source.js";
-import { drawnStatus, mark } from "./status.js";
+import { describeGroups } from "./groups.js";
+import { isLive } from "./members.js";
+import { patch } from "./patch.js";
+import { mark } from "./status.js";
 import { element, name, time, visible, visibleKey } from "./text.js";
 
 const EVENTS_MAX = 20;
+// These repeat other events, so `starling events` hides them too.
+const DERIVED_EVENTS = new Set(["up", "down", "up-set-changed", "log"]);
 
 function definitionList(rows) {
   const known = rows.filter(([, value]) => value !== null && value !== undefined && value !== "");
-  return element("dl", {}, ...known.flatMap(([term, value]) => [element("dt", {}, term), element("dd", {}, value)]));
+  const pair = ([term, value]) => [element("dt", { "data-key": term }, term), element("dd", { "data-key": term }, value)];
+  return element("dl", {}, ...known.flatMap(pair));
 }
 
-function properties(member) {
-  const started = member.generation * 1000;
-  return definitionList([
-    ["Status", element("span", {}, mark(drawnStatus(member)), member.status)],
-    ["Reported by", member.accuser_name ? name(member.accuser_name) : member.accuser],
+const marked = (status, text) => element("span", {}, mark(status), visible(text));
+
+/** The rows that describe a running member. Those of any other member would be its last words, not its state. */
+function serviceRows(member) {
+  return [
     ["Service", member.service ?? "serving"],
     ["Failed checks", member.failed_checks ? visible(member.failed_checks.join(", ")) : null],
+    ...(member.paths ?? []).map((path) => [`Plane ${visible(path.plane)}`, visible(`${path.state}, at ${path.address}`)]),
+  ];
+}
+
+function properties(member, state) {
+  const started = member.generation * 1000;
+  const { status, text } = state.statusOf(member);
+  return definitionList([
+    ["Status", marked(status, text)],
+    ["Reported by", member.accuser_name ? name(member.accuser_name) : member.accuser],
+    ...(state.knowsMembers && isLive(status) && status !== "revoked" ? serviceRows(member) : []),
     ["Zone", visible(member.zone)],
     ["Version", member.version || null],
     ["Address", visible(member.address4 ?? member.address)],
     ["IPv6 address", member.address6 ? visible(member.address6) : null],
-    ...(member.paths ?? []).map((path) => [`Plane ${visible(path.plane)}`, visible(`${path.state}, at ${path.address}`)]),
     ["Tags", tagsOf(member).map(visible).join(", ") + (member.tags_truncated ? ", …" : "")],
     ["Started", started > 0 ? time(started) : null],
     ["Incarnation", `${member.generation}.${member.refutations}`],
@@ -33,55 +48,72 @@ function properties(member) {
   ]);
 }
 
+function roleText(memberName, { owner, standbys }) {
+  if (standbys === undefined) return "unknown";
+  const role = [owner, ...standbys].find((one) => one?.member === memberName);
+  return visible([role === owner ? "owner" : "standby", role.text].filter(Boolean).join(": "));
+}
+
+/** Lists the groups of which the member is a candidate, with one row for those in which it has the same role. */
+function groupRows(memberName, state) {
+  const own = describeGroups(state).filter(({ group }) => group.candidates.includes(memberName));
+  const rows = Array.from(Map.groupBy(own, (one) => roleText(memberName, one)));
+  return rows.map(([role, alike]) => [role, visible(alike.map(({ group }) => group.group).join(", "))]).sort();
+}
+
 function eventLine(event) {
   const accuser = event.accuser_name ? [", reported by ", name(event.accuser_name)] : [];
   const plane = event.plane ? ` in plane ${event.plane}` : "";
-  const what = event.type === "user" ? `event ${visible(event.event)}` : event.type + plane;
-  return element("li", {}, element("time", {}, time(event.time_ns / 1e6)), visible(what), ...accuser);
+  const subject = event.group ?? event.service;
+  const what = event.type === "user" ? `event ${event.event}` : event.type + plane + (subject ? `: ${subject}` : "");
+  const key = `${event.instance_id} ${event.sequence}`;
+  return element("li", { "data-key": key }, element("time", {}, time(event.time_ns / 1e6)), visible(what), ...accuser);
 }
 
 const valueOf = (item) => (item.value === null ? `${item.base64} (base64)` : visible(item.value));
 
-/** Renders the member's key-value state. The result is empty if the request fails. */
-async function renderState(member) {
-  const { items } = await read("kv").catch(() => ({ items: [] }));
-  const own = items.filter((item) => item.member_id === member.id);
-  const rows = own.map((item) => [visibleKey(item.key), valueOf(item)]);
-  return rows.length > 0 ? [element("h3", {}, "State"), definitionList(rows)] : [];
+function section(title, rows, render) {
+  return rows.length === 0 ? [] : [element("div", { "data-key": title }, element("h3", {}, title), render(rows))];
+}
+
+function renderMember(memberName, state) {
+  const member = state.members.byName.get(memberName);
+  const absent = state.knowsMembers ? marked("left", "not a member") : marked("unknown", "unknown");
+  const events = state.events.filter((event) => event.name === memberName && !DERIVED_EVENTS.has(event.type));
+  const items = state.current("kv")?.items?.filter((item) => item.member_id === member?.id) ?? [];
+  return [
+    member === undefined ? definitionList([["Status", absent]]) : properties(member, state),
+    ...section("Groups", groupRows(memberName, state), definitionList),
+    ...section("Events", events.slice(-EVENTS_MAX).reverse(), (own) => element("ol", {}, ...own.map(eventLine))),
+    ...section("State", items.map((item) => [visibleKey(item.key), valueOf(item)]), definitionList),
+  ];
 }
 
 export class Details {
-  #id = null;
+  #opened = ""; // the name for which the dialog was last opened
 
-  /** The dialog must contain a heading and one div each for properties, events, and state. */
-  constructor(dialog) {
-    this.dialog = dialog;
-    [this.title, this.properties, this.events, this.state] = dialog.querySelectorAll("h2, div");
+  /** closed() is called when the user closes the dialog. */
+  constructor(dialog, state, closed) {
+    Object.assign(this, { dialog, state });
+    dialog.addEventListener("close", () => dialog.open || state.view.member === "" || closed());
   }
 
-  async open(member, events) {
-    this.#id = member.id;
-    this.state.replaceChildren();
-    this.draw(member, events);
-    if (!this.dialog.open) this.dialog.showModal();
-    const parts = await renderState(member);
-    if (this.#id === member.id) this.state.replaceChildren(...parts);
+  draw() {
+    const { member } = this.state.view;
+    if (member !== "") {
+      patch(this.dialog.querySelector("h2"), name(member));
+      patch(this.dialog.lastElementChild, ...renderMember(member, this.state));
+    }
+    if (member === this.#opened) return;
+    if (member === "") this.#close();
+    else if (!this.dialog.open) this.dialog.showModal();
+    this.#opened = member;
   }
 
-  /** Updates the dialog. events contains the events of all members, oldest first. */
-  draw(member, events) {
-    const own = events
-      .filter((event) => event.id === member.id)
-      .slice(-EVENTS_MAX)
-      .reverse();
-    this.title.replaceChildren(name(member.name));
-    this.properties.replaceChildren(properties(member));
-    const list = element("ol", {}, ...own.map(eventLine));
-    this.events.replaceChildren(...(own.length > 0 ? [element("h3", {}, "Events"), list] : []));
-  }
-
-  /** The ID of the displayed member, or null if the dialog is closed. */
-  get shown() {
-    return this.dialog.open ? this.#id : null;
+  /** The browser returns the focus to where it was, but there is no such place after a reload. */
+  #close() {
+    this.dialog.close();
+    if (document.activeElement !== document.body && !this.dialog.contains(document.activeElement)) return;
+    document.querySelector(`#members [data-member="${CSS.escape(this.#opened)}"]`)?.focus({ preventScroll: true });
   }
 }

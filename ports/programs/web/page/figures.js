@@ -5,6 +5,7 @@ import { now_ms } from "./source.js";
 import { percentileNow } from "./times.js";
 
 const POINTS_MAX = 900;
+const GAP_S = 10; // samples come every two seconds, unless the browser or its host was suspended
 
 const sum = (items, key) => items.reduce((total, item) => total + item[key], 0);
 
@@ -30,26 +31,40 @@ function extractSample(stats) {
 
 export class Figures {
   times = []; // in seconds
-  points = [];
+  points = []; // null marks an outage
   latest = null;
 
   add(stats) {
     this.latest = stats;
-    this.times.push(now_ms() / 1000);
-    this.points.push(extractSample(stats));
-    if (this.times.length > POINTS_MAX) {
-      this.times.shift();
-      this.points.shift();
-    }
+    if (now_ms() / 1000 - this.times.at(-1) > GAP_S) this.addGap();
+    this.#push(extractSample(stats));
+  }
+
+  addGap() {
+    if (this.latest !== null) this.#push(null);
   }
 
   /** Returns uPlot data: a column of timestamps, followed by one column per key. */
   columns(...keys) {
-    return [this.times, ...keys.map((key) => this.points.map((point) => point[key]))];
+    return [this.times, ...keys.map((key) => this.#column((point) => point[key]))];
   }
 
   loads() {
     const workers = this.latest?.workers ?? [];
-    return [this.times, ...workers.map((_, i) => this.points.map((point) => point.loads?.[i] ?? null))];
+    return [this.times, ...workers.map((_, i) => this.#column((point) => point.loads?.[i]))];
+  }
+
+  /** uPlot interrupts a line at null, and continues it across undefined. */
+  #column(valueOf) {
+    return this.points.map((point) => (point === null ? null : (valueOf(point) ?? undefined)));
+  }
+
+  #push(point) {
+    this.times.push(now_ms() / 1000);
+    this.points.push(point);
+    if (this.times.length > POINTS_MAX) {
+      this.times.shift();
+      this.points.shift();
+    }
   }
 }

@@ -8,7 +8,7 @@ export class Frames {
   #changes = 0;
   #timer = 0;
 
-  /** drawUrgent() returns false if there is no data yet. throttled lists the draw functions of the other parts. */
+  /** drawUrgent() draws the map and the problems, and throttled lists the draw functions of the other parts. */
   constructor(drawUrgent, throttled) {
     this.drawUrgent = drawUrgent;
     this.parts = throttled.map((draw) => ({ draw, drawnAt: 0, seen: 0 }));
@@ -20,10 +20,10 @@ export class Frames {
     this.#wake();
   }
 
-  /** Requests an unthrottled redraw after user input. */
-  requestNow() {
-    for (const part of this.parts) part.drawnAt = 0;
-    this.request();
+  /** Draws everything at once, after user input or the loss of the node. */
+  drawNow() {
+    this.drawUrgent();
+    for (const part of this.parts) part.draw();
   }
 
   /** Hidden tabs get no animation frames, so a fallback timer keeps their title current. */
@@ -36,7 +36,8 @@ export class Frames {
       clearTimeout(timer);
       timer = null;
       this.#isScheduled = false;
-      if (this.drawUrgent()) this.#drawPart();
+      this.drawUrgent();
+      this.#drawPart();
     };
     timer = setTimeout(frame, THROTTLE_MS);
     if (!document.hidden) requestAnimationFrame(frame);

@@ -3,7 +3,7 @@
 // lengths are CSS pixels.
 
 // The largest cell size, which also shows the member's name.
-const NAMED = { width: 116, height: 28, gap: 4, isNamed: true };
+const NAMED = { width: 116, height: 28, gap: 4, isNamed: true }; // wider if a name needs it
 const PITCHES = [26, 22, 18, 16, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2];
 const ROWS = [1, 2, 3, 4, 5, 6, 8, 10, 12, 15, 18, 22, 27, 33, 40, 50, 60, 75, 100, 150];
 export const LABEL = 22; // the height of a zone's name, above its cells
@@ -50,11 +50,13 @@ function arrangeBlocks(zones, width, cell, rowsMax) {
   return { cell, stepX, stepY, blocks, height: y + lineHeight };
 }
 
-/** Lays out zones, each {name, members}. The result exceeds heightMax if even the smallest cells do not fit. */
-export function layOut(zones, width, heightMax) {
+/** Lays out zones, each {name, members}. namedWidth is the width that a cell needs for the longest name. The result
+ * exceeds heightMax if even the smallest cells do not fit. */
+export function layOut(zones, width, heightMax, namedWidth = 0) {
   if (zones.length > ZONES_MAX) zones = [{ name: "all zones", members: zones.flatMap((zone) => zone.members) }];
   let best;
-  for (const cell of [NAMED, ...PITCHES.map(squares)]) {
+  const named = { ...NAMED, width: Math.min(width, Math.max(NAMED.width, namedWidth)) };
+  for (const cell of [named, ...PITCHES.map(squares)]) {
     for (const rows of ROWS) {
       const tried = arrangeBlocks(zones, width, cell, rows);
       if (best === undefined || best.cell !== cell || tried.height < best.height) best = tried;

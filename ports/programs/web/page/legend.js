@@ -1,27 +1,16 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Shows the member count for each status. Each entry is a button that filters by that status.
 
+import { patch } from "./patch.js";
 import { STATUSES, mark, textOf } from "./status.js";
 import { count, element } from "./text.js";
 
-export class Legend {
-  /** choose(status) is called when an entry is clicked. */
-  constructor(root, choose) {
-    this.entries = Object.keys(STATUSES).map((status) => {
-      const text = element("span");
-      const button = element("button", { type: "button" }, mark(status), text);
-      button.addEventListener("click", () => choose(status));
-      return { status, button, text };
-    });
-    root.append(...this.entries.map((entry) => entry.button));
-  }
-
-  /** counts maps each status to its member count, and chosen is the active status filter. */
-  draw(counts, chosen) {
-    for (const { status, button, text } of this.entries) {
-      button.hidden = !counts[status];
-      button.setAttribute("aria-pressed", String(status === chosen));
-      text.textContent = `${count(counts[status] ?? 0)} ${textOf(status)}`;
-    }
-  }
+export function drawLegend(root, { members, knowsMembers, view }) {
+  const counts = knowsMembers ? members.counts() : { unknown: members.byId.size };
+  const entry = (status) => {
+    const attributes = { type: "button", "data-key": status, "data-status": status, "aria-pressed": `${status === view.status}` };
+    return element("button", attributes, mark(status), `${count(counts[status] ?? 0)} ${textOf(status)}`);
+  };
+  const shown = Object.keys(STATUSES).filter((status) => counts[status] > 0 || status === view.status);
+  patch(root, ...shown.map(entry));
 }

@@ -1,123 +1,85 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Entry point of the web UI. API responses update the data models, which are redrawn at most once per frame.
+// Entry point of the web UI. Responses, events, and the URL update one state, from which every part is then drawn.
 
+import { drawAlarms } from "./alarms.js";
 import { Curves, NODE_PANELS, UPDATE_PANELS } from "./curves.js";
 import { Details } from "./details.js";
-import { Figures } from "./figures.js";
 import { Filters } from "./filters.js";
 import { Frames } from "./frames.js";
-import { Legend } from "./legend.js";
+import { Groups } from "./groups.js";
+import { drawLegend } from "./legend.js";
 import { MemberMap } from "./map.js";
-import { Members } from "./members.js";
-import { showNeighbors } from "./neighbors.js";
-import { Node } from "./node.js";
+import { drawNeighbors } from "./neighbors.js";
+import { drawNode, drawNotice } from "./node.js";
 import { drawDrops, drawTimes } from "./numbers.js";
-import { drawOwners } from "./owners.js";
-import { List, poll, read } from "./source.js";
-import { drawStores } from "./stores.js";
-import { follow } from "./stream.js";
-import { Suspicions } from "./suspicions.js";
+import { State } from "./state.js";
+import { drawMemberKeys } from "./stores.js";
 import { Table } from "./table.js";
 import { drawTimeline } from "./timeline.js";
 import { latencyRows } from "./times.js";
-import { Alarms } from "./alarms.js";
-
-const EVENTS_MAX = 5000;
-const NO_FAILOVER = { groups: [], tables: [] };
-const VERDICT_PAUSE_MS = 50;
-const VERDICT_SIZE_MAX = 2000; // caps the size-dependent polling delay, so that the title stays current
+import { keepUpdated } from "./updates.js";
+import { readView, writeView } from "./view.js";
 
 const byDomId = (id) => document.getElementById(id);
 
-const members = new Members();
-const suspicions = new Suspicions();
-const figures = new Figures();
-const events = []; // the latest, oldest first
-const list = new List(() => `members/changes?since=${members.revision}`);
-const problems = new List(() => "problems", VERDICT_PAUSE_MS, () => Math.min(members.byId.size, VERDICT_SIZE_MAX));
-let isFollowing = false;
-let verdict = null;
-let failover = NO_FAILOVER; // the latest v1/group response
-
-const details = new Details(byDomId("details"));
-const open = (member) => details.open(member, events);
+const state = new State(readView());
+const frames = new Frames(drawUrgent, [drawMembers, drawGroups, drawIncidents, drawStatistics]);
+const changed = () => frames.drawNow();
+const open = (member) => navigate({ member });
 const announce = (text) => (byDomId("said").textContent = text);
-const map = new MemberMap({ cells: byDomId("cells"), marks: byDomId("marks"), hint: byDomId("hint"), open, announce });
-const node = new Node({ self: byDomId("self"), seen: byDomId("seen"), lost: byDomId("lost"), properties: byDomId("node") });
-const alarms = new Alarms({ title: byDomId("title"), list: byDomId("alarms"), open });
+
+const details = new Details(byDomId("details"), state, () => open(""));
+const map = new MemberMap({ cells: byDomId("cells"), marks: byDomId("marks"), hint: byDomId("hint"), state, open, announce });
 const curves = [new Curves(byDomId("curves"), NODE_PANELS), new Curves(byDomId("updates"), UPDATE_PANELS)];
-const frames = new Frames(drawUrgent, [drawTable, drawLegend, drawIncidents, drawDetails]);
-const filters = new Filters(byDomId("filters"), () => {
-  map.invalidate();
-  frames.requestNow();
-});
-const legend = new Legend(byDomId("legend"), (status) => filters.toggleStatus(status));
-const table = new Table({
-  ...{ table: byDomId("members"), summary: byDomId("found"), more: byDomId("more"), open },
-  changed: () => frames.requestNow(),
-});
+const filters = new Filters({ form: byDomId("filters"), bar: byDomId("applied"), navigate });
+const groups = new Groups({ section: byDomId("groups"), summary: byDomId("troubled"), more: byDomId("all-groups"), changed });
+const table = new Table({ table: byDomId("members"), summary: byDomId("found"), more: byDomId("more"), changed });
 
 function drawUrgent() {
-  if (members.byId.size === 0 || node.info === null || verdict === null) return false;
-  members.settle();
-  const diedAt = (id) => suspicions.incidents.findLast((incident) => incident.id === id)?.diedAt;
-  alarms.draw(verdict, (id) => members.byId.get(id), diedAt);
-  if (!node.isLost) document.title = byDomId("title").textContent;
-  map.draw(members, filters.test());
-  return true;
+  state.members.settle();
+  document.querySelector("main").classList.toggle("empty", state.members.sorted.length === 0);
+  drawNotice(document.querySelectorAll(".lost"), state);
+  drawAlarms({ title: byDomId("title"), list: byDomId("alarms") }, state);
+  document.title = state.lost === null ? byDomId("title").textContent : `Disconnected: ${state.lost.replaceAll("`", "")}`;
+  map.draw();
 }
 
-function drawTable() {
-  filters.setZones(members.zones);
-  table.draw(members, filters.test());
+function drawMembers() {
+  drawLegend(byDomId("legend"), state);
+  filters.draw(state);
+  table.draw(state);
+  details.draw();
 }
 
-function drawLegend() {
-  legend.draw(members.counts(), filters.status);
+function drawGroups() {
+  groups.draw(state);
 }
 
 function drawIncidents() {
-  const zoneOf = (id) => members.byId.get(id)?.zone ?? null;
-  drawTimeline({ body: byDomId("stories"), axis: byDomId("axis"), none: byDomId("calm") }, suspicions, zoneOf);
+  drawTimeline({ body: byDomId("stories"), axis: byDomId("axis"), none: byDomId("calm") }, state);
 }
 
-function drawDetails() {
-  const member = members.byId.get(details.shown);
-  if (member !== undefined) details.draw(member, events);
-}
-
-function handleEvent(event) {
-  events.push(event);
-  if (events.length > EVENTS_MAX) events.shift();
-  suspicions.add(event);
-  if (event.type !== "user" && event.type !== "message") problems.refresh();
-  if (!members.apply(event)) list.refresh();
-  frames.request();
-}
-
-function handleInfo(info) {
-  // Refreshing only on a change is not enough: starling-web may reply from a cache entry that predates the change.
-  problems.refresh();
-  node.update(info);
-  if (members.byId.size > 0 && !members.agreesWith(info.members)) list.refresh();
-  frames.request();
-}
-
-async function showGroups(stats) {
-  // After a failure, keep the last response, like the rest of the page.
-  failover = stats.group.configured > 0 ? await read("group").catch(() => failover) : NO_FAILOVER;
-  drawOwners({ section: byDomId("groups"), body: byDomId("owners") }, failover.groups);
-  drawStores(byDomId("stores"), stats.state, failover.tables);
-}
-
-function handleStats(stats) {
-  const detections = suspicions.detections();
-  figures.add(stats);
-  for (const one of curves) one.draw(figures, detections);
+function drawStatistics() {
+  drawNode({ self: byDomId("self"), seen: byDomId("seen"), properties: byDomId("node") }, state);
+  drawNeighbors({ section: byDomId("near"), body: byDomId("neighbors") }, state);
+  const { stats } = state.last;
+  if (stats === undefined) return;
+  const detections = state.suspicions.detections();
+  for (const one of curves) one.draw(state.figures, detections);
   drawTimes(byDomId("times"), latencyRows(stats, detections));
-  drawDrops({ body: byDomId("drops"), none: byDomId("no-drops") }, stats.drops);
-  showNeighbors({ section: byDomId("near"), body: byDomId("neighbors") }, stats);
-  showGroups(stats);
+  drawDrops({ body: byDomId("drops"), none: byDomId("no-drops") }, stats.drops, state.lost === null);
+  drawMemberKeys(byDomId("stores"), stats.state);
+}
+
+function navigate(changes) {
+  writeView(changes);
+  followUrl();
+}
+
+function followUrl() {
+  state.view = readView();
+  updates.followView();
+  frames.drawNow();
 }
 
 function refit() {
@@ -126,18 +88,13 @@ function refit() {
   frames.request();
 }
 
+const updates = keepUpdated(state, frames);
+document.addEventListener("click", ({ target }) => {
+  const { member, status } = target.closest("button")?.dataset ?? {};
+  if (member !== undefined) open(member);
+  if (status !== undefined) navigate({ status: status === state.view.status ? "" : status });
+});
+window.addEventListener("popstate", followUrl);
 window.addEventListener("resize", refit);
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", refit);
-poll("info", handleInfo, (error) => node.showDisconnected(error));
-poll("stats", handleStats);
-problems.run((response) => {
-  verdict = response;
-  frames.request();
-});
-list.run((response) => {
-  // Subscribe only after the first member list, because replaying old events would delay the first render.
-  if (!isFollowing) follow(handleEvent, () => list.refresh());
-  isFollowing = true;
-  if (!members.replace(response) || !members.catchUp(response, events)) list.refresh();
-  frames.request();
-});
+frames.drawNow();

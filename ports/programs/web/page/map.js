@@ -4,53 +4,68 @@
 
 import { cellAt, cornerOf, layOut } from "./layout.js";
 import { Painter } from "./paint.js";
-import { FAILING, drawnStatus } from "./status.js";
+import { patch } from "./patch.js";
+import { selectionOf } from "./selection.js";
+import { FAILING } from "./status.js";
 import { visible } from "./text.js";
 
 const RINGS_MAX = 12; // per status; with more members, the colored cells suffice
 const HEIGHT_SHARE = 0.56; // share of the window's height
 const HEIGHT_MIN = 260;
+const NAMED_MAX = 1500; // more cells with names fit on no screen
 
 export class MemberMap {
-  cursor = -1;
-  #version = -1;
+  #cursorId = null; // an index would point at another member, or at none, after the list has changed
+  #drawnAs = []; // what the cells depend on, apart from each member's status
 
-  /** hint is the tooltip element. open(member) handles a selection, and announce(text) informs screen readers. */
-  constructor({ cells, marks, hint, open, announce }) {
-    Object.assign(this, { hint, open, announce, root: marks });
+  /** hint is the tooltip element. open(name) handles a selection, and announce(text) informs screen readers. */
+  constructor({ cells, marks, hint, state, open, announce }) {
+    Object.assign(this, { hint, state, members: state.members, open, announce, root: marks });
     this.cells = new Painter(cells);
     this.marks = new Painter(marks);
     marks.addEventListener("pointermove", (event) => this.#handlePointer(event));
     marks.addEventListener("pointerleave", () => this.#moveTo(-1));
-    marks.addEventListener("click", (event) => this.#handlePointer(event) && this.#choose());
+    marks.addEventListener("click", (event) => (this.#handlePointer(event), this.#choose()));
     marks.addEventListener("keydown", (event) => this.#handleKey(event));
     marks.addEventListener("blur", () => this.#moveTo(-1));
   }
 
-  /** Forces a full redraw, for use after the size, colors, or filters change. */
+  /** Forces a full redraw, for use after the size or colors change. */
   invalidate() {
-    this.#version = -1;
+    this.#drawnAs = [];
   }
 
-  /** isShown(member) returns false for members that are filtered out. */
-  draw(members, isShown) {
-    this.members = members;
-    if (this.#version !== members.version) this.#drawAll(isShown);
+  draw() {
+    const { members } = this;
+    const { isShown, key } = selectionOf(this.state);
+    const as = [members.version, this.state.knowsMembers, ...key];
+    const isOutdated = as.some((value, i) => value !== this.#drawnAs[i]);
+    if (isOutdated) this.#drawAll(isShown);
     else for (const member of members.changed) this.#redraw(member, isShown);
-    if (members.changed.size > 0 || this.#version !== members.version) this.#drawLabels();
-    this.#version = members.version;
+    if (members.changed.size > 0 || isOutdated) this.#drawLabels();
+    if (members.changed.size > 0 || isOutdated || !this.hint.hidden) this.#drawMarks();
+    this.#drawnAs = as;
     members.changed.clear();
-    this.#drawMarks();
+  }
+
+  /** The member under the cursor, or undefined. */
+  get #pointed() {
+    return this.members.byId.get(this.#cursorId);
+  }
+
+  #statusOf(member) {
+    return this.state.statusOf(member).status;
   }
 
   #drawAll(isShown) {
+    const { zones, sorted } = this.members;
     const width = this.root.parentElement.clientWidth;
     const heightMax = Math.max(HEIGHT_MIN, window.innerHeight * HEIGHT_SHARE);
-    this.layout = layOut(this.members.zones, width, heightMax);
+    this.layout = layOut(zones, width, heightMax, this.cells.measureNames(sorted.slice(0, NAMED_MAX)));
     this.cells.reset(width, this.layout.height);
     this.marks.reset(width, this.layout.height);
     if (this.layout.cell.gap === 0) for (const block of this.layout.blocks) this.#drawRuns(block, isShown);
-    else for (const member of this.members.sorted) this.#drawOne(member, isShown);
+    else for (const member of sorted) this.#drawOne(member, isShown);
   }
 
   /** Draws each run of identical adjacent cells as one rectangle. */
@@ -59,8 +74,7 @@ export class MemberMap {
     for (let from = 0, to = 1; to <= count; to++) {
       const [member, next] = [sorted[first + from], sorted[first + to]];
       if (to < count && to % columns !== 0 && next.status === member.status && isShown(next) === isShown(member)) continue;
-      const run = { ...cell, width: (to - from) * cell.width };
-      this.cells.cell(member, ...cornerOf(this.layout, member.index), run, !isShown(member));
+      this.#drawOne(member, isShown, { ...cell, width: (to - from) * cell.width });
       from = to;
     }
   }
@@ -72,13 +86,12 @@ export class MemberMap {
     this.#drawOne(member, isShown);
   }
 
-  #drawOne(member, isShown) {
-    const [x, y] = cornerOf(this.layout, member.index);
-    this.cells.cell(member, x, y, this.layout.cell, !isShown(member));
+  #drawOne(member, isShown, cell = this.layout.cell) {
+    this.cells.cell(member, this.#statusOf(member), ...cornerOf(this.layout, member.index), cell, !isShown(member));
   }
 
   #drawLabels() {
-    this.failing = [...this.members.notAlive].filter((member) => FAILING.includes(drawnStatus(member)));
+    this.failing = [...this.members.notAlive].filter((member) => FAILING.includes(this.#statusOf(member)));
     this.failing.sort((a, b) => a.index - b.index);
     for (const block of this.layout.blocks) {
       const isInside = ({ index }) => index >= block.first && index < block.first + block.count;
@@ -89,10 +102,13 @@ export class MemberMap {
   #drawMarks() {
     this.marks.clear();
     for (const status of this.layout.cell.isNamed ? [] : FAILING) {
-      const alike = this.failing.filter((member) => drawnStatus(member) === status);
+      const alike = this.failing.filter((member) => this.#statusOf(member) === status);
       if (alike.length <= RINGS_MAX) for (const member of alike) this.#drawRing(member);
     }
-    if (this.cursor >= 0) this.#frame(this.cursor, 2, "ink");
+    this.hint.hidden = this.#pointed?.index === undefined;
+    if (this.hint.hidden) return;
+    this.#frame(this.#pointed.index, 2, "ink");
+    this.#drawHint(this.#pointed);
   }
 
   #frame(index, margin, color) {
@@ -109,13 +125,13 @@ export class MemberMap {
 
   #drawRing(member) {
     const { context } = this.marks;
-    const [x, y] = this.#frame(member.index, 4, drawnStatus(member));
+    const [x, y] = this.#frame(member.index, 4, this.#statusOf(member));
     const text = visible(member.name);
     context.font = `600 12px ${this.marks.font}`;
     context.textBaseline = "middle";
     const width = context.measureText(text).width + 10;
     const left = x + width + 4 > this.root.clientWidth ? x - width - this.layout.cell.width - 12 : x + 4;
-    context.fillStyle = this.marks.color(drawnStatus(member));
+    context.fillStyle = this.marks.color(this.#statusOf(member));
     context.beginPath();
     context.roundRect(left, y - 9, width, 18, 3);
     context.fill();
@@ -123,33 +139,33 @@ export class MemberMap {
     context.fillText(text, left + 5, y + 1);
   }
 
-  #handlePointer(event) {
-    const box = this.root.getBoundingClientRect();
-    this.#moveTo(this.layout ? cellAt(this.layout, event.clientX - box.left, event.clientY - box.top) : -1);
-    return this.cursor >= 0;
-  }
-
-  #choose() {
-    if (this.cursor >= 0) this.open(this.members.sorted[this.cursor]);
-  }
-
-  #moveTo(index) {
-    if (index === this.cursor || !this.layout) return;
-    this.cursor = index;
-    this.#drawMarks();
-    this.hint.hidden = index < 0;
-    if (index < 0) return;
-    const member = this.members.sorted[index];
-    const [x, y] = cornerOf(this.layout, index);
-    this.hint.textContent = `${visible(member.name)}, ${member.status}, zone ${visible(member.zone)}`;
+  #drawHint(member) {
+    const [x, y] = cornerOf(this.layout, member.index);
+    patch(this.hint, `${visible(member.name)}, ${this.state.statusOf(member).text}, zone ${visible(member.zone)}`);
     this.hint.style.left = `${Math.min(x, this.root.clientWidth - this.hint.offsetWidth)}px`;
     this.hint.style.top = `${y + this.layout.cell.height + 8}px`;
   }
 
+  #handlePointer(event) {
+    const box = this.root.getBoundingClientRect();
+    this.#moveTo(cellAt(this.layout, event.clientX - box.left, event.clientY - box.top));
+  }
+
+  #choose() {
+    if (this.#pointed !== undefined) this.open(this.#pointed.name);
+  }
+
+  #moveTo(index) {
+    const id = this.members.sorted[index]?.id ?? null;
+    if (id === this.#cursorId) return;
+    this.#cursorId = id;
+    this.#drawMarks();
+  }
+
   #handleKey(event) {
     const last = this.members.sorted.length - 1;
-    const block = this.layout.blocks.findLast((b) => b.first <= Math.max(0, this.cursor));
-    const at = this.cursor;
+    const at = this.#pointed?.index ?? -1;
+    const block = this.layout.blocks.findLast((b) => b.first <= Math.max(0, at));
     const targets = {
       ArrowLeft: at - 1,
       ArrowRight: at + 1,
@@ -164,6 +180,6 @@ export class MemberMap {
     else if (event.key in targets) this.#moveTo(Math.min(last, Math.max(0, targets[event.key])));
     else return;
     event.preventDefault();
-    this.announce(this.hint.textContent);
+    this.announce(this.hint.hidden ? "" : this.hint.textContent);
   }
 }

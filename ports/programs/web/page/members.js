@@ -15,10 +15,7 @@ const NEEDS_LIST = new Set([
 // Statuses of live members that receive no traffic. Membership events do not carry them.
 const REASONS = new Set(["unreachable", "pending", "maintenance", "draining", "expired", "unhealthy"]);
 
-// These appear in the node's counts but are never the status of a listed member.
-const UNLISTED = new Set(["up", "removed"]);
-
-const isLive = (status) => status !== "dead" && status !== "left";
+export const isLive = (status) => status !== "dead" && status !== "left";
 
 // Numbers in names sort by their value. Intl.Collator can do that, but takes seconds for a large cluster.
 const padded = (digits) => digits.padStart(12, "0");
@@ -49,6 +46,7 @@ function compare(event, member) {
 
 export class Members {
   byId = new Map();
+  byName = new Map();
   sorted = []; // by zone, then name
   zones = []; // {name, members}
   notAlive = new Set(); // members that are not drawn as "alive"
@@ -99,22 +97,6 @@ export class Members {
     return true;
   }
 
-  /**
-   * Some changes have no event, such as the arrival of a pending member's tags, but the node's counts by status show them.
-   * Suspect members count as alive, because suspicions come and go faster than counts.
-   */
-  agreesWith(counts) {
-    const surplus = new Map();
-    const add = (status, count) => {
-      const key = status === "suspect" ? "alive" : status;
-      surplus.set(key, (surplus.get(key) ?? 0) + count);
-    };
-    add("alive", this.byId.size - this.notAlive.size);
-    for (const member of this.notAlive) add(member.status, 1);
-    for (const [status, count] of Object.entries(counts)) if (!UNLISTED.has(status)) add(status, -count);
-    return [...surplus.values()].every((count) => count === 0);
-  }
-
   /** Re-sorts the members after additions or removals. This takes milliseconds, so call it once per frame. */
   settle() {
     if (this.#isSettled) return;
@@ -143,6 +125,7 @@ export class Members {
 
   #drop(id) {
     this.notAlive.delete(this.byId.get(id));
+    this.byName.delete(this.byId.get(id)?.name);
     if (this.byId.delete(id)) this.#isSettled = false;
   }
 
@@ -152,6 +135,7 @@ export class Members {
     this.notAlive.delete(known);
     if (drawnStatus(member) !== "alive") this.notAlive.add(member);
     this.byId.set(member.id, member);
+    this.byName.set(member.name, member);
     this.#isSettled = false;
   }
 

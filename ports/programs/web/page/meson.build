@@ -7,10 +7,10 @@ if has_live_page
     command: [find_program('python3'), files('join.py'), '@OUTPUT@', '@INPUT@'],
     input: files('index.html', uplot / 'LICENSE', uplot / 'dist/uPlot.min.css', 'page.css',
       uplot / 'dist/uPlot.iife.min.js', 'main.js'),
-    depend_files: files('curves.js', 'details.js', 'figures.js', 'filters.js', 'frames.js', 'layout.js', 'legend.js',
-      'map.js', 'members.js', 'neighbors.js', 'node.js', 'numbers.js', 'owners.js',
-      'paint.js', 'source.js', 'status.js', 'stores.js', 'stream.js', 'suspicions.js',
-      'table.js', 'text.js', 'timeline.js', 'times.js', 'alarms.js'))
+    depend_files: files('alarms.js', 'curves.js', 'details.js', 'figures.js', 'filters.js', 'frames.js', 'groups.js',
+      'layout.js', 'legend.js', 'map.js', 'members.js', 'neighbors.js', 'node.js', 'numbers.js', 'paint.js', 'patch.js',
+      'selection.js', 'source.js', 'state.js', 'status.js', 'stores.js', 'stream.js', 'suspicions.js', 'table.js',
+      'text.js', 'timeline.js', 'times.js', 'updates.js', 'view.js'))
 elif get_option('web_ui').auto()
   message('The web UI is left out: ' + uplot_advice)
 endif

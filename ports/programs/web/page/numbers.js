@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The latency and drop tables.
 
+import { patch } from "./patch.js";
 import { duration, element, figure } from "./text.js";
 
 /** Draws one row for each {text, p50, p90, p99, longest, count}. */
 export function drawTimes(body, times) {
   const cell = (ms, isKnown) => element("td", {}, isKnown ? duration(ms) : "–");
-  body.replaceChildren(
+  patch(
+    body,
     ...times.map((t) =>
       element(
         "tr",
@@ -19,16 +21,17 @@ export function drawTimes(body, times) {
 }
 
 /** Draws the drop counters, sorted by current rate. */
-export function drawDrops({ body, none }, drops) {
+export function drawDrops({ body, none }, drops, isCurrent) {
   const seen = drops.filter((drop) => drop.count > 0);
   seen.sort((a, b) => b.per_second - a.per_second || b.count - a.count);
-  none.hidden = seen.length > 0;
+  none.hidden = seen.length > 0 || !isCurrent;
   body.parentElement.hidden = seen.length === 0;
-  body.replaceChildren(
+  patch(
+    body,
     ...seen.map((drop) =>
       element(
         "tr",
-        { class: drop.per_second > 0 ? "now" : null },
+        { class: drop.per_second > 0 ? "now" : null, "data-key": drop.text },
         element("th", { scope: "row" }, drop.text),
         element("td", {}, figure(drop.per_second)),
         element("td", {}, figure(drop.count)),

@@ -2,11 +2,12 @@
 // Draws map cells and labels on a canvas. Most cells are squares, which draw ten times faster than other shapes.
 
 import { LABEL } from "./layout.js";
-import { STATUSES, drawnStatus } from "./status.js";
+import { STATUSES } from "./status.js";
 import { count, visible } from "./text.js";
 
 const DIMMED_OPACITY = 0.22; // opacity of filtered-out members
 const SHAPE_MIN = 3; // pixels; in a smaller cell, a shape would only make the color pale
+const [NAME_LEFT, NAME_RIGHT] = [26, 8]; // the margins of the name in a cell
 const PATHS = Object.fromEntries(Object.entries(STATUSES).map(([status, { shape }]) => [status, new Path2D(shape)]));
 
 export class Painter {
@@ -39,9 +40,15 @@ export class Painter {
     this.context.clearRect(x - margin, y - margin, width + 2 * margin, height + 2 * margin);
   }
 
+  /** Returns the width of a cell that shows the whole name of each of these members. */
+  measureNames(members) {
+    this.context.font = `600 13px ${getComputedStyle(this.canvas).fontFamily}`;
+    const widths = members.map((member) => this.context.measureText(visible(member.name)).width);
+    return Math.ceil(Math.max(0, ...widths)) + NAME_LEFT + NAME_RIGHT;
+  }
+
   /** Draws a member's cell, dimmed if it is filtered out. */
-  cell(member, x, y, cell, isDimmed) {
-    const status = drawnStatus(member);
+  cell(member, status, x, y, cell, isDimmed) {
     this.context.globalAlpha = isDimmed ? DIMMED_OPACITY : 1;
     if (cell.isNamed) this.#tile(member, status, x, y, cell);
     else this.#shape(status, x, y, cell.height, cell.width);
@@ -76,7 +83,7 @@ export class Painter {
     context.fillStyle = this.color(`${status}-text`);
     context.font = `${status === "alive" ? 500 : 600} 13px ${this.font}`;
     context.textBaseline = "middle";
-    context.fillText(visible(member.name), x + 26, y + cell.height / 2 + 1);
+    context.fillText(visible(member.name), x + NAME_LEFT, y + cell.height / 2 + 1, cell.width - NAME_LEFT - NAME_RIGHT);
     context.restore();
   }
 

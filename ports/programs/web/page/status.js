@@ -13,9 +13,10 @@ export const STATUSES = {
   idle: { text: "out of service", shape: `${SQUARE}M2 2H8V8H2Z` },
   left: { shape: "M3 3H7V7H3Z" },
   alive: { shape: SQUARE },
+  unknown: { shape: "M5 0A5 5 0 1 0 5 10A5 5 0 1 0 5 0ZM5 1.5A3.5 3.5 0 1 0 5 8.5A3.5 3.5 0 1 0 5 1.5Z" }, // while disconnected
 };
 
-export const textOf = (status) => STATUSES[status].text ?? status;
+export const textOf = (status) => STATUSES[status]?.text ?? status;
 
 /** Statuses that need an operator's attention. */
 export const FAILING = ["dead", "unreachable", "suspect", "unhealthy"];

@@ -69,7 +69,8 @@ export class Suspicions {
 
   /** Records a suspicion of this node, which it has already refuted. */
   #refute(event, at) {
-    this.#openIncident(event, at, {});
+    const stall_ms = (event.stall_ns ?? 0) / 1e6;
+    this.#openIncident(event, at - stall_ms, { stall_ms, wasDead: event.previous_status === "dead" });
     this.#closeIncident(event, this.open.get(event.id), at, "refuted");
   }
 

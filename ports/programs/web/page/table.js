@@ -3,8 +3,10 @@
 
 import { tagsOf } from "./filters.js";
 import { byName } from "./members.js";
+import { patch } from "./patch.js";
+import { selectionOf } from "./selection.js";
 import { drawnStatus, severityRank, mark } from "./status.js";
-import { count, element, fill, name, visible } from "./text.js";
+import { count, element, memberButton, visible } from "./text.js";
 
 const ROWS = 50;
 const MORE = 4; // "Show more" multiplies the rows by this
@@ -22,9 +24,6 @@ const byStatus = (a, b) => severityRank[drawnStatus(a)] - severityRank[drawnStat
 const pathText = ({ address, state }) => (state === "down" ? `${address} (down)` : address);
 const addressesOf = (m) => (m.paths?.length > 0 ? m.paths.map(pathText).join(", ") : m.address);
 
-/** Returns a key that changes whenever the row's contents do. */
-const keyOf = (m) => JSON.stringify([m.id, m.name, m.status, m.zone, addressesOf(m), m.tags_text, m.self]);
-
 export class Table {
   #order = "status";
   #isReversed = false;
@@ -32,9 +31,9 @@ export class Table {
   #sorted = [];
   #sortedAs = "";
 
-  /** changed() is called when the user sorts or expands the table, and open(member) when a row is selected. */
-  constructor({ table, summary, more, open, changed }) {
-    Object.assign(this, { table, summary, more, open, changed });
+  /** changed() is called when the user sorts or expands the table. */
+  constructor({ table, summary, more, changed }) {
+    Object.assign(this, { table, summary, more, changed });
     more.addEventListener("click", () => {
       this.#rows *= MORE;
       changed();
@@ -44,8 +43,8 @@ export class Table {
     }
   }
 
-  /** isShown(member) returns false for members that are filtered out. */
-  draw(members, isShown) {
+  draw(state) {
+    const [{ members }, { isShown, note }] = [state, selectionOf(state)];
     const found = this.#inOrder(members).filter(isShown);
     if (this.#isReversed) found.reverse();
     let first = found.slice(0, this.#rows + members.notAlive.size);
@@ -54,10 +53,9 @@ export class Table {
       if (this.#isReversed) first.reverse();
     }
     const shown = first.slice(0, this.#rows);
-    this.summary.textContent = `${count(found.length)} of ${count(members.sorted.length)} members`;
+    patch(this.summary, visible(note ?? `${count(found.length)} of ${count(members.sorted.length)} members`));
     this.more.hidden = shown.length === found.length;
-    const rows = shown.map((member) => [keyOf(member), () => this.#row(member)]);
-    fill(this.table.tBodies[0], rows);
+    patch(this.table.tBodies[0], ...shown.map((member) => this.#row(member, state)));
   }
 
   /** Sorting thousands of names is slow, so it is done only when members come or go. */
@@ -70,14 +68,13 @@ export class Table {
     return this.#sorted;
   }
 
-  #row(member) {
-    const button = element("button", { type: "button" }, name(member.name));
-    button.addEventListener("click", () => this.open(member));
+  #row(member, state) {
+    const { status, text } = state.statusOf(member);
     return element(
       "tr",
-      {},
-      element("td", {}, mark(drawnStatus(member)), member.status),
-      element("th", { scope: "row" }, button, member.self ? " this node" : ""),
+      { "data-key": member.id },
+      element("td", {}, mark(status), text),
+      element("th", { scope: "row" }, memberButton(member.name), member.self ? " this node" : ""),
       element("td", {}, visible(member.zone)),
       element("td", {}, visible(addressesOf(member))),
       element("td", {}, tagsOf(member).map(visible).join(", ")),

@@ -17,22 +17,6 @@ export function element(tag, attributes = {}, ...children) {
   return created;
 }
 
-const filled = new WeakMap(); // parent element -> its rows by key
-
-/** Updates an element's children from [key, make] pairs. Rows with an unchanged key are reused, which preserves focus
- * and selection, so the key must cover everything that the row shows. */
-export function fill(parent, rows) {
-  const before = filled.get(parent) ?? new Map();
-  const now = new Map(rows.map(([key, make]) => [key, before.get(key) ?? make()]));
-  filled.set(parent, now);
-  for (const [key, row] of before) if (!now.has(key)) row.remove();
-  let next = parent.firstElementChild;
-  for (const row of now.values()) {
-    if (row === next) next = next.nextElementSibling;
-    else parent.insertBefore(row, next);
-  }
-}
-
 /** Replaces control, bidirectional, and other invisible characters that could disguise nearby text. */
 export function visible(text) {
   return String(text ?? "").replace(INVISIBLE, "\u{fffd}");
@@ -46,6 +30,18 @@ export function visibleKey(key) {
 /** Renders an untrusted name in its own style, so that it cannot be mistaken for the page's text. */
 export function name(text) {
   return element("bdi", { class: "name" }, visible(text));
+}
+
+/** A name that opens the member's details. */
+export function memberButton(member) {
+  return element("button", { type: "button", class: "member", "data-member": member }, name(member));
+}
+
+/** Renders a message from the node, which quotes commands in backticks. */
+export function withCode(text) {
+  return visible(text)
+    .split(/`([^`]+)`/)
+    .map((piece, i) => (i % 2 === 1 ? element("code", {}, piece) : piece));
 }
 
 export function count(number) {
