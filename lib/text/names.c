@@ -81,7 +81,7 @@ static bool is_stray(const char *name, size_t bytes, size_t at, uint32_t code)
     return is_one_of(code, L";\t" TYPOGRAPHIC_MARKS) || is_fullwidth_punctuation(code) ||
            sl_character_is_typographic_delimiter(code) || is_unmatched_bracket(name, bytes, at) ||
            (code == '/' && (opens_comment || (before == '*' && ends_word))) ||
-           (starts_word && is_one_of(code, L"([{<#")) ||
+           (starts_word && (is_one_of(code, L"([{<#!") || (code == '-' && after == '-'))) ||
            (ends_word && is_one_of(code, L"]}>\"'`#")) ||
            (opens_quote && is_one_of(code, L"\"'`(")) || (code == ',' && after == '\0');
 }
@@ -104,7 +104,7 @@ int sl_name_check(const char *subject, const char *name, size_t bytes, char *err
         if (is_stray(name, bytes, at, code) || (length == bytes && is_symbol(code)))
             return sl_errorf(EINVAL, errbuf, errbuf_size, "%s has a stray '%.*s' (U+%04X); %s",
                              subject, (int)length, name + at, code,
-                             is_one_of(code, L";#/")
+                             is_one_of(code, L";#/!")
                                  ? "remove it, or in a file, start a comment with ' #'"
                                  : "remove it");
     }

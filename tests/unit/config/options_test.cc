@@ -131,6 +131,9 @@ TEST_F(Options, StrayTextNeverBecomesAName)
         {"(x)", "'('"},
         {"x // why", "'/'"},
         {"x# why", "'#'"},
+        {"x ! why", "'!'"},
+        {"x !why", "'!'"},
+        {"x -- why", "'-'"},
         {"x\u00a0", "U+00A0"},
         {"x\u00a0y", "U+00A0"},
         {"x\u200by", "U+200B"},
@@ -183,8 +186,9 @@ TEST_F(Options, QuotedOrBracketedListIsRefused)
 
 TEST_F(Options, PunctuationInsideANameIsKept)
 {
-    for (const std::string name : {"old node2", "o'hare", "rack#3", "eu/west_1.a:b", "東京",
-                                   "Portland, OR", "f(x)", "a/*/b", "Hawaiʻi", "תל–אביב", "東１"}) {
+    for (const std::string name :
+         {"old node2", "o'hare", "rack#3", "eu/west_1.a:b", "東京", "Portland, OR", "f(x)", "a/*/b",
+          "Hawaiʻi", "תל–אביב", "東１", "xn--p1ai", "go!", "a - b"}) {
         ASSERT_EQ(load(kMinimalConfig, {"--node.zone=" + name}), 0) << last_error();
         EXPECT_EQ(o_->config.zone, name);
     }
