@@ -22,6 +22,9 @@ struct sl_group_reruns {
     char group[SL_NAME_BYTES_MAX + 1];      /* empty if the entry is free */
     char released[SL_FOLLOWER_EVENT_BYTES]; /* a group-released event */
     char owner[SL_FOLLOWER_EVENT_BYTES];    /* a later group-acquired or group-moved event */
+    /* A group-released event whose first run has not finished. It is only saved, not repeated. */
+    char queued[SL_FOLLOWER_EVENT_BYTES];
+    uint64_t queued_sequence;
 };
 
 struct sl_follower {
@@ -34,10 +37,11 @@ struct sl_follower {
     int32_t error;     /* errno if the handler failed to start */
     uint32_t failures; /* consecutive failures of runs that will be repeated */
     uint32_t is_gone;  /* nonzero from the exit of one follower until the next connects */
-    uint32_t failed_groups;   /* entries of `reruns` that are in use */
+    uint32_t failed_groups;   /* entries of `reruns` that have an event to repeat */
     uint32_t failed_releases; /* those of them that have a group-released event */
     /* Used only by the follower, and preserved across its restarts: */
     struct sl_group_reruns reruns[SL_GROUPS_MAX];
+    uint64_t last_scanned; /* sequence number up to which `queued` events have been looked for */
     /* Written by the hook: where group-released events outlast the daemon, or empty if nowhere. */
     char released_path[PATH_MAX];
 };

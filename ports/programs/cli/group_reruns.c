@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/base/macros.h"
 #include "lib/text/lines.h"
 #include "lib/wire/identity.h"
 #include "ports/os/files/saved_file.h"
@@ -23,6 +24,22 @@ static struct sl_group_reruns *find_entry(struct sl_follower *follower, const ch
     return NULL;
 }
 
+/* Return the group's entry, which may be new, or NULL if all entries are in use. */
+static struct sl_group_reruns *find_or_add_entry(struct sl_follower *follower, const char *group)
+{
+    struct sl_group_reruns *entry = find_entry(follower, group);
+    if (entry == NULL)
+        entry = find_entry(follower, "");
+    if (entry != NULL)
+        snprintf(entry->group, sizeof(entry->group), "%s", group);
+    return entry;
+}
+
+static bool needs_rerun(const struct sl_group_reruns *entry)
+{
+    return entry->released[0] != '\0' || entry->owner[0] != '\0';
+}
+
 /* Store an event, or erase the text if `event` is NULL. */
 static void store_event(char text[SL_FOLLOWER_EVENT_BYTES], const json_t *event)
 {
@@ -35,10 +52,10 @@ static void store_event(char text[SL_FOLLOWER_EVENT_BYTES], const json_t *event)
 static void publish_entry(struct sl_follower *follower, struct sl_group_reruns *entry)
 {
     uint32_t groups = 0, releases = 0;
-    if (entry->released[0] == '\0' && entry->owner[0] == '\0')
+    if (!needs_rerun(entry) && entry->queued[0] == '\0')
         entry->group[0] = '\0';
     for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
-        groups += follower->reruns[i].group[0] != '\0';
+        groups += needs_rerun(&follower->reruns[i]);
         releases += follower->reruns[i].released[0] != '\0';
     }
     __atomic_store_n(&follower->failed_groups, groups, __ATOMIC_RELAXED);
@@ -50,13 +67,12 @@ static bool record_event(struct sl_follower *follower, const json_t *event, bool
     const char *group = sl_json_get_text(event, "group");
     if (!sl_name_is_valid(group, strlen(group)))
         return false;
-    struct sl_group_reruns *entry = find_entry(follower, group);
-    if (entry == NULL)
-        entry = find_entry(follower, "");
+    struct sl_group_reruns *entry = find_or_add_entry(follower, group);
     if (entry == NULL)
         return true;
     const bool is_release = sl_json_field_equals(event, "type", "group-released");
-    snprintf(entry->group, sizeof(entry->group), "%s", group);
+    if (sl_json_get_u64(event, "sequence") >= entry->queued_sequence)
+        store_event(entry->queued, NULL);
     if (!sl_json_field_equals(event, "type", "group-moved"))
         store_event(entry->released, is_release && has_failed ? event : NULL);
     const bool must_rerun = has_failed || entry->released[0] != '\0';
@@ -75,15 +91,28 @@ static bool record_event(struct sl_follower *follower, const json_t *event, bool
 /* A crash during a write can leave further copies. */
 #define FILE_BYTES_MAX  (4 * SAVED_BYTES_MAX)
 
+static const char *event_to_save(const struct sl_group_reruns *entry)
+{
+    return entry->queued[0] != '\0' ? entry->queued : entry->released;
+}
+
+static uint32_t count_releases(const struct sl_follower *follower)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < SL_GROUPS_MAX; i++)
+        count += event_to_save(&follower->reruns[i])[0] != '\0';
+    return count;
+}
+
 /* Save the events if there are no longer `old_count` of them. */
 static void save_releases(const struct sl_follower *follower, uint32_t old_count)
 {
     static char text[SAVED_BYTES_MAX + 1]; /* too large for the stack */
     size_t bytes = 0;
-    if (follower->failed_releases == old_count || follower->released_path[0] == '\0')
+    if (count_releases(follower) == old_count || follower->released_path[0] == '\0')
         return;
     for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
-        const char *event = follower->reruns[i].released;
+        const char *event = event_to_save(&follower->reruns[i]);
         if (event[0] != '\0')
             bytes += (size_t)snprintf(text + bytes, sizeof(text) - bytes, "%s\n", event);
     }
@@ -93,7 +122,7 @@ static void save_releases(const struct sl_follower *follower, uint32_t old_count
         close(fd);
     if (error != 0)
         fprintf(stderr,
-                "starling events: cannot save failed group-released events for a restart: %s: %s; "
+                "starling events: cannot save group-released events for a restart: %s: %s; "
                 "give the node a writable state directory\n",
                 follower->released_path, sl_saved_file_strerror(error));
 }
@@ -120,9 +149,45 @@ void sl_group_reruns_restore(struct sl_follower *follower)
     }
 }
 
+static void record_queued_event(struct sl_follower *follower, const json_t *event)
+{
+    const char *group = sl_json_get_text(event, "group");
+    follower->last_scanned = sl_json_get_u64(event, "sequence");
+    if (!sl_json_field_equals(event, "type", "group-released") ||
+        !sl_name_is_valid(group, strlen(group)))
+        return;
+    struct sl_group_reruns *entry = find_or_add_entry(follower, group);
+    if (entry != NULL) {
+        store_event(entry->queued, event);
+        entry->queued_sequence = follower->last_scanned;
+    }
+}
+
+void sl_group_reruns_save_queued(struct sl_follower *follower, const struct sl_cli *cli)
+{
+    if (follower->released_path[0] == '\0')
+        return;
+    json_auto_t *event = NULL;
+    const uint32_t old_count = count_releases(follower);
+    const uint64_t after = SL_MAX(follower->last, follower->last_scanned);
+    struct sl_control_client client = {.fd = -1};
+    if (sl_control_client_open(&client, cli->socket, cli->timeout_ms) == 0 &&
+        sl_control_send(
+            &client, "events",
+            json_pack("{s:I, s:b}", "after", (json_int_t)after, "count_unread", false)) == 0) {
+        while (sl_control_receive(&client, &event) == 1) {
+            record_queued_event(follower, event);
+            json_decref(event);
+            event = NULL;
+        }
+    }
+    sl_control_client_close(&client);
+    save_releases(follower, old_count);
+}
+
 bool sl_group_reruns_record(struct sl_follower *follower, const json_t *event, bool has_failed)
 {
-    const uint32_t old_count = follower->failed_releases;
+    const uint32_t old_count = count_releases(follower);
     const bool is_recorded = record_event(follower, event, has_failed);
     save_releases(follower, old_count);
     return is_recorded;
@@ -186,16 +251,17 @@ bool sl_group_reruns_run_next(struct sl_follower *follower, uint32_t *cursor,
     for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
         struct sl_group_reruns *entry = &follower->reruns[*cursor];
         *cursor = (*cursor + 1) % SL_GROUPS_MAX;
-        if (entry->group[0] == '\0')
+        if (!needs_rerun(entry))
             continue;
-        if (rerun_event(cli, program, entry->released))
+        if (rerun_event(cli, program, entry->released)) {
+            const uint32_t old_count = count_releases(follower);
             store_event(entry->released, NULL);
+            save_releases(follower, old_count);
+        }
         if (rerun_event(cli, program, entry->owner) && entry->released[0] == '\0')
             store_event(entry->owner, NULL);
-        const uint32_t old_count = follower->failed_releases;
         publish_entry(follower, entry);
-        save_releases(follower, old_count);
-        return entry->group[0] == '\0';
+        return !needs_rerun(entry);
     }
     return true;
 }

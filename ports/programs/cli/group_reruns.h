@@ -13,6 +13,12 @@
 /* In a daemon's first follower, load the group-released events that the previous daemon left. */
 void sl_group_reruns_restore(struct sl_follower *follower);
 
+/*
+ * Save the group-released events that the handler is running for, or has yet to get, because the
+ * daemon may exit before it has finished.
+ */
+void sl_group_reruns_save_queued(struct sl_follower *follower, const struct sl_cli *cli);
+
 /* Record the result of the handler's first run for an event. Return false if it is no group's. */
 bool sl_group_reruns_record(struct sl_follower *follower, const json_t *event, bool has_failed);
 

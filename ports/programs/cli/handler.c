@@ -24,9 +24,12 @@
 #include "ports/programs/cli/fail.h"
 #include "ports/programs/cli/text.h"
 
-#define EXEC_SECONDS 10 /* time after which a handler is killed */
+#define EXEC_SECONDS 10   /* time after which a handler is killed */
+#define TICK_MS      1000 /* between calls of tick_fn, each of which sends the daemon a request */
 
 static struct sl_follower own_follower, *follower = &own_follower;
+static sl_handler_tick_fn *tick_fn;
+static uint64_t next_tick_ms; /* spans runs, because many short ones also cause a backlog */
 
 static const int exit_signals[] = {SIGTERM, SIGINT, SIGHUP};
 
@@ -167,8 +170,9 @@ static void block_exit_signals(sigset_t *before)
     sigprocmask(SIG_BLOCK, &mask, before);
 }
 
-struct sl_follower *sl_handler_prepare(const struct sl_cli *cli)
+struct sl_follower *sl_handler_prepare(const struct sl_cli *cli, sl_handler_tick_fn *on_tick)
 {
+    tick_fn = on_tick;
     map_hook_state();
     export_cli_environment(cli);
     const struct sigaction action = {.sa_handler = kill_handler_and_exit,
@@ -236,16 +240,31 @@ static bool read_output(struct output *out)
     return true;
 }
 
-/* Reap the handler, killing it after EXEC_SECONDS. Returns false if it timed out. */
-static bool wait_for_handler(pid_t pid, struct output *out, int *status)
+/* Call tick_fn if it is due. Return the time of its next call. */
+static uint64_t tick_if_due(const struct sl_cli *cli)
+{
+    if (sl_time_ns(CLOCK_MONOTONIC) / SL_MILLISECOND_NS >= next_tick_ms) {
+        tick_fn(follower, cli);
+        next_tick_ms = sl_time_ns(CLOCK_MONOTONIC) / SL_MILLISECOND_NS + TICK_MS;
+    }
+    return next_tick_ms;
+}
+
+/*
+ * Reap the handler, killing it after EXEC_SECONDS. Returns false if it timed out. `cli` is for
+ * tick_fn, and is NULL for a query.
+ */
+static bool wait_for_handler(const struct sl_cli *cli, pid_t pid, struct output *out, int *status)
 {
     /* The exit is polled first, so that the same poll() reports all output that precedes it. */
     struct pollfd fds[] = {{pidfd_open(pid, 0), POLLIN, 0}, {out->fd, POLLIN, 0}};
     const uint64_t end_ms = sl_time_ns(CLOCK_MONOTONIC) / SL_MILLISECOND_NS + EXEC_SECONDS * 1000;
     bool timed_out = false;
     while (!timed_out && fds[0].revents == 0 && (fds[0].fd >= 0 || fds[1].fd >= 0)) {
+        const uint64_t wake_ms = cli != NULL ? SL_MIN(tick_if_due(cli), end_ms) : end_ms;
         const uint64_t now_ms = sl_time_ns(CLOCK_MONOTONIC) / SL_MILLISECOND_NS;
-        timed_out = now_ms >= end_ms || poll(fds, 2, (int)(end_ms - now_ms)) == 0;
+        poll(fds, 2, now_ms < wake_ms ? (int)(wake_ms - now_ms) : 0);
+        timed_out = now_ms >= end_ms && fds[0].revents == 0;
         if (!timed_out && fds[1].revents != 0 && !read_output(out))
             fds[1].fd = -1;
     }
@@ -296,7 +315,7 @@ int sl_handler_run_event(const struct sl_cli *cli, const char *program, const js
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "cannot start %s: %s; --exec expects an executable, not a shell command",
                            program, strerror(error));
-    bool timed_out = !wait_for_handler(pid, &(struct output){.fd = -1}, &status);
+    bool timed_out = !wait_for_handler(cli, pid, &(struct output){.fd = -1}, &status);
     report_handler_failure(program, event, timed_out, status);
     *has_failed = status != 0;
     return SL_CLI_OK;
@@ -361,7 +380,7 @@ static int run_query_handler(const char *program, const json_t *query, struct ou
     close(ends[1]);
     out->fd = ends[0];
     if (is_started)
-        wait_for_handler(pid, out, &status);
+        wait_for_handler(NULL, pid, out, &status);
     discard_later_output(ends[0]);
     close(ends[0]);
     if (!is_started)

@@ -11,9 +11,10 @@ int sl_cli_request_separately(const struct sl_cli *cli, const char *request, jso
 /*
  * Prepare to run handlers, and make termination signals also kill the handler's process group.
  * Returns the progress record, which holds the last event handled by a previous hook process, if
- * any.
+ * any. While handlers run for events, `on_tick` is called about once per second.
  */
-struct sl_follower *sl_handler_prepare(const struct sl_cli *cli);
+typedef void sl_handler_tick_fn(struct sl_follower *follower, const struct sl_cli *cli);
+struct sl_follower *sl_handler_prepare(const struct sl_cli *cli, sl_handler_tick_fn *on_tick);
 
 /*
  * Run the handler for one event and wait for it to exit. It receives the event as a line of JSON on

@@ -162,3 +162,42 @@ TEST_F(DaemonGroupHook, ReleaseThatKeptFailingIsRepeatedAfterRestart)
     EXPECT_EQ(wait_for_exit(), 0) << log_text;
     EXPECT_EQ(std::filesystem::file_size(directory + "/test.self.released"), 0u);
 }
+
+TEST_F(DaemonGroupHook, RunningAndQueuedReleasesAreRepeatedAfterRestart)
+{
+    std::ofstream(directory + "/conf", std::ios::app)
+        << "[group h]\nrequire_quorum = no\ncandidates = self\n";
+    start_owner("group-released", "[ -e $0.works ] || exec sleep 1000\n"
+                                  "echo \"released $STARLING_GROUP\"");
+    const auto owns_both = [](const std::string &groups) {
+        return groups.find("active") != groups.rfind("active");
+    };
+    while (!owns_both(run_cli("group")))
+        poll(nullptr, 0, 100);
+    run_cli("drain --force");
+    /* The first run has timed out, so the second one has not. */
+    ASSERT_TRUE(wait_for_log("has failed on a group's event")) << log_text;
+    kill(child, SIGKILL);
+    wait_for_exit();
+    std::ifstream saved(directory + "/test.self.released");
+    const std::string events(std::istreambuf_iterator<char>(saved), {});
+    ASSERT_TRUE(events.contains("\"g\"") && events.contains("\"h\"")) << events;
+
+    log_text.clear();
+    std::ofstream(directory + "/hook.works") << "";
+    start({"--hook.program", directory + "/hook"});
+    EXPECT_TRUE(wait_for_log("released g\n") && wait_for_log("released h\n")) << log_text;
+    kill(child, SIGTERM);
+    EXPECT_EQ(wait_for_exit(), 0) << log_text;
+    EXPECT_EQ(std::filesystem::file_size(directory + "/test.self.released"), 0u);
+}
+
+TEST_F(DaemonGroupHook, SlowReleaseThatSucceedsIsNotKeptForRestart)
+{
+    start_owner("group-released", "until [ -s ${0%/*}/test.self.released ]; do sleep 0.1; done");
+    await_ownership();
+    kill(child, SIGTERM);
+    EXPECT_EQ(wait_for_exit(), 0) << log_text;
+    EXPECT_EQ(log_text.find("timed out"), std::string::npos) << log_text;
+    EXPECT_EQ(std::filesystem::file_size(directory + "/test.self.released"), 0u);
+}

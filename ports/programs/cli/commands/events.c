@@ -579,7 +579,7 @@ static int run_events(struct sl_cli *cli, int argc, char **argv)
     events.last = newest > BACKLOG_MAX ? newest - BACKLOG_MAX : 0;
     setvbuf(stdout, NULL, _IOLBF, 0); /* line-buffer output to pipes too */
     if (events.program != NULL)
-        events.follower = sl_handler_prepare(cli);
+        events.follower = sl_handler_prepare(cli, sl_group_reruns_save_queued);
     if (queries != NULL)
         return sl_handler_answer_queries(cli, events.program, queries);
     if (events.program != NULL && events.following && !events.only_users) {
