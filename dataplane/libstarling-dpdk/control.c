@@ -17,6 +17,7 @@
 #include "ports/management/telemetry/telemetry.h"
 #include "ports/os/clocks.h"
 #include "ports/packet_io/device/control_thread.h"
+#include "ports/packet_io/device/ethdev_name.h"
 #include "ports/packet_io/device/port_fault.h"
 
 #define TICK_MS 100u
@@ -223,7 +224,7 @@ static int open_event_sources(struct sl_dpdk_control *control, const struct sl_d
 static void format_port_name(char *out, size_t out_bytes, uint16_t port_id)
 {
     char device[RTE_ETH_NAME_MAX_LEN] = "";
-    (void)rte_eth_dev_get_name_by_port(port_id, device);
+    (void)sl_ethdev_get_name(port_id, device);
     snprintf(out, out_bytes, SL_CONTROL_EMBEDDED_PORT "%.50s", device);
 }
 

@@ -11,6 +11,7 @@
 #include "lib/gossip/feed/feed.h"
 #include "ports/management/control/client.h"
 #include "ports/management/control/reports.h"
+#include "ports/packet_io/device/ethdev_name.h"
 #include "tests/dpdk/libstarling-dpdk/attach_guest_fixture.h"
 #include "tests/embed/active_alarms.h"
 
@@ -181,7 +182,7 @@ TEST_P(DpdkAttachControlSocket, DeviceRemovalRaisesAlarmUntilTrafficResumes)
     const auto report = reinterpret_cast<void (*)(const char *, rte_dev_event_type)>(
         dlsym(RTLD_DEFAULT, "rte_dev_event_callback_process"));
     char name[RTE_ETH_NAME_MAX_LEN];
-    ASSERT_EQ(rte_eth_dev_get_name_by_port(options[0].port_id, name), 0);
+    ASSERT_EQ(sl_ethdev_get_name(options[0].port_id, name), 0);
     start(0);
     report(name, RTE_DEV_EVENT_REMOVE);
     ASSERT_TRUE(until(has_alarm));
