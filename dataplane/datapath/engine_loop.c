@@ -24,22 +24,12 @@ static uint64_t advance_time(struct sl_engine_loop *loop, uint64_t now_ns)
     return loop->host->now_ns;
 }
 
-/*
- * Return true if the port is closed or the kernel reports its link as down. Ignore the driver's
- * link state, because some drivers always report down.
- */
-static bool is_link_known_down(const struct sl_port *port)
-{
-    return sl_port_is_lost(port) ||
-           (port->uses_kernel_link_state && sl_port_effective_link_state(port) != SL_LINK_UP);
-}
-
 /* Start duplicate address detection on each link once it is up; earlier probes would be lost. */
 static void announce_addresses(struct sl_engine_loop *loop)
 {
     for (uint32_t plane = 0; plane < loop->host->port_count; plane++) {
         const struct sl_engine_port *p = &loop->host->ports[plane];
-        if ((loop->unannounced >> plane & 1) == 0 || is_link_known_down(p->port))
+        if ((loop->unannounced >> plane & 1) == 0 || !sl_port_is_up(p->port))
             continue;
         loop->unannounced &= ~(1u << plane);
         sl_neighbor_start_address_guard(p->neighbors, loop->host->now_ns);

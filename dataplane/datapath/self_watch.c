@@ -88,26 +88,14 @@ static void notify_link_change(struct sl_self_watch *watch, bool up)
     }
 }
 
-/* Trust a driver's link-down status only if it has reported the link as up before. */
-static bool has_lost_link(struct sl_self_watch *watch, uint32_t plane, bool is_up)
-{
-    const struct sl_port *port = watch->host->ports[plane].port;
-    watch->link_was_up[plane] |= is_up || port->uses_kernel_link_state || sl_port_is_lost(port);
-    return watch->link_was_up[plane] && !is_up;
-}
-
 /* Returns whether all links are down. */
 static bool check_all_links_down(struct sl_self_watch *watch)
 {
-    bool is_any_up = false, are_all_lost = true;
-    for (uint32_t plane = 0; plane < watch->host->port_count; plane++) {
-        const bool is_up =
-            sl_port_effective_link_state(watch->host->ports[plane].port) == SL_LINK_UP;
-        is_any_up |= is_up;
-        are_all_lost &= has_lost_link(watch, plane, is_up);
-    }
+    bool is_any_up = false;
+    for (uint32_t plane = 0; plane < watch->host->port_count; plane++)
+        is_any_up |= sl_port_is_up(watch->host->ports[plane].port);
     notify_link_change(watch, is_any_up);
-    return are_all_lost;
+    return !is_any_up;
 }
 
 /*
@@ -122,7 +110,7 @@ static bool update_plane_states(struct sl_self_watch *watch, uint64_t now_ns)
     watch->links_ns = now_ns;
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
         struct sl_engine_port *p = &watch->host->ports[plane];
-        const bool is_down = has_lost_link(watch, plane, sl_port_carrier(p->port) == SL_LINK_UP) ||
+        const bool is_down = sl_port_carrier(p->port) != SL_LINK_UP ||
                              sl_neighbors_address_state(p->neighbors) == SL_ADDRESS_DUPLICATE;
         if (is_down == p->is_down)
             continue;

@@ -27,7 +27,6 @@ struct sl_self_watch {
     uint64_t links_ns;   /* time of the last per-plane link check */
     struct sl_port_counts port_counts[SL_PLANES];
     uint64_t polls[SL_WORKERS_MAX];
-    bool link_was_up[SL_PLANES];
     bool notified_down; /* the last event about the link reported it as down */
     uint32_t link_ups;  /* link recoveries; read by other threads with relaxed atomics */
 };

@@ -514,6 +514,12 @@ static int run_command(struct sl_node *node, sl_command_run_fn command, const vo
     if (command == sl_command_leave)
         return sl_command_channel_run_sync(&d->command_channel, sl_write_queues_flush_and_leave,
                                            &queues, sizeof(queues));
+    if (command == sl_ownership_set_blocker) {
+        const struct sl_group_carriers_request request = {
+            &d->carriers, *(const struct sl_owner_blocker *)arguments};
+        return sl_command_channel_run_sync(&d->command_channel, sl_group_carriers_set_blocker,
+                                           &request, sizeof(request));
+    }
     return sl_command_channel_run_sync(&d->command_channel, command, arguments, bytes);
 }
 
@@ -602,6 +608,12 @@ static void attach_probers(struct sl_dpdk *d, const struct sl_failover_config *f
         sl_port_prober_init(&d->probers[plane], plane == 0 ? &r->net : &r->second_net,
                             sl_engine_port_neighbor_ops(&r->host.ports[plane]));
     sl_port_probers_add_groups(d->probers, r->host.port_count, r->loop.engine, failover);
+    d->carriers.count = failover->group_count;
+    for (uint32_t i = 0; i < failover->group_count; i++) {
+        const uint32_t plane =
+            sl_port_probers_find_port(d->probers, r->host.port_count, &failover->groups[i]);
+        d->carriers.groups[i].port = plane < r->host.port_count ? r->host.ports[plane].port : NULL;
+    }
 }
 
 static int fail_out_of_eal_memory(const struct sl_runtime_config *runtime, int error, char *errbuf)

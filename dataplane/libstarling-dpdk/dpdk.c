@@ -338,6 +338,8 @@ static int poll_worker(void *argument)
         found = sl_write_queues_serve(&d->write_queues, w->loop);
     }
     const uint64_t now_ns = sl_clock_now(w->clock);
+    if (d->carriers.count > 0)
+        sl_group_carriers_poll(&d->carriers, w->loop, now_ns);
     found |= sl_worker_run_once(w, received, now_ns);
     resolve_requested_mac(d, now_ns);
     if (d->peers.count > 0 && sl_bfd_peers_poll(&d->peers))

@@ -7,6 +7,7 @@
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/libstarling-dpdk/command_channel.h"
 #include "dataplane/libstarling-dpdk/control.h"
+#include "dataplane/libstarling-dpdk/group_carrier.h"
 #include "dataplane/libstarling-dpdk/write_queue.h"
 #include "dataplane/modules/bfd/bfd_peers.h"
 #include "lib/libstarling/embedded.h"
@@ -53,6 +54,7 @@ struct sl_dpdk {
     struct sl_dpdk_control *control;
     struct sl_bfd_peers peers;
     struct sl_port_prober probers[SL_PLANES];
+    struct sl_group_carriers carriers;
     struct sl_companion companion;
     struct sl_mac_request mac_request;
     struct sl_dpdk_worker_slot slots[SL_DPDK_WORKERS_MAX];

@@ -445,8 +445,7 @@ static enum sl_port_fault detect_device_fault(struct sl_port_mgr *mgr)
 static bool other_plane_is_up(const struct sl_port_mgr *mgr)
 {
     return sl_options_has_plane_b(mgr->options) &&
-           sl_port_effective_link_state(mgr->runtime->host.ports[1 - mgr->options->plane].port) ==
-               SL_LINK_UP;
+           sl_port_is_up(mgr->runtime->host.ports[1 - mgr->options->plane].port);
 }
 
 /*

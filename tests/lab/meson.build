@@ -45,6 +45,9 @@ slow_fork = shared_module('slow_fork', 'fixture/slow_fork.c', dependencies: dep_
   override_options: 'b_sanitize=none', build_by_default: false)
 emulated_nic = shared_module('emulated_nic', 'fixture/emulated_nic.c', dependencies: [dep_dpdk, dep_threads],
   override_options: 'b_sanitize=none', build_by_default: false)
+model_nic = shared_module('model_nic', 'nics/model_nic.c', include_directories: root_inc,
+  dependencies: [dep_dpdk, dep_threads], override_options: 'b_sanitize=none', build_by_default: false)
+many_cpus = shared_module('many_cpus', 'nics/many_cpus.c', override_options: 'b_sanitize=none', build_by_default: false)
 configure_file(output: 'test_paths.h', configuration: configuration_data({
     'SL_DAEMON_PROGRAM': '"@0@"'.format(starlingd.full_path()),
     'SL_LATER_PROGRAM': '"@0@"'.format(starlingd_later.full_path()),
@@ -52,6 +55,8 @@ configure_file(output: 'test_paths.h', configuration: configuration_data({
     'SL_FORWARDER_PROGRAM': '"@0@"'.format(forwarder.full_path()),
     'SL_INSIDE_LIBRARY': '"@0@"'.format(inside.full_path()),
     'SL_EMULATED_NIC_LIBRARY': '"@0@"'.format(emulated_nic.full_path()),
+    'SL_MODEL_NIC_LIBRARY': '"@0@"'.format(model_nic.full_path()),
+    'SL_MANY_CPUS_LIBRARY': '"@0@"'.format(many_cpus.full_path()),
     'SL_HUNG_DISK_LIBRARY': '"@0@"'.format(hung_disk.full_path()),
     'SL_SLOW_FORK_LIBRARY': '"@0@"'.format(slow_fork.full_path()),
     'SL_SANITIZED': get_option('b_sanitize') == 'none' ? 'false' : 'true',
@@ -66,6 +71,16 @@ test('lab', executable('lab-tests', lab_units, objects: lab_fixture, include_dir
     dependencies: [dep_embed, dep_jansson, gtest], kwargs: test_program),
   depends: [emulated_nic, forwarder, hung_disk, inside, slow_fork, starlingd, starling_cli, starling_web],
   protocol: 'gtest', suite: 'lab', timeout: 600, is_parallel: false, priority: 1)
+
+# Nodes on a model of a PCI NIC, and on DPDK's bonding driver.
+nic_sources = files(
+  'nics/link_state_test.cc',
+)
+test('nics', executable('nics-lab-tests', custom_target(output: 'nics.cc', kwargs: unity, input: nic_sources),
+    objects: lab_fixture, include_directories: root_inc, kwargs: test_program,
+    dependencies: [dep_starling, dep_dpdk.partial_dependency(compile_args: true), dep_jansson, gtest]),
+  depends: [many_cpus, model_nic, starlingd, starling_cli], protocol: 'gtest', suite: ['lab', 'slow'], timeout: 600,
+  is_parallel: false, priority: 1)
 
 # Third-party routers as neighbors.
 test('bfd', executable('bfd-lab-tests', 'modules/bfd/bfd_speaker.cc', 'modules/bfd/router.cc',

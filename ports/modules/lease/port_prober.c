@@ -85,15 +85,24 @@ static bool has_address_on_link(const struct sl_net *net, const struct sl_endpoi
     return false;
 }
 
+uint32_t sl_port_probers_find_port(const struct sl_port_prober *probers, uint32_t count,
+                                   const struct sl_group_config *group)
+{
+    struct sl_endpoint addresses[2];
+    const uint32_t address_count = list_addresses(group, addresses);
+    uint32_t port = 0;
+    while (port < count && !has_address_on_link(probers[port].net, addresses, address_count))
+        port++;
+    return port;
+}
+
 void sl_port_probers_add_groups(struct sl_port_prober *probers, uint32_t count,
                                 struct sl_engine *engine, const struct sl_failover_config *config)
 {
     for (uint32_t group = 0; group < config->group_count; group++) {
         struct sl_endpoint addresses[2];
         const uint32_t address_count = list_addresses(&config->groups[group], addresses);
-        uint32_t port = 0;
-        while (port < count && !has_address_on_link(probers[port].net, addresses, address_count))
-            port++;
+        const uint32_t port = sl_port_probers_find_port(probers, count, &config->groups[group]);
         for (uint32_t i = 0; port < count && i < address_count; i++)
             sl_port_prober_add(&probers[port], engine, group, addresses[i]);
     }

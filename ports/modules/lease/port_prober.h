@@ -22,7 +22,11 @@ void sl_port_prober_init(struct sl_port_prober *prober, struct sl_net *net,
 void sl_port_prober_add(struct sl_port_prober *prober, struct sl_engine *engine, uint32_t group,
                         struct sl_endpoint at);
 
-/* Assign each group of an embedded node to the first port whose subnet has one of its addresses. */
+/* Return the first port whose subnet has one of the group's addresses, or `count` if none has. */
+uint32_t sl_port_probers_find_port(const struct sl_port_prober *probers, uint32_t count,
+                                   const struct sl_group_config *group);
+
+/* Assign each group of an embedded node to its port (sl_port_probers_find_port()). */
 void sl_port_probers_add_groups(struct sl_port_prober *probers, uint32_t count,
                                 struct sl_engine *engine, const struct sl_failover_config *config);
 

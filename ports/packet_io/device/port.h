@@ -147,10 +147,19 @@ static inline bool sl_port_is_lost(const struct sl_port *port)
 /* For a udp port on which every send is failing, return the errno value; else 0. Thread-safe. */
 int sl_port_persistent_send_error(const struct sl_port *port);
 
-/* Return the link state. Persistent send failures count as link down. Thread-safe. */
-enum sl_link sl_port_effective_link_state(const struct sl_port *port);
-/* Like sl_port_effective_link_state(), but ignoring send failures. */
+/*
+ * Return the link state, on which groups, planes, alarms, and duplicate address detection all rely.
+ * It is the kernel's if the port has an interface, and otherwise the driver's, from the moment that
+ * the port is opened. Thread-safe.
+ */
 enum sl_link sl_port_carrier(const struct sl_port *port);
+/* Like sl_port_carrier(), but a udp port on which every send is failing is also down. */
+enum sl_link sl_port_effective_link_state(const struct sl_port *port);
+
+static inline bool sl_port_is_up(const struct sl_port *port)
+{
+    return sl_port_effective_link_state(port) == SL_LINK_UP;
+}
 
 /* Return the RX counters. Thread-safe, but `port` must be the copy that the workers use. */
 struct sl_port_counts sl_port_counts(struct sl_port *port);

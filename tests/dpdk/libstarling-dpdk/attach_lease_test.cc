@@ -95,4 +95,18 @@ TEST_P(DpdkAttachLease, ServesWithoutMajorityOnlyOnceNobodyAnswersPings)
         return report().reason == SL_GROUP_REASON_UNOPPOSED;
     }));
 }
+
+TEST_P(DpdkAttachLease, GroupIsBlockedWhileItsPortHasNoLink)
+{
+    const auto lacks_carrier = [&] { return report().reason == SL_GROUP_BLOCKER_NO_CARRIER; };
+    ASSERT_EQ(rte_eth_dev_set_link_down(options[0].port_id), 0);
+    ASSERT_TRUE(until(lacks_carrier));
+    sl_node *self = sl_dpdk_node(dpdk[0]);
+    EXPECT_EQ(sl_group_set_blocker(self, 0, SL_GROUP_ALL, SL_GROUP_BLOCKER_NO_CARRIER, false), 0);
+    EXPECT_TRUE(lacks_carrier()) << "the application clears only its own blocker";
+    ASSERT_EQ(rte_eth_dev_set_link_up(options[0].port_id), 0);
+    EXPECT_TRUE(until([&] { return !lacks_carrier(); }));
+    EXPECT_EQ(sl_group_set_blocker(self, 0, 0, SL_GROUP_BLOCKER_NO_CARRIER, true), 0);
+    EXPECT_TRUE(lacks_carrier());
+}
 } // namespace attach_test

@@ -96,7 +96,6 @@ TEST_F(DpdkAttachPlanes, InfoShowsEachPortWithItsOwnLink)
     EXPECT_EQ(links(), "up up");
     EXPECT_EQ(strstr(info.second_port, "embedded:"), info.second_port);
     EXPECT_STRNE(info.second_port, info.port);
-    EXPECT_TRUE(until([&] { return dpdk[0]->runtime.loop.watch.link_was_up[1]; }));
     ASSERT_EQ(rte_eth_dev_set_link_down(second[0].port_id), 0);
     EXPECT_TRUE(until([&] { return links() == "up down"; }));
 }
