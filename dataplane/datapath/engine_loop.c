@@ -198,6 +198,15 @@ static void account_traffic(struct sl_engine_loop *loop)
     loop->served_bytes = served_bytes;
 }
 
+/* The bonding driver sends LACPDUs only from a TX burst, and needs one at least every 100 ms. */
+static void poll_bonds(const struct sl_engine_host *host)
+{
+    for (const struct sl_engine_port *p = host->ports; p < host->ports + host->port_count; p++) {
+        if (p->port->is_bond && !p->port->has_external_tx && !sl_port_is_lost(p->port))
+            sl_transmitter_poll_driver(p->transmitter);
+    }
+}
+
 bool sl_engine_loop_poll(struct sl_engine_loop *loop, uint64_t now_ns)
 {
     uint64_t sent_before = loop->host->sent;
@@ -207,8 +216,10 @@ bool sl_engine_loop_poll(struct sl_engine_loop *loop, uint64_t now_ns)
     if (loop->bfd != NULL)
         did_work |= process_bfd(loop);
     did_work |= process_inputs(loop);
-    if (loop->host->now_ns >= loop->traffic_due_ns)
+    if (loop->host->now_ns >= loop->traffic_due_ns) {
         account_traffic(loop);
+        poll_bonds(loop->host);
+    }
     if (loop->unannounced != 0)
         announce_addresses(loop);
     if (sl_self_watch_poll(&loop->watch, loop->host->now_ns))

@@ -42,7 +42,7 @@ struct sl_engine_loop {
      */
     uint64_t charged_bytes;
     uint64_t served_bytes;
-    uint64_t traffic_due_ns; /* next time to sum the workers' byte counters */
+    uint64_t traffic_due_ns; /* next time to sum the workers' byte counters, and to poll bonds */
     uint64_t neighbor_due_ns;
     uint64_t mld_due_ns[SL_PLANES];
     uint32_t unannounced; /* bitmask of planes with addresses not yet announced */

@@ -36,14 +36,32 @@ int sl_self_watch_start_port_sampler(const struct sl_self_watch *watch, uint32_t
                                  interval_ns);
 }
 
+/* The counters restart at 0 when a port is reopened. */
+static uint64_t counter_growth(uint64_t then, uint64_t now)
+{
+    return now > then ? now - then : 0;
+}
+
+/*
+ * Count the driver's failures to get an mbuf, which raises an alarm. They are no evidence of a
+ * stall, because the packets that they cost are counted as missed.
+ */
+static void count_failed_allocations(struct sl_self_watch *watch, uint64_t count)
+{
+    sl_counter_add(&watch->host->counters->drops[SL_DROP_NO_MBUF], count);
+    watch->lost += count;
+}
+
 static bool check_rx_overflow(struct sl_self_watch *watch, uint32_t plane)
 {
     struct sl_port_counts then = watch->port_counts[plane],
                           now = sl_port_counts(watch->host->ports[plane].port);
     watch->port_counts[plane] = now;
-    /* The counters restart at 0 when a port is reopened. */
-    uint64_t received = now.received > then.received ? now.received - then.received : 0;
-    uint64_t missed = now.missed > then.missed ? now.missed - then.missed : 0;
+    if (watch->checked_ns != 0) /* an application's port has a history */
+        count_failed_allocations(watch,
+                                 counter_growth(then.failed_allocations, now.failed_allocations));
+    const uint64_t received = counter_growth(then.received, now.received);
+    const uint64_t missed = counter_growth(then.missed, now.missed);
     return missed > (received + missed) / OVERFLOW_DIVISOR;
 }
 

@@ -58,6 +58,11 @@ void sl_transmitter_flush(struct sl_transmitter *t)
         memmove(t->packets, t->packets + sent, t->count * sizeof(t->packets[0]));
 }
 
+void sl_transmitter_poll_driver(struct sl_transmitter *t)
+{
+    (void)transmit_burst(t, t->packets, 0);
+}
+
 void sl_transmitter_drop_packet(struct sl_transmitter *t, struct rte_mbuf *m)
 {
     sl_counter_add(&t->counters->drops[SL_DROP_TX_FULL], 1);

@@ -35,6 +35,9 @@ void sl_transmitter_init(struct sl_transmitter *t, uint16_t ethdev_id, uint16_t 
 /* Transmit the buffered packets. Any that do not fit in the queue wait for the next flush. */
 void sl_transmitter_flush(struct sl_transmitter *t);
 
+/* Call the driver with an empty burst, so that it can send packets of its own. */
+void sl_transmitter_poll_driver(struct sl_transmitter *t);
+
 /* Flush one last time, and drop any unsent packets as TX_FULL. */
 void sl_transmitter_stop(struct sl_transmitter *t);
 

@@ -90,7 +90,8 @@ static int query_ethdev(struct sl_port *port, const struct sl_dpdk_options *o, u
     const int rc = check_port(o, info.nb_tx_queues, errbuf);
     if (rc != 0)
         return rc;
-    snprintf(port->driver, sizeof(port->driver), "%s", info.driver_name);
+    sl_port_set_driver(port, info.driver_name);
+    port->has_external_tx = o->transmit != NULL;
     read_offloads(port, o->transmit == NULL, o->first_queue);
     if (o->workers > 1)
         sl_rss_read_device_config(&port->rss, o->port_id, o->workers, udp_port);

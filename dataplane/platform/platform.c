@@ -141,11 +141,11 @@ static bool is_single_udp_worker(const struct sl_platform *platform)
 }
 
 /*
- * Each queue needs mbufs for both descriptor rings, bursts in flight, 1.5 mempool caches, and
- * packets waiting for the engine or neighbor resolution. Kernel sockets have their own buffers and
- * need fewer.
+ * Each queue needs mbufs for the descriptor rings of every NIC, bursts in flight, 1.5 mempool
+ * caches, and packets waiting for the engine or neighbor resolution. Kernel sockets have their own
+ * buffers and need fewer. `rx_rings` is 0 until the drivers are known; each NIC then counts as one.
  */
-static unsigned packets_per_queue(const struct sl_platform *platform)
+static unsigned packets_per_queue(const struct sl_platform *platform, unsigned rx_rings)
 {
     const struct sl_options *o = platform->options;
     /* This pool has no cache, and its packets never wait for another thread. */
@@ -153,8 +153,11 @@ static unsigned packets_per_queue(const struct sl_platform *platform)
         return 255;
     if (!sl_port_spec_is_generic(&o->port))
         return o->port.kind == SL_PORT_UDP ? 1023 : 4095;
+    char members[SL_PORT_MEMBERS_MAX][sizeof(o->port.device)];
+    const unsigned nics = RTE_MAX(sl_port_spec_list_members(&o->port, members), 1u);
     /* Some drivers round a ring up to a power of two. */
-    return rte_align32pow2(o->rx_descriptors) + rte_align32pow2(o->tx_descriptors) + 2047;
+    return SL_MAX(rx_rings, nics) * rte_align32pow2(o->rx_descriptors) +
+           nics * rte_align32pow2(o->tx_descriptors) + 2047;
 }
 
 /* Size of the engine's tables, which are in DPDK memory only if the node uses hugepages. */
@@ -175,7 +178,7 @@ static int platform_check_memory(struct sl_platform *platforms, uint32_t count)
     const struct sl_options *o = platforms->options;
     unsigned packets = 0, buffer_bytes = 0;
     for (const struct sl_platform *platform = platforms; platform < platforms + count; platform++) {
-        packets += platform->workers * packets_per_queue(platform);
+        packets += platform->workers * packets_per_queue(platform, 0);
         buffer_bytes = RTE_MAX(buffer_bytes, sl_port_spec_mbuf_data_size(&platform->options->port));
     }
     platforms->needed_mb =
@@ -253,7 +256,8 @@ static int create_numa_pool(struct sl_platform *platform, const struct sl_option
     for (unsigned i = platform->workers; i-- > worker;)
         sharing += sockets[i] == sockets[worker];
     snprintf(name, sizeof(name), "packets%u", o->plane * SL_WORKERS_MAX + worker);
-    const unsigned packets = sharing * packets_per_queue(platform),
+    const unsigned packets =
+                       sharing * packets_per_queue(platform, sl_port_count_rx_rings(&o->port)),
                    buffer_bytes = sl_port_spec_mbuf_data_size(&o->port);
     struct rte_mempool *pool =
         is_single_udp_worker(platform)

@@ -185,6 +185,15 @@ static bool is_overload_drop(enum sl_drop reason)
            reason == SL_DROP_BFD_RING_FULL;
 }
 
+static const char *overload_advice(enum sl_drop reason)
+{
+    if (reason == SL_DROP_NO_MBUF)
+        return "with a pci or vdev device, lower port.rx_descriptors and port.tx_descriptors; in a "
+               "DPDK application, enlarge the RX pools and options.packets";
+    return "run `starling doctor`; give the node dedicated CPUs (workers.cpus) or more workers "
+           "(workers.count)";
+}
+
 /* Return true if an active alarm already explains these drops. */
 static bool is_explained_by_other_alarm(const struct sl_drop_watch *watch,
                                         const struct sl_alarms *alarms, enum sl_drop reason)
@@ -253,8 +262,7 @@ static void raise_alarm(struct sl_drop_watch *watch, struct sl_alarms *alarms, e
     }
     if (is_overload_drop(reason))
         sl_alarms_raise(alarms, SL_ALARM_OVERLOAD, sl_drop_name(reason), LOSS_ALARM_TTL_NS,
-                        "run `starling doctor`; give the node dedicated CPUs (workers.cpus) or "
-                        "more workers (workers.count)",
+                        overload_advice(reason),
                         "this node cannot keep up and is dropping packets: %s",
                         sl_drop_text(reason));
     else if (rule->text != NULL && (persists || !rule->must_persist))

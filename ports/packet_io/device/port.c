@@ -78,6 +78,46 @@ static size_t pool_bytes(const struct rte_mempool *pool)
     return (size_t)pool->size * (pool->header_size + pool->elt_size + pool->trailer_size);
 }
 
+/* Like the bonding driver, accept a name, a PCI address without its domain, or a port ID. */
+static bool find_member(const char *name, uint16_t *ethdev_id)
+{
+    char address[RTE_ETH_NAME_MAX_LEN], *end;
+    snprintf(address, sizeof(address), "0000:%.32s", name);
+    if (rte_eth_dev_get_port_by_name(name, ethdev_id) == 0 ||
+        rte_eth_dev_get_port_by_name(address, ethdev_id) == 0)
+        return true;
+    *ethdev_id = (uint16_t)strtoul(name, &end, 10);
+    return *end == '\0' && rte_eth_dev_is_valid_port(*ethdev_id);
+}
+
+static uint32_t find_members(const struct sl_port_spec *spec, uint16_t ids[SL_PORT_MEMBERS_MAX])
+{
+    char names[SL_PORT_MEMBERS_MAX][sizeof(spec->device)];
+    const uint32_t named = sl_port_spec_list_members(spec, names);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < named; i++)
+        count += find_member(names[i], &ids[count]);
+    return count;
+}
+
+unsigned sl_port_count_rx_rings(const struct sl_port_spec *spec)
+{
+    uint16_t ids[SL_PORT_MEMBERS_MAX];
+    char name[64];
+    sl_port_spec_device_name(spec, name, sizeof(name));
+    uint32_t count = find_members(spec, ids);
+    if (count == 0)
+        count = rte_eth_dev_get_port_by_name(name, ids) == 0;
+    unsigned rings = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct rte_eth_dev_info info;
+        const bool has_two = rte_eth_dev_info_get(ids[i], &info) == 0 &&
+                             strcmp(info.driver_name, "net_vmxnet3") == 0;
+        rings += has_two ? 2 : 1;
+    }
+    return rings;
+}
+
 static int find_or_create_device(struct sl_port *port, const struct sl_port_config *config)
 {
     if (config->spec.kind == SL_PORT_RING)
@@ -208,7 +248,7 @@ static int configure_device(struct sl_port *port, const struct sl_port_config *c
     if (error)
         return log_port_error(config, error, "cannot query the device's capabilities",
                               "set port.device to another device type");
-    snprintf(port->driver, sizeof(port->driver), "%s", info.driver_name);
+    sl_port_set_driver(port, info.driver_name);
     if (port->queues > info.max_rx_queues || port->queues > info.max_tx_queues) {
         SL_LOG(
             SL_LOG_ERROR, "port %s: %u workers need one queue pair each, but the device has %u; %s",
@@ -338,6 +378,7 @@ int sl_port_open(struct sl_port *port, const struct sl_port_config *config)
     if (error)
         return error;
     port->is_open = true;
+    port->member_count = find_members(&config->spec, port->members);
     const int other_doorbell = sl_doorbell_find_existing_xdp_fd(&config->spec);
     port->changes.index = interface_index(config);
     error = configure_device(port, config);

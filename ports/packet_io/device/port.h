@@ -54,7 +54,8 @@ enum sl_link {
 
 struct sl_port_counts {
     uint64_t received;
-    uint64_t missed; /* dropped by the NIC or the kernel because a queue was full */
+    uint64_t missed;             /* dropped by the NIC or the kernel because a queue was full */
+    uint64_t failed_allocations; /* times that the driver found the RX pool empty */
 };
 
 /** Counts of device events; see port_fault.h. */
@@ -85,6 +86,11 @@ struct sl_port {
     bool uses_kernel_link_state; /* `kernel_link` overrides the driver's link state */
     uint32_t kernel_link;        /* enum sl_link; written by the control thread, read by any */
     char driver[32];
+    bool is_bond;
+    bool has_external_tx; /* an application's callback sends, so the node has no TX queue */
+    /* The ethdevs behind a bond. Empty for other ports, and for an application's bond. */
+    uint16_t members[SL_PORT_MEMBERS_MAX];
+    uint32_t member_count;
     struct rte_ring *ring[SL_WORKERS_MAX]; /* ring and udp ports: TX loops back to RX */
     struct sl_udp_socket *udp[SL_WORKERS_MAX];
     struct sl_udp_socket *udp_ecmp[SL_PORT_ECMP_SOCKETS_MAX]; /* ECMP sockets, served by queue 0 */
@@ -115,6 +121,12 @@ struct sl_port {
 int sl_port_open(struct sl_port *port, const struct sl_port_config *config);
 
 /*
+ * Return the number of RX rings that the device, or all members of a bond, fill with mbufs for each
+ * queue. Call it after EAL initialization. Returns 0 for a device that does not exist.
+ */
+unsigned sl_port_count_rx_rings(const struct sl_port_spec *spec);
+
+/*
  * Stop and close the port, if it is open. Unless keeps_mbufs is set, the mbufs in the device's
  * rings return to their pools.
  */
@@ -143,6 +155,9 @@ static inline bool sl_port_is_lost(const struct sl_port *port)
 {
     return __atomic_load_n(&port->is_lost, __ATOMIC_RELAXED);
 }
+
+/* Record the name of the port's driver, and what follows from it. */
+void sl_port_set_driver(struct sl_port *port, const char *name);
 
 /* For a udp port on which every send is failing, return the errno value; else 0. Thread-safe. */
 int sl_port_persistent_send_error(const struct sl_port *port);

@@ -66,12 +66,24 @@ void sl_port_fault_unsubscribe(struct sl_port *port)
     rte_dev_event_callback_unregister(NULL, handle_bus_event, port);
 }
 
+/*
+ * A member that was reset passes no traffic until it is reinitialized, although its link may be up.
+ * The bond survives the removal of a member by itself.
+ */
+static uint32_t count_resets(const struct sl_port *port)
+{
+    uint32_t resets = __atomic_load_n(&events[port->ethdev_id].resets, __ATOMIC_RELAXED);
+    for (uint32_t i = 0; i < port->member_count; i++)
+        resets += __atomic_load_n(&events[port->members[i]].resets, __ATOMIC_RELAXED);
+    return resets;
+}
+
 enum sl_port_fault sl_port_fault_poll(struct sl_port *port)
 {
     if (!port->is_subscribed || sl_port_is_lost(port))
         return SL_PORT_FAULT_NONE;
     const struct sl_port_events before = port->events;
-    port->events.resets = __atomic_load_n(&events[port->ethdev_id].resets, __ATOMIC_RELAXED);
+    port->events.resets = count_resets(port);
     port->events.removals = __atomic_load_n(&events[port->ethdev_id].removals, __ATOMIC_RELAXED);
     if (port->events.removals != before.removals)
         return SL_PORT_FAULT_REMOVED;

@@ -4,8 +4,16 @@
  * embed a node on their own ports do not have to link our drivers.
  */
 #include <rte_ethdev.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "ports/packet_io/device/port.h"
+
+void sl_port_set_driver(struct sl_port *port, const char *name)
+{
+    snprintf(port->driver, sizeof(port->driver), "%s", name);
+    port->is_bond = strcmp(name, "net_bonding") == 0;
+}
 
 int sl_port_persistent_send_error(const struct sl_port *port)
 {
@@ -62,6 +70,8 @@ struct sl_port_counts sl_port_counts(struct sl_port *port)
     if (port->is_sampled) {
         counts.missed = __atomic_load_n(&port->sampled_counts.missed, __ATOMIC_RELAXED);
         counts.received = __atomic_load_n(&port->sampled_counts.received, __ATOMIC_RELAXED);
+        counts.failed_allocations =
+            __atomic_load_n(&port->sampled_counts.failed_allocations, __ATOMIC_RELAXED);
     } else {
         (void)sl_port_query_counts(port, &counts);
     }
@@ -75,6 +85,7 @@ bool sl_port_query_counts(struct sl_port *port, struct sl_port_counts *counts)
     if (rte_eth_stats_get(port->ethdev_id, &stats) != 0)
         return false;
     counts->received = stats.ipackets;
+    counts->failed_allocations = stats.rx_nombuf;
     counts->missed = stats.imissed + sl_kernel_drop_counter_read(&port->kernel_missed);
     return true;
 }

@@ -39,6 +39,8 @@ static void sample_counts(struct sl_port *port)
         return;
     __atomic_store_n(&port->sampled_counts.received, counts.received, __ATOMIC_RELAXED);
     __atomic_store_n(&port->sampled_counts.missed, counts.missed, __ATOMIC_RELAXED);
+    __atomic_store_n(&port->sampled_counts.failed_allocations, counts.failed_allocations,
+                     __ATOMIC_RELAXED);
 }
 
 static void sample_xstats(struct sl_port *port)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Multicast filters for IPv6 neighbor discovery. */
+/* Receive filters. */
 #include "ports/packet_io/device/rx_filter.h"
 
 #include <errno.h>
@@ -76,6 +76,12 @@ void sl_rx_filter_apply(struct sl_port *port, const struct sl_port_config *confi
         (void)sl_interface_changes_add_filter(&port->changes, NULL);
     else if (!sl_port_spec_is_generic(&config->spec))
         return;
+    /*
+     * An LACP bond otherwise drops broadcasts, and only one of its members has the bond's MAC
+     * address. All-multicast mode, which more VFs permit, at least lets the broadcasts pass.
+     */
+    if (port->is_bond && rte_eth_promiscuous_enable(port->ethdev_id) != 0)
+        (void)rte_eth_allmulticast_enable(port->ethdev_id);
     if (!config->v6.set && config->vip6_count == 0)
         return;
 

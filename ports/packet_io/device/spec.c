@@ -320,6 +320,20 @@ static unsigned option_number(const struct sl_port_spec *spec, const char *key)
     return value != NULL ? (unsigned)strtoul(value, NULL, 10) : 0;
 }
 
+uint32_t sl_port_spec_list_members(const struct sl_port_spec *spec,
+                                   char names[SL_PORT_MEMBERS_MAX][sizeof(spec->device)])
+{
+    uint32_t count = 0;
+    for (const char *o = spec->options; *o != '\0' && count < SL_PORT_MEMBERS_MAX;) {
+        /* DPDK 23.11 renamed the option. */
+        count += sscanf(o, "member=%63[^,]", names[count]) == 1 ||
+                 sscanf(o, "slave=%63[^,]", names[count]) == 1;
+        o += strcspn(o, ",");
+        o += *o == ',';
+    }
+    return count;
+}
+
 bool sl_port_spec_vhost_server_path(const struct sl_port_spec *spec, char *out, size_t out_bytes)
 {
     const char *path = NULL;

@@ -9,6 +9,9 @@ __BEGIN_DECLS
 
 #define SL_PORT_RING_FRAMES 1024 /* packet slots per af_packet ring, unless framecnt is given */
 
+/* Members of a bond that are taken into account. The options have no room to name more. */
+#define SL_PORT_MEMBERS_MAX 16
+
 enum sl_port_kind {
     SL_PORT_UDP,       /* udp, udp:eth0 or eth0: the kernel's sockets */
     SL_PORT_PCI,       /* pci:0000:3b:00.0 */
@@ -69,6 +72,10 @@ const char *sl_port_spec_find_dedicated_kind(const char *devargs);
 
 /* If the port listens on a vhost-user socket, copy the socket's path and return true. */
 bool sl_port_spec_vhost_server_path(const struct sl_port_spec *spec, char *out, size_t out_bytes);
+
+/* Copy the names of a bond's members, and return their number. Other devices have none. */
+uint32_t sl_port_spec_list_members(const struct sl_port_spec *spec,
+                                   char names[SL_PORT_MEMBERS_MAX][sizeof(spec->device)]);
 
 /* Format the ethdev name. It does not apply to ring and udp ports, which are named when opened. */
 void sl_port_spec_device_name(const struct sl_port_spec *spec, char *out, size_t out_bytes);

@@ -17,7 +17,8 @@
  *   silent-hang       After a link loss, nothing passes until the process is restarted.
  *   member-reset      A net_tap port that loses its link reports a reset.
  *
- * A net_tap port also keeps its sent mbufs, so that it can stand in for a member of a bond.
+ * A net_tap port also keeps its sent mbufs and reports link changes, so that it can stand in for a
+ * member of a bond.
  */
 #include <arpa/inet.h>
 #include <dlfcn.h>
@@ -279,26 +280,34 @@ int rte_eth_link_get_nowait(uint16_t port_id, struct rte_eth_link *link)
 }
 
 /* Raise the event through ethdev's interface for drivers, whose headers are not installed. */
-static void report_reset(uint16_t port)
+static void report_event(uint16_t port, enum rte_eth_event_type event)
 {
     void *(*find_device)(const char *) = dlsym(RTLD_DEFAULT, "rte_eth_dev_allocated");
     int (*report)(void *, enum rte_eth_event_type, void *) =
         dlsym(RTLD_DEFAULT, "rte_eth_dev_callback_process");
     char name[RTE_ETH_NAME_MAX_LEN];
     if (sl_ethdev_get_name(port, name) == 0)
-        report(find_device(name), RTE_ETH_EVENT_INTR_RESET, NULL);
+        report(find_device(name), event, NULL);
 }
 
-static bool lacks_link(uint16_t port)
+/* net_tap claims to have a link interrupt, on which a bond relies, but never raises the event. */
+static void report_tap_link_change(uint16_t port)
 {
+    static bool was_down[PORTS_MAX];
     struct rte_eth_link link;
-    return rte_eth_link_get_nowait(port, &link) == 0 && !link.link_status;
+    if (rte_eth_link_get_nowait(port, &link) != 0 || was_down[port] == !link.link_status)
+        return;
+    was_down[port] = !link.link_status;
+    report_event(port, RTE_ETH_EVENT_INTR_LSC);
+    if (was_down[port] && has_trait("member-reset"))
+        report_event(port, RTE_ETH_EVENT_INTR_RESET);
 }
 
+/* The daemon calls this regularly, and a bond passes the call on to its members. */
 int rte_eth_stats_get(uint16_t port_id, struct rte_eth_stats *stats)
 {
-    if (has_trait("member-reset") && is_tap(port_id) && lacks_link(port_id))
-        report_reset(port_id);
+    if (is_tap(port_id))
+        report_tap_link_change(port_id);
     if (!is_nic(port_id))
         return REAL(rte_eth_stats_get)(port_id, stats);
     *stats = (struct rte_eth_stats){
