@@ -10,6 +10,7 @@
 #include "ports/modules/lease/responder.h"
 #include "ports/packet_io/net/address_guard.h"
 #include "ports/packet_io/net/icmp.h"
+#include "ports/packet_io/net/link.h"
 #include "ports/packet_io/net/next_hop.h"
 
 int sl_receiver_start(struct sl_receiver *r)
@@ -235,7 +236,9 @@ unsigned sl_receiver_poll(struct sl_receiver *r, uint64_t now_ns)
 {
     struct rte_mbuf *packets[SL_BURST];
     unsigned n = rte_eth_rx_burst(r->ethdev_id, r->queue, packets, SL_BURST);
-    if (n > 0)
-        sl_receiver_process(r, packets, n, now_ns);
+    if (n == 0)
+        return 0;
+    sl_link_reinsert_vlan_tags(r->net, packets, n);
+    sl_receiver_process(r, packets, n, now_ns);
     return n;
 }

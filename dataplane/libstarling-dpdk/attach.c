@@ -207,6 +207,8 @@ static int setup_plane(struct plane_setup *p, const struct sl_config *config, ch
     int rc = check_plane_options(&p->options, config, errbuf);
     if (rc == 0)
         rc = query_ethdev(&p->port, &p->options, udp_port, errbuf);
+    if (rc == 0 && sl_endpoint_is_set(&config->v6))
+        sl_port_check_ipv6_checksum(&p->port, p->options.first_queue, p->options.packets);
     return rc != 0 ? rc : init_net(&p->net, &p->port, &p->options, config, errbuf);
 }
 

@@ -161,18 +161,6 @@ void sl_dpdk_end(struct sl_dpdk *d, uint16_t worker)
 
 /* ---- packets ---- */
 
-/*
- * Reinsert the VLAN tags that the NIC has stripped. Errors are ignored, because a packet left
- * untagged then fails the node's VLAN check.
- */
-static void reinsert_vlan_tags(struct rte_mbuf **packets, unsigned count)
-{
-    for (unsigned i = 0; i < count; i++) {
-        if ((packets[i]->ol_flags & RTE_MBUF_F_RX_VLAN_STRIPPED) != 0)
-            (void)rte_vlan_insert(&packets[i]);
-    }
-}
-
 struct burst {
     struct sl_worker *worker;
     struct sl_receiver *receiver;
@@ -201,8 +189,7 @@ static __attribute__((noinline)) void consume_packets(struct sl_dpdk *d, const s
     }
     struct burst burst = {w, sl_worker_receiver(w, net->plane), node_packets, count};
     struct sl_capture *capture = __atomic_load_n(&d->runtime.capture, __ATOMIC_ACQUIRE);
-    if (net->vlan_id != 0)
-        reinsert_vlan_tags(node_packets, count);
+    sl_link_reinsert_vlan_tags(net, node_packets, count);
     if (capture != NULL)
         sl_capture_copy_burst(capture, worker, node_packets, (uint16_t)count, false);
     w->is_inside = true;

@@ -24,7 +24,7 @@
 #include "ports/packet_io/device/workarounds/driver_filter.h"
 
 #define ARGUMENTS_MAX  18
-#define ARGUMENT_BYTES 4096
+#define ARGUMENT_BYTES 8192 /* half of it holds any set of CPU_SETSIZE CPUs, as ranges */
 #define EXTRA_BYTES    sizeof(((struct sl_options *)NULL)->eal_args)
 
 struct arguments {
@@ -45,14 +45,19 @@ __attribute__((format(printf, 2, 3))) static void add_argument(struct arguments 
     args->count++;
 }
 
-/* Format the CPUs that are in `set` but not in `except`, as in "0,1,4". */
+/* Format the CPUs that are in `set` but not in `except`, as in "0-2,4". */
 static void list_cpus(const cpu_set_t *set, const cpu_set_t *except, char *out, size_t out_bytes)
 {
     size_t at = 0;
     out[0] = '\0';
     for (unsigned cpu = 0; cpu < CPU_SETSIZE && at < out_bytes; cpu++) {
-        if (CPU_ISSET(cpu, set) && !CPU_ISSET(cpu, except))
-            at += (size_t)snprintf(out + at, out_bytes - at, at ? ",%u" : "%u", cpu);
+        if (!CPU_ISSET(cpu, set) || CPU_ISSET(cpu, except))
+            continue;
+        const unsigned first = cpu;
+        while (cpu + 1 < CPU_SETSIZE && CPU_ISSET(cpu + 1, set) && !CPU_ISSET(cpu + 1, except))
+            cpu++;
+        at += (size_t)snprintf(out + at, out_bytes - at, first == cpu ? "%s%u" : "%s%u-%u",
+                               at > 0 ? "," : "", first, cpu);
     }
 }
 
@@ -69,14 +74,12 @@ static int format_lcores(const struct sl_eal_config *config, char *out, size_t o
         CPU_SET(config->cpus[i], &pinned);
     list_cpus(&allowed, &pinned, spare, sizeof(spare));
     size_t at = (size_t)snprintf(out, out_bytes, "0@(%s)", spare[0] != '\0' ? spare : all);
-    for (unsigned w = 0; w < config->workers && at < out_bytes; w++) {
-        if (config->cpu_count == 0)
-            at +=
-                (size_t)snprintf(out + at, out_bytes - at, ",%u@(%s)", sl_eal_worker_lcore(w), all);
-        else
-            at += (size_t)snprintf(out + at, out_bytes - at, ",%u@%u", sl_eal_worker_lcore(w),
-                                   config->cpus[w % config->cpu_count]);
-    }
+    if (config->cpu_count == 0) /* each lcore of a set may run on all CPUs of the other set */
+        at += (size_t)snprintf(out + at, out_bytes - at, ",(%u-%u)@(%s)", sl_eal_worker_lcore(0),
+                               sl_eal_worker_lcore(config->workers - 1), all);
+    for (unsigned w = 0; config->cpu_count > 0 && w < config->workers && at < out_bytes; w++)
+        at += (size_t)snprintf(out + at, out_bytes - at, ",%u@%u", sl_eal_worker_lcore(w),
+                               config->cpus[w % config->cpu_count]);
     return at < out_bytes ? 0 : -ENAMETOOLONG;
 }
 
@@ -160,8 +163,11 @@ static int add_port_arguments(struct arguments *args, const struct sl_eal_config
             continue;
         has_pci |= config->specs[i]->kind == SL_PORT_PCI;
         int rc = sl_port_spec_eal_argument(config->specs[i], config->workers, value, sizeof(value));
-        if (rc != 0)
+        if (rc != 0) {
+            SL_LOG(SL_LOG_ERROR, "port %s: cannot pass the device to DPDK: %s; shorten port.device",
+                   config->specs[i]->text, strerror(-rc));
             return rc;
+        }
         if (value[0] != '\0')
             add_argument(args, "%s", value);
     }
@@ -186,8 +192,13 @@ static int build_arguments(struct arguments *args, const struct sl_eal_config *c
     args->count = 0;
     add_argument(args, "starlingd");
     int rc = format_lcores(config, value, sizeof(value));
-    if (rc != 0)
+    if (rc != 0) {
+        SL_LOG(SL_LOG_ERROR,
+               "cannot list this process's CPUs for DPDK: %s; it supports hosts with up to %d "
+               "CPUs, so limit them with the kernel parameter nr_cpus",
+               strerror(-rc), CPU_SETSIZE);
         return rc;
+    }
     add_argument(args, "--lcores=%s", value);
     add_argument(args, "--main-lcore=0");
     if (!sl_eal_args_has(config->extra_args, "--socket-mem")) {

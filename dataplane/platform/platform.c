@@ -294,6 +294,7 @@ static struct sl_port_config make_port_config(const struct sl_platform *platform
         .mtu = (uint16_t)o->mtu,
         .udp_port = (uint16_t)o->udp_port,
         .ecmp_ports = (uint16_t)o->ecmp_ports,
+        .vlan = (uint16_t)o->vlan,
     };
     if (o->port.kind != SL_PORT_UDP && o->port.kind != SL_PORT_RING) {
         config.rx_descriptors = (uint16_t)o->rx_descriptors;

@@ -75,6 +75,7 @@ test('lab', executable('lab-tests', lab_units, objects: lab_fixture, include_dir
 # Nodes on a model of a PCI NIC, and on DPDK's bonding driver.
 nic_sources = files(
   'nics/bond_test.cc',
+  'nics/driver_test.cc',
   'nics/link_state_test.cc',
 )
 test('nics', executable('nics-lab-tests', custom_target(output: 'nics.cc', kwargs: unity, input: nic_sources),

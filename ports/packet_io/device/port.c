@@ -151,6 +151,10 @@ static void choose_offloads(struct sl_port *port, const struct sl_port_config *c
         conf->rxmode.offloads |= rx;
         port->rx_checksum = true;
     }
+    /* Some VFs always filter, and ethdev lets us add a VLAN only if the offload is enabled. */
+    if (sl_port_spec_is_generic(&config->spec) && config->vlan != 0)
+        conf->rxmode.offloads |= info->rx_offload_capa & RTE_ETH_RX_OFFLOAD_VLAN_FILTER;
+    port->has_vlan_filter = (conf->rxmode.offloads & RTE_ETH_RX_OFFLOAD_VLAN_FILTER) != 0;
     /* Do not enable MULTI_SEGS, which disables the fastest TX path in many drivers. */
     const uint64_t sums = RTE_ETH_TX_OFFLOAD_IPV4_CKSUM | RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
     const uint64_t tx = is_pci_port(config) ? sums & info->tx_offload_capa : 0;
@@ -359,13 +363,8 @@ static int start_device(struct sl_port *port, const struct sl_port_config *confi
                                 ? sl_udp_socket_poll_fd(port->udp[0])
                                 : sl_doorbell_find_driver_fd(&config->spec, other_doorbell);
     sl_rss_read_device_config(&port->rss, port->ethdev_id, port->queues, config->udp_port);
-    /*
-     * Use rte_flow only as a fallback on real NICs. Virtual devices evaluate rules in software, and
-     * a rule has its own redirection table, which cannot be read back.
-     */
-    if (is_pci_port(config) && !port->rss.known)
-        sl_steer_install_flow_rules(port->ethdev_id, config->spec.text, config->udp_port,
-                                    port->queues);
+    if (config->v6.set)
+        sl_port_check_ipv6_checksum(port, 0, config->pool[0]);
     return 0;
 }
 

@@ -43,7 +43,8 @@ struct sl_port_config {
     struct sl_own_address v4, v6;             /* the node's addresses */
     const uint8_t *vips6[SL_PORT_VIPS_MAX];   /* IPv6 VIPs that the node may own */
     uint32_t vip6_count;
-    uint8_t dscp; /* for the udp port type only */
+    uint16_t vlan; /* VLAN ID, or 0 for untagged traffic */
+    uint8_t dscp;  /* for the udp port type only */
 };
 
 enum sl_link {
@@ -72,6 +73,7 @@ struct sl_port {
     bool rx_checksum;      /* the device marks bad IPv4 and UDP checksums */
     bool tx_checksum_ipv4; /* the device fills in the IPv4 header checksum */
     bool tx_checksum_udp;  /* the device fills in the UDP checksum */
+    bool has_vlan_filter;  /* the device receives only the VLANs that were added */
     struct sl_rss rss;     /* predicts the RX queue of a reply */
     /* The driver may not return all mbufs to the pool on close (af_xdp's fill ring). */
     bool keeps_mbufs;
@@ -158,6 +160,12 @@ static inline bool sl_port_is_lost(const struct sl_port *port)
 
 /* Record the name of the port's driver, and what follows from it. */
 void sl_port_set_driver(struct sl_port *port, const char *name);
+
+/*
+ * Stop offloading UDP checksums if the driver of a started port rejects that for IPv6. ethdev has
+ * one capability for both families, which ena advertises if it supports either. Sends nothing.
+ */
+void sl_port_check_ipv6_checksum(struct sl_port *port, uint16_t tx_queue, struct rte_mempool *pool);
 
 /* For a udp port on which every send is failing, return the errno value; else 0. Thread-safe. */
 int sl_port_persistent_send_error(const struct sl_port *port);

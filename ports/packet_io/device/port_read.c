@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Link state and counters of a running port. This is separate from port.c so that applications that
- * embed a node on their own ports do not have to link our drivers.
+ * Properties, link state, and counters of a running port. This is separate from port.c so that
+ * applications that embed a node on their own ports do not have to link our drivers.
  */
 #include <rte_ethdev.h>
+#include <rte_ip.h>
+#include <rte_udp.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -13,6 +15,29 @@ void sl_port_set_driver(struct sl_port *port, const char *name)
 {
     snprintf(port->driver, sizeof(port->driver), "%s", name);
     port->is_bond = strcmp(name, "net_bonding") == 0;
+}
+
+static void build_offloaded_ipv6_packet(struct rte_mbuf *m)
+{
+    m->l2_len = sizeof(struct rte_ether_hdr);
+    m->l3_len = sizeof(struct rte_ipv6_hdr);
+    m->ol_flags = RTE_MBUF_F_TX_IPV6 | RTE_MBUF_F_TX_UDP_CKSUM;
+    m->pkt_len = m->data_len = (uint16_t)(m->l2_len + m->l3_len + sizeof(struct rte_udp_hdr));
+    struct rte_ether_hdr *ether = memset(rte_pktmbuf_mtod(m, void *), 0, m->data_len);
+    struct rte_ipv6_hdr *ip = rte_pktmbuf_mtod_offset(m, struct rte_ipv6_hdr *, m->l2_len);
+    ether->ether_type = RTE_BE16(RTE_ETHER_TYPE_IPV6);
+    ip->vtc_flow = RTE_BE32(6u << 28);
+    ip->payload_len = RTE_BE16(sizeof(struct rte_udp_hdr));
+    ip->proto = IPPROTO_UDP;
+}
+
+void sl_port_check_ipv6_checksum(struct sl_port *port, uint16_t tx_queue, struct rte_mempool *pool)
+{
+    struct rte_mbuf *m = port->tx_checksum_udp ? rte_pktmbuf_alloc(pool) : NULL;
+    if (m != NULL)
+        build_offloaded_ipv6_packet(m);
+    port->tx_checksum_udp = m != NULL && rte_eth_tx_prepare(port->ethdev_id, tx_queue, &m, 1) == 1;
+    rte_pktmbuf_free(m);
 }
 
 int sl_port_persistent_send_error(const struct sl_port *port)

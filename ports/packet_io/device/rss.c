@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* RSS prediction and flow steering. */
+/* RSS setup and prediction. */
 #include "ports/packet_io/device/rss.h"
 
 #include <string.h>
 
-#include <rte_errno.h>
 #include <rte_ethdev.h>
-#include <rte_flow.h>
 #include <rte_thash.h>
 
 #include "lib/base/bytes.h"
 #include "lib/host/limits.h"
-#include "ports/os/log.h"
 
 #define RSS_UDP_TYPES (RTE_ETH_RSS_NONFRAG_IPV4_UDP | RTE_ETH_RSS_NONFRAG_IPV6_UDP)
 
@@ -37,7 +34,7 @@ static bool read_rss_key(struct sl_rss *rss, uint16_t ethdev_id,
 static bool read_reta(struct sl_rss *rss, uint16_t ethdev_id, uint16_t size)
 {
     struct rte_eth_rss_reta_entry64 groups[SL_RSS_TABLE_MAX / RTE_ETH_RETA_GROUP_SIZE];
-    if (size < RTE_ETH_RETA_GROUP_SIZE || size > SL_RSS_TABLE_MAX || !rte_is_power_of_2(size))
+    if (size > SL_RSS_TABLE_MAX || !rte_is_power_of_2(size))
         return false;
     for (unsigned g = 0; g < RTE_DIM(groups); g++)
         groups[g].mask = UINT64_MAX;
@@ -105,7 +102,7 @@ uint16_t sl_rss_select_source_port(const struct sl_rss *rss, const uint8_t *loca
     return (uint16_t)(rss->first_port + queue);
 }
 
-/* ---- Flow steering ---- */
+/* ---- Setup ---- */
 
 #define RSS_WANTED (RTE_ETH_RSS_IP | RTE_ETH_RSS_UDP)
 
@@ -117,56 +114,4 @@ void sl_steer_configure_rss(struct rte_eth_conf *conf, const struct rte_eth_dev_
         return;
     conf->rxmode.mq_mode = RTE_ETH_MQ_RX_RSS;
     conf->rx_adv_conf.rss_conf.rss_hf = fields;
-}
-
-/* Add a rule for one address family and UDP port. Returns 0, or -errno with details in *error. */
-static int add_flow_rule(uint16_t ethdev_id, enum rte_flow_item_type family, uint16_t udp_port,
-                         uint16_t queues, struct rte_flow_error *error)
-{
-    uint16_t queue[SL_WORKERS_MAX];
-    for (uint16_t i = 0; i < queues; i++)
-        queue[i] = i;
-    const struct rte_flow_attr attributes = {.ingress = 1};
-    const struct rte_flow_item_udp port = {.hdr.dst_port = rte_cpu_to_be_16(udp_port)};
-    const struct rte_flow_item_udp mask = {.hdr.dst_port = RTE_BE16(0xffff)};
-    const struct rte_flow_item pattern[] = {
-        {.type = RTE_FLOW_ITEM_TYPE_ETH},
-        {.type = family},
-        {.type = RTE_FLOW_ITEM_TYPE_UDP, .spec = &port, .mask = &mask},
-        {.type = RTE_FLOW_ITEM_TYPE_END},
-    };
-    const struct rte_flow_action_queue one = {.index = 0};
-    const struct rte_flow_action_rss rss = {
-        .types = RSS_WANTED, .queue_num = queues, .queue = queue};
-    const struct rte_flow_action actions[] = {
-        {.type = queues > 1 ? RTE_FLOW_ACTION_TYPE_RSS : RTE_FLOW_ACTION_TYPE_QUEUE,
-         .conf = queues > 1 ? (const void *)&rss : (const void *)&one},
-        {.type = RTE_FLOW_ACTION_TYPE_END},
-    };
-    int failed = rte_flow_validate(ethdev_id, &attributes, pattern, actions, error);
-    if (failed)
-        return failed;
-    return rte_flow_create(ethdev_id, &attributes, pattern, actions, error) ? 0 : -rte_errno;
-}
-
-void sl_steer_install_flow_rules(uint16_t ethdev_id, const char *name, uint16_t first_port,
-                                 uint16_t queues)
-{
-    static const enum rte_flow_item_type families[] = {RTE_FLOW_ITEM_TYPE_IPV4,
-                                                       RTE_FLOW_ITEM_TYPE_IPV6};
-    struct rte_flow_error error = {.message = NULL};
-    for (uint16_t i = 0; i < queues; i++) {
-        for (unsigned f = 0; f < RTE_DIM(families); f++) {
-            int failed =
-                add_flow_rule(ethdev_id, families[f], (uint16_t)(first_port + i), queues, &error);
-            if (failed == 0)
-                continue;
-            SL_LOG(SL_LOG_INFO, "port %s: the device does not steer by UDP port (%s); %s", name,
-                   error.message ? error.message : rte_strerror(-failed),
-                   queues > 1 ? "using plain RSS to distribute packets over the workers"
-                              : "the device's only queue receives all packets");
-            rte_flow_flush(ethdev_id, &error);
-            return;
-        }
-    }
 }

@@ -50,18 +50,10 @@ void sl_rss_read_device_config(struct sl_rss *rss, uint16_t ethdev_id, uint16_t 
 uint16_t sl_rss_select_source_port(const struct sl_rss *rss, const uint8_t *local,
                                    const struct sl_endpoint *to, uint16_t queue);
 
-/* ---- RSS and rte_flow setup (control thread) ---- */
+/* ---- RSS setup (control thread) ---- */
 
 /* Enable RSS in `conf` if there are several queues. Call before rte_eth_dev_configure(). */
 void sl_steer_configure_rss(struct rte_eth_conf *conf, const struct rte_eth_dev_info *info,
                             uint16_t queues);
-
-/*
- * Install rte_flow rules that distribute UDP ports first_port to first_port + queues - 1 over the
- * queues, for IPv4 and IPv6. Call this on a started device if sl_rss_read_device_config() failed.
- * If the device rejects a rule, all rules are removed and a message with `name` is logged.
- */
-void sl_steer_install_flow_rules(uint16_t ethdev_id, const char *name, uint16_t first_port,
-                                 uint16_t queues);
 
 __END_DECLS

@@ -65,6 +65,21 @@ static int join_multicast_groups(struct sl_port *port, struct groups *groups)
     return rc;
 }
 
+static void add_vlan(const struct sl_port *port, const struct sl_port_config *config)
+{
+    const int rc = rte_eth_dev_vlan_filter(port->ethdev_id, config->vlan, 1);
+    if (rc == 0)
+        return;
+    SL_LOG(SL_LOG_WARNING,
+           "port %s: cannot add VLAN %u to the device's filter: %s; turning the filter off (on a "
+           "VF, run `ip link set PF vf N vlan %u` instead, and set port.vlan = 0)",
+           config->spec.text, config->vlan, strerror(-rc), config->vlan);
+    const int offloads = rte_eth_dev_get_vlan_offload(port->ethdev_id);
+    if (offloads >= 0)
+        (void)rte_eth_dev_set_vlan_offload(port->ethdev_id,
+                                           offloads & ~RTE_ETH_VLAN_FILTER_OFFLOAD);
+}
+
 void sl_rx_filter_apply(struct sl_port *port, const struct sl_port_config *config)
 {
     const enum sl_port_kind kind = config->spec.kind;
@@ -82,6 +97,8 @@ void sl_rx_filter_apply(struct sl_port *port, const struct sl_port_config *confi
      */
     if (port->is_bond && rte_eth_promiscuous_enable(port->ethdev_id) != 0)
         (void)rte_eth_allmulticast_enable(port->ethdev_id);
+    if (port->has_vlan_filter)
+        add_vlan(port, config);
     if (!config->v6.set && config->vip6_count == 0)
         return;
 

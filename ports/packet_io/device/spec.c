@@ -362,6 +362,14 @@ static void append_default_devarg(struct argument *arg, const struct sl_port_spe
 #define RING_BLOCK_BYTES     4096 /* blocks are whole pages, and hold whole frames */
 #define XDP_HEADROOM         256  /* reserved by the kernel (XDP_PACKET_HEADROOM) */
 
+/*
+ * Intel's drivers round an RX buffer down, igb and ixgbe to 1 KiB, and split a frame unless it fits
+ * with its CRC and a second VLAN tag. No mbuf has less data room than DPDK's default.
+ */
+#define NIC_BUFFER_UNIT_BYTES    1024
+#define NIC_EXTRA_BYTES          8
+#define NIC_BUFFER_BYTES_DEFAULT 2048
+
 static unsigned packet_bytes(const struct sl_port_spec *spec)
 {
     return spec->packet_bytes ? spec->packet_bytes : PACKET_BYTES_DEFAULT;
@@ -383,6 +391,10 @@ unsigned sl_port_spec_mbuf_data_size(const struct sl_port_spec *spec)
         unsigned ours = ring_frame_bytes(spec), given = option_number(spec, "framesz");
         return SL_MAX(given, ours);
     }
+    const unsigned nic_bytes = size + NIC_EXTRA_BYTES;
+    if (sl_port_spec_is_generic(spec) && nic_bytes > NIC_BUFFER_BYTES_DEFAULT)
+        return (nic_bytes + NIC_BUFFER_UNIT_BYTES - 1) / NIC_BUFFER_UNIT_BYTES *
+               NIC_BUFFER_UNIT_BYTES;
     return spec->kind == SL_PORT_AF_XDP ? size + XDP_HEADROOM : size;
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Helpers that write Ethernet, VLAN, and IPv6 headers on transmit. */
+/* Helpers that write Ethernet, VLAN, and IPv6 headers. */
 #include <rte_ether.h>
 #include <rte_ip.h>
 #include <rte_mbuf.h>
@@ -37,6 +37,21 @@ static inline void sl_link_write_ether_header(const struct sl_net *net, uint8_t 
     tag->eth_proto = ether->ether_type;
     tag->vlan_tci = sl_link_vlan_tci(net);
     ether->ether_type = rte_cpu_to_be_16(RTE_ETHER_TYPE_VLAN);
+}
+
+/*
+ * Reinsert the VLAN tags that the NIC has stripped, which some VFs do unasked. Errors are ignored,
+ * because a packet left untagged then fails the node's VLAN check.
+ */
+static inline void sl_link_reinsert_vlan_tags(const struct sl_net *net, struct rte_mbuf **packets,
+                                              unsigned count)
+{
+    if (net->vlan_id == 0)
+        return;
+    for (unsigned i = 0; i < count; i++) {
+        if ((packets[i]->ol_flags & RTE_MBUF_F_RX_VLAN_STRIPPED) != 0)
+            (void)rte_vlan_insert(&packets[i]);
+    }
 }
 
 /* Writes all fields except the addresses. */

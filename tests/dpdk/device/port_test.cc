@@ -60,20 +60,6 @@ TEST_F(Port, RingOpensWithExpectedProperties)
     sl_port_close(&port);
 }
 
-TEST_F(Port, MissingFlowSupportIsLoggedOnce)
-{
-    sl_port port;
-    sl_port_config c = config("ring", 2);
-    ASSERT_EQ(sl_port_open(&port, &c), 0);
-    sl_log_set_level(SL_LOG_INFO);
-    testing::internal::CaptureStderr();
-    sl_steer_install_flow_rules(port.ethdev_id, "ring", 7947, 2);
-    std::string log_text = testing::internal::GetCapturedStderr();
-    sl_log_set_level(SL_LOG_NOTICE);
-    EXPECT_EQ(std::count(log_text.begin(), log_text.end(), '\n'), 1) << log_text;
-    sl_port_close(&port);
-}
-
 TEST_F(Port, RingLoopsBackPerQueue)
 {
     sl_port port;
