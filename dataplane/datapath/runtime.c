@@ -339,6 +339,8 @@ static void init_local_fault_detection(struct sl_runtime *r, const struct sl_run
     for (unsigned i = 0; i < r->worker_count; i++) {
         watch->counters[i] = &r->workers[i]->counters;
         watch->loads[i] = &r->workers[i]->load;
+        for (uint32_t plane = 0; plane < r->host.port_count; plane++)
+            watch->received[plane][i] = &sl_worker_receiver(r->workers[i], plane)->received_packets;
     }
     for (uint32_t plane = 0; plane < r->host.port_count; plane++)
         init_isolation_check(r, plane);

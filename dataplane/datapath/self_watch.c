@@ -3,6 +3,7 @@
 #include "lib/base/macros.h"
 #include "lib/host/planes.h"
 #include "ports/packet_io/net/address_guard.h"
+#include "ports/packet_io/net/next_hop.h"
 
 #define CHECK_INTERVAL_MIN_NS (10 * SL_MILLISECOND_NS)
 
@@ -139,14 +140,57 @@ static bool update_plane_states(struct sl_self_watch *watch, uint64_t now_ns)
     return has_changed;
 }
 
+/*
+ * Add the workers' counts to the driver's. The driver's may be missing or late, and the workers' do
+ * not include an application's packets.
+ */
+static uint64_t count_received(const struct sl_self_watch *watch, uint32_t plane)
+{
+    uint64_t received = watch->port_counts[plane].received;
+    for (unsigned i = 0; i < watch->worker_count; i++)
+        received += __atomic_load_n(watch->received[plane][i], __ATOMIC_RELAXED);
+    return received;
+}
+
+static void check_deaf_port(struct sl_self_watch *watch, uint32_t plane, uint64_t now_ns)
+{
+    const struct sl_engine_port *p = &watch->host->ports[plane];
+    if (!p->port->may_go_deaf)
+        return;
+    uint8_t gateways[2][16];
+    const bool can_probe =
+        p->resolve == NULL && sl_neighbors_address_state(p->neighbors) == SL_ADDRESS_HELD;
+    const uint8_t gateway_count = can_probe ? sl_net_list_gateways(p->net, gateways) : 0;
+    struct sl_deaf_sample sample = {
+        .has_link = sl_port_is_up(p->port),
+        .received = count_received(watch, plane),
+        .accepted = p->port->has_external_tx ? 0 : p->transmitter->sent_packets,
+        .transmitted = watch->port_counts[plane].transmitted,
+        .unresolved = sl_neighbors_unresolved_drops(p->neighbors),
+    };
+    for (uint8_t i = 0; i < gateway_count; i++)
+        sample.has_gateway_replied |= sl_neighbor_confirmed_ns(p->neighbors, gateways[i]) != 0;
+    const enum sl_port_fault fault = sl_deaf_watch_update(&watch->deaf[plane], &sample, now_ns);
+    if (fault != SL_PORT_FAULT_NONE)
+        sl_port_fault_report(p->port, fault);
+    if (!sl_deaf_watch_claim_probe(&watch->deaf[plane], now_ns))
+        return;
+    for (uint8_t i = 0; i < gateway_count; i++) {
+        sl_neighbor_resolve(p->neighbors, gateways[i], now_ns);
+        sl_neighbor_reverify(p->neighbors, gateways[i], now_ns);
+    }
+}
+
 static bool check_local_faults(struct sl_self_watch *watch, uint64_t now_ns)
 {
     bool first = watch->checked_ns == 0;
     uint64_t lasted_ns = now_ns - watch->checked_ns;
     bool overflowed = false, lost = check_internal_drops(watch),
          stalled = check_worker_stalls(watch), down = check_all_links_down(watch);
-    for (uint32_t plane = 0; plane < watch->host->port_count; plane++)
+    for (uint32_t plane = 0; plane < watch->host->port_count; plane++) {
         overflowed |= check_rx_overflow(watch, plane);
+        check_deaf_port(watch, plane, now_ns);
+    }
     watch->checked_ns = now_ns;
     if (first || !(overflowed || lost || stalled || down))
         return false;

@@ -7,6 +7,7 @@
  */
 #include <stdint.h>
 
+#include "dataplane/datapath/deaf_watch.h"
 #include "dataplane/datapath/engine_host.h"
 #include "lib/host/engine.h"
 #include "lib/host/node_access.h"
@@ -19,6 +20,7 @@ struct sl_self_watch {
     struct sl_engine_host *host;
     const struct sl_counters *counters[SL_WORKERS_MAX];
     const struct sl_worker_load *loads[SL_WORKERS_MAX];
+    const uint64_t *received[SL_PLANES][SL_WORKERS_MAX]; /* packet counters of the receivers */
     unsigned worker_count;
     uint64_t every_ns; /* check interval */
     /* The remaining fields are maintained by self_watch.c. */
@@ -26,6 +28,7 @@ struct sl_self_watch {
     uint64_t lost;       /* internal drops as of the last check */
     uint64_t links_ns;   /* time of the last per-plane link check */
     struct sl_port_counts port_counts[SL_PLANES];
+    struct sl_deaf_watch deaf[SL_PLANES];
     uint64_t polls[SL_WORKERS_MAX];
     bool notified_down; /* the last event about the link reported it as down */
     uint32_t link_ups;  /* link recoveries; read by other threads with relaxed atomics */

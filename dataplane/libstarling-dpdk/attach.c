@@ -91,6 +91,7 @@ static int query_ethdev(struct sl_port *port, const struct sl_dpdk_options *o, u
     if (rc != 0)
         return rc;
     sl_port_set_driver(port, info.driver_name);
+    port->may_go_deaf = true;
     port->has_external_tx = o->transmit != NULL;
     read_offloads(port, o->transmit == NULL, o->first_queue);
     if (o->workers > 1)

@@ -52,7 +52,7 @@ static void on_control_failure(void *context, const char *errbuf)
 }
 
 /*
- * Raise an alarm on a device reset or removal; recovering the port is up to the application. DPDK
+ * Raise an alarm if the device is reset, removed, or deaf; the application must recover it. DPDK
  * has no event for that recovery, so clear the alarm once the port receives packets again.
  */
 static void poll_device_faults(struct sl_dpdk_control *control, uint32_t plane, uint64_t now_ns)
@@ -62,11 +62,12 @@ static void poll_device_faults(struct sl_dpdk_control *control, uint32_t plane, 
     const enum sl_port_fault fault = sl_port_fault_poll(host->ports[plane].port);
     if (fault != SL_PORT_FAULT_NONE) {
         control->devices[plane].fault_ns = now_ns;
-        sl_alarms_raise(&control->reporter.alarms, SL_ALARM_LINK_DOWN, subject, 0,
-                        "the application that embeds this node must bring the DPDK port back up; "
-                        "if the port stays down, restart the application",
-                        "port %s: %s", plane == 0 ? control->port : control->second_port,
-                        sl_port_fault_text(fault));
+        sl_alarms_raise(
+            &control->reporter.alarms, SL_ALARM_LINK_DOWN, subject, 0,
+            "the application that embeds this node must reset or restart the DPDK port; "
+            "if the port stays down, restart the application",
+            "port %s: %s", plane == 0 ? control->port : control->second_port,
+            sl_port_fault_text(fault));
     }
     if (control->devices[plane].fault_ns == 0)
         return;

@@ -408,6 +408,15 @@ int sl_platform_reopen(struct sl_platform *platform, uint64_t missed)
     return 0;
 }
 
+int sl_platform_restart_port(struct sl_platform *platform)
+{
+    const struct sl_port_config config = make_port_config(platform, platform->options);
+    const int rc = sl_port_restart(&platform->port, &config);
+    if (rc == 0)
+        init_net(platform, platform->options); /* a VF may have a new MAC address */
+    return rc;
+}
+
 /* Create the pools and open the port. On failure, release both. */
 static int open_port(struct sl_platform *platform)
 {

@@ -42,6 +42,9 @@ int sl_platform_check_devices(const struct sl_platform *platforms, uint32_t coun
  */
 int sl_platform_reopen(struct sl_platform *platform, uint64_t missed);
 
+/* Stop and start the device, which no worker may be using. Return like sl_platform_reopen(). */
+int sl_platform_restart_port(struct sl_platform *platform);
+
 /*
  * Close the ports and free the pools. Close the runtime first. An assertion fails if an mbuf has
  * leaked, unless the port has `keeps_mbufs` set.

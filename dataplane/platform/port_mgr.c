@@ -382,6 +382,8 @@ static int reattach_port(struct sl_port_mgr *mgr, struct sl_joiner *joiner)
     else if (spec->kind == SL_PORT_MEMIF)
         SL_LOG(SL_LOG_NOTICE, "port %s: reopened, because its memif server is available",
                spec->text);
+    else if (sl_port_spec_is_generic(spec))
+        SL_LOG(SL_LOG_NOTICE, "port %s: restarted the device", spec->text);
     else
         SL_LOG(SL_LOG_NOTICE, "port %s: reopened on interface %s with index %u", spec->text,
                spec->device, mgr->watch.index);
@@ -468,7 +470,7 @@ static int handle_device_fault(struct sl_port_mgr *mgr)
                spec->text, sl_port_fault_text(mgr->fault));
         return -ENETRESET;
     }
-    if (mgr->plane->port->is_lost)
+    if (!mgr->platform->port.is_open)
         return 0;
     sl_alarms_clear(mgr->alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(mgr->options));
     sl_alarms_raise(mgr->alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(mgr->options), 0,
@@ -478,6 +480,28 @@ static int handle_device_fault(struct sl_port_mgr *mgr)
     const int rc = detach_port(mgr);
     sl_port_close_and_unplug(&mgr->platform->port, spec);
     return rc;
+}
+
+/*
+ * Restart a deaf device in place, which is cheap enough to be done on a suspicion. If that fails,
+ * treat the device as reset.
+ */
+static int restart_deaf_port(struct sl_port_mgr *mgr, struct sl_joiner *joiner)
+{
+    SL_LOG(SL_LOG_WARNING,
+           "port %s: %s; restarting it; if this repeats, check `dmesg` and the switch",
+           mgr->options->port.text, sl_port_fault_text(mgr->fault));
+    mgr->fault = SL_PORT_FAULT_NONE;
+    int rc = detach_port(mgr);
+    if (rc != 0)
+        return rc;
+    if (sl_platform_restart_port(mgr->platform) == 0)
+        return reattach_port(mgr, joiner);
+    mgr->fault = SL_PORT_FAULT_HUNG;
+    /* Without a second plane, the workers were left stopped, but a graceful exit needs them. */
+    if (!sl_options_has_plane_b(mgr->options))
+        rc = sl_runtime_launch_workers(mgr->runtime);
+    return rc != 0 ? rc : handle_device_fault(mgr);
 }
 
 /* ---- watching the link and the interface ---- */
@@ -651,6 +675,8 @@ int sl_port_mgr_poll(struct sl_port_mgr *mgr, struct sl_joiner *joiner)
     sl_link_watch_run(&mgr->watch, mgr->plane->port);
     if (mgr->fault == SL_PORT_FAULT_NONE)
         mgr->fault = detect_device_fault(mgr);
+    if (mgr->fault == SL_PORT_FAULT_DEAF)
+        return restart_deaf_port(mgr, joiner);
     if (mgr->fault != SL_PORT_FAULT_NONE)
         return handle_device_fault(mgr);
     report_link_state(mgr);

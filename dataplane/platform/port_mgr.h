@@ -33,7 +33,7 @@ struct sl_port_mgr {
     uint32_t tries;           /* addresses abandoned because no member replied */
     uint64_t seed_results;    /* joiner->results when the seeds were last recorded */
     unsigned interface;       /* ifindex of a udp:IF port, to detect a recreated interface */
-    enum sl_port_fault fault; /* device reset or removal; only a restart clears it */
+    enum sl_port_fault fault; /* a device fault that only a restart of the daemon clears */
     enum sl_link reported_link;
     uint64_t reopen_ns;         /* earliest retry after a failed reopen of the port */
     uint64_t reopen_wait_ns;    /* current retry backoff, or 0 if no attempt has failed */

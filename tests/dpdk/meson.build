@@ -38,6 +38,10 @@ test('isolation-check', executable('isolation-check-tests', 'datapath/isolation_
     dependencies: [dep_dpdk.partial_dependency(compile_args: true), gtest], include_directories: root_inc, kwargs: dpdk_test_program),
   protocol: 'gtest', suite: 'dpdk')
 
+test('deaf-watch', executable('deaf-watch-tests', 'datapath/deaf_watch_test.cc', '../../dataplane/datapath/deaf_watch.c',
+    dependencies: [dep_dpdk.partial_dependency(compile_args: true), gtest], include_directories: root_inc, kwargs: dpdk_test_program),
+  protocol: 'gtest', suite: 'dpdk')
+
 test('predicted', executable('predicted-tests', 'datapath/predicted_test.cc', dependencies: [dep_dataplane, gtest], kwargs: dpdk_test_program),
   protocol: 'gtest', suite: 'dpdk')
 

@@ -76,6 +76,7 @@ test('lab', executable('lab-tests', lab_units, objects: lab_fixture, include_dir
 nic_sources = files(
   'nics/bond_test.cc',
   'nics/driver_test.cc',
+  'nics/deaf_port_test.cc',
   'nics/link_state_test.cc',
 )
 test('nics', executable('nics-lab-tests', custom_target(output: 'nics.cc', kwargs: unity, input: nic_sources),

@@ -253,6 +253,8 @@ static int configure_device(struct sl_port *port, const struct sl_port_config *c
         return log_port_error(config, error, "cannot query the device's capabilities",
                               "set port.device to another device type");
     sl_port_set_driver(port, info.driver_name);
+    /* Restarting another virtual device, such as vhost, would disconnect its peer. */
+    port->may_go_deaf = is_pci_port(config) || port->is_bond;
     if (port->queues > info.max_rx_queues || port->queues > info.max_tx_queues) {
         SL_LOG(
             SL_LOG_ERROR, "port %s: %u workers need one queue pair each, but the device has %u; %s",
@@ -392,6 +394,14 @@ int sl_port_open(struct sl_port *port, const struct sl_port_config *config)
     else if (port->ring[0] == NULL)
         port->xstats = calloc(1, sizeof(*port->xstats));
     return error;
+}
+
+int sl_port_restart(struct sl_port *port, const struct sl_port_config *config)
+{
+    const int error = rte_eth_dev_stop(port->ethdev_id);
+    return error ? log_port_error(config, error, "cannot stop the device",
+                                  "see the driver's errors above")
+                 : start_device(port, config, 0);
 }
 
 /*

@@ -54,7 +54,7 @@ enum sl_link {
 };
 
 struct sl_port_counts {
-    uint64_t received;
+    uint64_t received, transmitted;
     uint64_t missed;             /* dropped by the NIC or the kernel because a queue was full */
     uint64_t failed_allocations; /* times that the driver found the RX pool empty */
 };
@@ -104,6 +104,8 @@ struct sl_port {
 
     bool is_subscribed;           /* DPDK device event callbacks are registered */
     struct sl_port_events events; /* event counts at the last sl_port_fault_poll() */
+    bool may_go_deaf; /* the engine thread watches for faults that raise no event (deaf_watch.h) */
+    uint32_t reported_fault; /* enum sl_port_fault; set by the engine thread, cleared by the poll */
 
     /*
      * If set, the sampler thread (port_sampler.h) updates sampled_link and sampled_counts, which
@@ -121,6 +123,12 @@ struct sl_port {
  * after logging the error.
  */
 int sl_port_open(struct sl_port *port, const struct sl_port_config *config);
+
+/*
+ * Stop and start the device of an open port that no thread is using. Returns 0, or a negative errno
+ * value after logging the error.
+ */
+int sl_port_restart(struct sl_port *port, const struct sl_port_config *config);
 
 /*
  * Return the number of RX rings that the device, or all members of a bond, fill with mbufs for each
@@ -184,14 +192,14 @@ static inline bool sl_port_is_up(const struct sl_port *port)
     return sl_port_effective_link_state(port) == SL_LINK_UP;
 }
 
-/* Return the RX counters. Thread-safe, but `port` must be the copy that the workers use. */
+/* Return the counters. Thread-safe, but `port` must be the copy that the workers use. */
 struct sl_port_counts sl_port_counts(struct sl_port *port);
 
 /** Query the driver for the link state of @p port. May block: never call it on a polling core. */
 enum sl_link sl_port_query_link(const struct sl_port *port);
 
 /**
- * Query the driver for the RX counters. May block: never call it on a polling core. Returns false,
+ * Query the driver for the counters. May block: never call it on a polling core. Returns false,
  * and leaves @p counts unchanged, if the driver fails.
  */
 bool sl_port_query_counts(struct sl_port *port, struct sl_port_counts *counts);

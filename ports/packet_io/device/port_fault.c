@@ -87,12 +87,21 @@ enum sl_port_fault sl_port_fault_poll(struct sl_port *port)
     port->events.removals = __atomic_load_n(&events[port->ethdev_id].removals, __ATOMIC_RELAXED);
     if (port->events.removals != before.removals)
         return SL_PORT_FAULT_REMOVED;
-    return port->events.resets != before.resets ? SL_PORT_FAULT_RESET : SL_PORT_FAULT_NONE;
+    if (port->events.resets != before.resets)
+        return SL_PORT_FAULT_RESET;
+    return __atomic_exchange_n(&port->reported_fault, SL_PORT_FAULT_NONE, __ATOMIC_RELAXED);
 }
 
 const char *sl_port_fault_text(enum sl_port_fault fault)
 {
-    return fault == SL_PORT_FAULT_REMOVED ? "the device was removed" : "the device was reset";
+    static const char *const texts[] = {
+        [SL_PORT_FAULT_NONE] = "the device works",
+        [SL_PORT_FAULT_DEAF] = "the device has a link, but has stopped receiving",
+        [SL_PORT_FAULT_HUNG] = "the device still sends and receives nothing",
+        [SL_PORT_FAULT_RESET] = "the device was reset",
+        [SL_PORT_FAULT_REMOVED] = "the device was removed",
+    };
+    return texts[fault];
 }
 
 void sl_port_fault_handle_sigbus(void)

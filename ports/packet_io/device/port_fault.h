@@ -11,6 +11,8 @@ __BEGIN_DECLS
 /** Device faults, in order of severity. */
 enum sl_port_fault {
     SL_PORT_FAULT_NONE,
+    SL_PORT_FAULT_DEAF,  /**< The device seems to have stopped; restarting it may help. */
+    SL_PORT_FAULT_HUNG,  /**< It has sent nothing since it was reported as deaf. */
     SL_PORT_FAULT_RESET, /**< The device passes no traffic until it is reinitialized. */
     SL_PORT_FAULT_REMOVED,
 };
@@ -25,6 +27,12 @@ int sl_port_fault_subscribe(struct sl_port *port);
 
 /** End the subscription of @p port, if it has one. The device may already be closed. */
 void sl_port_fault_unsubscribe(struct sl_port *port);
+
+/** Report a fault for which the driver raised no event. Thread-safe. */
+static inline void sl_port_fault_report(struct sl_port *port, enum sl_port_fault fault)
+{
+    __atomic_store_n(&port->reported_fault, fault, __ATOMIC_RELAXED);
+}
 
 /** Return the most severe fault of @p port since the previous call. One thread at a time. */
 enum sl_port_fault sl_port_fault_poll(struct sl_port *port);

@@ -95,6 +95,7 @@ struct sl_port_counts sl_port_counts(struct sl_port *port)
     if (port->is_sampled) {
         counts.missed = __atomic_load_n(&port->sampled_counts.missed, __ATOMIC_RELAXED);
         counts.received = __atomic_load_n(&port->sampled_counts.received, __ATOMIC_RELAXED);
+        counts.transmitted = __atomic_load_n(&port->sampled_counts.transmitted, __ATOMIC_RELAXED);
         counts.failed_allocations =
             __atomic_load_n(&port->sampled_counts.failed_allocations, __ATOMIC_RELAXED);
     } else {
@@ -110,6 +111,7 @@ bool sl_port_query_counts(struct sl_port *port, struct sl_port_counts *counts)
     if (rte_eth_stats_get(port->ethdev_id, &stats) != 0)
         return false;
     counts->received = stats.ipackets;
+    counts->transmitted = stats.opackets;
     counts->failed_allocations = stats.rx_nombuf;
     counts->missed = stats.imissed + sl_kernel_drop_counter_read(&port->kernel_missed);
     return true;

@@ -38,6 +38,7 @@ static void sample_counts(struct sl_port *port)
     if (!is_port_started(port) || !sl_port_query_counts(port, &counts))
         return;
     __atomic_store_n(&port->sampled_counts.received, counts.received, __ATOMIC_RELAXED);
+    __atomic_store_n(&port->sampled_counts.transmitted, counts.transmitted, __ATOMIC_RELAXED);
     __atomic_store_n(&port->sampled_counts.missed, counts.missed, __ATOMIC_RELAXED);
     __atomic_store_n(&port->sampled_counts.failed_allocations, counts.failed_allocations,
                      __ATOMIC_RELAXED);

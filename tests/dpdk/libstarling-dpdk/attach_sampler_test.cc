@@ -5,7 +5,9 @@
 #include <atomic>
 #include <thread>
 
+#include "dataplane/libstarling-dpdk/state.h"
 #include "tests/dpdk/libstarling-dpdk/attach_fixture.h"
+#include "tests/embed/active_alarms.h"
 
 using namespace attach_test;
 
@@ -64,6 +66,26 @@ TEST_F(DpdkAttachStatsSampler, DriverIsPolledOnlyWhileFirstWorkerIsRunning)
         ASSERT_EQ(rte_eth_dev_stop(options[0].port_id), 0);
         ASSERT_EQ(rte_eth_dev_start(options[0].port_id), 0);
     }
+}
+
+TEST_F(DpdkAttach, DeafPortRaisesAlarmUntilApplicationRecoversIt)
+{
+    const auto has_alarm = [&] {
+        return AlarmText(sl_dpdk_node(dpdk[0]), "link-down").contains("the device");
+    };
+    form_cluster();
+    ASSERT_TRUE(until([&] { return dpdk[0]->runtime.loop.watch.deaf[0].tx == SL_DEAF_TX_WORKED; }));
+    auto &ops = rte_eth_fp_ops[options[0].port_id];
+    const auto working = ops;
+    ops.rx_pkt_burst = [](void *, rte_mbuf **, uint16_t) -> uint16_t { return 0; };
+    ops.tx_pkt_burst = [](void *, rte_mbuf **packets, uint16_t count) {
+        rte_pktmbuf_free_bulk(packets, count);
+        return count;
+    };
+    EXPECT_TRUE(until(has_alarm));
+    ops.rx_pkt_burst = working.rx_pkt_burst;
+    ops.tx_pkt_burst = working.tx_pkt_burst;
+    EXPECT_TRUE(until([&] { return !has_alarm(); }));
 }
 } // namespace
 
