@@ -18,7 +18,8 @@ STEADY_TICKS = 20
 SILENCE_S = 7  # after this long, the lasting connection counts as broken
 RECONNECT_S = 0.6
 PORT = 80
-ETH_P_ARP, ETH_P_IPV6 = 0x0806, 0x86DD
+ETH_P_IP, ETH_P_ARP, ETH_P_IPV6 = 0x0800, 0x0806, 0x86DD
+ECHO_REPLY, ECHO_REQUEST = 0, 8
 ARP_REPLY, ND_SOLICITATION, ND_ADVERTISEMENT = 2, 135, 136
 
 
@@ -112,18 +113,48 @@ class LastingConnection:
         return was_established
 
 
-class Client:
+class Watcher:
+    """Subclasses implement tick(), which adds a sample."""
+
     def __init__(self, family):
         self.family = family
+        self.owner_counter = OwnerCounter(family)
+        self.samples = []
+
+    def watch(self, seconds):
+        """Return the samples of this period, once their connections have had time to succeed."""
+        deadline, first = time.monotonic() + seconds, len(self.samples)
+        while time.monotonic() < deadline:
+            self.tick()
+        samples = self.samples[first:]
+        for _ in range(CONNECT_TICKS - 1):
+            self.tick()
+        return samples
+
+    def watch_until(self, what, condition):
+        deadline = time.monotonic() + TIMEOUT_S
+        while not condition():
+            if time.monotonic() > deadline:
+                raise TimeoutError(f"timed out after {TIMEOUT_S} s waiting until {what}")
+            self.watch(TICK_S)
+
+    def steady_server(self):
+        """Return the host that has been the only owner, and has accepted every connection, for STEADY_TICKS."""
+        recent = self.samples[-STEADY_TICKS - CONNECT_TICKS:-CONNECT_TICKS]
+        servers = {None if sample.has_two_owners else sample.server for sample in recent}
+        return servers.pop() if len(recent) == STEADY_TICKS and len(servers) == 1 else None
+
+
+class Client(Watcher):
+    def __init__(self, family):
+        super().__init__(family)
         self.listeners = {host: open_socket(host, family.number) for host in HOSTS.values()}
         for listener in self.listeners.values():
             listener.bind(("", PORT))
             listener.listen()
-        self.owner_counter = OwnerCounter(family)
         self.lasting = LastingConnection(self.connect)
         self.echoing = {}  # each host's end of the lasting connection
         self.connecting = collections.OrderedDict()  # the socket and sample of recent ticks, by the client's port
-        self.samples = []
 
     def connect(self):
         sock = open_socket(CLIENT, self.family.number)
@@ -157,25 +188,27 @@ class Client:
             self.connecting.popitem(last=False)[1][0].close()
         sample.seconds = time.monotonic() - sample.at
 
-    def watch(self, seconds):
-        """Return the samples of this period, once their connections have had time to succeed."""
-        deadline, first = time.monotonic() + seconds, len(self.samples)
-        while time.monotonic() < deadline:
-            self.tick()
-        samples = self.samples[first:]
-        for _ in range(CONNECT_TICKS - 1):
-            self.tick()
-        return samples
 
-    def watch_until(self, what, condition):
-        deadline = time.monotonic() + TIMEOUT_S
-        while not condition():
-            if time.monotonic() > deadline:
-                raise TimeoutError(f"timed out after {TIMEOUT_S} s waiting until {what}")
-            self.watch(TICK_S)
+class PingClient(Watcher):
+    """Pings an IPv4 VIP, because a poll-mode port has no TCP. A reply's MAC address identifies the server."""
 
-    def steady_server(self):
-        """Return the host that has been the only owner, and has accepted every connection, for STEADY_TICKS."""
-        recent = self.samples[-STEADY_TICKS - CONNECT_TICKS:-CONNECT_TICKS]
-        servers = {None if sample.has_two_owners else sample.server for sample in recent}
-        return servers.pop() if len(recent) == STEADY_TICKS and len(servers) == 1 else None
+    def __init__(self, family):
+        super().__init__(family)
+        self.sender = open_socket(CLIENT, socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_ICMP)
+        self.receiver = open_socket(CLIENT, socket.AF_PACKET, socket.SOCK_DGRAM)
+        self.receiver.bind(("etha", ETH_P_IP))
+        self.hosts = {host_number(host): host for host in HOSTS.values()}
+
+    def tick(self):
+        sample = Sample(time.monotonic(), self.owner_counter.poll() > 1)
+        request = with_checksum(struct.pack("!B3xI", ECHO_REQUEST, len(self.samples)), 2)
+        self.samples.append(sample)
+        with contextlib.suppress(OSError):
+            self.sender.sendto(request, (self.family.address(VIP), 0))
+        time.sleep(TICK_S)
+        for packet, source in drain(lambda: self.receiver.recvfrom(128)):
+            number = int.from_bytes(packet[24:28], "big")
+            is_recent = len(self.samples) - CONNECT_TICKS <= number < len(self.samples)
+            if (packet[9], packet[20]) == (socket.IPPROTO_ICMP, ECHO_REPLY) and is_recent:
+                self.samples[number].server = self.hosts[source[-1][-1]]
+        sample.seconds = time.monotonic() - sample.at

@@ -16,7 +16,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from pairs import PROGRAMS
+from pairs import KEEPALIVED_COMPARISON, POLL_MODE_COMPARISON
 from lab import UNSHARE, missing_prerequisite
 from rows import all_trials
 from verdict import Result, compare, median
@@ -39,7 +39,8 @@ QUICK_TRIALS = [
 
 
 class Matrix:
-    def __init__(self, build, directory, jobs):
+    def __init__(self, build, directory, jobs, programs):
+        self.programs = programs
         self.build = build
         self.directory = directory
         self.jobs = jobs
@@ -64,10 +65,10 @@ class Matrix:
 
     def run(self, trials):
         with ThreadPoolExecutor(self.jobs) as pool:
-            list(pool.map(lambda job: self.run_lab(*job), [(trial, program) for trial in trials for program in PROGRAMS]))
+            list(pool.map(lambda job: self.run_lab(*job), [(trial, program) for trial in trials for program in self.programs]))
 
     def medians(self, row):
-        return median(self.runs[row, "starling"]), median(self.runs[row, "keepalived"])
+        return [median(self.runs[row, program]) for program in self.programs]
 
     def failed_rows(self, trial):
         return [row for row in trial.rows if compare(*self.medians(row)) == "worse"]
@@ -84,10 +85,12 @@ class Matrix:
         verdicts = {row: compare(*self.medians(row)) for row in rows}
         for row in rows:
             if verdicts[row] == "worse":
-                print("worse: {}\n  starling:   {}\n  keepalived: {}".format(row, *self.medians(row)))
+                print(f"worse: {row}")
+                for program, result in zip(self.programs, self.medians(row), strict=True):
+                    print(f"  {program + ':':11} {result}")
         counts = collections.Counter(verdicts.values())
-        print(f"{title}: {len(rows)} rows, {counts['worse']} worse than keepalived, {counts['better']} better")
-        for program in PROGRAMS:
+        print(f"{title}: {len(rows)} rows, {counts['worse']} worse than {self.programs[1]}, {counts['better']} better")
+        for program in self.programs:
             totals = Result(*map(sum, zip(*(median(self.runs[row, program]) for row in rows))))
             print(f"  {program + ':':11} {totals}")
 
@@ -96,6 +99,7 @@ def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="the build directory")
     parser.add_argument("--rows", metavar="REGEX", help="run the rows that match; '.' selects all (default: a few)")
+    parser.add_argument("--poll-mode", action="store_true", help="compare a poll-mode pair with a kernel pair, under link faults")
     parser.add_argument("--list", action="store_true", help="print the rows instead of running them")
     parser.add_argument("--jobs", type=int, default=JOBS_PER_CPU * len(os.sched_getaffinity(0)),
                         help=f"how many labs run at once (default: {JOBS_PER_CPU} per CPU)")
@@ -106,6 +110,8 @@ def parse_arguments():
         args.trials = [trials[name] for name in QUICK_TRIALS]
     else:
         args.trials = [trial for trial in all_trials() if any(re.search(args.rows, row) for row in trial.rows)]
+    if args.poll_mode:
+        args.trials = [trial for trial in args.trials if trial.is_link_fault]
     if not args.trials:
         parser.error(f"no row matches '{args.rows}': see --rows . --list")
     return args
@@ -117,7 +123,7 @@ def main():
     if args.list:
         print(*rows, sep="\n")
         return 0
-    if missing := missing_prerequisite(["keepalived", "ping"]):
+    if missing := missing_prerequisite(["ping"] if args.poll_mode else ["keepalived", "ping"]):
         print(f"the matrix needs {missing}")
         return EXIT_SKIPPED
     os.umask(0o022)
@@ -126,7 +132,7 @@ def main():
     directory = (args.out or Path(tempfile.mkdtemp(prefix="starling-matrix-"))).resolve()
     directory.mkdir(parents=True, exist_ok=True)
     print(f"results and logs: {directory}", flush=True)
-    matrix = Matrix(args.build.resolve(), directory, args.jobs)
+    matrix = Matrix(args.build.resolve(), directory, args.jobs, POLL_MODE_COMPARISON if args.poll_mode else KEEPALIVED_COMPARISON)
     try:
         matrix.run_and_repeat(args.trials)
     except RuntimeError as error:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The two programs that are compared. In both, n1 has the higher priority and starts as the owner, and neither preempts."""
+"""The programs that are compared. In each, n1 has the higher priority and starts as the owner, and no node preempts."""
 import contextlib
 import os
 import shutil
@@ -91,6 +91,22 @@ require_quorum = no
         client.watch_until("n1 is the owner", lambda: client.steady_server() == OWNER or self.cli(OWNER, f"group move web {OWNER}"))
 
 
+class PollModeStarling(Starling):
+    """Each node runs on the model NIC of tests/lab/nics, which is wired to etha and answers for the VIP itself."""
+
+    def config(self, host):
+        port = f"[port]\ndevice = pci:0000:3b:00.0\naddress = {self.family.with_length(host)}\n[eal]\nhugepages = no\n"
+        return super().config(host).replace("interface = etha\n", "") + port
+
+    def command(self, directory):
+        model = self.build / "tests/lab/libmodel_nic.so"
+        return ["env", f"LD_PRELOAD={model}", "MODEL_NIC_WIRE=etha", *super().command(directory)]
+
+    def start(self, host):
+        shell("ip address flush dev etha", host)
+        super().start(host)
+
+
 class Keepalived(Pair):
     def config(self, host):
         """Use the default timers, and two options that help keepalived.
@@ -135,4 +151,7 @@ virtual_ipaddress {{
         client.watch_until("n2 is the backup", lambda: "BACKUP STATE" in (self.log_directory / f"{STANDBY}.log").read_text())
 
 
-PROGRAMS = {"starling": Starling, "keepalived": Keepalived}
+PROGRAMS = {"starling": Starling, "keepalived": Keepalived, "poll-mode": PollModeStarling, "kernel": Starling}
+# The program under test, and the one that it must match.
+KEEPALIVED_COMPARISON = ("starling", "keepalived")
+POLL_MODE_COMPARISON = ("poll-mode", "kernel")

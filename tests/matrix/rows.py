@@ -62,6 +62,11 @@ class Trial(NamedTuple):
         return SILENT_ROUTER in (self.fault, EVENTS.get(self.event))
 
     @property
+    def is_link_fault(self):
+        """A poll-mode port bypasses the host's firewall, so only faults in the switch apply to it."""
+        return self.setup == ("ipv4", "one", "plain") and self.fault.what in SWITCH_FAULTS
+
+    @property
     def rows(self):
         """Each fault has one trial that heals it, and only that one measures the fault itself."""
         return [self.fault_row, str(self)] if self.event == "heal" else [str(self)]

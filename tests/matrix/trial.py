@@ -7,9 +7,9 @@ import random
 import sys
 from pathlib import Path
 
-from client import Client
+from client import Client, PingClient
 from network import HOSTS, Network
-from pairs import OWNER, PROGRAMS
+from pairs import OWNER, POLL_MODE_COMPARISON, PROGRAMS
 from rows import EVENTS, NO_FAULT, all_trials
 from verdict import LONG_WATCH_S, WATCH_S, may_recur, summarize
 
@@ -48,7 +48,7 @@ def inject(pair, fault, planes):
 def run(build, program, trial, log_directory):
     """Yield the result of each row."""
     network = Network(trial.setup)
-    client = Client(network.family)
+    client = (PingClient if program in POLL_MODE_COMPARISON else Client)(network.family)
     pair = PROGRAMS[program](build, trial, network, log_directory)
     pair.form(client)
     client.watch_until("n1 is the only owner", lambda: client.steady_server() == OWNER)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A model of a PCI NIC. Preloaded into starlingd, it turns pci:0000:3b:00.0 into a net_null port
- * that is wired to the kernel interface eth0, whose carrier is its link. Like a real NIC, it fills
- * its RX rings when it starts, keeps a sent mbuf until its descriptor is reused, selects the RX
- * queue by a Toeplitz hash, and computes only the checksums that an mbuf requests.
+ * that is wired to the kernel interface $MODEL_NIC_WIRE or eth0, whose carrier is its link. Like a
+ * real NIC, it fills its RX rings when it starts, keeps a sent mbuf until its descriptor is reused,
+ * selects the RX queue by a Toeplitz hash, and computes only the checksums that an mbuf requests.
  *
  * $MODEL_NIC lists the traits of particular drivers that it also has:
  *
@@ -39,7 +39,6 @@
 
 #define REAL(function) ((typeof(&(function)))dlsym(RTLD_NEXT, #function))
 #define PCI_ADDRESS    "0000:3b:00.0"
-#define WIRE           "eth0"
 
 constexpr unsigned PORTS_MAX = 4;
 constexpr unsigned QUEUES_MAX = 8;
@@ -109,9 +108,16 @@ static bool is_dead(void)
     return __atomic_load_n(&nic.state, __ATOMIC_RELAXED) == DEAD;
 }
 
+static const char *wire_name(void)
+{
+    const char *name = getenv("MODEL_NIC_WIRE");
+    return name != NULL ? name : "eth0";
+}
+
 static struct ifreq query_wire(unsigned long request)
 {
-    struct ifreq result = {.ifr_name = WIRE};
+    struct ifreq result = {};
+    snprintf(result.ifr_name, sizeof(result.ifr_name), "%s", wire_name());
     if (ioctl(nic.wire, request, &result) != 0)
         abort();
     return result;
@@ -128,7 +134,7 @@ static void connect_wire(void)
 {
     const struct sockaddr_ll address = {.sll_family = AF_PACKET,
                                         .sll_protocol = htons(ETH_P_ALL),
-                                        .sll_ifindex = (int)if_nametoindex(WIRE)};
+                                        .sll_ifindex = (int)if_nametoindex(wire_name())};
     const int on = 1;
     nic.wire = socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK, 0);
     if (nic.wire < 0 || setsockopt(nic.wire, SOL_PACKET, PACKET_AUXDATA, &on, sizeof(on)) != 0 ||
