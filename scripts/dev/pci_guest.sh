@@ -93,6 +93,78 @@ try_hot_removal() {
     await "grep -qx $2 /sys/class/net/*/address"
 }
 
+# run_node PORT [LINE...]: starts a node, and waits until it and the peer see each other.
+run_node() {
+    problem="the node and its peer do not see each other"
+    configure "$@"
+    with_timeout systemctl start starlingd && await_cluster
+}
+
+bind_nic() {
+    problem="binding $1 failed"
+    with_timeout systemctl start "starling-bind@$1"
+}
+
+# test_queues MAC: runs four workers, so that RSS and checksum offload are in use.
+test_queues() {
+    local nic
+    nic=$(pci_address "$(interface_by_mac "$1")")
+    bind_nic "$nic" && run_node "pci:$nic" '[workers]' 'count = 4'
+}
+
+# test_bond MAC MAC: runs an active-backup bond. The hub cannot be an LACP partner.
+test_bond() {
+    local first second member=member
+    first=$(pci_address "$(interface_by_mac "$1")")
+    second=$(pci_address "$(interface_by_mac "$2")")
+    ! compgen -G '/usr/lib/*/librte_ethdev.so.23' >/dev/null || member=slave # DPDK 22.11
+    bind_nic "$first" && bind_nic "$second" &&
+        run_node "vdev:net_bonding0,mode=1,$member=$first,$member=$second" '[eal]' "args = -a $first -a $second"
+}
+
+# test_vf MAC: runs a node in a VLAN on a VF of that NIC, and then resets the PF. A second peer is in the VLAN.
+test_vf() {
+    local pf vf peer rc
+    pf=$(interface_by_mac "$1")
+    problem="cannot create a VF"
+    ip link set "$pf" up && echo 0 >"/sys/class/net/$pf/device/sriov_drivers_autoprobe" &&
+        echo 1 >"/sys/class/net/$pf/device/sriov_numvfs" && ip link set "$pf" vf 0 mac 02:00:00:00:01:00 || return
+    vf=$(basename "$(realpath "/sys/class/net/$pf/device/virtfn0")")
+    bind_nic "$vf" || return
+    configure "af_packet:$neighbor" '[port]' 'vlan = 100'
+    starlingd --config /etc/starling/starlingd.conf --node.name=tagged --port.address=192.0.2.9/24 --control.socket=/run/tagged.sock \
+        --eal.hugepages=no --eal.memory=64MiB &>/run/tagged.log &
+    peer=$!
+    await "starling --socket /run/tagged.sock info >/dev/null" && survive_pf_reset "$pf" "$vf"
+    rc=$?
+    kill "$peer"
+    with_timeout systemctl stop starlingd "starling-bind@$vf"
+    echo 0 >"/sys/class/net/$pf/device/sriov_numvfs"
+    return $rc
+}
+
+# survive_pf_reset PF VF
+survive_pf_reset() {
+    local is_alive="starling --socket /run/tagged.sock members | grep -q '^nic .* alive'"
+    problem="the VLAN passes no traffic"
+    configure "pci:$2" '[port]' 'vlan = 100'
+    with_timeout systemctl start starlingd && await "$is_alive" || return
+    problem="the node did not recover from a reset of the PF"
+    ip link set "$1" down && await "! $is_alive" && ip link set "$1" up && await "$is_alive"
+}
+
+# try_setup NAME FUNCTION MAC...: runs a test, prints the result, and returns the NICs to the kernel.
+try_setup() {
+    local mac
+    if "${@:2}" >/dev/null; then
+        printf '  %-15s works\n' "$1"
+    else
+        report_failure "$1"
+    fi
+    with_timeout systemctl stop starlingd 'starling-bind@*'
+    for mac in "${@:3}"; do await "grep -qx $mac /sys/class/net/*/address"; done
+}
+
 report_failure() {
     printf '  %-15s FAILS: %s\n' "$1" "$problem"
     { tail -n 3 /run/errors /run/neighbor.log; journalctl -q -o cat -n 15 -u starlingd -u 'starling-bind@*'; } | sed 's/^/      /'
@@ -130,8 +202,14 @@ for name in "$@"; do
         # Restore the initial state for the next NIC.
         with_timeout systemctl stop starlingd 'starling-bind@*'
     fi
+    if [[ $name == igb ]]; then
+        try_setup igb-queues test_queues "02:00:00:00:00:$at"
+        # Only vfio-pci supports VFs.
+        ! grep -qw intel_iommu=on /proc/cmdline || try_setup igb-vf test_vf "02:00:00:00:00:$at"
+    fi
     at=$((at + 1))
 done
+try_setup bond test_bond 02:00:00:00:00:11 02:00:00:00:00:12
 try_hot_removal unplug-only 02:00:00:00:00:10
 try_hot_removal unplug-1-of-2 02:00:00:00:00:10 02:00:00:00:00:11
 if remove_package 02:00:00:00:00:10 >/dev/null; then
