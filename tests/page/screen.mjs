@@ -48,7 +48,7 @@ export function lists(page, names) {
 }
 
 /**
- * Clicks a member's name in the table of members.
+ * Presses a member's name in the table of members. A click would miss if an update moved the row meanwhile.
  * @param {Page} page
  * @param {string} name
  */
@@ -58,8 +58,7 @@ export async function openMember(page, name) {
     { polling: "mutation" },
     name,
   );
-  await button.evaluate((one) => one.scrollIntoView({ block: "center" }));
-  await button.click();
+  await button.press("Enter");
 }
 
 /**
