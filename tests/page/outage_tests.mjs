@@ -97,6 +97,9 @@ export function outageTests(browser, build) {
 
   test("a paused server is reported before its request times out", async (context) => {
     await isConnected();
+    await page.focus("#marks");
+    await page.keyboard.press("Home");
+    await shows(page, "#said", /alive/);
     {
       using _ = daemons.pause(`web ${NODE}`);
       const start_ms = Date.now();

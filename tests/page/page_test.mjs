@@ -206,10 +206,12 @@ test("filters members, in the map too", () =>
 test("keeps its data while disconnected, and reconnects", () =>
   visit(new Cluster(10), async (page, cluster) => {
     await shows(page, "#found", /^10 of 10/);
+    await shows(page, "#drops", /address035/);
     cluster.setOffline(true);
     await shows(page, "#lost", /^Disconnected: starling-web is not responding\. Showing data from .*Retrying\.$/);
     await shows(page, "#found", /^10 of 10/);
     await shows(page, "#title", /^The status is unknown\.$/);
+    assert.match(await page.$eval("#drops", (drops) => drops.textContent), /corrupted–4,100.*address–35/);
     cluster.change(3, "left");
     cluster.setOffline(false);
     await page.waitForSelector("#lost[hidden]");

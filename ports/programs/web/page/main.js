@@ -12,6 +12,7 @@ import { MemberMap } from "./map.js";
 import { drawNeighbors } from "./neighbors.js";
 import { drawNode, drawNotice } from "./node.js";
 import { drawDrops, drawTimes } from "./numbers.js";
+import { patch } from "./patch.js";
 import { State } from "./state.js";
 import { drawMemberKeys } from "./stores.js";
 import { Table } from "./table.js";
@@ -26,7 +27,7 @@ const state = new State(readView());
 const frames = new Frames(drawUrgent, [drawMembers, drawGroups, drawIncidents, drawStatistics]);
 const changed = () => frames.drawNow();
 const open = (member) => navigate({ member });
-const announce = (text) => (byDomId("said").textContent = text);
+const announce = (text) => patch(byDomId("said"), text);
 
 const details = new Details(byDomId("details"), state, () => open(""));
 const map = new MemberMap({ cells: byDomId("cells"), marks: byDomId("marks"), hint: byDomId("hint"), state, open, announce });

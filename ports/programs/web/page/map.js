@@ -16,6 +16,7 @@ const NAMED_MAX = 1500; // more cells with names fit on no screen
 
 export class MemberMap {
   #cursorId = null; // an index would point at another member, or at none, after the list has changed
+  #isKeyboardCursor = false; // a screen reader follows the keyboard, but not the pointer
   #drawnAs = []; // what the cells depend on, apart from each member's status
 
   /** hint is the tooltip element. open(name) handles a selection, and announce(text) informs screen readers. */
@@ -44,6 +45,7 @@ export class MemberMap {
     else for (const member of members.changed) this.#redraw(member, isShown);
     if (members.changed.size > 0 || isOutdated) this.#drawLabels();
     if (members.changed.size > 0 || isOutdated || !this.hint.hidden) this.#drawMarks();
+    this.#announceCursor();
     this.#drawnAs = as;
     members.changed.clear();
   }
@@ -146,7 +148,12 @@ export class MemberMap {
     this.hint.style.top = `${y + this.layout.cell.height + 8}px`;
   }
 
+  #announceCursor() {
+    this.announce(this.#isKeyboardCursor && !this.hint.hidden ? this.hint.textContent : "");
+  }
+
   #handlePointer(event) {
+    this.#isKeyboardCursor = false;
     const box = this.root.getBoundingClientRect();
     this.#moveTo(cellAt(this.layout, event.clientX - box.left, event.clientY - box.top));
   }
@@ -180,6 +187,7 @@ export class MemberMap {
     else if (event.key in targets) this.#moveTo(Math.min(last, Math.max(0, targets[event.key])));
     else return;
     event.preventDefault();
-    this.announce(this.hint.hidden ? "" : this.hint.textContent);
+    this.#isKeyboardCursor = true;
+    this.#announceCursor();
   }
 }

@@ -31,9 +31,9 @@ export function drawDrops({ body, none }, drops, isCurrent) {
     ...seen.map((drop) =>
       element(
         "tr",
-        { class: drop.per_second > 0 ? "now" : null, "data-key": drop.text },
+        { class: isCurrent && drop.per_second > 0 ? "now" : null, "data-key": drop.text },
         element("th", { scope: "row" }, drop.text),
-        element("td", {}, figure(drop.per_second)),
+        element("td", {}, isCurrent ? figure(drop.per_second) : "–"),
         element("td", {}, figure(drop.count)),
       ),
     ),
