@@ -17,7 +17,8 @@ export async function launch() {
     process.exit(77); // meson's number for a skipped test
   }
   // Chromium's sandbox does not work as root, which containers use. The pipe makes Chromium exit with this process.
-  const args = ["--no-sandbox", "--disable-dev-shm-usage"];
+  // Without the back/forward cache, a page that a tab has left releases its connections and its renderer is reused.
+  const args = ["--no-sandbox", "--disable-dev-shm-usage", "--disable-features=BackForwardCache"];
   return puppeteer.launch({ executablePath: CHROMIUM, pipe: true, args, timeout: TIMEOUT_MS });
 }
 

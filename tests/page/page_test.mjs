@@ -12,18 +12,22 @@ import { outageTests } from "./outage_tests.mjs";
 const [file, build] = process.argv.slice(2);
 const browser = await launch();
 after(() => browser.close());
+// The tests share a tab, because each new one starts a renderer process. Each cluster's port is a separate origin.
+const sharedPage = await open(browser, "about:blank");
 
 /** Opens the page, calls what(page, cluster), and checks that the page logged no errors. */
 async function visit(cluster, what) {
   const address = await cluster.start(file);
-  const page = await open(browser, address);
+  const page = Object.assign(sharedPage, { errors: [], requests: [] });
   try {
+    await page.bringToFront();
+    await page.goto(address);
     await what(page, cluster, address);
     assert.deepEqual(page.errors, []);
     const outside = page.requests.filter((url) => !url.startsWith(address) && !url.startsWith("data:"));
     assert.deepEqual(outside, [], "it asked somebody else");
   } finally {
-    await page.close();
+    await page.goto("about:blank");
     await cluster.stop();
   }
 }
@@ -240,8 +244,8 @@ test("holds no connection while it is hidden, if its browser has no locks", () =
       Object.defineProperty(document, "hidden", { configurable: true, get: () => isHidden });
       document.dispatchEvent(new Event("visibilitychange"));
     };
-    await page.evaluateOnNewDocument(() => Object.defineProperty(navigator, "locks", { value: undefined }));
-    await page.reload();
+    const script = await page.evaluateOnNewDocument(() => Object.defineProperty(navigator, "locks", { value: undefined }));
+    await page.reload().finally(() => page.removeScriptToEvaluateOnNewDocument(script.identifier));
     await shows(page, "#title", /All 10/);
     await page.evaluate(hide, true);
     await cluster.hasStreams(0);
