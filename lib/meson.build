@@ -170,6 +170,7 @@ other_sources = files(
   'gossip/log/transmit.c',
   'gossip/log/writer.c',
   'failover/tables/backlog.c',
+  'failover/tables/changed_ranges.c',
   'failover/tables/contents.c',
   'failover/tables/copy.c',
   'failover/tables/history.c',

@@ -269,4 +269,27 @@ TEST_F(Stop, MergeOmitsWhatSweepHasDelivered)
     for (unsigned i = 0; i < 20; i++)
         EXPECT_EQ(Get(e, ("k" + std::to_string(i)).c_str()), "new");
 }
+
+/* A frame of a merge covers at most 1,024 entries that it omits. */
+TEST_F(Stop, MergeOfFewChangesSkipsRestOfTable)
+{
+    constexpr unsigned MANY = 30000;
+    SetQuota(MANY + 5);
+    Form();
+    Fill(d, 0, MANY);
+    Converge(d, e);
+    DropTableFrames();
+    Fill(d, MANY - 5, MANY + 5, "new");
+    Block(d);
+    Until([&] { return e.Serves(); });
+    unsigned frames = 0;
+    network.filter = [&](const sl_endpoint &to, const std::vector<uint8_t> &frame) {
+        frames += frame[SL_HEADER_TYPE_AT] == SL_FRAME_LOG && sl_endpoint_equal(&to, &e.endpoint) &&
+                  frame[SL_HEADER_BYTES] == SL_RECORD_TABLE_DATA;
+        return true;
+    };
+    Converge(e, d);
+    EXPECT_EQ(Status(e).merged_keys, 10u);
+    EXPECT_EQ(frames, 1u);
+}
 } // namespace owner_test

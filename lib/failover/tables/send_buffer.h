@@ -7,6 +7,7 @@
  * timeout merely asks for a report, since the frames may be waiting in a queue. Frame numbers wrap
  * around. Not thread-safe.
  */
+#include "lib/failover/tables/changed_ranges.h"
 #include "lib/failover/tables/path.h"
 #include "lib/wire/table_record.h"
 
@@ -27,6 +28,7 @@ struct sl_sent_frame {
 struct sl_sent_frames {
     struct sl_sent_frame frames[SL_TRANSFER_FRAMES_MAX];
     uint8_t ops[SL_TRANSFER_FRAMES_MAX][SL_TABLE_DATA_BYTES_MAX];
+    struct sl_changed_ranges ranges; /* those that the sweep or the merge scans */
 };
 
 struct sl_send_buffer {

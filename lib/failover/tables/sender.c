@@ -284,6 +284,34 @@ void sl_senders_update(struct sl_engine *e, struct sl_table *table)
 
 /* ---- Building frames ---- */
 
+/* Return false if the changes after a position are not in the backlog, or are too many to visit. */
+static bool find_recent_changes(const struct sl_table *table, struct sl_dot position,
+                                uint64_t *offset)
+{
+    return sl_backlog_find(&table->backlog, position, offset) &&
+           table->backlog.head - *offset <= 2 * SL_TABLE_LAG_BYTES_MAX;
+}
+
+/* An owner that has seen an earlier position of this copy lacks only what has changed since. */
+static void choose_ranges(const struct sl_table *table, const struct sl_table_peer *peer)
+{
+    const struct sl_sender *sender = &peer->sender;
+    struct sl_changed_ranges *ranges = &sender->buffer.ring->ranges;
+    const struct sl_history *seen = &peer->report.history;
+    uint64_t offset;
+    ranges->last_id = 0;
+    if (sender->kind != SL_TRANSFER_MERGE)
+        return;
+    for (uint32_t i = 0; i < seen->count; i++) {
+        if (find_recent_changes(table, seen->dots[i], &offset)) {
+            sl_changed_ranges_collect(ranges, &table->backlog, offset, UINT64_MAX);
+            return;
+        }
+    }
+    if (find_recent_changes(table, sl_history_position(&sender->omitted.history), &offset))
+        sl_changed_ranges_collect(ranges, &table->backlog, offset, sender->omitted.swept_id);
+}
+
 /*
  * A merge adds the history that its source had at the beginning, since it may miss later changes.
  */
@@ -344,8 +372,9 @@ static void append_entries(const struct sl_engine *e, const struct sl_table *tab
     for (uint32_t scanned = 0; scanned < SCANNED_ENTRIES_MAX && bound.id != UINT64_MAX;
          scanned += SCAN_BATCH) {
         const struct sl_table_entry *entries[SCAN_BATCH];
+        const uint64_t last_id = sl_changed_ranges_seek(&sender->buffer.ring->ranges, &bound.id);
         const uint32_t count =
-            sl_contents_scan(&table->contents, &bound.id, UINT64_MAX, entries, SCAN_BATCH);
+            sl_contents_scan(&table->contents, &bound.id, last_id, entries, SCAN_BATCH);
         for (uint32_t i = 0; i < count; i++) {
             if (!append_entry(e, peer, writer, entries[i]))
                 return;
@@ -399,6 +428,7 @@ static void build_frame(struct sl_engine *e, const struct sl_table *table,
     if (sender->kind != SL_TRANSFER_REPLAY && sender->buffer.next == 0) {
         sender->cursor = table->backlog.head;
         append_history(table, &writer);
+        choose_ranges(table, peer);
     }
     const bool has_changes = carries_changes(sender) && sender->cursor < table->backlog.head;
     frame->oldest_ms =
