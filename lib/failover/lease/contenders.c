@@ -328,9 +328,10 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
         out.is_contested = true;
         out.may_begin &= has_declined_group(lease, group, i);
         out.is_silent |= sl_contender_is_silent_for(lease, contender, lease->duration_ns / 4);
-        out.awaits_consent |=
-            out.is_silent || contender->ask_sent_ns == 0 || contender->lacks_groups;
-        is_wanted |= role == SL_ROLE_STARTING || role == SL_ROLE_WANTS;
+        out.awaits_consent |= out.is_silent || contender->ask_sent_ns == 0 ||
+                              contender->lacks_groups ||
+                              (role == SL_ROLE_STARTING && withholds_consent(lease, group, i));
+        is_wanted |= role == SL_ROLE_WANTS;
         out.round_trip_ns = SL_MAX(out.round_trip_ns, contender->round_trip_ns);
     }
     /* Without an owner, a contender that wants the group merely competes for it. */

@@ -355,7 +355,8 @@ static void handle_handover_step(struct sl_engine *e, struct sl_group *group, ui
         sl_group_start_acquire(e->lease, group);
     } else if (step == SL_HANDOVER_FREE && group->state == SL_GROUP_STANDBY) {
         group->last_owner_id = id;
-        sl_group_schedule_attempt(e, group);
+        if (group->could_take_over) /* a vain attempt would withhold consent from the others */
+            sl_group_schedule_attempt(e, group);
     }
 }
 

@@ -238,6 +238,7 @@ static void on_member_changed(struct sl_engine *e, uint32_t slot, uint64_t word,
     if (e->lease == NULL || word == 0)
         return;
     sl_name_keys_record(e, sl_view_slot_id(e->view, slot));
+    sl_voters_handle_member_change(e, sl_view_slot_id(e->view, slot));
     if (sl_word_is_live(word) != sl_word_is_live(previous))
         sl_listings_mark_member(e, sl_view_slot_id(e->view, slot));
     if (word == previous || sl_word_status(word) != SL_LEFT)

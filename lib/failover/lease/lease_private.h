@@ -721,6 +721,7 @@ void sl_voters_set(struct sl_engine *e, const struct sl_failover_voters *list);
 struct sl_voter *sl_voters_find(struct sl_lease *lease, uint64_t id);
 /* If the sender is in the proposed voter list and is able to vote, record that it replied. */
 void sl_proposal_handle_grant(struct sl_lease *lease, uint64_t id, const struct sl_grant *grant);
+void sl_voters_handle_member_change(struct sl_engine *e, uint64_t id);
 /* Record whether the sender, if it is a voter, is stopping. */
 void sl_voters_handle_vote_request(struct sl_engine *e, uint64_t id, const struct sl_ask *ask);
 /* Update step_ns and quorum_lost_ns from the voters' replies. */

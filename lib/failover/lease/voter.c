@@ -561,7 +561,20 @@ void sl_voters_update_reachability(struct sl_engine *e)
     __atomic_store_n(&e->stats.group_voters_reachable, reachable_count, __ATOMIC_RELAXED);
 }
 
-/* The votes that a voter offered before it stopped are gone once its next run asks. */
+/*
+ * The votes that a voter offered before it stopped are gone. Either gossip or an ASK of its next
+ * run tells that first.
+ */
+void sl_voters_handle_member_change(struct sl_engine *e, uint64_t id)
+{
+    struct sl_voter *voter = sl_voters_find(e->lease, id);
+    if (voter == NULL || voter->as_contender.stopping_word == 0 ||
+        sl_contender_is_stopping(e, &voter->as_contender))
+        return;
+    voter->ask_sent_ns = 0;
+    voter->as_contender.stopping_word = 0;
+}
+
 void sl_voters_handle_vote_request(struct sl_engine *e, uint64_t id, const struct sl_ask *ask)
 {
     struct sl_voter *voter = sl_voters_find(e->lease, id);
