@@ -81,7 +81,7 @@ struct sl_options_plane_b {
     uint32_t mtu, vlan;
 };
 
-#define SL_GROUP_KEYS    17 /* number of options in a [group NAME] section */
+#define SL_GROUP_KEYS    18 /* number of options in a [group NAME] section */
 #define SL_GROUP_UPLINKS 4
 
 struct sl_options_uplinks {
@@ -104,6 +104,11 @@ struct sl_options_vips {
     struct sl_options_vip all[SL_GROUP_VIPS];
 };
 
+struct sl_options_retiring {
+    uint32_t count;
+    char names[SL_GROUP_CANDIDATES_MAX][SL_NAME_BYTES_MAX + 1];
+};
+
 /* Host-side options of a [group NAME] section. The lease options are in struct sl_group_config. */
 struct sl_options_group {
     struct sl_options_vips vips;
@@ -113,6 +118,7 @@ struct sl_options_group {
     uint32_t assign; /* 0 if another program adds the VIPs to the interface */
     char file[108];  /* optional state file */
     struct sl_check_list checks;
+    struct sl_options_retiring retiring; /* validation appends them to the candidates */
     uint64_t track_interval_ns;
     uint32_t plane;  /* index into auto, a, b, both, none */
     uint32_t planes; /* the set of planes that this node tracks for the group; derived */
@@ -140,6 +146,15 @@ static inline const struct sl_options_vip *sl_group_find_vip(const struct sl_opt
             return vip;
     }
     return NULL;
+}
+
+static inline bool sl_groups_share_address(const struct sl_options_group *a,
+                                           const struct sl_options_group *b)
+{
+    bool is_shared = false;
+    for (const struct sl_options_vip *vip = a->vips.all; vip < a->vips.all + a->vips.count; vip++)
+        is_shared |= sl_group_find_vip(b, vip->is_v6, vip->address) != NULL;
+    return is_shared;
 }
 
 static inline bool sl_group_has_tracked_ip(const struct sl_options_group *g)
@@ -229,7 +244,8 @@ struct sl_options {
     struct sl_options_bfd bfd;
     struct sl_check_options checks;
     struct sl_failover_config failover; /* used by `config` if failover.voters is set */
-    struct sl_group_config leases[SL_GROUPS_MAX];
+    struct sl_group_config
+        leases[SL_GROUPS_MAX]; /* a reload can leave vacancies, which are zeroed */
     struct sl_options_group groups[SL_GROUPS_MAX]; /* in the order of `leases` */
     bool lacks_name;             /* node.name is unset and the hostname is still a placeholder */
     bool auto_address;           /* no address is configured, so one of the host's is selected */

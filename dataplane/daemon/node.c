@@ -125,10 +125,11 @@ static int node_announce_service(void *context, const struct sl_service_command 
     return sl_self_saver_announce_service_state(node->saver, service, done, done_context);
 }
 
-static int reload_config(void *context, sl_node_reloaded_fn done, void *done_context)
+static int reload_config(void *context, bool is_forced, sl_node_reloaded_fn done,
+                         void *done_context)
 {
     const struct sl_node_context *node = context;
-    return sl_reload_with_callback(node->reload, done, done_context);
+    return sl_reload_with_callback(node->reload, is_forced, done, done_context);
 }
 
 struct sl_node_access sl_node_context_init(struct sl_node_context *context)

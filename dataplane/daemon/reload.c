@@ -2,6 +2,7 @@
 #include "dataplane/daemon/reload.h"
 
 #include <errno.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -30,6 +31,18 @@ void sl_reload_append_option(char names[SL_NODE_KEYS_TEXT_BYTES], const char *se
     size_t used = strlen(names);
     snprintf(names + used, SL_NODE_KEYS_TEXT_BYTES - used, "%s%s.%s", used > 0 ? ", " : "", section,
              key);
+}
+
+void sl_reload_report_error(struct sl_reload *reload, const char *format, ...)
+{
+    char text[sizeof(reload->result.error)];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    if (reload->result.error[0] == '\0')
+        strcpy(reload->result.error, text);
+    SL_LOG(SL_LOG_WARNING, "reload: %s", text);
 }
 
 static bool is_auto_family(const struct sl_options *o, bool is_v6)
@@ -94,6 +107,7 @@ static void report_result(struct sl_reload *reload)
 {
     sl_node_reloaded_fn done = reload->done;
     reload->done = NULL;
+    reload->is_forced = false;
     sl_service_report_reload(reload->service, false);
     if (done != NULL)
         done(reload->done_context, &reload->result);
@@ -142,9 +156,8 @@ static void on_tags_applied(void *context, uint64_t token, int result)
         memcpy(reload->options->tags, reload->fresh->tags, sizeof(reload->fresh->tags));
         sl_reload_append_option(reload->result.applied, "node", "tags");
     } else {
-        snprintf(reload->result.error, sizeof(reload->result.error),
-                 "cannot apply the tags: %s; reload again", strerror(-result));
-        SL_LOG(SL_LOG_WARNING, "reload: %s", reload->result.error);
+        sl_reload_report_error(reload, "cannot apply the tags: %s; reload again",
+                               strerror(-result));
     }
     sl_reload_continue(reload);
 }
@@ -297,10 +310,12 @@ void sl_reload(struct sl_reload *reload)
     }
 }
 
-int sl_reload_with_callback(struct sl_reload *reload, sl_node_reloaded_fn done, void *done_context)
+int sl_reload_with_callback(struct sl_reload *reload, bool is_forced, sl_node_reloaded_fn done,
+                            void *done_context)
 {
     if (reload->state != SL_RELOAD_IDLE)
         return -EINPROGRESS;
+    reload->is_forced = is_forced;
     reload->done = done;
     reload->done_context = done_context;
     sl_reload(reload);

@@ -42,6 +42,7 @@ struct sl_reload {
     struct sl_options *fresh; /* points to files.options */
     uint32_t next_module;     /* index of the next module to apply the new options */
     bool again;               /* another reload was requested during this one */
+    bool is_forced;           /* the client that is waiting has said so */
     struct sl_node_reloaded result;
     sl_node_reloaded_fn done; /* optional completion callback */
     void *done_context;
@@ -57,7 +58,8 @@ void sl_reload(struct sl_reload *reload);
  * Like sl_reload(), but pass the result to `done`, possibly before returning. Return 0, or
  * -EINPROGRESS if a reload is already running.
  */
-int sl_reload_with_callback(struct sl_reload *reload, sl_node_reloaded_fn done, void *done_context);
+int sl_reload_with_callback(struct sl_reload *reload, bool is_forced, sl_node_reloaded_fn done,
+                            void *done_context);
 
 /* Fill in reload->files. This blocks and needs privileges, so only the loader calls it. */
 void sl_reload_load(struct sl_reload *reload);
@@ -73,6 +75,9 @@ void sl_reload_stop_waiting(struct sl_reload *reload, const char *error);
 /* Append "section.key" to one of the option lists in reload->result. */
 void sl_reload_append_option(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section,
                              const char *key);
+/* Log why a part of the reload has failed. The client receives the first such message. */
+void sl_reload_report_error(struct sl_reload *reload, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 /* Resume the reload with the next module. A module calls this after applying its options. */
 void sl_reload_continue(struct sl_reload *reload);
 

@@ -107,8 +107,9 @@ static void handle_non_gossip(struct sl_receiver *r, struct rte_mbuf *m, enum sl
 static bool reply_for_vip(struct sl_receiver *r, struct rte_mbuf *m, enum sl_net_kind kind,
                           const struct sl_net_rx *rx)
 {
-    if (r->net->served == NULL || kind != SL_NET_DROP || rx->drop != SL_DROP_IP_NOT_LOCAL ||
-        !sl_vip_responder_reply(r->net->served, r->net, m, &rx->l3))
+    const struct sl_vip_responder *served = __atomic_load_n(&r->net->served, __ATOMIC_ACQUIRE);
+    if (served == NULL || kind != SL_NET_DROP || rx->drop != SL_DROP_IP_NOT_LOCAL ||
+        !sl_vip_responder_reply(served, r->net, m, &rx->l3))
         return false;
     sl_transmitter_add(r->transmitter, m);
     return true;
@@ -127,8 +128,7 @@ static void parse_burst(struct sl_receiver *r, struct frame_batch *batch, struct
             sl_receiver_prefetch(packets[i + SL_RECEIVER_PREFETCH_AHEAD]);
         enum sl_net_kind kind = sl_net_classify(r->net, m, rx);
         if (unlikely(kind != SL_NET_GOSSIP)) {
-            if (r->net->prober != NULL)
-                sl_port_prober_inspect(r->net->prober, m);
+            sl_port_prober_offer(r->net, m);
             if (!reply_for_vip(r, m, kind, rx))
                 handle_non_gossip(r, m, kind, rx);
             continue;

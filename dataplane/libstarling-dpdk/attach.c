@@ -19,6 +19,7 @@
 #include "lib/engine/metrics.h"
 #include "lib/libstarling/ecmp_copy.h"
 #include "lib/libstarling/embedded.h"
+#include "lib/libstarling/group_memory.h"
 #include "lib/libstarling/node_options.h"
 #include "ports/os/signal_mask.h"
 #include "ports/packet_io/device/port_fault.h"
@@ -466,6 +467,10 @@ static int close_runtime(void *argument)
         detach_tx_queues(d, plane);
     for (uint32_t plane = 0; plane < d->runtime.host.port_count; plane++)
         sl_port_fault_unsubscribe(d->runtime.host.ports[plane].port);
+    if (d->runtime.loop.engine != NULL) {
+        sl_engine_release_all_tables(d->runtime.loop.engine);
+        sl_group_memory_collect(&d->node.options, d->runtime.loop.engine, false);
+    }
     if (d->runtime.worker_count > 0)
         sl_runtime_close(&d->runtime);
     return 0;
@@ -564,6 +569,35 @@ static void on_node_failure(void *context, const char *errbuf)
     sl_dpdk_in_callback = outer;
 }
 
+static void assign_group_to_port(struct sl_dpdk *d, uint32_t index, bool is_new)
+{
+    const struct sl_runtime *r = &d->runtime;
+    struct sl_group_carrier *carrier = &d->carriers.groups[index];
+    struct sl_group_config group;
+    sl_ownership_read_group(r->loop.engine, index, &group);
+    if (is_new)
+        *carrier = (struct sl_group_carrier){.is_blocked_by_application =
+                                                 group.blockers >> SL_GROUP_BLOCKER_NO_CARRIER & 1};
+    const uint32_t plane =
+        sl_port_probers_add_group(d->probers, r->host.port_count, r->loop.engine, index);
+    carrier->port = plane < r->host.port_count ? r->host.ports[plane].port : NULL;
+}
+
+static void complete_groups(struct sl_node *node, const struct sl_group_change *change)
+{
+    struct sl_dpdk *d = node->options.context;
+    for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
+        for (uint32_t plane = 0; plane < SL_PLANES && change->is_reset[i]; plane++)
+            sl_probe_table_remove_group(&d->probers[plane].table, i);
+    }
+    for (uint32_t i = 0; i < change->count; i++) {
+        if (change->is_reset[i])
+            assign_group_to_port(d, i, change->is_new[i]);
+    }
+    d->carriers.count = change->count;
+    d->carriers.due_ns = 0;
+}
+
 static void init_node_handle(struct sl_dpdk *d, const struct sl_node_options *o)
 {
     struct sl_node *node = &d->node;
@@ -577,6 +611,7 @@ static void init_node_handle(struct sl_dpdk *d, const struct sl_node_options *o)
     node->copy_alarms = sl_dpdk_control_copy_alarms;
     node->run = run_command;
     node->settle = settle;
+    node->complete_groups = complete_groups;
     node->is_peer_up = d->peers.count > 0 ? is_peer_up : NULL;
     /* Give the engine the precise wall-clock time; it was created with whole seconds only. */
     const uint64_t zero_us = sl_node_wall_offset_us(read_clock(node), o->unix_time_ns);
@@ -605,19 +640,15 @@ static void attach_ports(struct sl_dpdk *d, const struct plane_setup *planes)
         attach_tx_queues(d, plane, &planes[plane].options);
 }
 
-static void attach_probers(struct sl_dpdk *d, const struct sl_failover_config *failover)
+static void attach_probers(struct sl_dpdk *d)
 {
     struct sl_runtime *r = &d->runtime;
     for (uint32_t plane = 0; plane < r->host.port_count; plane++)
         sl_port_prober_init(&d->probers[plane], plane == 0 ? &r->net : &r->second_net,
                             sl_engine_port_neighbor_ops(&r->host.ports[plane]));
-    sl_port_probers_add_groups(d->probers, r->host.port_count, r->loop.engine, failover);
-    d->carriers.count = failover->group_count;
-    for (uint32_t i = 0; i < failover->group_count; i++) {
-        const uint32_t plane =
-            sl_port_probers_find_port(d->probers, r->host.port_count, &failover->groups[i]);
-        d->carriers.groups[i].port = plane < r->host.port_count ? r->host.ports[plane].port : NULL;
-    }
+    d->carriers.count = sl_ownership_count(r->loop.engine);
+    for (uint32_t i = 0; i < d->carriers.count; i++)
+        assign_group_to_port(d, i, true);
 }
 
 static int fail_out_of_eal_memory(const struct sl_runtime_config *runtime, int error, char *errbuf)
@@ -672,7 +703,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
         return fail_out_of_eal_memory(&runtime, rc, errbuf);
     attach_ports(d, planes);
     if (config->failover != NULL)
-        attach_probers(d, config->failover);
+        attach_probers(d);
     return 0;
 }
 

@@ -12,6 +12,7 @@
 #include "dataplane/libstarling-dpdk/state.h"
 #include "lib/crypto/seal/key_epoch.h"
 #include "lib/host/planes.h"
+#include "lib/libstarling/group_memory.h"
 #include "ports/management/alarms/up_set_event.h"
 #include "ports/management/control/server.h"
 #include "ports/management/telemetry/telemetry.h"
@@ -112,6 +113,8 @@ static void on_tick(struct sl_source *source, short ready)
     if (control->follows_wall_clock)
         follow_wall_clock(control);
     sl_monitor_poll(&control->monitor, now_ns, sl_time_ns(CLOCK_REALTIME));
+    sl_group_memory_collect(&control->dpdk->node.options, control->dpdk->runtime.loop.engine,
+                            false);
     sl_monitor_report_undersized_pools(
         &control->reporter.alarms,
         __atomic_load_n(&control->dpdk->node.outgrown_pools, __ATOMIC_RELAXED));

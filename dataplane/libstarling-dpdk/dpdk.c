@@ -213,8 +213,7 @@ static __attribute__((noinline)) uint16_t extract_node_packets(struct sl_dpdk *d
     for (uint16_t i = first; i < count; i++) {
         struct rte_mbuf *m = packets[i];
         if (likely(!sl_net_is_for_node(net, m))) {
-            if (net->prober != NULL)
-                sl_port_prober_inspect(net->prober, m);
+            sl_port_prober_offer(net, m);
             packets[left++] = m;
             continue;
         }

@@ -22,6 +22,7 @@
 #include "ports/os/socket_file.h"
 #include "ports/packet_io/device/host_guard.h"
 #include "ports/packet_io/device/memif_socket.h"
+#include "ports/packet_io/device/rx_filter.h"
 #include "ports/packet_io/device/xdp_program.h"
 #include "ports/packet_io/net/nd.h"
 
@@ -415,6 +416,13 @@ int sl_platform_restart_port(struct sl_platform *platform)
     if (rc == 0)
         init_net(platform, platform->options); /* a VF may have a new MAC address */
     return rc;
+}
+
+void sl_platform_update_filters(struct sl_platform *platform)
+{
+    const struct sl_port_config config = make_port_config(platform, platform->options);
+    if (platform->port.is_open && !platform->port.is_lost && sl_port_spec_is_generic(&config.spec))
+        sl_rx_filter_apply(&platform->port, &config);
 }
 
 /* Create the pools and open the port. On failure, release both. */

@@ -45,6 +45,9 @@ int sl_platform_reopen(struct sl_platform *platform, uint64_t missed);
 /* Stop and start the device, which no worker may be using. Return like sl_platform_reopen(). */
 int sl_platform_restart_port(struct sl_platform *platform);
 
+/* Make the port receive neighbor discovery for the IPv6 VIPs that the options now have. */
+void sl_platform_update_filters(struct sl_platform *platform);
+
 /*
  * Close the ports and free the pools. Close the runtime first. An assertion fails if an mbuf has
  * leaked, unless the port has `keeps_mbufs` set.

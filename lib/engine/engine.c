@@ -5,6 +5,7 @@
 #include "lib/base/macros.h"
 #include "lib/engine/engine_state.h"
 #include "lib/engine/records.h"
+#include "lib/failover/tables/slots.h"
 #include "lib/failover/tables/table.h"
 #include "lib/host/contact.h"
 #include "lib/host/message.h"
@@ -192,7 +193,7 @@ static bool reclaim_stores(struct sl_engine *e)
     if (e->logs != NULL && sl_items_needs_reclaim(&e->logs->heads))
         more |= sl_store_reclaim(&e->logs->heads, SL_STEP_RECLAIM_MAX);
     if (e->tables != NULL)
-        sl_tables_reclaim(e);
+        sl_table_slots_reclaim(e);
     return more;
 }
 

@@ -23,6 +23,12 @@ int sl_kv_write_batch(struct sl_engine *e, uint64_t now_ns, const void *batch, u
 
 /* ---- Lookups ---- */
 
+/* A table gets new contents with a higher quota. Return NULL for the members' keys. */
+static const struct sl_contents *load_contents(const struct sl_kv *kv)
+{
+    return __atomic_load_n(&kv->contents, __ATOMIC_ACQUIRE);
+}
+
 static bool copy_table_entry(const struct sl_contents *contents, uint64_t id, uint64_t now_ns,
                              struct sl_kv_item *out)
 {
@@ -39,14 +45,14 @@ uint64_t sl_kv_item_id(const struct sl_kv *kv, uint64_t originator_id, const cha
                        size_t key_bytes)
 {
     const struct sl_cluster *cluster =
-        kv->contents != NULL ? &kv->contents->cluster : &kv->items->store.config.cluster;
+        kv->items == NULL ? &load_contents(kv)->cluster : &kv->items->store.config.cluster;
     return sl_item_id(cluster, originator_id, key, key_bytes);
 }
 
 bool sl_kv_get_by_id(const struct sl_kv *kv, uint64_t id, uint64_t now_ns, struct sl_kv_item *out)
 {
-    return kv->contents != NULL ? copy_table_entry(kv->contents, id, now_ns, out)
-                                : sl_kv_get_member_item(kv, id, now_ns, out);
+    return kv->items == NULL ? copy_table_entry(load_contents(kv), id, now_ns, out)
+                             : sl_kv_get_member_item(kv, id, now_ns, out);
 }
 
 bool sl_kv_get(const struct sl_kv *kv, uint64_t originator_id, const char *key, size_t key_bytes,
@@ -59,8 +65,8 @@ bool sl_kv_get(const struct sl_kv *kv, uint64_t originator_id, const char *key, 
 
 void sl_kv_prefetch(const struct sl_kv *kv, const uint64_t *ids, uint32_t count)
 {
-    if (kv->contents != NULL)
-        sl_contents_prefetch(kv->contents, ids, count);
+    if (kv->items == NULL)
+        sl_contents_prefetch(load_contents(kv), ids, count);
     else
         sl_kv_prefetch_member_items(kv, ids, count);
 }
@@ -81,8 +87,8 @@ static uint32_t scan_table(const struct sl_contents *contents, uint64_t *after_i
 uint32_t sl_kv_scan_ids(const struct sl_kv *kv, uint64_t *after_id, uint64_t ids[SL_KV_BATCH_MAX])
 {
     SL_ASSERT(*after_id != UINT64_MAX);
-    return kv->contents != NULL ? scan_table(kv->contents, after_id, ids)
-                                : sl_kv_scan_member_ids(kv, after_id, ids);
+    return kv->items == NULL ? scan_table(load_contents(kv), after_id, ids)
+                             : sl_kv_scan_member_ids(kv, after_id, ids);
 }
 
 /*

@@ -63,42 +63,58 @@ static const struct sl_table *find_table(const struct sl_engine *e,
     return config->is_table ? sl_engine_find_table(e, config->query.originator_id) : NULL;
 }
 
-static unsigned choose_word_bits(const struct sl_engine *e, const struct sl_watch_config *config)
+static unsigned count_word_bits(size_t queue_bytes)
 {
-    const struct sl_table *table = find_table(e, config);
-    const uint64_t max_keys = table != NULL ? table->contents.max_keys : e->config.max_kv_keys;
-    const uint64_t bytes = config->queue_bytes != 0
-                               ? config->queue_bytes
-                               : SL_MIN(max_keys * QUEUE_BYTES_PER_KEY, DEFAULT_QUEUE_BYTES_MAX);
-    unsigned bits = config->queue_bytes != 0 ? QUEUE_WORD_BITS_MIN : SL_WATCH_BITS;
-    while (sizeof(uint64_t) << bits < bytes)
+    unsigned bits = QUEUE_WORD_BITS_MIN;
+    while (sizeof(uint64_t) << bits < queue_bytes)
         bits++;
     return bits;
 }
 
-ssize_t sl_subscriber_bytes(const struct sl_engine *e, const struct sl_watch_config *config)
+static size_t choose_queue_bytes(const struct sl_engine *e, const struct sl_table *table)
 {
-    if (sl_engine_kv_store(e) == NULL)
-        return -EOPNOTSUPP;
-    if (config->is_table && find_table(e, config) == NULL)
-        return -ENOENT;
-    return (ssize_t)(sizeof(struct sl_subscriber) +
-                     sl_broadcast_bytes(choose_word_bits(e, config)));
+    const uint64_t max_keys = table != NULL
+                                  ? __atomic_load_n(&table->status.max_keys, __ATOMIC_RELAXED)
+                                  : e->config.max_kv_keys;
+    const uint64_t bytes = SL_MIN(max_keys * QUEUE_BYTES_PER_KEY, DEFAULT_QUEUE_BYTES_MAX);
+    return SL_MAX(bytes, sizeof(uint64_t) << SL_WATCH_BITS);
 }
 
+ssize_t sl_subscriber_choose_size(const struct sl_engine *e, struct sl_watch_config *config)
+{
+    const struct sl_table *table = find_table(e, config);
+    if (sl_engine_kv_store(e) == NULL)
+        return -EOPNOTSUPP;
+    if (config->is_table && table == NULL)
+        return -ENOENT;
+    if (config->queue_bytes == 0)
+        config->queue_bytes = choose_queue_bytes(e, table);
+    return (ssize_t)(sizeof(struct sl_subscriber) +
+                     sl_broadcast_bytes(count_word_bits(config->queue_bytes)));
+}
+
+/* The watch is open before the table is looked up, so one of the threads sees that it is gone. */
 bool sl_subscriber_open(struct sl_subscriber *s, struct sl_engine *e,
                         const struct sl_watch_config *config, struct sl_wake *wake)
 {
+    s->notice.is_complete = !config->is_table;
+    s->watch.config = *config;
+    s->watch.ring = sl_broadcast_init(s->ring, count_word_bits(config->queue_bytes), wake);
+    s->limits = config->is_read_only ? NULL : e->limits;
+    if (!sl_watch_open(&e->watches, &s->watch)) {
+        sl_limit_count_refusal(s->limits, SL_LIMIT_SUBSCRIPTIONS);
+        return false;
+    }
     s->table = find_table(e, config);
     s->kv = s->table != NULL ? sl_table_kv(s->table) : sl_engine_kv_store(e);
-    s->notice.is_complete = s->table == NULL;
-    s->watch.config = *config;
-    s->watch.ring = sl_broadcast_init(s->ring, choose_word_bits(e, config), wake);
-    s->limits = config->is_read_only ? NULL : e->limits;
-    const bool is_open = sl_watch_open(&e->watches, &s->watch);
-    if (!is_open)
-        sl_limit_count_refusal(s->limits, SL_LIMIT_SUBSCRIPTIONS);
-    return is_open;
+    if (config->is_table && s->table == NULL)
+        __atomic_store_n(&s->watch.has_lost_table, true, __ATOMIC_RELAXED);
+    return true;
+}
+
+static bool has_lost_table(const struct sl_subscriber *s)
+{
+    return __atomic_load_n(&s->watch.has_lost_table, __ATOMIC_SEQ_CST);
 }
 
 void sl_subscriber_close(struct sl_subscriber *s, struct sl_engine *e)
@@ -300,9 +316,11 @@ static void scan_items(struct burst *b)
         s->state = SNAPSHOT_SCANNED;
 }
 
-unsigned sl_subscriber_read(struct sl_subscriber *s, uint64_t now_ns, struct sl_change *changes,
-                            unsigned capacity)
+int sl_subscriber_read(struct sl_subscriber *s, uint64_t now_ns, struct sl_change *changes,
+                       unsigned capacity)
 {
+    if (has_lost_table(s))
+        return -ENOENT;
     struct burst b = {s, now_ns, changes, .capacity = capacity};
     sl_watch_record_read(&s->watch, now_ns);
     if (s->watch.confirmed != s->told_checkpoint)
@@ -324,12 +342,12 @@ unsigned sl_subscriber_read(struct sl_subscriber *s, uint64_t now_ns, struct sl_
         else
             break;
     }
-    return b.count;
+    return (int)b.count;
 }
 
 bool sl_subscriber_has_work(const struct sl_subscriber *s)
 {
-    return s->state < SNAPSHOT_REPORTED || find_marker(s) != NO_MARKER ||
+    return has_lost_table(s) || s->state < SNAPSHOT_REPORTED || find_marker(s) != NO_MARKER ||
            s->watch.confirmed != s->told_checkpoint ||
            s->watch.cursor.sequence < sl_subscriber_count_queued(s);
 }

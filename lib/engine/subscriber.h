@@ -12,8 +12,11 @@ __BEGIN_DECLS
 
 struct sl_subscriber;
 
-/* Return the memory that a subscriber needs, or -EOPNOTSUPP or -ENOENT if it has no store. */
-ssize_t sl_subscriber_bytes(const struct sl_engine *engine, const struct sl_watch_config *config);
+/*
+ * Replace a queue size of 0 with the default, and return the memory that a subscriber needs. Return
+ * -EOPNOTSUPP or -ENOENT if it has no store.
+ */
+ssize_t sl_subscriber_choose_size(const struct sl_engine *engine, struct sl_watch_config *config);
 
 /*
  * Begin to queue changes, in zeroed memory of that size. Return false if there are too many
@@ -27,8 +30,8 @@ bool sl_subscriber_open(struct sl_subscriber *subscriber, struct sl_engine *engi
 void sl_subscriber_close(struct sl_subscriber *subscriber, struct sl_engine *engine);
 
 /* Implements sl_subscription_read_burst(). Call it inside a read-side critical section. */
-unsigned sl_subscriber_read(struct sl_subscriber *subscriber, uint64_t now_ns,
-                            struct sl_change *changes, unsigned capacity);
+int sl_subscriber_read(struct sl_subscriber *subscriber, uint64_t now_ns, struct sl_change *changes,
+                       unsigned capacity);
 
 /* Return true if another read would make progress. */
 bool sl_subscriber_has_work(const struct sl_subscriber *subscriber);

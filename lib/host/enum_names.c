@@ -70,6 +70,8 @@ const char *sl_group_reason_name(uint64_t reason)
         [SL_GROUP_BLOCKER_APPLICATION] = "application",
         [SL_GROUP_REASON_ADDRESS_IN_USE] = "address-in-use",
         [SL_GROUP_REASON_FETCHING] = "fetching-table",
+        [SL_GROUP_REASON_RETIRED] = "retired",
+        [SL_GROUP_REASON_RECONFIGURED] = "reconfigured",
     };
     return find_enum_name(names, SL_COUNT_OF(names), reason);
 }

@@ -82,5 +82,5 @@
 #define SL_LEAVE_NS_MAX (60 * SL_SECOND_NS)
 
 #define SL_MAINTENANCE_NS_MAX (86400ull * SL_SECOND_NS)      /* longest maintenance (service.h) */
-#define SL_WATCHES_MAX        16                             /* key-value subscribers */
+#define SL_WATCHES_MAX        256                            /* key-value subscribers */
 #define SL_KV_TTL_NS_MAX      (24ull * 86400 * SL_SECOND_NS) /* 24 days */

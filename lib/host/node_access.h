@@ -11,6 +11,7 @@
 
 #include "lib/base/histogram.h"
 #include "lib/base/ip_address.h"
+#include "lib/host/candidacies.h"
 #include "lib/host/command.h"
 #include "lib/host/counters.h"
 #include "lib/host/engine.h"
@@ -286,6 +287,9 @@ struct sl_node_reloaded {
 
 typedef void (*sl_node_reloaded_fn)(void *context, const struct sl_node_reloaded *reloaded);
 
+typedef void (*sl_named_candidacy_fn)(void *context, const struct sl_candidacy *candidacy,
+                                      const char *member);
+
 #define SL_NODE_MODULES_MAX 16
 
 /* Accessors for a running node. Those that return an int return 0, a count, or -errno. */
@@ -355,6 +359,8 @@ struct sl_node_access {
     void (*await_tables)(void *context);
     /* Like sl_owner_tag_matches(). */
     bool (*is_owner)(void *context, uint64_t id, const char *group);
+    /* Like sl_candidacies_scan(), with the name of each member. */
+    void (*candidacies)(void *context, sl_named_candidacy_fn visit, void *visit_context);
     /* Like sl_subscription_create(). */
     int (*watch)(void *context, const struct sl_watch_config *config, struct sl_subscriber **out);
     /*
@@ -373,9 +379,10 @@ struct sl_node_access {
     void (*capture_end)(void *context, struct sl_capture *capture);
     /*
      * Reload the configuration, like SIGHUP. On success, `done` is called, possibly before this
-     * returns. Return -EINPROGRESS if a reload is already running.
+     * returns. `is_forced` is like SL_SET_GROUPS_FORCE. Return -EINPROGRESS if a reload is already
+     * running.
      */
-    int (*reload)(void *context, sl_node_reloaded_fn done, void *done_context);
+    int (*reload)(void *context, bool is_forced, sl_node_reloaded_fn done, void *done_context);
     struct sl_queries *queries; /* see query.h; NULL in an embedded node */
     uint32_t module_count;
     struct {

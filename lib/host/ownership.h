@@ -3,6 +3,7 @@
 /* Internal interface to failover leases. The public types are in lib/starling/group.h. */
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "lib/host/limits.h"
 #include "lib/host/tables.h"
@@ -23,11 +24,26 @@ extern bool (*const sl_lease_is_member_up)(const struct sl_engine *e, uint64_t i
  */
 uint64_t sl_ownership_default_lease_ns(uint64_t max_pause_ns);
 
+static inline bool sl_group_is_vacant(const struct sl_group_config *group)
+{
+    return group->name[0] == '\0';
+}
+
+/* Return the index of a candidate, which may be retiring, or SL_GROUP_CANDIDATES_MAX. */
+static inline uint32_t sl_group_config_find(const struct sl_group_config *group, const char *name)
+{
+    for (uint32_t i = 0; i < group->candidate_count; i++) {
+        if (strcmp(group->candidates[i].name, name) == 0)
+            return i;
+    }
+    return SL_GROUP_CANDIDATES_MAX;
+}
+
 /* Validate everything except the callbacks. Return 0, or -EINVAL with a message in `errbuf`. */
 int sl_ownership_check(const struct sl_failover_config *config, uint32_t frame_bytes, char *errbuf,
                        size_t errbuf_size);
 
-/* Return the size of a frame whose ASK lists `id_count` groups and aliases. */
+/* Return the size of a frame whose ASK lists `id_count` groups, aliases, and tables. */
 uint32_t sl_ask_frame_bytes(uint32_t id_count);
 
 /** Return true if the host has set up the group, such as its address, for the current lease. */
@@ -45,13 +61,14 @@ void sl_ownership_require_confirmation(struct sl_engine *engine, sl_owner_confir
 
 /*
  * Make the engine set a group's SL_GROUP_BLOCKER_NO_PLANE blocker while any of `planes`, a set of
- * planes (plane_table.h), is down. Call it before the first step. A single-plane node ignores it.
+ * planes (plane_table.h), is down. Call it for a new or reset group. A single-plane node ignores
+ * it.
  */
 void sl_ownership_set_planes(struct sl_engine *engine, uint32_t group, uint32_t planes);
 
 /*
  * Set the longest time that the host takes to set SL_GROUP_BLOCKER_NO_GATEWAY after the tracked
- * address has fallen silent. Call it before the first step.
+ * address has fallen silent. Call it for a new or reset group.
  */
 void sl_ownership_set_tracking_delay(struct sl_engine *engine, uint32_t group, uint64_t delay_ns);
 
@@ -90,12 +107,20 @@ struct sl_owner_move {
  * that it is eligible. The group's report shows the outcome. Return 0 or:
  * - -EALREADY: The target already owns the group.
  * - -EINVAL: The group does not exist.
- * - -ENOENT: The target is not a candidate.
+ * - -ENOENT: The target is not a candidate, or is retiring.
  * - -EHOSTUNREACH: The target is not alive.
  * - -ENODATA: The target has no verified copy of the group's table.
- * - -EPERM: This node is not a candidate.
+ * - -EPERM: This node is neither a voter nor a candidate of any group.
  */
 int sl_ownership_move(struct sl_engine *engine, uint64_t now_ns, const void *move, uint32_t bytes);
+
+struct sl_owner_named_move {
+    char group[SL_NAME_BYTES_MAX + 1], to[SL_NAME_BYTES_MAX + 1];
+};
+
+/* Like sl_ownership_move(). If this node does not have the group, invite the target once. */
+int sl_ownership_move_by_name(struct sl_engine *engine, uint64_t now_ns, const void *move,
+                              uint32_t bytes);
 
 /*
  * Implements sl_failover_set_voters(). The argument is a struct sl_failover_voters. Setting the
@@ -122,6 +147,21 @@ int sl_ownership_reemit_acquired(struct sl_engine *engine, uint64_t now_ns, cons
 
 /* ---- reports; any thread ---- */
 
+static inline bool sl_group_reason_takes_part(uint64_t reason)
+{
+    return reason != SL_GROUP_REASON_NO_CANDIDATE && reason != SL_GROUP_REASON_RETIRED;
+}
+
+/* Return the number of indexes that groups and vacancies take. */
+uint32_t sl_ownership_count(const struct sl_engine *engine);
+
+/* Copy a group's current configuration. The `groups` of sl_config are only those of the start. */
+void sl_ownership_read_group(const struct sl_engine *engine, uint32_t group,
+                             struct sl_group_config *out);
+
+/* Return the index of the group with this name, or -ESRCH. */
+int sl_ownership_find_group(const struct sl_engine *engine, const char *name);
+
 /* Writes the reports of all configured groups, in their order, and returns how many. */
 uint32_t sl_ownership_list(const struct sl_engine *engine,
                            struct sl_group_report out[SL_GROUPS_MAX]);
@@ -136,9 +176,6 @@ struct sl_owner_voter_report {
 /* Copy the voters' reports in list order and return how many. */
 uint32_t sl_ownership_voters(const struct sl_engine *engine,
                              struct sl_owner_voter_report out[SL_FAILOVER_VOTERS_MAX]);
-
-/** Return the group that most recently delayed a drain for lack of a successor, or NULL. */
-const struct sl_group_config *sl_ownership_drain_blocker(const struct sl_engine *engine);
 
 /*
  * Return true if a leaving node has the only current copy of a table, which another candidate is

@@ -34,10 +34,12 @@ struct sl_table_quota {
     uint64_t max_keys, max_bytes;
 };
 
-/* A table, for the control socket and the alarms. The pointers are valid as long as the engine. */
+/* A table, for the control socket and the alarms. */
 struct sl_node_table {
     struct sl_table_status status;
-    const struct sl_group_config *group;
+    struct sl_group_config group;
+    uint32_t group_index;
+    uint32_t retired;     /* bitmap of the candidates that are retiring and no longer take part */
     uint32_t self, owner; /* indexes of candidates; `owner` is out of range if none is known */
     struct sl_table_quota quotas[SL_GROUP_CANDIDATES_MAX];
     bool can_acknowledge;
@@ -50,7 +52,8 @@ uint32_t sl_engine_list_tables(const struct sl_engine *engine,
 /* Return true if this node knows the state of that candidate's copy, which is not the owner's. */
 static inline bool sl_node_table_has_standby(const struct sl_node_table *table, uint32_t candidate)
 {
-    return table->status.term != 0 ? candidate != table->self : candidate == table->self;
+    return table->status.term != 0 ? candidate != table->self && !(table->retired >> candidate & 1)
+                                   : candidate == table->self;
 }
 
 /* Return true if a standby runs, and is neither being refilled nor unable to store the table. */
@@ -74,10 +77,7 @@ static inline void sl_table_status_expire(struct sl_table_status *status)
         status->copies[i].state = SL_COPY_UNKNOWN;
 }
 
-/* Return a table, or NULL after the last one. */
-const struct sl_table *sl_engine_table(const struct sl_engine *engine, uint32_t index);
-
-/* Return the table that has this ID, or NULL. */
+/* Return the table that has this ID, or NULL. Its entries last until a quiescent state. */
 struct sl_table *sl_engine_find_table(const struct sl_engine *engine, uint64_t id);
 
 /* Return the store that has the keys of a table or a member, or NULL if that store is disabled. */

@@ -24,13 +24,18 @@ struct sl_watch_config {
 
 struct sl_watch;
 
+/* The watches of a table share a bucket, so that a change visits few others. Keys have bucket 0. */
+#define SL_WATCH_BUCKETS 64
+#define SL_WATCH_WORDS   (SL_WATCHES_MAX / 64)
+
+/* Written by the subscribers' threads and read by the engine. */
 struct sl_watches {
-    /* Free entries are NULL. Written by the subscribers' threads and read by the engine. */
-    struct sl_watch *all[SL_WATCHES_MAX];
-    uint32_t open_mask; /* a bit for each entry in use */
+    uint32_t open_count;
+    uint64_t buckets[SL_WATCH_BUCKETS][SL_WATCH_WORDS]; /* a bit for each entry in use */
+    struct sl_watch *all[SL_WATCHES_MAX];               /* free entries are NULL */
 };
 
 static inline bool sl_watches_is_empty(const struct sl_watches *watches)
 {
-    return __atomic_load_n(&watches->open_mask, __ATOMIC_RELAXED) == 0;
+    return __atomic_load_n(&watches->open_count, __ATOMIC_RELAXED) == 0;
 }

@@ -15,6 +15,7 @@
 #include "lib/host/fast.h"
 #include "lib/host/planes.h"
 #include "lib/libstarling/ecmp_copy.h"
+#include "lib/libstarling/group_memory.h"
 #include "lib/starling/node.h"
 
 /* ---- Engine callbacks ---- */
@@ -251,16 +252,6 @@ static int start_engine(struct sl_node *node, struct sl_arena *arena,
     return sl_engine_set_wall_clock(node->engine, now_ns, &zero_us, sizeof(zero_us));
 }
 
-/* The tables are mostly empty, and a transparent hugepage would make 2 MB of each resident. */
-static void disable_hugepages(void *memory, size_t bytes)
-{
-    const size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
-    const size_t skipped = -(uintptr_t)memory % page_bytes;
-    if (bytes > skipped)
-        madvise((char *)memory + skipped, (bytes - skipped) / page_bytes * page_bytes,
-                MADV_NOHUGEPAGE);
-}
-
 /* Allocate the arena and the node's buffers. Return 0 or -ENOMEM. */
 static int alloc_arena(struct sl_node *node, const struct sl_config *config, struct sl_arena *arena)
 {
@@ -270,8 +261,9 @@ static int alloc_arena(struct sl_node *node, const struct sl_config *config, str
     void *memory = sl_node_alloc_memory(&node->options, bytes + SL_CACHE_LINE);
     if (memory == NULL)
         return -ENOMEM;
+    /* The tables are mostly empty, and a transparent hugepage would make 2 MB of each resident. */
     if (node->options.allocate == NULL)
-        disable_hugepages(memory, bytes);
+        sl_memory_advise(memory, bytes, MADV_NOHUGEPAGE);
     uintptr_t at = ((uintptr_t)memory + SL_CACHE_LINE - 1) & ~(uintptr_t)(SL_CACHE_LINE - 1);
     *arena = (struct sl_arena){(uint8_t *)at, bytes, 0};
     alloc_buffers(node, arena, config);
@@ -368,9 +360,11 @@ int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struc
 static void free_running_node(struct sl_node *node)
 {
     /* Reads of an agent may still be in progress. Later ones find no engine. */
-    __atomic_store_n(&node->engine, NULL, __ATOMIC_RELAXED);
+    struct sl_engine *engine = __atomic_exchange_n(&node->engine, NULL, __ATOMIC_RELAXED);
     if (node->settle != NULL)
         node->settle(node);
+    sl_engine_release_all_tables(engine);
+    sl_group_memory_collect(&node->options, engine, false);
     free_node(node, node->own->trust);
 }
 
@@ -445,6 +439,7 @@ static void step_engine(struct sl_node *node, const struct sl_input *input)
     if (local->spare_bytes != 0)
         sl_engine_charge_traffic(node->engine, local->now_ns, local->spare_bytes, 0);
     local->spare_bytes = 0;
+    sl_group_memory_collect(&node->options, node->engine, node->options.allocate == NULL);
 }
 
 /*

@@ -12,6 +12,7 @@
 #include "lib/gossip/feed/feed.h"
 #include "lib/gossip/rumor/gossip.h"
 #include "lib/host/engine.h"
+#include "lib/host/group_change.h"
 #include "lib/libstarling/node_options.h"
 #include "lib/libstarling/readers.h"
 #include "lib/libstarling/sealing.h"
@@ -26,9 +27,9 @@ __BEGIN_DECLS
 /* Size of the event feed, as log2 of its 8-byte words: 256 KB, or at least 256 events. */
 #define SL_EMBED_FEED_BITS 15
 
-/* Maximum RCU grace periods that an engine tracks: one per store and table, one for the heads of
- * the change logs, and one per rumor block. */
-#define SL_EMBED_TICKETS (SL_STORE_KINDS + SL_TABLES_MAX + 1 + SL_RUMOR_BLOCKS)
+/* Maximum RCU grace periods that an engine tracks: one per store, four per slot of a table, one for
+ * the heads of the change logs, and one per rumor block. */
+#define SL_EMBED_TICKETS (SL_STORE_KINDS + 4 * SL_TABLE_SLOTS + 1 + SL_RUMOR_BLOCKS)
 
 /* State that a node has only if its engine runs in the caller's thread. */
 struct sl_node_local {
@@ -83,6 +84,8 @@ struct sl_node {
     /* Copies the active alarms. Returns their number, or -errno. */
     int (*copy_alarms)(struct sl_node *node, struct sl_alarm *out);
     void (*settle)(struct sl_node *node); /* waits for all pending grace periods */
+    /* Optional. Sets up the groups that a change has reset. Runs on the engine thread. */
+    void (*complete_groups)(struct sl_node *node, const struct sl_group_change *change);
     /* Optional. Returns whether a BFD peer that is not a cluster member is up. Thread-safe. */
     bool (*is_peer_up)(const struct sl_node *node, uint64_t id);
     /* Counts changes in the results of is_peer_up. Written by the engine thread; any may read. */

@@ -74,7 +74,7 @@ int sl_subscription_create(struct sl_node *node, const struct sl_subscription_op
     if (engine == NULL)
         return -EBADF;
     const ssize_t bytes =
-        load_config(options, &config) ? sl_subscriber_bytes(engine, &config) : -EINVAL;
+        load_config(options, &config) ? sl_subscriber_choose_size(engine, &config) : -EINVAL;
     if (bytes < 0)
         return (int)bytes;
 
@@ -187,9 +187,8 @@ int sl_subscription_read_burst(struct sl_subscription *s, struct sl_change *chan
         return -EINVAL;
     if (has_stopped(s->node) && !sl_subscriber_has_work(s->subscriber))
         return -ESHUTDOWN;
-    const unsigned count =
-        sl_subscriber_read(s->subscriber, sl_node_now_ns(s->node), changes, capacity);
+    const int count = sl_subscriber_read(s->subscriber, sl_node_now_ns(s->node), changes, capacity);
     if (s->ops != NULL && !sl_subscriber_has_work(s->subscriber))
         clear_descriptor(s);
-    return (int)count;
+    return count;
 }

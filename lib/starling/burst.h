@@ -251,7 +251,7 @@ struct sl_subscription;
  *   - -EINVAL: An option is invalid, or #SL_SUBSCRIBE_HANDOVERS is set without a table.
  *   - -ENOENT: This node has no such table.
  *   - -ENOMEM: Out of memory.
- *   - -EMFILE: The node has 16 subscriptions, including those of `starling kv watch`.
+ *   - -EMFILE: The node has 256 subscriptions, including those of `starling kv watch`.
  *   - -EOPNOTSUPP: Keys are disabled, because protocol.max_kv_keys is 0.
  */
 int sl_subscription_create(struct sl_node *node, const struct sl_subscription_options *options,
@@ -269,7 +269,8 @@ int sl_subscription_create(struct sl_node *node, const struct sl_subscription_op
  *   Number of elements in the output array.
  * @return
  *   The number of changes, or a negative errno value: -ESHUTDOWN once the agent has stopped and all
- *   changes have been read. The work per call is bounded, so more can follow even a count of 0.
+ *   changes have been read, or -ENOENT once the node has ceased to store the table. The work per
+ * call is bounded, so more can follow even a count of 0.
  */
 int sl_subscription_read_burst(struct sl_subscription *subscription, struct sl_change *changes,
                                unsigned capacity);

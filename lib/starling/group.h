@@ -32,14 +32,16 @@ extern "C" {
 
 struct sl_node;
 
-/** Maximum number of groups per node. */
+/** Maximum number of groups per node. A group with a table counts as two. */
 #define SL_GROUPS_MAX           90
-/** Maximum number of candidates per group. */
+/** Maximum number of candidates per group, including those that are retiring. */
 #define SL_GROUP_CANDIDATES_MAX 8
 /** Maximum number of voters. */
 #define SL_FAILOVER_VOTERS_MAX  7
 /** Selects every group in sl_group_set_blocker(). */
 #define SL_GROUP_ALL            UINT32_MAX
+/** Makes sl_failover_set_groups() apply a change that it would refuse with -EBUSY. */
+#define SL_SET_GROUPS_FORCE     1u
 
 /** Minimum lease duration, in nanoseconds. */
 #define SL_FAILOVER_LEASE_NS_MIN 100000000ull
@@ -88,6 +90,10 @@ enum sl_group_reason {
     SL_GROUP_REASON_ADDRESS_IN_USE = 32,
     /** No owner is known, and this node is fetching a better copy of the group's table. */
     SL_GROUP_REASON_FETCHING = 33,
+    /** This node is listed as retiring, and no longer takes part in the group. */
+    SL_GROUP_REASON_RETIRED = 34,
+    /** In events only: a change of the group has ended the term. */
+    SL_GROUP_REASON_RECONFIGURED = 35,
 };
 
 /**
@@ -151,13 +157,13 @@ struct sl_group_candidate {
 /**
  * A failover group.
  *
- * Groups that share a name or an address are mutually exclusive across nodes, so you can rename or
- * renumber a group one node at a time.
+ * Groups that share a name, an address, or a table are mutually exclusive across nodes, so you can
+ * rename or renumber a group one node at a time.
  */
 struct sl_group_config {
     /** Set to `sizeof(struct sl_group_config)`; see version.h. */
     size_t size_bytes;
-    /** Group name. */
+    /** Group name. An empty one leaves the group's index vacant. */
     char name[SL_NAME_BYTES_MAX + 1];
     /** A value of #sl_group_quorum. */
     uint32_t quorum;
@@ -168,7 +174,7 @@ struct sl_group_config {
      * nanoseconds. If 0, it never preempts.
      */
     uint64_t preempt_delay_ns;
-    /** Number of candidates. Must be at least 1. */
+    /** Number of candidates. At least one must not be retiring. */
     uint32_t candidate_count;
     /** The candidates. */
     struct sl_group_candidate candidates[SL_GROUP_CANDIDATES_MAX];
@@ -185,6 +191,11 @@ struct sl_group_config {
     uint32_t table_max_keys;
     /** Its quota for the size of all keys and values, up to 2 GiB. Defaults to 128 per key if 0. */
     uint64_t table_max_bytes;
+    /**
+     * Bit `i` is set if candidate `i` is leaving the group; see sl_failover_set_groups(). A node
+     * that starts as retiring takes no part in the group.
+     */
+    uint64_t retiring;
 };
 
 /** The voter list, which all groups share. This layout will never change. */
@@ -273,6 +284,13 @@ struct sl_group_report {
     uint64_t other_mac;
     /** The owner's term, or 0 if it is not known; see sl_group_term(). */
     uint64_t term;
+    /**
+     * Bit `i` is set if candidate `i` is listed as retiring and still takes part. Only voters and
+     * candidates know this. Once it is 0 on them, you can remove the retiring names.
+     */
+    uint64_t retiring;
+    /** While this node is retiring, bit `i` is set if it is waiting for candidate `i`. */
+    uint64_t awaited;
 };
 
 /**
@@ -284,7 +302,7 @@ struct sl_group_report {
  *   Group index.
  * @return
  *   A pointer that is valid until the node is destroyed. It is never NULL: an invalid node or group
- *   has a deadline that is always 0.
+ *   has a deadline that is always 0, and that of a vacant index is 0 until it gets a group.
  */
 const uint64_t *sl_group_deadline(const struct sl_node *node, uint32_t group);
 
@@ -330,7 +348,7 @@ static inline bool sl_group_may_serve(const uint64_t *deadline, uint64_t now_ns)
 uint64_t sl_group_term(const struct sl_node *node, uint32_t group);
 
 /**
- * Get the state of the groups, in the order of their indexes.
+ * Get the state of the groups, in the order of their indexes. A vacant index has no owner.
  *
  * @param node
  *   Node handle.
@@ -392,10 +410,10 @@ int sl_group_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, 
  *   0 if the handover has started, or a negative errno value:
  *   - -EALREADY: The target already owns the group.
  *   - -EINVAL: The group does not exist.
- *   - -ENOENT: The target is not a candidate.
+ *   - -ENOENT: The target is not a candidate, or is retiring.
  *   - -EHOSTUNREACH: The target is not alive.
  *   - -ENODATA: The target has no verified copy of the group's table.
- *   - -EPERM: This node is not a candidate.
+ *   - -EPERM: This node is neither a voter nor a candidate of any group.
  */
 int sl_group_move(struct sl_node *node, uint64_t now_ns, uint32_t group, const char *to);
 
@@ -418,6 +436,53 @@ int sl_group_move(struct sl_node *node, uint64_t now_ns, uint32_t group, const c
  */
 int sl_failover_set_voters(struct sl_node *node, uint64_t now_ns,
                            const struct sl_failover_voters *voters);
+
+/**
+ * Replace this node's groups. You can update the nodes in any order. The call applies the whole
+ * change or nothing, and a group that has not changed notices nothing.
+ *
+ * Each group must keep its index. To delete one, leave its name empty, or shorten the array. The
+ * `blockers` of a group apply only if it is new.
+ *
+ * Candidates, priorities, and quotas change within a term. A new name, address, table, or quorum
+ * mode ends this node's term, and it then requests the group again. A table that gets a higher
+ * quota is copied in the background, and reports the new quota afterward. When this node ceases to
+ * store a table, its subscriptions return -ENOENT, lookups miss, and writes fail with -ESTALE.
+ *
+ * To remove a candidate that is running, keep it in the list and set its bit in
+ * sl_group_config::retiring, on all nodes. It hands the group to another candidate, and frees its
+ * copy once two others have all of it, or one if only one is left. sl_group_report::retiring tells
+ * when you can remove its name.
+ *
+ * The call allocates the memory of new tables with sl_node_options::allocate, which the node later
+ * returns with `release`. A DPDK node uses calloc(), so do not call this on a forwarding lcore.
+ *
+ * @param node
+ *   Node handle.
+ * @param now_ns
+ *   Current time on the node's clock, in nanoseconds.
+ * @param groups
+ *   All groups, which are copied. May be NULL if @p count is 0.
+ * @param count
+ *   Number of elements in @p groups, up to #SL_GROUPS_MAX.
+ * @param flags
+ *   0, or #SL_SET_GROUPS_FORCE.
+ * @param[out] errbuf
+ *   Receives the cause of a failure, and its remedy. May be NULL.
+ * @return
+ *   0 on success, or a negative errno value:
+ *   - -EINVAL: A group is invalid, has changed its index, or has a lower quota, or the groups
+ * exceed a limit.
+ *   - -EBUSY: The change would drop a candidate that still takes part, or discard a table with
+ * keys.
+ *   - -EAGAIN: A drain or an earlier change is still in progress. Call again, for example after
+ *     100 ms.
+ *   - -ENOMEM: There is no memory for a table.
+ *   - -ESHUTDOWN: The node is leaving.
+ */
+int sl_failover_set_groups(struct sl_node *node, uint64_t now_ns,
+                           const struct sl_group_config *groups, uint32_t count, uint32_t flags,
+                           char errbuf[SL_ERRBUF_SIZE]);
 
 /**
  * Report that the host may have been restored from a snapshot.

@@ -20,8 +20,8 @@
 extern "C" {
 #endif
 
-/** Maximum number of a node's groups that have a table. */
-#define SL_TABLES_MAX 16
+/** Maximum number of tables that a node stores. */
+#define SL_TABLES_MAX 32
 
 /** The state of one candidate's copy of a table. Later versions may add values. */
 enum sl_copy_state {
@@ -63,7 +63,8 @@ struct sl_table_copy {
 struct sl_table_status {
     /** Set to `sizeof(struct sl_table_status)`; see version.h. */
     size_t size_bytes;
-    /** The table's ID, for writes, and in place of a member ID in lookups. It is constant. */
+    /** The table's ID, for writes, and in place of a member ID in lookups. It depends only on the
+     * names of the table and the cluster. */
     uint64_t id;
     /** The result of sl_group_term(), to which `version` and `acknowledged` belong. */
     uint64_t term;
@@ -114,7 +115,7 @@ struct sl_table_status {
  *   Receives the state. Set its `size_bytes` first.
  * @return
  *   0 on success, or a negative errno value:
- *   - -ENOENT: The group has no table, or this node is not one of its candidates.
+ *   - -ENOENT: The group has no table, or this node is not one of its candidates or has retired.
  *   - -EINVAL: `size_bytes` is invalid.
  */
 int sl_table_get_status(const struct sl_node *node, uint32_t group, struct sl_table_status *status);

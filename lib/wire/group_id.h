@@ -37,6 +37,20 @@ static inline struct sl_group_id sl_group_id_from_config(const struct sl_cluster
     return id;
 }
 
+static inline uint64_t sl_table_id_from_name(const struct sl_cluster *cluster, const char *table)
+{
+    return sl_derive_id(cluster, SL_HASH_TABLE_ID, table, strlen(table));
+}
+
+/* Derive the ID by which votes cover a table. */
+static inline struct sl_group_id sl_group_id_from_table(const struct sl_cluster *cluster,
+                                                        const char *table)
+{
+    const uint32_t name = (uint32_t)sl_table_id_from_name(cluster, table);
+    const struct sl_group_id id = {name + (name == 0), 0, 0};
+    return id;
+}
+
 static inline bool sl_group_ids_equal(const struct sl_group_id *a, const struct sl_group_id *b)
 {
     return a->name == b->name && a->v4 == b->v4 && a->v6 == b->v6;

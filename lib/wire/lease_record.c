@@ -4,8 +4,10 @@
 #define NEEDS_VOTE 0x02 /* ASK flags */
 #define STOPPING   0x04
 #define RESTARTING 0x08
+#define EMPTY_LIST 0x10
 #define HAS_ROLES  0x10 /* GRANT flag: a role count and the roles precede the holders */
 #define HAS_COPIES 0x40
+#define SETS_MAX   ((1ull << 48) - 1)
 
 static_assert(SL_GROUPS_MAX <= 8 * sizeof(struct sl_group_bits), "a bit for each group");
 static_assert(sizeof(struct sl_group_id) == SL_GROUP_ID_BYTES, "callers size records by it");
@@ -61,6 +63,9 @@ bool sl_ask_record_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
     out->voters_hash = sl_be64_load(at + 28);
     memcpy(&out->wanted, at + 36, sizeof(out->wanted));
     out->term = sl_be64_load(at + 48);
+    out->list_number = sl_be16_load(at + 56);
+    out->active_count = at[58];
+    out->has_empty_list = (at[1] & EMPTY_LIST) != 0;
     return out->lease_duration_ms >= SL_FAILOVER_LEASE_NS_MIN / SL_MILLISECOND_NS &&
            out->lease_duration_ms <= SL_FAILOVER_LEASE_NS_MAX / SL_MILLISECOND_NS &&
            read_ids(at + SL_ASK_BYTES, bytes - SL_ASK_BYTES, &out->groups);
@@ -76,9 +81,11 @@ uint32_t sl_ask_record_write(uint8_t *out, const struct sl_ask *ask)
     sl_be64_store(out + 28, ask->voters_hash);
     memcpy(out + 36, &ask->wanted, sizeof(ask->wanted));
     sl_be64_store(out + 48, ask->term);
-    sl_be32_store(out + 56, 0);
+    sl_be16_store(out + 56, ask->list_number);
+    out[58] = ask->active_count;
+    out[59] = 0;
     return write_head(out, SL_RECORD_ASK,
-                      (ask->needs_vote ? NEEDS_VOTE : 0) |
+                      (ask->needs_vote ? NEEDS_VOTE : 0) | (ask->has_empty_list ? EMPTY_LIST : 0) |
                           (ask->intent != SL_INTENT_STAY ? STOPPING : 0) |
                           (ask->intent == SL_INTENT_RESTART ? RESTARTING : 0),
                       SL_ASK_BYTES + write_ids(out + SL_ASK_BYTES, &ask->groups));
@@ -96,9 +103,10 @@ static uint32_t read_copies(const uint8_t *at, uint32_t bytes, struct sl_grant *
     for (const uint8_t *from = at + SL_GRANT_BYTES + 1; from < at + end;
          from += SL_COPY_REPORT_BYTES)
         out->copies[out->copy_count++] =
-            (struct sl_copy_report){sl_be64_load(from),
+            (struct sl_copy_report){from[0],
+                                    from[1],
                                     {sl_be64_load(from + 8), sl_be32_load(from + 16)},
-                                    sl_be64_load(from + 20)};
+                                    sl_be64_load(from) & SETS_MAX};
     return end;
 }
 
@@ -110,10 +118,11 @@ static uint32_t write_copies(uint8_t *out, const struct sl_grant *grant)
     for (uint32_t i = 0; i < grant->copy_count; i++) {
         const struct sl_copy_report *copy = &grant->copies[i];
         uint8_t *to = out + 1 + i * SL_COPY_REPORT_BYTES;
-        sl_be64_store(to, copy->table_id);
+        sl_be64_store(to, copy->sets < SETS_MAX ? copy->sets : SETS_MAX);
+        to[0] = copy->index;
+        to[1] = copy->relation;
         sl_be64_store(to + 8, copy->position.version);
         sl_be32_store(to + 16, copy->position.run);
-        sl_be64_store(to + 20, copy->sets);
     }
     return 1u + grant->copy_count * SL_COPY_REPORT_BYTES;
 }
@@ -134,7 +143,8 @@ bool sl_grant_record_read(const uint8_t *at, uint32_t bytes, struct sl_grant *ou
         return false;
     for (uint32_t i = 0; i < out->role_count; i++) {
         const uint32_t role = at[roles_at + 1 + i];
-        out->standings[i] = (struct sl_standing){role & 0xf, role >> 4 & 7, role >> 7 & 1};
+        out->standings[i] =
+            (struct sl_standing){role & 7, role >> 4 & 7, role >> 7 & 1, role >> 3 & 1};
     }
     out->flags =
         at[1] & (SL_GRANT_NO_VOTE | SL_GRANT_SAME_LIST | SL_GRANT_AWAY | SL_GRANT_COPIES_WITHHELD);
@@ -166,7 +176,8 @@ uint32_t sl_grant_record_write(uint8_t *out, const struct sl_grant *grant)
         out[bytes++] = grant->role_count;
         for (const struct sl_standing *s = grant->standings;
              s < grant->standings + grant->role_count; s++)
-            out[bytes++] = (uint8_t)(s->role | s->fitness << 4 | s->is_unconfirmed << 7);
+            out[bytes++] =
+                (uint8_t)(s->role | s->is_successor << 3 | s->fitness << 4 | s->has_caveat << 7);
     }
     for (uint32_t i = 0; i < grant->holder_count; i++, bytes += SL_HOLDER_BYTES) {
         const struct sl_holder *holder = &grant->holders[i];

@@ -23,7 +23,7 @@ __BEGIN_DECLS
  */
 #define SL_ASK_BYTES         60
 #define SL_GRANT_BYTES       38 /* without copies, roles, and holders */
-#define SL_COPY_REPORT_BYTES 28
+#define SL_COPY_REPORT_BYTES 20
 #define SL_HOLDER_BYTES      22
 #define SL_HOLDERS_MAX       16
 #define SL_GRANT_BYTES_FOR(tables)                                              \
@@ -69,12 +69,21 @@ struct sl_ask {
     uint64_t voters_hash;
     struct sl_group_bits wanted;
     struct sl_group_ids groups; /* sent only when the voter requests them */
-    bool needs_vote; /* without this voter, too few would vote for the sender in some group */
+    bool needs_vote; /* without this voter, the sender would lose a group that it requests */
     uint64_t term;   /* the highest that the sender has proposed or learned of */
     enum sl_intent intent;
+    uint16_t list_number; /* it changes with the sender's list of group IDs */
+    uint8_t
+        active_count; /* the sender takes part in the groups of this many IDs, which come first */
+    bool has_empty_list;
 };
 
-#define SL_GRANT_SEND_GROUPS     0x02 /* the voter needs this instance's group IDs */
+static inline bool sl_ask_has_list(const struct sl_ask *ask)
+{
+    return ask->groups.count > 0 || ask->has_empty_list;
+}
+
+#define SL_GRANT_SEND_GROUPS     0x02 /* the voter needs the current list of group IDs */
 #define SL_GRANT_OTHER_LIST      0x04 /* the voter rejects the requester's voter list */
 #define SL_GRANT_SAME_LIST       0x08 /* the sender is configured with the same voter list */
 #define SL_GRANT_AWAY            0x20 /* the sender cannot vote yet, or is about to stop */
@@ -105,11 +114,23 @@ enum sl_fitness {
 
 /* What the sender of a GRANT reports about itself for one group. */
 struct sl_standing {
-    uint8_t role : 4;    /* enum sl_role */
-    uint8_t fitness : 3; /* enum sl_fitness */
-    uint8_t is_unconfirmed
-        : 1; /* it has the lease, but its host has not confirmed that it serves */
+    uint8_t role : 3;         /* enum sl_role */
+    uint8_t fitness : 3;      /* enum sl_fitness */
+    uint8_t has_caveat : 1;   /* its meaning depends on the role; see the functions below */
+    uint8_t is_successor : 1; /* the requester may rely on the sender when it retires */
 };
+
+/* Return true if the sender has the lease, but its host has not confirmed that it serves. */
+static inline bool sl_standing_is_unconfirmed(struct sl_standing standing)
+{
+    return standing.role >= SL_ROLE_SERVES && standing.has_caveat;
+}
+
+/* Return true if the sender is a standby that would have no majority without the requester. */
+static inline bool sl_standing_needs_vote(struct sl_standing standing)
+{
+    return standing.role == SL_ROLE_STANDBY && standing.has_caveat;
+}
 
 struct sl_holder {
     /* Member that holds the votes, or 0 if they are withheld or several holders were merged. */
@@ -121,9 +142,18 @@ struct sl_holder {
 /* The version of a position that is about to change, or is withheld. */
 #define SL_POSITION_PENDING UINT64_MAX
 
+/* How the copy of a GRANT's sender relates to the requester. */
+enum sl_copy_relation {
+    SL_RELATION_NO_TABLE, /* such a report is omitted */
+    SL_RELATION_SHARED,
+    SL_RELATION_UNLISTED,       /* the sender does not list the requester, and tells it no more */
+    SL_RELATION_UNLISTED_WHOLE, /* but it has a whole copy with keys, and could win a vote */
+};
+
 /* What the sender of a GRANT reports about its copy of one table. */
 struct sl_copy_report {
-    uint64_t table_id;
+    uint8_t index;    /* of the table's ID in the requester's list */
+    uint8_t relation; /* enum sl_copy_relation */
     struct sl_dot position;
     uint64_t sets; /* that it has made since it last knew that the requester was no owner */
 };

@@ -21,6 +21,7 @@
 
 static struct sl_child *children[CHILDREN_MAX];
 static uint8_t child_count;
+static const struct sl_mailbox *extra_input;
 static int exits_fd;  /* signalfd for SIGCHLD */
 static int daemon_fd; /* pidfd of the daemon, or -1 */
 
@@ -35,8 +36,18 @@ int sl_children_add(struct sl_child *child)
                                               : sl_mailbox_open(&child->input, child->input_bytes);
 }
 
+int sl_children_add_input(struct sl_mailbox *input, size_t bytes)
+{
+    SL_ASSERT(extra_input == NULL);
+    extra_input = input;
+    return sl_mailbox_open(input, bytes);
+}
+
 void sl_children_detach(void)
 {
+    if (extra_input != NULL)
+        sl_mailbox_close_end(&extra_input->writer);
+    extra_input = NULL;
     while (child_count > 0) {
         const struct sl_child *child = children[--child_count];
         sl_mailbox_close_end(&child->status.writer);
@@ -57,7 +68,9 @@ static int *append_fds(int *fds, struct sl_mailbox_end end)
  */
 static void close_unused_fds(const struct sl_child *self, int socket)
 {
-    int keep[1 + 6 * CHILDREN_MAX] = {socket}, *end = keep + 1;
+    int keep[3 + 6 * CHILDREN_MAX] = {socket}, *end = keep + 1;
+    if (extra_input != NULL && (self == NULL || self->is_loader))
+        end = append_fds(end, extra_input->writer);
     for (uint8_t i = 0; i < child_count; i++) {
         if (self == NULL || self == children[i])
             end =

@@ -45,6 +45,12 @@ struct sl_child {
 /* Define a child and create its mailboxes, before sl_broker_start(). Return 0 or -errno. */
 int sl_children_add(struct sl_child *child);
 
+/*
+ * Create the loader's mailbox to a process that the daemon forks itself, before sl_broker_start().
+ * The daemon keeps only the reader's end. There can be one. Return 0 or -errno.
+ */
+int sl_children_add_input(struct sl_mailbox *input, size_t bytes);
+
 /* ---- For broker.c ---- */
 
 /* In the daemon, close all ends of the mailboxes, except those for reading each child's status. */

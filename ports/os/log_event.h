@@ -129,6 +129,7 @@ __BEGIN_DECLS
     X(ALARM_NO_OWNER, 255, "alarm-no-owner")                                           \
     X(ALARM_DUPLICATE_VIP, 256, "alarm-duplicate-vip")                                 \
     X(ALARM_VIP_UNANSWERED, 265, "alarm-vip-unanswered")                               \
+    X(ALARM_RETIREMENT_WAITING, 330, "alarm-retirement-waiting")                       \
     X(ALARM_FAILOVER_MISMATCH, 257, "alarm-failover-mismatch")                         \
     X(ALARM_TABLE_BEHIND, 258, "alarm-table-behind")                                   \
     X(ALARM_TABLE_KEYS_LOST, 259, "alarm-table-keys-lost")                             \

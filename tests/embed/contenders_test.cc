@@ -151,7 +151,7 @@ TEST_F(VipContention, GrantFromUnconfiguredMemberIsIgnored)
     Form();
     const sl_lease *lease = d.node->engine->lease;
     const sl_grant grant = {
-        lease->instance_id, lease->number, 1, 0, 0, {}, {}, 1, {{15, 0, 0}}, 0, {}, 0};
+        lease->instance_id, lease->number, 1, 0, 0, {}, {}, 1, {{7, 0, 0, 0}}, 0, {}, 0};
     uint8_t record[SL_GRANT_BYTES_MAX];
     InjectRecord(d, f, record, sl_grant_record_write(record, &grant));
     EXPECT_EQ(Run(500), 0u);

@@ -2,7 +2,6 @@
 /* A drain never leaves a group without an owner. */
 #include <starling/state.h>
 
-#include "lib/failover/lease/aliases.h"
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/owner_fixture.h"
 
@@ -309,9 +308,8 @@ TEST_F(Drain, OwnerKeepsVipIfStandbyLacksOneOfItsAddresses)
 
 TEST_F(Drain, OwnerKeepsVipIfStandbyLacksItsSecondAddress)
 {
-    const uint8_t second[4] = {0, 0, 0, 2};
     Start();
-    ASSERT_EQ(sl_ownership_add_alias(d.node->engine, 0, second, nullptr), 0);
+    d.AddAlias(Group("x", 2));
     Run(6000);
     ASSERT_TRUE(d.Serves());
     EXPECT_EQ(Complete(d), -EBUSY);

@@ -27,6 +27,7 @@ class Endurance : public LanCluster
                  {},
                  "",
                  0,
+                 0,
                  0};
         failover = {sizeof(failover), 0,      {1, 3, {"n1", "n2", "n3"}}, &group, 1, &network,
                     nullptr,          nullptr};

@@ -123,8 +123,20 @@ class RecordInjection : public VipLease
 
     Bytes VoteRequestRecord(uint64_t instance, uint32_t groups, bool overlap = false) const
     {
-        sl_ask ask = {IdOf("a"), instance,     1,     1, 4000,          engine->lease->voters_hash,
-                      {},        {groups, {}}, false, 0, SL_INTENT_STAY};
+        sl_ask ask = {IdOf("a"),
+                      instance,
+                      1,
+                      1,
+                      4000,
+                      engine->lease->voters_hash,
+                      {},
+                      {groups, {}},
+                      false,
+                      0,
+                      SL_INTENT_STAY,
+                      0,
+                      (uint8_t)groups,
+                      false};
         for (uint32_t i = 0; i < groups; i++)
             ask.groups.all[i] = {(uint32_t)instance * 100 + i, overlap ? 1000 : 1000 + i, 0};
         Bytes record(SL_FRAME_BYTES);

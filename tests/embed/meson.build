@@ -10,6 +10,7 @@ embed_sources = files('burst_test.cc', 'calls_test.cc', 'clock_test.cc', 'counte
     'crash_notice_test.cc',
     'shares_test.cc',
     'recurring_fault_test.cc',
+    'regroup_test.cc',
     'action_replay_test.cc',
     'stale_policy_test.cc',
     'mass_expiry_test.cc',

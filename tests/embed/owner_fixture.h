@@ -34,8 +34,19 @@ inline sl_failover_voters List(uint32_t version, const std::string &letters)
 /* `v4` and `v6` are the last bytes of the group's addresses, or 0 for no address. */
 inline sl_group_config Group(const std::string &name, uint8_t v4 = 0, uint8_t v6 = 0)
 {
-    sl_group_config group = {
-        sizeof(group), "", SL_QUORUM_REQUIRED, 0, 0, 2, {{"d", 200}, {"e", 100}}, {}, {}, "", 0, 0};
+    sl_group_config group = {sizeof(group),
+                             "",
+                             SL_QUORUM_REQUIRED,
+                             0,
+                             0,
+                             2,
+                             {{"d", 200}, {"e", 100}},
+                             {},
+                             {},
+                             "",
+                             0,
+                             0,
+                             0};
     name.copy(group.name, SL_NAME_BYTES_MAX);
     group.address4[3] = v4;
     group.address6[15] = v6;
@@ -66,6 +77,17 @@ struct Member : Host {
         Host::Start(seeds);
         if (!neighbors.empty())
             sl_ownership_set_prober(node->engine, 0, {this, SendProbe, CollectAnswer});
+    }
+
+    /* Give the only group the addresses of another as well. */
+    void AddAlias(const sl_group_config &other)
+    {
+        const auto change = std::make_unique<sl_group_change>();
+        change->count = change->extras[0].alias_count = 1;
+        change->groups[0] = group;
+        memcpy(change->extras[0].aliases[0].address4, other.address4, sizeof(other.address4));
+        memcpy(change->extras[0].aliases[0].address6, other.address6, sizeof(other.address6));
+        ASSERT_EQ(sl_ownership_set_groups(node->engine, network.now_ns, change.get()), 0);
     }
 
     /* Like the real prober, ping only if some host has recently claimed the address. */
@@ -258,7 +280,10 @@ class VipLease : public testing::Test
                       {1, {Id(group)}},
                       false,
                       0,
-                      SL_INTENT_STAY};
+                      SL_INTENT_STAY,
+                      0,
+                      1,
+                      false};
         uint8_t record[SL_FRAME_BYTES];
         for (const char *voter : {"a", "b", "c"})
             ask.voters_hash += sl_node_member_id(a.node, voter);

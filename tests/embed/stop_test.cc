@@ -186,7 +186,7 @@ TEST_F(Stop, PairThatRestartsTogetherKeepsBothTables)
     Reboot(first);
     Until([&] { return HasLeft(second); });
     EXPECT_EQ(Status(first).keys, 10u);
-    EXPECT_EQ(first.node->engine->tables->all[1].contents.key_count, 1u);
+    EXPECT_EQ(sl_ownership_table(first.node->engine, 1)->contents->key_count, 1u);
 }
 
 TEST_F(Stop, WritesOfSuccessorAreNotReportedAsUnconfirmed)

@@ -74,7 +74,7 @@ class Table : public VipLease
 
     static sl_table &Internals(const Member &member)
     {
-        return member.node->engine->tables->all[0];
+        return const_cast<sl_table &>(*sl_ownership_table(member.node->engine, 0));
     }
 
     static uint64_t Sweeps(const Member &member)
@@ -142,7 +142,9 @@ class Table : public VipLease
     void DropTableFrames()
     {
         network.filter = [](const sl_endpoint &, const std::vector<uint8_t> &frame) {
-            return frame[SL_HEADER_TYPE_AT] != SL_FRAME_LOG;
+            return frame[SL_HEADER_TYPE_AT] != SL_FRAME_LOG ||
+                   (frame[SL_HEADER_BYTES] != SL_RECORD_TABLE_DATA &&
+                    frame[SL_HEADER_BYTES] != SL_RECORD_TABLE_REPORT);
         };
     }
 
@@ -175,7 +177,7 @@ class Table : public VipLease
             return IsVerified(owner) && IsVerified(standby) && sl_group_term(owner.node, 0) != 0 &&
                    Status(standby).version == Status(owner).version;
         }));
-        EXPECT_EQ(Internals(standby).contents.digest, Internals(owner).contents.digest);
+        EXPECT_EQ(Internals(standby).contents->digest, Internals(owner).contents->digest);
         EXPECT_EQ(standby.node->engine->stats.table_audit_failures, 0u);
     }
 

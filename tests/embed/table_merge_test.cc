@@ -198,7 +198,10 @@ TEST_F(Table, KeysThatFullStandbyHasEvictedAreMergedAfterItsTakeover)
     Fill(e, 0, 400);
     Converge(e, d);
     MoveTo(d);
+    Isolate(e); /* or the owner would reject what it has no space for */
+    Run(3000);
     Fill(d, 400, 1000);
+    Heal();
     ASSERT_TRUE(network.Until([&] { return Sweeps(e) == 1 && Internals(e).receiver.resume_ns; }));
     Isolate(d);
     ASSERT_TRUE(network.Until([&] { return e.Serves(); }));

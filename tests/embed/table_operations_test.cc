@@ -432,9 +432,10 @@ TEST_F(Table, LeaveReportsChangesThatNoStandbyHas)
 
 TEST_F(Table, FullStandbyRaisesAlarmOnBothNodesUntilQuotaIsRaised)
 {
-    e.group.table_max_keys = 100;
     Form();
     Fill(d, 0, 1000);
+    e.group.table_max_keys = 100;
+    Reboot(e);
     for (Member *member : {&d, &e})
         EXPECT_TRUE(AwaitAlarm(*member, "table-behind", "on 'e' has no space"));
     EXPECT_EQ(sl_group_move(d.node, network.now_ns, 0, "e"), -ENODATA);

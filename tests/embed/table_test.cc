@@ -218,7 +218,7 @@ TEST_F(Table, AuditHealsDamagedCopy)
     Form();
     Fill(d, 0, 100);
     Sync(d);
-    sl_contents *contents = &Internals(e).contents;
+    sl_contents *contents = Internals(e).contents;
     ASSERT_NE(sl_contents_erase(contents, sl_contents_key_id(contents, "k7", 2)), nullptr);
     Fill(d, 0, 1, "2");
     EXPECT_TRUE(network.Until([&] { return Get(e, "k7") == "1"; }));

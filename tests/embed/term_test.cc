@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "lib/failover/lease/aliases.h"
 #include "lib/host/owner_tag.h"
 #include "lib/host/tags.h"
 #include "tests/embed/mirror.h"
@@ -183,16 +182,16 @@ TEST_F(VipTerm, LyingVoterThatIsNotNeededHasNoEffect)
 
 TEST_F(VipTerm, IsNotRaisedByMemberThatIsNoCandidate)
 {
-    const uint8_t second[4] = {0, 0, 0, 2};
     const auto start = [&](Member &member) {
         member.Start(&member == &a ? std::vector<Host *>{} : std::vector<Host *>{&a});
-        ASSERT_EQ(sl_ownership_add_alias(member.node->engine, 0, second, nullptr), 0);
+        member.AddAlias(Group("x", 2));
     };
     for (Member *voter : {&a, &b, &c})
         start(*voter);
     Run(4100);
     const uint64_t forged = sl_engine_wall_us(a.node->engine) + HOUR_US;
-    sl_ask ask = {0, 0, 1, 1, 300, 0, {{0xff}}, {1, {}}, false, forged, SL_INTENT_STAY};
+    sl_ask ask = {0, 0, 1,    1, 300, 0, {{0xff}}, {1, {}}, false, forged, SL_INTENT_STAY,
+                  0, 1, false};
     /* Each new instance frees the entry of the previous one, once its vote has expired. */
     for (const sl_group_config &group : {Group("x"), Group("x", 2), Group("y"), Group("z", 1)}) {
         ask.instance_id++;

@@ -4,7 +4,6 @@
 
 #include "tests/embed/owner_fixture.h"
 
-#include "lib/failover/lease/aliases.h"
 #include "lib/gossip/member/retention.h"
 
 namespace owner_test
@@ -47,7 +46,9 @@ TEST_F(VipLease, FullVoterIgnoresNewRequestersUntilVotesExpire)
     Start();
     /* Returns how many fake members, each with distinct groups, get a reply. */
     auto fill = [&](uint32_t groups) {
-        sl_ask ask = {0, 1, 1, 2, 300, 0, {}, {groups, {}}, false, 0, SL_INTENT_STAY};
+        sl_ask ask = {
+            0,    1, 1, 2, 300, 0, {}, {groups, {}}, false, 0, SL_INTENT_STAY, 0, (uint8_t)groups,
+            false};
         sl_grant grant;
         uint64_t id = 0;
         do {
@@ -120,7 +121,7 @@ TEST_F(VipLease, NonCandidateCannotGetFurtherAddressesOfGroup)
     d.options.failover = e.options.failover = nullptr;
     Start();
     const sl_group_config second = Group("x", 2, 2);
-    ASSERT_EQ(sl_ownership_add_alias(a.node->engine, 0, second.address4, second.address6), 0);
+    a.AddAlias(second);
     Run(4100);
     EXPECT_FALSE(InjectVoteRequest(b, 1, 1, true, Group("x", 2)));
     EXPECT_FALSE(InjectVoteRequest(b, 2, 1, true, Group("y", 0, 2)));
@@ -261,7 +262,10 @@ class UnvalidatedRequester : public VipLease
                       {},
                       false,
                       0,
-                      SL_INTENT_STAY};
+                      SL_INTENT_STAY,
+                      0,
+                      2,
+                      false};
         uint8_t record[SL_FRAME_BYTES];
         if (with_groups)
             ask.groups = {2, {Id(Group("x")), Id(Group("y"))}};
@@ -374,11 +378,19 @@ TEST_P(VipLeaseAdversary, IgnoresVoteFromNonVoterAndHandoverRequestFromNonCandid
     EXPECT_TRUE(d.Serves());
 }
 
-TEST_P(VipLeaseAdversary, VoterThatIsNoCandidateCannotMoveGroup)
+TEST_P(VipLeaseAdversary, MemberThatIsNeitherVoterNorCandidateCannotMoveGroup)
 {
-    InjectHandover(e, a, SL_HANDOVER_INVITE, false);
+    Member f(network, 'f');
+    if (GetParam())
+        f.credentials.ApplyTo(f.options);
+    f.options.keys = KEYS;
+    f.Start({&a});
+    Run(2000);
+    InjectHandover(e, f, SL_HANDOVER_INVITE, false);
     EXPECT_FALSE(network.Until([&] { return e.Serves(); }, 500));
-    EXPECT_EQ(sl_group_move(a.node, network.now_ns, 0, "e"), -EPERM);
+    EXPECT_EQ(sl_group_move(f.node, network.now_ns, 0, "e"), -EPERM);
+    EXPECT_EQ(sl_group_move(a.node, network.now_ns, 0, "e"), 0);
+    EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 500));
 }
 
 TEST_P(VipLeaseAdversary, VoterThatClaimsToServeNeitherStopsOwnerNorBlocksFailover)
@@ -386,7 +398,7 @@ TEST_P(VipLeaseAdversary, VoterThatClaimsToServeNeitherStopsOwnerNorBlocksFailov
     const auto claim_to_serve = [&](Member &to) {
         const sl_lease *lease = to.node->engine->lease;
         const sl_grant grant = {
-            lease->instance_id, lease->number, 1, 0, 0, {}, {}, 1, {{15, 0, 0}}, 0, {}, 0};
+            lease->instance_id, lease->number, 1, 0, 0, {}, {}, 1, {{7, 0, 0, 0}}, 0, {}, 0};
         uint8_t record[SL_FRAME_BYTES];
         InjectRecord(to, c, record, sl_grant_record_write(record, &grant));
     };
@@ -458,10 +470,10 @@ TEST_F(ConfiguredName, AcceptsNewKeyAfterOperatorRemovesIt)
 TEST(VipLeaseRecords, VoteRequestMatchesWireFormat)
 {
     const std::vector<uint8_t> expected = {
-        139, 0, 0, 72, 0, 0, 0, 0, 0, 0, 0, 9, 0, 0,    0, 0, 0, 0, 0, 1, 0, 0, 0, 2,
-        0,   3, 1, 44, 0, 0, 0, 0, 0, 0, 0, 4, 0, 0x40, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
-        0,   0, 0, 0,  0, 0, 0, 8, 0, 0, 0, 0, 0, 0,    0, 5, 0, 0, 0, 6, 0, 0, 0, 7};
-    sl_ask ask = {9, 1, 2, 3, 300, 4, {}, {1, {{5, 6, 7}}}, false, 8, SL_INTENT_STAY};
+        139, 0, 0, 72, 0, 0, 0, 0, 0, 0,  0, 9, 0, 0,    0, 0, 0, 0, 0, 1, 0, 0, 0, 2,
+        0,   3, 1, 44, 0, 0, 0, 0, 0, 0,  0, 4, 0, 0x40, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
+        0,   0, 0, 0,  0, 0, 0, 8, 0, 10, 1, 0, 0, 0,    0, 5, 0, 0, 0, 6, 0, 0, 0, 7};
+    sl_ask ask = {9, 1, 2, 3, 300, 4, {}, {1, {{5, 6, 7}}}, false, 8, SL_INTENT_STAY, 10, 1, false};
     std::vector<uint8_t> bytes(expected.size());
     sl_group_bits_add(&ask.wanted, 9);
     EXPECT_EQ(sl_ask_record_write(bytes.data(), &ask), expected.size());

@@ -275,7 +275,7 @@ static void deliver(struct sl_source *source, short ready)
         command.done(command.context, command.token, 0);
 }
 
-static int reload(void *context, sl_node_reloaded_fn done, void *done_context)
+static int reload(void *context, bool, sl_node_reloaded_fn done, void *done_context)
 {
     static const struct sl_node_reloaded reloaded = {.applied = "node.tags", .waiting = "port.mtu"};
     (void)context;

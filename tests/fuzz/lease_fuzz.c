@@ -4,8 +4,8 @@
  * path), commands, writes, and clock advances.
  */
 #include "lib/failover/lease/address_probe.h"
-#include "lib/failover/lease/aliases.h"
 #include "lib/failover/tables/table_state.h"
+#include "lib/host/group_change.h"
 #include "lib/host/ownership.h"
 #include "lib/host/service.h"
 #include "lib/wire/lease_record.h"
@@ -117,6 +117,8 @@ static uint32_t write_ask(struct run *r, uint8_t *record)
     ask.lease_duration_ms = (uint16_t)(LEASE_DURATION_NS / SL_MILLISECOND_NS << how / 8 % 4);
     ask.wanted.bytes[0] = (uint8_t)consume(1);
     ask.term += how & 32 ? 1ull << ask.number % 64 : 0;
+    ask.list_number = how & 4;
+    ask.active_count = (uint8_t)(ask.number % 5);
     consume_group_ids(d, &ask.groups);
     return sl_ask_record_write(record, &ask);
 }
@@ -135,7 +137,8 @@ static uint32_t write_grant(struct run *r, uint8_t *record)
     grant.prior_term = (1ull << grant.granted.bytes[0] % 64) - 1;
     for (uint32_t i = 0; i < grant.role_count; i++) {
         const uint32_t bits = (uint32_t)consume(1);
-        grant.standings[i] = (struct sl_standing){bits & 7, bits >> 4 & 7, bits >> 7 & 1};
+        grant.standings[i] =
+            (struct sl_standing){bits & 7, bits >> 4 & 7, bits >> 7 & 1, bits >> 3 & 1};
     }
     for (uint32_t i = 0; i < grant.holder_count; i++) {
         const uint64_t member = consume(1) % (MEMBERS + 1);
@@ -143,10 +146,10 @@ static uint32_t write_grant(struct run *r, uint8_t *record)
         grant.holders[i].left_ms = (uint16_t)consume(1);
         grant.holders[i].groups.bytes[0] = (uint8_t)consume(1);
     }
-    const struct sl_table *table = sl_engine_table(d->engine, 0);
+    const struct sl_table *table = sl_ownership_table(d->engine, 0);
     if (how & 64)
-        grant.copies[grant.copy_count++] =
-            (struct sl_copy_report){table->contents.id, consume_dot(d->engine, table), consume(1)};
+        grant.copies[grant.copy_count++] = (struct sl_copy_report){
+            how % 2, (uint8_t)(1 + how / 2 % 3), consume_dot(d->engine, table), consume(1)};
     return sl_grant_record_write(record, &grant);
 }
 
@@ -180,7 +183,7 @@ static void receive_record(struct run *r, uint64_t how)
 /* Write a key, or receive a record from another candidate of the table, perhaps a damaged one. */
 static void use_table(struct driver *d, uint64_t how)
 {
-    const struct sl_table *table = sl_engine_table(d->engine, 0);
+    const struct sl_table *table = sl_ownership_table(d->engine, 0);
     const uint32_t candidate = how & 4 ? 1 : 2;
     uint8_t record[SL_FRAME_BYTES] = {0};
     if (how % 4 == 0) {
@@ -229,6 +232,14 @@ static void command(struct run *r, uint64_t which)
         (void)sl_engine_leave(d->engine, d->now_ns);
 }
 
+static void add_alias(const struct driver *d)
+{
+    static struct sl_group_change change = {.count = SL_COUNT_OF(groups),
+                                            .extras[0] = {1, {{.address4 = {192, 0, 2, 101}}}}};
+    memcpy(change.groups, groups, sizeof(groups));
+    SL_ASSERT(sl_ownership_set_groups(d->engine, d->now_ns, &change) == 0);
+}
+
 /* Enable the features that depend on the host. */
 static void configure(struct run *r, uint64_t features)
 {
@@ -239,7 +250,7 @@ static void configure(struct run *r, uint64_t features)
     if (features & 2)
         sl_ownership_set_prober(engine, 1, prober);
     if (features & 4)
-        SL_ASSERT(sl_ownership_add_alias(engine, 0, (const uint8_t[]){192, 0, 2, 101}, NULL) == 0);
+        add_alias(&r->driver);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -270,7 +281,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         else
             use_table(d, how);
         step(d, NULL);
-        check_table(sl_engine_table(d->engine, 0));
+        check_table(sl_ownership_table(d->engine, 0));
     }
     free(d->memory);
     return 0;

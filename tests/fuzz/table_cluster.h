@@ -67,7 +67,7 @@ static uint32_t candidate_index(uint32_t number)
 
 static const struct sl_table *table_of(uint32_t number, uint32_t index)
 {
-    return sl_engine_table(run.nodes[number].engine, index);
+    return sl_ownership_table(run.nodes[number].engine, index);
 }
 
 /* ---- reading, as an application does ---- */
@@ -153,7 +153,7 @@ static uint64_t read_clock(void *context)
 static bool flush_writes(void *context, struct sl_engine *engine, uint64_t now_ns)
 {
     (void)context;
-    write_table_key(engine, now_ns, sl_engine_table(engine, 0));
+    write_table_key(engine, now_ns, sl_ownership_table(engine, 0));
     return sl_prng_below(&run.prng, 2) == 0;
 }
 

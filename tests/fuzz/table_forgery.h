@@ -51,7 +51,7 @@ static uint32_t write_report(const struct sl_engine *e, const struct sl_table *t
     const struct sl_sender *sender = &peer->sender;
     const bool is_new_request = how & 2 || sender->id == 0;
     struct sl_table_report report = {
-        .table_id = table->contents.id,
+        .table_id = table->contents->id,
         .flags = (uint8_t)consume(1),
         .run = SL_MAX(peer->report.run, 1u) + (how & 1),
         .time_ns = peer->report.time_ns + !(how & 4),
@@ -77,7 +77,7 @@ static char find_next_key(const struct sl_table *table, uint64_t id)
     uint64_t least = UINT64_MAX;
     char found = 0;
     for (char key = 0; key < KEY_SPACE; key++) {
-        const uint64_t key_id = sl_contents_key_id(&table->contents, &key, 1);
+        const uint64_t key_id = sl_contents_key_id(table->contents, &key, 1);
         if (key_id > id && key_id < least) {
             least = key_id;
             found = key;
@@ -98,7 +98,7 @@ static void append_op(const struct sl_engine *e, const struct sl_table *table,
         .type = (uint8_t)(SL_OP_SET +
                           (usual_type - SL_OP_SET + how % 16) % (SL_OP_TYPE_END - SL_OP_SET)),
         .position = {last->position.version + 1, 1},
-        .id = sl_contents_key_id(&table->contents, text, 1),
+        .id = sl_contents_key_id(table->contents, text, 1),
         .text = text,
         .key_bytes = 1,
         .value_bytes = how & 32 ? 200 : 1,
@@ -107,7 +107,7 @@ static void append_op(const struct sl_engine *e, const struct sl_table *table,
     };
     op.dot = how & 128 ? consume_dot(e, table) : last->position;
     if (op.type == SL_OP_AUDIT)
-        op.digest = table->contents.digest + (how & 32);
+        op.digest = table->contents->digest + (how & 32);
     else if (op.type == SL_OP_BOUND && how & 32)
         op.id = UINT64_MAX;
     (void)sl_table_op_write(writer, &op);
@@ -155,7 +155,7 @@ static inline uint32_t write_runs(const struct sl_table *table, uint8_t *record)
 static void write_table_key(struct sl_engine *e, uint64_t now_ns, const struct sl_table *table)
 {
     const uint64_t how = consume(1);
-    struct sl_kv_write write = {.table_id = table->contents.id,
+    struct sl_kv_write write = {.table_id = table->contents->id,
                                 .term = table->term,
                                 .is_delete = how & 1,
                                 .ttl_ns = how & 2 ? how * SL_MILLISECOND_NS : 0,
@@ -184,7 +184,7 @@ static void check_table_record(const uint8_t *record, uint32_t bytes)
 /* Recompute what the table maintains incrementally. */
 static void check_table(const struct sl_table *table)
 {
-    const struct sl_contents *contents = &table->contents;
+    const struct sl_contents *contents = table->contents;
     uint64_t digest = 0, bytes = 0, count = 0, expiring_count = 0;
     for (uint64_t after_id = 0; after_id != UINT64_MAX;) {
         const struct sl_table_entry *entry;

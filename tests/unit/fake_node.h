@@ -159,7 +159,7 @@ class FakeNode
         };
         node_.captured = [](void *c, struct sl_capture *) { return self(c)->next_packet(); };
         node_.capture_end = [](void *, struct sl_capture *) {};
-        node_.reload = [](void *c, sl_node_reloaded_fn done, void *context) {
+        node_.reload = [](void *c, bool, sl_node_reloaded_fn done, void *context) {
             if (self(c)->reload_status == 0)
                 done(context, &self(c)->reloaded);
             return self(c)->reload_status;

@@ -79,7 +79,7 @@ static void subscribe(struct sim_table *table, uint32_t candidate)
 {
     const struct sim_node *node = get_node(table, candidate);
     struct sim_subscription *reader = &table->readers[candidate];
-    const struct sl_watch_config config = {
+    struct sl_watch_config config = {
         .query.originator_id = sim_oracle_read_status(&table->oracle, candidate).id,
         .is_table = true,
         .role = get_workload(table)->joins_handovers ? SL_WATCH_PARTICIPANT : SL_WATCH_READER,
@@ -88,7 +88,7 @@ static void subscribe(struct sim_table *table, uint32_t candidate)
     *reader = (struct sim_subscription){
         .start_count = node->start_count,
         .subscriber =
-            sim_check_alloc(calloc(1, (size_t)sl_subscriber_bytes(node->engine, &config))),
+            sim_check_alloc(calloc(1, (size_t)sl_subscriber_choose_size(node->engine, &config))),
         .next_ns = node->world->now_ns + get_workload(table)->load_ns,
     };
     const bool is_open = sl_subscriber_open(reader->subscriber, node->engine, &config, NULL);

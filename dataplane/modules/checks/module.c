@@ -305,25 +305,6 @@ static void register_accessors(struct sl_node_access *access)
     SL_NODE_EXPOSE(access, checks, .get = get_check);
 }
 
-/*
- * Return true if the reload would remove a check that a failover group uses. Groups change only on
- * restart, so their checks must stay until then.
- */
-static bool removes_check_used_by_group(const struct sl_reload *reload)
-{
-    for (uint32_t i = 0; i < reload->options->failover.group_count; i++) {
-        if (sl_check_find_undefined(&reload->fresh->checks, &reload->options->groups[i].checks) !=
-            NULL)
-            return true;
-    }
-    return false;
-}
-
-static bool can_apply_checks(const struct sl_reload *reload)
-{
-    return source.fd >= 0 && !removes_check_used_by_group(reload);
-}
-
 static bool load_checks(struct sl_reload *reload)
 {
     return sl_check_validate_prerequisites(&reload->fresh->checks, reload->files.error,
@@ -333,7 +314,7 @@ static bool load_checks(struct sl_reload *reload)
 static void send_checks_to_runner(const struct sl_reload *reload)
 {
     const struct sl_check_options *fresh = &reload->fresh->checks;
-    if (can_apply_checks(reload) && !sl_mailbox_post(&runner.input, fresh, sizeof(*fresh)))
+    if (source.fd >= 0 && !sl_mailbox_post(&runner.input, fresh, sizeof(*fresh)))
         _exit(1); /* the broker starts the loader again */
 }
 
@@ -364,7 +345,7 @@ static void withhold_new_tags(const struct sl_reload *reload)
 {
     const struct sl_check_options *fresh = &reload->fresh->checks;
     struct sl_failed_tags withheld = {.count = 0};
-    if (!can_apply_checks(reload))
+    if (source.fd < 0)
         return;
     while (unproven.count > 0)
         sl_failed_tags_add(&withheld, unproven.checks[--unproven.count].tag);
@@ -383,7 +364,7 @@ static void reload_checks(struct sl_reload *reload)
     struct sl_check_options *checks = &reload->options->checks;
     const bool has_changed =
         memcmp(checks->all, reload->fresh->checks.all, sizeof(checks->all)) != 0;
-    if (has_changed && can_apply_checks(reload)) {
+    if (has_changed && source.fd >= 0) {
         sl_reload_append_option(reload->result.applied, "check", "*");
         memcpy(checks, &reload->fresh->checks, sizeof(*checks));
         was_reloaded = true;

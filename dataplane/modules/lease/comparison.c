@@ -2,8 +2,8 @@
 /*
  * Detection of mismatched failover settings. Each node publishes hashes of its settings in the
  * key-value store, under starling/owners/0 and up. A value is a page of rows of big-endian 32-bit
- * cells: one row for [failover], then one per group. The last page is never full. A mismatch raises
- * an alarm but does not affect leases.
+ * cells: one row for [failover], then one per group or vacancy. The last page is never full. A
+ * mismatch raises an alarm but does not affect leases.
  */
 #include "dataplane/modules/lease/comparison.h"
 
@@ -67,10 +67,14 @@ static void hash_local_settings(struct comparison *c)
     for (uint32_t i = 0; i < o->failover.group_count; i++) {
         const struct sl_group_config *g = &o->leases[i];
         uint32_t *row = c->own.rows[1 + i];
+        if (sl_group_is_vacant(g))
+            continue;
         row[0] = hash_setting(c, g->name, strlen(g->name), 0);
         for (const struct sl_group_candidate *one = g->candidates;
              one < g->candidates + g->candidate_count; one++)
-            row[1] ^= hash_setting(c, one->name, strlen(one->name), one->priority);
+            row[1] ^=
+                hash_setting(c, one->name, strlen(one->name),
+                             g->retiring >> (one - g->candidates) & 1 ? UINT64_MAX : one->priority);
         row[2] = htobe32(g->quorum);
         row[3] = htobe32((uint32_t)(g->preempt_delay_ns / SL_MILLISECOND_NS));
         row[6] = g->table[0] != '\0' ? hash_setting(c, g->table, strlen(g->table), 0) : 0;
@@ -192,8 +196,7 @@ static void compare_with_member(struct comparison *c, const char *name)
     if (alarm.text[0] != '\0' && c->differing++ < NODES_MAX)
         sl_alarms_raise(
             c->mgr->alarms, SL_ALARM_FAILOVER_MISMATCH, name, ALARM_TTL_NS,
-            "use the same settings on every node, then run `starling reload` if you changed the "
-            "voters, or restart the node if you changed a group; see starlingd(8)",
+            "use the same settings on every node, then run `starling reload`; see starlingd(8)",
             "member '%s' differs from this node in %s", name, alarm.text);
 }
 

@@ -12,7 +12,6 @@
 #include "dataplane/config/option_value.h"
 #include "dataplane/config/options_check.h"
 #include "lib/base/macros.h"
-#include "lib/failover/lease/aliases.h"
 #include "lib/host/ownership.h"
 #include "lib/text/names.h"
 
@@ -152,6 +151,19 @@ static bool are_checks_equal(const void *one, const void *other)
     return memcmp(one, other, sizeof(struct sl_check_list)) == 0;
 }
 
+static int parse_retiring(const char *text, void *field, char *errbuf, size_t errbuf_size)
+{
+    struct sl_options_retiring *list = field;
+    return sl_option_parse_names(text, list->names, &list->count, SL_GROUP_CANDIDATES_MAX - 1,
+                                 errbuf, errbuf_size);
+}
+
+static bool are_retiring_equal(const void *one, const void *other)
+{
+    return memcmp(one, other, sizeof(struct sl_options_retiring)) == 0;
+}
+
+static const struct sl_option_list retiring = {parse_retiring, are_retiring_equal};
 static const struct sl_option_list checks = {parse_checks, are_checks_equal};
 static const struct sl_option_list candidates = {parse_candidates, are_candidates_equal};
 static const struct sl_option_list uplinks = {parse_uplinks, are_uplinks_equal};
@@ -182,6 +194,10 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
     SL_OPTION_OF_LIST("group", "candidates", candidates, leases[0], NULL, "node1, node2",
                       "Members that can own the group, highest priority first. Alternatively, "
                       "write each as NAME:PRIORITY, where the highest number wins."),
+    SL_OPTION_OF_LIST("group", "retiring", retiring, groups[0].retiring, "", NULL,
+                      "Running members that have been removed from candidates. Each hands over the "
+                      "group and its table before it drops out. Delete this option once "
+                      "`starling group` shows that nobody is retiring."),
     SL_OPTION("group", "require_quorum", CHOICE, leases[0].quorum, 0, 0, "yes|no", "yes", NULL,
               "Require a majority of the voters to approve the group's owner. This prevents split "
               "brain but leaves the group without an owner if there is no quorum. If disabled, "
@@ -335,11 +351,7 @@ bool sl_groups_are_equal(const struct sl_options *a, const struct sl_options *b)
 
 bool sl_vip_group_has_candidate(const struct sl_group_config *g, const char *name)
 {
-    for (uint32_t i = 0; i < g->candidate_count; i++) {
-        if (strcmp(g->candidates[i].name, name) == 0)
-            return true;
-    }
-    return false;
+    return sl_group_config_find(g, name) < g->candidate_count;
 }
 
 const uint8_t *sl_vip_group_address(const struct sl_options_group *g, bool is_v6, uint32_t index)
@@ -367,7 +379,7 @@ uint32_t sl_vip_group_alias_count(const struct sl_options_group *g)
 struct check {
     const struct sl_options *options;
     uint32_t group;
-    uint32_t alias_count; /* in the groups checked so far; see aliases.h */
+    uint32_t alias_count, table_count; /* in the groups checked so far */
     char *errbuf;
     size_t errbuf_size;
 };
@@ -450,16 +462,18 @@ static int check_vip_interface(const struct check *c, const char *interface)
 
 static_assert(SL_FAMILY_VIPS >= SL_GROUPS_MAX, "the limit on IDs must also limit the VIPs");
 
-/* One vote request must hold the IDs of all groups and their aliases. */
+/* One vote request must hold the IDs of all groups, aliases, and tables. */
 static int check_id_count(struct check *c, const struct sl_options_group *g)
 {
-    const char *key = sl_vip_group_address(g, false, 1) != NULL ? "address" : "address6";
+    const char *of_address = sl_vip_group_address(g, false, 1) != NULL ? "address" : "address6";
+    const char *key = sl_vip_group_alias_count(g) > 0 ? of_address : "table";
     c->alias_count += sl_vip_group_alias_count(g);
-    const uint32_t count = c->options->failover.group_count + c->alias_count;
+    c->table_count += c->options->leases[c->group].table[0] != '\0';
+    const uint32_t count = c->options->failover.group_count + c->alias_count + c->table_count;
     const uint32_t bytes = sl_ask_frame_bytes(count);
     if (count > SL_GROUPS_MAX)
         return report_group_error(
-            c, key, "a node can have at most %d groups and additional addresses in total",
+            c, key, "a node can have at most %d groups, tables, and additional addresses in total",
             SL_GROUPS_MAX);
     if (c->alias_count > 0 && bytes > c->options->config.frame_bytes)
         return report_group_error(c, key,
@@ -571,6 +585,25 @@ static void complete_addresses(struct sl_group_config *lease, struct sl_options_
     }
 }
 
+static int append_retiring(const struct check *c, struct sl_group_config *lease)
+{
+    const struct sl_options_retiring *list = &c->options->groups[c->group].retiring;
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (sl_vip_group_has_candidate(lease, list->names[i]))
+            return report_group_error(
+                c, "retiring", "'%s' is listed twice; a retiring member must not be in candidates",
+                list->names[i]);
+        if (lease->candidate_count == SL_GROUP_CANDIDATES_MAX)
+            return report_group_error(
+                c, "retiring",
+                "a group can have at most %d candidates, including those that are retiring",
+                SL_GROUP_CANDIDATES_MAX);
+        lease->retiring |= 1u << lease->candidate_count;
+        strcpy(lease->candidates[lease->candidate_count++].name, list->names[i]);
+    }
+    return 0;
+}
+
 /* Validate the groups against [failover], and link them into options->config. */
 static int check_options(const struct sl_option_check *all)
 {
@@ -581,6 +614,8 @@ static int check_options(const struct sl_option_check *all)
     for (; c.group < o->failover.group_count && error == 0; c.group++) {
         complete_addresses(&o->leases[c.group], &o->groups[c.group]);
         error = check_group(&c);
+        if (error == 0)
+            error = append_retiring(&c, &o->leases[c.group]);
         if (error == 0)
             error = select_planes(&c, &o->groups[c.group]);
     }

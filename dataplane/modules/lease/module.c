@@ -4,12 +4,15 @@
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "dataplane/config/option_value.h"
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/lease/comparison.h"
 #include "dataplane/modules/lease/groups.h"
 #include "dataplane/modules/lease/owner_mgr.h"
+#include "dataplane/modules/lease/regroup.h"
+#include "dataplane/modules/lease/vip_proc/spawn.h"
 #include "lib/base/macros.h"
 #include "ports/os/log.h"
 
@@ -36,6 +39,11 @@ static int check_interfaces(struct sl_daemon *d)
     return 0;
 }
 
+static int open_posts(const struct sl_daemon *d)
+{
+    return sl_vip_proc_open_posts(d->options);
+}
+
 static int open_owner_mgr(struct sl_daemon *d)
 {
     return sl_owner_mgr_open(&mgr, d->options);
@@ -47,23 +55,18 @@ static int list_groups(void *context, struct sl_node_owner out[SL_GROUPS_MAX])
     return sl_owner_mgr_list_groups(&mgr, out);
 }
 
-static int move_group(void *context, const struct sl_node_move *move, sl_command_done_fn done,
-                      void *done_context)
-{
-    (void)context;
-    return sl_owner_mgr_move_group(&mgr, move, done, done_context);
-}
-
 static void register_accessors(struct sl_node_access *access)
 {
-    SL_NODE_EXPOSE(access, lease, .owners = list_groups, .move = move_group);
+    SL_NODE_EXPOSE(access, lease, .owners = list_groups);
 }
 
 static int start_owner_mgr(struct sl_daemon *d)
 {
     d->monitor.lease.voters = &mgr.voters;
     mgr.planes = d->planes;
-    return sl_owner_mgr_start(&mgr, &d->runtime, &d->loop, &d->reporter.alarms);
+    mgr.platform = &d->platforms[0];
+    const int error = sl_owner_mgr_start(&mgr, &d->runtime, &d->loop, &d->reporter.alarms);
+    return error != 0 || mgr.runtime == NULL ? error : sl_regroup_start(&mgr);
 }
 
 /* How long a reload waits for replies from a majority of the new voters. */
@@ -71,12 +74,14 @@ static int start_owner_mgr(struct sl_daemon *d)
 
 static struct sl_reload *waiting_reload;
 static uint64_t proposal_deadline_ns;
+static void (*after_voters)(struct sl_reload *reload);
 
 static void submit_voters(struct sl_reload *reload, sl_command_run_fn run);
 
-static void retry_voter_change(struct sl_daemon *d)
+static void retry_changes(struct sl_daemon *d)
 {
     (void)d;
+    sl_regroup_poll();
     if (waiting_reload != NULL)
         submit_voters(waiting_reload, sl_ownership_set_voters);
 }
@@ -100,7 +105,7 @@ static const struct sl_task tasks[] = {
      .run_on_wake = true,
      .run = check_vip_proc},
     {.every_ms = 1000, .run = compare_settings},
-    {.every_ms = 2 * SL_DAEMON_TICK_MS, .run = retry_voter_change},
+    {.every_ms = 2 * SL_DAEMON_TICK_MS, .run = retry_changes},
 };
 
 static void add_node_info(const struct sl_node_context *node, struct sl_node_info *info)
@@ -137,7 +142,7 @@ static const char *voter_change_advice(const struct sl_reload *reload, int refus
 {
     if (refusal == -EINVAL && lacks_voters_for_running_groups(reload))
         return "a running group requires a quorum, which needs 3 voters; first set require_quorum "
-               "= no and restart each node, then remove the voter";
+               "= no and reload each node, then remove the voter";
     if (refusal == -EINVAL)
         return "add or remove only one voter at a time, and raise voters_version by 1; you must "
                "restart a node that has skipped a version";
@@ -161,11 +166,10 @@ static void on_voters_applied(void *context, uint64_t token, int result)
         mgr.voters = reload->fresh->failover.voters;
         sl_reload_append_option(reload->result.applied, "failover", "voters");
     } else {
-        snprintf(reload->result.error, sizeof(reload->result.error),
-                 "the new voter list was not applied: %s", voter_change_advice(reload, result));
-        SL_LOG(SL_LOG_WARNING, "reload: %s", reload->result.error);
+        sl_reload_report_error(reload, "the new voter list was not applied: %s",
+                               voter_change_advice(reload, result));
     }
-    sl_reload_continue(reload);
+    after_voters(reload);
 }
 
 static void submit_voters(struct sl_reload *reload, sl_command_run_fn run)
@@ -182,17 +186,41 @@ static void submit_voters(struct sl_reload *reload, sl_command_run_fn run)
         on_voters_applied(reload, 0, rc);
 }
 
-static void reload_options(struct sl_reload *reload)
+static void reload_voters(struct sl_reload *reload, void (*done)(struct sl_reload *reload))
 {
     const struct sl_failover_voters *fresh = &reload->fresh->failover.voters;
-    if (!sl_groups_are_equal(reload->options, reload->fresh))
-        sl_reload_append_option(reload->result.waiting, "group", "*");
     if (!has_voters(reload) || memcmp(fresh, &mgr.voters, sizeof(*fresh)) == 0) {
-        sl_reload_continue(reload);
+        done(reload);
         return;
     }
+    after_voters = done;
     proposal_deadline_ns = sl_loop_now_ns() + PROPOSAL_TIMEOUT_NS;
     submit_voters(reload, sl_ownership_propose_voters);
+}
+
+static void finish_with_voters(struct sl_reload *reload)
+{
+    reload_voters(reload, sl_reload_continue);
+}
+
+static void finish_with_groups(struct sl_reload *reload)
+{
+    sl_regroup_reload(&mgr, reload, sl_reload_continue);
+}
+
+/* Each step must leave enough voters for the groups that require a quorum. */
+static void reload_options(struct sl_reload *reload)
+{
+    if (has_voters(reload) && lacks_voters_for_running_groups(reload))
+        sl_regroup_reload(&mgr, reload, finish_with_voters);
+    else
+        reload_voters(reload, finish_with_groups);
+}
+
+static void send_groups_to_vip_proc(const struct sl_reload *reload)
+{
+    if (!sl_vip_proc_post_groups(reload->fresh))
+        _exit(1); /* the broker starts the loader again */
 }
 
 static void close_module(void)
@@ -202,12 +230,14 @@ static void close_module(void)
 
 const struct sl_daemon_module sl_lease_daemon_module = {
     .check = check_interfaces,
+    .add_children = open_posts,
     .prepare = open_owner_mgr,
     .expose = register_accessors,
     .tasks = tasks,
     .task_count = SL_COUNT_OF(tasks),
     .describe = add_node_info,
     .can_reload = can_reload,
+    .commit = send_groups_to_vip_proc,
     .reload = reload_options,
     .close = close_module,
 };

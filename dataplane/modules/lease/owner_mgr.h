@@ -7,6 +7,7 @@
  */
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/lease/vip_proc/vip_proc.h"
+#include "dataplane/platform/platform.h"
 #include "lib/failover/lease/node_owners.h"
 #include "ports/management/alarms/alarms.h"
 #include "ports/modules/lease/port_prober.h"
@@ -19,6 +20,7 @@ __BEGIN_DECLS
 struct sl_owner_mgr {
     const struct sl_options *options;
     struct sl_options *const *planes; /* the options of each port, with its current address */
+    struct sl_platform *platform;     /* of the first port */
     struct sl_runtime *runtime;
     struct sl_alarms *alarms;
     struct sl_address_lock lock;
@@ -28,6 +30,7 @@ struct sl_owner_mgr {
     struct sl_failover_voters voters; /* the voter list currently in effect in the engine */
     /* Per group, a bitmask of the reasons why this node cannot own it, as sent to the engine. */
     uint32_t blockers[SL_GROUPS_MAX];
+    bool is_regrouping;  /* the engine may already have other groups than `options` */
     uint32_t commands;   /* engine commands submitted but not yet completed */
     uint64_t started_ns; /* the manager's start time, by CLOCK_BOOTTIME */
     int vm_clock;        /* descriptor from sl_vm_clock_open(), or -errno */
@@ -58,11 +61,9 @@ void sl_owner_mgr_close(struct sl_owner_mgr *mgr);
 
 /* ---- Control socket ---- */
 
-/* Implementations of `owners` and `move` in struct sl_lease_access. */
+/* Implements `owners` in struct sl_lease_access. */
 int sl_owner_mgr_list_groups(const struct sl_owner_mgr *mgr,
                              struct sl_node_owner out[SL_GROUPS_MAX]);
-int sl_owner_mgr_move_group(const struct sl_owner_mgr *mgr, const struct sl_node_move *move,
-                            sl_command_done_fn done, void *done_context);
 
 /*
  * Like sl_ownership_fill_info(), but a fault of the host also keeps a candidate from being ready.

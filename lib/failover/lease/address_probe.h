@@ -38,7 +38,7 @@ struct sl_address_prober {
     bool (*collect)(void *context, uint32_t group, struct sl_address_answer *out);
 };
 
-/* Enable probing for a group. Call it before the first step. */
+/* Enable probing for a group. Call it for a new or reset group. */
 void sl_ownership_set_prober(struct sl_engine *engine, uint32_t group,
                              struct sl_address_prober prober);
 

@@ -133,10 +133,24 @@ static bool has_enough_voters(const struct sl_lease *lease, const struct sl_grou
            (lease->now_ns >= group->listen_ns && (willing != 0 || votes->replies == 0));
 }
 
+/* A voter that refuses this node today could be needed after the next failure. */
+static bool is_accepted_by_all(const struct sl_engine *e, const struct sl_votes *votes)
+{
+    bool is_accepted = true;
+    SL_FOR_EACH_VOTER (voter, e->lease)
+        is_accepted &= votes->willing >> (voter - e->lease->voters) & 1 ||
+                       sl_lease_has_member_failed(e, voter->id);
+    return is_accepted;
+}
+
 /* Predict whether an attempt would succeed, so that no owner gives way to a node that must wait. */
-static void update_prospects(struct sl_lease *lease, struct sl_group *group,
+static void update_prospects(struct sl_engine *e, struct sl_group *group,
                              const struct sl_votes *votes, const struct sl_contention *contention)
 {
+    struct sl_lease *lease = e->lease;
+    group->is_successor = group->part == SL_PART_CANDIDATE &&
+                          group->report.owner != SL_LEASE_NO_CANDIDATE &&
+                          sl_copies_is_usable(group, group->self) && is_accepted_by_all(e, votes);
     group->could_take_over =
         has_enough_voters(lease, group, votes, votes->willing) && !contention->awaits_consent;
     group->willing = votes->willing;
@@ -222,7 +236,8 @@ static void run_standby(struct sl_engine *e, struct sl_group *group, const struc
         sl_group_schedule_attempt(e, group);
     if (group->state == SL_GROUP_SCHEDULED && group->due_ns <= lease->now_ns)
         sl_group_start_acquire(lease, group);
-    else if (lease->quorum_lost_ns == 0 && sl_handover_may_request(lease, group) &&
+    else if (lease->quorum_lost_ns == 0 && !votes->is_refused &&
+             sl_handover_may_request(lease, group) &&
              sl_group_should_preempt(group, (uint32_t)group->report.owner))
         sl_handover_propose(lease, group, SL_HANDOVER_PREEMPT, (uint32_t)group->report.owner);
 }
@@ -306,7 +321,7 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
     contention.copy_wait = sl_handover_extend_wait(e, group, &contention);
     contention.may_begin &= contention.copy_wait == SL_COPY_WAIT_NONE;
     __atomic_store_n(&group->report.standbys, contention.standbys, __ATOMIC_RELAXED);
-    update_prospects(lease, group, &votes, &contention);
+    update_prospects(e, group, &votes, &contention);
     sl_address_probe_collect(e, group, &contention);
     if (group->state == SL_GROUP_OWNER)
         run_owner(e, group, &votes, &contention);

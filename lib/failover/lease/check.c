@@ -4,28 +4,11 @@
 #include <stdio.h>
 
 #include "lib/base/errorf.h"
-#include "lib/failover/lease/aliases.h"
 #include "lib/failover/lease/lease_private.h"
 #include "lib/text/names.h"
 
 #define QUORUM_VOTERS_MIN 3
 #define HOST_BLOCKERS ((2u << SL_GROUP_BLOCKER_APPLICATION) - (1u << SL_GROUP_BLOCKER_NO_CARRIER))
-
-/*
- * Use twice max_pause. A lease is renewed after 25% of its duration and is usable for 80%, so an
- * owner survives a pause of 55% of the duration. The 300 ms minimum adds a margin.
- */
-uint64_t sl_ownership_default_lease_ns(uint64_t max_pause_ns)
-{
-    const uint64_t twice_ns = 2 * max_pause_ns / SL_MILLISECOND_NS * SL_MILLISECOND_NS;
-    return SL_MIN(SL_MAX(twice_ns, 300 * SL_MILLISECOND_NS), SL_FAILOVER_LEASE_NS_MAX);
-}
-
-uint64_t sl_lease_duration_ns(const struct sl_config *config)
-{
-    const uint64_t duration_ns = config->failover->lease_duration_ns;
-    return duration_ns != 0 ? duration_ns : sl_ownership_default_lease_ns(config->max_pause_ns);
-}
 
 /* Check the name of an item, such as voter 2. `index` is 0-based. */
 static int check_name(const char name[SL_NAME_BYTES_MAX + 1], const char *item, uint32_t index,
@@ -78,6 +61,11 @@ static int check_candidates(const struct sl_group_config *group, char *errbuf, s
                                  group->candidates[i].name);
         }
     }
+    if (group->retiring >= (1u << group->candidate_count) - 1)
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
+                         "group '%s' must have a candidate that is not retiring, and only its "
+                         "candidates can be retiring",
+                         group->name);
     return 0;
 }
 
@@ -98,7 +86,8 @@ static int check_group(const struct sl_failover_config *config, uint32_t index, 
         if (strcmp(group->name, config->groups[k].name) == 0)
             return sl_errorf(EINVAL, errbuf, errbuf_size, "group '%s' is defined twice",
                              group->name);
-        if (have_common_address(group, &config->groups[k]))
+        if (!sl_group_is_vacant(&config->groups[k]) &&
+            have_common_address(group, &config->groups[k]))
             return sl_errorf(EINVAL, errbuf, errbuf_size,
                              "group '%s' has the same address as group '%s'", group->name,
                              config->groups[k].name);
@@ -121,7 +110,8 @@ static int check_table(const struct sl_failover_config *config, uint32_t index, 
     if (check_name(group->table, "the table of group", index, errbuf, errbuf_size) != 0)
         return -EINVAL;
     for (uint32_t k = 0; k < index; k++) {
-        if (strcmp(group->table, config->groups[k].table) == 0)
+        if (!sl_group_is_vacant(&config->groups[k]) &&
+            strcmp(group->table, config->groups[k].table) == 0)
             return sl_errorf(EINVAL, errbuf, errbuf_size,
                              "group '%s' has the same table as '%s': give each its own",
                              group->name, config->groups[k].name);
@@ -133,39 +123,28 @@ static int check_table(const struct sl_failover_config *config, uint32_t index, 
     return 0;
 }
 
-static int check_tables(const struct sl_failover_config *config, uint32_t frame_bytes, char *errbuf,
-                        size_t errbuf_size)
-{
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < config->group_count; i++) {
-        if (config->groups[i].table[0] == '\0')
-            continue;
-        const int error = check_table(config, i, errbuf, errbuf_size);
-        if (error != 0)
-            return error;
-        count++;
-    }
-    const uint32_t grant_bytes =
-        SL_HEADER_BYTES + SL_GRANT_BYTES_FOR(count) + SL_FRAME_RESERVE_BYTES;
-    if (count > SL_TABLES_MAX)
-        return sl_errorf(EINVAL, errbuf, errbuf_size, "%u groups have a table; expected at most %d",
-                         count, SL_TABLES_MAX);
-    if (grant_bytes > frame_bytes)
-        return sl_errorf(EINVAL, errbuf, errbuf_size,
-                         "max_udp_payload is %u, must be at least %u for %u tables", frame_bytes,
-                         grant_bytes, count);
-    return 0;
-}
-
 uint32_t sl_ask_frame_bytes(uint32_t id_count)
 {
     return SL_HEADER_BYTES + SL_ASK_BYTES + SL_GROUP_ID_BYTES * id_count + SL_FRAME_RESERVE_BYTES;
 }
 
+static int check_id_count(uint32_t count, uint32_t frame_bytes, char *errbuf, size_t errbuf_size)
+{
+    if (count > SL_GROUPS_MAX)
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
+                         "%u groups, tables, and additional addresses are configured; expected at "
+                         "most %d in total",
+                         count, SL_GROUPS_MAX);
+    if (sl_ask_frame_bytes(count) > frame_bytes)
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
+                         "max_udp_payload is %u, must be at least %u for %u groups", frame_bytes,
+                         sl_ask_frame_bytes(count), count);
+    return 0;
+}
+
 int sl_ownership_check(const struct sl_failover_config *config, uint32_t frame_bytes, char *errbuf,
                        size_t errbuf_size)
 {
-    const uint32_t ask_bytes = sl_ask_frame_bytes(config->group_count);
     if (config->lease_duration_ns != 0 && (config->lease_duration_ns < SL_FAILOVER_LEASE_NS_MIN ||
                                            config->lease_duration_ns > SL_FAILOVER_LEASE_NS_MAX ||
                                            config->lease_duration_ns % SL_MILLISECOND_NS != 0))
@@ -177,12 +156,47 @@ int sl_ownership_check(const struct sl_failover_config *config, uint32_t frame_b
                          SL_GROUPS_MAX);
     if (config->group_count > 0 && config->groups == NULL)
         return sl_errorf(EINVAL, errbuf, errbuf_size, "the array of groups is NULL");
-    if (ask_bytes > frame_bytes)
-        return sl_errorf(EINVAL, errbuf, errbuf_size,
-                         "max_udp_payload is %u, must be at least %u for %u groups", frame_bytes,
-                         ask_bytes, config->group_count);
+    uint32_t id_count = 0;
     int error = check_voters(&config->voters, errbuf, errbuf_size);
-    for (uint32_t i = 0; error == 0 && i < config->group_count; i++)
+    for (uint32_t i = 0; error == 0 && i < config->group_count; i++) {
+        if (sl_group_is_vacant(&config->groups[i]))
+            continue;
+        const bool has_table = config->groups[i].table[0] != '\0';
+        id_count += 1 + has_table;
         error = check_group(config, i, errbuf, errbuf_size);
-    return error != 0 ? error : check_tables(config, frame_bytes, errbuf, errbuf_size);
+        if (error == 0 && has_table)
+            error = check_table(config, i, errbuf, errbuf_size);
+    }
+    return error != 0 ? error : check_id_count(id_count, frame_bytes, errbuf, errbuf_size);
+}
+
+/* Reject groups whose hashed IDs collide, because voters would reject this node's ASKs. */
+static int check_ids(const struct sl_config *config, const struct sl_group_extras *extras,
+                     char *errbuf, size_t errbuf_size)
+{
+    const struct sl_cluster cluster = sl_cluster_from_name(config->cluster_name);
+    const struct sl_group_config *groups = config->failover->groups;
+    struct sl_group_identity ids[SL_GROUPS_MAX];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < config->failover->group_count; i++) {
+        ids[i] = sl_identity_from_config(&cluster, &groups[i], extras != NULL ? &extras[i] : NULL);
+        count += ids[i].count;
+        for (uint32_t k = 0; k < i; k++) {
+            if (sl_identities_overlap(&ids[i], &ids[k]))
+                return sl_errorf(EINVAL, errbuf, errbuf_size,
+                                 "the names or IPv6 addresses of groups '%s' and '%s' have the "
+                                 "same hash: change one of them",
+                                 groups[k].name, groups[i].name);
+        }
+    }
+    return check_id_count(count, config->frame_bytes, errbuf, errbuf_size);
+}
+
+int sl_lease_check_config(const struct sl_config *config, const struct sl_group_extras *extras,
+                          char *errbuf, size_t errbuf_size)
+{
+    int error = sl_ownership_check(config->failover, config->frame_bytes, errbuf, errbuf_size);
+    if (error == 0)
+        error = sl_copies_check_config(config, errbuf, errbuf_size);
+    return error != 0 ? error : check_ids(config, extras, errbuf, errbuf_size);
 }

@@ -40,18 +40,24 @@ void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_reques
     SL_FOR_EACH_GROUP (group, lease) {
         const enum sl_role role =
             group->self == SL_LEASE_NO_CANDIDATE ? SL_ROLE_NONE : local_role(e, group);
-        const bool is_unconfirmed = role >= SL_ROLE_SERVES && !is_confirmed(lease, group);
-        for (uint32_t position = 0; role != SL_ROLE_NONE && position < requester->count;
-             position++) {
+        if (role == SL_ROLE_NONE)
+            continue;
+        const bool has_caveat = role == SL_ROLE_STANDBY
+                                    ? sl_group_needs_vote_of(lease, group, requester->id)
+                                    : role >= SL_ROLE_SERVES && !is_confirmed(lease, group);
+        const bool is_successor =
+            group->is_successor &&
+            sl_group_candidate_index(group, requester->id) != SL_LEASE_NO_CANDIDATE;
+        for (uint32_t position = 0; position < requester->count; position++) {
             const struct sl_group_id *id =
                 &lease->vote_table.all[requester->vote_indexes[position]].group_id;
-            if (!sl_group_overlaps(lease, group, id))
+            if (!sl_identity_overlaps(&group->ids, id))
                 continue;
             const enum sl_fitness fitness =
-                sl_group_covers(lease, group, id) ? group->fitness : SL_FITNESS_OTHER_ADDRESS;
+                sl_identity_covers(&group->ids, id) ? group->fitness : SL_FITNESS_OTHER_ADDRESS;
             if (role > grant->standings[position].role)
                 grant->standings[position] =
-                    (struct sl_standing){role & 0xf, fitness & 7, is_unconfirmed};
+                    (struct sl_standing){role & 7, fitness & 7, has_caveat, is_successor};
             grant->role_count = (uint8_t)SL_MAX(grant->role_count, position + 1);
         }
     }
@@ -68,15 +74,32 @@ struct sl_contender *sl_contenders_find(struct sl_lease *lease, uint64_t id)
     return NULL;
 }
 
-void sl_contenders_add(struct sl_lease *lease, struct sl_group *group)
+static bool is_contender(const struct sl_lease *lease, uint64_t id)
 {
-    for (uint32_t i = 0; group->self != SL_LEASE_NO_CANDIDATE && i < group->config->candidate_count;
-         i++) {
-        if (i == group->self)
-            continue;
-        if (sl_contenders_find(lease, group->candidates[i]) == NULL)
-            lease->contenders[lease->contender_count++].id = group->candidates[i];
-        group->contenders[i] = sl_contenders_find(lease, group->candidates[i]);
+    bool is_named = false;
+    SL_FOR_EACH_GROUP (group, lease)
+        is_named |= group->part != SL_PART_NONE &&
+                    sl_group_candidate_index(group, id) != SL_LEASE_NO_CANDIDATE;
+    return is_named;
+}
+
+/* A node that has retired keeps its contenders, so that they learn of it from its ASKs. */
+void sl_contenders_relink(struct sl_engine *e)
+{
+    struct sl_lease *lease = e->lease;
+    for (uint32_t i = lease->contender_count; i-- > 0;) {
+        if (!is_contender(lease, lease->contenders[i].id))
+            lease->contenders[i] = lease->contenders[--lease->contender_count];
+    }
+    SL_FOR_EACH_GROUP (group, lease) {
+        memset(group->contenders, 0, sizeof(group->contenders));
+        for (uint32_t i = 0; group->part != SL_PART_NONE && i < group->config->candidate_count;
+             i++) {
+            const uint64_t id = group->candidates[i];
+            if (id != e->self_id && sl_contenders_find(lease, id) == NULL)
+                lease->contenders[lease->contender_count++] = (struct sl_contender){.id = id};
+            group->contenders[i] = sl_contenders_find(lease, id);
+        }
     }
 }
 
@@ -156,7 +179,6 @@ void sl_contenders_handle_vote_request(struct sl_engine *e, uint64_t id, const s
         return;
     sl_contender_record_intent(e, contender, ask->intent);
     lease->highest_term = SL_MAX(lease->highest_term, sl_term_if_plausible(e, ask->term));
-    contender->needs_vote = ask->needs_vote;
     contender->ask_rx_ns = lease->now_ns;
     if (contender->instance_id == ask->instance_id)
         return;
@@ -302,7 +324,7 @@ bool sl_contenders_is_served(const struct sl_engine *e, const struct sl_group *g
     if (contender_role(e, owner, group) < SL_ROLE_SERVES)
         return owner == NULL || !group->probe.is_unanswered;
     const struct sl_standing standing = owner->standings[group - lease->groups];
-    return !standing.is_unconfirmed && standing.fitness < SL_FITNESS_NO_ADDRESS;
+    return !sl_standing_is_unconfirmed(standing) && standing.fitness < SL_FITNESS_NO_ADDRESS;
 }
 
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const struct sl_group *group)

@@ -8,8 +8,10 @@
 #include <inttypes.h>
 
 #include "lib/base/errorf.h"
+#include "lib/base/words.h"
 #include "lib/failover/lease/lease_private.h"
 #include "lib/failover/tables/peers.h"
+#include "lib/failover/tables/slots.h"
 #include "lib/failover/tables/subscribers.h"
 #include "lib/failover/tables/table.h"
 
@@ -24,21 +26,19 @@
 
 /* ---- Setup ---- */
 
-static bool has_table(const struct sl_config *config, const struct sl_group_config *group)
+static bool is_listed_for_table(const struct sl_config *config, const struct sl_group_config *group)
 {
-    bool is_candidate = false;
-    for (uint32_t i = 0; i < group->candidate_count; i++)
-        is_candidate |= strcmp(group->candidates[i].name, config->name) == 0;
-    return is_candidate && group->table[0] != '\0';
+    return !sl_group_is_vacant(group) && group->table[0] != '\0' &&
+           sl_group_config_find(group, config->name) != SL_LEASE_NO_CANDIDATE;
 }
 
 /* A standby whose reports do not fit in the limit seems absent, and would stay behind. */
-int sl_copies_check_bandwidth(const struct sl_config *config, char *errbuf, size_t errbuf_size)
+static int check_bandwidth(const struct sl_config *config, char *errbuf, size_t errbuf_size)
 {
     const struct sl_failover_config *failover = config->failover;
     uint64_t rate = 0;
     for (uint32_t i = 0; i < failover->group_count; i++) {
-        if (has_table(config, &failover->groups[i]))
+        if (is_listed_for_table(config, &failover->groups[i]))
             rate += (failover->groups[i].candidate_count - 1) *
                     sl_peer_report_rate(sl_lease_duration_ns(config));
     }
@@ -54,16 +54,62 @@ int sl_copies_check_bandwidth(const struct sl_config *config, char *errbuf, size
                      SL_MAX(rate, SL_STATE_BANDWIDTH_LIMIT_MIN));
 }
 
+int sl_copies_check_config(const struct sl_config *config, char *errbuf, size_t errbuf_size)
+{
+    static_assert(SL_HEADER_BYTES + SL_GRANT_BYTES_MAX + SL_FRAME_RESERVE_BYTES <= SL_FRAME_BYTES);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < config->failover->group_count; i++) {
+        const struct sl_group_config *group = &config->failover->groups[i];
+        if (sl_group_is_vacant(group) || group->table[0] == '\0')
+            continue;
+        if (config->max_kv_keys == 0)
+            return sl_errorf(EINVAL, errbuf, errbuf_size,
+                             "group '%s' has a table, but max_kv_keys is 0: set it to at least 1",
+                             group->name);
+        if (config->frame_bytes < SL_FRAME_BYTES)
+            return sl_errorf(EINVAL, errbuf, errbuf_size,
+                             "group '%s' has a table, but max_udp_payload is %u: set it to at "
+                             "least %d, which needs an MTU of 1280",
+                             group->name, config->frame_bytes, SL_FRAME_BYTES);
+        count += is_listed_for_table(config, group);
+    }
+    if (count > SL_TABLES_MAX)
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
+                         "this node is a candidate of %u groups that have a table; expected at "
+                         "most %d",
+                         count, SL_TABLES_MAX);
+    return check_bandwidth(config, errbuf, errbuf_size);
+}
+
+static bool alloc_initial_table(struct sl_arena *arena, const struct sl_group_config *group,
+                                struct sl_table_memory *memory)
+{
+    bool fits = true;
+    sl_table_request_memory(NULL, group, memory);
+    for (struct sl_block_request *request = memory->requests;
+         request < memory->requests + SL_BLOCK_KINDS; request++) {
+        request->block = sl_arena_alloc(arena, 1, request->bytes);
+        fits &= request->block != NULL;
+        if (request->block != NULL)
+            *request->block = (struct sl_table_block){.bytes = request->bytes, .is_in_arena = true};
+    }
+    return fits;
+}
+
 bool sl_copies_create(struct sl_engine *e, struct sl_arena *arena)
 {
     const struct sl_failover_config *config = e->config.failover;
-    const struct sl_group_config *groups[SL_TABLES_MAX];
-    uint32_t count = 0;
+    struct sl_table_memory dry, *memory = sl_arena_alloc(arena, config->group_count, sizeof(dry));
+    bool fits = sl_table_slots_create(e, arena);
     for (uint32_t i = 0; i < config->group_count; i++) {
-        if (has_table(&e->config, &config->groups[i]))
-            groups[count++] = &config->groups[i];
+        const struct sl_group_config *group = &config->groups[i];
+        if (is_listed_for_table(&e->config, group) &&
+            !(group->retiring >> sl_group_config_find(group, e->config.name) & 1))
+            fits &= alloc_initial_table(arena, group, memory != NULL ? &memory[i] : &dry);
     }
-    return sl_tables_create(e, arena, groups, count);
+    if (fits)
+        e->lease->initial_memory = memory;
+    return fits;
 }
 
 static void schedule_update(struct sl_engine *e)
@@ -71,31 +117,55 @@ static void schedule_update(struct sl_engine *e)
     sl_timer_set(&e->timers, &e->lease->timer, e->now_ns);
 }
 
-void sl_copies_start(struct sl_engine *e)
+/* A node that has just started cannot know whether a table is new. */
+void sl_copies_configure(struct sl_engine *e, struct sl_group *group, bool is_new,
+                         struct sl_table_memory *memory)
 {
     struct sl_lease *lease = e->lease;
-    uint32_t count = 0;
-    SL_FOR_EACH_GROUP (group, lease) {
-        if (!has_table(&e->config, group->config))
-            continue;
-        group->copies = &lease->copies[count];
-        group->copies->table = &e->tables->all[count++];
-        e->tables->copy_changed = schedule_update;
-        sl_table_start(e, group->copies->table, group->candidates, &group->report,
-                       lease->duration_ns);
+    const struct sl_table_group described = {group->config, group->candidates, group->self,
+                                             &group->report, lease->duration_ns};
+    e->tables->copy_changed = schedule_update;
+    if (group->copies != NULL) {
+        sl_table_reconfigure(e, group->copies->table, &described, memory);
+        return;
     }
+    const struct sl_copies fresh = {.table = sl_table_attach(e, &described, memory),
+                                    .is_new = is_new && group->config->retiring == 0 &&
+                                              lease->now_ns > lease->started_ns};
+    struct sl_copies *copies = &lease->copies[fresh.table - e->tables->all];
+    sl_words_store(copies, &fresh, sizeof(fresh));
+    __atomic_store_n(&group->copies, copies, __ATOMIC_RELEASE);
+}
+
+void sl_copies_detach(struct sl_engine *e, struct sl_group *group)
+{
+    if (group->copies == NULL)
+        return;
+    struct sl_table *table = group->copies->table;
+    __atomic_store_n(&group->copies, NULL, __ATOMIC_RELEASE);
+    sl_table_detach(e, table);
+}
+
+bool sl_copies_has_keys(const struct sl_group *group)
+{
+    return group->copies != NULL && group->copies->table->contents->key_count > 0;
+}
+
+static const struct sl_copies *load_copies(const struct sl_engine *e, uint32_t group)
+{
+    const bool exists = e->lease != NULL && group < SL_GROUPS_MAX;
+    return exists ? __atomic_load_n(&e->lease->groups[group].copies, __ATOMIC_ACQUIRE) : NULL;
 }
 
 const struct sl_table *sl_ownership_table(const struct sl_engine *e, uint32_t group)
 {
-    const bool exists = e->lease != NULL && group < e->lease->config->group_count &&
-                        e->lease->groups[group].copies != NULL;
-    return exists ? e->lease->groups[group].copies->table : NULL;
+    const struct sl_copies *copies = load_copies(e, group);
+    return copies != NULL ? &e->tables->all[copies - e->lease->copies] : NULL;
 }
 
 bool sl_ownership_has_copy(const struct sl_engine *e, uint32_t group)
 {
-    const struct sl_copies *copies = e->lease->groups[group].copies;
+    const struct sl_copies *copies = load_copies(e, group);
     return copies == NULL || __atomic_load_n(&copies->is_ready, __ATOMIC_RELAXED);
 }
 
@@ -119,31 +189,51 @@ static uint64_t count_unshared_sets(const struct sl_copies *copies, uint32_t riv
                                    : sl_table_unshared_sets(copies->table, rival);
 }
 
-void sl_copies_write_reports(const struct sl_lease *lease, uint64_t requester_id,
+static struct sl_copy_report describe_copy(const struct sl_engine *e, const struct sl_group *group,
+                                           uint64_t requester_id)
+{
+    const struct sl_table *table = group->copies->table;
+    const uint32_t requester = sl_group_candidate_index(group, requester_id);
+    if (requester == SL_LEASE_NO_CANDIDATE) {
+        const bool is_preferable = sl_copies_has_keys(group) &&
+                                   !sl_history_is_partial(&table->history) && group->is_electable &&
+                                   sl_group_find_blocker(e, group) == SL_LEASE_ELIGIBLE;
+        return (struct sl_copy_report){.relation = is_preferable ? SL_RELATION_UNLISTED_WHOLE
+                                                                 : SL_RELATION_UNLISTED};
+    }
+    struct sl_copy_report report = {0, SL_RELATION_SHARED, sl_table_position(table),
+                                    count_unshared_sets(group->copies, requester)};
+    if (sl_table_is_closing(table))
+        report.position.version = SL_POSITION_PENDING;
+    return report;
+}
+
+void sl_copies_write_reports(const struct sl_engine *e, const struct sl_requester *requester,
                              struct sl_grant *grant)
 {
-    SL_FOR_EACH_GROUP (group, lease) {
-        const uint32_t requester = sl_group_candidate_index(group, requester_id);
-        if (group->copies == NULL || requester == SL_LEASE_NO_CANDIDATE)
+    const struct sl_vote *votes = e->lease->vote_table.all;
+    SL_FOR_EACH_GROUP (group, e->lease) {
+        const struct sl_group_id *id = &group->ids.all[group->ids.count - 1];
+        uint32_t i = 0;
+        while (group->copies != NULL && i < requester->active_count &&
+               !sl_group_ids_equal(&votes[requester->vote_indexes[i]].group_id, id))
+            i++;
+        if (group->copies == NULL || i == requester->active_count)
             continue;
-        const struct sl_table *table = group->copies->table;
-        struct sl_copy_report *report = &grant->copies[grant->copy_count++];
-        *report = (struct sl_copy_report){table->contents.id, sl_table_position(table),
-                                          count_unshared_sets(group->copies, requester)};
-        if (sl_table_is_closing(table))
-            report->position.version = SL_POSITION_PENDING;
+        grant->copies[grant->copy_count] = describe_copy(e, group, requester->id);
+        grant->copies[grant->copy_count++].index = (uint8_t)i;
     }
 }
 
-static struct sl_copy_report find_report(const struct sl_grant *grant, uint64_t table_id)
+static struct sl_copy_report find_report(const struct sl_grant *grant, uint32_t group)
 {
     if (grant->flags & SL_GRANT_COPIES_WITHHELD)
-        return (struct sl_copy_report){table_id, .position.version = SL_POSITION_PENDING};
+        return (struct sl_copy_report){0, SL_RELATION_SHARED, {SL_POSITION_PENDING, 0}, 0};
     for (uint32_t i = 0; i < grant->copy_count; i++) {
-        if (grant->copies[i].table_id == table_id)
+        if (grant->copies[i].index == group)
             return grant->copies[i];
     }
-    return (struct sl_copy_report){0};
+    return (struct sl_copy_report){.relation = SL_RELATION_NO_TABLE};
 }
 
 void sl_copies_handle_grant(struct sl_lease *lease, uint64_t id, const struct sl_grant *grant)
@@ -153,7 +243,7 @@ void sl_copies_handle_grant(struct sl_lease *lease, uint64_t id, const struct sl
             continue;
         const uint32_t i = sl_group_candidate_index(group, id);
         if (i != SL_LEASE_NO_CANDIDATE)
-            group->copies->reports[i] = find_report(grant, group->copies->table->contents.id);
+            group->copies->reports[i] = find_report(grant, sl_lease_group_index(lease, group));
     }
 }
 
@@ -214,6 +304,32 @@ static enum sl_copy_wait find_wait(struct sl_engine *e, const struct sl_group *g
     return wait;
 }
 
+/*
+ * Return true if a candidate should take over instead, because it has the table but does not list
+ * this node yet. Nobody defers to an empty or partial copy, so no two nodes wait for each other.
+ */
+static bool must_defer(const struct sl_lease *lease, const struct sl_group *group)
+{
+    bool has_better = false;
+    for (uint32_t i = 0; i < group->config->candidate_count; i++)
+        has_better |= group->copies->reports[i].relation == SL_RELATION_UNLISTED_WHOLE &&
+                      sl_contender_has_replied(lease, group->contenders[i]);
+    return has_better &&
+           (!sl_copies_has_keys(group) || sl_history_is_partial(&group->copies->table->history));
+}
+
+/* Return true if a report or the votes show that another node may have written the table. */
+static bool may_be_in_use(const struct sl_group *group)
+{
+    bool is_used = group->report.owner_id != 0 && group->report.owner == SL_LEASE_NO_CANDIDATE;
+    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
+        const struct sl_copy_report *report = &group->copies->reports[i];
+        is_used |= report->relation > SL_RELATION_SHARED ||
+                   (report->position.version != 0 && !is_pending(report));
+    }
+    return is_used;
+}
+
 static bool has_given_up(const struct sl_engine *e, const struct sl_copies *copies)
 {
     const uint64_t progress_ns = SL_MAX(copies->waiting_ns, sl_table_progress_ns(copies->table));
@@ -239,7 +355,8 @@ static enum sl_copy_state published_state(const struct sl_group *group, uint32_t
 bool sl_copies_lacks_table(const struct sl_group *group, uint32_t candidate)
 {
     return group->contenders[candidate]->ask_sent_ns != 0 &&
-           group->copies->reports[candidate].table_id == 0;
+           group->contenders[candidate]->ask_sent_ns >= group->listed_ns &&
+           group->copies->reports[candidate].relation == SL_RELATION_NO_TABLE;
 }
 
 /* Return true if this node has what the owner has or, without one, knows of nothing to fetch. */
@@ -289,27 +406,40 @@ enum sl_copy_wait sl_copies_update(struct sl_engine *e, struct sl_group *group, 
         return SL_COPY_WAIT_NONE;
     const bool is_owner = group->state == SL_GROUP_OWNER;
     track_rivalry(e, copies, is_owner && owner_id != 0);
+    copies->is_new = copies->is_new && !may_be_in_use(group);
     __atomic_store_n(&copies->is_ready, is_ready(e, group), __ATOMIC_RELAXED);
 
     if (is_owner || owner_id != 0) {
         copies->waiting_ns = copies->fetching_ns = copies->fetch_time_ns = 0;
         return SL_COPY_WAIT_NONE;
     }
-    const enum sl_copy_wait wait = find_wait(e, group);
+    const bool defers = must_defer(e->lease, group);
+    const enum sl_copy_wait wait = defers ? SL_COPY_WAIT_FETCH : find_wait(e, group);
     count_fetch_time(e, copies, wait == SL_COPY_WAIT_FETCH);
-    if (wait == SL_COPY_WAIT_NONE || copies->waiting_ns == 0)
+    if (wait == SL_COPY_WAIT_NONE || copies->waiting_ns == 0 || defers)
         copies->waiting_ns = wait != SL_COPY_WAIT_NONE ? e->now_ns : 0;
     return wait != SL_COPY_WAIT_NONE && !has_given_up(e, copies) ? wait : SL_COPY_WAIT_NONE;
 }
 
 /* ---- Terms and handovers ---- */
 
+static enum sl_takeover classify_takeover(const struct sl_lease *lease,
+                                          const struct sl_group *group)
+{
+    bool is_first = group->copies->is_new;
+    for (uint32_t i = 0; i < group->config->candidate_count; i++)
+        is_first &= i == group->self || group->contenders[i]->ask_sent_ns >= group->listed_ns;
+    if (is_first)
+        return SL_TAKEOVER_FIRST;
+    return sl_handover_is_expected(lease, group) ? SL_TAKEOVER_PLANNED : SL_TAKEOVER_UNPLANNED;
+}
+
 void sl_copies_begin_term(struct sl_engine *e, struct sl_group *group)
 {
     if (group->copies == NULL)
         return;
-    sl_table_open(e, group->copies->table, group->last_term,
-                  sl_handover_is_expected(e->lease, group));
+    sl_table_open(e, group->copies->table, group->last_term, classify_takeover(e->lease, group));
+    group->copies->is_new = false;
     __atomic_store_n(&group->copies->is_ready, true, __ATOMIC_RELAXED);
 }
 

@@ -55,7 +55,7 @@ static enum sl_coverage candidate_coverage(const struct sl_engine *e, const stru
     case SL_ROLE_WANTS:
         return SL_COVERAGE_UNKNOWN;
     default:
-        return standing.is_unconfirmed ? SL_COVERAGE_LEASED : SL_COVERAGE_SERVED;
+        return sl_standing_is_unconfirmed(standing) ? SL_COVERAGE_LEASED : SL_COVERAGE_SERVED;
     }
 }
 
@@ -92,7 +92,7 @@ enum sl_coverage sl_drain_find_coverage(struct sl_engine *e)
             needs_successor(group) ? group_coverage(e, group) : SL_COVERAGE_SERVED;
         if (coverage < worst) {
             worst = coverage;
-            __atomic_store_n(&e->lease->drain.blocker, group->config, __ATOMIC_RELAXED);
+            __atomic_store_n(&e->lease->drain.blocker, group, __ATOMIC_RELAXED);
         }
     }
     return worst;
@@ -107,7 +107,8 @@ static bool lacks_staying_majority(const struct sl_lease *lease)
 static bool has_successor_without_vote(const struct sl_engine *e, const struct sl_group *group)
 {
     for (uint32_t i = 0; i < group->config->candidate_count; i++) {
-        if (i != group->self && !group->contenders[i]->needs_vote &&
+        if (i != group->self &&
+            !sl_standing_needs_vote(group->contenders[i]->standings[group - e->lease->groups]) &&
             candidate_coverage(e, group, i) >= SL_COVERAGE_STANDBY)
             return true;
     }
@@ -123,8 +124,9 @@ bool sl_drain_is_vote_needed(const struct sl_engine *e)
         if (needs_successor(group) && !has_successor_without_vote(e, group))
             return true;
     }
-    const uint32_t group_count = lease->config->group_count;
-    for (uint32_t i = 0; i < (group_count != 0 ? group_count : lease->vote_table.count); i++) {
+    for (uint32_t i = 0; i < lease->vote_table.count; i++) {
+        if (lease->list.ids.count > 0 && !lease->vote_table.all[i].is_configured)
+            continue;
         const struct sl_requester *owner = sl_voter_find_vote_holder(lease, i, NULL);
         if (owner != NULL && owner->id != e->self_id && owner->needs_vote)
             return true;
@@ -137,7 +139,7 @@ static bool is_copy_needed(struct sl_engine *e)
 {
     SL_FOR_EACH_GROUP (group, e->lease) {
         if (e->lease->drain.goal != SL_DRAIN_GOAL_DRAIN && sl_copies_has_only_copy(e, group)) {
-            __atomic_store_n(&e->lease->drain.blocker, group->config, __ATOMIC_RELAXED);
+            __atomic_store_n(&e->lease->drain.blocker, group, __ATOMIC_RELAXED);
             return true;
         }
     }
@@ -245,7 +247,7 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
  */
 static bool votes_for_quorum(const struct sl_lease *lease)
 {
-    bool is_required = lease->config->group_count == 0 && lease->voter_count > 2;
+    bool is_required = lease->list.ids.count == 0 && lease->voter_count > 2;
     SL_FOR_EACH_GROUP (group, lease)
         is_required |= group->config->quorum == SL_QUORUM_REQUIRED;
     return lease->is_voter && is_required;
@@ -328,9 +330,4 @@ int sl_drain_get_result(struct sl_engine *e)
 void sl_ownership_require_confirmation(struct sl_engine *e, sl_owner_confirm_fn is_confirmed)
 {
     e->lease->is_confirmed = is_confirmed;
-}
-
-const struct sl_group_config *sl_ownership_drain_blocker(const struct sl_engine *e)
-{
-    return e->lease == NULL ? NULL : __atomic_load_n(&e->lease->drain.blocker, __ATOMIC_RELAXED);
 }

@@ -66,6 +66,7 @@ enum sl_group_reason sl_group_impairment_or(const struct sl_group *group, uint32
 bool sl_group_should_preempt(const struct sl_group *group, uint32_t owner)
 {
     const struct sl_group_candidate *all = group->config->candidates;
-    return group->config->preempt_delay_ns != 0 && group->fitness == SL_FITNESS_FULL &&
-           owner != SL_LEASE_NO_CANDIDATE && all[owner].priority < all[group->self].priority;
+    return group->config->preempt_delay_ns != 0 && group->part == SL_PART_CANDIDATE &&
+           group->fitness == SL_FITNESS_FULL && owner != SL_LEASE_NO_CANDIDATE &&
+           all[owner].priority < all[group->self].priority;
 }

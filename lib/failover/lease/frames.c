@@ -4,6 +4,7 @@
  * the bandwidth limit.
  */
 #include "lib/failover/lease/lease_private.h"
+#include "lib/failover/tables/table_state.h"
 #include "lib/gossip/member/replay.h"
 
 /* Reply to `input` if the anti-amplification and bandwidth limits allow. */
@@ -30,11 +31,13 @@ static void reply_to_vote_request(struct sl_engine *e, const struct sl_input *in
     if (!sl_voter_handle_vote_request(e, id, ask, &grant))
         return;
     if (sl_engine_is_source_validated(e, input)) {
-        sl_copies_write_reports(e->lease, id, &grant);
+        const struct sl_requester *requester = sl_voter_find_requester(e->lease, id, ask);
+        if (requester != NULL)
+            sl_copies_write_reports(e, requester, &grant);
         sl_lease_send_once(e, record, sl_grant_record_write(record, &grant), id, &input->from);
     } else {
         sl_voter_merge_holders(&grant);
-        grant.flags |= e->tables != NULL ? SL_GRANT_COPIES_WITHHELD : 0;
+        grant.flags |= sl_engine_has_tables(e) ? SL_GRANT_COPIES_WITHHELD : 0;
         send_limited_reply(e, input, record, sl_grant_record_write(record, &grant));
     }
 }
@@ -53,10 +56,7 @@ static void reply_to_vote_request(struct sl_engine *e, const struct sl_input *in
 
 static struct sl_cpu_account sender_cpu_account(struct sl_lease *lease, uint64_t id)
 {
-    bool is_peer = sl_voters_find(lease, id) != NULL;
-    for (uint32_t i = 0; !is_peer && i < lease->config->group_count; i++)
-        is_peer = sl_group_candidate_index(&lease->groups[i], id) != SL_LEASE_NO_CANDIDATE;
-    if (is_peer)
+    if (sl_lease_is_peer(lease, id))
         return (struct sl_cpu_account){&lease->peer_budget, PEER_PERCENT, id};
     return (struct sl_cpu_account){&lease->bystander_budget, BYSTANDER_PERCENT, id};
 }
@@ -67,8 +67,8 @@ static struct sl_cpu_account sender_cpu_account(struct sl_lease *lease, uint64_t
  */
 static uint64_t frame_cost_ns(const struct sl_lease *lease)
 {
-    return COST_FRAME_NS + COST_COMPARISON_NS * sl_lease_id_count(lease) *
-                               (lease->vote_table.count + SL_GROUPS_MAX);
+    return COST_FRAME_NS +
+           COST_COMPARISON_NS * lease->list.ids.count * (lease->vote_table.count + SL_GROUPS_MAX);
 }
 
 /* Return the state of a member to which this node sends vote requests, or NULL. */

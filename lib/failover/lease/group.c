@@ -3,6 +3,22 @@
 #include "lib/failover/lease/lease_private.h"
 #include "lib/gossip/detect/suspicion.h"
 
+/*
+ * Use twice max_pause. A lease is renewed after 25% of its duration and is usable for 80%, so an
+ * owner survives a pause of 55% of the duration. The 300 ms minimum adds a margin.
+ */
+uint64_t sl_ownership_default_lease_ns(uint64_t max_pause_ns)
+{
+    const uint64_t twice_ns = 2 * max_pause_ns / SL_MILLISECOND_NS * SL_MILLISECOND_NS;
+    return SL_MIN(SL_MAX(twice_ns, 300 * SL_MILLISECOND_NS), SL_FAILOVER_LEASE_NS_MAX);
+}
+
+uint64_t sl_lease_duration_ns(const struct sl_config *config)
+{
+    const uint64_t duration_ns = config->failover->lease_duration_ns;
+    return duration_ns != 0 ? duration_ns : sl_ownership_default_lease_ns(config->max_pause_ns);
+}
+
 bool sl_group_candidate_outranks(const struct sl_group *group, uint32_t candidate, uint32_t than)
 {
     const struct sl_group_candidate *a = &group->config->candidates[candidate];
@@ -20,11 +36,18 @@ enum sl_fitness sl_group_fitness(const struct sl_lease *lease, const struct sl_g
     return last.role == SL_ROLE_NONE ? SL_FITNESS_HELD_DOWN : last.fitness;
 }
 
+/* A retiring candidate comes after all others that work, but before those that are impaired. */
+static uint32_t rank_fitness(const struct sl_lease *lease, const struct sl_group *group, uint32_t i)
+{
+    const uint32_t fitness = sl_group_fitness(lease, group, i);
+    return group->config->retiring >> i & 1 ? 2 * SL_MAX(fitness, SL_FITNESS_HELD_DOWN) + 1
+                                            : 2 * fitness;
+}
+
 bool sl_group_prefers(const struct sl_lease *lease, const struct sl_group *group, uint32_t a,
                       uint32_t b)
 {
-    const enum sl_fitness of_a = sl_group_fitness(lease, group, a);
-    const enum sl_fitness of_b = sl_group_fitness(lease, group, b);
+    const uint32_t of_a = rank_fitness(lease, group, a), of_b = rank_fitness(lease, group, b);
     return of_a != of_b ? of_a < of_b : sl_group_candidate_outranks(group, a, b);
 }
 

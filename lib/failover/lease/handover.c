@@ -133,6 +133,13 @@ static void finish_closing(struct sl_engine *e, struct sl_group *group)
     enter_phase(e, group, SL_HANDOVER_RELEASED);
 }
 
+void sl_handover_cancel(struct sl_engine *e, struct sl_group *group)
+{
+    if (group->handover.phase == SL_HANDOVER_CLOSING)
+        finish_closing(e, group);
+    enter_phase(e, group, SL_HANDOVER_IDLE);
+}
+
 static void release_group(struct sl_engine *e, struct sl_group *group, enum sl_group_reason reason)
 {
     enter_phase(e, group, SL_HANDOVER_CLOSING);
@@ -320,7 +327,8 @@ static void handle_step_as_owner(struct sl_engine *e, struct sl_group *group, ui
 {
     struct sl_lease *lease = e->lease;
     /* Check the priority again, or nodes that disagree would preempt each other forever. */
-    const bool may_preempt = sl_group_candidate_outranks(group, from, group->self) &&
+    const bool may_preempt = group->part == SL_PART_CANDIDATE &&
+                             sl_group_candidate_outranks(group, from, group->self) &&
                              sl_group_fitness(lease, group, from) != SL_FITNESS_OTHER_ADDRESS;
     const bool is_requested =
         step == SL_HANDOVER_REQUEST || (step == SL_HANDOVER_PREEMPT && may_preempt);
@@ -332,16 +340,24 @@ static void handle_step_as_owner(struct sl_engine *e, struct sl_group *group, ui
     }
 }
 
+/* Any voter or candidate may ask for a move, but one of another group must not cause a flood. */
+static bool may_invite(struct sl_lease *lease, const struct sl_group *group, uint64_t id)
+{
+    return sl_group_candidate_index(group, id) != SL_LEASE_NO_CANDIDATE ||
+           (sl_lease_is_peer(lease, id) &&
+            lease->now_ns - group->report.since_ns >= lease->duration_ns / 2);
+}
+
 static void handle_handover_step(struct sl_engine *e, struct sl_group *group, uint64_t id,
                                  uint8_t step)
 {
     const uint32_t from = sl_group_candidate_index(group, id);
-    if (from == SL_LEASE_NO_CANDIDATE) {
-        sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
+    if (step == SL_HANDOVER_INVITE && may_invite(e->lease, group, id)) {
+        sl_handover_accept_invitation(e->lease, group);
         return;
     }
-    if (step == SL_HANDOVER_INVITE) {
-        sl_handover_accept_invitation(e->lease, group);
+    if (from == SL_LEASE_NO_CANDIDATE) {
+        sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
         return;
     }
     if (step == SL_HANDOVER_YOURS || step == SL_HANDOVER_FREE)
@@ -366,7 +382,7 @@ void sl_lease_handle_handover(struct sl_engine *e, uint64_t id, const struct sl_
     SL_FOR_EACH_GROUP (group, lease) {
         bool matches = false;
         for (uint32_t i = 0; i < handover->groups.count; i++)
-            matches |= sl_group_overlaps(lease, group, &handover->groups.all[i]);
+            matches |= sl_identity_overlaps(&group->ids, &handover->groups.all[i]);
         if (matches && group->self != SL_LEASE_NO_CANDIDATE &&
             sl_group_find_blocker(e, group) == SL_LEASE_ELIGIBLE)
             handle_handover_step(e, group, id, handover->step);

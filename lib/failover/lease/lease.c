@@ -2,36 +2,14 @@
 /* Ties the leases to the engine: setup, its hooks, and the host's reports of blockers. */
 #include <errno.h>
 
-#include "lib/base/errorf.h"
 #include "lib/failover/lease/lease_private.h"
+#include "lib/failover/tables/table_state.h"
 #include "lib/gossip/detect/probe.h"
 #include "lib/host/service.h"
 
 enum { UPDATE_TIMER, LISTING_TIMER, TIMER_COUNT };
 
 /* ---- Setup and commands ---- */
-
-static void init_group(struct sl_engine *e, struct sl_group *group,
-                       const struct sl_group_config *config)
-{
-    group->config = config;
-    group->id = sl_group_id_from_config(&e->cluster, config);
-    for (uint32_t i = 0; i < config->candidate_count; i++) {
-        const char *name = config->candidates[i].name;
-        group->candidates[i] = sl_member_id(&e->cluster, name, strlen(name));
-    }
-    group->self = sl_group_candidate_index(group, e->self_id);
-    sl_contenders_add(e->lease, group);
-    group->blockers = config->blockers;
-    group->move.to = SL_LEASE_NO_CANDIDATE;
-    group->handover.successor = group->handover.chosen = SL_LEASE_NO_CANDIDATE;
-    group->report = (struct sl_group_report){
-        .reason = group->self == SL_LEASE_NO_CANDIDATE ? SL_GROUP_REASON_NO_CANDIDATE
-                                                       : SL_GROUP_REASON_WAITING,
-        .owner = SL_LEASE_NO_CANDIDATE,
-        .since_ns = e->lease->now_ns,
-    };
-}
 
 /*
  * Choose a new instance ID, so that votes granted to this node's previous run do not count. As a
@@ -57,20 +35,17 @@ static void start_module(struct sl_engine *e)
         return;
     sl_module_timer_init(&lease->timer, SL_MODULE_lease, UPDATE_TIMER);
     sl_module_timer_init(&lease->listing_timer, SL_MODULE_lease, LISTING_TIMER);
-    const struct sl_failover_config *config = lease->config = e->config.failover;
+    const struct sl_failover_config *config = e->config.failover;
     SL_ASSERT(config->read_clock != NULL && config->group_count <= SL_GROUPS_MAX);
+    lease->current = *config;
+    lease->current.groups = lease->configs;
+    lease->current.group_count = 0;
+    lease->config = &lease->current;
     sl_lease_read_clock(lease);
     lease->duration_ns = sl_lease_duration_ns(&e->config);
     start_instance(e);
     sl_voters_set(e, &config->voters);
-    for (uint32_t i = 0; i < config->group_count; i++) {
-        init_group(e, &lease->groups[i], &config->groups[i]);
-        lease->is_candidate |= lease->groups[i].self != SL_LEASE_NO_CANDIDATE;
-    }
-    sl_voter_start(lease);
-    sl_copies_start(e);
-    e->stats.group_configured = config->group_count;
-    sl_timer_set(&e->timers, &lease->timer, e->now_ns);
+    sl_groups_start(e, config, lease->initial_memory);
 }
 
 /*
@@ -105,9 +80,10 @@ int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *a
         blocker->reason > SL_GROUP_BLOCKER_APPLICATION ||
         (blocker->group >= count && blocker->group != SL_GROUP_ALL))
         return -EINVAL;
-    for (uint32_t i = 0; i < count; i++) {
-        if (blocker->group == i || blocker->group == SL_GROUP_ALL)
-            set_blocker(e, &e->lease->groups[i], blocker->reason, blocker->is_present);
+    SL_FOR_EACH_GROUP (group, e->lease) {
+        if (blocker->group == sl_lease_group_index(e->lease, group) ||
+            blocker->group == SL_GROUP_ALL)
+            set_blocker(e, group, blocker->reason, blocker->is_present);
     }
     sl_lease_update(e);
     return 0;
@@ -119,7 +95,7 @@ int sl_ownership_reemit_acquired(struct sl_engine *e, uint64_t now_ns, const voi
     const uint32_t *index = group;
     if (!sl_lease_begin_command(e, now_ns))
         return -ENOTSUP;
-    SL_ASSERT(bytes == sizeof(*index) && *index < e->lease->config->group_count);
+    SL_ASSERT(bytes == sizeof(*index) && *index < SL_GROUPS_MAX);
     sl_group_reemit_acquired(e, &e->lease->groups[*index]);
     return 0;
 }
@@ -146,45 +122,9 @@ int sl_ownership_report_snapshot(struct sl_engine *e, uint64_t now_ns, const voi
 
 /* ---- the module ---- */
 
-/* Reject groups whose hashed IDs collide, because voters would reject this node's ASKs. */
-static int check_hash_collisions(const struct sl_config *config, char *errbuf, size_t errbuf_size)
-{
-    const struct sl_cluster cluster = sl_cluster_from_name(config->cluster_name);
-    const struct sl_group_config *groups = config->failover->groups;
-    struct sl_group_id ids[SL_GROUPS_MAX];
-    for (uint32_t i = 0; i < config->failover->group_count; i++) {
-        ids[i] = sl_group_id_from_config(&cluster, &groups[i]);
-        for (uint32_t k = 0; k < i; k++) {
-            if (sl_group_ids_overlap(&ids[i], &ids[k]))
-                return sl_errorf(EINVAL, errbuf, errbuf_size,
-                                 "the names or IPv6 addresses of groups '%s' and '%s' have the "
-                                 "same hash: change one of them",
-                                 groups[k].name, groups[i].name);
-        }
-    }
-    return 0;
-}
-
 static int check_config(const struct sl_config *config, char *errbuf, size_t errbuf_size)
 {
-    if (config->failover == NULL)
-        return 0;
-    int rc = sl_ownership_check(config->failover, config->frame_bytes, errbuf, errbuf_size);
-    for (uint32_t i = 0; rc == 0 && i < config->failover->group_count; i++) {
-        const struct sl_group_config *group = &config->failover->groups[i];
-        if (group->table[0] != '\0' && config->max_kv_keys == 0)
-            return sl_errorf(EINVAL, errbuf, errbuf_size,
-                             "group '%s' has a table, but max_kv_keys is 0: set it to at least 1",
-                             group->name);
-        if (group->table[0] != '\0' && config->frame_bytes < SL_FRAME_BYTES)
-            return sl_errorf(EINVAL, errbuf, errbuf_size,
-                             "group '%s' has a table, but max_udp_payload is %u: set it to at "
-                             "least %d, which needs an MTU of 1280",
-                             group->name, config->frame_bytes, SL_FRAME_BYTES);
-    }
-    if (rc == 0)
-        rc = sl_copies_check_bandwidth(config, errbuf, errbuf_size);
-    return rc != 0 ? rc : check_hash_collisions(config, errbuf, errbuf_size);
+    return config->failover != NULL ? sl_lease_check_config(config, NULL, errbuf, errbuf_size) : 0;
 }
 
 static uint32_t count_timers(const struct sl_config *config)
@@ -219,7 +159,7 @@ static void probe_requester(struct sl_engine *e, uint64_t id)
     if (slot == SL_SLOT_NONE)
         return;
     sl_probe_validate_address(e, slot);
-    if (sl_word_status(word) == SL_DEAD && e->tables != NULL)
+    if (sl_word_status(word) == SL_DEAD && sl_engine_has_tables(e))
         (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, word);
 }
 

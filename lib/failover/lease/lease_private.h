@@ -7,8 +7,9 @@
 #include "lib/base/macros.h"
 #include "lib/failover/lease/address_probe.h"
 #include "lib/failover/lease/handover.h"
+#include "lib/failover/lease/retire.h"
 #include "lib/gossip/node/core.h"
-#include "lib/host/ownership.h"
+#include "lib/host/group_change.h"
 #include "lib/wire/lease_record.h"
 
 __BEGIN_DECLS
@@ -34,17 +35,21 @@ struct sl_requester {
     uint64_t until_ns; /* expiry of all votes granted to this requester */
     uint32_t number;   /* sequence number of its newest ASK */
     bool needs_vote;   /* from its newest ASK */
+    uint16_t list_number;
+    uint32_t active_count;    /* it takes part in the groups of this many IDs, which come first */
+    uint64_t active_until_ns; /* unless it sends another ASK */
     uint32_t count;
     uint16_t vote_indexes[SL_GROUPS_MAX]; /* vote table index for each of its groups */
 };
 
 /*
- * This node's vote for one group. The configured groups and aliases come first. Overlapping entries
- * are never granted to different requesters at the same time.
+ * This node's vote for one group ID. Overlapping entries are never granted to different requesters
+ * at the same time.
  */
 struct sl_vote {
     struct sl_group_id group_id;
     bool has_overlap; /* another entry may overlap, so lookups must scan the table */
+    bool is_configured;
     /* Index + 1 of the requester that holds this vote, or 0 if the vote is not granted. */
     uint16_t holder;
     uint16_t users;       /* reference count (requesters and configured groups); 0 if free */
@@ -64,7 +69,8 @@ struct sl_granted_votes {
     uint64_t in_use_ns;  /* candidates count as using that voter list until this time */
     uint64_t freed_term; /* the highest term of a freed entry, with which new ones begin */
     uint32_t count;      /* number of entries of `all` that have ever been used */
-    struct sl_requester requesters[SL_OWNER_REQUESTERS_MAX];
+    /* The last stands for this node's configuration, and keeps the entries of its IDs. */
+    struct sl_requester requesters[SL_OWNER_REQUESTERS_MAX + 1];
     struct sl_vote all[SL_OWNER_VOTES_MAX];
 };
 
@@ -84,7 +90,7 @@ struct sl_contender {
     uint64_t id, instance_id;
     struct sl_endpoint endpoint; /* last known address; kept if the member is reaped */
     bool lacks_groups;
-    bool needs_vote;        /* from its latest ASK */
+    bool has_old_list;      /* it has not been sent the current list of group IDs */
     uint64_t restart_ns;    /* when an ASK last said that it will restart, or 0 */
     uint64_t stopping_word; /* its state word if that ASK said that it is stopping, or else 0 */
     /*
@@ -187,8 +193,8 @@ struct sl_address_probe {
 /* What this node knows about the copies of a group's table (copies.c). */
 struct sl_copies {
     struct sl_table *table;
-    /* By candidate. The table ID is 0 for one that has no such table. */
-    struct sl_copy_report reports[SL_GROUP_CANDIDATES_MAX];
+    struct sl_copy_report reports[SL_GROUP_CANDIDATES_MAX]; /* by candidate */
+    bool is_new; /* a change has just added the table, and no other node is known to have used it */
     /*
      * Times on the engine's clock, or 0: since when it has waited for a copy or seen another owner.
      */
@@ -204,25 +210,47 @@ enum sl_copy_wait {
     SL_COPY_WAIT_NONE,
     SL_COPY_WAIT_REPORT,      /* the position of a candidate that probably runs */
     SL_COPY_WAIT_SUBSCRIBERS, /* the last writes of the former owner's, or its own to catch up */
-    SL_COPY_WAIT_FETCH,       /* a better copy */
+    SL_COPY_WAIT_FETCH,       /* a better copy, or the takeover of a candidate that has one */
 };
 
 /* The move that this node's host has last requested. */
 struct sl_move {
-    uint32_t to; /* the target until it serves, then SL_LEASE_NO_CANDIDATE; read by any thread */
+    uint32_t to;        /* the target until it serves, then SL_LEASE_NO_CANDIDATE */
+    uint64_t hidden_id; /* its ID, or 0 if there is none or it is this node; read by any thread */
     uint64_t started_ns;
     uint64_t invite_ns; /* when to invite the target again */
     uint64_t changes;   /* of the group's report, at the start */
 };
 
+/* The IDs of a group: its own, those of its further addresses, and that of its table (id_list.c).
+ */
+struct sl_group_identity {
+    uint32_t count; /* 0 for a vacancy */
+    bool has_table;
+    struct sl_group_id all[1 + SL_GROUP_ALIASES_MAX + 1];
+};
+
+/* The IDs of all groups, beginning with those in which this node takes part. */
+struct sl_id_list {
+    uint16_t number;
+    uint32_t first_ask; /* the sequence number of the first ASK that refers to this list */
+    uint32_t active_count;
+    struct sl_group_ids ids;
+};
+
 struct sl_group {
     const struct sl_group_config *config;
-    struct sl_group_id id;
-    uint32_t first_alias, alias_count;            /* its range in sl_lease.aliases */
+    struct sl_group_identity ids;
+    uint32_t position;  /* of its first ID in the list */
+    uint32_t vote;      /* the index of that ID in the vote table */
+    uint64_t listed_ns; /* replies to earlier ASKs say nothing about it */
+    enum sl_part part;
+    struct sl_retirement retirement;
     uint64_t candidates[SL_GROUP_CANDIDATES_MAX]; /* ids, in the configuration's order */
     struct sl_name_key name_keys[SL_GROUP_CANDIDATES_MAX];
-    uint32_t self;     /* this node's index in `candidates`, or SL_LEASE_NO_CANDIDATE */
-    uint32_t blockers; /* bitmask of enum sl_group_blocker */
+    uint32_t
+        self; /* this node's index in `candidates` while it takes part, or SL_LEASE_NO_CANDIDATE */
+    uint32_t blockers;                                        /* bitmask of enum sl_group_blocker */
     struct sl_contender *contenders[SL_GROUP_CANDIDATES_MAX]; /* by candidate; NULL for this node */
 
     /*
@@ -251,6 +279,7 @@ struct sl_group {
     uint32_t stale_listings; /* bitmask of those that must be read again */
 
     bool could_take_over; /* if it were eligible, and the owner released the group now */
+    bool is_successor;    /* see struct sl_standing */
     bool is_electable;    /* see sl_ownership_is_electable(); read by any thread */
     bool is_served;       /* see sl_ownership_is_served(); read by any thread */
     uint64_t outsider_id; /* see sl_ownership_outsider(); read by any thread */
@@ -267,7 +296,7 @@ struct sl_group {
     uint8_t handover_step, handover_sends;
     uint8_t handover_to; /* recipients, as a bitmask of candidate indexes */
 
-    struct sl_copies *copies; /* NULL if this node has no table for the group */
+    struct sl_copies *copies; /* NULL if this node has no table for the group; read by any thread */
     struct sl_group_planes planes;
     struct sl_tracking tracking;
     struct sl_address_probe probe;
@@ -313,7 +342,7 @@ struct sl_drain {
     uint32_t staying; /* bit i is set if voter i has replied that it can vote and is not away */
     int refusal;      /* the result in SL_DRAIN_REFUSED */
     /* The group that the drain last waited for. Written by the engine and read by any thread. */
-    const struct sl_group_config *blocker;
+    const struct sl_group *blocker;
 };
 
 enum sl_stop_state {
@@ -353,11 +382,15 @@ struct sl_proposal {
 };
 
 struct sl_lease {
-    const struct sl_failover_config *config;
+    const struct sl_failover_config *config; /* points to `current` */
+    struct sl_failover_config current;       /* any thread may load its group_count */
+    uint64_t config_sequence;                /* a seqlock for `configs` */
+    struct sl_group_config configs[SL_GROUPS_MAX];
+    struct sl_table_memory *initial_memory; /* by group, between creation and start */
     /* optional check that the host has set up an acquired group */
     sl_owner_confirm_fn is_confirmed;
     struct sl_timer timer, listing_timer;
-    uint32_t stale_pages; /* bitmask of the owner tag's keys that must be written */
+    uint32_t stale_pages; /* bitmask of the keys that listings.c must write */
     uint64_t now_ns, started_ns, duration_ns, instance_id;
 
     uint16_t version; /* version of the voter list */
@@ -371,8 +404,8 @@ struct sl_lease {
     struct sl_owner_voter_report reports[SL_FAILOVER_VOTERS_MAX];
 
     struct sl_group groups[SL_GROUPS_MAX];
-    struct sl_copies copies[SL_TABLES_MAX];
-    struct sl_group_ids aliases;
+    struct sl_copies copies[SL_TABLE_SLOTS];
+    struct sl_id_list list;
     bool is_candidate, is_voter;
 
     uint32_t number;                    /* sequence number of the latest ASK */
@@ -455,8 +488,9 @@ static inline uint64_t sl_lease_last_vote_request_ns(const struct sl_lease *leas
     return lease->sent_ns[lease->number % SL_LEASE_ASKS];
 }
 
-#define SL_FOR_EACH_GROUP(g, lease) \
-    for (auto g = (lease)->groups + 0; g < (lease)->groups + (lease)->config->group_count; g++)
+#define SL_FOR_EACH_GROUP(g, lease)                                                             \
+    for (auto g = (lease)->groups + 0; g < (lease)->groups + (lease)->config->group_count; g++) \
+        if (g->ids.count > 0)
 #define SL_FOR_EACH_VOTER(v, lease) \
     for (auto v = (lease)->voters + 0; v < (lease)->voters + (lease)->voter_count; v++)
 
@@ -503,6 +537,17 @@ static inline uint32_t sl_lease_group_index(const struct sl_lease *lease,
                                             const struct sl_group *group)
 {
     return (uint32_t)(group - lease->groups);
+}
+
+/* Return true if this node would have no majority in the group without that voter. */
+static inline bool sl_group_needs_vote_of(const struct sl_lease *lease,
+                                          const struct sl_group *group, uint64_t id)
+{
+    bool is_willing = false;
+    SL_FOR_EACH_VOTER (voter, lease)
+        is_willing |= voter->id == id && (group->willing >> (voter - lease->voters) & 1);
+    return is_willing && group->config->quorum == SL_QUORUM_REQUIRED &&
+           (uint32_t)__builtin_popcount(group->willing) == sl_lease_majority(lease);
 }
 
 static inline bool sl_drain_is_pending(const struct sl_lease *lease)
@@ -599,6 +644,7 @@ static inline uint32_t sl_group_candidate_index(const struct sl_group *group, ui
 void sl_lease_update(struct sl_engine *e);
 
 /* group.c */
+uint64_t sl_lease_duration_ns(const struct sl_config *config);
 void sl_lease_read_clock(struct sl_lease *lease);
 /* Update the clocks at the start of a command. Return false if failover is not configured. */
 bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns);
@@ -692,7 +738,17 @@ void sl_handover_queue(struct sl_lease *lease, struct sl_group *group, enum sl_h
 void sl_handover_send(struct sl_engine *e);
 
 /* voter.c */
-void sl_voter_start(struct sl_lease *lease);
+/* Keep an entry for each ID of the list. sl_voter_has_space() must have returned true. */
+void sl_voter_configure(struct sl_lease *lease);
+bool sl_voter_has_space(struct sl_lease *lease);
+/* Return NULL if the instance is unknown, or has another list of IDs than the ASK refers to. */
+const struct sl_requester *sl_voter_find_requester(struct sl_lease *lease, uint64_t id,
+                                                   const struct sl_ask *ask);
+/* Return true if the member's recent ASKs say that it takes part in a group with one of the IDs. */
+bool sl_voter_knows_as_active(const struct sl_engine *e, uint64_t id,
+                              const struct sl_group_identity *ids);
+/* Return true if the member is a voter, or a candidate of any group. */
+bool sl_lease_is_peer(struct sl_lease *lease, uint64_t id);
 /*
  * Process a vote request (ASK) and fill in the reply (GRANT). Return false if no reply should be
  * sent.
@@ -709,7 +765,7 @@ uint32_t sl_voter_max_group_comparisons(struct sl_lease *lease, uint64_t id,
 void sl_voter_merge_holders(struct sl_grant *grant);
 /*
  * Return a requester other than `except` that holds this vote or an overlapping one, or NULL.
- * `vote` is an index in the vote table, which for a configured group equals the group's index.
+ * `vote` is an index in the vote table.
  */
 const struct sl_requester *sl_voter_find_vote_holder(const struct sl_lease *lease, uint32_t vote,
                                                      const struct sl_requester *except);
@@ -739,7 +795,8 @@ void sl_terms_propose_next(struct sl_engine *e);
 uint64_t sl_terms_find_issued(const struct sl_lease *lease, const struct sl_group *group);
 
 /* contenders.c */
-void sl_contenders_add(struct sl_lease *lease, struct sl_group *group);
+/* Keep a contender for each other candidate of the groups that name this node, and no others. */
+void sl_contenders_relink(struct sl_engine *e);
 /* Return NULL if the member is not a candidate for any of this node's groups. */
 struct sl_contender *sl_contenders_find(struct sl_lease *lease, uint64_t id);
 void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_requester *requester,
@@ -761,13 +818,37 @@ uint32_t sl_contenders_find_ineligible(const struct sl_engine *e, const struct s
 bool sl_contenders_is_served(const struct sl_engine *e, const struct sl_group *group);
 
 /* check.c */
-uint64_t sl_lease_duration_ns(const struct sl_config *config);
+/* `extras` has an element for each group, or is NULL. Return 0, or -EINVAL with a message. */
+int sl_lease_check_config(const struct sl_config *config, const struct sl_group_extras *extras,
+                          char *errbuf, size_t errbuf_size);
+
+/* change.c */
+/* Install the groups that the node starts with. `memory` has an element for each. */
+void sl_groups_start(struct sl_engine *e, const struct sl_failover_config *config,
+                     struct sl_table_memory *memory);
+
+/* change_guard.c */
+/* Return 0 if the change can be applied, or else like sl_ownership_set_groups(). */
+int sl_change_check(struct sl_engine *e, struct sl_group_change *change);
+/* Return what the change has at any index. A vacancy is all zeros. */
+const struct sl_group_config *sl_change_config(const struct sl_group_change *change,
+                                               uint32_t index);
+enum sl_part sl_change_next_part(const struct sl_engine *e, const struct sl_group *group,
+                                 const struct sl_group_config *next);
+bool sl_change_keeps_table(const struct sl_engine *e, const struct sl_group *group,
+                           const struct sl_group_config *next);
 
 /* copies.c; the functions do nothing for a group without a table */
-int sl_copies_check_bandwidth(const struct sl_config *config, char *errbuf, size_t errbuf_size);
+int sl_copies_check_config(const struct sl_config *config, char *errbuf, size_t errbuf_size);
+/* Allocate the slots, and the tables that the node starts with. */
 bool sl_copies_create(struct sl_engine *e, struct sl_arena *arena);
-void sl_copies_start(struct sl_engine *e);
-void sl_copies_write_reports(const struct sl_lease *lease, uint64_t requester_id,
+/* Create the group's table, or apply a change to it. `is_new` says that the group did not have it.
+ */
+void sl_copies_configure(struct sl_engine *e, struct sl_group *group, bool is_new,
+                         struct sl_table_memory *memory);
+void sl_copies_detach(struct sl_engine *e, struct sl_group *group);
+bool sl_copies_has_keys(const struct sl_group *group);
+void sl_copies_write_reports(const struct sl_engine *e, const struct sl_requester *requester,
                              struct sl_grant *grant);
 void sl_copies_handle_grant(struct sl_lease *lease, uint64_t id, const struct sl_grant *grant);
 
@@ -855,6 +936,8 @@ void sl_handover_prepare(struct sl_engine *e, struct sl_group *group);
 /* Return false if the owner should keep serving, although that candidate is a standby. */
 bool sl_handover_may_release_to(const struct sl_engine *e, const struct sl_group *group,
                                 uint32_t candidate);
+/* Return to SL_HANDOVER_IDLE, without waiting for the last writes. */
+void sl_handover_cancel(struct sl_engine *e, struct sl_group *group);
 /* Give up the group or the attempt to acquire it, because this node has become ineligible. */
 void sl_handover_withdraw(struct sl_engine *e, struct sl_group *group,
                           enum sl_group_reason blocker);
@@ -870,13 +953,23 @@ void sl_handover_propose(struct sl_lease *lease, struct sl_group *group, enum sl
                          uint32_t to);
 void sl_lease_handle_handover(struct sl_engine *e, uint64_t id, const struct sl_handover *handover);
 
+/* retire.c */
+/* A node that ceases to take part must not want the group. It frees the table. */
+void sl_group_set_part(struct sl_engine *e, struct sl_group *group, enum sl_part part);
+/* Return true if the candidate runs, and takes part as far as this node knows. */
+bool sl_group_has_active_candidate(const struct sl_engine *e, const struct sl_group *group,
+                                   uint32_t candidate);
+/* Advance this node's retirement, and publish which retiring candidates still take part. */
+void sl_retirement_update(struct sl_engine *e, struct sl_group *group, struct sl_lease_due *due);
+
 /* move.c */
+void sl_move_set_target(struct sl_group *group, uint32_t to);
 void sl_move_continue(struct sl_engine *e, struct sl_group *group,
                       const struct sl_contention *contention, struct sl_lease_due *due);
 void sl_move_publish_ineligible(const struct sl_engine *e, struct sl_group *group);
 
 /* name_keys.c */
-/* Remember the key of a live member that is a configured candidate or voter. */
+/* Remember the key of a live member in each list that has its name. */
 void sl_name_keys_record(struct sl_engine *e, uint64_t id);
 /* The module's rejects_claim and forget_name hooks. */
 bool sl_name_keys_reject_claim(const struct sl_engine *e, const struct sl_record *claim);
@@ -884,6 +977,7 @@ bool sl_name_keys_forget(struct sl_engine *e, uint64_t id);
 
 /* listings.c */
 /* Schedule sl_listings_update(), because this node's term or a member's state has changed. */
+void sl_listings_mark_candidacies(struct sl_engine *e);
 void sl_listings_mark_own(struct sl_engine *e, const struct sl_group *group);
 void sl_listings_mark_member(struct sl_engine *e, uint64_t id);
 /* The module's key_changed hook. */
@@ -947,27 +1041,20 @@ int sl_drain_request(struct sl_engine *e, const struct sl_service_command *comma
 /* Return -EINPROGRESS, 0 once the drain is complete, or the error of the guard (service.h). */
 int sl_drain_get_result(struct sl_engine *e);
 
-/* ---- aliases.c ---- */
-
-#define SL_FOR_EACH_ALIAS(i, group) \
-    for (uint32_t i = (group)->first_alias; i < (group)->first_alias + (group)->alias_count; i++)
-
-static inline uint32_t sl_lease_id_count(const struct sl_lease *lease)
-{
-    return lease->config->group_count + lease->aliases.count;
-}
-
-/* Return true if `id` shares the group's name or any of its addresses. */
-bool sl_group_overlaps(const struct sl_lease *lease, const struct sl_group *group,
-                       const struct sl_group_id *id);
-
+/* id_list.c */
+/* `extras` may be NULL. */
+struct sl_group_identity sl_identity_from_config(const struct sl_cluster *cluster,
+                                                 const struct sl_group_config *config,
+                                                 const struct sl_group_extras *extras);
+/* Return true if `id` shares the group's name, any of its addresses, or its table. */
+bool sl_identity_overlaps(const struct sl_group_identity *ids, const struct sl_group_id *id);
+bool sl_identities_overlap(const struct sl_group_identity *a, const struct sl_group_identity *b);
 /* Return true if the group has every address of `id`. */
-bool sl_group_covers(const struct sl_lease *lease, const struct sl_group *group,
-                     const struct sl_group_id *id);
-
-void sl_aliases_add_to_ask(const struct sl_lease *lease, struct sl_ask *ask);
-
-/* Apply the refusals, holders, and roles that a GRANT reports for aliases to their groups. */
-void sl_aliases_merge_grant(const struct sl_lease *lease, struct sl_grant *grant);
+bool sl_identity_covers(const struct sl_group_identity *ids, const struct sl_group_id *id);
+/* Call it when the groups have changed, or this node's part in one has begun or ended. */
+void sl_id_list_rebuild(struct sl_lease *lease);
+void sl_id_list_add_to_ask(const struct sl_lease *lease, struct sl_ask *ask);
+/* Make a GRANT refer to the indexes of groups instead of positions in the list. */
+void sl_id_list_translate_grant(const struct sl_lease *lease, struct sl_grant *grant);
 
 __END_DECLS

@@ -1,16 +1,25 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Publishes this node's terms for the owner tag (lib/host/owner_tag.h), and follows those of the
- * other candidates. They serve only reports, and never influence an election.
+ * Publishes this node's groups (lib/host/candidacies.h) and its terms (lib/host/owner_tag.h), and
+ * follows the terms of the other candidates. They serve only reports, and never influence an
+ * election.
  */
 #include <errno.h>
 
 #include "lib/failover/lease/lease_private.h"
 #include "lib/gossip/items/items_state.h"
 #include "lib/gossip/kv/kv.h"
+#include "lib/host/candidacies.h"
 #include "lib/host/owner_tag.h"
 
-#define RETRY_NS (SL_SECOND_NS / 10) /* if the store is full */
+#define RETRY_NS         (SL_SECOND_NS / 10) /* if the store is full */
+#define CANDIDACIES_PAGE 31 /* the bit of `stale_pages` that stands for the list of groups */
+
+void sl_listings_mark_candidacies(struct sl_engine *e)
+{
+    e->lease->stale_pages |= 1u << CANDIDACIES_PAGE;
+    sl_timer_set(&e->timers, &e->lease->listing_timer, e->now_ns);
+}
 
 void sl_listings_mark_own(struct sl_engine *e, const struct sl_group *group)
 {
@@ -43,16 +52,28 @@ static int publish_page(struct sl_engine *e, uint32_t page)
     SL_FOR_EACH_GROUP (group, e->lease) {
         if (group->term == 0 || sl_lease_group_index(e->lease, group) / SL_OWNER_PAGE_TERMS != page)
             continue;
-        names[count] = group->id.name;
+        names[count] = group->ids.all[0].name;
         terms[count++] = group->term;
     }
     return sl_owner_tag_publish(e, page, names, terms, count);
 }
 
+static int publish_candidacies(struct sl_engine *e)
+{
+    const char *names[SL_GROUPS_MAX];
+    uint32_t count = 0;
+    SL_FOR_EACH_GROUP (group, e->lease) {
+        if (group->self != SL_LEASE_NO_CANDIDATE)
+            names[count++] = group->config->name;
+    }
+    return sl_candidacies_publish(e, names, count);
+}
+
 static void publish_stale_pages(struct sl_engine *e)
 {
     for (uint32_t *pages = &e->lease->stale_pages; *pages != 0; *pages &= *pages - 1) {
-        const int error = publish_page(e, (uint32_t)__builtin_ctz(*pages));
+        const uint32_t page = (uint32_t)__builtin_ctz(*pages);
+        const int error = page == CANDIDACIES_PAGE ? publish_candidacies(e) : publish_page(e, page);
         if (error != 0 && error != -EOPNOTSUPP && error != -ESHUTDOWN) {
             sl_timer_set(&e->timers, &e->lease->listing_timer, e->now_ns + RETRY_NS);
             return;

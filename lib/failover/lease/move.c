@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A host's request to move a group, which any candidate can make. It invites the target, which then
- * asks the owner for a handover. Engine thread only.
+ * A host's request to move a group, which any voter or candidate can make. It invites the target,
+ * which then asks the owner for a handover. Engine thread only.
  */
 #include <errno.h>
 
@@ -12,6 +12,14 @@
 #define MOVE_ASK_INTERVAL_NS (SL_FAILOVER_LEASE_NS_MIN / 4)
 /* Time in which a target reports that its subscription has been read. */
 #define FIRST_READ_NS        (100 * SL_MILLISECOND_NS)
+
+void sl_move_set_target(struct sl_group *group, uint32_t to)
+{
+    const bool is_other = to != SL_LEASE_NO_CANDIDATE && to != group->self;
+    group->move.to = to;
+    __atomic_store_n(&group->move.hidden_id, is_other ? group->candidates[to] : 0,
+                     __ATOMIC_RELEASE);
+}
 
 static void invite_target(struct sl_lease *lease, struct sl_group *group)
 {
@@ -68,7 +76,7 @@ void sl_move_continue(struct sl_engine *e, struct sl_group *group,
     const bool has_votes = group->report.owner == group->move.to;
     if ((has_votes && has_target_confirmed(lease, group, contention)) ||
         lease->now_ns >= group->move.started_ns + MOVE_NS)
-        __atomic_store_n(&group->move.to, SL_LEASE_NO_CANDIDATE, __ATOMIC_RELEASE);
+        sl_move_set_target(group, SL_LEASE_NO_CANDIDATE);
     else if (has_votes)
         due->ask_ns = SL_MIN(due->ask_ns, next_move_ask_ns(lease));
     else
@@ -77,6 +85,8 @@ void sl_move_continue(struct sl_engine *e, struct sl_group *group,
 
 void sl_move_publish_ineligible(const struct sl_engine *e, struct sl_group *group)
 {
+    if (group->self == SL_LEASE_NO_CANDIDATE)
+        return;
     uint32_t ineligible = sl_contenders_find_ineligible(e, group);
     if (e->lease->now_ns >= group->move.started_ns + e->lease->step_ns + FIRST_READ_NS) {
         for (uint32_t i = 0; i < group->config->candidate_count; i++)
@@ -85,20 +95,40 @@ void sl_move_publish_ineligible(const struct sl_engine *e, struct sl_group *grou
     __atomic_store_n(&group->report.ineligible, ineligible, __ATOMIC_RELAXED);
 }
 
+/* The node knows nothing else about the group, so its host must repeat and follow the move. */
+static int invite_to_foreign_group(struct sl_engine *e, const struct sl_owner_named_move *move)
+{
+    const uint64_t id = sl_member_id(&e->cluster, move->to, strlen(move->to));
+    struct sl_handover handover = {
+        .candidate_id = id, .step = SL_HANDOVER_INVITE, .groups.count = 1};
+    uint8_t record[SL_HANDOVER_BYTES + SL_GROUP_ID_BYTES];
+    struct sl_group_config config = {};
+    struct sl_endpoint to = {};
+    if (!e->lease->is_voter && !e->lease->is_candidate)
+        return -EPERM;
+    if (sl_lease_has_member_failed(e, id) || !sl_lease_find_endpoint(e, id, &to))
+        return -EHOSTUNREACH;
+    strcpy(config.name, move->group);
+    handover.groups.all[0] = sl_group_id_from_config(&e->cluster, &config);
+    sl_lease_send(e, record, sl_handover_write(record, &handover), id, &to);
+    return 0;
+}
+
 int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
 {
     const struct sl_owner_move *move = arguments;
     if (!sl_lease_begin_command(e, now_ns))
         return -ENOTSUP;
     struct sl_lease *lease = e->lease;
-    if (bytes != sizeof(*move) || move->group >= lease->config->group_count)
+    if (bytes != sizeof(*move) || move->group >= lease->config->group_count ||
+        sl_group_is_vacant(&lease->configs[move->group]))
         return -EINVAL;
     struct sl_group *group = &lease->groups[move->group];
     const uint64_t id = sl_member_id(&e->cluster, move->to, strnlen(move->to, sizeof(move->to)));
     const uint32_t to = sl_group_candidate_index(group, id);
-    if (to == SL_LEASE_NO_CANDIDATE)
+    if (to == SL_LEASE_NO_CANDIDATE || group->config->retiring >> to & 1)
         return -ENOENT;
-    if (group->self == SL_LEASE_NO_CANDIDATE)
+    if (!lease->is_voter && !lease->is_candidate)
         return -EPERM;
     if (to == group->self && group->state == SL_GROUP_OWNER)
         return -EALREADY;
@@ -111,7 +141,7 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
      * moved the group since the report was updated.
      */
     const int result = id == group->report.owner_id ? -EALREADY : 0;
-    __atomic_store_n(&group->move.to, to, __ATOMIC_RELEASE);
+    sl_move_set_target(group, to);
     group->move.changes = group->report.changes;
     invite_target(lease, group);
     /* An ineligible target ignores the invitation, so query its role as well. */
@@ -121,4 +151,17 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
     /* Defer the update, so that the moves of many groups share their frames. */
     sl_timer_set(&e->timers, &lease->timer, e->now_ns);
     return result;
+}
+
+int sl_ownership_move_by_name(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t)
+{
+    const struct sl_owner_named_move *named = arguments;
+    if (!sl_lease_begin_command(e, now_ns))
+        return -EPERM;
+    const int index = sl_ownership_find_group(e, named->group);
+    if (index < 0)
+        return invite_to_foreign_group(e, named);
+    struct sl_owner_move move = {.group = (uint32_t)index};
+    strcpy(move.to, named->to);
+    return sl_ownership_move(e, now_ns, &move, sizeof(move));
 }

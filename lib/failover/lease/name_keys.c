@@ -7,18 +7,33 @@
  */
 #include "lib/failover/lease/lease_private.h"
 
-/* Return NULL if the name is not configured. A name in several lists uses its first entry. */
-static struct sl_name_key *find_name_key(struct sl_lease *lease, uint64_t id)
+/* The entries of one name, in all lists that have it. */
+struct entries {
+    uint32_t count;
+    struct sl_name_key *all[SL_GROUPS_MAX + 1];
+    const struct sl_name_key *known; /* one that is set, or NULL */
+};
+
+static void add_entry(struct entries *entries, struct sl_name_key *key)
 {
+    entries->all[entries->count++] = key;
+    entries->known = key->is_set ? key : entries->known;
+}
+
+static void find_entries(struct sl_lease *lease, uint64_t id, struct entries *out)
+{
+    out->count = 0;
+    out->known = NULL;
     if (lease == NULL)
-        return NULL;
+        return;
     SL_FOR_EACH_GROUP (group, lease) {
         const uint32_t i = sl_group_candidate_index(group, id);
         if (i != SL_LEASE_NO_CANDIDATE)
-            return &group->name_keys[i];
+            add_entry(out, &group->name_keys[i]);
     }
     struct sl_voter *voter = sl_voters_find(lease, id);
-    return voter != NULL ? &voter->name_key : NULL;
+    if (voter != NULL)
+        add_entry(out, &voter->name_key);
 }
 
 /* Return the key that the member table has for the member, or NULL. */
@@ -32,29 +47,32 @@ void sl_name_keys_record(struct sl_engine *e, uint64_t id)
 {
     if (!e->evidence.is_signed || e->evidence.is_certified)
         return;
-    struct sl_name_key *key = find_name_key(e->lease, id);
-    if (key == NULL || key->is_set || !sl_word_is_live(sl_view_word(e->view, id)))
-        return;
-    const uint8_t *bytes = find_member_key(e, id);
-    key->is_set = bytes != NULL;
-    if (key->is_set)
-        memcpy(key->bytes, bytes, sizeof(key->bytes));
+    struct entries entries;
+    find_entries(e->lease, id, &entries);
+    const uint8_t *bytes = entries.known != NULL ? entries.known->bytes : NULL;
+    if (bytes == NULL && sl_word_is_live(sl_view_word(e->view, id)))
+        bytes = find_member_key(e, id);
+    for (uint32_t i = 0; bytes != NULL && i < entries.count; i++) {
+        entries.all[i]->is_set = true;
+        memmove(entries.all[i]->bytes, bytes, SL_PUBLIC_KEY_BYTES);
+    }
 }
 
 /* While the member table has the key, the engine itself rejects and reports any other. */
 bool sl_name_keys_reject_claim(const struct sl_engine *e, const struct sl_record *claim)
 {
-    const struct sl_name_key *key = find_name_key(e->lease, claim->id);
-    return key != NULL && key->is_set && claim->signature != NULL &&
-           find_member_key(e, claim->id) == NULL &&
+    struct entries entries;
+    find_entries(e->lease, claim->id, &entries);
+    const struct sl_name_key *key = entries.known;
+    return key != NULL && claim->signature != NULL && find_member_key(e, claim->id) == NULL &&
            memcmp(key->bytes, claim->identity.signed_last.tail, sizeof(key->bytes)) != 0;
 }
 
 bool sl_name_keys_forget(struct sl_engine *e, uint64_t id)
 {
-    struct sl_name_key *key = find_name_key(e->lease, id);
-    if (key == NULL || !key->is_set)
-        return false;
-    key->is_set = false;
-    return true;
+    struct entries entries;
+    find_entries(e->lease, id, &entries);
+    for (uint32_t i = 0; i < entries.count; i++)
+        entries.all[i]->is_set = false;
+    return entries.known != NULL;
 }

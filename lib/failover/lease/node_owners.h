@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Types for reporting which node owns each lease group (ownership.h), and for requesting a handover
- * to another candidate.
+ * Types for reporting which node owns each lease group (ownership.h).
  */
 #include <stdint.h>
 
-#include "lib/host/command.h"
 #include "lib/host/ownership.h"
 
 #define SL_NODE_CANDIDATES_BYTES 512 /* SL_GROUP_CANDIDATES_MAX names */
 #define SL_NODE_ADDRESSES_BYTES  800 /* 16 IPv6 addresses with prefix lengths */
+#define SL_NODE_WAIT_BYTES       192
 
 /* A group, and its owner as far as this node knows. */
 struct sl_node_owner {
@@ -29,6 +28,10 @@ struct sl_node_owner {
     char addresses[SL_NODE_ADDRESSES_BYTES];   /* space-separated, in CIDR notation */
     char candidates[SL_NODE_CANDIDATES_BYTES]; /* space-separated names */
     char ineligible[SL_NODE_CANDIDATES_BYTES]; /* those in sl_group_report::ineligible */
+    char retiring[SL_NODE_CANDIDATES_BYTES];   /* those that still take part; not in `candidates` */
+    char retired[SL_NODE_CANDIDATES_BYTES];    /* those that no longer do */
+    char waits_for[SL_NODE_WAIT_BYTES];        /* see sl_ownership_describe_wait() */
+    uint32_t index;
 };
 
 /*
@@ -37,6 +40,11 @@ struct sl_node_owner {
  */
 uint32_t sl_ownership_describe_groups(const struct sl_engine *engine, uint64_t now_ns,
                                       uint64_t uptime_ns, struct sl_node_owner out[SL_GROUPS_MAX]);
+
+/* Say what this node is waiting for before it retires from a group, or else write "". Any thread.
+ */
+void sl_ownership_describe_wait(const struct sl_engine *engine, uint32_t group,
+                                char out[SL_NODE_WAIT_BYTES]);
 
 struct sl_node_info;
 
@@ -49,19 +57,8 @@ struct sl_node_info;
 void sl_ownership_fill_info(const struct sl_engine *engine, uint64_t now_ns,
                             struct sl_node_info *info);
 
-struct sl_node_move {
-    char group[SL_NAME_BYTES_MAX + 1];
-    char to[SL_NAME_BYTES_MAX + 1]; /* name of the candidate that should take over */
-};
-
 /* Accessors available through SL_NODE_MODULE(). */
 struct sl_lease_access {
-    /* Copy the groups. Return how many, or -EOPNOTSUPP if the node has none. */
+    /* Copy this node's groups, and return how many. */
     int (*owners)(void *context, struct sl_node_owner out[SL_GROUPS_MAX]);
-    /*
-     * Start moving a group; `done` receives the result of sl_ownership_move(). Return 0 or -errno,
-     * such as -ESRCH for an unknown group.
-     */
-    int (*move)(void *context, const struct sl_node_move *move, sl_command_done_fn done,
-                void *done_context);
 };

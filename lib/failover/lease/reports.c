@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Publishes the state of groups and voters, which any thread may read, and their events. */
+#include <errno.h>
+
+#include "lib/base/words.h"
 #include "lib/failover/lease/lease_private.h"
 
 static void store_relaxed(uint64_t *field, uint64_t value)
 {
     __atomic_store_n(field, value, __ATOMIC_RELAXED);
-}
-
-/* Copy a report, all of whose fields have 64 bits. */
-static void load_report(void *out, const void *report, size_t bytes)
-{
-    for (size_t i = 0; i < bytes / sizeof(uint64_t); i++)
-        ((uint64_t *)out)[i] = __atomic_load_n((const uint64_t *)report + i, __ATOMIC_RELAXED);
 }
 
 void sl_group_emit_event(struct sl_engine *e, const struct sl_group *group, enum sl_event_type type,
@@ -48,7 +44,7 @@ void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *group, uint64_
     if (r->owner_id == owner_id)
         return;
     store_relaxed(&r->owner_id, owner_id);
-    store_relaxed(&r->owner, owner);
+    __atomic_store_n(&r->owner, owner, __ATOMIC_RELEASE);
     store_relaxed(&r->since_ns, e->lease->now_ns);
     store_relaxed(&r->changes, r->changes + 1);
     if (owner_id != 0)
@@ -77,18 +73,43 @@ void sl_lease_publish_voters(struct sl_lease *lease)
 /* The target of a move has the votes before it serves, but its requester waits for the latter. */
 static void load_group_report(struct sl_group_report *out, const struct sl_group *group)
 {
-    const uint32_t to = __atomic_load_n(&group->move.to, __ATOMIC_ACQUIRE);
-    load_report(out, &group->report, sizeof(*out));
-    if (to == SL_LEASE_NO_CANDIDATE || to == group->self ||
-        (out->owner != to && out->owner_id != group->candidates[to]))
+    const uint64_t hidden_id = __atomic_load_n(&group->move.hidden_id, __ATOMIC_ACQUIRE);
+    sl_words_load(out, &group->report, sizeof(*out));
+    if (hidden_id == 0 || out->owner_id != hidden_id)
         return;
     out->owner = SL_LEASE_NO_CANDIDATE;
     out->owner_id = out->term = out->votes = out->until_ns = 0;
 }
 
+uint32_t sl_ownership_count(const struct sl_engine *e)
+{
+    return e->lease != NULL ? __atomic_load_n(&e->lease->current.group_count, __ATOMIC_ACQUIRE) : 0;
+}
+
+void sl_ownership_read_group(const struct sl_engine *e, uint32_t group, struct sl_group_config *out)
+{
+    const uint64_t *sequence = &e->lease->config_sequence;
+    uint64_t before;
+    do {
+        before = __atomic_load_n(sequence, __ATOMIC_ACQUIRE);
+        sl_words_load(out, &e->lease->configs[group], sizeof(*out));
+    } while (before % 2 != 0 || before != __atomic_load_n(sequence, __ATOMIC_RELAXED));
+}
+
+int sl_ownership_find_group(const struct sl_engine *e, const char *name)
+{
+    for (uint32_t i = 0; i < sl_ownership_count(e); i++) {
+        struct sl_group_config group;
+        sl_ownership_read_group(e, i, &group);
+        if (!sl_group_is_vacant(&group) && strcmp(group.name, name) == 0)
+            return (int)i;
+    }
+    return -ESRCH;
+}
+
 uint32_t sl_ownership_list(const struct sl_engine *e, struct sl_group_report out[SL_GROUPS_MAX])
 {
-    const uint32_t count = e->lease == NULL ? 0 : e->lease->config->group_count;
+    const uint32_t count = sl_ownership_count(e);
     for (uint32_t i = 0; i < count; i++)
         load_group_report(&out[i], &e->lease->groups[i]);
     return count;
@@ -100,7 +121,7 @@ uint32_t sl_ownership_voters(const struct sl_engine *e,
     const uint32_t count =
         e->lease == NULL ? 0 : __atomic_load_n(&e->lease->report_count, __ATOMIC_ACQUIRE);
     for (uint32_t i = 0; i < count; i++)
-        load_report(&out[i], &e->lease->reports[i], sizeof(*out));
+        sl_words_load(&out[i], &e->lease->reports[i], sizeof(*out));
     return count;
 }
 
@@ -121,12 +142,12 @@ uint64_t sl_ownership_outsider(const struct sl_engine *e, uint32_t group)
 
 uint64_t sl_ownership_term(const struct sl_engine *e, uint32_t group)
 {
-    const bool exists = e->lease != NULL && group < e->lease->config->group_count;
+    const bool exists = e->lease != NULL && group < SL_GROUPS_MAX;
     return exists ? __atomic_load_n(&e->lease->groups[group].term, __ATOMIC_ACQUIRE) : 0;
 }
 
 const uint64_t *sl_ownership_deadline(const struct sl_engine *e, uint32_t group)
 {
-    SL_ASSERT(e->lease != NULL && group < e->lease->config->group_count);
+    SL_ASSERT(e->lease != NULL && group < SL_GROUPS_MAX);
     return &e->lease->groups[group].until_ns;
 }

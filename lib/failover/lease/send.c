@@ -64,9 +64,8 @@ static void send_handover_to_member(struct sl_engine *e, uint8_t step, uint64_t 
         if (lease->groups[i].handover_step != step || (waiting[i] & bit) == 0)
             continue;
         waiting[i] &= (uint8_t)~bit;
-        handover.groups.all[handover.groups.count++] = lease->groups[i].id;
-        SL_FOR_EACH_ALIAS (alias, &lease->groups[i])
-            handover.groups.all[handover.groups.count++] = lease->aliases.all[alias];
+        for (uint32_t k = 0; k < lease->groups[i].ids.count; k++)
+            handover.groups.all[handover.groups.count++] = lease->groups[i].ids.all[k];
     }
     if (sl_lease_find_endpoint(e, id, &to))
         sl_lease_send(e, record, sl_handover_write(record, &handover), id, &to);

@@ -147,7 +147,7 @@ static bool awaits_copy(const struct sl_engine *e, const struct sl_group *group)
     if (group->copies == nullptr || sl_table_is_copied(e, group->copies->table, started_ns))
         return false;
     const bool has_other_owner = group->report.owner_id != 0 && group->state != SL_GROUP_OWNER;
-    const bool listens = group->copies->table->contents.key_count > 0 && !has_other_owner &&
+    const bool listens = group->copies->table->contents->key_count > 0 && !has_other_owner &&
                          e->now_ns < e->lease->stop.probed_ns + SL_STOP_LISTEN_KEYS_NS;
     return listens || has_possible_taker(e, group);
 }
@@ -158,7 +158,7 @@ static enum sl_stop_wait find_wait(struct sl_engine *e)
     SL_FOR_EACH_GROUP (group, lease) {
         if (!awaits_copy(e, group))
             continue;
-        __atomic_store_n(&lease->drain.blocker, group->config, __ATOMIC_RELAXED);
+        __atomic_store_n(&lease->drain.blocker, group, __ATOMIC_RELAXED);
         return SL_STOP_WAIT_COPY;
     }
     if (lease->stop.state == SL_STOP_FORCED)

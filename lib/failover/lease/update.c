@@ -9,8 +9,7 @@
 static void observe_group(struct sl_engine *e, struct sl_group *group, struct sl_lease_due *due)
 {
     const struct sl_lease *lease = e->lease;
-    const struct sl_requester *holder =
-        sl_voter_find_vote_holder(lease, sl_lease_group_index(lease, group), NULL);
+    const struct sl_requester *holder = sl_voter_find_vote_holder(lease, group->vote, NULL);
     const struct sl_votes votes = sl_voters_tally(e, sl_lease_group_index(lease, group));
     if (votes.contender_votes >= sl_lease_majority(lease)) {
         sl_lease_publish_owner(e, group, votes.contender_id, votes.contender_votes,
@@ -23,6 +22,7 @@ static void observe_group(struct sl_engine *e, struct sl_group *group, struct sl
     } else if (lease->quorum_lost_ns == 0 || sl_lease_is_isolated(lease) || !lease->is_candidate) {
         sl_lease_publish_owner(e, group, 0, 0, 0);
     }
+    sl_move_continue(e, group, &(struct sl_contention){.owner_id = group->report.owner_id}, due);
 }
 
 /* Keep querying an owner that lacks an address, so that its report does not expire or go stale. */
@@ -52,9 +52,10 @@ static struct sl_lease_due update_groups(struct sl_engine *e)
             observe_group(e, group, &due);
         else
             sl_candidate_update_group(e, group, &due);
+        sl_retirement_update(e, group, &due);
         publish_service(e, group, &due);
     }
-    if (lease->is_candidate)
+    if (lease->is_candidate || lease->repeats > 0)
         due.ask_ns = SL_MIN(due.ask_ns, sl_candidate_next_vote_request_ns(lease));
     return due;
 }

@@ -20,12 +20,7 @@ static void build_vote_request(const struct sl_lease *lease, struct sl_ask *ask)
         .term = lease->highest_term,
         .intent = lease->stop.intent,
     };
-    for (uint32_t i = 0; i < lease->config->group_count; i++) {
-        ask->groups.all[i] = lease->groups[i].id;
-        if (sl_group_requests_votes(lease, &lease->groups[i]))
-            sl_group_bits_add(&ask->wanted, i);
-    }
-    sl_aliases_add_to_ask(lease, ask);
+    sl_id_list_add_to_ask(lease, ask);
 }
 
 bool sl_candidate_has_majority_replied(const struct sl_lease *lease, uint32_t missed)
@@ -56,18 +51,12 @@ static bool did_last_vote_request_succeed(const struct sl_lease *lease)
     return sl_candidate_has_majority_replied(lease, 0);
 }
 
-/* Return true if some group would lose its majority for this node if member `id` stopped voting. */
-static bool needs_vote_of(struct sl_lease *lease, uint64_t id)
+static bool needs_vote_of(const struct sl_lease *lease, uint64_t id)
 {
-    const struct sl_voter *voter = sl_voters_find(lease, id);
-    SL_FOR_EACH_GROUP (group, lease) {
-        if (voter != NULL && group->config->quorum == SL_QUORUM_REQUIRED &&
-            group->state != SL_GROUP_INELIGIBLE &&
-            (group->willing >> (voter - lease->voters) & 1) &&
-            (uint32_t)__builtin_popcount(group->willing) == sl_lease_majority(lease))
-            return true;
-    }
-    return false;
+    bool is_needed = false;
+    SL_FOR_EACH_GROUP (group, lease)
+        is_needed |= sl_group_is_wanted(group) && sl_group_needs_vote_of(lease, group, id);
+    return is_needed;
 }
 
 /*
@@ -89,9 +78,11 @@ static void send_vote_request(struct sl_engine *e, struct sl_contender *to, stru
     const bool is_self = to->id == e->self_id;
     ask->voter_id = to->id;
     ask->needs_vote = needs_vote_of(e->lease, to->id);
-    const bool has_groups = is_self || to->lacks_groups || may_need_longer_ask(e->lease, to->id);
-    ask->groups.count = has_groups ? sl_lease_id_count(e->lease) : 0;
-    to->lacks_groups = false;
+    const bool has_groups =
+        is_self || to->lacks_groups || to->has_old_list || may_need_longer_ask(e->lease, to->id);
+    ask->groups.count = has_groups ? e->lease->list.ids.count : 0;
+    ask->has_empty_list = has_groups && ask->groups.count == 0;
+    to->lacks_groups = to->has_old_list = false;
     if (is_self && sl_voter_handle_vote_request(e, to->id, ask, &grant))
         sl_candidate_handle_grant(e, to->id, &grant);
     else if (!is_self && sl_lease_find_endpoint(e, to->id, &to->endpoint))
@@ -115,6 +106,13 @@ static void update_retry_backoff(struct sl_lease *lease)
         lease->retries++;
 }
 
+/* Keep a sequence number recent, or it would seem to be in the future after 2^31 ASKs. */
+static void keep_recent(const struct sl_lease *lease, uint32_t *number)
+{
+    if (sl_lease_is_number_newer(lease->number - SL_LEASE_ASKS, *number))
+        *number = lease->number - SL_LEASE_ASKS;
+}
+
 void sl_candidate_send_vote_request(struct sl_engine *e)
 {
     struct sl_lease *lease = e->lease;
@@ -125,11 +123,9 @@ void sl_candidate_send_vote_request(struct sl_engine *e)
     lease->sent_ns[++lease->number % SL_LEASE_ASKS] = lease->now_ns;
     sl_terms_propose_next(e);
     lease->sent_terms[lease->number % SL_LEASE_ASKS] = lease->highest_term;
-    /* Keep first_number recent, or it would seem to be in the future after 2^31 ASKs. */
-    SL_FOR_EACH_GROUP (group, lease) {
-        if (sl_lease_is_number_newer(lease->number - SL_LEASE_ASKS, group->first_number))
-            group->first_number = lease->number - SL_LEASE_ASKS;
-    }
+    SL_FOR_EACH_GROUP (group, lease)
+        keep_recent(lease, &group->first_number);
+    keep_recent(lease, &lease->list.first_ask);
     lease->renew_ns = lease->now_ns + lease->duration_ns / 4 -
                       sl_random_next(&e->random) % (lease->duration_ns / 100);
     build_vote_request(lease, &ask);
@@ -238,7 +234,9 @@ void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, struct sl_grant
         sl_engine_count_drop(e, SL_DROP_UNSOLICITED);
         return;
     }
-    sl_aliases_merge_grant(lease, grant);
+    if (sl_lease_is_number_newer(lease->list.first_ask, grant->number))
+        return; /* it refers to an earlier list */
+    sl_id_list_translate_grant(lease, grant);
     grant->prior_term = sl_term_if_plausible(e, grant->prior_term);
     if (contender != NULL)
         sl_contender_handle_grant(lease, contender, grant);

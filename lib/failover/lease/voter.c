@@ -51,14 +51,20 @@ static void release_votes(struct sl_granted_votes *table, const struct sl_reques
     }
 }
 
-static void free_requester(struct sl_granted_votes *table, struct sl_requester *requester)
+static void unref_vote_entries(struct sl_granted_votes *table, const uint16_t *indexes,
+                               uint32_t count)
 {
-    release_votes(table, requester);
-    for (uint32_t i = 0; i < requester->count; i++) {
-        struct sl_vote *vote = &table->all[requester->vote_indexes[i]];
+    for (uint32_t i = 0; i < count; i++) {
+        struct sl_vote *vote = &table->all[indexes[i]];
         if (--vote->users == 0)
             table->freed_term = SL_MAX(table->freed_term, vote->term);
     }
+}
+
+static void free_requester(struct sl_granted_votes *table, struct sl_requester *requester)
+{
+    release_votes(table, requester);
+    unref_vote_entries(table, requester->vote_indexes, requester->count);
     *requester = (struct sl_requester){.id = 0};
 }
 
@@ -85,11 +91,36 @@ static struct sl_requester *find_requester(struct sl_granted_votes *table, uint6
     return NULL;
 }
 
+const struct sl_requester *sl_voter_find_requester(struct sl_lease *lease, uint64_t id,
+                                                   const struct sl_ask *ask)
+{
+    const struct sl_requester *requester = find_requester(&lease->vote_table, id, ask->instance_id);
+    return requester != NULL && requester->list_number == ask->list_number ? requester : NULL;
+}
+
+bool sl_voter_knows_as_active(const struct sl_engine *e, uint64_t id,
+                              const struct sl_group_identity *ids)
+{
+    const struct sl_granted_votes *table = &e->lease->vote_table;
+    bool is_active = false;
+    for (const struct sl_requester *requester = table->requesters;
+         requester < table->requesters + SL_OWNER_REQUESTERS_MAX; requester++) {
+        if (requester->id != id || requester->active_until_ns <= e->lease->now_ns)
+            continue;
+        for (uint32_t i = 0; i < requester->active_count; i++)
+            is_active |=
+                sl_identity_overlaps(ids, &table->all[requester->vote_indexes[i]].group_id);
+    }
+    return is_active;
+}
+
 /* Return true if the configured groups and aliases have the name and every address of `id`. */
 static bool is_configured(const struct sl_lease *lease, struct sl_group_id id)
 {
-    for (uint32_t i = 0; i < sl_lease_id_count(lease); i++) {
-        const struct sl_group_id *own = &lease->vote_table.all[i].group_id;
+    const struct sl_requester *configured = &lease->vote_table.requesters[SL_OWNER_REQUESTERS_MAX];
+    for (uint32_t i = 0; i < configured->count; i++) {
+        const struct sl_group_id *own =
+            &lease->vote_table.all[configured->vote_indexes[i]].group_id;
         id.name = id.name == own->name ? 0 : id.name;
         id.v4 = id.v4 == own->v4 ? 0 : id.v4;
         id.v6 = id.v6 == own->v6 ? 0 : id.v6;
@@ -112,20 +143,11 @@ static void add_vote(struct sl_lease *lease, uint32_t index, const struct sl_gro
         if (other->users == 0 || !sl_group_ids_overlap(&other->group_id, id))
             continue;
         other->has_overlap = vote->has_overlap = true;
-        if (!is_guarded || other < table->all + sl_lease_id_count(lease))
+        if (!is_guarded || other->is_configured)
             vote->term = SL_MAX(vote->term, other->term);
     }
     vote->prior_term = vote->term;
     vote->users = 1;
-}
-
-/* Add the permanent entries that are missing: those of the groups, and then those of the aliases.
- */
-void sl_voter_start(struct sl_lease *lease)
-{
-    const uint32_t groups = lease->config->group_count;
-    for (uint32_t i = lease->vote_table.count; i < sl_lease_id_count(lease); i++)
-        add_vote(lease, i, i < groups ? &lease->groups[i].id : &lease->aliases.all[i - groups]);
 }
 
 static uint32_t ref_vote_entry(struct sl_lease *lease, const struct sl_group_id *id)
@@ -146,28 +168,90 @@ static uint32_t ref_vote_entry(struct sl_lease *lease, const struct sl_group_id 
 }
 
 /*
- * Register a candidate instance and its groups. Return NULL if the requester or vote table is full,
- * or if the member has too many instances.
+ * Give a requester another list of IDs. It keeps the votes for those that remain, because it may
+ * rely on them. Return false if the vote table is full.
  */
-static struct sl_requester *add_requester(struct sl_lease *lease, uint64_t id,
+static bool set_list(struct sl_lease *lease, struct sl_requester *requester,
+                     const struct sl_group_ids *ids)
+{
+    struct sl_granted_votes *table = &lease->vote_table;
+    uint16_t indexes[SL_GROUPS_MAX], holders[SL_GROUPS_MAX];
+    for (uint32_t i = 0; i < ids->count; i++) {
+        indexes[i] = (uint16_t)ref_vote_entry(lease, &ids->all[i]);
+        if (indexes[i] == NO_VOTE) {
+            unref_vote_entries(table, indexes, i);
+            return false;
+        }
+        holders[i] = table->all[indexes[i]].holder;
+    }
+    release_votes(table, requester);
+    unref_vote_entries(table, requester->vote_indexes, requester->count);
+    for (requester->count = 0; requester->count < ids->count; requester->count++) {
+        requester->vote_indexes[requester->count] = indexes[requester->count];
+        table->all[indexes[requester->count]].holder = holders[requester->count];
+    }
+    return true;
+}
+
+bool sl_voter_has_space(struct sl_lease *lease)
+{
+    uint32_t used_count = 0;
+    if (lease->vote_table.count + SL_GROUPS_MAX > SL_OWNER_VOTES_MAX)
+        free_expired_requesters(lease, 0);
+    for (uint32_t i = 0; i < lease->vote_table.count; i++)
+        used_count += lease->vote_table.all[i].users != 0;
+    return used_count + SL_GROUPS_MAX <= SL_OWNER_VOTES_MAX;
+}
+
+void sl_voter_configure(struct sl_lease *lease)
+{
+    struct sl_granted_votes *table = &lease->vote_table;
+    struct sl_requester *configured = &table->requesters[SL_OWNER_REQUESTERS_MAX];
+    const bool fits = set_list(lease, configured, &lease->list.ids);
+    SL_ASSERT(fits);
+    for (uint32_t i = 0; i < table->count; i++)
+        table->all[i].is_configured = false;
+    for (uint32_t i = 0; i < configured->count; i++)
+        table->all[configured->vote_indexes[i]].is_configured = true;
+    SL_FOR_EACH_GROUP (group, lease)
+        group->vote = configured->vote_indexes[group->position];
+}
+
+/* Return NULL if the table is full, or if the member has too many instances. */
+static struct sl_requester *add_requester(struct sl_granted_votes *table, uint64_t id,
+                                          uint64_t instance_id)
+{
+    struct sl_requester *requester = find_requester(table, 0, 0);
+    uint32_t instances = 0;
+    for (uint32_t i = 0; i < SL_OWNER_REQUESTERS_MAX; i++) {
+        if (table->requesters[i].id != id)
+            continue;
+        table->requesters[i].active_until_ns = 0;
+        instances++;
+    }
+    if (requester == NULL || instances >= INSTANCES_MAX)
+        return NULL;
+    *requester = (struct sl_requester){.id = id, .instance_id = instance_id};
+    return requester;
+}
+
+/* Register a candidate instance, or its new list. Return NULL if there is no space. */
+static struct sl_requester *register_list(struct sl_lease *lease, uint64_t id,
                                           const struct sl_ask *ask)
 {
     struct sl_granted_votes *table = &lease->vote_table;
-    struct sl_requester *requester = find_requester(table, 0, 0);
-    uint32_t instances = 0;
-    for (uint32_t i = 0; i < SL_OWNER_REQUESTERS_MAX; i++)
-        instances += table->requesters[i].id == id;
-    if (requester == NULL || instances >= INSTANCES_MAX)
+    struct sl_requester *known = find_requester(table, id, ask->instance_id);
+    struct sl_requester *requester =
+        known != NULL ? known : add_requester(table, id, ask->instance_id);
+    if (requester == NULL)
         return NULL;
-    *requester = (struct sl_requester){.id = id, .instance_id = ask->instance_id};
-    while (requester->count < ask->groups.count) {
-        const uint32_t vote = ref_vote_entry(lease, &ask->groups.all[requester->count]);
-        if (vote == NO_VOTE) {
+    if (!set_list(lease, requester, &ask->groups)) {
+        if (known == NULL)
             free_requester(table, requester);
-            return NULL;
-        }
-        requester->vote_indexes[requester->count++] = (uint16_t)vote;
+        return NULL;
     }
+    requester->list_number = ask->list_number;
+    requester->active_count = SL_MIN(ask->active_count, requester->count);
     return requester;
 }
 
@@ -191,13 +275,12 @@ static struct sl_requester *admit_requester(struct sl_lease *lease, uint64_t id,
      */
     if (has_overlapping_groups(&ask->groups))
         return NULL;
-    sl_voter_start(lease); /* the host adds aliases after the module has started */
     free_expired_requesters(lease, id);
-    struct sl_requester *requester = add_requester(lease, id, ask);
+    struct sl_requester *requester = register_list(lease, id, ask);
     if (requester != NULL)
         return requester;
     free_expired_requesters(lease, 0);
-    return add_requester(lease, id, ask);
+    return register_list(lease, id, ask);
 }
 
 /*
@@ -209,8 +292,8 @@ static struct sl_requester *admit_requester(struct sl_lease *lease, uint64_t id,
 uint32_t sl_voter_max_group_comparisons(struct sl_lease *lease, uint64_t id,
                                         const struct sl_ask *ask)
 {
-    const struct sl_requester *requester = find_requester(&lease->vote_table, id, ask->instance_id);
-    const uint32_t entries = lease->vote_table.count + sl_lease_id_count(lease);
+    const struct sl_requester *requester = sl_voter_find_requester(lease, id, ask);
+    const uint32_t entries = lease->vote_table.count + lease->list.ids.count;
     if (requester != NULL) {
         uint32_t scans = requester->count;
         for (uint32_t i = 0; i < requester->count; i++)
@@ -260,7 +343,7 @@ void sl_voter_merge_holders(struct sl_grant *grant)
 static bool is_allowed_candidate(const struct sl_lease *lease, uint32_t vote, uint64_t id)
 {
     SL_FOR_EACH_GROUP (group, lease) {
-        if (sl_group_overlaps(lease, group, &lease->vote_table.all[vote].group_id) &&
+        if (sl_identity_overlaps(&group->ids, &lease->vote_table.all[vote].group_id) &&
             sl_group_candidate_index(group, id) == SL_LEASE_NO_CANDIDATE)
             return false;
     }
@@ -376,6 +459,17 @@ static bool may_have_expired(const struct sl_engine *e, const struct sl_ask *ask
            e->now_ns - e->resumed_ns < BACKLOG_NS;
 }
 
+/*
+ * Ignore a reordered ASK, which could release a newer vote. Reply to a duplicate of the newest,
+ * because it may have arrived on the only plane with a working return path.
+ */
+static bool is_outdated(const struct sl_lease *lease, const struct sl_requester *requester,
+                        const struct sl_ask *ask)
+{
+    return requester->until_ns > lease->now_ns &&
+           sl_lease_is_number_newer(requester->number, ask->number);
+}
+
 bool sl_voter_handle_vote_request(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
                                   struct sl_grant *grant)
 {
@@ -394,24 +488,22 @@ bool sl_voter_handle_vote_request(struct sl_engine *e, uint64_t id, const struct
     grant->flags |= ask->voters_hash == lease->voters_hash ? SL_GRANT_SAME_LIST : 0;
     grant->flags |= sl_drain_is_voter_away(e) ? SL_GRANT_AWAY : 0;
     struct sl_requester *requester = find_requester(table, id, ask->instance_id);
-    if (requester == NULL && ask->groups.count == 0) {
+    const bool has_list = requester != NULL && requester->list_number == ask->list_number;
+    if (requester != NULL && is_outdated(lease, requester, ask))
+        return false;
+    if (!has_list && !sl_ask_has_list(ask)) {
         grant->flags |= SL_GRANT_SEND_GROUPS;
         return true;
     }
-    if (requester == NULL && (requester = admit_requester(lease, id, ask)) == NULL) {
+    if (!has_list && (requester = admit_requester(lease, id, ask)) == NULL) {
         sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
         return false;
     }
+    /* A standby sends an ASK about once per lease. */
+    requester->active_until_ns = lease->now_ns + 2 * ask->lease_duration_ms * SL_MILLISECOND_NS;
     sl_contenders_write_roles(e, requester, grant);
     if (!is_accepted)
         return true;
-    /*
-     * Ignore a reordered ASK, which could release a newer vote. Reply to a duplicate of the newest,
-     * because it may have arrived on the only plane with a working return path.
-     */
-    if (requester->until_ns > lease->now_ns &&
-        sl_lease_is_number_newer(requester->number, ask->number))
-        return false;
     if (lease->now_ns < table->ready_ns)
         withhold_votes(requester, grant, table->ready_ns - lease->now_ns);
     else if (requests_any_group(ask) && sl_engine_id_is_cert_expired(e, id))
@@ -436,6 +528,14 @@ struct sl_voter *sl_voters_find(struct sl_lease *lease, uint64_t id)
             return &lease->voters[i];
     }
     return NULL;
+}
+
+bool sl_lease_is_peer(struct sl_lease *lease, uint64_t id)
+{
+    bool is_peer = sl_voters_find(lease, id) != NULL;
+    for (uint32_t i = 0; !is_peer && i < lease->config->group_count; i++)
+        is_peer = sl_group_candidate_index(&lease->groups[i], id) != SL_LEASE_NO_CANDIDATE;
+    return is_peer;
 }
 
 uint64_t sl_voters_id_at(const struct sl_engine *e, const struct sl_failover_voters *list,
@@ -473,6 +573,7 @@ void sl_voters_set(struct sl_engine *e, const struct sl_failover_voters *list)
         lease->voters[i].has_list_ns = 0;
         lease->voters_hash += id;
     }
+    lease->current.voters = *list;
     lease->version = (uint16_t)list->version;
     for (uint32_t i = 0; i < lease->contender_count; i++)
         lease->contenders[i].same_list_ns = 0;
@@ -595,7 +696,8 @@ struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
         const uint32_t index = (uint32_t)(voter - lease->voters);
         sl_insert_sorted(valid_ns, index, voter->valid_ns[group]);
         votes.own += voter->valid_ns[group] > lease->now_ns;
-        if (sl_contender_has_departed(e, &voter->as_contender))
+        if (sl_contender_has_departed(e, &voter->as_contender) ||
+            (voter->ask_sent_ns < lease->groups[group].listed_ns && !voter->refuses_list))
             continue;
         const bool declines = voter->refuses_list || withholds_vote(&voter->grant, group);
         votes.willing |= (uint32_t)(!declines && has_voted_recently(lease, voter)) << index;

@@ -45,6 +45,8 @@ bool sl_contents_create(struct sl_contents *contents, struct sl_arena *arena, sl
         sl_cold_pool_create(&contents->pool, arena, SL_CONTENTS_QUOTAS * quota_bytes + SPARE_BYTES,
                             sizeof(struct sl_table_entry) + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX);
     contents->region = contents->pool.region;
+    contents->admitted_keys = contents->max_keys;
+    contents->admitted_bytes = contents->max_bytes;
     return ok;
 }
 
@@ -171,14 +173,13 @@ void sl_table_op_to_item(const struct sl_table_op *op, uint64_t table_id, struct
 
 /* ---- Space ---- */
 
-static bool fits_quotas(const struct sl_contents *contents, const struct sl_table_entry *old,
-                        const struct sl_table_op *op, uint64_t quotas)
+static bool fits_limits(const struct sl_contents *contents, const struct sl_table_entry *old,
+                        const struct sl_table_op *op, uint64_t max_keys, uint64_t max_bytes)
 {
     const size_t bytes = (size_t)op->key_bytes + op->value_bytes;
-    if (old == NULL && contents->key_count >= quotas * contents->max_keys)
+    if (old == NULL && contents->key_count >= max_keys)
         return false;
-    return bytes <= text_bytes(old) ||
-           contents->bytes + bytes - text_bytes(old) <= quotas * contents->max_bytes;
+    return bytes <= text_bytes(old) || contents->bytes + bytes - text_bytes(old) <= max_bytes;
 }
 
 static bool is_chain_full(const struct sl_contents *contents, uint64_t id)
@@ -193,7 +194,7 @@ static bool is_chain_full(const struct sl_contents *contents, uint64_t id)
 bool sl_contents_admits(const struct sl_contents *contents, const struct sl_table_entry *old,
                         const struct sl_table_op *op)
 {
-    return fits_quotas(contents, old, op, 1) &&
+    return fits_limits(contents, old, op, contents->admitted_keys, contents->admitted_bytes) &&
            (old != NULL ? sl_table_entry_has_key(old, op->text, op->key_bytes)
                         : !is_chain_full(contents, op->id));
 }
@@ -243,9 +244,8 @@ static const struct sl_table_entry *find_at(const struct sl_contents *contents,
 /* Add an entry to the totals if `sign` is 1, or remove it if that is -1. */
 static void count_entry(struct sl_contents *contents, const struct sl_table_entry *entry, int sign)
 {
-    __atomic_store_n(&contents->key_count, contents->key_count + (uint64_t)sign, __ATOMIC_RELAXED);
-    __atomic_store_n(&contents->bytes, contents->bytes + (uint64_t)sign * text_bytes(entry),
-                     __ATOMIC_RELAXED);
+    contents->key_count += (uint64_t)sign;
+    contents->bytes += (uint64_t)sign * text_bytes(entry);
     contents->digest += (uint64_t)sign * entry->hash;
     contents->expiring_count += (uint32_t)sign * entry->has_ttl;
 }
@@ -293,7 +293,8 @@ int sl_contents_put(struct sl_contents *contents, const struct sl_table_op *op, 
     SL_ASSERT(op->id != 0 && op->key_bytes != 0);
     uint32_t *link = find_link(contents, op->id);
     *old = find_at(contents, link, op->id);
-    if (!fits_quotas(contents, *old, op, SL_CONTENTS_QUOTAS))
+    if (!fits_limits(contents, *old, op, (uint64_t)SL_CONTENTS_QUOTAS * contents->max_keys,
+                     SL_CONTENTS_QUOTAS * contents->max_bytes))
         return -ENOSPC;
     const uint32_t reference =
         alloc_entry(contents, sizeof(struct sl_table_entry) + op->key_bytes + op->value_bytes);

@@ -49,10 +49,10 @@ struct sl_contents {
     struct sl_chain *chains;
     const uint64_t *region; /* the pool's, on a cache line that the writer leaves alone */
 
-    /* Any thread may load the first two. */
     uint64_t key_count __attribute__((aligned(SL_CACHE_LINE)));
-    uint64_t bytes;  /* of the keys and values */
-    uint64_t digest; /* the sum of the entries' hashes */
+    uint64_t bytes;                         /* of the keys and values */
+    uint64_t admitted_keys, admitted_bytes; /* the quota, or less if a standby could not store it */
+    uint64_t digest;                        /* the sum of the entries' hashes */
     uint32_t expiring_count;
     struct sl_cold_pool pool;
     struct sl_retired retired;

@@ -2,6 +2,7 @@
 #include "lib/failover/tables/copy.h"
 
 #include "lib/failover/tables/clock.h"
+#include "lib/failover/tables/growth.h"
 #include "lib/failover/tables/peers.h"
 #include "lib/gossip/feed/watch.h"
 
@@ -100,7 +101,7 @@ static void notify_subscribers(struct sl_engine *e, const struct sl_table *table
                                const struct sl_table_op *op, enum sl_change_cause cause)
 {
     struct sl_kv_item item;
-    sl_table_op_to_item(op, table->contents.id, &item);
+    sl_table_op_to_item(op, table->contents->id, &item);
     flags |= cause == SL_CAUSE_OWN_WRITE ? SL_CHANGE_OWN_WRITE : 0;
     sl_watches_publish_change(&e->watches, type, flags, &item, op->text + op->key_bytes);
 }
@@ -109,9 +110,11 @@ static int put_entry(struct sl_engine *e, struct sl_table *table, const struct s
                      enum sl_change_cause cause)
 {
     const struct sl_table_entry *old;
-    const int error = sl_contents_put(&table->contents, op, sl_table_now_ms(e), &old);
+    const int error = sl_contents_put(table->contents, op, sl_table_now_ms(e), &old);
     if (error != 0)
         return error;
+    if (table->growth == SL_GROWTH_COPYING)
+        sl_growth_mirror_put(e, table, op);
     table->newest_version = SL_MAX(table->newest_version, op->dot.version);
     SL_STAT(e, table_updates);
     if (!sl_watches_is_empty(&e->watches) && !is_same_value(old, op))
@@ -122,9 +125,11 @@ static int put_entry(struct sl_engine *e, struct sl_table *table, const struct s
 static void erase_entry(struct sl_engine *e, struct sl_table *table, const struct sl_table_op *op,
                         enum sl_change_cause cause)
 {
-    const struct sl_table_entry *old = sl_contents_erase(&table->contents, op->id);
+    const struct sl_table_entry *old = sl_contents_erase(table->contents, op->id);
     if (old == NULL)
         return;
+    if (table->growth == SL_GROWTH_COPYING)
+        sl_growth_mirror_erase(table, op->id);
     SL_STAT(e, table_updates);
     if (sl_watches_is_empty(&e->watches))
         return;

@@ -55,7 +55,7 @@ static int replay_op(struct sl_engine *e, struct sl_table *table, const struct s
     if (op->type != SL_OP_AUDIT)
         return -EBADMSG;
     table->lacks_space = false;
-    return op->digest == table->contents.digest ? 0 : -EILSEQ;
+    return op->digest == table->contents->digest ? 0 : -EILSEQ;
 }
 
 /* ---- Sweeps ---- */
@@ -66,7 +66,7 @@ static void erase_batch(struct sl_engine *e, struct sl_table *table, uint64_t *a
 {
     const struct sl_table_entry *entries[SCAN_BATCH];
     const uint32_t count =
-        sl_contents_scan(&table->contents, after_id, last_id, entries, SCAN_BATCH);
+        sl_contents_scan(table->contents, after_id, last_id, entries, SCAN_BATCH);
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_table_op deletion = {.type = SL_OP_DELETE, .id = entries[i]->id};
         SL_ASSERT(sl_copy_store(e, table, &deletion, SL_CAUSE_REPLICATION) == 0);
@@ -123,7 +123,7 @@ static int sweep_entry(struct sl_engine *e, struct sl_table *table, const struct
     int error = erase_through(e, table, op->id - 1);
     if (error != 0)
         return error;
-    const struct sl_table_entry *old = sl_contents_find(&table->contents, op->id);
+    const struct sl_table_entry *old = sl_contents_find(table->contents, op->id);
     if (old == NULL || !sl_dot_equals(sl_table_entry_dot(old), op->dot) ||
         !sl_table_entry_has_text(old, op))
         error = store_or_evict(e, table, op);

@@ -44,6 +44,7 @@ static int commit_own_change(struct sl_engine *e, struct sl_table *table,
 
 static void finish_changes(struct sl_engine *e, struct sl_table *table)
 {
+    sl_table_publish_size(table);
     sl_table_publish(&table->status.version,
                      sl_version_to_us(sl_history_position(&table->history).version));
     sl_table_schedule(e, table, e->now_ns);
@@ -60,7 +61,7 @@ static bool must_wait(const struct sl_table *table)
 static int apply_write(struct sl_engine *e, struct sl_table *table, uint64_t id,
                        const struct sl_kv_write *write)
 {
-    const struct sl_table_entry *old = sl_contents_find(&table->contents, id);
+    const struct sl_table_entry *old = sl_contents_find(table->contents, id);
     struct sl_table_op change = {.type = SL_OP_DELETE, .id = id};
     if (!write->is_delete) {
         const struct sl_state_record record = sl_kv_write_to_record(write, id);
@@ -71,7 +72,7 @@ static int apply_write(struct sl_engine *e, struct sl_table *table, uint64_t id,
                                       .value_bytes = record.value_bytes,
                                       .key_bytes = record.key_bytes,
                                       .has_ttl = record.has_ttl};
-        if (!sl_contents_admits(&table->contents, old, &change))
+        if (!sl_contents_admits(table->contents, old, &change))
             return -EDQUOT;
     } else if (old == NULL || !sl_table_entry_has_key(old, write->bytes, write->key_bytes)) {
         return 0;
@@ -103,8 +104,8 @@ int sl_table_write_batch(struct sl_engine *e, const void *batch, uint32_t bytes)
         return -ESTALE;
     const uint32_t count = sl_kv_split_batch(batch, bytes, writes, SL_KV_BATCH_MAX);
     for (uint32_t i = 0; i < count; i++)
-        ids[i] = sl_contents_key_id(&table->contents, writes[i]->bytes, writes[i]->key_bytes);
-    sl_contents_prefetch(&table->contents, ids, count);
+        ids[i] = sl_contents_key_id(table->contents, writes[i]->bytes, writes[i]->key_bytes);
+    sl_contents_prefetch(table->contents, ids, count);
 
     const uint64_t head = table->backlog.head;
     int done = 0, error = 0;
@@ -167,11 +168,11 @@ static int commit_in_background(struct sl_engine *e, struct sl_table *table,
 /* An expired entry would only take the space of a live one until the search has found it. */
 int sl_owner_merge_entry(struct sl_engine *e, struct sl_table *table, const struct sl_table_op *op)
 {
-    const struct sl_table_entry *old = sl_contents_find(&table->contents, op->id);
+    const struct sl_table_entry *old = sl_contents_find(table->contents, op->id);
     if (sl_copy_has_seen_entry(table, op) || (op->has_ttl && op->ttl_ms == 0) ||
         (old != NULL && !sl_dot_is_later(op->dot, sl_table_entry_dot(old))))
         return 0;
-    const bool fits = sl_contents_admits(&table->contents, old, op);
+    const bool fits = sl_contents_admits(table->contents, old, op);
     if (fits && !may_change_in_background(e, table))
         return -EAGAIN;
     struct sl_table_op change = *op;
@@ -201,7 +202,7 @@ void sl_owner_merge_history(struct sl_engine *e, struct sl_table *table,
 /* Expire one batch of keys, and advance table->expiry_ns by the part of a lap that this covers. */
 static void expire_batch(struct sl_engine *e, struct sl_table *table)
 {
-    struct sl_contents *contents = &table->contents;
+    struct sl_contents *contents = table->contents;
     const uint64_t chain_count = contents->max_keys;
     const uint64_t lap_ns = SL_MAX(LAP_NS_MIN, chain_count * CHAIN_INTERVAL_NS);
     const uint64_t step_chains =
@@ -221,7 +222,7 @@ static void expire_batch(struct sl_engine *e, struct sl_table *table)
 
 void sl_owner_expire_keys(struct sl_engine *e, struct sl_table *table)
 {
-    if (table->contents.expiring_count == 0)
+    if (table->contents->expiring_count == 0)
         return;
     const uint64_t earliest_ns = e->now_ns - SL_MIN(e->now_ns, EXPIRY_BURST_NS);
     table->expiry_ns = SL_MAX(table->expiry_ns, earliest_ns);

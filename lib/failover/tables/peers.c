@@ -192,9 +192,9 @@ void sl_peer_send_report(struct sl_engine *e, struct sl_table *table, struct sl_
         e->now_ns < peer->reported_ns + report_interval_ns(table) ? peer->id : 0;
     peer->reported_ns = SL_MAX(e->now_ns, peer->reported_ns + 1);
     schedule_next_report(e, table, peer);
-    report->table_id = table->contents.id;
+    report->table_id = table->contents->id;
     report->flags |= (table->term_state != SL_TERM_CLOSED ? SL_REPORT_OWNER : 0) |
-                     (e->tables->is_stopping ? SL_REPORT_LEAVING : 0) |
+                     (e->tables->is_stopping || table->leaving_ns != 0 ? SL_REPORT_LEAVING : 0) |
                      (peer->confirmed_ns < peer->news_ns ? SL_REPORT_WANTS_REPLY : 0) |
                      (table->lacks_space ? SL_REPORT_NO_SPACE : 0);
     report->run = table->run;
@@ -202,8 +202,8 @@ void sl_peer_send_report(struct sl_engine *e, struct sl_table *table, struct sl_
     report->echoed_run = peer->report.run;
     report->echoed_ns = peer->report.time_ns;
     report->echo_delay_us = echo_delay_us(e, peer);
-    report->max_keys = table->contents.max_keys;
-    report->max_bytes = (uint32_t)table->contents.max_bytes;
+    report->max_keys = table->contents->max_keys;
+    report->max_bytes = (uint32_t)table->contents->max_bytes;
     report->path_count = (uint8_t)e->tables->paths.count;
     report->history = table->history;
 

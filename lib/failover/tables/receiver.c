@@ -124,11 +124,11 @@ static int read_batch(const struct sl_table *table, struct sl_op_reader *reader,
         if (!sl_table_op_read(reader, op))
             return -EBADMSG;
         if (op->key_bytes != 0)
-            op->id = sl_contents_key_id(&table->contents, op->text, op->key_bytes);
+            op->id = sl_contents_key_id(table->contents, op->text, op->key_bytes);
         if (op->id != 0)
             ids[id_count++] = op->id;
     }
-    sl_contents_prefetch(&table->contents, ids, id_count);
+    sl_contents_prefetch(table->contents, ids, id_count);
     return (int)count;
 }
 

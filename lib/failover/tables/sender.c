@@ -69,7 +69,7 @@ static bool is_out_of_step(struct sl_engine *e, const struct sl_table *table, ui
 
 static bool is_sweep_shorter(struct sl_engine *e, const struct sl_table *table, uint64_t cursor)
 {
-    const struct sl_contents *contents = &table->contents;
+    const struct sl_contents *contents = table->contents;
     const uint64_t sweep_bytes = contents->bytes + contents->key_count * SL_BACKLOG_HEAD_BYTES;
     return is_out_of_step(e, table, cursor) && table->backlog.head - cursor > sweep_bytes;
 }
@@ -374,7 +374,7 @@ static void append_entries(const struct sl_engine *e, const struct sl_table *tab
         const struct sl_table_entry *entries[SCAN_BATCH];
         const uint64_t last_id = sl_changed_ranges_seek(&sender->buffer.ring->ranges, &bound.id);
         const uint32_t count =
-            sl_contents_scan(&table->contents, &bound.id, last_id, entries, SCAN_BATCH);
+            sl_contents_scan(table->contents, &bound.id, last_id, entries, SCAN_BATCH);
         for (uint32_t i = 0; i < count; i++) {
             if (!append_entry(e, peer, writer, entries[i]))
                 return;
@@ -393,7 +393,7 @@ static bool is_audit_due(const struct sl_engine *e, const struct sl_sender *send
 static void append_audit(const struct sl_engine *e, const struct sl_table *table,
                          struct sl_sender *sender, struct sl_op_writer *writer)
 {
-    const struct sl_table_op audit = {.type = SL_OP_AUDIT, .digest = table->contents.digest};
+    const struct sl_table_op audit = {.type = SL_OP_AUDIT, .digest = table->contents->digest};
     if (!sl_table_op_write(writer, &audit))
         return;
     sender->audited = sender->cursor;

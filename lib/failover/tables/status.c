@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "lib/base/wake.h"
+#include "lib/base/words.h"
 #include "lib/failover/tables/peers.h"
 #include "lib/failover/tables/sender.h"
 #include "lib/failover/tables/subscribers.h"
@@ -48,6 +49,19 @@ static bool follows_owner(const struct sl_engine *e, const struct sl_table *tabl
            sl_peer_is_present(e, table, source);
 }
 
+/* Return the ID of an owner that feeds this standby neither directly nor through another, or 0. */
+static uint64_t find_detached_owner(const struct sl_engine *e, const struct sl_table *table)
+{
+    const struct sl_group_report *report = table->group_report;
+    const struct sl_table_report *verdict = find_verdict(e, table);
+    const bool is_relayed = verdict != NULL && verdict->state == SL_COPY_VERIFIED;
+    const bool is_in_contact =
+        report->owner == table->self ||
+        (report->owner < table->candidate_count &&
+         (is_relayed || sl_peer_is_active(e, table, &table->peers[report->owner])));
+    return table->term_state == SL_TERM_CLOSED && !is_in_contact ? report->owner_id : 0;
+}
+
 static enum sl_copy_state classify_own_copy(const struct sl_engine *e, const struct sl_table *table)
 {
     const struct sl_table_report *verdict = find_verdict(e, table);
@@ -68,6 +82,8 @@ static enum sl_copy_state classify_own_copy(const struct sl_engine *e, const str
     }
     if (lacks_entries)
         return SL_COPY_INCOMPLETE;
+    if (table->unfed_by != 0 || find_detached_owner(e, table) != 0)
+        return SL_COPY_UNKNOWN;
     /* A silent candidate may be an owner that this node cannot reach. */
     const bool has_proof = table->term_state != SL_TERM_CLOSED || are_all_active ||
                            (verdict != NULL && verdict->state == SL_COPY_VERIFIED);
@@ -100,6 +116,38 @@ static bool is_best_whole_copy(const struct sl_engine *e, const struct sl_table 
     return has_partial_peer;
 }
 
+static bool was_verified_recently(const struct sl_engine *e, const struct sl_table *table)
+{
+    return table->verified_ns != 0 &&
+           e->now_ns - table->verified_ns < FAILOVER_NS + 2 * table->lease_duration_ns;
+}
+
+/* Return true if a copy that is verified, or that of the owner in question, has nothing more. */
+static bool has_made_up_for_owner(const struct sl_engine *e, const struct sl_table *table)
+{
+    const struct sl_table_report *verdict = find_verdict(e, table);
+    bool is_level = verdict != NULL && verdict->state == SL_COPY_VERIFIED;
+    SL_FOR_EACH_PEER (peer, table) {
+        is_level |= peer->id == table->unfed_by && sl_peer_is_active(e, table, peer) &&
+                    !sl_peer_is_unseen(table, peer);
+    }
+    return is_level;
+}
+
+/*
+ * The doubt outlasts such an owner, because the remaining copies then agree with each other. A
+ * listed owner that has just fallen silent has usually failed.
+ */
+static void track_detached_owner(const struct sl_engine *e, struct sl_table *table)
+{
+    const uint64_t owner_id = find_detached_owner(e, table);
+    const bool is_listed = table->group_report->owner < table->candidate_count;
+    if (owner_id != 0 && (!is_listed || !was_verified_recently(e, table)))
+        table->unfed_by = owner_id;
+    else if (table->unfed_by != 0 && has_made_up_for_owner(e, table))
+        table->unfed_by = 0;
+}
+
 /* Remember what a takeover will need to know once the owner has fallen silent. */
 static void record_evidence(const struct sl_engine *e, struct sl_table *table,
                             enum sl_copy_state state)
@@ -124,12 +172,11 @@ static bool has_outrun_verdict(const struct sl_engine *e, const struct sl_table 
 bool sl_table_may_lack_keys(const struct sl_engine *e, const struct sl_table *table)
 {
     const enum sl_copy_state state = classify_own_copy(e, table);
-    const bool is_recent =
-        table->verified_ns != 0 &&
-        e->now_ns - table->verified_ns < FAILOVER_NS + 2 * table->lease_duration_ns;
+    const bool is_recent = was_verified_recently(e, table);
     const bool is_whole =
         state == SL_COPY_VERIFIED || state == SL_COPY_UNKNOWN || has_outrun_verdict(e, table);
-    return !is_whole || !(is_recent || (state == SL_COPY_VERIFIED && !follows_owner(e, table)));
+    return !is_whole || table->unfed_by != 0 ||
+           !(is_recent || (state == SL_COPY_VERIFIED && !follows_owner(e, table)));
 }
 
 /* ---- Publishing ---- */
@@ -161,6 +208,26 @@ static bool is_able_to_acknowledge(struct sl_engine *e, const struct sl_table *t
            (state == SL_COPY_INCOMPLETE && sl_sender_is_short_replay(e, table, peer));
 }
 
+/*
+ * Admit no more than every standby can store. One that is already too small does not count, or its
+ * start would stop all writes.
+ */
+static void limit_admission(const struct sl_engine *e, const struct sl_table *table)
+{
+    struct sl_contents *contents = table->contents;
+    contents->admitted_keys = contents->max_keys;
+    contents->admitted_bytes = contents->max_bytes;
+    SL_FOR_EACH_PEER (peer, table) {
+        const uint64_t keys = (uint64_t)SL_CONTENTS_QUOTAS * peer->report.max_keys;
+        const uint64_t bytes = (uint64_t)SL_CONTENTS_QUOTAS * peer->report.max_bytes;
+        if (!sl_peer_is_present(e, table, peer) || contents->key_count > keys ||
+            contents->bytes > bytes)
+            continue;
+        contents->admitted_keys = SL_MIN(contents->admitted_keys, keys);
+        contents->admitted_bytes = SL_MIN(contents->admitted_bytes, bytes);
+    }
+}
+
 /* Return true if the state of any standby's copy has changed. */
 static bool publish_peers(struct sl_engine *e, struct sl_table *table)
 {
@@ -188,6 +255,8 @@ static bool publish_peers(struct sl_engine *e, struct sl_table *table)
 
 void sl_table_update_status(struct sl_engine *e, struct sl_table *table)
 {
+    track_detached_owner(e, table);
+    limit_admission(e, table);
     const struct sl_table_report *verdict = find_verdict(e, table);
     const uint64_t position = sl_history_position(&table->history).version;
     /* A standby cannot tell whether more changes share the microsecond of its last. */
@@ -204,6 +273,7 @@ void sl_table_update_status(struct sl_engine *e, struct sl_table *table)
     const bool has_changed = own.state != table->status.copies[table->self].state ||
                              table->is_best_whole != was_best_whole;
     record_evidence(e, table, (enum sl_copy_state)own.state);
+    sl_table_publish_size(table);
     sl_table_publish(&table->status.version, version);
     publish_copy(&table->status.copies[table->self], own);
     sl_subscribers_update(e, table, own.state == SL_COPY_VERIFIED && follows_owner(e, table));
@@ -216,7 +286,7 @@ void sl_tables_update_gauges(struct sl_engine *e)
 {
     uint64_t keys = 0, lag_ns = 0, unverified_count = 0;
     SL_FOR_EACH_TABLE (table, e) {
-        keys += table->contents.key_count;
+        keys += table->contents->key_count;
         for (uint32_t i = 0; i < table->candidate_count; i++) {
             if (table->status.term == 0 && i != table->self)
                 continue;
@@ -231,11 +301,6 @@ void sl_tables_update_gauges(struct sl_engine *e)
 
 /* ---- Any thread ---- */
 
-const struct sl_table *sl_engine_table(const struct sl_engine *e, uint32_t index)
-{
-    return e->tables != NULL && index < e->tables->count ? &e->tables->all[index] : NULL;
-}
-
 const struct sl_kv *sl_table_kv(const struct sl_table *table)
 {
     return &table->kv;
@@ -243,26 +308,21 @@ const struct sl_kv *sl_table_kv(const struct sl_table *table)
 
 struct sl_table *sl_engine_find_table(const struct sl_engine *e, uint64_t id)
 {
-    for (uint32_t i = 0; e->tables != NULL && i < e->tables->count; i++) {
-        if (e->tables->all[i].contents.id == id)
-            return &e->tables->all[i];
+    const struct sl_tables *tables = e->tables;
+    const uint32_t count =
+        tables != NULL && id != 0 ? __atomic_load_n(&tables->count, __ATOMIC_SEQ_CST) : 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (__atomic_load_n(&tables->ids[i], __ATOMIC_SEQ_CST) == id)
+            return &tables->all[i];
     }
     return NULL;
-}
-
-static void load_fields(void *out, const void *from, size_t bytes)
-{
-    for (size_t i = 0; i < bytes / sizeof(uint64_t); i++)
-        ((uint64_t *)out)[i] = __atomic_load_n((const uint64_t *)from + i, __ATOMIC_ACQUIRE);
 }
 
 void sl_table_read_status(const struct sl_table *table, struct sl_table_status *out)
 {
     do
-        load_fields(out, &table->status, sizeof(*out));
+        sl_words_load(out, &table->status, sizeof(*out));
     while (out->term != __atomic_load_n(&table->status.term, __ATOMIC_ACQUIRE));
-    out->keys = __atomic_load_n(&table->contents.key_count, __ATOMIC_RELAXED);
-    out->bytes = __atomic_load_n(&table->contents.bytes, __ATOMIC_RELAXED);
 }
 
 bool sl_table_can_acknowledge(const struct sl_table *table)
@@ -284,18 +344,4 @@ void sl_engine_await_tables(const struct sl_engine *e, struct sl_wake *wake)
 {
     if (e->tables != NULL)
         (void)__atomic_exchange_n(&e->tables->waiter, wake, __ATOMIC_ACQ_REL);
-}
-
-uint32_t sl_engine_list_tables(const struct sl_engine *e, struct sl_node_table out[SL_TABLES_MAX])
-{
-    uint32_t count = 0;
-    for (const struct sl_table *table; (table = sl_engine_table(e, count)) != NULL; count++) {
-        out[count].group = table->group;
-        out[count].self = table->self;
-        out[count].owner = (uint32_t)__atomic_load_n(&table->group_report->owner, __ATOMIC_RELAXED);
-        load_fields(out[count].quotas, table->quotas, sizeof(table->quotas));
-        sl_table_read_status(table, &out[count].status);
-        out[count].can_acknowledge = sl_table_can_acknowledge(table);
-    }
-    return count;
 }

@@ -20,7 +20,7 @@ static void publish_notice(struct sl_engine *e, struct sl_table *table,
     sl_table_publish(&published->is_complete, notice.is_complete);
     sl_table_publish(&published->checkpoint, notice.checkpoint);
     sl_table_publish(&published->term, notice.term);
-    sl_watches_publish_notice(&e->watches, table->contents.id, &notice);
+    sl_watches_publish_notice(&e->watches, table->contents->id, &notice);
 }
 
 struct sl_table_notice sl_subscribers_read_notice(const struct sl_table *table)
@@ -43,7 +43,7 @@ static enum sl_readiness poll_checkpoint(const struct sl_engine *e, const struct
     const uint64_t since_ns =
         asked_ns != 0 ? asked_ns - SL_MIN(asked_ns, READER_IDLE_NS) : UINT64_MAX;
     const struct sl_confirmations found =
-        sl_watches_find_confirmed(&e->watches, table->contents.id, since_ns);
+        sl_watches_find_confirmed(&e->watches, table->contents->id, since_ns);
     if (found.of_participants < table->subscribers.notice.checkpoint)
         return SL_READINESS_AWAITS_PARTICIPANT;
     if (found.of_readers < table->subscribers.notice.checkpoint)
@@ -159,7 +159,7 @@ static enum sl_readiness find_readiness(struct sl_engine *e, struct sl_table *ta
     struct sl_receiver *receiver = &table->receiver;
     const bool has_reached = follow_barrier(e, table);
     if (table->term_state != SL_TERM_OPEN &&
-        sl_watches_have_unread(&e->watches, table->contents.id)) {
+        sl_watches_have_unread(&e->watches, table->contents->id)) {
         sl_table_schedule(e, table, e->now_ns + UNREAD_POLL_NS);
         return SL_READINESS_UNREAD;
     }

@@ -2,6 +2,7 @@
 #include "lib/failover/tables/table.h"
 
 #include "lib/failover/tables/clock.h"
+#include "lib/failover/tables/growth.h"
 #include "lib/failover/tables/owner.h"
 #include "lib/failover/tables/peers.h"
 #include "lib/failover/tables/receiver.h"
@@ -12,59 +13,9 @@
 #include "lib/wire/record_prefix.h"
 
 /* Time for another thread to enqueue a write after it has last seen the lease. */
-#define CLOSING_NS        (5 * SL_MILLISECOND_NS)
-/* The backlog holds 1/N of a full table. A standby that lacks more is not much slower to sweep. */
-#define BACKLOG_SHARE     4
-/* It also holds the allowed lag and a window of frames, which a new owner may have to replay. */
-#define BACKLOG_BYTES_MIN (3 * SL_TABLE_LAG_BYTES_MAX)
+#define CLOSING_NS (5 * SL_MILLISECOND_NS)
 
 /* ---- Setup ---- */
-
-static bool create_table(struct sl_engine *e, struct sl_table *table, struct sl_arena *arena,
-                         const struct sl_group_config *group)
-{
-    struct sl_contents *contents = &table->contents;
-    contents->cluster = e->cluster;
-    contents->id = sl_derive_id(&e->cluster, SL_HASH_TABLE_ID, group->table, strlen(group->table));
-    contents->max_keys = group->table_max_keys != 0 ? group->table_max_keys : SL_TABLE_DEFAULT_KEYS;
-    contents->max_bytes = group->table_max_bytes != 0
-                              ? group->table_max_bytes
-                              : (uint64_t)contents->max_keys * SL_TABLE_DEFAULT_BYTES_PER_KEY;
-    table->kv.contents = contents;
-    table->group = group;
-    table->candidate_count = group->candidate_count;
-    table->status = (struct sl_table_status){
-        .id = contents->id, .max_keys = contents->max_keys, .max_bytes = contents->max_bytes};
-
-    table->self = 0;
-    while (strcmp(group->candidates[table->self].name, e->config.name) != 0)
-        table->self++;
-    SL_FOR_EACH_PEER (peer, table)
-        peer->sender.buffer.ring = sl_arena_alloc(arena, 1, sizeof(struct sl_sent_frames));
-    table->receiver.ring = sl_arena_alloc(arena, 1, sizeof(*table->receiver.ring));
-    const uint64_t backlog_bytes =
-        (contents->max_bytes + (uint64_t)contents->max_keys * SL_BACKLOG_HEAD_BYTES) /
-        BACKLOG_SHARE;
-    (void)sl_backlog_create(&table->backlog, arena, SL_MAX(backlog_bytes, BACKLOG_BYTES_MIN));
-    return sl_contents_create(contents, arena, e->host.retire, e->host.context);
-}
-
-bool sl_tables_create(struct sl_engine *e, struct sl_arena *arena,
-                      const struct sl_group_config *const *groups, uint32_t count)
-{
-    if (count == 0)
-        return true;
-    struct sl_tables *tables = sl_arena_alloc(arena, 1, sizeof(*tables));
-    struct sl_table dry, *all = sl_arena_alloc(arena, count, sizeof(*all));
-    bool ok = true;
-    for (uint32_t i = 0; i < count; i++)
-        ok &= create_table(e, all != NULL ? &all[i] : &dry, arena, groups[i]);
-    if (!ok)
-        return false;
-    *tables = (struct sl_tables){.count = count, .all = all};
-    e->tables = tables;
-    return true;
-}
 
 void sl_table_renew_run(struct sl_engine *e, struct sl_table *table)
 {
@@ -75,20 +26,6 @@ void sl_table_renew_run(struct sl_engine *e, struct sl_table *table)
         peer->confirmed_ns = 0;
     }
     sl_peers_announce(e, table);
-}
-
-void sl_table_start(struct sl_engine *e, struct sl_table *table, const uint64_t *candidate_ids,
-                    const struct sl_group_report *report, uint64_t lease_duration_ns)
-{
-    table->group_report = report;
-    table->due_ns = UINT64_MAX;
-    table->lease_duration_ns = lease_duration_ns;
-    for (uint32_t i = 0; i < table->candidate_count; i++)
-        table->peers[i].id = candidate_ids[i];
-    SL_FOR_EACH_PEER (peer, table)
-        peer->sender.buffer.path = sl_table_paths_find_or_add(&e->tables->paths, peer->id);
-    sl_table_renew_run(e, table);
-    sl_table_schedule(e, table, e->now_ns);
 }
 
 void sl_engine_set_write_queues(struct sl_engine *e, sl_flush_writes_fn flush, void *context)
@@ -110,17 +47,19 @@ static void enter_term_state(struct sl_engine *e, struct sl_table *table, enum s
     sl_table_schedule(e, table, e->now_ns);
 }
 
-void sl_table_open(struct sl_engine *e, struct sl_table *table, uint64_t term, bool is_planned)
+void sl_table_open(struct sl_engine *e, struct sl_table *table, uint64_t term,
+                   enum sl_takeover takeover)
 {
-    const bool may_lack_keys = sl_table_may_lack_keys(e, table);
+    const bool may_lack_keys = takeover != SL_TAKEOVER_FIRST && sl_table_may_lack_keys(e, table);
     if (may_lack_keys) {
-        sl_table_publish(&table->status.unverified_keys, table->contents.key_count);
+        sl_table_publish(&table->status.unverified_keys, table->contents->key_count);
         SL_TABLE_COUNT(e, table, unverified_terms);
     }
     enter_term_state(e, table, SL_TERM_OPEN);
     table->missed = (struct sl_dot){0};
+    table->unfed_by = 0;
     table->lacks_space = false;
-    sl_owner_adopt_copy(e, table, is_planned && !may_lack_keys);
+    sl_owner_adopt_copy(e, table, takeover == SL_TAKEOVER_PLANNED && !may_lack_keys);
     table->term = term;
     sl_senders_update(e, table);
     sl_table_update_status(e, table);
@@ -211,6 +150,21 @@ bool sl_table_is_copied(const struct sl_engine *e, const struct sl_table *table,
     return has_other;
 }
 
+void sl_table_set_leaving(struct sl_engine *e, struct sl_table *table, bool is_leaving)
+{
+    table->leaving_ns = is_leaving ? e->now_ns : 0;
+    table->acknowledged = table->history;
+    sl_peers_announce(e, table);
+}
+
+bool sl_table_is_inherited_by(const struct sl_engine *e, const struct sl_table *table,
+                              uint32_t candidate)
+{
+    const struct sl_table_peer *peer = &table->peers[candidate];
+    return sl_peer_is_running(e, table, peer) && peer->confirmed_ns >= table->leaving_ns &&
+           sl_history_has_seen(&peer->report.history, &table->acknowledged);
+}
+
 void sl_tables_announce_stop(struct sl_engine *e)
 {
     if (e->tables == NULL)
@@ -228,7 +182,7 @@ static uint64_t count_lacking(const struct sl_table *table, const struct sl_tabl
     if (is_source(table, peer) || sl_history_has_seen(&peer->report.history, &table->history))
         return 0;
     if (!sl_backlog_find(backlog, sl_history_position(&peer->report.history), &offset))
-        return table->contents.key_count;
+        return table->contents->key_count;
     for (struct sl_table_op change; offset < backlog->head; count += change.type != SL_OP_SKIP)
         offset = sl_backlog_read(backlog, offset, 0, &change);
     return count;
@@ -237,14 +191,15 @@ static uint64_t count_lacking(const struct sl_table *table, const struct sl_tabl
 uint64_t sl_tables_count_unconfirmed(const struct sl_engine *e)
 {
     uint64_t total = 0;
-    for (uint32_t i = 0; e->tables != NULL && i < e->tables->count; i++) {
-        const struct sl_table *table = &e->tables->all[i];
+    if (e->tables == NULL)
+        return 0;
+    SL_FOR_EACH_TABLE (table, e) {
         uint64_t least = UINT64_MAX;
         SL_FOR_EACH_PEER (peer, table) {
             const uint64_t count = count_lacking(table, peer);
             least = SL_MIN(least, count);
         }
-        total += least != UINT64_MAX ? least : table->contents.key_count;
+        total += least != UINT64_MAX ? least : table->contents->key_count;
     }
     return total;
 }
@@ -278,7 +233,8 @@ static void check_invariants(const struct sl_table *table)
     SL_ASSERT(sl_dot_equals(position, table->backlog.position));
     SL_ASSERT(position.version <= table->newest_version);
     SL_ASSERT(table->history.count <= SL_HISTORY_RUNS_MAX);
-    SL_ASSERT(table->contents.key_count <= (uint64_t)SL_CONTENTS_QUOTAS * table->contents.max_keys);
+    SL_ASSERT(table->contents->key_count <=
+              (uint64_t)SL_CONTENTS_QUOTAS * table->contents->max_keys);
     SL_ASSERT(!is_owner || !sl_history_is_partial(&table->history));
     SL_ASSERT((receiver->source == NULL) == (receiver->kind == SL_TRANSFER_NONE));
     SL_ASSERT(receiver->source == NULL || is_owner == (receiver->kind == SL_TRANSFER_MERGE));
@@ -312,6 +268,7 @@ static void run_table(struct sl_engine *e, struct sl_table *table)
     if (source != table->receiver.source)
         sl_receiver_restart(e, table, source);
     sl_receiver_run(e, table);
+    sl_growth_continue(e, table);
     if (table->term_state == SL_TERM_OPEN) {
         sl_owner_expire_keys(e, table);
         sl_owner_complete_version(e, table);
@@ -334,7 +291,7 @@ void sl_tables_handle_timer(struct sl_engine *e)
     tables->first_index = (tables->first_index + 1) % tables->count;
     for (uint32_t i = 0; i < tables->count; i++) {
         struct sl_table *table = &tables->all[(tables->first_index + i) % tables->count];
-        if (e->now_ns >= table->due_ns)
+        if (table->slot_state == SL_SLOT_ATTACHED && e->now_ns >= table->due_ns)
             run_table(e, table);
     }
     uint64_t due_ns = sl_senders_send(e);
@@ -347,12 +304,6 @@ void sl_tables_handle_timer(struct sl_engine *e)
         sl_timer_set(&e->timers, &tables->timer, SL_MAX(due_ns, e->now_ns + 1));
     else
         sl_timer_cancel(&e->timers, &tables->timer);
-}
-
-void sl_tables_reclaim(struct sl_engine *e)
-{
-    SL_FOR_EACH_TABLE (table, e)
-        sl_contents_reclaim(&table->contents);
 }
 
 /* ---- Frames ---- */
@@ -415,7 +366,7 @@ static enum sl_drop handle_record(struct sl_engine *e, uint64_t sender_id, const
         if (peer == NULL)
             continue;
         reason = SL_DROP_COUNT;
-        if (is_report && report.table_id == table->contents.id)
+        if (is_report && report.table_id == table->contents->id)
             handle_report(e, table, peer, &report);
         else if (!is_report && peer == table->receiver.source &&
                  data.transfer_id == table->receiver.id)

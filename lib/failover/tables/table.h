@@ -8,29 +8,20 @@
 
 __BEGIN_DECLS
 
-/* ---- Setup ---- */
-
-/*
- * Allocate a table for each of the groups, which must list this node, and set e->tables. Return
- * false if the arena is too small or is only being sized.
- */
-bool sl_tables_create(struct sl_engine *e, struct sl_arena *arena,
-                      const struct sl_group_config *const *groups, uint32_t count);
-
-/* `candidate_ids` are those of the table's group, and include this node's. */
-void sl_table_start(struct sl_engine *e, struct sl_table *table, const uint64_t *candidate_ids,
-                    const struct sl_group_report *report, uint64_t lease_duration_ns);
-
 /* Begin a new run, because a restored snapshot of this process has forgotten steps of the last. */
 void sl_table_renew_run(struct sl_engine *e, struct sl_table *table);
 
 /* ---- For the lease module ---- */
 
-/*
- * Begin a term. Its number only identifies writes, and never orders entries. `is_planned` says that
- * the previous owner has just released the group.
- */
-void sl_table_open(struct sl_engine *e, struct sl_table *table, uint64_t term, bool is_planned);
+enum sl_takeover {
+    SL_TAKEOVER_UNPLANNED,
+    SL_TAKEOVER_PLANNED, /* the previous owner has just released the group */
+    SL_TAKEOVER_FIRST,   /* the table has just been created, so no keys can be missing */
+};
+
+/* Begin a term. Its number only identifies writes, and never orders entries. */
+void sl_table_open(struct sl_engine *e, struct sl_table *table, uint64_t term,
+                   enum sl_takeover takeover);
 
 /* End the term for the application, which can still write until sl_table_close(). */
 void sl_table_end_term(struct sl_engine *e, struct sl_table *table);
@@ -85,6 +76,14 @@ static inline bool sl_table_fits_peer(const struct sl_table *table, uint32_t can
     return !(table->peers[candidate].report.flags & SL_REPORT_NO_SPACE);
 }
 
+/* Tell the other candidates that this copy is about to be freed and acknowledges nothing, or not.
+ */
+void sl_table_set_leaving(struct sl_engine *e, struct sl_table *table, bool is_leaving);
+
+/* Return true if the candidate has since confirmed that it has all that this copy had by then. */
+bool sl_table_is_inherited_by(const struct sl_engine *e, const struct sl_table *table,
+                              uint32_t candidate);
+
 /* Tell the other candidates that this node's copies are about to end. */
 void sl_tables_announce_stop(struct sl_engine *e);
 
@@ -100,7 +99,5 @@ void sl_tables_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64
 
 /* Count the changes that no other candidate is known to have. This visits each one. */
 uint64_t sl_tables_count_unconfirmed(const struct sl_engine *e);
-
-void sl_tables_reclaim(struct sl_engine *e);
 
 __END_DECLS

@@ -8,6 +8,7 @@
 #include "lib/gossip/bulk/rate.h"
 #include "lib/gossip/feed/watch.h"
 #include "lib/gossip/items/items_state.h"
+#include "lib/host/table_memory.h"
 #include "lib/host/tables.h"
 
 __BEGIN_DECLS
@@ -103,10 +104,38 @@ struct sl_table_subscribers {
 /* Unfinished transfers that a copy remembers. Forgetting one can only revive deleted keys. */
 #define SL_TABLE_NOTES_MAX 4
 
-struct sl_table {
+enum sl_slot_state {
+    SL_SLOT_VACANT,
+    SL_SLOT_ATTACHED,
+    SL_SLOT_DETACHED, /* other threads may still read its entries */
+};
+
+enum sl_growth_state {
+    SL_GROWTH_NONE,
+    SL_GROWTH_COPYING,  /* the spare store is being filled */
+    SL_GROWTH_SWITCHED, /* it has become the contents, but other threads may still read the old */
+};
+
+/* The memory for one set of entries. */
+struct sl_entry_store {
     struct sl_contents contents;
+    struct sl_table_block *block; /* NULL if it is unused */
+};
+
+/* A table has one of these slots (slots.h), which last as long as the engine. */
+struct sl_table {
+    enum sl_slot_state slot_state;
+    struct sl_contents *contents; /* that of one of the stores */
     struct sl_kv kv;
-    const struct sl_group_config *group;
+    struct sl_entry_store stores[2];
+    enum sl_growth_state growth;    /* see growth.h */
+    uint64_t grown_id;              /* the spare store has the entries up to this ID */
+    struct sl_retire_ticket ticket; /* for SL_SLOT_DETACHED */
+    struct sl_retire_ticket growth_ticket;
+    struct sl_table_block *blocks; /* of its backlog and rings */
+    struct sl_sent_frames *rings[SL_GROUP_CANDIDATES_MAX - 1];
+    uint32_t ring_count;
+
     const struct sl_group_report *group_report; /* which the lease module maintains */
     uint32_t self, candidate_count;
     uint64_t lease_duration_ns;
@@ -121,6 +150,8 @@ struct sl_table {
     struct sl_backlog backlog;
     struct sl_note notes[SL_TABLE_NOTES_MAX]; /* the newest is first */
     bool lacks_space;                         /* its source's table has not fit */
+    uint64_t leaving_ns;            /* since when it has announced that it will be freed, or 0 */
+    struct sl_history acknowledged; /* its history at that time */
 
     struct sl_table_peer peers[SL_GROUP_CANDIDATES_MAX]; /* by candidate; this node's is unused */
     struct sl_receiver receiver;
@@ -142,6 +173,7 @@ struct sl_table {
     /* Evidence for the status (status.h). */
     struct sl_dot missed; /* an owner's position while this copy was not verified */
     uint64_t verified_ns; /* when it was last known to lack nothing, or 0 */
+    uint64_t unfed_by;    /* an owner that has had a term without feeding it, or 0 */
     bool is_best_whole;   /* it is not verified, but should take over before a partial one */
 
     /* Any thread may load these. */
@@ -151,8 +183,13 @@ struct sl_table {
 };
 
 struct sl_tables {
-    uint32_t count;
+    /* Any thread may load these three, which share no cache line with what the engine writes. */
+    uint32_t count;               /* later slots have never been used */
+    uint64_t ids[SL_TABLE_SLOTS]; /* of the tables that are attached, and otherwise 0 */
     struct sl_table *all;
+
+    uint32_t attached_count __attribute__((aligned(SL_CACHE_LINE)));
+    struct sl_table_block *released; /* see sl_engine_collect_table_memory() */
     struct sl_table_paths paths;
     struct sl_timer timer;
     /* Called when the state of a copy changes. It must only arm a timer. */
@@ -168,7 +205,13 @@ struct sl_tables {
 
 #define SL_FOR_EACH_TABLE(table, e)                                                                \
     for (struct sl_table *table = (e)->tables->all; table < (e)->tables->all + (e)->tables->count; \
-         table++)
+         table++)                                                                                  \
+        if (table->slot_state == SL_SLOT_ATTACHED)
+
+static inline bool sl_engine_has_tables(const struct sl_engine *e)
+{
+    return e->tables != NULL && e->tables->attached_count > 0;
+}
 
 #define SL_FOR_EACH_PEER(peer, table)                                                              \
     for (auto peer = (table)->peers + 0; peer < (table)->peers + (table)->candidate_count; peer++) \
@@ -204,6 +247,12 @@ static inline uint32_t sl_table_now_ms(const struct sl_engine *e)
 static inline void sl_table_publish(uint64_t *field, uint64_t value)
 {
     __atomic_store_n(field, value, __ATOMIC_RELEASE);
+}
+
+static inline void sl_table_publish_size(struct sl_table *table)
+{
+    sl_table_publish(&table->status.keys, table->contents->key_count);
+    sl_table_publish(&table->status.bytes, table->contents->bytes);
 }
 
 /*

@@ -47,9 +47,10 @@ struct sl_watch {
     struct sl_event_cursor cursor; /* read position */
     struct sl_broadcast *ring;
     /* Written by the reader, and read by the engine. */
-    uint64_t confirmed; /* the latest checkpoint */
-    uint64_t read_ns;   /* of the latest read, or 0 if none is expected soon */
-    const void *reader; /* identifies the thread of that read, or NULL before the first */
+    uint64_t confirmed;  /* the latest checkpoint */
+    uint64_t read_ns;    /* of the latest read, or 0 if none is expected soon */
+    const void *reader;  /* identifies the thread of that read, or NULL before the first */
+    bool has_lost_table; /* written by either thread, and never cleared */
 };
 
 /* Start recording matching changes. Return false if SL_WATCHES_MAX watches are open. */
@@ -80,6 +81,9 @@ void sl_watches_publish_change(const struct sl_watches *watches, enum sl_change_
 
 void sl_watches_publish_notice(const struct sl_watches *watches, uint64_t table_id,
                                const struct sl_table_notice *notice);
+
+/* End the watches of a table that is gone, and wake their readers. */
+void sl_watches_end(const struct sl_watches *watches, uint64_t table_id);
 
 /* The latest checkpoint that all of a table's subscribers of a role have confirmed, or UINT64_MAX.
  */

@@ -65,7 +65,7 @@ var causes = map[syscall.Errno]struct {
 	syscall.EBUSY:           {kind: ErrNoStandby},
 	syscall.EHOSTDOWN:       {ErrNoStandby, "no standby is running, or it is being refilled, so only this node has the writes"},
 	syscall.ENODATA:         {kind: ErrBusy},
-	syscall.EMFILE:          {ErrQuota, "this node already has 16 subscriptions; close one"},
+	syscall.EMFILE:          {ErrQuota, "this node already has 256 subscriptions; close one"},
 	syscall.ENOSPC:          {ErrQuota, "the cluster has too many values or recent events; see Config.Settings"},
 }
 

@@ -109,6 +109,8 @@ __BEGIN_DECLS
       "The VIP of a group without a quorum ignores this standby's pings.")                         \
     X(FAILOVER_MISMATCH, "failover-mismatch", WARNING,                                             \
       "The failover settings of a candidate or voter differ from this node's.")                    \
+    X(RETIREMENT_WAITING, "retirement-waiting", WARNING,                                           \
+      "This node is retiring from a group, and its successors are not ready.")                     \
     X(TABLE_BEHIND, "table-behind", WARNING,                                                       \
       "A standby's copy of a table is behind, incomplete, full, or out of reach.")                 \
     X(TABLE_KEYS_LOST, "table-keys-lost", WARNING,                                                 \

@@ -28,12 +28,12 @@ static int get_kv_item(void *context, uint64_t originator_id, const char *key, s
 {
     struct sl_inspection *inspection = context;
     const struct sl_engine *engine = inspection->reader.engine;
-    const struct sl_kv *kv_store = sl_engine_find_kv(engine, originator_id);
-    if (kv_store == NULL)
+    if (sl_engine_kv_store(engine) == NULL)
         return -EOPNOTSUPP;
     if (originator_id == 0)
         originator_id = sl_engine_self_id(engine);
     inspection->reader.rcu_online();
+    const struct sl_kv *kv_store = sl_engine_find_kv(engine, originator_id);
     bool is_found =
         sl_kv_get(kv_store, originator_id, key, key_bytes, inspection->read_clock(inspection), out);
     if (is_found)
@@ -46,11 +46,11 @@ static int list_kv_items(void *context, const struct sl_kv_query *query, struct 
                          uint32_t count)
 {
     struct sl_inspection *inspection = context;
-    const struct sl_kv *kv_store =
-        sl_engine_find_kv(inspection->reader.engine, query->originator_id);
-    if (kv_store == NULL)
+    if (sl_engine_kv_store(inspection->reader.engine) == NULL)
         return -EOPNOTSUPP;
     inspection->reader.rcu_online();
+    const struct sl_kv *kv_store =
+        sl_engine_find_kv(inspection->reader.engine, query->originator_id);
     uint32_t found = sl_kv_list(kv_store, query, inspection->read_clock(inspection), out, count);
     for (uint32_t i = 0; i < found; i++)
         find_name(inspection, out[i].originator_id, out[i].originator_name);
@@ -66,6 +66,30 @@ static bool is_owner(void *context, uint64_t id, const char *group)
                                               inspection->read_clock(inspection));
     inspection->reader.rcu_offline();
     return matches;
+}
+
+struct candidacy_scan {
+    const struct sl_inspection *inspection;
+    sl_named_candidacy_fn visit;
+    void *context;
+};
+
+static void visit_with_name(void *context, const struct sl_candidacy *candidacy)
+{
+    const struct candidacy_scan *scan = context;
+    char name[SL_NAME_BYTES_MAX + 1];
+    find_name(scan->inspection, candidacy->member_id, name);
+    scan->visit(scan->context, candidacy, name);
+}
+
+static void scan_candidacies(void *context, sl_named_candidacy_fn visit, void *visit_context)
+{
+    const struct sl_inspection *inspection = context;
+    inspection->reader.rcu_online();
+    sl_candidacies_scan(inspection->reader.engine, inspection->read_clock(inspection),
+                        visit_with_name,
+                        &(struct candidacy_scan){inspection, visit, visit_context});
+    inspection->reader.rcu_offline();
 }
 
 static void await_tables(void *context)
@@ -91,13 +115,14 @@ static int open_watch(void *context, const struct sl_watch_config *config,
                       struct sl_subscriber **out)
 {
     struct sl_inspection *inspection = context;
-    const ssize_t bytes = sl_subscriber_bytes(inspection->engine, config);
+    struct sl_watch_config sized = *config;
+    const ssize_t bytes = sl_subscriber_choose_size(inspection->engine, &sized);
     if (bytes < 0)
         return (int)bytes;
     struct sl_subscriber *watch = calloc(1, (size_t)bytes);
     if (watch == NULL)
         return -ENOMEM;
-    if (!sl_subscriber_open(watch, inspection->engine, config, inspection->feed->wake)) {
+    if (!sl_subscriber_open(watch, inspection->engine, &sized, inspection->feed->wake)) {
         free(watch);
         return -EMFILE;
     }
@@ -113,12 +138,12 @@ static int read_watch(void *context, struct sl_subscriber *watch, struct sl_chan
     if (!sl_subscriber_has_work(watch))
         return -EAGAIN;
     inspection->reader.rcu_online();
-    const unsigned count =
+    const int count =
         sl_subscriber_read(watch, inspection->read_clock(inspection), changes, capacity);
-    for (unsigned i = 0; members != NULL && i < count; i++)
+    for (int i = 0; members != NULL && i < count; i++)
         find_name(inspection, changes[i].member_id, members[i]);
     inspection->reader.rcu_offline();
-    return (int)count;
+    return count;
 }
 
 static void close_watch(void *context, struct sl_subscriber *watch)
@@ -134,6 +159,7 @@ void sl_inspection_add_kv_state_ops(struct sl_node_access *access)
     access->get = get_kv_item;
     access->state = list_kv_items;
     access->is_owner = is_owner;
+    access->candidacies = scan_candidacies;
     access->await_tables = await_tables;
     access->tables = list_tables;
     access->watch = open_watch;

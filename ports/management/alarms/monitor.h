@@ -19,16 +19,23 @@ struct sl_tracked_value {
 };
 
 struct sl_table_watch {
-    struct sl_table_status last; /**< At the previous poll. */
-    uint64_t verified_ns;        /**< When no standby last lacked a verified copy. */
+    char name[SL_NAME_BYTES_MAX + 1]; /**< Empty if the entry is free. */
+    struct sl_table_status last;      /**< At the previous poll. */
+    uint64_t verified_ns;             /**< When no standby last lacked a verified copy. */
     struct sl_refusal_watch rejections;
     uint64_t recently_dropped_keys, dropped_ns;
+};
+
+struct sl_group_watch {
+    char name[SL_NAME_BYTES_MAX + 1];
+    struct sl_tracked_value is_owned, is_retiring;
 };
 
 struct sl_lease_watch {
     const struct sl_failover_voters *voters; /**< Current voters, or NULL to use the config. */
     struct sl_tracked_value is_requesting, is_stuck;
-    struct sl_tracked_value replies[SL_FAILOVER_VOTERS_MAX], owners[SL_GROUPS_MAX];
+    struct sl_tracked_value replies[SL_FAILOVER_VOTERS_MAX];
+    struct sl_group_watch groups[SL_GROUPS_MAX];
     struct sl_table_watch tables[SL_TABLES_MAX];
 };
 

@@ -18,6 +18,7 @@
 
 #define CALL_LINE             "control socket: %s by uid %u, process %u: %s"
 #define OK_LINE               "{\"ok\": true}\n"
+#define READER_WATCHES_MAX    8      /* of all read-only clients */
 #define IDLE_BUFFER_BYTES_MAX 65536u /* larger output buffers are freed once they drain */
 
 /*
@@ -138,7 +139,8 @@ static const char *default_error_text(int error)
         {EHOSTUNREACH, "that member is not alive"},
         {EILSEQ, "invalid name: expected UTF-8 without control characters"},
         {EINPROGRESS, "the previous change is still in progress; try again later"},
-        {EMFILE, "the node has too many watches and subscriptions; close one and try again"},
+        {EMFILE, "the node has reached its limit of 256 watches and subscriptions; close one and "
+                 "try again"},
         {EMSGSIZE, "the data does not fit in one packet"},
         {ENODATA,
          "that member has no verified copy of the group's table yet; see `starling group`"},
@@ -337,9 +339,11 @@ static void count_refusal(const struct sl_call *call, enum sl_limit limit)
 int sl_call_start_kv_watch(struct sl_call *call, const struct sl_watch_config *config)
 {
     struct sl_subscriber *watch = NULL;
-    if (!call->is_admin && call->session->readers->watches == SL_WATCHES_MAX / 2)
+    if (!call->is_admin && call->session->readers->watches == READER_WATCHES_MAX)
         return sl_call_fail(
-            call, EMFILE, "read-only clients have too many watches open; close one and try again");
+            call, EMFILE,
+            "read-only clients have reached their limit of %d watches; close one and try again",
+            READER_WATCHES_MAX);
     struct sl_watch_config own_config = *config;
     own_config.is_read_only = !call->is_admin;
     const int error = call->node->watch(call->node->context, &own_config, &watch);

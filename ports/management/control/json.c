@@ -133,6 +133,15 @@ bool sl_json_field_equals(const json_t *object, const char *name, const char *te
     return strcmp(sl_json_get_text(object, name), text) == 0;
 }
 
+bool sl_json_array_has_text(const json_t *array, const char *text)
+{
+    for (size_t i = 0; json_is_string(json_array_get(array, i)); i++) {
+        if (strcmp(json_string_value(json_array_get(array, i)), text) == 0)
+            return true;
+    }
+    return false;
+}
+
 bool sl_json_has_field(const json_t *object, const char *name)
 {
     const json_t *value = json_object_get(object, name);

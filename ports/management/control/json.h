@@ -58,6 +58,9 @@ const char *sl_json_get_text(const json_t *object, const char *name);
 bool sl_json_field_equals(const json_t *object, const char *name, const char *text);
 /* Return true if the field exists and is not JSON null. */
 bool sl_json_has_field(const json_t *object, const char *name);
+
+/* Return true if an element of the array is this string. */
+bool sl_json_array_has_text(const json_t *array, const char *text);
 bool sl_json_get_bool(const json_t *object, const char *name);
 uint64_t sl_json_get_u64(const json_t *object, const char *name);
 uint64_t sl_json_get_id(const json_t *object, const char *name);

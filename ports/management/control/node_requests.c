@@ -182,7 +182,9 @@ static int handle_reload(struct sl_call *call)
 {
     if (sl_call_node_is_embedded(call))
         return -ENOSYS;
-    const int error = call->node->reload(call->node->context, complete_reload, call);
+    int is_forced = 0, error = sl_call_unpack_arguments(call, "{s?b}", "force", &is_forced);
+    if (error == 0)
+        error = call->node->reload(call->node->context, is_forced, complete_reload, call);
     return error != 0 ? error : SL_CALL_PENDING;
 }
 
@@ -718,7 +720,7 @@ const struct sl_request sl_node_requests[] = {
     {"set-service", .needs_admin = true, .run = handle_set_service,
      .fields = "service duration_ns force"},
     {"may-stop", .needs_admin = true, .run = handle_may_stop},
-    {"reload", .needs_admin = true, .run = handle_reload},
+    {"reload", .needs_admin = true, .run = handle_reload, .fields = "force"},
     {"join", .needs_admin = true, .run = handle_join, .fields = "seeds"},
     {"leave", .needs_admin = true, .run = handle_leave},
     {"remove", .needs_admin = true, .run = handle_remove, .fields = "name"},

@@ -51,7 +51,7 @@ static int find_table(struct sl_call *call, struct sl_node_table *out)
         return -EBADMSG;
     for (int i = list_tables(call, all) - 1; i >= 0; i--) {
         *out = all[i];
-        if (strcmp(out->group->table, name) == 0)
+        if (strcmp(out->group.table, name) == 0)
             return 0;
     }
     return sl_call_fail(call, ENXIO,
@@ -84,7 +84,7 @@ static int parse_term(struct sl_call *call)
 static json_t *table_to_json(const struct sl_node_table *table)
 {
     const struct sl_table_status *status = &table->status;
-    const struct sl_group_config *group = table->group;
+    const struct sl_group_config *group = &table->group;
     json_t *standbys = json_array();
     for (uint32_t i = 0; i < group->candidate_count; i++) {
         const struct sl_table_copy *copy = &status->copies[i];

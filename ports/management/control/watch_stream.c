@@ -112,6 +112,8 @@ int sl_watch_stream_continue(struct sl_call *call)
     call->awaits_confirmation = false;
     const int count = call->node->watched(call->node->context, call->watch, changes,
                                           is_table ? NULL : members, CHANGES_MAX);
+    if (count == -ENOENT)
+        return sl_call_fail(call, ENXIO, "this node no longer stores the table");
     if (count < 0)
         return count == -EAGAIN ? SL_CALL_WAIT : count;
     for (int i = 0; i < count; i++) {

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Control-plane accessors for the failover groups of an embedded node. */
 #include <arpa/inet.h>
-#include <errno.h>
 
 #include "lib/failover/lease/node_owners.h"
 #include "ports/bindings/c/embedded_access_private.h"
@@ -23,32 +22,18 @@ static int list_groups(void *context, struct sl_node_owner out[SL_GROUPS_MAX])
         sl_ownership_describe_groups(inspection->reader.engine, config->read_clock(config->context),
                                      sl_loop_now_ns() - inspection->started_ns, out);
     for (uint32_t i = 0; i < count; i++) {
-        const struct sl_group_config *group = &config->groups[i];
-        append_address(out[i].addresses, AF_INET, group->address4, sizeof(group->address4));
-        append_address(out[i].addresses, AF_INET6, group->address6, sizeof(group->address6));
+        struct sl_group_config group;
+        sl_ownership_read_group(inspection->reader.engine, out[i].index, &group);
+        append_address(out[i].addresses, AF_INET, group.address4, sizeof(group.address4));
+        append_address(out[i].addresses, AF_INET6, group.address6, sizeof(group.address6));
     }
     return (int)count;
 }
 
-static int move_group(void *context, const struct sl_node_move *move, sl_command_done_fn done,
-                      void *done_context)
-{
-    const struct sl_embedded_access *e = context;
-    const struct sl_failover_config *config = e->inspection.reader.config->failover;
-    for (uint32_t i = 0; i < config->group_count; i++) {
-        if (strcmp(config->groups[i].name, move->group) == 0) {
-            done(done_context, 0, sl_group_move(e->node, 0, i, move->to));
-            return 0;
-        }
-    }
-    return -ESRCH;
-}
-
 void sl_embedded_access_add_groups(struct sl_embedded_access *e)
 {
-    const struct sl_failover_config *failover = e->inspection.reader.config->failover;
-    if (failover != NULL && failover->group_count > 0)
-        SL_NODE_EXPOSE(&e->access, lease, .owners = list_groups, .move = move_group);
+    if (e->inspection.reader.config->failover != NULL)
+        SL_NODE_EXPOSE(&e->access, lease, .owners = list_groups);
 }
 
 void sl_embedded_access_fill_group_info(const struct sl_embedded_access *e,

@@ -9,7 +9,7 @@
 
 #include "lib/base/hash.h"
 #include "lib/failover/lease/address_probe.h"
-#include "lib/host/ownership.h"
+#include "lib/failover/lease/node_owners.h"
 #include "ports/management/alarms/monitor.h"
 #include "ports/modules/lease/probe_packet.h"
 #include "ports/modules/lease/table_watch.h"
@@ -18,11 +18,13 @@
  * How long a problem must last to raise an alarm. This exceeds both the time for which a voter
  * withholds votes after startup and the interval between lease requests (ASK frames).
  */
-#define TIMEOUT_NS  (2 * SL_FAILOVER_LEASE_NS_MAX)
+#define TIMEOUT_NS    (2 * SL_FAILOVER_LEASE_NS_MAX)
 /* How long a failover group must lack an owner to raise an alarm. A normal handover is shorter. */
-#define OUTAGE_NS   (3 * SL_SECOND_NS)
+#define OUTAGE_NS     (3 * SL_SECOND_NS)
 /* Maximum no-owner alarms, so that the alarm table has space for the alarm about their cause. */
-#define OUTAGES_MAX 3
+#define OUTAGES_MAX   3
+/* How long a retirement may last. The nodes of a cluster usually reload within this time. */
+#define RETIREMENT_NS (30 * SL_SECOND_NS)
 
 struct snapshot {
     struct sl_monitor *monitor;
@@ -30,6 +32,7 @@ struct snapshot {
     const struct sl_failover_config *config;
     struct sl_cluster cluster;
     uint32_t group_count, voter_count;
+    struct sl_group_config configs[SL_GROUPS_MAX];
     struct sl_group_report groups[SL_GROUPS_MAX];
     struct sl_owner_voter_report voters[SL_FAILOVER_VOTERS_MAX];
 };
@@ -97,7 +100,7 @@ static void report_no_quorum(const struct snapshot *snapshot)
         sl_alarms_raise(snapshot->alarms, SL_ALARM_NO_QUORUM, "", 0,
                         "check that the voters are running and have the same [failover] settings",
                         "this node cannot obtain a quorum for group '%s' (%s)",
-                        snapshot->config->groups[group].name,
+                        snapshot->configs[group].name,
                         sl_group_reason_name(snapshot->groups[group].reason));
 }
 
@@ -143,9 +146,8 @@ static bool is_voter_or_candidate(const struct snapshot *snapshot,
     bool found = false;
     for (uint32_t i = 0; i < snapshot->voter_count; i++)
         found |= snapshot->voters[i].id == sl_engine_self_id(reader->engine);
-    for (uint32_t i = 0; i < group->candidate_count; i++)
-        found |= strcmp(group->candidates[i].name, reader->config->name) == 0;
-    return found;
+    const uint32_t self = sl_group_config_find(group, reader->config->name);
+    return found || (self < group->candidate_count && !(group->retiring >> self & 1));
 }
 
 static bool has_candidate_up(const struct snapshot *snapshot, const struct sl_group_config *group)
@@ -166,7 +168,7 @@ static bool has_candidate_up(const struct snapshot *snapshot, const struct sl_gr
  */
 static bool may_be_served(const struct snapshot *snapshot, uint32_t i)
 {
-    const struct sl_group_config *group = &snapshot->config->groups[i];
+    const struct sl_group_config *group = &snapshot->configs[i];
     const struct sl_group_report *report = &snapshot->groups[i];
     if (!is_voter_or_candidate(snapshot, group))
         return has_candidate_up(snapshot, group);
@@ -178,12 +180,13 @@ static void report_ownerless_groups(const struct snapshot *snapshot, bool is_sta
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < snapshot->group_count; i++) {
-        const struct sl_group_config *group = &snapshot->config->groups[i];
+        const struct sl_group_config *group = &snapshot->configs[i];
         const uint64_t outsider_id = sl_ownership_outsider(snapshot->monitor->reader.engine, i);
-        const bool is_owned = outsider_id == 0 && may_be_served(snapshot, i);
+        const bool is_owned =
+            sl_group_is_vacant(group) || (outsider_id == 0 && may_be_served(snapshot, i));
         const bool is_ownerless =
-            track_time_since_change_ns(snapshot, &snapshot->monitor->lease.owners[i], is_owned) >=
-                OUTAGE_NS &&
+            track_time_since_change_ns(snapshot, &snapshot->monitor->lease.groups[i].is_owned,
+                                       is_owned) >= OUTAGE_NS &&
             !is_owned;
         if (!is_ownerless || is_starting || count++ >= OUTAGES_MAX)
             sl_alarms_clear(snapshot->alarms, SL_ALARM_NO_OWNER, group->name);
@@ -226,7 +229,7 @@ static void report_duplicate_vip(const struct snapshot *snapshot)
             "is a router, turn off proxy ARP",
             "another host, %s, responds for a VIP of group '%s'",
             sl_mac_number_text(snapshot->groups[group].other_mac).text,
-            snapshot->config->groups[group].name);
+            snapshot->configs[group].name);
 }
 
 static void report_blocked_takeover(const struct snapshot *snapshot)
@@ -241,7 +244,7 @@ static void report_blocked_takeover(const struct snapshot *snapshot)
             "if that host is the owner, restore gossip with it; otherwise, remove the VIP from it",
             "this node does not take over group '%s', because it has no majority and "
             "%s responds for a VIP",
-            snapshot->config->groups[group].name,
+            snapshot->configs[group].name,
             sl_mac_number_text(snapshot->groups[group].other_mac).text);
 }
 
@@ -259,7 +262,7 @@ static void report_unanswered_vip(const struct snapshot *snapshot)
                         "on the VIP's link",
                         "a VIP of group '%s' does not answer this standby's pings, so both nodes "
                         "will serve it if gossip fails",
-                        snapshot->config->groups[group].name);
+                        snapshot->configs[group].name);
 }
 
 static void report_unknown_members(const struct snapshot *snapshot)
@@ -275,9 +278,10 @@ static void report_unknown_members(const struct snapshot *snapshot)
         return;
     }
     for (uint32_t group = 0; group < snapshot->group_count; group++) {
-        const struct sl_group_config *g = &snapshot->config->groups[group];
+        const struct sl_group_config *g = &snapshot->configs[group];
         for (uint32_t i = 0; i < g->candidate_count; i++) {
-            if (is_member(snapshot, member_id_from_name(snapshot, g->candidates[i].name)))
+            if (g->retiring >> i & 1 ||
+                is_member(snapshot, member_id_from_name(snapshot, g->candidates[i].name)))
                 continue;
             sl_alarms_raise(
                 snapshot->alarms, SL_ALARM_UNKNOWN_MEMBER, "", 0, advice,
@@ -287,6 +291,42 @@ static void report_unknown_members(const struct snapshot *snapshot)
         }
     }
     sl_alarms_clear(snapshot->alarms, SL_ALARM_UNKNOWN_MEMBER, "");
+}
+
+static void report_long_retirement(const struct snapshot *snapshot)
+{
+    bool is_raised = false;
+    for (uint32_t i = 0; i < snapshot->group_count; i++) {
+        char wait[SL_NODE_WAIT_BYTES];
+        sl_ownership_describe_wait(snapshot->monitor->reader.engine, i, wait);
+        const bool is_retiring = wait[0] != '\0';
+        if (track_time_since_change_ns(snapshot, &snapshot->monitor->lease.groups[i].is_retiring,
+                                       is_retiring) < RETIREMENT_NS ||
+            !is_retiring || is_raised)
+            continue;
+        sl_alarms_raise(
+            snapshot->alarms, SL_ALARM_RETIREMENT_WAITING, "", 0,
+            "reload all voters and candidates with the same lists, and keep this node running",
+            "this node cannot retire from group '%s' yet: %s", snapshot->configs[i].name, wait);
+        is_raised = true;
+    }
+    if (!is_raised)
+        sl_alarms_clear(snapshot->alarms, SL_ALARM_RETIREMENT_WAITING, "");
+}
+
+/* Read the groups, and forget what was tracked for one that has been replaced. */
+static void read_configs(struct snapshot *snapshot)
+{
+    for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
+        struct sl_group_watch *watch = &snapshot->monitor->lease.groups[i];
+        if (i < snapshot->group_count)
+            sl_ownership_read_group(snapshot->monitor->reader.engine, i, &snapshot->configs[i]);
+        if (strcmp(watch->name, snapshot->configs[i].name) == 0)
+            continue;
+        sl_alarms_clear(snapshot->alarms, SL_ALARM_NO_OWNER, watch->name);
+        *watch = (struct sl_group_watch){};
+        strcpy(watch->name, snapshot->configs[i].name);
+    }
 }
 
 void sl_lease_watch_poll(struct sl_monitor *m)
@@ -302,7 +342,9 @@ void sl_lease_watch_poll(struct sl_monitor *m)
     const bool is_starting = snapshot.alarms->now_ns < m->reporter->started_ns + TIMEOUT_NS;
     snapshot.group_count = sl_ownership_list(m->reader.engine, snapshot.groups);
     snapshot.voter_count = sl_ownership_voters(m->reader.engine, snapshot.voters);
+    read_configs(&snapshot);
     report_ownerless_groups(&snapshot, is_starting);
+    report_long_retirement(&snapshot);
     report_duplicate_vip(&snapshot);
     report_blocked_takeover(&snapshot);
     report_unanswered_vip(&snapshot);

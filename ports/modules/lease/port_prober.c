@@ -32,7 +32,7 @@ static void send_probes(void *context, uint32_t group, bool is_first)
     struct sl_port_prober *prober = context;
     const struct sl_net *net = prober->net;
     for (uint32_t i = 0; i < prober->table.groups[group].count; i++) {
-        struct sl_probed_address *address = &prober->table.groups[group].addresses[i];
+        struct sl_probed_address *address = prober->table.groups[group].addresses[i];
         const struct sl_net_family *own = sl_endpoint_is_v4(&address->at) ? &net->v4 : &net->v6;
         sl_probed_address_set_link(address, PORT_LINK, sl_mac_number(net->mac.addr_bytes),
                                    own->set ? own->address : NULL);
@@ -58,7 +58,8 @@ void sl_port_prober_init(struct sl_port_prober *prober, struct sl_net *net,
 void sl_port_prober_add(struct sl_port_prober *prober, struct sl_engine *engine, uint32_t group,
                         struct sl_endpoint at)
 {
-    prober->net->prober = prober;
+    if (prober->net->prober == NULL)
+        __atomic_store_n(&prober->net->prober, prober, __ATOMIC_RELEASE);
     sl_probe_table_add(&prober->table, group, at);
     sl_ownership_set_prober(engine, group,
                             (struct sl_address_prober){prober, send_probes, collect_answer});
@@ -85,27 +86,19 @@ static bool has_address_on_link(const struct sl_net *net, const struct sl_endpoi
     return false;
 }
 
-uint32_t sl_port_probers_find_port(const struct sl_port_prober *probers, uint32_t count,
-                                   const struct sl_group_config *group)
+uint32_t sl_port_probers_add_group(struct sl_port_prober *probers, uint32_t count,
+                                   struct sl_engine *engine, uint32_t index)
 {
+    struct sl_group_config group;
     struct sl_endpoint addresses[2];
-    const uint32_t address_count = list_addresses(group, addresses);
+    sl_ownership_read_group(engine, index, &group);
+    const uint32_t address_count = list_addresses(&group, addresses);
     uint32_t port = 0;
     while (port < count && !has_address_on_link(probers[port].net, addresses, address_count))
         port++;
+    for (uint32_t i = 0; port < count && i < address_count; i++)
+        sl_port_prober_add(&probers[port], engine, index, addresses[i]);
     return port;
-}
-
-void sl_port_probers_add_groups(struct sl_port_prober *probers, uint32_t count,
-                                struct sl_engine *engine, const struct sl_failover_config *config)
-{
-    for (uint32_t group = 0; group < config->group_count; group++) {
-        struct sl_endpoint addresses[2];
-        const uint32_t address_count = list_addresses(&config->groups[group], addresses);
-        const uint32_t port = sl_port_probers_find_port(probers, count, &config->groups[group]);
-        for (uint32_t i = 0; port < count && i < address_count; i++)
-            sl_port_prober_add(&probers[port], engine, group, addresses[i]);
-    }
 }
 
 static bool is_addressed_to_port(const struct sl_net *net, const struct rte_ether_hdr *ether)

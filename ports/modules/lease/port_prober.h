@@ -7,7 +7,7 @@
 
 __BEGIN_DECLS
 
-/* The addresses are added before the workers start. */
+/* Only the engine's thread adds and removes addresses. */
 struct sl_port_prober {
     struct sl_net *net;
     struct sl_neighbor_host host;
@@ -22,15 +22,22 @@ void sl_port_prober_init(struct sl_port_prober *prober, struct sl_net *net,
 void sl_port_prober_add(struct sl_port_prober *prober, struct sl_engine *engine, uint32_t group,
                         struct sl_endpoint at);
 
-/* Return the first port whose subnet has one of the group's addresses, or `count` if none has. */
-uint32_t sl_port_probers_find_port(const struct sl_port_prober *probers, uint32_t count,
-                                   const struct sl_group_config *group);
-
-/* Assign each group of an embedded node to its port (sl_port_probers_find_port()). */
-void sl_port_probers_add_groups(struct sl_port_prober *probers, uint32_t count,
-                                struct sl_engine *engine, const struct sl_failover_config *config);
+/*
+ * Assign a group of an embedded node to the first port whose subnet has one of its addresses.
+ * Return that port, or `count` if there is none.
+ */
+uint32_t sl_port_probers_add_group(struct sl_port_prober *probers, uint32_t count,
+                                   struct sl_engine *engine, uint32_t index);
 
 /* Record what a received packet says about the probed addresses. Runs on any packet core. */
 void sl_port_prober_inspect(struct sl_port_prober *prober, const struct rte_mbuf *m);
+
+/* Call sl_port_prober_inspect() if the port has ever had an address to probe. */
+static inline void sl_port_prober_offer(const struct sl_net *net, const struct rte_mbuf *m)
+{
+    struct sl_port_prober *prober = __atomic_load_n(&net->prober, __ATOMIC_ACQUIRE);
+    if (prober != NULL)
+        sl_port_prober_inspect(prober, m);
+}
 
 __END_DECLS

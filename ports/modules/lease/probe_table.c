@@ -6,6 +6,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/macros.h"
+#include "lib/base/words.h"
 
 /* Probes that ping a host after its claim. They outlast the losses that a standby tolerates. */
 #define PINGS_PER_CLAIM 6
@@ -57,13 +58,48 @@ static void discard_answers(struct sl_probe_table *table, struct sl_probed_addre
 
 void sl_probe_table_add(struct sl_probe_table *table, uint32_t group, struct sl_endpoint at)
 {
-    struct sl_probed_address *address = &table->all[table->count++];
     struct sl_probed_group *g = &table->groups[group];
-    if (g->count++ == 0)
-        g->addresses = address;
-    SL_ASSERT(table->count <= SL_COUNT_OF(table->all) && address == &g->addresses[g->count - 1]);
-    *address = (struct sl_probed_address){.at = at, .group = group};
+    uint32_t i = 0;
+    while (i < table->count && table->all[i].group != SL_GROUPS_MAX)
+        i++;
+    SL_ASSERT(i < SL_COUNT_OF(table->all) && g->count < SL_PROBE_GROUP_ADDRESSES);
+    struct sl_probed_address *address = g->addresses[g->count++] = &table->all[i];
+    uint64_t ip[2];
+    memcpy(ip, at.ip, sizeof(ip));
+    address->at = at;
+    sl_words_store(address->ip, ip, sizeof(ip));
+    for (uint32_t k = 0; k < SL_PROBE_CLAIMANTS; k++)
+        exchange(&address->claimants[k], 0);
     discard_answers(table, address);
+    __atomic_store_n(&address->group, group, __ATOMIC_RELEASE);
+    __atomic_store_n(&table->count, SL_MAX(table->count, i + 1), __ATOMIC_RELEASE);
+}
+
+void sl_probe_table_remove_group(struct sl_probe_table *table, uint32_t group)
+{
+    for (struct sl_probed_group *g = &table->groups[group]; g->count > 0;) {
+        struct sl_probed_address *address = g->addresses[--g->count];
+        __atomic_store_n(&address->group, SL_GROUPS_MAX, __ATOMIC_RELEASE);
+        __atomic_store_n(&address->link, 0, __ATOMIC_RELAXED);
+        address->at = (struct sl_endpoint){};
+    }
+}
+
+/* Read the group first, so that it is never that of an address which has replaced this one. */
+static uint32_t match_address(const struct sl_probed_address *address, const struct sl_endpoint *at)
+{
+    const uint32_t group = __atomic_load_n(&address->group, __ATOMIC_ACQUIRE);
+    const uint64_t ip[2] = {load(&address->ip[0]), load(&address->ip[1])};
+    return memcmp(ip, at->ip, sizeof(ip)) == 0 ? group : SL_GROUPS_MAX;
+}
+
+uint32_t sl_probe_table_find_group(const struct sl_probe_table *table, const struct sl_endpoint *at)
+{
+    const uint32_t count = __atomic_load_n(&table->count, __ATOMIC_ACQUIRE);
+    uint32_t group = SL_GROUPS_MAX;
+    for (uint32_t i = 0; i < count && group == SL_GROUPS_MAX; i++)
+        group = match_address(&table->all[i], at);
+    return group;
 }
 
 /*
@@ -132,9 +168,9 @@ void sl_probe_table_send(struct sl_probe_table *table, uint32_t group, bool is_f
     const struct sl_probed_group *g = &table->groups[group];
     for (uint32_t i = 0; i < g->count; i++) {
         if (is_first)
-            discard_answers(table, &g->addresses[i]);
-        if (g->addresses[i].link != 0)
-            send_to_address(table, &g->addresses[i]);
+            discard_answers(table, g->addresses[i]);
+        if (g->addresses[i]->link != 0)
+            send_to_address(table, g->addresses[i]);
     }
 }
 
@@ -146,14 +182,14 @@ static enum sl_address_echo collect_echo(const struct sl_probed_group *g)
 {
     enum sl_address_echo echo = SL_ADDRESS_ECHO_SKIPPED;
     for (uint32_t i = 0; i < g->count; i++) {
-        if (g->addresses[i].link == 0)
+        if (g->addresses[i]->link == 0)
             continue;
-        if (!g->addresses[i].has_replied)
+        if (!g->addresses[i]->has_replied)
             return SL_ADDRESS_ECHO_MISSING;
         echo = SL_ADDRESS_ECHO_COMPLETE;
     }
     for (uint32_t i = 0; i < g->count; i++)
-        g->addresses[i].has_replied = false;
+        g->addresses[i]->has_replied = false;
     return echo;
 }
 
@@ -163,7 +199,7 @@ struct sl_address_answer sl_probe_table_collect(struct sl_probe_table *table, ui
     struct sl_address_answer answer = {.mac = 0};
     const struct sl_endpoint *lowest = NULL;
     for (uint32_t i = 0; i < g->count; i++) {
-        struct sl_probed_address *address = &g->addresses[i];
+        struct sl_probed_address *address = g->addresses[i];
         const uint64_t claimed_mac = exchange(&address->claimed_mac, 0);
         const uint64_t replied_mac = exchange(&address->replied_mac, 0);
         address->was_answered = replied_mac != 0 && claimed_mac != 0;
@@ -209,9 +245,9 @@ void sl_probe_table_receive(struct sl_probe_table *table, uint32_t link, uint64_
 {
     if (reply->kind == SL_PROBE_REPLY_NONE || from_mac == 0 || (from_mac & MULTICAST_BIT) != 0)
         return;
-    for (struct sl_probed_address *address = table->all; address < table->all + table->count;
-         address++) {
-        if (!sl_ip_equal(&address->at, &reply->address) ||
+    const uint32_t count = __atomic_load_n(&table->count, __ATOMIC_ACQUIRE);
+    for (struct sl_probed_address *address = table->all; address < table->all + count; address++) {
+        if (match_address(address, &reply->address) == SL_GROUPS_MAX ||
             link != __atomic_load_n(&address->link, __ATOMIC_RELAXED) ||
             from_mac == load(&address->own_mac))
             continue;

@@ -38,12 +38,9 @@ static struct sl_endpoint get_target_address(const uint8_t *l3, uint32_t bytes)
 
 static bool has_valid_lease(const struct sl_vip_responder *responder, const struct sl_endpoint *at)
 {
-    for (uint32_t i = 0; i < responder->count; i++) {
-        if (sl_ip_equal(&responder->all[i].at, at))
-            return __atomic_load_n(responder->all[i].until_ns, __ATOMIC_ACQUIRE) >
-                   sl_time_ns(CLOCK_BOOTTIME);
-    }
-    return false;
+    const uint32_t group = sl_probe_table_find_group(responder->addresses, at);
+    return group < SL_GROUPS_MAX &&
+           sl_group_may_serve(&responder->until_ns[group], sl_time_ns(CLOCK_BOOTTIME));
 }
 
 bool sl_vip_responder_reply(const struct sl_vip_responder *responder, const struct sl_net *net,

@@ -4,23 +4,14 @@
  * VIP responder for the node's own port. It replies to ARP, neighbor solicitations, and ICMP echo
  * requests for a VIP while this node holds its lease. Runs on any packet core.
  */
-#include "lib/host/ownership.h"
+#include "ports/modules/lease/probe_table.h"
 #include "ports/packet_io/net/net.h"
 
 __BEGIN_DECLS
 
-struct sl_served_address {
-    struct sl_endpoint at; /* the UDP port is ignored */
-    /*
-     * Lease expiry in CLOCK_BOOTTIME. Written by the engine thread and read atomically by workers.
-     */
-    const uint64_t *until_ns;
-};
-
-/* Filled before workers start, then read-only. */
 struct sl_vip_responder {
-    uint32_t count;
-    struct sl_served_address all[2 * SL_GROUPS_MAX];
+    const struct sl_probe_table *addresses; /* a port probes for the VIPs that it serves */
+    const uint64_t *until_ns;               /* the lease expiry of each group, in CLOCK_BOOTTIME */
 };
 
 /*

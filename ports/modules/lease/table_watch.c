@@ -18,7 +18,7 @@ struct check {
 /* Return the first standby without a verified copy, or the number of candidates. */
 static uint32_t find_lagging_standby(const struct sl_node_table *table)
 {
-    const uint32_t count = table->group->candidate_count;
+    const uint32_t count = table->group.candidate_count;
     for (uint32_t i = 0; i < count && table->owner < count; i++) {
         if (sl_node_table_has_standby(table, i) &&
             table->status.copies[i].state != SL_COPY_VERIFIED)
@@ -46,7 +46,7 @@ static void report_lagging_standby(const struct check *check)
         [SL_COPY_SMALL_MTU] = {"is stuck, because the path from the owner drops large packets",
                                "raise the MTU between the candidates to at least 1280 bytes"},
     };
-    const struct sl_group_config *group = check->table->group;
+    const struct sl_group_config *group = &check->table->group;
     const uint32_t standby = find_lagging_standby(check->table);
     const uint64_t now_ns = check->alarms->now_ns;
     if (standby == group->candidate_count || check->watch->verified_ns == 0)
@@ -65,14 +65,14 @@ static void report_lost_keys(const struct check *check)
 {
     const struct sl_table_status *status = &check->table->status, *last = &check->watch->last;
     struct sl_table_watch *watch = check->watch;
-    if (status->unverified_terms != last->unverified_terms)
+    if (status->unverified_terms > last->unverified_terms)
         sl_alarms_raise(check->alarms, SL_ALARM_TABLE_KEYS_LOST, check->name, LOSS_NS,
                         "missing keys return with any candidate that still has them; to avoid "
                         "this, run `starling maintenance --check` before each restart",
                         "this node took over table '%s' with %" PRIu64
                         " keys but without a verified copy, so others may be missing",
                         check->name, status->unverified_keys);
-    if (status->dropped_keys == last->dropped_keys)
+    if (status->dropped_keys <= last->dropped_keys)
         return;
     if (check->alarms->now_ns - watch->dropped_ns >= LOSS_NS)
         watch->recently_dropped_keys = 0;
@@ -111,7 +111,7 @@ static void report_full_table(const struct check *check)
 
 static void report_overload(const struct check *check)
 {
-    if (check->table->status.throttled_writes != check->watch->last.throttled_writes)
+    if (check->table->status.throttled_writes > check->watch->last.throttled_writes)
         sl_alarms_raise(
             check->alarms, SL_ALARM_TABLE_OVERLOADED, check->name, SL_REFUSAL_NS,
             "write less often, or raise protocol.state_bandwidth_limit on all "
@@ -122,7 +122,7 @@ static void report_overload(const struct check *check)
 static void report_unequal_quotas(const struct check *check)
 {
     const struct sl_node_table *table = check->table;
-    for (uint32_t i = 0; i < table->group->candidate_count; i++) {
+    for (uint32_t i = 0; i < table->group.candidate_count; i++) {
         const struct sl_table_quota *quota = &table->quotas[i];
         if (quota->max_keys == 0 || (quota->max_keys == table->status.max_keys &&
                                      quota->max_bytes == table->status.max_bytes))
@@ -132,19 +132,55 @@ static void report_unequal_quotas(const struct check *check)
                         "table '%s' has a quota of %" PRIu64 " keys and %" PRIu64
                         " bytes here, but of %" PRIu64 " and %" PRIu64 " on '%s'",
                         check->name, table->status.max_keys, table->status.max_bytes,
-                        quota->max_keys, quota->max_bytes, table->group->candidates[i].name);
+                        quota->max_keys, quota->max_bytes, table->group.candidates[i].name);
         return;
     }
     sl_alarms_clear(check->alarms, SL_ALARM_TABLE_MISMATCH, check->name);
+}
+
+static void forget_table(struct sl_alarms *alarms, struct sl_table_watch *watch)
+{
+    static const enum sl_alarm_kind kinds[] = {SL_ALARM_TABLE_BEHIND, SL_ALARM_TABLE_FULL,
+                                               SL_ALARM_TABLE_MISMATCH};
+    for (size_t i = 0; i < SL_COUNT_OF(kinds); i++)
+        sl_alarms_clear(alarms, kinds[i], watch->name);
+    *watch = (struct sl_table_watch){};
+}
+
+static void forget_removed_tables(struct sl_monitor *m, const struct sl_node_table *tables,
+                                  uint32_t count)
+{
+    for (auto watch = m->lease.tables + 0; watch < m->lease.tables + SL_TABLES_MAX; watch++) {
+        bool exists = false;
+        for (uint32_t i = 0; i < count; i++)
+            exists |= strcmp(watch->name, tables[i].group.table) == 0;
+        if (!exists && watch->name[0] != '\0')
+            forget_table(&m->reporter->alarms, watch);
+    }
+}
+
+/* Return the table's entry, or else a free one, or else the last. */
+static struct sl_table_watch *find_watch(struct sl_monitor *m, const char *name)
+{
+    struct sl_table_watch *found = &m->lease.tables[SL_TABLES_MAX - 1];
+    for (auto watch = m->lease.tables + 0; watch < m->lease.tables + SL_TABLES_MAX; watch++) {
+        if (strcmp(watch->name, name) == 0)
+            return watch;
+        if (watch->name[0] == '\0')
+            found = watch;
+    }
+    strcpy(found->name, name);
+    return found;
 }
 
 void sl_table_watch_poll(struct sl_monitor *m)
 {
     struct sl_node_table tables[SL_TABLES_MAX];
     const uint32_t count = sl_engine_list_tables(m->reader.engine, tables);
+    forget_removed_tables(m, tables, count);
     for (uint32_t i = 0; i < count; i++) {
-        const struct check check = {&m->reporter->alarms, &tables[i], &m->lease.tables[i],
-                                    tables[i].group->table};
+        const char *name = tables[i].group.table;
+        const struct check check = {&m->reporter->alarms, &tables[i], find_watch(m, name), name};
         report_lagging_standby(&check);
         report_lost_keys(&check);
         report_full_table(&check);

@@ -189,8 +189,8 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
                  "protocol.max_udp_payload";
         break;
     case EMFILE:
-        reason =
-            "too many watches are active; stop another `starling kv watch` command and try again";
+        reason = "the node has reached its limit of 256 watches and subscriptions, or of 8 for "
+                 "read-only clients; stop another `starling kv watch` command and try again";
         break;
     case EUSERS:
         reason = "too many streaming clients are connected; stop a running `starling events "

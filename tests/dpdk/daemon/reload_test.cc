@@ -178,13 +178,13 @@ TEST_F(Reload, ClientGetsResultAfterEngineCompletes)
     };
     defer_completion = true;
     write("tags = role=web\n[protocol]\ngossip_fanout = 7\n");
-    EXPECT_EQ(sl_reload_with_callback(&reload, record_result, &results), 0);
-    EXPECT_EQ(sl_reload_with_callback(&reload, record_result, &results), -EINPROGRESS);
+    EXPECT_EQ(sl_reload_with_callback(&reload, false, record_result, &results), 0);
+    EXPECT_EQ(sl_reload_with_callback(&reload, false, record_result, &results), -EINPROGRESS);
     EXPECT_TRUE(results.empty());
     finish();
     EXPECT_EQ(results, std::vector<std::string>{"node.tags/protocol.gossip_fanout/"});
     write("color = red\n");
-    EXPECT_EQ(sl_reload_with_callback(&reload, record_result, &results), 0);
+    EXPECT_EQ(sl_reload_with_callback(&reload, false, record_result, &results), 0);
     ASSERT_EQ(results.size(), 2u);
     EXPECT_EQ(results[1].find("//" + path + ":"), 0u) << results[1];
     run_reload();

@@ -73,8 +73,19 @@ class DpdkAttachLease : public DpdkAttach, public testing::WithParamInterface<st
         return out;
     }
 
-    sl_group_config group = {
-        sizeof(group), "vip", SL_QUORUM_OPTIONAL, 0, 0, 2, {{"a", 2}, {"b", 1}}, {}, {}, "", 0, 0};
+    sl_group_config group = {sizeof(group),
+                             "vip",
+                             SL_QUORUM_OPTIONAL,
+                             0,
+                             0,
+                             2,
+                             {{"a", 2}, {"b", 1}},
+                             {},
+                             {},
+                             "",
+                             0,
+                             0,
+                             0};
     sl_failover_config failover = {sizeof(failover), 0,      {1, 2, {"a", "b"}}, &group, 1, nullptr,
                                    read_clock,       nullptr};
 };

@@ -52,9 +52,19 @@ class TableQueue : public DpdkAttach
         }
     }
 
-    sl_group_config group = {
-        sizeof(group), "vip", SL_QUORUM_OPTIONAL, 0, 0, 2, {{"a", 2}, {"b", 1}}, {}, {}, "sessions",
-        10000,         0};
+    sl_group_config group = {sizeof(group),
+                             "vip",
+                             SL_QUORUM_OPTIONAL,
+                             0,
+                             0,
+                             2,
+                             {{"a", 2}, {"b", 1}},
+                             {},
+                             {},
+                             "sessions",
+                             10000,
+                             0,
+                             0};
     sl_failover_config failover = {sizeof(failover),
                                    SL_FAILOVER_LEASE_NS_MAX,
                                    {1, 2, {"a", "b"}},

@@ -297,7 +297,7 @@ class CliGroupRerun : public CliExec
     {
         CliExec::SetUp();
         owners_[0] = owners_[1] = "";
-        SL_NODE_EXPOSE(const_cast<sl_node_access *>(fake_.node()), lease, list_groups, nullptr);
+        SL_NODE_EXPOSE(const_cast<sl_node_access *>(fake_.node()), lease, list_groups);
         fake_.add_member("n1", SL_ALIVE);
     }
     void TearDown() override

@@ -230,17 +230,17 @@ TEST_F(ControlLimits, QueuedReadOnlyClientsDoNotDelayRoot)
     EXPECT_EQ(counts().accepted, 16u);
 }
 
-TEST_F(ControlLimits, ReadOnlyClientsMayUseAtMostHalfOfKeyWatchSlots)
+TEST_F(ControlLimits, ReadOnlyClientsMayUseAtMostEightKeyWatchSlots)
 {
     fake_.kv.change(FakeKv::item("n2", "load", 1));
     const auto watches = [&](uid_t user) {
         send_request(connect_as(user), "watch");
         return read_reply(fds_.back()).more;
     };
-    for (int i = 0; i < SL_WATCHES_MAX; i++)
-        EXPECT_EQ(watches(4711), i < SL_WATCHES_MAX / 2);
+    for (int i = 0; i < 16; i++)
+        EXPECT_EQ(watches(4711), i < 8);
     shutdown(fds_[0], SHUT_RDWR);
-    while (fake_.kv.watches() == SL_WATCHES_MAX / 2)
+    while (fake_.kv.watches() == 8)
         run(1000);
     EXPECT_TRUE(watches(4711));
     EXPECT_TRUE(watches(0));

@@ -404,7 +404,7 @@ TEST_F(WireSpec, LeaseRecordsMatchVectors)
     sl_group_bits_add(&first, 0);
     const sl_ask ask = {
         merlin,           0x1122334455667788, 3, 2, 1000, merlin + hobby, first, groups, false,
-        1800000000000000, SL_INTENT_STAY};
+        1800000000000000, SL_INTENT_STAY,     1, 1, false};
     EXPECT_EQ(written(sl_ask_record_write(out.data(), &ask)), read_spec_vector("ask"));
     const sl_grant grant = {ask.instance_id,       3, 2,  0, 1,  {},
                             {{hobby, 400, first}}, 0, {}, 0, {}, 0};

@@ -31,20 +31,35 @@ struct sl_vip_proc_check *sl_vip_proc_add_tracked_ip(struct sl_vip_proc_child *p
                                                      const struct sl_vip_proc_group *g,
                                                      const struct sl_endpoint *gateway)
 {
-    struct sl_vip_proc_check *check = &proc->checks[proc->check_count];
-    *check =
-        (struct sl_vip_proc_check){.gateway = *gateway,
-                                   .link = sl_ip_is_link_local(gateway->ip) ? g->links[0] : NULL,
-                                   .replies_needed = 1,
-                                   .interval_ns = g->options->track_interval_ns,
-                                   .failures = HYSTERESIS_PINGS};
-    for (uint32_t i = 0; i < proc->check_count; i++) {
-        if (is_same_check(&proc->checks[i], check))
-            return &proc->checks[i];
+    const struct sl_vip_proc_check wanted = {.gateway = *gateway,
+                                             .link = sl_ip_is_link_local(gateway->ip) ? g->links[0]
+                                                                                      : NULL,
+                                             .users = 1,
+                                             .replies_needed = 1,
+                                             .interval_ns = g->options->track_interval_ns,
+                                             .failures = HYSTERESIS_PINGS};
+    struct sl_vip_proc_check *const end = proc->checks + proc->check_count, *vacant = end;
+    for (struct sl_vip_proc_check *check = proc->checks; check < end; check++) {
+        if (check->users == 0) {
+            vacant = check;
+        } else if (is_same_check(check, &wanted)) {
+            check->users++;
+            return check;
+        }
     }
-    sl_ping_open(&check->ping);
-    proc->check_count++;
-    return check;
+    proc->check_count += vacant == end;
+    *vacant = wanted;
+    sl_ping_open(&vacant->ping);
+    return vacant;
+}
+
+void sl_vip_proc_release_tracked_ip(struct sl_vip_proc_check *check)
+{
+    if (--check->users > 0)
+        return;
+    sl_ping_close(&check->ping);
+    check->is_pending = false;
+    check->due_ns = UINT64_MAX;
 }
 
 uint32_t sl_vip_proc_get_ping_fds(const struct sl_vip_proc_child *proc, struct pollfd *fds)

@@ -10,6 +10,7 @@
 #include <netinet/icmp6.h>
 #include <netpacket/packet.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include <linux/filter.h>
 
@@ -66,9 +67,9 @@ static const struct listener {
 static bool needs_listener(const struct sl_vip_proc_child *proc, const struct listener *listener,
                            const struct sl_probed_address *address)
 {
-    return sl_endpoint_is_v4(&address->at) == (listener->ether_type != ETH_P_IPV6) &&
-           (!listener->is_echo ||
-            proc->options->leases[address->group].quorum == SL_QUORUM_OPTIONAL);
+    return address->group < SL_GROUPS_MAX &&
+           sl_endpoint_is_v4(&address->at) == (listener->ether_type != ETH_P_IPV6) &&
+           (!listener->is_echo || proc->groups[address->group].spec.quorum == SL_QUORUM_OPTIONAL);
 }
 
 /* Return the length of the filter, or 0 if no address needs the socket. */
@@ -96,20 +97,25 @@ static uint16_t build_filter(const struct sl_vip_proc_child *proc, const struct 
     return length > start ? length + 1 : 0;
 }
 
-static int open_listener(struct sl_vip_proc_child *proc, uint32_t index)
+static int update_listener(struct sl_vip_proc_child *proc, uint32_t index)
 {
     static const int buffer_bytes = BUFFER_BYTES;
     struct sock_filter code[FILTER_LENGTH_MAX];
     const struct sock_fprog filter = {build_filter(proc, &LISTENERS[index], code), code};
-    proc->listeners[index] = -1;
-    if (filter.len == 0)
+    int *listener = &proc->listeners[index];
+    if (filter.len == 0) {
+        close(*listener);
+        *listener = -1;
         return 0;
-    const int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, htons(LISTENERS[index].ether_type));
+    }
+    if (*listener < 0)
+        *listener =
+            socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, htons(LISTENERS[index].ether_type));
+    const int fd = *listener;
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) != 0)
         return -errno;
     /* This fails in a user namespace, where the default size must do. */
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &buffer_bytes, sizeof(buffer_bytes));
-    proc->listeners[index] = fd;
     return 0;
 }
 
@@ -119,20 +125,18 @@ static void transmit(void *context, uint32_t link, const struct sl_probe_packet 
     sl_vip_link_send(link, proc->announcer, packet);
 }
 
-int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *proc)
+void sl_vip_proc_conflicts_init(struct sl_vip_proc_child *proc)
 {
     sl_probe_table_init(&proc->probes, transmit, proc);
-    for (uint32_t group = 0; group < proc->options->failover.group_count; group++) {
-        const struct sl_vip_proc_group *g = &proc->groups[group];
-        for (uint32_t i = 0; i < sl_vip_proc_vip_count(g); i++) {
-            const struct sl_options_vip *vip = &g->options->vips.all[i];
-            sl_probe_table_add(&proc->probes, group,
-                               sl_options_make_endpoint(vip->address, vip->is_v6));
-        }
-    }
+    for (uint32_t i = 0; i < SL_VIP_PROC_LISTENERS; i++)
+        proc->listeners[i] = -1;
+}
+
+int sl_vip_proc_conflicts_update_listeners(struct sl_vip_proc_child *proc)
+{
     int error = 0;
     for (uint32_t i = 0; i < SL_VIP_PROC_LISTENERS && error == 0; i++)
-        error = open_listener(proc, i);
+        error = update_listener(proc, i);
     return error;
 }
 
@@ -156,14 +160,6 @@ static void read_packets(struct sl_vip_proc_child *proc, int listener)
 }
 
 /* ---- Source addresses ---- */
-
-static bool is_vip(const struct sl_probe_table *table, const struct sl_endpoint *at)
-{
-    bool found = false;
-    for (uint32_t i = 0; i < table->count && !found; i++)
-        found = sl_ip_equal(&table->all[i].at, at);
-    return found;
-}
 
 enum source_rank { SOURCE_UNSUITABLE, SOURCE_ON_OTHER_LINK, SOURCE_ON_LINK, SOURCE_IN_SUBNET };
 
@@ -196,7 +192,7 @@ static const uint8_t *choose_source(const struct sl_probe_table *table,
         const uint8_t *ip = list->all[i].address.ip;
         const struct sl_endpoint at = sl_options_make_endpoint(ip, !sl_endpoint_is_v4(vip));
         const enum source_rank rank = rank_source(&list->all[i], vip, link);
-        if (rank > best_rank && !is_vip(table, &at)) {
+        if (rank > best_rank && sl_probe_table_find_group(table, &at) == SL_GROUPS_MAX) {
             best = ip;
             best_rank = rank;
         }
@@ -207,9 +203,9 @@ static const uint8_t *choose_source(const struct sl_probe_table *table,
 void sl_vip_proc_conflicts_update_links(struct sl_vip_proc_child *proc)
 {
     const struct sl_address_list v4 = sl_own_address_list(false), v6 = sl_own_address_list(true);
-    for (uint32_t group = 0; group < proc->options->failover.group_count; group++) {
+    for (uint32_t group = 0; group < SL_GROUPS_MAX; group++) {
         for (uint32_t i = 0; i < proc->probes.groups[group].count; i++) {
-            struct sl_probed_address *address = &proc->probes.groups[group].addresses[i];
+            struct sl_probed_address *address = proc->probes.groups[group].addresses[i];
             const struct sl_vip_link *link = sl_vip_proc_vip_link(&proc->groups[group], i);
             const struct sl_address_list *list = sl_endpoint_is_v4(&address->at) ? &v4 : &v6;
             sl_probed_address_set_link(
@@ -255,7 +251,7 @@ static void advance_probe(struct sl_vip_proc_child *proc, uint32_t group)
 void sl_vip_proc_conflicts_poll(struct sl_vip_proc_child *proc)
 {
     bool has_read = false;
-    for (uint32_t group = 0; group < proc->options->failover.group_count; group++) {
+    for (uint32_t group = 0; group < SL_GROUPS_MAX; group++) {
         if (is_probe_due(proc, group)) {
             for (uint32_t i = 0; i < SL_VIP_PROC_LISTENERS && !has_read; i++)
                 read_packets(proc, proc->listeners[i]);

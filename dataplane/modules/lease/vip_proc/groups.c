@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <net/if.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -38,87 +37,6 @@
  */
 static const uint32_t ANNOUNCE_MS[] = {2, 10, 100, 1000, 4000};
 #define ANNOUNCE_PAUSES SL_COUNT_OF(ANNOUNCE_MS)
-
-/* Return the index in g->links of a VIP's interface. */
-static uint8_t vip_link_index(const struct sl_vip_proc_group *g, uint32_t vip)
-{
-    return (uint8_t)(1 + g->options->uplinks.count + vip);
-}
-
-static bool adds_ipv6_vip(const struct sl_vip_proc_group *g, uint32_t vip)
-{
-    return g->options->assign && g->options->vips.all[vip].is_v6;
-}
-
-/* ---- Startup ---- */
-
-/* Reject a VIP that the host already uses, because the fence would block it. */
-static int reject_existing_address(const struct sl_vip_proc_child *proc, uint32_t group,
-                                   const uint8_t ip[16])
-{
-    char name[IF_NAMESIZE] = "?";
-    const int link = sl_address_find_foreign(proc->netlink, ip);
-    if (link < 0)
-        SL_LOG(
-            SL_LOG_ERROR,
-            "[group %s]: cannot list this host's addresses: %s; restart the node when `ip monitor "
-            "address` shows that the addresses have stopped changing",
-            proc->options->leases[group].name, strerror(-link));
-    if (link <= 0)
-        return link;
-    if_indextoname((unsigned)link, name);
-    SL_LOG(SL_LOG_ERROR,
-           "[group %s]: interface %s already has the VIP, and this node did not add it; delete it "
-           "if you added it manually, choose an unused address, or set manage_address = no if "
-           "another program manages it",
-           proc->options->leases[group].name, name);
-    return -EEXIST;
-}
-
-static int add_vips_to_fence(const struct sl_vip_proc_child *proc, uint32_t group)
-{
-    const struct sl_vip_proc_group *g = &proc->groups[group];
-    struct sl_link_address addresses[SL_GROUP_VIPS];
-    const uint32_t count = sl_vip_proc_group_addresses(g, addresses);
-    for (uint32_t i = 0; i < count; i++) {
-        int error = g->options->assign ? reject_existing_address(proc, group, addresses[i].ip) : 0;
-        if (error != 0)
-            return error;
-        error = sl_fence_add_address(&proc->fence, addresses[i].ip, group);
-        if (error != 0)
-            return sl_vip_proc_log_fence_error(error);
-    }
-    return 0;
-}
-
-static void init_group(struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g)
-{
-    const struct sl_options_group *o = g->options;
-    for (uint32_t i = 0; i < sl_group_link_count(o); i++)
-        g->links[g->link_count++] =
-            sl_vip_proc_links_add(proc, sl_group_link_name(o, i), sl_group_is_fenced(o));
-    for (uint32_t i = 0; i < sl_vip_proc_vip_count(g); i++)
-        g->links[vip_link_index(g, i)]->needs_ipv6 |= adds_ipv6_vip(g, i);
-    for (int is_v6 = 0; is_v6 < 2; is_v6++) {
-        const struct sl_options_family *family = is_v6 ? &o->track_v6 : &o->track_v4;
-        const struct sl_endpoint gateway = sl_options_make_endpoint(family->gateway, is_v6);
-        if (family->has_gateway)
-            g->checks[g->check_count++] = sl_vip_proc_add_tracked_ip(proc, g, &gateway);
-    }
-}
-
-int sl_vip_proc_groups_open(struct sl_vip_proc_child *proc)
-{
-    int error = 0;
-    for (uint32_t i = 0; i < proc->options->failover.group_count && error == 0; i++) {
-        if (!sl_vip_proc_manages_group(proc->options, i))
-            continue;
-        proc->groups[i].options = &proc->options->groups[i];
-        init_group(proc, &proc->groups[i]);
-        error = add_vips_to_fence(proc, i);
-    }
-    return error;
-}
 
 /* ---- serving ---- */
 
@@ -163,8 +81,8 @@ static int repair_state_file(const struct sl_vip_proc_group *g)
     return strcmp(text, g->serves ? "1\n" : "0\n") == 0 ? 0 : write_state_file(g);
 }
 
-static void record_error(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g,
-                         enum sl_vip_proc_problem problem, int error)
+void sl_vip_proc_record_error(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g,
+                              enum sl_vip_proc_problem problem, int error)
 {
     if (error >= 0)
         return;
@@ -187,9 +105,9 @@ static bool add_or_remove_vips(const struct sl_vip_proc_child *proc, struct sl_v
             continue;
         const int result =
             (g->serves ? sl_address_add : sl_address_remove)(proc->netlink, &addresses[i]);
-        record_error(proc, g, SL_VIP_PROC_ADDRESS_REFUSED, result);
+        sl_vip_proc_record_error(proc, g, SL_VIP_PROC_ADDRESS_REFUSED, result);
         if (result < 0)
-            g->failed_link = vip_link_index(g, i);
+            g->failed_link = sl_vip_proc_vip_link_index(g, i);
         if (result > 0 && !g->options->vips.all[i].is_v6)
             sl_vip_link_protect_routes(sl_vip_proc_vip_link(g, i), proc->netlink, addresses[i].ip);
         is_added |= result > 0;
@@ -276,8 +194,8 @@ static void remove_existing_ipv6_vips(const struct sl_vip_proc_child *proc,
     }
 }
 
-static void set_group_serving(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g,
-                              bool serves)
+void sl_vip_proc_set_serving(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g,
+                             bool serves)
 {
     if (serves && !g->serves)
         remove_existing_ipv6_vips(proc, g);
@@ -287,7 +205,7 @@ static void set_group_serving(const struct sl_vip_proc_child *proc, struct sl_vi
     add_or_remove_vips(proc, g);
     if (serves)
         announce_vips(proc, g);
-    record_error(proc, g, SL_VIP_PROC_FILE_REFUSED, write_state_file(g));
+    sl_vip_proc_record_error(proc, g, SL_VIP_PROC_FILE_REFUSED, write_state_file(g));
 }
 
 int sl_vip_proc_groups_start(struct sl_vip_proc_child *proc)
@@ -295,11 +213,11 @@ int sl_vip_proc_groups_start(struct sl_vip_proc_child *proc)
     for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
         struct sl_vip_proc_group *g = &proc->groups[i];
         if (g->options != NULL)
-            set_group_serving(proc, g, false);
+            sl_vip_proc_set_serving(proc, g, false);
         if (g->problem != SL_VIP_PROC_FILE_REFUSED)
             continue;
         SL_LOG(SL_LOG_ERROR, "[group %s] state_file: cannot write %s: %s; choose a file in /run",
-               proc->options->leases[i].name, g->options->file,
+               g->spec.name, g->options->file,
                g->error == ELOOP ? "another user controls a symbolic link in the path"
                                  : strerror(g->error));
         return -g->error;
@@ -349,14 +267,14 @@ static bool poll_group(struct sl_vip_proc_child *proc, uint32_t index, bool may_
         __atomic_load_n(&proc->node.mailbox->acquisitions[index], __ATOMIC_ACQUIRE);
     const bool is_reacquired = serves && may_add && acquisition_count != g->acquisitions;
     if (serves != g->serves || is_reacquired)
-        set_group_serving(proc, g, serves);
+        sl_vip_proc_set_serving(proc, g, serves);
     g->acquisitions = acquisition_count;
     if (serves && may_add)
         refresh_vips(proc, g);
     else if (may_add && !g->options->assign)
         check_standby_addresses(proc, g);
     if (may_add)
-        record_error(proc, g, SL_VIP_PROC_FILE_REFUSED, repair_state_file(g));
+        sl_vip_proc_record_error(proc, g, SL_VIP_PROC_FILE_REFUSED, repair_state_file(g));
     if (serves)
         sl_vip_proc_schedule_wakeup(proc, until_ns);
     return serves;
@@ -365,6 +283,7 @@ static bool poll_group(struct sl_vip_proc_child *proc, uint32_t index, bool may_
 uint32_t sl_vip_proc_groups_poll(struct sl_vip_proc_child *proc, bool may_add)
 {
     uint32_t served = 0;
+    __atomic_store_n(&proc->node.until_ns[SL_VIP_PROC_NO_LEASE], 0, __ATOMIC_RELAXED);
     for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
         if (proc->groups[i].options != NULL)
             served += poll_group(proc, i, may_add);
@@ -397,6 +316,8 @@ union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *
         state.error = (uint16_t)g->error;
         state.link = g->failed_link;
     }
+    if (g->options == NULL)
+        return state;
     for (uint32_t i = 0; i < g->link_count && sl_group_is_fenced(g->options); i++) {
         if (g->links[i]->problem <= state.problem)
             continue;
@@ -405,11 +326,12 @@ union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *
         state.link = (uint8_t)i;
     }
     for (uint32_t i = 0; i < sl_vip_proc_vip_count(g); i++) {
-        if (!adds_ipv6_vip(g, i) || !g->links[vip_link_index(g, i)]->lacks_ipv6)
+        if (!sl_vip_proc_adds_ipv6_vip(g, i) ||
+            !g->links[sl_vip_proc_vip_link_index(g, i)]->lacks_ipv6)
             continue;
         state.problem = SL_VIP_PROC_IPV6_DISABLED;
         state.error = 0;
-        state.link = vip_link_index(g, i);
+        state.link = sl_vip_proc_vip_link_index(g, i);
     }
     if (state.problem > SL_VIP_PROC_FENCE_NOT_FIRST)
         state.blockers |= 1u << SL_GROUP_BLOCKER_NO_FENCE;

@@ -72,6 +72,15 @@ static void ensure_fence_attached(struct sl_vip_proc_child *proc, struct sl_vip_
         link->problem = state == SL_FILTER_BEHIND ? SL_VIP_PROC_FENCE_NOT_FIRST : SL_VIP_PROC_OK;
 }
 
+static void enable_promotion(const struct sl_vip_proc_child *proc, struct sl_vip_proc_link *link)
+{
+    if (!link->info.is_ethernet)
+        return;
+    if (!sl_address_promotes_secondaries(proc->netlink, link->info.index))
+        link->enabled_promotion_ifindex = link->info.index;
+    (void)sl_address_set_promote_secondaries(proc->netlink, link->info.index, true);
+}
+
 /* Handle a new interface or a changed MAC address, as after a bond failover. */
 static void handle_link_change(struct sl_vip_proc_child *proc, struct sl_vip_proc_link *link)
 {
@@ -85,11 +94,8 @@ static void handle_link_change(struct sl_vip_proc_child *proc, struct sl_vip_pro
             g->announcements = 0;
         }
     }
-    if (!gets_v4 || !link->info.is_ethernet)
-        return;
-    if (!sl_address_promotes_secondaries(proc->netlink, link->info.index))
-        link->enabled_promotion_ifindex = link->info.index;
-    (void)sl_address_set_promote_secondaries(proc->netlink, link->info.index, true);
+    if (gets_v4)
+        enable_promotion(proc, link);
 }
 
 static void refresh_link(struct sl_vip_proc_child *proc, struct sl_vip_proc_link *link)
@@ -138,7 +144,7 @@ int sl_vip_proc_links_start(struct sl_vip_proc_child *proc)
      * Remove a previous run's VIPs before replacing its fence, because the new one may not cover
      * them.
      */
-    if (sl_vip_proc_needs_fence(proc->options))
+    if (proc->node.has_fence)
         (void)sl_address_remove_all(proc->netlink);
     for (struct sl_vip_proc_link *link = proc->links; link < proc->links + proc->link_count;
          link++) {
@@ -149,10 +155,18 @@ int sl_vip_proc_links_start(struct sl_vip_proc_child *proc)
             fenced[count++] = link->info.index;
     }
     sl_vip_proc_conflicts_update_links(proc);
-    int result = sl_vip_proc_needs_fence(proc->options)
-                     ? sl_fence_remove_vips_and_filters(fenced, count)
-                     : 0;
+    int result = proc->node.has_fence ? sl_fence_remove_vips_and_filters(fenced, count) : 0;
     return result < 0 ? sl_vip_proc_log_fence_error(result) : 0;
+}
+
+void sl_vip_proc_links_prepare(struct sl_vip_proc_child *proc, const struct sl_vip_proc_group *g)
+{
+    for (uint32_t i = 0; i < g->link_count; i++)
+        refresh_link(proc, g->links[i]);
+    for (uint32_t i = 0; i < sl_vip_proc_vip_count(g); i++) {
+        if (g->options->assign && !g->options->vips.all[i].is_v6)
+            enable_promotion(proc, g->links[sl_vip_proc_vip_link_index(g, i)]);
+    }
 }
 
 void sl_vip_proc_links_restore(const struct sl_vip_proc_child *proc)
@@ -227,7 +241,7 @@ static void handle_netlink_event(void *context, const struct nlmsghdr *message)
     struct event_batch *event_batch = context;
     struct sl_vip_proc_child *proc = event_batch->process;
     const struct ifaddrmsg *fixed = mnl_nlmsg_get_payload(message);
-    if (message->nlmsg_type == RTM_NEWADDR && sl_vip_proc_needs_fence(proc->options))
+    if (message->nlmsg_type == RTM_NEWADDR && proc->node.has_fence)
         handle_new_address(event_batch, message);
     if (mnl_nlmsg_get_payload_len(message) < sizeof(*fixed))
         return;

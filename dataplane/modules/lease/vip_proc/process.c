@@ -10,6 +10,7 @@
 
 #include "lib/base/macros.h"
 #include "ports/modules/lease/fence/fence.h"
+#include "ports/os/children.h"
 #include "ports/os/clocks.h"
 #include "ports/os/netlink.h"
 #include "ports/os/process.h"
@@ -31,15 +32,31 @@ static int open_descriptors(struct sl_vip_proc_child *proc, int deadlines)
     return proc->announcer < 0 ? proc->announcer : sl_fence_load(&proc->fence, deadlines);
 }
 
-static void drop_capabilities(const struct sl_vip_proc_child *proc)
+static uint64_t list_needed_capabilities(const struct sl_vip_proc_child *proc)
 {
-    uint64_t needed = sl_vip_proc_needs_fence(proc->options) ? SL_CAP_BIT(NET_ADMIN) : 0;
+    uint64_t needed = proc->node.has_fence ? SL_CAP_BIT(NET_ADMIN) : 0;
     for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
         const struct sl_options_group *o = proc->groups[i].options;
         if (o != NULL && o->file[0] != '\0')
             needed |= SL_CAP_BIT(DAC_OVERRIDE);
     }
-    (void)sl_privilege_drop_except(needed);
+    return needed;
+}
+
+/* Return the capabilities that are effective only while a reloaded group is installed. */
+static uint64_t list_reserved_capabilities(const struct sl_vip_proc_child *proc)
+{
+    return SL_CAP_BIT(NET_RAW) | SL_CAP_BIT(DAC_OVERRIDE) |
+           (proc->node.has_fence ? SL_CAP_BIT(BPF) : 0);
+}
+
+static void follow_reload(struct sl_vip_proc_child *proc)
+{
+    if (!sl_vip_proc_slots_are_due(proc))
+        return;
+    (void)sl_privilege_set_effective(SL_ALL_CAPABILITIES);
+    sl_vip_proc_slots_update(proc);
+    (void)sl_privilege_set_effective(list_needed_capabilities(proc));
 }
 
 static void start_iteration(struct sl_vip_proc_child *proc)
@@ -64,8 +81,6 @@ static bool publish_state(const struct sl_vip_proc_child *proc)
     bool has_changed = false;
     __atomic_store_n(&mailbox->alive_ns, sl_time_ns(CLOCK_MONOTONIC), __ATOMIC_RELAXED);
     for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
-        if (proc->groups[i].options == NULL)
-            continue;
         const struct sl_vip_proc_group *g = &proc->groups[i];
         bool lacks_gateway = false;
         for (uint32_t n = 0; n < g->check_count; n++)
@@ -76,20 +91,25 @@ static bool publish_state(const struct sl_vip_proc_child *proc)
         const uint64_t word = sl_vip_proc_group_state(proc, g).word;
         has_changed |=
             __atomic_exchange_n(&mailbox->groups[i].word, word, __ATOMIC_RELEASE) != word;
+        const uint64_t installed = g->options != NULL ? g->spec.fingerprint : 0;
+        has_changed |=
+            __atomic_exchange_n(&mailbox->installed[i], installed, __ATOMIC_RELEASE) != installed;
     }
     return has_changed;
 }
 
-static int init_process(struct sl_vip_proc_child *proc, int deadlines)
+static int init_process(struct sl_vip_proc_child *proc, const struct sl_options *options,
+                        int deadlines)
 {
     int error = open_descriptors(proc, deadlines);
     if (error != 0)
         return sl_vip_proc_log_fence_error(error);
     start_iteration(proc);
-    error = sl_vip_proc_groups_open(proc);
+    sl_vip_proc_conflicts_init(proc);
+    error = sl_vip_proc_slots_open(proc, options);
     if (error != 0)
         return error;
-    error = sl_vip_proc_conflicts_open(proc);
+    error = sl_vip_proc_conflicts_update_listeners(proc);
     if (error != 0)
         return sl_vip_proc_log_fence_error(error);
     error = sl_vip_proc_links_start(proc);
@@ -119,6 +139,7 @@ static void run_main_loop(struct sl_vip_proc_child *proc)
         sl_vip_proc_links_read_events(proc);
         sl_vip_proc_links_poll(proc);
         sl_vip_proc_groups_poll(proc, true);
+        follow_reload(proc);
         sl_vip_proc_poll_tracked_ips(proc);
         sl_vip_proc_conflicts_poll(proc);
         if (publish_state(proc))
@@ -133,10 +154,8 @@ static void run_main_loop(struct sl_vip_proc_child *proc)
  */
 static bool may_remove_fence(const struct sl_vip_proc_child *proc)
 {
-    bool is_removable = __atomic_load_n(&proc->node.mailbox->is_ending, __ATOMIC_ACQUIRE) != 0;
-    for (uint32_t i = 0; i < SL_GROUPS_MAX; i++)
-        is_removable &= proc->groups[i].options == NULL || proc->groups[i].options->assign;
-    return is_removable && sl_vip_proc_needs_fence(proc->options);
+    return __atomic_load_n(&proc->node.mailbox->is_ending, __ATOMIC_ACQUIRE) != 0 &&
+           proc->node.has_fence && !proc->guards_foreign_vips;
 }
 
 /*
@@ -153,7 +172,7 @@ static void clean_up_after_daemon(struct sl_vip_proc_child *proc)
      * removing a leftover primary VIP would also delete the host's addresses in that subnet.
      */
     if (__atomic_load_n(&proc->node.mailbox->is_ending, __ATOMIC_ACQUIRE) != 0 &&
-        sl_vip_proc_needs_fence(proc->options) && sl_address_remove_all(proc->netlink) == 0)
+        proc->node.has_fence && sl_address_remove_all(proc->netlink) == 0)
         sl_vip_proc_links_restore(proc);
 }
 
@@ -163,13 +182,15 @@ void sl_vip_proc_run(const struct sl_vip_proc *node, const struct sl_options *op
     static struct sl_vip_proc_child proc; /* too large for the stack */
     proc.daemon_pid = getppid();
     proc.node = *node;
-    proc.options = options;
     proc.fence.mark = sl_vip_proc_fence_mark(options);
-    sl_process_close_other_fds(node->socket, deadlines);
+    const int kept[] = {node->socket, deadlines, node->posts->reader.memory,
+                        node->posts->reader.bell};
+    sl_process_close_fds_except(kept, SL_COUNT_OF(kept));
     prctl(PR_SET_NAME, "starling-vip");
-    if (init_process(&proc, deadlines) != 0)
+    if (init_process(&proc, options, deadlines) != 0)
         _exit(1);
-    drop_capabilities(&proc);
+    (void)sl_privilege_drop_keep_permitted(list_needed_capabilities(&proc),
+                                           list_reserved_capabilities(&proc));
     publish_state(&proc);
     sl_vip_proc_wake_peer(&proc.node);
     run_main_loop(&proc);

@@ -9,14 +9,22 @@
 #include <unistd.h>
 
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
+#include "ports/os/children.h"
 #include "ports/os/log.h"
 
-static bool needs_vip_proc(const struct sl_options *o)
+static struct sl_mailbox posts = {{-1, -1}, {-1, -1}};
+
+int sl_vip_proc_open_posts(const struct sl_options *o)
 {
-    bool needed = false;
-    for (uint32_t i = 0; i < o->failover.group_count; i++)
-        needed |= sl_vip_proc_manages_group(o, i);
-    return needed;
+    return sl_vip_proc_is_needed(o) ? sl_children_add_input(&posts, sizeof(struct sl_vip_post)) : 0;
+}
+
+bool sl_vip_proc_post_groups(const struct sl_options *fresh)
+{
+    static struct sl_vip_post post; /* too large for the stack */
+    for (uint32_t i = 0; i < fresh->failover.group_count; i++)
+        sl_vip_spec_init(&post.all[i], fresh, i);
+    return posts.writer.memory < 0 || sl_mailbox_post(&posts, &post, sizeof(post));
 }
 
 static int log_errno(const char *what)
@@ -74,7 +82,7 @@ static int fork_process(struct sl_vip_proc *proc, const struct sl_options *o, in
 int sl_vip_proc_start(struct sl_vip_proc *proc, const struct sl_options *o)
 {
     const bool has_fence = sl_vip_proc_needs_fence(o);
-    *proc = (struct sl_vip_proc){.socket = -1};
+    *proc = (struct sl_vip_proc){.socket = -1, .posts = &posts, .has_fence = has_fence};
     if (has_fence && check_time_namespace() != 0)
         return -EINVAL;
     const int deadlines = has_fence ? sl_fence_create_deadline_map() : -1;
@@ -83,8 +91,9 @@ int sl_vip_proc_start(struct sl_vip_proc *proc, const struct sl_options *o)
     proc->until_ns = map_shared(deadlines, SL_FENCE_BYTES);
     proc->mailbox = map_shared(-1, sizeof(*proc->mailbox));
     int error = proc->until_ns == NULL || proc->mailbox == NULL ? log_errno("mmap") : 0;
-    if (error == 0 && needs_vip_proc(o))
+    if (error == 0 && sl_vip_proc_is_needed(o))
         error = fork_process(proc, o, deadlines);
+    sl_mailbox_close_end(&posts.reader);
     if (has_fence)
         close(deadlines);
     return error;

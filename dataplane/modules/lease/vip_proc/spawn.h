@@ -5,6 +5,12 @@
 
 __BEGIN_DECLS
 
+/* Create the loader's mailbox to the process, before the broker starts. Return 0 or -errno. */
+int sl_vip_proc_open_posts(const struct sl_options *options);
+
+/* In the loader, give the process the groups of a reload. Return false if that has failed. */
+bool sl_vip_proc_post_groups(const struct sl_options *fresh);
+
 /*
  * Map the lease deadlines, and fork the VIP process if any group needs it. On return, any fence
  * from a previous run has been replaced by one that blocks all VIPs. Call before any threads or

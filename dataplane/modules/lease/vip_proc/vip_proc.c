@@ -3,6 +3,7 @@
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
 #include <errno.h>
+#include <net/if.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -13,7 +14,8 @@
 
 #define STOP_MS 2000
 
-static_assert(SL_GROUPS_MAX <= SL_FENCE_DEADLINES, "the fence has a deadline for each group");
+static_assert(SL_GROUP_VIPS <= SL_PROBE_GROUP_ADDRESSES, "every VIP is probed");
+static_assert(SL_GROUPS_MAX <= SL_VIP_PROC_NO_LEASE, "the fence has a deadline for each group");
 static_assert(SL_FAILOVER_LEASE_NS_MAX < SL_FENCE_AHEAD_NS,
               "the fence must accept every valid lease");
 
@@ -22,11 +24,89 @@ bool sl_vip_proc_is_candidate(const struct sl_options *o, uint32_t group)
     return sl_vip_group_has_candidate(&o->leases[group], o->config.name);
 }
 
-bool sl_vip_proc_manages_group(const struct sl_options *o, uint32_t group)
+static bool needs_process(const struct sl_options *o, uint32_t group)
 {
     const struct sl_options_group *g = &o->groups[group];
     return sl_vip_proc_is_candidate(o, group) &&
            (g->interface[0] != '\0' || g->file[0] != '\0' || sl_group_has_tracked_ip(g));
+}
+
+bool sl_vip_proc_is_needed(const struct sl_options *o)
+{
+    bool is_needed = false;
+    for (uint32_t i = 0; i < o->failover.group_count; i++)
+        is_needed |= needs_process(o, i);
+    return is_needed;
+}
+
+void sl_vip_spec_init(struct sl_vip_spec *spec, const struct sl_options *o, uint32_t group)
+{
+    const struct sl_options_group *g = &o->groups[group];
+    memset(spec, 0, sizeof(*spec));
+    if (!needs_process(o, group))
+        return;
+    spec->host.vips = g->vips;
+    spec->host.track_v4 = g->track_v4;
+    spec->host.track_v6 = g->track_v6;
+    spec->host.track_interval_ns = g->track_interval_ns;
+    spec->host.uplinks = g->uplinks;
+    spec->host.assign = g->assign;
+    strcpy(spec->host.interface, g->interface);
+    strcpy(spec->host.file, g->file);
+    spec->quorum = o->leases[group].quorum;
+    spec->fingerprint = sl_hash(&(struct sl_hash_key){0}, spec, sizeof(*spec)) | 1;
+    strcpy(spec->name, o->leases[group].name);
+}
+
+int sl_vip_spec_check_addresses(const struct sl_vip_spec *spec, int netlink,
+                                char errbuf[SL_OPTIONS_ERRBUF_SIZE])
+{
+    const struct sl_options_group *g = &spec->host;
+    char name[IF_NAMESIZE] = "?";
+    int link = 0;
+    for (uint32_t i = 0; i < g->vips.count && g->assign && sl_group_is_fenced(g) && link == 0; i++)
+        link = sl_address_find_foreign(
+            netlink, sl_options_make_endpoint(g->vips.all[i].address, g->vips.all[i].is_v6).ip);
+    if (link < 0)
+        snprintf(errbuf, SL_OPTIONS_ERRBUF_SIZE,
+                 "[group %s]: cannot list this host's addresses: %s; try again when `ip monitor "
+                 "address` shows that the addresses have stopped changing",
+                 spec->name, strerror(-link));
+    if (link <= 0)
+        return link;
+    if_indextoname((unsigned)link, name);
+    snprintf(
+        errbuf, SL_OPTIONS_ERRBUF_SIZE,
+        "[group %s]: interface %s already has the VIP, and this node did not add it; delete it "
+        "if you added it manually, choose an unused address, or set manage_address = no if "
+        "another program manages it",
+        spec->name, name);
+    return -EEXIST;
+}
+
+void sl_vip_proc_request_groups(const struct sl_vip_proc *proc,
+                                const uint64_t fingerprints[SL_GROUPS_MAX])
+{
+    for (uint32_t i = 0; i < SL_GROUPS_MAX; i++)
+        __atomic_store_n(&proc->mailbox->wanted[i], fingerprints[i], __ATOMIC_RELAXED);
+    __atomic_fetch_add(&proc->mailbox->wish_count, 1, __ATOMIC_RELEASE);
+    sl_vip_proc_wake_peer(proc);
+}
+
+bool sl_vip_proc_manages_group(const struct sl_vip_proc *proc, uint32_t group)
+{
+    return __atomic_load_n(&proc->mailbox->wanted[group], __ATOMIC_RELAXED) != 0;
+}
+
+uint32_t sl_vip_proc_read_blockers(const struct sl_vip_proc *proc, uint32_t group)
+{
+    const struct sl_vip_proc_mailbox *mailbox = proc->mailbox;
+    const uint64_t installed = __atomic_load_n(&mailbox->installed[group], __ATOMIC_ACQUIRE);
+    const union sl_vip_proc_state state = {
+        .word = __atomic_load_n(&mailbox->groups[group].word, __ATOMIC_ACQUIRE)};
+    return installed == __atomic_load_n(&mailbox->wanted[group], __ATOMIC_RELAXED)
+               ? state.blockers
+               : 1u << SL_GROUP_BLOCKER_NO_FENCE;
 }
 
 bool sl_vip_proc_needs_fence(const struct sl_options *o)

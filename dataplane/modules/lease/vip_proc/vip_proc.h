@@ -5,14 +5,16 @@
  * It attaches the fence, adds, removes, and announces VIPs, writes state files, and pings tracked
  * addresses. The daemon forks it before entering the sandbox.
  *
- * The daemon supplies only lease deadlines and requests for address probes. The process has its own
- * copy of the configuration, so a compromised daemon cannot add other addresses or keep a VIP for
+ * The daemon supplies only lease deadlines, requests for address probes, and the time at which a
+ * reloaded group takes effect. The process has its own copy of the configuration, which the loader
+ * renews, so a compromised daemon cannot add other addresses or keep a VIP for
  * much longer than one lease after it exits. The process never parses gossip packets. If the daemon
  * hangs or is killed, it removes each VIP at its deadline.
  */
 #include "dataplane/modules/lease/groups.h"
 #include "lib/base/macros.h"
 #include "lib/failover/lease/address_probe.h"
+#include "ports/os/mailbox.h"
 
 __BEGIN_DECLS
 
@@ -31,6 +33,21 @@ enum sl_vip_proc_problem {
     SL_VIP_PROC_ADDRESS_REFUSED,
     SL_VIP_PROC_IPV6_DISABLED,
     SL_VIP_PROC_FILE_REFUSED,
+    SL_VIP_PROC_INSTALL_FAILED,
+    SL_VIP_PROC_GROUP_UNKNOWN, /* the loader's latest post does not have it */
+};
+
+/* All that the process knows about a group. */
+struct sl_vip_spec {
+    uint64_t fingerprint; /* of `host` and `quorum`, or 0 if the group does not need the process */
+    struct sl_options_group host;
+    uint32_t quorum;
+    char name[SL_NAME_BYTES_MAX + 1]; /* for the log */
+};
+
+/* The groups of the latest reload, in any order. */
+struct sl_vip_post {
+    struct sl_vip_spec all[SL_GROUPS_MAX];
 };
 
 union sl_vip_proc_state {
@@ -51,6 +68,7 @@ struct sl_vip_proc_mailbox {
     /* Written by the VIP process. */
     uint64_t alive_ns; /* heartbeat, by CLOCK_MONOTONIC */
     union sl_vip_proc_state groups[SL_GROUPS_MAX];
+    uint64_t installed[SL_GROUPS_MAX]; /* fingerprints; each publishes the group's state */
     /*
      * Per group, the value of `acquisitions` for which the VIPs and state file are in place, or 0.
      */
@@ -66,6 +84,8 @@ struct sl_vip_proc_mailbox {
     bool lacks_gateway[SL_GROUPS_MAX];
     /* Written by the daemon. */
     uint64_t is_ending;                   /* nonzero once the daemon is shutting down gracefully */
+    uint64_t wanted[SL_GROUPS_MAX];       /* fingerprints */
+    uint64_t wish_count;                  /* rises after each change of `wanted` */
     uint64_t acquisitions[SL_GROUPS_MAX]; /* times that each lease was acquired */
     uint32_t probe_requests[SL_GROUPS_MAX];
     bool keeps_quiet[SL_GROUPS_MAX]; /* see sl_ownership_should_keep_quiet() */
@@ -80,13 +100,31 @@ struct sl_vip_proc {
      */
     uint64_t *until_ns;
     struct sl_vip_proc_mailbox *mailbox;
+    const struct sl_mailbox *posts; /* from the loader; only the VIP process can read it */
+    bool has_fence;
 };
 
 /* Return true if this node is a candidate for the group. */
 bool sl_vip_proc_is_candidate(const struct sl_options *options, uint32_t group);
 
-/* Return true if the group needs the VIP process on this node. */
-bool sl_vip_proc_manages_group(const struct sl_options *options, uint32_t group);
+/* Return true if any group needs the VIP process on this node. */
+bool sl_vip_proc_is_needed(const struct sl_options *options);
+
+void sl_vip_spec_init(struct sl_vip_spec *spec, const struct sl_options *options, uint32_t group);
+
+/* Return 0, or -errno with a message if the host already has a VIP that the process would add. */
+int sl_vip_spec_check_addresses(const struct sl_vip_spec *spec, int netlink,
+                                char errbuf[SL_OPTIONS_ERRBUF_SIZE]);
+
+/* Ask for these groups, from the engine thread. Those that change must have no lease. */
+void sl_vip_proc_request_groups(const struct sl_vip_proc *vip_proc,
+                                const uint64_t fingerprints[SL_GROUPS_MAX]);
+
+/* Return true if the group needs the process. Any thread. */
+bool sl_vip_proc_manages_group(const struct sl_vip_proc *vip_proc, uint32_t group);
+
+/* Return the blockers that the process reports, or NO_FENCE until it has installed the group. */
+uint32_t sl_vip_proc_read_blockers(const struct sl_vip_proc *vip_proc, uint32_t group);
 
 /* Return the longest time from the last reply of a tracked address until an owner is told. */
 uint64_t sl_vip_proc_tracking_delay_ns(const struct sl_options_group *group);

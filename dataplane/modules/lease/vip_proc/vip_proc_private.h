@@ -19,8 +19,9 @@
 #define SL_VIP_PROC_GROUP_LINKS  (1 + SL_GROUP_UPLINKS + SL_GROUP_VIPS)
 #define SL_VIP_PROC_GROUP_CHECKS 2 /* one tracked address per family */
 #define SL_VIP_PROC_LISTENERS    4 /* for claims and for echo replies, in each family */
-#define SL_VIP_PROC_LINKS_MAX    (SL_GROUPS_MAX * (1 + SL_GROUP_UPLINKS) + 2 * SL_FAMILY_VIPS)
+#define SL_VIP_PROC_LINKS_MAX    (SL_GROUPS_MAX * SL_VIP_PROC_GROUP_LINKS / 2) /* since the start */
 #define SL_VIP_PROC_CHECKS_MAX   (SL_GROUPS_MAX * SL_VIP_PROC_GROUP_CHECKS)
+#define SL_VIP_PROC_NO_LEASE     (SL_FENCE_DEADLINES - 1) /* the index of a deadline that stays 0 */
 
 struct sl_vip_proc_link {
     struct sl_vip_link info;
@@ -42,6 +43,7 @@ struct sl_vip_proc_check {
     struct sl_endpoint gateway;
     const struct sl_vip_proc_link *link; /* interface of a link-local gateway, or NULL */
     uint64_t interval_ns, due_ns;
+    uint32_t users;          /* 0 if the entry is free */
     uint32_t replies_needed; /* replies needed before a standby considers the address up */
     uint32_t failures;       /* consecutive lost pings */
     bool is_pending;         /* a ping is outstanding */
@@ -56,7 +58,8 @@ struct sl_vip_proc_probe {
 };
 
 struct sl_vip_proc_group {
-    const struct sl_options_group *options; /* NULL if the group does not use this process */
+    struct sl_vip_spec spec;
+    const struct sl_options_group *options; /* spec.host once that is installed, or else NULL */
     uint32_t link_count, check_count;
     /* In the order of sl_group_link_name(). A link can appear several times. */
     struct sl_vip_proc_link *links[SL_VIP_PROC_GROUP_LINKS];
@@ -80,8 +83,9 @@ struct sl_vip_proc_group {
 struct sl_vip_proc_child {
     pid_t daemon_pid;
     struct sl_vip_proc node;
-    const struct sl_options *options;
     struct sl_fence fence;
+    bool guards_foreign_vips;                   /* it has had a group with manage_address = no */
+    uint64_t wish_count, wanted[SL_GROUPS_MAX]; /* copied from the mailbox */
     int netlink, events, announcer;
     uint64_t now_ns;
     uint64_t next_ns;                     /* earliest wakeup requested during this iteration */
@@ -105,10 +109,21 @@ static inline uint32_t sl_vip_proc_vip_count(const struct sl_vip_proc_group *g)
     return g->link_count > 0 ? g->options->vips.count : 0;
 }
 
+/* Return the index in g->links of a VIP's interface. */
+static inline uint8_t sl_vip_proc_vip_link_index(const struct sl_vip_proc_group *g, uint32_t vip)
+{
+    return (uint8_t)(1 + g->options->uplinks.count + vip);
+}
+
+static inline bool sl_vip_proc_adds_ipv6_vip(const struct sl_vip_proc_group *g, uint32_t vip)
+{
+    return g->options->assign && g->options->vips.all[vip].is_v6;
+}
+
 static inline const struct sl_vip_link *sl_vip_proc_vip_link(const struct sl_vip_proc_group *g,
                                                              uint32_t vip)
 {
-    return &g->links[1 + g->options->uplinks.count + vip]->info;
+    return &g->links[sl_vip_proc_vip_link_index(g, vip)]->info;
 }
 
 /* vip_proc.c */
@@ -130,6 +145,8 @@ struct sl_vip_proc_link *sl_vip_proc_links_add(struct sl_vip_proc_child *proc, c
  * error and return -errno.
  */
 int sl_vip_proc_links_start(struct sl_vip_proc_child *proc);
+/* Attach the fence to the links of a group that has just been installed. */
+void sl_vip_proc_links_prepare(struct sl_vip_proc_child *proc, const struct sl_vip_proc_group *g);
 void sl_vip_proc_links_read_events(struct sl_vip_proc_child *proc);
 void sl_vip_proc_links_poll(struct sl_vip_proc_child *proc);
 /** Undo the changes that @p proc made to interface settings. The VIPs must have been removed. */
@@ -139,24 +156,36 @@ void sl_vip_proc_links_restore(const struct sl_vip_proc_child *proc);
 struct sl_vip_proc_check *sl_vip_proc_add_tracked_ip(struct sl_vip_proc_child *proc,
                                                      const struct sl_vip_proc_group *group,
                                                      const struct sl_endpoint *gateway);
+void sl_vip_proc_release_tracked_ip(struct sl_vip_proc_check *check);
 /* Fill `fds` with the sockets that have a ping outstanding, and return their number. */
 uint32_t sl_vip_proc_get_ping_fds(const struct sl_vip_proc_child *proc, struct pollfd *fds);
 void sl_vip_proc_poll_tracked_ips(struct sl_vip_proc_child *proc);
 bool sl_vip_proc_is_tracked_ip_down(const struct sl_vip_proc_check *check, bool is_owner);
 
 /* conflicts.c */
-/* Call this after sl_vip_proc_groups_open(). Return 0 or -errno. */
-int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *proc);
+void sl_vip_proc_conflicts_init(struct sl_vip_proc_child *proc);
+/* Call this when the probed addresses have changed. Return 0 or -errno. */
+int sl_vip_proc_conflicts_update_listeners(struct sl_vip_proc_child *proc);
 /* Take over the current state of the interfaces, and of this host's addresses. */
 void sl_vip_proc_conflicts_update_links(struct sl_vip_proc_child *proc);
 void sl_vip_proc_conflicts_poll(struct sl_vip_proc_child *proc);
 
-/* groups.c */
+/* slots.c */
 /*
  * Initialize the groups and add their VIPs to the fence. Return 0, or log the error and return
  * -errno.
  */
-int sl_vip_proc_groups_open(struct sl_vip_proc_child *proc);
+int sl_vip_proc_slots_open(struct sl_vip_proc_child *proc, const struct sl_options *options);
+/* Return true if a group can be installed or removed, which the next function does. */
+bool sl_vip_proc_slots_are_due(struct sl_vip_proc_child *proc);
+void sl_vip_proc_slots_update(struct sl_vip_proc_child *proc);
+
+/* groups.c */
+/* Block the group for a while, unless `error` is 0 or more. */
+void sl_vip_proc_record_error(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g,
+                              enum sl_vip_proc_problem problem, int error);
+void sl_vip_proc_set_serving(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g,
+                             bool serves);
 /*
  * Remove leftover VIPs and initialize the state files. Return 0, or log the error and return
  * -errno.

@@ -14,7 +14,9 @@
 #include "ports/programs/cli/table.h"
 #include "ports/programs/cli/text.h"
 
-#define POLL_INTERVAL_MS 10
+#define POLL_INTERVAL_MS  10
+/* A node does not repeat its invitation to a group that it has no configuration for. */
+#define POLLS_PER_REQUEST 50
 
 static const char *describe_error(int error)
 {
@@ -36,6 +38,11 @@ static const char *describe_error(int error)
 
 /* ---- Listing groups ---- */
 
+static int request_groups(struct sl_cli *cli, json_t **groups)
+{
+    return sl_cli_request_list(cli, "group", json_pack("{s:b}", "all", true), groups);
+}
+
 static void add_list(struct sl_cli_table *table, const json_t *names)
 {
     char text[SL_NODE_ADDRESSES_BYTES] = "-";
@@ -43,6 +50,25 @@ static void add_list(struct sl_cli_table *table, const json_t *names)
         at += (size_t)snprintf(text + at, sizeof(text) - at, "%s%s", i > 0 ? " " : "",
                                json_string_value(json_array_get(names, i)));
     sl_cli_table_add(table, NULL, "%s", text);
+}
+
+static void add_candidates(struct sl_cli_table *table, const json_t *group)
+{
+    static const char *const fields[] = {"candidates", "retiring", "retired"};
+    json_auto_t *all = json_array();
+    for (size_t f = 0; f < SL_COUNT_OF(fields); f++) {
+        const json_t *names = json_object_get(group, fields[f]);
+        if (f > 0 && json_array_size(names) > 0)
+            json_array_append_new(all, json_sprintf("%s:", fields[f]));
+        json_array_extend(all, (json_t *)names);
+    }
+    add_list(table, all);
+}
+
+/* Return true if the node has no configuration for the group. */
+static bool is_foreign(const json_t *group)
+{
+    return json_is_null(json_object_get(group, "require_quorum"));
 }
 
 static void add_row(struct sl_cli_table *table, const json_t *group)
@@ -58,7 +84,7 @@ static void add_row(struct sl_cli_table *table, const json_t *group)
     add_list(table, json_object_get(group, "addresses"));
     sl_cli_table_add(table, sl_text_ansi_color(has_owner ? SL_TEXT_GREEN : SL_TEXT_RED), "%s",
                      has_owner ? sl_json_get_text(group, "owner") : "-");
-    sl_cli_table_add(table, NULL, "%s", age);
+    sl_cli_table_add(table, NULL, "%s", is_foreign(group) ? "-" : age);
     sl_cli_table_add(table, NULL, "%s", left);
     if (sl_json_field_equals(group, "reason", "not-candidate")) /* it knows only its own vote */
         sl_cli_table_add(table, NULL, "-");
@@ -67,7 +93,7 @@ static void add_row(struct sl_cli_table *table, const json_t *group)
                          sl_json_get_u64(group, "voters"));
     sl_cli_table_add(table, NULL, "%s%s%s", sl_json_get_bool(group, "active") ? "active: " : "",
                      sl_json_get_text(group, "reason"), other);
-    add_list(table, json_object_get(group, "candidates"));
+    add_candidates(table, group);
 }
 
 static void add_table_row(struct sl_cli_table *out, const json_t *table)
@@ -82,13 +108,38 @@ static void add_table_row(struct sl_cli_table *out, const json_t *table)
                      text);
 }
 
+static void print_retirements(const json_t *groups)
+{
+    const char *separator = "\n";
+    for (size_t i = 0; i < json_array_size(groups); i++) {
+        const json_t *group = json_array_get(groups, i);
+        const struct sl_text name = sl_text_sanitized(sl_json_get_text(group, "group"));
+        const bool is_anyone_retiring = json_array_size(json_object_get(group, "retiring")) > 0;
+        if (sl_json_has_field(group, "waits_for"))
+            printf("%sThis node is retiring from '%s': %s.\n", separator, name.text,
+                   sl_text_sanitized(sl_json_get_text(group, "waits_for")).text);
+        else if (is_anyone_retiring)
+            printf(
+                "%sKeep `retiring` in '%s'. Run `starling group` on a retiring node to see what it "
+                "waits for.\n",
+                separator, name.text);
+        else if (json_array_size(json_object_get(group, "retired")) > 0)
+            printf("%sNobody is retiring from '%s' any longer, so you can delete its `retiring` "
+                   "line.\n",
+                   separator, name.text);
+        else
+            continue;
+        separator = "";
+    }
+}
+
 static int show_groups(struct sl_cli *cli)
 {
     static const char *const headings[] = {"GROUP", "ADDRESS",   "OWNER",      "UPTIME", "LEASE",
                                            "VOTES", "THIS NODE", "CANDIDATES", NULL};
     static const char *const table_headings[] = {"TABLE", "GROUP", "KEYS", "STANDBYS", NULL};
     json_auto_t *groups = NULL, *tables = NULL;
-    int code = sl_cli_request_list(cli, "group", NULL, &groups);
+    int code = request_groups(cli, &groups);
     if (code == SL_CLI_OK)
         code = sl_cli_request_list(cli, "tables", NULL, &tables);
     if (code != SL_CLI_OK)
@@ -97,10 +148,12 @@ static int show_groups(struct sl_cli *cli)
         return sl_cli_print_json(cli, json_pack("{s:O, s:O}", "groups", groups, "tables", tables),
                                  JSON_INDENT(2));
     code = sl_cli_print_table(cli, headings, 0x38, groups, add_row);
-    if (code != SL_CLI_OK || json_array_size(tables) == 0)
-        return code;
-    putchar('\n');
-    return sl_cli_print_table(cli, table_headings, 0x4, tables, add_table_row);
+    if (code == SL_CLI_OK && json_array_size(tables) > 0) {
+        putchar('\n');
+        code = sl_cli_print_table(cli, table_headings, 0x4, tables, add_table_row);
+    }
+    print_retirements(groups);
+    return code;
 }
 
 /* ---- Moving a group ---- */
@@ -114,26 +167,26 @@ static const json_t *find_group(const json_t *groups, const char *name)
     return NULL;
 }
 
-static bool is_ineligible(const json_t *group, const char *candidate)
+static int request_move(struct sl_cli *cli, const char *group, const char *to)
 {
-    const json_t *names = json_object_get(group, "ineligible");
-    for (size_t i = 0; json_is_string(json_array_get(names, i)); i++) {
-        if (strcmp(json_string_value(json_array_get(names, i)), candidate) == 0)
-            return true;
-    }
-    return false;
+    return sl_cli_request(
+        cli, "move-group",
+        json_pack("{s:o, s:o}", "group", sl_json_from_text(group), "to", sl_json_from_text(to)),
+        NULL);
 }
 
 static int await_move(struct sl_cli *cli, const char *group, const char *to)
 {
     const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + cli->timeout_ms * SL_MILLISECOND_NS;
-    for (;; poll(NULL, 0, POLL_INTERVAL_MS)) {
+    for (uint32_t polls = 1;; polls++, poll(NULL, 0, POLL_INTERVAL_MS)) {
         json_auto_t *groups = NULL;
-        const int code = sl_cli_request_list(cli, "group", NULL, &groups);
+        int code = request_groups(cli, &groups);
         const json_t *state = find_group(groups, group);
+        if (is_foreign(state) && polls % POLLS_PER_REQUEST == 0)
+            code = request_move(cli, group, to);
         if (code != SL_CLI_OK || sl_json_field_equals(state, "owner", to))
             return code;
-        if (is_ineligible(state, to))
+        if (sl_json_array_has_text(json_object_get(state, "ineligible"), to))
             return sl_cli_fail(
                 cli, SL_CLI_REFUSED,
                 "'%s' is not eligible for group '%s': it is drained, has a fault, or "
@@ -152,10 +205,7 @@ static int move_group(struct sl_cli *cli, const char *group, const char *to)
 {
     if (strlen(group) > SL_NAME_BYTES_MAX || strlen(to) > SL_NAME_BYTES_MAX)
         sl_cli_usage(cli, "group and member names are limited to %d bytes", SL_NAME_BYTES_MAX);
-    int code = sl_cli_request(
-        cli, "move-group",
-        json_pack("{s:o, s:o}", "group", sl_json_from_text(group), "to", sl_json_from_text(to)),
-        NULL);
+    int code = request_move(cli, group, to);
     if (code == SL_CLI_OK)
         code = await_move(cli, group, to);
     if (code != SL_CLI_OK)

@@ -182,6 +182,14 @@ int sl_fence_add_address(const struct sl_fence *fence, const uint8_t ip[16], uin
     return sys_bpf(BPF_MAP_UPDATE_ELEM, &attr);
 }
 
+void sl_fence_remove_address(const struct sl_fence *fence, const uint8_t ip[16])
+{
+    union bpf_attr attr;
+    zero_attr(&attr)->map_fd = (uint32_t)fence->addresses;
+    attr.key = (uintptr_t)ip;
+    (void)sys_bpf(BPF_MAP_DELETE_ELEM, &attr);
+}
+
 /* Counts the programs on the interface's tcx hook (Linux 6.6), which run before all filters. */
 static uint32_t count_tcx_programs(uint32_t link, enum sl_fence_direction direction)
 {

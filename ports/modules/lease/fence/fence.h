@@ -49,6 +49,9 @@ int sl_fence_load(struct sl_fence *fence, int deadlines);
 /* Bind an address to the deadline at `index`. Return 0 or -errno. */
 int sl_fence_add_address(const struct sl_fence *fence, const uint8_t ip[16], uint32_t index);
 
+/* Let an address pass. */
+void sl_fence_remove_address(const struct sl_fence *fence, const uint8_t ip[16]);
+
 /* ---- Filters ---- */
 
 enum sl_filter_state {

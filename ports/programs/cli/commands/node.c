@@ -263,11 +263,18 @@ static void print_option_names(const char *label, const json_t *keys)
     putchar('\n');
 }
 
+static const struct option reload_options[] = {{"force", no_argument, NULL, 'f'}, SL_CLI_OPTIONS};
+
 static int run_reload(struct sl_cli *cli, int argc, char **argv)
 {
     json_auto_t *result = NULL;
-    sl_cli_expect_no_arguments(cli, argc, argv);
-    const int code = sl_cli_request(cli, "reload", NULL, &result);
+    bool is_forced = false;
+    while (sl_cli_next_option(cli, argc, argv) != -1)
+        is_forced = true;
+    if (optind < argc)
+        sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind]);
+    const int code = sl_cli_request(cli, "reload",
+                                    is_forced ? json_pack("{s:b}", "force", true) : NULL, &result);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
@@ -290,9 +297,14 @@ const struct sl_cli_command sl_cli_reload = {
     .group = SL_CLI_GROUP_NODE,
     .arguments = "",
     .summary = "Reload the configuration file",
-    .help = "Changes to the log level, seeds, tags, and BFD peers apply immediately. The\n"
-            "command lists any changed options that require a restart. If the file is invalid,\n"
-            "the daemon keeps its current configuration.\n",
+    .help = "Changes to the log level, seeds, tags, checks, BFD peers, voters, and groups apply\n"
+            "immediately. The command lists any changed options that require a restart. If the\n"
+            "file is invalid, the daemon keeps its current configuration.\n"
+            "\n"
+            "Options:\n"
+            "  --force              Change the groups even if that drops a running candidate or\n"
+            "                       discards a table's keys.\n",
+    .options = reload_options,
     .examples = "  starling reload\n",
     .refusal = explain_reload_refusal,
     .run = run_reload,
