@@ -194,12 +194,12 @@ type Subscription struct {
 }
 
 // Subscribe creates a subscription, which starts with a snapshot of the current values and lasts until
-// it or the node is closed. It returns [ErrQuota] if the node already has 16.
+// it or the node is closed. It returns [ErrQuota] if the node already has 256.
 func (n *Node) Subscribe(config SubscriptionConfig) (*Subscription, error) {
-	return n.subscribe(config, nil)
+	return n.subscribe(config, nil, 0)
 }
 
-func (n *Node) subscribe(config SubscriptionConfig, group *Group) (*Subscription, error) {
+func (n *Node) subscribe(config SubscriptionConfig, group *Group, tableID C.uint64_t) (*Subscription, error) {
 	const op = "subscribe"
 	if len(config.Prefix) > C.SL_KEY_BYTES_MAX || config.QueueBytes < 0 || config.QueueBytes > 1<<30 {
 		return nil, newError(op, ErrInvalid, "invalid %+v: expected a Prefix of up to %d bytes, and QueueBytes up to 1 GiB",
@@ -210,11 +210,9 @@ func (n *Node) subscribe(config SubscriptionConfig, group *Group) (*Subscription
 		prefix:       C.CBytes([]byte(config.Prefix)), // cgo forbids a Go pointer here
 		prefix_bytes: C.size_t(len(config.Prefix)),
 		queue_bytes:  C.size_t(config.QueueBytes),
+		table_id:     tableID,
 	}
 	defer C.free(options.prefix)
-	if group != nil {
-		options.table_id = group.tableID
-	}
 	if config.Handovers {
 		options.flags = C.SL_SUBSCRIBE_HANDOVERS
 	}
@@ -238,6 +236,7 @@ func (n *Node) subscribe(config SubscriptionConfig, group *Group) (*Subscription
 
 // Next waits for changes and returns 1 to 1,024 of them, which the caller can keep. It returns
 // [ErrClosed] once the subscription or the node is closed, and notices within 50 ms that ctx is done.
+// After [ErrTableGone], discard what you have stored from the table, and close the subscription.
 func (s *Subscription) Next(ctx context.Context) ([]Change, error) {
 	const op = "read changes"
 	for ctx.Err() == nil {

@@ -181,7 +181,7 @@ func TestSubscribeEnforcesLimits(t *testing.T) {
 	_, err := a.Subscribe(SubscriptionConfig{QueueBytes: -1})
 	wantErr(t, err, ErrInvalid)
 	var last *Subscription
-	for i := 0; i < 16; i++ {
+	for i := 0; i < 256; i++ {
 		last = subscribe(t, a, SubscriptionConfig{})
 	}
 	_, err = a.Subscribe(SubscriptionConfig{})

@@ -74,7 +74,8 @@ type Config struct {
 	VotersVersion uint16
 	// LeaseDuration is about how long a failover takes: 100 ms to 4 s. The default is twice max_pause.
 	LeaseDuration time.Duration
-	// Groups lists up to 90 failover groups; see Node.Group.
+	// Groups lists up to 90 failover groups, of which one with a table counts twice; see Node.Group and
+	// Node.SetGroups.
 	Groups []GroupConfig
 
 	// Log receives log messages, including alarms, with the level "error", "warning", or "notice".
@@ -95,6 +96,9 @@ var fieldNames = strings.NewReplacer(
 	"options.profile", "Config.Profile",
 	"lease_duration", "Config.LeaseDuration",
 	"require_quorum = no", "GroupConfig.QuorumOptional",
+	"options.failover", "Config.Voters",
+	"`retiring = ", "`GroupConfig.Retiring = ",
+	"`starling group`", "Group.Status",
 	"options.neighbors", "Config.Neighbors",
 	"options.neighbor_tag", "Config.NeighborTag",
 	"options.v4 or v6", "Config.Listen or Config.Advertise",
@@ -107,14 +111,8 @@ const tagSeparators = ", \t"
 
 // validate rejects values that would change meaning when converted to C. The library checks the rest.
 func (c *Config) validate() error {
-	durations := map[string]time.Duration{"Config.PermissiveFor": c.PermissiveFor}
-	for _, group := range c.Groups {
-		durations["PreemptDelay of group "+group.Name] = group.PreemptDelay
-	}
-	for name, duration := range durations {
-		if duration < 0 {
-			return newError("start", ErrInvalid, "%s is %v; it must not be negative", name, duration)
-		}
+	if c.PermissiveFor < 0 {
+		return newError("start", ErrInvalid, "Config.PermissiveFor is %v; it must not be negative", c.PermissiveFor)
 	}
 	for name, value := range c.Tags {
 		if name == "" || strings.Contains(name, "=") || strings.ContainsAny(name+value, tagSeparators) {
@@ -122,7 +120,7 @@ func (c *Config) validate() error {
 				"invalid tag %q: %q in Config.Tags: use a name without '=', and no commas or whitespace", name, value)
 		}
 	}
-	return nil
+	return validateGroups("start", c.Groups)
 }
 
 // formatPairs returns NAME=VALUE strings, sorted so that errors are reproducible.

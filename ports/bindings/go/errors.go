@@ -34,6 +34,8 @@ var (
 	ErrTermEnded  = errors.New("this node's term as the group's owner has ended")
 	ErrNoStandby  = errors.New("no other candidate can serve one of this node's groups")
 	ErrIneligible = errors.New("the candidate is ineligible, is drained, or lacks votes")
+	ErrInUse      = errors.New("the change would drop a candidate that still takes part, or discard a table with keys")
+	ErrTableGone  = errors.New("this node no longer stores the table")
 
 	// ErrUndelivered means that the node has left, but its latest values or events may be lost.
 	ErrUndelivered = errors.New("changes were not delivered")
@@ -64,6 +66,7 @@ var causes = map[syscall.Errno]struct {
 	syscall.ESTALE:          {kind: ErrTermEnded},
 	syscall.EBUSY:           {kind: ErrNoStandby},
 	syscall.EHOSTDOWN:       {ErrNoStandby, "no standby is running, or it is being refilled, so only this node has the writes"},
+	syscall.ENOENT:          {kind: ErrTableGone},
 	syscall.ENODATA:         {kind: ErrBusy},
 	syscall.EMFILE:          {ErrQuota, "this node already has 256 subscriptions; close one"},
 	syscall.ENOSPC:          {ErrQuota, "the cluster has too many values or recent events; see Config.Settings"},

@@ -30,7 +30,7 @@ static struct lease read_lease(const struct sl_node *node, uint32_t group)
 	const uint64_t until_ns = __atomic_load_n(sl_group_deadline(node, group), __ATOMIC_ACQUIRE);
 	struct sl_group_report reports[group + 1];
 	reports[0].size_bytes = sizeof(*reports);
-	if (sl_group_list(node, reports, group + 1) <= 0)
+	if (sl_group_list(node, reports, group + 1) <= (int)group)
 		return (struct lease){.report = {.reason = SL_GROUP_REASON_LEAVING, .owner = SL_GROUP_CANDIDATES_MAX}};
 	return (struct lease){until_ns - now_ns, sl_group_term(node, group), reports[group]};
 }
@@ -39,8 +39,10 @@ import "C"
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 	"unsafe"
 )
@@ -53,11 +55,14 @@ const (
 )
 
 // GroupConfig defines a failover group: a role that one node at a time owns, under a lease from
-// Config.Voters. It must be the same on all candidates.
+// Config.Voters. It must be the same on all candidates, except during [Node.SetGroups].
 type GroupConfig struct {
 	Name string
 	// Candidates names up to 8 members that can own the group, with the most preferred first.
 	Candidates []string
+	// Retiring names former candidates that are still running, which count toward the 8. Each hands the
+	// group over, and keeps its copy of the table until the Candidates have it; see Node.SetGroups.
+	Retiring []string
 	// QuorumOptional lets a candidate serve without a majority of the voters, so that each side of a
 	// partition can have an owner. It is required if there are fewer than three voters.
 	QuorumOptional bool
@@ -68,7 +73,7 @@ type GroupConfig struct {
 	StartIneligible bool
 
 	// Table is the name of the group's table, or empty for none. Only the owner writes a table, only
-	// the candidates store it, and the next owner continues it. A node can have 16.
+	// the candidates store it, and the next owner continues it. A node can store 32.
 	Table string
 	// TableMaxKeys and TableMaxBytes are its quota. The defaults are 65,536 keys, and 128 bytes per key.
 	TableMaxKeys  uint32
@@ -81,12 +86,18 @@ func nameArray(name string) (array [C.SL_NAME_BYTES_MAX + 1]C.char) {
 	return array
 }
 
+// names returns the candidates in the order of the library's indexes.
+func (c *GroupConfig) names() []string {
+	return append(append([]string{}, c.Candidates...), c.Retiring...)
+}
+
 func (c *GroupConfig) options() C.struct_sl_group_config {
+	names := c.names()
 	group := C.struct_sl_group_config{
 		size_bytes:       C.sizeof_struct_sl_group_config,
 		name:             nameArray(c.Name),
 		preempt_delay_ns: C.uint64_t(c.PreemptDelay),
-		candidate_count:  C.uint32_t(len(c.Candidates)),
+		candidate_count:  C.uint32_t(len(names)),
 		table:            nameArray(c.Table),
 		table_max_keys:   C.uint32_t(c.TableMaxKeys),
 		table_max_bytes:  C.uint64_t(c.TableMaxBytes),
@@ -97,8 +108,13 @@ func (c *GroupConfig) options() C.struct_sl_group_config {
 	if c.StartIneligible {
 		group.blockers = 1 << C.SL_GROUP_BLOCKER_APPLICATION
 	}
-	for i := 0; i < len(c.Candidates) && i < len(group.candidates); i++ {
-		group.candidates[i] = C.struct_sl_group_candidate{nameArray(c.Candidates[i]), C.uint32_t(len(c.Candidates) - i)}
+	for i := 0; i < len(names) && i < len(group.candidates); i++ {
+		group.candidates[i].name = nameArray(names[i])
+		if i < len(c.Candidates) {
+			group.candidates[i].priority = C.uint32_t(len(c.Candidates) - i)
+		} else {
+			group.retiring |= 1 << i
+		}
 	}
 	return group
 }
@@ -129,66 +145,106 @@ func (c *Config) failover(a *arena) *C.struct_sl_failover_config {
 	return config
 }
 
-// Group is one of Config.Groups. Its methods are safe for concurrent use.
+// Group is one of the node's failover groups. Its methods are safe for concurrent use. Once
+// [Node.SetGroups] has deleted it, they behave as on a closed node.
 type Group struct {
-	node       *Node
-	name       string
-	index      C.uint32_t
-	candidates []string
-	tableID    C.uint64_t // 0 if this node has no copy
+	node  *Node
+	index C.uint32_t
 
 	mu     sync.RWMutex      // keeps the lease's deadline from being freed during a read
-	handle *C.struct_sl_node // guarded by mu; nil once the agent has stopped
+	handle *C.struct_sl_node // guarded by mu; nil once the group is closed
+
+	// changeMu keeps the library's group at index and the definition in step. It is separate from mu,
+	// which Term.Sync can hold for long. Lock it after mu or node.mu.
+	changeMu   sync.RWMutex
+	definition atomic.Pointer[definition] // replaced under node.mu, and changeMu if the options differ
 
 	termMu sync.Mutex // lock it before mu
 	latest *Term      // guarded by termMu; nil before the first
 
 	changed chan struct{} // wakes watch
+	closing chan struct{} // ends watch
 	terms   chan *Term    // yields the current term, and is closed after the last one has ended
 }
 
-func (n *Node) startGroups(configs []GroupConfig) {
-	for i, config := range configs {
-		g := &Group{node: n, name: config.Name, index: C.uint32_t(i), candidates: append([]string{}, config.Candidates...),
-			handle: n.node, changed: make(chan struct{}, 1), terms: make(chan *Term)}
-		g.tableID = g.tableStatus().id
-		n.groups[g.name] = g
-		go g.watch()
-	}
-}
-
-// Group returns a group by name, or [ErrInvalid] if Config.Groups lacks it.
+// Group returns a group by name, or [ErrInvalid] if the node has no such group.
 func (n *Node) Group(name string) (*Group, error) {
-	if g := n.groups[name]; g != nil {
+	if g := (*n.groups.Load())[name]; g != nil {
 		return g, nil
 	}
-	return nil, newError("find group", ErrInvalid, "%q is not in Config.Groups", name)
+	return nil, newError("find group", ErrInvalid, "%q is not in Config.Groups, or in the latest SetGroups", name)
 }
 
-func (g *Group) op(verb string) string { return fmt.Sprintf("group %q: %s", g.name, verb) }
+func (g *Group) op(verb string) string {
+	return fmt.Sprintf("group %q: %s", g.definition.Load().name, verb)
+}
 
-func (g *Group) lease() C.struct_lease {
+// use calls a function while the group cannot change. The handle is nil if the group is closed or
+// deleted, because another group may then have its index.
+func (g *Group) use(function func(handle *C.struct_sl_node, d *definition)) {
 	g.mu.RLock()
 	defer g.mu.RUnlock()
-	return C.read_lease(g.handle, g.index)
+	g.changeMu.RLock()
+	defer g.changeMu.RUnlock()
+	if d := g.definition.Load(); d.deleted {
+		function(nil, d)
+	} else {
+		function(g.handle, d)
+	}
+}
+
+// call is like Node.call, but fails if the group is deleted.
+func (g *Group) call(op string, function func() C.int) error {
+	err := g.node.call(op, func(*C.char) C.int {
+		if g.definition.Load().deleted {
+			return -C.EBADF
+		}
+		return function()
+	})
+	if errors.Is(err, ErrClosed) {
+		return g.closedError(op)
+	}
+	return err
+}
+
+func (g *Group) closedError(op string) error {
+	if g.definition.Load().deleted {
+		return newError(op, ErrClosed, "the group was deleted")
+	}
+	return newError(op, ErrClosed, "%v", ErrClosed)
+}
+
+func (g *Group) readLease(handle *C.struct_sl_node) C.struct_lease {
+	return C.read_lease(handle, g.index)
+}
+
+func (g *Group) lease() (lease C.struct_lease) {
+	g.use(func(handle *C.struct_sl_node, _ *definition) { lease = g.readLease(handle) })
+	return lease
 }
 
 // wakeGroup handles an event about a group's owner.
 func (n *Node) wakeGroup(name string) {
-	if g := n.groups[name]; g != nil && len(g.changed) == 0 {
+	if g := (*n.groups.Load())[name]; g != nil && len(g.changed) == 0 {
 		g.changed <- struct{}{}
 	}
 }
 
-// closeGroups returns once all terms have ended, and no group can use the agent.
+// close returns once all terms have ended, and the group cannot use the agent.
+func (g *Group) close() {
+	g.mu.Lock()
+	g.handle = nil
+	g.mu.Unlock()
+	close(g.closing)
+	for range g.terms {
+	}
+}
+
 func (n *Node) closeGroups() {
-	for _, g := range n.groups {
-		g.mu.Lock()
-		g.handle = nil
-		g.mu.Unlock()
-		close(g.changed)
-		for range g.terms {
-		}
+	n.groupsMu.Lock()
+	defer n.groupsMu.Unlock()
+	for _, g := range *n.groups.Load() {
+		g.close()
 	}
 }
 
@@ -206,7 +262,11 @@ func (g *Group) findTerm(number C.uint64_t) *Term {
 	term.ctx, term.cancel = context.WithCancel(context.Background())
 	if number == 0 {
 		term.cancel()
-	} else if lease := g.lease(); term.check(lease) || lease.term == number {
+		return term
+	}
+	var lease C.struct_lease
+	g.use(func(handle *C.struct_sl_node, d *definition) { lease, term.tableID = g.readLease(handle), d.tableID })
+	if term.check(lease) || lease.term == number {
 		g.latest = term
 	}
 	return term
@@ -215,12 +275,12 @@ func (g *Group) findTerm(number C.uint64_t) *Term {
 // abandon releases a lease whose Term has ended, because nothing would serve the group. That happens
 // if a renewal is published only after a reader has seen the lease expire.
 func (g *Group) abandon(term *Term) {
-	g.mu.RLock()
-	defer g.mu.RUnlock()
-	if C.sl_group_term(g.handle, g.index) == term.number {
-		C.sl_group_set_blocker(g.handle, 0, g.index, C.SL_GROUP_BLOCKER_CHECK_FAILED, true)
-		C.sl_group_set_blocker(g.handle, 0, g.index, C.SL_GROUP_BLOCKER_CHECK_FAILED, false)
-	}
+	g.use(func(handle *C.struct_sl_node, _ *definition) {
+		if C.sl_group_term(handle, g.index) == term.number {
+			C.sl_group_set_blocker(handle, 0, g.index, C.SL_GROUP_BLOCKER_CHECK_FAILED, true)
+			C.sl_group_set_blocker(handle, 0, g.index, C.SL_GROUP_BLOCKER_CHECK_FAILED, false)
+		}
+	})
 }
 
 // watch begins and ends the group's terms until the group is closed.
@@ -246,7 +306,8 @@ func (g *Group) watch() {
 		}
 		select {
 		case offer <- term:
-		case _, open = <-g.changed:
+		case <-g.changed:
+		case _, open = <-g.closing:
 		case <-time.After(delay):
 		}
 	}
@@ -259,7 +320,7 @@ func (g *Group) WaitOwned(ctx context.Context) (*Term, error) {
 		select {
 		case term, ok := <-g.terms:
 			if !ok {
-				return nil, newError(g.op("wait"), ErrClosed, "%v", ErrClosed)
+				return nil, g.closedError(g.op("wait"))
 			}
 			if term.MayServe() {
 				return term, nil
@@ -273,7 +334,7 @@ func (g *Group) WaitOwned(ctx context.Context) (*Term, error) {
 // SetEligible says whether this node can serve the group. If it cannot, it releases the group at once,
 // even without a successor, and does not request it. It still keeps its copy of the table.
 func (g *Group) SetEligible(eligible bool) error {
-	return g.node.call(g.op("set eligibility"), func(*C.char) C.int {
+	return g.call(g.op("set eligibility"), func() C.int {
 		return C.sl_group_set_blocker(g.node.node, 0, g.index, C.SL_GROUP_BLOCKER_APPLICATION, C.bool(!eligible))
 	})
 }
@@ -282,7 +343,7 @@ func (g *Group) SetEligible(eligible bool) error {
 // keeps serving until the target is eligible and has the table, so no write is lost. Canceling ctx
 // does not cancel a move that has begun.
 //
-// Any candidate can call it. It returns [ErrUnreachable] if the target is not alive, and
+// Any voter or candidate can call it. It returns [ErrUnreachable] if the target is not alive, and
 // [ErrIneligible] if it cannot take over, and still cannot a second later.
 func (g *Group) Move(ctx context.Context, to string) error {
 	op := g.op("move to " + to)
@@ -291,12 +352,13 @@ func (g *Group) Move(ctx context.Context, to string) error {
 	return retry(ctx, op, func() error {
 		if time.Since(invited) >= inviteInterval {
 			var result C.int
-			err := g.node.call(op, func(*C.char) C.int {
+			err := g.call(op, func() C.int {
 				result = C.sl_group_move(g.node.node, 0, g.index, cString(to))
 				return result
 			})
 			if result == -C.ENOENT || result == -C.EPERM {
-				return newError(op, ErrInvalid, "the target must be one of %q, and so must this node", g.candidates)
+				return newError(op, ErrInvalid, "the target must be one of %q, and this node a voter or a candidate",
+					g.definition.Load().candidates())
 			}
 			if err != nil && result != -C.EALREADY {
 				return err
@@ -314,8 +376,10 @@ func (g *Group) Move(ctx context.Context, to string) error {
 
 // moveOutcome returns ErrBusy until a move has succeeded or failed.
 func (g *Group) moveOutcome(op, to string) error {
-	report := g.lease().report
-	for i, name := range g.candidates {
+	var report C.struct_sl_group_report
+	var names []string
+	g.use(func(handle *C.struct_sl_node, d *definition) { report, names = g.readLease(handle).report, d.names })
+	for i, name := range names {
 		if name == to && report.owner == C.uint64_t(i) {
 			return nil
 		}
@@ -329,10 +393,11 @@ func (g *Group) moveOutcome(op, to string) error {
 // Term is one uninterrupted period for which this node owns a group. Once it has ended, it never
 // resumes, even if the node gets the group back. Its methods are safe for concurrent use.
 type Term struct {
-	group  *Group
-	number C.uint64_t
-	ctx    context.Context
-	cancel context.CancelFunc
+	group   *Group
+	number  C.uint64_t
+	tableID C.uint64_t // 0 if the group has no table
+	ctx     context.Context
+	cancel  context.CancelFunc
 
 	mu     sync.Mutex
 	synced chan struct{} // guarded by mu; nil unless a goroutine waits for a standby

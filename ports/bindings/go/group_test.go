@@ -282,6 +282,7 @@ func TestInvalidFailoverConfigIsRejected(t *testing.T) {
 		"PreemptDelay":   func(c *Config) { c.Groups[0].PreemptDelay = -1 },
 		"9 candidates":   func(c *Config) { c.Groups[0].Candidates = make([]string, 9) },
 		"1 to 63 bytes":  func(c *Config) { c.Groups[0].Name = strings.Repeat("g", 64) },
+		"has no Name":    func(c *Config) { c.Groups[0].Name = "" },
 		"invisible":      func(c *Config) { c.Groups[0].Table = "t\x00" },
 	} {
 		config := failover("a", "t")

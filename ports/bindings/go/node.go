@@ -31,7 +31,9 @@ const joinTimeout = 5 * time.Second
 type Node struct {
 	name       string
 	hasKeyFile bool
-	groups     map[string]*Group // constant after Start
+
+	groupsMu sync.Mutex                        // serializes changing and closing the groups; lock it before all others
+	groups   atomic.Pointer[map[string]*Group] // a map never changes once it is stored
 
 	events          chan Event
 	messages        chan Message
@@ -76,7 +78,6 @@ func Start(config Config) (*Node, error) {
 	n := &Node{
 		name:       config.Name,
 		hasKeyFile: config.KeyFile != "",
-		groups:     map[string]*Group{},
 		events:     make(chan Event, queueSize+1), // the last slot is for EventLost
 		messages:   make(chan Message, queueSize),
 		stopping:   make(chan struct{}),

@@ -18,7 +18,13 @@ import (
 type GroupStatus struct {
 	Owner  string // the owner's name, or empty if none is known
 	Term   uint64 // the number of the owner's term, or zero if it is not known
-	Reason string // why this node serves or does not, such as "majority", "standby", or "no-quorum"
+	Reason string // why this node serves or does not, such as "majority", "standby", "no-quorum", or "retired"
+
+	// Retiring lists those of GroupConfig.Retiring that still take part. Only voters and candidates know
+	// this. Once it is empty on them, you can remove the names.
+	Retiring []string
+	// Awaited lists the candidates that this node is waiting for while it retires.
+	Awaited []string
 
 	Keys, MaxKeys   uint64
 	Bytes, MaxBytes uint64
@@ -34,16 +40,27 @@ type Copy struct {
 	Lag   time.Duration // how long the copy has lacked a change
 }
 
-// tableStatus returns zeros if the node is closed or has no copy of the table.
-func (g *Group) tableStatus() C.struct_sl_table_status {
+// readTable returns zeros if the handle is nil, or the node has no copy of the table.
+func (g *Group) readTable(handle *C.struct_sl_node) C.struct_sl_table_status {
 	status := C.struct_sl_table_status{size_bytes: C.sizeof_struct_sl_table_status}
-	C.sl_table_get_status(g.node.node, g.index, &status)
+	C.sl_table_get_status(handle, g.index, &status)
+	return status
+}
+
+func (g *Group) tableStatus() (status C.struct_sl_table_status) {
+	g.use(func(handle *C.struct_sl_node, _ *definition) { status = g.readTable(handle) })
 	return status
 }
 
 // Status returns the state of the group and its table. To decide whether to serve, use a [Term].
-func (g *Group) Status() GroupStatus {
-	report, table := g.lease().report, g.tableStatus()
+func (g *Group) Status() (status GroupStatus) {
+	g.use(func(handle *C.struct_sl_node, d *definition) {
+		status = goStatus(g.readLease(handle).report, g.readTable(handle), d.names)
+	})
+	return status
+}
+
+func goStatus(report C.struct_sl_group_report, table C.struct_sl_table_status, names []string) GroupStatus {
 	status := GroupStatus{
 		Term:            uint64(report.term),
 		Reason:          C.GoString(C.sl_group_reason_name(report.reason)),
@@ -54,9 +71,15 @@ func (g *Group) Status() GroupStatus {
 		UnverifiedTerms: uint64(table.unverified_terms),
 		Copies:          map[string]Copy{},
 	}
-	for i, name := range g.candidates {
+	for i, name := range names {
 		if int(report.owner) == i {
 			status.Owner = name
+		}
+		if report.retiring>>i&1 != 0 {
+			status.Retiring = append(status.Retiring, name)
+		}
+		if report.awaited>>i&1 != 0 {
+			status.Awaited = append(status.Awaited, name)
 		}
 		if c := table.copies[i]; table.id != 0 {
 			status.Copies[name] = Copy{C.GoString(C.sl_copy_state_name(c.state)), time.Duration(c.lag_ns)}
@@ -66,35 +89,43 @@ func (g *Group) Status() GroupStatus {
 }
 
 // Get reads a value from this node's copy of the table, which on a standby can lag behind.
-func (g *Group) Get(key string) ([]byte, bool) { return g.node.get(g.tableID, key) }
+func (g *Group) Get(key string) ([]byte, bool) { return g.node.get(g.definition.Load().tableID, key) }
 
 // Keys returns the sorted keys in this node's copy of the table.
-func (g *Group) Keys() []string { return g.node.listKeys(g.tableID) }
+func (g *Group) Keys() []string { return g.node.listKeys(g.definition.Load().tableID) }
 
 // Subscribe is like [Node.Subscribe], but follows the table. It can report an older value after a newer
 // one if a new owner lacks the newer one.
 //
 // It also reports this node's terms, in order with the changes. If you keep your own copy, serve from
 // [ChangeTermBegin] on, instead of calling [Group.WaitOwned].
+//
+// The subscription ends with [ErrTableGone] when this node ceases to store the table.
 func (g *Group) Subscribe(config SubscriptionConfig) (*Subscription, error) {
-	if err := g.checkTable("subscribe"); err != nil {
-		return nil, err
+	d := g.definition.Load()
+	if d.deleted {
+		return nil, g.closedError(g.op("subscribe"))
 	}
-	return g.node.subscribe(config, g)
+	if d.tableID != 0 {
+		if s, err := g.node.subscribe(config, g, d.tableID); !errors.Is(err, ErrTableGone) {
+			return s, err
+		}
+	}
+	return nil, g.noTableError("subscribe")
 }
 
-func (g *Group) checkTable(verb string) error {
-	if g.tableID == 0 {
-		return newError(g.op(verb), ErrInvalid, "this node has no table; set GroupConfig.Table, and list it as a candidate")
-	}
-	return nil
+func (g *Group) noTableError(verb string) error {
+	return newError(g.op(verb), ErrInvalid, "this node has no table; set GroupConfig.Table, and list it as a candidate")
 }
 
 func (t *Term) checkTable(verb string) error {
 	if !t.MayServe() {
 		return newError(t.group.op(verb), ErrTermEnded, "%v", ErrTermEnded)
 	}
-	return t.group.checkTable(verb)
+	if t.tableID == 0 {
+		return t.group.noTableError(verb)
+	}
+	return nil
 }
 
 // Set stores a value in the table. It waits only if the standbys cannot keep up with the writes, and
@@ -114,10 +145,10 @@ func (t *Term) Delete(key string) error {
 func (t *Term) WriteBatch(writes []Write) (int, error) {
 	ended := t.checkTable("write")
 	// Once the library has ended the term too, it accepts only the last writes of a planned handover.
-	if ended != nil && (t.group.tableID == 0 || t.sync(0, 0) != -C.ESTALE) {
+	if ended != nil && (t.tableID == 0 || t.sync(0, 0) != -C.ESTALE) {
 		return 0, ended
 	}
-	count, err := t.group.node.writeBatch(writes, t.group.tableID, t.number)
+	count, err := t.group.node.writeBatch(writes, t.tableID, t.number)
 	if ended != nil && errors.Is(err, ErrClosed) {
 		err = ended
 	}
