@@ -27,6 +27,7 @@ nav:
       - DPDK tutorial: dpdk.md
       - Embedding: embedding.md
       - Session replication: session-replication.md
+      - All-active and N+1 gateways: all-active.md
       - Known limitations: limitations.md
   - Concepts:
       - Guarantees: guarantees.md
