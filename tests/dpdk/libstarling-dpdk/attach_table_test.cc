@@ -52,6 +52,16 @@ class TableQueue : public DpdkAttach
         }
     }
 
+    int set_group(int i, const sl_group_config &next, uint32_t flags = 0)
+    {
+        int error = 0;
+        EXPECT_TRUE(until([&] {
+            error = sl_failover_set_groups(sl_dpdk_node(dpdk[i]), 0, &next, 1, flags, nullptr);
+            return error != -EAGAIN;
+        }));
+        return error;
+    }
+
     sl_group_config group = {sizeof(group),
                              "vip",
                              SL_QUORUM_OPTIONAL,
@@ -127,5 +137,42 @@ TEST_F(TableQueue, HandoverIncludesQueuedWritesAndRejectsLaterOnes)
     enqueue(1);
     ASSERT_TRUE(until([&] { return sl_write_queue_poll(queue); }));
     EXPECT_EQ(errors, std::vector<int>{-ESTALE});
+}
+
+TEST_F(TableQueue, TermAndQueueContinueAfterQuotaIsRaised)
+{
+    enqueue(100);
+    group.table_max_keys *= 2;
+    for (const int i : {0, 1})
+        ASSERT_EQ(set_group(i, group), 0);
+    enqueue(100);
+    ASSERT_TRUE(until([&] {
+        return acknowledged() == 200 && status(0).max_keys == group.table_max_keys &&
+               status(1).max_keys == group.table_max_keys;
+    }));
+    EXPECT_EQ(status(0).term, term);
+    EXPECT_EQ(status(1).keys, 200u);
+}
+
+TEST_F(TableQueue, WritesForReplacedTableFailAndQueueServesNextOne)
+{
+    enqueue(1);
+    ASSERT_TRUE(until([&] { return acknowledged() == 1; }));
+    sl_write late = SetWrite("late", "1");
+    late.table_id = status(0).id;
+    late.term = term;
+    strcpy(group.table, "next");
+    EXPECT_EQ(set_group(0, group), -EBUSY);
+    for (const int i : {0, 1})
+        ASSERT_EQ(set_group(i, group, SL_SET_GROUPS_FORCE), 0);
+    ASSERT_EQ(sl_write_queue_enqueue_burst(queue, &late, 1), 1u);
+    ASSERT_TRUE(until([&] { return sl_write_queue_poll(queue); }));
+    EXPECT_EQ(errors, std::vector<int>{-ESTALE});
+
+    ASSERT_TRUE(
+        until([&] { return sl_group_move(sl_dpdk_node(dpdk[0]), 0, 0, "a") == -EALREADY; }));
+    term = sl_group_term(sl_dpdk_node(dpdk[0]), 0);
+    enqueue(2);
+    EXPECT_TRUE(until([&] { return status(1).keys == 2; }));
 }
 } // namespace attach_test
