@@ -6,8 +6,8 @@ Each line has four tab-separated fields: result, build, case, and reason. A Goog
 and a crash, hang, or bad exit status counts as an extra failure. Any other test is a single case that passes with
 status 0 and is skipped with 77. Tests that --quick leaves out have the result `omitted`.
 
-Nothing compiles while other tests run, because compilers can starve real nodes: the build comes first, and then the
-suite `compiles`. GoogleTest binaries are sharded across the CPUs. Tests with a priority in meson.build mostly wait for
+Compilers can starve real nodes, so the build comes first, and then the suite `compiles`. Only a build with
+--prebuild may run beside other tests. GoogleTest binaries are sharded across the CPUs. Tests with a priority in meson.build mostly wait for
 real nodes, so they run with more parallelism. A test with priority 2 would starve other tests' nodes, so later tests
 wait for it to finish.
 """
@@ -34,6 +34,8 @@ TIME_SCALE = 5  # timeout multiplier that allows for parallel tests and sanitize
 PROCESSORS = len(os.sched_getaffinity(0))
 WAITING_PER_PROCESSOR = 4  # concurrent shards of tests that mostly wait
 LONG_SECONDS = 300  # a test with this time limit or more counts as long
+# Runs a command only on idle CPUs. Linux shares the CPUs among sessions first, so the session must yield too.
+WHEN_IDLE = ["sh", "-c", '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec chrt --idle 0 "$@"', "sh"]
 PROGRESS_SECONDS = 20  # interval between progress lines
 
 processes = set()  # running child processes
@@ -157,11 +159,11 @@ def required_targets(build, tests):
     return sorted({os.path.relpath(file, build) for test in tests for target in test["depends"] for file in files[target]})
 
 
-def compile_targets(build, targets, progress):
+def compile_targets(build, targets, progress, launcher):
     """Builds the targets at a low priority. Returns the compiler's output if it failed."""
     output = collections.deque(maxlen=200)
     # One job more than CPUs, because compilers also wait for the disk.
-    with running(["nice", "ninja", "-C", build, f"-j{PROCESSORS + 1}", *targets], text=True, errors="replace") as process:
+    with running([*launcher, "ninja", "-C", build, f"-j{PROCESSORS + 1}", *targets], text=True, errors="replace") as process:
         for line in process.stdout:
             output.append(line)
             if step := re.match(r"\[(\d+)/(\d+)\]", line):
@@ -314,7 +316,8 @@ class Runner:
         targets = required_targets(self.build, [test for test in select_tests(options) if not exclusion(test, options)])
         if not (options.suites or options.match or options.quick):
             targets.append("all")
-        return compile_targets(self.build, targets, self.progress) if targets else None
+        launcher = WHEN_IDLE if options.prebuild else ["nice"]
+        return compile_targets(self.build, targets, self.progress, launcher) if targets else None
 
     def run_phase(self, name, tests):
         if tests:
@@ -332,6 +335,7 @@ def parse_options():
     parser.add_argument("--quick", metavar="FILE", help="omit the suites `tools` and `slow`, and the cases that FILE leaves out")
     parser.add_argument("--skip-lab", metavar="REASON", help="report the suite `lab` as skipped, unless REASON is empty")
     parser.add_argument("--install", help="command to run during the build; tests start after it finishes")
+    parser.add_argument("--prebuild", action="store_true", help="only build, on idle CPUs, and leave errors to a later run")
     return parser.parse_args()
 
 
@@ -346,6 +350,8 @@ def main():
             runner.compile(options)  # the second pass reports any errors, and builds what the new packages enable
             await_result(installed)
         errors = runner.compile(options)
+    if options.prebuild:
+        return
     if errors is not None:
         runner.write([("failed", "compile", "")], errors)
         return

@@ -48,9 +48,9 @@ find_compiler() {
     esac
 }
 
-# Compiler launcher: ccache, if it is installed.
+# Compiler launcher: ccache, if it is installed and enabled.
 CACHED=
-! command -v ccache >/dev/null || CACHED='ccache '
+[[ -n ${CCACHE_DISABLE-} ]] || ! command -v ccache >/dev/null || CACHED='ccache '
 
 # Precompiled headers are slower than a compiler cache.
 PRECOMPILE=-Dprecompile=$([[ -n $CACHED ]] && echo false || echo true)
