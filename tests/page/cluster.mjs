@@ -36,7 +36,7 @@ const buckets = (ns) =>
 
 const percentiles = (ns) => ({ count: 100, p50: ns, p90: 2 * ns, p99: 3 * ns, "p99.9": 4 * ns, max: 5 * ns });
 
-const GROUP = { group: "vip", addresses: ["192.0.2.100/24"], reason: "standby", votes: 2, voters: 3, ineligible: [] };
+const GROUP = { group: "vip", addresses: ["192.0.2.100/24"], reason: "standby", votes: 2, voters: 3, ineligible: [], retiring: [] };
 
 export class Cluster {
   alarms = [];

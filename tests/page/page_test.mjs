@@ -64,11 +64,13 @@ test("shows each table's owner and standbys, through a lag and a takeover", () =
     await shows(page, "#owners", /24node-1node-2: not replicating/);
   }));
 
-test("follows groups that appear and vanish", () =>
+test("follows groups that appear, change, and vanish", () =>
   visit(new Cluster(3), async (page, cluster) => {
     await shows(page, "#owners", /^vip/);
     cluster.groups = [{ ...cluster.groups[0], group: "new", owner: "node-3" }];
     await shows(page, "#owners", /^new192.0.2.100\/24node-3(?!.*vip)/);
+    cluster.groups = [{ ...cluster.groups[0], candidates: ["node-1"], retiring: ["node-3"] }];
+    await shows(page, "#owners", /^new192.0.2.100\/24node-3: retiringnode-1/);
     cluster.groups = [];
     await page.waitForSelector("#groups[hidden]");
   }));

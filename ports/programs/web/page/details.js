@@ -56,7 +56,7 @@ function roleText(memberName, { owner, standbys }) {
 
 /** Lists the groups of which the member is a candidate, with one row for those in which it has the same role. */
 function groupRows(memberName, state) {
-  const own = describeGroups(state).filter(({ group }) => group.candidates.includes(memberName));
+  const own = describeGroups(state).filter(({ group }) => [...group.candidates, ...group.retiring].includes(memberName));
   const rows = Array.from(Map.groupBy(own, (one) => roleText(memberName, one)));
   return rows.map(([role, alike]) => [role, visible(alike.map(({ group }) => group.group).join(", "))]).sort();
 }

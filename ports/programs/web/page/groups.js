@@ -45,6 +45,7 @@ function describeCandidate(state, group, table, member) {
   const isStandby = member !== group.owner && isLive(known.status);
   const facts = [
     known.status !== "alive" && state.statusOf(known),
+    group.retiring.includes(member) && { status: "idle", text: "retiring" },
     isStandby && table !== undefined && describeCopy(table.standbys.find((standby) => standby.member === member)),
     isStandby && known.status === "alive" && group.ineligible.includes(member) && { status: "idle", text: "not eligible" },
   ].filter(Boolean);
@@ -66,7 +67,7 @@ export function describeGroups(state) {
   if (!state.current("group") || !state.knowsMembers) return groups.map((group) => ({ group, status: "unknown" }));
   return groups.map((group) => {
     const table = tables.find((one) => one.group === group.group);
-    const roles = group.candidates.map((member) => describeCandidate(state, group, table, member));
+    const roles = [...group.candidates, ...group.retiring].map((member) => describeCandidate(state, group, table, member));
     const owner = roles.find(({ member }) => member === group.owner);
     const isTroubled = roles.some(({ status }) => status !== "alive") || isNearlyFull(table);
     const status = owner === undefined || owner.status === "dead" ? "dead" : isTroubled ? "suspect" : "alive";
