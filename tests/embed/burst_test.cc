@@ -146,7 +146,7 @@ TEST_F(Burst, SlowSubscriberResynchronizesWithoutSeeingOlderValues)
 
 TEST_F(Burst, SubscriptionsAreLimitedAndMayOutliveTheirNode)
 {
-    sl_subscription *all[16], *extra;
+    sl_subscription *all[256], *extra;
     sl_change change;
     const auto create = [&](sl_subscription_options options, sl_subscription **out) {
         options.size_bytes = sizeof(options);

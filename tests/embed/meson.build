@@ -24,6 +24,9 @@ test('embed', embed_tests, env: lazy_arenas, protocol: 'gtest', suite: 'unit', t
 test('embed-race', executable('embed-race', files('network.cc', 'race_test.cc'), include_directories: root_inc,
     dependencies: [dep_libstarling, dep_threads, gtest], kwargs: test_program),
   protocol: 'gtest', suite: ['race', 'slow'])
+test('table-churn', executable('table-churn', files('network.cc', 'table_churn_test.cc'), include_directories: root_inc,
+    dependencies: [dep_libstarling, dep_starling, dep_threads, gtest], kwargs: test_program),
+  env: lazy_arenas, protocol: 'gtest', suite: ['unit', 'race', 'slow'], timeout: 120)
 test('agent', executable('agent-tests', 'agent_test.cc', 'agent_control_test.cc', 'agent_socket_test.cc',
     include_directories: root_inc,
     dependencies: [dep_libstarling, dep_ports_plain, dep_threads, gtest], kwargs: test_program),

@@ -146,10 +146,11 @@ static uint32_t write_grant(struct run *r, uint8_t *record)
         grant.holders[i].left_ms = (uint16_t)consume(1);
         grant.holders[i].groups.bytes[0] = (uint8_t)consume(1);
     }
-    const struct sl_table *table = sl_ownership_table(d->engine, 0);
+    const struct sl_table *table = sl_ownership_table(d->engine, 1);
     if (how & 64)
-        grant.copies[grant.copy_count++] = (struct sl_copy_report){
-            how % 2, (uint8_t)(1 + how / 2 % 3), consume_dot(d->engine, table), consume(1)};
+        grant.copies[grant.copy_count++] =
+            (struct sl_copy_report){(uint8_t)(2 + how % 2), (uint8_t)(1 + how / 2 % 3),
+                                    consume_dot(d->engine, table), consume(1)};
     return sl_grant_record_write(record, &grant);
 }
 
@@ -183,7 +184,7 @@ static void receive_record(struct run *r, uint64_t how)
 /* Write a key, or receive a record from another candidate of the table, perhaps a damaged one. */
 static void use_table(struct driver *d, uint64_t how)
 {
-    const struct sl_table *table = sl_ownership_table(d->engine, 0);
+    const struct sl_table *table = sl_ownership_table(d->engine, 1);
     const uint32_t candidate = how & 4 ? 1 : 2;
     uint8_t record[SL_FRAME_BYTES] = {0};
     if (how % 4 == 0) {
@@ -281,7 +282,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         else
             use_table(d, how);
         step(d, NULL);
-        check_table(sl_ownership_table(d->engine, 0));
+        check_table(sl_ownership_table(d->engine, 1));
     }
     free(d->memory);
     return 0;

@@ -19,6 +19,7 @@ lab_sources = files(
   'operator_test.cc',
   'modules/lease/eligibility_test.cc',
   'modules/lease/owner_test.cc',
+  'modules/lease/reload_test.cc',
   'modules/lease/route_test.cc',
   'page_test.cc',
   'planes_test.cc',

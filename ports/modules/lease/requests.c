@@ -101,13 +101,17 @@ static void complete_move(void *call, uint64_t token, int status)
 }
 
 /* Return 0, or the error for a move that names no group, or no candidate of it. */
-static int check_move(const struct sl_node_access *node, const struct sl_owner_named_move *move)
+static int check_move(const struct sl_node_access *node, const char *name, const char *to)
 {
     json_auto_t *groups = list_groups(node, true);
-    const json_t *group = json_object_get(groups, move->group);
+    const json_t *group = json_object_get(groups, name);
+    if (json_object_size(groups) == 0)
+        return -EOPNOTSUPP;
+    if (!sl_name_is_valid(name, strlen(name)) || !sl_name_is_valid(to, strlen(to)))
+        return -EILSEQ;
     if (group == NULL)
-        return json_object_size(groups) > 0 ? -ESRCH : -EOPNOTSUPP;
-    return sl_json_array_has_text(json_object_get(group, "candidates"), move->to) ? 0 : -ENOENT;
+        return -ESRCH;
+    return sl_json_array_has_text(json_object_get(group, "candidates"), to) ? 0 : -ENOENT;
 }
 
 static int handle_move_group(struct sl_call *call)
@@ -120,14 +124,13 @@ static int handle_move_group(struct sl_call *call)
                                        .bytes = sizeof(move),
                                        .done = complete_move,
                                        .context = call};
-    if (!sl_name_is_valid(group, strlen(group)) || !sl_name_is_valid(to, strlen(to)))
-        return -EILSEQ;
+    int error = check_move(call->node, group, to);
+    if (error != 0)
+        return error;
     strcpy(move.group, group);
     strcpy(move.to, to);
     snprintf(call->text, sizeof(call->text), "group move '%s' '%s'", move.group, move.to);
-    int error = check_move(call->node, &move);
-    if (error == 0)
-        error = call->node->submit(call->node->context, &command);
+    error = call->node->submit(call->node->context, &command);
     return error != 0 ? error : SL_CALL_PENDING;
 }
 

@@ -135,8 +135,9 @@ TEST_F(Options, AddressesThatDoNotFitInOneVoteRequestAreRefused)
             text += "\n[group g" + std::to_string(i) + "]\ncandidates = a\naddress =";
         text += " 10.0.1." + std::to_string(1 + i) + "/24";
     }
-    EXPECT_NE(complaint(text + "\n[group last]\ncandidates = a\n").find("at most 90 groups and"),
-              std::string::npos);
+    EXPECT_NE(
+        complaint(text + "\n[group last]\ncandidates = a\n").find("at most 90 groups, tables, and"),
+        std::string::npos);
     EXPECT_NE(complaint(text + "\n[protocol]\nmax_udp_payload = 1000\n").find("these addresses"),
               std::string::npos);
 }
