@@ -18,7 +18,7 @@ void sl_check_vip_gateway(const struct sl_doctor *d, struct sl_findings *finding
         sl_finding_add(findings, SL_LOG_WARNING,
                        "group '%s' will not fail over if its plane goes down while only two "
                        "members are alive; set %s in [group %s] to a router in that plane, and "
-                       "restart the candidates one at a time",
+                       "reload the candidates",
                        o->leases[i].name,
                        sl_group_find_vip(g, false, NULL) ? "track_ip" : "track_ip6",
                        o->leases[i].name);

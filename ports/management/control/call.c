@@ -145,7 +145,7 @@ static const char *default_error_text(int error)
         {ENODATA,
          "that member has no verified copy of the group's table yet; see `starling group`"},
         {ENOENT, "name not found"},
-        {ENOLINK, "the node is not a candidate of the group; use one that is"},
+        {ENOLINK, "the node is neither a voter nor a candidate; use one that is"},
         {ENOSPC, "this node's key-value table is full ([protocol] max_kv_keys, max_events)"},
         {ENOSYS,
          "the node runs inside another program, and only that program can perform this operation"},
