@@ -78,7 +78,7 @@ class Regroup : public Table
         return sl_group_term(member.node, group);
     }
 
-    static bool HasTable(const Member &member, uint32_t group = 0)
+    static bool Stores(const Member &member, uint32_t group = 0)
     {
         auto status = Sized<sl_table_status>();
         return sl_table_get_status(member.node, group, &status) == 0;
@@ -114,8 +114,8 @@ class Regroup : public Table
     {
         ASSERT_NE(FindOwner(), nullptr);
         for (Member *member : all) {
-            ASSERT_EQ(HasTable(*member), letters.contains(member->name)) << member->name;
-            if (!HasTable(*member))
+            ASSERT_EQ(Stores(*member), letters.contains(member->name)) << member->name;
+            if (!Stores(*member))
                 continue;
             Converge(*FindOwner(), *member);
             EXPECT_EQ(Count(*member, 0, KEYS), KEYS);
@@ -200,7 +200,7 @@ TEST_F(Regroup, RollbackMakesRetiredNodeCandidateAgain)
 {
     SetEverywhere({Listing("ecD")});
     Serve(3000);
-    ASSERT_FALSE(HasTable(d));
+    ASSERT_FALSE(Stores(d));
     SetEverywhere({Listing("deC")});
     EXPECT_LE(Serve(3000), 20u);
     ExpectCopiesOn("de");
@@ -261,7 +261,7 @@ TEST_F(Regroup, OtherGroupsComeAndGoUnnoticed)
     EXPECT_FALSE(
         network.Until([&] { return Term(d, 0) != term || Term(d, 2) != last_term; }, 2000));
     EXPECT_EQ(*sl_group_deadline(d.node, 1), 0u);
-    EXPECT_FALSE(HasTable(d, 1));
+    EXPECT_FALSE(Stores(d, 1));
     EXPECT_EQ(AlarmText(d.node, "no-owner"), "");
 }
 
@@ -301,7 +301,7 @@ TEST_F(Regroup, NodeStoresThirtyTwoTablesAndRefusalNamesLimit)
     groups.push_back(WithTable("one-more"));
     EXPECT_EQ(Set(d, groups), -EINVAL);
     EXPECT_TRUE(std::string(error).contains("32")) << error;
-    EXPECT_FALSE(HasTable(d, 32));
+    EXPECT_FALSE(Stores(d, 32));
 }
 
 TEST_F(Regroup, NodeHas256Subscriptions)

@@ -343,7 +343,7 @@ def group_bits(indexes):
 
 def ask(voter, instance_id, sequence, version, duration_ms, voters, wanted, groups=(), term=0):
     head = struct.pack(">QQIHHQ", voter, instance_id, sequence, version, duration_ms, sum(voters) & ALL_BITS)
-    return record(Record.ASK, head + group_bits(wanted) + struct.pack(">Q4x", term) + b"".join(groups))
+    return record(Record.ASK, head + group_bits(wanted) + struct.pack(">QHBx", term, 1, len(groups)) + b"".join(groups))
 
 
 def grant(instance_id, sequence, version, granted, holders=(), prior_term=0):

@@ -119,10 +119,10 @@ static void print_retirements(const json_t *groups)
             printf("%sThis node is retiring from '%s': %s.\n", separator, name.text,
                    sl_text_sanitized(sl_json_get_text(group, "waits_for")).text);
         else if (is_anyone_retiring)
-            printf(
-                "%sKeep `retiring` in '%s'. Run `starling group` on a retiring node to see what it "
-                "waits for.\n",
-                separator, name.text);
+            printf("%sIn '%s', keep `retiring`. Run `starling group` on a retiring node to see "
+                   "what it "
+                   "waits for.\n",
+                   separator, name.text);
         else if (json_array_size(json_object_get(group, "retired")) > 0)
             printf("%sNobody is retiring from '%s' any longer, so you can delete its `retiring` "
                    "line.\n",
