@@ -20,7 +20,7 @@ sim_sources = files(
   'modules/authority/authority.c',
   'modules/bfd/bfd.c',
   'modules/fastprobe/fastprobe.c',
-  'modules/lease/leases.c', 'modules/lease/operator.c',
+  'modules/lease/leases.c', 'modules/lease/lists.c', 'modules/lease/operator.c',
   'network/overhead.c',
   'network/directory.c',
   'network/icmp.c',

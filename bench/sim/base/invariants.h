@@ -10,49 +10,51 @@
 __BEGIN_DECLS
 
 /* The list of all invariants, as X(name, description). */
-#define SIM_RULES(X)                                                                         \
-    X(MONOTONE, "a stored state word never decreases")                                       \
-    X(INCARNATION, "only a member raises its own incarnation")                               \
-    X(RESURRECTION, "a member that is long gone is not considered alive")                    \
-    X(REFUTES, "a running node immediately refutes a report that it is 'suspect' or 'dead'") \
-    X(WORK, "an engine step does a bounded amount of work")                                  \
-    X(QUEUES, "no queue exceeds its capacity")                                               \
-    X(BYTE_CAP, "no node exceeds its bandwidth limit")                                       \
-    X(DOWN_CAP, "traffic to a stopped node stays within its bandwidth limit")                \
-    X(REPAIR_ENDS, "every anti-entropy session terminates")                                  \
-    X(REPAIR_SHRINKS, "an anti-entropy session reduces the difference between views")        \
-    X(DIGEST, "view hashes are correct, and are equal only if the views are equal")          \
-    X(STATE_FALLS, "the stored version of a key never decreases")                            \
-    X(STATE_WRITTEN, "every stored version was written by its originator")                   \
-    X(STATE_RETURNS, "a deleted key never returns")                                          \
-    X(STATE_STAYS, "a live key never disappears")                                            \
-    X(EXPIRES_EARLY, "no key expires before its TTL has elapsed")                            \
-    X(EXPIRED_RETURNS, "an expired key is not gossiped")                                     \
-    X(ONE_CLUSTER, "nodes that can reach each other form one cluster by the deadline")       \
-    X(BOOTSTRAP, "no node bootstraps alone while one of its seeds is reachable")             \
-    X(UNREACHABLE_DOWN, "a member that cannot be reached gets no traffic")                   \
-    X(UP_IS_WHOLE, "a member is reported as 'up' only after its tags are known")             \
-    X(UP_AGAIN, "an 'alive' member is reported as 'up' soon after the last fault")           \
-    X(UP_BY_EVENTS, "the 'up' and 'down' events are consistent with the member list")        \
-    X(STAYS_AWAY, "a member that is known to be out of service is not reported up")          \
-    X(EXEMPT, "a joining node never suspects a member that is known to be in maintenance")   \
-    X(CRASH_LEARNED, "a node that has joined learns of a crash soon after the others")       \
-    X(EXTENSION,                                                                             \
-      "a suspicion is extended only for a live process, and within stalled_process_timeout") \
-    X(EVENT_ARRIVES, "a node reports each accepted event, or counts it as dropped")          \
-    X(EVENT_TWICE, "a node reports a user event at most once")                               \
-    X(SESSION_DEAF, "a BFD session goes down when its detection time expires")               \
-    X(SESSION_HASTY, "a BFD session does not time out before its detection time")            \
-    X(SESSION_PAUSE, "a BFD session survives a pause that is within its timeouts")           \
-    X(SESSION_SPLIT, "a BFD session follows the state that its peer signals")                \
-    X(SESSION_RETURNS, "a BFD session is up soon after its last fault")                      \
-    X(BACK_OFF, "a flapping fast neighbor is held down for longer after each flap")          \
-    X(VIP_SERVED, "a VIP is served soon whenever a candidate is able to serve it")           \
-    X(VIP_STEADY, "a working owner is interrupted only by a requested move or preemption")   \
-    X(VIP_UNIQUE, "of two owners that can ping each other, one soon stops")                  \
-    X(TABLE_KEPT, "a table has every set that a running candidate has had")                  \
-    X(TABLE_ACKNOWLEDGED, "a set is acknowledged only once a second process has it")         \
-    X(TERM_GROWS, "a group that requires a quorum never repeats or lowers its term")         \
+#define SIM_RULES(X)                                                                          \
+    X(MONOTONE, "a stored state word never decreases")                                        \
+    X(INCARNATION, "only a member raises its own incarnation")                                \
+    X(RESURRECTION, "a member that is long gone is not considered alive")                     \
+    X(REFUTES, "a running node immediately refutes a report that it is 'suspect' or 'dead'")  \
+    X(WORK, "an engine step does a bounded amount of work")                                   \
+    X(QUEUES, "no queue exceeds its capacity")                                                \
+    X(BYTE_CAP, "no node exceeds its bandwidth limit")                                        \
+    X(DOWN_CAP, "traffic to a stopped node stays within its bandwidth limit")                 \
+    X(REPAIR_ENDS, "every anti-entropy session terminates")                                   \
+    X(REPAIR_SHRINKS, "an anti-entropy session reduces the difference between views")         \
+    X(DIGEST, "view hashes are correct, and are equal only if the views are equal")           \
+    X(STATE_FALLS, "the stored version of a key never decreases")                             \
+    X(STATE_WRITTEN, "every stored version was written by its originator")                    \
+    X(STATE_RETURNS, "a deleted key never returns")                                           \
+    X(STATE_STAYS, "a live key never disappears")                                             \
+    X(EXPIRES_EARLY, "no key expires before its TTL has elapsed")                             \
+    X(EXPIRED_RETURNS, "an expired key is not gossiped")                                      \
+    X(ONE_CLUSTER, "nodes that can reach each other form one cluster by the deadline")        \
+    X(BOOTSTRAP, "no node bootstraps alone while one of its seeds is reachable")              \
+    X(UNREACHABLE_DOWN, "a member that cannot be reached gets no traffic")                    \
+    X(UP_IS_WHOLE, "a member is reported as 'up' only after its tags are known")              \
+    X(UP_AGAIN, "an 'alive' member is reported as 'up' soon after the last fault")            \
+    X(UP_BY_EVENTS, "the 'up' and 'down' events are consistent with the member list")         \
+    X(STAYS_AWAY, "a member that is known to be out of service is not reported up")           \
+    X(EXEMPT, "a joining node never suspects a member that is known to be in maintenance")    \
+    X(CRASH_LEARNED, "a node that has joined learns of a crash soon after the others")        \
+    X(EXTENSION,                                                                              \
+      "a suspicion is extended only for a live process, and within stalled_process_timeout")  \
+    X(EVENT_ARRIVES, "a node reports each accepted event, or counts it as dropped")           \
+    X(EVENT_TWICE, "a node reports a user event at most once")                                \
+    X(SESSION_DEAF, "a BFD session goes down when its detection time expires")                \
+    X(SESSION_HASTY, "a BFD session does not time out before its detection time")             \
+    X(SESSION_PAUSE, "a BFD session survives a pause that is within its timeouts")            \
+    X(SESSION_SPLIT, "a BFD session follows the state that its peer signals")                 \
+    X(SESSION_RETURNS, "a BFD session is up soon after its last fault")                       \
+    X(BACK_OFF, "a flapping fast neighbor is held down for longer after each flap")           \
+    X(VIP_SERVED, "a VIP is served soon whenever a candidate is able to serve it")            \
+    X(VIP_STEADY, "a working owner is interrupted only by a requested move or preemption")    \
+    X(VIP_UNIQUE, "of two owners that can ping each other, one soon stops")                   \
+    X(TABLE_KEPT, "a table has every set that a running candidate has had")                   \
+    X(TABLE_INHERITED, "a running node frees its copy only if its successors have all of it") \
+    X(TABLE_ALARM, "a takeover with an empty copy of a table in use counts as unverified")    \
+    X(TABLE_ACKNOWLEDGED, "a set is acknowledged only once a second process has it")          \
+    X(TERM_GROWS, "a group that requires a quorum never repeats or lowers its term")          \
     X(ONE_OWNER, "a group that requires a quorum never has two owners")
 
 enum sim_rule {

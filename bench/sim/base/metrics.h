@@ -120,6 +120,10 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(table_lost_acknowledged, COUNT, "keys whose last acknowledged set was lost for good")     \
     X(table_revived, COUNT, "values that returned after an acknowledged deletion")              \
     X(table_throttled, COUNT, "table writes that failed because no standby could keep up")      \
+    X(table_empty_terms, COUNT, "empty takeovers beside a copy, unless by a superseded file")   \
+    X(reloads, COUNT, "changes of a running node's groups")                                     \
+    X(reloads_refused, COUNT, "attempts at such a change that failed")                          \
+    X(lists_unfinished, COUNT, "at the end: candidates that do not match the last list")        \
     X(table_copies_wrong, COUNT, "at the end: copies of tables that differ from the owner's")   \
     X(events_sent, COUNT, "user events sent")                                                   \
     X(event_age_p50, NS, "time for a user event to reach 99% of the nodes")                     \

@@ -419,6 +419,14 @@ static void run_operator_action(struct sim_node *node, const struct sim_action *
     sim_node_run_engine(node, NULL);
 }
 
+static void deploy_file(struct sim_node *node, const struct sim_action *action,
+                        [[maybe_unused]] struct sim_rank rank)
+{
+    sim_lists_deploy(node, action->number, action->verb == SIM_DEPLOY);
+    if (sim_leases_poll_host(node))
+        sim_node_run_engine(node, NULL);
+}
+
 static void start_host_fault(struct sim_node *node, const struct sim_action *action,
                              struct sim_rank rank)
 {
@@ -480,6 +488,8 @@ static void apply_node_action(struct sim_node *node, const struct sim_action *ac
         [SIM_TRY_DRAIN] = run_operator_action,
         [SIM_PROPOSE_VOTERS] = run_failover_action,
         [SIM_EDIT] = run_failover_action,
+        [SIM_DEPLOY] = deploy_file,
+        [SIM_STAGE] = deploy_file,
         [SIM_DRAIN] = start_drain_or_maintenance,
         [SIM_MAINTAIN] = start_drain_or_maintenance,
         [SIM_MISADVERTISE] = advertise_wrong_address,

@@ -259,6 +259,7 @@ static const struct statement {
     {"fastprobe", sim_parse_fastprobe, true, false},
     {"bfd", sim_parse_bfd, true, false},
     {"group", sim_parse_group, true, false},
+    {"candidates", sim_parse_candidates, true, false},
     {"voters", sim_parse_voters, true, false},
     {"planes", parse_planes, true, true},
     {"ecmp", parse_ecmp_ports, false, true},

@@ -21,6 +21,7 @@ __BEGIN_DECLS
 #define SIM_FASTPROBE_MAX 8     /* maximum `fastprobe` statements */
 #define SIM_BFD_MAX       8     /* maximum `bfd` statements */
 #define SIM_LISTS_MAX     16    /* maximum voter lists */
+#define SIM_FILES_MAX     4     /* maximum `candidates` statements per group */
 #define SIM_SESSIONS_MAX  16384 /* maximum sessions per `bfd` statement */
 #define SIM_TEXT_MAX      160   /* maximum bytes in one line */
 #define SIM_RING_MAX      1024  /* RX ring size, in packets */
@@ -78,6 +79,8 @@ enum sim_verb {
     SIM_TRY_DRAIN,
     SIM_PROPOSE_VOTERS,
     SIM_EDIT,
+    SIM_DEPLOY,
+    SIM_STAGE,
     SIM_FORGE,
     SIM_REMOVE,
     SIM_RESTORE,
@@ -146,6 +149,7 @@ struct sim_action {
      * - set: the value length, or the maximum numeric value
      * - pick, key: the index of the name or key
      * - block, unblock, plug, unplug: the plane
+     * - deploy, stage: the index of the file
      * - rewind: the number of frames
      * - forge: the incarnation increment
      * - move: the zone, or SIM_SAME_ZONE
@@ -244,6 +248,18 @@ struct sim_workload {
     bool joins_handovers;
 };
 
+/* A `candidates` statement. The bitmap and the array use the indexes of the `group` statement. */
+struct sim_candidate_list {
+    uint8_t members, priorities[SL_GROUP_CANDIDATES_MAX];
+    uint8_t renames, doublings; /* of the group and its quota, since the first list */
+};
+
+struct sim_group_files {
+    uint32_t count;
+    bool is_sparse; /* a node has the group only from the first file that names it */
+    struct sim_candidate_list lists[SIM_FILES_MAX];
+};
+
 /* The `voters` and `group` statements. Nodes are stored both by name and by index. */
 struct sim_owners {
     uint64_t lease_duration_ns;
@@ -255,6 +271,8 @@ struct sim_owners {
     struct sim_workload workloads[SL_GROUPS_MAX];
     bool is_changing[SL_GROUPS_MAX]; /* the group's name and VIPs vary between nodes */
     uint32_t planes[SL_GROUPS_MAX];  /* the set of planes on which the group depends */
+    struct sim_group_files files[SL_GROUPS_MAX];
+    uint32_t file_count; /* the most of any group */
 };
 
 /* The name that a `pick NAME WHO` action gives to a set of nodes. */

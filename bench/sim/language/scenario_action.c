@@ -380,6 +380,16 @@ static bool parse_failover_action(struct sim_parser *parser, struct sim_scenario
                            &action->from));
 }
 
+static bool parse_deployment(struct sim_parser *parser, struct sim_scenario *scenario,
+                             struct sim_action *action)
+{
+    if (!parse_failover_action(parser, scenario, action) || !sim_require_keyword(parser, "file") ||
+        !sim_parse_u32(parser, "the number of a 'candidates' line", scenario->owners.file_count,
+                       &action->number))
+        return false;
+    return action->number-- > 0 || sim_parse_error(parser, "invalid file 0, expected at least 1");
+}
+
 /* ---- policy changes and authority store faults ---- */
 
 static bool require_authority(struct sim_parser *parser, const struct sim_scenario *scenario)
@@ -642,6 +652,8 @@ static const struct {
     {"handover", SIM_HANDOVER, parse_failover_action},
     {"propose_voters", SIM_PROPOSE_VOTERS, parse_failover_action},
     {"edit", SIM_EDIT, parse_failover_action},
+    {"deploy", SIM_DEPLOY, parse_deployment},
+    {"stage", SIM_STAGE, parse_deployment},
     {"restore", SIM_RESTORE, parse_store_rollback},
     {"forge", SIM_FORGE, parse_forge_action},
     {"remove", SIM_REMOVE, parse_remove},

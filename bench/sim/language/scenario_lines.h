@@ -16,4 +16,5 @@ bool sim_parse_expect(struct sim_parser *parser, struct sim_scenario *scenario, 
 bool sim_parse_fastprobe(struct sim_parser *parser, struct sim_scenario *scenario);
 bool sim_parse_bfd(struct sim_parser *parser, struct sim_scenario *scenario);
 bool sim_parse_voters(struct sim_parser *parser, struct sim_scenario *scenario);
+bool sim_parse_candidates(struct sim_parser *parser, struct sim_scenario *scenario);
 bool sim_parse_group(struct sim_parser *parser, struct sim_scenario *scenario);

@@ -251,3 +251,43 @@ bool sim_parse_group(struct sim_parser *parser, struct sim_scenario *scenario)
     return add_groups(parser, &scenario->owners, name, &group, nodes) &&
            check_failover_config(parser, scenario);
 }
+
+static bool parse_members(struct sim_parser *parser, const struct sim_scenario *scenario,
+                          uint32_t group, struct sim_candidate_list *list)
+{
+    const struct sim_owners *owners = &scenario->owners;
+    uint32_t nodes[SL_GROUP_CANDIDATES_MAX] = {};
+    const uint32_t count = parse_node_list(parser, scenario, SL_GROUP_CANDIDATES_MAX, nodes);
+    for (uint32_t rank = 0; rank < count; rank++) {
+        uint32_t i = 0;
+        while (owners->candidates[group][i] != nodes[rank]) {
+            if (++i == owners->groups[group].candidate_count)
+                return sim_parse_error(parser, "invalid candidate n%u, expected one of the group",
+                                       nodes[rank] + 1);
+        }
+        list->members |= (uint8_t)(1u << i);
+        list->priorities[i] = (uint8_t)(SL_GROUP_CANDIDATES_MAX - rank);
+    }
+    return count > 0;
+}
+
+bool sim_parse_candidates(struct sim_parser *parser, struct sim_scenario *scenario)
+{
+    struct sim_owners *owners = &scenario->owners;
+    const uint32_t group = owners->group_count - 1;
+    if (owners->group_count == 0 || owners->is_changing[group] ||
+        owners->workloads[group].read_interval_ns != 0)
+        return sim_parse_error(parser, "expected an earlier 'group' without 'changing' or 'read'");
+    struct sim_group_files *files = &owners->files[group];
+    if (files->count == SIM_FILES_MAX)
+        return sim_parse_error(parser, "too many lists, expected at most %d", SIM_FILES_MAX);
+    struct sim_candidate_list *list = &files->lists[files->count++];
+    const struct sim_candidate_list *before = files->count > 1 ? list - 1 : list;
+    owners->file_count = SL_MAX(owners->file_count, files->count);
+    if (!parse_members(parser, scenario, group, list))
+        return false;
+    files->is_sparse |= sim_accept_keyword(parser, "sparse");
+    list->renames = (uint8_t)(before->renames + sim_accept_keyword(parser, "renamed"));
+    list->doublings = (uint8_t)(before->doublings + sim_accept_keyword(parser, "doubled"));
+    return true;
+}

@@ -409,6 +409,7 @@ void sim_node_stop(struct sim_node *node)
     sim_wheel_cancel_timer(&node->task_timer);
     sim_sealing_stop(node);
     sim_bfd_stop(node);
+    sim_lists_free_tables(node);
     node->engine = NULL;
     node->crash_notice.recipient_count = 0;
     node->state = SIM_NODE_DOWN;

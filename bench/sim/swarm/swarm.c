@@ -461,7 +461,7 @@ static void report_json(struct sim_swarm *swarm, FILE *out)
 static const char usage[] =
     "usage: starling-sim swarm --duration TIME | --seeds N [--seed N]\n"
     "                          [--adversary KIND | --operations | --load | --tables |\n"
-    "                           --handovers]\n"
+    "                           --handovers | --lists]\n"
     "                          [--out DIR] [--json]\n"
     "\n  Generates and runs a random scenario for each seed. After the faults end, all views must\n"
     "  converge. Failing scenarios are saved in DIR, and the first of each kind is minimized.\n"
@@ -484,7 +484,7 @@ struct request {
     const char *out_dir;
     enum sim_draft_adversary adversary;
     bool json;
-    bool only_operations, only_load, only_tables, only_handovers;
+    bool only_operations, only_load, only_tables, only_handovers, only_lists;
 };
 
 static volatile sig_atomic_t stopped;
@@ -514,6 +514,8 @@ static void parse_options(int argc, char **argv, struct request *request)
          .help = "run scenarios of large tables under recurring faults instead"},
         {"handovers", BENCH_OPTION_FLAG, &request->only_handovers,
          .help = "run scenarios of planned changes without faults instead"},
+        {"lists", BENCH_OPTION_FLAG, &request->only_lists,
+         .help = "run scenarios in which the candidates of a group change instead"},
         {"out", BENCH_OPTION_TEXT, &request->out_dir, .help = "directory for failed scenarios"},
         {"json", BENCH_OPTION_FLAG, &request->json, .help = "print the result as JSON"},
         {.name = NULL},
@@ -522,9 +524,10 @@ static void parse_options(int argc, char **argv, struct request *request)
     bench_options_read(argc, argv, options, usage, 0);
     request->adversary = (enum sim_draft_adversary)adversary;
     if (request->only_operations + request->only_load + request->only_tables +
-            request->only_handovers + (adversary != SIM_ADVERSARY_NONE) >
+            request->only_handovers + request->only_lists + (adversary != SIM_ADVERSARY_NONE) >
         1)
-        errx(2, "--operations, --load, --tables, --handovers and --adversary cannot be combined");
+        errx(2, "--operations, --load, --tables, --handovers, --lists and --adversary cannot be "
+                "combined");
     if ((request->duration_ms == 0) == (request->seeds == 0))
         errx(2, "expected either --duration TIME or --seeds N");
 }
@@ -646,16 +649,19 @@ static void run_seed_scenarios(struct sim_swarm *swarm, const struct request *re
         sim_draft_generate_tables(&draft, seed);
     else if (request->only_handovers)
         sim_draft_generate_handovers(&draft, seed);
+    else if (request->only_lists)
+        sim_draft_generate_lists(&draft, seed);
     else
         sim_draft_generate(&draft, seed);
     if (!request->only_operations && !request->only_load)
         verdict = run_generated_scenario(&draft);
-    const bool has_more = request->adversary == SIM_ADVERSARY_NONE && !request->only_handovers;
+    const bool has_more = request->adversary == SIM_ADVERSARY_NONE && !request->only_handovers &&
+                          !request->only_lists;
     if (has_more && !request->only_load && !request->only_tables)
         run_next_scenario(sim_draft_generate_operations, seed, &draft, &verdict);
     if (has_more && !request->only_operations)
         run_next_scenario(sim_draft_generate_load, seed, &draft, &verdict);
-    if (request->only_handovers)
+    if (draft.gap_ms != 0)
         swarm->gap_ns = SL_MAX(swarm->gap_ns, verdict.gap_ns);
     if (verdict.interrupted)
         return;

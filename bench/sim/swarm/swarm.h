@@ -72,6 +72,8 @@ struct sim_draft {
     bool has_weak_node;
     /* If nonzero, nothing fails, so no write may be lost, and no group be unserved for longer. */
     uint64_t gap_ms;
+    uint32_t last_file; /* if nonzero, all nodes get this file in the end, and must finish */
+    bool has_one_fault; /* so no acknowledged write may be lost, and no takeover be empty */
 };
 
 /* Generate a random scenario. The same seed gives the same scenario. */
@@ -82,6 +84,7 @@ void sim_draft_generate_operations(struct sim_draft *draft, uint64_t seed);
 void sim_draft_generate_load(struct sim_draft *draft, uint64_t seed);
 void sim_draft_generate_tables(struct sim_draft *draft, uint64_t seed);
 void sim_draft_generate_handovers(struct sim_draft *draft, uint64_t seed);
+void sim_draft_generate_lists(struct sim_draft *draft, uint64_t seed);
 void sim_draft_add_action(struct sim_draft *draft, const struct sim_draft_event *event);
 
 #define SIM_DRAFT_ADD_STATEMENT(draft, ...) \
@@ -124,7 +127,7 @@ struct sim_failure_kind {
 struct sim_swarm {
     const char *program; /* argv[0] */
     uint64_t first_seed, seeds, failures, events, wall_ms;
-    uint64_t gap_ns;         /* the longest of any scenario with --handovers */
+    uint64_t gap_ns;         /* the longest of any scenario without faults */
     uint64_t verb_seeds[64]; /* number of seeds that used each action type */
     uint64_t *settled_ns;    /* convergence time of each seed that converged */
     uint64_t *detected_ns;   /* detection time of each seed that measured a crash */

@@ -3,6 +3,8 @@
  * Generates scenarios in which a large, nearly full table meets recurring faults or planned
  * changes. Their periods differ, so that each often strikes during the repair of another.
  */
+#include <string.h>
+
 #include "bench/sim/swarm/swarm.h"
 #include "lib/base/macros.h"
 
@@ -165,4 +167,126 @@ void sim_draft_generate_handovers(struct sim_draft *draft, uint64_t seed)
                             load_rate / 10 * random_between(&prng, 14, 50));
     draft->gap_ms = GAP_MS + GAP_ROUNDS * round_ms + GAP_ROUND_TRIPS * draft->rtt_us / 1000;
     generate_operations(draft, &prng, count);
+}
+
+/* ---- Changes of the candidates ---- */
+
+#define ROLLOUT_MS      12000
+#define LIST_GAP_MS     200
+#define LIST_RTT_US_MAX 4000 /* so that GAP_ROUND_TRIPS fit in LIST_GAP_MS */
+#define LIST_BYTES      (NODES * sizeof("n1,"))
+
+/* Write `count` of the nodes in a random order, which gives their priorities. */
+static void generate_list(char text[LIST_BYTES], struct sl_prng *prng, uint32_t count)
+{
+    uint32_t left[NODES] = {1, 2, 3, 4, 5};
+    for (uint32_t i = 0; i < count; i++) {
+        const uint32_t chosen = random_between(prng, i, NODES - 1);
+        text += sprintf(text, i > 0 ? ",n%c" : "n%c", (char)('0' + left[chosen]));
+        left[chosen] = left[i];
+    }
+}
+
+/* The files have one change, a second one, or a rollback. A pair has only two voters. */
+static void generate_files(struct sim_draft *draft, struct sl_prng *prng, uint32_t lease_ms,
+                           bool needs_quorum)
+{
+    char lists[3][LIST_BYTES];
+    draft->last_file = random_between(prng, 2, 3);
+    for (uint32_t i = 0; i < draft->last_file; i++)
+        generate_list(lists[i], prng,
+                      needs_quorum ? random_between(prng, draft->has_one_fault ? 2 : 1, 3) : 2);
+    if (sl_prng_below(prng, 3) == 0)
+        strcpy(lists[2], lists[0]);
+    const char *voters = sl_prng_below(prng, 3) != 0 ? "n1-n3" : "n1-n5";
+    SIM_DRAFT_ADD_STATEMENT(draft, "voters %s lease_duration %ums",
+                            needs_quorum ? voters : lists[0], lease_ms);
+    SIM_DRAFT_ADD_STATEMENT(draft, "group a n1-n5%s%s table 400 keys 100 writes of 100 bytes",
+                            needs_quorum ? "" : " any",
+                            sl_prng_below(prng, 3) == 0 ? " preempt_delay 2s" : "");
+    SIM_DRAFT_ADD_STATEMENT(draft, "candidates %s%s", lists[0],
+                            sl_prng_below(prng, 3) == 0 ? " sparse" : "");
+    for (uint32_t i = 1; i < draft->last_file; i++) {
+        const char *renamed = sl_prng_below(prng, 5) == 0 ? " renamed" : "";
+        SIM_DRAFT_ADD_STATEMENT(draft, "candidates %s%s%s", lists[i], renamed,
+                                sl_prng_below(prng, 4) == 0 ? " doubled" : "");
+    }
+    if (sl_prng_below(prng, 3) == 0)
+        SIM_DRAFT_ADD_STATEMENT(draft, "group steady %s%s", lists[0], needs_quorum ? "" : " any");
+}
+
+#define ADD_ACTION(draft, at, ...)                             \
+    do {                                                       \
+        struct sim_draft_event event = {.at_ms = (at)};        \
+        event.spares_host = event.at_ms % 2 == 1;              \
+        snprintf(event.what, sizeof(event.what), __VA_ARGS__); \
+        sim_draft_add_action(draft, &event);                   \
+    } while (0)
+
+/* Return a time in a span of the rollout. In a short one, steps strike during each other. */
+static uint32_t random_time_ms(struct sl_prng *prng, uint32_t span_ms)
+{
+    return FILL_MS + sl_prng_below(prng, span_ms);
+}
+
+/* Each node gets each file at any time, or misses it. */
+static void generate_rollout(struct sim_draft *draft, struct sl_prng *prng, uint32_t span_ms)
+{
+    const uint32_t restart_share = draft->has_one_fault ? 0 : sl_prng_below(prng, 3);
+    for (uint32_t file = 2; file <= draft->last_file; file++) {
+        for (uint32_t node = 1; node <= NODES; node++) {
+            const uint32_t at_ms = random_time_ms(prng, span_ms) + (file - 2) * span_ms / 2;
+            const bool restarts = sl_prng_below(prng, 4) < restart_share;
+            if (sl_prng_below(prng, 8) == 0)
+                continue;
+            ADD_ACTION(draft, at_ms, "%s n%u file %u", restarts ? "stage" : "deploy", node, file);
+            if (restarts)
+                ADD_ACTION(draft, at_ms + 1, "stop n%u for %ums", node,
+                           random_between(prng, 10, 2000));
+        }
+    }
+}
+
+static void generate_list_fault(struct sim_draft *draft, struct sl_prng *prng, uint32_t span_ms,
+                                uint32_t kind_count)
+{
+    const uint32_t at_ms = random_time_ms(prng, span_ms * 3 / 2);
+    const uint32_t duration_ms = random_between(prng, 10, sl_prng_below(prng, 2) ? 1000 : 8000);
+    const uint32_t kind = sl_prng_below(prng, kind_count), node = sl_prng_below(prng, NODES + 3);
+    char who[16] = "owners";
+    if (node < NODES || draft->has_one_fault)
+        snprintf(who, sizeof(who), "n%u", node % NODES + 1);
+    if (kind == 0) {
+        ADD_ACTION(draft, at_ms, "pause %s for %ums", who, duration_ms);
+    } else if (kind <= 2) {
+        ADD_ACTION(draft, at_ms, "crash %s", who);
+        ADD_ACTION(draft, at_ms + duration_ms, "restart all");
+    } else {
+        ADD_ACTION(draft, at_ms, "partition %s%s", who, kind == 4 ? " -> all" : "");
+        ADD_ACTION(draft, at_ms + duration_ms, "heal");
+    }
+}
+
+/* A third of the scenarios have no fault, and a third have one. */
+void sim_draft_generate_lists(struct sim_draft *draft, uint64_t seed)
+{
+    static const uint32_t leases_ms[] = {300, 1000, 2000, 4000};
+    static const uint32_t spans_ms[] = {100, 2000, ROLLOUT_MS / 2, ROLLOUT_MS};
+    struct sl_prng prng = {seed};
+    const uint32_t lease_ms = leases_ms[sl_prng_below(&prng, SL_COUNT_OF(leases_ms))];
+    const uint32_t span_ms = spans_ms[sl_prng_below(&prng, SL_COUNT_OF(spans_ms))];
+    const uint32_t severity = sl_prng_below(&prng, 3);
+    const uint32_t fault_count = severity < 2 ? severity : random_between(&prng, 2, 6);
+    const bool needs_quorum = sl_prng_below(&prng, 4) != 0;
+    begin_draft(draft, seed, random_between(&prng, 100, LIST_RTT_US_MAX));
+    draft->faults_ms = FILL_MS + span_ms * 3 / 2 + 8000;
+    draft->gap_ms = fault_count == 0 ? LIST_GAP_MS : 0;
+    draft->has_one_fault = fault_count == 1;
+    generate_files(draft, &prng, lease_ms, needs_quorum);
+    generate_rollout(draft, &prng, span_ms);
+    /* Without a quorum, an isolated node serves with what it has. */
+    for (uint32_t i = 0; i < fault_count; i++)
+        generate_list_fault(draft, &prng, span_ms, needs_quorum || fault_count > 1 ? 5 : 3);
+    SIM_DRAFT_ADD_STATEMENT(draft, "set state_bandwidth_limit %u",
+                            random_between(&prng, 1, 8) * 100000);
 }

@@ -251,6 +251,15 @@ static void write_failover_expectations(struct textbuf *buf, const struct sim_dr
     if (has_groups && draft->settles && !has_action(draft, "propose_voters"))
         append_text(buf, "expect groups_unserved == 0\nexpect groups_doubled == 0\n"
                          "expect table_copies_wrong == 0\n");
+    if (draft->last_file != 0 && draft->settles)
+        append_text(buf,
+                    "at %" PRIu64 "ms deploy all file %u\nat %" PRIu64 "ms restart all\n"
+                    "expect lists_unfinished == 0\n",
+                    draft->faults_ms, draft->last_file, draft->faults_ms);
+    if (draft->last_file != 0 && draft->gap_ms != 0)
+        append_text(buf, "expect two_owners_max <= 0ms\n");
+    if (draft->has_one_fault)
+        append_text(buf, "expect table_lost_acknowledged == 0\nexpect table_empty_terms == 0\n");
     if (draft->gap_ms != 0)
         append_text(buf, "expect table_lost == 0\nexpect owner_gap_max <= %" PRIu64 "ms\n",
                     draft->gap_ms);

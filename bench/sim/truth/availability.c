@@ -92,15 +92,30 @@ bool sim_nodes_work_together(const struct sim_node *a, const struct sim_node *b)
            now_ns >= b->clog_until_ns && are_connected(a, b);
 }
 
-static bool reaches_quorum(const struct sim_node *node)
+static bool reaches_quorum(const struct group *g, uint32_t index)
 {
+    const struct sim_node *node = candidate(g, index);
     const struct sim_owners *owners = &node->world->scenario->owners;
     uint32_t count = 0;
     for (uint32_t i = 0; i < owners->lists[0].count; i++) {
         const struct sim_node *voter = &node->world->nodes[owners->voters[0][i]];
-        count += has_settled(voter) && are_connected(node, voter);
+        count += has_settled(voter) && are_connected(node, voter) &&
+                 sim_lists_would_vote(voter, g->index, index);
     }
     return count > owners->lists[0].count / 2;
+}
+
+/* Even without a quorum, a candidate does not serve against the lists of the voters. */
+static bool is_refused(const struct group *g, uint32_t index)
+{
+    const struct sim_owners *owners = &g->world->scenario->owners;
+    bool has_refusal = false;
+    for (uint32_t i = 0; i < owners->lists[0].count; i++) {
+        const struct sim_node *voter = &g->world->nodes[owners->voters[0][i]];
+        has_refusal |=
+            voter->state != SIM_NODE_DOWN && !sim_lists_would_vote(voter, g->index, index);
+    }
+    return has_refusal && !reaches_quorum(g, index);
 }
 
 static bool drops_ip(const struct sim_node *node)
@@ -212,14 +227,15 @@ static bool cannot_hand_over(const struct group *g, uint32_t i, const struct sim
 {
     const struct sim_node *owner = candidate(g, i);
     return sim_fences_is_serving(g->world, g->index, i) && lacks_gateway(owner) &&
-           reaches_quorum(owner) && !are_connected(owner, to);
+           reaches_quorum(g, i) && !are_connected(owner, to);
 }
 
 /* Return true if the candidate is eligible and works. Hold-downs are deliberately ignored. */
-static bool is_able_to_serve(const struct group *g, const struct sim_node *node)
+static bool is_able_to_serve(const struct group *g, uint32_t index)
 {
-    if (!has_settled(node) || !sim_leases_has_recovered(node) ||
-        sl_engine_stats(node->engine)->unreachable != 0)
+    const struct sim_node *node = candidate(g, index);
+    if (!sim_lists_is_active(g->world, g->index, index) || !has_settled(node) ||
+        !sim_leases_has_recovered(node) || sl_engine_stats(node->engine)->unreachable != 0)
         return false;
     if (sl_engine_is_leaving(node->engine) ||
         node->leases.planned.operation != SIM_OPERATION_NONE ||
@@ -231,7 +247,8 @@ static bool is_able_to_serve(const struct group *g, const struct sim_node *node)
             (failed_planes(node, candidate(g, i)) & planes) != 0)
             return false;
     }
-    return g->config->quorum == SL_QUORUM_OPTIONAL || reaches_quorum(node);
+    return g->config->quorum == SL_QUORUM_OPTIONAL ? !is_refused(g, index)
+                                                   : reaches_quorum(g, index);
 }
 
 static uint64_t failover_timeout_ns(const struct sim_node *node)
@@ -244,14 +261,18 @@ static uint64_t failover_timeout_ns(const struct sim_node *node)
     return 2 * sim_lease_duration_ns(world) + FAILOVER_ROUND_TRIPS * rtt_ns + 2 * SIM_SAMPLE_NS;
 }
 
-/* Return true if preemption or an operator's request may take the group from a working owner. */
+/* Return true if preemption, a request, or a change may take the group from a working owner. */
 static bool may_be_moved(const struct group *g, uint32_t owner)
 {
     for (uint32_t i = 0; i < g->config->candidate_count; i++) {
         if (i != owner && candidate(g, i)->leases.invited_until_ns > g->world->now_ns)
             return true;
     }
-    return g->config->preempt_delay_ns != 0 && owner != 0;
+    const bool has_lists = g->world->scenario->owners.files[g->index].count > 0;
+    const uint64_t moved_ns = g->world->fences.groups[g->index].moved_ns;
+    return (g->config->preempt_delay_ns != 0 && (owner != 0 || has_lists)) ||
+           (moved_ns != 0 && moved_ns + SIM_SAMPLE_NS >= g->world->now_ns) ||
+           !(sim_lists_listed(candidate(g, owner), g->index) >> owner & 1);
 }
 
 static void check_candidate(const struct group *g, uint32_t i, bool serves_client)
@@ -259,7 +280,7 @@ static void check_candidate(const struct group *g, uint32_t i, bool serves_clien
     struct sim_world *world = g->world;
     struct sim_vip_client *client = g->client;
     const struct sim_node *node = candidate(g, i);
-    const bool is_able = is_able_to_serve(g, node);
+    const bool is_able = is_able_to_serve(g, i);
     /*
      * A second owner that stops while it is cut off leaves the client to the periodic announcement.
      */

@@ -21,6 +21,8 @@ bool sim_action_applies_to_node(const struct sim_node *node, enum sim_verb verb)
     case SIM_MISADVERTISE:
     case SIM_DRIFT:
     case SIM_KEY: /* the key file of a stopped node can be edited */
+    case SIM_DEPLOY:
+    case SIM_STAGE:
     case SIM_REVOKE:
     case SIM_ALLOW:
         return true;

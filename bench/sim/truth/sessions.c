@@ -229,8 +229,10 @@ static bool have_all_acknowledged(const struct sim_table *table, uint32_t owner,
                                   const struct sl_table_status *status, uint64_t version)
 {
     for (uint32_t i = 0; i < table->oracle.copy_count; i++) {
-        if (i != owner && sim_oracle_has_copy(&table->oracle, i) &&
-            status->copies[i].acknowledged < version)
+        if (i == owner || !sim_oracle_has_copy(&table->oracle, i))
+            continue;
+        const uint32_t index = sim_lists_find(get_node(table, owner), table->oracle.group, i);
+        if (index == SL_GROUP_CANDIDATES_MAX || status->copies[index].acknowledged < version)
             return false;
     }
     return true;
@@ -281,10 +283,24 @@ static void check_final_copies(struct sim_table *table, uint32_t owner)
         sim_oracle_check(&table->oracle, owner, UINT64_MAX);
 }
 
+/* Return true if a running candidate has a verified copy if the last list has it, or else none. */
+static bool has_finished_change(const struct sim_table *table, uint32_t candidate)
+{
+    const struct sim_node *node = get_node(table, candidate);
+    const uint32_t group = table->oracle.group, index = sim_lists_find(node, group, candidate);
+    if (node->state == SIM_NODE_DOWN || node->world->scenario->owners.files[group].count == 0)
+        return true;
+    const struct sl_table_status status = sim_oracle_read_status(&table->oracle, candidate);
+    return sim_lists_is_cleaned_up(node) &&
+           (index == SL_GROUP_CANDIDATES_MAX ? status.id == 0
+                                             : status.copies[index].state == SL_COPY_VERIFIED);
+}
+
 void sim_tables_compute_metrics(struct sim_world *world)
 {
     FOR_EACH_TABLE (table, &world->tables) {
         for (uint32_t i = 0; i < table->oracle.copy_count; i++) {
+            sim_metric_add(world, SIM_METRIC_lists_unfinished, !has_finished_change(table, i));
             if (is_running_owner(table, i))
                 check_final_copies(table, i);
         }

@@ -11,6 +11,9 @@
 /* Owners that write in the same millisecond may do so in either order. */
 #define CLOCK_ERROR_NS_MIN SL_MILLISECOND_NS
 
+/* A retiring node may rely on a successor's confirmation for this long after that has exited. */
+#define CONFIRMATION_NS (2 * SL_SECOND_NS)
+
 #define FOR_EACH_COPY(copy, oracle) \
     for (auto copy = (oracle)->copies + 0; copy < (oracle)->copies + (oracle)->copy_count; copy++)
 
@@ -55,26 +58,34 @@ static const struct sim_workload *get_workload(const struct sim_table_oracle *or
     return &oracle->world->scenario->owners.workloads[oracle->group];
 }
 
+static const struct sl_table *find_table(const struct sim_table_oracle *oracle, uint32_t candidate)
+{
+    const struct sim_node *node = get_node(oracle, candidate);
+    return node->state != SIM_NODE_DOWN ? sl_ownership_table(node->engine, oracle->group) : NULL;
+}
+
 struct sl_table_status sim_oracle_read_status(const struct sim_table_oracle *oracle,
                                               uint32_t candidate)
 {
-    struct sl_table_status status;
-    sl_table_read_status(sl_ownership_table(get_node(oracle, candidate)->engine, oracle->group),
-                         &status);
+    const struct sl_table *table = find_table(oracle, candidate);
+    struct sl_table_status status = {};
+    if (table != NULL)
+        sl_table_read_status(table, &status);
     return status;
 }
 
 bool sim_oracle_has_copy(const struct sim_table_oracle *oracle, uint32_t candidate)
 {
     const struct sim_node *node = get_node(oracle, candidate);
-    return node->state != SIM_NODE_DOWN && !sim_is_recently_revoked(oracle->world, node->number);
+    return find_table(oracle, candidate) != NULL &&
+           !sim_is_recently_revoked(oracle->world, node->number);
 }
 
 /* Return the serial number of the key's value in a candidate's copy, or 0 if it has none. */
 static uint64_t read_value(const struct sim_table_oracle *oracle, uint32_t candidate, uint32_t key)
 {
     const struct sim_node *node = get_node(oracle, candidate);
-    const struct sl_kv *kv = sl_table_kv(sl_ownership_table(node->engine, oracle->group));
+    const struct sl_kv *kv = sl_table_kv(find_table(oracle, candidate));
     struct sl_kv_item item;
     uint64_t serial = 0;
     if (sl_kv_get(kv, oracle->copies[candidate].watch.config.query.originator_id,
@@ -148,10 +159,71 @@ static void measure_clock_error(struct sim_table_oracle *oracle, const struct si
     oracle->max_clock_error_ns = SL_MAX(oracle->max_clock_error_ns, error_ns);
 }
 
+/* Return true if a key's value is that of a set or a later one, or the set may be gone. */
+static bool reflects_set(const struct sim_table_oracle *oracle, uint32_t key, uint64_t value,
+                         uint64_t set)
+{
+    const struct sim_key_writes *writes = &oracle->keys[key];
+    const bool has_winner_expired =
+        value == 0 && set <= writes->overruled && may_have_expired(oracle, writes->winner);
+    return value >= set || writes->deletion > set || may_have_expired(oracle, set) ||
+           has_winner_expired || may_count_as_later(oracle, key, value, set);
+}
+
+static void record_violation(const struct sim_table_oracle *oracle, enum sim_rule rule,
+                             uint32_t owner, uint32_t other)
+{
+    sim_record_violation(&oracle->world->invariants, rule, sim_world_elapsed_ns(oracle->world),
+                         get_node(oracle, owner)->number, get_node(oracle, other)->number);
+}
+
+static bool has_inherited(const struct sim_table_oracle *oracle, uint32_t heir,
+                          const struct sim_copy *copy)
+{
+    const uint64_t down_ns = get_node(oracle, heir)->down_ns;
+    if (down_ns != 0 && oracle->world->now_ns < down_ns + CONFIRMATION_NS)
+        return true;
+    bool has_all = find_table(oracle, heir) != NULL;
+    for (uint32_t key = 0; has_all && key < oracle->key_count; key++)
+        has_all = reflects_set(oracle, key, oracle->copies[heir].keys[key].held,
+                               copy->keys[key].mirrored);
+    return has_all;
+}
+
+/* A running node has freed its copy. Two others must have it, or one if it lists only one. */
+static void unsubscribe(struct sim_table_oracle *oracle, uint32_t candidate)
+{
+    const struct sim_node *node = get_node(oracle, candidate);
+    struct sim_copy *copy = &oracle->copies[candidate];
+    int missing = SL_MIN(__builtin_popcount(sim_lists_listed(node, oracle->group)), 2);
+    for (uint32_t i = 0; i < oracle->copy_count; i++)
+        missing -= has_inherited(oracle, i, copy);
+    if (missing > 0)
+        record_violation(oracle, SIM_RULE_TABLE_INHERITED, candidate, candidate);
+    sl_watch_close(&node->engine->watches, &copy->watch);
+    copy->start_count = UINT32_MAX;
+}
+
+static void check_takeover(const struct sim_table_oracle *oracle, uint32_t owner, bool has_alarm)
+{
+    for (uint32_t i = 0; oracle->copies[owner].key_count == 0 && i < oracle->copy_count; i++) {
+        if (!sim_oracle_has_copy(oracle, i) || oracle->copies[i].key_count == 0)
+            continue;
+        if (!has_alarm)
+            record_violation(oracle, SIM_RULE_TABLE_ALARM, owner, i);
+        sim_metric_add(oracle->world, SIM_METRIC_table_empty_terms,
+                       !sim_lists_is_superseded(get_node(oracle, owner)));
+        return;
+    }
+}
+
 void sim_oracle_observe(struct sim_table_oracle *oracle, uint32_t candidate)
 {
     struct sim_copy *copy = &oracle->copies[candidate];
     const struct sim_node *node = get_node(oracle, candidate);
+    const bool has_table = find_table(oracle, candidate) != NULL;
+    if (copy->start_count != node->start_count && !has_table)
+        return;
     if (copy->start_count != node->start_count)
         subscribe(oracle, candidate);
     measure_clock_error(oracle, node);
@@ -167,11 +239,17 @@ void sim_oracle_observe(struct sim_table_oracle *oracle, uint32_t candidate)
             mirror_change(oracle, copy, &change);
         was_full |= copy->key_count >= max_keys;
     }
-    if (was_full && status.dropped_keys != copy->dropped_keys) {
+    if (has_table && was_full && status.dropped_keys != copy->dropped_keys) {
         oracle->dropped_keys += status.dropped_keys - copy->dropped_keys;
         oracle->dropped_ns = oracle->world->now_ns;
     }
     copy->dropped_keys = status.dropped_keys;
+    if (status.term != 0 && status.term != copy->term)
+        check_takeover(oracle, candidate, status.unverified_terms > copy->unverified_terms);
+    copy->term = status.term;
+    copy->unverified_terms = status.unverified_terms;
+    if (!has_table)
+        unsubscribe(oracle, candidate);
 }
 
 /* ---- Writes ---- */
@@ -191,24 +269,6 @@ void sim_oracle_record_write(struct sim_table_oracle *oracle, uint32_t owner,
         if (copy != &oracle->copies[owner])
             copy->keys[write->key].unseen = write->serial;
     }
-}
-
-/* Return true if a key's value is that of a set or a later one, or the set may be gone. */
-static bool reflects_set(const struct sim_table_oracle *oracle, uint32_t key, uint64_t value,
-                         uint64_t set)
-{
-    const struct sim_key_writes *writes = &oracle->keys[key];
-    const bool has_winner_expired =
-        value == 0 && set <= writes->overruled && may_have_expired(oracle, writes->winner);
-    return value >= set || writes->deletion > set || may_have_expired(oracle, set) ||
-           has_winner_expired || may_count_as_later(oracle, key, value, set);
-}
-
-static void record_violation(const struct sim_table_oracle *oracle, enum sim_rule rule,
-                             uint32_t owner, uint32_t other)
-{
-    sim_record_violation(&oracle->world->invariants, rule, sim_world_elapsed_ns(oracle->world),
-                         get_node(oracle, owner)->number, get_node(oracle, other)->number);
 }
 
 void sim_oracle_record_acknowledgment(struct sim_table_oracle *oracle, uint32_t owner,

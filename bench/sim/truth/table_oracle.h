@@ -37,11 +37,12 @@ struct sim_key_copy {
 };
 
 struct sim_copy {
-    uint32_t start_count; /* identifies the process that the other fields describe */
+    uint32_t start_count; /* of the process that the other fields describe, or UINT32_MAX */
     struct sl_watch watch;
     struct sim_key_copy *keys;
     uint64_t dropped_keys; /* as last reported in its status */
     uint64_t key_count;    /* in its mirror */
+    uint64_t term, unverified_terms;
 };
 
 struct sim_table_oracle {
@@ -61,7 +62,7 @@ void sim_oracle_destroy(struct sim_table_oracle *oracle);
 struct sl_table_status sim_oracle_read_status(const struct sim_table_oracle *oracle,
                                               uint32_t candidate);
 
-/* Return true if the candidate runs, and may exchange the table with others. */
+/* Return true if the candidate runs, stores the table, and may exchange the table with others. */
 bool sim_oracle_has_copy(const struct sim_table_oracle *oracle, uint32_t candidate);
 
 /* Read a running candidate's subscription. Call this each time that its engine has run. */

@@ -348,6 +348,7 @@ static void sample_failover_groups(struct sim_world *world)
 {
     if (world->scenario->owners.group_count == 0)
         return;
+    sim_lists_clean_up(world);
     for (uint32_t i = 0; i < world->scenario->node_count; i++) {
         if (sim_leases_poll_host(&world->nodes[i]) || sim_operator_poll(&world->nodes[i]))
             sim_node_run_engine(&world->nodes[i], NULL);

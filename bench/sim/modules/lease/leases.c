@@ -440,8 +440,9 @@ const struct sl_failover_config *sim_leases_build_config(struct sim_node *node)
     leases->verdict = (struct sl_check_verdict){0};
     leases->check_due_ns = leases->blockers = 0;
     leases->reload_until_ns = 0;
+    leases->files.loaded = leases->files.stored;
+    sim_lists_read_file(node, leases->config->groups);
     for (uint32_t i = 0; i < c->group_count; i++) {
-        leases->config->groups[i] = scenario->owners.groups[i];
         if (scenario->owners.is_changing[i])
             vary_group_config(&leases->config->groups[i], i,
                               (node->number + leases->starts + i) % 3);
@@ -457,6 +458,9 @@ struct sl_failover_config sim_leases_largest_config(const struct sim_scenario *s
     for (uint32_t i = 0; i < config.group_count; i++) {
         groups[i] = config.groups[i];
         strcpy(groups[i].candidates[0].name, name);
+        const struct sim_group_files *files = &scenario->owners.files[i];
+        if (files->count > 0)
+            groups[i].table_max_keys <<= files->lists[files->count - 1].doublings;
     }
     config.groups = groups;
     return config;
@@ -531,6 +535,9 @@ bool sim_leases_poll_host(struct sim_node *node)
         leases->invited_until_ns = invitation_end_ns(node->world);
     if (node->state != SIM_NODE_UP || leases->config == NULL)
         return false;
+    const bool has_reloaded = sim_lists_poll(node);
+    if (has_reloaded)
+        sim_leases_start(node);
     const bool is_running = !has_fault(node, SIM_FAULT_SERVICE);
     if (now_ns >= leases->check_due_ns || !is_running) {
         leases->check_due_ns = now_ns + service_check.interval_ns - SIM_SAMPLE_NS / 2;
@@ -540,7 +547,7 @@ bool sim_leases_poll_host(struct sim_node *node)
                    leases->is_unhealthy || !leases->verdict.is_working);
     report_blocker(node, SL_GROUP_BLOCKER_NO_GATEWAY, has_fault(node, SIM_FAULT_GATEWAY));
     report_blocker(node, SL_GROUP_BLOCKER_NO_CARRIER, has_fault(node, SIM_FAULT_CARRIER));
-    return leases->blockers != before;
+    return has_reloaded || leases->blockers != before;
 }
 
 bool sim_leases_has_recovered(const struct sim_node *node)

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "bench/sim/base/measurements.h"
+#include "bench/sim/modules/lease/lists.h"
 #include "bench/sim/modules/lease/operator.h"
 #include "dataplane/modules/checks/verdict.h"
 #include "lib/failover/lease/address_probe.h"
@@ -49,6 +50,7 @@ struct sim_leases {
     uint64_t check_due_ns;
     uint32_t blockers; /* as last reported to the engine */
     struct sim_operator planned;
+    struct sim_node_files files;
 };
 
 /* Build the failover configuration for a starting node. Return NULL if it needs none. */
@@ -69,7 +71,7 @@ void sim_leases_collect_stats(struct sim_node *node);
 void sim_leases_exempt_after_freeze(struct sim_node *node);
 
 uint64_t sim_lease_duration_ns(const struct sim_world *world);
-/* Run the node's check, and report its host's faults. Return true if the node needs a step. */
+/* Reload, run the check, and report the host's faults. Return true if the node needs a step. */
 bool sim_leases_poll_host(struct sim_node *node);
 /* Return true if the host has no fault, and has had the documented time to notice that. */
 bool sim_leases_has_recovered(const struct sim_node *node);
@@ -132,6 +134,7 @@ struct sim_group_ownership {
     uint64_t served_ns;     /* last time at which the group had an owner, or 0 */
     uint64_t twice_ns;      /* how long the group has continuously had two owners */
     uint32_t owner;         /* index of the candidate that last acquired the group */
+    uint64_t moved_ns;      /* when a node last reloaded it under a new name */
     uint64_t term, term_ns; /* its latest term, and when that began */
 };
 

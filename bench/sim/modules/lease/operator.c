@@ -25,22 +25,33 @@ static bool is_drained(const struct sim_node *node)
                 SL_SERVICE_SERVING);
 }
 
+/* Return true if the node leaves a group to a running candidate that the others would elect. */
+static bool leaves_successor(const struct sim_node *node, uint32_t group, uint32_t successor)
+{
+    const struct sim_world *world = node->world;
+    const struct sim_owners *owners = &world->scenario->owners;
+    const struct sim_node *other = &world->nodes[owners->candidates[group][successor]];
+    uint32_t votes = 0;
+    for (uint32_t i = 0; i < owners->lists[0].count; i++) {
+        const struct sim_node *voter = &world->nodes[owners->voters[0][i]];
+        votes +=
+            voter != node && runs_or_starts(voter) && sim_lists_would_vote(voter, group, successor);
+    }
+    const uint32_t needed =
+        owners->groups[group].quorum == SL_QUORUM_REQUIRED ? owners->lists[0].count / 2 + 1 : 0;
+    return other != node && runs_or_starts(other) && !is_drained(other) && votes >= needed &&
+           sim_lists_is_active(world, group, successor) &&
+           sim_lists_may_inherit(node, group, successor);
+}
+
 static bool may_stop(const struct sim_node *node)
 {
-    const struct sim_node *nodes = node->world->nodes;
     const struct sim_owners *owners = &node->world->scenario->owners;
-    uint32_t voters = 0;
-    for (uint32_t i = 0; i < owners->lists[0].count; i++)
-        voters +=
-            owners->voters[0][i] != node->number && runs_or_starts(&nodes[owners->voters[0][i]]);
     for (uint32_t group = 0; group < owners->group_count; group++) {
         bool has_other = false;
-        for (uint32_t i = 0; i < owners->groups[group].candidate_count; i++) {
-            const struct sim_node *other = &nodes[owners->candidates[group][i]];
-            has_other |= other != node && runs_or_starts(other) && !is_drained(other);
-        }
-        if (!has_other || (owners->groups[group].quorum == SL_QUORUM_REQUIRED &&
-                           voters <= owners->lists[0].count / 2))
+        for (uint32_t i = 0; i < owners->groups[group].candidate_count; i++)
+            has_other |= leaves_successor(node, group, i);
+        if (!has_other)
             return false;
     }
     return true;
