@@ -47,6 +47,13 @@ std::string load_scenario_text(uint64_t seed)
     return scenario_text(draft);
 }
 
+std::string lists_scenario_text(uint64_t seed)
+{
+    sim_draft draft;
+    sim_draft_generate_lists(&draft, seed);
+    return scenario_text(draft);
+}
+
 std::string handovers_scenario_text(uint64_t seed)
 {
     sim_draft draft;
@@ -105,8 +112,9 @@ TEST(SimSwarm, GeneratedScenariosParseAndCoverAllVerbs)
     char errbuf[SIM_ERRBUF_SIZE] = "";
     uint64_t seen = 0;
     for (uint64_t seed = 1; seed <= 300; seed++) {
-        for (const std::string &text : {scenario_text(seed), operations_scenario_text(seed),
-                                        load_scenario_text(seed), handovers_scenario_text(seed)}) {
+        for (const std::string &text :
+             {scenario_text(seed), operations_scenario_text(seed), load_scenario_text(seed),
+              handovers_scenario_text(seed), lists_scenario_text(seed)}) {
             ASSERT_EQ(sim_scenario_parse(scenario.get(), "s", text.c_str(), errbuf, sizeof(errbuf)),
                       0)
                 << errbuf;

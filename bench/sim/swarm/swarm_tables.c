@@ -187,9 +187,9 @@ static void generate_list(char text[LIST_BYTES], struct sl_prng *prng, uint32_t 
     }
 }
 
-/* The files have one change, a second one, or a rollback. A pair has only two voters. */
-static void generate_files(struct sim_draft *draft, struct sl_prng *prng, uint32_t lease_ms,
-                           bool needs_quorum)
+/* Write one change, a second one, or a rollback. Return the first list's preferred node. */
+static uint32_t generate_files(struct sim_draft *draft, struct sl_prng *prng, uint32_t lease_ms,
+                               bool needs_quorum)
 {
     char lists[3][LIST_BYTES];
     draft->last_file = random_between(prng, 2, 3);
@@ -213,6 +213,7 @@ static void generate_files(struct sim_draft *draft, struct sl_prng *prng, uint32
     }
     if (sl_prng_below(prng, 3) == 0)
         SIM_DRAFT_ADD_STATEMENT(draft, "group steady %s%s", lists[0], needs_quorum ? "" : " any");
+    return (uint32_t)(lists[0][1] - '0');
 }
 
 #define ADD_ACTION(draft, at, ...)                             \
@@ -248,14 +249,14 @@ static void generate_rollout(struct sim_draft *draft, struct sl_prng *prng, uint
 }
 
 static void generate_list_fault(struct sim_draft *draft, struct sl_prng *prng, uint32_t span_ms,
-                                uint32_t kind_count)
+                                uint32_t kind_count, uint32_t first_owner)
 {
     const uint32_t at_ms = random_time_ms(prng, span_ms * 3 / 2);
     const uint32_t duration_ms = random_between(prng, 10, sl_prng_below(prng, 2) ? 1000 : 8000);
     const uint32_t kind = sl_prng_below(prng, kind_count), node = sl_prng_below(prng, NODES + 3);
     char who[16] = "owners";
-    if (node < NODES || draft->has_one_fault)
-        snprintf(who, sizeof(who), "n%u", node % NODES + 1);
+    if (node < NODES || draft->has_one_fault) /* two groups can have two owners */
+        snprintf(who, sizeof(who), "n%u", node < NODES ? node + 1 : first_owner);
     if (kind == 0) {
         ADD_ACTION(draft, at_ms, "pause %s for %ums", who, duration_ms);
     } else if (kind <= 2) {
@@ -282,11 +283,12 @@ void sim_draft_generate_lists(struct sim_draft *draft, uint64_t seed)
     draft->faults_ms = FILL_MS + span_ms * 3 / 2 + 8000;
     draft->gap_ms = fault_count == 0 ? LIST_GAP_MS : 0;
     draft->has_one_fault = fault_count == 1;
-    generate_files(draft, &prng, lease_ms, needs_quorum);
+    const uint32_t first_owner = generate_files(draft, &prng, lease_ms, needs_quorum);
     generate_rollout(draft, &prng, span_ms);
     /* Without a quorum, an isolated node serves with what it has. */
     for (uint32_t i = 0; i < fault_count; i++)
-        generate_list_fault(draft, &prng, span_ms, needs_quorum || fault_count > 1 ? 5 : 3);
+        generate_list_fault(draft, &prng, span_ms, needs_quorum || fault_count > 1 ? 5 : 3,
+                            first_owner);
     SIM_DRAFT_ADD_STATEMENT(draft, "set state_bandwidth_limit %u",
                             random_between(&prng, 1, 8) * 100000);
 }

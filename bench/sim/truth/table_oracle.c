@@ -11,7 +11,7 @@
 /* Owners that write in the same millisecond may do so in either order. */
 #define CLOCK_ERROR_NS_MIN SL_MILLISECOND_NS
 
-/* A retiring node may rely on a successor's confirmation for this long after that has exited. */
+/* A retiring node asks its successors for up to this long, during which one may exit. */
 #define CONFIRMATION_NS (2 * SL_SECOND_NS)
 
 #define FOR_EACH_COPY(copy, oracle) \
@@ -144,6 +144,7 @@ static void mirror_change(struct sim_table_oracle *oracle, struct sim_copy *copy
     }
     copy->key_count += (uint64_t)((serial != 0) - (known->mirrored != 0));
     known->mirrored = serial;
+    known->mirrored_ns = oracle->world->now_ns;
     known->held = SL_MAX(known->held, serial);
     if (serial == known->unseen)
         known->unseen = 0;
@@ -177,28 +178,35 @@ static void record_violation(const struct sim_table_oracle *oracle, enum sim_rul
                          get_node(oracle, owner)->number, get_node(oracle, other)->number);
 }
 
-static bool has_inherited(const struct sim_table_oracle *oracle, uint32_t heir,
-                          const struct sim_copy *copy)
+static int count_heirs(const struct sim_table_oracle *oracle, uint32_t key, uint64_t set)
 {
-    const uint64_t down_ns = get_node(oracle, heir)->down_ns;
-    if (down_ns != 0 && oracle->world->now_ns < down_ns + CONFIRMATION_NS)
-        return true;
-    bool has_all = find_table(oracle, heir) != NULL;
-    for (uint32_t key = 0; has_all && key < oracle->key_count; key++)
-        has_all = reflects_set(oracle, key, oracle->copies[heir].keys[key].held,
-                               copy->keys[key].mirrored);
-    return has_all;
+    int count = 0;
+    for (uint32_t i = 0; i < oracle->copy_count; i++) {
+        const uint64_t down_ns = get_node(oracle, i)->down_ns;
+        count += (down_ns != 0 && oracle->world->now_ns < down_ns + CONFIRMATION_NS) ||
+                 (find_table(oracle, i) != NULL &&
+                  reflects_set(oracle, key, oracle->copies[i].keys[key].held, set));
+    }
+    return count;
 }
 
-/* A running node has freed its copy. Two others must have it, or one if it lists only one. */
+/*
+ * A running node has freed its copy. Two others must have each set, or one if it lists only one.
+ * While it asks them, it keeps copying sets that it does not acknowledge.
+ */
 static void unsubscribe(struct sim_table_oracle *oracle, uint32_t candidate)
 {
     const struct sim_node *node = get_node(oracle, candidate);
     struct sim_copy *copy = &oracle->copies[candidate];
-    int missing = SL_MIN(__builtin_popcount(sim_lists_listed(node, oracle->group)), 2);
-    for (uint32_t i = 0; i < oracle->copy_count; i++)
-        missing -= has_inherited(oracle, i, copy);
-    if (missing > 0)
+    const int needed = SL_MIN(__builtin_popcount(sim_lists_listed(node, oracle->group)), 2);
+    uint64_t missing_count = 0;
+    for (uint32_t key = 0; key < oracle->key_count; key++) {
+        const uint64_t set = copy->keys[key].mirrored;
+        const bool is_owed = set == oracle->keys[key].acknowledged_set ||
+                             copy->keys[key].mirrored_ns + CONFIRMATION_NS < oracle->world->now_ns;
+        missing_count += is_owed && count_heirs(oracle, key, set) < needed;
+    }
+    if (missing_count > oracle->dropped_keys)
         record_violation(oracle, SIM_RULE_TABLE_INHERITED, candidate, candidate);
     sl_watch_close(&node->engine->watches, &copy->watch);
     copy->start_count = UINT32_MAX;

@@ -31,9 +31,10 @@ struct sim_key_writes {
 
 /* What one process knows of a key, as the serial numbers of sets, or 0. */
 struct sim_key_copy {
-    uint64_t mirrored; /* the value according to its subscription */
-    uint64_t held;     /* the latest value that it has ever had */
-    uint64_t unseen;   /* the latest set by another process, unless it has had that value */
+    uint64_t mirrored;    /* the value according to its subscription */
+    uint64_t mirrored_ns; /* when that arrived */
+    uint64_t held;        /* the latest value that it has ever had */
+    uint64_t unseen;      /* the latest set by another process, unless it has had that value */
 };
 
 struct sim_copy {
