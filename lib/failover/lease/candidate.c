@@ -14,8 +14,9 @@ static bool may_serve_without_majority(const struct sl_lease *lease, const struc
     if (group->config->quorum != SL_QUORUM_OPTIONAL || lease->now_ns < group->listen_ns ||
         !sl_address_probe_is_free(lease, group))
         return false;
-    if (votes->replies == 0)
-        return sl_lease_is_isolated(lease);
+    /* A candidate that is no voter may hear only voters that have restarted, and know nothing. */
+    if (votes->replies == votes->starting)
+        return sl_lease_is_isolated(lease) || votes->starting >= sl_lease_majority(lease);
     return votes->contender_votes == 0 && votes->free > 0 &&
            (lease->quorum_lost_ns == 0 ||
             sl_lease_lacks_quorum_for_duration(lease, SL_LEASE_SENDS * lease->step_ns));
@@ -281,6 +282,10 @@ static void update_deadlines(const struct sl_lease *lease, const struct sl_group
         due->ask_ns = SL_MIN(due->ask_ns,
                              SL_MIN(lease->renew_ns, sl_candidate_repeat_renewal_ns(lease, group)));
         due->update_ns = SL_MIN(due->update_ns, group->until_ns);
+        /* Get the votes of restarted voters before a candidate that does not list this node. */
+        if (votes->starting > 0 && votes->free_ns > sl_lease_last_vote_request_ns(lease) &&
+            group->report.reason == SL_GROUP_REASON_UNOPPOSED)
+            due->ask_ns = SL_MIN(due->ask_ns, SL_MAX(votes->free_ns, soonest_ns));
     } else if (group->state == SL_GROUP_ACQUIRING) {
         due->ask_ns = SL_MIN(due->ask_ns, soonest_ns);
         due->update_ns = SL_MIN(due->update_ns, group->due_ns);
@@ -316,6 +321,7 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
         sl_group_close_fence(e, group, SL_GROUP_REASON_EXPIRED);
         sl_group_start_acquire(lease, group);
     }
+    group->is_resuming &= group->state == SL_GROUP_ACQUIRING;
     struct sl_contention contention = sl_contenders_evaluate(e, group);
     contention.copy_wait = sl_copies_update(e, group, contention.owner_id);
     contention.copy_wait = sl_handover_extend_wait(e, group, &contention);

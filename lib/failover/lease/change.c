@@ -18,19 +18,20 @@ struct edit {
     const struct sl_group_config *next;
     struct sl_group_identity ids;
     enum fate fate;
+    bool ends_term; /* at the host's request */
 };
 
 static struct edit find_edit(const struct sl_engine *e, const struct sl_group_change *change,
                              uint32_t index)
 {
     struct edit edit = {&e->lease->groups[index], sl_change_config(change, index),
-                        .fate = FATE_KEPT};
+                        .fate = FATE_KEPT, .ends_term = change->extras[index].ends_term};
     const struct sl_group *group = edit.group;
     edit.ids = sl_identity_from_config(&e->cluster, edit.next, &change->extras[index]);
     if (!sl_identities_overlap(&group->ids, &edit.ids))
         edit.fate = FATE_REPLACED;
     else if (memcmp(group->ids.all, edit.ids.all, sizeof(edit.ids.all)) != 0 ||
-             group->config->quorum != edit.next->quorum || change->extras[index].ends_term)
+             group->config->quorum != edit.next->quorum || edit.ends_term)
         edit.fate = FATE_RENEWED;
     return edit;
 }
@@ -50,6 +51,18 @@ static void end_term(struct sl_engine *e, struct sl_group *group, bool stays)
     sl_group_start_acquire(e->lease, group);
 }
 
+/* Return true if the votes cover the same addresses and table as before. */
+static bool is_only_renamed(const struct edit *edit)
+{
+    const struct sl_group *group = edit->group;
+    bool is_same = edit->fate == FATE_RENEWED && !edit->ends_term &&
+                   group->config->quorum == edit->next->quorum &&
+                   strcmp(group->config->table, edit->next->table) == 0;
+    for (uint32_t i = 0; i < edit->ids.count; i++)
+        is_same &= sl_identity_covers(&group->ids, &edit->ids.all[i]);
+    return is_same;
+}
+
 static void end_duties(struct sl_engine *e, const struct edit *edit)
 {
     struct sl_group *group = edit->group;
@@ -57,8 +70,10 @@ static void end_duties(struct sl_engine *e, const struct edit *edit)
         return;
     const bool stays = edit->fate != FATE_REPLACED &&
                        sl_change_next_part(e, group, edit->next) >= SL_PART_CANDIDATE;
-    if (edit->fate != FATE_KEPT || !stays)
+    if (edit->fate != FATE_KEPT || !stays) {
+        group->is_resuming = stays && group->state == SL_GROUP_OWNER && is_only_renamed(edit);
         end_term(e, group, stays);
+    }
     if (stays && (group->copies == nullptr || sl_change_keeps_table(e, group, edit->next)))
         return;
     sl_handover_cancel(e, group);
@@ -157,7 +172,8 @@ static void forget_replies(struct sl_lease *lease, struct sl_group *group)
 {
     const uint32_t index = sl_lease_group_index(lease, group);
     group->listed_ns = lease->now_ns;
-    group->listen_ns = SL_MAX(lease->vote_table.ready_ns, lease->now_ns + lease->duration_ns);
+    if (!group->is_resuming)
+        group->listen_ns = SL_MAX(lease->vote_table.ready_ns, lease->now_ns + lease->duration_ns);
     group->could_take_over = group->is_successor = false;
     for (uint32_t i = 0; i < lease->contender_count; i++)
         lease->contenders[i].standings[index] = (struct sl_standing){};
@@ -182,6 +198,8 @@ static void install_group(struct sl_engine *e, const struct edit *edit,
         reset_group(e, edit);
     else if (edit->fate == FATE_RENEWED)
         reset_host_settings(group);
+    if (group->is_resuming)
+        sl_address_probe_assume_free(e->lease, group);
     const enum sl_part part = sl_change_next_part(e, group, edit->next);
     const bool joins = group->part < SL_PART_CANDIDATE && part >= SL_PART_CANDIDATE;
     if (edit->fate != FATE_KEPT || joins)
@@ -220,7 +238,7 @@ void sl_groups_start(struct sl_engine *e, const struct sl_failover_config *confi
         const struct sl_group_config *next = &config->groups[i];
         const struct edit edit = {
             &lease->groups[i], sl_group_is_vacant(next) ? &lease->configs[i] : next,
-            sl_identity_from_config(&e->cluster, next, nullptr), FATE_REPLACED};
+            sl_identity_from_config(&e->cluster, next, nullptr), FATE_REPLACED, false};
         install_group(e, &edit, &memory[i]);
     }
     lease->current.group_count = config->group_count;

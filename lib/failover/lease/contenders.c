@@ -187,6 +187,8 @@ void sl_contenders_handle_vote_request(struct sl_engine *e, uint64_t id, const s
     contender->silent_ns = 0;
     contender->lacks_groups = true;
     record_voter_list_match(lease, contender, ask->voters_hash == lease->voters_hash);
+    /* Decide again whether this node could take over, before it answers an invitation. */
+    sl_timer_set(&e->timers, &lease->timer, e->now_ns);
 }
 
 /* ---- Evaluation ---- */
@@ -242,13 +244,13 @@ static bool has_last_lease_ended(const struct sl_lease *lease, const struct sl_g
  * Return true if this node needs another candidate's consent to acquire the group, because votes
  * alone cannot exclude that candidate. With the same voter list, that is so only if the quorum is
  * optional and the candidate has replied recently. With a different or unknown list, it is so while
- * the candidate replies or may still have a lease.
+ * the candidate replies or may still have a lease. A node that resumes has never consented itself.
  */
 static bool may_compete_for_group(const struct sl_lease *lease, const struct sl_group *group,
                                   uint32_t i)
 {
     const struct sl_contender *contender = group->contenders[i];
-    if (contender == NULL)
+    if (contender == NULL || group->is_resuming)
         return false;
     if (has_same_list(lease, contender))
         return group->config->quorum == SL_QUORUM_OPTIONAL &&
@@ -351,7 +353,7 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
         out.may_begin &= has_declined_group(lease, group, i);
         out.is_silent |= sl_contender_is_silent_for(lease, contender, lease->duration_ns / 4);
         out.awaits_consent |= out.is_silent || contender->ask_sent_ns == 0 ||
-                              contender->lacks_groups ||
+                              contender->lacks_groups || sl_contender_has_left(e, contender) ||
                               (role == SL_ROLE_STARTING && withholds_consent(lease, group, i));
         is_wanted |= role == SL_ROLE_WANTS;
         out.round_trip_ns = SL_MAX(out.round_trip_ns, contender->round_trip_ns);

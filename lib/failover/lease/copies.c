@@ -23,6 +23,8 @@
 #define RIVALRY_NS          (3 * SL_SECOND_NS)
 /* A shared limit counts reports in both directions, and half of it is headroom. */
 #define SHARED_LIMIT_FACTOR 4
+/* The number of sets in a report from a candidate that has not validated this node's address. */
+#define WITHHELD            UINT64_MAX
 
 /* ---- Setup ---- */
 
@@ -151,6 +153,11 @@ bool sl_copies_has_keys(const struct sl_group *group)
     return group->copies != NULL && group->copies->table->contents->key_count > 0;
 }
 
+static bool has_whole_copy(const struct sl_group *group)
+{
+    return sl_copies_has_keys(group) && !sl_history_is_partial(&group->copies->table->history);
+}
+
 static const struct sl_copies *load_copies(const struct sl_engine *e, uint32_t group)
 {
     const bool exists = e->lease != NULL && group < SL_GROUPS_MAX;
@@ -195,8 +202,7 @@ static struct sl_copy_report describe_copy(const struct sl_engine *e, const stru
     const struct sl_table *table = group->copies->table;
     const uint32_t requester = sl_group_candidate_index(group, requester_id);
     if (requester == SL_LEASE_NO_CANDIDATE) {
-        const bool is_preferable = sl_copies_has_keys(group) &&
-                                   !sl_history_is_partial(&table->history) && group->is_electable &&
+        const bool is_preferable = has_whole_copy(group) && group->is_electable &&
                                    sl_group_find_blocker(e, group) == SL_LEASE_ELIGIBLE;
         return (struct sl_copy_report){.relation = is_preferable ? SL_RELATION_UNLISTED_WHOLE
                                                                  : SL_RELATION_UNLISTED};
@@ -228,7 +234,7 @@ void sl_copies_write_reports(const struct sl_engine *e, const struct sl_requeste
 static struct sl_copy_report find_report(const struct sl_grant *grant, uint32_t group)
 {
     if (grant->flags & SL_GRANT_COPIES_WITHHELD)
-        return (struct sl_copy_report){0, SL_RELATION_SHARED, {SL_POSITION_PENDING, 0}, 0};
+        return (struct sl_copy_report){0, SL_RELATION_SHARED, {SL_POSITION_PENDING, 0}, WITHHELD};
     for (uint32_t i = 0; i < grant->copy_count; i++) {
         if (grant->copies[i].index == group)
             return grant->copies[i];
@@ -269,10 +275,15 @@ static bool has_usable_report(const struct sl_engine *e, const struct sl_group *
 
 /*
  * Return true if the attempt must wait for a candidate's report. It waits neither for a silent one
- * nor for the previous owner, which would delay every failover.
+ * nor for the previous owner, which would delay every failover. With a whole copy, it waits only
+ * briefly for one that withholds its report, which can last until a probe has timed out.
  */
 static bool awaits_report(const struct sl_lease *lease, const struct sl_group *group, uint32_t i)
 {
+    if (group->copies->reports[i].sets == WITHHELD && has_whole_copy(group) &&
+        group->state == SL_GROUP_ACQUIRING &&
+        lease->now_ns - group->wanted_ns >= lease->duration_ns / 8)
+        return false;
     const struct sl_contender *contender = group->contenders[i];
     if (i == group->self || (sl_contender_has_replied_to_attempt(contender, group) &&
                              !is_pending(&group->copies->reports[i])))
@@ -291,8 +302,10 @@ static enum sl_copy_wait find_wait(struct sl_engine *e, const struct sl_group *g
 {
     const struct sl_copies *copies = group->copies;
     enum sl_copy_wait wait = SL_COPY_WAIT_NONE;
-    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
-        if (sl_contender_has_departed(e, group->contenders[i]))
+    for (uint32_t i = 0; i < group->config->candidate_count && !group->is_resuming; i++) {
+        if (sl_contender_has_departed(e, group->contenders[i]) ||
+            (sl_contender_has_left(e, group->contenders[i]) &&
+             copies->reports[i].relation != SL_RELATION_SHARED))
             continue;
         if (has_usable_report(e, group, i) &&
             sl_table_can_catch_up(e, copies->table, i, copies->reports[i].position))
@@ -314,8 +327,7 @@ static bool must_defer(const struct sl_lease *lease, const struct sl_group *grou
     for (uint32_t i = 0; i < group->config->candidate_count; i++)
         has_better |= group->copies->reports[i].relation == SL_RELATION_UNLISTED_WHOLE &&
                       sl_contender_has_replied(lease, group->contenders[i]);
-    return has_better &&
-           (!sl_copies_has_keys(group) || sl_history_is_partial(&group->copies->table->history));
+    return has_better && !has_whole_copy(group);
 }
 
 /* Return true if a report or the votes show that another node may have written the table. */
@@ -501,6 +513,8 @@ enum sl_precedence sl_copies_compare_rival(const struct sl_engine *e, const stru
     if (copies == NULL || rival == SL_LEASE_NO_CANDIDATE || sl_copies_lacks_table(group, rival))
         return SL_PRECEDENCE_EQUAL;
     const struct sl_copy_report *report = &copies->reports[rival];
+    if (report->relation > SL_RELATION_SHARED) /* it does not ask this node, so it cannot yield */
+        return SL_PRECEDENCE_RIVAL;
     if (is_pending(report)) {
         const bool is_overdue =
             copies->rivalry_ns != 0 && e->now_ns - copies->rivalry_ns >= RIVALRY_NS;

@@ -33,6 +33,13 @@ static bool has_replied_in_phase(const struct sl_lease *lease, const struct sl_c
            sl_lease_is_number_newer(contender->number, lease->drain.last_stale_number);
 }
 
+/* A standby that has asked since its last reply may drain, and rely on this owner to stay. */
+static bool may_have_begun_drain(const struct sl_group *group, const struct sl_contender *contender)
+{
+    return group->state == SL_GROUP_OWNER &&
+           contender->ask_rx_ns > contender->ask_sent_ns + contender->round_trip_ns;
+}
+
 static enum sl_coverage candidate_coverage(const struct sl_engine *e, const struct sl_group *group,
                                            uint32_t i)
 {
@@ -50,7 +57,9 @@ static enum sl_coverage candidate_coverage(const struct sl_engine *e, const stru
     case SL_ROLE_NONE:
         return SL_COVERAGE_NONE;
     case SL_ROLE_STANDBY:
-        return sl_handover_may_release_to(e, group, i) ? SL_COVERAGE_STANDBY : SL_COVERAGE_UNKNOWN;
+        return sl_handover_may_release_to(e, group, i) && !may_have_begun_drain(group, contender)
+                   ? SL_COVERAGE_STANDBY
+                   : SL_COVERAGE_UNKNOWN;
     case SL_ROLE_STARTING:
     case SL_ROLE_WANTS:
         return SL_COVERAGE_UNKNOWN;

@@ -356,6 +356,13 @@ static void handle_handover_step(struct sl_engine *e, struct sl_group *group, ui
         sl_handover_accept_invitation(e->lease, group);
         return;
     }
+    /* During a change, the loser may not be listed yet. An announcement alone harms nobody. */
+    if (from == SL_LEASE_NO_CANDIDATE && step == SL_HANDOVER_YIELDED &&
+        group->config->quorum == SL_QUORUM_OPTIONAL && group->state == SL_GROUP_OWNER &&
+        e->lease->now_ns >= group->stranger_ns) {
+        group->stranger_ns = e->lease->now_ns + e->lease->duration_ns / 2;
+        sl_group_announce(e, group);
+    }
     if (from == SL_LEASE_NO_CANDIDATE) {
         sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
         return;

@@ -280,6 +280,7 @@ struct sl_group {
 
     bool could_take_over; /* if it were eligible, and the owner released the group now */
     bool is_successor;    /* see struct sl_standing */
+    bool is_resuming;     /* it requests a group that it has served until a rename */
     bool is_electable;    /* see sl_ownership_is_electable(); read by any thread */
     bool is_served;       /* see sl_ownership_is_served(); read by any thread */
     uint64_t outsider_id; /* see sl_ownership_outsider(); read by any thread */
@@ -287,7 +288,8 @@ struct sl_group {
     enum sl_fitness fitness;
     uint64_t hold_down_ns; /* when the hold-down ends */
     uint64_t fresh_ns;     /* only a reply to an ASK sent from this time on starts a handover */
-    bool needs_successor;  /* this node could own the group when the pending drain began */
+    uint64_t stranger_ns; /* YIELDED from a member that it does not list counts from this time on */
+    bool needs_successor; /* this node could own the group when the pending drain began */
     enum sl_fitness successor_fitness; /* the worst that the pending drain accepts */
     struct sl_group_handover handover;
     struct sl_move move;
@@ -454,12 +456,13 @@ struct sl_contention {
 
 /* Tally of the voters for one group. */
 struct sl_votes {
-    uint32_t own;     /* valid votes for this node */
-    uint64_t own_ns;  /* when this node stops holding a majority of the votes */
-    uint32_t willing; /* bitmap of the voters that were recently willing to vote for this node */
-    bool is_refused;  /* a voter rejects this node's voter list or candidacy */
-    uint32_t replies; /* responsive voters; only they count in the fields below */
-    uint32_t free;    /* voters whose vote is free or granted to this node */
+    uint32_t own;      /* valid votes for this node */
+    uint64_t own_ns;   /* when this node stops holding a majority of the votes */
+    uint32_t willing;  /* bitmap of the voters that were recently willing to vote for this node */
+    bool is_refused;   /* a voter rejects this node's voter list or candidacy */
+    uint32_t replies;  /* responsive voters; only they count in the fields below */
+    uint32_t free;     /* voters whose vote is free or granted to this node */
+    uint32_t starting; /* voters that withhold their vote because they have just started */
     /* When a majority of the votes will be free, or SL_LEASE_NEVER if too few voters respond. */
     uint64_t free_ns;
     uint64_t contender_id; /* the other member with the most votes, or 0 */
@@ -610,6 +613,14 @@ static inline bool sl_contender_is_stopping(const struct sl_engine *e,
                sl_word_generation(sl_view_word(e->view, contender->id));
 }
 
+/* Gossip alone tells this about a candidate that does not list this node, and so sends it no ASK.
+ */
+static inline bool sl_contender_has_left(const struct sl_engine *e,
+                                         const struct sl_contender *contender)
+{
+    return contender != NULL && sl_word_status(sl_view_word(e->view, contender->id)) == SL_LEFT;
+}
+
 /*
  * Return true if it has finished a stop, so that none of its replies holds any longer. The first
  * ASK of its next run ends that. It may be NULL.
@@ -617,8 +628,7 @@ static inline bool sl_contender_is_stopping(const struct sl_engine *e,
 static inline bool sl_contender_has_departed(const struct sl_engine *e,
                                              const struct sl_contender *contender)
 {
-    return contender != NULL && sl_contender_is_stopping(e, contender) &&
-           sl_word_status(sl_view_word(e->view, contender->id)) == SL_LEFT;
+    return sl_contender_has_left(e, contender) && sl_contender_is_stopping(e, contender);
 }
 
 /* Return true if it has replied to an ASK that was sent since this node last began an attempt. */

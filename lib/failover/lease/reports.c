@@ -4,6 +4,7 @@
 
 #include "lib/base/words.h"
 #include "lib/failover/lease/lease_private.h"
+#include "lib/failover/tables/table_state.h"
 
 static void store_relaxed(uint64_t *field, uint64_t value)
 {
@@ -47,6 +48,8 @@ void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *group, uint64_
     __atomic_store_n(&r->owner, owner, __ATOMIC_RELEASE);
     store_relaxed(&r->since_ns, e->lease->now_ns);
     store_relaxed(&r->changes, r->changes + 1);
+    if (group->copies != NULL) /* a copy without peers has no other reason to run */
+        sl_table_schedule(e, group->copies->table, e->now_ns);
     if (owner_id != 0)
         group->last_owner_id = owner_id;
     if (owner_id != 0 && owner_id != e->self_id)

@@ -686,6 +686,14 @@ void sl_voters_handle_vote_request(struct sl_engine *e, uint64_t id, const struc
     sl_contender_record_intent(e, &voter->as_contender, ask->intent);
 }
 
+/* A voter that refuses a candidate gives the lease duration instead of the rest of its wait. */
+static bool is_starting(const struct sl_lease *lease, const struct sl_voter *voter,
+                        const struct sl_holder *nobody)
+{
+    return voter->grant.flags & SL_GRANT_AWAY && !voter->refuses_list &&
+           nobody->left_ms * SL_MILLISECOND_NS != lease->duration_ns;
+}
+
 struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
 {
     const struct sl_lease *lease = e->lease;
@@ -712,6 +720,7 @@ struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
         sl_insert_sorted(ends_ns, votes.replies, end_ns);
         ids[votes.replies++] = id;
         votes.free += h == NULL;
+        votes.starting += h != NULL && h->id == 0 && is_starting(lease, voter, h);
         if (id != 0 && sl_group_candidate_index(&lease->groups[group], id) == SL_LEASE_NO_CANDIDATE)
             votes.outsider_id = id;
         uint32_t equal = 0;
