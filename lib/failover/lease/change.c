@@ -129,7 +129,8 @@ static void renumber_candidates(struct sl_group *group, const struct renumbering
 static void publish_config(struct sl_lease *lease, uint32_t index,
                            const struct sl_group_config *next)
 {
-    if (memcmp(&lease->configs[index], next, sizeof(*next)) == 0)
+    /* Padding that differs only causes a needless copy. */
+    if (memcmp((const uint8_t *)&lease->configs[index], (const uint8_t *)next, sizeof(*next)) == 0)
         return;
     __atomic_store_n(&lease->config_sequence, lease->config_sequence + 1, __ATOMIC_RELAXED);
     sl_words_store(&lease->configs[index], next, sizeof(*next));

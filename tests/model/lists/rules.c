@@ -113,7 +113,7 @@ static void apply_file(struct state *s, unsigned n, enum file file)
     if (uses_memory() && node->health == RUNNING && has_section(n, node->file))
         node->remembered =
             (node->remembered | scenario.lists[node->file]) & ~scenario.lists[file] & EVERYONE;
-    node->file = file;
+    node->file = file % FILES;
     node->health = RUNNING;
     node->confirmed &= is(EARLY_CONFIRMATIONS) ? EVERYONE : 0;
     s->was_hasty |= file == CLEANUP;
@@ -180,7 +180,7 @@ static bool may_copy(const struct state *s, unsigned n, unsigned source)
 
 static void add_entries(struct state *s, unsigned n, unsigned entries)
 {
-    if ((entries & ~s->nodes[n].copy) != 0 && !is(OUTDATED_CONFIRMATIONS))
+    if ((entries & ~(unsigned)s->nodes[n].copy) != 0 && !is(OUTDATED_CONFIRMATIONS))
         s->nodes[n].confirmed = 0;
     s->nodes[n].copy |= entries & (BULK | WRITE);
 }
