@@ -26,6 +26,15 @@ static bool matches(enum match match, const struct sl_options *fresh, uint32_t g
     }
 }
 
+bool sl_group_is_continued(const struct sl_options *fresh, const struct sl_options *running,
+                           uint32_t index)
+{
+    bool is_continued = false;
+    for (enum match match = 0; match < WAS_VACANT; match++)
+        is_continued |= matches(match, fresh, index, running, index);
+    return is_continued;
+}
+
 static void swap_groups(struct sl_options *o, uint32_t a, uint32_t b)
 {
     const struct sl_group_config lease = o->leases[a];

@@ -14,6 +14,10 @@ bool sl_groups_are_equal(const struct sl_options *a, const struct sl_options *b)
  */
 void sl_groups_arrange(struct sl_options *fresh, const struct sl_options *running);
 
+/* After sl_groups_arrange(), return false if `fresh` deletes the running group at this index. */
+bool sl_group_is_continued(const struct sl_options *fresh, const struct sl_options *running,
+                           uint32_t index);
+
 /* Retiring candidates count too. */
 bool sl_vip_group_has_candidate(const struct sl_group_config *group, const char *name);
 

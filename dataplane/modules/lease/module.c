@@ -217,6 +217,18 @@ static void reload_options(struct sl_reload *reload)
         reload_voters(reload, finish_with_groups);
 }
 
+/* The startup rejects such a file too. Once applied, it would leave its group without an owner. */
+static bool check_state_files(struct sl_reload *reload)
+{
+    for (uint32_t i = 0; i < reload->fresh->failover.group_count; i++) {
+        struct sl_vip_spec spec;
+        sl_vip_spec_init(&spec, reload->fresh, i);
+        if (sl_vip_spec_check_state_file(&spec, reload->files.error) != 0)
+            return false;
+    }
+    return true;
+}
+
 static void send_groups_to_vip_proc(const struct sl_reload *reload)
 {
     if (!sl_vip_proc_post_groups(reload->fresh))
@@ -237,6 +249,7 @@ const struct sl_daemon_module sl_lease_daemon_module = {
     .task_count = SL_COUNT_OF(tasks),
     .describe = add_node_info,
     .can_reload = can_reload,
+    .load = check_state_files,
     .commit = send_groups_to_vip_proc,
     .reload = reload_options,
     .close = close_module,

@@ -161,11 +161,15 @@ static void adopt_groups(struct sl_owner_mgr *mgr)
         sl_platform_update_filters(mgr->platform);
 }
 
-/* The [check] sections have been applied, so a group must not keep the name of a deleted one. */
+/*
+ * The [check] sections have been applied, so a group must follow a check that was renamed. A group
+ * that the file deletes keeps its list, because its index is vacant there or has another group.
+ */
 static void adopt_check_lists(struct sl_options *o, const struct sl_options *next)
 {
     for (uint32_t i = 0; i < o->failover.group_count; i++) {
-        if (sl_check_find_undefined(&next->checks, &o->groups[i].checks) != nullptr)
+        if (sl_group_is_continued(next, o, i) &&
+            sl_check_find_undefined(&next->checks, &o->groups[i].checks) != nullptr)
             o->groups[i].checks = next->groups[i].checks;
     }
 }

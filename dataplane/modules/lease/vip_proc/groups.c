@@ -4,6 +4,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -208,6 +211,37 @@ void sl_vip_proc_set_serving(const struct sl_vip_proc_child *proc, struct sl_vip
     sl_vip_proc_record_error(proc, g, SL_VIP_PROC_FILE_REFUSED, write_state_file(g));
 }
 
+static int describe_state_file_error(const struct sl_vip_spec *spec, int error,
+                                     char errbuf[SL_OPTIONS_ERRBUF_SIZE])
+{
+    snprintf(errbuf, SL_OPTIONS_ERRBUF_SIZE,
+             "[group %s] state_file: cannot write %s: %s; choose a file in /run", spec->name,
+             spec->host.file,
+             error == -ELOOP ? "another user controls a symbolic link in the path"
+                             : strerror(-error));
+    return error;
+}
+
+/* Predict the result of write_state_file(), without creating the file or waking its watchers. */
+static int probe_state_file(const char *path)
+{
+    char copy[PATH_MAX];
+    const int fd = sl_privilege_open_trusted_path(path, O_RDONLY, SL_ANY_USER);
+    if (fd >= 0)
+        close(fd);
+    else if (fd != -ENOENT)
+        return fd;
+    snprintf(copy, sizeof(copy), "%s", path);
+    return faccessat(AT_FDCWD, fd >= 0 ? path : dirname(copy), W_OK, AT_EACCESS) == 0 ? 0 : -errno;
+}
+
+int sl_vip_spec_check_state_file(const struct sl_vip_spec *spec,
+                                 char errbuf[SL_OPTIONS_ERRBUF_SIZE])
+{
+    const int error = spec->host.file[0] != '\0' ? probe_state_file(spec->host.file) : 0;
+    return error != 0 ? describe_state_file_error(spec, error, errbuf) : 0;
+}
+
 int sl_vip_proc_groups_start(struct sl_vip_proc_child *proc)
 {
     for (uint32_t i = 0; i < SL_GROUPS_MAX; i++) {
@@ -216,10 +250,9 @@ int sl_vip_proc_groups_start(struct sl_vip_proc_child *proc)
             sl_vip_proc_set_serving(proc, g, false);
         if (g->problem != SL_VIP_PROC_FILE_REFUSED)
             continue;
-        SL_LOG(SL_LOG_ERROR, "[group %s] state_file: cannot write %s: %s; choose a file in /run",
-               g->spec.name, g->options->file,
-               g->error == ELOOP ? "another user controls a symbolic link in the path"
-                                 : strerror(g->error));
+        char errbuf[SL_OPTIONS_ERRBUF_SIZE];
+        (void)describe_state_file_error(&g->spec, -g->error, errbuf);
+        SL_LOG(SL_LOG_ERROR, "%s", errbuf);
         return -g->error;
     }
     return 0;

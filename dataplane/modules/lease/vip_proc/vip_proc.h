@@ -116,6 +116,10 @@ void sl_vip_spec_init(struct sl_vip_spec *spec, const struct sl_options *options
 int sl_vip_spec_check_addresses(const struct sl_vip_spec *spec, int netlink,
                                 char errbuf[SL_OPTIONS_ERRBUF_SIZE]);
 
+/* Return 0, or -errno with a message if the state file cannot be written. Changes nothing. */
+int sl_vip_spec_check_state_file(const struct sl_vip_spec *spec,
+                                 char errbuf[SL_OPTIONS_ERRBUF_SIZE]);
+
 /* Ask for these groups, from the engine thread. Those that change must have no lease. */
 void sl_vip_proc_request_groups(const struct sl_vip_proc *vip_proc,
                                 const uint64_t fingerprints[SL_GROUPS_MAX]);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Changes of the groups of real nodes, through `starling reload`. */
+#include <filesystem>
 #include <sstream>
 
 #include "tests/lab/modules/lease/vip_fixture.h"
@@ -114,6 +115,43 @@ TEST_F(GroupReload, FirstKernelVipNeedsRestart)
     EXPECT_TRUE(reload(1, section("web", SECOND, "interface = eth0\n"))
                     .contains("needs a restart: group.*"));
     EXPECT_TRUE(cluster[0]->await_output({"group"}, "job"));
+}
+
+TEST_F(GroupReload, StateFileThatCannotBeWrittenIsRefused)
+{
+    const std::string job = "[group job]\ncandidates = n1\nstate_file = " + run_dir();
+    group = VOTERS;
+    add_node("udp", job + "/n1.owner\n");
+    ASSERT_TRUE(cluster[0]->await_output({"group"}, "job"));
+    for (const char *path : {"/missing/owner\n", "/\n"})
+        EXPECT_TRUE(reload(1, job + path, 1).contains("state_file: cannot write")) << path;
+    EXPECT_TRUE(reload(1, job + "/n1.next\n").contains("group.*"));
+    EXPECT_TRUE(await("the new file is written",
+                      [&] { return std::filesystem::exists(run_dir() + "/n1.next"); }));
+    cluster.clear();
+    std::filesystem::remove(run_dir() + "/n1.next");
+}
+
+TEST_F(GroupReload, GroupWhoseDeletionIsRefusedKeepsItsOwnChecks)
+{
+    const auto check = [&](const std::string &name) {
+        return "[check " + name + "]\nscope = group\ninterval = 50ms\ncommand = test ! -e " +
+               run_dir() + "/" + name + "\n";
+    };
+    const std::string job = "[group job]\ncandidates = n1\ntable = t\nchecks = own, shared\n";
+    const std::string other = check("shared") + "[group other]\ncandidates = n2\nchecks = shared\n";
+    group = VOTERS;
+    for (int i = 0; i < 3; i++)
+        add_node("udp", check("own") + job + other);
+    Node &n1 = *cluster[0];
+    ASSERT_TRUE(await("the owner accepts a write", [&] {
+        return n1.run_cli({"kv", "set", "--table", "t", "key", "kept"})->wait_exit() == 0;
+    }));
+
+    EXPECT_TRUE(reload(1, other, 1).contains("would discard table 't'"));
+    std::ofstream(run_dir() + "/shared") << "down";
+    EXPECT_TRUE(n1.await_output({"group"}, "check-failed"));
+    std::filesystem::remove(run_dir() + "/shared");
 }
 
 TEST_F(GroupReload, OwnerRetiresWithItsTableAndOperatorSeesItThrough)
