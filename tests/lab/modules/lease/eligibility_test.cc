@@ -168,17 +168,14 @@ TEST_F(VipFailover, CandidateIsNotReadyIfItCouldNotWinVote)
         << "a lost quorum must not take every candidate out of a load balancer";
 }
 
-TEST_F(VipFailover, ReloadThatShrinksTrioToPairNamesRequireQuorum)
+TEST_F(VipFailover, OneReloadShrinksTrioToPair)
 {
-    add_node("udp", "interface = eth0\n");
-    ASSERT_TRUE(cluster[0]->await_output({"group"}, "CANDIDATES"));
+    ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
     net().bash("sed -i -e 's/^voters = .*/voters = n1, n2\\nvoters_version = 2/' -e "
                "'s/^candidates.*/&\\nrequire_quorum = no/' " +
                cluster[0]->config);
-    const auto reload = cluster[0]->run_cli({"reload"});
-    EXPECT_NE(reload->wait_exit(), 0);
-    EXPECT_NE(reload->err().find("first set require_quorum = no"), std::string::npos)
-        << reload->err();
+    EXPECT_TRUE(cluster[0]->await_output({"reload"}, "failover.voters"));
+    EXPECT_TRUE(cluster[0]->await_output({"--json", "group"}, "\"require_quorum\": false"));
 }
 
 TEST_F(VipFailover, CandidateIsNotReadyUntilFirstCheckResult)
