@@ -127,7 +127,8 @@ static int run_set_groups(struct sl_engine *engine, uint64_t now_ns, const void 
 static int submit_call(struct set_groups_call *call, uint64_t now_ns)
 {
     enum call_state state = call->state = CALL_QUEUED;
-    const int result = sl_node_run_command(call->node, now_ns, run_set_groups, &call, sizeof(call));
+    const int result =
+        sl_node_run_command(call->node, now_ns, run_set_groups, &call, sizeof(void *));
     if (result != -ETIMEDOUT ||
         __atomic_compare_exchange_n(&call->state, &state, CALL_ABANDONED, false, __ATOMIC_ACQ_REL,
                                     __ATOMIC_ACQUIRE))
