@@ -96,6 +96,19 @@ TEST_F(Stop, OutlastsPauseAndRestartOfStandby)
     EXPECT_EQ(Status(e).keys, KEYS);
 }
 
+TEST_F(Stop, OutlastsPauseOfStandbyThatHasBegunBeforeIt)
+{
+    BeginRefill();
+    Run(2000);
+    Isolate(e);
+    Run(1000);
+    Leave(d);
+    EXPECT_EQ(Run(4000), 0u);
+    Heal();
+    EXPECT_LT(AwaitExit(d), 30u);
+    EXPECT_EQ(Status(e).keys, KEYS);
+}
+
 TEST_F(Stop, GivesUpAfterTenSecondsWithoutProgress)
 {
     BeginRefill();

@@ -108,12 +108,25 @@ static bool has_possible_successor(const struct sl_engine *e, const struct sl_gr
     return false;
 }
 
+/* A candidate that pauses is suspected, or even declared dead, and the only copy is at stake. */
+static bool may_resume(const struct sl_engine *e, const struct sl_table *table,
+                       const struct sl_contender *peer)
+{
+    const uint64_t word = sl_view_word(e->view, peer->id);
+    const bool was_refilling =
+        table->refilled_ns != 0 && table->refilled_ns + SL_STOP_IDLE_NS > e->lease->stop.started_ns;
+    if (word == 0 || sl_contender_is_stopping(e, peer) || sl_engine_id_is_revoked(e, peer->id))
+        return false;
+    return sl_word_is_live(word) || (was_refilling && sl_word_status(word) == SL_DEAD);
+}
+
 /* One that has been receiving during this stop counts even if it is gone, because it may return. */
 static bool has_possible_taker(const struct sl_engine *e, const struct sl_group *group)
 {
     const struct sl_table *table = group->copies->table;
     for (uint32_t i = 0; i < group->config->candidate_count; i++) {
-        if (i != group->self && may_stay(e, group->contenders[i]) &&
+        const struct sl_contender *peer = group->contenders[i];
+        if (i != group->self && (may_stay(e, peer) || may_resume(e, table, peer)) &&
             !sl_copies_lacks_table(group, i) && sl_table_fits_peer(table, i))
             return true;
     }
