@@ -14,6 +14,7 @@
 #include "dataplane/config/eal_args.h"
 #include "dataplane/config/host_address.h"
 #include "dataplane/config/option_table.h"
+#include "dataplane/config/option_value.h"
 #include "lib/base/hash.h"
 #include "lib/base/macros.h"
 #include "lib/host/profile.h"
@@ -402,6 +403,9 @@ static int check_protocol(const struct sl_option_check *c)
             (message[length] == ' ' || strncmp(message + length, "_ns ", 4) == 0))
             return sl_option_report_invalid(c, option->section, option->key, "%s", message);
     }
+    if (strstr(message, "a table") != NULL)
+        return sl_option_format_error(c->errbuf, c->errbuf_size, "%s: %s", c->options->file,
+                                      message);
     return sl_option_report_invalid(c, "protocol", "max_members", "%s", message);
 }
 

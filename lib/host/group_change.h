@@ -33,11 +33,11 @@ struct sl_group_change {
     char errbuf[SL_ERRBUF_SIZE];
 };
 
-#define SL_FOR_EACH_BLOCK_REQUEST(request, change)                                                 \
-    for (auto of_group = (change)->memory + 0; of_group < (change)->memory + (change)->count;      \
-         of_group++)                                                                               \
-        for (auto request = of_group->requests + 0; request < of_group->requests + SL_BLOCK_KINDS; \
-             request++)
+#define SL_FOR_EACH_BLOCK_REQUEST(request, change)                                            \
+    for (auto of_group = (change)->memory + 0; of_group < (change)->memory + (change)->count; \
+         of_group++)                                                                          \
+        for (struct sl_block_request * (request) = of_group->requests;                        \
+             (request) < of_group->requests + SL_BLOCK_KINDS; (request)++)
 
 /*
  * Apply the whole change or nothing. The engine acts on it in its next step, so the host can first

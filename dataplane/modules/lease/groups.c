@@ -4,6 +4,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <net/if.h>
 #include <stdarg.h>
 #include <string.h>
 
@@ -352,6 +353,14 @@ bool sl_groups_are_equal(const struct sl_options *a, const struct sl_options *b)
 bool sl_vip_group_has_candidate(const struct sl_group_config *g, const char *name)
 {
     return sl_group_config_find(g, name) < g->candidate_count;
+}
+
+const char *sl_vip_group_find_missing_interface(const struct sl_options_group *g)
+{
+    const char *link = g->interface;
+    for (uint32_t n = 0; n < g->vips.count && if_nametoindex(link) != 0; n++)
+        link = g->vips.all[n].interface;
+    return link[0] != '\0' && if_nametoindex(link) == 0 ? link : NULL;
 }
 
 const uint8_t *sl_vip_group_address(const struct sl_options_group *g, bool is_v6, uint32_t index)

@@ -21,6 +21,9 @@ bool sl_group_is_continued(const struct sl_options *fresh, const struct sl_optio
 /* Retiring candidates count too. */
 bool sl_vip_group_has_candidate(const struct sl_group_config *group, const char *name);
 
+/* Return an interface of the group's VIPs that the host lacks, or NULL. */
+const char *sl_vip_group_find_missing_interface(const struct sl_options_group *g);
+
 /* Return the group's address at `index` among those of one family, or NULL. */
 const uint8_t *sl_vip_group_address(const struct sl_options_group *g, bool is_v6, uint32_t index);
 

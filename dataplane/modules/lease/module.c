@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* starlingd module for failover groups. Runs on the control thread. */
 #include <errno.h>
-#include <net/if.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -23,13 +22,8 @@ static int check_interfaces(struct sl_daemon *d)
 {
     const struct sl_options *o = d->options;
     for (uint32_t i = 0; i < o->failover.group_count; i++) {
-        const struct sl_options_group *g = &o->groups[i];
-        if (!sl_vip_proc_is_candidate(o, i))
-            continue;
-        const char *link = g->interface;
-        for (uint32_t n = 0; n < g->vips.count && if_nametoindex(link) != 0; n++)
-            link = g->vips.all[n].interface;
-        if (link[0] != '\0' && if_nametoindex(link) == 0)
+        const char *link = sl_vip_group_find_missing_interface(&o->groups[i]);
+        if (link != NULL && sl_vip_proc_is_candidate(o, i))
             SL_LOG(
                 SL_LOG_WARNING,
                 "[group %s]: this node cannot own the group until the host has an interface '%s'; "

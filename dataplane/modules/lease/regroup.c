@@ -2,6 +2,7 @@
 #include "dataplane/modules/lease/regroup.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -233,6 +234,19 @@ static const char *find_need_for_restart(const struct sl_owner_mgr *mgr,
     return nullptr;
 }
 
+/* A mistyped interface would block the group on every candidate. */
+static int check_interfaces(const struct sl_vip_spec *spec, char errbuf[SL_OPTIONS_ERRBUF_SIZE])
+{
+    const char *missing = sl_vip_group_find_missing_interface(&spec->host);
+    if (missing == nullptr || plan.change.is_forced)
+        return 0;
+    snprintf(errbuf, SL_OPTIONS_ERRBUF_SIZE,
+             "[group %s]: the host has no interface '%s'; see `ip link`, or force the change if it "
+             "will appear later",
+             spec->name, missing);
+    return -ENODEV;
+}
+
 /* The VIP process checks this too, but by then the group would have ended its term. */
 static int check_new_addresses(char errbuf[SL_OPTIONS_ERRBUF_SIZE])
 {
@@ -241,7 +255,10 @@ static int check_new_addresses(char errbuf[SL_OPTIONS_ERRBUF_SIZE])
     for (uint32_t i = 0; i < plan.change.count && error == 0; i++) {
         struct sl_vip_spec spec;
         sl_vip_spec_init(&spec, plan.next, i);
-        if (plan.change.extras[i].ends_term)
+        if (!plan.change.extras[i].ends_term)
+            continue;
+        error = check_interfaces(&spec, errbuf);
+        if (error == 0)
             error = sl_vip_spec_check_addresses(&spec, netlink, errbuf);
     }
     close(netlink);

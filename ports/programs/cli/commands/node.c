@@ -302,8 +302,8 @@ const struct sl_cli_command sl_cli_reload = {
             "file is invalid, the daemon keeps its current configuration.\n"
             "\n"
             "Options:\n"
-            "  --force              Change the groups even if that drops a running candidate or\n"
-            "                       discards a table's keys.\n",
+            "  --force              Change the groups even if that drops a running candidate,\n"
+            "                       discards a table's keys, or names a missing interface.\n",
     .options = reload_options,
     .examples = "  starling reload\n",
     .refusal = explain_reload_refusal,

@@ -107,6 +107,16 @@ TEST_F(GroupReload, FenceCoversNewVipAndKeepsRemovedOneOfAnotherProgram)
     EXPECT_TRUE(serves(1));
 }
 
+TEST_F(GroupReload, MissingInterfaceIsRefusedUnlessForced)
+{
+    const std::string mistyped = GROUP.substr(VOTERS.size()) + "interface = eht0\n";
+    add_node("udp", "interface = eth0\n");
+    ASSERT_TRUE(cluster[0]->await_output({"group"}, "vip"));
+    EXPECT_TRUE(reload(1, mistyped, 1).contains("no interface 'eht0'"));
+    reload(1, mistyped, 0, {"reload", "--force"});
+    EXPECT_TRUE(cluster[0]->await_output({"group"}, "no-carrier"));
+}
+
 TEST_F(GroupReload, FirstKernelVipNeedsRestart)
 {
     group = VOTERS;
