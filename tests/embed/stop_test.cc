@@ -109,6 +109,24 @@ TEST_F(Stop, OutlastsPauseOfStandbyThatHasBegunBeforeIt)
     EXPECT_EQ(Status(e).keys, KEYS);
 }
 
+TEST_F(Stop, WaitsForStandbyThatWasRestartedBeforeItHadJoined)
+{
+    Form();
+    Fill(d, 0, 10);
+    Leave(e);
+    AwaitExit(e);
+    Run(2000);
+    e.Start({&a});
+    began_ns = network.now_ns;
+    ASSERT_EQ(sl_engine_leave_for_restart(e.node->engine, network.now_ns, nullptr, 0), 0);
+    AwaitExit(e);
+    Leave(d);
+    EXPECT_EQ(Run(2000), 0u);
+    e.Start({&a});
+    EXPECT_LT(AwaitExit(d), 30u);
+    EXPECT_EQ(Status(e).keys, 10u);
+}
+
 TEST_F(Stop, GivesUpAfterTenSecondsWithoutProgress)
 {
     BeginRefill();

@@ -259,6 +259,14 @@ static void advance_drain(struct sl_engine *e, bool must_force)
     }
 }
 
+/* The others wait for a node that restarts, but they must first have heard of this run. */
+static bool awaits_join(const struct sl_engine *e)
+{
+    const struct sl_stop *stop = &e->lease->stop;
+    return e->phase == SL_PHASE_JOINING && stop->intent == SL_INTENT_RESTART &&
+           e->now_ns < stop->started_ns + SL_STOP_LISTEN_KEYS_NS;
+}
+
 bool sl_stop_poll(struct sl_engine *e, uint64_t resumed_ns, bool must_release)
 {
     if (!is_stopping(e))
@@ -269,7 +277,7 @@ bool sl_stop_poll(struct sl_engine *e, uint64_t resumed_ns, bool must_release)
     const enum sl_stop_wait wait = find_wait(e);
     publish_wait(e, wait);
     return e->lease->drain.phase == SL_DRAIN_RELEASED && !is_closing_any_table(e->lease) &&
-           (wait == SL_STOP_WAIT_NONE || has_stalled(e, resumed_ns));
+           !awaits_join(e) && (wait == SL_STOP_WAIT_NONE || has_stalled(e, resumed_ns));
 }
 
 void sl_stop_end(struct sl_engine *e)
