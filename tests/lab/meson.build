@@ -81,7 +81,7 @@ nic_sources = files(
   'nics/link_state_test.cc',
 )
 test('nics', executable('nics-lab-tests', custom_target(output: 'nics.cc', kwargs: unity, input: nic_sources),
-    objects: lab_fixture, include_directories: root_inc, kwargs: test_program,
+    objects: lab_fixture, include_directories: root_inc, kwargs: dpdk_test_program,
     dependencies: [dep_starling, dep_dpdk.partial_dependency(compile_args: true), dep_jansson, gtest]),
   depends: [many_cpus, model_nic, starlingd, starling_cli], protocol: 'gtest', suite: ['lab', 'slow'], timeout: 600,
   is_parallel: false, priority: 1)

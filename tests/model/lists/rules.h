@@ -12,7 +12,7 @@ constexpr unsigned EVERYONE = (1u << NODES) - 1;
 constexpr unsigned BULK = 1;
 constexpr unsigned WRITE = 2;
 
-#define SL_FOR_EACH_NODE(n) for (unsigned n = 0; n < NODES; n++)
+#define SL_FOR_EACH_NODE(n) for (unsigned(n) = 0; (n) < NODES; (n)++)
 
 enum file : unsigned { OLD, NEW, FINAL, CLEANUP, FILES };
 enum part : unsigned { NONE, CANDIDATE, RETIRING };
