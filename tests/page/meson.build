@@ -8,6 +8,6 @@ if node.found()
   endif
   if has_live_page and meson.can_run_host_binaries()
     test('page', node, args: [files('page_test.mjs'), live_page, meson.project_build_root()],
-      depends: [starlingd, starling_cli, starling_web, starling_bench], suite: 'tools', timeout: 600)
+      depends: [starlingd, starling_cli, starling_web, starling_bench], suite: 'tools', timeout: 600, priority: 2)
   endif
 endif

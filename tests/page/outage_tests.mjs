@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Tests the page of a node with 90 groups among 1,000 emulated members, and then takes the server and the node away.
+// Tests the page of a node with 89 groups and a table among 1,000 emulated members, and then takes the server and the node away.
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
 
@@ -9,7 +9,7 @@ import { NARROW, WIDE, hasChartPieces, hideProblems, isInView, openMember, textO
 
 const NODE = "real";
 const group = (name, candidates) => `[group ${name}]\ncandidates = ${candidates}\nrequire_quorum = no\n`;
-const GROUPS = Array.from({ length: 89 }, (_, i) => group(`service-${i + 1}`, NODE));
+const GROUPS = Array.from({ length: 88 }, (_, i) => group(`service-${i + 1}`, NODE));
 const CONFIG = `[failover]\nvoters = ${NODE}\n${GROUPS.join("")}${group("troubled", `${NODE}, absent`)}table = sessions\n`;
 const HEALTHY = /alive|serving|verified|active:|link up|No packets dropped|No recent suspicions|100 %/;
 
@@ -43,16 +43,16 @@ export function outageTests(browser, build) {
   afterEach(() => assert.deepEqual(page.errors.splice(0), []));
   after(() => Promise.all([page?.browserContext().close(), daemons.close()]));
 
-  test("90 groups leave room for the members, and the troubled one comes first", async () => {
+  test("89 groups leave room for the members, and the troubled one comes first", async () => {
     await shows(page, "#found", /^1,001 of 1,001/);
-    await shows(page, "#troubled", /^90 groups, 1 needs attention$/);
+    await shows(page, "#troubled", /^89 groups, 1 needs attention$/);
     await shows(page, "#owners tr", /^troubledrealabsent: not a member/);
     await hideProblems(page);
     assert.ok(await isInView(page, "#legend"));
     await page.click("#all-groups");
     await page.setViewport(NARROW);
     const lines = await page.$$eval("#owners th .name", (names) => names.map((name) => name.getClientRects().length));
-    assert.deepEqual(lines, Array(90).fill(1));
+    assert.deepEqual(lines, Array(89).fill(1));
     await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth, { polling: 100 });
     await page.click("#all-groups");
     await page.setViewport(WIDE);

@@ -219,9 +219,9 @@ void sl_regroup_poll()
 
 /* Return why the groups can change only with a restart, or NULL. */
 static const char *find_need_for_restart(const struct sl_owner_mgr *mgr,
-                                         const struct sl_options *next)
+                                         const struct sl_reload *reload)
 {
-    const struct sl_options *now = mgr->options;
+    const struct sl_options *now = reload->options, *next = reload->fresh;
     if (now->config.failover == nullptr || next->config.failover == nullptr)
         return "the node takes up or gives up failover.voters";
     if (strcmp(now->config.name, next->config.name) != 0 ||
@@ -269,10 +269,10 @@ static int check_new_addresses(char errbuf[SL_OPTIONS_ERRBUF_SIZE])
 static bool prepare_reload(struct sl_owner_mgr *mgr, struct sl_reload *reload)
 {
     char errbuf[SL_OPTIONS_ERRBUF_SIZE];
-    sl_groups_arrange(reload->fresh, mgr->options);
-    if (sl_groups_are_equal(mgr->options, reload->fresh))
+    sl_groups_arrange(reload->fresh, reload->options);
+    if (sl_groups_are_equal(reload->options, reload->fresh))
         return false;
-    const char *cause = find_need_for_restart(mgr, reload->fresh);
+    const char *cause = find_need_for_restart(mgr, reload);
     if (cause != nullptr) {
         SL_LOG(SL_LOG_NOTICE, "reload: the groups need a restart, because %s", cause);
         sl_reload_append_option(reload->result.waiting, "group", "*");
