@@ -235,8 +235,9 @@ static void command(struct run *r, uint64_t which)
 
 static void add_alias(const struct driver *d)
 {
-    static struct sl_group_change change = {.count = SL_COUNT_OF(groups),
-                                            .extras[0] = {1, {{.address4 = {192, 0, 2, 101}}}}};
+    static struct sl_group_change change = {
+        .count = SL_COUNT_OF(groups),
+        .extras[0] = {.alias_count = 1, .aliases[0].address4 = {192, 0, 2, 101}}};
     memcpy(change.groups, groups, sizeof(groups));
     SL_ASSERT(sl_ownership_set_groups(d->engine, d->now_ns, &change) == 0);
 }
